@@ -103,6 +103,7 @@ if(PXE_FUZZ)
   target_link_libraries(pe_info_fuzz PRIVATE pxe_ctl)
   target_link_libraries(dhcp4_engine_fuzz PRIVATE pxe_node PkgConfig::CMOCKA) # the unit tests' rig
   target_link_libraries(reserve_fuzz PRIVATE pxe_node PkgConfig::CMOCKA)
+  target_link_libraries(api_form_fuzz PRIVATE pxe_node)
   target_link_libraries(dns_fuzz PRIVATE pxe_node)
   target_link_libraries(grub_info_fuzz PRIVATE pxe_node)
   target_link_libraries(syslog_fuzz PRIVATE pxe_node)

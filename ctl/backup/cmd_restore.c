@@ -19,13 +19,13 @@
 #include "ctl/object/edit.h"
 
 #include "proto/base/array.h"
+#include "proto/base/file.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/rule.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
@@ -135,15 +135,6 @@ static int write_files(
 	return result;
 }
 
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
-{
-	(void)st;
-	(void)kind;
-	(void)at;
-	(void)remove(path);
-	return 0;
-}
-
 /* Undone, so that the machine is no node with nothing in it. Its data directory was empty before. */
 static void take_back(const struct ctl *ctl, const struct node_conf *conf)
 {
@@ -153,7 +144,7 @@ static void take_back(const struct ctl *ctl, const struct node_conf *conf)
 
 	for (size_t i = 0; i < ARRAY_COUNT(trees); i++) {
 		snprintf(path, sizeof path, "%s/%s", conf->data_dir, trees[i]);
-		(void)nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+		file_remove_tree(path);
 	}
 	for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
 		snprintf(path, sizeof path, "%.200s/%s", ctl->directory, files[i]);

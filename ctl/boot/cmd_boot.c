@@ -4,7 +4,7 @@
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/object/value.h"
+#include "proto/value/value.h"
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"

@@ -1,7 +1,7 @@
 #include "ctl/boot/machine_word.h"
 
 #include "ctl/client/client.h"
-#include "ctl/object/edit_field.h"
+#include "proto/value/edit_message.h"
 
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORDS_MAX 64
+#define WORDS_MAX (COMMAND_ARGS_MAX + 8)
 
 static const struct {
 	const char *word, *means;

@@ -5,8 +5,8 @@
 #include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/object/edit.h"
-#include "ctl/object/edit_field.h"
 #include "ctl/object/service_note.h"
+#include "proto/value/edit_message.h"
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"

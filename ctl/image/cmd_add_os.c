@@ -273,6 +273,21 @@ static int add_profile(struct add_os *add)
 	return result == CTL_OK ? put_profile(add) : result;
 }
 
+static int list_recipes(struct add_os *add)
+{
+	int result;
+
+	if (command_text(add->in, "image") == NULL)
+		return recipe_list(add->ctl, &add->recipes, add->word);
+	result = open_image(add);
+	if (result == CTL_OK)
+		result = recipe_choose(&add->job, &add->recipes, add->word, image_of(add));
+	if (result != CTL_OK)
+		return result;
+	return recipe_list(add->ctl,
+		&(struct recipe_set){.recipes = (void *)&add->job.match.recipe, .count = 1}, NULL);
+}
+
 static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 {
 	struct add_os add = {.ctl = ctl, .in = in, .job = {.ctl = ctl}};
@@ -295,7 +310,7 @@ static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = recipe_choose_check_word(ctl, &add.recipes, add.word);
 	if (result == CTL_OK)
-		result = lists ? recipe_list(ctl, &add.recipes, add.word) : add_profile(&add);
+		result = lists ? list_recipes(&add) : add_profile(&add);
 	pxe__profile__free_unpacked(add.profile, NULL);
 	free(add.answers);
 	free(add.job.secrets.text);
@@ -327,7 +342,7 @@ static const struct command_option add_os_options[] = {
 		"replace the profile if it exists, keeping its image, chain, variables and secrets"},
 	{"recipe", "DIR", false,
 		"use the recipe in this directory, or prefer the recipes below it"},
-	{"list", NULL, false, "list the recipes, or those for OS, with their variables"},
+	{"list", NULL, false, "list the recipes, or those for OS or --image, with their variables"},
 };
 
 const struct command add_os_commands[] = {

@@ -1,28 +1,17 @@
 #include "ctl/image/temp_tree.h"
 
+#include "proto/base/file.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define TEMP_TREE_OPEN_MAX 16
-#define TEMP_TREE_KEEP     (64u << 20) /* bytes that are left to others */
-
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
-{
-	(void)st;
-	(void)at;
-	if (kind == FTW_DNR && chmod(path, 0700) != 0)
-		return 0;
-	remove(path);
-	return 0;
-}
+#define TEMP_TREE_KEEP (64u << 20) /* bytes that are left to others */
 
 /* In the child: its session is its own, so that the terminal's Ctrl-C does not end it. */
 __attribute__((noreturn)) static void keep(const char *path, int ended_fd)
@@ -35,7 +24,7 @@ __attribute__((noreturn)) static void keep(const char *path, int ended_fd)
 		dup2(null_fd, fd);
 	while (read(ended_fd, &byte, 1) < 0 && errno == EINTR) {
 	}
-	nftw(path, remove_one, TEMP_TREE_OPEN_MAX, FTW_DEPTH | FTW_PHYS);
+	file_remove_tree(path);
 	_exit(0);
 }
 
@@ -103,11 +92,9 @@ void temp_tree_close(struct temp_tree *tree)
 
 uint64_t temp_tree_room(const char *path)
 {
-	struct statvfs fs;
-	uint64_t room;
+	uint64_t room = file_free_bytes(path);
 
-	if (statvfs(path, &fs) != 0)
-		return UINT64_MAX;
-	room = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (room == UINT64_MAX)
+		return room;
 	return room > TEMP_TREE_KEEP ? room - TEMP_TREE_KEEP : 0;
 }

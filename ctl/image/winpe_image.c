@@ -5,12 +5,12 @@
 #include "ctl/image/image_push.h"
 #include "ctl/image/wim_file.h"
 #include "ctl/image/winpe_files.h"
-#include "ctl/object/edit_field.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/rule.h"
+#include "proto/value/edit_message.h"
 
 #include <string.h>
 #include <strings.h>

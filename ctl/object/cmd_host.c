@@ -2,9 +2,10 @@
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
-#include "ctl/object/edit_field.h"
+#include "ctl/object/edit_name.h"
 #include "ctl/object/objects.h"
 #include "proto/base/mem.h"
+#include "proto/value/edit_message.h"
 
 #include <stdlib.h>
 #include <string.h>

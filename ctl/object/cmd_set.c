@@ -9,7 +9,7 @@
 #include "ctl/object/objects.h"
 #include "ctl/object/service_note.h"
 #include "ctl/object/show_field.h"
-#include "ctl/object/value.h"
+#include "proto/value/value.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/suggest.h"

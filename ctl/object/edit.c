@@ -1,8 +1,8 @@
 #include "ctl/object/edit.h"
 
 #include "ctl/object/edit_template.h"
-#include "ctl/object/value.h"
 #include "proto/base/mem.h"
+#include "proto/value/value.h"
 
 #include <stdlib.h>
 #include <string.h>

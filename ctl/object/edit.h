@@ -8,8 +8,9 @@
 #define CTL_OBJECT_EDIT_H
 
 #include "ctl/cli/command.h"
-#include "ctl/object/edit_field.h"
+#include "ctl/object/edit_name.h"
 #include "proto/rule/field.h"
+#include "proto/value/edit_message.h"
 
 /* The options of add and set into an object, which must then have what its kind needs. */
 int edit_object(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *object);

@@ -1,8 +1,8 @@
 #include "ctl/object/edit_iso.h"
 
 #include "ctl/object/doubt.h"
-#include "ctl/object/edit_field.h"
 #include "ctl/object/image_ref.h"
+#include "proto/value/edit_message.h"
 
 #include <stdio.h>
 #include <string.h>

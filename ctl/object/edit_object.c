@@ -2,9 +2,9 @@
 #include "ctl/object/edit.h"
 
 #include "ctl/object/edit_iso.h"
-#include "ctl/object/value.h"
 #include "proto/base/mem.h"
 #include "proto/rule/nbp.h"
+#include "proto/value/value.h"
 
 #include <string.h>
 

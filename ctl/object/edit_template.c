@@ -1,10 +1,10 @@
 #include "ctl/object/edit_template.h"
 
-#include "ctl/object/edit_field.h"
 #include "proto/base/file.h"
 #include "proto/base/suggest.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
+#include "proto/value/edit_message.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 #include "ctl/object/edit.h"
-#include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
 #include "ctl/object/object_notes.h"
 #include "ctl/object/object_show.h"
@@ -12,6 +11,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_json.h"
+#include "proto/value/edit_message.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -13,8 +13,10 @@ static char *make_script(const Pxe__ObjectList *list, struct strbuf *names)
 	strbuf_add(&out, "#!ipxe\nmenu Select what to boot\nitem local Local disk\n");
 	for (size_t i = 0; i < list->n_profiles; i++) {
 		const Pxe__Profile *profile = list->profiles[i];
-		const char *mark =
-			profile->ends == PXE__ENDS__ENDS_REPORT ? " (ERASES A DISK)" : "";
+		const char *mark = profile->ends == PXE__ENDS__ENDS_REPORT ? " (ERASES A DISK)"
+				   : profile->n_templates > 0
+					   ? " (has answer files: may erase a disk)"
+					   : "";
 		if (strcmp(profile->name, SERVE_MENU_PROFILE) == 0)
 			continue;
 		strbuf_printf(&out, "item %s %s%s\n", profile->name, profile->name, mark);
@@ -34,7 +36,7 @@ int serve_menu_store(struct ctl *ctl, struct strbuf *names)
 	char name[] = SERVE_MENU_PROFILE;
 	Pxe__Profile menu = PXE__PROFILE__INIT;
 	const Pxe__ObjectList *list;
-	int result = client_objects_with(ctl, KIND(PROFILE), NULL, CLIENT_BRIEF, &list);
+	int result = client_objects(ctl, KIND(PROFILE), NULL, &list);
 
 	if (result != CTL_OK)
 		return result;

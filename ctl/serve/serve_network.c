@@ -3,13 +3,13 @@
 #include "ctl/client/client.h"
 #include "ctl/cluster/dhcp_ask.h"
 #include "ctl/cluster/node_interface.h"
-#include "ctl/object/edit_field.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/value/edit_message.h"
 #include "proto/wire/dhcp4.h"
 
 #include <errno.h>
@@ -200,6 +200,7 @@ static int check_kept_range(const struct ctl *ctl, const struct serve_network *n
 int serve_network_configure(
 	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
 {
+	const Pxe__ObjectList *list;
 	int result = CTL_OK;
 
 	if (!serve_step_exists(ctl, KIND(SUBNET), NETWORK_NAME)) {
@@ -212,12 +213,14 @@ int serve_network_configure(
 		return result;
 	if (network->has_range)
 		return put_pool(ctl, in);
-	if (!serve_step_exists(ctl, KIND(POOL), NETWORK_NAME))
-		return CTL_OK;
+	result = client_objects(ctl, KIND(POOL), NULL, &list);
+	if (result != CTL_OK || list->n_pools == 0)
+		return result;
 	if (command_text(in, "range") == NULL)
 		return check_kept_range(ctl, network);
-	result = serve_step(
-		ctl, in, COMMAND_WORDS("pool", "remove", NETWORK_NAME, "--force", "--yes"));
+	for (size_t i = 0; i < list->n_pools && result == CTL_OK; i++)
+		result = serve_step(ctl, in,
+			COMMAND_WORDS("pool", "remove", list->pools[i]->name, "--force", "--yes"));
 	return result == CTL_OK ? serve_network_start(ctl, in) : result;
 }
 

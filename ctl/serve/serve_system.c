@@ -240,8 +240,11 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 	/* This drops the settings of an earlier run. `profile set` then inspects the kernel. */
 	profile.name = profile.image = system->name.text;
 	profile.kernel = files[0].path;
+	for (size_t i = 1; i < count; i++)
+		ARRAY_PUSH(profile.initrd, profile.n_initrd, files[i].path);
 	if (result == CTL_OK)
 		result = serve_step_put_profile(system->all->ctl, &profile);
+	free(profile.initrd);
 	if (result != CTL_OK)
 		return result;
 	words_add(&words, COMMAND_WORDS("profile", "set", profile.name));

@@ -1,11 +1,11 @@
 /* Objects and remarks of a site. */
 #include "ctl/site/site_impl.h"
 
-#include "ctl/object/edit_field.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
+#include "proto/value/edit_message.h"
 #include "proto/yaml/yaml_make.h"
 
 #include <assert.h>

@@ -1,9 +1,9 @@
 #include "ctl/site/site_auto.h"
 
-#include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
 #include "ctl/site/site_impl.h"
 #include "proto/base/mem.h"
+#include "proto/value/edit_message.h"
 
 void site_auto_keep(const Pxe__Host *before, Pxe__Host *after)
 {

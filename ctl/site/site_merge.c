@@ -1,8 +1,6 @@
 #include "ctl/site/site_merge.h"
 
-#include "ctl/object/edit_field.h"
 #include "ctl/object/objects.h"
-#include "ctl/object/value.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_table.h"
 #include "proto/base/array.h"
@@ -10,6 +8,8 @@
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
+#include "proto/value/edit_message.h"
+#include "proto/value/value.h"
 #include "proto/value/value_diff.h"
 #include "proto/wire/dhcp4_value.h"
 

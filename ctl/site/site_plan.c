@@ -2,7 +2,6 @@
 #include "ctl/site/site_plan.h"
 
 #include "ctl/client/client.h"
-#include "ctl/object/edit_field.h"
 #include "ctl/object/objects.h"
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_impl.h"
@@ -14,6 +13,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
+#include "proto/value/edit_message.h"
 #include "proto/value/value_diff.h"
 
 #include <stdlib.h>

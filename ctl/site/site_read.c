@@ -1,10 +1,10 @@
 /* The sections of a site file: maps into objects. */
 #include "ctl/site/site_impl.h"
 
-#include "ctl/object/edit_field.h"
 #include "ctl/object/edit_iso.h"
-#include "ctl/object/value.h"
 #include "proto/rule/rule.h"
+#include "proto/value/edit_message.h"
+#include "proto/value/value.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * be files. */
 #include "ctl/site/site_impl.h"
 
-#include "ctl/object/value.h"
 #include "proto/base/array.h"
+#include "proto/value/value.h"
 
 #include <string.h>
 

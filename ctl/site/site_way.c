@@ -1,7 +1,6 @@
 #include "ctl/site/site_way.h"
 
 #include "ctl/client/client.h"
-#include "ctl/object/edit_field.h"
 #include "ctl/object/objects.h"
 #include "ctl/site/site_impl.h"
 #include "proto/base/array.h"
@@ -9,6 +8,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/value/edit_message.h"
 
 #include <stdlib.h>
 #include <string.h>

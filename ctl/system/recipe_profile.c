@@ -1,10 +1,10 @@
 #include "ctl/system/recipe_profile.h"
 
-#include "ctl/object/edit_field.h"
 #include "ctl/object/edit_template.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
 #include "proto/rule/rule.h"
+#include "proto/value/edit_message.h"
 
 #include <limits.h>
 #include <stdlib.h>

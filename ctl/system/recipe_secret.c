@@ -1,10 +1,10 @@
 #include "ctl/system/recipe_secret.h"
 
-#include "ctl/object/edit_field.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
+#include "proto/value/edit_message.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -139,6 +139,7 @@ class Node:
         self.sandbox = ["/usr/bin/python3", str(HERE / "sandbox.py"), str(ROOT / "deploy" / "systemd" / "pxecluster.service"),
                         *(f"{path}={here}" for path, here in stands.items()), "--", "/usr/bin/env", "ASAN_OPTIONS=detect_leaks=0", *before]
         shutil.copy(self.bin / "node" / "pxed", self.pxed())  # the build may be where the unit sees nothing
+        shutil.copy(self.bin / "ctl" / "pxectl", self.pxed().parent)  # for the API's tasks
         for path in stands.values():
             run("chown", "-R", ":".join(map(str, user_of("pxecluster"))), path)
 

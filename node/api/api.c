@@ -7,6 +7,7 @@
 #include "node/api/api_server.h"
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
+#include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -27,6 +28,7 @@ struct api {
 	struct api_desk *desk;
 	struct api_feed *feed;
 	struct api_keys *keys;
+	struct api_local *local;
 	struct api_server *server; /* NULL: shut */
 	uint16_t port;
 	/* Of its certificate. */
@@ -59,6 +61,7 @@ static void on_event(void *ctx, const Pxe__Event *event)
 					? NULL
 					: model_host_of_mac(model, event->mac.data, event->mac.len);
 
+	api_activity_count(&api->local->activity, event, clock_now_ms());
 	if (api_feed_post(
 		    api->feed, event, node != NULL ? node->id : 0, host != NULL ? host->name : ""))
 		api_server_wake(api->server);
@@ -217,6 +220,17 @@ static void tell_nodes(struct api *api)
 	api_server_set_nodes(api->server, nodes);
 }
 
+static void set_task_endpoint(struct api *api)
+{
+	const struct model *model = replica_model(api->config.replica);
+	const Pxe__Member *self = model_member(model, api->config.self);
+	const Pxe__Settings *settings = model_settings(model);
+
+	if (self != NULL && settings->api_public_key.len == KEYFILE_KEY_BYTES)
+		tasks_set_endpoint(
+			api->local->tasks, self->api_address, settings->api_public_key.data);
+}
+
 /* Only if the cluster knows the node by an IPv6 address: other sites may have no IPv6 firewall. */
 static bool serves_ip6(const struct api *api)
 {
@@ -235,6 +249,8 @@ static void open_it(struct api *api, uint16_t port)
 	api->desk = api_desk_open(api->config.loop, api->config.admin);
 	api->keys = api_keys_new();
 	api->feed = api_feed_new(api->keys, replica_now_ms(api->config.replica));
+	api->local = api_local_new(api->config.directory, api->config.data_dir);
+	server.local = api->local;
 	server.desk = api->desk;
 	server.feed = api->feed;
 	server.keys = api->keys;
@@ -258,6 +274,7 @@ static void end(struct api *api)
 	api_server_free(api->server);
 	api_desk_free(api->desk);
 	api_feed_free(api->feed);
+	api_local_free(api->local);
 	api_keys_free(api->keys);
 	*api = (struct api){.config = api->config, .storing = api->storing};
 }
@@ -280,6 +297,7 @@ void api_tick(struct api *api)
 		api_keys_set(api->keys, replica_model(api->config.replica),
 			replica_now_ms(api->config.replica));
 		tell_nodes(api);
+		set_task_endpoint(api);
 		keep_cert(api);
 		api_server_set_ip6(api->server, serves_ip6(api));
 	} else if (vault_is_lost(api->config.vault, CERT_SECRET)) {

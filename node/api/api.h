@@ -7,6 +7,7 @@
  *                    api_request.c: piece by piece
  *                    api_call.h (pure): what to ask the node, and what to answer
  *                    api_desk.h --queue--> loop: node/admin
+ *                    api_local.h: uploads and tasks
  *   events --loop--> api_feed.h --threads--> who watches
  *
  * Always by TLS: the cluster has an authority of its own, made by the leader when the API is turned
@@ -31,8 +32,9 @@ struct api_config {
 	struct replica *replica; /* borrowed, as all below; closed after the API */
 	struct events *events;
 	struct admin *admin;
-	struct vault *vault; /* the authority's key is in it */
-	uint64_t self;       /* member id */
+	struct vault *vault;              /* the authority's key is in it */
+	const char *directory, *data_dir; /* of the node's configuration and state */
+	uint64_t self;                    /* member id */
 };
 
 struct api *api_new(const struct api_config *config);

@@ -1,5 +1,6 @@
 #include "node/api/api_answer.h"
 
+#include "node/api/api_form.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -60,6 +61,22 @@ bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const
 		answer->body = body;
 	free(quoted);
 	return false;
+}
+
+void api_answer_flaws(struct api_answer *answer, const json_t *flaws)
+{
+	const char *first = json_string_value(json_object_get(json_array_get(flaws, 0), "error"));
+	char *text = json_dumps(flaws, JSON_ENSURE_ASCII), *body;
+
+	api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s",
+		first != NULL ? first : "this object is not valid");
+	body = answer->body;
+	if (text != NULL && body != NULL) {
+		answer->body =
+			mem_printf("%.*s, \"flaws\": %s}", (int)strlen(body) - 1, body, text);
+		free(body);
+	}
+	free(text);
 }
 
 /* Terminals get its second line indented. */
@@ -136,7 +153,8 @@ static char *named_list(const char *name, ProtobufCMessage *const *messages, siz
 }
 
 /* The objects of one part, and of the last one what stands behind them. False: it is malformed. */
-static bool put_part(FILE *out, const struct api_part *part, const struct kind *kind, size_t *put)
+static bool put_part(
+	FILE *out, const struct api_part *part, const struct kind *kind, bool is_form, size_t *put)
 {
 	Pxe__ObjectList *list = pxe__object_list__unpack(NULL, part->body_bytes, part->body);
 	ProtobufCMessage *const *objects;
@@ -147,7 +165,13 @@ static bool put_part(FILE *out, const struct api_part *part, const struct kind *
 	objects = kind_objects(list, kind->id, &count);
 	for (size_t i = 0; i < count; i++) {
 		fputs((*put)++ > 0 ? ", " : "", out);
-		msg_json_put(out, objects[i]);
+		if (is_form) {
+			char *text = api_form_text(objects[i]);
+			fputs(text, out);
+			free(text);
+		} else {
+			msg_json_put(out, objects[i]);
+		}
 	}
 	if (!part->more) {
 		fprintf(out,
@@ -162,7 +186,7 @@ static bool put_part(FILE *out, const struct api_part *part, const struct kind *
 
 /* As `pxectl ... list -o json`. Part by part: unpacked all at once, a hundred thousand leases would
  * take more memory than the node has otherwise. */
-static char *list_json(const struct api_replies *replies, const struct kind *kind)
+static char *list_json(const struct api_replies *replies, const struct kind *kind, bool is_form)
 {
 	char *body = NULL;
 	size_t bytes, at = 0, put = 0;
@@ -174,7 +198,7 @@ static char *list_json(const struct api_replies *replies, const struct kind *kin
 		return NULL;
 	fprintf(out, "{\"%s\": [", kind_plural(kind));
 	while (is_whole && api_replies_next(replies, &at, &part))
-		is_whole = put_part(out, &part, kind, &put) && ferror(out) == 0;
+		is_whole = put_part(out, &part, kind, is_form, &put) && ferror(out) == 0;
 	if (fclose(out) == 0 && is_whole)
 		return body;
 	free(body);
@@ -223,7 +247,7 @@ static char *status_health_json(const Pxe__Status *status)
 	return body;
 }
 
-static char *message_json(const struct api_route *route, const struct api_part *last,
+static char *message_json(const struct api_route *route, bool is_form, const struct api_part *last,
 	const struct api_replies *replies)
 {
 	const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field(
@@ -234,7 +258,7 @@ static char *message_json(const struct api_route *route, const struct api_part *
 	if (field == NULL || field->type != PROTOBUF_C_TYPE_MESSAGE)
 		return NULL;
 	if (route->what == API_LIST && last->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS)
-		return list_json(replies, kind_of(route->kind));
+		return list_json(replies, kind_of(route->kind), is_form);
 	message = api_replies_join(replies, field->descriptor);
 	if (message == NULL)
 		return NULL;
@@ -247,8 +271,8 @@ static char *message_json(const struct api_route *route, const struct api_part *
 	return body;
 }
 
-void api_answer_read(
-	struct api_answer *answer, const struct api_route *route, const struct api_replies *replies)
+void api_answer_read(struct api_answer *answer, const struct api_route *route, bool is_form,
+	const struct api_replies *replies)
 {
 	struct api_part last;
 
@@ -265,7 +289,7 @@ void api_answer_read(
 	answer->status = route->what == API_CREATE ? 201 : 200;
 	answer->body = route->asks == PXE__ADMIN_REQUEST__BODY_BOOT_LOG
 			       ? events_json(replies)
-			       : message_json(route, &last, replies);
+			       : message_json(route, is_form, &last, replies);
 	if (answer->body == NULL) {
 		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node has too little memory for the response; request less data");

@@ -27,11 +27,13 @@ void api_answer_fini(struct api_answer *answer);
 /* A refusal; in place of what the answer held. Returns false, for callers that fail. */
 bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* A refusal with a list of api_flaws.h. */
+void api_answer_flaws(struct api_answer *answer, const json_t *flaws);
 /* As the node said it. */
 void api_answer_refused(struct api_answer *answer, const struct api_part *part);
 
 /* All that the node told, as the route gives it. */
-void api_answer_read(struct api_answer *answer, const struct api_route *route,
+void api_answer_read(struct api_answer *answer, const struct api_route *route, bool is_form,
 	const struct api_replies *replies);
 /* Adds "ip" to the body, if the replies list exactly one host and it has a reservation. */
 void api_answer_add_host_ip(struct api_answer *answer, const struct api_replies *replies);

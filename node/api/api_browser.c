@@ -87,6 +87,7 @@ void api_browser_allow(const struct api_browser *browser, struct MHD_Connection 
 		{"Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE"},
 		{"Access-Control-Allow-Headers",
 			"Authorization, Content-Type, Idempotency-Key, If-Match, Last-Event-ID"},
+		{"Access-Control-Expose-Headers", "ETag"},
 		{"Access-Control-Max-Age", "600"},
 		{"Vary", "Origin"},
 	};

@@ -1,5 +1,6 @@
 #include "node/api/api_build.h"
 
+#include "node/api/api_flaws.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_field.h"
@@ -10,8 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define FLAWS_MAX 100 /* in one answer */
 
 /* ---- parameters */
 
@@ -153,38 +152,17 @@ Pxe__AdminRequest *api_build_put(ProtobufCMessage *object, Pxe__Precondition pre
 
 static void on_flaw(const struct rule *rule, const char *text)
 {
-	json_t *flaws = rule->ctx, *flaw;
-
-	if (json_array_size(flaws) == FLAWS_MAX)
-		return;
-	flaw = json_object();
-	json_object_set_new(flaw, "field", json_string(rule->field != NULL ? rule->field : ""));
-	json_object_set_new(flaw, "index", json_integer((json_int_t)rule->index));
-	/* Not all that was sent need be UTF-8 once it is cut. */
-	json_object_set_new(flaw, "error", json_string_nocheck(text));
-	json_array_append_new(flaws, flaw);
+	api_flaws_add(rule->ctx, rule->field != NULL ? rule->field : "", rule->index, text);
 }
 
 bool api_build_judge(const ProtobufCMessage *object, struct api_answer *answer)
 {
-	json_t *flaws = json_array(), *first;
+	json_t *flaws = json_array();
 	struct rule rule = {.on_flaw = on_flaw, .ctx = flaws};
 	bool good = kind_check(&rule, object) && json_array_size(flaws) == 0;
-	char *text = NULL, *body;
 
-	if (!good) {
-		first = json_object_get(json_array_get(flaws, 0), "error");
-		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s",
-			first != NULL ? json_string_value(first) : "this object is not valid");
-		text = json_dumps(flaws, JSON_ENSURE_ASCII);
-	}
-	if (text != NULL && answer->body != NULL &&
-		asprintf(&body, "%.*s, \"flaws\": %s}", (int)strlen(answer->body) - 1, answer->body,
-			text) > 0) {
-		free(answer->body);
-		answer->body = body;
-	}
-	free(text);
+	if (!good)
+		api_answer_flaws(answer, flaws);
 	json_decref(flaws);
 	return good;
 }

@@ -1,6 +1,7 @@
 #include "node/api/api_call.h"
 
 #include "node/api/api_build.h"
+#include "node/api/api_form.h"
 #include "node/api/api_input.h"
 #include "node/api/api_plain.h"
 #include "proto/base/mem.h"
@@ -29,6 +30,7 @@ struct api_call {
 	char name[API_NAME_BYTES];
 	json_t *params, *body; /* body NULL: there is none */
 	bool choose_ip;        /* the body said "ip": "auto" */
+	bool is_form;          /* view=form */
 	char if_match[API_NAME_BYTES], if_none_match[API_NAME_BYTES];
 	uint8_t seed[32];    /* of the ids of its changes */
 	bool is_retry_known; /* the client named it: it may have been decided before */
@@ -144,6 +146,17 @@ static bool prepare_body(struct api_call *call)
 	return api_plain_rewrite(call->body, call->kind->type, &call->answer);
 }
 
+static bool take_form(struct api_call *call, ProtobufCMessage *object)
+{
+	json_t *flaws = api_form_read(call->body, object, &call->choose_ip);
+	bool good = json_array_size(flaws) == 0;
+
+	if (!good)
+		api_answer_flaws(&call->answer, flaws);
+	json_decref(flaws);
+	return good;
+}
+
 /* The body goes into the object, at each try. */
 static bool take_body(struct api_call *call, ProtobufCMessage *object)
 {
@@ -155,6 +168,8 @@ static bool take_body(struct api_call *call, ProtobufCMessage *object)
 			"the path names %.63s and the body %.63s: objects cannot be renamed here; "
 			"create a new one and remove the old one",
 			call->name, name);
+	if (call->is_form)
+		return take_form(call, object);
 	if (msg_json_read(call->body, object, error, sizeof error) == 0)
 		return true;
 	return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
@@ -256,6 +271,10 @@ static enum api_next refuse_changed(struct api_call *call, const char *etag)
 static enum api_next show(struct api_call *call, const ProtobufCMessage *object)
 {
 	api_answer_object(&call->answer, object);
+	if (call->is_form) {
+		free(call->answer.body);
+		call->answer.body = api_form_text(object);
+	}
 	if (call->if_none_match[0] != '\0' &&
 		api_etag_fits(call->if_none_match, call->answer.etag)) {
 		free(call->answer.body);
@@ -289,6 +308,7 @@ static enum api_next on_object(
 	case API_COMMAND:
 	case API_EVENTS:
 	case API_SPEC:
+	case API_LOCAL:
 	case API_SELF: break;
 	}
 	abort(); /* nothing is read for them first */
@@ -358,7 +378,7 @@ enum api_next api_call_go_on(struct api_call *call, const struct api_replies *re
 	may_have_moved = last.status == PXE__ADMIN_STATUS__ADMIN_CONFLICT &&
 			 (call->stage == CALL_READ ||
 				 (call->stage == CALL_CHANGE && call->tried_revision != 0));
-	api_answer_read(&call->answer, call->route, replies);
+	api_answer_read(&call->answer, call->route, call->is_form, replies);
 	if (call->choose_ip && last.status == PXE__ADMIN_STATUS__ADMIN_OK)
 		return read_chosen(call);
 	if (!may_have_moved || call->id_number == UINT8_MAX ||
@@ -445,6 +465,29 @@ static enum api_next command(struct api_call *call)
 	return API_NEXT_ANSWER;
 }
 
+static enum api_next local(struct api_call *call)
+{
+	const struct task_member *members = api_route_members(call->route);
+	char error[TASK_ERROR_BYTES];
+
+	if (members != NULL && !task_members_check(members, call->body, error))
+		return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID, error);
+	return API_NEXT_LOCAL;
+}
+
+/* Moves "view" out of the parameters. */
+static bool take_view(struct api_call *call)
+{
+	const char *view = json_string_value(json_object_get(call->params, "view"));
+
+	if (view == NULL || !api_route_has_form(call->route))
+		return true;
+	call->is_form = strcmp(view, "form") == 0;
+	json_object_del(call->params, "view");
+	return call->is_form || api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+					"view: write form, or omit it");
+}
+
 static enum api_next begin(struct api_call *call)
 {
 	switch (call->route->what) {
@@ -463,6 +506,7 @@ static enum api_next begin(struct api_call *call)
 		return ask_plainly(call) == API_NEXT_ASK ? API_NEXT_EVENTS : API_NEXT_ANSWER;
 	case API_SPEC: return API_NEXT_SPEC;
 	case API_SELF: return API_NEXT_SELF;
+	case API_LOCAL: return local(call);
 	}
 	abort();
 }
@@ -493,7 +537,8 @@ static const char *check_preconditions(const struct api_route *route, const stru
 {
 	bool can_create = route->what == API_CREATE || route->what == API_REPLACE;
 
-	if (http->if_match != NULL && (route->what == API_CREATE || route->what == API_COMMAND))
+	if (http->if_match != NULL && (route->what == API_CREATE || route->what == API_COMMAND ||
+					      route->what == API_LOCAL))
 		return "this path cannot check If-Match: send the request without it";
 	if (http->if_none_match != NULL && api_route_is_change(route) &&
 		!(can_create && strcmp(http->if_none_match, "*") == 0))
@@ -514,7 +559,7 @@ enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_
 		return next;
 	call->kind = kind_of(call->route->kind);
 	call->params = api_input_params(call->route, query != NULL ? query + 1 : "", &call->answer);
-	if (call->params == NULL)
+	if (call->params == NULL || !take_view(call))
 		return API_NEXT_ANSWER;
 	refusal = check_preconditions(call->route, http);
 	if (refusal != NULL)
@@ -528,7 +573,7 @@ enum api_next api_call_begin(const struct api_http *http, struct api_call **ret_
 	if (!check_name(call) || !api_input_body(call->route, http->body, http->body_bytes,
 					 &call->body, &call->answer))
 		return API_NEXT_ANSWER;
-	if (call->route->op == PXE__COMMAND__OP_PUT && !prepare_body(call))
+	if (call->route->op == PXE__COMMAND__OP_PUT && !call->is_form && !prepare_body(call))
 		return API_NEXT_ANSWER;
 	return begin(call);
 }
@@ -550,6 +595,12 @@ const uint8_t *api_call_known_id(const struct api_call *call)
 bool api_call_has_answer(const struct api_call *call)
 {
 	return call->stage == CALL_CHOSEN;
+}
+
+struct api_local_input api_call_local(const struct api_call *call)
+{
+	return (struct api_local_input){
+		call->route, call->name, call->params, call->body, call->seed};
 }
 
 struct api_answer *api_call_answer(struct api_call *call)

@@ -29,7 +29,22 @@ struct api_http {
 	uint64_t now_ms;    /* since 1970 */
 };
 
-enum api_next { API_NEXT_ASK, API_NEXT_ANSWER, API_NEXT_EVENTS, API_NEXT_SPEC, API_NEXT_SELF };
+enum api_next {
+	API_NEXT_ASK,
+	API_NEXT_ANSWER,
+	API_NEXT_EVENTS,
+	API_NEXT_SPEC,
+	API_NEXT_SELF,
+	API_NEXT_LOCAL
+};
+
+/* The validated input of a route that is API_LOCAL; borrowed from the call. */
+struct api_local_input {
+	const struct api_route *route;
+	const char *name;
+	json_t *params, *body;
+	const uint8_t *seed; /* 32 bytes; the same for retries with an Idempotency-Key */
+};
 
 struct api_call;
 
@@ -45,6 +60,8 @@ const Pxe__AdminRequest *api_call_request(const struct api_call *call);
 const uint8_t *api_call_known_id(const struct api_call *call);
 /* Of ASK: the change is done, and the answer holds even if the node does not reply. */
 bool api_call_has_answer(const struct api_call *call);
+/* Of LOCAL. */
+struct api_local_input api_call_local(const struct api_call *call);
 /* Of ANSWER. */
 struct api_answer *api_call_answer(struct api_call *call);
 void api_call_free(struct api_call *call);

@@ -39,6 +39,9 @@ static bool check_param(const struct api_route *route, const json_t *earlier, co
 			answer, INVALID, "the parameter '%.60s' is given twice", name);
 	if (is_force && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0)
 		return api_answer_refuse(answer, INVALID, "force: write true or false");
+	if ((route->local == API_UPLOAD_WRITE && strcmp(name, "offset") == 0) ||
+		(api_route_has_form(route) && strcmp(name, "view") == 0))
+		return true;
 	if (is_force || route->asks == PXE__ADMIN_REQUEST__BODY_POWER)
 		return true;
 	/* A secret's value must never be in a URL, which proxies log. An empty host would mean all. */

@@ -90,10 +90,9 @@ enum api_key_state api_keys_look(struct api_keys *keys, const uint8_t key[32])
 	return api_keys_find(keys, key, &found);
 }
 
-const char *api_keys_read(const char *authorization, uint8_t ret_key[32])
+const char *api_keys_read_pair(const char *authorization, struct keyfile *ret_pair)
 {
 	struct token token;
-	struct keyfile key;
 	enum token_problem problem;
 	bool has_key;
 
@@ -106,10 +105,18 @@ const char *api_keys_read(const char *authorization, uint8_t ret_key[32])
 		return "the token is mistyped or truncated: copy all of it again";
 	if (problem != TOKEN_OK || token.kind != TOKEN_OF_KEY)
 		return "this is not an access token; an admin can create one: pxectl key add";
-	has_key = token_key(&token, &key);
-	memcpy(ret_key, key.public_key, 32);
-	keyfile_wipe(&key);
+	has_key = token_key(&token, ret_pair);
 	sodium_memzero(&token, sizeof token);
 	return has_key ? NULL
 		       : "this token contains no key, because it was created with --public-key; an admin can create one that does: pxectl key add";
+}
+
+const char *api_keys_read(const char *authorization, uint8_t ret_key[32])
+{
+	struct keyfile pair = {.has_secret = false};
+	const char *refusal = api_keys_read_pair(authorization, &pair);
+
+	memcpy(ret_key, pair.public_key, 32);
+	keyfile_wipe(&pair);
+	return refusal;
 }

@@ -7,6 +7,7 @@
 #ifndef NODE_API_API_KEYS_H
 #define NODE_API_API_KEYS_H
 
+#include "proto/cred/keyfile.h"
 #include "store/model/model.h"
 
 #include <stddef.h>
@@ -37,5 +38,7 @@ enum api_key_state api_keys_find(
 /* The key of "Bearer TOKEN", its public half. NULL, or what is wrong with the header (NULL: there is
  * none). Pure. */
 const char *api_keys_read(const char *authorization, uint8_t ret_key[32]);
+/* The same with the secret key, which the caller wipes. */
+const char *api_keys_read_pair(const char *authorization, struct keyfile *ret_pair);
 
 #endif

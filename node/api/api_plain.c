@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 #include "proto/rule/field.h"
+#include "proto/value/edit_message.h"
 
 #include <string.h>
 
@@ -64,11 +65,11 @@ static json_t *split_cidr(const char *text)
 
 static json_t *split_range(const char *text)
 {
-	const char *dash = strchr(text, '-');
+	ipaddr first, last;
 
-	return dash == NULL ? NULL
-			    : json_pack("{s:s%, s:s}", "first_ip", text, (size_t)(dash - text),
-				      "last_ip", dash + 1);
+	if (edit_range(text, &first, &last) != 0)
+		return NULL;
+	return json_pack("{s:s, s:s}", "first_ip", TEXT_IP(first), "last_ip", TEXT_IP(last));
 }
 
 static bool rewrite_pair(json_t *object, const char *key, json_t *(*split)(const char *text),

@@ -291,6 +291,13 @@ static enum MHD_Result send_self(struct api_request *request)
 	return send_answer(request, &answer);
 }
 
+static enum MHD_Result send_local(struct api_request *request)
+{
+	api_local_answer(request->server->config.local, request->call,
+		header_of(request->connection, MHD_HTTP_HEADER_AUTHORIZATION));
+	return send_answer(request, api_call_answer(request->call));
+}
+
 /* ---- the node is asked */
 
 /* On the loop. */
@@ -339,6 +346,7 @@ static enum MHD_Result go_on(struct api_request *request, enum api_next next)
 		return send_answer(
 			request, &(struct api_answer){.status = MHD_HTTP_OK, .body = api_spec()});
 	case API_NEXT_SELF: return send_self(request);
+	case API_NEXT_LOCAL: return send_local(request);
 	}
 	abort();
 }
@@ -371,7 +379,7 @@ static enum MHD_Result on_asked(struct api_request *request)
 	abort();
 }
 
-static enum MHD_Result begin(struct api_request *request, const char *method)
+static enum api_next begin(struct api_request *request, const char *method)
 {
 	struct api_http http = {.method = method,
 		.uri = request->uri,
@@ -383,7 +391,7 @@ static enum MHD_Result begin(struct api_request *request, const char *method)
 		.key = request->key,
 		.now_ms = clock_wall_ms() / 1000 * 1000};
 
-	return go_on(request, api_call_begin(&http, &request->call));
+	return api_call_begin(&http, &request->call);
 }
 
 /* ---- piece by piece */
@@ -400,7 +408,7 @@ static bool is_announced_too_long(const struct api_request *request)
 static enum MHD_Result refuse_length(struct api_request *request)
 {
 	return send_error(request, MHD_HTTP_CONTENT_TOO_LARGE, 0, PXE__ADMIN_STATUS__ADMIN_INVALID,
-		"the request body is larger than 1 MiB; to push images, use pxectl");
+		"the request body is larger than 1 MiB; send files to " API_ROOT "/uploads");
 }
 
 /* NULL: there is none, and api_call_begin() will say why. */
@@ -411,6 +419,28 @@ static const struct api_route *route_of(const char *method, const char *uri)
 
 	return uri != NULL && api_route_find(method, uri, &route, name) == API_MATCH_OK ? route
 											: NULL;
+}
+
+/* The body of a refused upload is discarded, so that the client receives the refusal. */
+static enum MHD_Result begin_upload(struct api_request *request, const char *method)
+{
+	if (begin(request, method) != API_NEXT_LOCAL)
+		return MHD_YES;
+	if (header_of(request->connection, MHD_HTTP_HEADER_CONTENT_RANGE) !=
+		NULL) /* RFC 9110 §14.5 */
+		api_answer_refuse(api_call_answer(request->call), PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"Content-Range is not supported: give the position as ?offset=N");
+	else
+		request->upload = api_local_upload_begin(
+			request->server->config.local, request->call, request->key);
+	return MHD_YES;
+}
+
+static enum MHD_Result end_upload(struct api_request *request)
+{
+	if (request->upload != NULL)
+		api_local_upload_end(request->upload, api_call_answer(request->call));
+	return send_answer(request, api_call_answer(request->call));
 }
 
 static enum MHD_Result on_head(struct api_request *request, const char *method)
@@ -432,6 +462,8 @@ static enum MHD_Result on_head(struct api_request *request, const char *method)
 	if (request->uri == NULL)
 		return send_error(request, MHD_HTTP_URI_TOO_LONG, 0,
 			PXE__ADMIN_STATUS__ADMIN_INVALID, "the path is longer than 2047 bytes");
+	if (route != NULL && route->local == API_UPLOAD_WRITE)
+		return has_right(request) ? begin_upload(request, method) : MHD_YES;
 	if (route != NULL && api_route_is_change(route) && has_right(request))
 		api_body_init(&request->body, &request->server->bodies_bytes);
 	return is_announced_too_long(request) ? refuse_length(request) : MHD_YES;
@@ -442,6 +474,8 @@ static enum MHD_Result on_complete(struct api_request *request, const char *meth
 	enter(request, HTTP_SERVED);
 	if (!has_right(request))
 		return refuse_role(request);
+	if (request->call != NULL)
+		return end_upload(request);
 	api_body_end(&request->body);
 	if (request->body.state == API_BODY_TOO_LONG)
 		return refuse_length(request);
@@ -450,7 +484,7 @@ static enum MHD_Result on_complete(struct api_request *request, const char *meth
 			PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node has no memory for more request bodies now, so nothing was done; "
 			"retry in a moment");
-	return begin(request, method);
+	return go_on(request, begin(request, method));
 }
 
 enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connection, const char *url,
@@ -471,6 +505,10 @@ enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connecti
 		return on_asked(request);
 	if (*upload_data_size == 0)
 		return on_complete(request, method);
+	if (request->call != NULL)
+		enter(request, HTTP_ASKING); /* an upload may last as long as it makes progress */
+	if (request->upload != NULL)
+		upload_writer_add(request->upload, upload_data, *upload_data_size);
 	api_body_append(&request->body, upload_data, *upload_data_size);
 	*upload_data_size = 0;
 	return MHD_YES;
@@ -504,6 +542,7 @@ void api_request_on_completed(void *cls, struct MHD_Connection *connection, void
 	enter(request, HTTP_RESTING);
 	api_ask_fini(&request->ask);
 	api_call_free(request->call);
+	upload_writer_close(request->upload);
 	api_body_fini(&request->body);
 	free(request->uri);
 	free(request);

@@ -80,6 +80,20 @@ static const struct api_route single_routes[] = {
 	{"DELETE", "/secrets/{name}", API_COMMAND, SECRET, .field = "name", .fixed = "{\"remove\": true}",
 		.help = "remove a secret; with host=, that host's own value"},
 
+	{"GET", "/keys", API_LIST, LIST, .kind = KIND(OPERATOR), .help = "the operators' keys, without their tokens"},
+	{"GET", "/keys/{name}", API_SHOW, LIST, .kind = KIND(OPERATOR), .help = "one key"},
+	{"DELETE", "/keys/{name}", API_REMOVE, OP(REMOVE), .kind = KIND(OPERATOR), .help = "revoke a key"},
+
+	{"POST", "/uploads", API_LOCAL, .local = API_UPLOAD_CREATE, .help = "begin an upload to this node"},
+	{"GET", "/uploads/{id}", API_LOCAL, .local = API_UPLOAD_SHOW, .help = "how much of an upload was received"},
+	{"PUT", "/uploads/{id}", API_LOCAL, .local = API_UPLOAD_WRITE, .help = "send the file's bytes from an offset"},
+	{"DELETE", "/uploads/{id}", API_LOCAL, .local = API_UPLOAD_REMOVE, .help = "discard an upload"},
+	{"GET", "/tasks", API_LOCAL, .local = API_TASK_LIST, .help = "your tasks on this node, without their output"},
+	{"GET", "/tasks/{id}", API_LOCAL, .local = API_TASK_SHOW, .help = "a task's state and output"},
+	{"DELETE", "/tasks/{id}", API_LOCAL, .local = API_TASK_REMOVE, .help = "stop a running task, or forget one that has ended"},
+
+	{"GET", "/fields", API_LOCAL, .local = API_FIELDS, .help = "the fields of each kind of object, for view=form"},
+	{"GET", "/activity", API_LOCAL, .local = API_ACTIVITY, .help = "counts of events for each minute of the last hour"},
 	{"GET", "/settings", API_SHOW, LIST, .kind = KIND(SETTINGS), .help = "the settings of the cluster"},
 	{"PATCH", "/settings", API_MODIFY, OP(PUT), .kind = KIND(SETTINGS), .help = "change some settings of the cluster"},
 	{"GET", "/me", API_SELF, .help = "the name and role of the token's key"},
@@ -99,12 +113,13 @@ static const struct api_route kind_routes[] = {
 
 #define KIND_ROUTES_MAX (KIND_MAX * ARRAY_COUNT(kind_routes))
 
-/* Both tables joined; written once. */
-static struct api_route routes[ARRAY_COUNT(single_routes) + KIND_ROUTES_MAX + 1];
+/* Both tables and the tasks; written once. */
+static struct api_route routes[ARRAY_COUNT(single_routes) + KIND_ROUTES_MAX + TASK_KINDS + 1];
 
 static void join_routes(void)
 {
-	static char paths[KIND_ROUTES_MAX][48], helps[KIND_ROUTES_MAX][64];
+	static char paths[KIND_ROUTES_MAX][48], helps[KIND_ROUTES_MAX][64],
+		task_paths[TASK_KINDS][32];
 	size_t count = 0;
 
 	for (const struct kind *kind = NULL; (kind = kind_next(kind)) != NULL;) {
@@ -118,6 +133,12 @@ static void join_routes(void)
 			route.help = helps[count];
 			routes[count++] = route;
 		}
+	}
+	for (size_t i = 0; i < TASK_KINDS; i++) {
+		const struct task_kind *task = task_kind_at(i);
+		snprintf(task_paths[i], sizeof task_paths[0], "/run/%s", task->name);
+		routes[count++] = (struct api_route){"POST", task_paths[i], API_LOCAL,
+			.help = task->help, .local = API_TASK_START, .task = task};
 	}
 	memcpy(routes + count, single_routes, sizeof single_routes);
 }
@@ -137,16 +158,42 @@ bool api_route_is_change(const struct api_route *route)
 	return strcmp(route->method, "GET") != 0;
 }
 
+bool api_route_has_form(const struct api_route *route)
+{
+	const struct kind *kind = kind_of(route->kind);
+
+	return kind != NULL && kind->columns != NULL && route->what != API_REMOVE &&
+	       route->what != API_EXPLAIN;
+}
+
 bool api_route_takes_body(const struct api_route *route)
 {
-	return route->what == API_CREATE || route->what == API_REPLACE ||
+	return route->local == API_UPLOAD_CREATE || route->local == API_TASK_START ||
+	       route->what == API_CREATE || route->what == API_REPLACE ||
 	       route->what == API_MODIFY || (route->what == API_COMMAND && route->field == NULL);
+}
+
+const struct task_member *api_route_members(const struct api_route *route)
+{
+	static const struct task_member upload[] = {
+		{"file", TASK_TEXT, .is_required = true,
+			.help = "the file's name, without a directory"},
+		{"bytes", TASK_NUMBER, .is_required = true, .help = "its size"},
+		{0},
+	};
+
+	if (route->task != NULL)
+		return route->task->members;
+	return route->local == API_UPLOAD_CREATE ? upload : NULL;
 }
 
 enum admin_right api_route_right(const struct api_route *route)
 {
 	if (!api_route_is_change(route))
 		return ADMIN_RIGHT_VIEWER;
+	if (route->what == API_LOCAL)
+		return route->task != NULL && route->task->needs_admin ? ADMIN_RIGHT_ADMIN
+								       : ADMIN_RIGHT_OPERATOR;
 	if (route->op == PXE__COMMAND__OP_PUT || route->op == PXE__COMMAND__OP_REMOVE)
 		return admin_right_of_kind(route->kind);
 	return route->op != PXE__COMMAND__OP__NOT_SET ? admin_right_of_op(route->op)

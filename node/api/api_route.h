@@ -8,6 +8,7 @@
 #define NODE_API_API_ROUTE_H
 
 #include "node/admin/admin_right.h"
+#include "node/task/task_kind.h"
 #include "proto/rule/kind.h"
 
 #include <stdbool.h>
@@ -30,7 +31,22 @@ enum api_what {
 	API_EXPLAIN, /* of a host, by its first hardware address */
 	API_EVENTS,  /* a stream */
 	API_SPEC,
-	API_SELF, /* whose token it is */
+	API_SELF,  /* whose token it is */
+	API_LOCAL, /* served by the API's own threads (api_local.h) */
+};
+
+enum api_local_op {
+	API_LOCAL_NONE,
+	API_FIELDS,
+	API_ACTIVITY,
+	API_UPLOAD_CREATE,
+	API_UPLOAD_SHOW,
+	API_UPLOAD_WRITE,
+	API_UPLOAD_REMOVE,
+	API_TASK_START,
+	API_TASK_LIST,
+	API_TASK_SHOW,
+	API_TASK_REMOVE,
 };
 
 struct api_route {
@@ -43,6 +59,8 @@ struct api_route {
 	const char *fixed; /* other fields, as JSON */
 	const char *part;  /* of the answer, that is given; NULL: all */
 	const char *help;
+	enum api_local_op local;
+	const struct task_kind *task; /* of API_TASK_START */
 };
 
 /* All routes, including those that follow from the kind table; ends with one whose method is NULL. */
@@ -57,7 +75,12 @@ enum api_match api_route_find(const char *method, const char *path,
 void api_route_methods(const char *path, char *ret_text, size_t text_bytes);
 
 bool api_route_is_change(const struct api_route *route);
+/* Whether it accepts view=form (api_form.h). */
+bool api_route_has_form(const struct api_route *route);
+/* Whether its body is a JSON object. */
 bool api_route_takes_body(const struct api_route *route);
+/* The members of the body of a route that is API_LOCAL; NULL if it has no JSON body. */
+const struct task_member *api_route_members(const struct api_route *route);
 /* What admin_right_of() will say of the route's request, known before its body is read. */
 enum admin_right api_route_right(const struct api_route *route);
 

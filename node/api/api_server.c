@@ -215,6 +215,7 @@ static void *run(void *ctx)
 		if (atomic_load(&server->serves_ip6))
 			open_port(server, true, now_ms);
 		api_feed_turn(server->config.feed, now_ms);
+		api_local_turn(server->config.local);
 		api_server_resume_late(server, false);
 		http_connections_expire(&server->connections, now_ms);
 		rest(server);
@@ -227,6 +228,7 @@ static void *run(void *ctx)
 		MHD_stop_daemon(server->listener4.daemon);
 	if (server->listener6.daemon != NULL)
 		MHD_stop_daemon(server->listener6.daemon);
+	api_local_stop(server->config.local);
 	atomic_store(&server->ended, true);
 	return NULL;
 }

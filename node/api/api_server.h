@@ -14,6 +14,7 @@
 #include "node/api/api_desk.h"
 #include "node/api/api_feed.h"
 #include "node/api/api_keys.h"
+#include "node/api/api_local.h"
 #include "node/cert/cert.h"
 
 #include <stdbool.h>
@@ -28,9 +29,10 @@ struct api_server;
 
 struct api_server_config {
 	uint16_t port;
-	struct api_desk *desk; /* borrowed, as the next two */
+	struct api_desk *desk; /* borrowed, as the rest */
 	struct api_feed *feed;
 	struct api_keys *keys;
+	struct api_local *local;
 };
 
 /* Once it has a certificate it opens its port, or tells the log why it cannot and tries again. */

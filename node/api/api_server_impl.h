@@ -69,6 +69,7 @@ struct api_request {
 	struct known_key owner;  /* of the token */
 	enum admin_right needed; /* by the path */
 	struct api_body body;
+	struct upload_writer *upload; /* receives the body instead; or NULL */
 	struct api_call *call;
 	struct api_ask ask;
 	uint64_t due_ms;          /* WRONG: told then */

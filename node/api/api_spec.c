@@ -3,6 +3,7 @@
 #include "node/admin/admin_right.h"
 #include "node/api/api_build.h"
 #include "node/api/api_route.h"
+#include "node/api/api_spec_local.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field.h"
@@ -191,6 +192,7 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 	case API_RELEASE: return done_schema(schemas);
 	case API_EVENTS: return schema_of(&pxe__event__descriptor, schemas);
 	case API_SELF: return schema_of(&pxe__operator__descriptor, schemas);
+	case API_LOCAL: return api_spec_local_response(route);
 	case API_SPEC: break;
 	}
 	return json_pack("{s:s}", "type", "object");
@@ -201,8 +203,11 @@ static json_t *responses(const struct api_route *route, json_t *schemas)
 	const char *type = route->what == API_EVENTS ? "text/event-stream" : "application/json";
 
 	return json_pack("{s:{s:s, s:{s:{s:o}}}, s:{s:s, s:{s:{s:{s:s}}}}}",
-		route->what == API_CREATE ? "201" : "200", "description", route->help, "content",
-		type, "schema", answer_schema(route, schemas), "default", "description",
+		route->what == API_CREATE || route->local == API_UPLOAD_CREATE ? "201"
+		: route->task != NULL                                          ? "202"
+									       : "200",
+		"description", route->help, "content", type, "schema",
+		answer_schema(route, schemas), "default", "description",
 		"an error, with its remedy", "content", "application/json", "schema", "$ref",
 		"#/components/schemas/Error");
 }
@@ -272,6 +277,13 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->what == API_READ || route->what == API_LIST || route->what == API_EXPLAIN ||
 		route->what == API_EVENTS || is_switch)
 		add_query(list, route, schemas);
+	if (api_route_has_form(route))
+		add_parameter(list, "query", "view",
+			json_pack("{s:s, s:[s]}", "type", "string", "enum", "form"),
+			"objects have the fields that /fields lists, instead of this schema");
+	if (route->local == API_UPLOAD_WRITE)
+		add_parameter(list, "query", "offset", json_pack("{s:s}", "type", "integer"),
+			"position of the body in the file, at most `received`; required unless that is 0");
 	if (is_secret && !api_route_takes_body(route))
 		add_parameter(list, "query", "host", text_type(), NULL);
 	if (route->what == API_REMOVE) {
@@ -281,10 +293,11 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->what == API_REPLACE || route->what == API_MODIFY || route->what == API_REMOVE)
 		add_parameter(list, "header", "If-Match", text_type(),
 			"the ETag that you read: refused (412) if the object has changed since");
-	if (route->op != PXE__COMMAND__OP__NOT_SET || is_switch || is_secret)
+	if (route->op != PXE__COMMAND__OP__NOT_SET || is_switch || is_secret ||
+		api_route_members(route) != NULL)
 		add_parameter(list, "header", "Idempotency-Key", text_type(),
 			"unique for each change and repeated in its retries, so that it is "
-			"applied once");
+			"applied once; for tasks and uploads, once on each node");
 	return list;
 }
 
@@ -294,6 +307,8 @@ static json_t *body_schema(const struct api_route *route, json_t *schemas)
 	Pxe__AdminRequest *request;
 	json_t *schema;
 
+	if (route->what == API_LOCAL)
+		return api_spec_local_body(route);
 	if (!api_route_takes_body(route))
 		return NULL;
 	if (route->what != API_COMMAND)
@@ -336,7 +351,9 @@ static json_t *operation(const struct api_route *route, json_t *schemas)
 	if (body != NULL) {
 		json_object_set_new(one, "requestBody",
 			json_pack("{s:b, s:{s:{s:o}}}", "required", 1, "content",
-				"application/json", "schema", body));
+				route->local == API_UPLOAD_WRITE ? "application/octet-stream"
+								 : "application/json",
+				"schema", body));
 	}
 	return one;
 }

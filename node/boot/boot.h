@@ -73,6 +73,8 @@ struct boot_source {
 		void *ctx, const struct boot_client *client, struct model_levels *ret_levels);
 	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
 	uint64_t self;              /* the member that serves; 0: not told */
+	/* Optional: receives the error of a script or configuration that can only print that error. */
+	struct strbuf *problem;
 };
 
 struct model;

@@ -19,6 +19,7 @@ struct boot_script_work *boot_config_new(const struct boot_source *source,
 
 	assert(source != NULL && client != NULL && (base_urls != NULL || base_url_count == 0));
 	work->source = source;
+	work->problem = source->problem;
 	work->client = client;
 	work->base_urls = base_urls;
 	work->base_url_count = base_url_count;
@@ -44,6 +45,7 @@ struct boot_script_work *boot_config_item(
 	if (profile == NULL ? !local : !can_start(profile, own))
 		return NULL;
 	item = mem_dup(work, sizeof *work);
+	item->problem = NULL;
 	item->choice.profile = profile;
 	item->choice.profile_name = profile_name;
 	item->choice.local = local;

@@ -288,7 +288,7 @@ static void put_kernel(const struct boot_script_work *work, struct strbuf *out)
 		put_rounds(round.text, out);
 		put_failure(work, out);
 	} else {
-		put_problem(out, error);
+		put_problem(out, boot_script_fatal(work, error));
 	}
 	free(round.text);
 	free(initrds);
@@ -300,7 +300,7 @@ static void put_own(const struct boot_script_work *work, struct strbuf *out)
 
 	if (boot_vars_render(&work->vars, "grub_script", work->choice.profile->grub_script, &text,
 		    NULL, error, sizeof error) != 0) {
-		put_problem(out, error);
+		put_problem(out, boot_script_fatal(work, error));
 		return;
 	}
 	strbuf_add(out, text);
@@ -436,7 +436,9 @@ static void put_body(struct boot_script_work *work, struct strbuf *out)
 	if (kind != BOOT_CONFIG_PROBLEM && kind != BOOT_CONFIG_LOCAL)
 		put_nodes(work, out);
 	switch (kind) {
-	case BOOT_CONFIG_PROBLEM: put_problem(out, work->choice.problem); break;
+	case BOOT_CONFIG_PROBLEM:
+		put_problem(out, boot_script_fatal(work, work->choice.problem));
+		break;
 	case BOOT_CONFIG_LOCAL:
 		put_say(out, "Booting from the local disk");
 		put_local(out);

@@ -63,7 +63,7 @@ static void put_problem(const struct writer *writer, const char *text)
 {
 	char line[BOOT_CONFIG_ERROR_BYTES + 32];
 
-	snprintf(line, sizeof line, "Network boot: %s", text);
+	snprintf(line, sizeof line, "Network boot: %s", boot_script_fatal(writer->work, text));
 	put_say(writer, line);
 	put_default(writer, "local", PXELINUX_PROBLEM_S);
 	put_local(writer);

@@ -33,6 +33,7 @@ struct boot_script_work {
 	size_t base_url_count;
 	bool by_https;  /* iPXE fetches by HTTPS, and base_urls has only the nodes that serve it */
 	unsigned retry; /* of the claim: those that were, or (configurations) the next; 0: none */
+	struct strbuf *problem; /* source->problem; NULL for an item of a menu */
 	struct boot_choice choice;
 	struct boot_vars vars;
 };
@@ -43,6 +44,8 @@ struct boot_script_work {
 void boot_script_plain(struct strbuf *out, const char *text);
 /* Say what is wrong where the operator stands, and leave the way to the next boot device. */
 void boot_script_problem(struct strbuf *out, const char *text);
+/* Records `text` as the reason why nothing will boot, and returns it. */
+const char *boot_script_fatal(const struct boot_script_work *work, const char *text);
 /* ":start", and the nodes as ${node0}, ${node1}...; then ":tryN" of each; then ":failed" and what
  * follows it. */
 void boot_script_rounds_begin(const struct boot_script_work *script, struct strbuf *out);

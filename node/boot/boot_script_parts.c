@@ -36,6 +36,13 @@ void boot_script_plain(struct strbuf *out, const char *text)
 	}
 }
 
+const char *boot_script_fatal(const struct boot_script_work *work, const char *text)
+{
+	if (work->problem != NULL)
+		strbuf_add(work->problem, text);
+	return text;
+}
+
 void boot_script_problem(struct strbuf *out, const char *text)
 {
 	strbuf_add(out, "# error: ");

@@ -260,6 +260,6 @@ void boot_wimboot_script(const struct boot_script_work *work, struct strbuf *out
 		open_images(plan) && add_files(plan) && check_args(plan))
 		put_plan(plan, out);
 	else
-		boot_script_problem(out, plan->error);
+		boot_script_problem(out, boot_script_fatal(work, plan->error));
 	free(plan);
 }

@@ -2,7 +2,9 @@
 
 #include "node/images/version_list.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
@@ -276,6 +278,22 @@ void content_boot_refuse(
 	if (boot->choice.host != NULL)
 		snprintf(event.host, sizeof event.host, "%s", boot->choice.host->name);
 	post_failure(boot, &event);
+}
+
+void content_boot_post_problem(struct content_boot *boot, const struct content *content)
+{
+	char *problem = boot->source.problem->text;
+	struct event event = {.stage = content->stage, .mac_bytes = content->mac_bytes};
+
+	/* A machine without a profile is not meant to boot from the network. */
+	if (problem != NULL && boot->choice.profile != NULL) {
+		memcpy(event.mac, content->mac, sizeof event.mac);
+		snprintf(event.host, sizeof event.host, "%s", content->host);
+		snprintf(event.text, sizeof event.text, EVENT_TEXT_UNBOOTABLE "%.230s", problem);
+		post_failure(boot, &event);
+	}
+	free(problem);
+	boot->source.problem = NULL;
 }
 
 void content_boot_fail(

@@ -134,6 +134,8 @@ void content_boot_without_once(struct content_boot *boot);
 /* Makes the content CONTENT_REFUSED, and posts an event with the reason. */
 void content_boot_refuse(
 	const struct content_boot *boot, const char *reason, struct content *content);
+/* Posts what boot->source.problem has received, if anything, and frees that text. */
+void content_boot_post_problem(struct content_boot *boot, const struct content *content);
 /* Ends the boot of content->ticket as a failure. */
 void content_boot_fail(
 	const struct content_boot *boot, const char *reason, const struct content *content);

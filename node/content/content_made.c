@@ -8,6 +8,7 @@
 #include "node/content/content_impl.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -190,10 +191,12 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	content_boot_name(&boot, content);
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;
+	boot.source.problem = &(struct strbuf){0};
 	text = unclaimed ? boot_script_unclaimed(&boot.source, &boot.client, boot.retry,
 				   bases.pointers, bases.count)
 			 : boot_script(&boot.source, &boot.client, bases.pointers, bases.count);
 	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
+	content_boot_post_problem(&boot, content);
 	return 0;
 }
 
@@ -360,6 +363,7 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;
 	base_urls(source, &boot, &bases);
+	boot.source.problem = &(struct strbuf){0};
 	if (path->kind == CONTENT_NAME_GRUB) {
 		text = boot_grub_config(
 			&boot.source, &boot.client, bases.pointers, bases.count, retry);
@@ -368,6 +372,7 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 			is_uboot(path, boot.client.arch), retry);
 	}
 	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
+	content_boot_post_problem(&boot, content);
 	return 0;
 }
 

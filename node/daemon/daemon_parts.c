@@ -304,6 +304,8 @@ static int open_api(struct daemon *daemon)
 		.events = daemon->events,
 		.admin = daemon->admin,
 		.vault = daemon->vault,
+		.directory = daemon->directory,
+		.data_dir = daemon->conf.data_dir,
 		.self = daemon->conf.id};
 
 	daemon->api = api_new(&config);

@@ -494,6 +494,26 @@ static bool names_profile(const struct timeline_boot *boot, const Pxe__Event *ev
 	       (event->stage == PXE__BOOT_STAGE__STAGE_KERNEL && !boot->has_script);
 }
 
+/* If its script could only print an error, and no kernel followed, the boot has failed for that
+ * reason. A system that comes up afterwards is the one on the disk. */
+static bool fail_if_unbootable(const struct timeline *timeline, struct timeline_boot *boot)
+{
+	const struct timeline_step *step = timeline_first(timeline, boot), *cause = NULL;
+
+	for (; step != NULL; step = timeline_next(timeline, step))
+		if (is_failure(step->kind) && strncmp(step->text, EVENT_TEXT_UNBOOTABLE,
+						      strlen(EVENT_TEXT_UNBOOTABLE)) == 0)
+			cause = step;
+		else if (step->stage == PXE__BOOT_STAGE__STAGE_KERNEL)
+			cause = NULL;
+	if (cause == NULL)
+		return false;
+	boot->state = PXE__BOOT_STATE__BOOT_FAILED;
+	event_text_clean(
+		cause->text + strlen(EVENT_TEXT_UNBOOTABLE), boot->text, sizeof boot->text);
+	return true;
+}
+
 static void tell_of_state(struct timeline *timeline, struct timeline_boot *boot)
 {
 	if (boot->state == PXE__BOOT_STATE__BOOT_UP ||
@@ -528,6 +548,8 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 		boot->installs = ahead == TIMELINE_INSTALLS;
 	if (!late || is_end(event->kind) || (boot->installs && event->failed)) {
 		follow_state(boot, event);
+		if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP)
+			(void)fail_if_unbootable(timeline, boot);
 		boot->settled = ahead == TIMELINE_SETTLED || ahead == TIMELINE_TO_DISK;
 		if (ahead == TIMELINE_TO_DISK && boot->state == PXE__BOOT_STATE__BOOT_RUNNING) {
 			boot->state = PXE__BOOT_STATE__BOOT_TO_DISK;
@@ -658,7 +680,7 @@ static void stall(struct timeline *timeline, struct timeline_boot *boot,
 	const struct timeline_step *last = boot->last == 0 ? NULL : &timeline->step[boot->last - 1];
 	struct strbuf text = strbuf_resume(boot->text, sizeof boot->text);
 
-	if (last != NULL && is_failure(last->kind)) {
+	if (fail_if_unbootable(timeline, boot) || (last != NULL && is_failure(last->kind))) {
 		boot->state = PXE__BOOT_STATE__BOOT_FAILED;
 	} else {
 		boot->state = PXE__BOOT_STATE__BOOT_STALLED;

@@ -19,6 +19,8 @@ function make(kid) {
 }
 
 function setProp(node, name, value) {
+	if (name === "value" && node === document.activeElement && node.value === value)
+		return; /* the user has typed it: keep the caret and the undo history */
 	if (name.startsWith("on") || name === "value" || name === "checked")
 		node[name] = value === undefined ? null : value;
 	else if (value === undefined || value === null || value === false)

@@ -90,21 +90,30 @@ function reservedIps(host) {
 	return {ip: all.find((ip) => !isIp6(ip)), ip6: all.find(isIp6)};
 }
 
-/* Machines that were seen, and hosts that are declared, as one list: newest first, then by name. */
+/* Machines that were seen, and hosts that are declared, as one list: unknown ones, newest first, then hosts by name. */
 async function readMachines() {
-	const [{machines}, {hosts}, {once}, {profiles}] = await Promise.all([ask("/machines", {answerMs: 20000}), ask("/hosts", {answerMs: 20000}), ask("/boot-once"), ask("/profiles?brief=true")]);
+	const [{machines}, {hosts}] = await Promise.all([ask("/machines", {answerMs: 20000}), ask("/hosts", {answerMs: 20000})]);
 	const hostOf = new Map(hosts.flatMap((host) => host.mac.map((mac) => [mac, host])));
 	const shown = machines.map((machine) => {
 		const host = hostOf.get(machine.mac);
-		return {kind: host ? "host" : "unknown", name: host ? host.name : machine.hostname, mac: machine.mac, ip: machine.ip, ip6: machine.ip6, profile: machine.profile,
+		return {host, kind: host ? "host" : "unknown", name: host ? host.name : machine.hostname, mac: machine.mac, ip: machine.ip, ip6: machine.ip6, profile: machine.profile,
 			arch: machine.has_arch ? archWords(machine.arch) : "", vendor: machine.vendor_class, last_ms: machine.last_ms};
 	});
 	const met = new Set(machines.map((machine) => machine.mac));
 	for (const host of hosts)
 		if (!host.mac.some((mac) => met.has(mac)))
-			shown.push({kind: "host", name: host.name, mac: host.mac[0] || "", ...reservedIps(host), profile: "", arch: "", vendor: "", last_ms: 0});
-	shown.sort((a, b) => b.last_ms - a.last_ms || (a.name < b.name ? -1 : 1));
-	Object.assign(seen, {machines: shown, byMac: new Map(shown.map((one) => [one.mac, one])), once, profiles});
+			shown.push({host, kind: "host", name: host.name, mac: host.mac[0] || "", ...reservedIps(host), profile: "", arch: "", vendor: "", last_ms: 0});
+	shown.sort((a, b) => Boolean(a.host) - Boolean(b.host) || (a.host ? collator.compare(a.name, b.name) : b.last_ms - a.last_ms));
+	Object.assign(seen, {machines: shown, byMac: new Map(shown.map((one) => [one.mac, one])), hosts});
+	const names = new Set(namesOf(hosts));
+	for (const name of selected)
+		if (!names.has(name))
+			selected.delete(name);
+	draw();
+}
+
+async function readOnce() {
+	seen.once = (await ask("/boot-once", {answerMs: 20000})).once;
 	draw();
 }
 
@@ -134,12 +143,13 @@ function gentle(read, leastMs, mostMs) {
 }
 
 const soon = {
-	status: gentle(readStatus, 300, 1000), boots: gentle(readBoots, 700, 10000), machines: gentle(readMachines, 4000, 60000),
-	images: gentle(readImages, 2000, 60000), story: gentle(readStory, 1500, 10000),
+	status: gentle(readStatus, 300, 1000), boots: gentle(readBoots, 700, 10000), machines: gentle(readMachines, 1000, 60000),
+	images: gentle(readImages, 2000, 60000), story: gentle(readStory, 1500, 10000), once: gentle(readOnce, 1000, 10000),
+	objects: gentle(readObjects, 500, 10000), activity: gentle(readActivity, 3000, 10000),
 };
 
 function readAll() {
-	for (const read of [soon.status, soon.boots, soon.machines, soon.images])
+	for (const read of [soon.status, soon.boots, soon.machines, soon.images, soon.once, soon.objects, soon.activity])
 		read();
 }
 
@@ -155,15 +165,18 @@ function onEvent(kind, event) {
 	if (kind === "change") {
 		soon.machines();
 		soon.images();
+		soon.objects();
+		soon.once();
 	}
 	if (kind !== "machine" && kind !== "power")
 		return;
 	soon.boots();
-	if (event.kind === "EVENT_BOOT_ONCE")
-		soon.machines();
+	soon.activity();
+	if (event.kind === "EVENT_BOOT_ONCE" || event.kind === "EVENT_PHONE_HOME")
+		soon.once();
 	if (event.kind === "EVENT_MACHINE_NEW")
 		setTimeout(soon.machines, NOTED_MS);
-	if (panelOf() && panelOf().name === event.mac)
+	if (panelOf() && [event.mac, event.host].includes(panelOf().name))
 		soon.story();
 }
 
@@ -188,13 +201,25 @@ async function begin() {
 	listen(onEvent);
 	setInterval(soon.status, 2000);
 	setInterval(() => !document.hidden && draw(), 1000);
-	setInterval(soon.machines, 60000);
+	setInterval(readAll, 60000);
+	setInterval(() => seen.once.some(isPending) && soon.once(), 5000);
+	resumeTasks().catch(failed);
 	const look = () => seen.status && tryNodes(seen.status).then(draw);
 	setTimeout(look, 1500);
 	setInterval(look, 60000);
 }
 
+function followTab() {
+	const tab = location.hash.slice(1) || "overview";
+	if (TABS.has(tab) && tab !== seen.tab) {
+		Object.assign(seen, {tab, find: "", findIp: ""});
+		scrollTo(0, 0);
+	}
+}
+
 takeToken();
+followTab();
+questionDialog().addEventListener("cancel", guardDraft);
 document.addEventListener("visibilitychange", () => {
 	bootsReadAt = 0;
 	readAll();
@@ -204,11 +229,12 @@ addEventListener("resize", draw);
 addEventListener("hashchange", () => {
 	if (takeToken())
 		location.reload();
+	followTab();
 	draw();
 	readStory();
 });
 addEventListener("keydown", (event) => {
-	if (event.key === "/" && !/INPUT|SELECT/.test(event.target.tagName)) {
+	if (event.key === "/" && !/INPUT|SELECT|TEXTAREA/.test(event.target.tagName)) {
 		event.preventDefault();
 		document.getElementById("find").focus();
 	}

@@ -58,10 +58,10 @@ function readBoot(boot, now) {
 	return {parts: parts.filter((one) => one.to > one.from), moves, slips, end, from, to};
 }
 
-/* A round number of seconds that most of the boots fit in. */
+/* A round number of seconds that the usual boots fit in. One that takes over four times the median is cut off. */
 function scaleOf(tookMs) {
 	const sorted = [...tookMs].sort((a, b) => a - b);
-	const most = (sorted[Math.floor((sorted.length - 1) * 0.95)] || 0) / 1000;
+	const median = sorted[(sorted.length - 1) >> 1], most = (sorted.findLast((ms) => ms <= Math.max(4 * median, 30000)) || 0) / 1000;
 	return [10, 20, 30, 60, 120, 180, 300, 600, 1200, 1800].find((seconds) => seconds >= most) || 3600;
 }
 

@@ -8,7 +8,7 @@ function panelOf() {
 }
 
 function closePanel() {
-	history.replaceState(null, "", location.pathname);
+	history.replaceState(null, "", `#${seen.tab}`);
 	draw();
 }
 
@@ -75,18 +75,18 @@ function drawMachineStory(name) {
 	const machine = (seen.machines || []).find((one) => one.mac === name || one.name === name) || {mac: name, kind: "unknown", name: "", last_ms: 0};
 	const lastMs = lastSeen(machine);
 	const data = story.of === name ? story.data : null;
-	const newest = seen.once.find((one) => one.host === machine.name);
-	const once = newest && ["ONCE_ARMED", "ONCE_CLAIMED"].includes(newest.state) && newest;
+	const newest = onceOfMachine(machine), once = isPending(newest) && newest, lastBoot = data?.boots[0];
 	const isHost = machine.kind === "host", leases = data ? data.leases : [];
 	const lease = leases.find((one) => !isIp6(one.ip)), lease6 = leases.find((one) => isIp6(one.ip));
 	return [
 		h("div.head", {}, h("h2", {id: "panel-title"}, machine.name || machine.mac), h("button", {onclick: closePanel}, "Close")),
+		["BOOT_FAILED", "BOOT_STALLED"].includes(lastBoot?.state) && h("p.caution", {key: "cause"}, `The last boot did not finish: ${lastBoot.text}`),
 		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip], ["IPv6 address", lease6 ? lease6.ip : machine.ip6],
 			["next boot", once && `${once.profile}, once`], ["installation", newest && newest.installation && installationWords(newest)],
 			["firmware", machine.arch], ["vendor class", machine.vendor], ["last seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
-		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", adoptQuestion(machine)), isHost && !once && act("operator", "Boot once…", onceQuestion(machine)),
-			isHost && once && act("operator", "Cancel the one-time boot…", cancelQuestion(machine, once)),
-			[lease, lease6].map((one) => one && one.state === "LEASE_BOUND" && act("operator", `Release ${one.ip}…`, releaseQuestion(one)))),
+		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", () => adoptQuestion(machine)),
+			isHost && kindOf("hosts") && [act("viewer", "Settings…", () => editQuestion(kindOf("hosts"), machine.name)), hostActions([machine.host])],
+			[lease, lease6].map((one) => one && one.state === "LEASE_BOUND" && act("operator", `Release ${one.ip}…`, () => releaseQuestion(one)))),
 		whyNot("operator"),
 		story.error && story.of === name && h("p.bad", {role: "alert"}, story.error),
 		!data && !story.error && h("p.soft", {}, ASKING),
@@ -110,7 +110,7 @@ function drawNodePanel(name) {
 			["behind", node.behind], ["boots in 10 min", node.boots], ["active transfers", node.busy], ["images", `${node.images_held} of ${node.images}`],
 			["fallback addresses", `${node.reserve_free} free of ${node.reserve_held}`], ["disk free", size(node.free_bytes)], ["version", node.version],
 			["this browser", talk.name === name ? "is connected to it" : known.state === "good" ? "can fail over to it" : known.state === "refused" ? "cannot reach it" : "has not tried it"]]),
-		h("div.acts", {}, node.draining ? act("admin", "Undrain…", undrainQuestion(node)) : act("admin", "Drain…", drainQuestion(node))), whyNot("admin")];
+		h("div.acts", {}, node.draining ? act("admin", "Undrain…", () => undrainQuestion(node)) : act("admin", "Drain…", () => drainQuestion(node))), whyNot("admin")];
 }
 
 function drawPanel() {
@@ -120,7 +120,7 @@ function drawPanel() {
 			dialog.close();
 		return;
 	}
-	patch(dialog, [h("div.sheet", {key: location.hash}, panel.kind === "node" ? drawNodePanel(panel.name) : drawMachineStory(panel.name))]);
+	patch(dialog, [h("div.sheet", {key: location.hash}, panel.kind === "node" ? drawNodePanel(panel.name) : drawMachineStory(panel.name), drawWorks())]);
 	if (!dialog.open)
 		dialog.showModal();
 }

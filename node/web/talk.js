@@ -94,32 +94,32 @@ function moveOn(from) {
 	return looking;
 }
 
+/** One request to one node. The body is JSON, or a Blob.
+ * @param {string} base @param {string} path
+ * @param {{method?: string, body?: any, headers?: object, answerMs?: number, onHeaders?: (headers: Headers) => void}} options */
+async function askNode(base, path, {method = "GET", body, headers, answerMs = method === "GET" ? ANSWER_MS : 20000, onHeaders}) {
+	const isJson = body !== undefined && !(body instanceof Blob);
+	const answer = await request(base, path, {method, headers: {...headers, ...(isJson && {"Content-Type": "application/json"})}, body: isJson ? JSON.stringify(body) : body}, answerMs);
+	const text = await answer.text(), read = text ? JSON.parse(text) : null;
+	if (!answer.ok)
+		throw new Refusal(answer.status, read);
+	onHeaders?.(answer.headers);
+	return read;
+}
+
 /* Ask the cluster. A change has an id of its own, so that the next node does not make it twice. */
-async function ask(path, {method = "GET", body, answerMs = ANSWER_MS} = {}) {
-	const headers = {};
-	if (method !== "GET")
-		headers["Idempotency-Key"] = Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join("-");
-	if (body !== undefined)
-		headers["Content-Type"] = "application/json";
-	const options = {method, headers, body: body === undefined ? undefined : JSON.stringify(body)};
+async function ask(path, options = {}) {
+	const headers = {...options.headers, ...(options.method && {"Idempotency-Key": crypto.randomUUID()})};
 	for (let tries = 0; ; tries++) {
 		const base = talk.base;
 		try {
-			const answer = await request(base, path, options, method === "GET" ? answerMs : 20000);
-			const text = await answer.text();
-			const read = text ? JSON.parse(text) : null;
-			if (answer.ok) {
-				talk.lostAt = 0;
-				return read;
-			}
-			const isPassing = answer.status === 503 || answer.status === 504;
-			if (!isPassing || tries >= 3)
-				throw new Refusal(answer.status, read);
-			await sleep(AGAIN_MS);
+			const read = await askNode(base, path, {...options, headers});
+			talk.lostAt = 0;
+			return read;
 		} catch (error) {
-			if (error instanceof Refusal || tries >= 3)
+			if (tries >= 3 || (error instanceof Refusal && ![503, 504].includes(error.status)))
 				throw error;
-			await moveOn(base);
+			await (error instanceof Refusal ? sleep(AGAIN_MS) : moveOn(base));
 		}
 	}
 }

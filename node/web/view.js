@@ -1,11 +1,13 @@
-/* The overview: is all well, the nodes, what boots, the machines. Drawn from `seen`; asks nobody. */
+/* The page's frame, and the overview: health, nodes and boots. Drawn from `seen`; asks nobody. */
 
 const seen = {
 	me: null, /* {name, role} of the token */
 	status: null, statusAt: 0, ahead: 0, /* of the cluster's clock before this one's, ms */
 	boots: new Map(), /* "MAC started" -> boot */
 	machines: null, images: null, versions: [], profiles: [], once: [], byMac: new Map(), heard: new Map(), /* MAC -> newest event of a boot */
-	bootsRead: false,
+	bootsRead: false, hosts: [], minutes: [],
+	kinds: [], objects: {}, /* plural -> objects as forms have them; all kinds but hosts */
+	tab: "overview", group: "",
 	find: "", findIp: "", bootsOf: "all", machinesOf: "all", allBoots: false,
 };
 const BOOTS_FIRST = 12, RECENT_MS = 900000;
@@ -19,19 +21,30 @@ const matches = (...texts) => !seen.find || texts.some((text) => text && (text.t
 
 /* ---- the head */
 
+const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", drawInstallations], ["groups", () => drawObjects("groups")],
+	["subnets", () => ["subnets", "pools"].map(drawObjects)], ["profiles", () => drawObjects("profiles")], ["images", drawImages]]);
+
+function drawTabs() {
+	const level = talk.lostAt ? "bad" : seen.status && judge(seen.status).level, pending = seen.once.filter(isPending).length;
+	return h("nav", {}, [...TABS.keys()].map((tab) => h("a", {href: `#${tab}`, "aria-current": tab === seen.tab && "page"},
+		tab === "overview" && level && h(`span.dot.${level}`, {key: level, title: seen.status && judge(seen.status).text}), capitalised(tab),
+		tab === "installations" && pending > 0 && h("span.tag", {}, pending))));
+}
+
 function drawBar() {
 	const others = seen.status ? seen.status.nodes.length : 0;
 	const silent = talk.lostAt ? `no response since ${clock(talk.lostAt)}` : `as seen by ${talk.name}`;
 	return h("header.bar", {},
 		h("div.who.cut", {}, h("b", {}, seen.status ? seen.status.cluster : "pxecluster"), " ",
 			h(talk.lostAt ? "span.bad" : "span.soft", {}, others ? silent : "")),
-		h("input", {type: "search", id: "find", placeholder: "Find a machine", "aria-label": "Find a machine by name, address, profile", autocomplete: "off", spellcheck: "false",
+		drawTabs(),
+		h("input", {key: seen.tab, type: "search", id: "find", placeholder: "Search  /", "aria-label": "Search", autocomplete: "off", spellcheck: "false",
 			oninput: (event) => {
 				seen.find = event.target.value.trim().toLowerCase();
 				seen.findIp = canonical(seen.find);
 				draw();
 			}}),
-		h("button", {onclick: leave, title: "Forget the token in this tab"}, "Sign out"));
+		h("button", {key: "leave", onclick: leave, title: "Forget the token in this tab"}, "Sign out"));
 }
 
 function serviceWords(status) {
@@ -125,19 +138,18 @@ function imageWhere(version, status) {
 		: h("span.warn", {}, `not on ${list(lacking)}`);
 }
 
-function drawImage(image, status) {
-	const version = seen.versions.find((one) => one.image === image.name && one.digest === (image.current_digest || image.staged_digest));
-	return h("div.top", {key: image.name}, h("span.cut", {}, h("span.name", {}, image.name), version && h("span.tag", {}, size(version.bytes))),
-		version ? image.current_digest ? imageWhere(version, status) : h("span.warn", {}, "not published yet") : h("span.soft", {}, ""));
+function drawImage(image) {
+	const version = versionOf(image);
+	return h("div.top", {key: image.name}, h("span.cut", {}, h("span.name", {}, image.name), version && h("span.tag", {}, size(version.bytes))), imageState(image));
 }
 
 function drawStores(status) {
 	return h("div", {},
 		h("section", {"aria-labelledby": "pools-title"}, h("div.head", {}, h("h2", {id: "pools-title"}, "Address pools")),
-			h("div.gauges", {}, status.pools.length > 0 ? status.pools.map(drawPool) : h("p.soft", {}, "None. To add one: pxectl pool add"))),
+			h("div.gauges", {}, status.pools.length > 0 ? status.pools.map(drawPool) : h("a.link", {href: "#subnets"}, "Add a pool"))),
 		h("section", {"aria-labelledby": "images-title"}, h("div.head", {}, h("h2", {id: "images-title"}, "Images")),
-			h("div.gauges", {}, (seen.images || []).map((image) => drawImage(image, status)),
-				!seen.images ? h("p.soft", {}, ASKING) : seen.images.length === 0 && h("p.soft", {}, "None. To add one: pxectl image push"))));
+			h("div.gauges", {}, (seen.images || []).map(drawImage),
+				!seen.images ? h("p.soft", {}, ASKING) : seen.images.length === 0 && h("a.link", {href: "#images"}, "Add an image"))));
 }
 
 /* ---- boots */
@@ -217,7 +229,7 @@ function drawBoots() {
 		.map((boot) => ({boot, read: reading(boot, now)})).map((row) => ({...row, kind: bootKind(row.read.end)}));
 	const wanted = found.filter((row) => seen.bootsOf === "all" || row.kind === seen.bootsOf);
 	const shown = seen.allBoots ? wanted : wanted.slice(0, BOOTS_FIRST);
-	const seconds = scaleOf(shown.filter((row) => row.kind !== "wrong").map((row) => row.read.to - row.read.from));
+	const seconds = scaleOf(shown.filter((row) => row.kind !== "wrong" && row.read.end !== "disk").map((row) => row.read.to - row.read.from));
 	const steps = isNarrow() ? 2 : 5;
 	return h("section", {"aria-labelledby": "boots-title"},
 		h("div.head", {}, h("h2", {id: "boots-title"}, "Boots"), chips(found, BOOT_KINDS, seen.bootsOf, (kind) => {
@@ -234,44 +246,19 @@ function drawBoots() {
 		}}, seen.allBoots ? "Show the newest only" : `Show all ${wanted.length}`));
 }
 
-/* ---- machines */
-
-const MACHINE_KINDS = [["all", "all"], ["unknown", "unknown"], ["host", "declared"]];
-
-/* The cluster notes it once an hour; boots tell it better. */
-const lastSeen = (machine) => Math.max(machine.last_ms, seen.heard.get(machine.mac) || 0);
-
-function drawMachine(machine, hasIp6) {
-	const lastMs = lastSeen(machine), last = lastMs ? ago(nowMs() - lastMs) : "never";
-	return h("a.row.machine", {key: machine.mac || machine.name, href: linkTo(machine.mac || machine.name)},
-		h("span.cut", {}, machine.kind === "host" ? h("span.name", {}, machine.name) : [h("span.warn", {}, "unknown"), machine.name && h("span.tag", {}, machine.name)]),
-		h("span.mono.cut", {}, machine.mac), h("span.mono.cut", {}, machine.ip), hasIp6 && h("span.mono.cut", {title: machine.ip6}, machine.ip6),
-		h("span.cut", {}, machine.profile || h("span.soft", {}, "–")),
-		h("span.soft.cut", {title: machine.vendor}, machine.arch), h("span.soft.cut", {}, last));
-}
-
-function drawMachines() {
-	const all = seen.machines || [];
-	const found = !seen.find ? all : all.filter((one) => matches(one.name, one.mac, one.ip, one.ip6, one.profile, one.vendor));
-	const shown = seen.machinesOf === "all" ? found : found.filter((one) => one.kind === seen.machinesOf);
-	const hasIp6 = all.some((one) => one.ip6);
-	return h(hasIp6 ? "section.ip6" : "section", {key: `machines${hasIp6}`, "aria-labelledby": "machines-title"},
-		h("div.head", {}, h("h2", {id: "machines-title"}, "Machines"), chips(found, MACHINE_KINDS, seen.machinesOf, (kind) => {
-			seen.machinesOf = kind;
-		})),
-		shown.length === 0 ? h("p.soft", {}, !seen.machines ? ASKING : seen.find ? `Nothing matches "${seen.find}".` : "No machine has been seen yet.") : [
-			h("div.row.machine.heads.less", {"aria-hidden": "true"}, ["machine", "MAC address", "address", ...(hasIp6 ? ["IPv6 address"] : []), "profile", "firmware", "last seen"]
-				.map((text) => h("span", {}, text))),
-			rowsInView("machine-rows", shown, isNarrow() ? 44 : 32, (machine) => drawMachine(machine, hasIp6))]);
-}
-
 /* ---- all of it */
+
+function drawOverview() {
+	const status = seen.status;
+	return seen.find ? [drawBoots(), drawMachines()]
+		: [drawVerdict(status), drawGraphs(), h("div.pair", {}, h("div", {}, drawNodes(status), drawBoots()), drawStores(status))];
+}
 
 function drawAll() {
 	const status = seen.status;
 	if (!status)
 		return [drawBar(), h("p.alone.soft", {role: "status"}, talk.lostAt ? "No node responds. Retrying…" : ASKING)];
-	return [drawBar(), h("main", {}, drawVerdict(status), h("div.pair", {}, h("div", {}, drawNodes(status), drawBoots()), drawStores(status)), drawMachines())];
+	return [drawBar(), h("main", {key: seen.tab}, TABS.get(seen.tab)(), seen.tab !== "overview" && whyNot("operator")), !panelOf() && drawWorks()].filter(Boolean);
 }
 
 let drawing = false;
@@ -283,5 +270,7 @@ function draw() {
 		drawing = false;
 		patch(document.getElementById("page"), talk.token ? drawAll() : drawDoor());
 		drawPanel();
+		if (questionDialog().open)
+			drawQuestion();
 	});
 }

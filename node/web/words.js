@@ -41,6 +41,8 @@ function canonical(text) {
 	}
 }
 
+const capitalised = (text) => text[0].toUpperCase() + text.slice(1);
+
 function list(words) {
 	return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words[words.length - 1]}`;
 }

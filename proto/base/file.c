@@ -4,10 +4,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 static int describe(int result, const char *action, const char *path, char *ret_error, size_t bytes)
@@ -185,4 +187,28 @@ int file_make_directories(const char *path, mode_t parent_mode, mode_t mode)
 			result = -errno;
 	} while (result == 0 && path[end] != '\0');
 	return result;
+}
+
+static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+	(void)st;
+	(void)at;
+	if (kind == FTW_DNR && chmod(path, 0700) != 0)
+		return 0;
+	remove(path);
+	return 0;
+}
+
+void file_remove_tree(const char *path)
+{
+	const int open_max = 16;
+
+	(void)nftw(path, remove_one, open_max, FTW_DEPTH | FTW_PHYS);
+}
+
+uint64_t file_free_bytes(const char *path)
+{
+	struct statvfs fs;
+
+	return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
 }

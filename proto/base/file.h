@@ -42,5 +42,9 @@ int file_sync_directory(const char *path);
 int file_sync_parent(const char *path);
 /* As mkdir -p, and durable. New parents get `parent_mode`; existing directories keep their mode. */
 int file_make_directories(const char *path, mode_t parent_mode, mode_t mode);
+/* As rm -rf; symbolic links are not followed. What cannot be removed stays. */
+void file_remove_tree(const char *path);
+/* Bytes that an unprivileged user may still write to the file system; UINT64_MAX if unknown. */
+uint64_t file_free_bytes(const char *path);
 
 #endif

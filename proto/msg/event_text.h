@@ -20,4 +20,7 @@ char *event_text_line(const Pxe__Event *event, char ret_text[EVENT_TEXT_BYTES]);
  * between characters: names from the wire must not drive a terminal. ret_text may be text. */
 char *event_text_clean(const char *text, char *ret_text, size_t text_bytes);
 
+/* Begins the text of the failure that is posted when a boot script can only print an error. */
+#define EVENT_TEXT_UNBOOTABLE "cannot boot: "
+
 #endif

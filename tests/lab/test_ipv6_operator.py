@@ -188,6 +188,8 @@ def test_the_page_shows_and_finds_ipv6_addresses(lab, node):
     with Browser(client.isolated, client.dir, "--ignore-certificate-errors") as browser:
         browser.look(1280, 900)
         browser.open(f"https://{node.ip}:7443/#token={node.token}")
+        browser.wait("the tabs", "document.querySelector('nav') !== null")
+        browser.js("location.hash = 'machines'")
         browser.wait("both families", f"['10.77.0.50', '{PREFIX6}50', '{LONG}5678'].every((ip) => {rows}?.includes(ip))")
         for width in (1280, 700, 360):
             browser.look(width, 900)

@@ -5,6 +5,7 @@ import signal
 
 import pytest
 from browser import Browser
+from page_user import User
 
 from lab import wait_for
 
@@ -130,21 +131,35 @@ def test_an_operator_adopts_a_machine_and_a_viewer_is_told_why_not(healthy, toke
     node = healthy.nodes[0]
     button = "[...document.querySelectorAll('#panel .acts button')].find((one) => one.innerText.startsWith('Declare'))"
     browser.open(f"https://{node.ip}:7443/#token={tokens['viewer']}")
-    browser.wait("the machines", "document.querySelector('#machine-rows') !== null && seen.me !== null")
+    browser.wait("the machines", "typeof seen !== 'undefined' && seen.machines !== null && seen.me !== null")
     browser.js(f"location.hash = 'machine/{machine.mac}'")
     assert browser.wait("the button", f"{button} !== undefined && [{button}.disabled]") == [True]
     assert "Your token has the viewer role" in browser.js("document.querySelector('#panel').innerText")
 
     browser.open("about:blank")
     browser.open(f"https://{node.ip}:7443/#token={tokens['operator']}")
-    browser.wait("the machines", "document.querySelector('#machine-rows') !== null && seen.me !== null")
+    browser.wait("the machines", "typeof seen !== 'undefined' && seen.machines !== null && seen.me !== null")
     browser.js(f"location.hash = 'machine/{machine.mac}'")
     browser.wait("the button", f"{button} !== undefined && !{button}.disabled")
     browser.js(f"{button}.click()")
-    submit = "const form = document.querySelector('#question form'); form.elements.name.value = {}; form.requestSubmit()"
-    browser.js("{" + submit.format("'no name'") + "}")
+    user = User(browser)
+    user.fill({"name": "no name"})
+    user.click("Declare it")
     browser.wait("the refusal", "document.querySelector('#question [role=alert]') !== null")
-    browser.js("{" + submit.format("'adopted'") + "}")
+    user.fill({"name": "adopted"})
+    user.click("Declare it")
     browser.wait("the host in the panel", "document.querySelector('#panel-title').innerText === 'adopted'")
     assert node.json("host", "show", "adopted")["mac"] == [machine.mac]
     browser.complaints.clear()  # the refusal
+
+
+def test_the_error_of_a_grub_or_pxelinux_configuration_is_a_step_of_the_boot(healthy, bootable, client):
+    node = healthy.nodes[0]
+    node.pxectl("profile", "add", "typo", "--image", "tiny", "--kernel", "vmlinux")
+    node.pxectl("host", "add", "typo", "--mac", client.mac, "--profile", "typo")
+    assert client.udhcpc("-V", "PXEClient:Arch:00007", "-x", "0x5d:0007")
+    for path in ("grub/grub.cfg-", "pxelinux.cfg/"):
+        client.run("curl", "-sf", f"http://{node.ip}/{path}01-{client.mac.replace(':', '-')}")
+    wait_for("both errors", lambda: sum(step["text"].startswith("cannot boot: image tiny has no file vmlinux")
+                                        for one in node.json("boot", "history", "typo")["boots"] for step in one["steps"]) == 2)
+    node.pxectl("host", "remove", "typo", "--force")

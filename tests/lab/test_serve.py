@@ -166,17 +166,20 @@ def test_nothing_remains_when_a_process_is_killed(host, router, linux, victim, c
 @pytest.mark.full
 def test_addresses_are_assigned_only_while_there_is_a_range(lab, host, client, linux):
     data = ("--data", lab.dir / "kept")
-    with serving(host, linux, *data, *RANGE, "--gateway", "10.77.0.1", "--no-menu"):
+    with serving(host, linux, *data, *RANGE, "--gateway", "10.77.0.1", "--no-menu") as server:
         lease = client.udhcpc()
         assert lease["ip"].startswith("10.77.0.10") and lease["router"] == "10.77.0.1"
         assert "/vmlinuz" in script(client, host) and not menu(client, host)
+        server.pxectl("pool", "remove", "lan", "--force", "--yes")
+        server.pxectl("pool", "add", "by-hand", "--subnet", "lan", "--range", "10.77.0.120-10.77.0.129")
+        server.pxectl("profile", "add", "seeded", "--image", "linux", "--kernel", "vmlinuz", "--template", f"answers={host.dir}/serve.err")
     for other, words, code in ((lab.nodes[1], data, 7), (host, (linux, *RANGE), 2)):
         with dnsmasq(other):
             result = refusal(host, *words)
         assert result[0] == code and "already assigns addresses" in result[1], result
     with serving(host, linux, *data, "--range", "none") as server:
         assert "no DHCP server answered on eth0" in server.messages()
-        assert menu(client, host) == ["Local disk", "linux"]
+        assert menu(client, host) == ["Local disk", "linux", "seeded (has answer files: may erase a disk)"]
         assert json.loads(server.pxectl("-o", "json", "status"))["dhcp"] == "proxy"
         assert client.udhcpc("-t", "2") is None
 

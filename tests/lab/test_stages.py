@@ -28,3 +28,7 @@ def test_the_web_page_reads_boots_as_pxectl_top(browser, case):
     boot = case["boot"]
     found = browser.js(f"{READ}({json.dumps(boot)}, {boot['started_ms'] + LATER_MS})")
     assert found == {key: case[key] for key in ("end", "stages", "nodes", "lines")}
+
+
+def test_one_hung_boot_does_not_set_the_scale(browser):
+    assert browser.js("[[], [25000, 600000], [9000, 25000, 28000, 3000000], [500000, 550000]].map(scaleOf)") == [10, 30, 30, 600]

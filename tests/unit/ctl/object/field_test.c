@@ -2,9 +2,9 @@
  * nodes and for people, and what is written reads back. */
 #include "ctl/object/edit.h"
 #include "ctl/object/show_field.h"
-#include "ctl/object/value.h"
 #include "ctl/site/site.h"
 #include "proto/rule/rule.h"
+#include "proto/value/value.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

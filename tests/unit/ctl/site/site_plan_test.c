@@ -1,10 +1,10 @@
 /* A site file beside what the cluster has: what is missing or in the way, what would change, and
  * which addresses are chosen. */
-#include "ctl/object/edit_field.h"
 #include "ctl/object/free_ip.h"
 #include "ctl/site/site_merge.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/value/edit_message.h"
 #include "proto/value/value_diff.h"
 #include "tests/unit/ctl/site/site_kit.h"
 

@@ -10,6 +10,7 @@ struct door {
 	uint16_t port;
 	struct api_keys *keys;
 	struct api_feed *feed;
+	struct api_local *local;
 	struct api_server *server;
 	char first[CERT_PEM_BYTES], second[CERT_PEM_BYTES]; /* authorities */
 	struct caller *last;                                /* is there until all is over */
@@ -53,6 +54,7 @@ static int setup(void **state)
 	door->port = config.port = free_port();
 	door->keys = config.keys = api_keys_new();
 	door->feed = config.feed = api_feed_new(door->keys, 1000);
+	door->local = config.local = api_local_new("/nonexistent", "/nonexistent");
 	door->server = api_server_new(&config);
 	*state = door;
 	return 0;
@@ -67,6 +69,7 @@ static int teardown(void **state)
 	if (door->last != NULL)
 		caller_close(door->last);
 	api_feed_free(door->feed);
+	api_local_free(door->local);
 	api_keys_free(door->keys);
 	free(door);
 	return 0;

@@ -71,6 +71,8 @@ static void open_rig(struct rig *rig, struct node *node)
 		.events = node->events,
 		.admin = node->admin,
 		.vault = rig->with.vault,
+		.directory = "/nonexistent",
+		.data_dir = "/nonexistent",
 		.self = 1});
 }
 

@@ -232,6 +232,25 @@ static void on_told(void *ctx, const struct timeline_boot *boot, const char *nod
 	snprintf(told->node, sizeof told->node, "%s", node);
 }
 
+static void a_script_that_only_prints_an_error_is_the_cause_of_the_failure(void **state)
+{
+	(void)state;
+	for (int loads_kernel = 0; loads_kernel <= 1; loads_kernel++) {
+		struct timeline *timeline = timeline_new();
+		struct told told = {0};
+		tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
+		tell(timeline, 1001, K(HTTP_FAILED), S(SCRIPT), "cannot boot: no file");
+		tell(timeline, 1002, K(SCRIPT), S(SCRIPT), "boot.ipxe");
+		timeline_tick(timeline, 1003 + TIMELINE_EARLY_MS, on_told, &told);
+		assert_string_equal(told.text, "no file");
+		if (loads_kernel)
+			tell(timeline, 80000, K(HTTP_DONE), S(KERNEL), "debian12/vmlinuz");
+		assert_int_equal(tell(timeline, 90000, K(SYSTEM_UP), S(SYSTEM), "")->state,
+			loads_kernel ? PXE__BOOT_STATE__BOOT_UP : PXE__BOOT_STATE__BOOT_FAILED);
+		timeline_free(timeline);
+	}
+}
+
 static void a_boot_that_stands_still_is_told_once_with_where_it_stands(void **state)
 {
 	struct timeline *timeline = timeline_new();
@@ -537,6 +556,7 @@ int main(void)
 		cmocka_unit_test(firmware_that_begins_again_replaces_what_ran),
 		cmocka_unit_test(steps_of_other_nodes_join_in_order_of_time_and_once),
 		cmocka_unit_test(a_system_that_renews_is_no_boot),
+		cmocka_unit_test(a_script_that_only_prints_an_error_is_the_cause_of_the_failure),
 		cmocka_unit_test(a_boot_that_stands_still_is_told_once_with_where_it_stands),
 		cmocka_unit_test(a_transfer_that_failed_and_nothing_after_it_is_a_failed_boot),
 		cmocka_unit_test(old_boots_make_room_and_one_boot_takes_no_more_than_its_steps),

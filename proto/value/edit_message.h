@@ -1,10 +1,10 @@
-/* ctl/object/edit_field.h: the fields of an object as protobuf-c unpacks it, each heap memory of its own,
- * and texts that are read alike wherever they stand. Pure but for messages on ctl->err. */
-#ifndef CTL_OBJECT_EDIT_FIELD_H
-#define CTL_OBJECT_EDIT_FIELD_H
+/* proto/value/edit_message.h: the fields of an object as protobuf-c unpacks it, each heap memory of its own,
+ * and texts that are read alike wherever they stand. Pure. */
+#ifndef PROTO_VALUE_EDIT_MESSAGE_H
+#define PROTO_VALUE_EDIT_MESSAGE_H
 
-#include "ctl/cli/command.h"
 #include "proto/base/ip.h"
+#include "proto/msg/records.pb-c.h"
 
 void edit_set_text(char **field, const char *value);
 void edit_set_bytes(ProtobufCBinaryData *field, const void *data, size_t bytes);
@@ -24,9 +24,6 @@ void *edit_new(const ProtobufCMessageDescriptor *type);
 
 /* "" or "none". */
 bool edit_is_none(const char *text);
-/* A name as the cluster takes it: letters, digits, '-', '_', '.', at most 63. CTL_OK, or CTL_USAGE
- * after telling what is wrong. */
-int edit_check_name(const struct ctl *ctl, const char *noun, const char *name);
 /* Take the next address of "10.20.0.2,10.20.0.3" or "none": 1; 0 at its end; -EINVAL: *text begins
  * with something else. */
 int edit_next_ip(const char **text, ipaddr *ret_ip);

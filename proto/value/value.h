@@ -1,11 +1,11 @@
-/* ctl/object/value.h: values of fields: one reader for each type of proto/rule/field.h.
+/* proto/value/value.h: values of fields: one reader for each type of proto/rule/field.h.
  *
  * Whatever people write - a key of a site file, a cell of a table, an option, KEY=VALUE - becomes
  * a node of YAML first and is read here; proto/value/value_write.h is the other direction.
  * Pure, but that scripts may be files.
  */
-#ifndef CTL_OBJECT_VALUE_H
-#define CTL_OBJECT_VALUE_H
+#ifndef PROTO_VALUE_VALUE_H
+#define PROTO_VALUE_VALUE_H
 
 #include "proto/rule/field.h"
 #include "proto/value/value_write.h"

@@ -1,10 +1,10 @@
 /* What all readers of values share: reporting errors, looking at nodes, clearing fields. */
-#include "ctl/object/value.h"
+#include "proto/value/value.h"
 
-#include "ctl/object/edit_field.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
+#include "proto/value/edit_message.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <stdarg.h>

@@ -1,13 +1,14 @@
-#include "ctl/object/edit_field.h"
+#include "proto/value/edit_message.h"
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/rule.h"
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- memory */
@@ -114,17 +115,6 @@ void *edit_new(const ProtobufCMessageDescriptor *type)
 bool edit_is_none(const char *text)
 {
 	return text[0] == '\0' || strcmp(text, "none") == 0;
-}
-
-int edit_check_name(const struct ctl *ctl, const char *noun, const char *name)
-{
-	if (!rule_is_name(name)) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"'%s' cannot be the name of %s %s: write up to %d letters, digits, '-', '_' "
-			"or '.'",
-			name, noun[0] == 'i' ? "an" : "a", noun, RULE_NAME_MAX);
-	}
-	return CTL_OK;
 }
 
 int edit_next_ip(const char **text, ipaddr *ret_ip)

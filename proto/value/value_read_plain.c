@@ -1,11 +1,11 @@
 /* Values into fields: texts, numbers, addresses, and lists of them. */
-#include "ctl/object/value.h"
+#include "proto/value/value.h"
 
-#include "ctl/object/edit_field.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
+#include "proto/value/edit_message.h"
 #include "proto/value/identity.h"
 #include "proto/wire/dhcp4.h"
 
@@ -421,6 +421,7 @@ static void add_words(struct value_in *in, const struct field *field, const stru
 		word.text = yaml_tree_copy(in->tree, at, length);
 		add_item(in, field, &word);
 		at += length + (at[length] == ',');
+		at += strspn(at, " ");
 	}
 }
 

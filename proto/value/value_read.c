@@ -1,13 +1,13 @@
 /* Reading any value into its field. Maps and nested messages are read here, other values in value_read_plain.c. */
-#include "ctl/object/value.h"
+#include "proto/value/value.h"
 
-#include "ctl/object/edit_field.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/rule/nbp.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template_names.h"
+#include "proto/value/edit_message.h"
 #include "proto/wire/dhcp4_value.h"
 #include "proto/wire/dhcp6_names.h"
 

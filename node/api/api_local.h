@@ -1,0 +1,35 @@
+/* node/api/api_local.h: the paths that the API's threads serve without the event loop: uploads, tasks,
+ * the field table and the last hour's activity. Edge; blocks on the disk, unless stated otherwise.
+ */
+#ifndef NODE_API_API_LOCAL_H
+#define NODE_API_API_LOCAL_H
+
+#include "node/api/api_activity.h"
+#include "node/api/api_call.h"
+#include "node/task/tasks.h"
+#include "node/task/upload.h"
+
+struct api_local {
+	char *uploads; /* their directory */
+	struct tasks *tasks;
+	struct api_activity activity;
+	uint64_t expire_at_ms;
+};
+
+/* These two do not block. The directories are the node's. */
+struct api_local *api_local_new(const char *directory, const char *data_dir);
+void api_local_free(struct api_local *local);
+
+/* Periodic work, on one thread. */
+void api_local_turn(struct api_local *local);
+/* After the last request: stops all tasks. */
+void api_local_stop(struct api_local *local);
+
+/* Sets the answer of a call that came to API_NEXT_LOCAL. `authorization` is the valid header. */
+void api_local_answer(struct api_local *local, struct api_call *call, const char *authorization);
+/* Instead, for API_UPLOAD_WRITE, before its body arrives. NULL: the call's answer is a refusal. */
+struct upload_writer *api_local_upload_begin(
+	const struct api_local *local, struct api_call *call, const uint8_t key[KEYFILE_KEY_BYTES]);
+void api_local_upload_end(struct upload_writer *writer, struct api_answer *answer);
+
+#endif

@@ -1,0 +1,12 @@
+/* node/task/task_limits.h: sizes that uploads and tasks share. */
+#ifndef NODE_TASK_TASK_LIMITS_H
+#define NODE_TASK_TASK_LIMITS_H
+
+#include <stdint.h>
+
+#define TASK_ID_BYTES    33 /* 32 hexadecimal digits and a NUL */
+#define TASK_ERROR_BYTES 400
+/* Uploads and tasks leave this much of the data directory's file system to the node's state. */
+#define TASK_DISK_RESERVE (UINT64_C(1) << 30)
+
+#endif

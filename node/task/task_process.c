@@ -1,0 +1,156 @@
+#include "node/task/task_process.h"
+
+#include "node/task/task_words.h"
+#include "proto/base/array.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define KEY_FD 3
+
+/* The pxectl that was installed or built with this pxed, else the one in PATH. On the heap. */
+static char *find_program(void)
+{
+	static const char *const places[] = {"pxectl", "../bin/pxectl", "../ctl/pxectl"};
+	char own[PATH_MAX] = "";
+	const char *slash =
+		readlink("/proc/self/exe", own, sizeof own - 1) > 0 ? strrchr(own, '/') : NULL;
+
+	for (size_t i = 0; slash != NULL && i < ARRAY_COUNT(places); i++) {
+		char *path = mem_printf("%.*s/%s", (int)(slash - own), own, places[i]);
+		if (access(path, X_OK) == 0)
+			return path;
+		free(path);
+	}
+	return mem_strdup("pxectl");
+}
+
+static struct task_words environment_of(const char *scratch)
+{
+	static const char *const inherited[] = {
+		"PATH", "http_proxy", "https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"};
+	struct task_words words = {0};
+
+	task_words_add(&words, mem_printf("TMPDIR=%s", scratch));
+	task_words_add(&words, mem_printf("XDG_CACHE_HOME=%s", scratch));
+	for (size_t i = 0; i < ARRAY_COUNT(inherited); i++) {
+		const char *value = getenv(inherited[i]);
+		if (value != NULL)
+			task_words_add(&words, mem_printf("%s=%s", inherited[i], value));
+	}
+	return words;
+}
+
+static int spawn(struct task_process *process, char *const *args, int key_fd, const char *directory,
+	const char *scratch)
+{
+	struct task_words environment = environment_of(scratch);
+	char *program = find_program();
+	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attributes;
+	sigset_t signals;
+	int err;
+
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+	posix_spawn_file_actions_adddup2(&actions, process->output, STDOUT_FILENO);
+	posix_spawn_file_actions_adddup2(&actions, process->messages, STDERR_FILENO);
+	posix_spawn_file_actions_adddup2(&actions, key_fd, KEY_FD);
+	posix_spawn_file_actions_addclosefrom_np(&actions, KEY_FD + 1);
+	posix_spawn_file_actions_addchdir_np(&actions, directory);
+	posix_spawnattr_init(&attributes);
+	sigemptyset(&signals);
+	posix_spawnattr_setsigmask(&attributes, &signals);
+	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+	(void)prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0); /* of this thread */
+	err = -posix_spawnp(&process->pid, program, &actions, &attributes, args, environment.word);
+	posix_spawnattr_destroy(&attributes);
+	posix_spawn_file_actions_destroy(&actions);
+	task_words_fini(&environment);
+	free(program);
+	return err;
+}
+
+static int write_key(int fd, const struct keyfile *key)
+{
+	char text[KEYFILE_TEXT_MAX];
+	int bytes = keyfile_format(key, true, text, sizeof text);
+	int err = bytes < 0 ? bytes : file_write_all(fd, text, (size_t)bytes);
+
+	explicit_bzero(text, sizeof text);
+	return err;
+}
+
+int task_process_start(char *const *args, const struct keyfile *key, const char *directory,
+	const char *scratch, struct task_process *ret_process)
+{
+	struct task_process process = {.output = memfd_create("output", MFD_CLOEXEC),
+		.messages = memfd_create("messages", MFD_CLOEXEC)};
+	int key_fd = memfd_create("key", MFD_CLOEXEC);
+	int err = process.output < 0 || process.messages < 0 || key_fd < 0 ? -EMFILE
+									   : write_key(key_fd, key);
+
+	if (err == 0)
+		err = spawn(&process, args, key_fd, directory, scratch);
+	if (key_fd >= 0)
+		close(key_fd);
+	if (err == 0)
+		*ret_process = process;
+	else
+		task_process_fini(&process);
+	return err;
+}
+
+void task_process_poll(struct task_process *process)
+{
+	int status;
+
+	if (process->pid == 0 || waitpid(process->pid, &status, WNOHANG) <= 0)
+		return;
+	process->pid = 0;
+	process->code = WIFEXITED(status) ? WEXITSTATUS(status) : TASK_PROCESS_KILLED;
+	if (!WIFEXITED(status))
+		dprintf(process->messages,
+			"ended by signal %d; the changes made until then remain\n",
+			WTERMSIG(status));
+}
+
+void task_process_kill(const struct task_process *process, const char *why)
+{
+	if (process->pid != 0 && kill(process->pid, SIGKILL) == 0)
+		dprintf(process->messages, "%s\n", why);
+}
+
+char *task_process_text(int fd)
+{
+	static const char note[] = "(the beginning is omitted)\n";
+	struct stat st;
+	uint64_t total = fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
+	size_t bytes = total < TASK_PROCESS_TEXT_MAX ? (size_t)total : TASK_PROCESS_TEXT_MAX;
+	char *text = mem_calloc(bytes + sizeof note, 1);
+
+	(void)file_read_at(fd, total - bytes, bytes < total ? stpcpy(text, note) : text, bytes);
+	return text;
+}
+
+void task_process_fini(struct task_process *process)
+{
+	while (process->pid != 0 && waitpid(process->pid, NULL, 0) < 0 && errno == EINTR) {
+	}
+	if (process->output >= 0)
+		close(process->output);
+	if (process->messages >= 0)
+		close(process->messages);
+}

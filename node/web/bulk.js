@@ -1,0 +1,136 @@
+/* Actions on many hosts: reinstalling, power, changes, removal and import. A question acts on exactly the hosts that it lists. */
+
+/** An installer that reports its result, or any profile with answer files.
+ * @param {string} name */
+const mayErase = (name) => seen.profiles.some((profile) => profile.name === name && (profile.ends === "report" || profile.templates));
+
+/** For profiles that are booted every time.
+ * @param {string[]} profiles */
+const drawUsualWarning = (...profiles) => [...new Set(profiles)].filter(mayErase).map((profile) =>
+	h("p.caution", {}, `${profile} may erase a disk at every network boot. To install once, use Reinstall instead.`));
+
+/** @param {Values[]} hosts */
+const namesOf = (hosts) => hosts.map((host) => host.name);
+/** @param {Values[]} hosts */
+const hostWords = (hosts) => (hosts.length === 1 ? hosts[0].name : count(hosts.length, "host"));
+
+/** @param {Values[]} hosts @param {(host: Values) => string} remark */
+function drawTargets(hosts, remark = () => "") {
+	const width = Math.max(...hosts.map((host) => host.name.length));
+	return h("pre.targets", {tabindex: "0"}, hosts.map((host) => `${host.name.padEnd(width)}  ${host.mac[0] || ""}  ${remark(host)}`).join("\n"));
+}
+
+/** @param {Values} host */
+const diskOf = (host) => host.vars.find((/** @type {Values} */ one) => one.name === "disk")?.value;
+
+/** Which groups and subnet apply is known only when a machine boots, so all that name a disk are listed.
+ * @param {string} profile @param {Values} settings */
+function drawInheritedDisks(profile, settings) {
+	const scopes = ["group", "subnet", "profile"].flatMap((noun) => seen.objects[`${noun}s`]
+		.filter((/** @type {Values} */ one) => one.vars?.disk && (noun !== "profile" || one.name === profile))
+		.map((/** @type {Values} */ one) => `${one.vars.disk} for ${noun} ${one.name}`)).concat(diskOf(settings) ? [`${diskOf(settings)} for the cluster`] : []);
+	return h("p", {}, scopes.length > 0 ? `The inherited disk is ${list(scopes)}.` : "Neither a group, a subnet, this profile nor the cluster names a disk.");
+}
+
+/** @param {Values[]} hosts @returns {Promise<Question>} */
+async function reinstallQuestion(hosts) {
+	const [settings] = await Promise.all([ask("/settings"), readObjects()]);
+	const manual = hosts.filter((host) => !host.bmc);
+	/** @type {Field[]} */
+	const fields = [{name: "profile", shape: "text", required: true, options: profileOptions("choose…")},
+		manual.length === 0 && {name: "cycle", label: "Power-cycle now", shape: "flag", help: "10 at a time; running systems are not shut down first"}].filter(Boolean);
+	return {
+		title: `Reinstall ${hostWords(hosts)}`, danger: true, fields,
+		text: `The next network boot uses this profile, once.${manual.length > 0 ? ` No BMC is set for ${hostWords(manual)}, so you must restart the machines yourself.` : ""}`,
+		yes: ({profile}) => `${mayErase(profile) ? "Erase and install" : "Boot once:"} ${hostWords(hosts)}`,
+		body: (draft) => [drawFields(fields, draft), draft.profile && (mayErase(draft.profile)
+			? h("p.caution", {}, "The installation erases a disk of each of these machines. The shipped recipes use the disk that the variable disk names, or else the only one.")
+			: h("p.soft", {}, `${draft.profile} has no answer file here. Whether it erases a disk depends on the system that it boots.`)),
+		drawTargets(hosts, (host) => (!mayErase(draft.profile) ? "" : diskOf(host) ? `disk=${diskOf(host)}` : "inherited disk")),
+		mayErase(draft.profile) && !hosts.every(diskOf) && drawInheritedDisks(draft.profile, settings)],
+		run: async ({profile, cycle}) => inBackground({title: `${cycle ? "Arm and restart" : "Arm"} ${hostWords(hosts)} for ${profile}`},
+			(work) => runTask("boot-once", {hosts: namesOf(hosts), profile, power_cycle: Boolean(cycle)}, work)),
+	};
+}
+
+/** @param {Values[]} hosts @returns {Question} */
+function powerQuestion(hosts) {
+	/** @type {Field[]} */
+	const fields = [{name: "action", shape: "text", required: true, options: [["", "choose…"], ["on", "power on"], ["off", "power off"], ["cycle", "power cycle"]]}];
+	const remark = (/** @type {Values} */ host) => [!host.bmc && "no BMC", isPending(onceOf(host.name)) && `armed for ${onceOf(host.name).profile}`].filter(Boolean).join(", ");
+	return {
+		title: `Power of ${hostWords(hosts)}`, text: "Running systems are not shut down first. A machine without a BMC can only be powered on, by Wake-on-LAN.",
+		danger: true, fields, yes: ({action}) => `Power ${action} ${hostWords(hosts)}`, body: (draft) => [drawFields(fields, draft), drawTargets(hosts, remark)],
+		run: async ({action}) => inBackground({title: `Power ${action} ${hostWords(hosts)}`}, (work) => runTask(`power-${action}`, {hosts: namesOf(hosts)}, work)),
+	};
+}
+
+/** @param {Values[]} hosts @returns {Question} */
+function changeQuestion(hosts) {
+	/** @type {Field[]} */
+	const fields = [{name: "profile", shape: "text", options: [...profileOptions("keep"), ["none", "inherit from groups and subnet"]]},
+		{name: "groups", shape: "list", help: "replaces the groups that they name; none removes all"},
+		{name: "more_args", label: LABELS["args+"], shape: "text", help: "none removes them"}, {name: "vars", shape: "map", help: "an empty value removes the variable"}];
+	return {
+		title: `Change ${hostWords(hosts)}`, text: "Empty fields are left as they are. Either all hosts are changed, or none.", yes: `Change ${hostWords(hosts)}`, fields,
+		body: (draft) => [drawFields(fields, draft), drawUsualWarning(draft.profile), drawTargets(hosts)],
+		run: async (values) => {
+			if (Object.keys(values).length === 0)
+				return "Nothing was changed.";
+			addWork({...await runTask("host-set", {hosts: namesOf(hosts), ...values}), title: `Change ${hostWords(hosts)}`, state: "done"});
+			return "";
+		},
+	};
+}
+
+/** @param {string} kind of task @param {string} title @param {string} text @param {Values[]} hosts @returns {Question} */
+const hostsQuestion = (kind, title, text, hosts) => ({title, text, yes: title, danger: true, body: () => drawTargets(hosts),
+	run: async () => inBackground({title}, (work) => runTask(kind, {hosts: namesOf(hosts)}, work))});
+
+/** @param {Values[]} hosts */
+function hostActions(hosts) {
+	const armed = hosts.filter((host) => isPending(onceOf(host.name)));
+	return [act("operator", "Reinstall…", () => reinstallQuestion(hosts)), act("operator", "Power…", () => powerQuestion(hosts)),
+		armed.length > 0 && act("operator", "Cancel one-time boot…", () => hostsQuestion("boot-cancel", `Cancel the one-time boot of ${hostWords(armed)}`,
+			"The next boot uses the usual profile. A boot in progress continues.", armed))];
+}
+
+/** @param {Values[]} hosts */
+const bulkActions = (hosts) => [hostActions(hosts), act("operator", "Change…", () => changeQuestion(hosts)),
+	act("operator", "Remove…", () => hostsQuestion("host-remove", `Remove ${hostWords(hosts)}`,
+		"Their names, reservations and settings are lost, even if the machines are running. They then boot like unknown machines.", hosts))];
+
+/* ---- import */
+
+/** @param {string} output of the preview */
+function drawChanges(output) {
+	const lines = output.split("\n");
+	return [["~", "warn"], ["+", "good"]].map(([sign, level]) => {
+		const text = lines.filter((line) => line.startsWith(sign)).join("\n");
+		return text && h(`pre.targets.${level}`, {tabindex: "0"}, text);
+	});
+}
+
+/** The import fails if the configuration has changed since this preview.
+ * @param {File} file @returns {Promise<Question>} */
+async function previewQuestion(file) {
+	const work = {title: "", base: talk.base}, upload = await sendFile(work, file);
+	const {output, messages} = await runTask("host-import", {upload, preview: true}, work);
+	const [, sum, revision] = /^(.*?)(?:; nothing was done)? \(revision (\d+)\)$/.exec(output.trimEnd().split("\n").pop());
+	const changes = [drawUsualWarning(...Array.from(output.matchAll(/ boot(?:: .* ->)? ([\w.-]+)/g), (found) => found[1])), drawChanges(output)];
+	return {
+		title: `Import ${file.name}`, text: `Preview: ${sum}.`, wide: true, yes: sum.startsWith("0 changes") ? "" : "Apply",
+		body: () => [messages && h("pre.targets", {tabindex: "0"}, messages), changes], buttons: act("operator", "Preview again", () => previewQuestion(file), ".apart"),
+		run: async () => {
+			await runTask("host-import", {upload, if_revision: Number(revision)}, work);
+			return `Imported ${file.name}: ${sum}.`;
+		},
+	};
+}
+
+/** @returns {Question} */
+const importQuestion = () => ({
+	title: "Import hosts", yes: "Preview", wide: true, fields: [{name: "file", shape: "file", syntax: ".csv,.tsv", required: true}],
+	text: "A CSV table with a header such as name, mac, ip, groups, bmc. Existing hosts keep the settings that have no column. No host is removed.",
+	run: ({file}) => previewQuestion(file),
+});

@@ -1,0 +1,138 @@
+/* Form controls for the rows of /fields. Each shape of value has one control, so a new field needs no code here.
+ *
+ * The controls edit a draft: lists are text with an item on each line, and maps are arrays of pairs.
+ */
+
+/**
+ * @typedef {object} Field
+ * @property {string} name
+ * @property {string} shape as in /fields; or file, or lines (text that may have several)
+ * @property {string} [member] its name in errors
+ * @property {string} [label]
+ * @property {string} [help]
+ * @property {string} [syntax]
+ * @property {string} [default]
+ * @property {boolean} [required]
+ * @property {string[][]} [options] values and their labels
+ * @property {Field[]} [fields]
+ */
+/** @typedef {Record<string, any>} Values */
+
+/** @param {Field[]} fields @param {Values} values @returns {Values} */
+function draftOf(fields, values = {}) {
+	return Object.fromEntries(fields.map(({name, shape, fields: inner}) => {
+		const value = values[name];
+		switch (shape) {
+		case "record": return [name, draftOf(inner, value)];
+		case "records": return [name, (value || []).map((/** @type {Values} */ item) => draftOf(inner, item))];
+		case "map": case "scripts": return [name, Object.entries(value || {})];
+		case "list": return [name, (value || []).join("\n")];
+		default: return [name, value || ""];
+		}
+	}));
+}
+
+/** Null if it is not set.
+ * @param {Field} field @param {any} draft */
+function valueOfDraft(field, draft) {
+	const unlessEmpty = (/** @type {any} */ value) => (Object.keys(value).length > 0 ? value : null);
+	switch (field.shape) {
+	case "record": return unlessEmpty(valuesOf(field.fields, draft));
+	case "records": return unlessEmpty(draft.map((/** @type {Values} */ item) => valuesOf(field.fields, item)));
+	case "map": case "scripts": return unlessEmpty(mapOfPairs(field, draft));
+	case "list": return unlessEmpty(String(draft).split("\n").map((line) => line.trim()).filter(Boolean));
+	case "script": case "file": return draft || null;
+	default: return draft.trim() || null;
+	}
+}
+
+/** @param {Field} field @param {string[][]} rows */
+function mapOfPairs(field, rows) {
+	const filled = rows.map(([name, text]) => [name.trim(), text]).filter(([name, text]) => name || text);
+	const bad = filled.find(([name], i) => !name || filled.findIndex(([other]) => other === name) !== i);
+	if (bad)
+		throw new Refusal(400, {error: `${labelOf(field)}: ${bad[0] ? `${bad[0]} is listed twice` : "a value has no name"}`});
+	return Object.fromEntries(filled);
+}
+
+/** The fields that are set.
+ * @param {Field[]} fields @param {Values} draft @returns {Values} */
+const valuesOf = (fields, draft) => Object.fromEntries(fields.map((field) => [field.name, valueOfDraft(field, draft[field.name])]).filter(([, value]) => value !== null));
+
+/** @type {Record<string, string>} */
+const LABELS = {"args": "Kernel arguments", "args+": "More kernel arguments", "nbp": "Boot loaders", "vars": "Variables", "cidr": "Network", "options": "DHCP options",
+	"profiles": "Profile by architecture", "mac": "MAC addresses", "ip": "Reserved addresses", "dhcpv6": "DHCPv6", "own_ipxe": "Own iPXE"};
+
+/** @param {Field} field */
+const labelOf = (field) => field.label || LABELS[field.name] ||
+	field.name.replaceAll("_", " ").replace(/\b(bmc|dhcp|dns|grub|https|id|iso|mtu|ntp|pxelinux|uki|uuid)\b|^./g, (text) => text.toUpperCase());
+
+/** The help is that of pxectl's options. In a form, one clears a value by deleting it.
+ * @param {Field} field */
+const helpOf = (field) => (field.shape === "record" ? field.help?.split(":")[0] : field.help)
+	?.replace(/[;,] or (none|default)$|; \w+=(none)? removes it|, replacing the current list|; may be given several times for one machine/g, "").replaceAll("--", "");
+
+/** @param {Field} field @returns {string[][] | undefined} */
+function optionsOf(field) {
+	if (field.shape === "toggle")
+		return [["", field.default ? `default (${field.default})` : "not set"], ["true", "yes"], ["false", "no"]];
+	return field.shape === "word" ? field.syntax.split("|").map((word, i) => [i > 0 ? word : "", word]) : field.options;
+}
+
+/** Names that a field may refer to.
+ * @param {Field} field @returns {string[]} */
+function suggestionsOf({name}) {
+	if (name === "profile")
+		return profileOptions().map(([value]) => value);
+	return ((name === "image" ? seen.images : seen.objects[`${name}s`]) || []).map((/** @type {Values} */ object) => object.name);
+}
+
+/** @param {Field} field @param {any} draft @param {string} path @param {object} more attributes */
+function drawControl(field, draft, path, more) {
+	const value = draft[field.name], options = optionsOf(field);
+	const props = {name: path, required: field.required, spellcheck: "false", autocomplete: "off", autocapitalize: "off", ...more, oninput: redrawing(({target}) => {
+		draft[field.name] = field.shape === "flag" ? (target.checked ? "true" : "") : field.shape === "file" ? target.files[0] : target.value;
+	})};
+	if (options)
+		return h("select", props, options.map(([one, text]) => h("option", {key: one, value: one, selected: one === value}, text)));
+	if (field.shape === "flag")
+		return h("input", {...props, type: "checkbox", checked: Boolean(value)});
+	if (field.shape === "file")
+		return h("input", {...props, type: "file", accept: field.syntax});
+	if (field.shape !== "text") {
+		return h(field.shape === "script" ? "textarea.mono" : "textarea", {placeholder: field.shape === "list" ? "one per line" : field.default, ...props, value,
+			rows: Math.min(14, Math.max(field.shape === "script" ? 3 : 1, value.split("\n").length))});
+	}
+	const names = suggestionsOf(field);
+	return [h("input", {placeholder: field.default, ...props, value, list: names.length > 0 && `${path}-names`}),
+		h("datalist", {id: `${path}-names`}, names.map((name) => h("option", {value: name})))];
+}
+
+/** The rows of a map, or of a list of records.
+ * @param {Field} field @param {any[]} rows @param {string} path */
+function drawEntries(field, rows, path) {
+	const drawPair = (/** @type {string[]} */ pair, /** @type {string} */ at) => ["name", "value"].map((part, i) =>
+		drawControl({name: String(i), shape: i === 0 ? "text" : field.shape === "scripts" ? "script" : "lines"}, pair, `${at}${part}`, {"aria-label": part, "placeholder": part}));
+	return [rows.map((row, i) => h(`div.entry.${field.shape}`, {key: `${i} of ${rows.length}`},
+		field.fields ? drawFields(field.fields, row, `${path}.${i}.`) : drawPair(row, `${path}.${i}.`),
+		h("button.plain", {type: "button", onclick: redrawing(() => rows.splice(i, 1))}, "Remove"))),
+	h("button.plain", {key: "add", type: "button", name: `${path}.add`, onclick: () => {
+		rows.push(field.fields ? draftOf(field.fields) : ["", ""]);
+		drawQuestion();
+		/** @type {HTMLElement} */ (document.querySelector(`[name^="${path}.${rows.length - 1}."]`)).focus();
+	}}, "+ Add")];
+}
+
+/** @param {Field[]} fields @param {Values} draft @param {string} prefix of the controls' names @returns {VNode[]} */
+function drawFields(fields, draft, prefix = "") {
+	return fields.map((field) => {
+		const path = prefix + field.name, flaw = !prefix && question.flaws.find((/** @type {Values} */ one) => one.field === (field.member || field.name));
+		const note = flaw ? h("small.bad", {}, flaw.error) : h("small.soft", {}, helpOf(field));
+		if (["record", "records", "map", "scripts"].includes(field.shape)) {
+			return h("fieldset", {key: path}, h("legend", {}, labelOf(field)), note,
+				field.shape === "record" ? h("div.fields", {}, drawFields(field.fields, draft[field.name], `${path}.`)) : drawEntries(field, draft[field.name], path));
+		}
+		const control = drawControl(field, draft, path, {"aria-invalid": flaw && "true"});
+		return h(`label.${field.shape}`, {key: path}, field.shape === "flag" ? [control, labelOf(field)] : [h("span", {}, labelOf(field)), control], note);
+	});
+}

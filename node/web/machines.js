@@ -1,0 +1,111 @@
+/* The table of seen and declared machines with its selection, and the progress of one-time boots. */
+
+/** Names of hosts.
+ * @type {Set<string>} */
+const selected = new Set();
+const ONCE_LEVEL = {ONCE_ARMED: "warn", ONCE_CLAIMED: "busy", ONCE_DONE: "good", ONCE_FAILED: "bad"};
+const INSTALLATIONS_SHOWN_MS = 86400000;
+
+/** @param {string} host @returns {Values | undefined} */
+const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filter((once) => once.state in ONCE_LEVEL).map((once) => [once.host, once]))).get(host);
+/** @param {Values | undefined} once */
+const isPending = (once) => ["ONCE_ARMED", "ONCE_CLAIMED"].includes(once?.state);
+/** @param {Values} once @returns {string} */
+const onceWord = (once) => (once.installation ? INSTALLATION_STATES : {...INSTALLATION_STATES, ONCE_CLAIMED: "booting", ONCE_DONE: "booted"})[once.state];
+/** @param {Values} once */
+const drawOnceState = (once) => h(`span.pill.${ONCE_LEVEL[once.state]}`, {}, onceWord(once));
+/** @param {Values} machine */
+const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
+
+/** The cluster records it once an hour; boots are more exact.
+ * @param {Values} machine */
+const lastSeen = (machine) => Math.max(machine.last_ms, seen.heard.get(machine.mac) || 0);
+
+/** @param {string[]} names @param {string} label */
+function drawSelector(names, label) {
+	const checked = names.length > 0 && names.every((name) => selected.has(name));
+	return h("input", {"type": "checkbox", "aria-label": label, checked, "disabled": names.length === 0,
+		"onchange": redrawing(({target}) => names.forEach((name) => (target.checked ? selected.add(name) : selected.delete(name))))});
+}
+
+/** @param {Values[]} rows @returns {Column[]} */
+function machineColumns(rows) {
+	const names = memo("names", [rows], () => rows.filter((row) => row.host).map((row) => row.name));
+	const hasIp6 = memo("ip6", [seen.machines], () => seen.machines.some((/** @type {Values} */ one) => one.ip6)), more = hasIp6 ? 300 : 0;
+	/** @type {Column[]} */
+	const columns = [
+		{title: "Select", width: "26px", value: () => "", head: drawSelector(names, "select all listed hosts"), cell: (row) => row.host && drawSelector([row.name], `select ${row.name}`)},
+		{title: "Machine", width: "minmax(0, 1.3fr)", value: (row) => row.name, cell: (row) => h("a", {href: linkTo(row.mac || row.name), title: row.name},
+			row.host ? h("span.name", {}, row.name) : [h("span.warn", {}, "unknown"), h("span.tag", {}, row.name || (isNarrow() && row.mac))])},
+		{title: "One-time boot", width: "105px", value: (row) => onceOfMachine(row)?.state, cell: (row) => onceOfMachine(row) && drawOnceState(onceOfMachine(row))},
+		{title: "MAC address", width: "140px", from: 641, value: (row) => parseInt(row.mac.replaceAll(":", ""), 16), cell: (row) => h("span.mono", {}, row.mac)},
+		{title: "Address", width: "120px", from: 480, value: (row) => row.ip, cell: (row) => h("span.mono", {}, row.ip)},
+		hasIp6 && {title: "IPv6 address", width: "300px", from: 950, value: (row) => row.ip6, cell: (row) => h("span.mono", {}, row.ip6)},
+		{title: "Groups", from: 780 + more, value: (row) => row.host?.groups.join(", ")},
+		{title: "Profile", from: 880 + more, value: (row) => row.host?.profile},
+		{title: "Last booted", from: 1100 + more, value: (row) => row.profile},
+		{title: "Firmware", width: "90px", from: 1200 + more, value: (row) => row.arch},
+		{title: "Last seen", width: "90px", from: 970 + more, value: lastSeen, cell: (row) => h("span.soft", {}, lastSeen(row) ? ago(nowMs() - lastSeen(row)) : "never")},
+	];
+	return columns.filter(Boolean);
+}
+
+function drawGroupFilter() {
+	const groups = memo("groups", [seen.hosts, seen.group], () =>
+		[...new Set([seen.group, ...seen.hosts.flatMap((host) => host.groups)])].filter(Boolean).sort(collator.compare));
+	return groups.length > 0 && h("select", {"key": "group", "name": "group", "aria-label": "group", "oninput": redrawing(({target}) => {
+		seen.group = target.value;
+	})}, ["", ...groups].map((name) => h("option", {key: name, value: name, selected: name === seen.group}, name || "all groups")));
+}
+
+/** @param {Values[]} rows that are listed */
+function drawSelection(rows) {
+	const hosts = selected.size > 0 ? seen.hosts.filter((host) => selected.has(host.name)) : [];
+	if (hosts.length === 0)
+		return h("div.selection.soft", {key: "none"}, "Select hosts to reinstall, power or change them.");
+	const listed = memo("listed", [rows], () => new Set(rows.map((row) => row.host))), hidden = hosts.filter((host) => !listed.has(host)).length;
+	return h("div.selection.acts", {key: "selection"}, h("b", {}, `${count(hosts.length, "host")} selected`), hidden > 0 && h("span.warn", {key: "hidden"}, `${hidden} not listed`),
+		bulkActions(hosts), h("button.plain", {key: "clear", onclick: redrawing(() => selected.clear())}, "Clear"));
+}
+
+function drawMachines() {
+	const found = memo("found machines", [seen.machines, seen.once, seen.find, seen.group], () => (seen.machines || []).filter((/** @type {Values} */ one) =>
+		(!seen.group || one.host?.groups.includes(seen.group)) &&
+		matches(one.name, one.mac, one.ip, one.ip6, one.profile, one.vendor, one.host?.profile, onceOfMachine(one) && onceWord(onceOfMachine(one)), ...(one.host?.groups || []))));
+	const rows = memo("machines of kind", [found, seen.machinesOf], () => found.filter((/** @type {Values} */ one) => ["all", one.kind].includes(seen.machinesOf)));
+	const kinds = chips(found, [["all", "all"], ["unknown", "unknown"], ["host", "declared"]], seen.machinesOf, (/** @type {string} */ kind) => {
+		seen.machinesOf = kind;
+	});
+	return drawSection("Machines", [kinds, drawGroupFilter()],
+		[act("operator", "Import CSV", importQuestion), kindOf("hosts") && act("operator", "Add a host", () => addQuestion(kindOf("hosts")), ".main")], drawSelection(rows),
+		rows.length > 0 ? drawTable("machine-rows", machineColumns(rows), rows, (row) => row.mac || row.name)
+			: drawEmpty(seen.machines, "No machine has been seen yet. Switch one on, add a host, or import a table."));
+}
+
+/* ---- installations */
+
+/** @param {Values} once */
+const onceSince = (once) => Math.max(once.armed_ms, once.claimed_ms, once.ended_ms);
+
+/** @type {Column[]} */
+const ONCE_COLUMNS = [
+	{title: "Host", value: (once) => once.host, cell: (once) => h("a.name", {href: linkTo(once.host)}, once.host)},
+	{title: "State", width: "100px", value: onceWord, cell: drawOnceState},
+	{title: "Profile", from: 641, value: (once) => once.profile},
+	{title: "Try", width: "60px", from: 900, value: (once) => (once.tries > 0 ? `${once.tries} of ${once.tries_max}` : "")},
+	{title: "Since", width: "100px", from: 641, value: onceSince, cell: (once) => h("span.soft", {}, ago(nowMs() - onceSince(once)))},
+	{title: "Latest report", width: "minmax(0, 2fr)", value: (once) => ({ONCE_ARMED: "waiting for a network boot", ONCE_CLAIMED: once.progress}[once.state] ?? once.text)},
+];
+
+function drawInstallations() {
+	const order = ["ONCE_FAILED", "ONCE_CLAIMED", "ONCE_ARMED", "ONCE_DONE"];
+	const recent = memo("recent", [seen.once], () => seen.once.filter((once) => isPending(once) || (order.includes(once.state) && nowMs() - once.ended_ms < INSTALLATIONS_SHOWN_MS))
+		.sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state)));
+	const rows = memo("found once", [recent, seen.find], () => recent.filter((once) => matches(once.host, once.profile, onceWord(once))));
+	const shares = order.map((state, i) => ({level: ONCE_LEVEL[state], word: ["failed", "running", "armed", "done"][i], many: rows.filter((once) => once.state === state).length}))
+		.filter((share) => share.many > 0);
+	return drawSection("Installations", shares.map((share) => h(`span.${share.level}`, {key: share.word}, `${share.many} ${share.word}`)), null,
+		rows.length === 0 ? drawEmpty(recent, "None in the last 24 hours. Select hosts under Machines, then choose Reinstall.") : [
+			h("div.meter.shares", {"aria-hidden": "true"}, shares.map((share) => h(`i.${share.level}`, {key: share.word, style: {flex: share.many}}))),
+			drawTable("once-rows", ONCE_COLUMNS, rows, (once) => once.host)]);
+}

@@ -1,0 +1,68 @@
+/* Sortable tables of any length, of which only the rows in view are drawn. */
+
+/** @typedef {{tag: string, props: object, kids: any[]}} VNode */
+/**
+ * @typedef {object} Column
+ * @property {string} title
+ * @property {(row: any) => string | number} value what it is sorted by
+ * @property {(row: any) => any} [cell] what it shows, if not the value
+ * @property {string} [width] a grid track
+ * @property {number} [from] the narrowest window that has it, in pixels
+ * @property {VNode} [head] replaces the button that sorts
+ */
+
+/** @type {Map<string, {title: string, direction: number}>} */
+const tableOrder = new Map();
+/** @type {Map<string, {inputs: any[], result: any}>} */
+const memos = new Map();
+const collator = new Intl.Collator("en", {numeric: true});
+
+/** Computes again only if one of the inputs has changed.
+ * @template T @param {string} id @param {any[]} inputs @param {() => T} compute @returns {T} */
+function memo(id, inputs, compute) {
+	if (!memos.get(id)?.inputs.every((input, i) => input === inputs[i]))
+		memos.set(id, {inputs, result: compute()});
+	return memos.get(id).result;
+}
+
+/** An event handler that redraws afterwards.
+ * @param {(event: any) => any} change */
+const redrawing = (change) => (/** @type {Event} */ event) => {
+	change(event);
+	draw();
+};
+
+/** Empty values come last in both directions.
+ * @param {string} id @param {Column[]} columns @param {any[]} rows */
+function sortedRows(id, columns, rows) {
+	const order = tableOrder.get(id), column = columns.find((one) => one.title === order?.title);
+	if (!column)
+		return rows;
+	return memo(id, [rows, order], () => rows.map((row) => ({row, text: String(column.value(row) || "")}))
+		.sort((a, b) => Number(!a.text) - Number(!b.text) || order.direction * collator.compare(a.text, b.text)).map(({row}) => row));
+}
+
+/** @param {string} id @param {Column} column */
+function drawHeading(id, {title, head}) {
+	const direction = tableOrder.get(id)?.title === title ? tableOrder.get(id).direction : 0;
+	return h("span.cell", {key: title}, head || h("button.sort", {"aria-label": `sort by ${title}${["; now descending", "", "; now ascending"][direction + 1]}`,
+		onclick: redrawing(() => tableOrder.set(id, {title, direction: -direction || 1}))}, title, [" ↓", "", " ↑"][direction + 1]));
+}
+
+/** @param {string} id @param {Column[]} columns @param {any[]} rows @param {(row: any) => string} keyOf */
+function drawTable(id, columns, rows, keyOf) {
+	const shown = columns.filter((column) => innerWidth >= (column.from || 0));
+	const style = {"grid-template-columns": shown.map((column) => column.width || "minmax(0, 1fr)").join(" ")};
+	const drawCell = (/** @type {Column} */ column, /** @type {any} */ row) =>
+		h("span.cell", {key: column.title, title: !column.cell && column.value(row)}, (column.cell || column.value)(row));
+	return h("div.grid", {key: id}, h("div.row.heads", {style}, shown.map((column) => drawHeading(id, column))),
+		rowsInView(id, sortedRows(id, columns, rows), isNarrow() ? 46 : 36, (row) => h("div.row", {key: keyOf(row), style}, shown.map((column) => drawCell(column, row)))));
+}
+
+/** What stands in place of a table without rows.
+ * @param {any[] | null} all @param {string} hint */
+const drawEmpty = (all, hint) => h("p.empty", {}, !all ? ASKING : all.length > 0 ? "Nothing matches the search or filter." : hint);
+
+/** @param {string} title @param {any} filters @param {any} buttons @param {any[]} content */
+const drawSection = (title, filters, buttons, ...content) =>
+	h("section.listing", {key: title, "aria-label": title}, h("div.head", {}, h("h2", {}, title), filters, h("div.acts", {}, buttons)), content);

@@ -1,0 +1,161 @@
+/* Uploads and tasks, and the list of their progress. Both exist on one node only, so their requests never fail over. */
+
+/**
+ * @typedef {object} Work
+ * @property {string} title
+ * @property {string} [state] running, done or failed
+ * @property {string} [base] of its node
+ * @property {string} [id] of its task, once that has started
+ * @property {string} [phase]
+ * @property {number} [fraction]
+ * @property {string} [output]
+ * @property {string} [messages]
+ * @property {boolean} [isStopped] by the user
+ * @property {boolean} [hasEnded] its node has said so
+ * @property {() => any} [next] a button for the step that follows its success
+ * @property {number} [serial]
+ */
+
+const PART_BYTES = 4 << 20, PART_MS = 120000, PATIENCE_MS = 60000, NOTICE_MS = 6000;
+/** @type {Set<Work>} */
+const works = new Set();
+let workCount = 0;
+const BACKGROUND_TASKS = /^(image-|boot-|power-|host-remove)/;
+
+/** @param {Work} work */
+function addWork(work) {
+	works.add(Object.assign(work, {serial: ++workCount}));
+	draw();
+	return work;
+}
+
+/** A success that needs no further step.
+ * @param {string} title */
+function notify(title) {
+	if (!title)
+		return;
+	const work = addWork({title, state: "done"});
+	say(title);
+	setTimeout(redrawing(() => works.delete(work)), NOTICE_MS);
+}
+
+/** Repeats an idempotent request while the node is unreachable.
+ * @param {Work} work @param {string} path @param {object} options */
+async function askPatiently(work, path, options) {
+	for (const end = Date.now() + PATIENCE_MS; ; await sleep(AGAIN_MS)) {
+		try {
+			return await askNode(work.base, path, options);
+		} catch (error) {
+			if (error instanceof Refusal || Date.now() > end || work.isStopped)
+				throw error;
+		}
+	}
+}
+
+/** The same for the same file, so that choosing it again resumes its upload.
+ * @param {File} file */
+async function uploadKey(file) {
+	const sample = new Blob([`${file.name}/${file.size}/${file.lastModified}/`, file.slice(0, PART_BYTES), file.slice(-PART_BYTES)]);
+	return new Uint32Array(await crypto.subtle.digest("SHA-256", await sample.arrayBuffer())).join("-");
+}
+
+/** Returns the upload's id.
+ * @param {Work} work @param {File} file @returns {Promise<string>} */
+async function sendFile(work, file) {
+	const confirmLeaving = (/** @type {Event} */ event) => event.preventDefault();
+	addEventListener("beforeunload", confirmLeaving);
+	try {
+		let upload = await askNode(work.base, "/uploads", {method: "POST", body: {file: file.name, bytes: file.size}, headers: {"Idempotency-Key": await uploadKey(file)}});
+		while (upload.received < file.size && !work.isStopped) {
+			Object.assign(work, {phase: `uploading, ${size(upload.received)} of ${size(file.size)}`, fraction: upload.received / file.size});
+			draw();
+			upload = await askPatiently(work, `/uploads/${upload.id}?offset=${upload.received}`,
+				{method: "PUT", body: file.slice(upload.received, upload.received + PART_BYTES), answerMs: PART_MS});
+		}
+		if (!work.isStopped)
+			return upload.id;
+	} catch (error) {
+		if (error instanceof Refusal)
+			throw error;
+	} finally {
+		removeEventListener("beforeunload", confirmLeaving);
+	}
+	throw new Refusal(0, {error: "The upload was interrupted, or the file has changed. Choose the file again: on the same node, the upload resumes."});
+}
+
+/** Until the task has ended; throws if it failed.
+ * @param {Work} work */
+async function followTask(work) {
+	const progress = /^(\w+) (\d+) %\n/gm;
+	for (let waitMs = 200; ; waitMs = Math.min(AGAIN_MS, 1.5 * waitMs)) {
+		await sleep(waitMs);
+		/* DELETE returns the task too, even if it has just ended. */
+		const task = await askPatiently(work, `/tasks/${work.id}`, {method: work.isStopped ? "DELETE" : "GET"}).catch((error) => {
+			throw new Refusal(0, {error: `The outcome is unknown, so check what was changed before you repeat this. ${capitalised(error.message)}.`});
+		});
+		const last = [...task.messages.matchAll(progress)].pop();
+		Object.assign(work, {output: task.output, messages: task.messages.replace(progress, "").replace(/^pxectl: /gm, ""), phase: last?.[1], fraction: last && last[2] / 100});
+		work.hasEnded = task.state !== "running";
+		draw();
+		if (task.state === "failed")
+			throw new Refusal(0, {error: work.messages || work.output});
+		if (task.state === "done")
+			return work;
+	}
+}
+
+/** It is sent once: after a failover, another node would run it a second time.
+ * @param {string} kind @param {Values} body @param {Work} work */
+async function runTask(kind, body, work = {title: "", base: talk.base}) {
+	work.id = (await askNode(work.base, `/run/${kind}`, {method: "POST", body, headers: {"Idempotency-Key": crypto.randomUUID()}})).id;
+	return followTask(work);
+}
+
+/** Lists the work while it runs, and until its result is dismissed. Returns no message, for Question.run.
+ * @param {Work} work @param {(work: Work) => Promise<any>} run */
+function inBackground(work, run) {
+	addWork(Object.assign(work, {state: "running", base: talk.base}));
+	run(work).then(() => ({state: "done"}), (error) => ({state: "failed", messages: errorText(error)})).then((result) => {
+		Object.assign(work, result);
+		say(`${work.title}: ${work.state}`);
+		readAll();
+		draw();
+	});
+	return "";
+}
+
+/* After the page was loaded again. */
+async function resumeTasks() {
+	for (const task of (await ask("/tasks")).tasks)
+		if (task.state !== "done" && BACKGROUND_TASKS.test(task.kind))
+			inBackground({title: `${task.kind} ${task.subject}`, id: task.id}, followTask);
+}
+
+/** @param {Work} work @returns {Question} */
+const stopQuestion = (work) => ({
+	title: `Stop: ${work.title}`, text: "What it has done so far is not undone. Machines that are armed stay armed.", yes: "Stop", danger: true,
+	run: async () => {
+		work.isStopped = true;
+		return "";
+	},
+});
+
+/** @param {Work} work */
+function dismiss(work) {
+	works.delete(work);
+	if (work.id && work.hasEnded)
+		askNode(work.base, `/tasks/${work.id}`, {method: "DELETE"}).catch(failed);
+}
+
+/** @param {Work} work */
+function drawWork(work) {
+	const isRunning = work.state === "running", text = [work.output, work.messages].filter(Boolean).join("").trim();
+	return h(`li.${work.state}`, {key: `${work.serial} ${work.state}`},
+		h("div.top", {}, h("span", {}, h("b", {}, work.title), work.base !== undefined && h("span.tag", {}, (isRunning && work.phase) || work.state)),
+			work.state === "done" && work.next?.(),
+			isRunning ? act("operator", "Stop…", () => stopQuestion(work), ".plain") : h("button.plain", {onclick: redrawing(() => dismiss(work))}, "Dismiss")),
+		isRunning && h("progress", {key: String(work.fraction === undefined), "aria-label": work.title, ...(work.fraction !== undefined && {value: work.fraction})}),
+		text && h("details", {key: "text", open: work.state === "failed" || /^warning/m.test(text)}, h("summary", {}, "Details"), h("pre", {tabindex: "0"}, text)));
+}
+
+const drawWorks = () => h("ul.works", {key: "works", "aria-label": "Tasks"}, [...works].map(drawWork));

@@ -1,0 +1,83 @@
+"""A user of the web page, who finds controls by their visible text and operates them with real mouse and keyboard events."""
+
+import json
+import os
+from pathlib import Path
+
+TOP = "(document.querySelector('#question[open]') || document.querySelector('#panel[open]') || document.body)"
+KEY_CODES = {"Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "/": 191}
+
+
+class User:
+    def __init__(self, browser):
+        self.browser = browser
+
+    def sign_in(self, node, token):
+        self.browser.open("about:blank")
+        self.browser.wait("the empty page", "location.href === 'about:blank'")
+        self.browser.open(f"https://{node.ip}:7443/#token={token}")
+        self.browser.wait("the page", "typeof seen !== 'undefined' && Boolean(seen.me && seen.machines && seen.images && seen.objects.pools)")
+
+    def settle(self):
+        self.browser.js("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+
+    def click(self, label):
+        """Waits until the control is enabled and nothing covers it."""
+        x, y = self.browser.wait(f"the control '{label}'", f"""(() => {{
+            const label = {json.dumps(label)}, found = [...{TOP}.querySelectorAll('button, a, summary, input')].findLast((one) =>
+                [one.textContent, one.ariaLabel, one.name, one.getAttribute('href')].includes(label) && !one.disabled);
+            found?.scrollIntoView({{block: 'center'}});
+            const box = found?.getClientRects()[0], at = box && [box.x + box.width / 2, box.y + box.height / 2];
+            return at && found.contains(document.elementFromPoint(...at)) && at;
+        }})()""")
+        for kind in ("mousePressed", "mouseReleased"):
+            self.browser.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+        self.settle()
+
+    def press(self, key):
+        text = {"Enter": "\r"}.get(key, key if len(key) == 1 else "")
+        self.browser.call("Input.dispatchKeyEvent", type="keyDown", key=key, text=text, windowsVirtualKeyCode=KEY_CODES[key])
+        self.browser.call("Input.dispatchKeyEvent", type="keyUp", key=key, windowsVirtualKeyCode=KEY_CODES[key])
+        self.settle()
+
+    def type(self, text):
+        self.browser.call("Input.insertText", text=text)
+        self.settle()
+
+    def control(self, name):
+        found = f"{TOP}.querySelector('[name=\"{name}\"]')"
+        self.browser.wait(f"the field {name}", f"{found}?.checkVisibility()")
+        return found
+
+    def fill(self, values):
+        for name, value in values.items():
+            found = self.control(name)
+            if isinstance(value, Path):
+                element = self.browser.call("Runtime.evaluate", expression=found)["result"]["objectId"]
+                self.browser.call("DOM.setFileInputFiles", files=[str(value)], objectId=element)
+            elif self.browser.js(f"{found}.tagName") == "SELECT":
+                self.browser.js(f"{found}.value = {json.dumps(value)}; {found}.dispatchEvent(new Event('input'))")
+            else:
+                self.browser.js(f"{found}.focus(); {found}.select(); document.execCommand('delete')")
+                self.type(value)
+            self.settle()
+
+    def sees(self, *texts):
+        """Returns the text of the dialog on top, or else of the page."""
+        return self.browser.wait(f"the texts {texts}", f"{json.dumps(texts)}.every((text) => {TOP}.innerText.includes(text)) && {TOP}.innerText")
+
+    def finished(self, title, state="done"):
+        """Waits for a notice or a task to end, dismisses it, and returns its text."""
+        found = f"[...document.querySelectorAll('.works li:not(.running)')].find((one) => one.textContent.includes({json.dumps(title)}))"
+        ended, text = self.browser.wait(title, f"{found} && [{found}.className, {found}.textContent]")
+        assert ended == state, text
+        self.browser.js(f"{found}?.querySelector('.top > button:last-child').click()")
+        self.settle()
+        return text
+
+    def picture(self, name):
+        """Checks that nothing is wider than the window. Saves a screenshot if PXE_PICTURES names a directory."""
+        self.settle()
+        assert self.browser.js(f"[document.documentElement, {TOP}].every((one) => one.scrollWidth <= one.clientWidth)"), name
+        if "PXE_PICTURES" in os.environ:
+            self.browser.picture(Path(os.environ["PXE_PICTURES"]) / f"{name}.png")

@@ -1,0 +1,147 @@
+"""Uploads, tasks, keys and forms of the HTTP API, as deploy/docs/api-tasks.md and api.md describe them."""
+
+import io
+import json
+import signal
+import tarfile
+
+import pytest
+from test_api import Tool, answers, flaws, tools  # noqa: F401 (a fixture)
+
+from lab import wait_for
+
+pytestmark = pytest.mark.sanitized
+
+
+class Caller:
+    def __init__(self, tool, node):
+        self.tool, self.node = tool, node
+
+    def send(self, method, path, body=None, *words, expect=200):
+        status, _, answer = self.tool.curl(self.node, path, "-X", method, *words, data=json.dumps(body) if isinstance(body, dict) else body)
+        assert status == expect, answer
+        return answer
+
+    def upload(self, name, content):
+        upload = self.send("POST", "/uploads", {"file": name, "bytes": len(content)}, expect=201)["id"]
+        self.send("PUT", f"/uploads/{upload}", content)
+        return upload
+
+    def wait(self, task):
+        wait_for("the task to end", lambda: self.send("GET", f"/tasks/{task['id']}")["state"] != "running")
+        return self.send("GET", f"/tasks/{task['id']}")
+
+    def run(self, kind, code=0, **body):
+        task = self.wait(self.send("POST", f"/run/{kind}", body, expect=202))
+        assert (task["code"], task["state"]) == (code, "failed" if code else "done"), task
+        return task
+
+
+@pytest.fixture
+def callers(healthy, tools):  # noqa: F811
+    return [Caller(tools[role], healthy.nodes[1]) for role in ("viewer", "operator", "admin")]
+
+
+def test_an_upload_resumes_after_a_restart_and_becomes_an_image_under_the_systemd_unit(healthy, client, callers):
+    viewer, operator, admin = callers
+    node, content = operator.node, "".join(f"{i:07}\n" for i in range(400000))
+    begin = ("POST", "/uploads", {"file": "a 100%.txt", "bytes": len(content)}, "-H", "Idempotency-Key: first")
+    viewer.send(*begin, expect=403)
+    upload = operator.send(*begin, expect=201)["id"]
+    path = f"/uploads/{upload}"
+    assert operator.send("PUT", path, content[:2000000])["received"] == 2000000
+    assert "offset=2000000" in operator.send("PUT", f"{path}?offset=2000001", "x", expect=409)["error"]
+    assert "incomplete" in operator.send("POST", "/run/image-push", {"name": "sent", "upload": upload}, expect=409)["error"]
+    operator.send("PUT", path, "x", expect=409)
+    operator.send("PUT", f"{path}?offset=0", "x", "-H", "Content-Range: bytes 5-5/*", expect=400)
+    admin.send("PUT", path, "x", expect=404)
+    viewer.send("PUT", path, "x", expect=403)
+
+    node.kill(signal.SIGTERM)
+    node.sandboxed()
+    node.start()
+    wait_for("the API", lambda: answers(client, node))
+    healthy.wait_serving()
+    assert operator.send(*begin, expect=201)["received"] == 2000000
+    assert operator.send("PUT", f"{path}?offset=1999000", content[1999000:])["received"] == len(content)
+    assert "checksum mismatch" in operator.run("image-push", 9, name="sent", upload=upload, sha256="0" * 64)["messages"]
+    task = operator.run("image-push", name="sent", upload=upload)
+    assert client.run("curl", "-sf", f"http://{healthy.nodes[2].ip}/sent/a%20100%25.txt").stdout == content
+    assert not [*node.dir.glob("data/uploads/*"), *node.dir.glob("data/tasks/*")]
+    described = viewer.send("GET", "/openapi.json")["paths"]["/tasks/{id}"]["get"]["responses"]["200"]
+    assert not flaws(task, described["content"]["application/json"]["schema"], {})
+
+
+def test_a_task_cannot_read_the_nodes_files(client, callers):
+    _, operator, _ = callers
+    key = next(operator.node.conf.rglob("node.key_secret"))
+    operator.send("POST", "/run/image-add", {"name": "leak", "url": f"file://{key}"}, expect=400)
+    operator.send("POST", "/run/image-push", {"name": "leak", "upload": "../.."}, expect=404)
+    operator.send("POST", "/run/host-import", {"upload": operator.upload("site.yaml", f"include: [{key}]\n")}, expect=400)
+    assert "secret-key" not in operator.run("host-import", 2, upload=operator.upload("site.csv", f"include: [{key}]\n"))["messages"]
+    assert "cannot be the name" in operator.run("image-push", 2, name="--help", upload=operator.upload("a", "a"))["messages"]
+    for name in ("../a", ".upload", ""):
+        operator.send("POST", "/uploads", {"file": name, "bytes": 1}, expect=400)
+    assert "free" in operator.send("POST", "/uploads", {"file": "a", "bytes": 1 << 62}, expect=422)["error"]
+    operator.send("PUT", f"/uploads/{operator.upload('a', 'a')}?offset=0", "too long", expect=400)
+    for kind, target in [(kind, prefix + str(key)) for kind in (tarfile.SYMTYPE, tarfile.LNKTYPE) for prefix in ("", "../" * 9)]:
+        archive, link = io.BytesIO(), tarfile.TarInfo("key")
+        link.type, link.linkname = kind, target
+        with tarfile.open(fileobj=archive, mode="w") as tar:
+            tar.addfile(link)
+        upload = operator.upload("links.tar", archive.getvalue().decode())
+        operator.wait(operator.send("POST", "/run/image-push", {"name": "leak", "upload": upload}, expect=202))
+        assert client.run("curl", "-s", f"http://{operator.node.ip}/leak/key").stdout == "not found\n"
+
+
+def test_a_group_is_armed_once_in_the_callers_name(client, callers):
+    viewer, operator, _ = callers
+    operator.send("PUT", "/groups/rack7", {})
+    hosts = [f"t{i:02}" for i in range(70)]
+    rows = "".join(f"{name},52:54:00:7e:00:{i:02x},{'rack7' if i < 3 else ''}\n" for i, name in enumerate(hosts))
+    operator.run("host-import", upload=operator.upload("rack.csv", "name,mac,groups\n" + rows))
+    arm = ("POST", "/run/boot-once", {"hosts": ["@rack7"], "profile": "local", "wait": True}, "-H", "Idempotency-Key: arm")
+    viewer.send(*arm, expect=403)
+    task = operator.send(*arm, expect=202)
+    assert operator.send(*arm, expect=202)["id"] == task["id"] and len(operator.send("GET", "/tasks")["tasks"]) == 2
+    operator.send(*arm[:2], {"hosts": ["t09"], "profile": "local"}, *arm[3:], expect=409)
+    wait_for("the group to be armed", lambda: [once["host"] for once in viewer.send("GET", "/boot-once")["once"]] == hosts[:3])
+    assert "t02" in str(viewer.send("GET", f"/audit?who={client.name}-operator&limit=1"))
+    operator.send("DELETE", f"/tasks/{task['id']}")
+    assert operator.wait(task)["code"] == 8
+    operator.run("boot-once", 6, hosts=["@absent"], profile="local")
+    operator.run("host-set", hosts=hosts, profile="menu")
+    assert {host["profile"] for host in viewer.send("GET", "/hosts")["hosts"]} == {"menu"}
+
+
+def test_an_admin_creates_and_revokes_a_key(client, callers):
+    viewer, operator, admin = callers
+    operator.send("POST", "/run/key-add", {"name": "robot", "role": "admin"}, expect=403)
+    task = admin.run("key-add", name="robot", role="viewer", expires="1d")
+    operator.send("GET", f"/tasks/{task['id']}", expect=404)
+    robot = Caller(Tool(client, admin.tool.ca, "robot", task["output"].strip()), admin.node)
+    wait_for("the key to be accepted", lambda: robot.tool.curl(robot.node, "/me")[0] == 200)
+    assert viewer.send("GET", "/keys/robot")["role"] == "KEY_VIEWER"
+    operator.send("DELETE", "/keys/robot", expect=403)
+    admin.send("DELETE", "/keys/robot")
+    assert robot.tool.curl(robot.node, "/hosts")[0] in (401, 403)
+
+
+def test_forms_are_read_back_as_they_were_written(callers):
+    _, operator, _ = callers
+    forms = {
+        "/profiles/f": {"grub_script": "/etc/passwd", "templates": {"a": "one line", "text": "two\nlines\n"}, "vars": {"text": "none"}},
+        "/profiles/m": {"menu": {"timeout": "5", "items": [{"text": "Disk", "profile": "local"}]}},
+        "/groups/f": {"order": "3", "match": {"known": "false", "arch": ["bios"]}, "profile": "menu", "profiles": {"bios": "local"}},
+        "/subnets/f": {"cidr": "10.8.0.0/24", "lease": "2h", "dhcp": "proxy", "options": {"root-path": "/a"}, "quirks": {"broadcast": "true"}},
+        "/pools/f": {"subnet": "f", "range": "10.8.0.10-10.8.0.20", "exclude": ["10.8.0.12-10.8.0.13"]},
+    }
+    for path, form in forms.items():
+        operator.send("PUT", f"{path}?view=form", form)
+        assert operator.send("GET", f"{path}?view=form") == {"name": path[-1], **form}
+    refusal = operator.send("PATCH", "/subnets/f?view=form", {"lease": "soon", "mtu": 9000, "dns": [["a"]], "colour": "red"}, expect=400)
+    assert [flaw["field"] for flaw in refusal["flaws"]] == ["lease_s", "mtu", "dns_ip", "colour"]
+    operator.send("PATCH", "/groups/f?view=form", {"match": {"mac": []}})
+    assert "match" not in operator.send("GET", "/groups/f?view=form"), "an empty match would select every machine"
+    operator.send("PATCH", "/subnets/f?view=form", {"dns": ["10.8.0.2"]})
+    operator.send("PATCH", "/subnets/f?view=form", {"options": {"6": "10.8.0.3"}}, expect=400)

@@ -1,0 +1,307 @@
+"""An operator's daily work in the web page, in Chromium against a live cluster."""
+
+import hashlib
+import random
+
+import pytest
+from controllers import Redfish
+from page_user import User
+from serving import make_iso, running
+from test_page import MARKUP, boot, browser, tokens  # noqa: F401 (fixtures)
+from test_serve import UBUNTU
+
+from lab import wait_for
+
+
+@pytest.fixture
+def node(healthy):
+    return healthy.nodes[0]
+
+
+@pytest.fixture
+def user(node, tokens, browser):  # noqa: F811
+    user = User(browser)
+    user.sign_in(node, tokens["operator"])
+    user.tokens = tokens
+    return user
+
+
+def names(node, noun):
+    return node.pxectl(noun, "list", "-o", "name").stdout.split()
+
+
+def test_a_host_is_added_and_edited_while_someone_else_edits_it(node, user):
+    user.click("#machines")
+    user.click("Add a host")
+    user.fill({"name": "web1", "mac": "52:54:00:7c:00:zz", "ip": "auto", "profile": "tiny"})
+    user.click("vars.add")
+    user.fill({"vars.0.name": "note", "vars.0.value": MARKUP})
+    user.click("Add")
+    user.sees("mac '52:54:00:7c:00:zz'")
+    user.picture("host-form")
+    user.fill({"mac": "52:54:00:7c:00:01\n52-54-00-7C-00-02"})
+    user.click("Add")
+    notice, host = user.finished("Added host web1"), node.json("host", "show", "web1")
+    assert host["ip"].startswith("10.77.") and host["ip"] in notice
+    assert (host["mac"], host["vars"]) == (["52:54:00:7c:00:01", "52:54:00:7c:00:02"], [{"name": "note", "value": MARKUP}])
+
+    user.click("web1")
+    user.click("Settings…")
+    user.fill({"profile": "", "vars.0.value": "mine"})
+    user.press("Escape")
+    node.pxectl("host", "set", "web1", "--hostname", "theirs", "--profile", "menu", "--var", "slot=7")
+    user.click("Save")
+    user.sees("someone else has changed", "Hostname is now theirs.", "Profile is now menu; saving again replaces")
+    assert node.json("host", "show", "web1")["profile"] == "menu"
+    user.click("Save")
+    user.finished("Saved host web1")
+    both = [{"name": "note", "value": "mine"}, {"name": "slot", "value": "7"}]
+    assert node.json("host", "show", "web1") == {**host, "hostname": "theirs", "profile": "", "vars": both}
+    user.click("Settings…")
+    user.click("Remove…")
+    user.click("Remove")
+    user.finished("Removed host web1")
+    assert "web1" not in names(node, "host")
+
+
+@pytest.mark.full
+def test_other_objects_are_added_edited_and_removed(node, user):
+    for tab, noun, values, stored, change, changed in [
+        ("groups", "group", {"match.mac": "d4:be:*", "quirks.broadcast": "true"}, "d4:be:*", {"match.mac": "aa:*"}, "aa:*"),
+        ("subnets", "subnet", {"cidr": "10.9.0.0/22", "dns": "10.9.0.2, 10.9.0.3", "lease": "2h"}, "7200", {"lease": "1d"}, "86400"),
+        ("subnets", "pool", {"subnet": "lab", "range": "10.77.0.210-10.77.0.219"}, "0.219", {"range": "10.77.0.210-10.77.0.215"}, "0.215"),
+        ("profiles", "profile", {"script": "#!ipxe\nshell\n"}, "#!ipxe\\nshell\\n", {"script": "#!ipxe\nexit\n"}, "exit"),
+    ]:
+        user.click(f"#{tab}")
+        user.click(f"Add a {noun}")
+        user.click("More settings")
+        user.fill({"name": f"my-{noun}", **values})
+        user.picture(f"{noun}-form")
+        user.click("Add")
+        user.finished(f"Added {noun}")
+        assert stored in str(node.json(noun, "show", f"my-{noun}"))
+        user.click(f"my-{noun}")
+        user.fill(change)
+        user.click("Save")
+        user.finished(f"Saved {noun}")
+        assert changed in str(node.json(noun, "show", f"my-{noun}"))
+        user.picture(tab)
+        user.click(f"my-{noun}")
+        user.click("Remove…")
+        user.click("Remove")
+        user.finished(f"Removed {noun}")
+        assert f"my-{noun}" not in names(node, noun)
+    user.sign_in(node, user.tokens["viewer"])
+    user.click("#profiles")
+    user.sees("Your token has the viewer role")
+    user.click("tiny")
+    assert user.browser.js(f"{user.control('kernel')}.matches(':disabled')") and "Save" not in user.sees("Profile tiny")
+
+
+@pytest.mark.full
+def test_a_table_is_imported_as_it_was_previewed(node, client, user):
+    node.pxectl("host", "add", "old1", "--mac", "52:54:00:7c:01:01", "--hostname", "kept")
+    bad, good = client.dir / "bad.csv", client.dir / "Rack 7.csv"
+    bad.write_text("name,mac\nnew1,nonsense\n")
+    good.write_text("Name;MAC;IP\r\nold1;52:54:00:7c:01:01;10.77.0.31\r\nnew1;52:54:00:7c:01:02;10.77.0.32\r\n", encoding="utf-16")
+    user.click("#machines")
+    user.click("Import CSV")
+    user.fill({"file": bad})
+    user.click("Preview")
+    user.sees("bad.csv:2:")
+    user.fill({"file": good})
+    user.click("Preview")
+    user.sees("1 added, 1 changed", "+ host new1", "(none) -> 10.77.0.31")
+    user.picture("import")
+    node.pxectl("host", "set", "old1", "--ip", "10.77.0.33")
+    user.click("Apply")
+    user.sees("it has changed")
+    assert "new1" not in names(node, "host")
+    user.click("Preview again")
+    user.sees("10.77.0.33 -> 10.77.0.31")
+    user.click("Apply")
+    user.finished("Imported Rack 7.csv")
+    old, new = node.json("host", "show", "old1"), node.json("host", "show", "new1")
+    assert (old["ip"], old["hostname"], new["ip"]) == ("10.77.0.31", "kept", "10.77.0.32")
+
+
+@pytest.mark.full
+def test_an_iso_is_uploaded_across_a_restart_and_becomes_a_profile(healthy, node, client, user):
+    filler = random.Random(1).randbytes(13 << 20)
+    iso = make_iso(client.dir / "ubuntu 24.iso", {**UBUNTU, "filler": filler})
+    user.click("#images")
+    user.click("Upload an ISO")
+    user.fill({"file": iso, "sha256": hashlib.sha256(iso.read_bytes()).hexdigest()})
+    client.run("nft", "table ip cut { chain out { type filter hook output priority 0; meta length > 1000 quota over 6 mbytes drop; }; }")
+    user.click("Upload")
+    user.sees("uploading, 4.2 MB of")
+    user.picture("upload")
+    node.kill()
+    client.run("nft", "delete table ip cut")
+    node.start()
+    assert "Ubuntu" in user.finished("Add image ubuntu-24")
+    client.run("curl", "-sf", "-o", client.dir / "back", f"http://{healthy.nodes[2].ip}/ubuntu-24/filler")
+    assert (client.dir / "back").read_bytes() == filler
+
+    user.sees("ubuntu-24")
+    user.click("Make a profile…")
+    user.sees("Recognised: Ubuntu")
+    user.click("unattended")
+    user.fill({"vars.ssh_key": "ssh-ed25519 AAAA operator"})
+    user.picture("recipe")
+    user.click("Add the profile")
+    user.finished("Add profile install-ubuntu-24")
+    healthy.wait_equal()
+    profile = node.json("profile", "show", "install-ubuntu-24")
+    assert (profile["kernel"], profile["ends"]) == ("casper/vmlinuz", "ENDS_REPORT") and "AAAA operator" in str(profile["vars"])
+
+    with running(healthy.nodes[2], 8000, "python3", "-m", "http.server", "-d", client.dir):
+        for path, name, state in (("ubuntu%2024.iso", "fetched", "done"), ("absent.iso", "absent", "failed")):
+            user.click("Add by URL")
+            user.fill({"url": f"http://{healthy.nodes[2].ip}:8000/{path}", "name": name})
+            user.click("Add")
+            user.finished(f"Add image {name}", state)
+            assert (name in names(node, "image")) == (state == "done")
+
+
+@pytest.fixture
+def bmc(healthy):
+    controller = Redfish(healthy, "rf", 20)
+    yield controller
+    controller.stop()
+
+
+@pytest.mark.full
+def test_a_rack_is_changed_reinstalled_followed_and_powered(healthy, node, user, bmc):
+    node.pxectl("profile", "add", "installer", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--ends", "report")
+    node.pxectl("group", "add", "rack7")
+    for number in range(1, 5):
+        node.pxectl("host", "add", f"r{number}", "--mac", f"52:54:00:7b:00:0{number}", *(["--group", "rack7"] if number < 4 else ["--bmc", bmc.url]))
+    node.pxectl("host", "power", "login", "r4", "--user", "admin", "--password-file", "-", input="s3cret\n")
+    user.click("#machines")
+    user.sees("r4")
+    user.fill({"group": "rack7"})
+    user.click("select all listed hosts")
+    user.click("Change…")
+    user.click("vars.add")
+    user.fill({"profile": "local", "vars.0.name": "disk", "vars.0.value": "/dev/sdb"})
+    user.click("Change 3 hosts")
+    user.finished("Change 3 hosts")
+    assert [node.json("host", "show", name)["profile"] for name in ("r1", "r3", "r4")] == ["local", "local", ""]
+    user.sees("local")
+    user.click("Reinstall…")
+    user.fill({"profile": "installer"})
+    assert "r4" not in user.sees("erases a disk", "r1  52:54:00:7b:00:01  disk=/dev/sdb", "r2", "r3")
+    user.picture("reinstall")
+    assert node.pxectl("boot", "show", "r1", check=False).returncode == 6, "nothing is armed before the confirmation"
+    user.click("Erase and install 3 hosts")
+    user.finished("Arm 3 hosts")
+    user.click("#installations")
+    user.sees("3 armed")
+    machine = boot(healthy, 1, "?status=installing")
+    boot(healthy, 2, "?status=failed")
+    user.sees("1 running", "1 failed", "1 armed")
+    user.picture("installations")
+    machine.run("curl", "-sf", f"http://{node.ip}/phone-home/{machine.mac}?status=ok")
+    user.sees("1 done")
+
+    user.click("#machines")
+    user.fill({"group": ""})
+    user.picture("machines")
+    user.click("Cancel one-time boot…")
+    user.click("Cancel the one-time boot of r3")
+    user.finished("Cancel the one-time boot")
+    user.click("Remove…")
+    user.click("Remove 3 hosts")
+    user.finished("Remove 3 hosts")
+    assert not {"r1", "r2", "r3"} & set(names(node, "host"))
+    user.sees("Select hosts")
+    user.click("select r4")
+    node.pxectl("profile", "set", "installer", "--var", "disk=/dev/vda")
+    user.click("Reinstall…")
+    user.fill({"profile": "installer"})
+    user.sees("/dev/vda for profile installer")
+    user.click("cycle")
+    user.click("Erase and install r4")
+    user.finished("Arm and restart r4")
+    assert (bmc.system()["power"], bmc.system()["boot"], node.json("boot", "show", "r4")["state"]) == ("On", "Pxe", "ONCE_ARMED")
+    user.click("Power…")
+    user.fill({"action": "off"})
+    user.click("Power off r4")
+    user.finished("Power off r4")
+    assert bmc.system()["power"] == "Off"
+
+    table = node.dir / "forever.csv"
+    table.write_text("name,mac,profile\nr9,52:54:00:7b:00:99,installer\n")
+    user.click("Import CSV")
+    user.fill({"file": table})
+    user.click("Preview")
+    user.sees("installer may erase a disk at every network boot")
+
+
+@pytest.mark.full
+@pytest.mark.vm
+def test_a_failed_boot_shows_the_missing_file_first(healthy, node, user):
+    machine = healthy.machine("lost", "52:54:00:7c:02:01", "bios")
+    node.pxectl("profile", "add", "typo", "--image", "tiny", "--kernel", "vmlinux")
+    node.pxectl("host", "add", "lost", "--mac", machine.mac, "--profile", "typo")
+    boot(healthy, 9)
+    machine.start()
+    try:
+        wait_for("the boot to fail", lambda: "BOOT_FAILED" in str(node.json("boot", "history", "lost")), timeout=240, every=1)
+    finally:
+        machine.stop()
+    user.sees("failed after", "1 machine did not boot")
+    user.browser.wait("the graphs", "['acks', 'kernels', 'errors'].every((name) => document.querySelector(`.graph.${name} b`).innerText > 0)")
+    user.picture("overview")
+    user.click("lost")
+    user.sees("The last boot did not finish: image tiny has no file vmlinux")
+
+
+@pytest.mark.full
+def test_ten_thousand_hosts_by_keyboard_and_on_a_phone(node, client, user):
+    """The last test, because the hosts stay."""
+    table = client.dir / "many.csv"
+    table.write_text("name,mac\n" + "".join(f"z{i},52:54:00:7d:{i >> 8:02x}:{i & 255:02x}\n" for i in range(10000)))
+    user.click("#machines")
+    user.click("Import CSV")
+    user.fill({"file": table})
+    user.click("Preview")
+    user.click("Apply")
+    user.finished("10000 added")
+    user.click("sort by Machine")
+    user.click("sort by Machine; now ascending")
+    user.browser.wait("the last host first", "document.querySelector('#machine-rows .name').innerText === 'z9999'")
+    assert user.browser.js("document.querySelectorAll('*').length") < 1500
+
+    def tab_to(label):
+        for _ in range(200):
+            if user.browser.js("document.activeElement.ariaLabel || document.activeElement.textContent") == label:
+                return
+            user.press("Tab")
+        pytest.fail(f"the Tab key does not reach {label}")
+
+    user.press("/")
+    user.type("z999")
+    tab_to("select all listed hosts")
+    user.press(" ")
+    tab_to("Change…")
+    user.press("Enter")
+    user.press("Tab")
+    user.press("Tab")
+    user.type("quiet")
+    user.press("Enter")
+    user.finished("Change 11 hosts")
+    assert node.json("host", "show", "z9995")["more_args"] == "quiet"
+
+    user.browser.look(375, 740, dark=True)
+    user.click("Reinstall…")
+    user.sees("z9995")
+    user.picture("phone-reinstall")
+    user.press("Escape")
+    for tab in ("machines", "overview", "installations", "groups", "subnets", "images", "profiles"):
+        user.click(f"#{tab}")
+        user.picture(f"phone-{tab}")
+    user.click("tiny")
+    user.click("More settings")
+    user.picture("phone-form")
