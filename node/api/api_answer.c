@@ -286,7 +286,7 @@ void api_answer_read(struct api_answer *answer, const struct api_route *route, b
 		return;
 	}
 	api_answer_fini(answer);
-	answer->status = route->what == API_CREATE ? 201 : 200;
+	answer->status = api_route_status(route);
 	answer->body = route->asks == PXE__ADMIN_REQUEST__BODY_BOOT_LOG
 			       ? events_json(replies)
 			       : message_json(route, is_form, &last, replies);

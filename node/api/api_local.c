@@ -210,7 +210,6 @@ static int handle(struct local_request *request)
 void api_local_answer(struct api_local *local, struct api_call *call, const char *authorization)
 {
 	struct local_request request = {.local = local, .in = api_call_local(call)};
-	enum api_local_op op = request.in.route->local;
 	int err;
 
 	(void)api_keys_read_pair(authorization, &request.key);
@@ -220,9 +219,5 @@ void api_local_answer(struct api_local *local, struct api_call *call, const char
 	if (err != 0)
 		refuse(api_call_answer(call), err, request.error);
 	else
-		respond(api_call_answer(call),
-			op == API_TASK_START      ? 202
-			: op == API_UPLOAD_CREATE ? 201
-						  : 200,
-			request.result);
+		respond(api_call_answer(call), api_route_status(request.in.route), request.result);
 }

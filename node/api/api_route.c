@@ -158,6 +158,13 @@ bool api_route_is_change(const struct api_route *route)
 	return strcmp(route->method, "GET") != 0;
 }
 
+unsigned api_route_status(const struct api_route *route)
+{
+	if (route->local == API_TASK_START)
+		return 202;
+	return route->what == API_CREATE || route->local == API_UPLOAD_CREATE ? 201 : 200;
+}
+
 bool api_route_has_form(const struct api_route *route)
 {
 	const struct kind *kind = kind_of(route->kind);

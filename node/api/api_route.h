@@ -75,6 +75,8 @@ enum api_match api_route_find(const char *method, const char *path,
 void api_route_methods(const char *path, char *ret_text, size_t text_bytes);
 
 bool api_route_is_change(const struct api_route *route);
+/* The HTTP status of its success. */
+unsigned api_route_status(const struct api_route *route);
 /* Whether it accepts view=form (api_form.h). */
 bool api_route_has_form(const struct api_route *route);
 /* Whether its body is a JSON object. */

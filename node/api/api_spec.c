@@ -201,15 +201,13 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 static json_t *responses(const struct api_route *route, json_t *schemas)
 {
 	const char *type = route->what == API_EVENTS ? "text/event-stream" : "application/json";
+	char status[12];
 
-	return json_pack("{s:{s:s, s:{s:{s:o}}}, s:{s:s, s:{s:{s:{s:s}}}}}",
-		route->what == API_CREATE || route->local == API_UPLOAD_CREATE ? "201"
-		: route->task != NULL                                          ? "202"
-									       : "200",
-		"description", route->help, "content", type, "schema",
-		answer_schema(route, schemas), "default", "description",
-		"an error, with its remedy", "content", "application/json", "schema", "$ref",
-		"#/components/schemas/Error");
+	snprintf(status, sizeof status, "%u", api_route_status(route));
+	return json_pack("{s:{s:s, s:{s:{s:o}}}, s:{s:s, s:{s:{s:{s:s}}}}}", status, "description",
+		route->help, "content", type, "schema", answer_schema(route, schemas), "default",
+		"description", "an error, with its remedy", "content", "application/json", "schema",
+		"$ref", "#/components/schemas/Error");
 }
 
 /* ---- requests */

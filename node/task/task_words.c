@@ -2,9 +2,9 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/url.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -31,11 +31,7 @@ static char *file_url(const struct upload *upload)
 	struct strbuf url = {0};
 
 	strbuf_add(&url, "file://");
-	for (const char *at = path; *at != '\0'; at++)
-		if (isalnum((unsigned char)*at) || strchr("/.-_", *at) != NULL)
-			strbuf_add_char(&url, *at);
-		else
-			strbuf_printf(&url, "%%%02X", (unsigned char)*at);
+	url_add_encoded(&url, path, "/");
 	free(path);
 	return strbuf_take(&url);
 }

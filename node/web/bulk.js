@@ -32,6 +32,14 @@ function drawInheritedDisks(profile, settings) {
 	return h("p", {}, scopes.length > 0 ? `The inherited disk is ${list(scopes)}.` : "Neither a group, a subnet, this profile nor the cluster names a disk.");
 }
 
+/** @param {Values[]} hosts @param {string} profile @param {Values} settings */
+function drawErasure(hosts, profile, settings) {
+	if (!mayErase(profile))
+		return [profile && h("p.soft", {}, `${profile} has no answer file here. Whether it erases a disk depends on the system that it boots.`), drawTargets(hosts)];
+	return [h("p.caution", {}, "The installation erases a disk of each of these machines. The shipped recipes use the disk that the variable disk names, or else the only one."),
+		drawTargets(hosts, (host) => (diskOf(host) ? `disk=${diskOf(host)}` : "inherited disk")), !hosts.every(diskOf) && drawInheritedDisks(profile, settings)];
+}
+
 /** @param {Values[]} hosts @returns {Promise<Question>} */
 async function reinstallQuestion(hosts) {
 	const [settings] = await Promise.all([ask("/settings"), readObjects()]);
@@ -43,11 +51,7 @@ async function reinstallQuestion(hosts) {
 		title: `Reinstall ${hostWords(hosts)}`, danger: true, fields,
 		text: `The next network boot uses this profile, once.${manual.length > 0 ? ` No BMC is set for ${hostWords(manual)}, so you must restart the machines yourself.` : ""}`,
 		yes: ({profile}) => `${mayErase(profile) ? "Erase and install" : "Boot once:"} ${hostWords(hosts)}`,
-		body: (draft) => [drawFields(fields, draft), draft.profile && (mayErase(draft.profile)
-			? h("p.caution", {}, "The installation erases a disk of each of these machines. The shipped recipes use the disk that the variable disk names, or else the only one.")
-			: h("p.soft", {}, `${draft.profile} has no answer file here. Whether it erases a disk depends on the system that it boots.`)),
-		drawTargets(hosts, (host) => (!mayErase(draft.profile) ? "" : diskOf(host) ? `disk=${diskOf(host)}` : "inherited disk")),
-		mayErase(draft.profile) && !hosts.every(diskOf) && drawInheritedDisks(draft.profile, settings)],
+		body: (draft) => [drawFields(fields, draft), drawErasure(hosts, draft.profile, settings)],
 		run: async ({profile, cycle}) => inBackground({title: `${cycle ? "Arm and restart" : "Arm"} ${hostWords(hosts)} for ${profile}`},
 			(work) => runTask("boot-once", {hosts: namesOf(hosts), profile, power_cycle: Boolean(cycle)}, work)),
 	};
