@@ -96,6 +96,11 @@ class Browser:
         """How large the window is, and whether its user likes it dark."""
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=width < 600)
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}])
+        self.wait_for_redraw()
+
+    def wait_for_redraw(self) -> None:
+        """The page redraws in the frame after an event, such as a click or a resize."""
+        self.js("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
 
     def open(self, url: str) -> None:
         done = self.call("Page.navigate", url=url)

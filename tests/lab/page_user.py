@@ -19,7 +19,7 @@ class User:
         self.browser.wait("the page", "typeof seen !== 'undefined' && Boolean(seen.me && seen.machines && seen.images && seen.objects.pools)")
 
     def settle(self):
-        self.browser.js("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+        self.browser.wait_for_redraw()
 
     def click(self, label):
         """Waits until the control is enabled and nothing covers it."""

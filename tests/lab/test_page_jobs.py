@@ -30,6 +30,28 @@ def names(node, noun):
     return node.pxectl(noun, "list", "-o", "name").stdout.split()
 
 
+@pytest.mark.full
+@pytest.mark.vm
+def test_a_failed_boot_shows_the_missing_file_first(healthy, node, user):
+    """The first test, because it counts failed boots and later tests leave some."""
+    machine = healthy.machine("lost", "52:54:00:7c:02:01", "bios")
+    node.pxectl("profile", "add", "typo", "--image", "tiny", "--kernel", "vmlinux")
+    node.pxectl("host", "add", "lost", "--mac", machine.mac, "--profile", "typo")
+    boot(healthy, 9)
+    machine.start()
+    try:
+        wait_for("the boot to fail", lambda: "BOOT_FAILED" in str(node.json("boot", "history", "lost")), timeout=240, every=1)
+    finally:
+        machine.stop()
+    user.sees("failed after", "1 machine did not boot")
+    user.browser.wait("the graphs", "['acks', 'kernels', 'errors'].every((name) => document.querySelector(`.graph.${name} b`).innerText > 0)")
+    user.picture("overview")
+    user.click("lost")
+    user.sees("The last boot did not finish: image tiny has no file vmlinux")
+    node.pxectl("host", "remove", "lost", "--yes")
+    node.pxectl("profile", "remove", "typo", "--yes")
+
+
 def test_a_host_is_added_and_edited_while_someone_else_edits_it(node, user):
     user.click("#machines")
     user.click("Add a host")
@@ -237,25 +259,6 @@ def test_a_rack_is_changed_reinstalled_followed_and_powered(healthy, node, user,
     user.fill({"file": table})
     user.click("Preview")
     user.sees("installer may erase a disk at every network boot")
-
-
-@pytest.mark.full
-@pytest.mark.vm
-def test_a_failed_boot_shows_the_missing_file_first(healthy, node, user):
-    machine = healthy.machine("lost", "52:54:00:7c:02:01", "bios")
-    node.pxectl("profile", "add", "typo", "--image", "tiny", "--kernel", "vmlinux")
-    node.pxectl("host", "add", "lost", "--mac", machine.mac, "--profile", "typo")
-    boot(healthy, 9)
-    machine.start()
-    try:
-        wait_for("the boot to fail", lambda: "BOOT_FAILED" in str(node.json("boot", "history", "lost")), timeout=240, every=1)
-    finally:
-        machine.stop()
-    user.sees("failed after", "1 machine did not boot")
-    user.browser.wait("the graphs", "['acks', 'kernels', 'errors'].every((name) => document.querySelector(`.graph.${name} b`).innerText > 0)")
-    user.picture("overview")
-    user.click("lost")
-    user.sees("The last boot did not finish: image tiny has no file vmlinux")
 
 
 @pytest.mark.full
