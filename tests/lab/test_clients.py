@@ -1,6 +1,7 @@
 """The DHCP clients that systems come with, against three nodes: each gets its address and options, renews, keeps the address whatever
 node dies, comes back to it and gives it back. All run at once and keep a short lease; what they did is read off the wire."""
 
+import re
 import signal
 import subprocess
 import time
@@ -262,6 +263,12 @@ def test_each_has_its_address_again_after_a_crash(healthy, systems):
     for system in systems.values():
         wait_for(f"{system.name} to renew for longer", lambda s=system: any(
             is_rest_of(600, ack.lease, s.wire.waited_s(ack)) for ack in s.wire.renewed(s.mac, since)))
+    # dhclient writes its lease file at most once in 15 s, so it may not have stored that renewal. It always stores its first lease.
+    dhclient = systems["dhclient"]
+    dhclient.end(signal.SIGKILL)
+    dhclient.host.forget_address()
+    dhclient.start()
+    wait_for("dhclient to store the longer lease", lambda: re.search(r"dhcp-lease-time \d{3};[^}]*}\s*$", (dhclient.state / "leases").read_text()))
     for system in systems.values():
         system.end(signal.SIGKILL)
         system.host.forget_address()
