@@ -131,8 +131,8 @@ class Servers:
 class Ours(Servers):
     title = "pxecluster, 3 nodes"
 
-    def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL, ipv6: bool = False) -> None:
-        super().__init__(name, 3, build, ipv6)
+    def __init__(self, build: str | None, name: str = "pxbench", pool: str = POOL, ipv6: bool = False, nodes: int = 3) -> None:
+        super().__init__(name, nodes, build, ipv6)
         self.lab.form()
         first = self.lab.nodes[0]
         first.pxectl("subnet", "add", "big", SUBNET6 if ipv6 else "10.64.0.0/12", "--lease", "1h")

@@ -1,13 +1,14 @@
 #!/usr/bin/python3
 """HTTPS: throughput beside nginx, and DHCP's latency during a flood of handshakes.
 
-usage: sudo /usr/bin/python3 tests/bench/https.py [--rounds 5] [--megabytes 2048] [--seconds 3] [--what throughput,flood] [--build DIR]
+usage: sudo /usr/bin/python3 tests/bench/https.py [--rounds 5] [--megabytes 2048] [--seconds 3] [--nodes 1] [--what throughput,flood] [--build DIR]
 
   throughput  One node and nginx take turns, with the same cipher and an RSA key of 3072 bits. The files are in the page cache. Clients pipeline
               their requests and do not decrypt the replies (tests/lab/tls_load.py), so the servers are the limit. It prints the median MB/s, and
               the median CPU time per GB, which a busy computer distorts less.
-  flood       Three nodes lease addresses to 500 new clients a second (tests/storm/load.c): undisturbed, with 200 handshakes always waiting at the
-              leader, and with as many at each node. All nodes share this computer's cores, so the last case is harder than on separate hosts.
+  flood       The nodes lease addresses to 500 new clients a second (tests/storm/load.c): undisturbed, and with 200 handshakes always waiting at
+              each node. The default is one node, which has the host to itself as in production. With --nodes 3, one node's handshakes compete with
+              the other nodes' DHCP, because Linux applies a thread's priority only within its own service.
 
 Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build.
 """
@@ -118,7 +119,7 @@ def bench_flood(ours: dhcp.Ours, rounds: int, seconds: int) -> None:
     dhcp.WHAT["steady"] = (["--clients", str(CLIENTS_PER_S * seconds), "--within", str(1000 * seconds)], dhcp.UNLIMITED)
     enable_https(ours.lab)
     client = add_client(ours.lab, 12)
-    targets = {"no flood": [], "flood at the leader": [ours.lab.leader().ip], "flood at all nodes": [node.ip for node in ours.lab.nodes]}
+    targets = {"no flood": [], "flood": [node.ip for node in ours.lab.nodes]}
     found: dict[str, list[dict[str, Any]]] = {what: [] for what in targets}
     for _ in range(rounds):
         for what, ips in targets.items():
@@ -134,6 +135,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--megabytes", type=int, default=2048, help="of each download")
     parser.add_argument("--seconds", type=int, default=3, help="of each DHCP measurement")
+    parser.add_argument("--nodes", type=int, default=1, help="of the flood")
     parser.add_argument("--what", default="throughput,flood")
     parser.add_argument("--build", help="folder with pxed, pxectl and the tests' programs (default build/dev)")
     options = parser.parse_args()
@@ -144,7 +146,7 @@ def main() -> int:
             bench_throughput(Lab(name, nodes=1, build=options.build), options.rounds, options.megabytes)
             remove(name)
         if "flood" in options.what:
-            bench_flood(dhcp.Ours(options.build, name), options.rounds, options.seconds)
+            bench_flood(dhcp.Ours(options.build, name, nodes=options.nodes), options.rounds, options.seconds)
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
         return 1
