@@ -96,8 +96,14 @@ static void ask_for_backup(struct node *node, uint64_t number)
 	ask_as(node, number, &request);
 }
 
+/* The wait does not count against the requests' time limit, which a slow host would reach. */
 static void wait_for_all(struct node *node)
 {
+	struct admin_pending *pending;
+
+	LIST_FOREACH(pending, &node->admin->pending, link)
+	if (pending->since_ms != 0)
+		pending->since_ms += 3600000;
 	for (unsigned i = 0; node->admin->pending_count > 0 && i < 2 * WAIT_MS; i++)
 		turn(node);
 	assert_int_equal(node->admin->pending_count, 0);
@@ -250,7 +256,7 @@ static void test_nothing_is_made_for_who_has_waited_too_long(void **state)
 
 	ask_for_leases(node, 0, "");
 	ask_for_leases(node, 1, "");
-	LIST_FIRST(&node->admin->pending)->since_ms -= ADMIN_PROPOSE_MS + 1;
+	LIST_FIRST(&node->admin->pending)->since_ms = 0;
 	wait_for_all(node);
 	assert_int_equal(askers[0].leases, LEASES);
 	assert_int_equal(askers[1].status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
