@@ -186,6 +186,26 @@ def test_an_iso_is_uploaded_across_a_restart_and_becomes_a_profile(healthy, node
             assert (name in names(node, "image")) == (state == "done")
 
 
+@pytest.mark.full
+def test_a_task_is_listed_again_after_a_reload_and_can_be_stopped(healthy, node, user):
+    server = healthy.nodes[2]
+
+    def is_downloading():
+        return ":8001" in node.exec("ss", "-tn", "state", "established").stdout
+    with running(server, 8001, "python3", "-c", "import signal, socket; silent = socket.create_server(('', 8001)); signal.pause()"):
+        user.click("#images")
+        user.click("Add by URL")
+        user.fill({"url": f"http://{server.ip}:8001/slow.iso", "name": "slow"})
+        user.click("Add")
+        wait_for("the download to start", is_downloading)
+        user.sign_in(node, user.tokens["operator"])
+        user.click("Stop…")
+        user.click("Stop")
+        assert "stopped" in user.finished("image-add slow", "failed")
+        wait_for("the download to end", lambda: not is_downloading())
+    assert "slow" not in names(node, "image")
+
+
 @pytest.fixture
 def bmc(healthy):
     controller = Redfish(healthy, "rf", 20)
