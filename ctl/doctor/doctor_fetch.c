@@ -380,7 +380,7 @@ static const char *path_of(const char *program)
 
 static bool serves_files(const Pxe__NodeStatus *node)
 {
-	return strcmp(node->state, "ok") == 0 && strcmp(node->raft_role, "witness") != 0;
+	return strcmp(node->state, "ok") == 0 && !node->witness;
 }
 
 /* IPv6 has a firewall and routes of its own, and a node may have no address but a service address. */
