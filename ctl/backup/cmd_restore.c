@@ -77,11 +77,18 @@ static int refuse_second(const struct ctl *ctl, const Pxe__Settings *settings, c
 		who, settings->cluster);
 }
 
+static bool is_identifier(const Pxe__Settings *settings, ipaddr ip)
+{
+	for (size_t i = 0; i < settings->n_service_ip; i++)
+		if (msg_ip_get(settings->service_ip[i]) == ip)
+			return true;
+	return msg_ip_get(settings->server_ip) == ip;
+}
+
 /* CTL_OK: nobody of it is in sight. */
 static int look_for_others(
 	const struct ctl *ctl, const struct node_conf *conf, const struct backup_content *content)
 {
-	ipaddr server_ip = msg_ip_get(msg_server_ip(content->settings));
 	const Pxe__Member *member = others_ask(
 		content->member, content->member_count, conf->serve_ip, OTHERS_ASK_WAIT_MS);
 	struct dhcp_answer answers[DHCP_ASK_MAX];
@@ -99,9 +106,9 @@ static int look_for_others(
 			strerror(-count));
 	}
 	for (int i = 0; i < count; i++) {
-		if (answers[i].server_ip == server_ip) {
+		if (is_identifier(content->settings, answers[i].server_ip)) {
 			snprintf(who, sizeof who, "%s answers DHCP as %s, the cluster's identifier",
-				TEXT_MAC(answers[i].mac), TEXT_IP(server_ip));
+				TEXT_MAC(answers[i].mac), TEXT_IP(answers[i].server_ip));
 			return refuse_second(ctl, content->settings, who);
 		}
 	}

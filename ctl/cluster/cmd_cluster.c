@@ -6,6 +6,7 @@
 #include "ctl/object/objects.h"
 #include "ctl/object/show_field.h"
 
+#include "ctl/object/service_note.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/cred/keyfile.h"
@@ -77,7 +78,7 @@ static void show_service_macs(const struct ctl *ctl, const Pxe__Settings *settin
 static void print_settings(struct ctl *ctl, const Pxe__Settings *settings)
 {
 	char text[SHOW_BYTES], key[KEYFILE_Z85_BYTES];
-	const ProtobufCBinaryData server_ip = msg_server_ip(settings);
+	const ProtobufCBinaryData server_ip = service_server_ip(ctl, settings);
 
 	if (settings->cluster_id.len == 16) {
 		show_pair(ctl, "id",
@@ -112,6 +113,21 @@ static const struct table_column member_columns[] = {{"NODE", false, false}, {"I
 	{"ROLE", false, false}, {"PEER", false, false}, {"API", false, false},
 	{"JOIN", false, false}, {"IPV6", false, false}};
 
+static void show_interface_addresses(struct ctl *ctl, const Pxe__ObjectList *list)
+{
+	char text[256];
+
+	for (size_t i = 0; i < list->n_members; i++) {
+		const Pxe__Member *member = list->members[i];
+		for (size_t j = 0; j < member->n_interface_addresses; j++) {
+			const Pxe__InterfaceAddress *address = member->interface_addresses[j];
+			snprintf(text, sizeof text, "%s of %s: %s", address->interface,
+				member->name, TEXT_IP(msg_ip_get(address->ip)));
+			show_pair(ctl, "interface", text);
+		}
+	}
+}
+
 static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 {
 	struct table *table;
@@ -123,6 +139,7 @@ static int print_info(struct ctl *ctl, const Pxe__ObjectList *list)
 	if (list->settings != NULL)
 		print_settings(ctl, list->settings);
 	show_old_keys(ctl, list);
+	show_interface_addresses(ctl, list);
 	for (size_t i = 0; i < list->n_members; i++)
 		has_ip6 = has_ip6 || list->members[i]->serve_ip6.len > 0;
 	table = table_new(member_columns, ARRAY_COUNT(member_columns) - (has_ip6 ? 0 : 1));

@@ -90,13 +90,13 @@ static void print_pools(const struct ctl *ctl, const Pxe__Status *status)
 static void print_service(const struct ctl *ctl, const Pxe__Status *status)
 {
 	char ip[SHOW_BYTES], text[SHOW_BYTES];
-	size_t ip4_count = 0;
 
 	for (size_t i = 0; i < status->n_service; i++) {
-		bool is_first_ip4 = !ip_is6(msg_ip_get(status->service[i]->ip)) && ip4_count++ == 0;
+		bool is_identifier =
+			msg_ip_get(status->service[i]->ip) == msg_ip_get(status->server_ip);
 		fprintf(ctl->out, "SERVICE %s %s%s\n", show_ip(&status->service[i]->ip, ip),
 			finding_service_state(status, status->service[i], text, sizeof text),
-			is_first_ip4 ? ", the server identifier" : "");
+			is_identifier ? ", the server identifier" : "");
 	}
 }
 

@@ -32,9 +32,13 @@ bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DR
 		const char *why = why_not(node, needs_address);
 		if (node == self)
 			continue;
-		if (why == NULL)
+		if (why != NULL)
+			strbuf_item(&text, ", ", "%.60s %s", node->name, why);
+		else if (self != NULL && self->sole_subnet[0] != '\0')
+			strbuf_item(&text, ", ", "%.60s cannot serve subnet %.63s", node->name,
+				self->sole_subnet);
+		else
 			return true;
-		strbuf_item(&text, ", ", "%.60s %s", node->name, why);
 	}
 	if (ret_why[0] == '\0')
 		strbuf_printf(&text, "there is no other node");

@@ -4,6 +4,7 @@
  *   doctor_local.c    this machine, if it is a node: interface, ports, disk, clock
  *   proto/finding     the cluster as a node reports it
  *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
+ *   doctor_subnets.c  subnets that neither an interface nor a relay reaches
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
  *   doctor_signers.c  signers and SBAT levels of boot loaders and kernels
@@ -30,11 +31,13 @@ struct doctor {
 	struct findings list;
 };
 
-/* Is there an IPv6 subnet? With `dhcp`: one in which the cluster answers DHCPv6. */
+/* Is there an IPv6 subnet on the boot interface or behind a relay? With `dhcp`: one
+ * in which the cluster answers DHCPv6. */
 bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp);
 
 void doctor_local(struct doctor *doctor);
 void doctor_network(struct doctor *doctor);
+void doctor_subnets(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
 void doctor_signers(struct doctor *doctor);

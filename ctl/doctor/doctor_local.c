@@ -414,9 +414,12 @@ static void check_service(struct doctor *doctor)
 	size_t count = 0;
 	char what[48];
 
-	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_service; i++)
-		if (doctor->status->service[i]->ip.len > 0 && count < NEIGHBOUR_ASK_MAX)
-			ips[count++] = msg_ip_get(doctor->status->service[i]->ip);
+	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_service; i++) {
+		ipaddr ip = msg_ip_get(doctor->status->service[i]->ip);
+		if (ip != 0 && count < NEIGHBOUR_ASK_MAX &&
+			service_interface(doctor->subnets, ip, NULL) == NULL)
+			ips[count++] = ip;
+	}
 	if (count == 0)
 		return;
 	for (size_t i = 0; i < count; i++) {

@@ -25,11 +25,22 @@ static void check_segments(struct doctor *doctor)
 	}
 }
 
+static bool has_additional_interface(const struct doctor *doctor)
+{
+	for (size_t i = 0; doctor->subnets != NULL && i < doctor->subnets->n_subnets; i++)
+		if (doctor->subnets->subnets[i]->interface[0] != '\0')
+			return true;
+	return false;
+}
+
 static void check_interfaces(struct doctor *doctor, Pxe__Toggle boot_interface_only)
 {
 	if (boot_interface_only == PXE__TOGGLE__TOGGLE_YES) {
 		finding_add(&doctor->list, FINDING_OK, "boot content",
-			"served on the boot interface only");
+			"served on the boot interface only%s",
+			has_additional_interface(doctor)
+				? ", and on the interfaces that subnets name"
+				: "");
 	} else if (boot_interface_only == PXE__TOGGLE__TOGGLE_NO) {
 		finding_add(&doctor->list, FINDING_OK, "boot content",
 			"served on every interface (boot-interface-only=no)");
@@ -50,7 +61,7 @@ bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp)
 		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
 		bool is_off = subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF ||
 			      subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF;
-		if (msg_subnet_is6(subnet) && !(dhcp && is_off))
+		if (msg_subnet_is6(subnet) && subnet->interface[0] == '\0' && !(dhcp && is_off))
 			return true;
 	}
 	return false;
@@ -80,6 +91,7 @@ void doctor_network(struct doctor *doctor)
 	const Pxe__ObjectList *list;
 
 	check_segments(doctor);
+	doctor_subnets(doctor);
 	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) == CTL_OK &&
 		list->settings != NULL) {
 		check_interfaces(doctor, list->settings->boot_interface_only);

@@ -203,6 +203,25 @@ static void note_subnets(struct ctl *ctl, ipaddr ip)
 		TEXT_IP(ip));
 }
 
+/* Probes each address on its interface. Keeps those of the boot interface, and returns their count. */
+static size_t note_interfaces(struct ctl *ctl, const char *boot, ipaddr *ips, size_t count)
+{
+	const Pxe__ObjectList *subnets;
+	size_t kept = 0;
+
+	if (client_try_objects(ctl, KIND(SUBNET), "", &subnets) != CTL_OK)
+		subnets = NULL;
+	for (size_t i = 0; i < count; i++) {
+		const char *interface = service_interface(subnets, ips[i], NULL);
+		if (interface != NULL)
+			service_note(ctl, interface, &ips[i], 1);
+		else
+			ips[kept++] = ips[i];
+	}
+	service_note(ctl, boot, ips, kept);
+	return kept;
+}
+
 /* Of addresses that become service addresses now: what this machine, if it is a node, sees of them.
  */
 static void note_service(
@@ -222,7 +241,7 @@ static void note_service(
 	}
 	bool is_node = count > 0 && node_conf_load(ctl->directory, &conf, error, sizeof error) == 0;
 	if (is_node)
-		service_note(ctl, conf.interface, fresh, count);
+		count = note_interfaces(ctl, conf.interface, fresh, count);
 	for (size_t i = 0; i < count; i++)
 		if (!is_node || (ip_is6(fresh[i]) && service_is_near(conf.interface, fresh[i])))
 			note_subnets(ctl, fresh[i]);
@@ -245,7 +264,7 @@ static void note_identifier(struct ctl *ctl, ipaddr was, ipaddr now)
 static int change_and_put(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
 	FILE *changes, struct client_done *ret_done, char ret_text[OBJECTS_ERROR_BYTES])
 {
-	ipaddr was[SERVICE_NOTE_MAX], was_id = msg_ip_get(msg_server_ip(list->settings));
+	ipaddr was[SERVICE_NOTE_MAX], was_id = msg_ip_get(service_server_ip(ctl, list->settings));
 	size_t was_count = service_ips(list->settings, was);
 	int result = cmd_set_apply(ctl, in->args, in->arg_count, list->settings, changes);
 
@@ -256,7 +275,7 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 	if (result == CTL_OK && names_server(in) && msg_service_ip(list->settings, false) == 0)
 		note_server(ctl, list->settings);
 	else if (result == CTL_OK)
-		note_identifier(ctl, was_id, msg_ip_get(msg_server_ip(list->settings)));
+		note_identifier(ctl, was_id, msg_ip_get(service_server_ip(ctl, list->settings)));
 	if (result == CTL_OK && toggle_is_on(list->settings->api, DEFAULT_API))
 		authority_note(ctl);
 	return result;

@@ -72,8 +72,11 @@ static void collect(const struct free_ip_from *from, struct taken *taken)
 	for (size_t i = 0; i < from->leases->n_leases; i++)
 		take(taken, msg_ip_get(from->leases->leases[i]->ip));
 	for (size_t i = 0; i < from->members->n_members; i++) {
-		take(taken, msg_ip_get(from->members->members[i]->serve_ip));
-		take(taken, msg_ip_get(from->members->members[i]->serve_ip6));
+		const Pxe__Member *member = from->members->members[i];
+		take(taken, msg_ip_get(member->serve_ip));
+		take(taken, msg_ip_get(member->serve_ip6));
+		for (size_t j = 0; j < member->n_interface_addresses; j++)
+			take(taken, msg_ip_get(member->interface_addresses[j]->ip));
 	}
 	take_hosts(taken, from);
 	for (size_t i = 0; i < from->subnets->n_subnets; i++)

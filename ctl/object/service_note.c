@@ -1,8 +1,10 @@
 #include "ctl/object/service_note.h"
 
+#include "ctl/client/client.h"
 #include "ctl/object/neighbour_ask.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 
 #include <assert.h>
 #include <ifaddrs.h>
@@ -64,4 +66,30 @@ void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ip
 			"change the device's address, or choose another service address",
 			TEXT_IP(answers[i].ip), TEXT_MAC(answers[i].mac));
 	}
+}
+
+const char *service_interface(const Pxe__ObjectList *subnets, ipaddr ip, const char *boot)
+{
+	for (size_t i = 0; subnets != NULL && i < subnets->n_subnets; i++) {
+		const Pxe__Subnet *subnet = subnets->subnets[i];
+		if (subnet->interface[0] != '\0' &&
+			ip_in(ip, msg_ip_get(subnet->network_ip), subnet->prefix_len))
+			return subnet->interface;
+	}
+	return boot;
+}
+
+ProtobufCBinaryData service_server_ip(struct ctl *ctl, const Pxe__Settings *settings)
+{
+	const Pxe__ObjectList *subnets;
+
+	if (settings->n_service_ip == 0 ||
+		client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &subnets) != CTL_OK)
+		subnets = NULL;
+	for (size_t i = 0; i < settings->n_service_ip; i++) {
+		ipaddr ip = msg_ip_get(settings->service_ip[i]);
+		if (!ip_is6(ip) && service_interface(subnets, ip, NULL) == NULL)
+			return settings->service_ip[i];
+	}
+	return settings->server_ip;
 }

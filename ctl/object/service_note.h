@@ -5,6 +5,7 @@
 
 #include "ctl/cli/ctl.h"
 #include "proto/base/ip.h"
+#include "proto/msg/admin.pb-c.h"
 
 #define SERVICE_NOTE_MAX 16
 
@@ -15,5 +16,11 @@ bool service_is_near(const char *interface, ipaddr ip);
 /* Notes for each address (host order) that is in none of the interface's networks, or that some
  * machine has. Blocks for NEIGHBOUR_ASK_WAIT_MS. */
 void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ips, size_t count);
+
+/* The additional interface of the address's subnet, or else `boot`. `subnets` may be NULL. */
+const char *service_interface(const Pxe__ObjectList *subnets, ipaddr ip, const char *boot);
+/* The DHCP server identifier of the boot segment, which is never an address of an additional
+ * interface; borrowed from `settings`. It may request the subnets. */
+ProtobufCBinaryData service_server_ip(struct ctl *ctl, const Pxe__Settings *settings);
 
 #endif

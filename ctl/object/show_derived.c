@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/object/objects.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_interface.h"
 #include "proto/rule/derived_ip.h"
 
 #define HTYPE_ETHERNET 1
@@ -49,10 +50,10 @@ static bool is_elsewhere(
 		const Pxe__Subnet *other = list->subnets[i];
 		if (!has_reservation(host, other))
 			continue;
-		if (other->shared_network[0] != '\0' &&
-			strcmp(other->shared_network, subnet->shared_network) == 0)
+		if (msg_subnets_share_link(other, subnet))
 			return false;
 		is_placed = is_placed || msg_subnet_is6(other) ||
+			    strcmp(other->interface, subnet->interface) != 0 ||
 			    (other->shared_network[0] != '\0' && subnet->shared_network[0] != '\0');
 	}
 	return is_placed;

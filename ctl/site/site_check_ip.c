@@ -7,6 +7,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/derived_ip.h"
 #include "proto/rule/rule.h"
@@ -358,8 +359,7 @@ static void check_service(struct site_view *view, ipaddr ip, const struct yaml_n
 			text);
 	}
 	for (size_t i = 0; rest != NULL && node != NULL && i < rest->member_count; i++) {
-		if (msg_member_ip(rest->members[i], ip_is6(ip)) == ip &&
-			!has_service(rest->now, ip)) {
+		if (msg_member_has_ip(rest->members[i], ip) && !has_service(rest->now, ip)) {
 			site_error(view->site, node,
 				"service address %s is the address of node %s: choose an unused "
 				"one",
@@ -399,6 +399,9 @@ static void check_cluster(struct site_view *view)
 		snprintf(whose, sizeof whose, "the address of node %.63s", rest->members[i]->name);
 		check_own(view, msg_member_ip(rest->members[i], false), whose, NULL);
 		check_own(view, msg_member_ip(rest->members[i], true), whose, NULL);
+		for (size_t j = 0; j < rest->members[i]->n_interface_addresses; j++)
+			check_own(view, msg_ip_get(rest->members[i]->interface_addresses[j]->ip),
+				whose, NULL);
 	}
 }
 

@@ -308,7 +308,7 @@ class Machine:
     processor away just then makes its timeouts last several times as long."""
 
     def __init__(self, lab, name, mac, firmware, memory=None, disk=None, screen=False, first=False, other_disks=(), families="4",
-                 ovmf="/usr/share/OVMF", variables=None, qemu=()):
+                 ovmf="/usr/share/OVMF", variables=None, qemu=(), bridge="br0"):
         self.lab = lab
         self.name = name
         self.mac = mac
@@ -321,6 +321,7 @@ class Machine:
         self.ovmf = ovmf
         self.variables = variables
         self.qemu = qemu
+        self.bridge = bridge
         self.memory = memory or (256 if firmware == "bios" else 512)
         self.serial = lab.dir / f"{name}.serial"
         self.tap = f"t{name}"[:15]
@@ -332,7 +333,7 @@ class Machine:
         lab = self.lab
         self.serial.unlink(missing_ok=True)
         lab.sw("ip", "tuntap", "add", self.tap, "mode", "tap", check=False)
-        lab.sw("ip", "link", "set", self.tap, "master", "br0", "up")
+        lab.sw("ip", "link", "set", self.tap, "master", self.bridge, "up")
         uuid = f"77654321-0123-4567-89ab-{self.mac.replace(':', '')}"
         words = ["qemu-system-x86_64", "-accel", "tcg,thread=multi", "-m", str(self.memory), "-display", "none",
                  "-monitor", "none", "-no-reboot", "-nodefaults", "-uuid", uuid, "-serial", f"file:{self.serial}",

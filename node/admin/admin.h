@@ -76,10 +76,8 @@ struct admin_config {
 	void (*counters)(void *ctx, admin_count_cb *count, void *into);
 	/* What the node may do without the quorum. May be NULL. */
 	void (*isolation)(void *ctx, struct dhcp_isolation *ret_isolation);
-	/* Other DHCP servers that this node heard lately; returns how many, and whether they are
-	 * there on purpose (dhcp4_server_foreign()). May be NULL. */
-	size_t (*foreign)(void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS],
-		bool *ret_expected);
+	/* Other DHCP servers that this node heard lately; returns how many. May be NULL. */
+	size_t (*foreign)(void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS]);
 	/* Machines that read from images, at any node, as nfs_readers_get(). May be NULL. */
 	size_t (*readers)(void *ctx, struct nfs_reader ret_list[NFS_READERS_MAX]);
 	/* Whether this node was taken out of the cluster. May be NULL. */

@@ -14,6 +14,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/lookup_ip6.h"
 
 #include <stdio.h>
@@ -69,7 +70,9 @@ static const Pxe__Subnet *likely_subnet6(
 	if (!ip_is6(ip))
 		ip = machine != NULL ? msg_ip_get(machine->ip6) : 0;
 	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
-	return subnet != NULL ? subnet : model_own_subnet6(model, self);
+	return subnet != NULL ? subnet
+			      : model_own_subnet6(model, self,
+					model_interface_of(model, known_ip(model, who)));
 }
 
 /* `beside` is an address of the subnet, or 0. Returns a refusal, or NULL. */
@@ -157,8 +160,9 @@ static void base_add(ipaddr ip, uint32_t port, char urls[BASE_URLS_MAX][BOOT_URL
 }
 
 /* service: that of the machine; ip 0: none. */
-static size_t base_urls(const struct admin *admin, const struct boot_service *service, bool is6,
-	char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES], const char *ret_urls[BASE_URLS_MAX])
+static size_t base_urls(const struct admin *admin, const struct boot_service *service,
+	const char *interface, bool is6, char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES],
+	const char *ret_urls[BASE_URLS_MAX])
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = admin_members(admin, members), used = 0;
@@ -168,7 +172,7 @@ static size_t base_urls(const struct admin *admin, const struct boot_service *se
 	for (int pass = 0; pass < 2; pass++) {
 		for (size_t i = 0; i < count; i++) {
 			bool self = members[i]->id == admin->config.self;
-			ipaddr ip = msg_member_ip(members[i], is6);
+			ipaddr ip = msg_member_ip_on(members[i], interface, is6);
 			if (self != (pass == 0) || ip == 0 ||
 				members[i]->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 				continue;
@@ -262,13 +266,16 @@ static void reply_explanation(
 	source.lists = admin->config.lists;
 	explain_as_seen(admin_model(admin), query, &who);
 	explain_groups(admin, &who, groups);
-	server = (struct boot_service){msg_member_ip(self, is6), (uint16_t)self->http_port};
+	const char *interface = boot_client_interface(&source, &who);
+	server = (struct boot_service){
+		msg_member_ip_on(self, interface, is6), (uint16_t)self->http_port};
 	if (boot_service_of(&source, &who, &service))
 		server = service;
-	url_count = base_urls(admin, &service, is6, urls, url_list);
-	if (is6 && server.ip == 0) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node has no IPv6 address for machines to load from, and no node owns an IPv6 service address; to set one: pxectl cluster set service=...");
+	url_count = base_urls(admin, &service, interface, is6, urls, url_list);
+	if ((is6 || interface[0] != '\0') && server.ip == 0) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "%s",
+			!is6 ? "this node has no address on the interface of the machine's subnet; see: pxectl status"
+			     : "this node has no IPv6 address for machines to load from, and no node owns an IPv6 service address; to set one: pxectl cluster set service=...");
 		return;
 	}
 	if (query->render[0] != '\0') {

@@ -11,6 +11,7 @@
 #include "node/power/wake.h"
 #include "node/vault/vault.h"
 #include "proto/msg/event_text.h"
+#include "store/model/lookup_interface.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -257,6 +258,24 @@ static void on_done(void *ctx, const struct power_outcome *outcome, const struct
 
 /* ---- doing it */
 
+/* Sends on every interface, because the machine may have moved. The result is that of the interface
+ * on which it is expected. */
+static int wake_mac(const struct admin *admin, const Pxe__Host *host, const uint8_t mac[6])
+{
+	const struct model *model = admin_model(admin);
+	const Pxe__Machine *seen = model_machine_seen(model, mac, 6);
+	const char *expected = model_interface_of(
+		model, msg_ip_get(host->ip.len > 0 || seen == NULL ? host->ip : seen->ip));
+	struct model_interfaces all = model_interfaces(model);
+	int rc = wake_send(admin->config.interface, mac);
+
+	for (size_t i = 0; i < all.count; i++) {
+		int sent = wake_send(all.name[i], mac);
+		rc = strcmp(all.name[i], expected) == 0 ? sent : rc;
+	}
+	return rc;
+}
+
 /* Takes the record over. */
 static void wake(struct admin_pending *pending, const Pxe__Host *host)
 {
@@ -265,7 +284,7 @@ static void wake(struct admin_pending *pending, const Pxe__Host *host)
 
 	for (size_t i = 0; i < host->n_mac; i++)
 		if (host->mac[i].len == 6)
-			rc = wake_send(pending->admin->config.interface, host->mac[i].data);
+			rc = wake_mac(pending->admin, host, host->mac[i].data);
 	if (rc == 0) {
 		tell(pending, "Wake-on-LAN sent");
 		pending->power_result.changed = true;

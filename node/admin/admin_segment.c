@@ -3,37 +3,32 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/neighbour.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/state_level.h"
 
 #include <stdio.h>
 
 /* NULL if the member is down. */
-static const Pxe__PeerStatus *status_of(const struct replica_view *view, uint64_t id)
+static const Pxe__PeerStatus *status_of(
+	const struct replica_view *view, uint64_t id, const char *interface)
 {
 	for (unsigned i = 0; i < view->member_count; i++)
 		if (view->member[i].id == id && view->member[i].live)
-			return &view->member[i].status;
+			return replica_status_on(&view->member[i], interface);
 	return NULL;
 }
 
 bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status)
 {
-	const Pxe__Place *places[MODEL_SERVICE_MAX];
-	size_t count = model_places(model, places);
+	uint32_t slots = model_slots_on(model, "");
 
-	for (size_t i = 0; i < count; i++)
-		if ((status->barred_slots & 1u << places[i]->slot) == 0)
-			return false;
-	return count > 0;
+	return slots != 0 && (slots & ~status->barred_slots) == 0;
 }
 
-/* The member that this one is separated from; 0: none. Both sides notice a split, and it is
- * reported for the side that loses. A node that notices nothing itself, as one before 0.3.0 does,
- * is reported by the others. */
-static uint64_t separated_from(
-	const struct replica_view *view, uint64_t id, const Pxe__PeerStatus *status)
+uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t id,
+	const char *interface, const Pxe__PeerStatus *status)
 {
-	const Pxe__PeerStatus *other = status_of(view, status->segment_unheard);
+	const Pxe__PeerStatus *other = status_of(view, status->segment_unheard, interface);
 
 	if (status->segment_unheard != 0) {
 		bool loses =
@@ -44,8 +39,8 @@ static uint64_t separated_from(
 	}
 	for (unsigned i = 0; i < view->member_count; i++) {
 		const struct replica_member_view *member = &view->member[i];
-		if (member->live && member->status.segment_unheard == id &&
-			member->status.barred_slots == 0)
+		other = replica_status_on(member, interface);
+		if (member->live && other->segment_unheard == id && other->barred_slots == 0)
 			return member->id;
 	}
 	return 0;
@@ -53,9 +48,7 @@ static uint64_t separated_from(
 
 static bool has_service_addresses(const struct model *model)
 {
-	const Pxe__Place *places[MODEL_SERVICE_MAX];
-
-	return model_places(model, places) > 0;
+	return model_slots_on(model, "") != 0;
 }
 
 static bool share_subnet(const struct model *model, const Pxe__Member *a, const Pxe__Member *b)
@@ -104,7 +97,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
 {
 	const Pxe__Member *member = model_member(model, id), *other;
-	const Pxe__PeerStatus *status = status_of(view, id);
+	const Pxe__PeerStatus *status = status_of(view, id, "");
 	bool has_service = has_service_addresses(model);
 
 	ret_text[0] = '\0';
@@ -125,7 +118,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 			member->name);
 		return has_service ? ADMIN_SEGMENT_PROBLEM : ADMIN_SEGMENT_WARNING;
 	}
-	other = model_member(model, separated_from(view, id, status));
+	other = model_member(model, admin_segment_separated_from(view, id, "", status));
 	if (other == NULL)
 		return describe_port6(member, status, ret_text);
 	describe_split(model, member, other, status, ret_text);
@@ -154,7 +147,7 @@ enum admin_segment admin_segment_describe_ip6(const struct model *model,
 	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
 {
 	const Pxe__Member *member = model_member(model, id);
-	const Pxe__PeerStatus *status = status_of(view, id);
+	const Pxe__PeerStatus *status = status_of(view, id, "");
 
 	if (member == NULL || status == NULL)
 		return ADMIN_SEGMENT_OK;

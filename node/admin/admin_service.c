@@ -22,6 +22,8 @@ static const char *why_not(const struct model *model, const struct replica_membe
 		return "is being removed";
 	if (member->status.stopping)
 		return "is stopping";
+	if ((member->status.barred_additional_slots & 1u << place->slot) != 0)
+		return "cannot serve its subnet";
 	if ((member->status.barred_slots & 1u << place->slot) != 0)
 		return "is on another segment";
 	if (member->status.ip6_disabled && place->ip.len == IP_BYTES_MAX)

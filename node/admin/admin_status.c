@@ -297,10 +297,7 @@ static void add_foreign(struct status *status)
 	const struct admin_config *config = &status->admin->config;
 	const struct replica_env *env = replica_env_system();
 	uint64_t boot_ms = env->now_boot_ms(env->ctx);
-	bool expected = false;
-	size_t count = config->foreign == NULL
-			       ? 0
-			       : config->foreign(config->ctx, status->heard, &expected);
+	size_t count = config->foreign == NULL ? 0 : config->foreign(config->ctx, status->heard);
 
 	for (size_t i = 0; i < count; i++) {
 		struct dhcp4_foreign *heard = &status->heard[i];
@@ -311,7 +308,7 @@ static void add_foreign(struct status *status)
 		server->mac = (ProtobufCBinaryData){heard->has_mac ? 6 : 0, heard->mac};
 		server->heard_ms = boot_ms > heard->heard_ms ? boot_ms - heard->heard_ms : 0;
 		server->answers = heard->answers;
-		server->expected = expected;
+		server->expected = heard->is_expected;
 		status->foreign_list[i] = server;
 	}
 	status->message.foreign = status->foreign_list;
@@ -336,7 +333,8 @@ static void fill_head(struct status *status)
 	}
 	if (settings != NULL) {
 		status->message.cluster = settings->cluster;
-		status->message.server_ip = msg_server_ip(settings);
+		status->message.server_ip =
+			address_bytes(model_server_ip(model), status->server_ip);
 		status->message.dhcp = settings->dhcp == PXE__DHCP_MODE__DHCP_OFF     ? off
 				       : settings->dhcp == PXE__DHCP_MODE__DHCP_PROXY ? proxy
 										      : on;

@@ -4,6 +4,7 @@
 #include "node/advert/advert_link.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/lookup_ip6.h"
 
 #include <string.h>
@@ -82,28 +83,39 @@ static bool find_unreached(void *ctx, const void *object)
 	return false;
 }
 
-void admin_status_fill_segments6(struct status *status)
+static void add_segments(struct status *status, const char *interface)
 {
 	const struct model *model = admin_model(status->admin);
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
-	bool has_relay = false;
 
-	status->message.segments6 = status->segment6_list;
 	for (size_t i = 0; i < count; i++) {
 		const struct replica_member_view *seen =
 			admin_view_of(&status->view, members[i]->id);
 		const Pxe__Subnet *subnet =
-			advert_link_main(model, model_own_subnet6(model, members[i]));
-		has_relay = has_relay || (seen != NULL && seen->status.dhcp6_relayed);
+			advert_link_main(model, model_own_subnet6(model, members[i], interface));
 		if (subnet == NULL || members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL)
 			continue;
 		struct status_segment6 *segment = find_segment(status, subnet);
 		segment = segment != NULL ? segment : add_segment(status, subnet);
 		if (seen != NULL && seen->live &&
-			seen->status.advert_link == advert_link_key(subnet))
-			add_report(status, segment, members[i], &seen->status);
+			replica_status_on(seen, interface)->advert_link == advert_link_key(subnet))
+			add_report(status, segment, members[i], replica_status_on(seen, interface));
 	}
+}
+
+void admin_status_fill_segments6(struct status *status)
+{
+	const struct model *model = admin_model(status->admin);
+	struct model_interfaces additional = model_interfaces(model);
+	bool has_relay = false;
+
+	status->message.segments6 = status->segment6_list;
+	add_segments(status, "");
+	for (size_t i = 0; i < additional.count; i++)
+		add_segments(status, additional.name[i]);
+	for (unsigned i = 0; i < status->view.member_count; i++)
+		has_relay = has_relay || status->view.member[i].status.dhcp6_relayed;
 	if (!has_relay)
 		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_unreached, status);
 }
@@ -139,7 +151,7 @@ static bool find_any(void *ctx, const void *object)
 }
 
 /* A cluster without profiles only assigns addresses, and needs none to serve files from. */
-static void check_node_ips(struct status *status)
+static void check_node_ips(struct status *status, const Pxe__Subnet *subnet)
 {
 	const struct model *model = admin_model(status->admin);
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
@@ -149,30 +161,42 @@ static void check_node_ips(struct status *status)
 	model_each(model, PXE__OBJECT_KIND__OBJECT_PROFILE, find_any, &has_profile);
 	for (size_t i = 0; has_profile && i < count; i++) {
 		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
-			msg_member_ip(members[i], true) != 0)
+			msg_member_ip_on(members[i], subnet->interface, true) != 0)
 			continue;
 		admin_status_warn(status,
 			"there is no IPv6 service address and %s has no IPv6 address of its own, so "
 			"it cannot boot machines over IPv6; add a service address in subnet %s: "
 			"pxectl cluster set service=...",
-			members[i]->name, status->segments6[0].message.subnet);
+			members[i]->name, subnet->name);
 		return;
 	}
 }
 
-void admin_status_check_segments6(struct status *status)
+static void check_segment(
+	struct status *status, const Pxe__Segment6 *segment, const Pxe__Subnet *subnet)
 {
-	const Pxe__Settings *settings = model_settings(admin_model(status->admin));
+	const struct model *model = admin_model(status->admin);
+	const Pxe__Settings *settings = model_settings(model);
 
-	if (status->message.n_segments6 == 0)
-		return;
-	if (msg_service_ip(settings, true) == 0) {
-		check_node_ips(status);
+	if (model_service_ip_on(model, subnet->interface, true) == 0) {
+		check_node_ips(status, subnet);
 		return;
 	}
-	for (size_t i = 0; i < settings->n_service_ip; i++) {
+	for (size_t i = 0; subnet->interface[0] == '\0' && i < settings->n_service_ip; i++) {
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		if (ip_is6(ip))
-			check_service_ip(status, &status->segments6[0].message, ip);
+			check_service_ip(status, segment, ip);
+	}
+}
+
+/* The first segment of the boot interfaces stands for all of them. */
+void admin_status_check_segments6(struct status *status)
+{
+	for (size_t i = 0; i < status->message.n_segments6; i++) {
+		const Pxe__Segment6 *segment = &status->segments6[i].message;
+		const Pxe__Subnet *subnet =
+			model_subnet(admin_model(status->admin), segment->subnet);
+		if (i == 0 || subnet->interface[0] != '\0')
+			check_segment(status, segment, subnet);
 	}
 }

@@ -35,11 +35,12 @@ struct status {
 	unsigned lost; /* versions that no node has; not among the missing */
 	const char *lost_image;
 	char cluster_id[33];
+	uint8_t server_ip[4];
 	Pxe__ForeignServer foreign[DHCP4_WATCH_SERVERS], *foreign_list[DHCP4_WATCH_SERVERS];
 	struct dhcp4_foreign heard[DHCP4_WATCH_SERVERS];
 	uint8_t foreign_ip[DHCP4_WATCH_SERVERS][2][4];
-	struct status_segment6 segments6[MODEL_MEMBERS_MAX];
-	Pxe__Segment6 *segment6_list[MODEL_MEMBERS_MAX];
+	struct status_segment6 segments6[MODEL_MEMBERS_MAX + MSG_INTERFACES_MAX];
+	Pxe__Segment6 *segment6_list[MODEL_MEMBERS_MAX + MSG_INTERFACES_MAX];
 	struct admin_service service;
 	struct admin_level level;
 	ProtobufCBinaryData held_ip[MODEL_MEMBERS_MAX][MODEL_SERVICE_MAX];
@@ -52,6 +53,7 @@ void admin_status_warn(struct status *status, const char *format, ...)
  * literal. */
 void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+void admin_status_check_interfaces(struct status *status);
 void admin_status_fill_segments6(struct status *status);
 /* Can the machines on those segments reach the IPv6 addresses that they load files from? */
 void admin_status_check_segments6(struct status *status);

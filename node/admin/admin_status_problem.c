@@ -98,7 +98,7 @@ static bool find_ip4_subnet(void *ctx, const void *object)
 {
 	struct ip4_search *search = ctx;
 
-	if (!msg_subnet_is6(object) &&
+	if (!msg_subnet_is6(object) && msg_subnet_interface(object)[0] == '\0' &&
 		model_dhcp_mode(search->model, object) != PXE__DHCP_MODE__DHCP_OFF)
 		search->found = object;
 	return search->found == NULL;
@@ -169,8 +169,7 @@ static bool is_link_full(const struct status *status, const Pxe__PoolStatus *poo
 			other->used < other->size ? leasing_subnet(status, other) : NULL;
 		if (its == subnet ||
 			(its != NULL && msg_subnet_is6(its) == msg_subnet_is6(subnet) &&
-				subnet->shared_network[0] != '\0' &&
-				strcmp(its->shared_network, subnet->shared_network) == 0))
+				msg_subnets_share_link(its, subnet)))
 			return false;
 	}
 	return true;
@@ -210,6 +209,7 @@ void admin_status_find_problems(struct status *status)
 	if (finding_is_out(&status->message))
 		return;
 	find_in_segments(status);
+	admin_status_check_interfaces(status);
 	admin_status_check_segments6(status);
 	find_in_families(status);
 	find_in_disks(status);

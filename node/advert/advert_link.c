@@ -1,6 +1,7 @@
 #include "node/advert/advert_link.h"
 
 #include "proto/base/hash.h"
+#include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp6.h"
 #include "store/model/lookup_ip6.h"
@@ -39,7 +40,7 @@ static bool collect(void *ctx, const void *object)
 	const Pxe__Subnet *subnet = object;
 
 	if (advert_link_serves(subnet) &&
-		strcmp(subnet->shared_network, subnets->own->shared_network) == 0)
+		(subnet == subnets->own || msg_subnets_share_link(subnet, subnets->own)))
 		subnets->list[subnets->count++] = subnet;
 	return subnets->count < PREFIXES_MAX;
 }
@@ -48,7 +49,7 @@ static struct subnets subnets_of(const struct model *model, const Pxe__Subnet *o
 {
 	struct subnets subnets = {.model = model, .own = own};
 
-	if (own != NULL && own->shared_network[0] == '\0')
+	if (own != NULL && !msg_subnet_is_shared(own))
 		collect(&subnets, own);
 	else if (own != NULL)
 		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, collect, &subnets);
@@ -175,10 +176,11 @@ static void make_content(const struct subnets *all, bool has_router, struct adve
 	ret->options_bytes = options.size;
 }
 
-void advert_link_of(const struct model *model, const Pxe__Member *member, struct advert_link *ret)
+void advert_link_of(const struct model *model, const Pxe__Member *member, const char *interface,
+	struct advert_link *ret)
 {
-	struct subnets subnets =
-		subnets_of(model, member != NULL ? model_own_subnet6(model, member) : NULL);
+	struct subnets subnets = subnets_of(
+		model, member != NULL ? model_own_subnet6(model, member, interface) : NULL);
 	const Pxe__Subnet *subnet = main_of(&subnets);
 
 	memset(ret, 0, sizeof *ret);

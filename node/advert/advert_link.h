@@ -37,6 +37,7 @@ uint32_t advert_link_key(const Pxe__Subnet *main_subnet);
 ipaddr advert_link_source(const struct model *model);
 
 /* `member` may be NULL. All zero if the cluster serves no IPv6 subnet on the member's segment. */
-void advert_link_of(const struct model *model, const Pxe__Member *member, struct advert_link *ret);
+void advert_link_of(const struct model *model, const Pxe__Member *member, const char *interface,
+	struct advert_link *ret);
 
 #endif

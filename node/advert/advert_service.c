@@ -29,7 +29,7 @@ struct boot_interface {
 struct advert_service {
 	uv_loop_t *loop;
 	struct replica *replica;
-	const char *interface;
+	const char *interface, *additional;
 	int index;       /* of the interface that the sockets belong to; 0: they are closed */
 	int packet_fd;   /* sends and receives */
 	int group_fd;    /* only joins the routers' group, for switches that snoop MLD */
@@ -185,17 +185,18 @@ static int follow_interface(struct advert_service *service, struct advert_view *
 
 /* ---- the cluster */
 
-static void add_peers(const struct replica_view *cluster, struct advert_view *view)
+static void add_peers(
+	const struct replica_view *cluster, const char *additional, struct advert_view *view)
 {
 	for (unsigned i = 0; i < cluster->member_count; i++) {
 		const struct replica_member_view *member = &cluster->member[i];
-		const Pxe__PeerStatus *status = &member->status;
+		const Pxe__PeerStatus *status = replica_status_on(member, additional);
 		if (member->id == cluster->self || status->link_mac.len != IP6_MAC_BYTES)
 			continue;
 		struct advert_peer *peer = &view->peers[view->peer_count++];
 		peer->id = member->id;
 		memcpy(peer->mac, status->link_mac.data, sizeof peer->mac);
-		peer->is_advertising = member->live && status->serving &&
+		peer->is_advertising = member->live && member->status.serving && status->serving &&
 				       status->advert_link == view->link.key &&
 				       status->advert_state == PXE__ADVERT_STATE__ADVERT_SENDING;
 	}
@@ -227,9 +228,10 @@ void advert_service_tick(
 	const struct model *model = replica_model(service->replica);
 	struct advert_view next = {.self = view->self};
 
-	advert_link_of(model, may_serve ? model_member(model, view->self) : NULL, &next.link);
+	advert_link_of(model, may_serve ? model_member(model, view->self) : NULL,
+		service->additional, &next.link);
 	service->error = follow_interface(service, &next);
-	add_peers(view, &next);
+	add_peers(view, service->additional, &next);
 	advert_step(&service->advert, &next, uv_now(service->loop));
 	log_state(service);
 }
@@ -246,7 +248,13 @@ void advert_service_fill_status(const struct advert_service *service, Pxe__PeerS
 		status->advert_state = PXE__ADVERT_STATE__ADVERT_FAILED;
 }
 
-void advert_service_each_counter(const struct advert_service *service,
+void advert_service_add_counts(const struct advert_service *service, uint64_t counts[ADVERT_COUNTS])
+{
+	for (size_t i = 0; i < ADVERT_COUNTS; i++)
+		counts[i] += service->advert.counts[i];
+}
+
+void advert_service_each_counter(const uint64_t counts[ADVERT_COUNTS],
 	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
 {
 	static const char *const names[ADVERT_COUNTS] = {
@@ -261,17 +269,18 @@ void advert_service_each_counter(const struct advert_service *service,
 	};
 
 	for (size_t i = 0; i < ADVERT_COUNTS; i++)
-		visit(ctx, names[i], service->advert.counts[i]);
+		visit(ctx, names[i], counts[i]);
 }
 
 struct advert_service *advert_service_new(
-	uv_loop_t *loop, struct replica *replica, const char *interface)
+	uv_loop_t *loop, struct replica *replica, const char *interface, const char *additional)
 {
 	struct advert_service *service = mem_calloc(1, sizeof *service);
 
 	service->loop = loop;
 	service->replica = replica;
 	service->interface = interface;
+	service->additional = additional;
 	service->packet_fd = service->group_fd = -1;
 	service->advert.ctx = service;
 	service->advert.send = send_frame;

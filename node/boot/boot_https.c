@@ -17,11 +17,11 @@ static size_t ready_count(const struct boot_source *source)
 	return source->tls != NULL && source->tls->port != 0 ? source->tls->ready_count : 0;
 }
 
-/* 0 if the member is gone or has no address of that family that a URL can name. */
-static ipaddr ready_ip(const struct boot_source *source, size_t index, bool is6)
+/* 0 if the member is gone or has no usable address of the family and interface of `like`. */
+static ipaddr ready_ip(const struct boot_source *source, size_t index, ipaddr like)
 {
 	const Pxe__Member *member = source->member(source->ctx, source->tls->ready[index]);
-	ipaddr ip = member != NULL ? msg_member_ip(member, is6) : 0;
+	ipaddr ip = msg_member_ip_on(member, boot_interface_of(source, like), ip_is6(like));
 
 	return ip_is6(ip) && ip_is_link_local(ip) ? 0 : ip;
 }
@@ -31,7 +31,7 @@ bool boot_https_is_ready(const struct boot_source *source, ipaddr ip)
 	if (ip == 0 || ready_count(source) == 0)
 		return false;
 	for (size_t i = 0; i < ready_count(source); i++)
-		if (ready_ip(source, i, ip_is6(ip)) == ip)
+		if (ready_ip(source, i, ip) == ip)
 			return true;
 	return boot_tls_is_ready(source->tls, boot_service_owner(source, ip));
 }
@@ -41,7 +41,7 @@ ipaddr boot_https_server(const struct boot_source *source, ipaddr ip)
 	ipaddr found = boot_https_is_ready(source, ip) ? ip : 0;
 
 	for (size_t i = 0; found == 0 && i < ready_count(source); i++)
-		found = ready_ip(source, i, ip_is6(ip));
+		found = ready_ip(source, i, ip);
 	return found;
 }
 

@@ -7,6 +7,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/args.h"
 #include "proto/template/template_names.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/lookup_secret.h"
 
 #include <stdio.h>
@@ -65,6 +66,11 @@ static const char *guess(void *ctx, const char *name)
 	for (size_t i = 0; i < ARRAY_COUNT(from_machine); i++)
 		if (strcmp(name, from_machine[i]) == 0)
 			return READY_UNKNOWN;
+	/* The machine may boot on an additional interface that has a service address. */
+	if (strcmp(name, "root_server") == 0 && (host->ip.len == 0 || host->n_more_ip > 0) &&
+		model_settings(ready->model)->n_service_ip > 0 &&
+		model_slots_on(ready->model, "") == 0)
+		return READY_UNKNOWN;
 	if (search.name == NULL)
 		return NULL;
 	model_each(ready->model, PXE__OBJECT_KIND__OBJECT_GROUP, search_group, &search);

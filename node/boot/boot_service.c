@@ -44,6 +44,18 @@ static const Pxe__Member *holder_of(
 											  : NULL;
 }
 
+const char *boot_interface_of(const struct boot_source *source, ipaddr ip)
+{
+	return msg_subnet_interface(
+		ip != 0 && source->subnet_of != NULL ? source->subnet_of(source->ctx, ip) : NULL);
+}
+
+const char *boot_client_interface(
+	const struct boot_source *source, const struct boot_client *client)
+{
+	return boot_interface_of(source, client->subnet_ip != 0 ? client->subnet_ip : client->ip);
+}
+
 bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
 	struct boot_service *ret_service)
 {
@@ -59,7 +71,9 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		uint64_t score = score_of(client, ip);
 		if (holder == NULL || ip_is6(ip) != boot_client_is6(client) ||
-			(found && score <= best))
+			(found && score <= best) ||
+			strcmp(boot_interface_of(source, ip),
+				boot_client_interface(source, client)) != 0)
 			continue;
 		*ret_service = (struct boot_service){ip, (uint16_t)holder->http_port};
 		best = score;

@@ -10,14 +10,21 @@
 
 #include "node/boot/boot.h"
 #include "proto/base/ip.h"
+#include "proto/msg/msg_interface.h"
 
 struct boot_service {
 	ipaddr ip;          /* host order */
 	uint16_t http_port; /* its holder's */
 };
 
-/* By hardware address, or UUID where there is none, among the addresses of the client's family
- * (boot_client_is6()). false: there is none, or nobody has any. */
+/* The additional interface of the address's subnet, or of the client's; "": the boot interface. A
+ * machine is sent only to addresses of its own interface. */
+const char *boot_interface_of(const struct boot_source *source, ipaddr ip);
+const char *boot_client_interface(
+	const struct boot_source *source, const struct boot_client *client);
+
+/* By hardware address, or UUID where there is none, among the addresses of the client's interface and
+ * family (boot_client_is6()). false: there is none, or nobody has any. */
 bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
 	struct boot_service *ret_service);
 

@@ -1,5 +1,6 @@
 #include "node/boot/boot_vars.h"
 
+#include "node/boot/boot_service.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
@@ -251,20 +252,25 @@ static void fill_urls(struct boot_vars *vars)
 
 /* Machines are spread over the service addresses; one has the same in each boot, from every node.
  */
-static void fill_root_server(struct boot_vars *vars, const struct boot_client *client)
+static void fill_root_server(
+	struct boot_vars *vars, const struct boot_source *source, const struct boot_client *client)
 {
 	const Pxe__Settings *settings = vars->choice->settings;
-	bool is6 = vars->lacks_ip4 ||
-		   (boot_client_is6(client) && msg_service_ip(settings, false) == 0);
-	ipaddr ips[MODEL_SERVICE_MAX];
-	size_t count = 0;
+	const char *interface = boot_client_interface(source, client);
+	ipaddr ips[2][MODEL_SERVICE_MAX]; /* by ip_is6() */
+	size_t count[2] = {0, 0};
 
-	for (size_t i = 0;
-		settings != NULL && i < settings->n_service_ip && count < MODEL_SERVICE_MAX; i++)
-		if (ip_is6(msg_ip_get(settings->service_ip[i])) == is6)
-			ips[count++] = msg_ip_get(settings->service_ip[i]);
-	if (count > 0)
-		text_ip_host_format(ips[hash_string(vars->mac) % count], vars->root_server);
+	for (size_t i = 0; settings != NULL && i < settings->n_service_ip && i < MODEL_SERVICE_MAX;
+		i++) {
+		ipaddr ip = msg_ip_get(settings->service_ip[i]);
+		if (strcmp(boot_interface_of(source, ip), interface) == 0)
+			ips[ip_is6(ip)][count[ip_is6(ip)]++] = ip;
+	}
+	bool is6 = vars->lacks_ip4 || (boot_client_is6(client) && count[false] == 0);
+
+	if (count[is6] > 0)
+		text_ip_host_format(
+			ips[is6][hash_string(vars->mac) % count[is6]], vars->root_server);
 }
 
 static void fill_nodes(struct boot_vars *vars, const struct boot_source *source,
@@ -304,7 +310,7 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	fill_machine(vars, client);
 	fill_network(vars, source, client);
 	fill_nodes(vars, source, base_urls, base_url_count);
-	fill_root_server(vars, client);
+	fill_root_server(vars, source, client);
 	boot_image_refer(source, choice->image, vars->image, sizeof vars->image);
 	fill_urls(vars);
 }

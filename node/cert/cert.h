@@ -15,7 +15,7 @@
 
 #define CERT_SECRET     "tls/ca"
 #define CERT_PEM_BYTES  4096 /* longest text with NUL fits; so it is in the vault */
-#define CERT_NAMES_MAX  48
+#define CERT_NAMES_MAX  50
 #define CERT_DAYS       90 /* of a node's certificate; it is made anew after CERT_RENEW_DAYS */
 #define CERT_RENEW_DAYS 60
 

@@ -74,6 +74,8 @@ void cert_cluster_addresses(
 	memset(ret_names, 0, sizeof *ret_names);
 	add_ip(ret_names, &member->serve_ip);
 	add_ip(ret_names, &member->serve_ip6);
+	for (size_t i = 0; i < member->n_interface_addresses; i++)
+		add_ip(ret_names, &member->interface_addresses[i]->ip);
 	for (size_t i = 0; i < settings->n_service_ip; i++)
 		add_ip(ret_names, &settings->service_ip[i]);
 }

@@ -6,6 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/host/packet_info.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup_interface.h"
 
 #include <net/if.h>
 #include <netinet/in.h>
@@ -26,9 +27,16 @@ struct confine {
 	atomic_int interface_index;
 	atomic_uint_least64_t refused[CONFINE_PROTOCOLS];
 	atomic_uint_least64_t log_due_ns[CONFINE_PROTOCOLS];
-	pthread_mutex_t lock; /* of the next two */
+	pthread_mutex_t lock; /* of the rest */
 	ipaddr member_ip[CONFINE_MEMBER_IPS];
 	size_t member_ip_count;
+	char additional[MSG_INTERFACES_MAX][IF_NAMESIZE];
+	size_t additional_count;
+	struct {
+		ipaddr ip;
+		char interface[IF_NAMESIZE];
+	} service[MODEL_SERVICE_MAX];
+	size_t service_count;
 };
 
 struct confine *confine_new(const char *interface)
@@ -58,6 +66,22 @@ static ipaddr ip_of_endpoint(const char *endpoint)
 	return ip_port_parse(endpoint, &ip, &port) ? ip : 0;
 }
 
+static void follow_interfaces(struct confine *confine, const struct model *model)
+{
+	struct model_interfaces all = model_interfaces(model);
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+
+	confine->additional_count = all.count;
+	for (size_t i = 0; i < all.count; i++)
+		snprintf(confine->additional[i], IF_NAMESIZE, "%s", all.name[i]);
+	confine->service_count = model_places(model, places);
+	for (size_t i = 0; i < confine->service_count; i++) {
+		confine->service[i].ip = msg_ip_get(places[i]->ip);
+		snprintf(confine->service[i].interface, IF_NAMESIZE, "%s",
+			model_interface_of(model, confine->service[i].ip));
+	}
+}
+
 void confine_follow(struct confine *confine, const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
@@ -72,6 +96,7 @@ void confine_follow(struct confine *confine, const struct model *model)
 		confine->member_ip[4 * i + 2] = ip_of_endpoint(members[i]->api_address);
 	}
 	confine->member_ip_count = 4 * count;
+	follow_interfaces(confine, model);
 	pthread_mutex_unlock(&confine->lock);
 	if (settings != NULL)
 		atomic_store(&confine->is_on,
@@ -103,6 +128,20 @@ static bool is_boot_interface(struct confine *confine, int index)
 	return index == current;
 }
 
+static bool is_additional_interface(struct confine *confine, int index)
+{
+	char name[IF_NAMESIZE];
+	bool found = false;
+
+	if (index <= 0 || if_indextoname((unsigned)index, name) == NULL)
+		return false;
+	pthread_mutex_lock(&confine->lock);
+	for (size_t i = 0; i < confine->additional_count && !found; i++)
+		found = strcmp(confine->additional[i], name) == 0;
+	pthread_mutex_unlock(&confine->lock);
+	return found;
+}
+
 static void refuse(
 	struct confine *confine, enum confine_protocol protocol, int index, ipaddr client_ip)
 {
@@ -115,7 +154,8 @@ static void refuse(
 				       &due_ns, now_ns + CONFINE_LOG_NS))
 		return;
 	log_warn("%s: refused a request from %s (%llu so far): it arrived on %s, and boot content "
-		 "is served on %s only. To serve every interface: pxectl cluster set "
+		 "is served on %s only, and on the interfaces that subnets name. To serve every "
+		 "interface: pxectl cluster set "
 		 "boot-interface-only=no",
 		names[protocol], TEXT_IP(client_ip), (unsigned long long)count,
 		if_indextoname((unsigned)index, name) != NULL ? name : "an unknown interface",
@@ -129,7 +169,8 @@ bool confine_admits(struct confine *confine, enum confine_protocol protocol, int
 	bool is_local = client_ip == local_ip || ip_is_loopback(client_ip);
 
 	if (confine == NULL || !atomic_load(&confine->is_on) || is_local ||
-		is_boot_interface(confine, interface_index) || is_member(confine, client_ip))
+		is_boot_interface(confine, interface_index) || is_member(confine, client_ip) ||
+		is_additional_interface(confine, interface_index))
 		return true;
 	refuse(confine, protocol, interface_index, client_ip);
 	return false;
@@ -161,9 +202,18 @@ bool confine_admits_connection(struct confine *confine, enum confine_protocol pr
 		ends->local_ip);
 }
 
-int confine_interface_index(const struct confine *confine)
+int confine_interface_index(struct confine *confine, ipaddr service_ip)
 {
-	return confine != NULL ? (int)if_nametoindex(confine->interface) : 0;
+	char name[IF_NAMESIZE] = "";
+
+	if (confine == NULL)
+		return 0;
+	pthread_mutex_lock(&confine->lock);
+	for (size_t i = 0; i < confine->service_count; i++)
+		if (confine->service[i].ip == service_ip)
+			memcpy(name, confine->service[i].interface, sizeof name);
+	pthread_mutex_unlock(&confine->lock);
+	return (int)if_nametoindex(name[0] != '\0' ? name : confine->interface);
 }
 
 uint64_t confine_refused(struct confine *confine, enum confine_protocol protocol)

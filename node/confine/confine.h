@@ -1,4 +1,5 @@
-/* node/confine/confine.h: keeps boot content on the boot interface (Settings.boot_interface_only).
+/* node/confine/confine.h: keeps boot content on the boot interface and the additional interfaces
+ * (Settings.boot_interface_only).
  *
  * The interface that a request arrives on decides, not the address that it is sent to: Linux accepts
  * each of a host's addresses on every interface. The sockets stay unbound, so that metrics remain
@@ -24,7 +25,7 @@ struct confine;
 struct confine *confine_new(const char *interface);
 /* After the servers that use it are closed. NULL is allowed. */
 void confine_free(struct confine *confine);
-/* Takes the setting and the members' addresses from the state. The loop's thread. */
+/* Takes the setting, the interfaces and the members' addresses from the state. The loop's thread. */
 void confine_follow(struct confine *confine, const struct model *model);
 
 /* May this request be served? A refusal is counted, and logged at most every ten seconds for each
@@ -34,8 +35,8 @@ bool confine_admits(struct confine *confine, enum confine_protocol protocol, int
 /* The same for an accepted TCP connection. */
 bool confine_admits_connection(struct confine *confine, enum confine_protocol protocol, int fd,
 	const struct tcp_connection *ends);
-/* Of the boot interface; 0 if it does not exist, or `confine` is NULL. */
-int confine_interface_index(const struct confine *confine);
+/* Of the service address's interface; 0 if it does not exist, or `confine` is NULL. */
+int confine_interface_index(struct confine *confine, ipaddr service_ip);
 uint64_t confine_refused(struct confine *confine, enum confine_protocol protocol);
 
 #endif

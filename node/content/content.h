@@ -48,6 +48,7 @@
 #include "node/images/relay.h"
 #include "node/observed/observed.h"
 #include "proto/msg/event.pb-c.h"
+#include "proto/msg/msg_interface.h"
 #include "store/blob/blob.h"
 #include "store/kv/kv.h"
 #include "store/model/model.h"
@@ -161,6 +162,10 @@ struct content_nodes {
 	bool isolated;
 	size_t live_count;
 	uint64_t live[MODEL_MEMBERS_MAX]; /* members that serve; without ourselves or with */
+	struct content_interface {
+		char name[MSG_INTERFACE_BYTES];
+		uint32_t absent; /* bit i: live[i] does not serve this additional interface */
+	} interfaces[MSG_INTERFACES_MAX];
 	struct boot_tls tls;
 };
 /* The loop tells it when it changes, and may tell it again. Any thread. */

@@ -8,6 +8,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/lookup_ip6.h"
 
 #include <errno.h>
@@ -49,13 +50,14 @@ static void read_other_ip(struct content_boot *boot, const Pxe__Machine *machine
 		client->other_ip = ip;
 }
 
-/* A link-local address is in no subnet, and of no use in a template. The client is on this node's
- * own segment. */
+/* A link-local address is in no subnet, and of no use in a template. The client is on the segment
+ * of the address that it has reached. */
 static void locate_link_local(struct content_boot *boot, uint64_t self)
 {
 	const Pxe__Member *member = model_member(boot->state->model, self);
+	const char *interface = model_interface_of(boot->state->model, boot->request->local_ip);
 	const Pxe__Subnet *subnet =
-		member != NULL ? model_own_subnet6(boot->state->model, member) : NULL;
+		member != NULL ? model_own_subnet6(boot->state->model, member, interface) : NULL;
 
 	boot->client.ip = 0;
 	if (subnet != NULL)

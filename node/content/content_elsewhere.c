@@ -9,6 +9,7 @@
 #include "proto/base/url.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
+#include "store/model/lookup_interface.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -36,7 +37,7 @@ static size_t peers_of(struct content_source *source, struct content_kv *state,
 			.id = member->id,
 			.ip = msg_ip_get(member->serve_ip),
 			.port = (uint16_t)member->http_port,
-			.live = !told || content_node_is_live(&nodes, member->id),
+			.live = !told || content_node_is_live(&nodes, member->id, ""),
 			.full = content_member_serves(member),
 		};
 		for (size_t k = 0; version != NULL && k < version->n_holders; k++)
@@ -68,6 +69,10 @@ static void find_members(struct content_source *source, struct content_kv *state
 	size_t count = peers_of(source, state, version, peers);
 	uint64_t self = source->config.self;
 	ipaddr client_ip = request != NULL ? request->client_ip : 0;
+	const char *interface =
+		model_interface_of(state->model, request != NULL ? request->local_ip : 0);
+	struct content_nodes nodes;
+	bool told = content_source_get_nodes(source, &nodes);
 
 	ret_want->base_url_count = plan_sources(
 		peers, count, self, ret_want->sha256, ret_want->base_urls, RELAY_SOURCES_MAX);
@@ -77,8 +82,10 @@ static void find_members(struct content_source *source, struct content_kv *state
 		if (!peer->holds || !peer->full || peer->id == self)
 			continue;
 		ret_holders->count++;
-		ipaddr ip = msg_member_ip(model_member(state->model, peer->id), ip_is6(client_ip));
-		if (peer->live && ip != 0 && ret_holders->base_url[0] == '\0')
+		ipaddr ip = msg_member_ip_on(
+			model_member(state->model, peer->id), interface, ip_is6(client_ip));
+		if ((!told || content_node_is_live(&nodes, peer->id, interface)) && ip != 0 &&
+			ret_holders->base_url[0] == '\0')
 			base_url_of(source, peer, ip, request != NULL && request->by_https,
 				ret_holders->base_url);
 	}

@@ -28,7 +28,7 @@ struct content_source {
 };
 
 /* ---- content_nodes.c */
-bool content_node_is_live(const struct content_nodes *nodes, uint64_t id);
+bool content_node_is_live(const struct content_nodes *nodes, uint64_t id, const char *interface);
 bool content_member_serves(const Pxe__Member *member);
 /* false: never told. */
 bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes);

@@ -26,7 +26,8 @@ struct base_list {
 	char url[MODEL_MEMBERS_MAX + 2][BOOT_URL_BASE_BYTES];
 	const char *pointers[MODEL_MEMBERS_MAX + 2];
 	size_t count;
-	bool is6; /* the family in which nodes are named */
+	bool is6;              /* the family in which nodes are named */
+	const char *interface; /* and the interface */
 };
 
 static void base_add(struct base_list *list, ipaddr ip, uint32_t port)
@@ -54,7 +55,7 @@ static void base_add_self(const struct content_request *request, const Pxe__Sett
 	if (!boot_service_is(settings, request->local_ip))
 		base_add(list, request->local_ip, port);
 	if (self != NULL && content_member_serves(self))
-		base_add(list, msg_member_ip(self, list->is6), self->http_port);
+		base_add(list, msg_member_ip_on(self, list->interface, list->is6), self->http_port);
 }
 
 /* From the one after us on, so that machines of several nodes spread. */
@@ -69,8 +70,10 @@ static void base_add_others(const struct content_source *source, struct content_
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Member *member = members[(own + i) % count];
 		if (member->id != source->config.self && content_member_serves(member) &&
-			!member->removing && content_node_is_live(nodes, member->id) == live)
-			base_add(list, msg_member_ip(member, list->is6), member->http_port);
+			!member->removing &&
+			content_node_is_live(nodes, member->id, list->interface) == live)
+			base_add(list, msg_member_ip_on(member, list->interface, list->is6),
+				member->http_port);
 	}
 }
 
@@ -91,6 +94,7 @@ static void base_urls(
 
 	list->count = 0;
 	list->is6 = boot_client_is6(&boot->client);
+	list->interface = boot_client_interface(&boot->source, &boot->client);
 	if (has_service && !nodes.isolated)
 		base_add(list, service.ip, service.http_port);
 	bool is_holder = has_service && boot_service_is(settings, boot->request->local_ip);
@@ -264,7 +268,8 @@ static void name_nodes_alike(
 	list->count = 1;
 	for (size_t i = 0; i < count; i++)
 		if (content_member_serves(members[i]) && !members[i]->removing)
-			base_add(list, msg_member_ip(members[i], list->is6), members[i]->http_port);
+			base_add(list, msg_member_ip_on(members[i], list->interface, list->is6),
+				members[i]->http_port);
 	if (boot->choice.is_once && model_member(model, boot->choice.once->node) != NULL)
 		source->self = boot->choice.once->node;
 }

@@ -33,10 +33,15 @@ bool content_member_serves(const Pxe__Member *member)
 	       member->http_port > 0 && member->http_port <= UINT16_MAX;
 }
 
-bool content_node_is_live(const struct content_nodes *nodes, uint64_t id)
+bool content_node_is_live(const struct content_nodes *nodes, uint64_t id, const char *interface)
 {
+	uint32_t absent = 0;
+
+	for (size_t i = 0; interface[0] != '\0' && i < MSG_INTERFACES_MAX; i++)
+		if (strcmp(nodes->interfaces[i].name, interface) == 0)
+			absent = nodes->interfaces[i].absent;
 	for (size_t i = 0; i < nodes->live_count; i++)
 		if (nodes->live[i] == id)
-			return true;
+			return (absent >> i & 1) == 0;
 	return false;
 }

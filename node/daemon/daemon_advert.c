@@ -51,17 +51,12 @@ static void follow_filter(struct daemon *daemon)
 			strerror(-rc));
 }
 
-int daemon_advert_open(struct daemon *daemon)
-{
-	daemon->advert = advert_service_new(&daemon->loop, daemon->replica, daemon->conf.interface);
-	return 0;
-}
-
 void daemon_advert_tick(struct daemon *daemon, const struct replica_view *view)
 {
-	if (daemon->advert == NULL)
+	if (daemon->boot.advert == NULL)
 		return;
 	follow_filter(daemon);
-	advert_service_tick(
-		daemon->advert, view, !daemon->removed && !view->diverged && !view->left_behind);
+	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next)
+		advert_service_tick(one->advert, view,
+			!daemon->removed && !view->diverged && !view->left_behind);
 }

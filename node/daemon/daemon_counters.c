@@ -79,6 +79,18 @@ static void count_webhooks(struct daemon *daemon, admin_count_cb *count, void *i
 	count(into, "webhook_waiting_active", stats.waiting);
 }
 
+static void count_interfaces(const struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	struct daemon_interface_counts sum = daemon->closed;
+
+	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next) {
+		sum.addresses_taken += address_taken(one->addresses);
+		advert_service_add_counts(one->advert, sum.adverts);
+	}
+	count(into, "service_addresses_taken", sum.addresses_taken);
+	advert_service_each_counter(sum.adverts, count, into);
+}
+
 void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 {
 	struct daemon *daemon = ctx;
@@ -90,10 +102,8 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 		count_transfers(daemon, count, into);
 	if (daemon->nfs != NULL)
 		count_nfs(daemon, count, into);
-	if (daemon->addresses != NULL)
-		count(into, "service_addresses_taken", address_taken(daemon->addresses));
-	if (daemon->advert != NULL)
-		advert_service_each_counter(daemon->advert, count, into);
+	if (daemon->boot.addresses != NULL)
+		count_interfaces(daemon, count, into);
 	if (daemon->confine != NULL)
 		count_confined(daemon, count, into);
 	transport_get_stats(daemon->transport, &peers);

@@ -13,7 +13,10 @@
  *   daemon_vault.c      the key of the nodes' secrets follows the members
  *   daemon_https.h      the machine authority, this node's certificate and its HTTPS port
  *   daemon_dns.c        the name server that names go to, and the key that it knows
- *   daemon_network.c    the boot interface: service addresses, segment, confinement
+ *   daemon_network.c    what all interfaces share: confinement, IPv6 listeners
+ *   daemon_interface.h  one interface: service addresses, segment, DHCP listeners
+ *   daemon_interfaces.c additional interfaces, as they come and go
+ *   daemon_interfaces_status.c  the reports of all interfaces
  *   daemon_advert.c     router advertisements
  *   daemon_stop.c       an orderly end
  *   daemon_end.c        an end at once, and why
@@ -23,17 +26,15 @@
 #define NODE_DAEMON_DAEMON_IMPL_H
 
 #include "node/admin/admin.h"
-#include "node/advert/advert_service.h"
 #include "node/api/api.h"
 #include "node/confine/confine.h"
 #include "node/content/content.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/daemon_gather.h"
 #include "node/daemon/daemon_https.h"
+#include "node/daemon/daemon_interface.h"
 #include "node/daemon/daemon_transfers.h"
 #include "node/daemon/daemon_turns.h"
-#include "node/dhcp4/dhcp4_server.h"
-#include "node/dhcp6/dhcp6_server.h"
 #include "node/dns/dns_service.h"
 #include "node/events/events.h"
 #include "node/http/http.h"
@@ -43,8 +44,6 @@
 #include "node/nfs/nfs_readers.h"
 #include "node/nfs/nfs_server.h"
 #include "node/power/power.h"
-#include "node/segment/segment_watch.h"
-#include "node/service_ip/address.h"
 #include "node/service_ip/address_tickle.h"
 #include "node/syslog/syslog_server.h"
 #include "node/tftp/tftp_content.h"
@@ -76,6 +75,10 @@ struct daemon_reads {
 	uint8_t digest[NFS_SERVER_READ_MAX][32];
 	size_t count; /* 0: nothing is under way */
 	uint64_t told_s;
+};
+
+struct daemon_interface_counts {
+	uint64_t addresses_taken, adverts[ADVERT_COUNTS];
 };
 
 struct daemon {
@@ -138,15 +141,13 @@ struct daemon {
 	struct power *power;
 	struct hook_service *hooks;
 	struct dhcp_server *dhcp;
-	struct dhcp4_server *dhcp4; /* NULL on a node without IPv4 */
-	struct dhcp6_server *dhcp6;
-	struct address_service *addresses; /* NULL on a witness */
-	struct address_tickle *tickle;     /* likewise */
-	struct segment_watch *segment;     /* likewise */
-	struct confine *confine;           /* likewise */
-	struct advert_service *advert;     /* likewise */
-	ipaddr advert_filter;              /* the source address that nftables drops; 0: none */
-	uint16_t unserved_port6;           /* as in PeerStatus */
+	struct daemon_interface boot; /* the additional ones follow it; all zero on a witness */
+	uv_timer_t interfaces_timer;
+	struct daemon_interface_counts closed; /* of the interfaces that are no longer served */
+	struct address_tickle *tickle;         /* NULL on a witness */
+	struct confine *confine;               /* likewise */
+	ipaddr advert_filter;                  /* the source address that nftables drops; 0: none */
+	uint16_t unserved_port6;               /* as in PeerStatus */
 	struct admin *admin;
 	struct api *api;
 
@@ -167,7 +168,6 @@ void daemon_state_close(struct daemon *daemon);
 /* 0, or a negative errno and a message in daemon->error. Closing is safe after a failure. */
 int daemon_parts_open(struct daemon *daemon);
 void daemon_parts_close(struct daemon *daemon);
-int daemon_advert_open(struct daemon *daemon);
 void daemon_advert_tick(struct daemon *daemon, const struct replica_view *view);
 /* admin_config.counters */
 void daemon_counters(void *ctx, admin_count_cb *count, void *into);
@@ -181,6 +181,16 @@ void daemon_vault_tick(struct daemon *daemon);
 int daemon_network_open_addresses(struct daemon *daemon);
 int daemon_network_open_segment(struct daemon *daemon);
 int daemon_dns_open(struct daemon *daemon);
+int daemon_interfaces_open(struct daemon *daemon);
+void daemon_interfaces_close(struct daemon *daemon);
+/* An additional interface that is served; NULL: none. */
+struct daemon_interface *daemon_interfaces_find(const struct daemon *daemon, const char *name);
+/* address_held_slots() of all interfaces. */
+uint32_t daemon_interfaces_held_slots(const struct daemon *daemon);
+/* Also passes the reports on the additional interfaces to the replica. */
+void daemon_interfaces_fill_status(struct daemon *daemon, Pxe__PeerStatus *status);
+/* admin_config.foreign */
+size_t daemon_interfaces_foreign(void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS]);
 /* Opens or closes the IPv6 listeners of the file and syslog servers. Once a second, and when a subnet
  * changes. */
 void daemon_network_follow_ip6(struct daemon *daemon);

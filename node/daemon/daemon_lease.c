@@ -4,6 +4,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_interface.h"
 
 #include <string.h>
 
@@ -35,15 +36,16 @@ static bool is_served(const struct model *model, const struct lease *lease)
 /* Did it read at a service address that is this node's for sure? */
 static bool is_ours(const struct daemon *daemon, const struct nfs_reader *reader)
 {
-	const Pxe__Settings *settings = model_settings(replica_model(daemon->replica));
-	ipaddr ip = reader->here_s != 0 ? reader->here_ip
-					: msg_service_ip(settings, ip_is6(reader->ip));
+	const struct model *model = replica_model(daemon->replica);
+	ipaddr ip = reader->here_s != 0
+			    ? reader->here_ip
+			    : model_service_ip_on(model, model_interface_of(model, reader->ip),
+				      ip_is6(reader->ip));
 	uint8_t bytes[IP_BYTES_MAX];
-	const Pxe__Place *place =
-		model_place(replica_model(daemon->replica), bytes, ip_write(ip, bytes));
+	const Pxe__Place *place = model_place(model, bytes, ip_write(ip, bytes));
 
 	return place != NULL && place->holder == daemon->conf.id && place->taken &&
-	       (address_held_slots(daemon->addresses) & (1u << place->slot)) != 0;
+	       (daemon_interfaces_held_slots(daemon) & (1u << place->slot)) != 0;
 }
 
 static void on_renewed(void *ctx, enum replica_outcome outcome, const struct model_result *result)

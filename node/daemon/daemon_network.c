@@ -1,41 +1,13 @@
-/* The boot interface: its service addresses, whether it is on the right segment, whether boot
- * content is confined to it, and whether that is served by IPv6. */
+/* What all interfaces share: the connections to service addresses, the confinement of boot content,
+ * and the IPv6 listeners. */
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
 #include "node/nfs/nfs_answer.h"
 #include "proto/base/array.h"
-#include "proto/base/strbuf.h"
 #include "store/model/lookup_ip6.h"
 #include "store/model/record.h"
 
 #include <string.h>
-
-/* A service address is ours now. */
-static void on_held(void *ctx, ipaddr ip)
-{
-	struct daemon *daemon = ctx;
-
-	/* What is left of an earlier time would swallow a client that comes back from the same
-	 * port. */
-	if (daemon->nfs != NULL)
-		nfs_server_leave(daemon->nfs, ip);
-	tftp_server_on_held(daemon->tftp, ip);
-	address_tickle_on_held(daemon->tickle, ip);
-}
-
-static void on_left(void *ctx, ipaddr ip, bool moved)
-{
-	const struct daemon *daemon = ctx;
-
-	tftp_server_on_left(daemon->tftp, ip);
-	if (!moved)
-		return;
-	address_tickle_on_left(daemon->tickle, ip);
-	if (daemon->http != NULL)
-		http_server_leave(daemon->http, ip);
-	if (daemon->nfs != NULL)
-		nfs_server_leave(daemon->nfs, ip);
-}
 
 static uint64_t connection_changes(void *ctx)
 {
@@ -66,54 +38,18 @@ int daemon_network_open_addresses(struct daemon *daemon)
 		.ctx = daemon,
 		.changes = connection_changes,
 		.connections = connections};
-	struct address_config config = {.loop = &daemon->loop,
-		.replica = daemon->replica,
-		.events = daemon->events,
-		.interface = daemon->conf.interface,
-		.data_dir = daemon->conf.data_dir,
-		.http_port = daemon->conf.http_port,
-		.ctx = daemon,
-		.on_held = on_held,
-		.on_left = on_left,
-		.on_change = daemon_status_send_now};
 
 	daemon->tickle = address_tickle_new(&tickle);
-	daemon->addresses = address_open(&config);
+	daemon_interface_init(&daemon->boot, daemon, "");
+	daemon_interface_open_addresses(&daemon->boot);
 	return 0;
-}
-
-static void bar_addresses(struct daemon *daemon)
-{
-	if (daemon->addresses == NULL) /* the daemon is closing */
-		return;
-	address_set_barred(daemon->addresses, segment_watch_barred_slots(daemon->segment),
-		segment_watch_is_off(daemon->segment));
-}
-
-static void on_segment(void *ctx)
-{
-	bar_addresses(ctx);
-	daemon_status_send_now(ctx);
 }
 
 int daemon_network_open_segment(struct daemon *daemon)
 {
-	const struct segment_watch_config config = {.loop = &daemon->loop,
-		.replica = daemon->replica,
-		.interface = daemon->conf.interface,
-		.data_dir = daemon->conf.data_dir,
-		.ctx = daemon,
-		.on_change = on_segment};
-
 	daemon->confine = confine_new(daemon->conf.interface);
-	int rc = segment_watch_open(&config, &daemon->segment);
-
-	if (rc < 0)
-		return error_set(rc, daemon->error, sizeof daemon->error,
-			"cannot monitor interface %s: %s", daemon->conf.interface, strerror(-rc));
 	confine_follow(daemon->confine, replica_model(daemon->replica));
-	bar_addresses(daemon);
-	return 0;
+	return daemon_interface_open_segment(&daemon->boot);
 }
 
 void daemon_network_follow_ip6(struct daemon *daemon)
@@ -153,12 +89,17 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 {
 	bool is_all = key_bytes == 0;
 
-	if (daemon->segment == NULL)
+	if (daemon->boot.segment == NULL)
 		return;
-	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_MEMBER)
+	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_MEMBER ||
+		key[0] == RECORD_SUBNET || key[0] == RECORD_PLACE)
 		confine_follow(daemon->confine, replica_model(daemon->replica));
 	if (is_all || key[0] == RECORD_SUBNET)
 		daemon_network_follow_ip6(daemon);
-	if (is_all || key[0] == RECORD_PLACE)
-		segment_watch_refresh(daemon->segment);
+	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next) {
+		if (is_all || key[0] == RECORD_PLACE)
+			segment_watch_refresh(one->segment);
+		if (one->addresses != NULL)
+			address_on_record(one->addresses, key, key_bytes);
+	}
 }

@@ -113,8 +113,9 @@ void daemon_news_on_tick(struct daemon *daemon, const struct replica_view *now)
 	if (daemon->dhcp != NULL)
 		dhcp_service_set_removed(
 			dhcp_server_service(daemon->dhcp), removal != DAEMON_REMOVAL_NONE);
-	if (daemon->addresses != NULL)
-		address_set_removed(daemon->addresses, removed);
+	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next)
+		if (one->addresses != NULL)
+			address_set_removed(one->addresses, removed);
 	if (removed && !daemon->removed) {
 		events_printf(daemon->events, PXE__EVENT_KIND__EVENT_ALARM, 0,
 			"%.63s was removed from the cluster and no longer serves DHCP. Stop its "

@@ -202,11 +202,6 @@ static int open_tftp(struct daemon *daemon)
 	return 0;
 }
 
-static void on_firmware_reply(void *ctx, const uint8_t mac[6])
-{
-	advert_service_on_firmware(ctx, mac);
-}
-
 static int open_dhcp(struct daemon *daemon)
 {
 	struct dhcp_server_config config = {.loop = &daemon->loop,
@@ -221,15 +216,7 @@ static int open_dhcp(struct daemon *daemon)
 		.tls = &daemon->tls};
 	int rc = dhcp_server_open(&config, &daemon->dhcp, daemon->error, sizeof daemon->error);
 
-	if (rc == 0 && !ip_is6(config.serve_ip))
-		rc = dhcp4_server_open(
-			daemon->dhcp, &daemon->dhcp4, daemon->error, sizeof daemon->error);
-	if (rc == 0)
-		daemon->dhcp6 =
-			dhcp6_server_open(&(struct dhcp6_server_config){.dhcp = daemon->dhcp,
-				.ctx = daemon->advert,
-				.on_firmware_reply = on_firmware_reply});
-	return rc;
+	return rc == 0 ? daemon_interface_open_dhcp(&daemon->boot, ip_v4(config.serve_ip)) : rc;
 }
 
 static int open_hooks(struct daemon *daemon)
@@ -241,17 +228,6 @@ static int open_hooks(struct daemon *daemon)
 		.node = daemon->conf.name};
 
 	return hook_service_open(&config, &daemon->hooks);
-}
-
-static size_t foreign(
-	void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS], bool *ret_expected)
-{
-	const struct daemon *daemon = ctx;
-
-	*ret_expected = false;
-	return daemon->dhcp4 == NULL
-		       ? 0
-		       : dhcp4_server_foreign(daemon->dhcp4, ret_servers, ret_expected);
 }
 
 static bool is_removed(void *ctx)
@@ -284,7 +260,7 @@ static int open_admin(struct daemon *daemon)
 		.ctx = daemon,
 		.counters = daemon_counters,
 		.isolation = daemon_status_get_isolation,
-		.foreign = foreign,
+		.foreign = daemon_interfaces_foreign,
 		.readers = daemon_readers_get,
 		.removed = is_removed};
 	int rc;
@@ -323,23 +299,18 @@ static int open_api(struct daemon *daemon)
 		daemon->field = NULL;                                                              \
 	}
 
-DEFINE_CLOSE(addresses, address_close)
 DEFINE_CLOSE(tickle, address_tickle_close)
-DEFINE_CLOSE(advert, advert_service_close)
 DEFINE_CLOSE(api, api_close)
 DEFINE_CLOSE(hooks, hook_service_close)
 DEFINE_CLOSE(admin, admin_close)
 DEFINE_CLOSE(power, power_close)
 DEFINE_CLOSE(dhcp, dhcp_server_close)
-DEFINE_CLOSE(dhcp4, dhcp4_server_close)
-DEFINE_CLOSE(dhcp6, dhcp6_server_close)
 DEFINE_CLOSE(dns, dns_service_close)
 DEFINE_CLOSE(tftp, tftp_server_close)
 DEFINE_CLOSE(transfers, daemon_transfers_close)
 DEFINE_CLOSE(nfs, nfs_server_close)
 DEFINE_CLOSE(https, daemon_https_close)
 DEFINE_CLOSE(http, http_server_close)
-DEFINE_CLOSE(segment, segment_watch_close)
 DEFINE_CLOSE(confine, confine_free)
 DEFINE_CLOSE(syslog, syslog_server_close)
 DEFINE_CLOSE(timelines, timeline_service_close)
@@ -347,6 +318,22 @@ DEFINE_CLOSE(machines, machines_close)
 DEFINE_CLOSE(puller, image_puller_close)
 DEFINE_CLOSE(intake, image_intake_close)
 DEFINE_CLOSE(content, content_source_close)
+
+static void close_addresses(struct daemon *daemon)
+{
+	for (struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next)
+		daemon_interface_close_addresses(one);
+}
+
+static void close_listeners(struct daemon *daemon)
+{
+	daemon_interface_close_dhcp(&daemon->boot);
+}
+
+static void close_segment(struct daemon *daemon)
+{
+	daemon_interface_close_segment(&daemon->boot);
+}
 
 static void stop_relays(struct daemon *daemon)
 {
@@ -379,12 +366,12 @@ static const struct part {
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
 	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
-	{NULL, FULL_NODES, daemon_advert_open, 11, {close_advert}},
 	{NULL, FULL_NODES, open_http, 10, {close_http}},
 	{NULL, ALL_NODES, open_https, 9, {close_https}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},
 	{NULL, FULL_NODES, open_tftp, 7, {stop_relays, close_tftp}},
-	{NULL, FULL_NODES, open_dhcp, 5, {close_dhcp6, close_dhcp4, close_dhcp}},
+	{NULL, FULL_NODES, open_dhcp, 5, {close_listeners, close_dhcp}},
+	{NULL, FULL_NODES, daemon_interfaces_open, 4, {daemon_interfaces_close}},
 	{"DNS updates", ALL_NODES, daemon_dns_open, 6, {close_dns}},
 	{"webhooks", ALL_NODES, open_hooks, 3, {close_hooks}},
 	{NULL, ALL_NODES, open_admin, 4, {close_admin, close_power}},

@@ -50,8 +50,6 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 		image_puller_on_record(daemon->puller, key, key_bytes);
 	daemon_network_on_record(daemon, key, key_bytes);
 	daemon_https_on_record(daemon->https, key, key_bytes);
-	if (daemon->addresses != NULL)
-		address_on_record(daemon->addresses, key, key_bytes);
 	if (daemon->dns != NULL)
 		dns_service_on_record(daemon->dns, key, key_bytes);
 	/* One that drains says at once whether answers from its service addresses are on their way.

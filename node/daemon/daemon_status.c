@@ -3,6 +3,7 @@
 
 #include "proto/msg/msg_ip.h"
 
+#include <stdio.h>
 #include <sys/statvfs.h>
 
 #define DISK_FULL_BYTES (4u << 20) /* a disk with less free space counts as full */
@@ -70,22 +71,19 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 	status.version = version;
 	if (daemon->dns != NULL)
 		dns_service_tell(daemon->dns, &status);
-	if (daemon->dhcp6 != NULL) { /* it opens last, and not if DHCPv4 has failed to */
+	if (daemon->boot.dhcp6 != NULL) { /* it opens last, and not if DHCPv4 has failed to */
 		daemon_status_get_isolation(daemon, &isolation);
 		status.serving = view->has_quorum && !view->diverged && !daemon->stopping &&
-				 !is_draining(daemon) && !segment_watch_is_off(daemon->segment);
+				 !is_draining(daemon) &&
+				 !segment_watch_is_off(daemon->boot.segment);
 		status.dhcp_per_s = dhcp_server_rate(daemon->dhcp);
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
-		address_fill_status(daemon->addresses, &status);
 		if (daemon->http != NULL)
 			status.busy = busy_with(daemon);
 		daemon_https_fill_status(daemon->https, &status);
-		segment_watch_fill_status(daemon->segment, &status);
-		advert_service_fill_status(daemon->advert, &status);
-		status.unserved_port6 = dhcp6_server_is_failing(daemon->dhcp6)
-						? DHCP6_SERVER_PORT
-						: daemon->unserved_port6;
+		status.unserved_port6 = daemon->unserved_port6;
+		daemon_interfaces_fill_status(daemon, &status);
 		status.dhcp6_relayed = dhcp_service_counter(dhcp_server_service(daemon->dhcp), true,
 					       DHCP_COUNT_RELAYED) > 0;
 	} else if (!daemon_is_witness(daemon)) {
@@ -114,9 +112,22 @@ void daemon_status_send_now(void *ctx)
 	daemon_status_send(daemon, &view);
 }
 
+static void add_live(struct content_nodes *nodes, const struct model_interfaces *additional,
+	const struct replica_member_view *member)
+{
+	for (size_t i = 0; i < additional->count; i++) {
+		struct content_interface *interface = &nodes->interfaces[i];
+		snprintf(interface->name, sizeof interface->name, "%s", additional->name[i]);
+		if (!replica_status_on(member, interface->name)->serving)
+			interface->absent |= 1u << nodes->live_count;
+	}
+	nodes->live[nodes->live_count++] = member->id;
+}
+
 void daemon_status_update_content(struct daemon *daemon, const struct replica_view *view)
 {
 	struct content_nodes nodes = {.live_count = 0};
+	struct model_interfaces additional = model_interfaces(replica_model(daemon->replica));
 	struct dhcp_isolation isolation;
 
 	daemon_https_get_tls(daemon->https, view, &daemon->tls);
@@ -129,7 +140,7 @@ void daemon_status_update_content(struct daemon *daemon, const struct replica_vi
 		const struct replica_member_view *member = &view->member[i];
 		if (member->live && (member->status.serving || member->status.isolated) &&
 			!member->status.stopping)
-			nodes.live[nodes.live_count++] = member->id;
+			add_live(&nodes, &additional, member);
 	}
 	content_source_set_nodes(daemon->content, &nodes);
 }

@@ -25,7 +25,8 @@ static bool has_heir(const struct daemon *daemon, const struct replica_view *vie
 	for (unsigned i = 0; i < view->member_count; i++) {
 		const struct replica_member_view *other = &view->member[i];
 		const Pxe__Member *member = model_member(replica_model(daemon->replica), other->id);
-		if (other->id != view->self && other->live && other->status.can_hold &&
+		if (other->id != view->self && other->live &&
+			(other->status.can_hold || other->status.can_hold_additional) &&
 			!other->status.stopping && member != NULL && !member->removing)
 			return true;
 	}

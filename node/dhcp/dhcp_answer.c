@@ -1,9 +1,22 @@
 #include "node/dhcp/dhcp_answer.h"
+#include "proto/wire/dhcp6.h"
+#include "store/replica/replica_interfaces.h"
 
 #include <assert.h>
 
-unsigned dhcp_answer_rank(const struct dhcp_view *view, bool is6, const uint8_t *client,
-	size_t client_bytes, uint64_t first)
+/* While the nodes do not all reach each other on an additional interface, each of them answers. */
+bool dhcp_answer_reaches(
+	const struct dhcp_view *view, size_t index, const char *interface, bool is6)
+{
+	if (interface[0] == '\0')
+		return !is6 || !view->lacks_dhcp6[index];
+	const Pxe__PeerStatus *report = replica_interfaces_find(view->interfaces[index], interface);
+	return report->serving && report->segment_unheard == 0 &&
+	       !(is6 && (report->ip6_disabled || report->unserved_port6 == DHCP6_SERVER_PORT));
+}
+
+unsigned dhcp_answer_rank(const struct dhcp_view *view, const char *interface, bool is6,
+	const uint8_t *client, size_t client_bytes, uint64_t first)
 {
 	assert(view->live_count <= MODEL_MEMBERS_MAX);
 	uint64_t own = view->self == first ? UINT64_MAX
@@ -15,7 +28,7 @@ unsigned dhcp_answer_rank(const struct dhcp_view *view, bool is6, const uint8_t 
 			among = true;
 			continue;
 		}
-		if (is6 && view->lacks_dhcp6[i])
+		if (!dhcp_answer_reaches(view, i, interface, is6))
 			continue;
 		uint64_t score = dhcp_request_hash(client, client_bytes, view->live[i]);
 		if (view->last || view->live[i] == first || score > own ||

@@ -15,11 +15,15 @@
 /* A power of two; clients that collide forget each other, no more. */
 #define DHCP_REPEAT_SLOTS 8192
 
+/* Can view->live[index] be relied on to reach the clients of this interface and family? */
+bool dhcp_answer_reaches(
+	const struct dhcp_view *view, size_t index, const char *interface, bool is6);
+
 /* How many live members come before us for this client; 0: we answer. Also 0 if we are not among
  * the live ones: whoever asks has no reason to wait then. first: the member whose turn it is
  * before all others; 0: none. */
-unsigned dhcp_answer_rank(const struct dhcp_view *view, bool is6, const uint8_t *client,
-	size_t client_bytes, uint64_t first);
+unsigned dhcp_answer_rank(const struct dhcp_view *view, const char *interface, bool is6,
+	const uint8_t *client, size_t client_bytes, uint64_t first);
 
 /* What each client sent last, by type of message. Zero-initialise it. */
 struct dhcp_repeats {

@@ -128,7 +128,7 @@ static bool is_in_reach(const struct dhcp_step *step, ipaddr ip)
 	const struct model *model = step->view->model;
 	const Pxe__Member *self = model_member(model, step->view->self);
 	const Pxe__Subnet *link = step->is6 && self != NULL
-					  ? model_own_subnet6(model, self)
+					  ? model_own_subnet6(model, self, step->input->interface)
 					  : model_subnet_of(model, step->input->link_ip);
 	return !step->request->is_relayed && link != NULL &&
 	       model_subnet_on_link(model, link, ip) != NULL;

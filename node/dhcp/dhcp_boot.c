@@ -1,6 +1,7 @@
 #include "node/dhcp/dhcp_boot.h"
 
 #include "node/boot/boot_service.h"
+#include "node/dhcp/dhcp_answer.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
 #include <stdio.h>
@@ -69,18 +70,18 @@ static const Pxe__ImageVersion *find_version(
 	return model_image_version(model, image_name, image->current_digest.data);
 }
 
-static bool is_live(const struct dhcp_view *view, uint64_t member)
+static bool is_live(const struct dhcp_view *view, uint64_t member, const char *interface)
 {
 	for (size_t i = 0; i < view->live_count; i++)
 		if (view->live[i] == member)
-			return true;
+			return dhcp_answer_reaches(view, i, interface, false);
 	return false;
 }
 
 /* The live member that holds the version and comes first for this client; NULL: we do, or nobody
  * does. Clients spread over the holders as they do over the nodes that answer. */
 static const Pxe__Member *choose_holder(const struct dhcp_view *view,
-	const struct dhcp_request *request, const Pxe__ImageVersion *version)
+	const struct dhcp_request *request, const char *interface, const Pxe__ImageVersion *version)
 {
 	const Pxe__Member *best = NULL;
 	uint64_t best_score = 0;
@@ -89,8 +90,8 @@ static const Pxe__Member *choose_holder(const struct dhcp_view *view,
 		if (id == view->self)
 			return NULL;
 		const Pxe__Member *member =
-			is_live(view, id) ? model_member(view->model, id) : NULL;
-		if (member == NULL || msg_member_ip(member, request->is6) == 0)
+			is_live(view, id, interface) ? model_member(view->model, id) : NULL;
+		if (msg_member_ip_on(member, interface, request->is6) == 0)
 			continue;
 		uint64_t score = dhcp_request_hash(request->client, request->client_bytes, id);
 		if (best == NULL || score > best_score) {
@@ -121,12 +122,11 @@ static void fill_client(
 	memcpy(ret_client->uuid, request->uuid, sizeof request->uuid);
 }
 
-static ipaddr own_address(const struct dhcp_view *view, bool is6)
+static ipaddr own_address(const struct dhcp_view *view, const char *interface, bool is6)
 {
-	if (!is6)
+	if (!is6 && interface[0] == '\0')
 		return view->serve_ip;
-	const Pxe__Member *self = model_member(view->model, view->self);
-	return self != NULL ? msg_member_ip(self, true) : 0;
+	return msg_member_ip_on(model_member(view->model, view->self), interface, is6);
 }
 
 static void decide_no_server(const struct dhcp_request *request, struct boot_decision *ret_decision)
@@ -134,8 +134,10 @@ static void decide_no_server(const struct dhcp_request *request, struct boot_dec
 	*ret_decision = (struct boot_decision){.kind = BOOT_NONE};
 	if (request->is_pxe || request->is_http)
 		snprintf(ret_decision->why, sizeof ret_decision->why, "%s",
-			"no IPv6 address to boot from: no node owns an IPv6 service address, and this "
-			"node has no IPv6 address. To add one: pxectl cluster set service=ADDRESS,...");
+			!request->is6
+				? "no address to boot from: this node has none on the subnet's interface; see: pxectl status"
+				: "no IPv6 address to boot from: no node owns an IPv6 service address, and this "
+				  "node has no IPv6 address. To add one: pxectl cluster set service=ADDRESS,...");
 }
 
 void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
@@ -149,13 +151,14 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	fill_client(request, ip, &client);
 	client.now_ms = view->now_ms;
 	struct boot_service service;
-	ipaddr own_ip = own_address(view, request->is6);
+	const char *interface = boot_client_interface(&source, &client);
+	ipaddr own_ip = own_address(view, interface, request->is6);
 	/* An isolated node does not know who owns a service address, so it prefers its own address.
 	 * It need not have one in IPv6; it takes over the service addresses that lose their owner. */
 	bool has_service =
 		(!view->isolated || own_ip == 0) && boot_service_of(&source, &client, &service);
 	client.levels = levels;
-	if (request->is6 && !has_service && own_ip == 0) {
+	if (!has_service && own_ip == 0) {
 		decide_no_server(request, ret_decision);
 		return;
 	}
@@ -180,9 +183,10 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	if (!dhcp_boot_image_of(ret_decision->file, image, digest))
 		return;
 	const Pxe__ImageVersion *version = find_version(view->model, image, digest);
-	const Pxe__Member *holder = version != NULL ? choose_holder(view, request, version) : NULL;
+	const Pxe__Member *holder =
+		version != NULL ? choose_holder(view, request, interface, version) : NULL;
 	if (holder == NULL)
 		return;
-	boot_decide(&source, &client, msg_member_ip(holder, request->is6),
+	boot_decide(&source, &client, msg_member_ip_on(holder, interface, request->is6),
 		(uint16_t)holder->http_port, ret_decision);
 }

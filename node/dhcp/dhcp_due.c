@@ -115,8 +115,8 @@ bool dhcp_engine_tick(
 	while (held != NULL && view->boot_ms - held->added_ms >= DHCP_TURN_MS) {
 		struct dhcp_held *next = dhcp_hold_newer(deferred, held);
 		bool due = view->boot_ms >= held->due_ms;
-		bool ours = due && dhcp_answer_rank(view, held->is6, held->client,
-					   held->client_bytes, held->first) == 0;
+		bool ours = due && dhcp_answer_rank(view, held->input.interface, held->is6,
+					   held->client, held->client_bytes, held->first) == 0;
 		if (ours) {
 			struct dhcp_step step = {
 				.engine = engine, .view = view, .effects = ret_effects};

@@ -59,8 +59,8 @@ static void count_received(struct dhcp_step *step, enum dhcp_count parsed)
 static bool is_our_turn(struct dhcp_step *step, uint64_t first, unsigned *ret_rank)
 {
 	const struct dhcp_request *request = step->request;
-	*ret_rank = dhcp_answer_rank(
-		step->view, step->is6, request->client, request->client_bytes, first);
+	*ret_rank = dhcp_answer_rank(step->view, step->input->interface, step->is6, request->client,
+		request->client_bytes, first);
 	bool repeat = dhcp_answer_is_repeat(&step->engine->repeats, request, step->view->boot_ms);
 	step->is_repeat = repeat;
 	if (request->unicast || dhcp_reserve_knows(step, request->wanted_ip) ||

@@ -87,8 +87,6 @@ struct dhcp_probe {
 	unsigned handles_open;
 	uv_poll_t poll;
 	uv_timer_t timer;
-	uint64_t full;   /* probes not sent: too many at a time */
-	uint64_t failed; /* the kernel did not accept the frame */
 	struct dhcp_probe_table table;
 };
 
@@ -101,7 +99,7 @@ static bool send_probe(struct dhcp_probe *probe, ipaddr ip)
 		message.sender_ip = ip6_link_local(probe->link.mac);
 	if (packet_neighbour_send(&probe->link, NULL, &message) == 0)
 		return true;
-	probe->failed++;
+	probe->config.counts->failed++;
 	return false;
 }
 
@@ -155,7 +153,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 bool dhcp_probe_ask(struct dhcp_probe *probe, ipaddr ip, uint64_t ticket)
 {
 	if (probe->table.count == DHCP_PROBE_SLOTS) {
-		probe->full++;
+		probe->config.counts->full++;
 		return false;
 	}
 	if (!send_probe(probe, ip))
@@ -173,14 +171,13 @@ void dhcp_probe_follow(
 	packet_neighbour_follow(&probe->link, interface_index, mac);
 }
 
-void dhcp_probe_each_counter(const struct dhcp_probe *probe,
+void dhcp_probe_each_counter(const struct dhcp_probe_counts *counts, bool is6,
 	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
 {
-	if (probe->full > 0)
-		visit(ctx, probe->link.is6 ? "dhcp6_probe_full" : "dhcp_probe_full", probe->full);
-	if (probe->failed > 0)
-		visit(ctx, probe->link.is6 ? "dhcp6_probe_failed" : "dhcp_probe_failed",
-			probe->failed);
+	if (counts->full > 0)
+		visit(ctx, is6 ? "dhcp6_probe_full" : "dhcp_probe_full", counts->full);
+	if (counts->failed > 0)
+		visit(ctx, is6 ? "dhcp6_probe_failed" : "dhcp_probe_failed", counts->failed);
 }
 
 int dhcp_probe_open(const struct dhcp_probe_config *config, struct dhcp_probe **ret_probe)
@@ -224,5 +221,5 @@ void dhcp_probe_close(struct dhcp_probe *probe)
 	uv_poll_stop(&probe->poll);
 	uv_close((uv_handle_t *)&probe->poll, on_handle_closed);
 	uv_close((uv_handle_t *)&probe->timer, on_handle_closed);
-	close(probe->link.fd);
+	packet_close_soon(probe->config.loop, probe->link.fd);
 }

@@ -60,10 +60,16 @@ enum dhcp_probe_due dhcp_probe_table_step(struct dhcp_probe_table *table, uint64
 
 struct dhcp_probe;
 
+struct dhcp_probe_counts {
+	uint64_t full;   /* probes not sent: too many at a time */
+	uint64_t failed; /* the kernel did not accept the frame */
+};
+
 struct dhcp_probe_config {
 	uv_loop_t *loop; /* borrowed until closed */
 	const char *interface;
 	bool is6;
+	struct dhcp_probe_counts *counts; /* borrowed until closed; shared by all interfaces */
 	void *ctx;
 	/* The sender address of each message that is heard, also while nothing is probed. */
 	void (*on_sender)(void *ctx, ipaddr ip);
@@ -80,7 +86,7 @@ bool dhcp_probe_ask(struct dhcp_probe *probe, ipaddr ip, uint64_t ticket);
 void dhcp_probe_follow(
 	struct dhcp_probe *probe, int interface_index, const uint8_t mac[ARP_MAC_BYTES]);
 /* Visits the counters that are not 0. */
-void dhcp_probe_each_counter(const struct dhcp_probe *probe,
+void dhcp_probe_each_counter(const struct dhcp_probe_counts *counts, bool is6,
 	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx);
 /* No verdict comes any more. Memory goes when the loop has run once more. NULL is allowed. */
 void dhcp_probe_close(struct dhcp_probe *probe);

@@ -3,6 +3,7 @@
 #define NODE_DHCP_DHCP_REPLY_H
 
 #include "proto/base/ip.h"
+#include "proto/msg/msg_interface.h"
 
 #define DHCP_REPLY_MAX 1472 /* one Ethernet frame; UEFI ignores longer ones (FIELD 41) */
 
@@ -31,6 +32,7 @@ struct dhcp_reply {
 	/* DHCPv6: UEFI firmware at `mac` is about to look for a route to a boot server on its own
 	 * link (FIELD6 3). */
 	bool wants_route;
+	char interface[MSG_INTERFACE_BYTES]; /* that of the request */
 	size_t size;
 	uint8_t data[DHCP_REPLY_MAX];
 };

@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <net/if.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,18 +23,29 @@ struct complaint {
 	uint64_t logged_ms;
 };
 
-struct dhcp_server {
+struct dhcp_link {
+	struct dhcp_server *server;
+	char interface[MSG_INTERFACE_BYTES];
 	struct dhcp_server_config config;
-	struct dhcp_service *service;
 	struct dhcp_listener listener[DHCP_FAMILIES]; /* ctx NULL: none */
 	struct dhcp_probe *probe[DHCP_FAMILIES];      /* NULL: addresses cannot be probed */
 	uint64_t followed_ms;
+	struct complaint no_send[DHCP_FAMILIES];
+	struct dhcp_link *next;
+};
+
+struct dhcp_server {
+	struct dhcp_server_config config;
+	struct dhcp_service *service;
+	struct dhcp_link *links;
+	struct dhcp_probe_counts probes[DHCP_FAMILIES];
+	uint64_t failed_before[DHCP_FAMILIES]; /* replies lost by listeners that are closed */
 	uv_timer_t timer;
 	uv_idle_t turn_end;
 	unsigned handles_open;
 	uint64_t rate_since_ms, rate_base;
 	uint32_t rate;
-	struct complaint no_quorum, no_address, no_send[DHCP_FAMILIES];
+	struct complaint no_quorum, no_address;
 };
 
 static uint64_t boot_ms(void)
@@ -45,9 +57,10 @@ static void on_turn_end(uv_idle_t *handle)
 {
 	struct dhcp_server *server = handle->data;
 	dhcp_service_turn_end(server->service);
-	for (size_t i = 0; i < DHCP_FAMILIES; i++)
-		if (server->listener[i].ctx != NULL)
-			server->listener[i].flush(server->listener[i].ctx);
+	for (const struct dhcp_link *link = server->links; link != NULL; link = link->next)
+		for (size_t i = 0; i < DHCP_FAMILIES; i++)
+			if (link->listener[i].ctx != NULL)
+				link->listener[i].flush(link->listener[i].ctx);
 	uv_idle_stop(handle);
 }
 
@@ -59,11 +72,22 @@ static void want_turn_end(struct dhcp_server *server)
 		uv_idle_start(&server->turn_end, on_turn_end);
 }
 
+/* NULL: this node does not serve the interface. */
+static const struct dhcp_link *find_link(const struct dhcp_server *server, const char *interface)
+{
+	const struct dhcp_link *link = server->links;
+	while (link != NULL && strcmp(link->interface, interface) != 0)
+		link = link->next;
+	return link;
+}
+
 static void on_send(void *ctx, const struct dhcp_reply *reply)
 {
 	struct dhcp_server *server = ctx;
-	const struct dhcp_listener *listener = &server->listener[ip_is6(reply->ip)];
-	if (listener->ctx != NULL)
+	const struct dhcp_link *link = find_link(server, reply->interface);
+	const struct dhcp_listener *listener =
+		link != NULL ? &link->listener[ip_is6(reply->ip)] : NULL;
+	if (listener != NULL && listener->ctx != NULL)
 		listener->send(listener->ctx, reply);
 	want_turn_end(server);
 }
@@ -74,11 +98,12 @@ static void on_event(void *ctx, const struct event *event)
 	events_post(server->config.events, event);
 }
 
-void dhcp_server_on_packets(
-	struct dhcp_server *server, const struct dhcp_input *input, size_t count)
+void dhcp_link_on_packets(struct dhcp_link *link, struct dhcp_input *input, size_t count)
 {
-	dhcp_service_on_packets(server->service, input, count);
-	want_turn_end(server);
+	for (size_t i = 0; i < count; i++)
+		memcpy(input[i].interface, link->interface, sizeof link->interface);
+	dhcp_service_on_packets(link->server->service, input, count);
+	want_turn_end(link->server);
 }
 
 /* ---- probes */
@@ -86,38 +111,41 @@ void dhcp_server_on_packets(
 static bool on_probe_wanted(void *ctx, ipaddr ip, uint64_t ticket)
 {
 	struct dhcp_server *server = ctx;
-	struct dhcp_probe *probe = server->probe[ip_is6(ip)];
+	const struct dhcp_link *link =
+		find_link(server, model_interface_of(replica_model(server->config.replica), ip));
+	struct dhcp_probe *probe = link != NULL ? link->probe[ip_is6(ip)] : NULL;
 	return probe != NULL && dhcp_probe_ask(probe, ip, ticket);
 }
 
 static void on_sender(void *ctx, ipaddr ip)
 {
-	struct dhcp_server *server = ctx;
-	dhcp_service_on_arp(server->service, ip);
+	struct dhcp_link *link = ctx;
+	dhcp_service_on_arp(link->server->service, ip);
 }
 
 static void on_verdict(void *ctx, uint64_t ticket, ipaddr ip, const uint8_t *mac)
 {
-	struct dhcp_server *server = ctx;
-	if (dhcp_service_on_probe(server->service, ticket, mac))
+	struct dhcp_link *link = ctx;
+	if (dhcp_service_on_probe(link->server->service, ticket, mac))
 		log_warn("address conflict: %s is used on %s by %s, which has no lease; the "
 			 "address is quarantined. Give that device a reservation, or remove the "
 			 "address from the pool",
-			TEXT_IP(ip), server->config.interface, TEXT_MAC(mac));
-	want_turn_end(server);
+			TEXT_IP(ip), link->config.interface, TEXT_MAC(mac));
+	want_turn_end(link->server);
 }
 
-void dhcp_server_set_probing(struct dhcp_server *server, bool is6, bool is_on)
+void dhcp_link_set_probing(struct dhcp_link *link, bool is6, bool is_on)
 {
-	const struct dhcp_probe_config config = {.loop = server->config.loop,
-		.interface = server->config.interface,
+	const struct dhcp_probe_config config = {.loop = link->config.loop,
+		.interface = link->config.interface,
 		.is6 = is6,
-		.ctx = server,
+		.counts = &link->server->probes[is6],
+		.ctx = link,
 		.on_sender = on_sender,
 		.on_verdict = on_verdict};
-	dhcp_probe_close(server->probe[is6]);
-	server->probe[is6] = NULL;
-	int result = is_on ? dhcp_probe_open(&config, &server->probe[is6]) : 0;
+	dhcp_probe_close(link->probe[is6]);
+	link->probe[is6] = NULL;
+	int result = is_on ? dhcp_probe_open(&config, &link->probe[is6]) : 0;
 	if (result < 0)
 		log_warn(
 			"cannot send %s on %s: %s; addresses are leased without conflict detection",
@@ -126,18 +154,18 @@ void dhcp_server_set_probing(struct dhcp_server *server, bool is6, bool is_on)
 }
 
 /* A bond, bridge or VLAN that is recreated is another interface by the same name. */
-static void follow_interface(struct dhcp_server *server, uint64_t now_ms)
+static void follow_interface(struct dhcp_link *link, uint64_t now_ms)
 {
 	uint8_t mac[ARP_MAC_BYTES];
-	if (now_ms - server->followed_ms < FOLLOW_EVERY_MS)
+	if (now_ms - link->followed_ms < FOLLOW_EVERY_MS)
 		return;
-	server->followed_ms = now_ms;
-	int index = (int)if_nametoindex(server->config.interface);
-	if (index == 0 || packet_mac(server->config.interface, mac) < 0)
+	link->followed_ms = now_ms;
+	int index = (int)if_nametoindex(link->config.interface);
+	if (index == 0 || packet_mac(link->config.interface, mac) < 0)
 		return;
 	for (size_t i = 0; i < DHCP_FAMILIES; i++)
-		if (server->probe[i] != NULL)
-			dhcp_probe_follow(server->probe[i], index, mac);
+		if (link->probe[i] != NULL)
+			dhcp_probe_follow(link->probe[i], index, mac);
 }
 
 /* ---- periodic reports */
@@ -169,9 +197,10 @@ static bool complain(
 
 static void log_complaints(struct dhcp_server *server, uint64_t now_ms)
 {
-	const char *interface = server->config.interface;
+	const char *interface = server->links != NULL && server->links->next != NULL
+					? "this node"
+					: server->config.interface;
 	uint64_t count;
-	int error;
 	if (complain(&server->no_quorum, total(server, DHCP_COUNT_DROP_NO_QUORUM), now_ms, &count))
 		log_warn("no quorum: %" PRIu64
 			 " DHCP requests on %s were not answered. Restore a majority of the "
@@ -182,11 +211,29 @@ static void log_complaints(struct dhcp_server *server, uint64_t now_ms)
 			 " DHCP requests on %s could not be served from this node's fallback pool. "
 			 "Restore a majority of the voters; see `pxectl status`",
 			count, interface);
-	for (size_t i = 0; i < DHCP_FAMILIES; i++)
-		if (complain(&server->no_send[i], failed(&server->listener[i], &error), now_ms,
-			    &count))
+}
+
+static void tick_link(struct dhcp_link *link, uint64_t now_ms)
+{
+	uint64_t count;
+	int error;
+	follow_interface(link, now_ms);
+	for (size_t i = 0; i < DHCP_FAMILIES; i++) {
+		if (complain(&link->no_send[i], failed(&link->listener[i], &error), now_ms, &count))
 			log_warn("%" PRIu64 " DHCP%s replies could not be sent on %s: %s", count,
-				i > 0 ? "v6" : "", interface, strerror(error));
+				i > 0 ? "v6" : "", link->config.interface, strerror(error));
+		if (link->listener[i].ctx != NULL)
+			link->listener[i].tick(link->listener[i].ctx, now_ms);
+	}
+}
+
+static uint64_t total_failed(const struct dhcp_server *server, size_t family)
+{
+	uint64_t count = server->failed_before[family];
+	int error;
+	for (const struct dhcp_link *link = server->links; link != NULL; link = link->next)
+		count += failed(&link->listener[family], &error);
+	return count;
 }
 
 static void measure_rate(struct dhcp_server *server, uint64_t now_ms)
@@ -207,10 +254,8 @@ static void on_tick(uv_timer_t *handle)
 	uint64_t now_ms = boot_ms();
 	measure_rate(server, now_ms);
 	log_complaints(server, now_ms);
-	follow_interface(server, now_ms);
-	for (size_t i = 0; i < DHCP_FAMILIES; i++)
-		if (server->listener[i].ctx != NULL)
-			server->listener[i].tick(server->listener[i].ctx, now_ms);
+	for (struct dhcp_link *link = server->links; link != NULL; link = link->next)
+		tick_link(link, now_ms);
 	dhcp_service_tick(server->service);
 }
 
@@ -223,21 +268,19 @@ void dhcp_server_each_counter(const struct dhcp_server *server,
 	void (*visit)(void *ctx, const char *name, uint64_t value), void *ctx)
 {
 	bool has_ip6 = model_has_ip6(replica_model(server->config.replica));
-	int error;
 	for (size_t family = 0; family < DHCP_FAMILIES; family++) {
 		for (unsigned i = DHCP_COUNT_NONE + 1; i < DHCP_COUNT_COUNT; i++) {
 			enum dhcp_count count = (enum dhcp_count)i;
 			const char *name = dhcp_count_name(family > 0, count);
 			uint64_t value =
 				count == DHCP_COUNT_DROP_SEND
-					? failed(&server->listener[family], &error)
+					? total_failed(server, family)
 					: dhcp_service_counter(server->service, family > 0, count);
 			bool is_main = dhcp_count_is_main(count) && (family == 0 || has_ip6);
 			if (name != NULL && (value > 0 || is_main))
 				visit(ctx, name, value);
 		}
-		if (server->probe[family] != NULL)
-			dhcp_probe_each_counter(server->probe[family], visit, ctx);
+		dhcp_probe_each_counter(&server->probes[family], family > 0, visit, ctx);
 	}
 }
 
@@ -275,20 +318,49 @@ int dhcp_server_open(const struct dhcp_server_config *config, struct dhcp_server
 	return 0;
 }
 
-const struct dhcp_server_config *dhcp_server_config(const struct dhcp_server *server)
-{
-	return &server->config;
-}
-
 struct dhcp_service *dhcp_server_service(const struct dhcp_server *server)
 {
 	assert(server->service != NULL);
 	return server->service;
 }
 
-void dhcp_server_listen(struct dhcp_server *server, bool is6, const struct dhcp_listener *listener)
+struct dhcp_link *dhcp_link_new(struct dhcp_server *server, const char *interface)
 {
-	server->listener[is6] = listener != NULL ? *listener : (struct dhcp_listener){0};
+	struct dhcp_link *link = mem_calloc(1, sizeof *link);
+	*link = (struct dhcp_link){
+		.server = server, .config = server->config, .next = server->links};
+	snprintf(link->interface, sizeof link->interface, "%s", interface);
+	if (interface[0] != '\0')
+		link->config.interface = link->interface;
+	server->links = link;
+	return link;
+}
+
+void dhcp_link_free(struct dhcp_link *link)
+{
+	if (link == NULL)
+		return;
+	assert(link->listener[0].ctx == NULL && link->listener[1].ctx == NULL);
+	struct dhcp_link **at = &link->server->links;
+	while (*at != link)
+		at = &(*at)->next;
+	*at = link->next;
+	for (size_t i = 0; i < DHCP_FAMILIES; i++)
+		dhcp_probe_close(link->probe[i]);
+	free(link);
+}
+
+const struct dhcp_server_config *dhcp_link_config(const struct dhcp_link *link)
+{
+	return &link->config;
+}
+
+void dhcp_link_listen(struct dhcp_link *link, bool is6, const struct dhcp_listener *listener)
+{
+	int error;
+	link->server->failed_before[is6] += failed(&link->listener[is6], &error);
+	link->no_send[is6].seen = 0;
+	link->listener[is6] = listener != NULL ? *listener : (struct dhcp_listener){0};
 }
 
 static void on_handle_closed(uv_handle_t *handle)
@@ -302,9 +374,7 @@ void dhcp_server_close(struct dhcp_server *server)
 {
 	if (server == NULL)
 		return;
-	assert(server->listener[0].ctx == NULL && server->listener[1].ctx == NULL);
-	for (size_t i = 0; i < DHCP_FAMILIES; i++)
-		dhcp_probe_close(server->probe[i]);
+	assert(server->links == NULL);
 	dhcp_service_close(server->service);
 	server->service = NULL;
 	uv_close((uv_handle_t *)&server->timer, on_handle_closed);

@@ -1,6 +1,6 @@
 /* node/dhcp/dhcp_server.h: runs the DHCP service (dhcp_service.h) on the event loop, and
  * probes addresses for it. The DHCP sockets
- * belong to a listener for each family (node/dhcp4, node/dhcp6).
+ * belong to a listener for each interface and family (node/dhcp4, node/dhcp6).
  *
  * Edge. Loop thread only; nothing blocks.
  *
@@ -14,6 +14,7 @@
 #include <uv.h>
 
 struct dhcp_server;
+struct dhcp_link; /* the listeners and probes of one interface */
 
 /* All pointers are borrowed until the server is closed. */
 struct dhcp_server_config {
@@ -21,7 +22,7 @@ struct dhcp_server_config {
 	struct replica *replica;
 	struct events *events;
 	struct observed *observed;
-	const char *interface; /* "eth1" */
+	const char *interface; /* the boot interface */
 	uint64_t self;         /* member id */
 	ipaddr serve_ip;       /* our address on the interface */
 	uint16_t http_port;
@@ -41,22 +42,28 @@ struct dhcp_listener {
 /* 0, or a negative errno and one line in ret_error: see dhcp_service_open(). */
 __attribute__((warn_unused_result)) int dhcp_server_open(const struct dhcp_server_config *config,
 	struct dhcp_server **ret_server, char *ret_error, size_t error_bytes);
-/* Close the listeners first. Memory goes when the loop has run once more and the replica has
+/* Free the links first. Memory goes when the loop has run once more and the replica has
  * reported the outcome of every proposal (replica_close() does). NULL is allowed. */
 void dhcp_server_close(struct dhcp_server *server);
 
-/* Both are valid until the server is closed. */
-const struct dhcp_server_config *dhcp_server_config(const struct dhcp_server *server);
+/* Valid until the server is closed. */
 struct dhcp_service *dhcp_server_service(const struct dhcp_server *server);
 
+/* `interface` is an additional one, or "" for the boot interface. */
+struct dhcp_link *dhcp_link_new(struct dhcp_server *server, const char *interface);
+/* Close its listeners first. NULL is allowed. */
+void dhcp_link_free(struct dhcp_link *link);
+/* The server's, with the link's `interface`. */
+const struct dhcp_server_config *dhcp_link_config(const struct dhcp_link *link);
+
 /* `listener` is copied; NULL removes the family's listener. */
-void dhcp_server_listen(struct dhcp_server *server, bool is6, const struct dhcp_listener *listener);
-void dhcp_server_on_packets(
-	struct dhcp_server *server, const struct dhcp_input *input, size_t count);
+void dhcp_link_listen(struct dhcp_link *link, bool is6, const struct dhcp_listener *listener);
+/* Sets the `interface` of each input. */
+void dhcp_link_on_packets(struct dhcp_link *link, struct dhcp_input *input, size_t count);
 
 /* Opens or closes the socket that probes addresses of the family. Without it, they are leased
  * without conflict detection. */
-void dhcp_server_set_probing(struct dhcp_server *server, bool is6, bool is_on);
+void dhcp_link_set_probing(struct dhcp_link *link, bool is6, bool is_on);
 
 /* Replies of both families in the last full second. */
 uint32_t dhcp_server_rate(const struct dhcp_server *server);

@@ -126,6 +126,9 @@ static void find_live(const struct dhcp_service *service, struct dhcp_view *view
 		if (!is_live(service, members[i]))
 			continue;
 		view->lacks_dhcp6[view->live_count] = lacks_dhcp6(service, members[i]);
+		const struct replica_member_view *seen =
+			member_view(&service->replica_view, members[i]->id);
+		view->interfaces[view->live_count] = seen != NULL ? seen->interfaces : NULL;
 		view->live[view->live_count++] = members[i]->id;
 		if (makes_us_last(service, view, members[i]))
 			view->last = true;

@@ -9,6 +9,7 @@
 #include "node/boot/boot.h"
 #include "node/boot/boot_tls.h"
 #include "node/reserve/reserve.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/model.h"
 
 #define DHCP_INPUT_MAX 2048 /* bytes of one request; longer ones are counted and dropped */
@@ -16,6 +17,7 @@
 #define DHCP_FAMILIES 2 /* arrays are indexed by "is IPv6" */
 
 struct dhcp_protocol;
+struct replica_interfaces;
 
 /* One datagram that arrived on port 67, 4011 or 547. */
 struct dhcp_input {
@@ -31,6 +33,7 @@ struct dhcp_input {
 	bool unicast;          /* it was sent to an address of ours, not to everybody */
 	bool has_mac;          /* DHCPv6: the source of the frame is known, */
 	uint8_t mac[6];        /* and is this */
+	char interface[MSG_INTERFACE_BYTES]; /* the additional one that it arrived on, or "" */
 };
 
 /* The state that answers are made from. Refreshed by the edge for each turn of the loop. */
@@ -63,6 +66,8 @@ struct dhcp_view {
 	uint64_t live[MODEL_MEMBERS_MAX];
 	bool lacks_dhcp6
 		[MODEL_MEMBERS_MAX]; /* live[i] is another member that cannot serve DHCPv6 */
+	/* What live[i] reports on its additional interfaces; borrowed; may be NULL. */
+	const struct replica_interfaces *interfaces[MODEL_MEMBERS_MAX];
 };
 
 #endif

@@ -189,7 +189,8 @@ Pxe__BootExplanation *dhcp4_previews(
 	work->view = (struct dhcp_view){.model = model,
 		.now_ms = model_stamp_ms(model),
 		.self = self->id,
-		.serve_ip = msg_ip4_get(self->serve_ip),
+		.serve_ip = ip_v4(msg_member_ip_on(
+			self, model_interface_of(model, msg_ip_get(query->ip)), false)),
 		.http_port = (uint16_t)self->http_port};
 	for (size_t i = 0; i < query->n_discovers; i++) {
 		work->ip = 0;

@@ -53,9 +53,9 @@ static enum dhcp_count locate(struct dhcp_step *step)
 {
 	const struct model *model = step->view->model;
 	const struct dhcp4_request *request = dhcp4_step_request(step);
-	if (ip_v4(model_server_ip(model)) == 0)
-		return DHCP_COUNT_DROP_NO_SERVER_IP;
 	find_subnet(step);
+	if (model_server_ip_on(model, msg_subnet_interface(step->subnet)) == 0)
+		return DHCP_COUNT_DROP_NO_SERVER_IP;
 	step->mode = model_dhcp_mode(model, step->subnet);
 	step->is_leaseless =
 		step->mode == PXE__DHCP_MODE__DHCP_PROXY || dhcp4_pxe_is_for_boot_server(request);

@@ -106,11 +106,12 @@ static void put_raspberry(struct dhcp4_sub_builder *vendor)
 static size_t boot_servers(const struct dhcp4_plan *plan, uint32_t ret_ip[DHCP4_MENU_SERVERS_MAX])
 {
 	const struct dhcp_view *view = plan->view;
+	const char *interface = model_interface_of(view->model, plan->boot->server_ip);
 	size_t count = 0;
 	ret_ip[count++] = ip_v4(plan->boot->server_ip);
 	for (size_t i = 0; i < view->live_count && count < DHCP4_MENU_SERVERS_MAX; i++) {
 		const Pxe__Member *member = model_member(view->model, view->live[i]);
-		uint32_t ip = member != NULL ? msg_ip4_get(member->serve_ip) : 0;
+		uint32_t ip = ip_v4(msg_member_ip_on(member, interface, false));
 		if (ip != 0 && ip != plan->boot->server_ip)
 			ret_ip[count++] = ip;
 	}

@@ -7,7 +7,9 @@
 bool dhcp4_send_is_identifier(const struct model *model, uint32_t ip)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	return ip != 0 && (ip == msg_ip_get(settings->server_ip) || boot_service_is(settings, ip));
+	return ip != 0 && (ip == msg_ip_get(settings->server_ip) || boot_service_is(settings, ip) ||
+				  (model_interface_of(model, ip)[0] != '\0' &&
+					  model_member_of_ip(model, ip) != NULL));
 }
 
 /* A client that answers an OFFER from before the identifier changed, or from proxy mode, gets the
@@ -21,15 +23,19 @@ uint32_t dhcp4_send_server_id(const struct dhcp_step *step)
 	if (request->common.stage == DHCP_STAGE_SELECTING &&
 		dhcp4_send_is_identifier(model, request->server_id))
 		return request->server_id;
-	return ip_v4(model_server_ip(model));
+	return ip_v4(model_server_ip_on(model, msg_subnet_interface(step->subnet)));
 }
 
 bool dhcp4_send_plan(struct dhcp_step *step, const struct dhcp4_plan *plan)
 {
-	if (!dhcp4_reply_build(plan, &step->effects->reply)) {
+	struct dhcp_reply *reply = &step->effects->reply;
+	if (!dhcp4_reply_build(plan, reply)) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_REPLY_LONG);
 		return false;
 	}
+	memcpy(reply->interface, step->input->interface, sizeof reply->interface);
+	if (reply->interface[0] != '\0' && !step->request->unicast)
+		reply->source_ip = step->input->link_ip;
 	step->effects->has_reply = true;
 	bool bootp = plan->type == DHCP4_BOOTP;
 	dhcp_step_count(step, bootp ? DHCP_COUNT_BOOTP_SENT : dhcp4_count_of_type(plan->type));

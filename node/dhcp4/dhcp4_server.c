@@ -27,7 +27,7 @@ struct dhcp4_server {
 	struct events *events;
 	struct replica *replica;
 	struct dhcp4_socket *socket;
-	struct dhcp_server *dhcp;
+	struct dhcp_link *dhcp;
 	struct dhcp4_watch *watch; /* NULL: other servers cannot be heard here */
 	char interface[32];
 	uint32_t serve_ip;
@@ -82,7 +82,7 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 	/* One of a batch: a flood is not to be read twice. */
 	if (server->watch != NULL)
 		dhcp4_watch_on_request(server->watch, &server->input[count - 1]);
-	dhcp_server_on_packets(server->dhcp, server->input, (size_t)count);
+	dhcp_link_on_packets(server->dhcp, server->input, (size_t)count);
 }
 
 /* ---- ports and handles */
@@ -227,7 +227,7 @@ static void open_ears(struct dhcp4_server *server)
 		.replica = server->replica,
 		.events = server->events,
 		.serve_ip = server->serve_ip};
-	dhcp_server_set_probing(server->dhcp, false, true);
+	dhcp_link_set_probing(server->dhcp, false, true);
 	int result = dhcp4_watch_open(&watch, &server->watch);
 	if (result < 0)
 		log_warn("cannot detect other DHCP servers on %s: %s", server->interface,
@@ -252,10 +252,10 @@ static void close_handles(struct dhcp4_server *server)
 		free(server);
 }
 
-int dhcp4_server_open(struct dhcp_server *dhcp, struct dhcp4_server **ret_server, char *ret_error,
-	size_t error_bytes)
+int dhcp4_server_open(struct dhcp_link *dhcp, uint32_t own_ip, struct dhcp4_server **ret_server,
+	char *ret_error, size_t error_bytes)
 {
-	const struct dhcp_server_config *config = dhcp_server_config(dhcp);
+	const struct dhcp_server_config *config = dhcp_link_config(dhcp);
 	struct dhcp4_server *server = mem_calloc(1, sizeof *server);
 	const struct dhcp_listener listener = {.ctx = server,
 		.send = on_send,
@@ -266,7 +266,7 @@ int dhcp4_server_open(struct dhcp_server *dhcp, struct dhcp4_server **ret_server
 	server->loop = config->loop;
 	server->events = config->events;
 	server->replica = config->replica;
-	server->serve_ip = ip_v4(config->serve_ip);
+	server->serve_ip = own_ip;
 	server->tried_ms = boot_ms();
 	snprintf(server->interface, sizeof server->interface, "%s", config->interface);
 	int result = open_sockets(server, ret_error, error_bytes);
@@ -277,17 +277,20 @@ int dhcp4_server_open(struct dhcp_server *dhcp, struct dhcp4_server **ret_server
 		return result;
 	}
 	open_ears(server);
-	dhcp_server_listen(dhcp, false, &listener);
+	dhcp_link_listen(dhcp, false, &listener);
 	*ret_server = server;
 	return 0;
 }
 
-size_t dhcp4_server_foreign(const struct dhcp4_server *server,
-	struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS], bool *ret_expected)
+size_t dhcp4_server_foreign(
+	const struct dhcp4_server *server, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS])
 {
-	*ret_expected = dhcp4_watch_link_mode(server->replica, server->serve_ip) ==
+	size_t count = server->watch == NULL ? 0 : dhcp4_watch_list(server->watch, ret_servers);
+	for (size_t i = 0; i < count; i++)
+		ret_servers[i].is_expected =
+			dhcp4_watch_link_mode(server->replica, server->serve_ip) ==
 			PXE__DHCP_MODE__DHCP_PROXY;
-	return server->watch == NULL ? 0 : dhcp4_watch_list(server->watch, ret_servers);
+	return count;
 }
 
 void dhcp4_server_close(struct dhcp4_server *server)
@@ -296,6 +299,6 @@ void dhcp4_server_close(struct dhcp4_server *server)
 		return;
 	assert(!server->closing);
 	dhcp4_socket_flush(server->socket);
-	dhcp_server_listen(server->dhcp, false, NULL);
+	dhcp_link_listen(server->dhcp, false, NULL);
 	close_handles(server);
 }

@@ -14,13 +14,13 @@ struct dhcp4_server;
 /* Bind and begin to answer. Where DHCP is off or a proxy, port 67 is left to another server of this
  * machine (dhcp4_socket.h); when that changes it is taken, or given up, at once. 0, or a negative
  * errno and one line in ret_error: see dhcp4_socket_open(). */
-__attribute__((warn_unused_result)) int dhcp4_server_open(struct dhcp_server *dhcp,
+__attribute__((warn_unused_result)) int dhcp4_server_open(struct dhcp_link *dhcp, uint32_t own_ip,
 	struct dhcp4_server **ret_server, char *ret_error, size_t error_bytes);
 
 /* Other DHCP servers heard on the segment lately; at most DHCP4_WATCH_SERVERS are stored, returns
- * how many. *ret_expected: the segment's addresses are another server's on purpose (proxy mode). */
-size_t dhcp4_server_foreign(const struct dhcp4_server *server,
-	struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS], bool *ret_expected);
+ * how many. */
+size_t dhcp4_server_foreign(
+	const struct dhcp4_server *server, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS]);
 
 /* Stop answering; the port is free on return. Memory goes when the loop has run once more. NULL is
  * allowed. */

@@ -11,6 +11,7 @@
 #include "proto/msg/service_mac.h"
 #include "proto/wire/dhcp4.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_interface.h"
 #include <assert.h>
 #include <errno.h>
 #include <net/ethernet.h>
@@ -28,27 +29,23 @@
 
 bool dhcp4_watch_is_ours(const struct model *model, uint32_t ip)
 {
-	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	const Pxe__Settings *settings = model_settings(model);
-	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
 	if (ip == 0)
 		return false;
 	if (settings != NULL &&
 		(msg_ip4_get(settings->server_ip) == ip || boot_service_is(settings, ip)))
 		return true;
-	for (size_t i = 0; i < count && i < MODEL_MEMBERS_MAX; i++)
-		if (msg_ip4_get(members[i]->serve_ip) == ip)
-			return true;
-	return false;
+	return model_member_of_ip(model, ip) != NULL;
 }
 
-bool dhcp4_watch_is_stranger(
-	const struct model *model, const struct replica_view *view, const uint8_t mac[6])
+bool dhcp4_watch_is_stranger(const struct model *model, const struct replica_view *view,
+	const char *interface, const uint8_t mac[6])
 {
 	if (service_mac_is_one(model_settings(model), mac))
 		return false;
 	for (unsigned i = 0; i < view->member_count; i++) {
-		const ProtobufCBinaryData *known = &view->member[i].status.link_mac;
+		const ProtobufCBinaryData *known =
+			&replica_status_on(&view->member[i], interface)->link_mac;
 		const Pxe__Member *member = model_member(model, view->member[i].id);
 		if (member != NULL && member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 			continue;
@@ -184,11 +181,13 @@ static void report(const struct dhcp4_watch_config *config, const struct dhcp4_f
 	}
 }
 
-static bool is_foreign_host(const struct replica *replica, const uint8_t mac[6])
+static bool is_foreign_host(const struct dhcp4_watch_config *config, const uint8_t mac[6])
 {
+	const struct model *model = replica_model(config->replica);
 	struct replica_view view;
-	replica_get_view(replica, &view);
-	return dhcp4_watch_is_stranger(replica_model(replica), &view, mac);
+	replica_get_view(config->replica, &view);
+	return dhcp4_watch_is_stranger(
+		model, &view, model_interface_of(model, config->serve_ip), mac);
 }
 
 static void note(struct dhcp4_watch *watch, struct dhcp4_foreign *heard)
@@ -196,8 +195,8 @@ static void note(struct dhcp4_watch *watch, struct dhcp4_foreign *heard)
 	const struct dhcp4_watch_config *config = &watch->config;
 	heard->in_our_name = heard->ip == config->serve_ip ||
 			     dhcp4_watch_is_ours(replica_model(config->replica), heard->ip);
-	if (heard->in_our_name && (!heard->has_mac || heard->is_relayed ||
-					  !is_foreign_host(config->replica, heard->mac)))
+	if (heard->in_our_name &&
+		(!heard->has_mac || heard->is_relayed || !is_foreign_host(config, heard->mac)))
 		return;
 	uint64_t boot_ms = clock_read_us(CLOCK_BOOTTIME) / 1000;
 	dhcp4_watch_table_age(&watch->table, boot_ms);

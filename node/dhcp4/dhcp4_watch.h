@@ -29,6 +29,7 @@ struct dhcp4_foreign {
 	uint64_t heard_ms;   /* CLOCK_BOOTTIME */
 	uint64_t told_ms;
 	bool is_relayed;  /* by the link's relay, whose hardware address it has then */
+	bool is_expected; /* it is meant to assign the segment's addresses (proxy mode) */
 	bool in_our_name; /* `ip` is the cluster's, the machine is none of its nodes */
 	uint64_t answers; /* OFFERs, ACKs, NAKs, and REQUESTs that chose it */
 };
@@ -42,8 +43,8 @@ struct dhcp4_watch_table {
 bool dhcp4_watch_is_ours(const struct model *model, uint32_t ip);
 
 /* Has none of the members this hardware address? false also while one's is not known. */
-bool dhcp4_watch_is_stranger(
-	const struct model *model, const struct replica_view *view, const uint8_t mac[6]);
+bool dhcp4_watch_is_stranger(const struct model *model, const struct replica_view *view,
+	const char *interface, const uint8_t mac[6]);
 
 /* What an answer to a client says of who sent it. false: no DHCP answer. */
 bool dhcp4_watch_read_answer(const struct udp4_datagram *datagram, const uint8_t mac[6],

@@ -40,6 +40,7 @@ static void address_reply(const struct dhcp_step *step, struct dhcp_reply *reply
 	reply->source_port = DHCP6_SERVER_PORT;
 	reply->is_for_link = false;
 	reply->wants_route = false;
+	memcpy(reply->interface, input->interface, sizeof reply->interface);
 }
 
 static void begin(struct dhcp_step *step, enum dhcp6_type type, struct dhcp6_builder *builder)

@@ -96,7 +96,8 @@ static ipaddr find_link(const struct dhcp_view *view, const struct dhcp_input *i
 	if (input->unicast && !ip_is_link_local(input->source_ip))
 		return input->source_ip;
 	const Pxe__Member *self = model_member(view->model, view->self);
-	const Pxe__Subnet *own = self != NULL ? model_own_subnet6(view->model, self) : NULL;
+	const Pxe__Subnet *own =
+		self != NULL ? model_own_subnet6(view->model, self, input->interface) : NULL;
 	return own != NULL ? ip_read(own->network_ip.data, own->network_ip.len) : IP6_ANY;
 }
 

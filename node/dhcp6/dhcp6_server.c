@@ -23,10 +23,10 @@ struct dhcp6_server {
 	int failed_errno;
 };
 
-static void on_packets(void *ctx, const struct dhcp_input *input, size_t count)
+static void on_packets(void *ctx, struct dhcp_input *input, size_t count)
 {
 	struct dhcp6_server *server = ctx;
-	dhcp_server_on_packets(server->config.dhcp, input, count);
+	dhcp_link_on_packets(server->config.dhcp, input, count);
 }
 
 static void on_sent(void *ctx, const struct dhcp_reply *reply, int error)
@@ -78,7 +78,7 @@ static void log_failure(const char *interface, int error)
 
 static void open_socket(struct dhcp6_server *server, int interface_index)
 {
-	const struct dhcp_server_config *node = dhcp_server_config(server->config.dhcp);
+	const struct dhcp_server_config *node = dhcp_link_config(server->config.dhcp);
 	const struct dhcp6_socket_config config = {.loop = node->loop,
 		.interface_index = interface_index,
 		.ctx = server,
@@ -89,7 +89,7 @@ static void open_socket(struct dhcp6_server *server, int interface_index)
 		log_info("serving DHCPv6 on %s", node->interface);
 	else if (error != server->error)
 		log_failure(node->interface, error);
-	dhcp_server_set_probing(server->config.dhcp, true, error == 0);
+	dhcp_link_set_probing(server->config.dhcp, true, error == 0);
 	server->error = error;
 	server->interface_index = interface_index;
 }
@@ -98,15 +98,16 @@ static void close_socket(struct dhcp6_server *server)
 {
 	dhcp6_socket_close(server->socket);
 	server->socket = NULL;
-	dhcp_server_set_probing(server->config.dhcp, true, false);
+	dhcp_link_set_probing(server->config.dhcp, true, false);
 }
 
 /* A bond, bridge or VLAN that is recreated is another interface by the same name. */
 static void on_tick(void *ctx, uint64_t now_ms)
 {
 	struct dhcp6_server *server = ctx;
-	const struct dhcp_server_config *node = dhcp_server_config(server->config.dhcp);
-	bool is_wanted = model_has_ip6(replica_model(node->replica));
+	const struct dhcp_server_config *node = dhcp_link_config(server->config.dhcp);
+	bool is_wanted = model_subnet_on(replica_model(node->replica), server->config.additional,
+				 true) != NULL;
 	if (is_wanted == server->is_wanted &&
 		(!is_wanted || now_ms - server->followed_ms < FOLLOW_EVERY_MS))
 		return;
@@ -132,7 +133,7 @@ struct dhcp6_server *dhcp6_server_open(const struct dhcp6_server_config *config)
 		.tick = on_tick,
 		.failed = count_failed};
 	server->config = *config;
-	dhcp_server_listen(config->dhcp, true, &listener);
+	dhcp_link_listen(config->dhcp, true, &listener);
 	on_tick(server, 0);
 	return server;
 }
@@ -142,7 +143,7 @@ void dhcp6_server_close(struct dhcp6_server *server)
 	if (server == NULL)
 		return;
 	close_socket(server);
-	dhcp_server_listen(server->config.dhcp, true, NULL);
+	dhcp_link_listen(server->config.dhcp, true, NULL);
 	free(server);
 }
 

@@ -1,5 +1,5 @@
 /* node/dhcp6/dhcp6_server.h: the IPv6 listener of the DHCP server (node/dhcp/dhcp_server.h). Its
- * sockets are open only while the cluster has an IPv6 subnet.
+ * sockets are open only while its interface has an IPv6 subnet.
  *
  * Edge. Loop thread only; nothing blocks.
  */
@@ -12,7 +12,8 @@
 struct dhcp6_server;
 
 struct dhcp6_server_config {
-	struct dhcp_server *dhcp; /* borrowed until the server is closed */
+	struct dhcp_link *dhcp; /* borrowed until the server is closed */
+	const char *additional; /* likewise; the interface, or "" for the boot interface */
 	void *ctx;
 	/* A REPLY was sent to UEFI firmware at this MAC address, and its boot server is on this link (FIELD6 3). May be NULL. */
 	void (*on_firmware_reply)(void *ctx, const uint8_t mac[6]);
@@ -23,7 +24,7 @@ struct dhcp6_server *dhcp6_server_open(const struct dhcp6_server_config *config)
 /* The port is free on return. NULL is allowed. */
 void dhcp6_server_close(struct dhcp6_server *server);
 
-/* The cluster has an IPv6 subnet, but this node cannot listen on port 547. */
+/* The interface has an IPv6 subnet, but this node cannot listen on port 547. */
 bool dhcp6_server_is_failing(const struct dhcp6_server *server);
 
 #endif

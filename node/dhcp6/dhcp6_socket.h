@@ -20,7 +20,7 @@ struct dhcp6_socket_config {
 	uv_loop_t *loop;
 	int interface_index;
 	void *ctx;
-	void (*on_packets)(void *ctx, const struct dhcp_input *input, size_t count);
+	void (*on_packets)(void *ctx, struct dhcp_input *input, size_t count);
 	/* After each reply was given to the kernel; `error` is 0 or an errno. */
 	void (*on_sent)(void *ctx, const struct dhcp_reply *reply, int error);
 };

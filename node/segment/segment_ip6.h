@@ -2,25 +2,23 @@
  *
  * The boot interface may have only a link-local address, and the segment may have no router. So the
  * node keeps an on-link route for each IPv6 subnet of its segment (segment_subnet.h). The routes
- * expire if the daemon dies. It also publishes its own address (segment_own.h), and finds what the
- * operator must fix: IPv6 that is disabled, and subnets without a route.
+ * expire if the daemon dies. It also finds what the operator must fix:
+ * IPv6 that is disabled, and subnets without a route.
  *
  * Edge. It does nothing in a cluster without IPv6.
  */
 #ifndef NODE_SEGMENT_SEGMENT_IP6_H
 #define NODE_SEGMENT_SEGMENT_IP6_H
 
-#include "node/segment/segment_own.h"
 #include "node/segment/segment_subnet.h"
+#include "node/service_ip/address_netlink.h"
 #include "store/replica/replica.h"
 
-struct segment_proposal;
-
-/* The caller sets the first three fields, which are borrowed, and zeroes the rest. */
+/* The caller sets the first four fields, which are borrowed, and zeroes the rest. */
 struct segment_ip6 {
 	struct replica *replica;
 	struct address_netlink *netlink;
-	const char *interface;
+	const char *interface, *additional; /* as in segment_watch_config */
 
 	bool is_disabled;         /* PeerStatus.ip6_disabled */
 	uint32_t unrouted_subnet; /* PeerStatus.unrouted_subnet */
@@ -30,8 +28,6 @@ struct segment_ip6 {
 	struct segment_prefixes routes;
 	bool is_route_refused; /* that was logged */
 	size_t next_subnet;    /* whose route is checked next */
-	struct segment_own own;
-	struct segment_proposal *proposal; /* NULL: none is under way */
 };
 
 /* Call often, but not from a callback of the replica. True: is_disabled or unrouted_subnet has

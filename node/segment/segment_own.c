@@ -7,13 +7,14 @@ static enum merit merit_of(
 {
 	uint8_t bytes[IP_BYTES_MAX];
 
-	if (!found->is_here || !ip_is6(found->ip) || found->is_tentative ||
+	if (!found->is_here || ip_is6(found->ip) == choice->is4 || found->is_tentative ||
 		model_subnet_of(choice->model, found->ip) == NULL ||
 		model_place(choice->model, bytes, ip_write(found->ip, bytes)) != NULL)
 		return MERIT_NONE;
 	if (found->ip == choice->published)
 		return MERIT_PUBLISHED;
-	if (found->is_transient) /* so is a former service address */
+	/* A former service address is one or the other. */
+	if (found->is_transient || (choice->is4 && found->prefix_bits == 32))
 		return MERIT_NONE;
 	return found->is_dynamic ? MERIT_DYNAMIC : MERIT_STATIC;
 }

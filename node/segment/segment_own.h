@@ -1,7 +1,7 @@
-/* node/segment/segment_own.h: which IPv6 address of its interface a node with an IPv4 address
- * publishes as Member.serve_ip6, and when.
+/* node/segment/segment_own.h: which address of an interface a node publishes
+ * (segment_publish.h), and when.
  *
- * Pure. It is a stable address in an IPv6 subnet of the cluster. The published address stays while
+ * Pure. It is a stable address in a subnet of the cluster. The published address stays while
  * the interface has it, and for SEGMENT_OWN_GRACE_MS longer: a network manager may be adding it
  * again.
  */
@@ -13,10 +13,11 @@
 
 #define SEGMENT_OWN_GRACE_MS 5000u
 
-/* One pass over the host's addresses. The caller sets the first two fields. */
+/* One pass over the host's addresses. The caller sets the first three fields. */
 struct segment_own_choice {
 	const struct model *model;
 	ipaddr published;
+	bool is4;
 	ipaddr best; /* 0: none */
 	unsigned merit;
 };

@@ -1,6 +1,7 @@
 #include "node/segment/segment_subnet.h"
 
 #include "proto/msg/msg_settings.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/lookup_ip6.h"
 
 #include <string.h>
@@ -24,7 +25,7 @@ static bool on_subnet(void *ctx, const void *object)
 	const Pxe__Subnet *subnet = object;
 
 	if (subnet != search->link && msg_subnet_is6(subnet) == search->is6 &&
-		strcmp(subnet->shared_network, search->link->shared_network) == 0)
+		msg_subnets_share_link(subnet, search->link))
 		add_prefix(search->found, subnet);
 	return true;
 }
@@ -35,14 +36,14 @@ static void add_shared(const struct model *model, const Pxe__Subnet *link, bool 
 {
 	struct link_search search = {link, is6, prefixes};
 
-	if (link->shared_network[0] != '\0')
+	if (msg_subnet_is_shared(link))
 		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, on_subnet, &search);
 }
 
-void segment_subnet_on_link(
-	const struct model *model, const Pxe__Member *member, struct segment_prefixes *ret_prefixes)
+void segment_subnet_on_link(const struct model *model, const Pxe__Member *member,
+	const char *interface, struct segment_prefixes *ret_prefixes)
 {
-	const Pxe__Subnet *own = model_own_subnet6(model, member);
+	const Pxe__Subnet *own = model_own_subnet6(model, member, interface);
 
 	ret_prefixes->count = 0;
 	if (own == NULL)
@@ -64,8 +65,8 @@ static bool has_member_in(const struct model *model, const Pxe__Subnet *subnet)
 	size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
 
 	for (size_t i = 0; i < count; i++)
-		if (ip_in(msg_member_ip(members[i], true), msg_ip_get(subnet->network_ip),
-			    subnet->prefix_len))
+		if (ip_in(msg_member_ip_on(members[i], subnet->interface, true),
+			    msg_ip_get(subnet->network_ip), subnet->prefix_len))
 			return true;
 	return false;
 }
@@ -80,7 +81,7 @@ struct segment_marks segment_subnet_marks(const struct model *model, ipaddr serv
 		return marks;
 	add_shared(model, subnet, false, &shared);
 	ipaddr ip4 = shared.count > 0 ? shared.item[0].network
-				      : msg_service_ip(model_settings(model), false);
+				      : model_service_ip_on(model, subnet->interface, false);
 
 	if (marks.gateway_ip == 0)
 		marks.gateway_ip = gateway_of(model, ip4);

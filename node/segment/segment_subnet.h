@@ -28,6 +28,6 @@ struct segment_prefixes {
 struct segment_marks segment_subnet_marks(const struct model *model, ipaddr service_ip);
 /* The IPv6 subnets on the member's segment: model_own_subnet6() first, then its shared network. */
 void segment_subnet_on_link(const struct model *model, const Pxe__Member *member,
-	struct segment_prefixes *ret_prefixes);
+	const char *interface, struct segment_prefixes *ret_prefixes);
 
 #endif

@@ -4,10 +4,12 @@
 #include "node/segment/segment_file.h"
 #include "node/segment/segment_ip6.h"
 #include "node/segment/segment_probe.h"
+#include "node/segment/segment_publish.h"
 #include "node/segment/segment_subnet.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/state_level.h"
 
 #include <assert.h>
@@ -23,7 +25,7 @@
 struct segment_scan {
 	ipaddr near_ip[MODEL_SERVICE_MAX]; /* segment_marks.near_ip */
 	ipaddr own_ip;
-	bool has_own_ip;
+	bool is_additional, has_own_ip;
 	uint32_t evidence; /* SEGMENT_ON_LINK for each slot */
 };
 
@@ -41,13 +43,15 @@ struct segment_watch {
 	struct segment_report report;
 	bool is_off;
 	struct segment_ip6 ip6;
-	uint32_t ip6_slots; /* of the IPv6 service addresses */
+	struct segment_publish *publish; /* NULL on an additional interface */
+	uint32_t ip6_slots;              /* of the IPv6 service addresses */
 };
 
 /* One decision in the making. */
 struct segment_round {
 	const struct model *model;
-	ipaddr own_ip; /* 0: this node has no member record yet */
+	const char *additional;
+	ipaddr own_ip; /* 0: the member record of this node has none */
 	struct segment_input input;
 	ipaddr peer_ip[MODEL_MEMBERS_MAX]; /* as input.peer; 0: it is not probed */
 	ipaddr near_ip[MODEL_SERVICE_MAX], gateway_ip[MODEL_SERVICE_MAX];
@@ -74,7 +78,8 @@ static void on_address(void *ctx, const struct address_found *found)
 	struct segment_scan *scan = ctx;
 
 	/* Linux answers ARP for the addresses of all interfaces, but not neighbour solicitations. */
-	if (found->ip == scan->own_ip && (found->is_here || !ip_is6(found->ip)) &&
+	if (found->ip == scan->own_ip &&
+		(found->is_here || (!ip_is6(found->ip) && !scan->is_additional)) &&
 		!found->is_tentative)
 		scan->has_own_ip = true;
 	if (!found->is_here || found->prefix_bits == 0 || found->prefix_bits >= ip_bits(found->ip))
@@ -89,7 +94,8 @@ static void on_address(void *ctx, const struct address_found *found)
 
 static void scan_addresses(struct segment_watch *watch, const struct segment_round *round)
 {
-	struct segment_scan scan = {.own_ip = round->own_ip};
+	struct segment_scan scan = {
+		.own_ip = round->own_ip, .is_additional = round->additional[0] != '\0'};
 
 	memcpy(scan.near_ip, round->near_ip, sizeof scan.near_ip);
 	if (round->input.now_ms < watch->scan_due_ms && scan.own_ip == watch->scan.own_ip &&
@@ -116,7 +122,8 @@ static void add_service(struct segment_round *round)
 		ipaddr ip = msg_ip_get(places[i]->ip);
 		uint32_t slot = places[i]->slot;
 		struct segment_marks marks = segment_subnet_marks(round->model, ip);
-		if (slot >= MODEL_SERVICE_MAX)
+		if (slot >= MODEL_SERVICE_MAX ||
+			strcmp(model_interface_of(round->model, ip), round->additional) != 0)
 			continue;
 		round->input.service_ip[slot] = ip;
 		round->gateway_ip[slot] = marks.gateway_ip;
@@ -151,7 +158,7 @@ static void add_peer(struct segment_round *round, const Pxe__Member *member,
 	const struct replica_member_view *seen)
 {
 	size_t n = round->input.peer_count++;
-	const Pxe__PeerStatus *status = &seen->status;
+	const Pxe__PeerStatus *status = replica_status_on(seen, round->additional);
 
 	round->input.peer[n].id = member->id;
 	if (!seen->live)
@@ -163,8 +170,9 @@ static void add_peer(struct segment_round *round, const Pxe__Member *member,
 		.lacks_address = status->lacks_address};
 	if (!round->input.has_link || !can_answer(status))
 		return;
-	round->peer_ip[n] = msg_ip_get(member->serve_ip);
-	add_host(round, round->peer_ip[n], status->link_mac.data);
+	round->peer_ip[n] = model_main_ip_on(round->model, member, round->additional);
+	if (round->peer_ip[n] != 0)
+		add_host(round, round->peer_ip[n], status->link_mac.data);
 }
 
 static void add_members(const struct segment_watch *watch, struct segment_round *round)
@@ -180,7 +188,8 @@ static void add_members(const struct segment_watch *watch, struct segment_round 
 		for (unsigned j = 0; j < view.member_count; j++)
 			seen = view.member[j].id == members[i]->id ? &view.member[j] : seen;
 		if (members[i]->id == view.self) {
-			round->own_ip = msg_ip_get(members[i]->serve_ip);
+			round->own_ip =
+				model_main_ip_on(round->model, members[i], round->additional);
 			round->input.is_drained = members[i]->draining || members[i]->removing;
 		} else if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL) {
 			add_peer(round, members[i], seen);
@@ -228,12 +237,14 @@ static void log_changes(const struct segment_watch *watch, const struct segment_
 	const Pxe__Member *unheard = model_member(round->model, next->unheard);
 	const char *interface = watch->config.interface;
 
-	if (next->lacks_address && !last->lacks_address)
+	if (next->lacks_address && !last->lacks_address && round->own_ip != 0)
 		log_warn("%s, the address of this node, is not configured on %s",
 			TEXT_IP(round->own_ip), interface);
 	if (unheard != NULL && last->unheard == 0)
 		log_info("%s does not answer %s on %s: it is on another segment", unheard->name,
-			neighbour_protocol(msg_ip_get(unheard->serve_ip)), interface);
+			neighbour_protocol(
+				model_main_ip_on(round->model, unheard, round->additional)),
+			interface);
 	if (next->barred_slots != 0 && last->barred_slots == 0)
 		log_warn("this node leaves service addresses to other nodes, because machines "
 			 "would not reach them on %s; see: pxectl status",
@@ -272,7 +283,9 @@ static bool decide(struct segment_watch *watch, const struct segment_round *roun
 
 	memcpy(before, watch->memory.loss, sizeof before);
 	struct segment_report report = segment_verdict(&round->input, &watch->memory);
-	bool is_off = is_barred_from_all(&round->input, report.barred_slots);
+	/* Without its address on an additional interface, the node has no route to the clients. */
+	bool is_off = is_barred_from_all(&round->input, report.barred_slots) ||
+		      (report.lacks_address && round->additional[0] != '\0');
 	bool has_changed = !is_same(&report, &watch->report) || is_off != watch->is_off ||
 			   (watch->ip6.is_disabled && round->ip6_slots != watch->ip6_slots);
 
@@ -289,6 +302,7 @@ static bool decide(struct segment_watch *watch, const struct segment_round *roun
 static bool run_round(struct segment_watch *watch)
 {
 	struct segment_round round = {.model = replica_model(watch->config.replica),
+		.additional = watch->config.additional,
 		.input.now_ms = uv_now(watch->config.loop)};
 
 	read_link(watch, round.input.now_ms);
@@ -296,7 +310,8 @@ static bool run_round(struct segment_watch *watch)
 	add_service(&round);
 	add_members(watch, &round);
 	scan_addresses(watch, &round);
-	round.input.lacks_address = watch->scans_lacking == SEGMENT_SCANS_LACKING;
+	round.input.lacks_address = watch->scans_lacking == SEGMENT_SCANS_LACKING ||
+				    (round.additional[0] != '\0' && !watch->scan.has_own_ip);
 	round.input.evidence = watch->scan.evidence;
 	probe(watch, &round);
 	return decide(watch, &round);
@@ -313,6 +328,8 @@ static void on_timer(uv_timer_t *timer)
 	struct segment_watch *watch = timer->data;
 
 	segment_watch_refresh(watch);
+	if (watch->publish != NULL)
+		segment_publish_step(watch->publish, uv_now(watch->config.loop));
 	if (segment_ip6_step(&watch->ip6, &watch->link, uv_now(watch->config.loop)))
 		watch->config.on_change(watch->config.ctx);
 }
@@ -335,6 +352,11 @@ uint32_t segment_watch_barred_slots(const struct segment_watch *watch)
 	return watch->report.barred_slots | (watch->ip6.is_disabled ? watch->ip6_slots : 0);
 }
 
+bool segment_watch_has_address(const struct segment_watch *watch, ipaddr ip)
+{
+	return watch->scan.own_ip == ip && watch->scan.has_own_ip;
+}
+
 bool segment_watch_is_off(const struct segment_watch *watch)
 {
 	return watch->is_off;
@@ -354,7 +376,10 @@ int segment_watch_open(const struct segment_watch_config *config, struct segment
 	segment_probe_init(&watch->probe);
 	watch->ip6 = (struct segment_ip6){.replica = config->replica,
 		.netlink = watch->netlink,
-		.interface = config->interface};
+		.interface = config->interface,
+		.additional = config->additional};
+	if (config->additional[0] == '\0')
+		watch->publish = segment_publish_new(config->replica, watch->netlink);
 	segment_file_read(config->data_dir, config->interface, watch->memory.loss);
 	(void)run_round(watch);
 	uv_timer_init(config->loop, &watch->timer);
@@ -374,6 +399,7 @@ void segment_watch_close(struct segment_watch *watch)
 	if (watch == NULL)
 		return;
 	segment_probe_fini(&watch->probe);
+	segment_publish_free(watch->publish);
 	segment_ip6_fini(&watch->ip6);
 	address_netlink_close(watch->netlink);
 	uv_close((uv_handle_t *)&watch->timer, on_closed);

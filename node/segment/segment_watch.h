@@ -1,11 +1,11 @@
-/* node/segment/segment_watch.h: is this node's boot interface on the segment of the other serving nodes?
+/* node/segment/segment_watch.h: is an interface of this node on the segment of the other serving nodes?
  *
  *   members and their status --\
  *   link and addresses ---------> segment_verdict.h -> service addresses, PeerStatus, the log
  *   probes (segment_probe.h) --/
  *
  * Edge: a timer of the loop, ten times a second. A split takes effect after about four seconds.
- * The same timer runs segment_ip6.h.
+ * The same timer runs segment_ip6.h and, for the boot interface, segment_publish.h.
  */
 #ifndef NODE_SEGMENT_SEGMENT_WATCH_H
 #define NODE_SEGMENT_SEGMENT_WATCH_H
@@ -21,7 +21,8 @@ struct segment_watch;
 struct segment_watch_config {
 	uv_loop_t *loop;
 	struct replica *replica;
-	const char *interface, *data_dir;
+	const char *data_dir, *interface;
+	const char *additional; /* the same name, or "" for the boot interface */
 	void *ctx;
 	/* The result of a function below has changed. Not called before the loop runs. */
 	void (*on_change)(void *ctx);
@@ -37,8 +38,11 @@ void segment_watch_fill_status(const struct segment_watch *watch, Pxe__PeerStatu
 /* Service addresses (bit: Place.slot) that this node must not hold: those of another segment, and
  * those of IPv6 while it is disabled. */
 uint32_t segment_watch_barred_slots(const struct segment_watch *watch);
-/* There are service addresses, and all belong on another segment: it is to take no clients. */
+/* There are service addresses, and all belong on another segment, or the node lacks its address on
+ * this additional interface: it is to take no clients there. */
 bool segment_watch_is_off(const struct segment_watch *watch);
+/* Is it the node's published address, and does the interface have it? */
+bool segment_watch_has_address(const struct segment_watch *watch, ipaddr ip);
 /* Memory goes when the loop has run once more. NULL is allowed. */
 void segment_watch_close(struct segment_watch *watch);
 

@@ -72,6 +72,11 @@ static void take_input(struct address_service *service)
 	uint64_t before_ms = address_now_ms(); /* see hold_input_of() */
 	replica_get_view(service->config.replica, &view);
 	hold_input_of(replica_model(service->config.replica), &view, &service->input);
+	uint32_t slots =
+		model_slots_on(replica_model(service->config.replica), service->config.additional);
+	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++)
+		if ((slots >> i & 1) == 0)
+			service->input.place[i] = (struct hold_place){.ip_bytes = 0};
 	service->input.now_ms = before_ms;
 	service->input.barred_slots = service->barred_slots;
 	service->looked_serial = model_place_serial(replica_model(service->config.replica));
@@ -131,7 +136,8 @@ static void on_probe(
 void address_on_record(struct address_service *service, const uint8_t *key, size_t key_bytes)
 {
 	assert(service != NULL);
-	if (key_bytes > 0 && key[0] != RECORD_PLACE && key[0] != RECORD_MEMBER)
+	if (key_bytes > 0 && key[0] != RECORD_PLACE && key[0] != RECORD_MEMBER &&
+		key[0] != RECORD_SUBNET)
 		return;
 	uv_timer_start(&service->timer, on_timer, 0, ADDRESS_TICK_MS);
 }
@@ -177,8 +183,8 @@ static void open_edge(struct address_service *service)
 	if (result == 0)
 		result = address_neighbour_open(&neighbour, &service->neighbour);
 	if (result == 0)
-		service->macs = address_macs_new(
-			service->interface, service->config.data_dir, service->config.replica);
+		service->macs = address_macs_new(service->interface, service->table,
+			service->config.data_dir, service->config.replica);
 	if (result < 0)
 		snprintf(service->lack, sizeof service->lack,
 			"this node cannot own service addresses on %s: %s. They require an "
@@ -206,7 +212,7 @@ static void clear(struct address_service *service)
 			(void)address_effect_remove(service, &effect);
 	}
 	/* With addresses, the first look makes the table anew. */
-	if (!is_any && service->lack[0] == '\0' && address_filter_is_set())
+	if (!is_any && service->lack[0] == '\0' && address_filter_is_set(service->table))
 		address_link_set_filter(service);
 }
 
@@ -218,6 +224,8 @@ struct address_service *address_open(const struct address_config *config)
 	service->config = *config;
 	service->config.interface = NULL; /* not ours */
 	snprintf(service->interface, sizeof service->interface, "%s", config->interface);
+	snprintf(service->table, sizeof service->table, "pxecluster%s%s",
+		config->additional[0] != '\0' ? "-" : "", config->additional);
 	service->opened_ms = address_now_ms();
 	service->looked_serial = UINT64_MAX;
 	service->link.is_up = true; /* else its loss is told first of all */
@@ -241,6 +249,9 @@ void address_close(struct address_service *service)
 	service->closing = true;
 	look(service);
 	uv_timer_stop(&service->timer);
+	if (service->link.index == 0 &&
+		service->listed_count > 0) /* no client is left to protect */
+		(void)address_filter_set(service->table, NULL, 0, 0, 0);
 	address_macs_free(service->macs);
 	address_neighbour_close(service->neighbour);
 	address_netlink_close(service->netlink);

@@ -1,4 +1,4 @@
-/* node/service_ip/address.h: the service addresses of this node: what hold.h decides, carried out.
+/* node/service_ip/address.h: the service addresses of one interface: what hold.h decides, carried out.
  *
  *   state, members' word -> hold_input.h --\
  *   link (address_netlink.h) ---------------> hold.h -> netlink, probes, PlaceTaken, events
@@ -25,7 +25,8 @@ struct address_config {
 	struct replica *replica;
 	struct events *events;
 	const char *interface;
-	const char *data_dir; /* borrowed */
+	const char *additional; /* the same name, or "" for the boot interface; borrowed */
+	const char *data_dir;   /* borrowed */
 	uint16_t http_port;
 	void *ctx;
 	/* The interface has the address now, or has it no more. Host order. May be NULL. */
@@ -56,8 +57,8 @@ void address_set_barred(struct address_service *service, uint32_t slots, bool is
 uint64_t address_taken(const struct address_service *service);
 
 /* All addresses are gone from the interface when it returns; on_left() and on_change() are called.
- * The table of address_filter.h stays. Memory goes when the loop has run once more. NULL is
- * allowed. */
+ * The table of address_filter.h stays, unless the interface has gone. Memory goes when the loop has
+ * run once more. NULL is allowed. */
 void address_close(struct address_service *service);
 
 #endif

@@ -18,7 +18,8 @@ static bool is_members(const struct address_service *service, const uint8_t mac[
 		return true;
 	replica_get_view(service->config.replica, &view);
 	for (unsigned i = 0; i < view.member_count; i++) {
-		const ProtobufCBinaryData *link = &view.member[i].status.link_mac;
+		const ProtobufCBinaryData *link =
+			&replica_status_on(&view.member[i], service->config.additional)->link_mac;
 		if (link->len == ARP_MAC_BYTES && memcmp(link->data, mac, ARP_MAC_BYTES) == 0)
 			return true;
 	}

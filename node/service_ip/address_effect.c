@@ -131,7 +131,9 @@ static const char *why_left(
 		model_place(model, bytes, ip_write(service->slot[number].ip, bytes));
 	const Pxe__Member *holder = place == NULL ? NULL : model_member(model, place->holder);
 	if (service->closing)
-		return "this node is stopping";
+		return service->config.additional[0] == '\0'
+			       ? "this node is stopping"
+			       : "this node stops serving its interface";
 	if (place == NULL)
 		return "it is no longer a service address";
 	if (service->lack[0] == '\0' && !service->link.is_up)

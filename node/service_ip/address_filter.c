@@ -12,7 +12,6 @@
 #include <netinet/in.h>
 #include <netinet/ip_icmp.h>
 
-#define FILTER_TABLE "pxecluster"
 #define FILTER_CHAIN "silent"
 
 #define TCP_SEQUENCE_AT 4
@@ -109,11 +108,12 @@ static void add_reset_rule(struct nft_batch *batch, const struct family *family,
 	nft_rule_end(batch);
 }
 
-int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port, uint16_t https_port)
+int address_filter_set(
+	const char *table, const ipaddr *ips, size_t count, uint16_t http_port, uint16_t https_port)
 {
 	assert(count <= HOLD_SLOTS_MAX && (ips != NULL || count == 0));
 	struct nft_batch batch;
-	nft_begin(&batch, NFPROTO_INET, FILTER_TABLE, count == 0);
+	nft_begin(&batch, NFPROTO_INET, table, count == 0);
 	if (count > 0)
 		nft_add_chain(&batch, FILTER_CHAIN, NF_INET_LOCAL_OUT, NULL);
 	for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
@@ -130,7 +130,7 @@ int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port, uint
 	return nft_commit(&batch);
 }
 
-bool address_filter_is_set(void)
+bool address_filter_is_set(const char *table)
 {
-	return nft_table_is_there(NFPROTO_INET, FILTER_TABLE);
+	return nft_table_is_there(NFPROTO_INET, table);
 }

@@ -19,8 +19,9 @@
  * addresses: it is removed. Host order; at most HOLD_SLOTS_MAX. https_port 0: none.
  * Edge; some milliseconds. 0, or
  * negative errno: the table is as it was. */
-int address_filter_set(const ipaddr *ips, size_t count, uint16_t http_port, uint16_t https_port);
+int address_filter_set(const char *table, const ipaddr *ips, size_t count, uint16_t http_port,
+	uint16_t https_port);
 /* A firewall that loads its rules anew removes those of others. Edge, as above. */
-bool address_filter_is_set(void);
+bool address_filter_is_set(const char *table);
 
 #endif

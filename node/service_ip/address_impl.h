@@ -7,6 +7,7 @@
 #include "node/service_ip/address_neighbour.h"
 #include "node/service_ip/address_netlink.h"
 #include "proto/base/clock.h"
+#include "store/model/lookup_interface.h"
 #include <net/if.h>
 
 #define ADDRESS_WHY_BYTES 240
@@ -26,6 +27,7 @@ struct address_slot {
 struct address_service {
 	struct address_config config;
 	char interface[IF_NAMESIZE];
+	char table[32]; /* the name of its nftables tables */
 	uv_timer_t timer;
 	struct address_netlink *netlink; /* NULL: `lack` says why */
 	struct address_neighbour *neighbour;

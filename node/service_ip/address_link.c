@@ -93,25 +93,26 @@ void address_link_set_filter(struct address_service *service)
 {
 	if (service->lack[0] != '\0')
 		return;
-	int result = address_filter_set(service->listed, service->listed_count,
+	int result = address_filter_set(service->table, service->listed, service->listed_count,
 		service->config.http_port, service->https_port);
 	if (result < 0 && !service->unfiltered)
-		log_warn("cannot create the nftables table pxecluster (%s): if pxed crashes, the "
+		log_warn("cannot create the nftables table %s (%s): if pxed crashes, the "
 			 "kernel rejects clients for a second, and some of them give up. Check "
 			 "that the kernel has nf_tables",
-			strerror(-result));
+			service->table, strerror(-result));
 	if (result == 0 && service->unfiltered)
-		log_info("created the nftables table pxecluster");
+		log_info("created the nftables table %s", service->table);
 	service->unfiltered = result < 0;
 }
 
 static void see_to_filter(struct address_service *service)
 {
-	if (service->lack[0] != '\0' || address_filter_is_set())
+	if (service->lack[0] != '\0' || address_filter_is_set(service->table))
 		return;
 	if (!service->unfiltered)
-		log_warn("the nftables table pxecluster was removed, probably by a firewall "
-			 "reload; creating it again");
+		log_warn("the nftables table %s was removed, probably by a firewall "
+			 "reload; creating it again",
+			service->table);
 	address_link_set_filter(service);
 }
 
@@ -158,6 +159,7 @@ void address_link_follow_list(struct address_service *service)
 void address_link_step_macs(struct address_service *service)
 {
 	const struct address_macs_input input = {.now_ms = address_now_ms(),
+		.additional = service->config.additional,
 		.interface_index = service->link.index,
 		.has_link = service->link.is_up,
 		.ips = service->listed,

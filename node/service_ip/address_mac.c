@@ -9,6 +9,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/neighbour.h"
+#include "store/model/lookup_interface.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -34,7 +35,7 @@ enum mac_use {
 
 struct address_macs {
 	const struct replica *replica;
-	const char *data_dir;
+	const char *table, *data_dir;
 	char interface[IF_NAMESIZE];
 	int fd;              /* asks, and holds what the interface takes in; -1: not needed yet */
 	int interface_index; /* that fd and table are for */
@@ -55,14 +56,15 @@ struct frame {
 	uint8_t body[NEIGHBOUR_BYTES_MAX];
 } __attribute__((packed));
 
-struct address_macs *address_macs_new(
-	const char *interface, const char *data_dir, const struct replica *replica)
+struct address_macs *address_macs_new(const char *interface, const char *table,
+	const char *data_dir, const struct replica *replica)
 {
 	struct address_macs *macs = mem_calloc(1, sizeof *macs);
 	/* It would give service addresses hardware addresses that nothing takes in. */
-	if (address_mac_table_is_set())
-		(void)address_mac_table_set(interface, NULL, 0, false);
+	if (address_mac_table_is_set(table))
+		(void)address_mac_table_set(table, interface, NULL, 0, false);
 	macs->replica = replica;
+	macs->table = table;
 	macs->data_dir = data_dir;
 	macs->trial.is_known = macs->trial.passed = address_mac_file_read(data_dir, interface);
 	snprintf(macs->interface, sizeof macs->interface, "%s", interface);
@@ -136,7 +138,7 @@ static void close_socket(struct address_macs *macs)
 }
 
 /* Hears answers to the trial's hardware address and nothing else. */
-static int open_socket(struct address_macs *macs)
+static int open_socket(struct address_macs *macs, const char *additional)
 {
 	const struct model *model = replica_model(macs->replica);
 	const Pxe__Settings *settings = model_settings(model);
@@ -144,9 +146,9 @@ static int open_socket(struct address_macs *macs)
 	replica_get_view(macs->replica, &view);
 	const Pxe__Member *self = model_member(model, view.self);
 	uint8_t *mac = macs->trial_mac;
-	if (settings == NULL || self == NULL)
+	ipaddr own_ip = self != NULL ? model_main_ip_on(model, self, additional) : 0;
+	if (settings == NULL || own_ip == 0)
 		return -EAGAIN;
-	ipaddr own_ip = msg_ip_get(self->serve_ip);
 	macs->is_trial6 = ip_is6(own_ip);
 	service_mac(settings->cluster_id.data, settings->cluster_id.len, own_ip, mac);
 	uint32_t high =
@@ -204,8 +206,8 @@ static bool is_answered(const struct address_macs *macs)
 }
 
 /* The full members; those that are up and have an address of the trial's family are in ret_ips. */
-static size_t nodes_of(const struct address_macs *macs, ipaddr ret_ips[MODEL_MEMBERS_MAX],
-	struct address_trial_input *trial)
+static size_t nodes_of(const struct address_macs *macs, const char *additional,
+	ipaddr ret_ips[MODEL_MEMBERS_MAX], struct address_trial_input *trial)
 {
 	struct replica_view view;
 	size_t count = 0;
@@ -220,8 +222,10 @@ static size_t nodes_of(const struct address_macs *macs, ipaddr ret_ips[MODEL_MEM
 		trial->turn += member->id < view.self;
 		if (!view.member[i].live)
 			trial->all_live = false;
-		else if (msg_member_ip(member, macs->is_trial6) != 0)
-			ret_ips[count++] = msg_member_ip(member, macs->is_trial6);
+		else if (msg_member_ip_on(member, additional, macs->is_trial6) != 0 &&
+			 (additional[0] == '\0' ||
+				 replica_status_on(&view.member[i], additional)->serving))
+			ret_ips[count++] = msg_member_ip_on(member, additional, macs->is_trial6);
 	}
 	trial->can_ask = count > 0;
 	return count;
@@ -255,9 +259,9 @@ static void try_network(struct address_macs *macs, const struct address_macs_inp
 	struct address_trial_input trial = {.now_ms = input->now_ms, .has_link = input->has_link};
 	ipaddr nodes[MODEL_MEMBERS_MAX];
 	const struct address_trial before = macs->trial;
-	if (macs->fd < 0 && open_socket(macs) < 0)
+	if (macs->fd < 0 && open_socket(macs, input->additional) < 0)
 		return;
-	size_t count = nodes_of(macs, nodes, &trial);
+	size_t count = nodes_of(macs, input->additional, nodes, &trial);
 	trial.heard = is_answered(macs);
 	if (address_trial_step(&macs->trial, &trial))
 		for (size_t i = 0; i < count; i++)
@@ -310,8 +314,8 @@ static bool set_table(
 		service_mac(settings->cluster_id.data, settings->cluster_id.len, input->ips[i],
 			list[i].mac);
 	}
-	int result = address_mac_table_set(
-		macs->interface, list, use == MAC_UNUSED ? 0 : input->count, use == MAC_SHOWN);
+	int result = address_mac_table_set(macs->table, macs->interface, list,
+		use == MAC_UNUSED ? 0 : input->count, use == MAC_SHOWN);
 	if (result < 0 && macs->refused_ms == 0)
 		log_warn("cannot create the nftables table for service MAC addresses (%s): service "
 			 "addresses use the MAC address of %s on this node. The table requires "
@@ -353,7 +357,7 @@ bool address_macs_step(struct address_macs *macs, const struct address_macs_inpu
 	bool is_set = use == before && is_same_list(macs, input);
 	if (is_set && input->now_ms - macs->looked_ms >= MAC_LOOK_MS) {
 		macs->looked_ms = input->now_ms;
-		is_set = address_mac_table_is_set();
+		is_set = address_mac_table_is_set(macs->table);
 	}
 	if (is_set || (macs->refused_ms != 0 && input->now_ms - macs->refused_ms < MAC_AGAIN_MS))
 		return false;
@@ -377,7 +381,7 @@ void address_macs_free(struct address_macs *macs)
 	if (macs == NULL)
 		return;
 	if (macs->use != MAC_UNUSED)
-		(void)address_mac_table_set(macs->interface, NULL, 0, false);
+		(void)address_mac_table_set(macs->table, macs->interface, NULL, 0, false);
 	close_socket(macs);
 	free(macs);
 }

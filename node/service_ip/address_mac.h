@@ -25,16 +25,17 @@ struct address_macs;
 
 struct address_macs_input {
 	uint64_t now_ms;
+	const char *additional; /* as in address_config */
 	int interface_index;
 	bool has_link;
 	const ipaddr *ips; /* service addresses; at most HOLD_SLOTS_MAX */
 	size_t count;
 };
 
-/* What an earlier life of this node left in the kernel is gone when it returns. data_dir and
- * replica are borrowed. */
-struct address_macs *address_macs_new(
-	const char *interface, const char *data_dir, const struct replica *replica);
+/* What an earlier life of this node left in the kernel is gone when it returns. table, data_dir
+ * and replica are borrowed. */
+struct address_macs *address_macs_new(const char *interface, const char *table,
+	const char *data_dir, const struct replica *replica);
 /* Call every 50 ms. true: service addresses have other hardware addresses than before: those that
  * are held are to be announced. */
 bool address_macs_step(struct address_macs *macs, const struct address_macs_input *input);

@@ -12,10 +12,9 @@
 #include <net/ethernet.h>
 #include <netinet/icmp6.h>
 
-#define MAC_TABLE "pxecluster"
-#define MAC_SET   "macs"  /* the hardware addresses */
-#define MAC_IN    "heard" /* chain */
-#define MAC_OUT   "shown" /* chain */
+#define MAC_SET "macs"  /* the hardware addresses */
+#define MAC_IN  "heard" /* chain */
+#define MAC_OUT "shown" /* chain */
 
 #define ETHER_SOURCE_AT   6
 #define IP_SOURCE_AT      12
@@ -195,12 +194,12 @@ static void add_shown(
 	add_shown_ip(batch, is6);
 }
 
-int address_mac_table_set(
-	const char *interface, const struct address_mac *list, size_t count, bool is_shown)
+int address_mac_table_set(const char *table, const char *interface, const struct address_mac *list,
+	size_t count, bool is_shown)
 {
 	assert(interface != NULL && count <= HOLD_SLOTS_MAX && (list != NULL || count == 0));
 	struct nft_batch batch;
-	nft_begin(&batch, NFPROTO_NETDEV, MAC_TABLE, count == 0);
+	nft_begin(&batch, NFPROTO_NETDEV, table, count == 0);
 	if (count > 0) {
 		(void)nft_add_set(&batch, MAC_SET, 0, NFT_KEY_ETHER, SERVICE_MAC_BYTES);
 		add_elements(&batch, list, count, NULL);
@@ -216,7 +215,7 @@ int address_mac_table_set(
 	return nft_commit(&batch);
 }
 
-bool address_mac_table_is_set(void)
+bool address_mac_table_is_set(const char *table)
 {
-	return nft_table_is_there(NFPROTO_NETDEV, MAC_TABLE);
+	return nft_table_is_there(NFPROTO_NETDEV, table);
 }

@@ -30,9 +30,9 @@ struct address_mac {
 /* The table for these, in place of any that is there; none: it is removed. Not is_shown: they are
  * heard still, for machines that know them, but nothing bears them. At most HOLD_SLOTS_MAX. 0, or
  * negative errno: the table is as it was. */
-int address_mac_table_set(
-	const char *interface, const struct address_mac *list, size_t count, bool is_shown);
+int address_mac_table_set(const char *table, const char *interface, const struct address_mac *list,
+	size_t count, bool is_shown);
 /* A firewall that loads its rules anew removes those of others. */
-bool address_mac_table_is_set(void);
+bool address_mac_table_is_set(const char *table);
 
 #endif

@@ -139,6 +139,7 @@ static int on_address(const struct nlmsghdr *message, void *data)
 		(address->ifa_family != AF_INET && address->ifa_family != AF_INET6))
 		return MNL_CB_OK;
 	found.prefix_bits = address->ifa_prefixlen;
+	found.interface_index = address->ifa_index;
 	found.is_here = address->ifa_index == each->interface_index;
 	if (address->ifa_family == AF_INET6) {
 		found.is_tentative =

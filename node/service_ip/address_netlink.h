@@ -26,6 +26,7 @@ struct address_link {
 struct address_found {
 	ipaddr ip;
 	unsigned prefix_bits;
+	unsigned interface_index;
 	bool is_here; /* on the interface; else on another one of this machine */
 	/* These are false for IPv4. */
 	bool is_tentative; /* duplicate address detection is running, or has failed */

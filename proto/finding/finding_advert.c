@@ -124,6 +124,7 @@ void check_adverts(struct check *check)
 			"no node is known to be on the segment of IPv6 subnet %s, and no DHCPv6 "
 			"relay has been heard since the nodes started. If it is the nodes' own "
 			"segment, give the cluster a service address in it, or give it the "
-			"--shared-network of their IPv4 subnet; otherwise configure a relay",
+			"--shared-network of their IPv4 subnet; otherwise configure a relay, "
+			"or name its --interface",
 			status->unreached_subnet6);
 }

@@ -5,16 +5,6 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/records.pb-c.h"
 
-/* The address that the cluster answers with, as DHCP server identifier (option 54) too: the first
- * IPv4 service address, else the server address. Borrowed. */
-static inline ProtobufCBinaryData msg_server_ip(const Pxe__Settings *settings)
-{
-	for (size_t i = 0; i < settings->n_service_ip; i++)
-		if (settings->service_ip[i].len != IP_BYTES_MAX)
-			return settings->service_ip[i];
-	return settings->server_ip;
-}
-
 /* The first service address of a family; 0: none. `settings` may be NULL. */
 static inline ipaddr msg_service_ip(const Pxe__Settings *settings, bool is6)
 {

@@ -58,6 +58,8 @@ static const struct field fields[] = {
 		.help = "interface MTU of machines, or none"},
 	{OF(SUBNET), "shared_network", "shared_network", "shared-network", FIELD_NAME,
 		.help = "subnets that name the same network share one link; or none"},
+	{OF(SUBNET), "interface", "interface", "interface", FIELD_TEXT, .value = "NAME", .level = 3,
+		.help = "the nodes' additional interface on this subnet, such as eth1.30; or none"},
 	{OF(SUBNET), "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "default|on|proxy|off",
 		.help = "proxy: another server assigns the addresses; default: the cluster's mode"},
 	{OF(SUBNET), "renew_s", "renew", "renew", FIELD_SECONDS, 5, YEAR_S, .level = 2,

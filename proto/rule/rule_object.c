@@ -2,6 +2,7 @@
 #include "proto/rule/rule.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/bmc.h"
@@ -164,6 +165,25 @@ static void rule_gateways(struct rule *rule, const Pxe__Subnet *subnet)
 	}
 }
 
+static void rule_subnet_interface(struct rule *rule, const Pxe__Subnet *subnet)
+{
+	static const char allowed[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+	const char *name = subnet->interface;
+
+	if (strlen(name) >= MSG_INTERFACE_BYTES || name[strspn(name, allowed)] != '\0' ||
+		name[0] == '.')
+		rule_refuse(rule_at(rule, "interface", 0),
+			"the interface of subnet %s is not valid: use one name of up to 15 letters, "
+			"digits, '-', '_' and '.', such as eth1.30",
+			subnet->name);
+	else if (subnet->shared_network[0] != '\0')
+		rule_refuse(rule_at(rule, "interface", 0),
+			"subnet %s has both an interface and a shared network: remove the shared "
+			"network, because the subnets of one interface already share a link",
+			subnet->name);
+}
+
 static void rule_subnet_link(struct rule *rule, const char *what, const Pxe__Subnet *subnet)
 {
 	if (subnet->dhcp < PXE__SUBNET_DHCP__SUBNET_DHCP_AS_CLUSTER ||
@@ -174,6 +194,8 @@ static void rule_subnet_link(struct rule *rule, const char *what, const Pxe__Sub
 	if (subnet->shared_network[0] != '\0')
 		rule_name(rule_at(rule, "shared_network", 0), "shared network",
 			subnet->shared_network);
+	if (subnet->interface[0] != '\0')
+		rule_subnet_interface(rule, subnet);
 	rule_field(rule, what, &subnet->base, field_by_json(OF(SUBNET), "mtu"));
 }
 

@@ -2,6 +2,7 @@
 #include "store/leader/duty_place.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/lookup_ip6.h"
 #include "store/model/place.h"
 #include <assert.h>
@@ -35,6 +36,11 @@ static const Pxe__PeerStatus *place_status(const struct duty_view *view, uint64_
 				 (!peer->heard || view->now_ms - peer->heard_ms >= PLACE_DEAD_MS ||
 					 !place_answers(view, peer)));
 	return is_silent ? NULL : peer->status;
+}
+
+static bool place_can_hold(const Pxe__PeerStatus *status)
+{
+	return status->can_hold || status->can_hold_additional;
 }
 
 /* This process is young, and may not have been told anything yet. */
@@ -92,14 +98,15 @@ static enum place_ability place_ability_of(
 	if (status == NULL)
 		return place_is_unheard(view, member->id) ? PLACE_FINISHES : PLACE_CANNOT;
 	if (!place_is_leaving(view, member))
-		return status->can_hold && !place_is_behind(place, view, status) ? PLACE_CAN
-										 : PLACE_CANNOT;
+		return place_can_hold(status) && !place_is_behind(place, view, status)
+			       ? PLACE_CAN
+			       : PLACE_CANNOT;
 	const struct duty_leaving *leaving = place_leaving(place, view, member->id);
 	uint64_t left_ms = leaving == NULL ? UINT64_MAX : view->now_ms - leaving->since_ms;
 	/* One that stops says both at once; what one that drains said last may be of before. */
 	bool is_old_word = !status->stopping && left_ms < PLACE_SAY_MS;
-	bool may_finish =
-		status->can_hold && left_ms < PLACE_FINISH_MS && (status->busy > 0 || is_old_word);
+	bool may_finish = place_can_hold(status) && left_ms < PLACE_FINISH_MS &&
+			  (status->busy > 0 || is_old_word);
 	return may_finish ? PLACE_FINISHES : PLACE_CANNOT;
 }
 
@@ -107,7 +114,7 @@ static bool place_is_last_resort(const struct duty_view *view, const Pxe__Member
 {
 	const Pxe__PeerStatus *status = place_status(view, member->id);
 	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->removing &&
-	       status != NULL && status->can_hold && !status->stopping;
+	       status != NULL && place_can_hold(status) && !status->stopping;
 }
 
 /* If nobody can. The time that one who drains has to finish begins when somebody else can. */
@@ -193,9 +200,22 @@ static void place_judge(struct duty_place *place, const struct duty_view *view,
 	*ret_calm_ms = place_calm_ms(place, view, ret_member, count);
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__PeerStatus *status = place_status(view, members[i]->id);
+		ret_member[i].is_last_resort = view->now_ms - view->opened_ms >= PLACE_YOUNG_MS &&
+					       place_is_last_resort(view, members[i]);
 		ret_member[i].busy =
 			status != NULL && status->busy > 0 && *ret_calm_ms < PLACE_BUSY_MS;
 	}
+}
+
+static bool place_is_barred(const struct model *model, const Pxe__Member *member,
+	const Pxe__PeerStatus *status, const Pxe__Place *place)
+{
+	if (model_interface_of(model, msg_ip_get(place->ip))[0] != '\0')
+		return !status->can_hold_additional ||
+		       (status->barred_additional_slots >> place->slot & 1) != 0;
+	return !status->can_hold || (status->barred_slots >> place->slot & 1) != 0 ||
+	       (place->ip.len == IP_BYTES_MAX &&
+		       (status->ip6_disabled || !model_serves_ip6(model, member)));
 }
 
 /* place_member.barred, which counts by the order of `places`. */
@@ -206,9 +226,7 @@ static uint32_t place_barred(
 	const Pxe__Member *member = model_member(view->model, id);
 	uint32_t barred = 0;
 	for (size_t i = 0; status != NULL && member != NULL && i < count; i++)
-		if ((status->barred_slots >> places[i]->slot & 1) != 0 ||
-			(places[i]->ip.len == IP_BYTES_MAX &&
-				(status->ip6_disabled || !model_serves_ip6(view->model, member))))
+		if (place_is_barred(view->model, member, status, places[i]))
 			barred |= 1u << i;
 	return barred;
 }
@@ -226,26 +244,45 @@ static bool place_may_look(struct duty_place *place, const struct duty_view *vie
 	return view->now_ms >= place->listen_until_ms;
 }
 
+/* The addresses of each interface are spread separately, because each has its own clients. */
+static void place_spread(const struct duty_view *view, const char *interface,
+	struct place_member *member, size_t member_count, bool balance,
+	struct duty_commands *commands)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	struct place_address address[MODEL_SERVICE_MAX];
+	uint64_t holder[MODEL_SERVICE_MAX];
+	size_t total = model_places(view->model, places), count = 0;
+	for (size_t i = 0; i < total; i++) {
+		ipaddr ip = msg_ip_get(places[i]->ip);
+		if (strcmp(model_interface_of(view->model, ip), interface) != 0)
+			continue;
+		address[count] = (struct place_address){ip, places[i]->holder};
+		places[count++] = places[i];
+	}
+	for (size_t i = 0; i < member_count; i++)
+		member[i].barred = place_barred(view, member[i].id, places, count);
+	place_choose(member, member_count, address, count, balance, holder);
+	for (size_t i = 0; i < count; i++)
+		if (holder[i] != places[i]->holder)
+			place_move(places[i], holder[i], commands);
+}
+
 void duty_place_look(struct duty_place *place, const struct duty_view *view, bool is_moving,
 	struct duty_commands *commands)
 {
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
-	struct place_address address[MODEL_SERVICE_MAX];
 	struct place_member member[MODEL_MEMBERS_MAX];
-	uint64_t holder[MODEL_SERVICE_MAX], calm_ms;
+	uint64_t calm_ms;
 	assert(place != NULL && view != NULL && commands != NULL);
-	size_t place_count = model_places(view->model, places);
-	size_t member_count = model_members(view->model, members, MODEL_MEMBERS_MAX);
-	if (!place_may_look(place, view) || is_moving || place_count == 0)
+	size_t count = model_members(view->model, members, MODEL_MEMBERS_MAX);
+	if (!place_may_look(place, view) || is_moving || model_places(view->model, places) == 0)
 		return;
-	place_judge(place, view, members, member_count, member, &calm_ms);
-	for (size_t i = 0; i < member_count; i++)
-		member[i].barred = place_barred(view, member[i].id, places, place_count);
-	for (size_t i = 0; i < place_count; i++)
-		address[i] = (struct place_address){msg_ip_get(places[i]->ip), places[i]->holder};
-	place_choose(member, member_count, address, place_count, calm_ms >= PLACE_CALM_MS, holder);
-	for (size_t i = 0; i < place_count; i++)
-		if (holder[i] != places[i]->holder)
-			place_move(places[i], holder[i], commands);
+	place_judge(place, view, members, count, member, &calm_ms);
+	struct model_interfaces additional = model_interfaces(view->model);
+	bool balance = calm_ms >= PLACE_CALM_MS;
+	place_spread(view, "", member, count, balance, commands);
+	for (size_t i = 0; i < additional.count; i++)
+		place_spread(view, additional.name[i], member, count, balance, commands);
 }

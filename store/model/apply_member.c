@@ -6,9 +6,11 @@
  * removed by force is taken to be off from then on; its reserve is free when the last lease that it
  * may have given is over [R7]. A recovery does so to all but one.
  */
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/check.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/mutate.h"
 #include <sodium.h>
 #include <string.h>
@@ -81,7 +83,7 @@ static Pxe__Verdict member_check_serve_ip(struct apply *a, ProtobufCBinaryData b
 			text);
 	const Pxe__Member *other;
 	for (size_t i = 0; (other = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
-		if (other->id != id && msg_member_ip(other, ip_is6(ip)) == ip)
+		if (other->id != id && msg_member_has_ip(other, ip))
 			return internal_refuse(
 				a, CONFLICT, "address %s belongs to node %s", text, other->name);
 	return OK;
@@ -108,6 +110,12 @@ static Pxe__Verdict member_check_addresses(struct apply *a, const Pxe__Member *m
 	if (member->http_port > 65535)
 		return internal_refuse(
 			a, INVALID, "HTTP port %u: use 1 to 65535", member->http_port);
+	const char *interface = model_interface_of(a->model, msg_ip_get(member->serve_ip));
+	if (interface[0] != '\0' && member->role == PXE__MEMBER_ROLE__MEMBER_FULL)
+		return internal_refuse(a, CONFLICT,
+			"address %s is in a subnet of the additional interface %s: use the node's "
+			"address on the other nodes' boot segment",
+			TEXT_IP(msg_ip_get(member->serve_ip)), interface);
 	Pxe__Verdict verdict = OK;
 	if (member->serve_ip.len != 0 || member->role != PXE__MEMBER_ROLE__MEMBER_WITNESS)
 		verdict = member_check_serve_ip(a, member->serve_ip, id);
@@ -166,12 +174,62 @@ Pxe__Verdict apply_member_join(struct apply *a, const Pxe__MemberJoin *join)
 
 /* ---- changes ---- */
 
+static Pxe__Verdict member_check_interface_address(
+	struct apply *a, const Pxe__InterfaceAddress *address, uint64_t id)
+{
+	Pxe__Verdict verdict = member_check_serve_ip(a, address->ip, id);
+	if (verdict != OK)
+		return verdict;
+	ipaddr ip = msg_ip_get(address->ip);
+	const char *interface = model_interface_of(a->model, ip);
+	struct lease lease;
+	if (interface[0] == '\0' || strcmp(interface, address->interface) != 0)
+		return internal_refuse(
+			a, CONFLICT, "address %s is in no subnet of that interface", TEXT_IP(ip));
+	if (model_lease_of_ip(a->model, ip, &lease) &&
+		lease_state_at(&lease, a->now_ms) == PXE__LEASE_STATE__LEASE_BOUND)
+		return internal_refuse(a, CONFLICT,
+			"address %s is leased to a client: give the node an address outside the pools",
+			TEXT_IP(ip));
+	return OK;
+}
+
+/* Also drops the addresses that are no longer in a subnet of their interface. */
+static Pxe__Verdict member_update_interface(
+	struct apply *a, const Pxe__Member *old, const Pxe__MemberUpdate *update)
+{
+	Pxe__InterfaceAddress *given = update->interface_address, *list[2 * MSG_INTERFACES_MAX];
+	Pxe__Verdict verdict =
+		update->withdraw ? OK : member_check_interface_address(a, given, old->id);
+	if (verdict != OK)
+		return verdict;
+	size_t count = 0;
+	if (!update->withdraw)
+		list[count++] = given;
+	for (size_t i = 0; i < old->n_interface_addresses && count < ARRAY_COUNT(list); i++) {
+		Pxe__InterfaceAddress *kept = old->interface_addresses[i];
+		if ((kept->ip.len != given->ip.len ||
+			    strcmp(kept->interface, given->interface) != 0) &&
+			strcmp(model_interface_of(a->model, msg_ip_get(kept->ip)),
+				kept->interface) == 0)
+			list[count++] = kept;
+	}
+	Pxe__Member member = *old;
+	member.interface_addresses = list;
+	member.n_interface_addresses = count;
+	mutate_put(a, RECORD_MEMBER, msg_copy(&member.base));
+	mutate_next_revision(a);
+	return OK;
+}
+
 Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *update)
 {
 	const Pxe__Member *given = update->member;
 	const Pxe__Member *old = given == NULL ? NULL : model_member(a->model, given->id);
 	if (old == NULL)
 		return internal_refuse(a, NOT_FOUND, "there is no such node");
+	if (update->interface_address != NULL && state_level_is(a->model, STATE_LEVEL_INTERFACES))
+		return member_update_interface(a, old, update);
 	Pxe__Member *member = msg_copy(&old->base);
 	message_set_string(&member->peer_address, given->peer_address);
 	message_set_string(&member->api_address, given->api_address);

@@ -59,7 +59,7 @@ Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet)
 			"host %s has a reserved address in subnet %s: change the host first, "
 			"or remove it with --force",
 			host->name, subnet->name);
-	return OK;
+	return put_subnet_keeps_service(a, subnet, NULL);
 }
 
 /* Its pools go with it; its leases stay until they ran out, so that nobody else gets their
@@ -68,7 +68,8 @@ Pxe__Verdict delete_subnet(struct apply *a, const Pxe__Delete *remove)
 {
 	const Pxe__Subnet *subnet = model_subnet(a->model, remove->name);
 	const Pxe__Pool *pool;
-	if (!remove->even_if_used && delete_check_subnet(a, subnet) != OK)
+	if (put_subnet_keeps_service(a, subnet, NULL) != OK ||
+		(!remove->even_if_used && delete_check_subnet(a, subnet) != OK))
 		return CONFLICT;
 	while ((pool = delete_pool_of(a->model, remove->name)) != NULL)
 		mutate_remove_same(a, RECORD_POOL, &pool->base);

@@ -54,6 +54,15 @@ static bool internal_find_gateway(const struct model *model, const Pxe__Subnet *
 	return false;
 }
 
+static bool internal_find_interface_ip(
+	const Pxe__Member *member, bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
+{
+	for (size_t i = 0; i < member->n_interface_addresses; i++)
+		if (is_it(ctx, msg_ip_get(member->interface_addresses[i]->ip)))
+			return true;
+	return false;
+}
+
 static const char *internal_find_special_ip(const struct model *model, const Pxe__Subnet *subnet,
 	bool with_gateways, bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
 {
@@ -75,7 +84,8 @@ static const char *internal_find_special_ip(const struct model *model, const Pxe
 	const Pxe__Member *member;
 	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
 		if (is_it(ctx, msg_ip_get(member->serve_ip)) ||
-			(ip_is6(first) && is_it(ctx, msg_ip_get(member->serve_ip6))))
+			(ip_is6(first) && is_it(ctx, msg_ip_get(member->serve_ip6))) ||
+			internal_find_interface_ip(member, is_it, ctx))
 			return "the address of a node";
 	return NULL;
 }

@@ -1,5 +1,6 @@
 #include "store/model/levels.h"
 
+#include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/match.h"
 #include "proto/wire/dhcp4_names.h"
@@ -330,8 +331,7 @@ const Pxe__Subnet *model_subnet_on_link(
 	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
 	if (subnet == NULL || strcmp(subnet->name, link->name) == 0)
 		return subnet;
-	if (subnet->shared_network[0] == '\0' || msg_subnet_is6(subnet) != msg_subnet_is6(link) ||
-		strcmp(subnet->shared_network, link->shared_network) != 0)
+	if (msg_subnet_is6(subnet) != msg_subnet_is6(link) || !msg_subnets_share_link(subnet, link))
 		return NULL;
 	return subnet;
 }
@@ -349,12 +349,11 @@ size_t model_link_subnets(const struct model *model, const Pxe__Subnet *link,
 	const struct shelf *subnets = &model->shelf[RECORD_SUBNET];
 	size_t count = 0;
 	ret_subnets[count++] = link;
-	for (size_t i = 0; link->shared_network[0] != '\0' && i < subnets->count; i++) {
+	for (size_t i = 0; msg_subnet_is_shared(link) && i < subnets->count; i++) {
 		const Pxe__Subnet *subnet = (const Pxe__Subnet *)subnets->records[i]->message;
 		if (subnet != link && internal_subnet_leases(subnet) &&
 			msg_subnet_is6(subnet) == msg_subnet_is6(link) &&
-			count < MODEL_LINK_SUBNETS_MAX &&
-			strcmp(subnet->shared_network, link->shared_network) == 0)
+			count < MODEL_LINK_SUBNETS_MAX && msg_subnets_share_link(subnet, link))
 			ret_subnets[count++] = subnet;
 	}
 	return count;

@@ -52,14 +52,6 @@ const Pxe__Settings *model_settings(const struct model *model)
 	return internal_find(model, RECORD_SETTINGS, NULL, 0);
 }
 
-ipaddr model_server_ip(const struct model *model)
-{
-	const Pxe__Settings *settings = model_settings(model);
-	if (settings == NULL)
-		return 0;
-	return msg_ip_get(msg_server_ip(settings));
-}
-
 const Pxe__Place *model_place(const struct model *model, const uint8_t *ip, size_t ip_bytes)
 {
 	return internal_find(model, RECORD_PLACE, ip, ip_bytes);

@@ -4,6 +4,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/derived_ip.h"
 #include "store/model/internal.h"
+#include "store/model/lookup_interface.h"
 
 #include <string.h>
 
@@ -42,12 +43,15 @@ static const Pxe__Subnet *subnet_of(const struct model *model, ipaddr ip)
 	return ip != 0 ? model_subnet_of(model, ip) : NULL;
 }
 
-const Pxe__Subnet *model_own_subnet6(const struct model *model, const Pxe__Member *member)
+const Pxe__Subnet *model_own_subnet6(
+	const struct model *model, const Pxe__Member *member, const char *interface)
 {
 	const Pxe__Subnet *subnet = subnet_of(model, msg_member_ip(member, true));
 
+	if (interface[0] != '\0')
+		return model_subnet_on(model, interface, true);
 	if (subnet == NULL)
-		subnet = subnet_of(model, msg_service_ip(model_settings(model), true));
+		subnet = subnet_of(model, model_service_ip_on(model, "", true));
 	if (subnet != NULL)
 		return subnet;
 	subnet = subnet_of(model, msg_member_ip(member, false));

@@ -17,8 +17,10 @@ size_t model_lease_count6(const struct model *model);
 /* Does the member serve files over IPv6? An IPv6-only one does without a subnet, too. */
 bool model_serves_ip6(const struct model *model, const Pxe__Member *member);
 /* The IPv6 subnet of the member's own segment: that of its IPv6 address, else that of the first
- * IPv6 service address, else the first one in the shared network of its IPv4 subnet. NULL: none. */
-const Pxe__Subnet *model_own_subnet6(const struct model *model, const Pxe__Member *member);
+ * IPv6 service address, else the first one in the shared network of its IPv4 subnet. On an additional
+ * interface it is the first one that names it. NULL: none. */
+const Pxe__Subnet *model_own_subnet6(
+	const struct model *model, const Pxe__Member *member, const char *interface);
 
 /* The identity (Lease.client) of a DHCPv6 client that is not identified by a MAC address: `type`, then
  * its client identifier (ff, IAID, DUID), or the hash of one that does not fit. `type` is

@@ -192,8 +192,7 @@ const Pxe__Member *model_member(const struct model *model, uint64_t id);
 const Pxe__Member *model_member_named(const struct model *model, const char *name);
 size_t model_members(
 	const struct model *model, const Pxe__Member **ret_members, size_t max); /* ascending id */
-/* The server identifier, host order: the first service address, else Settings.server_ip; 0: none.
- */
+/* The server identifier on the boot interface: see model_server_ip_on(). */
 ipaddr model_server_ip(const struct model *model);
 /* The service addresses in the order of Settings.service_ip. */
 size_t model_places(const struct model *model, const Pxe__Place *ret_places[MODEL_SERVICE_MAX]);

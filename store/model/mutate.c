@@ -33,6 +33,16 @@ static void mutate_on_ip_field(
 		pool_fill_on_ip(model, msg_ip_get(*now));
 }
 
+static void mutate_on_member(struct model *model, const Pxe__Member *member)
+{
+	if (member == NULL)
+		return;
+	pool_fill_on_ip(model, msg_ip_get(member->serve_ip));
+	pool_fill_on_ip(model, msg_ip_get(member->serve_ip6));
+	for (size_t i = 0; i < member->n_interface_addresses; i++)
+		pool_fill_on_ip(model, msg_ip_get(member->interface_addresses[i]->ip));
+}
+
 static void mutate_on_host(struct model *model, const Pxe__Host *old, const Pxe__Host *now)
 {
 	if (old != NULL)
@@ -76,12 +86,8 @@ static void mutate_reindex(struct model *model, enum record_kind kind, const Pro
 	} else if (kind == RECORD_HOST) {
 		mutate_on_host(model, (const Pxe__Host *)old, (const Pxe__Host *)now);
 	} else if (kind == RECORD_MEMBER) {
-		mutate_on_ip_field(model,
-			old != NULL ? &((const Pxe__Member *)old)->serve_ip : NULL,
-			now != NULL ? &((const Pxe__Member *)now)->serve_ip : NULL);
-		mutate_on_ip_field(model,
-			old != NULL ? &((const Pxe__Member *)old)->serve_ip6 : NULL,
-			now != NULL ? &((const Pxe__Member *)now)->serve_ip6 : NULL);
+		mutate_on_member(model, (const Pxe__Member *)old);
+		mutate_on_member(model, (const Pxe__Member *)now);
 	} else if (kind == RECORD_SETTINGS) {
 		mutate_on_ip_field(model,
 			old != NULL ? &((const Pxe__Settings *)old)->server_ip : NULL,

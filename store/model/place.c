@@ -58,6 +58,18 @@ static uint64_t least_loaded(const struct place_member *member, size_t member_co
 	return best;
 }
 
+/* The current holder if possible; 0: none. */
+static uint64_t last_resort(
+	const struct place_member *member, size_t count, uint64_t holder, size_t index)
+{
+	uint64_t found = 0;
+	for (size_t i = 0; i < count; i++)
+		if (member[i].is_last_resort && (member[i].barred >> index & 1) == 0 &&
+			(found == 0 || member[i].id == holder))
+			found = member[i].id;
+	return found;
+}
+
 static bool gives(const struct place_member *member, size_t count, uint64_t id)
 {
 	for (size_t i = 0; i < count; i++)
@@ -101,6 +113,8 @@ void place_choose(const struct place_member *member, size_t member_count,
 			continue;
 		ret_holder[i] = least_loaded(
 			member, member_count, ret_holder, address_count, i, address[i].ip);
+		if (ret_holder[i] == 0)
+			ret_holder[i] = last_resort(member, member_count, address[i].holder, i);
 		moved = moved || ret_holder[i] != address[i].holder;
 	}
 	if (balance && !moved)

@@ -26,6 +26,7 @@ struct place_member {
 	uint64_t id; /* not 0 */
 	enum place_ability ability;
 	bool busy;
+	bool is_last_resort; /* whatever its ability, it has an address from which all that can are barred */
 	uint32_t barred; /* bit i: machines would not reach address[i] on this member */
 };
 

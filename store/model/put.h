@@ -35,6 +35,10 @@ Pxe__Verdict put_token(struct apply *a, const Pxe__Put *put);
 /* The subnet had other addresses before: are its pools and leases still in it, and hosts that
  * reserve one in some subnet? */
 Pxe__Verdict put_subnet_stays(struct apply *a, const Pxe__Subnet *old, const Pxe__Subnet *subnet);
+/* Refuses a change that takes a service address off its additional interface. `subnet` is NULL for a
+ * removal. */
+Pxe__Verdict put_subnet_keeps_service(
+	struct apply *a, const Pxe__Subnet *old, const Pxe__Subnet *subnet);
 
 /* delete.c: struct object_kind.on_delete. */
 Pxe__Verdict delete_subnet(struct apply *a, const Pxe__Delete *remove);

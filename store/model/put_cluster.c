@@ -2,6 +2,7 @@
 #include "store/model/put.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/check_secret.h"
 #include <string.h>
@@ -52,7 +53,7 @@ static Pxe__Verdict put_check_service_ip(struct apply *a, ProtobufCBinaryData by
 		return OK; /* is one already */
 	const Pxe__Member *member;
 	for (size_t i = 0; (member = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
-		if (msg_member_ip(member, ip_is6(ip)) == ip)
+		if (msg_member_has_ip(member, ip))
 			return internal_refuse(a, CONFLICT,
 				"service address %s is the address of node %s: "
 				"choose an unused address",

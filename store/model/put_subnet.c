@@ -1,5 +1,6 @@
 /* store/model/put_subnet.c: subnets and their pools. Pure. */
 #include "proto/base/text.h"
+#include "store/model/lookup_interface.h"
 #include "store/model/put.h"
 #include <stdio.h>
 #include <string.h>
@@ -77,11 +78,37 @@ static Pxe__Verdict put_check_leases_stay(
 		count, subnet->name, TEXT_IP(lowest));
 }
 
+static bool put_is_on_interface(const Pxe__Subnet *subnet, ipaddr ip)
+{
+	return msg_subnet_interface(subnet)[0] != '\0' &&
+	       ip_in(ip, msg_ip_get(subnet->network_ip), subnet->prefix_len);
+}
+
+Pxe__Verdict put_subnet_keeps_service(
+	struct apply *a, const Pxe__Subnet *old, const Pxe__Subnet *subnet)
+{
+	const Pxe__Place *place;
+	for (size_t i = 0; (place = internal_at(a->model, RECORD_PLACE, i)) != NULL; i++) {
+		ipaddr ip = msg_ip_get(place->ip);
+		/* In a set of changes, another subnet may have replaced it. */
+		const Pxe__Subnet *now = model_subnet_of(a->model, ip);
+		if (put_is_on_interface(old, ip) &&
+			!put_is_on_interface(now == old ? subnet : now, ip))
+			return internal_refuse(a, CONFLICT,
+				"service address %s of subnet %s would move to the boot segment: remove it "
+				"first (pxectl cluster set service=...)",
+				TEXT_IP(ip), old->name);
+	}
+	return OK;
+}
+
 Pxe__Verdict put_subnet_stays(struct apply *a, const Pxe__Subnet *old, const Pxe__Subnet *subnet)
 {
 	ipaddr first, last, old_first, old_last;
 	internal_subnet_range(subnet, &first, &last);
 	internal_subnet_range(old, &old_first, &old_last);
+	if (put_subnet_keeps_service(a, old, subnet) != OK)
+		return CONFLICT;
 	if (first == old_first && last == old_last)
 		return OK;
 	Pxe__Verdict verdict = put_check_pools_stay(a, subnet, first, last);
@@ -113,6 +140,50 @@ static Pxe__Verdict put_check_service(
 	return OK;
 }
 
+/* How many additional interfaces there would be with this subnet. */
+static size_t put_count_interfaces(const struct model *model, const Pxe__Subnet *subnet)
+{
+	struct model_interfaces all = model_interfaces(model);
+	const Pxe__Subnet *other;
+	size_t count = 1;
+	for (size_t i = 0; i < all.count; i++) {
+		bool is_used = false;
+		for (size_t j = 0;
+			!is_used && (other = internal_at(model, RECORD_SUBNET, j)) != NULL; j++)
+			is_used = strcmp(other->interface, all.name[i]) == 0 &&
+				  strcmp(other->name, subnet->name) != 0;
+		count += is_used && strcmp(all.name[i], subnet->interface) != 0;
+	}
+	return count;
+}
+
+static Pxe__Verdict put_check_interface(
+	struct apply *a, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
+{
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++) {
+		ipaddr ip = msg_member_ip(member, ip_is6(first));
+		if (member->role == PXE__MEMBER_ROLE__MEMBER_FULL && ip >= first && ip <= last)
+			return internal_refuse(a, CONFLICT,
+				"subnet %s is on the boot interface of node %s (%s): omit the interface, "
+				"which is only for subnets on additional ones",
+				subnet->name, member->name, TEXT_IP(ip));
+	}
+	/* A node has one IPv4 address there, which the clients of a second subnet could not reach. */
+	const Pxe__Subnet *other = model_subnet_on(a->model, subnet->interface, false);
+	if (!ip_is6(first) && other != NULL && strcmp(other->name, subnet->name) != 0)
+		return internal_refuse(a, CONFLICT,
+			"interface %s already has the IPv4 subnet %s, and can have only one: enlarge "
+			"that subnet, or serve both through a relay",
+			subnet->interface, other->name);
+	if (put_count_interfaces(a->model, subnet) > MSG_INTERFACES_MAX)
+		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+			"the cluster has reached its limit of %d additional interfaces: serve subnet %s "
+			"through a relay",
+			MSG_INTERFACES_MAX, subnet->name);
+	return OK;
+}
+
 Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 {
 	const Pxe__Subnet *subnet = put->subnet;
@@ -137,6 +208,8 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 		verdict = put_subnet_stays(a, old, subnet);
 	if (verdict == OK)
 		verdict = put_check_service(a, subnet, first, last);
+	if (verdict == OK && subnet->interface[0] != '\0')
+		verdict = put_check_interface(a, subnet, first, last);
 	if (verdict != OK)
 		return verdict;
 	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip_get(subnet->gateway_ip));

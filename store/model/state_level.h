@@ -105,6 +105,8 @@ enum state_level {
 	STATE_LEVEL_IP6 = 3,
 	/* A one-time boot may receive secrets [P9]; hosts take their own secrets with them. */
 	STATE_LEVEL_SECRETS = 3,
+	/* Subnets name additional interfaces, and members publish their addresses on them. */
+	STATE_LEVEL_INTERFACES = 3,
 };
 
 /* The highest level that this program knows. */

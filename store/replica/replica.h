@@ -19,6 +19,7 @@
 #include "store/kv/kv.h"
 #include "store/leader/duty_level.h"
 #include "store/model/model.h"
+#include "store/replica/replica_interfaces.h"
 #include "store/transport/transport.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -117,10 +118,19 @@ struct replica_member_view {
 	uint64_t heard_ms_ago; /* UINT64_MAX: never */
 	/* Newest; link_mac, version and ended are borrowed until the next turn, other bytes empty. */
 	Pxe__PeerStatus status;
-	uint64_t match; /* leader only: replicated up to here */
+	const struct replica_interfaces *interfaces; /* borrowed likewise; may be NULL */
+	uint64_t match;                              /* leader only: replicated up to here */
 	uint8_t digest[32];
 	uint64_t digest_index;
 };
+
+/* The member's report on an additional interface, or for "" on its boot interface. */
+static inline const Pxe__PeerStatus *replica_status_on(
+	const struct replica_member_view *member, const char *interface)
+{
+	return interface[0] == '\0' ? &member->status
+				    : replica_interfaces_find(member->interfaces, interface);
+}
 
 struct replica_view {
 	uint64_t self, leader; /* leader 0: unknown */
@@ -189,6 +199,9 @@ uint64_t replica_now_ms(const struct replica *replica);
 
 /* The level of the state, and what it waits for. */
 void replica_get_level(const struct replica *replica, struct duty_level *ret_level);
+
+/* This node's reports on its additional interfaces; they are copied, and sent with its status. */
+void replica_set_interfaces(struct replica *replica, Pxe__PeerStatus *const *reports, size_t count);
 
 /* Fill what we tell the others about ourselves (serving, dhcp_per_s, boots, free_bytes, stopping,
  * isolated, reserve_free, held_slots, can_hold, behind, busy, unfiltered, service_mac_lack,

@@ -272,6 +272,7 @@ struct replica_member {
 	char version[32];
 	char ended[REPLICA_ENDED_BYTES];
 	uint8_t link_mac[16];
+	struct replica_interfaces interfaces;
 	uint8_t digest[32];
 	bool differs, unreachable;                /* alarm raised */
 	struct replica_digest told[REPLICA_TOLD]; /* a ring */
@@ -406,6 +407,7 @@ struct replica {
 	Pxe__PeerStatus status; /* set by the user; without pointers */
 	char version[32];
 	uint8_t link_mac[16];
+	struct replica_interfaces interfaces;
 	uint64_t dropped;
 
 	uint64_t opened_ms,

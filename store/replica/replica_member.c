@@ -98,6 +98,7 @@ bool replica_member_on_status(
 	member->status.version = member->version;
 	event_text_clean(status->ended, member->ended, sizeof member->ended);
 	member->status.ended = member->ended;
+	member->status.interface = (char *)(uintptr_t)protobuf_c_empty_string;
 	member->status.digest_sha256 = (ProtobufCBinaryData){0};
 	member->status.link_mac = (ProtobufCBinaryData){0};
 	if (status->link_mac.len > 0 && status->link_mac.len <= sizeof member->link_mac) {
@@ -121,6 +122,11 @@ bool replica_member_on_status(
 
 /* ---- what we say */
 
+void replica_set_interfaces(struct replica *r, Pxe__PeerStatus *const *reports, size_t count)
+{
+	replica_interfaces_set(&r->interfaces, reports, count);
+}
+
 void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 {
 	assert(r != NULL && status != NULL);
@@ -131,6 +137,7 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 		status->held_slots != r->status.held_slots ||
 		status->segment_evidence != r->status.segment_evidence ||
 		status->barred_slots != r->status.barred_slots ||
+		status->barred_additional_slots != r->status.barred_additional_slots ||
 		status->can_hold != r->status.can_hold || place_serial != r->status.place_serial)
 		r->status_due = true;
 	snprintf(r->version, sizeof r->version, "%s",
@@ -149,6 +156,8 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.held_slots = status->held_slots;
 	r->status.place_serial = place_serial;
 	r->status.can_hold = status->can_hold;
+	r->status.can_hold_additional = status->can_hold_additional;
+	r->status.barred_additional_slots = status->barred_additional_slots;
 	r->status.busy = status->busy;
 	r->status.unfiltered = status->unfiltered;
 	r->status.behind = status->behind;
@@ -227,6 +236,8 @@ static void member_tell(
 	replica_rollback_fill(r, member, status);
 	envelope.body_case = PXE__ENVELOPE__BODY_STATUS;
 	envelope.status = status;
+	envelope.interfaces = r->interfaces.list;
+	envelope.n_interfaces = r->interfaces.count;
 	replica_send(r, member->id, &envelope);
 }
 

@@ -34,8 +34,11 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 		break;
 	case PXE__ENVELOPE__BODY_STATUS:
 		replica_former_on_status(r, member, envelope->status);
-		if (replica_member_on_status(r, member, envelope->status))
-			replica_read_index_on_status(r, member);
+		if (!replica_member_on_status(r, member, envelope->status))
+			break;
+		replica_interfaces_set(
+			&member->interfaces, envelope->interfaces, envelope->n_interfaces);
+		replica_read_index_on_status(r, member);
 		break;
 	case PXE__ENVELOPE__BODY_ROSTER: replica_roster_on_message(r, envelope->roster); break;
 	case PXE__ENVELOPE__BODY_EVENT:

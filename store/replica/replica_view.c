@@ -21,6 +21,7 @@ static void view_fill_self(const struct replica *r, struct replica_member_view *
 	view->id = r->config.self;
 	view->live = true;
 	replica_member_own_status(r, &view->status);
+	view->interfaces = &r->interfaces;
 	view->match = r->raft.stored;
 	view->status.wall_ms = r->config.env->now_wall_ms(r->config.env->ctx);
 	view_fill_conf(r, view);
@@ -38,6 +39,7 @@ static void view_fill_member(const struct replica *r, const struct replica_membe
 	view->live = member->live;
 	view->heard_ms_ago = member->heard ? r->now_ms - member->heard_ms : UINT64_MAX;
 	view->match = peer == NULL ? 0 : peer->match;
+	view->interfaces = member->has_status ? &member->interfaces : NULL;
 	if (member->has_status)
 		view->status = member->status;
 	else

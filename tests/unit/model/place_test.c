@@ -32,7 +32,8 @@ static void read_members(const char *text, struct row *row)
 					     : strcmp(word, "finishes") == 0  ? PLACE_FINISHES
 									      : PLACE_CANNOT;
 		assert_true(ability != PLACE_CANNOT || strcmp(word, "cannot") == 0);
-		row->member[row->member_count++] = (struct place_member){id, ability, busy, 0};
+		row->member[row->member_count++] =
+			(struct place_member){id, ability, busy, false, 0};
 		text += used;
 		text += *text == ',';
 	}
@@ -230,7 +231,8 @@ static void balancing_ends_with_equal_shares(void **state)
 
 static void a_member_neither_keeps_nor_gets_an_address_that_it_is_barred_from(void **state)
 {
-	struct place_member member[] = {{1, PLACE_CAN, false, 0x4}, {2, PLACE_CAN, false, 0x7}};
+	struct place_member member[] = {
+		{1, PLACE_CAN, false, false, 0x4}, {2, PLACE_CAN, false, false, 0x7}};
 	const struct place_address address[] = {{5, 2}, {6, 1}, {7, 1}};
 	uint64_t holder[3];
 

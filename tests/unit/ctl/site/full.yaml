@@ -69,6 +69,7 @@ subnets:
     dns: [2001:db8:7::2]
     dhcpv6: stateless
     adverts: off
+    interface: eth1.7
     pools: [{range: 2001:db8:7::1000-2001:db8:7::1fff, exclude: 2001:db8:7::1007}]
 images:
   - {name: debian12}

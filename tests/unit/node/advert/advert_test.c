@@ -87,7 +87,7 @@ static void step(uint8_t i)
 {
 	struct advert_view view = {.self = i + 1u, .mac = {2, 0, 0, 0, 0, i}};
 	view.link_local = ip6_link_local(view.mac);
-	advert_link_of(s.kit.model, &s.member, &view.link);
+	advert_link_of(s.kit.model, &s.member, "", &view.link);
 	for (uint8_t j = 0; j < NODES; j++)
 		if (j != i)
 			view.peers[view.peer_count++] = (struct advert_peer){j + 1u,

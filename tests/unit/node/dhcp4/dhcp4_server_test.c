@@ -42,6 +42,7 @@ struct site {
 	struct replica *replica;
 	struct events *events;
 	struct dhcp_server *dhcp;
+	struct dhcp_link *link;
 	struct dhcp4_server *server;
 	char directory[64];
 	uint8_t public_key[32], secret_key[32];
@@ -215,15 +216,19 @@ static void open_server(struct site *site)
 		.self = 1,
 		.serve_ip = SERVE_IP,
 		.http_port = 80};
-	if (dhcp_server_open(&config, &site->dhcp, error, sizeof error) != 0 ||
-		dhcp4_server_open(site->dhcp, &site->server, error, sizeof error) != 0)
+	if (dhcp_server_open(&config, &site->dhcp, error, sizeof error) != 0)
+		fail_msg("server: %s", error);
+	site->link = dhcp_link_new(site->dhcp, "");
+	if (dhcp4_server_open(site->link, SERVE_IP, &site->server, error, sizeof error) != 0)
 		fail_msg("server: %s", error);
 }
 
 static void close_server(struct site *site)
 {
 	dhcp4_server_close(site->server);
+	dhcp_link_free(site->link);
 	dhcp_server_close(site->dhcp);
+	site->link = NULL;
 	site->server = NULL;
 	site->dhcp = NULL;
 }
@@ -720,7 +725,6 @@ static void another_server_is_noticed(void **state)
 {
 	struct site *site = *state;
 	struct dhcp4_foreign server[DHCP4_WATCH_SERVERS];
-	bool expected = true;
 	size_t found = 0;
 	if (!have_namespace)
 		skip();
@@ -749,11 +753,11 @@ static void another_server_is_noticed(void **state)
 	assert_int_equal(sendmsg(site->client, &message, 0), sizeof headers + size);
 	for (unsigned i = 0; i < PATIENCE_S * 1000 && found == 0; i++) {
 		uv_run(&site->loop, UV_RUN_NOWAIT);
-		found = dhcp4_server_foreign(site->server, server, &expected);
+		found = dhcp4_server_foreign(site->server, server);
 		usleep(1000);
 	}
 	assert_int_equal(found, 1);
-	assert_false(expected);
+	assert_false(server[0].is_expected);
 	assert_int_equal(server[0].ip, IP(10, 77, 9, 1));
 	assert_int_equal(server[0].offered_ip, IP(10, 77, 9, 9));
 	assert_true(server[0].has_mac);

@@ -70,7 +70,7 @@ static size_t node_of_rank(const struct cluster *cluster, unsigned client, unsig
 	uint8_t id[7] = {1};
 	rig_mac(client, id + 1);
 	for (size_t i = 0; i < NODES; i++)
-		if (dhcp_answer_rank(&cluster->node[i].view, false, id, sizeof id, 0) == rank)
+		if (dhcp_answer_rank(&cluster->node[i].view, "", false, id, sizeof id, 0) == rank)
 			return i;
 	fail_msg("no node has rank %u", rank);
 	return 0;
@@ -349,13 +349,13 @@ static void ranks_of_a_client_are_a_permutation_on_any_set_of_members(void **sta
 		unsigned seen = 0;
 		for (size_t i = 0; i < view.live_count; i++) {
 			view.self = view.live[i];
-			seen |= 1u << dhcp_answer_rank(&view, false, id, sizeof id, 0);
+			seen |= 1u << dhcp_answer_rank(&view, "", false, id, sizeof id, 0);
 		}
 		assert_int_equal(seen, (1u << view.live_count) - 1);
 	}
 	/* Whoever is not among them has nobody to wait for. */
 	view.self = 99;
-	assert_int_equal(dhcp_answer_rank(&view, false, (const uint8_t[]){1, 2}, 2, 0), 0);
+	assert_int_equal(dhcp_answer_rank(&view, "", false, (const uint8_t[]){1, 2}, 2, 0), 0);
 }
 
 static void what_the_log_decides_is_the_leaders(void **state)
@@ -366,14 +366,14 @@ static void what_the_log_decides_is_the_leaders(void **state)
 		struct dhcp_view view = {.live_count = 3, .live = {1, 2, 3}};
 		unsigned seen = 0;
 		for (view.self = 1; view.self <= 3; view.self++) {
-			unsigned rank = dhcp_answer_rank(&view, false, id, sizeof id, 2);
+			unsigned rank = dhcp_answer_rank(&view, "", false, id, sizeof id, 2);
 			assert_int_equal(rank == 0, view.self == 2);
 			seen |= 1u << rank;
 		}
 		assert_int_equal(seen, 7);
 		/* One that does not serve is not waited for. */
 		view = (struct dhcp_view){.self = 1, .live_count = 1, .live = {1}};
-		assert_int_equal(dhcp_answer_rank(&view, false, id, sizeof id, 2), 0);
+		assert_int_equal(dhcp_answer_rank(&view, "", false, id, sizeof id, 2), 0);
 	}
 }
 
@@ -408,9 +408,9 @@ static void when_a_member_goes_only_its_own_clients_move(void **state)
 		uint64_t before = 0, after = 0;
 		for (uint64_t self = 1; self <= 3; self++) {
 			all.self = two.self = self;
-			if (dhcp_answer_rank(&all, false, id, sizeof id, 0) == 0)
+			if (dhcp_answer_rank(&all, "", false, id, sizeof id, 0) == 0)
 				before = self;
-			if (self != 2 && dhcp_answer_rank(&two, false, id, sizeof id, 0) == 0)
+			if (self != 2 && dhcp_answer_rank(&two, "", false, id, sizeof id, 0) == 0)
 				after = self;
 		}
 		if (before != 2)

@@ -205,14 +205,14 @@ static void who_answers_in_our_name_is_known_by_its_card(void **state)
 	assert_non_null(model);
 	view.member[0].status.link_mac = (ProtobufCBinaryData){6, first};
 	/* The other one has told nothing yet: it may be that. */
-	assert_false(dhcp4_watch_is_stranger(model, &view, third));
+	assert_false(dhcp4_watch_is_stranger(model, &view, "", third));
 	view.member[1].status.link_mac = (ProtobufCBinaryData){6, second};
-	assert_true(dhcp4_watch_is_stranger(model, &view, third));
-	assert_false(dhcp4_watch_is_stranger(model, &view, first));
-	assert_false(dhcp4_watch_is_stranger(model, &view, second));
+	assert_true(dhcp4_watch_is_stranger(model, &view, "", third));
+	assert_false(dhcp4_watch_is_stranger(model, &view, "", first));
+	assert_false(dhcp4_watch_is_stranger(model, &view, "", second));
 	/* Others may have joined without our knowledge. */
 	view.has_quorum = false;
-	assert_false(dhcp4_watch_is_stranger(model, &view, third));
+	assert_false(dhcp4_watch_is_stranger(model, &view, "", third));
 	model_free(model);
 }
 

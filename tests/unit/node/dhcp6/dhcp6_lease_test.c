@@ -237,7 +237,7 @@ static void nobody_waits_for_a_node_without_dhcpv6(void **state)
 	rank_last(rig);
 	rig->view.leader = 2;
 	assert_true(rig_lease6(rig, (struct ask6){.client = 1}) == DERIVED(1));
-	assert_int_equal(dhcp_answer_rank(&rig->view, false, (const uint8_t[]){1, 2}, 2, 0), 1);
+	assert_int_equal(dhcp_answer_rank(&rig->view, "", false, (const uint8_t[]){1, 2}, 2, 0), 1);
 }
 
 static void a_renewal_moves_the_client_to_its_reservation(void **state) /* [R5] */

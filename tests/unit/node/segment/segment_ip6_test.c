@@ -82,11 +82,11 @@ static void the_own_subnet_and_its_shared_network_are_on_link(void **state)
 	struct segment_prefixes found;
 
 	(void)state;
-	segment_subnet_on_link(alone, model_member(alone, 1), &found);
+	segment_subnet_on_link(alone, model_member(alone, 1), "", &found);
 	assert_int_equal(found.count, 1);
 	assert_string_equal(
 		TEXT_CIDR(found.item[0].network, found.item[0].bits), "2001:db8:1::/64");
-	segment_subnet_on_link(shared, model_member(shared, 1), &found);
+	segment_subnet_on_link(shared, model_member(shared, 1), "", &found);
 	assert_int_equal(found.count, 2);
 	assert_string_equal(
 		TEXT_CIDR(found.item[1].network, found.item[1].bits), "2001:db8:2::/64");

@@ -150,8 +150,10 @@ static void without_descriptors_the_filter_fails(void **state)
 		const struct rlimit none = {0, 0};
 		if (setrlimit(RLIMIT_NOFILE, &none) < 0)
 			_exit(4);
-		_exit(address_filter_set(&ip, 1, 80, 0) == -EMFILE && !address_filter_is_set() ? 0
-											       : 5);
+		_exit(address_filter_set("pxecluster", &ip, 1, 80, 0) == -EMFILE &&
+					!address_filter_is_set("pxecluster")
+				? 0
+				: 5);
 	}
 	int status = -1;
 	assert_int_equal(waitpid(child, &status, 0), child);

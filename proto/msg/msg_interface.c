@@ -1,0 +1,24 @@
+#include "proto/msg/msg_interface.h"
+
+ipaddr msg_member_ip_on(const Pxe__Member *member, const char *interface, bool is6)
+{
+	if (member == NULL)
+		return 0;
+	if (interface[0] == '\0')
+		return msg_member_ip(member, is6);
+	for (size_t i = 0; i < member->n_interface_addresses; i++) {
+		const Pxe__InterfaceAddress *address = member->interface_addresses[i];
+		ipaddr ip = msg_ip_get(address->ip);
+		if (ip_is6(ip) == is6 && strcmp(address->interface, interface) == 0)
+			return ip;
+	}
+	return 0;
+}
+
+bool msg_member_has_ip(const Pxe__Member *member, ipaddr ip)
+{
+	for (size_t i = 0; i < member->n_interface_addresses; i++)
+		if (msg_ip_get(member->interface_addresses[i]->ip) == ip)
+			return true;
+	return msg_member_ip(member, ip_is6(ip)) == ip;
+}
