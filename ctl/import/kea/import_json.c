@@ -152,7 +152,7 @@ static void copy_all(struct json_reader *reader)
 				begin_line(reader);
 			else
 				strbuf_add_char(&reader->yaml, c > ' ' && c < 0x7f ? c : ' ');
-			reader->last = c > ' ' ? c : reader->last;
+			reader->last = c > ' ' && c < 0x7f ? c : reader->last;
 		}
 	}
 }
