@@ -88,4 +88,7 @@ add_subdirectory(deploy)
 if(PXE_TESTS OR PXE_FUZZ)
   enable_testing()
   add_subdirectory(tests)
+elseif(CMAKE_CROSSCOMPILING)
+  # Linked with the same objects as pxed, golden_replay shows whether the target computes the same state. It is not installed.
+  add_subdirectory(tests/golden)
 endif()
