@@ -8,7 +8,7 @@ from pathlib import Path
 
 from collect import Collected
 from job import BUILD, CORES, DAY, PYTHON, ROOT, Job
-from plan_pytest import ASAN, CONTAINER_TEST, GUEST, PACKAGE_TEST, PROGRAMS, lab_job, lab_jobs, pytest_job
+from plan_pytest import ARM64_TEST, ASAN, CONTAINER_TEST, GUEST, PACKAGE_TEST, PROGRAMS, lab_job, lab_jobs, pytest_job
 from reports import CtestReport
 
 STAGES = {"build": "gcc; clang with ASan, UBSan and the fuzzers; warnings are errors. With --full: TSan, and released versions from git",
@@ -21,7 +21,7 @@ STAGES = {"build": "gcc; clang with ASan, UBSan and the fuzzers; warnings are er
           "demo": "(--full) the demo, as its reader runs it",
           "threads": "(--full) tests of code that runs on several threads, under TSan",
           "debian13": "(--full) gcc and libraries of Debian 13 in a root tree; unit tests of what uses libraries",
-          "packages": "(--full) packages for Debian 12 and 13, reproducible, installed and upgraded on a machine with systemd; the container image"}
+          "packages": "(--full) packages for Debian 12 and 13, reproducible, installed and upgraded under systemd; the container image; arm64"}
 DEV, TSAN, DEBIAN13 = "build/dev", "build/tsan", "build/debian13"  # a build's job has the name of its folder
 SHORT_TARGETS = "pxed pxectl reference cluster_sim raft_sim golden_replay"
 LEFT_OUT_OF_13 = "^unit/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
@@ -98,6 +98,9 @@ def package_jobs(tests: Sequence[Collected], long: bool) -> Iterator[Job]:
               needs=["packages for Debian 12"])
     yield replace(lab_job("packages", f"lab/{CONTAINER_TEST}", [test for test in tests if test.file.stem == CONTAINER_TEST], PROGRAMS),
                   lane="machines")
+    yield Job("packages", "root tree for arm64", ["deploy/debian-tree", "bookworm", "arm64"], lane="downloads", needs=["root tree of Debian 12"])
+    yield Job("packages", "packages for arm64", ["deploy/package", "--arch", "arm64", "bookworm"], size=CORES, needs=["root tree for arm64"])
+    yield lab_job("packages", f"lab/{ARM64_TEST}", [test for test in tests if test.file.stem == ARM64_TEST], PROGRAMS)
 
 
 def campaigns() -> Iterator[Job]:

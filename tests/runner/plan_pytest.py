@@ -9,7 +9,7 @@ from job import BUILD, DAY, PYTHON, Job
 from reports import PytestReport
 
 PROGRAMS, ASAN, GUEST = "build/programs", "build/asan", "build/guest"  # names of jobs
-PACKAGE_TEST, CONTAINER_TEST = "test_package", "test_container"  # belong to the stage "packages"
+PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST = "test_package", "test_container", "test_arm64"  # belong to the stage "packages"
 # These start first, so that none of them is left to run alone at the end.
 LONGEST = ["test_upgrade", "test_nodes", "test_durable", "test_chaos", "test_service", "test_imported_site", "test_takeover", "test_clients",
            "test_hostile", "test_webhook", "test_install", "test_boot_storm", "test_loaders", "test_ipxe_releases", "test_retry", "test_root_boot"]
@@ -50,7 +50,7 @@ def file_jobs(tests: Sequence[Collected], full: bool) -> Iterator[Job]:
 
 
 def lab_jobs(tests: Sequence[Collected], full: bool, long: bool) -> Iterator[Job]:
-    files = sorted({test.file for test in tests if test.file.stem not in (PACKAGE_TEST, CONTAINER_TEST)})
+    files = sorted({test.file for test in tests if test.file.stem not in (PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST)})
     files.sort(key=lambda file: LONGEST.index(file.stem) if file.stem in LONGEST else len(LONGEST))
     jobs = [job for file in files for job in file_jobs([test for test in tests if test.file == file], full)]
     for job in sorted(jobs, key=lambda job: ASAN not in job.needs):  # their build is ready late: they take the next free slot
