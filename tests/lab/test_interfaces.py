@@ -12,7 +12,7 @@ from vlans import Vlan, problems, wait_healthy, wait_problem
 
 from lab import spawn, wait_for, wait_machines
 
-pytestmark = pytest.mark.usefixtures("healthy")
+pytestmark = [pytest.mark.usefixtures("healthy"), pytest.mark.sanitized]
 PXE = ("-V", "PXEClient:Arch:00000:UNDI:002001")
 
 
