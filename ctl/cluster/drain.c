@@ -3,6 +3,8 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -37,6 +39,9 @@ bool drain_has_heir(const Pxe__Status *status, const char *name, char ret_why[DR
 		else if (self != NULL && self->sole_subnet[0] != '\0')
 			strbuf_item(&text, ", ", "%.60s cannot serve subnet %.63s", node->name,
 				self->sole_subnet);
+		else if (self != NULL && self->sole_ip.len > 0)
+			strbuf_item(&text, ", ", "%.60s cannot own %s", node->name,
+				TEXT_IP(msg_ip_get(self->sole_ip)));
 		else
 			return true;
 	}

@@ -6,6 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
+#include "store/leader/duty_place.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -155,6 +156,22 @@ static void add_isolation(const struct admin *admin, const struct replica_member
 	}
 }
 
+static bool can_another_own(const struct status *status, uint64_t id, ProtobufCBinaryData ip)
+{
+	const struct model *model = admin_model(status->admin);
+	const Pxe__Place *place = model_place(model, ip.data, ip.len);
+
+	for (unsigned i = 0; place != NULL && i < status->view.member_count; i++) {
+		const struct replica_member_view *other = &status->view.member[i];
+		const Pxe__Member *member = model_member(model, other->id);
+		if (other->id != id && other->live && !other->status.stopping && member != NULL &&
+			!member->draining && !member->removing &&
+			!duty_place_is_barred(model, member, &other->status, place))
+			return true;
+	}
+	return false;
+}
+
 static void add_held(struct status *status, const struct replica_member_view *view, size_t n)
 {
 	Pxe__NodeStatus *node = &status->nodes[n];
@@ -164,6 +181,9 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 	node->held_ip = status->held_ip[n];
 	node->n_held_ip = admin_service_held(
 		admin_model(status->admin), view->status.held_slots, status->held_ip[n]);
+	for (size_t i = 0; i < node->n_held_ip; i++)
+		if (!can_another_own(status, view->id, node->held_ip[i]))
+			node->sole_ip = node->held_ip[i];
 	node->disk_full = view->status.disk_full;
 	node->can_hold = view->status.can_hold;
 	node->off_segment = admin_segment_is_off(admin_model(status->admin), &view->status);

@@ -207,7 +207,7 @@ static void place_judge(struct duty_place *place, const struct duty_view *view,
 	}
 }
 
-static bool place_is_barred(const struct model *model, const Pxe__Member *member,
+bool duty_place_is_barred(const struct model *model, const Pxe__Member *member,
 	const Pxe__PeerStatus *status, const Pxe__Place *place)
 {
 	if (model_interface_of(model, msg_ip_get(place->ip))[0] != '\0')
@@ -226,7 +226,7 @@ static uint32_t place_barred(
 	const Pxe__Member *member = model_member(view->model, id);
 	uint32_t barred = 0;
 	for (size_t i = 0; status != NULL && member != NULL && i < count; i++)
-		if (place_is_barred(view->model, member, status, places[i]))
+		if (duty_place_is_barred(view->model, member, status, places[i]))
 			barred |= 1u << i;
 	return barred;
 }

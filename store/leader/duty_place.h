@@ -43,6 +43,10 @@ struct duty_place {
 	uint64_t calm_since_ms;
 };
 
+/* By its status, is the member unable to own this service address? */
+bool duty_place_is_barred(const struct model *model, const Pxe__Member *member,
+	const Pxe__PeerStatus *status, const Pxe__Place *place);
+
 /* One look. is_moving: what came out of an earlier one is not applied yet, so nothing comes out. */
 void duty_place_look(struct duty_place *place, const struct duty_view *view, bool is_moving,
 	struct duty_commands *commands);

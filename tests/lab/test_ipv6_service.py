@@ -241,11 +241,17 @@ def test_a_node_without_ipv6_gives_up_only_the_ipv6_address(healthy, machine):
     set_service(healthy, [SERVICE])  # it is barred from all service addresses now
     healthy.wait_serving()
     set_service(healthy, [SERVICE4, SERVICE])
-    for other in others(healthy, node):
-        node.pxectl("node", "drain", other.name)
+    first, last = others(healthy, node)
+    node.pxectl("node", "drain", first.name)
+    wait_for("the last node with IPv6 to own that address", lambda: healthy.holders(SERVICE) == [last])
+    refused = last.pxectl("node", "drain", last.name, check=False)
+    assert refused.returncode != 0 and f"{node.name} cannot own {SERVICE}" in refused.stderr
+    last.pxectl("node", "drain", last.name, "--force")
     wait_for("it to own the IPv4 address", lambda: healthy.holders(SERVICE4) == [node])
+    ping(machine)
     assert not alarms(healthy, "cannot add")
     sysctl(node, "eth0.disable_ipv6=0")
+    wait_for("it to own the IPv6 address", lambda: healthy.holders(SERVICE) == [node])
     with only_on(healthy, node):
         ping(machine)
 
