@@ -102,7 +102,7 @@ static void wait_for_all(struct node *node)
 	struct admin_pending *pending;
 
 	LIST_FOREACH(pending, &node->admin->pending, link)
-	if (pending->since_ms != 0)
+	if (uv_now(&node->loop) <= pending->since_ms + ADMIN_PROPOSE_MS)
 		pending->since_ms += 3600000;
 	for (unsigned i = 0; node->admin->pending_count > 0 && i < 2 * WAIT_MS; i++)
 		turn(node);
@@ -256,7 +256,7 @@ static void test_nothing_is_made_for_who_has_waited_too_long(void **state)
 
 	ask_for_leases(node, 0, "");
 	ask_for_leases(node, 1, "");
-	LIST_FIRST(&node->admin->pending)->since_ms = 0;
+	LIST_FIRST(&node->admin->pending)->since_ms -= ADMIN_PROPOSE_MS + 1;
 	wait_for_all(node);
 	assert_int_equal(askers[0].leases, LEASES);
 	assert_int_equal(askers[1].status, PXE__ADMIN_STATUS__ADMIN_REFUSED);
