@@ -22,13 +22,12 @@ void daemon_interface_init(
 
 /* ---- service addresses */
 
-/* A service address is ours now. */
+/* This node has acquired a service address. */
 static void on_held(void *ctx, ipaddr ip)
 {
 	struct daemon *daemon = ctx;
 
-	/* What is left of an earlier time would swallow a client that comes back from the same
-	 * port. */
+	/* A stale connection would block a client that reconnects from the same port. */
 	if (daemon->nfs != NULL)
 		nfs_server_leave(daemon->nfs, ip);
 	tftp_server_on_held(daemon->tftp, ip);

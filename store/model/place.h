@@ -26,8 +26,8 @@ struct place_member {
 	uint64_t id; /* not 0 */
 	enum place_ability ability;
 	bool busy;
-	bool is_last_resort; /* whatever its ability, it has an address from which all that can are barred */
-	uint32_t barred; /* bit i: machines would not reach address[i] on this member */
+	bool is_last_resort; /* it takes the addresses that no PLACE_CAN member can own */
+	uint32_t barred;     /* bit i: machines would not reach address[i] on this member */
 };
 
 struct place_address {
