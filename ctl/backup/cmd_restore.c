@@ -79,10 +79,7 @@ static int refuse_second(const struct ctl *ctl, const Pxe__Settings *settings, c
 
 static bool is_identifier(const Pxe__Settings *settings, ipaddr ip)
 {
-	for (size_t i = 0; i < settings->n_service_ip; i++)
-		if (msg_ip_get(settings->service_ip[i]) == ip)
-			return true;
-	return msg_ip_get(settings->server_ip) == ip;
+	return msg_is_service_ip(settings, ip) || msg_ip_get(settings->server_ip) == ip;
 }
 
 /* CTL_OK: nobody of it is in sight. */

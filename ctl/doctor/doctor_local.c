@@ -417,7 +417,7 @@ static void check_service(struct doctor *doctor)
 	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_service; i++) {
 		ipaddr ip = msg_ip_get(doctor->status->service[i]->ip);
 		if (ip != 0 && count < NEIGHBOUR_ASK_MAX &&
-			service_interface(doctor->subnets, ip, NULL) == NULL)
+			service_interface(doctor->subnets, ip) == NULL)
 			ips[count++] = ip;
 	}
 	if (count == 0)

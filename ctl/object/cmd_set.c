@@ -212,7 +212,7 @@ static size_t note_interfaces(struct ctl *ctl, const char *boot, ipaddr *ips, si
 	if (client_try_objects(ctl, KIND(SUBNET), "", &subnets) != CTL_OK)
 		subnets = NULL;
 	for (size_t i = 0; i < count; i++) {
-		const char *interface = service_interface(subnets, ips[i], NULL);
+		const char *interface = service_interface(subnets, ips[i]);
 		if (interface != NULL)
 			service_note(ctl, interface, &ips[i], 1);
 		else

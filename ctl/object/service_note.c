@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/object/neighbour_ask.h"
+#include "ctl/object/objects.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -68,15 +69,14 @@ void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ip
 	}
 }
 
-const char *service_interface(const Pxe__ObjectList *subnets, ipaddr ip, const char *boot)
+const char *service_interface(const Pxe__ObjectList *subnets, ipaddr ip)
 {
 	for (size_t i = 0; subnets != NULL && i < subnets->n_subnets; i++) {
 		const Pxe__Subnet *subnet = subnets->subnets[i];
-		if (subnet->interface[0] != '\0' &&
-			ip_in(ip, msg_ip_get(subnet->network_ip), subnet->prefix_len))
+		if (subnet->interface[0] != '\0' && objects_in_subnet(subnet, ip))
 			return subnet->interface;
 	}
-	return boot;
+	return NULL;
 }
 
 ProtobufCBinaryData service_server_ip(struct ctl *ctl, const Pxe__Settings *settings)
@@ -88,7 +88,7 @@ ProtobufCBinaryData service_server_ip(struct ctl *ctl, const Pxe__Settings *sett
 		subnets = NULL;
 	for (size_t i = 0; i < settings->n_service_ip; i++) {
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
-		if (!ip_is6(ip) && service_interface(subnets, ip, NULL) == NULL)
+		if (!ip_is6(ip) && service_interface(subnets, ip) == NULL)
 			return settings->service_ip[i];
 	}
 	return settings->server_ip;

@@ -327,14 +327,6 @@ static void check_prefix(
 	}
 }
 
-static bool has_service(const Pxe__Settings *settings, ipaddr ip)
-{
-	for (size_t i = 0; i < settings->n_service_ip; i++)
-		if (msg_ip_get(settings->service_ip[i]) == ip)
-			return true;
-	return false;
-}
-
 /* Nodes add it to their interfaces: it must be nobody's, not even a node's own. */
 static void check_service(struct site_view *view, ipaddr ip, const struct yaml_node *node)
 {
@@ -359,7 +351,7 @@ static void check_service(struct site_view *view, ipaddr ip, const struct yaml_n
 			text);
 	}
 	for (size_t i = 0; rest != NULL && node != NULL && i < rest->member_count; i++) {
-		if (msg_member_has_ip(rest->members[i], ip) && !has_service(rest->now, ip)) {
+		if (msg_member_has_ip(rest->members[i], ip) && !msg_is_service_ip(rest->now, ip)) {
 			site_error(view->site, node,
 				"service address %s is the address of node %s: choose an unused "
 				"one",
@@ -386,7 +378,7 @@ static void check_cluster(struct site_view *view)
 	/* Hosts are changed before the settings. */
 	for (size_t i = 0; rest != NULL && i < rest->now->n_service_ip; i++) {
 		ipaddr ip = msg_ip_get(rest->now->service_ip[i]);
-		if (!has_service(settings, ip)) {
+		if (!msg_is_service_ip(settings, ip)) {
 			check_shared(
 				view, ip, "a service address until this file is applied", NULL);
 		}

@@ -2,11 +2,11 @@
 
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_https.h"
-#include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/rule/https.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
@@ -78,7 +78,7 @@ static void script_url(const struct boot_choice *choice, const struct boot_clien
 	script_query(choice, client, &query);
 	assert(!query.overflowed);
 	boot_url_mac(client, mac);
-	if (boot_service_is(choice->settings, decision->server_ip)) {
+	if (msg_is_service_ip(choice->settings, decision->server_ip)) {
 		snprintf(decision->file, sizeof decision->file, "tftp://%s/%s%s%s%s%s.ipxe",
 			TEXT_IP_HOST(decision->server_ip),
 			query.bytes > 0 || mac[0] != '\0' ? "boot/" : "", text,

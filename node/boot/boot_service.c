@@ -64,6 +64,7 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 	bool found = false;
 
 	assert(source != NULL && client != NULL && ret_service != NULL);
+	const char *interface = boot_client_interface(source, client);
 	settings = source->place != NULL ? source->settings(source->ctx) : NULL;
 	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
 		const Pxe__Member *holder =
@@ -72,8 +73,7 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 		uint64_t score = score_of(client, ip);
 		if (holder == NULL || ip_is6(ip) != boot_client_is6(client) ||
 			(found && score <= best) ||
-			strcmp(boot_interface_of(source, ip),
-				boot_client_interface(source, client)) != 0)
+			strcmp(boot_interface_of(source, ip), interface) != 0)
 			continue;
 		*ret_service = (struct boot_service){ip, (uint16_t)holder->http_port};
 		best = score;
@@ -82,17 +82,9 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 	return found;
 }
 
-bool boot_service_is(const Pxe__Settings *settings, ipaddr ip)
-{
-	for (size_t i = 0; settings != NULL && ip != 0 && i < settings->n_service_ip; i++)
-		if (msg_ip_get(settings->service_ip[i]) == ip)
-			return true;
-	return false;
-}
-
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url)
 {
-	return boot_service_is(settings, boot_url_ip(url));
+	return msg_is_service_ip(settings, boot_url_ip(url));
 }
 
 uint64_t boot_service_owner(const struct boot_source *source, ipaddr ip)

@@ -28,9 +28,7 @@ const char *boot_client_interface(
 bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
 	struct boot_service *ret_service);
 
-/* Is it one of the service addresses? settings may be NULL. */
-bool boot_service_is(const Pxe__Settings *settings, ipaddr ip);
-/* The same of the node that a URL names: "http://10.0.0.5:80". */
+/* Does the URL name a service address? `settings` may be NULL. */
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url);
 /* The member that owns the address or is about to; 0: none, or it is not a service address. */
 uint64_t boot_service_owner(const struct boot_source *source, ipaddr ip);

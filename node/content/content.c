@@ -1,12 +1,12 @@
 #include "node/content/content.h"
 
 #include "node/boot/boot_secure.h"
-#include "node/boot/boot_service.h"
 #include "node/content/content_cache.h"
 #include "node/content/content_grubs.h"
 #include "node/content/content_impl.h"
 #include "node/content/content_path.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/model.h"
 
@@ -362,7 +362,7 @@ int content_open(struct content_source *source, const struct content_request *re
 	err = content_kv_init(&state, source->config.kv, source->settings);
 	if (err != 0)
 		return err;
-	ret_content->service = boot_service_is(model_settings(state.model), request->local_ip);
+	ret_content->service = msg_is_service_ip(model_settings(state.model), request->local_ip);
 	err = open_any(source, &state, request, ret_content);
 	content_kv_fini(&state);
 	if (err != 0)

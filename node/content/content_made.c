@@ -52,7 +52,7 @@ static void base_add_self(const struct content_request *request, const Pxe__Sett
 
 	if (port == 0 && self != NULL)
 		port = self->http_port;
-	if (!boot_service_is(settings, request->local_ip))
+	if (!msg_is_service_ip(settings, request->local_ip))
 		base_add(list, request->local_ip, port);
 	if (self != NULL && content_member_serves(self))
 		base_add(list, msg_member_ip_on(self, list->interface, list->is6), self->http_port);
@@ -97,7 +97,7 @@ static void base_urls(
 	list->interface = boot_client_interface(&boot->source, &boot->client);
 	if (has_service && !nodes.isolated)
 		base_add(list, service.ip, service.http_port);
-	bool is_holder = has_service && boot_service_is(settings, boot->request->local_ip);
+	bool is_holder = has_service && msg_is_service_ip(settings, boot->request->local_ip);
 	if (!is_holder)
 		base_add_self(boot->request, settings, self, list);
 	base_add_others(source, boot->state, &nodes, true, list);

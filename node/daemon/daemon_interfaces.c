@@ -42,7 +42,7 @@ static bool follow_dhcp4(struct daemon_interface *interface)
 		msg_member_ip_on(model_member(model, daemon->conf.id), interface->name, false));
 	char error[NODE_CONF_ERROR_BYTES];
 
-	if (strcmp(model_interface_of(model, ip), interface->name) != 0 ||
+	if (!model_ip_is_on(model, ip, interface->name) ||
 		!segment_watch_has_address(interface->segment, ip))
 		ip = 0;
 	bool is_new = ip != interface->ip4;

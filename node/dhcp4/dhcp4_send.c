@@ -1,15 +1,16 @@
 /* Turns what the engine has decided into an OFFER, ACK, NAK or BOOTP reply. */
 #include "node/dhcp4/dhcp4_step.h"
 
-#include "node/boot/boot_service.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 
 bool dhcp4_send_is_identifier(const struct model *model, uint32_t ip)
 {
 	const Pxe__Settings *settings = model_settings(model);
-	return ip != 0 && (ip == msg_ip_get(settings->server_ip) || boot_service_is(settings, ip) ||
-				  (model_interface_of(model, ip)[0] != '\0' &&
-					  model_member_of_ip(model, ip) != NULL));
+	return ip != 0 &&
+	       (ip == msg_ip_get(settings->server_ip) || msg_is_service_ip(settings, ip) ||
+		       (model_interface_of(model, ip)[0] != '\0' &&
+			       model_member_of_ip(model, ip) != NULL));
 }
 
 /* A client that answers an OFFER from before the identifier changed, or from proxy mode, gets the

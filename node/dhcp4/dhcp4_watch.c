@@ -1,6 +1,5 @@
 #include "node/dhcp4/dhcp4_watch.h"
 
-#include "node/boot/boot_service.h"
 #include "node/events/events_printf.h"
 #include "node/log/log.h"
 #include "node/packet/packet.h"
@@ -8,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
 #include "proto/msg/service_mac.h"
 #include "proto/wire/dhcp4.h"
 #include "store/model/levels.h"
@@ -33,7 +33,7 @@ bool dhcp4_watch_is_ours(const struct model *model, uint32_t ip)
 	if (ip == 0)
 		return false;
 	if (settings != NULL &&
-		(msg_ip4_get(settings->server_ip) == ip || boot_service_is(settings, ip)))
+		(msg_ip4_get(settings->server_ip) == ip || msg_is_service_ip(settings, ip)))
 		return true;
 	return model_member_of_ip(model, ip) != NULL;
 }

@@ -192,8 +192,7 @@ void segment_publish_step(struct segment_publish *publish, uint64_t now_ms)
 		struct target *target = &publish->targets.item[i];
 		/* An IPv4 address that is missing for a while must not be leased meanwhile. */
 		if (target->choice.is4 && target->choice.best == 0 &&
-			strcmp(model_interface_of(model, target->choice.published),
-				target->interface) == 0)
+			model_ip_is_on(model, target->choice.published, target->interface))
 			target->choice.best = target->choice.published;
 		if (segment_own_step(&target->own, &target->choice, now_ms) && may_propose &&
 			publish->proposed == NULL)

@@ -121,10 +121,10 @@ static void add_service(struct segment_round *round)
 	for (size_t i = 0; i < count; i++) {
 		ipaddr ip = msg_ip_get(places[i]->ip);
 		uint32_t slot = places[i]->slot;
-		struct segment_marks marks = segment_subnet_marks(round->model, ip);
 		if (slot >= MODEL_SERVICE_MAX ||
-			strcmp(model_interface_of(round->model, ip), round->additional) != 0)
+			!model_ip_is_on(round->model, ip, round->additional))
 			continue;
+		struct segment_marks marks = segment_subnet_marks(round->model, ip);
 		round->input.service_ip[slot] = ip;
 		round->gateway_ip[slot] = marks.gateway_ip;
 		round->near_ip[slot] = marks.near_ip;

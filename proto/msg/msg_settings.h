@@ -16,6 +16,15 @@ static inline ipaddr msg_service_ip(const Pxe__Settings *settings, bool is6)
 	return 0;
 }
 
+/* `settings` may be NULL. */
+static inline bool msg_is_service_ip(const Pxe__Settings *settings, ipaddr ip)
+{
+	for (size_t i = 0; settings != NULL && ip != 0 && i < settings->n_service_ip; i++)
+		if (msg_ip_get(settings->service_ip[i]) == ip)
+			return true;
+	return false;
+}
+
 /* The address at which the member serves clients of a family; 0: none. */
 static inline ipaddr msg_member_ip(const Pxe__Member *member, bool is6)
 {

@@ -255,7 +255,7 @@ static void place_spread(const struct duty_view *view, const char *interface,
 	size_t total = model_places(view->model, places), count = 0;
 	for (size_t i = 0; i < total; i++) {
 		ipaddr ip = msg_ip_get(places[i]->ip);
-		if (strcmp(model_interface_of(view->model, ip), interface) != 0)
+		if (!model_ip_is_on(view->model, ip, interface))
 			continue;
 		address[count] = (struct place_address){ip, places[i]->holder};
 		places[count++] = places[i];

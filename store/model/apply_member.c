@@ -210,8 +210,7 @@ static Pxe__Verdict member_update_interface(
 		Pxe__InterfaceAddress *kept = old->interface_addresses[i];
 		if ((kept->ip.len != given->ip.len ||
 			    strcmp(kept->interface, given->interface) != 0) &&
-			strcmp(model_interface_of(a->model, msg_ip_get(kept->ip)),
-				kept->interface) == 0)
+			model_ip_is_on(a->model, msg_ip_get(kept->ip), kept->interface))
 			list[count++] = kept;
 	}
 	Pxe__Member member = *old;

@@ -22,7 +22,7 @@ const char *model_interface_of(const struct model *model, ipaddr ip)
 	return msg_subnet_interface(ip != 0 ? model_subnet_of(model, ip) : NULL);
 }
 
-static bool is_on(const struct model *model, ipaddr ip, const char *interface)
+bool model_ip_is_on(const struct model *model, ipaddr ip, const char *interface)
 {
 	return strcmp(model_interface_of(model, ip), interface) == 0;
 }
@@ -43,7 +43,7 @@ ipaddr model_service_ip_on(const struct model *model, const char *interface, boo
 
 	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
-		if (ip_is6(ip) == is6 && is_on(model, ip, interface))
+		if (ip_is6(ip) == is6 && model_ip_is_on(model, ip, interface))
 			return ip;
 	}
 	return 0;
@@ -56,7 +56,7 @@ uint32_t model_slots_on(const struct model *model, const char *interface)
 
 	for (size_t i = 0; (place = internal_at(model, RECORD_PLACE, i)) != NULL; i++)
 		if (place->slot < MODEL_SERVICE_MAX &&
-			is_on(model, msg_ip_get(place->ip), interface))
+			model_ip_is_on(model, msg_ip_get(place->ip), interface))
 			slots |= 1u << place->slot;
 	return slots;
 }

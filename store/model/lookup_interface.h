@@ -15,6 +15,7 @@ struct model_interfaces {
 struct model_interfaces model_interfaces(const struct model *model);
 /* That of the address's subnet; "" if it is in none. */
 const char *model_interface_of(const struct model *model, ipaddr ip);
+bool model_ip_is_on(const struct model *model, ipaddr ip, const char *interface);
 /* The first subnet of a family on the interface; NULL: none. */
 const Pxe__Subnet *model_subnet_on(const struct model *model, const char *interface, bool is6);
 /* The first service address of a family on the interface; 0: none. */

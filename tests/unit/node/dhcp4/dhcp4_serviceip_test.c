@@ -296,7 +296,7 @@ static void a_url_of_a_service_address_is_known_by_its_host(void **state)
 	assert_false(boot_service_is_url(settings, "http://10.0.0.200"));
 	assert_false(boot_service_is_url(settings, "http://pxe.example.org:80"));
 	assert_false(boot_service_is_url(NULL, "http://10.0.0.20:80"));
-	assert_false(boot_service_is(settings, 0));
+	assert_false(msg_is_service_ip(settings, 0));
 }
 
 int main(void)
