@@ -1,7 +1,7 @@
 /* boot once, cancel, show: one-time boots and installations. */
 #include "ctl/boot/cmd_once.h"
+#include "ctl/boot/once_rollout.h"
 #include "ctl/boot/once_wait.h"
-#include "ctl/boot/power_run.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
@@ -11,97 +11,49 @@
 
 #include <inttypes.h>
 
-/* is_quiet: the result of the boot is printed instead. */
-static int arm(struct ctl *ctl, char *host, char *profile, uint32_t tries, bool is_quiet)
+static int read_options(struct ctl *ctl, const struct invocation *in, struct once_rollout *rollout)
 {
-	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-	Pxe__Command command = client_command(&once.base);
-	struct client_done done;
-	char what[160];
-	int result;
+	const bool cycles = command_flag(in, "power-cycle"), wakes = command_flag(in, "wake");
 
-	once.host = host;
-	once.profile = profile;
-	once.tries = tries;
-	result = client_change(ctl, &command, &done);
-	if (result != CTL_OK || is_quiet)
-		return result;
-	snprintf(what, sizeof what, "boots %.63s once, at its next boot", profile);
-	return objects_print_done(ctl, "host", host, what, done.revision, done.detail);
-}
-
-static int arm_all(struct ctl *ctl, const struct select_names *names, char *profile, uint32_t tries,
-	bool waits)
-{
-	for (size_t i = 0; i < names->count; i++) {
-		int result =
-			arm(ctl, names->name[i], profile, tries, waits && ctl->format == CTL_JSON);
-		if (result != CTL_OK && i > 0) {
-			return ctl_fail(ctl, (enum ctl_exit)result,
-				"stopped at %s; the %zu before it stay%s armed. To undo that: pxectl "
-				"boot cancel HOST ...",
-				names->name[i], i, i == 1 ? "s" : "");
-		}
-		if (result != CTL_OK)
-			return result;
-	}
+	rollout->waits = command_flag(in, "wait");
+	rollout->switches_power = cycles || wakes;
+	rollout->power.action =
+		cycles ? PXE__POWER_ACTION__POWER_CYCLE : PXE__POWER_ACTION__POWER_ON;
+	if (power_run_options(ctl, in, &rollout->power) != CTL_OK ||
+		command_number(ctl, in, "tries", 20, &rollout->tries) != CTL_OK ||
+		command_number(ctl, in, "canary", SELECT_MAX, &rollout->canaries) != CTL_OK ||
+		command_number(ctl, in, "max-failures", SELECT_MAX, &rollout->max_failures) !=
+			CTL_OK)
+		return CTL_USAGE;
+	if (cycles && wakes)
+		return ctl_fail(ctl, CTL_USAGE,
+			"--power-cycle restarts running machines and --wake does not; choose one");
+	if (command_text(in, "batch") != NULL && !rollout->switches_power &&
+		rollout->max_failures == 0)
+		return ctl_fail(
+			ctl, CTL_USAGE, "--batch needs --power-cycle or --wake, or --max-failures");
+	if (rollout->power.boot_mode != NULL && !rollout->switches_power)
+		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --power-cycle or --wake");
+	if ((rollout->canaries > 0 || rollout->max_failures > 0) && !rollout->waits)
+		return ctl_fail(ctl, CTL_USAGE, "--canary and --max-failures need --wait");
 	return CTL_OK;
-}
-
-/* Checks all controllers before arming: a host left armed might boot the profile weeks later. */
-static int check_power(
-	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
-{
-	const struct power_order check = {.action = power->action, .only_check = true};
-	char question[200];
-	int result = power_run(ctl, names, &check);
-
-	if (result != CTL_OK) {
-		ctl_note(ctl, "nothing was changed");
-		return result;
-	}
-	snprintf(question, sizeof question, "power-cycled to boot %.63s", power->once);
-	return power->action == PXE__POWER_ACTION__POWER_CYCLE
-		       ? select_confirm(ctl, names, question)
-		       : CTL_OK;
 }
 
 static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 {
-	struct select_names names;
-	const bool cycles = command_flag(in, "power-cycle"), wakes = command_flag(in, "wake");
-	struct power_order power = {
-		.action = cycles ? PXE__POWER_ACTION__POWER_CYCLE : PXE__POWER_ACTION__POWER_ON,
-		.pxe = true};
 	char profile[128];
-	uint64_t tries = 0;
-	int result = power_run_options(ctl, in, &power);
+	struct once_rollout rollout = {.profile = profile, .power = {.pxe = true, .once = profile}};
+	struct select_names names;
+	int result = read_options(ctl, in, &rollout);
 
 	if (result != CTL_OK)
 		return result;
-	if (cycles && wakes)
-		return ctl_fail(ctl, CTL_USAGE,
-			"--power-cycle restarts running machines and --wake does not; choose one");
-	if (command_text(in, "batch") != NULL && !cycles && !wakes)
-		return ctl_fail(ctl, CTL_USAGE, "--batch needs --power-cycle or --wake");
-	if (power.boot_mode != NULL && !cycles && !wakes)
-		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --power-cycle or --wake");
 	snprintf(profile, sizeof profile, "%s", in->args[in->arg_count - 1]);
-	if (command_number(ctl, in, "tries", 20, &tries) != CTL_OK)
-		return CTL_USAGE;
 	ctl->reads_newest = true;
 	result = select_ask(ctl, in->args, in->arg_count - 1, &names);
 	if (result != CTL_OK)
 		return result;
-	power.once = profile;
-	if (cycles || wakes)
-		result = check_power(ctl, &names, &power);
-	if (result == CTL_OK)
-		result = arm_all(ctl, &names, profile, (uint32_t)tries, command_flag(in, "wait"));
-	if (result == CTL_OK && (cycles || wakes))
-		result = power_run(ctl, &names, &power);
-	if (result == CTL_OK && command_flag(in, "wait"))
-		result = once_wait(ctl, &names);
+	result = once_rollout_run(ctl, &names, &rollout);
 	select_names_fini(&names);
 	return result;
 }
@@ -200,6 +152,11 @@ static const struct command_option boot_once_options[] = {
 	POWER_BOOT_MODE_OPTION,
 	POWER_BATCH_OPTION,
 	WAIT_FOR_BOOT_OPTION,
+	{"canary", "N", false,
+		"with --wait: start the other hosts only after the first N have reported success"},
+	{"max-failures", "N", false,
+		"with --wait: install one --batch of hosts at a time, and start no further batch "
+		"once N hosts have failed"},
 };
 
 static const struct command_option boot_show_options[] = {WAIT_FOR_BOOT_OPTION};
@@ -214,7 +171,8 @@ const struct command once_commands[] = {
 		"boots the same profile again, up to --tries times. A profile that cannot be "
 		"rendered for the host is refused.",
 		"  pxectl boot once n[01-04] debian12-install\n"
-		"  pxectl boot once n[01-40] debian12-install --power-cycle --wait",
+		"  pxectl boot once n[01-40] debian12-install --power-cycle --wait\n"
+		"  pxectl boot once @rack7 debian12-install --power-cycle --wait --canary 2",
 		OPTIONS(boot_once_options), cmd_boot_once},
 	{"boot", "cancel", "HOST ...", 1, COMMAND_ARGS_MAX, "cancel a one-time boot", NULL, NULL,
 		NO_OPTIONS, cmd_boot_cancel},

@@ -1,12 +1,15 @@
 #include "ctl/boot/once_wait.h"
 
 #include "ctl/cli/show.h"
+#include "ctl/cli/table.h"
 #include "ctl/client/client.h"
+#include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,20 +21,23 @@
 struct watched {
 	const char *host;
 	uint64_t armed_ms; /* identifies the boot; 0: not read yet */
-	bool is_over, is_good, is_listed;
-	char line[WAIT_LINE_BYTES]; /* the newest one that was printed */
+	uint32_t tries;
+	bool is_started, is_over, is_good, is_listed;
+	char line[WAIT_LINE_BYTES]; /* the latest state or result */
 };
 
-struct wait {
+struct once_wait {
 	struct ctl *ctl;
-	struct watched *hosts; /* sorted by name */
-	size_t count, over, good;
-	bool is_cut_off; /* the last request failed */
+	struct watched *hosts;    /* in the order of the names */
+	struct watched **by_name; /* sorted */
+	size_t count, started, over, good;
+	uint64_t deadline_ms; /* 0: none, or waiting has not begun */
+	bool is_cut_off;      /* the last request failed */
 };
 
 static int compare_hosts(const void *a, const void *b)
 {
-	return strcmp(((const struct watched *)a)->host, ((const struct watched *)b)->host);
+	return strcmp((*(struct watched *const *)a)->host, (*(struct watched *const *)b)->host);
 }
 
 static void describe(const Pxe__Once *once, char ret_line[WAIT_LINE_BYTES])
@@ -55,14 +61,13 @@ static void describe(const Pxe__Once *once, char ret_line[WAIT_LINE_BYTES])
 }
 
 /* The boot is gone without a result of its own. */
-static void abandon(struct wait *wait, struct watched *watched, const char *why)
+static void abandon(struct once_wait *wait, struct watched *watched, const char *why)
 {
 	(void)ctl_fail(wait->ctl, CTL_NO, "the one-time boot of %s %s", watched->host, why);
-	watched->is_over = true;
-	wait->over++;
+	once_wait_fail(wait, (size_t)(watched - wait->hosts), why);
 }
 
-static void finish(struct wait *wait, struct watched *watched, const Pxe__Once *once)
+static void finish(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
 	if (wait->ctl->format == CTL_JSON)
 		(void)ctl_print_json(wait->ctl, &once->base);
@@ -76,7 +81,7 @@ static void finish(struct wait *wait, struct watched *watched, const Pxe__Once *
 }
 
 /* An installer may report a failure after its success, while other hosts are still awaited. */
-static void revise(struct wait *wait, struct watched *watched, const Pxe__Once *once)
+static void revise(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
 	if (once->armed_ms != watched->armed_ms || once->state != PXE__ONCE_STATE__ONCE_FAILED)
 		return;
@@ -86,7 +91,7 @@ static void revise(struct wait *wait, struct watched *watched, const Pxe__Once *
 	finish(wait, watched, once);
 }
 
-static void follow(struct wait *wait, struct watched *watched, const Pxe__Once *once)
+static void follow(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
 	bool is_done = once->state == PXE__ONCE_STATE__ONCE_DONE;
 	char line[WAIT_LINE_BYTES];
@@ -101,6 +106,7 @@ static void follow(struct wait *wait, struct watched *watched, const Pxe__Once *
 		return;
 	}
 	watched->armed_ms = once->armed_ms;
+	watched->tries = once->tries;
 	describe(once, line);
 	is_news = strcmp(line, watched->line) != 0;
 	memcpy(watched->line, line, sizeof line);
@@ -110,12 +116,13 @@ static void follow(struct wait *wait, struct watched *watched, const Pxe__Once *
 		ctl_note(wait->ctl, "%s: %s", watched->host, line);
 }
 
-static void follow_all(struct wait *wait, Pxe__Once *const *boots, size_t count)
+static void follow_all(struct once_wait *wait, Pxe__Once *const *boots, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
-		const struct watched key = {.host = boots[i]->host};
-		struct watched *watched =
-			bsearch(&key, wait->hosts, wait->count, sizeof key, compare_hosts);
+		struct watched *key = &(struct watched){.host = boots[i]->host};
+		struct watched **found = bsearch(
+			&key, wait->by_name, wait->count, sizeof(struct watched *), compare_hosts);
+		struct watched *watched = found != NULL && (*found)->is_started ? *found : NULL;
 		if (watched != NULL && !watched->is_over) {
 			watched->is_listed = true;
 			follow(wait, watched, boots[i]);
@@ -123,7 +130,7 @@ static void follow_all(struct wait *wait, Pxe__Once *const *boots, size_t count)
 			revise(wait, watched, boots[i]);
 		}
 	}
-	for (size_t i = 0; i < wait->count; i++) {
+	for (size_t i = 0; i < wait->started; i++) {
 		if (!wait->hosts[i].is_over && !wait->hosts[i].is_listed)
 			abandon(wait, &wait->hosts[i], "was cancelled, or the host was renamed");
 		wait->hosts[i].is_listed = false;
@@ -131,7 +138,7 @@ static void follow_all(struct wait *wait, Pxe__Once *const *boots, size_t count)
 }
 
 /* Returns an exit code only for errors that waiting does not cure. */
-static int poll_cluster(struct wait *wait)
+static int poll_cluster(struct once_wait *wait)
 {
 	const Pxe__ObjectList *list;
 	size_t mark = client_mark(wait->ctl);
@@ -153,46 +160,128 @@ static int poll_cluster(struct wait *wait)
 	return CTL_OK;
 }
 
-static int conclude(const struct wait *wait)
+int once_wait_verdict(const struct once_wait *wait)
 {
-	for (size_t i = 0; i < wait->count; i++) {
+	for (size_t i = 0; i < wait->started; i++) {
 		if (!wait->hosts[i].is_over) {
 			return ctl_fail(wait->ctl, CTL_NO,
 				"--timeout has expired, but %zu of %zu one-time boots have not "
 				"ended; they stay in effect. To keep waiting: pxectl boot show "
 				"%s --wait",
-				wait->count - wait->over, wait->count, wait->hosts[i].host);
+				wait->started - wait->over, wait->started, wait->hosts[i].host);
 		}
 	}
-	if (wait->good == wait->count)
+	if (wait->good == wait->started)
 		return CTL_OK;
 	return ctl_fail(wait->ctl, CTL_NO,
 		"%zu of %zu one-time boots did not succeed. For details: pxectl boot log %s",
-		wait->count - wait->good, wait->count,
-		wait->count == 1 ? wait->hosts[0].host : "HOST");
+		wait->started - wait->good, wait->started,
+		wait->started == 1 ? wait->hosts[0].host : "HOST");
 }
 
-int once_wait(struct ctl *ctl, const struct select_names *names)
+struct once_wait *once_wait_new(struct ctl *ctl, const struct select_names *names)
 {
-	struct wait wait = {.ctl = ctl, .count = names->count};
+	struct once_wait *wait = mem_calloc(1, sizeof *wait);
+
+	wait->ctl = ctl;
+	wait->count = names->count;
+	wait->hosts = mem_calloc(names->count, sizeof *wait->hosts);
+	wait->by_name = mem_calloc(names->count, sizeof(struct watched *));
+	for (size_t i = 0; i < names->count; i++) {
+		wait->hosts[i] = (struct watched){.host = names->name[i], .line = "not started"};
+		wait->by_name[i] = &wait->hosts[i];
+	}
+	qsort(wait->by_name, wait->count, sizeof(struct watched *), compare_hosts);
+	return wait;
+}
+
+void once_wait_free(struct once_wait *wait)
+{
+	free(wait->by_name);
+	free(wait->hosts);
+	free(wait);
+}
+
+void once_wait_start(struct once_wait *wait, size_t count)
+{
+	assert(count <= wait->count - wait->started);
+	for (size_t i = 0; i < count; i++) {
+		struct watched *watched = &wait->hosts[wait->started++];
+		watched->is_started = true;
+		snprintf(watched->line, sizeof watched->line, "armed");
+	}
+}
+
+void once_wait_fail(struct once_wait *wait, size_t index, const char *why)
+{
+	assert(index < wait->started && !wait->hosts[index].is_over);
+	snprintf(wait->hosts[index].line, WAIT_LINE_BYTES, "%s", why);
+	wait->hosts[index].is_over = true;
+	wait->over++;
+}
+
+size_t once_wait_failures(const struct once_wait *wait, size_t count)
+{
+	size_t failures = 0;
+
+	for (size_t i = 0; i < count && i < wait->started; i++)
+		failures += wait->hosts[i].is_over && !wait->hosts[i].is_good;
+	return failures;
+}
+
+bool once_wait_is_expired(const struct once_wait *wait)
+{
+	return wait->deadline_ms != 0 && clock_now_ms() >= wait->deadline_ms;
+}
+
+int once_wait_follow(struct once_wait *wait)
+{
+	struct ctl *ctl = wait->ctl;
 	const unsigned limit_ms = ctl->timeout_ms;
-	const uint64_t start_ms = clock_now_ms();
 	int result;
 
-	wait.hosts = mem_calloc(names->count, sizeof *wait.hosts);
-	for (size_t i = 0; i < names->count; i++)
-		wait.hosts[i].host = names->name[i];
-	qsort(wait.hosts, wait.count, sizeof *wait.hosts, compare_hosts);
+	if (limit_ms != 0 && wait->deadline_ms == 0)
+		wait->deadline_ms = clock_now_ms() + limit_ms;
 	fflush(ctl->out);
 	/* A node that lags behind could show the result of an earlier boot. */
 	ctl->reads_newest = true;
 	ctl->timeout_ms = WAIT_REQUEST_MS;
-	while ((result = poll_cluster(&wait)) == CTL_OK && wait.over < wait.count &&
-		(limit_ms == 0 || clock_now_ms() - start_ms < limit_ms))
+	while ((result = poll_cluster(wait)) == CTL_OK && wait->over < wait->started &&
+		!once_wait_is_expired(wait))
 		clock_sleep_ms(WAIT_PAUSE_MS);
 	ctl->timeout_ms = limit_ms;
+	return result;
+}
+
+void once_wait_print(const struct once_wait *wait)
+{
+	static const struct table_column columns[] = {
+		{.title = "HOST"}, {.title = "TRIES", .right = true}, {.title = "RESULT"}};
+	struct table *table;
+
+	if (wait->count < 2 || wait->ctl->format == CTL_JSON)
+		return;
+	table = table_new(columns, ARRAY_COUNT(columns));
+	for (size_t i = 0; i < wait->count; i++) {
+		table_cell(table, wait->hosts[i].host);
+		table_cellf(table, "%" PRIu32, wait->hosts[i].tries);
+		table_cell(table, wait->hosts[i].line);
+	}
+	fputc('\n', wait->ctl->out);
+	show_table(wait->ctl, table);
+	fflush(wait->ctl->out);
+}
+
+int once_wait(struct ctl *ctl, const struct select_names *names)
+{
+	struct once_wait *wait = once_wait_new(ctl, names);
+	int result;
+
+	once_wait_start(wait, names->count);
+	result = once_wait_follow(wait);
+	once_wait_print(wait);
 	if (result == CTL_OK)
-		result = conclude(&wait);
-	free(wait.hosts);
+		result = once_wait_verdict(wait);
+	once_wait_free(wait);
 	return result;
 }

@@ -1,0 +1,181 @@
+#include "ctl/boot/once_rollout.h"
+
+#include "ctl/boot/once_wait.h"
+#include "ctl/client/client.h"
+#include "ctl/object/objects.h"
+#include "proto/base/mem.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* is_quiet: the result of the boot is printed instead. */
+static int arm(struct ctl *ctl, char *host, char *profile, uint32_t tries, bool is_quiet)
+{
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	Pxe__Command command = client_command(&once.base);
+	struct client_done done;
+	char what[160];
+	int result;
+
+	once.host = host;
+	once.profile = profile;
+	once.tries = tries;
+	result = client_change(ctl, &command, &done);
+	if (result != CTL_OK || is_quiet)
+		return result;
+	snprintf(what, sizeof what, "boots %.63s once, at its next boot", profile);
+	return objects_print_done(ctl, "host", host, what, done.revision, done.detail);
+}
+
+/* *armed counts the hosts that were armed, also on failure. */
+static int arm_all(struct ctl *ctl, const struct select_names *names,
+	const struct once_rollout *rollout, size_t *armed)
+{
+	for (size_t i = 0; i < names->count; i++) {
+		int result = arm(ctl, names->name[i], rollout->profile, (uint32_t)rollout->tries,
+			rollout->waits && ctl->format == CTL_JSON);
+		if (result != CTL_OK && i > 0) {
+			return ctl_fail(ctl, (enum ctl_exit)result,
+				"stopped at %s; the %zu before it stay%s armed. To undo that: pxectl "
+				"boot cancel HOST ...",
+				names->name[i], i, i == 1 ? "s" : "");
+		}
+		if (result != CTL_OK)
+			return result;
+		++*armed;
+	}
+	return CTL_OK;
+}
+
+/* Checks all controllers before arming: a host left armed might boot the profile weeks later. */
+static int check_power(
+	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
+{
+	const struct power_order check = {.action = power->action, .only_check = true};
+	char question[200];
+	int result = power_run(ctl, names, &check);
+
+	if (result != CTL_OK) {
+		ctl_note(ctl, "nothing was changed");
+		return result;
+	}
+	snprintf(question, sizeof question, "power-cycled to boot %.63s", power->once);
+	return power->action == PXE__POWER_ACTION__POWER_CYCLE
+		       ? select_confirm(ctl, names, question)
+		       : CTL_OK;
+}
+
+/* Other one-time boots end when the system requests an address, which proves no success. */
+static int check_reports(struct ctl *ctl, const char *profile)
+{
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, profile, &list);
+
+	if (result != CTL_OK ||
+		(list->n_profiles == 1 && list->profiles[0]->ends == PXE__ENDS__ENDS_REPORT))
+		return result;
+	return ctl_fail(ctl, CTL_USAGE,
+		"--canary and --max-failures require a profile that reports its result. If %s does, "
+		"run: pxectl profile set %s --ends report",
+		profile, profile);
+}
+
+static int run_together(
+	struct ctl *ctl, const struct select_names *names, const struct once_rollout *rollout)
+{
+	size_t armed = 0;
+	int result = arm_all(ctl, names, rollout, &armed);
+
+	if (result == CTL_OK && rollout->switches_power)
+		result = power_run(ctl, names, &rollout->power);
+	return result == CTL_OK && rollout->waits ? once_wait(ctl, names) : result;
+}
+
+/* Runs the batch that begins at index *started, and advances *started past the hosts it armed. */
+static int run_batch(struct ctl *ctl, const struct select_names *batch,
+	const struct once_rollout *rollout, struct once_wait *wait, size_t *started)
+{
+	const size_t first = *started;
+	struct power_order power = rollout->power;
+	int result = arm_all(ctl, batch, rollout, started);
+
+	once_wait_start(wait, *started - first);
+	/* The cluster may still commit a request that it has not confirmed. */
+	if (result == CTL_UNKNOWN) {
+		once_wait_start(wait, 1);
+		once_wait_fail(wait, (*started)++, "unknown: it may be armed");
+	}
+	if (result != CTL_OK)
+		return result;
+	if (rollout->switches_power) {
+		power.ret_failed = mem_calloc(batch->count, sizeof *power.ret_failed);
+		(void)power_run(ctl, batch, &power);
+		for (size_t i = 0; i < batch->count; i++)
+			if (power.ret_failed[i])
+				once_wait_fail(wait, first + i, "power control failed; left armed");
+		free(power.ret_failed);
+	}
+	return once_wait_follow(wait);
+}
+
+static size_t batch_size(const struct once_rollout *rollout, size_t started, size_t count)
+{
+	if (started == 0 && rollout->canaries > 0)
+		return MIN(rollout->canaries, count);
+	return MIN(rollout->max_failures > 0 ? rollout->power.batch : count, count - started);
+}
+
+/* NULL if the next batch may start. */
+static const char *stop_reason(const struct once_rollout *rollout, const struct once_wait *wait)
+{
+	if (once_wait_failures(wait, rollout->canaries) > 0)
+		return "a canary failed";
+	if (rollout->max_failures > 0 &&
+		once_wait_failures(wait, SIZE_MAX) >= rollout->max_failures)
+		return "--max-failures was reached";
+	return once_wait_is_expired(wait) ? "--timeout has expired" : NULL;
+}
+
+static int run_in_batches(
+	struct ctl *ctl, const struct select_names *names, const struct once_rollout *rollout)
+{
+	struct once_wait *wait = once_wait_new(ctl, names);
+	char text[SELECT_TEXT_BYTES];
+	const char *reason = NULL;
+	size_t started = 0;
+	int result = CTL_OK;
+
+	while (started < names->count && reason == NULL) {
+		const struct select_names batch = {
+			names->name + started, batch_size(rollout, started, names->count)};
+		ctl_note(ctl, "starting %s: %s", started < rollout->canaries ? "canaries" : "batch",
+			select_names_text(&batch, text));
+		result = run_batch(ctl, &batch, rollout, wait, &started);
+		reason = result == CTL_OK ? stop_reason(rollout, wait) : "a request failed";
+	}
+	once_wait_print(wait);
+	if (result == CTL_OK)
+		result = once_wait_verdict(wait);
+	once_wait_free(wait);
+	if (started < names->count) {
+		const struct select_names rest = {names->name + started, names->count - started};
+		return ctl_fail(ctl, result == CTL_OK ? CTL_NO : (enum ctl_exit)result,
+			"stopped because %s. Not started: %s", reason,
+			select_names_text(&rest, text));
+	}
+	return result;
+}
+
+int once_rollout_run(
+	struct ctl *ctl, const struct select_names *names, const struct once_rollout *rollout)
+{
+	const bool has_batches = rollout->canaries > 0 || rollout->max_failures > 0;
+	int result = has_batches ? check_reports(ctl, rollout->profile) : CTL_OK;
+
+	if (result == CTL_OK && rollout->switches_power)
+		result = check_power(ctl, names, &rollout->power);
+	if (result != CTL_OK)
+		return result;
+	return has_batches ? run_in_batches(ctl, names, rollout)
+			   : run_together(ctl, names, rollout);
+}

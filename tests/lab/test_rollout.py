@@ -1,0 +1,167 @@
+"""`boot once --wait` for a rack: canaries, the failure limit and the table of results. A DHCP client and curl play each installer."""
+
+import json
+import os
+import signal
+import subprocess
+
+import pytest
+from controllers import Redfish
+
+from lab import PATIENCE, spawn, wait_for
+
+NAMES = ["r1", "r2", "r3", "r4"]
+IPXE = ("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000", "-x", "77:69505845")
+
+
+class Rack:
+    def __init__(self, lab):
+        self.lab, self.node, self.process = lab, lab.nodes[0], None
+        self.progress = lab.dir / "progress"
+        self.clients = {name: lab.client(name, f"52:54:00:7e:00:0{name[1]}") for name in NAMES}
+        self.bmcs = {name: Redfish(lab, f"bmc{name}", 20 + int(name[1])) for name in NAMES}
+        self.node.pxectl("group", "add", "rack")
+        for name in NAMES:
+            self.node.pxectl("host", "add", name, "--mac", self.clients[name].mac, "--ip", "auto", "--profile", "local", "--group", "rack",
+                             "--bmc", self.bmcs[name].url)
+        self.node.pxectl("host", "power", "login", "@rack", "--user", "admin", "--password-file", "-", input="s3cret\n")
+
+    def start(self, *options, hosts=("@rack",)):
+        for bmc in self.bmcs.values():
+            bmc.asked()
+        words = ["ip", "netns", "exec", self.node.ns, self.node.bin / "ctl" / "pxectl", "--dir", self.node.conf,
+                 "boot", "once", *hosts, "install", "--wait", "--yes", *options]
+        with open(self.progress, "w", encoding="utf-8") as err:
+            self.process = spawn([str(word) for word in words], stdout=subprocess.PIPE, stderr=err, text=True)
+
+    def has_printed(self, text):
+        wait_for(f"pxectl to print '{text}'", lambda: text in self.progress.read_text())
+
+    def get(self, name, path):
+        return self.clients[name].run("curl", "-s", "--noproxy", "*", f"http://{self.lab.nodes[1].ip}{path}").stdout
+
+    def report(self, name, status):
+        assert self.get(name, f"/phone-home/{self.clients[name].mac}?status={status}&text=disk+{status}") == "ok\n"
+
+    def install(self, name, status="ok"):
+        self.has_printed(f"{name}: armed")
+        assert self.clients[name].udhcpc(*IPXE)
+        script = f"/boot/{self.clients[name].mac}.ipxe?boot={os.urandom(4).hex()}"
+        wait_for("the installer's script", lambda: "vmlinuz" in self.get(name, script))
+        self.report(name, status)
+
+    def armed(self):
+        return [name for name in NAMES if "ONCE_ARMED" in self.node.pxectl("boot", "show", name, "-o", "json", check=False).stdout]
+
+    def restarted(self):
+        """The hosts whose BMC has received a reset since the last call."""
+        return [name for name, bmc in self.bmcs.items() if "ComputerSystem.Reset" in str(bmc.asked())]
+
+    def results(self, code):
+        """The RESULT column by host, without durations."""
+        out, _ = self.process.communicate(timeout=PATIENCE)
+        assert self.process.returncode == code, self.progress.read_text()
+        rows = [line.split(None, 2) for line in out.split("\n\n")[-1].splitlines()]
+        assert rows[0] == ["HOST", "TRIES", "RESULT"], out
+        return {host: result.split(" after ")[0] for host, _, result in rows[1:]}
+
+
+@pytest.fixture(scope="module")
+def machines(lab):
+    rack = Rack(lab)
+    yield rack
+    for bmc in rack.bmcs.values():
+        bmc.stop()
+
+
+@pytest.fixture
+def rack(healthy, bootable, machines):
+    if machines.node.pxectl("profile", "show", "install", check=False).returncode != 0:
+        machines.node.pxectl("profile", "add", "install", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--ends", "report")
+    yield machines
+    if machines.process is not None and machines.process.poll() is None:
+        machines.process.kill()
+        machines.process.communicate()
+    for name in machines.armed():
+        machines.node.pxectl("boot", "cancel", name)
+
+
+def test_the_others_start_only_after_the_canary_has_succeeded(rack):
+    rack.start("--power-cycle", "--canary", 1, hosts=("r3", "@rack"))
+    rack.install("r3", "installing")
+    rack.has_printed("disk installing")
+    assert (rack.armed(), rack.restarted()) == ([], ["r3"])
+    rack.report("r3", "ok")
+    for name in ("r1", "r2", "r4"):
+        rack.install(name)
+    assert rack.results(0) == dict.fromkeys(NAMES, "installed")
+    assert rack.restarted() == ["r1", "r2", "r4"]
+
+
+def test_one_failed_canary_stops_the_others_despite_a_higher_limit(rack):
+    rack.start("--power-cycle", "--canary", 2, "--max-failures", 3)
+    rack.install("r1")
+    rack.install("r2", "failed")
+    results = rack.results(1)
+    assert "disk failed" in results.pop("r2")
+    assert results == {"r1": "installed", "r3": "not started", "r4": "not started"}
+    assert (rack.armed(), rack.restarted()) == ([], ["r1", "r2"])
+    rack.has_printed("a canary failed. Not started: r3, r4")
+
+
+def test_failures_add_up_across_batches_and_include_power_failures(rack):
+    rack.bmcs["r1"].stop()
+    try:
+        rack.start("--power-cycle", "--max-failures", 2, "--batch", 1)
+        rack.install("r2")
+        rack.install("r3", "failed")
+        results = rack.results(1)
+    finally:
+        rack.bmcs["r1"].start()
+    assert (results["r1"], results["r2"], results["r4"]) == ("power control failed; left armed", "installed", "not started")
+    assert (rack.armed(), rack.restarted()) == (["r1"], ["r2", "r3"])
+
+
+@pytest.mark.parametrize("options", [(), ("--max-failures", 2, "--batch", 3)], ids=["no limit", "below the limit"])
+def test_a_tolerated_failure_still_fails_the_command(rack, options):
+    rack.start(*options)
+    for name in NAMES:
+        rack.install(name, "failed" if name == "r1" else "ok")
+    assert [name for name, result in rack.results(1).items() if result == "installed"] == NAMES[1:]
+
+
+def test_a_silent_canary_starts_no_other_host(rack):
+    rack.start("--canary", 1, "--timeout", "3s")
+    assert rack.results(1)["r2"] == "not started"
+    assert rack.armed() == ["r1"]
+
+
+def test_a_canary_that_retracts_its_success_stops_the_next_batch(rack):
+    rack.start("--canary", 1, "--max-failures", 3, "--batch", 1, "-o", "json")
+    rack.install("r1")
+    rack.has_printed("r2: armed")
+    rack.report("r1", "failed")
+    rack.install("r2")
+    out, _ = rack.process.communicate(timeout=PATIENCE)
+    records = json.loads("[" + out.replace("}\n{", "},{") + "]")
+    assert {record["host"]: record["state"] for record in records} == {"r1": "ONCE_FAILED", "r2": "ONCE_DONE"}
+    assert (rack.process.returncode, rack.armed()) == (1, [])
+
+
+@pytest.mark.parametrize("words, message", [(("install", "--canary", 1), "need --wait"), (("tiny", "--canary", 1, "--wait"), "--ends report"),
+                                            (("install", "--max-failures", 0, "--wait"), "from 1")])
+def test_bad_options_arm_no_host(rack, words, message):
+    done = rack.node.pxectl("boot", "once", "@rack", *words, check=False)
+    assert done.returncode == 2 and message in done.stderr, done
+    assert rack.armed() == []
+
+
+def test_the_rollout_continues_after_the_loss_of_its_node(rack):
+    rack.start("--power-cycle", "--canary", 1, hosts=("r1", "r2"))
+    rack.install("r1", "installing")
+    rack.has_printed("disk installing")
+    rack.node.kill(signal.SIGKILL)
+    rack.report("r1", "ok")
+    rack.install("r2")
+    assert rack.results(0) == {"r1": "installed", "r2": "installed"}
+    assert rack.restarted() == ["r1", "r2"]
