@@ -29,12 +29,12 @@ static int read_options(struct ctl *ctl, const struct invocation *in, struct onc
 		return ctl_fail(ctl, CTL_USAGE,
 			"--power-cycle restarts running machines and --wake does not; choose one");
 	if (command_text(in, "batch") != NULL && !rollout->switches_power &&
-		rollout->max_failures == 0)
-		return ctl_fail(
-			ctl, CTL_USAGE, "--batch needs --power-cycle or --wake, or --max-failures");
+		!once_rollout_has_batches(rollout))
+		return ctl_fail(ctl, CTL_USAGE,
+			"--batch needs --power-cycle or --wake, or --canary or --max-failures");
 	if (rollout->power.boot_mode != NULL && !rollout->switches_power)
 		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --power-cycle or --wake");
-	if ((rollout->canaries > 0 || rollout->max_failures > 0) && !rollout->waits)
+	if (once_rollout_has_batches(rollout) && !rollout->waits)
 		return ctl_fail(ctl, CTL_USAGE, "--canary and --max-failures need --wait");
 	return CTL_OK;
 }
@@ -124,7 +124,7 @@ int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
 		return result;
 	if (command_flag(in, "wait") && list->n_once > 0) {
 		const struct select_names names = {&list->once[0]->host, 1};
-		return once_wait(ctl, &names);
+		return once_wait(ctl, &names, list->once[0]->profile);
 	}
 	for (size_t i = 0; i < list->n_once && result == CTL_OK; i++)
 		if (ctl->format == CTL_JSON)
@@ -153,7 +153,8 @@ static const struct command_option boot_once_options[] = {
 	POWER_BATCH_OPTION,
 	WAIT_FOR_BOOT_OPTION,
 	{"canary", "N", false,
-		"with --wait: start the other hosts only after the first N have reported success"},
+		"with --wait: start the other hosts only after the first N have reported success, "
+		"one --batch at a time"},
 	{"max-failures", "N", false,
 		"with --wait: install one --batch of hosts at a time, and start no further batch "
 		"once N hosts have failed"},

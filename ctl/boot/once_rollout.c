@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* is_quiet: the result of the boot is printed instead. */
@@ -88,7 +89,8 @@ static int run_together(
 
 	if (result == CTL_OK && rollout->switches_power)
 		result = power_run(ctl, names, &rollout->power);
-	return result == CTL_OK && rollout->waits ? once_wait(ctl, names) : result;
+	return result == CTL_OK && rollout->waits ? once_wait(ctl, names, rollout->profile)
+						  : result;
 }
 
 /* Runs the batch that begins at index *started, and advances *started past the hosts it armed. */
@@ -118,11 +120,34 @@ static int run_batch(struct ctl *ctl, const struct select_names *batch,
 	return once_wait_follow(wait);
 }
 
+/* Never more than --batch: power_run() would queue the excess, and start it despite a failure. */
 static size_t batch_size(const struct once_rollout *rollout, size_t started, size_t count)
 {
-	if (started == 0 && rollout->canaries > 0)
-		return MIN(rollout->canaries, count);
-	return MIN(rollout->max_failures > 0 ? rollout->power.batch : count, count - started);
+	const size_t end = started < rollout->canaries ? MIN(rollout->canaries, count) : count;
+
+	return MIN(rollout->power.batch, end - started);
+}
+
+/* A host of a later batch that is already armed would be erased even if the rollout stopped. */
+static int check_unarmed(
+	struct ctl *ctl, const struct select_names *names, const struct once_rollout *rollout)
+{
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, NULL, &list);
+
+	for (size_t i = 0; result == CTL_OK && i < list->n_once; i++) {
+		const Pxe__Once *once = list->once[i];
+		if (once->state != PXE__ONCE_STATE__ONCE_ARMED)
+			continue;
+		for (size_t k = batch_size(rollout, 0, names->count); k < names->count; k++)
+			if (strcmp(names->name[k], once->host) == 0)
+				return ctl_fail(ctl, CTL_NO,
+					"%s is already armed to boot %s, and would not wait for "
+					"its batch. Nothing was changed. First run: pxectl boot "
+					"cancel %s",
+					once->host, once->profile, once->host);
+	}
+	return result;
 }
 
 /* NULL if the next batch may start. */
@@ -139,7 +164,7 @@ static const char *stop_reason(const struct once_rollout *rollout, const struct 
 static int run_in_batches(
 	struct ctl *ctl, const struct select_names *names, const struct once_rollout *rollout)
 {
-	struct once_wait *wait = once_wait_new(ctl, names);
+	struct once_wait *wait = once_wait_new(ctl, names, rollout->profile);
 	char text[SELECT_TEXT_BYTES];
 	const char *reason = NULL;
 	size_t started = 0;
@@ -166,12 +191,19 @@ static int run_in_batches(
 	return result;
 }
 
+bool once_rollout_has_batches(const struct once_rollout *rollout)
+{
+	return rollout->canaries > 0 || rollout->max_failures > 0;
+}
+
 int once_rollout_run(
 	struct ctl *ctl, const struct select_names *names, const struct once_rollout *rollout)
 {
-	const bool has_batches = rollout->canaries > 0 || rollout->max_failures > 0;
+	const bool has_batches = once_rollout_has_batches(rollout);
 	int result = has_batches ? check_reports(ctl, rollout->profile) : CTL_OK;
 
+	if (result == CTL_OK && has_batches)
+		result = check_unarmed(ctl, names, rollout);
 	if (result == CTL_OK && rollout->switches_power)
 		result = check_power(ctl, names, &rollout->power);
 	if (result != CTL_OK)

@@ -15,9 +15,10 @@ struct once_rollout {
 	uint64_t max_failures; /* no batch starts after this many failures; 0: no limit */
 	bool waits;            /* required by canaries and max_failures */
 	bool switches_power;
-	struct power_order power; /* its `batch` is also the batch size for max_failures */
+	struct power_order power; /* its `batch` also limits the size of a batch */
 };
 
+bool once_rollout_has_batches(const struct once_rollout *rollout);
 /* Blocks, and prints progress and errors. Returns the command's exit code. */
 int once_rollout_run(
 	struct ctl *ctl, const struct select_names *names, const struct once_rollout *rollout);

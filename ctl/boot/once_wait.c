@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define WAIT_PAUSE_MS   1000
 #define WAIT_REQUEST_MS 5000
@@ -28,6 +29,7 @@ struct watched {
 
 struct once_wait {
 	struct ctl *ctl;
+	const char *profile;
 	struct watched *hosts;    /* in the order of the names */
 	struct watched **by_name; /* sorted */
 	size_t count, started, over, good;
@@ -53,7 +55,7 @@ static void describe(const Pxe__Once *once, char ret_line[WAIT_LINE_BYTES])
 			once->progress);
 	} else if (once->state == PXE__ONCE_STATE__ONCE_DONE && once->installation) {
 		snprintf(ret_line, WAIT_LINE_BYTES, "%s after %.40s", state,
-			show_duration_s((once->ended_ms - once->claimed_ms) / 1000, took));
+			show_duration_s(MAX(1, (once->ended_ms - once->claimed_ms) / 1000), took));
 	} else {
 		snprintf(ret_line, WAIT_LINE_BYTES, "%s: %.255s", state, once->text);
 	}
@@ -97,7 +99,9 @@ static void follow(struct once_wait *wait, struct watched *watched, const Pxe__O
 	char line[WAIT_LINE_BYTES];
 	bool is_news;
 
-	if (watched->armed_ms != 0 && watched->armed_ms != once->armed_ms) {
+	/* A boot can also be replaced before it is first read, while machines are powered on. */
+	if (watched->armed_ms != 0 ? watched->armed_ms != once->armed_ms
+				   : strcmp(once->profile, wait->profile) != 0) {
 		abandon(wait, watched, "was replaced by another one");
 		return;
 	}
@@ -179,11 +183,13 @@ int once_wait_verdict(const struct once_wait *wait)
 		wait->started == 1 ? wait->hosts[0].host : "HOST");
 }
 
-struct once_wait *once_wait_new(struct ctl *ctl, const struct select_names *names)
+struct once_wait *once_wait_new(
+	struct ctl *ctl, const struct select_names *names, const char *profile)
 {
 	struct once_wait *wait = mem_calloc(1, sizeof *wait);
 
 	wait->ctl = ctl;
+	wait->profile = profile;
 	wait->count = names->count;
 	wait->hosts = mem_calloc(names->count, sizeof *wait->hosts);
 	wait->by_name = mem_calloc(names->count, sizeof(struct watched *));
@@ -272,9 +278,9 @@ void once_wait_print(const struct once_wait *wait)
 	fflush(wait->ctl->out);
 }
 
-int once_wait(struct ctl *ctl, const struct select_names *names)
+int once_wait(struct ctl *ctl, const struct select_names *names, const char *profile)
 {
-	struct once_wait *wait = once_wait_new(ctl, names);
+	struct once_wait *wait = once_wait_new(ctl, names, profile);
 	int result;
 
 	once_wait_start(wait, names->count);

@@ -7,11 +7,12 @@
 /* Prints progress on `err` and each result on `out`. Outlasts the loss of a node or of the quorum.
  * Returns CTL_OK only if every boot ended well; CTL_NO if one failed, was cancelled or replaced, or
  * had not ended within --timeout. */
-int once_wait(struct ctl *ctl, const struct select_names *names);
+int once_wait(struct ctl *ctl, const struct select_names *names, const char *profile);
 
-/* The steps of once_wait(), for hosts that are armed in batches. `names` is borrowed. */
+/* The steps of once_wait(), for hosts that are armed in batches. Arguments are borrowed. */
 struct once_wait;
-struct once_wait *once_wait_new(struct ctl *ctl, const struct select_names *names);
+struct once_wait *once_wait_new(
+	struct ctl *ctl, const struct select_names *names, const char *profile);
 void once_wait_free(struct once_wait *wait);
 /* The next `count` hosts have been armed. Earlier boots of the remaining hosts are ignored. */
 void once_wait_start(struct once_wait *wait, size_t count);

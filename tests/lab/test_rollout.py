@@ -130,6 +130,29 @@ def test_a_tolerated_failure_still_fails_the_command(rack, options):
     assert [name for name, result in rack.results(1).items() if result == "installed"] == NAMES[1:]
 
 
+def test_canaries_start_in_batches_too(rack):
+    rack.start("--power-cycle", "--canary", 3, "--batch", 1)
+    rack.install("r1", "failed")
+    assert rack.results(1)["r2"] == "not started"
+    assert (rack.armed(), rack.restarted()) == ([], ["r1"])
+
+
+def test_a_boot_replaced_during_power_on_is_not_a_success(rack):
+    rack.start("--power-cycle", "--batch", 1, hosts=("r1", "r2"))
+    wait_for("the first reset", lambda: "ComputerSystem.Reset" in (rack.bmcs["r1"].dir / "log").read_text())
+    rack.node.pxectl("boot", "once", "r1", "tiny")
+    wait_for("pxectl to see r1 start", lambda: rack.clients["r1"].udhcpc(*IPXE) and "r1  booting" in rack.progress.read_text())
+    rack.install("r2")
+    assert rack.results(1) == {"r1": "was replaced by another one", "r2": "installed"}
+
+
+def test_an_armed_host_in_a_later_batch_is_refused(rack):
+    rack.node.pxectl("boot", "once", "r3", "install")
+    done = rack.node.pxectl("boot", "once", "@rack", "install", "--wait", "--canary", 1, check=False)
+    assert done.returncode == 1 and "boot cancel r3" in done.stderr, done
+    assert rack.armed() == ["r3"]
+
+
 def test_a_silent_canary_starts_no_other_host(rack):
     rack.start("--canary", 1, "--timeout", "3s")
     assert rack.results(1)["r2"] == "not started"
