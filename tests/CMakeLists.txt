@@ -20,7 +20,8 @@ if(PXE_TESTS)
       add_executable(${name} ${source})
       target_link_libraries(${name} PRIVATE pxe_flags ${shared} ${ARGN} PkgConfig::CMOCKA)
       add_test(NAME ${test} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
-      set_tests_properties(${test} PROPERTIES TIMEOUT 600 LABELS unit
+      # The limit only ends a test that hangs. Beside the lab, a test may get a tenth of a processor.
+      set_tests_properties(${test} PROPERTIES TIMEOUT 2400 LABELS unit
         ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp;PXE_TESTS=${CMAKE_CURRENT_SOURCE_DIR}")
       if("${test}" MATCHES "${threaded}")
         set_tests_properties(${test} PROPERTIES LABELS "unit;threads")

@@ -7,7 +7,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define DESK_TICK_MS 500
+#define DESK_TICK_MS 250
 
 struct api_desk {
 	uv_loop_t *loop;
@@ -53,6 +53,17 @@ static bool has_room(struct api_desk *desk, size_t held, size_t bytes)
 	       atomic_load(&desk->bytes) + bytes <= API_REPLIES_MAX;
 }
 
+/* A leader election takes less than a second, and must not fail a request. */
+static bool should_await_quorum(
+	const struct api_desk *desk, const struct api_ask *ask, const void *data, size_t bytes)
+{
+	struct api_part part;
+
+	return ask->replies.bytes == 0 && uv_now(desk->loop) < ask->since_ms + API_ELECTION_MS &&
+	       api_part_read(data, bytes, &part) &&
+	       part.status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM;
+}
+
 static bool on_reply(void *ctx, uint64_t number, const void *data, size_t bytes)
 {
 	struct api_desk *desk = ctx;
@@ -62,6 +73,9 @@ static bool on_reply(void *ctx, uint64_t number, const void *data, size_t bytes)
 
 	if (ask == NULL)
 		return false;
+	ask->awaits_quorum = should_await_quorum(desk, ask, data, bytes);
+	if (ask->awaits_quorum)
+		return true;
 	held = ask->replies.bytes;
 	if (!has_room(desk, held, bytes) || !api_part_read(data, bytes, &part) ||
 		!api_replies_add(&ask->replies, data, bytes)) {
@@ -86,11 +100,9 @@ static struct api_ask *take(struct api_desk *desk)
 	return ask;
 }
 
-/* The question may be answered, and gone, when this returns. Whoever asked long ago may have left, or
- * sent it again. */
-static void put_to_node(struct api_desk *desk, struct api_ask *ask)
+/* The request may be answered, and freed, when this returns. */
+static void submit(struct api_desk *desk, struct api_ask *ask)
 {
-	uint64_t now_ms = uv_now(desk->loop);
 	const struct admin_web request = {.number = ++desk->number,
 		.key = ask->key,
 		.address = ask->address,
@@ -99,6 +111,15 @@ static void put_to_node(struct api_desk *desk, struct api_ask *ask)
 		.known_id = ask->has_known_id ? ask->known_id : NULL};
 
 	ask->number = request.number;
+	ask->awaits_quorum = false;
+	admin_ask_web(desk->admin, &request);
+}
+
+/* The client of an old request may have left, or sent it again. */
+static void put_to_node(struct api_desk *desk, struct api_ask *ask)
+{
+	uint64_t now_ms = uv_now(desk->loop);
+
 	ask->next = desk->open;
 	desk->open = ask;
 	if (now_ms > ask->since_ms + API_QUEUE_MS) {
@@ -106,7 +127,22 @@ static void put_to_node(struct api_desk *desk, struct api_ask *ask)
 		return;
 	}
 	ask->since_ms = now_ms;
-	admin_ask_web(desk->admin, &request);
+	submit(desk, ask);
+}
+
+/* Each submission may change the list, and gives its request a higher number. */
+static void resubmit(struct api_desk *desk)
+{
+	uint64_t newest = desk->number;
+
+	for (struct api_ask *ask = desk->open; ask != NULL;) {
+		if (ask->awaits_quorum && ask->number <= newest) {
+			submit(desk, ask);
+			ask = desk->open;
+		} else {
+			ask = ask->next;
+		}
+	}
 }
 
 static void on_again(uv_timer_t *timer);
@@ -161,6 +197,7 @@ static void on_tick(uv_timer_t *timer)
 			finish(desk, at, API_END_LATE);
 		else
 			at = &(*at)->next;
+	resubmit(desk);
 }
 
 struct api_desk *api_desk_open(uv_loop_t *loop, struct admin *admin)

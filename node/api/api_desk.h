@@ -23,6 +23,7 @@
 #define API_ASK_MS      15000 /* a change takes 8 s at most */
 #define API_POWER_MS    75000 /* management controllers may be slow */
 #define API_QUEUE_MS    5000  /* a question that waited longer is not put to the node any more */
+#define API_ELECTION_MS 3000  /* a request that finds no quorum is repeated for so long */
 #define API_SMALL_BYTES ((size_t)64 << 10) /* answers that always have room, as those to changes */
 #define API_REPLIES_MAX ((size_t)96 << 20) /* bytes of all replies that are held */
 
@@ -51,6 +52,7 @@ struct api_ask {
 
 	struct api_desk *desk;     /* the rest is the desk's */
 	uint64_t number, since_ms; /* since it waits, then since it was put to the node */
+	bool awaits_quorum;
 	struct api_ask *next;
 };
 
