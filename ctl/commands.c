@@ -30,7 +30,7 @@ static const struct command own_commands[] = {
 
 /* One array for each file that implements commands. */
 #define GROUPS                                                                                     \
-	add_os_commands, audit_commands, authority_commands, backup_commands,                      \
+	add_os_commands, agent_commands, audit_commands, authority_commands, backup_commands,      \
 		backup_list_commands, boot_commands, cluster_commands, cluster_set_commands,       \
 		context_commands, dns_commands, doctor_commands, drain_commands, group_commands,   \
 		health_commands, host_commands, host_set_commands, image_add_commands,             \
@@ -74,7 +74,7 @@ static const struct {
 	{"export", ""},
 	{"import", "dnsmasq, dhcpd, kea"},
 	{"image", "push, add, list, show, tag, diff, pull, verify, gc, add-loaders, "
-		  "remove"},
+		  "add-agent, remove"},
 	{"machine", "list, show, remove"},
 	{"boot", "once, cancel, show, history, log, explain"},
 	{"backup", "create, list, inspect, restore"},

@@ -15,6 +15,8 @@ install(DIRECTORY systems DESTINATION share/pxecluster)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/share/pxecluster)
 file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/systems ${PROJECT_BINARY_DIR}/share/pxecluster/systems SYMBOLIC)
 
+add_subdirectory(agent)
+
 # Made of pxectl's table of commands.
 add_executable(pages pages/pages.c)
 target_link_libraries(pages PRIVATE pxe_flags pxe_ctl)

@@ -1,6 +1,6 @@
 # The base library and the formats: wire codecs, messages, YAML, credentials. No policy.
 pxe_library(pxe_base DIRS base LIBS PkgConfig::PROTOBUF_C PkgConfig::GNUTLS)
-pxe_library(pxe_wire DIRS wire LIBS pxe_base)
+pxe_library(pxe_wire DIRS wire LIBS pxe_base PkgConfig::XXHASH)
 
 # Messages: generated from proto/msg/*.proto by protoc-c into the build tree, included as "proto/msg/NAME.pb-c.h".
 find_program(PROTOC_C protoc-c REQUIRED)

@@ -5,19 +5,13 @@
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
+#include "ctl/boot/machine_hardware.h"
+#include "ctl/boot/machine_word.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <string.h>
-
-static const Pxe__Host *host_of(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac)
-{
-	for (size_t i = 0; i < hosts->n_hosts; i++)
-		if (objects_has_mac(hosts->hosts[i], mac))
-			return hosts->hosts[i];
-	return NULL;
-}
 
 static const char *arch_of(const Pxe__Machine *machine, char text[SHOW_BYTES])
 {
@@ -60,7 +54,7 @@ static size_t select_unknown(const Pxe__ObjectList *machines, const Pxe__ObjectL
 	size_t count = 0;
 
 	for (size_t i = 0; i < machines->n_machines; i++) {
-		if (host_of(hosts, &machines->machines[i]->mac) == NULL) {
+		if (machine_word_host(hosts, &machines->machines[i]->mac) == NULL) {
 			Pxe__Machine *machine = machines->machines[count];
 			machines->machines[count++] = machines->machines[i];
 			machines->machines[i] = machine;
@@ -86,7 +80,8 @@ static int print_machines(
 	table = table_new(machine_columns, ARRAY_COUNT(machine_columns));
 	for (size_t i = 0; i < machines->n_machines; i++) {
 		machine_row(table, machines->machines[i],
-			host_of(hosts, &machines->machines[i]->mac), client_list_now_ms(machines));
+			machine_word_host(hosts, &machines->machines[i]->mac),
+			client_list_now_ms(machines));
 	}
 	result = show_table(ctl, table);
 	if (machines->n_machines == 0)
@@ -107,6 +102,8 @@ static int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
 	Pxe__ObjectList shown = *machines;
 	if (command_flag(in, "unknown"))
 		shown.n_machines = select_unknown(machines, hosts);
+	if (command_flag(in, "hardware") && (ctl->format == CTL_TABLE || ctl->format == CTL_WIDE))
+		return machine_hardware_list(ctl, &shown, hosts);
 	return print_machines(ctl, &shown, hosts);
 }
 
@@ -129,6 +126,8 @@ static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uin
 		show_pair(ctl, "profile", machine->profile);
 		show_pair(ctl, "from", machine->node);
 	}
+	if (machine->hardware != NULL)
+		machine_hardware_show(ctl, machine->hardware, now_ms);
 }
 
 static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
@@ -184,7 +183,7 @@ static bool take_next(void *ctx, const Pxe__AdminReply *reply)
 	struct adoption *adoption = ctx;
 
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_EVENT || !asks(reply->event) ||
-		host_of(adoption->hosts, &reply->event->mac) != NULL)
+		machine_word_host(adoption->hosts, &reply->event->mac) != NULL)
 		return true;
 	text_hwaddr_format(reply->event->mac.data, reply->event->mac.len, adoption->mac);
 	return false;
@@ -222,7 +221,9 @@ static int declare(
 	host.given_count = 0;
 	for (size_t i = 0; i < in->given_count; i++)
 		if (strcmp(in->given[i].option, "next") != 0 &&
-			strcmp(in->given[i].option, "mac") != 0)
+			strcmp(in->given[i].option, "mac") != 0 &&
+			strcmp(in->given[i].option, "serial") != 0 &&
+			strcmp(in->given[i].option, "port") != 0)
 			host.given[host.given_count++] = in->given[i];
 	host.given[host.given_count].option = "mac";
 	host.given[host.given_count++].value = mac;
@@ -232,21 +233,29 @@ static int declare(
 static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 {
 	struct adoption adoption = {0};
-	const char *mac = command_text(in, "mac");
+	const char *mac = command_text(in, "mac"), *serial = command_text(in, "serial"),
+		   *port = command_text(in, "port");
+	const Pxe__Machine *machine = NULL;
 	const Pxe__ObjectList *hosts;
 	int result = edit_check_name(ctl, "host", in->args[0]);
 
-	if (result == CTL_OK && (mac != NULL) == command_flag(in, "next")) {
+	if (result == CTL_OK &&
+		(mac != NULL) + (serial != NULL) + (port != NULL) + command_flag(in, "next") != 1) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"write either --next, for the next unknown machine that sends a request, "
-			"or --mac MAC; to list the candidates: pxectl machine list --unknown");
+			"or --mac MAC, --serial TEXT or --port SWITCH:PORT; "
+			"to list the candidates: pxectl machine list --unknown");
 	}
 	if (result == CTL_OK)
 		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
+	if (result == CTL_OK && (serial != NULL || port != NULL))
+		result = machine_hardware_find(ctl, serial, port, &machine);
 	if (result != CTL_OK)
 		return result;
 	adoption.hosts = hosts;
-	if (mac == NULL)
+	if (machine != NULL)
+		text_hwaddr_format(machine->mac.data, machine->mac.len, adoption.mac);
+	else if (mac == NULL)
 		result = wait_for_next(ctl, &adoption);
 	else
 		snprintf(adoption.mac, sizeof adoption.mac, "%s", mac);
@@ -257,12 +266,15 @@ static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 
 static const struct command_option machine_list_options[] = {
 	{"unknown", NULL, false, "only machines that are not declared as hosts"},
+	{"hardware", NULL, false, "show their inventories instead of their boots"},
 };
 
 static const struct command_option adopt_options[] = {
 	{"next", NULL, false,
 		"the next unknown machine that sends a DHCP request; --timeout limits the wait"},
 	{"mac", "MAC", false, "the machine with this MAC address"},
+	{"serial", "TEXT", false, "the inspected machine with this serial number"},
+	{"port", "SWITCH:PORT", false, "the inspected machine at this switch port"},
 	{"ip", "IP,IP", true,
 		"reserved address; auto: the machine's current address, or a free one"},
 	{"profile", "NAME", false, "profile that the host boots"},

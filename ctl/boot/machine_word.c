@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "proto/value/edit_message.h"
 
+#include "ctl/object/objects.h"
 #include "proto/base/text.h"
 #include "proto/rule/rule.h"
 
@@ -85,4 +86,12 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 		}
 	}
 	return result;
+}
+
+const Pxe__Host *machine_word_host(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac)
+{
+	for (size_t i = 0; i < hosts->n_hosts; i++)
+		if (objects_has_mac(hosts->hosts[i], mac))
+			return hosts->hosts[i];
+	return NULL;
 }

@@ -15,5 +15,7 @@ int machine_word_check(struct ctl *ctl, const char *word);
 /* The hardware address; of a host with several the first, as a note tells. CTL_OK, or the exit
  * code, told. */
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes);
+/* NULL: no host of the list has this MAC address. */
+const Pxe__Host *machine_word_host(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac);
 
 #endif

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 int directory_make(const struct ctl *ctl, const char *path, mode_t parent_mode, mode_t mode)
 {
@@ -31,4 +32,17 @@ bool directory_is_empty_or_missing(const char *path)
 	if (directory != NULL)
 		closedir(directory);
 	return empty;
+}
+
+void directory_find_shipped(const char *below_prefix, char ret_path[PATH_MAX])
+{
+	char program[PATH_MAX - 64] = "";
+
+	if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
+		program[0] = '\0';
+	for (int i = 0; i < 2 && strrchr(program, '/') != NULL; i++)
+		*strrchr(program, '/') = '\0';
+	snprintf(ret_path, PATH_MAX, "%s/%.62s", program, below_prefix);
+	if (access(ret_path, F_OK) != 0)
+		snprintf(ret_path, PATH_MAX, "/usr/%s", below_prefix);
 }

@@ -72,7 +72,7 @@ static bool matches(const struct matching *matching, const Pxe__Host *host,
 			strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
 		subnet = machine->subnet[0] != '\0' ? machine->subnet : subnet;
 	}
-	return match_holds(matching->match, subnet, &who, host != NULL);
+	return match_holds(matching->match, subnet, &who, machine, host != NULL);
 }
 
 bool matching_has_host(struct matching *matching, const Pxe__Host *host)

@@ -316,6 +316,7 @@ static const struct command_option image_add_options[] = {
 	{"only", "PATTERN", true, "only files that match, such as \"*.efi\""},
 	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
 	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
+	{"disk", NULL, false, "a raw or qcow2 disk image, for pxectl profile add --disk-image"},
 };
 
 const struct command image_add_commands[] = {

@@ -149,7 +149,8 @@ struct gc {
 static bool is_pinned(const struct gc *gc, const Pxe__ImageVersion *version)
 {
 	for (size_t i = 0; i < gc->profiles->n_profiles; i++)
-		if (refers_to(gc->profiles->profiles[i]->image, version, false))
+		if (refers_to(gc->profiles->profiles[i]->image, version, false) ||
+			refers_to(gc->profiles->profiles[i]->disk_image, version, false))
 			return true;
 	for (size_t i = 0; i < gc->once->n_once; i++) {
 		const Pxe__Once *boot = gc->once->once[i];

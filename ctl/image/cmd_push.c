@@ -1,5 +1,6 @@
 /* image push. */
 #include "ctl/image/cmd_push.h"
+#include "ctl/image/disk_image.h"
 #include "ctl/image/image_system.h"
 #include "ctl/image/root_image.h"
 #include "ctl/object/edit.h"
@@ -11,6 +12,11 @@ int cmd_push_check(const struct ctl *ctl, const struct invocation *in)
 			"--keep-iso stores the ISO with its unpacked files, --as-file stores it "
 			"alone: use one of them");
 	}
+	if (command_flag(in, "disk") &&
+		(in->arg_count > 2 || command_flag(in, "keep-iso") || command_flag(in, "as-file") ||
+			command_text(in, "only") != NULL))
+		return ctl_fail(ctl, CTL_USAGE,
+			"--disk takes exactly one file, and no --only, --as-file or --keep-iso");
 	return edit_check_name(ctl, "image", in->args[0]);
 }
 
@@ -49,6 +55,8 @@ int cmd_push_paths(
 	struct image_set set = {0};
 	int result = CTL_OK;
 
+	if (command_flag(in, "disk"))
+		return disk_image_push(ctl, in->args[0], paths[0]);
 	if (command_flag(in, "as-file"))
 		unpack = IMAGE_UNPACK_NEVER;
 	while ((pattern = command_next(in, "only", &iterator)) != NULL)
@@ -73,10 +81,10 @@ static int push_root(struct ctl *ctl, const struct invocation *in)
 		return ctl_fail(ctl, CTL_USAGE,
 			"--root pushes the whole tree: remove --only and --as-file");
 	}
-	if (in->arg_count > 2 || command_flag(in, "keep-iso")) {
+	if (in->arg_count > 2 || command_flag(in, "keep-iso") || command_flag(in, "disk")) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"--root requires exactly one directory, tar archive or squashfs file, and "
-			"cannot be used with --keep-iso");
+			"cannot be used with --keep-iso or --disk");
 	}
 	result = root_image_make(ctl, in->args[1], &wanted, &image);
 	if (result == CTL_OK)
@@ -103,6 +111,7 @@ static const struct command_option push_options[] = {
 	{"only", "PATTERN", true, "only files that match, such as \"*.efi\""},
 	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
 	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
+	{"disk", NULL, false, "a raw or qcow2 disk image, for pxectl profile add --disk-image"},
 	{"root", NULL, false, "a root file system for diskless machines, packed into one file"},
 	{"kernel", "PATH", false,
 		"with --root: use this kernel from the file system, not the newest"},

@@ -122,13 +122,11 @@ void unpack_stream_free(struct unpack_stream *stream)
 	free(stream);
 }
 
-static la_ssize_t on_tar_read(struct archive *archive, void *ctx, const void **ret_block)
+ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block)
 {
-	struct unpack_stream *stream = ctx;
-	size_t bytes = 0, data_bytes;
+	size_t bytes = 0;
 	int64_t offset;
 
-	(void)archive;
 	while (!stream->has_ended && bytes == 0) {
 		int status = archive_read_data_block(stream->filters, ret_block, &bytes, &offset);
 		stream->has_ended = status != ARCHIVE_OK;
@@ -137,7 +135,18 @@ static la_ssize_t on_tar_read(struct archive *archive, void *ctx, const void **r
 	}
 	if (stream->has_ended)
 		return stream->state.error != NULL ? -1 : 0;
-	data_bytes = bytes;
+	return (ssize_t)bytes;
+}
+
+static la_ssize_t on_tar_read(struct archive *archive, void *ctx, const void **ret_block)
+{
+	struct unpack_stream *stream = ctx;
+	ssize_t result = unpack_stream_read(stream, ret_block);
+	size_t bytes = (size_t)result, data_bytes = bytes;
+
+	(void)archive;
+	if (result <= 0)
+		return result;
 	while (data_bytes > 0 && ((const uint8_t *)*ret_block)[data_bytes - 1] == 0)
 		data_bytes--;
 	if (data_bytes > 0)

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct unpack_stream_state {
 	uint64_t file_offset; /* bytes read from the file */
@@ -18,6 +19,8 @@ struct unpack_stream;
 /* Reads `fd` from its beginning, and does not close it. */
 struct unpack_stream *unpack_stream_new(int fd);
 void unpack_stream_free(struct unpack_stream *stream);
+/* The next decompressed block of a file that is not read as an archive. 0: the end; -1: see the state. */
+ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block);
 /* Open `archive`, a new reader of libarchive, on the tar archive in the stream. False: it is none, or
  * cannot be read. The stream must outlive the reader. */
 bool unpack_stream_open_tar(struct unpack_stream *stream, struct archive *archive);

@@ -1,91 +1,39 @@
 #include "ctl/image/wim_file.h"
 
 #include "proto/base/array.h"
-#include "proto/base/file.h"
+#include "proto/host/process.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <spawn.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#define WIM_TOOL         "wimlib-imagex"
-#define WIM_SYSTEM       "/Windows/System32"
-#define WIM_OUTPUT_BYTES ((size_t)64 << 20)
-#define WORDS(...)       ((const char *const[]){WIM_TOOL, __VA_ARGS__, NULL})
+#define WIM_TOOL   "wimlib-imagex"
+#define WIM_SYSTEM "/Windows/System32"
+#define WORDS(...) ((const char *const[]){WIM_TOOL, __VA_ARGS__, NULL})
 
 /* ---- running the program */
-
-/* Returns an errno. The program's own messages go to standard error. */
-static int start(const char *const *words, int output_fd, pid_t *ret_pid)
-{
-	static const char *const environment[] = {"WIMLIB_IMAGEX_IGNORE_CASE=1", NULL};
-	posix_spawn_file_actions_t actions;
-	int error;
-
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	posix_spawn_file_actions_adddup2(&actions, output_fd, STDOUT_FILENO);
-	error = posix_spawnp(ret_pid, words[0], &actions, NULL, (char *const *)(uintptr_t)words,
-		(char *const *)(uintptr_t)environment);
-	posix_spawn_file_actions_destroy(&actions);
-	return error;
-}
-
-/* Closes `fd`. */
-static bool collect(pid_t pid, int fd, char **ret_output, size_t *ret_bytes)
-{
-	FILE *stream = fdopen(fd, "r");
-	bool is_read = stream != NULL &&
-		       file_read_stream(stream, WIM_OUTPUT_BYTES, ret_output, ret_bytes) == 0;
-	int status = -1;
-
-	if (stream != NULL)
-		fclose(stream);
-	else
-		close(fd);
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-	}
-	return is_read && WIFEXITED(status) && WEXITSTATUS(status) == 0;
-}
 
 /* `file` names the subject in an error. On success, *ret_output is heap memory. */
 static int run(const struct ctl *ctl, const char *file, const char *const *words, char **ret_output,
 	size_t *ret_bytes)
 {
-	char *output = NULL;
-	int fds[2], error;
-	pid_t pid;
+	int code = process_run(
+		words, PROCESS_WORDS("WIMLIB_IMAGEX_IGNORE_CASE=1"), ret_output, ret_bytes);
 
-	if (pipe2(fds, O_CLOEXEC) != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "cannot create a pipe: %s", strerror(errno));
-	error = start(words, fds[1], &pid);
-	close(fds[1]);
-	if (error != 0) {
-		close(fds[0]);
+	if (code < 0 && code != -EFBIG) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"cannot start " WIM_TOOL ", which reads Windows media: %s. Install the "
 			"package wimtools",
-			strerror(error));
+			strerror(-code));
 	}
-	if (!collect(pid, fds[0], &output, ret_bytes)) {
-		free(output);
-		return ctl_fail(
-			ctl, CTL_REFUSED, WIM_TOOL " %s failed on %s", words[1], basename(file));
-	}
-	*ret_output = output;
-	return CTL_OK;
+	return code == 0 ? CTL_OK
+			 : ctl_fail(ctl, CTL_REFUSED, WIM_TOOL " %s failed on %s", words[1],
+				   basename(file));
 }
 
 static int run_quietly(const struct ctl *ctl, const char *file, const char *const *words)
 {
-	char *output = NULL;
-	size_t bytes;
-	int result = run(ctl, file, words, &output, &bytes);
-
-	free(output);
-	return result;
+	return run(ctl, file, words, NULL, NULL);
 }
 
 int wim_file_check_tool(const struct ctl *ctl)

@@ -101,6 +101,9 @@ static void need_of_profile(struct site_view *view, const struct site_object *ob
 
 	need(view, site_key_node(object, "image"), KIND(IMAGE),
 		yaml_tree_copy(view->site->tree, profile->image, strcspn(profile->image, "@")));
+	need(view, site_key_node(object, "disk_image"), KIND(IMAGE),
+		yaml_tree_copy(
+			view->site->tree, profile->disk_image, strcspn(profile->disk_image, "@")));
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const struct yaml_node *node = yaml_tree_get(item, "profile");
 		need_usual_profile(

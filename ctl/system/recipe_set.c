@@ -1,5 +1,6 @@
 #include "ctl/system/recipe_set.h"
 
+#include "ctl/cli/directory.h"
 #include "proto/base/array.h"
 #include "proto/yaml/yaml_make.h"
 
@@ -106,19 +107,6 @@ void recipe_set_read(const struct recipe_texts *directories, struct recipe_set *
 
 /* ---- the usual directories */
 
-static void find_shipped(char ret_path[PATH_MAX])
-{
-	char program[PATH_MAX - sizeof SHIPPED_BELOW_PREFIX - 1] = "";
-
-	if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
-		program[0] = '\0';
-	for (int i = 0; i < 2 && strrchr(program, '/') != NULL; i++)
-		*strrchr(program, '/') = '\0';
-	snprintf(ret_path, PATH_MAX, "%s/" SHIPPED_BELOW_PREFIX, program);
-	if (access(ret_path, F_OK) != 0)
-		snprintf(ret_path, PATH_MAX, "/usr/" SHIPPED_BELOW_PREFIX);
-}
-
 /* The recipe in `folder`, an absolute path, is the only one. The common/ beside it comes first. */
 static int load_one(const struct ctl *ctl, const char *folder, struct recipe_texts *directories,
 	struct recipe_set *set)
@@ -158,7 +146,7 @@ int recipe_set_load(const struct ctl *ctl, const char *own, struct recipe_set *r
 		return ctl_fail(
 			ctl, CTL_USAGE, "--recipe: cannot read %s: %s", own, strerror(errno));
 	snprintf(site, sizeof site, "%s/systems", ctl->directory);
-	find_shipped(shipped);
+	directory_find_shipped(SHIPPED_BELOW_PREFIX, shipped);
 	snprintf(file, sizeof file, "%s/recipe.yaml", folder);
 	if (own != NULL && access(file, F_OK) == 0)
 		return load_one(ctl, folder, &directories, ret_set);

@@ -59,6 +59,8 @@ struct boot_source {
 		void *ctx, bool (*visit)(void *visit_ctx, const void *profile), void *visit_ctx);
 	/* Optional: the next boot of a host, once; NULL: none. */
 	const Pxe__Once *(*once)(void *ctx, const char *host);
+	/* Takes `ctx`. A source without these records returns NULL; see boot_client.machine. */
+	const Pxe__Machine *(*machine)(void *ctx, const uint8_t *mac, size_t mac_bytes);
 	/* Optional: where a service address is; NULL: it is none. */
 	const Pxe__Place *(*place)(void *ctx, const uint8_t *ip, size_t ip_bytes);
 	/* Optional (NULL: files are taken to be there): lets a decision say that the image lacks
@@ -106,8 +108,9 @@ struct boot_client {
 	/* The levels of the machine, if somebody knows them better than the source can, which has
 	 * only what stands here; borrowed. */
 	const struct model_levels *levels;
-	char boot[24];   /* number of this boot, as Once.boot; "": not known */
-	uint64_t now_ms; /* cluster time, for one-shot boots */
+	const Pxe__Machine *machine; /* its record, if the source lacks it; borrowed; may be NULL */
+	char boot[24];               /* number of this boot, as Once.boot; "": not known */
+	uint64_t now_ms;             /* cluster time, for one-shot boots */
 	/* Of its boot with secrets. "": it has none, or the result is not for the machine itself. */
 	char ticket[BOOT_TICKET_BYTES];
 	const char *ticket_refusal; /* why it gets no ticket; NULL: it was not refused */

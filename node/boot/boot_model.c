@@ -88,6 +88,11 @@ static const Pxe__Once *model_source_once(void *ctx, const char *host)
 	return model_once(ctx, host);
 }
 
+static const Pxe__Machine *model_source_machine(void *ctx, const uint8_t *mac, size_t mac_bytes)
+{
+	return model_machine_seen(ctx, mac, mac_bytes);
+}
+
 static void model_source_each_profile(
 	void *ctx, bool (*visit)(void *visit_ctx, const void *profile), void *visit_ctx)
 {
@@ -114,8 +119,8 @@ void boot_levels_of_model(const struct model *model, const struct boot_client *c
 		(ProtobufCBinaryData){strlen(copy.vendor_class), (uint8_t *)copy.vendor_class};
 	who.user_class = &user_class;
 	who.n_user_class = user_class.len > 0;
-	model_levels_of(
-		model, ip != 0 ? model_subnet_of(model, ip) : NULL, &who, client->ip, ret_levels);
+	model_levels_of_machine(model, ip != 0 ? model_subnet_of(model, ip) : NULL, &who,
+		client->machine, client->ip, ret_levels);
 }
 
 static void model_source_levels(
@@ -142,6 +147,7 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 		.version = model_source_version,
 		.pinned = model_source_pinned,
 		.once = model_source_once,
+		.machine = model_source_machine,
 		.place = model_source_place,
 		.each_profile = model_source_each_profile,
 		.levels = model_source_levels,

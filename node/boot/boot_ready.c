@@ -54,7 +54,7 @@ static bool search_group(void *search, const void *object)
 static const char *guess(void *ctx, const char *name)
 {
 	static const char *const from_machine[] = {
-		"mac", "mac_dash", "ip", "ip4", "ip6", "uuid", "phone_home"};
+		"mac", "mac_dash", "ip", "ip4", "ip6", "uuid", "phone_home", "once"};
 	const struct ready *ready = ctx;
 	const Pxe__Host *host = ready->work.choice.host;
 	struct search search = {template_name_variable(name), false};
@@ -66,6 +66,9 @@ static const char *guess(void *ctx, const char *name)
 	for (size_t i = 0; i < ARRAY_COUNT(from_machine); i++)
 		if (strcmp(name, from_machine[i]) == 0)
 			return READY_UNKNOWN;
+	/* The inventory belongs to the card that boots, which is not known yet. */
+	if (template_name_fact(name) != NULL && host->n_mac != 1)
+		return READY_UNKNOWN;
 	/* The machine may boot on an additional interface that has a service address. */
 	if (strcmp(name, "root_server") == 0 && (host->ip.len == 0 || host->n_more_ip > 0) &&
 		model_settings(ready->model)->n_service_ip > 0 &&

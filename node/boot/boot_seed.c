@@ -29,6 +29,11 @@ bool boot_seed_check(const struct boot_script_work *work, char *ret_error, size_
 {
 	const Pxe__Profile *profile = work->choice.profile;
 
+	if (boot_is_set(profile->disk_image) &&
+		!(work->choice.is_once && strcmp(work->choice.once->profile, profile->name) == 0))
+		return error_set(false, ret_error, error_bytes,
+			"profile %.63s erases a disk, so it starts only as a one-time boot: pxectl boot once HOST %.63s",
+			profile->name, profile->name);
 	if (rule_profile_uses_secrets(profile))
 		return check_secrets(work, ret_error, error_bytes);
 	for (size_t i = 0; i < profile->n_seed; i++) {

@@ -14,6 +14,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -83,6 +84,29 @@ static void fill_machine(struct boot_vars *vars, const struct boot_client *clien
 	else if (host != NULL && host->uuid.len == 16)
 		text_uuid_format(host->uuid.data, vars->uuid);
 	snprintf(vars->arch, sizeof vars->arch, "%s", boot_arch_name(client->arch, number));
+}
+
+static void fill_hardware(
+	struct boot_vars *vars, const struct boot_source *source, const struct boot_client *client)
+{
+	const Pxe__Machine *machine = client->machine;
+	const struct template_name *known;
+	char buffer[HARDWARE_TEXT_BYTES];
+
+	if (machine == NULL && source->machine != NULL && client->mac_bytes > 0)
+		machine = source->machine(source->ctx, client->mac, client->mac_bytes);
+	const Pxe__Hardware *hardware = hardware_trusted(machine, vars->choice->host != NULL);
+	for (size_t i = 0; hardware != NULL && (known = template_name_at(i)) != NULL; i++) {
+		const char *name = template_name_fact(known->name);
+		const char *value = name != NULL ? hardware_fact(hardware, name, buffer) : NULL;
+
+		if (value == NULL)
+			continue;
+		assert(vars->fact_count < ARRAY_COUNT(vars->facts));
+		struct boot_fact *fact = &vars->facts[vars->fact_count++];
+		fact->name = known->name;
+		snprintf(fact->value, sizeof fact->value, "%s", value);
+	}
 }
 
 /* ---- the network */
@@ -312,6 +336,12 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	fill_nodes(vars, source, base_urls, base_url_count);
 	fill_root_server(vars, source, client);
 	boot_image_refer(source, choice->image, vars->image, sizeof vars->image);
+	if (choice->profile != NULL && boot_is_set(choice->profile->disk_image))
+		boot_image_refer(source, choice->profile->disk_image, vars->disk_image,
+			sizeof vars->disk_image);
+	if (choice->is_once && boot_once_is_open(choice->once))
+		snprintf(vars->once, sizeof vars->once, "%" PRIu64, choice->once->armed_ms);
+	fill_hardware(vars, source, client);
 	fill_urls(vars);
 }
 
@@ -386,6 +416,8 @@ const char *boot_vars_value(
 		{"iso_url", vars->iso_url, false},
 		{"root_server", vars->root_server, false},
 		{"syslog", vars->syslog, false},
+		{"once", vars->once, false},
+		{"disk_image", vars->disk_image, false},
 	};
 
 	assert(vars != NULL && name != NULL);
@@ -397,6 +429,13 @@ const char *boot_vars_value(
 		if (ret_from != NULL)
 			snprintf(ret_from, BOOT_VARS_FROM_BYTES, "built in");
 		return boot_is_set(table[i].value) || table[i].may_be_empty ? table[i].value : NULL;
+	}
+	for (size_t i = 0; i < vars->fact_count; i++) {
+		if (strcmp(vars->facts[i].name, name) != 0)
+			continue;
+		if (ret_from != NULL)
+			snprintf(ret_from, BOOT_VARS_FROM_BYTES, "inventory");
+		return vars->facts[i].value;
 	}
 	return NULL;
 }
@@ -423,6 +462,10 @@ static void advise(const struct boot_vars *vars, const char *what,
 	if (strncmp(reason, "{{secret.", 9) == 0) {
 		snprintf(ret_error, error_bytes, "%s, line %u: %s: pxectl secret set %.*s", what,
 			place->line, reason, (int)strcspn(reason + 9, "}"), reason + 9);
+	} else if (strncmp(reason, "{{hw.", 5) == 0 && vars->fact_count == 0) {
+		snprintf(ret_error, error_bytes, "%s, line %u: %s: pxectl boot once %s inspect",
+			what, place->line, reason,
+			vars->choice->host != NULL ? vars->name : "HOST");
 	} else if (name == NULL) {
 		snprintf(ret_error, error_bytes, "%s, line %u: %s", what, place->line, reason);
 	} else if (vars->choice->host != NULL) {

@@ -11,6 +11,7 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_url.h"
 #include "proto/base/text.h"
+#include "proto/rule/hardware.h"
 #include "proto/template/template.h"
 #include "store/model/levels.h"
 
@@ -42,6 +43,13 @@ struct boot_vars {
 	char phone_home[BOOT_VARS_URL_MAX + 64 + BOOT_TICKET_BYTES];
 	char ticket[BOOT_TICKET_BYTES];
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
+	char disk_image[BOOT_REFERENCE_BYTES];
+	char once[24];
+	struct boot_fact {
+		const char *name;
+		char value[HARDWARE_TEXT_BYTES];
+	} facts[16]; /* the hw. values that are defined */
+	size_t fact_count;
 	char image_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES];
 	char iso_url[BOOT_VARS_URL_MAX + BOOT_REFERENCE_BYTES + BOOT_URL_PATH_BYTES];
 	char syslog[BOOT_VARS_URL_MAX];       /* "": the cluster takes no log lines */

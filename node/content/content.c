@@ -68,6 +68,8 @@ void content_fini(struct content *content)
 	if (content->is_secret && content->text != NULL)
 		explicit_bzero(content->text, (size_t)content->bytes);
 	free(content->text);
+	pxe__hardware_report__free_unpacked(content->claim.report, NULL);
+	content->claim.report = NULL;
 	relay_close(content->relay);
 	content_bytes_free(content->held);
 	content->relay = NULL;
@@ -263,6 +265,8 @@ static int open_named(struct content_source *source, struct content_kv *state,
 	case CONTENT_NAME_FILE: return open_file(source, state, request, path, content);
 	case CONTENT_NAME_BLOB: return open_blob(source, state, request, path, content);
 	case CONTENT_NAME_SCRIPT: return content_open_script(source, state, request, path, content);
+	case CONTENT_NAME_HARDWARE:
+		return content_open_hardware(source, state, request, path, content);
 	case CONTENT_NAME_PHONE_HOME:
 		return content_open_phone_home(source, state, request, path, content);
 	case CONTENT_NAME_TEMPLATE:

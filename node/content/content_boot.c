@@ -82,6 +82,7 @@ static void read_machine(struct content_boot *boot)
 	}
 	snprintf(client->vendor_class, sizeof client->vendor_class, "%s", machine->vendor_class);
 	snprintf(client->last_profile, sizeof client->last_profile, "%s", machine->profile);
+	client->machine = machine;
 	client->last_boot_ms = machine->boot_ms;
 	read_other_ip(boot, machine);
 }

@@ -8,7 +8,7 @@
 #define NODE_CONTENT_CONTENT_CLAIM_H
 
 #include "proto/base/ip.h"
-#include "proto/msg/records.pb-c.h"
+#include "proto/msg/command.pb-c.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -50,6 +50,7 @@ struct content_claim {
 	/* Not 0: the secrets of the boot that was armed at this time are requested (BootGive). */
 	uint64_t armed_ms;
 	Pxe__Transport by;
+	Pxe__HardwareReport *report; /* not NULL: this is to be stored, and nothing is claimed */
 	/* Filled in before done() is called. It belongs to the server, and may be NULL. */
 	struct content_outcome *outcome;
 };

@@ -176,6 +176,9 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 	struct content *content);
 /* Sets content->report, failed and interim. */
 void content_report_read(const struct content_request *request, struct content *content);
+int content_open_hardware(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content);
 int content_open_phone_home(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);

@@ -116,6 +116,14 @@ static bool parse_phone_home(const char *text, struct content_path *path)
 	       take_component(&text, path->ticket, sizeof path->ticket) && text[0] == '\0';
 }
 
+/* "@hardware/MAC" */
+static bool parse_hardware(const char *text, struct content_path *path)
+{
+	path->kind = CONTENT_NAME_HARDWARE;
+	return strncmp(text, "@hardware/", 10) == 0 &&
+	       parse_mac(text + 10, strlen(text + 10), path);
+}
+
 /* "@seed/PROFILE/MAC/TICKET", "@seed/PROFILE/MAC/TICKET/NAME" */
 static bool parse_seed(const char *text, struct content_path *path)
 {
@@ -250,7 +258,8 @@ static bool parse_initrd(const char *text, struct content_path *path)
 int content_path_parse(const char *path, struct content_path *ret_path)
 {
 	bool (*const parsers[])(const char *text, struct content_path *path) = {parse_script,
-		parse_phone_home, parse_template, parse_blob, parse_initrd, parse_seed, parse_file};
+		parse_phone_home, parse_template, parse_blob, parse_initrd, parse_seed,
+		parse_hardware, parse_file};
 	char text[CONTENT_PATH_MAX];
 	int err = content_path_normalise(path, text);
 

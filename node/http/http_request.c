@@ -4,6 +4,7 @@
 #include "node/http/http_impl.h"
 #include "node/http/http_range.h"
 #include "proto/base/text.h"
+#include "proto/rule/hardware.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -373,14 +374,16 @@ void http_request_answer(struct http_conn *conn)
 
 /* ---- from the first to the last byte */
 
-/* Reports and templates take POST; some installers fetch their answer file that way. */
-static bool takes_post(const struct http_request *request)
+/* How much of a POST's body is read; 0: the path takes none. Some installers fetch their answer file
+ * by POST. */
+static size_t post_limit(const struct http_request *request)
 {
 	const char *path = uri_of(request);
 
 	path += strspn(path, "/");
-	return strcmp(request->head.method, "POST") == 0 &&
-	       (strncasecmp(path, "phone-home/", 11) == 0 || strncasecmp(path, "t/", 2) == 0);
+	if (strncasecmp(path, "phone-home/", 11) == 0 || strncasecmp(path, "t/", 2) == 0)
+		return CONTENT_BODY_MAX;
+	return strncmp(path, "@hardware/", 10) == 0 ? HARDWARE_JSON_MAX : 0;
 }
 
 static bool send_continue(struct http_conn *conn)
@@ -401,7 +404,7 @@ bool http_request_begin(struct http_conn *conn)
 
 	request->is_get = strcmp(head->method, "GET") == 0;
 	request->is_head = strcmp(head->method, "HEAD") == 0;
-	request->is_post = takes_post(request);
+	request->is_post = strcmp(head->method, "POST") == 0 && post_limit(request) > 0;
 	request->body_left = head->body_bytes;
 	if (!has_body || !head->expects_continue || head->is_1_0)
 		return true;
@@ -420,8 +423,8 @@ void http_request_take_body(struct http_request *request, const char *data, size
 	if (!request->is_post || bytes == 0)
 		return;
 	if (request->posted == NULL)
-		request->posted = calloc(1, CONTENT_BODY_MAX + 1);
-	room = request->posted != NULL ? CONTENT_BODY_MAX - request->posted_bytes : 0;
+		request->posted = calloc(1, post_limit(request) + 1);
+	room = request->posted != NULL ? post_limit(request) - request->posted_bytes : 0;
 	bytes = bytes < room ? bytes : room;
 	if (bytes > 0)
 		memcpy(request->posted + request->posted_bytes, data, bytes);

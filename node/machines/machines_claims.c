@@ -71,6 +71,12 @@ static bool is_delivery(const struct content_claim *claim)
 	return claim->armed_ms != 0;
 }
 
+static void free_task(struct task *task)
+{
+	pxe__hardware_report__free_unpacked(task->claim.report, NULL);
+	free(task);
+}
+
 static void end_claim(struct task *task)
 {
 	struct machines_claims *claims = task->claims;
@@ -80,7 +86,7 @@ static void end_claim(struct task *task)
 	claims->count--;
 	pthread_mutex_unlock(&claims->lock);
 	task->done(task->ctx);
-	free(task);
+	free_task(task);
 }
 
 /* Arming the host again overwrites the record of a delivery, so it is also an event [P9]. Each node
@@ -187,7 +193,7 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 	struct task *task = ctx;
 
 	if (task->claims == NULL) {
-		free(task);
+		free_task(task);
 	} else if (outcome != REPLICA_APPLIED) {
 		end_claim(task);
 	} else {
@@ -219,17 +225,26 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 	return machines_results_may_be_pending(claims->results, host);
 }
 
-/* Anyone can request the script of a boot with secrets, and each denial costs a log entry. This node
- * may lack the newest lease, so a claim over the limit is left undecided, and the loader retries. */
-static bool exceeds_foreign_limit(struct machines_claims *claims, const struct content_claim *claim)
+/* Anyone can request the script of a boot with secrets, or send a hardware report, and each costs a
+ * log entry. */
+static bool is_foreign(const struct machines_claims *claims, const struct content_claim *claim)
 {
 	const struct model *model = model_of(claims);
 	const Pxe__Once *once = model_once(model, claim->host);
 	uint64_t now_ms = replica_now_ms(claims->config->replica);
 
-	if (once == NULL || !once->secrets || is_delivery(claim) ||
-		model_once_admits_ip(model, once, claim->ip, now_ms) ||
-		model_ip_is_of_host(model, model_host(model, claim->host), claim->ip, now_ms))
+	if (claim->report != NULL)
+		return !model_once_awaits_hardware(once);
+	return once != NULL && once->secrets && !is_delivery(claim) &&
+	       !model_once_admits_ip(model, once, claim->ip, now_ms) &&
+	       !model_ip_is_of_host(model, model_host(model, claim->host), claim->ip, now_ms);
+}
+
+/* This node may lack the newest lease, so a claim over the limit is left undecided, and the client
+ * retries. */
+static bool exceeds_foreign_limit(struct machines_claims *claims, const struct content_claim *claim)
+{
+	if (!is_foreign(claims, claim))
 		return false;
 	if (uv_now(claims->config->loop) >= claims->foreign_until_ms) {
 		claims->foreign_until_ms = uv_now(claims->config->loop) + FOREIGN_PERIOD_MS;
@@ -256,7 +271,10 @@ static void propose_claim(struct task *task)
 	claim.image = task->claim.image;
 	give.armed_ms = task->claim.armed_ms;
 	give.by = task->claim.by;
-	if (is_delivery(&task->claim)) {
+	if (task->claim.report != NULL) {
+		command.op_case = PXE__COMMAND__OP_HARDWARE_REPORT;
+		command.hardware_report = task->claim.report;
+	} else if (is_delivery(&task->claim)) {
 		command.op_case = PXE__COMMAND__OP_BOOT_GIVE;
 		command.boot_give = &give;
 	} else {
@@ -323,6 +341,8 @@ void machines_claims_add(struct machines_claims *claims, const struct content_cl
 		task = mem_calloc(1, sizeof *task);
 		task->claims = claims;
 		task->claim = *claim;
+		if (claim->report != NULL)
+			task->claim.report = msg_copy(&claim->report->base);
 		task->done = done;
 		task->ctx = done_ctx;
 		claims->count++;
@@ -376,7 +396,7 @@ void machines_claims_close(struct machines_claims *claims)
 		next = LIST_NEXT(task, link);
 		task->done(task->ctx);
 		if (task->is_settling)
-			free(task);
+			free_task(task);
 		else
 			task->claims = NULL;
 	}

@@ -92,6 +92,8 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 			"the machine restarted %u times without reporting a result", once->tries);
 		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	}
+	if (once->inspection && !event->failed)
+		return PXE__BOOT_END_KIND__BOOT_END_NONE;
 	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
 		snprintf(ret_text, text_bytes, "the system requested an address");
 		return PXE__BOOT_END_KIND__BOOT_END_OK;

@@ -50,6 +50,22 @@ function machineColumns(rows) {
 	return columns.filter(Boolean);
 }
 
+/** @param {Values} hardware */
+function drawHardware(hardware) {
+	/** @param {...unknown} parts */
+	const list = (...parts) => parts.filter(Boolean).join(", ");
+	return [h("h3", {}, "Hardware"), pairs([
+		["inspected", list(ago(nowMs() - hardware.reported_ms), !hardware.requested && "not in a one-time boot, so it does not apply to a declared host")],
+		["model", list(hardware.vendor, hardware.model)], ["serial number", hardware.serial],
+		["processors", `${hardware.cpu_sockets} × ${hardware.cpu}, ${count(hardware.cpu_threads, "thread")}`],
+		["memory", `${(hardware.memory_bytes / 2 ** 30).toFixed(1)} GiB`], ["firmware mode", hardware.firmware], ["BMC", hardware.bmc_ip],
+		...hardware.disks.map((/** @type {Values} */ disk, /** @type {number} */ i) =>
+			[`disk ${i + 1}`, list(disk.name, `${size(disk.bytes)} ${disk.type}`, disk.model, disk.serial && `serial ${disk.serial}`, disk.path)]),
+		...hardware.nics.map((/** @type {Values} */ nic, /** @type {number} */ i) =>
+			[`network card ${i + 1}`, list(nic.mac, nic.link ? "link up" : "link down", nic.speed_mbps && `${nic.speed_mbps} Mbit/s`,
+				nic.switch_port && `port ${nic.switch_name}:${nic.switch_port}`)])])];
+}
+
 function drawGroupFilter() {
 	const groups = memo("groups", [seen.hosts, seen.group], () =>
 		[...new Set([seen.group, ...seen.hosts.flatMap((host) => host.groups)])].filter(Boolean).sort(collator.compare));
@@ -71,7 +87,8 @@ function drawSelection(rows) {
 function drawMachines() {
 	const found = memo("found machines", [seen.machines, seen.once, seen.find, seen.group], () => (seen.machines || []).filter((/** @type {Values} */ one) =>
 		(!seen.group || one.host?.groups.includes(seen.group)) &&
-		matches(one.name, one.mac, one.ip, one.ip6, one.profile, one.vendor, one.host?.profile, onceOfMachine(one) && onceWord(onceOfMachine(one)), ...(one.host?.groups || []))));
+		matches(one.name, one.mac, one.ip, one.ip6, one.profile, one.vendor, one.hardware?.model, one.hardware?.serial, one.host?.profile,
+			onceOfMachine(one) && onceWord(onceOfMachine(one)), ...(one.host?.groups || []))));
 	const rows = memo("machines of kind", [found, seen.machinesOf], () => found.filter((/** @type {Values} */ one) => ["all", one.kind].includes(seen.machinesOf)));
 	const kinds = chips(found, [["all", "all"], ["unknown", "unknown"], ["host", "declared"]], seen.machinesOf, (/** @type {string} */ kind) => {
 		seen.machinesOf = kind;

@@ -97,7 +97,7 @@ async function readMachines() {
 	const shown = machines.map((machine) => {
 		const host = hostOf.get(machine.mac);
 		return {host, kind: host ? "host" : "unknown", name: host ? host.name : machine.hostname, mac: machine.mac, ip: machine.ip, ip6: machine.ip6, profile: machine.profile,
-			arch: machine.has_arch ? archWords(machine.arch) : "", vendor: machine.vendor_class, last_ms: machine.last_ms};
+			arch: machine.has_arch ? archWords(machine.arch) : "", vendor: machine.vendor_class, hardware: machine.hardware, last_ms: machine.last_ms};
 	});
 	const met = new Set(machines.map((machine) => machine.mac));
 	for (const host of hosts)

@@ -88,6 +88,7 @@ function drawMachineStory(name) {
 			isHost && kindOf("hosts") && [act("viewer", "Settings…", () => editQuestion(kindOf("hosts"), machine.name)), hostActions([machine.host])],
 			[lease, lease6].map((one) => one && one.state === "LEASE_BOUND" && act("operator", `Release ${one.ip}…`, () => releaseQuestion(one)))),
 		whyNot("operator"),
+		machine.hardware && drawHardware(machine.hardware),
 		story.error && story.of === name && h("p.bad", {role: "alert"}, story.error),
 		!data && !story.error && h("p.soft", {}, ASKING),
 		data && [h("h3", {}, "Boots"), data.boots.length > 0 ? data.boots.map((boot, i) => drawStoryBoot(boot, i === 0)) : h("p.soft", {}, "No boots are recorded."),

@@ -100,7 +100,8 @@ static const struct field fields[] = {
 		.usual = "only the hosts that name it",
 		.help = "machines that belong to it: known=yes|no, or a pattern for mac, arch, "
 			"uuid, "
-			"vendor-class, user-class, client-id, subnet, circuit, remote; KEY=none "
+			"vendor-class, user-class, client-id, subnet, circuit, remote; "
+			"hardware=FACT=PATTERN for a fact of the inventory; KEY=none "
 			"removes one key, none removes all"},
 	{OF(GROUP), "ignore", "ignore", "ignore", FIELD_BOOL,
 		.help = "never respond to its machines"},
@@ -118,6 +119,10 @@ static const struct field fields[] = {
 		.help = "ISO file: IMAGE/FILE, an IMAGE that contains one, or FILE with --image; "
 			"booted directly unless there is a kernel or script; {{iso_url}} is its "
 			"URL; or none"},
+	{OF(PROFILE), "disk_image", "disk_image", "disk-image", FIELD_TEXT, .value = "IMAGE",
+		.level = 3,
+		.help = "disk image that the agent writes to the machine's disk: an image pushed "
+			"with --disk, or for profile add also a raw or qcow2 file"},
 	{OF(PROFILE), "args", "args", "args", FIELD_ARGS,
 		.help = "kernel command line; {{mac}}, {{ip}}, "
 			"{{name}}, {{base_url}} and others are filled in"},
@@ -140,9 +145,10 @@ static const struct field fields[] = {
 	{OF(PROFILE), "uki", "uki", "uki", FIELD_BOOL, .level = 3,
 		.help = "the kernel is a unified kernel image, which takes no arguments, initrd or "
 			"seed"},
-	{OF(PROFILE), "ends", "ends", "ends", FIELD_WORD, .value = "address|report", .level = 3,
-		.help = "what ends a one-time boot: the system's first DHCP request (default), or "
-			"the report of an installer"},
+	{OF(PROFILE), "ends", "ends", "ends", FIELD_WORD, .value = "address|report|inventory",
+		.level = 3,
+		.help = "what ends a one-time boot: the system's first DHCP request (default), "
+			"the report of an installer, or the agent's inventory"},
 	{OF(PROFILE), "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
 		.preset = DEFAULT_TIME_LIMIT_H * 3600,
@@ -333,6 +339,7 @@ static const struct field fields[] = {
 	{OF_MATCH, "subnet", "subnet", "subnet", .type = FIELD_NAMES},
 	{OF_MATCH, "circuit_id", "circuit_id", "circuit", .type = FIELD_GLOBS},
 	{OF_MATCH, "remote_id", "remote_id", "remote", .type = FIELD_GLOBS},
+	{OF_MATCH, "hardware", "hardware", "hardware", .type = FIELD_GLOBS, .level = 3},
 
 	{OF_MENU, "prompt", "prompt", "menu-prompt", FIELD_TEXT, .value = "TEXT",
 		.help = "text shown before the menu, which F8 opens; none: show the menu "

@@ -1,8 +1,10 @@
 #include "proto/rule/match.h"
 
+#include "proto/rule/hardware.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 /* Text of what groups match by: three characters a byte. */
@@ -127,9 +129,29 @@ static bool match_known(const Pxe__Match *match, bool is_known)
 	       (match->known == PXE__KNOWN__KNOWN_YES) == is_known;
 }
 
-bool match_holds(
-	const Pxe__Match *match, const char *subnet, const Pxe__ClientInfo *who, bool is_known)
+/* Does the fact that `condition` names match any of the patterns for it? */
+static bool match_fact(
+	const Pxe__Match *match, const char *condition, const Pxe__Hardware *hardware)
 {
+	size_t name_bytes = strcspn(condition, "=");
+	char name[32], buffer[HARDWARE_TEXT_BYTES];
+
+	snprintf(name, sizeof name, "%.*s", (int)name_bytes, condition);
+	const char *value =
+		condition[name_bytes] == '=' ? hardware_fact(hardware, name, buffer) : NULL;
+	for (size_t i = 0; value != NULL && i < match->n_hardware; i++)
+		if (strncmp(match->hardware[i], condition, name_bytes + 1) == 0 &&
+			match_glob(match->hardware[i] + name_bytes + 1, value))
+			return true;
+	return false;
+}
+
+bool match_holds(const Pxe__Match *match, const char *subnet, const Pxe__ClientInfo *who,
+	const Pxe__Machine *machine, bool is_known)
+{
+	for (size_t i = 0; i < match->n_hardware; i++)
+		if (!match_fact(match, match->hardware[i], hardware_trusted(machine, is_known)))
+			return false;
 	return match_known(match, is_known) && match_arch(match, who) && match_uuid(match, who) &&
 	       match_user_class(match, who) && match_subnet(match, subnet) &&
 	       match_any(match->mac, match->n_mac, who->mac, false) &&

@@ -8,8 +8,9 @@
 
 #include <stdbool.h>
 
-/* `subnet`: the name of the machine's subnet, or NULL. `is_known`: a host is declared for it. */
-bool match_holds(
-	const Pxe__Match *match, const char *subnet, const Pxe__ClientInfo *who, bool is_known);
+/* `subnet`: the name of the machine's subnet, or NULL. `machine`: its record, or NULL.
+ * `is_known`: a host is declared for it. */
+bool match_holds(const Pxe__Match *match, const char *subnet, const Pxe__ClientInfo *who,
+	const Pxe__Machine *machine, bool is_known);
 
 #endif

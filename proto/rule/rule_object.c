@@ -6,6 +6,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/bmc.h"
+#include "proto/template/template_names.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <stdio.h>
@@ -468,6 +469,26 @@ static bool rule_match_uuids(struct rule *rule, const Pxe__Group *group)
 	return true;
 }
 
+static void rule_match_hardware(struct rule *rule, const Pxe__Group *group)
+{
+	const Pxe__Match *match = group->match;
+	char name[64];
+
+	if (!rule_patterns(rule_at(rule, "match.hardware", 0), "hardware", group->name,
+		    match->hardware, match->n_hardware))
+		return;
+	for (size_t i = 0; i < match->n_hardware; i++) {
+		const char *condition = match->hardware[i];
+
+		snprintf(name, sizeof name, "hw.%.*s", (int)strcspn(condition, "="), condition);
+		if (strchr(condition, '=') == NULL || !template_name_is_known(name))
+			rule_refuse(rule_at(rule, "match.hardware", i),
+				"group %s: \"%.60s\" is not FACT=PATTERN with a fact such as vendor, model, "
+				"serial, memory_gib, disks or switch",
+				group->name, condition);
+	}
+}
+
 static void rule_match(struct rule *rule, const Pxe__Group *group)
 {
 	const Pxe__Match *match = group->match;
@@ -479,6 +500,7 @@ static void rule_match(struct rule *rule, const Pxe__Group *group)
 			"group %s: known must be yes, no or unset", name);
 	rule_match_uuids(rule, group);
 	rule_match_archs(rule, group);
+	rule_match_hardware(rule, group);
 	rule_hex_patterns(rule_at(rule, "match.mac", 0), rule_wording(rule, "MAC address"), name,
 		match->mac, match->n_mac);
 	rule_hex_patterns(rule_at(rule, "match.client_id", 0), "client identifier", name,

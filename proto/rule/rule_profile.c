@@ -1,6 +1,7 @@
 /* Profiles: files of an image, scripts, templates. */
 #include "proto/rule/rule.h"
 
+#include "proto/rule/agent.h"
 #include "proto/rule/args.h"
 #include "proto/rule/field.h"
 #include "proto/rule/nbp.h"
@@ -226,19 +227,36 @@ static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile
 	return NULL;
 }
 
+static void rule_profile_disk(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	bool has_job = false;
+
+	rule_image_ref(rule_at(rule, "disk_image", 0), "disk image", profile->disk_image);
+	for (size_t i = 0; i < profile->n_seed; i++)
+		has_job = has_job || strcmp(profile->seed[i], AGENT_JOB) == 0;
+	if (!has_job || profile->ends != PXE__ENDS__ENDS_REPORT)
+		rule_refuse(rule,
+			"%s has a disk image, so it needs 'ends: report' and " AGENT_JOB
+			" in its seed: create it with pxectl profile add --disk-image",
+			what);
+}
+
 static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
 	/* Older nodes do not read these fields, and all must reach the same verdict. */
 	if (rule->level != 0 && rule->level < field_by_json(OF(PROFILE), "ends")->level)
 		return;
-	if (profile->ends != PXE__ENDS__ENDS_ADDRESS && profile->ends != PXE__ENDS__ENDS_REPORT)
+	if ((unsigned)profile->ends > PXE__ENDS__ENDS_INVENTORY)
 		rule_refuse(rule_at(rule, "ends", 0),
-			"%s has an unknown value for 'ends': use address or report", what);
-	if (profile->ends == PXE__ENDS__ENDS_REPORT && (profile->local || profile->menu != NULL))
+			"%s has an unknown value for 'ends': use address, report or inventory",
+			what);
+	if (profile->ends != PXE__ENDS__ENDS_ADDRESS && (profile->local || profile->menu != NULL))
 		rule_refuse(rule_at(rule, "ends", 0),
 			"%s is a menu or boots the local disk, so it cannot report: set 'ends' on "
 			"the installer's profile",
 			what);
+	if (profile->disk_image[0] != '\0')
+		rule_profile_disk(rule, profile, what);
 	rule_seconds(rule_at(rule, "time_limit_s", 0), "time limit", profile->time_limit_s,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
 }

@@ -33,6 +33,22 @@ static const struct template_name names[] = {
 	{"domain", "domain name"},
 	{"phone_home", "URL to which the booted system reports its result"},
 	{"syslog", "address that receives syslog messages"},
+	{"once", "number of the one-time boot in progress; undefined in any other boot"},
+	{"disk_image", "version of the profile's disk image, NAME@DIGITS"},
+	{"hw.vendor", "the machine's manufacturer; all hw. values come from its inspection"},
+	{"hw.model", "product name"},
+	{"hw.serial", "serial number"},
+	{"hw.cpu", "processor model"},
+	{"hw.cpu_sockets", "number of processors"},
+	{"hw.cpu_threads", "number of hardware threads"},
+	{"hw.memory_gib", "memory in GiB, rounded"},
+	{"hw.disks", "number of disks"},
+	{"hw.smallest_disk", "stable path of the smallest non-removable disk; undefined for a tie"},
+	{"hw.nics", "number of network cards"},
+	{"hw.switch", "LLDP neighbour of the card that booted"},
+	{"hw.switch_port", "its port"},
+	{"hw.firmware", "bios, uefi or uefi-secure"},
+	{"hw.bmc_ip", "IPv4 address of the BMC"},
 };
 
 /* Those that 0.1.0 does not have. */
@@ -45,6 +61,8 @@ static const struct {
 	{"iso_url", 3},
 	{"ip4", 3},
 	{"ip6", 3},
+	{"once", 3},
+	{"disk_image", 3},
 };
 
 const struct template_name *template_name_at(size_t index)
@@ -74,6 +92,11 @@ const char *template_name_variable(const char *name)
 	return name_after("vars.", name);
 }
 
+const char *template_name_fact(const char *name)
+{
+	return name_after("hw.", name);
+}
+
 const char *template_name_secret(const char *name)
 {
 	const char *secret = name_after("secret.", name);
@@ -94,5 +117,5 @@ uint32_t template_name_level(const char *name)
 	for (size_t i = 0; i < ARRAY_COUNT(later); i++)
 		if (strcmp(later[i].name, name) == 0)
 			return later[i].level;
-	return 1;
+	return template_name_fact(name) != NULL ? 3 : 1;
 }

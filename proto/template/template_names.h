@@ -23,6 +23,8 @@ const struct template_name *template_name_at(size_t index);
 bool template_name_is_known(const char *name);
 /* The level of the state that brought the name (proto/rule/rule_level.h). */
 uint32_t template_name_level(const char *name);
+/* FACT of "hw.FACT"; NULL for any other name. */
+const char *template_name_fact(const char *name);
 /* "disk" of "vars.disk"; NULL: not of that form. */
 const char *template_name_variable(const char *name);
 /* "token" of "secret.token", which is spelt like a variable; NULL: not of that form. Such a name is

@@ -65,6 +65,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_IMAGE_PUBLISH:
 	case PXE__COMMAND__OP_IMAGE_TAG:
 	case PXE__COMMAND__OP_BOOT_ONCE:
+	case PXE__COMMAND__OP_HARDWARE_REPORT:
 	case PXE__COMMAND__OP_SEEN:
 	case PXE__COMMAND__OP_SECRET_PUT:
 	case PXE__COMMAND__OP_MEMBER_JOIN:

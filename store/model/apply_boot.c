@@ -131,6 +131,11 @@ static void boot_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState stat
 	mutate_put(a, RECORD_ONCE, &copy->base);
 }
 
+void apply_boot_on_inventory(struct apply *a, const Pxe__Once *once)
+{
+	boot_end(a, once, PXE__ONCE_STATE__ONCE_DONE, "the inventory is stored");
+}
+
 /* Once.text is stored. */
 __attribute__((format_arg(2))) static const char *boot_wording(
 	const struct apply *a, const char *text)
@@ -222,6 +227,8 @@ static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end, uint64_t 
 {
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && boot_has_lapsed(once, now_ms))
 		return true;
+	if (once->inspection && end->kind == PXE__BOOT_END_KIND__BOOT_END_OK)
+		return false;
 	if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 		return once->installation || boot_is_result(end);
 	if (!boot_is_result(end) || end->arrived_ms == 0)
@@ -340,6 +347,8 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 	Pxe__Once *copy = msg_copy(&once->base);
 	const Pxe__Profile *profile = model_profile(a->model, once->profile);
 	copy->installation = boot_installs(a->model, profile);
+	copy->inspection = profile != NULL && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
+			   state_level_is(a->model, STATE_LEVEL_HARDWARE);
 	copy->deadline_ms =
 		!copy->installation
 			? 0

@@ -2,6 +2,7 @@
  *
  * Nodes tell what they hear; anybody can make machines up, so their number is bounded: those that
  * were not seen for longest go first, declared ones last. */
+#include "proto/rule/hardware.h"
 #include "store/model/mutate.h"
 
 #include <string.h>
@@ -29,7 +30,8 @@ static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
 	const Pxe__Machine *oldest = machine_map_oldest(a->model);
 	if (oldest == NULL && internal_machine_is_declared(a->model, newcomer))
 		oldest = machine_map_oldest_declared(a->model);
-	if (oldest == NULL)
+	/* A requested inventory may decide what a host boots. */
+	if (oldest == NULL || hardware_trusted(oldest, true) != NULL)
 		return false;
 	mutate_remove_same(a, RECORD_MACHINE, &oldest->base);
 	return true;

@@ -209,13 +209,19 @@ Pxe__Verdict delete_group(struct apply *a, const Pxe__Delete *remove)
 	return OK;
 }
 
-static const Pxe__Profile *delete_image_user(const struct model *model, const char *image)
+static bool delete_refers_to(const char *reference, const char *image)
 {
 	size_t bytes = strlen(image);
+	return strncmp(reference, image, bytes) == 0 &&
+	       (reference[bytes] == '\0' || reference[bytes] == '@');
+}
+
+static const Pxe__Profile *delete_image_user(const struct model *model, const char *image)
+{
 	const Pxe__Profile *profile;
 	for (size_t i = 0; (profile = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
-		if (strncmp(profile->image, image, bytes) == 0 &&
-			(profile->image[bytes] == '\0' || profile->image[bytes] == '@'))
+		if (delete_refers_to(profile->image, image) ||
+			delete_refers_to(profile->disk_image, image))
 			return profile;
 	return NULL;
 }

@@ -41,7 +41,8 @@ const char *internal_image_user(const struct model *model, const Pxe__Image *ima
 	const Pxe__Profile *profile;
 	for (size_t i = 0; (profile = internal_at(model, RECORD_PROFILE, i)) != NULL; i++) {
 		*ret_name = profile->name;
-		if (keep_names(profile->image, image, digest))
+		if (keep_names(profile->image, image, digest) ||
+			keep_names(profile->disk_image, image, digest))
 			return "profile";
 	}
 	const Pxe__Once *once;

@@ -247,6 +247,9 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
  * more. */
 void apply_boot_on_recover(struct apply *a);
 Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen);
+Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report);
+/* Ends an inspection as done. */
+void apply_boot_on_inventory(struct apply *a, const Pxe__Once *once);
 Pxe__Verdict apply_place_move(struct apply *a, const Pxe__PlaceMove *move);
 Pxe__Verdict apply_place_taken(struct apply *a, const Pxe__PlaceTaken *taken);
 /* A record for each service address of the settings, and no other. Writes the clock. */

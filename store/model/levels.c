@@ -17,13 +17,19 @@ static bool levels_names(const Pxe__Host *host, const char *group)
 	return false;
 }
 
-static bool levels_admits(const Pxe__Group *group, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Host *host)
+/* `machine` is NULL unless the caller has its record from outside the model. */
+static bool levels_admits(const struct model *model, const Pxe__Group *group,
+	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine,
+	const Pxe__Host *host)
 {
-	return levels_names(host, group->name) ||
-	       (group->match != NULL &&
-		       match_holds(group->match, subnet != NULL ? subnet->name : NULL, who,
-			       host != NULL));
+	if (levels_names(host, group->name))
+		return true;
+	if (group->match == NULL)
+		return false;
+	if (machine == NULL && group->match->n_hardware > 0 && who->mac.len > 0)
+		machine = model_machine_seen(model, who->mac.data, who->mac.len);
+	return match_holds(
+		group->match, subnet != NULL ? subnet->name : NULL, who, machine, host != NULL);
 }
 
 bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
@@ -31,7 +37,7 @@ bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 {
 	const Pxe__Group *group = model_group(model, name);
 	if (group != NULL)
-		return levels_admits(group, subnet, who, host);
+		return levels_admits(model, group, subnet, who, NULL, host);
 	if (strcmp(name, "known") == 0)
 		return host != NULL;
 	return strcmp(name, "unknown") == 0 && host == NULL;
@@ -143,7 +149,7 @@ const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *su
 	}
 	const Pxe__Group *group;
 	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
-		if (!group->ignore || !levels_admits(group, subnet, who, host))
+		if (!group->ignore || !levels_admits(model, group, subnet, who, NULL, host))
 			continue;
 		*ret_name = group->name;
 		return "group";
@@ -247,7 +253,7 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 
 /* By `order`, then by name, which is how the shelf stands: few groups, a plain selection. */
 static void levels_add_groups(struct model_levels *levels, const struct model *model,
-	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
+	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine)
 {
 	const Pxe__Group *group;
 	const Pxe__Group *mine[MODEL_GROUPS_MAX];
@@ -255,7 +261,7 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 	for (size_t i = 0;
 		count < MODEL_GROUPS_MAX && (group = internal_at(model, RECORD_GROUP, i)) != NULL;
 		i++) {
-		if (!levels_admits(group, subnet, who, levels->host))
+		if (!levels_admits(model, group, subnet, who, machine, levels->host))
 			continue;
 		size_t at = count++;
 		for (; at > 0 && mine[at - 1]->order > group->order; at--)
@@ -269,6 +275,13 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels)
 {
+	model_levels_of_machine(model, subnet, who, NULL, ip, ret_levels);
+}
+
+void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Machine *machine, ipaddr ip,
+	struct model_levels *ret_levels)
+{
 	struct model_levels *levels = ret_levels;
 	levels->count = 0;
 	levels->ignore = false;
@@ -278,7 +291,7 @@ void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
 	levels_add_subnet(levels, subnet);
 	if (subnet != NULL && ip != 0)
 		levels_add_pool(levels, model_pool_for(model, subnet, who, ip));
-	levels_add_groups(levels, model, subnet, who);
+	levels_add_groups(levels, model, subnet, who, machine);
 	levels_add_host(levels, levels->host);
 }
 

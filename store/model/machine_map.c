@@ -1,5 +1,6 @@
 #include "store/model/machine_map.h"
 
+#include "proto/rule/hardware.h"
 #include "store/model/internal.h"
 #include <assert.h>
 #include <string.h>
@@ -58,7 +59,8 @@ static void map_move_first(struct shelf *from, struct shelf *to)
 
 bool internal_machine_is_declared(const struct model *model, const Pxe__Machine *machine)
 {
-	return model_host_of_mac(model, machine->mac.data, machine->mac.len) != NULL ||
+	return hardware_trusted(machine, true) != NULL ||
+	       model_host_of_mac(model, machine->mac.data, machine->mac.len) != NULL ||
 	       internal_host_by(model, RECORD_HOST_UUID, machine->uuid) != NULL;
 }
 

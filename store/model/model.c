@@ -127,6 +127,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	switch ((int)command->op_case) {
 	case PXE__COMMAND__OP_CHANGE_SET: return state_level_is(model, STATE_LEVEL_SETS);
 	case PXE__COMMAND__OP_HOST_RENAME: return state_level_is(model, STATE_LEVEL_RENAMES);
+	case PXE__COMMAND__OP_HARDWARE_REPORT: return state_level_is(model, STATE_LEVEL_HARDWARE);
 	case PXE__COMMAND__OP_BOOT_GIVE: return state_level_is(model, STATE_LEVEL_SECRETS);
 	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
@@ -184,6 +185,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_BOOT_GIVE: return apply_boot_give(a, command->boot_give);
 	case PXE__COMMAND__OP_BOOT_END: return apply_boot_end(a, command->boot_end);
 	case PXE__COMMAND__OP_HOST_POWER: return apply_host_power(a, command->host_power);
+	case PXE__COMMAND__OP_HARDWARE_REPORT: return apply_hardware(a, command->hardware_report);
 	case PXE__COMMAND__OP_SEEN: return apply_seen(a, command->seen);
 	case PXE__COMMAND__OP_PLACE_MOVE: return apply_place_move(a, command->place_move);
 	case PXE__COMMAND__OP_PLACE_TAKEN: return apply_place_taken(a, command->place_taken);

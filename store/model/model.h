@@ -224,6 +224,8 @@ bool model_once_is_overdue(const Pxe__Once *once, uint64_t now_ms);
 /* Is it an installation that has just reported success? A failure that the installer reports in its
  * last steps still overrides that. */
 bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms);
+/* Is it an inspection in progress? `once` may be NULL. */
+bool model_once_awaits_hardware(const Pxe__Once *once);
 /* What was seen of the machine with this hardware address. */
 const Pxe__Machine *model_machine_seen(
 	const struct model *model, const uint8_t *mac, size_t mac_bytes);

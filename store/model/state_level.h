@@ -107,6 +107,8 @@ enum state_level {
 	STATE_LEVEL_SECRETS = 3,
 	/* Subnets name additional interfaces, and members publish their addresses on them. */
 	STATE_LEVEL_INTERFACES = 3,
+	/* Machines have inventories, and one-time boots may be inspections. */
+	STATE_LEVEL_HARDWARE = 3,
 };
 
 /* The highest level that this program knows. */

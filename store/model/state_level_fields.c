@@ -67,6 +67,9 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "given_ms", 3, false, NULL},
 	{&pxe__once__descriptor, "given_ip", 3, false, NULL},
 	{&pxe__once__descriptor, "given_by", 3, false, NULL},
+	{&pxe__once__descriptor, "inspection", 3, false, NULL},
+	{&pxe__machine__descriptor, "hardware", 3, false, NULL},
+	{&pxe__command__descriptor, "hardware_report", 3, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};

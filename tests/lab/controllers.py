@@ -107,7 +107,7 @@ done
 class Ipmi(Controller):
     def __init__(self, lab, name, number):
         super().__init__(lab, name, number)
-        self.url = f"ipmi://{url_host(self.ip)}"
+        self.url, self.switch = f"ipmi://{url_host(self.ip)}", lab.switch
         (self.dir / "state").mkdir()
         for file, text in {"lan.conf": LAN, "bmc.emu": EMULATED, "chassis": CHASSIS}.items():
             (self.dir / file).write_text(text.format(ip=self.ip, dir=self.dir) if file != "bmc.emu" else text)
@@ -117,6 +117,18 @@ class Ipmi(Controller):
     def start(self):
         self.run("ipmi_sim", "-c", "lan.conf", "-f", "bmc.emu", "-s", "state", "-n")
         wait_for("the controller to listen", lambda: ":623" in run("ip", "netns", "exec", self.ns, "ss", "-Hlun").stdout)
+
+    def attach(self):
+        """Restarts it with a system interface, and returns the arguments that give this interface to a machine of QEMU."""
+        self.stop()
+        (self.dir / "lan").write_text(f'#!/bin/sh\nshift 2\nfor name; do [ "$name" != ip_addr ] || echo ip_addr:{self.ip}; done\n')
+        (self.dir / "lan").chmod(0o755)
+        conf = LAN.format(ip="127.0.0.1", dir=self.dir).replace("endlan", f'  lan_config_program "{self.dir}/lan eth0"\nendlan')
+        (self.dir / "lan.conf").write_text(conf + "serial 15 127.0.0.1 9002 codec VM\n")
+        self.ns = self.switch  # where QEMU runs
+        self.start()
+        return ["-chardev", "socket,id=bmc,host=127.0.0.1,port=9002,reconnect=1", "-device", "ipmi-bmc-extern,id=bmc0,chardev=bmc",
+                "-device", "isa-ipmi-kcs,bmc=bmc0"]
 
     def has(self, name):
         return (self.dir / f"is-{name}").read_text().strip()

@@ -7,6 +7,7 @@ import pytest
 from controllers import Redfish
 from page_user import User
 from serving import make_iso, running
+from test_agent import send
 from test_page import MARKUP, boot, browser, tokens  # noqa: F401 (fixtures)
 from test_serve import UBUNTU
 
@@ -328,3 +329,14 @@ def test_ten_thousand_hosts_by_keyboard_and_on_a_phone(node, client, user):
     user.click("tiny")
     user.click("More settings")
     user.picture("phone-form")
+
+
+@pytest.mark.full
+def test_a_machine_shows_its_inventory(node, client, user):
+    assert client.udhcpc() and send(node, client) == "ok\n"
+    node.pxectl("host", "adopt", "inspected", "--serial", "SN1")
+    user.press("/")
+    user.type("SN1")
+    user.click("inspected")
+    user.sees("Acme, R1", "64.0 GiB", "/dev/disk/by-id/b", "port leaf7:Eth1/9")
+    user.picture("hardware")

@@ -121,7 +121,8 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], full: bool, lon
     # The lab has a build folder of its own: relinking a program removes it for a moment, and the lab runs them all the time.
     yield build(PROGRAMS, targets="lab_programs")
     yield Job("build", GUEST, ["deploy/lab/guest", GUEST], lane="downloads")
-    yield from only_full(*upgrade_builds(), Job("lab", "root file system", ["tests/root-tree", "bookworm"], lane="downloads"))
+    yield from only_full(*upgrade_builds(), Job("lab", "root file system", ["tests/root-tree", "bookworm"], lane="downloads"),
+                         Job("lab", "cloud image", ["tests/cloud-image"], lane="downloads"))
     yield from lab_jobs(lab, full, long)
     yield build(ASAN, "-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS=-O1", "-DPXE_SANITIZE=address,undefined",
                 "-DPXE_FUZZ=ON")

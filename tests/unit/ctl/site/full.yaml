@@ -110,6 +110,7 @@ profiles:
     templates: {answers: "password {{secret.root_hash}}\n"}
     seed: [answers]
     secrets_by: https
+  - {name: cloud, image: debian12, kernel: vmlinuz, disk_image: debian12, ends: report, templates: {agent.json: "{}\n"}, seed: [agent.json]}
   - {name: unified, image: debian12, kernel: linux.efi, uki: true}
   - {name: shell, script: "#!ipxe\nshell\n"}
   - {name: disk, local: true}
@@ -126,6 +127,7 @@ groups:
       subnet: [lab]
       circuit_id: [switch7/12]
       remote_id: ["remote*"]
+      hardware: ["vendor=Acme*"]
     boot: {uefi-x64: shell, default: debian12}
     lease: 5m
     lease_min: 4m

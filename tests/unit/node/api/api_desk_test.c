@@ -1,4 +1,5 @@
 /* Questions of the API's threads to a real node: answered as those of pxectl, so many and no more. */
+#include "node/admin/admin_impl.h"
 #include "node/api/api_desk.h"
 #include "tests/unit/node/admin/admin_rig.h"
 
@@ -146,6 +147,45 @@ static void test_a_small_answer_always_has_room(void **state)
 	end(node, desk);
 }
 
+/* So many of the node's replies are replaced by "no quorum". */
+static struct {
+	admin_web_cb *deliver;
+	unsigned refusals;
+} election;
+
+static bool refuse_during_election(void *desk, uint64_t number, const void *data, size_t bytes)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	uint8_t packed[16];
+
+	if (election.refusals == 0)
+		return election.deliver(desk, number, data, bytes);
+	election.refusals--;
+	reply.status = PXE__ADMIN_STATUS__ADMIN_NO_QUORUM;
+	return election.deliver(desk, number, packed, pxe__admin_reply__pack(&reply, packed));
+}
+
+static void test_a_request_outlasts_an_election_but_not_a_lost_quorum(void **state)
+{
+	struct node *node = *state;
+	uint8_t vera[32] = {7};
+	struct question question;
+
+	add_viewer(node, vera);
+	struct api_desk *desk = api_desk_open(&node->loop, node->admin);
+	election.deliver = node->admin->on_web;
+	admin_set_web(node->admin, refuse_during_election, desk);
+	for (unsigned refusals = 1; refusals <= 1000; refusals *= 1000) {
+		election.refusals = refusals;
+		fill(&question, vera);
+		assert_true(api_desk_ask(desk, &question.ask));
+		assert_int_equal(outcome(node, &question),
+			refusals == 1 ? PXE__ADMIN_STATUS__ADMIN_OK
+				      : PXE__ADMIN_STATUS__ADMIN_NO_QUORUM);
+	}
+	end(node, desk);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -153,6 +193,7 @@ int main(void)
 		cmocka_unit_test(test_so_many_may_wait_and_all_end_when_it_closes),
 		cmocka_unit_test(test_what_waited_too_long_is_not_asked),
 		cmocka_unit_test(test_a_small_answer_always_has_room),
+		cmocka_unit_test(test_a_request_outlasts_an_election_but_not_a_lost_quorum),
 	};
 	return cmocka_run_group_tests(tests, setup, teardown);
 }

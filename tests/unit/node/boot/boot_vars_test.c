@@ -198,6 +198,26 @@ static void test_a_machine_reads_its_root_from_one_service_address(void **state)
 	settings.n_service_ip = 0;
 }
 
+static const Pxe__Machine *inspected_machine(void)
+{
+	static Pxe__Machine machine = PXE__MACHINE__INIT;
+	static Pxe__Hardware hardware = PXE__HARDWARE__INIT;
+	static Pxe__Disk disk = PXE__DISK__INIT, *disks = &disk;
+	static Pxe__Nic nic = PXE__NIC__INIT, *nics = &nic;
+	static uint8_t bmc[] = {10, 0, 9, 7};
+
+	hardware.vendor = hardware.model = hardware.serial = hardware.cpu = hardware.firmware =
+		text("x");
+	disk.path = nic.switch_name = nic.switch_port = text("x");
+	hardware.bmc_ip = (ProtobufCBinaryData){sizeof bmc, bmc};
+	hardware.disks = &disks;
+	hardware.nics = &nics;
+	hardware.n_disks = hardware.n_nics = 1;
+	hardware.requested = true;
+	machine.hardware = &hardware;
+	return &machine;
+}
+
 static void test_every_known_name_is_looked_up(void **state)
 {
 	uint8_t address[4] = {10, 0, 0, 5};
@@ -211,8 +231,12 @@ static void test_every_known_name_is_looked_up(void **state)
 	assert_null(value_of("iso_url"));
 	profile.iso = text("discs/a b.iso");
 	client.other_ip = IP6(0x20010db800000000, 77);
-	for (size_t i = 0; template_name_at(i) != NULL; i++)
-		assert_non_null(value_of(template_name_at(i)->name));
+	profile.disk_image = profile.image;
+	client.machine = inspected_machine();
+	for (size_t i = 0; template_name_at(i) != NULL; i++) {
+		const char *name = template_name_at(i)->name;
+		assert_int_equal(value_of(name) == NULL, strcmp(name, "once") == 0);
+	}
 	assert_string_equal(
 		value_of("iso_url"), "http://10.0.0.1:8080/deb@abcd000000000000/discs/a%20b.iso");
 }

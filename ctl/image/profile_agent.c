@@ -1,0 +1,153 @@
+#include "ctl/image/profile_agent.h"
+
+#include "ctl/object/edit.h"
+#include "ctl/object/image_ref.h"
+#include "ctl/system/recipe_profile.h"
+#include "proto/rule/agent.h"
+#include "proto/wire/disk_map.h"
+
+#include <string.h>
+
+#define JOB_BEGIN                                                                                  \
+	"{\"mac\": \"{{mac}}\", \"nodes\": \"{{base_urls}}\",\n"                                   \
+	" \"phone_home\": \"{{phone_home}}\",\n"
+
+static const char inspection_job[] =
+	JOB_BEGIN " {{#vars.lldp_wait}}\"lldp_wait\": {{vars.lldp_wait|json}},{{/vars.lldp_wait}}\n"
+		  " \"once\": \"{{#once}}{{once}}{{/once}}\"}\n";
+
+static const char disk_job[] =
+	JOB_BEGIN " {{#vars.disk}}\"disk\": {{vars.disk|json}},{{/vars.disk}}\n"
+		  " \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"}\n";
+
+static const char meta_data[] = "instance-id: {{mac_dash}}-{{once}}\n"
+				"local-hostname: {{hostname|json}}\n"
+				"{{#vars.ssh_key}}\n"
+				"public-keys: {{vars.ssh_key|list}}\n"
+				"{{/vars.ssh_key}}\n";
+
+/* By itself, cloud-init configures only IPv4, and may choose another card. */
+static const char network_config[] = "version: 2\n"
+				     "ethernets:\n"
+				     "  boot:\n"
+				     "    match: {macaddress: \"{{mac}}\"}\n"
+				     "    dhcp-identifier: mac\n"
+				     "    dhcp4: {{#ip4}}true{{/ip4}}{{^ip4}}false{{/ip4}}\n"
+				     "{{^ip4}}\n"
+				     "    dhcp6: true\n"
+				     "{{/ip4}}\n";
+
+static bool has_file(const Pxe__ImageVersion *version, const char *path)
+{
+	for (size_t i = 0; i < version->n_files; i++)
+		if (strcmp(version->files[i]->path, path) == 0)
+			return true;
+	return false;
+}
+
+/* NULL after printing the error. */
+static const Pxe__ImageVersion *find_image(const struct ctl *ctl, const struct image_lists *lists,
+	const char *name, const char *file, const char *remedy)
+{
+	const Pxe__ImageVersion *version = NULL;
+	struct image_ref ref;
+	char error[400];
+
+	if (image_ref_parse(name, &ref, error, sizeof error) == 0)
+		version = image_lists_find(lists, &ref, error, sizeof error);
+	if (version != NULL && has_file(version, file))
+		return version;
+	ctl_fail(ctl, CTL_NOT_FOUND, "image %s %s: %s", name,
+		version == NULL ? "does not exist" : "is of another kind", remedy);
+	return NULL;
+}
+
+static int use_images(struct ctl *ctl, Pxe__Profile *profile)
+{
+	struct image_lists lists;
+	int result = image_lists_load(ctl, &lists);
+
+	if (result != CTL_OK)
+		return result;
+	if (profile->image[0] == '\0')
+		edit_set_text(&profile->image, PROFILE_AGENT_IMAGE);
+	const Pxe__ImageVersion *agent = find_image(ctl, &lists, profile->image, "agent.img",
+		"build the agent with pxectl image add-agent");
+	if (agent == NULL ||
+		(profile->disk_image[0] != '\0' &&
+			find_image(ctl, &lists, profile->disk_image, DISK_MAP_FILE,
+				"push a disk image with pxectl image push NAME FILE --disk") ==
+				NULL))
+		return CTL_NOT_FOUND;
+	edit_set_text(&profile->kernel, "vmlinuz");
+	edit_clear_texts(&profile->initrd, &profile->n_initrd);
+	edit_append_text(&profile->initrd, &profile->n_initrd, "agent.img", strlen("agent.img"));
+	edit_set_text(&profile->shim, has_file(agent, "shimx64.efi")    ? "shimx64.efi"
+				      : has_file(agent, "shimaa64.efi") ? "shimaa64.efi"
+									: "");
+	return CTL_OK;
+}
+
+static void add_template(Pxe__Profile *profile, const char *name, const char *text)
+{
+	if (recipe_profile_template(profile, name) != NULL)
+		return;
+	Pxe__Template *template = edit_new(&pxe__template__descriptor);
+	edit_set_text(&template->name, name);
+	edit_set_text(&template->text, text);
+	edit_append_message(&profile->templates, &profile->n_templates, template);
+}
+
+static void list_seed(Pxe__Profile *profile)
+{
+	static const char *const names[] = {AGENT_JOB, AGENT_CLOUD_FILES};
+
+	edit_clear_texts(&profile->seed, &profile->n_seed);
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		if (recipe_profile_template(profile, names[i]) != NULL)
+			edit_append_text(
+				&profile->seed, &profile->n_seed, names[i], strlen(names[i]));
+}
+
+static void add_disk_templates(const struct ctl *ctl, Pxe__Profile *profile)
+{
+	const char *user_data = recipe_profile_template(profile, "user-data");
+	bool has_key = false;
+
+	for (size_t i = 0; i < profile->n_vars; i++)
+		has_key = has_key || strcmp(profile->vars[i]->name, "ssh_key") == 0;
+	if (user_data == NULL && !has_key)
+		ctl_note(ctl,
+			"warning: cloud images have no password. To log in, set the variable ssh_key for this profile or its hosts");
+	if (user_data != NULL && user_data[0] != '#' &&
+		strcasestr(user_data, "MIME-Version:") == NULL)
+		ctl_note(ctl,
+			"warning: cloud-init will ignore this user-data: its first line must be #cloud-config");
+	add_template(profile, AGENT_JOB, disk_job);
+	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
+	add_template(profile, "meta-data", meta_data);
+	add_template(profile, "user-data", "#cloud-config\n{}\n");
+	add_template(profile, "network-config", network_config);
+}
+
+int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
+{
+	bool writes_disk = profile->disk_image[0] != '\0';
+
+	if (!writes_disk && profile->ends != PXE__ENDS__ENDS_INVENTORY)
+		return CTL_OK;
+	if (writes_disk && profile->ends == PXE__ENDS__ENDS_INVENTORY)
+		return ctl_fail(
+			ctl, CTL_USAGE, "an inspection writes no disk image: add another profile");
+	if (writes_disk) {
+		profile->ends = PXE__ENDS__ENDS_REPORT;
+		add_disk_templates(ctl, profile);
+	} else {
+		add_template(profile, AGENT_JOB, inspection_job);
+	}
+	list_seed(profile);
+	return profile->kernel[0] == '\0' || command_text(in, "image") != NULL ||
+			       command_text(in, "disk-image") != NULL
+		       ? use_images(ctl, profile)
+		       : CTL_OK;
+}

@@ -1,0 +1,15 @@
+/* deploy/agent/install.h: writing the job's disk image.
+ *
+ * All that can be checked is checked before the first write. The partition table is erased first and
+ * written last, so an interrupted installation leaves no disk that firmware would boot. */
+#ifndef DEPLOY_AGENT_INSTALL_H
+#define DEPLOY_AGENT_INSTALL_H
+
+#include "deploy/agent/job.h"
+
+/* To the disk that the job's rule selects; makes it bootable, and reports. */
+void install_machine(struct job *job);
+/* To a device or file, without regard to this machine's firmware and other disks; and reports. */
+void install_to(struct job *job, const char *path);
+
+#endif

@@ -1,0 +1,45 @@
+/* pxe-agent: runs in its own initrd, and inspects the machine or writes a disk image to it. */
+#include "deploy/agent/inspect.h"
+#include "deploy/agent/install.h"
+#include "deploy/agent/network.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+/* What /init does next. After any other exit code, the error stays on the console. */
+enum { EXIT_REBOOT = 0, EXIT_USAGE = 2, EXIT_POWER_OFF = 3 };
+
+static void boot(struct job *job)
+{
+	network_start(job);
+	job_log(job, "agent " PXE_VERSION " has started");
+	if (job->disk_image[0] != '\0')
+		install_machine(job);
+	else
+		inspect_machine(job);
+}
+
+int main(int argc, char **argv)
+{
+	bool boots = argc == 2 && strcmp(argv[1], "boot") == 0;
+	struct job job;
+
+	if (!boots && (argc != 4 || strcmp(argv[1], "write") != 0)) {
+		fputs("usage: pxe-agent boot                  in the initrd of pxectl image add-agent\n"
+		      "       pxe-agent write SEED_DIR DISK   write the job's image to a device or file\n",
+			stderr);
+		return EXIT_USAGE;
+	}
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	signal(SIGPIPE, SIG_IGN);
+	job_load(boots ? "" : argv[2], &job);
+	if (boots)
+		boot(&job);
+	else
+		install_to(&job, argv[3]);
+	/* As the machine's usual profile, the agent would start again after a reboot. */
+	int code = job.once[0] != '\0' ? EXIT_REBOOT : EXIT_POWER_OFF;
+	job_fini(&job);
+	return code;
+}

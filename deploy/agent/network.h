@@ -1,0 +1,13 @@
+/* deploy/agent/network.h: the machine's network cards. */
+#ifndef DEPLOY_AGENT_NETWORK_H
+#define DEPLOY_AGENT_NETWORK_H
+
+#include "deploy/agent/job.h"
+#include "proto/msg/records.pb-c.h"
+
+/* Configures the card that booted, in the address family of the nodes, and waits until one answers. */
+void network_start(struct job *job);
+/* Appends all cards, the one that booted first, and listens for their LLDP neighbours. */
+void network_inspect(struct job *job, Pxe__Hardware *hardware);
+
+#endif

@@ -1,0 +1,12 @@
+/* proto/rule/agent.h: the templates by which a profile instructs the agent (deploy/agent). */
+#ifndef PROTO_RULE_AGENT_H
+#define PROTO_RULE_AGENT_H
+
+/* In the seed: a JSON object of strings. Keys are only ever added. */
+#define AGENT_JOB "agent.json"
+/* Fetched from a node: {{once}} while the one-time boot is in progress. */
+#define AGENT_ONCE "agent.once"
+/* In the seed: the files that are passed on to cloud-init. */
+#define AGENT_CLOUD_FILES "meta-data", "user-data", "vendor-data", "network-config"
+
+#endif

@@ -1,0 +1,66 @@
+/* store/model/apply_hardware.c: the agent's report of a machine's hardware. Pure.
+ *
+ * Any machine can send one. It counts as requested only during an inspection that an operator armed,
+ * and only another requested report replaces it then. */
+#include "store/model/mutate.h"
+
+#include "proto/rule/hardware.h"
+
+#define UNREQUESTED_MAX 2000 /* bounds the state that unknown machines can create */
+
+static size_t count_unrequested(const struct model *model)
+{
+	const Pxe__Machine *machine;
+	size_t count = 0;
+
+	for (size_t i = 0; (machine = internal_at(model, RECORD_MACHINE, i)) != NULL; i++)
+		count += machine->hardware != NULL && !machine->hardware->requested;
+	return count;
+}
+
+bool model_once_awaits_hardware(const Pxe__Once *once)
+{
+	return once != NULL && once->inspection && once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
+}
+
+static void store(struct apply *a, const Pxe__Machine *machine, const Pxe__Hardware *hardware,
+	bool is_requested)
+{
+	Pxe__Hardware stamped = *hardware;
+	Pxe__Machine draft = *machine;
+
+	stamped.reported_ms = a->now_ms;
+	stamped.requested = is_requested;
+	draft.hardware = &stamped;
+	Pxe__Machine *copy = msg_copy(&draft.base);
+	hardware_clean(copy->hardware);
+	mutate_put(a, RECORD_MACHINE, &copy->base);
+}
+
+Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report)
+{
+	if (report->mac.len == 0 || report->mac.len > 16 || report->hardware == NULL ||
+		!hardware_is_within_limits(report->hardware))
+		return internal_refuse(a, INVALID, "the hardware report is malformed or too large");
+	const Pxe__Machine *machine =
+		model_machine_seen(a->model, report->mac.data, report->mac.len);
+	const Pxe__Once *once =
+		rule_is_name(report->host) ? model_once(a->model, report->host) : NULL;
+	bool is_requested = model_once_awaits_hardware(once);
+
+	if (machine == NULL)
+		return internal_refuse(
+			a, NOT_FOUND, "this machine has not been seen on the network");
+	if (!is_requested && hardware_trusted(machine, true) != NULL)
+		return OK; /* the agent repeats a report whose reply was lost */
+	if (!is_requested && machine->hardware == NULL &&
+		count_unrequested(a->model) >= UNREQUESTED_MAX)
+		return internal_refuse(a, DENIED,
+			"the cluster holds %d unrequested inventories: remove machines, or "
+			"inspect hosts with pxectl boot once",
+			UNREQUESTED_MAX);
+	store(a, machine, report->hardware, is_requested);
+	if (is_requested)
+		apply_boot_on_inventory(a, once);
+	return OK;
+}

@@ -1,0 +1,208 @@
+"""Disk images and inventories on a real cluster. The agent writes to files; test_agent_boot.py has it in machines."""
+
+import json
+import shutil
+
+import pytest
+import yaml
+from disk_images import MIB, get, load_seed, make_image, outcome, push_placeholder_agent, script, start_agent
+
+from lab import run, wait_for
+
+pytestmark = pytest.mark.sanitized
+
+OLD = b"\xee" * (40 * MIB)
+REPORT = {"vendor": "Acme", "model": "R1", "serial": "SN1", "memory_bytes": 64 << 30,
+          "disks": [{"name": "sda", "bytes": 10**12, "path": "/dev/disk/by-id/a"}, {"name": "sdb", "bytes": 10**11, "path": "/dev/disk/by-id/b"}],
+          "nics": [{"name": "eth0", "switch_name": "leaf7", "switch_port": "Eth1/9"}]}
+
+
+@pytest.fixture(scope="module")
+def node(lab):
+    first = lab.nodes[0]
+    push_placeholder_agent(first, lab.dir / "agent")
+    first.pxectl("profile", "add", "gpt", "--disk-image", make_image(lab.dir / "gpt.raw"), "--var", "ssh_key=ssh-ed25519 AAAA one")
+    first.pxectl("profile", "add", "inspect", "--ends", "inventory")
+    return first
+
+
+@pytest.fixture
+def disk(tmp_path):
+    (tmp_path / "disk").write_bytes(OLD)
+    return tmp_path / "disk"
+
+
+def declare(node, client, *options):
+    node.pxectl("host", "add", client.name, "--mac", client.mac, *options)
+    assert client.udhcpc()
+
+
+def arm(node, client, profile="gpt"):
+    declare(node, client)
+    node.pxectl("boot", "once", client.name, profile)
+    return load_seed(client, node, client.mac)
+
+
+def result(node, client):
+    done = node.pxectl("boot", "show", client.name, "--wait", check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def partitions(path):
+    return [(each["start"], each["size"]) for each in json.loads(run("sfdisk", "--json", path).stdout)["partitiontable"]["partitions"]]
+
+
+def check_written(disk, image):
+    """Returns a function that reads a file of the seed partition."""
+    written, wanted = disk.read_bytes(), image.read_bytes()
+    is_same = written[:446] == wanted[:446] and written[MIB:len(wanted)] == wanted[MIB:]
+    assert is_same, "the disk differs from the image"
+    (start, _), = set(partitions(disk)) ^ set(partitions(image))
+    assert run("blkid", "-p", "-O", start * 512, "-s", "LABEL", "-o", "value", disk).stdout == "CIDATA\n"
+    return lambda name: yaml.safe_load(run("mtype", "-i", f"{disk}@@{start * 512}", f"::{name}").stdout)
+
+
+def start_slowly(lab, client, seed, disk):
+    """Returns the agent in the middle of its write."""
+    lab.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "8mbit", "burst", "32kb", "latency", "400ms")
+    agent = start_agent(client, seed, disk)
+    with disk.open("rb", buffering=0) as file:
+        wait_for("the second chunk", lambda: file.seek(4 * MIB - 8) and file.read(8) != OLD[:8])
+    return agent
+
+
+def speed_up(lab, client):
+    lab.sw("tc", "qdisc", "del", "dev", client.name, "root")
+
+
+def test_the_image_is_written_with_zeroed_holes_a_valid_gpt_and_a_seed(lab, node, client, disk):
+    code, output = outcome(start_agent(client, arm(node, client), disk))
+    assert code == 0 and result(node, client)[0] == 0, output
+    read = check_written(disk, lab.dir / "gpt.raw")
+    assert "No problems found" in run("sgdisk", "--verify", disk).stdout
+    assert read("meta-data").items() >= {"local-hostname": client.name, "public-keys": ["ssh-ed25519 AAAA one"]}.items()
+    assert read("network-config")["ethernets"]["boot"].items() >= {"match": {"macaddress": client.mac}, "dhcp4": True}.items()
+
+
+@pytest.mark.full
+def test_an_mbr_keeps_its_logical_partitions_and_user_data_takes_secrets(node, client, disk, tmp_path):
+    (tmp_path / "user-data").write_text("#cloud-config\npassword: {{secret.pw|json}}\n")
+    node.pxectl("secret", "set", "pw", "-", input="s3cret")
+    node.pxectl("profile", "add", "mbr", "--disk-image", make_image(tmp_path / "mbr.raw", "mbr"), "--template", f"user-data={tmp_path}/user-data")
+    code, output = outcome(start_agent(client, arm(node, client, "mbr"), disk))
+    assert code == 0 and result(node, client)[0] == 0, output
+    assert check_written(disk, tmp_path / "mbr.raw")("user-data") == {"password": "s3cret"}
+
+
+@pytest.mark.full
+def test_the_write_resumes_from_another_node(healthy, node, client, disk):
+    agent = start_slowly(healthy, client, arm(node, client), disk)
+    next(each for each in healthy.nodes if each.exec("ss", "-Htn", "state", "established", "sport = 80").stdout).kill()
+    speed_up(healthy, client)
+    code, output = outcome(agent)
+    assert code == 0 and "resuming at byte" in output and result(healthy.living()[0], client)[0] == 0, output
+    check_written(disk, healthy.dir / "gpt.raw")
+
+
+def test_a_disk_that_loses_data_fails_and_has_no_partition_table(lab, node, client, disk):
+    agent = start_slowly(lab, client, arm(node, client), disk)
+    with disk.open("r+b") as file:
+        file.seek(3 * MIB)
+        file.write(b"lost")
+    speed_up(lab, client)
+    assert outcome(agent)[0] == 1
+    code, text = result(node, client)
+    assert code == 1 and "verification of" in text, text
+    assert run("sfdisk", "--json", disk, check=False).returncode != 0
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(("table", "size", "error"), [("gpt", 22 * MIB, "is too small"), ("full", len(OLD), "no free entry")])
+def test_an_image_that_does_not_fit_writes_nothing(node, client, disk, tmp_path, table, size, error):
+    disk.write_bytes(OLD[:size])
+    node.pxectl("profile", "add", client.name, "--disk-image", make_image(tmp_path / "image.raw", table))
+    assert outcome(start_agent(client, arm(node, client, client.name), disk))[0] == 1
+    assert error in result(node, client)[1] and disk.read_bytes().count(OLD[0]) == size
+
+
+def test_only_an_armed_boot_writes(lab, node, client, disk):
+    seed = arm(node, client)
+    node.pxectl("boot", "cancel", client.name)
+    node.pxectl("host", "set", client.name, "--profile", "gpt")
+    for each in lab.nodes:
+        wait_for("the refusal", lambda each=each: "only as a one-time boot" in script(client, each, client.mac))
+    code, output = outcome(start_agent(client, seed, disk))
+    assert code == 1 and "cancelled" in output and disk.read_bytes().count(OLD[0]) == len(OLD), output
+    assert "profile gpt" in node.pxectl("image", "remove", "gpt-disk", check=False).stderr and node.json("image", "show", "gpt-disk")
+
+
+def convert(lab, directory, command):
+    shutil.copy(lab.dir / "gpt.raw", directory / "raw")
+    run("sh", "-ec", f"qemu-img convert -O qcow2 raw qcow2; {command}", cwd=directory)
+    return directory / "out"
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("command", ["qemu-img convert -c -O qcow2 raw out", "gzip -1 <raw >out", "zstd <raw >out", "bzip2 -1 <raw >out",
+                                     "xz -0 <qcow2 >out", "tar -Sczf out raw"])
+def test_every_format_gives_the_same_image(lab, node, tmp_path, command):
+    node.pxectl("image", "push", "format", convert(lab, tmp_path, command), "--disk")
+    digests = {image["name"]: image["current_digest"] for image in node.json("image", "list")["images"]}
+    assert digests["format"] == digests["gpt-disk"]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize(("command", "error"), [
+    ("head -c 20M raw >out", "is truncated"), ("head -c 10M qcow2 >out", "truncated"), ("zstd <raw | head -c 10M >out", "is damaged"),
+    ("qemu-img create -f qcow2 -b raw -F raw out", "refers to another file"), ("echo '<html>' >out", "no partition table"),
+    ("truncate -s 21M raw; echo ,8M | sfdisk -q raw; qemu-img convert -O qcow2 raw out; truncate -s -512 out", "truncated or encrypted"),
+    ("tar -cf out raw qcow2", "several files"), ("genisoimage -quiet -o out raw", "is an ISO")])
+def test_a_bad_file_is_refused(lab, node, tmp_path, command, error):
+    done = node.pxectl("image", "push", "bad", convert(lab, tmp_path, command), "--disk", check=False)
+    assert done.returncode == 2 and error in done.stderr, done
+
+
+def send(node, client, **changes):
+    """Repeats the report after 503, as the agent does."""
+    def reply():
+        text = get(client, node, f"@hardware/{client.mac}", "-d", json.dumps(REPORT | changes))
+        return "cannot serve" not in text and text
+    return wait_for("the cluster to take the report", reply)
+
+
+def test_only_a_requested_inventory_changes_what_a_host_boots(node, client):
+    node.pxectl("profile", "add", "big", "--image", "agent", "--kernel", "vmlinuz", "--args", "s={{hw.serial}} d={{hw.smallest_disk}}")
+    node.pxectl("group", "add", "big", "--match", "hardware=vendor=acme*", "--match", "hardware=memory_gib=32", "--match", "hardware=memory_gib=64",
+                "--profile", "big")
+    assert client.udhcpc()
+    assert send(node, client, serial="a;${b}\n") == "ok\n"
+    wait_for("an unknown machine to match", lambda: "s=a___b__ d=/dev/disk/by-id/b" in script(client, node, client.mac))
+
+    node.pxectl("host", "adopt", client.name, "--port", "leaf7:eth1/9")
+    wait_for("the host not to match", lambda: "vmlinuz" not in script(client, node, client.mac))
+    node.pxectl("boot", "once", client.name, "inspect")
+    wait_for("the inspection", lambda: "agent.img" in script(client, node, client.mac))
+    assert client.udhcpc() and get(client, node, f"phone-home/{client.mac}?status=ok") == "ok\n"  # neither ends it
+    assert send(node, client) == "ok\n"
+    assert result(node, client)[0] == 0 and node.json("boot", "show", client.name)["text"] == "the inventory is stored"
+
+    send(node, client, vendor="Forged", serial="SN2")
+    assert node.json("machine", "show", client.mac)["hardware"]["vendor"] == "Acme"
+    assert "s=SN1" in script(client, node, client.mac) and "s=SN1" in node.json("boot", "explain", client.name)["script"]
+    assert "SN1" in node.pxectl("machine", "list", "--hardware").stdout and "leaf7:Eth1/9" in node.pxectl("machine", "show", client.name).stdout
+
+
+@pytest.mark.full
+def test_reports_are_bounded_and_adoption_needs_one_match(lab, node, client):
+    twin = lab.client("twin", "52:54:00:7a:39:f0")
+    for each in (client, twin):
+        assert each.udhcpc() and send(node, each, serial="TWIN", model="m" * 5000, nics=[], requested=True) == "ok\n"
+    stored = node.json("machine", "show", client.mac)["hardware"]
+    assert len(stored["model"]) == 127 and not stored["requested"]
+    for change in ({"disks": [{}] * 129}, {"model": "m" * 40000}, {"disks": "none"}):
+        assert "malformed or too large" in send(node, client, **change)
+    assert "2 machines report 'twin'" in node.pxectl("host", "adopt", "t", "--serial", "twin", check=False).stderr
+    node.pxectl("machine", "remove", twin.mac, "--yes")
+    node.pxectl("host", "adopt", "t", "--serial", "twin")
+    assert node.json("host", "show", "t")["mac"] == [client.mac]
+    assert "FACT=PATTERN" in node.pxectl("group", "add", "g", "--match", "hardware=colour=red", check=False).stderr

@@ -1,0 +1,147 @@
+"""The agent in real machines: from Debian's packages and a cloud image to an SSH login."""
+
+import contextlib
+import os
+
+import ipv6
+import pytest
+from conftest import ROOT
+from controllers import Ipmi
+
+from lab import LabError, run, spawn, wait_for
+
+pytestmark = [pytest.mark.full, pytest.mark.vm, pytest.mark.needs("cloud image")]
+
+BOOT_S = 1200
+DATA = "data of another disk\n" * 51200
+
+
+@pytest.fixture(scope="module")
+def lab():
+    with ipv6.segment(node_addresses=True, service=False, name="pxa") as made:
+        node = made.nodes[0]
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", made.dir / "key")
+        (made.dir / "user-data").write_text("#cloud-config\nwrite_files: [{path: /etc/greeting, content: 'hello {{name}}'}]\n")
+        # Outside the lab, which cannot reach a mirror.
+        run(made.bin / "ctl/pxectl", "--dir", node.conf, "--node", node.name, "image", "add-agent", timeout=BOOT_S)
+        node.pxectl("profile", "set", "inspect", "--args", "console=ttyS0")
+        node.pxectl("profile", "add", "debian", "--disk-image", run(ROOT / "tests/cloud-image", timeout=3600).stdout.strip(),
+                    "--args", "console=ttyS0", "--var", f"ssh_key={(made.dir / 'key.pub').read_text()}",
+                    "--template", f"user-data={made.dir / 'user-data'}", timeout=BOOT_S)
+        yield made
+
+
+@contextlib.contextmanager
+def machine_with_two_disks(lab, firmware, *options, qemu=(), **more):
+    """The smaller one holds data, which must stay as it is."""
+    number = next(lab.numbers)
+    disk, other = lab.dir / f"disk{number}", lab.dir / f"other{number}"
+    run("truncate", "-s", "2G", disk)
+    other.write_text(DATA)
+    machine = lab.machine(f"m{number}", f"52:54:00:7a:39:{number:02x}", firmware, memory=1024, disk=disk, **more,
+                          qemu=["-drive", f"file={other},format=raw,if=none,id=other", "-device", "nvme,drive=other,serial=DATA1", *qemu])
+    lab.nodes[0].pxectl("host", "add", machine.name, "--mac", machine.mac, "--ip", f"10.77.0.{50 + number}", "--profile", "local", *options)
+    try:
+        yield machine
+    except LabError as error:
+        raise LabError(f"{error}\n{machine.console()[-3000:]}") from None
+    finally:
+        machine.stop()
+        disk.unlink()
+    assert other.read_text() == DATA
+
+
+def wait_until(machine, what, condition):
+    wait_for(what, lambda: condition() or "pxe-agent: stopped" in machine.console() or machine.process.poll() is not None, BOOT_S)
+    assert condition(), machine.console()[-3000:]
+
+
+def wait_for_reboot(machine):
+    wait_until(machine, "a reboot", lambda: machine.process.poll() is not None)
+    assert "Restarting system" in machine.console(), machine.console()[-3000:]
+
+
+def power_cycle(machine):
+    """UEFI keeps its variables."""
+    machine.stop()
+    if machine.firmware != "bios":
+        machine.variables = (machine.lab.dir / f"{machine.name}.vars").rename(machine.lab.dir / f"{machine.name}.kept")
+    machine.start()
+
+
+def wait_for_writing(machine):
+    wait_until(machine, "the write", lambda: "erasing /dev/vda" in machine.console() and machine.disk.stat().st_blocks > 40000)
+
+
+def serving_node(lab):
+    return wait_for("a download", lambda: next((node for node in lab.living() if node.counters()["http_active"]), None))
+
+
+@pytest.mark.parametrize("firmware", ["bios", "uefi-secure"])
+def test_an_installation_survives_failures_and_ends_in_an_ssh_login(healthy, client, firmware):
+    node = healthy.nodes[0]
+    node.pxectl("profile", "set", "debian", "--chain", "ipxe" if firmware == "bios" else "shim")
+    with machine_with_two_disks(healthy, firmware, "--var", "disk=size=1GB..") as machine:
+        node.pxectl("boot", "once", machine.name, "debian")
+        machine.start()
+        wait_for_writing(machine)
+        if firmware == "bios":
+            machine.stop()
+            assert node.json("boot", "show", machine.name)["state"] == "ONCE_CLAIMED"
+            os.truncate(machine.disk, 0)  # so that the next write shows
+            os.truncate(machine.disk, 2 << 30)
+            machine.start()
+            wait_for_writing(machine)
+        serving_node(healthy).kill()
+        wait_for_reboot(machine)
+        assert "resuming at byte" in machine.console()
+        node = healthy.living()[0]
+        assert "installed" in node.pxectl("boot", "show", machine.name, "--wait").stdout
+        assert "verifying /dev/vda" in node.pxectl("boot", "log", machine.name).stdout
+        assert "No problems found" in run("sgdisk", "--verify", machine.disk).stdout
+
+        power_cycle(machine)
+        assert client.udhcpc()
+        ssh = ["ssh", "-F", "none", "-i", healthy.dir / "key", "-oBatchMode=yes", "-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=/dev/null",
+               "-oConnectTimeout=30", f"debian@{node.json('host', 'show', machine.name)['ip']}"]
+        wait_until(machine, "an SSH login", lambda: client.run(*ssh, "true", check=False).returncode == 0)
+        name, size, greeting = client.run(*ssh, "hostname; findmnt -nbo SIZE /; cat /etc/greeting").stdout.splitlines()
+        assert (name, greeting) == (machine.name, f"hello {machine.name}")
+        assert int(size) > 1.8e9, "the seed partition must not keep the root from growing"
+
+
+def test_an_ambiguous_rule_writes_nothing(healthy):
+    node = healthy.nodes[0]
+    node.pxectl("profile", "set", "debian", "--chain", "ipxe")
+    with machine_with_two_disks(healthy, "bios") as machine:
+        node.pxectl("boot", "once", machine.name, "debian")
+        machine.start()
+        done = node.pxectl("boot", "show", machine.name, "--wait", check=False, timeout=BOOT_S)
+        assert done.returncode == 1 and "2 non-removable disks: set the variable disk" in done.stdout + done.stderr, done
+        assert "FAILED: 2 non-removable disks" in machine.console() and machine.disk.stat().st_blocks == 0
+
+
+def start_lldpd(lab, port):
+    (lab.dir / "lldpd.conf").write_text("configure system hostname leaf7\nconfigure lldp tx-interval 1\nconfigure lldp portidsubtype ifname\n")
+    return spawn(["ip", "netns", "exec", lab.switch, "lldpd", "-d", "-I", port, "-u", lab.dir / "lldpd.socket", "-O", lab.dir / "lldpd.conf"])
+
+
+def test_an_inspection_over_ipv6_reports_the_hardware_and_changes_nothing(healthy):
+    node, bmc = healthy.nodes[0], Ipmi(healthy, "bmc", 40)
+    qemu = ["-smbios", "type=1,manufacturer=Acme,product=R1 $(x),serial=SN42", *bmc.attach()]
+    with machine_with_two_disks(healthy, "uefi", qemu=qemu, families="6") as machine:
+        node.pxectl("boot", "once", machine.name, "inspect")
+        machine.start()
+        lldpd = start_lldpd(healthy, machine.tap)
+        wait_for_reboot(machine)
+        lldpd.terminate()
+        assert "waiting for an IPv6 address" in machine.console() and machine.disk.stat().st_blocks == 0
+        node.pxectl("boot", "show", machine.name, "--wait")
+        found = node.json("machine", "show", machine.mac)["hardware"]
+        assert found.items() >= {"vendor": "Acme", "model": "R1 _(x)", "serial": "SN42", "cpu_sockets": 1, "cpu_threads": 1, "firmware": "uefi",
+                                 "memory_bytes": 1 << 30, "requested": True, "bmc_ip": bmc.ip}.items() and "QEMU" in found["cpu"], found
+        disks = {disk["name"]: disk for disk in found["disks"]}
+        assert disks.keys() == {"vda", "nvme0n1"} and all(disk["path"].startswith("/dev/disk/by-") for disk in disks.values()), disks
+        assert disks["nvme0n1"].items() >= {"type": "nvme", "serial": "DATA1", "bytes": len(DATA)}.items()
+        nic, = found["nics"]
+        assert nic.items() >= {"mac": machine.mac, "link": True, "switch_name": "leaf7", "switch_port": machine.tap}.items()
