@@ -248,6 +248,8 @@ static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 	}
 	if (result == CTL_OK)
 		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
+	if (result == CTL_OK && port != NULL && strchr(port, ':') == NULL)
+		return ctl_fail(ctl, CTL_USAGE, "--port %s: write SWITCH:PORT", port);
 	if (result == CTL_OK && (serial != NULL || port != NULL))
 		result = machine_hardware_find(ctl, serial, port, &machine);
 	if (result != CTL_OK)
@@ -261,6 +263,10 @@ static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 		snprintf(adoption.mac, sizeof adoption.mac, "%s", mac);
 	if (result == CTL_OK)
 		result = declare(ctl, in, hosts, adoption.mac);
+	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)
+		ctl_note(ctl,
+			"note: to use its inventory in groups and templates, run: pxectl boot once %s inspect",
+			in->args[0]);
 	return result;
 }
 

@@ -62,6 +62,9 @@ static int cmd_profile_add(struct ctl *ctl, const struct invocation *in)
 	if (path == NULL || (strchr(path, '/') == NULL &&
 				    (strchr(path, '.') == NULL || access(path, F_OK) != 0)))
 		return objects_add(ctl, in);
+	if (strstr(path, "://") != NULL)
+		return ctl_fail(ctl, CTL_USAGE,
+			"--disk-image takes no URL: first run pxectl image add NAME URL --disk");
 	snprintf(image, sizeof image, "%s-disk", in->args[0]);
 	int result = edit_check_name(ctl, "image", image);
 	if (result == CTL_OK)

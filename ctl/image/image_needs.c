@@ -6,6 +6,7 @@
 #include "ctl/object/doubt.h"
 #include "proto/msg/event_text.h"
 #include "proto/rule/nbp.h"
+#include "proto/wire/disk_map.h"
 
 #include <string.h>
 
@@ -98,6 +99,8 @@ static void check_profile(struct needs *needs, const Pxe__Profile *profile)
 	begin_user(needs, "profile", profile->name);
 	snprintf(by_name, sizeof by_name, "{{base_url}}/%.63s/", needs->image);
 	check_texts(needs, profile, by_name);
+	if (strcmp(profile->disk_image, needs->image) == 0)
+		check_path(needs, DISK_MAP_FILE);
 	if (strcmp(profile->image, needs->image) != 0 || !has_files(needs, &needs->current))
 		return;
 	doubt_files(profile, needs->current, on_missing, needs);

@@ -72,7 +72,8 @@ static int use_images(struct ctl *ctl, Pxe__Profile *profile)
 	if (profile->image[0] == '\0')
 		edit_set_text(&profile->image, PROFILE_AGENT_IMAGE);
 	const Pxe__ImageVersion *agent = find_image(ctl, &lists, profile->image, "agent.img",
-		"build the agent with pxectl image add-agent");
+		strstr(profile->image, "arm64") != NULL ? "run pxectl image add-agent --arch arm64"
+							: "run pxectl image add-agent");
 	if (agent == NULL ||
 		(profile->disk_image[0] != '\0' &&
 			find_image(ctl, &lists, profile->disk_image, DISK_MAP_FILE,
@@ -115,10 +116,12 @@ static void add_disk_templates(const struct ctl *ctl, Pxe__Profile *profile)
 	bool has_key = false;
 
 	for (size_t i = 0; i < profile->n_vars; i++)
-		has_key = has_key || strcmp(profile->vars[i]->name, "ssh_key") == 0;
+		has_key = has_key || (strcmp(profile->vars[i]->name, "ssh_key") == 0 &&
+					     strstr(profile->vars[i]->value, " AAAA") != NULL);
 	if (user_data == NULL && !has_key)
 		ctl_note(ctl,
-			"warning: cloud images have no password. To log in, set the variable ssh_key for this profile or its hosts");
+			"warning: the profile has no public key, and cloud images have no password. "
+			"Give it or its hosts --var ssh_key=\"$(cat key.pub)\"");
 	if (user_data != NULL && user_data[0] != '#' &&
 		strcasestr(user_data, "MIME-Version:") == NULL)
 		ctl_note(ctl,
@@ -134,6 +137,10 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 {
 	bool writes_disk = profile->disk_image[0] != '\0';
 
+	if (!writes_disk && recipe_profile_template(profile, AGENT_ONCE) != NULL &&
+		command_text(in, "disk-image") != NULL)
+		return ctl_fail(ctl, CTL_USAGE,
+			"this profile needs a disk image: name one, or remove the profile");
 	if (!writes_disk && profile->ends != PXE__ENDS__ENDS_INVENTORY)
 		return CTL_OK;
 	if (writes_disk && profile->ends == PXE__ENDS__ENDS_INVENTORY)

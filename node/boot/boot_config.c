@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/wire/disk_map.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -93,6 +94,19 @@ enum boot_config_kind boot_config_kind_of(struct boot_script_work *work, boot_co
 	return BOOT_CONFIG_PROBLEM;
 }
 
+static bool check_disk_image(
+	const struct boot_script_work *work, char *ret_error, size_t error_bytes)
+{
+	struct boot_image image;
+
+	if (!boot_image_open(
+		    work->source, work->choice.profile->disk_image, &image, ret_error, error_bytes))
+		return false;
+	return boot_image_has(&image, DISK_MAP_FILE) ||
+	       error_set(false, ret_error, error_bytes,
+		       "image %s is not a disk image: push it again with --disk", image.name);
+}
+
 bool boot_script_files_check(const struct boot_script_work *work, const struct boot_image *image,
 	char *ret_error, size_t error_bytes)
 {
@@ -109,7 +123,7 @@ bool boot_script_files_check(const struct boot_script_work *work, const struct b
 	for (size_t i = 0; i < profile->n_initrd; i++)
 		if (!boot_initrd_find(profile, i, image, &initrd, ret_error, error_bytes))
 			return false;
-	return true;
+	return !boot_is_set(profile->disk_image) || check_disk_image(work, ret_error, error_bytes);
 }
 
 struct boot_initrds *boot_config_kernel(const struct boot_script_work *work,

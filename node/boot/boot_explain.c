@@ -261,6 +261,13 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 			"/t/%s/%s, %zu bytes before rendering", vars->mac_dash, file->name,
 			strlen(file->text));
 	}
+	if (boot_is_set(profile->disk_image) && choice->is_once)
+		boot_explain_line(explanation, "disk image", from, "%s, which erases a disk",
+			vars->disk_image);
+	else if (boot_is_set(profile->disk_image))
+		boot_explain_line(explanation, "problem", from,
+			"only a one-time boot writes a disk image: pxectl boot once HOST %s",
+			profile->name);
 	if (rule_profile_uses_secrets(profile) && !boot_choice_has_secrets(choice)) {
 		boot_explain_line(explanation, "problem", from,
 			"the seed uses secrets, which only a one-time boot receives: pxectl boot "

@@ -136,6 +136,14 @@ def test_only_an_armed_boot_writes(lab, node, client, disk):
     assert "profile gpt" in node.pxectl("image", "remove", "gpt-disk", check=False).stderr and node.json("image", "show", "gpt-disk")
 
 
+@pytest.mark.full
+def test_an_update_without_the_disk_option_is_not_armed(lab, node, client):
+    assert node.json("profile", "add", "slip", "--disk-image", lab.dir / "gpt.raw")
+    assert "profile slip" in node.pxectl("image", "push", "slip-disk", lab.dir / "gpt.raw").stderr
+    declare(node, client)
+    assert "push it again with --disk" in node.pxectl("boot", "once", client.name, "slip", check=False).stderr
+
+
 def convert(lab, directory, command):
     shutil.copy(lab.dir / "gpt.raw", directory / "raw")
     run("sh", "-ec", f"qemu-img convert -O qcow2 raw qcow2; {command}", cwd=directory)

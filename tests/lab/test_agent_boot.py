@@ -7,6 +7,7 @@ import ipv6
 import pytest
 from conftest import ROOT
 from controllers import Ipmi
+from guest6 import without_ipv4
 
 from lab import LabError, run, spawn, wait_for
 
@@ -129,7 +130,8 @@ def start_lldpd(lab, port):
 def test_an_inspection_over_ipv6_reports_the_hardware_and_changes_nothing(healthy):
     node, bmc = healthy.nodes[0], Ipmi(healthy, "bmc", 40)
     qemu = ["-smbios", "type=1,manufacturer=Acme,product=R1 $(x),serial=SN42", *bmc.attach()]
-    with machine_with_two_disks(healthy, "uefi", qemu=qemu, families="6") as machine:
+    node.pxectl("image", "add-loaders", "ipxe")
+    with without_ipv4(healthy), machine_with_two_disks(healthy, "uefi", qemu=qemu, families="6") as machine:
         node.pxectl("boot", "once", machine.name, "inspect")
         machine.start()
         lldpd = start_lldpd(healthy, machine.tap)
