@@ -15,12 +15,12 @@
 
 void target_open(struct job *job, const char *path, struct target *ret_target)
 {
-	int fd = open(path, O_RDWR | O_EXCL | O_DIRECT | O_CLOEXEC), sector_bytes = 512;
+	int fd = open(path, O_RDWR | O_EXCL | O_CLOEXEC), sector_bytes = 512;
 	off_t bytes = fd >= 0 ? lseek(fd, 0, SEEK_END) : -1;
 
-	if (bytes < 0)
+	if (bytes < 0 ||
+		(ioctl(fd, BLKSSZGET, &sector_bytes) == 0 && fcntl(fd, F_SETFL, O_DIRECT) != 0))
 		job_fail(job, "cannot open %s: %s", path, strerror(errno));
-	ioctl(fd, BLKSSZGET, &sector_bytes);
 	*ret_target = (struct target){job, path, fd, (uint64_t)bytes, (unsigned)sector_bytes};
 }
 

@@ -13,7 +13,7 @@ struct target {
 	unsigned sector_bytes;
 };
 
-/* Exclusively: a disk that is in use is refused. A regular file works too. */
+/* Exclusively: a disk that is in use is refused. A regular file works too, through the cache. */
 void target_open(struct job *job, const char *path, struct target *ret_target);
 /* Not initialised; release it with free(). */
 uint8_t *target_buffer(size_t bytes);
