@@ -231,7 +231,7 @@ static void test_every_known_name_is_looked_up(void **state)
 	assert_null(value_of("iso_url"));
 	profile.iso = text("discs/a b.iso");
 	client.other_ip = IP6(0x20010db800000000, 77);
-	profile.disk_image = profile.image;
+	profile.disk_image = text("deb");
 	client.machine = inspected_machine();
 	for (size_t i = 0; template_name_at(i) != NULL; i++) {
 		const char *name = template_name_at(i)->name;
