@@ -6,7 +6,7 @@ usage: sudo /usr/bin/python3 tests/bench/disk.py [--rounds 3] [--agents 100] [--
   write  Two images of 4 GiB go to a loop device with direct I/O: the Debian of tests/cloud-image followed by zeros, and its files repeated
          so that there is no hole. Both writers download the same file and flush the disk; only the agent reads it back.
   rack   Agents write an image of 21 MiB to files through one link of 250 Mbit/s, while the nodes lease addresses to 100 new clients a second.
-         The agents share this host with the nodes, so they run at the lowest priority.
+         The agents share this host with the nodes, so they run at the lowest priority, and their files are in memory.
 """
 
 import argparse
@@ -113,7 +113,11 @@ def main() -> int:
         if "write" in options.what:
             bench_write(ours.lab, client, options.rounds)
         if "rack" in options.what:
-            bench_rack(ours, client, options.agents)
+            run("mount", "-t", "tmpfs", "agents", client.dir)
+            try:
+                bench_rack(ours, client, options.agents)
+            finally:
+                run("umount", "--lazy", client.dir)
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
         return 1
