@@ -264,7 +264,7 @@ static const struct legacy_pair legacy_pairs[] = {
 	 "two items of the menu have type %u: '%s' needs another one"},
 	{"the multicast address of a menu must be in the range 224.0.0.0 to 239.255.255.255",
 	 "the multicast address of a menu is one of 224.0.0.0 to 239.255.255.255"},
-	{"%s has an unknown value for 'ends': use address or report",
+	{"%s has an unknown value for 'ends': use address, report or inventory",
 	 "%s has an unknown end: use address or report"},
 	{"MAC address", "hardware address"},
 	{NULL, NULL},
