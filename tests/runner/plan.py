@@ -100,7 +100,8 @@ def package_jobs(tests: Sequence[Collected], long: bool) -> Iterator[Job]:
                   lane="machines")
     yield Job("packages", "root tree for arm64", ["deploy/debian-tree", "bookworm", "arm64"], lane="downloads", needs=["root tree of Debian 12"])
     yield Job("packages", "packages for arm64", ["deploy/package", "--arch", "arm64", "bookworm"], size=CORES, needs=["root tree for arm64"])
-    yield lab_job("packages", f"lab/{ARM64_TEST}", [test for test in tests if test.file.stem == ARM64_TEST], PROGRAMS)
+    # In the lane "lab", it would hold back all virtual machines until the last build has ended.
+    yield replace(lab_job("packages", f"lab/{ARM64_TEST}", [test for test in tests if test.file.stem == ARM64_TEST], PROGRAMS), lane="downloads")
 
 
 def campaigns() -> Iterator[Job]:
