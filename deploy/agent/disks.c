@@ -14,6 +14,9 @@
 #define UBUNTU_ROOT_LABEL "cloudimg-rootfs" /* by which every release finds its root */
 #define SETTLE_MS         5000              /* controllers find their disks in the background */
 
+/* All namespaces of an NVMe drive claim its link by-id/nvme-MODEL_SERIAL, so that is a last resort. */
+#define LINKS "/dev/disk/{by-id/nvme-{eui,uuid}.*,by-path/*-nvme-*,by-id/*,by-path/*}"
+
 static const char *text_of(const json_t *device, const char *key)
 {
 	const char *text = json_string_value(json_object_get(device, key));
@@ -27,7 +30,7 @@ static json_t *read_devices(struct job *job)
 	free(job_run(job, PROCESS_WORDS("udevadm", "settle")));
 	char *output = job_run(
 		job, PROCESS_WORDS("lsblk", "--json", "--list", "--bytes", "--output",
-			     "NAME,PKNAME,TYPE,SIZE,RO,RM,ROTA,TRAN,MODEL,SERIAL,PTUUID,LABEL"));
+			     "NAME,PKNAME,TYPE,SIZE,RO,ROTA,TRAN,MODEL,SERIAL,PTUUID,LABEL"));
 	for (char *at = output; *at != '\0'; at++) /* labels need not be UTF-8 */
 		if ((unsigned char)*at > '~')
 			*at = '_';
@@ -38,13 +41,13 @@ static json_t *read_devices(struct job *job)
 	return devices != NULL ? devices : json_array();
 }
 
-/* by-id sorts before by-path. A name that cleaning would change is of no use. */
+/* The first link in the order of LINKS. A name that cleaning would change is of no use. */
 static void find_path(Pxe__Disk *disk)
 {
 	char resolved[PATH_MAX], clean[HARDWARE_TEXT_BYTES];
 	glob_t links;
 
-	glob("/dev/disk/by-{id,path}/*", GLOB_BRACE, NULL, &links);
+	glob(LINKS, GLOB_BRACE, NULL, &links);
 	for (size_t i = 0; i < links.gl_pathc && disk->path[0] == '\0'; i++) {
 		snprintf(clean, sizeof clean, "%s", links.gl_pathv[i]);
 		hardware_clean_text(clean);
@@ -55,8 +58,8 @@ static void find_path(Pxe__Disk *disk)
 	globfree(&links);
 }
 
-/* Also a LUN of a SAN, which may belong to other machines. The kernel's flag is set for SATA disks in
- * hot-plug bays, and not for SD cards. */
+/* Also a LUN of a SAN, which may belong to other machines. The kernel's flag is of no use: it is
+ * set for SATA disks in hot-plug bays and for Adaptec's RAID volumes, and not for SD cards. */
 static bool is_removable(const json_t *device)
 {
 	static const char *const external[] = {"usb", "fc", "fcoe", "iscsi"};
@@ -66,9 +69,7 @@ static bool is_removable(const json_t *device)
 		if (strcmp(text_of(device, "tran"), external[i]) == 0)
 			return true;
 	snprintf(path, sizeof path, "/sys/block/%s", text_of(device, "name"));
-	return strcmp(SYSFS_TEXT(path, "device/type"), "SD") == 0 ||
-	       (json_is_true(json_object_get(device, "rm")) &&
-		       strcmp(text_of(device, "tran"), "sata") != 0);
+	return strcmp(SYSFS_TEXT(path, "device/type"), "SD") == 0;
 }
 
 static void add_disk(const json_t *device, Pxe__Hardware *hardware)

@@ -41,14 +41,17 @@ def make_root(root, kind):
 
 
 def set_disks(root, disks):
-    """disks: the kernel's name, and the attributes that differ from those of a fixed disk of 500 GB. device=None: a virtual one."""
+    """disks: the kernel's name, and the attributes that differ from those of a fixed disk of 500 GB. device=None: a virtual one.
+    bus: the directory of its controller."""
     for directory in ("sys", "dev"):
         shutil.rmtree(root / directory, ignore_errors=True)
     (root / "sys/block").mkdir(parents=True)
     (root / "dev/disk/by-id").mkdir(parents=True)
     (root / "dev/null").touch()
     for name, differences in disks.items():
-        (root / "sys/block" / name).mkdir()
+        home = f"devices/pci0/{differences.get('bus', 'host0')}/block/{name}"
+        (root / "sys" / home).mkdir(parents=True)
+        (root / "sys/block" / name).symlink_to(f"../{home}")
         for attribute, value in ({"size": 500 * GB, "removable": 0, "ro": 0, "device": ""} | differences).items():
             if value is not None:
                 (root / "sys/block" / name / attribute).write_text(f"{value}\n")

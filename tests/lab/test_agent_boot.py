@@ -112,14 +112,16 @@ def test_an_installation_survives_failures_and_ends_in_an_ssh_login(healthy, cli
 
 
 def test_an_ambiguous_rule_writes_nothing(healthy):
+    """The third disk has the kernel's flag `removable`, as some RAID volumes have."""
     node = healthy.nodes[0]
+    raid = ["-blockdev", "null-co,node-name=raid,read-zeroes=on", "-device", "virtio-scsi-pci", "-device", "scsi-hd,drive=raid,removable=on"]
     node.pxectl("profile", "set", "debian", "--chain", "ipxe")
-    with machine_with_two_disks(healthy, "bios") as machine:
+    with machine_with_two_disks(healthy, "bios", qemu=raid) as machine:
         node.pxectl("boot", "once", machine.name, "debian")
         machine.start()
         done = node.pxectl("boot", "show", machine.name, "--wait", check=False, timeout=BOOT_S)
-        assert done.returncode == 1 and "2 non-removable disks: set the variable disk" in done.stdout + done.stderr, done
-        assert "FAILED: 2 non-removable disks" in machine.console() and machine.disk.stat().st_blocks == 0
+        assert done.returncode == 1 and "3 non-removable disks: set the variable disk" in done.stdout + done.stderr, done
+        assert "FAILED: 3 non-removable disks" in machine.console() and machine.disk.stat().st_blocks == 0
 
 
 def start_lldpd(lab, port):
@@ -145,5 +147,6 @@ def test_an_inspection_over_ipv6_reports_the_hardware_and_changes_nothing(health
         disks = {disk["name"]: disk for disk in found["disks"]}
         assert disks.keys() == {"vda", "nvme0n1"} and all(disk["path"].startswith("/dev/disk/by-") for disk in disks.values()), disks
         assert disks["nvme0n1"].items() >= {"type": "nvme", "serial": "DATA1", "bytes": len(DATA)}.items()
+        assert "DATA1" not in disks["nvme0n1"]["path"], "all namespaces of a drive share the link with its serial number"
         nic, = found["nics"]
         assert nic.items() >= {"mac": machine.mac, "link": True, "switch_name": "leaf7", "switch_port": machine.tap}.items()

@@ -11,7 +11,8 @@ from lab import run
 KEYS = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5 Kim's \"laptop\" $HOME `id` \\\nssh-rsa AAAAB3NzaC1yc2E= #2; {{name}}"
 NO_DISKS = {"loop0": {"device": None}, "zram0": {"device": None}, "md127": {"device": None}, "sr0": {}, "sdz": {"size": 0},
             "mmcblk0boot0": {}, "nvme0c0n1": {"hidden": 1}, "vdz": {"ro": 1}}
-STICK = {"sdb": {"removable": 1, "size": 16 * GB}}
+STICK = {"sdb": {"removable": 1, "size": 16 * GB, "bus": "usb1"}}
+RAID = {"sda": {"removable": 1}}  # as the driver aacraid marks its volumes
 TWO = {"sda": {}, "nvme0n1": {"size": 960 * GB}}
 
 
@@ -60,6 +61,8 @@ def test_one_disk_is_chosen(site, client, roots, disks, named, chosen):
     ({}, None, "no non-removable disk. Found: none"),
     (NO_DISKS | STICK, None, "no non-removable disk. Found: sdb (16 GB, removable)"),
     (TWO, None, "several disks: set the variable disk. Found: nvme0n1 (960 GB), sda (500 GB)"),
+    (RAID, None, "no non-removable disk. Found: sda (500 GB, removable)"),
+    (TWO | RAID, None, "several disks: set the variable disk. Found: nvme0n1 (960 GB), sda (500 GB, removable)"),
     ({"vda": {}}, "sda", "disk sda does not exist. Found: vda (500 GB)"),
     ({"sda": {}}, "/dev/sda1", "/dev/sda1 is not a whole, writable disk"),
     (NO_DISKS, "sr0", "sr0 is not a whole, writable disk"),

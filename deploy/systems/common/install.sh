@@ -90,6 +90,11 @@ pxe_is_writable() {
 		! pxe_is "$1" hidden 1
 }
 
+# The kernel also marks some RAID volumes and hot-plug SATA disks as removable.
+pxe_is_usb_stick() {
+	case $(readlink -f "/sys/block/$1") in */usb[0-9]*/*) pxe_is "$1" removable 1 ;; *) return 1 ;; esac
+}
+
 # The kernel's names of all disks, one per line. Loop, RAM, RAID and LVM devices have no `device`.
 pxe_disks() (
 	set +f
@@ -137,8 +142,9 @@ one_disk() (
 	fi
 	set --
 	for name in $(pxe_disks); do
-		pxe_is "$name" removable 1 || set -- "$@" "$name"
+		pxe_is_usb_stick "$name" || set -- "$@" "$name"
 	done
+	if [ $# = 1 ] && pxe_is "$1" removable 1; then set --; fi
 	case $# in
 	1) echo "/dev/$1" | tr '!' / && exit 0 ;;
 	0) pxe_refuse "no non-removable disk" ;;
