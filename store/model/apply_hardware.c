@@ -64,3 +64,17 @@ Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report)
 		apply_boot_on_inventory(a, once);
 	return OK;
 }
+
+void apply_hardware_on_host_removed(struct apply *a, const Pxe__Host *host)
+{
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Machine *machine =
+			model_machine_seen(a->model, host->mac[i].data, host->mac[i].len);
+
+		if (hardware_trusted(machine, true) == NULL)
+			continue;
+		Pxe__Machine *copy = msg_copy(&machine->base);
+		copy->hardware->requested = false;
+		mutate_put(a, RECORD_MACHINE, &copy->base);
+	}
+}

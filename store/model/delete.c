@@ -313,7 +313,10 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 
 Pxe__Verdict delete_host(struct apply *a, const Pxe__Delete *remove)
 {
-	put_host_remove(a, model_host(a->model, remove->name));
+	const Pxe__Host *host = model_host(a->model, remove->name);
+
+	apply_hardware_on_host_removed(a, host);
+	put_host_remove(a, host);
 	mutate_remove(a, RECORD_ONCE, remove->name, strlen(remove->name));
 	return OK;
 }

@@ -248,6 +248,8 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
 void apply_boot_on_recover(struct apply *a);
 Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen);
 Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report);
+/* The inventories of its MAC addresses count as unrequested from now on, so a new report replaces them. */
+void apply_hardware_on_host_removed(struct apply *a, const Pxe__Host *host);
 /* Ends an inspection as done. */
 void apply_boot_on_inventory(struct apply *a, const Pxe__Once *once);
 Pxe__Verdict apply_place_move(struct apply *a, const Pxe__PlaceMove *move);

@@ -199,6 +199,10 @@ def test_only_a_requested_inventory_changes_what_a_host_boots(node, client):
     assert "s=SN1" in script(client, node, client.mac) and "s=SN1" in node.json("boot", "explain", client.name)["script"]
     assert "SN1" in node.pxectl("machine", "list", "--hardware").stdout and "leaf7:Eth1/9" in node.pxectl("machine", "show", client.name).stdout
 
+    node.pxectl("host", "remove", client.name, "--yes")
+    assert send(node, client, serial="MOVED") == "ok\n"
+    wait_for("the removed host to be rediscovered", lambda: node.json("machine", "show", client.mac)["hardware"]["serial"] == "MOVED")
+
 
 @pytest.mark.full
 def test_reports_are_bounded_and_adoption_needs_one_match(lab, node, client):
