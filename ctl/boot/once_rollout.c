@@ -73,7 +73,7 @@ static int check_reports(struct ctl *ctl, const char *profile)
 	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, profile, &list);
 
 	if (result != CTL_OK ||
-		(list->n_profiles == 1 && list->profiles[0]->ends == PXE__ENDS__ENDS_REPORT))
+		(list->n_profiles == 1 && list->profiles[0]->ends != PXE__ENDS__ENDS_ADDRESS))
 		return result;
 	return ctl_fail(ctl, CTL_USAGE,
 		"--canary and --max-failures require a profile that reports its result. If %s does, "

@@ -159,6 +159,13 @@ def test_a_silent_canary_starts_no_other_host(rack):
     assert rack.armed() == ["r1"]
 
 
+def test_an_inspection_can_have_a_canary(rack):
+    rack.node.pxectl("profile", "add", "inspect", "--image", "tiny", "--kernel", "vmlinuz")
+    rack.node.pxectl("profile", "set", "inspect", "--ends", "inventory")
+    done = rack.node.pxectl("boot", "once", "@rack", "inspect", "--wait", "--canary", 1, "--timeout", "1s", check=False)
+    assert (done.returncode, rack.armed()) == (1, ["r1"]), done
+
+
 def test_a_canary_that_retracts_its_success_stops_the_next_batch(rack):
     rack.start("--canary", 1, "--max-failures", 3, "--batch", 1, "-o", "json")
     rack.install("r1")
