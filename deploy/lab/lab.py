@@ -299,7 +299,8 @@ def make_disk(path):
 
 class Machine:
     """A virtual machine that boots from the segment. Its firmware: bios (with iPXE as the card's ROM), uefi (PXE), uefi-http (HTTP
-    Boot), or with Microsoft's keys uefi-secure (PXE) and uefi-secure-http. Its console is a serial line; some programs want a screen, too.
+    Boot), or with Microsoft's keys uefi-secure (PXE), uefi-secure-http and uefi-secure-arm64 (PXE). Its console is a serial line; some
+    programs want a screen, too.
     families: the versions of IP that UEFI boots by: "4", "6" or "46".
     ovmf: the directory of the UEFI firmware. variables: the file that its variables start from.
     qemu: more arguments for QEMU.
@@ -335,7 +336,8 @@ class Machine:
         lab.sw("ip", "tuntap", "add", self.tap, "mode", "tap", check=False)
         lab.sw("ip", "link", "set", self.tap, "master", self.bridge, "up")
         uuid = f"77654321-0123-4567-89ab-{self.mac.replace(':', '')}"
-        words = ["qemu-system-x86_64", "-accel", "tcg,thread=multi", "-m", str(self.memory), "-display", "none",
+        emulator = "qemu-system-aarch64" if self.firmware.endswith("-arm64") else "qemu-system-x86_64"
+        words = [emulator, "-accel", "tcg,thread=multi", "-m", str(self.memory), "-display", "none",
                  "-monitor", "none", "-no-reboot", "-nodefaults", "-uuid", uuid, "-serial", f"file:{self.serial}",
                  "-netdev", f"tap,id=n0,ifname={self.tap},script=no,downscript=no", *map(str, self.qemu)]
         if self.firmware == "bios":
@@ -353,17 +355,21 @@ class Machine:
 
     def uefi_words(self):
         """OVMF instead of SeaBIOS, with variables of its own; without the card's ROM, whose iPXE would take the card from it."""
-        secure = self.firmware.startswith("uefi-secure")
-        code, template = ("CODE_4M.secboot", "VARS_4M.ms") if secure else ("CODE_4M", "VARS_4M")
+        if self.firmware == "uefi-secure-arm64":
+            prefix, code, template = "/usr/share/AAVMF/AAVMF", "CODE.ms", "VARS.ms"
+            words = ["-machine", "virt", "-cpu", "cortex-a72"]
+        elif self.firmware.startswith("uefi-secure"):
+            prefix, code, template = f"{self.ovmf}/OVMF", "CODE_4M.secboot", "VARS_4M.ms"
+            words = ["-machine", "q35,smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"]
+        else:
+            prefix, code, template = f"{self.ovmf}/OVMF", "CODE_4M", "VARS_4M"
+            words = ["-machine", "q35"]
         variables = self.lab.dir / f"{self.name}.vars"
-        shutil.copyfile(self.variables or f"{self.ovmf}/OVMF_{template}.fd", variables)
-        words = ["-machine", "q35,smm=on" if secure else "q35",
-                 "-drive", f"if=pflash,format=raw,unit=0,readonly=on,file={self.ovmf}/OVMF_{code}.fd",
-                 "-drive", f"if=pflash,format=raw,unit=1,file={variables}",
-                 "-device", f"virtio-net-pci,romfile=,netdev=n0,mac={self.mac},bootindex=1",
-                 "-device", "virtio-rng-pci"]  # OVMF since 2024.05 has no network stack without a source of random numbers
-        if secure:
-            words += ["-global", "driver=cfi.pflash01,property=secure,value=on"]
+        shutil.copyfile(self.variables or f"{prefix}_{template}.fd", variables)
+        words += ["-drive", f"if=pflash,format=raw,unit=0,readonly=on,file={prefix}_{code}.fd",
+                  "-drive", f"if=pflash,format=raw,unit=1,file={variables}",
+                  "-device", f"virtio-net-pci,romfile=,netdev=n0,mac={self.mac},bootindex=1",
+                  "-device", "virtio-rng-pci"]  # OVMF since 2024.05 has no network stack without a source of random numbers
         # As a machine's first network boot, this OVMF's HTTP Boot over IPv6 fails before it sends anything, so PXE stays before it.
         disabled = {"IPv4Support": "4" not in self.families, "IPv6PXESupport": "6" not in self.families,
                     "IPv4PXESupport": "4" not in self.families or self.firmware.endswith("-http")}
