@@ -24,6 +24,12 @@ static bool parse_size(struct rule *rule)
 	       (dots[2] == '\0' || text_size_parse(dots + 2, &rule->max_bytes) == 0);
 }
 
+static bool is_type(const char *text)
+{
+	return strcmp(text, "hdd") == 0 || strcmp(text, "ssd") == 0 || strcmp(text, "nvme") == 0 ||
+	       strcmp(text, "usb") == 0;
+}
+
 static bool parse_condition(char *text, struct rule *rule)
 {
 	char *key = strsep(&text, "="), **field = NULL;
@@ -49,7 +55,8 @@ static bool parse(char *text, struct rule *rule)
 		if (!parse_condition(strsep(&rest, ","), rule))
 			return false;
 	}
-	return rule->size == NULL || parse_size(rule);
+	return (rule->size == NULL || parse_size(rule)) && rule->min_bytes <= rule->max_bytes &&
+	       (rule->type == NULL || is_type(rule->type));
 }
 
 static bool has_path(const Pxe__Disk *disk, const char *path)
@@ -85,8 +92,8 @@ static void explain(const char *text, size_t count, const Pxe__Hardware *hardwar
 	else
 		strbuf_printf(&error, "%zu disks match disk=%s. Found:", count, text);
 	for (size_t i = 0; i < hardware->n_disks; i++)
-		strbuf_printf(&error, "%s %s (%s)", i > 0 ? "," : "", hardware->disks[i]->name,
-			TEXT_SIZE(hardware->disks[i]->bytes));
+		strbuf_printf(&error, "%s %s (%s %s)", i > 0 ? "," : "", hardware->disks[i]->name,
+			TEXT_SIZE(hardware->disks[i]->bytes), hardware->disks[i]->type);
 	if (hardware->n_disks == 0)
 		strbuf_add(&error, " none");
 }
@@ -114,7 +121,7 @@ const Pxe__Disk *disk_rule_choose(const char *text, const Pxe__Hardware *hardwar
 	free(copy);
 	if (!is_valid)
 		error_set(0, ret_error, DISK_RULE_ERROR_BYTES,
-			"disk=%s is not a rule: use a path, serial=TEXT, type=ssd, size=400GB..1TB or smallest",
+			"disk=%s is not a rule: use a path, serial=TEXT, type=hdd|ssd|nvme, size=400GB..1TB or smallest",
 			text);
 	else if (count != 1)
 		explain(text, count, hardware, ret_error);

@@ -47,6 +47,8 @@ static void test_a_rule_names_exactly_one_disk_or_none(void **state)
 		{"sda,sdb", NULL, "not a rule"},
 		{"smallest,", NULL, "not a rule"},
 		{"size=480GB", NULL, "not a rule"},
+		{"type=sdd", NULL, "not a rule"},
+		{"size=1TB..400GB", NULL, "not a rule"},
 		{"smallest,typo=ssd", NULL, "not a rule"},
 	};
 	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
