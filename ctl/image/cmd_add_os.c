@@ -5,6 +5,7 @@
 #include "ctl/image/winpe_image.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/edit_template.h"
+#include "ctl/object/object_notes.h"
 #include "ctl/object/objects.h"
 #include "ctl/system/recipe_choose.h"
 #include "ctl/system/recipe_list.h"
@@ -250,6 +251,7 @@ static int put_profile(struct add_os *add)
 		return result;
 	objects_print_done(add->ctl, "profile", add->name, is_new ? "added" : "replaced",
 		done.revision, done.detail);
+	object_notes_of_any(add->ctl, &add->profile->base);
 	recipe_notes(&add->job, add->profile);
 	return CTL_OK;
 }

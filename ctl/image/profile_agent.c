@@ -110,22 +110,58 @@ static void list_seed(Pxe__Profile *profile)
 				&profile->seed, &profile->n_seed, names[i], strlen(names[i]));
 }
 
-static void add_disk_templates(const struct ctl *ctl, Pxe__Profile *profile)
+static int check_key(const struct ctl *ctl, const Pxe__Profile *profile)
 {
-	const char *user_data = recipe_profile_template(profile, "user-data");
-	bool has_key = false;
+	const char *key = "";
 
 	for (size_t i = 0; i < profile->n_vars; i++)
-		has_key = has_key || (strcmp(profile->vars[i]->name, "ssh_key") == 0 &&
-					     strstr(profile->vars[i]->value, " AAAA") != NULL);
-	if (user_data == NULL && !has_key)
+		if (strcmp(profile->vars[i]->name, "ssh_key") == 0)
+			key = profile->vars[i]->value;
+	if (strstr(key, "PRIVATE KEY") != NULL)
+		return ctl_fail(ctl, CTL_USAGE,
+			"ssh_key is a private key: give the content of its .pub file");
+	if (key[0] == '\0' && recipe_profile_template(profile, "user-data") == NULL)
 		ctl_note(ctl,
 			"warning: the profile has no public key, and cloud images have no password. "
 			"Give it or its hosts --var ssh_key=\"$(cat key.pub)\"");
-	if (user_data != NULL && user_data[0] != '#' &&
-		strcasestr(user_data, "MIME-Version:") == NULL)
+	return CTL_OK;
+}
+
+/* cloud-init recognises user-data by its first bytes, and ignores what it does not recognise. */
+static void check_user_data(const struct ctl *ctl, char *text)
+{
+	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
+		memmove(text, text + 3, strlen(text + 3) + 1);
+	if (text[0] != '#' && strncmp(text, "{{", 2) != 0 &&
+		strcasestr(text, "MIME-Version:") == NULL)
 		ctl_note(ctl,
 			"warning: cloud-init will ignore this user-data: its first line must be #cloud-config");
+	if (strncmp(text, "#!", 2) == 0 && text[strcspn(text, "\r\n")] == '\r')
+		ctl_note(ctl,
+			"warning: this user-data is a script with CRLF line ends, and will not run: save it with LF");
+}
+
+static void check_templates(const struct ctl *ctl, Pxe__Profile *profile)
+{
+	static const char *const names[] = {AGENT_JOB, AGENT_ONCE, AGENT_CLOUD_FILES};
+
+	for (size_t i = 0; i < profile->n_templates; i++) {
+		Pxe__Template *template = profile->templates[i];
+		bool is_known = false;
+
+		for (size_t k = 0; k < ARRAY_COUNT(names); k++)
+			is_known = is_known || strcmp(template->name, names[k]) == 0;
+		if (!is_known)
+			ctl_note(ctl,
+				"warning: template %s is not written to the disk: cloud-init gets only user-data, meta-data, vendor-data and network-config",
+				template->name);
+		if (strcmp(template->name, "user-data") == 0)
+			check_user_data(ctl, template->text);
+	}
+}
+
+static void add_disk_templates(Pxe__Profile *profile)
+{
 	add_template(profile, AGENT_JOB, disk_job);
 	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
 	add_template(profile, "meta-data", meta_data);
@@ -146,9 +182,12 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 	if (writes_disk && profile->ends == PXE__ENDS__ENDS_INVENTORY)
 		return ctl_fail(
 			ctl, CTL_USAGE, "an inspection writes no disk image: add another profile");
+	if (writes_disk && check_key(ctl, profile) != CTL_OK)
+		return CTL_USAGE;
 	if (writes_disk) {
 		profile->ends = PXE__ENDS__ENDS_REPORT;
-		add_disk_templates(ctl, profile);
+		check_templates(ctl, profile);
+		add_disk_templates(profile);
 	} else {
 		add_template(profile, AGENT_JOB, inspection_job);
 	}

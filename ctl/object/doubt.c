@@ -135,10 +135,32 @@ bool doubt_needs_pool(const Pxe__Subnet *subnet, char ret_text[DOUBT_BYTES])
 	return true;
 }
 
+/* A file name instead of a key would lock the operator out of the installed system. */
+static void doubt_ssh_key(const ProtobufCMessage *object, doubt_tell *tell, void *ctx)
+{
+	size_t *count;
+	Pxe__Variable ***vars = field_at(object, "vars", &count);
+
+	for (size_t i = 0; vars != NULL && i < *count; i++) {
+		const char *value = (*vars)[i]->value;
+
+		if (strcmp((*vars)[i]->name, "ssh_key") != 0 || value[0] == '\0')
+			continue;
+		if (strstr(value, "PRIVATE KEY") != NULL)
+			tell(ctx, "vars", i,
+				"ssh_key is a private key, which any machine on the boot network can read. "
+				"Replace the key pair, and give the content of its .pub file");
+		else if (strstr(value, " AAAA") == NULL)
+			tell(ctx, "vars", i,
+				"ssh_key is not a public key. Give the key itself: --var ssh_key=\"$(cat key.pub)\"");
+	}
+}
+
 void doubt_object(const ProtobufCMessage *object, doubt_tell *tell, void *ctx)
 {
 	assert(object != NULL && tell != NULL);
 	doubt_lease(object, tell, ctx);
+	doubt_ssh_key(object, tell, ctx);
 	if (object->descriptor == &pxe__group__descriptor)
 		doubt_match(((const Pxe__Group *)(const void *)object)->match, tell, ctx);
 	if (object->descriptor == &pxe__subnet__descriptor)

@@ -91,15 +91,11 @@ static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *pro
 	}
 }
 
-/* A file name instead of a key, or a password instead of its hash, would lock everybody out. */
+/* A password instead of its hash would lock everybody out. */
 static void note_logins(const struct recipe_job *job, const Pxe__Profile *profile)
 {
 	for (size_t i = 0; i < profile->n_vars; i++) {
 		const char *name = profile->vars[i]->name, *value = profile->vars[i]->value;
-		if (strcmp(name, "ssh_key") == 0 && value[0] != '\0' &&
-			strstr(value, " AAAA") == NULL)
-			ctl_note(job->ctl,
-				"warning: ssh_key is not a public key. Give the key itself: --var ssh_key=\"$(cat key.pub)\"");
 		if (strcmp(name, "root_password_hash") == 0 && strchr("$*!", value[0]) == NULL)
 			ctl_note(job->ctl,
 				"warning: root_password_hash is not a hash. Give the output of 'mkpasswd -m sha-512', in single quotes");

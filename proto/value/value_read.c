@@ -211,6 +211,13 @@ static bool is_pair_name(
 	return false;
 }
 
+/* "$(cat a.pub b.pub)" has one from each file that a Windows editor saved. */
+static void drop_byte_order_marks(char *text)
+{
+	for (char *at = text; (at = strstr(at, "\xef\xbb\xbf")) != NULL;)
+		memmove(at, at + 3, strlen(at + 3) + 1);
+}
+
 static void read_pair(struct value_in *in, const struct field *field, const struct yaml_node *item)
 {
 	size_t *count;
@@ -239,6 +246,8 @@ static void read_pair(struct value_in *in, const struct field *field, const stru
 	pair = edit_new(field_inner_type(in->message, field));
 	edit_set_text(text_at(pair, 0), name);
 	edit_set_text(text_at(pair, 1), text);
+	if (field->type == FIELD_VARS && in->edits)
+		drop_byte_order_marks(*text_at(pair, 1));
 	ARRAY_PUSH(*list, *count, pair);
 }
 

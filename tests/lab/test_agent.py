@@ -94,6 +94,29 @@ def test_an_mbr_keeps_its_logical_partitions_and_user_data_takes_secrets(node, c
     assert check_written(disk, tmp_path / "mbr.raw")("user-data") == {"password": "s3cret"}
 
 
+def test_files_from_a_windows_editor_reach_cloud_init_without_byte_order_marks(node, client, tmp_path):
+    (tmp_path / "user-data").write_bytes(b"\xef\xbb\xbf#cloud-config\r\nruncmd: [id]\r\n")
+    done = node.pxectl("profile", "add", "bom", "--disk-image", "gpt-disk", "--template", f"user-data={tmp_path}/user-data",
+                       "--var", "ssh_key=\ufeffssh-ed25519 AAAA one\r\n\ufeffssh-rsa AAAA two\r")
+    assert "warning" not in done.stderr
+    seed = arm(node, client, "bom")
+    assert (seed / "user-data").read_bytes().startswith(b"#cloud-config")
+    assert yaml.safe_load((seed / "meta-data").read_text())["public-keys"] == ["ssh-ed25519 AAAA one", "ssh-rsa AAAA two"]
+
+
+def test_mistakes_that_would_prevent_a_login_are_reported(node, tmp_path):
+    (tmp_path / "script").write_bytes(b"#!/bin/sh\r\nid\r\n")
+    private = "ssh_key=-----BEGIN OPENSSH PRIVATE KEY-----"
+    assert "no public key" in node.pxectl("profile", "add", "slips", "--disk-image", "gpt-disk").stderr
+    done = node.pxectl("profile", "set", "slips", "--var", private, check=False)
+    assert done.returncode == 2 and "private key" in done.stderr and not node.json("profile", "show", "slips")["vars"]
+    assert "private key" in node.pxectl("group", "add", "slips", "--var", private).stderr
+    for option, value, warning in (("--var", "ssh_key=key.pub", "not a public key"), ("--template", f"user-data={tmp_path}/script", "CRLF"),
+                                   ("--template", f"userdata={tmp_path}/script", "userdata is not written")):
+        assert warning in node.pxectl("profile", "set", "slips", option, value).stderr
+    node.pxectl("profile", "remove", "slips", "--yes")
+
+
 @pytest.mark.full
 def test_the_write_resumes_from_another_node(healthy, node, client, disk):
     agent = start_slowly(healthy, client, arm(node, client), disk)
