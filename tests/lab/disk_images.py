@@ -2,6 +2,7 @@
 
 import os
 import random
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -25,6 +26,16 @@ def push_placeholder_agent(node, directory):
     for name in ("vmlinuz", "agent.img"):
         (directory / name).write_text(name)
     node.pxectl("image", "push", "agent", directory)
+
+
+def add_agent(node, *options, timeout):
+    """The lab cannot reach a mirror, so apt-get alone runs in this process's network namespace."""
+    directory = node.lab.dir / "apt-outside"
+    directory.mkdir(exist_ok=True)
+    (directory / "apt-get").write_text(f'#!/bin/sh\nexec nsenter --net=/proc/{os.getpid()}/ns/net {shutil.which("apt-get")} "$@"\n')
+    (directory / "apt-get").chmod(0o755)
+    return node.exec("env", f"PATH={directory}:{os.environ['PATH']}", node.bin / "ctl/pxectl", "--dir", node.conf, "image", "add-agent", *options,
+                     timeout=timeout)
 
 
 def get(client, node, path, *options):

@@ -7,6 +7,7 @@ import ipv6
 import pytest
 from conftest import ROOT
 from controllers import Ipmi
+from disk_images import add_agent
 from guest6 import without_ipv4
 
 from lab import LabError, run, spawn, wait_for
@@ -23,8 +24,7 @@ def lab():
         node = made.nodes[0]
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", made.dir / "key")
         (made.dir / "user-data").write_text("#cloud-config\nwrite_files: [{path: /etc/greeting, content: 'hello {{name}}'}]\n")
-        # Outside the lab, which cannot reach a mirror.
-        run(made.bin / "ctl/pxectl", "--dir", node.conf, "--node", node.name, "image", "add-agent", timeout=BOOT_S)
+        add_agent(node, timeout=BOOT_S)
         node.pxectl("profile", "set", "inspect", "--args", "console=ttyS0")
         node.pxectl("profile", "add", "debian", "--disk-image", run(ROOT / "tests/cloud-image", timeout=3600).stdout.strip(),
                     "--args", "console=ttyS0", "--var", f"ssh_key={(made.dir / 'key.pub').read_text()}",
