@@ -94,9 +94,9 @@ def test_an_mbr_keeps_its_logical_partitions_and_user_data_takes_secrets(node, c
     assert check_written(disk, tmp_path / "mbr.raw")("user-data") == {"password": "s3cret"}
 
 
-def test_files_from_a_windows_editor_reach_cloud_init_without_byte_order_marks(node, client, tmp_path):
+def test_files_from_a_windows_editor_reach_cloud_init_without_byte_order_marks(lab, node, client, tmp_path):
     (tmp_path / "user-data").write_bytes(b"\xef\xbb\xbf#cloud-config\r\nruncmd: [id]\r\n")
-    done = node.pxectl("profile", "add", "bom", "--disk-image", "gpt-disk", "--template", f"user-data={tmp_path}/user-data",
+    done = node.pxectl("profile", "add", "bom", "--disk-image", lab.dir / "gpt.raw", "--template", f"user-data={tmp_path}/user-data",
                        "--var", "ssh_key=\ufeffssh-ed25519 AAAA one\r\n\ufeffssh-rsa AAAA two\r")
     assert "warning" not in done.stderr
     seed = arm(node, client, "bom")
