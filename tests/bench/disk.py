@@ -6,7 +6,8 @@ usage: sudo /usr/bin/python3 tests/bench/disk.py [--rounds 3] [--agents 100] [--
   write  Two images of 4 GiB go to a loop device with direct I/O: the Debian of tests/cloud-image followed by zeros, and its files repeated
          so that there is no hole. Both writers download the same file and flush the disk; only the agent reads it back.
   rack   Agents write an image of 21 MiB to files through one link of 250 Mbit/s, while the nodes lease addresses to 100 new clients a second.
-         The agents share this host with the nodes, so they are confined to one core, the nodes to the others, and the files are in memory.
+         The agents share this host with the nodes, so they run at the lowest priority on one core, the nodes on the others,
+         and the files are in memory.
 """
 
 import argparse
@@ -24,6 +25,7 @@ from disk_images import MIB, load_seed, make_image, outcome, push_placeholder_ag
 from files import Times  # noqa: E402
 from https import add_client  # noqa: E402
 from lab import Client, Lab, LabError, remove, run  # noqa: E402
+from leases import stay_on  # noqa: E402
 
 IMAGE_BYTES = 4 << 30
 
@@ -87,7 +89,7 @@ def bench_rack(ours: dhcp.Ours, client: Client, count: int) -> None:
     dhcp.WHAT["steady"] = (["--clients", "1000", "--within", "10000"], dhcp.UNLIMITED)
     agents_core, *other_cores = sorted(os.sched_getaffinity(0))
     for pid in [os.getpid(), *ours.pids()]:
-        run("taskset", "--all-tasks", "--pid", "--cpu-list", ",".join(map(str, other_cores)), pid)
+        stay_on(other_cores, pid)
     rows = {"idle": ours.measure("steady", 40)}
     before = [node.counters()["http_bytes"] for node in lab.nodes]
     os.sched_setaffinity(0, [agents_core])

@@ -89,7 +89,7 @@ class Many(Ours):
         """This node has the first core to itself, as if it had a machine; all others, and whoever is started from here on, share the second."""
         os.sched_setaffinity(0, {1})
         for node in self.lab.living():
-            stay_on(0 if node is alone else 1, node.process.pid)
+            stay_on([0 if node is alone else 1], node.process.pid)
 
     def late_turns(self) -> list[int]:
         """Of each node in turn."""
@@ -193,10 +193,10 @@ def longest_bare_turn(seconds: float) -> float:
     return longest * 1000
 
 
-def stay_on(core: int, pid: int) -> None:
+def stay_on(cores: list[int], pid: int) -> None:
     """All threads that the process has now."""
     for thread in Path(f"/proc/{pid}/task").iterdir():
-        os.sched_setaffinity(int(thread.name), {core})
+        os.sched_setaffinity(int(thread.name), cores)
 
 
 def words(values: list[Any]) -> str:
