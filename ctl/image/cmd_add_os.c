@@ -210,6 +210,7 @@ static int make_profile(struct add_os *add)
 	edit_set_text(&profile->image, image_of(add));
 	if (job->replaced != NULL) {
 		edit_set_text(&profile->owner, job->replaced->owner);
+		edit_set_text(&profile->title, job->replaced->title);
 		profile->chain = job->replaced->chain;
 		profile->own_ipxe = job->replaced->own_ipxe;
 		profile->secrets_by = job->replaced->secrets_by;

@@ -123,6 +123,15 @@ static void need_of_host(struct site_view *view, const struct site_object *objec
 	}
 }
 
+static void need_menu_default(struct site_view *view, const struct site_object *object)
+{
+	const struct yaml_node *node = yaml_tree_get(object->node, "menu_default");
+	const Pxe__Settings *settings = (const void *)object->message;
+
+	if (node != NULL && settings->menu_default[0] != '\0')
+		need_usual_profile(view, node, settings->menu_default);
+}
+
 static void check_names(struct site_view *view, const struct site_object *object)
 {
 	const Pxe__Pool *pool = (const Pxe__Pool *)(const void *)object->message;
@@ -135,6 +144,7 @@ static void check_names(struct site_view *view, const struct site_object *object
 	case KIND(HOST): need_of_host(view, object); break;
 	case KIND(GROUP): need_subnets(view, object); break;
 	case KIND(PROFILE): need_of_profile(view, object); break;
+	case KIND(SETTINGS): need_menu_default(view, object); break;
 	default: break;
 	}
 	need_boot(view, object);
@@ -166,6 +176,7 @@ static void keep_names(struct site_view *view, const struct site_object *user)
 {
 	static const char *const group_lists[] = {"only", "except", "groups"};
 	char **profile = field_at(user->message, "profile", NULL);
+	char **menu_default = field_at(user->message, "menu_default", NULL);
 	Pxe__PxeMenu **menu = field_at(user->message, "menu", NULL);
 	size_t *count;
 
@@ -177,6 +188,8 @@ static void keep_names(struct site_view *view, const struct site_object *user)
 	}
 	if (profile != NULL)
 		keep_profile(view, user, *profile);
+	if (menu_default != NULL)
+		keep_profile(view, user, *menu_default);
 	Pxe__ArchProfile ***by_arch = field_at(user->message, "profiles", &count);
 	for (size_t i = 0; by_arch != NULL && i < *count; i++)
 		keep_profile(view, user, (*by_arch)[i]->profile);

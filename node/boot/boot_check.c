@@ -108,6 +108,7 @@ static void use_all(struct check *check)
 	if (settings != NULL) {
 		use_level(check, "the cluster", "", settings->profile, settings->profiles,
 			settings->n_profiles);
+		use_level(check, "the built-in menu", "", settings->menu_default, NULL, 0);
 	}
 	model_each(check->model, PXE__OBJECT_KIND__OBJECT_SUBNET, use_subnet, check);
 	model_each(check->model, PXE__OBJECT_KIND__OBJECT_GROUP, use_group, check);

@@ -8,6 +8,7 @@
  * transfer to the hardware address that it found at its beginning, so it does not get on at the
  * next holder of a service address: after some 40 s it gives up, and the next node is asked. */
 #include "node/boot/boot_config.h"
+#include "node/boot/boot_menu.h"
 
 #include "proto/base/strbuf.h"
 #include "proto/rule/args.h"
@@ -330,9 +331,21 @@ static void put_entry(const struct boot_script_work *item, const char *title, st
 	strbuf_add(out, "}\n");
 }
 
+struct entries {
+	struct strbuf *out;
+	const char *preselected;
+	size_t count;
+};
+
 static void put_profile(void *ctx, const struct boot_script_work *item)
 {
-	put_entry(item, item->choice.profile_name, ctx);
+	struct entries *entries = ctx;
+	char label[BOOT_MENU_LABEL_BYTES];
+
+	if (strcmp(item->choice.profile_name, entries->preselected) == 0)
+		strbuf_printf(entries->out, "set default=%zu\n", entries->count);
+	put_entry(item, boot_menu_label(item->choice.profile, label), entries->out);
+	entries->count++;
 }
 
 static void put_local_entry(struct strbuf *out)
@@ -344,9 +357,13 @@ static void put_local_entry(struct strbuf *out)
 
 static void put_all(const struct boot_script_work *work, struct strbuf *out)
 {
-	strbuf_add(out, "set timeout=-1\nset default=0\n");
+	const struct boot_menu menu = boot_menu_of(work->source, work->choice.settings);
+	struct entries entries = {out, menu.preselected, 1};
+
+	strbuf_printf(out, "set timeout=%d\nset default=0\n",
+		menu.timeout_s > 0 ? (int)menu.timeout_s : -1);
 	put_local_entry(out);
-	boot_config_each(work, own_text, put_profile, out);
+	boot_config_each(work, own_text, put_profile, &entries);
 }
 
 static void put_items(const struct boot_script_work *work, struct strbuf *out)

@@ -3,6 +3,7 @@
 #include "node/boot/boot_script.h"
 
 #include "node/boot/boot_https.h"
+#include "node/boot/boot_menu.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/rule/menu.h"
@@ -10,6 +11,9 @@
 #include <assert.h>
 #include <string.h>
 
+/* Reporting the choice of the local disk must not delay it for long. */
+#define DISK_REPORT_MS    2000
+#define DISK_REPORT_NODES 2u
 /* Over all nodes, where a request by HTTP would fail the boot: they outlast a failover. */
 #define FIRST_HTTPS_PASSES 4u
 
@@ -106,6 +110,20 @@ void boot_menu_script_first(const struct boot_script_work *script, struct strbuf
 	boot_script_rounds_end(script, out);
 }
 
+/* Reports the choice of the local disk for the boot history. The disk boots whether or not a node
+ * responds, so the reply is not run. */
+static void put_disk(const struct boot_script_work *script, struct strbuf *out)
+{
+	strbuf_add(out, ":disk\n");
+	for (size_t i = 0; i < script->base_url_count && i < DISK_REPORT_NODES; i++) {
+		strbuf_printf(out, "imgfetch --timeout %d ", DISK_REPORT_MS);
+		boot_script_node_url(script, i, script->by_https, out);
+		put_self(script, "profile=local&item=0", out);
+		strbuf_add(out, " && " BOOT_SCRIPT_EXIT " ||\n");
+	}
+	strbuf_add(out, BOOT_SCRIPT_EXIT "\n");
+}
+
 /* iPXE's own menu, where a PXE ROM would show that of option 43. Items of other boot servers are
  * not for it. */
 void boot_menu_script_items(const struct boot_script_work *script, struct strbuf *out)
@@ -137,13 +155,10 @@ static bool put_profile_item(void *ctx, const void *object)
 {
 	const Pxe__Profile *profile = object;
 	struct strbuf *out = ctx;
+	char label[BOOT_MENU_LABEL_BYTES];
 
 	strbuf_printf(out, "item %s ", profile->name);
-	boot_script_plain(out, profile->name);
-	if (profile->ends == PXE__ENDS__ENDS_REPORT)
-		strbuf_add(out, " (unattended installation: ERASES A DISK)");
-	else if (profile->n_templates > 0)
-		strbuf_add(out, " (has answer files: may erase a disk)");
+	boot_script_plain(out, boot_menu_label(profile, label));
 	strbuf_add_char(out, '\n');
 	return true;
 }
@@ -151,13 +166,20 @@ static bool put_profile_item(void *ctx, const void *object)
 /* Names of profiles are letters, digits and "-_.", so they may stand in commands and URLs. */
 void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *out)
 {
+	const struct boot_menu menu = boot_menu_of(script->source, script->choice.settings);
+
 	assert(script->base_url_count > 0);
 	strbuf_add(out, "menu Select what to boot\nitem local Local disk\n");
 	if (script->source->each_profile != NULL)
 		script->source->each_profile(script->source->ctx, put_profile_item, out);
-	strbuf_add(out, "choose selected || " BOOT_SCRIPT_EXIT
-			"\niseq ${selected} local && " BOOT_SCRIPT_EXIT " ||\n");
+	strbuf_add(out, "choose ");
+	if (menu.timeout_s > 0)
+		strbuf_printf(out, "--timeout %u ", menu.timeout_s * 1000);
+	if (strcmp(menu.preselected, "local") != 0)
+		strbuf_printf(out, "--default %s ", menu.preselected);
+	strbuf_add(out, "selected || goto disk\niseq ${selected} local && goto disk ||\n");
 	put_chosen(script, "profile=${selected}", out);
+	put_disk(script, out);
 }
 
 void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out)

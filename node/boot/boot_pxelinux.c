@@ -5,6 +5,7 @@
  * initrd, knows no SAY and no CONFIG, and expands $, backslash and quotes in arguments
  * (cli_simple.c). */
 #include "node/boot/boot_config.h"
+#include "node/boot/boot_menu.h"
 
 #include "proto/base/strbuf.h"
 #include "proto/rule/args.h"
@@ -264,7 +265,9 @@ static const char *no_own_text(const Pxe__Profile *profile)
 
 static void put_profile(void *ctx, const struct boot_script_work *item)
 {
-	put_entry(ctx, item, item->choice.profile_name);
+	char label[BOOT_MENU_LABEL_BYTES];
+
+	put_entry(ctx, item, boot_menu_label(item->choice.profile, label));
 }
 
 static void put_menu_head(const struct writer *writer, const char *first, unsigned seconds)
@@ -280,9 +283,15 @@ static void put_menu_head(const struct writer *writer, const char *first, unsign
 
 static void put_all(const struct writer *writer)
 {
+	const struct boot_menu menu =
+		boot_menu_of(writer->work->source, writer->work->choice.settings);
+	struct boot_script_work *item =
+		boot_config_item(writer->work, menu.preselected, no_own_text);
 	struct writer copy = *writer;
 
-	put_menu_head(writer, "local", 0);
+	put_menu_head(writer, item != NULL && !item->choice.local ? menu.preselected : "local",
+		menu.timeout_s);
+	free(item);
 	boot_config_each(writer->work, no_own_text, put_profile, &copy);
 }
 

@@ -105,6 +105,8 @@ static void read_query(struct content_boot *boot)
 		text_u64_parse(value, UINT16_MAX, &number) == 0) {
 		client->has_item = true;
 		client->item = (uint16_t)number;
+		/* Item 0 is the local disk. The menu does not run the reply, so nothing is claimed. */
+		client->without_once = number == 0;
 	}
 	if (content_query(query, "profile", client->profile, sizeof client->profile) == 0)
 		snprintf(client->profile_from, sizeof client->profile_from, "menu or group");

@@ -107,6 +107,8 @@ static const struct field fields[] = {
 		.help = "never respond to its machines"},
 
 	/* ---- profiles */
+	{OF(PROFILE), "title", "title", "title", FIELD_TEXT, .value = "TEXT", .level = 4,
+		.help = "text of its item in the built-in menu; none: its name"},
 	{OF(PROFILE), "image", "image", "image", FIELD_TEXT, .value = "NAME",
 		.help = "image that holds the files: NAME or NAME@DIGEST"},
 	{OF(PROFILE), "kernel", "kernel", "kernel", FIELD_TEXT, .value = "PATH",
@@ -269,6 +271,14 @@ static const struct field fields[] = {
 		.preset = DEFAULT_UNKNOWN_PER_S,
 		.help = "first offers per second that a node makes to unknown clients; "
 			"default " DIGITS(DEFAULT_UNKNOWN_PER_S)},
+	{OF(SETTINGS), "menu_timeout_s", "menu_timeout", "menu-timeout", FIELD_SECONDS, 1,
+		RULE_MENU_TIMEOUT_MAX_S, .level = 4, .usual = "none",
+		.help = "the built-in menu starts its default after this time; none: it waits for "
+			"a choice"},
+	{OF(SETTINGS), "menu_default", "menu_default", "menu-default", FIELD_NAME,
+		.value = "PROFILE", .level = 4, .usual = "local",
+		.help = "item that the built-in menu preselects: local (the disk), or a profile "
+			"that erases no disk"},
 	{OF(SETTINGS), "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO_OR(DEFAULT_SYSLOG),
 		.help = "receive log lines from machines on UDP port 514"},
 	{OF(SETTINGS), "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO_OR(DEFAULT_NFS), .level = 2,

@@ -34,6 +34,8 @@
 #define RULE_LEASE_MAX_S         31536000u /* a year */
 #define RULE_TIME_LIMIT_MIN_S    5u        /* of an installation */
 #define RULE_TIME_LIMIT_MAX_S    604800u
+#define RULE_TITLE_MAX           160    /* bytes of a profile's title */
+#define RULE_MENU_TIMEOUT_MAX_S  1800u  /* of the built-in menu */
 #define RULE_TEXT_BYTES          240    /* of what is told of a flaw */
 #define RULE_HOSTS_MAX           100000 /* of a cluster, as all below */
 #define RULE_LEASES_MAX          300000
@@ -72,6 +74,8 @@ struct rule {
 #define RULE_LEVEL_IP6 3
 /* The level that brought secrets in templates, seeds, shims, wimboot and HTTPS for machines. */
 #define RULE_LEVEL_TRUST 3
+/* The level that brought titles, and the timeout and default of the built-in menu. */
+#define RULE_LEVEL_MENU 4
 
 /* Does the state have this level? If not, records that `what` needs it. */
 bool rule_has_level(struct rule *rule, uint32_t level, const char *what);

@@ -738,6 +738,17 @@ static void rule_https_port(struct rule *rule, const Pxe__Settings *settings)
 			"https-port %u is used by %s: choose another port", port, user);
 }
 
+static void rule_builtin_menu(struct rule *rule, const Pxe__Settings *settings)
+{
+	const char *name = settings->menu_default;
+
+	if (rule->level != 0 && rule->level < RULE_LEVEL_MENU)
+		return;
+	if (rule_is_builtin_profile(name) && strcmp(name, "local") != 0)
+		rule_refuse(rule_at(rule, "menu_default", 0),
+			"menu-default %s is not an item of the menu: use local or a profile", name);
+}
+
 bool rule_settings(struct rule *rule, const void *object)
 {
 	const Pxe__Settings *settings = object;
@@ -754,6 +765,7 @@ bool rule_settings(struct rule *rule, const void *object)
 		rule_refuse(rule_at(rule, "syslog", 0), "syslog is neither yes, no nor default");
 	rule_later_fields(rule, what, OF(SETTINGS), &settings->base);
 	rule_https_port(rule, settings);
+	rule_builtin_menu(rule, settings);
 	rule_ips(rule_at(rule, "dns_ip", 0), "DNS server", settings->dns_ip, settings->n_dns_ip,
 		RULE_SERVERS_MAX);
 	rule_domain(rule_at(rule, "domain", 0), what, settings->domain);

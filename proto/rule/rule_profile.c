@@ -291,6 +291,9 @@ bool rule_profile(struct rule *rule, const void *object)
 	rule_profile_chain(rule, profile, what);
 	rule_profile_trust(rule, profile);
 	rule_profile_end(rule, profile, what);
+	if (rule->level == 0 || rule->level >= RULE_LEVEL_MENU)
+		rule_text(
+			rule_at(rule, "title", 0), "title", profile->title, RULE_TITLE_MAX, false);
 	rule_vars(rule_at(rule, "vars", 0), what, profile->vars, profile->n_vars);
 	rule_owner(rule_at(rule, "owner", 0), profile->owner);
 	rule_menu(rule_at(rule, "menu", 0), profile);

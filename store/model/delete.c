@@ -133,6 +133,11 @@ static const char *delete_cluster_user(
 	const struct model *model, const char *profile, const char **ret_name)
 {
 	const Pxe__Settings *settings = model_settings(model);
+	if (settings != NULL && state_level_is(model, STATE_LEVEL_MENU_DEFAULT) &&
+		strcmp(settings->menu_default, profile) == 0) {
+		*ret_name = "menu-default";
+		return "the cluster's";
+	}
 	*ret_name = "default";
 	return settings != NULL && delete_boots(settings->profile, settings->profiles,
 					   settings->n_profiles, profile)

@@ -96,6 +96,25 @@ static void put_keep_mclt(struct apply *a, uint64_t was_ms)
 }
 
 /* What a cluster is given once is kept: its id, the API key, the member counter. */
+static bool put_check_menu_default(struct apply *a, const char *name, const char *old_name)
+{
+	const Pxe__Profile *profile = model_profile(a->model, name);
+
+	if (!state_level_is(a->model, STATE_LEVEL_MENU_DEFAULT))
+		return true;
+	if (!check_boot_refs(a, "menu-default", name, NULL, 0))
+		return false;
+	/* A default that became an installation later does not block other changes. */
+	if (profile == NULL || (profile->ends != PXE__ENDS__ENDS_REPORT && profile->menu == NULL) ||
+		strcmp(name, old_name) == 0)
+		return true;
+	internal_refuse(a, INVALID,
+		"profile %s %s, so it cannot be the default of the built-in menu: choose another "
+		"profile, or local",
+		name, profile->menu != NULL ? "is a menu" : "erases a disk");
+	return false;
+}
+
 Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 {
 	const Pxe__Settings *settings = put->settings;
@@ -113,6 +132,7 @@ Pxe__Verdict put_settings(struct apply *a, const Pxe__Put *put)
 	if (!rule_settings(&rule, &checked) ||
 		!check_boot_refs(a, "default profile", settings->profile, settings->profiles,
 			settings->n_profiles) ||
+		!put_check_menu_default(a, settings->menu_default, old->menu_default) ||
 		!check_secret_settings(a, settings))
 		return INVALID;
 	if (!put_is_fixed(settings->cluster_id, old->cluster_id))

@@ -112,6 +112,8 @@ enum state_level {
 	STATE_LEVEL_HARDWARE = 3,
 	/* With two voters, an isolated node may grant a committed offer [R10]. */
 	STATE_LEVEL_FIRM_OFFERS = 4,
+	/* The built-in menu has a default, which must be a profile that is not an installation. */
+	STATE_LEVEL_MENU_DEFAULT = 4,
 };
 
 /* The highest level that this program knows. */

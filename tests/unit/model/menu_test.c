@@ -187,6 +187,39 @@ static void test_a_profile_that_a_menu_names_stays(void **state)
 	kit_expect(&f->kit, kit_delete(&f->kit, kind, "b", false), V(OK), "");
 }
 
+static void expect_default(
+	struct fixture *f, const char *name, Pxe__Verdict verdict, const char *part)
+{
+	Pxe__Settings settings = *model_settings(f->kit.model);
+	Pxe__Put put = PXE__PUT__INIT;
+	settings.menu_default = text(name);
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	put.level = state_level_max();
+	kit_expect(&f->kit, kit_put(&f->kit, &put), verdict, part);
+}
+
+static void test_the_default_of_the_built_in_menu_exists_and_erases_nothing(void **state)
+{
+	struct fixture *f = *state;
+	Pxe__ObjectKind kind = PXE__OBJECT_KIND__OBJECT_PROFILE;
+	expect(f, V(OK), "");
+	expect_default(f, "choose", V(INVALID), "profile choose is a menu");
+	f->profile.menu = NULL;
+	f->profile.script = text("#!ipxe\nshell\n");
+	f->profile.ends = PXE__ENDS__ENDS_REPORT;
+	f->put.level = state_level_max();
+	expect(f, V(OK), "");
+	expect_default(f, "choose", V(INVALID), "profile choose erases a disk");
+	expect_default(f, "missing", V(INVALID), "does not exist");
+	expect_default(f, "wait", V(INVALID), "is not an item of the menu");
+	expect_default(f, "b", V(OK), "");
+	kit_expect(&f->kit, kit_delete(&f->kit, kind, "b", false), V(CONFLICT),
+		"profile b is used by the cluster's menu-default");
+	expect_default(f, "local", V(OK), "");
+	kit_expect(&f->kit, kit_delete(&f->kit, kind, "b", false), V(OK), "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -199,6 +232,7 @@ int main(void)
 		TEST(test_a_menu_too_long_for_a_rom_is_refused),
 		TEST(test_the_wire_names_the_cluster_where_no_server_is_given),
 		TEST(test_a_profile_that_a_menu_names_stays),
+		TEST(test_the_default_of_the_built_in_menu_exists_and_erases_nothing),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,6 +21,8 @@ cluster:
   probe: false
   known_percent: 20
   unknown_per_s: 100
+  menu_timeout: 20s
+  menu_default: rescue
   syslog: true
   service_mac: true
   boot_interface_only: true
@@ -112,7 +114,7 @@ profiles:
     secrets_by: https
   - {name: cloud, image: debian12, kernel: vmlinuz, disk_image: debian12, ends: report, templates: {agent.json: "{}\n"}, seed: [agent.json]}
   - {name: unified, image: debian12, kernel: linux.efi, uki: true}
-  - {name: shell, script: "#!ipxe\nshell\n"}
+  - {name: shell, title: iPXE shell, script: "#!ipxe\nshell\n"}
   - {name: disk, local: true}
 groups:
   - name: racks

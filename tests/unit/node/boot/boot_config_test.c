@@ -310,6 +310,48 @@ static void test_grub_shows_a_menu_of_all_profiles(void **state)
 	expect_no_part(GRUB, "menuentry 'rescue'");
 }
 
+static void expect_ipxe_part(const char *part)
+{
+	const struct boot_client client = {.mac = {0x52, 0x54, 0, 0xaa, 0, 1},
+		.mac_bytes = 6,
+		.is_pxe = true,
+		.is_ipxe = true};
+	char *script = boot_script(&site, &client, nodes, 2);
+
+	if (strstr(script, part) == NULL)
+		fail_msg("'%s' is not in:\n%s", part, script);
+	free(script);
+}
+
+static void test_the_built_in_menu_has_titles_a_timeout_and_a_default(void **state)
+{
+	(void)state;
+	host.profile = text("menu");
+	expect_ipxe_part("\nitem rescue rescue\nchoose selected || goto disk\n");
+	settings.menu_timeout_s = 30;
+	settings.menu_default = text("rescue");
+	other.title = text("Système ${x} && more");
+	expect_ipxe_part(
+		"\nitem rescue Système _{x} _& more\nchoose --timeout 30000 --default rescue selected ");
+	expect_part(GRUB, 1, "set timeout=30\n");
+	expect_part(GRUB, 1, "}\nset default=2\nmenuentry 'Système ${x} && more' {\n");
+	expect_part(PXELINUX, 1, "DEFAULT rescue\nPROMPT 1\nTIMEOUT 300\n");
+	expect_part(PXELINUX, 1, "LABEL rescue\n  MENU LABEL Système ${x} && more\n");
+}
+
+static void test_a_default_that_has_become_an_installation_is_not_started(void **state)
+{
+	(void)state;
+	host.profile = text("menu");
+	settings.menu_timeout_s = 30;
+	settings.menu_default = text("rescue");
+	other.title = text("Rescue");
+	other.ends = PXE__ENDS__ENDS_REPORT;
+	expect_ipxe_part("\nitem rescue ERASES A DISK: Rescue\nchoose --timeout 30000 selected ");
+	expect_no_part(GRUB, "set default=2");
+	expect_part(PXELINUX, 1, "DEFAULT local\n");
+}
+
 static void with_menu(Pxe__PxeMenu *menu, Pxe__PxeItem *item, Pxe__PxeItem **items)
 {
 	pxe__pxe_menu__init(menu);
@@ -537,6 +579,10 @@ int main(void)
 		cmocka_unit_test_setup(
 			test_grub_waits_in_a_loop_that_what_comes_later_ends, site_make),
 		cmocka_unit_test_setup(test_grub_shows_a_menu_of_all_profiles, site_make),
+		cmocka_unit_test_setup(
+			test_the_built_in_menu_has_titles_a_timeout_and_a_default, site_make),
+		cmocka_unit_test_setup(
+			test_a_default_that_has_become_an_installation_is_not_started, site_make),
 		cmocka_unit_test_setup(test_the_menu_of_a_profile_is_shown, site_make),
 		cmocka_unit_test_setup(test_own_texts_are_filled_in, site_make),
 		cmocka_unit_test_setup(

@@ -144,6 +144,20 @@ static void test_an_armed_boot_is_claimed_before_its_script_is_given(void **stat
 	expect_text(f, script, "boot=0000cafe", false, "echo usual");
 }
 
+/* The boot was armed while the menu was shown. The reply to this request is never run. */
+static void test_a_menu_that_reports_the_local_disk_claims_nothing(void **state)
+{
+	struct fixture *f = *state;
+
+	put_host(f, "menu");
+	put_revision(f, 2);
+	expect_text(f, script, NULL, false,
+		":disk\nimgfetch --timeout 2000 "
+		"http://10.0.0.5:8080/boot/52-54-00-aa-00-02.ipxe?profile=local&item=0 && exit 1 ||\nexit 1\n");
+	put_once(f, PXE__ONCE_STATE__ONCE_ARMED, "", 0);
+	expect_text(f, script, "profile=local&item=0", false, "Booting from the local disk");
+}
+
 static void test_a_boot_that_cannot_be_claimed_asks_again_and_at_last_boots_the_usual(void **state)
 {
 	struct fixture *f = *state;
@@ -511,6 +525,7 @@ int main(void)
 #define WITH_SITE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		WITH_SITE(test_an_armed_boot_is_claimed_before_its_script_is_given),
+		WITH_SITE(test_a_menu_that_reports_the_local_disk_claims_nothing),
 		WITH_SITE(
 			test_a_boot_that_cannot_be_claimed_asks_again_and_at_last_boots_the_usual),
 		WITH_SITE(test_a_boot_without_tries_left_is_claimed_to_fail_and_boots_the_usual),
