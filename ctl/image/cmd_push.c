@@ -1,5 +1,6 @@
 /* image push. */
 #include "ctl/image/cmd_push.h"
+#include "ctl/image/disc_whole.h"
 #include "ctl/image/disk_image.h"
 #include "ctl/image/image_system.h"
 #include "ctl/image/root_image.h"
@@ -18,6 +19,21 @@ int cmd_push_check(const struct ctl *ctl, const struct invocation *in)
 		return ctl_fail(ctl, CTL_USAGE,
 			"--disk takes exactly one file, and no --only, --as-file or --keep-iso");
 	return edit_check_name(ctl, "image", in->args[0]);
+}
+
+/* For an ISO that is stored by itself, as profiles with a plain ISO use it. */
+static void note_firmware(const struct ctl *ctl, const struct image_file_at *file)
+{
+	struct el_torito disc = disc_whole_catalogue(file->source);
+	char supported[EL_TORITO_TEXT_BYTES];
+
+	if (el_torito_text(&disc, supported)[0] != '\0')
+		ctl_note(ctl, "note: %s boots on: %s", file->path, supported);
+	else if (disc.is_iso)
+		ctl_note(ctl, "note: %s is not a bootable disc", file->path);
+	if (disc.bios == EL_TORITO_BIOS_EMULATED)
+		ctl_note(ctl, "note: on bios it requires MEMDISK, which is in the image pxelinux: "
+			      "pxectl image add-loaders pxelinux");
 }
 
 /* With --only the operator has chosen the files, so the ISO is not added unasked. */
@@ -41,6 +57,8 @@ static int push_set(struct ctl *ctl, const struct invocation *in, struct image_s
 	if (result == CTL_OK && !ctl->quiet) {
 		fflush(ctl->out);
 		fputs(system.notes, ctl->err);
+		if (set->file_count == 1)
+			note_firmware(ctl, set->files);
 	}
 	image_system_fini(&system);
 	return result;

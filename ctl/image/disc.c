@@ -2,10 +2,10 @@
 
 #include "ctl/image/disc_iso.h"
 #include "ctl/image/disc_udf.h"
+#include "ctl/image/disc_whole.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 struct disc {
@@ -174,17 +174,6 @@ bool disc_is(int fd)
 	return volume.has_iso || volume.has_udf;
 }
 
-static int check_size(const struct unpack *unpack, const struct disc_volume *volume)
-{
-	char why[128];
-
-	if (unpack->source_bytes >= volume->bytes)
-		return CTL_OK;
-	snprintf(why, sizeof why, "it is truncated to %" PRIu64 " of %" PRIu64 " bytes",
-		unpack->source_bytes, volume->bytes);
-	return unpack_refuse_source(unpack, NULL, why);
-}
-
 int disc_unpack(struct unpack *unpack)
 {
 	struct disc disc = {.unpack = unpack};
@@ -192,7 +181,7 @@ int disc_unpack(struct unpack *unpack)
 	int result;
 
 	disc_iso_probe(unpack->source_fd, &volume);
-	result = check_size(unpack, &volume);
+	result = disc_whole_check(unpack->ctl, unpack->source);
 	if (result == CTL_OK)
 		result = read_trees(&disc, &volume);
 	if (result == CTL_OK)

@@ -1,8 +1,8 @@
 #include "ctl/image/disc_iso.h"
 
 #include "ctl/image/disc_rock.h"
-#include "ctl/image/little_endian.h"
 #include "proto/base/array.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 
 #include <string.h>

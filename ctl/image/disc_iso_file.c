@@ -1,6 +1,6 @@
 /* The content of a file in an ISO 9660 file system: as it is, or compressed with zisofs. */
 #include "ctl/image/disc_iso.h"
-#include "ctl/image/little_endian.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 
 #include <string.h>

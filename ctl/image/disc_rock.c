@@ -1,6 +1,6 @@
 #include "ctl/image/disc_rock.h"
 
-#include "ctl/image/little_endian.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/strbuf.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "ctl/image/disc_udf_input.h"
 
-#include "ctl/image/little_endian.h"
 #include "proto/base/array.h"
+#include "proto/base/little_endian.h"
 
 #include <string.h>
 #include <unistd.h>

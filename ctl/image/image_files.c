@@ -1,5 +1,6 @@
 #include "ctl/image/image_files.h"
 
+#include "ctl/image/disc_whole.h"
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -210,6 +211,17 @@ static void take_hashes(const struct image_hash *hashes, struct image_files *fil
 	}
 }
 
+/* An image's only file may have any name, such as the last part of a URL. */
+static int check_isos(const struct ctl *ctl, const struct image_file_at *list, size_t count)
+{
+	int result = CTL_OK;
+
+	for (size_t i = 0; i < count && result == CTL_OK; i++)
+		if (count == 1 || fnmatch("*.iso", list[i].path, FNM_CASEFOLD) == 0)
+			result = disc_whole_check(ctl, list[i].source);
+	return result;
+}
+
 int image_files_of(const struct ctl *ctl, const char *image, struct image_file_at *list,
 	size_t count, struct image_files *ret_files)
 {
@@ -224,8 +236,10 @@ int image_files_of(const struct ctl *ctl, const char *image, struct image_file_a
 	take_files(list, count, ret_files, hashes);
 	/* Check first, since hashing may take hours. */
 	int result = manifest_check_many(ret_files->version, error, sizeof error) == 0
-			     ? image_hash_files(ctl, hashes, count)
+			     ? check_isos(ctl, list, count)
 			     : ctl_fail(ctl, CTL_USAGE, "%s", error);
+	if (result == CTL_OK)
+		result = image_hash_files(ctl, hashes, count);
 	if (result == CTL_OK) {
 		take_hashes(hashes, ret_files);
 		result = name_version(ctl, ret_files->version);

@@ -1,5 +1,6 @@
 #include "ctl/image/image_source.h"
 
+#include "ctl/image/disc_compressed.h"
 #include "ctl/image/image_archive.h"
 #include "ctl/image/image_hash.h"
 
@@ -25,6 +26,18 @@ static bool is_unpacked(const struct ctl *ctl, const char *path, enum image_unpa
 	return unpack == IMAGE_UNPACK_BY_CONTENT;
 }
 
+/* Some systems load a compressed ISO themselves, so it is not changed. */
+static void note_compressed_iso(const struct ctl *ctl, const char *path)
+{
+	const char *program = disc_compressed_program(path);
+
+	if (program != NULL)
+		ctl_note(ctl,
+			"note: %s is a compressed ISO, which machines cannot boot. Decompress it, and "
+			"push the result: %s -dc FILE > NEW.iso",
+			basename(path), program);
+}
+
 int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack unpack,
 	struct image_source *ret_source)
 {
@@ -38,6 +51,8 @@ int image_source_open(const struct ctl *ctl, const char *path, enum image_unpack
 	if (snprintf(ret_source->path, sizeof ret_source->path, "%s", path) >=
 		(int)sizeof ret_source->path)
 		return ctl_fail(ctl, CTL_USAGE, "the path is too long");
+	if (S_ISREG(st.st_mode))
+		note_compressed_iso(ctl, path);
 	if (!S_ISREG(st.st_mode) || !is_unpacked(ctl, path, unpack))
 		return CTL_OK;
 	if (image_archive_kind(path) == IMAGE_ARCHIVE_DISC)

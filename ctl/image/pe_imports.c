@@ -1,6 +1,6 @@
 #include "ctl/image/pe_imports.h"
 
-#include "ctl/image/little_endian.h"
+#include "proto/base/little_endian.h"
 #include "proto/rule/initrd.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Offsets are those of Microsoft's "PE Format" specification. */
 #include "ctl/image/pe_info.h"
 
-#include "ctl/image/little_endian.h"
+#include "proto/base/little_endian.h"
 
 #include <string.h>
 

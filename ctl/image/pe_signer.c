@@ -1,6 +1,6 @@
 #include "ctl/image/pe_signer.h"
 
-#include "ctl/image/little_endian.h"
+#include "proto/base/little_endian.h"
 
 #include <gnutls/pkcs7.h>
 #include <gnutls/x509.h>

@@ -1,7 +1,7 @@
 #include "ctl/image/root_squashfs.h"
 
-#include "ctl/image/little_endian.h"
 #include "ctl/image/root_network.h"
+#include "proto/base/little_endian.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 #include "ctl/image/unpack_archive.h"
 
-#include "ctl/image/little_endian.h"
 #include "ctl/image/unpack_stream.h"
 #include "proto/base/array.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 
 #include <archive.h>

@@ -38,8 +38,8 @@ static int choose_file(
 	}
 	if (first == NULL) {
 		return ctl_fail(ctl, CTL_USAGE,
-			"image %s has no ISO file, because a push unpacks it. To store it whole: "
-			"pxectl image push %s FILE.iso --as-file",
+			"image %s has no file named *.iso. A push unpacks an ISO; to store it whole, "
+			"decompress it if necessary, then run: pxectl image push %s FILE.iso --as-file",
 			version->image, version->image);
 	}
 	edit_set_text(&profile->iso, first);

@@ -11,7 +11,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ISO_BOOT_SYSTEM_AT (17 * 2048 + 7)
 /* The Linux/x86 boot protocol. */
 #define X86_SETUP_SECTORS_AT 0x1f1
 #define X86_SYSTEM_SIZE_AT   0x1f4 /* in units of 16 bytes, rounded up */
@@ -86,11 +85,6 @@ bool serve_file_is_initrd(const char *path)
 	};
 
 	return has_magic(path, magics, ARRAY_COUNT(magics));
-}
-
-bool serve_file_is_bootable_iso(const char *path)
-{
-	return has_magic(path, &(struct magic){ISO_BOOT_SYSTEM_AT, "EL TORITO SPECIFICATION"}, 1);
 }
 
 void serve_file_stem(const char *path, char ret_stem[SERVE_FILE_STEM_BYTES])

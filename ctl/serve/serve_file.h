@@ -14,8 +14,6 @@ bool serve_file_is_kernel(const char *path);
 bool serve_file_is_truncated_kernel(const char *path);
 /* A cpio archive, or data in a compression format that Linux unpacks. */
 bool serve_file_is_initrd(const char *path);
-/* It has an El Torito boot record. */
-bool serve_file_is_bootable_iso(const char *path);
 /* A valid object name: "/srv/My Tools.ISO" gives "my-tools". Pure. */
 void serve_file_stem(const char *path, char ret_stem[SERVE_FILE_STEM_BYTES]);
 

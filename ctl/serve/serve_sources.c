@@ -1,13 +1,15 @@
 #include "ctl/serve/serve_sources.h"
 
 #include "ctl/cli/directory.h"
+#include "ctl/image/disc_compressed.h"
 #include "ctl/image/fetch_url.h"
 #include "ctl/image/image_archive.h"
+#include "ctl/image/image_source.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/serve/serve_file.h"
+#include "ctl/serve/serve_isos.h"
 #include "proto/base/mem.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -85,41 +87,112 @@ static int locate(
 	return result == CTL_OK ? download(systems->ctl, word, *ret_path) : result;
 }
 
-/* ---- directories */
+/* ---- ISOs, archives and directories */
 
-static int is_iso_entry(const struct dirent *entry)
+static int add_compressed_iso(struct serve_systems *systems, const char *path)
 {
-	return fnmatch("*.iso", entry->d_name, FNM_PERIOD | FNM_CASEFOLD) == 0;
+	struct temp_tree tree;
+	char *iso = NULL;
+	int result = temp_tree_open(systems->ctl, &tree);
+
+	if (result == CTL_OK)
+		result = disc_compressed_unpack(systems->ctl, path, tree.path, &iso);
+	if (result == CTL_OK)
+		result = serve_system_add(systems, COMMAND_WORDS(iso), 1, false);
+	free(iso);
+	temp_tree_close(&tree);
+	return result;
+}
+
+static int add_iso(struct serve_systems *systems, const char *path)
+{
+	if (disc_compressed_program(path) != NULL)
+		return add_compressed_iso(systems, path);
+	if (serve_isos_is_compressed_name(path) && image_archive_kind(path) != IMAGE_ARCHIVE_DISC)
+		return ctl_fail(systems->ctl, CTL_USAGE,
+			"%s is damaged, or not an ISO that is compressed with gzip, xz, zstd or bzip2. "
+			"Unpack it yourself (7z x FILE, or lz4 -d FILE), and name the ISO",
+			path);
+	return serve_system_add(systems, &path, 1, false);
 }
 
 /* An ISO that cannot boot does not keep the rest of a collection from being served. */
-static int add_collected(struct serve_systems *systems, const char *directory, const char *name)
+static int leave_out(const struct ctl *ctl, int result, const char *directory, const char *path)
 {
-	char *path = mem_printf("%s/%s", directory, name);
-	int result = serve_system_add(systems, COMMAND_WORDS(path), 1, false);
+	if (result != CTL_USAGE && result != CTL_NOT_FOUND)
+		return result;
+	fprintf(ctl->err, "warning: %s was left out\n", path + strlen(directory) + 1);
+	return CTL_OK;
+}
 
-	if (result == CTL_USAGE || result == CTL_NOT_FOUND) {
-		fprintf(systems->ctl->err, "warning: %s was left out\n", name);
-		result = CTL_OK;
+/* The files of a system may include ISOs, such as a disc with drivers. */
+static int add_tree(struct serve_systems *systems, const char *path, const char *directory,
+	const struct serve_isos *isos)
+{
+	for (size_t i = 0; i < isos->count; i++)
+		ctl_note(systems->ctl,
+			"note: %s gets no menu item, because %s is a system itself; to serve that ISO, name it as an argument",
+			isos->paths[i] + strlen(directory) + 1, basename(path));
+	return serve_system_add_tree(systems, path, directory);
+}
+
+/* A tar or zip archive has a system, or else ISOs. */
+static int add_archive(struct serve_systems *systems, const char *path)
+{
+	struct serve_isos isos = {0};
+	struct image_source source;
+	int result = image_source_open(systems->ctl, path, IMAGE_UNPACK_BY_CONTENT, &source);
+
+	if (result == CTL_OK)
+		result = serve_isos_find(systems->ctl, source.path, &isos);
+	if (result == CTL_OK &&
+		(isos.count == 0 || serve_system_is_tree(systems, path, source.path))) {
+		result = add_tree(systems, path, source.path, &isos);
+	} else if (result == CTL_OK && isos.count == 1) {
+		result = add_iso(systems, isos.paths[0]);
+	} else {
+		for (size_t i = 0; i < isos.count && result == CTL_OK; i++)
+			result = leave_out(systems->ctl, add_iso(systems, isos.paths[i]),
+				source.path, isos.paths[i]);
 	}
-	free(path);
+	serve_isos_fini(&isos);
+	image_source_close(&source);
 	return result;
+}
+
+/* The content decides. A file that is nothing known gets the error that fits its name. */
+static int add_file(struct serve_systems *systems, const char *path)
+{
+	enum image_archive_kind kind = image_archive_kind(path);
+	bool is_iso = kind == IMAGE_ARCHIVE_DISC || disc_compressed_program(path) != NULL ||
+		      (!image_archive_is(path) && kind == IMAGE_ARCHIVE_NONE);
+
+	return is_iso ? add_iso(systems, path) : add_archive(systems, path);
 }
 
 static int add_directory(struct serve_systems *systems, const char *path)
 {
-	struct dirent **isos;
-	int count = scandir(path, &isos, is_iso_entry, alphasort), result = CTL_OK;
+	struct serve_isos isos;
+	int result = serve_isos_find(systems->ctl, path, &isos);
 
-	if (count < 0)
-		return ctl_fail_read(systems->ctl, path, errno);
-	for (int i = 0; i < count; i++) {
-		if (result == CTL_OK)
-			result = add_collected(systems, path, isos[i]->d_name);
-		free(isos[i]);
+	if (result == CTL_OK && !isos.has_plain_at_top &&
+		(isos.count == 0 || serve_system_is_tree(systems, path, path))) {
+		result = add_tree(systems, path, path, &isos);
+	} else {
+		for (size_t i = 0; i < isos.count && result == CTL_OK; i++)
+			result = leave_out(systems->ctl, add_file(systems, isos.paths[i]), path,
+				isos.paths[i]);
 	}
-	free(isos);
-	return count > 0 ? result : serve_system_add(systems, &path, 1, false);
+	serve_isos_fini(&isos);
+	return result;
+}
+
+/* Is the file a kernel or an initrd, if it is anything? */
+static bool is_loose(const char *path)
+{
+	return !image_archive_is(path) && !serve_isos_is_compressed_name(path) &&
+	       image_archive_kind(path) == IMAGE_ARCHIVE_NONE &&
+	       disc_compressed_program(path) == NULL;
 }
 
 int serve_sources_add(struct serve_systems *systems)
@@ -136,8 +209,8 @@ int serve_sources_add(struct serve_systems *systems)
 		const char *path = paths[i];
 		if (serve_file_is_directory(path))
 			result = add_directory(systems, path);
-		else if (image_archive_is(path) || image_archive_kind(path) != IMAGE_ARCHIVE_NONE)
-			result = serve_system_add(systems, &path, 1, false);
+		else if (!is_loose(path))
+			result = add_file(systems, path);
 		else
 			loose[loose_count++] = path;
 	}

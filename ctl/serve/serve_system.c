@@ -1,5 +1,6 @@
 #include "ctl/serve/serve_system.h"
 
+#include "ctl/image/disc_whole.h"
 #include "ctl/image/image_push.h"
 #include "ctl/image/image_set.h"
 #include "ctl/image/loaders.h"
@@ -13,8 +14,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define UNATTENDED_SUFFIX "-unattended"
+#define NO_MEMDISK                                                                                 \
+	"BIOS machines cannot boot %s without MEMDISK; run: apt install pxelinux syslinux-common"
 
 struct system {
 	struct serve_systems *all;
@@ -151,19 +155,49 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 
 /* ---- other systems */
 
+static bool is_installed(const struct loader_image *image)
+{
+	for (size_t i = 0; i < image->file_count; i++)
+		if (!image->files[i].optional && access(image->files[i].source, R_OK) != 0)
+			return false;
+	return true;
+}
+
+/* For an ISO that emulates a disk. Without MEMDISK, the node offers it only to UEFI firmware. */
+static int add_memdisk(const struct system *system, struct el_torito *disc)
+{
+	struct ctl *ctl = system->all->ctl;
+
+	if (serve_step_exists(ctl, KIND(IMAGE), "pxelinux"))
+		return CTL_OK;
+	if (is_installed(loader_image_find("pxelinux")))
+		return serve_step(
+			ctl, system->all->in, COMMAND_WORDS("image", "add-loaders", "pxelinux"));
+	disc->bios = EL_TORITO_BIOS_NONE;
+	if (disc->uefi == 0)
+		return ctl_fail(ctl, CTL_NOT_FOUND, NO_MEMDISK, basename(system->path));
+	fprintf(ctl->err, "warning: " NO_MEMDISK "\n", basename(system->path));
+	return CTL_OK;
+}
+
 static int add_plain_iso(struct system *system)
 {
 	const struct ctl *ctl = system->all->ctl;
 	Pxe__Profile profile = PXE__PROFILE__INIT;
+	struct el_torito disc = disc_whole_catalogue(system->path);
+	char supported[EL_TORITO_TEXT_BYTES];
 	struct image_file_at *iso;
 	int result;
 
-	if (!serve_file_is_bootable_iso(system->path))
+	if (!disc.is_iso || !el_torito_supports(&disc, UINT16_MAX))
 		return ctl_fail(ctl, CTL_USAGE,
 			"%s contains no known system, and is not a bootable disc", system->path);
+	result = disc.bios == EL_TORITO_BIOS_EMULATED ? add_memdisk(system, &disc) : CTL_OK;
+	if (result != CTL_OK)
+		return result;
 	ctl_note(ctl,
-		"%s: no known system; it boots as a virtual disc, which is gone once its kernel has started",
-		basename(system->path));
+		"%s: no known system; it boots as a virtual disc, which is gone once its kernel has started. Offered to: %s",
+		basename(system->path), el_torito_text(&disc, supported));
 	result = image_set_keep_iso(ctl, &system->set);
 	if (result != CTL_OK)
 		return result;
@@ -287,14 +321,15 @@ static int add_set(struct system *system)
 	return result;
 }
 
-int serve_system_add(
-	struct serve_systems *systems, const char *const *paths, size_t count, bool is_loose)
+/* `path` names the system, and its files are those of `sources`. */
+static int add_sources(struct serve_systems *systems, const char *path, const char *const *sources,
+	size_t count, bool is_loose)
 {
-	struct system system = {.all = systems, .path = paths[0], .is_loose = is_loose};
+	struct system system = {.all = systems, .path = path, .is_loose = is_loose};
 	int result = CTL_OK;
 
 	for (size_t i = 0; i < count && result == CTL_OK; i++)
-		result = image_set_add(systems->ctl, &system.set, paths[i],
+		result = image_set_add(systems->ctl, &system.set, sources[i],
 			is_loose ? IMAGE_UNPACK_NEVER : IMAGE_UNPACK_BY_CONTENT, NULL, 0);
 	if (result == CTL_OK)
 		result = add_set(&system);
@@ -302,4 +337,43 @@ int serve_system_add(
 		ARRAY_PUSH(systems->names, systems->count, system.name);
 	image_set_fini(&system.set);
 	return result;
+}
+
+int serve_system_add(
+	struct serve_systems *systems, const char *const *paths, size_t count, bool is_loose)
+{
+	return add_sources(systems, paths[0], paths, count, is_loose);
+}
+
+int serve_system_add_tree(struct serve_systems *systems, const char *path, const char *directory)
+{
+	return add_sources(systems, path, &directory, 1, false);
+}
+
+bool serve_system_is_tree(
+	const struct serve_systems *systems, const char *path, const char *directory)
+{
+	struct ctl silent = *systems->ctl;
+	struct image_set set = {0};
+	struct medium medium;
+	bool is_system = false;
+	char *text = NULL;
+	size_t bytes;
+
+	silent.out = silent.err = mem_check(open_memstream(&text, &bytes));
+	if (image_set_add(&silent, &set, directory, IMAGE_UNPACK_NEVER, NULL, 0) == CTL_OK) {
+		medium_image_local(set.files, set.file_count, &medium);
+		struct recipe_match match = recipe_match(&systems->recipes, &medium, NULL);
+
+		is_system = match.recipe != NULL &&
+			    (match.folder[0] == '\0' || !serve_file_is_directory(path));
+		medium_fini(&medium);
+		for (size_t i = 0; i < set.file_count && !is_system; i++)
+			is_system = strchr(set.files[i].path, '/') == NULL &&
+				    serve_file_is_kernel(set.files[i].source);
+	}
+	image_set_fini(&set);
+	fclose(silent.out);
+	free(text);
+	return is_system;
 }

@@ -19,9 +19,15 @@ struct serve_systems {
 	size_t count;
 };
 
-/* `paths` is one ISO, archive or directory; with `is_loose`, single files that belong together.
+/* `paths` is one ISO; with `is_loose`, single files that belong together.
  * Returns an exit code and prints the error. */
 int serve_system_add(
 	struct serve_systems *systems, const char *const *paths, size_t count, bool is_loose);
+/* The same for the files in `directory`. `path` is that directory, or the archive that was unpacked
+ * into it. */
+int serve_system_add_tree(struct serve_systems *systems, const char *path, const char *directory);
+/* Are those files a known system, or is one at the top a kernel? Prints nothing. */
+bool serve_system_is_tree(
+	const struct serve_systems *systems, const char *path, const char *directory);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_https.h"
+#include "node/boot/boot_iso.h"
 #include "node/boot/boot_url.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -146,7 +147,7 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 	char problem[256];
 	const char *file = nbp_find(choice->profile, NBP_IPXE);
 
-	if (!boot_choice_fits_arch(choice, client->arch, problem, sizeof problem)) {
+	if (!boot_choice_fits_arch(source, choice, client->arch, problem, sizeof problem)) {
 		decide_none(decision, problem);
 		return;
 	}
@@ -325,6 +326,8 @@ void boot_decide(const struct boot_source *source, const struct boot_client *cli
 	if (!ip_is6(server_ip) && shows_menu(&choice, client)) {
 		ret_decision->kind = BOOT_MENU;
 		ret_decision->menu = choice.profile->menu;
+		ret_decision->hidden_items =
+			boot_iso_hidden_items(source, choice.profile->menu, DHCP4_ARCH_BIOS);
 	} else if (client->is_ipxe) {
 		decide_ipxe(source, &choice, client, base, ret_decision);
 	} else {

@@ -28,7 +28,7 @@
 
 struct boot_client;
 struct boot_tls;
-struct boot_grub_reader;
+struct boot_inspector;
 struct model_levels;
 
 /* Which files a version has whose record does not list them (ImageVersion.list_files). */
@@ -37,7 +37,7 @@ struct boot_lists {
 	int (*has)(
 		void *ctx, const Pxe__ImageVersion *version, const char *path, uint64_t *ret_bytes);
 	void *ctx;
-	const struct boot_grub_reader *grubs; /* what its GRUB programs can do; may be NULL */
+	const struct boot_inspector *inspector; /* what its files can do; may be NULL */
 };
 
 /* Lookups return objects that the source owns, valid for as long as its owner says (the model:
@@ -168,6 +168,7 @@ struct boot_decision {
 	char profile[64];
 	char host[64];            /* name of the known machine, "" unknown */
 	const Pxe__PxeMenu *menu; /* for BOOT_MENU: borrowed from the source; else NULL */
+	uint32_t hidden_items;    /* of `menu`, as menu_fill() takes them */
 	char why[256];            /* for BOOT_NONE: what is missing and what to do */
 	bool ignore;              /* the host is set to be ignored */
 };

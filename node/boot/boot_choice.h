@@ -89,9 +89,9 @@ struct boot_loader {
 /* False, with a line in ret_problem, if there is none or its image lacks it. */
 bool boot_loader_find(const struct boot_source *source, const struct boot_choice *choice,
 	uint16_t arch, struct boot_loader *ret_loader, char *ret_problem, size_t problem_bytes);
-/* False, with a line in ret_problem, if the profile's chain excludes the architecture. */
-bool boot_choice_fits_arch(
-	const struct boot_choice *choice, uint16_t arch, char *ret_problem, size_t problem_bytes);
+/* False, with a line in ret_problem, if the profile's chain or ISO excludes the architecture. */
+bool boot_choice_fits_arch(const struct boot_source *source, const struct boot_choice *choice,
+	uint16_t arch, char *ret_problem, size_t problem_bytes);
 /* As boot_loader_find(), for one file of the chosen profile's own loaders. */
 bool boot_loader_of_file(const struct boot_source *source, const struct boot_choice *choice,
 	const char *file, struct boot_loader *ret_loader, char *ret_problem, size_t problem_bytes);

@@ -3,6 +3,7 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_explain.h"
 #include "node/boot/boot_initrd.h"
+#include "node/boot/boot_iso.h"
 #include "node/boot/boot_vars.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
@@ -352,6 +353,12 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 	}
 	if (profile->iso[0] != '\0')
 		explain_file(explanation, "iso", from, found, profile->iso);
+	struct el_torito disc = boot_iso_read(source, profile, choice->image);
+	char supported[EL_TORITO_TEXT_BYTES];
+
+	if (el_torito_text(&disc, supported)[0] != '\0')
+		boot_explain_line(
+			explanation, "iso boots on", "its boot catalogue", "%s", supported);
 	if (boot_is_set(profile->script)) {
 		boot_explain_line(
 			explanation, "script", from, "custom, %zu bytes", strlen(profile->script));

@@ -1,4 +1,5 @@
 #include "node/boot/boot_choice.h"
+#include "node/boot/boot_iso.h"
 #include "node/boot/boot_secure.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
@@ -301,12 +302,14 @@ static const char *loader_of_cluster(const struct boot_source *source,
 	return path;
 }
 
-bool boot_choice_fits_arch(
-	const struct boot_choice *choice, uint16_t arch, char *ret_problem, size_t problem_bytes)
+bool boot_choice_fits_arch(const struct boot_source *source, const struct boot_choice *choice,
+	uint16_t arch, char *ret_problem, size_t problem_bytes)
 {
 	char buffer[32];
 	const char *name = boot_arch_name(arch, buffer);
 
+	if (!boot_iso_fits_arch(source, choice, arch, ret_problem, problem_bytes))
+		return false;
 	return !boot_wimboot_is_used(choice->profile) || strcmp(name, "uefi-x64") == 0 ||
 	       error_set(false, ret_problem, problem_bytes,
 		       "profile %.63s cannot boot on %s: " BOOT_WIMBOOT_FIRMWARE,
@@ -323,7 +326,7 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 	bool by_ipxe = by_http && choice->profile->chain != PXE__CHAIN__CHAIN_SHIM;
 
 	memset(ret_loader, 0, sizeof *ret_loader);
-	if (!boot_choice_fits_arch(choice, known, ret_problem, problem_bytes))
+	if (!boot_choice_fits_arch(source, choice, arch, ret_problem, problem_bytes))
 		return false;
 	if (loader_own(choice, known, ret_loader) ||
 		loader_of_rpi(source, choice, known, ret_loader) ||

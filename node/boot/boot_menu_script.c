@@ -3,6 +3,7 @@
 #include "node/boot/boot_script.h"
 
 #include "node/boot/boot_https.h"
+#include "node/boot/boot_iso.h"
 #include "node/boot/boot_menu.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -130,6 +131,7 @@ void boot_menu_script_items(const struct boot_script_work *script, struct strbuf
 {
 	const Pxe__PxeMenu *menu = script->choice.profile->menu;
 	const char *prompt = menu->prompt[0] != '\0' ? menu->prompt : script->choice.profile_name;
+	uint32_t hidden = boot_iso_hidden_items(script->source, menu, script->client->arch);
 
 	assert(script->base_url_count > 0);
 	/* An empty word ends the options, so that a '-' after it begins none. */
@@ -137,9 +139,10 @@ void boot_menu_script_items(const struct boot_script_work *script, struct strbuf
 	boot_script_plain(out, prompt);
 	strbuf_add_char(out, '\n');
 	for (size_t i = 0; i < menu->n_items; i++) {
-		if (menu->items[i]->profile[0] != '\0') {
-			strbuf_printf(out, "item %u ", menu_item_type(menu, i));
-			boot_script_plain(out, menu->items[i]->text);
+		struct menu_shown shown = menu_item_shown(menu, hidden, i);
+		if (menu->items[i]->profile[0] != '\0' && shown.text != NULL) {
+			strbuf_printf(out, "item %u ", shown.type);
+			boot_script_plain(out, shown.text);
 			strbuf_add_char(out, '\n');
 		}
 	}
@@ -151,12 +154,20 @@ void boot_menu_script_items(const struct boot_script_work *script, struct strbuf
 	put_chosen(script, "item=${selected}", out);
 }
 
+struct item_writer {
+	const struct boot_script_work *script;
+	struct strbuf *out;
+};
+
 static bool put_profile_item(void *ctx, const void *object)
 {
+	const struct item_writer *writer = ctx;
 	const Pxe__Profile *profile = object;
-	struct strbuf *out = ctx;
+	struct strbuf *out = writer->out;
 	char label[BOOT_MENU_LABEL_BYTES];
 
+	if (!boot_iso_is_offered(writer->script->source, profile, writer->script->client->arch))
+		return true;
 	strbuf_printf(out, "item %s ", profile->name);
 	boot_script_plain(out, boot_menu_label(profile, label));
 	strbuf_add_char(out, '\n');
@@ -171,7 +182,8 @@ void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *
 	assert(script->base_url_count > 0);
 	strbuf_add(out, "menu Select what to boot\nitem local Local disk\n");
 	if (script->source->each_profile != NULL)
-		script->source->each_profile(script->source->ctx, put_profile_item, out);
+		script->source->each_profile(
+			script->source->ctx, put_profile_item, &(struct item_writer){script, out});
 	strbuf_add(out, "choose ");
 	if (menu.timeout_s > 0)
 		strbuf_printf(out, "--timeout %u ", menu.timeout_s * 1000);

@@ -1,6 +1,6 @@
 #include "node/boot/boot_secure.h"
 
-#include "node/boot/boot_grub_info.h"
+#include "node/boot/boot_inspector.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/wire/dhcp4_names.h"
@@ -48,16 +48,16 @@ const struct boot_secure_ipxe *boot_secure_ipxe(const struct boot_source *source
 		       : NULL;
 }
 
-/* As boot_grub_reader.read, for the file `name` in the directory of the image's file `shim`. */
+/* As boot_inspector.read_grub, for the file `name` in the directory of the image's file `shim`. */
 static int read_beside(const struct boot_image *image, const char *shim, const char *name,
 	struct boot_grub_info *ret_info)
 {
-	const struct boot_grub_reader *reader = image->lists.grubs;
+	const struct boot_inspector *reader = image->lists.inspector;
 	char path[BOOT_FILE_MAX];
 
 	snprintf(path, sizeof path, "%.*s%s", (int)(basename(shim) - shim), shim, name);
 	if (reader != NULL && image->version != NULL)
-		return reader->read(reader->ctx, image->version, path, ret_info);
+		return reader->read_grub(reader->ctx, image->version, path, ret_info);
 	return boot_image_has(image, path) ? -1 : 0;
 }
 

@@ -2,8 +2,8 @@
 
 #include "node/boot/boot_secure.h"
 #include "node/content/content_cache.h"
-#include "node/content/content_grubs.h"
 #include "node/content/content_impl.h"
+#include "node/content/content_inspector.h"
 #include "node/content/content_path.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_settings.h"
@@ -30,7 +30,7 @@ int content_source_open(
 	source->config = *config;
 	source->cache = content_cache_new();
 	source->hot = content_hot_new(CONTENT_HOT_ALL_BYTES);
-	source->grubs = content_grubs_new(config->blobs);
+	source->inspector = content_inspector_new(config->blobs);
 	source->proof = content_proof_new();
 	source->settings = content_config_new(config->kv);
 	blob_set_repair(blob_store_share(config->blobs), content_repair, source);
@@ -45,7 +45,7 @@ void content_source_close(struct content_source *source)
 		blob_store_close(source->config.blobs);
 		content_cache_free(source->cache);
 		content_hot_free(source->hot);
-		content_grubs_free(source->grubs);
+		content_inspector_free(source->inspector);
 		content_proof_free(source->proof);
 		content_config_free(source->settings);
 		pthread_mutex_destroy(&source->nodes_lock);
@@ -55,9 +55,9 @@ void content_source_close(struct content_source *source)
 	}
 }
 
-const struct boot_grub_reader *content_source_grubs(const struct content_source *source)
+const struct boot_inspector *content_source_inspector(const struct content_source *source)
 {
-	return source != NULL ? source->grubs : NULL;
+	return source != NULL ? source->inspector : NULL;
 }
 
 void content_fini(struct content *content)

@@ -59,7 +59,7 @@
 
 #define CONTENT_BODY_MAX 4096 /* bytes of a POST that are read */
 
-struct boot_grub_reader;
+struct boot_inspector;
 struct content_source;
 
 struct content_source_config {
@@ -139,7 +139,7 @@ int content_source_open(
 	const struct content_source_config *config, struct content_source **ret_source);
 void content_source_close(struct content_source *source);
 /* For other boot decisions on this node; valid until the source is closed. NULL if `source` is. */
-const struct boot_grub_reader *content_source_grubs(const struct content_source *source);
+const struct boot_inspector *content_source_inspector(const struct content_source *source);
 /* 0; -ENOENT: no such thing; -EINVAL: a path that tries to leave the tree or is malformed; -EIO:
  * published, but nobody that we know of can give it now. Any thread. On failure there is nothing to
  * fini. */

@@ -134,7 +134,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	boot->query = path->query[0] != '\0' ? path->query : request->query;
 	content_kv_boot_source(state, source->config.self, &boot->source);
 	boot->source.lists =
-		(struct boot_lists){version_list_has, source->config.blobs, source->grubs};
+		(struct boot_lists){version_list_has, source->config.blobs, source->inspector};
 	client->is_pxe = client->is_ipxe = true;
 	client->arch = UINT16_MAX;
 	client->ip = client->subnet_ip = path->ip != 0 ? path->ip : request->client_ip;

@@ -16,7 +16,7 @@ struct content_source {
 	struct content_source_config config;
 	struct content_cache *cache;
 	struct content_hot *hot;
-	struct boot_grub_reader *grubs;
+	struct boot_inspector *inspector;
 	struct content_proof *proof;
 	struct content_config *settings;
 	pthread_mutex_t nodes_lock; /* of the next two */

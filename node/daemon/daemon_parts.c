@@ -212,7 +212,7 @@ static int open_dhcp(struct daemon *daemon)
 		.self = daemon->conf.id,
 		.serve_ip = daemon->conf.serve_ip,
 		.http_port = daemon->conf.http_port,
-		.grubs = content_source_grubs(daemon->content),
+		.inspector = content_source_inspector(daemon->content),
 		.tls = &daemon->tls};
 	int rc = dhcp_server_open(&config, &daemon->dhcp, daemon->error, sizeof daemon->error);
 
@@ -246,7 +246,8 @@ static int open_admin(struct daemon *daemon)
 		.events = daemon->events,
 		.intake = daemon->intake,
 		.puller = daemon->puller,
-		.lists = {version_list_has, daemon->blobs, content_source_grubs(daemon->content)},
+		.lists = {version_list_has, daemon->blobs,
+			content_source_inspector(daemon->content)},
 		.timelines = daemon->timelines,
 		.vault = daemon->vault,
 		.dns = daemon->dns,

@@ -147,7 +147,7 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	struct boot_client client;
 	boot_source_of_model(view->model, &source);
 	source.tls = view->tls;
-	source.lists.grubs = view->grubs;
+	source.lists.inspector = view->inspector;
 	fill_client(request, ip, &client);
 	client.now_ms = view->now_ms;
 	struct boot_service service;

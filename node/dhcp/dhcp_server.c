@@ -295,7 +295,7 @@ int dhcp_server_open(const struct dhcp_server_config *config, struct dhcp_server
 		.self = config->self,
 		.serve_ip = config->serve_ip,
 		.http_port = config->http_port,
-		.grubs = config->grubs,
+		.inspector = config->inspector,
 		.tls = config->tls,
 		.observed = config->observed,
 		.ctx = server,

@@ -26,7 +26,7 @@ struct dhcp_server_config {
 	uint64_t self;         /* member id */
 	ipaddr serve_ip;       /* our address on the interface */
 	uint16_t http_port;
-	const struct boot_grub_reader *grubs; /* borrowed; may be NULL */
+	const struct boot_inspector *inspector; /* borrowed; may be NULL */
 	const struct boot_tls *tls; /* borrowed, and kept current by its owner; may be NULL */
 };
 

@@ -173,7 +173,7 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 				  : 0,
 		.serve_ip = ip_v4(service->config.serve_ip),
 		.http_port = service->config.http_port,
-		.grubs = service->config.grubs,
+		.inspector = service->config.inspector,
 		.tls = service->config.tls,
 		.reserve = service->reserve,
 	};

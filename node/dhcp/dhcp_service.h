@@ -35,7 +35,7 @@ struct dhcp_service_config {
 	uint64_t self;                 /* member id */
 	ipaddr serve_ip;               /* ours, host order: TFTP and HTTP, raw answers */
 	uint16_t http_port;
-	const struct boot_grub_reader *grubs; /* borrowed; may be NULL */
+	const struct boot_inspector *inspector; /* borrowed; may be NULL */
 	const struct boot_tls *tls; /* borrowed, and kept current by its owner; may be NULL */
 	struct observed *observed;  /* borrowed; may be NULL */
 	void *ctx;

@@ -54,8 +54,8 @@ struct dhcp_view {
 	uint64_t leader;           /* member id; 0: unknown */
 	uint32_t serve_ip;         /* our IPv4 address for TFTP, HTTP and raw answers */
 	uint16_t http_port;
-	const struct boot_grub_reader *grubs; /* borrowed; may be NULL */
-	const struct boot_tls *tls;           /* borrowed; NULL: no HTTPS */
+	const struct boot_inspector *inspector; /* borrowed; may be NULL */
+	const struct boot_tls *tls;             /* borrowed; NULL: no HTTPS */
 	bool last; /* every other live member comes before us: we are draining, or isolated from
 		    * those that we hear */
 	struct reserve *reserve; /* borrowed; NULL: none */

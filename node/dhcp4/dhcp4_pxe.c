@@ -126,7 +126,7 @@ static void put_menu(const struct dhcp4_plan *plan, struct dhcp4_builder *builde
 	do {
 		struct dhcp4_menu menu;
 		vendor = (struct dhcp4_sub_builder){.size = 0};
-		menu_fill(menu_of(plan), server_ip, count, &menu);
+		menu_fill(menu_of(plan), plan->boot->hidden_items, server_ip, count, &menu);
 		dhcp4_menu_put(&menu, &vendor);
 		dhcp4_sub_put_end(&vendor);
 	} while (vendor.failed && --count > 0);

@@ -25,6 +25,22 @@ const Pxe__PxeItem *menu_item_of_type(const Pxe__PxeMenu *menu, uint16_t type)
 	return NULL;
 }
 
+struct menu_shown menu_item_shown(const Pxe__PxeMenu *menu, uint32_t hidden, size_t index)
+{
+	struct menu_shown shown = {menu_item_type(menu, index), menu->items[index]->text};
+	bool is_first_hidden = hidden & 1;
+
+	if (is_first_hidden && index == 0) {
+		const Pxe__PxeItem *local = menu_item_of_type(menu, DHCP4_MENU_LOCAL);
+		return (struct menu_shown){
+			DHCP4_MENU_LOCAL, local != NULL ? local->text : "Local disk"};
+	}
+	if ((index < DHCP4_MENU_ITEMS_MAX && (hidden >> index & 1)) ||
+		(is_first_hidden && shown.type == DHCP4_MENU_LOCAL))
+		shown.text = NULL;
+	return shown;
+}
+
 static void menu_fill_servers(const Pxe__PxeItem *from, const uint32_t *own_ip, size_t own_count,
 	struct dhcp4_menu_item *item)
 {
@@ -37,7 +53,7 @@ static void menu_fill_servers(const Pxe__PxeItem *from, const uint32_t *own_ip, 
 	item->server_count = count;
 }
 
-void menu_fill(const Pxe__PxeMenu *menu, const uint32_t *own_ip, size_t own_count,
+void menu_fill(const Pxe__PxeMenu *menu, uint32_t hidden, const uint32_t *own_ip, size_t own_count,
 	struct dhcp4_menu *ret_menu)
 {
 	bool waits = menu->timeout_s != 0 && menu->timeout_s < DHCP4_MENU_FOR_EVER;
@@ -51,9 +67,12 @@ void menu_fill(const Pxe__PxeMenu *menu, const uint32_t *own_ip, size_t own_coun
 	ret_menu->has_prompt = menu->prompt[0] != '\0' || waits || menu->timeout_s == 0;
 	ret_menu->prompt = menu->prompt[0] != '\0' ? menu->prompt : MENU_PROMPT;
 	for (size_t i = 0; i < menu->n_items && i < DHCP4_MENU_ITEMS_MAX; i++) {
+		struct menu_shown shown = menu_item_shown(menu, hidden, i);
+		if (shown.text == NULL)
+			continue;
 		struct dhcp4_menu_item *item = &ret_menu->item[ret_menu->item_count++];
-		item->type = menu_item_type(menu, i);
-		item->text = menu->items[i]->text;
+		item->type = shown.type;
+		item->text = shown.text;
 		menu_fill_servers(menu->items[i], own_ip, own_count, item);
 	}
 }
@@ -65,7 +84,7 @@ bool menu_fits(const Pxe__PxeMenu *menu)
 	struct dhcp4_sub_builder builder = {.size = 0};
 	if (menu->n_items == 0 || menu->n_items > DHCP4_MENU_ITEMS_MAX)
 		return false;
-	menu_fill(menu, &own_ip, 1, &wire);
+	menu_fill(menu, 0, &own_ip, 1, &wire);
 	dhcp4_menu_put(&wire, &builder);
 	dhcp4_sub_put_end(&builder);
 	return !builder.failed;

@@ -158,7 +158,7 @@ static void test_the_wire_names_the_cluster_where_no_server_is_given(void **stat
 	struct dhcp4_menu wire;
 	f->item[2].n_server_ip = 1;
 	f->item[2].server_ip = &server;
-	menu_fill(&f->menu, own, 2, &wire);
+	menu_fill(&f->menu, 0, own, 2, &wire);
 	assert_int_equal(wire.item_count, 3);
 	assert_int_equal(wire.item[0].server_count, 2);
 	assert_int_equal(wire.item[0].server_ip[1], own[1]);
@@ -168,10 +168,10 @@ static void test_the_wire_names_the_cluster_where_no_server_is_given(void **stat
 	assert_true(wire.has_prompt);
 	assert_int_equal(wire.timeout_s, 0);
 	f->menu.timeout_s = 255;
-	menu_fill(&f->menu, own, 2, &wire);
+	menu_fill(&f->menu, 0, own, 2, &wire);
 	assert_false(wire.has_prompt);
 	f->menu.timeout_s = 20;
-	menu_fill(&f->menu, own, 2, &wire);
+	menu_fill(&f->menu, 0, own, 2, &wire);
 	assert_true(wire.has_prompt);
 	assert_int_equal(wire.timeout_s, 20);
 }

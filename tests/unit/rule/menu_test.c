@@ -53,7 +53,7 @@ static void test_prompt_and_time(void **state)
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		Pxe__PxeMenu *menu = read_menu(cases[i].menu);
 		struct dhcp4_menu wire;
-		menu_fill(menu, NULL, 0, &wire);
+		menu_fill(menu, 0, NULL, 0, &wire);
 		assert_int_equal(wire.has_prompt, cases[i].prompt != NULL);
 		assert_int_equal(wire.timeout_s, cases[i].timeout_s);
 		if (wire.has_prompt)
@@ -71,7 +71,7 @@ static void test_items_have_their_servers_or_ours(void **state)
 	struct dhcp4_menu wire;
 
 	(void)state;
-	menu_fill(menu, own_ip, 5, &wire);
+	menu_fill(menu, 0, own_ip, 5, &wire);
 	assert_true(wire.broadcast);
 	assert_int_equal(wire.multicast_ip, 0xe0000102);
 	assert_int_equal(wire.item_count, 2);
@@ -103,7 +103,7 @@ static void test_what_is_too_much_is_left_out_or_does_not_fit(void **state)
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		Pxe__PxeMenu *menu = read_menu(cases[i].menu);
 		struct dhcp4_menu wire;
-		menu_fill(menu, NULL, 0, &wire);
+		menu_fill(menu, 0, NULL, 0, &wire);
 		assert_int_equal(wire.item_count, cases[i].items);
 		assert_int_equal(menu_fits(menu), cases[i].fits);
 		free_menu(menu);

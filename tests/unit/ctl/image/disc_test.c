@@ -1,8 +1,8 @@
 /* Disc images that genisoimage made and the test then changed: UDF structures that genisoimage does not
  * write, and seeded damage to the metadata. */
 #include "ctl/image/image_archive.h"
-#include "ctl/image/little_endian.h"
 #include "ctl/image/temp_tree.h"
+#include "proto/base/little_endian.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Secure Boot: the choice of a loader, the scripts, and their explanation. */
 #include "node/boot/boot.h"
-#include "node/boot/boot_grub_info.h"
+#include "node/boot/boot_inspector.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/wire/dhcp4_names.h"
@@ -91,14 +91,14 @@ static int read_grub(
 	return 1;
 }
 
-static const struct boot_grub_reader reader = {read_grub, NULL};
+static const struct boot_inspector reader = {.read_grub = read_grub};
 static const struct boot_source site = {.settings = get_settings,
 	.host_of_mac = get_host,
 	.profile = get_profile,
 	.image = get_image,
 	.version = get_version,
 	.once = get_once,
-	.lists = {.grubs = &reader}};
+	.lists = {.inspector = &reader}};
 
 static int site_make(void **state)
 {

@@ -1,6 +1,7 @@
 /* PXE menus from the configuration to the bytes, the item that somebody chose, Raspberry Pis, and
  * groups that say what boots. */
 #include "node/boot/boot.h"
+#include "node/boot/boot_inspector.h"
 #include "tests/unit/node/dhcp4/dhcp4_pxe_kit.h"
 
 #define BIOS "PXEClient:Arch:00000:UNDI:002001"
@@ -77,6 +78,45 @@ static void bios_rom_shows_the_menu(void **state) /* FIELD 37 */
 	assert_true(rig_ask(rig, &ask));
 	assert_int_equal(rig->reply.header.yiaddr, 0);
 	pxe_expect_vendor(rig, DHCP4_PXE_BOOT_MENU, items, sizeof items);
+}
+
+static int read_uefi_iso(
+	void *ctx, const Pxe__ImageVersion *version, const char *path, struct el_torito *ret_disc)
+{
+	(void)ctx;
+	(void)version;
+	(void)path;
+	*ret_disc = (struct el_torito){.is_iso = true, .uefi = EFI_FAT_ANY_ARCH};
+	return 1;
+}
+
+static void an_iso_for_uefi_is_not_in_the_menu_of_a_bios(void **state)
+{
+	static const struct boot_inspector inspector = {.read_iso = read_uefi_iso};
+	const uint8_t without_last[] = {
+		0x80, 1, 6, 'D', 'e', 'b', 'i', 'a', 'n', 0, 0, 4, 'D', 'i', 's', 'k'};
+	const uint8_t disk_first[] = {0, 0, 4, 'D', 'i', 's', 'k', 0x80, 3, 4, 'T', 'e', 's', 't'};
+	Pxe__Profile disc = PXE__PROFILE__INIT;
+	struct rig *rig = *state;
+	struct menu_profile m;
+	struct ask ask;
+
+	rig->view.inspector = &inspector;
+	disc.name = pxe_text("disc");
+	disc.image = pxe_text("memtest");
+	disc.iso = pxe_text("memtest.0");
+	pxe_put_profile(rig, &disc);
+	put_menu(rig, &m, 3, 10);
+	m.item[2].profile = disc.name;
+	pxe_put_profile(rig, &m.profile);
+	pxe_ask_rom(&ask, BIOS, 0);
+	assert_true(rig_ask(rig, &ask));
+	pxe_expect_vendor(rig, DHCP4_PXE_BOOT_MENU, without_last, sizeof without_last);
+	m.item[0].profile = disc.name;
+	m.item[2].profile = pxe_text("memtest");
+	pxe_put_profile(rig, &m.profile);
+	assert_true(rig_ask(rig, &ask));
+	pxe_expect_vendor(rig, DHCP4_PXE_BOOT_MENU, disk_first, sizeof disk_first);
 }
 
 static void discovery_is_allowed_as_configured(void **state) /* FIELD 37 */
@@ -384,6 +424,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(bios_rom_shows_the_menu),
+		TEST(an_iso_for_uefi_is_not_in_the_menu_of_a_bios),
 		TEST(discovery_is_allowed_as_configured),
 		TEST(the_chosen_item_is_booted),
 		TEST(items_that_are_not_ours_are_another_boot_servers),

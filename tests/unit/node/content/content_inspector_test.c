@@ -1,5 +1,5 @@
 /* What a GRUB program can do, read from a real blob store. */
-#include "node/content/content_grubs.h"
+#include "node/content/content_inspector.h"
 #include "tests/unit/node/content/content_fixture.h"
 
 #include <setjmp.h>
@@ -29,7 +29,7 @@ static void test_the_version_and_the_tftp_module_are_found(void **state)
 static void test_a_file_is_unknown_until_it_is_here_and_is_then_read_once(void **state)
 {
 	struct fixture *f = fixture_open(1);
-	struct boot_grub_reader *reader = content_grubs_new(f->blobs);
+	struct boot_inspector *reader = content_inspector_new(f->blobs);
 	Pxe__ImageVersion version = PXE__IMAGE_VERSION__INIT;
 	Pxe__ImageFile file = PXE__IMAGE_FILE__INIT, *files[] = {&file};
 	uint8_t sha256[32], digest[32] = {7};
@@ -44,20 +44,22 @@ static void test_a_file_is_unknown_until_it_is_here_and_is_then_read_once(void *
 	version.digest = (ProtobufCBinaryData){32, digest};
 	version.files = files;
 	version.n_files = 1;
-	assert_true(reader->read(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info) < 0);
+	assert_true(reader->read_grub(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info) < 0);
 	fixture_blob(f->blobs, network, sizeof network, sha256);
-	assert_int_equal(reader->read(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info), 1);
+	assert_int_equal(
+		reader->read_grub(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info), 1);
 	assert_true(info.minor == 12 && info.has_tftp);
 
 	fixture_damage(f, sha256, 4);
-	assert_int_equal(reader->read(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info), 1);
+	assert_int_equal(
+		reader->read_grub(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info), 1);
 	assert_true(info.has_tftp);
 	for (unsigned i = 0; i < 300; i++) { /* evicts it */
 		snprintf(name, sizeof name, "%u/grubx64.efi", i);
-		assert_int_equal(reader->read(reader->ctx, &version, name, &info), 0);
+		assert_int_equal(reader->read_grub(reader->ctx, &version, name, &info), 0);
 	}
-	assert_true(reader->read(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info) < 0);
-	content_grubs_free(reader);
+	assert_true(reader->read_grub(reader->ctx, &version, "EFI/BOOT/grubx64.efi", &info) < 0);
+	content_inspector_free(reader);
 	fixture_close(f);
 }
 

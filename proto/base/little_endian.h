@@ -1,7 +1,7 @@
-/* ctl/image/little_endian.h: numbers as ISO 9660, UDF and zip store them. Pure; the caller checks the
+/* proto/base/little_endian.h: numbers as ISO 9660, UDF and zip store them. Pure; the caller checks the
  * bounds. */
-#ifndef CTL_IMAGE_LITTLE_ENDIAN_H
-#define CTL_IMAGE_LITTLE_ENDIAN_H
+#ifndef PROTO_BASE_LITTLE_ENDIAN_H
+#define PROTO_BASE_LITTLE_ENDIAN_H
 
 #include <stdint.h>
 

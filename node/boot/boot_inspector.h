@@ -1,0 +1,19 @@
+/* node/boot/boot_inspector.h: how the boot decision learns what a file of an image can do. */
+#ifndef NODE_BOOT_BOOT_INSPECTOR_H
+#define NODE_BOOT_BOOT_INSPECTOR_H
+
+#include "node/boot/boot_grub_info.h"
+#include "proto/msg/records.pb-c.h"
+#include "proto/wire/el_torito.h"
+
+/* Any thread. Each function returns 1; 0 if the version has no such file; or a negative number if
+ * this node cannot read it now. */
+struct boot_inspector {
+	int (*read_grub)(void *ctx, const Pxe__ImageVersion *version, const char *path,
+		struct boot_grub_info *ret_info);
+	int (*read_iso)(void *ctx, const Pxe__ImageVersion *version, const char *path,
+		struct el_torito *ret_disc);
+	void *ctx;
+};
+
+#endif
