@@ -91,7 +91,8 @@ static bool others_answer(const struct ctl *ctl, const struct node_conf *conf)
 	char ip[TEXT_IP4_BYTES] = "", holder[128];
 	int count;
 
-	if (port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, holder, sizeof holder) == 0) {
+	if (port_holder_on(conf->interface, 0, IPPROTO_UDP, DHCP4_SERVER_PORT, holder,
+		    sizeof holder) == 0) {
 		ctl_note(ctl, "  a DHCP server is already running on this host: %s.", holder);
 		tell_silent(ctl, "it");
 		return true;

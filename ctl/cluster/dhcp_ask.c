@@ -3,6 +3,7 @@
 #include "ctl/cli/ctl.h"
 #include "ctl/object/segment.h"
 #include "proto/base/clock.h"
+#include "proto/base/net.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/udp4.h"
 
@@ -101,18 +102,43 @@ static void collect(int fd, uint32_t xid, struct dhcp_answer answers[DHCP_ASK_MA
 	}
 }
 
-int dhcp_ask(const char *interface, unsigned wait_ms, struct dhcp_answer ret_answers[DHCP_ASK_MAX])
+/* A frame from a packet socket does not reach the UDP sockets of its own host, but a UDP broadcast
+ * does. If it cannot be sent, only the servers of other hosts are found. */
+static void send_to_this_host(const char *interface, const uint8_t mac[6], uint32_t xid)
+{
+	const struct sockaddr_in everybody = net_address4(INADDR_BROADCAST, DHCP4_SERVER_PORT);
+	uint8_t packet[600];
+	size_t bytes = build_discover(mac, xid, packet, sizeof packet);
+	int on = 1, fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return;
+	if (setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &on, sizeof on) == 0 &&
+		setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, interface,
+			(socklen_t)strlen(interface)) == 0)
+		(void)sendto(fd, packet, bytes, 0, (const struct sockaddr *)&everybody,
+			sizeof everybody);
+	close(fd);
+}
+
+static int probe(const char *interface, unsigned wait_ms, bool includes_host,
+	struct dhcp_answer ret_answers[DHCP_ASK_MAX])
 {
 	struct sockaddr_ll everybody;
 	uint8_t mac[6];
 	uint32_t xid = randombytes_random();
 	uint64_t start_ms = clock_now_ms(), waited_ms = 0;
 	bool again = false;
-	int count = 0, result, fd = segment_open(interface, ETHERTYPE_IP, mac, &everybody);
+	/* Only a socket for all protocols sees the frames that this host sends. */
+	int count = 0, result,
+	    fd = segment_open(interface, includes_host ? ETH_P_ALL : ETHERTYPE_IP, mac, &everybody);
 
 	if (fd < 0)
 		return fd;
+	everybody.sll_protocol = htons(ETHERTYPE_IP);
 	result = send_discover(fd, &everybody, mac, xid);
+	if (includes_host)
+		send_to_this_host(interface, mac, xid);
 	while (result == 0 && waited_ms < wait_ms) {
 		struct pollfd ready = {.fd = fd, .events = POLLIN};
 		(void)poll(&ready, 1, 50);
@@ -127,4 +153,15 @@ int dhcp_ask(const char *interface, unsigned wait_ms, struct dhcp_answer ret_ans
 	}
 	close(fd);
 	return result < 0 ? result : count;
+}
+
+int dhcp_ask(const char *interface, unsigned wait_ms, struct dhcp_answer ret_answers[DHCP_ASK_MAX])
+{
+	return probe(interface, wait_ms, false, ret_answers);
+}
+
+int dhcp_ask_with_host(
+	const char *interface, unsigned wait_ms, struct dhcp_answer ret_answers[DHCP_ASK_MAX])
+{
+	return probe(interface, wait_ms, true, ret_answers);
 }

@@ -27,5 +27,8 @@ bool dhcp_ask_read(
 /* Ask, and listen for wait_ms, or for a second from the first answer on. Returns how many servers
  * answered (each once), or negative errno: it could not be asked. */
 int dhcp_ask(const char *interface, unsigned wait_ms, struct dhcp_answer ret_answers[DHCP_ASK_MAX]);
+/* The same, but a server on this host also receives the request and is counted. */
+int dhcp_ask_with_host(
+	const char *interface, unsigned wait_ms, struct dhcp_answer ret_answers[DHCP_ASK_MAX]);
 
 #endif

@@ -187,7 +187,10 @@ static void check_port(
 	char holder[128], name[48];
 
 	snprintf(name, sizeof name, "port %u", (unsigned)port);
-	if (port_holder(protocol, port, holder, sizeof holder) < 0) {
+	/* The DHCP server of another interface, such as libvirt's, does not conflict with the node. */
+	if ((port == DHCP4_SERVER_PORT ? port_holder_on(doctor->conf->interface, 0, protocol, port,
+						 holder, sizeof holder)
+				       : port_holder(protocol, port, holder, sizeof holder)) < 0) {
 		bool missing = !doctor->is_idle && !shared;
 		finding_add(&doctor->list, missing ? FINDING_BAD : FINDING_OK, name,
 			missing ? "%s: nothing is listening, although pxed is running; see its log: "

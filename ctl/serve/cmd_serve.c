@@ -3,8 +3,11 @@
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/image/temp_tree.h"
+#include "ctl/serve/serve_events.h"
 #include "ctl/serve/serve_menu.h"
+#include "ctl/serve/serve_message.h"
 #include "ctl/serve/serve_node.h"
+#include "ctl/serve/serve_ports.h"
 #include "ctl/serve/serve_sources.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/clock.h"
@@ -49,43 +52,33 @@ static int wait_for_node(const struct serve *serve)
 		if (status->leader[0] != '\0')
 			return CTL_OK;
 	}
-	return ctl_fail(ctl, CTL_UNREACHABLE, "pxed did not become ready within %u s",
+	return ctl_fail(ctl, CTL_UNREACHABLE, "the server did not become ready within %u s",
 		READY_WAIT_MS / 1000);
 }
 
-static int set_default_profile(const struct serve *serve, const char *profile)
-{
-	char *setting = mem_printf("profile=%s", profile);
-	int result = serve_step(serve->ctl, serve->in, COMMAND_WORDS("cluster", "set", setting));
-
-	free(setting);
-	return result;
-}
-
-/* Appends what machines boot to `summary`. */
+/* Appends the lines that say what machines boot to `summary`. */
 static int offer(
 	const struct serve *serve, const struct serve_systems *systems, struct strbuf *summary)
 {
-	bool has_menu = !command_flag(serve->in, "no-menu");
-	struct strbuf items = {0};
-	int result = serve_menu_store(serve->ctl, &items);
+	size_t count;
+	int result;
 
-	if (result == CTL_OK && items.bytes == 0) {
-		result = ctl_fail(serve->ctl, CTL_USAGE, "there is no system to serve; " NO_SOURCE);
-	} else if (result == CTL_OK && has_menu) {
-		strbuf_printf(summary,
-			"%s; without a choice in the menu, the local disk after %u s", items.text,
-			SERVE_MENU_TIMEOUT_S);
-		result = set_default_profile(serve, SERVE_MENU_PROFILE);
-	} else if (result == CTL_OK && systems->count == 1) {
-		strbuf_printf(summary, "%s, on every machine that boots from this network",
-			systems->names[0].text);
-		result = set_default_profile(serve, systems->names[0].text);
-	} else if (result == CTL_OK) {
-		result = ctl_fail(serve->ctl, CTL_USAGE,
-			"--no-menu requires exactly one system, not %zu", systems->count);
+	if (!command_flag(serve->in, "no-menu")) {
+		result = serve_menu_describe(serve->ctl, summary, &count);
+		return result == CTL_OK && count == 0
+			       ? ctl_fail(serve->ctl, CTL_USAGE,
+					 "there is no system to serve; " NO_SOURCE)
+			       : result;
 	}
-	free(items.text);
+	if (systems->count != 1)
+		return ctl_fail(serve->ctl, CTL_USAGE,
+			"--no-menu requires exactly one system, not %zu", systems->count);
+	char *setting = mem_printf("profile=%s", systems->names[0].text);
+
+	strbuf_printf(summary, "  system:    %s, on every machine that boots from this network\n",
+		systems->names[0].text);
+	result = serve_step(serve->ctl, serve->in, COMMAND_WORDS("cluster", "set", setting));
+	free(setting);
 	return result;
 }
 
@@ -96,7 +89,7 @@ static int add_systems(const struct serve *serve, struct strbuf *summary)
 
 	/* A kept node may have signed loaders, which the package's must not replace. */
 	if (result == CTL_OK && !serve_step_exists(serve->ctl, KIND(IMAGE), "ipxe"))
-		result = serve_step(
+		result = serve_step_without_notes(
 			serve->ctl, serve->in, COMMAND_WORDS("image", "add-loaders", "ipxe"));
 	if (result == CTL_OK)
 		result = serve_sources_add(&systems);
@@ -116,12 +109,16 @@ static int announce(const struct serve *serve, const char *summary)
 
 	if (result != CTL_OK)
 		return result;
-	ctl_note(ctl, "\nServing on %s (%s)\n  systems:   %s", serve->network.interface,
-		TEXT_IP(serve->network.ip), summary);
+	ctl_note(ctl, "\nServing on %s (%s)\n%.*s", serve->network.interface,
+		TEXT_IP(serve->network.ip), (int)strlen(summary) - 1, summary);
 	result = serve_network_print(ctl, &serve->network);
 	ctl_note(ctl, "  commands:  sudo pxectl --dir %s status", serve->node.directory);
-	for (size_t i = 0; i < status->n_problems; i++)
-		fprintf(ctl->err, "warning: %s\n", status->problems[i]->text);
+	for (size_t i = 0; i < status->n_problems; i++) {
+		char *warning = mem_printf("warning: %s", status->problems[i]->text);
+
+		serve_message_print(ctl, warning);
+		free(warning);
+	}
 	ctl_note(ctl, "Start a machine from the network. Ctrl-C stops the server%s.\n",
 		command_text(serve->in, "data") != NULL ? "" : " and removes its files");
 	return result;
@@ -135,8 +132,8 @@ static int set_up(const struct serve *serve)
 	if (result == CTL_OK)
 		result = serve_network_configure(serve->ctl, serve->in, &serve->network);
 	/* The --no-menu of an earlier run must not stay in effect while files are copied. */
-	if (result == CTL_OK && serve_step_exists(serve->ctl, KIND(PROFILE), SERVE_MENU_PROFILE))
-		result = set_default_profile(serve, SERVE_MENU_PROFILE);
+	if (result == CTL_OK)
+		result = serve_menu_prepare(serve->ctl, serve->in);
 	if (result == CTL_OK)
 		result = add_systems(serve, &summary);
 	if (result == CTL_OK)
@@ -159,8 +156,10 @@ static int work(void *ctx)
 	ctl->timeout_ms = READY_WAIT_MS;
 	result = set_up(serve);
 	watch.client = ctl->client;
-	if (result == CTL_OK)
+	if (result == CTL_OK && watch.format == CTL_JSON)
 		result = command_call(&watch, serve->in, COMMAND_WORDS("watch"));
+	else if (result == CTL_OK)
+		result = serve_events_watch(&watch);
 	client_close(watch.client);
 	return result;
 }
@@ -203,6 +202,8 @@ static int serve_in(struct ctl *ctl, const struct invocation *in, const char *di
 		result = ctl_fail(ctl, CTL_USAGE, NO_SOURCE);
 	if (result == CTL_OK)
 		result = serve_network_choose(ctl, in, serve.node.conf.serve_ip, &serve.network);
+	if (result == CTL_OK)
+		result = serve_ports_claim(ctl, &serve.network);
 	if (result == CTL_OK)
 		result = serve_network_probe(ctl, &serve.network);
 	if (result == CTL_OK)

@@ -2,47 +2,140 @@
 
 #include "ctl/client/client.h"
 #include "ctl/serve/serve_step.h"
+#include "proto/msg/event_text.h"
+#include "proto/rule/menu_builtin.h"
+#include "proto/rule/rule.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-static char *make_script(const Pxe__ObjectList *list, struct strbuf *names)
-{
-	struct strbuf out = {0};
+#define TIMEOUT_SETTING "menu-timeout=30s"
 
-	strbuf_add(&out, "#!ipxe\nmenu Select what to boot\nitem local Local disk\n");
-	for (size_t i = 0; i < list->n_profiles; i++) {
-		const Pxe__Profile *profile = list->profiles[i];
-		const char *mark = profile->ends == PXE__ENDS__ENDS_REPORT ? " (ERASES A DISK)"
-				   : profile->n_templates > 0
-					   ? " (has answer files: may erase a disk)"
-					   : "";
-		if (strcmp(profile->name, SERVE_MENU_PROFILE) == 0)
-			continue;
-		strbuf_printf(&out, "item %s %s%s\n", profile->name, profile->name, mark);
-		strbuf_item(names, ", ", "%s%s", profile->name, mark);
-	}
-	/* The exit status 1 makes UEFI firmware try its next boot device. */
-	strbuf_printf(&out,
-		"choose --timeout %u selected || exit 1\n"
-		"iseq ${selected} local && exit 1 ||\n"
-		"chain --autofree --replace {{base_url}}/boot/{{mac_dash}}.ipxe?profile=${selected}&arch={{arch}}\n",
-		SERVE_MENU_TIMEOUT_S * 1000);
-	return strbuf_take(&out);
+/* ---- a node of an earlier release */
+
+static int raise_level(struct ctl *ctl, const struct invocation *in, bool is_held)
+{
+	const Pxe__Status *status;
+	int result = client_status(ctl, &status);
+
+	if (result != CTL_OK || status->level >= RULE_LEVEL_MENU)
+		return result;
+	if (is_held && !ctl->yes)
+		return ctl_fail(ctl, CTL_CONFLICT,
+			"the --data directory has hold-upgrade set, but the menu requires this "
+			"version's format. Add --yes to convert it; older versions cannot use it afterwards");
+	result = serve_step(ctl, in, COMMAND_WORDS("cluster", "upgrade", "--yes"));
+	if (result == CTL_OK)
+		ctl_note(ctl,
+			"note: the --data directory was converted; older versions can no longer use it");
+	return result;
 }
 
-int serve_menu_store(struct ctl *ctl, struct strbuf *names)
+/* The new name is shorter, so it fits. */
+static bool rename_profile(char *name)
 {
-	char name[] = SERVE_MENU_PROFILE;
-	Pxe__Profile menu = PXE__PROFILE__INIT;
+	if (strcmp(name, SERVE_MENU_OLD_PROFILE) != 0)
+		return false;
+	memcpy(name, "menu", sizeof "menu");
+	return true;
+}
+
+/* Whatever booted the old menu boots the built-in one. */
+static int move_users(struct ctl *ctl, Pxe__ObjectKind kind)
+{
 	const Pxe__ObjectList *list;
-	int result = client_objects(ctl, KIND(PROFILE), NULL, &list);
+	ProtobufCMessage *const *objects;
+	size_t count = 0, *arch_count;
+	int result = client_objects(ctl, kind, NULL, &list);
 
 	if (result != CTL_OK)
 		return result;
-	menu.name = name;
-	menu.script = make_script(list, names);
-	result = serve_step_put_profile(ctl, &menu);
-	free(menu.script);
+	objects = kind_objects(list, kind, &count);
+	for (size_t i = 0; i < count && result == CTL_OK; i++) {
+		Pxe__ArchProfile ***by_arch = field_at(objects[i], "profiles", &arch_count);
+		bool is_changed = rename_profile(*(char **)field_at(objects[i], "profile", NULL));
+
+		for (size_t k = 0; k < *arch_count; k++)
+			is_changed |= rename_profile((*by_arch)[k]->profile);
+		if (is_changed)
+			result = serve_step_put(ctl, objects[i]);
+	}
 	return result;
+}
+
+static int remove_old_menu(struct ctl *ctl, const struct invocation *in)
+{
+	static const Pxe__ObjectKind scopes[] = {
+		KIND(SETTINGS), KIND(SUBNET), KIND(GROUP), KIND(HOST)};
+	int result = CTL_OK;
+
+	if (!serve_step_exists(ctl, KIND(PROFILE), SERVE_MENU_OLD_PROFILE))
+		return CTL_OK;
+	for (size_t i = 0; i < ARRAY_COUNT(scopes) && result == CTL_OK; i++)
+		result = move_users(ctl, scopes[i]);
+	/* If a one-time boot or a profile's menu still names it, it stays until a later run. */
+	if (result == CTL_OK)
+		(void)serve_step(ctl, in,
+			COMMAND_WORDS("profile", "remove", SERVE_MENU_OLD_PROFILE, "--yes"));
+	return result;
+}
+
+/* ---- the menu */
+
+int serve_menu_prepare(struct ctl *ctl, const struct invocation *in)
+{
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, KIND(SETTINGS), NULL, &list);
+
+	if (result != CTL_OK)
+		return result;
+	const bool has_timeout = list->settings->menu_timeout_s > 0;
+
+	result = raise_level(ctl, in, list->settings->hold_level);
+	if (result == CTL_OK)
+		result = serve_step(ctl, in,
+			COMMAND_WORDS("cluster", "set", "profile=menu",
+				has_timeout ? NULL : TIMEOUT_SETTING));
+	return result == CTL_OK ? remove_old_menu(ctl, in) : result;
+}
+
+int serve_menu_set_title(struct ctl *ctl, const char *profile, const char *title)
+{
+	const Pxe__ObjectList *list;
+	char clean[RULE_TITLE_MAX + 1];
+	int result = client_objects(ctl, KIND(PROFILE), NULL, &list);
+
+	for (size_t i = 0; result == CTL_OK && i < list->n_profiles; i++) {
+		Pxe__Profile titled = *list->profiles[i];
+
+		titled.title = event_text_clean(title, clean, sizeof clean);
+		if (strcmp(titled.name, profile) == 0)
+			return serve_step_put(ctl, &titled.base);
+	}
+	return result;
+}
+
+int serve_menu_describe(struct ctl *ctl, struct strbuf *out, size_t *ret_count)
+{
+	const Pxe__ObjectList *settings, *list;
+	const char *preselected = "the local disk";
+	char label[MENU_BUILTIN_LABEL_BYTES];
+	int result = client_objects(ctl, KIND(SETTINGS), NULL, &settings);
+
+	if (result == CTL_OK)
+		result = client_objects(ctl, KIND(PROFILE), NULL, &list);
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; i < list->n_profiles; i++) {
+		const Pxe__Profile *profile = list->profiles[i];
+
+		strbuf_printf(out, "  %-10s %s\n", i == 0 ? "menu:" : "",
+			menu_builtin_label(profile, label));
+		if (strcmp(profile->name, settings->settings->menu_default) == 0 &&
+			menu_builtin_may_preselect(profile))
+			preselected = profile->name;
+	}
+	strbuf_printf(out, "  no choice: %s starts after %u s\n", preselected,
+		settings->settings->menu_timeout_s);
+	*ret_count = list->n_profiles;
+	return CTL_OK;
 }

@@ -1,18 +1,22 @@
-/* ctl/serve/serve_menu.h: the boot menu of `pxectl serve`.
- *
- * Unlike the built-in menu, it continues with the local disk after a time: other machines on a
- * shared network may try the network first, and must still start. */
+/* ctl/serve/serve_menu.h: how `pxectl serve` sets up the built-in menu.
+ * Functions return an exit code and print the error. */
 #ifndef CTL_SERVE_SERVE_MENU_H
 #define CTL_SERVE_SERVE_MENU_H
 
 #include "ctl/cli/command.h"
 #include "proto/base/strbuf.h"
 
-#define SERVE_MENU_PROFILE   "serve-menu"
-#define SERVE_MENU_TIMEOUT_S 30u
+/* The profile in which release 0.3.0 kept a menu script. */
+#define SERVE_MENU_OLD_PROFILE "serve-menu"
 
-/* Stores a menu of all profiles, and appends their names to `names`. Returns an exit code and
- * prints the error. */
-int serve_menu_store(struct ctl *ctl, struct strbuf *names);
+/* Makes the menu the default profile, and converts a node that an earlier release has kept. The menu
+ * gets a timeout, because other machines on a shared network may try the network first, and must
+ * still start. */
+int serve_menu_prepare(struct ctl *ctl, const struct invocation *in);
+/* Does nothing if there is no such profile. The title may contain any bytes. */
+int serve_menu_set_title(struct ctl *ctl, const char *profile, const char *title);
+/* Appends a line for each item, and one that says what starts without a choice. *ret_count excludes
+ * the local disk. */
+int serve_menu_describe(struct ctl *ctl, struct strbuf *out, size_t *ret_count);
 
 #endif

@@ -51,12 +51,12 @@ static int read_range(const struct ctl *ctl, const struct invocation *in, struct
 /* False for loopback, tunnels and other links without broadcast. */
 static bool read_entry(const struct ifaddrs *entry, struct serve_network *ret_network)
 {
-	const unsigned flags = IFF_UP | IFF_BROADCAST;
-
 	if (entry->ifa_addr == NULL || entry->ifa_addr->sa_family != AF_INET ||
-		(entry->ifa_flags & flags) != flags)
+		(entry->ifa_flags & IFF_BROADCAST) == 0)
 		return false;
 	*ret_network = (struct serve_network){.ip = net_address_ip(entry->ifa_addr),
+		.is_up = (entry->ifa_flags & IFF_UP) != 0,
+		.has_link = (entry->ifa_flags & IFF_RUNNING) != 0,
 		.prefix = (unsigned)__builtin_popcount(ip_v4(net_address_ip(entry->ifa_netmask)))};
 	snprintf(ret_network->interface, sizeof ret_network->interface, "%.*s",
 		(int)strcspn(entry->ifa_name, ":"), entry->ifa_name); /* without an alias */
@@ -97,7 +97,7 @@ int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipa
 	struct serve_network *ret_network)
 {
 	struct wanted wanted = {.interface = command_text(in, "interface"), .ip = kept_ip};
-	struct serve_network chosen = {.ip = 0}, network;
+	struct serve_network chosen = {.ip = 0}, disabled = {.ip = 0}, network;
 	ipaddr routed_ip = node_interface_towards(REMOTE_IP);
 	char text[512];
 	struct strbuf known = strbuf_over(text, sizeof text);
@@ -113,15 +113,26 @@ int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipa
 	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next) {
 		if (!read_entry(entry, &network))
 			continue;
-		strbuf_item(&known, ", ", "%s (%s)", network.interface,
-			TEXT_CIDR(network.ip, network.prefix));
+		strbuf_item(&known, ", ", "%s (%s%s)", network.interface,
+			TEXT_CIDR(network.ip, network.prefix),
+			!network.is_up      ? ", disabled"
+			: !network.has_link ? ", link down"
+					    : "");
 		if (!matches(&network, &wanted))
 			continue;
+		if (!network.is_up) {
+			disabled = network;
+			continue;
+		}
 		if (chosen.ip == 0 || network.ip == routed_ip)
 			chosen = network;
 		has_several = has_several || strcmp(chosen.interface, network.interface) != 0;
 	}
 	freeifaddrs(all);
+	if (chosen.ip == 0 && disabled.ip != 0)
+		return ctl_fail(ctl, CTL_USAGE,
+			"the interface %s is down. To enable it: ip link set %s up",
+			disabled.interface, disabled.interface);
 	if (chosen.ip == 0)
 		return refuse_no_match(ctl, &wanted, text);
 	if (has_several && chosen.ip != routed_ip)
@@ -134,28 +145,60 @@ int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipa
 
 /* ---- other DHCP servers */
 
-int serve_network_probe(const struct ctl *ctl, struct serve_network *network)
+/* A process that holds the port need not serve this interface, so only an offer counts. */
+static int find_other_server(const struct ctl *ctl, struct serve_network *network)
 {
 	struct dhcp_answer answers[DHCP_ASK_MAX];
-	char text[300];
 	int count;
 
 	ctl_note(ctl, "looking for a DHCP server on %s", network->interface);
-	count = dhcp_ask(network->interface, DHCP_ASK_WAIT_MS, answers);
+	count = dhcp_ask_with_host(network->interface, DHCP_ASK_WAIT_MS, answers);
 	if (count < 0) {
 		return ctl_fail(ctl, CTL_REFUSED, "cannot send a DHCP request on %s: %s%s",
 			network->interface, strerror(-count),
 			count == -EPERM ? " (requires CAP_NET_RAW)" : "");
 	}
-	if (count > 0) {
-		snprintf(network->other_server, sizeof network->other_server, "%s",
-			TEXT_IP4(answers[0].server_ip));
-	} else if (port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, text, sizeof text) == 0) {
-		/* It does not receive the probe. */
-		snprintf(network->other_server, sizeof network->other_server, "%.128s on this host",
-			text);
+	for (int i = 0; i < count && network->offered_ip == 0; i++) {
+		if (answers[i].offered_ip == 0)
+			continue;
+		network->offered_ip = answers[i].offered_ip;
+		if (answers[i].server_ip == network->ip && network->port_holder[0] != '\0')
+			snprintf(network->other_server, sizeof network->other_server,
+				"%s on this host", network->port_holder);
+		else
+			snprintf(network->other_server, sizeof network->other_server, "%s",
+				TEXT_IP4(answers[i].server_ip));
 	}
-	if (network->other_server[0] == '\0' || !network->has_range)
+	return CTL_OK;
+}
+
+/* Only one process on this host can assign addresses on an interface. */
+static int refuse_held_port(
+	const struct ctl *ctl, const struct serve_network *network, enum ctl_exit code)
+{
+	if (network->other_server[0] != '\0')
+		return ctl_fail(ctl, code,
+			"%s already assigns addresses, and the DHCP port is in use. Use --range none to work beside it",
+			network->other_server);
+	return ctl_fail(ctl, code,
+		"%s holds the DHCP port of %s, but offered no address there. To use a range, stop it or "
+		"bind it to its own interface (dnsmasq: bind-interfaces)",
+		network->port_holder, network->interface);
+}
+
+int serve_network_probe(const struct ctl *ctl, struct serve_network *network)
+{
+	char text[300];
+	int result;
+
+	(void)port_holder_on(network->interface, 0, IPPROTO_UDP, DHCP4_SERVER_PORT,
+		network->port_holder, sizeof network->port_holder);
+	result = network->has_link ? find_other_server(ctl, network) : CTL_OK;
+	if (result != CTL_OK || !network->has_range)
+		return result;
+	if (network->port_holder[0] != '\0')
+		return refuse_held_port(ctl, network, CTL_USAGE);
+	if (network->other_server[0] == '\0')
 		return CTL_OK;
 	snprintf(text, sizeof text,
 		"%s already assigns addresses. Leave out --range to work beside it.\n"
@@ -189,6 +232,8 @@ static int put_pool(struct ctl *ctl, const struct invocation *in)
 /* The node is already running, so this does not wait for a confirmation. */
 static int check_kept_range(const struct ctl *ctl, const struct serve_network *network)
 {
+	if (network->port_holder[0] != '\0')
+		return refuse_held_port(ctl, network, CTL_CONFLICT);
 	if (network->other_server[0] == '\0' || ctl->yes)
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_CONFLICT,
@@ -236,6 +281,31 @@ int serve_network_start(struct ctl *ctl, const struct invocation *in)
 			"cluster", "set", list->n_pools > 0 ? "dhcp=on" : "dhcp=proxy", "--yes"));
 }
 
+static void print_warnings(
+	const struct ctl *ctl, const struct serve_network *network, bool has_pool)
+{
+	const ipaddr base = ip_network(network->ip, network->prefix);
+
+	if (!network->has_link) {
+		fprintf(ctl->err,
+			"warning: the link of %s is down. Machines cannot boot until it is connected%s\n",
+			network->interface,
+			has_pool ? "; connect it only to a network without a DHCP server"
+				 : "; if that network has no DHCP server, add --range FIRST-LAST");
+	} else if (!has_pool && network->other_server[0] == '\0') {
+		fprintf(ctl->err,
+			"warning: no DHCP server answered on %s. If the network has none, machines cannot "
+			"boot until you add --range FIRST-LAST\n",
+			network->interface);
+	} else if (!has_pool && !ip_in(network->offered_ip, base, network->prefix)) {
+		fprintf(ctl->err,
+			"warning: the DHCP server offered %s, which is outside this host's network %s. "
+			"Machines may not reach this host; give %s an address in their network\n",
+			TEXT_IP(network->offered_ip), TEXT_CIDR(base, network->prefix),
+			network->interface);
+	}
+}
+
 int serve_network_print(struct ctl *ctl, const struct serve_network *network)
 {
 	const Pxe__ObjectList *list;
@@ -250,13 +320,9 @@ int serve_network_print(struct ctl *ctl, const struct serve_network *network)
 			network->has_range ? ""
 					   : " (kept from an earlier run; --range none ends that)");
 	}
-	if (list->n_pools == 0 && network->other_server[0] == '\0') {
-		fprintf(ctl->err,
-			"warning: no DHCP server answered on %s. If the network has none, machines cannot "
-			"boot until you add --range FIRST-LAST\n",
-			network->interface);
-	} else if (list->n_pools == 0) {
-		ctl_note(ctl, "  addresses: from the network's DHCP server");
-	}
+	if (list->n_pools == 0 && network->other_server[0] != '\0')
+		ctl_note(ctl, "  addresses: from the network's DHCP server, %s",
+			network->other_server);
+	print_warnings(ctl, network, list->n_pools > 0);
 	return CTL_OK;
 }

@@ -12,8 +12,11 @@ struct serve_network {
 	char interface[IF_NAMESIZE];
 	ipaddr ip; /* IPv4 */
 	unsigned prefix;
+	bool is_up, has_link;
 	bool has_range;         /* --range names addresses */
 	char other_server[160]; /* the DHCP server that the probe found; "": none */
+	ipaddr offered_ip;      /* by that server */
+	char port_holder[128];  /* the process that has the DHCP port on this interface; "": none */
 };
 
 /* Chooses the interface by the options. `kept_ip` is the address of a kept node, or 0. */
@@ -26,7 +29,7 @@ int serve_network_configure(
 	struct ctl *ctl, const struct invocation *in, const struct serve_network *network);
 /* Turns DHCP on: as the server if the node has a pool, otherwise as a proxy. */
 int serve_network_start(struct ctl *ctl, const struct invocation *in);
-/* Prints which server assigns the addresses. */
+/* Prints which server assigns the addresses, and warns if machines cannot boot on this network. */
 int serve_network_print(struct ctl *ctl, const struct serve_network *network);
 
 #endif

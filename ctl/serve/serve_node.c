@@ -33,8 +33,8 @@ static int lock(const struct ctl *ctl, const char *directory)
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0)
 		return CTL_OK;
 	close(fd);
-	return ctl_fail(
-		ctl, CTL_CONFLICT, "pxectl serve is running in %s; stop it first", directory);
+	return ctl_fail(ctl, CTL_CONFLICT, "pxectl serve is already running in %s; stop it first",
+		directory);
 }
 
 static int read_conf(const struct ctl *ctl, struct serve_node *node)

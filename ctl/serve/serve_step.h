@@ -3,13 +3,25 @@
 #define CTL_SERVE_SERVE_STEP_H
 
 #include "ctl/cli/command.h"
+#include "ctl/image/image_files.h"
 #include "proto/rule/kind.h"
 
-/* Runs a command, and returns its exit code. If it succeeds, only its notes and warnings are printed. */
+/* Runs a command, and returns its exit code. If it succeeds, only its notes and warnings are printed.
+ * Advice that does not apply to `serve` is left out; see serve_message.h. */
 int serve_step(struct ctl *ctl, const struct invocation *in, const char *const *words);
+/* The same, but it prints only warnings. */
+int serve_step_without_notes(
+	struct ctl *ctl, const struct invocation *in, const char *const *words);
+/* As serve_step_without_notes(), for image_push_list(). */
+int serve_step_push(struct ctl *ctl, const char *image, struct image_file_at *files, size_t count);
 /* False also if the node does not answer, which the next step reports. */
 bool serve_step_exists(struct ctl *ctl, Pxe__ObjectKind kind, const char *name);
-/* Creates or replaces a profile. Returns an exit code and prints the error. */
-int serve_step_put_profile(struct ctl *ctl, Pxe__Profile *profile);
+/* Creates or replaces an object. Returns an exit code and prints the error. */
+int serve_step_put(struct ctl *ctl, ProtobufCMessage *object);
+
+static inline int serve_step_put_profile(struct ctl *ctl, Pxe__Profile *profile)
+{
+	return serve_step_put(ctl, &profile->base);
+}
 
 #endif

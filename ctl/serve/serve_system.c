@@ -1,7 +1,7 @@
 #include "ctl/serve/serve_system.h"
 
+#include "ctl/client/client.h"
 #include "ctl/image/disc_whole.h"
-#include "ctl/image/image_push.h"
 #include "ctl/image/image_set.h"
 #include "ctl/image/loaders.h"
 #include "ctl/image/medium_image.h"
@@ -10,6 +10,7 @@
 #include "ctl/serve/serve_step.h"
 #include "ctl/system/recipe_match.h"
 #include "proto/base/mem.h"
+#include "proto/msg/event_text.h"
 #include "proto/msg/manifest.h"
 
 #include <stdlib.h>
@@ -26,6 +27,7 @@ struct system {
 	bool is_loose;
 	struct image_set set;
 	struct serve_name name;
+	char recognised[RULE_TITLE_MAX]; /* the system, for the menu; "": none */
 };
 
 /* A command line that is being built. */
@@ -51,12 +53,13 @@ static void words_forward(struct words *words, const struct invocation *in, cons
 }
 
 /* Frees the words. */
-static int words_run(struct words *words, const struct serve_systems *all)
+static int words_run(struct words *words, const struct serve_systems *all, bool shows_notes)
 {
 	int result;
 
 	ARRAY_PUSH(words->word, words->count, NULL);
-	result = serve_step(all->ctl, all->in, words->word);
+	result = (shows_notes ? serve_step : serve_step_without_notes)(
+		all->ctl, all->in, words->word);
 	free(words->word);
 	return result;
 }
@@ -69,7 +72,7 @@ static bool is_taken(const struct serve_systems *all, const char *name)
 		if (strcmp(all->names[i].text, name) == 0)
 			return true;
 	return rule_is_builtin_profile(name) || manifest_name_is_taken(name) ||
-	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_PROFILE) == 0;
+	       loader_image_find(name) != NULL || strcmp(name, SERVE_MENU_OLD_PROFILE) == 0;
 }
 
 /* The unattended item of an earlier run stays only while it is asked for. */
@@ -87,6 +90,27 @@ static int remove_unattended(const struct system *system)
 	return result;
 }
 
+/* Names keep only the ASCII part of a file's name, so different files of two runs may get the same.
+ * The title tells them apart. */
+static bool is_kept_for_other_file(const struct system *system, const char *name)
+{
+	const char *file = basename(system->path), *at = file;
+	const Pxe__ObjectList *list;
+
+	while (*at != '\0' && (unsigned char)*at < 0x80)
+		at++;
+	if (*at == '\0' ||
+		client_try_objects(system->all->ctl, KIND(PROFILE), name, &list) != CTL_OK ||
+		list->n_profiles == 0)
+		return false;
+	const char *title = list->profiles[0]->title;
+	char clean[RULE_TITLE_MAX + 1];
+	size_t bytes = strlen(event_text_clean(file, clean, sizeof clean));
+
+	return title[0] != '\0' &&
+	       (strncmp(title, clean, bytes) != 0 || (title[bytes] != '\0' && title[bytes] != ' '));
+}
+
 /* Chooses the name of the image and the profile. */
 static int push(struct system *system, struct image_file_at *files, size_t count)
 {
@@ -95,12 +119,14 @@ static int push(struct system *system, struct image_file_at *files, size_t count
 
 	serve_file_stem(system->path, stem);
 	snprintf(name.text, sizeof name.text, "%s", stem);
-	for (unsigned number = 2; is_taken(system->all, name.text); number++)
+	for (unsigned number = 2;
+		is_taken(system->all, name.text) || is_kept_for_other_file(system, name.text);
+		number++)
 		snprintf(name.text, sizeof name.text, "%s-%u", stem, number);
 	system->name = name;
 	int result = remove_unattended(system);
 
-	return result == CTL_OK ? image_push_list(system->all->ctl, name.text, files, count, NULL)
+	return result == CTL_OK ? serve_step_push(system->all->ctl, name.text, files, count)
 				: result;
 }
 
@@ -119,9 +145,22 @@ static int add_os(const struct system *system, bool is_unattended)
 		words_add(&words, COMMAND_WORDS("--ask"));
 	words_forward(&words, system->all->in, "--args");
 	words_forward(&words, system->all->in, "--var");
-	result = words_run(&words, system->all);
+	/* The notes about the system were printed for its interactive item. */
+	result = words_run(&words, system->all, !is_unattended);
 	free(profile);
 	return result;
+}
+
+/* The parenthesis of a recipe's title lists the media that it is for, so the release replaces it. */
+static void describe(const struct recipe_match *match, char *ret_text, size_t text_bytes)
+{
+	const char *title = match->recipe->title, *media = strstr(title, " (");
+	struct strbuf out = strbuf_over(ret_text, text_bytes);
+
+	strbuf_printf(&out, "%.*s", (int)(media != NULL ? (size_t)(media - title) : strlen(title)),
+		title);
+	if (match->release[0] != '\0')
+		strbuf_printf(&out, " (release %s)", match->release);
 }
 
 static int add_recognised(struct system *system, const struct recipe_match *match)
@@ -141,6 +180,7 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 			system->path, match->folder, title);
 	}
 	ctl_note(ctl, "%s: %s", basename(system->path), title);
+	describe(match, system->recognised, sizeof system->recognised);
 	if (recipe->needs_iso && image_set_iso(&system->set) != NULL)
 		result = image_set_keep_iso(ctl, &system->set);
 	if (result == CTL_OK)
@@ -286,7 +326,7 @@ static int add_kernel_files(struct system *system, const struct image_file_at *f
 		words_add(&words, COMMAND_WORDS(i == 0 ? "--kernel" : "--initrd", files[i].path));
 	words_forward(&words, system->all->in, "--args");
 	words_forward(&words, system->all->in, "--var");
-	return words_run(&words, system->all);
+	return words_run(&words, system->all, true);
 }
 
 static int add_kernel(struct system *system)
@@ -321,6 +361,30 @@ static int add_set(struct system *system)
 	return result;
 }
 
+/* The file's name comes first, because it tells two media of one system apart. */
+static int set_titles(struct system *system)
+{
+	const struct serve_systems *all = system->all;
+	char *title = system->name.title, *unattended;
+	struct strbuf out = strbuf_over(title, sizeof system->name.title);
+	bool is_repeated = false;
+	int result;
+
+	strbuf_add(&out, basename(system->path));
+	if (system->recognised[0] != '\0')
+		strbuf_item(&out, " - ", "%s", system->recognised);
+	for (size_t i = 0; i < all->count; i++)
+		is_repeated = is_repeated || strcmp(all->names[i].title, title) == 0;
+	if (is_repeated)
+		strbuf_printf(&out, " [%s]", system->name.text);
+	result = serve_menu_set_title(all->ctl, system->name.text, title);
+	unattended = mem_printf("%s" UNATTENDED_SUFFIX, system->name.text);
+	if (result == CTL_OK && !is_taken(all, unattended))
+		result = serve_menu_set_title(all->ctl, unattended, title);
+	free(unattended);
+	return result;
+}
+
 /* `path` names the system, and its files are those of `sources`. */
 static int add_sources(struct serve_systems *systems, const char *path, const char *const *sources,
 	size_t count, bool is_loose)
@@ -333,6 +397,8 @@ static int add_sources(struct serve_systems *systems, const char *path, const ch
 			is_loose ? IMAGE_UNPACK_NEVER : IMAGE_UNPACK_BY_CONTENT, NULL, 0);
 	if (result == CTL_OK)
 		result = add_set(&system);
+	if (result == CTL_OK)
+		result = set_titles(&system);
 	if (result == CTL_OK)
 		ARRAY_PUSH(systems->names, systems->count, system.name);
 	image_set_fini(&system.set);

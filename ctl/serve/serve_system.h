@@ -9,6 +9,7 @@
 
 struct serve_name {
 	char text[RULE_NAME_MAX + 1];
+	char title[2 * RULE_TITLE_MAX]; /* in the menu, before it is shortened */
 };
 
 struct serve_systems {

@@ -340,11 +340,11 @@ struct entries {
 static void put_profile(void *ctx, const struct boot_script_work *item)
 {
 	struct entries *entries = ctx;
-	char label[BOOT_MENU_LABEL_BYTES];
+	char label[MENU_BUILTIN_LABEL_BYTES];
 
 	if (strcmp(item->choice.profile_name, entries->preselected) == 0)
 		strbuf_printf(entries->out, "set default=%zu\n", entries->count);
-	put_entry(item, boot_menu_label(item->choice.profile, label), entries->out);
+	put_entry(item, menu_builtin_label(item->choice.profile, label), entries->out);
 	entries->count++;
 }
 

@@ -3,9 +3,7 @@
 #define NODE_BOOT_BOOT_MENU_H
 
 #include "node/boot/boot.h"
-#include "proto/rule/rule.h"
-
-#define BOOT_MENU_LABEL_BYTES (RULE_TITLE_MAX + 64)
+#include "proto/rule/menu_builtin.h"
 
 struct boot_menu {
 	unsigned timeout_s;      /* 0: the menu waits for a choice */
@@ -15,8 +13,5 @@ struct boot_menu {
 /* `settings` may be NULL. A profile that erases a disk is never preselected, even if it was changed
  * to do so after it became the default. */
 struct boot_menu boot_menu_of(const struct boot_source *source, const Pxe__Settings *settings);
-
-/* The profile's title or name, with a warning if it may erase a disk. Returns ret_label. */
-char *boot_menu_label(const Pxe__Profile *profile, char ret_label[BOOT_MENU_LABEL_BYTES]);
 
 #endif

@@ -164,12 +164,12 @@ static bool put_profile_item(void *ctx, const void *object)
 	const struct item_writer *writer = ctx;
 	const Pxe__Profile *profile = object;
 	struct strbuf *out = writer->out;
-	char label[BOOT_MENU_LABEL_BYTES];
+	char label[MENU_BUILTIN_LABEL_BYTES];
 
 	if (!boot_iso_is_offered(writer->script->source, profile, writer->script->client->arch))
 		return true;
 	strbuf_printf(out, "item %s ", profile->name);
-	boot_script_plain(out, boot_menu_label(profile, label));
+	boot_script_plain(out, menu_builtin_label(profile, label));
 	strbuf_add_char(out, '\n');
 	return true;
 }

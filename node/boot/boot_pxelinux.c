@@ -265,9 +265,9 @@ static const char *no_own_text(const Pxe__Profile *profile)
 
 static void put_profile(void *ctx, const struct boot_script_work *item)
 {
-	char label[BOOT_MENU_LABEL_BYTES];
+	char label[MENU_BUILTIN_LABEL_BYTES];
 
-	put_entry(ctx, item, boot_menu_label(item->choice.profile, label));
+	put_entry(ctx, item, menu_builtin_label(item->choice.profile, label));
 }
 
 static void put_menu_head(const struct writer *writer, const char *first, unsigned seconds)

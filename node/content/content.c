@@ -125,18 +125,52 @@ static bool begins_boot(const struct content_request *request, const struct cont
 	       content_boot_is_image(boot, path->image);
 }
 
-/* Is it the plain ISO that the machine boots, by its profile or by its last choice from a menu? */
-static bool is_disk(const struct content_boot *boot, const struct content_path *path)
-{
-	struct content_boot recalled;
+struct item_search {
+	const struct content_path *path;
+	struct content_boot boot; /* with the profile that is being tried */
+	const char *name;
+	Pxe__BootStage stage;
+	bool is_disk;
+	size_t count;
+};
 
-	if (boot->choice.builtin != BOOT_BUILTIN_MENU &&
-		!boot_profile_has_menu(boot->choice.profile))
-		return content_boot_is_iso(boot, path->image, path->file);
-	recalled = *boot;
-	recalled.client.recalls_menu = true;
-	content_boot_choose(&recalled);
-	return content_boot_is_iso(&recalled, path->image, path->file);
+/* The machine's recorded choice wins over other profiles that have the file. */
+static bool try_item(void *ctx, const void *object)
+{
+	struct item_search *search = ctx;
+	struct content_boot *boot = &search->boot;
+	const struct content_path *path = search->path;
+	const Pxe__Profile *profile = object;
+	const bool is_recorded = strcmp(profile->name, boot->client.last_profile) == 0;
+	Pxe__BootStage stage;
+
+	boot->choice.profile = profile;
+	boot->choice.image = profile->image;
+	if (!content_boot_is_image(boot, path->image))
+		return true;
+	stage = content_boot_stage(boot, path->image, path->file);
+	if (stage == PXE__BOOT_STAGE__STAGE_KERNEL || stage == PXE__BOOT_STAGE__STAGE_INITRD)
+		search->stage = stage;
+	else if (!is_recorded)
+		return true;
+	search->is_disk = content_boot_is_iso(boot, path->image, path->file);
+	search->name = profile->name;
+	search->count = is_recorded ? 1 : search->count + 1;
+	return !is_recorded;
+}
+
+/* A machine with a menu fetches the files of the item that it has chosen. That choice is recorded
+ * only after a moment, and never for GRUB or PXELINUX, so the file itself identifies the item. */
+static void name_menu_item(
+	const struct content_boot *boot, const struct content_path *path, struct content *content)
+{
+	struct item_search search = {.path = path, .boot = *boot, .stage = content->stage};
+
+	boot->source.each_profile(boot->source.ctx, try_item, &search);
+	content->stage = search.stage;
+	content->is_disk = search.is_disk;
+	if (search.count == 1)
+		snprintf(content->profile, sizeof content->profile, "%s", search.name);
 }
 
 /* Who is it that fetches, and what of its boot? For the events. CONTENT_CLAIM if a one-shot boot
@@ -146,18 +180,23 @@ static int name_client(struct content_source *source, struct content_kv *state,
 	struct content *content)
 {
 	struct content_boot boot;
+	Pxe__BootStage stage;
 
 	content_boot_init(&boot, source, state, request, NULL);
 	if (boot.client.mac_bytes == 0)
 		return 0;
 	boot.client.goes_on = true;
 	content_boot_choose(&boot);
-	content->stage = content_boot_stage(&boot, path->image, path->file);
+	stage = content->stage = content_boot_stage(&boot, path->image, path->file);
 	content_boot_name(&boot, content);
-	content->is_disk = is_disk(&boot, path);
+	content->is_disk = content_boot_is_iso(&boot, path->image, path->file);
+	if (stage == PXE__BOOT_STAGE__STAGE_FILE &&
+		(boot.choice.builtin == BOOT_BUILTIN_MENU ||
+			boot_profile_has_menu(boot.choice.profile)))
+		name_menu_item(&boot, path, content);
 	if (content->is_disk) /* whatever its name ends with */
 		content->media_type = content_media_type("disk.iso");
-	if (!begins_boot(request, path, &boot, content->stage))
+	if (!begins_boot(request, path, &boot, stage))
 		return 0;
 	boot.client.goes_on = false;
 	content_boot_choose(&boot);

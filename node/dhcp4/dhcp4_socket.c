@@ -132,7 +132,8 @@ static int open_doors(struct dhcp4_socket *sock, bool beside, char *ret_error, s
 	if (!beside)
 		return 0;
 	char *holder = sock->holder[DHCP4_DOOR_SERVER];
-	(void)port_holder(IPPROTO_UDP, DHCP4_SERVER_PORT, holder, DHCP4_SOCKET_HOLDER);
+	(void)port_holder_on(
+		sock->interface, 0, IPPROTO_UDP, DHCP4_SERVER_PORT, holder, DHCP4_SOCKET_HOLDER);
 	return open_beside(sock, ret_error, error_bytes);
 }
 

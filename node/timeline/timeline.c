@@ -527,6 +527,13 @@ static void tell_of_state(struct timeline *timeline, struct timeline_boot *boot)
 		tell(timeline, boot, TIMELINE_BEGUN);
 }
 
+/* What a person has chosen in the menu may wait for that person, such as an interactive installer. */
+static bool runs_attended(const struct timeline_boot *boot, const Pxe__Event *event)
+{
+	return boot->has_menu && !boot->installs && boot->rank >= RANK_KERNEL &&
+	       boot->transfers == 0 && !is_failure(event->kind);
+}
+
 static void follow(struct timeline *timeline, struct timeline_boot *boot, const Pxe__Event *event,
 	enum timeline_ahead ahead)
 {
@@ -538,6 +545,8 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 		boot->firmware_tried[is_by_ip6(event)] = true;
 	follow_transfers(boot, event->kind);
 	boot->has_script = boot->has_script || rank_of(event) == RANK_SCRIPT;
+	boot->has_menu = boot->has_menu ||
+			 (rank_of(event) == RANK_SCRIPT && strcmp(event->profile, "menu") == 0);
 	boot->by_proxy = boot->by_proxy || event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
 	if (!late && (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
 			     event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY))
@@ -550,7 +559,8 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 		follow_state(boot, event);
 		if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP)
 			(void)fail_if_unbootable(timeline, boot);
-		boot->settled = ahead == TIMELINE_SETTLED || ahead == TIMELINE_TO_DISK;
+		boot->settled = ahead == TIMELINE_SETTLED || ahead == TIMELINE_TO_DISK ||
+				runs_attended(boot, event);
 		if (ahead == TIMELINE_TO_DISK && boot->state == PXE__BOOT_STATE__BOOT_RUNNING) {
 			boot->state = PXE__BOOT_STATE__BOOT_TO_DISK;
 			boot->text[0] = '\0';

@@ -69,6 +69,7 @@ struct timeline_boot {
 	bool installs;          /* its profile is an installation */
 	bool has_result;        /* of that installation */
 	bool has_script;        /* a script has named its profile */
+	bool has_menu;          /* it was shown the built-in menu */
 	bool firmware_tried[2]; /* IPv4, IPv6 */
 	bool by_proxy;          /* another DHCP server gave it its address */
 	bool by_https;          /* the newest DHCP reply named an https:// URL */

@@ -110,6 +110,17 @@ static bool leaves_cluster(const Pxe__Profile *profile, const Pxe__Event *event,
 	       !boot_profile_has_script(profile);
 }
 
+/* Has the machine fetched a kernel that needs nothing else, such as a memory test, or begun to read a
+ * plain ISO? Such a program need not use the network. */
+static bool is_self_contained(const Pxe__Profile *profile, const Pxe__Event *event)
+{
+	return event->stage == PXE__BOOT_STAGE__STAGE_KERNEL &&
+	       (event->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE ||
+		       event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE) &&
+	       profile->n_initrd == 0 && profile->n_seed == 0 && !profile->uki &&
+	       profile->chain != PXE__CHAIN__CHAIN_WIMBOOT;
+}
+
 static enum timeline_ahead ahead_of(const struct timeline_service *service, const Pxe__Event *event)
 {
 	bool answer = event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
@@ -125,8 +136,15 @@ static enum timeline_ahead ahead_of(const struct timeline_service *service, cons
 		return is_told(event) ? TIMELINE_TO_DISK : TIMELINE_SETTLED;
 	if (profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT)
 		return TIMELINE_INSTALLS;
-	if (profile != NULL && leaves_cluster(profile, event, answer))
+	if (profile != NULL &&
+		(leaves_cluster(profile, event, answer) || is_self_contained(profile, event)))
 		return TIMELINE_SETTLED;
+	/* A machine waits at the built-in menu only when it has received it. */
+	if (strcmp(event->profile, "menu") == 0 && !is_told(event) &&
+		(event->stage == PXE__BOOT_STAGE__STAGE_LOADER ||
+			(answer && event->text[0] != '\0' &&
+				event->kind != PXE__EVENT_KIND__EVENT_DHCP_REFUSED)))
+		return TIMELINE_GOES_ON;
 	return rule_is_builtin_profile(event->profile) || (profile != NULL && profile->menu != NULL)
 		       ? TIMELINE_SETTLED
 		       : TIMELINE_GOES_ON;

@@ -4,11 +4,17 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <net/if.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 /* The inode of a socket bound to the port and its user, from one of /proc/self/net/{tcp,udp}{,6}
@@ -105,17 +111,13 @@ bool port_holder_is_user(int protocol, uint16_t port, uid_t user)
 	return find_socket(protocol, port, &uid) != 0 && uid == user;
 }
 
-int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
+static int name_holder(unsigned long inode, unsigned uid, char *ret_text, size_t text_bytes)
 {
-	unsigned long inode;
-	unsigned uid = 0;
 	char socket_name[64], name[64];
 	DIR *proc;
 
-	assert((protocol == IPPROTO_TCP || protocol == IPPROTO_UDP) && ret_text != NULL &&
-		text_bytes > 0);
+	assert(ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
-	inode = find_socket(protocol, port, &uid);
 	if (inode == 0)
 		return -ENOENT;
 	user_name(uid, ret_text, text_bytes);
@@ -133,4 +135,86 @@ int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
 	}
 	closedir(proc);
 	return 0;
+}
+
+int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
+{
+	unsigned uid = 0;
+
+	assert(protocol == IPPROTO_TCP || protocol == IPPROTO_UDP);
+	unsigned long inode = find_socket(protocol, port, &uid);
+
+	return name_holder(inode, uid, ret_text, text_bytes);
+}
+
+/* ---- by interface, which only sock_diag(7) reports */
+
+struct search {
+	unsigned interface_index;
+	uint32_t ip; /* network order; 0: any */
+	uint16_t port;
+	struct inet_diag_msg found; /* its inode is 0 until there is a match */
+};
+
+static void consider(struct search *search, const struct inet_diag_msg *entry)
+{
+	const struct inet_diag_sockid *id = &entry->id;
+
+	if (ntohs(id->idiag_sport) == search->port &&
+		(id->idiag_if == 0 || id->idiag_if == search->interface_index) &&
+		(id->idiag_src[0] == 0 || search->ip == 0 || id->idiag_src[0] == search->ip))
+		search->found = *entry;
+}
+
+/* Returns true if the whole list was read. */
+static bool read_sockets(int fd, struct search *search)
+{
+	uint8_t buffer[32768];
+	struct nlmsghdr header;
+	struct inet_diag_msg entry;
+
+	for (ssize_t bytes; (bytes = recv(fd, buffer, sizeof buffer, 0)) > 0;) {
+		for (size_t at = 0; at + sizeof header + sizeof(int) <= (size_t)bytes;
+			at += NLMSG_ALIGN(header.nlmsg_len)) {
+			int error;
+
+			memcpy(&header, buffer + at, sizeof header);
+			memcpy(&error, buffer + at + sizeof header, sizeof error);
+			if (header.nlmsg_type != SOCK_DIAG_BY_FAMILY ||
+				header.nlmsg_len < sizeof header + sizeof entry ||
+				header.nlmsg_len > (size_t)bytes - at)
+				return header.nlmsg_type == NLMSG_DONE && error == 0;
+			memcpy(&entry, buffer + at + sizeof header, sizeof entry);
+			consider(search, &entry);
+		}
+	}
+	return false;
+}
+
+int port_holder_on(const char *interface, ipaddr ip, int protocol, uint16_t port, char *ret_text,
+	size_t text_bytes)
+{
+	const struct {
+		struct nlmsghdr header;
+		struct inet_diag_req_v2 body;
+	} request = {
+		{.nlmsg_len = sizeof request,
+			.nlmsg_type = SOCK_DIAG_BY_FAMILY,
+			.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+		{.sdiag_family = AF_INET,
+			.sdiag_protocol = (uint8_t)protocol,
+			.idiag_states = protocol == IPPROTO_TCP ? 1u << TCP_LISTEN : UINT32_MAX},
+	};
+	struct search search = {.interface_index = if_nametoindex(interface),
+		.ip = ip != 0 ? htonl(ip_v4(ip)) : 0,
+		.port = port};
+	int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+	bool is_listed =
+		fd >= 0 && send(fd, &request, sizeof request, 0) > 0 && read_sockets(fd, &search);
+
+	if (fd >= 0)
+		close(fd);
+	return is_listed ? name_holder(search.found.idiag_inode, search.found.idiag_uid, ret_text,
+				   text_bytes)
+			 : port_holder(protocol, port, ret_text, text_bytes);
 }

@@ -5,6 +5,8 @@
 #ifndef PROTO_HOST_PORT_HOLDER_H
 #define PROTO_HOST_PORT_HOLDER_H
 
+#include "proto/base/ip.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,6 +16,10 @@
  * when /proc does not tell (no permission to look), and returns 0; -ENOENT with "" when nothing is
  * bound there. IPv4 and IPv6 sockets count. */
 int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes);
+/* As port_holder(), but only for IPv4 sockets that receive what arrives on `interface` for `ip`, an IPv4
+ * address or 0 for any. If the kernel cannot list sockets (sock_diag), every socket counts. */
+int port_holder_on(const char *interface, ipaddr ip, int protocol, uint16_t port, char *ret_text,
+	size_t text_bytes);
 /* Does a socket of this user hold the port? Any user may learn that. */
 bool port_holder_is_user(int protocol, uint16_t port, uid_t user);
 

@@ -1,7 +1,9 @@
 """`pxectl serve` on a host of the lab, and media for it."""
 
 import contextlib
+import json
 import os
+import re
 import signal
 import subprocess
 
@@ -31,6 +33,9 @@ class Server:
         """With the directory that the server has printed."""
         directory = self.messages().split("pxectl --dir ")[1].split()[0]
         return self.host.exec(self.host.bin / "ctl" / "pxectl", "--dir", directory, *words).stdout
+
+    def newest_boot(self):
+        return json.loads(self.pxectl("-o", "json", "boot", "history"))["boots"][0]
 
     def leftovers(self):
         return [*self.temporary.iterdir(), *run("ip", "netns", "pids", self.host.ns).stdout.split()]
@@ -95,3 +100,18 @@ def make_tree(directory, files):
 def make_iso(path, files, *options):
     run("xorriso", "-as", "mkisofs", "-quiet", "-R", "-o", path, *options, make_tree(path.with_suffix(".files"), files))
     return path
+
+
+def press(machine, *keys):
+    with open(machine.lab.dir / f"{machine.name}.monitor.in", "w") as monitor:
+        monitor.writelines(f"sendkey {key}\n" for key in keys)
+
+
+def with_keyboard(lab, name, mac, firmware, **options):
+    os.mkfifo(lab.dir / f"{name}.monitor.in")
+    (lab.dir / f"{name}.monitor.out").touch()
+    return lab.machine(name, mac, firmware, qemu=["-monitor", f"pipe:{lab.dir}/{name}.monitor"], **options)
+
+
+def shows(machine, text):
+    return text in re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", machine.console())

@@ -6,8 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from serving import make_iso
-from test_serve import with_keyboard
+from serving import make_iso, with_keyboard
 
 from lab import DISK_MARKER, make_disk, run, wait_for
 

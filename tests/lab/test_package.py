@@ -206,6 +206,6 @@ def test_the_node_of_serve_becomes_the_service(wiped):
     wiped.run("pxectl", "serve", "/srv/tiny", "--data", "/srv/pxe", "--timeout", "5s")
     wiped.run("pxectl", "cluster", "adopt", "/srv/pxe")
     assert unit(wiped, "ActiveState") == "active"
-    assert wiped.run("pxectl", "-o", "name", "profile", "list").stdout.split() == ["serve-menu", "tiny"]
+    assert wiped.run("pxectl", "-o", "name", "profile", "list").stdout.split() == ["tiny"]
     wiped.run("pxectl", "image", "verify", "tiny")
     wiped.run("pxectl", "image", "push", "another", "/etc/debian_version")

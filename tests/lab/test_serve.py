@@ -8,15 +8,18 @@ import signal
 from pathlib import Path
 
 import pytest
-from conftest import GUEST, finish, make_lab
+from conftest import GUEST, ROOT, finish, make_lab
 from serving import Server, dnsmasq, make_iso, make_tree, refusal, running, serving
 
-from lab import DISK_MARKER, make_disk, remove, run, wait_for, wait_machines
+from lab import remove, run, wait_for
 
 KERNEL = bytes(0x202) + b"HdrS" + bytes(1000)
 INITRD = gzip.compress(b"070701")
 UBUNTU = {"casper/vmlinuz": KERNEL, "casper/initrd": INITRD, ".disk/info": b"Ubuntu-Server 24.04 LTS"}
 NETINST = {"install.amd/vmlinuz": KERNEL, ".disk/info": b"Debian GNU/Linux 12.5.0"}
+TITLE = "Ubuntu Server 20.04 and newer (release 24.04)"
+# What a user of serve cannot type, or need not know.
+FOREIGN = re.compile(r"pxectl (?!serve)|--ask|--secret|cluster|replicas|leader|published|pxed")
 RANGE = ("--range", "10.77.0.100-10.77.0.109")
 
 
@@ -69,7 +72,7 @@ def test_an_installer_is_interactive_addresses_are_the_routers_and_nothing_remai
     before = network()
     with serving(host, make_iso(tmp_path / "Ubuntu Server (1).ISO", UBUNTU)) as server:
         assert client.udhcpc()["ip"] in (router.dir / "leases").read_text()
-        assert menu(client, host) == ["Local disk", "ubuntu-server-1"]
+        assert menu(client, host) == ["Local disk", f"Ubuntu Server (1).ISO - {TITLE}"]
         chosen = script(client, host, "ubuntu-server-1")
         assert "/casper/vmlinuz" in chosen and "/image.iso" in chosen and "autoinstall" not in chosen, chosen
         assert json.loads(server.pxectl("-o", "json", "status"))["dhcp"] == "proxy"
@@ -83,11 +86,13 @@ def test_an_unattended_installation_is_a_separate_item(host, router, client, tmp
     words = (make_iso(tmp_path / "ubuntu.iso", UBUNTU), "--data", host.lab.dir / "kept")
     with serving(host, *words, "--unattended", "--var", "user=admin7") as server:
         client.udhcpc()
-        assert menu(client, host) == ["Local disk", "ubuntu", "ubuntu-unattended (ERASES A DISK)"]
+        assert menu(client, host) == ["Local disk", f"ubuntu.iso - {TITLE}", f"ERASES A DISK: ubuntu.iso - {TITLE}"]
         assert "autoinstall" not in script(client, host, "ubuntu") and "autoinstall" in script(client, host, "ubuntu-unattended")
-        assert "ERASES A DISK" in server.messages()
+        assert "ERASES A DISK" in server.messages() and "Add --var ssh_key=VALUE" in server.messages()
+        assert not FOREIGN.search(server.messages().split("  commands:")[0]), server.messages()
+        wait_for("the answers of the chosen item", lambda: "admin7" in get(client, host, f"/t/{client.mac}/user-data"))
     with serving(host, *words):
-        assert menu(client, host) == ["Local disk", "ubuntu"]
+        assert menu(client, host) == ["Local disk", f"ubuntu.iso - {TITLE}"]
 
 
 @pytest.mark.full
@@ -112,7 +117,7 @@ def test_all_kinds_of_source_make_one_menu(host, router, client, linux, tmp_path
     urls = [f"http://{router.ip}:8000/{name}" for name in ("linux.iso?mirror=1", "z.img", "bzImage", "a.img")]
     with running(router, 8000, "busybox", "httpd", "-f", "-p", "8000", "-h", web), serving(host, isos, f"{linux}/", *urls) as server:
         client.udhcpc()
-        assert menu(client, host) == ["Local disk", "boot-2", "bzimage", "linux", "linux-2"]
+        assert menu(client, host) == ["Local disk", "boot.iso", "bzImage", "linux", f"linux.iso - {TITLE}"]
         assert re.findall(r"warning: (\S+) was left out", server.messages()) == ["netinst.iso", "partial.iso", "photos.iso"]
         assert "sanboot" in script(client, host, "boot-2")
         assert re.findall(r"^initrd .*/(\S+\.img)", script(client, host, "bzimage"), re.M) == ["z.img", "a.img"]
@@ -206,47 +211,83 @@ def test_a_kept_node_is_moved_and_becomes_the_first_of_a_cluster(lab, host, clie
     assert menu(client, second) == ["Local disk", "linux"] and "HdrS" in get(client, second, "/linux/vmlinuz")
 
 
-def press(machine, *keys):
-    with open(machine.lab.dir / f"{machine.name}.monitor.in", "w") as monitor:
-        monitor.writelines(f"sendkey {key}\n" for key in keys)
-
-
-def with_keyboard(lab, name, mac, firmware):
-    os.mkfifo(lab.dir / f"{name}.monitor.in")
-    (lab.dir / f"{name}.monitor.out").touch()
-    return lab.machine(name, mac, firmware, qemu=["-monitor", f"pipe:{lab.dir}/{name}.monitor"])
-
-
-def shows(machine, text):
-    return text in re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", machine.console())
+def chosen_files(client, host, profile):
+    """Fetches the kernel and initrd of an item at once, as iPXE does."""
+    paths = dict.fromkeys(re.findall(r"^(?:kernel|initrd) .*?\$\{base\}(/\S+)", script(client, host, profile), re.M))
+    return [get(client, host, path) for path in paths]
 
 
 @pytest.mark.full
-@pytest.mark.vm
-@pytest.mark.parametrize("firmware", ["bios", "uefi"])
-def test_a_machine_boots_the_iso_that_is_chosen_in_the_menu(lab, host, router, tmp_path, firmware):
-    files = {**UBUNTU, "casper/vmlinuz": Path(GUEST, "vmlinuz").read_bytes(), "casper/initrd": Path(GUEST, "initrd.img").read_bytes()}
-    machine = with_keyboard(lab, "m", "52:54:00:7b:00:01", firmware)
-    with serving(host, make_iso(tmp_path / "system.iso", files), "--args", "console=ttyS0 quiet") as server:
-        try:
-            machine.start()
-            wait_for("the menu", lambda: shows(machine, "Local disk"), timeout=600)
-            press(machine, "down", "ret")
-            (marker, _), = wait_machines([machine])
-        finally:
-            machine.stop()
-        assert marker["payload"] == "ok" and marker["server"] == router.ip, marker
-        wait_for("the boot to be shown", lambda: "casper/initrd" in server.events() and "system is up" in server.events())
+@pytest.mark.sanitized
+def test_files_in_any_script_have_titles_and_a_choice_is_in_the_history(lab, host, router, client, tmp_path):
+    files = {"vmlinuz": KERNEL, "initrd.img": INITRD}
+    first, second, twin = (make_tree(tmp_path / name, files) for name in ("Восстановление", "救援", "other/救援"))
+    with serving(host, first, "--data", lab.dir / "kept"):
+        pass
+    with serving(host, second, twin, "--data", lab.dir / "kept") as server:
+        client.udhcpc()
+        assert menu(client, host) == ["Local disk", "Восстановление", "救援", "救援 [system-3]"]
+        assert "choose --timeout 30000 selected" in script(client, host)
+        assert all(chosen_files(client, host, "system-2"))
+        wait_for("the terminal to show the boot", lambda: "loaded the initrd initrd.img" in server.events())
+        assert "boots 救援\n" in server.events() and "loaded the kernel vmlinuz" in server.events()
+        assert server.newest_boot()["profile"] == "system-2"
+        get(client, host, re.search(r"^imgfetch .*(/boot/\S+)", script(client, host), re.M)[1])
+        wait_for("the terminal to show the disk", lambda: "continues with its local disk" in server.events())
 
 
 @pytest.mark.full
-@pytest.mark.vm
-def test_a_machine_without_an_operator_starts_its_disk(lab, host, router, linux, tmp_path):
-    machine = lab.machine("m", "52:54:00:7b:00:02", "bios", disk=make_disk(tmp_path / "disk"))
-    with serving(host, linux):
-        try:
-            machine.start()
-            wait_for("the disk", lambda: DISK_MARKER in machine.console(), timeout=600)
-        finally:
-            machine.stop()
-    assert shows(machine, "Local disk")
+@pytest.mark.needs("build/0.3.0")
+def test_a_directory_of_release_0_3_0_gets_the_built_in_menu(lab, host, router, client, linux):
+    data, ours = ("--data", lab.dir / "kept"), host.bin
+    host.bin = ROOT / "build" / "0.3.0"
+    try:
+        with serving(host, linux, *data) as server:
+            server.pxectl("host", "add", "pc", "--mac", client.mac, "--profile", "serve-menu")
+    finally:
+        host.bin = ours
+    with serving(host, *data) as server:
+        client.udhcpc()
+        assert menu(client, host) == ["Local disk", "linux"] and "choose --timeout 30000 selected" in script(client, host)
+        assert server.pxectl("-o", "name", "profile", "list").split() == ["linux"]
+        assert "HdrS" in chosen_files(client, host, "linux")[0]
+
+
+def other_dnsmasq(host, *options):
+    """The DHCP server of a bridge for virtual machines."""
+    return running(host, 67, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--user=root", "--interface=virbr0", "--except-interface=lo",
+                   f"--dhcp-leasefile={host.dir}/leases", "--dhcp-range=192.168.122.2,192.168.122.254", *options)
+
+
+@pytest.mark.full
+def test_the_dhcp_server_of_another_interface_is_not_this_networks(host, client, linux):
+    host.exec("sh", "-ec", "ip link add virbr0 type bridge; ip address add 192.168.122.1/24 dev virbr0; ip link set virbr0 up")
+    with other_dnsmasq(host, "--bind-dynamic"), serving(host, linux, *RANGE) as server:
+        assert client.udhcpc()["ip"].startswith("10.77.0.10") and "warning" not in server.messages()
+    with other_dnsmasq(host):  # it has the port on all interfaces
+        with serving(host, linux, "--interface", "eth0") as server:
+            assert "no DHCP server answered on eth0" in server.messages()
+        code, messages = refusal(host, linux, *RANGE, "--yes")
+        assert code == 2 and re.search(r"dnsmasq \(pid \d+\) holds the DHCP port of eth0", messages), messages
+
+
+@pytest.mark.full
+def test_a_network_on_which_nothing_can_boot_is_reported(lab, host, router, linux):
+    host.exec("sh", "-ec", "ip link add eth1 type veth peer name far1; ip address add 10.78.0.1/24 dev eth1")
+    code, messages = refusal(host, linux, "--interface", "eth1")
+    assert code == 2 and "ip link set eth1 up" in messages, messages
+    host.exec("ip", "link", "set", "eth1", "up")
+    with serving(host, linux, "--range", "10.78.0.100-10.78.0.109") as server:
+        assert "warning: the link of eth1 is down" in server.messages()
+    host.exec("sh", "-ec", "ip address flush dev eth0; ip address add 10.79.0.1/24 dev eth0")
+    with serving(host, linux, "--interface", "eth0") as server:
+        assert "which is outside this host's network 10.79.0.0/24" in server.messages()
+
+
+@pytest.mark.full
+def test_a_second_server_says_that_one_is_running(lab, host, router, client, linux):
+    with serving(host, linux, "--data", lab.dir / "kept") as server:
+        second = host.exec(host.bin / "ctl" / "pxectl", "serve", linux, check=False)
+        assert second.returncode == 9 and f"pxectl serve is already running on eth0 (pid {server.process.pid})" in second.stderr, second
+        client.udhcpc()
+        assert menu(client, host) == ["Local disk", "linux"]

@@ -101,6 +101,37 @@ static void boot_all(struct timeline *timeline, uint64_t at_ms)
 	tell(timeline, at_ms + 4100, K(HTTP_DONE), S(INITRD), "debian12/initrd.img");
 }
 
+static Pxe__BootState state_after_silence(const char *first_script, Pxe__EventKind last)
+{
+	struct timeline *timeline = timeline_new();
+	Pxe__Event event = PXE__EVENT__INIT;
+	uint8_t mac[6] = {0x52, 0x54, 0, 0, 0, 1};
+	const struct timeline_boot *boot;
+	Pxe__BootState state;
+
+	event.at_ms = 1000;
+	event.kind = K(SCRIPT);
+	event.stage = S(SCRIPT);
+	event.profile = (char *)(uintptr_t)first_script;
+	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
+	timeline_step(timeline, &event, TIMELINE_SETTLED);
+	tell(timeline, 2000, K(SCRIPT), S(SCRIPT), "boot.ipxe");
+	tell(timeline, 3000, K(HTTP_DONE), S(KERNEL), "debian12/vmlinuz");
+	boot = tell(timeline, 4000, last, S(INITRD), "debian12/initrd.img");
+	timeline_tick(timeline, 5000 + TIMELINE_LATE_MS, NULL, NULL);
+	state = boot->state;
+	timeline_free(timeline);
+	return state;
+}
+
+static void a_system_that_was_chosen_in_the_menu_may_wait_for_its_user(void **state)
+{
+	(void)state;
+	assert_int_equal(state_after_silence("menu", K(HTTP_DONE)), PXE__BOOT_STATE__BOOT_RUNNING);
+	assert_int_equal(state_after_silence("menu", K(HTTP_FAILED)), PXE__BOOT_STATE__BOOT_FAILED);
+	assert_int_equal(state_after_silence("wait", K(HTTP_DONE)), PXE__BOOT_STATE__BOOT_STALLED);
+}
+
 static void a_boot_goes_from_discover_to_the_systems_report(void **state)
 {
 	struct timeline *timeline = timeline_new();
@@ -552,6 +583,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_the_system_does_leaves_the_profile_that_was_booted),
+		cmocka_unit_test(a_system_that_was_chosen_in_the_menu_may_wait_for_its_user),
 		cmocka_unit_test(a_boot_goes_from_discover_to_the_systems_report),
 		cmocka_unit_test(firmware_that_begins_again_replaces_what_ran),
 		cmocka_unit_test(steps_of_other_nodes_join_in_order_of_time_and_once),

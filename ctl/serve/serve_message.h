@@ -1,0 +1,16 @@
+/* ctl/serve/serve_message.h: adapts the messages of other commands for `pxectl serve`.
+ *
+ * Such a message states a fact and then a remedy. If the remedy is another pxectl command or an option
+ * that `serve` lacks, it is left out; a missing variable becomes an option of `serve` instead. */
+#ifndef CTL_SERVE_SERVE_MESSAGE_H
+#define CTL_SERVE_SERVE_MESSAGE_H
+
+#include "ctl/cli/ctl.h"
+#include "proto/base/strbuf.h"
+
+/* Appends what remains of one line, which may be nothing. Pure. */
+void serve_message_adapt(const char *line, struct strbuf *out);
+/* Prints it on ctl->err. */
+void serve_message_print(const struct ctl *ctl, const char *line);
+
+#endif
