@@ -7,7 +7,7 @@ foreach(entry ${services})
   endif()
 endforeach()
 pxe_library(pxe_node DIRS ${dirs}
-  LIBS pxe_replica pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_finding pxe_host PkgConfig::MHD PkgConfig::SYSTEMD
+  LIBS pxe_replica pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
   PkgConfig::MNL)
 
 # The web page, as bytes: "node/web/page_bytes.h". The scripts in the order in which they are read.

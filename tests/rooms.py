@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[1]
 MAY_INCLUDE = {"proto": [], "store": ["proto"], "node": ["proto", "store"], "ctl": ["proto"]}
 # From the lowest layer up. Directories of one layer are independent of each other; "." is the top-level directory itself.
 LAYERS = {
-    "proto": ["base", "wire yaml template", "msg host", "cred rule", "value finding"],
+    "proto": ["base", "wire yaml template download", "msg host", "cred rule", "value finding"],
     "store": ["raft model kv transport blob", "leader", "replica"],
     "node": ["log packet http_client key_proxy cert observed reserve web boot task", "events confine power vault", "images dhcp advert webhook",
              "dhcp4 dhcp6", "content dns", "http tftp nfs machines", "service_ip timeline", "segment syslog admin", "api", "daemon", "."],

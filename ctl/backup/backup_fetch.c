@@ -5,7 +5,6 @@
 #include "ctl/image/image_fetch.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
-#include "proto/base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,7 +23,7 @@ struct coming {
 	const struct backup_folder *folder;
 	const struct backup_blob *blob;
 	struct progress *progress;
-	struct fetch_url into; /* its put_bytes: what is written and hashed */
+	struct fetch_url into; /* its part.offset: what is written and hashed */
 	char path[PATH_MAX], part[PATH_MAX + 8];
 	int fd, error;   /* error: errno of writing: it will be the same with the next file */
 	int write_error; /* what was hashed is not in the file: no other node can mend that */
@@ -38,7 +37,7 @@ static int restart_file(struct coming *coming)
 	coming->hash = sha256_new();
 	seal_writer_drop(coming->writer);
 	coming->writer = NULL;
-	coming->into.put_bytes = 0;
+	coming->into.part.offset = 0;
 	if (ftruncate(coming->fd, 0) != 0 || lseek(coming->fd, 0, SEEK_SET) != 0)
 		return errno;
 	return -seal_writer_open(coming->fd, coming->folder->key, &coming->writer);
@@ -51,26 +50,23 @@ static int take_part(struct coming *coming)
 	ssize_t got;
 
 	while ((got = read(coming->fd, chunk, FETCH_CHUNK_BYTES)) > 0 &&
-		(uint64_t)got <= coming->blob->bytes - coming->into.put_bytes) {
+		(uint64_t)got <= coming->blob->bytes - coming->into.part.offset) {
 		sha256_update(coming->hash, chunk, (size_t)got);
-		coming->into.put_bytes += (uint64_t)got;
+		coming->into.part.offset += (uint64_t)got;
 	}
 	free(chunk);
 	if (got != 0) /* it cannot be read, or is too long */
 		return restart_file(coming);
-	progress_add(coming->progress, coming->into.put_bytes);
+	progress_add(coming->progress, coming->into.part.offset);
 	return 0;
 }
 
-static int on_begin(void *ctx, uint64_t bytes, uint64_t had_bytes, const char *validator)
+static int on_begin(void *ctx, const struct download_part *part)
 {
 	struct coming *coming = ctx;
 
-	(void)bytes;
-	(void)validator;
+	(void)part;
 	coming->error = coming->write_error;
-	if (coming->error == 0 && had_bytes != coming->into.put_bytes)
-		coming->error = restart_file(coming);
 	return coming->error == 0 ? CTL_OK : CTL_REFUSED;
 }
 
@@ -78,11 +74,8 @@ static int put(void *ctx, const void *data, size_t bytes)
 {
 	struct coming *coming = ctx;
 
-	if (bytes > coming->blob->bytes - coming->into.put_bytes)
-		return EFBIG;
 	sha256_update(coming->hash, data, bytes);
 	coming->error = coming->write_error = -seal_write(coming->writer, data, bytes);
-	coming->into.put_bytes += bytes;
 	progress_add(coming->progress, bytes);
 	return coming->error;
 }
@@ -96,10 +89,9 @@ static bool is_right(void *ctx)
 		return false;
 	sha256_finish(coming->hash, sha256);
 	coming->hash = sha256_new();
-	if (coming->into.put_bytes == coming->blob->bytes &&
-		memcmp(sha256, coming->blob->sha256, sizeof sha256) == 0)
+	if (memcmp(sha256, coming->blob->sha256, sizeof sha256) == 0)
 		return true;
-	coming->error = restart_file(coming);
+	coming->error = coming->write_error = restart_file(coming);
 	return false;
 }
 
@@ -132,16 +124,12 @@ static int open_part(struct coming *coming)
 
 static int begin_file(struct coming *coming)
 {
-	char digits[65];
 	int error = open_part(coming);
 
 	if (error != 0)
 		return error;
 	if (coming->folder->key != NULL)
 		return restart_file(coming);
-	/* The ETag of a file is its hash, at every node. */
-	snprintf(coming->into.validator, sizeof coming->into.validator, "\"%s\"",
-		text_hex_format(coming->blob->sha256, 32, digits, sizeof digits));
 	error = -seal_writer_open(coming->fd, NULL, &coming->writer);
 	return error == 0 ? take_part(coming) : error;
 }
@@ -184,7 +172,12 @@ static int bring_one(struct fetching *fetching, const struct backup_need *need)
 	struct coming coming = {.folder = fetching->folder,
 		.blob = &need->blob,
 		.progress = &fetching->progress,
-		.into = {.fd = -1, .on_begin = on_begin, .put = put},
+		.into = {.fd = -1,
+			.part = {.bytes = need->blob.bytes,
+				.has_bytes = true,
+				.is_immutable = true},
+			.on_begin = on_begin,
+			.put = put},
 		.fd = -1};
 	char error[1200];
 	int result;

@@ -7,13 +7,13 @@
 #include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/download/download.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/https.h"
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/tftp.h"
 
-#include <curl/curl.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -130,11 +130,12 @@ static int64_t fetch_tftp(
 
 /* ---- HTTP */
 
-static size_t count_bytes(char *data, size_t size, size_t count, void *total)
+static int discard(void *ctx, const void *data, size_t bytes)
 {
+	(void)ctx;
 	(void)data;
-	*(int64_t *)total += (int64_t)(size * count);
-	return size * count;
+	(void)bytes;
+	return 0;
 }
 
 /* As fetch_tftp(). Like a booting machine, it uses no proxy and does not retry. With the
@@ -144,9 +145,8 @@ static int64_t fetch_http(ipaddr ip, uint16_t port, const char *authority, const
 {
 	CURL *curl = mem_check(curl_easy_init());
 	char url[FETCH_PATH + 64];
-	int64_t total = 0;
-	long status = 0, error = 0;
-	CURLcode result;
+	struct download download = {.curl = curl, .put = discard};
+	long error = 0;
 
 	snprintf(url, sizeof url, "%s://%s:%u/%s", authority != NULL ? "https" : "http",
 		TEXT_IP_HOST(ip), (unsigned)port, path + (path[0] == '/'));
@@ -159,17 +159,17 @@ static int64_t fetch_http(ipaddr ip, uint16_t port, const char *authority, const
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, FETCH_HTTP_S);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, FETCH_HTTP_S);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, count_bytes);
-	curl_easy_setopt(curl, CURLOPT_WRITEDATA, &total);
-	result = curl_easy_perform(curl);
-	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+	enum download_result result = download_run(&download);
 	curl_easy_getinfo(curl, CURLINFO_OS_ERRNO, &error);
 	curl_easy_cleanup(curl);
-	if (result != CURLE_OK)
-		return error_set(-1, ret_error, error_bytes, "%s",
-			error != 0 ? strerror((int)error) : curl_easy_strerror(result));
-	return status == 200 ? total
-			     : error_set(-1, ret_error, error_bytes, "HTTP status %ld", status);
+	if (result == DOWNLOAD_COMPLETE)
+		return (int64_t)download.part.offset;
+	if (result == DOWNLOAD_STATUS)
+		return error_set(-1, ret_error, error_bytes, "HTTP status %ld", download.status);
+	if (download.status != 0)
+		return error_set(-1, ret_error, error_bytes, "%s", download.error);
+	return error_set(-1, ret_error, error_bytes, "%s",
+		error != 0 ? strerror((int)error) : curl_easy_strerror(download.code));
 }
 
 /* ---- boot loaders */

@@ -16,6 +16,7 @@
 #include <curl/curl.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/file.h>
@@ -122,24 +123,48 @@ static void forget(const struct download *download)
 	rmdir(download->directory);
 }
 
-static void read_validator(const struct download *download, char *ret_text, size_t bytes)
+/* The record beside a partial file is one line: "RESOURCE BYTES VALIDATOR"; BYTES is 0 if unknown. */
+static void write_part(const struct download *download, const struct download_part *part)
 {
-	FILE *file = fopen(download->validator, "re");
+	FILE *file = fopen(download->validator, "we");
 
-	if (file == NULL || fgets(ret_text, (int)bytes, file) == NULL)
-		ret_text[0] = '\0';
-	if (file != NULL)
-		fclose(file);
+	if (file == NULL)
+		return;
+	fprintf(file, "%" PRIu64 " %" PRIu64 " %s\n", part->resource,
+		part->has_bytes ? part->bytes : 0, part->validator);
+	fclose(file);
+}
+
+/* Without a complete record, the download starts over. */
+static struct download_part read_part(const struct download *download)
+{
+	struct download_part part = {0};
+	FILE *file = fopen(download->validator, "re");
+	char line[DOWNLOAD_VALIDATOR_BYTES + 48], *at = line;
+	off_t have = lseek(download->fd, 0, SEEK_END);
+
+	if (file == NULL)
+		return part;
+	if (fgets(line, sizeof line, file) != NULL && strchr(line, '\n') != NULL && have > 0) {
+		part.offset = (uint64_t)have;
+		part.resource = strtoull(at, &at, 10);
+		part.bytes = strtoull(at, &at, 10);
+		part.has_bytes = part.bytes > 0;
+		at += strspn(at, " ");
+		snprintf(part.validator, sizeof part.validator, "%.*s", (int)strcspn(at, "\n"), at);
+	}
+	fclose(file);
+	return part;
 }
 
 /* ---- the download */
 
-static int on_begin(void *ctx, uint64_t bytes, uint64_t had_bytes, const char *validator)
+static int on_begin(void *ctx, const struct download_part *part)
 {
 	const struct download *download = ctx;
 	uint64_t room = temp_tree_room(download->directory);
+	uint64_t bytes = part->has_bytes ? part->bytes : 0, had_bytes = part->offset;
 	char need[SHOW_BYTES], there[SHOW_BYTES];
-	FILE *file;
 
 	if (bytes > had_bytes && bytes - had_bytes > room) {
 		return ctl_fail(download->ctl, CTL_REFUSED,
@@ -152,11 +177,7 @@ static int on_begin(void *ctx, uint64_t bytes, uint64_t had_bytes, const char *v
 		ctl_note(download->ctl, "resuming after the %s already downloaded",
 			show_size(had_bytes, need));
 	}
-	file = fopen(download->validator, "we");
-	if (file != NULL) {
-		fputs(validator, file);
-		fclose(file);
-	}
+	write_part(download, part);
 	return CTL_OK;
 }
 
@@ -165,6 +186,8 @@ static int fetch(struct download *download)
 	struct progress progress = {0};
 	struct fetch_url fetch = {.url = download->url,
 		.fd = download->fd,
+		.part = read_part(download),
+		.has_checksum = download->sha256 != NULL,
 		.tries = ADD_TRIES,
 		.stall_s = ADD_STALL_S,
 		.on_begin = on_begin,
@@ -173,7 +196,6 @@ static int fetch(struct download *download)
 	char error[400];
 	int result;
 
-	read_validator(download, fetch.validator, sizeof fetch.validator);
 	result = fetch_url(download->ctl, &fetch, error, sizeof error);
 	if (result != CTL_OK && error[0] != '\0') {
 		return ctl_fail(

@@ -106,7 +106,6 @@ bool image_fetch_is_right(const char *path, const Pxe__ImageFile *file)
 struct taking {
 	int fd;
 	struct sha256 *hash;
-	uint64_t bytes;
 };
 
 static int put(void *ctx, const void *data, size_t bytes)
@@ -114,7 +113,6 @@ static int put(void *ctx, const void *data, size_t bytes)
 	struct taking *taking = ctx;
 
 	sha256_update(taking->hash, data, bytes);
-	taking->bytes += bytes;
 	return -file_write_all(taking->fd, data, bytes);
 }
 
@@ -142,6 +140,7 @@ static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
 		.tries = 1,
 		.stall_s = FETCH_STALL_S,
 		.curl = fetch->curl,
+		.part = {.bytes = file->bytes, .has_bytes = true, .is_immutable = true},
 		.put = put,
 		.ctx = &taking};
 	uint8_t sha256[32];
@@ -154,8 +153,7 @@ static bool fetch_from(struct image_fetch *fetch, const Pxe__Member *node,
 	make_url(fetch, node, file, url);
 	result = ask_node(fetch->ctl, &from, ret_error, error_bytes);
 	sha256_finish(taking.hash, sha256);
-	if (result == CTL_OK &&
-		(taking.bytes != file->bytes || memcmp(sha256, file->sha256.data, 32) != 0))
+	if (result == CTL_OK && memcmp(sha256, file->sha256.data, 32) != 0)
 		return error_set(false, ret_error, error_bytes, FETCH_MISMATCH);
 	return result == CTL_OK;
 }
@@ -224,15 +222,13 @@ int image_fetch_read(const struct ctl *ctl, const Pxe__ObjectList *members,
 
 struct peeking {
 	uint8_t *data;
-	size_t bytes, wanted_bytes;
+	size_t bytes;
 };
 
 static int put_peeked(void *ctx, const void *data, size_t bytes)
 {
 	struct peeking *peeking = ctx;
 
-	if (bytes > peeking->wanted_bytes - peeking->bytes)
-		return EFBIG;
 	memcpy(peeking->data + peeking->bytes, data, bytes);
 	peeking->bytes += bytes;
 	return 0;
@@ -247,12 +243,12 @@ bool image_fetch_peek(const struct ctl *ctl, const Pxe__ObjectList *members,
 
 	(void)choose_nodes(&fetch, members);
 	for (size_t i = 0; i < fetch.node_count && file->sha256.len == 32; i++) {
-		struct peeking peeking = {.data = ret_data, .wanted_bytes = bytes};
+		struct peeking peeking = {.data = ret_data};
 		struct fetch_url from = {.url = url,
 			.tries = 1,
 			.stall_s = FETCH_PEEK_S,
 			.connect_s = FETCH_PEEK_S,
-			.head_bytes = bytes,
+			.part = {.end = bytes, .is_immutable = true},
 			.put = put_peeked,
 			.ctx = &peeking};
 		make_blob_url(fetch.nodes[i], file->sha256.data, url);

@@ -39,10 +39,9 @@ int image_fetch_read(const struct ctl *ctl, const Pxe__ObjectList *members,
 bool image_fetch_peek(const struct ctl *ctl, const Pxe__ObjectList *members,
 	const Pxe__ImageFile *file, void *ret_data, size_t bytes,
 	char ret_error[IMAGE_FETCH_PEEK_ERROR_BYTES]);
-/* A file by its hash, to who takes it: on_begin, put, put_bytes, validator and ctx of `into` are the
- * caller's, who keeps put_bytes right: the next node goes on where one broke off. Ends when one
- * gave the last byte and is_right(ctx). Who was silent three times is asked no more. CTL_OK, or CTL_UNREACHABLE with all reasons in ret_error.
- */
+/* Download a file by its hash. The caller sets `part`, on_begin, put and ctx of `into`. If a node breaks
+ * off, the next one continues. Ends when the last byte has arrived and is_right(ctx). A node that failed
+ * to respond three times is skipped. CTL_OK, or CTL_UNREACHABLE with all reasons in ret_error. */
 int image_fetch_blob(struct image_fetch *fetch, const uint8_t sha256[32], struct fetch_url *into,
 	bool (*is_right)(void *ctx), char *ret_error, size_t error_bytes);
 /* Is the file there, whole and right? */

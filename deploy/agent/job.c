@@ -4,11 +4,12 @@
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
 #include "proto/base/strbuf.h"
+#include "proto/download/download.h"
 #include "proto/host/process.h"
 #include "proto/rule/agent.h"
 #include "proto/wire/disk_map.h"
 
-#include <curl/curl.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <pthread.h>
@@ -74,61 +75,56 @@ struct transfer {
 	job_sink *sink; /* NULL: the reply is collected */
 	void *ctx;
 	uint64_t offset, end;
-	CURL *curl;
 	long status;
 	struct strbuf reply;
 	char error[CURL_ERROR_SIZE];
 };
 
-static size_t on_data(char *data, size_t size, size_t count, void *ctx)
+static int put(void *ctx, const void *data, size_t bytes)
 {
 	struct transfer *transfer = ctx;
-	size_t bytes = size * count;
 
-	curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &transfer->status);
-	if (transfer->sink == NULL || transfer->status != 206) {
+	if (transfer->sink == NULL) {
 		strbuf_add_bytes(&transfer->reply, data, bytes);
-		return transfer->reply.bytes <= DISK_MAP_TEXT_MAX ? bytes : 0;
+		return transfer->reply.bytes <= DISK_MAP_TEXT_MAX ? 0 : EFBIG;
 	}
-	if (bytes > transfer->end - transfer->offset)
-		return 0;
-	transfer->sink(transfer->ctx, (const uint8_t *)data, bytes);
+	transfer->sink(transfer->ctx, data, bytes);
 	transfer->offset += bytes;
-	return bytes;
+	return 0;
 }
 
 /* One attempt. After a failure, the next node is the current one. */
 static bool attempt(struct job *job, struct transfer *transfer)
 {
-	CURL *curl = transfer->curl = mem_check(curl_easy_init());
-	char url[2 * PATH_BYTES], range[48];
+	CURL *curl = mem_check(curl_easy_init());
+	/* Ranges are verified by the disk map, and all else takes a single request. */
+	struct download download = {.curl = curl,
+		.part = {.offset = transfer->offset, .end = transfer->end, .is_immutable = true},
+		.put = put,
+		.ctx = transfer};
+	char url[2 * PATH_BYTES];
 
 	snprintf(url, sizeof url, "%s/%s", job->nodes[job->node], transfer->path);
-	snprintf(range, sizeof range, "%" PRIu64 "-%" PRIu64, transfer->offset, transfer->end - 1);
 	free(strbuf_take(&transfer->reply));
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
 	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, STALL_S);
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, 256L << 10);
-	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer->error);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
-	curl_easy_setopt(curl, CURLOPT_WRITEDATA, transfer);
-	if (transfer->sink != NULL)
-		curl_easy_setopt(curl, CURLOPT_RANGE, range);
 	if (transfer->body != NULL)
 		curl_easy_setopt(curl, CURLOPT_POSTFIELDS, transfer->body);
-	bool is_complete = curl_easy_perform(curl) == CURLE_OK;
-	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &transfer->status);
+	enum download_result result = download_run(&download);
 	curl_easy_cleanup(curl);
-	if (transfer->sink != NULL ? transfer->offset == transfer->end
-				   : is_complete && transfer->status == 200)
+	transfer->status = download.status;
+	if (result == DOWNLOAD_COMPLETE && transfer->offset == transfer->end)
 		return true;
-	if (is_complete)
-		snprintf(transfer->error, sizeof transfer->error, "HTTP %ld %.200s",
-			transfer->status, transfer->reply.bytes > 0 ? transfer->reply.text : "");
+	if (result == DOWNLOAD_STATUS)
+		snprintf(transfer->error, sizeof transfer->error, "HTTP %ld %s", download.status,
+			download.text);
+	else
+		snprintf(transfer->error, sizeof transfer->error, "%s",
+			result == DOWNLOAD_COMPLETE ? "the file is too short" : download.error);
 	transfer->error[strcspn(transfer->error, "\n")] = '\0';
 	job->node = (job->node + 1) % job->node_count;
 	return false;

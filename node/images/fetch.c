@@ -16,8 +16,6 @@ struct transfer {
 	struct blob_writer *writer;
 	uint64_t have;     /* in the file when the request was made */
 	uint64_t received; /* by the request */
-	uint64_t skip;     /* asked for the rest, got all of it: bytes that are here already */
-	int disk_error;    /* of an append */
 	bool is_last;      /* of the sources */
 };
 
@@ -29,27 +27,17 @@ static void tell_bytes(const struct transfer *transfer)
 		fetch->on_bytes(fetch->ctx, transfer->have);
 }
 
-static size_t on_data(char *data, size_t size, size_t count, void *ctx)
+static int put(void *ctx, const void *data, size_t bytes)
 {
 	struct transfer *transfer = ctx;
-	size_t bytes = size * count, known;
-	long status = 0;
+	int err = blob_writer_append(transfer->writer, data, bytes);
 
-	if (transfer->received == 0) {
-		curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &status);
-		if (status != 200 && (status != 206 || transfer->have == 0))
-			return 0;
-		transfer->skip = status == 200 ? transfer->have : 0;
-	}
 	transfer->received += bytes;
-	known = transfer->skip < bytes ? (size_t)transfer->skip : bytes;
-	transfer->skip -= known;
-	transfer->disk_error = blob_writer_append(transfer->writer, data + known, bytes - known);
-	if (transfer->disk_error != 0)
-		return 0;
-	transfer->have += bytes - known;
+	if (err != 0)
+		return err;
+	transfer->have += bytes;
 	tell_bytes(transfer);
-	return bytes;
+	return 0;
 }
 
 static int on_progress(
@@ -67,12 +55,9 @@ static int on_progress(
 static void set_options(struct transfer *transfer, const char *base_url)
 {
 	fetch_set_options(transfer->fetch, transfer->curl, base_url, transfer->is_last);
-	curl_easy_setopt(transfer->curl, CURLOPT_WRITEFUNCTION, on_data);
-	curl_easy_setopt(transfer->curl, CURLOPT_WRITEDATA, transfer);
 	curl_easy_setopt(transfer->curl, CURLOPT_NOPROGRESS, 0L);
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFOFUNCTION, on_progress);
 	curl_easy_setopt(transfer->curl, CURLOPT_XFERINFODATA, transfer);
-	curl_easy_setopt(transfer->curl, CURLOPT_RESUME_FROM_LARGE, (curl_off_t)transfer->have);
 }
 
 /* Open the blob's writer; what is there already may be all of it. 1: complete; 0: go on; negative
@@ -106,20 +91,6 @@ static int begin(struct transfer *transfer)
 	return 0;
 }
 
-/* What a failed request means: 0 another source may do better; negative errno: nothing will. */
-static int judge(struct transfer *transfer, CURLcode code, const char *base_url, char *ret_error,
-	size_t error_bytes)
-{
-	if (code == CURLE_ABORTED_BY_CALLBACK)
-		return error_set(-ECANCELED, ret_error, error_bytes, "the node is stopping");
-	if (transfer->disk_error != 0 && transfer->disk_error != -EBADMSG)
-		return error_set(transfer->disk_error, ret_error, error_bytes, "%s",
-			strerror(-transfer->disk_error));
-	fetch_explain(transfer->curl, base_url, transfer->disk_error == -EBADMSG ? CURLE_OK : code,
-		ret_error, error_bytes);
-	return 0;
-}
-
 /* The bytes are all here: are they the blob? 1 yes; 0: no, and nobody was told of them: the next
  * source begins anew; negative errno. */
 static int finish(struct transfer *transfer)
@@ -134,25 +105,39 @@ static int finish(struct transfer *transfer)
 	return err == 0 ? 1 : err;
 }
 
-static CURLcode perform(struct transfer *transfer, const char *base_url, uint64_t *received)
+/* 1: all bytes are written; 0: another source may do better; negative errno: none will. */
+static int perform(struct transfer *transfer, const char *base_url, uint64_t *received,
+	char *ret_error, size_t error_bytes)
 {
 	const struct fetch *fetch = transfer->fetch;
+	struct download download = {.curl = transfer->curl,
+		.part = {.offset = transfer->have,
+			.bytes = fetch->bytes,
+			.has_bytes = true,
+			.is_immutable = true},
+		.put = put,
+		.ctx = transfer};
 	uint64_t start_us = clock_now_us();
-	CURLcode code;
 
-	transfer->received = transfer->skip = 0;
-	transfer->disk_error = 0;
+	transfer->received = 0;
 	set_options(transfer, base_url);
 	if (fetch->on_ask != NULL)
 		fetch->on_ask(fetch->ctx, base_url);
-	code = curl_easy_perform(transfer->curl);
+	bool is_complete = download_run(&download) == DOWNLOAD_COMPLETE;
+	bool is_stopping = download.code == CURLE_ABORTED_BY_CALLBACK;
 	*received += transfer->received;
 	if (fetch->on_source != NULL) {
 		fetch->on_source(fetch->ctx, base_url, transfer->received,
-			(clock_now_us() - start_us) / 1000,
-			code != CURLE_OK && code != CURLE_ABORTED_BY_CALLBACK);
+			(clock_now_us() - start_us) / 1000, !is_complete && !is_stopping);
 	}
-	return code;
+	if (is_complete)
+		return 1;
+	if (is_stopping)
+		return error_set(-ECANCELED, ret_error, error_bytes, "the node is stopping");
+	if (download.sink_error != 0)
+		return error_set(download.sink_error, ret_error, error_bytes, "%s",
+			strerror(-download.sink_error));
+	return error_set(0, ret_error, error_bytes, "%s: %s", base_url, download.error);
 }
 
 static void explain(int err, const char *who, char *ret_error, size_t error_bytes)
@@ -165,25 +150,15 @@ static void explain(int err, const char *who, char *ret_error, size_t error_byte
 static int try_source(struct transfer *transfer, const char *base_url, uint64_t *received,
 	char *ret_error, size_t error_bytes)
 {
-	CURLcode code = CURLE_OK;
 	int err = transfer->writer == NULL ? begin(transfer) : 0;
 
-	if (err == 0)
-		code = perform(transfer, base_url, received);
-	if (err == 0 && code == CURLE_OK && transfer->disk_error == 0 &&
-		transfer->have == transfer->fetch->bytes) {
+	if (err == 0) {
+		err = perform(transfer, base_url, received, ret_error, error_bytes);
+		if (err != 1)
+			return err;
 		err = finish(transfer);
 		if (err == 0)
-			(void)judge(transfer, code, base_url, ret_error, error_bytes);
-	} else if (err == 0) {
-		err = judge(transfer, code, base_url, ret_error, error_bytes);
-		/* Of a source that sends too much, nothing is worth keeping. */
-		if (transfer->disk_error == -EBADMSG) {
-			blob_writer_abort(transfer->writer, false);
-			transfer->writer = NULL;
-			err = transfer->fetch->on_bytes != NULL ? -EBADMSG : 0;
-		}
-		return err;
+			explain(-EBADMSG, base_url, ret_error, error_bytes);
 	}
 	if (err < 0)
 		explain(err, base_url, ret_error, error_bytes);

@@ -11,8 +11,6 @@ void fetch_set_common(CURL *curl)
 {
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http");
 	curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-	curl_easy_setopt(curl, CURLOPT_FAILONERROR, 1L);
 	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, FETCH_BUFFER_BYTES);
 	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, 3000L);
 }
@@ -38,14 +36,4 @@ void fetch_set_options(const struct fetch *fetch, CURL *curl, const char *base_u
 		fetch->slow_bytes > 1024 && !is_borne ? (long)fetch->slow_bytes : 1024L);
 	curl_easy_setopt(
 		curl, CURLOPT_LOW_SPEED_TIME, (long)(fetch->silence_s > 0 ? fetch->silence_s : 10));
-}
-
-void fetch_explain(
-	CURL *curl, const char *base_url, CURLcode code, char *ret_error, size_t error_bytes)
-{
-	long status = 0;
-
-	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-	snprintf(ret_error, error_bytes, "%s: %s (HTTP %ld)", base_url,
-		code == CURLE_OK ? FETCH_WRONG_DATA : curl_easy_strerror(code), status);
 }

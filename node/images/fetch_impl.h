@@ -4,7 +4,7 @@
 #define NODE_IMAGES_FETCH_IMPL_H
 
 #include "node/images/fetch.h"
-#include <curl/curl.h>
+#include "proto/download/download.h"
 
 #define FETCH_WRONG_DATA "the data does not match the requested file"
 
@@ -14,9 +14,6 @@ void fetch_set_common(CURL *curl);
 void fetch_set_url(CURL *curl, const char *base_url, const uint8_t sha256[32], const char *query);
 /* All but what becomes of the bytes, and which of them are asked for. is_borne: however slow. */
 void fetch_set_options(const struct fetch *fetch, CURL *curl, const char *base_url, bool is_borne);
-/* Describes a failed request. CURLE_OK: the response had the wrong data. */
-void fetch_explain(
-	CURL *curl, const char *base_url, CURLcode code, char *ret_error, size_t error_bytes);
 
 /* ---- fetch_wide.c */
 /* Several sources bring the blob from *have on, which goes up. 1: all of it is written, none is

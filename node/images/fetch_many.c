@@ -6,43 +6,37 @@
 #include <assert.h>
 #include <errno.h>
 
-/* The one that comes now. */
-struct arriving {
-	struct blob_writer *writer;
-	uint64_t left;
-	int error; /* of the disk */
-};
-
-static size_t on_data(char *data, size_t size, size_t count, void *ctx)
+static int put(void *writer, const void *data, size_t bytes)
 {
-	struct arriving *arriving = ctx;
-	size_t bytes = size * count;
-
-	if (bytes > arriving->left)
-		return 0; /* that is another file */
-	arriving->error = blob_writer_append(arriving->writer, data, bytes);
-	arriving->left -= bytes;
-	return arriving->error == 0 ? bytes : 0;
+	return blob_writer_append(writer, data, bytes);
 }
 
-static void set_options(CURL *curl, struct arriving *arriving)
+/* 0, -EHOSTUNREACH, or the error of the disk. */
+static int get_one(
+	CURL *curl, const char *base_url, const struct blob_small *file, struct blob_writer *writer)
 {
-	fetch_set_common(curl);
-	curl_easy_setopt(curl, CURLOPT_TIMEOUT, 10L);
-	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
-	curl_easy_setopt(curl, CURLOPT_WRITEDATA, arriving);
+	struct download download = {.curl = curl,
+		.part = {.bytes = file->bytes, .has_bytes = true, .is_immutable = true},
+		.put = put,
+		.ctx = writer};
+
+	fetch_set_url(curl, base_url, file->sha256, NULL);
+	if (download_run(&download) == DOWNLOAD_COMPLETE)
+		return 0;
+	return download.sink_error != 0 ? download.sink_error : -EHOSTUNREACH;
 }
 
 /* Those that another one writes just now are left to fetch.h, which waits for it. */
 static size_t get_all(struct blob_store *blobs, const char *base_url, struct blob_small *files,
 	size_t count, const atomic_bool *stop, struct blob_writer **ret_writers, size_t *ret_from)
 {
-	struct arriving arriving = {0};
+	struct blob_writer *writer;
 	CURL *curl = mem_check(curl_easy_init());
 	bool goes_on = true;
 	size_t came = 0;
 
-	set_options(curl, &arriving);
+	fetch_set_common(curl);
+	curl_easy_setopt(curl, CURLOPT_TIMEOUT, 10L);
 	for (size_t i = 0; i < count && goes_on && !atomic_load(stop); i++) {
 		uint64_t bytes;
 		if (blob_exists(blobs, files[i].sha256, &bytes) && bytes == files[i].bytes) {
@@ -50,18 +44,16 @@ static size_t get_all(struct blob_store *blobs, const char *base_url, struct blo
 			continue;
 		}
 		files[i].error = blob_writer_open(
-			blobs, files[i].sha256, files[i].bytes, false, &arriving.writer, NULL);
+			blobs, files[i].sha256, files[i].bytes, false, &writer, NULL);
 		if (files[i].error != 0)
 			continue;
-		arriving.left = files[i].bytes;
-		fetch_set_url(curl, base_url, files[i].sha256, NULL);
-		goes_on = curl_easy_perform(curl) == CURLE_OK && arriving.left == 0;
+		files[i].error = get_one(curl, base_url, &files[i], writer);
+		goes_on = files[i].error == 0;
 		if (goes_on) {
 			ret_from[came] = i;
-			ret_writers[came++] = arriving.writer;
+			ret_writers[came++] = writer;
 		} else {
-			files[i].error = arriving.error != 0 ? arriving.error : -EHOSTUNREACH;
-			blob_writer_abort(arriving.writer, false);
+			blob_writer_abort(writer, false);
 		}
 	}
 	curl_easy_cleanup(curl);

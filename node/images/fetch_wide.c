@@ -10,7 +10,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +24,7 @@ struct wide;
 struct request {
 	struct wide *wide;
 	CURL *curl;
+	struct download download;
 	char base_url[FETCH_URL_BYTES]; /* "": it is free */
 	struct pieces_range range;
 	uint64_t at; /* of the next byte that comes */
@@ -80,55 +80,39 @@ static int take(struct wide *wide, uint64_t at, const char *data, size_t bytes)
 	return err;
 }
 
-/* Is the answer the very range of a blob of that size? */
-static bool is_as_asked(const struct request *request)
-{
-	struct curl_header *header;
-	char expected[80];
-	long status = 0;
-
-	curl_easy_getinfo(request->curl, CURLINFO_RESPONSE_CODE, &status);
-	snprintf(expected, sizeof expected, "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64,
-		request->range.from, request->range.to - 1, request->wide->fetch->bytes);
-	return status == 206 &&
-	       curl_easy_header(request->curl, "Content-Range", 0, CURLH_HEADER, -1, &header) ==
-		       CURLHE_OK &&
-	       strcmp(header->value, expected) == 0;
-}
-
-static size_t on_data(char *data, size_t size, size_t count, void *ctx)
+static int put(void *ctx, const void *data, size_t bytes)
 {
 	struct request *request = ctx;
 	struct wide *wide = request->wide;
-	size_t bytes = size * count;
 
-	if ((request->at == request->range.from && !is_as_asked(request)) ||
-		bytes > request->range.to - request->at || wide->disk_error != 0)
-		return 0;
+	if (wide->disk_error != 0)
+		return wide->disk_error;
 	wide->received += bytes;
 	wide->disk_error = take(wide, request->at, data, bytes);
 	request->at += bytes;
-	return wide->disk_error == 0 ? bytes : 0;
+	return wide->disk_error;
 }
 
 /* ---- requests */
 
 static void begin(struct wide *wide, struct request *request, const char *base_url)
 {
-	char range[48];
-
 	if (request->curl == NULL)
 		request->curl = mem_check(curl_easy_init());
 	request->wide = wide;
 	request->at = request->range.from;
 	request->start_us = clock_now_us();
 	snprintf(request->base_url, sizeof request->base_url, "%s", base_url);
-	snprintf(range, sizeof range, "%" PRIu64 "-%" PRIu64, request->range.from,
-		request->range.to - 1);
 	fetch_set_options(wide->fetch, request->curl, base_url, false);
-	curl_easy_setopt(request->curl, CURLOPT_RANGE, range);
-	curl_easy_setopt(request->curl, CURLOPT_WRITEFUNCTION, on_data);
-	curl_easy_setopt(request->curl, CURLOPT_WRITEDATA, request);
+	request->download = (struct download){.curl = request->curl,
+		.part = {.offset = request->range.from,
+			.end = request->range.to,
+			.bytes = wide->fetch->bytes,
+			.has_bytes = true,
+			.is_immutable = true},
+		.put = put,
+		.ctx = request};
+	download_start(&request->download);
 	curl_easy_setopt(request->curl, CURLOPT_PRIVATE, request);
 	if (curl_multi_add_handle(wide->multi, request->curl) != CURLM_OK)
 		abort(); /* only for a handle that is in use */
@@ -136,12 +120,19 @@ static void begin(struct wide *wide, struct request *request, const char *base_u
 	wide->running++;
 }
 
-static void end(struct wide *wide, struct request *request, bool failed)
+/* CURLE_ABORTED_BY_CALLBACK: the request is no longer needed. */
+static void end(struct wide *wide, struct request *request, CURLcode code)
 {
 	const struct fetch *fetch = wide->fetch;
 	uint64_t took_ms = (clock_now_us() - request->start_us) / 1000;
 
 	curl_multi_remove_handle(wide->multi, request->curl);
+	bool failed = download_finish(&request->download, code) != DOWNLOAD_COMPLETE &&
+		      code != CURLE_ABORTED_BY_CALLBACK && wide->disk_error == 0;
+	if (failed) {
+		snprintf(wide->error, wide->error_bytes, "%s: %s", request->base_url,
+			request->download.error);
+	}
 	pieces_end(&wide->pieces, &request->range, took_ms, request->at == request->range.to);
 	if (fetch->on_source != NULL) {
 		fetch->on_source(fetch->ctx, request->base_url, request->at - request->range.from,
@@ -149,17 +140,6 @@ static void end(struct wide *wide, struct request *request, bool failed)
 	}
 	request->base_url[0] = '\0';
 	wide->running--;
-}
-
-static void on_done(struct wide *wide, struct request *request, CURLcode code)
-{
-	bool failed = code != CURLE_OK || request->at < request->range.to;
-
-	if (failed)
-		fetch_explain(request->curl, request->base_url,
-			code == CURLE_WRITE_ERROR ? CURLE_OK : code, wide->error,
-			wide->error_bytes);
-	end(wide, request, failed && wide->disk_error == 0);
 }
 
 static void end_those_done(struct wide *wide)
@@ -171,7 +151,7 @@ static void end_those_done(struct wide *wide)
 	while ((message = curl_multi_info_read(wide->multi, &left)) != NULL) {
 		CURLcode code = message->data.result; /* end() frees the message */
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &request);
-		on_done(wide, request, code);
+		end(wide, request, code);
 	}
 }
 
@@ -232,7 +212,7 @@ int fetch_wide(const struct fetch *fetch, struct blob_writer *writer, uint64_t *
 	result = run(&wide);
 	for (size_t i = 0; i < WIDE_REQUESTS_MAX; i++) {
 		if (wide.request[i].base_url[0] != '\0')
-			end(&wide, &wide.request[i], false);
+			end(&wide, &wide.request[i], CURLE_ABORTED_BY_CALLBACK);
 		curl_easy_cleanup(wide.request[i].curl);
 	}
 	curl_multi_cleanup(wide.multi);

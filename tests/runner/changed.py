@@ -27,6 +27,7 @@ IMAGES = lab("image push damage refused")
 TABLE = {
     "CMakeLists.txt": ALL, "README.md": lab("readme"), "proto": ALL,
     "proto/cred": ["corpus/", *lab("keys init nodes errors")],
+    "proto/download": ["unit/node/images/", *IMAGES, *lab("download media. agent. backup health")],
     "proto/finding": lab("health watch prometheus"),
     "proto/host": lab("init serve errors agent."),
     "proto/template": ["corpus/", *lab("personal answers secrets.")],
@@ -81,7 +82,7 @@ TABLE = {
     "ctl/cluster": lab("init nodes operator health moved drain readme"),
     "ctl/dns": lab("dns"),
     "ctl/doctor": lab("health watch"),
-    "ctl/image": ["corpus/pe_", *IMAGES, *lab("media isos root. signers windows profile_iso agent.")],
+    "ctl/image": ["corpus/pe_", *IMAGES, *lab("download media isos root. signers windows profile_iso agent.")],
     "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files")],
     "ctl/lease": lab("lease_files import. dhcp"),
     "ctl/object": lab("config commands errors profile_iso other_servers secret_values"),

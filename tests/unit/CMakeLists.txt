@@ -94,7 +94,7 @@ function(unit_tests top)
   endforeach()
 endfunction()
 
-foreach(folder base wire template msg rule cred finding host raft model leader kv transport replica blob node agent ctl)
+foreach(folder base wire template download msg rule cred finding host raft model leader kv transport replica blob node agent ctl)
   unit_tests(${folder} pxe_${folder})
 endforeach()
 unit_tests(storm pxe_storm_machine)

@@ -1,0 +1,71 @@
+/* proto/download/download.h: the HTTP download that pxectl, pxed and the agent all use. Blocks on the
+ * network.
+ *
+ * The sink receives the bytes of one version of the file, in order and without gaps. A download succeeds
+ * only if all wanted bytes have arrived in responses with status 200 or 206 (download_reply.h).
+ *
+ * The caller owns the libcurl handle, and sets its URL, time limits, proxy, redirects and TLS options.
+ * It also decides whether to retry, and where: `part` continues from the failed attempt.
+ *
+ * The file is requested without a content coding. If the server applies one anyway, it is decoded,
+ * unless it merely labels a .gz file as such. */
+#ifndef PROTO_DOWNLOAD_DOWNLOAD_H
+#define PROTO_DOWNLOAD_DOWNLOAD_H
+
+#include "proto/download/download_reply.h"
+
+#include <curl/curl.h>
+
+#define DOWNLOAD_TEXT_BYTES 200
+
+enum download_result {
+	DOWNLOAD_COMPLETE,
+	DOWNLOAD_BROKEN,   /* there was no response, or it ended early; see `code` */
+	DOWNLOAD_STATUS,   /* see `status` and `text` */
+	DOWNLOAD_UNUSABLE, /* the response is malformed, or is not the wanted data */
+	DOWNLOAD_STOPPED,  /* by a callback; see `sink_error` */
+};
+
+/* The request in progress; private to download.c. */
+struct download_request {
+	struct download_body body;
+	uint64_t at; /* the position in the file of the body's next byte */
+	bool is_ranged, has_begun, is_decoded, is_framed, is_gzip_file;
+	enum download_result failure; /* DOWNLOAD_COMPLETE: none */
+	struct curl_slist *headers;
+	char curl_error[CURL_ERROR_SIZE];
+};
+
+struct download {
+	CURL *curl;
+	struct download_part part;
+	/* The caller has a checksum, so a length that the server does not state needs no confirmation. */
+	bool has_checksum;
+	/* May be NULL. Called before the body of each response, with `part` up to date: if its offset is
+	 * 0, the sink must discard what it has. Both callbacks return 0 to continue. */
+	int (*on_response)(void *ctx, const struct download_part *part);
+	int (*put)(void *ctx, const void *data, size_t bytes);
+	void *ctx;
+
+	/* The outcome of the last request. */
+	long status;
+	CURLcode code;
+	int sink_error;
+	char error[CURL_ERROR_SIZE];
+	char text[DOWNLOAD_TEXT_BYTES]; /* the beginning of the body of an error response */
+
+	bool keeps_coding; /* private */
+	struct download_request request;
+};
+
+/* Sends further requests while the server returns less than was requested, and starts over if a part
+ * cannot be continued. A body that ends only by the closing of its connection may be truncated (RFC 9112
+ * §6.3), so a second request must confirm its length. A failure is described in `error`. */
+enum download_result download_run(struct download *download);
+
+/* A single request, for a handle that the caller runs with curl_multi. Each download_start() needs a
+ * download_finish(), with the result of the transfer. `download` must not move between them. */
+void download_start(struct download *download);
+enum download_result download_finish(struct download *download, CURLcode code);
+
+#endif

@@ -1,0 +1,166 @@
+#include "proto/download/download_reply.h"
+
+#include <curl/curl.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define OTHER_LENGTH "the file on the server does not have the expected length"
+
+/* ---- fields */
+
+/* Reads digits that are followed by `after`. */
+static bool take_number(const char **at, char after, uint64_t *ret_value)
+{
+	const char *start = *at;
+	uint64_t value = 0;
+
+	for (; **at >= '0' && **at <= '9'; (*at)++) {
+		if (value >= INT64_MAX / 10)
+			return false;
+		value = value * 10 + (uint64_t)(**at - '0');
+	}
+	*ret_value = value;
+	return *at != start && *(*at)++ == after;
+}
+
+/* §14.4. Leaves the length in `part` as it is if the field has "*" in its place. */
+static bool parse_range(const char *at, struct download_body *ret_body, struct download_part *part)
+{
+	uint64_t last;
+
+	if (at == NULL || strncasecmp(at, "bytes ", 6) != 0)
+		return false;
+	at += 6;
+	if (!take_number(&at, '-', &ret_body->first) || !take_number(&at, '/', &last))
+		return false;
+	ret_body->end = last + 1;
+	ret_body->has_end = true;
+	if (strcmp(at, "*") != 0)
+		part->has_bytes = take_number(&at, '\0', &part->bytes);
+	return part->has_bytes && ret_body->first <= last && last < part->bytes;
+}
+
+/* §8.6. A proxy may have joined equal values into a list. */
+static bool parse_length(const char *at, uint64_t *ret_bytes)
+{
+	uint64_t next;
+
+	if (!take_number(&at, strchr(at, ',') != NULL ? ',' : '\0', ret_bytes))
+		return false;
+	while (at[-1] == ',') {
+		at += strspn(at, " \t");
+		if (!take_number(&at, strchr(at, ',') != NULL ? ',' : '\0', &next) ||
+			next != *ret_bytes)
+			return false;
+	}
+	return true;
+}
+
+/* §13.1.5: If-Range takes a strong ETag, or a date if there is no ETag at all. A date is strong only if
+ * the file cannot have changed again within the same second (§8.8.2.2). */
+static const char *strong_validator(const struct download_reply *reply)
+{
+	if (reply->etag != NULL)
+		return strncmp(reply->etag, "W/", 2) != 0 ? reply->etag : "";
+	if (reply->last_modified == NULL || reply->date == NULL)
+		return "";
+	time_t modified = curl_getdate(reply->last_modified, NULL);
+	return modified >= 0 && curl_getdate(reply->date, NULL) > modified ? reply->last_modified
+									   : "";
+}
+
+static void keep_validator(const struct download_reply *reply, struct download_part *part)
+{
+	const char *validator = strong_validator(reply);
+
+	if (part->is_immutable || reply->is_coded || strlen(validator) >= sizeof part->validator)
+		validator = "";
+	snprintf(part->validator, sizeof part->validator, "%s", validator);
+	part->resource = reply->resource;
+}
+
+/* Some servers ignore If-Range. A 206 must repeat the ETag, but may omit the date (§15.3.7). */
+static bool is_same_version(const struct download_reply *reply, const struct download_part *part)
+{
+	if (reply->resource != part->resource)
+		return false;
+	if (reply->etag != NULL)
+		return strcmp(reply->etag, part->validator) == 0;
+	if (reply->last_modified != NULL)
+		return strcmp(reply->last_modified, part->validator) == 0;
+	return curl_getdate(part->validator, NULL) >= 0 && part->validator[0] != '"';
+}
+
+/* ---- responses. These return NULL, or why the response is unusable. */
+
+static const char *check_whole(const struct download_reply *reply, const uint64_t *length,
+	struct download_part *part, struct download_body *ret_body)
+{
+	/* The length of a coded body is not that of the file. */
+	*ret_body = (struct download_body){
+		.end = length != NULL ? *length : 0, .has_end = length != NULL && !reply->is_coded};
+	if (part->offset > 0 && part->end != 0)
+		return "the server does not support ranges";
+	if (reply->content_range != NULL) {
+		struct download_part stated = {0};
+		if (!parse_range(reply->content_range, ret_body, &stated) || ret_body->first != 0 ||
+			ret_body->end != stated.bytes)
+			return "the server sent a part of the file with status 200";
+	}
+	if (part->is_immutable && part->has_bytes)
+		return ret_body->has_end && ret_body->end != part->bytes ? OTHER_LENGTH : NULL;
+	if (!part->is_immutable)
+		part->offset = 0;
+	part->bytes = ret_body->end;
+	part->has_bytes = ret_body->has_end;
+	keep_validator(reply, part);
+	return NULL;
+}
+
+static const char *check_partial(const struct download_reply *reply, const uint64_t *length,
+	struct download_part *part, struct download_body *ret_body)
+{
+	const struct download_part before = *part;
+
+	if (!parse_range(reply->content_range, ret_body, part))
+		return "the server sent a part of the file without a valid Content-Range";
+	if (length != NULL && *length != ret_body->end - ret_body->first)
+		return "the server's Content-Length contradicts its Content-Range";
+	if (reply->is_coded)
+		return "the server sent a part of the file with a Content-Encoding";
+	if ((before.has_bytes && before.bytes != part->bytes) || part->offset > part->bytes)
+		return OTHER_LENGTH;
+	if (ret_body->first > part->offset ||
+		(ret_body->end <= part->offset && part->offset < part->bytes))
+		return "the server sent another part of the file than was requested";
+	if (part->offset == 0)
+		keep_validator(reply, part);
+	else if (!part->is_immutable && !is_same_version(reply, part))
+		return "the file changed on the server during the download";
+	return NULL;
+}
+
+enum download_verdict download_reply_check(const struct download_reply *reply,
+	struct download_part *part, struct download_body *ret_body, const char **ret_why)
+{
+	struct download_part next = *part;
+	uint64_t bytes = 0;
+	const uint64_t *length = reply->content_length != NULL ? &bytes : NULL;
+
+	if (reply->status != 200 && reply->status != 206)
+		return DOWNLOAD_REPLY_STATUS;
+	if (length != NULL && !parse_length(reply->content_length, &bytes))
+		*ret_why = "the server sent an invalid Content-Length";
+	else if (reply->transfer_encoding != NULL &&
+		 strcasecmp(reply->transfer_encoding, "chunked") != 0)
+		*ret_why = "the server used a Transfer-Encoding other than chunked";
+	else if (reply->status == 200)
+		*ret_why = check_whole(reply, length, &next, ret_body);
+	else
+		*ret_why = check_partial(reply, length, &next, ret_body);
+	if (*ret_why != NULL)
+		return DOWNLOAD_REPLY_UNUSABLE;
+	*part = next;
+	return DOWNLOAD_REPLY_CONTENT;
+}
