@@ -64,8 +64,7 @@ static int write_entries(struct unpack *unpack, enum image_archive_kind kind)
 	}
 	if (unpack_archive_ends_as_zip(unpack->source_fd, unpack->source_bytes))
 		return unpack_archive_zip(unpack);
-	return unpack_refuse_source(
-		unpack, NULL, "it is not an uncompressed ISO image, a tar or a zip archive");
+	return unpack_archive_refuse(unpack);
 }
 
 static int unpack_all(struct unpack *unpack)

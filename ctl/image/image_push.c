@@ -7,6 +7,7 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/image/image_guard.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_room.h"
@@ -216,8 +217,10 @@ static int push_files(struct ctl *ctl, struct image_files *files, const char *sy
 {
 	struct push push = {.ctl = ctl, .files = files, .record = files->version};
 	struct image_list list;
-	int result;
+	int result = image_guard_confirm(ctl, files);
 
+	if (result != CTL_OK)
+		return result;
 	if (manifest_is_many(files->version)) {
 		result = image_list_make(ctl, files, &list);
 		if (result != CTL_OK)

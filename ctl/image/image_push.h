@@ -5,7 +5,7 @@
 #include "ctl/image/image_files.h"
 
 /* Send what the cluster lacks, commit, wait until every living node holds it, tell the result. An
- * exit code. */
+ * exit code. It may ask for a confirmation first (image_guard.h). */
 int image_push(struct ctl *ctl, struct image_files *files);
 /* Is there room? Then hash and push, and warn of missing files; the list is put in order. Unless it is NULL, `system_json`
  * becomes the member "system" of -o json. */

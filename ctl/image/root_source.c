@@ -147,6 +147,8 @@ static int refuse_tar(const struct root_source *source)
 {
 	const char *why = unpack_stream_state(source->stream)->error;
 
+	if (unpack_stream_state(source->stream)->is_unsupported)
+		return refuse(source, why);
 	if (why == NULL)
 		why = archive_error_string(source->archive);
 	return ctl_fail(source->ctl, CTL_USAGE, "%s is not a complete tar archive: %s%s%s%s",
@@ -162,8 +164,11 @@ static int open_tar(struct root_source *source, const char *path)
 		return refuse_entry(source, source->name, errno);
 	source->stream = unpack_stream_new(source->fd);
 	source->archive = mem_check(archive_read_new());
-	return unpack_stream_open_tar(source->stream, source->archive) ? CTL_OK
-								       : refuse_tar(source);
+	if (unpack_stream_open_tar(source->stream, source->archive))
+		return CTL_OK;
+	const char *refusal = unpack_stream_refusal(source->fd);
+	return refusal != NULL ? ctl_fail(source->ctl, CTL_USAGE, "%s %s", source->name, refusal)
+			       : refuse_tar(source);
 }
 
 /* A hard link's target has the form of names, too. */

@@ -28,11 +28,18 @@ struct zip_end {
 
 static int refuse(const struct reader *reader, const char *path)
 {
-	const char *why =
-		reader->stream != NULL ? unpack_stream_state(reader->stream)->error : NULL;
+	const struct unpack_stream_state *state =
+		reader->stream != NULL ? unpack_stream_state(reader->stream) : NULL;
+	bool is_of_stream = state != NULL && state->error != NULL;
+	const char *why = is_of_stream ? state->error : archive_error_string(reader->archive);
 
-	return unpack_refuse_source(
-		reader->unpack, path, why != NULL ? why : archive_error_string(reader->archive));
+	if (is_of_stream ? state->is_unsupported : unpack_stream_is_unsupported(why)) {
+		return ctl_fail(reader->unpack->ctl, CTL_USAGE,
+			"%s cannot be unpacked: %s; nothing was pushed. Unpack it yourself and push the "
+			"result, or store it unchanged with --as-file",
+			reader->unpack->source, why);
+	}
+	return unpack_refuse_source(reader->unpack, path, why);
 }
 
 static void advance(const struct reader *reader)
@@ -155,7 +162,7 @@ bool unpack_archive_is_tar(int fd)
 		is_tar = archive_read_next_header(reader.archive, &entry) != ARCHIVE_EOF;
 	} else {
 		const struct unpack_stream_state *state = unpack_stream_state(reader.stream);
-		is_tar = state->error != NULL && state->is_at_file_end;
+		is_tar = state->error != NULL && (state->is_at_file_end || state->is_unsupported);
 	}
 	close_reader(&reader);
 	return is_tar;
@@ -171,6 +178,23 @@ int unpack_archive_tar(struct unpack *unpack)
 
 	if (why != NULL)
 		result = unpack_refuse_source(unpack, NULL, why);
+	close_reader(&reader);
+	return result;
+}
+
+int unpack_archive_refuse(struct unpack *unpack)
+{
+	const char *refusal = unpack_stream_refusal(unpack->source_fd);
+	struct reader reader = {.unpack = unpack};
+
+	if (refusal != NULL)
+		return ctl_fail(unpack->ctl, CTL_USAGE, "%s %s", unpack->source, refusal);
+	(void)open_tar(&reader, unpack->source_fd);
+	int result =
+		unpack_stream_state(reader.stream)->error != NULL
+			? refuse(&reader, NULL)
+			: unpack_refuse_source(unpack, NULL,
+				  "it is not an uncompressed ISO image, a tar or a zip archive");
 	close_reader(&reader);
 	return result;
 }
@@ -237,4 +261,27 @@ int unpack_archive_zip(struct unpack *unpack)
 		result = unpack_refuse_source(unpack, NULL, "the zip directory is corrupt");
 	close_reader(&reader);
 	return result;
+}
+
+/* ---- either */
+
+uint64_t unpack_archive_first_bytes(int fd)
+{
+	struct reader reader = {0};
+	struct archive_entry *entry;
+	int64_t bytes = 0;
+	bool is_open;
+
+	if (unpack_archive_is_zip(fd)) {
+		reader.archive = mem_check(archive_read_new());
+		archive_read_support_format_zip_seekable(reader.archive);
+		is_open = archive_read_open_fd(reader.archive, fd, UNPACK_READ_BYTES) == ARCHIVE_OK;
+	} else {
+		is_open = open_tar(&reader, fd);
+	}
+	while (is_open && bytes == 0 &&
+		archive_read_next_header(reader.archive, &entry) == ARCHIVE_OK)
+		bytes = archive_entry_filetype(entry) == AE_IFREG ? archive_entry_size(entry) : 0;
+	close_reader(&reader);
+	return bytes > 0 ? (uint64_t)bytes : 0;
 }

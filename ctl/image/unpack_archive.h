@@ -15,5 +15,9 @@ bool unpack_archive_ends_as_zip(int fd, uint64_t bytes);
 /* Write all entries. CTL_OK, or an exit code after printing the error. */
 int unpack_archive_tar(struct unpack *unpack);
 int unpack_archive_zip(struct unpack *unpack);
+/* The size that a tar or zip archive states for its first regular file; 0 for other files. */
+uint64_t unpack_archive_first_bytes(int fd);
+/* Prints why a file of no known kind cannot be unpacked, and returns the exit code. */
+int unpack_archive_refuse(struct unpack *unpack);
 
 #endif

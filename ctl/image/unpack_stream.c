@@ -1,13 +1,18 @@
-/* file -> zlib, if it is gzip -> libarchive's filters. libarchive can inflate gzip too, but it ignores
- * the CRC and length in the trailer. */
+/* file -> zlib or libzstd -> libarchive's filters. libarchive can decompress both formats too, but it
+ * ignores the CRC and length in gzip's trailer, and rejects zstd windows of more than 128 MiB. */
 #include "ctl/image/unpack_stream.h"
 
+#include "ctl/image/sniff.h"
 #include "ctl/image/unpack.h"
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 
 #include <archive.h>
+#include <string.h>
 #include <unistd.h>
 #include <zlib.h>
+#include <zstd.h>
+#include <zstd_errors.h>
 
 #define TAR_BLOCK_BYTES  512
 #define GZIP_WINDOW_BITS (MAX_WBITS + 16) /* zlib's code for the gzip format */
@@ -19,14 +24,25 @@ struct unpack_stream {
 	int fd;
 	bool is_gzip, is_in_member, has_ended;
 	z_stream gzip;
+	ZSTD_DCtx *zstd; /* NULL: another format */
+	ZSTD_inBuffer zstd_in;
 	struct archive *filters;
 	uint8_t in[UNPACK_READ_BYTES], out[UNPACK_READ_BYTES];
 };
 
+bool unpack_stream_is_unsupported(const char *error)
+{
+	return error != NULL && (strcasestr(error, "unsupported") != NULL ||
+					strcasestr(error, "allocate memory") != NULL ||
+					strstr(error, "Invalid options") != NULL);
+}
+
 static ssize_t fail(struct unpack_stream *stream, const char *why)
 {
-	if (stream->state.error == NULL)
+	if (stream->state.error == NULL) {
 		stream->state.error = why != NULL ? why : "the compressed data is corrupt";
+		stream->state.is_unsupported |= unpack_stream_is_unsupported(why);
+	}
 	return -1;
 }
 
@@ -76,6 +92,62 @@ static ssize_t read_gzip(struct unpack_stream *stream)
 	return (ssize_t)(sizeof stream->out - gzip->avail_out);
 }
 
+static ssize_t fail_zstd(struct unpack_stream *stream, ZSTD_ErrorCode code)
+{
+	const char *lack = NULL;
+
+	if (code == ZSTD_error_memory_allocation)
+		lack = "there is not enough memory for its zstd window (--long)";
+	else if (code == ZSTD_error_frameParameter_windowTooLarge)
+		lack = "its zstd window (--long) is larger than this host supports";
+	else if (code == ZSTD_error_dictionary_wrong)
+		lack = "it was compressed with a zstd dictionary";
+	stream->state.is_unsupported = lack != NULL;
+	return fail(stream, lack != NULL ? lack : "the zstd data is corrupt");
+}
+
+/* A file may consist of several frames (RFC 8878 §3.1). */
+static ssize_t read_zstd(struct unpack_stream *stream)
+{
+	ZSTD_outBuffer out = {stream->out, sizeof stream->out, 0};
+	ZSTD_inBuffer *in = &stream->zstd_in;
+
+	while (out.pos == 0) {
+		/* libzstd leaves the last byte of a frame unread until it has returned all data. */
+		if (in->pos == in->size) {
+			ssize_t bytes = read_file(stream);
+			if (bytes < 0)
+				return -1;
+			if (bytes == 0)
+				return stream->is_in_member
+					       ? fail(stream, "the zstd data is truncated")
+					       : 0;
+			*in = (ZSTD_inBuffer){stream->in, (size_t)bytes, 0};
+		}
+		size_t status = ZSTD_decompressStream(stream->zstd, &out, in);
+		if (ZSTD_isError(status))
+			return fail_zstd(stream, ZSTD_getErrorCode(status));
+		stream->is_in_member = status != 0;
+	}
+	return (ssize_t)out.pos;
+}
+
+static void choose_decoder(struct unpack_stream *stream)
+{
+	uint8_t magic[4] = {0};
+
+	if (pread(stream->fd, magic, sizeof magic, 0) < 2)
+		return;
+	stream->is_gzip = magic[0] == 0x1f && magic[1] == 0x8b;
+	if (little_endian_32(magic) == ZSTD_MAGICNUMBER ||
+		(little_endian_32(magic) & ZSTD_MAGIC_SKIPPABLE_MASK) ==
+			ZSTD_MAGIC_SKIPPABLE_START) {
+		stream->zstd = mem_check(ZSTD_createDCtx());
+		ZSTD_DCtx_setParameter(stream->zstd, ZSTD_d_windowLogMax,
+			ZSTD_dParam_getBounds(ZSTD_d_windowLogMax).upperBound);
+	}
+}
+
 static la_ssize_t on_filter_read(struct archive *archive, void *ctx, const void **ret_block)
 {
 	struct unpack_stream *stream = ctx;
@@ -83,7 +155,9 @@ static la_ssize_t on_filter_read(struct archive *archive, void *ctx, const void 
 	(void)archive;
 	if (stream->state.error != NULL)
 		return -1;
-	*ret_block = stream->is_gzip ? stream->out : stream->in;
+	*ret_block = stream->is_gzip || stream->zstd != NULL ? stream->out : stream->in;
+	if (stream->zstd != NULL)
+		return read_zstd(stream);
 	return stream->is_gzip ? read_gzip(stream) : read_file(stream);
 }
 
@@ -92,10 +166,9 @@ struct unpack_stream *unpack_stream_new(int fd)
 	struct unpack_stream *stream = mem_calloc(1, sizeof *stream);
 	struct archive_entry *entry;
 	int status = ARCHIVE_FATAL;
-	uint8_t magic[2];
 
 	stream->fd = fd;
-	stream->is_gzip = pread(fd, magic, 2, 0) == 2 && magic[0] == 0x1f && magic[1] == 0x8b;
+	choose_decoder(stream);
 	stream->filters = mem_check(archive_read_new());
 	archive_read_support_filter_gzip(stream->filters); /* some servers compress a second time */
 	archive_read_support_filter_xz(stream->filters);
@@ -108,6 +181,8 @@ struct unpack_stream *unpack_stream_new(int fd)
 			ARCHIVE_OK)
 		status = archive_read_next_header(stream->filters, &entry);
 	stream->has_ended = status != ARCHIVE_OK;
+	stream->state.is_compressed = stream->is_gzip || stream->zstd != NULL ||
+				      archive_filter_count(stream->filters) > 1;
 	if (status != ARCHIVE_OK && status != ARCHIVE_EOF)
 		fail(stream, archive_error_string(stream->filters));
 	return stream;
@@ -119,6 +194,7 @@ void unpack_stream_free(struct unpack_stream *stream)
 		return;
 	archive_read_free(stream->filters);
 	inflateEnd(&stream->gzip);
+	ZSTD_freeDCtx(stream->zstd);
 	free(stream);
 }
 
@@ -136,6 +212,17 @@ ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block)
 	if (stream->has_ended)
 		return stream->state.error != NULL ? -1 : 0;
 	return (ssize_t)bytes;
+}
+
+const char *unpack_stream_refusal(int fd)
+{
+	struct unpack_stream *stream = unpack_stream_new(fd);
+	const void *block = "";
+	ssize_t bytes = unpack_stream_read(stream, &block);
+	const char *text = bytes >= 0 ? sniff_refusal(bytes > 0 ? block : "", (size_t)bytes) : NULL;
+
+	unpack_stream_free(stream);
+	return text;
 }
 
 static la_ssize_t on_tar_read(struct archive *archive, void *ctx, const void **ret_block)

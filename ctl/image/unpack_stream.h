@@ -10,7 +10,9 @@
 struct unpack_stream_state {
 	uint64_t file_offset; /* bytes read from the file */
 	bool is_at_file_end;
-	const char *error; /* NULL: none; valid until the stream is freed */
+	bool is_compressed;
+	bool is_unsupported; /* the error is no sign of damage */
+	const char *error;   /* NULL: none; valid until the stream is freed */
 };
 
 struct archive;
@@ -21,6 +23,10 @@ struct unpack_stream *unpack_stream_new(int fd);
 void unpack_stream_free(struct unpack_stream *stream);
 /* The next decompressed block of a file that is not read as an archive. 0: the end; -1: see the state. */
 ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block);
+/* Whether an error text of libarchive reports a feature or memory that it lacks, and not damage. */
+bool unpack_stream_is_unsupported(const char *error);
+/* For a file that is not in the expected format: see sniff_refusal(). Looks inside a compressed file. */
+const char *unpack_stream_refusal(int fd);
 /* Open `archive`, a new reader of libarchive, on the tar archive in the stream. False: it is none, or
  * cannot be read. The stream must outlive the reader. */
 bool unpack_stream_open_tar(struct unpack_stream *stream, struct archive *archive);

@@ -2,6 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/image/image_guard.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_push.h"
 #include "ctl/image/image_source.h"
@@ -158,7 +159,7 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 				show_digest(digest, is), files.version->n_files,
 				files.version->n_files == 1 ? "" : "s",
 				show_size(files.version->bytes, bytes));
-			result = push ? image_push(ctl, &files) : CTL_OK;
+			result = push ? image_push(ctl, &files) : image_guard_warn(ctl, &files);
 		}
 		image_files_fini(&files);
 	}

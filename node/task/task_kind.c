@@ -16,7 +16,8 @@
 #define IMAGE_OPTIONS \
 	OPTION("sha256", TASK_TEXT, "sha256", "the checksum that the file must have"), \
 	OPTION("as_file", TASK_FLAG, "as-file", "do not unpack it"), \
-	OPTION("keep_iso", TASK_FLAG, "keep-iso", "also store the whole ISO")
+	OPTION("keep_iso", TASK_FLAG, "keep-iso", "also store the whole ISO"), \
+	OPTION("yes", TASK_FLAG, "yes", "confirms that a web page or an empty file replaces the image's content")
 
 static const struct task_kind kinds[] = {
 	{"image-add", "image add", "download a file, and create an image from it", .uses_disk = true, .members = {
@@ -72,6 +73,14 @@ const struct task_kind *task_kind_at(size_t index)
 {
 	assert(index < TASK_KINDS && kinds[index].members[TASK_MEMBERS_MAX - 1].name == NULL);
 	return &kinds[index];
+}
+
+bool task_kind_is_confirmed(const struct task_kind *kind)
+{
+	for (const struct task_member *member = kind->members; member->name != NULL; member++)
+		if (strcmp(member->name, "yes") == 0)
+			return false;
+	return true;
 }
 
 static bool is_list(const json_t *value)

@@ -44,6 +44,9 @@ struct task_kind {
 };
 
 const struct task_kind *task_kind_at(size_t index);
+/* Whether the request itself confirms the command. False for a kind with the member "yes": its question
+ * depends on data that the caller may not have seen. */
+bool task_kind_is_confirmed(const struct task_kind *kind);
 /* Checks the names and types of the body's members. Their values are for pxectl to check. */
 bool task_members_check(
 	const struct task_member *members, json_t *body, char ret_error[TASK_ERROR_BYTES]);

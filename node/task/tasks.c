@@ -228,7 +228,8 @@ static int start(
 	task_words_add(&words, mem_printf("--endpoint=%s", tasks->endpoint));
 	task_words_add(&words, mem_printf("--server-key=%s", tasks->server_key));
 	task_words_add(&words, mem_strdup("--key=" TASK_PROCESS_KEY_FILE));
-	task_words_add(&words, mem_strdup("--yes"));
+	if (task_kind_is_confirmed(order->kind))
+		task_words_add(&words, mem_strdup("--yes"));
 	err = task_words_of(&words, order->kind, order->body, order->upload, ret_error);
 	if (err == 0)
 		err = make_room(tasks, ret_error);

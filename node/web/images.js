@@ -4,6 +4,29 @@
  * @param {string} source */
 const imageNameOf = (source) => source.replace(/[?#].*/, "").split("/").pop().replace(/\.(iso|zip|tgz|tar(\.\w+)?)$/i, "").replace(/[^\w.-]+/g, "-").slice(0, 55);
 
+const UNCONFIRMED = /^(.*)\n +This requires confirmation.*$/m;
+
+/** Runs the task. If a web page or an empty file would replace the image, it fails, and offers to repeat it with a confirmation.
+ * @param {string} kind @param {Values} body @param {File} [file] to upload first */
+function addImage(kind, body, file) {
+	let reason = "";
+	/** @type {Work} */
+	const work = {title: `Add image ${body.name}`, next: () => profileButton(body.name),
+		remedy: () => reason && act("operator", "Replace anyway…", () => ({title: `Replace image ${body.name}`, text: reason, yes: "Replace", danger: true,
+			run: async () => {
+				dismiss(work);
+				return addImage(kind, {...body, yes: true});
+			}}), ".plain")};
+	return inBackground(work, async () => {
+		if (file)
+			body.upload = await sendFile(work, file);
+		return runTask(kind, body, work).catch((error) => {
+			reason = UNCONFIRMED.exec(error.message)?.[1] || "";
+			throw reason ? new Refusal(0, {error: `${reason}\nThe image was not changed.`}) : error;
+		});
+	});
+}
+
 /** @param {boolean} byUrl @returns {Question} */
 function imageQuestion(byUrl) {
 	const nameOf = (/** @type {Values} */ draft) => draft.name.trim() || imageNameOf(draft.url || draft.file?.name || "");
@@ -21,8 +44,7 @@ function imageQuestion(byUrl) {
 			const name = nameOf(draft), body = {name, sha256, keep_iso: Boolean(keepsIso)};
 			if (!/^[\w.-]{1,63}$/.test(name))
 				throw new Refusal(400, {error: "Name: write up to 63 letters, digits, '-', '_' or '.'"});
-			return inBackground({title: `Add image ${name}`, next: () => profileButton(name)},
-				async (work) => (byUrl ? runTask("image-add", {...body, url}, work) : runTask("image-push", {...body, upload: await sendFile(work, file)}, work)));
+			return byUrl ? addImage("image-add", {...body, url}) : addImage("image-push", body, file);
 		},
 	};
 }

@@ -13,6 +13,7 @@
  * @property {boolean} [isStopped] by the user
  * @property {boolean} [hasEnded] its node has said so
  * @property {() => any} [next] a button for the step that follows its success
+ * @property {() => any} [remedy] a button, if any, for the step that follows its failure
  * @property {number} [serial]
  */
 
@@ -152,7 +153,7 @@ function drawWork(work) {
 	const isRunning = work.state === "running", text = [work.output, work.messages].filter(Boolean).join("").trim();
 	return h(`li.${work.state}`, {key: `${work.serial} ${work.state}`},
 		h("div.top", {}, h("span", {}, h("b", {}, work.title), work.base !== undefined && h("span.tag", {}, (isRunning && work.phase) || work.state)),
-			work.state === "done" && work.next?.(),
+			work.state === "done" && work.next?.(), work.state === "failed" && work.remedy?.(),
 			isRunning ? act("operator", "Stop…", () => stopQuestion(work), ".plain") : h("button.plain", {onclick: redrawing(() => dismiss(work))}, "Dismiss")),
 		isRunning && h("progress", {key: String(work.fraction === undefined), "aria-label": work.title, ...(work.fraction !== undefined && {value: work.fraction})}),
 		text && h("details", {key: "text", open: work.state === "failed" || /^warning/m.test(text)}, h("summary", {}, "Details"), h("pre", {tabindex: "0"}, text)));

@@ -185,8 +185,8 @@ def test_every_format_gives_the_same_image(lab, node, tmp_path, command):
 @pytest.mark.full
 @pytest.mark.parametrize(("command", "error"), [
     ("head -c 20M raw >out", "is truncated"), ("head -c 10M qcow2 >out", "truncated"), ("zstd <raw | head -c 10M >out", "is damaged"),
-    ("qemu-img create -f qcow2 -b raw -F raw out", "refers to another file"), ("echo '<html>' >out", "no partition table"),
-    ("truncate -s 21M raw; echo ,8M | sfdisk -q raw; qemu-img convert -O qcow2 raw out; truncate -s -512 out", "truncated or encrypted"),
+    ("qemu-img create -f qcow2 -b raw -F raw out", "refers to another file"), ("echo text >out", "no partition table"),
+    ("truncate -s 21M raw; echo ,8M | sfdisk -q raw; qemu-img convert -O qcow2 raw out; truncate -s -512 out", "damaged or truncated"),
     ("tar -cf out raw qcow2", "several files"), ("genisoimage -quiet -o out raw", "is an ISO")])
 def test_a_bad_file_is_refused(lab, node, tmp_path, command, error):
     done = node.pxectl("image", "push", "bad", convert(lab, tmp_path, command), "--disk", check=False)

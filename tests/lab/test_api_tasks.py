@@ -72,6 +72,20 @@ def test_an_upload_resumes_after_a_restart_and_becomes_an_image_under_the_system
     assert not flaws(task, described["content"]["application/json"]["schema"], {})
 
 
+def test_a_web_page_replaces_an_image_only_with_the_member_yes(healthy, client, callers):
+    operator, page = callers[1], "<html><body>Sign in</body></html>"
+
+    def served():
+        return client.run("curl", "-sf", f"http://{operator.node.ip}/guarded/vmlinuz").stdout
+    operator.run("image-push", name="guarded", upload=operator.upload("vmlinuz", "kernel"))
+    upload = operator.upload("vmlinuz", page)
+    for more in ({}, {"yes": False}):
+        assert "vmlinuz is a web page" in operator.run("image-push", 2, name="guarded", upload=upload, **more)["messages"]
+        assert served() == "kernel"
+    operator.run("image-push", name="guarded", upload=upload, yes=True)
+    assert served() == page
+
+
 def test_a_task_cannot_read_the_nodes_files(client, callers):
     _, operator, _ = callers
     key = next(operator.node.conf.rglob("node.key_secret"))

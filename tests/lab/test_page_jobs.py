@@ -9,6 +9,7 @@ from controllers import Redfish
 from page_user import User
 from serving import make_iso, running
 from test_agent import send
+from test_image import files_of
 from test_page import MARKUP, boot, browser, tokens  # noqa: F401 (fixtures)
 from test_serve import UBUNTU
 
@@ -219,6 +220,25 @@ def test_an_iso_is_uploaded_across_a_restart_and_becomes_a_profile(healthy, node
             user.click("Add")
             user.finished(f"Add image {name}", state)
             assert (name in names(node, "image")) == (state == "done")
+
+
+def test_a_web_page_replaces_an_image_only_after_a_second_question(node, client, user):
+    kernel = client.dir / "guarded"
+    kernel.write_bytes(b"kernel" * 1000)
+    node.pxectl("image", "push", "guarded", kernel)
+    before = files_of(node, "guarded")
+    kernel.write_text("<!DOCTYPE html><title>Sign in</title>")
+    user.click("#images")
+    user.browser.wait("the image's row", "Boolean(document.querySelector('.name[title=guarded]'))")
+    user.click("Upload an ISO")
+    user.fill({"file": kernel})
+    user.click("Replace")
+    user.click("Replace anyway…")
+    user.sees("guarded is a web page")
+    assert files_of(node, "guarded") == before
+    user.click("Replace")
+    user.finished("Add image guarded")
+    assert files_of(node, "guarded") == {"guarded": hashlib.sha256(kernel.read_bytes()).hexdigest()}
 
 
 def test_a_task_is_listed_again_after_a_reload_and_can_be_stopped(healthy, node, user):

@@ -324,6 +324,12 @@ static void test_an_iso_that_is_none_is_refused_with_what_to_do(void **state)
 		fputs("<html>404 not found</html>\n", file);
 	fclose(file);
 	assert_int_equal(unpack(&rig, UINT64_MAX), CTL_USAGE);
+	assert_non_null(strstr(rig.text, "a.iso is a web page"));
+	file = fopen(rig.archive, "w");
+	for (int i = 0; i < 5000; i++)
+		fputs("some other text\n", file);
+	fclose(file);
+	assert_int_equal(unpack(&rig, UINT64_MAX), CTL_USAGE);
 	assert_non_null(strstr(rig.text, "a.iso is not a complete archive"));
 	assert_non_null(strstr(rig.text, "--as-file"));
 	end(&rig);

@@ -1,0 +1,174 @@
+#include "ctl/image/image_guard.h"
+
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/image/image_fetch.h"
+#include "ctl/image/image_list.h"
+#include "ctl/image/sniff.h"
+#include "proto/base/mem.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define GUARD_TEXT_BYTES 1000
+
+struct guard {
+	struct ctl *ctl;
+	const Pxe__ImageVersion *next, *current;
+	enum sniff *sniffs; /* parallel to next->files */
+	size_t suspect_count;
+	struct image_lists lists;
+};
+
+static int compare_path(const void *path, const void *file)
+{
+	return strcmp(path, (*(const Pxe__ImageFile *const *)file)->path);
+}
+
+static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const char *path)
+{
+	Pxe__ImageFile **found = version->n_files == 0
+					 ? NULL
+					 : bsearch(path, version->files, version->n_files,
+						   sizeof(Pxe__ImageFile *), compare_path);
+
+	return found != NULL ? *found : NULL;
+}
+
+static bool has_page_name(const Pxe__ImageFile *file)
+{
+	return fnmatch("*.?(x)htm?(l)", file->path, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+/* Of the current version. A file that cannot be read counts as content. */
+static bool is_content(const struct guard *guard, const Pxe__ImageFile *file)
+{
+	char head[SNIFF_BYTES], error[IMAGE_FETCH_PEEK_ERROR_BYTES];
+	size_t bytes = file->bytes < sizeof head ? (size_t)file->bytes : sizeof head;
+
+	if (bytes == 0 || has_page_name(file))
+		return false;
+	return !image_fetch_peek(guard->ctl, guard->lists.members, file, head, bytes, error) ||
+	       sniff_head(head, bytes) == SNIFF_CONTENT;
+}
+
+static bool describe(
+	const struct guard *guard, size_t index, const char *old, uint64_t bytes, char *ret_text)
+{
+	char size[SHOW_BYTES];
+
+	snprintf(ret_text, GUARD_TEXT_BYTES,
+		"%.255s is %s, and would replace %.255s (%s) of image %.63s. Machines that need "
+		"it may no longer boot; check where the file came from.",
+		guard->next->files[index]->path, sniff_name(guard->sniffs[index]), old,
+		show_size(bytes, size), guard->next->image);
+	return true;
+}
+
+static bool overwrites_content(const struct guard *guard, char *ret_text)
+{
+	for (size_t i = 0; i < guard->next->n_files; i++) {
+		const Pxe__ImageFile *file = guard->next->files[i];
+		const Pxe__ImageFile *old = find_file(guard->current, file->path);
+
+		if (guard->sniffs[i] != SNIFF_CONTENT && old != NULL &&
+			memcmp(old->sha256.data, file->sha256.data, file->sha256.len) != 0 &&
+			is_content(guard, old))
+			return describe(guard, i, old->path, old->bytes, ret_text);
+	}
+	return false;
+}
+
+/* The index of a suspect file that may stand for a file of another name; SIZE_MAX: none. A tree has
+ * pages and empty files of its own, unless it consists of nothing else. */
+static size_t find_substitute(const struct guard *guard)
+{
+	size_t found = SIZE_MAX;
+
+	if (guard->suspect_count == guard->next->n_files)
+		return 0;
+	for (size_t i = 0; i < guard->next->n_files; i++) {
+		const char *path = guard->next->files[i]->path;
+
+		if (strchr(path, '/') != NULL)
+			return SIZE_MAX;
+		if (guard->sniffs[i] != SNIFF_CONTENT && find_file(guard->current, path) == NULL)
+			found = i;
+	}
+	return found;
+}
+
+static bool displaces_content(const struct guard *guard, char *ret_text)
+{
+	const Pxe__ImageVersion *current = guard->current;
+	size_t index = find_substitute(guard);
+
+	if (index == SIZE_MAX)
+		return false;
+	if (current->list_files != 0) /* its list could not be downloaded */
+		return describe(guard, index, "the files", current->bytes, ret_text);
+	for (size_t i = 0; i < current->n_files; i++) {
+		const Pxe__ImageFile *old = current->files[i];
+
+		if (find_file(guard->next, old->path) == NULL && is_content(guard, old))
+			return describe(guard, index, old->path, old->bytes, ret_text);
+	}
+	return false;
+}
+
+static int load_current(struct guard *guard)
+{
+	struct image_ref ref = {.previous = false};
+	char error[256];
+	int result = image_lists_load_one(guard->ctl, guard->next->image, &guard->lists);
+
+	if (result != CTL_OK)
+		return result;
+	snprintf(ref.name, sizeof ref.name, "%s", guard->next->image);
+	guard->current = image_lists_find(&guard->lists, &ref, error, sizeof error);
+	if (guard->current == NULL)
+		return CTL_OK;
+	result = client_objects(
+		guard->ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, NULL, &guard->lists.members);
+	if (result == CTL_OK)
+		image_list_try(guard->ctl, &guard->lists, guard->current);
+	return result;
+}
+
+static int check(struct ctl *ctl, const struct image_files *files, bool asks)
+{
+	const Pxe__ImageVersion *next = files->version;
+	struct guard guard = {
+		.ctl = ctl, .next = next, .sniffs = mem_calloc(next->n_files, sizeof(enum sniff))};
+	char text[GUARD_TEXT_BYTES];
+
+	for (size_t i = 0; i < next->n_files; i++) {
+		guard.sniffs[i] = sniff_path(files->sources[i]);
+		guard.suspect_count += guard.sniffs[i] != SNIFF_CONTENT;
+	}
+	int result = guard.suspect_count > 0 ? load_current(&guard) : CTL_OK;
+	if (result == CTL_OK && guard.current != NULL &&
+		(overwrites_content(&guard, text) || displaces_content(&guard, text))) {
+		if (asks && !ctl->yes)
+			result = ctl_confirm(ctl, text);
+		else
+			fprintf(ctl->err, "warning: %s\n", text);
+	} else if (result == CTL_OK && asks && guard.suspect_count > 0 &&
+		   guard.suspect_count == next->n_files) {
+		ctl_note(ctl, "warning: %s is %s", next->files[0]->path,
+			sniff_name(guard.sniffs[0]));
+	}
+	free(guard.sniffs);
+	return result;
+}
+
+int image_guard_confirm(struct ctl *ctl, const struct image_files *files)
+{
+	return check(ctl, files, true);
+}
+
+int image_guard_warn(struct ctl *ctl, const struct image_files *files)
+{
+	return check(ctl, files, false);
+}

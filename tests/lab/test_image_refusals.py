@@ -1,0 +1,135 @@
+"""Files that must not become an image unasked, and refusals that name their cause without reading the whole file."""
+
+import os
+import struct
+import zlib
+
+import pytest
+from test_image import files_of, tree_of
+from test_media import make
+
+pytestmark = pytest.mark.full
+
+PAGE = "<!DOCTYPE html><title>Sign in</title>"
+WORKING = {"vmlinuz": "kernel", "initrd": "initrd"}
+
+
+@pytest.fixture
+def node(lab):
+    return lab.nodes[0]
+
+
+def write(directory, files):
+    for name, text in files.items():
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_text(text)
+    return directory
+
+
+# ---- web pages and empty files
+
+
+@pytest.mark.parametrize(("old", "new", "asks"), [
+    (WORKING, {**WORKING, "initrd": PAGE}, True),
+    (WORKING, {**WORKING, "initrd": ""}, True),
+    (WORKING, {"index.html": PAGE}, True),
+    (WORKING, {"vmlinuz-2": "kernel 2", "initrd-2": PAGE}, True),
+    (WORKING, {"mirror/index.html": PAGE}, True),
+    ({"boot/linux": "kernel", "a": "a"}, {"boot/linux": "\n", "a": "b"}, True),
+    (WORKING, {**WORKING, "readme.html": PAGE, "marker": ""}, False),
+    ({"boot/linux-1": "kernel", "id-1": ""}, {"boot/linux-2": "kernel", "id-2": "", "doc/a.html": PAGE}, False),
+    ({**WORKING, "status": PAGE, "meta-data": ""}, {**WORKING, "status": PAGE + "2", "meta-data": ""}, False),
+])
+def test_content_is_replaced_by_a_page_or_nothing_only_after_a_confirmation(node, tmp_path, old, new, asks):
+    old, new = write(tmp_path / "old", old), write(tmp_path / "new", new)
+    node.pxectl("image", "push", "guarded", old, "--yes")
+    done = node.pxectl("image", "push", "guarded", new, check=False)
+    assert (done.returncode, files_of(node, "guarded")) == ((2, tree_of(old)) if asks else (0, tree_of(new))), done
+    node.pxectl("image", "push", "guarded", new, "--yes")
+    assert files_of(node, "guarded") == tree_of(new)
+
+
+def test_a_new_image_of_a_page_gets_a_warning(node, tmp_path):
+    assert "warning: linux is a web page" in node.pxectl("image", "push", "page", write(tmp_path, {"linux": PAGE})).stderr
+
+
+def test_a_site_file_needs_the_confirmation_too(node, tmp_path):
+    files, site = write(tmp_path / "files", WORKING), tmp_path / "site.yaml"
+    site.write_text(f"images:\n  - {{name: sited, from: {files}}}\n")
+    node.pxectl("apply", site)
+    working = tree_of(files)
+    write(files, {"vmlinuz": PAGE})
+    assert "warning: vmlinuz is a web page" in node.pxectl("diff", site, check=False).stderr
+    assert node.pxectl("apply", site, check=False).returncode == 2 and files_of(node, "sited") == working
+    node.pxectl("apply", site, "--yes")
+    assert files_of(node, "sited") == tree_of(files)
+
+
+# ---- causes
+
+DISK = "truncate -s 4M raw; echo , | sfdisk -q raw; "
+TAR = "echo kernel >vmlinuz; tar -cf tar vmlinuz; "
+DICTIONARY = "for n in $(seq 200); do seq $n 300 >sample$n; done; zstd -q --train sample* -o dictionary; "
+
+
+def refusal(node, file, *words):
+    """Reading a large disk to its end would exceed the limit of processor time."""
+    done = node.exec("prlimit", "--cpu=20", node.bin / "ctl" / "pxectl", "--dir", node.conf, "image", "push", "refused", file, *words, check=False)
+    assert done.returncode == 2, done
+    return done.stderr
+
+
+@pytest.mark.parametrize(("command", "cause"), [
+    ("truncate -s 2T raw; mv raw out", "larger than 1 TiB"),
+    ("qemu-img convert -O qcow2 raw out; qemu-img resize -q out 2T", "larger than 1 TiB"),
+    ("qemu-img convert -O qcow2 raw q; qemu-img resize -q q 2T; xz -0 <q >out", "larger than 1 TiB"),
+    ("truncate -s 2T raw; tar -Sczf out raw; rm raw", "larger than 1 TiB"),
+    ("truncate -s 2T raw; zstd -q --stream-size=$((2 << 40)) <raw | head -c 1000 >out; rm raw", "larger than 1 TiB"),
+    ("truncate -s 1000G raw; echo , | sfdisk -q raw; truncate -s 900G raw; mv raw out", "is truncated"),
+    ("truncate -s 900G raw; echo >>raw; mv raw out", "whole sectors"),
+    ("qemu-img create -f qcow2 --object secret,id=s,data=x -o encrypt.format=aes,encrypt.key-secret=s out 4M", "is encrypted"),
+    *[(f"qemu-img convert -O {kind} raw out", f"is a {name} disk image") for kind, name in
+      (("vmdk", "VMDK"), ("vhdx", "VHDX"), ("vpc", "VHD"), ("vdi", "VDI"), ("qed", "QED"))],
+    ("xz -0 --format=lzma <raw >out", "compressed with lzma"),
+    (DICTIONARY + "zstd -D dictionary <raw >out", "compressed with a zstd dictionary"),
+    (f"echo '{PAGE}' >out", "is a web page"),
+    (": >out", "is empty"),
+])
+def test_a_disk_image_is_refused_by_its_header(node, tmp_path, command, cause):
+    assert cause in refusal(node, make(DISK + command, tmp_path, tmp_path / "out"), "--disk")
+    os.unlink(tmp_path / "out")
+
+
+def test_an_oversized_disk_is_refused_by_its_xz_index(node, tmp_path):
+    """Compressing 2 TiB would take hours, so the index of a small file is replaced."""
+    data = make(DISK + "xz -0 <raw >out", tmp_path, tmp_path / "out").read_bytes()
+    index = b"\0\1\x7f" + b"\x80" * 5 + b"\x40\0\0\0"  # one block, of 2 ** 41 bytes
+    footer = struct.pack("<I", len(index) // 4) + data[-4:-2]
+    (tmp_path / "out").write_bytes(data[:-12] + index + struct.pack("<II", zlib.crc32(index), zlib.crc32(footer)) + footer + b"YZ")
+    assert "larger than 1 TiB" in refusal(node, tmp_path / "out", "--disk")
+
+
+@pytest.mark.parametrize(("name", "command", "cause"), [
+    ("a.iso", f"echo '{PAGE}' >$1", "is a web page"),
+    ("a.tar.gz", f"echo '{PAGE}' | gzip >$1", "is a web page"),
+    ("a.zip", ": >$1", "is empty"),
+    ("a.tar.xz", "xz --format=lzma <tar >$1", "compressed with lzma"),
+    ("a.tar.zst", DICTIONARY + "zstd -D dictionary <tar >$1", "cannot be unpacked: it was compressed with a zstd dictionary"),
+    ("a.tar.zst", "zstd <tar >$1; printf 1234 | dd of=$1 bs=1 seek=30 conv=notrunc", "the zstd data is corrupt"),
+    ("a.zip", r"zip -q $1 tar; perl -0777 -pi -e 's/(PK\x03\x04....|PK\x01\x02......)\x08/$1\x09/gs' $1", "cannot be unpacked: Unsupported ZIP"),
+])
+def test_an_archive_is_refused_with_the_cause(node, tmp_path, name, command, cause):
+    file = make(TAR + command, tmp_path, tmp_path / name)
+    assert cause in refusal(node, file)
+    if cause.startswith(("is ", "compressed")):
+        assert cause in refusal(node, file, "--root")
+
+
+@pytest.mark.parametrize("command", ["zstd --long=31", "pzstd -q -c", "(dd bs=512 count=1 | zstd --long=28; zstd)"])
+def test_zstd_is_read_with_any_window_and_in_several_frames(node, tmp_path, command):
+    archive = make(f"{TAR} cat tar | {command} >$1", tmp_path, tmp_path / "a.tar.zst")
+    node.pxectl("image", "push", "long", archive)
+    assert files_of(node, "long") == {"vmlinuz": tree_of(tmp_path)["vmlinuz"]}
+    node.pxectl("image", "push", "long-disk", make(f"{DISK} cat raw | {command} >$1", tmp_path, tmp_path / "disk"), "--disk")
+    node.pxectl("image", "push", "plain-disk", tmp_path / "raw", "--disk")
+    assert files_of(node, "long-disk") == files_of(node, "plain-disk")
