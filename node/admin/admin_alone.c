@@ -51,11 +51,12 @@ static bool on_entry(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
 {
 	struct admin_alone *alone = ctx;
-	Pxe__JournalEntry *entry = pxe__journal_entry__unpack(NULL, value_bytes, value);
+	Pxe__JournalEntry *entry = key_bytes != REPLICA_RESULT_KEY_BYTES
+					   ? pxe__journal_entry__unpack(NULL, value_bytes, value)
+					   : NULL;
 	ipaddr ip = entry != NULL ? msg_ip_get(entry->ip) : 0;
 
 	(void)key;
-	(void)key_bytes;
 	if (ip == 0 || !is_news(alone, entry, ip)) {
 		if (entry != NULL)
 			pxe__journal_entry__free_unpacked(entry, NULL);

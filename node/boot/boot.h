@@ -122,8 +122,9 @@ struct boot_client {
 	bool is_system;
 	uint64_t last_boot_ms;
 	char last_profile[64];
-	bool recalls_menu; /* if its profile is a menu, `last_profile` is what it chose there */
-	bool without_once; /* no one-shot boot: it could not be claimed */
+	bool recalls_menu;    /* if its profile is a menu, `last_profile` is what it chose there */
+	bool without_once;    /* no one-shot boot: it could not be claimed */
+	bool without_erasure; /* no erasing profile either, for the same reason */
 	/* Not by the levels: an item of a menu, or what the answer of DHCP knew; "": by these. */
 	char profile[64];
 	char profile_from[80]; /* "menu"; if `profile` is set */
@@ -191,7 +192,7 @@ char *boot_script(const struct boot_source *source, const struct boot_client *cl
 /* So often a machine asks again when its one-shot boot could not be claimed, and says which time it
  * is ("retry="); from then on it gets what it boots usually. If no node has answered by then, the
  * next boot device follows. */
-#define BOOT_CLAIM_RETRIES 60u
+#define BOOT_CLAIM_RETRIES 24u
 #define BOOT_CLAIM_PAUSE_S 5
 /* The script for when it could not. retry: below BOOT_CLAIM_RETRIES. Heap, never NULL. */
 char *boot_script_unclaimed(const struct boot_source *source, const struct boot_client *client,

@@ -1,9 +1,11 @@
 #include "node/boot/boot_choice.h"
 
 #include "proto/base/array.h"
+#include "proto/rule/erasing.h"
 #include "proto/rule/menu.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
+#include "store/model/lookup_once.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -43,6 +45,7 @@ static void levels_of_objects(const Pxe__Settings *settings, const Pxe__Subnet *
 	levels->count = 0;
 	levels->host = host;
 	levels->ignore = host != NULL && host->ignore;
+	levels->locked = host != NULL && host->locked;
 	if (settings != NULL)
 		add_level(levels, "cluster", "", settings->profile, settings->profiles,
 			settings->n_profiles);
@@ -128,8 +131,22 @@ static bool once_goes_on_in_system(const Pxe__Once *once, const struct boot_clie
 	if (!client->is_system || (once->state != PXE__ONCE_STATE__ONCE_DONE &&
 					  once->state != PXE__ONCE_STATE__ONCE_FAILED))
 		return false;
+	/* An installer that asks for no permit is stopped by the lack of its answers. */
+	if (once->withdrawn && once->n_erasures == 0)
+		return false;
 	return client->last_boot_ms <= once->claimed_ms ||
 	       strcmp(client->last_profile, once->profile) == 0;
+}
+
+/* Other machines may match the host by a UUID, a client identifier or a circuit [P10]. */
+static bool is_for_other_machine(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_choice *choice)
+{
+	ProtobufCBinaryData mac = {client->mac_bytes, (uint8_t *)(uintptr_t)client->mac};
+
+	return !model_once_admits_mac(choice->once, choice->host, mac) &&
+	       erasing_is_offered(source->profile(source->ctx, choice->once->profile),
+		       source->profile, source->ctx);
 }
 
 /* The host's one-shot boot, if this boot gets it. */
@@ -139,7 +156,8 @@ static void choose_once(const struct boot_source *source, const struct boot_clie
 	if (choice->host == NULL || source->once == NULL)
 		return;
 	choice->once = source->once(source->records_ctx, choice->host->name);
-	if (choice->once == NULL || client->without_once)
+	if (choice->once == NULL || client->without_once ||
+		is_for_other_machine(source, client, choice))
 		return;
 	if ((client->goes_on && choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED) ||
 		once_goes_on_in_system(choice->once, client)) {
@@ -252,6 +270,18 @@ static void check_uki(const struct boot_client *client, struct boot_choice *choi
 	}
 }
 
+static void check_erasure(const struct boot_client *client, struct boot_choice *choice)
+{
+	choice->erases = choice->profile != NULL && erasing_profile(choice->profile);
+	if (!choice->erases || !choice->bars_erasure || client->goes_on)
+		return;
+	snprintf(choice->problem, sizeof choice->problem,
+		"profile %.63s erases a disk, but %s, so the machine boots from its local disk",
+		choice->profile_name,
+		choice->is_locked ? "the host or one of its groups is locked (--locked)"
+				  : "the cluster has no quorum");
+}
+
 /* A boot that has claimed its profile goes on with the version that it began with. */
 static void choose_once_image(struct boot_choice *choice)
 {
@@ -301,6 +331,8 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 			"host %.63s is set to be ignored", ret_choice->host->name);
 		return;
 	}
+	ret_choice->is_locked = levels->locked;
+	ret_choice->bars_erasure = levels->locked || client->without_erasure;
 	choose_once(source, client, ret_choice);
 	if (!ret_choice->is_once && boot_is_set(client->profile)) {
 		ret_choice->profile_name = client->profile;
@@ -318,6 +350,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	choose_once_image(ret_choice);
 	choose_recalled(source, client, ret_choice);
 	check_uki(client, ret_choice);
+	check_erasure(client, ret_choice);
 }
 
 static void choose_item(const struct boot_source *source, const struct boot_client *client,
@@ -334,6 +367,7 @@ static void choose_item(const struct boot_source *source, const struct boot_clie
 	choose_profile(source, choice);
 	check_once_profile(choice);
 	check_uki(client, choice);
+	check_erasure(client, choice);
 }
 
 bool boot_profile_has_menu(const Pxe__Profile *profile)

@@ -36,6 +36,9 @@ struct boot_choice {
 	const Pxe__Once *once; /* the host's, whatever its state; NULL: none */
 	bool is_once;          /* the profile is that of the one-shot boot */
 	bool wants_claim;      /* the one-shot boot must be claimed before anything is given */
+	bool erases;           /* the profile erases a disk */
+	bool is_locked;        /* by the host or a group */
+	bool bars_erasure;     /* the machine gets no erasing profile now */
 	char problem[256];     /* "" or why nothing can be booted and what to do */
 };
 

@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/rule/erasing.h"
 #include "proto/wire/disk_map.h"
 
 #include <assert.h>
@@ -44,6 +45,8 @@ struct boot_script_work *boot_config_item(
 	struct boot_script_work *item;
 
 	if (profile == NULL ? !local : !can_start(profile, own))
+		return NULL;
+	if (profile != NULL && work->choice.bars_erasure && erasing_profile(profile))
 		return NULL;
 	item = mem_dup(work, sizeof *work);
 	item->problem = NULL;

@@ -214,9 +214,20 @@ void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf 
 
 void boot_menu_script_unclaimed(const struct boot_script_work *script, struct strbuf *out)
 {
+	const struct boot_client *client = script->client;
+	char text[64 + 3 * sizeof client->profile];
+	struct strbuf first = strbuf_over(text, sizeof text);
+
 	if (script->base_url_count == 0) {
 		boot_script_problem(out, "no node is serving boot files");
 		return;
+	}
+	strbuf_add(&first, "retry=${retry}");
+	if (client->has_item)
+		strbuf_printf(&first, "&item=%u", client->item);
+	if (client->profile[0] != '\0') {
+		strbuf_add(&first, "&profile=");
+		boot_url_path(&first, client->profile);
 	}
 	strbuf_printf(out,
 		"echo A one-time boot is pending, but the cluster has no quorum to start "
@@ -225,7 +236,7 @@ void boot_menu_script_unclaimed(const struct boot_script_work *script, struct st
 	/* Rounds that nobody answers count as well. */
 	strbuf_printf(out, "set retry:int32 %u\n:again\ninc retry\nsleep %d\n", script->retry,
 		BOOT_CLAIM_PAUSE_S);
-	put_ask_again(script, "retry=${retry}", script->by_https, out);
+	put_ask_again(script, text, script->by_https, out);
 	strbuf_printf(out, "iseq ${retry} %u && goto giveup ||\ngoto again\n", BOOT_CLAIM_RETRIES);
 	boot_script_giveup(out);
 }

@@ -54,7 +54,7 @@ static bool search_group(void *search, const void *object)
 static const char *guess(void *ctx, const char *name)
 {
 	static const char *const from_machine[] = {
-		"mac", "mac_dash", "ip", "ip4", "ip6", "uuid", "phone_home", "once"};
+		"mac", "mac_dash", "ip", "ip4", "ip6", "uuid", "phone_home", "permit_url", "once"};
 	const struct ready *ready = ctx;
 	const Pxe__Host *host = ready->work.choice.host;
 	struct search search = {template_name_variable(name), false};

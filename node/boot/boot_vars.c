@@ -271,6 +271,10 @@ static void fill_urls(struct boot_vars *vars)
 		snprintf(vars->phone_home, sizeof vars->phone_home, "%s/phone-home/%s%s%s",
 			vars->base_url, vars->mac_dash, vars->ticket[0] != '\0' ? "/" : "",
 			vars->ticket);
+		snprintf(vars->permit_url, sizeof vars->permit_url,
+			"%s?status=permit&for=%.63s%s%s", vars->phone_home,
+			vars->choice->profile_name != NULL ? vars->choice->profile_name : "",
+			vars->once[0] != '\0' ? "&once=" : "", vars->once);
 	}
 }
 
@@ -411,6 +415,7 @@ const char *boot_vars_value(
 		{"netmask", vars->netmask, true},
 		{"server", vars->server, false},
 		{"phone_home", vars->phone_home, false},
+		{"permit_url", vars->permit_url, false},
 		{"image_url", vars->image_url, false},
 		{"image", vars->image, false},
 		{"iso_url", vars->iso_url, false},

@@ -41,6 +41,7 @@ struct boot_vars {
 	char domain[256];
 	char subnet[64];
 	char phone_home[BOOT_VARS_URL_MAX + 64 + BOOT_TICKET_BYTES];
+	char permit_url[BOOT_VARS_URL_MAX + 192 + BOOT_TICKET_BYTES];
 	char ticket[BOOT_TICKET_BYTES];
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
 	char disk_image[BOOT_REFERENCE_BYTES];

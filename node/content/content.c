@@ -68,8 +68,8 @@ void content_fini(struct content *content)
 	if (content->is_secret && content->text != NULL)
 		explicit_bzero(content->text, (size_t)content->bytes);
 	free(content->text);
-	pxe__hardware_report__free_unpacked(content->claim.report, NULL);
-	content->claim.report = NULL;
+	pxe__command__free_unpacked(content->claim.command, NULL);
+	content->claim.command = NULL;
 	relay_close(content->relay);
 	content_bytes_free(content->held);
 	content->relay = NULL;
@@ -102,26 +102,27 @@ void content_source_set_time(struct content_source *source, uint64_t cluster_ms)
 
 /* ---- files */
 
-/* Does an armed boot begin with this file, because nothing that follows would claim it? */
+/* Does a boot that needs a claim begin with this file, because nothing that follows would claim it? */
 static bool begins_boot(const struct content_request *request, const struct content_path *path,
 	const struct content_boot *boot, Pxe__BootStage stage)
 {
 	const struct boot_choice *choice = &boot->choice;
+	bool is_armed = choice->is_once && choice->once->state == PXE__ONCE_STATE__ONCE_ARMED;
 
-	if (!boot_once_is_open(choice->once))
+	if (!boot_once_is_open(choice->once) && !content_boot_erases(boot))
 		return false;
 	/* The script of an iPXE that reads the ISO has claimed the boot already. */
 	if (content_boot_is_iso(boot, path->image, path->file)) {
-		return choice->once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-		       dhcp4_arch_is_http(boot->client.arch);
+		return is_armed || (dhcp4_arch_is_http(boot->client.arch) &&
+					   (!choice->is_once || choice->once->boot[0] == '\0'));
 	}
 	/* Secure Boot may still refuse a shim or its GRUB, and the boot must stay armed then. */
 	if (content_boot_has_chain(boot))
 		return false;
 	if (stage == PXE__BOOT_STAGE__STAGE_LOADER)
 		return content_boot_is_own(boot);
-	return request->by_tftp && choice->is_once &&
-	       choice->once->state == PXE__ONCE_STATE__ONCE_ARMED &&
+	/* A Raspberry Pi reads config.txt at every start. */
+	return request->by_tftp && (is_armed || strcasecmp(path->file, "config.txt") == 0) &&
 	       content_boot_is_image(boot, path->image);
 }
 

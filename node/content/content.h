@@ -19,7 +19,8 @@
  *   blob/SHA256[/NAME]    a file by its hash (nodes fetch from each other); NAME tells its type
  *   phone-home/MAC[/TICKET]
  *                         HTTP: the booted system reports; answered with "ok". With "boot/QUERY/" in
- *                         front, a boot loader reports a failure, also by TFTP
+ *                         front, a boot loader reports a failure, also by TFTP. With status=permit,
+ *                         an installer asks for the permit to erase a disk
  *   PATH, SERIAL/PATH     a file of the image that the asking machine boots by its host, subnet or
  *                         the cluster (FIELD 58), when there is nothing of that name else; SERIAL
  *                         are the 8 digits of a Raspberry Pi
@@ -27,8 +28,8 @@
  *   .../IMAGE@DIGEST/PATH as without the folders in front, which U-Boot puts there
  *
  * A file of an image comes before what is made under its name, except the grub.cfg of a medium
- * whose own shim the machine's profile starts. What a one-shot boot begins with
- * must be claimed first: CONTENT_CLAIM. That is a script, a configuration or the profile's own
+ * whose own shim the machine's profile starts. What a one-shot boot or an erasing profile
+ * begins with must be claimed for each request: CONTENT_CLAIM. That is a script, a configuration or the profile's own
  * program; or, by TFTP, whatever a machine gets first of the armed profile's image: a Raspberry Pi
  * loads nothing else.
  *
@@ -125,6 +126,7 @@ struct content {
 	Pxe__BootStage stage;
 	char profile[64]; /* that the machine boots; "": not known */
 	bool has_sha256;  /* TEXT: sha256 is that of the text, which is the same when asked again */
+	unsigned http_status; /* TEXT: 0 is 200 */
 	bool script, phone_home;
 	char report[200]; /* phone_home: what the system says, printable */
 	bool failed;      /* phone_home: it says that it failed */

@@ -5,11 +5,14 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/erasing.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/lookup_interface.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/state_level.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -320,15 +323,40 @@ static bool has_verdict(const struct content_request *request, enum content_verd
 	return request->outcome != NULL && request->outcome->verdict == verdict;
 }
 
-/* The log checks the address of each request that would get a ticket, even a repeated one. */
+static bool find_erasing(void *is_found, const void *profile)
+{
+	*(bool *)is_found = erasing_profile(profile);
+	return !*(bool *)is_found;
+}
+
+bool content_boot_erases(const struct content_boot *boot)
+{
+	const struct boot_choice *choice = &boot->choice;
+	bool is_found = false;
+
+	if (choice->is_once || choice->bars_erasure ||
+		!state_level_is(boot->state->model, STATE_LEVEL_PERMITS))
+		return false;
+	if (!boot->embeds_items)
+		return choice->erases;
+	if (choice->builtin == BOOT_BUILTIN_MENU)
+		model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_PROFILE, find_erasing,
+			&is_found);
+	return is_found ||
+	       erasing_is_offered(choice->profile, boot->source.profile, boot->source.ctx);
+}
+
+/* Even a repeated request needs the log: this node's state may be out of date [P10], and the log
+ * checks the address of each request that would get a ticket [P9]. */
 static bool wants_claim(const struct content_boot *boot)
 {
-	return boot->choice.wants_claim || (boot_choice_has_secrets(&boot->choice) &&
+	return boot->choice.wants_claim || ((boot->choice.is_once || content_boot_erases(boot)) &&
 						   !has_verdict(boot->request, CONTENT_GRANTED));
 }
 
 int content_boot_claim(struct content_boot *boot, struct content *content)
 {
+	const struct boot_choice *choice = &boot->choice;
 	struct content_claim *claim = &content->claim;
 	struct boot_image image;
 	char problem[256];
@@ -343,12 +371,25 @@ int content_boot_claim(struct content_boot *boot, struct content *content)
 		return -EIO;
 	content->kind = CONTENT_CLAIM;
 	claim->ip = boot->request->client_ip;
-	snprintf(claim->host, sizeof claim->host, "%s", boot->choice.host->name);
+	memcpy(claim->mac, boot->client.mac, sizeof claim->mac);
+	claim->mac_bytes = boot->client.mac_bytes;
+	snprintf(claim->host, sizeof claim->host, "%s",
+		choice->host != NULL ? choice->host->name : "");
 	snprintf(claim->boot, sizeof claim->boot, "%s", boot->client.boot);
-	if (boot->choice.is_once &&
-		boot_image_find(&boot->source, boot->choice.image, &image, problem, sizeof problem))
+	if (!choice->is_once && !choice->wants_claim)
+		snprintf(claim->usual_profile, sizeof claim->usual_profile, "%s",
+			choice->profile_name);
+	if (choice->is_once &&
+		boot_image_find(&boot->source, choice->image, &image, problem, sizeof problem))
 		snprintf(claim->image, sizeof claim->image, "%s", image.reference);
 	return 0;
+}
+
+void content_boot_propose(const Pxe__Command *command, struct content *content)
+{
+	content->kind = CONTENT_CLAIM;
+	content->claim.command = msg_copy(&command->base);
+	snprintf(content->claim.host, sizeof content->claim.host, "%s", content->host);
 }
 
 void content_boot_without_once(struct content_boot *boot)

@@ -1,8 +1,9 @@
 /* node/content/content_claim.h: what a request needs from the log before it can be answered: the
- * claim of a one-time boot, or the release of that boot's secrets. content_open() describes it, and
+ * claim of a one-time boot or of an erasing profile, the release of secrets, a permit, or the
+ * commit of a report. content_open() describes it, and
  * the server that received the request has it proposed.
  *
- * Any thread. Both are idempotent: a repeated request of the same boot is granted again.
+ * Any thread. All are idempotent: a repeated request of the same boot is granted again.
  */
 #ifndef NODE_CONTENT_CONTENT_CLAIM_H
 #define NODE_CONTENT_CONTENT_CLAIM_H
@@ -50,7 +51,11 @@ struct content_claim {
 	/* Not 0: the secrets of the boot that was armed at this time are requested (BootGive). */
 	uint64_t armed_ms;
 	Pxe__Transport by;
-	Pxe__HardwareReport *report; /* not NULL: this is to be stored, and nothing is claimed */
+	uint8_t mac[16]; /* of the machine; 0 bytes: not known */
+	uint8_t mac_bytes;
+	char usual_profile[64]; /* as BootClaim.usual_profile */
+	/* Not NULL: nothing is claimed, and this HardwareReport, BootPermit or BootEnd is proposed. */
+	Pxe__Command *command;
 	/* Filled in before done() is called. It belongs to the server, and may be NULL. */
 	struct content_outcome *outcome;
 };

@@ -7,7 +7,6 @@
 #include "proto/value/edit_message.h"
 
 #include <errno.h>
-#include <stdio.h>
 
 static bool parse(const char *body, Pxe__Hardware *hardware)
 {
@@ -23,15 +22,18 @@ static bool parse(const char *body, Pxe__Hardware *hardware)
 static void propose(const struct content_boot *boot, struct content *content)
 {
 	Pxe__HardwareReport *report = edit_new(&pxe__hardware_report__descriptor);
+	Pxe__Command command = PXE__COMMAND__INIT;
 
-	content->kind = CONTENT_CLAIM;
-	content->claim.report = report;
-	snprintf(content->claim.host, sizeof content->claim.host, "%s", content->host);
+	command.op_case = PXE__COMMAND__OP_HARDWARE_REPORT;
+	command.hardware_report = report;
 	edit_set_text(&report->host, content->host);
 	edit_set_bytes(&report->mac, content->mac, content->mac_bytes);
 	report->hardware = edit_new(&pxe__hardware__descriptor);
-	if (!parse(boot->request->body, report->hardware))
+	if (parse(boot->request->body, report->hardware))
+		content_boot_propose(&command, content);
+	else
 		content_boot_refuse(boot, "the hardware report is malformed or too large", content);
+	pxe__hardware_report__free_unpacked(report, NULL);
 }
 
 int content_open_hardware(struct content_source *source, struct content_kv *state,

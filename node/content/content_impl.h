@@ -99,6 +99,7 @@ struct content_boot {
 	struct boot_client client;
 	struct boot_choice choice; /* of content_boot_choose() */
 	unsigned retry;            /* how often its claim was tried already */
+	bool embeds_items;         /* its loader starts the items of a menu without asking again */
 };
 
 /* By the path, the query, or the address that asks; and what was seen of the machine. `path` may
@@ -128,6 +129,10 @@ bool content_boot_has_chain(const struct content_boot *boot);
 /* The boot begins with what is asked for. 0: go on, or `content` says CONTENT_CLAIM or
  * CONTENT_REFUSED. -EIO: it was tried, and could not be claimed. */
 int content_boot_claim(struct content_boot *boot, struct content *content);
+/* Does the machine get an erasing profile outside a one-time boot, so that it needs a claim? */
+bool content_boot_erases(const struct content_boot *boot);
+/* Makes the content a CONTENT_CLAIM that proposes a copy of the command for content->host. */
+void content_boot_propose(const Pxe__Command *command, struct content *content);
 /* Its own decision: give up to claim it, and choose what else applies. */
 void content_boot_without_once(struct content_boot *boot);
 
@@ -174,13 +179,22 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 int content_open_config(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
-/* Sets content->report, failed and interim. */
-void content_report_read(const struct content_request *request, struct content *content);
 int content_open_hardware(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
 int content_open_phone_home(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
+
+/* ---- content_report.c */
+/* The value of `name` in a query or form, where '+' is a space; "" if it has none. */
+void content_report_value(const char *form, const char *name, char *ret_value, size_t value_bytes);
+/* Sets content->report, failed and interim. */
+void content_report_read(const struct content_request *request, struct content *content);
+/* Answers a report that has been read. A result is a CONTENT_CLAIM first. */
+void content_report_answer(const struct content_boot *boot, struct content *content);
+
+/* ---- content_permit.c: the same for a report with status=permit */
+void content_permit_open(const struct content_boot *boot, struct content *content);
 
 #endif

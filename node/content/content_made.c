@@ -122,25 +122,29 @@ void content_set_text(struct content *content, char *text, Pxe__BootStage stage)
 	content->stage = stage;
 }
 
-/* Is its one-shot boot still to be claimed, so that it has to ask again? What it boots usually
- * follows when there is none, or it has asked too often. */
+/* Is the boot still to be claimed, so that the machine has to ask again? When it has asked too often,
+ * it gets its usual profile, unless that erases a disk [P10]. */
 static bool is_unclaimed(struct content_boot *boot, struct content *content)
 {
-	if (boot->retry >= BOOT_CLAIM_RETRIES)
+	if (boot->retry >= BOOT_CLAIM_RETRIES) {
+		boot->client.without_erasure = true;
 		content_boot_without_once(boot);
+	}
 	if (content_boot_claim(boot, content) == 0) {
 		return content->kind != CONTENT_CLAIM && content->kind != CONTENT_REFUSED &&
 		       content_ticket_issue(boot, content) != 0;
 	}
-	if (!boot->choice.is_once)
-		content_boot_without_once(boot);
-	return boot->choice.is_once;
+	if (boot->choice.is_once || boot->choice.erases)
+		return true;
+	boot->client.without_erasure = true; /* a menu does not wait, but omits such items */
+	content_boot_without_once(boot);
+	return false;
 }
 
 /* Newer UEFI builds of iPXE run autoexec.ipxe instead of sending DHCP requests. Would the script
  * that DHCP names be another than the one for this address? Without a quorum, the machine's
  * architecture and UUID may not be recorded. iPXE inherits no IPv6 address from the firmware, so it
- * needs DHCPv6 in any case. */
+ * needs DHCPv6 in any case. A one-time boot needs DHCP for its boot number. */
 static bool needs_dhcp(struct content_source *source, const struct content_boot *boot)
 {
 	const struct model *model = boot->state->model;
@@ -152,7 +156,8 @@ static bool needs_dhcp(struct content_source *source, const struct content_boot 
 		return subnet != NULL && mode != PXE__DHCP_MODE__DHCP_OFF;
 	(void)content_source_get_nodes(source, &nodes);
 	return mode != PXE__DHCP_MODE__DHCP_OFF &&
-	       (boot->client.mac_bytes == 0 || nodes.isolated || model_matches_dhcp_options(model));
+	       (boot->client.mac_bytes == 0 || nodes.isolated ||
+		       boot_once_is_open(boot->choice.once) || model_matches_dhcp_options(model));
 }
 
 /* Does an iPXE that may be able to use HTTPS ask in clear? The local disk is not worth the detour. */
@@ -176,9 +181,9 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	char *text;
 
 	content_boot_init(&boot, source, state, request, path);
+	content_boot_choose(&boot);
 	if (path->is_autoexec && needs_dhcp(source, &boot))
 		return -ENOENT;
-	content_boot_choose(&boot);
 	base_urls(source, &boot, &bases);
 	(void)content_source_get_nodes(source, &nodes);
 	boot.source.tls = &nodes.tls;
@@ -336,18 +341,22 @@ static bool is_uboot(const struct content_path *path, uint16_t arch)
 /* A name of the machine itself is there only if there is something to boot: its loader asks for
  * others after it. By UUID (PXELINUX writes the bytes as SMBIOS stores them, U-Boot as people do)
  * only hosts are known that say theirs; the others are found by the hardware address that is asked
- * for next. */
+ * for next. So are hosts that may be erased, because a claim needs the MAC address. */
 static bool choose_by_name(struct content_boot *boot, const struct content_path *path)
 {
+	const struct boot_choice *choice = &boot->choice;
 	struct boot_client *client = &boot->client;
 
 	content_boot_choose(boot);
-	if (path->by_name && path->has_uuid && boot->choice.host == NULL) {
+	if (!path->by_name || !path->has_uuid)
+		return !path->by_name || choice->profile_name != NULL;
+	if (choice->host == NULL) {
 		text_uuid_swap(client->uuid, client->uuid);
 		content_boot_choose(boot);
-		return boot->choice.host != NULL && boot->choice.profile_name != NULL;
 	}
-	return !path->by_name || boot->choice.profile_name != NULL;
+	return choice->host != NULL && choice->profile_name != NULL &&
+	       (choice->host->n_mac == 0 ||
+		       !(boot_once_is_open(choice->once) || content_boot_erases(boot)));
 }
 
 int content_open_config(struct content_source *source, struct content_kv *state,
@@ -360,6 +369,7 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 	char *text;
 
 	content_boot_init(&boot, source, state, request, path);
+	boot.embeds_items = true;
 	if (!choose_by_name(&boot, path))
 		return -ENOENT;
 	content->script = true;
@@ -389,6 +399,7 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 {
 	struct content_request report = *request;
 	struct content_boot boot;
+	char status[16];
 	int err;
 
 	content_boot_init(&boot, source, state, request, path);
@@ -398,8 +409,12 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 	err = content_ticket_guard_report(&boot, path->ticket, content);
 	if (err != 0 || content->kind == CONTENT_REFUSED)
 		return err;
-	content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
 	content->phone_home = true;
 	content_report_read(&report, content);
+	content_report_value(boot.query, "status", status, sizeof status);
+	if (strcmp(status, "permit") == 0 && !request->by_tftp)
+		content_permit_open(&boot, content);
+	else
+		content_report_answer(&boot, content);
 	return 0;
 }

@@ -89,6 +89,8 @@ static void on_journal(void *ctx, uint64_t number)
 
 	if (daemon->dhcp != NULL)
 		dhcp_service_on_journal(dhcp_server_service(daemon->dhcp), number);
+	if (daemon->machines != NULL)
+		machines_on_journal(daemon->machines, number);
 }
 
 static void on_event(void *ctx, const Pxe__Event *event)

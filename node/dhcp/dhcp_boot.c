@@ -141,7 +141,8 @@ static void decide_no_server(const struct dhcp_request *request, struct boot_dec
 }
 
 void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
-	const struct model_levels *levels, ipaddr ip, struct boot_decision *ret_decision)
+	const struct model_levels *levels, ipaddr ip, const char *number,
+	struct boot_decision *ret_decision)
 {
 	struct boot_source source;
 	struct boot_client client;
@@ -169,7 +170,7 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	}
 	client.has_item = request->has_item;
 	client.item = request->item;
-	snprintf(client.boot, sizeof client.boot, "%08x", request->xid);
+	snprintf(client.boot, sizeof client.boot, "%s", number);
 	if (has_service) {
 		boot_decide(&source, &client, service.ip, service.http_port, ret_decision);
 		return;

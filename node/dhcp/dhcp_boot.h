@@ -12,10 +12,11 @@
 #include "node/boot/boot.h"
 #include "node/dhcp/dhcp_request.h"
 
-/* `ip`: the client's address, 0 unknown. For a client that is not PXE, see boot_decide_plain();
+/* `ip`: the client's address, 0 unknown. `number`: of dhcp_number_of(), or "". For a client that is not PXE, see boot_decide_plain();
  * server_ip is told to all. */
 void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
-	const struct model_levels *levels, ipaddr ip, struct boot_decision *ret_decision);
+	const struct model_levels *levels, ipaddr ip, const char *number,
+	struct boot_decision *ret_decision);
 
 /* Does the decision name anything to load? */
 bool dhcp_boot_has_file(const struct boot_decision *decision);

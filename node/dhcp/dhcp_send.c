@@ -29,7 +29,9 @@ void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip
 	struct boot_decision *boot = &step->engine->boot;
 	struct dhcp_plan plan = {.kind = kind, .ip = ip, .lease_s = lease_s, .boot = boot};
 	set_scopes(step, at_ip, &plan);
-	dhcp_boot_choose(step->view, step->request, plan.levels, at_ip, boot);
+	dhcp_boot_choose(step->view, step->request, plan.levels, at_ip,
+		dhcp_number_of(&step->engine->numbers, step->view, step->request, step->host),
+		boot);
 	if (!step->input->protocol->send(step, &plan))
 		return;
 	const char *text = "";

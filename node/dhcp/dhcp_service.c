@@ -67,16 +67,6 @@ static const struct replica_member_view *member_view(
 	return NULL;
 }
 
-static bool do_others_suffice(const struct replica_view *view)
-{
-	unsigned voters = 0, others = 0;
-	for (unsigned i = 0; i < view->member_count; i++) {
-		voters += view->member[i].voter;
-		others += view->member[i].voter && view->member[i].id != view->self;
-	}
-	return others > voters / 2;
-}
-
 /* Only who has a state can know that it has no quorum. */
 static bool is_isolated(const struct dhcp_service *service, const struct replica_view *view)
 {
@@ -163,7 +153,7 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 		.word_ms = seen->word_ms,
 		.refusing = seen->refusing,
 		.isolated = is_isolated(service, seen),
-		.others_suffice = do_others_suffice(seen),
+		.others_suffice = replica_others_suffice(seen),
 		.diverged = seen->diverged,
 		.removed = service->removed && !seen->has_quorum,
 		.self = service->config.self,
@@ -500,7 +490,8 @@ static bool load_entry(
 {
 	struct loading *loading = ctx;
 	(void)key;
-	(void)key_bytes;
+	if (key_bytes == REPLICA_RESULT_KEY_BYTES)
+		return true;
 	loading->result = reserve_load(loading->reserve, value, value_bytes);
 	return loading->result == 0;
 }

@@ -26,6 +26,7 @@
 #include "node/dhcp/dhcp_answer.h"
 #include "node/dhcp/dhcp_engine.h"
 #include "node/dhcp/dhcp_hold.h"
+#include "node/dhcp/dhcp_number.h"
 #include "node/dhcp/dhcp_preprobe.h"
 #include "node/dhcp/dhcp_protocol.h"
 #include "proto/base/ip.h"
@@ -79,6 +80,7 @@ struct dhcp_engine {
 	uint64_t told_period; /* of DHCP_REFUSED_MS, and how many were told in it */
 	unsigned told_count;
 	struct dhcp_full full;
+	struct dhcp_numbers numbers;
 	uint64_t counter[DHCP_FAMILIES][DHCP_COUNT_COUNT];
 	struct dhcp_request *request; /* DHCP_REQUEST_BYTES; this and the next three: work areas */
 	struct dhcp_input input;

@@ -112,7 +112,9 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 		.manner = manner,
 	};
 	dhcp_boot_choose(step->view, &request->common, &step->engine->levels,
-		step->request->wanted_ip, boot);
+		step->request->wanted_ip,
+		dhcp_number_of(&step->engine->numbers, step->view, step->request, step->host),
+		boot);
 	if (!dhcp_boot_has_file(boot) && boot->kind != BOOT_MENU) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_BOOT);
 		if (boot->kind == BOOT_NONE)

@@ -200,7 +200,8 @@ static void answer_made(
 		content->media_type, content->has_sha256 ? "no-cache" : "no-store",
 		content->has_sha256 ? "ETag: " : "", content->has_sha256 ? etag : "",
 		content->has_sha256 ? "\r\n" : "");
-	answer(conn, 200, lines, content->text, content->bytes);
+	answer(conn, content->http_status != 0 ? content->http_status : 200, lines, content->text,
+		content->bytes);
 	conn->reply.is_secret = content->is_secret;
 	atomic_fetch_add(&server->counters.texts, 1);
 	if (request->is_head)

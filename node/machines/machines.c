@@ -172,6 +172,8 @@ static void claim_again(struct machines *machines, const struct event *event, co
 	if (machines_end_begins_again(model_once(model_of(machines), host->name), event,
 		    replica_now_ms(machines->config.replica))) {
 		snprintf(claim.host, sizeof claim.host, "%s", host->name);
+		memcpy(claim.mac, event->mac, sizeof claim.mac);
+		claim.mac_bytes = event->mac_bytes;
 		machines_claim(machines, &claim, nobody_waits, NULL);
 	}
 }
@@ -215,6 +217,11 @@ void machines_on_record(struct machines *machines)
 	machines_claims_on_record(machines->claims);
 }
 
+void machines_on_journal(struct machines *machines, uint64_t number)
+{
+	machines_results_on_journal(&machines->results, number);
+}
+
 void machines_claim(
 	void *ctx, const struct content_claim *claim, void (*done)(void *done_ctx), void *done_ctx)
 {
@@ -232,9 +239,11 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 		config->kv != NULL && config->events != NULL && ret_machines != NULL);
 	machines = mem_calloc(1, sizeof *machines);
 	machines->config = *config;
-	machines_results_init(&machines->results, &machines->config);
-	rc = machines_claims_open(&machines->config, &machines->results, &machines->claims);
+	rc = machines_results_init(&machines->results, &machines->config);
+	if (rc == 0)
+		rc = machines_claims_open(&machines->config, &machines->results, &machines->claims);
 	if (rc != 0) {
+		machines_results_fini(&machines->results);
 		free(machines);
 		return rc;
 	}

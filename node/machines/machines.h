@@ -4,7 +4,8 @@
  *   a boot's edge (HTTP, TFTP; any thread) -> claim -> BootClaim  -> told when this node's durable
  *                                                                    state shows what was decided
  *   a request for a seed with secrets    -> claim -> BootGive   -> the same, with the secrets
- *   system up, phone home, time limit -> BootEnd                  -> Once is done, or failed
+ *   a request for a permit to erase      -> claim -> BootPermit -> the same
+ *   a report of a result, system up, time limit -> BootEnd        -> Once is done, or failed
  *
  * What becomes of a boot that was armed once is told by the node that proposed it
  * (EVENT_BOOT_ONCE). Loop thread, but for machines_claim(). Decisions are in machines_inventory.h
@@ -44,6 +45,8 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 void machines_on_event(struct machines *machines, const struct event *event);
 /* From replica_config.on_record, after vault_on_record(). */
 void machines_on_record(struct machines *machines);
+/* From replica_config.on_journal. */
+void machines_on_journal(struct machines *machines, uint64_t number);
 
 /* A content_claim_cb: ctx is the service. done is called on the loop; from inside this call when
  * too many claims are under way, or when the service closes. */

@@ -6,6 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup_once.h"
 #include "store/model/lookup_secret.h"
 #include "store/model/record.h"
 #include "store/model/state_level.h"
@@ -31,6 +32,7 @@ struct task {
 	struct content_claim claim;
 	bool is_settling;     /* decided by the log, but not in the durable state yet */
 	bool is_granted;      /* by the log */
+	bool is_confirmation; /* of a permit that the feature level cannot record */
 	uint64_t deadline_ms; /* by the loop's clock */
 	struct machines_change change;
 	void (*done)(void *ctx);
@@ -71,20 +73,33 @@ static bool is_delivery(const struct content_claim *claim)
 	return claim->armed_ms != 0;
 }
 
+static bool is_op(const struct content_claim *claim, Pxe__Command__OpCase op)
+{
+	return claim->command != NULL && claim->command->op_case == op;
+}
+
+static bool has_permits(const struct machines_claims *claims)
+{
+	return state_level_is(model_of(claims), STATE_LEVEL_PERMITS);
+}
+
 static void free_task(struct task *task)
 {
-	pxe__hardware_report__free_unpacked(task->claim.report, NULL);
+	pxe__command__free_unpacked(task->claim.command, NULL);
 	free(task);
+}
+
+static void uncount(struct machines_claims *claims)
+{
+	pthread_mutex_lock(&claims->lock);
+	claims->count--;
+	pthread_mutex_unlock(&claims->lock);
 }
 
 static void end_claim(struct task *task)
 {
-	struct machines_claims *claims = task->claims;
-
 	LIST_REMOVE(task, link);
-	pthread_mutex_lock(&claims->lock);
-	claims->count--;
-	pthread_mutex_unlock(&claims->lock);
+	uncount(task->claims);
 	task->done(task->ctx);
 	free_task(task);
 }
@@ -188,6 +203,22 @@ static bool is_reported(const struct task *task)
 	return false;
 }
 
+/* A command without effect on boots has shown that this node's state is as new as the request. */
+static struct model_result judge_unrecorded(const struct task *task)
+{
+	const struct machines_claims *claims = task->claims;
+	struct model_result result = {.verdict = PXE__VERDICT__VERDICT_CONFLICT};
+
+	if (!has_permits(claims))
+		result.verdict = model_permit_is_granted(model_permit_judge(model_of(claims),
+					 task->claim.command->boot_permit,
+					 replica_now_ms(claims->config->replica), result.detail,
+					 sizeof result.detail))
+					 ? PXE__VERDICT__VERDICT_OK
+					 : PXE__VERDICT__VERDICT_DENIED;
+	return result;
+}
+
 static void on_claimed(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct task *task = ctx;
@@ -197,8 +228,11 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 	} else if (outcome != REPLICA_APPLIED) {
 		end_claim(task);
 	} else {
+		struct model_result verdict =
+			task->is_confirmation ? judge_unrecorded(task) : *result;
+
 		task->is_settling = true;
-		note_verdict(task, result);
+		note_verdict(task, &verdict);
 		if (!is_delivery(&task->claim) && !is_reported(task))
 			machines_change_report(
 				&task->change, task->claims->config, task->claim.host);
@@ -212,17 +246,17 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
  * has queued. The machine repeats a request whose claim failed. */
 static bool may_overtake_result(struct machines_claims *claims, const struct content_claim *claim)
 {
-	const char *host = claim->host;
-	const Pxe__Once *once = model_once(model_of(claims), host);
+	const Pxe__Once *once = model_once(model_of(claims), claim->host);
 
-	if (once == NULL || !once->installation || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
+	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED || is_delivery(claim) ||
+		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
+		!model_profile_may_erase(model_of(claims), once->profile))
 		return false;
-	/* A boot with secrets also asks the log for its seed and for a repeated script. */
-	if (is_delivery(claim) ||
-		(once->secrets && model_once_is_of(once, claim->boot,
-					  replica_now_ms(claims->config->replica))))
-		return false;
-	return machines_results_may_be_pending(claims->results, host);
+	if (machines_results_are_held(claims->results, claim->host))
+		return true;
+	return claim->command == NULL &&
+	       !model_once_is_of(once, claim->boot, replica_now_ms(claims->config->replica)) &&
+	       machines_results_may_be_unheard(claims->results);
 }
 
 /* Anyone can request the script of a boot with secrets, or send a hardware report, and each costs a
@@ -233,10 +267,11 @@ static bool is_foreign(const struct machines_claims *claims, const struct conten
 	const Pxe__Once *once = model_once(model, claim->host);
 	uint64_t now_ms = replica_now_ms(claims->config->replica);
 
-	if (claim->report != NULL)
-		return !model_once_awaits_hardware(once);
-	return once != NULL && once->secrets && !is_delivery(claim) &&
-	       !model_once_admits_ip(model, once, claim->ip, now_ms) &&
+	if (claim->command != NULL)
+		return is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) &&
+		       !model_once_awaits_hardware(once);
+	return once != NULL && claim->usual_profile[0] == '\0' && once->secrets &&
+	       !is_delivery(claim) && !model_once_admits_ip(model, once, claim->ip, now_ms) &&
 	       !model_ip_is_of_host(model, model_host(model, claim->host), claim->ip, now_ms);
 }
 
@@ -262,6 +297,7 @@ static void propose_claim(struct task *task)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
 	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
+	Pxe__Sweep sweep = PXE__SWEEP__INIT;
 	uint8_t ip[IP_BYTES_MAX];
 
 	claim.host = give.host = task->claim.host;
@@ -271,9 +307,17 @@ static void propose_claim(struct task *task)
 	claim.image = task->claim.image;
 	give.armed_ms = task->claim.armed_ms;
 	give.by = task->claim.by;
-	if (task->claim.report != NULL) {
-		command.op_case = PXE__COMMAND__OP_HARDWARE_REPORT;
-		command.hardware_report = task->claim.report;
+	if (has_permits(claims)) {
+		claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
+		claim.usual_profile = task->claim.usual_profile;
+	}
+	task->is_confirmation =
+		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
+	if (task->is_confirmation) {
+		command.op_case = PXE__COMMAND__OP_SWEEP;
+		command.sweep = &sweep;
+	} else if (task->claim.command != NULL) {
+		command = *task->claim.command;
 	} else if (is_delivery(&task->claim)) {
 		command.op_case = PXE__COMMAND__OP_BOOT_GIVE;
 		command.boot_give = &give;
@@ -289,6 +333,17 @@ static void propose_claim(struct task *task)
 		replica_propose(claims->config->replica, &command, MACHINES_CLAIM_MS, on_claimed,
 			task) != REPLICA_APPLIED)
 		end_claim(task);
+}
+
+static void begin(struct task *task)
+{
+	if (!is_op(&task->claim, PXE__COMMAND__OP_BOOT_END)) {
+		propose_claim(task);
+		return;
+	}
+	machines_results_report(task->claims->results, &task->claim, task->done, task->ctx);
+	uncount(task->claims);
+	free_task(task);
 }
 
 static void share_key(struct machines_claims *claims)
@@ -326,7 +381,7 @@ static void on_wake(uv_async_t *handle)
 		struct task *task = STAILQ_FIRST(&batch);
 
 		STAILQ_REMOVE_HEAD(&batch, queue);
-		propose_claim(task);
+		begin(task);
 	}
 }
 
@@ -341,8 +396,8 @@ void machines_claims_add(struct machines_claims *claims, const struct content_cl
 		task = mem_calloc(1, sizeof *task);
 		task->claims = claims;
 		task->claim = *claim;
-		if (claim->report != NULL)
-			task->claim.report = msg_copy(&claim->report->base);
+		if (claim->command != NULL)
+			task->claim.command = msg_copy(&claim->command->base);
 		task->done = done;
 		task->ctx = done_ctx;
 		claims->count++;

@@ -1,5 +1,5 @@
-/* node/machines/machines_claims.h: proposes the claims of one-time boots (BootClaim) and the
- * deliveries of their secrets (BootGive). A request is answered once this node's durable state shows
+/* node/machines/machines_claims.h: proposes the claims of one-time boots (BootClaim), the
+ * deliveries of their secrets (BootGive) and permits (BootPermit). A request is answered once this node's durable state shows
  * the decision, because the serving threads read that state. Loop thread, except where noted. */
 #ifndef NODE_MACHINES_MACHINES_CLAIMS_H
 #define NODE_MACHINES_MACHINES_CLAIMS_H

@@ -8,12 +8,17 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A machine whose usual boot is the disk may fetch nothing that would have to be claimed. */
-static bool is_back(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
+static bool has_restarted(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
 {
 	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && event->arch != 0 &&
 	       !event->is_ipxe && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM &&
-	       once->tries >= once->tries_max && now_ms >= once->claimed_ms + MACHINES_BACK_MS;
+	       now_ms >= once->claimed_ms + MACHINES_BACK_MS;
+}
+
+/* A machine whose usual boot is the disk may fetch nothing that would have to be claimed. */
+static bool is_back(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
+{
+	return once->tries >= once->tries_max && has_restarted(once, event, now_ms);
 }
 
 bool machines_end_begins_again(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
@@ -26,16 +31,6 @@ bool machines_end_begins_again(const Pxe__Once *once, const struct event *event,
 	       now_ms >= once->claimed_ms + MODEL_ONCE_SAME_MS;
 }
 
-static Pxe__BootEndKind result_of(const struct event *event, char *ret_text, size_t text_bytes)
-{
-	snprintf(ret_text, text_bytes, "phone home: %.200s",
-		event->text[0] != '\0' ? event->text
-		: event->failed        ? "failed"
-				       : "ok");
-	return event->failed ? PXE__BOOT_END_KIND__BOOT_END_FAILED
-			     : PXE__BOOT_END_KIND__BOOT_END_OK;
-}
-
 /* An installation ends only with a final report, or when the machine has used up its tries. */
 static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct event *event,
 	uint64_t now_ms, char *ret_text, size_t text_bytes)
@@ -46,8 +41,6 @@ static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct 
 
 	if (is_back(once, event, now_ms))
 		return PXE__BOOT_END_KIND__BOOT_END_SILENT;
-	if (is_report && !event->interim)
-		return result_of(event, ret_text, text_bytes);
 	if (is_report) {
 		snprintf(ret_text, text_bytes, "%s",
 			event->text + (strncmp(event->text, usual_status, usual_bytes) == 0
@@ -55,6 +48,9 @@ static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct 
 						      : 0));
 	} else if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && once->progress[0] == '\0') {
 		snprintf(ret_text, text_bytes, "the installer has started");
+	} else if (once->boot[0] == '\0' && !once->started && has_restarted(once, event, now_ms)) {
+		/* Its loader knows no boot number. After any progress, a request is a further try. */
+		snprintf(ret_text, text_bytes, "the machine has restarted");
 	}
 	return ret_text[0] != '\0' && strcmp(ret_text, once->progress) != 0
 		       ? PXE__BOOT_END_KIND__BOOT_END_PROGRESS
@@ -72,13 +68,11 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 {
 	assert(event != NULL && ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
-	if (once != NULL && once->secrets && event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME &&
-		event->ticket.armed_ms == 0)
-		return PXE__BOOT_END_KIND__BOOT_END_NONE;
-	if (once != NULL && event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME && event->failed &&
-		model_once_may_still_fail(once, now_ms))
-		return result_of(event, ret_text, text_bytes);
 	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
+		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	/* A report of success or failure was proposed before it was answered. */
+	if (event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME &&
+		(!event->interim || (once->secrets && event->ticket.armed_ms == 0)))
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
 	if (event->ticket.armed_ms != 0 && event->failed &&
 		event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME) {
@@ -92,7 +86,7 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 			"the machine restarted %u times without reporting a result", once->tries);
 		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	}
-	if (once->inspection && !event->failed)
+	if (once->inspection)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
 	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
 		snprintf(ret_text, text_bytes, "the system requested an address");
@@ -100,7 +94,9 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 	}
 	if (event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
-	return result_of(event, ret_text, text_bytes);
+	snprintf(ret_text, text_bytes, "phone home: %.200s",
+		event->text[0] != '\0' ? event->text : "ok");
+	return PXE__BOOT_END_KIND__BOOT_END_OK;
 }
 
 bool machines_end_text(

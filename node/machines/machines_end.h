@@ -10,8 +10,8 @@
  * boot loaded. */
 #define MACHINES_BACK_MS 20000
 
-/* Does this event of the host's machine end the boot? The booted system was seen, it reported, or
- * the firmware is back and no tries are left. For an installation it may also be PROGRESS. once:
+/* Does this event of the host's machine end the boot? The booted system was seen, it reported without a
+ * final status, or * the firmware is back and no tries are left. For an installation it may also be PROGRESS. once:
  * NULL is none. now_ms: cluster time. The reason or the progress is in ret_text. */
 Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *event, uint64_t now_ms,
 	char *ret_text, size_t text_bytes);

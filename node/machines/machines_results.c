@@ -5,32 +5,38 @@
 #include "node/machines/machines_end.h"
 #include "node/machines/machines_inventory.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
+#include "store/model/lookup_once.h"
+#include "store/model/message.h"
+#include "store/model/state_level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define ENDS_MAX       4096   /* that wait for a quorum */
-#define END_KEEP_MS    600000 /* how long they wait */
-#define PROPOSE_END_MS 5000
+#define ENDS_MAX    4096 /* that wait for a quorum */
+#define END_KEEP_MS (UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S)
+#define STATUS_MS   1000 /* a member's status that is older may not show its newest result */
 /* After the quorum has returned, queued results are replicated within this time. */
-#define RESULTS_DUE_MS (PROPOSE_END_MS + 2 * MACHINES_PACE_MS)
+#define RESULTS_DUE_MS (5000 + 2 * MACHINES_PACE_MS)
 
 /* While it is proposed, only its outcome frees it, which may come after machines_results_fini(). */
 struct machines_result {
 	struct machines_results *results; /* NULL: closed */
 	LIST_ENTRY(machines_result) link;
-	bool is_proposed;
-	char host[64], text[256];
-	Pxe__BootEndKind kind;
-	uint64_t arrived_ms;  /* cluster time */
+	Pxe__BootEnd *end;
+	bool is_proposed, is_held;
 	uint64_t deadline_ms; /* by the loop's clock */
-	uint64_t armed_ms;    /* with `mac`, identifies the boot if its host is renamed */
-	uint8_t mac[16];
-	size_t mac_bytes;
-	bool has_ticket; /* the log accepts it only for the boot that `armed_ms` and `boot` name */
-	char boot[24];
+	uint64_t applied;     /* the log index when it arrived */
+	uint64_t armed_ms;    /* identifies the boot if its host is renamed; 0: not known */
+	bool has_key;         /* it is in the journal, or being written */
+	uint8_t key[REPLICA_RESULT_KEY_BYTES];
+	uint64_t journal_number;
 	struct machines_change change;
+	/* The request that waits for its answer; `done` is NULL if none does. */
+	struct content_outcome *outcome;
+	void (*done)(void *ctx);
+	void *ctx;
 };
 
 static const struct model *model_of(const struct machines_results *results)
@@ -38,45 +44,162 @@ static const struct model *model_of(const struct machines_results *results)
 	return replica_model(results->config->replica);
 }
 
+static bool has_permits(const struct machines_results *results)
+{
+	return state_level_is(model_of(results), STATE_LEVEL_PERMITS);
+}
+
+static bool is_result(Pxe__BootEndKind kind)
+{
+	return kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
+	       kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
+}
+
 static bool is_ending(
 	const struct machines_results *results, const char *host, Pxe__BootEndKind kind)
 {
 	for (const struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
 		entry = LIST_NEXT(entry, link))
-		if (entry->kind == kind && strcmp(entry->host, host) == 0)
+		if (entry->end->kind == kind && strcmp(entry->end->host, host) == 0)
 			return true;
 	return false;
 }
 
-static void watch_quorum(struct machines_results *results)
+/* ---- the queue */
+
+static struct machines_result *add(struct machines_results *results, const Pxe__BootEnd *end)
+{
+	const Pxe__Once *once = model_once(model_of(results), end->host);
+	struct machines_result *entry = mem_calloc(1, sizeof *entry);
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	entry->results = results;
+	entry->end = msg_copy(&end->base);
+	entry->applied = view.applied;
+	entry->armed_ms = once != NULL ? once->armed_ms : 0;
+	entry->deadline_ms = uv_now(results->config->loop) + END_KEEP_MS;
+	LIST_INSERT_HEAD(&results->queue, entry, link);
+	results->count++;
+	return entry;
+}
+
+static void answer(struct machines_result *entry, bool is_acknowledged)
+{
+	void (*done)(void *ctx) = entry->done;
+
+	if (done == NULL)
+		return;
+	if (is_acknowledged && entry->outcome != NULL)
+		entry->outcome->verdict = CONTENT_GRANTED;
+	entry->done = NULL;
+	done(entry->ctx);
+}
+
+static void free_entry(struct machines_result *entry)
+{
+	pxe__boot_end__free_unpacked(entry->end, NULL);
+	free(entry);
+}
+
+static void drop(struct machines_result *entry)
+{
+	struct machines_results *results = entry->results;
+
+	answer(entry, false);
+	if (entry->has_key)
+		replica_journal_put(
+			results->config->replica, entry->key, sizeof entry->key, NULL, 0);
+	results->held -= entry->is_held;
+	replica_set_holds_results(results->config->replica, results->held > 0);
+	LIST_REMOVE(entry, link);
+	results->count--;
+	free_entry(entry);
+}
+
+/* ---- without a quorum */
+
+/* Can this node keep every further try from overtaking a result in its journal? Unless it knows the
+ * time, it dates the result by its state, which must then include the claim. */
+static bool may_acknowledge_alone(const struct machines_results *results)
 {
 	struct replica_view view;
 
 	replica_get_view(results->config->replica, &view);
-	if (!view.has_quorum)
-		results->no_quorum_ms = uv_now(results->config->loop);
+	return !replica_others_suffice(&view) && !view.left_behind && !view.diverged &&
+	       (view.time_known || view.applied == view.last);
 }
 
-static void drop_end(struct machines_result *entry)
+static void hold(struct machines_result *entry)
 {
-	LIST_REMOVE(entry, link);
-	entry->results->count--;
-	free(entry);
+	entry->results->held += !entry->is_held;
+	entry->is_held = true;
+	replica_set_holds_results(entry->results->config->replica, true);
 }
 
-/* Returns true, and updates the entry, if the host was renamed while its report waited. */
+/* Releases below that feature level cannot read the entry, and a node may still go back to one. */
+static void write_journal(struct machines_result *entry)
+{
+	struct machines_results *results = entry->results;
+	const uint64_t parts[] = {replica_incarnation(results->config->replica), ++results->serial};
+
+	if (entry->has_key || !has_permits(results))
+		return;
+	ProtobufCBinaryData packed = msg_pack(&entry->end->base);
+	entry->key[0] = 'r';
+	memcpy(entry->key + 1, parts, sizeof parts);
+	entry->has_key = true;
+	entry->journal_number = replica_journal_put(
+		results->config->replica, entry->key, sizeof entry->key, packed.data, packed.len);
+	free(packed.data);
+}
+
+static void answer_if_durable(struct machines_result *entry)
+{
+	if (entry->done != NULL && entry->has_key &&
+		entry->journal_number <= entry->results->durable)
+		answer(entry, may_acknowledge_alone(entry->results));
+}
+
+/* Anyone can send a report, so those of undeclared machines are not kept. The other kinds are
+ * repeated or dispensable. */
+static void keep(struct machines_result *entry)
+{
+	if (!is_result(entry->end->kind) || entry->end->host[0] == '\0') {
+		answer(entry, may_acknowledge_alone(entry->results));
+		drop(entry);
+		return;
+	}
+	hold(entry);
+	write_journal(entry);
+	if (entry->has_key)
+		answer_if_durable(entry);
+	else
+		answer(entry, false);
+}
+
+void machines_results_on_journal(struct machines_results *results, uint64_t number)
+{
+	results->durable = number;
+	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
+		entry = LIST_NEXT(entry, link))
+		answer_if_durable(entry);
+}
+
+/* ---- proposing */
+
+/* Returns true, and updates the entry, if the host was renamed while its report waited. From
+ * STATE_LEVEL_PERMITS on, the log finds the host by the MAC address. */
 static bool follow_rename(struct machines_result *entry)
 {
 	const struct model *model = model_of(entry->results);
-	const Pxe__Host *host = entry->mac_bytes > 0
-					? model_host_of_mac(model, entry->mac, entry->mac_bytes)
-					: NULL;
+	const Pxe__Host *host = model_once_host(model, entry->end->mac, "");
 	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
 
 	if (once == NULL || once->armed_ms != entry->armed_ms ||
-		strcmp(once->host, entry->host) == 0)
+		strcmp(once->host, entry->end->host) == 0)
 		return false;
-	snprintf(entry->host, sizeof entry->host, "%s", once->host);
+	message_set_string(&entry->end->host, once->host);
 	return true;
 }
 
@@ -84,112 +207,142 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 {
 	struct machines_result *entry = ctx;
 
+	entry->is_proposed = false;
 	if (entry->results == NULL) {
-		free(entry);
-	} else if (outcome == REPLICA_APPLIED &&
-		   (result->verdict == PXE__VERDICT__VERDICT_OK || !follow_rename(entry))) {
-		if (result->verdict == PXE__VERDICT__VERDICT_OK)
-			machines_change_report(&entry->change, entry->results->config, entry->host);
-		drop_end(entry);
+		free_entry(entry);
+	} else if (outcome != REPLICA_APPLIED ||
+		   result->verdict == PXE__VERDICT__VERDICT_DUPLICATE ||
+		   (result->verdict != PXE__VERDICT__VERDICT_OK && follow_rename(entry))) {
+		keep(entry); /* the next tick retries it */
 	} else {
-		entry->is_proposed = false; /* the next tick retries it */
+		if (result->verdict == PXE__VERDICT__VERDICT_OK)
+			machines_change_report(
+				&entry->change, entry->results->config, entry->end->host);
+		/* If this node's clock has made the report look stale, the client's retry counts. */
+		answer(entry, result->verdict != PXE__VERDICT__VERDICT_STALE);
+		drop(entry);
 	}
 }
 
-static void propose_end(struct machines_result *entry)
+/* May free the entry. */
+static void propose(struct machines_result *entry)
 {
+	const struct machines_config *config = entry->results->config;
 	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+	Pxe__BootEnd end = *entry->end;
 
-	end.host = entry->host;
-	end.kind = entry->kind;
-	end.text = entry->text;
-	end.arrived_ms = entry->arrived_ms;
-	if (entry->has_ticket) {
-		end.armed_ms = entry->armed_ms;
-		end.boot = entry->boot;
-	}
+	if (!has_permits(entry->results))
+		end.mac = (ProtobufCBinaryData){0, NULL};
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &end;
-	machines_change_begin(&entry->change, entry->results->config, entry->host);
+	machines_change_begin(&entry->change, config, end.host);
 	entry->is_proposed = true;
-	if (replica_propose(entry->results->config->replica, &command, PROPOSE_END_MS, on_ended,
-		    entry) != REPLICA_APPLIED)
-		entry->is_proposed = false;
+	if (replica_propose(config->replica, &command, MACHINES_CLAIM_MS, on_ended, entry) !=
+		REPLICA_APPLIED)
+		on_ended(entry, REPLICA_NO_QUORUM, NULL);
 }
 
-/* How long a message waits for a quorum. An installer does not repeat its result, and a machine
- * whose result was lost would be installed again. */
-static uint64_t keep_ms_of(const Pxe__Once *once, Pxe__BootEndKind kind)
+/* ---- reports */
+
+/* A client repeats its report while there is no quorum, during which the log does not advance. */
+static struct machines_result *find_repeated(
+	const struct machines_results *results, const Pxe__BootEnd *end)
 {
-	if (kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS)
-		return 0;
-	return once->installation ? UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S : END_KEEP_MS;
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
+		entry = LIST_NEXT(entry, link))
+		if (entry->is_held && entry->applied == view.applied &&
+			entry->end->kind == end->kind && entry->end->armed_ms == end->armed_ms &&
+			strcmp(entry->end->host, end->host) == 0 &&
+			entry->end->mac.len == end->mac.len &&
+			(end->mac.len == 0 ||
+				memcmp(entry->end->mac.data, end->mac.data, end->mac.len) == 0))
+			return entry;
+	return NULL;
 }
+
+void machines_results_report(struct machines_results *results, const struct content_claim *claim,
+	void (*done)(void *done_ctx), void *done_ctx)
+{
+	Pxe__BootEnd end = *claim->command->boot_end;
+	struct machines_result *entry = find_repeated(results, &end);
+	bool is_repeated = entry != NULL;
+
+	if (!is_repeated && results->count >= (end.host[0] != '\0' ? ENDS_MAX : ENDS_MAX / 2)) {
+		done(done_ctx);
+		return;
+	}
+	end.arrived_ms = replica_now_ms(results->config->replica);
+	if (!is_repeated)
+		entry = add(results, &end);
+	answer(entry, false);
+	entry->outcome = claim->outcome;
+	entry->done = done;
+	entry->ctx = done_ctx;
+	if (!entry->is_proposed)
+		propose(entry);
+}
+
+/* ---- what the node finds out by itself */
 
 static void queue_end(struct machines_results *results, const Pxe__Once *once,
-	Pxe__BootEndKind kind, const char *text)
+	Pxe__BootEndKind kind, char *text, ProtobufCBinaryData mac)
 {
-	bool is_result = kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
-			 kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
-	const Pxe__Host *host = model_host(model_of(results), once->host);
-	struct machines_result *entry;
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
 
-	/* The other kinds are repeated or dispensable, so they leave room for results. */
-	if (results->count >= (is_result ? ENDS_MAX : ENDS_MAX / 8))
+	/* The other kinds leave room for results. */
+	if (results->count >= (is_result(kind) ? ENDS_MAX : ENDS_MAX / 8))
 		return;
-	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && is_ending(results, once->host, kind))
-		return;
-	entry = mem_calloc(1, sizeof *entry);
-	entry->results = results;
-	snprintf(entry->host, sizeof entry->host, "%s", once->host);
-	snprintf(entry->text, sizeof entry->text, "%s", text);
-	if (host != NULL && host->n_mac > 0 && host->mac[0].len <= sizeof entry->mac) {
-		entry->mac_bytes = host->mac[0].len;
-		memcpy(entry->mac, host->mac[0].data, entry->mac_bytes);
+	end.host = once->host;
+	end.kind = kind;
+	end.text = text;
+	end.mac = mac;
+	end.arrived_ms = replica_now_ms(results->config->replica);
+	if (once->secrets) {
+		end.armed_ms = once->armed_ms;
+		end.boot = once->boot;
 	}
-	entry->armed_ms = once->armed_ms;
-	entry->has_ticket = once->secrets;
-	snprintf(entry->boot, sizeof entry->boot, "%s", once->boot);
-	entry->kind = kind;
-	entry->arrived_ms = replica_now_ms(results->config->replica);
-	entry->deadline_ms = uv_now(results->config->loop) + keep_ms_of(once, kind);
-	LIST_INSERT_HEAD(&results->queue, entry, link);
-	results->count++;
-	propose_end(entry);
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT ? !is_ending(results, once->host, kind)
+							: find_repeated(results, &end) == NULL)
+		propose(add(results, &end));
 }
 
 void machines_results_on_event(
 	struct machines_results *results, const struct event *event, const Pxe__Host *host)
 {
 	const Pxe__Once *once = model_once(model_of(results), host->name);
-	struct boot_ticket ticket = event->ticket;
+	struct event copy = *event;
 	Pxe__Once named = PXE__ONCE__INIT;
 	Pxe__BootEndKind kind;
 	char text[256];
 
 	/* This node may lag behind the boot that a ticket names, so the log decides. */
-	if (ticket.armed_ms != 0 && !machines_end_knows(once, &ticket)) {
+	if (copy.ticket.armed_ms != 0 && !machines_end_knows(once, &copy.ticket)) {
 		named.host = host->name;
 		named.state = PXE__ONCE_STATE__ONCE_CLAIMED;
 		named.installation = named.secrets = true;
-		named.armed_ms = ticket.armed_ms;
-		named.boot = ticket.boot;
+		named.armed_ms = copy.ticket.armed_ms;
+		named.boot = copy.ticket.boot;
 		once = &named;
 	}
 	kind = machines_end_of(
 		once, event, replica_now_ms(results->config->replica), text, sizeof text);
 	if (kind != PXE__BOOT_END_KIND__BOOT_END_NONE)
-		queue_end(results, once, kind, text);
+		queue_end(
+			results, once, kind, text, (ProtobufCBinaryData){copy.mac_bytes, copy.mac});
 }
 
 /* Every node proposes this, because the leader may be a witness. The first proposal counts. */
 static bool end_if_overdue(void *ctx, const void *once)
 {
 	struct machines_results *results = ctx;
+	char text[] = "";
 
 	if (model_once_is_overdue(once, replica_now_ms(results->config->replica)))
-		queue_end(results, once, PXE__BOOT_END_KIND__BOOT_END_SILENT, "");
+		queue_end(results, once, PXE__BOOT_END_KIND__BOOT_END_SILENT, text,
+			(ProtobufCBinaryData){0, NULL});
 	return true;
 }
 
@@ -202,35 +355,89 @@ static void retry_ends(struct machines_results *results)
 		next = LIST_NEXT(entry, link);
 		if (entry->is_proposed)
 			continue;
-		if (uv_now(results->config->loop) < entry->deadline_ms) {
-			propose_end(entry);
+		if (entry->has_key || uv_now(results->config->loop) < entry->deadline_ms) {
+			propose(entry);
 			continue;
 		}
-		if (entry->kind != PXE__BOOT_END_KIND__BOOT_END_PROGRESS)
-			log_warn("cannot record the boot result of %s: no quorum", entry->host);
-		drop_end(entry);
+		log_warn("cannot record the boot result of %s: no quorum", entry->end->host);
+		drop(entry);
 	}
+}
+
+/* A process that was paused does not know whether there was a quorum meanwhile. */
+static void watch_quorum(struct machines_results *results, const struct replica_view *view)
+{
+	uint64_t now_ms = uv_now(results->config->loop);
+
+	if (!view->has_quorum || now_ms > results->watched_ms + 2 * MACHINES_PACE_MS)
+		results->no_quorum_ms = now_ms;
+	results->watched_ms = now_ms;
 }
 
 void machines_results_tick(struct machines_results *results)
 {
-	watch_quorum(results);
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	watch_quorum(results, &view);
 	retry_ends(results);
 	model_each(model_of(results), PXE__OBJECT_KIND__OBJECT_ONCE, end_if_overdue, results);
 }
 
-bool machines_results_may_be_pending(struct machines_results *results, const char *host)
+/* ---- results that a further try must wait for */
+
+bool machines_results_are_held(const struct machines_results *results, const char *host)
 {
-	watch_quorum(results);
-	return uv_now(results->config->loop) < results->no_quorum_ms + RESULTS_DUE_MS ||
-	       is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_OK) ||
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++)
+		if (view.member[i].live && view.member[i].status.holds_results)
+			return true;
+	return results->held > 0 || is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_OK) ||
 	       is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_FAILED);
 }
 
-void machines_results_init(struct machines_results *results, const struct machines_config *config)
+bool machines_results_may_be_unheard(struct machines_results *results)
 {
-	*results =
-		(struct machines_results){.config = config, .no_quorum_ms = uv_now(config->loop)};
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	watch_quorum(results, &view);
+	/* Only a member without which there is no quorum acknowledges results by itself. */
+	for (unsigned i = 0; !replica_others_suffice(&view) && i < view.member_count; i++)
+		if (view.member[i].voter && view.member[i].id != view.self &&
+			view.member[i].heard_ms_ago > STATUS_MS)
+			return true;
+	return uv_now(results->config->loop) < results->no_quorum_ms + RESULTS_DUE_MS;
+}
+
+/* ---- life cycle */
+
+static bool load(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	Pxe__BootEnd *end = key_bytes == REPLICA_RESULT_KEY_BYTES
+				    ? pxe__boot_end__unpack(NULL, value_bytes, value)
+				    : NULL;
+
+	if (end == NULL)
+		return true;
+	struct machines_result *entry = add(ctx, end);
+	entry->applied = UINT64_MAX; /* not known, so no report is taken for a repetition of it */
+	entry->has_key = true;
+	memcpy(entry->key, key, key_bytes);
+	hold(entry);
+	pxe__boot_end__free_unpacked(end, NULL);
+	return true;
+}
+
+int machines_results_init(struct machines_results *results, const struct machines_config *config)
+{
+	*results = (struct machines_results){.config = config,
+		.no_quorum_ms = uv_now(config->loop),
+		.watched_ms = uv_now(config->loop)};
+	return replica_journal_each(config->replica, load, results);
 }
 
 void machines_results_fini(struct machines_results *results)
@@ -240,10 +447,11 @@ void machines_results_fini(struct machines_results *results)
 	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
 		entry = next) {
 		next = LIST_NEXT(entry, link);
+		answer(entry, false);
 		if (entry->is_proposed)
 			entry->results = NULL;
 		else
-			free(entry);
+			free_entry(entry);
 	}
 	LIST_INIT(&results->queue);
 	results->count = 0;

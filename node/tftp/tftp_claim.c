@@ -33,7 +33,8 @@ static void on_done(void *ctx)
 static bool is_same(const struct content_claim *a, const struct content_claim *b)
 {
 	return strcmp(a->host, b->host) == 0 && strcmp(a->boot, b->boot) == 0 && a->ip == b->ip &&
-	       a->armed_ms == b->armed_ms;
+	       a->armed_ms == b->armed_ms && (a->command == NULL) == (b->command == NULL) &&
+	       strcmp(a->usual_profile, b->usual_profile) == 0;
 }
 
 /* A place for a new one: an empty one, else one whose client did not ask again. NULL: none. */

@@ -6,11 +6,16 @@
 #include "proto/msg/records.pb-c.h"
 #include <stdbool.h>
 
-/* Once.text of a cancelled boot whose record is kept for its serial. Its state is DONE. */
+/* Once.text of a cancelled boot whose record is kept. Its state is DONE. */
 #define ONCE_TEXT_CANCELLED "cancelled"
 
 /* "armed", "installing", "installed" or "failed" for an installation; other boots are "under way"
  * and "done". */
 const char *once_text_state(Pxe__OnceState state, bool is_installation);
+
+#define ONCE_TEXT_DISK_BYTES 256
+/* "sda (480 GB, MODEL, serial 123)", without the parts that are not known. Returns the buffer. The
+ * audit log stores this text. */
+char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES]);
 
 #endif

@@ -1,5 +1,8 @@
 /* proto/rule/erasing.h: finds erasing profiles that machines boot every time, instead of once. Pure,
- * but uses the heap. It only produces warnings, so no feature level applies.
+ * but uses the heap.
+ *
+ * The model decides by erasing_profile() and erasing_is_offered() [P10], so a change of their results
+ * needs a feature level. The other functions only produce warnings.
  *
  * A profile is the usual profile of the cluster, a subnet, a group or a host if that scope names it,
  * for all architectures or for one, or names a menu that starts it without a key press. A scope
@@ -21,6 +24,9 @@ typedef void erasing_warn(void *ctx, const char *text);
 
 /* Is it an installation (ends with a report), or does it have an answer file that partitions a disk? */
 bool erasing_profile(const Pxe__Profile *profile);
+/* Does the profile, or an item of its menu, erase? `profile` may be NULL, and find() may return NULL. */
+bool erasing_is_offered(const Pxe__Profile *profile,
+	const Pxe__Profile *(*find)(void *ctx, const char *name), void *ctx);
 
 /* Warns of the scopes that name an erasing profile now. */
 void erasing_list(const Pxe__ObjectList *config, erasing_warn *warn, void *ctx);

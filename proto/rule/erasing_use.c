@@ -25,6 +25,20 @@ bool erasing_profile(const Pxe__Profile *profile)
 	return profile->ends == PXE__ENDS__ENDS_REPORT || profile->disk_image[0] != '\0';
 }
 
+bool erasing_is_offered(const Pxe__Profile *profile,
+	const Pxe__Profile *(*find)(void *ctx, const char *name), void *ctx)
+{
+	if (profile == NULL)
+		return false;
+	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
+		const Pxe__Profile *item = find(ctx, profile->menu->items[i]->profile);
+
+		if (item != NULL && erasing_profile(item))
+			return true;
+	}
+	return erasing_profile(profile);
+}
+
 /* The profile that a menu boots if no key is pressed; NULL if there is none. */
 static const Pxe__Profile *default_item(const Pxe__ObjectList *config, const Pxe__PxeMenu *menu)
 {

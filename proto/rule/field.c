@@ -239,6 +239,8 @@ static const struct field fields[] = {
 		YES_NO_OR(DEFAULT_HTTPS_BOOT), .level = 3,
 		.help = "HTTP Boot firmware gets an https:// URL; it must trust the certificate "
 			"from: cluster ca --machines"},
+	{OF(GROUP) | OF(HOST), "locked", "locked", "locked", FIELD_BOOL, .level = 4,
+		.help = "refuse every profile that erases a disk"},
 	{OF(HOST), "ignore", "ignore", "ignore", FIELD_BOOL,
 		.help = "never respond to this machine"},
 	{OF(SUBNET), NULL, "pools", NULL, .type = FIELD_ELSEWHERE},

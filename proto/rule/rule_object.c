@@ -517,6 +517,20 @@ static void rule_match(struct rule *rule, const Pxe__Group *group)
 		match->n_remote_id);
 }
 
+/* The cluster does not store these DHCP options, so it could not enforce the lock. */
+static void rule_group_lock(struct rule *rule, const Pxe__Group *group)
+{
+	const Pxe__Match *match = group->match;
+	if (group->locked && match != NULL &&
+		match->n_user_class + match->n_client_id + match->n_circuit_id +
+				match->n_remote_id >
+			0)
+		rule_refuse(rule_at(rule, "locked", 0),
+			"group %s cannot be locked, because it matches by user class, client identifier "
+			"or relay information: lock a group that its hosts name",
+			group->name);
+}
+
 bool rule_group(struct rule *rule, const void *object)
 {
 	const Pxe__Group *group = object;
@@ -527,6 +541,7 @@ bool rule_group(struct rule *rule, const void *object)
 	snprintf(what, sizeof(what), "group %s", group->name);
 	const struct rule_level level = RULE_LEVEL(group, what);
 	rule_match(rule, group);
+	rule_group_lock(rule, group);
 	rule_args(rule_at(rule, "more_args", 0), group->more_args);
 	rule_level(rule, &level);
 	rule_owner(rule_at(rule, "owner", 0), group->owner);

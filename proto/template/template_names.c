@@ -32,6 +32,7 @@ static const struct template_name names[] = {
 	{"dns", "DNS servers, separated by spaces"},
 	{"domain", "domain name"},
 	{"phone_home", "URL to which the booted system reports its result"},
+	{"permit_url", "URL at which an installer asks for the permit to erase a disk"},
 	{"syslog", "address that receives syslog messages"},
 	{"once", "number of the one-time boot in progress; undefined in any other boot"},
 	{"disk_image", "version of the profile's disk image, NAME@DIGITS"},
@@ -63,6 +64,7 @@ static const struct {
 	{"ip6", 3},
 	{"once", 3},
 	{"disk_image", 3},
+	{"permit_url", 4},
 };
 
 const struct template_name *template_name_at(size_t index)

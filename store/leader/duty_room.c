@@ -54,6 +54,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_HOST_POWER: /* only its outcome is kept, in place of the oldest */
 	case PXE__COMMAND__OP_BOOT_CLAIM: /* of a record that is there */
 	case PXE__COMMAND__OP_BOOT_GIVE:
+	case PXE__COMMAND__OP_BOOT_PERMIT:
 	case PXE__COMMAND__OP_BOOT_END: return false;
 	case PXE__COMMAND__OP_RESERVE_GIVE:
 	case PXE__COMMAND__OP_OFFER:

@@ -1,9 +1,8 @@
-/* store/model/apply_boot.c: the next boot of a host, once: armed, claimed by a boot, ended. Pure.
+/* store/model/apply_boot.c: arms, cancels and ends the one-time boot of a host. Pure.
  *
- * The record's states are drawn at message Once (records.proto). A claim is what makes it "once":
- * it goes through the log, so of two boots, or two nodes that answer one boot, only one can have
- * it. For boots with secrets, see also lookup_secret.h. */
-#include "store/model/mutate.h"
+ * The record's states are drawn at message Once (records.proto). See also lookup_once.h, and for
+ * boots with secrets lookup_secret.h. */
+#include "store/model/once.h"
 
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
@@ -12,18 +11,18 @@
 #include "store/model/check.h"
 #include "store/model/check_secret.h"
 #include "store/model/legacy_text.h"
+#include "store/model/lookup_once.h"
 #include "store/model/lookup_secret.h"
 #include <stdio.h>
 #include <string.h>
 
-#define BOOT_NUMBER_MAX 23
-#define BOOT_TRIES      3 /* unless it is said otherwise */
-#define BOOT_TRIES_MAX  20
-#define BOOT_TEXT_MAX   255
+#define BOOT_TRIES     3 /* unless it is said otherwise */
+#define BOOT_TRIES_MAX 20
+#define BOOT_TEXT_MAX  255
 
 /* ---- arming ---- */
 
-static bool boot_installs(const struct model *model, const Pxe__Profile *profile)
+bool once_installs(const struct model *model, const Pxe__Profile *profile)
 {
 	return profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT &&
 	       state_level_is(model, STATE_LEVEL_INSTALLATIONS);
@@ -38,7 +37,7 @@ static uint32_t boot_tries(const struct model *model, const Pxe__BootOnce *once)
 		return once->tries;
 	if (profile == NULL)
 		return 1;
-	if (boot_installs(model, profile))
+	if (once_installs(model, profile))
 		return BOOT_TRIES;
 	return (profile->kernel[0] != '\0' && (profile->n_initrd > 0 || profile->uki)) ||
 			       profile->script[0] != '\0' || profile->grub_script[0] != '\0' ||
@@ -86,6 +85,48 @@ static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
 		unseen->name, unseen != profile ? ", an item of the menu," : "");
 }
 
+Pxe__Verdict once_check_lock(
+	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile)
+{
+	char lock[MODEL_LOCK_BYTES];
+	if (!model_is_locked(a->model, host, mac, lock))
+		return OK;
+	return internal_refuse(a, DENIED,
+		"profile %s erases a disk, and %s is locked: to unlock it, run pxectl %.*s set %s "
+		"--locked no",
+		profile, lock, (int)strcspn(lock, " "), lock, strchr(lock, ' ') + 1);
+}
+
+/* Whichever board started first would be erased. */
+static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
+{
+	const Pxe__Machine *machine, *first = NULL;
+	if (host->n_mac > 0 || host->uuid.len == 0)
+		return OK;
+	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++) {
+		if (!internal_same_bytes(machine->uuid, host->uuid))
+			continue;
+		if (first != NULL)
+			return internal_refuse(a, INVALID,
+				"both %s and %s have the UUID of host %s, so the wrong machine could be "
+				"erased: run pxectl host set %s --mac MAC",
+				TEXT_HWADDR(first->mac.data, first->mac.len),
+				TEXT_HWADDR(machine->mac.data, machine->mac.len), host->name,
+				host->name);
+		first = machine;
+	}
+	return OK;
+}
+
+static Pxe__Verdict boot_check_erasure(struct apply *a, const Pxe__Host *host, const char *profile)
+{
+	if (!once_has_permits(a) || !model_profile_may_erase(a->model, profile))
+		return OK;
+	if (once_check_lock(a, host, (ProtobufCBinaryData){0, NULL}, profile) != OK)
+		return CONFLICT;
+	return boot_check_uuid(a, host);
+}
+
 Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 {
 	Pxe__Verdict verdict = boot_check_host(a, once->host);
@@ -104,10 +145,14 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	const Pxe__Once *old = model_once(a->model, once->host);
 	if (old != NULL && once->serial != 0 && once->serial <= old->serial)
 		return OK; /* that serial has had its boot */
+	const Pxe__Host *host = model_host(a->model, once->host);
+	verdict = boot_check_erasure(a, host, once->profile);
+	if (verdict != OK)
+		return verdict;
 	const Pxe__Profile *profile = model_profile(a->model, once->profile);
 	Pxe__Once draft = PXE__ONCE__INIT;
 	draft.secrets = check_secret_is_used(a->model, profile);
-	if (draft.secrets && !check_secret_boot(a, profile, model_host(a->model, once->host)))
+	if (draft.secrets && !check_secret_boot(a, profile, host))
 		return INVALID;
 	draft.host = once->host;
 	draft.profile = once->profile;
@@ -115,16 +160,24 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
 	draft.tries_max = boot_tries(a->model, once);
 	draft.armed_ms = a->now_ms;
-	draft.installation = boot_installs(a->model, profile);
+	draft.installation = once_installs(a->model, profile);
+	if (once_has_permits(a)) {
+		draft.mac = host->mac;
+		draft.n_mac = host->n_mac;
+		/* An installer that has reported its result asks for no further permit. */
+		draft.may_run = old != NULL && once_may_run(old) && !old->reported &&
+				model_profile_may_erase(a->model, old->profile);
+	}
 	mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 	return OK;
 }
 
 /* ---- ends ---- */
 
-static void boot_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState state, const char *text)
+void once_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState state, const char *text)
 {
 	Pxe__Once *copy = msg_copy(&once->base);
+	copy->may_run = once_has_permits(a) && once_may_run(once);
 	copy->state = state;
 	copy->ended_ms = a->now_ms;
 	message_set_string(&copy->text, text);
@@ -133,7 +186,7 @@ static void boot_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState stat
 
 void apply_boot_on_inventory(struct apply *a, const Pxe__Once *once)
 {
-	boot_end(a, once, PXE__ONCE_STATE__ONCE_DONE, "the inventory is stored");
+	once_end(a, once, PXE__ONCE_STATE__ONCE_DONE, "the inventory is stored");
 }
 
 /* Once.text is stored. */
@@ -143,8 +196,8 @@ __attribute__((format_arg(2))) static const char *boot_wording(
 	return state_level_is(a->model, STATE_LEVEL_PLAIN_TEXTS) ? text : legacy_text(text);
 }
 
-/* The record stays if it has a serial, else the file that gave it would arm it again, and if it
- * says where secrets went [P9]. */
+/* The record stays if it has a serial, else the file that gave it would arm it again; if it says
+ * where secrets went [P9]; and if an installer may yet ask for a permit [P10]. */
 Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 {
 	const Pxe__Once *once = NULL;
@@ -157,21 +210,22 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 			cancel->host);
 	Pxe__Once cancelled = *once;
 	cancelled.installation = false; /* else DONE would mean "installed" */
-	if (once->serial != 0 || once->given_ms != 0)
-		boot_end(a, &cancelled, PXE__ONCE_STATE__ONCE_DONE, ONCE_TEXT_CANCELLED);
+	cancelled.withdrawn = once_has_permits(a);
+	if (once->serial != 0 || once->given_ms != 0 || (once_has_permits(a) && once_may_run(once)))
+		once_end(a, &cancelled, PXE__ONCE_STATE__ONCE_DONE, ONCE_TEXT_CANCELLED);
 	else
 		mutate_remove(a, RECORD_ONCE, cancel->host, strlen(cancel->host));
 	return OK;
 }
 
-static bool boot_is_late(const Pxe__Once *once, uint64_t now_ms)
+bool once_is_late(const Pxe__Once *once, uint64_t now_ms)
 {
 	return once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
 	       now_ms >= once->deadline_ms;
 }
 
 /* Secrets must not wait for ever for whoever takes the host's hardware address. */
-static bool boot_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
+bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
 {
 	return once->secrets && once->given_ms == 0 && internal_once_is_open(once) &&
 	       now_ms >= internal_after(internal_max(once->armed_ms, once->claimed_ms),
@@ -180,7 +234,7 @@ static bool boot_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
 
 bool model_once_is_overdue(const Pxe__Once *once, uint64_t now_ms)
 {
-	return boot_is_late(once, now_ms) || boot_has_lapsed(once, now_ms);
+	return once_is_late(once, now_ms) || once_has_lapsed(once, now_ms);
 }
 
 bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
@@ -189,14 +243,13 @@ bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
 	       now_ms < internal_after(once->ended_ms, MODEL_ONCE_SAME_MS);
 }
 
-/* Fails a boot that will not report any more. */
-static void boot_end_silent(struct apply *a, const Pxe__Once *once)
+void once_end_silent(struct apply *a, const Pxe__Once *once)
 {
 	char text[BOOT_TEXT_MAX + 1];
-	if (boot_is_late(once, a->now_ms))
+	if (once_is_late(once, a->now_ms))
 		snprintf(text, sizeof(text), "no result within the time limit of %s",
 			TEXT_DURATION_SHORT(once->deadline_ms - once->claimed_ms));
-	else if (boot_has_lapsed(once, a->now_ms))
+	else if (once_has_lapsed(once, a->now_ms))
 		snprintf(text, sizeof(text), "lapsed: the secrets were not fetched within %s",
 			TEXT_DURATION_SHORT(MODEL_GIVE_WITHIN_MS));
 	else if (once->given_ms != 0)
@@ -212,7 +265,7 @@ static void boot_end_silent(struct apply *a, const Pxe__Once *once)
 			boot_wording(
 				a, "the machine restarted %u times without reporting a result"),
 			once->tries);
-	boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED, text);
+	once_end(a, once, PXE__ONCE_STATE__ONCE_FAILED, text);
 }
 
 static bool boot_is_result(const Pxe__BootEnd *end)
@@ -225,7 +278,7 @@ static bool boot_is_result(const Pxe__BootEnd *end)
  * result that a node had received in time but could not replicate, for lack of a quorum. */
 static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end, uint64_t now_ms)
 {
-	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && boot_has_lapsed(once, now_ms))
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && once_has_lapsed(once, now_ms))
 		return true;
 	if (once->inspection && end->kind == PXE__BOOT_END_KIND__BOOT_END_OK)
 		return false;
@@ -246,16 +299,17 @@ static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootE
 	event_text_clean(end->text, text, sizeof(text));
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS) {
 		draft.progress = text;
+		draft.started = once_has_permits(a);
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 		return;
 	}
 	bool is_success = end->kind == PXE__BOOT_END_KIND__BOOT_END_OK;
 	draft.reported = once->installation;
 	if (is_success && once->secrets && once->given_ms == 0)
-		boot_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED,
+		once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED,
 			"a system started without having fetched the secrets");
 	else
-		boot_end(a, &draft,
+		once_end(a, &draft,
 			is_success ? PXE__ONCE_STATE__ONCE_DONE : PXE__ONCE_STATE__ONCE_FAILED,
 			text);
 }
@@ -266,15 +320,15 @@ static Pxe__Verdict boot_check_report(
 {
 	if (end->armed_ms != once->armed_ms || strcmp(end->boot, once->boot) != 0)
 		return internal_refuse(a, DENIED,
-			"the report lacks the ticket of the current boot of host %s", end->host);
+			"the report lacks the ticket of the current boot of host %s", once->host);
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_OK && end->arrived_ms != 0 &&
 		end->arrived_ms < once->given_ms)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_STALE,
-			"the report is from before host %s received its secrets", end->host);
+			"the report is from before host %s received its secrets", once->host);
 	return OK;
 }
 
-Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
+static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 {
 	bool is_silent = end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT;
 	if (!check_name(a, "host", end->host))
@@ -302,138 +356,26 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 	if (verdict != OK)
 		return verdict;
 	if (is_silent)
-		boot_end_silent(a, once);
+		once_end_silent(a, once);
 	else
 		boot_report(a, once, end);
 	return OK;
 }
 
-/* ---- the claim ---- */
-
-static bool boot_is_number(const char *boot)
+/* The node that received the report may not know which host the machine is. */
+Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 {
-	return strlen(boot) <= BOOT_NUMBER_MAX &&
-	       strspn(boot, "0123456789abcdefghijklmnopqrstuvwxyz-") == strlen(boot);
-}
-
-bool model_once_is_of(const Pxe__Once *once, const char *boot, uint64_t now_ms)
-{
-	if (once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
-		return false;
-	/* The boot that has the secrets cannot acquire a number afterwards: that is another boot. */
-	if (boot[0] != '\0' && (once->boot[0] != '\0' || once->given_ms != 0))
-		return strcmp(boot, once->boot) == 0;
-	return now_ms < internal_after(once->claimed_ms, MODEL_ONCE_SAME_MS);
-}
-
-bool model_once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms)
-{
-	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-				       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
-					       !model_once_is_of(once, boot, now_ms)));
-}
-
-bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms)
-{
-	if (once == NULL || boot_has_lapsed(once, now_ms))
-		return false;
-	return once->state == PXE__ONCE_STATE__ONCE_ARMED || model_once_is_of(once, boot, now_ms) ||
-	       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED && once->tries < once->tries_max &&
-		       !boot_is_late(once, now_ms));
-}
-
-static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
-{
-	Pxe__Once *copy = msg_copy(&once->base);
-	const Pxe__Profile *profile = model_profile(a->model, once->profile);
-	copy->installation = boot_installs(a->model, profile);
-	copy->inspection = profile != NULL && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
-			   state_level_is(a->model, STATE_LEVEL_HARDWARE);
-	copy->deadline_ms =
-		!copy->installation
-			? 0
-			: internal_after(a->now_ms,
-				  UINT64_C(1000) * (profile->time_limit_s != 0
-								   ? profile->time_limit_s
-								   : DEFAULT_TIME_LIMIT_H * 3600));
-	message_set_string(&copy->progress, "");
-	copy->state = PXE__ONCE_STATE__ONCE_CLAIMED;
-	copy->tries++;
-	copy->claimed_ms = a->now_ms;
-	copy->node = a->command->origin;
-	message_set_string(&copy->boot, claim->boot);
-	message_set_string(&copy->image, claim->image);
-	if (once->secrets)
-		message_set_data(&copy->claimed_ip, claim->ip.data, claim->ip.len);
-	mutate_put(a, RECORD_ONCE, &copy->base);
-}
-
-/* The boot that has the claim repeats it. It may state its number only now, after which no other
- * boot is taken for it. Its next loader may have another of the host's addresses. */
-static void boot_claim_again(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
-{
-	bool is_named = once->boot[0] == '\0' && claim->boot[0] != '\0';
-	bool has_moved = once->secrets && !internal_same_bytes(once->claimed_ip, claim->ip);
-	Pxe__Once draft = *once;
-	if (is_named)
-		draft.boot = claim->boot;
-	if (has_moved)
-		draft.claimed_ip = claim->ip;
-	if (is_named || has_moved)
-		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
-}
-
-static Pxe__Verdict boot_check_claimant(
-	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
-{
-	ipaddr ip = internal_ip(a->model, claim->ip);
-	bool is_same_boot = model_once_is_of(once, claim->boot, a->now_ms);
-	if (is_same_boot ? model_once_admits_ip(a->model, once, ip, a->now_ms)
-			 : model_ip_is_of_host(
-				   a->model, model_host(a->model, once->host), ip, a->now_ms))
-		return OK;
-	if (is_same_boot && once->given_ms != 0)
-		return internal_refuse(a, DENIED,
-			"the secrets of host %s were already given to another address", once->host);
-	return internal_refuse(a, DENIED,
-		"the one-time boot of host %s has secrets, and %s is neither leased to that host nor "
-		"declared for it",
-		once->host, TEXT_IP(ip));
-}
-
-Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
-{
-	struct rule rule = check_rule(a);
-	if (!check_name(a, "host", claim->host) ||
-		(claim->image[0] != '\0' &&
-			!rule_image_ref(&rule, "image of the boot", claim->image)))
-		return INVALID;
-	if (!boot_is_number(claim->boot))
+	if (end->mac.len == 0 || !once_has_permits(a))
+		return boot_end_named(a, end);
+	const Pxe__Host *host = model_once_host(a->model, end->mac, end->host);
+	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
+	if (once == NULL || (!model_once_admits_mac(once, host, end->mac) &&
+				    model_profile_may_erase(a->model, once->profile)))
 		return internal_refuse(
-			a, INVALID, "a boot id may contain only letters, digits and '-'");
-	const Pxe__Once *once = model_once(a->model, claim->host);
-	if (!internal_once_is_open(once))
-		return internal_refuse(
-			a, CONFLICT, "host %s has no armed one-time boot", claim->host);
-	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
-		return DENIED;
-	if (model_once_applies(once, claim->boot, a->now_ms)) {
-		if (model_once_is_of(once, claim->boot, a->now_ms))
-			boot_claim_again(a, once, claim);
-		else
-			boot_claim(a, once, claim);
-		return OK;
-	}
-	bool has_lapsed = boot_has_lapsed(once, a->now_ms);
-	boot_end_silent(a, once);
-	if (has_lapsed)
-		return internal_refuse(a, CONFLICT,
-			"the one-time boot of host %s has lapsed: to retry, run pxectl boot once",
-			claim->host);
-	return internal_refuse(a, CONFLICT,
-		"host %s restarted with no tries left, so it boots its usual profile: to retry, "
-		"run pxectl boot once %s",
-		claim->host, claim->host);
+			a, NOT_FOUND, "this machine has no one-time boot in progress");
+	Pxe__BootEnd named = *end;
+	named.host = host->name;
+	return boot_end_named(a, &named);
 }
 
 bool apply_boot_uses(const struct model *model, const char *profile, const char **ret_host)
@@ -452,7 +394,7 @@ void apply_boot_on_recover(struct apply *a)
 	const Pxe__Once *once;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
 		if (internal_once_is_open(once))
-			boot_end(a, once, PXE__ONCE_STATE__ONCE_FAILED,
+			once_end(a, once, PXE__ONCE_STATE__ONCE_FAILED,
 				boot_wording(a,
 					"the cluster was recovered from an older state, "
 					"and the host may have booted since: arm it again"));

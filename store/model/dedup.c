@@ -136,9 +136,8 @@ static void dedup_changes(const Pxe__Asker *asker, Pxe__Asker *kept)
 	}
 }
 
-static Pxe__Asker *dedup_asker(const struct apply *a)
+static Pxe__Asker *dedup_asker(const struct apply *a, const Pxe__Asker *asker)
 {
-	const Pxe__Asker *asker = a->command->asker;
 	if (asker == NULL || !state_level_is(a->model, STATE_LEVEL_AUDIT))
 		return NULL;
 	Pxe__Asker *kept = mem_alloc(sizeof(*kept));
@@ -151,18 +150,16 @@ static Pxe__Asker *dedup_asker(const struct apply *a)
 	return kept;
 }
 
-void dedup_remember(struct apply *a)
+static void dedup_store(struct apply *a, const uint8_t id[16], const Pxe__Asker *asker)
 {
 	struct model *model = a->model;
-	if (a->command->request_id.len != 16)
-		return;
 	const Pxe__RequestOutcome *oldest =
 		model->request_ring[model->request_next % MODEL_REQUESTS_MAX];
 	if (oldest != NULL)
 		mutate_remove_same(a, RECORD_REQUEST, &oldest->base);
 	Pxe__RequestOutcome *outcome = mem_alloc(sizeof(*outcome));
 	pxe__request_outcome__init(outcome);
-	outcome->request_id = message_data(a->command->request_id.data, 16);
+	outcome->request_id = message_data(id, 16);
 	outcome->verdict = (uint32_t)a->result->verdict;
 	bool quiet = !internal_stores_detail(a);
 	outcome->detail = mem_strdup(quiet ? "" : a->result->detail);
@@ -171,6 +168,21 @@ void dedup_remember(struct apply *a)
 	outcome->at_ms = a->now_ms;
 	outcome->id = a->result->id;
 	outcome->number = model->request_next;
-	outcome->asker = dedup_asker(a);
+	outcome->asker = dedup_asker(a, asker);
 	mutate_put(a, RECORD_REQUEST, &outcome->base);
+}
+
+void dedup_remember(struct apply *a)
+{
+	if (a->command->request_id.len == 16)
+		dedup_store(a, a->command->request_id.data, a->command->asker);
+}
+
+void dedup_audit(struct apply *a, const Pxe__Asker *asker)
+{
+	uint8_t id[16] = "audit";
+	for (unsigned i = 0; i < 8; i++)
+		id[15 - i] = (uint8_t)(a->model->request_next >> 8 * i);
+	if (model_request(a->model, id) == NULL)
+		dedup_store(a, id, asker);
 }

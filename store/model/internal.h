@@ -240,6 +240,7 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel);
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim);
 Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end);
 Pxe__Verdict apply_boot_give(struct apply *a, const Pxe__BootGive *give);
+Pxe__Verdict apply_boot_permit(struct apply *a, const Pxe__BootPermit *permit);
 Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power);
 /* Is the profile that of a boot that is armed or under way? */
 bool apply_boot_uses(const struct model *model, const char *profile, const char **ret_host);
@@ -318,5 +319,7 @@ bool dedup_is_repeat(struct apply *a);
 bool dedup_answer(struct apply *a);
 /* Remember the answer in a->result under the command's request_id. */
 void dedup_remember(struct apply *a);
+/* Add an entry to the audit log for a command that no operator has requested. */
+void dedup_audit(struct apply *a, const Pxe__Asker *asker);
 
 #endif

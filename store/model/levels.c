@@ -230,6 +230,7 @@ static void levels_add_pool(struct model_levels *levels, const Pxe__Pool *pool)
 static void levels_add_group(struct model_levels *levels, const Pxe__Group *group)
 {
 	levels->ignore = levels->ignore || group->ignore;
+	levels->locked = levels->locked || group->locked;
 	levels_add(levels, (struct model_level){.kind = "group",
 				   .name = group->name,
 				   LEVELS_DHCP(group),
@@ -243,6 +244,7 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 	if (host == NULL)
 		return;
 	levels->ignore = levels->ignore || host->ignore;
+	levels->locked = levels->locked || host->locked;
 	levels_add(levels, (struct model_level){.kind = "host",
 				   .name = host->name,
 				   LEVELS_DHCP(host),
@@ -284,7 +286,7 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 {
 	struct model_levels *levels = ret_levels;
 	levels->count = 0;
-	levels->ignore = false;
+	levels->ignore = levels->locked = false;
 	levels->host = model_host_of(model, who, NULL);
 	levels->settings = model_settings(model);
 	levels_add_settings(levels, levels->settings);

@@ -36,6 +36,7 @@ struct model_levels {
 	const Pxe__Settings *settings; /* NULL: none */
 	const Pxe__Host *host;         /* NULL: unknown machine */
 	bool ignore;                   /* its host or a group says: never answer */
+	bool locked;                   /* its host or a group says: never erase a disk */
 };
 
 /* The host that is declared for this machine: by hardware address (but not if its subnet goes by

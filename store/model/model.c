@@ -129,6 +129,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_HOST_RENAME: return state_level_is(model, STATE_LEVEL_RENAMES);
 	case PXE__COMMAND__OP_HARDWARE_REPORT: return state_level_is(model, STATE_LEVEL_HARDWARE);
 	case PXE__COMMAND__OP_BOOT_GIVE: return state_level_is(model, STATE_LEVEL_SECRETS);
+	case PXE__COMMAND__OP_BOOT_PERMIT: return state_level_is(model, STATE_LEVEL_PERMITS);
 	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
 	case PXE__COMMAND__OP_API_KEY_END:
@@ -183,6 +184,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_BOOT_CANCEL: return apply_boot_cancel(a, command->boot_cancel);
 	case PXE__COMMAND__OP_BOOT_CLAIM: return apply_boot_claim(a, command->boot_claim);
 	case PXE__COMMAND__OP_BOOT_GIVE: return apply_boot_give(a, command->boot_give);
+	case PXE__COMMAND__OP_BOOT_PERMIT: return apply_boot_permit(a, command->boot_permit);
 	case PXE__COMMAND__OP_BOOT_END: return apply_boot_end(a, command->boot_end);
 	case PXE__COMMAND__OP_HOST_POWER: return apply_host_power(a, command->host_power);
 	case PXE__COMMAND__OP_HARDWARE_REPORT: return apply_hardware(a, command->hardware_report);

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "store/model/check_secret.h"
 #include "store/model/levels.h"
+#include "store/model/once.h"
 #include "store/model/put.h"
 
 /* ---- kinds that need no file of their own ---- */
@@ -20,6 +21,8 @@ static Pxe__Verdict object_put_group(struct apply *a, const Pxe__Put *put)
 		    a, "profile of the group", group->profile, group->profiles, group->n_profiles))
 		return INVALID;
 	mutate_put(a, RECORD_GROUP, msg_copy(&group->base));
+	if (group->locked)
+		once_machine_on_lock(a, NULL);
 	return OK;
 }
 

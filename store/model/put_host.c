@@ -3,6 +3,8 @@
 #include "proto/base/text.h"
 #include "proto/rule/derived_ip.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/lookup_once.h"
+#include "store/model/once.h"
 #include "store/model/put.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -127,15 +129,6 @@ static Pxe__Verdict put_check_reservation(struct apply *a, const Pxe__Host *host
 	return verdict;
 }
 
-static bool put_same(const ProtobufCBinaryData *list, size_t count,
-	const ProtobufCBinaryData *other, size_t other_count)
-{
-	bool is_same = count == other_count;
-	for (size_t i = 0; is_same && i < count; i++)
-		is_same = internal_has_bytes(other, other_count, list[i]);
-	return is_same;
-}
-
 void put_host_index(struct apply *a, const Pxe__Host *host, const Pxe__Host *old)
 {
 	for (size_t i = 0; i < host->n_mac; i++)
@@ -178,19 +171,11 @@ static void put_unindex(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 	}
 }
 
-static bool put_is_same_machine(const Pxe__Host *old, const Pxe__Host *now)
-{
-	return put_same(old->mac, old->n_mac, now->mac, now->n_mac) &&
-	       put_same(old->client_id, old->n_client_id, now->client_id, now->n_client_id) &&
-	       put_same(old->circuit_id, old->n_circuit_id, now->circuit_id, now->n_circuit_id) &&
-	       internal_same_bytes(old->uuid, now->uuid);
-}
-
 /* The addresses were fixed to another machine before, or are fixed to none any more: a node that
  * does not know yet may lease them to it [R5]. */
 static void put_hold(struct apply *a, const Pxe__Host *old, const Pxe__Host *now)
 {
-	bool is_same = put_is_same_machine(old, now);
+	bool is_same = model_is_same_machine(old, now);
 	for (size_t i = 0; i < internal_host_ips(old); i++) {
 		ProtobufCBinaryData ip = internal_host_ip(old, i);
 		if (ip.len != 0 && !(is_same && put_has_ip(now, ip)))
@@ -230,7 +215,7 @@ static void put_hold_derived(struct apply *a, const Pxe__Host *old, const Pxe__H
 
 void put_host_doubt(struct apply *a, const Pxe__Host *known, const Pxe__Host *host)
 {
-	bool is_same = known != NULL && put_is_same_machine(known, host);
+	bool is_same = known != NULL && model_is_same_machine(known, host);
 	put_hold_unknown(a, is_same ? known : NULL, host);
 }
 
@@ -265,6 +250,7 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 		put_common(less->client_id, less->n_client_id, next->client_id, next->n_client_id);
 	less->n_circuit_id = put_common(
 		less->circuit_id, less->n_circuit_id, next->circuit_id, next->n_circuit_id);
+	once_machine_leave(a, host, next);
 	put_hold(a, host, less);
 	put_unindex(a, host, less);
 	mutate_put(a, RECORD_HOST, &less->base);
@@ -300,6 +286,7 @@ void put_host_remove(struct apply *a, const Pxe__Host *host)
 	char name[MODEL_NAME_MAX + 1];
 	memcpy(name, host->name, strlen(host->name) + 1);
 	const Pxe__Host nothing = PXE__HOST__INIT;
+	once_machine_leave(a, host, NULL);
 	put_hold(a, host, &nothing);
 	put_unindex(a, host, &nothing);
 	mutate_remove(a, RECORD_HOST, name, strlen(name));
@@ -329,11 +316,14 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 		return INVALID;
 	put_hold_unknown(a, old, host);
 	put_hold_derived(a, old, host);
-	if (old != NULL) {
+	bool is_new = old == NULL;
+	if (!is_new) {
+		once_machine_leave(a, old, host);
 		put_hold(a, old, host);
 		put_unindex(a, old, host);
 	}
 	put_host_index(a, host, old);
 	mutate_put(a, RECORD_HOST, msg_copy(&host->base));
+	once_machine_join(a, host, is_new);
 	return OK;
 }

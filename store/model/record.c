@@ -34,6 +34,8 @@ static const struct record_type record_types[RECORD_KINDS] = {
 	[RECORD_HOLD] = {&pxe__hold__descriptor, .form = RECORD_KEY_HOLD},
 	[RECORD_ONCE] = {&pxe__once__descriptor, NAME(Pxe__Once, host, MODEL_NAME_MAX),
 		OBJECT(ONCE)},
+	[RECORD_DETACHED_ONCE] = {&pxe__detached_once__descriptor,
+		BYTES(Pxe__DetachedOnce, id, 1, 16)},
 	[RECORD_MACHINE] = {&pxe__machine__descriptor, BYTES(Pxe__Machine, mac, 1, 16),
 		OBJECT(MACHINE)},
 	[RECORD_PLACE] = {&pxe__place__descriptor, RECORD_KEY_IP,

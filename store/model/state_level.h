@@ -114,6 +114,8 @@ enum state_level {
 	STATE_LEVEL_FIRM_OFFERS = 4,
 	/* The built-in menu has a default, which must be a profile that is not an installation. */
 	STATE_LEVEL_MENU_DEFAULT = 4,
+	/* A one-time boot belongs to a machine, erasures need permits, hosts may be locked [P10]. */
+	STATE_LEVEL_PERMITS = 4,
 };
 
 /* The highest level that this program knows. */

@@ -70,6 +70,15 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "inspection", 3, false, NULL},
 	{&pxe__machine__descriptor, "hardware", 3, false, NULL},
 	{&pxe__command__descriptor, "hardware_report", 3, false, NULL},
+	{&pxe__command__descriptor, "boot_permit", 4, false, NULL},
+	{&pxe__boot_claim__descriptor, "mac", 4, false, NULL},
+	{&pxe__boot_claim__descriptor, "usual_profile", 4, false, NULL},
+	{&pxe__boot_end__descriptor, "mac", 4, false, NULL},
+	{&pxe__once__descriptor, "mac", 4, false, NULL},
+	{&pxe__once__descriptor, "started", 4, false, NULL},
+	{&pxe__once__descriptor, "may_run", 4, false, NULL},
+	{&pxe__once__descriptor, "withdrawn", 4, false, NULL},
+	{&pxe__once__descriptor, "erasures", 4, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};

@@ -158,6 +158,17 @@ struct replica_view {
 	struct replica_member_view member[MODEL_MEMBERS_MAX];
 };
 
+/* Can the other voters form a quorum without this node? */
+static inline bool replica_others_suffice(const struct replica_view *view)
+{
+	unsigned voters = 0, others = 0;
+	for (unsigned i = 0; i < view->member_count; i++) {
+		voters += view->member[i].voter;
+		others += view->member[i].voter && view->member[i].id != view->self;
+	}
+	return others > voters / 2;
+}
+
 /* Read the state, restore the core. 0, or negative errno and a line in ret_error. bootstrap may be
  * NULL when state is there: -ENOENT without both. After it the model may be read; replica_connect()
  * then joins the traffic. */
@@ -213,6 +224,8 @@ void replica_set_interfaces(struct replica *replica, Pxe__PeerStatus *const *rep
 void replica_set_status(struct replica *replica, const Pxe__PeerStatus *status);
 
 /* ---- the node's own journal: durable, not replicated [R2] */
+/* A key of this length holds the result of a boot (BootEnd). The others are addresses. */
+#define REPLICA_RESULT_KEY_BYTES 17u
 /* Write the entry of a key; value_bytes 0: remove it. Returns a number that grows by one; it leads
  * to on_journal(). */
 uint64_t replica_journal_put(struct replica *replica, const uint8_t *key, size_t key_bytes,
@@ -227,6 +240,8 @@ int replica_journal_each(struct replica *replica,
  * others: PeerStatus.settled_ms is never above it. To be called at once when it changes; until the
  * first call this node says that nothing is settled here. */
 void replica_journal_state(struct replica *replica, unsigned count, uint64_t oldest_state_ms);
+/* PeerStatus.holds_results; a change is sent at once. */
+void replica_set_holds_results(struct replica *replica, bool holds_results);
 /* Of the process: JournalEntry.incarnation. */
 uint64_t replica_incarnation(const struct replica *replica);
 

@@ -44,6 +44,16 @@ void replica_journal_state(struct replica *r, unsigned count, uint64_t oldest_st
 	journal->oldest_ms = oldest_state_ms;
 }
 
+void replica_set_holds_results(struct replica *r, bool holds_results)
+{
+	assert(r != NULL);
+	if (r->status.holds_results == holds_results)
+		return;
+	r->status.holds_results = holds_results;
+	r->status_due = true;
+	replica_wake(r);
+}
+
 uint64_t replica_incarnation(const struct replica *r)
 {
 	assert(r != NULL);
