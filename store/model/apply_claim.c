@@ -112,14 +112,15 @@ static Pxe__Verdict boot_check_claimant(
 		once->host, TEXT_IP(ip));
 }
 
-/* The claiming node may have mistaken the machine for this host. */
+/* The claiming node may have mistaken the machine for this host. A claim from just before the level
+ * was raised names no machine. */
 static Pxe__Verdict boot_check_machine(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
 	const Pxe__Host *host = model_host(a->model, once->host);
 	if (!once_has_permits(a) || !model_profile_may_erase(a->model, once->profile))
 		return OK;
-	if (!model_once_admits_mac(once, host, claim->mac))
+	if (claim->mac.len > 0 && !model_once_admits_mac(once, host, claim->mac))
 		return internal_refuse(
 			a, CONFLICT, "host %s was armed for another machine", once->host);
 	return once_check_lock(a, host, claim->mac, once->profile);

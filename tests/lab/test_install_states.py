@@ -182,7 +182,7 @@ def test_a_report_counts_although_the_host_was_renamed_while_it_waited(make_host
     assert host.boot()
     healthy.partition(healthy.nodes[:1], healthy.nodes[1:])
     wait_for("a leader of the majority", lambda: (other.own_status() or {}).get("leader") in ("pxe2", "pxe3"))
-    host.report("status=ok")
+    assert "not committed yet" in host.get(f"/phone-home/{host.client.mac}?status=ok")
     other.pxectl("host", "rename", host.name, "renamed")
     host.name = "renamed"
     healthy.heal()
@@ -197,7 +197,7 @@ def test_a_report_without_a_quorum_counts_and_waiting_outlasts_its_node(make_hos
     for node in healthy.nodes[1:]:
         node.kill(signal.SIGKILL)
     host.has_printed("still waiting")
-    host.report("status=ok")
+    assert "not committed yet" in host.get(f"/phone-home/{host.client.mac}?status=ok")
     healthy.nodes[2].start(wait=False)
     script = wait_for("a decision on its next boot", lambda: "Trying again" not in (text := host.script("2")) and text, every=0.05)
     assert "vmlinuz" not in script, "the installed disk would be erased"

@@ -19,7 +19,7 @@ def lab(names: str) -> list[str]:
 SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
 CLUSTER = [*SIM, *lab("nodes failover durable differ moved operator drain chaos golden upgrade")]
-BOOTS = lab("boot loaders personal retry install. install_states ipxe_releases secrets secure_boot https_urls proxy_machines")
+BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines")
 RECIPES = lab("recipes answers install_scripts install_debian disks live_media windows")
 IMAGES = lab("image push damage refused")
 
@@ -36,7 +36,7 @@ TABLE = {
     "store/blob": IMAGES,
     "store/kv": ["unit/replica/", *lab("durable golden backup moved")],
     "store/leader": CLUSTER,
-    "store/model": ["unit/node/", "unit/leader/", "golden/", "corpus/command", *CLUSTER, *LEASES, *lab("config site install_states rollout")],
+    "store/model": ["unit/node/", "unit/leader/", "golden/", "corpus/command", *CLUSTER, *LEASES, *lab("config site install_states erase rollout")],
     "store/raft": ["sim/raft", "unit/replica/", *CLUSTER],
     "store/replica": [*CLUSTER, *lab("backup")],
     "store/transport": ["unit/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
@@ -58,7 +58,7 @@ TABLE = {
     "node/images": [*IMAGES, *lab("readers")],
     "node/key_proxy": lab("keys"),
     "node/log": lab("seeing unit"),
-    "node/machines": [*SIM, *lab("install. install_states secrets seeing agent rollout")],
+    "node/machines": [*SIM, *lab("install. install_states erase secrets seeing agent rollout")],
     "node/nfs": ["corpus/nfs", *lab("nfs readers root_boot last_node_boot damage ipv6_content")],
     "node/observed": lab("proxy"),
     "node/packet": lab("dhcp watch service ipv6_service"),

@@ -407,9 +407,9 @@ static void test_a_boot_that_cannot_be_claimed_asks_again_but_not_for_ever(void 
 	char *config;
 
 	(void)state;
-	config = config_of(GRUB, 1, 58);
+	config = config_of(GRUB, 1, 22);
 	assert_non_null(strstr(config, "echo 'A one-time boot is pending"));
-	assert_non_null(strstr(config, "set pxe_waits=claim\nfor pxe_retry in 58 59 60; do\n"));
+	assert_non_null(strstr(config, "set pxe_waits=claim\nfor pxe_retry in 22 23 24; do\n"));
 	assert_non_null(strstr(config,
 		"source \"$node\"/boot/retry=\"$pxe_retry\"/grub.cfg-01-52-54-00-aa-00-01; then"));
 	assert_non_null(strstr(config, "done\n"
@@ -419,9 +419,9 @@ static void test_a_boot_that_cannot_be_claimed_asks_again_but_not_for_ever(void 
 	assert_null(strstr(config, "while"));
 	assert_null(strstr(config, "linux"));
 	free(config);
-	config = config_of(PXELINUX, 1, 58);
+	config = config_of(PXELINUX, 1, 22);
 	assert_non_null(
-		strstr(config, "CONFIG ::/boot/retry=58/pxelinux.cfg/01-52-54-00-aa-00-01\n"));
+		strstr(config, "CONFIG ::/boot/retry=22/pxelinux.cfg/01-52-54-00-aa-00-01\n"));
 	assert_null(strstr(config, "LINUX"));
 	free(config);
 }

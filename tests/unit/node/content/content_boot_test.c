@@ -125,6 +125,24 @@ static void expect_text(
 	content_fini(&content);
 }
 
+static enum content_kind kind_if_granted(struct fixture *f, const char *path, const char *query)
+{
+	const struct content_outcome granted = {.verdict = CONTENT_GRANTED};
+	const struct content_request request = {.path = path,
+		.query = query,
+		.client_ip = 0x0a000032,
+		.claim_tried = true,
+		.outcome = &granted};
+	struct content content;
+	enum content_kind kind;
+
+	assert_int_equal(content_open(f->content, &request, &content), 0);
+	kind = content.kind;
+	assert_true(kind != CONTENT_TEXT || strstr(content.text, "echo install n02") != NULL);
+	content_fini(&content);
+	return kind;
+}
+
 static const char *const script = "boot/52-54-00-aa-00-02.ipxe";
 
 static void test_an_armed_boot_is_claimed_before_its_script_is_given(void **state)
@@ -139,7 +157,9 @@ static void test_an_armed_boot_is_claimed_before_its_script_is_given(void **stat
 	assert_string_equal(content.claim.boot, "0000beef");
 	content_fini(&content);
 	put_once(f, PXE__ONCE_STATE__ONCE_CLAIMED, "0000beef", 1);
-	expect_text(f, script, "boot=0000beef", false, "echo install n02");
+	assert_int_equal(kind_if_granted(f, script, "boot=0000beef"), CONTENT_TEXT);
+	/* This node's state alone is not enough, even for the boot that has the claim. */
+	expect_text(f, script, "boot=0000beef", true, "Trying again");
 	put_once(f, PXE__ONCE_STATE__ONCE_DONE, "0000beef", 1);
 	expect_text(f, script, "boot=0000cafe", false, "echo usual");
 }
@@ -170,17 +190,17 @@ static void test_a_boot_that_cannot_be_claimed_asks_again_and_at_last_boots_the_
 		"sleep 5\n"
 		"chain --timeout 4000 --autofree --replace "
 		"http://10.0.0.5:8080/boot/52-54-00-aa-00-02.ipxe?retry=${retry}&boot=0000beef ||\n"
-		"iseq ${retry} 60 && goto giveup ||\n"
+		"iseq ${retry} 24 && goto giveup ||\n"
 		"goto again\n"
 		":giveup\n");
-	expect_text(f, script, "boot=0000beef&retry=60", false, "echo usual");
+	expect_text(f, script, "boot=0000beef&retry=24", false, "echo usual");
 	expect_text(f, "boot/retry=3/grub.cfg-01-52-54-00-aa-00-02", NULL, true,
 		"for pxe_retry in 4 5 6 ");
-	expect_text(f, "boot/retry=60/grub.cfg-01-52-54-00-aa-00-02", NULL, false,
+	expect_text(f, "boot/retry=24/grub.cfg-01-52-54-00-aa-00-02", NULL, false,
 		"profile usual from host n02\n");
 	expect_text(f, "boot/retry=3/pxelinux.cfg/01-52-54-00-aa-00-02", NULL, true,
 		"CONFIG ::/boot/retry=4/pxelinux.cfg/01-52-54-00-aa-00-02\n");
-	expect_text(f, "boot/retry=60/pxelinux.cfg/01-52-54-00-aa-00-02", NULL, false,
+	expect_text(f, "boot/retry=24/pxelinux.cfg/01-52-54-00-aa-00-02", NULL, false,
 		"profile usual from host n02\n");
 }
 
@@ -236,7 +256,10 @@ static void test_an_armed_boot_is_claimed_by_the_program_that_is_its_profiles_ow
 	put_once(f, PXE__ONCE_STATE__ONCE_ARMED, "", 0);
 	expect_program(f, "tools/memtest.efi", CONTENT_CLAIM);
 	put_once(f, PXE__ONCE_STATE__ONCE_CLAIMED, "", 1);
-	expect_program(f, "tools/memtest.efi", CONTENT_FILE);
+	expect_program(f, "tools/memtest.efi", CONTENT_CLAIM);
+	assert_int_equal(
+		kind_if_granted(f, "tools/memtest.efi", "mac=52:54:00:aa:00:02&arch=uefi-x64"),
+		CONTENT_FILE);
 	/* An iPXE asks for a script, which claims it. */
 	fixture_version(f, "tools", 0x22, "ipxe.efi", sha256, 4, true, 1, digest);
 	fixture_image(f, "tools", digest);

@@ -13,6 +13,7 @@ struct site {
 	bool at_once;
 	void (*done)(void *ctx);
 	void *done_ctx;
+	struct content_outcome *outcome;
 	unsigned claims;
 	struct event event; /* the last one */
 };
@@ -23,12 +24,19 @@ static void on_claim(
 	struct site *s = ctx;
 	bool at_once;
 
-	assert(strcmp(claim->host, "n02") == 0 && strcmp(claim->boot, "7") == 0);
+	assert(strcmp(claim->host, "n02") == 0);
+	if (claim->command != NULL) {
+		claim->outcome->verdict = CONTENT_GRANTED;
+		done(done_ctx);
+		return;
+	}
+	assert(strcmp(claim->boot, "7") == 0);
 	pthread_mutex_lock(&s->lock);
 	s->claims++;
 	at_once = s->at_once;
 	s->done = at_once ? NULL : done;
 	s->done_ctx = done_ctx;
+	s->outcome = claim->outcome;
 	pthread_cond_signal(&s->changed);
 	pthread_mutex_unlock(&s->lock);
 	if (at_once)
@@ -120,6 +128,7 @@ static void test_the_script_waits_until_the_boot_is_claimed(void **state)
 	wait_for_claim(s);
 	assert_int_equal(recv(fd, &byte, 1, MSG_DONTWAIT), -1);
 	put_once(s->f, PXE__ONCE_STATE__ONCE_CLAIMED);
+	s->outcome->verdict = CONTENT_GRANTED;
 	s->done(s->done_ctx);
 	http_expect(fd, "HTTP/1.1 200 ", "echo install");
 	assert_int_equal(s->claims, 1);
@@ -143,6 +152,7 @@ static void test_who_would_send_a_body_waits_for_the_claim(void **state)
 
 	wait_for_claim(s);
 	put_once(s->f, PXE__ONCE_STATE__ONCE_CLAIMED);
+	s->outcome->verdict = CONTENT_GRANTED;
 	s->done(s->done_ctx);
 	http_expect(fd, "HTTP/1.1 200 ", "echo install");
 }

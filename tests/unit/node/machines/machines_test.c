@@ -172,14 +172,13 @@ static void a_claimed_boot_ends_by_report_or_by_the_systems_first_request(void *
 		PXE__BOOT_END_KIND__BOOT_END_OK);
 	assert_string_equal(text, "the system requested an address");
 	event.kind = PXE__EVENT_KIND__EVENT_PHONE_HOME;
+	event.interim = true; /* it has no status */
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
 		PXE__BOOT_END_KIND__BOOT_END_OK);
 	assert_string_equal(text, "phone home: ok");
-	event.failed = true;
-	snprintf(event.text, sizeof event.text, "no disk");
+	event.interim = false; /* it was proposed before its reply */
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
-		PXE__BOOT_END_KIND__BOOT_END_FAILED);
-	assert_string_equal(text, "phone home: no disk");
+		PXE__BOOT_END_KIND__BOOT_END_NONE);
 	event.kind = PXE__EVENT_KIND__EVENT_DHCP_ACK;
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
 		PXE__BOOT_END_KIND__BOOT_END_NONE);
@@ -211,6 +210,9 @@ static void firmware_that_is_back_without_tries_left_ends_it(void **state)
 	once.tries = 1;
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
 		PXE__BOOT_END_KIND__BOOT_END_NONE);
+	once.installation = true; /* its loader has no boot number, so the restart is recorded */
+	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
+		PXE__BOOT_END_KIND__BOOT_END_PROGRESS);
 	once.tries = 2;
 	event.is_ipxe = true; /* its script will be claimed */
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
