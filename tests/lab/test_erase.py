@@ -78,7 +78,7 @@ def test_a_permit_is_recorded_once_and_ends_with_the_result(host):
     load_installer(host)
     assert permit(host) == permit(host) == (200, "granted")
     assert [erasure["disk"]["serial"] for erasure in host.once()["erasures"]] == ["S1&"]
-    assert host.node.pxectl("audit").stdout.count(f"host {host.name}: permit to erase sda (480 GB, Some SSD, serial S1&)") == 1
+    assert host.node.pxectl("audit", "list").stdout.count(f"host {host.name}: permit to erase sda (480 GB, Some SSD, serial S1&)") == 1
     assert result(host, host.node) == 200
     assert host.once()["state"] == "ONCE_DONE", "the reply follows the commit"
     assert permit(host, "k2")[0] == 403
@@ -151,7 +151,6 @@ def test_the_survivor_of_two_voters_acknowledges_a_result_that_no_try_overtakes(
     host.base = f"http://{two.ip}"
     assert "vmlinuz" not in decided_script(host, "2")
     assert host.once()["state"] == "ONCE_DONE"
-    healthy.wait_serving()
     one.pxectl("node", "promote", three.name)
 
 
