@@ -17,7 +17,7 @@ from test_image import files_of
 
 from lab import wait_for
 
-pytestmark = [pytest.mark.sanitized, pytest.mark.full]
+pytestmark = pytest.mark.full
 
 SIZE, CUT = 300_000, 100_001
 OLD, NEW = random.Random(1).randbytes(SIZE), random.Random(2).randbytes(SIZE)
