@@ -151,7 +151,7 @@ static int check(struct ctl *ctl, const struct image_files *files, bool asks)
 	if (result == CTL_OK && guard.current != NULL &&
 		(overwrites_content(&guard, text) || displaces_content(&guard, text))) {
 		if (asks && !ctl->yes)
-			result = ctl_confirm(ctl, text);
+			result = (int)ctl_confirm(ctl, text);
 		else
 			fprintf(ctl->err, "warning: %s\n", text);
 	} else if (result == CTL_OK && asks && guard.suspect_count > 0 &&
