@@ -5,6 +5,7 @@
 #include "ctl/image/fetch_url.h"
 #include "ctl/image/image_archive.h"
 #include "ctl/image/image_source.h"
+#include "ctl/image/sniff.h"
 #include "ctl/image/temp_tree.h"
 #include "ctl/serve/serve_file.h"
 #include "ctl/serve/serve_isos.h"
@@ -106,6 +107,12 @@ static int add_compressed_iso(struct serve_systems *systems, const char *path)
 
 static int add_iso(struct serve_systems *systems, const char *path)
 {
+	enum sniff sniff = sniff_path(path);
+
+	if (sniff != SNIFF_CONTENT)
+		return ctl_fail(systems->ctl, CTL_USAGE,
+			"%s is %s, not an ISO. Check where it came from, and download it again",
+			path, sniff_name(sniff));
 	if (disc_compressed_program(path) != NULL)
 		return add_compressed_iso(systems, path);
 	if (serve_isos_is_compressed_name(path) && image_archive_kind(path) != IMAGE_ARCHIVE_DISC)

@@ -56,3 +56,6 @@ def test_a_system_keeps_its_item_although_it_contains_an_iso(host, router, clien
     (tmp_path / "cut.iso").write_bytes(MEMTEST.read_bytes()[:1750000])
     code, messages = refusal(host, tmp_path / "cut.iso")
     assert code == 2 and "is truncated to 1750000" in messages, messages
+    (tmp_path / "page.iso.gz").write_text("<html>Sign in</html>")
+    code, messages = refusal(host, tmp_path / "page.iso.gz")
+    assert code == 2 and "is a web page" in messages, messages
