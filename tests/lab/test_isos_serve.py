@@ -36,6 +36,7 @@ def test_a_collection_is_searched_and_unpacked(host, router, client, tmp_path): 
         client.udhcpc()
         both = {"local", "tool", "tool-2", "gz", "xz", "zst", "bz", "zipped", "misnamed"}
         assert set(profiles(client, server, "bios")) == {*both, "rescue"}
+        assert set(profiles(client, server, "uefi-x64")) == both
         left_out = re.findall(r"warning: (\S+) was left out", server.messages())
         assert left_out == ["a/cut.iso", "a/seven.iso.7z", "a/b/short.iso.gz", "a/b/short.iso.zst"]
         assert "7z x FILE" in server.messages() and re.search("^rescue.iso: .*Offered to: bios$", server.messages(), re.M)

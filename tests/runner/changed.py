@@ -91,7 +91,7 @@ TABLE = {
     "ctl/system": RECIPES,
     "ctl/top": lab("top stages"),
     "ctl/webhook": lab("webhook"),
-    "deploy": lab("package container arm64"),
+    "deploy": lab("package container arm64 setup"),
     "deploy/agent": ["corpus/agent", *lab("agent disks install_scripts")],
     "deploy/ansible": lab("ansible"),
     "deploy/demo": ["deploy/demo"],
