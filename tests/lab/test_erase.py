@@ -120,6 +120,8 @@ def test_without_a_quorum_a_usual_installer_gives_way_to_the_disk(host, healthy)
     assert "vmlinuz" not in last and "local disk" in last
     menu = host.get(f"/grub.cfg-01-{host.client.mac.replace(':', '-')}")
     assert "menuentry" in menu and host.profile not in menu
+    healthy.heal()
+    healthy.wait_equal()
 
 
 @pytest.mark.full

@@ -28,6 +28,7 @@ pytestmark = pytest.mark.full
 
 MACHINES = 8  # boot in each step
 FILES = {"snponly.efi": 200 << 10, "kernel": 1 << 20, "initrd": 2 << 20}
+INSTALLING = {name: f"52:54:00:13:00:0{number}" for number, name in enumerate(("early", "finishes", "cancelled"))}
 REFUSED = 9  # exit code of pxectl
 LISTS = [("host", "list"), ("group", "list"), ("subnet", "list"), ("pool", "list"), ("profile", "list"), ("image", "list"), ("lease", "list"),
          ("cluster", "info")]
@@ -87,11 +88,37 @@ def populate(lab, stack):
     lab.chance = random.Random(int(os.environ.get("PXE_SEED") or 1))
     lab.crowd = lab.client("machines", "52:54:00:7b:00:01")
     run("ip", "-n", lab.crowd.ns, "addr", "add", "10.77.0.9/24", "dev", "eth0")
+    begin_installations(lab)
     lab.clients = Clients(lab.client("clients", "52:54:00:10:ff:01"), lab.chance)
     stack.callback(lab.clients.close)
     lab.operator = Operator(lab, [lab.old, lab.new], lab.chance)
     lab.capture = Capture(lab, [lab.crowd.name, "clients"])
     stack.callback(lab.capture.close)
+
+
+def fetch(lab, node, path):
+    return lab.crowd.run("curl", "-s", "--noproxy", "*", f"http://{node.ip}{path}").stdout
+
+
+def is_given_installer(lab, node, name, number):
+    path = f"/boot/{INSTALLING[name]}.ipxe?boot={number}"
+    return "Booting install" in wait_for("a decision", lambda: "Trying again" not in (text := fetch(lab, node, path)) and text)
+
+
+def permit(lab, node, name):
+    return fetch(lab, node, f"/phone-home/{INSTALLING[name]}?status=permit&once={lab.armed_ms[name]}&boot_id=1&disk=sda")
+
+
+def begin_installations(lab):
+    """They are in progress during the whole upgrade. Before 0.3.0, they are plain one-time boots."""
+    node = lab.nodes[0]
+    node.pxectl("profile", "add", "install", "--image", "storm", "--kernel", "kernel", "--initrd", "initrd",
+                *(("--ends", "report") if lab.level >= 3 else ()))
+    for name, mac in INSTALLING.items():
+        node.pxectl("host", "add", name, "--mac", mac, "--profile", "local")
+        node.pxectl("boot", "once", name, "install")
+        assert is_given_installer(lab, node, name, 1)
+    lab.armed_ms = {name: node.json("boot", "show", name)["armed_ms"] for name in INSTALLING}
 
 
 def under_way(lab, act):
@@ -257,6 +284,15 @@ def test_a_boot_with_secrets_continues_on_a_node_of_the_other_version(lab, files
     lab.wait_equal()
 
 
+def test_a_new_node_judges_permits_while_old_ones_run(lab):
+    bring(lab, lab.old, lab.new, lab.new)
+    old, new = lab.nodes[:2]
+    assert permit(lab, new, "early") == "granted\n"
+    old.pxectl("boot", "cancel", "early")
+    assert permit(lab, new, "early").startswith("refused: ")
+    assert not is_given_installer(lab, new, "early", 1)
+
+
 def levels(lab):
     """The level of the state, as each node of the new version tells it."""
     return {ask(node, lab.new, "status")["level"] for node in lab.nodes if node.bin == lab.new}
@@ -326,6 +362,18 @@ def test_the_cluster_is_raised_while_all_goes_on(lab):
     raise_level(lab)
     step(lab, lab.nodes[0], lab.new, lab.nodes[1])
     check(lab)
+
+
+def test_installations_that_began_under_the_old_version_end_under_the_new(lab):
+    raise_level(lab)
+    first, second = lab.nodes[:2]
+    assert permit(lab, first, "finishes") == "granted\n"
+    assert fetch(lab, second, f"/phone-home/{INSTALLING['finishes']}?status=ok") == "ok\n"
+    shown = second.json("boot", "show", "finishes")
+    assert (shown["state"], shown["tries"], len(shown["erasures"])) == ("ONCE_DONE", 1, 1)
+    first.pxectl("boot", "cancel", "cancelled")
+    assert "was cancelled" in permit(lab, second, "cancelled")
+    assert not any(is_given_installer(lab, first, name, 2) for name in INSTALLING)
 
 
 def test_the_old_pxectl_backs_up_a_raised_cluster_and_only_the_new_version_restores_that(lab, tmp_path):
