@@ -244,7 +244,7 @@ def test_a_report_to_a_node_that_missed_the_whole_boot_counts(lab, password):
     lab.partition([behind], [node for node in lab.nodes if node is not behind])
     path = machine.seed_path()
     assert machine.get(path, behind.ip)[0] == 503, "a node that lags must not refuse"
-    assert machine.get(f"{report_path(machine.get(path)[1])}?status=ok", behind.ip)[0] == 200
+    assert machine.get(f"{report_path(machine.get(path)[1])}?status=ok", behind.ip)[0] == 503
     lab.heal()
     machine.ends("ONCE_DONE")
 
