@@ -102,7 +102,7 @@ def fetch(lab, node, path):
 
 def is_given_installer(lab, node, name, number):
     path = f"/boot/{INSTALLING[name]}.ipxe?boot={number}"
-    return "Booting install" in wait_for("a decision", lambda: "Trying again" not in (text := fetch(lab, node, path)) and text)
+    return "Booting running" in wait_for("a decision", lambda: "Trying again" not in (text := fetch(lab, node, path)) and text)
 
 
 def permit(lab, node, name):
@@ -112,11 +112,11 @@ def permit(lab, node, name):
 def begin_installations(lab):
     """They are in progress during the whole upgrade. Before 0.3.0, they are plain one-time boots."""
     node = lab.nodes[0]
-    node.pxectl("profile", "add", "install", "--image", "storm", "--kernel", "kernel", "--initrd", "initrd",
+    node.pxectl("profile", "add", "running", "--image", "storm", "--kernel", "kernel", "--initrd", "initrd",
                 *(("--ends", "report") if lab.level >= 3 else ()))
     for name, mac in INSTALLING.items():
         node.pxectl("host", "add", name, "--mac", mac, "--profile", "local")
-        node.pxectl("boot", "once", name, "install")
+        node.pxectl("boot", "once", name, "running")
         assert is_given_installer(lab, node, name, 1)
     lab.armed_ms = {name: node.json("boot", "show", name)["armed_ms"] for name in INSTALLING}
 
