@@ -259,6 +259,15 @@ bool content_boot_has_chain(const struct content_boot *boot)
 	       loader.chain;
 }
 
+void content_set_text(struct content *content, char *text, Pxe__BootStage stage)
+{
+	content->text = text;
+	content->bytes = strlen(text);
+	content->kind = CONTENT_TEXT;
+	content->media_type = "text/plain";
+	content->stage = stage;
+}
+
 /* ---- refusals */
 
 static void post_failure(const struct content_boot *boot, struct event *event)

@@ -136,6 +136,8 @@ void content_boot_propose(const Pxe__Command *command, struct content *content);
 /* Its own decision: give up to claim it, and choose what else applies. */
 void content_boot_without_once(struct content_boot *boot);
 
+/* `text` becomes the content's own. */
+void content_set_text(struct content *content, char *text, Pxe__BootStage stage);
 /* Makes the content CONTENT_REFUSED, and posts an event with the reason. */
 void content_boot_refuse(
 	const struct content_boot *boot, const char *reason, struct content *content);
@@ -159,8 +161,6 @@ int content_ticket_guard_report(
 	struct content_boot *boot, const char *ticket, struct content *content);
 
 /* ---- content_made.c */
-/* `text` becomes the content's own. */
-void content_set_text(struct content *content, char *text, Pxe__BootStage stage);
 /* Chooses the profile that a template or a seed belongs to. */
 void content_choose_for_template(struct content_boot *boot, const struct content_path *path);
 /* As boot_vars_render_template(). `secrets` is NULL unless the template is part of a seed. */

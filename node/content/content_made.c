@@ -113,15 +113,6 @@ static void base_urls(
 
 /* ---- answers */
 
-void content_set_text(struct content *content, char *text, Pxe__BootStage stage)
-{
-	content->text = text;
-	content->bytes = strlen(text);
-	content->kind = CONTENT_TEXT;
-	content->media_type = "text/plain";
-	content->stage = stage;
-}
-
 /* Is the boot still to be claimed, so that the machine has to ask again? When it has asked too often,
  * it gets its usual profile, unless that erases a disk [P10]. */
 static bool is_unclaimed(struct content_boot *boot, struct content *content)

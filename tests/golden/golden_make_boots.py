@@ -31,6 +31,16 @@ def installations(site: Site) -> None:
     site.wait_once("restarted", "FAILED")
 
 
+def erasures(site: Site) -> None:
+    """A permit, a lock, and a machine whose host was removed during its installation."""
+    site.report("installing", "status=permit&boot_id=1&disk=sda&bytes=480000000000&model=SSD&serial=S1")
+    site.node.pxectl("host", "add", "locked", "--mac", "52:54:00:60:10:01", "--locked", "yes")
+    site.node.pxectl("host", "add", "removed", "--mac", "52:54:00:60:10:02")
+    site.node.pxectl("boot", "once", "removed", "install")
+    site.script("removed")
+    site.node.pxectl("host", "remove", "removed", "--yes")
+
+
 def boots_with_secrets(site: Site) -> None:
     site.node.pxectl("boot", "once", "secrets-armed", "secrets-given", "sealed")
     site.seed("secrets-given")
@@ -65,6 +75,7 @@ def disk_image(site: Site) -> None:
 def record_boots(site: Site) -> None:
     push_placeholder_agent(site.node, site.lab.dir / "agent")
     installations(site)
+    erasures(site)
     boots_with_secrets(site)
     inventories(site)
     disk_image(site)

@@ -36,7 +36,9 @@ def addresses(site: Site) -> Iterator[str]:
     """Clients get their addresses in both families and on both interfaces."""
     for address in (site.vlan.service, site.vlan.service6):
         site.vlan.owner(address)
-    on_boot_interface, on_vlan = site.lab.client("n01", N01_MAC), site.vlan_client("vlan", N01_MAC)
+    # A client starts on the boot segment. In the other order, duplicate address detection could reject their common link-local address.
+    on_vlan = site.vlan_client("vlan", N01_MAC)
+    on_boot_interface = site.lab.client("n01", N01_MAC)
     yield from expect("n01 on the additional interface", site.lease4(on_vlan), "10.30.0.21")
     reserved, pooled = site.lease6(on_boot_interface, on_vlan)
     yield from expect("n01 by DHCPv6", reserved, "2001:db8:77::21")
