@@ -8,6 +8,7 @@
 #include "ctl/object/edit_template.h"
 #include "ctl/object/object_notes.h"
 #include "ctl/object/objects.h"
+#include "ctl/system/recipe_answers.h"
 #include "ctl/system/recipe_choose.h"
 #include "ctl/system/recipe_list.h"
 #include "ctl/system/recipe_secret.h"
@@ -88,7 +89,8 @@ static int read_answers(struct add_os *add)
 	int result;
 
 	if (path == NULL)
-		return CTL_OK;
+		return command_flag(add->in, "ask") ? CTL_OK
+						    : recipe_answers_keep(&add->job, &add->recipes);
 	if (command_flag(add->in, "ask"))
 		return ctl_fail(
 			add->ctl, CTL_USAGE, "--ask uses no answer file: remove --%s", option);
@@ -114,7 +116,7 @@ static bool keeps_asking(const struct recipe_job *job)
 /* "add-os opensuse" made an interactive installer in 0.2.0, and scripts may rely on that. */
 static bool asks_by_name(const struct add_os *add)
 {
-	return add->word != NULL && strcmp(add->word, "opensuse") == 0 && add->answers == NULL;
+	return add->word != NULL && strcmp(add->word, "opensuse") == 0 && add->job.answers == NULL;
 }
 
 static bool is_given_as_variable(const struct add_os *add, const char *name)
@@ -345,7 +347,8 @@ static const struct command_option add_os_options[] = {
 	{"drivers", "IMAGE", false,
 		"for Windows: image with network and disk drivers, as unpacked .inf packages"},
 	{"replace", NULL, false,
-		"replace the profile if it exists, keeping its image, chain, variables and secrets"},
+		"replace the profile if it exists, keeping its image, chain, variables and secrets, "
+		"and your own answer file"},
 	{"recipe", "DIR", false,
 		"use the recipe in this directory, or prefer the recipes below it"},
 	{"list", NULL, false, "list the recipes, or those for OS or --image, with their variables"},

@@ -272,8 +272,8 @@ static enum answer_report report_of(
 	return answer_report_of(text, profile->templates + profile->n_templates - count, count);
 }
 
-/* Windows is reported by install.cmd, whatever the answer file says. A bare report does no harm
- * where another file of the recipe reports the result. */
+/* Windows is reported by install.cmd, whatever the answer file says. A bare report, or none, does no
+ * harm where another file of the recipe reports the result. */
 static bool has_final_report(const struct recipe_job *job, const Pxe__Profile *profile)
 {
 	const struct recipe_part *part = &job->match.recipe->unattended;
@@ -282,9 +282,11 @@ static bool has_final_report(const struct recipe_job *job, const Pxe__Profile *p
 		return true;
 	enum answer_report report = report_of(job, profile, job->answers);
 
-	if (report == ANSWER_BARE && part->template_count > 0)
-		return report_of(job, profile, part->templates[0].text) == ANSWER_SILENT;
-	return report != ANSWER_SILENT;
+	if (report != ANSWER_BARE && report != ANSWER_SILENT)
+		return true;
+	return part->template_count > 0 &&
+	       report_of(job, profile, part->templates[0].text) == ANSWER_SILENT &&
+	       (report == ANSWER_BARE || answer_report_has_result(profile));
 }
 
 static void set_end(const struct recipe_job *job, Pxe__Profile *profile)

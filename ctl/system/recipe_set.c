@@ -156,6 +156,14 @@ int recipe_set_load(const struct ctl *ctl, const char *own, struct recipe_set *r
 	return own != NULL ? check_own(ctl, folder, ret_set) : CTL_OK;
 }
 
+bool recipe_set_is_shipped(const char *path)
+{
+	char shipped[PATH_MAX];
+
+	directory_find_shipped(SHIPPED_BELOW_PREFIX, shipped);
+	return strncmp(path, shipped, strlen(shipped)) == 0 && path[strlen(shipped)] == '/';
+}
+
 void recipe_set_fini(struct recipe_set *set)
 {
 	free(set->recipes);

@@ -27,4 +27,7 @@ void recipe_set_read(const struct recipe_texts *directories, struct recipe_set *
 int recipe_set_load(const struct ctl *ctl, const char *own, struct recipe_set *ret_set);
 void recipe_set_fini(struct recipe_set *set);
 
+/* Is this path of a recipe's file one that was installed with pxectl? */
+bool recipe_set_is_shipped(const char *path);
+
 #endif

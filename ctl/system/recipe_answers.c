@@ -1,0 +1,139 @@
+#include "ctl/system/recipe_answers.h"
+
+#include "ctl/system/recipe_secret.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/sha256.h"
+#include "proto/base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define DIGEST_BYTES 8
+
+/* The answer files of earlier releases: how the SHA-256 of their normalise() begins. Before a shipped
+ * answer file changes, its released text must be listed here. */
+static const char *const released[] = {
+	"7b23eb11fc63bc78", /* 0.1.0 and 0.2.0: preseed.cfg */
+	"9cb4c7fc1ec6b381", /* ks.cfg */
+	"da7c87d4a8d56581", /* user-data */
+	"764fe021e713fc51", /* 0.3.0: preseed.cfg */
+	"b5c4fb3b8afbbfd6", /* ks.cfg */
+	"5b8bd19951a3ba79", /* user-data */
+	"a90025fe8148eb9b", /* autoinst.xml */
+	"e7d28f7fe1a86180", /* profile.jsonnet */
+	"a19db69c2706cd08", /* config.ign */
+	"2b6d86bad48da28f", /* answer.toml */
+	"c41e16fb60e2194c", /* ESXi's ks.cfg */
+	"3711140d75845223", /* unattend.xml */
+};
+
+static void make_secret(char **text, const char *name)
+{
+	char *rewritten = recipe_secret_rewrite(*text, name);
+
+	free(*text);
+	*text = rewritten;
+}
+
+/* The text as it would be with every possible --secret, so that the choice of secrets does not matter.
+ * Heap. */
+static char *normalise(const char *text, const struct recipe *recipe)
+{
+	static const char *const shipped[] = {
+		"join_token", "product_key", "registration_code", "root_password_hash"};
+	char *result = mem_strdup(text);
+
+	for (size_t i = 0; i < ARRAY_COUNT(shipped); i++)
+		make_secret(&result, shipped[i]);
+	for (size_t i = 0; i < recipe->var_count; i++)
+		if (recipe->vars[i].may_be_secret)
+			make_secret(&result, recipe->vars[i].name);
+	return result;
+}
+
+static bool is_released(const char *text)
+{
+	uint8_t digest[SHA256_BYTES];
+	char hex[2 * DIGEST_BYTES + 1];
+
+	sha256_of(text, strlen(text), digest);
+	text_hex_format(digest, DIGEST_BYTES, hex, sizeof hex);
+	for (size_t i = 0; i < ARRAY_COUNT(released); i++)
+		if (strcmp(released[i], hex) == 0)
+			return true;
+	return false;
+}
+
+/* Each @{name} of the source stands for a part of one line, because the medium may have changed. */
+static bool is_expansion(const char *text, const char *source)
+{
+	size_t skip_max = 0;
+
+	for (;;) {
+		size_t name_bytes = 0;
+		const char *placeholder = recipe_next_placeholder(source, &name_bytes);
+		size_t bytes =
+			placeholder != NULL ? (size_t)(placeholder - source) : strlen(source) + 1;
+
+		for (; strncmp(text, source, bytes) != 0; text++)
+			if (skip_max-- == 0)
+				return false;
+		if (placeholder == NULL)
+			return true;
+		text += bytes;
+		source = placeholder + strlen("@{}") + name_bytes;
+		skip_max = strcspn(text, "\n");
+	}
+}
+
+static bool is_generated(
+	const char *stored, const struct recipe *recipe, const struct recipe_set *recipes)
+{
+	char *text = normalise(stored, recipe);
+	bool is_found = is_released(text);
+
+	for (size_t i = 0; i < recipes->count && !is_found; i++) {
+		const struct recipe_part *part = &recipes->recipes[i]->unattended;
+		if (part->template_count == 0)
+			continue;
+		char *source = normalise(part->templates[0].text, recipe);
+		is_found = is_expansion(text, source);
+		free(source);
+	}
+	free(text);
+	return is_found;
+}
+
+static int ask(const struct recipe_job *job, const struct recipe_template *source)
+{
+	char *question = mem_printf(
+		"%s of profile %s differs from %s, which will replace it and may erase a whole "
+		"disk. If the profile has your own answer file, pass that with --answers FILE",
+		source->name, job->replaced->name, source->path);
+	int result = ctl_confirm(job->ctl, question);
+
+	free(question);
+	return result;
+}
+
+int recipe_answers_keep(struct recipe_job *job, const struct recipe_set *recipes)
+{
+	const struct recipe *recipe = job->match.recipe;
+
+	if (job->replaced == NULL || recipe->unattended.template_count == 0)
+		return CTL_OK;
+	const struct recipe_template *source = &recipe->unattended.templates[0];
+	const char *stored = recipe_profile_template(job->replaced, source->name);
+
+	if (stored == NULL || is_generated(stored, recipe, recipes))
+		return CTL_OK;
+	if (!recipe_set_is_shipped(source->path))
+		return ask(job, source);
+	ctl_note(job->ctl,
+		"note: %s of profile %s is your own file, and is kept. To use the recipe's, which "
+		"erases a whole disk, add --answers %s",
+		source->name, job->replaced->name, source->path);
+	job->answers = stored;
+	return CTL_OK;
+}
