@@ -2,6 +2,7 @@
 
 #include "deploy/agent/disk_rule.h"
 #include "deploy/agent/disks.h"
+#include "deploy/agent/permit.h"
 #include "deploy/agent/stream.h"
 #include "deploy/agent/uefi.h"
 #include "proto/base/array.h"
@@ -9,6 +10,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/host/process.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/agent.h"
 #include "proto/value/edit_message.h"
 
@@ -82,12 +84,12 @@ static void erase(const struct target *target, uint64_t offset, size_t bytes)
 	commit(target, offset, memset(target_buffer(bytes), 0, bytes), bytes);
 }
 
-static void write_disk(struct install *install)
+static void write_disk(struct install *install, const Pxe__Disk *disk)
 {
 	const struct target *target = &install->target;
 	uint64_t tail_offset = target->bytes - LAYOUT_TAIL_BYTES;
 
-	job_check_armed(target->job);
+	permit_get(target, disk);
 	job_log(target->job, "erasing %s (%s)", target->path, TEXT_SIZE(target->bytes));
 	erase(target, 0, DISK_MAP_CHUNK_BYTES);
 	erase(target, tail_offset, LAYOUT_TAIL_BYTES);
@@ -103,7 +105,6 @@ static void report(struct job *job, const char *path)
 {
 	char *text = mem_printf("wrote %s to %s and verified it", job->disk_image, path);
 
-	job_check_armed(job);
 	job_report_success(job, text);
 	free(text);
 }
@@ -113,11 +114,11 @@ void install_to(struct job *job, const char *path)
 	struct install install;
 
 	prepare(job, path, &install);
-	write_disk(&install);
+	write_disk(&install, NULL);
 	report(job, path);
 }
 
-char *install_choose_disk(struct job *job)
+Pxe__Disk *install_choose_disk(struct job *job)
 {
 	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
 	char error[DISK_RULE_ERROR_BYTES];
@@ -131,15 +132,16 @@ char *install_choose_disk(struct job *job)
 		disks_check_drivers(job);
 		disks_check_local(job, disk->name);
 	}
-	char *path = mem_printf("/dev/%s", disk->name);
+	Pxe__Disk *chosen = msg_copy(&disk->base);
 	pxe__hardware__free_unpacked(hardware, NULL);
-	return path;
+	return chosen;
 }
 
 void install_machine(struct job *job)
 {
 	bool is_uefi = strcmp(uefi_mode(), "bios") != 0;
-	char *path = install_choose_disk(job);
+	Pxe__Disk *disk = install_choose_disk(job);
+	char *path = mem_printf("/dev/%s", disk->name);
 	struct install install;
 
 	prepare(job, path, &install);
@@ -149,9 +151,10 @@ void install_machine(struct job *job)
 		job_fail(job,
 			"the machine boots by BIOS, but the image has no boot code in its MBR");
 	disks_check_unique(job, path, install.layout.id, SEED_LABEL);
-	write_disk(&install);
+	write_disk(&install, disk);
 	if (is_uefi)
 		uefi_add_entry(&install.target, &install.layout);
 	report(job, path);
 	free(path);
+	pxe__disk__free_unpacked(disk, NULL);
 }

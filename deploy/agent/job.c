@@ -19,7 +19,8 @@
 #define CONNECT_S    3L
 #define STALL_S      10L
 #define PATIENCE_MS  600000 /* for a cluster that does not answer */
-#define REFUSALS_MAX 20     /* a node may refuse because it lacks the newest state */
+#define PERMIT_MS    120000
+#define REFUSALS_MAX 20 /* a node may refuse because it lacks the newest state */
 #define RETRY_MS     250
 #define TEXT_BYTES   1024
 #define PATH_BYTES   512
@@ -102,9 +103,8 @@ static bool attempt(struct job *job, struct transfer *transfer)
 		.part = {.offset = transfer->offset, .end = transfer->end, .is_immutable = true},
 		.put = put,
 		.ctx = transfer};
-	char url[2 * PATH_BYTES];
+	char *url = mem_printf("%s/%s", job->nodes[job->node], transfer->path);
 
-	snprintf(url, sizeof url, "%s/%s", job->nodes[job->node], transfer->path);
 	free(strbuf_take(&transfer->reply));
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
@@ -116,6 +116,7 @@ static bool attempt(struct job *job, struct transfer *transfer)
 		curl_easy_setopt(curl, CURLOPT_POSTFIELDS, transfer->body);
 	enum download_result result = download_run(&download);
 	curl_easy_cleanup(curl);
+	free(url);
 	transfer->status = download.status;
 	if (result == DOWNLOAD_COMPLETE && transfer->offset == transfer->end)
 		return true;
@@ -231,15 +232,16 @@ static bool is_armed(struct job *job)
 	struct transfer transfer = {.path = path};
 
 	snprintf(path, sizeof path, "t/%s/" AGENT_ONCE, job->mac);
-	if (!persist(job, &transfer, PATIENCE_MS) && transfer.status / 100 != 4)
-		job_fail(job, "no node answers: %s", transfer.error);
+	while (!persist(job, &transfer, PATIENCE_MS) && transfer.status / 100 != 4)
+		printf("pxe-agent: no node answers: %s\n", transfer.error);
 	char *once = strbuf_take(&transfer.reply);
 	bool is_ours = job->once[0] != '\0' && strcmp(once, job->once) == 0;
 	free(once);
 	return is_ours;
 }
 
-void job_check_armed(struct job *job)
+/* Takes the place of the permit in a cluster that has none. */
+static void check_armed(struct job *job)
 {
 	for (unsigned i = 0; i < 2; i++) { /* the first node may lag */
 		if (is_armed(job))
@@ -250,14 +252,45 @@ void job_check_armed(struct job *job)
 	job_fail(job, "this one-time boot was cancelled or replaced, or was never armed");
 }
 
+void job_get_permit(struct job *job, const char *query)
+{
+	static const char refused[] = "refused:";
+	char *path = mem_printf(
+		"%s?status=permit&refusal=200&once=%s&%s", job->phone_home, job->once, query);
+	struct transfer transfer = {.path = path};
+
+	if (job->once[0] == '\0')
+		job_fail(job, "a disk image is written only in a one-time boot");
+	if (!persist(job, &transfer, PERMIT_MS))
+		job_fail(job, "no permit to erase: %s", transfer.error);
+	char *reply = strbuf_take(&transfer.reply);
+	reply[strcspn(reply, "\n")] = '\0';
+	job->has_permit = strcmp(reply, "granted") == 0;
+	if (strncmp(reply, refused, strlen(refused)) == 0) {
+		job->node_count = 0; /* the cluster knows, and a report could end another boot */
+		job_fail(job, "no permit to erase:%s", reply + strlen(refused));
+	}
+	if (strcmp(reply, "ok") == 0)
+		check_armed(job);
+	else if (!job->has_permit)
+		job_fail(job, "no permit to erase: unexpected reply '%.100s'", reply);
+	free(reply);
+	free(path);
+}
+
+/* A cluster without permits acknowledges a report before it has stored it. */
 void job_report_success(struct job *job, const char *text)
 {
 	printf("pxe-agent: %s\n", text);
 	for (unsigned wait_ms = RETRY_MS;; wait_ms += wait_ms < 10000 ? wait_ms : 0) {
-		if (!report(job, "ok", text, PATIENCE_MS))
-			printf("pxe-agent: no node has taken the report\n");
+		bool is_acknowledged = report(job, "ok", text, PATIENCE_MS);
+
+		if (is_acknowledged && job->has_permit)
+			return;
+		if (!is_acknowledged)
+			printf("pxe-agent: waiting for a node to acknowledge the result\n");
 		clock_sleep_ms(wait_ms);
-		if (!is_armed(job))
+		if (is_acknowledged && !is_armed(job))
 			return;
 		job->node = (job->node + 1) % job->node_count; /* this one may be isolated */
 	}

@@ -22,6 +22,7 @@ struct job {
 	const char *nodes[JOB_NODES_MAX]; /* base URLs */
 	size_t node_count;
 	_Atomic size_t node; /* the one that is tried first */
+	bool has_permit;     /* false in a cluster of version 0.3.0, which has none */
 	void *memory[2];
 };
 
@@ -43,9 +44,10 @@ void job_download(struct job *job, const char *path, uint64_t offset, uint64_t e
 /* GET, or POST if `body` is not NULL. The caller frees the reply. */
 char *job_request(struct job *job, const char *path, const char *body);
 
-/* Fails unless a node confirms that this one-time boot is still in progress. */
-void job_check_armed(struct job *job);
-/* Repeats the report until the cluster has ended the one-time boot. */
+/* Exits with 1 unless the cluster permits the erasure that `query` describes [P10]. A refusal is only
+ * printed; two minutes without an answer are reported as a failure. */
+void job_get_permit(struct job *job, const char *query);
+/* Repeats the report until a reboot cannot start the installation again. */
 void job_report_success(struct job *job, const char *text);
 
 #endif

@@ -23,10 +23,10 @@ static void boot(struct job *job)
 
 static int print_choice(const char *rule)
 {
-	char *path = install_choose_disk(&(struct job){.disk = rule});
+	Pxe__Disk *disk = install_choose_disk(&(struct job){.disk = rule});
 
-	puts(path);
-	free(path);
+	printf("/dev/%s\n", disk->name);
+	pxe__disk__free_unpacked(disk, NULL);
 	return 0;
 }
 

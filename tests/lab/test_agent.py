@@ -7,7 +7,7 @@ import pytest
 import yaml
 from disk_images import MIB, get, load_seed, make_image, outcome, push_placeholder_agent, script, start_agent
 
-from lab import run, wait_for
+from lab import PATIENCE, run, wait_for
 
 pytestmark = pytest.mark.sanitized
 
@@ -78,6 +78,8 @@ def speed_up(lab, client):
 def test_the_image_is_written_with_zeroed_holes_a_valid_gpt_and_a_seed(lab, node, client, disk):
     code, output = outcome(start_agent(client, arm(node, client), disk))
     assert code == 0 and result(node, client)[0] == 0, output
+    [erasure] = node.json("boot", "show", client.name)["erasures"]
+    assert (erasure["disk"]["name"], int(erasure["disk"]["bytes"]), len(erasure["boot_id"])) == ("disk", len(OLD), 36)
     read = check_written(disk, lab.dir / "gpt.raw")
     assert "No problems found" in run("sgdisk", "--verify", disk).stdout
     assert read("meta-data").items() >= {"local-hostname": client.name, "public-keys": ["ssh-ed25519 AAAA one"]}.items()
@@ -157,6 +159,40 @@ def test_only_an_armed_boot_writes(lab, node, client, disk):
     code, output = outcome(start_agent(client, seed, disk))
     assert code == 1 and "cancelled" in output and disk.read_bytes().count(OLD[0]) == len(OLD), output
     assert "profile gpt" in node.pxectl("image", "remove", "gpt-disk", check=False).stderr and node.json("image", "show", "gpt-disk")
+
+
+def test_a_lock_stops_an_agent_that_has_started_and_is_no_failure(node, client, disk):
+    seed = arm(node, client)
+    node.pxectl("host", "set", client.name, "--locked", "yes")
+    code, output = outcome(start_agent(client, seed, disk))
+    assert code == 1 and "is locked" in output and disk.read_bytes().count(OLD[0]) == len(OLD), output
+    assert "failed, " not in node.pxectl("boot", "log", client.name).stdout
+
+
+def read_until(agent, text):
+    assert any(text in line for line in agent.stdout), f"the agent ended without printing {text!r}"
+
+
+@pytest.mark.full
+def test_the_write_and_the_reboot_each_wait_for_the_quorum(healthy, node, client, disk):
+    seed, (_, second, third) = arm(node, client), healthy.nodes
+    job = json.loads((seed / "agent.json").read_text())
+    (seed / "agent.json").write_text(json.dumps(job | {"nodes": f"http://{node.ip}"}))  # a dead node would only cost time
+    second.kill()
+    third.kill()
+    healthy.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "8mbit", "burst", "32kb", "latency", "400ms")
+    agent = start_agent(client, seed, disk, "timeout", PATIENCE)
+    read_until(agent, "retrying: HTTP 503")
+    assert disk.read_bytes().count(OLD[0]) == len(OLD)
+    second.start()
+    read_until(agent, "erasing")
+    second.kill()
+    speed_up(healthy, client)
+    read_until(agent, "verified it")
+    read_until(agent, "retrying: HTTP 503")
+    second.start()
+    assert outcome(agent)[0] == 0 and result(node, client)[0] == 0
+    check_written(disk, healthy.dir / "gpt.raw")
 
 
 @pytest.mark.full

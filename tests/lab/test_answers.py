@@ -173,7 +173,12 @@ def proxmox(target):
 def weasel(target):
     commands, sections = kickstart(target.follow("ks="))
     target.shell.write("/etc/ssh/keys-root/authorized_keys", "")
-    assert all(target.shell.run("busybox", "sh", "-c", body) for _, body in sections)
+    assert "install" not in commands and sections[0][0].startswith("%pre")
+    target.shell.run("busybox", "sh", "-c", sections[0][1])
+    if not target.shell.path(commands["%include"][0]).exists():
+        return None
+    commands |= kickstart(target.shell.read(commands["%include"][0]))[0]
+    assert all(target.shell.run("busybox", "sh", "-c", body) for _, body in sections[1:])
     return {"disks": [commands["install"][0].removeprefix("--disk=")], "hash": commands["rootpw"][-1],
             "keys": stored_keys(target.shell, "/etc/ssh/keys-root/authorized_keys")}
 
@@ -217,7 +222,8 @@ def test_the_only_disk_is_erased_without_any_variable(target, recipe):
     applied = CHOOSING[recipe](machine)
     assert (applied["disks"], applied["keys"]) == (["/dev/nvme0n1"], [])
     assert applied["hash"] in ("*", "--lock", None)
-    assert machine.reports() == ["installing, erasing /dev/nvme0n1", "ok"]
+    permit, *others = machine.reports()
+    assert permit.startswith("erasing nvme0n1 (") and others == ["installing, erasing /dev/nvme0n1", "ok"]
 
 
 def test_a_join_token_may_be_a_variable(target):

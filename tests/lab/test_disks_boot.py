@@ -63,7 +63,7 @@ def disk_options(top):
     """vda and vdb have three partitions each."""
     words = ["-device", "virtio-scsi-pci"]
     for name, device in {"vda": "virtio-blk-pci", "vdb": "virtio-blk-pci", "sda": "scsi-hd", "nvme0n1": "nvme"}.items():
-        run("truncate", "-s", "64M" if name.startswith("vd") else "16M", top / name)
+        run("truncate", "-s", "64M" if name.startswith("vd") else "32M", top / name)
         if name.startswith("vd"):
             run("sfdisk", "-q", top / name, input="label: gpt\n,24M\n,24M\n,12M\n")
         words += ["-drive", f"file={top / name},format=raw,cache=unsafe,if=none,id={name}", "-device", f"{device},drive={name},serial=S-{name}"]
@@ -105,3 +105,8 @@ def test_the_mirror_and_the_volume_group_keep_their_members_on_the_other_disk(re
     assert (results["holders after"], results["swap after"], results["signatures of vda"]) == ("", "", "")
     assert results["vdb before"] == results["vdb after"] != ""
     assert results["data in the mirror"] == "precious"
+
+
+@pytest.mark.parametrize("chosen", ["dm", "nvme0n1"], ids=["the device", "one of its paths"])
+def test_the_partitions_of_a_multipath_device_are_cleared(results, chosen):
+    assert (results[f"{chosen} before"], results[f"{chosen} after"]) == ("swap", "0")

@@ -97,7 +97,7 @@ def test_one_disk_is_chosen_among_devices_that_only_installers_have(site, client
     installer = Installer(site, client, "install", *(["--var", f"disk={named}"] if named else []))
     for done in in_each_shell(installer, roots, disks, "one_disk"):
         assert (done.returncode, done.stdout) == (0, chosen + "\n"), done
-    assert installer.reports() == []
+    assert {text.partition(" (")[0] for text in installer.reports()} == {"erasing " + chosen.removeprefix("/dev/")}
 
 
 @pytest.mark.parametrize("disks, named, reason", [
@@ -217,7 +217,20 @@ def test_debian_wipes_the_disk_or_stops(debian, holder, reports):
                       .replace("! debconf-set-selections", "! true"))
     done = installer.sh(root, f"{holder}; sh /lib/pxecluster/debian.sh disk")
     assert (done.returncode, set((root / "dev/sda").read_bytes())) == ((1, {0xee}) if reports else (0, {0})), done
-    assert [text.partition(", so")[0] for text in installer.reports()] == ["installing, erasing /dev/sda", *reports]
+    assert [text.partition(", so")[0] for text in installer.reports()[1:]] == ["installing, erasing /dev/sda", *reports]
+
+
+def test_debian_stops_with_the_reason_if_the_permit_is_refused(debian):
+    installer, root = debian
+    set_disks(root, {"sda": {"size": 16}})
+    (root / "dev/zero").write_bytes(bytes(8192))
+    (root / "dev/sda").write_bytes(b"\xee" * 8192)
+    installer.node.pxectl("host", "set", installer.client.name, "--profile", "local", "--locked", "yes")
+    script = root / "lib/pxecluster/debian.sh"  # debconf does not run here
+    script.write_text(script.read_text().replace("\nif [ $# -eq 0 ]", '\nstop() { echo "$1"; exit 1; }\nif [ $# -eq 0 ]'))
+    done = installer.sh(root, "sh /lib/pxecluster/debian.sh disk; code=$?; rm /tmp/pxe-permit-refused; exit $code")
+    assert (done.returncode, set((root / "dev/sda").read_bytes())) == (1, {0xee}), done
+    assert re.fullmatch(r"No disk was changed: no permit to erase /dev/sda: .* is locked.*\n", done.stdout), done
 
 
 def test_debians_partitioner_sees_only_the_chosen_disk(debian):

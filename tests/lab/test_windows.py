@@ -236,7 +236,7 @@ def files_with_password(pe):
 def test_install_cmd_installs_and_reports_after_bcdboot(node, pe):
     pe.disks = {0: "USB", 1: "iSCSI", 2: "SATA"}
     assert install(node, pe, "with-drivers", edition=EDITIONS[2])[0]
-    steps = ["drvload", "wpeinit", "partition.txt", "/Index:3 /ApplyDir:W:", "/Add-Driver", "/inheritance:r", "bcdboot W:", "status=ok", "reboot"]
+    steps = ["drvload", "wpeinit", "status=permit", "partition.txt", "/Index:3 /ApplyDir:W:", "/Add-Driver", "/inheritance:r", "bcdboot W:", "status=ok", "reboot"]
     found = [next(at for at, call in enumerate(pe.calls) if step in call) for step in steps]
     assert found == sorted(found) and pe.erased == [2] and sum(call.startswith("drvload") for call in pe.calls) == 2
     windows = pe.drives["W"] / "Windows"
@@ -296,6 +296,27 @@ def test_no_disk_is_chosen_while_others_may_be_hidden(node, pe, failing, text):
     pe.driverless, pe.failing = ["010400", "0C0500"], failing
     is_installed, shown = install(node, pe)
     assert not is_installed and text in shown and pe.erased == [], shown
+
+
+@pytest.mark.parametrize("command, reason", [("boot cancel {}", "was cancelled"), ("host set {} --locked yes", "is locked")])
+def test_nothing_is_erased_or_reported_if_the_permit_is_refused(node, pe, command, reason):
+    load(node, pe.client, "win", pe.system32)
+    node.pxectl(*command.format(pe.client.name).split())
+    assert pe.install() == 1 and pe.erased == [] and re.search(f"No permit to erase disk 0: .*{reason}", pe.output)
+    assert not any("status=failed" in call for call in pe.calls) and files_with_password(pe) == []
+
+
+def test_nothing_is_erased_if_no_node_answers_the_request_for_a_permit(node, pe):
+    pe.failing = {"status=permit": 28}
+    is_installed, shown = install(node, pe)
+    assert not is_installed and "no permit to erase disk 0" in shown and pe.erased == [], shown
+
+
+def test_the_success_is_repeated_until_it_is_acknowledged(node, pe):
+    def curl(*words):
+        return (22, "") if "status=ok" in words and sum(call.startswith("ping") for call in pe.calls) < 3 else WinPE.curl(pe, *words)
+    pe.curl = curl
+    assert install(node, pe)[0] and "Waiting for a node" in pe.output
 
 
 def test_the_named_disk_is_erased(node, pe):

@@ -7,6 +7,8 @@
 pxe_nodes='{{base_url}} {{base_urls}}'
 pxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}
 pxe_has_join_token='{{#vars.join_token}}yes{{/vars.join_token}}'
+pxe_boot='for={{profile}}&once={{#once}}{{once}}{{/once}}'
+pxe_refused=/tmp/pxe-permit-refused
 
 # A boot with secrets must report to a URL with its ticket. That URL is in the seed, which is in /
 # while the initramfs is the root, and in /run/pxecluster afterwards.
@@ -27,19 +29,31 @@ pxe_get() (
 	fi </dev/null 2>/dev/null
 )
 
-# pxe_request ROUNDS PATH FILE: try each node until one answers, with 5 s between the rounds.
+# In seconds. Unlike the date, it does not jump when the installer sets the clock.
+pxe_uptime() {
+	sed 's/[. ].*//' /proc/uptime 2>/dev/null || echo 0
+}
+
+# pxe_request SECONDS PATH FILE: try each node in turn until one replies with status 200. No further
+# round begins after SECONDS. The pauses are counted too, because a chroot may lack /proc.
 pxe_request() (
 	unset IFS
-	rounds=$1
+	end=$(($(pxe_uptime) + $1)) paused=0
 	while :; do
 		for node in $pxe_nodes; do
 			if pxe_get "$node/$2" "$3"; then exit 0; fi
 		done
-		rounds=$((rounds - 1))
-		[ "$rounds" -gt 0 ] || exit 1
+		[ "$paused" -lt "$1" ] && [ "$(pxe_uptime)" -lt "$end" ] || exit 1
 		sleep 5
+		paused=$((paused + 5))
 	done
 )
+
+# Several installers send the output of their scripts only to a log.
+pxe_show() {
+	printf '%s\n' "$1" >&2
+	printf 'pxecluster: %s\n' "$1" 2>/dev/null >>/dev/console || true
+}
 
 # Encode text for a URL's query. Control characters and bytes beyond ASCII become spaces.
 pxe_encode() (
@@ -49,14 +63,21 @@ pxe_encode() (
 		-e 's/\[/%5B/g; s/]/%5D/g; s/[^A-Za-z0-9%.,:/()_@*!?$-]/+/g'
 )
 
-# report STATUS [TEXT]: STATUS is ok, failed, or installing for progress. A result is retried for
-# at least two minutes, and the function returns 1 if no node took it. Progress is sent once and
-# always returns 0.
+# report STATUS [TEXT]: STATUS is ok, failed, or installing for progress.
+# - A success is repeated until a node acknowledges it. A reboot before that would install again.
+# - A failure is repeated for two minutes; the function returns 1 if no node took it. None is sent
+#   after the cluster has refused the permit, although the installer then runs its hook for errors.
+# - Progress is sent once, and always returns 0.
 report() (
 	path="phone-home/${pxe_phone_home#*/phone-home/}?status=$1&text=$(pxe_encode "${2-}")"
 	case $1 in
-	ok | failed | error) pxe_request 25 "$path" /dev/null ;;
-	*) pxe_request 1 "$path" /dev/null || true ;;
+	ok)
+		until pxe_request 120 "$path" /dev/null; do
+			pxe_show "the system is installed; waiting for a node to acknowledge that"
+		done
+		;;
+	failed | error) [ -e "$pxe_refused" ] || pxe_request 120 "$path" /dev/null ;;
+	*) pxe_request 0 "$path" /dev/null || true ;;
 	esac
 )
 
@@ -68,7 +89,7 @@ fetch() {
 	elif [ -f /phone-home.url ] && [ -f "/$1" ]; then
 		cp "/$1" "$2"
 	else
-		pxe_request 6 "t/{{mac_dash}}/$1" "$2"
+		pxe_request 25 "t/{{mac_dash}}/$1" "$2"
 	fi
 }
 
@@ -182,7 +203,7 @@ pxe_describe_disks() (
 # Report why no disk is erased, and list the disks.
 pxe_refuse() (
 	text="$1. Found: $(pxe_describe_disks)"
-	printf '%s\n' "$text" >&2
+	pxe_show "$text"
 	report failed "$text" || true
 )
 
@@ -335,9 +356,56 @@ pxe_choose_disk() (
 	echo "$1"
 )
 
-# one_disk: print the path of the one disk to erase. This is the disk that meets the conditions in
-# the variable `disk`, or else the only non-removable disk. Otherwise the function reports the
-# failure and returns 1, and the caller must stop without writing.
+# ---- The permit
+
+# The machine's MAC addresses, separated by commas. A bond hides the permanent ones of its cards. A
+# node reads only the first 64, so the address that booted comes first if the machine has it.
+pxe_macs() (
+	list=,
+	for file in /sys/class/net/*/bonding_slave/perm_hwaddr /sys/class/net/*/address; do
+		mac=$(cat "$file" 2>/dev/null) || continue
+		case $list in *",$mac,"*) continue ;; esac
+		case $mac in
+		00:00:00:00:00:00) ;;
+		'{{mac}}') list=,$mac$list ;;
+		??:??:??:??:??:??) [ ${#list} -gt $((64 * 18)) ] || list=$list$mac, ;;
+		esac
+	done
+	list=${list#,}
+	echo "${list%,}"
+)
+
+# pxe_permit NAME: whether the cluster permits this boot to erase the disk.
+pxe_permit() (
+	disk=$(echo "$1" | tr '!' /)
+	boot_id=$(cat /proc/sys/kernel/random/boot_id 2>/dev/null) || true
+	model=$(sed 's/ *$//' "/sys/block/$1/device/model" 2>/dev/null) || true
+	path="phone-home/${pxe_phone_home#*/phone-home/}?status=permit&refusal=200&$pxe_boot"
+	path="$path&boot_id=$boot_id&disk=$(pxe_encode "$disk")&bytes=$(pxe_bytes "$1")"
+	path="$path&model=$(pxe_encode "$model")&serial=$(pxe_encode "$(pxe_serial "$1")")"
+	reply=$(pxe_request 120 "$path&macs=$(pxe_macs)" -) || reply=
+	case $reply in
+	granted | ok) # Version 0.3.0 has no permits, and replies as it does to a report.
+		[ ! -e "$pxe_refused" ] || rm "$pxe_refused"
+		exit
+		;;
+	refused:*)
+		true 2>/dev/null >"$pxe_refused" || true
+		pxe_show "no permit to erase /dev/$disk:${reply#refused:}"
+		;;
+	*)
+		text="no permit to erase /dev/$disk: no node with a quorum answered for two minutes"
+		pxe_show "$text"
+		report failed "$text" || true
+		;;
+	esac
+	exit 1
+)
+
+# one_disk: print the path of the one disk to erase, once the cluster has permitted that. This is
+# the disk that meets the conditions in the variable `disk`, or else the only non-removable disk.
+# Otherwise the function shows the reason, reports it unless it is the cluster's refusal, and
+# returns 1. The caller must then stop without writing.
 one_disk() (
 	unset IFS
 	set +f
@@ -346,6 +414,7 @@ one_disk() (
 		pxe_refuse "$name"
 		exit 1
 	fi
+	pxe_permit "$name" || exit 1
 	echo "/dev/$name" | tr '!' /
 )
 
@@ -415,18 +484,40 @@ pxe_user() (
 	exit 1
 )
 
-# Zero the first and last 4 MiB of the device and of each partition. RAID, LVM and file systems keep
-# their signatures there.
+# The partitions of a multipath device are volumes on it, which pxe_release removes, and its paths
+# show none. This prints START:SECTORS for each, which applies to the device and to its paths.
+pxe_multipath_parts() (
+	for holder in $(pxe_holders "$1"); do
+		case $(cat "$holder/dm/uuid" 2>/dev/null) in
+		part*-mpath-*)
+			dmsetup table "$(cat "$holder/dm/name")" | {
+				read -r _ sectors target _ start && [ "$target" = linear ] &&
+					echo "$start:$sectors"
+			} || exit 1
+			;;
+		esac
+	done
+)
+
+# pxe_clear_ends NODE START SECTORS: zero the first and last 4 MiB of the range. RAID, LVM and file
+# systems keep their signatures there.
+pxe_clear_ends() (
+	[ -e "$1" ] || exit 1
+	# An extended partition appears with a size of two sectors, or one logical block.
+	[ "$3" -gt 8 ] || exit 0
+	count=$(($3 < 8192 ? $3 : 8192))
+	for start in "$2" $(($2 + $3 - count)); do
+		dd if=/dev/zero of="$1" bs=512 count=$count seek="$start" conv=notrunc,fsync || exit 1
+	done
+)
+
+# pxe_clear_signatures DIRECTORY RANGES: clear the ranges, each partition, and the device itself.
 pxe_clear_signatures() (
+	for range in $2; do
+		pxe_clear_ends "$(pxe_node "$1")" "${range%:*}" "${range#*:}" || exit 1
+	done
 	for part in $(pxe_parts "$1"); do
-		node=$(pxe_node "$part")
-		sectors=$(cat "$part/size") && [ -e "$node" ] || exit 1
-		# An extended partition appears with a size of two sectors, or one logical block.
-		[ "$sectors" -gt 8 ] || continue
-		count=$((sectors < 8192 ? sectors : 8192))
-		for start in 0 $((sectors - count)); do
-			dd if=/dev/zero of="$node" bs=512 count=$count seek="$start" conv=notrunc,fsync || exit 1
-		done
+		sectors=$(cat "$part/size") && pxe_clear_ends "$(pxe_node "$part")" 0 "$sectors" || exit 1
 	done
 )
 
@@ -443,6 +534,10 @@ wipe_disk() (
 	# udev examines a device after each write. It may then start an array whose signature is at the
 	# end and not yet erased, so a second round stops that array.
 	for _ in 1 2; do
+		if ! ranges=$(pxe_multipath_parts "$sys"); then
+			problem=${problem:-"cannot locate the multipath partitions of $1, so it was not erased"}
+			break
+		fi
 		# udev may hold a device open for a moment, and a RAID container stops only after its arrays.
 		for _ in 1 2 3; do
 			pxe_release "$sys" || true
@@ -452,7 +547,7 @@ wipe_disk() (
 		if [ -n "$user" ]; then
 			problem=${problem:-"$1 is in use by $user, so it was not erased: stop or remove that first"}
 			break
-		elif ! pxe_clear_signatures "$sys"; then
+		elif ! pxe_clear_signatures "$sys" "$ranges"; then
 			problem="cannot erase $1"
 			break
 		fi

@@ -2,13 +2,13 @@
 # Runs in the live system: writes Fedora CoreOS to one disk, from the image that it booted from.
 # shellcheck source=/dev/null
 . /etc/pxecluster/install.sh
-disk=$(one_disk) || exit 1
-report installing "erasing $disk"
 
 if ! fetch config.ign /tmp/config.ign; then
 	report failed "cannot fetch config.ign"
 	exit 1
 fi
+disk=$(one_disk) || exit 1
+report installing "erasing $disk"
 wipe_disk "$disk" || exit 1
 if coreos-installer install --offline --ignition-file /tmp/config.ign "$disk"; then
 	report ok && systemctl --no-block reboot

@@ -2,11 +2,9 @@
 # Runs in the live system: writes Flatcar to one disk.
 # shellcheck source=/dev/null
 . /etc/pxecluster/install.sh
-disk=$(one_disk) || exit 1
-report installing "erasing $disk"
 
 # Without -f, flatcar-install downloads the running version from Flatcar's servers.
-set -- -d "$disk" -i /tmp/config.ign
+set -- -i /tmp/config.ign
 if curl -fsS --retry 3 -o /tmp/image.bin.bz2 "@{url}/flatcar_production_image.bin.bz2"; then
 	set -- "$@" -f /tmp/image.bin.bz2
 fi
@@ -14,8 +12,10 @@ if ! fetch config.ign /tmp/config.ign; then
 	report failed "cannot fetch config.ign"
 	exit 1
 fi
+disk=$(one_disk) || exit 1
+report installing "erasing $disk"
 wipe_disk "$disk" || exit 1
-if flatcar-install "$@"; then
+if flatcar-install -d "$disk" "$@"; then
 	report ok && systemctl --no-block reboot
 else
 	report failed "the installer failed; see journalctl -u write-disk on the machine"

@@ -81,7 +81,7 @@ set "problem=no disk found that is not removable or on a SAN: add its driver wit
 if !count! equ 0 goto stop
 set "problem=several disks: set the variable disk to one of!found!"
 if !count! gtr 1 goto stop
-if defined disk goto install
+if defined disk goto permit
 
 rem PCI class 01 is mass storage. Unlike the rest of pnputil's output, the IDs are not translated.
 set "problem=pnputil cannot list the devices without a driver: set the variable disk"
@@ -97,6 +97,30 @@ for /f "tokens=1,2 delims=_ " %%A in (devices.txt) do (
 	for %%C in (00 01 04 05 06 07 08 09 80) do if /i "%%A_%%B"=="PCI\CC_01%%C" set hidden=yes
 )
 if defined hidden goto stop
+
+rem ---- The permit
+
+rem Windows PE has no boot ID. The cluster needs one to recognise a repeated request.
+:permit
+set "boot_id=!random!-!random!-!time!"
+set "problem=no permit to erase disk !target!: no node with a quorum answered for two minutes"
+set reply=
+set waited=0
+:permit_round
+for %%N in (%nodes%) do if not defined reply call :ask_permit %%N
+if defined reply goto permit_reply
+if !waited! geq 120 goto stop
+call :pause
+set /a waited+=5
+goto permit_round
+
+rem Version 0.3.0 has no permits, and replies as it does to a report.
+:permit_reply
+if "!reply!"=="granted" goto install
+if "!reply!"=="ok" goto install
+if not "!reply!"=="refused" goto stop
+echo No permit to erase disk !target!:!reason!
+goto prompt
 
 rem ---- Installation
 
@@ -169,15 +193,17 @@ call :begin "bcdboot"
 bcdboot.exe W:\Windows /s S: /f UEFI
 if !errorlevel! neq 0 goto failed
 
+rem A reboot before the acknowledgement would install the machine again.
 set "text=Windows is on disk !target!"
-call :report ok 25
+:report_success
+call :report ok 3
 if not defined reported goto unreported
 wpeutil.exe reboot
 exit /b 0
 
 :unreported
-echo Windows is installed, but no node accepted the report.
-goto prompt
+echo Windows is installed. Waiting for a node to acknowledge that.
+goto report_success
 
 :failed
 set code=!errorlevel!
@@ -202,6 +228,20 @@ rem ask_node NODE: set the variable served if it has install.wim.
 :ask_node
 curl.exe -gfsS -m 20 -I -o nul "%1/!image!/!wim!"
 if !errorlevel! equ 0 set served=yes
+exit /b
+
+rem ask_permit NODE: set the variables reply and reason, or add the time taken to waited.
+rem 28 is curl's timeout, and 22 an error status, which a node without a quorum sends after 4 s.
+:ask_permit
+curl.exe -gfsS -m 20 -o permit.txt -G -d "status=permit&refusal=200&for=!profile!&once=!once!&disk=disk+!target!" --data-urlencode "boot_id=!boot_id!" "%1/phone-home/!report_path!"
+set code=!errorlevel!
+if !code! equ 28 set /a waited+=20
+if !code! equ 22 set /a waited+=4
+if !code! neq 0 exit /b
+for /f "tokens=1,* delims=:" %%R in (permit.txt) do (
+	set "reply=%%R"
+	set "reason=%%S"
+)
 exit /b
 
 rem download_from NODE: continue the download, and update the variables code and size.
