@@ -180,7 +180,7 @@ enum model_permit model_permit_judge(const struct model *model, const Pxe__BootP
 		return judge_once(&hearing);
 	if (permit->once_ms != 0 || permit->armed_ms != 0)
 		return refuse(&hearing,
-			"the one-time boot that started this installer has ended: to "
+			"the one-time boot that started this installer was cancelled or has ended: to "
 			"install, run pxectl boot once and restart the machine");
 	return MODEL_PERMIT_USUAL;
 }
