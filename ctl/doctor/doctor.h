@@ -40,6 +40,7 @@ void doctor_network(struct doctor *doctor);
 void doctor_subnets(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);
 void doctor_profiles(struct doctor *doctor);
+void doctor_permits(struct doctor *doctor, const Pxe__Profile *profile);
 void doctor_signers(struct doctor *doctor);
 void doctor_authority(struct doctor *doctor);
 void doctor_root(struct doctor *doctor);

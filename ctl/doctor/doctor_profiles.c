@@ -30,7 +30,8 @@ static const struct {
 		"may erase a SAN volume unless the variable disk is set"},
 };
 
-static void check_template(
+/* Returns whether the template is reported. */
+static bool check_template(
 	struct doctor *doctor, const Pxe__Profile *profile, const Pxe__Template *template)
 {
 	char faults[300];
@@ -40,14 +41,26 @@ static void check_template(
 		if (strstr(template->text, old_answers[i].lines) != NULL)
 			strbuf_item(&list, ", and ", "%s", old_answers[i].fault);
 	if (faults[0] == '\0')
-		return;
+		return false;
 	finding_add(&doctor->list, FINDING_WARN, "profiles",
 		"%s of profile %s comes from an earlier pxectl: it %s. Replace the profile%s; its "
-		"variables are kept, edits to its templates and arguments are not. If it has your own "
-		"answer file, add --answers FILE, or the recipe's file erases a whole disk: pxectl "
-		"profile add-os %s --replace",
+		"variables are kept, edits to its scripts and arguments are not. An answer file that "
+		"you wrote or edited is kept too; to correct it, add --answers FILE: pxectl profile "
+		"add-os %s --replace",
 		template->name, profile->name, faults,
 		profile->owner[0] != '\0' ? " and then update its site file" : "", profile->name);
+	return true;
+}
+
+/* An outdated profile asks for no permit either, and the remedy is the same. */
+static void check_templates(struct doctor *doctor, const Pxe__Profile *profile)
+{
+	bool is_outdated = false;
+
+	for (size_t i = 0; i < profile->n_templates; i++)
+		is_outdated |= check_template(doctor, profile, profile->templates[i]);
+	if (!is_outdated)
+		doctor_permits(doctor, profile);
 }
 
 static void check_report(struct doctor *doctor, const Pxe__Profile *profile)
@@ -130,8 +143,7 @@ void doctor_profiles(struct doctor *doctor)
 	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
 		return;
 	for (size_t i = 0; i < list->n_profiles; i++)
-		for (size_t k = 0; k < list->profiles[i]->n_templates; k++)
-			check_template(doctor, list->profiles[i], list->profiles[i]->templates[k]);
+		check_templates(doctor, list->profiles[i]);
 	for (size_t i = 0; i < list->n_profiles; i++)
 		check_report(doctor, list->profiles[i]);
 	(void)usual_list(doctor->ctl, on_usual, doctor);

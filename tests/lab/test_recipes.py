@@ -233,6 +233,56 @@ def test_replace_does_not_make_an_asking_profile_erase_disks(node, tmp_path):
     assert profile(node, "asking") == before and before["templates"] == []
 
 
+def test_replace_asks_if_the_answer_file_may_be_an_earlier_one_of_a_site_recipe(node, tmp_path):
+    site_recipe(node, "own")
+    push_own(node, "unsure", tmp_path)
+    node.pxectl("profile", "add-os", "unsure", "--answers", write(tmp_path, {"mine": "disk={{vars.disk}} release=1.5\nkeep\n"}) / "mine")
+    before, done = profile(node, "unsure"), add_os(node, "unsure", "--replace")
+    assert done.returncode == 2 and "--answers FILE" in done.stderr and profile(node, "unsure") == before, done
+    node.pxectl("profile", "add-os", "unsure", "--replace", "--yes")
+    assert "keep" not in profile(node, "unsure")["templates"][0]["text"]
+
+
+@pytest.mark.parametrize("recipe, name", [("rhel", "ks.cfg"), ("esxi", "ks.cfg"), ("ubuntu", "user-data")])
+def test_replace_renews_the_answer_file_of_the_last_release_unless_it_was_edited(node, tmp_path, recipe, name):
+    released = (Path(__file__).parent / "answers-0.3.0" / f"{recipe}-{name}").read_text()
+    node.pxectl("image", "push", f"renewed-{recipe}", write(tmp_path / "medium", layout(recipe)))
+    node.pxectl("profile", "add-os", f"renewed-{recipe}")
+    current = profile(node, f"renewed-{recipe}")["templates"]
+    for stored, is_kept in (released, False), (released + "# edited\n", True):
+        node.pxectl("profile", "set", f"renewed-{recipe}", "--template", f"{name}={write(tmp_path, {'stored': stored})}/stored")
+        node.pxectl("profile", "add-os", f"renewed-{recipe}", "--replace")
+        expected = [each | {"text": stored} if is_kept and each["name"] == name else each for each in current]
+        assert profile(node, f"renewed-{recipe}")["templates"] == expected
+    node.pxectl("profile", "remove", f"renewed-{recipe}", "--yes")
+
+
+def permit_findings(node, name):
+    return [(each["level"], each["text"]) for each in node.json("doctor", check=False)["findings"]
+            if each["what"] == "permits" and each["text"].startswith(f"profile {name} ")]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("recipe", ["debian", "ubuntu", "rhel", "opensuse", "agama", "fedora-coreos", "flatcar", "esxi", "proxmox-auto"])
+def test_doctor_knows_which_recipes_ask_for_a_permit(node, tmp_path, recipe):
+    node.pxectl("image", "push", "asks", write(tmp_path, layout(recipe) | {"image.iso": "iso"}))
+    node.pxectl("profile", "add-os", "asks")
+    levels = [level for level, _ in permit_findings(node, "asks")]
+    node.pxectl("profile", "remove", "asks", "--yes")
+    assert levels == (["note"] if recipe == "proxmox-auto" else [])
+
+
+@pytest.mark.parametrize("name, text, asks", [("ks.cfg", "clearpart --all\n# one_disk\n", False), ("install.sh", "one_disk() { :; }\n", False),
+                                              ("ks.cfg", "clearpart --all\n%pre --erroronfail\ncurl -f '{{permit_url}}'\n%end\n", True)])
+def test_doctor_names_a_profile_that_asks_for_no_permit(node, tmp_path, name, text, asks):
+    node.pxectl("image", "push", "silent", write(tmp_path / "medium", layout("rhel")))
+    node.pxectl("profile", "add-os", "silent")
+    node.pxectl("profile", "set", "silent", "--template", f"{name}={write(tmp_path, {'mine': text})}/mine")
+    found = permit_findings(node, "silent")
+    node.pxectl("profile", "remove", "silent", "--yes")
+    assert [(level, text.endswith("add-os silent --replace")) for level, text in found] == ([] if asks else [("warn", True)])
+
+
 @pytest.mark.parametrize("text, reports", [("wget {{phone_home}}?status=ok\n", True), (". {{base_url}}/t/{{mac_dash}}/install.sh\n", True),
                                            ("{{=<% %>=}}\n{{ jinja }} <%phone_home%>\n", True), ("# {{phone_home}}\nreboot\n", False),
                                            ("phone_home:\n  url: http://elsewhere/install.sh\n", False)])
@@ -253,8 +303,11 @@ def test_a_bare_report_replaces_only_the_report_of_the_answer_file(node, tmp_pat
     node.pxectl("profile", "add-os", name, "--answers", bare)
     assert profile(node, name)["ends"] == ends
     answers = next(template["name"] for template in profile(node, name)["templates"] if template["text"] == bare.read_text())
-    node.pxectl("profile", "add-os", name, "--replace")
-    assert profile(node, name)["ends"] == "ENDS_REPORT"
+    own = profile(node, name)
+    note = node.pxectl("profile", "add-os", name, "--replace", "--yes").stderr
+    assert profile(node, name) == own
+    node.pxectl("profile", "add-os", name, "--replace", *re.search(r"is kept\..* add (--answers \S+)", note)[1].split())
+    assert profile(node, name)["ends"] == "ENDS_REPORT" and "is kept" not in node.pxectl("profile", "add-os", name, "--replace").stderr
     node.pxectl("profile", "set", name, "--template", f"{answers}={bare}")
     assert profile(node, name)["ends"] == ends
     node.pxectl("profile", "set", name, "--ends", "report")

@@ -236,7 +236,8 @@ def files_with_password(pe):
 def test_install_cmd_installs_and_reports_after_bcdboot(node, pe):
     pe.disks = {0: "USB", 1: "iSCSI", 2: "SATA"}
     assert install(node, pe, "with-drivers", edition=EDITIONS[2])[0]
-    steps = ["drvload", "wpeinit", "status=permit", "partition.txt", "/Index:3 /ApplyDir:W:", "/Add-Driver", "/inheritance:r", "bcdboot W:", "status=ok", "reboot"]
+    steps = ["drvload", "wpeinit", "status=permit", "partition.txt", "/Index:3 /ApplyDir:W:", "/Add-Driver", "/inheritance:r", "bcdboot W:",
+             "status=ok", "reboot"]
     found = [next(at for at, call in enumerate(pe.calls) if step in call) for step in steps]
     assert found == sorted(found) and pe.erased == [2] and sum(call.startswith("drvload") for call in pe.calls) == 2
     windows = pe.drives["W"] / "Windows"
