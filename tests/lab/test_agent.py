@@ -2,10 +2,12 @@
 
 import json
 import shutil
+from pathlib import Path
 
 import pytest
 import yaml
 from disk_images import MIB, get, load_seed, make_image, outcome, push_placeholder_agent, script, start_agent
+from installer_shell import ENTER, InstallerShell
 
 from lab import PATIENCE, run, wait_for
 
@@ -167,6 +169,32 @@ def test_a_lock_stops_an_agent_that_has_started_and_is_no_failure(node, client, 
     code, output = outcome(start_agent(client, seed, disk))
     assert code == 1 and "is locked" in output and disk.read_bytes().count(OLD[0]) == len(OLD), output
     assert "failed, " not in node.pxectl("boot", "log", client.name).stdout
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("locked", ["no", "yes"])
+def test_a_booted_agent_names_its_disk_and_all_its_cards(lab, node, client, tmp_path, locked):
+    """In a chroot with made-up hardware. The second card belongs to another host."""
+    shell, other = InstallerShell(client, tmp_path / "root", ["sda"]), client.mac.replace("79:00", "79:04")
+    node.pxectl("host", "add", f"other-{client.name}", "--mac", other, "--locked", locked)
+    shutil.copytree(arm(node, client), shell.root, dirs_exist_ok=True)
+    shutil.copy(Path(lab.bin) / "lib/pxecluster/pxe-agent", shell.path("/stubs"))
+    for card, mac in ("eth0", client.mac), ("eth1", other):
+        shell.write(f"/sys/class/net/{card}/address", mac + "\n")
+        shell.write(f"/sys/class/net/{card}/device/driver", "")
+    listed = {"blockdevices": [{"name": "sda", "type": "disk", "size": len(OLD), "model": "A&B 1", "serial": "S+1"}]}
+    shell.write("/stubs/lsblk", f"#!/bin/sh\necho '{json.dumps(listed)}'\n")
+    shell.stub("dhcpcd")
+    shell.path("/dev/sda").write_bytes(OLD)
+    shell.path("/proc").mkdir()
+    done = client.run("sh", "-c", f'mount -t proc proc "$0/proc" && {ENTER}', shell.root, "pxe-agent", "boot", check=False)
+    if locked == "yes":
+        assert done.returncode == 1 and "is locked" in done.stdout and shell.path("/dev/sda").read_bytes().count(OLD[0]) == len(OLD), done
+        return
+    assert done.returncode == 0 and result(node, client)[0] == 0, done
+    check_written(shell.path("/dev/sda"), lab.dir / "gpt.raw")
+    [erasure] = node.json("boot", "show", client.name)["erasures"]
+    assert [erasure["disk"][key] for key in ("name", "model", "serial")] == ["sda", "A&B 1", "S+1"]
 
 
 def read_until(agent, text):

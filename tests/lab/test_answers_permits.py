@@ -41,7 +41,7 @@ class Machine(Installer):
         write(self.root / "proc/sys/kernel/random/boot_id", self.boot_id + "\n")
 
     def run(self, script):
-        return self.sh(self.root, f"set -eu; . /install.sh; {FAST_CLOCK}; {script}")
+        return self.sh(self.root, f"set -eu; . /install.sh; {script}")
 
     def is_erased(self):
         return {frozenset([0]): True, frozenset([0xee]): False}[frozenset((self.root / "dev/sda").read_bytes())]
@@ -111,7 +111,7 @@ def test_only_the_exact_reply_of_an_older_node_counts_as_a_permit(machine, reply
 def test_without_a_quorum_nothing_is_written_and_the_failure_arrives_later(healthy, machine):
     for node in healthy.nodes[1:]:
         node.kill()
-    done = machine.run(f"pxe_nodes=http://{machine.node.ip}; {ERASE}")
+    done = machine.run(f"{FAST_CLOCK}; pxe_nodes=http://{machine.node.ip}; {ERASE}")
     assert done.returncode == 1 and not machine.is_erased() and "no node with a quorum" in machine.console()
     healthy.nodes[1].start()
     once = wait_for("the failure", lambda: (shown := machine.once())["state"] == "ONCE_FAILED" and shown)
@@ -133,7 +133,7 @@ def test_a_success_is_repeated_until_it_is_acknowledged(healthy, machine):
     for node in healthy.nodes[1:]:
         node.kill()
     with ThreadPoolExecutor() as pool:
-        reporting = pool.submit(machine.run, f"pxe_nodes=http://{machine.node.ip}; report ok")
+        reporting = pool.submit(machine.run, f"{FAST_CLOCK}; pxe_nodes=http://{machine.node.ip}; report ok")
         wait_for("two minutes of the machine's clock", lambda: reporting.done() or "waiting for a node" in machine.console())
         has_given_up = reporting.done()
         healthy.nodes[1].start()
