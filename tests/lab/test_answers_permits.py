@@ -11,6 +11,8 @@ from test_answers import CHOOSING, HASH, Target, kickstart, make_medium, weasel
 
 from lab import wait_for
 
+pytestmark = pytest.mark.full
+
 ASKING = CHOOSING | {"esxi": weasel}
 SHELLS = ["dash", "busybox"]
 OTHER_MAC = "52:54:00:79:02:01"
@@ -107,7 +109,6 @@ def test_only_the_exact_reply_of_an_older_node_counts_as_a_permit(machine, reply
     assert (done.returncode == 0, machine.is_erased()) == (is_permit, is_permit), done
 
 
-@pytest.mark.full
 def test_without_a_quorum_nothing_is_written_and_the_failure_arrives_later(healthy, machine):
     for node in healthy.nodes[1:]:
         node.kill()
@@ -118,7 +119,6 @@ def test_without_a_quorum_nothing_is_written_and_the_failure_arrives_later(healt
     assert "no permit" in once["text"] and once["erasures"] == []
 
 
-@pytest.mark.full
 def test_the_permit_and_the_result_go_past_an_isolated_node(healthy, machine):
     healthy.partition(healthy.nodes[:1], healthy.nodes[1:])
     wait_for("a leader among the others", lambda: healthy.nodes[1].pxectl("cluster", "set", "syslog=no", settle=False, check=False).returncode == 0)
@@ -127,7 +127,6 @@ def test_the_permit_and_the_result_go_past_an_isolated_node(healthy, machine):
     assert len(once["erasures"]) == 1
 
 
-@pytest.mark.full
 def test_a_success_is_repeated_until_it_is_acknowledged(healthy, machine):
     assert machine.run(ERASE).returncode == 0
     for node in healthy.nodes[1:]:
@@ -141,7 +140,6 @@ def test_a_success_is_repeated_until_it_is_acknowledged(healthy, machine):
     wait_for("the result", lambda: machine.once()["state"] == "ONCE_DONE")
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("recipe", ASKING)
 def test_each_installer_stops_if_the_permit_is_refused(lab, client, tmp_path, recipe):
     """The machine has booted through a card that its locked host does not list, so it still gets its answers."""
@@ -155,7 +153,6 @@ def test_each_installer_stops_if_the_permit_is_refused(lab, client, tmp_path, re
     assert "failed" not in target.node.pxectl("boot", "log", client.name).stdout
 
 
-@pytest.mark.full
 def test_esxi_gets_no_disk_if_no_node_answers(lab, client, tmp_path):
     target = Target(lab, client, tmp_path, "esxi", {"disk": "sda", "root_password_hash": HASH})
     pre = dict(kickstart(target.follow("ks="))[1])["%pre --interpreter=busybox"]
