@@ -187,7 +187,7 @@ static int fetch(struct download *download)
 	struct fetch_url fetch = {.url = download->url,
 		.fd = download->fd,
 		.part = read_part(download),
-		.has_checksum = download->sha256 != NULL,
+		.sha256 = download->sha256,
 		.tries = ADD_TRIES,
 		.stall_s = ADD_STALL_S,
 		.on_begin = on_begin,

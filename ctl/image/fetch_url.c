@@ -1,5 +1,6 @@
 #include "ctl/image/fetch_url.h"
 
+#include "ctl/image/fetch_coding.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -116,7 +117,7 @@ int fetch_url(const struct ctl *ctl, struct fetch_url *fetch, char *ret_error, s
 	struct download download = {
 		.curl = fetch->curl != NULL ? fetch->curl : mem_check(curl_easy_init()),
 		.part = fetch->part,
-		.has_checksum = fetch->has_checksum,
+		.has_checksum = fetch->sha256 != NULL,
 		.on_response = on_response,
 		.put = put,
 		.ctx = &fetching};
@@ -139,6 +140,8 @@ int fetch_url(const struct ctl *ctl, struct fetch_url *fetch, char *ret_error, s
 	}
 	if (result == DOWNLOAD_COMPLETE && fetch->progress != NULL && fetch->progress->total > 0)
 		progress_end(fetch->progress);
+	if (result == DOWNLOAD_COMPLETE && download.coding != DOWNLOAD_CODING_NONE)
+		return fetch_coding_remove(ctl, fetch, &download, ret_error, error_bytes);
 	return error_set(
 		exit_code(&download, result), ret_error, error_bytes, "%s", download.error);
 }

@@ -10,7 +10,7 @@ struct fetch_url {
 	const char *url;
 	int fd;                    /* of the file that receives the data, unless `put` does */
 	struct download_part part; /* what the file or `put` already has; kept up to date */
-	bool has_checksum;         /* the caller verifies the result */
+	const char *sha256; /* in hexadecimal, if the caller verifies the result; otherwise NULL */
 	unsigned tries;
 	unsigned stall_s;   /* silence after which a try is given up */
 	unsigned connect_s; /* time limit for connecting; 0: the default */
@@ -26,7 +26,7 @@ struct fetch_url {
 };
 
 /* CTL_OK; CTL_UNREACHABLE, CTL_NOT_FOUND (404), CTL_REFUSED, ... with the reason in ret_error. That is
- * empty if on_begin has printed the error. */
+ * empty if the error has been printed. */
 int fetch_url(const struct ctl *ctl, struct fetch_url *fetch, char *ret_error, size_t error_bytes);
 
 #endif

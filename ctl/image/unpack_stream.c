@@ -161,7 +161,7 @@ static la_ssize_t on_filter_read(struct archive *archive, void *ctx, const void 
 	return stream->is_gzip ? read_gzip(stream) : read_file(stream);
 }
 
-struct unpack_stream *unpack_stream_new(int fd)
+static struct unpack_stream *new_stream(int fd, bool removes_all_layers)
 {
 	struct unpack_stream *stream = mem_calloc(1, sizeof *stream);
 	struct archive_entry *entry;
@@ -170,10 +170,13 @@ struct unpack_stream *unpack_stream_new(int fd)
 	stream->fd = fd;
 	choose_decoder(stream);
 	stream->filters = mem_check(archive_read_new());
-	archive_read_support_filter_gzip(stream->filters); /* some servers compress a second time */
-	archive_read_support_filter_xz(stream->filters);
-	archive_read_support_filter_zstd(stream->filters);
-	archive_read_support_filter_bzip2(stream->filters);
+	if (removes_all_layers) {
+		/* Some servers compress a second time. */
+		archive_read_support_filter_gzip(stream->filters);
+		archive_read_support_filter_xz(stream->filters);
+		archive_read_support_filter_zstd(stream->filters);
+		archive_read_support_filter_bzip2(stream->filters);
+	}
 	archive_read_support_format_raw(stream->filters);
 	archive_read_support_format_empty(stream->filters);
 	if (inflateInit2(&stream->gzip, GZIP_WINDOW_BITS) == Z_OK &&
@@ -186,6 +189,16 @@ struct unpack_stream *unpack_stream_new(int fd)
 	if (status != ARCHIVE_OK && status != ARCHIVE_EOF)
 		fail(stream, archive_error_string(stream->filters));
 	return stream;
+}
+
+struct unpack_stream *unpack_stream_new(int fd)
+{
+	return new_stream(fd, true);
+}
+
+struct unpack_stream *unpack_stream_new_outer(int fd)
+{
+	return new_stream(fd, false);
 }
 
 void unpack_stream_free(struct unpack_stream *stream)

@@ -20,6 +20,8 @@ struct unpack_stream;
 
 /* Reads `fd` from its beginning, and does not close it. */
 struct unpack_stream *unpack_stream_new(int fd);
+/* The same, but it removes only one layer, of gzip or zstd: what is inside stays compressed. */
+struct unpack_stream *unpack_stream_new_outer(int fd);
 void unpack_stream_free(struct unpack_stream *stream);
 /* The next decompressed block of a file that is not read as an archive. 0: the end; -1: see the state. */
 ssize_t unpack_stream_read(struct unpack_stream *stream, const void **ret_block);

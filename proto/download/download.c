@@ -45,17 +45,41 @@ static bool path_ends_with(const char *url, const char *suffix)
 	       strncasecmp(url + bytes - suffix_bytes, suffix, suffix_bytes) == 0;
 }
 
+static bool is_named_as_coded(enum download_coding coding, const char *url, const char *type)
+{
+	bool is_gzip = coding == DOWNLOAD_CODING_GZIP;
+
+	return path_ends_with(url, is_gzip ? ".gz" : ".zst") ||
+	       path_ends_with(url, is_gzip ? ".tgz" : ".tzst") ||
+	       (type != NULL && strcasestr(type, is_gzip ? "gzip" : "zstd") != NULL);
+}
+
+/* Unlike the other fields, this one is a list, and may be spread over several lines. */
+static enum download_coding read_coding(CURL *curl)
+{
+	enum download_coding coding = DOWNLOAD_CODING_NONE;
+	struct curl_header *header;
+
+	for (size_t i = 0; curl_easy_header(curl, "Content-Encoding", i, CURLH_HEADER, -1,
+				   &header) == CURLHE_OK;
+		i++)
+		coding = download_reply_add_codings(coding, header->value);
+	return coding;
+}
+
 static struct download_reply read_reply(struct download *download)
 {
 	struct download_request *request = &download->request;
 	CURL *curl = download->curl;
-	const char *coding = field(curl, "Content-Encoding"), *type = field(curl, "Content-Type");
 	const char *url = "";
 	long version = 0;
 
 	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &download->status);
 	curl_easy_getinfo(curl, CURLINFO_HTTP_VERSION, &version);
 	curl_easy_getinfo(curl, CURLINFO_EFFECTIVE_URL, &url);
+	download->coding = read_coding(curl);
+	download->is_named_as_coded =
+		is_named_as_coded(download->coding, url, field(curl, "Content-Type"));
 	struct download_reply reply = {.status = download->status,
 		.content_length = field(curl, "Content-Length"),
 		.content_range = field(curl, "Content-Range"),
@@ -63,15 +87,11 @@ static struct download_reply read_reply(struct download *download)
 		.etag = field(curl, "ETag"),
 		.last_modified = field(curl, "Last-Modified"),
 		.date = field(curl, "Date"),
-		.is_coded = coding != NULL && strcasecmp(coding, "identity") != 0,
+		.is_coded = download->coding != DOWNLOAD_CODING_NONE,
 		/* The query of a signed URL differs after each redirect. */
 		.resource = hash_fnv64(HASH_FNV64_START, url, strcspn(url, "?#"))};
-	request->is_decoded = reply.is_coded && !download->keeps_coding;
 	request->is_framed = reply.content_length != NULL || reply.transfer_encoding != NULL ||
 			     version >= CURL_HTTP_VERSION_2_0;
-	request->is_gzip_file = reply.is_coded && strcasestr(coding, "gzip") != NULL &&
-				(path_ends_with(url, ".gz") || path_ends_with(url, ".tgz") ||
-					(type != NULL && strcasestr(type, "gzip") != NULL));
 	return reply;
 }
 
@@ -96,23 +116,13 @@ static void check_sink(struct download *download, int error)
 		fail(download, DOWNLOAD_STOPPED, "the data cannot be stored");
 }
 
-/* `data` is the first block of the body, after decoding. */
-static void begin_body(struct download *download, const char *data, size_t bytes)
+static void begin_body(struct download *download)
 {
 	struct download_request *request = &download->request;
 	struct download_reply reply = read_reply(download);
 	const char *why = NULL;
 
 	request->has_begun = true;
-	if (reply.status == 200 && request->is_decoded) {
-		/* A .gz file that is gzip no more was only labelled, not compressed a second time. */
-		download->keeps_coding = request->is_gzip_file && !request->is_ranged &&
-					 (bytes == 0 || data[0] != 0x1f);
-		if (download->keeps_coding || request->is_ranged) {
-			fail(download, DOWNLOAD_UNUSABLE, "the server used a Content-Encoding");
-			return;
-		}
-	}
 	switch (download_reply_check(&reply, &download->part, &request->body, &why)) {
 	case DOWNLOAD_REPLY_STATUS: fail_with_status(download); break;
 	case DOWNLOAD_REPLY_UNUSABLE: fail(download, DOWNLOAD_UNUSABLE, why); break;
@@ -166,7 +176,7 @@ static size_t on_data(char *data, size_t size, size_t count, void *ctx)
 	size_t bytes = size * count;
 
 	if (!download->request.has_begun)
-		begin_body(download, data, bytes);
+		begin_body(download);
 	if (download->request.failure == DOWNLOAD_STATUS)
 		return keep_text(download, data, bytes) ? bytes : 0;
 	return download->request.failure == DOWNLOAD_COMPLETE && take_body(download, data, bytes)
@@ -218,8 +228,7 @@ void download_start(struct download *download)
 	download->error[0] = download->text[0] = '\0';
 	set_range(download);
 	curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "identity");
-	curl_easy_setopt(curl, CURLOPT_HTTP_CONTENT_DECODING,
-		(long)(!download->request.is_ranged && !download->keeps_coding));
+	curl_easy_setopt(curl, CURLOPT_HTTP_CONTENT_DECODING, 0L);
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, download->request.curl_error);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
@@ -234,10 +243,6 @@ static enum download_result fail_with_code(struct download *download)
 		fail_with_status(download);
 		return DOWNLOAD_STATUS;
 	}
-	if (download->code == CURLE_BAD_CONTENT_ENCODING) {
-		return fail(download, DOWNLOAD_UNUSABLE,
-			"the server used a Content-Encoding that cannot be decoded");
-	}
 	return fail(download, DOWNLOAD_BROKEN,
 		detail[0] != '\0' ? detail : curl_easy_strerror(download->code));
 }
@@ -250,7 +255,7 @@ enum download_result download_finish(struct download *download, CURLcode code)
 	download->code = code;
 	curl_easy_getinfo(download->curl, CURLINFO_RESPONSE_CODE, &download->status);
 	if (code == CURLE_OK && !request->has_begun)
-		begin_body(download, "", 0);
+		begin_body(download);
 	curl_easy_setopt(download->curl, CURLOPT_ERRORBUFFER, NULL);
 	curl_easy_setopt(download->curl, CURLOPT_HTTPHEADER, NULL);
 	curl_slist_free_all(request->headers);
@@ -287,8 +292,7 @@ static bool needs_restart(const struct download *download, enum download_result 
 		return false;
 	if (result == DOWNLOAD_STATUS)
 		return request->is_ranged && (download->status == 416 || download->status == 412);
-	return result == DOWNLOAD_UNUSABLE &&
-	       (request->is_ranged || (request->is_decoded && download->keeps_coding));
+	return result == DOWNLOAD_UNUSABLE && request->is_ranged;
 }
 
 static bool needs_confirmation(const struct download *download)

@@ -7,8 +7,8 @@
  * The caller owns the libcurl handle, and sets its URL, time limits, proxy, redirects and TLS options.
  * It also decides whether to retry, and where: `part` continues from the failed attempt.
  *
- * The file is requested without a content coding. If the server applies one anyway, it is decoded,
- * unless it merely labels a .gz file as such. */
+ * The file is requested without a content coding. If the server applies one anyway, the sink receives
+ * the coded bytes, and `coding` tells the caller. For an immutable part, that is a failure. */
 #ifndef PROTO_DOWNLOAD_DOWNLOAD_H
 #define PROTO_DOWNLOAD_DOWNLOAD_H
 
@@ -30,7 +30,7 @@ enum download_result {
 struct download_request {
 	struct download_body body;
 	uint64_t at; /* the position in the file of the body's next byte */
-	bool is_ranged, has_begun, is_decoded, is_framed, is_gzip_file;
+	bool is_ranged, has_begun, is_framed;
 	enum download_result failure; /* DOWNLOAD_COMPLETE: none */
 	struct curl_slist *headers;
 	char curl_error[CURL_ERROR_SIZE];
@@ -50,11 +50,12 @@ struct download {
 	/* The outcome of the last request. */
 	long status;
 	CURLcode code;
+	enum download_coding coding;
+	bool is_named_as_coded; /* the name or the media type says that the file itself has that format */
 	int sink_error;
 	char error[CURL_ERROR_SIZE];
 	char text[DOWNLOAD_TEXT_BYTES]; /* the beginning of the body of an error response */
 
-	bool keeps_coding; /* private */
 	struct download_request request;
 };
 

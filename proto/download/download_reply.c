@@ -1,5 +1,7 @@
 #include "proto/download/download_reply.h"
 
+#include "proto/base/array.h"
+
 #include <curl/curl.h>
 #include <stdio.h>
 #include <string.h>
@@ -57,6 +59,32 @@ static bool parse_length(const char *at, uint64_t *ret_bytes)
 	return true;
 }
 
+/* §8.4.1. Object stores repeat whatever the uploader has set, such as "aws-chunked" or "UTF-8". Like
+ * browsers, this ignores a name that is not a registered coding. */
+enum download_coding download_reply_add_codings(enum download_coding coding, const char *line)
+{
+	static const struct {
+		const char *name;
+		enum download_coding coding;
+	} known[] = {{"gzip", DOWNLOAD_CODING_GZIP}, {"x-gzip", DOWNLOAD_CODING_GZIP},
+		{"zstd", DOWNLOAD_CODING_ZSTD}, {"br", DOWNLOAD_CODING_OTHER},
+		{"deflate", DOWNLOAD_CODING_OTHER}, {"compress", DOWNLOAD_CODING_OTHER},
+		{"x-compress", DOWNLOAD_CODING_OTHER}, {"aes128gcm", DOWNLOAD_CODING_OTHER},
+		{"dcb", DOWNLOAD_CODING_OTHER}, {"dcz", DOWNLOAD_CODING_OTHER},
+		{"exi", DOWNLOAD_CODING_OTHER}, {"pack200-gzip", DOWNLOAD_CODING_OTHER}};
+
+	for (size_t bytes; *line != '\0'; line += bytes) {
+		line += strspn(line, ", \t");
+		bytes = strcspn(line, ", \t");
+		for (size_t i = 0; i < ARRAY_COUNT(known); i++)
+			if (bytes == strlen(known[i].name) &&
+				strncasecmp(line, known[i].name, bytes) == 0)
+				coding = coding == DOWNLOAD_CODING_NONE ? known[i].coding
+									: DOWNLOAD_CODING_OTHER;
+	}
+	return coding;
+}
+
 /* §13.1.5: If-Range takes a strong ETag, or a date if there is no ETag at all. A date is strong only if
  * the file cannot have changed again within the same second (§8.8.2.2). */
 static const char *strong_validator(const struct download_reply *reply)
@@ -97,9 +125,10 @@ static bool is_same_version(const struct download_reply *reply, const struct dow
 static const char *check_whole(const struct download_reply *reply, const uint64_t *length,
 	struct download_part *part, struct download_body *ret_body)
 {
-	/* The length of a coded body is not that of the file. */
 	*ret_body = (struct download_body){
-		.end = length != NULL ? *length : 0, .has_end = length != NULL && !reply->is_coded};
+		.end = length != NULL ? *length : 0, .has_end = length != NULL};
+	if (reply->is_coded && part->is_immutable)
+		return "the server used a Content-Encoding";
 	if (part->offset > 0 && part->end != 0)
 		return "the server does not support ranges";
 	if (reply->content_range != NULL) {
@@ -153,7 +182,8 @@ enum download_verdict download_reply_check(const struct download_reply *reply,
 	if (length != NULL && !parse_length(reply->content_length, &bytes))
 		*ret_why = "the server sent an invalid Content-Length";
 	else if (reply->transfer_encoding != NULL &&
-		 strcasecmp(reply->transfer_encoding, "chunked") != 0)
+		 strcasecmp(reply->transfer_encoding, "chunked") != 0 &&
+		 (length == NULL || strcasecmp(reply->transfer_encoding, "identity") != 0))
 		*ret_why = "the server used a Transfer-Encoding other than chunked";
 	else if (reply->status == 200)
 		*ret_why = check_whole(reply, length, &next, ret_body);

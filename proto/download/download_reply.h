@@ -22,13 +22,23 @@ struct download_part {
 	uint64_t resource; /* a hash of the URL, after redirects, that the validator belongs to */
 };
 
+enum download_coding {
+	DOWNLOAD_CODING_NONE,
+	DOWNLOAD_CODING_GZIP,
+	DOWNLOAD_CODING_ZSTD,
+	DOWNLOAD_CODING_OTHER, /* or several */
+};
+
+/* Adds the codings of one Content-Encoding line to those of the earlier lines. */
+enum download_coding download_reply_add_codings(enum download_coding coding, const char *line);
+
 /* The header of the final response. A field that is absent is NULL; one that is repeated with different
  * values is "". */
 struct download_reply {
 	long status;
 	const char *content_length, *content_range, *transfer_encoding, *etag, *last_modified,
 		*date;
-	bool is_coded; /* it has a Content-Encoding */
+	bool is_coded; /* its body has a content coding */
 	uint64_t resource;
 };
 

@@ -7,6 +7,7 @@ import os
 import random
 import re
 import socketserver
+import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -21,6 +22,7 @@ pytestmark = pytest.mark.full
 
 SIZE, CUT = 300_000, 100_001
 OLD, NEW = random.Random(1).randbytes(SIZE), random.Random(2).randbytes(SIZE)
+GZIP, ZSTD = gzip.compress(OLD), subprocess.run("zstd", input=OLD, capture_output=True, check=True).stdout
 PAGE = b"<!DOCTYPE html><title>Sign in</title>"
 DATE = "Mon, 01 Jan 2024 10:00:00 GMT"
 
@@ -172,13 +174,35 @@ def test_parts_of_different_redirect_targets_are_not_combined(add, serve):
     "another part": part(1),
     "without a valid Content-Range": reply(206, OLD),
     "invalid Content-Length": reply(200, OLD, content_length=CUT),
-    "Content-Encoding": reply(200, OLD, Content_Encoding="unheard-of"),
+    "Content-Encoding": reply(200, OLD, Content_Encoding="br"),
+    "gzip data is truncated": reply(200, gzip.compress(OLD)[:CUT], Content_Encoding="gzip"),
+    "zstd data is truncated": reply(200, ZSTD[:-CUT], Content_Encoding="zstd"),
+    "not compressed": reply(200, OLD, Content_Encoding="gzip"),
+    "cannot be decoded": reply(200, gzip.compress(gzip.compress(OLD)), Content_Encoding="gzip", content_encoding="gzip"),
     "redirects": reply(302, Location="/initrd"),
 }.items(), ids=lambda item: item[0])
 def test_a_response_that_is_not_the_file_fails_without_a_retry(add, serve, case):
     done = add(serve(case[1]))
     assert done.returncode in (3, 9) and case[0] in done.stderr and done.stored is None, done
     assert len(serve.asked) == (11 if case[0] == "redirects" else 1)
+
+
+@pytest.mark.parametrize(("name", "sent", "coding", "words", "stored"), [
+    ("initrd", OLD, "aws-chunked", (), OLD),
+    ("initrd", GZIP, "gzip, aws-chunked", (), OLD),
+    ("initrd", GZIP + gzip.compress(NEW), "gzip", (), OLD + NEW),
+    ("initrd", ZSTD, "zstd", (), OLD),
+    ("initrd.zst", ZSTD, "zstd", (), ZSTD),
+    ("initrd", GZIP, "gzip", ("--sha256", sha256(GZIP)), GZIP),
+    ("initrd", GZIP, "gzip", ("--sha256", sha256(OLD)), OLD),
+], ids=["no coding", "list", "two members", "zstd", "labelled", "checksum as sent", "checksum when decoded"])
+def test_only_a_real_content_coding_is_removed(add, serve, name, sent, coding, words, stored):
+    done = add(serve(reply(200, sent, Content_Encoding=coding), name=name), *words)
+    assert (done.returncode, done.stored) == (0, sha256(stored)), done
+
+
+def test_a_transfer_encoding_of_identity_is_accepted_with_a_length(add, serve):
+    assert add(serve(reply(200, OLD, Transfer_Encoding="identity"))).stored == sha256(OLD)
 
 
 # ---- nginx
