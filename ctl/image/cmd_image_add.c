@@ -322,6 +322,8 @@ static int cmd_image_add(struct ctl *ctl, const struct invocation *in)
 	for (size_t i = 0; i < count && result == CTL_OK; i++)
 		result = obtain(&downloads[i], &paths[i]);
 	if (result == CTL_OK) {
+		/* A checksum confirms the content, even if that is a web page or empty. */
+		ctl->yes = ctl->yes || downloads[0].sha256 != NULL;
 		result = cmd_push_paths(ctl, in, paths, true);
 		/* A refused push may have lacked disk space: the next run uses the same files. */
 		for (size_t i = 0; i < count; i++)

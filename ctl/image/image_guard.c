@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define GUARD_TEXT_BYTES 1000
+#define SYSTEM_FILES_MIN 100 /* so many files were not downloaded one by one */
 
 struct guard {
 	struct ctl *ctl;
@@ -42,15 +43,17 @@ static bool has_page_name(const Pxe__ImageFile *file)
 }
 
 /* Of the current version. A file that cannot be read counts as content. */
-static bool is_content(const struct guard *guard, const Pxe__ImageFile *file)
+static bool is_content(const struct guard *guard, const Pxe__ImageFile *file, bool counts_text)
 {
 	char head[SNIFF_BYTES], error[IMAGE_FETCH_PEEK_ERROR_BYTES];
 	size_t bytes = file->bytes < sizeof head ? (size_t)file->bytes : sizeof head;
 
 	if (bytes == 0 || has_page_name(file))
 		return false;
-	return !image_fetch_peek(guard->ctl, guard->lists.members, file, head, bytes, error) ||
-	       sniff_head(head, bytes) == SNIFF_CONTENT;
+	if (!image_fetch_peek(guard->ctl, guard->lists.members, file, head, bytes, error))
+		return true;
+	return sniff_head(head, bytes) == SNIFF_CONTENT &&
+	       (counts_text || memchr(head, '\0', bytes) != NULL);
 }
 
 static bool describe(
@@ -71,10 +74,13 @@ static bool overwrites_content(const struct guard *guard, char *ret_text)
 	for (size_t i = 0; i < guard->next->n_files; i++) {
 		const Pxe__ImageFile *file = guard->next->files[i];
 		const Pxe__ImageFile *old = find_file(guard->current, file->path);
+		/* The next version of a system often has emptied logs, package lists or a machine-id. */
+		bool counts_text =
+			guard->sniffs[i] != SNIFF_EMPTY || guard->next->n_files < SYSTEM_FILES_MIN;
 
 		if (guard->sniffs[i] != SNIFF_CONTENT && old != NULL &&
 			memcmp(old->sha256.data, file->sha256.data, file->sha256.len) != 0 &&
-			is_content(guard, old))
+			is_content(guard, old, counts_text))
 			return describe(guard, i, old->path, old->bytes, ret_text);
 	}
 	return false;
@@ -111,7 +117,7 @@ static bool displaces_content(const struct guard *guard, char *ret_text)
 	for (size_t i = 0; i < current->n_files; i++) {
 		const Pxe__ImageFile *old = current->files[i];
 
-		if (find_file(guard->next, old->path) == NULL && is_content(guard, old))
+		if (find_file(guard->next, old->path) == NULL && is_content(guard, old, true))
 			return describe(guard, index, old->path, old->bytes, ret_text);
 	}
 	return false;
@@ -136,7 +142,7 @@ static int load_current(struct guard *guard)
 	return result;
 }
 
-static int check(struct ctl *ctl, const struct image_files *files, bool asks)
+static int check(struct ctl *ctl, const struct image_files *files, bool asks, bool *ret_replaces)
 {
 	const Pxe__ImageVersion *next = files->version;
 	struct guard guard = {
@@ -148,8 +154,9 @@ static int check(struct ctl *ctl, const struct image_files *files, bool asks)
 		guard.suspect_count += guard.sniffs[i] != SNIFF_CONTENT;
 	}
 	int result = guard.suspect_count > 0 ? load_current(&guard) : CTL_OK;
-	if (result == CTL_OK && guard.current != NULL &&
-		(overwrites_content(&guard, text) || displaces_content(&guard, text))) {
+	*ret_replaces = result == CTL_OK && guard.current != NULL &&
+			(overwrites_content(&guard, text) || displaces_content(&guard, text));
+	if (*ret_replaces) {
 		if (asks && !ctl->yes)
 			result = (int)ctl_confirm(ctl, text);
 		else
@@ -165,10 +172,10 @@ static int check(struct ctl *ctl, const struct image_files *files, bool asks)
 
 int image_guard_confirm(struct ctl *ctl, const struct image_files *files)
 {
-	return check(ctl, files, true);
+	return check(ctl, files, true, &(bool){false});
 }
 
-int image_guard_warn(struct ctl *ctl, const struct image_files *files)
+int image_guard_warn(struct ctl *ctl, const struct image_files *files, bool *ret_has_warned)
 {
-	return check(ctl, files, false);
+	return check(ctl, files, false, ret_has_warned);
 }

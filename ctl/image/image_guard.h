@@ -2,7 +2,8 @@
  * replacing the content of an image. Reads the files, and queries the cluster if one is suspect.
  *
  * Such a file replaces content if the current version has content under the same path. In a version
- * without directories, as URLs and single files make it, it also does if content disappears. */
+ * without directories, as URLs and single files make it, it also does if content disappears. In a
+ * large tree, a text file may become empty. */
 #ifndef CTL_IMAGE_IMAGE_GUARD_H
 #define CTL_IMAGE_IMAGE_GUARD_H
 
@@ -12,6 +13,6 @@
  * new version has no content at all. CTL_OK, or an exit code after printing the reason. */
 int image_guard_confirm(struct ctl *ctl, const struct image_files *files);
 /* For a preview: prints the question as a warning. */
-int image_guard_warn(struct ctl *ctl, const struct image_files *files);
+int image_guard_warn(struct ctl *ctl, const struct image_files *files, bool *ret_has_warned);
 
 #endif

@@ -24,7 +24,7 @@ struct run {
 	struct site *site;
 	struct site_have have;
 	struct site_plan plan;
-	size_t images; /* that differ */
+	struct site_images images; /* that differ */
 	bool prune, merge;
 	struct site_agreed agreed;
 	uint64_t if_revision; /* 0: any */
@@ -219,15 +219,16 @@ static int compare_images(struct run *run, FILE *out)
 static size_t changes_of(const struct run *run)
 {
 	return run->plan.added + run->plan.changed + run->plan.removed + run->plan.armed +
-	       run->images;
+	       run->images.count;
 }
 
 static void print_sum(const struct run *run, FILE *out)
 {
 	fprintf(out, "%zu added, %zu changed, %zu removed", run->plan.added,
 		run->plan.changed + run->plan.armed, run->plan.removed);
-	if (run->images > 0)
-		fprintf(out, ", %zu image%s to push", run->images, run->images == 1 ? "" : "s");
+	if (run->images.count > 0)
+		fprintf(out, ", %zu image%s to push", run->images.count,
+			run->images.count == 1 ? "" : "s");
 }
 
 static int cmd_diff(struct ctl *ctl, const struct invocation *in)
@@ -284,16 +285,26 @@ static int plan_after_push(struct run *run)
 
 static int push_images(struct run *run)
 {
-	size_t pushed;
+	const bool was_confirmed = run->ctl->yes;
+	struct site_images pushed;
 	FILE *nowhere;
 	int result;
 
-	if (run->images == 0)
+	if (run->images.count == 0)
 		return CTL_OK;
+	/* One question for all images, so that a refusal leaves all of them as they are. */
+	if (run->images.has_suspect) {
+		result = (int)ctl_confirm(
+			run->ctl, "A web page or an empty file will replace content of an image.");
+		if (result != CTL_OK)
+			return result;
+	}
 	nowhere = fopen("/dev/null", "we"); /* they were told before */
 	if (nowhere == NULL)
 		return ctl_fail(run->ctl, CTL_REFUSED, "cannot open /dev/null");
+	run->ctl->yes = was_confirmed || run->images.has_suspect;
 	result = site_apply_images(run->ctl, run->site, &run->have, true, nowhere, &pushed);
+	run->ctl->yes = was_confirmed;
 	fclose(nowhere);
 	return result == CTL_OK ? plan_after_push(run) : result;
 }
@@ -321,8 +332,8 @@ static int tell_refusal(const struct run *run, int result, const struct site_out
 	if (run->plan.together)
 		return ctl_fail(run->ctl, (enum ctl_exit)result,
 			"%s changed: the %zu changes are applied together or not at all",
-			run->images > 0 ? "the images were pushed, but nothing else was"
-					: "nothing was",
+			run->images.count > 0 ? "the images were pushed, but nothing else was"
+					      : "nothing was",
 			run->plan.count);
 	return ctl_fail(run->ctl, (enum ctl_exit)result,
 		"only %zu of %zu changes were applied. To list those that remain: pxectl diff. It is "
@@ -392,7 +403,7 @@ static int apply(struct run *run, bool dry_run)
 	if (result != CTL_OK)
 		return result;
 	result = make_changes(run, &outcome);
-	if (run->images > 0)
+	if (run->images.count > 0)
 		site_apply_check_images(run->ctl, run->site);
 	if (result != CTL_OK)
 		return tell_refusal(run, result, &outcome);

@@ -132,14 +132,13 @@ static bool begins_with(const ProtobufCBinaryData *digest, const char *digits)
 }
 
 static int do_image(struct ctl *ctl, struct site *site, const struct site_object *object,
-	const Pxe__Image *image, bool push, FILE *out, bool *ret_differs)
+	const Pxe__Image *image, bool push, FILE *out, struct site_images *images)
 {
 	struct image_source source;
 	struct image_files files;
 	char was[SHOW_BYTES], is[SHOW_BYTES], bytes[SHOW_BYTES];
 	int result = image_source_open(ctl, object->from, IMAGE_UNPACK_BY_NAME, &source);
 
-	*ret_differs = false;
 	if (result != CTL_OK)
 		return result;
 	result = image_files_read(ctl, object->name, source.path, &files);
@@ -151,7 +150,8 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 				show_digest(digest, is));
 		} else if (image == NULL || image->current_digest.len != digest->len ||
 			   memcmp(image->current_digest.data, digest->data, digest->len) != 0) {
-			*ret_differs = true;
+			bool is_suspect = false;
+
 			fprintf(out, "%c image %-13s files: %s%s -> sha256:%s (%zu file%s, %s)\n",
 				image == NULL ? '+' : '~', object->name,
 				image == NULL ? "(none)" : "sha256:",
@@ -159,7 +159,10 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 				show_digest(digest, is), files.version->n_files,
 				files.version->n_files == 1 ? "" : "s",
 				show_size(files.version->bytes, bytes));
-			result = push ? image_push(ctl, &files) : image_guard_warn(ctl, &files);
+			result = push ? image_push(ctl, &files)
+				      : image_guard_warn(ctl, &files, &is_suspect);
+			images->count++;
+			images->has_suspect = images->has_suspect || is_suspect;
 		}
 		image_files_fini(&files);
 	}
@@ -168,19 +171,17 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 }
 
 int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have *have, bool push,
-	FILE *out, size_t *ret_count)
+	FILE *out, struct site_images *ret_images)
 {
 	int result = CTL_OK;
 
-	*ret_count = 0;
+	*ret_images = (struct site_images){0};
 	for (size_t i = 0; i < site_count(site) && result == CTL_OK; i++) {
 		const struct site_object *object = site_at(site, i);
-		bool differs;
 		if (object->kind == KIND(IMAGE) && object->from != NULL) {
 			result = do_image(ctl, site, object,
 				(const void *)site_plan_find(have, KIND(IMAGE), object->name), push,
-				out, &differs);
-			*ret_count += differs ? 1 : 0;
+				out, ret_images);
 		}
 	}
 	return result;

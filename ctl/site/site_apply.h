@@ -17,10 +17,15 @@ struct site_outcome {
 int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
 	struct site_outcome *ret_outcome);
 
+struct site_images {
+	size_t count;     /* that differ from the cluster's */
+	bool has_suspect; /* without `push`: one would need a confirmation (image_guard.h) */
+};
+
 /* Images of the file whose files are not those that the cluster has: each is told on `out` and,
- * with `push`, pushed. *ret_count: how many. An exit code. */
+ * with `push`, pushed. An exit code. */
 int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have *have, bool push,
-	FILE *out, size_t *ret_count);
+	FILE *out, struct site_images *ret_images);
 /* Warns of files that profiles need and the file's images lack. Call it after all other changes,
  * which may adapt the profiles. */
 void site_apply_check_images(struct ctl *ctl, struct site *site);

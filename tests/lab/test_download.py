@@ -291,3 +291,9 @@ def test_a_page_or_an_empty_file_from_nginx_needs_a_confirmation(add, top):
         done = add(f"{URL}/{path}")
         assert (done.returncode, done.stored) == (2, sha256(OLD)) and f"is {what}" in done.stderr, done
     assert add(f"{URL}/plain/initrd", "--yes").stored == sha256(b"")
+
+
+def test_a_checksum_confirms_a_page(add, top):
+    assert add(f"{URL}/plain/initrd").returncode == 0
+    publish(top / "initrd", PAGE, 2)
+    assert add(f"{URL}/plain/initrd", "--sha256", sha256(PAGE)).stored == sha256(PAGE)

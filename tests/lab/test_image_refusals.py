@@ -12,6 +12,7 @@ pytestmark = pytest.mark.full
 
 PAGE = "<!DOCTYPE html><title>Sign in</title>"
 WORKING = {"vmlinuz": "kernel", "initrd": "initrd"}
+SYSTEM = {"boot/linux": "MZ\0", "etc/machine-id": "1", **{f"usr/{number}": "text" for number in range(100)}}
 
 
 @pytest.fixture
@@ -36,6 +37,9 @@ def write(directory, files):
     (WORKING, {"vmlinuz-2": "kernel 2", "initrd-2": PAGE}, True),
     (WORKING, {"mirror/index.html": PAGE}, True),
     ({"boot/linux": "kernel", "a": "a"}, {"boot/linux": "\n", "a": "b"}, True),
+    (SYSTEM, {**SYSTEM, "boot/linux": ""}, True),
+    (SYSTEM, {**SYSTEM, "etc/machine-id": PAGE}, True),
+    (SYSTEM, {**SYSTEM, "etc/machine-id": ""}, False),
     (WORKING, {**WORKING, "readme.html": PAGE, "marker": ""}, False),
     ({"boot/linux-1": "kernel", "id-1": ""}, {"boot/linux-2": "kernel", "id-2": "", "doc/a.html": PAGE}, False),
     ({**WORKING, "status": PAGE, "meta-data": ""}, {**WORKING, "status": PAGE + "2", "meta-data": ""}, False),
@@ -55,12 +59,14 @@ def test_a_new_image_of_a_page_gets_a_warning(node, tmp_path):
 
 def test_a_site_file_needs_the_confirmation_too(node, tmp_path):
     files, site = write(tmp_path / "files", WORKING), tmp_path / "site.yaml"
-    site.write_text(f"images:\n  - {{name: sited, from: {files}}}\n")
+    earlier = write(tmp_path / "earlier", WORKING)
+    site.write_text(f"images:\n  - {{name: earlier, from: {earlier}}}\n  - {{name: sited, from: {files}}}\n")
     node.pxectl("apply", site)
     working = tree_of(files)
     write(files, {"vmlinuz": PAGE})
+    write(earlier, {"vmlinuz": "kernel 2"})
     assert "warning: vmlinuz is a web page" in node.pxectl("diff", site, check=False).stderr
-    assert node.pxectl("apply", site, check=False).returncode == 2 and files_of(node, "sited") == working
+    assert node.pxectl("apply", site, check=False).returncode == 2 and files_of(node, "sited") == files_of(node, "earlier") == working
     node.pxectl("apply", site, "--yes")
     assert files_of(node, "sited") == tree_of(files)
 
