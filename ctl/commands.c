@@ -58,7 +58,7 @@ static const struct {
 	{"top", ""},
 	{"doctor", ""},
 	{"cluster", "init, adopt, token create, join, info, ca, set, upgrade, rotate-key, "
-		    "recover, known"},
+		    "recover, known, serials-known"},
 	{"node", "list, remove, drain, undrain, set, step-down, promote, demote"},
 	{"subnet", OBJECT_VERBS},
 	{"pool", OBJECT_VERBS},

@@ -74,14 +74,23 @@ static void show_secrets(const struct ctl *ctl, const Pxe__Once *once, uint64_t 
 	show_pair(ctl, "secrets", text);
 }
 
+static void show_erasure(const struct ctl *ctl, const Pxe__Erasure *erasure, uint64_t now_ms)
+{
+	char disk[ONCE_TEXT_DISK_BYTES], when[SHOW_BYTES], text[sizeof disk + sizeof when + 32];
+
+	snprintf(text, sizeof text, "%s, in try %" PRIu32 ", %s", once_text_erased(erasure, disk),
+		erasure->attempt, show_when(erasure->permitted_ms, now_ms, when));
+	show_pair(ctl, "erased", text);
+}
+
 static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now_ms)
 {
 	char text[SHOW_BYTES];
 
 	show_pair(ctl, "host", once->host);
 	show_pair(ctl, "profile", once->profile);
-	show_pair(ctl, "state", once_text_state(once->state, once->installation));
-	show_pair(ctl, "why", once->text);
+	show_pair(ctl, "state", once_text_word(once));
+	show_pair(ctl, "why", once_text_reason(once));
 	if (once->state != PXE__ONCE_STATE__ONCE_DONE)
 		show_pair(ctl, "progress", once->progress);
 	snprintf(text, sizeof text, "%" PRIu32 " of %" PRIu32, once->tries, once->tries_max);
@@ -89,6 +98,8 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	show_pair(ctl, "image", once->image);
 	show_pair(ctl, "armed", show_when(once->armed_ms, now_ms, text));
 	show_pair(ctl, "started", show_when(once->claimed_ms, now_ms, text));
+	for (size_t i = 0; i < once->n_erasures; i++)
+		show_erasure(ctl, once->erasures[i], now_ms);
 	if (once->secrets)
 		show_secrets(ctl, once, now_ms);
 	if (once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
@@ -158,8 +169,9 @@ const struct command once_commands[] = {
 		OPTIONS(boot_once_options), cmd_boot_once},
 	{"boot", "cancel", "HOST ...", 1, COMMAND_ARGS_MAX, "cancel one-time boots",
 		SELECT_MATCHING_HELP
-		" Every selected host that is armed is disarmed, and the others are skipped. The exit "
-		"code is 6 if no host was armed, or if a host that is given by name was not.",
+		" Every selected host that is armed is disarmed, and the others are skipped. The output "
+		"says for each host whether its installer was loaded, and whether it may have erased a "
+		"disk. The exit code is 6 if no host was armed, or if a host that is given by name was not.",
 		"  pxectl boot cancel @rack7", NO_OPTIONS, once_cancel},
 	{"boot", "show", "HOST", 1, 1, "show a host's one-time boot and its result", NULL, NULL,
 		OPTIONS(boot_show_options), cmd_boot_show},

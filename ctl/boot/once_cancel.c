@@ -4,36 +4,59 @@
 #include "ctl/client/each.h"
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
+#include "proto/base/mem.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 struct cancel {
-	const struct invocation *in;
+	const char **words; /* the arguments, sorted */
+	size_t word_count;
 	const Pxe__ObjectList *boots;
 };
 
-static bool is_given_by_name(const struct invocation *in, const char *host)
+static int compare_words(const void *a, const void *b)
 {
-	for (size_t i = 0; i < in->arg_count; i++)
-		if (strcmp(in->args[i], host) == 0)
-			return true;
-	return false;
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static bool is_given_by_name(const struct cancel *cancel, const char *host)
+{
+	return bsearch(&host, cancel->words, cancel->word_count, sizeof(char *), compare_words) !=
+	       NULL;
 }
 
 static bool is_armed(const Pxe__ObjectList *boots, const char *host)
 {
-	for (size_t i = 0; i < boots->n_once; i++)
-		if (strcmp(boots->once[i]->host, host) == 0)
-			return boots->once[i]->state != PXE__ONCE_STATE__ONCE_DONE &&
-			       boots->once[i]->state != PXE__ONCE_STATE__ONCE_FAILED;
-	return false;
+	const Pxe__Once *once = (const void *)kind_find(boots, KIND(ONCE), host);
+
+	return once != NULL && once->state != PXE__ONCE_STATE__ONCE_DONE &&
+	       once->state != PXE__ONCE_STATE__ONCE_FAILED;
+}
+
+/* A cancel that may have come too late is a warning, so that --quiet does not hide it. */
+static int print_cancelled(const struct ctl *ctl, const char *host, struct client_done *done)
+{
+	Pxe__ChangeDone message = PXE__CHANGE_DONE__INIT;
+
+	if (ctl->format == CTL_JSON) {
+		message.revision = done->revision;
+		message.detail = done->detail;
+		message.cancelled = done->cancelled;
+		return ctl_print_json(ctl, &message.base);
+	}
+	if (ctl->quiet && (done->cancelled == PXE__CANCELLED__CANCELLED_PERMITTED ||
+				  done->cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE))
+		fprintf(ctl->err, "warning: host %s: %s\n", host, done->detail);
+	return objects_print_done(
+		ctl, "host", host, "boots normally again", done->revision, done->detail);
 }
 
 /* A host without an armed boot is an error only if its name was typed, because it may be mistyped. */
 static int cancel_host(struct ctl *ctl, const char *host, const void *ctx)
 {
 	const struct cancel *cancel = ctx;
-	const bool is_named = is_given_by_name(cancel->in, host);
+	const bool is_named = is_given_by_name(cancel, host);
 	Pxe__BootCancel body = PXE__BOOT_CANCEL__INIT;
 	Pxe__Command command = client_command(&body.base);
 	struct client_done done;
@@ -47,8 +70,7 @@ static int cancel_host(struct ctl *ctl, const char *host, const void *ctx)
 		return EACH_SKIPPED; /* its boot has ended meanwhile */
 	if (result != CTL_OK)
 		return client_report(ctl, result);
-	return objects_print_done(
-		ctl, "host", host, "boots normally again", done.revision, done.detail);
+	return print_cancelled(ctl, host, &done);
 }
 
 static int cancel_all(
@@ -75,11 +97,13 @@ static int cancel_all(
 
 int once_cancel(struct ctl *ctl, const struct invocation *in)
 {
-	struct cancel cancel = {.in = in};
+	struct cancel cancel = {.words = mem_dup(in->args, in->arg_count * sizeof(char *)),
+		.word_count = in->arg_count};
 	struct select_names names = {0};
 	const Pxe__ObjectList *hosts;
 	int result;
 
+	qsort(cancel.words, cancel.word_count, sizeof(char *), compare_words);
 	ctl->reads_newest = true;
 	result = client_objects(ctl, KIND(HOST), "", &hosts);
 	if (result == CTL_OK)
@@ -89,5 +113,6 @@ int once_cancel(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = cancel_all(ctl, &cancel, &names);
 	select_names_fini(&names);
+	free(cancel.words);
 	return result;
 }

@@ -5,6 +5,7 @@
 #include "ctl/client/each.h"
 #include "ctl/object/objects.h"
 #include "proto/base/mem.h"
+#include "proto/rule/erasing.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -152,6 +153,41 @@ static int check_unarmed(
 	return result;
 }
 
+static const Pxe__Profile *find_profile(void *profiles, const char *name)
+{
+	return (const void *)kind_find(profiles, KIND(PROFILE), name);
+}
+
+/* The cluster would refuse a locked host, but only after the hosts before it were armed. */
+static int check_unlocked(struct ctl *ctl, const struct select_names *names, const char *profile)
+{
+	const Pxe__ObjectList *hosts, *profiles;
+	size_t locked = 0;
+	int result = client_objects_with(ctl, KIND(HOST), NULL, CLIENT_LOCKS, &hosts);
+
+	if (result != CTL_OK || hosts->n_locks == 0)
+		return result;
+	result = client_objects(ctl, KIND(PROFILE), NULL, &profiles);
+	void *ctx = (void *)(uintptr_t)profiles; /* only read */
+	if (result != CTL_OK || !erasing_is_offered(find_profile(ctx, profile), find_profile, ctx))
+		return result;
+	for (size_t i = 0; i < names->count; i++) {
+		const char *by = client_list_lock(hosts, names->name[i]);
+
+		if (by == NULL)
+			continue;
+		fprintf(ctl->err, "%s is locked: to unlock it, run pxectl %.*s set%s --locked no\n",
+			names->name[i], (int)strcspn(by, " "), by, by + strcspn(by, " "));
+		locked++;
+	}
+	if (locked == 0)
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_CONFLICT,
+		"profile %s erases a disk, and %zu of the %zu selected hosts %s locked. No host was "
+		"armed",
+		profile, locked, names->count, locked == 1 ? "is" : "are");
+}
+
 /* NULL if the next batch may start. */
 static const char *stop_reason(const struct once_rollout *rollout, const struct once_wait *wait)
 {
@@ -210,6 +246,8 @@ int once_rollout_run(
 	const bool has_batches = once_rollout_has_batches(rollout);
 	int result = has_batches ? check_reports(ctl, rollout->profile) : CTL_OK;
 
+	if (result == CTL_OK && (names->count > 1 || rollout->switches_power))
+		result = check_unlocked(ctl, names, rollout->profile);
 	if (result == CTL_OK && has_batches)
 		result = check_unarmed(ctl, names, rollout);
 	if (result == CTL_OK && rollout->switches_power)

@@ -23,6 +23,7 @@ struct watched {
 	const char *host;
 	uint64_t armed_ms; /* identifies the boot; 0: not read yet */
 	uint32_t tries;
+	size_t erasures; /* that were printed */
 	bool is_started, is_over, is_good, is_listed;
 	char line[WAIT_LINE_BYTES]; /* the latest state or result */
 };
@@ -44,7 +45,7 @@ static int compare_hosts(const void *a, const void *b)
 
 static void describe(const Pxe__Once *once, char ret_line[WAIT_LINE_BYTES])
 {
-	const char *state = once_text_state(once->state, once->installation);
+	const char *state = once_text_word(once);
 	char took[SHOW_BYTES];
 
 	if (once->state == PXE__ONCE_STATE__ONCE_ARMED) {
@@ -57,7 +58,7 @@ static void describe(const Pxe__Once *once, char ret_line[WAIT_LINE_BYTES])
 		snprintf(ret_line, WAIT_LINE_BYTES, "%s after %.40s", state,
 			show_duration_s(MAX(1, (once->ended_ms - once->claimed_ms) / 1000), took));
 	} else {
-		snprintf(ret_line, WAIT_LINE_BYTES, "%s: %.255s", state, once->text);
+		snprintf(ret_line, WAIT_LINE_BYTES, "%s: %.255s", state, once_text_reason(once));
 	}
 	event_text_clean(ret_line, ret_line, WAIT_LINE_BYTES);
 }
@@ -93,6 +94,19 @@ static void revise(struct once_wait *wait, struct watched *watched, const Pxe__O
 	finish(wait, watched, once);
 }
 
+static void note_erasures(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
+{
+	char disk[ONCE_TEXT_DISK_BYTES], when[SHOW_BYTES];
+
+	for (; watched->erasures < once->n_erasures; watched->erasures++) {
+		const Pxe__Erasure *erasure = once->erasures[watched->erasures];
+
+		ctl_note(wait->ctl, "%s: began to erase %s at %s", watched->host,
+			once_text_erased(erasure, disk),
+			show_time_of_day(erasure->permitted_ms, when));
+	}
+}
+
 static void follow(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
 	bool is_done = once->state == PXE__ONCE_STATE__ONCE_DONE;
@@ -105,6 +119,7 @@ static void follow(struct once_wait *wait, struct watched *watched, const Pxe__O
 		abandon(wait, watched, "was replaced by another one");
 		return;
 	}
+	note_erasures(wait, watched, once);
 	if (is_done && strcmp(once->text, ONCE_TEXT_CANCELLED) == 0) {
 		abandon(wait, watched, "was cancelled");
 		return;
@@ -136,7 +151,8 @@ static void follow_all(struct once_wait *wait, Pxe__Once *const *boots, size_t c
 	}
 	for (size_t i = 0; i < wait->started; i++) {
 		if (!wait->hosts[i].is_over && !wait->hosts[i].is_listed)
-			abandon(wait, &wait->hosts[i], "was cancelled, or the host was renamed");
+			abandon(wait, &wait->hosts[i],
+				"was cancelled, or the host was renamed or removed");
 		wait->hosts[i].is_listed = false;
 	}
 }

@@ -382,6 +382,7 @@ int client_try_change(struct ctl *ctl, Pxe__Command *command, struct client_done
 		ret_done->revision = reply->done->revision;
 		ret_done->id = reply->done->id;
 		snprintf(ret_done->detail, sizeof ret_done->detail, "%s", reply->done->detail);
+		ret_done->cancelled = reply->done->cancelled;
 	}
 	client_release(ctl, mark);
 	return error_set(result, ret_text, text_bytes, "%s", client_error(ctl));

@@ -69,6 +69,8 @@ enum client_detail {
 	CLIENT_FULL,
 	CLIENT_BRIEF, /* profiles may lack the texts of their scripts and templates */
 	CLIENT_READERS, /* image versions include the machines that read them; older nodes send none */
+	CLIENT_SERIALS, /* see ListQuery.serials */
+	CLIENT_LOCKS,   /* see ListQuery.locks */
 };
 
 /* List objects; `name` may be NULL. Prints a warning if the node has no quorum. */
@@ -78,12 +80,17 @@ int client_try_objects(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, const Pxe__ObjectList **ret_list);
 int client_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
 	enum client_detail detail, const Pxe__ObjectList **ret_list);
+int client_try_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
+	enum client_detail detail, const Pxe__ObjectList **ret_list);
+/* "host NAME" or "group NAME", from a list of hosts with CLIENT_LOCKS; NULL: it is not locked. */
+const char *client_list_lock(const Pxe__ObjectList *hosts, const char *host);
 /* The cluster time at which a list was sent, even if its content is older. */
 uint64_t client_list_now_ms(const Pxe__ObjectList *list);
 
 struct client_done {
 	uint64_t revision, id;
-	char detail[256]; /* truncated to fit */
+	char detail[512]; /* truncated to fit */
+	Pxe__Cancelled cancelled;
 };
 
 /* A command that points to `op`, a member of Command's oneof. Pure. */

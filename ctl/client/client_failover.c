@@ -301,6 +301,18 @@ static int fail_refused(struct request *request, const Pxe__AdminReply *reply)
 	return (int)ctl_exit_of(reply->status);
 }
 
+/* A node's warnings about a change are printed even with --quiet. */
+static void warn(const struct ctl *ctl, const char *lines)
+{
+	while (*lines != '\0') {
+		const size_t bytes = strcspn(lines, "\n");
+
+		fflush(ctl->out);
+		fprintf(ctl->err, "warning: %.*s\n", (int)bytes, lines);
+		lines += bytes + (lines[bytes] != '\0');
+	}
+}
+
 /* True: the request is finished. */
 static bool on_reply(struct request *request, int i, const Pxe__AdminReply *reply)
 {
@@ -324,6 +336,10 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 		return false;
 	}
 	request->bound = reply->more ? i : -1;
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
+		warn(request->ctl, reply->changes_done->warnings);
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_DONE)
+		warn(request->ctl, reply->message);
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		request->exit_code = fail_refused(request, reply);
 		return true;

@@ -5,6 +5,9 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 struct gathered {
 	uint8_t *data;
 	size_t bytes;
@@ -43,7 +46,22 @@ uint64_t client_list_now_ms(const Pxe__ObjectList *list)
 	return list->now_ms != 0 ? list->now_ms : list->as_of_ms;
 }
 
-static int try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
+static int by_host(const void *name, const void *lock)
+{
+	return strcmp(name, (*(Pxe__HostLock *const *)lock)->host);
+}
+
+const char *client_list_lock(const Pxe__ObjectList *hosts, const char *host)
+{
+	Pxe__HostLock *const *found = hosts->n_locks == 0
+					      ? NULL
+					      : bsearch(host, hosts->locks, hosts->n_locks,
+							sizeof(Pxe__HostLock *), by_host);
+
+	return found != NULL ? (*found)->by : NULL;
+}
+
+int client_try_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
 	enum client_detail detail, const Pxe__ObjectList **ret_list)
 {
 	Pxe__ListQuery query = PXE__LIST_QUERY__INIT;
@@ -57,6 +75,8 @@ static int try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
 	query.name = (char *)(uintptr_t)(name == NULL ? "" : name); /* only read */
 	query.brief = detail == CLIENT_BRIEF;
 	query.readers = detail == CLIENT_READERS;
+	query.serials = detail == CLIENT_SERIALS;
+	query.locks = detail == CLIENT_LOCKS;
 	result = client_try_stream(ctl, &query.base, &call);
 	*ret_list = list =
 		result == CTL_OK ? pxe__object_list__unpack(NULL, all.bytes, all.data) : NULL;
@@ -74,13 +94,13 @@ static int try_list(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
 int client_try_objects(
 	struct ctl *ctl, Pxe__ObjectKind kind, const char *name, const Pxe__ObjectList **ret_list)
 {
-	return try_list(ctl, kind, name, CLIENT_FULL, ret_list);
+	return client_try_objects_with(ctl, kind, name, CLIENT_FULL, ret_list);
 }
 
 int client_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
 	enum client_detail detail, const Pxe__ObjectList **ret_list)
 {
-	return client_report(ctl, try_list(ctl, kind, name, detail, ret_list));
+	return client_report(ctl, client_try_objects_with(ctl, kind, name, detail, ret_list));
 }
 
 int client_objects(

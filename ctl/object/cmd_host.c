@@ -56,7 +56,7 @@ static int cmd_host_list(struct ctl *ctl, const struct invocation *in)
 	/* The node filters by one name or pattern itself. */
 	if (in->arg_count == 0 || (in->arg_count == 1 && strpbrk(in->args[0], "@[") == NULL))
 		return objects_list(ctl, in);
-	result = client_objects(ctl, KIND(HOST), "", &all);
+	result = client_objects_with(ctl, KIND(HOST), "", CLIENT_LOCKS, &all);
 	return result != CTL_OK ? result : print_selected(ctl, in, all);
 }
 

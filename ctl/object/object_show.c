@@ -1,5 +1,6 @@
 #include "ctl/object/object_show.h"
 
+#include "ctl/client/client.h"
 #include "ctl/object/show_derived.h"
 #include "ctl/object/show_field.h"
 #include "proto/msg/msg_ip.h"
@@ -119,15 +120,31 @@ static void parse_columns(const struct kind *kind, struct columns *ret_columns)
 	}
 }
 
-void object_show_table(
-	struct ctl *ctl, const struct kind *kind, ProtobufCMessage *const *objects, size_t count)
+/* "yes", the group that locks a host, or "". */
+static const char *lock_text(const Pxe__ObjectList *list, const ProtobufCMessage *object)
 {
+	const protobuf_c_boolean *locked = field_at(object, "locked", NULL);
+	const char *by = client_list_lock(list, kind_object_name(object));
+
+	return locked != NULL && *locked ? "yes" : by != NULL ? by : "";
+}
+
+void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__ObjectList *list)
+{
+	size_t count;
+	ProtobufCMessage *const *objects = kind_objects(list, kind->id, &count);
+	bool has_locks = false;
 	struct yaml_tree *tree = NULL;
 	struct columns columns;
 	struct table *table;
 
 	parse_columns(kind, &columns);
-	table = table_new(columns.heads, columns.count);
+	for (size_t i = 0; i < count && !has_locks; i++)
+		has_locks = lock_text(list, objects[i])[0] != '\0';
+	assert(columns.count + has_locks <= TABLE_COLUMNS_MAX);
+	if (has_locks)
+		columns.heads[columns.count] = (struct table_column){.title = "LOCKED"};
+	table = table_new(columns.heads, columns.count + has_locks);
 	for (size_t i = 0; i < count; i++) {
 		if (i % ROWS_AT_ONCE == 0) {
 			yaml_tree_free(tree);
@@ -136,9 +153,22 @@ void object_show_table(
 		table_cell(table, kind_object_name(objects[i]));
 		for (size_t j = 1; j < columns.count; j++)
 			table_cell(table, cell_text(tree, objects[i], columns.names[j]));
+		if (has_locks)
+			table_cell(table, lock_text(list, objects[i]));
 	}
 	yaml_tree_free(tree);
 	show_table(ctl, table);
+}
+
+static void show_group_lock(struct ctl *ctl, const Pxe__Host *host)
+{
+	const Pxe__ObjectList *list;
+
+	if (!host->locked &&
+		client_try_objects_with(ctl, KIND(HOST), host->name, CLIENT_LOCKS, &list) ==
+			CTL_OK &&
+		list->n_locks > 0)
+		show_pair(ctl, "locked by", list->locks[0]->by);
 }
 
 void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object)
@@ -155,10 +185,12 @@ void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessag
 	snprintf(line, sizeof line, "%.200s (pxectl apply)", owner);
 	show_pair(ctl, "site file", owner[0] == '\0' ? "" : line);
 	show_fields(ctl, object);
-	if (kind->id == KIND(HOST))
+	if (kind->id == KIND(HOST)) {
+		show_group_lock(ctl, (const Pxe__Host *)(const void *)object);
 		show_derived_of_host(ctl, (const Pxe__Host *)(const void *)object);
-	else if (kind->id == KIND(SUBNET))
+	} else if (kind->id == KIND(SUBNET)) {
 		show_derived_of_subnet(ctl, (const Pxe__Subnet *)(const void *)object);
+	}
 }
 
 int object_show_template(struct ctl *ctl, const Pxe__Profile *profile, const char *name)

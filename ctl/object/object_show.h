@@ -5,9 +5,8 @@
 #include "ctl/cli/ctl.h"
 #include "proto/rule/kind.h"
 
-/* One row for each object, with the kind's columns. */
-void object_show_table(
-	struct ctl *ctl, const struct kind *kind, ProtobufCMessage *const *objects, size_t count);
+/* One row for each object, with the kind's columns, and LOCKED if one of them is. */
+void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__ObjectList *list);
 /* One line for each field. */
 void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object);
 /* Prints one template as it is stored. */

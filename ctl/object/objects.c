@@ -54,7 +54,7 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 			fprintf(ctl->out, "%s\n", kind_object_name(objects[i]));
 		return CTL_OK;
 	}
-	object_show_table(ctl, kind, objects, count);
+	object_show_table(ctl, kind, list);
 	if (count == 0 && in->arg_count > 0) {
 		ctl_note(ctl, "no %s matches", kind->noun);
 	} else if (count == 0) {
@@ -66,10 +66,11 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 
 int objects_list(struct ctl *ctl, const struct invocation *in)
 {
+	const Pxe__ObjectKind kind = kind_of_noun(in->command->noun)->id;
+	const enum client_detail for_table = kind == KIND(HOST) ? CLIENT_LOCKS : CLIENT_BRIEF;
 	const Pxe__ObjectList *list;
-	int result = client_objects_with(ctl, kind_of_noun(in->command->noun)->id,
-		in->arg_count > 0 ? in->args[0] : "",
-		ctl->format == CTL_JSON ? CLIENT_FULL : CLIENT_BRIEF, &list);
+	int result = client_objects_with(ctl, kind, in->arg_count > 0 ? in->args[0] : "",
+		ctl->format == CTL_JSON ? CLIENT_FULL : for_table, &list);
 
 	return result != CTL_OK ? result : objects_print_list(ctl, in, list);
 }

@@ -5,6 +5,7 @@
 #include "ctl/site/site_check.h"
 #include "ctl/site/site_confirm.h"
 #include "ctl/site/site_merge.h"
+#include "ctl/site/site_serial.h"
 #include "ctl/site/site_write.h"
 
 #include <inttypes.h>
@@ -25,7 +26,7 @@ struct run {
 	struct site_have have;
 	struct site_plan plan;
 	struct site_images images; /* that differ */
-	bool prune, merge;
+	bool prune, merge, arms_all;
 	struct site_agreed agreed;
 	uint64_t if_revision; /* 0: any */
 };
@@ -125,6 +126,7 @@ static int run_open(struct run *run, const struct invocation *in)
 	if (result == CTL_OK) {
 		run->prune = command_flag(in, "prune");
 		run->merge = command_flag(in, "merge");
+		run->arms_all = command_flag(in, "arm-after-restore");
 		run->site = site_open(file, NULL, false);
 		result = site_errors(run->site) > 0 ? report(run) : CTL_OK;
 	}
@@ -201,7 +203,10 @@ static int run_plan(struct run *run, bool is_first)
 		site_plan_rest_fini(&rest);
 	}
 	if (result == CTL_OK) {
-		site_plan_make(run->site, &run->have, run->prune, &run->plan);
+		site_plan_make(run->site, &run->have,
+			(run->prune ? SITE_PRUNES : 0u) |
+				(run->arms_all ? SITE_ARMS_AFTER_RESTORE : 0u),
+			&run->plan);
 		result = is_first || site_errors(run->site) > 0 ? report(run) : CTL_OK;
 	}
 	return result;
@@ -231,6 +236,23 @@ static void print_sum(const struct run *run, FILE *out)
 			run->images.count == 1 ? "" : "s");
 }
 
+/* Printed even with --quiet, because a boot that the file asks for will not happen. */
+static void note_serials(const struct run *run)
+{
+	const size_t count = run->plan.recorded;
+
+	fflush(run->ctl->out);
+	if (run->plan.notes.text != NULL)
+		fputs(run->plan.notes.text, run->ctl->err);
+	if (count > 0)
+		fprintf(run->ctl->err,
+			"warning: %zu once serial%s recorded without arming, because %s may have run "
+			"before the cluster was restored or recovered. To arm one host: pxectl boot once "
+			"HOST PROFILE. To arm all of them, now or later, apply the file with "
+			"--arm-after-restore\n",
+			count, count == 1 ? " is" : "s are", count == 1 ? "it" : "they");
+}
+
 static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 {
 	struct run run = {.ctl = ctl};
@@ -242,15 +264,17 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 		result = compare_images(&run, ctl->out);
 	if (result == CTL_OK) {
 		site_plan_show(&run.plan, false, ctl->out);
+		note_serials(&run);
 		result = site_confirm_warn(ctl, &run.plan);
 	}
 	if (result == CTL_OK) {
 		print_sum(&run, ctl->out);
 		if (changes_of(&run) > 0) {
 			fprintf(ctl->out,
-				"   apply with: pxectl apply -f %s%s%s --if-revision %" PRIu64,
+				"   apply with: pxectl apply -f %s%s%s%s --if-revision %" PRIu64,
 				file_of(ctl, in), run.prune ? " --prune" : "",
-				run.merge ? " --merge" : "", run.have.revision);
+				run.merge ? " --merge" : "",
+				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
 			result = CTL_NO;
 		}
 		fputc('\n', ctl->out);
@@ -383,6 +407,9 @@ static int apply(struct run *run, bool dry_run)
 	if (result != CTL_OK)
 		return result;
 	if (changes_of(run) == 0) {
+		note_serials(run);
+		if (!dry_run)
+			site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
 		fprintf(out, "0 changes: the cluster matches the file (revision %" PRIu64 ")\n",
 			run->have.revision);
 		return CTL_OK;
@@ -392,6 +419,7 @@ static int apply(struct run *run, bool dry_run)
 	else if (!run->ctl->yes)
 		site_plan_show(&run->plan, true, run->ctl->err); /* what is asked for */
 	if (dry_run) {
+		note_serials(run);
 		result = site_confirm_warn(run->ctl, &run->plan);
 		print_sum(run, out);
 		fprintf(out, "; nothing was done (revision %" PRIu64 ")\n", run->have.revision);
@@ -407,6 +435,8 @@ static int apply(struct run *run, bool dry_run)
 		site_apply_check_images(run->ctl, run->site);
 	if (result != CTL_OK)
 		return tell_refusal(run, result, &outcome);
+	note_serials(run);
+	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
 	note_settings(run);
 	print_sum(run, out);
 	fprintf(out, " (revision %" PRIu64 ")\n",
@@ -442,14 +472,21 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 	{                                                                                          \
 		"merge", NULL, false, "hosts of a CSV table keep the settings that have no column" \
 	}
+#define SITE_ARM_ALL                                                                               \
+	{                                                                                          \
+		"arm-after-restore", NULL, false,                                                  \
+			"also arm the once serials that may have run before a restore or recovery" \
+	}
 static const struct command_option site_options[] = {SITE_FILE};
 
-static const struct command_option diff_options[] = {SITE_FILE, SITE_PRUNE, SITE_MERGE};
+static const struct command_option diff_options[] = {
+	SITE_FILE, SITE_PRUNE, SITE_MERGE, SITE_ARM_ALL};
 
 static const struct command_option apply_options[] = {
 	SITE_FILE,
 	SITE_PRUNE,
 	SITE_MERGE,
+	SITE_ARM_ALL,
 	{"dry-run", NULL, false, "show what would change, change nothing"},
 	{"if-revision", "N", false,
 		"apply only if the cluster is still at revision N, which diff prints"},

@@ -13,6 +13,7 @@ void site_agreed_fini(struct site_agreed *agreed)
 {
 	free(agreed->removals);
 	free(agreed->erasures);
+	free(agreed->risks);
 }
 
 /* ---- removals */
@@ -85,6 +86,30 @@ static int check_usual(struct ctl *ctl, const struct site_plan *plan, bool asks)
 	return result;
 }
 
+/* ---- locks and serials */
+
+static void print_risks(const struct ctl *ctl, const struct site_plan *plan)
+{
+	fflush(ctl->out);
+	if (plan->risks.text != NULL)
+		fputs(plan->risks.text, ctl->err);
+}
+
+static int confirm_risks(
+	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
+{
+	if (plan->risks.text == NULL ||
+		(agreed->risks != NULL && strcmp(agreed->risks, plan->risks.text) == 0))
+		return CTL_OK;
+	free(agreed->risks);
+	agreed->risks = mem_strdup(plan->risks.text);
+	print_risks(ctl, plan);
+	return isatty(STDIN_FILENO)
+		       ? (int)ctl_confirm(
+				 ctl, "This may allow the disks of these machines to be erased.")
+		       : CTL_OK;
+}
+
 /* ---- settings without a column */
 
 /* Also with --quiet: values are lost. */
@@ -105,6 +130,7 @@ int site_confirm_warn(struct ctl *ctl, const struct site_plan *plan)
 	if (erasure.lines[0] != '\0')
 		warn(ctl, &erasure);
 	site_erasure_fini(&erasure);
+	print_risks(ctl, plan);
 	return check_usual(ctl, plan, false);
 }
 
@@ -136,6 +162,8 @@ int site_confirm(struct ctl *ctl, const struct site *site, const struct site_pla
 {
 	int result = confirm_erasures(ctl, plan, is_listed, agreed);
 
+	if (result == CTL_OK)
+		result = confirm_risks(ctl, plan, agreed);
 	if (result == CTL_OK)
 		result = check_usual(ctl, plan, true);
 	return result == CTL_OK ? confirm_removals(ctl, site, plan, agreed) : result;

@@ -325,6 +325,8 @@ void site_erasure_init(struct site_erasure *erasure, const struct site_plan *pla
 			continue;
 		ProtobufCMessage *merged = msg_copy(tally.step->after);
 		merge_host(tally.step->object->table, merged, tally.step->before);
+		/* The plan keeps a lock that has no column (site_lock.h). */
+		((Pxe__Host *)(void *)merged)->locked = site_step_host(tally.step)->locked;
 		(void)value_diff(merged, tally.step->after, count_erased, &tally);
 		protobuf_c_message_free_unpacked(merged, NULL);
 	}

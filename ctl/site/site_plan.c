@@ -5,6 +5,8 @@
 #include "ctl/object/objects.h"
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_impl.h"
+#include "ctl/site/site_lock.h"
+#include "ctl/site/site_serial.h"
 #include "ctl/site/site_way.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -29,13 +31,11 @@
 
 /* ---- what the cluster has */
 
-static bool wants(const struct site *site, bool once)
+static bool chooses_ip(const struct site *site)
 {
-	for (size_t i = 0; i < site_count(site); i++) {
-		const struct site_object *object = site_at(site, i);
-		if (once ? object->once_profile != NULL : object->ip_auto)
+	for (size_t i = 0; i < site_count(site); i++)
+		if (site_at(site, i)->ip_auto)
 			return true;
-	}
 	return false;
 }
 
@@ -84,9 +84,9 @@ static int fetch_once(
 		if (result == CTL_OK && have->list[kind->id]->revision != have->revision)
 			*ret_moved = true;
 	}
-	if (result == CTL_OK && site != NULL && wants(site, true))
-		result = client_objects(ctl, KIND(ONCE), "", &have->once);
-	if (result == CTL_OK && site != NULL && (wants(site, false) || moves_subnet(site, have)))
+	if (result == CTL_OK && site != NULL && site_count_of(site, KIND(HOST)) > 0)
+		result = client_objects_with(ctl, KIND(ONCE), "", CLIENT_SERIALS, &have->once);
+	if (result == CTL_OK && site != NULL && (chooses_ip(site) || moves_subnet(site, have)))
 		result = client_objects(ctl, KIND(LEASE), "", &have->leases);
 	if (result == CTL_OK && site != NULL)
 		result = client_objects(ctl, KIND(MEMBER), "", &have->members);
@@ -128,24 +128,10 @@ static void set_owner(ProtobufCMessage *object, const char *owner)
 		edit_set_text(field, owner);
 }
 
-/* Lists come in the order of names. */
 const ProtobufCMessage *site_plan_find(
 	const struct site_have *have, Pxe__ObjectKind kind, const char *name)
 {
-	size_t count, low = 0;
-	ProtobufCMessage *const *objects = kind_objects(have->list[kind], kind, &count);
-
-	while (low < count) {
-		size_t middle = low + (count - low) / 2;
-		int order = strcmp(kind_object_name(objects[middle]), name);
-		if (order == 0)
-			return objects[middle];
-		if (order < 0)
-			low = middle + 1;
-		else
-			count = middle;
-	}
-	return NULL;
+	return kind_find(have->list[kind], kind, name);
 }
 
 /* ---- steps */
@@ -201,6 +187,7 @@ static void plan_object(struct site *site, const struct site_have *have,
 	struct site_step *step;
 
 	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
+	site_lock_keep(object, &plan->machines, before, after);
 	if (object->ip_auto && before != NULL)
 		site_auto_keep((const Pxe__Host *)(const void *)before, (Pxe__Host *)(void *)after);
 	if (before != NULL && !differs(before, after) &&
@@ -392,30 +379,30 @@ void site_plan_rest_fini(struct site_rest *rest)
 
 /* ---- once */
 
-static int by_host(const void *name, const void *record)
+static void plan_once(const struct site_serials *serials, struct site_plan *plan)
 {
-	return strcmp(name, (*(Pxe__Once *const *)record)->host);
-}
+	const struct site_have *have = serials->have;
 
-/* The newest that a site file armed. Lists come in the order of names. */
-static uint32_t serial_of(const struct site_have *have, const char *host)
-{
-	Pxe__Once *const *found = have->once == NULL || have->once->n_once == 0
-					  ? NULL
-					  : bsearch(host, have->once->once, have->once->n_once,
-						    sizeof(Pxe__Once *), by_host);
-
-	return found == NULL ? 0 : (*found)->serial;
-}
-
-static void plan_once(struct site *site, const struct site_have *have, struct site_plan *plan)
-{
-	for (size_t i = 0; i < site_count(site); i++) {
-		const struct site_object *object = site_at(site, i);
-		if (object->once_profile != NULL &&
-			serial_of(have, object->name) < object->once_serial)
-			add_step(plan, SITE_ARM, KIND(HOST), object->name)->object = object;
+	for (size_t i = 0; i < site_count(serials->site); i++) {
+		const struct site_object *object = site_at(serials->site, i);
+		const enum site_serial_effect effect =
+			object->once_profile != NULL
+				? site_serials_judge(serials, object, &plan->notes)
+				: SITE_SERIAL_NOTHING;
+		if (effect == SITE_SERIAL_NOTHING)
+			continue;
+		struct site_step *step = add_step(plan, SITE_ARM, KIND(HOST), object->name);
+		step->object = object;
+		step->only_records = effect == SITE_SERIAL_RECORDS;
+		step->serial_is_new = !step->only_records && have->level >= SITE_LEVEL_MACHINES;
+		plan->recorded += step->only_records;
 	}
+	if (plan->armed > 0 && have->level < SITE_LEVEL_MACHINES &&
+		have->list[KIND(SETTINGS)]->settings->epoch > 1)
+		strbuf_add(&plan->risks,
+			"warning: this cluster was restored or recovered, and below feature level 4 it "
+			"also arms serials that ran in the time that it has lost. To prevent that, first "
+			"run: pxectl cluster upgrade\n");
 }
 
 /* ---- the whole */
@@ -442,12 +429,15 @@ static bool fits_together(const struct site_have *have, const struct site_plan *
 }
 
 void site_plan_make(
-	struct site *site, const struct site_have *have, bool prune, struct site_plan *ret_plan)
+	struct site *site, const struct site_have *have, unsigned flags, struct site_plan *ret_plan)
 {
+	const bool prune = (flags & SITE_PRUNES) != 0;
+	struct site_serials serials;
 	const struct kind *kinds[KIND_MAX]; /* that are put, in the order of the table */
 	size_t count = 0;
 
 	memset(ret_plan, 0, sizeof *ret_plan);
+	site_machines_init(&ret_plan->machines, have->list[KIND(HOST)], have->once);
 	for (size_t i = 0; i < site_count(site); i++)
 		if (site_at(site, i)->kind == KIND(IMAGE))
 			check_image(site, have, site_at(site, i));
@@ -465,10 +455,13 @@ void site_plan_make(
 			plan_menus(site, have, ret_plan);
 	}
 	plan_settings(site, have, ret_plan);
-	plan_once(site, have, ret_plan);
+	site_serials_init(
+		&serials, site, have, &ret_plan->machines, (flags & SITE_ARMS_AFTER_RESTORE) != 0);
+	plan_once(&serials, ret_plan);
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
 			plan_removals(site, have, kinds[count]->id, ret_plan);
+	site_lock_warn(have, ret_plan);
 	check_level(site, have);
 	ret_plan->together = fits_together(have, ret_plan);
 	if (!ret_plan->together) {
@@ -483,6 +476,9 @@ void site_plan_fini(struct site_plan *plan)
 	for (size_t i = 0; i < plan->count; i++)
 		protobuf_c_message_free_unpacked(plan->steps[i].after, NULL);
 	free(plan->steps);
+	free(plan->notes.text);
+	free(plan->risks.text);
+	site_machines_fini(&plan->machines);
 	memset(plan, 0, sizeof *plan);
 }
 
@@ -496,6 +492,7 @@ void site_plan_command(const struct site_step *step, struct site_command *ret_co
 		ret_command->once.host = (char *)(uintptr_t)step->name;
 		ret_command->once.profile = (char *)(uintptr_t)step->object->once_profile;
 		ret_command->once.serial = step->object->once_serial;
+		ret_command->once.serial_is_new = step->serial_is_new;
 		ret_command->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 		ret_command->command.boot_once = &ret_command->once;
 	} else if (step->after == NULL) {

@@ -9,17 +9,28 @@
 #define CTL_SITE_SITE_PLAN_H
 
 #include "ctl/site/site.h"
+#include "ctl/site/site_machine.h"
+#include "proto/base/strbuf.h"
+
+#define SITE_LEVEL_MACHINES                                                                        \
+	4 /* from it on, serials follow machines and a restore puts them in doubt */
 
 /* What the cluster has, as of one revision. */
 struct site_have {
 	const Pxe__ObjectList *list[KIND_MAX]; /* for the kinds of a site file */
-	const Pxe__ObjectList *once;           /* NULL unless the file has any */
+	const Pxe__ObjectList *once;           /* NULL unless the file has hosts */
 	const Pxe__ObjectList *members;
 	const Pxe__ObjectList
 		*leases; /* NULL unless an address is to be chosen or a subnet moves */
 	uint64_t revision;
 	uint32_t level; /* of the cluster's state */
 };
+
+/* May the cluster have lost serials in a restore or a recovery? */
+static inline bool site_have_doubts(const struct site_have *have)
+{
+	return have->once != NULL && have->once->serials_lost_ms != 0;
+}
 
 enum site_step_kind { SITE_ADD, SITE_CHANGE, SITE_REMOVE, SITE_ARM, SITE_MAKE_WAY };
 
@@ -30,12 +41,18 @@ struct site_step {
 	const struct site_object *object; /* in the file; NULL: removed */
 	const ProtobufCMessage *before;   /* of the cluster; NULL: added */
 	ProtobufCMessage *after;          /* ours; NULL: removed, or armed */
+	bool only_records;                /* ARM: the serial may have run before a restore */
+	bool serial_is_new;               /* ARM: as in BootOnce */
 };
 
 struct site_plan {
 	struct site_step *steps; /* in order; SITE_MAKE_WAY is not shown */
 	size_t count;
 	size_t added, changed, removed, armed;
+	size_t recorded;     /* of `armed`: those that only record a serial */
+	struct strbuf notes; /* lines about serials that arm nothing */
+	struct strbuf risks; /* lines of warnings that a person at a terminal must confirm */
+	struct site_machines machines; /* of the cluster */
 	bool together; /* one change of the cluster: all of it is made, or nothing */
 };
 
@@ -61,9 +78,10 @@ void site_plan_rest(const struct site *site, const struct site_have *have, bool 
 	struct site_rest *ret_rest);
 void site_plan_rest_fini(struct site_rest *rest);
 
+enum site_plan_flags { SITE_PRUNES = 1, SITE_ARMS_AFTER_RESTORE = 2 };
 /* Errors that only the cluster shows are told as site_error(). */
-void site_plan_make(
-	struct site *site, const struct site_have *have, bool prune, struct site_plan *ret_plan);
+void site_plan_make(struct site *site, const struct site_have *have, unsigned flags,
+	struct site_plan *ret_plan);
 void site_plan_fini(struct site_plan *plan);
 /* "~ host n07  ip: a -> b", "+ host n19  ...", "- host n3". */
 void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out);

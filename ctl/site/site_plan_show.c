@@ -114,8 +114,12 @@ static void show_step(const struct site_step *step, FILE *out)
 		break;
 	case SITE_ARM:
 		print_name(&shown, '~');
-		fprintf(out, "once: boots %s the next time (serial %u)\n",
-			step->object->once_profile, step->object->once_serial);
+		if (step->only_records)
+			fprintf(out, "once: serial %u is recorded, but %s is not armed\n",
+				step->object->once_serial, step->object->once_profile);
+		else
+			fprintf(out, "once: boots %s the next time (serial %u)\n",
+				step->object->once_profile, step->object->once_serial);
 		break;
 	case SITE_MAKE_WAY: break;
 	}

@@ -6,6 +6,10 @@
 #include "node/admin/admin_usual.h"
 #include "node/admin/admin_var_secret.h"
 #include "node/boot/boot_ready.h"
+#include "proto/base/mem.h"
+#include "proto/rule/kind.h"
+#include "store/model/lookup_once.h"
+#include "store/model/lookup_serial.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -58,6 +62,60 @@ const char *admin_refuse_change(
 	return NULL;
 }
 
+static bool only_records(const struct admin *admin, const Pxe__Command *command)
+{
+	return command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
+	       model_arming_of(admin_model(admin), command->boot_once) == MODEL_ARMING_RECORDS;
+}
+
+const char *admin_refuse_older_client(
+	const struct admin *admin, const Pxe__AdminRequest *request, const Pxe__Command *command)
+{
+	if (request->level >= STATE_LEVEL_PERMITS || !only_records(admin, command))
+		return NULL;
+	return "the cluster was restored or recovered, so the serials of one-time boots in this file "
+	       "may have run already. Apply it once with a pxectl that is as new as the nodes, which "
+	       "records them without arming";
+}
+
+static bool may_disarm(const Pxe__Command *command)
+{
+	if (command->op_case == PXE__COMMAND__OP_REMOVE)
+		return command->remove->kind == KIND(HOST);
+	return command->op_case == PXE__COMMAND__OP_PUT &&
+	       (command->put->object_case == PXE__PUT__OBJECT_HOST ||
+		       command->put->object_case == PXE__PUT__OBJECT_GROUP);
+}
+
+/* The host that the command writes, if a group locks it now; "": none. */
+static const char *group_locked(const struct model *model, const Pxe__Command *command)
+{
+	const Pxe__Host *host = command->op_case == PXE__COMMAND__OP_PUT &&
+						command->put->object_case == PXE__PUT__OBJECT_HOST
+					? (const void *)admin_object_before(model, command->put)
+					: NULL;
+	char lock[MODEL_LOCK_BYTES];
+
+	return host != NULL && !host->locked &&
+			       model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock)
+		       ? host->name
+		       : "";
+}
+
+static char *warnings_of(
+	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
+{
+	if (only_records(admin, command))
+		return mem_printf(
+			"host %.63s is not armed: serial %u may have run before the cluster was "
+			"restored or recovered, so it was only recorded. To arm it, repeat the request "
+			"with \"serial_is_new\": true, or raise the serial",
+			command->boot_once->host, command->boot_once->serial);
+	/* pxectl has made this check itself, so that it can ask first. */
+	return client->door->kind == ADMIN_DOOR_WEB ? admin_usual_check(admin_model(admin), command)
+						    : NULL;
+}
+
 /* The host whose next boot the change is about; "": none. */
 static const char *boot_of(const Pxe__Command *command)
 {
@@ -66,14 +124,13 @@ static const char *boot_of(const Pxe__Command *command)
 								  : "";
 }
 
-/* Returns true if it has replied. A serial that has had its boot arms nothing. */
+/* Returns true if it has replied. */
 static bool refuse_unbootable(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
 {
-	const Pxe__Once *old = model_once(admin_model(admin), once->host);
 	char error[BOOT_READY_ERROR_BYTES];
 
-	if ((old != NULL && once->serial != 0 && once->serial <= old->serial) ||
+	if (model_arming_of(admin_model(admin), once) != MODEL_ARMING_ARMS ||
 		boot_ready(
 			admin_model(admin), admin->config.lists, once->host, once->profile, error))
 		return false;
@@ -113,6 +170,8 @@ void admin_on_change(
 		    admin_refuse_change(admin, command, 0)) ||
 		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			admin_level_refuse(admin, command, text, sizeof text)) ||
+		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			admin_refuse_older_client(admin, request, command)) ||
 		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			admin_var_secret_refuse_lost(admin, command, text)))
 		return;
@@ -140,9 +199,11 @@ void admin_on_change(
 		admin_describe(admin_model(admin), command, pending->text, sizeof pending->text);
 		pending->member_removed = command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE;
 		snprintf(pending->boot_of, sizeof pending->boot_of, "%s", boot_of(command));
-		/* pxectl has made this check itself, so that it can ask first. */
-		if (client->door->kind == ADMIN_DOOR_WEB)
-			pending->warnings = admin_usual_check(admin_model(admin), command);
+		pending->cancels = command->op_case == PXE__COMMAND__OP_BOOT_CANCEL;
+		pending->may_disarm = may_disarm(command);
+		snprintf(pending->group_locked, sizeof pending->group_locked, "%s",
+			group_locked(admin_model(admin), command));
+		pending->warnings = warnings_of(admin, client, command);
 		admin_propose_pending(admin, pending, command, &request->request_id);
 	}
 }

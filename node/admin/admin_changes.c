@@ -210,6 +210,23 @@ static void tell(struct admin_changes *all, size_t done, uint64_t revision)
 	}
 }
 
+/* Arming alone makes no revision: its outcome has the revision of an earlier change. */
+static void report_disarmed(const struct admin_changes *all, struct strbuf *warnings)
+{
+	uint64_t first = 0, last = 0;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const uint64_t revision = all->change[i].revision;
+
+		if (all->change[i].state != CHANGE_DONE ||
+			all->commands[i]->op_case == PXE__COMMAND__OP_BOOT_ONCE)
+			continue;
+		first = first == 0 || revision < first ? revision : first;
+		last = revision > last ? revision : last;
+	}
+	admin_report_disarmed(all->pending, first, last, warnings);
+}
+
 static void answer(struct admin_changes *all)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -217,6 +234,7 @@ static void answer(struct admin_changes *all)
 	size_t count = all->request->n_commands;
 	Pxe__ChangeDone *done = mem_calloc(count, sizeof *done);
 	Pxe__ChangeDone **list = mem_calloc(count, sizeof *list);
+	struct strbuf warnings = {0};
 	uint64_t revision = 0;
 
 	for (size_t i = 0; i < count; i++) {
@@ -230,6 +248,9 @@ static void answer(struct admin_changes *all)
 		list[body.n_done++] = &done[i];
 		revision = change->revision > revision ? change->revision : revision;
 	}
+	report_disarmed(all, &warnings);
+	if (warnings.text != NULL)
+		body.warnings = warnings.text;
 	body.done = list;
 	/* Of a set the model says which one it was. */
 	body.refused = (uint32_t)(all->set != NULL && all->refused != 0 ? all->change[0].id
@@ -240,6 +261,7 @@ static void answer(struct admin_changes *all)
 	reply.changes_done = &body;
 	tell(all, body.n_done, revision);
 	admin_reply(all->pending->admin, &all->pending->client, &reply);
+	free(warnings.text);
 	free(list);
 	free(done);
 }
@@ -269,9 +291,11 @@ static void go_on(struct admin_changes *all)
 /* ---- the request */
 
 /* ADMIN_OK, or what is wrong with the n-th (from 0) in ret_text. */
-static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__Changes *changes,
+static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__AdminRequest *request,
 	size_t *ret_index, char ret_text[ADMIN_TEXT_BYTES])
 {
+	const Pxe__Changes *changes = request->changes;
+
 	*ret_index = 0;
 	size_t most = changes->together ? MODEL_SET_MAX : ADMIN_CHANGES_MAX;
 	if (changes->n_commands == 0 || changes->n_commands > most) {
@@ -300,6 +324,11 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__Changes *ch
 		}
 		if (admin_level_refuse(admin, command, ret_text, ADMIN_TEXT_BYTES) != NULL)
 			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
+		refusal = admin_refuse_older_client(admin, request, command);
+		if (refusal != NULL) {
+			snprintf(ret_text, ADMIN_TEXT_BYTES, "%s", refusal);
+			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
+		}
 		if (admin_var_secret_refuse_lost(admin, command, ret_text) != NULL)
 			return PXE__ADMIN_STATUS__ADMIN_INVALID;
 	}
@@ -381,7 +410,7 @@ void admin_on_changes(
 	struct admin_changes *all;
 	size_t index;
 	char text[ADMIN_TEXT_BYTES];
-	Pxe__AdminStatus status = refuse(admin, changes, &index, text);
+	Pxe__AdminStatus status = refuse(admin, request, &index, text);
 
 	if (status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		admin_reply_text(admin, client, status, "change %zu of %zu: %.600s", index + 1,

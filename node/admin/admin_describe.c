@@ -5,6 +5,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
+#include "store/model/lookup_serial.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -79,6 +80,15 @@ void admin_describe(
 		snprintf(ret_text, text_bytes, "host %.63s renamed to %.63s",
 			command->host_rename->host, command->host_rename->name);
 		return;
+	} else if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
+		   model_arming_of(model, command->boot_once) == MODEL_ARMING_RECORDS) {
+		snprintf(ret_text, text_bytes,
+			"serial %" PRIu32 " of host %.63s recorded without arming",
+			command->boot_once->serial, command->boot_once->host);
+		return;
+	} else if (command->op_case == PXE__COMMAND__OP_SERIALS_KNOWN) {
+		what = command->serials_known->all ? "all serials" : "the serials of a site file";
+		done = "known";
 	} else if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		snprintf(ret_text, text_bytes, "armed %.63s", command->boot_once->profile);
 		return;

@@ -15,6 +15,7 @@
 #include "node/key_proxy/gate.h"
 #include "node/power/power_goal.h"
 #include "proto/base/ip.h"
+#include "proto/base/strbuf.h"
 #include "proto/finding/finding.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/model/state_level_fields.h"
@@ -108,10 +109,13 @@ struct admin_pending {
 	enum admin_pending_kind kind;
 	uint8_t request_id[16];
 	bool has_request_id;
-	char boot_of[64];    /* CHANGE: it arms or cancels the next boot of this host; "": no */
-	bool member_removed; /* CHANGE: it takes a node out */
-	bool imported;       /* CHANGE: a lease of another server */
-	char *warnings;      /* CHANGE: lines for the message of a success; freed with this */
+	char boot_of[64];      /* CHANGE: it arms or cancels the next boot of this host; "": no */
+	bool cancels;          /* CHANGE: ... it cancels */
+	bool may_disarm;       /* CHANGE: it writes or removes a host or a group */
+	char group_locked[64]; /* CHANGE: it writes this host, which a group locks; "": no */
+	bool member_removed;   /* CHANGE: it takes a node out */
+	bool imported;         /* CHANGE: a lease of another server */
+	char *warnings;        /* CHANGE: lines for the message of a success; freed with this */
 	struct admin_asked asked;    /* JOIN, PUSH */
 	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
 	char text[256];              /* CHANGE: what is done; TOKEN: the token; COMMIT: the image */
@@ -310,6 +314,11 @@ void admin_remove_secret(struct admin *admin, const struct admin_client *client,
 bool admin_answer_known(
 	struct admin *admin, const struct admin_client *client, const uint8_t request_id[16]);
 
+/* admin_disarm.c */
+/* For each boot that the revisions from `first` to `last` disarmed: posts an event, and adds a line. */
+void admin_report_disarmed(const struct admin_pending *pending, uint64_t first, uint64_t last,
+	struct strbuf *warnings);
+
 /* admin_outcome.c */
 Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);
 /* Proposes a command that the audit describes as `what`; on_done(pending, ...) follows. If it cannot
@@ -335,6 +344,10 @@ const char *admin_asker(const struct admin *admin, const struct admin_client *cl
  * set that it belongs to; 0: none. */
 const char *admin_refuse_change(
 	const struct admin *admin, const Pxe__Command *command, uint64_t if_revision);
+/* A pxectl below STATE_LEVEL_PERMITS would say that a boot is armed whose serial is only recorded.
+ * Returns why the command is refused, or NULL. */
+const char *admin_refuse_older_client(
+	const struct admin *admin, const Pxe__AdminRequest *request, const Pxe__Command *command);
 /* admin_import.c: several leases of another server in a request. */
 void admin_on_import(
 	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request);

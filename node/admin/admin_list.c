@@ -10,6 +10,8 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_once.h"
+#include "store/model/lookup_serial.h"
 #include "store/model/still.h"
 
 #include <fnmatch.h>
@@ -19,6 +21,9 @@
 #define PART_BYTES         (256 * 1024)
 #define READERS_FIELD      20 /* ObjectList.readers */
 #define OLD_API_KEYS_FIELD 22 /* ObjectList.old_api_keys */
+#define DETACHED_FIELD     23 /* ObjectList.detached */
+#define KNOWN_HOSTS_FIELD  24 /* ObjectList.known_hosts */
+#define LOCKS_FIELD        26 /* ObjectList.locks */
 
 struct list {
 	struct admin *admin;
@@ -78,7 +83,7 @@ static void append_field(struct list *list, unsigned field, const ProtobufCMessa
 	list->bytes += put_varint(list->data + list->bytes, (uint64_t)field << 3 | 2u);
 	list->bytes += put_varint(list->data + list->bytes, size);
 	list->bytes += protobuf_c_message_pack(object, list->data + list->bytes);
-	list->count++;
+	list->count += field == list->field;
 }
 
 static void append_object(struct list *list, const ProtobufCMessage *object)
@@ -218,6 +223,18 @@ static void append_brief(struct list *list, const Pxe__Profile *profile)
 	append_object(list, &shown.base);
 }
 
+static void append_lock(struct list *list, const Pxe__Host *host)
+{
+	Pxe__HostLock lock = PXE__HOST_LOCK__INIT;
+	char by[MODEL_LOCK_BYTES];
+
+	if (!model_is_locked(admin_model(list->admin), host, (ProtobufCBinaryData){0, NULL}, by))
+		return;
+	lock.host = host->name;
+	lock.by = by;
+	append_field(list, LOCKS_FIELD, &lock.base);
+}
+
 static bool has_page(const Pxe__ListQuery *query)
 {
 	return query->after[0] != '\0' || query->limit != 0 || query->group[0] != '\0';
@@ -251,6 +268,8 @@ static bool on_object(void *ctx, const void *object)
 			append_brief(list, object);
 		else
 			append_object(list, object);
+		if (list->query->locks && list->kind == KIND(HOST))
+			append_lock(list, object);
 	}
 	if (list->bytes >= PART_BYTES)
 		send_part(list, true);
@@ -287,6 +306,25 @@ static void append_readers(struct list *list)
 	admin_readers_free(readers);
 }
 
+static void append_serials(struct list *list)
+{
+	const struct model *model = admin_model(list->admin);
+	const Pxe__DetachedOnce *detached;
+	const Pxe__KnownHost *known;
+
+	list->tail.serials_lost_ms = model_serials_lost_ms(model);
+	for (size_t i = 0; (detached = model_detached_once_at(model, i)) != NULL; i++) {
+		append_field(list, DETACHED_FIELD, &detached->base);
+		if (list->bytes >= PART_BYTES)
+			send_part(list, true);
+	}
+	for (size_t i = 0; (known = model_known_host_at(model, i)) != NULL; i++) {
+		append_field(list, KNOWN_HOSTS_FIELD, &known->base);
+		if (list->bytes >= PART_BYTES)
+			send_part(list, true);
+	}
+}
+
 static void visit(struct list *list)
 {
 	const Pxe__Settings *settings = model_settings(admin_model(list->admin));
@@ -297,6 +335,8 @@ static void visit(struct list *list)
 		on_object(list, settings);
 	if (list->readers && list->count > 0)
 		append_readers(list);
+	if (list->query->serials && list->kind == KIND(ONCE))
+		append_serials(list);
 }
 
 /* A list of this moment. It borrows from the client and the query. */

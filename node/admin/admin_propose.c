@@ -7,10 +7,13 @@
  */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_once.h"
 #include "node/log/log.h"
+#include "store/model/lookup_once.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static void reply_done(struct admin *admin, const struct admin_client *client, Pxe__Verdict verdict,
@@ -51,19 +54,43 @@ static void reply_token(struct admin *admin, const struct admin_pending *pending
 	admin_reply_body(admin, &pending->client, &created.base);
 }
 
-static void reply_with_warnings(struct admin *admin, const struct admin_pending *pending,
+static void warn_if_unlocked(const struct model *model, const char *name, struct strbuf *warnings)
+{
+	const Pxe__Host *host = name[0] != '\0' ? model_host(model, name) : NULL;
+	char lock[MODEL_LOCK_BYTES];
+
+	if (host != NULL && !model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock))
+		strbuf_item(warnings, "\n",
+			"host %s has left its locked group, and is no longer locked", name);
+}
+
+/* With the warnings, and with what the change did to one-time boots. */
+static void reply_changed(struct admin *admin, const struct admin_pending *pending,
 	const char *detail, uint64_t revision, uint64_t id)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
+	struct strbuf warnings = {0};
+	char text[ADMIN_ONCE_TEXT_BYTES];
 
 	done.revision = revision;
 	done.id = id;
 	done.detail = (char *)(uintptr_t)detail; /* only read while packing */
-	reply.message = pending->warnings;
+	if (pending->cancels) {
+		done.cancelled = admin_once_cancelled(admin_model(admin), pending->boot_of, text);
+		done.detail = text;
+	}
+	if (pending->warnings != NULL)
+		strbuf_add(&warnings, pending->warnings);
+	warn_if_unlocked(admin_model(admin), pending->group_locked, &warnings);
+	if (pending->may_disarm)
+		admin_report_disarmed(pending, revision, revision, &warnings);
+	if (warnings.text != NULL)
+		reply.message = warnings.text;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
 	reply.done = &done;
 	admin_reply(admin, &pending->client, &reply);
+	free(warnings.text);
 }
 
 /* A change is an event, on every node; a refusal is told here only. */
@@ -104,8 +131,8 @@ static void answer(struct admin *admin, const struct admin_pending *pending, Pxe
 
 	if (is_done && pending->kind == ADMIN_PENDING_TOKEN)
 		reply_token(admin, pending);
-	else if (is_done && pending->warnings != NULL)
-		reply_with_warnings(admin, pending, detail, revision, id);
+	else if (is_done)
+		reply_changed(admin, pending, detail, revision, id);
 	else
 		reply_done(admin, &pending->client, verdict, detail, revision, id);
 	tell(admin, pending, verdict, detail, revision);

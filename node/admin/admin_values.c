@@ -7,6 +7,7 @@
 #include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
 #include "proto/yaml/yaml_make.h"
+#include "store/model/lookup_serial.h"
 #include "store/model/state_level.h"
 #include "store/model/state_level_fields.h"
 
@@ -172,8 +173,8 @@ static void add_once(struct admin_values *values, const char *host, const Pxe__B
 	bool is_armed = old != NULL && (old->state == PXE__ONCE_STATE__ONCE_ARMED ||
 					       old->state == PXE__ONCE_STATE__ONCE_CLAIMED);
 
-	if (old != NULL && once != NULL && once->serial != 0 && once->serial <= old->serial)
-		return; /* that serial has had its boot */
+	if (once != NULL && model_arming_of(values->model, once) != MODEL_ARMING_ARMS)
+		return;
 	begin(values, "host", host);
 	compare(values, "once", is_armed ? old->profile : "", once != NULL ? once->profile : "");
 }

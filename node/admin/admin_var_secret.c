@@ -6,6 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/template/template_names.h"
 #include "store/model/lookup_secret.h"
+#include "store/model/lookup_serial.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -199,13 +200,11 @@ const char *admin_var_secret_refuse_lost(
 	if (command->op_case != PXE__COMMAND__OP_BOOT_ONCE)
 		return NULL;
 	const Pxe__BootOnce *once = command->boot_once;
-	const Pxe__Once *old = model_once(admin_model(admin), once->host);
 	const Pxe__Profile *profile = model_profile(admin_model(admin), once->profile);
 	struct loss loss = {admin, once->host, ret_text};
 
-	/* A serial that has had its boot arms nothing. */
 	if (profile == NULL || model_host(admin_model(admin), once->host) == NULL ||
-		(old != NULL && once->serial != 0 && once->serial <= old->serial))
+		model_arming_of(admin_model(admin), once) != MODEL_ARMING_ARMS)
 		return NULL;
 	return rule_profile_each_secret(profile, is_readable, &loss) ? NULL : ret_text;
 }

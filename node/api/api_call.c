@@ -7,6 +7,8 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json_read.h"
+#include "proto/rule/field.h"
+#include "store/model/state_level.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -183,8 +185,13 @@ static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 		protobuf_c_message_free_unpacked(object, NULL);
 		return API_NEXT_ANSWER;
 	}
-	return ask(call, api_build_put(object, precondition, if_revision, call->choose_ip),
-		CALL_CHANGE);
+	Pxe__AdminRequest *request =
+		api_build_put(object, precondition, if_revision, call->choose_ip);
+	/* A body without `locked` counts as that of an older writer, so the cluster keeps the lock. */
+	if (call->route->what == API_REPLACE && field_at(object, "locked", NULL) != NULL &&
+		json_object_get(call->body, "locked") == NULL)
+		request->change->command->put->level = STATE_LEVEL_PERMITS - 1;
+	return ask(call, request, CALL_CHANGE);
 }
 
 static enum api_next put_anew(struct api_call *call, uint64_t if_revision)

@@ -55,6 +55,11 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 		boot_explain_line(explanation, "host", "", "unknown");
 	if (boot_is_set(client->groups))
 		boot_explain_line(explanation, "groups", "match or host", "%s", client->groups);
+	if (choice->is_locked) {
+		boot_explain_line(explanation, "locked",
+			choice->host != NULL && choice->host->locked ? "host" : "group",
+			"yes: it gets no profile that erases a disk");
+	}
 	if (client->ignored && (choice->host == NULL || !choice->host->ignore)) {
 		boot_explain_line(explanation, "problem", "group",
 			"one of the machine's groups is set to be ignored: pxectl group set NAME "
@@ -81,8 +86,8 @@ static void explain_once(Pxe__BootExplanation *explanation, const struct boot_ch
 	if (once->serial != 0)
 		snprintf(from, sizeof from, "site file, serial %u", once->serial);
 	boot_explain_line(explanation, "next boot", from, "%s: %s, try %u of %u%s%s", once->profile,
-		once_text_state(once->state, once->installation), once->tries, once->tries_max,
-		once->text[0] != '\0' ? ", " : "", once->text);
+		once_text_word(once), once->tries, once->tries_max,
+		once->text[0] != '\0' ? ", " : "", once_text_reason(once));
 }
 
 /* The profile that counts, and those of other levels that it stands in front of. */

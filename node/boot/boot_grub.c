@@ -431,8 +431,7 @@ static void put_unclaimed(const struct boot_script_work *work, struct strbuf *ou
 	for (unsigned i = work->retry; i <= BOOT_CLAIM_RETRIES; i++)
 		strbuf_printf(out, " %u", i);
 	strbuf_add(out, "; do\n");
-	put_say(out, "A one-time boot is pending, but the cluster has no quorum to start it. "
-		     "Trying again.");
+	put_say(out, "This boot needs the quorum of the cluster, which has none. Trying again.");
 	strbuf_printf(out, "sleep %d\n", BOOT_CLAIM_PAUSE_S);
 	put_ask(work, "boot/retry=\"$pxe_retry\"/", out);
 	strbuf_add(out, "if [ \"$pxe_waits\" != claim ]; then\n"

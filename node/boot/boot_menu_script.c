@@ -230,8 +230,8 @@ void boot_menu_script_unclaimed(const struct boot_script_work *script, struct st
 		boot_url_path(&first, client->profile);
 	}
 	strbuf_printf(out,
-		"echo A one-time boot is pending, but the cluster has no quorum to start "
-		"it. Trying again, %u of %u.\n",
+		"echo This boot needs the quorum of the cluster, which has none. "
+		"Trying again, %u of %u.\n",
 		script->retry + 1, BOOT_CLAIM_RETRIES);
 	/* Rounds that nobody answers count as well. */
 	strbuf_printf(out, "set retry:int32 %u\n:again\ninc retry\nsleep %d\n", script->retry,

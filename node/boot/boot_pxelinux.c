@@ -327,8 +327,7 @@ static void put_wait(const struct writer *writer, bool unclaimed)
 
 	if (unclaimed) {
 		snprintf(folder, sizeof folder, "boot/retry=%u/", work->retry);
-		put_say(writer,
-			"A one-time boot is pending, but the cluster has no quorum to start it.");
+		put_say(writer, "This boot needs the quorum of the cluster, which has none.");
 	} else {
 		snprintf(line, sizeof line,
 			"This machine is waiting for approval: pxectl host add NAME --mac %s "

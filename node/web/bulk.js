@@ -96,7 +96,7 @@ function hostActions(hosts) {
 	const armed = hosts.filter((host) => isPending(onceOf(host.name)));
 	return [act("operator", "Reinstall…", () => reinstallQuestion(hosts)), act("operator", "Power…", () => powerQuestion(hosts)),
 		armed.length > 0 && act("operator", "Cancel one-time boot…", () => hostsQuestion("boot-cancel", `Cancel the one-time boot of ${hostWords(armed)}`,
-			"The next boot uses the usual profile. A boot in progress continues.", armed))];
+			"The next boot uses the usual profile. An installer that is already loaded gets no further permit to erase a disk; the result says whether the cancel came in time.", armed))];
 }
 
 /** @param {Values[]} hosts */

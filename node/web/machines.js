@@ -10,12 +10,22 @@ const INSTALLATIONS_SHOWN_MS = 86400000;
 const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filter((once) => once.state in ONCE_LEVEL).map((once) => [once.host, once]))).get(host);
 /** @param {Values | undefined} once */
 const isPending = (once) => ["ONCE_ARMED", "ONCE_CLAIMED"].includes(once?.state);
+/** "disarmed" or "not armed" for a boot that has not failed by itself.
+ * @param {Values} once @returns {string | undefined} */
+const withdrawnWord = (once) => (once.withdrawn && once.state === "ONCE_FAILED" ? /^(disarmed|not armed): /.exec(once.text)?.[1] : undefined);
 /** @param {Values} once @returns {string} */
-const onceWord = (once) => (once.installation ? INSTALLATION_STATES : {...INSTALLATION_STATES, ONCE_CLAIMED: "booting", ONCE_DONE: "booted"})[once.state];
+const onceWord = (once) => withdrawnWord(once) || (once.installation ? INSTALLATION_STATES : {...INSTALLATION_STATES, ONCE_CLAIMED: "booting", ONCE_DONE: "booted"})[once.state];
 /** @param {Values} once */
-const drawOnceState = (once) => h(`span.pill.${ONCE_LEVEL[once.state]}`, {}, onceWord(once));
+const drawOnceState = (once) => h(`span.pill.${withdrawnWord(once) ? "warn" : ONCE_LEVEL[once.state]}`, {}, onceWord(once));
 /** @param {Values} machine */
 const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
+
+/** Of a group, only the hosts that name it are known here; a machine's boot settings show every lock.
+ * @param {Values} host @returns {string} */
+function lockOf(host) {
+	const group = host.groups.find((/** @type {string} */ name) => seen.lockedGroups.includes(name));
+	return host.locked ? "yes" : group ? `by group ${group}` : "";
+}
 
 /** The cluster records it once an hour; boots are more exact.
  * @param {Values} machine */
@@ -36,7 +46,7 @@ function machineColumns(rows) {
 	const columns = [
 		{title: "Select", width: "26px", value: () => "", head: drawSelector(names, "select all listed hosts"), cell: (row) => row.host && drawSelector([row.name], `select ${row.name}`)},
 		{title: "Machine", width: "minmax(0, 1.3fr)", value: (row) => row.name, cell: (row) => h("a", {href: linkTo(row.mac || row.name), title: row.name},
-			row.host ? h("span.name", {}, row.name) : [h("span.warn", {}, "unknown"), h("span.tag", {}, row.name || (isNarrow() && row.mac))])},
+			row.host ? [h("span.name", {}, row.name), lockOf(row.host) && h("span.tag", {}, "locked")] : [h("span.warn", {}, "unknown"), h("span.tag", {}, row.name || (isNarrow() && row.mac))])},
 		{title: "One-time boot", width: "105px", value: (row) => onceOfMachine(row)?.state, cell: (row) => onceOfMachine(row) && drawOnceState(onceOfMachine(row))},
 		{title: "MAC address", width: "140px", from: 641, value: (row) => parseInt(row.mac.replaceAll(":", ""), 16), cell: (row) => h("span.mono", {}, row.mac)},
 		{title: "Address", width: "120px", from: 480, value: (row) => row.ip, cell: (row) => h("span.mono", {}, row.ip)},
@@ -119,7 +129,8 @@ function drawInstallations() {
 	const recent = memo("recent", [seen.once], () => seen.once.filter((once) => isPending(once) || (order.includes(once.state) && nowMs() - once.ended_ms < INSTALLATIONS_SHOWN_MS))
 		.sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state)));
 	const rows = memo("found once", [recent, seen.find], () => recent.filter((once) => matches(once.host, once.profile, onceWord(once))));
-	const shares = order.map((state, i) => ({level: ONCE_LEVEL[state], word: ["failed", "running", "armed", "done"][i], many: rows.filter((once) => once.state === state).length}))
+	const shares = order.map((state, i) => ({level: ONCE_LEVEL[state], word: ["failed", "running", "armed", "done"][i], many: rows.filter((once) => once.state === state && !withdrawnWord(once)).length}))
+		.concat({level: "warn", word: "not armed", many: rows.filter(withdrawnWord).length})
 		.filter((share) => share.many > 0);
 	return drawSection("Installations", shares.map((share) => h(`span.${share.level}`, {key: share.word}, `${share.many} ${share.word}`)), null,
 		rows.length === 0 ? drawEmpty(recent, "None in the last 24 hours. Select hosts under Machines, then choose Reinstall.") : [

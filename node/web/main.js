@@ -92,7 +92,7 @@ function reservedIps(host) {
 
 /* Machines that were seen, and hosts that are declared, as one list: unknown ones, newest first, then hosts by name. */
 async function readMachines() {
-	const [{machines}, {hosts}] = await Promise.all([ask("/machines", {answerMs: 20000}), ask("/hosts", {answerMs: 20000})]);
+	const [{machines}, {hosts}, {groups}] = await Promise.all([ask("/machines", {answerMs: 20000}), ask("/hosts", {answerMs: 20000}), ask("/groups", {answerMs: 20000})]);
 	const hostOf = new Map(hosts.flatMap((host) => host.mac.map((mac) => [mac, host])));
 	const shown = machines.map((machine) => {
 		const host = hostOf.get(machine.mac);
@@ -104,7 +104,7 @@ async function readMachines() {
 		if (!host.mac.some((mac) => met.has(mac)))
 			shown.push({host, kind: "host", name: host.name, mac: host.mac[0] || "", ...reservedIps(host), profile: "", arch: "", vendor: "", last_ms: 0});
 	shown.sort((a, b) => Boolean(a.host) - Boolean(b.host) || (a.host ? collator.compare(a.name, b.name) : b.last_ms - a.last_ms));
-	Object.assign(seen, {machines: shown, byMac: new Map(shown.map((one) => [one.mac, one])), hosts});
+	Object.assign(seen, {machines: shown, byMac: new Map(shown.map((one) => [one.mac, one])), hosts, lockedGroups: namesOf(groups.filter((group) => group.locked))});
 	const names = new Set(namesOf(hosts));
 	for (const name of selected)
 		if (!names.has(name))

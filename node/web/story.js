@@ -66,7 +66,15 @@ function drawWhy(why) {
 
 const INSTALLATION_STATES = {ONCE_ARMED: "armed", ONCE_CLAIMED: "installing", ONCE_DONE: "installed", ONCE_FAILED: "failed"};
 
+/** @param {Values} erasure @returns {string} */
+function erasureWords({disk, attempt, permitted_ms: ms}) {
+	const facts = [disk?.bytes > 0 && size(disk.bytes), disk?.model, disk?.serial && `serial ${disk.serial}`].filter(Boolean).join(", ");
+	return `${disk?.name || "an unnamed disk"}${facts && ` (${facts})`}, in try ${attempt}, ${ago(nowMs() - ms)}`;
+}
+
 function installationWords(once) {
+	if (withdrawnWord(once))
+		return `${once.profile}, ${once.text}`;
 	const detail = once.state === "ONCE_CLAIMED" ? `, try ${once.tries} of ${once.tries_max}` : once.state === "ONCE_FAILED" ? `: ${once.text}` : "";
 	return `${once.profile}, ${INSTALLATION_STATES[once.state]}${detail}`;
 }
@@ -82,7 +90,8 @@ function drawMachineStory(name) {
 		h("div.head", {}, h("h2", {id: "panel-title"}, machine.name || machine.mac), h("button", {onclick: closePanel}, "Close")),
 		["BOOT_FAILED", "BOOT_STALLED"].includes(lastBoot?.state) && h("p.caution", {key: "cause"}, `The last boot did not finish: ${lastBoot.text}`),
 		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip], ["IPv6 address", lease6 ? lease6.ip : machine.ip6],
-			["next boot", once && `${once.profile}, once`], ["installation", newest && newest.installation && installationWords(newest)],
+			["next boot", once && `${once.profile}, once`], ["installation", newest && (newest.installation || withdrawnWord(newest)) && installationWords(newest)],
+			["erased", newest && newest.erasures?.map(erasureWords).join("; ")], ["locked", machine.host && lockOf(machine.host)],
 			["firmware", machine.arch], ["vendor class", machine.vendor], ["last seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
 		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", () => adoptQuestion(machine)),
 			isHost && kindOf("hosts") && [act("viewer", "Settings…", () => editQuestion(kindOf("hosts"), machine.name)), hostActions([machine.host])],

@@ -4,7 +4,7 @@ const seen = {
 	me: null, /* {name, role} of the token */
 	status: null, statusAt: 0, ahead: 0, /* of the cluster's clock before this one's, ms */
 	boots: new Map(), /* "MAC started" -> boot */
-	machines: null, images: null, versions: [], profiles: [], once: [], byMac: new Map(), heard: new Map(), /* MAC -> newest event of a boot */
+	machines: null, images: null, versions: [], profiles: [], once: [], lockedGroups: [], byMac: new Map(), heard: new Map(), /* MAC -> newest event of a boot */
 	bootsRead: false, hosts: [], minutes: [],
 	kinds: [], objects: {}, /* plural -> objects as forms have them; all kinds but hosts */
 	tab: "overview", group: "",

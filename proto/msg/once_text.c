@@ -3,6 +3,8 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
+#include <string.h>
+
 const char *once_text_state(Pxe__OnceState state, bool is_installation)
 {
 	switch (state) {
@@ -14,6 +16,30 @@ const char *once_text_state(Pxe__OnceState state, bool is_installation)
 	case _PXE__ONCE_STATE_IS_INT_SIZE: break;
 	}
 	return "none";
+}
+
+static bool is_withdrawn_as(const Pxe__Once *once, const char *prefix)
+{
+	return once->withdrawn && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
+	       strncmp(once->text, prefix, strlen(prefix)) == 0;
+}
+
+const char *once_text_word(const Pxe__Once *once)
+{
+	if (is_withdrawn_as(once, ONCE_TEXT_DISARMED))
+		return "disarmed";
+	if (is_withdrawn_as(once, ONCE_TEXT_NOT_ARMED))
+		return "not armed";
+	return once_text_state(once->state, once->installation);
+}
+
+const char *once_text_reason(const Pxe__Once *once)
+{
+	if (is_withdrawn_as(once, ONCE_TEXT_DISARMED))
+		return once->text + strlen(ONCE_TEXT_DISARMED);
+	if (is_withdrawn_as(once, ONCE_TEXT_NOT_ARMED))
+		return once->text + strlen(ONCE_TEXT_NOT_ARMED);
+	return once->text;
 }
 
 char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES])
@@ -32,4 +58,11 @@ char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES])
 	if (facts.bytes > 0)
 		strbuf_printf(&out, " (%s)", text);
 	return buffer;
+}
+
+char *once_text_erased(const Pxe__Erasure *erasure, char buffer[ONCE_TEXT_DISK_BYTES])
+{
+	const Pxe__Disk unnamed = PXE__DISK__INIT;
+
+	return once_text_disk(erasure->disk != NULL ? erasure->disk : &unnamed, buffer);
 }

@@ -8,14 +8,25 @@
 
 /* Once.text of a cancelled boot whose record is kept. Its state is DONE. */
 #define ONCE_TEXT_CANCELLED "cancelled"
+/* How Once.text begins if a change of the configuration ended the boot, and if only its serial was
+ * recorded. The state of both is FAILED. */
+#define ONCE_TEXT_DISARMED  "disarmed: "
+#define ONCE_TEXT_NOT_ARMED "not armed: "
 
 /* "armed", "installing", "installed" or "failed" for an installation; other boots are "under way"
  * and "done". */
 const char *once_text_state(Pxe__OnceState state, bool is_installation);
+/* once_text_state() of the record, but "disarmed" or "not armed" for a boot that has not failed by
+ * itself. */
+const char *once_text_word(const Pxe__Once *once);
+/* Once.text, without the word of once_text_word(). */
+const char *once_text_reason(const Pxe__Once *once);
 
 #define ONCE_TEXT_DISK_BYTES 256
 /* "sda (480 GB, MODEL, serial 123)", without the parts that are not known. Returns the buffer. The
  * audit log stores this text. */
 char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES]);
+/* once_text_disk() of a permit, which need not name a disk. */
+char *once_text_erased(const Pxe__Erasure *erasure, char buffer[ONCE_TEXT_DISK_BYTES]);
 
 #endif

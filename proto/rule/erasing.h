@@ -28,6 +28,9 @@ bool erasing_profile(const Pxe__Profile *profile);
 bool erasing_is_offered(const Pxe__Profile *profile,
 	const Pxe__Profile *(*find)(void *ctx, const char *name), void *ctx);
 
+/* Does its installer ask for a permit before it erases, as far as its texts show? */
+bool erasing_asks_permit(const Pxe__Profile *profile);
+
 /* Warns of the scopes that name an erasing profile now. */
 void erasing_list(const Pxe__ObjectList *config, erasing_warn *warn, void *ctx);
 

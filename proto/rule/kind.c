@@ -178,3 +178,22 @@ void kind_put_set(Pxe__Put *put, ProtobufCMessage *object)
 	put->object_case = (Pxe__Put__ObjectCase)field->id;
 	*(ProtobufCMessage **)msg_field_at(&put->base, field->offset) = object;
 }
+
+const ProtobufCMessage *kind_find(
+	const Pxe__ObjectList *list, Pxe__ObjectKind kind, const char *name)
+{
+	size_t count, low = 0;
+	ProtobufCMessage *const *objects = kind_objects(list, kind, &count);
+
+	while (low < count) {
+		size_t middle = low + (count - low) / 2;
+		int order = strcmp(kind_object_name(objects[middle]), name);
+		if (order == 0)
+			return objects[middle];
+		if (order < 0)
+			low = middle + 1;
+		else
+			count = middle;
+	}
+	return NULL;
+}

@@ -49,6 +49,9 @@ const char *kind_plural(const struct kind *kind);
 /* The objects of a kind in a list, borrowed from it. The settings count as one object. */
 ProtobufCMessage *const *kind_objects(
 	const Pxe__ObjectList *list, Pxe__ObjectKind id, size_t *ret_count);
+/* The named object of a list that is in the order of names, as nodes send it; NULL: none. */
+const ProtobufCMessage *kind_find(
+	const Pxe__ObjectList *list, Pxe__ObjectKind kind, const char *name);
 /* "" if objects of its kind have no name, as the settings. */
 const char *kind_object_name(const ProtobufCMessage *object);
 /* Validates an object on its own (rule.h). Kinds that site files do not have always pass. */

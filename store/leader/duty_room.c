@@ -56,6 +56,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_BOOT_GIVE:
 	case PXE__COMMAND__OP_BOOT_PERMIT:
 	case PXE__COMMAND__OP_BOOT_END: return false;
+	case PXE__COMMAND__OP_SERIALS_KNOWN:
 	case PXE__COMMAND__OP_RESERVE_GIVE:
 	case PXE__COMMAND__OP_OFFER:
 	case PXE__COMMAND__OP_LEASE_IMPORT:

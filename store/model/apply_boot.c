@@ -13,6 +13,7 @@
 #include "store/model/legacy_text.h"
 #include "store/model/lookup_once.h"
 #include "store/model/lookup_secret.h"
+#include "store/model/lookup_serial.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -127,26 +128,11 @@ static Pxe__Verdict boot_check_erasure(struct apply *a, const Pxe__Host *host, c
 	return boot_check_uuid(a, host);
 }
 
-Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
+static Pxe__Verdict boot_arm(struct apply *a, const Pxe__BootOnce *once)
 {
-	Pxe__Verdict verdict = boot_check_host(a, once->host);
-	if (verdict != OK)
-		return verdict;
-	if (once->profile[0] == '\0')
-		return internal_refuse(a, INVALID,
-			"the one-time boot of host %s requires a profile: see pxectl profile list",
-			once->host);
-	verdict = boot_check_profile(a, once->profile);
-	if (verdict != OK)
-		return verdict;
-	if (once->tries > BOOT_TRIES_MAX)
-		return internal_refuse(
-			a, INVALID, "%u tries: use at most %d", once->tries, BOOT_TRIES_MAX);
 	const Pxe__Once *old = model_once(a->model, once->host);
-	if (old != NULL && once->serial != 0 && once->serial <= old->serial)
-		return OK; /* that serial has had its boot */
 	const Pxe__Host *host = model_host(a->model, once->host);
-	verdict = boot_check_erasure(a, host, once->profile);
+	Pxe__Verdict verdict = boot_check_erasure(a, host, once->profile);
 	if (verdict != OK)
 		return verdict;
 	const Pxe__Profile *profile = model_profile(a->model, once->profile);
@@ -170,6 +156,53 @@ Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 	}
 	mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 	return OK;
+}
+
+/* A boot that an operator has armed since the loss is left as it is, and takes the serial. */
+static void boot_record_serial(struct apply *a, const Pxe__BootOnce *once)
+{
+	const Pxe__Once *old = model_once(a->model, once->host);
+	Pxe__Once draft = PXE__ONCE__INIT;
+	if (old != NULL &&
+		(internal_once_is_open(old) || old->armed_ms >= a->model->serials_lost_ms)) {
+		draft = *old;
+		draft.serial = once->serial;
+		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
+		return;
+	}
+	draft.host = once->host;
+	draft.profile = once->profile;
+	draft.serial = once->serial;
+	draft.serial_only = draft.withdrawn = true;
+	draft.may_run = old != NULL && old->may_run;
+	once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED,
+		ONCE_TEXT_NOT_ARMED "the serial may have run before the restore or recovery");
+}
+
+Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
+{
+	Pxe__Verdict verdict = boot_check_host(a, once->host);
+	if (verdict != OK)
+		return verdict;
+	if (once->profile[0] == '\0')
+		return internal_refuse(a, INVALID,
+			"the one-time boot of host %s requires a profile: see pxectl profile list",
+			once->host);
+	verdict = boot_check_profile(a, once->profile);
+	if (verdict != OK)
+		return verdict;
+	if (once->tries > BOOT_TRIES_MAX)
+		return internal_refuse(
+			a, INVALID, "%u tries: use at most %d", once->tries, BOOT_TRIES_MAX);
+	const enum model_arming arming = model_arming_of(a->model, once);
+	if (arming == MODEL_ARMING_ARMS)
+		verdict = boot_arm(a, once);
+	else if (arming == MODEL_ARMING_RECORDS)
+		boot_record_serial(a, once);
+	if (verdict == OK && once->serial != 0 &&
+		once->serial == model_once(a->model, once->host)->serial)
+		apply_serial_on_stated(a, once->host);
+	return verdict;
 }
 
 /* ---- ends ---- */

@@ -460,6 +460,7 @@ Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 	member_drop_all_but(a, recover->survivor);
 	member_recover_survivor(a, recover->survivor);
 	apply_boot_on_recover(a);
+	apply_serial_on_loss(a);
 	if (recover->drop_blocks)
 		apply_api_key_on_restore(a);
 	Pxe__Settings *settings = msg_copy(&model_settings(model)->base);

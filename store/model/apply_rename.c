@@ -87,6 +87,7 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 	mutate_remove(a, RECORD_HOST, rename->host, strlen(rename->host));
 	rename_once(a, rename);
 	rename_login(a, rename);
+	apply_serial_move_host(a, rename->host, rename->name);
 	apply_secret_move_host(a, rename->host, rename->name);
 	mutate_next_revision(a);
 	return OK;

@@ -41,7 +41,7 @@ struct model {
 	struct digest digest;                   /* not of all records: see model_digest() */
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
-	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms;
+	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms, serials_lost_ms;
 	uint32_t mclt_was_s;
 	uint32_t level; /* 0: STATE_LEVEL_FIRST, as its record says it */
 	/* Remembered requests: the one with `number` is at request_ring[number %
@@ -298,6 +298,14 @@ uint32_t apply_reserve_sweep(struct apply *a, uint32_t max);
 bool apply_reserve_sweep_due(const struct model *model, uint64_t now_ms);
 Pxe__Verdict apply_merge(struct apply *a, const Pxe__Merge *merge);
 Pxe__Verdict apply_known(struct apply *a, const Pxe__LeasesKnown *known);
+
+/* ---- apply_serial.c: see lookup_serial.h */
+Pxe__Verdict apply_serials_known(struct apply *a, const Pxe__SerialsKnown *known);
+/* Puts all serials in doubt. The caller writes the Clock record. */
+void apply_serial_on_loss(struct apply *a);
+void apply_serial_on_stated(struct apply *a, const char *host);
+/* `name` NULL: the host is removed. */
+void apply_serial_move_host(struct apply *a, const char *host, const char *name);
 Pxe__Verdict apply_settle(struct apply *a, const Pxe__Settle *settle);
 /* The address stops being fixed to the host's machine as it is declared now; NULL: to nobody. */
 void apply_settle_hold(struct apply *a, ProtobufCBinaryData ip, const Pxe__Host *host);

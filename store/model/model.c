@@ -129,6 +129,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_HOST_RENAME: return state_level_is(model, STATE_LEVEL_RENAMES);
 	case PXE__COMMAND__OP_HARDWARE_REPORT: return state_level_is(model, STATE_LEVEL_HARDWARE);
 	case PXE__COMMAND__OP_BOOT_GIVE: return state_level_is(model, STATE_LEVEL_SECRETS);
+	case PXE__COMMAND__OP_SERIALS_KNOWN:
 	case PXE__COMMAND__OP_BOOT_PERMIT: return state_level_is(model, STATE_LEVEL_PERMITS);
 	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
@@ -174,6 +175,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_MEMBER_SET: return apply_member_set(a, command->member_set);
 	case PXE__COMMAND__OP_RECOVER: return apply_recover(a, command->recover);
 	case PXE__COMMAND__OP_LEASES_KNOWN: return apply_known(a, command->leases_known);
+	case PXE__COMMAND__OP_SERIALS_KNOWN: return apply_serials_known(a, command->serials_known);
 	case PXE__COMMAND__OP_RESERVE_GIVE: return apply_reserve_give(a, command->reserve_give);
 	case PXE__COMMAND__OP_RESERVE_RETURN:
 		return apply_reserve_return(a, command->reserve_return);

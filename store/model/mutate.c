@@ -288,6 +288,7 @@ void mutate_put_clock(struct apply *a)
 	clock->place_serial = model->place_serial;
 	clock->level = model->level;
 	clock->restored_ms = model->restored_ms;
+	clock->serials_lost_ms = model->serials_lost_ms;
 	mutate_put(a, RECORD_CLOCK, &clock->base);
 }
 
@@ -371,6 +372,7 @@ static void mutate_load_clock(struct model *model, const ProtobufCMessage *messa
 	model->place_serial = clock->place_serial;
 	model->level = clock->level;
 	model->restored_ms = clock->restored_ms;
+	model->serials_lost_ms = clock->serials_lost_ms;
 }
 
 int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const uint8_t *value,

@@ -5,18 +5,21 @@
  */
 #include "store/model/once.h"
 
+#include "proto/msg/msg_host.h"
+#include "proto/msg/once_text.h"
 #include "store/model/lookup_once.h"
 
 #include <stdio.h>
 
-#define DISARMED_FOR_MACHINE "disarmed: the host was given another machine"
-#define DISARMED_FOR_HOST    "disarmed: the machine was given to another host"
+#define DISARMED_FOR_MACHINE ONCE_TEXT_DISARMED "the host was given another machine"
+#define DISARMED_FOR_HOST    ONCE_TEXT_DISARMED "the machine was given to another host"
 
 static void disarm(struct apply *a, const Pxe__Once *once, const char *text)
 {
 	Pxe__Once draft = *once;
 
 	draft.withdrawn = true;
+	draft.disarmed_revision = a->model->revision + 1;
 	once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED, text);
 }
 
@@ -78,8 +81,8 @@ void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 	for (size_t i = 0; i < old->n_mac; i++)
 		if (next == NULL || !internal_has_bytes(next->mac, next->n_mac, old->mac[i]))
 			detach(a, once, old->mac[i]);
-	if (old->n_mac == 0 && is_lost)
-		detach(a, once, old->uuid);
+	for (size_t i = 0; old->n_mac == 0 && is_lost && i < msg_host_id_count(old); i++)
+		detach(a, once, msg_host_id(old, i));
 	if (next != NULL && is_lost)
 		lose_machine(a, once);
 	else if (next != NULL && old->n_mac > 0 && internal_once_is_open(once))
@@ -111,12 +114,17 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 		return;
 	Pxe__Once draft = own != NULL ? *own : *detached->once;
 	draft.host = host->name;
+	draft.serial_only = draft.serial_only && draft.serial > detached->once->serial;
 	draft.serial = (uint32_t)internal_max(draft.serial, detached->once->serial);
 	draft.may_run = draft.may_run || detached->once->may_run;
 	if (own != NULL || is_renamed(a, detached, host, is_new)) {
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 	} else if (internal_once_is_open(&draft)) {
-		disarm(a, &draft, DISARMED_FOR_HOST);
+		draft.withdrawn = true;
+		/* A host that still exists has its own record of the disarming. */
+		if (model_host(a->model, detached->once->host) == NULL)
+			draft.disarmed_revision = detached->revision + 1;
+		once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED, DISARMED_FOR_HOST);
 	} else {
 		draft.withdrawn = true;
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
@@ -128,9 +136,8 @@ void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
 {
 	if (!once_has_permits(a))
 		return;
-	for (size_t i = 0; i < host->n_mac; i++)
-		adopt(a, host, host->mac[i], is_new);
-	adopt(a, host, host->uuid, is_new);
+	for (size_t i = 0; i < msg_host_id_count(host); i++)
+		adopt(a, host, msg_host_id(host, i), is_new);
 	once_machine_on_lock(a, host);
 }
 
@@ -153,7 +160,7 @@ static void disarm_if_locked(struct apply *a, const Pxe__Once *once)
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 		return;
 	}
-	snprintf(text, sizeof text, "disarmed: %s was locked", lock);
+	snprintf(text, sizeof text, ONCE_TEXT_DISARMED "%s was locked", lock);
 	disarm(a, once, text);
 }
 

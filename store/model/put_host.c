@@ -292,6 +292,7 @@ void put_host_remove(struct apply *a, const Pxe__Host *host)
 	mutate_remove(a, RECORD_HOST, name, strlen(name));
 	put_remove_login(a, name);
 	apply_secret_move_host(a, name, NULL);
+	apply_serial_move_host(a, name, NULL);
 }
 
 Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)

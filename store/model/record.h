@@ -37,7 +37,8 @@ enum record_kind {
 	RECORD_BLOCK = 'B',          /* + serial, 8 bytes big endian -> Block */
 	RECORD_GROUP = 'G',          /* + name -> Group */
 	RECORD_ONCE = 'b',           /* + host name -> Once */
-	RECORD_DETACHED_ONCE = 'd',  /* + hardware address or UUID -> DetachedOnce */
+	RECORD_DETACHED_ONCE = 'd',  /* + an identity of a machine -> DetachedOnce */
+	RECORD_KNOWN_HOST = 'e',     /* + host name -> KnownHost */
 	RECORD_MACHINE = 'v',        /* + hardware address -> Machine */
 	RECORD_PLACE = 'A',          /* + ip, 4 or 16 bytes -> Place */
 	RECORD_VAULT = 'k',          /* "k" -> Vault */

@@ -178,7 +178,7 @@ def test_cancelling_a_rack_skips_its_finished_hosts(rack):
     rack.install("r1")
     rack.has_printed("r4: armed")
     rack.node.pxectl("boot", "cancel", "@rack")
-    assert rack.results(1) == {**dict.fromkeys(NAMES, "was cancelled, or the host was renamed"), "r1": "installed"}
+    assert rack.results(1) == {**dict.fromkeys(NAMES, "was cancelled, or the host was renamed or removed"), "r1": "installed"}
     assert rack.armed() == []
 
 

@@ -170,7 +170,7 @@ def test_a_report_with_the_ticket_of_an_earlier_boot_is_refused(lab, password):
     def second_try():
         """In its first seconds with a quorum, a node grants no further try, and its script makes iPXE repeat the request."""
         script = machine.get(f"/boot/boot=3c4d/{machine.mac}.ipxe")[1].decode()
-        return "A one-time boot is pending" not in script and script
+        return "This boot needs the quorum" not in script and script
     current = report_path(machine.get(re.search(r"/@seed/\S+", wait_for("the second try", second_try)).group())[1])
     for path in (earlier_arming, earlier_try):
         assert machine.get(f"{path}?status=ok") == (403, b"the ticket is for an earlier boot\n")

@@ -139,7 +139,7 @@ groups:
     vars: {rack: "7"}
     https_boot: true
     args+: ["console=ttyS1", "rack={{vars.rack}}"]
-  - {name: blocked, ignore: true}
+  - {name: blocked, ignore: true, locked: true}
   - {name: unknown, boot: wait}
   - {name: known, match: none}
 hosts:
@@ -151,6 +151,7 @@ hosts:
     ip: [10.20.0.101, 192.168.7.2]
     hostname: node-1.example.org
     groups: [racks, blocked]
+    locked: true
     bmc: redfish://10.20.9.1:8443/System.1
     boot: {uefi-riscv64: local, default: rescue}
     lease: 45m

@@ -230,7 +230,7 @@ static void removals_are_named_alone_when_there_is_too_much_else(void **state)
 	cluster_open(&cluster, cluster_text);
 	before = cluster.list.hosts[0]->owner;
 	cluster.list.hosts[0]->owner = owner;
-	site_plan_make(site, &cluster.have, true, &plan);
+	site_plan_make(site, &cluster.have, SITE_PRUNES, &plan);
 	site_plan_show(&plan, true, out);
 	fclose(out);
 	assert_int_equal(plan.added, 1);
@@ -272,7 +272,7 @@ static void a_chosen_address_is_the_lease_unless_somebody_else_has_it(void **sta
 	leases.n_leases = 3;
 	cluster_open(&cluster, cluster_text);
 	cluster.have.leases = &leases;
-	site_plan_make(site, &cluster.have, false, &plan);
+	site_plan_make(site, &cluster.have, 0, &plan);
 	assert_int_equal(site_errors(site), 0);
 	assert_int_equal(plan.count, 4);
 	for (size_t i = 0; i < 3; i++) {
@@ -361,7 +361,7 @@ static void merging_changes_only_what_has_a_column(void **state)
 	site_merge_spellings(site, &cluster.have);
 	site_merge(site, &cluster.have);
 	site_merge(site, &cluster.have); /* as for a second plan */
-	site_plan_make(site, &cluster.have, false, &plan);
+	site_plan_make(site, &cluster.have, 0, &plan);
 	site_plan_show(&plan, false, out);
 	fclose(out);
 	assert_string_equal(text, "~ host h              options.interface-mtu: 9000 -> 1500\n"
@@ -384,7 +384,7 @@ static void without_merging_all_that_has_no_column_is_listed_as_erased(void **st
 	(void)state;
 	cluster_open(&cluster, full_host);
 	site_merge_spellings(site, &cluster.have);
-	site_plan_make(site, &cluster.have, false, &plan);
+	site_plan_make(site, &cluster.have, 0, &plan);
 	site_erasure_init(&erasure, &plan);
 	assert_string_equal(erasure.summary,
 		"ip of 1 host, boot.bios of 1 host, lease of 1 host, options.ntp-servers of 1 host, "
@@ -422,7 +422,7 @@ static void check_dual_stack_plan(const char *file, const char *text, const char
 	cluster.have.level = 3;
 	site_merge(site, &cluster.have);
 	site_merge(site, &cluster.have); /* as for a second plan */
-	site_plan_make(site, &cluster.have, false, &plan);
+	site_plan_make(site, &cluster.have, 0, &plan);
 	site_kit_check_remarks(site, NULL, 0);
 	for (size_t i = 0; i < plan.count; i++)
 		value_diff(plan.steps[i].before, plan.steps[i].after, print_change, out);
@@ -489,7 +489,7 @@ static void an_ipv6_subnet_waits_for_the_upgrade(void **state)
 	(void)state;
 	cluster_open(&cluster, cluster_text);
 	cluster.have.level = 2;
-	site_plan_make(site, &cluster.have, false, &plan);
+	site_plan_make(site, &cluster.have, 0, &plan);
 	site_kit_check_remarks(site, expected, 1);
 	site_plan_fini(&plan);
 	site_close(site);

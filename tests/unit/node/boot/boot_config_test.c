@@ -408,7 +408,7 @@ static void test_a_boot_that_cannot_be_claimed_asks_again_but_not_for_ever(void 
 
 	(void)state;
 	config = config_of(GRUB, 1, 22);
-	assert_non_null(strstr(config, "echo 'A one-time boot is pending"));
+	assert_non_null(strstr(config, "echo 'This boot needs the quorum"));
 	assert_non_null(strstr(config, "set pxe_waits=claim\nfor pxe_retry in 22 23 24; do\n"));
 	assert_non_null(strstr(config,
 		"source \"$node\"/boot/retry=\"$pxe_retry\"/grub.cfg-01-52-54-00-aa-00-01; then"));

@@ -1,0 +1,133 @@
+"""What an operator sees of locks, of boots that a change disarms, and of a cancel (P10)."""
+
+import json
+
+import pytest
+from test_api import tools  # noqa: F401 (a fixture)
+from test_erase import host, load_installer, permit  # noqa: F401 (a fixture)
+from test_install_states import make_host  # noqa: F401 (a fixture)
+from test_tables import typed
+from watching import watching
+
+A, B, C = (f"52:54:00:d1:00:0{number}" for number in (1, 2, 3))
+
+
+@pytest.fixture
+def node(healthy, bootable, tmp_path):
+    """Hosts d1 and d2 of group rack, from a table."""
+    node = healthy.nodes[0]
+    node.pxectl("profile", "add", "install", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
+    node.table = tmp_path / "rack.csv"
+    node.table.write_text(f"name,mac,groups\nd1,{A},rack\nd2,{B},rack\n")
+    node.pxectl("group", "add", "rack")
+    node.pxectl("apply", "-f", node.table)
+    yield node
+    node.pxectl("host", "remove", "d?", "--yes")
+    node.pxectl("group", "remove", "rack", "--yes")
+    node.pxectl("profile", "remove", "install", "--yes")
+
+
+def apply_table(node, text, *options):
+    node.table.write_text(text)
+    return node.pxectl("apply", "-f", node.table, *options)
+
+
+def locked(node):
+    return [one["name"] for one in node.json("host", "list", "d?")["hosts"] if one["locked"]]
+
+
+# ---- disarming
+
+@pytest.mark.parametrize("change, why", [
+    (f"host set d1 --mac {C}", "the host was given another machine"),
+    ("host set d? --locked yes", "host d1 was locked"),
+    ("group set rack --locked yes", "group rack was locked"),
+    (f"name,mac,groups\nd1,{B},rack\nd2,{A},rack\n", "the host was given another machine"),
+], ids=["mac", "hosts", "group", "swap"])
+def test_a_change_that_disarms_says_so_and_is_an_event(node, change, why):
+    node.pxectl("boot", "once", "d1", "install")
+    with watching(node) as watch:
+        done = apply_table(node, change, "-q") if "\n" in change else node.pxectl("-q", *change.split())
+        assert done.stderr == f"warning: the one-time boot of host d1 (install) is disarmed: {why}\n"
+        watch.wait_for(f"disarmed install: {why}")
+    waited = node.pxectl("boot", "show", "d1", "--wait", check=False)
+    assert (waited.returncode, waited.stdout) == (1, f"d1: disarmed: {why}\n")
+    assert node.pxectl("host", "set", "d1", "--var", "a=b").stderr == ""
+
+
+def test_the_api_warns_of_a_disarmed_boot_and_keeps_a_lock_that_it_is_not_given(node, tools):  # noqa: F811
+    def change(method, body):
+        status, _, answer = tools["operator"].curl(node, "/hosts/d1", "-X", method, data=json.dumps(body))
+        assert status == 200, answer
+        node.wait_applied()
+        return answer.get("warnings", [])
+
+    node.pxectl("boot", "once", "d1", "install")
+    assert change("PATCH", {"locked": True}) == ["the one-time boot of host d1 (install) is disarmed: host d1 was locked"]
+    assert change("PUT", {"mac": [A]}) == [] and locked(node) == ["d1"]
+    assert change("PUT", {"mac": [A], "locked": False}) == [] and locked(node) == []
+
+
+# ---- locks
+
+def test_a_lock_is_shown_and_stops_the_arming_of_the_whole_selection(node):
+    assert "LOCKED" not in node.pxectl("host", "list").stdout
+    node.pxectl("group", "add", "precious", "--match", f"mac={B}", "--locked", "yes")
+    try:
+        title, first, second = node.pxectl("host", "list", "d[1-2]").stdout.splitlines()
+        assert title.endswith("LOCKED") and "precious" not in first and second.endswith("group precious")
+        assert ["locked", "by", "group", "precious"] in [line.split() for line in node.pxectl("host", "show", "d2").stdout.splitlines()]
+        assert "it gets no profile that erases a disk" in node.pxectl("boot", "explain", "d2").stdout
+        done = node.pxectl("boot", "once", "@rack", "install", check=False)
+        assert done.returncode == 7 and "pxectl group set precious --locked no" in done.stderr and "No host was armed" in done.stderr, done
+        assert node.pxectl("boot", "show", "d1", check=False).returncode == 6
+        node.pxectl("boot", "once", "@rack", "tiny")
+    finally:
+        node.pxectl("group", "remove", "precious", "--yes")
+
+
+def test_a_file_unlocks_only_what_it_says_and_warns(node, tmp_path):
+    apply_table(node, f"name,mac,groups,locked\nd1,{A},rack,yes\nd2,{B},rack,\n")
+    assert apply_table(node, f"name,mac,groups,hostname\nd1,{A},rack,first\nd2,{B},rack,\n").stderr == "" and locked(node) == ["d1"]
+    assert "lock" not in apply_table(node, f"name,mac,groups\nd3,{A},rack\nd2,{B},rack\n", "--prune", "--yes").stderr
+    assert locked(node) == ["d3"], "the lock follows the machine"
+    node.table.write_text(f"name,mac,groups,locked\nd3,{A},rack,no\nd2,{B},rack,\n")
+    assert typed(node, b"n\n", "apply", "-f", node.table).returncode == 1 and locked(node) == ["d3"]
+    assert node.pxectl("-q", "apply", "-f", node.table).stderr.count("warning: host d3 will be unlocked") == 1 and locked(node) == []
+
+    groups = tmp_path / "groups.yaml"
+    for keys in (", locked: yes", ", lease: 1h"):
+        groups.write_text(f"version: 1\ngroups:\n  - {{name: rack{keys}}}\n")
+        node.pxectl("apply", "-f", groups)
+        assert node.json("group", "show", "rack")["locked"]
+    assert "host d2 will leave the locked group rack" in apply_table(node, f"name,mac,groups\nd3,{A},rack\nd2,{B},\n").stderr
+    assert "host d3 has left its locked group" in node.pxectl("host", "set", "d3", "--group", "none").stderr
+
+
+# ---- cancelling
+
+@pytest.mark.full
+def test_a_cancel_says_whether_it_came_in_time(host):  # noqa: F811
+    def cancel(profile, *steps):
+        host.node.pxectl("boot", "once", host.name, profile)
+        for step in steps:
+            step()
+        done = host.node.json("boot", "cancel", host.name)
+        return done["cancelled"], done["detail"]
+
+    def load():
+        assert "vmlinuz" in host.script("1")
+
+    assert host.client.udhcpc()
+    assert cancel(host.profile) == ("CANCELLED_NOT_LOADED", "in time, nothing was loaded")
+    assert cancel("tiny", load)[0] == "CANCELLED_HARMLESS"
+    assert cancel(host.profile, load)[0] == "CANCELLED_NO_PERMIT"
+    state, text = cancel(host.profile, lambda: load_installer(host), lambda: permit(host))
+    assert state == "CANCELLED_PERMITTED" and "a permit to erase sda (480 GB, Some SSD, serial S1&) was given" in text
+    assert "sda (480 GB, Some SSD, serial S1&), in try 1" in host.node.pxectl("boot", "show", host.name).stdout
+    assert "began to erase sda" in host.node.pxectl("boot", "show", host.name, "--wait", check=False).stderr
+    (host.client.dir / "answers").write_text("clearpart --all")
+    host.node.pxectl("profile", "set", host.profile, "--template", f"answers={host.client.dir / 'answers'}")
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    load()
+    assert "may be erasing a disk" in host.node.pxectl("-q", "boot", "cancel", host.name).stderr
