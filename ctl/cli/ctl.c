@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/msg_json.h"
 
 #include <errno.h>
@@ -20,6 +21,14 @@ int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(text, sizeof text, format, args);
 	va_end(args);
+	if (ctl->adapt_error != NULL) {
+		char original[sizeof text];
+		struct strbuf out;
+
+		memcpy(original, text, sizeof text);
+		out = strbuf_over(text, sizeof text);
+		ctl->adapt_error(original, &out);
+	}
 	for (char *c = text; *c != '\0'; c++)
 		if (((unsigned char)*c < ' ' && *c != '\n' && *c != '\t') || *c == 0x7f)
 			*c = '?'; /* texts of nodes may quote what a stranger sent */

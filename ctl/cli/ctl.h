@@ -34,6 +34,7 @@ enum ctl_exit {
 enum ctl_format { CTL_TABLE, CTL_WIDE, CTL_JSON, CTL_NAME };
 
 struct client;
+struct strbuf;
 
 struct ctl {
 	enum ctl_format format;
@@ -55,6 +56,8 @@ struct ctl {
 	 * nothing else is to be done meanwhile. */
 	bool (*on_wait)(void *ctx);
 	void *wait_ctx;
+	/* Rewrites the text of an error, for a command that reuses others; NULL: it stays. */
+	void (*adapt_error)(const char *text, struct strbuf *out);
 	struct client *client; /* opened at the first request */
 };
 

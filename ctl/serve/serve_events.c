@@ -161,6 +161,11 @@ static void describe_step(const struct serve_events *events, struct serve_events
 		   ip != 0) {
 		boot->ip = ip;
 		strbuf_printf(out, "has the address %s", TEXT_IP(ip));
+	} else if (event->kind == EVENT(DHCP_OFFER) && event->stage != STAGE(SYSTEM) &&
+		   strchr(event->text, ' ') != NULL) {
+		/* The text is the boot file, or else a sentence that says why there is none. */
+		strbuf_add(out, "gets no boot file: ");
+		serve_message_adapt(event->text, out);
 	} else if (event->kind == EVENT(SYSTEM_UP)) {
 		strbuf_add(out, boot->installs ? "the installer has started" : "system is up");
 	} else if (event->kind == EVENT(PHONE_HOME)) {

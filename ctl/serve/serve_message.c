@@ -1,6 +1,7 @@
 #include "ctl/serve/serve_message.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -26,48 +27,81 @@ static bool is_own_option(const char *word)
 }
 
 /* The first word that a user of `serve` cannot type; NULL if there is none. */
-static const char *find_foreign(const char *line)
+static const char *find_foreign(const char *sentence)
 {
-	for (const char *at = line; *at != '\0'; at++) {
-		if (at != line && strchr(" ('", at[-1]) == NULL)
-			continue;
-		if (begins_with(at, "pxectl ") && !begins_with(at, "pxectl serve"))
+	for (const char *at = sentence; *at != '\0'; at++) {
+		const char before = at != sentence ? at[-1] : ' ';
+
+		if (strchr(" ('", before) != NULL && begins_with(at, "pxectl ") &&
+			!begins_with(at, "pxectl serve"))
 			return at;
-		if (begins_with(at, "--") && strspn(at + 2, LETTERS) > 0 && !is_own_option(at + 2))
+		if (before == ' ' && begins_with(at, "--") && strspn(at + 2, LETTERS) > 0 &&
+			!is_own_option(at + 2))
 			return at;
 	}
 	return NULL;
 }
 
-/* The last of the `marks` before `end` that is followed by a space; NULL if there is none. */
-static const char *find_break(const char *start, const char *end, const char *marks)
+/* Such a sentence says nothing without its end. */
+static bool introduces_remedy(const char *sentence)
 {
-	for (const char *at = end; at-- > start;)
-		if (strchr(marks, *at) != NULL && at[1] == ' ')
-			return at;
-	return NULL;
+	static const char *const starts[] = {"For ", "To ", "With ", "If ", "Set it ", "Set one "};
+
+	for (size_t i = 0; i < ARRAY_COUNT(starts); i++)
+		if (begins_with(sentence + strspn(sentence, " "), starts[i]))
+			return true;
+	return false;
 }
 
-void serve_message_adapt(const char *line, struct strbuf *out)
+/* The length of the clauses that precede the one with `foreign`, without a label such as "note:". */
+static size_t clauses_before(const char *sentence, const char *foreign)
 {
-	const char *foreign = find_foreign(line), *text = line + strcspn(line, " "), *end,
-		   *variable;
+	const char *label_end = sentence + strspn(sentence, LETTERS);
 
-	if (foreign == NULL) {
-		strbuf_add(out, line);
+	for (const char *at = foreign; at-- > label_end + 1;)
+		if ((strchr(":;,", at[0]) != NULL && at[1] == ' ') || begins_with(at, " (pxectl "))
+			return (size_t)(at - sentence);
+	return 0;
+}
+
+static void adapt_sentence(const char *sentence, bool is_required, struct strbuf *out)
+{
+	const char *foreign = find_foreign(sentence), *variable = strstr(sentence, " --var ");
+	size_t bytes = strlen(sentence);
+
+	if (foreign != NULL && variable != NULL && strstr(variable, "=") != NULL && !is_required) {
+		strbuf_item(out, ". ", "Add%s", variable);
 		return;
 	}
-	end = find_break(text, foreign, ".;");
-	if (end == NULL)
-		end = find_break(text, foreign, ":,");
-	if (end == NULL && !begins_with(line, "note:") && line[0] != ' ')
-		end = strchr(line, '\0'); /* an error or a warning is never lost */
-	if (end == NULL || line[0] == ' ')
-		return;
-	strbuf_printf(out, "%.*s", (int)(end - line), line);
-	variable = strstr(end, " --var ");
-	if (variable != NULL)
-		strbuf_printf(out, ". Add%s", variable);
+	if (foreign != NULL)
+		bytes = introduces_remedy(sentence) ? 0 : clauses_before(sentence, foreign);
+	if (bytes > 0 || is_required)
+		strbuf_item(
+			out, ". ", "%.*s", (int)(bytes > 0 ? bytes : strlen(sentence)), sentence);
+}
+
+void serve_message_adapt(const char *text, struct strbuf *out)
+{
+	char *copy = mem_strdup(text), *rest = copy;
+
+	for (char *line; (line = strsep(&rest, "\n")) != NULL;) {
+		/* The first sentence of an error or a warning is never lost. */
+		bool is_required = line == copy && line[0] != ' ' && !begins_with(line, "note:");
+		const bool is_first = line == copy;
+		struct strbuf kept = {0};
+
+		for (char *end; line != NULL; is_required = false) {
+			end = strstr(line, ". ");
+			if (end != NULL)
+				*end = '\0';
+			adapt_sentence(line, is_required, &kept);
+			line = end != NULL ? end + 2 : NULL;
+		}
+		if (kept.bytes > 0)
+			strbuf_printf(out, "%s%s", is_first ? "" : "\n", kept.text);
+		free(kept.text);
+	}
+	free(copy);
 }
 
 void serve_message_print(const struct ctl *ctl, const char *line)

@@ -8,8 +8,8 @@
 #include "ctl/cli/ctl.h"
 #include "proto/base/strbuf.h"
 
-/* Appends what remains of one line, which may be nothing. Pure. */
-void serve_message_adapt(const char *line, struct strbuf *out);
+/* Appends what remains of a message, which may be nothing. Pure, but uses the heap. */
+void serve_message_adapt(const char *text, struct strbuf *out);
 /* Prints it on ctl->err. */
 void serve_message_print(const struct ctl *ctl, const char *line);
 

@@ -11,6 +11,7 @@
 #include "ctl/serve/serve_isos.h"
 #include "proto/base/mem.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -64,6 +65,27 @@ static int download(const struct ctl *ctl, const char *url, const char *path)
 				: ctl_fail(ctl, (enum ctl_exit)result, "%s: %s", url, error);
 }
 
+/* Decodes a URL's file name in place. A slash and control characters stay encoded. */
+static void decode_name(char *name)
+{
+	char *to = name;
+
+	for (const char *from = name; *from != '\0'; from++) {
+		unsigned long byte = 0;
+
+		if (from[0] == '%' && isxdigit((unsigned char)from[1]) &&
+			isxdigit((unsigned char)from[2]))
+			byte = strtoul((char[]){from[1], from[2], '\0'}, NULL, 16);
+		if (byte >= ' ' && byte != '/' && byte != 0x7f) {
+			*to++ = (char)byte;
+			from += 2;
+		} else {
+			*to++ = *from;
+		}
+	}
+	*to = '\0';
+}
+
 /* The local path of an argument; the caller frees it in every case. A download keeps its file name,
  * because recipes recognise systems by those. */
 static int locate(
@@ -78,9 +100,10 @@ static int locate(
 	}
 	char *url = mem_strndup(word, strcspn(word, "?#")),
 	     *directory = mem_printf("%s/%zu", downloads, index);
-	const char *name = basename(url);
+	char *name = basename(url);
 	int result = directory_make(systems->ctl, directory, 0700, 0700);
 
+	decode_name(name);
 	*ret_path = mem_printf(
 		"%s/%.200s", directory, name[strspn(name, ".")] != '\0' ? name : "download");
 	free(directory);

@@ -211,7 +211,7 @@ static int add_memdisk(const struct system *system, struct el_torito *disc)
 	if (serve_step_exists(ctl, KIND(IMAGE), "pxelinux"))
 		return CTL_OK;
 	if (is_installed(loader_image_find("pxelinux")))
-		return serve_step(
+		return serve_step_without_notes(
 			ctl, system->all->in, COMMAND_WORDS("image", "add-loaders", "pxelinux"));
 	disc->bios = EL_TORITO_BIOS_NONE;
 	if (disc->uefi == 0)
@@ -294,7 +294,7 @@ static int find_kernel_files(
 	return kernels == 1
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_USAGE,
-				 "%s: found no kernel and no known system. The known ones: pxectl profile add-os --list",
+				 "%s: found no kernel and no known system. The manual lists the known ones in systems.md",
 				 system->path);
 }
 

@@ -13,6 +13,9 @@
 #include <strings.h>
 #include <sys/socket.h>
 
+#define ISO_DESCRIPTOR_AT                                                                          \
+	32768u /* of the primary volume descriptor (ECMA-119), which iPXE reads first */
+
 #define HTTP_ETAG_BYTES  67
 #define HTTP_LINES_BYTES 800 /* of an answer's own headers */
 
@@ -180,7 +183,8 @@ static void answer_file(
 	if (!request->is_head) {
 		request->body_bytes = length;
 		memcpy(request->sha256, content->sha256, 32);
-		if (!content->is_disk || offset == 0) /* not an event for each block */
+		/* Not an event for each block of a disc. A BIOS never reads the first block. */
+		if (!content->is_disk || offset == 0 || offset == ISO_DESCRIPTOR_AT)
 			http_watch_begin(conn, content, asked, length);
 	}
 }

@@ -115,3 +115,12 @@ def with_keyboard(lab, name, mac, firmware, **options):
 
 def shows(machine, text):
     return text in re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", machine.console())
+
+
+def screens(machine):
+    """The serial console, and the text on the VGA screen at the previous call."""
+    dump = machine.lab.dir / f"{machine.name}.vga"
+    text = dump.read_bytes()[::2].decode("latin-1") if dump.exists() else ""
+    with open(machine.lab.dir / f"{machine.name}.monitor.in", "w") as monitor:
+        monitor.write(f'pmemsave 0xb8000 4000 "{dump}"\n')
+    return machine.console() + text

@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from serving import make_iso, with_keyboard
+from serving import make_iso, screens, with_keyboard
 
 from lab import DISK_MARKER, make_disk, run, wait_for
 
@@ -140,15 +140,6 @@ def test_a_compressed_iso_is_stored_with_advice_and_is_not_offered(node, tmp_pat
     assert "gzip -dc FILE > NEW.iso" in node.pxectl("image", "push", "packed", tmp_path / "a.iso.gz").stderr
     node.pxectl("profile", "add", "packed", "--iso", "packed/a.iso.gz")
     assert "packed" not in items(node, "bios") and "its ISO is compressed" in script(node, "bios", "packed")
-
-
-def screens(machine):
-    """The serial console, and the text on the VGA screen at the previous call."""
-    dump = machine.lab.dir / f"{machine.name}.vga"
-    text = dump.read_bytes()[::2].decode("latin-1") if dump.exists() else ""
-    with open(machine.lab.dir / f"{machine.name}.monitor.in", "w") as monitor:
-        monitor.write(f'pmemsave 0xb8000 4000 "{dump}"\n')
-    return machine.console() + text
 
 
 @pytest.mark.vm

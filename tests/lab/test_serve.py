@@ -20,6 +20,7 @@ NETINST = {"install.amd/vmlinuz": KERNEL, ".disk/info": b"Debian GNU/Linux 12.5.
 TITLE = "Ubuntu Server 20.04 and newer (release 24.04)"
 # What a user of serve cannot type, or need not know.
 FOREIGN = re.compile(r"pxectl (?!serve)|--ask|--secret|cluster|replicas|leader|published|pxed")
+IPXE = ("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000", "-x", "77:69505845")
 RANGE = ("--range", "10.77.0.100-10.77.0.109")
 
 
@@ -76,7 +77,7 @@ def test_an_installer_is_interactive_addresses_are_the_routers_and_nothing_remai
         chosen = script(client, host, "ubuntu-server-1")
         assert "/casper/vmlinuz" in chosen and "/image.iso" in chosen and "autoinstall" not in chosen, chosen
         assert json.loads(server.pxectl("-o", "json", "status"))["dhcp"] == "proxy"
-        assert "warning" not in server.messages()
+        assert "warning" not in server.messages() and "refused" not in server.events()
     wait_for("its processes to end", lambda: not server.leftovers())
     assert network() == before
 
@@ -114,7 +115,7 @@ def test_all_kinds_of_source_make_one_menu(host, router, client, linux, tmp_path
     make_iso(isos / "netinst.iso", NETINST)
     make_iso(isos / "photos.iso", {"photo": b"private"})
     (isos / "partial.iso").write_bytes(make_iso(web / "linux.iso", UBUNTU).read_bytes()[:40000])
-    urls = [f"http://{router.ip}:8000/{name}" for name in ("linux.iso?mirror=1", "z.img", "bzImage", "a.img")]
+    urls = [f"http://{router.ip}:8000/{name}" for name in ("%6Cinux.iso?mirror=1", "z.img", "bzImage", "a.img")]
     with running(router, 8000, "busybox", "httpd", "-f", "-p", "8000", "-h", web), serving(host, isos, f"{linux}/", *urls) as server:
         client.udhcpc()
         assert menu(client, host) == ["Local disk", "boot.iso", "bzImage", "linux", f"linux.iso - {TITLE}"]
@@ -128,7 +129,9 @@ def test_all_kinds_of_source_make_one_menu(host, router, client, linux, tmp_path
 def test_mistakes_are_explained(host, router, linux, tmp_path):
     make_tree(tmp_path, {"readme": b"text", "other": KERNEL, **{f"home/ubuntu/{name}": data for name, data in UBUNTU.items()}})
     (tmp_path / "short").write_bytes(Path(GUEST, "vmlinuz").read_bytes()[:1 << 20])
+    (make_tree(tmp_path / "linked", {"vmlinuz": KERNEL}) / "initrd").symlink_to(tmp_path / "readme")
     for words, code, text in (
+            ([tmp_path / "linked"], 2, "copy the file into the directory\n"),
             ([], 2, "name what to boot"),
             ([tmp_path / "missing.iso"], 6, "missing.iso"),
             ([linux, "--interface", "eth7"], 2, f"This host has: eth0 ({host.ip}/24)"),
@@ -234,6 +237,40 @@ def test_files_in_any_script_have_titles_and_a_choice_is_in_the_history(lab, hos
         assert server.newest_boot()["profile"] == "system-2"
         get(client, host, re.search(r"^imgfetch .*(/boot/\S+)", script(client, host), re.M)[1])
         wait_for("the terminal to show the disk", lambda: "continues with its local disk" in server.events())
+
+
+def read_disc(client, host, profile=None):
+    """As iPXE on a BIOS begins to."""
+    path = re.search(r"^sanhook .*?\$\{node0\}(/\S+)", script(client, host, profile), re.M)[1]
+    assert "CD001" in client.run("curl", "-sf", "--noproxy", "*", "-r", "32768-32773", f"http://{host.ip}{path}").stdout
+
+
+@pytest.mark.full
+def test_only_a_machine_that_does_not_reach_the_menu_is_stalled(lab, host, tmp_path):
+    reading, waiting, timed_out, stuck = machines = [lab.client(f"c{number}", f"52:54:00:7b:01:{number:02x}") for number in range(4)]
+    with serving(host, make_iso(tmp_path / "tool.iso", {"loader": bytes(2048)}, "-b", "loader", "-no-emul-boot"), *RANGE) as server:
+        for machine in machines[:3]:
+            assert machine.udhcpc(*IPXE) and menu(machine, host)
+        read_disc(reading, host, "tool")
+        get(timed_out, host, re.search(r"^imgfetch .*(/boot/\S+)", script(timed_out, host), re.M)[1])
+        assert stuck.udhcpc(*IPXE)
+        wait_for("the last machine to be reported", lambda: f"{stuck.mac}  boot STALLED" in server.events())
+        assert server.events().count("STALLED") == 1 and f"{reading.mac}  reads the disc" in server.events(), server.events()
+        assert server.events().count(waiting.mac) == 3, server.events()
+
+
+@pytest.mark.full
+def test_a_plain_iso_without_a_menu_is_a_good_boot_and_other_firmware_is_explained(host, client, tmp_path):
+    with serving(host, make_iso(tmp_path / "tool.iso", {"loader": bytes(2048)}, "-b", "loader", "-no-emul-boot"), "--no-menu", *RANGE) as server:
+        for boots in (1, 2):
+            assert client.udhcpc(*IPXE)
+            read_disc(client, host)
+            wait_for("the disc", lambda: server.events().count("reads the disc") == boots)
+        both = re.compile(r".*\npxecluster_boots_begun_total\S* 2\n.*", re.S)
+        metrics = wait_for("both to be counted", lambda: both.match(get(client, host, "/metrics")))[0]
+        assert not re.search(r"^pxecluster_boots_failed_total\S* [1-9]", metrics, re.M)
+        client.udhcpc("-V", "PXEClient:Arch:00007:UNDI:003016", "-x", "93:0007")
+        wait_for("the reason", lambda: "its ISO supports only bios" in server.events())
 
 
 @pytest.mark.full

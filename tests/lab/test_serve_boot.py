@@ -7,7 +7,7 @@ import re
 import pytest
 from conftest import finish, make_lab
 from installer_root import NETBOOT, RELEASE
-from serving import dnsmasq, press, running, serving, shows, with_keyboard
+from serving import dnsmasq, press, running, screens, serving, shows, with_keyboard
 
 from lab import DISK_MARKER, LabError, make_disk, remove, wait_for
 
@@ -16,7 +16,7 @@ FIRMWARE = pytest.mark.parametrize("firmware", ["bios", "uefi"])
 MEMTEST, IPXE, GRUB = "/usr/lib/memtest86+/memtest86+x64.iso", "/usr/lib/ipxe/ipxe.iso", "/usr/lib/grub-rescue/grub-rescue-cdrom.iso"
 MIRROR_PORT = 8000
 FAST = "norandmaps mitigations=off no_timer_check"  # for the speed of the emulation
-BOOT_S = 900
+BOOT_S = 600
 
 
 @pytest.fixture(scope="module")
@@ -85,12 +85,46 @@ def test_debians_installer_reaches_its_mirror(lab, mirror, firmware):
 
 @FIRMWARE
 def test_debians_unattended_installer_gets_its_answers(lab, tmp_path, firmware):
-    with serving(lab.nodes[0], NETBOOT, "--unattended", "--args", FAST, "--var", "ssh_key=ssh-ed25519 AAAA kim") as server:
+    variables = ("--var", "ssh_key=ssh-ed25519 AAAA kim", "--var", f"mirror={lab.nodes[1].ip}", "--var", "security_mirror=no")
+    with serving(lab.nodes[0], NETBOOT, "--unattended", "--args", FAST, *variables) as server:
         with booting(server, firmware, 2, memory=1024, screen=True, disk=make_disk(tmp_path / "disk")) as machine:
             wait_for("a file that only the answers name", lambda: "debian.sh" in server.events(), timeout=BOOT_S)
         assert shows(machine, "ERASES A DISK: text - Debian")
         expect_terminal(server, machine, "boots text - Debian .*, unattended", "the initrd initrd.gz", "the installer has started", "preseed.cfg")
         assert "system is up" not in server.events() and server.newest_boot()["profile"] == "text-unattended"
+
+
+@pytest.mark.parametrize("firmware, sign", [("bios", "Memtest86+ v"), ("uefi", "set_screen_info() failed")], ids=["bios", "uefi"])
+def test_memtest_runs(lab, firmware, sign):
+    """Under UEFI, it shows that it has started by complaining that the machine has no display."""
+    with serving(lab.nodes[0], MEMTEST) as server:
+        with booting(server, firmware, 1) as machine:
+            wait_for("Memtest86+", lambda: sign in screens(machine), timeout=BOOT_S)
+        expect_terminal(server, machine, r"boots memtest86\+x64.iso", "reads the disc")
+        assert server.newest_boot()["profile"] == "memtest86-x64"
+
+
+@FIRMWARE
+def test_the_ipxe_of_its_iso_starts(lab, firmware):
+    with serving(lab.nodes[0], IPXE) as server:
+        with booting(server, firmware, 1) as machine:
+            wait_for("the second iPXE", lambda: "iPXE initialising" in machine.console().partition("Booting from SAN device")[2], timeout=BOOT_S)
+        expect_terminal(server, machine, "boots ipxe.iso", "reads the disc")
+
+
+def test_grubs_rescue_iso_starts_on_a_bios(lab):
+    with serving(lab.nodes[0], GRUB) as server:
+        with booting(server, "bios", 1) as machine:
+            wait_for("GRUB", lambda: "GNU GRUB" in screens(machine), timeout=BOOT_S)
+        expect_terminal(server, machine, "boots grub-rescue-cdrom.iso", "reads the disc")
+
+
+def test_grubs_rescue_iso_is_not_offered_to_uefi(lab):
+    """Debian's has no UEFI boot image."""
+    with serving(lab.nodes[0], GRUB) as server:
+        with booting(server, "uefi", 1) as machine:
+            expect_terminal(server, machine, "continues with its local disk")
+        assert "Offered to: bios\n" in server.messages() and not shows(machine, "grub-rescue")
 
 
 def test_a_machine_without_an_operator_starts_its_disk(lab, tmp_path):

@@ -32,7 +32,10 @@ FULL_MACHINES = [
     "test_media_boot.test_uefi_boots_the_iso_once[uefi]",
     "test_secrets_boot.test_ipxe_on_a_bios_gets_the_seed_although_the_node_of_its_claim_dies",
     *(f"test_serve_boot.{test}[{firmware}]" for firmware in ("bios", "uefi") for test in (
-        "test_debians_installer_reaches_its_mirror", "test_debians_unattended_installer_gets_its_answers")),
+        "test_debians_installer_reaches_its_mirror", "test_debians_unattended_installer_gets_its_answers", "test_memtest_runs",
+        "test_the_ipxe_of_its_iso_starts")),
+    "test_serve_boot.test_grubs_rescue_iso_starts_on_a_bios",
+    "test_serve_boot.test_grubs_rescue_iso_is_not_offered_to_uefi",
     "test_serve_boot.test_a_machine_without_an_operator_starts_its_disk",
     "test_readme.test_a_machine_boots_after_the_commands_of_the_readme",
     "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",

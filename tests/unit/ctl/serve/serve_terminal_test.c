@@ -25,9 +25,16 @@ static void test_advice_for_other_commands_is_left_out(void **state)
 			"warning: it ERASES A DISK"},
 		{"warning: a is required. Set it for the host: pxectl profile set p --var a=VALUE",
 			"warning: a is required. Add --var a=VALUE"},
-		{"pxectl: no file x; push it: pxectl image push x DIR", "pxectl: no file x"},
+		{"pxectl: no file x; push it: pxectl image push x DIR",
+			"pxectl: no file x; push it"},
 		{"pxectl: --lease is too short", "pxectl: --lease is too short"},
 		{"note: use --in-memory", ""},
+		{"no room. Free some space (pxectl image gc)", "no room. Free some space"},
+		{"its window (--long) is too large", "its window (--long) is too large"},
+		{"note: It needs wimboot: pxectl image add-loaders. It accepts the terms. With --ask, it stops",
+			"note: It needs wimboot. It accepts the terms"},
+		{"a.iso contains BSD\n  It needs links. Use mfsBSD: push it with --keep-iso",
+			"a.iso contains BSD\n  It needs links. Use mfsBSD"},
 		{"  To list them: pxectl profile list", ""},
 	};
 
