@@ -308,7 +308,8 @@ static bool boot_is_result(const Pxe__BootEnd *end)
 }
 
 /* An installation that has ended takes two kinds of report: a failure just after its success, and a
- * result that a node had received in time but could not replicate, for lack of a quorum. */
+ * result that a node had received in time but could not replicate, for lack of a quorum. A withdrawn
+ * one takes neither, because its host may be another machine by now. */
 static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end, uint64_t now_ms)
 {
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && once_has_lapsed(once, now_ms))
@@ -317,7 +318,7 @@ static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end, uint64_t 
 		return false;
 	if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
 		return once->installation || boot_is_result(end);
-	if (!boot_is_result(end) || end->arrived_ms == 0)
+	if (!boot_is_result(end) || end->arrived_ms == 0 || once->withdrawn)
 		return false;
 	if (model_once_may_still_fail(once, end->arrived_ms))
 		return end->kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;

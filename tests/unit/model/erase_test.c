@@ -341,6 +341,22 @@ static void swapped_names_disarm_and_both_machines_keep_the_serial(void **state)
 	kit_expect(kit, claim(kit, "n2", 1, "b"), V(CONFLICT), "no armed");
 }
 
+/* Machine 2 has finished an installation of its own, and its result was sent before the swap. */
+static void a_late_result_does_not_revive_a_disarmed_boot(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	begin(kit, "os", 0, 0);
+	end.mac = mac_of(2);
+	end.kind = END(OK);
+	end.arrived_ms = kit->now_ms;
+	kit->now_ms += 1000;
+	change_two(kit, "n1", 2, "n2", 1);
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(NOT_FOUND), "in progress");
+	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
+}
+
 static void a_new_name_in_one_set_keeps_the_installation(void **state)
 {
 	struct kit *kit = *state;
@@ -593,6 +609,7 @@ int main(void)
 		TEST(what_the_installer_says_of_itself_can_only_refuse),
 		TEST(only_the_cards_that_were_armed_get_an_erasing_boot),
 		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
+		TEST(a_late_result_does_not_revive_a_disarmed_boot),
 		TEST(a_new_name_in_one_set_keeps_the_installation),
 		TEST(a_removed_host_is_disarmed_and_its_machine_keeps_the_serial),
 		TEST(a_host_with_only_a_uuid_is_erased_on_one_board),
