@@ -34,6 +34,7 @@ struct task {
 	bool is_granted;      /* by the log */
 	bool is_confirmation; /* of a permit that the feature level cannot record */
 	uint64_t deadline_ms; /* by the loop's clock */
+	uint64_t revision;    /* of the configuration when the log decided */
 	struct machines_change change;
 	void (*done)(void *ctx);
 	void *ctx;
@@ -141,6 +142,25 @@ static bool is_durable(const struct machines_claims *claims, const char *host)
 	return same;
 }
 
+/* The log does not know which profile is a machine's usual one. The request finds that out from the
+ * configuration on the disk, which must not be older than the claim [P10]. */
+static bool has_durable_config(const struct task *task)
+{
+	uint8_t key[RECORD_KEY_MAX], *value = NULL;
+	size_t bytes = 0;
+
+	if (task->claim.usual_profile[0] == '\0')
+		return true;
+	if (kv_state_get(task->claims->config->kv, key, record_key(RECORD_CLOCK, NULL, 0, key),
+		    &value, &bytes) != 0)
+		return false;
+	Pxe__Clock *clock = pxe__clock__unpack(NULL, bytes, value);
+	bool is_current = clock != NULL && clock->revision >= task->revision;
+	pxe__clock__free_unpacked(clock, NULL);
+	free(value);
+	return is_current;
+}
+
 static void grant(const struct task *task)
 {
 	const struct machines_claims *claims = task->claims;
@@ -178,7 +198,7 @@ static void on_settle(uv_timer_t *timer)
 		next = LIST_NEXT(task, link);
 		if (!task->is_settling)
 			continue;
-		if (is_durable(claims, task->claim.host)) {
+		if (is_durable(claims, task->claim.host) && has_durable_config(task)) {
 			grant(task);
 			end_claim(task);
 		} else if (uv_now(claims->config->loop) >= task->deadline_ms) {
@@ -232,6 +252,7 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 			task->is_confirmation ? judge_unrecorded(task) : *result;
 
 		task->is_settling = true;
+		task->revision = model_revision(model_of(task->claims));
 		note_verdict(task, &verdict);
 		if (!is_delivery(&task->claim) && !is_reported(task))
 			machines_change_report(
