@@ -12,10 +12,11 @@ add_test(NAME sim/cluster COMMAND cluster_sim --mode all --seeds 1-300 --keep-go
 set_tests_properties(sim/cluster PROPERTIES TIMEOUT 3600 LABELS sim)
 add_test(NAME sim/cluster/more_seeds COMMAND cluster_sim --mode all --seeds 301-3000 --keep-going CONFIGURATIONS full)
 set_tests_properties(sim/cluster/more_seeds PROPERTIES TIMEOUT 3600 LABELS "sim;full")
-foreach(mode secrets secrets6)
+# More seeds of the modes with one-time boots than their turns above give them.
+foreach(mode secrets secrets6 erase erase6 erasetwo erasetwo6)
   add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-25 --keep-going)
   set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
-  add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 26-300 --keep-going CONFIGURATIONS full)
+  add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 26-200 --keep-going CONFIGURATIONS full)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
 

@@ -47,9 +47,7 @@ static void usage(void)
 		stderr);
 	for (unsigned i = 0; i < sim_mode_count(); i++)
 		fprintf(stderr, "%s ", sim_mode_name(i));
-	fputs("\nWithout a mode, seed N runs in mode N modulo their number; secrets and "
-	      "secrets6 run only if named.\n",
-		stderr);
+	fputs("\nWithout a mode, seed N runs in mode N modulo their number.\n", stderr);
 	exit(64);
 }
 
@@ -178,6 +176,8 @@ static void print_sums(const struct sums *sums, double wall, double cpu)
 		(double)c->heal_us_max / SIM_S);
 	if (c->gaps > 0)
 		print_takeovers(c);
+	if (c->erasures > 0)
+		printf("%" PRIu64 " disks were erased\n", c->erasures);
 	if (c->reverts > 0)
 		printf("%llu disks went back in time, %llu were copied to another machine\n",
 			(unsigned long long)c->reverts, (unsigned long long)c->clones);
@@ -191,7 +191,7 @@ static bool run_seed(
 	struct sim *sim, const struct arguments *arguments, uint64_t seed, struct sums *sums)
 {
 	bool all = arguments->mode == sim_mode_count();
-	unsigned mode = all ? (unsigned)(seed % sim_mode_turns()) : arguments->mode;
+	unsigned mode = all ? (unsigned)(seed % sim_mode_count()) : arguments->mode;
 
 	running_seed = seed;
 	enum sim_failure failure = sim_run(sim, mode, seed, arguments->verbose);

@@ -1,6 +1,8 @@
 /* tests/sim/cluster/sim.c: one run: memory, chance, the queue of events, failures. */
 #include "tests/sim/cluster/sim.h"
 
+#include "store/blob/blob.h"
+
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -39,12 +41,14 @@ static void forget(struct sim *sim)
 	sim_operator_reset(sim);
 	sim_boot_reset(sim);
 	sim_secret_reset(sim);
+	sim_erase_reset(sim);
 	sim_offline_forget(sim);
 }
 
 void sim_free(struct sim *sim)
 {
 	forget(sim);
+	blob_store_close(sim->blobs);
 	free(sim->boots);
 	free(sim->operation); /* the empty ones that forget() left */
 	free(sim->event);
@@ -186,10 +190,13 @@ static void dispatch(struct sim *sim, struct sim_event *event)
 	case SIM_EVENT_ADDRESS_GO:
 	case SIM_EVENT_ARP:
 	case SIM_EVENT_ASK:
+	case SIM_EVENT_CALL:
 	case SIM_EVENT_PACKET:
 	case SIM_EVENT_START: sim_node_on_event(node, event); break;
 	case SIM_EVENT_REPLY: sim_client_on_reply(sim, client, node, event->data); break;
 	case SIM_EVENT_CLIENT: sim_client_on_timer(sim, client, event->life); break;
+	case SIM_EVENT_HTTP: sim_http_on_event(sim, event); break;
+	case SIM_EVENT_MACHINE: sim_machine_on_timer(sim, client, event->life); break;
 	case SIM_EVENT_CROWD: sim_client_on(sim, client, 0); break;
 	case SIM_EVENT_CHAOS: sim_fault_draw(sim); break;
 	case SIM_EVENT_CHECK: sim_check_now(sim); break;
@@ -323,7 +330,7 @@ const char *sim_failure_name(enum sim_failure failure)
 		"lost lease [P2]", "promise shortened", "another address [P6]", "bad NAK [P4]",
 		"states differ", "merge conflict [R6]", "no answer [P3]", "stuck", "applied twice",
 		"alarm", "contract", "two holders", "service address not on one node",
-		"secret misdelivered [P9]", "unexpected"};
+		"secret misdelivered [P9]", "unwanted erasure [P10]", "unexpected"};
 
 	return failure < SIM_FAILURES ? name[failure] : "?";
 }

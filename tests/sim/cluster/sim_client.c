@@ -103,6 +103,8 @@ static size_t build_dhcp4(struct sim *sim, const struct sim_client *client,
 	} else if (client->is_rapid && packet->type == DHCP4_DISCOVER) {
 		dhcp4_build_option(&builder, DHCP4_RAPID_COMMIT, NULL, 0);
 	}
+	if (packet->is_ipxe)
+		dhcp4_build_option(&builder, DHCP4_USER_CLASS, "iPXE", strlen("iPXE"));
 	if (packet->server != 0)
 		dhcp4_build_ip4(&builder, DHCP4_SERVER_ID, ip_v4(packet->server));
 	if (packet->requested != 0)
@@ -168,6 +170,8 @@ static void send_state(struct sim *sim, struct sim_client *client)
 	case SIM_CLIENT_BOUND: return;
 	}
 	client->tries++;
+	if (client->booting != NULL)
+		sim_machine_fill_saying(client, &packet);
 	if (client->state == SIM_CLIENT_RENEW && packet.only < 0 &&
 		!sim_is_ipv6(sim, client->subnet))
 		return; /* nobody answers ARP for the server */
@@ -189,8 +193,7 @@ static void enter(struct sim *sim, struct sim_client *client, enum sim_client_st
 	sim_client_set_timer(sim, client, wait_us + sim_random(sim, 200 * SIM_MS));
 }
 
-/* Begins anew. */
-static void discover(struct sim *sim, struct sim_client *client)
+void sim_client_discover(struct sim *sim, struct sim_client *client)
 {
 	client->state = SIM_CLIENT_DISCOVER;
 	client->offered_ip = 0;
@@ -210,7 +213,7 @@ void sim_client_on(struct sim *sim, struct sim_client *client, uint64_t after_us
 				.kind = SIM_EVENT_CROWD, .client = (uint16_t)client->at});
 		return;
 	}
-	if (client->state != SIM_CLIENT_OFF)
+	if (client->state != SIM_CLIENT_OFF || client->booting != NULL)
 		return;
 	client->began_us = 0;
 	if (client->firmware.installed != SIM_FIRMWARE_NONE)
@@ -218,7 +221,7 @@ void sim_client_on(struct sim *sim, struct sim_client *client, uint64_t after_us
 	else if (client->ip != 0 && sim_chance(sim, 500))
 		enter(sim, client, SIM_CLIENT_REBOOT);
 	else
-		discover(sim, client);
+		sim_client_discover(sim, client);
 }
 
 void sim_client_off(struct sim *sim, struct sim_client *client)
@@ -306,7 +309,7 @@ static void on_lease_timer(struct sim *sim, struct sim_client *client)
 {
 	if (client->expires_us <= sim->now_us) {
 		sim_trace(sim, SIM_TRACE_CLIENT, -1, (int)client->at, client->ip, 0, "ran out");
-		discover(sim, client);
+		sim_client_discover(sim, client);
 	} else if (client->state == SIM_CLIENT_BOUND) {
 		enter(sim, client, SIM_CLIENT_RENEW);
 	} else if (client->state == SIM_CLIENT_RENEW && client->t2_us <= sim->now_us) {
@@ -336,7 +339,7 @@ void sim_client_on_timer(struct sim *sim, struct sim_client *client, uint32_t ti
 		if (client->firmware.installed != SIM_FIRMWARE_NONE && client->ip != 0)
 			sim_firmware_start(sim, client, SIM_FIRMWARE_IPXE);
 		else
-			discover(sim, client);
+			sim_client_discover(sim, client);
 		break;
 	case SIM_CLIENT_DISCOVER: back_off(sim, client); break;
 	case SIM_CLIENT_REQUEST:
@@ -345,7 +348,7 @@ void sim_client_on_timer(struct sim *sim, struct sim_client *client, uint32_t ti
 			(client->state == SIM_CLIENT_REQUEST ? REQUEST_TRIES : REBOOT_TRIES))
 			back_off(sim, client);
 		else
-			discover(sim, client);
+			sim_client_discover(sim, client);
 		break;
 	case SIM_CLIENT_BOUND:
 	case SIM_CLIENT_RENEW:
@@ -425,6 +428,8 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct sim_
 		wanted = ip;
 	if (!asks && !is_rapid)
 		return;
+	if (client->booting != NULL && ip != wanted && !ip_is6(ip))
+		return; /* the reply to an earlier start, which had the same transaction id */
 	/* In DHCPv6 the requested address is a hint. */
 	if ((ip != wanted && !ip_is6(ip)) || lease_s == 0)
 		sim_fail(sim, SIM_CONTRACT, "client %u asked for %s and is told %s for %u s",
@@ -443,6 +448,10 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct sim_
 	if (answer->deprecated_ip != 0 && !is_new)
 		sim_check_held(sim, client, answer->deprecated_ip,
 			client->asked_us + answer->deprecated_s * (uint64_t)SIM_S);
+	if (client->booting != NULL) {
+		sim_machine_on_ack(sim, client, answer->boot_file);
+		return;
+	}
 	if (is_new && ip_is6(ip) && sim_chance(sim, 300))
 		release_and_keep(sim, client);
 	if (is_new && client->boots < BOOTS_MAX && sim_chance(sim, 400)) {
@@ -503,6 +512,8 @@ static struct sim_answer read_answer(
 		.is_rapid = dhcp4_has(&message, DHCP4_RAPID_COMMIT),
 		.ip = message.header.yiaddr};
 	dhcp4_u32(&message, DHCP4_LEASE_SECONDS, &answer.lease_s);
+	if (!dhcp4_string(&message, DHCP4_BOOT_FILE, answer.boot_file, sizeof answer.boot_file))
+		snprintf(answer.boot_file, sizeof answer.boot_file, "%s", message.header.file);
 	return answer;
 }
 

@@ -79,6 +79,10 @@ size_t sim_dhcp6_build(struct sim *sim, const struct sim_client *client,
 	} else if (client->is_rapid && type == DHCP6_SOLICIT) {
 		dhcp6_build_option(&builder, DHCP6_RAPID_COMMIT, NULL, 0);
 	}
+	if (saying->is_ipxe) {
+		dhcp6_build_option(&builder, DHCP6_USER_CLASS, "\0\4iPXE", 6);
+		dhcp6_build_u16(&builder, DHCP6_OPTION_REQUEST, DHCP6_BOOT_URL);
+	}
 	dhcp6_build_open_ia(&builder, DHCP6_IA_NA, client->at << 8 | client->boots, 0, 0);
 	if (ip != 0)
 		dhcp6_build_address(&builder, ip, 0, 0);
@@ -156,6 +160,10 @@ struct sim_answer sim_dhcp6_read(
 	struct sim_answer answer = {.type = DHCP4_INFORM,
 		.is_awaited = message.xid == (client->xid & XID_MASK),
 		.is_rapid = dhcp6_find(message.options, DHCP6_RAPID_COMMIT, NULL)};
+	struct dhcp6_bytes url;
+	if (dhcp6_find(message.options, DHCP6_BOOT_URL, &url))
+		snprintf(answer.boot_file, sizeof answer.boot_file, "%.*s", (int)url.size,
+			(const char *)url.data);
 	ipaddr withdrawn = 0;
 	(void)dhcp6_next_ia(&message.options, DHCP6_IA_NA, &ia);
 	while (dhcp6_next_address(&ia.options, &address)) {

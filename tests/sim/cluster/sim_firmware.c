@@ -140,7 +140,7 @@ void sim_firmware_on_nak(struct sim *sim, struct sim_client *client)
 void sim_firmware_install(struct sim *sim, unsigned permille, unsigned uefi_permille)
 {
 	for (unsigned i = 0; i < sim->client_count; i++)
-		if (sim_chance(sim, permille))
+		if (sim->client[i].booting == NULL && sim_chance(sim, permille))
 			sim->client[i].firmware.installed = sim_chance(sim, uefi_permille)
 								    ? SIM_FIRMWARE_UEFI
 								    : SIM_FIRMWARE_IPXE;

@@ -18,6 +18,10 @@ struct mode {
 	.peer_loss_permille = 10, .peer_repeat_permille = 10, .peer_delay_ms = 4,                  \
 	.segment_loss_permille = 20, .segment_repeat_permille = 20, .segment_delay_ms = 10,        \
 	.drift_ppm = 200
+#define ERASE                                                                                      \
+	.gap_ms = 900, .crash = 6, .power = 4, .blackout = 1, .pause = 4, .stop = 2,               \
+	.partition = 8, .oneway = 2, .segment = 1, .heal = 10, .flap = 3, .step_down = 2,          \
+	.disk_slow = 2, .disk_fail = 1, .client_move = 2, LINKS
 #define CLIENTS .client_move = 4, .client_off = 6, .crowd = 1, .release = 3, .decline = 60
 
 static const struct mode modes[] = {
@@ -315,12 +319,18 @@ static const struct mode modes[] = {
 			.recover = 2,
 			CLIENTS,
 			LINKS}},
+	{"erase", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
+	{"erasetwo", 2, 2, 0, 4, 6, 0, 0, false, {ERASE}},
 };
-/* A mode's number is part of its seed, so `secrets` and its twin are numbered after all others. */
-#define MODES   (sizeof modes / sizeof modes[0] - 1)
-#define SECRETS (2 * MODES - 1)
+/* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
+ * each followed by its twin. */
+#define LATER_MODES 3
+#define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES)
+#define SECRETS     (2 * MODES - 1)
+#define COUNT       (SECRETS + 2 * (size_t)LATER_MODES)
 
 static void run_secrets(struct sim *sim);
+static void run_erase(struct sim *sim);
 
 /* Modes that follow a script of their own instead of drawing faults. */
 static const struct script {
@@ -331,6 +341,8 @@ static const struct script {
 	{"rack", sim_rack_options, sim_rack_run},
 	{"suspend", sim_suspend_options, sim_suspend_run},
 	{"secrets", sim_secret_options, run_secrets},
+	{"erase", sim_erase_options, run_erase},
+	{"erasetwo", sim_erase_options, run_erase},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -340,7 +352,7 @@ static unsigned base_of(unsigned mode)
 	if (mode < MODES)
 		return mode;
 	if (mode >= SECRETS)
-		return MODES;
+		return (unsigned)(MODES + (mode - SECRETS) / 2);
 	unsigned base = 0;
 	for (unsigned left = mode - (unsigned)MODES; left > 0 || modes[base].chaos.version > 0;
 		base++)
@@ -350,22 +362,17 @@ static unsigned base_of(unsigned mode)
 
 static bool has_ipv6(unsigned mode)
 {
-	return mode >= MODES && mode != SECRETS;
+	return mode >= SECRETS ? (mode - SECRETS) % 2 == 1 : mode >= MODES;
 }
 
 unsigned sim_mode_count(void)
 {
-	return SECRETS + 2;
-}
-
-unsigned sim_mode_turns(void)
-{
-	return SECRETS;
+	return COUNT;
 }
 
 const char *sim_mode_name(unsigned mode)
 {
-	static char names[SECRETS + 2][16];
+	static char names[COUNT][16];
 
 	if (mode >= sim_mode_count())
 		return "?";
@@ -502,6 +509,8 @@ static void run_chaos(struct sim *sim)
 		replace_lost(sim);
 		if (sim->secrets != NULL)
 			sim_secret_act(sim);
+		if (sim->erase != NULL)
+			sim_erase_act(sim);
 	}
 }
 
@@ -509,6 +518,13 @@ static void run_secrets(struct sim *sim)
 {
 	sim_secret_setup(sim);
 	run_chaos(sim);
+}
+
+static void run_erase(struct sim *sim)
+{
+	sim_erase_setup(sim);
+	run_chaos(sim);
+	sim_erase_finish(sim);
 }
 
 void sim_mode_run(struct sim *sim)

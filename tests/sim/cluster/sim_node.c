@@ -6,6 +6,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
+#include "node/machines/machines.h"
 #include "proto/msg/msg_ip.h"
 
 #include <assert.h>
@@ -204,6 +205,8 @@ static void on_journal(void *ctx, uint64_t number)
 
 	if (node->up && node->service != NULL)
 		dhcp_service_on_journal(node->service, number);
+	if (node->up && node->machines != NULL)
+		machines_on_journal(node->machines, number);
 }
 
 static void on_view(void *ctx)
@@ -236,8 +239,10 @@ static void on_send(void *ctx, const struct dhcp_reply *reply)
 
 static void on_event(void *ctx, const struct event *event)
 {
-	(void)ctx;
-	(void)event;
+	const struct sim_node *node = ctx;
+
+	if (node->machines != NULL)
+		events_post(ctx, event);
 }
 
 static void post(struct sim_node *node, enum sim_event_kind kind, uint64_t after_us)
@@ -327,6 +332,7 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 	if (transport_open(&transport, &node->transport, error, sizeof error) != 0)
 		abort();
 	open_service(node);
+	sim_http_start(node);
 	replica_connect(node->replica, node->transport);
 	sim_address_start(node);
 	post(node, SIM_EVENT_TICK, 1 + sim_random(sim, TICK_US));
@@ -343,6 +349,7 @@ static void close_all(struct sim_node *node)
 	node->answerable_us = 0;
 	dhcp_service_close(node->service);
 	node->service = NULL;
+	sim_http_stop(node);
 	replica_close(node->replica);
 	node->replica = NULL;
 	transport_close(node->transport);
@@ -355,6 +362,7 @@ void sim_node_crash(struct sim_node *node, bool power, uint64_t restart_us, cons
 
 	if (!node->up)
 		return;
+	power = power || node->thaw_us > sim->now_us; /* else its clock would run backwards */
 	sim->counts.crashes++;
 	sim_takeover_on_blow(sim, UINT32_C(1) << node->at);
 	sim_trace(sim, SIM_TRACE_CRASH, (int)node->at, -1, 0, restart_us / SIM_MS, why);
@@ -580,6 +588,8 @@ static void on_packet(struct sim_node *node, const struct sim_event *event)
 {
 	const struct sim_bytes *bytes = event->data;
 	const struct sim_client *client = &node->sim->client[event->client];
+	uint64_t boot_ms = now_boot_ms(node),
+		 age_ms = (node->sim->now_us - bytes->arrives_us) / SIM_MS;
 	struct dhcp_input input = {.protocol = &dhcp4_protocol,
 		.packet = bytes->byte,
 		.packet_bytes = bytes->count,
@@ -587,8 +597,7 @@ static void on_packet(struct sim_node *node, const struct sim_event *event)
 		.source_ip = bytes->source_ip,
 		.destination_ip = bytes->unicast ? sim_ip(node->sim, 0, 1) : UINT32_MAX,
 		.unicast = bytes->unicast,
-		.received_ms =
-			now_boot_ms(node) - (node->sim->now_us - bytes->arrives_us) / SIM_MS};
+		.received_ms = age_ms < boot_ms ? boot_ms - age_ms : boot_ms};
 
 	if (client->relayed)
 		input.unicast = true;
@@ -651,6 +660,8 @@ void sim_node_on_event(struct sim_node *node, const struct sim_event *event)
 		sim_address_on_arp(node, event);
 	else if (event->kind == SIM_EVENT_ASK)
 		sim_ask_on_event(node, event);
+	else if (event->kind == SIM_EVENT_CALL)
+		sim_loop_on_event(node, event);
 	else if (event->kind == SIM_EVENT_MESSAGE)
 		sim_net_on_message(node->sim, node, event->data);
 	else if (node->service != NULL)

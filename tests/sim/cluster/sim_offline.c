@@ -71,6 +71,7 @@ void sim_offline_recover(struct sim_node *node)
 		sim_fail(sim, SIM_CONTRACT, "node %u cannot go on alone: %s", node->at + 1, error);
 	kv_close(kv);
 	sim_log_recovered(node);
+	sim_erase_on_disaster(sim);
 }
 
 /* ---- backups */
@@ -157,5 +158,6 @@ struct sim_node *sim_offline_restore(struct sim *sim)
 		sim_fail(sim, SIM_CONTRACT, "a backup is not restored: %s", error);
 	kv_close(kv);
 	sim_log_recovered(node);
+	sim_erase_on_disaster(sim);
 	return node;
 }
