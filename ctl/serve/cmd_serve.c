@@ -91,6 +91,8 @@ static int add_systems(const struct serve *serve, struct strbuf *summary)
 	if (result == CTL_OK && !serve_step_exists(serve->ctl, KIND(IMAGE), "ipxe"))
 		result = serve_step_without_notes(
 			serve->ctl, serve->in, COMMAND_WORDS("image", "add-loaders", "ipxe"));
+	if (result == CTL_OK && serve->node.is_kept)
+		result = serve_system_complete_kept(&systems);
 	serve->ctl->adapt_error = serve_message_adapt;
 	if (result == CTL_OK)
 		result = serve_sources_add(&systems);

@@ -5,6 +5,7 @@
 #include "ctl/image/image_set.h"
 #include "ctl/image/loaders.h"
 #include "ctl/image/medium_image.h"
+#include "ctl/image/sniff.h"
 #include "ctl/serve/serve_file.h"
 #include "ctl/serve/serve_menu.h"
 #include "ctl/serve/serve_step.h"
@@ -203,6 +204,27 @@ static bool is_installed(const struct loader_image *image)
 	return true;
 }
 
+static int push_memdisk(const struct serve_systems *all)
+{
+	return serve_step_without_notes(
+		all->ctl, all->in, COMMAND_WORDS("image", "add-loaders", "pxelinux"));
+}
+
+int serve_system_complete_kept(const struct serve_systems *systems)
+{
+	const Pxe__ObjectList *list;
+
+	if (serve_step_exists(systems->ctl, KIND(IMAGE), "pxelinux") ||
+		!is_installed(loader_image_find("pxelinux")))
+		return CTL_OK;
+	int result = client_objects(systems->ctl, KIND(PROFILE), NULL, &list);
+
+	for (size_t i = 0; result == CTL_OK && i < list->n_profiles; i++)
+		if (list->profiles[i]->iso[0] != '\0')
+			return push_memdisk(systems);
+	return result;
+}
+
 /* For an ISO that emulates a disk. Without MEMDISK, the node offers it only to UEFI firmware. */
 static int add_memdisk(const struct system *system, struct el_torito *disc)
 {
@@ -211,8 +233,7 @@ static int add_memdisk(const struct system *system, struct el_torito *disc)
 	if (serve_step_exists(ctl, KIND(IMAGE), "pxelinux"))
 		return CTL_OK;
 	if (is_installed(loader_image_find("pxelinux")))
-		return serve_step_without_notes(
-			ctl, system->all->in, COMMAND_WORDS("image", "add-loaders", "pxelinux"));
+		return push_memdisk(system->all);
 	disc->bios = EL_TORITO_BIOS_NONE;
 	if (disc->uefi == 0)
 		return ctl_fail(ctl, CTL_NOT_FOUND, NO_MEMDISK, basename(system->path));
@@ -251,6 +272,18 @@ static int add_plain_iso(struct system *system)
 	return serve_step_put_profile(system->all->ctl, &profile);
 }
 
+static int refuse_loose(const struct ctl *ctl, const struct image_file_at *file)
+{
+	enum sniff sniff = sniff_path(file->source);
+
+	if (sniff != SNIFF_CONTENT)
+		return ctl_fail(ctl, CTL_USAGE,
+			"%s is %s. Check where it came from, and download it again", file->path,
+			sniff_name(sniff));
+	return ctl_fail(
+		ctl, CTL_USAGE, "%s is not an ISO, an archive, a kernel or an initrd", file->path);
+}
+
 /* The kernel, then the initrds: in the order of the command line, or else by name. The list borrows
  * its strings from the set. */
 static int find_kernel_files(
@@ -278,8 +311,7 @@ static int find_kernel_files(
 			   (system->is_loose || strcasestr(file->path, "initr") != NULL)) {
 			ARRAY_PUSH(*files, *count, *file);
 		} else if (system->is_loose) {
-			return ctl_fail(ctl, CTL_USAGE,
-				"%s is not an ISO, an archive, a kernel or an initrd", file->path);
+			return refuse_loose(ctl, file);
 		} else if (serve_file_is_initrd(file->source)) {
 			ctl_note(ctl,
 				"%s is not served. If it is an initrd, name it and its kernel as arguments",

@@ -27,6 +27,9 @@ int serve_system_add(
 /* The same for the files in `directory`. `path` is that directory, or the archive that was unpacked
  * into it. */
 int serve_system_add_tree(struct serve_systems *systems, const char *path, const char *directory);
+/* Adds MEMDISK to a kept node that has a plain ISO. Version 0.3.0 did not add it, and neither did a
+ * run before its package was installed. */
+int serve_system_complete_kept(const struct serve_systems *systems);
 /* Are those files a known system, or is one at the top a kernel? Prints nothing. */
 bool serve_system_is_tree(
 	const struct serve_systems *systems, const char *path, const char *directory);

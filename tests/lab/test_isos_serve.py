@@ -60,3 +60,16 @@ def test_a_system_keeps_its_item_although_it_contains_an_iso(host, router, clien
     (tmp_path / "page.iso.gz").write_text("<html>Sign in</html>")
     code, messages = refusal(host, tmp_path / "page.iso.gz")
     assert code == 2 and "is a web page" in messages, messages
+    (tmp_path / "initrd").write_text("<html>Sign in</html>")
+    code, messages = refusal(host, linux / "vmlinuz", tmp_path / "initrd")
+    assert code == 2 and "initrd is a web page" in messages, messages
+
+
+def test_a_kept_iso_gets_the_memdisk_that_it_lacks(lab, host, router, client):  # noqa: F811
+    data = ("--data", lab.dir / "without-memdisk")
+    with serving(host, MEMTEST, *data) as server:
+        client.udhcpc()
+        server.pxectl("image", "remove", "pxelinux", "--yes")
+        assert profiles(client, server, "bios") == ["local"]
+    with serving(host, *data) as server:
+        assert profiles(client, server, "bios") == ["local", "memtest86-x64"]
