@@ -5,9 +5,10 @@
  * recorded without arming (Once.serial_only), unless the request says that it has not run
  * (BootOnce.serial_is_new). Such a request also arms a serial that was only recorded.
  *
- * The doubt ends for a host when its serial has been stated once (KnownHost.has_serial), and for all
- * hosts when an operator says so (SerialsKnown.all). KnownHost.file lets pxectl recognize a site file
- * that has been applied since, and vouch for the serials that are added to it.
+ * The doubt ends for a host when its serial has been stated once (KnownHost.has_serial), until it is
+ * given another machine. It ends for all hosts when an operator says so (SerialsKnown.all).
+ * KnownHost.file lets pxectl recognize a site file that has been applied since, and vouch for the
+ * serials that are added to it.
  */
 #ifndef STORE_MODEL_LOOKUP_SERIAL_H
 #define STORE_MODEL_LOOKUP_SERIAL_H

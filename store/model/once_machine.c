@@ -58,11 +58,13 @@ static void narrow(
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 }
 
-/* The name keeps its serial, too: a new network card must not make a site file install again. */
+/* The name keeps its serial, too: a new network card must not make a site file install again. A serial
+ * that was stated since a restore says nothing about the serials that the next machine has run. */
 static void lose_machine(struct apply *a, const Pxe__Once *once)
 {
 	Pxe__Once draft = *once;
 
+	apply_serial_move_host(a, once->host, NULL);
 	draft.withdrawn = true;
 	draft.n_mac = 0;
 	if (internal_once_is_open(once))

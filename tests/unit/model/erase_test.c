@@ -542,6 +542,18 @@ static void a_restore_puts_the_first_serial_of_each_host_in_doubt(void **state)
 	assert_false(arms(kit, "n1", 3));
 }
 
+/* Machine 2 may have run serial 7 after the backup was taken. */
+static void a_host_that_gets_another_machine_is_in_doubt_again(void **state)
+{
+	struct kit *kit = *state;
+
+	restore(kit);
+	assert_false(arms(kit, "n1", 3));
+	change_two(kit, "n1", 2, "n2", 1);
+	assert_false(arms(kit, "n1", 7));
+	assert_true(arms(kit, "n1", 8));
+}
+
 static void a_recorded_serial_is_armed_once_on_request(void **state)
 {
 	struct kit *kit = *state;
@@ -618,6 +630,7 @@ int main(void)
 		TEST(a_group_locks_the_machines_that_match_it),
 		TEST(an_installation_from_before_the_level_was_raised_is_protected),
 		TEST(a_restore_puts_the_first_serial_of_each_host_in_doubt),
+		TEST(a_host_that_gets_another_machine_is_in_doubt_again),
 		TEST(a_recorded_serial_is_armed_once_on_request),
 		TEST(an_operator_ends_only_the_doubt_that_they_saw),
 		TEST(a_restore_below_the_level_counts_once_the_level_is_raised),
