@@ -26,7 +26,7 @@ struct entry {
 	unsigned name; /* the host is "hostN"; 0: the machine is not declared */
 	enum identity identity;
 	bool is_locked, erases_usually;
-	uint32_t serial; /* the newest that was applied; 0: none */
+	uint32_t serial; /* in the site file, which outlives a disaster; 0: none */
 };
 
 struct config {
@@ -362,6 +362,7 @@ static void send_once(struct sim_site *site, enum sim_installer installer, unsig
 	once.profile = (char *)(uintptr_t)sim_installer_names[installer];
 	once.tries = tries;
 	once.serial = serial;
+	once.serial_is_new = is_new && serial != 0 && site->sim->erase->disaster_us != 0;
 	if (is_new) {
 		intent->arming = sim_span_open(site->sim, SIM_SPAN_ARMED,
 			(entry->identity == BY_UUID ? 3u : 1u) << intent->machine);
@@ -378,8 +379,7 @@ static void arm(struct sim_site *site, unsigned machine)
 	struct sim *sim = site->sim;
 	enum sim_installer installer = sim_random(sim, 5) % SIM_INSTALLERS;
 	unsigned tries = sim_between(sim, 1, 3);
-	uint32_t serial =
-		sim_chance(sim, 400) && sim->erase->disaster_us == 0 ? ++site->serials : 0;
+	uint32_t serial = sim_chance(sim, 400) ? ++site->serials : 0;
 	char text[40];
 
 	snprintf(text, sizeof text, "arm %s, %u tries, serial %u", sim_installer_names[installer],
@@ -554,7 +554,7 @@ static void read_entry(struct sim_site *site, const struct model *model, unsigne
 	sim_client_uuid(machine, uuid);
 	if (entry->identity == BY_UUID)
 		host = model_host_of_uuid(model, uuid);
-	*entry = (struct entry){.identity = entry->identity};
+	*entry = (struct entry){.identity = entry->identity, .serial = entry->serial};
 	if (host == NULL)
 		return;
 	entry->name = (unsigned)strtoul(host->name + strlen("host"), NULL, 10);
