@@ -379,6 +379,26 @@ void site_plan_rest_fini(struct site_rest *rest)
 
 /* ---- once */
 
+/* Below that level, the cluster cannot record a serial without arming it. Nodes of 0.3.0 do not say
+ * when they were restored. */
+static void check_old_level(
+	struct site *site, const struct site_serials *serials, struct site_plan *plan)
+{
+	const struct site_have *have = serials->have;
+
+	if (plan->armed == 0 || have->level >= SITE_LEVEL_MACHINES || serials->arms_all)
+		return;
+	if (have->once != NULL && have->once->serials_lost_ms != 0)
+		site_error(site, NULL,
+			"the cluster was restored or recovered, so the once serials of this file may have "
+			"run already. To record them without arming, first run: pxectl cluster upgrade. To "
+			"arm them, add --arm-after-restore");
+	else if (have->list[KIND(SETTINGS)]->settings->epoch > 1)
+		strbuf_add(&plan->risks,
+			"warning: if this cluster was restored or recovered recently, serials that ran in "
+			"the time that it has lost are armed again. To prevent that, upgrade it first\n");
+}
+
 static void plan_once(const struct site_serials *serials, struct site_plan *plan)
 {
 	const struct site_have *have = serials->have;
@@ -397,12 +417,6 @@ static void plan_once(const struct site_serials *serials, struct site_plan *plan
 		step->serial_is_new = !step->only_records && have->level >= SITE_LEVEL_MACHINES;
 		plan->recorded += step->only_records;
 	}
-	if (plan->armed > 0 && have->level < SITE_LEVEL_MACHINES &&
-		have->list[KIND(SETTINGS)]->settings->epoch > 1)
-		strbuf_add(&plan->risks,
-			"warning: this cluster was restored or recovered, and below feature level 4 it "
-			"also arms serials that ran in the time that it has lost. To prevent that, first "
-			"run: pxectl cluster upgrade\n");
 }
 
 /* ---- the whole */
@@ -458,6 +472,7 @@ void site_plan_make(
 	site_serials_init(
 		&serials, site, have, &ret_plan->machines, (flags & SITE_ARMS_AFTER_RESTORE) != 0);
 	plan_once(&serials, ret_plan);
+	check_old_level(site, &serials, ret_plan);
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
 			plan_removals(site, have, kinds[count]->id, ret_plan);

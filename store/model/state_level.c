@@ -1,18 +1,8 @@
 /* store/model/state_level.c: raising the state's level. Pure. */
 #include "store/model/state_level.h"
 
+#include "store/model/lookup_serial.h"
 #include "store/model/mutate.h"
-
-#define RECENT_RECOVERY_MS (UINT64_C(7) * 24 * 3600 * 1000)
-
-/* Earlier levels do not record when a recovery was, but each one moves Clock.kept_ms. */
-static bool may_be_recently_recovered(const struct apply *a)
-{
-	const Pxe__Settings *settings = model_settings(a->model);
-
-	return settings != NULL && settings->epoch > 1 && a->model->kept_ms != 0 &&
-	       a->now_ms < internal_after(a->model->kept_ms, RECENT_RECOVERY_MS);
-}
 
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 {
@@ -28,7 +18,7 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 	if (level < STATE_LEVEL_RESTORED && model_restored_ms(a->model) != 0)
 		a->model->restored_ms = a->now_ms;
 	a->model->level = raise->level;
-	if (level < STATE_LEVEL_PERMITS && may_be_recently_recovered(a))
+	if (level < STATE_LEVEL_PERMITS && model_may_be_recently_recovered(a->model, a->now_ms))
 		apply_serial_on_loss(a);
 	mutate_next_revision(a);
 	return OK;

@@ -121,7 +121,7 @@ def test_without_a_quorum_a_usual_installer_gives_way_to_the_disk(host, healthy)
     menu = host.get(f"/grub.cfg-01-{host.client.mac.replace(':', '-')}")
     assert "menuentry" in menu and host.profile not in menu
     healthy.heal()
-    healthy.wait_equal()
+    healthy.wait_serving()
 
 
 @pytest.mark.full
@@ -151,6 +151,7 @@ def test_the_survivor_of_two_voters_acknowledges_a_result_that_no_try_overtakes(
     for node in (one, two):
         node.start(wait=False)
     host.base = f"http://{two.ip}"
+    wait_for("its HTTP server", lambda: host.client.run("curl", "-s", "--noproxy", "*", host.base, check=False).returncode == 0, every=0.05)
     assert "vmlinuz" not in decided_script(host, "2")
     assert host.once()["state"] == "ONCE_DONE"
     one.pxectl("node", "promote", three.name)

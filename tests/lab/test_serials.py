@@ -3,9 +3,10 @@
 import json
 import os
 import signal
+import tarfile
 
 import pytest
-from conftest import ROOT, finish, make_lab, remove
+from conftest import ROOT, ROOT, finish, make_lab, remove
 from test_backup import restore_options
 
 pytestmark = pytest.mark.full
@@ -155,3 +156,15 @@ def test_after_a_restore_an_older_pxectl_arms_no_serial_in_doubt(alone, tmp_path
     path.write_text(f'version: 1\nhosts:\n  - {{name: n1, mac: "{mac(1)}", hostname: first}}\n')
     assert older("apply", "-f", path).returncode == older("host", "set", "n1", "--var", "a=b").returncode == 0
     assert alone.json("host", "show", "n1")["locked"] and alone.json("host", "show", "n1")["hostname"] == "first"
+
+
+@pytest.mark.full
+def test_after_the_restore_of_an_earlier_release_a_serial_waits_for_the_upgrade(alone, tmp_path):
+    with tarfile.open(ROOT / "tests/golden/0.3.0.tar.gz") as archive:
+        (tmp_path / "old.pxb").write_bytes(archive.extractfile("expect/pxe1.pxb").read())
+    restore(alone, tmp_path / "old.pxb")
+    path = site_file(tmp_path / "rack.yaml", lost=(9, 1))
+    refused = alone.pxectl("apply", "-f", path, "--yes", check=False)
+    assert refused.returncode == 2 and OPTION in refused.stderr and armed(alone, "lost") == [], refused
+    alone.pxectl("cluster", "upgrade", "--yes")
+    assert "is not armed" in alone.pxectl("apply", "-f", path).stdout and armed(alone, "lost") == []
