@@ -17,6 +17,7 @@
 #define ENDS_MAX    4096 /* that wait for a quorum */
 #define END_KEEP_MS (UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S)
 #define STATUS_MS   1000 /* a member's status that is older may not show its newest result */
+#define PAUSE_MS    (UINT64_C(2) * MACHINES_PACE_MS)
 /* After the quorum has returned, queued results are replicated within this time. */
 #define RESULTS_DUE_MS (5000 + 2 * MACHINES_PACE_MS)
 
@@ -244,6 +245,37 @@ static void propose(struct machines_result *entry)
 
 /* ---- reports */
 
+/* A process that was paused does not know whether there was a quorum meanwhile. */
+static void watch_quorum(struct machines_results *results, const struct replica_view *view)
+{
+	uint64_t now_ms = uv_now(results->config->loop);
+
+	if (now_ms > results->watched_ms + PAUSE_MS) {
+		results->paused_ms = results->watched_ms;
+		results->resumed_ms = results->no_quorum_ms = now_ms;
+	}
+	if (!view->has_quorum)
+		results->no_quorum_ms = now_ms;
+	results->watched_ms = now_ms;
+}
+
+/* A report may have waited in a socket while this process was paused, and the other nodes may have
+ * begun a later installation meanwhile. It is therefore dated before the pause. */
+static uint64_t arrival_ms(struct machines_results *results)
+{
+	uint64_t cluster_ms = replica_now_ms(results->config->replica);
+	uint64_t now_ms = uv_now(results->config->loop);
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	watch_quorum(results, &view);
+	if (results->resumed_ms == 0 || now_ms > results->resumed_ms + MACHINES_PACE_MS ||
+		!replica_others_suffice(&view))
+		return cluster_ms;
+	return cluster_ms > now_ms - results->paused_ms ? cluster_ms - (now_ms - results->paused_ms)
+							: 1;
+}
+
 /* A client repeats its report while there is no quorum, during which the log does not advance. */
 static struct machines_result *find_repeated(
 	const struct machines_results *results, const Pxe__BootEnd *end)
@@ -274,7 +306,7 @@ void machines_results_report(struct machines_results *results, const struct cont
 		done(done_ctx);
 		return;
 	}
-	end.arrived_ms = replica_now_ms(results->config->replica);
+	end.arrived_ms = arrival_ms(results);
 	if (!is_repeated)
 		entry = add(results, &end);
 	answer(entry, false);
@@ -362,16 +394,6 @@ static void retry_ends(struct machines_results *results)
 		log_warn("cannot record the boot result of %s: no quorum", entry->end->host);
 		drop(entry);
 	}
-}
-
-/* A process that was paused does not know whether there was a quorum meanwhile. */
-static void watch_quorum(struct machines_results *results, const struct replica_view *view)
-{
-	uint64_t now_ms = uv_now(results->config->loop);
-
-	if (!view->has_quorum || now_ms > results->watched_ms + 2 * MACHINES_PACE_MS)
-		results->no_quorum_ms = now_ms;
-	results->watched_ms = now_ms;
 }
 
 void machines_results_tick(struct machines_results *results)

@@ -25,6 +25,7 @@ struct machines_results {
 	uint64_t durable;      /* the newest number of replica_config.on_journal */
 	uint64_t no_quorum_ms; /* when there last was none, by the loop's clock */
 	uint64_t watched_ms;   /* when the quorum was last looked at, likewise */
+	uint64_t paused_ms, resumed_ms; /* the last pause of this process, likewise; 0: none */
 };
 
 /* Loads the journal. `config` is borrowed. Returns 0 or a negative errno; fini is due in any case. */

@@ -166,3 +166,24 @@ def test_pxelinux_is_sent_on_from_a_shared_uuid_to_its_mac_address(host):
     assert reply(host, f"/pxelinux.cfg/{uuid}")[0] == 404
     assert "vmlinuz" not in host.get(f"/boot/52-54-00-ee-ee-ee.ipxe?uuid={uuid}")
     assert "vmlinuz" in host.get(f"/pxelinux.cfg/01-{host.client.mac.replace(':', '-')}")
+
+
+@pytest.mark.full
+def test_a_result_that_a_paused_node_reads_late_does_not_end_the_next_installation(host, healthy):
+    paused = next(node for node in healthy.nodes[1:] if node is not healthy.leader())
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    assert host.client.udhcpc() and "vmlinuz" in host.script("1")
+    healthy.wait_equal()
+    paused.process.send_signal(signal.SIGSTOP)
+    try:
+        # The node notices a pause of more than 4 s.
+        report = host.client.run("curl", "-s", "-m", "5", "--noproxy", "*", f"http://{paused.ip}/phone-home/{host.client.mac}?status=ok", check=False)
+        assert report.returncode != 0
+        host.node.pxectl("boot", "once", host.name, host.profile, settle=False)
+        assert "vmlinuz" in host.script("2")
+    finally:
+        paused.process.send_signal(signal.SIGCONT)
+    paused.wait_logged(f"{host.name}  reports")
+    host.base = f"http://{paused.ip}"
+    decided_script(host, "2")  # The node defers this while it holds a result.
+    assert host.once()["state"] == "ONCE_CLAIMED"
