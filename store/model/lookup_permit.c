@@ -66,7 +66,9 @@ static bool is_of_profile(const struct hearing *hearing)
 	for (size_t i = 0; armed != NULL && armed->menu != NULL && i < armed->menu->n_items; i++)
 		if (strcmp(armed->menu->items[i]->profile, name) == 0)
 			return true;
-	return name[0] == '\0' || strcmp(hearing->once->profile, name) == 0;
+	/* The built-in menu offers every profile. */
+	return name[0] == '\0' || strcmp(hearing->once->profile, name) == 0 ||
+	       strcmp(hearing->once->profile, "menu") == 0;
 }
 
 /* A boot that is no installation is done as soon as its system is up, before that can ask. */

@@ -310,6 +310,28 @@ static void what_the_installer_says_of_itself_can_only_refuse(void **state)
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(OK), "");
 }
 
+static void a_profile_that_asks_for_a_permit_erases(void **state)
+{
+	struct kit *kit = *state;
+
+	put_profile(kit, "own", PXE__ENDS__ENDS_ADDRESS, "wget '{{permit_url}}&disk=sda'");
+	put_profile(kit, "recipe", PXE__ENDS__ENDS_ADDRESS, "path=$url?status=permit");
+	lock_host(kit, "n1");
+	kit_expect(kit, arm(kit, "n1", "own", 0, 0), V(CONFLICT), "erases a disk");
+	kit_expect(kit, arm(kit, "n1", "recipe", 0, 0), V(CONFLICT), "erases a disk");
+}
+
+static void an_item_of_the_built_in_menu_gets_the_permit_of_a_one_time_menu(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootPermit request = request_of(1, "k1", "sda");
+
+	request.profile = text("os");
+	begin(kit, "menu", 0, 0);
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(OK), "");
+	assert_int_equal(once_of(kit, "n1")->n_erasures, 1);
+}
+
 /* ---- identity */
 
 static void only_the_cards_that_were_armed_get_an_erasing_boot(void **state)
@@ -619,6 +641,8 @@ int main(void)
 		TEST(no_permit_follows_a_success_or_the_time_limit),
 		TEST(a_boot_that_ends_with_its_address_gets_one_permit),
 		TEST(what_the_installer_says_of_itself_can_only_refuse),
+		TEST(a_profile_that_asks_for_a_permit_erases),
+		TEST(an_item_of_the_built_in_menu_gets_the_permit_of_a_one_time_menu),
 		TEST(only_the_cards_that_were_armed_get_an_erasing_boot),
 		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
 		TEST(a_late_result_does_not_revive_a_disarmed_boot),
