@@ -124,6 +124,12 @@ bool boot_once_is_open(const Pxe__Once *once)
 				       once->state == PXE__ONCE_STATE__ONCE_CLAIMED);
 }
 
+/* An installer that asks for no permit is stopped by the lack of its answers. */
+static bool withholds_answers(const Pxe__Once *once)
+{
+	return once->withdrawn && once->n_erasures == 0;
+}
+
 /* The system that asks is the one that the ended one-shot boot has started: an installer asks for
  * an address, which ends that boot, before it fetches its answers. */
 static bool once_goes_on_in_system(const Pxe__Once *once, const struct boot_client *client)
@@ -131,8 +137,7 @@ static bool once_goes_on_in_system(const Pxe__Once *once, const struct boot_clie
 	if (!client->is_system || (once->state != PXE__ONCE_STATE__ONCE_DONE &&
 					  once->state != PXE__ONCE_STATE__ONCE_FAILED))
 		return false;
-	/* An installer that asks for no permit is stopped by the lack of its answers. */
-	if (once->withdrawn && once->n_erasures == 0)
+	if (withholds_answers(once))
 		return false;
 	return client->last_boot_ms <= once->claimed_ms ||
 	       strcmp(client->last_profile, once->profile) == 0;
@@ -290,11 +295,24 @@ static void choose_once_image(struct boot_choice *choice)
 		choice->image = choice->once->image;
 }
 
+/* Is the machine's last profile an installer whose one-time boot was withdrawn, rather than a choice
+ * from its menu? Such a choice would have cleared Once.may_run. */
+static bool recalls_withdrawn_boot(
+	const struct boot_source *source, const struct boot_client *client, const Pxe__Once *once)
+{
+	return once != NULL && once->may_run && withholds_answers(once) &&
+	       strcmp(client->last_profile, once->profile) == 0 &&
+	       erasing_is_offered(
+		       source->profile(source->ctx, once->profile), source->profile, source->ctx);
+}
+
 static void choose_recalled(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice)
 {
 	if (!client->recalls_menu || client->has_item || !boot_is_set(client->last_profile) ||
 		(choice->builtin != BOOT_BUILTIN_MENU && !boot_profile_has_menu(choice->profile)))
+		return;
+	if (recalls_withdrawn_boot(source, client, choice->once))
 		return;
 	choice->profile_name = client->last_profile;
 	snprintf(choice->profile_from, sizeof choice->profile_from, "menu");

@@ -111,6 +111,32 @@ def test_an_installer_from_the_menu_is_permitted_unless_the_host_is_locked(host)
 
 
 @pytest.mark.full
+def test_a_usual_profile_that_only_asks_for_a_permit_gets_it_after_a_one_time_boot(host):
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    load_installer(host)
+    assert result(host, host.node) == 200
+    host.node.pxectl("profile", "set", host.profile, "--ends", "address")
+    host.node.pxectl("host", "set", host.name, "--profile", host.profile)
+    wait_for("the usual profile", lambda: "vmlinuz" in host.script("2"))
+    read_answers(host)
+    assert permit(host, "k2") == (200, "granted")
+
+
+@pytest.mark.full
+def test_a_cancel_withholds_the_answers_from_a_machine_whose_usual_profile_is_the_menu(host):
+    answers = f"/t/{host.client.mac}/answers"
+    host.node.pxectl("host", "set", host.name, "--profile", "menu")
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    assert host.client.udhcpc(*IPXE) and "vmlinuz" in host.script("1")
+    wait_for("the machine's record", lambda: host.node.json("machine", "list", host.client.mac)["machines"][0].get("profile") == host.profile)
+    host.node.pxectl("boot", "cancel", host.name)
+    wait_for("the cancel to reach the templates", lambda: "once=" not in host.get(answers))
+    assert host.get(answers) == "not found\n"
+    assert "vmlinuz" in host.script("2", f"&profile={host.profile}")
+    assert "status=permit" in host.get(answers), "the machine has restarted, and its user has chosen the installer"
+
+
+@pytest.mark.full
 def test_without_a_quorum_a_usual_installer_gives_way_to_the_disk(host, healthy):
     host.node.pxectl("host", "set", host.name, "--profile", "menu")
     assert host.client.udhcpc()
