@@ -1,8 +1,8 @@
 /* proto/rule/erasing.h: finds erasing profiles that machines boot every time, instead of once. Pure,
  * but uses the heap.
  *
- * The model decides by erasing_profile() and erasing_is_offered() [P10], so a change of their results
- * needs a feature level. The other functions only produce warnings.
+ * The model decides by erasing_profile(), erasing_is_offered() and erasing_asks_permit() [P10], so a
+ * change of their results needs a feature level. The other functions only produce warnings.
  *
  * A profile is the usual profile of the cluster, a subnet, a group or a host if that scope names it,
  * for all architectures or for one, or names a menu that starts it without a key press. A scope

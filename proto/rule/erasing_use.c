@@ -13,25 +13,16 @@
 
 /* ---- profiles */
 
-static bool asks_for_permit(const char *text)
-{
-	return strstr(text, "permit_url") != NULL || strstr(text, "status=permit") != NULL;
-}
-
 bool erasing_profile(const Pxe__Profile *profile)
 {
 	/* Of preseed, kickstart and autoinstall files. Those of earlier releases do not report. */
 	static const char *const partitions[] = {"partman/confirm", "clearpart", "autoinstall:"};
 
-	for (size_t i = 0; i < profile->n_templates; i++) {
-		if (asks_for_permit(profile->templates[i]->text))
-			return true;
+	for (size_t i = 0; i < profile->n_templates; i++)
 		for (size_t k = 0; k < ARRAY_COUNT(partitions); k++)
 			if (strstr(profile->templates[i]->text, partitions[k]) != NULL)
 				return true;
-	}
-	return profile->ends == PXE__ENDS__ENDS_REPORT || profile->disk_image[0] != '\0' ||
-	       asks_for_permit(profile->args) || asks_for_permit(profile->script);
+	return profile->ends == PXE__ENDS__ENDS_REPORT || erasing_asks_permit(profile);
 }
 
 bool erasing_is_offered(const Pxe__Profile *profile,

@@ -315,10 +315,10 @@ static void a_profile_that_asks_for_a_permit_erases(void **state)
 	struct kit *kit = *state;
 
 	put_profile(kit, "own", PXE__ENDS__ENDS_ADDRESS, "wget '{{permit_url}}&disk=sda'");
-	put_profile(kit, "recipe", PXE__ENDS__ENDS_ADDRESS, "path=$url?status=permit");
+	put_profile(kit, "comment", PXE__ENDS__ENDS_ADDRESS, "# {{permit_url}}");
 	lock_host(kit, "n1");
 	kit_expect(kit, arm(kit, "n1", "own", 0, 0), V(CONFLICT), "erases a disk");
-	kit_expect(kit, arm(kit, "n1", "recipe", 0, 0), V(CONFLICT), "erases a disk");
+	kit_expect(kit, arm(kit, "n1", "comment", 0, 0), V(OK), "");
 }
 
 static void an_item_of_the_built_in_menu_gets_the_permit_of_a_one_time_menu(void **state)
