@@ -29,6 +29,14 @@ bool once_installs(const struct model *model, const Pxe__Profile *profile)
 	       state_level_is(model, STATE_LEVEL_INSTALLATIONS);
 }
 
+/* An installer that has reported its result asks for no further permit. */
+bool once_has_installer(const struct model *model, const Pxe__Once *once)
+{
+	return once != NULL && once_may_run(once) &&
+	       (once->inherits_installer ||
+		       (!once->reported && model_profile_may_erase(model, once->profile)));
+}
+
 /* How often to try when nobody said: the disk, a program of its own and a kernel without an initrd,
  * such as memtest, never tell that they run, so a second boot with them would be one too many. */
 static uint32_t boot_tries(const struct model *model, const Pxe__BootOnce *once)
@@ -150,9 +158,7 @@ static Pxe__Verdict boot_arm(struct apply *a, const Pxe__BootOnce *once)
 	if (once_has_permits(a)) {
 		draft.mac = host->mac;
 		draft.n_mac = host->n_mac;
-		/* An installer that has reported its result asks for no further permit. */
-		draft.may_run = old != NULL && once_may_run(old) && !old->reported &&
-				model_profile_may_erase(a->model, old->profile);
+		draft.may_run = draft.inherits_installer = once_has_installer(a->model, old);
 	}
 	mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 	return OK;
@@ -175,6 +181,7 @@ static void boot_record_serial(struct apply *a, const Pxe__BootOnce *once)
 	draft.serial = once->serial;
 	draft.serial_only = draft.withdrawn = true;
 	draft.may_run = old != NULL && old->may_run;
+	draft.inherits_installer = once_has_installer(a->model, old);
 	once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED,
 		ONCE_TEXT_NOT_ARMED "the serial may have run before the restore or recovery");
 }

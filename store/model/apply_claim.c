@@ -69,7 +69,7 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 	message_set_string(&copy->progress, "");
 	copy->state = PXE__ONCE_STATE__ONCE_CLAIMED;
 	copy->tries++;
-	copy->started = false;
+	copy->started = copy->inherits_installer = false;
 	copy->claimed_ms = a->now_ms;
 	copy->node = a->command->origin;
 	message_set_string(&copy->boot, claim->boot);

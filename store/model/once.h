@@ -17,6 +17,8 @@ static inline bool once_may_run(const Pxe__Once *once)
 
 /* ---- apply_boot.c */
 bool once_installs(const struct model *model, const Pxe__Profile *profile);
+/* May the machine still run an installer that will ask for a permit? `once` may be NULL. */
+bool once_has_installer(const struct model *model, const Pxe__Once *once);
 bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
 bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);
 /* Stores a copy of `once` that has ended. `once` is invalid afterwards if it is the stored one. */

@@ -119,6 +119,8 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 	draft.serial_only = draft.serial_only && draft.serial > detached->once->serial;
 	draft.serial = (uint32_t)internal_max(draft.serial, detached->once->serial);
 	draft.may_run = draft.may_run || detached->once->may_run;
+	if (own != NULL && once_has_installer(a->model, detached->once))
+		draft.inherits_installer = true;
 	if (own != NULL || is_renamed(a, detached, host, is_new)) {
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 	} else if (internal_once_is_open(&draft)) {

@@ -81,6 +81,7 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "erasures", 4, false, NULL},
 	{&pxe__once__descriptor, "serial_only", 4, false, NULL},
 	{&pxe__once__descriptor, "disarmed_revision", 4, false, NULL},
+	{&pxe__once__descriptor, "inherits_installer", 4, false, NULL},
 	{&pxe__boot_once__descriptor, "serial_is_new", 4, false, NULL},
 	{&pxe__clock__descriptor, "serials_lost_ms", 4, false, NULL},
 	{&pxe__command__descriptor, "serials_known", 4, false, "cluster serials-known"},

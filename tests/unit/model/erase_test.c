@@ -379,6 +379,35 @@ static void a_late_result_does_not_revive_a_disarmed_boot(void **state)
 	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
 }
 
+static void a_running_installer_is_remembered_under_a_name_with_a_harmless_record(void **state)
+{
+	struct kit *kit = *state;
+
+	kit_expect(kit, arm(kit, "n2", "os", 0, 0), V(OK), "");
+	kit_expect(kit, claim(kit, "n2", 2, "b"), V(OK), "");
+	kit_expect(kit, report(kit, 2, END(OK)), V(OK), "");
+	begin(kit, "os", 0, 0);
+	change_two(kit, "n1", 2, "n2", 1);
+	kit_expect(kit, arm(kit, "n2", "os", 0, 0), V(OK), "");
+	cancel(kit, "n2");
+	kit_expect(kit, permit(kit, 1, "k1"), V(DENIED), "was cancelled");
+}
+
+static void a_running_installer_is_remembered_until_the_machine_restarts(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "os", 0, 0);
+	kit_expect(kit, arm(kit, "n1", "live", 0, 0), V(OK), "");
+	kit_expect(kit, arm(kit, "n1", "live", 0, 0), V(OK), "");
+	cancel(kit, "n1");
+	kit_expect(kit, permit(kit, 1, "k1"), V(DENIED), "was cancelled");
+	begin(kit, "live", 0, 0);
+	kit_expect(kit, arm(kit, "n1", "live", 0, 0), V(OK), "");
+	cancel(kit, "n1");
+	assert_null(model_once(kit->model, "n1"));
+}
+
 static void a_new_name_in_one_set_keeps_the_installation(void **state)
 {
 	struct kit *kit = *state;
@@ -646,6 +675,8 @@ int main(void)
 		TEST(only_the_cards_that_were_armed_get_an_erasing_boot),
 		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
 		TEST(a_late_result_does_not_revive_a_disarmed_boot),
+		TEST(a_running_installer_is_remembered_under_a_name_with_a_harmless_record),
+		TEST(a_running_installer_is_remembered_until_the_machine_restarts),
 		TEST(a_new_name_in_one_set_keeps_the_installation),
 		TEST(a_removed_host_is_disarmed_and_its_machine_keeps_the_serial),
 		TEST(a_host_with_only_a_uuid_is_erased_on_one_board),
