@@ -646,15 +646,20 @@ static void a_restore_below_the_level_counts_once_the_level_is_raised(void **sta
 {
 	struct kit kit;
 	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
 
 	(void)state;
+	once.host = text("n1");
+	once.serial = 1;
 	kit_init_at(&kit, STATE_LEVEL_PERMITS - 1);
-	restore(&kit);
-	restore(&kit);
 	assert_int_equal(model_serials_lost_ms(kit.model), 0);
+	restore(&kit);
+	restore(&kit);
+	assert_int_not_equal(model_serials_lost_ms(kit.model), 0);
+	assert_int_equal(model_arming_of(kit.model, &once), MODEL_ARMING_ARMS);
 	raise.level = STATE_LEVEL_PERMITS;
 	kit_expect(&kit, apply(&kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
-	assert_int_not_equal(model_serials_lost_ms(kit.model), 0);
+	assert_int_equal(model_arming_of(kit.model, &once), MODEL_ARMING_RECORDS);
 	kit_fini(&kit);
 }
 
