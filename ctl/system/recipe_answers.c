@@ -111,7 +111,7 @@ static int ask(const struct recipe_job *job, const struct recipe_template *sourc
 		"%s of profile %s differs from %s, which will replace it and may erase a whole "
 		"disk. If the profile has your own answer file, pass that with --answers FILE",
 		source->name, job->replaced->name, source->path);
-	int result = ctl_confirm(job->ctl, question);
+	int result = (int)ctl_confirm(job->ctl, question);
 
 	free(question);
 	return result;

@@ -273,7 +273,7 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
 		!model_profile_may_erase(model_of(claims), once->profile))
 		return false;
-	if (machines_results_are_held(claims->results, claim->host))
+	if (machines_results_are_held(claims->results, claim->host, claim->command != NULL))
 		return true;
 	return claim->command == NULL &&
 	       !model_once_is_of(once, claim->boot, replica_now_ms(claims->config->replica)) &&

@@ -299,6 +299,10 @@ void machines_results_report(struct machines_results *results, const struct cont
 	void (*done)(void *done_ctx), void *done_ctx)
 {
 	Pxe__BootEnd end = *claim->command->boot_end;
+	const Pxe__Host *host = model_once_host(model_of(results), end.mac, end.host);
+
+	if (host != NULL)
+		end.host = host->name;
 	struct machines_result *entry = find_repeated(results, &end);
 	bool is_repeated = entry != NULL;
 
@@ -408,11 +412,14 @@ void machines_results_tick(struct machines_results *results)
 
 /* ---- results that a further try must wait for */
 
-bool machines_results_are_held(const struct machines_results *results, const char *host)
+bool machines_results_are_held(
+	const struct machines_results *results, const char *host, bool only_acknowledged)
 {
 	struct replica_view view;
 
 	replica_get_view(results->config->replica, &view);
+	if (only_acknowledged && replica_others_suffice(&view))
+		return false;
 	for (unsigned i = 0; i < view.member_count; i++)
 		if (view.member[i].live && view.member[i].status.holds_results)
 			return true;

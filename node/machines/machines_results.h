@@ -40,8 +40,10 @@ void machines_results_on_event(
 void machines_results_on_journal(struct machines_results *results, uint64_t number);
 /* Every MACHINES_PACE_MS: retries queued results, and ends the boots that are overdue. */
 void machines_results_tick(struct machines_results *results);
-/* Is this node or a live member known to hold a result that is not in the log yet? */
-bool machines_results_are_held(const struct machines_results *results, const char *host);
+/* Is this node or a live member known to hold a result that is not in the log yet? With
+ * `only_acknowledged`, those do not count that no node can have acknowledged. */
+bool machines_results_are_held(
+	const struct machines_results *results, const char *host, bool only_acknowledged);
 /* Might a member hold one that it has had no time to announce? */
 bool machines_results_may_be_unheard(struct machines_results *results);
 /* Calls done() of the reports that wait. */

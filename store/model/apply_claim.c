@@ -184,6 +184,7 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 		else
 			boot_claim(a, once, claim);
 		boot_forget_detached(a, claim->mac);
+		once_machine_note_claim(a, claim->host);
 		return OK;
 	}
 	bool has_lapsed = once_has_lapsed(once, a->now_ms);

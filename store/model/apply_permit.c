@@ -61,6 +61,11 @@ static void record(
 
 	copy->tries += is_next_try;
 	copy->started = true;
+	if (is_next_try) { /* A result that is still on its way belongs to the previous try. */
+		if (copy->deadline_ms != 0)
+			copy->deadline_ms += a->now_ms - copy->claimed_ms;
+		copy->claimed_ms = a->now_ms;
+	}
 	copy->erasures = mem_realloc(copy->erasures, copy->n_erasures + 1, sizeof *copy->erasures);
 	copy->erasures[copy->n_erasures++] = new_erasure(permit, copy->tries, a->now_ms);
 	audit(a, permit, copy);

@@ -4,6 +4,7 @@
  * one-time boot, its own secrets and the login of its management controller. Leases and holds refer
  * to the machine, not to the name, so they do not change and the machine keeps its address.
  */
+#include "store/model/once.h"
 #include "store/model/put.h"
 #include <string.h>
 
@@ -86,6 +87,7 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 	put_host_index(a, &moved, NULL);
 	mutate_remove(a, RECORD_HOST, rename->host, strlen(rename->host));
 	rename_once(a, rename);
+	once_machine_note_claim(a, rename->name);
 	rename_login(a, rename);
 	apply_serial_move_host(a, rename->host, rename->name);
 	apply_secret_move_host(a, rename->host, rename->name);

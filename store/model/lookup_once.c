@@ -117,10 +117,26 @@ const Pxe__DetachedOnce *model_detached_once(const struct model *model, Protobuf
 	return detached != NULL && detached->once != NULL ? detached : NULL;
 }
 
+const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinaryData mac)
+{
+	const Pxe__DetachedOnce *note = model_detached_once(model, mac);
+	const Pxe__Once *once = note != NULL && note->once->state == PXE__ONCE_STATE__ONCE_NONE
+					? model_once(model, note->once->host)
+					: NULL;
+
+	return once != NULL && internal_has_bytes(once->mac, once->n_mac, mac) &&
+			       (once->may_run || once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		       ? once
+		       : NULL;
+}
+
 const Pxe__Host *model_once_host(
 	const struct model *model, ProtobufCBinaryData mac, const char *name)
 {
 	const Pxe__Host *host = mac.len > 0 ? model_host_of_mac(model, mac.data, mac.len) : NULL;
+	const Pxe__Once *claimed = host == NULL ? model_once_claimed_by(model, mac) : NULL;
 
+	if (claimed != NULL)
+		return model_host(model, claimed->host);
 	return host != NULL || !rule_is_name(name) ? host : model_host(model, name);
 }

@@ -10,7 +10,8 @@
  * - A boot that may erase goes only to the MAC addresses that the host had when it was armed
  *   (Once.mac). A change that gives the host another machine disarms it.
  * - A machine that stops being a host keeps its serial and Once.may_run in a DetachedOnce, until it
- *   is a host again.
+ *   is a host again. A machine that claims the boot of a host without MAC addresses gets one at once,
+ *   in state NONE, so that its permits and results find that boot by the MAC address alone.
  * - After a one-time boot has ended, Once.may_run makes the cluster refuse permits, because they may
  *   come from its installer. That lasts until the machine claims an erasing profile as its usual one
  *   or from a menu (BootClaim.usual_profile), which shows that it has restarted.
@@ -46,7 +47,11 @@ bool model_once_loses_machine(const Pxe__Once *once, const Pxe__Host *old, const
 /* What an earlier host has left with the machine that has this MAC address or UUID; NULL: nothing. */
 const Pxe__DetachedOnce *model_detached_once(const struct model *model, ProtobufCBinaryData id);
 
-/* The host that a command means: the one with the MAC address, else the named one. NULL: none. */
+/* The boot of a host without MAC addresses that this machine has claimed; NULL: none. */
+const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinaryData mac);
+
+/* The host that a command means: the one with the MAC address, else the one whose boot that machine
+ * has claimed, else the named one. NULL: none. */
 const Pxe__Host *model_once_host(
 	const struct model *model, ProtobufCBinaryData mac, const char *name);
 

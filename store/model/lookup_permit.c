@@ -174,7 +174,8 @@ enum model_permit model_permit_judge(const struct model *model, const Pxe__BootP
 			(int)strcspn(lock, " "), lock, strchr(lock, ' ') + 1);
 	if (!has_own_answers(&hearing))
 		return refuse(&hearing, "this installer has the answers of another machine");
-	if (detached != NULL && detached->once->may_run)
+	if (detached != NULL && detached->once->may_run &&
+		model_once_claimed_by(model, permit->mac) == NULL)
 		return refuse(&hearing,
 			"the one-time boot was disarmed, because this machine is no longer host %s",
 			detached->once->host);

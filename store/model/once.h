@@ -32,6 +32,8 @@ Pxe__Verdict once_check_lock(
 /* ---- once_machine.c. These do nothing below STATE_LEVEL_PERMITS. */
 /* Before `old` is replaced by `next`, or removed (NULL). */
 void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *next);
+/* After a claim or a rename: notes which machine has the boot of a host without MAC addresses. */
+void once_machine_note_claim(struct apply *a, const char *host);
 /* After `host` was stored: it takes over what its machine has from an earlier host. */
 void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new);
 /* Disarms the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */

@@ -29,17 +29,33 @@ static void detach(struct apply *a, const Pxe__Once *once, ProtobufCBinaryData i
 {
 	const struct shelf *shelf = &a->model->shelf[RECORD_DETACHED_ONCE];
 	Pxe__DetachedOnce draft = PXE__DETACHED_ONCE__INIT;
+	const Pxe__DetachedOnce *old = model_detached_once(a->model, id);
 	Pxe__Once kept = *once;
 
 	kept.may_run = once_may_run(once);
+	if (old != NULL && old->once->serial > kept.serial)
+		kept.serial = old->once->serial;
 	if (id.len == 0 || (kept.serial == 0 && !kept.may_run && !internal_once_is_open(once)))
 		return;
-	if (shelf->count >= MODEL_DETACHED_MAX && model_detached_once(a->model, id) == NULL)
+	if (shelf->count >= MODEL_DETACHED_MAX && old == NULL)
 		mutate_remove_same(a, RECORD_DETACHED_ONCE, shelf->records[0]->message);
 	draft.id = id;
 	draft.once = &kept;
 	draft.revision = a->model->revision;
 	mutate_put(a, RECORD_DETACHED_ONCE, msg_copy(&draft.base));
+}
+
+void once_machine_note_claim(struct apply *a, const char *host)
+{
+	const Pxe__Once *once = model_once(a->model, host);
+
+	if (!once_has_permits(a) || once == NULL || once->n_mac != 1 ||
+		model_host(a->model, host)->n_mac > 0 || !once_has_installer(a->model, once))
+		return;
+	Pxe__Once note = *once;
+	note.state = PXE__ONCE_STATE__ONCE_NONE;
+	note.may_run = true;
+	detach(a, &note, once->mac[0]);
 }
 
 /* The boot remains armed for the network cards that stay, and for no new one. */
@@ -103,12 +119,26 @@ static bool is_renamed(const struct apply *a, const Pxe__DetachedOnce *detached,
 	for (size_t i = 0; i < once->n_mac; i++)
 		if (!internal_has_bytes(host->mac, host->n_mac, once->mac[i]))
 			return false;
-	return is_new && a->in_set && detached->revision == a->model->revision && once->n_mac > 0 &&
-	       !once->secrets && model_host(a->model, once->host) == NULL;
+	return is_new && once->state != PXE__ONCE_STATE__ONCE_NONE && a->in_set &&
+	       detached->revision == a->model->revision && once->n_mac > 0 && !once->secrets &&
+	       model_host(a->model, once->host) == NULL;
+}
+
+/* The machine gets a host of its own, so it leaves the one without MAC addresses that it has matched. */
+static void leave_claimed_host(struct apply *a, ProtobufCBinaryData mac)
+{
+	const Pxe__Once *once = model_once_claimed_by(a->model, mac);
+
+	if (once == NULL)
+		return;
+	detach(a, once, mac);
+	if (internal_once_is_open(once))
+		disarm(a, once, DISARMED_FOR_HOST);
 }
 
 static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id, bool is_new)
 {
+	leave_claimed_host(a, id);
 	const Pxe__DetachedOnce *detached = model_detached_once(a->model, id);
 	const Pxe__Once *own = model_once(a->model, host->name);
 
@@ -123,7 +153,7 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 		draft.inherits_installer = true;
 	if (own != NULL || is_renamed(a, detached, host, is_new)) {
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
-	} else if (internal_once_is_open(&draft)) {
+	} else if (internal_once_is_open(&draft) || draft.state == PXE__ONCE_STATE__ONCE_NONE) {
 		draft.withdrawn = true;
 		/* A host that still exists has its own record of the disarming. */
 		if (model_host(a->model, detached->once->host) == NULL)

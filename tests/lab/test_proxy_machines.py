@@ -62,7 +62,9 @@ def test_a_one_time_boot_ends_when_the_system_asks_the_other_server(site, host):
     node.pxectl("boot", "once", host.name, "once")
     for count, profile in enumerate(("once", "own"), 1):
         assert host.udhcpc(*UEFI)
-        assert f"booted={profile}" in fetch(host, node, "autoexec.ipxe")
+        # Without autoexec.ipxe, iPXE uses DHCP, which gives the one-time boot its number.
+        assert bool(fetch(host, node, "autoexec.ipxe")) == (profile == "own")
+        assert f"booted={profile}" in fetch(host, node, "boot.ipxe")
         assert fetch(host, node, "tiny/vmlinuz") and fetch(host, node, "tiny/initrd.img")
         wait_for("the history to show the initrd", lambda: "initrd.img" in str(site.nodes[2].json("boot", "history", host.name)["boots"][0]))
         assert host.udhcpc()

@@ -6,7 +6,7 @@ import signal
 import tarfile
 
 import pytest
-from conftest import ROOT, ROOT, finish, make_lab, remove
+from conftest import ROOT, finish, make_lab, remove
 from test_backup import restore_options
 
 pytestmark = pytest.mark.full
