@@ -275,9 +275,13 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 		return false;
 	if (machines_results_are_held(claims->results, claim->host, claim->command != NULL))
 		return true;
-	return claim->command == NULL &&
-	       !model_once_is_of(once, claim->boot, replica_now_ms(claims->config->replica)) &&
-	       machines_results_may_be_unheard(claims->results);
+	if (claim->command != NULL)
+		return false;
+	/* Without a boot number, what looks like a repeated request may be a restart. */
+	bool is_repeated =
+		model_once_is_of(once, claim->boot, replica_now_ms(claims->config->replica));
+	return (!is_repeated || claim->boot[0] == '\0' || once->boot[0] == '\0') &&
+	       machines_results_may_be_unheard(claims->results, is_repeated);
 }
 
 /* Anyone can request the script of a boot with secrets, or send a hardware report, and each costs a

@@ -421,18 +421,22 @@ bool machines_results_are_held(
 	if (only_acknowledged && replica_others_suffice(&view))
 		return false;
 	for (unsigned i = 0; i < view.member_count; i++)
-		if (view.member[i].live && view.member[i].status.holds_results)
+		if (view.member[i].status.holds_results &&
+			(view.member[i].live ||
+				(view.member[i].voter && !replica_others_suffice(&view))))
 			return true;
 	return results->held > 0 || is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_OK) ||
 	       is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_FAILED);
 }
 
-bool machines_results_may_be_unheard(struct machines_results *results)
+bool machines_results_may_be_unheard(struct machines_results *results, bool only_acknowledged)
 {
 	struct replica_view view;
 
 	replica_get_view(results->config->replica, &view);
 	watch_quorum(results, &view);
+	if (only_acknowledged && (replica_others_suffice(&view) || view.member_count == 1))
+		return false;
 	/* Only a member without which there is no quorum acknowledges results by itself. */
 	for (unsigned i = 0; !replica_others_suffice(&view) && i < view.member_count; i++)
 		if (view.member[i].voter && view.member[i].id != view.self &&

@@ -45,7 +45,7 @@ void machines_results_tick(struct machines_results *results);
 bool machines_results_are_held(
 	const struct machines_results *results, const char *host, bool only_acknowledged);
 /* Might a member hold one that it has had no time to announce? */
-bool machines_results_may_be_unheard(struct machines_results *results);
+bool machines_results_may_be_unheard(struct machines_results *results, bool only_acknowledged);
 /* Calls done() of the reports that wait. */
 void machines_results_fini(struct machines_results *results);
 
