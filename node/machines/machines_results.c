@@ -335,8 +335,9 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 	end.kind = kind;
 	end.text = text;
 	end.mac = mac;
-	end.arrived_ms = replica_now_ms(results->config->replica);
-	if (once->secrets) {
+	end.arrived_ms = arrival_ms(results);
+	/* A result was inferred from this record, so it must not end a later boot. */
+	if (once->secrets || (is_result(kind) && has_permits(results))) {
 		end.armed_ms = once->armed_ms;
 		end.boot = once->boot;
 	}

@@ -324,7 +324,8 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 		put_unindex(a, old, host);
 	}
 	put_host_index(a, host, old);
-	mutate_put(a, RECORD_HOST, msg_copy(&host->base));
-	once_machine_join(a, host, is_new);
+	Pxe__Host *stored = msg_copy(&host->base);
+	mutate_put(a, RECORD_HOST, &stored->base);
+	once_machine_join(a, stored, is_new);
 	return OK;
 }
