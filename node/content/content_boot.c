@@ -20,9 +20,9 @@
 
 /* ---- who asks */
 
-static void read_mac(
-	struct content_boot *boot, struct observed *observed, const struct content_path *path)
+void content_boot_read_mac(struct content_boot *boot, const struct content_path *path)
 {
+	struct observed *observed = boot->owner->config.observed;
 	struct boot_client *client = &boot->client;
 	ipaddr ip = path->ip != 0 ? path->ip : boot->request->client_ip;
 	char value[64];
@@ -150,7 +150,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	memcpy(client->uuid, path->uuid, sizeof client->uuid);
 	read_query(boot);
 	if (!(path->has_uuid && path->mac_bytes == 0))
-		read_mac(boot, source->config.observed, path);
+		content_boot_read_mac(boot, path);
 	read_machine(boot);
 }
 

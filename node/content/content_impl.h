@@ -107,6 +107,8 @@ struct content_boot {
 void content_boot_init(struct content_boot *boot, struct content_source *source,
 	struct content_kv *state, const struct content_request *request,
 	const struct content_path *path);
+/* By the path, the query or the address. content_boot_init() omits this for a path with a UUID. */
+void content_boot_read_mac(struct content_boot *boot, const struct content_path *path);
 void content_boot_choose(struct content_boot *boot);
 /* Both, for a request that continues a boot. */
 void content_boot_resume(struct content_boot *boot, struct content_source *source,

@@ -195,6 +195,19 @@ def test_pxelinux_is_sent_on_from_a_shared_uuid_to_its_mac_address(host):
 
 
 @pytest.mark.full
+def test_pxelinux_ties_a_host_with_only_a_uuid_to_its_first_machine(host):
+    uuid = "4c4c4544-0030-1038-8031-b4c04f4e3733"
+    host.node.pxectl("host", "remove", host.name, "--yes")
+    host.node.pxectl("host", "add", host.name, "--uuid", uuid, "--profile", "local")
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    assert host.client.udhcpc()
+    host.lab.wait_equal()
+    assert "vmlinuz" in host.get(f"/pxelinux.cfg/{uuid}")
+    assert host.once()["mac"] == [host.client.mac]
+    assert "vmlinuz" not in host.get(f"/boot/52-54-00-ee-ee-ee.ipxe?uuid={uuid}")
+
+
+@pytest.mark.full
 def test_a_result_that_a_paused_node_reads_late_does_not_end_the_next_installation(host, healthy):
     paused = next(node for node in healthy.nodes[1:] if node is not healthy.leader())
     host.node.pxectl("boot", "once", host.name, host.profile)
