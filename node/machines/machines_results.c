@@ -29,6 +29,8 @@ struct machines_result {
 	bool is_proposed, is_held;
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t applied;     /* the log index when it arrived */
+	uint64_t queued_ms;   /* when it arrived, by the loop's clock; 0: in an earlier process */
+	uint64_t stamp_ms;    /* of the state at that time */
 	uint64_t armed_ms;    /* identifies the boot if its host is renamed; 0: not known */
 	bool has_key;         /* it is in the journal, or being written */
 	uint8_t key[REPLICA_RESULT_KEY_BYTES];
@@ -78,6 +80,8 @@ static struct machines_result *add(struct machines_results *results, const Pxe__
 	entry->results = results;
 	entry->end = msg_copy(&end->base);
 	entry->applied = view.applied;
+	entry->queued_ms = uv_now(results->config->loop);
+	entry->stamp_ms = model_stamp_ms(model_of(results));
 	entry->armed_ms = once != NULL ? once->armed_ms : 0;
 	entry->deadline_ms = uv_now(results->config->loop) + END_KEEP_MS;
 	LIST_INSERT_HEAD(&results->queue, entry, link);
@@ -225,6 +229,20 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 	}
 }
 
+/* Without a quorum, this node's estimate of the cluster time may have been ahead. The result would
+ * then seem to belong to a later try. */
+static uint64_t corrected_arrival_ms(const struct machines_result *entry)
+{
+	const struct machines_config *config = entry->results->config;
+	uint64_t now_ms = replica_now_ms(config->replica);
+	uint64_t age_ms = uv_now(config->loop) - entry->queued_ms;
+
+	if (entry->queued_ms == 0 || now_ms >= entry->end->arrived_ms + age_ms ||
+		entry->end->arrived_ms <= entry->stamp_ms)
+		return entry->end->arrived_ms;
+	return now_ms > entry->stamp_ms + age_ms ? now_ms - age_ms : entry->stamp_ms;
+}
+
 /* May free the entry. */
 static void propose(struct machines_result *entry)
 {
@@ -232,6 +250,7 @@ static void propose(struct machines_result *entry)
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootEnd end = *entry->end;
 
+	end.arrived_ms = corrected_arrival_ms(entry);
 	if (!has_permits(entry->results))
 		end.mac = (ProtobufCBinaryData){0, NULL};
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
@@ -459,6 +478,7 @@ static bool load(
 		return true;
 	struct machines_result *entry = add(ctx, end);
 	entry->applied = UINT64_MAX; /* not known, so no report is taken for a repetition of it */
+	entry->queued_ms = 0;
 	entry->has_key = true;
 	memcpy(entry->key, key, key_bytes);
 	hold(entry);
