@@ -1,5 +1,6 @@
 #include "node/machines/machines_claims.h"
 
+#include "node/boot/boot_choice.h"
 #include "node/machines/machines_change.h"
 #include "node/machines/machines_secrets.h"
 #include "proto/base/mem.h"
@@ -263,16 +264,29 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 	}
 }
 
+/* The entries that this node has not applied yet may hold the first try. */
+static bool may_have_missed_claim(struct machines_claims *claims, const char *host)
+{
+	struct replica_view view;
+
+	replica_get_view(claims->config->replica, &view);
+	return view.applied < view.last &&
+	       (machines_results_are_held(claims->results, host, true) ||
+		       machines_results_may_be_unheard(claims->results, true));
+}
+
 /* Another try erases the disk again, so it must not overtake a result that this node or another one
  * has queued. The machine repeats a request whose claim failed. */
 static bool may_overtake_result(struct machines_claims *claims, const struct content_claim *claim)
 {
 	const Pxe__Once *once = model_once(model_of(claims), claim->host);
 
-	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED || is_delivery(claim) ||
+	if (!boot_once_is_open(once) || is_delivery(claim) ||
 		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
 		!model_profile_may_erase(model_of(claims), once->profile))
 		return false;
+	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
+		return may_have_missed_claim(claims, claim->host);
 	if (machines_results_are_held(claims->results, claim->host, claim->command != NULL))
 		return true;
 	if (claim->command != NULL)

@@ -438,13 +438,16 @@ bool machines_results_are_held(
 	struct replica_view view;
 
 	replica_get_view(results->config->replica, &view);
-	if (only_acknowledged && replica_others_suffice(&view))
-		return false;
-	for (unsigned i = 0; i < view.member_count; i++)
-		if (view.member[i].status.holds_results &&
-			(view.member[i].live ||
-				(view.member[i].voter && !replica_others_suffice(&view))))
+	for (unsigned i = 0; i < view.member_count; i++) {
+		const struct replica_member_view *member = &view.member[i];
+		bool is_needed = member->voter && !replica_others_suffice(&view);
+
+		/* A member may have been needed when it acknowledged, before another one joined. */
+		if (member->status.holds_results &&
+			(is_needed ||
+				(member->live && !(only_acknowledged && member->status.isolated))))
 			return true;
+	}
 	return results->held > 0 || is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_OK) ||
 	       is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_FAILED);
 }

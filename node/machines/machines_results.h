@@ -41,7 +41,7 @@ void machines_results_on_journal(struct machines_results *results, uint64_t numb
 /* Every MACHINES_PACE_MS: retries queued results, and ends the boots that are overdue. */
 void machines_results_tick(struct machines_results *results);
 /* Is this node or a live member known to hold a result that is not in the log yet? With
- * `only_acknowledged`, those do not count that no node can have acknowledged. */
+ * `only_acknowledged`, an isolated member does not count if a quorum can exist without it. */
 bool machines_results_are_held(
 	const struct machines_results *results, const char *host, bool only_acknowledged);
 /* Might a member hold one that it has had no time to announce? */
