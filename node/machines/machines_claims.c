@@ -264,15 +264,15 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 	}
 }
 
-/* The entries that this node has not applied yet may hold the first try. */
-static bool may_have_missed_claim(struct machines_claims *claims, const char *host)
+/* A result of the previous arming must not be taken for one of this arming. Also, the entries that
+ * this node has not applied yet may hold the first try. */
+static bool must_defer_first_try(struct machines_claims *claims, const char *host)
 {
 	struct replica_view view;
 
 	replica_get_view(claims->config->replica, &view);
-	return view.applied < view.last &&
-	       (machines_results_are_held(claims->results, host, true) ||
-		       machines_results_may_be_unheard(claims->results, true));
+	return machines_results_are_held(claims->results, host, true) ||
+	       (view.applied < view.last && machines_results_may_be_unheard(claims->results, true));
 }
 
 /* Another try erases the disk again, so it must not overtake a result that this node or another one
@@ -286,7 +286,7 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 		!model_profile_may_erase(model_of(claims), once->profile))
 		return false;
 	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
-		return may_have_missed_claim(claims, claim->host);
+		return must_defer_first_try(claims, claim->host);
 	if (machines_results_are_held(claims->results, claim->host, claim->command != NULL))
 		return true;
 	if (claim->command != NULL)

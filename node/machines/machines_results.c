@@ -27,6 +27,7 @@ struct machines_result {
 	LIST_ENTRY(machines_result) link;
 	Pxe__BootEnd *end;
 	bool is_proposed, is_held;
+	bool lacks_mac; /* the proposal does, because this node's state was at an earlier level */
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t applied;     /* the log index when it arrived */
 	uint64_t queued_ms;   /* when it arrived, by the loop's clock; 0: in an earlier process */
@@ -131,6 +132,8 @@ static bool may_acknowledge_alone(const struct machines_results *results)
 	struct replica_view view;
 
 	replica_get_view(results->config->replica, &view);
+	if (view.member_count == 0 || model_settings(model_of(results)) == NULL)
+		return false; /* It has just joined, and does not know the other members yet. */
 	return !replica_others_suffice(&view) && !view.left_behind && !view.diverged &&
 	       (view.time_known || view.applied == view.last);
 }
@@ -223,8 +226,9 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 		if (result->verdict == PXE__VERDICT__VERDICT_OK)
 			machines_change_report(
 				&entry->change, entry->results->config, entry->end->host);
-		/* If this node's clock has made the report look stale, the client's retry counts. */
-		answer(entry, result->verdict != PXE__VERDICT__VERDICT_STALE);
+		/* If this node's clock or its old state has spoilt the report, the client's retry counts. */
+		answer(entry, result->verdict != PXE__VERDICT__VERDICT_STALE &&
+				      !(entry->lacks_mac && has_permits(entry->results)));
 		drop(entry);
 	}
 }
@@ -251,7 +255,8 @@ static void propose(struct machines_result *entry)
 	Pxe__BootEnd end = *entry->end;
 
 	end.arrived_ms = corrected_arrival_ms(entry);
-	if (!has_permits(entry->results))
+	entry->lacks_mac = !has_permits(entry->results);
+	if (entry->lacks_mac)
 		end.mac = (ProtobufCBinaryData){0, NULL};
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &end;

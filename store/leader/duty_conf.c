@@ -79,7 +79,7 @@ static bool conf_may_leave(const struct duty_view *view, const Pxe__Member *memb
 	if (member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 		return true;
 	return peer != NULL && peer->status != NULL && peer->status->journal == 0 &&
-	       peer->status->settled_ms > member->removing_ms;
+	       !peer->status->holds_results && peer->status->settled_ms > member->removing_ms;
 }
 
 /* Take one out that should not be there. */
@@ -122,9 +122,27 @@ static void conf_take_in(const struct duty_view *view, const Pxe__Member *const 
 	}
 }
 
+/* One of two voters acknowledges a result by itself, because no quorum exists without it. That must
+ * remain true until the result is in the log [P10]. */
+static bool conf_awaits_results(const struct duty_view *view)
+{
+	const struct raft_conf *conf = view->conf;
+	unsigned voters = 0;
+	bool is_held = false;
+	for (unsigned i = 0; i < conf->count; i++) {
+		const struct duty_peer *peer = duty_peer(view, conf->member[i].id);
+		voters += conf->member[i].voter;
+		is_held = is_held || (conf->member[i].voter && peer != NULL &&
+					     peer->status != NULL && peer->status->holds_results);
+	}
+	return voters <= 2 && is_held;
+}
+
 static void conf_demote(const struct duty_view *view, struct duty_conf_step *step)
 {
 	const struct raft_conf *conf = view->conf;
+	if (conf_awaits_results(view))
+		return;
 	for (unsigned i = 0; i < conf->count && !step->has_next; i++) {
 		const Pxe__Member *member = model_member(view->model, conf->member[i].id);
 		struct raft_conf next = *conf;
@@ -143,6 +161,8 @@ static void conf_demote(const struct duty_view *view, struct duty_conf_step *ste
 static void conf_promote(const struct duty_view *view, struct duty_conf_step *step)
 {
 	const struct raft_conf *conf = view->conf;
+	if (conf_awaits_results(view))
+		return;
 	for (unsigned i = 0; i < conf->count && !step->has_next; i++) {
 		const struct duty_peer *peer = duty_peer(view, conf->member[i].id);
 		const struct raft_peer *raft = peer == NULL ? NULL : peer->raft;
