@@ -3,7 +3,7 @@
  *
  *   report -> proposed --applied--------------------------------> acknowledged
  *                `--no quorum--> journal --durable--> acknowledged, if no quorum can exist without
- *                                   |                 this node; else the client is told to retry
+ *                                   |                 this node; otherwise the reply is 503
  *                                   `--> proposed again until it is applied, also after a restart
  *
  * An acknowledged result therefore always precedes the machine's next try in the log [P10]: while a

@@ -1,4 +1,4 @@
-/* store/model/lookup_once.h: who may erase a disk, and when [P10]. Pure.
+/* store/model/lookup_once.h: the rules that decide whether a disk may be erased [P10]. Pure.
  *
  *   BootOnce --> ARMED --BootClaim--> CLAIMED --BootPermit--> CLAIMED, with an Erasure --BootEnd
  *
