@@ -59,7 +59,9 @@ static void on_bytes(void *ctx, const uint8_t *data, size_t bytes)
 static void on_record(
 	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
 {
-	backup_write_record(ctx, key, key_bytes, value, value_bytes);
+	/* A viewer may take a backup, but may not read the output of other keys' tasks. */
+	if (key[0] != RECORD_TASK)
+		backup_write_record(ctx, key, key_bytes, value, value_bytes);
 }
 
 /* A pxed of 0.1.0 accepts format 1 and would restore a newer state without its level and key roles.

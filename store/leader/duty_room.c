@@ -49,6 +49,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_VAULT_SHARE:
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
 	case PXE__COMMAND__OP_API_KEY_END:
+	case PXE__COMMAND__OP_TASK_RECORD: /* bounded; tasks also remove hosts and cancel boots */
 	case PXE__COMMAND__OP_SECRET_REMOVE:
 	case PXE__COMMAND__OP_BOOT_CANCEL:
 	case PXE__COMMAND__OP_HOST_POWER: /* only its outcome is kept, in place of the oldest */

@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "store/model/mutate.h"
 #include "store/model/state_level_fields.h"
+#include "store/model/task_record.h"
 #include <assert.h>
 #include <string.h>
 
@@ -131,6 +132,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_BOOT_GIVE: return state_level_is(model, STATE_LEVEL_SECRETS);
 	case PXE__COMMAND__OP_SERIALS_KNOWN:
 	case PXE__COMMAND__OP_BOOT_PERMIT: return state_level_is(model, STATE_LEVEL_PERMITS);
+	case PXE__COMMAND__OP_TASK_RECORD: return state_level_is(model, STATE_LEVEL_TASKS);
 	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
 	case PXE__COMMAND__OP_API_KEY_END:
@@ -190,6 +192,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_BOOT_END: return apply_boot_end(a, command->boot_end);
 	case PXE__COMMAND__OP_HOST_POWER: return apply_host_power(a, command->host_power);
 	case PXE__COMMAND__OP_HARDWARE_REPORT: return apply_hardware(a, command->hardware_report);
+	case PXE__COMMAND__OP_TASK_RECORD: return task_record_apply(a, command->task_record);
 	case PXE__COMMAND__OP_SEEN: return apply_seen(a, command->seen);
 	case PXE__COMMAND__OP_PLACE_MOVE: return apply_place_move(a, command->place_move);
 	case PXE__COMMAND__OP_PLACE_TAKEN: return apply_place_taken(a, command->place_taken);

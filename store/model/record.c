@@ -30,6 +30,7 @@ static const struct record_type record_types[RECORD_KINDS] = {
 	[RECORD_WINDOW] = {&pxe__proposer_window__descriptor, NUMBER(Pxe__ProposerWindow, origin)},
 	[RECORD_REQUEST] = {&pxe__request_outcome__descriptor,
 		BYTES(Pxe__RequestOutcome, request_id, 16, 16)},
+	[RECORD_TASK] = {&pxe__task_record__descriptor, BYTES(Pxe__TaskRecord, id, 16, 16)},
 	[RECORD_BLOCK] = {&pxe__block__descriptor, NUMBER(Pxe__Block, serial)},
 	[RECORD_HOLD] = {&pxe__hold__descriptor, .form = RECORD_KEY_HOLD},
 	[RECORD_ONCE] = {&pxe__once__descriptor, NAME(Pxe__Once, host, MODEL_NAME_MAX),

@@ -34,6 +34,7 @@ enum record_kind {
 	RECORD_TOKEN = 'T',          /* + id -> Token */
 	RECORD_WINDOW = 'w',         /* + member id, 8 bytes big endian -> ProposerWindow */
 	RECORD_REQUEST = 'q',        /* + request id, 16 bytes -> RequestOutcome */
+	RECORD_TASK = 't',           /* + task id, 16 bytes -> TaskRecord */
 	RECORD_BLOCK = 'B',          /* + serial, 8 bytes big endian -> Block */
 	RECORD_GROUP = 'G',          /* + name -> Group */
 	RECORD_ONCE = 'b',           /* + host name -> Once */
