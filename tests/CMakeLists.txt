@@ -18,6 +18,9 @@ endif()
 # Makes a stopped node's state differ, for the lab.
 add_executable(lab_differ lab/lab_differ.c)
 target_link_libraries(lab_differ PRIVATE pxe_flags pxe_replica)
+# Predicts a disk from the inventory that the agent would report.
+add_executable(lab_predict lab/lab_predict.c)
+target_link_libraries(lab_predict PRIVATE pxe_flags pxe_agent pxe_node)
 # Runs the pxectl commands that the lab polls. It is beside pxectl, which finds its recipes by its own path.
 add_executable(lab_query lab/lab_query.c ../ctl/pxectl.c)
 set_source_files_properties(../ctl/pxectl.c PROPERTIES COMPILE_DEFINITIONS main=pxectl_main COMPILE_OPTIONS -Wno-missing-prototypes)
@@ -36,4 +39,4 @@ target_compile_definitions(make_iso PRIVATE _GNU_SOURCE)
 target_link_libraries(make_iso PRIVATE PkgConfig::ARCHIVE)
 add_subdirectory(storm)
 # What the lab runs: built first, so that it begins while the rest is built.
-add_custom_target(lab_programs DEPENDS pxed pxectl pxe_storm pxe_readers pxe_load lab_differ lossy_disk synced_clock make_iso)
+add_custom_target(lab_programs DEPENDS pxed pxectl pxe_storm pxe_readers pxe_load lab_differ lab_predict lossy_disk synced_clock make_iso)

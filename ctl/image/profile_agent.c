@@ -17,8 +17,7 @@ static const char inspection_job[] =
 		  " \"once\": \"{{#once}}{{once}}{{/once}}\"}\n";
 
 static const char disk_job[] =
-	JOB_BEGIN " {{#vars.disk}}\"disk\": {{vars.disk|json}},{{/vars.disk}}\n"
-		  " \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"}\n";
+	JOB_BEGIN AGENT_JOB_DISK " \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"}\n";
 
 static const char meta_data[] = "instance-id: {{mac_dash}}-{{once}}\n"
 				"local-hostname: {{hostname|json}}\n"

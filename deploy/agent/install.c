@@ -1,6 +1,5 @@
 #include "deploy/agent/install.h"
 
-#include "deploy/agent/disk_rule.h"
 #include "deploy/agent/disks.h"
 #include "deploy/agent/permit.h"
 #include "deploy/agent/stream.h"
@@ -12,6 +11,7 @@
 #include "proto/host/process.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/agent.h"
+#include "proto/rule/disk_rule.h"
 #include "proto/value/edit_message.h"
 
 #include <limits.h>
@@ -118,21 +118,26 @@ void install_to(struct job *job, const char *path)
 	report(job, path);
 }
 
+static bool resolve(const Pxe__Hardware *hardware, const char *path, char ret_resolved[PATH_MAX])
+{
+	(void)hardware;
+	return realpath(path, ret_resolved) != NULL;
+}
+
 Pxe__Disk *install_choose_disk(struct job *job)
 {
 	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
-	char error[DISK_RULE_ERROR_BYTES];
-	bool is_named;
+	struct disk_choice choice;
 
 	disks_list(job, hardware);
-	const Pxe__Disk *disk = disk_rule_choose(job->disk, hardware, &is_named, error);
-	if (disk == NULL)
-		job_fail(job, "%s", error);
-	if (!is_named) {
+	disk_rule_choose(job->disk, hardware, resolve, &choice);
+	if (choice.disk == NULL)
+		job_fail(job, "%s", choice.error);
+	if (!choice.is_named) {
 		disks_check_drivers(job);
-		disks_check_local(job, disk->name);
+		disks_check_local(job, choice.disk->name);
 	}
-	Pxe__Disk *chosen = msg_copy(&disk->base);
+	Pxe__Disk *chosen = msg_copy(&choice.disk->base);
 	pxe__hardware__free_unpacked(hardware, NULL);
 	return chosen;
 }

@@ -17,7 +17,7 @@ struct job {
 	const char *phone_home; /* path of reports */
 	const char *once;       /* number of the one-time boot */
 	const char *disk_image; /* "": the job is an inspection */
-	const char *disk;       /* disk_rule.h */
+	const char *disk;       /* proto/rule/disk_rule.h */
 	const char *lldp_wait;
 	const char *nodes[JOB_NODES_MAX]; /* base URLs */
 	size_t node_count;

@@ -4,6 +4,8 @@
 
 /* In the seed: a JSON object of strings. Keys are only ever added. */
 #define AGENT_JOB "agent.json"
+/* The line of that template which passes the disk rule. */
+#define AGENT_JOB_DISK " {{#vars.disk}}\"disk\": {{vars.disk|json}},{{/vars.disk}}\n"
 /* Fetched from a node: {{once}} while the one-time boot is in progress. */
 #define AGENT_ONCE "agent.once"
 /* In the seed: the files that are passed on to cloud-init. */

@@ -31,6 +31,8 @@ bool erasing_is_offered(const Pxe__Profile *profile,
 
 /* Does its installer ask for a permit before it erases, as far as its texts show? */
 bool erasing_asks_permit(const Pxe__Profile *profile);
+/* Does its answer file let one_disk of install.sh choose the disk? */
+bool erasing_calls_one_disk(const Pxe__Profile *profile);
 
 /* Warns of the scopes that name an erasing profile now. */
 void erasing_list(const Pxe__ObjectList *config, erasing_warn *warn, void *ctx);

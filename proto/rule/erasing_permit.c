@@ -37,7 +37,7 @@ static bool is_in(const Pxe__Profile *profile, bool in_libraries, const char *co
 	       (has_command(profile->args, command) || has_command(profile->script, command));
 }
 
-static bool calls_one_disk(const Pxe__Profile *profile)
+bool erasing_calls_one_disk(const Pxe__Profile *profile)
 {
 	static const char *const calls[] = {
 		"one_disk", "debian.sh disk", "/tmp/pxe-one-disk", "/tmp/pxe-wiped-disk"};
@@ -52,5 +52,5 @@ bool erasing_asks_permit(const Pxe__Profile *profile)
 {
 	return profile->disk_image[0] != '\0' || is_in(profile, false, "permit_url") ||
 	       is_in(profile, false, "status=permit") ||
-	       (calls_one_disk(profile) && is_in(profile, true, "status=permit"));
+	       (erasing_calls_one_disk(profile) && is_in(profile, true, "status=permit"));
 }

@@ -360,12 +360,15 @@ void template_each_name(const char *text,
 			more = visit(ctx, token.name, token.place, true);
 }
 
-static bool is_set(const struct template_values *values, const char *name)
+bool template_is_true(const char *value)
 {
-	const char *value = values->value(values->ctx, name);
-
 	return value != NULL && value[0] != '\0' && strcmp(value, "false") != 0 &&
 	       strcmp(value, "no") != 0;
+}
+
+static bool is_set(const struct template_values *values, const char *name)
+{
+	return template_is_true(values->value(values->ctx, name));
 }
 
 static int put(struct scanner *scanner, struct strbuf *output, const char *text, size_t bytes)

@@ -43,6 +43,9 @@ void template_each_name(const char *text,
 	bool (*visit)(void *ctx, const char *name, struct template_place place, bool section),
 	void *ctx);
 
+/* Whether {{#x}} is filled in if x has this value. NULL: x is not defined. */
+bool template_is_true(const char *value);
+
 /* Fill in. 0 and the text (heap, NUL-terminated), or -EINVAL (unsound), -ENOENT (a value is not
  * defined), -EDOM (a filter refuses its value), -E2BIG (more than TEMPLATE_OUTPUT_MAX), with place
  * and reason; then *ret_text is NULL. */

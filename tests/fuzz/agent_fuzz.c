@@ -1,7 +1,7 @@
 /* Any bytes as each input of the agent: an LLDP frame, the map of a disk image, and a disk rule. */
-#include "deploy/agent/disk_rule.h"
 #include "deploy/agent/lldp.h"
 #include "proto/base/mem.h"
+#include "proto/rule/disk_rule.h"
 #include "proto/rule/hardware.h"
 #include "proto/value/edit_message.h"
 #include "proto/wire/disk_map.h"
@@ -28,8 +28,8 @@ static void check_rule(const char *text)
 {
 	Pxe__Disk first = PXE__DISK__INIT, second, *disks[] = {&first, &second};
 	Pxe__Hardware hardware = PXE__HARDWARE__INIT;
-	char error[DISK_RULE_ERROR_BYTES] = "", names[][4] = {"sda", "sdb"}, type[] = "ssd";
-	bool is_named;
+	char names[][4] = {"sda", "sdb"}, type[] = "ssd";
+	struct disk_choice choice;
 
 	first.type = type;
 	first.bytes = UINT64_C(500000000000);
@@ -38,8 +38,8 @@ static void check_rule(const char *text)
 	second.name = second.serial = names[1];
 	hardware.disks = disks;
 	hardware.n_disks = 2;
-	const Pxe__Disk *chosen = disk_rule_choose(text, &hardware, &is_named, error);
-	assert(chosen != NULL ? is_named : error[0] != '\0');
+	disk_rule_choose(text, &hardware, disk_rule_resolve_stored, &choice);
+	assert(choice.disk != NULL ? choice.is_named : choice.error[0] != '\0');
 }
 
 /* The chunks of an accepted map cover the image exactly, and fit the agent's buffers. */

@@ -1,4 +1,5 @@
-"""The table of machines and disk rules that the agent and the recipes' one_disk must both pass. set_disks() describes the format of a machine."""
+"""The table of machines and disk rules that the agent, the recipes' one_disk and a node's prediction must pass.
+set_disks() describes the format of a machine."""
 
 
 def disk(size, **more):
@@ -146,3 +147,12 @@ CHOICES = [
         "serial=", "sda,sdb", "smallest,", "smallest,smallest", "type=sdd", "typo=ssd", "size=1TB", "size=1TB..400GB", "size=..1.TB",
         "size=...5TB", "size=..1.0001TB", "size=..1 0TB", "size=..1tb", "size=..99999999TB", "size=1GB..2TB..3TB"]],
 ]
+
+# The rows that an inventory cannot decide, and a pattern for what a node predicts instead.
+UNPREDICTABLE = {
+    **dict.fromkeys([("NVMe over TCP", "smallest"), ("NVMe over FC, multipath", ""), ("SRP", ""), ("Ceph", "")], "^chosen: .*network volume"),
+    **dict.fromkeys([("no driver", ""), ("no driver", "type=ssd,smallest")], "^chosen: .*has no driver"),
+    **dict.fromkeys([("serial numbers", "/dev/disk/by-id/scsi-a,b=c"), ("serial numbers", "disk/by-id/ata-Kim's vda,size=1TB.."),
+                     ("one disk", "sda1"), ("one disk", "sr0"), ("one disk", "largest")], "^unknown: the inventory does not show"),
+    ("serial numbers", "sda,type=hdd"): "^unknown: .*can change at each boot",
+}

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from disk_choices import CHOICES, MACHINES
+from disk_choices import CHOICES, MACHINES, UNPREDICTABLE
 from disk_images import MIB
 from installer_root import GB, Installer, make_root, set_disks
 from installer_shell import ENTER, InstallerShell
@@ -51,14 +51,14 @@ def chooser(site):
     return Installer(site, site.client("chooser", "52:54:00:79:01:01"), "install")
 
 
-def ask_agent(program, root, machine, rule):
-    """The agent, with the real lsblk."""
+def ask_agent(program, root, machine, *arguments):
+    """The agent, or a program with its code, with the real lsblk."""
     InstallerShell(None, root, []).write("/stubs/lsblk", '#!/bin/sh\nexec /usr/bin/lsblk --sysroot /. "$@"\n')
     set_disks(root, machine)
     (root / "dev/zero").touch()
     (root / "pxe-agent").touch()
     return run("unshare", "--mount", "--net", "sh", "-c", f'mount --bind {shlex.quote(str(program))} "$0/pxe-agent" && {ENTER}',
-               root, "/pxe-agent", "choose", rule, check=False)
+               root, "/pxe-agent", *arguments, check=False)
 
 
 @pytest.fixture(scope="module")
@@ -66,7 +66,8 @@ def agent_choices(site, tmp_path_factory):
     """They run at the same time, because each waits some seconds for further disks."""
     program, top = Path(site.bin) / "lib/pxecluster/pxe-agent", tmp_path_factory.mktemp("agent")
     with ThreadPoolExecutor(len(CHOICES)) as pool:
-        return list(pool.map(lambda row: ask_agent(program, top / str(row), MACHINES[CHOICES[row][0]], CHOICES[row][1]), range(len(CHOICES))))
+        return list(pool.map(lambda row: ask_agent(program, top / str(row), MACHINES[CHOICES[row][0]], "choose", CHOICES[row][1]),
+                             range(len(CHOICES))))
 
 
 def found_disks(text):
@@ -86,6 +87,27 @@ def test_the_agent_and_the_recipes_choose_the_same_disk(chooser, roots, agent_ch
     for done in recipes:
         assert (done.returncode, done.stdout) == (1, "") and re.search(expected, done.stderr), done
         assert "Found:" not in agent.stdout or found_disks(done.stderr) == found_disks(agent.stdout)
+
+
+@pytest.mark.full
+def test_a_node_predicts_the_choice_from_the_inventory(site, tmp_path):
+    def predict(machine):
+        rules = [rule for name, rule, _ in CHOICES if name == machine]
+        done = ask_agent(Path(site.bin) / "tests/lab_predict", tmp_path / machine, MACHINES[machine], *rules)
+        assert done.returncode == 0, done
+        return {(machine, rule): line.split("\t") for rule, line in zip(rules, done.stdout.splitlines(), strict=True)}
+
+    with ThreadPoolExecutor(len(MACHINES)) as pool:
+        predictions = {row: result for results in pool.map(predict, MACHINES) for row, result in results.items()}
+    for machine, rule, expected in CHOICES:
+        verdict, disk, text = predictions[machine, rule]
+        if (machine, rule) in UNPREDICTABLE:
+            right = re.search(UNPREDICTABLE[machine, rule], f"{verdict}: {text}")
+        elif expected.startswith("/dev/"):
+            right = (verdict, f"/dev/{disk}") == ("chosen", expected)
+        else:
+            right = verdict == "refused" and re.search(expected, text) and "pxectl host set n1 --var disk=" in text
+        assert right, (machine, rule, verdict, disk, text)
 
 
 @pytest.mark.parametrize("disks, named, chosen", [

@@ -45,7 +45,7 @@ TABLE = {
     "node/admin": lab("pxectl commands errors health keys api. prometheus watch backup site usual_profile"),
     "node/advert": lab("ipv6_adverts ipv6_boot"),
     "node/api": ["corpus/api", *lab("api ansible page ipv6_operator secret_values")],
-    "node/boot": ["corpus/grub", "unit/node/content/", *SIM, *BOOTS, *lab("media_boot isos root config")],
+    "node/boot": ["corpus/grub", "unit/node/content/", *SIM, *BOOTS, *lab("media_boot isos root config install_scripts")],
     "node/cert": lab("https api_limits"),
     "node/confine": lab("networks interfaces"),
     "node/content": ["corpus/content", *SIM, *BOOTS, *lab("damage ipv6_content")],

@@ -1,4 +1,4 @@
-#include "deploy/agent/disk_rule.h"
+#include "proto/rule/disk_rule.h"
 
 #include "proto/base/array.h"
 #include "proto/value/edit_message.h"
@@ -52,8 +52,7 @@ static void test_a_rule_names_exactly_one_disk_or_none(void **state)
 		{"smallest,typo=ssd", NULL, "not a rule"},
 	};
 	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
-	char error[DISK_RULE_ERROR_BYTES];
-	bool is_named;
+	struct disk_choice choice;
 
 	(void)state;
 	add(hardware, "sda", 4000, "hdd", "TWIN");
@@ -62,8 +61,8 @@ static void test_a_rule_names_exactly_one_disk_or_none(void **state)
 	add(hardware, "sdd", 16, "usb", "");
 	add(hardware, "nvme0n1", 960, "nvme", "E");
 	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
-		const Pxe__Disk *disk = disk_rule_choose(cases[i].rule, hardware, &is_named, error);
-		const char *found = disk != NULL ? disk->name : error;
+		disk_rule_choose(cases[i].rule, hardware, disk_rule_resolve_stored, &choice);
+		const char *found = choice.disk != NULL ? choice.disk->name : choice.error;
 
 		if (cases[i].disk != NULL ? strcmp(found, cases[i].disk) != 0
 					  : strstr(found, cases[i].error) == NULL)

@@ -1,11 +1,10 @@
-#include "deploy/agent/disk_rule.h"
+#include "proto/rule/disk_rule.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <ctype.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 struct rule {
 	char *path, *serial, *type, *size, *smallest; /* NULL: not given */
 	uint64_t min_bytes, max_bytes;
+	char device[PATH_MAX]; /* what `path` resolves to */
 };
 
 /* One unit of the last digit that text_size_format() prints for this size. */
@@ -99,25 +99,17 @@ static bool parse_condition(char *text, struct rule *rule)
 	return **field != '\0';
 }
 
-/* Returns false if the path does not exist. `path` is absolute, or relative to /dev. */
-static bool resolve(const char *path, char ret_resolved[PATH_MAX])
+/* `path` is absolute, or relative to /dev. */
+static void make_absolute(const char *path, char ret_absolute[PATH_MAX])
 {
-	char *absolute = mem_printf("%s%s", path[0] == '/' ? "" : "/dev/", path);
-	bool exists = realpath(absolute, ret_resolved) != NULL;
-
-	if (!exists)
-		snprintf(ret_resolved, PATH_MAX, "%s", absolute);
-	free(absolute);
-	return exists;
+	snprintf(ret_absolute, PATH_MAX, "%s%s", path[0] == '/' ? "" : "/dev/", path);
 }
 
-static bool parse(char *text, struct rule *rule)
+static bool parse(char *text, bool is_path, struct rule *rule)
 {
-	char resolved[PATH_MAX];
-
 	if (text[0] == '\0')
 		return true;
-	if (resolve(text, resolved)) { /* the name of a link may contain ',' and '=' */
+	if (is_path) {
 		rule->path = text;
 		return true;
 	}
@@ -130,12 +122,9 @@ static bool parse(char *text, struct rule *rule)
 	       (rule->type == NULL || is_type(rule->type));
 }
 
-static bool has_path(const Pxe__Disk *disk, const char *path)
+static bool is_device(const Pxe__Disk *disk, const char *path)
 {
-	char resolved[PATH_MAX];
-
-	resolve(path, resolved);
-	return strncmp(resolved, "/dev/", 5) == 0 && strcmp(resolved + 5, disk->name) == 0;
+	return strncmp(path, "/dev/", 5) == 0 && strcmp(path + 5, disk->name) == 0;
 }
 
 static bool is_named(const struct rule *rule)
@@ -147,7 +136,7 @@ static bool is_named(const struct rule *rule)
 static bool admits(const struct rule *rule, const char *type, const Pxe__Disk *disk)
 {
 	return (!disk->removable || is_named(rule)) &&
-	       (rule->path == NULL || has_path(disk, rule->path)) &&
+	       (rule->path == NULL || is_device(disk, rule->device)) &&
 	       (rule->serial == NULL || strcmp(rule->serial, disk->serial) == 0) &&
 	       (type == NULL || strcmp(type, disk->type) == 0) && disk->bytes >= rule->min_bytes &&
 	       disk->bytes <= rule->max_bytes;
@@ -219,21 +208,41 @@ static const Pxe__Disk *choose(const struct rule *rule, const char *text,
 	return NULL;
 }
 
-const Pxe__Disk *disk_rule_choose(const char *text, const Pxe__Hardware *hardware,
-	bool *ret_is_named, char ret_error[DISK_RULE_ERROR_BYTES])
+void disk_rule_choose(const char *text, const Pxe__Hardware *hardware, disk_rule_resolve *resolve,
+	struct disk_choice *ret_choice)
 {
-	struct strbuf error = strbuf_over(ret_error, DISK_RULE_ERROR_BYTES);
 	struct rule rule = {.max_bytes = UINT64_MAX};
-	char *copy = mem_strdup(text);
-	const Pxe__Disk *chosen = NULL;
+	char *copy = mem_strdup(text), whole[PATH_MAX];
 
-	if (parse(copy, &rule))
-		chosen = choose(&rule, text, hardware, &error);
-	else
+	*ret_choice = (struct disk_choice){0};
+	struct strbuf error = strbuf_over(ret_choice->error, sizeof ret_choice->error);
+	make_absolute(text, whole); /* the name of a link may contain ',' and '=' */
+	ret_choice->is_malformed = !parse(copy, resolve(hardware, whole, rule.device), &rule);
+	ret_choice->is_named = is_named(&rule);
+	if (rule.path != NULL) {
+		make_absolute(rule.path, ret_choice->path);
+		if (!resolve(hardware, ret_choice->path, rule.device))
+			memcpy(rule.device, ret_choice->path, sizeof rule.device);
+	}
+	if (ret_choice->is_malformed)
 		strbuf_printf(&error,
 			"disk=%s is not a rule: use a path, serial=TEXT, type=hdd|ssd|nvme, size=400GB..1TB or smallest",
 			text);
-	*ret_is_named = is_named(&rule);
+	else
+		ret_choice->disk = choose(&rule, text, hardware, &error);
 	free(copy);
-	return chosen;
+}
+
+bool disk_rule_resolve_stored(
+	const Pxe__Hardware *hardware, const char *path, char ret_resolved[PATH_MAX])
+{
+	for (size_t i = 0; i < hardware->n_disks; i++) {
+		const Pxe__Disk *disk = hardware->disks[i];
+
+		if (is_device(disk, path) || strcmp(disk->path, path) == 0) {
+			snprintf(ret_resolved, PATH_MAX, "/dev/%s", disk->name);
+			return true;
+		}
+	}
+	return false;
 }
