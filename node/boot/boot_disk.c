@@ -109,7 +109,7 @@ void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 			host->name);
 	else if (!boot_disk_variable(model, host, profile, &machine.rule))
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
-			"the variable disk depends on the network card, subnet or DHCP options with "
+			"the variable disk may depend on the network card, subnet or DHCP options with "
 			"which the machine boots. Run pxectl host set %s --var disk=VALUE",
 			host->name);
 	else

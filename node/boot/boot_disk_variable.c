@@ -8,8 +8,10 @@
 #include <string.h>
 
 #define VARIABLE "disk"
-#define BOOTS_MAX                                                                                  \
-	32 /* combinations of card and subnet; beyond that, the value counts as uncertain */
+/* Limits the time for one host. Each combination of card and subnet costs BOOT_COST, and one more for
+ * each group that has a match. Beyond the limit, the value counts as uncertain. */
+#define COST_MAX  (BOOT_COST + MODEL_GROUPS_MAX)
+#define BOOT_COST 8
 
 struct search {
 	const struct model *model;
@@ -20,7 +22,7 @@ struct search {
 	size_t group_count;
 	bool has_reservation[2]; /* by ip_is6() */
 	bool has_plain_subnet;   /* a subnet that does not affect the variable has been tried */
-	size_t boot_count;
+	size_t boot_count, boot_cost;
 	const char *value;
 	bool is_certain;
 };
@@ -43,6 +45,7 @@ static bool collect_group(void *ctx, const void *object)
 	struct search *search = ctx;
 	const Pxe__Group *group = object;
 
+	search->boot_cost += group->match != NULL;
 	if (group->match != NULL && value_in(group->vars, group->n_vars) != NULL)
 		search->groups[search->group_count++] = group;
 	return search->group_count < MODEL_GROUPS_MAX;
@@ -80,6 +83,10 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 	const struct model_level *level;
 	struct model_levels levels;
 
+	if ((search->boot_count + 1) * search->boot_cost > COST_MAX) {
+		search->is_certain = false;
+		return;
+	}
 	who.mac = mac;
 	who.uuid = machine != NULL && machine->uuid.len > 0 ? machine->uuid : host->uuid;
 	who.has_arch = machine != NULL && machine->has_arch;
@@ -92,7 +99,7 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 
 	if (search->boot_count++ == 0)
 		search->value = value;
-	search->is_certain = is_same(value, search->value) && search->boot_count <= BOOTS_MAX;
+	search->is_certain = is_same(value, search->value);
 	for (size_t i = 0; i < search->group_count && search->is_certain; i++) {
 		const Pxe__Group *group = search->groups[i];
 
@@ -112,12 +119,15 @@ static bool is_plain(const struct search *search, const Pxe__Subnet *subnet)
 
 static void try_subnet(struct search *search, const Pxe__Subnet *subnet)
 {
+	/* The card matters only to the match of a group. */
+	const size_t cards = search->group_count > 0 ? search->host->n_mac : 1;
+
 	if (is_plain(search, subnet)) {
 		if (search->has_plain_subnet)
 			return;
 		search->has_plain_subnet = true;
 	}
-	for (size_t i = 0; i < search->host->n_mac && search->is_certain; i++)
+	for (size_t i = 0; i < cards && search->is_certain; i++)
 		try_boot(search, search->host->mac[i], subnet);
 }
 
@@ -133,8 +143,11 @@ static bool try_unreserved(void *ctx, const void *subnet)
 bool boot_disk_variable(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, const char **ret_value)
 {
-	struct search search = {
-		.model = model, .host = host, .profile = profile, .is_certain = true};
+	struct search search = {.model = model,
+		.host = host,
+		.profile = profile,
+		.boot_cost = BOOT_COST,
+		.is_certain = true};
 
 	*ret_value = value_in(host->vars, host->n_vars);
 	if (*ret_value != NULL)

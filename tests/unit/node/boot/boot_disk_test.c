@@ -357,7 +357,7 @@ static void test_the_variable_comes_from_the_strongest_level(void **state)
 
 static void test_a_variable_that_depends_on_the_boot_is_unknown(void **state)
 {
-	static const char depends[] = "unknown: the variable disk depends on";
+	static const char depends[] = "unknown: the variable disk may depend on";
 
 	(void)state;
 	store_inventory(1, "ss", true);
