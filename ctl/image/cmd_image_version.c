@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
 #include "ctl/image/image_diff.h"
+#include "ctl/image/image_guard.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/image_needs.h"
 #include "ctl/image/image_source.h"
@@ -297,9 +298,10 @@ static int remove_image(struct ctl *ctl, const char *name, const void *in)
 {
 	bool force = command_flag(in, "force");
 
-	return strchr(name, '@') != NULL
-		       ? remove_version(ctl, name, force)
-		       : objects_delete(ctl, PXE__OBJECT_KIND__OBJECT_IMAGE, "image", name, force);
+	if (strchr(name, '@') != NULL)
+		return remove_version(ctl, name, force);
+	int result = force ? CTL_OK : image_guard_loaders(ctl, name, NULL);
+	return result == CTL_OK ? objects_delete(ctl, KIND(IMAGE), "image", name, force) : result;
 }
 
 static int cmd_image_remove(struct ctl *ctl, const struct invocation *in)

@@ -4,12 +4,14 @@
 #include "ctl/client/client.h"
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/image_list.h"
+#include "ctl/image/loaders.h"
 #include "ctl/image/sniff.h"
 #include "proto/base/mem.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define GUARD_TEXT_BYTES 1000
 #define SYSTEM_FILES_MIN 100 /* so many files were not downloaded one by one */
@@ -123,15 +125,15 @@ static bool displaces_content(const struct guard *guard, char *ret_text)
 	return false;
 }
 
-static int load_current(struct guard *guard)
+static int load_current(struct guard *guard, const char *name)
 {
 	struct image_ref ref = {.previous = false};
 	char error[256];
-	int result = image_lists_load_one(guard->ctl, guard->next->image, &guard->lists);
+	int result = image_lists_load_one(guard->ctl, name, &guard->lists);
 
 	if (result != CTL_OK)
 		return result;
-	snprintf(ref.name, sizeof ref.name, "%s", guard->next->image);
+	snprintf(ref.name, sizeof ref.name, "%s", name);
 	guard->current = image_lists_find(&guard->lists, &ref, error, sizeof error);
 	if (guard->current == NULL)
 		return CTL_OK;
@@ -153,7 +155,7 @@ static int check(struct ctl *ctl, const struct image_files *files, bool asks, bo
 		guard.sniffs[i] = sniff_path(files->sources[i]);
 		guard.suspect_count += guard.sniffs[i] != SNIFF_CONTENT;
 	}
-	int result = guard.suspect_count > 0 ? load_current(&guard) : CTL_OK;
+	int result = guard.suspect_count > 0 ? load_current(&guard, next->image) : CTL_OK;
 	*ret_replaces = result == CTL_OK && guard.current != NULL &&
 			(overwrites_content(&guard, text) || displaces_content(&guard, text));
 	if (*ret_replaces) {
@@ -170,9 +172,58 @@ static int check(struct ctl *ctl, const struct image_files *files, bool asks, bo
 	return result;
 }
 
+/* ---- boot loaders */
+
+static bool can_ask(const struct ctl *ctl)
+{
+	return !ctl->yes && isatty(STDIN_FILENO);
+}
+
+/* Returns the first loader that the current version has and the next one lacks, or NULL. */
+static const char *find_lost_loader(const struct guard *guard, const struct loader_image *image)
+{
+	for (size_t i = 0; guard->current != NULL && i < image->file_count; i++) {
+		const char *path = image->files[i].path;
+
+		if (!image->files[i].optional && find_file(guard->current, path) != NULL &&
+			(guard->next == NULL || find_file(guard->next, path) == NULL))
+			return path;
+	}
+	return NULL;
+}
+
+int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersion *next)
+{
+	const struct loader_image *image = loader_image_find(name);
+	struct guard guard = {.ctl = ctl, .next = next};
+	char text[GUARD_TEXT_BYTES];
+
+	/* Memtest86+ is a system: only the profiles that name it need it. */
+	if (image == NULL || strcmp(name, "memtest") == 0)
+		return CTL_OK;
+	int result = load_current(&guard, name);
+	const char *lost = result == CTL_OK ? find_lost_loader(&guard, image) : NULL;
+	if (lost == NULL)
+		return result;
+	snprintf(text, sizeof text,
+		"image %s holds boot loaders (%s). Without its file %s, machines that need it "
+		"cannot boot; to restore it: pxectl image add-loaders %s",
+		name, image->help, lost, name);
+	if (can_ask(ctl))
+		return (int)ctl_confirm(ctl, text);
+	ctl_note(ctl, "warning: %s", text);
+	return CTL_OK;
+}
+
 int image_guard_confirm(struct ctl *ctl, const struct image_files *files)
 {
-	return check(ctl, files, true, &(bool){false});
+	bool has_asked = false;
+	int result = check(ctl, files, true, &has_asked);
+
+	/* Without a terminal, image_needs_warn() names the missing loaders after the push. */
+	if (result != CTL_OK || has_asked || !can_ask(ctl))
+		return result;
+	return image_guard_loaders(ctl, files->version->image, files->version);
 }
 
 int image_guard_warn(struct ctl *ctl, const struct image_files *files, bool *ret_has_warned)

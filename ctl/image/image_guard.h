@@ -3,7 +3,9 @@
  *
  * Such a file replaces content if the current version has content under the same path. In a version
  * without directories, as URLs and single files make it, it also does if content disappears. In a
- * large tree, a text file may become empty. */
+ * large tree, a text file may become empty.
+ *
+ * It also keeps boot loaders from being removed or replaced by accident. */
 #ifndef CTL_IMAGE_IMAGE_GUARD_H
 #define CTL_IMAGE_IMAGE_GUARD_H
 
@@ -14,5 +16,10 @@
 int image_guard_confirm(struct ctl *ctl, const struct image_files *files);
 /* For a preview: prints the question as a warning. */
 int image_guard_warn(struct ctl *ctl, const struct image_files *files, bool *ret_has_warned);
+
+/* Before the image `name` is removed, or with `next` replaced: warns if it would lose the boot
+ * loaders that the nodes look for under that name. Only on a terminal does it ask, because scripts
+ * have always needed no confirmation for this. Returns as image_guard_confirm(). */
+int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersion *next);
 
 #endif
