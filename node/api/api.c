@@ -250,6 +250,7 @@ static void open_it(struct api *api, uint16_t port)
 	api->keys = api_keys_new();
 	api->feed = api_feed_new(api->keys, replica_now_ms(api->config.replica));
 	api->local = api_local_new(api->config.directory, api->config.data_dir);
+	api->local->blobs = api->config.blobs;
 	server.local = api->local;
 	server.desk = api->desk;
 	server.feed = api->feed;

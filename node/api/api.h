@@ -22,6 +22,7 @@
 #include "node/admin/admin.h"
 #include "node/events/events.h"
 #include "node/vault/vault.h"
+#include "store/blob/blob.h"
 #include "store/replica/replica.h"
 #include <uv.h>
 
@@ -32,6 +33,7 @@ struct api_config {
 	struct replica *replica; /* borrowed, as all below; closed after the API */
 	struct events *events;
 	struct admin *admin;
+	struct blob_store *blobs;
 	struct vault *vault;              /* the authority's key is in it */
 	const char *directory, *data_dir; /* of the node's configuration and state */
 	uint64_t self;                    /* member id */

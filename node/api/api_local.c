@@ -1,5 +1,6 @@
 #include "node/api/api_local.h"
 
+#include "node/api/api_files.h"
 #include "node/api/api_form.h"
 #include "node/api/api_keys.h"
 #include "proto/base/clock.h"
@@ -75,6 +76,16 @@ static void respond(struct api_answer *answer, unsigned status, json_t *body)
 {
 	*answer = (struct api_answer){.status = status, .body = json_dumps(body, 0)};
 	json_decref(body);
+}
+
+/* ---- images */
+
+static int search_files(struct local_request *request)
+{
+	const char *text = json_string_value(json_object_get(request->in.params, "contains"));
+
+	return api_files_search(request->local->blobs, request->in.name, text != NULL ? text : "",
+		&request->result, request->error);
 }
 
 /* ---- uploads */
@@ -192,6 +203,7 @@ static int handle(struct local_request *request)
 	case API_ACTIVITY:
 		request->result = api_activity_json(&request->local->activity, clock_now_ms());
 		return 0;
+	case API_IMAGE_FILES: return search_files(request);
 	case API_UPLOAD_CREATE: return create_upload(request);
 	case API_UPLOAD_SHOW: return show_upload(request, false);
 	case API_UPLOAD_REMOVE: return show_upload(request, true);

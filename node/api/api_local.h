@@ -1,5 +1,6 @@
 /* node/api/api_local.h: the paths that the API's threads serve without the event loop: uploads, tasks,
- * the field table and the last hour's activity. Edge; blocks on the disk, unless stated otherwise.
+ * the field table, long lists of files and the last hour's activity. Edge; blocks on the disk,
+ * unless stated otherwise.
  */
 #ifndef NODE_API_API_LOCAL_H
 #define NODE_API_API_LOCAL_H
@@ -8,12 +9,14 @@
 #include "node/api/api_call.h"
 #include "node/task/tasks.h"
 #include "node/task/upload.h"
+#include "store/blob/blob.h"
 
 struct api_local {
 	char *uploads; /* their directory */
 	struct tasks *tasks;
 	struct api_activity activity;
 	uint64_t expire_at_ms;
+	const struct blob_store *blobs; /* borrowed; set by the owner */
 };
 
 /* These two do not block. The directories are the node's. */

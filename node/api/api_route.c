@@ -55,6 +55,8 @@ static const struct api_route single_routes[] = {
 	                                                                       "versions that its name refers to"},
 	{"DELETE", "/images/{name}", API_REMOVE, OP(REMOVE), .kind = KIND(IMAGE), .help = "remove an image"},
 	{"GET", "/image-versions", API_LIST, LIST, .kind = KIND(IMAGE_VERSION), .help = "versions of images, with their files"},
+	{"GET", "/image-versions/{digest}/files", API_LOCAL, .local = API_IMAGE_FILES,
+		.help = "search the files of a version that has too many for its record (list_files)"},
 
 	{"GET", "/leases", API_LIST, LIST, .kind = KIND(LEASE), .help = "all leases; name= "
 	                                                                "filters by address, prefix, host or machine"},

@@ -285,6 +285,9 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->local == API_UPLOAD_WRITE)
 		add_parameter(list, "query", "offset", json_pack("{s:s}", "type", "integer"),
 			"position of the body in the file, at most `received`; required unless that is 0");
+	if (route->local == API_IMAGE_FILES)
+		add_parameter(list, "query", "contains", text_type(),
+			"only files whose path contains this text, in any case");
 	if (is_secret && !api_route_takes_body(route))
 		add_parameter(list, "query", "host", text_type(), NULL);
 	if (route->what == API_REMOVE) {

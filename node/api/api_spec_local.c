@@ -74,6 +74,20 @@ static json_t *list_in_object(const char *name, json_t *items)
 		"array", "items", items);
 }
 
+static json_t *files_schema(void)
+{
+	static const struct task_member file_members[] = {
+		{"path", TASK_TEXT, .help = "in the image"},
+		{"bytes", TASK_NUMBER, .help = "its size"},
+		{0},
+	};
+	json_t *schema = list_in_object("files", object_schema(file_members));
+
+	json_object_set_new(
+		json_object_get(schema, "properties"), "matches", type_schema(TASK_NUMBER));
+	return schema;
+}
+
 json_t *api_spec_local_body(const struct api_route *route)
 {
 	if (route->local == API_UPLOAD_WRITE)
@@ -86,6 +100,7 @@ json_t *api_spec_local_response(const struct api_route *route)
 	switch (route->local) {
 	case API_FIELDS: return list_in_object("kinds", json_pack("{s:s}", "type", "object"));
 	case API_ACTIVITY: return list_in_object("minutes", object_schema(minute_members));
+	case API_IMAGE_FILES: return files_schema();
 	case API_UPLOAD_CREATE:
 	case API_UPLOAD_SHOW:
 	case API_UPLOAD_WRITE:

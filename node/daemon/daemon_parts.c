@@ -280,6 +280,7 @@ static int open_api(struct daemon *daemon)
 		.replica = daemon->replica,
 		.events = daemon->events,
 		.admin = daemon->admin,
+		.blobs = daemon->blobs,
 		.vault = daemon->vault,
 		.directory = daemon->directory,
 		.data_dir = daemon->conf.data_dir,

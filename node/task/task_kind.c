@@ -28,6 +28,10 @@ static const struct task_kind kinds[] = {
 		ARGUMENT("name", TASK_TEXT, "the image"),
 		ARGUMENT("upload", TASK_IMAGE, "the id of a complete upload"),
 		IMAGE_OPTIONS}},
+	{"image-add-loaders", "image add-loaders", "create an image of boot loaders from the node's packages", .uses_disk = true, .members = {
+		ARGUMENT("name", TASK_TEXT, "ipxe, grub, shim, pxelinux or memtest")}},
+	{"image-tag", "image tag", "make another version of an image the current one", .members = {
+		ARGUMENT("name", TASK_TEXT, "IMAGE@DIGEST or IMAGE@prev")}},
 	{"recipes", "profile add-os --list --output=json", "list recipes and their variables, as JSON", .members = {
 		OPTION("image", TASK_TEXT, "image", "only the recipe that recognises this image")}},
 	{"profile-add-os", "profile add-os", "add a profile for the system in an image", .uses_disk = true, .members = {

@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define TASK_KINDS       13
+#define TASK_KINDS       15
 #define TASK_MEMBERS_MAX 8
 #define TASK_LIST_MAX    4096
 
