@@ -2,11 +2,13 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/admin/admin_right.h"
+#include "node/admin/admin_rollout.h"
 #include "node/admin/admin_segment.h"
 #include "node/admin/admin_usual.h"
 #include "node/admin/admin_var_secret.h"
 #include "node/boot/boot_ready.h"
 #include "proto/base/mem.h"
+#include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "store/model/lookup_once.h"
 #include "store/model/lookup_serial.h"
@@ -180,6 +182,11 @@ void admin_on_change(
 		return;
 	if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
 		admin_on_rename(admin, client, request);
+		return;
+	}
+	if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
+		command->rollout_change->action == ROLLOUT_ACTION(KEEP)) {
+		admin_rollout_keep(admin, client, command);
 		return;
 	}
 	if (command->op_case == PXE__COMMAND__OP_MEMBER_SET &&

@@ -4,6 +4,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "store/model/lookup_serial.h"
 
@@ -63,6 +64,13 @@ static void describe_put(
 		is_new ? "added" : "changed", what[0] == '\0' ? "" : ": ", what);
 }
 
+static const char *done_to_rollout(const Pxe__RolloutChange *change)
+{
+	if (change->action == ROLLOUT_ACTION(RESUME))
+		return change->retry_failed ? "resumed with its failed hosts" : "resumed";
+	return change->action == ROLLOUT_ACTION(CANCEL) ? "cancelled" : "paused";
+}
+
 void admin_describe(
 	const struct model *model, const Pxe__Command *command, char *ret_text, size_t text_bytes)
 {
@@ -95,6 +103,10 @@ void admin_describe(
 	} else if (command->op_case == PXE__COMMAND__OP_BOOT_CANCEL) {
 		what = "cancelled";
 		done = "";
+	} else if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE) {
+		snprintf(ret_text, text_bytes, "rollout %" PRIu64 " %s",
+			command->rollout_change->number, done_to_rollout(command->rollout_change));
+		return;
 	} else if (command->op_case == PXE__COMMAND__OP_IMAGE_TAG) {
 		what = "image";
 		name = command->image_tag->name;

@@ -92,6 +92,7 @@ struct admin_power_result {
 
 struct admin_pending;
 struct power_login;
+struct rollout_power;
 
 /* How a long answer is made (admin_long.c). */
 struct admin_maker {
@@ -128,11 +129,14 @@ struct admin_pending {
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
 	uint64_t since_ms;               /* LIST and LONG, too */
 	Pxe__ListQuery *list;            /* LIST, LONG: freed with this */
+	Pxe__RolloutQuery rollouts;      /* LIST, if `list` is NULL */
 	const struct admin_maker *maker; /* LONG */
 	void *work;                      /* LONG: the maker's; NULL: it has not begun */
 	/* POWER: `text` is the host; of a login, `number` is the state found. */
 	struct power_goal power;
 	struct admin_power_result power_result;
+	/* POWER: gets the result instead of a client, unless it is NULL. */
+	void (*on_switched)(struct admin_pending *pending);
 	char pin[56];      /* POWER: of a login, the controller's key */
 	bool is_other_key; /* ... not the one that it had before */
 };
@@ -190,6 +194,9 @@ struct admin {
 	struct admin_stats stats;
 	struct admin_imported imported;
 	struct admin_boot_cache boot_cache;
+	struct rollout_power *rollout_power;
+	uint64_t
+		rollouts_posted_ms; /* changes of rollouts up to this stamp have had their events */
 	uint64_t join_told_ms, joins_untold; /* refused joins in the log */
 	uint64_t join_second; /* of the loop's time; joins with unknown tokens in it */
 	unsigned joins_in_second;
@@ -245,6 +252,8 @@ void admin_reply_unsealed(
 /* NULL and an answer to the client when too many wait. */
 struct admin_pending *admin_pending_new(
 	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind);
+/* For work that the node does by itself, whose amount the caller limits. It has no client. */
+struct admin_pending *admin_pending_own(struct admin *admin, enum admin_pending_kind kind);
 void admin_pending_free(struct admin_pending *pending);
 /* A copy, in its `list`. */
 void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query);
@@ -378,6 +387,9 @@ void admin_give_list(
 /* admin_long.c: answered by `maker` when it is its turn. query may be NULL. */
 void admin_long_ask(struct admin *admin, const struct admin_client *client,
 	const struct admin_maker *maker, const Pxe__ListQuery *query);
+/* The same for work that has begun; maker->begin is not used. Takes `work` over. */
+void admin_long_continue(struct admin *admin, const struct admin_client *client,
+	const struct admin_maker *maker, void *work);
 /* Frees it, however far it is. */
 void admin_long_drop(struct admin_pending *pending);
 /* admin_alone.c: leases that this node gave without the quorum, that run, and that the cluster does
@@ -420,6 +432,13 @@ void admin_readers_free(struct admin_readers *readers);
 /* admin_power.c: the login for a host's BMC, from the vault; 0 or negative errno. Wipe it after use. */
 int admin_power_read_login(
 	const struct admin *admin, const char *host, struct power_login *ret_login);
+/* NULL, or why the host cannot be switched. */
+const char *admin_power_refuse(const struct admin *admin, const Pxe__Host *host,
+	Pxe__PowerAction action, char ret_text[ADMIN_TEXT_BYTES]);
+/* False if another node is better placed to switch the host. */
+bool admin_power_is_ready(const struct admin *admin, const char *host);
+/* Sends a command that the log has already assigned to this node. Takes the record over. */
+void admin_power_switch(struct admin_pending *pending, const Pxe__PowerQuery *query);
 /* admin_power_result.c */
 /* Sends pending->power_result, and stores it for retries if the request has an id. Takes the record
  * over. */

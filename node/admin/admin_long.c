@@ -72,24 +72,39 @@ static void on_turn(uv_timer_t *lane)
 	uv_timer_start(lane, on_turn, next_ms + 1, 0);
 }
 
-void admin_long_ask(struct admin *admin, const struct admin_client *client,
-	const struct admin_maker *maker, const Pxe__ListQuery *query)
+static void enqueue(struct admin *admin, const struct admin_client *client,
+	const struct admin_maker *maker, const Pxe__ListQuery *query, void *work)
 {
 	uv_timer_t *lane = lane_of(admin, client);
-	struct admin_pending *pending;
-	size_t before = look_at(lane, &pending);
+	struct admin_pending *oldest, *pending = NULL;
+	size_t before = look_at(lane, &oldest);
 
-	if (before >= LONG_WAITING_MAX) {
+	if (before >= LONG_WAITING_MAX)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, LONG_BUSY);
+	else
+		pending = admin_pending_new(admin, client, ADMIN_PENDING_LONG);
+	if (pending == NULL) {
+		if (work != NULL)
+			maker->free(work);
 		return;
 	}
-	pending = admin_pending_new(admin, client, ADMIN_PENDING_LONG);
-	if (pending == NULL)
-		return;
 	pending->maker = maker;
+	pending->work = work;
 	pending->since_ms = uv_now(admin->config.loop);
 	if (query != NULL)
 		admin_pending_keep_query(pending, query);
 	if (before == 0)
 		on_turn(lane);
+}
+
+void admin_long_ask(struct admin *admin, const struct admin_client *client,
+	const struct admin_maker *maker, const Pxe__ListQuery *query)
+{
+	enqueue(admin, client, maker, query, NULL);
+}
+
+void admin_long_continue(struct admin *admin, const struct admin_client *client,
+	const struct admin_maker *maker, void *work)
+{
+	enqueue(admin, client, maker, NULL, work);
 }

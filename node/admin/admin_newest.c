@@ -3,13 +3,25 @@
  * is the newest, which takes one way there and back. */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_rollout.h"
+
 static bool has_quorum(const struct replica_view *view)
 {
 	return view->has_quorum && !view->left_behind;
 }
 
-static void give_newest(
-	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query)
+/* `rollouts` counts if `query` is NULL. */
+static void give(struct admin *admin, const struct admin_client *client,
+	const Pxe__ListQuery *query, const Pxe__RolloutQuery *rollouts)
+{
+	if (query != NULL)
+		admin_give_list(admin, client, query);
+	else
+		admin_rollout_give(admin, client, rollouts);
+}
+
+static void give_newest(struct admin *admin, const struct admin_client *client,
+	const Pxe__ListQuery *query, const Pxe__RolloutQuery *rollouts)
 {
 	struct admin_pending *pending;
 	struct replica_view view;
@@ -20,13 +32,16 @@ static void give_newest(
 		return;
 	}
 	if (view.word_ms == UINT64_MAX) {
-		admin_give_list(admin, client, query);
+		give(admin, client, query, rollouts);
 		return;
 	}
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_LIST);
 	if (pending == NULL)
 		return;
-	admin_pending_keep_query(pending, query);
+	if (query != NULL)
+		admin_pending_keep_query(pending, query);
+	else
+		pending->rollouts = *rollouts; /* only its numbers are read */
 	pending->since_ms = uv_now(admin->config.loop);
 	pending->number = replica_ask_word(admin->config.replica);
 }
@@ -57,7 +72,7 @@ static void answer(struct admin_pending *pending, const struct replica_view *vie
 	if (!has_quorum(view)) {
 		admin_reply_no_quorum(admin, &pending->client);
 	} else if (view->word_ms > pending->number) {
-		admin_give_list(admin, &pending->client, pending->list);
+		give(admin, &pending->client, pending->list, &pending->rollouts);
 	} else {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node lags behind the others; use another node: pxectl --node NAME");
@@ -109,7 +124,16 @@ void admin_on_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	if (request->list->consistent)
-		give_newest(admin, client, request->list);
+		give_newest(admin, client, request->list, NULL);
 	else
 		admin_give_list(admin, client, request->list);
+}
+
+void admin_on_rollouts(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	if (request->rollouts->consistent)
+		give_newest(admin, client, NULL, request->rollouts);
+	else
+		admin_rollout_give(admin, client, request->rollouts);
 }

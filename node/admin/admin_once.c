@@ -75,9 +75,9 @@ static bool erases_unasked(const Pxe__Profile *profile)
 	return profile != NULL && erasing_profile(profile) && !erasing_asks_permit(profile);
 }
 
-static bool may_erase_unasked(const struct model *model, const char *name)
+static bool may_erase_unasked(const struct model *model, const Pxe__Once *once)
 {
-	const Pxe__Profile *profile = model_profile(model, name);
+	const Pxe__Profile *profile = model_once_profile(model, once);
 
 	if (profile == NULL)
 		return true;
@@ -102,10 +102,10 @@ static Pxe__Cancelled judge(const struct model *model, const Pxe__Once *once)
 	if (once->tries == 0)
 		return once->may_run ? PXE__CANCELLED__CANCELLED_MAY_ERASE
 				     : PXE__CANCELLED__CANCELLED_NOT_LOADED;
-	if (may_erase_unasked(model, once->profile))
+	if (may_erase_unasked(model, once))
 		return PXE__CANCELLED__CANCELLED_MAY_ERASE;
-	return model_profile_may_erase(model, once->profile) ? PXE__CANCELLED__CANCELLED_NO_PERMIT
-							     : PXE__CANCELLED__CANCELLED_HARMLESS;
+	return model_once_may_erase(model, once) ? PXE__CANCELLED__CANCELLED_NO_PERMIT
+						 : PXE__CANCELLED__CANCELLED_HARMLESS;
 }
 
 static void describe_permit(

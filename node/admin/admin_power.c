@@ -120,8 +120,8 @@ static const char *refuse_twin(
 }
 
 /* NULL, or what is missing, in ret_text. */
-static const char *refuse(const struct admin *admin, const Pxe__Host *host, Pxe__PowerAction action,
-	char ret_text[ADMIN_TEXT_BYTES])
+const char *admin_power_refuse(const struct admin *admin, const Pxe__Host *host,
+	Pxe__PowerAction action, char ret_text[ADMIN_TEXT_BYTES])
 {
 	struct power_login login;
 	int rc;
@@ -155,6 +155,16 @@ static bool lacks_data_key(const struct admin *admin, const Pxe__Host *host)
 
 	sodium_memzero(&login, sizeof login);
 	return rc == -EAGAIN;
+}
+
+/* A witness may be at another site. */
+bool admin_power_is_ready(const struct admin *admin, const char *name)
+{
+	const Pxe__Host *host = model_host(admin_model(admin), name);
+	const Pxe__Member *self = admin_self(admin);
+
+	return host != NULL && self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
+	       admin->config.power != NULL && !lacks_data_key(admin, host);
 }
 
 /* False: the boot mode is not valid. */
@@ -315,8 +325,9 @@ static void start(struct admin_pending *pending)
 	const Pxe__Host *host = model_host(admin_model(admin), pending->text);
 	struct power_wish wish = {.goal = pending->power};
 	char text[ADMIN_TEXT_BYTES];
-	const char *refusal =
-		host == NULL ? "the host was removed" : refuse(admin, host, wish.goal.action, text);
+	const char *refusal = host == NULL
+				      ? "the host was removed"
+				      : admin_power_refuse(admin, host, wish.goal.action, text);
 	int rc;
 
 	if (refusal != NULL || host->bmc[0] == '\0') {
@@ -341,6 +352,13 @@ static void start(struct admin_pending *pending)
 	sodium_memzero(&wish, sizeof wish);
 	if (rc != 0)
 		fail(pending, text);
+}
+
+void admin_power_switch(struct admin_pending *pending, const Pxe__PowerQuery *query)
+{
+	snprintf(pending->text, sizeof pending->text, "%s", query->host);
+	(void)read_goal(query, &pending->power);
+	start(pending);
 }
 
 static void on_decided(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -393,7 +411,8 @@ static bool admit(
 {
 	const Pxe__Host *host = model_host(admin_model(admin), query->host);
 	char text[ADMIN_TEXT_BYTES];
-	const char *refusal = host != NULL ? refuse(admin, host, query->action, text) : NULL;
+	const char *refusal =
+		host != NULL ? admin_power_refuse(admin, host, query->action, text) : NULL;
 
 	if (host == NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,

@@ -95,7 +95,10 @@ void admin_power_conclude(struct admin_pending *pending)
 {
 	Pxe__PowerResult result = message_of(pending);
 
-	reply(pending, &result);
+	if (pending->on_switched != NULL)
+		pending->on_switched(pending);
+	else
+		reply(pending, &result);
 	if (pending->has_request_id && keeps_results(pending->admin))
 		store(pending);
 	else

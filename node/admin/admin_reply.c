@@ -171,13 +171,21 @@ bool admin_is_reading(struct admin *admin, const struct admin_client *client)
 
 /* ---- pending requests */
 
+struct admin_pending *admin_pending_own(struct admin *admin, enum admin_pending_kind kind)
+{
+	struct admin_pending *pending = mem_calloc(1, sizeof *pending);
+
+	pending->admin = admin;
+	pending->kind = kind;
+	LIST_INSERT_HEAD(&admin->pending, pending, link);
+	admin->pending_count++;
+	return pending;
+}
+
 struct admin_pending *admin_pending_new(
 	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind)
 {
-	struct admin_pending *pending =
-		admin->pending_count >= ADMIN_PENDING_MAX ? NULL : calloc(1, sizeof *pending);
-
-	if (pending == NULL) {
+	if (admin->pending_count >= ADMIN_PENDING_MAX) {
 		if (client->door->kind != ADMIN_DOOR_JOIN) {
 			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 				"this node already has %zu pending requests; run it again in a moment",
@@ -185,11 +193,8 @@ struct admin_pending *admin_pending_new(
 		}
 		return NULL;
 	}
-	pending->admin = admin;
+	struct admin_pending *pending = admin_pending_own(admin, kind);
 	pending->client = *client;
-	pending->kind = kind;
-	LIST_INSERT_HEAD(&admin->pending, pending, link);
-	admin->pending_count++;
 	return pending;
 }
 

@@ -28,6 +28,7 @@
 	ROW(LEASE_JUDGE,    admin_on_lease_judge,    VIEWER,   LOCAL) \
 	ROW(DNS,            admin_on_dns,            VIEWER,   LOCAL) \
 	ROW(SECRETS,        admin_on_secrets,        VIEWER,   LOCAL) /* has no values */ \
+	ROW(ROLLOUTS,       admin_on_rollouts,       VIEWER,   LOCAL) \
 	ROW(AUTHORITY,      admin_on_authority,      VIEWER,   LOCAL) /* renew: ADMIN, QUORUM */ \
 	ROW(BACKUP,         admin_on_backup,         VIEWER,   QUORUM) /* has only what lists show */ \
 	ROW(CHANGE,         admin_on_change,         OPERATOR, QUORUM) \
@@ -39,6 +40,7 @@
 	ROW(IMAGE_VERIFY,   admin_on_image_verify,   OPERATOR, LOCAL) /* moves corrupt files aside */ \
 	ROW(POWER,          admin_on_power,          OPERATOR, QUORUM) /* status: VIEWER */ \
 	ROW(POWER_LOGIN,    admin_on_power_login,    OPERATOR, QUORUM) \
+	ROW(ROLLOUT_START,  admin_on_rollout_start,  OPERATOR, QUORUM) \
 	ROW(SECRET_SET,     admin_on_secret_set,     OPERATOR, QUORUM) \
 	ROW(TOKEN_CREATE,   admin_on_token_create,   ADMIN,    QUORUM) \
 	ROW(ROTATE_KEY,     admin_on_rotate_key,     ADMIN,    QUORUM) \

@@ -1,6 +1,7 @@
 /* The listeners: their sockets and who may connect; opening and closing the admin server. */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_rollout.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
@@ -188,6 +189,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_import_tick(admin, now_ms);
 	admin_on_word(admin);
 	admin_power_tick(admin);
+	admin_rollout_tick(admin);
 	admin_unread_sweep(&admin->unread);
 }
 
@@ -241,6 +243,7 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	uv_timer_init(config->loop, &admin->web_lane);
 	admin->timer.data = admin->newest.data = admin->lane.data = admin->web_lane.data = admin;
 	admin->handles = 4;
+	admin_rollout_open(admin);
 	result = open_doors(admin, config, ret_error, error_bytes);
 	if (result == 0) {
 		admin->watch_handle = events_watch(config->events, admin_watch_event, admin);
@@ -274,6 +277,7 @@ void admin_close(struct admin *admin)
 	if (admin == NULL)
 		return;
 	admin_import_close(admin);
+	admin_rollout_close(admin);
 	events_unwatch(admin->config.events, admin->watch_handle);
 	for (size_t i = 0; i < ADMIN_DOORS; i++) {
 		if (admin->doors[i].socket != NULL) {

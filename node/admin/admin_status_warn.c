@@ -9,7 +9,9 @@
 #include "node/webhook/hook_service.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "store/model/lookup_rollout.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -140,6 +142,23 @@ static void warn_of_usual_profiles(struct status *status)
 			warnings.count);
 }
 
+/* Nobody has seen it stop if no client was following it, or if that client was lost. */
+static void warn_of_rollouts(struct status *status)
+{
+	const Pxe__Rollout *rollout;
+
+	for (size_t i = 0; (rollout = model_rollout_at(admin_model(status->admin), i)) != NULL; i++)
+		if (rollout->state == ROLLOUT_STATE(PAUSED) &&
+			rollout->stop != ROLLOUT_STOP(OPERATOR) &&
+			(rollout->stop == ROLLOUT_STOP(CLIENT_LOST) ||
+				!rollout->options->followed || rollout->run > 0))
+			admin_status_warn(status,
+				"rollout %" PRIu64
+				" of %s is paused, because %s: see pxectl rollout show %" PRIu64,
+				rollout->number, rollout->options->profile, rollout->reason,
+				rollout->number);
+}
+
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings)
 {
 	const struct model *model = admin_model(status->admin);
@@ -163,6 +182,7 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 		admin_status_warn(status, "%.390s", text);
 	}
 	warn_of_usual_profiles(status);
+	warn_of_rollouts(status);
 	warn_of_secrets(status);
 	warn_of_api_key(status);
 	if (hooks != NULL && hook_service_trouble(hooks)[0] != '\0')

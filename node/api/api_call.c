@@ -78,6 +78,7 @@ static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum
 	set_id(call);
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER ||
+		request->body_case == PXE__ADMIN_REQUEST__BODY_ROLLOUT_START ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET)
 		request->request_id = copy_bytes((ProtobufCBinaryData){CALL_ID_BYTES, call->id});
 	return API_NEXT_ASK;

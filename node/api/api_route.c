@@ -7,11 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LIST    .asks = PXE__ADMIN_REQUEST__BODY_LIST
-#define CHANGE  .asks = PXE__ADMIN_REQUEST__BODY_CHANGE
-#define OP(x)   CHANGE, .op = PXE__COMMAND__OP_##x
-#define POWER   .asks = PXE__ADMIN_REQUEST__BODY_POWER, .field = "host"
-#define SECRET  .asks = PXE__ADMIN_REQUEST__BODY_SECRET_SET
+#define LIST   .asks = PXE__ADMIN_REQUEST__BODY_LIST
+#define CHANGE .asks = PXE__ADMIN_REQUEST__BODY_CHANGE
+#define OP(x)  CHANGE, .op = PXE__COMMAND__OP_##x
+#define POWER  .asks = PXE__ADMIN_REQUEST__BODY_POWER, .field = "host"
+#define SECRET .asks = PXE__ADMIN_REQUEST__BODY_SECRET_SET
+#define ROLLOUT(x, more)                                                                           \
+	OP(ROLLOUT_CHANGE), .field = "number",                                                     \
+			    .fixed = "{\"action\": \"ROLLOUT_ACTION_" x "\"" more "}"
 #define MODE(x) .fixed = "{\"mode\": \"MEMBER_MODE_" x "\"}", .field = "name"
 
 /* clang-format off */
@@ -75,6 +78,18 @@ static const struct api_route single_routes[] = {
 	                                                                  "hosts, and their outcome"},
 	{"POST", "/boot-once", API_COMMAND, OP(BOOT_ONCE), .help = "arm a one-time boot of a host"},
 	{"POST", "/boot-cancel", API_COMMAND, OP(BOOT_CANCEL), .help = "cancel a host's one-time boot"},
+
+	{"GET", "/rollouts", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_ROLLOUTS, .help = "all rollouts, without their hosts"},
+	{"POST", "/rollouts", API_COMMAND, .asks = PXE__ADMIN_REQUEST__BODY_ROLLOUT_START,
+		.help = "check the hosts and start a rollout; with dry_run, only list each host's problem or disk"},
+	{"GET", "/rollouts/{number}", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_ROLLOUTS, .field = "number",
+		.help = "one rollout and its hosts, at most 1000 in one reply"},
+	{"POST", "/rollouts/{number}/pause", API_COMMAND, ROLLOUT("PAUSE", ""), .help = "start no further host"},
+	{"POST", "/rollouts/{number}/resume", API_COMMAND, ROLLOUT("RESUME", ""), .help = "continue with the hosts that are waiting"},
+	{"POST", "/rollouts/{number}/retry-failed", API_COMMAND, ROLLOUT("RESUME", ", \"retry_failed\": true"),
+		.help = "resume, and also repeat the hosts that have failed"},
+	{"POST", "/rollouts/{number}/cancel", API_COMMAND, ROLLOUT("CANCEL", ""),
+		.help = "end the rollout, and disarm the hosts that have no permit to erase a disk"},
 
 	{"GET", "/secrets", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_SECRETS,
 		.help = "the secrets of templates, without their values"},

@@ -44,7 +44,7 @@ struct boot_lists {
  * until it changes), or NULL. */
 struct boot_source {
 	void *ctx;
-	/* Passed instead of ctx to once, place, version and pinned, whose records change without the
+	/* Passed instead of ctx to once, rollout_profile, place, version and pinned, whose records change without the
 	 * configuration. */
 	void *records_ctx;
 	const Pxe__Settings *(*settings)(void *ctx);
@@ -59,6 +59,8 @@ struct boot_source {
 		void *ctx, bool (*visit)(void *visit_ctx, const void *profile), void *visit_ctx);
 	/* Optional: the next boot of a host, once; NULL: none. */
 	const Pxe__Once *(*once)(void *ctx, const char *host);
+	/* Optional: the profile that a rollout has pinned; NULL: none. */
+	const Pxe__Profile *(*rollout_profile)(void *ctx, uint64_t number);
 	/* Takes `ctx`. A source without these records returns NULL; see boot_client.machine. */
 	const Pxe__Machine *(*machine)(void *ctx, const uint8_t *mac, size_t mac_bytes);
 	/* Optional: where a service address is; NULL: it is none. */

@@ -143,6 +143,19 @@ static bool once_goes_on_in_system(const Pxe__Once *once, const struct boot_clie
 	       strcmp(client->last_profile, once->profile) == 0;
 }
 
+/* If the pinned profile of an open boot cannot be read, the current one must not take its place. */
+static const Pxe__Profile *profile_of_once(const struct boot_source *source, const Pxe__Once *once)
+{
+	if (once->rollout != 0 && source->rollout_profile != NULL) {
+		const Pxe__Profile *pinned =
+			source->rollout_profile(source->records_ctx, once->rollout);
+
+		if (pinned != NULL || boot_once_is_open(once))
+			return pinned;
+	}
+	return source->profile(source->ctx, once->profile);
+}
+
 /* Other machines may match the host by a UUID, a client identifier or a circuit [P10]. */
 static bool is_for_other_machine(const struct boot_source *source, const struct boot_client *client,
 	const struct boot_choice *choice)
@@ -150,8 +163,8 @@ static bool is_for_other_machine(const struct boot_source *source, const struct 
 	ProtobufCBinaryData mac = {client->mac_bytes, (uint8_t *)(uintptr_t)client->mac};
 
 	return !model_once_admits_mac(choice->once, choice->host, mac) &&
-	       erasing_is_offered(source->profile(source->ctx, choice->once->profile),
-		       source->profile, source->ctx);
+	       erasing_is_offered(
+		       profile_of_once(source, choice->once), source->profile, source->ctx);
 }
 
 /* The host's one-shot boot, if this boot gets it. */
@@ -219,7 +232,10 @@ static void choose_profile(const struct boot_source *source, struct boot_choice 
 	choice->builtin = BOOT_BUILTIN_NOT;
 	choice->local = false;
 	choice->image = "";
-	choice->profile = source->profile(source->ctx, choice->profile_name);
+	choice->profile =
+		choice->is_once && strcmp(choice->profile_name, choice->once->profile) == 0
+			? profile_of_once(source, choice->once)
+			: source->profile(source->ctx, choice->profile_name);
 	if (choice->profile == NULL) {
 		choose_builtin(choice);
 		return;
@@ -302,8 +318,7 @@ static bool recalls_withdrawn_boot(
 {
 	return once != NULL && once->may_run && withholds_answers(once) &&
 	       strcmp(client->last_profile, once->profile) == 0 &&
-	       erasing_is_offered(
-		       source->profile(source->ctx, once->profile), source->profile, source->ctx);
+	       erasing_is_offered(profile_of_once(source, once), source->profile, source->ctx);
 }
 
 static void choose_recalled(const struct boot_source *source, const struct boot_client *client,

@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_rollout.h"
 #include "store/model/model.h"
 
 #include <assert.h>
@@ -88,6 +89,11 @@ static const Pxe__Once *model_source_once(void *ctx, const char *host)
 	return model_once(ctx, host);
 }
 
+static const Pxe__Profile *model_source_rollout_profile(void *ctx, uint64_t number)
+{
+	return model_rollout_profile(ctx, number);
+}
+
 static const Pxe__Machine *model_source_machine(void *ctx, const uint8_t *mac, size_t mac_bytes)
 {
 	return model_machine_seen(ctx, mac, mac_bytes);
@@ -147,6 +153,7 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 		.version = model_source_version,
 		.pinned = model_source_pinned,
 		.once = model_source_once,
+		.rollout_profile = model_source_rollout_profile,
 		.machine = model_source_machine,
 		.place = model_source_place,
 		.each_profile = model_source_each_profile,

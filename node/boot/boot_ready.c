@@ -192,3 +192,30 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 	free(ready);
 	return is_good;
 }
+
+const char *boot_ready_netboot(const struct model *model, const char *host)
+{
+	const Pxe__Host *record = model_host(model, host);
+	const Pxe__Settings *settings = model_settings(model);
+	struct boot_source source;
+	struct boot_client client;
+	struct boot_choice choice;
+
+	if (record == NULL)
+		return NULL;
+	boot_source_of_model(model, &source);
+	client_of(record, "", &client);
+	client.machine = model_machine_seen(model, client.mac, client.mac_bytes);
+	if (client.machine != NULL && client.machine->has_arch)
+		client.arch = (uint16_t)client.machine->arch;
+	boot_choose(&source, &client, &choice);
+	const Pxe__Profile *profile = choice.profile;
+	if (choice.builtin == BOOT_BUILTIN_MENU && settings != NULL)
+		profile = model_profile(model, settings->menu_default);
+	else if (profile != NULL && profile->menu != NULL && profile->menu->n_items > 0)
+		profile = model_profile(model, profile->menu->items[0]->profile);
+	return profile != NULL && !profile->local &&
+			       (boot_is_set(profile->kernel) || boot_profile_boots_iso(profile))
+		       ? profile->name
+		       : NULL;
+}

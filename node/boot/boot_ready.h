@@ -16,4 +16,7 @@
 bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);
 
+/* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
+const char *boot_ready_netboot(const struct model *model, const char *host);
+
 #endif

@@ -201,6 +201,16 @@ static const Pxe__Once *source_once(void *ctx, const char *host)
 	return (const Pxe__Once *)get(ctx, &pxe__once__descriptor, RECORD_ONCE, host, strlen(host));
 }
 
+static const Pxe__Profile *source_rollout_profile(void *ctx, uint64_t number)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	const Pxe__RolloutProfile *pinned =
+		(const Pxe__RolloutProfile *)get_key(ctx, &pxe__rollout_profile__descriptor, key,
+			record_key_u64(RECORD_ROLLOUT_PROFILE, number, key));
+
+	return pinned != NULL ? pinned->profile : NULL;
+}
+
 void content_kv_boot_source(struct content_kv *state, uint64_t self, struct boot_source *ret_source)
 {
 	boot_source_of_model(state->model, ret_source);
@@ -208,6 +218,7 @@ void content_kv_boot_source(struct content_kv *state, uint64_t self, struct boot
 	ret_source->version = source_version;
 	ret_source->pinned = source_pinned;
 	ret_source->once = source_once;
+	ret_source->rollout_profile = source_rollout_profile;
 	ret_source->place = source_place;
 	ret_source->self = self;
 }

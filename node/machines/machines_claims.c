@@ -283,7 +283,7 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 
 	if (!boot_once_is_open(once) || is_delivery(claim) ||
 		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
-		!model_profile_may_erase(model_of(claims), once->profile))
+		!model_once_may_erase(model_of(claims), once))
 		return false;
 	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
 		return must_defer_first_try(claims, claim->host);

@@ -2,7 +2,7 @@
 
 #include "proto/msg/once_text.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/model.h"
+#include "store/model/lookup_once.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -68,6 +68,9 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 {
 	assert(event != NULL && ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
+	if (once != NULL && model_once_awaits_system(once) &&
+		event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP)
+		return PXE__BOOT_END_KIND__BOOT_END_SYSTEM;
 	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
 	/* A report of success or failure was proposed before it was answered. */

@@ -170,9 +170,11 @@ static void answer_if_durable(struct machines_result *entry)
 }
 
 /* Anyone can send a report, so those of undeclared machines are not kept. The other kinds are
- * repeated or dispensable. */
+ * repeated or dispensable, except that a system starts only once: that stays queued in memory. */
 static void keep(struct machines_result *entry)
 {
+	if (entry->end->kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM)
+		return;
 	if (!is_result(entry->end->kind) || entry->end->host[0] == '\0') {
 		answer(entry, may_acknowledge_alone(entry->results));
 		drop(entry);
@@ -365,8 +367,10 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 		end.armed_ms = once->armed_ms;
 		end.boot = once->boot;
 	}
-	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT ? !is_ending(results, once->host, kind)
-							: find_repeated(results, &end) == NULL)
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT ||
+				kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM
+			? !is_ending(results, once->host, kind)
+			: find_repeated(results, &end) == NULL)
 		propose(add(results, &end));
 }
 

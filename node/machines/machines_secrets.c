@@ -1,6 +1,7 @@
 #include "node/machines/machines_secrets.h"
 
 #include "proto/rule/rule.h"
+#include "store/model/lookup_once.h"
 #include "store/model/lookup_secret.h"
 
 #include <errno.h>
@@ -41,7 +42,7 @@ void machines_secrets_open(struct vault *vault, const struct model *model, const
 	struct content_outcome *outcome)
 {
 	const Pxe__Once *once = model_once(model, host);
-	const Pxe__Profile *profile = once != NULL ? model_profile(model, once->profile) : NULL;
+	const Pxe__Profile *profile = once != NULL ? model_once_profile(model, once) : NULL;
 	struct opening opening = {vault, model, host, outcome};
 
 	if (profile != NULL && rule_profile_each_secret(profile, open_one, &opening))

@@ -41,6 +41,8 @@ void duty_pack(struct duty_command *command, Pxe__Command *ret_command)
 		ret_command->place_move = &command->place_move;
 	else if (command->op == PXE__COMMAND__OP_RESERVE_GIVE)
 		ret_command->reserve_give = &command->reserve_give;
+	else if (command->op == PXE__COMMAND__OP_ROLLOUT_STEP)
+		ret_command->rollout_step = &command->rollout_step;
 	else if (command->op == PXE__COMMAND__OP_SETTLE)
 		ret_command->settle = &command->settle;
 	else if (command->op == PXE__COMMAND__OP_SWEEP)

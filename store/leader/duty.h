@@ -6,6 +6,7 @@
  *   duty_level.c    raises what applying means once all are ready for it
  *   duty_place.c    who is to have the service addresses
  *   duty_reserve.c  addresses for times without the quorum; what all have settled
+ *   duty_rollout.c  the next step of a rollout
  *   duty_room.c     disks that are nearly full
  *   duty_tidy.c     what has run out, images that only dead nodes hold up
  */
@@ -60,6 +61,7 @@ struct duty_command {
 		Pxe__MemberGone member_gone;
 		Pxe__PlaceMove place_move;
 		Pxe__ReserveGive reserve_give;
+		Pxe__RolloutStep rollout_step;
 		Pxe__Settle settle;
 		Pxe__Sweep sweep;
 	};

@@ -56,7 +56,11 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_BOOT_CLAIM: /* of a record that is there */
 	case PXE__COMMAND__OP_BOOT_GIVE:
 	case PXE__COMMAND__OP_BOOT_PERMIT:
+	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
+	case PXE__COMMAND__OP_ROLLOUT_STEP: /* it also disarms hosts, and removes old rollouts */
+	case PXE__COMMAND__OP_ROLLOUT_SWITCH:
 	case PXE__COMMAND__OP_BOOT_END: return false;
+	case PXE__COMMAND__OP_ROLLOUT_ADD:
 	case PXE__COMMAND__OP_SERIALS_KNOWN:
 	case PXE__COMMAND__OP_RESERVE_GIVE:
 	case PXE__COMMAND__OP_OFFER:

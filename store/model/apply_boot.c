@@ -14,6 +14,7 @@
 #include "store/model/lookup_once.h"
 #include "store/model/lookup_secret.h"
 #include "store/model/lookup_serial.h"
+#include "store/model/rollout.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -33,15 +34,14 @@ bool once_installs(const struct model *model, const Pxe__Profile *profile)
 bool once_has_installer(const struct model *model, const Pxe__Once *once)
 {
 	return once != NULL && once_may_run(once) &&
-	       (once->inherits_installer ||
-		       (!once->reported && model_profile_may_erase(model, once->profile)));
+	       (once->inherits_installer || (!once->reported && model_once_may_erase(model, once)));
 }
 
 /* How often to try when nobody said: the disk, a program of its own and a kernel without an initrd,
  * such as memtest, never tell that they run, so a second boot with them would be one too many. */
-static uint32_t boot_tries(const struct model *model, const Pxe__BootOnce *once)
+static uint32_t boot_tries(
+	const struct model *model, const Pxe__BootOnce *once, const Pxe__Profile *profile)
 {
-	const Pxe__Profile *profile = model_profile(model, once->profile);
 	if (once->tries != 0)
 		return once->tries;
 	if (profile == NULL)
@@ -55,7 +55,7 @@ static uint32_t boot_tries(const struct model *model, const Pxe__BootOnce *once)
 		       : 1;
 }
 
-static Pxe__Verdict boot_check_host(struct apply *a, const char *name)
+Pxe__Verdict once_check_host(struct apply *a, const char *name)
 {
 	if (!check_name(a, "host", name))
 		return INVALID;
@@ -127,32 +127,54 @@ static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
 	return OK;
 }
 
-static Pxe__Verdict boot_check_erasure(struct apply *a, const Pxe__Host *host, const char *profile)
+static Pxe__Verdict boot_check_erasure(
+	struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
 {
-	if (!once_has_permits(a) || !model_profile_may_erase(a->model, profile))
+	if (!once_has_permits(a) || !model_may_erase(a->model, profile))
 		return OK;
-	if (once_check_lock(a, host, (ProtobufCBinaryData){0, NULL}, profile) != OK)
+	if (once_check_lock(a, host, (ProtobufCBinaryData){0, NULL}, profile->name) != OK)
 		return CONFLICT;
 	return boot_check_uuid(a, host);
 }
 
-static Pxe__Verdict boot_arm(struct apply *a, const Pxe__BootOnce *once)
+Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	Pxe__Verdict verdict = boot_check_erasure(a, host, profile);
+	if (verdict == OK && check_secret_is_used(a->model, profile) &&
+		!check_secret_boot(a, profile, host))
+		return INVALID;
+	return verdict;
+}
+
+Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t tries)
+{
+	Pxe__Verdict verdict = boot_check_profile(a, profile);
+	if (verdict == OK && tries > BOOT_TRIES_MAX)
+		return internal_refuse(
+			a, INVALID, "%u tries: use at most %d", tries, BOOT_TRIES_MAX);
+	return verdict;
+}
+
+Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin)
 {
 	const Pxe__Once *old = model_once(a->model, once->host);
 	const Pxe__Host *host = model_host(a->model, once->host);
-	Pxe__Verdict verdict = boot_check_erasure(a, host, once->profile);
+	const Pxe__Profile *profile = origin->profile;
+	Pxe__Verdict verdict = once_check_arming(a, host, profile);
 	if (verdict != OK)
 		return verdict;
-	const Pxe__Profile *profile = model_profile(a->model, once->profile);
+	rollout_withdraw(a, once->host, origin->rollout, ROLLOUT_CAUSE(REPLACED),
+		"another one-time boot was armed before its turn");
 	Pxe__Once draft = PXE__ONCE__INIT;
 	draft.secrets = check_secret_is_used(a->model, profile);
-	if (draft.secrets && !check_secret_boot(a, profile, host))
-		return INVALID;
+	draft.rollout = origin->rollout;
+	draft.rollout_position = origin->position;
+	draft.awaits_system = origin->awaits_system;
 	draft.host = once->host;
 	draft.profile = once->profile;
 	draft.state = PXE__ONCE_STATE__ONCE_ARMED;
 	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
-	draft.tries_max = boot_tries(a->model, once);
+	draft.tries_max = boot_tries(a->model, once, profile);
 	draft.armed_ms = a->now_ms;
 	draft.installation = once_installs(a->model, profile);
 	if (once_has_permits(a)) {
@@ -188,22 +210,20 @@ static void boot_record_serial(struct apply *a, const Pxe__BootOnce *once)
 
 Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
 {
-	Pxe__Verdict verdict = boot_check_host(a, once->host);
+	Pxe__Verdict verdict = once_check_host(a, once->host);
 	if (verdict != OK)
 		return verdict;
 	if (once->profile[0] == '\0')
 		return internal_refuse(a, INVALID,
 			"the one-time boot of host %s requires a profile: see pxectl profile list",
 			once->host);
-	verdict = boot_check_profile(a, once->profile);
+	verdict = once_check_request(a, once->profile, once->tries);
 	if (verdict != OK)
 		return verdict;
-	if (once->tries > BOOT_TRIES_MAX)
-		return internal_refuse(
-			a, INVALID, "%u tries: use at most %d", once->tries, BOOT_TRIES_MAX);
+	const struct once_origin origin = {.profile = model_profile(a->model, once->profile)};
 	const enum model_arming arming = model_arming_of(a->model, once);
 	if (arming == MODEL_ARMING_ARMS)
-		verdict = boot_arm(a, once);
+		verdict = once_arm(a, once, &origin);
 	else if (arming == MODEL_ARMING_RECORDS)
 		boot_record_serial(a, once);
 	if (verdict == OK && once->serial != 0 &&
@@ -244,6 +264,12 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 	if (!check_name(a, "host", cancel->host))
 		return INVALID;
 	once = model_once(a->model, cancel->host);
+	bool is_waiting = model_rollout_awaiting(a->model, cancel->host) != NULL;
+	if (is_waiting)
+		rollout_withdraw(a, cancel->host, 0, ROLLOUT_CAUSE(CANCELLED),
+			"was cancelled before its turn");
+	if (is_waiting && !internal_once_is_open(once))
+		return OK;
 	if (!internal_once_is_open(once))
 		return internal_refuse(a, NOT_FOUND,
 			"host %s has no armed one-time boot: see pxectl boot show %s", cancel->host,
@@ -369,11 +395,28 @@ static Pxe__Verdict boot_check_report(
 	return OK;
 }
 
+/* The installer's own requests for an address came before its result. */
+static Pxe__Verdict boot_see_system(struct apply *a, const Pxe__BootEnd *end)
+{
+	const Pxe__Once *once = model_once(a->model, end->host);
+	if (once == NULL || !model_once_awaits_system(once) || end->arrived_ms < once->ended_ms)
+		return internal_refuse(
+			a, NOT_FOUND, "no installed system of host %s is awaited", end->host);
+	Pxe__Once draft = *once;
+	draft.awaits_system = false;
+	draft.system_ms = a->now_ms;
+	mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
+	return OK;
+}
+
 static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 {
 	bool is_silent = end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT;
 	if (!check_name(a, "host", end->host))
 		return INVALID;
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM &&
+		state_level_is(a->model, STATE_LEVEL_ROLLOUTS))
+		return boot_see_system(a, end);
 	if (!boot_is_result(end) &&
 		!(state_level_is(a->model, STATE_LEVEL_INSTALLATIONS) &&
 			(is_silent || end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS)))
@@ -411,7 +454,7 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 	const Pxe__Host *host = model_once_host(a->model, end->mac, end->host);
 	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
 	if (once == NULL || (!model_once_admits_mac(once, host, end->mac) &&
-				    model_profile_may_erase(a->model, once->profile)))
+				    model_once_may_erase(a->model, once)))
 		return internal_refuse(
 			a, NOT_FOUND, "this machine has no one-time boot in progress");
 	Pxe__BootEnd named = *end;

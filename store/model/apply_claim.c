@@ -55,7 +55,7 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 		draft.n_mac = 1;
 	}
 	Pxe__Once *copy = msg_copy(&draft.base);
-	const Pxe__Profile *profile = model_profile(a->model, once->profile);
+	const Pxe__Profile *profile = model_once_profile(a->model, once);
 	copy->installation = once_installs(a->model, profile);
 	copy->inspection = profile != NULL && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
 			   state_level_is(a->model, STATE_LEVEL_HARDWARE);
@@ -118,7 +118,7 @@ static Pxe__Verdict boot_check_machine(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
 	const Pxe__Host *host = model_host(a->model, once->host);
-	if (!once_has_permits(a) || !model_profile_may_erase(a->model, once->profile))
+	if (!once_has_permits(a) || !model_once_may_erase(a->model, once))
 		return OK;
 	if (claim->mac.len > 0 && !model_once_admits_mac(once, host, claim->mac))
 		return internal_refuse(

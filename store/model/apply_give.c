@@ -4,6 +4,7 @@
  * that may have them. The rules are listed in lookup_secret.h. */
 #include "proto/base/text.h"
 #include "store/model/check.h"
+#include "store/model/lookup_once.h"
 #include "store/model/lookup_secret.h"
 #include "store/model/mutate.h"
 
@@ -25,7 +26,7 @@ static Pxe__Verdict give_check_boot(
 static Pxe__Verdict give_check_recipient(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootGive *give)
 {
-	const Pxe__Profile *profile = model_profile(a->model, once->profile);
+	const Pxe__Profile *profile = model_once_profile(a->model, once);
 	ipaddr ip = internal_ip(a->model, give->ip);
 	bool is_admitted = model_once_admits_ip(a->model, once, ip, a->now_ms);
 	if (once->given_ms != 0 &&

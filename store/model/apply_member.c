@@ -12,6 +12,7 @@
 #include "store/model/check.h"
 #include "store/model/lookup_interface.h"
 #include "store/model/mutate.h"
+#include "store/model/rollout.h"
 #include <sodium.h>
 #include <string.h>
 
@@ -460,6 +461,7 @@ Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)
 	member_drop_all_but(a, recover->survivor);
 	member_recover_survivor(a, recover->survivor);
 	apply_boot_on_recover(a);
+	rollout_on_recover(a);
 	apply_serial_on_loss(a);
 	if (recover->drop_blocks)
 		apply_api_key_on_restore(a);

@@ -6,6 +6,7 @@
  */
 #include "store/model/once.h"
 #include "store/model/put.h"
+#include "store/model/rollout.h"
 #include <string.h>
 
 static const Pxe__Secret *rename_login_of(const struct model *model, const char *host)
@@ -87,6 +88,7 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 	put_host_index(a, &moved, NULL);
 	mutate_remove(a, RECORD_HOST, rename->host, strlen(rename->host));
 	rename_once(a, rename);
+	rollout_on_rename(a, rename->host, rename->name);
 	once_machine_note_claim(a, rename->name);
 	rename_login(a, rename);
 	apply_serial_move_host(a, rename->host, rename->name);

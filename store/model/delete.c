@@ -1,5 +1,6 @@
 /* store/model/delete.c: what prevents a removal, and what is removed with an object. Pure. */
 #include "proto/base/text.h"
+#include "store/model/lookup_rollout.h"
 #include "store/model/put.h"
 #include <string.h>
 
@@ -252,6 +253,16 @@ Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove)
 			"image %s is used by profile %s: change the profile first, "
 			"or remove with --force",
 			remove->name, user->name);
+	const Pxe__Rollout *rollout;
+	for (size_t i = 0;
+		!remove->even_if_used && (rollout = model_rollout_at(a->model, i)) != NULL; i++)
+		if ((rollout->state == ROLLOUT_STATE(RUNNING) || rollout->active > 0) &&
+			(delete_refers_to(rollout->image, remove->name) ||
+				delete_refers_to(rollout->disk_image, remove->name)))
+			return internal_refuse(a, CONFLICT,
+				"image %s is used by a rollout: wait until it has ended (see pxectl "
+				"rollout list), or remove with --force",
+				remove->name);
 	const Pxe__ImageVersion *version;
 	while ((version = delete_any_version(a->model, remove->name)) != NULL)
 		mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);

@@ -9,6 +9,7 @@
  * did: it may be their root. There are at most MODEL_READ_MAX of those.
  */
 #include "proto/base/text.h"
+#include "store/model/lookup_rollout.h"
 #include "store/model/mutate.h"
 #include <string.h>
 
@@ -35,6 +36,22 @@ static bool keep_names(const char *ref, const Pxe__Image *image, ProtobufCBinary
 	return version[0] != '\0' && strncmp(hex, version, strlen(version)) == 0;
 }
 
+/* A paused rollout keeps its versions, but does not prevent an operator from removing them. */
+static const Pxe__Rollout *keep_rollout_of(const struct model *model, const Pxe__Image *image,
+	ProtobufCBinaryData digest, bool with_paused)
+{
+	const Pxe__Rollout *rollout;
+	for (size_t i = 0; (rollout = model_rollout_at(model, i)) != NULL; i++) {
+		bool is_in_use = rollout->state == ROLLOUT_STATE(RUNNING) ||
+				 rollout->state == ROLLOUT_STATE(DRAFT) || rollout->active > 0 ||
+				 (with_paused && rollout_is_open(rollout));
+		if (is_in_use && (keep_names(rollout->image, image, digest) ||
+					 keep_names(rollout->disk_image, image, digest)))
+			return rollout;
+	}
+	return NULL;
+}
+
 const char *internal_image_user(const struct model *model, const Pxe__Image *image,
 	ProtobufCBinaryData digest, const char **ret_name)
 {
@@ -53,7 +70,11 @@ const char *internal_image_user(const struct model *model, const Pxe__Image *ima
 		if (is_open && keep_names(once->image, image, digest))
 			return "the boot of host";
 	}
-	return NULL;
+	const Pxe__Rollout *rollout = keep_rollout_of(model, image, digest, false);
+	if (rollout == NULL)
+		return NULL;
+	*ret_name = rollout->options->profile;
+	return "a rollout of profile";
 }
 
 static bool keep_is_named(
@@ -63,7 +84,8 @@ static bool keep_is_named(
 	return internal_same_bytes(image->current_digest, digest) ||
 	       internal_same_bytes(image->previous_digest, digest) ||
 	       internal_same_bytes(image->staged_digest, digest) ||
-	       internal_image_user(model, image, digest, &name) != NULL;
+	       internal_image_user(model, image, digest, &name) != NULL ||
+	       keep_rollout_of(model, image, digest, true) != NULL;
 }
 
 /* Where the versions of the image begin. */
@@ -84,6 +106,25 @@ static const Pxe__ImageVersion *keep_version_at(
 	const Pxe__ImageVersion *version =
 		(const Pxe__ImageVersion *)versions->records[at]->message;
 	return strcmp(version->image, image) == 0 ? version : NULL;
+}
+
+const Pxe__ImageVersion *internal_image_version_of(const struct model *model, const char *reference)
+{
+	char name[MODEL_NAME_MAX + 1] = "";
+	const size_t bytes = strcspn(reference, "@");
+	if (bytes == 0 || bytes > MODEL_NAME_MAX)
+		return NULL;
+	memcpy(name, reference, bytes);
+	const Pxe__Image *image = model_image(model, name);
+	const Pxe__ImageVersion *version;
+	for (size_t i = keep_first_version(model, name);
+		image != NULL && (version = keep_version_at(model, name, i)) != NULL; i++)
+		if (version->published &&
+			(reference[bytes] == '\0' ? internal_same_bytes(
+							    image->current_digest, version->digest)
+						  : keep_names(reference, image, version->digest)))
+			return version;
+	return NULL;
 }
 
 static void keep_set_until(struct apply *a, const Pxe__ImageVersion *version, uint64_t until_ms)

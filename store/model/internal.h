@@ -42,6 +42,7 @@ struct model {
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms, serials_lost_ms;
+	uint64_t last_rollout;
 	uint32_t mclt_was_s;
 	uint32_t level; /* 0: STATE_LEVEL_FIRST, as its record says it */
 	/* Remembered requests: the one with `number` is at request_ring[number %
@@ -55,6 +56,13 @@ struct model {
 	size_t packed_capacity;
 };
 
+/* A one-time boot that a rollout has armed. */
+struct changed_boot {
+	uint64_t rollout;
+	uint32_t position;
+	char host[MODEL_NAME_MAX + 1];
+};
+
 /* One command being applied. */
 struct apply {
 	struct model *model;
@@ -64,6 +72,9 @@ struct apply {
 	uint64_t now_ms;
 	bool in_set;               /* of a ChangeSet: what else it brings is looked at afterwards */
 	struct put_choice *choice; /* of addresses for hosts; NULL until there is one */
+	/* Those that the command has replaced or removed, for rollout_follow(). */
+	struct changed_boot *changed_boots;
+	size_t changed_boot_count;
 };
 
 /* Is the reason for refusing this command stored in the state? Then its wording is frozen. */
@@ -225,6 +236,9 @@ void apply_image_on_members(struct apply *a, uint64_t gone);
  * and its name; NULL: nobody. */
 const char *internal_image_user(const struct model *model, const Pxe__Image *image,
 	ProtobufCBinaryData digest, const char **ret_name);
+/* The published version that NAME, NAME@prev or NAME@DIGITS means now; NULL: none. */
+const Pxe__ImageVersion *internal_image_version_of(
+	const struct model *model, const char *reference);
 /* The image has changed: mark the versions that were replaced, drop those that are not to stay. */
 void internal_image_tidy(struct apply *a, const Pxe__Image *image);
 /* Machines read from the published versions of this digest. */

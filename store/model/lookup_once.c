@@ -4,6 +4,7 @@
 #include "proto/rule/erasing.h"
 #include "store/model/internal.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_rollout.h"
 
 #include <stdio.h>
 
@@ -12,10 +13,27 @@ static const Pxe__Profile *find_profile(void *model, const char *name)
 	return model_profile(model, name);
 }
 
+bool model_may_erase(const struct model *model, const Pxe__Profile *profile)
+{
+	return erasing_is_offered(profile, find_profile, (void *)(uintptr_t)model);
+}
+
 bool model_profile_may_erase(const struct model *model, const char *name)
 {
-	return erasing_is_offered(
-		model_profile(model, name), find_profile, (void *)(uintptr_t)model);
+	return model_may_erase(model, model_profile(model, name));
+}
+
+const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once)
+{
+	const Pxe__Profile *pinned =
+		once->rollout != 0 ? model_rollout_profile(model, once->rollout) : NULL;
+
+	return pinned != NULL ? pinned : model_profile(model, once->profile);
+}
+
+bool model_once_may_erase(const struct model *model, const Pxe__Once *once)
+{
+	return model_may_erase(model, model_once_profile(model, once));
 }
 
 /* ---- locks */

@@ -30,6 +30,18 @@
 /* Does the named profile, or an item of its menu, erase a disk? */
 bool model_profile_may_erase(const struct model *model, const char *name);
 
+/* The same for a profile, which may be NULL. */
+bool model_may_erase(const struct model *model, const Pxe__Profile *profile);
+/* What the boot loads: the profile that its rollout has pinned, else the named one. NULL: none. */
+const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once);
+bool model_once_may_erase(const struct model *model, const Pxe__Once *once);
+
+/* Has the installation succeeded, and does its rollout wait for the installed system? */
+static inline bool model_once_awaits_system(const Pxe__Once *once)
+{
+	return once->awaits_system && once->state == PXE__ONCE_STATE__ONCE_DONE && !once->withdrawn;
+}
+
 /* Is the machine locked, by its host or by a group? `host` may be NULL and `mac` may be empty.
  * ret_lock is "host NAME" or "group NAME". */
 bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,

@@ -60,7 +60,7 @@ static bool has_own_answers(const struct hearing *hearing)
 
 static bool is_of_profile(const struct hearing *hearing)
 {
-	const Pxe__Profile *armed = model_profile(hearing->model, hearing->once->profile);
+	const Pxe__Profile *armed = model_once_profile(hearing->model, hearing->once);
 	const char *name = hearing->permit->profile;
 
 	for (size_t i = 0; armed != NULL && armed->menu != NULL && i < armed->menu->n_items; i++)

@@ -2,6 +2,7 @@
  */
 #include "proto/base/mem.h"
 #include "store/model/mutate.h"
+#include "store/model/rollout.h"
 #include "store/model/state_level_fields.h"
 #include "store/model/task_record.h"
 #include <assert.h>
@@ -133,6 +134,10 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_SERIALS_KNOWN:
 	case PXE__COMMAND__OP_BOOT_PERMIT: return state_level_is(model, STATE_LEVEL_PERMITS);
 	case PXE__COMMAND__OP_TASK_RECORD: return state_level_is(model, STATE_LEVEL_TASKS);
+	case PXE__COMMAND__OP_ROLLOUT_ADD:
+	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
+	case PXE__COMMAND__OP_ROLLOUT_STEP:
+	case PXE__COMMAND__OP_ROLLOUT_SWITCH: return state_level_is(model, STATE_LEVEL_ROLLOUTS);
 	case PXE__COMMAND__OP_LEASES_KNOWN: return state_level_is(model, STATE_LEVEL_KNOWN);
 	case PXE__COMMAND__OP_API_KEY_CHANGE:
 	case PXE__COMMAND__OP_API_KEY_END:
@@ -190,6 +195,12 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_BOOT_GIVE: return apply_boot_give(a, command->boot_give);
 	case PXE__COMMAND__OP_BOOT_PERMIT: return apply_boot_permit(a, command->boot_permit);
 	case PXE__COMMAND__OP_BOOT_END: return apply_boot_end(a, command->boot_end);
+	case PXE__COMMAND__OP_ROLLOUT_ADD: return apply_rollout_add(a, command->rollout_add);
+	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
+		return apply_rollout_change(a, command->rollout_change);
+	case PXE__COMMAND__OP_ROLLOUT_STEP: return apply_rollout_step(a, command->rollout_step);
+	case PXE__COMMAND__OP_ROLLOUT_SWITCH:
+		return apply_rollout_switch(a, command->rollout_switch);
 	case PXE__COMMAND__OP_HOST_POWER: return apply_host_power(a, command->host_power);
 	case PXE__COMMAND__OP_HARDWARE_REPORT: return apply_hardware(a, command->hardware_report);
 	case PXE__COMMAND__OP_TASK_RECORD: return task_record_apply(a, command->task_record);
@@ -234,6 +245,7 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 			"request id has %zu bytes: give 16 or none", command->request_id.len);
 	else
 		ret_result->verdict = model_apply_op(&a);
+	rollout_follow(&a);
 	put_choice_free(a.choice);
 	ret_result->revision = model->revision;
 	dedup_remember(&a);

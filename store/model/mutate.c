@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/rollout_names.h"
 #include "store/model/pool_fill.h"
 #include "store/model/undo.h"
 #include <assert.h>
@@ -183,11 +184,27 @@ static void mutate_record(struct model *model, const uint8_t *key, size_t key_by
 		protobuf_c_message_free_unpacked(old, NULL);
 }
 
+/* Before a record is replaced or removed. A change that is only reverted has no command. */
+static void mutate_note_boot(struct apply *a, const uint8_t *key, size_t key_bytes)
+{
+	if (key[0] != RECORD_ONCE || a->command == NULL)
+		return;
+	const struct shelf_record *record = shelf_find(&a->model->shelf[key[0]], key, key_bytes);
+	const Pxe__Once *once = record != NULL ? (const Pxe__Once *)record->message : NULL;
+	if (once == NULL || once->rollout == 0)
+		return;
+	struct changed_boot changed = {
+		.rollout = once->rollout, .position = once->rollout_position};
+	memcpy(changed.host, key + 1, key_bytes - 1);
+	ARRAY_PUSH(a->changed_boots, a->changed_boot_count, changed);
+}
+
 void mutate_put(struct apply *a, enum record_kind kind, ProtobufCMessage *message)
 {
 	uint8_t key[RECORD_KEY_MAX];
 	size_t key_bytes = record_key_of(kind, message, key);
 	assert(key_bytes > 0);
+	mutate_note_boot(a, key, key_bytes);
 	ProtobufCBinaryData value = mutate_pack(a->model, message);
 	mutate_notify(a->sink, key, key_bytes, value.data, value.len);
 	mutate_record(a->model, key, key_bytes, value, message);
@@ -208,6 +225,7 @@ void mutate_remove(struct apply *a, enum record_kind kind, const void *name, siz
 	struct model *model = a->model;
 	uint8_t key[RECORD_KEY_MAX];
 	size_t key_bytes = record_key(kind, name, name_bytes, key);
+	mutate_note_boot(a, key, key_bytes);
 	struct shelf_record *record = shelf_take(&model->shelf[kind], key, key_bytes);
 	if (record == NULL)
 		return;
@@ -289,6 +307,7 @@ void mutate_put_clock(struct apply *a)
 	clock->level = model->level;
 	clock->restored_ms = model->restored_ms;
 	clock->serials_lost_ms = model->serials_lost_ms;
+	clock->last_rollout = model->last_rollout;
 	mutate_put(a, RECORD_CLOCK, &clock->base);
 }
 
@@ -333,6 +352,9 @@ static bool mutate_is_sound(enum record_kind kind, const ProtobufCMessage *messa
 		       msg_ip_get(block->first_ip) % MODEL_BLOCK_IPS == 0 && block->mask != 0 &&
 		       strlen(block->subnet) <= MODEL_NAME_MAX;
 	}
+	if (kind == RECORD_ROLLOUT)
+		return ((const Pxe__Rollout *)message)->options != NULL &&
+		       ((const Pxe__Rollout *)message)->total <= ROLLOUT_HOSTS_MAX;
 	if (kind == RECORD_PLACE)
 		return ((const Pxe__Place *)message)->slot < MODEL_SERVICE_MAX;
 	if (kind == RECORD_POOL) {
@@ -373,6 +395,7 @@ static void mutate_load_clock(struct model *model, const ProtobufCMessage *messa
 	model->level = clock->level;
 	model->restored_ms = clock->restored_ms;
 	model->serials_lost_ms = clock->serials_lost_ms;
+	model->last_rollout = clock->last_rollout;
 }
 
 int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const uint8_t *value,

@@ -2,6 +2,7 @@
 #ifndef STORE_MODEL_ONCE_H
 #define STORE_MODEL_ONCE_H
 
+#include "store/model/lookup_once.h"
 #include "store/model/mutate.h"
 
 static inline bool once_has_permits(const struct apply *a)
@@ -16,6 +17,19 @@ static inline bool once_may_run(const Pxe__Once *once)
 }
 
 /* ---- apply_boot.c */
+struct once_origin {
+	const Pxe__Profile *profile; /* NULL for a built-in one */
+	uint64_t rollout;            /* this and the rest are as in Once; 0 without a rollout */
+	uint32_t position;
+	bool awaits_system;
+};
+
+/* These three change nothing. */
+Pxe__Verdict once_check_host(struct apply *a, const char *name);
+Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t tries);
+Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile);
+/* The host exists. Refuses what once_check_arming() refuses. */
+Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin);
 bool once_installs(const struct model *model, const Pxe__Profile *profile);
 /* May the machine still run an installer that will ask for a permit? `once` may be NULL. */
 bool once_has_installer(const struct model *model, const Pxe__Once *once);

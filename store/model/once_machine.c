@@ -8,6 +8,7 @@
 #include "proto/msg/msg_host.h"
 #include "proto/msg/once_text.h"
 #include "store/model/lookup_once.h"
+#include "store/model/rollout.h"
 
 #include <stdio.h>
 
@@ -89,10 +90,24 @@ static void lose_machine(struct apply *a, const Pxe__Once *once)
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 }
 
+/* A rollout would arm every network card that the host has at its turn, so a new one counts. */
+static void leave_rollouts(struct apply *a, const Pxe__Host *old, const Pxe__Host *next)
+{
+	bool is_other = next == NULL || model_once_loses_machine(NULL, old, next);
+
+	for (size_t i = 0; !is_other && i < next->n_mac; i++)
+		is_other = !internal_has_bytes(old->mac, old->n_mac, next->mac[i]);
+	if (is_other)
+		rollout_withdraw(a, old->name, 0, ROLLOUT_CAUSE(CHANGED),
+			next == NULL ? "the host was removed"
+				     : "the host was given another machine or MAC address");
+}
+
 void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *next)
 {
 	const Pxe__Once *once = model_once(a->model, old->name);
 
+	leave_rollouts(a, old, next);
 	if (once == NULL || !once_has_permits(a))
 		return;
 	bool is_lost = next == NULL || model_once_loses_machine(once, old, next);
@@ -110,7 +125,7 @@ void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 /* ---- joining */
 
 /* One set of changes has removed the machine's host and added it under another name. A ticket is
- * tied to the name. */
+ * tied to the name, and so is a place in a rollout. */
 static bool is_renamed(const struct apply *a, const Pxe__DetachedOnce *detached,
 	const Pxe__Host *host, bool is_new)
 {
@@ -121,7 +136,7 @@ static bool is_renamed(const struct apply *a, const Pxe__DetachedOnce *detached,
 			return false;
 	return is_new && once->state != PXE__ONCE_STATE__ONCE_NONE && a->in_set &&
 	       detached->revision == a->model->revision && once->n_mac > 0 && !once->secrets &&
-	       model_host(a->model, once->host) == NULL;
+	       once->rollout == 0 && model_host(a->model, once->host) == NULL;
 }
 
 /* The machine gets a host of its own, so it leaves the one without MAC addresses that it has matched. */
@@ -185,7 +200,7 @@ static void disarm_if_locked(struct apply *a, const Pxe__Once *once)
 	if (!internal_once_is_open(once) ||
 		!model_is_locked(a->model, model_host(a->model, once->host),
 			(ProtobufCBinaryData){0, NULL}, lock) ||
-		!model_profile_may_erase(a->model, once->profile))
+		!model_once_may_erase(a->model, once))
 		return;
 	if (once->n_erasures > 0 && once->erasures[once->n_erasures - 1]->attempt == once->tries) {
 		Pxe__Once draft = *once;

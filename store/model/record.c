@@ -39,6 +39,10 @@ static const struct record_type record_types[RECORD_KINDS] = {
 		BYTES(Pxe__DetachedOnce, id, 1, RECORD_KEY_MAX - 1)},
 	[RECORD_KNOWN_HOST] = {&pxe__known_host__descriptor,
 		NAME(Pxe__KnownHost, host, MODEL_NAME_MAX)},
+	[RECORD_ROLLOUT] = {&pxe__rollout__descriptor, NUMBER(Pxe__Rollout, number)},
+	[RECORD_ROLLOUT_PROFILE] = {&pxe__rollout_profile__descriptor,
+		NUMBER(Pxe__RolloutProfile, number)},
+	[RECORD_ROLLOUT_HOST] = {&pxe__rollout_host__descriptor, .form = RECORD_KEY_ROLLOUT_HOST},
 	[RECORD_MACHINE] = {&pxe__machine__descriptor, BYTES(Pxe__Machine, mac, 1, 16),
 		OBJECT(MACHINE)},
 	[RECORD_PLACE] = {&pxe__place__descriptor, RECORD_KEY_IP,
@@ -122,6 +126,19 @@ size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_
 	return bytes;
 }
 
+size_t record_key_rollout_host(
+	uint64_t number, const char *host, uint32_t position, uint8_t ret_key[RECORD_KEY_MAX])
+{
+	size_t bytes = record_key_u64(RECORD_ROLLOUT_HOST, number, ret_key);
+	const size_t name_bytes = strlen(host) + 1;
+	assert(bytes + name_bytes + 4 <= RECORD_KEY_MAX);
+	memcpy(ret_key + bytes, host, name_bytes);
+	bytes += name_bytes;
+	for (unsigned i = 0; i < 4; i++)
+		ret_key[bytes++] = (uint8_t)(position >> (24 - 8 * i));
+	return bytes;
+}
+
 size_t record_key_version(
 	const char *image, const uint8_t digest[32], uint8_t ret_key[RECORD_KEY_MAX])
 {
@@ -158,6 +175,7 @@ size_t record_key_of(
 	const ProtobufCBinaryData *bytes = field;
 	const Pxe__ImageVersion *version = field;
 	const Pxe__Hold *hold = field;
+	const Pxe__RolloutHost *host = field;
 	switch (type.form) {
 	case RECORD_KEY_EMPTY: return record_key(kind, NULL, 0, ret_key);
 	case RECORD_KEY_NAME: return record_key_within(kind, *name, strlen(*name), ret_key);
@@ -176,6 +194,10 @@ size_t record_key_of(
 		if (!record_is_ip(hold->ip))
 			return 0;
 		return record_key_hold(msg_ip_get(hold->ip), hold->since_ms, ret_key);
+	case RECORD_KEY_ROLLOUT_HOST:
+		if (host->host[0] == '\0' || strlen(host->host) > MODEL_NAME_MAX)
+			return 0;
+		return record_key_rollout_host(host->number, host->host, host->position, ret_key);
 	case RECORD_KEY_UNKNOWN:
 	case RECORD_KEY_INDEX: break;
 	}

@@ -15,37 +15,40 @@
 
 /* A kind of object with a name gets its letter in proto/rule/kind.c, and needs no constant here. */
 enum record_kind {
-	RECORD_CLOCK = 'c',          /* "c" -> Clock */
-	RECORD_SETTINGS = 's',       /* "s" -> Settings */
-	RECORD_MEMBER = 'm',         /* + id, 8 bytes big endian -> Member */
-	RECORD_SUBNET = 'N',         /* + name -> Subnet */
-	RECORD_POOL = 'P',           /* + name -> Pool */
-	RECORD_HOST = 'H',           /* + name -> Host */
-	RECORD_HOST_MAC = 'M',       /* + hardware address -> host name (bytes) */
-	RECORD_HOST_UUID = 'U',      /* + 16 bytes -> host name (bytes) */
-	RECORD_HOST_IP = 'R',        /* + ip, 4 or 16 bytes -> host name (bytes) */
-	RECORD_HOST_CLIENT_ID = 'C', /* + client identifier -> host name (bytes) */
-	RECORD_HOST_CIRCUIT = 'K',   /* + relay's circuit -> host name (bytes) */
-	RECORD_PROFILE = 'F',        /* + name -> Profile */
-	RECORD_IMAGE = 'I',          /* + name -> Image */
-	RECORD_IMAGE_VERSION = 'V',  /* + name + 0 byte + 32 bytes digest -> ImageVersion */
-	RECORD_LEASE = 'L',          /* + ip, 4 or 16 bytes -> Lease */
-	RECORD_OPERATOR = 'O',       /* + name -> Operator */
-	RECORD_TOKEN = 'T',          /* + id -> Token */
-	RECORD_WINDOW = 'w',         /* + member id, 8 bytes big endian -> ProposerWindow */
-	RECORD_REQUEST = 'q',        /* + request id, 16 bytes -> RequestOutcome */
-	RECORD_TASK = 't',           /* + task id, 16 bytes -> TaskRecord */
-	RECORD_BLOCK = 'B',          /* + serial, 8 bytes big endian -> Block */
-	RECORD_GROUP = 'G',          /* + name -> Group */
-	RECORD_ONCE = 'b',           /* + host name -> Once */
-	RECORD_DETACHED_ONCE = 'd',  /* + an identity of a machine -> DetachedOnce */
-	RECORD_KNOWN_HOST = 'e',     /* + host name -> KnownHost */
-	RECORD_MACHINE = 'v',        /* + hardware address -> Machine */
-	RECORD_PLACE = 'A',          /* + ip, 4 or 16 bytes -> Place */
-	RECORD_VAULT = 'k',          /* "k" -> Vault */
-	RECORD_SECRET = 'x',         /* + name -> Secret */
-	RECORD_API_KEYS = 'a',       /* "a" -> ApiKeys */
-	RECORD_HOLD = 'h',           /* + ip, 4 or 16 bytes + since_ms, 8 bytes -> Hold */
+	RECORD_CLOCK = 'c',           /* "c" -> Clock */
+	RECORD_SETTINGS = 's',        /* "s" -> Settings */
+	RECORD_MEMBER = 'm',          /* + id, 8 bytes big endian -> Member */
+	RECORD_SUBNET = 'N',          /* + name -> Subnet */
+	RECORD_POOL = 'P',            /* + name -> Pool */
+	RECORD_HOST = 'H',            /* + name -> Host */
+	RECORD_HOST_MAC = 'M',        /* + hardware address -> host name (bytes) */
+	RECORD_HOST_UUID = 'U',       /* + 16 bytes -> host name (bytes) */
+	RECORD_HOST_IP = 'R',         /* + ip, 4 or 16 bytes -> host name (bytes) */
+	RECORD_HOST_CLIENT_ID = 'C',  /* + client identifier -> host name (bytes) */
+	RECORD_HOST_CIRCUIT = 'K',    /* + relay's circuit -> host name (bytes) */
+	RECORD_PROFILE = 'F',         /* + name -> Profile */
+	RECORD_IMAGE = 'I',           /* + name -> Image */
+	RECORD_IMAGE_VERSION = 'V',   /* + name + 0 byte + 32 bytes digest -> ImageVersion */
+	RECORD_LEASE = 'L',           /* + ip, 4 or 16 bytes -> Lease */
+	RECORD_OPERATOR = 'O',        /* + name -> Operator */
+	RECORD_TOKEN = 'T',           /* + id -> Token */
+	RECORD_WINDOW = 'w',          /* + member id, 8 bytes big endian -> ProposerWindow */
+	RECORD_REQUEST = 'q',         /* + request id, 16 bytes -> RequestOutcome */
+	RECORD_TASK = 't',            /* + task id, 16 bytes -> TaskRecord */
+	RECORD_BLOCK = 'B',           /* + serial, 8 bytes big endian -> Block */
+	RECORD_GROUP = 'G',           /* + name -> Group */
+	RECORD_ONCE = 'b',            /* + host name -> Once */
+	RECORD_DETACHED_ONCE = 'd',   /* + an identity of a machine -> DetachedOnce */
+	RECORD_KNOWN_HOST = 'e',      /* + host name -> KnownHost */
+	RECORD_ROLLOUT = 'r',         /* + number, 8 bytes big endian -> Rollout */
+	RECORD_ROLLOUT_PROFILE = 'f', /* + number -> RolloutProfile */
+	RECORD_ROLLOUT_HOST = 'o',    /* + number + host name + 0 byte + position -> RolloutHost */
+	RECORD_MACHINE = 'v',         /* + hardware address -> Machine */
+	RECORD_PLACE = 'A',           /* + ip, 4 or 16 bytes -> Place */
+	RECORD_VAULT = 'k',           /* "k" -> Vault */
+	RECORD_SECRET = 'x',          /* + name -> Secret */
+	RECORD_API_KEYS = 'a',        /* "a" -> ApiKeys */
+	RECORD_HOLD = 'h',            /* + ip, 4 or 16 bytes + since_ms, 8 bytes -> Hold */
 };
 
 /* What follows the byte of the kind in a key. */
@@ -59,6 +62,7 @@ enum record_key_form {
 	RECORD_KEY_NUMBER,  /* a uint64 field */
 	RECORD_KEY_VERSION, /* record_key_version() */
 	RECORD_KEY_HOLD,    /* record_key_hold() */
+	RECORD_KEY_ROLLOUT_HOST, /* record_key_rollout_host() */
 };
 
 struct record_type {
@@ -86,6 +90,8 @@ size_t record_key(enum record_kind kind, const void *name, size_t name_bytes,
 size_t record_key_u64(enum record_kind kind, uint64_t id, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_ip(enum record_kind kind, ipaddr ip, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_hold(ipaddr ip, uint64_t since_ms, uint8_t ret_key[RECORD_KEY_MAX]);
+size_t record_key_rollout_host(
+	uint64_t number, const char *host, uint32_t position, uint8_t ret_key[RECORD_KEY_MAX]);
 size_t record_key_version(
 	const char *image, const uint8_t digest[32], uint8_t ret_key[RECORD_KEY_MAX]);
 

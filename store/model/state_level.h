@@ -118,6 +118,8 @@ enum state_level {
 	STATE_LEVEL_MENU_DEFAULT = 4,
 	/* A one-time boot belongs to a machine, erasures need permits, hosts may be locked [P10]. */
 	STATE_LEVEL_PERMITS = 4,
+	/* The cluster advances rollouts (lookup_rollout.h). */
+	STATE_LEVEL_ROLLOUTS = 4,
 };
 
 /* The highest level that this program knows. */

@@ -86,6 +86,16 @@ static const struct state_level_item items[] = {
 	{&pxe__boot_once__descriptor, "serial_is_new", 4, false, NULL},
 	{&pxe__clock__descriptor, "serials_lost_ms", 4, false, NULL},
 	{&pxe__command__descriptor, "serials_known", 4, false, "cluster serials-known"},
+	{&pxe__command__descriptor, "rollout_add", 4, false, "a rollout"},
+	{&pxe__command__descriptor, "rollout_change", 4, false, "a rollout"},
+	{&pxe__command__descriptor, "rollout_step", 4, false, NULL},
+	{&pxe__command__descriptor, "rollout_switch", 4, false, NULL},
+	{&pxe__boot_end_kind__descriptor, "BOOT_END_SYSTEM", 4, false, NULL},
+	{&pxe__once__descriptor, "rollout", 4, false, NULL},
+	{&pxe__once__descriptor, "rollout_position", 4, false, NULL},
+	{&pxe__once__descriptor, "awaits_system", 4, false, NULL},
+	{&pxe__once__descriptor, "system_ms", 4, false, NULL},
+	{&pxe__clock__descriptor, "last_rollout", 4, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};

@@ -5,6 +5,7 @@
 
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_reserve.h"
+#include "store/leader/duty_rollout.h"
 #include "store/leader/duty_tidy.h"
 
 _Static_assert(DUTY_COMMANDS_MAX >= REPLICA_PENDING_MAX, "what is left out would be refused");
@@ -148,6 +149,10 @@ void replica_duty_tick(struct replica *r)
 	duty_propose(r, &commands, &r->moves);
 	duty_do_level(r, &view, &commands);
 	duty_do_tidy(r, &view, &commands);
+	if (r->rollout_steps == 0) {
+		duty_rollout_step(&view, &r->rollout_turn, &commands);
+		duty_propose(r, &commands, &r->rollout_steps);
+	}
 }
 
 void replica_step_down(struct replica *r)

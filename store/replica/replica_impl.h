@@ -424,6 +424,8 @@ struct replica {
 	uint64_t transfer_ms, sweep_ms, publish_ms, gone_ms, give_ms,
 		settle_ms;              /* when the leader last did it */
 	unsigned gives, settles, moves; /* proposals of these that wait */
+	unsigned rollout_steps;         /* that wait for their outcome */
+	uint64_t rollout_turn;          /* see duty_rollout_step() */
 	bool status_due, members_due;
 	bool is_short; /* our disk is nearly full, as we told last */
 	bool refusing; /* leader: the disks of a majority are */

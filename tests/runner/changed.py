@@ -65,6 +65,7 @@ TABLE = {
     "node/packet": lab("dhcp watch service ipv6_service"),
     "node/power": lab("power rollout"),
     "node/reserve": ["corpus/reserve", *LEASES, *lab("durable")],
+    "node/rollout": [*SIM, *lab("rollout")],
     "node/segment": [*SIM, *lab("service networks interfaces ipv6_service")],
     "node/service_ip": [*SIM, *lab("service ipv6_service takeover drain unit")],
     "node/syslog": ["corpus/syslog", *lab("seeing ipv6_content")],
