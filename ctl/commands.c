@@ -1,5 +1,6 @@
 #include "ctl/commands.h"
 
+#include "ctl/cli/command_json.h"
 #include "ctl/object/objects.h"
 #include "proto/base/mem.h"
 
@@ -15,9 +16,17 @@ static int cmd_version(struct ctl *ctl, const struct invocation *in)
 	return CTL_OK;
 }
 
+void commands_help(const struct ctl *ctl, const char *noun, const struct command *command)
+{
+	if (ctl->format == CTL_JSON)
+		(void)ctl_print_document(ctl, command_json(commands_table(), noun, command));
+	else
+		command_help(ctl->out, commands_table(), noun, command);
+}
+
 static int cmd_help(struct ctl *ctl, const struct invocation *in)
 {
-	command_help(ctl->out, commands_table(), in->arg_count > 0 ? in->args[0] : NULL, NULL);
+	commands_help(ctl, in->arg_count > 0 ? in->args[0] : NULL, NULL);
 	return CTL_OK;
 }
 
@@ -107,6 +116,51 @@ static const struct command_topic topics[] = {
 	{"dns, webhook", "DNS updates; events for other programs"},
 	{"option, version, help", "DHCP options by name; version and help"},
 };
+
+/* The commands that print something other than one report with -o json. NULL matches any word. */
+static const struct {
+	const char *noun, *verb;
+	enum ctl_json json;
+} json_forms[] = {
+	/* Scripts may take any output of these for the answer, so a failure prints none. */
+	{NULL, "list", CTL_JSON_OWN},
+	{NULL, "show", CTL_JSON_OWN},
+	{"status", NULL, CTL_JSON_OWN},
+	{"health", NULL, CTL_JSON_OWN},
+	{"doctor", NULL, CTL_JSON_OWN},
+	{"watch", NULL, CTL_JSON_OWN},
+	{"serve", NULL, CTL_JSON_OWN},
+	{"top", NULL, CTL_JSON_OWN},
+	{"validate", NULL, CTL_JSON_OWN},
+	{"export", NULL, CTL_JSON_OWN},
+	{"version", NULL, CTL_JSON_OWN},
+	{"cluster", "info", CTL_JSON_OWN},
+	{"cluster", "ca", CTL_JSON_OWN},
+	{"boot", "history", CTL_JSON_OWN},
+	{"boot", "log", CTL_JSON_OWN},
+	{"boot", "explain", CTL_JSON_OWN},
+	{"backup", "inspect", CTL_JSON_OWN},
+	{"dns", "status", CTL_JSON_OWN},
+	{"host", "power status", CTL_JSON_OWN},
+	/* These have always printed an object for each of several changes. */
+	{NULL, "remove", CTL_JSON_SEQUENCE},
+	{"boot", "once", CTL_JSON_SEQUENCE},
+	{"image", "add-loaders", CTL_JSON_SEQUENCE},
+};
+
+static bool matches(const char *wanted, const char *word)
+{
+	return wanted == NULL || (word != NULL && strcmp(wanted, word) == 0);
+}
+
+enum ctl_json commands_json(const struct command *command)
+{
+	for (size_t i = 0; command != NULL && i < ARRAY_COUNT(json_forms); i++)
+		if (matches(json_forms[i].noun, command->noun) &&
+			matches(json_forms[i].verb, command->verb))
+			return json_forms[i].json;
+	return command != NULL ? CTL_JSON_REPORT : CTL_JSON_OWN;
+}
 
 static size_t noun_rank(const char *noun)
 {

@@ -22,7 +22,7 @@ int main(int argc, char **argv)
 		.out = stdout,
 		.err = stderr};
 	struct invocation in;
-	int result;
+	int result, opened;
 
 	if (argc == 2 && strcmp(argv[1], "--version") == 0)
 		argv[1] = version;
@@ -30,13 +30,18 @@ int main(int argc, char **argv)
 		ctl.directory = NODE_CONF_DIRECTORY;
 	ctl.color =
 		isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && getenv_given("NO_COLOR") == NULL;
+	ctl_report_new(&ctl);
 	result = command_parse(&ctl, commands_table(), argc, argv, &in);
+	opened = ctl_report_open(&ctl, in.help ? CTL_JSON_OWN : commands_json(in.command));
+	if (result == CTL_OK)
+		result = opened;
 	if (result == CTL_OK && in.help)
-		command_help(ctl.out, commands_table(), in.args[0], in.command);
+		commands_help(&ctl, in.args[0], in.command);
 	else if (result == CTL_OK)
 		result = in.command->run(&ctl, &in);
 	client_close(ctl.client);
-	if (fflush(stdout) != 0 && result == CTL_OK)
+	result = ctl_report_close(&ctl, result);
+	if ((fflush(stdout) != 0 || ferror(stdout)) && result == CTL_OK)
 		result = ctl_fail(&ctl, CTL_REFUSED, "cannot write the output");
 	return result;
 }

@@ -1,5 +1,6 @@
 /* context: clusters that this person uses from a machine that is no node. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/context.h"
@@ -20,8 +21,8 @@
 static const struct table_column columns[] = {
 	{"CONTEXT", false, false}, {"IN USE", false, false}, {"NODES", false, false}};
 
-/* "pxe1 10.20.0.11:7441, pxe2 ...", as its file has them. */
-static void show_nodes(const char *name, char ret_text[SHOW_BYTES])
+/* "pxe1 10.20.0.11:7441, pxe2 ...", as its file has them; each is also appended to `list`. */
+static void show_nodes(const char *name, json_t *list, char ret_text[SHOW_BYTES])
 {
 	char path[CONTEXT_PATH_BYTES], file[CONTEXT_PATH_BYTES + 16], *text, *save;
 	struct strbuf nodes = strbuf_over(ret_text, SHOW_BYTES);
@@ -32,9 +33,15 @@ static void show_nodes(const char *name, char ret_text[SHOW_BYTES])
 	if (file_read_text(file, 8192, &text, NULL, 0) != 0)
 		return;
 	for (char *line = strtok_r(text, "\n", &save); line != NULL;
-		line = strtok_r(NULL, "\n", &save))
-		if (line[0] != '#')
-			strbuf_item(&nodes, ", ", "%s", line);
+		line = strtok_r(NULL, "\n", &save)) {
+		char *space = strchr(line, ' ');
+		if (line[0] == '#' || space == NULL)
+			continue;
+		strbuf_item(&nodes, ", ", "%s", line);
+		*space = '\0';
+		json_array_append_new(list, json_pack("{s:o, s:o}", "name", msg_json_text(line),
+						    "endpoint", msg_json_text(space + 1)));
+	}
 	free(text);
 }
 
@@ -43,11 +50,17 @@ static int cmd_context_list(struct ctl *ctl, const struct invocation *in)
 	char current[CONTEXT_NAME_MAX + 1], nodes[SHOW_BYTES], **names;
 	struct table *table = table_new(columns, ARRAY_COUNT(columns));
 	size_t count = context_list(&names);
+	json_t *contexts = json_array();
 
 	(void)in;
 	context_current(current);
 	for (size_t i = 0; i < count; i++) {
-		show_nodes(names[i], nodes);
+		json_t *list = json_array();
+
+		show_nodes(names[i], list, nodes);
+		json_array_append_new(
+			contexts, json_pack("{s:o, s:b, s:o}", "name", msg_json_text(names[i]),
+					  "in_use", strcmp(names[i], current) == 0, "nodes", list));
 		table_cell(table, names[i]);
 		table_cell(table, strcmp(names[i], current) == 0 ? "yes" : "");
 		table_cell(table, nodes);
@@ -56,7 +69,10 @@ static int cmd_context_list(struct ctl *ctl, const struct invocation *in)
 		free(names[i]);
 	}
 	free(names);
-	if (ctl->format != CTL_NAME)
+	if (ctl->format == CTL_JSON)
+		(void)ctl_print_document(ctl, json_pack("{s:O}", "contexts", contexts));
+	json_decref(contexts);
+	if (ctl->format != CTL_NAME && ctl->format != CTL_JSON)
 		return show_table(ctl, table);
 	table_free(table);
 	return CTL_OK;
@@ -82,6 +98,7 @@ static int cmd_context_key(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	fprintf(ctl->out, "%s\n", text_hex_format(key.public_key, 32, hex, sizeof hex));
+	ctl_record(ctl, json_pack("{s:s}", "public_key", hex));
 	ctl_note(ctl, "(not secret: an admin adds it with pxectl key add NAME --role ROLE "
 		      "--public-key KEY)");
 	keyfile_wipe(&key);
@@ -155,6 +172,8 @@ static int cmd_context_add(struct ctl *ctl, const struct invocation *in)
 	context_current(current);
 	fprintf(ctl->out, "context %s added%s\n", name,
 		strcmp(current, name) == 0 ? " and set as the default" : "");
+	ctl_record(ctl, json_pack("{s:o, s:b}", "context", msg_json_text(name), "in_use",
+				strcmp(current, name) == 0));
 	greet(ctl, name);
 	return CTL_OK;
 }

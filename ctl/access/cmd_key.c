@@ -1,5 +1,6 @@
 /* key: who may use pxectl from afar, and what for. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
@@ -205,6 +206,7 @@ static void tell_token(struct ctl *ctl, const struct token *token, const char *n
 	char text[TOKEN_TEXT_BYTES];
 
 	fprintf(ctl->out, "%s\n", token_format(token, text));
+	ctl_record(ctl, json_pack("{s:s, s:b}", "token", text, "secret", is_secret));
 	ctl_note(ctl, "(%s %s, who pastes it into: pxectl context add %s -)",
 		is_secret ? "secret: give it only to" : "not secret; for", name, cluster);
 	sodium_memzero(text, sizeof text);
@@ -249,6 +251,7 @@ static int cmd_key_add(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = put_key(ctl, &record, PXE__PRECONDITION__PUT_CREATE, 0, &done);
 	if (result == CTL_OK) {
+		ctl_record(ctl, json_pack("{s:I}", "revision", (json_int_t)done.revision));
 		fill_token(reply->objects, record.expires_ms, &token);
 		tell_token(ctl, &token, record.name, reply->objects->settings->cluster,
 			key.has_secret);
@@ -315,9 +318,11 @@ static int revoke_key(struct ctl *ctl, const char *name, const void *ctx)
 	removal.kind = PXE__OBJECT_KIND__OBJECT_OPERATOR;
 	removal.name = (char *)(uintptr_t)name; /* only read */
 	result = client_change(ctl, &command, &done);
-	if (result == CTL_OK)
-		fprintf(ctl->out, "key %s revoked (revision %" PRIu64 ")\n", name, done.revision);
-	return result;
+	if (result != CTL_OK)
+		return result;
+	fprintf(ctl->out, "key %s revoked (revision %" PRIu64 ")\n", name, done.revision);
+	ctl_record_done(ctl, json_pack("{s:I}", "revision", (json_int_t)done.revision));
+	return CTL_OK;
 }
 
 /* A mistyped name must not leave the other keys valid. */

@@ -5,6 +5,7 @@
 #include "ctl/backup/backup_take.h"
 #include "ctl/backup/passphrase.h"
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/directory.h"
 #include "ctl/cli/show.h"
 
@@ -87,6 +88,14 @@ static void tell_taken(const struct creating *creating, const char *path)
 		content->header->cluster, path, content->leases, plural(content->leases),
 		content->hosts, plural(content->hosts), TEXT_SIZE(content->bytes),
 		content->header->revision, content->header->node);
+	ctl_record(creating->ctl,
+		json_pack("{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:b, s:b}", "file",
+			msg_json_text(path), "cluster", msg_json_text(content->header->cluster),
+			"node", msg_json_text(content->header->node), "revision",
+			(json_int_t)content->header->revision, "leases",
+			(json_int_t)content->leases, "hosts", (json_int_t)content->hosts, "bytes",
+			(json_int_t)content->bytes, "encrypted", creating->is_sealed, "stale",
+			content->is_stale));
 	if (content->is_stale) {
 		fprintf(creating->ctl->err,
 			"  %s has no quorum or is catching up: the newest leases and changes may "
@@ -217,6 +226,10 @@ static void tell_fetched(const struct creating *creating, const struct backup_fe
 	ctl_note(creating->ctl, "  images: %zu file%s, %s; %zu of them new, %s", fetched->files,
 		plural(fetched->files), TEXT_SIZE(fetched->files_bytes), fetched->came,
 		TEXT_SIZE(fetched->came_bytes));
+	ctl_record(creating->ctl,
+		json_pack("{s:{s:I, s:I, s:I, s:I}}", "images", "files", (json_int_t)fetched->files,
+			"bytes", (json_int_t)fetched->files_bytes, "fetched",
+			(json_int_t)fetched->came, "missing", (json_int_t)fetched->missed));
 }
 
 static int prune(struct creating *creating, const struct backup_folder *folder, const char *newest)
@@ -225,6 +238,9 @@ static int prune(struct creating *creating, const struct backup_folder *folder, 
 	int result = backup_prune(folder, &creating->passphrase, creating->content.header->cluster,
 		newest, creating->keep, &pruned);
 
+	ctl_record(creating->ctl,
+		json_pack("{s:{s:I, s:I, s:I}}", "removed", "backups", (json_int_t)pruned.states,
+			"files", (json_int_t)pruned.files, "bytes", (json_int_t)pruned.bytes));
 	if (pruned.states + pruned.files > 0) {
 		ctl_note(creating->ctl, "  removed: %zu older backup%s, %zu image file%s, %s",
 			pruned.states, plural(pruned.states), pruned.files, plural(pruned.files),
@@ -317,6 +333,12 @@ static int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 	bool is_folder = is_there ? S_ISDIR(st.st_mode) : path != NULL && means_folder(path);
 	int result = command_number(ctl, in, "keep", CREATE_KEEP_MAX, &creating.keep);
 
+	if (result == CTL_OK && ctl->format == CTL_JSON && path != NULL && strcmp(path, "-") == 0) {
+		(void)ctl_json_out(ctl); /* a report would be taken for the backup */
+		return ctl_fail(ctl, CTL_USAGE,
+			"'-' writes the backup itself to standard output, which is not JSON; give "
+			"either a file or no -o json");
+	}
 	if (result == CTL_OK)
 		result = passphrase_begin(ctl, in, &creating.passphrase);
 	if (result != CTL_OK)

@@ -200,18 +200,10 @@ static void tell_silent(struct ctl *ctl, const struct backup_content *content, c
 static void tell(struct ctl *ctl, const struct node_conf *conf,
 	const struct backup_content *content, const struct offline_info *info, const char *images)
 {
-	if (ctl->format == CTL_JSON) {
-		fprintf(ctl->out,
-			"{\"cluster\": \"%s\", \"node\": \"%s\", \"epoch\": %" PRIu64
-			", \"leases\": %" PRIu64 "}\n",
-			info->cluster, conf->name, info->epoch, info->leases);
-	} else {
-		fprintf(ctl->out,
-			"cluster '%s' restored on node %s: %" PRIu64 " lease%s, epoch %" PRIu64
-			"\n",
-			info->cluster, conf->name, info->leases, info->leases == 1 ? "" : "s",
-			info->epoch);
-	}
+	offline_record(ctl, info, conf->name);
+	fprintf(ctl->out,
+		"cluster '%s' restored on node %s: %" PRIu64 " lease%s, epoch %" PRIu64 "\n",
+		info->cluster, conf->name, info->leases, info->leases == 1 ? "" : "s", info->epoch);
 	fflush(ctl->out);
 	ctl_note(ctl,
 		"  Leases granted since the backup are unknown. So for %s, machines that are not "
@@ -282,7 +274,7 @@ static int fill_node(struct ctl *ctl, struct node_conf *conf, const struct backu
 		result = offline_ask(ctl, "--restore", "-", fd, ret_info);
 	if (result != CTL_OK)
 		take_back(ctl, conf);
-	sigprocmask(SIG_SETMASK, &before, NULL);
+	ctl_release_signals(ctl, &before);
 	return result;
 }
 

@@ -1,5 +1,6 @@
 #include "ctl/boot/once_cancel.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
 #include "ctl/client/select.h"
@@ -37,19 +38,22 @@ static bool is_armed(const Pxe__ObjectList *boots, const char *host)
 /* A cancel that may have come too late is a warning, so that --quiet does not hide it. */
 static int print_cancelled(const struct ctl *ctl, const char *host, struct client_done *done)
 {
+	const bool is_late = done->cancelled == PXE__CANCELLED__CANCELLED_PERMITTED ||
+			     done->cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE;
 	Pxe__ChangeDone message = PXE__CHANGE_DONE__INIT;
 
-	if (ctl->format == CTL_JSON) {
-		message.revision = done->revision;
-		message.detail = done->detail;
-		message.cancelled = done->cancelled;
-		return ctl_print_json(ctl, &message.base);
-	}
-	if (ctl->quiet && (done->cancelled == PXE__CANCELLED__CANCELLED_PERMITTED ||
-				  done->cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE))
-		fprintf(ctl->err, "warning: host %s: %s\n", host, done->detail);
-	return objects_print_done(
+	if (is_late && ctl->quiet)
+		ctl_warn(ctl, "cancelled_late", "host %s: %s", host, done->detail);
+	else if (is_late)
+		ctl_record_remark(ctl, "warnings",
+			&(struct ctl_remark){.kind = "cancelled_late", .text = done->detail});
+	(void)objects_print_done(
 		ctl, "host", host, "boots normally again", done->revision, done->detail);
+	message.revision = done->revision;
+	message.detail = done->detail;
+	message.cancelled = done->cancelled;
+	ctl_record_done(ctl, ctl_message_json(&message.base));
+	return CTL_OK;
 }
 
 /* A host without an armed boot is an error only if its name was typed, because it may be mistyped. */

@@ -1,6 +1,7 @@
 #include "ctl/boot/power_run.h"
 
 #include "ctl/boot/power_batch.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 
@@ -61,6 +62,19 @@ static bool is_question(const struct power_run *run)
 	return run->order->login == NULL && run->order->action == PXE__POWER_ACTION__POWER_STATUS;
 }
 
+static void record(const struct power_run *run, const Pxe__PowerReport *report)
+{
+	const bool is_known = report->state != PXE__POWER_STATE__POWER_STATE_UNKNOWN;
+	/* With `once`, the host was armed, so it is not skipped even if it was on already. */
+	const bool is_skipped = !report->changed && !is_question(run) &&
+				run->order->login == NULL && run->order->once == NULL;
+
+	if (!run->order->only_check)
+		ctl_record_result(run->ctl, report->host, is_skipped ? REPORT_SKIPPED : REPORT_DONE,
+			json_pack("{s:o, s:s*}", "text", msg_json_text(report->text), "state",
+				is_known ? state_word(report->state) : NULL));
+}
+
 static void tell(const struct power_run *run, const Pxe__PowerReport *report)
 {
 	const struct ctl *ctl = run->ctl;
@@ -103,6 +117,15 @@ static void print_states(const struct power_run *run)
 				state_word(run->reports[i]->state));
 }
 
+static const char *failure_outcome(const struct power_run *run, size_t index, enum ctl_exit code)
+{
+	if (code == CTL_UNKNOWN && !run->order->only_check)
+		return REPORT_UNKNOWN;
+	return run->batch.machine[index].stage == POWER_WAITS && run->order->once == NULL
+		       ? REPORT_NOT_STARTED
+		       : REPORT_FAILED;
+}
+
 /* One that was perhaps switched starts, perhaps: it takes its place in the batch. */
 static void fail(struct power_run *run, size_t index, enum ctl_exit code, const char *why)
 {
@@ -119,7 +142,11 @@ static void fail(struct power_run *run, size_t index, enum ctl_exit code, const 
 		run->order->ret_failed[index] = true;
 	if (run->exit_code == CTL_OK)
 		run->exit_code = (int)code;
+	ctl_record_subject(run->ctl, report.host);
 	ctl_fail(run->ctl, code, "%s: %s", report.host, text);
+	ctl_record_subject(run->ctl, NULL);
+	ctl_record_result(run->ctl, report.host, failure_outcome(run, index, code),
+		json_pack("{s:o}", "text", msg_json_text(text)));
 	power_batch_move(&run->batch, index, starts ? POWER_STARTS : POWER_DONE, clock_now_ms());
 }
 
@@ -143,6 +170,8 @@ static int post(struct power_run *run, size_t index)
 			query.boot_mode = (char *)(uintptr_t)run->order->boot_mode;
 		query.only_check = run->order->only_check;
 	}
+	if (!run->order->only_check)
+		ctl_record_result(run->ctl, machine->name, REPORT_RUNNING, NULL);
 	result = client_send(run->ctl, run->order->login != NULL ? &login.base : &query.base,
 		&machine->sequence);
 	if (result == CTL_OK && machine->stage == POWER_WAITS)
@@ -193,6 +222,7 @@ static void on_report(struct power_run *run, size_t index, const Pxe__PowerRepor
 	bool starts = run->order->batch > 0 && report->changed;
 
 	run->reports[index] = msg_copy(&report->base);
+	record(run, report);
 	tell(run, report);
 	tell_notes(run, report);
 	run->batch.machine[index].switched_ms = report->at_ms;
@@ -321,22 +351,25 @@ static void tell_failed(const struct power_run *run)
 			"run it again only for %s: the others would be power-cycled again", names);
 }
 
-static void print_json(const struct power_run *run)
+static void record_all(const struct power_run *run)
 {
 	Pxe__PowerReports all = PXE__POWER_REPORTS__INIT;
 
 	all.machines = run->reports;
 	all.n_machines = run->batch.count;
-	(void)ctl_print_json(run->ctl, &all.base);
+	/* A one-time boot may go on for long, and its caller reads each document as it comes. */
+	if (run->ctl->format == CTL_JSON && (is_question(run) || run->order->once != NULL))
+		(void)ctl_print_json(run->ctl, &all.base);
+	else
+		ctl_record_done(run->ctl, ctl_message_json(&all.base));
 }
 
 static void print(const struct power_run *run)
 {
 	if (run->order->only_check)
 		return;
-	if (run->ctl->format == CTL_JSON)
-		print_json(run);
-	else if (is_question(run))
+	record_all(run);
+	if (is_question(run) && run->ctl->format != CTL_JSON)
 		print_states(run);
 	tell_failed(run);
 	fflush(run->ctl->out);
@@ -359,13 +392,15 @@ int power_run(struct ctl *ctl, const struct select_names *names, const struct po
 	run.reports = mem_calloc(names->count, sizeof(Pxe__PowerReport *));
 	for (size_t i = 0; i < names->count; i++)
 		run.batch.machine[i].name = names->name[i];
+	ctl_record_results(ctl, (const char *const *)names->name, names->count,
+		order->once != NULL ? REPORT_RUNNING : REPORT_NOT_STARTED);
 	ctl_hold_signals(&before);
 	result = watch(&run);
 	while (result == CTL_OK && !power_batch_is_over(&run.batch) && !ctl_is_ending())
 		result = go_on(&run);
 	give_up(&run);
 	print(&run);
-	sigprocmask(SIG_SETMASK, &before, NULL);
+	ctl_release_signals(ctl, &before);
 	for (size_t i = 0; i < names->count; i++)
 		pxe__power_report__free_unpacked(run.reports[i], NULL);
 	free(run.reports);

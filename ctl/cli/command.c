@@ -148,6 +148,8 @@ static int set_global(struct ctl *ctl, const char *name, const char *value, stru
 		ctl->context = value;
 	else if (strcmp(name, "server-key") == 0)
 		ctl->server_key = value;
+	else if (strcmp(name, "report") == 0)
+		ctl->report_path = value;
 	else if (strcmp(name, "timeout") == 0)
 		return set_timeout(ctl, value);
 	else if (strcmp(name, "color") == 0)
@@ -394,8 +396,8 @@ int command_number(const struct ctl *ctl, const struct invocation *in, const cha
 
 	if (text == NULL || (text_u64_parse(text, max, value) == 0 && *value > 0))
 		return CTL_OK;
-	return ctl_fail(
-		ctl, CTL_USAGE, "--%s '%s': write a number from 1 to %" PRIu64, option, text, max);
+	return ctl_fail_field(ctl, option, CTL_USAGE,
+		"--%s '%s': write a number from 1 to %" PRIu64, option, text, max);
 }
 
 const char *command_next(const struct invocation *in, const char *option, size_t *iterator)

@@ -3,6 +3,9 @@
 
 const struct command_option command_globals[] = {
 	{"output", "FORMAT", false, "table, wide, json (stable field names) or name"},
+	{"report", "FILE", false,
+		"also write progress, warnings and results to this file as they occur, as lines of "
+		"JSON"},
 	{"node", "NAME", false, "send requests only to this node"},
 	{"dir", "DIR", false,
 		"the node's configuration directory (default /etc/pxecluster, or $PXECTL_DIR)"},

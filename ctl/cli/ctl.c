@@ -1,5 +1,6 @@
 #include "ctl/cli/ctl.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -13,14 +14,27 @@
 #include <strings.h>
 #include <unistd.h>
 
-int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
+const char *ctl_exit_name(enum ctl_exit code)
+{
+	static const char *const names[] = {[CTL_NO] = "no",
+		[CTL_USAGE] = "usage",
+		[CTL_UNREACHABLE] = "unreachable",
+		[CTL_NO_QUORUM] = "no_quorum",
+		[CTL_NOT_ALLOWED] = "not_allowed",
+		[CTL_NOT_FOUND] = "not_found",
+		[CTL_CONFLICT] = "conflict",
+		[CTL_UNKNOWN] = "unknown",
+		[CTL_REFUSED] = "refused"};
+
+	return (size_t)code < ARRAY_COUNT(names) ? names[code] : NULL;
+}
+
+__attribute__((format(printf, 4, 0))) static void fail(const struct ctl *ctl, const char *field,
+	enum ctl_exit code, const char *format, va_list args)
 {
 	char text[2048];
-	va_list args;
 
-	va_start(args, format);
 	vsnprintf(text, sizeof text, format, args);
-	va_end(args);
 	if (ctl->adapt_error != NULL) {
 		char original[sizeof text];
 		struct strbuf out;
@@ -34,6 +48,28 @@ int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
 			*c = '?'; /* texts of nodes may quote what a stranger sent */
 	fprintf(ctl->err, "%spxectl:%s %s\n", ctl->color ? "\033[31m" : "",
 		ctl->color ? "\033[0m" : "", text);
+	ctl_record_remark(ctl, "errors",
+		&(struct ctl_remark){.kind = ctl_exit_name(code), .field = field, .text = text});
+}
+
+int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	fail(ctl, NULL, code, format, args);
+	va_end(args);
+	return (int)code;
+}
+
+int ctl_fail_field(
+	const struct ctl *ctl, const char *field, enum ctl_exit code, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	fail(ctl, field, code, format, args);
+	va_end(args);
 	return (int)code;
 }
 
@@ -46,15 +82,72 @@ int ctl_fail_read(const struct ctl *ctl, const char *path, int error)
 		"cannot read %s: %s", path, strerror(error));
 }
 
+static bool skip_label(const char **text, const char *label)
+{
+	const bool has_label = strncmp(*text, label, strlen(label)) == 0;
+
+	*text += has_label ? strlen(label) : 0;
+	return has_label;
+}
+
+static void record_labelled(const struct ctl *ctl, const char *kind, const char *text)
+{
+	const bool is_warning = skip_label(&text, "warning: ");
+
+	(void)skip_label(&text, "note: ");
+	text += strspn(text, " \n");
+	if (text[0] != '\0')
+		ctl_record_remark(ctl, is_warning ? "warnings" : "notes",
+			&(struct ctl_remark){.kind = kind, .text = text});
+}
+
 void ctl_note(const struct ctl *ctl, const char *format, ...)
 {
+	struct strbuf buffer = {0};
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	strbuf_vprintf(&buffer, format, args);
+	va_end(args);
+	text = strbuf_take(&buffer);
+	if (!ctl->quiet)
+		fprintf(ctl->err, "%s\n", text);
+	record_labelled(ctl, NULL, text);
+	free(text);
+}
+
+void ctl_warn(const struct ctl *ctl, const char *kind, const char *format, ...)
+{
+	struct strbuf text = {0};
 	va_list args;
 
-	if (!ctl->quiet) {
-		va_start(args, format);
-		vfprintf(ctl->err, format, args);
-		va_end(args);
-		fputc('\n', ctl->err);
+	strbuf_add(&text, "warning: ");
+	va_start(args, format);
+	strbuf_vprintf(&text, format, args);
+	va_end(args);
+	fflush(ctl->out);
+	fprintf(ctl->err, "%s\n", text.text);
+	record_labelled(ctl, kind, text.text);
+	free(text.text);
+}
+
+void ctl_warn_lines(const struct ctl *ctl, const char *kind, const char *lines)
+{
+	fflush(ctl->out);
+	if (lines == NULL)
+		return;
+	fputs(lines, ctl->err);
+	while (*lines != '\0') {
+		size_t bytes = strcspn(lines, "\n");
+		char *text;
+
+		while (lines[bytes] == '\n' && lines[bytes + 1] == ' ')
+			bytes += 1 + strcspn(lines + bytes + 1, "\n");
+		text = mem_printf("%.*s", (int)bytes, lines);
+		record_labelled(ctl, kind, text);
+		free(text);
+		lines += bytes + (lines[bytes] != '\0');
 	}
 }
 
@@ -96,6 +189,8 @@ enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question)
 		ctl_fail(ctl, CTL_USAGE,
 			"%s\n  This requires confirmation: run it in a terminal, or with --yes",
 			question);
+		ctl_record(ctl,
+			json_pack("{s:{s:o}}", "confirmation", "text", msg_json_text(question)));
 		return CTL_USAGE;
 	}
 	fprintf(ctl->err, "%s\nContinue? [y/N] ", question);
@@ -104,6 +199,8 @@ enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question)
 		(strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0))
 		return CTL_OK;
 	fprintf(ctl->err, "cancelled\n");
+	ctl_record_remark(ctl, "errors",
+		&(struct ctl_remark){.kind = ctl_exit_name(CTL_NO), .text = "cancelled"});
 	return CTL_NO;
 }
 
@@ -111,13 +208,15 @@ int ctl_print_json_with(const struct ctl *ctl, const ProtobufCMessage *message, 
 	const char *value_json)
 {
 	char *text = mem_check(msg_json(message, true));
+	FILE *out = ctl_json_out(ctl);
 
 	if (value_json != NULL) {
-		fprintf(ctl->out, "%.*s,\n  \"%s\": %s\n}\n", (int)(strlen(text) - strlen("\n}")),
-			text, key, value_json);
+		fprintf(out, "%.*s,\n  \"%s\": %s\n}\n", (int)(strlen(text) - strlen("\n}")), text,
+			key, value_json);
 	} else {
-		fprintf(ctl->out, "%s\n", text);
+		fprintf(out, "%s\n", text);
 	}
+	fflush(out);
 	free(text);
 	return CTL_OK;
 }
@@ -139,7 +238,8 @@ void ctl_hold_signals(sigset_t *ret_before)
 	sigprocmask(SIG_BLOCK, &ending, ret_before);
 }
 
-bool ctl_is_ending(void)
+/* Would a waiting signal end the program if only those in `blocked` were held? */
+static bool is_ending_without(const sigset_t *blocked)
 {
 	sigset_t pending;
 	struct sigaction action;
@@ -149,8 +249,24 @@ bool ctl_is_ending(void)
 	for (size_t i = 0; i < ARRAY_COUNT(ending_signals); i++)
 		/* Those that nohup and the like ignore wait, too. */
 		if (sigismember(&pending, ending_signals[i]) == 1 &&
+			sigismember(blocked, ending_signals[i]) == 0 &&
 			sigaction(ending_signals[i], NULL, &action) == 0 &&
 			action.sa_handler != SIG_IGN)
 			return true;
 	return false;
+}
+
+bool ctl_is_ending(void)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	return is_ending_without(&none);
+}
+
+void ctl_release_signals(const struct ctl *ctl, const sigset_t *before)
+{
+	if (is_ending_without(before))
+		ctl_report_interrupt(ctl);
+	sigprocmask(SIG_SETMASK, before, NULL);
 }

@@ -34,6 +34,7 @@ enum ctl_exit {
 enum ctl_format { CTL_TABLE, CTL_WIDE, CTL_JSON, CTL_NAME };
 
 struct client;
+struct ctl_report;
 struct strbuf;
 
 struct ctl {
@@ -58,26 +59,41 @@ struct ctl {
 	void *wait_ctx;
 	/* Rewrites the text of an error, for a command that reuses others; NULL: it stays. */
 	void (*adapt_error)(const char *text, struct strbuf *out);
-	struct client *client; /* opened at the first request */
+	struct client *client;     /* opened at the first request */
+	const char *report_path;   /* --report; NULL: not given */
+	struct ctl_report *report; /* see ctl_report.h; NULL: nothing is recorded */
 };
 
 /* "pxectl: ..." on err; returns code. */
 int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* The same, for an error in the value of one option or setting. */
+int ctl_fail_field(const struct ctl *ctl, const char *field, enum ctl_exit code, const char *format,
+	...) __attribute__((format(printf, 4, 5)));
 /* "cannot read PATH: ..." for an errno; returns CTL_NOT_FOUND, CTL_NOT_ALLOWED or CTL_REFUSED. */
 int ctl_fail_read(const struct ctl *ctl, const char *path, int error);
-/* Printed on err unless -q is given. */
+/* Printed on err unless -q is given. It is recorded as a warning if it begins with "warning: ". */
 void ctl_note(const struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* "warning: ..." on err, even with -q. `kind` is for the report, and may be NULL. */
+void ctl_warn(const struct ctl *ctl, const char *kind, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* The same for complete lines that begin with "warning: " or "note: "; an indented line continues the
+ * one before it. `lines` may be NULL. */
+void ctl_warn_lines(const struct ctl *ctl, const char *kind, const char *lines);
+/* The `kind` of an error in the report: "not_found". */
+const char *ctl_exit_name(enum ctl_exit code);
 /* The exit code of a node's answer. */
 enum ctl_exit ctl_exit_of(Pxe__AdminStatus status);
 /* Before something dangerous: show what will be done and ask. CTL_OK to go on; CTL_USAGE without a
  * terminal and without --yes; CTL_NO when the answer is no. */
 enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question);
-/* Ctrl-C and its like wait from here on, until sigprocmask(SIG_SETMASK, ret_before, NULL). */
+/* Ctrl-C and its like wait from here on, until ctl_release_signals(). */
 void ctl_hold_signals(sigset_t *ret_before);
+/* If this lets a waiting signal end the program, the report is printed first. */
+void ctl_release_signals(const struct ctl *ctl, const sigset_t *before);
 /* One of them waits, and would end the program. */
 bool ctl_is_ending(void);
-/* A message as JSON on out. */
+/* A message as JSON on standard output, in place of the report. */
 int ctl_print_json(const struct ctl *ctl, const ProtobufCMessage *message);
 /* The same with one more member at the end, unless `value_json` is NULL. */
 int ctl_print_json_with(const struct ctl *ctl, const ProtobufCMessage *message, const char *key,

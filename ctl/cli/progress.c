@@ -1,9 +1,11 @@
 #include "ctl/cli/progress.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
+#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -45,6 +47,21 @@ char *progress_line(
 	return ret_text;
 }
 
+/* At most once for each percent, so that the report stays small. */
+static void record(struct progress *progress, bool last)
+{
+	const unsigned percent =
+		progress->total == 0 ? 0 : (unsigned)(progress->done * 100 / progress->total);
+
+	if (!last && percent == progress->recorded_percent)
+		return;
+	progress->recorded_percent = percent;
+	ctl_record(progress->ctl,
+		json_pack("{s:{s:s, s:I, s:I, s:s}}", "progress", "phase", progress->phase, "done",
+			(json_int_t)progress->done, "total", (json_int_t)progress->total, "unit",
+			progress->is_count ? "items" : "bytes"));
+}
+
 static void draw(struct progress *progress, bool last)
 {
 	char line[256];
@@ -52,6 +69,7 @@ static void draw(struct progress *progress, bool last)
 	unsigned tenth =
 		progress->total == 0 ? 10 : (unsigned)(progress->done * 10 / progress->total);
 
+	record(progress, last);
 	if (progress->ctl->quiet)
 		return;
 	progress_line(progress, now - progress->start_ms, line, sizeof line);
@@ -74,6 +92,7 @@ void progress_start(
 	progress->phase = phase;
 	progress->total = total;
 	progress->start_ms = clock_now_ms();
+	progress->recorded_percent = UINT_MAX;
 	progress->tty = isatty(fileno(ctl->err));
 }
 

@@ -1,5 +1,5 @@
 /* ctl/cli/progress.h: one line that tells how far something is: on a terminal redrawn, else a line for
- * every 10 %. Writes to ctl->err; nothing with -q. */
+ * every 10 %. Writes to ctl->err; nothing with -q. It is also recorded in the report. */
 #ifndef CTL_CLI_PROGRESS_H
 #define CTL_CLI_PROGRESS_H
 
@@ -9,7 +9,7 @@ struct progress {
 	const struct ctl *ctl;
 	const char *phase; /* "hash", "upload" */
 	uint64_t total, done, start_ms, drawn_ms;
-	unsigned told_tenth;
+	unsigned told_tenth, recorded_percent;
 	bool tty;
 	bool is_count; /* of things, not bytes: to be set after the start */
 };

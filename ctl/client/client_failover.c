@@ -307,8 +307,7 @@ static void warn(const struct ctl *ctl, const char *lines)
 	while (*lines != '\0') {
 		const size_t bytes = strcspn(lines, "\n");
 
-		fflush(ctl->out);
-		fprintf(ctl->err, "warning: %.*s\n", (int)bytes, lines);
+		ctl_warn(ctl, NULL, "%.*s", (int)bytes, lines);
 		lines += bytes + (lines[bytes] != '\0');
 	}
 }

@@ -1,4 +1,5 @@
 /* Lists arrive in parts. Concatenating the packed parts merges them. */
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client_impl.h"
 
 #include "ctl/cli/show.h"
@@ -38,6 +39,9 @@ static void warn_stale(struct ctl *ctl, const Pxe__ObjectList *list)
 		ctl->told_stale = true;
 		fprintf(ctl->err, "no quorum: %s's copy as of %s\n", client_answered(ctl),
 			show_time_of_day(list->as_of_ms, when));
+		ctl_record_remark(ctl, "warnings",
+			&(struct ctl_remark){.kind = "stale",
+				.text = "the cluster has no quorum, so this may be out of date"});
 	}
 }
 

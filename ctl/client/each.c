@@ -1,9 +1,11 @@
 #include "ctl/client/each.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum outcome { DONE, SKIPPED, FAILED, UNKNOWN, OUTCOMES };
 
@@ -29,6 +31,38 @@ static enum outcome outcome_of(int result)
 	if (result == EACH_SKIPPED)
 		return SKIPPED;
 	return result == CTL_UNKNOWN ? UNKNOWN : FAILED;
+}
+
+const char *each_outcome(int result)
+{
+	static const char *const words[OUTCOMES] = {
+		REPORT_DONE, REPORT_SKIPPED, REPORT_FAILED, REPORT_UNKNOWN};
+
+	return words[outcome_of(result)];
+}
+
+/* A name that was given twice stays done when its second step fails. */
+static void record(
+	const struct ctl *ctl, const char *name, int result, const struct name_list *done)
+{
+	for (size_t i = 0; outcome_of(result) == FAILED && i < done->count; i++)
+		if (strcmp(done->name[i], name) == 0)
+			result = CTL_OK;
+	ctl_record_result(ctl, name, each_outcome(result), NULL);
+}
+
+static int run_step(struct ctl *ctl, const char *name, const struct each_job *job)
+{
+	size_t mark = client_mark(ctl);
+	int result;
+
+	ctl_record_result(ctl, name, REPORT_RUNNING, NULL);
+	ctl_record_subject(ctl, name);
+	result = job->step(ctl, name, job->ctx);
+	ctl_record_subject(ctl, NULL);
+	fflush(ctl->out); /* the output is complete even if the program is killed */
+	client_release(ctl, mark);
+	return result;
 }
 
 static bool may_continue(const struct each_job *job, int result)
@@ -71,13 +105,12 @@ int each_run(struct ctl *ctl, const char *const *names, size_t count, const stru
 
 	if (count > 1)
 		hold_signals(&before);
+	ctl_record_results(ctl, names, count, REPORT_NOT_STARTED);
 	for (; next < count && may_continue(job, result) && !ctl_is_ending(); next++) {
-		size_t mark = client_mark(ctl);
 		struct name_list *list;
 
-		result = job->step(ctl, names[next], job->ctx);
-		fflush(ctl->out); /* the output is complete even if the program is killed */
-		client_release(ctl, mark);
+		result = run_step(ctl, names[next], job);
+		record(ctl, names[next], result, &lists[DONE]);
 		list = &lists[outcome_of(result)];
 		ARRAY_PUSH(list->name, list->count, names[next]);
 		if (result == CTL_UNKNOWN || (exit_code == CTL_OK && result != EACH_SKIPPED))
@@ -94,6 +127,6 @@ int each_run(struct ctl *ctl, const char *const *names, size_t count, const stru
 	for (size_t i = 0; i < OUTCOMES; i++)
 		free(lists[i].name);
 	if (count > 1)
-		sigprocmask(SIG_SETMASK, &before, NULL);
+		ctl_release_signals(ctl, &before);
 	return exit_code;
 }

@@ -7,6 +7,8 @@
  *     armed: n01 n02
  *     unknown: n03
  *     not attempted: n04 n05
+ *
+ * The report has the same in `results`.
  */
 #ifndef CTL_CLIENT_EACH_H
 #define CTL_CLIENT_EACH_H
@@ -30,6 +32,9 @@ struct each_job {
 /* Blocks. With several names, Ctrl-C ends the program only after the current step and the lists.
  * Returns CTL_UNKNOWN if an outcome is unknown, and otherwise the exit code of the first failure. */
 int each_run(struct ctl *ctl, const char *const *names, size_t count, const struct each_job *job);
+
+/* The outcome in the report for a step's result: REPORT_DONE, ... */
+const char *each_outcome(int result);
 
 /* Prints one such list in full: "  LABEL: n01 n02". Prints nothing if `count` is 0. */
 void each_print(const struct ctl *ctl, const char *label, const char *const *names, size_t count);

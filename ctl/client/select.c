@@ -269,9 +269,9 @@ static void warn_left_out(struct ctl *ctl, const Pxe__ObjectList *hosts, const c
 			ARRAY_PUSH(left.name, left.count, host->name);
 	}
 	if (left.count > 0) {
-		fprintf(ctl->err,
-			"warning: this command leaves out hosts that only match the group %s: %s\n"
-			"  To include them: $(pxectl -o name host list @%s)\n",
+		ctl_warn(ctl, "left_out",
+			"this command leaves out hosts that only match the group %s: %s\n"
+			"  To include them: $(pxectl -o name host list @%s)",
 			group, select_names_text(&left, text), group);
 	}
 	matching_fini(&matching);

@@ -126,8 +126,7 @@ int usual_check(struct ctl *ctl, const Pxe__Command *const *commands, size_t cou
 	if (warnings.text == NULL)
 		return result;
 	if (ctl->client->confirmed == NULL || strcmp(ctl->client->confirmed, warnings.text) != 0) {
-		fflush(ctl->out);
-		fputs(warnings.text, ctl->err);
+		ctl_warn_lines(ctl, "erasing_profile", warnings.text);
 		if (asks && isatty(STDIN_FILENO))
 			result = (int)ctl_confirm(
 				ctl, "An erasing profile will be a usual profile.");

@@ -1,5 +1,6 @@
 /* cluster token create, info, rotate-key. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
@@ -47,7 +48,7 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 	if (result != CTL_OK)
 		return result;
 	if (ctl->format == CTL_JSON) {
-		result = ctl_print_json(ctl, &reply->token->base);
+		ctl_record(ctl, ctl_message_json(&reply->token->base));
 	} else {
 		fprintf(ctl->out, "%s\n", reply->token->token);
 		ctl_note(ctl,

@@ -1,5 +1,6 @@
 /* node drain: leadership, service addresses and machines go elsewhere; ends when it is safe to stop
  * the node. */
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_node.h"
@@ -193,6 +194,8 @@ static void print_safe(const struct drain *drain, bool breaks)
 	}
 	fprintf(drain->ctl->out, "%s is drained: %s. Afterwards:  pxectl node undrain %s\n",
 		drain->name, text, drain->name);
+	ctl_record(drain->ctl, json_pack("{s:b, s:b, s:o}", "drained", true, "safe_to_stop",
+				       !drain->alone && !breaks, "detail", msg_json_text(text)));
 }
 
 static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
@@ -203,6 +206,8 @@ static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)
 
 	if (result != CTL_OK)
 		return result;
+	ctl_record(ctl, json_pack("{s:o, s:b, s:b}", "node", msg_json_text(drain.name), "drained",
+				false, "safe_to_stop", false));
 	if (command_flag(in, "no-wait")) {
 		fprintf(ctl->out,
 			"%s is draining. To wait until it is safe to stop it:  pxectl node drain "

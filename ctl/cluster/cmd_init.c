@@ -1,5 +1,6 @@
 /* cluster init: a new cluster, whose first node is this machine. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/dhcp_ask.h"
@@ -283,6 +284,9 @@ static int cmd_cluster_init(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK) {
 		fprintf(ctl->out, "cluster '%s' created, node %s%s\n", command_text(in, "name"),
 			conf.name, started ? " is leader (1 of 1)" : "");
+		ctl_record(ctl, json_pack("{s:o, s:o, s:b}", "cluster",
+					msg_json_text(command_text(in, "name")), "node",
+					msg_json_text(conf.name), "started", started));
 		fflush(ctl->out);
 		print_next_steps(ctl, started && add_loaders(ctl, in));
 	}

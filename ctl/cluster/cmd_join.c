@@ -7,6 +7,7 @@
  * request's id follows from token and key, so the cluster answers the repeated request as it
  * answered the first. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/link.h"
 #include "ctl/cluster/join_segment.h"
 #include "ctl/cluster/node_interface.h"
@@ -328,6 +329,9 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 	if (result != CTL_OK)
 		return result;
 	fprintf(join->ctl->out, "joined '%s' as %s\n", reply->settings->cluster, join->conf.name);
+	ctl_record(join->ctl,
+		json_pack("{s:o, s:o}", "cluster", msg_json_text(reply->settings->cluster), "node",
+			msg_json_text(join->conf.name)));
 	if (reply->n_members == 2) {
 		ctl_note(join->ctl,
 			"note: 2 voters: losing one stops changes (leases already granted keep "

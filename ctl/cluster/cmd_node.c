@@ -1,5 +1,6 @@
 /* node promote, demote, step-down, undrain, set. */
 #include "ctl/cluster/cmd_node.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "proto/base/clock.h"
@@ -108,6 +109,7 @@ static int cmd_node_step_down(struct ctl *ctl, const struct invocation *in)
 			name);
 	}
 	fprintf(ctl->out, "%s is now the leader; %s has stepped down\n", leader, name);
+	ctl_record(ctl, json_pack("{s:o}", "leader", msg_json_text(leader)));
 	return CTL_OK;
 }
 

@@ -183,15 +183,9 @@ static int keep_copy(const struct ctl *ctl, const char *data)
 
 static void tell_next(struct ctl *ctl, const struct offline_info *info)
 {
-	if (ctl->format == CTL_JSON) {
-		fprintf(ctl->out,
-			"{\"cluster\": \"%s\", \"node\": \"%s\", \"epoch\": %" PRIu64
-			", \"leases\": %" PRIu64 "}\n",
-			info->cluster, info->node, info->epoch, info->leases);
-	} else {
-		fprintf(ctl->out, "cluster %s continues with only node %s (epoch %" PRIu64 ")\n",
-			info->cluster, info->node, info->epoch);
-	}
+	offline_record(ctl, info, info->node);
+	fprintf(ctl->out, "cluster %s continues with only node %s (epoch %" PRIu64 ")\n",
+		info->cluster, info->node, info->epoch);
 	fflush(ctl->out);
 	ctl_note(ctl,
 		"Next:  systemctl start pxecluster\n"

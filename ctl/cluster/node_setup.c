@@ -157,7 +157,7 @@ static int check_installed(const struct ctl *ctl, const struct invocation *in)
 		return CTL_OK;
 	if (!command_flag(in, "no-start"))
 		return ctl_fail(ctl, CTL_REFUSED, "%s first. Nothing was changed", text);
-	fprintf(ctl->err, "warning: %s\n", text);
+	ctl_warn(ctl, NULL, "%s", text);
 	return CTL_OK;
 }
 

@@ -1,5 +1,6 @@
 #include "ctl/cluster/offline.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -252,4 +253,11 @@ int offline_ask(const struct ctl *ctl, const char *mode, const char *argument, i
 	}
 	free(text);
 	return result;
+}
+
+void offline_record(const struct ctl *ctl, const struct offline_info *info, const char *node)
+{
+	ctl_record(ctl, json_pack("{s:o, s:o, s:I, s:I}", "cluster", msg_json_text(info->cluster),
+				"node", msg_json_text(node), "epoch", (json_int_t)info->epoch,
+				"leases", (json_int_t)info->leases));
 }

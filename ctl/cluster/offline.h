@@ -53,5 +53,7 @@ int offline_feed(const struct ctl *ctl, const char *mode, struct offline_process
 int offline_feed_end(const struct ctl *ctl, struct offline_process *process);
 /* It is to end at once: what it made is not needed. */
 void offline_feed_stop(struct offline_process *process);
+/* Records what a restore or a recovery has made of `node`. */
+void offline_record(const struct ctl *ctl, const struct offline_info *info, const char *node);
 
 #endif

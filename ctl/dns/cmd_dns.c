@@ -1,5 +1,6 @@
 /* dns: names of machines in the site's DNS. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/cli/text_file.h"
 #include "ctl/client/client.h"
@@ -152,9 +153,11 @@ static int send_key(struct ctl *ctl, const Pxe__DnsKey *key, const char *what)
 {
 	int result = client_request(ctl, &key->base, CLIENT_ANY_REPLY, NULL);
 
-	if (result == CTL_OK)
-		fprintf(ctl->out, "%s\n", what);
-	return result;
+	if (result != CTL_OK)
+		return result;
+	fprintf(ctl->out, "%s\n", what);
+	ctl_record(ctl, json_pack("{s:o}", "key", msg_json_text(key->name)));
+	return CTL_OK;
 }
 
 static int cmd_dns_key_set(struct ctl *ctl, const struct invocation *in)

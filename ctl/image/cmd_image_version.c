@@ -1,5 +1,6 @@
 /* image tag, diff, gc, verify: what is done with the versions of images. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
@@ -101,6 +102,27 @@ static void print_diff(const struct ctl *ctl, const struct image_diff_line *line
 	}
 }
 
+static json_t *bytes_json(const Pxe__ImageFile *file)
+{
+	return file != NULL ? json_integer((json_int_t)file->bytes) : NULL;
+}
+
+static void record_diff(const struct ctl *ctl, const struct image_diff_line *lines, size_t count)
+{
+	json_t *files = json_array();
+
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__ImageFile *old = lines[i].before, *new = lines[i].after;
+		const char *action = new == NULL ? "remove" : "change";
+
+		json_array_append_new(files,
+			json_pack("{s:s, s:o, s:o*, s:o*}", "action", old == NULL ? "add" : action,
+				"path", msg_json_text(new != NULL ? new->path : old->path),
+				"bytes_before", bytes_json(old), "bytes_after", bytes_json(new)));
+	}
+	ctl_record(ctl, json_pack("{s:o}", "files", files));
+}
+
 static int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
 {
 	struct image_lists lists = {NULL, NULL, NULL};
@@ -114,6 +136,7 @@ static int cmd_image_diff(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK) {
 		lines = image_diff(before.version, after.version, &count);
 		print_diff(ctl, lines, count);
+		record_diff(ctl, lines, count);
 		free(lines);
 		result = count == 0 ? CTL_OK : CTL_NO;
 	} else if (result == CTL_NO) {
@@ -208,6 +231,23 @@ static void tell_used(const struct ctl *ctl, const struct gc *gc)
 	}
 }
 
+static void record_garbage(const struct ctl *ctl, const struct gc *gc)
+{
+	json_t *versions = json_array();
+	char name[160];
+
+	for (size_t i = 0; i < gc->count; i++) {
+		version_name(gc->versions[i], name, sizeof name);
+		ctl_record_result(ctl, name, REPORT_NOT_STARTED, NULL);
+		json_array_append_new(
+			versions, json_pack("{s:o, s:I, s:I}", "name", msg_json_text(name), "bytes",
+					  (json_int_t)gc->versions[i]->bytes, "files",
+					  (json_int_t)manifest_file_count(gc->versions[i])));
+	}
+	ctl_record(ctl,
+		json_pack("{s:o, s:I}", "versions", versions, "kept_in_use", (json_int_t)gc->used));
+}
+
 static int collect(struct ctl *ctl, const struct gc *gc, bool dry_run)
 {
 	char size[SHOW_BYTES], question[2 * SHOW_BYTES], name[160];
@@ -220,6 +260,7 @@ static int collect(struct ctl *ctl, const struct gc *gc, bool dry_run)
 			show_digest(&gc->versions[i]->digest, digest),
 			show_size(gc->versions[i]->bytes, size), files, files == 1 ? "" : "s");
 	}
+	record_garbage(ctl, gc);
 	tell_used(ctl, gc);
 	show_size(gc->bytes, size);
 	if (gc->count == 0) {
@@ -240,6 +281,7 @@ static int collect(struct ctl *ctl, const struct gc *gc, bool dry_run)
 		version_name(gc->versions[i], name, sizeof name);
 		result = objects_delete(
 			ctl, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "image version", name, false);
+		ctl_record_result(ctl, name, each_outcome(result), NULL);
 	}
 	return result;
 }
@@ -321,6 +363,7 @@ static const struct table_column verify_columns[] = {{"NODE", false, false},
 struct verify {
 	struct ctl *ctl;
 	struct table *table;
+	json_t *copies, *unchecked;
 	bool bad;
 };
 
@@ -344,6 +387,7 @@ static bool keep_verified(void *ctx, const Pxe__AdminReply *reply)
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_IMAGE_VERIFIED ||
 		found->image[0] == '\0') /* the last may tell nothing */
 		return true;
+	json_array_append_new(verify->copies, ctl_message_json(&found->base));
 	table_cell(verify->table, found->node);
 	table_cell(verify->table, found->image);
 	table_cell(verify->table, show_digest(&found->digest, text));
@@ -379,6 +423,7 @@ static void verify_node(struct ctl *ctl, struct verify *verify, const char *node
 	ctl->node = pinned;
 	if (result != CTL_OK) {
 		ctl_note(ctl, "%s was not checked: %s", node, client_error(ctl));
+		json_array_append_new(verify->unchecked, msg_json_text(node));
 		verify->bad = true;
 	}
 }
@@ -395,6 +440,8 @@ static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	verify.table = table_new(verify_columns, ARRAY_COUNT(verify_columns));
+	verify.copies = json_array();
+	verify.unchecked = json_array();
 	for (size_t i = 0; i < lists.members->n_members; i++) {
 		const Pxe__Member *member = lists.members->members[i];
 		if (member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
@@ -402,6 +449,8 @@ static int cmd_image_verify(struct ctl *ctl, const struct invocation *in)
 			verify_node(ctl, &verify, member->name, image);
 	}
 	show_table(ctl, verify.table);
+	ctl_record(ctl,
+		json_pack("{s:o, s:o}", "copies", verify.copies, "unchecked", verify.unchecked));
 	return verify.bad ? CTL_NO : CTL_OK;
 }
 

@@ -1,10 +1,12 @@
 /* image pull: the files of a version, from whichever node has them. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/directory.h"
 #include "ctl/cli/show.h"
 #include "ctl/image/image_crew.h"
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/image_list.h"
+#include "proto/base/text.h"
 #include "proto/msg/manifest.h"
 
 #include <errno.h>
@@ -126,6 +128,20 @@ static int open_fetches(struct pull *pull, const struct image_lists *lists)
 	return result;
 }
 
+static void record(struct pull *pull)
+{
+	const Pxe__ImageVersion *version = pull->version;
+	char digest[2 * 32 + 1] = "";
+
+	text_hex_format(version->digest.data, version->digest.len, digest, sizeof digest);
+	ctl_record(pull->ctl,
+		json_pack("{s:o, s:s, s:I, s:I, s:I, s:I}", "image", msg_json_text(version->image),
+			"digest", digest, "bytes", (json_int_t)version->bytes, "files",
+			(json_int_t)version->n_files, "fetched",
+			(json_int_t)atomic_load(&pull->fetched), "already_present",
+			(json_int_t)atomic_load(&pull->kept)));
+}
+
 static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 {
 	struct pull pull = {.ctl = ctl, .directory = in->args[1]};
@@ -148,6 +164,7 @@ static int cmd_image_pull(struct ctl *ctl, const struct invocation *in)
 			show_size(pull.version->bytes, size), pull.version->n_files,
 			pull.version->n_files == 1 ? "" : "s", pull.directory,
 			atomic_load(&pull.fetched), atomic_load(&pull.kept));
+		record(&pull);
 	}
 	for (size_t i = 0; i < IMAGE_CREW_MAX; i++)
 		image_fetch_close(&pull.fetch[i]);

@@ -55,8 +55,7 @@ static int push_set(struct ctl *ctl, const struct invocation *in, struct image_s
 		result =
 			image_push_list(ctl, in->args[0], set->files, set->file_count, system.json);
 	if (result == CTL_OK && !ctl->quiet) {
-		fflush(ctl->out);
-		fputs(system.notes, ctl->err);
+		ctl_warn_lines(ctl, NULL, system.notes);
 		if (set->file_count == 1)
 			note_firmware(ctl, set->files);
 	}

@@ -289,7 +289,7 @@ void efi_report_print(const struct ctl *ctl, const struct findings *list)
 	for (size_t i = 0; i < list->count; i++) {
 		const struct finding *finding = &list->item[i];
 		if (finding->level == FINDING_WARN)
-			fprintf(ctl->err, "warning: %s\n", finding->text);
+			ctl_warn(ctl, NULL, "%s", finding->text);
 		else
 			ctl_note(ctl, "%s%s", finding->level == FINDING_NOTE ? "note: " : "",
 				finding->text);

@@ -162,7 +162,7 @@ static int check(struct ctl *ctl, const struct image_files *files, bool asks, bo
 		if (asks && !ctl->yes)
 			result = (int)ctl_confirm(ctl, text);
 		else
-			fprintf(ctl->err, "warning: %s\n", text);
+			ctl_warn(ctl, NULL, "%s", text);
 	} else if (result == CTL_OK && asks && guard.suspect_count > 0 &&
 		   guard.suspect_count == next->n_files) {
 		ctl_note(ctl, "warning: %s is %s", next->files[0]->path,

@@ -4,6 +4,7 @@
 #include "ctl/image/image_list.h"
 #include "ctl/image/loaders.h"
 #include "ctl/object/doubt.h"
+#include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/disk_map.h"
@@ -173,7 +174,7 @@ static void print_warning(void *ctx, const char *user, const char *text)
 	const struct ctl *ctl = ctx;
 	char clean[2 * DOUBT_BYTES];
 
-	fprintf(ctl->err, "warning: %s: %s\n", user, event_text_clean(text, clean, sizeof clean));
+	ctl_warn(ctl, NULL, "%s: %s", user, event_text_clean(text, clean, sizeof clean));
 }
 
 void image_needs_warn(struct ctl *ctl, const char *image)
@@ -186,9 +187,11 @@ void image_needs_warn(struct ctl *ctl, const char *image)
 		check_builtin_loaders(&needs);
 	}
 	if (needs.count > 0 && needs.previous != NULL) {
-		fprintf(ctl->err,
+		char *line = mem_printf(
 			"  Machines that need these files cannot boot. To return to the previous "
 			"version: pxectl image tag %s@prev\n",
 			image);
+		ctl_warn_lines(ctl, NULL, line);
+		free(line);
 	}
 }

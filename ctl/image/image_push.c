@@ -5,6 +5,7 @@
  * anew with another: what that one holds already is not sent again. */
 #include "ctl/image/image_push.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/image_guard.h"
@@ -193,14 +194,19 @@ static int push_once(struct push *push)
 	return result == CTL_OK ? commit(push) : result;
 }
 
-static int print_result(const struct push *push, const char *image, const char *system_json)
+/* `members` are added to the result in the report; NULL: the push is not the command's result. */
+static int print_result(const struct push *push, const char *image, json_t *members)
 {
 	char digest[SHOW_BYTES];
 
 	if (push->state == NULL)
 		return client_malformed(push->ctl);
-	if (push->ctl->format == CTL_JSON)
-		return ctl_print_json_with(push->ctl, &push->state->base, "system", system_json);
+	if (members != NULL) {
+		json_t *json = ctl_message_json(&push->state->base);
+		json_object_set_new(json, "image", msg_json_text(image));
+		json_object_update(json, members);
+		ctl_record_done(push->ctl, json);
+	}
 	fprintf(push->ctl->out, "image %s -> sha256:%s, on %zu node%s (revision %" PRIu64 ")\n",
 		image, show_digest(&push->files->version->digest, digest), push->state->n_holders,
 		push->state->n_holders == 1 ? "" : "s", push->state->revision);
@@ -213,7 +219,7 @@ static int print_result(const struct push *push, const char *image, const char *
 	return CTL_OK;
 }
 
-static int push_files(struct ctl *ctl, struct image_files *files, const char *system_json)
+static int push_files(struct ctl *ctl, struct image_files *files, json_t *members)
 {
 	struct push push = {.ctl = ctl, .files = files, .record = files->version};
 	struct image_list list;
@@ -237,7 +243,7 @@ static int push_files(struct ctl *ctl, struct image_files *files, const char *sy
 		ctl_note(ctl, "trying again with another node");
 	}
 	if (result == CTL_OK)
-		result = print_result(&push, files->version->image, system_json);
+		result = print_result(&push, files->version->image, members);
 	forget_missing(&push);
 	if (push.list != NULL)
 		image_list_fini(&list);
@@ -259,7 +265,11 @@ int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *li
 	if (result == CTL_OK)
 		result = image_files_of(ctl, image, list, count, &files);
 	if (result == CTL_OK) {
-		result = push_files(ctl, &files, system_json);
+		json_t *members = json_pack("{s:o*}", "system",
+			system_json != NULL ? json_loads(system_json, JSON_DECODE_ANY, NULL)
+					    : NULL);
+		result = push_files(ctl, &files, members);
+		json_decref(members);
 		image_files_fini(&files);
 	}
 	if (result == CTL_OK)

@@ -1,12 +1,14 @@
 /* import: another server's configuration as a site file on stdout, judged as `apply` will judge it;
  * nothing is changed. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/import/common/old_load.h"
 #include "ctl/import/compare/import_compare.h"
 #include "ctl/import/dhcpd/import_dhcpd.h"
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "ctl/import/kea/import_kea.h"
 #include "ctl/site/site.h"
+#include "ctl/site/site_json.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -77,6 +79,24 @@ static int compare(struct ctl *ctl, struct import *im, const char *const *machin
 	return result;
 }
 
+static void report(const struct ctl *ctl, struct import *im, bool has_failed)
+{
+	static const char *const kinds[] = {
+		[IMPORT_NOTE] = "file", [IMPORT_TODO] = "todo", [IMPORT_LEFT_OUT] = "not_imported"};
+
+	import_report(im, ctl->err);
+	for (size_t i = 0; i < import_remark_count(im); i++) {
+		const struct import_remark *remark = import_remark_at(im, i);
+		const char *list = has_failed ? "errors" : "warnings";
+
+		ctl_record_remark(ctl, remark->kind == IMPORT_NOTE ? "notes" : list,
+			&(struct ctl_remark){.kind = kinds[remark->kind],
+				.text = remark->text,
+				.file = remark->at.file,
+				.line = remark->at.line});
+	}
+}
+
 static int write_site(
 	const struct ctl *ctl, struct import *im, const char *server, const char *path)
 {
@@ -88,9 +108,11 @@ static int write_site(
 			"the configuration defines no subnet or address range. If these are in "
 			"other files, such as in /etc/dnsmasq.d, import all files in one command");
 	judge(im);
-	if (import_write(im, server, ctl->out) != 0)
+	if (ctl->format == CTL_JSON && site_json_print(ctl, import_root(im)) != CTL_OK)
+		return CTL_REFUSED;
+	if (ctl->format != CTL_JSON && import_write(im, server, ctl->out) != 0)
 		return ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");
-	import_report(im, ctl->err);
+	report(ctl, im, false);
 	return import_count(im, IMPORT_LEFT_OUT) + import_count(im, IMPORT_TODO) > 0 ? CTL_NO
 										     : CTL_OK;
 }
@@ -112,7 +134,7 @@ static int cmd_import(struct ctl *ctl, const struct invocation *in)
 		     : strcmp(server, "dhcpd") == 0 ? import_dhcpd(im, sources, count)
 						    : import_kea(im, sources, count);
 	if (result != 0) {
-		import_report(im, ctl->err);
+		report(ctl, im, true);
 		result = ctl_fail(ctl, CTL_USAGE, "not imported: see above");
 	} else if (command_flag(in, "compare")) {
 		result = compare(ctl, im, machines, machine_count);

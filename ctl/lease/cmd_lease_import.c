@@ -1,5 +1,6 @@
 /* lease import: another server's leases. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/text_file.h"
 #include "ctl/client/client.h"
 #include "ctl/lease/lease_files.h"
@@ -68,6 +69,14 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 		expired += !entry->superseded && entry->active && entry->expires_s <= now_s;
 		without_mac += lease_entry_runs(entry, now_s) && entry->mac_size == 0;
 	}
+	ctl_record(ctl,
+		json_pack("{s:b, s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}}", "dry_run",
+			dry_run, "counts", "imported", (json_int_t)taken, "already_present",
+			(json_int_t)sent->known, "refused", (json_int_t)sent->refused, "no_subnet",
+			(json_int_t)sent->no_subnet, "in_use", (json_int_t)sent->in_use, "expired",
+			(json_int_t)expired, "inactive", (json_int_t)inactive, "superseded",
+			(json_int_t)sent->older, "not_understood", (json_int_t)bad, "not_sent",
+			(json_int_t)sent->left));
 	fprintf(ctl->out, "%zu %s %s, %zu refused, %zu had expired, %zu not in use", taken,
 		taken == 1 ? "lease" : "leases", dry_run ? "would be imported" : "imported",
 		sent->refused, expired, inactive);
@@ -138,7 +147,7 @@ static int take(
 	else if (running > 0)
 		result = lease_send(ctl, im, list, now_s, dry_run, &sent);
 	report(ctl, list, now_s, &sent, bad, dry_run);
-	sigprocmask(SIG_SETMASK, &before, NULL);
+	ctl_release_signals(ctl, &before);
 	if (is_alone)
 		note_alone(ctl, list, now_s, client_error(ctl));
 	/* A trial that says what would be refused has done its work. */
@@ -178,6 +187,11 @@ static void note_left_out(const struct ctl *ctl, struct import *im, size_t serve
 		const struct import_remark *remark = import_remark_at(im, i);
 
 		fprintf(ctl->err, "%s:%u: %s\n", remark->at.file, remark->at.line, remark->text);
+		ctl_record_remark(ctl, "errors",
+			&(struct ctl_remark){.kind = "file",
+				.text = remark->text,
+				.file = remark->at.file,
+				.line = remark->at.line});
 	}
 	if (import_remark_count(im) > LEASE_TOLD_MAX)
 		ctl_note(ctl, "and %zu more that cannot be read",

@@ -1,5 +1,6 @@
 #include "ctl/lease/lease_send.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/progress.h"
 #include "ctl/client/client.h"
 
@@ -339,6 +340,11 @@ static void tell(const struct sender *sender, const struct lease_list *list)
 		bool is_refused = is_sent && parcel->why != NULL;
 
 		told += is_refused || entry->newer != NULL;
+		if (is_refused && ctl_is_recording(sender->ctl))
+			ctl_record_result(sender->ctl, TEXT_IP(entry->ip), REPORT_FAILED,
+				json_pack("{s:o, s:o, s:I}", "text", msg_json_text(parcel->why),
+					"file", msg_json_text(entry->at.file), "line",
+					(json_int_t)entry->at.line));
 		if (is_refused && told <= LEASE_TOLD_MAX)
 			fprintf(sender->ctl->err, "%s:%u: %s: %s\n", entry->at.file, entry->at.line,
 				TEXT_IP(entry->ip), parcel->why);

@@ -1,6 +1,7 @@
 /* host set for several hosts: they are read, edited and written back as one change, on the condition
  * that the configuration's revision has not moved. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 #include "ctl/client/usual.h"
@@ -154,6 +155,26 @@ static int send_hosts(struct set *set)
 	return client_try_stream(set->ctl, &changes.base, &call);
 }
 
+static void record_all(const struct set *set, const char *outcome)
+{
+	ctl_record_results(
+		set->ctl, (const char *const *)set->names.name, set->names.count, outcome);
+}
+
+/* All hosts are changed, or none: a refusal of one leaves the others not started. */
+static void record_outcome(const struct set *set, int result)
+{
+	if (result == CTL_UNKNOWN || (result == CTL_OK && set->revision == 0))
+		record_all(set, REPORT_UNKNOWN);
+	else if (result == CTL_OK)
+		record_all(set, REPORT_DONE);
+	else
+		record_all(set, set->refused > 0 ? REPORT_NOT_STARTED : REPORT_FAILED);
+	if (result != CTL_OK && result != CTL_UNKNOWN && set->refused > 0)
+		ctl_record_result(set->ctl, set->names.name[set->refused - 1], REPORT_FAILED,
+			json_pack("{s:o}", "text", msg_json_text(client_error(set->ctl))));
+}
+
 static int print_outcome(const struct set *set, int result)
 {
 	char count[24], names[SELECT_TEXT_BYTES];
@@ -190,7 +211,9 @@ static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, 
 		result = usual_check(
 			ctl, (const Pxe__Command *const *)set.commands, set.names.count, true);
 	if (result == CTL_OK) {
+		record_all(&set, REPORT_RUNNING);
 		result = send_hosts(&set);
+		record_outcome(&set, result);
 		*ret_retry = result == CTL_CONFLICT && set.refused == 0 && !is_last;
 		if (!*ret_retry)
 			result = print_outcome(&set, result);

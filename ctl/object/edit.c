@@ -22,10 +22,11 @@ static void tell(struct value_in *in, const struct yaml_node *node, bool is_valu
 	if (in->flaws > 0)
 		return;
 	if (editing->word != NULL) {
-		ctl_fail(editing->ctl, CTL_USAGE, "%s: %s", editing->word, text);
+		ctl_fail_field(editing->ctl, editing->field->option, CTL_USAGE, "%s: %s",
+			editing->word, text);
 	} else {
-		ctl_fail(editing->ctl, CTL_USAGE, "--%s '%s': %s", editing->field->option,
-			node->file, text);
+		ctl_fail_field(editing->ctl, editing->field->option, CTL_USAGE, "--%s '%s': %s",
+			editing->field->option, node->file, text);
 	}
 }
 

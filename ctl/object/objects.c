@@ -1,5 +1,6 @@
 #include "ctl/object/objects.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
@@ -103,8 +104,13 @@ int objects_show(struct ctl *ctl, const struct invocation *in)
 	const char *template = command_text(in, "template");
 	ProtobufCMessage *object = NULL;
 	uint64_t revision;
-	int result = fetch(ctl, kind, in->args[0], &revision, &object);
+	int result;
 
+	if (template != NULL && ctl->format == CTL_JSON)
+		return ctl_fail(ctl, CTL_USAGE,
+			"--template prints the template itself, which is not JSON; give either "
+			"--template or -o json, which includes all templates");
+	result = fetch(ctl, kind, in->args[0], &revision, &object);
 	if (result != CTL_OK)
 		return result;
 	if (template != NULL)
@@ -118,14 +124,11 @@ int objects_show(struct ctl *ctl, const struct invocation *in)
 int objects_print_done(const struct ctl *ctl, const char *what, const char *name, const char *done,
 	uint64_t revision, const char *detail)
 {
-	if (ctl->format == CTL_JSON) {
-		Pxe__ChangeDone message = PXE__CHANGE_DONE__INIT;
-		char text[512];
-		snprintf(text, sizeof text, "%s", detail);
-		message.revision = revision;
-		message.detail = text;
-		return ctl_print_json(ctl, &message.base);
-	}
+	Pxe__ChangeDone message = PXE__CHANGE_DONE__INIT;
+
+	message.revision = revision;
+	message.detail = (char *)(uintptr_t)detail; /* only read */
+	ctl_record_done(ctl, ctl_message_json(&message.base));
 	if (!ctl->quiet) {
 		fprintf(ctl->out, "%s %s %s%s%s (revision %" PRIu64 ")\n", what, name, done,
 			detail[0] == '\0' ? "" : ": ", detail, revision);

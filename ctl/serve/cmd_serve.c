@@ -1,4 +1,5 @@
 /* serve: a single node in the foreground. cluster adopt: that node becomes the system's service. */
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/directory.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_setup.h"
@@ -250,6 +251,8 @@ static int cmd_cluster_adopt(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK) {
 		fprintf(ctl->out, "node %s adopted; its state stays in %s\n", node.conf.name,
 			node.conf.data_dir);
+		ctl_record(ctl, json_pack("{s:o, s:o}", "node", msg_json_text(node.conf.name),
+					"data_dir", msg_json_text(node.conf.data_dir)));
 		ctl_note(ctl, "To add a node:  pxectl cluster token create --for pxe2");
 	}
 	return result;

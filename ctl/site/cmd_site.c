@@ -1,10 +1,12 @@
 /* validate, diff, apply, export: the site file. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/object/authority_note.h"
 #include "ctl/site/site_apply.h"
 #include "ctl/site/site_check.h"
 #include "ctl/site/site_confirm.h"
 #include "ctl/site/site_merge.h"
+#include "ctl/site/site_plan_json.h"
 #include "ctl/site/site_serial.h"
 #include "ctl/site/site_write.h"
 
@@ -49,6 +51,7 @@ static int report(struct run *run)
 {
 	size_t errors = site_errors(run->site);
 
+	site_record(run->site, run->ctl);
 	if (errors > 0 || !run->ctl->quiet)
 		site_report(run->site, run->ctl->err);
 	if (errors == 0)
@@ -84,6 +87,7 @@ static int cmd_validate(struct ctl *ctl, const struct invocation *in)
 	site_check(run.site, NULL);
 	site_check_files(NULL, run.site);
 	if (ctl->format == CTL_JSON) {
+		site_record(run.site, ctl);
 		site_report_json(run.site, ctl->out);
 		result = site_errors(run.site) > 0 ? CTL_USAGE : CTL_OK;
 	} else {
@@ -105,6 +109,8 @@ static int cmd_export(struct ctl *ctl, const struct invocation *in)
 	(void)in;
 	if (result != CTL_OK)
 		return result;
+	if (ctl->format == CTL_JSON)
+		return site_write_json(ctl, have.list);
 	if (site_write(have.list, ctl->out) != 0)
 		result = ctl_fail(ctl, CTL_REFUSED, "cannot write the site file");
 	return result;
@@ -147,6 +153,7 @@ static void run_close(struct run *run)
 	site_plan_fini(&run->plan);
 	site_close(run->site);
 	site_agreed_fini(&run->agreed);
+	json_decref(run->images.changes);
 }
 
 /* Errors are left: is the cluster itself so? Judged as a file that holds all of it, and beside one
@@ -227,6 +234,41 @@ static size_t changes_of(const struct run *run)
 	       run->images.count;
 }
 
+static void record_sum(const struct run *run, bool is_applied)
+{
+	const struct site_plan *plan = &run->plan;
+
+	ctl_record(run->ctl,
+		json_pack("{s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b}}", "plan", "revision",
+			(json_int_t)run->have.revision, "added", (json_int_t)plan->added, "changed",
+			(json_int_t)plan->changed, "removed", (json_int_t)plan->removed, "armed",
+			(json_int_t)(plan->armed - plan->recorded), "recorded",
+			(json_int_t)plan->recorded, "images", (json_int_t)run->images.count,
+			"total", (json_int_t)changes_of(run), "applied", is_applied));
+}
+
+/* `failure` and `result` are those of make_changes(), which follows the pushes; or NULL and CTL_OK. */
+static void record_plan(const struct run *run, const struct site_outcome *failure, int result)
+{
+	json_t *changes;
+
+	if (!ctl_is_recording(run->ctl))
+		return;
+	changes = json_deep_copy(run->images.changes);
+	for (size_t i = 0; failure != NULL && i < json_array_size(changes); i++)
+		json_object_set_new(
+			json_array_get(changes, i), "outcome", json_string(REPORT_DONE));
+	site_plan_json_steps(&run->plan, failure, result == CTL_UNKNOWN, changes);
+	record_sum(run, false);
+	ctl_record(run->ctl, json_pack("{s:o}", "changes", changes));
+}
+
+static void record_applied(const struct run *run, uint64_t revision)
+{
+	record_sum(run, true);
+	ctl_record(run->ctl, json_pack("{s:I}", "revision", (json_int_t)revision));
+}
+
 static void print_sum(const struct run *run, FILE *out)
 {
 	fprintf(out, "%zu added, %zu changed, %zu removed", run->plan.added,
@@ -241,15 +283,13 @@ static void note_serials(const struct run *run)
 {
 	const size_t count = run->plan.recorded;
 
-	fflush(run->ctl->out);
-	if (run->plan.notes.text != NULL)
-		fputs(run->plan.notes.text, run->ctl->err);
+	ctl_warn_lines(run->ctl, "serial", run->plan.notes.text);
 	if (count > 0)
-		fprintf(run->ctl->err,
-			"warning: %zu once serial%s recorded without arming, because %s may have run "
+		ctl_warn(run->ctl, "serial",
+			"%zu once serial%s recorded without arming, because %s may have run "
 			"before the cluster was restored or recovered. To arm one host: pxectl boot once "
 			"HOST PROFILE. To arm all of them, now or later, apply the file with "
-			"--arm-after-restore\n",
+			"--arm-after-restore",
 			count, count == 1 ? " is" : "s are", count == 1 ? "it" : "they");
 }
 
@@ -263,6 +303,7 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = compare_images(&run, ctl->out);
 	if (result == CTL_OK) {
+		record_plan(&run, NULL, CTL_OK);
 		site_plan_show(&run.plan, false, ctl->out);
 		note_serials(&run);
 		result = site_confirm_warn(ctl, &run.plan);
@@ -283,10 +324,17 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+/* Does the operator see the plan's text on standard output? */
+static bool shows_text(const struct ctl *ctl)
+{
+	return !ctl->quiet && ctl->format != CTL_JSON;
+}
+
 static int confirm(struct run *run)
 {
-	bool is_listed = !run->ctl->quiet && run->plan.count <= SHOWN_STEPS;
+	bool is_listed = shows_text(run->ctl) && run->plan.count <= SHOWN_STEPS;
 
+	record_plan(run, NULL, CTL_OK);
 	return site_confirm(run->ctl, run->site, &run->plan, is_listed, &run->agreed);
 }
 
@@ -329,6 +377,7 @@ static int push_images(struct run *run)
 	run->ctl->yes = was_confirmed || run->images.has_suspect;
 	result = site_apply_images(run->ctl, run->site, &run->have, true, nowhere, &pushed);
 	run->ctl->yes = was_confirmed;
+	json_decref(pushed.changes);
 	fclose(nowhere);
 	return result == CTL_OK ? plan_after_push(run) : result;
 }
@@ -338,8 +387,13 @@ static int tell_refusal(const struct run *run, int result, const struct site_out
 	const struct site_step *step = outcome->refused;
 	const struct yaml_node *node =
 		step != NULL && step->object != NULL ? step->object->node : NULL;
+	struct ctl_remark remark = {
+		.kind = ctl_exit_name((enum ctl_exit)result), .text = outcome->text};
 
 	if (node != NULL) {
+		remark.file = node->file;
+		remark.line = node->line;
+		remark.column = node->column;
 		fprintf(run->ctl->err, "%s:%u:%u: error: %s %s: %s\n", node->file, node->line,
 			node->column, kind_noun(step->kind), step->name, outcome->text);
 	} else if (step != NULL) {
@@ -348,6 +402,8 @@ static int tell_refusal(const struct run *run, int result, const struct site_out
 	} else {
 		fprintf(run->ctl->err, "%s\n", outcome->text);
 	}
+	ctl_record_remark(run->ctl, "errors", &remark);
+	record_plan(run, outcome, result);
 	if (result == CTL_UNKNOWN)
 		return ctl_fail(run->ctl, CTL_UNKNOWN,
 			"%zu of %zu changes are confirmed, and more may have been applied. To list "
@@ -406,15 +462,19 @@ static int apply(struct run *run, bool dry_run)
 
 	if (result != CTL_OK)
 		return result;
+	if (dry_run || changes_of(run) == 0)
+		record_plan(run, NULL, CTL_OK);
 	if (changes_of(run) == 0) {
 		note_serials(run);
-		if (!dry_run)
+		if (!dry_run) {
 			site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
+			record_applied(run, run->have.revision);
+		}
 		fprintf(out, "0 changes: the cluster matches the file (revision %" PRIu64 ")\n",
 			run->have.revision);
 		return CTL_OK;
 	}
-	if (dry_run || !run->ctl->quiet)
+	if (dry_run || shows_text(run->ctl))
 		site_plan_show(&run->plan, !dry_run && run->plan.count > SHOWN_STEPS, out);
 	else if (!run->ctl->yes)
 		site_plan_show(&run->plan, true, run->ctl->err); /* what is asked for */
@@ -435,12 +495,14 @@ static int apply(struct run *run, bool dry_run)
 		site_apply_check_images(run->ctl, run->site);
 	if (result != CTL_OK)
 		return tell_refusal(run, result, &outcome);
+	if (outcome.revision == 0)
+		outcome.revision = run->have.revision;
+	record_applied(run, outcome.revision);
 	note_serials(run);
 	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
 	note_settings(run);
 	print_sum(run, out);
-	fprintf(out, " (revision %" PRIu64 ")\n",
-		outcome.revision != 0 ? outcome.revision : run->have.revision);
+	fprintf(out, " (revision %" PRIu64 ")\n", outcome.revision);
 	return CTL_OK;
 }
 

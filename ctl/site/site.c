@@ -80,6 +80,22 @@ __attribute__((format(printf, 3, 0))) static void add_remark(
 	site->remarks[site->remark_count++] = remark;
 }
 
+/* The keys that lead from an object, which is a map in a list, to the node. */
+static void name_field(const struct yaml_node *node, char ret_field[SITE_REF_BYTES])
+{
+	const char *keys[YAML_TREE_DEPTH_MAX];
+	struct strbuf field = strbuf_over(ret_field, SITE_REF_BYTES);
+	size_t count = 0;
+
+	for (; node != NULL && count < ARRAY_COUNT(keys); node = node->parent)
+		if (node->key != NULL && node->key->text != NULL)
+			keys[count++] = node->key->text;
+		else if (node->kind == YAML_MAP)
+			break;
+	while (count > 0)
+		strbuf_item(&field, ".", "%s", keys[--count]);
+}
+
 static struct site_remark at_node(
 	const struct site *site, const struct yaml_node *node, bool is_warning)
 {
@@ -95,6 +111,7 @@ static struct site_remark at_node(
 		remark.line = node->line;
 		remark.column = node->column;
 		remark.width = node->width;
+		name_field(node, remark.field);
 	}
 	return remark;
 }

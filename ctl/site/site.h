@@ -109,6 +109,8 @@ size_t site_errors(const struct site *site);
 size_t site_warnings(const struct site *site);
 /* "file:line:column: error: ..." with the source line and a caret, in the order of places. */
 void site_report(struct site *site, FILE *out);
+/* Records those in the command's report that are not there yet. */
+void site_record(struct site *site, const struct ctl *ctl);
 /* The same as one JSON object, with the number of objects of each kind. */
 void site_report_json(struct site *site, FILE *out);
 

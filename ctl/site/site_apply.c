@@ -1,5 +1,6 @@
 #include "ctl/site/site_apply.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/image_guard.h"
@@ -131,6 +132,20 @@ static bool begins_with(const ProtobufCBinaryData *digest, const char *digits)
 	return strncmp(text, digits, strlen(digits)) == 0;
 }
 
+static json_t *push_json(
+	const char *name, const Pxe__Image *image, const ProtobufCBinaryData *digest)
+{
+	char before[2 * 32 + 1] = "", after[sizeof before] = "";
+
+	if (image != NULL)
+		text_hex_format(image->current_digest.data, image->current_digest.len, before,
+			sizeof before);
+	text_hex_format(digest->data, digest->len, after, sizeof after);
+	return json_pack("{s:s, s:s, s:o, s:[{s:s, s:s, s:s}]}", "action", "push", "kind", "image",
+		"name", msg_json_text(name), "fields", "field", "digest", "before", before, "after",
+		after);
+}
+
 static int do_image(struct ctl *ctl, struct site *site, const struct site_object *object,
 	const Pxe__Image *image, bool push, FILE *out, struct site_images *images)
 {
@@ -161,6 +176,8 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 				show_size(files.version->bytes, bytes));
 			result = push ? image_push(ctl, &files)
 				      : image_guard_warn(ctl, &files, &is_suspect);
+			json_array_append_new(
+				images->changes, push_json(object->name, image, digest));
 			images->count++;
 			images->has_suspect = images->has_suspect || is_suspect;
 		}
@@ -175,7 +192,7 @@ int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have
 {
 	int result = CTL_OK;
 
-	*ret_images = (struct site_images){0};
+	*ret_images = (struct site_images){.changes = json_array()};
 	for (size_t i = 0; i < site_count(site) && result == CTL_OK; i++) {
 		const struct site_object *object = site_at(site, i);
 		if (object->kind == KIND(IMAGE) && object->from != NULL) {

@@ -4,6 +4,8 @@
 
 #include "ctl/site/site_plan.h"
 
+#include <jansson.h>
+
 struct site_outcome {
 	size_t made;       /* changes */
 	uint64_t revision; /* after them; 0: none was made */
@@ -20,6 +22,7 @@ int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
 struct site_images {
 	size_t count;     /* that differ from the cluster's */
 	bool has_suspect; /* without `push`: one would need a confirmation (image_guard.h) */
+	json_t *changes;  /* an item of the report's `changes` for each; the caller frees it */
 };
 
 /* Images of the file whose files are not those that the cluster has: each is told on `out` and,

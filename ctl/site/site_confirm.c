@@ -90,9 +90,7 @@ static int check_usual(struct ctl *ctl, const struct site_plan *plan, bool asks)
 
 static void print_risks(const struct ctl *ctl, const struct site_plan *plan)
 {
-	fflush(ctl->out);
-	if (plan->risks.text != NULL)
-		fputs(plan->risks.text, ctl->err);
+	ctl_warn_lines(ctl, "unlock", plan->risks.text);
 }
 
 static int confirm_risks(
@@ -115,10 +113,9 @@ static int confirm_risks(
 /* Also with --quiet: values are lost. */
 static void warn(const struct ctl *ctl, const struct site_erasure *erasure)
 {
-	fflush(ctl->out);
-	fprintf(ctl->err,
-		"warning: applying the table erases settings that it has no column for: %s. "
-		"--merge keeps them\n",
+	ctl_warn(ctl, "erases_settings",
+		"applying the table erases settings that it has no column for: %s. "
+		"--merge keeps them",
 		erasure->summary);
 }
 
@@ -145,7 +142,8 @@ static int confirm_erasures(const struct ctl *ctl, const struct site_plan *plan,
 	if (erasure.lines[0] != '\0' &&
 		(is_first || strcmp(erasure.lines, agreed->erasures) != 0)) {
 		if (!is_first || !is_listed)
-			fputs(erasure.lines, ctl->quiet ? ctl->err : ctl->out);
+			fputs(erasure.lines,
+				ctl->quiet || ctl->format == CTL_JSON ? ctl->err : ctl->out);
 		warn(ctl, &erasure);
 		if (isatty(STDIN_FILENO))
 			result = (int)ctl_confirm(ctl, "These settings will be erased.");

@@ -14,11 +14,12 @@ struct site_file {
 };
 
 struct site_remark {
-	bool is_warning;
+	bool is_warning, is_recorded;
 	const struct yaml_node *node; /* NULL: none */
 	const char *file;
 	unsigned line, column, width;
-	char *text; /* heap */
+	char *text;                 /* heap */
+	char field[SITE_REF_BYTES]; /* "mac", "vars.disk"; "": not known */
 };
 
 /* What site_check() found the site to be. */

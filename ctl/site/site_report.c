@@ -1,4 +1,5 @@
 /* The errors and warnings of a site, for people and as JSON. */
+#include "ctl/cli/ctl_report.h"
 #include "ctl/site/site_impl.h"
 
 #include "proto/base/mem.h"
@@ -115,6 +116,26 @@ void site_report(struct site *site, FILE *out)
 
 /* ---- JSON */
 
+void site_record(struct site *site, const struct ctl *ctl)
+{
+	sort_remarks(site);
+	for (size_t i = 0; i < site->remark_count; i++) {
+		struct site_remark *remark = &site->remarks[i];
+
+		if (!remark->is_recorded)
+			ctl_record_remark(ctl, remark->is_warning ? "warnings" : "errors",
+				&(struct ctl_remark){.kind = "file",
+					.field = remark->field,
+					.text = remark->text,
+					.file = remark->file,
+					.line = remark->line,
+					.column = remark->column});
+		remark->is_recorded = true;
+	}
+	ctl_record(ctl, json_pack("{s:I, s:I}", "error_count", (json_int_t)site->error_count,
+				"warning_count", (json_int_t)site->warning_count));
+}
+
 static void put_string(const char *key, const char *text, FILE *out)
 {
 	char *json = mem_check(msg_json_string(text));
@@ -138,6 +159,10 @@ static void put_remarks(const struct site *site, bool warnings, FILE *out)
 		put_string("file", remark->file, out);
 		fprintf(out, ", \"line\": %u, \"column\": %u, ", remark->line, remark->column);
 		put_string("message", remark->text, out);
+		if (remark->field[0] != '\0') {
+			fputs(", ", out);
+			put_string("field", remark->field, out);
+		}
 		fputc('}', out);
 	}
 	fputs(listed > 0 ? "\n  ],\n" : "],\n", out);

@@ -180,9 +180,9 @@ void site_serials_confirm(
 			result = client_try_change(ctl, &command, &done, NULL, 0);
 	}
 	if (result != CTL_OK)
-		fprintf(ctl->err,
-			"warning: the cluster has not noted that this file was applied after the restore "
-			"or recovery, so apply it again before you raise a serial: %s\n",
+		ctl_warn(ctl, "serial",
+			"the cluster has not noted that this file was applied after the restore "
+			"or recovery, so apply it again before you raise a serial: %s",
 			client_error(ctl));
 	free(known.hosts);
 	free(hosts);

@@ -1,6 +1,7 @@
 /* A site file of what the cluster has. */
 #include "ctl/site/site_write.h"
 
+#include "ctl/site/site_json.h"
 #include "proto/base/array.h"
 #include "proto/value/value_write.h"
 #include "proto/yaml/yaml_make.h"
@@ -66,6 +67,30 @@ static void write_section(struct yaml_tree *tree, struct yaml_node *root,
 		write_object(tree, root, sorted[i]);
 }
 
+static void write_sections(struct yaml_tree *tree, struct yaml_node *root,
+	const Pxe__ObjectList *const lists[KIND_MAX])
+{
+	write_fields(tree, yaml_map(tree, root, "cluster"), &lists[KIND(SETTINGS)]->settings->base);
+	write_subnets(tree, root, lists[KIND(SUBNET)], lists[KIND(POOL)]);
+	write_section(tree, root, lists, KIND(IMAGE));
+	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;)
+		if (kind->id != KIND(SUBNET) && kind->id != KIND(POOL) && kind->id != KIND(IMAGE))
+			write_section(tree, root, lists, kind->id);
+}
+
+int site_write_json(const struct ctl *ctl, const Pxe__ObjectList *const lists[KIND_MAX])
+{
+	struct yaml_tree *tree = yaml_tree_new();
+	struct yaml_node *root = yaml_tree_add(tree, NULL, YAML_MAP);
+	int result;
+
+	yaml_set_plain(tree, root, "version", "1");
+	write_sections(tree, root, lists);
+	result = site_json_print(ctl, root);
+	yaml_tree_free(tree);
+	return result;
+}
+
 int site_write(const Pxe__ObjectList *const lists[KIND_MAX], FILE *out)
 {
 	const Pxe__Settings *settings = lists[KIND(SETTINGS)]->settings;
@@ -73,12 +98,7 @@ int site_write(const Pxe__ObjectList *const lists[KIND_MAX], FILE *out)
 	struct yaml_node *root = yaml_tree_add(tree, NULL, YAML_MAP);
 	int result;
 
-	write_fields(tree, yaml_map(tree, root, "cluster"), &settings->base);
-	write_subnets(tree, root, lists[KIND(SUBNET)], lists[KIND(POOL)]);
-	write_section(tree, root, lists, KIND(IMAGE));
-	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;)
-		if (kind->id != KIND(SUBNET) && kind->id != KIND(POOL) && kind->id != KIND(IMAGE))
-			write_section(tree, root, lists, kind->id);
+	write_sections(tree, root, lists);
 	/* Scripts compare exports with saved ones, so this line keeps its wording. */
 	fprintf(out,
 		"# site.yaml: what the cluster %s has. Change it, then: pxectl diff -f site.yaml\n",

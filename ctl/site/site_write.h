@@ -6,5 +6,7 @@
 
 /* Writes the objects of the lists, which are indexed by kind, as a site file. 0 or -EIO. */
 int site_write(const Pxe__ObjectList *const lists[KIND_MAX], FILE *out);
+/* The same with site_json_print(). */
+int site_write_json(const struct ctl *ctl, const Pxe__ObjectList *const lists[KIND_MAX]);
 
 #endif

@@ -1,5 +1,7 @@
 #include "ctl/system/recipe_list.h"
 
+#include "ctl/cli/ctl_report.h"
+
 #include <jansson.h>
 
 static const char *kind_of(const struct recipe *recipe)
@@ -102,8 +104,8 @@ int recipe_list(const struct ctl *ctl, const struct recipe_set *set, const char 
 		}
 	}
 	if (ctl->format == CTL_JSON) {
-		json_dumpf(all, ctl->out, JSON_INDENT(2));
-		fputc('\n', ctl->out);
+		ctl_record(ctl, json_incref(all));
+		return ctl_print_document(ctl, all);
 	}
 	json_decref(all);
 	return CTL_OK;

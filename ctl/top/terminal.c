@@ -28,6 +28,10 @@ int terminal_check(const struct ctl *ctl)
 {
 	const char *term = getenv("TERM");
 
+	if (ctl->format == CTL_JSON)
+		return ctl_fail(ctl, CTL_USAGE,
+			"top draws on a terminal and has no JSON output; use pxectl -o json status "
+			"or pxectl -o json watch");
 	if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
 		return ctl_fail(ctl, CTL_USAGE,
 			"top requires a terminal; for a snapshot, use: pxectl status");

@@ -1,5 +1,6 @@
 /* webhook: events for other programs. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "proto/base/array.h"
@@ -95,6 +96,7 @@ static int cmd_webhook_test(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	fprintf(ctl->out, "%s: %s\n", in->args[0], reply->message);
+	ctl_record(ctl, json_pack("{s:o}", "detail", msg_json_text(reply->message)));
 	return CTL_OK;
 }
 
@@ -122,8 +124,8 @@ static int cmd_webhook_add(struct ctl *ctl, const struct invocation *in)
 	add.replace = command_flag(in, "replace");
 	result = client_request(ctl, &add.base, CLIENT_ANY_REPLY, NULL);
 	if (result == CTL_OK) {
-		fprintf(ctl->out, ctl->format == CTL_JSON ? "{\"secret\": \"%s\"}\n" : "%s\n",
-			text);
+		fprintf(ctl->out, "%s\n", text);
+		ctl_record(ctl, json_pack("{s:s}", "secret", text));
 		ctl_note(ctl, "the receiver uses this secret to verify the sender; it is not shown "
 			      "again");
 	}

@@ -1,5 +1,7 @@
 #include "node/api/api_spec_local.h"
 
+#include "node/api/api_spec_result.h"
+
 #include <stdlib.h>
 
 static const struct task_member upload_members[] = {
@@ -68,6 +70,14 @@ static json_t *object_schema(const struct task_member *members)
 	return object;
 }
 
+static json_t *task_schema(void)
+{
+	json_t *schema = object_schema(task_members);
+
+	json_object_set_new(json_object_get(schema, "properties"), "result", api_spec_result());
+	return schema;
+}
+
 static json_t *list_in_object(const char *name, json_t *items)
 {
 	return json_pack("{s:s, s:{s:{s:s, s:o}}}", "type", "object", "properties", name, "type",
@@ -108,7 +118,7 @@ json_t *api_spec_local_response(const struct api_route *route)
 	case API_TASK_LIST: return list_in_object("tasks", object_schema(task_members));
 	case API_TASK_START:
 	case API_TASK_SHOW:
-	case API_TASK_REMOVE: return object_schema(task_members);
+	case API_TASK_REMOVE: return task_schema();
 	case API_LOCAL_NONE: break;
 	}
 	abort();

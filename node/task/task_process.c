@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_json_text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +19,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define KEY_FD 3
+#define KEY_FD    3
+#define REPORT_FD 4
 
 /* The pxectl that was installed or built with this pxed, else the one in PATH. On the heap. */
 static char *find_program(void)
@@ -68,7 +70,8 @@ static int spawn(struct task_process *process, char *const *args, int key_fd, co
 	posix_spawn_file_actions_adddup2(&actions, process->output, STDOUT_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, process->messages, STDERR_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, key_fd, KEY_FD);
-	posix_spawn_file_actions_addclosefrom_np(&actions, KEY_FD + 1);
+	posix_spawn_file_actions_adddup2(&actions, process->report, REPORT_FD);
+	posix_spawn_file_actions_addclosefrom_np(&actions, REPORT_FD + 1);
 	posix_spawn_file_actions_addchdir_np(&actions, directory);
 	posix_spawnattr_init(&attributes);
 	sigemptyset(&signals);
@@ -97,10 +100,12 @@ int task_process_start(char *const *args, const struct keyfile *key, const char 
 	const char *scratch, struct task_process *ret_process)
 {
 	struct task_process process = {.output = memfd_create("output", MFD_CLOEXEC),
-		.messages = memfd_create("messages", MFD_CLOEXEC)};
+		.messages = memfd_create("messages", MFD_CLOEXEC),
+		.report = memfd_create("report", MFD_CLOEXEC)};
 	int key_fd = memfd_create("key", MFD_CLOEXEC);
-	int err = process.output < 0 || process.messages < 0 || key_fd < 0 ? -EMFILE
-									   : write_key(key_fd, key);
+	int err = process.output < 0 || process.messages < 0 || process.report < 0 || key_fd < 0
+			  ? -EMFILE
+			  : write_key(key_fd, key);
 
 	if (err == 0)
 		err = spawn(&process, args, key_fd, directory, scratch);
@@ -113,6 +118,19 @@ int task_process_start(char *const *args, const struct keyfile *key, const char 
 	return err;
 }
 
+/* The line begins with a newline, because the process may have been killed within one of its own. */
+static void report_error(const struct task_process *process, const char *text)
+{
+	json_t *part = json_pack(
+		"{s:[{s:s, s:o}]}", "errors", "kind", "unknown", "text", msg_json_text(text));
+	char *line = mem_check(json_dumps(part, JSON_COMPACT));
+
+	if (lseek(process->report, 0, SEEK_END) >= 0)
+		dprintf(process->report, "\n%s\n", line);
+	free(line);
+	json_decref(part);
+}
+
 void task_process_poll(struct task_process *process)
 {
 	int status;
@@ -121,16 +139,21 @@ void task_process_poll(struct task_process *process)
 		return;
 	process->pid = 0;
 	process->code = WIFEXITED(status) ? WEXITSTATUS(status) : TASK_PROCESS_KILLED;
-	if (!WIFEXITED(status))
-		dprintf(process->messages,
-			"ended by signal %d; the changes made until then remain\n",
-			WTERMSIG(status));
+	if (!WIFEXITED(status)) {
+		char *text = mem_printf(
+			"ended by signal %d; the changes made until then remain", WTERMSIG(status));
+		dprintf(process->messages, "%s\n", text);
+		report_error(process, text);
+		free(text);
+	}
 }
 
 void task_process_kill(const struct task_process *process, const char *why)
 {
-	if (process->pid != 0 && kill(process->pid, SIGKILL) == 0)
+	if (process->pid != 0 && kill(process->pid, SIGKILL) == 0) {
 		dprintf(process->messages, "%s\n", why);
+		report_error(process, why);
+	}
 }
 
 char *task_process_text(int fd)
@@ -153,4 +176,6 @@ void task_process_fini(struct task_process *process)
 		close(process->output);
 	if (process->messages >= 0)
 		close(process->messages);
+	if (process->report >= 0)
+		close(process->report);
 }

@@ -11,13 +11,14 @@
 #include <sys/types.h>
 
 #define TASK_PROCESS_KEY_FILE "/proc/self/fd/3"
+#define TASK_PROCESS_REPORT   "/proc/self/fd/4"
 #define TASK_PROCESS_KILLED   8 /* pxectl's exit code for an unknown outcome */
 #define TASK_PROCESS_TEXT_MAX (4u << 20)
 
 struct task_process {
 	pid_t pid; /* 0: it has ended */
 	int code;
-	int output, messages; /* descriptors */
+	int output, messages, report; /* descriptors */
 };
 
 /* `scratch` is its directory for downloads and temporary files. Returns 0 or a negative errno. */

@@ -1,6 +1,7 @@
 #include "node/task/tasks.h"
 
 #include "node/task/task_process.h"
+#include "node/task/task_result.h"
 #include "node/task/task_words.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
@@ -228,6 +229,7 @@ static int start(
 	task_words_add(&words, mem_printf("--endpoint=%s", tasks->endpoint));
 	task_words_add(&words, mem_printf("--server-key=%s", tasks->server_key));
 	task_words_add(&words, mem_strdup("--key=" TASK_PROCESS_KEY_FILE));
+	task_words_add(&words, mem_strdup("--report=" TASK_PROCESS_REPORT));
 	if (task_kind_is_confirmed(order->kind))
 		task_words_add(&words, mem_strdup("--yes"));
 	err = task_words_of(&words, order->kind, order->body, order->upload, ret_error);
@@ -301,6 +303,8 @@ json_t *tasks_show(struct tasks *tasks, const uint8_t owner[KEYFILE_KEY_BYTES], 
 		json = summary(task);
 		add_text(json, "output", task->process.output);
 		add_text(json, "messages", task->process.messages);
+		json_object_set_new(json, "result",
+			task_result(task->process.report, task->kind, !is_running(task)));
 	}
 	pthread_mutex_unlock(&tasks->lock);
 	return json;

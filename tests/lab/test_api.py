@@ -86,7 +86,7 @@ def flaws(value, schema, schemas, path="answer"):
         return [f"{path} is {value!r}, none of {schema['enum']}"]
     found = [f"{path} lacks {name}" for name in schema.get("required", []) if name not in value]
     if isinstance(value, dict) and "properties" in schema:
-        found += [f"{path}.{name} is not described" for name in value if name not in schema["properties"]]
+        found += [f"{path}.{name} is not described" for name in value if name not in schema["properties"] and not schema.get("additionalProperties")]
         for name in value.keys() & schema["properties"].keys():
             found += flaws(value[name], schema["properties"][name], schemas, f"{path}.{name}")
     if isinstance(value, list):

@@ -36,6 +36,9 @@ class Caller:
     def run(self, kind, code=0, **body):
         task = self.wait(self.send("POST", f"/run/{kind}", body, expect=202))
         assert (task["code"], task["state"]) == (code, "failed" if code else "done"), task
+        assert bool(task["result"]["errors"]) == bool(code), task
+        described = self.send("GET", "/openapi.json")["paths"]["/tasks/{id}"]["get"]["responses"]["200"]
+        assert not flaws(task, described["content"]["application/json"]["schema"], {})
         return task
 
 
@@ -70,8 +73,7 @@ def test_an_upload_resumes_after_a_restart_and_becomes_an_image_under_the_system
     task = operator.run("image-push", name="sent", upload=upload)
     assert client.run("curl", "-sf", f"http://{healthy.nodes[2].ip}/sent/a%20100%25.txt").stdout == content
     assert not [*node.dir.glob("data/uploads/*"), *node.dir.glob("data/tasks/*")]
-    described = viewer.send("GET", "/openapi.json")["paths"]["/tasks/{id}"]["get"]["responses"]["200"]
-    assert not flaws(task, described["content"]["application/json"]["schema"], {})
+    assert task["result"]["progress"] == {"phase": "upload", "done": len(content), "total": len(content), "unit": "bytes"}
 
 
 def test_a_web_page_replaces_an_image_only_with_the_member_yes(healthy, client, callers):
@@ -82,7 +84,8 @@ def test_a_web_page_replaces_an_image_only_with_the_member_yes(healthy, client, 
     operator.run("image-push", name="guarded", upload=operator.upload("vmlinuz", "kernel"))
     upload = operator.upload("vmlinuz", page)
     for more in ({}, {"yes": False}):
-        assert "vmlinuz is a web page" in operator.run("image-push", 2, name="guarded", upload=upload, **more)["messages"]
+        task = operator.run("image-push", 2, name="guarded", upload=upload, **more)
+        assert "vmlinuz is a web page" in task["messages"] and "vmlinuz is a web page" in task["result"]["confirmation"]["text"]
         assert served() == "kernel"
     operator.run("image-push", name="guarded", upload=upload, yes=True)
     assert served() == page
@@ -124,10 +127,31 @@ def test_a_group_is_armed_once_in_the_callers_name(client, callers):
     wait_for("the group to be armed", lambda: [once["host"] for once in viewer.send("GET", "/boot-once")["once"]] == hosts[:3])
     assert "t02" in str(viewer.send("GET", f"/audit?who={client.name}-operator&limit=1"))
     operator.send("DELETE", f"/tasks/{task['id']}")
-    assert operator.wait(task)["code"] == 8
+    stopped = operator.wait(task)
+    assert stopped["code"] == 8 and stopped["result"]["errors"][0] == {"kind": "unknown", "text": "stopped on request"}
     operator.run("boot-once", 6, hosts=["@absent"], profile="local")
     operator.run("host-set", hosts=hosts, profile="menu")
     assert {host["profile"] for host in viewer.send("GET", "/hosts")["hosts"]} == {"menu"}
+
+
+def test_a_task_returns_its_plan_and_results_beside_the_texts(healthy, callers):
+    operator = callers[1]
+    error = operator.run("host-import", 2, upload=operator.upload("d.csv", "name,mac\nd1,52:54\n"))["result"]["errors"][0]
+    assert (error["line"], error["field"]) == (2, "mac")
+    upload = operator.upload("d.csv", "name,mac\nd1,52:54:00:7d:00:01\nd2,52:54:00:7d:00:02\n")
+    preview = operator.run("host-import", upload=upload, preview=True)
+    plan = preview["result"]["plan"]
+    assert preview["output"].endswith(f"2 added, 0 changed, 0 removed; nothing was done (revision {plan['revision']})\n")
+    assert [change["name"] for change in preview["result"]["changes"]] == ["d1", "d2"] and not plan["applied"]
+    assert operator.run("host-import", upload=upload, if_revision=plan["revision"])["result"]["plan"] == {**plan, "applied": True}
+    assert operator.run("host-set", 2, hosts=["d1", "d2"], groups=["a b"])["result"]["errors"][0]["field"] == "groups"
+    assert [result["outcome"] for result in operator.run("power-off", 2, hosts=["d1", "d2"])["result"]["results"]] == ["failed", "failed"]
+    removed = operator.run("host-remove", 6, hosts=["d1", "missing", "d2"])
+    assert [result["outcome"] for result in removed["result"]["results"]] == ["done", "failed", "not_started"]
+    assert "not attempted: d2" in removed["messages"]
+    operator.run("host-remove", hosts=["d2"])
+    recipes = Caller(operator.tool, healthy.nodes[0]).run("recipes")  # a sandboxed node does not see the source tree
+    assert recipes["result"]["recipes"] == json.loads(recipes["output"])["recipes"]
 
 
 def test_an_admin_creates_and_revokes_a_key(client, callers):
@@ -136,6 +160,7 @@ def test_an_admin_creates_and_revokes_a_key(client, callers):
     task = admin.run("key-add", name="robot", role="viewer", expires="1d")
     operator.send("GET", f"/tasks/{task['id']}", expect=404)
     robot = Caller(Tool(client, admin.tool.ca, "robot", task["output"].strip()), admin.node)
+    assert task["result"]["token"] == task["output"].strip()
     wait_for("the key to be accepted", lambda: robot.tool.curl(robot.node, "/me")[0] == 200)
     assert viewer.send("GET", "/keys/robot")["role"] == "KEY_VIEWER"
     operator.send("DELETE", "/keys/robot", expect=403)

@@ -79,7 +79,7 @@ TABLE = {
     "ctl/access": lab("keys api."),
     "ctl/backup": ["corpus/backup", *lab("backup nodes golden")],
     "ctl/boot": lab("rollout install_states seeing power agent. disarm"),
-    "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors")],
+    "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors json")],
     "ctl/client": lab("pxectl keys operator failover usual_profile"),
     "ctl/cluster": lab("init nodes operator health moved drain readme"),
     "ctl/dns": lab("dns"),

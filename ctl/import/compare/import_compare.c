@@ -1,5 +1,6 @@
 #include "ctl/import/compare/import_compare.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/progress.h"
 #include "ctl/cli/show.h"
 #include "ctl/cli/table.h"
@@ -181,11 +182,35 @@ static void show_rows(const struct compare *compare, bool shows_all)
 	show_table(compare->ctl, table);
 }
 
+static void record_rows(const struct compare *compare, bool shows_all)
+{
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < compare->rows.count; i++) {
+		const struct import_told *told = &compare->rows.told[i];
+		const bool differs = import_told_differs(told);
+
+		if (differs || shows_all)
+			json_array_append_new(rows,
+				json_pack("{s:o, s:o, s:o?, s:o?, s:b}", "machine",
+					msg_json_text(told->of), "value",
+					msg_json_text(told->value), "old",
+					told->old != NULL ? msg_json_text(told->old) : NULL, "new",
+					told->new != NULL ? msg_json_text(told->new) : NULL,
+					"differs", differs));
+	}
+	ctl_record(compare->ctl,
+		json_pack("{s:I, s:I, s:o}", "compared", (json_int_t)compare->rows.machines,
+			"differing", (json_int_t)compare->differing, "values", rows));
+}
+
 static void show(const struct compare *compare, bool shows_all)
 {
 	const struct ctl *ctl = compare->ctl;
 	size_t unnamed = 0;
 
+	if (ctl_is_recording(ctl))
+		record_rows(compare, shows_all);
 	if (ctl->format == CTL_WIDE || ctl->format == CTL_JSON)
 		show_rows(compare, shows_all);
 	else if (shows_all)

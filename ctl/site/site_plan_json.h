@@ -1,0 +1,12 @@
+/* ctl/site/site_plan_json.h: the `changes` of a plan, for the report (deploy/docs/json.md). Pure. */
+#ifndef CTL_SITE_SITE_PLAN_JSON_H
+#define CTL_SITE_SITE_PLAN_JSON_H
+
+#include "ctl/site/site_apply.h"
+
+/* Appends an item for each step that `diff` shows. `failure` is NULL unless the plan was sent and did
+ * not succeed; then each item has its `outcome`. */
+void site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
+	bool is_unknown, json_t *changes);
+
+#endif

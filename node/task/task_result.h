@@ -1,0 +1,14 @@
+/* node/task/task_result.h: the `result` of a task, from the report that its pxectl writes. */
+#ifndef NODE_TASK_TASK_RESULT_H
+#define NODE_TASK_TASK_RESULT_H
+
+#include "node/task/task_kind.h"
+
+/* Parts beyond this are left out, which bounds the memory of one request. */
+#define TASK_RESULT_MAX (4u << 20)
+
+/* Reads the descriptor from its start. A `field` that is one of the command's options gets the name of
+ * the task's member. */
+json_t *task_result(int fd, const struct task_kind *kind, bool has_ended);
+
+#endif
