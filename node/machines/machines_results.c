@@ -258,8 +258,10 @@ static void propose(struct machines_result *entry)
 
 	end.arrived_ms = corrected_arrival_ms(entry);
 	entry->lacks_mac = !has_permits(entry->results);
-	if (entry->lacks_mac)
+	if (entry->lacks_mac) {
 		end.mac = (ProtobufCBinaryData){0, NULL};
+		end.latest_ms = 0;
+	}
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &end;
 	machines_change_begin(&entry->change, config, end.host);
@@ -302,6 +304,19 @@ static uint64_t arrival_ms(struct machines_results *results)
 							: 1;
 }
 
+/* The other nodes may have ended the installation without this one, and the machine may run another
+ * system by now. arrival_ms() cannot rule that out, because it is the earliest possible time. */
+static uint64_t latest_arrival_ms(const struct machines_results *results)
+{
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	if (!replica_others_suffice(&view))
+		return 0;
+	return view.time_known ? replica_now_ms(results->config->replica) + view.time_error_ms
+			       : UINT64_MAX;
+}
+
 /* A client repeats its report while there is no quorum, during which the log does not advance. */
 static struct machines_result *find_repeated(
 	const struct machines_results *results, const Pxe__BootEnd *end)
@@ -336,6 +351,7 @@ void machines_results_report(struct machines_results *results, const struct cont
 		done(done_ctx);
 		return;
 	}
+	end.latest_ms = latest_arrival_ms(results);
 	end.arrived_ms = arrival_ms(results);
 	if (!is_repeated)
 		entry = add(results, &end);
@@ -361,6 +377,7 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 	end.kind = kind;
 	end.text = text;
 	end.mac = mac;
+	end.latest_ms = latest_arrival_ms(results);
 	end.arrived_ms = arrival_ms(results);
 	/* A result was inferred from this record, so it must not end a later boot. */
 	if (once->secrets || (is_result(kind) && has_permits(results))) {

@@ -340,12 +340,22 @@ static bool boot_is_result(const Pxe__BootEnd *end)
 	       end->kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
 }
 
+/* A report that may have come after the end may be that of a later system. So may any report once
+ * the machine has claimed an erasing usual profile, whatever the clock of the receiving node said. */
+static bool boot_is_before_end(
+	const struct apply *a, const Pxe__Once *once, const Pxe__BootEnd *end)
+{
+	if (once_has_permits(a) && (!once->may_run || end->latest_ms >= once->ended_ms))
+		return false;
+	return end->arrived_ms < once->ended_ms;
+}
+
 /* An installation that has ended takes two kinds of report: a failure just after its success, and a
  * result that a node had received in time but could not replicate, for lack of a quorum. A withdrawn
  * one takes neither, because its host may be another machine by now. */
-static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end, uint64_t now_ms)
+static bool boot_takes(const struct apply *a, const Pxe__Once *once, const Pxe__BootEnd *end)
 {
-	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && once_has_lapsed(once, now_ms))
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_SILENT && once_has_lapsed(once, a->now_ms))
 		return true;
 	if (once->inspection && end->kind == PXE__BOOT_END_KIND__BOOT_END_OK)
 		return false;
@@ -356,7 +366,7 @@ static bool boot_takes(const Pxe__Once *once, const Pxe__BootEnd *end, uint64_t 
 	if (model_once_may_still_fail(once, end->arrived_ms))
 		return end->kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	return once->installation && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
-	       !once->reported && once->tries > 0 && end->arrived_ms < once->ended_ms;
+	       !once->reported && once->tries > 0 && boot_is_before_end(a, once, end);
 }
 
 static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootEnd *end)
@@ -423,7 +433,7 @@ static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 		return internal_refuse(
 			a, INVALID, "the result of a boot must be success or failure");
 	const Pxe__Once *once = model_once(a->model, end->host);
-	if (once == NULL || !boot_takes(once, end, a->now_ms))
+	if (once == NULL || !boot_takes(a, once, end))
 		return internal_refuse(
 			a, NOT_FOUND, "host %s has no one-time boot in progress", end->host);
 	if (end->arrived_ms != 0 && end->arrived_ms < once->claimed_ms)

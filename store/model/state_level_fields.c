@@ -75,6 +75,7 @@ static const struct state_level_item items[] = {
 	{&pxe__boot_claim__descriptor, "mac", 4, false, NULL},
 	{&pxe__boot_claim__descriptor, "usual_profile", 4, false, NULL},
 	{&pxe__boot_end__descriptor, "mac", 4, false, NULL},
+	{&pxe__boot_end__descriptor, "latest_ms", 4, false, NULL},
 	{&pxe__once__descriptor, "mac", 4, false, NULL},
 	{&pxe__once__descriptor, "started", 4, false, NULL},
 	{&pxe__once__descriptor, "may_run", 4, false, NULL},

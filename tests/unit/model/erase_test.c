@@ -373,8 +373,45 @@ static void a_late_result_does_not_revive_a_disarmed_boot(void **state)
 	end.mac = mac_of(2);
 	end.kind = END(OK);
 	end.arrived_ms = kit->now_ms;
-	kit->now_ms += 1000;
+	kit_at(kit, 1000);
 	change_two(kit, "n1", 2, "n2", 1);
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(NOT_FOUND), "in progress");
+	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
+}
+
+/* The only try of n1 ends with a restart. Returns a success that is dated before that end. */
+static Pxe__BootEnd end_without_result(struct kit *kit)
+{
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	begin(kit, "os", 1, 0);
+	end.mac = mac_of(1);
+	end.kind = END(OK);
+	end.arrived_ms = kit->now_ms;
+	kit_at(kit, 1000);
+	kit_expect(kit, claim(kit, "n1", 1, "b"), V(CONFLICT), "no tries left");
+	return end;
+}
+
+static void a_late_result_counts_only_if_it_certainly_came_before_the_end(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootEnd end = end_without_result(kit);
+
+	end.latest_ms = once_of(kit, "n1")->ended_ms;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(NOT_FOUND), "in progress");
+	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
+	end.latest_ms--;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(OK), "");
+	assert_int_equal(once_of(kit, "n1")->state, ONCE(DONE));
+}
+
+static void a_late_result_does_not_count_after_a_usual_installer_has_started(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootEnd end = end_without_result(kit);
+
+	kit_expect(kit, claim_usual(kit, 1), V(OK), "");
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_END, &end), V(NOT_FOUND), "in progress");
 	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
 }
@@ -680,6 +717,8 @@ int main(void)
 		TEST(only_the_cards_that_were_armed_get_an_erasing_boot),
 		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
 		TEST(a_late_result_does_not_revive_a_disarmed_boot),
+		TEST(a_late_result_counts_only_if_it_certainly_came_before_the_end),
+		TEST(a_late_result_does_not_count_after_a_usual_installer_has_started),
 		TEST(a_running_installer_is_remembered_under_a_name_with_a_harmless_record),
 		TEST(a_running_installer_is_remembered_until_the_machine_restarts),
 		TEST(a_new_name_in_one_set_keeps_the_installation),
