@@ -285,6 +285,9 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
 		!model_once_may_erase(model_of(claims), once))
 		return false;
+	/* The machine may run another system by now, whose result would count for this try. */
+	if (claim->command == NULL && machines_results_may_predate(claims->results, once->armed_ms))
+		return true;
 	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
 		return must_defer_first_try(claims, claim->host);
 	if (machines_results_are_held(claims->results, claim->host, claim->command != NULL))
@@ -333,6 +336,7 @@ static bool exceeds_foreign_limit(struct machines_claims *claims, const struct c
 static void propose_claim(struct task *task)
 {
 	struct machines_claims *claims = task->claims;
+	const Pxe__Once *once = model_once(model_of(claims), task->claim.host);
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
 	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
@@ -349,6 +353,7 @@ static void propose_claim(struct task *task)
 	if (has_permits(claims)) {
 		claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
 		claim.usual_profile = task->claim.usual_profile;
+		claim.armed_ms = once != NULL ? once->armed_ms : UINT64_MAX; /* matches none */
 	}
 	task->is_confirmation =
 		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);

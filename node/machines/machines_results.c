@@ -494,6 +494,14 @@ bool machines_results_may_be_unheard(struct machines_results *results, bool only
 	return uv_now(results->config->loop) < results->no_quorum_ms + RESULTS_DUE_MS;
 }
 
+bool machines_results_may_predate(struct machines_results *results, uint64_t cluster_ms)
+{
+	uint64_t now_ms = replica_now_ms(results->config->replica);
+	uint64_t earliest_ms = arrival_ms(results);
+
+	return earliest_ms < now_ms && earliest_ms < cluster_ms;
+}
+
 /* ---- life cycle */
 
 static bool load(

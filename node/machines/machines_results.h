@@ -46,6 +46,9 @@ bool machines_results_are_held(
 	const struct machines_results *results, const char *host, bool only_acknowledged);
 /* Might a member hold one that it has had no time to announce? */
 bool machines_results_may_be_unheard(struct machines_results *results, bool only_acknowledged);
+/* May a request that is read now have waited in a socket since before `cluster_ms`, because this
+ * process was paused? */
+bool machines_results_may_predate(struct machines_results *results, uint64_t cluster_ms);
 /* Calls done() of the reports that wait. */
 void machines_results_fini(struct machines_results *results);
 

@@ -173,6 +173,10 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 	if (!internal_once_is_open(once))
 		return internal_refuse(
 			a, CONFLICT, "host %s has no armed one-time boot", claim->host);
+	/* The machine may have given up on this claim long ago, and run another system by now. */
+	if (once_has_permits(a) && claim->armed_ms != 0 && claim->armed_ms != once->armed_ms)
+		return internal_refuse(
+			a, CONFLICT, "host %s was armed again after this request", claim->host);
 	Pxe__Verdict verdict = boot_check_machine(a, once, claim);
 	if (verdict != OK)
 		return verdict;

@@ -416,6 +416,23 @@ static void a_late_result_does_not_count_after_a_usual_installer_has_started(voi
 	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
 }
 
+static void a_delayed_claim_does_not_take_a_later_arming(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootClaim late = PXE__BOOT_CLAIM__INIT;
+
+	kit_expect(kit, arm(kit, "n1", "os", 1, 0), V(OK), "");
+	late.host = text("n1");
+	late.armed_ms = once_of(kit, "n1")->armed_ms;
+	cancel(kit, "n1");
+	kit_at(kit, 1000);
+	kit_expect(kit, arm(kit, "n1", "os", 1, 0), V(OK), "");
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &late), V(CONFLICT), "armed again");
+	assert_int_equal(once_of(kit, "n1")->state, ONCE(ARMED));
+	late.armed_ms = once_of(kit, "n1")->armed_ms;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &late), V(OK), "");
+}
+
 static void a_running_installer_is_remembered_under_a_name_with_a_harmless_record(void **state)
 {
 	struct kit *kit = *state;
@@ -717,6 +734,7 @@ int main(void)
 		TEST(only_the_cards_that_were_armed_get_an_erasing_boot),
 		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
 		TEST(a_late_result_does_not_revive_a_disarmed_boot),
+		TEST(a_delayed_claim_does_not_take_a_later_arming),
 		TEST(a_late_result_counts_only_if_it_certainly_came_before_the_end),
 		TEST(a_late_result_does_not_count_after_a_usual_installer_has_started),
 		TEST(a_running_installer_is_remembered_under_a_name_with_a_harmless_record),
