@@ -63,7 +63,7 @@ static int cmd_audit_list(struct ctl *ctl, const struct invocation *in)
 	int result;
 
 	if (since != NULL && (text_duration_parse(since, &ms) != 0 || ms == 0))
-		return ctl_fail(ctl, CTL_USAGE,
+		return ctl_fail_field(ctl, "since", CTL_USAGE,
 			"--since '%s': write how far to look back, such as 2h or 1d", since);
 	if (since != NULL && ms < now_ms)
 		query.since_ms = now_ms - ms;

@@ -127,7 +127,7 @@ static int read_expiry(
 	if (text == NULL || strcmp(text, "never") == 0)
 		return CTL_OK;
 	if (text_duration_parse(text, &ms) != 0 || ms < 60000 || ms > 3650ull * 86400000) {
-		return ctl_fail(ctl, CTL_USAGE,
+		return ctl_fail_field(ctl, "expires", CTL_USAGE,
 			"--expires '%s': write a time from 1m to 3650d, such as 8h or 90d, or never",
 			text);
 	}

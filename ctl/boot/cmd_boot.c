@@ -323,7 +323,7 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	query.mac.data = mac;
 	if (command_text(in, "uuid") != NULL) {
 		if (text_uuid_parse(command_text(in, "uuid"), uuid) != 0) {
-			return ctl_fail(ctl, CTL_USAGE, "--uuid '%s' is not a UUID",
+			return ctl_fail_field(ctl, "uuid", CTL_USAGE, "--uuid '%s' is not a UUID",
 				command_text(in, "uuid"));
 		}
 		query.uuid = (ProtobufCBinaryData){sizeof uuid, uuid};
@@ -331,7 +331,7 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	if (command_text(in, "arch") != NULL) {
 		const char *flaw = value_arch_flaw(command_text(in, "arch"), told);
 		if (flaw != NULL)
-			return ctl_fail(ctl, CTL_USAGE, "--arch %s", flaw);
+			return ctl_fail_field(ctl, "arch", CTL_USAGE, "--arch %s", flaw);
 		snprintf(arch, sizeof arch, "%s", command_text(in, "arch"));
 		query.arch = arch;
 	}

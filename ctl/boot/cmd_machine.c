@@ -238,7 +238,7 @@ static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
 	if (result == CTL_OK && port != NULL && strchr(port, ':') == NULL)
-		return ctl_fail(ctl, CTL_USAGE, "--port %s: write SWITCH:PORT", port);
+		return ctl_fail_field(ctl, "port", CTL_USAGE, "--port %s: write SWITCH:PORT", port);
 	if (result == CTL_OK && (serial != NULL || port != NULL))
 		result = machine_hardware_find(ctl, serial, port, &machine);
 	if (result != CTL_OK)

@@ -40,7 +40,8 @@ int power_run_options(const struct ctl *ctl, const struct invocation *in, struct
 	if (command_number(ctl, in, "batch", SELECT_MAX, &number) != CTL_OK)
 		return CTL_USAGE;
 	if (mode != NULL && strcmp(mode, "uefi") != 0 && strcmp(mode, "bios") != 0)
-		return ctl_fail(ctl, CTL_USAGE, "--boot-mode %s: write uefi or bios", mode);
+		return ctl_fail_field(
+			ctl, "boot-mode", CTL_USAGE, "--boot-mode %s: write uefi or bios", mode);
 	if (mode != NULL && !order->pxe)
 		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --pxe");
 	order->batch = (size_t)number;

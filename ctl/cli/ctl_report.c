@@ -272,10 +272,12 @@ void ctl_report_interrupt(const struct ctl *ctl)
 int ctl_report_close(struct ctl *ctl, int code)
 {
 	struct ctl_report *report = ctl->report;
-	FILE *file = report->file;
+	bool has_failed = report->file != NULL && ferror(report->file);
 
+	if (report->file != NULL && fclose(report->file) != 0)
+		has_failed = true;
 	report->file = NULL;
-	if (file != NULL && (ferror(file) | fclose(file)) != 0) {
+	if (has_failed) {
 		int failure = fail_to_write(ctl, EIO);
 		code = code == CTL_OK ? failure : code;
 	}

@@ -31,7 +31,8 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 
 	if (valid != NULL &&
 		(text_duration_parse(valid, &ms) != 0 || ms < 1000 || ms > 30ull * 86400000))
-		return ctl_fail(ctl, CTL_USAGE, "--valid '%s': write a time from 1s to 30d", valid);
+		return ctl_fail_field(ctl, "valid", CTL_USAGE,
+			"--valid '%s': write a time from 1s to 30d", valid);
 	if (for_name != NULL && same != NULL && strcmp(for_name, same) != 0) {
 		return ctl_fail(ctl, CTL_USAGE, "the token is for '%s' and '%s': write --for once",
 			for_name, same);
@@ -196,8 +197,8 @@ static int cmd_cluster_rotate_key(struct ctl *ctl, const struct invocation *in)
 		return ctl_fail(ctl, CTL_USAGE, "--keep-old and --end-old cannot be combined");
 	if (text != NULL && (text_duration_parse(text, &rotate.keep_ms) != 0 ||
 				    rotate.keep_ms < KEEP_MIN_MS || rotate.keep_ms > KEEP_MAX_MS))
-		return ctl_fail(
-			ctl, CTL_USAGE, "--keep-old '%s': write a time from 1m to 90d", text);
+		return ctl_fail_field(ctl, "keep-old", CTL_USAGE,
+			"--keep-old '%s': write a time from 1m to 90d", text);
 	result = client_request(ctl, &rotate.base, CLIENT_ANY_REPLY, &reply);
 	if (result != CTL_OK)
 		return result;

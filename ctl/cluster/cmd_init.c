@@ -125,7 +125,8 @@ static int choose_mode(const struct ctl *ctl, const struct invocation *in,
 				  : field_word_number(field_by_json(OF(SETTINGS), "dhcp"), wanted);
 
 	if (wanted != NULL && mode < 0)
-		return ctl_fail(ctl, CTL_USAGE, "--dhcp '%s': write on, proxy or off", wanted);
+		return ctl_fail_field(
+			ctl, "dhcp", CTL_USAGE, "--dhcp '%s': write on, proxy or off", wanted);
 	if (wanted != NULL)
 		*ret_mode = (Pxe__DhcpMode)mode;
 	else if (ip_is6(conf->serve_ip))
@@ -161,7 +162,7 @@ static int read_service(const struct ctl *ctl, const struct invocation *in,
 			}
 		}
 		if (ip == conf->serve_ip) {
-			return ctl_fail(ctl, CTL_USAGE,
+			return ctl_fail_field(ctl, "service", CTL_USAGE,
 				"--service %s is this node's own address: choose an unused "
 				"address",
 				word);
@@ -200,8 +201,8 @@ static int write_files(struct ctl *ctl, const struct invocation *in, struct node
 		settings->server_ip = self.serve_ip;
 	if (server_id != NULL) {
 		if (text_ip4_parse(server_id, &address) != 0 || address == 0) {
-			return ctl_fail(ctl, CTL_USAGE, "--server-id '%s' is not an IPv4 address",
-				server_id);
+			return ctl_fail_field(ctl, "server-id", CTL_USAGE,
+				"--server-id '%s' is not an IPv4 address", server_id);
 		}
 		msg_ip4_put(address, server_ip);
 		settings->server_ip = (ProtobufCBinaryData){sizeof server_ip, server_ip};

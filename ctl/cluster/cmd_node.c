@@ -161,7 +161,7 @@ static int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 	if (text == NULL)
 		return ctl_fail(ctl, CTL_USAGE, "nothing to change: give --address");
 	if (!ip_port_parse_loose(text, &ip, &port) || (ip_is6(ip) && ip_is_link_local(ip))) {
-		return ctl_fail(ctl, CTL_USAGE,
+		return ctl_fail_field(ctl, "address", CTL_USAGE,
 			"--address %s: write an IPv4 address, such as 10.20.0.12, or a global "
 			"IPv6 address; with the peer port: 10.20.0.12:7440 or "
 			"[2001:db8:20::12]:7440",

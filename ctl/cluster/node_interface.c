@@ -115,7 +115,7 @@ int node_interface_find(const struct ctl *ctl, const char *name, const char *add
 	if (address != NULL &&
 		(text_ip_parse(address, &choice.wanted_ip) != 0 ||
 			(choice.wanted_ip != 0 && !is_candidate(choice.wanted_ip)))) {
-		return ctl_fail(ctl, CTL_USAGE,
+		return ctl_fail_field(ctl, "address", CTL_USAGE,
 			"--address '%s': write an IPv4 address, such as 10.20.0.11, or a global IPv6 "
 			"address",
 			address);

@@ -73,7 +73,8 @@ static int cmd_image_add_agent(struct ctl *ctl, const struct invocation *in)
 	FILE *out = ctl->out;
 
 	if (!is_arm && strcmp(arch, "amd64") != 0)
-		return ctl_fail(ctl, CTL_USAGE, "--arch %s: use amd64 or arm64", arch);
+		return ctl_fail_field(
+			ctl, "arch", CTL_USAGE, "--arch %s: use amd64 or arm64", arch);
 	int result = check_names(ctl, image, profile, &has_profile);
 	if (result == CTL_OK)
 		result = build(ctl, in, arch, image);

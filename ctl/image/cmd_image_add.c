@@ -238,7 +238,8 @@ static int check_wanted(const struct ctl *ctl, const char *wanted)
 	if (wanted == NULL ||
 		(text_hex_parse(wanted, bytes, sizeof bytes, &count) == 0 && count == 32))
 		return CTL_OK;
-	return ctl_fail(ctl, CTL_USAGE, "--sha256 '%s': expected 64 hexadecimal digits", wanted);
+	return ctl_fail_field(
+		ctl, "sha256", CTL_USAGE, "--sha256 '%s': expected 64 hexadecimal digits", wanted);
 }
 
 /* ---- the command */

@@ -150,7 +150,7 @@ static int sort_shims(struct from *from, const struct invocation *in)
 			i++;
 		if (i == ARRAY_COUNT(signed_archs) ||
 			!name_released(from, signed_archs[i].directory, "snponly.efi", &ipxe)) {
-			return ctl_fail(from->ctl, CTL_USAGE,
+			return ctl_fail_field(from->ctl, "shim", CTL_USAGE,
 				"--shim %s is for %s, for which %s has no signed iPXE", source,
 				pe_info_arch(shim.info.machine), from->given);
 		}

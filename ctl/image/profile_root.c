@@ -202,7 +202,7 @@ static int check_options(const struct ctl *ctl, const struct invocation *in)
 	}
 	return by == NULL || strcmp(by, "nfs") == 0 || strcmp(by, "http") == 0
 		       ? CTL_OK
-		       : ctl_fail(ctl, CTL_USAGE, "--by %s: expected nfs or http", by);
+		       : ctl_fail_field(ctl, "by", CTL_USAGE, "--by %s: expected nfs or http", by);
 }
 
 static bool is_loader_named(const struct invocation *in, const char *arch)

@@ -144,7 +144,7 @@ static int choose_kernel(struct making *making)
 		return find_named(making, "initrd", wanted->initrd, &making->initrd, NULL);
 	initrd = root_survey_part(&making->survey, ROOT_INITRD, making->version);
 	if (initrd == NULL) {
-		return ctl_fail(making->ctl, CTL_USAGE,
+		return ctl_fail_field(making->ctl, "kernel", CTL_USAGE,
 			"--kernel %s: the tree has no initrd for this version; specify one with "
 			"--initrd",
 			wanted->kernel);

@@ -126,7 +126,7 @@ static int run_open(struct run *run, const struct invocation *in)
 	if (result == CTL_OK && revision != NULL &&
 		(text_u64_parse(revision, UINT64_MAX, &run->if_revision) != 0 ||
 			run->if_revision == 0)) {
-		result = ctl_fail(run->ctl, CTL_USAGE,
+		result = ctl_fail_field(run->ctl, "if-revision", CTL_USAGE,
 			"--if-revision '%s': write a number, as pxectl diff prints it", revision);
 	}
 	if (result == CTL_OK) {

@@ -123,7 +123,7 @@ static int check_name(const struct recipe_job *job, const char *name)
 			return CTL_OK;
 		strbuf_item(&list, ", ", "%s", recipe->vars[i].name);
 	}
-	return ctl_fail(job->ctl, CTL_USAGE,
+	return ctl_fail_field(job->ctl, "secret", CTL_USAGE,
 		"--secret %s: the variables that recipe %s can take from secrets are: %s. For other "
 		"secrets, write {{secret.NAME}} in your own answer file (--answers)",
 		name, recipe->name, names[0] != '\0' ? names : "none");

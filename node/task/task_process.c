@@ -96,12 +96,23 @@ static int write_key(int fd, const struct keyfile *key)
 	return err;
 }
 
+/* It cannot shrink, so task_result() can map it safely. Returns -1 on failure. */
+static int create_report(void)
+{
+	int fd = memfd_create("report", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+
+	if (fd < 0 || fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
 int task_process_start(char *const *args, const struct keyfile *key, const char *directory,
 	const char *scratch, struct task_process *ret_process)
 {
 	struct task_process process = {.output = memfd_create("output", MFD_CLOEXEC),
 		.messages = memfd_create("messages", MFD_CLOEXEC),
-		.report = memfd_create("report", MFD_CLOEXEC)};
+		.report = create_report()};
 	int key_fd = memfd_create("key", MFD_CLOEXEC);
 	int err = process.output < 0 || process.messages < 0 || process.report < 0 || key_fd < 0
 			  ? -EMFILE

@@ -28,7 +28,6 @@ json_t *task_result(int fd, const struct task_kind *kind, bool has_ended)
 	struct report report;
 	struct stat st;
 	const size_t bytes = fstat(fd, &st) == 0 ? (size_t)st.st_size : 0;
-	/* The file only grows. */
 	void *text = bytes > 0 ? mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
 	json_t *json;
 

@@ -7,7 +7,7 @@
 /* Parts beyond this are left out, which bounds the memory of one request. */
 #define TASK_RESULT_MAX (4u << 20)
 
-/* Reads the descriptor from its start. A `field` that is one of the command's options gets the name of
+/* Maps the file, which must not shrink. A `field` that is one of the command's options gets the name of
  * the task's member. */
 json_t *task_result(int fd, const struct task_kind *kind, bool has_ended);
 

@@ -253,9 +253,12 @@ def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
     diff = run(node, "diff", "-f", table, code=1)
     assert diff == {**run(node, "apply", "--dry-run", "-f", table), "code": 1}
     revision = diff["plan"]["revision"]
-    assert diff["plan"] == {"revision": revision, "added": 1, "changed": 1, "removed": 0, "armed": 0, "recorded": 0, "images": 0, "total": 2, "applied": False}
-    changes = {change["name"]: (change["action"], {one["field"]: (one["before"], one["after"]) for one in change["fields"]}) for change in diff["changes"]}
-    assert changes == {"p1": ("change", {"boot": ("", "install"), "vars.disk": ("sda", "")}), "p2": ("add", {"mac": ("", "52:54:00:0b:00:02"), "ip": ("", "auto")})}
+    assert diff["plan"] == {"revision": revision, "added": 1, "changed": 1, "removed": 0, "armed": 0, "recorded": 0, "images": 0, "total": 2,
+                            "applied": False}
+    changes = {change["name"]: (change["action"], {one["field"]: (one["before"], one["after"]) for one in change["fields"]})
+               for change in diff["changes"]}
+    assert changes == {"p1": ("change", {"boot": ("", "install"), "vars.disk": ("sda", "")}),
+                       "p2": ("add", {"mac": ("", "52:54:00:0b:00:02"), "ip": ("", "auto")})}
     assert [warning["kind"] for warning in diff["warnings"]] == ["erases_settings", "erasing_profile"]
     applied = run(node, "-q", "apply", "-f", table, "--if-revision", revision)
     assert applied["plan"]["applied"] and applied["changes"] == diff["changes"] and applied["warnings"] == diff["warnings"]
@@ -266,10 +269,18 @@ def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
     error = run(node, "apply", "-f", table, code=2)["errors"][0]
     assert (error["file"], error["line"], error["column"], error["field"]) == (str(table), 3, 4, "mac")
     assert run(node, "host", "set", "p1", "--ip", "nowhere", code=2)["errors"][0]["field"] == "ip"
+    assert run(node, "apply", "-f", table, "--if-revision", "x", code=2)["errors"][0]["field"] == "if-revision"
     table.write_text("name,mac\np1,52:54:00:0b:00:01\n")
     unconfirmed = run(node, "apply", "--merge", "--prune", "-f", table, code=2)
     assert "will be removed" in unconfirmed["confirmation"]["text"] and not unconfirmed["plan"]["applied"]
     assert [(change["action"], change["name"]) for change in unconfirmed["changes"]] == [("remove", "p2")]
+    # The pool is too small, which only the cluster finds out.
+    table.write_text("name,mac,ip\n" + "".join(f"q{i:03},52:54:00:0b:01:{i:02x},auto\n" for i in range(120)))
+    refused = json.loads(node.pxectl("-o", "json", "apply", "-f", table, check=False).stdout)
+    failed, = [change["name"] for change in refused["changes"] if change["outcome"] == "failed"]
+    assert refused["code"] != 0 and not refused["plan"]["applied"] and refused["errors"][0]["line"] == int(failed[1:]) + 2
+    assert {change["outcome"] for change in refused["changes"]} == {"failed", "not_started"}
+    assert not [host for host in node.json("host", "list")["hosts"] if host["name"].startswith("q")]
 
 
 @pytest.mark.full
@@ -296,7 +307,8 @@ def test_each_name_has_its_outcome(healthy, tmp_path):
     assert outcomes(last) == [("e1", "done"), ("e2", "done"), ("missing", "failed"), ("e3", "not_started")]
     assert (last["errors"][0]["kind"], last["errors"][0]["name"]) == ("not_found", "missing")
     parts = [json.loads(line) for line in file.read_text().splitlines()]
-    assert [one["outcome"] for part in parts for one in part.get("results", []) if one["name"] == "missing" and "outcome" in one] == ["not_started", "running", "failed"]
+    history = [one["outcome"] for part in parts for one in part.get("results", []) if one["name"] == "missing" and "outcome" in one]
+    assert history == ["not_started", "running", "failed"]
     assert file.stat().st_mode & 0o777 == 0o600
 
     run(node, "--report", tmp_path / "missing" / "report", "host", "remove", "e3", code=9)
@@ -305,13 +317,15 @@ def test_each_name_has_its_outcome(healthy, tmp_path):
     for one in healthy.nodes:
         one.process.send_signal(signal.SIGSTOP)
     try:
-        words = ["ip", "netns", "exec", node.ns, PXECTL, "--dir", node.conf, "-o", "json", "--report", file, "--timeout", "1s", "key", "revoke", "a", "b"]
+        words = ["ip", "netns", "exec", node.ns, PXECTL, "--dir", node.conf, "-o", "json", "--report", file, "--timeout", "1s",
+                 "key", "revoke", "a", "b"]
         file.write_text("")
-        with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
+        with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                              preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
             wait_for("the first request", lambda: '"running"' in file.read_text())
             process.send_signal(signal.SIGINT)
             interrupted = json.loads(process.communicate(timeout=PATIENCE)[0])
     finally:
         for one in healthy.nodes:
             one.process.send_signal(signal.SIGCONT)
-    assert outcomes(interrupted)[1] == ("b", "not_started") and outcomes(interrupted)[0][1] != "done"
+    assert outcomes(interrupted)[1] == ("b", "not_started") and outcomes(interrupted)[0][1] in ("failed", "unknown")
