@@ -7,12 +7,14 @@ const profileOptions = (first) => [...(first ? [["", first]] : []), ...[...new S
 const adoptQuestion = (machine) => ({
 	title: "Declare it as a host", yes: "Declare it",
 	text: `This gives ${machine.mac} a name and lets you choose what it boots.`,
-	fields: [NAME_FIELD, {name: "profile", shape: "text", options: profileOptions("inherit from its subnet and groups")},
+	fields: [nameField("host"), {name: "profile", shape: "text", help: "What it boots every time.", options: profileOptions("inherit from its subnet and groups")},
 		{name: "fixed", label: "Reserve an address for it", shape: "flag"}],
 	body: (draft) => [drawFields(question.fields, draft), drawUsualWarning(draft.profile)],
 	values: {name: /^[a-z0-9-]{1,63}$/i.test(machine.name) ? machine.name : "", fixed: "true"},
 	run: async ({name, profile, fixed}) => {
-		await ask("/hosts", {method: "POST", body: {name, mac: [machine.mac], ...(profile && {profile}), ...(fixed && {ip: "auto"})}});
+		await ask("/hosts", {method: "POST", body: {name, mac: [machine.mac], ...(profile && {profile}), ...(fixed && {ip: "auto"})}}).catch(async (error) => {
+			throw await explained(error, "hosts", [], {name});
+		});
 		return `${name} is declared.`;
 	},
 });
@@ -23,6 +25,14 @@ const releaseQuestion = (lease) => ({
 	run: async () => {
 		await ask(`/leases/${encodeURIComponent(lease.ip)}/release`, {method: "POST"});
 		return `${lease.ip} is released.`;
+	},
+});
+
+const syslogQuestion = () => ({
+	title: "Collect the logs of installers", yes: "Collect them", text: "The nodes then receive log lines from machines on UDP port 514.",
+	run: async () => {
+		await ask("/settings", {method: "PATCH", body: {syslog: "TOGGLE_YES"}});
+		return "The nodes collect logs.";
 	},
 });
 

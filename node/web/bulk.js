@@ -1,4 +1,4 @@
-/* Actions on many hosts: reinstalling, power, changes, removal and import. A question acts on exactly the hosts that it lists. */
+/* Actions on many hosts: reinstalling, power, changes and removal. A question acts on exactly the hosts that it lists. */
 
 /** An installer that reports its result, or any profile with answer files.
  * @param {string} name */
@@ -73,15 +73,19 @@ function powerQuestion(hosts) {
 function changeQuestion(hosts) {
 	/** @type {Field[]} */
 	const fields = [{name: "profile", shape: "text", options: [...profileOptions("keep"), ["none", "inherit from groups and subnet"]]},
-		{name: "groups", shape: "list", help: "replaces the groups that they name; none removes all"},
-		{name: "more_args", label: LABELS["args+"], shape: "text", help: "none removes them"}, {name: "vars", shape: "map", help: "an empty value removes the variable"}];
+		{name: "groups", shape: "list", help: "These replace the groups that the hosts name. Enter none to remove all.", example: "rack7", ...CHOICES.groups},
+		{name: "more_args", label: LABELS["args+"], shape: "text", help: "These replace the hosts' own. Enter none to remove them.", example: "console=ttyS0"},
+		{name: "vars", shape: "map", help: "An empty value removes the variable.", example: ["disk", "/dev/sda"]}];
 	return {
 		title: `Change ${hostWords(hosts)}`, text: "Empty fields are left as they are. Either all hosts are changed, or none.", yes: `Change ${hostWords(hosts)}`, fields,
 		body: (draft) => [drawFields(fields, draft), drawUsualWarning(draft.profile), drawTargets(hosts)],
 		run: async (values) => {
 			if (Object.keys(values).length === 0)
 				return "Nothing was changed.";
-			addWork({...await runTask("host-set", {hosts: namesOf(hosts), ...values}), title: `Change ${hostWords(hosts)}`, state: "done"});
+			const work = await runTask("host-set", {hosts: namesOf(hosts), ...values}).catch(async (error) => {
+				throw await explained(error, "hosts", fields, values);
+			});
+			addWork({...work, title: `Change ${hostWords(hosts)}`, state: "done"});
 			return "";
 		},
 	};
@@ -103,38 +107,3 @@ function hostActions(hosts) {
 const bulkActions = (hosts) => [hostActions(hosts), act("operator", "Change…", () => changeQuestion(hosts)),
 	act("operator", "Remove…", () => hostsQuestion("host-remove", `Remove ${hostWords(hosts)}`,
 		"Their names, reservations and settings are lost, even if the machines are running. They then boot like unknown machines.", hosts))];
-
-/* ---- import */
-
-/** @param {string} output of the preview */
-function drawChanges(output) {
-	const lines = output.split("\n");
-	return [["~", "warn"], ["+", "good"]].map(([sign, level]) => {
-		const text = lines.filter((line) => line.startsWith(sign)).join("\n");
-		return text && h(`pre.targets.${level}`, {tabindex: "0"}, text);
-	});
-}
-
-/** The import fails if the configuration has changed since this preview.
- * @param {File} file @returns {Promise<Question>} */
-async function previewQuestion(file) {
-	const work = {title: "", base: talk.base}, upload = await sendFile(work, file);
-	const {output, messages} = await runTask("host-import", {upload, preview: true}, work);
-	const [, sum, revision] = /^(.*?)(?:; nothing was done)? \(revision (\d+)\)$/.exec(output.trimEnd().split("\n").pop());
-	const changes = [drawUsualWarning(...Array.from(output.matchAll(/ boot(?:: .* ->)? ([\w.-]+)/g), (found) => found[1])), drawChanges(output)];
-	return {
-		title: `Import ${file.name}`, text: `Preview: ${sum}.`, wide: true, yes: sum.startsWith("0 changes") ? "" : "Apply",
-		body: () => [messages && h("pre.targets", {tabindex: "0"}, messages), changes], buttons: act("operator", "Preview again", () => previewQuestion(file), ".apart"),
-		run: async () => {
-			await runTask("host-import", {upload, if_revision: Number(revision)}, work);
-			return `Imported ${file.name}: ${sum}.`;
-		},
-	};
-}
-
-/** @returns {Question} */
-const importQuestion = () => ({
-	title: "Import hosts", yes: "Preview", wide: true, fields: [{name: "file", shape: "file", syntax: ".csv,.tsv", required: true}],
-	text: "A CSV table with a header such as name, mac, ip, groups, bmc. Existing hosts keep the settings that have no column. No host is removed.",
-	run: ({file}) => previewQuestion(file),
-});

@@ -1,104 +1,113 @@
-/* Images: their table, adding one from a file or a URL, and making a profile of the system in it. */
+/* Images: their tables, and adding one from a file or a URL. */
 
-/** "debian-13.1.0-amd64" of ".../debian-13.1.0-amd64.iso".
+/** The form values that each image was added with in this tab, so that it can be added again.
+ * @type {Map<string, Values>} */
+const imageSources = new Map();
+
+/** "debian-13.1.0-amd64" of ".../debian-13.1.0-amd64.iso". An ISO or archive never gets the name of the boot loaders unasked.
  * @param {string} source */
-const imageNameOf = (source) => source.replace(/[?#].*/, "").split("/").pop().replace(/\.(iso|zip|tgz|tar(\.\w+)?)$/i, "").replace(/[^\w.-]+/g, "-").slice(0, 55);
-
-const UNCONFIRMED = /^(.*)\n +This requires confirmation.*$/m;
+function imageNameOf(source) {
+	const name = source.replace(/[?#].*/, "").split("/").pop().replace(/\.(iso|zip|tgz|tar(\.\w+)?)$/i, "").replace(/[^\w.-]+/g, "-").slice(0, 55);
+	return loaderPurpose(name) ? `${name}-image` : name;
+}
 
 /** Runs the task. If a web page or an empty file would replace the image, it fails, and offers to repeat it with a confirmation.
  * @param {string} kind @param {Values} body @param {File} [file] to upload first */
 function addImage(kind, body, file) {
-	let reason = "";
+	const source = imageSources.get(body.name);
 	/** @type {Work} */
-	const work = {title: `Add image ${body.name}`, next: () => profileButton(body.name),
-		remedy: () => reason && act("operator", "Replace anyway…", () => ({title: `Replace image ${body.name}`, text: reason, yes: "Replace", danger: true,
-			run: async () => {
-				dismiss(work);
-				return addImage(kind, {...body, yes: true});
-			}}), ".plain")};
+	const work = {title: `Add image ${body.name}`, next: () => [!loaderPurpose(body.name) && profileButton(body.name),
+		work.result.warnings.length > 0 && h("a.link", {key: "versions", href: `#image/${encodeURIComponent(body.name)}`}, "Its versions")]};
+	const replaceQuestion = () => ({title: `Replace image ${body.name}`, text: work.result.confirmation.text, yes: "Replace", danger: true, run: async () => {
+		dismiss(Object.assign(work, {upload: ""}));
+		return addImage(kind, {...body, yes: true});
+	}});
+	work.remedy = () => (work.result?.confirmation ? act("operator", "Replace anyway…", replaceQuestion, ".plain")
+		: act("operator", "Try again…", () => imageQuestion(Boolean(source.url), source), ".plain"));
 	return inBackground(work, async () => {
 		if (file)
 			body.upload = await sendFile(work, file);
-		return runTask(kind, body, work).catch((error) => {
-			reason = UNCONFIRMED.exec(error.message)?.[1] || "";
-			throw reason ? new Refusal(0, {error: `${reason}\nThe image was not changed.`}) : error;
-		});
+		work.upload = body.upload;
+		return runTask(kind, body, work);
 	});
 }
 
-/** @param {boolean} byUrl @returns {Question} */
-function imageQuestion(byUrl) {
+/** @param {Values} values @param {string} name @returns {Flaw[]} */
+const imageFlaws = ({url, sha256, loaders}, name) => [
+	url && !/^https?:\/\/\S+$/i.test(url) && {field: "url", error: "Enter the whole URL, beginning with http or https."},
+	!/^[\w.-]{1,63}$/.test(name) && {field: "name", error: "Enter up to 63 letters, digits, '-', '_' or '.'."},
+	sha256 && !/^[0-9a-f]{64}$/i.test(sha256) && {field: "sha256", error: "Enter 64 hexadecimal digits, without the file's name."},
+	loaderPurpose(name) && !loaders && {field: "loaders", error: "Choose another name, or tick this box."}].filter(Boolean);
+
+/** @param {boolean} byUrl @param {Values} values @returns {Question} */
+function imageQuestion(byUrl, values = {}) {
 	const nameOf = (/** @type {Values} */ draft) => draft.name.trim() || imageNameOf(draft.url || draft.file?.name || "");
-	const exists = (/** @type {Values} */ draft) => seen.images?.some((/** @type {Values} */ image) => image.name === nameOf(draft));
+	const exists = (/** @type {Values} */ draft) => namesOf(objectsOf("images")).includes(nameOf(draft));
 	/** @type {Field[]} */
-	const fields = [byUrl ? {name: "url", label: "URL", shape: "text", required: true, help: "http or https; the node downloads it"} : {name: "file", shape: "file", required: true},
-		{name: "name", shape: "text"}, {name: "sha256", label: "SHA-256", shape: "text", help: "optional; a file with another checksum is refused"},
-		{name: "keep_iso", label: "Also keep the whole ISO", shape: "flag", help: "for a small ISO that boots as it is"}];
+	const fields = [byUrl ? {name: "url", label: "URL", shape: "text", required: true, help: "The node downloads it by HTTP or HTTPS.", example: "https://example.org/rescue.iso"}
+		: {name: "file", shape: "file", required: true},
+	{name: "name", shape: "text", help: "If empty, the image is named after the file.", example: "debian12"},
+	{name: "sha256", label: "SHA-256", shape: "text", help: "Optional: the 64 digits that the publisher lists. A file with another checksum is refused."},
+	{name: "keep_iso", label: "Also keep the whole ISO", shape: "flag", help: "Tick this for a small ISO that boots as it is, such as a firmware updater."}];
+	/** @type {Field} */
+	const confirmation = {name: "loaders", label: "This file holds those boot loaders", shape: "flag"};
 	return {
-		title: byUrl ? "Add an image by URL" : "Upload an image", text: "ISO images, tar and zip archives are unpacked, and copied to all nodes.", fields,
+		title: byUrl ? "Add an image by URL" : "Upload an image", text: "ISO images, tar and zip archives are unpacked, and copied to all nodes.", fields: [...fields, confirmation], values,
 		yes: (draft) => (exists(draft) ? "Replace" : byUrl ? "Add" : "Upload"),
 		body: (draft) => [drawFields(fields.map((field) => (field.name === "name" ? {...field, default: nameOf(draft)} : field)), draft),
-			exists(draft) && h("p.caution", {}, `The image ${nameOf(draft)} exists. Its profiles will boot the new files.`)],
-		run: async ({url, file, sha256, keep_iso: keepsIso}, draft) => {
-			const name = nameOf(draft), body = {name, sha256, keep_iso: Boolean(keepsIso)};
-			if (!/^[\w.-]{1,63}$/.test(name))
-				throw new Refusal(400, {error: "Name: write up to 63 letters, digits, '-', '_' or '.'"});
+			exists(draft) && h("p.caution", {}, `The image ${nameOf(draft)} exists. Machines will get the new files, and the current version is kept as the previous one.`),
+			drawImageUse(nameOf(draft)), loaderPurpose(nameOf(draft)) && drawFields([confirmation], draft)],
+		run: async (given, draft) => {
+			const {url, file, sha256, keep_iso: keepsIso} = given, name = nameOf(draft), body = {name, sha256, keep_iso: Boolean(keepsIso)};
+			if (imageFlaws(given, name).length > 0)
+				throw flawed(...imageFlaws(given, name));
+			imageSources.set(name, {url, file, sha256, name, keep_iso: keepsIso});
 			return byUrl ? addImage("image-add", {...body, url}) : addImage("image-push", body, file);
 		},
 	};
 }
 
-/** @param {Values} recipe @returns {Field} */
-const variablesField = (recipe) => ({name: "vars", label: "Answers", shape: "record",
-	help: recipe.needs_one_of.length > 0 ? `to log in, you need one of ${list(recipe.needs_one_of)}` : "",
-	fields: recipe.vars.map((/** @type {Values} */ one) => ({name: one.name, label: one.name, shape: "lines", default: one.default,
-		help: `${one.help}${one.required ? " (required here, or for each host)" : ""}${one.secret ? ". A value entered here is not secret" : ""}`}))});
-
-/** @param {string} image @returns {Promise<Question>} */
-async function recipeQuestion(image) {
-	const [recipe] = JSON.parse((await runTask("recipes", {image})).output).recipes, installs = recipe.kind === "unattended";
+/** The nodes do not refuse to remove boot loaders, so the page does.
+ * @param {string} name @returns {Question} */
+function removeImageQuestion(name) {
+	const plain = removeQuestion("image", objectPath("images", name), name);
 	/** @type {Field[]} */
-	const first = [NAME_FIELD, {name: "args", label: LABELS["args+"], shape: "text"},
-		installs && {name: "unattended", label: "Install unattended", shape: "flag", help: "erases a disk without asking; otherwise the installer is interactive"}].filter(Boolean);
-	/** @type {Field[]} */
-	const answers = [variablesField(recipe), {name: "secrets", label: "Take from secrets", shape: "record", help: "set their values with pxectl secret set NAME",
-		fields: recipe.vars.filter((/** @type {Values} */ one) => one.secret).map((/** @type {Values} */ one) => ({name: one.name, label: one.name, shape: "flag"}))}]
-		.filter((field) => field.fields.length > 0);
-	return {
-		title: `Make a profile of ${image}`, text: `Recognised: ${recipe.title}.`, yes: "Add the profile", wide: true, fields: [...first, ...answers],
-		values: {name: installs ? `install-${image}` : image},
-		body: (draft) => h("div.fields", {}, drawFields(installs && !draft.unattended ? first : [...first, ...answers], draft)),
-		run: async ({name, args, unattended, vars, secrets}) => {
-			const asks = installs && !unattended;
-			const work = await runTask("profile-add-os", {name, image, args, ask: asks, ...(!asks && {vars, secrets: secrets && Object.keys(secrets)})});
-			addWork({...work, title: `Add profile ${name}`, state: "done"});
-			return "";
-		},
-	};
+	const fields = [{name: "force", shape: "flag", label: "Remove these boot loaders, although machines may no longer boot"}];
+	return !loaderPurpose(name) ? plain : {...plain, fields, body: (draft) => [drawImageUse(name), drawFields(fields, draft)], run: async (values, draft) => {
+		if (!values.force)
+			throw flawed({field: "force", error: "Boot loaders are removed only if this box is ticked."});
+		return plain.run(values, draft);
+	}};
 }
 
 /** @param {string} image */
-const profileButton = (image) => act("operator", "Make a profile…", () => recipeQuestion(image), ".plain");
-/** @param {Values} image */
-const versionOf = (image) => seen.versions.find((one) => one.image === image.name && one.digest === (image.current_digest || image.staged_digest));
-
-/** @type {Column[]} */
-const IMAGE_COLUMNS = [
-	{title: "Name", value: (image) => image.name, cell: (image) => h("span.name", {title: image.name}, image.name), width: "minmax(0, 1.5fr)"},
-	{title: "Size", value: (image) => versionOf(image)?.bytes, cell: (image) => versionOf(image) && size(versionOf(image).bytes), width: "80px", from: 641},
-	{title: "Copies", value: (image) => versionOf(image)?.holders.length, cell: (image) => imageState(image), from: 641},
-	{title: "Profiles", value: (image) => seen.profiles.filter((profile) => profile.image?.split("@")[0] === image.name).map((profile) => profile.name).join(", "), from: 900},
-	{title: "Actions", head: h("span", {}), value: () => "", width: "225px", cell: ({name}) =>
-		[profileButton(name), act("operator", "Remove…", () => removeQuestion("image", objectPath("images", name), name), ".plain")]},
-];
-
+const profileButton = (image) => act("operator", "Make a profile…", () => profileQuestion(image), ".plain");
+/** @param {string} image @param {string} style */
+const removeImageButton = (image, style) => act("operator", "Remove…", () => removeImageQuestion(image), style);
 /** @param {Values} image */
 const imageState = (image) => versionOf(image) && (image.current_digest ? imageWhere(versionOf(image), seen.status) : h("span.warn", {}, "not published yet"));
+/** @param {string} name */
+const imageLink = (name) => h("a.name", {href: `#image/${encodeURIComponent(name)}`, title: name}, name);
+
+/** @param {boolean} ofLoaders @returns {Column[]} */
+const imageColumns = (ofLoaders) => [
+	{title: "Name", value: (image) => image.name, cell: (image) => imageLink(image.name)},
+	{title: "Size", value: (image) => versionOf(image)?.bytes, cell: (image) => versionOf(image) && size(versionOf(image).bytes), width: "70px"},
+	{title: "Copies", value: (image) => versionOf(image)?.holders.length, cell: imageState, width: "130px", from: 641, isBrief: true},
+	{title: "Used by", value: (image) => imageUse(image.name), width: "minmax(0, 1.5fr)", from: 900, isBrief: true},
+	ofLoaders ? {title: "Contents", value: (image) => loaderPurpose(image.name), width: "260px", from: 641}
+		: {title: "Actions", head: h("span", {}), value: () => "", width: "260px", from: 641, cell: ({name}) => [profileButton(name), removeImageButton(name, ".plain")]},
+];
 
 function drawImages() {
-	const rows = (seen.images || []).filter((/** @type {Values} */ image) => matches(image.name));
-	return drawSection("Images", seen.images && h("span.soft", {}, rows.length),
+	const drawRows = (/** @type {string} */ id, /** @type {Values[]} */ all, /** @type {string} */ hint) => {
+		const rows = all.filter((image) => matches(image.name, loaderPurpose(image.name)));
+		return rows.length > 0 ? drawTable(id, imageColumns(id === "loader-rows"), rows, (image) => image.name) : drawEmpty(seen.images && all, hint);
+	};
+	return [drawSection("Images", seen.images && h("span.soft", {}, systemImages().length),
 		[act("operator", "Add by URL", () => imageQuestion(true)), act("operator", "Upload an ISO", () => imageQuestion(false), ".main")],
-		rows.length > 0 ? drawTable("images-rows", IMAGE_COLUMNS, rows, (image) => image.name) : drawEmpty(seen.images, "There are no images yet."));
+		drawRows("images-rows", systemImages(), "There are no images of systems yet.")),
+	drawSection("Boot loaders", h("span.soft", {}, "Machines load these first, to start a system."), addLoadersButton(),
+		lacksIpxe() && h("p.caution", {key: "missing"}, "The image ipxe is missing, so profiles without another boot loader cannot boot."),
+		drawRows("loader-rows", loaderImages(), "There are no boot loaders yet."))];
 }

@@ -12,7 +12,8 @@ const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filte
 const isPending = (once) => ["ONCE_ARMED", "ONCE_CLAIMED"].includes(once?.state);
 /** "disarmed" or "not armed" for a boot that has not failed by itself.
  * @param {Values} once @returns {string | undefined} */
-const withdrawnWord = (once) => (once.withdrawn && once.state === "ONCE_FAILED" ? /^(disarmed|not armed): /.exec(once.text)?.[1] : undefined);
+const withdrawnWord = (once) => (!once.withdrawn || once.state !== "ONCE_FAILED" ? undefined
+	: once.serial_only ? "not armed" : once.disarmed_revision > 0 || once.tries === 0 ? "disarmed" : undefined);
 /** @param {Values} once @returns {string} */
 const onceWord = (once) => withdrawnWord(once) || (once.installation ? INSTALLATION_STATES : {...INSTALLATION_STATES, ONCE_CLAIMED: "booting", ONCE_DONE: "booted"})[once.state];
 /** @param {Values} once */
@@ -46,10 +47,10 @@ function machineColumns(rows) {
 	const columns = [
 		{title: "Select", width: "26px", value: () => "", head: drawSelector(names, "select all listed hosts"), cell: (row) => row.host && drawSelector([row.name], `select ${row.name}`)},
 		{title: "Machine", width: "minmax(0, 1.3fr)", value: (row) => row.name, cell: (row) => h("a", {href: linkTo(row.mac || row.name), title: row.name},
-			row.host ? [h("span.name", {}, row.name), lockOf(row.host) && h("span.tag", {}, "locked")] : [h("span.warn", {}, "unknown"), h("span.tag", {}, row.name || (isNarrow() && row.mac))])},
+			row.host ? [h("span.name", {}, row.name), lockOf(row.host) && h("span.tag", {}, "locked")] : [h("span.warn", {}, "unknown"), h("span.tag", {}, row.name)])},
 		{title: "One-time boot", width: "105px", value: (row) => onceOfMachine(row)?.state, cell: (row) => onceOfMachine(row) && drawOnceState(onceOfMachine(row))},
-		{title: "MAC address", width: "140px", from: 641, value: (row) => parseInt(row.mac.replaceAll(":", ""), 16), cell: (row) => h("span.mono", {}, row.mac)},
-		{title: "Address", width: "120px", from: 480, value: (row) => row.ip, cell: (row) => h("span.mono", {}, row.ip)},
+		{title: "MAC address", width: "140px", from: 641, isBrief: true, value: (row) => parseInt(row.mac.replaceAll(":", ""), 16), cell: (row) => h("span.mono", {}, row.mac)},
+		{title: "Address", width: "120px", from: 641, isBrief: true, value: (row) => row.ip, cell: (row) => h("span.mono", {}, row.ip)},
 		hasIp6 && {title: "IPv6 address", width: "300px", from: 950, value: (row) => row.ip6, cell: (row) => h("span.mono", {}, row.ip6)},
 		{title: "Groups", from: 780 + more, value: (row) => row.host?.groups.join(", ")},
 		{title: "Profile", from: 880 + more, value: (row) => row.host?.profile},
@@ -97,7 +98,7 @@ function drawSelection(rows) {
 function drawMachines() {
 	const found = memo("found machines", [seen.machines, seen.once, seen.find, seen.group], () => (seen.machines || []).filter((/** @type {Values} */ one) =>
 		(!seen.group || one.host?.groups.includes(seen.group)) &&
-		matches(one.name, one.mac, one.ip, one.ip6, one.profile, one.vendor, one.hardware?.model, one.hardware?.serial, one.host?.profile,
+		matches(one.name, one.mac, ...(one.host?.mac || []), ...(one.hardware?.nics || []).map((/** @type {Values} */ nic) => nic.mac), one.ip, one.ip6, one.profile, one.vendor, one.hardware?.model, one.hardware?.serial, one.host?.profile,
 			onceOfMachine(one) && onceWord(onceOfMachine(one)), ...(one.host?.groups || []))));
 	const rows = memo("machines of kind", [found, seen.machinesOf], () => found.filter((/** @type {Values} */ one) => ["all", one.kind].includes(seen.machinesOf)));
 	const kinds = chips(found, [["all", "all"], ["unknown", "unknown"], ["host", "declared"]], seen.machinesOf, (/** @type {string} */ kind) => {
@@ -111,6 +112,9 @@ function drawMachines() {
 
 /* ---- installations */
 
+/** @param {string} host @returns {string[]} */
+const macsOf = (host) => memo("macs", [seen.hosts], () => new Map(seen.hosts.map((one) => [one.name, one.mac]))).get(host) || [];
+
 /** @param {Values} once */
 const onceSince = (once) => Math.max(once.armed_ms, once.claimed_ms, once.ended_ms);
 
@@ -118,17 +122,17 @@ const onceSince = (once) => Math.max(once.armed_ms, once.claimed_ms, once.ended_
 const ONCE_COLUMNS = [
 	{title: "Host", value: (once) => once.host, cell: (once) => h("a.name", {href: linkTo(once.host)}, once.host)},
 	{title: "State", width: "100px", value: onceWord, cell: drawOnceState},
-	{title: "Profile", from: 641, value: (once) => once.profile},
+	{title: "Profile", value: (once) => once.profile},
 	{title: "Try", width: "60px", from: 900, value: (once) => (once.tries > 0 ? `${once.tries} of ${once.tries_max}` : "")},
 	{title: "Since", width: "100px", from: 641, value: onceSince, cell: (once) => h("span.soft", {}, ago(nowMs() - onceSince(once)))},
-	{title: "Latest report", width: "minmax(0, 2fr)", value: (once) => ({ONCE_ARMED: "waiting for a network boot", ONCE_CLAIMED: once.progress}[once.state] ?? once.text)},
+	{title: "Latest report", width: "minmax(0, 2fr)", from: 641, isBrief: true, value: (once) => ({ONCE_ARMED: "waiting for a network boot", ONCE_CLAIMED: once.progress}[once.state] ?? once.text)},
 ];
 
 function drawInstallations() {
 	const order = ["ONCE_FAILED", "ONCE_CLAIMED", "ONCE_ARMED", "ONCE_DONE"];
 	const recent = memo("recent", [seen.once], () => seen.once.filter((once) => isPending(once) || (order.includes(once.state) && nowMs() - once.ended_ms < INSTALLATIONS_SHOWN_MS))
 		.sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state)));
-	const rows = memo("found once", [recent, seen.find], () => recent.filter((once) => matches(once.host, once.profile, onceWord(once))));
+	const rows = memo("found once", [recent, seen.find, seen.hosts], () => recent.filter((once) => matches(once.host, once.profile, onceWord(once), ...macsOf(once.host))));
 	const shares = order.map((state, i) => ({level: ONCE_LEVEL[state], word: ["failed", "running", "armed", "done"][i], many: rows.filter((once) => once.state === state && !withdrawnWord(once)).length}))
 		.concat({level: "warn", word: "not armed", many: rows.filter(withdrawnWord).length})
 		.filter((share) => share.many > 0);

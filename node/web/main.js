@@ -1,7 +1,5 @@
 /* What is read when, and the door: without a token this page knows nothing. */
 
-let doorError = "";
-
 function leave() {
 	setToken("");
 	location.replace(location.pathname);
@@ -10,25 +8,24 @@ function leave() {
 function enterToken(event) {
 	event.preventDefault();
 	setToken(event.target.elements.token.value.trim());
-	doorError = "";
+	talk.refusal = "";
 	begin();
 }
 
-function drawDoor() {
-	return [h("form.alone", {onsubmit: enterToken},
-		h("h1", {}, "Sign in with a token"),
-		h("p.soft", {}, "An admin can create one on a node: ", h("code", {}, "pxectl key add NAME --role viewer")),
+/* keepsInput: it stands in the dialog, in place of a form that returns afterwards. */
+function drawDoor(tag, keepsInput = false) {
+	return h(tag, {key: "door", onsubmit: enterToken},
+		h(keepsInput ? "h2" : "h1", {}, seen.me ? "Your session has ended: sign in again" : "Sign in with a token"),
+		keepsInput && h("p", {}, "Your input is kept, and returns when you have signed in."),
+		h("p.soft", {}, "An admin can create a token on a node: ", h("code", {}, `pxectl key add NAME --role ${seen.me?.role || "viewer"}`)),
 		h("label", {}, h("span", {}, "Token"), h("input", {type: "password", name: "token", required: true, autocomplete: "off", autofocus: true})),
-		doorError && h("p.bad", {role: "alert"}, doorError),
-		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in")))];
+		talk.refusal && h("p.bad", {role: "alert"}, talk.refusal),
+		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in"),
+			keepsInput && h("button", {type: "button", onclick: () => questionDialog().close()}, "Discard the input")));
 }
 
-/* A token that is good no more opens the door again; all else is told where it is seen. */
-function failed(error) {
-	if (error instanceof Refusal && error.status === 401) {
-		doorError = error.message;
-		setToken("");
-	}
+/* A read has failed. The page already shows an ended session or a silent node, and reads again later. */
+function failed() {
 	draw();
 }
 
@@ -44,8 +41,8 @@ async function readStatus() {
 		if (before !== now)
 			say(now);
 		draw();
-	} catch (error) {
-		failed(error);
+	} catch {
+		failed();
 	}
 }
 
@@ -145,11 +142,11 @@ function gentle(read, leastMs, mostMs) {
 const soon = {
 	status: gentle(readStatus, 300, 1000), boots: gentle(readBoots, 700, 10000), machines: gentle(readMachines, 1000, 60000),
 	images: gentle(readImages, 2000, 60000), story: gentle(readStory, 1500, 10000), once: gentle(readOnce, 1000, 10000),
-	objects: gentle(readObjects, 500, 10000), activity: gentle(readActivity, 3000, 10000),
+	objects: gentle(readObjects, 500, 10000), activity: gentle(readActivity, 3000, 10000), audit: gentle(readAudit, 1000, 30000),
 };
 
 function readAll() {
-	for (const read of [soon.status, soon.boots, soon.machines, soon.images, soon.once, soon.objects, soon.activity])
+	for (const read of [soon.status, soon.boots, soon.machines, soon.images, soon.once, soon.objects, soon.activity, soon.audit])
 		read();
 }
 
@@ -166,6 +163,7 @@ function onEvent(kind, event) {
 		soon.machines();
 		soon.images();
 		soon.objects();
+		soon.audit();
 		soon.once();
 	}
 	if (kind !== "machine" && kind !== "power")
@@ -212,7 +210,7 @@ async function begin() {
 function followTab() {
 	const tab = location.hash.slice(1) || "overview";
 	if (TABS.has(tab) && tab !== seen.tab) {
-		Object.assign(seen, {tab, find: "", findIp: ""});
+		Object.assign(seen, {tab, find: "", findIp: "", findMacs: []});
 		scrollTo(0, 0);
 	}
 }
@@ -220,6 +218,7 @@ function followTab() {
 takeToken();
 followTab();
 questionDialog().addEventListener("cancel", guardDraft);
+questionDialog().addEventListener("close", draw);
 document.addEventListener("visibilitychange", () => {
 	bootsReadAt = 0;
 	readAll();
@@ -232,6 +231,7 @@ addEventListener("hashchange", () => {
 	followTab();
 	draw();
 	readStory();
+	soon.audit();
 });
 addEventListener("keydown", (event) => {
 	if (event.key === "/" && !/INPUT|SELECT|TEXTAREA/.test(event.target.tagName)) {

@@ -3,9 +3,11 @@
 /** @typedef {{noun: string, plural: string, fields: Field[]}} Kind */
 
 /* Shown first in a form, even if they are not set. Other fields are under "More settings". */
-const COMMON_FIELDS = new Set(["name", "mac", "ip", "groups", "bmc", "profile", "gateway", "dns", "subnet", "image", "kernel", "initrd", "args", "vars"]);
-/** @type {Field} */
-const NAME_FIELD = {name: "name", shape: "text", required: true};
+const COMMON_FIELDS = new Set(["name", "mac", "ip", "groups", "bmc", "profile", "gateway", "dns", "subnet", "image", "kernel", "initrd", "iso", "args", "vars"]);
+/** @type {Record<string, string>} */
+const NAME_EXAMPLES = {host: "n01", group: "rack7", subnet: "lab", pool: "lab-dynamic", profile: "debian12"};
+/** @param {string} noun @returns {Field} */
+const nameField = (noun) => ({name: "name", shape: "text", required: true, help: "Letters, digits, '-', '_' and '.'.", example: NAME_EXAMPLES[noun]});
 
 /** @param {string} plural @returns {Kind} */
 const kindOf = (plural) => seen.kinds.find((kind) => kind.plural === plural);
@@ -24,9 +26,10 @@ function valueText(value) {
 
 async function readObjects() {
 	if (seen.kinds.length === 0)
-		seen.kinds = (await ask("/fields")).kinds;
+		seen.kinds = (await ask("/fields")).kinds.map((/** @type {Kind} */ kind) => ({...kind, fields: describedFields(kind.noun, kind.fields)}));
 	for (const {plural} of seen.kinds.filter((kind) => kind.plural !== "hosts"))
 		seen.objects[plural] = (await ask(`/${plural}?view=form`, {answerMs: 20000}))[plural];
+	seen.settings = await ask("/settings");
 	seen.profiles = seen.objects.profiles;
 	draw();
 }
@@ -42,13 +45,18 @@ function objectForm(fields, values) {
 		isSame(values.match, {}) && h("p.caution", {}, "This group has an empty match, which selects every machine."));
 }
 
-/** @param {Kind} kind @returns {Question} */
-function addQuestion(kind) {
-	const fields = [NAME_FIELD, ...kind.fields];
-	return {title: `Add a ${kind.noun}`, yes: "Add", wide: true, fields, body: objectForm(fields, {}), run: async (body) => {
-		const {ip} = await ask(`/${kind.plural}?view=form`, {method: "POST", body});
-		return `Added ${kind.noun} ${body.name}${ip ? ` with the address ${ip}` : ""}.`;
-	}};
+/** @param {Kind} kind @param {Values} body */
+async function addObject(kind, body) {
+	const {ip} = await ask(`/${kind.plural}?view=form`, {method: "POST", body, remedy: () => editOffer(kind.plural, body.name)}).catch(async (error) => {
+		throw await explained(error, kind.plural, kind.fields, body);
+	});
+	return `Added ${kind.noun} ${body.name}${ip ? ` with the address ${ip}` : ""}.`;
+}
+
+/** @param {Kind} kind @param {Values} values @returns {Question} */
+function addQuestion(kind, values = {}) {
+	const fields = [nameField(kind.noun), ...kind.fields];
+	return {title: `Add a ${kind.noun}`, yes: "Add", wide: true, fields, values, body: objectForm(fields, values), run: (body) => addObject(kind, body)};
 }
 
 /** @param {string} path @returns {Promise<{etag: string, values: Values}>} */
@@ -85,11 +93,11 @@ async function editQuestion(kind, name) {
 		if (Object.keys(body).length === 0)
 			return "Nothing was changed.";
 		try {
-			await ask(`${path}?view=form`, {method: "PATCH", body, headers: {"If-Match": version.etag}});
+			await ask(`${path}?view=form`, {method: "PATCH", body, headers: {"If-Match": version.etag}, remedy: () => editOffer(kind.plural, name)});
 			return `Saved ${kind.noun} ${name}.`;
 		} catch (error) {
 			if (error.status !== 412)
-				throw error;
+				throw await explained(error, kind.plural, fields, values, name);
 			version = await readVersion(path);
 			const notes = [`Not saved: someone else has changed this ${kind.noun}. Review the form, then save again.`];
 			Object.assign(draft, draftOf(fields, Object.fromEntries(fields.map((field) =>
@@ -101,17 +109,32 @@ async function editQuestion(kind, name) {
 		buttons: act("operator", "Remove…", () => removeQuestion(kind.noun, path, name, {"If-Match": version.etag}), ".apart")};
 }
 
+const USERS_SHOWN = 8;
+
+/** @param {ReturnType<typeof usersOf>} users */
+const drawUsers = (users) => users.length > 0 && h("div.caution", {key: "users"}, "It is used by:", h("ul.values", {},
+	users.slice(0, USERS_SHOWN).map((user) => h("li", {key: user.text}, user.plural ? offer("viewer", user.text, () => editQuestion(kindOf(user.plural), user.name)) : user.text)),
+	users.length > USERS_SHOWN && h("li", {}, `and ${users.length - USERS_SHOWN} more`)));
+
 /** @param {string} noun @param {string} path @param {string} name @returns {Question} */
-const removeQuestion = (noun, path, name, headers = {}) => ({
-	title: `Remove ${noun} ${name}`, text: "This cannot be undone.", yes: "Remove", danger: true,
-	fields: [{name: "force", shape: "flag", label: "Even if machines are using it"}],
-	run: async ({force}) => {
-		await ask(force ? `${path}?force=true` : path, {method: "DELETE", headers}).catch((error) => {
-			throw error.status === 412 ? new Refusal(412, {error: `Not removed: someone else has changed or removed this ${noun}. Open it again.`}) : error;
-		});
-		return `Removed ${noun} ${name}.`;
-	},
-});
+function removeQuestion(noun, path, name, headers = {}) {
+	/** @type {Field[]} */
+	const fields = [{name: "force", shape: "flag", label: "Force: remove it even if it is in use"}];
+	const users = () => memo("users", [path, seen.hosts, seen.profiles, seen.once], () => usersOf(noun, name));
+	return {
+		title: `Remove ${noun} ${name}`, text: "This cannot be undone.", yes: "Remove", danger: true, fields, body: (draft) => [drawUsers(users()), drawFields(fields, draft)],
+		run: async ({force}) => {
+			await ask(force ? `${path}?force=true` : path, {method: "DELETE", headers}).catch(async (error) => {
+				if (error.status === 409 && !force) {
+					await readReferences();
+					throw flawed({field: "force", error: users().length > 0 ? `This ${noun} is in use. Change what uses it first, or tick this box.` : error.message});
+				}
+				throw error.status === 412 ? new Refusal(412, {error: `Not removed: someone else has changed or removed this ${noun}. Open it again.`}) : error;
+			});
+			return `Removed ${noun} ${name}.`;
+		},
+	};
+}
 
 /* ---- tables */
 
@@ -120,7 +143,8 @@ const removeQuestion = (noun, path, name, headers = {}) => ({
 function objectColumns(kind, objects) {
 	const used = kind.fields.filter((field) => !field.shape.startsWith("script") && objects.some((object) => field.name in object)).slice(0, 5);
 	return [{title: "Name", value: (object) => object.name, cell: (object) => act("viewer", object.name, () => editQuestion(kind, object.name), ".plain.name")},
-		...used.map((field, i) => ({title: labelOf(field), value: (/** @type {Values} */ object) => valueText(object[field.name]), from: i > 0 ? 480 + 160 * i : 0}))];
+		...used.map((field, i) => ({title: labelOf(field), value: (/** @type {Values} */ object) => valueText(object[field.name]), from: i > 0 ? 481 + 160 * i : 641,
+			isBrief: true, cell: isNarrow() ? (/** @type {Values} */ object) => `${labelOf(field)}: ${valueText(object[field.name])}` : undefined}))];
 }
 
 /** @param {string} plural */

@@ -14,8 +14,12 @@
  * @property {(values: Values, draft: Values) => Promise<string | Question>} [run] returns a message, or the next question
  */
 
-/** @type {Question & {serial: number, draft: Values, error: string, flaws: Values[], busy: boolean}} */
+/** @typedef {{field: string, error: string, offer?: VNode}} Flaw what is wrong with a field, and a button that helps to correct it */
+
+/** `back` is the question that returns when this one ends.
+ * @type {Question & {serial: number, draft: Values, error: string, flaws: Flaw[], busy: boolean, back: any}} */
 let question = null;
+let questionCount = 0;
 const questionDialog = () => /** @type {HTMLDialogElement} */ (document.getElementById("question"));
 
 const RANKS = {viewer: 0, operator: 1, admin: 2};
@@ -28,29 +32,67 @@ function say(text) {
 	document.getElementById("spoken").textContent = text;
 }
 
-/** @param {Question} next */
-function openQuestion(next) {
-	question = {fields: [], ...next, serial: (question?.serial || 0) + 1, draft: draftOf(next.fields || [], next.values), error: "", flaws: [], busy: false};
+/** @param {typeof question} next */
+function showQuestion(next) {
+	question = {...next, serial: ++questionCount, error: "", flaws: [], busy: false};
 	questionDialog().close();
 	drawQuestion();
 	questionDialog().showModal();
 }
 
+const pendingQuestion = () => (questionDialog().open ? question.back : null);
+
+/** @param {Question} next */
+function openQuestion(next, back = pendingQuestion()) {
+	showQuestion(/** @type {typeof question} */ ({fields: [], ...next, draft: draftOf(next.fields || [], next.values), back}));
+}
+
+function closeQuestion() {
+	if (question.back)
+		showQuestion(question.back);
+	else
+		questionDialog().close();
+}
+
 /** Escape also closes a list of suggestions, so the first one does not discard a filled-in form.
  * @param {Event} event */
 function guardDraft(event) {
-	if (question.wide && !isSame(question.draft, draftOf(question.fields, question.values))) {
+	if (!talk.token) {
 		event.preventDefault();
-		question.error = "Your input is not saved. Close discards it.";
+	} else if (question.wide && !isSame(question.draft, draftOf(question.fields, question.values))) {
+		event.preventDefault();
+		question.error = `Your input is not saved. ${question.back ? "Back" : "Close"} discards it.`;
 		draw();
+	} else if (question.back && event.cancelable) {
+		event.preventDefault();
+		closeQuestion();
 	}
 }
 
-/** @param {any} error */
-function errorText(error) {
+/** A refusal that the page has found or explained itself.
+ * @param {...Flaw} flaws */
+const flawed = (...flaws) => new Refusal(400, {error: flaws[0].error, flaws});
+
+/** @param {any} error @param {Flaw[]} marked flaws that are shown beside their fields */
+function errorText(error, marked = []) {
 	if (!(error instanceof Refusal))
 		return "No node responded. The change may or may not have been applied: check, then try again.";
-	return [...new Set([error.message, ...error.flaws.map((/** @type {Values} */ flaw) => flaw.error)])].join("\n");
+	if (error.status === 401)
+		return "Nothing was changed, because your session had ended. Try again.";
+	const texts = new Set([error.message, ...error.flaws.map((/** @type {Flaw} */ flaw) => flaw.error)]);
+	marked.forEach((flaw) => texts.delete(flaw.error));
+	return [...(marked.length > 0 ? ["Nothing was changed. See the marked fields."] : []), ...texts].join("\n");
+}
+
+/** Draws the flaws beside their fields, and moves to the first. The others are listed below the form.
+ * @param {any} error */
+function showFlaws(error) {
+	drawQuestion();
+	const notes = [...questionDialog().querySelectorAll(".flaw")], first = notes[0]?.closest("label, fieldset");
+	question.error = errorText(error, question.flaws.filter((flaw) => notes.some((note) => note.textContent === flaw.error)));
+	notes.forEach((note) => note.closest("details")?.setAttribute("open", ""));
+	/** @type {HTMLElement} */ (first?.querySelector("input, textarea, select"))?.focus({preventScroll: true});
+	notes[0]?.scrollIntoView({block: "center"});
 }
 
 /** @param {Event} event */
@@ -64,40 +106,46 @@ async function answerQuestion(event) {
 		if (typeof result === "string") {
 			notify(result);
 			if (isShown())
-				questionDialog().close();
+				closeQuestion();
 		} else if (isShown()) {
 			openQuestion(result);
 		}
 		readAll();
 		readStory();
 	} catch (error) {
-		Object.assign(asked, {busy: false, error: errorText(error), flaws: error.flaws || []});
-		if (!isShown())
-			addWork({title: asked.title, state: "failed", messages: asked.error});
+		Object.assign(asked, {busy: false, flaws: error.field && error.flaws.length === 0 ? [{field: error.field, error: error.message}] : error.flaws || []});
+		if (isShown())
+			showFlaws(error);
+		else
+			addWork({title: asked.title, state: "failed", error: errorText(error)});
 	}
 	draw();
 }
 
 function drawQuestion() {
-	const {serial, title, text, yes, danger, wide, fields, body, buttons, draft, error, busy} = question;
-	patch(questionDialog(), [h(wide ? "form.sheet.roomy" : "form.sheet", {key: serial, onsubmit: answerQuestion},
+	const {serial, title, text, yes, danger, wide, fields, body, buttons, draft, error, busy, back} = question;
+	patch(questionDialog(), [!talk.token && drawDoor("form.sheet.door", true), h(wide ? "form.sheet.roomy" : "form.sheet", {key: serial, hidden: !talk.token, onsubmit: answerQuestion},
 		h("h2", {id: "question-title"}, title), h("p", {}, text), h("div", {}, body ? body(draft) : drawFields(fields, draft)),
 		h("footer", {}, error && h("p.bad", {key: "error", role: "alert"}, error), h("div.acts", {key: "buttons"},
 			yes && h(danger ? "button.danger" : "button.main", {type: "submit", disabled: busy}, busy ? "Working…" : typeof yes === "string" ? yes : yes(draft)),
-			h("button", {type: "button", autofocus: danger && fields.length === 0, onclick: () => questionDialog().close()}, "Close"), buttons)))]);
+			h("button", {type: "button", autofocus: danger && fields.length === 0, onclick: closeQuestion}, back ? "Back" : "Close"), buttons)))].filter(Boolean));
+	const door = questionDialog().querySelector(".door");
+	if (door && !door.contains(document.activeElement))
+		door.querySelector("input").focus();
 }
 
 /** Opens a question that may have to be loaded first.
  * @param {() => Question | Promise<Question>} load */
-async function loadQuestion(load) {
+async function loadQuestion(load, back = pendingQuestion()) {
 	const loading = load();
 	if (!(loading instanceof Promise)) {
-		openQuestion(loading);
+		openQuestion(loading, back);
 		return;
 	}
-	openQuestion({title: ASKING});
+	openQuestion({title: ASKING}, back);
 	const waiting = question;
-	const next = await loading.catch((error) => ({title: "This is not possible", body: () => h("pre", {role: "alert"}, error.message)}));
+	const next = await loading.catch((error) => ({title: "This could not be opened", body: () => h("pre", {role: "alert"}, error.message),
+		buttons: act("viewer", "Try again", load, ".apart")}));
 	if (question === waiting && questionDialog().open)
 		openQuestion(next);
 }
@@ -105,6 +153,11 @@ async function loadQuestion(load) {
 /** A button that opens a question, if the token has the role.
  * @param {string} role @param {string} text @param {() => Question | Promise<Question>} load */
 const act = (role, text, load, style = "") => h(`button${style}`, {key: text, type: "button", disabled: lacks(role), onclick: () => loadQuestion(load)}, text);
+
+/** As act(), for a remedy. If it is in a form, that form returns afterwards with its input.
+ * @param {string} role @param {string} text @param {() => Question | Promise<Question>} load */
+const offer = (role, text, load) => h("button.plain", {key: text, type: "button", disabled: lacks(role),
+	onclick: () => loadQuestion(load, questionDialog().open ? question : null)}, text);
 
 /** @param {string} role */
 const whyNot = (role) => seen.me && lacks(role) &&

@@ -1,9 +1,9 @@
-/* The panel: one machine's story, or one node. Its address is in the URL's fragment, so "back" closes it. */
+/* The panel: one machine's story, one node, or one image. Its address is in the URL's fragment, so "back" closes it. */
 
 const story = {of: "", data: null, error: "", reads: 0};
 
 function panelOf() {
-	const found = /^#(machine|node)\/(.+)$/.exec(location.hash);
+	const found = /^#(machine|node|image)\/(.+)$/.exec(location.hash);
 	return found && {kind: found[1], name: decodeURIComponent(found[2])};
 }
 
@@ -106,7 +106,8 @@ function drawMachineStory(name) {
 
 function drawLog(events) {
 	const lines = events.filter((event) => ["EVENT_SYSLOG", "EVENT_PHONE_HOME", "EVENT_BOOT_ONCE", "EVENT_DHCP_REFUSED", "EVENT_TEMPLATE_FAILED"].includes(event.kind));
-	return [h("h3", {}, "Log"), lines.length === 0 ? h("p.soft", {}, "No entries. To collect installers' logs: pxectl cluster set syslog=on")
+	return [h("h3", {}, "Log"), lines.length === 0 ? h("p.soft", {}, "No entries. ",
+		seen.settings?.syslog !== "TOGGLE_YES" && (lacks("admin") ? "An admin can have the logs of installers collected." : act("admin", "Collect the logs of installers…", syslogQuestion, ".plain")))
 		: h("pre", {tabindex: "0"}, lines.map((event) => `${clock(event.at_ms)}  ${event.kind === "EVENT_SYSLOG" ? "" : `${kindWords(event.kind)}: `}${event.text}`).join("\n"))];
 }
 
@@ -124,13 +125,13 @@ function drawNodePanel(name) {
 }
 
 function drawPanel() {
-	const dialog = document.getElementById("panel"), panel = talk.token && panelOf();
+	const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("panel")), panel = talk.token && panelOf();
 	if (!panel) {
 		if (dialog.open)
 			dialog.close();
 		return;
 	}
-	patch(dialog, [h("div.sheet", {key: location.hash}, panel.kind === "node" ? drawNodePanel(panel.name) : drawMachineStory(panel.name), drawWorks())]);
+	patch(dialog, [h("div.sheet", {key: location.hash}, {node: drawNodePanel, machine: drawMachineStory, image: drawImagePanel}[panel.kind](panel.name), drawWorks())]);
 	if (!dialog.open)
 		dialog.showModal();
 }

@@ -8,6 +8,7 @@
  * @property {(row: any) => any} [cell] what it shows, if not the value
  * @property {string} [width] a grid track
  * @property {number} [from] the narrowest window that has it, in pixels
+ * @property {boolean} [isBrief] on a phone that lacks the column, its value is in the row's second line
  * @property {VNode} [head] replaces the button that sorts
  */
 
@@ -55,8 +56,12 @@ function drawTable(id, columns, rows, keyOf) {
 	const style = {"grid-template-columns": shown.map((column) => column.width || "minmax(0, 1fr)").join(" ")};
 	const drawCell = (/** @type {Column} */ column, /** @type {any} */ row) =>
 		h("span.cell", {key: column.title, title: !column.cell && column.value(row)}, (column.cell || column.value)(row));
+	const brief = isNarrow() ? columns.filter((column) => column.isBrief && !shown.includes(column)) : [];
+	const drawBrief = (/** @type {any} */ row) => brief.length > 0 && h("small.cell.brief", {key: "brief"},
+		brief.map((column) => column.value(row) && h("span", {key: column.title}, (column.cell || column.value)(row))).filter(Boolean));
 	return h("div.grid", {key: id}, h("div.row.heads", {style}, shown.map((column) => drawHeading(id, column))),
-		rowsInView(id, sortedRows(id, columns, rows), isNarrow() ? 46 : 36, (row) => h("div.row", {key: keyOf(row), style}, shown.map((column) => drawCell(column, row)))));
+		rowsInView(id, sortedRows(id, columns, rows), brief.length > 0 ? 64 : isNarrow() ? 46 : 36,
+			(row) => h("div.row", {key: keyOf(row), style}, shown.map((column) => drawCell(column, row)), drawBrief(row))));
 }
 
 /** What stands in place of a table without rows.

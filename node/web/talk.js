@@ -5,6 +5,7 @@ const TOKEN_PLACE = "pxecluster-token";
 
 const talk = {
 	token: "",
+	refusal: "", /* why the last token was not accepted */
 	base: "", /* of the node that we talk to: "" is where the page came from */
 	name: "", /* its name */
 	nodes: new Map(), /* name -> {base, state: "" (not tried), "good", "refused"} */
@@ -18,6 +19,8 @@ class Refusal extends Error {
 		this.status = status;
 		this.code = answer?.code;
 		this.flaws = (answer && answer.flaws) || [];
+		this.field = answer?.field; /* at fault, if the node knows it */
+		this.result = answer?.result; /* of a failed task */
 	}
 }
 class Unreachable extends Error {}
@@ -100,19 +103,27 @@ function moveOn(from) {
  * @param {{method?: string, body?: any, headers?: object, answerMs?: number, onHeaders?: (headers: Headers) => void}} options */
 async function askNode(base, path, {method = "GET", body, headers, answerMs = method === "GET" ? ANSWER_MS : 20000, onHeaders}) {
 	const isJson = body !== undefined && !(body instanceof Blob);
+	const token = talk.token;
 	const answer = await request(base, path, {method, headers: {...headers, ...(isJson && {"Content-Type": "application/json"})}, body: isJson ? JSON.stringify(body) : body}, answerMs);
 	const text = await answer.text(), read = text ? JSON.parse(text) : null;
+	if (answer.status === 401 && token && token === talk.token) {
+		talk.refusal = read?.error || "";
+		setToken("");
+		draw();
+	}
 	if (!answer.ok)
 		throw new Refusal(answer.status, read);
 	onHeaders?.(answer.headers);
 	return read;
 }
 
-const CODE_UNKNOWN = 8;
+/* pxectl's exit codes, which refusals and tasks have too. */
+const CODE_INVALID = 2, CODE_NOT_FOUND = 6, CODE_CONFLICT = 7, CODE_UNKNOWN = 8;
 /** These statuses judge the change itself, so they hold for every attempt. The others describe one node at one moment. */
 const VERDICTS = [400, 404, 409, 412];
 
-/* Ask the cluster. A change has an id of its own, so that the next node does not make it twice. */
+/* Ask the cluster. A change has an id of its own, so that the next node does not make it twice. If it succeeds with warnings, they
+ * are listed, with the button that options.remedy() returns. */
 async function ask(path, options = {}) {
 	const headers = {...options.headers, ...(options.method && {"Idempotency-Key": crypto.randomUUID()})};
 	let mayBeApplied = false;
@@ -122,7 +133,7 @@ async function ask(path, options = {}) {
 			const read = await askNode(base, path, {...options, headers});
 			talk.lostAt = 0;
 			if (options.method && read?.warnings)
-				addWork({title: "Saved with a warning", state: "done", messages: read.warnings.map((/** @type {string} */ text) => `warning: ${text}`).join("\n")});
+				addWork({title: "Saved with a warning", state: "done", remarks: warningsOf(read), next: options.remedy});
 			return read;
 		} catch (error) {
 			const isRefusal = error instanceof Refusal;

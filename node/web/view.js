@@ -8,7 +8,8 @@ const seen = {
 	bootsRead: false, hosts: [], minutes: [],
 	kinds: [], objects: {}, /* plural -> objects as forms have them; all kinds but hosts */
 	tab: "overview", group: "",
-	find: "", findIp: "", bootsOf: "all", machinesOf: "all", allBoots: false,
+	settings: null,
+	find: "", findIp: "", findMacs: [], bootsOf: "all", machinesOf: "all", allBoots: false,
 };
 const BOOTS_FIRST = 12, RECENT_MS = 900000;
 const ASKING = "Loading…";
@@ -17,12 +18,13 @@ const nowMs = () => Date.now() + seen.ahead;
 
 const bootName = (boot) => boot.host || (seen.byMac.get(boot.mac) || {}).name || boot.mac;
 const linkTo = (mac) => `#machine/${encodeURIComponent(mac)}`;
-const matches = (...texts) => !seen.find || texts.some((text) => text && (text.toLowerCase().includes(seen.find) || text === seen.findIp));
+const matches = (...texts) => !seen.find || texts.some((text) => text && (text.toLowerCase().includes(seen.find) || text === seen.findIp ||
+	(text.includes(":") && seen.findMacs.some((digits) => text.replaceAll(":", "").includes(digits)))));
 
 /* ---- the head */
 
 const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", drawInstallations], ["groups", () => drawObjects("groups")],
-	["subnets", () => ["subnets", "pools"].map(drawObjects)], ["profiles", () => drawObjects("profiles")], ["images", drawImages]]);
+	["subnets", () => ["subnets", "pools"].map(drawObjects)], ["profiles", () => drawObjects("profiles")], ["images", drawImages], ["audit", drawAudit]]);
 
 function drawTabs() {
 	const level = talk.lostAt ? "bad" : seen.status && judge(seen.status).level, pending = seen.once.filter(isPending).length;
@@ -42,6 +44,7 @@ function drawBar() {
 			oninput: (event) => {
 				seen.find = event.target.value.trim().toLowerCase();
 				seen.findIp = canonical(seen.find);
+				seen.findMacs = macSpellings(seen.find);
 				draw();
 			}}),
 		h("button", {key: "leave", onclick: leave, title: "Forget the token in this tab"}, "Sign out"));
@@ -62,9 +65,15 @@ function stuckBoots() {
 		.sort((a, b) => b.started_ms - a.started_ms);
 }
 
+/* Where the page can repair a problem of this kind. */
+function problemRemedy(kind) {
+	const tab = (name) => h("a.link", {key: name, href: `#${name}`}, `Open ${capitalised(name)}`);
+	return kind === "boot" ? [lacksIpxe() && addLoadersButton(".plain"), tab("profiles"), tab("images")] : ["pool", "subnet"].includes(kind) && tab("subnets");
+}
+
 /* What stands in the way, each with its remedy: in the cluster's own words, and what only a browser can know. */
 function notes(status) {
-	const found = status.warnings.map((text) => ({level: "warn", text}));
+	const found = status.warnings.map((text) => ({level: "warn", text, remedy: problemRemedy(status.problems?.find((problem) => problem.text === text)?.kind)}));
 	const stuck = stuckBoots();
 	if (stuck.length > 0)
 		found.push({level: "warn", text: `${count(stuck.length, "machine")} did not boot in the last 15 minutes: `, links: stuck});
@@ -86,7 +95,8 @@ function drawVerdict(status) {
 		h("p.facts", {}, status.leader ? ["leader ", h("b", {}, status.leader)] : h("b.bad", {}, "no leader"), serviceWords(status),
 			` · DHCP ${status.dhcp || "off"} · ${count(status.leases, "lease")}`),
 		found.length > 0 && h("ul.notes", {}, found.map((note) => h(`li.${note.level}`, {key: note.level + note.text}, h("span", {}, note.text,
-			(note.links || []).slice(0, 8).map((boot, i) => [i > 0 && ", ", h("a.link", {key: boot.mac, href: linkTo(boot.mac)}, bootName(boot))]), note.links && note.links.length > 8 && " …")))));
+			(note.links || []).slice(0, 8).map((boot, i) => [i > 0 && ", ", h("a.link", {key: boot.mac, href: linkTo(boot.mac)}, bootName(boot))]), note.links && note.links.length > 8 && " …"),
+			note.remedy && h("div.links", {}, note.remedy)))));
 }
 
 /* ---- nodes, pools, images */
@@ -140,7 +150,7 @@ function imageWhere(version, status) {
 
 function drawImage(image) {
 	const version = versionOf(image);
-	return h("div.top", {key: image.name}, h("span.cut", {}, h("span.name", {}, image.name), version && h("span.tag", {}, size(version.bytes))), imageState(image));
+	return h("div.top", {key: image.name}, h("span.cut", {}, imageLink(image.name), version && h("span.tag", {}, size(version.bytes))), imageState(image));
 }
 
 function drawStores(status) {
@@ -148,8 +158,10 @@ function drawStores(status) {
 		h("section", {"aria-labelledby": "pools-title"}, h("div.head", {}, h("h2", {id: "pools-title"}, "Address pools")),
 			h("div.gauges", {}, status.pools.length > 0 ? status.pools.map(drawPool) : h("a.link", {href: "#subnets"}, "Add a pool"))),
 		h("section", {"aria-labelledby": "images-title"}, h("div.head", {}, h("h2", {id: "images-title"}, "Images")),
-			h("div.gauges", {}, (seen.images || []).map(drawImage),
-				!seen.images ? h("p.soft", {}, ASKING) : seen.images.length === 0 && h("a.link", {href: "#images"}, "Add an image"))));
+			h("div.gauges", {}, systemImages().map(drawImage),
+				!seen.images ? h("p.soft", {}, ASKING) : systemImages().length === 0 && h("a.link", {href: "#images"}, "Add an image"))),
+		seen.images && h("section", {"aria-labelledby": "loaders-title"}, h("div.head", {}, h("h2", {id: "loaders-title"}, "Boot loaders")),
+			h("div.gauges", {}, loaderImages().map(drawImage), lacksIpxe() && h("div", {}, addLoadersButton(".plain")))));
 }
 
 /* ---- boots */
@@ -258,7 +270,7 @@ function drawAll() {
 	const status = seen.status;
 	if (!status)
 		return [drawBar(), h("p.alone.soft", {role: "status"}, talk.lostAt ? "No node responds. Retrying…" : ASKING)];
-	return [drawBar(), h("main", {key: seen.tab}, TABS.get(seen.tab)(), seen.tab !== "overview" && whyNot("operator")), !panelOf() && drawWorks()].filter(Boolean);
+	return [drawBar(), h("main", {key: seen.tab}, TABS.get(seen.tab)(), !["overview", "audit"].includes(seen.tab) && whyNot("operator")), !panelOf() && drawWorks()].filter(Boolean);
 }
 
 let drawing = false;
@@ -268,7 +280,7 @@ function draw() {
 	drawing = true;
 	requestAnimationFrame(() => {
 		drawing = false;
-		patch(document.getElementById("page"), talk.token ? drawAll() : drawDoor());
+		patch(document.getElementById("page"), talk.token ? drawAll() : questionDialog().open ? [] : [drawDoor("form.alone")]);
 		drawPanel();
 		if (questionDialog().open)
 			drawQuestion();

@@ -30,6 +30,18 @@ function clock(ms) {
 	return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
 }
 
+const dateAndTime = (ms) => `${new Date(ms).toLocaleDateString("sv")} ${clock(ms)}`; /* Swedish dates are those of ISO 8601 */
+
+/* The hexadecimal digits that a MAC address, or a part of one, may stand for: with any separator or none, without leading zeros, or
+ * after the hardware type 01 as in PXELINUX's file names. Empty for other text, such as an IPv4 address. */
+function macSpellings(text) {
+	const groups = text.toLowerCase().split(/[\s:._-]+/).filter(Boolean), joined = groups.join("");
+	if (!/^[0-9a-f]{4,}$/.test(joined) || (/^\d{1,3}(\.\d{0,3}){1,3}$/.test(text)))
+		return [];
+	const padded = groups.length > 2 && groups.every((group) => group.length <= 2) ? groups.map((group) => group.padStart(2, "0")).join("") : joined;
+	return [joined, padded, ...(padded.length === 14 && padded.startsWith("01") ? [padded.slice(2)] : [])];
+}
+
 const isIp6 = (text) => text.includes(":");
 
 /* An IPv6 address in the spelling of the API (RFC 5952); any other text as it is. */

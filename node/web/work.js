@@ -6,10 +6,13 @@
  * @property {string} [state] running, done or failed
  * @property {string} [base] of its node
  * @property {string} [id] of its task, once that has started
+ * @property {string} [upload] the id of its upload, which is discarded when its failure is dismissed
  * @property {string} [phase]
  * @property {number} [fraction]
- * @property {string} [output]
- * @property {string} [messages]
+ * @property {Values} [result] of its task
+ * @property {string} [log] what its task has printed
+ * @property {Remark[]} [remarks] warnings, if it has no result
+ * @property {string} [error] why it failed
  * @property {boolean} [isStopped] by the user
  * @property {boolean} [hasEnded] its node has said so
  * @property {() => any} [next] a button for the step that follows its success
@@ -40,14 +43,16 @@ function notify(title) {
 	setTimeout(redrawing(() => works.delete(work)), NOTICE_MS);
 }
 
-/** Repeats an idempotent request while the node is unreachable.
+/** Repeats an idempotent request while the node is unreachable, or until the user has signed in again.
  * @param {Work} work @param {string} path @param {object} options */
 async function askPatiently(work, path, options) {
 	for (const end = Date.now() + PATIENCE_MS; ; await sleep(AGAIN_MS)) {
+		while (!talk.token)
+			await sleep(AGAIN_MS);
 		try {
 			return await askNode(work.base, path, options);
 		} catch (error) {
-			if (error instanceof Refusal || Date.now() > end || work.isStopped)
+			if (error.status !== 401 && (error instanceof Refusal || Date.now() > end || work.isStopped))
 				throw error;
 		}
 	}
@@ -84,22 +89,25 @@ async function sendFile(work, file) {
 	throw new Refusal(0, {error: "The upload was interrupted, or the file has changed. Choose the file again: on the same node, the upload resumes."});
 }
 
+/** @param {string} base @param {string} id */
+const discardUpload = (base, id) => askNode(base, `/uploads/${id}`, {method: "DELETE"}).catch(failed);
+
 /** Until the task has ended; throws if it failed.
  * @param {Work} work */
 async function followTask(work) {
-	const progress = /^(\w+) (\d+) %\n/gm;
 	for (let waitMs = 200; ; waitMs = Math.min(AGAIN_MS, 1.5 * waitMs)) {
 		await sleep(waitMs);
 		/* DELETE returns the task too, even if it has just ended. */
 		const task = await askPatiently(work, `/tasks/${work.id}`, {method: work.isStopped ? "DELETE" : "GET"}).catch((error) => {
 			throw new Refusal(0, {error: `The outcome is unknown, so check what was changed before you repeat this. ${capitalised(error.message)}.`});
 		});
-		const last = [...task.messages.matchAll(progress)].pop();
-		Object.assign(work, {output: task.output, messages: task.messages.replace(progress, "").replace(/^pxectl: /gm, ""), phase: last?.[1], fraction: last && last[2] / 100});
+		/* A node before 0.4.0 returns no result. */
+		const result = {warnings: [], notes: [], errors: [], ...task.result}, {phase, done, total} = result.progress || {};
+		Object.assign(work, {result, log: (task.output + task.messages).trim(), phase, fraction: total > 0 ? done / total : undefined});
 		work.hasEnded = task.state !== "running";
 		draw();
 		if (task.state === "failed")
-			throw new Refusal(0, {error: work.messages || work.output});
+			throw taskRefusal(task.code, result, work.log);
 		if (task.state === "done")
 			return work;
 	}
@@ -116,7 +124,7 @@ async function runTask(kind, body, work = {title: "", base: talk.base}) {
  * @param {Work} work @param {(work: Work) => Promise<any>} run */
 function inBackground(work, run) {
 	addWork(Object.assign(work, {state: "running", base: talk.base}));
-	run(work).then(() => ({state: "done"}), (error) => ({state: "failed", messages: errorText(error)})).then((result) => {
+	run(work).then(() => ({state: "done"}), (error) => ({state: "failed", error: errorText(error)})).then((result) => {
 		Object.assign(work, result);
 		say(`${work.title}: ${work.state}`);
 		readAll();
@@ -144,19 +152,22 @@ const stopQuestion = (work) => ({
 /** @param {Work} work */
 function dismiss(work) {
 	works.delete(work);
+	if (work.upload && work.hasEnded && work.state === "failed")
+		discardUpload(work.base, work.upload);
 	if (work.id && work.hasEnded)
 		askNode(work.base, `/tasks/${work.id}`, {method: "DELETE"}).catch(failed);
 }
 
 /** @param {Work} work */
 function drawWork(work) {
-	const isRunning = work.state === "running", text = [work.output, work.messages].filter(Boolean).join("").trim();
+	const isRunning = work.state === "running";
 	return h(`li.${work.state}`, {key: `${work.serial} ${work.state}`},
 		h("div.top", {}, h("span", {}, h("b", {}, work.title), work.base !== undefined && h("span.tag", {}, (isRunning && work.phase) || work.state)),
 			work.state === "done" && work.next?.(), work.state === "failed" && work.remedy?.(),
 			isRunning ? act("operator", "Stop…", () => stopQuestion(work), ".plain") : h("button.plain", {onclick: redrawing(() => dismiss(work))}, "Dismiss")),
 		isRunning && h("progress", {key: String(work.fraction === undefined), "aria-label": work.title, ...(work.fraction !== undefined && {value: work.fraction})}),
-		text && h("details", {key: "text", open: work.state === "failed" || /^warning/m.test(text)}, h("summary", {}, "Details"), h("pre", {tabindex: "0"}, text)));
+		work.error && h("p.bad.lines", {key: "error"}, work.error), drawRemarks(work.result ? remarksOf(work.result) : work.remarks || []), drawHostResults(work.result?.results || []),
+		work.log && h("details", {key: "log"}, h("summary", {}, "Log"), h("pre", {tabindex: "0"}, work.log)));
 }
 
 const drawWorks = () => h("ul.works", {key: "works", "aria-label": "Tasks"}, [...works].map(drawWork));

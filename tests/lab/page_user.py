@@ -66,9 +66,27 @@ class User:
         """Returns the text of the dialog on top, or else of the page."""
         return self.browser.wait(f"the texts {texts}", f"{json.dumps(texts)}.every((text) => {TOP}.innerText.includes(text)) && {TOP}.innerText")
 
+    def flaw(self, name):
+        """Waits for an error beside the field, which must be in view, and returns it with the buttons that follow it."""
+        return self.browser.wait(f"an error beside {name}", f"""(() => {{
+            const field = {self.control(name)}.closest('label, fieldset');
+            const note = field.querySelector('small.bad'), box = note?.getBoundingClientRect();
+            return box && note.contains(document.elementFromPoint(box.x + 2, box.y + 2)) && field.innerText;
+        }})()""")
+
+    def choices(self, name):
+        return self.browser.js(f"[...{self.control(name + '.choose')}.options].map((one) => one.value).slice(1)")
+
+    def value(self, name):
+        return self.browser.js(f"{self.control(name)}.value")
+
+    def search(self, text):
+        self.browser.js("document.getElementById('find').focus(); document.getElementById('find').select()")
+        self.type(text)
+
     def finished(self, title, state="done"):
         """Waits for a notice or a task to end, dismisses it, and returns its text."""
-        found = f"[...document.querySelectorAll('.works li:not(.running)')].find((one) => one.textContent.includes({json.dumps(title)}))"
+        found = f"[...document.querySelectorAll('.works > li:not(.running)')].find((one) => one.textContent.includes({json.dumps(title)}))"
         ended, text = self.browser.wait(title, f"{found} && [{found}.className, {found}.textContent]")
         assert ended == state, text
         self.browser.js(f"{found}?.querySelector('.top > button:last-child').click()")

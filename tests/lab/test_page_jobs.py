@@ -167,17 +167,17 @@ def test_a_table_is_imported_as_it_was_previewed(node, client, user):
     user.click("Import CSV")
     user.fill({"file": bad})
     user.click("Preview")
-    user.sees("bad.csv:2:")
+    assert "nonsense" in user.flaw("line.2")
     user.fill({"file": good})
     user.click("Preview")
-    user.sees("1 added, 1 changed", "+ host new1", "(none) -> 10.77.0.31")
+    user.sees("1 added, 1 changed", "add host new1", "not set → 10.77.0.31")
     user.picture("import")
     node.pxectl("host", "set", "old1", "--ip", "10.77.0.33")
     user.click("Apply")
-    user.sees("it has changed")
+    user.sees("has changed since this preview")
     assert "new1" not in names(node, "host")
     user.click("Preview again")
-    user.sees("10.77.0.33 -> 10.77.0.31")
+    user.sees("10.77.0.33 → 10.77.0.31")
     user.click("Apply")
     user.finished("Imported Rack 7.csv")
     old, new = node.json("host", "show", "old1"), node.json("host", "show", "new1")
@@ -334,7 +334,7 @@ def test_a_rack_is_changed_reinstalled_followed_and_powered(healthy, node, user,
     user.click("Import CSV")
     user.fill({"file": table})
     user.click("Preview")
-    user.sees("installer may erase a disk at every network boot")
+    user.sees("becomes the usual profile of host r9", "choose Reinstall")
 
 
 def test_ten_thousand_hosts_by_keyboard_and_on_a_phone(node, client, user):
@@ -354,7 +354,7 @@ def test_ten_thousand_hosts_by_keyboard_and_on_a_phone(node, client, user):
 
     def tab_to(label):
         for _ in range(200):
-            if user.browser.js("document.activeElement.ariaLabel || document.activeElement.textContent") == label:
+            if user.browser.js("document.activeElement.ariaLabel || document.activeElement.name || document.activeElement.textContent") == label:
                 return
             user.press("Tab")
         pytest.fail(f"the Tab key does not reach {label}")
@@ -365,8 +365,7 @@ def test_ten_thousand_hosts_by_keyboard_and_on_a_phone(node, client, user):
     user.press(" ")
     tab_to("Change…")
     user.press("Enter")
-    user.press("Tab")
-    user.press("Tab")
+    tab_to("more_args")
     user.type("quiet")
     user.press("Enter")
     user.finished("Change 11 hosts")
