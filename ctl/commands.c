@@ -47,9 +47,9 @@ static const struct command own_commands[] = {
 		join_commands, key_commands, lease_commands, lease_import_commands,                \
 		loaders_commands, machine_commands, node_commands, object_commands, once_commands, \
 		option_commands, power_commands, profile_commands, pull_commands, push_commands,   \
-		recover_commands, remove_commands, restore_commands, secret_commands,              \
-		serve_commands, site_commands, status_commands, top_commands, upgrade_commands,    \
-		webhook_commands
+		recover_commands, remove_commands, restore_commands, rollout_commands,             \
+		secret_commands, serve_commands, site_commands, status_commands, top_commands,     \
+		upgrade_commands, webhook_commands
 typedef const struct command command_group[];
 extern command_group GROUPS;
 static const struct command *const groups[] = {own_commands, GROUPS};
@@ -86,6 +86,7 @@ static const struct {
 		  "add-agent, remove"},
 	{"machine", "list, show, remove"},
 	{"boot", "once, cancel, show, history, log, explain"},
+	{"rollout", "list, show, pause, resume, cancel"},
 	{"backup", "create, list, inspect, restore"},
 	{"key", "list, show, add, set, revoke"},
 	{"context", "list, add, use, remove, key"},
@@ -107,7 +108,7 @@ static const struct command_topic topics[] = {
 	{"host, group", "declared machines and their shared settings"},
 	{"machine, lease", "machines that were seen, and their addresses"},
 	{"image, profile", "boot files, and what machines boot"},
-	{"boot", "what machines boot, and why; one-time boots"},
+	{"boot, rollout", "what machines boot, and why; installations"},
 	{"secret", "passwords and tokens for one-time boots"},
 	{"apply, diff, validate, export", "keep the whole configuration in a file"},
 	{"import", "migrate from dnsmasq, ISC dhcpd or Kea"},

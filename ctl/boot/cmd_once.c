@@ -1,59 +1,124 @@
 /* boot once, cancel, show: one-time boots and installations. */
 #include "ctl/boot/cmd_once.h"
+#include "ctl/boot/once_arm.h"
 #include "ctl/boot/once_cancel.h"
-#include "ctl/boot/once_rollout.h"
 #include "ctl/boot/once_wait.h"
+#include "ctl/boot/rollout_copy.h"
+#include "ctl/boot/rollout_start.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/once_text.h"
+#include "proto/rule/rule.h"
 
 #include <inttypes.h>
+#include <string.h>
 
-static int read_options(struct ctl *ctl, const struct invocation *in, struct once_rollout *rollout)
+/* The first option that only a rollout has; NULL: none is given. */
+static const char *rollout_option(const struct invocation *in)
+{
+	static const char *const names[] = {"canary", "max-failures", "until", "time-limit"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		if (command_text(in, names[i]) != NULL)
+			return names[i];
+	return command_flag(in, "detach") ? "detach" : NULL;
+}
+
+static int read_options(struct ctl *ctl, const struct invocation *in, struct once_arm *order)
 {
 	const bool cycles = command_flag(in, "power-cycle"), wakes = command_flag(in, "wake");
 
-	rollout->waits = command_flag(in, "wait");
-	rollout->switches_power = cycles || wakes;
-	rollout->power.action =
-		cycles ? PXE__POWER_ACTION__POWER_CYCLE : PXE__POWER_ACTION__POWER_ON;
-	if (power_run_options(ctl, in, &rollout->power) != CTL_OK ||
-		command_number(ctl, in, "tries", 20, &rollout->tries) != CTL_OK ||
-		command_number(ctl, in, "canary", SELECT_MAX, &rollout->canaries) != CTL_OK ||
-		command_number(ctl, in, "max-failures", SELECT_MAX, &rollout->max_failures) !=
-			CTL_OK)
+	order->waits = command_flag(in, "wait");
+	order->switches_power = cycles || wakes;
+	order->power.action = cycles ? PXE__POWER_ACTION__POWER_CYCLE : PXE__POWER_ACTION__POWER_ON;
+	if (power_run_options(ctl, in, &order->power) != CTL_OK ||
+		command_number(ctl, in, "tries", 20, &order->tries) != CTL_OK)
 		return CTL_USAGE;
 	if (cycles && wakes)
 		return ctl_fail(ctl, CTL_USAGE,
 			"--power-cycle restarts running machines and --wake does not; choose one");
-	if (command_text(in, "batch") != NULL && !rollout->switches_power &&
-		!once_rollout_has_batches(rollout))
+	if (command_text(in, "batch") != NULL && !order->switches_power &&
+		rollout_option(in) == NULL)
 		return ctl_fail(ctl, CTL_USAGE,
-			"--batch needs --power-cycle or --wake, or --canary or --max-failures");
-	if (rollout->power.boot_mode != NULL && !rollout->switches_power)
+			"--batch needs --power-cycle or --wake, or --canary, --max-failures or --detach");
+	if (order->power.boot_mode != NULL && !order->switches_power)
 		return ctl_fail(ctl, CTL_USAGE, "--boot-mode needs --power-cycle or --wake");
-	if (once_rollout_has_batches(rollout) && !rollout->waits)
-		return ctl_fail(ctl, CTL_USAGE, "--canary and --max-failures need --wait");
+	return CTL_OK;
+}
+
+static int read_limits(
+	const struct ctl *ctl, const struct invocation *in, Pxe__RolloutOptions *options)
+{
+	const char *until = command_text(in, "until"), *limit = command_text(in, "time-limit");
+	uint64_t canaries = 0, max_failures = 0, limit_ms = 0;
+
+	if (command_number(ctl, in, "canary", SELECT_MAX, &canaries) != CTL_OK ||
+		command_number(ctl, in, "max-failures", SELECT_MAX, &max_failures) != CTL_OK)
+		return CTL_USAGE;
+	if (until != NULL && strcmp(until, "booted") != 0 && strcmp(until, "installed") != 0)
+		return ctl_fail_field(
+			ctl, "until", CTL_USAGE, "--until '%s': write installed or booted", until);
+	if (limit != NULL && (text_duration_parse(limit, &limit_ms) != 0 ||
+				     limit_ms / 1000 < RULE_TIME_LIMIT_MIN_S ||
+				     limit_ms / 1000 > RULE_TIME_LIMIT_MAX_S))
+		return ctl_fail_field(ctl, "time-limit", CTL_USAGE,
+			"--time-limit '%s': write a duration from %s to %s, such as 45m", limit,
+			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MIN_S),
+			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S));
+	options->canaries = (uint32_t)canaries;
+	options->max_failures = (uint32_t)max_failures;
+	options->until_booted = until != NULL && strcmp(until, "booted") == 0;
+	options->time_limit_s = (uint32_t)(limit_ms / 1000);
+	return CTL_OK;
+}
+
+static int read_rollout(const struct ctl *ctl, const struct invocation *in,
+	const struct once_arm *order, struct rollout_start *ret_start)
+{
+	Pxe__RolloutOptions *options = &ret_start->options;
+	const char *cause = rollout_option(in);
+
+	*ret_start = (struct rollout_start){.options = PXE__ROLLOUT_OPTIONS__INIT,
+		.is_dry_run = command_flag(in, "dry-run"),
+		.is_together = cause == NULL,
+		.waits = order->waits};
+	options->profile = order->profile;
+	options->tries = (uint32_t)order->tries;
+	options->batch = (uint32_t)order->power.batch;
+	options->power_cycle = command_flag(in, "power-cycle");
+	options->wake = command_flag(in, "wake");
+	if (order->power.boot_mode != NULL)
+		options->boot_mode = (char *)(uintptr_t)order->power.boot_mode; /* only read */
+	options->followed = !command_flag(in, "detach");
+	if (read_limits(ctl, in, options) != CTL_OK)
+		return CTL_USAGE;
+	if (cause != NULL && options->followed && !order->waits && !ret_start->is_dry_run)
+		return ctl_fail_field(ctl, cause, CTL_USAGE,
+			"--canary, --max-failures, --until and --time-limit need --wait or --detach");
 	return CTL_OK;
 }
 
 static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 {
 	char profile[128];
-	struct once_rollout rollout = {.profile = profile, .power = {.pxe = true, .once = profile}};
+	struct once_arm order = {.profile = profile, .power = {.pxe = true, .once = profile}};
+	struct rollout_start start;
 	struct select_names names;
-	int result = read_options(ctl, in, &rollout);
+	int result;
 
-	if (result != CTL_OK)
-		return result;
+	if (read_options(ctl, in, &order) != CTL_OK ||
+		read_rollout(ctl, in, &order, &start) != CTL_OK)
+		return CTL_USAGE;
 	snprintf(profile, sizeof profile, "%s", in->args[in->arg_count - 1]);
 	ctl->reads_newest = true;
 	result = select_ask(ctl, in->args, in->arg_count - 1, &names);
 	if (result != CTL_OK)
 		return result;
-	result = once_rollout_run(ctl, &names, &rollout);
+	result = start.is_together && !start.is_dry_run ? once_arm_run(ctl, &names, &order)
+							: rollout_start_run(ctl, &names, &start);
 	select_names_fini(&names);
 	return result;
 }
@@ -89,6 +154,8 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 
 	show_pair(ctl, "host", once->host);
 	show_pair(ctl, "profile", once->profile);
+	if (once->rollout != 0)
+		show_count(ctl, "rollout", once->rollout);
 	show_pair(ctl, "state", once_text_word(once));
 	show_pair(ctl, "why", once_text_reason(once));
 	if (once->state != PXE__ONCE_STATE__ONCE_DONE)
@@ -107,22 +174,66 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	show_pair(ctl, "ended", show_when(once->ended_ms, now_ms, text));
 }
 
+static int fail_waiting(
+	const struct ctl *ctl, enum ctl_exit code, const char *host, uint64_t number)
+{
+	return ctl_fail(ctl, code,
+		"host %s is not armed yet: it is waiting in rollout %" PRIu64
+		". See: pxectl rollout show %" PRIu64,
+		host, number, number);
+}
+
+static void print_once(
+	const struct ctl *ctl, const Pxe__Once *once, uint64_t number, uint64_t now_ms)
+{
+	char text[SHOW_BYTES];
+
+	if (ctl->format == CTL_JSON) {
+		snprintf(text, sizeof text, "%" PRIu64, number);
+		(void)ctl_print_json_with(
+			ctl, &once->base, "waits_in_rollout", number != 0 ? text : NULL);
+		return;
+	}
+	show_once(ctl, once, now_ms);
+	snprintf(text, sizeof text, "in rollout %" PRIu64 ", which will arm another boot", number);
+	show_pair(ctl, "waiting", number != 0 ? text : NULL);
+}
+
+/* The result of an earlier boot must not pass for that of the boot which a rollout has yet to arm. */
+static int show_boots(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
+	const struct rollout_pending *pending)
+{
+	if (command_flag(in, "wait") && list->n_once > 0) {
+		const Pxe__Once *once = list->once[0];
+		const struct select_names names = {&list->once[0]->host, 1};
+		const uint64_t number = rollout_pending_waits(pending, once->host);
+
+		if (number != 0 && once->state >= PXE__ONCE_STATE__ONCE_DONE)
+			return fail_waiting(ctl, CTL_NO, once->host, number);
+		return once_wait(ctl, &names, once->profile);
+	}
+	for (size_t i = 0; i < list->n_once; i++)
+		print_once(ctl, list->once[i], rollout_pending_waits(pending, list->once[i]->host),
+			client_list_now_ms(list));
+	return CTL_OK;
+}
+
 int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
 {
+	struct rollout_pending pending;
 	const Pxe__ObjectList *list;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, in->args[0], &list);
+	int result = rollout_pending_read(ctl, &pending);
+	const uint64_t number = rollout_pending_waits(&pending, in->args[0]);
 
-	if (result != CTL_OK)
-		return result;
-	if (command_flag(in, "wait") && list->n_once > 0) {
-		const struct select_names names = {&list->once[0]->host, 1};
-		return once_wait(ctl, &names, list->once[0]->profile);
-	}
-	for (size_t i = 0; i < list->n_once && result == CTL_OK; i++)
-		if (ctl->format == CTL_JSON)
-			result = ctl_print_json(ctl, &list->once[i]->base);
-		else
-			show_once(ctl, list->once[i], client_list_now_ms(list));
+	if (result == CTL_OK)
+		result = client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, in->args[0], &list);
+	if (result == CTL_OK)
+		result = show_boots(ctl, in, list, &pending);
+	else if (result == CTL_NOT_FOUND && number != 0)
+		result = fail_waiting(ctl, CTL_NOT_FOUND, in->args[0], number);
+	else
+		result = client_report(ctl, result);
+	rollout_pending_fini(&pending);
 	return result;
 }
 
@@ -145,11 +256,17 @@ static const struct command_option boot_once_options[] = {
 	POWER_BATCH_OPTION,
 	WAIT_FOR_BOOT_OPTION,
 	{"canary", "N", false,
-		"with --wait: start the other hosts only after the first N have reported success, "
-		"one --batch at a time"},
-	{"max-failures", "N", false,
-		"with --wait: install one --batch of hosts at a time, and start no further batch "
-		"once N hosts have failed"},
+		"rollout: start the other hosts only after the first N have succeeded"},
+	{"max-failures", "N", false, "rollout: pause it once N hosts have failed"},
+	{"until", "WHAT", false,
+		"rollout: a host has succeeded when it is installed (the default), or booted: its "
+		"installed system has requested an address"},
+	{"time-limit", "DURATION", false,
+		"rollout: for a machine to begin its boot, and again for the installed system to "
+		"start (default 30m; without --power-cycle, a machine may begin at any time)"},
+	{"detach", NULL, false, "start a rollout that continues without this command"},
+	{"dry-run", NULL, false,
+		"arm nothing; check every host, and show the disk that it would lose"},
 };
 
 static const struct command_option boot_show_options[] = {WAIT_FOR_BOOT_OPTION};
@@ -162,14 +279,19 @@ const struct command once_commands[] = {
 		"to its phone-home URL. An installation (a profile with --ends report) ends only "
 		"when the installer reports its result. A machine that restarts before that "
 		"boots the same profile again, up to --tries times. A profile that cannot be "
-		"rendered for the host is refused.",
+		"rendered for the host is refused.\n\n"
+		"With --detach, or with --wait and an option of a rollout, the cluster arms one --batch "
+		"of hosts after the other: see pxectl rollout. Without --detach, Ctrl-C, --timeout and "
+		"the loss of this command pause the rollout.",
 		"  pxectl boot once n[01-04] debian12-install\n"
 		"  pxectl boot once n[01-40] debian12-install --power-cycle --wait\n"
-		"  pxectl boot once @rack7 debian12-install --power-cycle --wait --canary 2",
+		"  pxectl boot once @rack7 debian12-install --power-cycle --wait --canary 2\n"
+		"  pxectl boot once @rack7 debian12-install --power-cycle --canary 2 --dry-run",
 		OPTIONS(boot_once_options), cmd_boot_once},
 	{"boot", "cancel", "HOST ...", 1, COMMAND_ARGS_MAX, "cancel one-time boots",
 		SELECT_MATCHING_HELP
-		" Every selected host that is armed is disarmed, and the others are skipped. The output "
+		" Every selected host that is armed is disarmed, one that is waiting in a rollout is "
+		"taken out of it, and the others are skipped. The output "
 		"says for each host whether its installer was loaded, and whether it may have erased a "
 		"disk. The exit code is 6 if no host was armed, or if a host that is given by name was not.",
 		"  pxectl boot cancel @rack7", NO_OPTIONS, once_cancel},

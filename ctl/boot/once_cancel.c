@@ -1,5 +1,6 @@
 #include "ctl/boot/once_cancel.h"
 
+#include "ctl/boot/rollout_copy.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
@@ -7,6 +8,7 @@
 #include "ctl/object/objects.h"
 #include "proto/base/mem.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +16,7 @@ struct cancel {
 	const char **words; /* the arguments, sorted */
 	size_t word_count;
 	const Pxe__ObjectList *boots;
+	struct rollout_pending pending;
 };
 
 static int compare_words(const void *a, const void *b)
@@ -36,19 +39,22 @@ static bool is_armed(const Pxe__ObjectList *boots, const char *host)
 }
 
 /* A cancel that may have come too late is a warning, so that --quiet does not hide it. */
-static int print_cancelled(const struct ctl *ctl, const char *host, struct client_done *done)
+static int print_cancelled(
+	const struct ctl *ctl, const char *host, uint64_t waited_in, struct client_done *done)
 {
 	const bool is_late = done->cancelled == PXE__CANCELLED__CANCELLED_PERMITTED ||
 			     done->cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE;
 	Pxe__ChangeDone message = PXE__CHANGE_DONE__INIT;
+	char what[64] = "boots normally again";
 
+	if (waited_in != 0)
+		snprintf(what, sizeof what, "is taken out of rollout %" PRIu64, waited_in);
 	if (is_late && ctl->quiet)
 		ctl_warn(ctl, "cancelled_late", "host %s: %s", host, done->detail);
 	else if (is_late)
 		ctl_record_remark(ctl, "warnings",
 			&(struct ctl_remark){.kind = "cancelled_late", .text = done->detail});
-	(void)objects_print_done(
-		ctl, "host", host, "boots normally again", done->revision, done->detail);
+	(void)objects_print_done(ctl, "host", host, what, done->revision, done->detail);
 	message.revision = done->revision;
 	message.detail = done->detail;
 	message.cancelled = done->cancelled;
@@ -66,7 +72,8 @@ static int cancel_host(struct ctl *ctl, const char *host, const void *ctx)
 	struct client_done done;
 	int result;
 
-	if (!is_named && !is_armed(cancel->boots, host))
+	if (!is_named && !is_armed(cancel->boots, host) &&
+		!rollout_pending_has(&cancel->pending, host))
 		return EACH_SKIPPED;
 	body.host = (char *)(uintptr_t)host; /* only read */
 	result = client_try_change(ctl, &command, &done, NULL, 0);
@@ -74,7 +81,22 @@ static int cancel_host(struct ctl *ctl, const char *host, const void *ctx)
 		return EACH_SKIPPED; /* its boot has ended meanwhile */
 	if (result != CTL_OK)
 		return client_report(ctl, result);
-	return print_cancelled(ctl, host, &done);
+	return print_cancelled(ctl, host, rollout_pending_waits(&cancel->pending, host), &done);
+}
+
+/* Cancelling the last active host of a rollout would start its next batch. */
+static void move_waiting_first(const struct rollout_pending *pending, struct select_names *names)
+{
+	char **all = mem_dup(names->name, names->count * sizeof(char *));
+	size_t next = 0;
+
+	for (size_t i = 0; i < names->count; i++)
+		if (rollout_pending_waits(pending, all[i]) != 0)
+			names->name[next++] = all[i];
+	for (size_t i = 0; i < names->count; i++)
+		if (rollout_pending_waits(pending, all[i]) == 0)
+			names->name[next++] = all[i];
+	free(all);
 }
 
 static int cancel_all(
@@ -113,9 +135,14 @@ int once_cancel(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = select_with_matching(ctl, hosts, in->args, in->arg_count, &names);
 	if (result == CTL_OK)
-		result = client_objects(ctl, KIND(ONCE), "", &cancel.boots);
+		result = client_report(ctl, rollout_pending_read(ctl, &cancel.pending));
 	if (result == CTL_OK)
+		result = client_objects(ctl, KIND(ONCE), "", &cancel.boots);
+	if (result == CTL_OK) {
+		move_waiting_first(&cancel.pending, &names);
 		result = cancel_all(ctl, &cancel, &names);
+	}
+	rollout_pending_fini(&cancel.pending);
 	select_names_fini(&names);
 	free(cancel.words);
 	return result;

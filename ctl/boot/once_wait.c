@@ -1,5 +1,6 @@
 #include "ctl/boot/once_wait.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/cli/table.h"
 #include "ctl/client/client.h"
@@ -9,7 +10,6 @@
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,15 +17,14 @@
 
 #define WAIT_PAUSE_MS   1000
 #define WAIT_REQUEST_MS 5000
-#define WAIT_LINE_BYTES 400
 
 struct watched {
 	const char *host;
 	uint64_t armed_ms; /* identifies the boot; 0: not read yet */
 	uint32_t tries;
 	size_t erasures; /* that were printed */
-	bool is_started, is_over, is_good, is_listed;
-	char line[WAIT_LINE_BYTES]; /* the latest state or result */
+	bool is_over, is_good, is_listed;
+	char line[ONCE_WAIT_LINE_BYTES]; /* the latest state or result */
 };
 
 struct once_wait {
@@ -33,8 +32,8 @@ struct once_wait {
 	const char *profile;
 	struct watched *hosts;    /* in the order of the names */
 	struct watched **by_name; /* sorted */
-	size_t count, started, over, good;
-	uint64_t deadline_ms; /* 0: none, or waiting has not begun */
+	size_t count, over, good;
+	uint64_t deadline_ms; /* 0: none */
 	bool is_cut_off;      /* the last request failed */
 };
 
@@ -43,31 +42,43 @@ static int compare_hosts(const void *a, const void *b)
 	return strcmp((*(struct watched *const *)a)->host, (*(struct watched *const *)b)->host);
 }
 
-static void describe(const Pxe__Once *once, char ret_line[WAIT_LINE_BYTES])
+void once_wait_describe(const Pxe__Once *once, char ret_line[ONCE_WAIT_LINE_BYTES])
 {
 	const char *state = once_text_word(once);
 	char took[SHOW_BYTES];
 
 	if (once->state == PXE__ONCE_STATE__ONCE_ARMED) {
-		snprintf(ret_line, WAIT_LINE_BYTES, "armed: waiting for the machine to boot");
+		snprintf(ret_line, ONCE_WAIT_LINE_BYTES, "armed: waiting for the machine to boot");
 	} else if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED) {
-		snprintf(ret_line, WAIT_LINE_BYTES, "%s, try %" PRIu32 " of %" PRIu32 "%s%.255s",
-			state, once->tries, once->tries_max, once->progress[0] != '\0' ? ": " : "",
-			once->progress);
+		snprintf(ret_line, ONCE_WAIT_LINE_BYTES,
+			"%s, try %" PRIu32 " of %" PRIu32 "%s%.255s", state, once->tries,
+			once->tries_max, once->progress[0] != '\0' ? ": " : "", once->progress);
 	} else if (once->state == PXE__ONCE_STATE__ONCE_DONE && once->installation) {
-		snprintf(ret_line, WAIT_LINE_BYTES, "%s after %.40s", state,
+		snprintf(ret_line, ONCE_WAIT_LINE_BYTES, "%s after %.40s", state,
 			show_duration_s(MAX(1, (once->ended_ms - once->claimed_ms) / 1000), took));
 	} else {
-		snprintf(ret_line, WAIT_LINE_BYTES, "%s: %.255s", state, once_text_reason(once));
+		snprintf(ret_line, ONCE_WAIT_LINE_BYTES, "%s: %.255s", state,
+			once_text_reason(once));
 	}
-	event_text_clean(ret_line, ret_line, WAIT_LINE_BYTES);
+	event_text_clean(ret_line, ret_line, ONCE_WAIT_LINE_BYTES);
+}
+
+static void record(const struct once_wait *wait, const struct watched *watched)
+{
+	const char *result = watched->is_good ? REPORT_DONE : REPORT_FAILED;
+
+	ctl_record_result(wait->ctl, watched->host, watched->is_over ? result : REPORT_RUNNING,
+		json_pack("{s:o}", "text", msg_json_text(watched->line)));
 }
 
 /* The boot is gone without a result of its own. */
 static void abandon(struct once_wait *wait, struct watched *watched, const char *why)
 {
 	(void)ctl_fail(wait->ctl, CTL_NO, "the one-time boot of %s %s", watched->host, why);
-	once_wait_fail(wait, (size_t)(watched - wait->hosts), why);
+	snprintf(watched->line, sizeof watched->line, "%s", why);
+	watched->is_over = true;
+	wait->over++;
+	record(wait, watched);
 }
 
 static void finish(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
@@ -81,6 +92,7 @@ static void finish(struct once_wait *wait, struct watched *watched, const Pxe__O
 	watched->is_good = once->state == PXE__ONCE_STATE__ONCE_DONE;
 	wait->over++;
 	wait->good += watched->is_good;
+	record(wait, watched);
 }
 
 /* An installer may report a failure after its success, while other hosts are still awaited. */
@@ -90,27 +102,25 @@ static void revise(struct once_wait *wait, struct watched *watched, const Pxe__O
 		return;
 	wait->over--;
 	wait->good--;
-	describe(once, watched->line);
+	once_wait_describe(once, watched->line);
 	finish(wait, watched, once);
 }
 
-static void note_erasures(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
+void once_wait_note_erasures(
+	const struct ctl *ctl, const char *host, const Pxe__Once *once, size_t first)
 {
 	char disk[ONCE_TEXT_DISK_BYTES], when[SHOW_BYTES];
 
-	for (; watched->erasures < once->n_erasures; watched->erasures++) {
-		const Pxe__Erasure *erasure = once->erasures[watched->erasures];
-
-		ctl_note(wait->ctl, "%s: began to erase %s at %s", watched->host,
-			once_text_erased(erasure, disk),
-			show_time_of_day(erasure->permitted_ms, when));
-	}
+	for (size_t i = first; i < once->n_erasures; i++)
+		ctl_note(ctl, "%s: began to erase %s at %s", host,
+			once_text_erased(once->erasures[i], disk),
+			show_time_of_day(once->erasures[i]->permitted_ms, when));
 }
 
 static void follow(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
 	bool is_done = once->state == PXE__ONCE_STATE__ONCE_DONE;
-	char line[WAIT_LINE_BYTES];
+	char line[ONCE_WAIT_LINE_BYTES];
 	bool is_news;
 
 	/* A boot can also be replaced before it is first read, while machines are powered on. */
@@ -119,20 +129,23 @@ static void follow(struct once_wait *wait, struct watched *watched, const Pxe__O
 		abandon(wait, watched, "was replaced by another one");
 		return;
 	}
-	note_erasures(wait, watched, once);
+	once_wait_note_erasures(wait->ctl, watched->host, once, watched->erasures);
+	watched->erasures = once->n_erasures;
 	if (is_done && strcmp(once->text, ONCE_TEXT_CANCELLED) == 0) {
 		abandon(wait, watched, "was cancelled");
 		return;
 	}
 	watched->armed_ms = once->armed_ms;
 	watched->tries = once->tries;
-	describe(once, line);
+	once_wait_describe(once, line);
 	is_news = strcmp(line, watched->line) != 0;
 	memcpy(watched->line, line, sizeof line);
-	if (is_done || once->state == PXE__ONCE_STATE__ONCE_FAILED)
+	if (is_done || once->state == PXE__ONCE_STATE__ONCE_FAILED) {
 		finish(wait, watched, once);
-	else if (is_news)
+	} else if (is_news) {
 		ctl_note(wait->ctl, "%s: %s", watched->host, line);
+		record(wait, watched);
+	}
 }
 
 static void follow_all(struct once_wait *wait, Pxe__Once *const *boots, size_t count)
@@ -141,7 +154,7 @@ static void follow_all(struct once_wait *wait, Pxe__Once *const *boots, size_t c
 		struct watched *key = &(struct watched){.host = boots[i]->host};
 		struct watched **found = bsearch(
 			&key, wait->by_name, wait->count, sizeof(struct watched *), compare_hosts);
-		struct watched *watched = found != NULL && (*found)->is_started ? *found : NULL;
+		struct watched *watched = found != NULL ? *found : NULL;
 		if (watched != NULL && !watched->is_over) {
 			watched->is_listed = true;
 			follow(wait, watched, boots[i]);
@@ -149,7 +162,7 @@ static void follow_all(struct once_wait *wait, Pxe__Once *const *boots, size_t c
 			revise(wait, watched, boots[i]);
 		}
 	}
-	for (size_t i = 0; i < wait->started; i++) {
+	for (size_t i = 0; i < wait->count; i++) {
 		if (!wait->hosts[i].is_over && !wait->hosts[i].is_listed)
 			abandon(wait, &wait->hosts[i],
 				"was cancelled, or the host was renamed or removed");
@@ -180,103 +193,65 @@ static int poll_cluster(struct once_wait *wait)
 	return CTL_OK;
 }
 
-int once_wait_verdict(const struct once_wait *wait)
+static int verdict(const struct once_wait *wait)
 {
-	for (size_t i = 0; i < wait->started; i++) {
+	for (size_t i = 0; i < wait->count; i++) {
 		if (!wait->hosts[i].is_over) {
 			return ctl_fail(wait->ctl, CTL_NO,
 				"%s, but %zu of %zu one-time boots have not "
 				"ended; they stay in effect. To keep waiting: pxectl boot show "
 				"%s --wait",
 				ctl_is_ending() ? "interrupted" : "--timeout has expired",
-				wait->started - wait->over, wait->started, wait->hosts[i].host);
+				wait->count - wait->over, wait->count, wait->hosts[i].host);
 		}
 	}
-	if (wait->good == wait->started)
+	if (wait->good == wait->count)
 		return CTL_OK;
 	return ctl_fail(wait->ctl, CTL_NO,
 		"%zu of %zu one-time boots did not succeed. For details: pxectl boot log %s",
-		wait->started - wait->good, wait->started,
-		wait->started == 1 ? wait->hosts[0].host : "HOST");
+		wait->count - wait->good, wait->count,
+		wait->count == 1 ? wait->hosts[0].host : "HOST");
 }
 
-struct once_wait *once_wait_new(
-	struct ctl *ctl, const struct select_names *names, const char *profile)
+static void start(struct once_wait *wait, const struct select_names *names)
 {
-	struct once_wait *wait = mem_calloc(1, sizeof *wait);
-
-	wait->ctl = ctl;
-	wait->profile = profile;
 	wait->count = names->count;
 	wait->hosts = mem_calloc(names->count, sizeof *wait->hosts);
 	wait->by_name = mem_calloc(names->count, sizeof(struct watched *));
 	for (size_t i = 0; i < names->count; i++) {
-		wait->hosts[i] = (struct watched){.host = names->name[i], .line = "not started"};
+		wait->hosts[i] = (struct watched){.host = names->name[i], .line = "armed"};
 		wait->by_name[i] = &wait->hosts[i];
+		record(wait, &wait->hosts[i]);
 	}
 	qsort(wait->by_name, wait->count, sizeof(struct watched *), compare_hosts);
-	return wait;
 }
 
-void once_wait_free(struct once_wait *wait)
-{
-	free(wait->by_name);
-	free(wait->hosts);
-	free(wait);
-}
-
-void once_wait_start(struct once_wait *wait, size_t count)
-{
-	assert(count <= wait->count - wait->started);
-	for (size_t i = 0; i < count; i++) {
-		struct watched *watched = &wait->hosts[wait->started++];
-		watched->is_started = true;
-		snprintf(watched->line, sizeof watched->line, "armed");
-	}
-}
-
-void once_wait_fail(struct once_wait *wait, size_t index, const char *why)
-{
-	assert(index < wait->started && !wait->hosts[index].is_over);
-	snprintf(wait->hosts[index].line, WAIT_LINE_BYTES, "%s", why);
-	wait->hosts[index].is_over = true;
-	wait->over++;
-}
-
-size_t once_wait_failures(const struct once_wait *wait, size_t count)
-{
-	size_t failures = 0;
-
-	for (size_t i = 0; i < count && i < wait->started; i++)
-		failures += wait->hosts[i].is_over && !wait->hosts[i].is_good;
-	return failures;
-}
-
-bool once_wait_is_expired(const struct once_wait *wait)
+static bool is_expired(const struct once_wait *wait)
 {
 	return wait->deadline_ms != 0 && clock_now_ms() >= wait->deadline_ms;
 }
 
-int once_wait_follow(struct once_wait *wait)
+/* Fails only if the cluster refuses the query. */
+static int follow_until_over(struct once_wait *wait)
 {
 	struct ctl *ctl = wait->ctl;
 	const unsigned limit_ms = ctl->timeout_ms;
 	int result;
 
-	if (limit_ms != 0 && wait->deadline_ms == 0)
+	if (limit_ms != 0)
 		wait->deadline_ms = clock_now_ms() + limit_ms;
 	fflush(ctl->out);
 	/* A node that lags behind could show the result of an earlier boot. */
 	ctl->reads_newest = true;
 	ctl->timeout_ms = WAIT_REQUEST_MS;
-	while ((result = poll_cluster(wait)) == CTL_OK && wait->over < wait->started &&
-		!once_wait_is_expired(wait) && !ctl_is_ending())
+	while ((result = poll_cluster(wait)) == CTL_OK && wait->over < wait->count &&
+		!is_expired(wait) && !ctl_is_ending())
 		clock_sleep_ms(WAIT_PAUSE_MS);
 	ctl->timeout_ms = limit_ms;
 	return result;
 }
 
-void once_wait_print(const struct once_wait *wait)
+static void print_results(const struct once_wait *wait)
 {
 	static const struct table_column columns[] = {
 		{.title = "HOST"}, {.title = "TRIES", .right = true}, {.title = "RESULT"}};
@@ -297,17 +272,18 @@ void once_wait_print(const struct once_wait *wait)
 
 int once_wait(struct ctl *ctl, const struct select_names *names, const char *profile)
 {
-	struct once_wait *wait = once_wait_new(ctl, names, profile);
+	struct once_wait wait = {.ctl = ctl, .profile = profile};
 	sigset_t before;
 	int result;
 
 	ctl_hold_signals(&before);
-	once_wait_start(wait, names->count);
-	result = once_wait_follow(wait);
-	once_wait_print(wait);
+	start(&wait, names);
+	result = follow_until_over(&wait);
+	print_results(&wait);
 	if (result == CTL_OK)
-		result = once_wait_verdict(wait);
-	once_wait_free(wait);
-	sigprocmask(SIG_SETMASK, &before, NULL);
+		result = verdict(&wait);
+	free(wait.by_name);
+	free(wait.hosts);
+	ctl_release_signals(ctl, &before);
 	return result;
 }

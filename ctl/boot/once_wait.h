@@ -9,24 +9,11 @@
  * had not ended within --timeout. Ctrl-C ends the program after the table of results. */
 int once_wait(struct ctl *ctl, const struct select_names *names, const char *profile);
 
-/* The steps of once_wait(), for hosts that are armed in batches. Arguments are borrowed. */
-struct once_wait;
-struct once_wait *once_wait_new(
-	struct ctl *ctl, const struct select_names *names, const char *profile);
-void once_wait_free(struct once_wait *wait);
-/* The next `count` hosts have been armed. Earlier boots of the remaining hosts are ignored. */
-void once_wait_start(struct once_wait *wait, size_t count);
-/* Counts a started host as failed, and stops following it. */
-void once_wait_fail(struct once_wait *wait, size_t index, const char *why);
-/* Blocks until all started boots have ended or --timeout, counted from the first call, has expired.
- * Also returns when ctl_is_ending(). Fails only if the cluster refuses the query. */
-int once_wait_follow(struct once_wait *wait);
-bool once_wait_is_expired(const struct once_wait *wait);
-/* The number of failures among the first `count` hosts. */
-size_t once_wait_failures(const struct once_wait *wait, size_t count);
-/* Prints the table of results, except for a single host and with -o json. */
-void once_wait_print(const struct once_wait *wait);
-/* CTL_OK if every started boot succeeded; otherwise CTL_NO, after printing the error. */
-int once_wait_verdict(const struct once_wait *wait);
+#define ONCE_WAIT_LINE_BYTES 400
+/* The state or the result of a boot, in one line. Pure. */
+void once_wait_describe(const Pxe__Once *once, char ret_line[ONCE_WAIT_LINE_BYTES]);
+/* Notes the boot's permits to erase a disk, from the one with the index `first`. */
+void once_wait_note_erasures(
+	const struct ctl *ctl, const char *host, const Pxe__Once *once, size_t first);
 
 #endif

@@ -139,8 +139,6 @@ static void fail(struct power_run *run, size_t index, enum ctl_exit code, const 
 	report.host = (char *)(uintptr_t)run->batch.machine[index].name; /* only read */
 	report.error = text;
 	run->reports[index] = msg_copy(&report.base);
-	if (run->order->ret_failed != NULL)
-		run->order->ret_failed[index] = true;
 	if (run->exit_code == CTL_OK)
 		run->exit_code = (int)code;
 	ctl_record_subject(run->ctl, report.host);

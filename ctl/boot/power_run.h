@@ -16,7 +16,6 @@ struct power_order {
 	const char *once; /* the profile that they are armed with (boot once); NULL: none */
 	/* Instead: a login that the nodes are to try and keep. Its user "": none any more. */
 	const Pxe__PowerLogin *login;
-	bool *ret_failed; /* optional: set to true at the index of each host that fails */
 };
 
 #define POWER_BATCH_OPTION                                                                         \

@@ -11,7 +11,7 @@
 #include "proto/base/array.h"
 #include "proto/rule/field.h"
 
-#define COMMAND_ARGS_MAX  4100 /* the names of SELECT_MAX hosts, and a few more words */
+#define COMMAND_ARGS_MAX  10004 /* the names of SELECT_MAX hosts, and a few more words */
 #define COMMAND_GIVEN_MAX 128
 
 struct command_option {

@@ -82,6 +82,11 @@ const char *client_error(const struct ctl *ctl)
 	return ctl->client != NULL ? ctl->client->text : "";
 }
 
+int client_set_error(const struct ctl *ctl, int result, const char *text)
+{
+	return error_set(result, ctl->client->text, sizeof ctl->client->text, "%s", text);
+}
+
 int client_report(const struct ctl *ctl, int result)
 {
 	if (result != CTL_OK && ctl->client != NULL)
@@ -141,6 +146,8 @@ static bool is_change(const ProtobufCMessage *body)
 
 	if (body->descriptor == &pxe__authority_query__descriptor)
 		return ((const Pxe__AuthorityQuery *)body)->renew;
+	if (body->descriptor == &pxe__rollout_start__descriptor)
+		return !((const Pxe__RolloutStart *)body)->dry_run;
 	for (size_t i = 0; i < ARRAY_COUNT(harmless); i++)
 		if (body->descriptor == harmless[i])
 			return false;

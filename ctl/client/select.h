@@ -10,7 +10,7 @@
 
 #include "ctl/cli/ctl.h"
 
-#define SELECT_MAX        4096 /* names of one command line */
+#define SELECT_MAX        10000 /* names of one command line: the hosts of the largest rollout */
 #define SELECT_TEXT_BYTES 512
 
 #define SELECT_HELP                                                                                \

@@ -82,6 +82,8 @@ def rack(healthy, bootable, machines):
     if machines.process is not None and machines.process.poll() is None:
         machines.process.kill()
         machines.process.communicate()
+    for rollout in machines.node.json("rollout", "list")["rollouts"][-1:]:
+        machines.node.pxectl("rollout", "cancel", rollout["number"])
     for name in machines.armed():
         machines.node.pxectl("boot", "cancel", name)
 
@@ -119,8 +121,8 @@ def test_failures_add_up_across_batches_and_include_power_failures(rack):
         results = rack.results(1)
     finally:
         rack.bmcs["r1"].start()
-    assert (results["r1"], results["r2"], results["r4"]) == ("power control failed; left armed", "installed", "not started")
-    assert (rack.armed(), rack.restarted()) == (["r1"], ["r2", "r3"])
+    assert (results["r1"].split(":")[0], results["r2"], results["r4"]) == ("power control failed", "installed", "not started")
+    assert (rack.armed(), rack.restarted()) == ([], ["r2", "r3"])
 
 
 @pytest.mark.parametrize("options", [(), ("--max-failures", 2, "--batch", 3)], ids=["no limit", "below the limit"])
@@ -173,6 +175,32 @@ def test_an_interrupted_command_accounts_for_every_host(rack, options, later):
     assert rack.armed() == [host for host, result in results.items() if result == "armed"]
 
 
+@pytest.mark.full
+def test_an_interrupted_rollout_is_resumed_and_not_repeated(rack):
+    rack.start("--canary", 1, "--batch", 1, hosts=("r1", "r2"))
+    rack.install("r1")
+    rack.has_printed("r2: armed")
+    rack.process.send_signal(signal.SIGTERM)
+    rack.results(-signal.SIGTERM)
+    resume = f"rollout resume {rack.node.json('boot', 'show', 'r2')['rollout']} --wait"
+    rack.has_printed(resume)
+    again = rack.node.pxectl("boot", "once", "r1", "r2", "install", "--wait", "--canary", 1, check=False)
+    assert again.returncode == 7 and resume in again.stderr and rack.armed() == ["r2"], again
+    rack.install("r2")
+    assert "2 succeeded" in rack.node.pxectl(*resume.split()).stdout
+
+
+def test_cancelling_a_rack_includes_the_hosts_that_wait_in_a_rollout(rack):
+    number = rack.node.pxectl("-o", "name", "boot", "once", "@rack", "install", "--detach", "--batch", 1).stdout.strip()
+    wait_for("the first batch", lambda: rack.armed() == ["r1"])
+    assert rack.node.json("boot", "show", "r1")["rollout"] == int(number)
+    waiting = rack.node.pxectl("boot", "show", "r2", "--wait", check=False)
+    assert waiting.returncode != 0 and f"waiting in rollout {number}" in waiting.stderr, waiting
+    rack.node.pxectl("boot", "cancel", "@rack")
+    hosts = rack.node.json("rollout", "show", number)["hosts"]
+    assert [(host["state"], host["attempts"]) for host in hosts] == [("ROLLOUT_HOST_WITHDRAWN", attempts) for attempts in (1, 0, 0, 0)]
+
+
 def test_cancelling_a_rack_skips_its_finished_hosts(rack):
     rack.start()
     rack.install("r1")
@@ -194,15 +222,17 @@ def test_a_canary_that_retracts_its_success_stops_the_next_batch(rack):
     rack.install("r1")
     rack.has_printed("r2: armed")
     rack.report("r1", "failed")
-    rack.install("r2")
     out, _ = rack.process.communicate(timeout=PATIENCE)
     records = json.loads("[" + out.replace("}\n{", "},{") + "]")
-    assert {record["host"]: record["state"] for record in records} == {"r1": "ONCE_FAILED", "r2": "ONCE_DONE"}
+    assert {record["host"]: record["state"] for record in records} == {"r1": "ONCE_FAILED"}
+    rack.has_printed("  disarmed: r2\n")
     assert (rack.process.returncode, rack.armed()) == (1, [])
 
 
 @pytest.mark.parametrize("words, message", [(("install", "--canary", 1), "need --wait"), (("tiny", "--canary", 1, "--wait"), "--ends report"),
-                                            (("install", "--max-failures", 0, "--wait"), "from 1")])
+                                            (("install", "--max-failures", 0, "--wait"), "from 1"),
+                                            (("install", "--until", "up", "--wait"), "installed or booted"),
+                                            (("install", "--time-limit", "1s", "--detach"), "from 5s")])
 def test_bad_options_arm_no_host(rack, words, message):
     done = rack.node.pxectl("boot", "once", "@rack", *words, check=False)
     assert done.returncode == 2 and message in done.stderr, done

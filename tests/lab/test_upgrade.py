@@ -346,6 +346,17 @@ def test_one_node_of_the_old_version_keeps_the_way_back_open(lab):
     assert levels(lab) == {lab.level}
 
 
+def test_a_rollout_is_refused_while_the_way_back_is_open(lab):
+    wake(lab)
+    bring(lab, lab.new, lab.old, lab.new)
+    for node in lab.nodes[:2] if lab.level < 4 else ():
+        def pxectl(*words, node=node):
+            return node.exec(lab.new / "ctl" / "pxectl", "--dir", node.conf, "--node", node.name, *words, check=False)
+        done = pxectl("boot", "once", "absent", "local", "--canary", 1, "--wait")
+        assert done.returncode == REFUSED and "feature level 4" in done.stderr and "pxectl cluster upgrade" in done.stderr, done
+        assert [pxectl("boot", verb, "absent").returncode for verb in ("show", "cancel")] == [6, 6]
+
+
 def test_ipv6_is_refused_while_the_way_back_is_open(lab):
     wake(lab)
     bring(lab, lab.new, lab.old, lab.new)

@@ -1,0 +1,263 @@
+/* rollout list, show, pause, resume, cancel. `boot once` starts a rollout. */
+#include "ctl/boot/rollout_show.h"
+#include "ctl/boot/rollout_wait.h"
+#include "ctl/cli/command.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/client/select.h"
+#include "proto/base/text.h"
+
+#include <inttypes.h>
+
+static int read_number(const struct ctl *ctl, const struct invocation *in, uint64_t *ret_number)
+{
+	if (text_u64_parse(in->args[0], INT64_MAX, ret_number) == 0 && *ret_number > 0)
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_USAGE,
+		"'%s' is not the number of a rollout: see pxectl rollout list", in->args[0]);
+}
+
+/* True if the read is to be repeated, now for the node's own copy. */
+static bool accept_stale(struct ctl *ctl, int result)
+{
+	if (result != CTL_NO_QUORUM)
+		return false;
+	ctl->reads_newest = false;
+	ctl_warn(ctl, "stale", "no quorum: this is one node's copy, which may be out of date");
+	return true;
+}
+
+static int wait_for_end(struct ctl *ctl, uint64_t number, enum rollout_wait_role role)
+{
+	sigset_t before;
+	int result;
+
+	ctl_hold_signals(&before);
+	result = rollout_wait(ctl, number, role);
+	ctl_release_signals(ctl, &before);
+	return result;
+}
+
+/* ---- reading */
+
+static void add_row(struct table *table, const Pxe__Rollout *rollout, uint64_t now_ms)
+{
+	const uint32_t counts[] = {rollout->total, rollout->done,
+		rollout->failed + rollout->withdrawn, rollout->active, rollout->waiting};
+	char when[SHOW_BYTES];
+
+	table_cellf(table, "%" PRIu64, rollout->number);
+	table_cell(table, rollout->options != NULL ? rollout->options->profile : NULL);
+	table_cell(table, rollout_show_state(rollout));
+	for (size_t i = 0; i < ARRAY_COUNT(counts); i++)
+		table_cellf(table, "%" PRIu32, counts[i]);
+	table_cell(table, show_when(rollout->started_ms, now_ms, when));
+	table_cell(table, rollout->who);
+	table_cell(table, rollout->state != ROLLOUT_STATE(DONE) ? rollout->reason : NULL);
+}
+
+static int cmd_rollout_list(struct ctl *ctl, const struct invocation *in)
+{
+	static const struct table_column columns[] = {{.title = "ROLLOUT"}, {.title = "PROFILE"},
+		{.title = "STATE"}, {.title = "HOSTS", .right = true},
+		{.title = "DONE", .right = true}, {.title = "FAILED", .right = true},
+		{.title = "ACTIVE", .right = true}, {.title = "WAITING", .right = true},
+		{.title = "STARTED"}, {.title = "BY", .wide_only = true}, {.title = "WHY"}};
+	const Pxe__RolloutList *list;
+	struct table *table;
+	int result;
+
+	(void)in;
+	ctl->reads_newest = true;
+	result = rollout_list(ctl, &list);
+	if (accept_stale(ctl, result))
+		result = rollout_list(ctl, &list);
+	if (result != CTL_OK)
+		return rollout_report(ctl, result);
+	if (ctl->format == CTL_JSON)
+		return ctl_print_json(ctl, &list->base);
+	if (ctl->format == CTL_NAME) {
+		for (size_t i = 0; i < list->n_rollouts; i++)
+			fprintf(ctl->out, "%" PRIu64 "\n", list->rollouts[i]->number);
+		return CTL_OK;
+	}
+	table = table_new(columns, ARRAY_COUNT(columns));
+	for (size_t i = 0; i < list->n_rollouts; i++)
+		add_row(table, list->rollouts[i], list->now_ms);
+	return show_table(ctl, table);
+}
+
+static void print_rollout(const struct ctl *ctl, const struct rollout_copy *copy)
+{
+	const Pxe__RolloutList list = rollout_copy_message(copy);
+
+	if (ctl->format == CTL_JSON) {
+		(void)ctl_print_json(ctl, &list.base);
+		return;
+	}
+	rollout_show(ctl, copy);
+	rollout_show_advice(ctl, copy);
+}
+
+static int cmd_rollout_show(struct ctl *ctl, const struct invocation *in)
+{
+	struct rollout_copy copy = {0};
+	int result = read_number(ctl, in, &copy.number);
+
+	if (result != CTL_OK)
+		return result;
+	if (command_flag(in, "wait"))
+		return wait_for_end(ctl, copy.number, ROLLOUT_WAIT_SHOW);
+	ctl->reads_newest = true;
+	result = rollout_copy_update(ctl, &copy);
+	if (accept_stale(ctl, result))
+		result = rollout_copy_update(ctl, &copy);
+	if (result == CTL_OK)
+		print_rollout(ctl, &copy);
+	rollout_copy_fini(&copy);
+	return rollout_report(ctl, result);
+}
+
+/* ---- changing */
+
+/* The change has been made, so a failure to read its effect does not fail the command. */
+static void show_effect(struct ctl *ctl, uint64_t number)
+{
+	struct rollout_copy copy = {.number = number};
+
+	ctl->reads_newest = true;
+	if (rollout_copy_update(ctl, &copy) == CTL_OK) {
+		rollout_show_record(ctl, copy.rollout);
+		for (uint32_t i = 0; i < copy.rollout->total; i++)
+			rollout_show_record_host(ctl, copy.hosts[i]);
+		if (!ctl->quiet)
+			rollout_show(ctl, &copy);
+		rollout_show_advice(ctl, &copy);
+	} else {
+		ctl_warn(ctl, NULL,
+			"the change was made, but the hosts could not be read: %s\n"
+			"  See: pxectl rollout show %" PRIu64,
+			client_error(ctl), number);
+	}
+	rollout_copy_fini(&copy);
+}
+
+static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction action)
+{
+	uint64_t number;
+	int result = read_number(ctl, in, &number);
+
+	if (result == CTL_OK)
+		result = rollout_report(ctl, rollout_change(ctl, number, action, false));
+	if (result == CTL_OK)
+		show_effect(ctl, number);
+	return result;
+}
+
+static int cmd_rollout_pause(struct ctl *ctl, const struct invocation *in)
+{
+	return stop(ctl, in, ROLLOUT_ACTION(PAUSE));
+}
+
+static int cmd_rollout_cancel(struct ctl *ctl, const struct invocation *in)
+{
+	return stop(ctl, in, ROLLOUT_ACTION(CANCEL));
+}
+
+static int confirm_failed(const struct ctl *ctl, const struct rollout_copy *copy)
+{
+	const Pxe__Rollout *rollout = copy->rollout;
+	struct select_names failed = {0}; /* the names are borrowed */
+	char what[200];
+	int result = CTL_OK;
+
+	for (uint32_t i = 0; i < rollout->total; i++)
+		if (copy->hosts[i]->state == ROLLOUT_HOST(FAILED) && !copy->hosts[i]->is_final)
+			ARRAY_PUSH(failed.name, failed.count, copy->hosts[i]->host);
+	snprintf(what, sizeof what, "%s to boot %.63s again%s%s",
+		rollout->options->power_cycle ? "power-cycled" : "armed", rollout->options->profile,
+		copy->profile_changed ? ", as it was when the rollout started" : "",
+		rollout->erases ? ", which erases a disk" : "");
+	if (failed.count > 0 && rollout->state != ROLLOUT_STATE(CANCELLED))
+		result = select_confirm(ctl, &failed, what);
+	free(failed.name);
+	return result;
+}
+
+/* The answer covers only the hosts that the question has named. */
+static int confirm_retry(struct ctl *ctl, uint64_t number)
+{
+	struct rollout_copy copy = {.number = number};
+	uint32_t named = 0;
+	int result;
+
+	ctl->reads_newest = true;
+	result = rollout_report(ctl, rollout_copy_update(ctl, &copy));
+	if (result == CTL_OK) {
+		named = copy.rollout->retryable;
+		result = confirm_failed(ctl, &copy);
+	}
+	if (result == CTL_OK)
+		result = rollout_report(ctl, rollout_copy_update(ctl, &copy));
+	if (result == CTL_OK && copy.rollout->retryable > named)
+		result = ctl_fail(ctl, CTL_CONFLICT,
+			"further hosts have failed meanwhile. Nothing was changed; run the command again");
+	rollout_copy_fini(&copy);
+	return result;
+}
+
+static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
+{
+	const bool retries = command_flag(in, "retry-failed");
+	uint64_t number;
+	int result = read_number(ctl, in, &number);
+
+	if (result == CTL_OK && retries && !ctl->yes)
+		result = confirm_retry(ctl, number);
+	if (result == CTL_OK)
+		result = rollout_report(
+			ctl, rollout_change(ctl, number, ROLLOUT_ACTION(RESUME), retries));
+	if (result != CTL_OK)
+		return result;
+	if (command_flag(in, "wait"))
+		return wait_for_end(ctl, number, ROLLOUT_WAIT_RESUME);
+	show_effect(ctl, number);
+	return CTL_OK;
+}
+
+#define WAIT_OPTION                                                                                \
+	{                                                                                          \
+		"wait", NULL, false,                                                               \
+			"show progress until it has stopped; exit code 1 unless every host has "   \
+			"succeeded. Ctrl-C and --timeout leave it running"                         \
+	}
+static const struct command_option show_options[] = {WAIT_OPTION};
+static const struct command_option resume_options[] = {
+	{"retry-failed", NULL, false,
+		"also repeat the hosts that have failed, which erases their disks again; asks first"},
+	WAIT_OPTION,
+};
+
+const struct command rollout_commands[] = {
+	{"rollout", "list", "", 0, 0, "list rollouts",
+		"A rollout arms the one-time boots of many hosts in batches. To start one, run pxectl "
+		"boot once with --canary, --max-failures or --detach.",
+		NULL, NO_OPTIONS, cmd_rollout_list},
+	{"rollout", "show", "NUMBER", 1, 1,
+		"show a rollout, and each host's result and erased disk", NULL,
+		"  pxectl rollout show 7 --wait", OPTIONS(show_options), cmd_rollout_show},
+	{"rollout", "pause", "NUMBER", 1, 1, "start no further host",
+		"Machines that have loaded the profile, or that the rollout has power-cycled, finish "
+		"their boot. The other armed hosts are disarmed, and wait for pxectl rollout resume.",
+		NULL, NO_OPTIONS, cmd_rollout_pause},
+	{"rollout", "resume", "NUMBER", 1, 1, "continue with the hosts that are waiting",
+		"A host that has succeeded is never armed again. The rollout keeps the profile and the "
+		"images that it started with, and no longer depends on a running pxectl.",
+		"  pxectl rollout resume 7 --retry-failed --wait", OPTIONS(resume_options),
+		cmd_rollout_resume},
+	{"rollout", "cancel", "NUMBER", 1, 1, "end a rollout permanently",
+		"Every host that cannot have begun to erase a disk is disarmed. The others finish their "
+		"installation.",
+		NULL, NO_OPTIONS, cmd_rollout_cancel},
+	{0},
+};

@@ -1,0 +1,54 @@
+/* ctl/boot/rollout_copy.h: pxectl's copy of a rollout and its hosts, and the requests that read and
+ * change rollouts.
+ *
+ * Functions block on the cluster and return an exit code. They print no error: see rollout_report().
+ * Reads follow ctl->reads_newest.
+ */
+#ifndef CTL_BOOT_ROLLOUT_COPY_H
+#define CTL_BOOT_ROLLOUT_COPY_H
+
+#include "ctl/cli/ctl.h"
+#include "proto/msg/rollout_names.h"
+
+struct rollout_copy {
+	uint64_t number;
+	/* Called for each host of a reply, when all of them are stored. `old` is NULL the first time.
+	 * May be NULL. */
+	void (*on_host)(void *ctx, const Pxe__RolloutHost *old, const Pxe__RolloutHost *host);
+	void *ctx;
+
+	Pxe__Rollout *rollout;    /* NULL until it was read */
+	Pxe__RolloutHost **hosts; /* rollout->total, by position; NULL: not read yet */
+	uint64_t since_ms, now_ms;
+	bool profile_changed;
+};
+
+/* Reads what has changed since the last successful call. */
+int rollout_copy_update(struct ctl *ctl, struct rollout_copy *copy);
+void rollout_copy_fini(struct rollout_copy *copy);
+/* Only after a successful update. The message borrows from the copy. */
+Pxe__RolloutList rollout_copy_message(const struct rollout_copy *copy);
+
+/* All rollouts, without their hosts. The client owns the list. */
+int rollout_list(struct ctl *ctl, const Pxe__RolloutList **ret_list);
+int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, bool retry_failed);
+/* As client_report(), but explains a cluster that is too old for rollouts. */
+int rollout_report(struct ctl *ctl, int result);
+
+/* The hosts that a rollout has armed, or would still arm. */
+struct rollout_pending {
+	struct rollout_pending_host {
+		char *name;
+		uint64_t waits_in; /* 0: it is active */
+	} * hosts;
+	size_t count;
+};
+
+/* Finds none in a cluster without rollouts. The result is to be released also after a failure. */
+int rollout_pending_read(struct ctl *ctl, struct rollout_pending *ret_pending);
+bool rollout_pending_has(const struct rollout_pending *pending, const char *host);
+/* The number of a rollout in which the host is waiting; 0: none. */
+uint64_t rollout_pending_waits(const struct rollout_pending *pending, const char *host);
+void rollout_pending_fini(struct rollout_pending *pending);
+
+#endif

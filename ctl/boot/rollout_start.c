@@ -1,0 +1,229 @@
+#include "ctl/boot/rollout_start.h"
+
+#include "ctl/boot/rollout_show.h"
+#include "ctl/boot/rollout_wait.h"
+#include "ctl/cli/ctl_report.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/event_text.h"
+#include "proto/msg/once_text.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define START_MS 30000 /* to check and store ROLLOUT_HOSTS_MAX hosts on a busy node */
+
+/* The client owns the plan. Prints no error. */
+static int send_start(
+	struct ctl *ctl, const Pxe__RolloutStart *request, Pxe__RolloutPlan **ret_plan)
+{
+	const unsigned timeout_ms = ctl->timeout_ms;
+	const Pxe__AdminReply *reply;
+	int result;
+
+	ctl->timeout_ms = timeout_ms != 0 ? timeout_ms : START_MS;
+	result = client_try_request(
+		ctl, &request->base, PXE__ADMIN_REPLY__BODY_ROLLOUT_PLAN, &reply);
+	ctl->timeout_ms = timeout_ms;
+	*ret_plan = result == CTL_OK ? reply->rollout_plan : NULL;
+	return result;
+}
+
+/* ---- the plan */
+
+/* Without batches, no host has to wait for one. */
+static void forget_batches(Pxe__RolloutPlan *plan)
+{
+	for (size_t i = 0; i < plan->n_hosts; i++) {
+		Pxe__RolloutCheck *check = plan->hosts[i];
+
+		check->batch = 1;
+		if (check->problem == ROLLOUT_PROBLEM(ARMED)) {
+			check->problem = ROLLOUT_PROBLEM(NONE);
+			check->text[0] = '\0';
+			plan->problems--;
+		}
+	}
+}
+
+struct footnotes {
+	const char **text;
+	size_t count;
+};
+
+/* From 1. */
+static size_t footnote_of(struct footnotes *notes, const char *text)
+{
+	for (size_t i = 0; i < notes->count; i++)
+		if (strcmp(notes->text[i], text) == 0)
+			return i + 1;
+	ARRAY_PUSH(notes->text, notes->count, text);
+	return notes->count;
+}
+
+static void add_row(struct table *table, const Pxe__RolloutCheck *check, struct footnotes *notes)
+{
+	char disk[ONCE_TEXT_DISK_BYTES];
+
+	table_cell(table, check->host);
+	table_cellf(table, "%" PRIu32 "%s", check->batch, check->canary ? " (canary)" : "");
+	table_cell(table, check->problem == ROLLOUT_PROBLEM(NONE) ? "yes" : "no");
+	if (check->disk_note[0] != '\0' && check->problem != ROLLOUT_PROBLEM(DISK))
+		table_cellf(table, "%s [%zu]",
+			check->disk != NULL ? once_text_disk(check->disk, disk) : "unknown",
+			footnote_of(notes, check->disk_note));
+	else
+		table_cell(table, check->disk != NULL ? once_text_disk(check->disk, disk) : NULL);
+}
+
+static void print_plan(const struct ctl *ctl, const Pxe__RolloutPlan *plan, FILE *out)
+{
+	static const struct table_column columns[] = {{.title = "HOST"}, {.title = "BATCH"},
+		{.title = "READY"}, {.title = "WOULD ERASE"}};
+	struct table *table = table_new(columns, ARRAY_COUNT(columns));
+	struct footnotes notes = {0};
+	char text[ROLLOUT_LINE_BYTES];
+
+	for (size_t i = 0; i < plan->n_hosts; i++)
+		add_row(table, plan->hosts[i], &notes);
+	table_print(table, out, true, ctl->no_header, 0);
+	table_free(table);
+	for (size_t i = 0; i < notes.count; i++)
+		fprintf(out, "%s[%zu] %s\n", i == 0 ? "\n" : "", i + 1,
+			event_text_clean(notes.text[i], text, sizeof text));
+	free(notes.text);
+	fflush(out);
+}
+
+static bool names_a_disk(const Pxe__RolloutPlan *plan)
+{
+	for (size_t i = 0; i < plan->n_hosts; i++)
+		if (plan->hosts[i]->disk != NULL)
+			return true;
+	return false;
+}
+
+static enum ctl_exit exit_of(Pxe__RolloutProblem problem)
+{
+	switch ((int)problem) {
+	case ROLLOUT_PROBLEM(NO_HOST): return CTL_NOT_FOUND;
+	case ROLLOUT_PROBLEM(LOCKED):
+	case ROLLOUT_PROBLEM(ROLLOUT): return CTL_CONFLICT;
+	case ROLLOUT_PROBLEM(ARMED): return CTL_NO;
+	default: return CTL_USAGE;
+	}
+}
+
+/* The exit code is that of a lock or an earlier rollout, or else that of the first problem. */
+static int fail_problems(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
+{
+	enum ctl_exit code = CTL_OK;
+
+	for (size_t i = 0; i < plan->n_hosts; i++) {
+		const Pxe__RolloutCheck *check = plan->hosts[i];
+
+		if (check->problem == ROLLOUT_PROBLEM(NONE))
+			continue;
+		ctl_record_result(ctl, check->host, REPORT_FAILED, NULL);
+		ctl_record_subject(ctl, check->host);
+		ctl_fail(ctl, exit_of(check->problem), "%s", check->text);
+		ctl_record_subject(ctl, NULL);
+		if (code == CTL_OK || exit_of(check->problem) == CTL_CONFLICT)
+			code = exit_of(check->problem);
+	}
+	return ctl_fail(ctl, code != CTL_OK ? code : CTL_REFUSED,
+		"%" PRIu32 " of the %zu selected hosts cannot start. No host was armed",
+		plan->problems, plan->n_hosts);
+}
+
+/* Sets request->if_revision if an operator has read the plan. */
+static int check(struct ctl *ctl, const struct select_names *names,
+	const struct rollout_start *start, Pxe__RolloutStart *request)
+{
+	char question[200];
+	Pxe__RolloutPlan *plan;
+	int result = send_start(ctl, request, &plan);
+
+	if (result != CTL_OK) {
+		result = rollout_report(ctl, result);
+		if (start->is_together && (result == CTL_USAGE || result == CTL_REFUSED))
+			ctl_note(ctl, "--dry-run checks the hosts as for a rollout");
+		return result;
+	}
+	if (start->is_together)
+		forget_batches(plan);
+	if (start->is_dry_run) {
+		print_plan(ctl, plan, ctl->out);
+		ctl_record(ctl, json_pack("{s:o}", "check", ctl_message_json(&plan->base)));
+	} else if (!ctl->quiet && plan->problems == 0 && names_a_disk(plan)) {
+		print_plan(ctl, plan, ctl->err);
+	}
+	for (size_t i = 0; i < plan->n_warnings; i++)
+		ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
+	if (plan->problems > 0)
+		return fail_problems(ctl, plan);
+	if (start->is_dry_run || !start->options.power_cycle)
+		return CTL_OK;
+	request->if_revision = ctl->yes ? 0 : plan->revision;
+	snprintf(question, sizeof question, "power-cycled to boot %.63s", start->options.profile);
+	return select_confirm(ctl, names, question);
+}
+
+/* ---- starting */
+
+static int begin(
+	struct ctl *ctl, const struct rollout_start *start, const Pxe__RolloutStart *request)
+{
+	Pxe__RolloutPlan *plan;
+	const int result = send_start(ctl, request, &plan);
+
+	/* Another command would have another request id, and so could start a second rollout. */
+	if (result == CTL_UNKNOWN)
+		return ctl_fail(ctl, CTL_UNKNOWN,
+			"the cluster did not confirm the request, so it is unknown whether the rollout "
+			"has started. Before you run the command again, see: pxectl rollout list");
+	if (result != CTL_OK)
+		return rollout_report(ctl, result);
+	if (plan->rollout == NULL)
+		return client_malformed(ctl);
+	const uint64_t number = plan->rollout->number;
+	rollout_show_record(ctl, plan->rollout);
+	if (start->waits) {
+		ctl_note(ctl, "rollout %" PRIu64 " has started", number);
+		return rollout_wait(ctl, number,
+			start->options.followed ? ROLLOUT_WAIT_KEEP : ROLLOUT_WAIT_DETACH);
+	}
+	if (ctl->format == CTL_NAME)
+		fprintf(ctl->out, "%" PRIu64 "\n", number);
+	else if (!ctl->quiet)
+		fprintf(ctl->out, "rollout %" PRIu64 " has started\n", number);
+	fflush(ctl->out);
+	ctl_note(ctl, "To follow it: pxectl rollout show %" PRIu64 " --wait", number);
+	return CTL_OK;
+}
+
+int rollout_start_run(
+	struct ctl *ctl, const struct select_names *names, const struct rollout_start *start)
+{
+	Pxe__RolloutStart request = PXE__ROLLOUT_START__INIT;
+	Pxe__RolloutOptions options = start->options;
+	sigset_t before;
+	int result;
+
+	if (start->is_together)
+		options.batch = ROLLOUT_BATCH_MAX;
+	request.hosts = names->name;
+	request.n_hosts = names->count;
+	request.options = &options;
+	request.dry_run = true;
+	result = check(ctl, names, start, &request);
+	if (result != CTL_OK || start->is_dry_run)
+		return result;
+	request.dry_run = false;
+	ctl_hold_signals(&before);
+	result = begin(ctl, start, &request);
+	ctl_release_signals(ctl, &before);
+	return result;
+}

@@ -1,0 +1,18 @@
+/* ctl/boot/rollout_start.h: `boot once` as a rollout: checks every host, asks, and starts it. */
+#ifndef CTL_BOOT_ROLLOUT_START_H
+#define CTL_BOOT_ROLLOUT_START_H
+
+#include "ctl/client/select.h"
+
+struct rollout_start {
+	Pxe__RolloutOptions options;
+	bool is_dry_run;
+	bool is_together; /* a dry run for a command that would arm all hosts at once */
+	bool waits;
+};
+
+/* Blocks, and prints progress and errors. Returns the command's exit code. */
+int rollout_start_run(
+	struct ctl *ctl, const struct select_names *names, const struct rollout_start *start);
+
+#endif
