@@ -1,8 +1,11 @@
 /* pxectl: parses the command line and runs the command. */
 #include "ctl/client/client.h"
 #include "ctl/commands.h"
+#include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"
+#include "proto/host/task_child.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,6 +27,10 @@ int main(int argc, char **argv)
 	struct invocation in;
 	int result, opened;
 
+	/* At its memory limit, a task must fail instead of leaving out a part of its result. */
+	json_set_alloc_funcs(mem_alloc, free);
+	if (task_child_confine() != 0)
+		return ctl_fail(&ctl, CTL_REFUSED, "cannot limit the memory of this task");
 	if (argc == 2 && strcmp(argv[1], "--version") == 0)
 		argv[1] = version;
 	if (ctl.directory == NULL)

@@ -29,6 +29,9 @@ pxe_library(pxe_cred DIRS cred LIBS pxe_yaml pxe_pb pxe_wire PkgConfig::SODIUM)
 
 # What this machine says of itself in /proc, and of its pxed in /run.
 pxe_library(pxe_host DIRS host LIBS pxe_base)
+if(PXE_SANITIZE)
+  target_compile_definitions(pxe_host PRIVATE PXE_SANITIZED)
+endif()
 
 # HTTP downloads, for pxectl, nodes and the agent.
 pxe_library(pxe_download DIRS download LIBS pxe_base PkgConfig::CURL)

@@ -4,9 +4,11 @@
 #include "proto/base/array.h"
 #include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
+#include "proto/host/task_child.h"
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -33,6 +35,15 @@ static int refuse(const struct reader *reader, const char *path)
 	bool is_of_stream = state != NULL && state->error != NULL;
 	const char *why = is_of_stream ? state->error : archive_error_string(reader->archive);
 
+	/* libarchive's zip decoders report a failed allocation as an unknown error. */
+	if (task_child_memory_mib() != 0 &&
+		(is_of_stream ? strstr(why, "memory") != NULL : errno == ENOMEM)) {
+		return ctl_fail(reader->unpack->ctl, CTL_REFUSED,
+			"%s cannot be unpacked within the %u MiB of memory that a task may use; nothing "
+			"was pushed. Compress it with a smaller dictionary or window, store it "
+			"unchanged with as_file, or use pxectl on your own computer",
+			reader->unpack->source, task_child_memory_mib());
+	}
 	if (is_of_stream ? state->is_unsupported : unpack_stream_is_unsupported(why)) {
 		return ctl_fail(reader->unpack->ctl, CTL_USAGE,
 			"%s cannot be unpacked: %s; nothing was pushed. Unpack it yourself and push the "
@@ -177,7 +188,9 @@ int unpack_archive_tar(struct unpack *unpack)
 		result == CTL_OK ? unpack_stream_end_tar(reader.stream, reader.archive) : NULL;
 
 	if (why != NULL)
-		result = unpack_refuse_source(unpack, NULL, why);
+		result = unpack_stream_state(reader.stream)->error != NULL
+				 ? refuse(&reader, NULL)
+				 : unpack_refuse_source(unpack, NULL, why);
 	close_reader(&reader);
 	return result;
 }

@@ -9,6 +9,7 @@
 #include "ctl/site/site_plan_json.h"
 #include "ctl/site/site_serial.h"
 #include "ctl/site/site_write.h"
+#include "proto/host/task_child.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -258,9 +259,14 @@ static void record_plan(const struct run *run, const struct site_outcome *failur
 	for (size_t i = 0; failure != NULL && i < json_array_size(changes); i++)
 		json_object_set_new(
 			json_array_get(changes, i), "outcome", json_string(REPORT_DONE));
-	site_plan_json_steps(&run->plan, failure, result == CTL_UNKNOWN, changes);
+	/* A task must not spend its memory on a list that pxed would leave out. */
+	const bool fits = site_plan_json_steps(&run->plan, failure, result == CTL_UNKNOWN,
+		task_child_memory_mib() != 0 ? TASK_CHILD_REPORT_MAX : SIZE_MAX, changes);
+
 	record_sum(run, false);
-	ctl_record(run->ctl, json_pack("{s:o}", "changes", changes));
+	ctl_record(run->ctl, fits ? json_pack("{s:O}", "changes", changes)
+				  : json_pack("{s:b}", "truncated", true));
+	json_decref(changes);
 }
 
 static void record_applied(const struct run *run, uint64_t revision)

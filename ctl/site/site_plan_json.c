@@ -46,10 +46,12 @@ static const char *outcome_of(const struct site_plan *plan, size_t index,
 	return &plan->steps[index] == failure->refused ? REPORT_FAILED : REPORT_NOT_STARTED;
 }
 
-void site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
-	bool is_unknown, json_t *changes)
+bool site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
+	bool is_unknown, size_t max_bytes, json_t *changes)
 {
-	for (size_t i = 0; i < plan->count; i++) {
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < plan->count && bytes <= max_bytes; i++) {
 		json_t *json;
 
 		if (plan->steps[i].step == SITE_MAKE_WAY)
@@ -58,6 +60,8 @@ void site_plan_json_steps(const struct site_plan *plan, const struct site_outcom
 		if (failure != NULL)
 			json_object_set_new(json, "outcome",
 				json_string(outcome_of(plan, i, failure, is_unknown)));
+		bytes += json_dumpb(json, NULL, 0, JSON_COMPACT);
 		json_array_append_new(changes, json);
 	}
+	return bytes <= max_bytes;
 }

@@ -5,8 +5,9 @@
 #include "ctl/site/site_apply.h"
 
 /* Appends an item for each step that `diff` shows. `failure` is NULL unless the plan was sent and did
- * not succeed; then each item has its `outcome`. */
-void site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
-	bool is_unknown, json_t *changes);
+ * not succeed; then each item has its `outcome`. Gives up and returns false once the items exceed
+ * `max_bytes` of text. */
+bool site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
+	bool is_unknown, size_t max_bytes, json_t *changes);
 
 #endif

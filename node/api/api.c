@@ -7,6 +7,7 @@
 #include "node/api/api_server.h"
 #include "node/cert/cert_cluster.h"
 #include "node/log/log.h"
+#include "node/task/task_sync.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -29,6 +30,7 @@ struct api {
 	struct api_feed *feed;
 	struct api_keys *keys;
 	struct api_local *local;
+	struct task_sync *sync;
 	struct api_server *server; /* NULL: shut */
 	uint16_t port;
 	/* Of its certificate. */
@@ -242,6 +244,13 @@ static bool serves_ip6(const struct api *api)
 	return false;
 }
 
+static void on_tasks_changed(void *ctx)
+{
+	const struct api *api = ctx;
+
+	api_server_wake(api->server);
+}
+
 static void open_it(struct api *api, uint16_t port)
 {
 	struct api_server_config server = {.port = port};
@@ -249,8 +258,14 @@ static void open_it(struct api *api, uint16_t port)
 	api->desk = api_desk_open(api->config.loop, api->config.admin);
 	api->keys = api_keys_new();
 	api->feed = api_feed_new(api->keys, replica_now_ms(api->config.replica));
-	api->local = api_local_new(api->config.directory, api->config.data_dir);
+	api->local = api_local_new(api->config.directory, api->config.data_dir, api->keys);
 	api->local->blobs = api->config.blobs;
+	api->sync = task_sync_open(&(struct task_sync_config){.loop = api->config.loop,
+		.replica = api->config.replica,
+		.self = api->config.self,
+		.tasks = api->local->tasks,
+		.on_change = on_tasks_changed,
+		.ctx = api});
 	server.local = api->local;
 	server.desk = api->desk;
 	server.feed = api->feed;
@@ -273,6 +288,7 @@ static void begin_end(struct api *api)
 static void end(struct api *api)
 {
 	api_server_free(api->server);
+	task_sync_close(api->sync);
 	api_desk_free(api->desk);
 	api_feed_free(api->feed);
 	api_local_free(api->local);

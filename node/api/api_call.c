@@ -607,8 +607,8 @@ bool api_call_has_answer(const struct api_call *call)
 
 struct api_local_input api_call_local(const struct api_call *call)
 {
-	return (struct api_local_input){
-		call->route, call->name, call->params, call->body, call->seed};
+	return (struct api_local_input){call->route, call->name, call->params, call->body,
+		call->seed, call->is_retry_known};
 }
 
 struct api_answer *api_call_answer(struct api_call *call)

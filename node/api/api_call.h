@@ -44,6 +44,7 @@ struct api_local_input {
 	const char *name;
 	json_t *params, *body;
 	const uint8_t *seed; /* 32 bytes; the same for retries with an Idempotency-Key */
+	bool is_keyed;       /* it has one */
 };
 
 struct api_call;

@@ -16,6 +16,7 @@ struct api_keys {
 	pthread_mutex_t lock; /* of all */
 	struct known_key *list;
 	size_t count;
+	bool is_set;
 	int64_t ahead_ms; /* of the cluster's time before clock_now_ms() */
 };
 
@@ -59,8 +60,18 @@ void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t clu
 		return; /* the loop waits for nobody; the next second will do */
 	keys->ahead_ms = (int64_t)cluster_ms - (int64_t)clock_now_ms();
 	keys->count = 0;
+	keys->is_set = true;
 	model_each(model, PXE__OBJECT_KIND__OBJECT_OPERATOR, add_key, keys);
 	pthread_mutex_unlock(&keys->lock);
+}
+
+bool api_keys_are_set(struct api_keys *keys)
+{
+	pthread_mutex_lock(&keys->lock);
+	const bool is_set = keys->is_set;
+
+	pthread_mutex_unlock(&keys->lock);
+	return is_set;
 }
 
 enum api_key_state api_keys_find(

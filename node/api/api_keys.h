@@ -29,7 +29,8 @@ struct api_keys *api_keys_new(void);
 void api_keys_free(struct api_keys *keys);
 /* Loop thread, when they may have changed; cluster_ms: the cluster's time now. */
 void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t cluster_ms);
-/* Any thread. */
+/* Any thread. Until api_keys_set() has succeeded once, every key is unknown. */
+bool api_keys_are_set(struct api_keys *keys);
 enum api_key_state api_keys_look(struct api_keys *keys, const uint8_t key[32]);
 /* ... and whose it is; *ret_key is untouched when it is unknown. */
 enum api_key_state api_keys_find(

@@ -2,7 +2,7 @@
 
 #include "node/api/api_files.h"
 #include "node/api/api_form.h"
-#include "node/api/api_keys.h"
+#include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -11,8 +11,9 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
-#define EXPIRE_EVERY_MS 600000
+#define EXPIRE_EVERY_MS 1000
 #define BUSY_S          5
 
 /* One request. Its handlers return 0 and set `result`, or a negative errno and set `error`. */
@@ -20,16 +21,19 @@ struct local_request {
 	struct api_local *local;
 	struct api_local_input in;
 	struct keyfile key;
+	struct task_caller caller; /* sees_all: it is an admin */
 	char new_id[TASK_ID_BYTES];
 	json_t *result;
 	char error[TASK_ERROR_BYTES];
 };
 
-struct api_local *api_local_new(const char *directory, const char *data_dir)
+struct api_local *api_local_new(const char *directory, const char *data_dir, struct api_keys *keys)
 {
 	struct api_local *local = mem_calloc(1, sizeof *local);
 
 	local->uploads = mem_printf("%s/uploads", data_dir);
+	pthread_mutex_init(&local->creating, NULL);
+	local->keys = keys;
 	local->tasks = tasks_new(directory, data_dir);
 	local->activity.began_ms = clock_now_ms();
 	return local;
@@ -38,15 +42,41 @@ struct api_local *api_local_new(const char *directory, const char *data_dir)
 void api_local_free(struct api_local *local)
 {
 	tasks_free(local->tasks);
+	pthread_mutex_destroy(&local->creating);
 	free(local->uploads);
 	free(local);
 }
 
+/* NULL: the key has the right. */
+static const char *check_key(struct api_keys *keys, const uint8_t *key, enum admin_right needed)
+{
+	struct known_key known;
+
+	switch (api_keys_find(keys, key, &known)) {
+	case API_KEY_UNKNOWN: return "stopped, because its key was revoked";
+	case API_KEY_EXPIRED: return "stopped, because its key has expired";
+	case API_KEY_GOOD: break;
+	}
+	return admin_right_has(known.role, needed)
+		       ? NULL
+		       : "stopped, because its key no longer has the required role";
+}
+
+static const char *check_task(void *ctx, const uint8_t *key, const struct task_kind *kind)
+{
+	return check_key(ctx, key, kind->needs_admin ? ADMIN_RIGHT_ADMIN : ADMIN_RIGHT_OPERATOR);
+}
+
+static bool may_upload(void *ctx, const uint8_t *key)
+{
+	return check_key(ctx, key, ADMIN_RIGHT_OPERATOR) == NULL;
+}
+
 void api_local_turn(struct api_local *local)
 {
-	tasks_turn(local->tasks);
-	if (clock_now_ms() >= local->expire_at_ms) {
-		upload_expire(local->uploads, clock_wall_ms());
+	tasks_turn(local->tasks, check_task, local->keys);
+	if (clock_now_ms() >= local->expire_at_ms && api_keys_are_set(local->keys)) {
+		upload_expire(local->uploads, clock_wall_ms(), may_upload, local->keys);
 		local->expire_at_ms = clock_now_ms() + EXPIRE_EVERY_MS;
 	}
 }
@@ -62,11 +92,13 @@ static void refuse(struct api_answer *answer, int err, const char *error)
 {
 	api_answer_refuse(answer,
 		err == -EINVAL                     ? PXE__ADMIN_STATUS__ADMIN_INVALID
+		: err == -EACCES                   ? PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED
+		: err == -ENOLINK                  ? PXE__ADMIN_STATUS__ADMIN_NO_QUORUM
 		: err == -ENOENT                   ? PXE__ADMIN_STATUS__ADMIN_NOT_FOUND
 		: err == -EEXIST || err == -ERANGE ? PXE__ADMIN_STATUS__ADMIN_CONFLICT
 						   : PXE__ADMIN_STATUS__ADMIN_REFUSED,
 		"%s", error);
-	if (err == -EBUSY) {
+	if (err == -EBUSY || err == -ENOLINK) {
 		answer->status = 503;
 		answer->retry_after_s = BUSY_S;
 	}
@@ -76,6 +108,23 @@ static void respond(struct api_answer *answer, unsigned status, json_t *body)
 {
 	*answer = (struct api_answer){.status = status, .body = json_dumps(body, 0)};
 	json_decref(body);
+}
+
+/* A list has the entries of other keys only on request, even for an admin. */
+static int get_lister(struct local_request *request, struct task_caller *ret_caller)
+{
+	const char *all = json_string_value(json_object_get(request->in.params, "all"));
+
+	*ret_caller = request->caller;
+	ret_caller->sees_all = all != NULL && (strcmp(all, "true") == 0 || strcmp(all, "1") == 0);
+	if (all != NULL && !ret_caller->sees_all && strcmp(all, "false") != 0 &&
+		strcmp(all, "0") != 0)
+		return error_set(
+			-EINVAL, request->error, sizeof request->error, "all: write true or false");
+	if (ret_caller->sees_all && !request->caller.sees_all)
+		return error_set(-EACCES, request->error, sizeof request->error,
+			"all=true requires an admin; without it, the list has your own entries");
+	return 0;
 }
 
 /* ---- images */
@@ -108,12 +157,56 @@ static int create_upload(struct local_request *request)
 	const struct upload_name name = {
 		request->local->uploads, request->key.public_key, request->new_id};
 	struct upload upload;
+
+	pthread_mutex_lock(&request->local->creating);
 	int err = upload_create(&name, json_string_value(json_object_get(request->in.body, "file")),
 		(uint64_t)json_integer_value(json_object_get(request->in.body, "bytes")), &upload,
 		request->error);
 
+	pthread_mutex_unlock(&request->local->creating);
 	request->result = err == 0 ? upload_json(&upload) : NULL;
 	return err;
+}
+
+static int list_uploads(struct local_request *request)
+{
+	struct task_caller caller;
+	size_t count;
+	int err = get_lister(request, &caller);
+
+	if (err != 0)
+		return err;
+	struct upload *uploads = upload_list(request->local->uploads, &count);
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < count; i++) {
+		struct known_key owner = {.name = ""};
+
+		if (!caller.sees_all &&
+			memcmp(uploads[i].owner, caller.key, KEYFILE_KEY_BYTES) != 0)
+			continue;
+		json_t *json = upload_json(&uploads[i]);
+
+		(void)api_keys_find(request->local->keys, uploads[i].owner, &owner);
+		json_object_set_new(json, "owner", json_string(owner.name));
+		json_array_append_new(list, json);
+	}
+	free(uploads);
+	request->result = json_pack("{s:o}", "uploads", list);
+	return 0;
+}
+
+static bool find_any_upload(const struct local_request *request, struct upload *ret_upload)
+{
+	size_t count, i = 0;
+	struct upload *uploads = upload_list(request->local->uploads, &count);
+
+	while (i < count && strcmp(uploads[i].id, request->in.name) != 0)
+		i++;
+	if (i < count)
+		*ret_upload = uploads[i];
+	free(uploads);
+	return i < count;
 }
 
 static int show_upload(struct local_request *request, bool removes)
@@ -121,8 +214,11 @@ static int show_upload(struct local_request *request, bool removes)
 	struct upload upload;
 	int err = find_upload(request, request->in.name, &upload);
 
-	if (err != 0)
+	if (err != 0 && !(request->caller.sees_all && find_any_upload(request, &upload)))
 		return err;
+	if (removes && err != 0)
+		log_info("%s has removed the upload %s of another key", request->caller.name,
+			upload.id);
 	if (removes)
 		file_remove_tree(upload.directory);
 	request->result = upload_json(&upload);
@@ -163,11 +259,11 @@ void api_local_upload_end(struct upload_writer *writer, struct api_answer *answe
 
 static int show_task(struct local_request *request, const char *id)
 {
-	request->result = tasks_show(request->local->tasks, request->key.public_key, id);
+	request->result = tasks_show(request->local->tasks, &request->caller, id);
 	return request->result != NULL
 		       ? 0
 		       : error_set(-ENOENT, request->error, sizeof request->error,
-				 "your key has no such task on this node. A task is known only to the node that runs it, and is lost if that node restarts");
+				 "your key has no such task on this node. A task is listed only by the node that runs it, until that node restarts. If it has an Idempotency-Key, repeat the request that started it to get its result");
 }
 
 static int start_task(struct local_request *request)
@@ -176,7 +272,9 @@ static int start_task(struct local_request *request)
 	struct task_order order = {.id = request->new_id,
 		.kind = request->in.route->task,
 		.body = request->in.body,
-		.key = &request->key};
+		.key = &request->key,
+		.key_name = request->caller.name,
+		.is_keyed = request->in.is_keyed};
 	struct upload upload;
 	int err;
 
@@ -187,12 +285,24 @@ static int start_task(struct local_request *request)
 	return err == 0 ? show_task(request, order.id) : err;
 }
 
+static int list_tasks(struct local_request *request)
+{
+	struct task_caller caller;
+	int err = get_lister(request, &caller);
+
+	request->result = err == 0 ? tasks_list(request->local->tasks, &caller) : NULL;
+	return err;
+}
+
 static int remove_task(struct local_request *request)
 {
 	int err = show_task(request, request->in.name);
 
 	if (err == 0)
-		tasks_remove(request->local->tasks, request->key.public_key, request->in.name);
+		err = tasks_remove(
+			request->local->tasks, &request->caller, request->in.name, request->error);
+	if (err != 0)
+		json_decref(request->result);
 	return err;
 }
 
@@ -205,12 +315,11 @@ static int handle(struct local_request *request)
 		return 0;
 	case API_IMAGE_FILES: return search_files(request);
 	case API_UPLOAD_CREATE: return create_upload(request);
+	case API_UPLOAD_LIST: return list_uploads(request);
 	case API_UPLOAD_SHOW: return show_upload(request, false);
 	case API_UPLOAD_REMOVE: return show_upload(request, true);
 	case API_TASK_START: return start_task(request);
-	case API_TASK_LIST:
-		request->result = tasks_list(request->local->tasks, request->key.public_key);
-		return 0;
+	case API_TASK_LIST: return list_tasks(request);
 	case API_TASK_SHOW: return show_task(request, request->in.name);
 	case API_TASK_REMOVE: return remove_task(request);
 	case API_UPLOAD_WRITE:
@@ -219,17 +328,24 @@ static int handle(struct local_request *request)
 	abort();
 }
 
-void api_local_answer(struct api_local *local, struct api_call *call, const char *authorization)
+bool api_local_answer(struct api_local *local, struct api_call *call, const char *authorization,
+	const struct known_key *caller)
 {
-	struct local_request request = {.local = local, .in = api_call_local(call)};
+	struct local_request request = {.local = local,
+		.in = api_call_local(call),
+		.caller = {caller->key, caller->name,
+			admin_right_has(caller->role, ADMIN_RIGHT_ADMIN)}};
 	int err;
 
 	(void)api_keys_read_pair(authorization, &request.key);
 	text_hex_format(request.in.seed, TASK_ID_BYTES / 2, request.new_id, sizeof request.new_id);
 	err = handle(&request);
 	keyfile_wipe(&request.key);
+	if (err == -EINPROGRESS)
+		return false;
 	if (err != 0)
 		refuse(api_call_answer(call), err, request.error);
 	else
 		respond(api_call_answer(call), api_route_status(request.in.route), request.result);
+	return true;
 }

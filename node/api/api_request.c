@@ -179,7 +179,7 @@ static enum MHD_Result let_in(struct api_request *request, bool *ret_in)
 	state = api_keys_find(request->server->config.keys, request->key, &request->owner);
 	if ((state != API_KEY_GOOD || !has_right(request)) && request->state != API_REQUEST_WRONG) {
 		request->state = API_REQUEST_WRONG;
-		if (api_server_delay(request->server, request))
+		if (api_server_delay(request->server, request, 1000 * API_WRONG_TOKEN_S))
 			return MHD_YES;
 	}
 	*ret_in = state == API_KEY_GOOD;
@@ -293,9 +293,15 @@ static enum MHD_Result send_self(struct api_request *request)
 
 static enum MHD_Result send_local(struct api_request *request)
 {
-	api_local_answer(request->server->config.local, request->call,
-		header_of(request->connection, MHD_HTTP_HEADER_AUTHORIZATION));
-	return send_answer(request, api_call_answer(request->call));
+	if (api_local_answer(request->server->config.local, request->call,
+		    header_of(request->connection, MHD_HTTP_HEADER_AUTHORIZATION), &request->owner))
+		return send_answer(request, api_call_answer(request->call));
+	request->state = API_REQUEST_CLAIM;
+	if (api_server_delay(request->server, request, 0))
+		return MHD_YES;
+	return send_error(request, MHD_HTTP_SERVICE_UNAVAILABLE, BUSY_S,
+		PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
+		"this node is stopping; use another node, with the same Idempotency-Key");
 }
 
 /* ---- the node is asked */
@@ -503,6 +509,12 @@ enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connecti
 		return on_head(request, method);
 	if (request->state == API_REQUEST_ASKED)
 		return on_asked(request);
+	if (request->state == API_REQUEST_CLAIM)
+		return send_local(request);
+	/* No response can be sent before the body has ended, and it may never end. */
+	if (request->upload != NULL && *upload_data_size > 0 &&
+		upload_writer_is_cancelled(request->upload))
+		return MHD_NO;
 	if (*upload_data_size == 0)
 		return on_complete(request, method);
 	if (request->call != NULL)

@@ -3,16 +3,16 @@
 
 #include <unistd.h>
 
-/* ---- tokens that are wrong */
+/* ---- wrong tokens, and tasks that wait for their claim */
 
-bool api_server_delay(struct api_server *server, struct api_request *request)
+bool api_server_delay(struct api_server *server, struct api_request *request, unsigned delay_ms)
 {
 	bool is_delayed;
 
 	pthread_mutex_lock(&server->lock);
 	is_delayed = !atomic_load(&server->ending);
 	if (is_delayed) {
-		request->due_ms = clock_now_ms() + 1000 * API_WRONG_TOKEN_S;
+		request->due_ms = clock_now_ms() + delay_ms;
 		request->next = server->late;
 		server->late = request;
 		MHD_suspend_connection(request->connection);

@@ -101,13 +101,14 @@ static const struct api_route single_routes[] = {
 	{"GET", "/keys/{name}", API_SHOW, LIST, .kind = KIND(OPERATOR), .help = "one key"},
 	{"DELETE", "/keys/{name}", API_REMOVE, OP(REMOVE), .kind = KIND(OPERATOR), .help = "revoke a key"},
 
+	{"GET", "/uploads", API_LOCAL, .local = API_UPLOAD_LIST, .help = "your uploads on this node"},
 	{"POST", "/uploads", API_LOCAL, .local = API_UPLOAD_CREATE, .help = "begin an upload to this node"},
 	{"GET", "/uploads/{id}", API_LOCAL, .local = API_UPLOAD_SHOW, .help = "how much of an upload was received"},
 	{"PUT", "/uploads/{id}", API_LOCAL, .local = API_UPLOAD_WRITE, .help = "send the file's bytes from an offset"},
-	{"DELETE", "/uploads/{id}", API_LOCAL, .local = API_UPLOAD_REMOVE, .help = "discard an upload"},
+	{"DELETE", "/uploads/{id}", API_LOCAL, .local = API_UPLOAD_REMOVE, .help = "discard an upload; an admin may discard any"},
 	{"GET", "/tasks", API_LOCAL, .local = API_TASK_LIST, .help = "your tasks on this node, without their output"},
 	{"GET", "/tasks/{id}", API_LOCAL, .local = API_TASK_SHOW, .help = "a task's state and output"},
-	{"DELETE", "/tasks/{id}", API_LOCAL, .local = API_TASK_REMOVE, .help = "stop a running task, or forget one that has ended"},
+	{"DELETE", "/tasks/{id}", API_LOCAL, .local = API_TASK_REMOVE, .help = "stop a running task, or forget one that has ended; an admin may stop any"},
 
 	{"GET", "/fields", API_LOCAL, .local = API_FIELDS, .help = "the fields of each kind of object, for view=form"},
 	{"GET", "/activity", API_LOCAL, .local = API_ACTIVITY, .help = "counts of events for each minute of the last hour"},

@@ -48,7 +48,7 @@ struct api_server {
 	int wake;                           /* eventfd */
 	atomic_bool ending, ended;
 	pthread_mutex_t lock;     /* of the next */
-	struct api_request *late; /* those that wait to be told that their token is wrong */
+	struct api_request *late; /* those that api_server_delay() has suspended */
 };
 
 enum api_request_state {
@@ -56,6 +56,7 @@ enum api_request_state {
 	API_REQUEST_BODY,  /* comes */
 	API_REQUEST_WRONG, /* its token or role is; it waits */
 	API_REQUEST_ASKED, /* the node */
+	API_REQUEST_CLAIM, /* its task waits for the cluster's permission */
 };
 
 /* One request, from its first line to its last byte. */
@@ -72,13 +73,13 @@ struct api_request {
 	struct upload_writer *upload; /* receives the body instead; or NULL */
 	struct api_call *call;
 	struct api_ask ask;
-	uint64_t due_ms;          /* WRONG: told then */
+	uint64_t due_ms;          /* WRONG, CLAIM: resumed then */
 	struct api_request *next; /* in server->late, or server->done */
 };
 
 /* api_resume.c */
-/* Suspend the request's connection for API_WRONG_TOKEN_S. False: the server ends. */
-bool api_server_delay(struct api_server *server, struct api_request *request);
+/* Suspend the request's connection for at least this long. False: the server ends. */
+bool api_server_delay(struct api_server *server, struct api_request *request, unsigned delay_ms);
 
 /* The request goes on soon. For the loop: it waits for no lock, as libmicrohttpd would have it. */
 void api_server_resume(struct api_server *server, struct api_request *request);

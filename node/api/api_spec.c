@@ -288,6 +288,9 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->local == API_IMAGE_FILES)
 		add_parameter(list, "query", "contains", text_type(),
 			"only files whose path contains this text, in any case");
+	if (route->local == API_UPLOAD_LIST || route->local == API_TASK_LIST)
+		add_parameter(list, "query", "all", json_pack("{s:s}", "type", "boolean"),
+			"those of all keys; requires an admin");
 	if (is_secret && !api_route_takes_body(route))
 		add_parameter(list, "query", "host", text_type(), NULL);
 	if (route->what == API_REMOVE) {
@@ -301,7 +304,7 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 		api_route_members(route) != NULL)
 		add_parameter(list, "header", "Idempotency-Key", text_type(),
 			"unique for each change and repeated in its retries, so that it is "
-			"applied once; for tasks and uploads, once on each node");
+			"applied once; for uploads, once on each node");
 	return list;
 }
 

@@ -6,6 +6,7 @@
 
 static const struct task_member upload_members[] = {
 	{"id", TASK_TEXT, .help = "valid on this node, for this key"},
+	{"owner", TASK_TEXT, .help = "the name of that key; only in lists"},
 	{"file", TASK_TEXT, .help = "the file's name"},
 	{"bytes", TASK_NUMBER, .help = "its size"},
 	{"received", TASK_NUMBER, .help = "the offset at which to continue"},
@@ -16,6 +17,9 @@ static const struct task_member task_members[] = {
 	{"id", TASK_TEXT, .help = "valid on this node, for this key"},
 	{"kind", TASK_TEXT, .help = "the last part of the path that started it"},
 	{"subject", TASK_TEXT, .help = "what it works on, for display"},
+	{"owner", TASK_TEXT, .help = "the name of the key that started it"},
+	{"node", TASK_TEXT,
+		.help = "only if this is the cluster's record of an earlier attempt: where that ran"},
 	{"state", TASK_TEXT, .help = "running, done or failed"},
 	{"started_ms", TASK_NUMBER, .help = "since 1970"},
 	{"code", TASK_NUMBER, .help = "pxectl's exit code; absent while it runs"},
@@ -111,6 +115,7 @@ json_t *api_spec_local_response(const struct api_route *route)
 	case API_FIELDS: return list_in_object("kinds", json_pack("{s:s}", "type", "object"));
 	case API_ACTIVITY: return list_in_object("minutes", object_schema(minute_members));
 	case API_IMAGE_FILES: return files_schema();
+	case API_UPLOAD_LIST: return list_in_object("uploads", object_schema(upload_members));
 	case API_UPLOAD_CREATE:
 	case API_UPLOAD_SHOW:
 	case API_UPLOAD_WRITE:

@@ -64,7 +64,7 @@ static const struct task_kind kinds[] = {
 	{"power-on", "host power on", "power machines on", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
 	{"power-off", "host power off", "power machines off immediately", .members = {HOSTS}},
 	{"power-cycle", "host power cycle", "power-cycle machines", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
-	{"key-add", "key add", "create a key; the output is its token", .needs_admin = true, .members = {
+	{"key-add", "key add", "create a key; the output is its token", .needs_admin = true, .outputs_secret = true, .members = {
 		ARGUMENT("name", TASK_TEXT, "the key"),
 		{"role", TASK_TEXT, "role", "viewer, operator or admin", true},
 		OPTION("expires", TASK_TEXT, "expires", "how long it is valid, such as 90d")}},
@@ -85,6 +85,11 @@ bool task_kind_is_confirmed(const struct task_kind *kind)
 		if (strcmp(member->name, "yes") == 0)
 			return false;
 	return true;
+}
+
+bool task_kind_only_reads(const struct task_kind *kind, const json_t *body)
+{
+	return strcmp(kind->name, "recipes") == 0 || json_is_true(json_object_get(body, "preview"));
 }
 
 static bool is_list(const json_t *value)

@@ -40,13 +40,16 @@ struct task_kind {
 	const char *help;
 	struct task_member members[TASK_MEMBERS_MAX];
 	bool needs_admin;
-	bool uses_disk; /* it may write files of any size, and consumes its upload */
+	bool uses_disk;      /* it may write files of any size, and consumes its upload */
+	bool outputs_secret; /* only the key that started it may read its output */
 };
 
 const struct task_kind *task_kind_at(size_t index);
 /* Whether the request itself confirms the command. False for a kind with the member "yes": its question
  * depends on data that the caller may not have seen. */
 bool task_kind_is_confirmed(const struct task_kind *kind);
+/* Whether the task changes nothing, so that it may run any number of times. */
+bool task_kind_only_reads(const struct task_kind *kind, const json_t *body);
 /* Checks the names and types of the body's members. Their values are for pxectl to check. */
 bool task_members_check(
 	const struct task_member *members, json_t *body, char ret_error[TASK_ERROR_BYTES]);

@@ -8,5 +8,9 @@
 #define TASK_ERROR_BYTES 400
 /* Uploads and tasks leave this much of the data directory's file system to the node's state. */
 #define TASK_DISK_RESERVE (UINT64_C(1) << 30)
+/* Of a task's process: its heap and the stacks of its threads. */
+#define TASK_MEMORY_MIB 1024
+/* The output of tasks is kept in memory too: this much of each, and of all that ended a while ago. */
+#define TASK_OUTPUT_MIB 256
 
 #endif

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/host/task_child.h"
 #include "proto/msg/msg_json_text.h"
 
 #include <errno.h>
@@ -47,6 +48,7 @@ static struct task_words environment_of(const char *scratch)
 
 	task_words_add(&words, mem_printf("TMPDIR=%s", scratch));
 	task_words_add(&words, mem_printf("XDG_CACHE_HOME=%s", scratch));
+	task_words_add(&words, mem_printf(TASK_CHILD_VARIABLE "=%d", TASK_MEMORY_MIB));
 	for (size_t i = 0; i < ARRAY_COUNT(inherited); i++) {
 		const char *value = getenv(inherited[i]);
 		if (value != NULL)
@@ -142,6 +144,22 @@ static void report_error(const struct task_process *process, const char *text)
 	json_decref(part);
 }
 
+/* pxectl aborts when an allocation fails, and the kernel's OOM killer sends SIGKILL. */
+static char *explain_signal(const struct task_process *process, int number)
+{
+	static const char remains[] = "the changes made until then remain";
+
+	if (number == SIGKILL && !process->is_stopped)
+		return mem_printf(
+			"ended by signal %d, possibly because this node is out of memory; %s",
+			number, remains);
+	if (number == SIGABRT)
+		return mem_printf(
+			"ended by signal %d, probably because it needs more than the %d MiB of memory that a task may use; %s. Divide the work, or use pxectl on your own computer",
+			number, TASK_MEMORY_MIB, remains);
+	return mem_printf("ended by signal %d; %s", number, remains);
+}
+
 void task_process_poll(struct task_process *process)
 {
 	int status;
@@ -151,20 +169,31 @@ void task_process_poll(struct task_process *process)
 	process->pid = 0;
 	process->code = WIFEXITED(status) ? WEXITSTATUS(status) : TASK_PROCESS_KILLED;
 	if (!WIFEXITED(status)) {
-		char *text = mem_printf(
-			"ended by signal %d; the changes made until then remain", WTERMSIG(status));
+		char *text = explain_signal(process, WTERMSIG(status));
 		dprintf(process->messages, "%s\n", text);
 		report_error(process, text);
 		free(text);
 	}
 }
 
-void task_process_kill(const struct task_process *process, const char *why)
+void task_process_kill(struct task_process *process, const char *why)
 {
-	if (process->pid != 0 && kill(process->pid, SIGKILL) == 0) {
-		dprintf(process->messages, "%s\n", why);
-		report_error(process, why);
-	}
+	if (process->pid == 0 || process->is_stopped || kill(process->pid, SIGKILL) != 0)
+		return;
+	process->is_stopped = true;
+	dprintf(process->messages, "%s\n", why);
+	report_error(process, why);
+}
+
+uint64_t task_process_output_bytes(const struct task_process *process)
+{
+	const int fds[] = {process->output, process->messages, process->report};
+	uint64_t bytes = 0;
+	struct stat st;
+
+	for (size_t i = 0; i < ARRAY_COUNT(fds); i++)
+		bytes += fstat(fds[i], &st) == 0 ? (uint64_t)st.st_size : 0;
+	return bytes;
 }
 
 char *task_process_text(int fd)

@@ -3,9 +3,10 @@
 #define NODE_TASK_TASK_RESULT_H
 
 #include "node/task/task_kind.h"
+#include "proto/host/task_child.h"
 
 /* Parts beyond this are left out, which bounds the memory of one request. */
-#define TASK_RESULT_MAX (4u << 20)
+#define TASK_RESULT_MAX TASK_CHILD_REPORT_MAX
 
 /* Maps the file, which must not shrink. A `field` that is one of the command's options gets the name of
  * the task's member. */

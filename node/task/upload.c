@@ -1,5 +1,6 @@
 #include "node/task/upload.h"
 
+#include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 #define HEADER     ".upload" /* "BYTES/FILE" */
+#define USED       ".used"
 #define PATH_BYTES (UPLOAD_DIRECTORY_BYTES + UPLOAD_FILE_BYTES)
 #define COPIES     3 /* of an image on the disk at once: uploaded, unpacked and stored */
 /* More dirty pages than this would delay the commits of leases on the same disk. */
@@ -42,6 +44,7 @@ static bool locate(const struct upload_name *name, struct upload *ret_upload)
 	if (digits != TASK_ID_BYTES - 1 || name->id[digits] != '\0')
 		return false;
 	memcpy(ret_upload->id, name->id, TASK_ID_BYTES);
+	memcpy(ret_upload->owner, name->owner, sizeof ret_upload->owner);
 	snprintf(ret_upload->directory, sizeof ret_upload->directory, "%s/%s-%s", name->root,
 		text_hex_format(name->owner, 32, owner, sizeof owner), name->id);
 	return true;
@@ -73,6 +76,122 @@ int upload_find(
 	if (stat(path_of(ret_upload, ret_upload->file, path), &st) == 0)
 		ret_upload->received = (uint64_t)st.st_size;
 	return 0;
+}
+
+/* ---- all of them */
+
+/* From the name of an upload's directory. */
+static bool parse_owner(const char *entry, uint8_t ret_owner[32])
+{
+	char digits[65];
+	size_t bytes;
+
+	snprintf(digits, sizeof digits, "%.64s", entry);
+	return text_hex_parse(digits, ret_owner, 32, &bytes) == 0 && bytes == 32 &&
+	       entry[64] == '-';
+}
+
+static uint64_t active_wall_ms(const struct stat *st)
+{
+	return (uint64_t)st->st_mtim.tv_sec * 1000 + (uint64_t)st->st_mtim.tv_nsec / 1000000;
+}
+
+static int by_activity(const void *a, const void *b)
+{
+	const struct upload *first = a, *second = b;
+
+	if (first->active_wall_ms == second->active_wall_ms)
+		return strcmp(first->id, second->id);
+	return first->active_wall_ms < second->active_wall_ms ? -1 : 1;
+}
+
+struct upload *upload_list(const char *root, size_t *ret_count)
+{
+	DIR *directory = opendir(root);
+	const struct dirent *entry;
+	struct upload *list = NULL, upload;
+	char error[TASK_ERROR_BYTES];
+	uint8_t owner[32];
+	struct stat st;
+	size_t count = 0;
+
+	while (directory != NULL && (entry = readdir(directory)) != NULL) {
+		if (!parse_owner(entry->d_name, owner) ||
+			upload_find(&(struct upload_name){root, owner, entry->d_name + 65}, &upload,
+				error) != 0 ||
+			lstat(upload.directory, &st) != 0)
+			continue;
+		upload.active_wall_ms = active_wall_ms(&st);
+		ARRAY_PUSH(list, count, upload);
+	}
+	if (directory != NULL)
+		closedir(directory);
+	if (count > 1)
+		qsort(list, count, sizeof *list, by_activity);
+	*ret_count = count;
+	return list;
+}
+
+void upload_expire(const char *root, uint64_t wall_ms,
+	bool (*may_upload)(void *ctx, const uint8_t *key), void *ctx)
+{
+	DIR *directory = opendir(root);
+	const struct dirent *entry;
+	uint8_t owner[32];
+	struct stat st;
+
+	if (directory == NULL)
+		return;
+	while ((entry = readdir(directory)) != NULL) {
+		char *path = mem_printf("%s/%s", root, entry->d_name);
+		if (parse_owner(entry->d_name, owner) && lstat(path, &st) == 0 &&
+			(active_wall_ms(&st) + UPLOAD_IDLE_MS < wall_ms || !may_upload(ctx, owner)))
+			file_remove_tree(path);
+		free(path);
+	}
+	closedir(directory);
+}
+
+void upload_mark_used(const char *directory)
+{
+	char *path = mem_printf("%s/" USED, directory);
+	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		close(fd);
+	free(path);
+}
+
+/* ---- creating one */
+
+/* Clients need not remove an upload that a task has read, so such uploads must not use up the limit. */
+static int make_room(const struct upload_name *name, char ret_error[TASK_ERROR_BYTES])
+{
+	size_t count, own = 0;
+	struct upload *list = upload_list(name->root, &count);
+	const struct upload *used = NULL;
+	char path[PATH_BYTES];
+	int err = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		if (memcmp(list[i].owner, name->owner, sizeof list[i].owner) != 0)
+			continue;
+		own++;
+		if (used == NULL && access(path_of(&list[i], USED, path), F_OK) == 0)
+			used = &list[i];
+	}
+	if (used != NULL && (own >= UPLOADS_OF_KEY_MAX || count >= UPLOADS_MAX))
+		file_remove_tree(used->directory);
+	else if (own >= UPLOADS_OF_KEY_MAX)
+		err = error_set(-EDQUOT, ret_error, TASK_ERROR_BYTES,
+			"your key already has %d uploads on this node. List them with GET /uploads, and remove one with DELETE /uploads/ID",
+			UPLOADS_OF_KEY_MAX);
+	else if (count >= UPLOADS_MAX)
+		err = error_set(-EDQUOT, ret_error, TASK_ERROR_BYTES,
+			"this node already has %d uploads; use another node. An admin can list them with GET /uploads?all=true, and remove one with DELETE /uploads/ID",
+			UPLOADS_MAX);
+	free(list);
+	return err;
 }
 
 static bool is_file_name(const char *file)
@@ -123,30 +242,14 @@ int upload_create(const struct upload_name *name, const char *file, uint64_t byt
 	err = file_make_directories(name->root, 0700, 0700);
 	if (err == 0 && check_space(name->root, bytes, ret_error) != 0)
 		return -ENOSPC;
+	if (err == 0 && make_room(name, ret_error) != 0)
+		return -EDQUOT;
 	snprintf(header, sizeof header, "%" PRIu64 "/%s", bytes, file);
 	if (err == 0)
 		err = file_make_directories(ret_upload->directory, 0700, 0700);
 	if (err == 0)
 		err = file_replace_text(path_of(ret_upload, HEADER, path), 0600, header, NULL, 0);
 	return err == 0 ? upload_find(name, ret_upload, ret_error) : write_error(err, ret_error);
-}
-
-void upload_expire(const char *root, uint64_t wall_ms)
-{
-	DIR *directory = opendir(root);
-	const struct dirent *entry;
-	struct stat st;
-
-	if (directory == NULL)
-		return;
-	while ((entry = readdir(directory)) != NULL) {
-		char *path = mem_printf("%s/%s", root, entry->d_name);
-		if (entry->d_name[0] != '.' && lstat(path, &st) == 0 &&
-			(uint64_t)st.st_mtime * 1000 + UPLOAD_IDLE_MS < wall_ms)
-			file_remove_tree(path);
-		free(path);
-	}
-	closedir(directory);
 }
 
 /* ---- writing */
@@ -208,11 +311,20 @@ void upload_writer_add(struct upload_writer *writer, const void *data, size_t by
 		file_remove_tree(writer->upload.directory);
 }
 
+bool upload_writer_is_cancelled(const struct upload_writer *writer)
+{
+	struct stat st;
+
+	return writer->err == 0 && fstat(writer->fd, &st) == 0 && st.st_nlink == 0;
+}
+
 int upload_writer_finish(
 	struct upload_writer *writer, struct upload *ret_upload, char ret_error[TASK_ERROR_BYTES])
 {
 	int err = writer->err != 0 ? writer->err : sync_data(writer);
 
+	if (err == 0 && upload_writer_is_cancelled(writer))
+		return error_set(-ENOENT, ret_error, TASK_ERROR_BYTES, UPLOAD_UNKNOWN);
 	if (err == -EMSGSIZE)
 		return error_set(-EINVAL, ret_error, TASK_ERROR_BYTES,
 			"this part ends after the file's %" PRIu64

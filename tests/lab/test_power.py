@@ -281,6 +281,14 @@ def test_by_the_http_api_a_retry_gets_the_first_result(lab, quirky):
     assert first["changed"] and first["state"] == "POWER_STATE_ON", first
     assert first == again == elsewhere
     assert len([path for method, path, _ in lab.redfish.asked() if method == "POST" and path.endswith("Reset")]) == 1
+
+    def task(to):
+        words = ("-H", f"Authorization: Bearer {token}", "-H", "Idempotency-Key: a", "-d", '{"hosts": ["n01"]}')
+        shown = json.loads(node.exec("curl", "-fsS", "--cacert", ca, *words, f"https://{to.ip}:7443/api/v1/run/power-cycle").stdout)
+        return shown["state"] != "running" and shown["state"]
+
+    assert [wait_for("the task", lambda to=to: task(to)) for to in lab.nodes] == ["done", "done"]
+    assert len([path for method, path, _ in lab.redfish.asked() if method == "POST" and path.endswith("Reset")]) == 1
     for quirk, code in (("failing-task", 9), ("hangs-up", 8)):
         quirky(quirk)
         first = curl(node, "/cycle", "-X", "POST", "-H", f"Idempotency-Key: {quirk}")

@@ -54,7 +54,7 @@ static int setup(void **state)
 	door->port = config.port = free_port();
 	door->keys = config.keys = api_keys_new();
 	door->feed = config.feed = api_feed_new(door->keys, 1000);
-	door->local = config.local = api_local_new("/nonexistent", "/nonexistent");
+	door->local = config.local = api_local_new("/nonexistent", "/nonexistent", door->keys);
 	door->server = api_server_new(&config);
 	*state = door;
 	return 0;
