@@ -19,6 +19,12 @@ foreach(mode secrets secrets6 erase erase6 erasetwo erasetwo6)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 26-200 --keep-going CONFIGURATIONS full)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
+foreach(mode rollout rollout6 rollouttwo rollouttwo6)
+  add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-10 --keep-going)
+  set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
+  add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 11-50 --keep-going CONFIGURATIONS full)
+  set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
+endforeach()
 
 # Each scenario is a test: what is done to a cluster, and what is to come of it, as text.
 file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.txt)

@@ -178,6 +178,9 @@ static void print_sums(const struct sums *sums, double wall, double cpu)
 		print_takeovers(c);
 	if (c->erasures > 0)
 		printf("%" PRIu64 " disks were erased\n", c->erasures);
+	if (c->rollouts > 0)
+		printf("%" PRIu64 " rollouts sent %" PRIu64 " power commands\n", c->rollouts,
+			c->power_commands);
 	if (c->reverts > 0)
 		printf("%llu disks went back in time, %llu were copied to another machine\n",
 			(unsigned long long)c->reverts, (unsigned long long)c->clones);

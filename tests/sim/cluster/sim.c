@@ -204,6 +204,7 @@ static void dispatch(struct sim *sim, struct sim_event *event)
 	case SIM_EVENT_RECUT: sim_fault_recut(sim); break;
 	case SIM_EVENT_LINKS_UP: sim_vary_on_links_up(sim, event->life); break;
 	case SIM_EVENT_RETURN: sim_disaster_return(node); break;
+	case SIM_EVENT_BMC: sim_bmc_on_event(sim, client); break;
 	}
 }
 

@@ -14,6 +14,7 @@ void sim_erase_reset(struct sim *sim)
 	if (sim->erase != NULL && sim->failure == SIM_OK) {
 		sim_http_free_requests(sim->erase);
 		sim_site_free(sim->erase->site);
+		free(sim->erase->rollouts);
 		free(sim->erase);
 	}
 	sim->erase = NULL;
@@ -44,12 +45,15 @@ static void draw_faults(struct sim *sim)
 	sim->link_answers = chaos->restore > 0;
 }
 
-void sim_erase_setup(struct sim *sim)
+void sim_erase_setup(struct sim *sim, struct sim_rollouts *rollouts)
 {
 	sim->erase = mem_calloc(1, sizeof *sim->erase);
+	sim->erase->rollouts = rollouts;
 	draw_faults(sim);
-	for (unsigned i = 0; i < sim->node_count; i++)
+	for (unsigned i = 0; i < sim->node_count; i++) {
 		sim_http_start(&sim->node[i]);
+		sim_bmc_start(&sim->node[i]);
+	}
 	sim_machine_setup(sim);
 	sim_site_setup(sim);
 }
@@ -76,6 +80,8 @@ void sim_erase_on_disaster(struct sim *sim)
 		return;
 	sim->erase->disaster_us = sim->now_us;
 	sim_site_on_disaster(sim);
+	if (sim->erase->rollouts != NULL)
+		sim_rollout_on_disaster(sim);
 }
 
 void sim_erase_finish(struct sim *sim)

@@ -19,6 +19,8 @@
 #define SIM_STARTS_MAX   1024
 #define SIM_URL_BYTES    400
 #define SIM_OPEN         UINT64_MAX
+/* The time limit of a rollout's installer that asks for a permit. */
+#define SIM_EDITION_LIMIT_S 90
 
 enum sim_installer {
 	SIM_INSTALLER_PERMIT, /* asks for a permit, and repeats its report */
@@ -37,7 +39,8 @@ struct sim_interval {
 enum sim_span_kind {
 	SIM_SPAN_ARMED,
 	SIM_SPAN_UNLOCKED,
-	SIM_SPAN_USUAL, /* the usual profile erases */
+	SIM_SPAN_USUAL,   /* the usual profile erases */
+	SIM_SPAN_ATTEMPT, /* an arming by a rollout; sim_rollout_check.c judges its time */
 };
 
 /* Something that the operator allowed: from when the command was sent, until the answer to the
@@ -46,7 +49,7 @@ struct sim_span {
 	enum sim_span_kind kind;
 	uint32_t machines; /* bits; two if a host has only a UUID */
 	struct sim_interval time;
-	/* The rest is of SIM_SPAN_ARMED. */
+	/* The rest is of armings. */
 	uint64_t armed_ms; /* as `boot show` said; 0: the operator got no answer */
 	unsigned tries;
 	unsigned erasures_shown; /* when it was cancelled; UINT_MAX: it was not */
@@ -65,8 +68,10 @@ struct sim_start {
 	uint64_t first_permit_us; /* when it first asked */
 	bool names_arming;        /* in its request for a permit */
 	bool has_foreign_answers; /* that request names another machine */
-	bool has_written, has_succeeded;
-	uint64_t acknowledged_us; /* its result; 0: it was not */
+	bool has_written, has_succeeded, has_reported;
+	bool is_awaited, is_unbootable, has_booted; /* the system that it installs */
+	const struct sim_span *attempt;             /* NULL: no rollout has armed it */
+	uint64_t acknowledged_us;                   /* its result; 0: it was not */
 };
 
 enum sim_stage {
@@ -93,6 +98,7 @@ struct sim_machine {
 	unsigned requests_left;
 	struct sim_request *request; /* that it waits for; NULL: none */
 	struct sim_start *start;     /* the newest; NULL: none */
+	struct sim_start *disk;      /* the newest that wrote; NULL: none */
 };
 
 struct sim_request {
@@ -107,8 +113,10 @@ struct sim_request {
 
 struct sim_erase {
 	struct sim_machine machines[SIM_MACHINES_MAX];
-	bool is_calm; /* machines do not fail any more */
+	bool is_calm;           /* machines do not fail any more */
+	unsigned stay_permille; /* that a running system is not restarted when its turn comes */
 	struct sim_site *site;
+	struct sim_rollouts *rollouts; /* NULL in other modes than those of sim_rollout.h */
 	LIST_HEAD(, sim_request) requests;
 	struct sim_span spans[SIM_SPANS_MAX];
 	struct sim_start starts[SIM_STARTS_MAX];
@@ -137,6 +145,24 @@ void sim_site_draw(struct sim *sim);
 const struct sim_span *sim_site_install(struct sim *sim, unsigned machine);
 void sim_site_on_disaster(struct sim *sim);
 void sim_site_free(struct sim_site *site);
+/* The rest is for rollouts. One draw of the commands that meet a host in a rollout. */
+void sim_site_interfere(struct sim *sim);
+/* These two are answered by sim_rollout_on_answer(). The script states the edition. */
+void sim_site_send(struct sim *sim, Pxe__Command *command, const char *text);
+void sim_site_send_profile(
+	struct sim *sim, const char *name, enum sim_installer installer, unsigned edition);
+/* false: the machine is not declared, and no host has the name. */
+bool sim_site_name(const struct sim *sim, unsigned machine, char ret_name[16]);
+bool sim_site_is_locked(const struct sim *sim, unsigned machine);
+
+/* ---- the files of sim_rollout.h. `model` is that of the node that has answered. */
+void sim_rollout_on_answer(struct sim *sim, const struct model *model, bool is_ok);
+/* Another command has succeeded. The machines are bits. */
+void sim_rollout_on_site(
+	struct sim *sim, const struct model *model, uint32_t withdrawn, uint32_t locked);
+void sim_rollout_on_disaster(struct sim *sim);
+/* A machine has got the script of a rollout. */
+void sim_rollout_on_start(struct sim *sim, struct sim_start *start, unsigned edition);
 
 /* ---- sim_erase_check.c */
 struct sim_span *sim_span_open(struct sim *sim, enum sim_span_kind kind, uint32_t machines);

@@ -73,6 +73,8 @@ static const struct sim_span *arming_of(
 {
 	const struct sim_span *unanswered = NULL;
 
+	if (start->attempt != NULL)
+		return start->attempt;
 	for (unsigned i = erase->span_count; i-- > 0;) {
 		const struct sim_span *span = &erase->spans[i];
 

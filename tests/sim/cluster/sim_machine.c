@@ -64,11 +64,21 @@ void sim_machine_restart(struct sim *sim, struct sim_machine *machine)
 	set_timer(sim, machine, 300, 1500);
 }
 
+/* Only rollouts wait for an installed system, so every disk boots in the other modes. */
+static bool boot_disk(const struct sim *sim, struct sim_start *disk)
+{
+	if (sim->erase->rollouts == NULL || disk == NULL)
+		return true;
+	disk->has_booted = disk->has_succeeded && !disk->is_unbootable;
+	return disk->has_booted;
+}
+
 static void begin_dhcp(struct sim *sim, struct sim_machine *machine, enum sim_stage stage)
 {
 	machine->stage = stage;
 	machine->client->boots = stage == SIM_STAGE_LOADER_DHCP ? machine->has_ipxe : 2;
-	sim_client_discover(sim, machine->client);
+	if (stage != SIM_STAGE_DISK || boot_disk(sim, machine->disk))
+		sim_client_discover(sim, machine->client);
 	if (stage == SIM_STAGE_DISK)
 		set_timer(sim, machine, 500, 4000);
 	else
@@ -93,8 +103,12 @@ static void begin_writing(struct sim *sim, struct sim_machine *machine)
 	trace(sim, machine, machine->start->armed_ms, "ERASES ITS DISK");
 	sim->counts.erasures++;
 	machine->start->has_written = true;
+	machine->disk = machine->start;
 	machine->stage = SIM_STAGE_WRITING;
-	set_timer(sim, machine, 100, 2000);
+	if (machine->start->is_awaited) /* see "Modelling assumptions" in checks.md */
+		set_timer(sim, machine, 6000, 7000);
+	else
+		set_timer(sim, machine, 100, 2000);
 }
 
 /* ---- requests */
@@ -170,6 +184,7 @@ static void begin_report(struct sim *sim, struct sim_machine *machine)
 {
 	enum sim_installer installer = machine->start->installer;
 
+	machine->start->has_reported = true;
 	if (installer == SIM_INSTALLER_SILENT)
 		sim_machine_restart(sim, machine);
 	else
@@ -221,15 +236,32 @@ static void end_installer(struct sim *sim, struct sim_machine *machine)
 						    .installer = last->installer,
 						    .armed_ms = last->armed_ms,
 						    .is_rerun = true,
+						    .is_awaited = last->is_awaited,
+						    .is_unbootable = last->is_unbootable,
+						    .attempt = last->attempt,
 						    .script = last->script});
 	begin_permit(sim, machine);
 }
 
 /* ---- replies; false: the request is to be repeated */
 
+/* The node then finds the installer's DHCP request in its socket, around the time of the result. */
+static void stall_node(struct sim *sim)
+{
+	struct sim_node *node = sim_operator_pick(sim);
+	uint64_t for_us = sim_between(sim, 6500, 9000) * (uint64_t)SIM_MS;
+
+	if (node != NULL && sim->chaos.sleep > 0 && node->wall_synchronised &&
+		sim->service_count == 0)
+		sim_node_freeze(node, for_us);
+	else if (node != NULL)
+		sim_node_pause(node, for_us);
+}
+
 static void start_installer(struct sim *sim, const struct sim_request *request, const char *line)
 {
 	struct sim_machine *machine = request->machine;
+	const char *edition = strstr(line, " edition=");
 	struct sim_start start = {.machine = machine->client->at,
 		.armed_ms = strtoull(strchr(line, '=') + 1, NULL, 10),
 		.has_number = strstr(request->url, "boot=") != NULL,
@@ -237,8 +269,13 @@ static void start_installer(struct sim *sim, const struct sim_request *request, 
 
 	while (strncmp(line, sim_installer_names[start.installer], strcspn(line, " ")) != 0)
 		start.installer++;
+	if (edition != NULL)
+		sim_rollout_on_start(
+			sim, &start, (unsigned)strtoul(strchr(edition, '=') + 1, NULL, 10));
 	machine->start = sim_start_new(sim, &start);
 	sim->counts.boots++;
+	if (start.is_awaited && sim->chaotic && sim_chance(sim, 400))
+		stall_node(sim);
 	read_url(line, machine->permit_url);
 	if (fails(sim, CRASH_PERMILLE))
 		sim_machine_restart(sim, machine);
@@ -280,8 +317,8 @@ static bool on_script(struct sim *sim, const struct sim_request *request)
 
 static bool on_answers(struct sim *sim, const struct sim_request *request)
 {
-	if (request->status != 200)
-		return false;
+	if (request->status != 200 || strcmp(request->text, "clearpart\n\n") == 0)
+		return false; /* the latter are those of an installer that asks for no permit */
 	read_url(request->text, request->machine->permit_url);
 	begin_permit(sim, request->machine);
 	return true;
@@ -397,8 +434,13 @@ void sim_machine_on_timer(struct sim *sim, struct sim_client *client, uint32_t t
 	switch (machine->stage) {
 	case SIM_STAGE_OFF: begin_dhcp(sim, machine, SIM_STAGE_LOADER_DHCP); break;
 	case SIM_STAGE_LOADER_DHCP:
-	case SIM_STAGE_INSTALLER_DHCP:
-	case SIM_STAGE_DISK: sim_machine_restart(sim, machine); break;
+	case SIM_STAGE_INSTALLER_DHCP: sim_machine_restart(sim, machine); break;
+	case SIM_STAGE_DISK:
+		if (sim_chance(sim, sim->erase->stay_permille))
+			set_timer(sim, machine, 500, 4000);
+		else
+			sim_machine_restart(sim, machine);
+		break;
 	case SIM_STAGE_WRITING: end_writing(sim, machine); break;
 	case SIM_STAGE_SCRIPT:
 	case SIM_STAGE_ANSWERS:

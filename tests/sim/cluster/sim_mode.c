@@ -321,16 +321,19 @@ static const struct mode modes[] = {
 			LINKS}},
 	{"erase", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
 	{"erasetwo", 2, 2, 0, 4, 6, 0, 0, false, {ERASE}},
+	{"rollout", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
+	{"rollouttwo", 2, 2, 0, 4, 6, 0, 0, false, {ERASE}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. */
-#define LATER_MODES 3
+#define LATER_MODES 5
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define COUNT       (SECRETS + 2 * (size_t)LATER_MODES)
 
 static void run_secrets(struct sim *sim);
 static void run_erase(struct sim *sim);
+static void run_rollout(struct sim *sim);
 
 /* Modes that follow a script of their own instead of drawing faults. */
 static const struct script {
@@ -343,6 +346,8 @@ static const struct script {
 	{"secrets", sim_secret_options, run_secrets},
 	{"erase", sim_erase_options, run_erase},
 	{"erasetwo", sim_erase_options, run_erase},
+	{"rollout", sim_rollout_options, run_rollout},
+	{"rollouttwo", sim_rollout_options, run_rollout},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -494,7 +499,8 @@ static void replace_lost(struct sim *sim)
 	sim_join(sim, leader, false);
 }
 
-static void run_chaos(struct sim *sim)
+/* `act` is one draw of the mode's own operator; NULL: it has none. */
+static void run_chaos(struct sim *sim, void (*act)(struct sim *sim))
 {
 	sim_vary_clients(sim);
 	for (unsigned i = 0; i < sim->client_count; i++)
@@ -507,24 +513,29 @@ static void run_chaos(struct sim *sim)
 	while (sim->now_us < until_us) {
 		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
 		replace_lost(sim);
-		if (sim->secrets != NULL)
-			sim_secret_act(sim);
-		if (sim->erase != NULL)
-			sim_erase_act(sim);
+		if (act != NULL)
+			act(sim);
 	}
 }
 
 static void run_secrets(struct sim *sim)
 {
 	sim_secret_setup(sim);
-	run_chaos(sim);
+	run_chaos(sim, sim_secret_act);
 }
 
 static void run_erase(struct sim *sim)
 {
-	sim_erase_setup(sim);
-	run_chaos(sim);
+	sim_erase_setup(sim, NULL);
+	run_chaos(sim, sim_erase_act);
 	sim_erase_finish(sim);
+}
+
+static void run_rollout(struct sim *sim)
+{
+	sim_rollout_setup(sim);
+	run_chaos(sim, sim_rollout_act);
+	sim_rollout_finish(sim);
 }
 
 void sim_mode_run(struct sim *sim)
@@ -537,7 +548,7 @@ void sim_mode_run(struct sim *sim)
 	if (script != NULL)
 		script->run(sim);
 	else
-		run_chaos(sim);
+		run_chaos(sim, NULL);
 	sim_heal(sim);
 	sim_check_healed(sim);
 }

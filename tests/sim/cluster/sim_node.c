@@ -333,6 +333,7 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 		abort();
 	open_service(node);
 	sim_http_start(node);
+	sim_bmc_start(node);
 	replica_connect(node->replica, node->transport);
 	sim_address_start(node);
 	post(node, SIM_EVENT_TICK, 1 + sim_random(sim, TICK_US));
@@ -350,6 +351,7 @@ static void close_all(struct sim_node *node)
 	dhcp_service_close(node->service);
 	node->service = NULL;
 	sim_http_stop(node);
+	sim_bmc_stop(node);
 	replica_close(node->replica);
 	node->replica = NULL;
 	transport_close(node->transport);

@@ -42,7 +42,9 @@ struct intent {
 	uint32_t disarms;        /* bits */
 	bool is_cancel;
 	bool keeps_boot; /* the machine's one-time boot must survive it */
-	char text[60];
+	bool is_of_rollouts;
+	uint32_t withdraws; /* from rollouts, besides `disarms`; bits */
+	char text[100];
 };
 
 struct sim_site {
@@ -142,12 +144,14 @@ static void require_shown(struct sim_site *site, bool holds, const char *text)
 	sim_fail(site->sim, SIM_ERASURE, "after '%s', %s", site->intent.text, text);
 }
 
-static void on_success(struct sim_site *site, const struct sim_node *node)
+/* A rollout may have replaced the arming that the operator knows of. */
+static void check_shown(struct sim_site *site, const Pxe__Once *once)
 {
 	const struct intent *intent = &site->intent;
 	struct sim_span *before = site->armings[intent->machine];
-	const Pxe__Once *once = show(node, &intent->next.entries[intent->machine]);
 
+	if (site->sim->erase->rollouts != NULL)
+		return;
 	if (intent->is_cancel && before != NULL)
 		before->erasures_shown = once != NULL ? (unsigned)once->n_erasures : 0;
 	/* A boot that has ended may be forgotten once the machine has claimed its usual profile. */
@@ -157,6 +161,27 @@ static void on_success(struct sim_site *site, const struct sim_node *node)
 				!(once->withdrawn && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
 					once->tries == 0)),
 		"the host has lost its one-time boot");
+}
+
+static void tell_rollouts(struct sim_site *site, const struct model *model, bool is_ok)
+{
+	const struct intent *intent = &site->intent;
+	uint32_t locked = 0;
+
+	for (unsigned i = 0; i < site->sim->client_count; i++)
+		locked |= (uint32_t)is_locked(&site->config, i) << i;
+	if (intent->is_of_rollouts)
+		sim_rollout_on_answer(site->sim, model, is_ok);
+	else if (is_ok)
+		sim_rollout_on_site(site->sim, model, intent->disarms | intent->withdraws, locked);
+}
+
+static void on_success(struct sim_site *site, const struct sim_node *node)
+{
+	const struct intent *intent = &site->intent;
+	const Pxe__Once *once = show(node, &intent->next.entries[intent->machine]);
+
+	check_shown(site, once);
 	site->config = intent->next;
 	close_armings(site, intent->disarms);
 	if (intent->arming == NULL)
@@ -190,6 +215,9 @@ static void on_done(void *ctx, enum replica_outcome outcome, const struct model_
 	else if (site->intent.arming != NULL)
 		site->intent.arming->machines = 0;
 	set_spans(site, &site->config, true);
+	if (site->sim->erase->rollouts != NULL)
+		tell_rollouts(site, replica_model(node->replica),
+			result->verdict == PXE__VERDICT__VERDICT_OK);
 }
 
 static void propose(struct sim_site *site)
@@ -437,6 +465,7 @@ static void rename_in_file(struct sim_site *site, unsigned machine)
 
 	entry->name = ++site->names;
 	intent->keeps_boot = entry->identity != BY_UUID;
+	intent->withdraws = 1u << machine;
 	intent->disarms = entry->identity == BY_UUID ? 1u << machine : 0;
 	if (entry->serial != 0)
 		send_once(site, SIM_INSTALLER_REPORT, 1, entry->serial, false);
@@ -531,6 +560,32 @@ void sim_site_draw(struct sim *sim)
 	}
 }
 
+/* Rollouts need hosts, so a machine does not stay undeclared or locked for long. */
+void sim_site_interfere(struct sim *sim)
+{
+	static void (*const actions[])(struct sim_site * site, unsigned machine) = {arm, cancel,
+		cancel, apply_again, rename_host, rename_host, rename_in_file, swap, remove_host,
+		toggle_lock};
+	struct sim_site *site = sim->erase->site;
+	unsigned machine = sim_random(sim, sim->client_count);
+
+	if (site->config.entries[machine].name == 0)
+		add(site, machine);
+	else if (is_locked(&site->config, machine))
+		toggle_lock(site, machine);
+	else
+		actions[sim_random(sim, ARRAY_COUNT(actions))](site, machine);
+}
+
+void sim_site_send(struct sim *sim, Pxe__Command *command, const char *text)
+{
+	struct intent *intent = begin(sim->erase->site, 0, "");
+
+	intent->is_of_rollouts = true;
+	snprintf(intent->text, sizeof intent->text, "%s", text);
+	send_command(sim->erase->site, command);
+}
+
 const struct sim_span *sim_site_install(struct sim *sim, unsigned machine)
 {
 	struct sim_site *site = sim->erase->site;
@@ -544,6 +599,19 @@ const struct sim_span *sim_site_install(struct sim *sim, unsigned machine)
 }
 
 /* ---- reading */
+
+bool sim_site_name(const struct sim *sim, unsigned machine, char ret_name[16])
+{
+	const struct entry *entry = &sim->erase->site->config.entries[machine];
+
+	name_of(entry, ret_name);
+	return entry->name != 0;
+}
+
+bool sim_site_is_locked(const struct sim *sim, unsigned machine)
+{
+	return is_locked(&sim->erase->site->config, machine);
+}
 
 static void read_entry(struct sim_site *site, const struct model *model, unsigned machine)
 {
@@ -576,7 +644,7 @@ static bool note_installed(void *ctx, const void *object)
 	struct sim_erase *erase = ctx;
 	const Pxe__Once *once = object;
 
-	if (once->state != PXE__ONCE_STATE__ONCE_DONE || !once->installation)
+	if (once->state != PXE__ONCE_STATE__ONCE_DONE || !once->installation || once->rollout != 0)
 		return true;
 	for (unsigned i = 0; i < erase->span_count; i++)
 		if (erase->spans[i].armed_ms == once->armed_ms)
@@ -629,31 +697,71 @@ static void put(struct sim *sim, Pxe__Put *object)
 	sim_must(sim, &sim->node[0], &command, NULL);
 }
 
-/* "clearpart" makes a profile an erasing one even if it does not report. */
-static void put_profile(struct sim *sim, enum sim_installer installer)
-{
-	char file[] = "answers", answers[] = "clearpart\n{{permit_url}}\n", script[100];
-	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
-	Pxe__Profile profile = PXE__PROFILE__INIT;
-	Pxe__Put object = PXE__PUT__INIT;
+struct profile {
+	Pxe__Put put;
+	Pxe__Profile profile;
+	Pxe__Template template, *templates[1];
+	char file[8], answers[40], script[120];
+};
 
-	profile.name = (char *)(uintptr_t)sim_installer_names[installer];
-	snprintf(script, sizeof script,
-		"#!ipxe\ninstall %s once={{#once}}{{once}}{{/once}} {{permit_url}}\n",
-		profile.name);
-	profile.script = profile.grub_script = script;
-	template.name = file;
-	template.text = answers;
-	profile.templates = templates;
-	profile.n_templates = 1;
+/* "clearpart" makes a profile an erasing one even if it does not report. A rollout relies on a permit
+ * if the profile has the URL for it, so an edition has that URL only if its installer uses it. */
+static void fill_profile(struct sim *sim, const char *name, enum sim_installer installer,
+	unsigned edition, struct profile *ret)
+{
+	const char *url = edition == 0 || installer == SIM_INSTALLER_PERMIT ? "{{permit_url}}" : "";
+	char mark[24] = "";
+
+	*ret = (struct profile){.put = PXE__PUT__INIT,
+		.profile = PXE__PROFILE__INIT,
+		.template = PXE__TEMPLATE__INIT,
+		.templates = {&ret->template},
+		.file = "answers"};
+	if (edition != 0)
+		snprintf(mark, sizeof mark, " edition=%u", edition);
+	snprintf(ret->script, sizeof ret->script,
+		"#!ipxe\ninstall %s once={{#once}}{{once}}{{/once}}%s %s\n",
+		sim_installer_names[installer], mark, url);
+	snprintf(ret->answers, sizeof ret->answers, "clearpart\n%s\n", url);
+	ret->template.name = ret->file;
+	ret->template.text = ret->answers;
+	ret->profile.name = (char *)(uintptr_t)name;
+	ret->profile.script = ret->profile.grub_script = ret->script;
+	ret->profile.templates = ret->templates;
+	ret->profile.n_templates = 1;
 	if (installer != SIM_INSTALLER_SILENT) {
-		profile.ends = PXE__ENDS__ENDS_REPORT;
-		profile.time_limit_s =
+		ret->profile.ends = PXE__ENDS__ENDS_REPORT;
+		ret->profile.time_limit_s =
 			installer == SIM_INSTALLER_REPORT ? sim_between(sim, 5, 20) : 0;
 	}
-	object.object_case = PXE__PUT__OBJECT_PROFILE;
-	object.profile = &profile;
-	put(sim, &object);
+	if (edition != 0 && installer == SIM_INSTALLER_PERMIT)
+		ret->profile.time_limit_s = SIM_EDITION_LIMIT_S;
+	ret->put.object_case = PXE__PUT__OBJECT_PROFILE;
+	ret->put.level = state_level_max();
+	ret->put.profile = &ret->profile;
+}
+
+static void put_profile(struct sim *sim, enum sim_installer installer)
+{
+	struct profile profile;
+
+	fill_profile(sim, sim_installer_names[installer], installer, 0, &profile);
+	put(sim, &profile.put);
+}
+
+void sim_site_send_profile(
+	struct sim *sim, const char *name, enum sim_installer installer, unsigned edition)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	struct profile profile;
+	char text[40];
+
+	fill_profile(sim, name, installer, edition, &profile);
+	command.op_case = PXE__COMMAND__OP_PUT;
+	command.put = &profile.put;
+	snprintf(text, sizeof text, "edition %u: installer %s", edition,
+		sim_installer_names[installer]);
+	sim_site_send(sim, &command, text);
 }
 
 static void put_default_profile(struct sim *sim)
@@ -684,8 +792,9 @@ void sim_site_setup(struct sim *sim)
 	for (unsigned i = 0; i < sim->client_count; i++) {
 		struct entry *entry = &site->config.entries[i];
 
+		/* A power command needs a host that is one machine. */
 		if (i % 2 == 0 && i + 1 < sim->client_count)
-			entry->identity = sim_random(sim, 3);
+			entry->identity = sim_random(sim, sim->erase->rollouts != NULL ? 2 : 3);
 		else if (i % 2 == 1 && entry[-1].identity != BY_MAC && sim_chance(sim, 700))
 			continue; /* it matches its neighbour's host by the UUID */
 		entry->name = ++site->names;
