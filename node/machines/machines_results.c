@@ -277,7 +277,14 @@ static void propose(struct machines_result *entry)
 static void watch_quorum(struct machines_results *results, const struct replica_view *view)
 {
 	uint64_t now_ms = uv_now(results->config->loop);
+	uint64_t cluster_ms = replica_now_ms(results->config->replica);
 
+	if (results->watched_cluster_ms != 0 &&
+		cluster_ms > results->watched_cluster_ms + PAUSE_MS) {
+		results->leap_from_ms = results->watched_cluster_ms;
+		results->leap_seen_ms = now_ms;
+	}
+	results->watched_cluster_ms = cluster_ms;
 	if (now_ms > results->watched_ms + PAUSE_MS) {
 		results->paused_ms = results->watched_ms;
 		results->resumed_ms = results->no_quorum_ms = now_ms;
@@ -302,6 +309,14 @@ static uint64_t arrival_ms(struct machines_results *results)
 		return cluster_ms;
 	return cluster_ms > now_ms - results->paused_ms ? cluster_ms - (now_ms - results->paused_ms)
 							: 1;
+}
+
+/* A DHCP request that has waited during a pause may be the installer's, and the installation may be over
+ * by now. If the computer's clock stood still too, only the cluster time shows the pause. */
+static bool follows_leap(const struct machines_results *results)
+{
+	return results->leap_seen_ms != 0 &&
+	       uv_now(results->config->loop) <= results->leap_seen_ms + PAUSE_MS;
 }
 
 /* The other nodes may have ended the installation without this one, and the machine may run another
@@ -379,6 +394,8 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 	end.mac = mac;
 	end.latest_ms = latest_arrival_ms(results);
 	end.arrived_ms = arrival_ms(results);
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM && follows_leap(results))
+		end.arrived_ms = results->leap_from_ms;
 	/* A result was inferred from this record, so it must not end a later boot. */
 	if (once->secrets || (is_result(kind) && has_permits(results))) {
 		end.armed_ms = once->armed_ms;
