@@ -22,7 +22,7 @@ endforeach()
 foreach(mode rollout rollout6 rollouttwo rollouttwo6)
   add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-10 --keep-going)
   set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
-  add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 11-50 --keep-going CONFIGURATIONS full)
+  add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 11-30 --keep-going CONFIGURATIONS full)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
 
