@@ -1,11 +1,6 @@
 /* store/model/lookup_rollout.c: reads rollouts and their hosts, and says when a step is due. Pure. */
 #include "store/model/rollout.h"
 
-#include "proto/base/text.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-
 #define DRAFT_MS 120000 /* after which a draft that does not grow is abandoned */
 /* The history. The limits on new rollouts are higher, so that it never stands in their way. */
 #define KEPT_MAX       50
@@ -182,55 +177,4 @@ bool model_rollout_is_due(const struct model *model, const Pxe__Rollout *rollout
 	return rollout_may_arm(rollout) || rollout_lost_client(rollout, now_ms) ||
 	       (rollout->deadline_ms != 0 && now_ms >= rollout->deadline_ms) ||
 	       rollout_has_expired(model, rollout, now_ms);
-}
-
-/* ---- the pinned profile */
-
-static void pin_image(const struct model *model, char **reference)
-{
-	const Pxe__ImageVersion *version = internal_image_version_of(model, *reference);
-	char digits[65], text[MODEL_NAME_MAX + 1 + sizeof digits];
-
-	if (version == NULL)
-		return;
-	snprintf(text, sizeof text, "%s@%s", version->image,
-		text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits));
-	message_set_string(reference, text);
-}
-
-Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile)
-{
-	Pxe__Profile *pinned = msg_copy(&profile->base);
-
-	pin_image(model, &pinned->image);
-	pin_image(model, &pinned->disk_image);
-	return pinned;
-}
-
-const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout)
-{
-	const char *const references[] = {rollout->image, rollout->disk_image};
-
-	for (size_t i = 0; i < 2; i++)
-		if (strchr(references[i], '@') != NULL &&
-			internal_image_version_of(model, references[i]) == NULL)
-			return references[i];
-	return NULL;
-}
-
-bool model_rollout_is_outdated(const struct model *model, const Pxe__Rollout *rollout)
-{
-	const Pxe__Profile *pinned = model_rollout_profile(model, rollout->number);
-	const Pxe__Profile *profile = model_profile(model, rollout->options->profile);
-
-	if (pinned == NULL || profile == NULL)
-		return true;
-	Pxe__Profile *current = rollout_pin(model, profile);
-	const ProtobufCBinaryData before = msg_pack(&pinned->base), now = msg_pack(&current->base);
-	const bool is_outdated = !internal_same_bytes(before, now);
-
-	free(before.data);
-	free(now.data);
-	pxe__profile__free_unpacked(current, NULL);
-	return is_outdated;
 }

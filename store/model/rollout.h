@@ -16,6 +16,8 @@ bool rollout_may_continue(const Pxe__Rollout *rollout);
 bool rollout_may_arm(const Pxe__Rollout *rollout);
 bool rollout_lost_client(const Pxe__Rollout *rollout, uint64_t now_ms);
 bool rollout_has_expired(const struct model *model, const Pxe__Rollout *rollout, uint64_t now_ms);
+
+/* ---- rollout_pin.c */
 /* A heap copy of the profile, with its images named by the digests that they have now. */
 Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile);
 /* A pinned image version that no longer exists; NULL: none. */
