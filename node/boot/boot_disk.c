@@ -105,13 +105,11 @@ void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 	else if (host->n_mac == 0)
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"inventories are stored by MAC address, and the host has none: pxectl host "
-			"set %s --mac MAC",
-			host->name);
+			"set HOST --mac MAC");
 	else if (!boot_disk_variable(model, host, profile, &machine.rule))
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"the variable disk may depend on the network card, subnet or DHCP options with "
-			"which the machine boots. Run pxectl host set %s --var disk=VALUE",
-			host->name);
+			"which the machine boots. Run pxectl host set HOST --var disk=VALUE");
 	else
 		boot_disk_choose(installer, &machine, ret);
 }

@@ -27,13 +27,16 @@ void boot_disk_set(struct boot_disk *ret, enum boot_disk_verdict verdict, const 
 	va_end(args);
 }
 
-/* A long reason is shortened, so that the remedy always fits. */
+/* A long reason is shortened, so that the remedy always fits. Only a refusal names its host, so that
+ * hosts can share any other note. */
 static void advise(struct boot_disk *ret, enum boot_disk_verdict verdict, const char *reason,
 	const char *host, const char *value, bool may_be_stale)
 {
 	char buffer[sizeof ret->text];
 	struct strbuf remedy = strbuf_over(buffer, sizeof buffer);
 
+	if (verdict != BOOT_DISK_REFUSED)
+		host = "HOST";
 	strbuf_printf(&remedy, ". Run pxectl host set %.63s --var disk=%s", host, value);
 	if (may_be_stale)
 		strbuf_printf(&remedy,
@@ -44,10 +47,10 @@ static void advise(struct boot_disk *ret, enum boot_disk_verdict verdict, const 
 		fits ? "" : "...", buffer);
 }
 
-static void set_not_inspected(struct boot_disk *ret, const char *host)
+static void set_not_inspected(struct boot_disk *ret)
 {
 	boot_disk_set(ret, BOOT_DISK_UNKNOWN,
-		"the host has not been inspected: pxectl boot once %s inspect", host);
+		"the host has not been inspected: pxectl boot once HOST inspect");
 }
 
 static void set_chosen(struct boot_disk *ret, const Pxe__Disk *disk, const char *caveat)
@@ -158,14 +161,13 @@ static void choose_by_rule(
 	if (choice.is_malformed && !may_be_link(rule))
 		advise(ret, BOOT_DISK_REFUSED, choice.error, machine->host, "RULE", false);
 	else if (machine->hardware == NULL)
-		set_not_inspected(ret, machine->host);
+		set_not_inspected(ret);
 	else if (choice.disk != NULL)
 		set_chosen(ret, choice.disk, caveat_of(&choice, hardware));
 	else if (hardware->n_disks == 0 && !is_agent)
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"the inspection found no disk, but the installer has other drivers. If "
-			"disks were added, run pxectl boot once %s inspect",
-			machine->host);
+			"disks were added, run pxectl boot once HOST inspect");
 	else if (!doubt_path(machine, &choice, ret))
 		advise(ret, BOOT_DISK_REFUSED, choice.error, machine->host, "RULE",
 			!choice.is_malformed);
@@ -197,7 +199,7 @@ static void choose_proxmox(const struct boot_disk_machine *machine, struct boot_
 	if (refuse_conditions(machine, "Proxmox VE", ret))
 		return;
 	if (hardware == NULL) {
-		set_not_inspected(ret, machine->host);
+		set_not_inspected(ret);
 		return;
 	}
 	for (size_t i = 0; i < hardware->n_disks; i++) {
@@ -254,7 +256,7 @@ static void choose_windows(const struct boot_disk_machine *machine, struct boot_
 		return;
 	}
 	if (machine->hardware == NULL) {
-		set_not_inspected(ret, machine->host);
+		set_not_inspected(ret);
 		return;
 	}
 	disk_rule_choose("", machine->hardware, disk_rule_resolve_stored, &choice);

@@ -293,7 +293,7 @@ static void test_only_known_answers_are_predicted(void **state)
 static void test_only_the_newest_requested_inventory_counts(void **state)
 {
 	(void)state;
-	expect("unknown: the host has not been inspected: pxectl boot once n1 inspect");
+	expect("unknown: the host has not been inspected: pxectl boot once HOST inspect");
 	expect_with("type=sdd", "refused: disk=type=sdd is not a rule");
 	put_host(3, "10.0.0.5", "type=ssd");
 	store_inventory(1, "s", false);
