@@ -106,10 +106,6 @@ int objects_show(struct ctl *ctl, const struct invocation *in)
 	uint64_t revision;
 	int result;
 
-	if (template != NULL && ctl->format == CTL_JSON)
-		return ctl_fail(ctl, CTL_USAGE,
-			"--template prints the template itself, which is not JSON; give either "
-			"--template or -o json, which includes all templates");
 	result = fetch(ctl, kind, in->args[0], &revision, &object);
 	if (result != CTL_OK)
 		return result;

@@ -70,7 +70,6 @@ TOUR = [
     ("profile set tiny --args quiet", CHANGE),
     ("profile list", "profiles"),
     ("profile show tiny", "name templates"),
-    ("profile show tiny --template a", REFUSED, 2),
     ("profile add-os --list", "recipes"),
     ("profile add-os os --image tiny", REPORT, 6),
     ("secret set pw --file {dir}/password", CHANGE),
@@ -140,7 +139,6 @@ TOUR = [
     ("webhook remove hook", REPORT),
     ("doctor", "findings", None),
     ("backup create {dir}/backups/", f"{REPORT} file revision hosts leases stale"),
-    ("backup create -", REFUSED, 2),
     ("backup list {dir}/backups", "backups"),
     ("backup inspect {file}", "cluster"),
     ("host remove n2", f"{CHANGE} results"),
@@ -338,3 +336,14 @@ def test_each_name_has_its_outcome(healthy, tmp_path):
         for one in healthy.nodes:
             one.process.send_signal(signal.SIGCONT)
     assert outcomes(interrupted)[1] == ("b", "not_started") and outcomes(interrupted)[0][1] in ("failed", "unknown")
+
+
+@pytest.mark.full
+def test_commands_that_print_a_file_still_do_so(healthy, tmp_path):
+    node = healthy.nodes[0]
+    (tmp_path / "answers").write_text("plain text\n")
+    node.pxectl("profile", "add", "raw", "--kernel", "vmlinuz", "--image", "any", "--template", f"answers={tmp_path / 'answers'}")
+    assert node.pxectl("profile", "show", "raw", "--template", "answers", "-o", "json").stdout == "plain text\n"
+    with open(tmp_path / "backup", "wb") as backup:
+        subprocess.run(["ip", "netns", "exec", node.ns, PXECTL, "--dir", node.conf, "backup", "create", "-", "-o", "json"], stdout=backup, check=True)
+    assert node.pxectl("backup", "inspect", tmp_path / "backup").returncode == 0
