@@ -41,6 +41,17 @@ def erasures(site: Site) -> None:
     site.node.pxectl("host", "remove", "removed", "--yes")
 
 
+def rollouts(site: Site) -> None:
+    """A rollout that its canary has paused, so that nothing is due when the state is opened."""
+    for number in (1, 2):
+        site.node.pxectl("host", "add", f"rolled{number}", "--mac", f"52:54:00:60:11:0{number}")
+    site.node.pxectl("boot", "once", "rolled1", "rolled2", "install", "--canary", "1", "--detach")
+    wait_for("the canary", lambda: site.node.pxectl("boot", "show", "rolled1", "-o", "json", check=False).stdout.count("ONCE_ARMED"))
+    site.script("rolled1")
+    site.report("rolled1", "status=failed&text=no+disk")
+    site.wait_once("rolled1", "FAILED")
+
+
 def boots_with_secrets(site: Site) -> None:
     site.node.pxectl("boot", "once", "secrets-armed", "secrets-given", "sealed")
     site.seed("secrets-given")
@@ -76,6 +87,7 @@ def record_boots(site: Site) -> None:
     push_placeholder_agent(site.node, site.lab.dir / "agent")
     installations(site)
     erasures(site)
+    rollouts(site)
     boots_with_secrets(site)
     inventories(site)
     disk_image(site)

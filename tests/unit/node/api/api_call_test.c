@@ -461,8 +461,11 @@ static const char *uri_of(const struct api_route *route, const char *query)
 	const char *open = strchr(route->path, '{');
 
 	snprintf(uri, sizeof uri, API_ROOT "%.*s%s%s%s", (int)strcspn(route->path, "{"),
-		route->path, open != NULL ? "n07" : "", open != NULL ? strchr(open, '}') + 1 : "",
-		query);
+		route->path,
+		open == NULL                       ? ""
+		: strstr(open, "{number}") != NULL ? "7"
+						   : "n07",
+		open != NULL ? strchr(open, '}') + 1 : "", query);
 	return uri;
 }
 
@@ -479,11 +482,11 @@ static void test_every_change_refuses_what_it_does_not_know(void **state)
 		expect_answer(call, 400, "'dry_run'");
 		if (route->what == API_MODIFY && route->kind != PXE__OBJECT_KIND__OBJECT_HOST)
 			continue; /* its body is applied to the object once that is read, as for a host */
-		next = begin(route->method, uri_of(route, ""), "{\"dry_run\": true}", &call);
+		next = begin(route->method, uri_of(route, ""), "{\"preview_only\": true}", &call);
 		if (route->what == API_MODIFY)
 			next = answer_host(call, 42, "local", NULL);
 		assert_int_equal(next, API_NEXT_ANSWER);
-		expect_answer(call, 400, "'dry_run'");
+		expect_answer(call, 400, "'preview_only'");
 	}
 }
 
