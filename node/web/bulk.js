@@ -40,20 +40,22 @@ function drawErasure(hosts, profile, settings) {
 		drawTargets(hosts, (host) => (diskOf(host) ? `disk=${diskOf(host)}` : "inherited disk")), !hosts.every(diskOf) && drawInheritedDisks(profile, settings)];
 }
 
-/** @param {Values[]} hosts @returns {Promise<Question>} */
-async function reinstallQuestion(hosts) {
+/** A profile that reports its result is booted by a rollout, and any other on all hosts at once.
+ * @param {Values[]} hosts @param {Values} values at first @returns {Promise<Question>} */
+async function reinstallQuestion(hosts, values = {canaries: hosts.length > 1 ? "1" : ""}) {
 	const [settings] = await Promise.all([ask("/settings"), readObjects()]);
 	const manual = hosts.filter((host) => !host.bmc);
 	/** @type {Field[]} */
 	const fields = [{name: "profile", shape: "text", required: true, options: profileOptions("choose…")},
-		manual.length === 0 && {name: "cycle", label: "Power-cycle now", shape: "flag", help: "10 at a time; running systems are not shut down first"}].filter(Boolean);
+		manual.length === 0 && {name: "cycle", label: "Power-cycle now", shape: "flag", help: "Running systems are not shut down first."}].filter(Boolean);
 	return {
-		title: `Reinstall ${hostWords(hosts)}`, danger: true, fields,
+		title: `Reinstall ${hostWords(hosts)}`, danger: true, fields: [...fields, ...ROLLOUT_FIELDS, ...MORE_ROLLOUT_FIELDS], values,
 		text: `The next network boot uses this profile, once.${manual.length > 0 ? ` No BMC is set for ${hostWords(manual)}, so you must restart the machines yourself.` : ""}`,
-		yes: ({profile}) => `${mayErase(profile) ? "Erase and install" : "Boot once:"} ${hostWords(hosts)}`,
-		body: (draft) => [drawFields(fields, draft), drawErasure(hosts, draft.profile, settings)],
-		run: async ({profile, cycle}) => inBackground({title: `${cycle ? "Arm and restart" : "Arm"} ${hostWords(hosts)} for ${profile}`},
-			(work) => runTask("boot-once", {hosts: namesOf(hosts), profile, power_cycle: Boolean(cycle)}, work)),
+		yes: ({profile}) => `${canRollOut(profile) ? "Check" : mayErase(profile) ? "Erase and install" : "Boot once:"} ${hostWords(hosts)}`,
+		body: (draft) => [drawFields(fields, draft), canRollOut(draft.profile) ? drawRolloutFields(draft) : drawErasure(hosts, draft.profile, settings)],
+		run: async (chosen) => (canRollOut(chosen.profile) ? rolloutQuestion(hosts, chosen)
+			: inBackground({title: `${chosen.cycle ? "Arm and restart" : "Arm"} ${hostWords(hosts)} for ${chosen.profile}`},
+				(work) => runTask("boot-once", {hosts: namesOf(hosts), profile: chosen.profile, power_cycle: Boolean(chosen.cycle)}, work))),
 	};
 }
 

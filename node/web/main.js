@@ -143,10 +143,11 @@ const soon = {
 	status: gentle(readStatus, 300, 1000), boots: gentle(readBoots, 700, 10000), machines: gentle(readMachines, 1000, 60000),
 	images: gentle(readImages, 2000, 60000), story: gentle(readStory, 1500, 10000), once: gentle(readOnce, 1000, 10000),
 	objects: gentle(readObjects, 500, 10000), activity: gentle(readActivity, 3000, 10000), audit: gentle(readAudit, 1000, 30000),
+	rollouts: gentle(readRollouts, 500, 10000),
 };
 
 function readAll() {
-	for (const read of [soon.status, soon.boots, soon.machines, soon.images, soon.once, soon.objects, soon.activity, soon.audit])
+	for (const read of [soon.status, soon.boots, soon.machines, soon.images, soon.once, soon.objects, soon.activity, soon.audit, soon.rollouts])
 		read();
 }
 
@@ -165,6 +166,7 @@ function onEvent(kind, event) {
 		soon.objects();
 		soon.audit();
 		soon.once();
+		soon.rollouts();
 	}
 	if (kind !== "machine" && kind !== "power")
 		return;
@@ -201,6 +203,7 @@ async function begin() {
 	setInterval(() => !document.hidden && draw(), 1000);
 	setInterval(readAll, 60000);
 	setInterval(() => seen.once.some(isPending) && soon.once(), 5000);
+	setInterval(() => rollouts.all.some(isMoving) && soon.rollouts(), 1000);
 	resumeTasks().catch(failed);
 	const look = () => seen.status && tryNodes(seen.status).then(draw);
 	setTimeout(look, 1500);
@@ -232,6 +235,7 @@ addEventListener("hashchange", () => {
 	draw();
 	readStory();
 	soon.audit();
+	soon.rollouts();
 });
 addEventListener("keydown", (event) => {
 	if (event.key === "/" && !/INPUT|SELECT|TEXTAREA/.test(event.target.tagName)) {

@@ -1,9 +1,9 @@
-/* The panel: one machine's story, one node, or one image. Its address is in the URL's fragment, so "back" closes it. */
+/* The panel: one machine's story, one node, one image or one rollout. Its address is in the URL's fragment, so "back" closes it. */
 
 const story = {of: "", data: null, error: "", reads: 0};
 
 function panelOf() {
-	const found = /^#(machine|node|image)\/(.+)$/.exec(location.hash);
+	const found = /^#(machine|node|image|rollout)\/(.+)$/.exec(location.hash);
 	return found && {kind: found[1], name: decodeURIComponent(found[2])};
 }
 
@@ -66,11 +66,14 @@ function drawWhy(why) {
 
 const INSTALLATION_STATES = {ONCE_ARMED: "armed", ONCE_CLAIMED: "installing", ONCE_DONE: "installed", ONCE_FAILED: "failed"};
 
-/** @param {Values} erasure @returns {string} */
-function erasureWords({disk, attempt, permitted_ms: ms}) {
+/** @param {Values} [disk] */
+function diskWords(disk) {
 	const facts = [disk?.bytes > 0 && size(disk.bytes), disk?.model, disk?.serial && `serial ${disk.serial}`].filter(Boolean).join(", ");
-	return `${disk?.name || "an unnamed disk"}${facts && ` (${facts})`}, in try ${attempt}, ${ago(nowMs() - ms)}`;
+	return `${disk?.name || "an unnamed disk"}${facts && ` (${facts})`}`;
 }
+
+/** @param {Values} erasure */
+const erasureWords = ({disk, attempt, permitted_ms: ms}) => `${diskWords(disk)}, in try ${attempt}, ${ago(nowMs() - ms)}`;
 
 function installationWords(once) {
 	if (withdrawnWord(once))
@@ -131,7 +134,7 @@ function drawPanel() {
 			dialog.close();
 		return;
 	}
-	patch(dialog, [h("div.sheet", {key: location.hash}, {node: drawNodePanel, machine: drawMachineStory, image: drawImagePanel}[panel.kind](panel.name), drawWorks())]);
+	patch(dialog, [h("div.sheet", {key: location.hash}, {node: drawNodePanel, machine: drawMachineStory, image: drawImagePanel, rollout: drawRolloutPanel}[panel.kind](panel.name), drawWorks())]);
 	if (!dialog.open)
 		dialog.showModal();
 }

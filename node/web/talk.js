@@ -123,7 +123,7 @@ const CODE_INVALID = 2, CODE_NOT_FOUND = 6, CODE_CONFLICT = 7, CODE_UNKNOWN = 8;
 const VERDICTS = [400, 404, 409, 412];
 
 /* Ask the cluster. A change has an id of its own, so that the next node does not make it twice. If it succeeds with warnings, they
- * are listed, with the button that options.remedy() returns. */
+ * are listed, with the button that options.remedy() returns, unless the caller shows them (options.showsWarnings). */
 async function ask(path, options = {}) {
 	const headers = {...options.headers, ...(options.method && {"Idempotency-Key": crypto.randomUUID()})};
 	let mayBeApplied = false;
@@ -132,7 +132,7 @@ async function ask(path, options = {}) {
 		try {
 			const read = await askNode(base, path, {...options, headers});
 			talk.lostAt = 0;
-			if (options.method && read?.warnings)
+			if (options.method && read?.warnings && !options.showsWarnings)
 				addWork({title: "Saved with a warning", state: "done", remarks: warningsOf(read), next: options.remedy});
 			return read;
 		} catch (error) {

@@ -23,7 +23,7 @@ const matches = (...texts) => !seen.find || texts.some((text) => text && (text.t
 
 /* ---- the head */
 
-const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", drawInstallations], ["groups", () => drawObjects("groups")],
+const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", () => [drawRollouts(), drawInstallations()]], ["groups", () => drawObjects("groups")],
 	["subnets", () => ["subnets", "pools"].map(drawObjects)], ["profiles", () => drawObjects("profiles")], ["images", drawImages], ["audit", drawAudit]]);
 
 function drawTabs() {

@@ -285,12 +285,13 @@ def test_a_rack_is_changed_reinstalled_followed_and_powered(healthy, node, user,
     assert [node.json("host", "show", name)["profile"] for name in ("r1", "r3", "r4")] == ["local", "local", ""]
     user.sees("local")
     user.click("Reinstall…")
-    user.fill({"profile": "installer"})
-    assert "r4" not in user.sees("erases a disk", "r1  52:54:00:7b:00:01  disk=/dev/sdb", "r2", "r3")
-    user.picture("reinstall")
+    user.fill({"profile": "installer", "canaries": "0"})
+    user.click("Check 3 hosts")
+    assert "r4" not in user.sees("erases a disk", "r1", "r2", "r3")
     assert node.pxectl("boot", "show", "r1", check=False).returncode == 6, "nothing is armed before the confirmation"
     user.click("Erase and install 3 hosts")
-    user.finished("Arm 3 hosts")
+    user.sees("Rollout 1", "3 in progress")
+    user.click("Close")
     user.click("#installations")
     user.sees("3 armed")
     machine = boot(healthy, 1, "?status=installing")
@@ -315,7 +316,9 @@ def test_a_rack_is_changed_reinstalled_followed_and_powered(healthy, node, user,
     assert not {"r1", "r2", "r3"} & set(names(node, "host"))
     user.sees("Select hosts")
     user.click("select r4")
-    node.pxectl("profile", "set", "installer", "--var", "disk=/dev/vda")
+    answers = node.dir / "answers"
+    answers.write_text("clearpart --all\n")
+    node.pxectl("profile", "set", "installer", "--ends", "address", "--var", "disk=/dev/vda", "--template", f"ks={answers}")
     user.click("Reinstall…")
     user.fill({"profile": "installer"})
     user.sees("/dev/vda for profile installer")

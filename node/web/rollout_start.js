@@ -1,0 +1,94 @@
+/* Starts a rollout. The cluster checks every host first, and the confirmation names the disk that each would lose. */
+
+const ROLLOUTS_LEVEL = 4;
+
+/** Only a profile that reports its result can tell a canary's success from its failure.
+ * @param {string} name */
+const canRollOut = (name) => seen.status.level >= ROLLOUTS_LEVEL && seen.profiles.some((profile) => profile.name === name && ["report", "inventory"].includes(profile.ends));
+
+/** @type {Field[]} */
+const ROLLOUT_FIELDS = [
+	{name: "canaries", shape: "text", help: "The other hosts start only after this many have succeeded. Enter 0 for none.", example: "2"},
+	{name: "batch", label: "Hosts in a batch", shape: "text", default: "10", help: "The next batch starts when all of these have ended.", example: "20"},
+	{name: "max_failures", label: "Failure limit", shape: "text", default: "none", help: "The rollout pauses when this many hosts have failed.", example: "3"},
+	{name: "until_booted", label: "Wait until the installed system has booted", shape: "flag",
+		help: "A host then succeeds only when its new system requests an address by DHCP."}];
+
+/** @type {Field[]} */
+const MORE_ROLLOUT_FIELDS = [
+	{name: "tries", shape: "text", default: "3", help: "How often a machine may start the installer.", example: "1"},
+	{name: "minutes", label: "Time limit in minutes", shape: "text", default: "30", example: "15",
+		help: "For a restarted machine to boot from the network, and for the installed system to boot. The installation itself has the time limit of its profile."},
+	{name: "wake", label: "Power on the machines that are off", shape: "flag", help: "Running machines are not restarted."},
+	{name: "boot_mode", shape: "text", options: [["", "that of each machine"], ["uefi", "UEFI"], ["bios", "BIOS"]], help: "For machines that the cluster powers on or restarts."}];
+
+/** @param {Values} draft */
+const drawRolloutFields = (draft) => [drawFields(ROLLOUT_FIELDS, draft), h("details", {key: "more"}, h("summary", {}, "More settings"), drawFields(MORE_ROLLOUT_FIELDS, draft))];
+
+/** @param {Values} values of the form @returns {Values} RolloutOptions */
+function rolloutOptions(values) {
+	const number = (/** @type {string} */ field, /** @type {number} */ least, /** @type {number} */ most) => {
+		if (field in values && !(/^\d+$/.test(values[field]) && Number(values[field]) >= least && Number(values[field]) <= most))
+			throw flawed({field, error: `Enter a whole number from ${least} to ${most}.`});
+		return Number(values[field] || 0);
+	};
+	if (values.cycle && values.wake)
+		throw flawed({field: "wake", error: "A power cycle also powers on the machines that are off. Tick only one of the two."});
+	if (values.boot_mode && !values.cycle && !values.wake)
+		throw flawed({field: "boot_mode", error: "A boot mode applies only if the cluster powers on or restarts the machines."});
+	return {profile: values.profile, canaries: number("canaries", 0, 10000), batch: number("batch", 1, 250), max_failures: number("max_failures", 1, 10000),
+		tries: number("tries", 1, 20), time_limit_s: 60 * number("minutes", 1, 10080), until_booted: Boolean(values.until_booted),
+		power_cycle: Boolean(values.cycle), wake: Boolean(values.wake), boot_mode: values.boot_mode || ""};
+}
+
+/** The remedies of the page, in place of the commands that the texts name.
+ * @type {Record<string, string>} */
+const PROBLEM_REMEDIES = {
+	ROLLOUT_PROBLEM_LOCKED: "Clear Locked in the settings of the host or its group.",
+	ROLLOUT_PROBLEM_ARMED: "Open the host, and cancel its one-time boot.",
+	ROLLOUT_PROBLEM_ROLLOUT: "Resume or cancel that rollout under Installations.",
+	ROLLOUT_PROBLEM_DISK: "Set the variable disk in the settings of the host.",
+};
+
+/** @param {Values} check @param {string[]} notes the footnotes */
+function drawCheck({host, batch, canary, problem, text, disk, disk_note: note}, notes) {
+	const mark = notes.includes(note) && h("sup", {}, notes.indexOf(note) + 1);
+	return h("tr", {key: host}, h("td", {}, host), h("td.soft", {}, canary ? "canary" : `batch ${batch}`),
+		text ? h("td", {}, h("span.bad", {}, text), h("div.soft", {}, PROBLEM_REMEDIES[problem]),
+			problem !== "ROLLOUT_PROBLEM_NO_HOST" && offer("viewer", `Settings of ${host}…`, () => editQuestion(kindOf("hosts"), host)))
+			: h("td", {}, disk ? diskWords(disk) : note ? "disk not known" : "no disk is erased", mark));
+}
+
+/** @param {Values} plan */
+function drawRolloutPlan(plan) {
+	/** @type {Values[]} */
+	const checks = [...plan.hosts].sort((a, b) => Number(!a.text) - Number(!b.text));
+	const notes = [...new Set(checks.filter((check) => !check.text && check.disk_note).map((check) => check.disk_note))];
+	return [drawRemarks(plan.warnings.map((/** @type {string} */ text) => ({text}))),
+		h("div.results.tall", {key: "hosts", tabindex: "0"}, h("table", {}, h("tbody", {}, checks.map((check) => drawCheck(check, notes))))),
+		h("ol.footnotes.soft", {key: "notes"}, notes.map((note) => h("li", {}, capitalised(note))))];
+}
+
+/** @param {Values[]} hosts @param {Values} values of the form @returns {Promise<Question>} */
+async function rolloutQuestion(hosts, values) {
+	const request = {hosts: namesOf(hosts), options: rolloutOptions(values)};
+	const plan = await ask("/rollouts", {method: "POST", body: {...request, dry_run: true}, answerMs: 120000, showsWarnings: true});
+	const body = drawRolloutPlan(plan), back = act("operator", "Change the settings", () => reinstallQuestion(hosts, values), ".apart");
+	if (plan.problems > 0) {
+		return {title: `${count(plan.problems, "host")} cannot start`, text: "Nothing was changed.", yes: "Check again", wide: true, body: () => body, buttons: back,
+			run: () => rolloutQuestion(hosts, values)};
+	}
+	const restart = values.cycle ? "Each batch is power-cycled; running systems are not shut down first." : "Restart the machines of each batch when it is armed.";
+	return {
+		title: `${plan.erases ? "Reinstall" : "Boot"} ${hostWords(hosts)} with ${values.profile}`, danger: true, wide: true, buttons: back,
+		text: `${restart} The cluster continues the rollout if you close this page.`, yes: `${plan.erases ? "Erase and install" : "Boot once:"} ${hostWords(hosts)}`,
+		body: () => [plan.erases && h("p.caution", {}, "The installation erases a disk of each of these machines."), body],
+		run: async () => {
+			if ((await ask("/status")).revision > plan.revision)
+				return {...await rolloutQuestion(hosts, values), text: "The configuration has changed, so the hosts were checked again. Nothing has started yet."};
+			const {rollout} = await ask("/rollouts", {method: "POST", body: {...request, if_revision: plan.revision}, answerMs: 120000, showsWarnings: true});
+			location.hash = linkToRollout(rollout);
+			return "";
+		},
+	};
+}

@@ -1,0 +1,143 @@
+/* Rollouts that have started: their list, the panel that follows one, and the actions on it. */
+
+const ROLLOUT_ROWS = 200, ROLLOUTS_SHOWN = 5;
+/** `of` is the number of the rollout in the panel. Its hosts are by position, and only their changes are read again.
+ * @type {{all: Values[], showsAll: boolean, of: string, hosts: Values[], stampMs: number, isOutdated: boolean, error: string, shown: number}} */
+const rollouts = {all: [], showsAll: false, of: "", hosts: [], stampMs: 0, isOutdated: false, error: "", shown: ROLLOUT_ROWS};
+
+/** @param {Values} rollout */
+const linkToRollout = (rollout) => `#rollout/${rollout.number}`;
+/** @param {Values} rollout */
+const isOpenRollout = (rollout) => ["ROLLOUT_RUNNING", "ROLLOUT_PAUSED"].includes(rollout.state);
+/** @param {Values} rollout */
+const isMoving = (rollout) => rollout.state === "ROLLOUT_RUNNING" || rollout.active > 0;
+
+/** @param {string} number */
+async function readRolloutHosts(number) {
+	const isKnown = rollouts.of === number, hosts = isKnown ? [...rollouts.hosts] : [], pages = [];
+	do
+		pages.push(await ask(`/rollouts/${encodeURIComponent(number)}?since_ms=${isKnown ? rollouts.stampMs : 0}&first=${pages.at(-1)?.next || 0}`));
+	while (pages.at(-1).next > 0);
+	for (const host of pages.flatMap((page) => page.hosts))
+		hosts[host.position] = host;
+	Object.assign(rollouts, {of: number, hosts, stampMs: Math.min(...pages.map((page) => page.stamp_ms)), isOutdated: pages[0].profile_changed,
+		shown: isKnown ? rollouts.shown : ROLLOUT_ROWS});
+}
+
+async function readRollouts() {
+	const panel = panelOf();
+	if (!(seen.status?.level >= ROLLOUTS_LEVEL))
+		return;
+	try {
+		const {rollouts: all} = await ask("/rollouts");
+		if (panel?.kind === "rollout")
+			await readRolloutHosts(panel.name);
+		Object.assign(rollouts, {all: all.reverse(), error: ""});
+	} catch (error) {
+		rollouts.error = error.message;
+	}
+	draw();
+}
+
+/* ---- words */
+
+/** @type {Record<string, string[]>} a level and a word */
+const ROLLOUT_WORDS = {
+	ROLLOUT_RUNNING: ["busy", "running"], ROLLOUT_PAUSED: ["warn", "paused"], ROLLOUT_DONE: ["good", "done"], ROLLOUT_FAILED: ["bad", "failed"],
+	ROLLOUT_CANCELLED: ["soft", "cancelled"],
+	/* The hosts' states, in the order of the table. */
+	ROLLOUT_HOST_FAILED: ["bad", "failed"], ROLLOUT_HOST_WITHDRAWN: ["warn", "withdrawn"], ROLLOUT_HOST_RUNNING: ["busy", "running"],
+	ROLLOUT_HOST_RESTARTING: ["busy", "awaiting its system"], ROLLOUT_HOST_ARMED: ["busy", "armed"], ROLLOUT_HOST_WAITING: ["soft", "not started"],
+	ROLLOUT_HOST_DONE: ["good", "succeeded"],
+};
+
+/** @param {string} state */
+const drawRolloutState = (state) => h(`span.${ROLLOUT_WORDS[state][0]}`, {key: state}, ROLLOUT_WORDS[state][1]);
+
+/** @param {Values} rollout */
+const rolloutShares = ({done, failed, withdrawn, active, waiting}) => [["good", "succeeded", done], ["bad", "failed", failed], ["warn", "withdrawn", withdrawn],
+	["busy", "in progress", active], ["soft", "not started", waiting]].filter(([, , many]) => many > 0);
+
+/** @param {Values} rollout */
+const rolloutCounts = (rollout) => rolloutShares(rollout).map(([, word, many]) => `${many} ${word}`).join(", ");
+
+/** @param {Values} options */
+const rolloutSettings = (options) => [options.canaries > 0 && count(options.canaries, "canary", "canaries"), `batches of ${options.batch || 10}`,
+	options.max_failures > 0 && `pauses after ${count(options.max_failures, "failure")}`, options.power_cycle && "power cycle", options.wake && "power on",
+	options.until_booted && "waits for the installed system"].filter(Boolean).join(", ");
+
+/* ---- actions */
+
+/** @param {Values} rollout @param {string} action @param {Partial<Question> & {yes: string}} more @returns {Question} */
+const rolloutChange = (rollout, action, more) => ({title: `${more.yes} rollout ${rollout.number}`, ...more, run: async () => {
+	await ask(`/rollouts/${rollout.number}/${action}`, {method: "POST"});
+	return "";
+}});
+
+/** @param {Values} rollout @param {boolean} retries @returns {Question} */
+function resumeQuestion(rollout, retries) {
+	const hosts = rollouts.hosts.filter((host) => host.state === "ROLLOUT_HOST_WAITING" || (retries && host.state === "ROLLOUT_HOST_FAILED" && !host.is_final));
+	return rolloutChange(rollout, retries ? "retry-failed" : "resume", {
+		title: `${retries ? "Repeat the failed hosts of" : "Resume"} rollout ${rollout.number}`, danger: true,
+		yes: hosts.length === 0 ? "Resume" : `${rollout.erases ? "Erase and install" : "Boot once:"} ${count(hosts.length, "host")}`,
+		text: "Hosts that have succeeded are not touched.",
+		body: () => [rollouts.isOutdated && h("p.caution", {}, `The rollout keeps ${rollout.options.profile} and its image as they were when it started. To use the ` +
+			"current ones, cancel it, then select the hosts under Machines and choose Reinstall."),
+		h("pre.targets", {tabindex: "0"}, hosts.map((host) => host.host).join("\n"))],
+	});
+}
+
+/** @param {Values} rollout */
+function rolloutActions(rollout) {
+	const canRetry = rollout.retryable > 0 && rollout.state !== "ROLLOUT_CANCELLED";
+	return [rollout.state === "ROLLOUT_RUNNING" && act("operator", "Pause…", () => rolloutChange(rollout, "pause", {yes: "Pause",
+		text: "No further host starts. Machines that were already restarted finish their installation."})),
+	rollout.state === "ROLLOUT_PAUSED" && act("operator", "Resume…", () => resumeQuestion(rollout, false)),
+	canRetry && act("operator", "Repeat failed hosts…", () => resumeQuestion(rollout, true)),
+	rollout.state !== "ROLLOUT_CANCELLED" && (isOpenRollout(rollout) || canRetry || rollout.reason) &&
+		act("operator", "Cancel…", () => rolloutChange(rollout, "cancel", {title: `Cancel rollout ${rollout.number}`, yes: "Cancel the rollout", danger: true,
+			text: "Hosts that cannot have erased a disk yet are disarmed, and the others finish. A cancelled rollout cannot be resumed."}))];
+}
+
+/* ---- drawing */
+
+/** @param {Values} host */
+function drawRolloutHost({host, position, state, canary, text, power, power_text: powerText, boot}) {
+	return h("tr", {key: position}, h("td", {}, h("a.link", {href: linkTo(host)}, host), canary && h("span.tag", {}, "canary")), h("td", {}, drawRolloutState(state)),
+		h("td", {}, text, power === "ROLLOUT_POWER_UNKNOWN" && h("div.warn", {}, powerText),
+			(boot?.erasures || []).map((/** @type {Values} */ erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`))));
+}
+
+function drawRolloutHosts() {
+	const order = Object.keys(ROLLOUT_WORDS);
+	const hosts = memo("rollout hosts", [rollouts.hosts], () => rollouts.hosts.filter(Boolean).sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state)));
+	return [h("table.hosts", {key: "hosts"}, h("thead.unseen", {}, h("tr", {}, ["host", "state", "result"].map((text) => h("th", {}, text)))),
+		h("tbody", {}, hosts.slice(0, rollouts.shown).map(drawRolloutHost))),
+	hosts.length > rollouts.shown && h("button.plain", {key: "more", onclick: redrawing(() => (rollouts.shown += ROLLOUT_ROWS))}, "Show more hosts")];
+}
+
+/** @param {string} number */
+function drawRolloutPanel(number) {
+	const rollout = rollouts.of === number && rollouts.all.find((one) => String(one.number) === number);
+	return [h("div.head", {}, h("h2", {id: "panel-title"}, `Rollout ${number}`), h("button", {onclick: closePanel}, "Close")),
+		rollouts.error && h("p.bad", {key: "error", role: "alert"}, capitalised(rollouts.error)),
+		!rollout ? !rollouts.error && h("p.soft", {}, ASKING) : [
+			rollout.reason && h("p.caution", {key: "reason"}, `It stopped because ${rollout.reason}.`),
+			pairs([["state", drawRolloutState(rollout.state)], ["hosts", rolloutCounts(rollout)], ["profile", rollout.options.profile],
+				["settings", rolloutSettings(rollout.options)], ["started", `${dateAndTime(rollout.started_ms)}${rollout.who && ` by ${rollout.who}`}`],
+				["ended", rollout.ended_ms > 0 && dateAndTime(rollout.ended_ms)]]),
+			h("div.acts", {key: "actions"}, rolloutActions(rollout)), whyNot("operator"), drawRolloutHosts()]];
+}
+
+/** @param {Values} rollout */
+const drawRollout = (rollout) => h("div", {key: rollout.number},
+	h("div.top", {}, h("a.name", {href: linkToRollout(rollout)}, `Rollout ${rollout.number}: ${rollout.options.profile}`), drawRolloutState(rollout.state)),
+	h("div.soft", {}, rolloutCounts(rollout), rollout.reason && `; ${rollout.reason}`),
+	h("div.meter.shares", {"aria-hidden": "true"}, rolloutShares(rollout).map(([level, word, many]) => h(`i.${level}`, {key: word, style: {flex: many}}))));
+
+function drawRollouts() {
+	const found = rollouts.all.filter((rollout) => matches(rollout.options.profile, rollout.who, `rollout ${rollout.number}`));
+	const shown = found.filter((rollout, i) => rollouts.showsAll || i < ROLLOUTS_SHOWN || isOpenRollout(rollout));
+	return found.length > 0 && drawSection("Rollouts", null, null, h("div.gauges", {key: "list"}, shown.map(drawRollout)),
+		shown.length < found.length && h("button.plain", {key: "more", onclick: redrawing(() => (rollouts.showsAll = true))}, "Show older rollouts"));
+}

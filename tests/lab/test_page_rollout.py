@@ -1,0 +1,91 @@
+"""A rollout in the web page, in Chromium: checked, started, followed, paused, resumed and cancelled."""
+
+import pytest
+from disk_images import get, make_image, push_placeholder_agent, script
+from test_agent import send
+from test_page import MARKUP, browser, tokens  # noqa: F401 (fixtures)
+from test_page_jobs import node, user  # noqa: F401 (fixtures)
+
+from lab import wait_for
+
+pytestmark = pytest.mark.full
+
+FAILURE = "the disk reports " + "a bad sector, " * 6 + MARKUP[:30]
+
+
+def boot(node, machine, program):  # noqa: F811
+    assert machine.udhcpc()
+    wait_for("the script of the one-time boot", lambda: program in script(machine, node, machine.mac))
+
+
+def install(node, machine, status, text=""):  # noqa: F811
+    boot(node, machine, "@seed/")
+    assert get(machine, node, f"phone-home/{machine.mac}?status=permit&boot_id=1&disk=sdb&macs={machine.mac}") == "granted\n"
+    assert get(machine, node, f"phone-home/{machine.mac}", "-d", f"status={status}", "--data-urlencode", f"text={text}") == "ok\n"
+
+
+def armed(node):  # noqa: F811
+    return [name for name in ("p1", "p2", "p3") if "ONCE_ARMED" in node.pxectl("boot", "show", name, "-o", "json", check=False).stdout]
+
+
+def test_a_rollout_is_checked_started_followed_and_controlled(healthy, node, user):  # noqa: F811
+    push_placeholder_agent(node, healthy.dir / "agent")
+    node.pxectl("profile", "add", "cloud", "--disk-image", make_image(healthy.dir / "cloud.raw"), "--var", "disk=smallest")
+    node.pxectl("profile", "add", "inspect", "--ends", "inventory")
+    machines = [healthy.client(f"p{number}", f"52:54:00:7b:01:0{number}") for number in (1, 2, 3)]
+    for number, machine in enumerate(machines, 1):
+        node.pxectl("host", "add", f"p{number}", "--mac", machine.mac, "--profile", "local", *(["--locked", "yes"] if number == 3 else []))
+    node.pxectl("boot", "once", "p1", "inspect")
+    boot(node, machines[0], "vmlinuz")
+    assert send(node, machines[0]) == "ok\n"
+
+    user.click("#machines")
+    user.sees("p3")
+    user.click("select all listed hosts")
+    user.click("Reinstall…")
+    user.fill({"profile": "cloud", "batch": "many"})
+    user.click("Check 3 hosts")
+    assert "whole number" in user.flaw("batch")
+    user.picture("rollout-form")
+    user.fill({"batch": "1"})
+    user.click("Check 3 hosts")
+    user.sees("1 host cannot start", "host p3 is locked")
+    user.picture("rollout-problem")
+    node.pxectl("host", "set", "p3", "--locked", "no")
+    user.click("Check again")
+    user.sees("canary", "sdb (100 GB)", "disk not known")
+    user.picture("rollout-confirmation")
+    node.pxectl("host", "set", "p1", "--var", "disk=sda")
+    user.click("Erase and install 3 hosts")
+    user.sees("Nothing has started yet", "sda (1.0 TB)")
+    assert armed(node) == []
+    user.click("Erase and install 3 hosts")
+    user.sees("Rollout 1", "1 in progress, 2 not started")
+
+    install(node, machines[0], "failed", FAILURE)
+    user.sees("a canary failed", FAILURE, "erased sdb")
+    user.picture("rollout-failed")
+    user.browser.look(375, 740, dark=True)
+    user.picture("phone-rollout")
+    user.click("Repeat failed hosts…")
+    user.click("Erase and install 3 hosts")
+    user.sees("1 in progress, 2 not started")
+    install(node, machines[0], "ok")
+    user.sees("1 succeeded, 1 in progress")
+    user.click("Pause…")
+    user.click("Pause")
+    user.sees("an operator stopped it", "2 not started")
+    assert armed(node) == []
+    user.click("Resume…")
+    assert "p1" not in user.sees("p2", "p3")
+    user.click("Erase and install 2 hosts")
+    user.sees("1 succeeded, 1 in progress")
+    assert armed(node) == ["p2"]
+    user.click("Cancel…")
+    user.click("Cancel the rollout")
+    user.sees("cancelled", "2 not started")
+    assert armed(node) == []
+    user.click("Close")
+    user.click("#installations")
+    user.sees("Rollout 1: cloud")
+    user.picture("phone-rollouts")
