@@ -29,6 +29,7 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	request.profile = options->profile;
 	request.tries = options->tries;
 	if (once_check_host(a, old->host) != OK || once_arm(a, &request, &origin) != OK) {
+		host = *old; /* It keeps the record of an earlier attempt. */
 		host.state = ROLLOUT_HOST(WITHDRAWN);
 		host.cause = ROLLOUT_CAUSE(CHANGED);
 		host.text = a->result->detail;

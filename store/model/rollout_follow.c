@@ -78,6 +78,7 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, rollout->number, NULL);
 	const Pxe__RolloutHost *old;
 	char text[] = "disarmed before any disk was erased";
+	char repeated[] = "disarmed before this attempt erased a disk";
 
 	while (rollout->active > 0 && (old = model_rollout_next(&hosts)) != NULL) {
 		if (!rollout_host_is_active(old->state) ||
@@ -87,7 +88,7 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 		(void)disarm(a, old, rollout->reason);
 		host.state = ROLLOUT_HOST(WAITING);
 		host.cause = ROLLOUT_CAUSE(STOPPED);
-		host.text = text;
+		host.text = host.attempts > 1 ? repeated : text;
 		rollout_put_host(a, rollout, old, &host);
 	}
 }
