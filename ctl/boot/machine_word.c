@@ -91,7 +91,7 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 const Pxe__Host *machine_word_host(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac)
 {
 	for (size_t i = 0; i < hosts->n_hosts; i++)
-		if (objects_has_mac(hosts->hosts[i], mac))
+		if (msg_host_has_mac(hosts->hosts[i], mac))
 			return hosts->hosts[i];
 	return NULL;
 }

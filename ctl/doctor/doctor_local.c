@@ -8,6 +8,7 @@
 #include "proto/base/text.h"
 #include "proto/host/last_words.h"
 #include "proto/host/port_holder.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/service_mac.h"
 #include "proto/rule/defaults.h"
@@ -420,7 +421,7 @@ static void check_service(struct doctor *doctor)
 	for (size_t i = 0; doctor->status != NULL && i < doctor->status->n_service; i++) {
 		ipaddr ip = msg_ip_get(doctor->status->service[i]->ip);
 		if (ip != 0 && count < NEIGHBOUR_ASK_MAX &&
-			service_interface(doctor->subnets, ip) == NULL)
+			msg_interface_of(doctor->subnets, ip) == NULL)
 			ips[count++] = ip;
 	}
 	if (count == 0)

@@ -5,9 +5,9 @@
 #include "ctl/client/usual.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/image_needs.h"
-#include "ctl/object/answer_report.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
+#include "proto/rule/answer_report.h"
 
 #include <string.h>
 

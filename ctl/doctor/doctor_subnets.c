@@ -35,7 +35,7 @@ static void mark_ip(struct reach *reach, ProtobufCBinaryData bytes)
 	ipaddr ip = msg_ip_get(bytes);
 
 	for (size_t i = 0; ip != 0 && i < reach->count; i++)
-		if (objects_in_subnet(reach->open[i], ip))
+		if (msg_subnet_has(reach->open[i], ip))
 			mark_subnet(reach, reach->open[i]);
 }
 

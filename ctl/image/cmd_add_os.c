@@ -255,7 +255,11 @@ static int put_profile(struct add_os *add)
 		return result;
 	objects_print_done(add->ctl, "profile", add->name, is_new ? "added" : "replaced",
 		done.revision, done.detail);
-	object_notes_of_any(add->ctl, &add->profile->base);
+	/* The recipe has chosen the files, and recipe_notes() covers the answer file. */
+	object_notes_print(add->ctl, &add->profile->base,
+		(struct object_notes){.is_local = true,
+			.ignored = WARNING_BIT(WARNING_ISO_LIMITS) |
+				   WARNING_BIT(WARNING_REPORT_MISSING)});
 	recipe_notes(&add->job, add->profile);
 	return CTL_OK;
 }

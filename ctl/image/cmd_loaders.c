@@ -6,8 +6,8 @@
 #include "ctl/image/image_source.h"
 #include "ctl/image/loaders.h"
 #include "ctl/image/loaders_from.h"
-#include "ctl/object/doubt.h"
 #include "proto/base/strbuf.h"
+#include "proto/rule/warning.h"
 
 #include <glob.h>
 #include <string.h>
@@ -160,7 +160,7 @@ static bool is_from_release(
 		return false;
 	for (size_t i = 0; i < image->file_count; i++)
 		if (image->files[i].source == NULL &&
-			doubt_find_file(current.version, image->files[i].path) != NULL)
+			warning_find_file(current.version, image->files[i].path) != NULL)
 			return true;
 	return false;
 }

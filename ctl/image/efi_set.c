@@ -2,10 +2,10 @@
 
 #include "ctl/image/image_fetch.h"
 #include "ctl/image/image_list.h"
-#include "ctl/object/doubt.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/rule/warning.h"
 
 #include <string.h>
 
@@ -123,7 +123,7 @@ static bool download(struct efi_set *set, const struct efi_image *image, const P
 const struct efi_program *efi_set_fetch(
 	struct efi_set *set, const struct efi_image *image, const char *path, bool is_kernel)
 {
-	const Pxe__ImageFile *file = doubt_find_file(image->version, path);
+	const Pxe__ImageFile *file = warning_find_file(image->version, path);
 	const struct efi_program *known;
 	struct efi_program *program;
 	char whole[EFI_PATH_BYTES];

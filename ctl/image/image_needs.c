@@ -3,10 +3,10 @@
 #include "ctl/client/client.h"
 #include "ctl/image/image_list.h"
 #include "ctl/image/loaders.h"
-#include "ctl/object/doubt.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 #include "proto/rule/nbp.h"
+#include "proto/rule/warning.h"
 #include "proto/wire/disk_map.h"
 
 #include <string.h>
@@ -24,16 +24,15 @@ struct needs {
 	const char *image;
 	const Pxe__ImageVersion *current, *previous;
 	char user[80];
-	char last[2 * DOUBT_BYTES]; /* the last text reported for this user */
+	char last[WARNING_BYTES]; /* the last text reported for this user */
 	size_t count;
 };
 
-static void on_missing(void *ctx, const char *field, size_t index, const char *text)
+static void on_missing(void *ctx, const struct warning *warning)
 {
 	struct needs *needs = ctx;
+	const char *text = warning->message;
 
-	(void)field;
-	(void)index;
 	if (strcmp(needs->last, text) == 0)
 		return;
 	snprintf(needs->last, sizeof needs->last, "%s", text);
@@ -60,14 +59,15 @@ static bool has_files(struct needs *needs, const Pxe__ImageVersion **version)
 static void check_path(struct needs *needs, const char *path)
 {
 	if (has_files(needs, &needs->current))
-		doubt_file(path, needs->current, "", 0, on_missing, needs);
+		warning_check_file(&(struct warning_check){.report = on_missing, .ctx = needs},
+			needs->current, path, "", 0);
 }
 
 static void check_if_removed(struct needs *needs, const char *path)
 {
-	if (has_files(needs, &needs->current) && doubt_find_file(needs->current, path) == NULL &&
+	if (has_files(needs, &needs->current) && warning_find_file(needs->current, path) == NULL &&
 		has_files(needs, &needs->previous) &&
-		doubt_find_file(needs->previous, path) != NULL)
+		warning_find_file(needs->previous, path) != NULL)
 		check_path(needs, path);
 }
 
@@ -104,7 +104,8 @@ static void check_profile(struct needs *needs, const Pxe__Profile *profile)
 		check_path(needs, DISK_MAP_FILE);
 	if (strcmp(profile->image, needs->image) != 0 || !has_files(needs, &needs->current))
 		return;
-	doubt_files(profile, needs->current, on_missing, needs);
+	warning_check_files(&(struct warning_check){.report = on_missing, .ctx = needs}, profile,
+		needs->current);
 	for (size_t i = 0; i < profile->n_loaders; i++)
 		if (!nbp_is_remote(profile, profile->loaders[i]->path))
 			check_path(needs, profile->loaders[i]->path);
@@ -172,7 +173,7 @@ void image_needs_check(struct ctl *ctl, image_needs_report *report, void *ctx)
 static void print_warning(void *ctx, const char *user, const char *text)
 {
 	const struct ctl *ctl = ctx;
-	char clean[2 * DOUBT_BYTES];
+	char clean[WARNING_BYTES];
 
 	ctl_warn(ctl, NULL, "%s: %s", user, event_text_clean(text, clean, sizeof clean));
 }

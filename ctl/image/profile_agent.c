@@ -4,6 +4,7 @@
 #include "ctl/object/image_ref.h"
 #include "ctl/system/recipe_profile.h"
 #include "proto/rule/agent.h"
+#include "proto/rule/warning.h"
 #include "proto/wire/disk_map.h"
 
 #include <string.h>
@@ -109,53 +110,23 @@ static void list_seed(Pxe__Profile *profile)
 				&profile->seed, &profile->n_seed, names[i], strlen(names[i]));
 }
 
-static int check_key(const struct ctl *ctl, const Pxe__Profile *profile)
+static bool has_private_key(const Pxe__Profile *profile)
 {
-	const char *key = "";
-
 	for (size_t i = 0; i < profile->n_vars; i++)
 		if (strcmp(profile->vars[i]->name, "ssh_key") == 0)
-			key = profile->vars[i]->value;
-	if (strstr(key, "PRIVATE KEY") != NULL)
-		return ctl_fail(ctl, CTL_USAGE,
-			"ssh_key is a private key: give the content of its .pub file");
-	if (key[0] == '\0' && recipe_profile_template(profile, "user-data") == NULL)
-		ctl_note(ctl,
-			"warning: the profile has no public key, and cloud images have no password. "
-			"Give it or its hosts --var ssh_key=\"$(cat key.pub)\"");
-	return CTL_OK;
+			return warning_has_private_key(profile->vars[i]->value);
+	return false;
 }
 
-/* cloud-init recognises user-data by its first bytes, and ignores what it does not recognise. */
-static void check_user_data(const struct ctl *ctl, char *text)
+/* cloud-init would not recognise user-data that begins with a byte order mark. */
+static void remove_byte_order_mark(Pxe__Profile *profile)
 {
-	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
-		memmove(text, text + 3, strlen(text + 3) + 1);
-	if (text[0] != '#' && strncmp(text, "{{", 2) != 0 &&
-		strcasestr(text, "MIME-Version:") == NULL)
-		ctl_note(ctl,
-			"warning: cloud-init will ignore this user-data: its first line must be #cloud-config");
-	if (strncmp(text, "#!", 2) == 0 && text[strcspn(text, "\r\n")] == '\r')
-		ctl_note(ctl,
-			"warning: this user-data is a script with CRLF line ends, and will not run: save it with LF");
-}
-
-static void check_templates(const struct ctl *ctl, Pxe__Profile *profile)
-{
-	static const char *const names[] = {AGENT_JOB, AGENT_ONCE, AGENT_CLOUD_FILES};
-
 	for (size_t i = 0; i < profile->n_templates; i++) {
-		Pxe__Template *template = profile->templates[i];
-		bool is_known = false;
+		char *text = profile->templates[i]->text;
 
-		for (size_t k = 0; k < ARRAY_COUNT(names); k++)
-			is_known = is_known || strcmp(template->name, names[k]) == 0;
-		if (!is_known)
-			ctl_note(ctl,
-				"warning: template %s is not written to the disk: cloud-init gets only user-data, meta-data, vendor-data and network-config",
-				template->name);
-		if (strcmp(template->name, "user-data") == 0)
-			check_user_data(ctl, template->text);
+		if (strcmp(profile->templates[i]->name, "user-data") == 0 &&
+			strncmp(text, "\xef\xbb\xbf", 3) == 0)
+			memmove(text, text + 3, strlen(text + 3) + 1);
 	}
 }
 
@@ -164,7 +135,7 @@ static void add_disk_templates(Pxe__Profile *profile)
 	add_template(profile, AGENT_JOB, disk_job);
 	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
 	add_template(profile, "meta-data", meta_data);
-	add_template(profile, "user-data", "#cloud-config\n{}\n");
+	add_template(profile, "user-data", AGENT_EMPTY_USER_DATA);
 	add_template(profile, "network-config", network_config);
 }
 
@@ -181,11 +152,12 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 	if (writes_disk && profile->ends == PXE__ENDS__ENDS_INVENTORY)
 		return ctl_fail(
 			ctl, CTL_USAGE, "an inspection writes no disk image: add another profile");
-	if (writes_disk && check_key(ctl, profile) != CTL_OK)
-		return CTL_USAGE;
+	if (writes_disk && has_private_key(profile))
+		return ctl_fail(ctl, CTL_USAGE,
+			"ssh_key is a private key: give the content of its .pub file");
 	if (writes_disk) {
 		profile->ends = PXE__ENDS__ENDS_REPORT;
-		check_templates(ctl, profile);
+		remove_byte_order_mark(profile);
 		add_disk_templates(profile);
 	} else {
 		add_template(profile, AGENT_JOB, inspection_job);

@@ -3,8 +3,8 @@
 #include "ctl/client/client.h"
 #include "ctl/image/efi_report.h"
 #include "ctl/image/image_fetch.h"
-#include "ctl/object/doubt.h"
 #include "proto/rule/rule.h"
+#include "proto/rule/warning.h"
 
 #define UKI_MIN_BYTES 65536 /* the stub alone is larger */
 
@@ -30,7 +30,7 @@ static bool needs_detection(const struct invocation *in, const Pxe__Profile *pro
 
 static int detect_uki(const struct efi_image *image, Pxe__Profile *profile)
 {
-	const Pxe__ImageFile *file = doubt_find_file(image->version, profile->kernel);
+	const Pxe__ImageFile *file = warning_find_file(image->version, profile->kernel);
 	const char *option = option_against_uki(profile);
 	char error[IMAGE_FETCH_PEEK_ERROR_BYTES];
 	uint8_t head[PE_HEAD_BYTES];
@@ -60,12 +60,11 @@ static int detect_uki(const struct efi_image *image, Pxe__Profile *profile)
 	return CTL_OK;
 }
 
-static void on_missing_shim(void *ctx, const char *field, size_t index, const char *text)
+static void on_missing_shim(void *ctx, const struct warning *warning)
 {
 	const struct efi_image *image = ctx;
 
-	(void)index;
-	ctl_fail(image->ctl, CTL_NOT_FOUND, "--%s: %s", field, text);
+	ctl_fail(image->ctl, CTL_NOT_FOUND, "--%s: %s", warning->field, warning->message);
 }
 
 static void report(const struct efi_image *image, struct efi_set *set,
@@ -92,8 +91,9 @@ static int check_shim(struct efi_image *image, const Pxe__Profile *profile)
 			"note: the shim was not checked: no node sent the list of files");
 		return CTL_OK;
 	}
-	if (doubt_find_file(image->version, profile->shim) == NULL) {
-		doubt_file(profile->shim, image->version, "shim", 0, on_missing_shim, image);
+	if (warning_find_file(image->version, profile->shim) == NULL) {
+		warning_check_file(&(struct warning_check){.report = on_missing_shim, .ctx = image},
+			image->version, profile->shim, "shim", 0);
 		return CTL_NOT_FOUND;
 	}
 	shim = efi_set_fetch(&set, image, profile->shim, false);

@@ -10,6 +10,7 @@
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -20,6 +21,8 @@
 #define SET_BYTES_MAX  (900u << 10)
 #define SET_IDLE_MS    20000
 #define SET_TIMEOUT_MS 90000
+#define ADDRESS_WARNINGS                                                                           \
+	(WARNING_BIT(WARNING_ADDRESS_IS_GATEWAY) | WARNING_BIT(WARNING_ADDRESS_LEASED))
 
 struct part {
 	Pxe__Command command;
@@ -34,8 +37,9 @@ struct set {
 	struct select_names names;
 	struct part *parts; /* one for each name */
 	Pxe__Command **commands;
-	uint64_t revision; /* after the change */
-	size_t refused;    /* 1 + index of the host that the cluster refused; 0: none */
+	ProtobufCMessage *first_before; /* a copy of the first host as it was read */
+	uint64_t revision;              /* after the change */
+	size_t refused; /* 1 + index of the host that the cluster refused; 0: none */
 };
 
 static bool has_auto_ip(const struct invocation *in)
@@ -72,7 +76,7 @@ static Pxe__Host *find_host(const Pxe__ObjectList *hosts, const char *name)
 	return NULL;
 }
 
-static int edit_host(const struct set *set, const char *name, struct part *ret_part)
+static int edit_host(struct set *set, const char *name, struct part *ret_part)
 {
 	Pxe__Host *host = find_host(set->hosts, name);
 	int result;
@@ -81,6 +85,8 @@ static int edit_host(const struct set *set, const char *name, struct part *ret_p
 		return ctl_fail(set->ctl, CTL_NOT_FOUND,
 			"there is no host '%s'; nothing was changed", name);
 	}
+	if (set->first_before == NULL)
+		set->first_before = msg_copy(&host->base);
 	result = edit_object(set->ctl, set->in, &host->base);
 	if (has_auto_ip(set->in)) {
 		edit_set_bytes(&host->ip, NULL, 0);
@@ -191,7 +197,10 @@ static int print_outcome(const struct set *set, int result)
 	snprintf(count, sizeof count, "%zu", set->names.count);
 	result = objects_print_done(set->ctl, count, set->names.count == 1 ? "host" : "hosts",
 		"changed", set->revision, select_names_text(&set->names, names));
-	object_notes_of_any(set->ctl, &set->parts[0].put.host->base);
+	/* All hosts got the same settings, and only a single host can have got an address. */
+	object_notes_print(set->ctl, &set->parts[0].put.host->base,
+		(struct object_notes){.before = set->first_before,
+			.ignored = set->names.count > 1 ? ADDRESS_WARNINGS : 0});
 	return result;
 }
 
@@ -218,6 +227,7 @@ static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, 
 		if (!*ret_retry)
 			result = print_outcome(&set, result);
 	}
+	protobuf_c_message_free_unpacked(set.first_before, NULL);
 	free(set.commands);
 	free(set.parts);
 	select_names_fini(&set.names);

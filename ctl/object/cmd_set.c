@@ -2,19 +2,19 @@
 #include "ctl/object/cmd_set.h"
 
 #include "ctl/cli/command.h"
-#include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/usual.h"
 #include "ctl/object/authority_note.h"
 #include "ctl/object/edit.h"
+#include "ctl/object/object_notes.h"
 #include "ctl/object/objects.h"
 #include "ctl/object/service_note.h"
 #include "ctl/object/show_field.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/value/value.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/suggest.h"
-#include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -129,158 +129,63 @@ int cmd_set_apply(const struct ctl *ctl, const char *const *words, size_t count,
 
 /* ---- the cluster */
 
-static bool names_server(const struct invocation *in)
+/* If this machine is a node, it probes each new service address on its interface. Returns the
+ * `probed` of struct object_notes. A node may have no IPv6 network on its interface, and then it
+ * cannot tell whether an IPv6 address belongs there. */
+static uint32_t probe_services(
+	struct ctl *ctl, const Pxe__Settings *before, const Pxe__Settings *settings)
 {
-	for (size_t i = 0; i < in->arg_count; i++)
-		if (strncmp(in->args[i], "server-id=", 10) == 0)
-			return true;
-	return false;
-}
-
-/* Does any node have the address? */
-static void note_server(struct ctl *ctl, const Pxe__Settings *settings)
-{
-	const Pxe__ObjectList *list;
-	char ip[SHOW_BYTES];
-	bool is_node = false;
-
-	if (client_objects(ctl, KIND(MEMBER), "", &list) != CTL_OK)
-		return;
-	for (size_t i = 0; i < list->n_members; i++) {
-		const ProtobufCBinaryData *node = &list->members[i]->serve_ip;
-		is_node = is_node ||
-			  (node->len == settings->server_ip.len && node->len > 0 &&
-				  memcmp(node->data, settings->server_ip.data, node->len) == 0);
-	}
-	if (!is_node) {
-		ctl_note(ctl,
-			"note: no node has the address %s: machines that renew by unicast get no "
-			"reply, and renew later by broadcast",
-			show_ip(&settings->server_ip, ip));
-	}
-}
-
-static size_t service_ips(const Pxe__Settings *settings, ipaddr ret_ips[SERVICE_NOTE_MAX])
-{
+	char error[NODE_CONF_ERROR_BYTES];
+	const Pxe__ObjectList *subnets;
+	ipaddr on_boot[SERVICE_NOTE_MAX];
+	struct node_conf conf;
+	uint32_t probed = 0;
 	size_t count = 0;
 
-	while (count < settings->n_service_ip && count < SERVICE_NOTE_MAX) {
-		ret_ips[count] = msg_ip_get(settings->service_ip[count]);
-		count++;
-	}
-	return count;
-}
-
-static bool is_in_subnet(const Pxe__ObjectList *subnets, ipaddr ip)
-{
-	for (size_t i = 0; i < subnets->n_subnets; i++)
-		if (objects_in_subnet(subnets->subnets[i], ip))
-			return true;
-	return false;
-}
-
-/* A remote host sees nothing of the segment, and a node may have no IPv6 network on its interface. */
-static void note_subnets(struct ctl *ctl, ipaddr ip)
-{
-	const Pxe__ObjectList *list;
-
-	if (client_objects(ctl, KIND(SUBNET), "", &list) != CTL_OK || list->n_subnets == 0 ||
-		is_in_subnet(list, ip))
-		return;
-	bool has_ip6 = false;
-	for (size_t i = 0; i < list->n_subnets; i++)
-		has_ip6 = has_ip6 || msg_subnet_is6(list->subnets[i]);
-	if (ip_is6(ip) && !has_ip6) {
-		ctl_note(ctl,
-			"note: there is no IPv6 subnet yet, so no machine is sent to %s; to add "
-			"one: pxectl subnet add",
-			TEXT_IP(ip));
-		return;
-	}
-	ctl_note(ctl,
-		"note: service address %s is in no subnet: machines reach it only "
-		"if their router has a route to it; otherwise choose an address "
-		"on the nodes' segment",
-		TEXT_IP(ip));
-}
-
-/* Probes each address on its interface. Keeps those of the boot interface, and returns their count. */
-static size_t note_interfaces(struct ctl *ctl, const char *boot, ipaddr *ips, size_t count)
-{
-	const Pxe__ObjectList *subnets;
-	size_t kept = 0;
-
+	for (size_t i = 0; i < settings->n_service_ip && i < SERVICE_NOTE_MAX; i++)
+		if (!msg_is_service_ip(before, msg_ip_get(settings->service_ip[i])))
+			probed |= 1u << i;
+	if (probed == 0 || node_conf_load(ctl->directory, &conf, error, sizeof error) != 0)
+		return 0;
 	if (client_try_objects(ctl, KIND(SUBNET), "", &subnets) != CTL_OK)
 		subnets = NULL;
-	for (size_t i = 0; i < count; i++) {
-		const char *interface = service_interface(subnets, ips[i]);
+	for (size_t i = 0; probed >> i != 0; i++) {
+		const ipaddr ip = msg_ip_get(settings->service_ip[i]);
+		const char *interface = msg_interface_of(subnets, ip);
+
+		if ((probed >> i & 1u) == 0)
+			continue;
 		if (interface != NULL)
-			service_note(ctl, interface, &ips[i], 1);
+			service_note(ctl, interface, &ip, 1);
 		else
-			ips[kept++] = ips[i];
+			on_boot[count++] = ip;
+		if (interface == NULL && ip_is6(ip) && service_is_near(conf.interface, ip))
+			probed &= ~(1u << i);
 	}
-	service_note(ctl, boot, ips, kept);
-	return kept;
-}
-
-/* Of addresses that become service addresses now: what this machine, if it is a node, sees of them.
- */
-static void note_service(
-	struct ctl *ctl, const ipaddr *was, size_t was_count, const Pxe__Settings *now)
-{
-	ipaddr ips[SERVICE_NOTE_MAX], fresh[SERVICE_NOTE_MAX];
-	size_t all = service_ips(now, ips), count = 0;
-	struct node_conf conf;
-	char error[NODE_CONF_ERROR_BYTES];
-
-	for (size_t i = 0; i < all; i++) {
-		bool known = false;
-		for (size_t j = 0; j < was_count; j++)
-			known = known || was[j] == ips[i];
-		if (!known)
-			fresh[count++] = ips[i];
-	}
-	bool is_node = count > 0 && node_conf_load(ctl->directory, &conf, error, sizeof error) == 0;
-	if (is_node)
-		count = note_interfaces(ctl, conf.interface, fresh, count);
-	for (size_t i = 0; i < count; i++)
-		if (!is_node || (ip_is6(fresh[i]) && service_is_near(conf.interface, fresh[i])))
-			note_subnets(ctl, fresh[i]);
-}
-
-static void note_identifier(struct ctl *ctl, ipaddr was, ipaddr now)
-{
-	char before[TEXT_IP_BYTES];
-
-	if (was == now || was == 0 || now == 0)
-		return;
-	ctl_note(ctl,
-		"note: the DHCP server identifier is now %s instead of %s. Machines keep their "
-		"addresses: if %s no longer responds, they renew by broadcast before their lease "
-		"ends",
-		TEXT_IP(now), text_ip_format(was, before), before);
+	service_note(ctl, conf.interface, on_boot, count);
+	return probed;
 }
 
 /* Change what was read, tell what this machine sees of it, write. */
 static int change_and_put(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
 	FILE *changes, struct client_done *ret_done, char ret_text[OBJECTS_ERROR_BYTES])
 {
-	ipaddr was[SERVICE_NOTE_MAX], was_id = msg_ip_get(service_server_ip(ctl, list->settings));
-	size_t was_count = service_ips(list->settings, was);
-	int result = cmd_set_apply(ctl, in->args, in->arg_count, list->settings, changes);
+	Pxe__Settings *settings = msg_copy(&list->settings->base);
+	struct object_notes notes = {.before = &list->settings->base};
+	int result = cmd_set_apply(ctl, in->args, in->arg_count, settings, changes);
 
 	if (result == CTL_OK)
-		result = usual_confirm(ctl, &list->settings->base);
-	if (result != CTL_OK)
-		return result;
-	note_service(ctl, was, was_count, list->settings);
-	result = objects_put(ctl, &list->settings->base, false, list->revision, ret_done, ret_text);
-	if (result == CTL_OK && names_server(in) && msg_service_ip(list->settings, false) == 0)
-		note_server(ctl, list->settings);
-	else if (result == CTL_OK)
-		note_identifier(ctl, was_id, msg_ip_get(service_server_ip(ctl, list->settings)));
-	if (result == CTL_OK && toggle_is_on(list->settings->api, DEFAULT_API))
+		result = usual_confirm(ctl, &settings->base);
+	if (result == CTL_OK) {
+		notes.probed = probe_services(ctl, list->settings, settings);
+		result = objects_put(
+			ctl, &settings->base, false, list->revision, ret_done, ret_text);
+	}
+	if (result == CTL_OK)
+		object_notes_print(ctl, &settings->base, notes);
+	if (result == CTL_OK && toggle_is_on(settings->api, DEFAULT_API))
 		authority_note(ctl);
+	pxe__settings__free_unpacked(settings, NULL);
 	return result;
 }
 

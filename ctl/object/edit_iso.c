@@ -1,7 +1,7 @@
 #include "ctl/object/edit_iso.h"
 
-#include "ctl/object/doubt.h"
 #include "ctl/object/image_ref.h"
+#include "proto/rule/warning.h"
 #include "proto/value/edit_message.h"
 
 #include <stdio.h>
@@ -26,7 +26,7 @@ static int choose_file(
 
 	for (size_t i = 0; i < version->n_files; i++) {
 		const char *path = version->files[i]->path;
-		if (!doubt_is_iso(path))
+		if (!warning_is_iso(path))
 			continue;
 		if (first != NULL) {
 			return ctl_fail(ctl, CTL_USAGE,
@@ -101,12 +101,18 @@ static int resolve(struct ctl *ctl, const struct invocation *in, Pxe__Profile *p
 	return result;
 }
 
+static void refuse(void *ctl, const struct warning *warning)
+{
+	ctl_fail(ctl, CTL_USAGE, "%s", warning->message);
+}
+
 int edit_iso(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
 {
-	char text[DOUBT_BYTES];
-
-	if (command_text(in, "kernel") != NULL && doubt_kernel_is_iso(profile, text))
-		return ctl_fail(ctl, CTL_USAGE, "%s", text);
+	if (command_text(in, "kernel") != NULL && warning_is_iso(profile->kernel)) {
+		warning_check_kernel(
+			&(struct warning_check){.report = refuse, .ctx = ctl}, profile);
+		return CTL_USAGE;
+	}
 	if (command_text(in, "iso") == NULL || profile->iso[0] == '\0' ||
 		command_text(in, "image") != NULL)
 		return CTL_OK;

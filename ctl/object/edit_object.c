@@ -1,9 +1,9 @@
 /* A whole object from the options of a command, with what profiles, pools and hosts need besides their fields. */
 #include "ctl/object/edit.h"
 
-#include "ctl/object/answer_report.h"
 #include "ctl/object/edit_iso.h"
 #include "proto/base/mem.h"
+#include "proto/rule/answer_report.h"
 #include "proto/rule/nbp.h"
 #include "proto/value/value.h"
 

@@ -136,7 +136,7 @@ static ipaddr next_free(struct cursor *cursor, const struct taken *taken)
 		cursor->next = cursor->next == 0 ? msg_ip_get(pool->last_ip) : cursor->next;
 		for (; cursor->next >= first && cursor->next != 0; cursor->next--)
 			if (!is_taken(taken, cursor->next) &&
-				!objects_is_excluded(pool, cursor->next))
+				!msg_pool_excludes(pool, cursor->next))
 				return cursor->next--;
 	}
 	return 0;

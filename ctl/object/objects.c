@@ -14,6 +14,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json.h"
 #include "proto/value/edit_message.h"
 
@@ -227,7 +228,7 @@ static void summary(const struct kind *kind, const ProtobufCMessage *object, con
 	strbuf_add(&text, detail);
 	if (kind->id != KIND(HOST) || detail[0] != '\0')
 		return;
-	for (size_t i = 0; (ip = objects_host_ip(host, i)) != 0; i++)
+	for (size_t i = 0; (ip = msg_host_ip(host, i)) != 0; i++)
 		if (i == 0 || ip_is6(ip))
 			strbuf_item(&text, ", ", "%s", TEXT_IP(ip));
 	if (host->profile[0] != '\0')
@@ -243,26 +244,25 @@ static void fetch_ip(struct ctl *ctl, Pxe__Host *host)
 		edit_set_bytes(&host->ip, list->hosts[0]->ip.data, list->hosts[0]->ip.len);
 }
 
-static int print_put(struct ctl *ctl, const struct invocation *in, bool chose_ip,
-	ProtobufCMessage *object, const char *done, const struct client_done *outcome)
+/* `before` NULL: the object was added. */
+static int print_put(struct ctl *ctl, const struct invocation *in, const ProtobufCMessage *before,
+	ProtobufCMessage *object, const struct client_done *outcome)
 {
 	const struct kind *kind = kind_of_noun(in->command->noun);
+	const bool chose_ip = wants_auto_ip(kind, in);
 	char text[600];
 	int result;
 
 	if (chose_ip)
 		fetch_ip(ctl, (Pxe__Host *)(void *)object);
 	summary(kind, object, outcome->detail, text, sizeof text);
-	result = objects_print_done(
-		ctl, kind->noun, kind_object_name(object), done, outcome->revision, text);
-	if (result == CTL_OK) {
-		object_notes_of_any(ctl, object);
-		object_notes_of_case(ctl, in, object);
-	}
-	if (result == CTL_OK && kind->id == KIND(HOST))
-		object_notes_of_host(ctl, (const Pxe__Host *)(const void *)object);
-	else if (result == CTL_OK && kind->id == KIND(PROFILE))
-		object_notes_of_profile(ctl, in, (const Pxe__Profile *)(const void *)object);
+	result = objects_print_done(ctl, kind->noun, kind_object_name(object),
+		before == NULL ? "added" : "changed", outcome->revision, text);
+	if (result == CTL_OK)
+		object_notes_print(ctl, object,
+			(struct object_notes){.before = before,
+				.ignored = chose_ip ? WARNING_BIT(WARNING_ADDRESS_IN_POOL) : 0,
+				.images = in->command->profile});
 	return result;
 }
 
@@ -281,7 +281,7 @@ static int create(struct ctl *ctl, const struct invocation *in, ProtobufCMessage
 			return result;
 		result = objects_put(ctl, object, is_auto, OBJECTS_CREATE, &done, error);
 		if (result == CTL_OK)
-			return print_put(ctl, in, is_auto, object, "added", &done);
+			return print_put(ctl, in, NULL, object, &done);
 		if (!is_auto || result != CTL_CONFLICT || tries == SET_TRIES)
 			return client_report(ctl, result);
 	}
@@ -291,9 +291,7 @@ static int create_subnet(struct ctl *ctl, const struct invocation *in, Pxe__Subn
 {
 	int result = create(ctl, in, &subnet->base);
 
-	if (result == CTL_OK)
-		object_notes_of_new_subnet(ctl, subnet);
-	else if (result == CTL_USAGE)
+	if (result == CTL_USAGE)
 		object_notes_of_refused_subnet(ctl, subnet);
 	return result;
 }
@@ -339,26 +337,25 @@ static int set_once(struct ctl *ctl, const struct kind *kind, const struct invoc
 	struct client_done done;
 	uint64_t revision = 0;
 	int result = fetch(ctl, kind, in->args[0], &revision, &object);
-	ipaddr before[2] = {0, 0};
 
 	*ret_moved = false;
-	for (size_t is6 = 0; result == CTL_OK && kind->id == KIND(HOST) && is6 < 2; is6++)
-		before[is6] = objects_host_family_ip((Pxe__Host *)(void *)object, is6);
-	if (result == CTL_OK)
-		result = edit_and_inspect(ctl, in, object);
+	if (result != CTL_OK)
+		return result;
+	const ProtobufCMessage *before = object;
+	object = msg_copy(before);
+	result = edit_and_inspect(ctl, in, object);
 	if (result == CTL_OK && is_auto)
 		result = choose_ip(ctl, (Pxe__Host *)(void *)object);
 	if (result == CTL_OK)
 		result = usual_confirm(ctl, object);
-	if (result != CTL_OK)
+	const bool is_sent = result == CTL_OK;
+	if (is_sent)
+		result = objects_put(ctl, object, is_auto, revision, &done, error);
+	if (result == CTL_OK)
+		(void)print_put(ctl, in, before, object, &done);
+	protobuf_c_message_free_unpacked(object, NULL);
+	if (result == CTL_OK || !is_sent)
 		return result;
-	result = objects_put(ctl, object, is_auto, revision, &done, error);
-	if (result == CTL_OK) {
-		result = print_put(ctl, in, is_auto, object, "changed", &done);
-		if (kind->id == KIND(HOST))
-			object_notes_of_lost_family(ctl, (Pxe__Host *)(void *)object, before);
-		return result;
-	}
 	*ret_moved = result == CTL_CONFLICT && !last_try &&
 		     client_objects(ctl, kind->id, in->args[0], &now) == CTL_OK &&
 		     now->revision != revision;

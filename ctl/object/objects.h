@@ -8,7 +8,7 @@
 
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
-#include "proto/msg/msg_settings.h"
+#include "proto/msg/msg_address.h"
 #include "proto/rule/kind.h"
 
 #include <string.h>
@@ -43,56 +43,5 @@ int objects_print_done(const struct ctl *ctl, const char *what, const char *name
 /* Propose `op`, a member of Command's oneof, and print the result as objects_print_done() does. */
 int objects_change(struct ctl *ctl, const ProtobufCMessage *op, const char *what, const char *name,
 	const char *words);
-
-static inline bool objects_has_mac(const Pxe__Host *host, const ProtobufCBinaryData *mac)
-{
-	for (size_t i = 0; i < host->n_mac; i++)
-		if (host->mac[i].len == mac->len &&
-			memcmp(host->mac[i].data, mac->data, mac->len) == 0)
-			return true;
-	return false;
-}
-
-/* The reserved addresses of a host in turn; 0 after the last. */
-static inline ipaddr objects_host_ip(const Pxe__Host *host, size_t index)
-{
-	return index > host->n_more_ip
-		       ? 0
-		       : msg_ip_get(index == 0 ? host->ip : host->more_ip[index - 1]);
-}
-
-/* Its first reservation of a family; 0: none. */
-static inline ipaddr objects_host_family_ip(const Pxe__Host *host, bool is6)
-{
-	ipaddr ip;
-
-	for (size_t i = 0; (ip = objects_host_ip(host, i)) != 0; i++)
-		if (ip_is6(ip) == is6)
-			break;
-	return ip;
-}
-
-static inline bool objects_in_subnet(const Pxe__Subnet *subnet, ipaddr ip)
-{
-	return ip != 0 && ip_in(ip, msg_ip_get(subnet->network_ip), subnet->prefix_len);
-}
-
-/* Is it an IPv6 subnet whose machines get their addresses from the cluster? */
-static inline bool objects_leases_ip6(const Pxe__Subnet *subnet)
-{
-	return msg_subnet_is6(subnet) &&
-	       subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATEFUL &&
-	       subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
-}
-
-/* Did an operator exclude the address from the pool? */
-static inline bool objects_is_excluded(const Pxe__Pool *pool, ipaddr ip)
-{
-	for (size_t i = 0; i < pool->n_exclude; i++)
-		if (msg_ip_get(pool->exclude[i]->first_ip) <= ip &&
-			ip <= msg_ip_get(pool->exclude[i]->last_ip))
-			return true;
-	return false;
-}
 
 #endif

@@ -69,16 +69,6 @@ void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ip
 	}
 }
 
-const char *service_interface(const Pxe__ObjectList *subnets, ipaddr ip)
-{
-	for (size_t i = 0; subnets != NULL && i < subnets->n_subnets; i++) {
-		const Pxe__Subnet *subnet = subnets->subnets[i];
-		if (subnet->interface[0] != '\0' && objects_in_subnet(subnet, ip))
-			return subnet->interface;
-	}
-	return NULL;
-}
-
 ProtobufCBinaryData service_server_ip(struct ctl *ctl, const Pxe__Settings *settings)
 {
 	const Pxe__ObjectList *subnets;
@@ -86,10 +76,5 @@ ProtobufCBinaryData service_server_ip(struct ctl *ctl, const Pxe__Settings *sett
 	if (settings->n_service_ip == 0 ||
 		client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_SUBNET, "", &subnets) != CTL_OK)
 		subnets = NULL;
-	for (size_t i = 0; i < settings->n_service_ip; i++) {
-		ipaddr ip = msg_ip_get(settings->service_ip[i]);
-		if (!ip_is6(ip) && service_interface(subnets, ip) == NULL)
-			return settings->service_ip[i];
-	}
-	return settings->server_ip;
+	return msg_server_identifier(settings, subnets);
 }

@@ -17,8 +17,6 @@ bool service_is_near(const char *interface, ipaddr ip);
  * machine has. Blocks for NEIGHBOUR_ASK_WAIT_MS. */
 void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ips, size_t count);
 
-/* The additional interface of the address's subnet; NULL: none. `subnets` may be NULL. */
-const char *service_interface(const Pxe__ObjectList *subnets, ipaddr ip);
 /* The DHCP server identifier of the boot segment, which is never an address of an additional
  * interface; borrowed from `settings`. It may request the subnets. */
 ProtobufCBinaryData service_server_ip(struct ctl *ctl, const Pxe__Settings *settings);

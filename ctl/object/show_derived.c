@@ -23,7 +23,7 @@ static bool lacks_pool(struct ctl *ctl, const Pxe__Subnet *subnet)
 
 void show_derived_of_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)
 {
-	if (objects_leases_ip6(subnet) && lacks_pool(ctl, subnet))
+	if (msg_subnet_leases_ip6(subnet) && lacks_pool(ctl, subnet))
 		show_pair(ctl, "addresses",
 			subnet->prefix_len == DERIVED_IP_PREFIX
 				? "derived for each machine (no pool)"
@@ -34,8 +34,8 @@ static bool has_reservation(const Pxe__Host *host, const Pxe__Subnet *subnet)
 {
 	ipaddr ip;
 
-	for (size_t i = 0; (ip = objects_host_ip(host, i)) != 0; i++)
-		if (objects_in_subnet(subnet, ip))
+	for (size_t i = 0; (ip = msg_host_ip(host, i)) != 0; i++)
+		if (msg_subnet_has(subnet, ip))
 			return true;
 	return false;
 }
@@ -91,7 +91,7 @@ void show_derived_of_host(struct ctl *ctl, const Pxe__Host *host)
 		return;
 	for (size_t i = 0; i < list->n_subnets; i++) {
 		const Pxe__Subnet *subnet = list->subnets[i];
-		if (!objects_leases_ip6(subnet) || subnet->prefix_len != DERIVED_IP_PREFIX ||
+		if (!msg_subnet_leases_ip6(subnet) || subnet->prefix_len != DERIVED_IP_PREFIX ||
 			subnet->identify != PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_MAC ||
 			has_reservation(host, subnet) || is_elsewhere(list, host, subnet) ||
 			!lacks_pool(ctl, subnet))

@@ -5,6 +5,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
+#include "proto/rule/warning.h"
 #include "proto/value/edit_message.h"
 #include "proto/yaml/yaml_make.h"
 
@@ -132,6 +133,11 @@ void site_warn(struct site *site, const struct yaml_node *node, const char *form
 	va_start(args, format);
 	add_remark(site, at_node(site, node, true), format, args);
 	va_end(args);
+}
+
+void site_warn_of(struct site *site, const struct yaml_node *node, const struct warning *warning)
+{
+	site_warn(site, node, "%s", warning->message);
 }
 
 void site_error_at(struct site *site, const char *file, unsigned line, unsigned column,

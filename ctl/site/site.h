@@ -81,6 +81,7 @@ struct site_rest {
 	const Pxe__Settings *now, *settings; /* and as they will be */
 	Pxe__Member *const *members;
 	size_t member_count;
+	const struct site_have *have; /* the whole cluster as it is now */
 };
 /* Judge all of the file. `rest` NULL: without the cluster; then what the file leaves to it is a
  * warning. Errors and warnings as site_report() tells them. */
@@ -99,6 +100,8 @@ void site_error(struct site *site, const struct yaml_node *node, const char *for
 	__attribute__((format(printf, 3, 4)));
 void site_warn(struct site *site, const struct yaml_node *node, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+struct warning;
+void site_warn_of(struct site *site, const struct yaml_node *node, const struct warning *warning);
 /* In a text of its own. */
 void site_error_at(struct site *site, const char *file, unsigned line, unsigned column,
 	const char *format, ...) __attribute__((format(printf, 5, 6)));

@@ -289,6 +289,7 @@ void site_check(struct site *site, const struct site_rest *rest)
 	site_check_spans(view);
 	site_check_ips(view);
 	site_check_vars(view);
+	site_check_warnings(view);
 	hash_table_fini(&view->seen);
 	free(view->subnets.list);
 	free(view->pools.list);

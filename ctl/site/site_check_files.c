@@ -2,9 +2,9 @@
 #include "ctl/site/site_check.h"
 
 #include "ctl/image/image_list.h"
-#include "ctl/object/doubt.h"
 #include "ctl/object/image_ref.h"
 #include "proto/rule/initrd.h"
+#include "proto/rule/warning.h"
 
 #include <dirent.h>
 #include <string.h>
@@ -21,11 +21,12 @@ struct files {
 	const struct site_object *profile; /* that is judged */
 };
 
-static void warn(void *ctx, const char *field, size_t index, const char *text)
+static void warn(void *ctx, const struct warning *warning)
 {
 	const struct files *files = ctx;
 
-	site_warn(files->site, site_item_node(files->profile, field, index), "%s", text);
+	site_warn_of(files->site, site_item_node(files->profile, warning->field, warning->index),
+		warning);
 }
 
 /* Nodes serve a file whatever the case of the name that is asked for. */
@@ -86,22 +87,24 @@ static void check_directory(const struct files *files, const char *directory)
 	}
 }
 
-static void check_profile(struct files *files)
+/* An image whose source the file names is checked there. site_check() reports missing images. */
+static const Pxe__ImageVersion *find_image(void *ctx, const char *reference, bool *ret_is_missing)
 {
+	struct files *files = ctx;
 	const Pxe__Profile *profile = (const Pxe__Profile *)(const void *)files->profile->message;
 	const Pxe__ImageVersion *version = NULL;
 	const struct site_object *image;
 	struct image_ref ref;
 	char error[256];
 
-	if ((profile->kernel[0] == '\0' && profile->n_initrd == 0 && profile->iso[0] == '\0') ||
-		image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
-		return;
+	*ret_is_missing = false;
+	if (image_ref_parse(reference, &ref, error, sizeof error) != 0)
+		return NULL;
 	image = site_find(files->site, KIND(IMAGE), ref.name);
 	if (image != NULL && image->from != NULL) {
-		if (strchr(profile->image, '@') == NULL)
+		if (reference == profile->image && strchr(reference, '@') == NULL)
 			check_directory(files, image->from);
-		return;
+		return NULL;
 	}
 	if (files->ctl != NULL && !files->is_loaded) {
 		files->is_loaded = image_lists_load(files->ctl, &files->lists) == CTL_OK;
@@ -109,19 +112,19 @@ static void check_profile(struct files *files)
 	}
 	if (files->is_loaded)
 		version = image_lists_find(&files->lists, &ref, error, sizeof error);
-	if (version != NULL) {
+	if (version != NULL)
 		image_list_try(files->ctl, &files->lists, version);
-		doubt_files(profile, version, warn, files);
-	}
+	return version;
 }
 
 void site_check_files(struct ctl *ctl, struct site *site)
 {
 	struct files files = {.site = site, .ctl = ctl};
+	const struct warning_check check = {.report = warn, .ctx = &files, .image = find_image};
 
 	for (size_t i = 0; i < site_count(site); i++) {
 		files.profile = site_at(site, i);
 		if (files.profile->kind == KIND(PROFILE) && !files.profile->broken)
-			check_profile(&files);
+			warning_check_images(&check, (const void *)files.profile->message);
 	}
 }

@@ -2,7 +2,6 @@
  */
 #include "ctl/site/site_check.h"
 
-#include "ctl/object/doubt.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -11,6 +10,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/derived_ip.h"
 #include "proto/rule/rule.h"
+#include "proto/rule/warning.h"
 
 #include <string.h>
 
@@ -126,18 +126,6 @@ static bool has_pool(const struct site_view *view, const struct site_object *sub
 	return false;
 }
 
-static void check_subnets(struct site_view *view)
-{
-	char doubt[DOUBT_BYTES];
-
-	for (size_t i = 0; i < view->subnets.count; i++) {
-		const struct site_object *subnet = view->subnets.list[i].object;
-		if (subnet->node != NULL && !subnet->broken &&
-			doubt_needs_pool(subnet_in(subnet), doubt) && !has_pool(view, subnet))
-			site_warn(view->site, site_key_node(subnet, "cidr"), "%s", doubt);
-	}
-}
-
 /* Pools of the cluster stay where they are when their subnet changes. */
 static void check_pools(struct site_view *view)
 {
@@ -187,9 +175,22 @@ static bool is_derived_for_other(const struct site_view *view, const struct site
 	const struct site_object *subnet, ipaddr ip, uint8_t ret_mac[6])
 {
 	return subnet_in(subnet)->prefix_len == DERIVED_IP_PREFIX && derived_ip_mac(ip, ret_mac) &&
-	       !objects_has_mac((const Pxe__Host *)(const void *)host->message,
+	       !msg_host_has_mac((const Pxe__Host *)(const void *)host->message,
 		       &(ProtobufCBinaryData){6, ret_mac}) &&
 	       !has_pool(view, subnet);
+}
+
+struct gateway_of_file {
+	struct site *site;
+	const struct site_object *subnet, *host;
+};
+
+static void warn_at_gateway(void *ctx, const struct warning *warning)
+{
+	const struct gateway_of_file *gateway = ctx;
+
+	site_warn(gateway->site, site_key_node(gateway->subnet, "gateway"), "host %s: %s",
+		gateway->host->name, warning->message);
 }
 
 static void check_reservation(struct site_view *view, const struct site_object *object, ipaddr ip,
@@ -197,17 +198,17 @@ static void check_reservation(struct site_view *view, const struct site_object *
 {
 	const struct yaml_node *node = site_item_node(object, "ip", index);
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
-	const struct site_object *pool = site_span_find(&view->pools, ip);
-	char text[TEXT_IP_BYTES], doubt[DOUBT_BYTES];
+	char text[TEXT_IP_BYTES];
 	uint8_t mac[6];
-	bool is_gateway = subnet != NULL && doubt_is_gateway(subnet_in(subnet), ip, doubt);
 
 	see_ip(view, object, node, ip);
 	text_ip_format(ip, text);
 	if (object->node == NULL) {
-		if (is_gateway && subnet->node != NULL)
-			site_warn(view->site, site_key_node(subnet, "gateway"), "host %s: %s",
-				object->name, doubt);
+		struct gateway_of_file gateway = {view->site, subnet, object};
+		const struct warning_check check = {.report = warn_at_gateway, .ctx = &gateway};
+
+		if (subnet != NULL && subnet->node != NULL)
+			warning_check_gateway(&check, subnet_in(subnet), ip, index);
 		return;
 	}
 	if (subnet == NULL) {
@@ -216,18 +217,12 @@ static void check_reservation(struct site_view *view, const struct site_object *
 	} else if (edge_of(subnet, ip) != NULL) {
 		site_error(view->site, node, "address %s is the %s of subnet %s", text,
 			edge_of(subnet, ip), subnet->name);
-	} else if (is_gateway) {
-		site_warn(view->site, node, "%s", doubt);
 	} else if (is_derived_for_other(view, object, subnet, ip, mac)) {
 		site_warn(view->site, node,
 			"address %s is the derived address of MAC address %s, so the cluster refuses "
 			"a new reservation of it: choose an address below %s",
 			text, TEXT_MAC(mac),
 			TEXT_IP(ip_network(ip, DERIVED_IP_PREFIX) + DERIVED_IP_LOWEST));
-	} else if (pool != NULL && !objects_is_excluded(pool_in(pool), ip)) {
-		site_warn(view->site, node,
-			"address %s lies in pool %s: it works, but the pool loses that address",
-			text, pool->name);
 	}
 }
 
@@ -295,10 +290,9 @@ static void check_shared(
 	struct site_view *view, ipaddr ip, const char *whose, const struct yaml_node *node)
 {
 	const struct site_object *subnet = site_span_find(&view->subnets, ip);
-	char doubt[DOUBT_BYTES];
 
 	check_own(view, ip, whose, node);
-	if (subnet == NULL || !doubt_is_gateway(subnet_in(subnet), ip, doubt))
+	if (subnet == NULL || !msg_subnet_has_gateway(subnet_in(subnet), ip))
 		return;
 	node = subnet->node != NULL ? site_key_node(subnet, "gateway") : node;
 	if (node != NULL) {
@@ -342,13 +336,6 @@ static void check_service(struct site_view *view, ipaddr ip, const struct yaml_n
 		site_error(view->site, node != NULL ? node : site_key_node(subnet, "cidr"),
 			"service address %s is the %s of subnet %s", text, edge_of(subnet, ip),
 			subnet->name);
-	}
-	if (subnet == NULL && view->subnets.count > 0 && node != NULL &&
-		strchr(node->text != NULL ? node->text : "", '/') == NULL) {
-		site_warn(view->site, node,
-			"service address %s is in no subnet: machines reach it only if their "
-			"router has a route to it; choose an address on the nodes' segment",
-			text);
 	}
 	for (size_t i = 0; rest != NULL && node != NULL && i < rest->member_count; i++) {
 		if (msg_member_has_ip(rest->members[i], ip) && !msg_is_service_ip(rest->now, ip)) {
@@ -399,7 +386,6 @@ static void check_cluster(struct site_view *view)
 
 void site_check_ips(struct site_view *view)
 {
-	check_subnets(view);
 	check_pools(view);
 	check_hosts(view);
 	check_cluster(view);

@@ -1,8 +1,6 @@
 /* Each object by itself: the rules by which the nodes would refuse it, told with their place. */
 #include "ctl/site/site_check.h"
 
-#include "ctl/object/doubt.h"
-
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
 
@@ -24,8 +22,7 @@ static const char *key_of(Pxe__ObjectKind kind, const char *json, size_t *ret_sk
 	return field == NULL ? json : field->key == NULL ? "boot" : field->key;
 }
 
-/* NULL: the object does not say it. */
-static const struct yaml_node *node_of(
+const struct yaml_node *site_field_node(
 	const struct site_object *object, const char *field, size_t index)
 {
 	const char *dot = strchr(field, '.'), *key;
@@ -53,20 +50,12 @@ static void on_flaw(const struct rule *rule, const char *text)
 {
 	const struct place *place = rule->ctx;
 	const struct yaml_node *node =
-		rule->field == NULL ? NULL : node_of(place->object, rule->field, rule->index);
+		rule->field == NULL ? NULL
+				    : site_field_node(place->object, rule->field, rule->index);
 
 	/* What the file does not say of the settings is the cluster's. */
 	if (node != NULL || place->object->kind != KIND(SETTINGS))
 		site_error(place->site, node != NULL ? node : place->object->node, "%s", text);
-}
-
-static void on_doubt(void *ctx, const char *field, size_t index, const char *text)
-{
-	const struct place *place = ctx;
-	const struct yaml_node *node = node_of(place->object, field, index);
-
-	if (node != NULL)
-		site_warn(place->site, node, "%s", text);
 }
 
 static void check_object(
@@ -102,10 +91,6 @@ void site_check_rules(struct site_view *view)
 				is_cluster ? view->cluster->message : object->message);
 		}
 		object->broken = object->broken || view->site->error_count > before;
-		if (!object->broken && object->message != NULL) {
-			doubt_object(
-				object->message, on_doubt, &(struct place){view->site, object});
-		}
 	}
 	check_counts(view);
 }

@@ -8,11 +8,11 @@
  * it ({{#vars.x}}), or if it is used only in a section that is skipped. */
 #include "ctl/site/site_check.h"
 
-#include "ctl/object/variable_need.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field.h"
+#include "proto/rule/variable_need.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 
@@ -244,6 +244,19 @@ static bool some_host_says(const struct check *check, struct variable *variable)
 	return variable->hosts == HOSTS_SAY;
 }
 
+static const char *reported_key(const struct site_object *profile, char ret_key[TEXT_BYTES])
+{
+	snprintf(ret_key, TEXT_BYTES, "unset variable in %s", profile->name);
+	return ret_key;
+}
+
+bool site_check_vars_reported(const struct site_view *view, const struct site_object *profile)
+{
+	char key[TEXT_BYTES];
+
+	return site_seen(view, reported_key(profile, key)) != NULL;
+}
+
 /* What machines that the cluster alone knows of miss is no error of the file. */
 static void tell(const struct check *check, const struct profile *profile, const struct text *text,
 	const struct site_object *who, struct variable *variable)
@@ -258,6 +271,7 @@ static void tell(const struct check *check, const struct profile *profile, const
 
 	if (node == NULL && profile->object->node == NULL)
 		return;
+	site_see(check->view, profile->object, NULL, reported_key(profile->object, message));
 	snprintf(message, sizeof message,
 		"%s%s%s can get profile %s, and {{vars.%s}} is used in its %s: no scope sets "
 		"vars.%s",

@@ -223,10 +223,10 @@ static void merge_reserved(const struct site_table *table, const struct field *f
 	Pxe__Host *merged = edit_new(&pxe__host__descriptor);
 	ipaddr ip;
 
-	for (size_t i = 0; (ip = objects_host_ip(row, i)) != 0; i++)
+	for (size_t i = 0; (ip = msg_host_ip(row, i)) != 0; i++)
 		if (has_family(table, field, ip))
 			edit_reserve_ip(merged, ip);
-	for (size_t i = 0; (ip = objects_host_ip(old, i)) != 0; i++)
+	for (size_t i = 0; (ip = msg_host_ip(old, i)) != 0; i++)
 		if (!has_family(table, field, ip))
 			edit_reserve_ip(merged, ip);
 	swap_field(&row->base, &merged->base, "ip");

@@ -31,11 +31,23 @@
 
 /* ---- what the cluster has */
 
-static bool chooses_ip(const struct site *site)
+/* Is an address to be chosen, or does a host get a reservation that it does not have yet? */
+static bool assigns_ip(const struct site *site, const struct site_have *have)
 {
-	for (size_t i = 0; i < site_count(site); i++)
-		if (site_at(site, i)->ip_auto)
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+
+		if (object->ip_auto)
 			return true;
+		if (object->kind != KIND(HOST))
+			continue;
+		const Pxe__Host *host = (const void *)object->message;
+		const Pxe__Host *before =
+			(const void *)site_plan_find(have, KIND(HOST), object->name);
+		for (size_t k = 0; msg_host_ip(host, k) != 0; k++)
+			if (before == NULL || !msg_host_has_ip(before, msg_host_ip(host, k)))
+				return true;
+	}
 	return false;
 }
 
@@ -86,7 +98,8 @@ static int fetch_once(
 	}
 	if (result == CTL_OK && site != NULL && site_count_of(site, KIND(HOST)) > 0)
 		result = client_objects_with(ctl, KIND(ONCE), "", CLIENT_SERIALS, &have->once);
-	if (result == CTL_OK && site != NULL && (chooses_ip(site) || moves_subnet(site, have)))
+	if (result == CTL_OK && site != NULL &&
+		(assigns_ip(site, have) || moves_subnet(site, have)))
 		result = client_objects(ctl, KIND(LEASE), "", &have->leases);
 	if (result == CTL_OK && site != NULL)
 		result = client_objects(ctl, KIND(MEMBER), "", &have->members);
@@ -174,7 +187,7 @@ bool site_plan_is_same(const struct site_have *before, const struct site_have *n
 	return same;
 }
 
-static bool differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
+bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
 {
 	return !msg_equal(before, after) && value_diff(before, after, ignore, NULL) > 0;
 }
@@ -190,7 +203,7 @@ static void plan_object(struct site *site, const struct site_have *have,
 	site_lock_keep(object, &plan->machines, before, after);
 	if (object->ip_auto && before != NULL)
 		site_auto_keep((const Pxe__Host *)(const void *)before, (Pxe__Host *)(void *)after);
-	if (before != NULL && !differs(before, after) &&
+	if (before != NULL && !site_plan_differs(before, after) &&
 		!(object->ip_auto && ((const Pxe__Host *)(const void *)before)->ip.len == 0)) {
 		protobuf_c_message_free_unpacked(after, NULL);
 		return;
@@ -276,7 +289,7 @@ static void plan_settings(struct site *site, const struct site_have *have, struc
 			"this cluster is %s, not %s: is it the right file, and the right cluster?",
 			before->cluster, after->cluster);
 	}
-	if (!differs(&before->base, &after->base)) {
+	if (!site_plan_differs(&before->base, &after->base)) {
 		pxe__settings__free_unpacked(after, NULL);
 		return;
 	}
@@ -364,6 +377,7 @@ void site_plan_rest(const struct site *site, const struct site_have *have, bool 
 	}
 	*ret_rest = (struct site_rest){.objects = rest,
 		.count = rest_count,
+		.have = have,
 		.now = now,
 		.settings = settings,
 		.members = have->members->members,

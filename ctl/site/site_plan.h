@@ -20,8 +20,7 @@ struct site_have {
 	const Pxe__ObjectList *list[KIND_MAX]; /* for the kinds of a site file */
 	const Pxe__ObjectList *once;           /* NULL unless the file has hosts */
 	const Pxe__ObjectList *members;
-	const Pxe__ObjectList
-		*leases; /* NULL unless an address is to be chosen or a subnet moves */
+	const Pxe__ObjectList *leases; /* NULL unless a host gets a new address or a subnet moves */
 	uint64_t revision;
 	uint32_t level; /* of the cluster's state */
 };
@@ -64,6 +63,8 @@ int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *
 const ProtobufCMessage *site_plan_find(
 	const struct site_have *have, Pxe__ObjectKind kind, const char *name);
 
+/* Do two versions of an object differ in a setting? */
+bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after);
 /* Did nobody change an object or the settings between the two? Images do not count. */
 bool site_plan_is_same(const struct site_have *before, const struct site_have *now);
 /* The host that a step adds or changes; NULL for other steps. */

@@ -4,6 +4,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/msg_json.h"
+#include "proto/rule/warning.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -62,9 +63,11 @@ static void print_source(const struct site *site, const struct site_remark *rema
 	if (at == NULL || column > 160)
 		return;
 	size_t length = strcspn(at, "\r\n");
-	length = length < 180 ? length : 180;
-	if (length == 0)
+	/* A report often ends up in a log, which must not get a copy of a private key. */
+	if (length == 0 ||
+		memmem(at, length, WARNING_PRIVATE_KEY, strlen(WARNING_PRIVATE_KEY)) != NULL)
 		return;
+	length = length < 180 ? length : 180;
 	fputs("    ", out);
 	for (size_t i = 0; i < length; i++)
 		fputc((unsigned char)at[i] < 0x20 && at[i] != '\t' ? '?' : at[i], out);

@@ -113,8 +113,8 @@ struct moved {
 
 static bool is_left_behind(const struct moved *moved, const ProtobufCBinaryData *ip)
 {
-	return objects_in_subnet(moved->before, msg_ip_get(*ip)) &&
-	       !objects_in_subnet(moved->after, msg_ip_get(*ip));
+	return msg_subnet_has(moved->before, msg_ip_get(*ip)) &&
+	       !msg_subnet_has(moved->after, msg_ip_get(*ip));
 }
 
 /* NULL: the step is no such change. */
@@ -254,8 +254,8 @@ static void check_others(struct site *site, const struct site_have *have,
 	for (size_t i = 0; i < have->list[KIND(SUBNET)]->n_subnets; i++) {
 		const Pxe__Subnet *other = have->list[KIND(SUBNET)]->subnets[i];
 		if (strcmp(other->name, after->name) != 0 &&
-			(objects_in_subnet(other, msg_ip_get(after->network_ip)) ||
-				objects_in_subnet(after, msg_ip_get(other->network_ip)))) {
+			(msg_subnet_has(other, msg_ip_get(after->network_ip)) ||
+				msg_subnet_has(after, msg_ip_get(other->network_ip)))) {
 			site_error(site, site_key_node(step->object, "cidr"),
 				"subnet %s has these addresses until this file is applied: apply "
 				"it first without subnet %s, then with it",

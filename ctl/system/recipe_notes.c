@@ -1,9 +1,9 @@
 /* What profile add-os prints after it has stored a profile. */
-#include "ctl/object/answer_report.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
+#include "proto/rule/answer_report.h"
 #include "proto/rule/rule.h"
 
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 #include "ctl/system/recipe_profile.h"
 
-#include "ctl/object/answer_report.h"
 #include "ctl/object/edit_template.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
+#include "proto/rule/answer_report.h"
 #include "proto/rule/rule.h"
 #include "proto/value/edit_message.h"
 

@@ -7,9 +7,9 @@
 #include "node/admin/admin_usual.h"
 #include "node/admin/admin_var_secret.h"
 #include "node/boot/boot_ready.h"
-#include "proto/base/mem.h"
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
+#include "store/model/levels.h"
 #include "store/model/lookup_once.h"
 #include "store/model/lookup_serial.h"
 
@@ -104,18 +104,62 @@ static const char *group_locked(const struct model *model, const Pxe__Command *c
 		       : "";
 }
 
+/* A group that matches a MAC address locks the machine even without its host. */
+static bool loses_lock(
+	const struct model *model, const Pxe__Host *host, char ret_lock[MODEL_LOCK_BYTES])
+{
+	bool stays = host->n_mac > 0;
+
+	for (size_t i = 0; i < host->n_mac; i++)
+		stays = stays && model_is_locked(model, NULL, host->mac[i], ret_lock);
+	return !stays && model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, ret_lock);
+}
+
+static void warn_of_removal(
+	const struct model *model, const Pxe__Delete *removal, const struct warning_check *check)
+{
+	const Pxe__Host *host =
+		removal->kind == KIND(HOST) ? model_host(model, removal->name) : NULL;
+	const Pxe__Group *group =
+		removal->kind == KIND(GROUP) ? model_group(model, removal->name) : NULL;
+	char lock[MODEL_LOCK_BYTES];
+
+	if (host != NULL && loses_lock(model, host, lock))
+		warning_add(check, WARNING_UNLOCK, "", 0,
+			"host %s was locked%s%s, and its machine is no longer protected against erasure. " WARNING_REMEDY
+			"To protect it, add the host again with --locked yes",
+			host->name, host->locked ? "" : " by ", host->locked ? "" : lock);
+	if (group != NULL && group->locked)
+		warning_add(check, WARNING_UNLOCK, "", 0,
+			"group %s was locked, and no longer protects its machines against erasure. " WARNING_REMEDY
+			"To protect them, set --locked yes on their hosts or on another group",
+			group->name);
+}
+
 static char *warnings_of(
 	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
+	const struct model *model = admin_model(admin);
+	struct admin_warnings warnings = admin_warnings_for(client);
+	struct warning_check check = admin_warn_into(&warnings);
+
 	if (only_records(admin, command))
-		return mem_printf(
+		warning_add(&check, WARNING_SERIAL, "serial", 0,
 			"host %.63s is not armed: serial %u may have run before the cluster was "
-			"restored or recovered, so it was only recorded. To arm it, repeat the request "
-			"with \"serial_is_new\": true, or raise the serial",
+			"restored or recovered, so it was only recorded. " WARNING_REMEDY
+			"To arm it, repeat the request with \"serial_is_new\": true, or raise the serial",
 			command->boot_once->host, command->boot_once->serial);
-	/* pxectl has made this check itself, so that it can ask first. */
-	return client->door->kind == ADMIN_DOOR_WEB ? admin_usual_check(admin_model(admin), command)
-						    : NULL;
+	if (command->op_case == PXE__COMMAND__OP_REMOVE)
+		warn_of_removal(model, command->remove, &check);
+	/* pxectl runs the remaining checks itself, so that it can ask first, and for older nodes. */
+	if (!warnings.is_for_web)
+		return warnings.lines.text;
+	admin_usual_check(model, command, &check);
+	if (command->op_case == PXE__COMMAND__OP_PUT)
+		admin_warn_of_object(&warnings, model, admin->config.lists,
+			replica_now_ms(admin->config.replica),
+			admin_object_before(model, command->put), kind_put_object(command->put));
+	return warnings.lines.text;
 }
 
 /* The host whose next boot the change is about; "": none. */

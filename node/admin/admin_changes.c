@@ -211,7 +211,7 @@ static void tell(struct admin_changes *all, size_t done, uint64_t revision)
 }
 
 /* Arming alone makes no revision: its outcome has the revision of an earlier change. */
-static void report_disarmed(const struct admin_changes *all, struct strbuf *warnings)
+static void report_disarmed(const struct admin_changes *all, struct admin_warnings *warnings)
 {
 	uint64_t first = 0, last = 0;
 
@@ -234,7 +234,7 @@ static void answer(struct admin_changes *all)
 	size_t count = all->request->n_commands;
 	Pxe__ChangeDone *done = mem_calloc(count, sizeof *done);
 	Pxe__ChangeDone **list = mem_calloc(count, sizeof *list);
-	struct strbuf warnings = {0};
+	struct admin_warnings warnings = admin_warnings_for(&all->pending->client);
 	uint64_t revision = 0;
 
 	for (size_t i = 0; i < count; i++) {
@@ -249,8 +249,8 @@ static void answer(struct admin_changes *all)
 		revision = change->revision > revision ? change->revision : revision;
 	}
 	report_disarmed(all, &warnings);
-	if (warnings.text != NULL)
-		body.warnings = warnings.text;
+	if (warnings.lines.text != NULL)
+		body.warnings = warnings.lines.text;
 	body.done = list;
 	/* Of a set the model says which one it was. */
 	body.refused = (uint32_t)(all->set != NULL && all->refused != 0 ? all->change[0].id
@@ -261,7 +261,7 @@ static void answer(struct admin_changes *all)
 	reply.changes_done = &body;
 	tell(all, body.n_done, revision);
 	admin_reply(all->pending->admin, &all->pending->client, &reply);
-	free(warnings.text);
+	free(warnings.lines.text);
 	free(list);
 	free(done);
 }

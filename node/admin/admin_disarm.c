@@ -2,7 +2,6 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/admin/admin_once.h"
-#include "proto/base/strbuf.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,7 +11,7 @@
 struct report {
 	struct admin *admin;
 	char who[ADMIN_USER_BYTES + 8];
-	struct strbuf *warnings;
+	struct warning_check check;
 	size_t count;
 };
 
@@ -22,7 +21,7 @@ static void add_boot(void *ctx, const Pxe__Once *once, uint64_t revision, const 
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE};
 
 	if (report->count++ < LISTED_MAX)
-		strbuf_item(report->warnings, "\n",
+		warning_add(&report->check, WARNING_DISARMED, "", 0,
 			"the one-time boot of host %s (%s) is disarmed: %s%s", once->host,
 			once->profile, why,
 			once->tries > 0 ? ". The machine had already loaded it" : "");
@@ -34,14 +33,14 @@ static void add_boot(void *ctx, const Pxe__Once *once, uint64_t revision, const 
 	events_post(report->admin->config.events, &event);
 }
 
-void admin_report_disarmed(
-	const struct admin_pending *pending, uint64_t first, uint64_t last, struct strbuf *warnings)
+void admin_report_disarmed(const struct admin_pending *pending, uint64_t first, uint64_t last,
+	struct admin_warnings *warnings)
 {
-	struct report report = {.admin = pending->admin, .warnings = warnings};
+	struct report report = {.admin = pending->admin, .check = admin_warn_into(warnings)};
 
 	admin_asker(pending->admin, &pending->client, report.who, sizeof report.who);
 	admin_once_each_disarmed(admin_model(pending->admin), first, last, add_boot, &report);
 	if (report.count > LISTED_MAX)
-		strbuf_item(warnings, "\n", "%zu more one-time boots are disarmed",
-			report.count - LISTED_MAX);
+		warning_add(&report.check, WARNING_DISARMED, "", 0,
+			"%zu more one-time boots are disarmed", report.count - LISTED_MAX);
 }

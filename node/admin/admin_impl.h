@@ -11,6 +11,7 @@
 #include "node/admin/admin_requests.h"
 #include "node/admin/admin_unread.h"
 #include "node/admin/admin_values.h"
+#include "node/admin/admin_warn.h"
 #include "node/boot/boot_check.h"
 #include "node/key_proxy/gate.h"
 #include "node/power/power_goal.h"
@@ -116,6 +117,7 @@ struct admin_pending {
 	char group_locked[64]; /* CHANGE: it writes this host, which a group locks; "": no */
 	bool member_removed;   /* CHANGE: it takes a node out */
 	bool imported;         /* CHANGE: a lease of another server */
+	const char *field;     /* CHANGE: as in its model_result */
 	char *warnings;        /* CHANGE: lines for the message of a success; freed with this */
 	struct admin_asked asked;    /* JOIN, PUSH */
 	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
@@ -326,7 +328,11 @@ bool admin_answer_known(
 /* admin_disarm.c */
 /* For each boot that the revisions from `first` to `last` disarmed: posts an event, and adds a line. */
 void admin_report_disarmed(const struct admin_pending *pending, uint64_t first, uint64_t last,
-	struct strbuf *warnings);
+	struct admin_warnings *warnings);
+static inline struct admin_warnings admin_warnings_for(const struct admin_client *client)
+{
+	return (struct admin_warnings){.is_for_web = client->door->kind == ADMIN_DOOR_WEB};
+}
 
 /* admin_outcome.c */
 Pxe__AdminStatus admin_status_of_verdict(Pxe__Verdict verdict);

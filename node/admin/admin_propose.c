@@ -54,13 +54,15 @@ static void reply_token(struct admin *admin, const struct admin_pending *pending
 	admin_reply_body(admin, &pending->client, &created.base);
 }
 
-static void warn_if_unlocked(const struct model *model, const char *name, struct strbuf *warnings)
+static void warn_if_unlocked(
+	const struct model *model, const char *name, struct admin_warnings *warnings)
 {
 	const Pxe__Host *host = name[0] != '\0' ? model_host(model, name) : NULL;
+	const struct warning_check check = admin_warn_into(warnings);
 	char lock[MODEL_LOCK_BYTES];
 
 	if (host != NULL && !model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock))
-		strbuf_item(warnings, "\n",
+		warning_add(&check, WARNING_UNLOCK, "groups", 0,
 			"host %s has left its locked group, and is no longer locked", name);
 }
 
@@ -70,7 +72,7 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
-	struct strbuf warnings = {0};
+	struct admin_warnings warnings = admin_warnings_for(&pending->client);
 	char text[ADMIN_ONCE_TEXT_BYTES];
 
 	done.revision = revision;
@@ -81,16 +83,16 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 		done.detail = text;
 	}
 	if (pending->warnings != NULL)
-		strbuf_add(&warnings, pending->warnings);
+		strbuf_add(&warnings.lines, pending->warnings);
 	warn_if_unlocked(admin_model(admin), pending->group_locked, &warnings);
 	if (pending->may_disarm)
 		admin_report_disarmed(pending, revision, revision, &warnings);
-	if (warnings.text != NULL)
-		reply.message = warnings.text;
+	if (warnings.lines.text != NULL)
+		reply.message = warnings.lines.text;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
 	reply.done = &done;
 	admin_reply(admin, &pending->client, &reply);
-	free(warnings.text);
+	free(warnings.lines.text);
 }
 
 /* A change is an event, on every node; a refusal is told here only. */
@@ -133,6 +135,10 @@ static void answer(struct admin *admin, const struct admin_pending *pending, Pxe
 		reply_token(admin, pending);
 	else if (is_done)
 		reply_changed(admin, pending, detail, revision, id);
+	else if (pending->field != NULL && pending->client.door->kind == ADMIN_DOOR_WEB)
+		admin_reply_text(admin, &pending->client, admin_status_of_verdict(verdict),
+			"%s%c%s", admin_verdict_text(verdict, detail), ADMIN_WARN_FIELD,
+			pending->field);
 	else
 		reply_done(admin, &pending->client, verdict, detail, revision, id);
 	tell(admin, pending, verdict, detail, revision);
@@ -156,6 +162,7 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
 
+	pending->field = outcome == REPLICA_APPLIED ? result->field : NULL;
 	if (admin != NULL && outcome != REPLICA_APPLIED)
 		admin_reply_unproposed(admin, &pending->client, REPLICA_UNKNOWN);
 	else if (admin != NULL && (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE ||

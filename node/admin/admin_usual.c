@@ -1,7 +1,6 @@
 #include "node/admin/admin_usual.h"
 
 #include "proto/base/array.h"
-#include "proto/base/strbuf.h"
 #include "proto/rule/kind.h"
 
 #include <stdlib.h>
@@ -56,32 +55,31 @@ void admin_usual_list(const struct model *model, erasing_warn *warn, void *ctx)
 	config_fini(&config);
 }
 
-static void add_line(void *lines, const char *text)
+static void on_erasing(void *check, const char *text)
 {
-	strbuf_item(lines, "\n", "%s", text);
+	warning_add(check, WARNING_ERASING_PROFILE, "", 0, "%s", text);
 }
 
-static void check_match(const Pxe__Group *group, struct strbuf *lines)
+static void check_match(const Pxe__Group *group, const struct warning_check *check)
 {
 	if (group->match != NULL && pxe__match__get_packed_size(group->match) == 0)
-		strbuf_item(lines, "\n",
-			"group %.63s has an empty match, which selects every machine. To select only "
-			"the hosts that name the group, set \"match\" to null",
+		warning_add(check, WARNING_MATCH_EMPTY, "match", 0,
+			"group %.63s has an empty match, which selects every machine. " WARNING_REMEDY
+			"To select only the hosts that name the group, set \"match\" to null",
 			group->name);
 }
 
-char *admin_usual_check(const struct model *model, const Pxe__Command *command)
+void admin_usual_check(
+	const struct model *model, const Pxe__Command *command, struct warning_check *check)
 {
-	struct strbuf lines = {0};
 	Pxe__ObjectList config;
 
 	if (command->op_case == PXE__COMMAND__OP_PUT &&
 		command->put->object_case == PXE__PUT__OBJECT_GROUP)
-		check_match(command->put->group, &lines);
+		check_match(command->put->group, check);
 	if (erasing_concerns(command)) {
 		config_init(model, &config);
-		erasing_check(&config, &command, 1, add_line, &lines);
+		erasing_check(&config, &command, 1, on_erasing, check);
 		config_fini(&config);
 	}
-	return lines.text;
 }

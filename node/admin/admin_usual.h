@@ -4,12 +4,13 @@
 #define NODE_ADMIN_ADMIN_USUAL_H
 
 #include "proto/rule/erasing.h"
+#include "proto/rule/warning.h"
 #include "store/model/model.h"
 
 /* erasing_list() of the model. */
 void admin_usual_list(const struct model *model, erasing_warn *warn, void *ctx);
-/* The warnings for a command that is about to be proposed, one on each line. The caller frees the
- * text. NULL: there are none. */
-char *admin_usual_check(const struct model *model, const Pxe__Command *command);
+/* Reports the warnings for a command that is about to be proposed. */
+void admin_usual_check(
+	const struct model *model, const Pxe__Command *command, struct warning_check *check);
 
 #endif

@@ -1,15 +1,16 @@
 #include "node/api/api_answer.h"
 
+#include "node/admin/admin_warn.h"
 #include "node/api/api_form.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/finding/health.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_json.h"
+#include "proto/msg/msg_json_text.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -25,6 +26,19 @@ void api_answer_fini(struct api_answer *answer)
 {
 	free(answer->body);
 	*answer = (struct api_answer){0};
+}
+
+/* Appends the members of the JSON object `members` to the body, and releases the object. */
+static void add_members(struct api_answer *answer, json_t *members)
+{
+	char *text = json_dumps(members, JSON_ENSURE_ASCII), *body = answer->body;
+
+	if (text != NULL && body != NULL) {
+		answer->body = mem_printf("%.*s, %s", (int)strlen(body) - 1, body, text + 1);
+		free(body);
+	}
+	free(text);
+	json_decref(members);
 }
 
 /* ---- refusals */
@@ -64,20 +78,24 @@ bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const
 	return false;
 }
 
-void api_answer_flaws(struct api_answer *answer, const json_t *flaws)
+void api_answer_flaws(struct api_answer *answer, json_t *flaws)
 {
-	const char *first = json_string_value(json_object_get(json_array_get(flaws, 0), "error"));
-	char *text = json_dumps(flaws, JSON_ENSURE_ASCII), *body;
+	const json_t *first = json_array_get(flaws, 0);
+	const char *error = json_string_value(json_object_get(first, "error"));
+	const char *field = json_string_value(json_object_get(first, "field"));
 
 	api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s",
-		first != NULL ? first : "this object is not valid");
-	body = answer->body;
-	if (text != NULL && body != NULL) {
-		answer->body =
-			mem_printf("%.*s, \"flaws\": %s}", (int)strlen(body) - 1, body, text);
-		free(body);
-	}
-	free(text);
+		error != NULL ? error : "this object is not valid");
+	add_members(
+		answer, json_pack("{s:s*, s:O}", "field",
+				field != NULL && field[0] != '\0' ? field : NULL, "flaws", flaws));
+}
+
+bool api_answer_name_field(struct api_answer *answer, const char *field)
+{
+	if (field[0] != '\0')
+		add_members(answer, json_pack("{s:o}", "field", msg_json_text(field)));
+	return false;
 }
 
 /* Terminals get its second line indented. */
@@ -94,7 +112,11 @@ void api_answer_refused(struct api_answer *answer, const struct api_part *part)
 			text[used++] = c;
 	}
 	text[used] = '\0';
+	char *field = strchr(text, ADMIN_WARN_FIELD);
+	if (field != NULL)
+		*field++ = '\0';
 	api_answer_refuse(answer, part->status, "%s", text);
+	api_answer_name_field(answer, field != NULL ? field : "");
 }
 
 /* ---- ETags */
@@ -272,22 +294,21 @@ static char *message_json(const struct api_route *route, bool is_form, const str
 	return body;
 }
 
-/* The message of a successful change has one warning on each line. */
+/* The message of a successful change has one warning on each line (node/admin/admin_warn.h). */
 static void add_warnings(struct api_answer *answer, const struct api_part *done)
 {
 	char *lines = mem_strndup((const char *)done->message, done->message_bytes), *rest = lines;
-	struct strbuf list = {0};
-	char *body = answer->body;
+	json_t *messages = json_array(), *details = json_array();
 
 	while (rest != NULL) {
-		char *quoted = mem_check(msg_json_string(strsep(&rest, "\n")));
-		strbuf_item(&list, ", ", "%s", quoted);
-		free(quoted);
+		json_t *warning = json_loads(strsep(&rest, "\n"), 0, NULL);
+
+		json_array_append(messages, json_object_get(warning, "message"));
+		json_object_del(warning, "message");
+		json_array_append_new(details, warning);
 	}
-	answer->body =
-		mem_printf("%.*s, \"warnings\": [%s]}", (int)strlen(body) - 1, body, list.text);
-	free(body);
-	free(list.text);
+	add_members(
+		answer, json_pack("{s:o, s:o}", "warnings", messages, "warning_details", details));
 	free(lines);
 }
 

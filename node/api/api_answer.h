@@ -28,7 +28,9 @@ void api_answer_fini(struct api_answer *answer);
 bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* A refusal with a list of api_flaws.h. */
-void api_answer_flaws(struct api_answer *answer, const json_t *flaws);
+void api_answer_flaws(struct api_answer *answer, json_t *flaws);
+/* Adds "field" to a refusal, unless it is "". Returns false, as api_answer_refuse() does. */
+bool api_answer_name_field(struct api_answer *answer, const char *field);
 /* As the node said it. */
 void api_answer_refused(struct api_answer *answer, const struct api_part *part);
 

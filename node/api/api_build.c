@@ -72,6 +72,28 @@ bool api_build_param(ProtobufCMessage *message, const char *name, const char *te
 	return good;
 }
 
+/* ---- bodies */
+
+bool api_build_body(ProtobufCMessage *message, json_t *body, struct api_answer *answer)
+{
+	char error[600];
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(body, name, value)
+	{
+		json_t *member = json_pack("{s:O}", name, value);
+		int err = msg_json_read(mem_check(member), message, error, sizeof error);
+
+		json_decref(member);
+		if (err != 0) {
+			api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
+			return api_answer_name_field(answer, name);
+		}
+	}
+	return true;
+}
+
 /* ---- requests */
 
 /* One of several messages that may stand in it: made, and chosen. */

@@ -25,5 +25,7 @@ Pxe__AdminRequest *api_build_put(ProtobufCMessage *object, Pxe__Precondition pre
 	uint64_t if_revision, bool choose_ip);
 /* Judge an object by itself, as the nodes will: what is wrong is told all at once, by field. */
 bool api_build_judge(const ProtobufCMessage *object, struct api_answer *answer);
+/* Reads the JSON object `body` into the message. If that fails, the answer names the member. */
+bool api_build_body(ProtobufCMessage *message, json_t *body, struct api_answer *answer);
 
 #endif

@@ -164,18 +164,14 @@ static bool take_form(struct api_call *call, ProtobufCMessage *object)
 static bool take_body(struct api_call *call, ProtobufCMessage *object)
 {
 	const char *name = json_string_value(json_object_get(call->body, "name"));
-	char error[600];
 
 	if (name != NULL && call->name[0] != '\0' && strcmp(name, call->name) != 0)
 		return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"the path names %.63s and the body %.63s: objects cannot be renamed here; "
 			"create a new one and remove the old one",
 			call->name, name);
-	if (call->is_form)
-		return take_form(call, object);
-	if (msg_json_read(call->body, object, error, sizeof error) == 0)
-		return true;
-	return api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
+	return call->is_form ? take_form(call, object)
+			     : api_build_body(object, call->body, &call->answer);
 }
 
 /* object: what is there, or empty; it becomes the request's. */
@@ -455,7 +451,6 @@ static enum api_next command(struct api_call *call)
 {
 	ProtobufCMessage *inner;
 	Pxe__AdminRequest *request = api_build_request(call->route, &inner);
-	char error[600];
 	bool good = call->name[0] == '\0' || api_build_param(inner, call->route->field, call->name,
 						     call->now_ms, &call->answer);
 
@@ -463,10 +458,8 @@ static enum api_next command(struct api_call *call)
 		good = set_params(call, inner);
 	if (good && call->body != NULL && call->route->asks == PXE__ADMIN_REQUEST__BODY_SECRET_SET)
 		good = take_secret(call, request->secret_set);
-	if (good && call->body != NULL &&
-		msg_json_read(call->body, inner, error, sizeof error) != 0)
-		good = api_answer_refuse(
-			&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", error);
+	if (good && call->body != NULL)
+		good = api_build_body(inner, call->body, &call->answer);
 	if (good)
 		return ask(call, request, CALL_CHANGE);
 	free_request(request);

@@ -80,9 +80,13 @@ static bool rewrite_pair(json_t *object, const char *key, json_t *(*split)(const
 	const char *name;
 	bool good = true;
 
-	if (members == NULL)
-		return value == NULL || api_answer_refuse(answer, INVALID,
-						"%s: expected a string such as %s", key, example);
+	if (value == NULL)
+		return true;
+	if (members == NULL) {
+		api_answer_refuse(
+			answer, INVALID, "%s: expected a string such as %s", key, example);
+		return api_answer_name_field(answer, key);
+	}
 	json_object_foreach(members, name, member)
 	{
 		if (json_object_get(object, name) != NULL)
@@ -92,7 +96,7 @@ static bool rewrite_pair(json_t *object, const char *key, json_t *(*split)(const
 	}
 	json_decref(members);
 	json_object_del(object, key);
-	return good;
+	return good || api_answer_name_field(answer, key);
 }
 
 bool api_plain_rewrite(

@@ -163,6 +163,16 @@ static json_t *health_schema(void)
 		list_schema(text_schema("why the cluster is not healthy")));
 }
 
+static json_t *warning_schema(void)
+{
+	return json_pack("{s:s, s:s, s:{s:o, s:o, s:{s:s}, s:o, s:o}}", "type", "object",
+		"description", "the entry of `warnings` at the same position, as data",
+		"properties", "kind", text_schema("a stable name, such as file_missing"), "field",
+		text_schema("the member that it concerns; empty for the whole object"), "index",
+		"type", "integer", "text", text_schema("the problem"), "remedy",
+		text_schema("what to do; may be empty"));
+}
+
 static json_t *done_schema(json_t *schemas)
 {
 	const ProtobufCMessageDescriptor *type = &pxe__change_done__descriptor;
@@ -173,7 +183,9 @@ static json_t *done_schema(json_t *schemas)
 	json_object_set_new(properties, "ip",
 		text_schema("the address that \"ip\": \"auto\" chose for a host"));
 	json_object_set_new(properties, "warnings",
-		list_schema(text_schema("a dangerous effect of the change, which was applied")));
+		list_schema(text_schema(
+			"a probable mistake or a dangerous effect; the change was applied")));
+	json_object_set_new(properties, "warning_details", list_schema(warning_schema()));
 	return reference;
 }
 
@@ -367,9 +379,10 @@ static json_t *operation(const struct api_route *route, json_t *schemas)
 
 char *api_spec(void)
 {
-	json_t *schemas = json_pack("{s:{s:s, s:{s:{s:s}, s:{s:s}, s:{s:s, s:{s:s}}}}}", "Error",
-		"type", "object", "properties", "error", "type", "string", "code", "type",
-		"integer", "flaws", "type", "array", "items", "type", "object");
+	json_t *schemas = json_pack("{s:{s:s, s:{s:{s:s}, s:{s:s}, s:{s:s}, s:{s:s, s:{s:s}}}}}",
+		"Error", "type", "object", "properties", "error", "type", "string", "code", "type",
+		"integer", "field", "type", "string", "flaws", "type", "array", "items", "type",
+		"object");
 	json_t *paths = json_object(), *spec;
 	char *text;
 

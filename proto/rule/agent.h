@@ -10,5 +10,7 @@
 #define AGENT_ONCE "agent.once"
 /* In the seed: the files that are passed on to cloud-init. */
 #define AGENT_CLOUD_FILES "meta-data", "user-data", "vendor-data", "network-config"
+/* The user-data of a profile to which the operator gave none. */
+#define AGENT_EMPTY_USER_DATA "#cloud-config\n{}\n"
 
 #endif

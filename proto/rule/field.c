@@ -209,7 +209,7 @@ static const struct field fields[] = {
 	{OF_LEVELS, "profiles", NULL, "boot", FIELD_ARCHS,
 		.help = "what machines of this architecture boot instead; ARCH=none removes it"},
 	{OF(HOST), NULL, "once", NULL, .type = FIELD_ELSEWHERE},
-	/* Below 10 s there is a warning (ctl/object/doubt.h); for all of the cluster it is refused. */
+	/* Below 10 s there is a warning (proto/rule/warning.h); for all of the cluster it is refused. */
 	{OF(SETTINGS), "lease_s", "lease", "lease", FIELD_SECONDS, 10, YEAR_S, .needed = true,
 		.preset = DEFAULT_LEASE_S, .help = "lease time for subnets that do not set one"},
 	{OF(SETTINGS), "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 10, YEAR_S,

@@ -22,6 +22,13 @@ struct rule check_rule(struct apply *a)
 		.wording = internal_stores_detail(a) ? legacy_text : NULL};
 }
 
+Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict)
+{
+	if (verdict != OK)
+		a->result->field = field;
+	return verdict;
+}
+
 bool check_name(struct apply *a, const char *what, const char *name)
 {
 	struct rule rule = check_rule(a);
@@ -81,11 +88,11 @@ bool check_boot_refs(struct apply *a, const char *what, const char *profile,
 	Pxe__ArchProfile *const *profiles, size_t count)
 {
 	if (!check_profile_ref(a, what, profile) || !check_secret_absent(a, profile))
-		return false;
+		return check_field(a, "profile", INVALID) == OK;
 	for (size_t i = 0; i < count; i++)
 		if (!check_profile_ref(a, "profile by architecture", profiles[i]->profile) ||
 			!check_secret_absent(a, profiles[i]->profile))
-			return false;
+			return check_field(a, "profiles", INVALID) == OK;
 	return true;
 }
 

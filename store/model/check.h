@@ -31,4 +31,7 @@ bool check_boot_refs(struct apply *a, const char *what, const char *profile,
 /* Names of groups that exist, or are built in. */
 bool check_group_refs(struct apply *a, const char *what, char *const *names, size_t count);
 
+/* If the verdict is a refusal, records the field of the object that caused it. Returns the verdict. */
+Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict);
+
 #endif

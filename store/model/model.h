@@ -127,6 +127,7 @@ struct model_result {
 	char detail[240];   /* for a person: what was wrong and what to do; "" on success, but for
 			     * OFFER and BIND that gave less than was due (reservation taken by
 			     * another, lease not renewed) */
+	const char *field;  /* a refused PUT: the field at fault, a literal; NULL: none is known */
 };
 
 struct model *model_new(void);

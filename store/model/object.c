@@ -34,7 +34,7 @@ static bool object_check_menu(struct apply *a, const Pxe__Profile *profile)
 		if (strcmp(name, profile->name) != 0 &&
 			(!check_profile_ref(a, "profile of a menu item", name) ||
 				!check_secret_absent(a, name)))
-			return false;
+			return check_field(a, "menu.items", INVALID) == OK;
 	}
 	return true;
 }
@@ -68,7 +68,7 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 		return INVALID;
 	if (state_level_is(a->model, STATE_LEVEL_ARGS_AS_WRITTEN) &&
 		!rule_profile_args(&rule, profile))
-		return INVALID;
+		return check_field(a, "args", INVALID);
 	Pxe__Verdict verdict = put_admit(a, put, MODEL_PROFILES_MAX, "profile", profile->name);
 	if (verdict != OK)
 		return verdict;

@@ -14,8 +14,10 @@ Pxe__Verdict put_admit(
 {
 	bool exists = put_old(a, put) != NULL;
 	if (put->precondition == PXE__PRECONDITION__PUT_CREATE && exists)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
-			"%s %s exists: change it with set, or choose another name", what, name);
+		return check_field(a, "name",
+			internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
+				"%s %s exists: change it with set, or choose another name", what,
+				name));
 	if (put->precondition == PXE__PRECONDITION__PUT_UPDATE && !exists)
 		return internal_refuse(
 			a, NOT_FOUND, "%s %s does not exist: see pxectl %s list", what, name, what);

@@ -77,6 +77,8 @@ Pxe__Verdict put_check_case(struct apply *a, const Pxe__Put *put)
 		return OK;
 	Pxe__Verdict verdict = OK;
 	if (put->object_case == PXE__PUT__OBJECT_HOST && old == NULL)
-		verdict = put_check_host_case(a, put->host->name, NULL);
-	return verdict != OK ? verdict : case_check_variables(a, old, put_message(put));
+		verdict = check_field(a, "name", put_check_host_case(a, put->host->name, NULL));
+	return verdict != OK
+		       ? verdict
+		       : check_field(a, "vars", case_check_variables(a, old, put_message(put)));
 }

@@ -17,9 +17,11 @@ static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host, const 
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Host *other = internal_host_by(a->model, kind, ids[i]);
 		if (other != NULL && strcmp(other->name, host->name) != 0)
-			return internal_refuse(a, CONFLICT,
-				"a %s of host %s belongs to host %s: pxectl host show %s", what,
-				host->name, other->name, other->name);
+			return check_field(a,
+				kind == RECORD_HOST_CIRCUIT ? "circuit_id" : "client_id",
+				internal_refuse(a, CONFLICT,
+					"a %s of host %s belongs to host %s: pxectl host show %s",
+					what, host->name, other->name, other->name));
 	}
 	return OK;
 }
@@ -31,10 +33,11 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 		const Pxe__Host *other =
 			model_host_of_mac(a->model, host->mac[i].data, host->mac[i].len);
 		if (other != NULL && strcmp(other->name, host->name) != 0)
-			return internal_refuse(a, CONFLICT,
-				"mac %s belongs to host %s: pxectl host show %s",
-				TEXT_HWADDR(host->mac[i].data, host->mac[i].len), other->name,
-				other->name);
+			return check_field(a, "mac",
+				internal_refuse(a, CONFLICT,
+					"mac %s belongs to host %s: pxectl host show %s",
+					TEXT_HWADDR(host->mac[i].data, host->mac[i].len),
+					other->name, other->name));
 	}
 	Pxe__Verdict verdict = put_check_ids(
 		a, host, "client id", RECORD_HOST_CLIENT_ID, host->client_id, host->n_client_id);
@@ -45,9 +48,10 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 		return verdict;
 	const Pxe__Host *other = internal_host_by(a->model, RECORD_HOST_UUID, host->uuid);
 	if (other != NULL && strcmp(other->name, host->name) != 0)
-		return internal_refuse(a, CONFLICT,
-			"uuid %s belongs to host %s: pxectl host show %s",
-			text_uuid_format(host->uuid.data, text), other->name, other->name);
+		return check_field(a, "uuid",
+			internal_refuse(a, CONFLICT,
+				"uuid %s belongs to host %s: pxectl host show %s",
+				text_uuid_format(host->uuid.data, text), other->name, other->name));
 	return OK;
 }
 
@@ -125,7 +129,8 @@ static Pxe__Verdict put_check_reservation(struct apply *a, const Pxe__Host *host
 {
 	Pxe__Verdict verdict = OK;
 	for (size_t i = 0; verdict == OK && i < internal_host_ips(host); i++)
-		verdict = put_check_reserved_ip(a, host, i);
+		verdict = check_field(
+			a, i == 0 ? "ip" : "more_ip", put_check_reserved_ip(a, host, i));
 	return verdict;
 }
 
@@ -311,9 +316,10 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	if (verdict != OK)
 		return verdict;
 	snprintf(what, sizeof(what), "host %s", host->name);
-	if (!check_group_refs(a, what, host->groups, host->n_groups) ||
-		!check_boot_refs(
-			a, "profile of the host", host->profile, host->profiles, host->n_profiles))
+	if (!check_group_refs(a, what, host->groups, host->n_groups))
+		return check_field(a, "groups", INVALID);
+	if (!check_boot_refs(
+		    a, "profile of the host", host->profile, host->profiles, host->n_profiles))
 		return INVALID;
 	put_hold_unknown(a, old, host);
 	put_hold_derived(a, old, host);

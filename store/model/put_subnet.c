@@ -203,13 +203,13 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 		return INVALID;
 	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
-	verdict = put_check_overlap(a, subnet, first, last);
+	verdict = check_field(a, "network_ip", put_check_overlap(a, subnet, first, last));
 	if (verdict == OK && old != NULL)
 		verdict = put_subnet_stays(a, old, subnet);
 	if (verdict == OK)
 		verdict = put_check_service(a, subnet, first, last);
 	if (verdict == OK && subnet->interface[0] != '\0')
-		verdict = put_check_interface(a, subnet, first, last);
+		verdict = check_field(a, "interface", put_check_interface(a, subnet, first, last));
 	if (verdict != OK)
 		return verdict;
 	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip_get(subnet->gateway_ip));
@@ -286,19 +286,21 @@ Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put)
 	if (verdict != OK)
 		return verdict;
 	if (model_subnet(a->model, pool->subnet) == NULL)
-		return internal_refuse(a, INVALID,
-			"pool %s: subnet %s does not exist: add it first, or see: "
-			"pxectl subnet list",
-			pool->name, pool->subnet);
+		return check_field(a, "subnet",
+			internal_refuse(a, INVALID,
+				"pool %s: subnet %s does not exist: add it first, or see: "
+				"pxectl subnet list",
+				pool->name, pool->subnet));
 	verdict = put_check_pool_range(a, pool);
 	if (verdict == OK)
 		verdict = put_check_pool_fits(a, pool, old);
-	snprintf(what, sizeof(what), "pool %s", pool->name);
-	if (verdict == OK && (!check_group_refs(a, what, pool->only, pool->n_only) ||
-				     !check_group_refs(a, what, pool->except, pool->n_except)))
-		verdict = INVALID;
 	if (verdict != OK)
-		return verdict;
+		return check_field(a, "first_ip", verdict);
+	snprintf(what, sizeof(what), "pool %s", pool->name);
+	if (!check_group_refs(a, what, pool->only, pool->n_only))
+		return check_field(a, "only", INVALID);
+	if (!check_group_refs(a, what, pool->except, pool->n_except))
+		return check_field(a, "except", INVALID);
 	mutate_put(a, RECORD_POOL, msg_copy(&pool->base));
 	return OK;
 }

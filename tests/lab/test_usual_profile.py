@@ -91,5 +91,5 @@ def test_the_api_returns_warnings(node, tools):  # noqa: F811
     empty, erasing = change("PUT", "/groups/rack", {"match": {}, "profile": "install"})
     assert "selects every machine" in empty and "usual profile of group rack." in erasing
     assert change("PATCH", "/groups/rack", {"match": None, "profile": None}) == []
-    [warning] = change("PATCH", "/profiles/live", {"ends": "report"})
-    assert "host n1, host n2" in warning
+    erasing, image = change("PATCH", "/profiles/live", {"ends": "report"})
+    assert "host n1, host n2" in erasing and "there is no image tiny" in image

@@ -368,7 +368,7 @@ static void test_a_host_has_its_ipv4_addresses_first(void **state)
 		CTL_OK);
 	assert_int_equal(object->n_more_ip, 3);
 	for (size_t i = 0; i < 4; i++)
-		assert_string_equal(TEXT_IP(objects_host_ip(object, i)), expected[i]);
+		assert_string_equal(TEXT_IP(msg_host_ip(object, i)), expected[i]);
 	assert_int_equal(host(object, "pxectl host set n --ip 2001:db8::8", NULL), CTL_OK);
 	assert_string_equal(TEXT_IP(msg_ip_get(object->ip)), "2001:db8::8");
 	assert_int_equal(object->n_more_ip, 0);

@@ -457,6 +457,7 @@ static void ipv6_addresses_are_checked_where_they_stand(void **state)
 {
 	static const char *const expected[] = {
 		"x.yaml:1:27: warning: subnet s has no pool, and only a /64 has derived addresses",
+		"x.yaml:1:27: warning: the cluster has no IPv6 service address",
 		"x.yaml:3:44: error: address 2001:db8:9::1 is in no subnet",
 		"x.yaml:4:43: error: address 2001:db8::7 ",
 		"x.yaml:5:43: warning: address 2001:db8::5254:0:9 is the derived address of MAC address 52:54:00:00:00:09",

@@ -1,4 +1,4 @@
-#include "ctl/object/variable_need.h"
+#include "proto/rule/variable_need.h"
 
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"

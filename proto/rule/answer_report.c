@@ -1,4 +1,4 @@
-#include "ctl/object/answer_report.h"
+#include "proto/rule/answer_report.h"
 
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "ctl/object/answer_report.h"
 #include "proto/base/array.h"
+#include "proto/rule/answer_report.h"
 
 static void expect(enum answer_report expected, const char *const *texts, size_t count)
 {

@@ -1,4 +1,4 @@
-/* ctl/object/answer_report.h: can an answer file report that its installation succeeded? Pure.
+/* proto/rule/answer_report.h: can an answer file report that its installation succeeded? Pure.
  *
  * A profile with ENDS_REPORT is installed again until a report has a success status. Up to 0.2.0
  * any request for {{phone_home}} was a success, so answer files exist that never send one. The
@@ -6,8 +6,8 @@
  * profile must end in the old way instead. The text is searched, not executed, so the result is
  * ANSWER_BARE only if the file itself makes every request.
  */
-#ifndef CTL_OBJECT_ANSWER_REPORT_H
-#define CTL_OBJECT_ANSWER_REPORT_H
+#ifndef PROTO_RULE_ANSWER_REPORT_H
+#define PROTO_RULE_ANSWER_REPORT_H
 
 #include "proto/msg/records.pb-c.h"
 

@@ -1,6 +1,6 @@
-/* ctl/object/variable_need.h: does a template fail without a variable? Pure. */
-#ifndef CTL_OBJECT_VARIABLE_NEED_H
-#define CTL_OBJECT_VARIABLE_NEED_H
+/* proto/rule/variable_need.h: does a template fail without a variable? Pure. */
+#ifndef PROTO_RULE_VARIABLE_NEED_H
+#define PROTO_RULE_VARIABLE_NEED_H
 
 #include "proto/msg/records.pb-c.h"
 

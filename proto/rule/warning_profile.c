@@ -1,0 +1,121 @@
+/* Warnings about what a profile boots, and about its answer files. */
+#include "proto/rule/warning_impl.h"
+
+#include "proto/base/array.h"
+#include "proto/rule/agent.h"
+#include "proto/rule/answer_report.h"
+
+#include <string.h>
+
+void warning_check_kernel(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	if (warning_is_iso(profile->kernel))
+		warning_add(check, WARNING_KERNEL_IS_ISO, "kernel", 0,
+			"%.80s is an ISO, not a kernel. " WARNING_REMEDY
+			"To boot it directly, write --iso %.64s/%.80s instead (in a site file: iso); to "
+			"install a system from it, see pxectl profile add-os",
+			profile->kernel, profile->image[0] != '\0' ? profile->image : "IMAGE",
+			profile->kernel);
+}
+
+static void check_iso(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	const Pxe__Profile *before = (const void *)check->before;
+
+	if (profile->iso[0] == '\0' || (before != NULL && strcmp(before->iso, profile->iso) == 0))
+		return;
+	if (profile->kernel[0] != '\0' || profile->script[0] != '\0')
+		warning_add(check, WARNING_ISO_LIMITS, "iso", 0,
+			"the profile boots its %s; the ISO only defines {{iso_url}}",
+			profile->kernel[0] != '\0' ? "kernel" : "script");
+	else
+		warning_add(check, WARNING_ISO_LIMITS, "iso", 0,
+			"under iPXE the ISO disappears when its kernel starts, so this suits only ISOs "
+			"that run from memory (firmware updaters, memory tests, network installers). UEFI "
+			"HTTP Boot loads the whole ISO into memory, where Linux may find it. " WARNING_REMEDY
+			"For a distribution's installer or live system, use pxectl profile add-os");
+}
+
+static void check_report(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	const Pxe__Template *bare = answer_report_find_bare(profile);
+
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (profile->templates[i] == bare)
+			warning_add(check, WARNING_REPORT_MISSING, "templates", i,
+				"%s reports without status=ok. " WARNING_REMEDY ANSWER_REPEAT_NOTE,
+				bare->name, profile->name);
+}
+
+/* ---- profiles that write a disk image */
+
+/* cloud-init recognises user-data by its first bytes, and ignores what it does not recognise. */
+static void check_user_data(const struct warning_check *check, const char *text, size_t index)
+{
+	if (text[0] != '#' && strncmp(text, "{{", 2) != 0 &&
+		strcasestr(text, "MIME-Version:") == NULL)
+		warning_add(check, WARNING_CLOUD_INIT, "templates", index,
+			"cloud-init will ignore this user-data: " WARNING_REMEDY
+			"its first line must be #cloud-config");
+	if (strncmp(text, "#!", 2) == 0 && text[strcspn(text, "\r\n")] == '\r')
+		warning_add(check, WARNING_CLOUD_INIT, "templates", index,
+			"this user-data is a script with CRLF line ends, and will not run: " WARNING_REMEDY
+			"save it with LF");
+}
+
+static bool is_read_by_agent(const char *template)
+{
+	static const char *const names[] = {AGENT_JOB, AGENT_ONCE, AGENT_CLOUD_FILES};
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		if (strcmp(template, names[i]) == 0)
+			return true;
+	return false;
+}
+
+/* The operator's own user-data may provide another way to log in. */
+static bool provides_login(const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_vars; i++)
+		if (strcmp(profile->vars[i]->name, "ssh_key") == 0 &&
+			profile->vars[i]->value[0] != '\0')
+			return true;
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->name, "user-data") == 0)
+			return strcmp(profile->templates[i]->text, AGENT_EMPTY_USER_DATA) != 0;
+	return false;
+}
+
+static void check_cloud_init(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	const Pxe__Profile *before = (const void *)check->before;
+
+	if ((before == NULL || before->disk_image[0] == '\0') && !provides_login(profile))
+		warning_add(check, WARNING_SSH_KEY_MISSING, "vars", 0,
+			"the profile has no public key, and cloud images have no password. " WARNING_REMEDY
+			"Give it or its hosts --var ssh_key=\"$(cat key.pub)\"");
+	for (size_t i = 0; i < profile->n_templates; i++) {
+		const Pxe__Template *template = profile->templates[i];
+
+		if (!is_read_by_agent(template->name))
+			warning_add(check, WARNING_CLOUD_INIT, "templates", i,
+				"template %s is not written to the disk: cloud-init gets only user-data, "
+				"meta-data, vendor-data and network-config",
+				template->name);
+		if (strcmp(template->name, "user-data") == 0)
+			check_user_data(check, template->text, i);
+	}
+}
+
+void warning_check_profile(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	warning_check_kernel(check, profile);
+	warning_check_images(check, profile);
+	check_iso(check, profile);
+	if (check->list != NULL && warning_is_wanted(check, WARNING_VARIABLE_UNSET))
+		warning_check_unset(check, profile);
+	if (profile->disk_image[0] != '\0')
+		check_cloud_init(check, profile);
+	else
+		check_report(check, profile);
+}

@@ -1,0 +1,182 @@
+"""pxectl, site files, tables and the HTTP API give the same warnings for the same input."""
+
+import csv
+import json
+import re
+
+import pytest
+from test_api import tools  # noqa: F401 (a fixture)
+
+pytestmark = pytest.mark.full
+
+SECRET = "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU"
+PRIVATE_KEY = f"-----BEGIN OPENSSH PRIVATE KEY----- {SECRET} -----END OPENSSH PRIVATE KEY-----"
+MAC = "52:54:00:c4:ec:01"
+# A sound object of each kind, as a form. Site files have the same keys.
+SOUND = {"host": {"mac": [MAC]}, "group": {}, "subnet": {"cidr": "10.99.0.0/24"}, "profile": {"image": "tiny", "kernel": "vmlinuz"}}
+# noun, the doubtful settings, and (kind, field, index, a part of the text) of each warning
+CASES = [
+    ("host", {"vars": {"ssh_key": "~/.ssh/id_ed25519.pub"}}, [("ssh_key_invalid", "vars", 0, "not a public key")]),
+    ("host", {"vars": {"ssh_key": PRIVATE_KEY}, "ip": ["10.77.0.150"]},
+     [("ssh_key_private", "vars", 0, "is a private key"), ("address_in_pool", "ip", 0, "lies in pool")]),
+    ("host", {"vars": {"ssh_key": "ssh-ed25519 AAAAC3Nz me"}, "ip": ["10.77.0.60"]}, []),
+    ("host", {"ip": ["10.98.0.1"]}, [("address_is_gateway", "ip", 0, "gateway of subnet routed")]),
+    ("host", {"ip": ["LEASED"]}, [("address_leased", "ip", 0, "is still leased to")]),
+    ("group", {"lease": "5s"}, [("lease_short", "lease_s", 0, "a lease of 5s")]),
+    ("group", {"match": {"mac": ["52:54:*", "52:54:00"]}}, [("mac_pattern", "match.mac", 1, "'52:54:00' cannot match")]),
+    ("subnet", {"gateway": "10.97.0.1"}, [("gateway_outside", "gateway_ip", 0, "is outside 10.99.0.0/24")]),
+    ("profile", {"kernel": "vmlinux", "initrd": ["initrd.img", "extra.img"]},
+     [("file_missing", "kernel", 0, "has no file 'vmlinux'"), ("file_missing", "initrd", 1, "has no file 'extra.img'")]),
+    ("profile", {"args": "role={{vars.role}}"}, [("variable_unset", "args", 0, "{{vars.role}} is used in its arguments")]),
+    ("profile", {"iso": "tool.iso"}, [("iso_limits", "iso", 0, "only defines {{iso_url}}")]),
+]
+
+
+@pytest.fixture
+def node(healthy, tmp_path):
+    node = healthy.nodes[0]
+    if "tiny" not in node.pxectl("-o", "name", "image", "list").stdout:
+        (tmp_path / "tiny").mkdir()
+        for name in ("vmlinuz", "initrd.img", "tool.iso"):
+            (tmp_path / "tiny" / name).write_text(name)
+        node.pxectl("image", "push", "tiny", tmp_path / "tiny")
+        node.pxectl("subnet", "add", "routed", "10.98.0.0/24", "--gateway", "10.98.0.1")
+    return node
+
+
+def options(form):
+    words = []
+    for key, value in form.items():
+        values = [value] if isinstance(value, str) else value
+        if isinstance(value, dict):
+            values = [f"{name}={item}" for name, items in value.items() for item in ([items] if isinstance(items, str) else items)]
+        for one in values:
+            words += [one] if key == "cidr" else ["--var" if key == "vars" else f"--{key}", one]
+    return words
+
+
+def printed(done):
+    assert SECRET not in done.stderr
+    return re.findall(r"(?m)^(?:\S+:\d+:\d+: )?(?:note|warning): (.*)$", done.stderr)
+
+
+class Paths:
+    """Each method gives the object `w` its settings in one way, and returns the warnings."""
+
+    def __init__(self, node, tool, directory, noun, settings):
+        self.node, self.tool, self.directory, self.noun, self.settings = node, tool, directory, noun, settings
+        self.whole = SOUND[noun] | settings
+        self.details = []
+
+    def api(self, method, path, body):
+        status, _, answer = self.tool.curl(self.node, f"/{self.noun}s{path}", "-X", method, data=json.dumps(body))
+        assert status in (200, 201) and SECRET not in json.dumps(answer), answer
+        return answer
+
+    def request(self, method, path, body):
+        answer = self.api(method, path, body)
+        self.details.append(answer.get("warning_details", []))
+        return answer.get("warnings", [])
+
+    def add_sound(self):
+        assert "warnings" not in self.api("PUT", "/w?view=form", SOUND[self.noun])
+
+    def form_post(self):
+        warnings = self.request("POST", "?view=form", {"name": "w"} | self.whole)
+        self.record = self.tool.get(self.node, f"/{self.noun}s/w")
+        return warnings
+
+    def form_patch(self):
+        self.add_sound()
+        return self.request("PATCH", "/w?view=form", self.settings)
+
+    def post(self):
+        return self.request("POST", "", self.record)
+
+    def put(self):
+        return self.request("PUT", "/w", self.record)
+
+    def patch(self):
+        self.add_sound()
+        return self.request("PATCH", "/w", self.record)
+
+    def add(self):
+        return printed(self.node.pxectl(self.noun, "add", "w", *options(self.whole)))
+
+    def set(self):
+        self.add_sound()
+        return printed(self.node.pxectl(self.noun, "set", "w", *options(self.settings)))
+
+    def site(self):
+        path = self.directory / "site.yaml"
+        path.write_text(f"version: 1\n{self.noun}s: {json.dumps([{'name': 'w'} | self.whole])}\n")
+        return printed(self.node.pxectl("--yes", "apply", "-f", path))
+
+    def table(self):
+        row = {"name": "w", "mac": MAC} | {f"vars.{name}": value for name, value in self.settings.get("vars", {}).items()}
+        row |= {"ip": ip for ip in self.settings.get("ip", [])}
+        with (self.directory / "hosts.csv").open("w") as file:
+            csv.writer(file).writerows([row, row.values()])
+        return printed(self.node.pxectl("--yes", "apply", "-f", self.directory / "hosts.csv"))
+
+
+def test_every_path_gives_the_same_warnings(node, tools, client, tmp_path):  # noqa: F811
+    leased = client.udhcpc()["ip"]
+    for noun, settings, expected in json.loads(json.dumps(CASES).replace("LEASED", leased)):
+        paths = Paths(node, tools["operator"], tmp_path, noun, settings)
+        found = {}
+        for name in ["form_post", "form_patch", "post", "put", "patch", "add", "set", "site"] + ["table"] * (noun == "host"):
+            # The time until a lease ends changes between the paths. A site file is reviewed as a whole, so it also mentions the pool.
+            found[name] = sorted(re.sub(r"ends, in .*", "", text) for text in getattr(paths, name)() if f"{leased} lies in pool" not in text)
+            paths.api("DELETE", "/w?force=true", {})
+        assert found == dict.fromkeys(found, found["add"]) and len(found["add"]) == len(expected), settings
+        for details in paths.details:
+            assert [[one["kind"], one["field"], one["index"]] for one in details] == [one[:3] for one in expected], settings
+            assert all(want[3] in one["text"] for one, want in zip(details, expected)), details
+
+
+def test_the_api_accepts_with_a_warning_what_pxectl_refuses(node, tools):  # noqa: F811
+    refusal = node.pxectl("profile", "add", "disc", "--image", "tiny", "--kernel", "tool.iso", check=False)
+    status, _, answer = tools["operator"].curl(node, "/profiles", data='{"name": "disc", "image": "tiny", "kernel": "tool.iso"}')
+    assert (refusal.returncode, status) == (2, 201) and answer["warnings"][0] in refusal.stderr
+    [detail] = answer["warning_details"]
+    assert detail | {"remedy": detail["remedy"][:19]} == {
+        "kind": "kernel_is_iso", "field": "kernel", "index": 0, "text": "tool.iso is an ISO, not a kernel", "remedy": "To boot it directly"}
+    answer = tools["operator"].curl(node, "/profiles/disc", "-X", "PATCH", data='{"image": "tiyn", "kernel": "vmlinuz"}')[2]
+    assert answer["warnings"] == printed(node.pxectl("profile", "set", "disc", "--image", "tiyn"))
+    assert [(one["kind"], one["field"]) for one in answer["warning_details"]] == [("image_missing", "image")]
+
+
+def test_a_refusal_names_its_field(node, tools):  # noqa: F811
+    node.pxectl("host", "add", "taken", "--mac", "52:54:00:c4:ec:02", "--ip", "10.77.0.61")
+    host = {"name": "new", "mac": [MAC]}
+    pool = {"name": "new", "subnet": "routed", "range": "10.98.0.10-10.98.0.20"}
+    for path, body, status, field in [
+        ("/hosts", host | {"name": "taken"}, 409, "name"),
+        ("/hosts", host | {"mac": ["52:54:00:c4:ec:02"]}, 409, "mac"),
+        ("/hosts", host | {"mac": 7}, 400, "mac"),
+        ("/hosts", host | {"ip": "10.77.0.61"}, 409, "ip"),
+        ("/hosts?view=form", host | {"ip": ["10.1.1.1"]}, 400, "ip"),
+        ("/hosts?view=form", host | {"lease": "soon"}, 400, "lease_s"),
+        ("/hosts", host | {"profile": "none-such"}, 400, "profile"),
+        ("/hosts", host | {"groups": ["none-such"]}, 400, "groups"),
+        ("/subnets", {"name": "new", "cidr": "10.98.0.0/25"}, 409, "network_ip"),
+        ("/pools", pool | {"range": "ten"}, 400, "range"),
+        ("/pools", pool | {"subnet": "none-such"}, 400, "subnet"),
+        ("/pools", pool | {"except": ["none-such"]}, 400, "except"),
+    ]:
+        got, _, answer = tools["operator"].curl(node, path, data=json.dumps(body))
+        assert (got, answer.get("field")) == (status, field) and answer["error"].isprintable(), answer
+
+
+def test_a_removal_warns_that_the_lock_is_gone(node, tools):  # noqa: F811
+    node.pxectl("group", "add", "precious", "--locked", "yes", "--match", "mac=52:54:00:c4:ed:03")
+    for number, more in enumerate([["--locked", "yes"], ["--locked", "yes"], ["--group", "precious"], ["--locked", "yes"], []]):
+        node.pxectl("host", "add", f"db{number}", "--mac", f"52:54:00:c4:ed:0{number}", *more)
+    assert "warning: host db0 was locked, and its machine is no longer protected" in node.pxectl("-q", "--yes", "host", "remove", "db0").stderr
+    answer = tools["operator"].curl(node, "/hosts/db1", "-X", "DELETE")[2]
+    assert [one["kind"] for one in answer["warning_details"]] == ["unlock"]
+    # The group's match still locks the machine of db3, and db4 had no lock.
+    [warning] = printed(node.pxectl("--yes", "host", "remove", "db[2-4]"))
+    assert warning.startswith("host db2 was locked by group precious")
+    assert "warning: group precious was locked" in node.pxectl("--yes", "group", "remove", "precious").stderr
