@@ -271,9 +271,12 @@ static void warn_left_out(struct ctl *ctl, const Pxe__ObjectList *hosts, const c
 	if (left.count > 0) {
 		ctl_warn(ctl, "left_out",
 			"this command leaves out hosts that only match the group %s: %s\n"
-			"  To include them: $(pxectl -o name host list @%s)",
-			group, select_names_text(&left, text), group);
+			"  To include them (%zu host%s): $(pxectl -o name host list @%s)",
+			group, select_names_text(&left, text), left.count,
+			left.count == 1 ? "" : "s", group);
 	}
+	if (matching.match != NULL)
+		matching_note_limits(ctl, &matching);
 	matching_fini(&matching);
 	free(left.name);
 }

@@ -1,5 +1,6 @@
 #include "ctl/object/object_notes.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
@@ -8,18 +9,37 @@
 
 struct lookups {
 	struct ctl *ctl;
+	const ProtobufCMessage *object;
 	struct object_notes notes;
 	const Pxe__ObjectList *lists[KIND_MAX];
 };
 
+/* The option or setting of a field of the record, such as "var" for "vars". */
+static const char *option_of(const ProtobufCMessage *object, const char *json)
+{
+	const struct field *field;
+	char outer[32];
+
+	snprintf(outer, sizeof outer, "%.*s", (int)strcspn(json, "."), json);
+	field = field_by_json(field_of_type(object->descriptor), outer);
+	return field != NULL && field->option != NULL ? field->option : json;
+}
+
 static void print_warning(void *ctx, const struct warning *warning)
 {
 	const struct lookups *lookups = ctx;
+	const struct ctl *ctl = lookups->ctl;
 
-	if (warning->kind != WARNING_SERVICE_OUTSIDE ||
-		(lookups->notes.probed >> warning->index & 1u) == 0)
-		ctl_note(lookups->ctl, "%s: %s", warning_kind_label(warning->kind),
-			warning->message);
+	if (warning->kind == WARNING_SERVICE_OUTSIDE &&
+		(lookups->notes.probed >> warning->index & 1u) != 0)
+		return;
+	if (!ctl->quiet)
+		fprintf(ctl->err, "%s: %s\n", warning_kind_label(warning->kind), warning->message);
+	ctl_record_remark(ctl, "warnings",
+		&(struct ctl_remark){.kind = warning_kind_name(warning->kind),
+			.field = option_of(lookups->object, warning->field),
+			.text = warning->text,
+			.remedy = warning->remedy});
 }
 
 static const Pxe__ObjectList *find_list(void *ctx, Pxe__ObjectKind kind)
@@ -63,13 +83,13 @@ static const Pxe__ImageVersion *find_image(void *ctx, const char *reference, boo
 
 void object_notes_print(struct ctl *ctl, const ProtobufCMessage *object, struct object_notes notes)
 {
-	struct lookups lookups = {.ctl = ctl, .notes = notes};
+	struct lookups lookups = {.ctl = ctl, .object = object, .notes = notes};
 	struct warning_check check = {.report = print_warning,
 		.ctx = &lookups,
 		.before = notes.before,
 		.ignored = notes.ignored};
 
-	if (!ctl->quiet && !notes.is_local) {
+	if ((!ctl->quiet || ctl_is_recording(ctl)) && !notes.is_local) {
 		check.list = find_list;
 		check.lease = find_lease;
 		check.image = find_image;

@@ -1,5 +1,5 @@
-/* ctl/object/object_notes.h: prints the warnings (proto/rule/warning.h) about an object that a
- * command has stored. With -q it prints nothing and sends no requests. */
+/* ctl/object/object_notes.h: prints and records the warnings (proto/rule/warning.h) about an object
+ * that a command has stored. With -q they are only recorded. */
 #ifndef CTL_OBJECT_OBJECT_NOTES_H
 #define CTL_OBJECT_OBJECT_NOTES_H
 

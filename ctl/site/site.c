@@ -137,7 +137,14 @@ void site_warn(struct site *site, const struct yaml_node *node, const char *form
 
 void site_warn_of(struct site *site, const struct yaml_node *node, const struct warning *warning)
 {
+	const size_t count = site->remark_count;
+
 	site_warn(site, node, "%s", warning->message);
+	if (site->remark_count > count) {
+		site->remarks[count].kind = warning_kind_name(warning->kind);
+		site->remarks[count].text_bytes = strlen(warning->text);
+		site->remarks[count].remedy_bytes = strlen(warning->remedy);
+	}
 }
 
 void site_error_at(struct site *site, const char *file, unsigned line, unsigned column,

@@ -20,6 +20,9 @@ struct site_remark {
 	unsigned line, column, width;
 	char *text;                 /* heap */
 	char field[SITE_REF_BYTES]; /* "mac", "vars.disk"; "": not known */
+	/* Of a struct warning, whose text and remedy are the two ends of `text`. NULL: it is none. */
+	const char *kind;
+	size_t text_bytes, remedy_bytes;
 };
 
 /* What site_check() found the site to be. */

@@ -119,6 +119,22 @@ void site_report(struct site *site, FILE *out)
 
 /* ---- JSON */
 
+static void record_remark(const struct ctl *ctl, const struct site_remark *remark)
+{
+	const size_t bytes = strlen(remark->text);
+	char *text = mem_strndup(remark->text, remark->kind != NULL ? remark->text_bytes : bytes);
+
+	ctl_record_remark(ctl, remark->is_warning ? "warnings" : "errors",
+		&(struct ctl_remark){.kind = remark->kind != NULL ? remark->kind : "file",
+			.field = remark->field,
+			.text = text,
+			.remedy = remark->text + bytes - remark->remedy_bytes,
+			.file = remark->file,
+			.line = remark->line,
+			.column = remark->column});
+	free(text);
+}
+
 void site_record(struct site *site, const struct ctl *ctl)
 {
 	sort_remarks(site);
@@ -126,13 +142,7 @@ void site_record(struct site *site, const struct ctl *ctl)
 		struct site_remark *remark = &site->remarks[i];
 
 		if (!remark->is_recorded)
-			ctl_record_remark(ctl, remark->is_warning ? "warnings" : "errors",
-				&(struct ctl_remark){.kind = "file",
-					.field = remark->field,
-					.text = remark->text,
-					.file = remark->file,
-					.line = remark->line,
-					.column = remark->column});
+			record_remark(ctl, remark);
 		remark->is_recorded = true;
 	}
 	ctl_record(ctl, json_pack("{s:I, s:I}", "error_count", (json_int_t)site->error_count,

@@ -109,7 +109,9 @@ def test_a_group_means_its_matching_hosts_or_the_command_says_that_it_does_not(n
     node.pxectl("host", "add", "named", "--mac", f"{MAC}:02:11", "--group", "mixed")
     assert listed(node, "@mixed") == ["fits", "named"]
     assert "2 hosts changed: fits, named" in node.pxectl("host", "set", "@mixed", "--lease", "3h").stdout
-    assert "only match the group mixed: fits\n" in node.pxectl("-q", "--yes", "host", "remove", "@mixed").stderr
+    left_out = "only match the group mixed: fits\n  To include them (1 host): $(pxectl -o name host list @mixed)\n"
+    assert left_out in node.pxectl("--yes", "host", "power", "status", "@mixed", check=False).stderr
+    assert left_out in node.pxectl("-q", "--yes", "host", "remove", "@mixed").stderr
     assert listed(node, "@mixed") == ["fits"]
     assert "warning" not in node.pxectl("--yes", "host", "remove", "fits").stderr
     refused(node, 6, "host", "set", "@mixed", "--lease", "3h")

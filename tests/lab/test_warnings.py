@@ -66,7 +66,7 @@ class Paths:
     def __init__(self, node, tool, directory, noun, settings):
         self.node, self.tool, self.directory, self.noun, self.settings = node, tool, directory, noun, settings
         self.whole = SOUND[noun] | settings
-        self.details = []
+        self.details, self.reports = [], []
 
     def api(self, method, path, body):
         status, _, answer = self.tool.curl(self.node, f"/{self.noun}s{path}", "-X", method, data=json.dumps(body))
@@ -77,6 +77,12 @@ class Paths:
         answer = self.api(method, path, body)
         self.details.append(answer.get("warning_details", []))
         return answer.get("warnings", [])
+
+    def command(self, *words):
+        done = self.node.pxectl("-o", "json", "--yes", *words)
+        assert SECRET not in json.dumps(json.loads(done.stdout)["warnings"])
+        self.reports.append(json.loads(done.stdout)["warnings"])
+        return printed(done)
 
     def add_sound(self):
         assert "warnings" not in self.api("PUT", "/w?view=form", SOUND[self.noun])
@@ -101,23 +107,27 @@ class Paths:
         return self.request("PATCH", "/w", self.record)
 
     def add(self):
-        return printed(self.node.pxectl(self.noun, "add", "w", *options(self.whole)))
+        return self.command(self.noun, "add", "w", *options(self.whole))
 
     def set(self):
         self.add_sound()
-        return printed(self.node.pxectl(self.noun, "set", "w", *options(self.settings)))
+        return self.command(self.noun, "set", "w", *options(self.settings))
 
     def site(self):
         path = self.directory / "site.yaml"
         path.write_text(f"version: 1\n{self.noun}s: {json.dumps([{'name': 'w'} | self.whole])}\n")
-        return printed(self.node.pxectl("--yes", "apply", "-f", path))
+        return self.command("apply", "-f", path)
 
     def table(self):
         row = {"name": "w", "mac": MAC} | {f"vars.{name}": value for name, value in self.settings.get("vars", {}).items()}
         row |= {"ip": ip for ip in self.settings.get("ip", [])}
         with (self.directory / "hosts.csv").open("w") as file:
             csv.writer(file).writerows([row, row.values()])
-        return printed(self.node.pxectl("--yes", "apply", "-f", self.directory / "hosts.csv"))
+        return self.command("apply", "-f", self.directory / "hosts.csv")
+
+
+def remedies(warnings):
+    return sorted((one["kind"], one.get("remedy", "")) for one in warnings if one["kind"] != "address_in_pool")
 
 
 def test_every_path_gives_the_same_warnings(node, tools, client, tmp_path):  # noqa: F811
@@ -133,6 +143,8 @@ def test_every_path_gives_the_same_warnings(node, tools, client, tmp_path):  # n
         for details in paths.details:
             assert [[one["kind"], one["field"], one["index"]] for one in details] == [one[:3] for one in expected], settings
             assert all(want[3] in one["text"] for one, want in zip(details, expected)), details
+        for report in paths.reports:
+            assert remedies(report) == remedies(paths.details[0]), settings
 
 
 def test_the_api_accepts_with_a_warning_what_pxectl_refuses(node, tools):  # noqa: F811
