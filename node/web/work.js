@@ -113,7 +113,7 @@ async function followTask(work) {
 	}
 }
 
-/** It is sent once: after a failover, another node would run it a second time.
+/** It is sent to one node only, which has its upload and its result.
  * @param {string} kind @param {Values} body @param {Work} work */
 async function runTask(kind, body, work = {title: "", base: talk.base}) {
 	work.id = (await askNode(work.base, `/run/${kind}`, {method: "POST", body, headers: {"Idempotency-Key": crypto.randomUUID()}})).id;

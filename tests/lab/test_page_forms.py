@@ -135,10 +135,17 @@ def test_forms_offer_choices_and_remedies_and_outlive_a_session(node, client, us
     user.click("Add a profile")
     user.fill({"name": "picked", "image.choose": "tiny"})
     assert user.choices("kernel")[0] == "vmlinuz" and user.choices("initrd")[0] == "initrd.img"
-    user.fill({"kernel.choose": "vmlinuz", "initrd.choose": "initrd.img"})
+    user.click("vars.add")
+    user.fill({"kernel": "vmlinux", "initrd.choose": "initrd.img", "vars.0.name": "ssh_key", "vars.0.value": "~/.ssh/id_ed25519.pub"})
     user.picture("profile-choices")
     user.click("Add")
-    user.finished("Added profile picked")
+    user.sees("Saved with a warning", "vmlinux", "Paste the key itself")
+    user.picture("warning")
+    user.click("Open profile picked…")
+    user.fill({"kernel.choose": "vmlinuz", "vars.0.value": "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA alice"})
+    user.click("Save")
+    user.finished("Saved profile picked")
+    assert "pxectl" not in user.finished("Saved with a warning")
     assert [node.json("profile", "show", "picked")[key] for key in ("kernel", "initrd")] == ["vmlinuz", ["initrd.img"]]
 
     table = client.dir / "rack.csv"
@@ -161,7 +168,7 @@ def test_forms_offer_choices_and_remedies_and_outlive_a_session(node, client, us
         assert user.browser.js("[...document.querySelectorAll('#machine-rows .name')].map((one) => one.innerText)") == ["taken"], spelling
     user.click("#audit")
     user.search("relief")
-    assert "host taken" not in user.sees("host n1", "kernel: not set → vmlinuz")
+    assert "host taken" not in user.sees("host n1", "kernel: vmlinux → vmlinuz")
     user.picture("audit")
 
 

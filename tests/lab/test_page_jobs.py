@@ -206,6 +206,11 @@ def test_an_iso_is_uploaded_across_a_restart_and_becomes_a_profile(healthy, node
     user.sees("Recognised: Ubuntu")
     user.click("unattended")
     user.fill({"vars.ssh_key": "ssh-ed25519 AAAA operator"})
+    user.click("Set secret join_token…")
+    user.fill({"value": "s3cret"})
+    user.click("Set")
+    user.sees("This secret has a value")
+    assert "join_token" in node.pxectl("secret", "list").stdout
     user.picture("recipe")
     user.click("Add the profile")
     user.finished("Add profile install-ubuntu-24")
