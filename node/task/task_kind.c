@@ -59,6 +59,12 @@ static const struct task_kind kinds[] = {
 		OPTION("tries", TASK_NUMBER, "tries", "how often each may try"),
 		OPTION("power_cycle", TASK_FLAG, "power-cycle", "then restart them through their BMCs"),
 		OPTION("wait", TASK_FLAG, "wait", "run until all boots have ended, and fail if one fails"),
+		OPTION("canary", TASK_NUMBER, "canary", "rollout: hosts that must succeed before the others start"),
+		OPTION("max_failures", TASK_NUMBER, "max-failures", "rollout: pause after this many failures"),
+		OPTION("until", TASK_TEXT, "until", "rollout: when a host has succeeded: installed or booted"),
+		OPTION("time_limit", TASK_TEXT, "time-limit", "rollout: for a machine to begin its boot, such as 45m"),
+		OPTION("detach", TASK_FLAG, "detach", "start a rollout even without its other options"),
+		OPTION("dry_run", TASK_FLAG, "dry-run", "only check the hosts, and find the disk that each would lose"),
 		BATCH, BOOT_MODE}},
 	{"boot-cancel", "boot cancel", "cancel the one-time boots of several hosts", .members = {HOSTS}},
 	{"power-on", "host power on", "power machines on", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
@@ -89,7 +95,19 @@ bool task_kind_is_confirmed(const struct task_kind *kind)
 
 bool task_kind_only_reads(const struct task_kind *kind, const json_t *body)
 {
-	return strcmp(kind->name, "recipes") == 0 || json_is_true(json_object_get(body, "preview"));
+	return strcmp(kind->name, "recipes") == 0 ||
+	       json_is_true(json_object_get(body, "preview")) ||
+	       json_is_true(json_object_get(body, "dry_run"));
+}
+
+bool task_kind_starts_rollout(const json_t *body)
+{
+	static const char *const names[] = {"canary", "max_failures", "until", "time_limit"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		if (json_object_get(body, names[i]) != NULL)
+			return true;
+	return false;
 }
 
 static bool is_list(const json_t *value)

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 
 #define TASK_KINDS       15
-#define TASK_MEMBERS_MAX 8
+#define TASK_MEMBERS_MAX 14
 #define TASK_LIST_MAX    4096
 
 enum task_type {
@@ -50,6 +50,8 @@ const struct task_kind *task_kind_at(size_t index);
 bool task_kind_is_confirmed(const struct task_kind *kind);
 /* Whether the task changes nothing, so that it may run any number of times. */
 bool task_kind_only_reads(const struct task_kind *kind, const json_t *body);
+/* Whether it needs --detach: a rollout must depend on neither the task nor its node. */
+bool task_kind_starts_rollout(const json_t *body);
 /* Checks the names and types of the body's members. Their values are for pxectl to check. */
 bool task_members_check(
 	const struct task_member *members, json_t *body, char ret_error[TASK_ERROR_BYTES]);

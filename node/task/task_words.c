@@ -123,6 +123,8 @@ int task_words_of(struct task_words *words, const struct task_kind *kind, json_t
 		at += bytes;
 	}
 	add_members(words, kind, body, upload, true);
+	if (task_kind_starts_rollout(body))
+		task_words_add(words, mem_strdup("--detach"));
 	task_words_add(words, mem_strdup("--"));
 	add_members(words, kind, body, upload, false);
 	return 0;

@@ -164,7 +164,7 @@ static void test_help_of_everything_a_noun_and_a_command(void **state)
 	static const struct {
 		const char *text, *shown;
 	} cases[] = {{"pxectl", "usage: pxectl COMMAND"}, {"pxectl help", "\n  subnet, pool  "},
-		{"pxectl --help", "\n  boot  "}, {"pxectl help host", "host add NAME"},
+		{"pxectl --help", "\n  boot, rollout  "}, {"pxectl help host", "host add NAME"},
 		{"pxectl help options", "-o, --output FORMAT"},
 		{"pxectl help status", "usage: pxectl status\n"},
 		{"pxectl help cluster set", "option.NAME=VALUE"}, {"pxectl host", "host add NAME"},
