@@ -289,7 +289,7 @@ const struct command once_commands[] = {
 		"  pxectl boot once @rack7 debian12-install --power-cycle --canary 2 --dry-run",
 		OPTIONS(boot_once_options), cmd_boot_once},
 	{"boot", "cancel", "HOST ...", 1, COMMAND_ARGS_MAX, "cancel one-time boots",
-		SELECT_MATCHING_HELP
+		SELECT_HELP
 		" Every selected host that is armed is disarmed, one that is waiting in a rollout is "
 		"taken out of it, and the others are skipped. The output "
 		"says for each host whether its installer was loaded, and whether it may have erased a "

@@ -126,14 +126,11 @@ int once_cancel(struct ctl *ctl, const struct invocation *in)
 	struct cancel cancel = {.words = mem_dup(in->args, in->arg_count * sizeof(char *)),
 		.word_count = in->arg_count};
 	struct select_names names = {0};
-	const Pxe__ObjectList *hosts;
 	int result;
 
 	qsort(cancel.words, cancel.word_count, sizeof(char *), compare_words);
 	ctl->reads_newest = true;
-	result = client_objects(ctl, KIND(HOST), "", &hosts);
-	if (result == CTL_OK)
-		result = select_with_matching(ctl, hosts, in->args, in->arg_count, &names);
+	result = select_ask(ctl, in->args, in->arg_count, &names);
 	if (result == CTL_OK)
 		result = client_report(ctl, rollout_pending_read(ctl, &cancel.pending));
 	if (result == CTL_OK)

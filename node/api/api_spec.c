@@ -149,6 +149,8 @@ static json_t *read_schema(const struct api_route *route, json_t *schemas)
 		return schema_of(&pxe__power_report__descriptor, schemas);
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_SECRETS)
 		return schema_of(&pxe__secret_list__descriptor, schemas);
+	if (route->asks == PXE__ADMIN_REQUEST__BODY_ROLLOUTS)
+		return schema_of(&pxe__rollout_list__descriptor, schemas);
 	if (route->part == NULL)
 		return schema_of(&pxe__status__descriptor, schemas);
 	field = protobuf_c_message_descriptor_get_field_by_name(
@@ -193,6 +195,8 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 {
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_POWER)
 		return read_schema(route, schemas);
+	if (route->asks == PXE__ADMIN_REQUEST__BODY_ROLLOUT_START)
+		return schema_of(&pxe__rollout_plan__descriptor, schemas);
 	switch (route->what) {
 	case API_READ:
 	case API_EXPLAIN: return read_schema(route, schemas);

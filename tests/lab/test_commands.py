@@ -131,7 +131,10 @@ def test_boot_cancel_disarms_every_armed_host(node):
     node.pxectl("group", "add", "called-off", "--match", f"mac={MAC}:03:03")
     for host in hosts:
         node.pxectl("host", "add", host, "--mac", f"{MAC}:03:0{host[1]}", *(() if host == "c3" else ("--group", "called-off")))
-    for selection in ("@called-off", "c[1-4]", "c?"):
+    node.pxectl("boot", "once", "c2", "c3", "local")
+    assert "only match the group called-off: c3" in node.pxectl("boot", "cancel", "@called-off").stderr
+    assert armed(node, *hosts) == ["c3"]
+    for selection in ("c[1-4]", "c?"):
         node.pxectl("boot", "once", "c2", "c3", "local")
         node.pxectl("boot", "cancel", selection)
         assert armed(node, *hosts) == []
