@@ -9,6 +9,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/power_text.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -52,6 +53,33 @@ static void note_batch(struct waiter *waiter, const Pxe__RolloutHost *first)
 	free(batch.name);
 }
 
+static bool begins(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* The same members as for a power command without a rollout. */
+static void print_power_json(const struct ctl *ctl, const Pxe__RolloutHost *host, char *text)
+{
+	Pxe__PowerReport report = PXE__POWER_REPORT__INIT, *reports[] = {&report};
+	Pxe__PowerReports all = PXE__POWER_REPORTS__INIT;
+
+	report.host = host->host;
+	if (host->power != ROLLOUT_POWER(DONE)) {
+		report.error = text;
+	} else {
+		report.text = text;
+		report.at_ms = host->power_ms;
+		report.changed = !begins(text, POWER_TEXT_ALREADY_ON) &&
+				 !begins(text, POWER_TEXT_NOT_NEEDED);
+		if (!begins(text, POWER_TEXT_WOKEN) && !begins(text, POWER_TEXT_NOT_NEEDED))
+			report.state = PXE__POWER_STATE__POWER_STATE_ON;
+	}
+	all.machines = reports;
+	all.n_machines = 1;
+	(void)ctl_print_json(ctl, &all.base);
+}
+
 static void print_power(const struct waiter *waiter, const Pxe__RolloutHost *host)
 {
 	const struct ctl *ctl = waiter->ctl;
@@ -66,10 +94,7 @@ static void print_power(const struct waiter *waiter, const Pxe__RolloutHost *hos
 	if (!is_boot_once(waiter))
 		return;
 	if (ctl->format == CTL_JSON)
-		(void)ctl_print_document(ctl, json_pack("{s:[{s:o, s:o, s:o}]}", "machines", "host",
-						      msg_json_text(host->host), "text",
-						      msg_json_text(is_done ? text : ""), "error",
-						      msg_json_text(is_done ? "" : text)));
+		print_power_json(ctl, host, text);
 	else if (is_done)
 		fprintf(ctl->out, "%s  %s\n", host->host, text);
 }

@@ -11,6 +11,7 @@
 #include "node/power/wake.h"
 #include "node/vault/vault.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/power_text.h"
 #include "store/model/lookup_interface.h"
 
 #include <errno.h>
@@ -244,7 +245,7 @@ static void succeed(struct admin_pending *pending, const struct power_outcome *o
 	if (outcome->changed)
 		tell(pending, text);
 	else if (action != STATUS)
-		text = action == OFF ? "is already off" : "is already on";
+		text = action == OFF ? "is already off" : POWER_TEXT_ALREADY_ON;
 	conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK, text);
 }
 
@@ -296,11 +297,11 @@ static void wake(struct admin_pending *pending, const Pxe__Host *host)
 		if (host->mac[i].len == 6)
 			rc = wake_mac(pending->admin, host, host->mac[i].data);
 	if (rc == 0) {
-		tell(pending, "Wake-on-LAN sent");
+		tell(pending, POWER_TEXT_WOKEN);
 		pending->power_result.changed = true;
 		conclude(pending, PXE__ADMIN_STATUS__ADMIN_OK,
-			pending->power.pxe ? "Wake-on-LAN sent; its firmware decides what it boots"
-					   : "Wake-on-LAN sent");
+			pending->power.pxe ? POWER_TEXT_WOKEN "; its firmware decides what it boots"
+					   : POWER_TEXT_WOKEN);
 	} else {
 		snprintf(text, sizeof text, "cannot send Wake-on-LAN: %s", strerror(-rc));
 		fail(pending, text);

@@ -1,6 +1,7 @@
 #include "node/rollout/rollout_power.h"
 
 #include "proto/base/mem.h"
+#include "proto/msg/power_text.h"
 #include "store/model/lookup_rollout.h"
 
 #include <assert.h>
@@ -89,7 +90,7 @@ static void send_command(struct rollout_power *power, struct job *job, const Pxe
 		return;
 	job->stage = SENDING;
 	if (host->state != ROLLOUT_HOST(ARMED))
-		rollout_power_done(power, index, ROLLOUT_POWER(DONE), "not sent: no longer needed");
+		rollout_power_done(power, index, ROLLOUT_POWER(DONE), POWER_TEXT_NOT_NEEDED);
 	else if (is_late)
 		rollout_power_done(power, index, ROLLOUT_POWER(FAILED),
 			"the command was not sent, because its node was out of touch for too long");

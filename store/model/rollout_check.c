@@ -43,6 +43,10 @@ static Pxe__Verdict check_profile(struct apply *a, const Pxe__RolloutOptions *op
 	if (!check_name(a, "profile", options->profile))
 		return INVALID;
 	const Pxe__Profile *profile = model_profile(a->model, options->profile);
+	if (profile == NULL && rule_is_builtin_profile(options->profile))
+		return internal_refuse(a, INVALID,
+			"a rollout requires a profile that reports its result, and %s does not",
+			options->profile);
 	if (profile == NULL)
 		return internal_refuse(a, NOT_FOUND,
 			"there is no profile %s: see pxectl profile list", options->profile);

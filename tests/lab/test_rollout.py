@@ -151,6 +151,18 @@ def test_a_boot_replaced_during_power_on_is_not_a_success(rack):
     assert rack.results(1) == {"r1": "was replaced by another one", "r2": "installed"}
 
 
+@pytest.mark.full
+def test_power_results_in_json_say_whether_the_machine_was_switched(rack):
+    rack.start("--power-cycle", "--canary", 1, "-o", "json", hosts=("r1",))
+    rack.has_printed("r1: armed")
+    number = rack.node.json("rollout", "list")["rollouts"][-1]["number"]
+    wait_for("the power result", lambda: rack.node.json("rollout", "show", number)["hosts"][0]["power"] == "ROLLOUT_POWER_DONE")
+    rack.install("r1")
+    out, _ = rack.process.communicate(timeout=PATIENCE)
+    report = json.loads("[" + out.replace("}\n{", "},{") + "]")[0]["machines"][0]
+    assert (report["host"], report["state"], report["changed"], report["error"]) == ("r1", "POWER_STATE_ON", True, "")
+
+
 def test_an_armed_host_in_a_later_batch_is_refused(rack):
     rack.node.pxectl("boot", "once", "r3", "install")
     done = rack.node.pxectl("boot", "once", "@rack", "install", "--wait", "--canary", 1, check=False)

@@ -1,0 +1,10 @@
+/* proto/msg/power_text.h: how RolloutHost.power_text begins if a successful command had no confirmed
+ * effect. Rollouts store these texts, so they must not change. */
+#ifndef PROTO_MSG_POWER_TEXT_H
+#define PROTO_MSG_POWER_TEXT_H
+
+#define POWER_TEXT_ALREADY_ON "is already on"
+#define POWER_TEXT_WOKEN      "Wake-on-LAN sent"
+#define POWER_TEXT_NOT_NEEDED "not sent: no longer needed"
+
+#endif
