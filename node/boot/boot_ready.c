@@ -1,5 +1,6 @@
 #include "node/boot/boot_ready.h"
 
+#include "node/boot/boot_menu.h"
 #include "node/boot/boot_script.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
@@ -193,10 +194,29 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 	return is_good;
 }
 
+/* ---- boots that do not start the disk */
+
+/* The profile that `name` leads to without a key press, unless that is the disk. What a script or
+ * another server starts is not known, so they count as network boots. */
+static const char *netboot_of(const struct boot_source *source, const char *name)
+{
+	const Pxe__Profile *profile = source->profile(source->ctx, name);
+
+	if (profile != NULL && profile->menu != NULL && profile->menu->n_items > 0) {
+		name = profile->menu->items[0]->profile;
+		if (!boot_is_set(name))
+			return profile->name;
+		profile = source->profile(source->ctx, name);
+	}
+	if (profile == NULL && strcmp(name, "menu") == 0)
+		profile = source->profile(source->ctx,
+			boot_menu_of(source, source->settings(source->ctx)).preselected);
+	return profile != NULL && !profile->local ? profile->name : NULL;
+}
+
 const char *boot_ready_netboot(const struct model *model, const char *host)
 {
 	const Pxe__Host *record = model_host(model, host);
-	const Pxe__Settings *settings = model_settings(model);
 	struct boot_source source;
 	struct boot_client client;
 	struct boot_choice choice;
@@ -209,13 +229,17 @@ const char *boot_ready_netboot(const struct model *model, const char *host)
 	if (client.machine != NULL && client.machine->has_arch)
 		client.arch = (uint16_t)client.machine->arch;
 	boot_choose(&source, &client, &choice);
-	const Pxe__Profile *profile = choice.profile;
-	if (choice.builtin == BOOT_BUILTIN_MENU && settings != NULL)
-		profile = model_profile(model, settings->menu_default);
-	else if (profile != NULL && profile->menu != NULL && profile->menu->n_items > 0)
-		profile = model_profile(model, profile->menu->items[0]->profile);
-	return profile != NULL && !profile->local &&
-			       (boot_is_set(profile->kernel) || boot_profile_boots_iso(profile))
-		       ? profile->name
-		       : NULL;
+	return choice.profile_name != NULL ? netboot_of(&source, choice.profile_name) : NULL;
+}
+
+const char *boot_ready_netbooted(
+	const struct model *model, const Pxe__Once *once, const Pxe__Machine *machine)
+{
+	struct boot_source source;
+
+	boot_source_of_model(model, &source);
+	const char *served = machine != NULL && machine->boot_ms > once->ended_ms
+				     ? netboot_of(&source, machine->profile)
+				     : NULL;
+	return served != NULL ? served : boot_ready_netboot(model, once->host);
 }

@@ -18,5 +18,9 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 
 /* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
 const char *boot_ready_netboot(const struct model *model, const char *host);
+/* The profile that may have started the system that runs after the installation `once`: one that the
+ * machine was served since, or the host's usual one. NULL: it has booted its disk. machine may be NULL. */
+const char *boot_ready_netbooted(
+	const struct model *model, const Pxe__Once *once, const Pxe__Machine *machine);
 
 #endif

@@ -93,6 +93,18 @@ static bool lacks_feature(const struct dhcp4_message *message, uint8_t feature)
 	       !dhcp4_sub_find(DHCP4_SUB_VENDOR, own, size, feature, &value, &value_bytes);
 }
 
+/* UEFI's IP driver may lease an address of its own, and does not say what it is. It must not pass for
+ * the system that has come up. Systems ask for more than the mask, the router and the name servers. */
+static bool asks_like_firmware(const struct dhcp4_message *message)
+{
+	static const uint8_t uefi[] = {DHCP4_SUBNET_MASK, DHCP4_ROUTERS, DHCP4_DNS_SERVERS};
+	const uint8_t *wanted;
+	size_t count;
+	return dhcp4_option(message, DHCP4_PARAMETER_LIST, &wanted, &count) &&
+	       count == sizeof uefi && memcmp(wanted, uefi, count) == 0 &&
+	       !dhcp4_has(message, DHCP4_HOST_NAME) && !dhcp4_has(message, DHCP4_VENDOR_CLASS);
+}
+
 static void parse_boot(struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
@@ -111,7 +123,8 @@ static void parse_boot(struct dhcp4_request *request)
 	/* U-Boot may send no option 93. */
 	request->common.is_system = !request->common.is_pxe && !request->common.is_http &&
 				    request->common.arch == UINT16_MAX &&
-				    !dhcp4_vendor_class_begins(message, "U-Boot");
+				    !dhcp4_vendor_class_begins(message, "U-Boot") &&
+				    !asks_like_firmware(message);
 	request->common.no_http =
 		request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTP);
 	request->common.no_https =

@@ -3,6 +3,7 @@
 
 #include "node/dhcp6/dhcp6_options.h"
 #include "node/dhcp6/dhcp6_reply.h"
+#include "store/model/lookup_once.h"
 #include <string.h>
 
 #define BOOT_MAX_MS (UINT64_C(30) * 60 * 1000)
@@ -37,7 +38,8 @@ static bool needs_no_lease(const struct dhcp6_request *request, const Pxe__Subne
 }
 
 /* A system in a stateless subnet requests no lease, so its INFORMATION-REQUEST shows that it is up.
- * It repeats that message for as long as it runs; only those soon after a network boot count. */
+ * It repeats that message for as long as it runs; only those soon after a network boot count,
+ * and those that a rollout waits for, however long its installation took. */
 static bool ends_boot(const struct dhcp_step *step)
 {
 	const struct dhcp_request *request = step->request;
@@ -45,8 +47,12 @@ static bool ends_boot(const struct dhcp_step *step)
 		request->mac_bytes == 0 ||
 		step->subnet->dhcpv6 != PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS)
 		return false;
-	const Pxe__Machine *machine =
-		model_machine_seen(step->view->model, request->mac, request->mac_bytes);
+	const struct model *model = step->view->model;
+	const Pxe__Host *host = model_host_of_mac(model, request->mac, request->mac_bytes);
+	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
+	if (once != NULL && model_once_awaits_system(once))
+		return true;
+	const Pxe__Machine *machine = model_machine_seen(model, request->mac, request->mac_bytes);
 	return machine != NULL && step->view->now_ms < machine->boot_ms + BOOT_MAX_MS;
 }
 

@@ -57,6 +57,14 @@ static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct 
 		       : PXE__BOOT_END_KIND__BOOT_END_NONE;
 }
 
+/* An installer runs on after its report, and asks again if its link goes down. Anaconda's vendor class
+ * is not listed, because the installed system may inherit it. */
+static bool is_from_installer(const struct event *event)
+{
+	return strcmp(event->vendor_class, "pxe-agent") == 0 ||
+	       strcmp(event->vendor_class, "d-i") == 0;
+}
+
 bool machines_end_knows(const Pxe__Once *once, const struct boot_ticket *ticket)
 {
 	return once != NULL && once->state != PXE__ONCE_STATE__ONCE_ARMED &&
@@ -69,7 +77,7 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 	assert(event != NULL && ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
 	if (once != NULL && model_once_awaits_system(once) &&
-		event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP)
+		event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && !is_from_installer(event))
 		return PXE__BOOT_END_KIND__BOOT_END_SYSTEM;
 	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;

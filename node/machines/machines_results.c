@@ -1,5 +1,6 @@
 #include "node/machines/machines_results.h"
 
+#include "node/boot/boot_ready.h"
 #include "node/log/log.h"
 #include "node/machines/machines_change.h"
 #include "node/machines/machines_end.h"
@@ -408,6 +409,20 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 		propose(add(results, &end));
 }
 
+static bool has_booted_disk(
+	const struct model *model, const Pxe__Once *once, const struct event *event)
+{
+	const char *profile = boot_ready_netbooted(
+		model, once, model_machine_seen(model, event->mac, event->mac_bytes));
+
+	if (profile != NULL)
+		log_warn(
+			"host %s may have booted profile %s instead of its disk, so its request for "
+			"an address does not count for its rollout",
+			once->host, profile);
+	return profile == NULL;
+}
+
 void machines_results_on_event(
 	struct machines_results *results, const struct event *event, const Pxe__Host *host)
 {
@@ -428,6 +443,9 @@ void machines_results_on_event(
 	}
 	kind = machines_end_of(
 		once, event, replica_now_ms(results->config->replica), text, sizeof text);
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM &&
+		!has_booted_disk(model_of(results), once, event))
+		return;
 	if (kind != PXE__BOOT_END_KIND__BOOT_END_NONE)
 		queue_end(
 			results, once, kind, text, (ProtobufCBinaryData){copy.mac_bytes, copy.mac});

@@ -7,14 +7,16 @@ import ipv6
 import pytest
 from conftest import ROOT
 from controllers import Ipmi
-from disk_images import add_agent
+from disk_images import add_agent, make_image
 from guest6 import without_ipv4
+from rollout_api import Rollouts
 
-from lab import LabError, run, spawn, wait_for
+from lab import DISK_MARKER, LabError, make_disk, run, spawn, wait_for
 
 pytestmark = [pytest.mark.full, pytest.mark.vm, pytest.mark.needs("cloud image")]
 
 BOOT_S = 1200
+CANARY_S = 60  # the test waits this long for a system that never starts; the firmware must reach its script within it, too
 DATA = "data of another disk\n" * 51200
 
 
@@ -29,6 +31,7 @@ def lab():
         node.pxectl("profile", "add", "debian", "--disk-image", run(ROOT / "tests/cloud-image", timeout=3600).stdout.strip(),
                     "--args", "console=ttyS0", "--var", f"ssh_key={(made.dir / 'key.pub').read_text()}",
                     "--template", f"user-data={made.dir / 'user-data'}", timeout=BOOT_S)
+        made.rollouts = Rollouts(made)
         yield made
 
 
@@ -109,6 +112,29 @@ def test_an_installation_survives_failures_and_ends_in_an_ssh_login(healthy, cli
         name, size, greeting = client.run(*ssh, "hostname; findmnt -nbo SIZE /; cat /etc/greeting").stdout.splitlines()
         assert (name, greeting) == (machine.name, f"hello {machine.name}")
         assert int(size) > 1.8e9, "the seed partition must not keep the root from growing"
+
+
+def test_a_canary_whose_image_cannot_boot_stops_the_rollout(healthy):
+    """The image's boot sector prints a line and halts."""
+    node, rollouts = healthy.nodes[0], healthy.rollouts
+    image = make_image(healthy.dir / "broken.raw", "mbr")
+    with image.open("r+b") as file:
+        file.write(make_disk(healthy.dir / "sector").read_bytes()[:440])
+    node.pxectl("profile", "add", "broken", "--disk-image", image, "--args", "console=ttyS0",
+                "--var", f"ssh_key={(healthy.dir / 'key.pub').read_text()}")
+    node.pxectl("host", "add", "second", "--mac", "52:54:00:7a:39:ff", "--profile", "local")
+    with machine_with_two_disks(healthy, "bios", "--var", "disk=size=1GB..") as machine:
+        number = rollouts.start([machine.name, "second"], "broken", canaries=1, until_booted=True, time_limit_s=CANARY_S)
+        machine.start()
+        wait_for_reboot(machine)
+        power_cycle(machine)
+        wait_until(machine, "the boot sector", lambda: DISK_MARKER in machine.console())
+        wait_for("the canary's result", lambda: rollouts.states(number)[0] != "RESTARTING", BOOT_S)
+        table = rollouts.show(number)
+    (rollout,), (canary, second) = table["rollouts"], table["hosts"]
+    assert (canary["state"], canary["cause"], canary["boot"]["state"]) == ("ROLLOUT_HOST_FAILED", "ROLLOUT_CAUSE_NOT_BOOTED", "ONCE_DONE"), canary
+    assert (rollout["state"], rollout["stop"]) == ("ROLLOUT_PAUSED", "ROLLOUT_STOP_CANARY")
+    assert (second["state"], second["attempts"]) == ("ROLLOUT_HOST_WAITING", 0)
 
 
 def test_an_ambiguous_rule_writes_nothing(healthy):
