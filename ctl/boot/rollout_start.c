@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define START_MS 30000 /* to check and store ROLLOUT_HOSTS_MAX hosts on a busy node */
+#define START_MS 75000 /* to check and store ROLLOUT_HOSTS_MAX hosts on a busy node */
 
 /* The client owns the plan. Prints no error. */
 static int send_start(

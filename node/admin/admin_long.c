@@ -61,12 +61,15 @@ static void on_turn(uv_timer_t *lane)
 	size_t count = look_at(lane, &pending);
 
 	assert(count > 0);
+	/* Work that has begun is the check of a rollout, which only an operator can ask for. With
+	 * rests, its client would time out. */
+	const bool rests = lane == &admin->web_lane && pending->maker->begin != NULL;
 	if ((pending->work == NULL && !begin(pending)) || !pending->maker->next(pending->work)) {
 		admin_long_drop(pending);
 		if (count == 1)
 			return;
 	}
-	if (lane == &admin->web_lane)
+	if (rests)
 		next_ms = (1 + ADMIN_WEB_REST) * (uv_hrtime() - begun_ns) / 1000000;
 	/* From the turn's beginning. With 0, libuv would call again before it looks at a socket. */
 	uv_timer_start(lane, on_turn, next_ms + 1, 0);

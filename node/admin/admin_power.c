@@ -12,6 +12,7 @@
 #include "node/vault/vault.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/power_text.h"
+#include "store/model/lookup_bmc.h"
 #include "store/model/lookup_interface.h"
 
 #include <errno.h>
@@ -77,46 +78,18 @@ static bool can_wake(const Pxe__Host *host)
 	return false;
 }
 
-/* Is it the controller of the same system? However the two are written. */
-static bool is_same_bmc(const struct bmc *bmc, const char *text)
-{
-	struct bmc other;
-
-	return (bmc->ip6 != 0 || strcasestr(text, bmc->address) != NULL) &&
-	       bmc_parse(text, &other) == NULL && other.kind == bmc->kind &&
-	       other.port == bmc->port && strcasecmp(other.address, bmc->address) == 0 &&
-	       strcmp(other.system, bmc->system) == 0;
-}
-
-struct twin {
-	const Pxe__Host *host, *other;
-	struct bmc bmc;
-};
-
-static bool find_twin(void *ctx, const void *object)
-{
-	struct twin *twin = ctx;
-	const Pxe__Host *host = object;
-
-	if (strcmp(host->name, twin->host->name) != 0 && is_same_bmc(&twin->bmc, host->bmc))
-		twin->other = host;
-	return twin->other == NULL;
-}
-
 /* A line that was copied switches the machine of somebody else: NULL, or why not, in ret_text. */
 static const char *refuse_twin(
 	const struct admin *admin, const Pxe__Host *host, char ret_text[ADMIN_TEXT_BYTES])
 {
-	struct twin twin = {.host = host};
+	const Pxe__Host *twin = model_bmc_twin(admin_model(admin), host);
 
-	(void)bmc_parse(host->bmc, &twin.bmc); /* it has a login: it was used */
-	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_HOST, find_twin, &twin);
-	if (twin.other == NULL)
+	if (twin == NULL)
 		return NULL;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
 		"%s is also the BMC of host %s, so the wrong machine might be switched. Correct one of them: "
 		"pxectl host set NAME --bmc redfish://ADDRESS",
-		host->bmc, twin.other->name);
+		host->bmc, twin->name);
 	return ret_text;
 }
 

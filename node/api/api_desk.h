@@ -6,7 +6,7 @@
  * The loop thread is that of DHCP: it only hands bytes over, in both directions, and is never
  * waited for with a lock held longer than that takes. What waits is bounded in number and in bytes,
  * and a long answer, or each piece of one, is followed by a rest (ADMIN_WEB_REST): whatever is
- * asked, nine tenths of the loop's time are for others.
+ * asked, nine tenths of the loop's time are for others. Only the checks of a rollout are exempt.
  */
 #ifndef NODE_API_API_DESK_H
 #define NODE_API_API_DESK_H

@@ -328,7 +328,11 @@ static void ask_node(struct api_request *request)
 		ask->has_known_id = true;
 		memcpy(ask->known_id, known_id, sizeof ask->known_id);
 	}
-	ask->time_ms = asked->body_case == PXE__ADMIN_REQUEST__BODY_POWER ? API_POWER_MS : 0;
+	/* Checking the hosts of a large rollout may take as long as a slow BMC. */
+	ask->time_ms = asked->body_case == PXE__ADMIN_REQUEST__BODY_POWER ||
+				       asked->body_case == PXE__ADMIN_REQUEST__BODY_ROLLOUT_START
+			       ? API_POWER_MS
+			       : 0;
 	ask->request_bytes = pxe__admin_request__get_packed_size(asked);
 	ask->request = malloc(ask->request_bytes + 1);
 	request->state = API_REQUEST_ASKED;

@@ -110,6 +110,9 @@ static void set_trust(CURL *easy, const struct outward_request *request)
 	if (request->method == NULL || request->pin != NULL) {
 		curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
 		curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+		/* libcurl would parse all of the system's authorities for each connection. */
+		curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
 	}
 	if (request->pin != NULL)
 		set_pin(easy, request->pin);

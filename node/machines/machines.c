@@ -192,13 +192,13 @@ void machines_on_event(struct machines *machines, const struct event *event)
 		return;
 	subnet = known.ip != 0 ? model_subnet_of(model, known.ip) : NULL;
 	machine = model_machine_seen(model, known.mac, known.mac_bytes);
-	if (machines_inventory_step(&machines->inventory, &known, machine,
+	host = model_host_of_mac(model, known.mac, known.mac_bytes);
+	if (machines_inventory_step(&machines->inventory, &known, machine, host != NULL,
 		    subnet != NULL ? subnet->name : "", now_ms) == MACHINES_NEW &&
 		!is_proposed(machines, &known))
 		tell_new(machines, &known);
 	if (machines_inventory_is_urgent(&known, machine))
 		hurry(machines);
-	host = model_host_of_mac(model, known.mac, known.mac_bytes);
 	if (host == NULL && known.host[0] != '\0')
 		host = model_host(model, known.host); /* it is declared by UUID, for example */
 	if (host != NULL) {

@@ -174,7 +174,8 @@ static bool may_be_new(struct machines_inventory *inventory, uint64_t now_ms)
 }
 
 enum machines_news machines_inventory_step(struct machines_inventory *inventory,
-	const struct event *event, const Pxe__Machine *known, const char *subnet, uint64_t now_ms)
+	const struct event *event, const Pxe__Machine *known, bool is_declared, const char *subnet,
+	uint64_t now_ms)
 {
 	struct machines_entry news, *entry;
 	bool is_there;
@@ -191,7 +192,7 @@ enum machines_news machines_inventory_step(struct machines_inventory *inventory,
 	}
 	if (!differs(&news, known))
 		return MACHINES_NOTHING;
-	if (entry == NULL || (known == NULL && !may_be_new(inventory, now_ms))) {
+	if (entry == NULL || (known == NULL && !is_declared && !may_be_new(inventory, now_ms))) {
 		inventory->left_out++;
 		return MACHINES_LEFT_OUT;
 	}

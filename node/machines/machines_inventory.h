@@ -49,10 +49,13 @@ enum machines_news {
 	MACHINES_LEFT_OUT,
 };
 
-/* Take up what an event tells. known: the cluster's record; NULL: none. subnet: of the machine's
- * address, or "". now_ms: cluster time. Events that are not of a machine are nothing. */
+/* Take up what an event tells. known: the cluster's record; NULL: none. is_declared: a host
+ * lists its MAC address, so MACHINES_NEW_PER_S does not apply; an inspection needs the record.
+ * subnet: of the machine's address, or "". now_ms: cluster time. Events that are not of a machine
+ * are nothing. */
 enum machines_news machines_inventory_step(struct machines_inventory *inventory,
-	const struct event *event, const Pxe__Machine *known, const char *subnet, uint64_t now_ms);
+	const struct event *event, const Pxe__Machine *known, bool is_declared, const char *subnet,
+	uint64_t now_ms);
 /* Does the event tell the architecture, and the record none or another one? What the machine is
  * about to load may depend on it: it is to be proposed at once. */
 bool machines_inventory_is_urgent(const struct event *event, const Pxe__Machine *known);

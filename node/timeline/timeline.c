@@ -34,6 +34,8 @@ struct timeline {
 	uint32_t used_steps; /* from the start of the pool, that were ever used */
 	size_t newest, oldest, count;
 	uint32_t by_mac[HASHES], by_ip[2][HASHES]; /* 1 + index; IPv4, IPv6 */
+	/* The reverse of each boot's ip_next. Behind NAT or a proxy, all boots are in one chain. */
+	uint32_t ip_previous[TIMELINE_BOOTS][2];
 	char node[TIMELINE_NODES][64];
 	unsigned node_count;
 	timeline_news_cb *news; /* NULL: nobody is told */
@@ -139,14 +141,17 @@ static uint32_t index_of(const struct timeline *timeline, const struct timeline_
 static void forget_ip(struct timeline *timeline, struct timeline_boot *boot, bool is6)
 {
 	ipaddr *ip = ip_of(boot, is6);
-	uint32_t *link = &timeline->by_ip[is6][hash_ip(*ip)];
+	const uint32_t previous = timeline->ip_previous[index_of(timeline, boot) - 1][is6];
+	const uint32_t next = boot->ip_next[is6];
 
-	for (; *ip != 0 && *link != 0; link = &timeline->boot[*link - 1].ip_next[is6]) {
-		if (*link == index_of(timeline, boot)) {
-			*link = boot->ip_next[is6];
-			break;
-		}
-	}
+	if (*ip == 0)
+		return;
+	if (previous != 0)
+		timeline->boot[previous - 1].ip_next[is6] = next;
+	else
+		timeline->by_ip[is6][hash_ip(*ip)] = next;
+	if (next != 0)
+		timeline->ip_previous[next - 1][is6] = previous;
 	*ip = 0;
 }
 
@@ -160,6 +165,9 @@ static void learn_ip(struct timeline *timeline, struct timeline_boot *boot, ipad
 	forget_ip(timeline, boot, is6);
 	*ip_of(boot, is6) = ip;
 	boot->ip_next[is6] = *head;
+	timeline->ip_previous[index_of(timeline, boot) - 1][is6] = 0;
+	if (*head != 0)
+		timeline->ip_previous[*head - 1][is6] = index_of(timeline, boot);
 	*head = index_of(timeline, boot);
 }
 

@@ -38,6 +38,7 @@ struct model {
 	struct reserve_map reserves;
 	struct machine_map machines;
 	struct hash_table hosts_by_folded_name; /* Pxe__Host, by its name in any letter case */
+	struct hash_table hosts_by_bmc;         /* Pxe__Host: see lookup_bmc.h */
 	struct digest digest;                   /* not of all records: see model_digest() */
 	/* What the Clock record holds. */
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;

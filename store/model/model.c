@@ -20,6 +20,7 @@ void model_clear(struct model *model)
 	reserve_map_fini(&model->reserves);
 	machine_map_fini(&model->machines);
 	hash_table_fini(&model->hosts_by_folded_name);
+	hash_table_fini(&model->hosts_by_bmc);
 	for (size_t i = 0; i < RECORD_KINDS; i++)
 		shelf_fini(&model->shelf[i]);
 	lease_table_fini(&model->leases);

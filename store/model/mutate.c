@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/rollout_names.h"
+#include "store/model/lookup_bmc.h"
 #include "store/model/pool_fill.h"
 #include "store/model/undo.h"
 #include <assert.h>
@@ -52,6 +53,7 @@ static void mutate_on_host(struct model *model, const Pxe__Host *old, const Pxe_
 	if (now != NULL)
 		hash_table_put(&model->hosts_by_folded_name, internal_folded_hash(now->name),
 			(void *)(uintptr_t)now);
+	model_bmc_on_host(model, old, now);
 }
 
 static void mutate_on_block(struct model *model, const Pxe__Block *old, const Pxe__Block *now)

@@ -42,13 +42,14 @@ static void a_new_machine_is_told_once_and_proposed_with_all_that_is_known(void 
 	struct event event = discover(1);
 	(void)state;
 	assert_non_null(inventory);
-	assert_int_equal(machines_inventory_step(inventory, &event, NULL, "", NOW), MACHINES_NEW);
+	assert_int_equal(
+		machines_inventory_step(inventory, &event, NULL, false, "", NOW), MACHINES_NEW);
 	event = event_of(PXE__EVENT_KIND__EVENT_DHCP_ACK, 1);
 	event.ip = 0x0a000005;
 	event.stage = PXE__BOOT_STAGE__STAGE_SYSTEM;
 	snprintf(event.hostname, sizeof event.hostname, "n01");
-	assert_int_equal(
-		machines_inventory_step(inventory, &event, NULL, "lab", NOW + 1), MACHINES_KEPT);
+	assert_int_equal(machines_inventory_step(inventory, &event, NULL, false, "lab", NOW + 1),
+		MACHINES_KEPT);
 	assert_int_equal(machines_inventory_take(inventory, entry, 2), 1);
 	assert_true(entry[0].has_arch);
 	assert_int_equal(entry[0].arch, 7);
@@ -75,20 +76,20 @@ static void what_the_cluster_knows_is_proposed_again_only_when_it_changed_or_is_
 	known.arch = 7;
 	known.vendor_class = class;
 	known.last_ms = NOW;
-	assert_int_equal(machines_inventory_step(inventory, &event, &known, "", NOW + 1000),
+	assert_int_equal(machines_inventory_step(inventory, &event, &known, false, "", NOW + 1000),
 		MACHINES_NOTHING);
-	assert_int_equal(
-		machines_inventory_step(inventory, &event, &known, "", NOW + MACHINES_REFRESH_MS),
+	assert_int_equal(machines_inventory_step(
+				 inventory, &event, &known, false, "", NOW + MACHINES_REFRESH_MS),
 		MACHINES_KEPT);
 	assert_int_equal(machines_inventory_take(inventory, &entry, 1), 1);
 	event.arch = 1;
-	assert_int_equal(
-		machines_inventory_step(inventory, &event, &known, "", NOW + 1000), MACHINES_KEPT);
+	assert_int_equal(machines_inventory_step(inventory, &event, &known, false, "", NOW + 1000),
+		MACHINES_KEPT);
 	assert_int_equal(machines_inventory_take(inventory, &entry, 1), 1);
 	assert_int_equal(entry.arch, 0);
 	/* An iPXE that was loaded says what it is, which is not what the machine is. */
 	event.is_ipxe = true;
-	assert_int_equal(machines_inventory_step(inventory, &event, &known, "", NOW + 1000),
+	assert_int_equal(machines_inventory_step(inventory, &event, &known, false, "", NOW + 1000),
 		MACHINES_NOTHING);
 	free(inventory);
 }
@@ -117,7 +118,7 @@ static void a_script_says_what_the_machine_booted_and_when(void **state)
 		struct event event = event_of(rows[i].kind, 1);
 		event.stage = rows[i].stage;
 		snprintf(event.profile, sizeof event.profile, "debian12");
-		assert_int_equal(machines_inventory_step(inventory, &event, &known, "", NOW),
+		assert_int_equal(machines_inventory_step(inventory, &event, &known, false, "", NOW),
 			rows[i].is_boot ? MACHINES_KEPT : MACHINES_NOTHING);
 		assert_int_equal(
 			machines_inventory_take(inventory, &entry, 1), rows[i].is_boot ? 1 : 0);
@@ -140,15 +141,19 @@ static void made_up_machines_are_bounded(void **state)
 	assert_non_null(entries);
 	for (unsigned i = 0; i < 100000; i++) {
 		struct event event = discover(i * 2654435761u);
-		new_count +=
-			machines_inventory_step(inventory, &event, NULL, "", NOW) == MACHINES_NEW;
+		new_count += machines_inventory_step(inventory, &event, NULL, false, "", NOW) ==
+			     MACHINES_NEW;
 	}
 	assert_int_equal(new_count, MACHINES_NEW_PER_S);
 	assert_int_equal(inventory->left_out, 100000 - MACHINES_NEW_PER_S);
+	struct event declared = discover(7);
+	assert_int_equal(
+		machines_inventory_step(inventory, &declared, NULL, true, "", NOW), MACHINES_NEW);
 	for (unsigned s = 1; s < 100; s++) {
 		for (unsigned i = 0; i < 100; i++) {
 			struct event event = discover(s * 1000 + i);
-			(void)machines_inventory_step(inventory, &event, NULL, "", NOW + s * 1000);
+			(void)machines_inventory_step(
+				inventory, &event, NULL, false, "", NOW + s * 1000);
 		}
 	}
 	assert_true(inventory->count <= MACHINES_SLOTS);
@@ -271,10 +276,10 @@ static void a_dual_stack_machine_has_both_addresses_and_its_ipv4_subnet(void **s
 	(void)state;
 	event.stage = PXE__BOOT_STAGE__STAGE_SYSTEM;
 	event.ip = 0x0a000005;
-	machines_inventory_step(inventory, &event, NULL, "lab", NOW);
+	machines_inventory_step(inventory, &event, NULL, false, "lab", NOW);
 	event.ip = IP6(0x20010db800000000, 5);
 	event.has_uuid = true; /* of the system's DUID */
-	machines_inventory_step(inventory, &event, NULL, "lab6", NOW);
+	machines_inventory_step(inventory, &event, NULL, false, "lab6", NOW);
 	assert_int_equal(machines_inventory_take(inventory, &entry, 1), 1);
 	assert_true(entry.ip == 0x0a000005 && entry.ip6 == event.ip);
 	assert_string_equal(entry.subnet, "lab");
