@@ -266,7 +266,7 @@ static bool loader_of_rpi(const struct boot_source *source, const struct boot_ch
 	char problem[256];
 
 	if (arch != DHCP4_ARCH_RPI || choice->profile == NULL || choice->local ||
-		!boot_image_find(source, choice->image, &image, problem, sizeof problem))
+		!boot_image_open(source, choice->image, &image, problem, sizeof problem))
 		return false;
 	for (size_t i = 0; i < ARRAY_COUNT(loader_rpi); i++) {
 		if (boot_image_look(&image, loader_rpi[i]) == 1) {

@@ -89,11 +89,37 @@ static void test_a_raspberry_pi_boots_from_a_large_image(void **state)
 	assert_false(pi_has_loader(NULL, &loader));
 }
 
+static const Pxe__ImageVersion *get_pinned(void *ctx, const char *wanted, const char *digits)
+{
+	(void)ctx;
+	return strcmp(wanted, name) == 0 && strcmp(digits, "0700000000000000") == 0 ? &version
+										    : NULL;
+}
+
+/* Every rollout names its image in this way. */
+static void test_a_raspberry_pi_boots_from_an_image_that_is_named_by_digest(void **state)
+{
+	char start[] = "start4.elf", reference[] = "pi@0700000000000000", problem[256];
+	struct boot_source source = source_with(start);
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	struct boot_choice choice = {.profile = &profile, .profile_name = name, .image = reference};
+	struct boot_loader loader;
+
+	(void)state;
+	source.pinned = get_pinned;
+	profile.name = name;
+	profile.image = reference;
+	assert_true(boot_loader_find(
+		&source, &choice, DHCP4_ARCH_RPI, &loader, problem, sizeof problem));
+	assert_string_equal(loader.path, "pi@0700000000000000/start4.elf");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_file_that_may_be_there_is_not_missed),
 		cmocka_unit_test(test_a_raspberry_pi_boots_from_a_large_image),
+		cmocka_unit_test(test_a_raspberry_pi_boots_from_an_image_that_is_named_by_digest),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
