@@ -6,6 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* As many as the URLs of other boots have. DHCP has only 128 bytes for the name of a boot file. */
+#define PIN_DIGITS 16
+
 static void pin_image(const struct model *model, char **reference)
 {
 	const Pxe__ImageVersion *version = internal_image_version_of(model, *reference);
@@ -13,7 +16,7 @@ static void pin_image(const struct model *model, char **reference)
 
 	if (version == NULL)
 		return;
-	snprintf(text, sizeof text, "%s@%s", version->image,
+	snprintf(text, sizeof text, "%s@%.*s", version->image, PIN_DIGITS,
 		text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits));
 	message_set_string(reference, text);
 }

@@ -481,7 +481,7 @@ static void later_changes_of_the_profile_and_its_image_do_not_reach_it(void **st
 	install(kit, 1, END(OK));
 	const Pxe__Once *once = model_once(kit->model, "n2");
 	assert_true(once->installation);
-	assert_memory_equal(model_once_profile(kit->model, once)->image, "os@01000000", 11);
+	assert_string_equal(model_once_profile(kit->model, once)->image, "os@0100000000000000");
 	kit_expect(kit, kit_delete(kit, PXE__OBJECT_KIND__OBJECT_IMAGE, "os", true), V(OK), "");
 	install(kit, 2, END(OK));
 	EXPECT(PAUSED, "DD....");
