@@ -79,6 +79,7 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 	const Pxe__RolloutHost *old;
 	char text[] = "disarmed before any disk was erased";
 	char repeated[] = "disarmed before this attempt erased a disk";
+	char changed[] = "disarmed, after the host was given another MAC address";
 
 	while (rollout->active > 0 && (old = model_rollout_next(&hosts)) != NULL) {
 		if (!rollout_host_is_active(old->state) ||
@@ -89,6 +90,11 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 		host.state = ROLLOUT_HOST(WAITING);
 		host.cause = ROLLOUT_CAUSE(STOPPED);
 		host.text = host.attempts > 1 ? repeated : text;
+		if (host.is_final) {
+			host.state = ROLLOUT_HOST(WITHDRAWN);
+			host.cause = ROLLOUT_CAUSE(CHANGED);
+			host.text = changed;
+		}
 		rollout_put_host(a, rollout, old, &host);
 	}
 }

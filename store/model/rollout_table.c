@@ -81,7 +81,7 @@ void rollout_put_host(
 
 /* ---- changes of hosts */
 
-/* A failed host keeps its result. */
+/* A failed host keeps its result. An active one that was changed may finish, but is not armed again. */
 static void withdraw_from(struct apply *a, const Pxe__Rollout *stored, const char *name,
 	Pxe__RolloutCause cause, const char *text)
 {
@@ -97,7 +97,9 @@ static void withdraw_from(struct apply *a, const Pxe__Rollout *stored, const cha
 			host.state = ROLLOUT_HOST(WITHDRAWN);
 			host.cause = cause;
 			host.text = (char *)(uintptr_t)text; /* only read */
-		} else if (old->state == ROLLOUT_HOST(FAILED) && !old->is_final) {
+		} else if (!old->is_final && (old->state == ROLLOUT_HOST(FAILED) ||
+						     (rollout_host_is_active(old->state) &&
+							     cause == ROLLOUT_CAUSE(CHANGED)))) {
 			host.is_final = true;
 		} else {
 			continue;

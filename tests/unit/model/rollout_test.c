@@ -357,6 +357,22 @@ static void a_waiting_host_is_withdrawn_by_what_would_disarm_it(void **state)
 	EXPECT(FAILED, "DWWWWW");
 }
 
+static void a_mac_address_that_an_active_host_gains_is_never_armed(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, options_of(0, 3, 0));
+	for (unsigned machine = 1; machine <= 3; machine++)
+		kit_expect(kit, kit_host(kit, names[machine - 1], machine, 10 + machine, NULL),
+			V(OK), "");
+	install(kit, 1, END(OK));
+	install(kit, 2, END(FAILED));
+	EXPECT(RUNNING, "DFa...");
+	change(kit, ROLLOUT_ACTION(PAUSE), false);
+	change(kit, ROLLOUT_ACTION(RESUME), true);
+	EXPECT(RUNNING, "DFWaaa");
+}
+
 static void a_renamed_host_keeps_its_place_and_its_old_name_does_not(void **state)
 {
 	struct kit *kit = *state;
@@ -522,6 +538,7 @@ int main(void)
 		TEST(no_batch_starts_without_its_client),
 		TEST(a_restore_cancels_it),
 		TEST(a_waiting_host_is_withdrawn_by_what_would_disarm_it),
+		TEST(a_mac_address_that_an_active_host_gains_is_never_armed),
 		TEST(a_renamed_host_keeps_its_place_and_its_old_name_does_not),
 		TEST(a_canary_whose_system_does_not_start_stops_it),
 		TEST(a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one),
