@@ -82,8 +82,7 @@ Pxe__Verdict rollout_check_options(
 
 /* ---- hosts */
 
-/* Did it lose its operator, who may not know how far it has come? Cancelling some of its hosts shows
- * that the operator has looked. */
+/* Did it lose its operator, who may not know how far it has come? */
 static bool is_interrupted(const Pxe__Rollout *rollout, uint64_t now_ms)
 {
 	return (rollout->stop == ROLLOUT_STOP(INTERRUPTED) ||
@@ -92,6 +91,18 @@ static bool is_interrupted(const Pxe__Rollout *rollout, uint64_t now_ms)
 	       rollout->state != ROLLOUT_STATE(CANCELLED) &&
 	       (rollout_is_open(rollout) ||
 		       now_ms < internal_after(rollout->ended_ms, ROLLOUT_DAY_MS));
+}
+
+/* Cancelling a host shows that the operator has looked. Other withdrawals do not. */
+static bool has_cancelled_host(const struct model *model, const Pxe__Rollout *rollout)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, rollout->number, NULL);
+	const Pxe__RolloutHost *host;
+
+	while (rollout->withdrawn > 0 && (host = model_rollout_next(&hosts)) != NULL)
+		if (host->cause == ROLLOUT_CAUSE(CANCELLED))
+			return true;
+	return false;
 }
 
 /* A command that is repeated must not erase the hosts that its first run has dealt with. */
@@ -103,12 +114,13 @@ static bool check_repeat(
 
 	if (!rollout_is_listed(other) || (!is_running && !is_interrupted(other, a->now_ms)))
 		return true;
-	const bool is_same = other->withdrawn == 0 && strcmp(other->options->profile, profile) == 0;
+	const bool is_same = strcmp(other->options->profile, profile) == 0;
 	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, other->number, name);
 	while ((host = model_rollout_next(&hosts)) != NULL) {
 		const bool is_done = host->state == ROLLOUT_HOST(DONE);
 
-		if (is_done ? !is_same : !rollout_host_is_active(host->state))
+		if (is_done ? !is_same || has_cancelled_host(a->model, other)
+			    : !rollout_host_is_active(host->state))
 			continue;
 		internal_refuse(a, CONFLICT,
 			"rollout %" PRIu64

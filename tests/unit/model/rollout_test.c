@@ -232,6 +232,22 @@ static void a_repeated_command_is_refused_until_the_operator_has_decided(void **
 	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(OK), "");
 }
 
+static void of_all_withdrawals_only_a_cancel_allows_the_repetition(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(0, 1, 0);
+
+	options.followed = true;
+	start(kit, options);
+	kit_expect(kit, kit_host(kit, "n6", 16, 0, NULL), V(OK), "");
+	change(kit, ROLLOUT_ACTION(INTERRUPT), false);
+	install(kit, 1, END(OK));
+	EXPECT(PAUSED, "D....W");
+	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(CONFLICT), "finished host n1");
+	cancel(kit, "n2");
+	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(OK), "");
+}
+
 static void after_a_failed_canary_a_new_rollout_takes_the_hosts_over(void **state)
 {
 	struct kit *kit = *state;
@@ -530,6 +546,7 @@ int main(void)
 		TEST(nothing_is_armed_before_the_last_part_and_a_retry_starts_nothing),
 		TEST(a_refused_host_leaves_only_a_draft_that_is_removed),
 		TEST(a_repeated_command_is_refused_until_the_operator_has_decided),
+		TEST(of_all_withdrawals_only_a_cancel_allows_the_repetition),
 		TEST(after_a_failed_canary_a_new_rollout_takes_the_hosts_over),
 		TEST(a_failed_canary_disarms_the_hosts_without_a_permit),
 		TEST(an_installer_that_asks_for_no_permit_is_left_to_finish),
