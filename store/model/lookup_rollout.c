@@ -5,6 +5,7 @@
 /* The history. The limits on new rollouts are higher, so that it never stands in their way. */
 #define KEPT_MAX       50
 #define KEPT_HOSTS_MAX 40000
+#define RECENT_MS      600000 /* in which a client may still be reading the result */
 #define KEPT_MS        (30 * ROLLOUT_DAY_MS)
 
 static const void *find_numbered(const struct model *model, enum record_kind kind, uint64_t number)
@@ -146,8 +147,15 @@ static bool is_at_rest(const Pxe__Rollout *rollout)
 	       rollout->active == 0;
 }
 
-/* The one to forget if the history is too long: the oldest that has ended, else the oldest paused one. */
-static const Pxe__Rollout *find_surplus(const struct model *model)
+/* Ended rollouts are forgotten before paused ones, and those that have just changed last. */
+static unsigned rank_of(const Pxe__Rollout *rollout, uint64_t now_ms)
+{
+	return (now_ms < internal_after(rollout->changed_ms, RECENT_MS) ? 2U : 0U) +
+	       (rollout_is_open(rollout) ? 1U : 0U);
+}
+
+/* The one to forget if the history is too long: of the lowest rank, the one that changed longest ago. */
+static const Pxe__Rollout *find_surplus(const struct model *model, uint64_t now_ms)
 {
 	const Pxe__Rollout *rollout, *oldest = NULL;
 	size_t count = 0, hosts = 0;
@@ -157,7 +165,9 @@ static const Pxe__Rollout *find_surplus(const struct model *model)
 			continue;
 		count++;
 		hosts += rollout->total;
-		if (oldest == NULL || (rollout_is_open(oldest) && !rollout_is_open(rollout)))
+		if (oldest == NULL || rank_of(rollout, now_ms) < rank_of(oldest, now_ms) ||
+			(rank_of(rollout, now_ms) == rank_of(oldest, now_ms) &&
+				rollout->changed_ms < oldest->changed_ms))
 			oldest = rollout;
 	}
 	return count > KEPT_MAX || hosts > KEPT_HOSTS_MAX ? oldest : NULL;
@@ -169,7 +179,7 @@ bool rollout_has_expired(const struct model *model, const Pxe__Rollout *rollout,
 		return now_ms >= internal_after(rollout->changed_ms, DRAFT_MS);
 	return rollout->state == ROLLOUT_STATE(EXPIRED) ||
 	       (is_at_rest(rollout) && (now_ms >= internal_after(rollout->changed_ms, KEPT_MS) ||
-					       rollout == find_surplus(model)));
+					       rollout == find_surplus(model, now_ms)));
 }
 
 bool model_rollout_is_due(const struct model *model, const Pxe__Rollout *rollout, uint64_t now_ms)

@@ -520,6 +520,26 @@ static void later_changes_of_the_profile_and_its_image_do_not_reach_it(void **st
 	kit_expect(kit, try_change(kit, ROLLOUT_ACTION(RESUME), false), V(CONFLICT), "was removed");
 }
 
+static void a_full_history_keeps_the_rollout_that_has_just_ended(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, options_of(0, HOSTS, 0));
+	for (unsigned machine = 1; machine < HOSTS; machine++)
+		install(kit, machine, END(OK));
+	for (uint8_t id = 2; id < MODEL_ROLLOUTS_MAX; id++) {
+		Pxe__RolloutOptions options = options_of(0, 1, 0);
+
+		options.profile = text("bold");
+		kit_expect(kit, add(kit, id, options, 0, 1, 1), V(OK), "");
+		advance(kit);
+		install(kit, 1, END(OK));
+	}
+	install(kit, HOSTS, END(OK));
+	assert_non_null(model_rollout(kit->model, 1));
+	EXPECT(DONE, "DDDDDD");
+}
+
 static void the_history_forgets_ended_rollouts_before_paused_ones(void **state)
 {
 	struct kit *kit = *state;
@@ -560,6 +580,7 @@ int main(void)
 		TEST(a_canary_whose_system_does_not_start_stops_it),
 		TEST(a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one),
 		TEST(later_changes_of_the_profile_and_its_image_do_not_reach_it),
+		TEST(a_full_history_keeps_the_rollout_that_has_just_ended),
 		TEST(the_history_forgets_ended_rollouts_before_paused_ones),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
