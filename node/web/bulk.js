@@ -97,13 +97,20 @@ function changeQuestion(hosts) {
 const hostsQuestion = (kind, title, text, hosts) => ({title, text, yes: title, danger: true, body: () => drawTargets(hosts),
 	run: async () => inBackground({title}, (work) => runTask(kind, {hosts: namesOf(hosts)}, work))});
 
-/** @param {Values[]} hosts */
-function hostActions(hosts) {
-	const armed = hosts.filter((host) => isPending(onceOf(host.name)));
-	return [act("operator", "Reinstall…", () => reinstallQuestion(hosts)), act("operator", "Power…", () => powerQuestion(hosts)),
-		armed.length > 0 && act("operator", "Cancel one-time boot…", () => hostsQuestion("boot-cancel", `Cancel the one-time boot of ${hostWords(armed)}`,
-			"The next boot uses the usual profile. An installer that is already loaded gets no further permit to erase a disk; the result says whether the cancel came in time.", armed))];
+/** Cancelling only the armed hosts of a rollout would start its next batch.
+ * @param {Values[]} hosts @returns {Promise<Question>} */
+async function cancelBootsQuestion(hosts) {
+	const unfinished = await readUnfinishedHosts(), targets = hosts.filter((host) => unfinished.has(host.name) || isPending(onceOf(host.name)));
+	if (targets.length === 0)
+		return {title: "Nothing to cancel", text: "The one-time boots of these hosts have ended."};
+	return {...hostsQuestion("boot-cancel", `Cancel the one-time boot of ${hostWords(targets)}`,
+		"The next boot uses the usual profile. An installer that is already loaded gets no further permit to erase a disk; the result says whether the cancel came in time.", targets),
+	body: () => drawTargets(targets, (host) => (unfinished.has(host.name) ? `leaves rollout ${unfinished.get(host.name)}` : ""))};
 }
+
+/** @param {Values[]} hosts */
+const hostActions = (hosts) => [act("operator", "Reinstall…", () => reinstallQuestion(hosts)), act("operator", "Power…", () => powerQuestion(hosts)),
+	hosts.some((host) => isPending(onceOf(host.name))) && act("operator", "Cancel one-time boot…", () => cancelBootsQuestion(hosts))];
 
 /** @param {Values[]} hosts */
 const bulkActions = (hosts) => [hostActions(hosts), act("operator", "Change…", () => changeQuestion(hosts)),

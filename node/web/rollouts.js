@@ -12,12 +12,28 @@ const isOpenRollout = (rollout) => ["ROLLOUT_RUNNING", "ROLLOUT_PAUSED"].include
 /** @param {Values} rollout */
 const isMoving = (rollout) => rollout.state === "ROLLOUT_RUNNING" || rollout.active > 0;
 
+/** @param {string} number @param {number} sinceMs */
+async function readRolloutPages(number, sinceMs) {
+	const pages = [];
+	do
+		pages.push(await ask(`/rollouts/${encodeURIComponent(number)}?since_ms=${sinceMs}&first=${pages.at(-1)?.next || 0}`));
+	while (pages.at(-1).next > 0);
+	return pages;
+}
+
+/** @returns {Promise<Map<string, number>>} the hosts that a rollout is installing or has yet to arm, with its number */
+async function readUnfinishedHosts() {
+	const found = new Map(), {rollouts: all} = seen.status.level >= ROLLOUTS_LEVEL ? await ask("/rollouts") : {rollouts: []};
+	for (const {number} of all.filter(isOpenRollout))
+		for (const {host, state} of (await readRolloutPages(number, 0)).flatMap((page) => page.hosts))
+			if (["ROLLOUT_HOST_WAITING", "ROLLOUT_HOST_ARMED", "ROLLOUT_HOST_RUNNING"].includes(state))
+				found.set(host, number);
+	return found;
+}
+
 /** @param {string} number */
 async function readRolloutHosts(number) {
-	const isKnown = rollouts.of === number, hosts = isKnown ? [...rollouts.hosts] : [], pages = [];
-	do
-		pages.push(await ask(`/rollouts/${encodeURIComponent(number)}?since_ms=${isKnown ? rollouts.stampMs : 0}&first=${pages.at(-1)?.next || 0}`));
-	while (pages.at(-1).next > 0);
+	const isKnown = rollouts.of === number, hosts = isKnown ? [...rollouts.hosts] : [], pages = await readRolloutPages(number, isKnown ? rollouts.stampMs : 0);
 	for (const host of pages.flatMap((page) => page.hosts))
 		hosts[host.position] = host;
 	Object.assign(rollouts, {of: number, hosts, stampMs: Math.min(...pages.map((page) => page.stamp_ms)), isOutdated: pages[0].profile_changed,
@@ -60,6 +76,10 @@ const rolloutShares = ({done, failed, withdrawn, active, waiting}) => [["good", 
 
 /** @param {Values} rollout */
 const rolloutCounts = (rollout) => rolloutShares(rollout).map(([, word, many]) => `${many} ${word}`).join(", ");
+
+/** A rollout that was paused in its last batch may still have finished.
+ * @param {Values} rollout */
+const stopReason = (rollout) => rollout.state !== "ROLLOUT_DONE" && rollout.reason;
 
 /** @param {Values} options */
 const rolloutSettings = (options) => [options.canaries > 0 && count(options.canaries, "canary", "canaries"), `batches of ${options.batch || 10}`,
@@ -122,7 +142,7 @@ function drawRolloutPanel(number) {
 	return [h("div.head", {}, h("h2", {id: "panel-title"}, `Rollout ${number}`), h("button", {onclick: closePanel}, "Close")),
 		rollouts.error && h("p.bad", {key: "error", role: "alert"}, capitalised(rollouts.error)),
 		!rollout ? !rollouts.error && h("p.soft", {}, ASKING) : [
-			rollout.reason && h("p.caution", {key: "reason"}, `It stopped because ${rollout.reason}.`),
+			stopReason(rollout) && h("p.caution", {key: "reason"}, `It stopped because ${rollout.reason}.`),
 			pairs([["state", drawRolloutState(rollout.state)], ["hosts", rolloutCounts(rollout)], ["profile", rollout.options.profile],
 				["settings", rolloutSettings(rollout.options)], ["started", `${dateAndTime(rollout.started_ms)}${rollout.who && ` by ${rollout.who}`}`],
 				["ended", rollout.ended_ms > 0 && dateAndTime(rollout.ended_ms)]]),
@@ -132,7 +152,7 @@ function drawRolloutPanel(number) {
 /** @param {Values} rollout */
 const drawRollout = (rollout) => h("div", {key: rollout.number},
 	h("div.top", {}, h("a.name", {href: linkToRollout(rollout)}, `Rollout ${rollout.number}: ${rollout.options.profile}`), drawRolloutState(rollout.state)),
-	h("div.soft", {}, rolloutCounts(rollout), rollout.reason && `; ${rollout.reason}`),
+	h("div.soft", {}, rolloutCounts(rollout), stopReason(rollout) && `; ${rollout.reason}`),
 	h("div.meter.shares", {"aria-hidden": "true"}, rolloutShares(rollout).map(([level, word, many]) => h(`i.${level}`, {key: word, style: {flex: many}}))));
 
 function drawRollouts() {

@@ -89,3 +89,19 @@ def test_a_rollout_is_checked_started_followed_and_controlled(healthy, node, use
     user.click("#installations")
     user.sees("Rollout 1: cloud")
     user.picture("phone-rollouts")
+
+
+def test_cancelling_the_boots_of_a_rack_does_not_start_its_next_batch(bootable, node, user):  # noqa: F811
+    node.pxectl("profile", "add", "reporter", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
+    for number in (1, 2, 3):
+        node.pxectl("host", "add", f"q{number}", "--mac", f"52:54:00:7b:02:0{number}")
+    number = node.pxectl("-o", "name", "boot", "once", "q[1-3]", "reporter", "--detach", "--batch", 1).stdout.strip()
+    user.click("#machines")
+    user.sees("q3")
+    user.click("select all listed hosts")
+    user.click("Cancel one-time boot…")
+    user.sees(f"leaves rollout {number}")
+    user.click("Cancel the one-time boot of 3 hosts")
+    user.finished("Cancel the one-time boot")
+    hosts = node.json("rollout", "show", number)["hosts"]
+    assert [(host["state"], host["attempts"]) for host in hosts] == [("ROLLOUT_HOST_WITHDRAWN", attempts) for attempts in (1, 0, 0)]
