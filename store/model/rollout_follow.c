@@ -18,8 +18,8 @@ static const char *const reasons[] = {
 	[ROLLOUT_STOP(CLIENT_LOST)] = "the command that followed it was lost",
 	[ROLLOUT_STOP(IMAGE)] = "a version of an image that it uses was removed",
 	[ROLLOUT_STOP(RECOVERY)] =
-		"the cluster was restored or recovered, so further hosts may have "
-		"been installed than it shows",
+		("the cluster was restored or recovered, so further hosts may have "
+		 "been installed than it shows"),
 };
 
 uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout)
