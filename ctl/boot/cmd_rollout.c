@@ -42,8 +42,8 @@ static int wait_for_end(struct ctl *ctl, uint64_t number, enum rollout_wait_role
 
 static void add_row(struct table *table, const Pxe__Rollout *rollout, uint64_t now_ms)
 {
-	const uint32_t counts[] = {rollout->total, rollout->done,
-		rollout->failed + rollout->withdrawn, rollout->active, rollout->waiting};
+	const uint32_t counts[] = {rollout->total, rollout->done, rollout->failed,
+		rollout->withdrawn, rollout->active, rollout->waiting};
 	char when[SHOW_BYTES];
 
 	table_cellf(table, "%" PRIu64, rollout->number);
@@ -61,8 +61,9 @@ static int cmd_rollout_list(struct ctl *ctl, const struct invocation *in)
 	static const struct table_column columns[] = {{.title = "ROLLOUT"}, {.title = "PROFILE"},
 		{.title = "STATE"}, {.title = "HOSTS", .right = true},
 		{.title = "DONE", .right = true}, {.title = "FAILED", .right = true},
-		{.title = "ACTIVE", .right = true}, {.title = "WAITING", .right = true},
-		{.title = "STARTED"}, {.title = "BY", .wide_only = true}, {.title = "WHY"}};
+		{.title = "WITHDRAWN", .right = true}, {.title = "ACTIVE", .right = true},
+		{.title = "LEFT", .right = true}, {.title = "STARTED"},
+		{.title = "BY", .wide_only = true}, {.title = "WHY"}};
 	const Pxe__RolloutList *list;
 	struct table *table;
 	int result;
@@ -120,13 +121,16 @@ static int cmd_rollout_show(struct ctl *ctl, const struct invocation *in)
 
 /* ---- changing */
 
-/* The change has been made, so a failure to read its effect does not fail the command. */
-static void show_effect(struct ctl *ctl, uint64_t number)
+/* The change has been made, so a failure to read its effect does not fail the command. Returns the
+ * state afterwards, or NONE. */
+static Pxe__RolloutState show_effect(struct ctl *ctl, uint64_t number)
 {
 	struct rollout_copy copy = {.number = number};
+	Pxe__RolloutState state = ROLLOUT_STATE(NONE);
 
 	ctl->reads_newest = true;
 	if (rollout_copy_update(ctl, &copy) == CTL_OK) {
+		state = copy.rollout->state;
 		rollout_show_record(ctl, copy.rollout);
 		for (uint32_t i = 0; i < copy.rollout->total; i++)
 			rollout_show_record_host(ctl, copy.hosts[i]);
@@ -140,6 +144,7 @@ static void show_effect(struct ctl *ctl, uint64_t number)
 			client_error(ctl), number);
 	}
 	rollout_copy_fini(&copy);
+	return state;
 }
 
 static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction action)
@@ -150,7 +155,7 @@ static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction
 	if (result == CTL_OK)
 		result = rollout_report(ctl, rollout_change(ctl, number, action, false));
 	if (result == CTL_OK)
-		show_effect(ctl, number);
+		(void)show_effect(ctl, number);
 	return result;
 }
 
@@ -178,6 +183,10 @@ static int confirm_failed(const struct ctl *ctl, const struct rollout_copy *copy
 		rollout->options->power_cycle ? "power-cycled" : "armed", rollout->options->profile,
 		copy->profile_changed ? ", as it was when the rollout started" : "",
 		rollout->erases ? ", which erases a disk" : "");
+	if (copy->profile_changed && failed.count > 0)
+		ctl_note(ctl,
+			"note: profile %s or its image has changed, but the rollout keeps the old one",
+			rollout->options->profile);
 	if (failed.count > 0 && rollout->state != ROLLOUT_STATE(CANCELLED))
 		result = select_confirm(ctl, &failed, what);
 	free(failed.name);
@@ -221,8 +230,12 @@ static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 		return result;
 	if (command_flag(in, "wait"))
 		return wait_for_end(ctl, number, ROLLOUT_WAIT_RESUME);
-	show_effect(ctl, number);
-	return CTL_OK;
+	if (show_effect(ctl, number) != ROLLOUT_STATE(FAILED))
+		return CTL_OK;
+	return ctl_fail(ctl, CTL_NO,
+		"rollout %" PRIu64
+		" has ended, and no host was started. A withdrawn host needs a new pxectl boot once",
+		number);
 }
 
 #define WAIT_OPTION                                                                                \

@@ -1,6 +1,7 @@
 #include "ctl/boot/once_arm.h"
 
 #include "ctl/boot/once_wait.h"
+#include "ctl/boot/rollout_start.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
 #include "ctl/object/objects.h"
@@ -99,6 +100,8 @@ int once_arm_run(struct ctl *ctl, const struct select_names *names, const struct
 
 	if (names->count > 1 || order->switches_power)
 		result = check_unlocked(ctl, names, order->profile);
+	if (result == CTL_OK && names->count > 1)
+		result = rollout_start_refuse_repeat(ctl, names, order->profile);
 	if (result == CTL_OK && order->switches_power)
 		result = check_power(ctl, names, &order->power);
 	if (result == CTL_OK)

@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #define START_MS 75000 /* to check and store ROLLOUT_HOSTS_MAX hosts on a busy node */
 
@@ -164,11 +165,55 @@ static int check(struct ctl *ctl, const struct select_names *names,
 		ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
 	if (plan->problems > 0)
 		return fail_problems(ctl, plan);
-	if (start->is_dry_run || !start->options.power_cycle)
+	/* Scripts do not expect a question without --power-cycle. */
+	const bool needs_a_look = plan->erases && plan->n_warnings > 0 && isatty(STDIN_FILENO);
+	if (start->is_dry_run || !(start->options.power_cycle || needs_a_look))
 		return CTL_OK;
 	request->if_revision = ctl->yes ? 0 : plan->revision;
-	snprintf(question, sizeof question, "power-cycled to boot %.63s", start->options.profile);
+	snprintf(question, sizeof question, "%s to boot %.63s",
+		start->options.power_cycle ? "power-cycled" : "armed", start->options.profile);
 	return select_confirm(ctl, names, question);
+}
+
+static bool has_unfinished(const Pxe__RolloutList *list, const char *profile)
+{
+	for (size_t i = 0; i < list->n_rollouts; i++) {
+		const Pxe__Rollout *rollout = list->rollouts[i];
+
+		if (rollout->options != NULL && strcmp(rollout->options->profile, profile) == 0 &&
+			rollout->state != ROLLOUT_STATE(CANCELLED) &&
+			(rollout_is_open(rollout) || rollout->stop != ROLLOUT_STOP(NONE)))
+			return true;
+	}
+	return false;
+}
+
+int rollout_start_refuse_repeat(
+	struct ctl *ctl, const struct select_names *names, const char *profile)
+{
+	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
+	Pxe__RolloutStart request = PXE__ROLLOUT_START__INIT;
+	const Pxe__RolloutList *list;
+	Pxe__RolloutPlan *plan;
+	int result = rollout_list(ctl, &list);
+
+	options.profile = (char *)(uintptr_t)profile; /* only read */
+	request.hosts = names->name;
+	request.n_hosts = names->count;
+	request.options = &options;
+	request.dry_run = true;
+	if (result == CTL_OK && !has_unfinished(list, profile))
+		return CTL_OK;
+	if (result == CTL_OK)
+		result = send_start(ctl, &request, &plan);
+	/* An older node does not know the request, or the profile no longer suits a rollout. */
+	if (result != CTL_OK)
+		return result == CTL_USAGE ? CTL_OK : client_report(ctl, result);
+	for (size_t i = 0; i < plan->n_hosts; i++)
+		if (plan->hosts[i]->problem == ROLLOUT_PROBLEM(ROLLOUT))
+			return ctl_fail(
+				ctl, CTL_CONFLICT, "%s. No host was armed", plan->hosts[i]->text);
+	return CTL_OK;
 }
 
 /* ---- starting */

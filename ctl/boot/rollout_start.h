@@ -14,5 +14,9 @@ struct rollout_start {
 /* Blocks, and prints progress and errors. Returns the command's exit code. */
 int rollout_start_run(
 	struct ctl *ctl, const struct select_names *names, const struct rollout_start *start);
+/* For a command that arms all its hosts at once: refuses it, as a rollout would be refused, if it repeats
+ * a rollout that is running or was interrupted. */
+int rollout_start_refuse_repeat(
+	struct ctl *ctl, const struct select_names *names, const char *profile);
 
 #endif

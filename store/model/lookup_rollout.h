@@ -7,8 +7,8 @@
  * - A host's state follows its one-time boot in the same command, so the table is never out of date.
  * - A failed canary, the failure limit and a cancel disarm every host that cannot have erased a disk
  *   yet. It is waiting again. The other pauses let the machines finish that have been started.
- * - A host is withdrawn if its boot is cancelled, if anything else arms it, or if it is removed or
- *   given another machine. A rollout never arms a withdrawn or successful host again [P10].
+ * - A host is withdrawn if its boot is cancelled, if anything else arms it, or if it is removed,
+ *   locked or given another machine. A rollout never arms a withdrawn or successful host again [P10].
  * - The log assigns each power command to one process, which sends it at most once. If its result is
  *   unknown, the host stays armed until it boots or its time limit ends.
  * - A restore or a recovery cancels every rollout, because the state may have lost its progress.

@@ -219,6 +219,7 @@ void once_machine_on_lock(struct apply *a, const Pxe__Host *host)
 
 	if (!once_has_permits(a))
 		return;
+	rollout_on_lock(a, host != NULL ? host->name : NULL);
 	if (host != NULL)
 		disarm_if_locked(a, model_once(a->model, host->name));
 	for (size_t i = 0; host == NULL && (once = internal_at(a->model, RECORD_ONCE, i)) != NULL;

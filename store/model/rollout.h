@@ -34,6 +34,8 @@ void rollout_audit(struct apply *a, const Pxe__Rollout *rollout, const char *wha
 /* No rollout but the one with the number `except` will arm the host any more. */
 void rollout_withdraw(struct apply *a, const char *host, uint64_t except, Pxe__RolloutCause cause,
 	const char *text);
+/* Withdraws locked hosts from the rollouts that erase: this host, or all if it is NULL. */
+void rollout_on_lock(struct apply *a, const char *host);
 void rollout_on_rename(struct apply *a, const char *host, const char *name);
 
 /* ---- rollout_check.c */

@@ -1,6 +1,8 @@
 /* store/model/rollout_table.c: stores a rollout and its hosts, and keeps its counts right. Pure. */
 #include "store/model/rollout.h"
 
+#include "store/model/lookup_once.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -119,6 +121,34 @@ void rollout_withdraw(struct apply *a, const char *host, uint64_t except, Pxe__R
 	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++)
 		if (rollout->number != except && rollout_may_continue(rollout))
 			withdraw_from(a, rollout, host, cause, text);
+}
+
+static void withdraw_if_locked(struct apply *a, uint64_t number, const char *name)
+{
+	const Pxe__Host *host = model_host(a->model, name);
+	char lock[MODEL_LOCK_BYTES], text[MODEL_LOCK_BYTES + 16];
+
+	if (host == NULL || !model_is_locked(a->model, host, (ProtobufCBinaryData){0, NULL}, lock))
+		return;
+	snprintf(text, sizeof text, "%s was locked", lock);
+	withdraw_from(a, model_rollout(a->model, number), host->name, ROLLOUT_CAUSE(CHANGED), text);
+}
+
+void rollout_on_lock(struct apply *a, const char *host)
+{
+	const Pxe__Rollout *rollout;
+	const Pxe__RolloutHost *entry;
+
+	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
+		if (!rollout->erases || !rollout_may_continue(rollout))
+			continue;
+		const uint64_t number = rollout->number;
+		struct model_rollout_hosts hosts = model_rollout_hosts(a->model, number, host);
+		while ((entry = model_rollout_next(&hosts)) != NULL)
+			if (entry->state == ROLLOUT_HOST(WAITING) ||
+				entry->state == ROLLOUT_HOST(FAILED))
+				withdraw_if_locked(a, number, entry->host);
+	}
 }
 
 void rollout_on_rename(struct apply *a, const char *host, const char *name)

@@ -198,6 +198,8 @@ def test_an_interrupted_rollout_is_resumed_and_not_repeated(rack):
     rack.has_printed(resume)
     again = rack.node.pxectl("boot", "once", "r1", "r2", "install", "--wait", "--canary", 1, check=False)
     assert again.returncode == 7 and resume in again.stderr and rack.armed() == ["r2"], again
+    together = rack.node.pxectl("boot", "once", "@rack", "install", check=False)
+    assert together.returncode == 7 and resume in together.stderr and rack.armed() == ["r2"], together
     rack.install("r2")
     assert "2 succeeded" in rack.node.pxectl(*resume.split()).stdout
 

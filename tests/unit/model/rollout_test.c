@@ -365,10 +365,10 @@ static void a_waiting_host_is_withdrawn_by_what_would_disarm_it(void **state)
 	change_two(kit, "n3", 4, "n4", 3);
 	kit_expect(kit, arm(kit, "n5", "live", 0, 0), V(OK), "");
 	lock_host(kit, "n6");
-	EXPECT(RUNNING, "aWWWW.");
+	EXPECT(RUNNING, "aWWWWW");
 	install(kit, 1, END(OK));
 	EXPECT(FAILED, "DWWWWW");
-	assert_non_null(strstr(host_of(kit, 6)->text, "is locked"));
+	assert_non_null(strstr(host_of(kit, 6)->text, "was locked"));
 	change(kit, ROLLOUT_ACTION(RESUME), true);
 	EXPECT(FAILED, "DWWWWW");
 }
