@@ -16,6 +16,7 @@ struct start {
 	struct admin *admin;
 	struct admin_client client;
 	uint8_t request_id[16];
+	enum { RECEIVED, CHECKING, CHECKED, CONCLUDED } stage;
 	struct admin_plan plan;
 	uint32_t added; /* hosts that the log has accepted */
 	/* Who waits for the outcome of a part. It owns this struct once the checks are over. */
@@ -147,12 +148,8 @@ static void refuse_problems(struct start *start)
 		plan->first_problem->text, plan->plan->problems, plan->start->n_hosts);
 }
 
-static bool check_some(void *work)
+static void conclude(struct start *start)
 {
-	struct start *start = work;
-
-	if (!admin_plan_advance(&start->plan, start->admin))
-		return true;
 	if (start->plan.start->dry_run)
 		admin_reply_body(start->admin, &start->client, &start->plan.plan->base);
 	else if (start->plan.first_problem != NULL)
@@ -160,7 +157,20 @@ static bool check_some(void *work)
 	else
 		start->pending =
 			admin_pending_new(start->admin, &start->client, ADMIN_PENDING_CHANGE);
-	return false;
+}
+
+/* Reading a large request and packing its reply each take a turn of the loop by themselves. */
+static bool check_some(void *work)
+{
+	struct start *start = work;
+
+	if (start->stage == CONCLUDED)
+		return false;
+	if (start->stage == CHECKED)
+		conclude(start);
+	if (start->stage != CHECKING || admin_plan_advance(&start->plan, start->admin))
+		start->stage++;
+	return start->pending == NULL;
 }
 
 static void end_checks(void *work)
