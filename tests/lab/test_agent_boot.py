@@ -86,7 +86,7 @@ def test_an_installation_survives_failures_and_ends_in_an_ssh_login(healthy, cli
     node = healthy.nodes[0]
     node.pxectl("profile", "set", "debian", "--chain", "ipxe" if firmware == "bios" else "shim")
     with machine_with_two_disks(healthy, firmware, "--var", "disk=size=1GB..") as machine:
-        node.pxectl("boot", "once", machine.name, "debian")
+        rollout = healthy.rollouts.start([machine.name], "debian", until_booted=True)
         machine.start()
         wait_for_writing(machine)
         if firmware == "bios":
@@ -103,6 +103,7 @@ def test_an_installation_survives_failures_and_ends_in_an_ssh_login(healthy, cli
         assert "installed" in node.pxectl("boot", "show", machine.name, "--wait").stdout
         assert "verifying /dev/vda" in node.pxectl("boot", "log", machine.name).stdout
         assert "No problems found" in run("sgdisk", "--verify", machine.disk).stdout
+        assert healthy.rollouts.states(rollout) == ["RESTARTING"]
 
         power_cycle(machine)
         assert client.udhcpc()
@@ -112,6 +113,7 @@ def test_an_installation_survives_failures_and_ends_in_an_ssh_login(healthy, cli
         name, size, greeting = client.run(*ssh, "hostname; findmnt -nbo SIZE /; cat /etc/greeting").stdout.splitlines()
         assert (name, greeting) == (machine.name, f"hello {machine.name}")
         assert int(size) > 1.8e9, "the seed partition must not keep the root from growing"
+        wait_for("the rollout to see the system", lambda: healthy.rollouts.states(rollout) == ["DONE"])
 
 
 def test_a_canary_whose_image_cannot_boot_stops_the_rollout(healthy):
