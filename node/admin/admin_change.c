@@ -11,6 +11,7 @@
 #include "proto/rule/kind.h"
 #include "store/model/levels.h"
 #include "store/model/lookup_once.h"
+#include "store/model/lookup_rollout.h"
 #include "store/model/lookup_serial.h"
 
 #include <stdio.h>
@@ -170,6 +171,18 @@ static const char *boot_of(const Pxe__Command *command)
 								  : "";
 }
 
+/* A host that is only waiting in a rollout may have the record of an earlier boot, which says nothing
+ * about this cancel. */
+static bool cancels_a_boot(const struct model *model, const Pxe__Command *command)
+{
+	if (command->op_case != PXE__COMMAND__OP_BOOT_CANCEL)
+		return false;
+	const Pxe__Once *once = model_once(model, command->boot_cancel->host);
+
+	return once == NULL || !once->withdrawn ||
+	       model_rollout_awaiting(model, once->host) == NULL;
+}
+
 /* Returns true if it has replied. */
 static bool refuse_unbootable(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
@@ -250,7 +263,7 @@ void admin_on_change(
 		admin_describe(admin_model(admin), command, pending->text, sizeof pending->text);
 		pending->member_removed = command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE;
 		snprintf(pending->boot_of, sizeof pending->boot_of, "%s", boot_of(command));
-		pending->cancels = command->op_case == PXE__COMMAND__OP_BOOT_CANCEL;
+		pending->cancels = cancels_a_boot(admin_model(admin), command);
 		pending->may_disarm = may_disarm(command);
 		snprintf(pending->group_locked, sizeof pending->group_locked, "%s",
 			group_locked(admin_model(admin), command));
