@@ -28,7 +28,9 @@ class Machine(Installer):
         super().__init__(lab, client, "local")
         self.root = make_root(root, shell)
         self.node.pxectl("boot", "once", client.name, "install")
-        assert "casper" in client.run("curl", "-fsS", "--noproxy", "*", f"http://{self.node.ip}/boot/{client.mac}.ipxe").stdout
+        # For some seconds after a partition, a node may tell the loader to ask again.
+        script = f"http://{self.node.ip}/boot/{client.mac}.ipxe"
+        wait_for("the installer's script", lambda: "casper" in client.run("curl", "-fsS", "--noproxy", "*", script).stdout)
         lab.wait_equal()
         set_disks(root, {"sda": {"size": 16, "device/model": "A&B 100%  ", "device/serial": "S+1", "/sys/class/net/eth0/address": client.mac,
                                  "/sys/class/net/lo/address": "00:00:00:00:00:00", "/proc/uptime": "5.00 0.00"}})
