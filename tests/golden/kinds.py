@@ -19,6 +19,8 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 # Kinds that no release has stored yet, as the error message names them. test_golden.py checks that the recorder stores them.
 UNRELEASED: set[str] = {"d", "e", "f", "o", "r"}
+# Samples are counted in a backup, which leaves out tasks. golden_make.py checks that the nodes have stored one.
+NOT_IN_BACKUPS = {"t"}
 SECRET = "x"
 HOLD, HOLD_TIME_BYTES = "h", 8
 
@@ -56,7 +58,7 @@ def kinds_of_archive(file: Path) -> set[str]:
 
 
 def without_sample(tree: Path, archives: Iterable[Path]) -> set[str]:
-    return kinds_of_source(tree).difference(*map(kinds_of_archive, archives))
+    return kinds_of_source(tree).difference(NOT_IN_BACKUPS, *map(kinds_of_archive, archives))
 
 
 def main(words: list[str]) -> str | None:
