@@ -365,6 +365,13 @@ void sim_check_offered(struct sim *sim, struct sim_node *node, struct sim_client
 
 	note_promise(sim, node, client, ip);
 	client->offered_alone = client->offered_alone || is_isolated(node);
+	/* The client may have selected that offer already, so the node repeats it with the quorum. */
+	if (ip == client->alone_ip && sim->now_us < client->alone_us + SIM_S)
+		return;
+	if (is_isolated(node)) {
+		client->alone_ip = ip;
+		client->alone_us = sim->now_us;
+	}
 	if (address == NULL || client->ip == ip || address->told.client != client->at + 1 ||
 		address->told.node != node->at || address->told.quorum ||
 		address->told.until_us < sim->now_us + LEFT_US || is_excused(address) ||
