@@ -287,7 +287,8 @@ def test_a_boot_with_secrets_continues_on_a_node_of_the_other_version(lab, files
 def test_a_new_node_judges_permits_while_old_ones_run(lab):
     bring(lab, lab.old, lab.new, lab.new)
     old, new = lab.nodes[:2]
-    assert permit(lab, new, "early") == "granted\n"
+    if lab.level >= 3:  # An earlier level has no installations, and ends a one-time boot with its first report.
+        assert permit(lab, new, "early") == "granted\n"
     old.pxectl("boot", "cancel", "early")
     assert permit(lab, new, "early").startswith("refused: ")
     assert not is_given_installer(lab, new, "early", 1)
