@@ -19,7 +19,7 @@ struct start {
 	enum { RECEIVED, CHECKING, CHECKED, CONCLUDED } stage;
 	struct admin_plan plan;
 	uint32_t added; /* hosts that the log has accepted */
-	/* Who waits for the outcome of a part. It owns this struct once the checks are over. */
+	/* The request that awaits the outcome of a part. It owns this struct after the checks. */
 	struct admin_pending *pending;
 };
 

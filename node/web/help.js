@@ -50,7 +50,7 @@ const FORM_HELP = {
 	"dhcp": ["With proxy, another server assigns the addresses. The default is the cluster's mode."],
 	"renew": ["When machines renew their lease.", "30m"],
 	"rebind": ["When machines try to renew their lease with any server.", "50m"],
-	"identify": ["How clients are told apart. client-id is for containers that share a MAC address."],
+	"identify": ["How clients are identified. client-id is for containers that share a MAC address."],
 	"dhcpv6": ["For IPv6. With stateful, DHCPv6 assigns the addresses; with stateless, machines use SLAAC."],
 	"adverts": ["For IPv6. With auto, the nodes send router advertisements while no router does."],
 
