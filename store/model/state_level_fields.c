@@ -70,6 +70,7 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "inspection", 3, false, NULL},
 	{&pxe__machine__descriptor, "hardware", 3, false, NULL},
 	{&pxe__command__descriptor, "hardware_report", 3, false, NULL},
+	{&pxe__machine__descriptor, "host", 4, false, NULL},
 	{&pxe__command__descriptor, "task_record", 4, false, NULL},
 	{&pxe__command__descriptor, "boot_permit", 4, false, NULL},
 	{&pxe__boot_claim__descriptor, "mac", 4, false, NULL},
