@@ -31,7 +31,7 @@
 
 /* Bytes of one request; an image's file list is the largest. */
 #define ADMIN_REQUEST_MAX  (2 * 1024 * 1024)
-#define ADMIN_COUNTERS_MAX 256 /* more than there are: what is beyond is left out */
+#define ADMIN_COUNTERS_MAX 384 /* admin_metrics_help.c asserts that all fit */
 #define ADMIN_WATCHERS_MAX 64
 #define ADMIN_PENDING_MAX  256 /* requests that wait: changes, pushes, long lists */
 /* After work for the HTTP API others come first, for so many times as long as it took. */

@@ -189,6 +189,7 @@ struct admin {
 	LIST_HEAD(, admin_pending) pending; /* newest first */
 	size_t pending_count;
 	struct admin_unread *unread;
+	struct admin_limits *limits;
 	struct admin_watcher watchers[ADMIN_WATCHERS_MAX];
 	uint64_t watch_handle;
 	admin_web_cb *on_web; /* NULL: nobody asks by HTTP */

@@ -1,6 +1,7 @@
 /* What each counter means, for the metrics. A row for each: tests/metrics.py finds those that have none. */
 #include "node/admin/admin_metrics.h"
 
+#include "node/admin/admin.h"
 #include "proto/base/array.h"
 
 #include <string.h>
@@ -209,6 +210,8 @@ static const struct {
 	{"join_requests", "Requests to join the cluster."},
 	{"join_refused", "Requests to join the cluster that were refused."},
 };
+
+_Static_assert(ARRAY_COUNT(rows) <= ADMIN_COUNTERS_MAX, "a status has room for every counter");
 
 const char *admin_metrics_help(const char *counter)
 {

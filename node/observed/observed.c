@@ -11,9 +11,11 @@
 #include <string.h>
 
 #define WAYS     8 /* entries that an address can occupy */
-#define SET_BITS 13
+#define SET_BITS 15
 
 _Static_assert(OBSERVED_ENTRIES == WAYS << SET_BITS, "the sets fill the table");
+_Static_assert(OBSERVED_ENTRIES >= 2 * (MODEL_HOSTS_MAX + MODEL_MACHINES_MAX),
+	"few sets overflow in a site of the largest size");
 
 /* In order of precedence. */
 enum source { SOURCE_NONE, SOURCE_UNCONFIRMED, SOURCE_RECORD, SOURCE_REQUEST };

@@ -19,7 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OBSERVED_ENTRIES 65536
+#define OBSERVED_ENTRIES 262144
 /* Leases of the other server end unseen, so an older entry yields to another host's reservation. */
 #define OBSERVED_FRESH_MS 600000
 

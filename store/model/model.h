@@ -46,9 +46,9 @@
 #define MODEL_IMAGES_MAX          1024
 #define MODEL_OPERATORS_MAX       256
 #define MODEL_TOKENS_MAX          256
-#define MODEL_MACHINES_MAX        10000 /* seen */
-#define MODEL_SECRETS_MAX         1100
-#define MODEL_SECRET_BYTES_MAX    4096 /* of one, in clear */
+#define MODEL_MACHINES_MAX        10000 /* seen; from STATE_LEVEL_ROOM_FOR_HOSTS on, unknown ones */
+#define MODEL_SECRETS_MAX         1100  /* from that level on, besides BMC logins */
+#define MODEL_SECRET_BYTES_MAX    4096  /* of one, in clear */
 #define MODEL_SECRET_NAME_MAX     127
 #define MODEL_API_KEYS_MAX        16 /* the API's key, and those of before that are still good */
 #define MODEL_SECRET_SEAL_BYTES   40 /* that its box is longer: a nonce, and a tag */

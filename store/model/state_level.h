@@ -118,6 +118,8 @@ enum state_level {
 	STATE_LEVEL_MENU_DEFAULT = 4,
 	/* A one-time boot belongs to a machine, erasures need permits, hosts may be locked [P10]. */
 	STATE_LEVEL_PERMITS = 4,
+	/* Every host has room for its machine records and its BMC login. */
+	STATE_LEVEL_ROOM_FOR_HOSTS = 4,
 	/* The cluster advances rollouts (lookup_rollout.h). */
 	STATE_LEVEL_ROLLOUTS = 4,
 };
