@@ -157,6 +157,7 @@ static bool is_change(const ProtobufCMessage *body)
 /* Nodes keep what an older pxectl does not know of an object that it writes. */
 static void set_level(Pxe__AdminRequest *message)
 {
+	const Pxe__Changes *changes = NULL;
 	Pxe__Command **commands = NULL;
 	size_t count = 0;
 
@@ -165,8 +166,13 @@ static void set_level(Pxe__AdminRequest *message)
 		commands = &message->change->command;
 		count = 1;
 	} else if (message->body_case == PXE__ADMIN_REQUEST__BODY_CHANGES) {
-		commands = message->changes->commands;
-		count = message->changes->n_commands;
+		changes = message->changes;
+	} else if (message->body_case == PXE__ADMIN_REQUEST__BODY_TRIAL) {
+		changes = message->trial->changes;
+	}
+	if (changes != NULL) {
+		commands = changes->commands;
+		count = changes->n_commands;
 	}
 	for (size_t i = 0; i < count; i++)
 		if (commands[i]->op_case == PXE__COMMAND__OP_PUT)

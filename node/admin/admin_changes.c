@@ -10,7 +10,7 @@
  *
  * Changes `together` are one command, under the id of the first.
  */
-#include "node/admin/admin_impl.h"
+#include "node/admin/admin_changes.h"
 
 #include "node/admin/admin_var_secret.h"
 #include "node/log/log.h"
@@ -30,17 +30,10 @@ struct change {
 	char detail[256];
 };
 
-/* Changes together as one command, which borrows from the request. */
-struct changes_set {
-	Pxe__Command command, *commands[1];
-	Pxe__ChangeSet body;
-	Pxe__ChangeSet__Part **list, *parts;
-};
-
 struct admin_changes {
 	struct admin_pending *pending; /* ours */
 	Pxe__Changes *request;         /* ours */
-	struct changes_set *set;       /* ours; NULL: they are not made together */
+	struct admin_set *set;         /* ours; NULL: they are not made together */
 	Pxe__Command **commands;       /* to propose: the request's, or one of all of them */
 	size_t count;
 	struct change *change; /* one for each command */
@@ -54,11 +47,7 @@ struct admin_changes {
 static void free_changes(struct admin_changes *all)
 {
 	admin_pending_free(all->pending);
-	if (all->set != NULL) {
-		free(all->set->parts);
-		free(all->set->list);
-	}
-	free(all->set);
+	admin_set_free(all->set);
 	pxe__changes__free_unpacked(all->request, NULL);
 	free(all->change);
 	free(all);
@@ -292,10 +281,8 @@ static void go_on(struct admin_changes *all)
 
 /* ADMIN_OK, or what is wrong with the n-th (from 0) in ret_text. */
 static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__AdminRequest *request,
-	size_t *ret_index, char ret_text[ADMIN_TEXT_BYTES])
+	const Pxe__Changes *changes, size_t *ret_index, char ret_text[ADMIN_TEXT_BYTES])
 {
-	const Pxe__Changes *changes = request->changes;
-
 	*ret_index = 0;
 	size_t most = changes->together ? MODEL_SET_MAX : ADMIN_CHANGES_MAX;
 	if (changes->n_commands == 0 || changes->n_commands > most) {
@@ -335,6 +322,28 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__AdminReques
 	return PXE__ADMIN_STATUS__ADMIN_OK;
 }
 
+bool admin_changes_refuse(struct admin *admin, const struct admin_client *client,
+	const Pxe__AdminRequest *request, const Pxe__Changes *changes)
+{
+	size_t index;
+	char text[ADMIN_TEXT_BYTES];
+	Pxe__AdminStatus status = refuse(admin, request, changes, &index, text);
+
+	if (status != PXE__ADMIN_STATUS__ADMIN_OK)
+		admin_reply_text(admin, client, status, "change %zu of %zu: %.600s", index + 1,
+			changes->n_commands, text);
+	return status != PXE__ADMIN_STATUS__ADMIN_OK;
+}
+
+void admin_changes_reply_outdated(
+	struct admin *admin, const struct admin_client *client, uint64_t revision)
+{
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		"the configuration is at revision %" PRIu64 ", not %" PRIu64
+		": read it again, then retry",
+		model_revision(admin_model(admin)), revision);
+}
+
 static void part_of(const Pxe__Command *command, Pxe__ChangeSet__Part *ret_part)
 {
 	pxe__change_set__part__init(ret_part);
@@ -350,9 +359,9 @@ static void part_of(const Pxe__Command *command, Pxe__ChangeSet__Part *ret_part)
 	}
 }
 
-static struct changes_set *set_of(const Pxe__Changes *request)
+struct admin_set *admin_set_new(const Pxe__Changes *request)
 {
-	struct changes_set *set = mem_calloc(1, sizeof *set);
+	struct admin_set *set = mem_calloc(1, sizeof *set);
 	size_t count = request->n_commands;
 
 	set->list = mem_calloc(count, sizeof *set->list);
@@ -372,6 +381,15 @@ static struct changes_set *set_of(const Pxe__Changes *request)
 	set->command.request_id = request->commands[0]->request_id;
 	set->commands[0] = &set->command;
 	return set;
+}
+
+void admin_set_free(struct admin_set *set)
+{
+	if (set == NULL)
+		return;
+	free(set->parts);
+	free(set->list);
+	free(set);
 }
 
 /* The request's memory goes with it: a copy. NULL: no memory. */
@@ -408,21 +426,12 @@ void admin_on_changes(
 	const Pxe__Changes *changes = request->changes;
 	uint64_t revision = model_revision(admin_model(admin));
 	struct admin_changes *all;
-	size_t index;
-	char text[ADMIN_TEXT_BYTES];
-	Pxe__AdminStatus status = refuse(admin, request, &index, text);
 
-	if (status != PXE__ADMIN_STATUS__ADMIN_OK) {
-		admin_reply_text(admin, client, status, "change %zu of %zu: %.600s", index + 1,
-			changes->n_commands, text);
+	if (admin_changes_refuse(admin, client, request, changes))
 		return;
-	}
 	/* What was begun before is gone on with: its own changes moved the revision. */
 	if (is_outdated(changes, revision) && !is_retry(admin, changes)) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
-			"the configuration is at revision %" PRIu64 ", not %" PRIu64
-			": read it again, then retry",
-			revision, changes->if_revision);
+		admin_changes_reply_outdated(admin, client, changes->if_revision);
 		return;
 	}
 	all = calloc(1, sizeof *all);
@@ -442,7 +451,7 @@ void admin_on_changes(
 	}
 	for (size_t i = 0; i < changes->n_commands; i++)
 		all->change[i].all = all;
-	all->set = changes->together ? set_of(all->request) : NULL;
+	all->set = changes->together ? admin_set_new(all->request) : NULL;
 	all->commands = all->set != NULL ? all->set->commands : all->request->commands;
 	all->count = all->set != NULL ? 1 : all->request->n_commands;
 	snprintf(all->pending->text, sizeof all->pending->text, "%zu changes", changes->n_commands);

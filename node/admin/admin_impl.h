@@ -197,6 +197,7 @@ struct admin {
 	struct admin_stats stats;
 	struct admin_imported imported;
 	struct admin_boot_cache boot_cache;
+	struct admin_trial *trial; /* NULL: no plan is being validated */
 	struct rollout_power *rollout_power;
 	uint64_t
 		rollouts_posted_ms; /* changes of rollouts up to this stamp have had their events */

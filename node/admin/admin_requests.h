@@ -33,6 +33,7 @@
 	ROW(BACKUP,         admin_on_backup,         VIEWER,   QUORUM) /* has only what lists show */ \
 	ROW(CHANGE,         admin_on_change,         OPERATOR, QUORUM) \
 	ROW(CHANGES,        admin_on_changes,        OPERATOR, QUORUM) \
+	ROW(TRIAL,          admin_on_trial,          OPERATOR, QUORUM) \
 	ROW(PUSH_BEGIN,     admin_on_push_begin,     OPERATOR, QUORUM) \
 	ROW(PUSH_DATA,      admin_on_push_data,      OPERATOR, LOCAL) \
 	ROW(PUSH_FILES,     admin_on_push_files,     OPERATOR, LOCAL) \

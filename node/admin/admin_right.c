@@ -114,6 +114,7 @@ static enum admin_right rank(enum admin_right needed)
 enum admin_right admin_right_of(const Pxe__AdminRequest *request)
 {
 	enum admin_right needed = rank(admin_right_of_body(request->body_case));
+	const Pxe__Changes *changes = NULL;
 
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE)
 		return rank(of_command(request->change->command));
@@ -122,10 +123,12 @@ enum admin_right admin_right_of(const Pxe__AdminRequest *request)
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_POWER &&
 		request->power->action == PXE__POWER_ACTION__POWER_STATUS && !request->power->pxe)
 		return VIEWER;
-	if (request->body_case != PXE__ADMIN_REQUEST__BODY_CHANGES)
-		return needed;
-	for (size_t i = 0; i < request->changes->n_commands; i++) {
-		enum admin_right one = rank(of_command(request->changes->commands[i]));
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGES)
+		changes = request->changes;
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_TRIAL)
+		changes = request->trial->changes;
+	for (size_t i = 0; changes != NULL && i < changes->n_commands; i++) {
+		enum admin_right one = rank(of_command(changes->commands[i]));
 		needed = one > needed ? one : needed;
 	}
 	return needed;

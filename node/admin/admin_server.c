@@ -2,6 +2,7 @@
 #include "node/admin/admin_impl.h"
 
 #include "node/admin/admin_rollout.h"
+#include "node/admin/admin_trial.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
@@ -190,6 +191,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_on_word(admin);
 	admin_power_tick(admin);
 	admin_rollout_tick(admin);
+	admin_trial_tick(admin, now_ms);
 	admin_unread_sweep(&admin->unread);
 }
 
@@ -305,6 +307,7 @@ void admin_close(struct admin *admin)
 		else
 			pending->admin = NULL;
 	}
+	admin_trial_close(admin);
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->lane, on_timer_closed);

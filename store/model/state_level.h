@@ -112,6 +112,8 @@ enum state_level {
 	STATE_LEVEL_HARDWARE = 3,
 	/* With two voters, an isolated node may grant a committed offer [R10]. */
 	STATE_LEVEL_FIRM_OFFERS = 4,
+	/* MODEL_SET_WIDE_MAX no longer limits a set of changes. */
+	STATE_LEVEL_WIDE_SETS = 4,
 	/* Tasks of the HTTP API are remembered, so that a retry does not run them again. */
 	STATE_LEVEL_TASKS = 4,
 	/* The built-in menu has a default, which must be a profile that is not an installation. */
