@@ -19,9 +19,14 @@ static uint64_t events_now(void *ctx)
 static void events_broadcast(void *ctx, const Pxe__Event *event)
 {
 	struct daemon *daemon = ctx;
+	struct replica_view view;
 
-	if (daemon->replica != NULL)
-		replica_broadcast_event(daemon->replica, event);
+	if (daemon->replica == NULL)
+		return;
+	replica_get_view(daemon->replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++)
+		if (view.member[i].live && view.member[i].id != view.self)
+			(void)replica_send_event(daemon->replica, view.member[i].id, event);
 }
 
 static void on_own_event(void *ctx, const struct event *posted, const Pxe__Event *event)

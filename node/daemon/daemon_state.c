@@ -93,9 +93,10 @@ static void on_journal(void *ctx, uint64_t number)
 		machines_on_journal(daemon->machines, number);
 }
 
-static void on_event(void *ctx, const Pxe__Event *event)
+static void on_event(void *ctx, uint64_t from, const Pxe__Event *event)
 {
 	struct daemon *daemon = ctx;
+	(void)from;
 
 	if (daemon->observed != NULL)
 		observed_on_event(daemon->observed, replica_model(daemon->replica), event);

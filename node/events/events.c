@@ -60,7 +60,7 @@ struct events {
 	size_t head, count;
 	bool gathers; /* the timer runs */
 	uint64_t dropped;
-	uint64_t number, next_handle;
+	uint64_t number, next_handle, gaps;
 	struct watcher watchers[EVENTS_WATCHERS];
 	struct budget log_budget, peer_budget, syslog_budget;
 };
@@ -373,6 +373,21 @@ uint64_t events_dropped(const struct events *events)
 	dropped = events->dropped;
 	pthread_mutex_unlock(&unlocked->lock);
 	return dropped;
+}
+
+uint64_t events_newest(const struct events *events)
+{
+	return events->number;
+}
+
+void events_note_gap(struct events *events)
+{
+	events->gaps++;
+}
+
+uint64_t events_gaps(const struct events *events)
+{
+	return events->gaps;
 }
 
 static void on_closed(uv_handle_t *handle)

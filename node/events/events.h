@@ -69,6 +69,11 @@ typedef void events_watch_cb(void *ctx, const Pxe__Event *event);
 uint64_t events_watch(struct events *events, events_watch_cb *on_event, void *ctx);
 void events_unwatch(struct events *events, uint64_t handle);
 uint64_t events_dropped(const struct events *events);
+/* The highest Event.number so far. Loop thread, as the next two. */
+uint64_t events_newest(const struct events *events);
+/* The watchers have missed events of some node, or may have. events_gaps() counts these occasions. */
+void events_note_gap(struct events *events);
+uint64_t events_gaps(const struct events *events);
 void events_close(struct events *events);
 
 #endif

@@ -25,6 +25,7 @@ enum rank {
 	RANK_REPORT,
 };
 
+static_assert(TIMELINE_BOOTS >= STORM_MACHINES, "no boot of a storm is forgotten");
 static_assert(RANK_REPORT + 1 == TIMELINE_RANKS, "each rank has a name");
 
 struct timeline {
@@ -40,6 +41,7 @@ struct timeline {
 	unsigned node_count;
 	timeline_news_cb *news; /* NULL: nobody is told */
 	void *news_ctx;
+	uint64_t gaps, forgotten;
 };
 
 struct timeline *timeline_new(void)
@@ -185,12 +187,23 @@ static void forget_mac(struct timeline *timeline, const struct timeline_boot *bo
 
 /* ---- room */
 
+static bool is_in_progress(const struct timeline_boot *boot)
+{
+	return boot->state == PXE__BOOT_STATE__BOOT_RUNNING && !boot->settled;
+}
+
+uint64_t timeline_forgotten(const struct timeline *timeline)
+{
+	return timeline->forgotten;
+}
+
 static void drop_oldest(struct timeline *timeline)
 {
 	struct timeline_boot *boot = &timeline->boot[timeline->oldest];
 	uint32_t next;
 
 	assert(timeline->count > 0);
+	timeline->forgotten += is_in_progress(boot);
 	for (uint32_t at = boot->first; at != 0; at = next) {
 		next = timeline->step[at - 1].next;
 		timeline->step[at - 1].next = timeline->free_step;
@@ -236,6 +249,7 @@ static struct timeline_boot *begin(struct timeline *timeline, const Pxe__Event *
 	memcpy(boot->mac, event->mac.data, event->mac.len);
 	boot->started_ms = boot->newest_ms = event->at_ms;
 	boot->state = PXE__BOOT_STATE__BOOT_RUNNING;
+	boot->gaps = timeline->gaps;
 	boot->mac_next = *head;
 	*head = index_of(timeline, boot);
 	return boot;
@@ -590,11 +604,21 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 	tell_of_state(timeline, boot);
 }
 
+void timeline_set_gaps(struct timeline *timeline, uint64_t gaps)
+{
+	timeline->gaps = gaps;
+}
+
+static bool may_lack_steps(const struct timeline *timeline, const struct timeline_boot *boot)
+{
+	return boot->gaps != timeline->gaps;
+}
+
 static void replace(struct timeline *timeline, struct timeline_boot *boot)
 {
 	bool is_installing = boot->state == PXE__BOOT_STATE__BOOT_INSTALLING;
 
-	if (is_installing || (boot->state == PXE__BOOT_STATE__BOOT_RUNNING && !boot->settled))
+	if ((is_installing || is_in_progress(boot)) && !may_lack_steps(timeline, boot))
 		tell(timeline, boot, TIMELINE_FAILED);
 	if (is_installing || boot->state == PXE__BOOT_STATE__BOOT_RUNNING ||
 		boot->state == PXE__BOOT_STATE__BOOT_STALLED)
@@ -697,8 +721,14 @@ static void stall(struct timeline *timeline, struct timeline_boot *boot,
 {
 	const struct timeline_step *last = boot->last == 0 ? NULL : &timeline->step[boot->last - 1];
 	struct strbuf text = strbuf_resume(boot->text, sizeof boot->text);
+	bool is_unbootable = fail_if_unbootable(timeline, boot);
 
-	if (fail_if_unbootable(timeline, boot) || (last != NULL && is_failure(last->kind))) {
+	if (!is_unbootable && may_lack_steps(timeline, boot)) {
+		strbuf_add(&text, ": nothing more is known; this node may have missed events");
+		boot->settled = true;
+		return;
+	}
+	if (is_unbootable || (last != NULL && is_failure(last->kind))) {
 		boot->state = PXE__BOOT_STATE__BOOT_FAILED;
 	} else {
 		boot->state = PXE__BOOT_STATE__BOOT_STALLED;
@@ -721,8 +751,7 @@ void timeline_tick(struct timeline *timeline, uint64_t now_ms,
 		uint64_t patience = boot->rank >= RANK_KERNEL || boot->transfers > 0
 					    ? TIMELINE_LATE_MS
 					    : TIMELINE_EARLY_MS;
-		if (boot->state == PXE__BOOT_STATE__BOOT_RUNNING && !boot->settled &&
-			now_ms > boot->newest_ms + patience)
+		if (is_in_progress(boot) && now_ms > boot->newest_ms + patience)
 			stall(timeline, boot, told, ctx);
 	}
 }

@@ -22,14 +22,15 @@
 #include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/event.pb-c.h"
+#include "proto/rule/storm.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define TIMELINE_BOOTS      4096
-#define TIMELINE_STEPS      200   /* of one boot; the rest is left out, but for its end */
-#define TIMELINE_POOL       65536 /* steps of all boots */
-#define TIMELINE_NODES      32    /* names of nodes; of more, steps say none */
+#define TIMELINE_BOOTS      8192 /* STORM_MACHINES, and room for those that boot twice */
+#define TIMELINE_STEPS      200  /* of one boot; the rest is left out, but for its end */
+#define TIMELINE_POOL       (32 * STORM_MACHINES) /* steps of all boots; one has about 20 */
+#define TIMELINE_NODES      32                    /* names of nodes; of more, steps say none */
 #define TIMELINE_TEXT_BYTES 112
 #define TIMELINE_RANKS      7 /* how far a boot may come: timeline_rank_name() */
 #define TIMELINE_AGAIN_MS   60000
@@ -75,6 +76,7 @@ struct timeline_boot {
 	bool by_https;          /* the newest DHCP reply named an https:// URL */
 	uint32_t first, last;   /* steps, 1 + place in the pool */
 	unsigned step_count;
+	uint64_t gaps;                 /* timeline_set_gaps() when it began */
 	uint32_t mac_next, ip_next[2]; /* 1 + index: older boots of the same hash */
 };
 
@@ -103,6 +105,12 @@ enum timeline_ahead {
  * none. The pointer is good until the next call. */
 const struct timeline_boot *timeline_step(
 	struct timeline *timeline, const Pxe__Event *event, enum timeline_ahead ahead);
+
+/* The number of occasions on which events were lost so far. Silence proves nothing about a boot that
+ * was in progress on such an occasion: it neither stalls, nor fails when the machine begins again. */
+void timeline_set_gaps(struct timeline *timeline, uint64_t gaps);
+/* Boots that were dropped for lack of room while they were in progress. */
+uint64_t timeline_forgotten(const struct timeline *timeline);
 
 /* Once in a while: boots that have stalled since. `told` gets each one once, with the name of the
  * node that served its last step; it may be NULL. */

@@ -84,8 +84,9 @@ struct replica_config {
 	/* Role, leader, quorum or members' liveness changed; see replica_get_view(). May be NULL.
 	 */
 	void (*on_view)(void *ctx);
-	/* An event that another node sent. */
-	void (*on_event)(void *ctx, const Pxe__Event *event);
+	/* Events that another node sent; one before 0.4.0 sends them singly. May be NULL. */
+	void (*on_events)(void *ctx, uint64_t from, const Pxe__Events *events);
+	void (*on_event)(void *ctx, uint64_t from, const Pxe__Event *event);
 	/* Another member told of its TFTP transfers. May be NULL. */
 	void (*on_transfers)(void *ctx, uint64_t from, const Pxe__Transfers *transfers);
 	/* Another member told of its HTTP connections on service addresses. May be NULL. */
@@ -245,8 +246,9 @@ void replica_set_holds_results(struct replica *replica, bool holds_results);
 /* Of the process: JournalEntry.incarnation. */
 uint64_t replica_incarnation(const struct replica *replica);
 
-/* Best effort, to all live members. */
-void replica_broadcast_event(struct replica *replica, const Pxe__Event *event);
+/* Best effort, to one member. False: the queue to that member is full. */
+bool replica_send_events(struct replica *replica, uint64_t to, const Pxe__Events *events);
+bool replica_send_event(struct replica *replica, uint64_t to, const Pxe__Event *event);
 #define REPLICA_TRANSFERS_MAX     256
 #define REPLICA_TRANSFER_TEXT_MAX 65536
 /* Best effort, to all live members that serve; at most REPLICA_TRANSFERS_MAX. */

@@ -178,6 +178,8 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.dhcp6_relayed = status->dhcp6_relayed;
 	r->status.ip6_disabled = status->ip6_disabled;
 	r->status.unrouted_subnet = status->unrouted_subnet;
+	r->status.neighbours_max = status->neighbours_max;
+	r->status.neighbours6_max = status->neighbours6_max;
 	r->status.https_port = status->https_port;
 	r->status.https_fault = status->https_fault;
 	r->status.dns_from_ms = status->dns_from_ms;

@@ -4,6 +4,7 @@
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <string.h>
 
 static bool transfers_is_sound(const Pxe__Transfer *transfer)
@@ -131,11 +132,26 @@ void replica_send_hooks(struct replica *r, uint64_t to, const Pxe__Hooks *hooks)
 		replica_send(r, to, &envelope);
 }
 
-void replica_broadcast_event(struct replica *r, const Pxe__Event *event)
+static bool try_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope)
+{
+	return r->transport == NULL || replica_is_mute(r) ||
+	       transport_send(r->transport, to, envelope) != -EAGAIN;
+}
+
+bool replica_send_events(struct replica *r, uint64_t to, const Pxe__Events *events)
+{
+	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
+	assert(r != NULL && events != NULL);
+	envelope.body_case = PXE__ENVELOPE__BODY_EVENTS;
+	envelope.events = (Pxe__Events *)events;
+	return try_send(r, to, &envelope);
+}
+
+bool replica_send_event(struct replica *r, uint64_t to, const Pxe__Event *event)
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
 	assert(r != NULL && event != NULL);
 	envelope.body_case = PXE__ENVELOPE__BODY_EVENT;
 	envelope.event = (Pxe__Event *)event;
-	replica_broadcast(r, &envelope);
+	return try_send(r, to, &envelope);
 }

@@ -343,7 +343,7 @@ static void old_boots_make_room_and_one_boot_takes_no_more_than_its_steps(void *
 	assert_int_equal(steps_of(timeline, boot), TIMELINE_STEPS - 8);
 	boot = tell(timeline, 200000, K(PHONE_HOME), S(NONE), "ok");
 	assert_int_equal(steps_of(timeline, boot), TIMELINE_STEPS - 7);
-	for (unsigned i = 0; i < 600; i++) { /* more steps than the pool has */
+	for (unsigned i = 0; i < TIMELINE_POOL / 100; i++) { /* more steps than the pool has */
 		for (unsigned j = 0; j < 150; j++) {
 			boot = tell_of(timeline, 50000 + i, "pxe1", 300000 + j, K(TFTP_DONE),
 				S(FILE), "x");
@@ -351,7 +351,7 @@ static void old_boots_make_room_and_one_boot_takes_no_more_than_its_steps(void *
 		}
 		assert_int_equal(steps_of(timeline, boot), 150);
 	}
-	assert_true(boots_of(timeline) < 500);
+	assert_true(boots_of(timeline) <= TIMELINE_POOL / 150 + 1);
 	timeline_free(timeline);
 }
 
