@@ -71,8 +71,10 @@ enum dhcp_count {
 	DHCP_COUNT_DROP_UNKNOWN_RATE,  /* too many machines at once that nobody declared */
 	DHCP_COUNT_DROP_NOT_PXE,       /* proxy mode, port 4011: no machine that boots */
 	DHCP_COUNT_DROP_NO_BOOT,       /* proxy mode, port 4011: nothing to boot for it */
-	DHCP_COUNT_DROP_UNASKED, /* since a restored backup: nobody can be asked whose it is */
-	DHCP_COUNT_DROP_TAKEN,   /* one address after the other was found in use by a probe */
+	DHCP_COUNT_DROP_UNASKED,     /* since a restored backup: nobody can be asked whose it is */
+	DHCP_COUNT_DROP_TAKEN,       /* one address after the other was found in use by a probe */
+	DHCP_COUNT_DROP_INFORM_RATE, /* too many requests for options from beyond the link */
+	DHCP_COUNT_DROP_COPY,        /* DHCPv6: a relay's copy of a client's message */
 
 	DHCP_COUNT_RELAYED, /* DHCPv6: received through a router's relay */
 	DHCP_COUNT_DEFERRED,

@@ -112,6 +112,8 @@ enum state_level {
 	STATE_LEVEL_HARDWARE = 3,
 	/* With two voters, an isolated node may grant a committed offer [R10]. */
 	STATE_LEVEL_FIRM_OFFERS = 4,
+	/* A stateless subnet gives addresses to boot firmware alone, also in a shared network. */
+	STATE_LEVEL_LINK_MODE = 4,
 	/* MODEL_SET_WIDE_MAX no longer limits a set of changes. */
 	STATE_LEVEL_WIDE_SETS = 4,
 	/* Tasks of the HTTP API are remembered, so that a retry does not run them again. */
