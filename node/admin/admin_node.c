@@ -45,3 +45,11 @@ void admin_on_step_down(
 	done.revision = model_revision(admin_model(admin));
 	admin_reply_body(admin, client, &done.base);
 }
+
+void admin_on_node_move(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	(void)request;
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM,
+		"the address of a node cannot be changed without a quorum");
+}

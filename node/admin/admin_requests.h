@@ -50,6 +50,7 @@
 	ROW(WEBHOOK_ADD,    admin_on_webhook_add,    ADMIN,    QUORUM) \
 	ROW(WEBHOOK_REMOVE, admin_on_webhook_remove, ADMIN,    QUORUM) \
 	ROW(WEBHOOK_TEST,   admin_on_webhook_test,   ADMIN,    LOCAL) \
+	ROW(NODE_MOVE,      admin_on_node_move,      ADMIN,    QUORUM) /* needs none, but no fence */ \
 	ROW(STEP_DOWN,      admin_on_step_down,      ADMIN,    LOCAL)
 /* clang-format on */
 

@@ -45,6 +45,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_PLACE_MOVE: /* of a record that is there */
 	case PXE__COMMAND__OP_PLACE_TAKEN:
 	case PXE__COMMAND__OP_LEVEL_RAISE:
+	case PXE__COMMAND__OP_TIME_CORRECT:
 	case PXE__COMMAND__OP_VAULT_KEY: /* a removed node must not read what comes */
 	case PXE__COMMAND__OP_VAULT_SHARE:
 	case PXE__COMMAND__OP_API_KEY_CHANGE:

@@ -10,6 +10,7 @@
 #include "store/model/machine_map.h"
 #include "store/model/model.h"
 #include "store/model/pool_map.h"
+#include "store/model/real_time.h"
 #include "store/model/record.h"
 #include "store/model/reserve_map.h"
 #include "store/model/shelf.h"
@@ -46,6 +47,7 @@ struct model {
 	uint64_t stamp_ms, revision, serial, settled_ms, settle_after_ms, unknown_until_ms;
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms, serials_lost_ms;
 	uint64_t last_rollout;
+	struct real_time real_time;
 	uint32_t mclt_was_s;
 	uint32_t level; /* 0: STATE_LEVEL_FIRST, as its record says it */
 	/* Remembered requests: the one with `number` is at request_ring[number %
@@ -315,6 +317,8 @@ uint32_t apply_reserve_sweep(struct apply *a, uint32_t max);
 bool apply_reserve_sweep_due(const struct model *model, uint64_t now_ms);
 Pxe__Verdict apply_merge(struct apply *a, const Pxe__Merge *merge);
 Pxe__Verdict apply_known(struct apply *a, const Pxe__LeasesKnown *known);
+/* apply_time.c */
+Pxe__Verdict apply_time_correct(struct apply *a, const Pxe__TimeCorrect *correct);
 
 /* ---- apply_serial.c: see lookup_serial.h */
 Pxe__Verdict apply_serials_known(struct apply *a, const Pxe__SerialsKnown *known);

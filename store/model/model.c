@@ -135,6 +135,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_SERIALS_KNOWN:
 	case PXE__COMMAND__OP_BOOT_PERMIT: return state_level_is(model, STATE_LEVEL_PERMITS);
 	case PXE__COMMAND__OP_TASK_RECORD: return state_level_is(model, STATE_LEVEL_TASKS);
+	case PXE__COMMAND__OP_TIME_CORRECT: return state_level_is(model, STATE_LEVEL_REAL_TIME);
 	case PXE__COMMAND__OP_ROLLOUT_ADD:
 	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
 	case PXE__COMMAND__OP_ROLLOUT_STEP:
@@ -205,6 +206,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_HOST_POWER: return apply_host_power(a, command->host_power);
 	case PXE__COMMAND__OP_HARDWARE_REPORT: return apply_hardware(a, command->hardware_report);
 	case PXE__COMMAND__OP_TASK_RECORD: return task_record_apply(a, command->task_record);
+	case PXE__COMMAND__OP_TIME_CORRECT: return apply_time_correct(a, command->time_correct);
 	case PXE__COMMAND__OP_SEEN: return apply_seen(a, command->seen);
 	case PXE__COMMAND__OP_PLACE_MOVE: return apply_place_move(a, command->place_move);
 	case PXE__COMMAND__OP_PLACE_TAKEN: return apply_place_taken(a, command->place_taken);

@@ -126,6 +126,10 @@ enum state_level {
 	STATE_LEVEL_ROOM_FOR_HOSTS = 4,
 	/* The cluster advances rollouts (lookup_rollout.h). */
 	STATE_LEVEL_ROLLOUTS = 4,
+	/* Committed offsets map cluster time to real time (real_time.h). */
+	STATE_LEVEL_REAL_TIME = 4,
+	/* A server identifier that is a member's address follows that member to a new one. */
+	STATE_LEVEL_SERVER_IP_FOLLOWS = 4,
 };
 
 /* The highest level that this program knows. */

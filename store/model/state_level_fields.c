@@ -99,6 +99,8 @@ static const struct state_level_item items[] = {
 	{&pxe__once__descriptor, "awaits_system", 4, false, NULL},
 	{&pxe__once__descriptor, "system_ms", 4, false, NULL},
 	{&pxe__clock__descriptor, "last_rollout", 4, false, NULL},
+	{&pxe__clock__descriptor, "offsets", 4, false, NULL},
+	{&pxe__command__descriptor, "time_correct", 4, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};

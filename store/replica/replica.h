@@ -114,9 +114,10 @@ struct replica_config {
 
 struct replica_member_view {
 	uint64_t id;
-	bool voter, learner;   /* in the Raft configuration */
-	bool live;             /* we hear it (always true for ourselves) */
-	uint64_t heard_ms_ago; /* UINT64_MAX: never */
+	bool voter, learner;     /* in the Raft configuration */
+	bool live;               /* we hear it (always true for ourselves) */
+	uint64_t heard_ms_ago;   /* UINT64_MAX: never */
+	int64_t clock_offset_ms; /* its wall clock minus real time; 0 if that is not known */
 	/* Newest; link_mac, version and ended are borrowed until the next turn, other bytes empty. */
 	Pxe__PeerStatus status;
 	const struct replica_interfaces *interfaces; /* borrowed likewise; may be NULL */
@@ -208,6 +209,14 @@ bool replica_is_live(const struct replica *replica, uint64_t member);
  * goes back, but once, when what followed from this machine's own clock [R8] turns out to have been
  * ahead of what a leader says. */
 uint64_t replica_now_ms(const struct replica *replica);
+/* The same moment in real time (store/model/real_time.h), which may be set forward and back. */
+uint64_t replica_real_ms(const struct replica *replica);
+
+/* An operator states a member's new peer address while there is no quorum (replica_move.c). The
+ * member may be this node. Its registered address withdraws an earlier statement. */
+void replica_move(struct replica *replica, const Pxe__Member *member, const char *address);
+/* This node is not at its registered address, and may now register the one at which it is. */
+bool replica_move_is_accepted(const struct replica *replica);
 
 /* The level of the state, and what it waits for. */
 void replica_get_level(const struct replica *replica, struct duty_level *ret_level);

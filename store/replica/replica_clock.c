@@ -286,3 +286,8 @@ uint64_t replica_now_ms(const struct replica *r)
 		estimate_ms = r->clock.estimate_ms + (boot_ms - r->clock.estimate_at_ms);
 	return estimate_ms > now_ms ? estimate_ms : now_ms;
 }
+
+uint64_t replica_real_ms(const struct replica *r)
+{
+	return real_time_of(model_real_time(r->model), replica_now_ms(r));
+}

@@ -56,6 +56,7 @@
 #include "store/leader/duty_conf.h"
 #include "store/leader/duty_place.h"
 #include "store/model/digest.h"
+#include "store/model/real_time.h"
 #include "store/raft/raft.h"
 #include "store/replica/cluster_time.h"
 #include "store/replica/replica.h"
