@@ -213,9 +213,10 @@ uint64_t replica_now_ms(const struct replica *replica);
 uint64_t replica_real_ms(const struct replica *replica);
 
 /* An operator states a member's new peer address while there is no quorum (replica_move.c). The
- * member may be this node. Its registered address withdraws an earlier statement. */
-void replica_move(struct replica *replica, const Pxe__Member *member, const char *address);
-/* This node is not at its registered address, and may now register the one at which it is. */
+ * member may be this node. Its registered address withdraws an earlier statement. Returns false if
+ * the member is known to run at another address. */
+bool replica_move(struct replica *replica, const Pxe__Member *member, const char *address);
+/* This node may register the addresses at which it runs: it cannot be a second copy of a member. */
 bool replica_move_is_accepted(const struct replica *replica);
 
 /* The level of the state, and what it waits for. */
