@@ -21,7 +21,7 @@ from typing import Any
 
 import agreement
 import query
-from sandbox import user_of
+import service
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -95,7 +95,8 @@ def spawn(words, nice=0, stdin=subprocess.DEVNULL, **kwargs):
 
 
 class Node:
-    """One pxed, in a namespace of its own, with its directories under the lab's."""
+    """One pxed, in a namespace of its own, with its directories under the lab's. It runs in the sandbox of the systemd unit, as its user,
+    and can write only to etc, run and its data directory."""
 
     def __init__(self, lab, number):
         self.lab = lab
@@ -108,7 +109,10 @@ class Node:
         self.dir = lab.dir / self.name
         self.bin = lab.bin  # the build that it runs
         self.process = None
-        self.sandbox = []  # words before pxed's own: sandboxed()
+        # These three apply from the next start on.
+        self.environment = {}  # further variables; the libraries in LD_PRELOAD are copied into the sandbox
+        self.drop_in = []  # further lines of the unit
+        self.unconfined = ""  # the reason why it must run as root, without the sandbox
         self.log_mark = 0  # logged() starts at this byte
 
     @property
@@ -128,25 +132,15 @@ class Node:
         self.lab.add_host(self.ns, self.port, None, f"{self.ip}/{24 if self.lab.ipv4 else 64}")
 
     def start(self, wait=True):
-        environment = dict(os.environ, ASAN_OPTIONS="abort_on_error=0:detect_leaks=1")
+        environment = {**os.environ, "ASAN_OPTIONS": "abort_on_error=0:detect_leaks=1", **self.environment}
+        words, nice = [str(self.bin / "node" / "pxed"), "--dir", str(self.conf)], 0
+        if not self.unconfined:
+            words, priority = service.command(self.lab.installation, self.bin, self.dir, self.drop_in, environment.pop("LD_PRELOAD", "").split())
+            nice = priority - os.getpriority(os.PRIO_PROCESS, 0)
         with open(self.log, "ab") as log:
-            self.process = spawn(["ip", "netns", "exec", self.ns, *self.sandbox, str(self.pxed()), "--dir", str(self.conf)],
-                                 stdout=log, stderr=log, env=environment)
+            self.process = spawn(["ip", "netns", "exec", self.ns, *words], nice=nice, stdout=log, stderr=log, env=environment)
         if wait:
             wait_for(f"{self.name} to answer pxectl (see {self.log})", self.answers)
-
-    def pxed(self):
-        return self.dir / "run" / "pxed" if self.sandbox else self.bin / "node" / "pxed"
-
-    def sandboxed(self, *before):
-        """From its next start on, pxed runs as under the systemd unit (sandbox.py); before: further words, as `env` takes them."""
-        stands = {"/etc/pxecluster": self.conf, "/var/lib/pxecluster": self.dir / "data", "/run/pxecluster": self.dir / "run"}
-        self.sandbox = ["/usr/bin/python3", str(HERE / "sandbox.py"), str(ROOT / "deploy" / "systemd" / "pxecluster.service"),
-                        *(f"{path}={here}" for path, here in stands.items()), "--", "/usr/bin/env", "ASAN_OPTIONS=detect_leaks=0", *before]
-        shutil.copy(self.bin / "node" / "pxed", self.pxed())  # the build may be where the unit sees nothing
-        shutil.copy(self.bin / "ctl" / "pxectl", self.pxed().parent)  # for the API's tasks
-        for path in stands.values():
-            run("chown", "-R", ":".join(map(str, user_of("pxecluster"))), path)
 
     def answers(self):
         if self.process is not None and self.process.poll() is not None:
@@ -167,6 +161,12 @@ class Node:
 
     def alive(self):
         return self.process is not None and self.process.poll() is None
+
+    def limit(self, *options, **kwargs):
+        """Runs prlimit on the process, as its user: root would need CAP_SYS_RESOURCE, which containers lack."""
+        assert self.process is not None
+        owner = os.stat(f"/proc/{self.process.pid}")
+        run("prlimit", "--pid", self.process.pid, *options, user=owner.st_uid, group=owner.st_gid, **kwargs)
 
     def wipe(self):
         """Lose the disk: everything but the log file."""
@@ -470,7 +470,7 @@ class Lab:
         self.nodes = []
         self.hosts = []
         self.router: Any = None  # the Popen of its advertisements
-        for tool in ("ip", "nft"):
+        for tool in ("ip", "nft", "systemd-analyze"):
             if shutil.which(tool) is None:
                 raise LabError(f"{tool} is not installed: run sudo deploy/install lab")
 
@@ -491,6 +491,7 @@ class Lab:
         if self.in_memory:
             run("mount", "-t", "tmpfs", "-o", "size=32g", "pxecluster-lab", self.dir)
         self.dir.chmod(0o755)
+        self.installation = service.Installation(self.dir / "installed")
         run("ip", "netns", "add", self.switch)
         self.sw("ip", "link", "set", "lo", "up")
         self.sw("ip", "link", "add", "br0", "type", "bridge", "stp_state", "0", "forward_delay", "0", "mcast_snooping", "0")

@@ -1,171 +1,39 @@
-#!/usr/bin/python3
-"""Runs a program as the systemd unit would, where systemd itself does not run: in a network namespace of the lab.
+"""The restrictions of the systemd unit, for a network namespace of the lab, where systemd does not run.
 
-    ip netns exec NS sandbox.py UNIT FROM=TO... -- PROGRAM WORD...
+Unit.command() translates the unit's own lines into a command that applies them (sandbox_enter.py):
 
-FROM=TO: a directory of the unit that may be written, and the one that stands for it here. All others are read-only.
+    user           User=, CapabilityBoundingSet=, AmbientCapabilities=, NoNewPrivileges=
+    system calls   SystemCallFilter=, ProtectClock=, ProtectHostname=, ProtectKernelLogs=, ProtectKernelModules=, RestrictAddressFamilies=,
+                   RestrictNamespaces=, MemoryDenyWriteExecute=
+    files          ProtectSystem=, ProtectHome=, PrivateTmp=, ProtectKernelTunables=, ProtectProc=, ProcSubset=
+    process        LimitNOFILE=, UMask=, Nice=
 
-Taken from the unit's own lines: user and capabilities, the filters of system calls (SystemCallFilter=, and what ProtectClock=,
-ProtectHostname=, ProtectKernelLogs=, ProtectKernelModules=, RestrictAddressFamilies=, RestrictNamespaces= and
-MemoryDenyWriteExecute= add to them), what is seen of the file system (ProtectSystem=, ProtectHome=, PrivateTmp=, ReadWritePaths=),
-of /proc (ProtectProc=, ProcSubset=), LimitNOFILE=, UMask= and Nice=, which stands for CPUWeight=, too. Not covered: PrivateDevices=,
-PrivateIPC=, cgroups, RestrictRealtime=, RestrictSUIDSGID=, LockPersonality=, the watchdog and notifications.
+Not covered: PrivateDevices=, PrivateIPC=, cgroups, RestrictRealtime=, RestrictSUIDSGID=, LockPersonality=, the watchdog and notifications.
 """
 
-import contextlib
 import ctypes
 import errno
+import functools
+import marshal
 import os
 import pwd
 import resource
 import subprocess
 import sys
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+HERE = Path(__file__).resolve().parent
+UNIT = HERE.parent / "systemd" / "pxecluster.service"
 UID = 64123  # when the unit's user is not on this machine
 CAPABILITIES = {"CAP_NET_BIND_SERVICE": 10, "CAP_NET_ADMIN": 12, "CAP_NET_RAW": 13}
 FAMILIES = {"AF_UNIX": 1, "AF_INET": 2, "AF_INET6": 10, "AF_NETLINK": 16, "AF_PACKET": 17}
-NE, EQ, MASKED_EQ = 1, 4, 7  # enum scmp_compare
+EQ, MASKED_EQ = 4, 7  # enum scmp_compare
 NAMESPACES = (0x00020000, 0x02000000, 0x04000000, 0x08000000, 0x10000000, 0x20000000, 0x40000000)  # CLONE_NEW*
 ALLOW, REFUSE = 0x7FFF0000, 0x00050000 | errno.EPERM
 
-libc = ctypes.CDLL(None, use_errno=True)
 
-
-class Compare(ctypes.Structure):
-    """struct scmp_arg_cmp"""
-    _fields_ = (("arg", ctypes.c_uint), ("op", ctypes.c_int), ("a", ctypes.c_uint64), ("b", ctypes.c_uint64))
-
-
-def must(done, what):
-    if done != 0:
-        raise OSError(ctypes.get_errno(), f"{what}: {os.strerror(ctypes.get_errno())}")
-
-
-def directives(unit):
-    """Every assignment of the unit, in order: name -> values."""
-    found: dict[str, list[str]] = {}
-    for line in Path(unit).read_text().splitlines():
-        name, equals, value = line.partition("=")
-        if equals and not line.startswith("#"):
-            found.setdefault(name, []).append(value)
-    return found
-
-
-def on(unit, name):
-    return unit.get(name, ["no"])[-1] == "yes"
-
-
-# ---- system calls
-
-def members(name):
-    """The system calls of a group (@clock), by systemd's own list; of a name, itself."""
-    if not name.startswith("@"):
-        return {name}
-    listing = subprocess.run(["systemd-analyze", "syscall-filter", name], text=True, capture_output=True, check=True).stdout
-    words = [line.strip() for line in listing.splitlines()[1:] if line.strip() and not line.strip().startswith("#")]
-    return set().union(*(members(word) for word in words))
-
-
-def allowed(unit):
-    """SystemCallFilter=: the first line says what is allowed, the others add, or take away (~)."""
-    calls = members("@default")
-    for line in unit["SystemCallFilter"]:
-        for word in line.lstrip("~").split():
-            calls = calls - members(word) if line.startswith("~") else calls | members(word)
-    return calls
-
-
-class Filter:
-    """One seccomp filter; as with systemd, every one of them has to let a call pass."""
-
-    def __init__(self, otherwise):
-        self.lib = ctypes.CDLL("libseccomp.so.2", use_errno=True)
-        self.lib.seccomp_init.restype = ctypes.c_void_p
-        self.context = ctypes.c_void_p(self.lib.seccomp_init(ctypes.c_uint32(otherwise)))
-
-    def add(self, action, name, *compares):
-        number = self.lib.seccomp_syscall_resolve_name(name.encode())
-        rules = (Compare * len(compares))(*compares)
-        if number != -1:  # not known to this machine
-            self.lib.seccomp_rule_add_array(self.context, ctypes.c_uint32(action), number, len(compares), rules)
-
-    def load(self):
-        done = self.lib.seccomp_load(self.context)
-        if done != 0:
-            raise OSError(-done, "seccomp_load")
-
-
-def filters(unit):
-    denials = Filter(ALLOW)
-    for directive, group in (("ProtectClock", "@clock"), ("ProtectKernelModules", "@module")):
-        for name in members(group) if on(unit, directive) else ():
-            denials.add(REFUSE, name)
-    for directive, names in (("ProtectHostname", ("sethostname", "setdomainname")), ("ProtectKernelLogs", ("syslog",))):
-        for name in names if on(unit, directive) else ():
-            denials.add(REFUSE, name)
-    families = {FAMILIES[word] for word in " ".join(unit.get("RestrictAddressFamilies", [])).split()}
-    for family in set(range(64)) - families if families else ():
-        denials.add(REFUSE, "socket", Compare(0, EQ, family, 0))
-    if on(unit, "RestrictNamespaces"):
-        denials.add(REFUSE, "setns")
-        for flag in NAMESPACES:
-            denials.add(REFUSE, "unshare", Compare(0, MASKED_EQ, flag, flag))
-            denials.add(REFUSE, "clone", Compare(0, MASKED_EQ, flag, flag))
-    if on(unit, "MemoryDenyWriteExecute"):
-        denials.add(REFUSE, "mmap", Compare(2, MASKED_EQ, 6, 6))  # PROT_WRITE | PROT_EXEC
-        denials.add(REFUSE, "mprotect", Compare(2, MASKED_EQ, 4, 4))
-    calls = Filter(REFUSE)
-    for name in allowed(unit):
-        calls.add(ALLOW, name)
-    return denials, calls
-
-
-# ---- files
-
-def mount(*words):
-    subprocess.run(["mount", *words], check=True)
-
-
-def cover(unit, writable):
-    """What the unit shows of the file system. The mount namespace is the one that `ip netns exec` made."""
-    kept = [(path, os.open(path, os.O_PATH)) for path in writable]
-    if on(unit, "ProtectHome"):
-        for path in ("/home", "/root", "/run/user"):
-            if Path(path).is_dir():
-                mount("-t", "tmpfs", "-o", "mode=000", "tmpfs", path)
-    if on(unit, "PrivateTmp"):
-        for path in ("/tmp", "/var/tmp"):
-            mount("-t", "tmpfs", "-o", "mode=1777", "tmpfs", path)
-    for path, fd in kept:
-        Path(path).mkdir(parents=True, exist_ok=True)
-        subprocess.run(["mount", "--no-canonicalize", "--bind", f"/proc/self/fd/{fd}", path], check=True, pass_fds=[fd])
-        os.close(fd)
-    if unit.get("ProtectSystem", [""])[-1] == "strict":
-        stay = (*writable, "/proc", "/dev", "/tmp", "/var/tmp")
-        for line in Path("/proc/self/mountinfo").read_text().splitlines():
-            path = line.split()[4]
-            if not any(path == other or path.startswith(other + "/") for other in stay):
-                subprocess.run(["mount", "-o", "remount,bind,ro", path], check=False, stderr=subprocess.DEVNULL)
-    options = [f"subset={value}" for value in unit.get("ProcSubset", []) if value == "pid"]
-    options += [f"hidepid={value}" for value in unit.get("ProtectProc", [])]
-    if options:
-        mount("-t", "proc", "-o", ",".join(options), "proc", "/proc")
-
-
-# ---- how much of the processors
-
-def weigh(unit):
-    """This process against others of its session, and the session, which is its own, against others."""
-    nice = int(unit["Nice"][-1])
-    os.setpriority(os.PRIO_PROCESS, 0, nice)
-    with contextlib.suppress(OSError):  # the kernel does not weigh sessions
-        Path("/proc/self/autogroup").write_text(str(nice), encoding="ascii")
-
-
-# ---- who
-
-def user_of(name):
+def user_of(name: str) -> tuple[int, int]:
     """Its user and group id; UID when this machine does not know it."""
     try:
         return pwd.getpwnam(name).pw_uid, pwd.getpwnam(name).pw_gid
@@ -173,45 +41,104 @@ def user_of(name):
         return UID, UID
 
 
-def become(unit):
-    """The unit's user, with no capability but those of AmbientCapabilities=."""
-    uid, gid = user_of(unit["User"][-1])
-    bounds, ambient = (
-        {CAPABILITIES[word] for word in unit[name][-1].split()} for name in ("CapabilityBoundingSet", "AmbientCapabilities"))
-    number = 0
-    while libc.prctl(23, number, 0, 0, 0) >= 0:  # PR_CAPBSET_READ: this kernel knows it
-        if number not in bounds:
-            must(libc.prctl(24, number, 0, 0, 0), "PR_CAPBSET_DROP")
-        number += 1
-    must(libc.prctl(8, 1, 0, 0, 0), "PR_SET_KEEPCAPS")
-    os.setgroups([])
-    os.setresgid(gid, gid, gid)
-    os.setresuid(uid, uid, uid)
-    mask = sum(1 << number for number in ambient)
-    must(libc.capset((ctypes.c_uint32 * 2)(0x20080522, 0), (ctypes.c_uint32 * 6)(mask, mask, mask, 0, 0, 0)), "capset")
-    for number in ambient:
-        must(libc.prctl(47, 2, number, 0, 0), "PR_CAP_AMBIENT_RAISE")
+@functools.cache
+def groups() -> dict[str, list[str]]:
+    """systemd's groups of system calls, such as @clock."""
+    found: dict[str, list[str]] = {}
+    for block in subprocess.run(["systemd-analyze", "syscall-filter"], text=True, capture_output=True, check=True).stdout.split("\n\n"):
+        words = [line.strip() for line in block.splitlines() if line.strip() and not line.strip().startswith("#")]
+        if words:
+            found[words[0]] = words[1:]
+    return found
 
 
-def main(path, *words):
-    split = words.index("--")
-    unit = directives(path)
-    stands = dict(word.split("=", 1) for word in words[:split])
-    written = ["/var/lib/" + unit["StateDirectory"][-1], "/run/" + unit["RuntimeDirectory"][-1], *unit.get("ReadWritePaths", [])]
-    missing = set(stands) - set(written)
-    if missing:
-        raise SystemExit(f"{path}: the unit lets nobody write {', '.join(sorted(missing))}")
-    load = filters(unit)
-    weigh(unit)
-    cover(unit, list(stands.values()))
-    limit = min(int(unit["LimitNOFILE"][-1]), resource.getrlimit(resource.RLIMIT_NOFILE)[1])
-    resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
-    os.umask(int(unit["UMask"][-1], 8))
-    become(unit)
-    for part in load:
-        part.load()
-    os.execv(words[split + 1], list(words[split + 1:]))
+def members(name: str) -> set[str]:
+    return set().union(*map(members, groups()[name])) if name.startswith("@") else {name}
 
 
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+class Compare(ctypes.Structure):
+    """struct scmp_arg_cmp"""
+    _fields_ = (("arg", ctypes.c_uint), ("op", ctypes.c_int), ("a", ctypes.c_uint64), ("b", ctypes.c_uint64))
+
+
+def compile_filter(default: int, action: int, rules: Iterable[tuple[str, Compare | None]]) -> bytes:
+    """The BPF program that takes `action` for these calls."""
+    library = ctypes.CDLL("libseccomp.so.2")
+    library.seccomp_init.restype = ctypes.c_void_p
+    context = ctypes.c_void_p(library.seccomp_init(ctypes.c_uint32(default)))
+    for name, compare in rules:
+        number = library.seccomp_syscall_resolve_name(name.encode())
+        if number != -1:  # this libseccomp does not know it
+            library.seccomp_rule_add_array(context, ctypes.c_uint32(action), number, int(compare is not None), compare and ctypes.byref(compare))
+    with open(os.memfd_create("filter"), "rb") as file:
+        result = library.seccomp_export_bpf(context, file.fileno())
+        library.seccomp_release(context)
+        if result != 0:
+            raise OSError(-result, "seccomp_export_bpf")
+        file.seek(0)
+        return file.read()
+
+
+class Unit:
+    """The shipped unit, with the lines of a drop-in. As in systemd, an empty value resets a list."""
+
+    def __init__(self, drop_in: Sequence[str]) -> None:
+        self.values: dict[str, list[str]] = {}
+        for line in (*UNIT.read_text().splitlines(), *drop_in):
+            name, equals, value = line.partition("=")
+            if equals and not line.startswith("#"):
+                self.values[name] = [*self.values.get(name, []), value] if value else []
+        self.user = user_of(self.last("User"))
+        self.nice = int(self.last("Nice"))
+        self.filters = [compile_filter(ALLOW, REFUSE, self.refused_calls()),
+                        compile_filter(REFUSE, ALLOW, ((name, None) for name in self.allowed_calls()))]
+
+    def last(self, name: str) -> str:
+        return (self.values.get(name) or [""])[-1]
+
+    def is_on(self, name: str) -> bool:
+        return self.last(name) == "yes"
+
+    def words(self, name: str) -> list[str]:
+        return " ".join(self.values.get(name, [])).split()
+
+    def allowed_calls(self) -> set[str]:
+        calls = members("@default")
+        for line in self.values["SystemCallFilter"]:
+            for word in line.lstrip("~").split():
+                calls = calls - members(word) if line.startswith("~") else calls | members(word)
+        return calls
+
+    def refused_calls(self) -> Iterable[tuple[str, Compare | None]]:
+        for directive, names in (("ProtectClock", "@clock"), ("ProtectKernelModules", "@module"), ("ProtectKernelLogs", "syslog"),
+                                 ("ProtectHostname", "sethostname setdomainname"), ("RestrictNamespaces", "setns")):
+            if self.is_on(directive):
+                yield from ((call, None) for name in names.split() for call in members(name))
+        if families := {FAMILIES[word] for word in self.words("RestrictAddressFamilies")}:
+            yield from (("socket", Compare(0, EQ, family, 0)) for family in set(range(64)) - families)
+        if self.is_on("RestrictNamespaces"):
+            yield from ((call, Compare(0, MASKED_EQ, flag, flag)) for call in ("unshare", "clone") for flag in NAMESPACES)
+        if self.is_on("MemoryDenyWriteExecute"):
+            yield "mmap", Compare(2, MASKED_EQ, 6, 6)  # PROT_WRITE | PROT_EXEC
+            yield "mprotect", Compare(2, MASKED_EQ, 4, 4)
+
+    def command(self, words: Sequence[str], environment: dict[str, str], visible: Iterable[Path], writable: Iterable[Path]) -> list[str]:
+        """Runs `words` with further variables. It needs a mount namespace of its own, such as `ip netns exec` makes.
+        visible: directories that stay readable although the unit hides their parents. writable: those that stand for the unit's own."""
+        files = {"read_only": self.last("ProtectSystem") == "strict",
+                 "emptied": {**{path: "mode=000" for path in ("/home", "/root", "/run/user") if self.is_on("ProtectHome")},
+                             **{path: "mode=1777" for path in ("/tmp", "/var/tmp") if self.is_on("PrivateTmp")}},
+                 "kept": [(str(path), False) for path in visible] + [(str(path), True) for path in writable],
+                 "proc": f"hidepid={self.last('ProtectProc') or 'off'}" + (",subset=pid" if self.last("ProcSubset") == "pid" else ""),
+                 "tunables_read_only": self.is_on("ProtectKernelTunables")}
+        process = {"nice": self.nice, "umask": int(self.last("UMask"), 8),
+                   "descriptors": min(int(self.last("LimitNOFILE")), resource.getrlimit(resource.RLIMIT_NOFILE)[1])}
+        user = {"uid": self.user[0], "gid": self.user[1], "bounding": [CAPABILITIES[word] for word in self.words("CapabilityBoundingSet")],
+                "ambient": [CAPABILITIES[word] for word in self.words("AmbientCapabilities")]}
+        plan = marshal.dumps((files, process, user, self.filters, environment))
+        return [sys.executable, "-I", "-S", "-B", str(HERE / "sandbox_enter.py"), plan.hex(), *words]
+
+
+@functools.cache
+def unit(*drop_in: str) -> Unit:
+    return Unit(drop_in)

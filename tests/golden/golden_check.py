@@ -88,7 +88,8 @@ def check_backup(lab: Lab) -> list[str]:
     for node in lab.nodes:
         wrong += stop(node)
         node.wipe()
-    one.pxectl("backup", "restore", file, "--interface", "eth0", "--node-name", "pxe1", "--data", one.dir / "data", "--yes", "--no-start")
+    one.pxectl("backup", "restore", file, "--interface", "eth0", "--node-name", "pxe1", "--data", one.dir / "data",
+               "--socket", one.dir / "run" / "api.sock", "--yes", "--no-start")
     one.start()
     old, new = json.loads((expect / "pxe1.json").read_text()), shown(one)
     wrong += [f"restored: pxectl {command}: {text}" for command in ("subnet list", "pool list", "group list", "profile list", "image list")

@@ -41,14 +41,14 @@ def test_no_role_exhausts_a_node_that_has_a_memory_cap(healthy, client, tools): 
         file.write_text(json.dumps(body, separators=(",", ":")))
         return set(json.loads(client.run(sys.executable, "-c", FLOOD, node.ip, tools[role].ca, tools[role].header, file, timeout=300).stdout))
 
-    run("prlimit", "--pid", node.process.pid, f"--data={data_bytes(node.process.pid) + HEADROOM_BYTES}:")
+    node.limit(f"--data={data_bytes(node.process.pid) + HEADROOM_BYTES}:")
     try:
         assert flood("viewer", {"options": [{}] * 349000}) == {403}
         assert flood("operator", {"options": [{}] * 349000}) - {503} == {413}
         assert flood("admin", {"options": [{}] * 8000, "hostname": "x" * 900000}) - {503} == {400}
         assert tools["operator"].curl(node, "/hosts/big", "-X", "PATCH", data='{"profile": "local"}')[0] == 200
     finally:
-        run("prlimit", "--pid", node.process.pid, "--data=unlimited:", check=False)
+        node.limit("--data=unlimited:", check=False)
 
 
 def test_a_viewer_may_read_the_power_status_but_not_switch(healthy, tools):  # noqa: F811

@@ -63,7 +63,6 @@ def test_an_upload_resumes_after_a_restart_and_becomes_an_image_under_the_system
     viewer.send("PUT", path, "x", expect=403)
 
     node.kill(signal.SIGTERM)
-    node.sandboxed()
     node.start()
     wait_for("the API", lambda: answers(client, node))
     healthy.wait_serving()
@@ -150,7 +149,7 @@ def test_a_task_returns_its_plan_and_results_beside_the_texts(healthy, callers):
     assert [result["outcome"] for result in removed["result"]["results"]] == ["done", "failed", "not_started"]
     assert "not attempted: d2" in removed["messages"]
     operator.run("host-remove", hosts=["d2"])
-    recipes = Caller(operator.tool, healthy.nodes[0]).run("recipes")  # a sandboxed node does not see the source tree
+    recipes = operator.run("recipes")
     assert recipes["result"]["recipes"] == json.loads(recipes["output"])["recipes"]
 
 

@@ -189,9 +189,6 @@ def test_a_task_has_a_memory_limit_and_is_the_first_to_be_killed_under_the_syste
     """Not with sanitizers, which cannot run under the limit."""
     operator = callers[1]
     node, arm = operator.node, add_host(operator.node, client)
-    node.kill(signal.SIGTERM)
-    node.sandboxed()
-    restart(healthy, client, node)
     for size_code, code in ((32, 0), (40, 9)):  # 256 MiB and 4 GiB
         (client.dir / "a.tar.xz").write_bytes(data := xz_with_dictionary(size_code))
         upload = operator.send("POST", "/uploads", {"file": "a.tar.xz", "bytes": len(data)}, expect=201)["id"]

@@ -64,7 +64,7 @@ def test_a_golden_log_gives_the_digests_recorded_on_amd64(arm64: Path, file: Pat
 def test_a_witness_votes_with_amd64_nodes_and_keeps_the_same_state(arm64: Path, lab, client) -> None:
     """A node that serves clients cannot start, because qemu-user does not implement PACKET_AUXDATA."""
     first, witness = lab.nodes[0], Node(lab, 4)
-    witness.bin = arm64
+    witness.bin, witness.unconfined = arm64, "QEMU needs memory that is both writable and executable"
     witness.setup()
     lab.nodes.append(witness)
     lab.enrol(witness, first.pxectl("cluster", "token", "create", "--witness").stdout.split()[0])

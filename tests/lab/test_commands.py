@@ -18,14 +18,13 @@ MAC = "52:54:00:c0"
 
 @pytest.fixture(scope="module")
 def lab():
-    """The node runs as the user of the systemd unit. `spare` is a machine that is not a node."""
+    """One node. `spare` is a machine that is not a node."""
     name = f"pxc{os.getpid()}"
     try:
         lab = make_lab(name, 2)
         lab.spare = lab.nodes.pop()
         node = lab.nodes[0]
         node.pxectl("cluster", "init", "--name", "lab", "--interface", "eth0", "--dhcp", "on", *places(node), "--no-start")
-        node.sandboxed()
         node.start()
         lab.wait_serving()
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24")

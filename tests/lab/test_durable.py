@@ -281,7 +281,7 @@ def state_file(node):
 
 
 def undo_file(node):
-    return node.dir / "undo"
+    return node.dir / "run" / "undo"
 
 
 def cut_power(nodes, chance):

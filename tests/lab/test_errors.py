@@ -166,7 +166,7 @@ def test_state_that_is_gone_is_not_made_anew(lab, stopped, monkeypatch):
     try:
         one_line(pxed(stopped), "is not mounted", f"pxectl node remove {stopped.name} --force", "cluster token create",
                  f"move {stopped.conf} and {data} away", "pxectl cluster join TOKEN")
-        counted = stopped.dir / "counted"
+        counted = stopped.dir / "run" / "counted"
         counted.mkdir()
         said = [stopped.exec("env", f"RUNTIME_DIRECTORY={counted}", lab.bin / "node" / "pxed", "--dir", stopped.conf, check=False).stderr
                 for _ in range(2)]

@@ -166,7 +166,7 @@ def test_a_node_whose_port_is_taken_is_reported_and_recovers(https, machine):
         wait_for("the other program to listen", lambda: ":8444 " in second.exec("ss", "-lnt").stdout)
         first.pxectl("cluster", "set", "https-port=8444")
         wait_for("a warning", lambda: f"{second.name} does not serve HTTPS, because it cannot listen on port 8444" in warnings(first))
-        assert "8444 is in use by python3" in second.logged() and second.counters()["https_ready_active"] == 0
+        assert "8444 is in use by a process of user root" in second.logged() and second.counters()["https_ready_active"] == 0
     finally:
         squatter.kill()
         squatter.communicate()

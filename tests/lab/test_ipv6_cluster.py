@@ -205,7 +205,6 @@ def test_a_node_moves_to_another_address(healthy):
     conf.write_text(conf.read_text().replace(old, node.ip))
     node.exec("ip", "addr", "del", f"{old}/64", "dev", "eth0")
     ipv6.add_address(node.ns, node.ip)
-    node.sandboxed()  # with the address families of the systemd unit
     node.start()
     wait_for("the others to miss it", lambda: "down" in first.pxectl("status", check=False).stdout)
     first.pxectl("node", "set", node.name, "--address", node.ip)

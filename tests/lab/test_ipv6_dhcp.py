@@ -139,7 +139,7 @@ def test_port_547_follows_the_configuration_and_a_conflict_is_reported(healthy, 
     try:
         wait_for("the other program to listen", lambda: listens(first))
         first.pxectl("subnet", "add", "lab6", ipv6.SUBNET, "--shared-network", "wire")
-        first.wait_logged("port 547 on eth0 is in use by python3")
+        first.wait_logged("port 547 on eth0 is in use by a process of user root")
         wait_for("the warning", lambda: all("port 547" in node.pxectl("status", check=False).stdout for node in healthy.nodes[1:]))
         assert dhclient(client)[1] == ipv6.derived(client.mac)
         client.run("python3", "-c", SOLICIT_ONCE, f"{ipv6.PREFIX6}1")

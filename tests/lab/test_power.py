@@ -22,10 +22,6 @@ def lab():
         lab = make_lab(name, 2)
         lab.form()
         node = lab.nodes[0]
-        lab.nodes[1].kill(signal.SIGTERM)  # one runs as under the systemd unit
-        lab.nodes[1].sandboxed()
-        lab.nodes[1].start()
-        lab.wait_serving()
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
         node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
         node.pxectl("profile", "add", "install", "--local")

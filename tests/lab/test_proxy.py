@@ -54,7 +54,7 @@ def test_a_server_on_this_machine_is_found_and_lived_with(lab):
     node = lab.nodes[0]
     assert "a DHCP server is already running on this host: dnsmasq (pid" in lab.said_at_init
     assert node.json("status")["dhcp"] == "off"
-    assert "is in use by dnsmasq" in node.log.read_text()
+    assert "is in use by a process of user" in node.log.read_text()
     assert "alongside this node" in node.pxectl("doctor", check=False).stdout
 
 

@@ -11,7 +11,7 @@ import time
 import pytest
 from arpwatch import Watch
 
-from lab import PATIENCE, PREFIX, ROOT, run, spawn, wait_for
+from lab import PATIENCE, PREFIX, ROOT, run, wait_for
 
 FIRST, *REST = ALL = [f"{PREFIX}.{50 + i}" for i in range(3)]
 REBALANCE_S = 10  # after this a restarted node may get an address back, and its renewal hides what it found on the interface
@@ -423,50 +423,20 @@ def test_events_tell_who_has_it_and_how_long_it_took(service):
     assert re.search(rf"address acquired {FIRST}  (\d+ ms after it was assigned to this node|again)", log_of(node))
 
 
-def start_by(node, *privileges):
-    """Start the node's daemon with other rights than root's."""
-    with open(node.log, "ab") as log:
-        node.process = spawn(
-            ["ip", "netns", "exec", node.ns, "setpriv", *privileges, str(node.lab.bin / "node" / "pxed"), "--dir", str(node.conf)],
-            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-    wait_for(f"{node.name} to answer", node.answers)
-
-
 def test_a_node_without_the_right_to_change_addresses_says_what_to_do(service):
     lab, _ = service
     node = others(lab, holder(lab, FIRST))[0]
     node.kill(signal.SIGTERM)
     seen = len(log_of(node))
-    start_by(node, "--bounding-set", "-net_admin", "--inh-caps", "-net_admin")
+    node.drop_in = ["AmbientCapabilities=", "AmbientCapabilities=CAP_NET_BIND_SERVICE CAP_NET_RAW"]
+    try:
+        node.start()
+    finally:
+        node.drop_in = []
     wait_for("the alarm", lambda: "lacks CAP_NET_ADMIN" in log_of(node)[seen:])
     lab.wait_serving()
     assert not any(node in lab.holders(ip) for ip in ALL)
     node.kill(signal.SIGTERM)
-
-
-def test_the_units_user_with_its_capabilities_holds_addresses(service):
-    lab, _ = service
-    unit = (ROOT / "deploy" / "systemd" / "pxecluster.service").read_text()
-    names = re.search(r"^AmbientCapabilities=(.*)$", unit, re.MULTILINE).group(1).lower().replace("cap_", "+").split()
-    node = holder(lab, FIRST)
-    node.kill(signal.SIGTERM)
-    node.exec("nft", "delete", "table", "inet", "pxecluster")
-    run("chown", "-R", "nobody", node.dir)
-    seen = len(log_of(node))
-    try:
-        caps = ",".join(["-all", *names])
-        start_by(node, "--reuid", "nobody", "--clear-groups", "--inh-caps", caps, "--ambient-caps", caps, "--bounding-set", caps,
-                 "--no-new-privs")
-        for other in others(lab, node):
-            other.pxectl("node", "drain", other.name)
-        wait_for(f"{node.name} to hold all", lambda: all(lab.holders(ip) == [node] for ip in ALL))
-        assert "pxecluster" in node.exec("nft", "list", "tables").stdout
-        assert "ALARM" not in log_of(node)[seen:]
-    finally:
-        for other in others(lab, node):
-            other.pxectl("node", "undrain", other.name)
-        node.kill(signal.SIGTERM)
-        run("chown", "-R", "root", node.dir)
 
 
 def test_a_firewall_that_loads_its_rules_anew_does_not_keep_our_table_away(service):

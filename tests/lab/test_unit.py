@@ -1,4 +1,4 @@
-"""Nodes under the limits of the shipped systemd unit (deploy/lab/sandbox.py says which): what they need of the kernel, they get."""
+"""The sandbox of the systemd unit, in which all lab nodes run, is in force, and allows what a node needs of the kernel."""
 
 import os
 import re
@@ -8,36 +8,26 @@ from pathlib import Path
 
 import pytest
 
+import sandbox
 from conftest import BUILD, finish, make_lab
 from lab import remove, run, wait_for
 from rawclient import RawClient
 
 
 @pytest.fixture(scope="module")
-def clock():
-    return Path(BUILD) / "tests" / "synced_clock.so"
-
-
-@pytest.fixture(scope="module")
-def lab(clock):
+def lab():
     """Two nodes with a service address, as systemd would run them on machines that keep their time."""
     name = f"pxu{os.getpid()}"
     try:
         lab = make_lab(name, 2)
+        for node in lab.nodes:
+            node.environment["LD_PRELOAD"] = str(Path(BUILD) / "tests" / "synced_clock.so")
         lab.form()
         first = lab.nodes[0]
         first.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1", "--lease", "10m")
         first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
         first.pxectl("cluster", "set", "service=10.77.0.50")
         lab.numbers = iter(range(1, 200))
-        for node in lab.nodes:
-            node.kill(signal.SIGTERM)
-            library = node.dir / "run" / "clock.so"
-            library.write_bytes(clock.read_bytes())
-            node.sandboxed(f"LD_PRELOAD={library}")
-        for node in lab.nodes:
-            node.start(wait=False)
-        lab.wait_serving()
         yield lab
         finish(lab)
     finally:
@@ -56,6 +46,14 @@ def test_the_limits_are_in_force(lab):
         assert status["Seccomp"].strip() == "2" and status["NoNewPrivs"].strip() == "1", status
         assert "0" not in status["Uid"].split(), status
         assert int(status["CapBnd"], 16) == 1 << 10 | 1 << 12 | 1 << 13, status
+        root = Path(f"/proc/{node.process.pid}/root")
+        for path, is_writable in ((node.dir / "data", True), (node.dir, False), (Path("/var/lib"), False), (Path("/proc/sys"), False)):
+            assert bool(os.statvfs(f"{root}{path}").f_flag & os.ST_RDONLY) != is_writable, path
+        assert not list((root / "root").iterdir())
+
+
+def test_a_node_may_lower_the_priority_of_its_disk_reads():
+    assert "ioprio_set" in sandbox.unit().allowed_calls()
 
 
 def test_everything_is_served(healthy, client, files):
@@ -101,7 +99,7 @@ def test_a_node_that_restarts_alone_renews_the_leases_it_knows(healthy, client):
 
 
 def test_who_holds_a_port_is_named(healthy):
-    """/proc shows pxed neither /proc/net nor the processes of others."""
+    """/proc does not show pxed the processes of other users."""
     node = healthy.nodes[1]
     node.kill(signal.SIGTERM)
     seen = node.log.stat().st_size

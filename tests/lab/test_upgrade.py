@@ -393,7 +393,8 @@ def test_the_old_pxectl_backs_up_a_raised_cluster_and_only_the_new_version_resto
     node, fresh, file = lab.nodes[0], lab.fresh, tmp_path / "raised.pxb"
     node.exec(lab.old / "ctl" / "pxectl", "--dir", node.conf, "backup", "create", file)
     hosts = {host["name"] for host in node.json("host", "list")["hosts"]}
-    restore = ["backup", "restore", file, "--interface", "eth0", "--node-name", fresh.name, "--data", fresh.dir / "data", "--yes", "--no-start"]
+    restore = ["backup", "restore", file, "--interface", "eth0", "--node-name", fresh.name, "--data", fresh.dir / "data",
+               "--socket", fresh.dir / "run" / "api.sock", "--yes", "--no-start"]
     lab.sw("ip", "link", "set", fresh.port, "nomaster")  # the cluster runs
     try:
         fresh.bin = lab.old
