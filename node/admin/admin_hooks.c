@@ -3,6 +3,7 @@
 
 #include "node/webhook/hook_kind.h"
 #include "node/webhook/hook_service.h"
+#include "store/model/secret_map.h"
 #include "store/model/state_level.h"
 
 #include <sodium.h>
@@ -52,8 +53,7 @@ static bool add_row(void *ctx, const Pxe__Secret *secret)
 	Pxe__Webhook *row = &rows->row[rows->list.n_webhooks];
 	int rc;
 
-	if (strncmp(secret->name, HOOK_SECRET_KIND, strlen(HOOK_SECRET_KIND)) != 0 ||
-		(rows->name[0] != '\0' && strcmp(rows->name, name) != 0))
+	if (rows->name[0] != '\0' && strcmp(rows->name, name) != 0)
 		return true;
 	pxe__webhook__init(row);
 	row->name = (char *)(uintptr_t)name;
@@ -107,7 +107,7 @@ void admin_on_webhooks(
 	pxe__webhook_list__init(&rows.list);
 	rows.list.webhooks = rows.pointer;
 	rows.list.now_ms = replica_now_ms(admin->config.replica);
-	model_each_secret(admin_model(admin), add_row, &rows);
+	secret_map_each(admin_model(admin), HOOK_SECRET_KIND, add_row, &rows);
 	if (query->name[0] != '\0' && rows.list.n_webhooks == 0)
 		reply_unknown(admin, client, query->name);
 	else

@@ -7,13 +7,14 @@
 #include "proto/template/template_names.h"
 #include "store/model/lookup_secret.h"
 #include "store/model/lookup_serial.h"
+#include "store/model/secret_map.h"
+#include "store/model/usage.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
-#define VAR_SECRETS_MAX  1000 /* the rest of the vault is left to the cluster's own secrets */
-#define VAR_PROFILES_MAX 16   /* listed for one secret */
+#define VAR_PROFILES_MAX 16 /* listed for one secret */
 
 /* ---- set and remove */
 
@@ -90,7 +91,7 @@ void admin_on_secret_set(
 		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
 		return;
 	}
-	sealed->secret_put->kind_max = VAR_SECRETS_MAX;
+	sealed->secret_put->kind_max = USAGE_VAR_SECRETS_MAX;
 	admin_propose(admin, client, sealed, &request->request_id, what);
 	pxe__command__free_unpacked(sealed, NULL);
 }
@@ -119,10 +120,8 @@ static bool list_secret(void *ctx, const Pxe__Secret *secret)
 	struct listing *listing = ctx;
 	struct listed *listed = &listing->listed[listing->count];
 	const char *host = model_var_secret_host(secret->name);
-
-	if (host == NULL)
-		return true;
 	const char *name = secret->name + strlen(MODEL_VAR_SECRET_PREFIX);
+
 	snprintf(listed->name, sizeof listed->name, "%.*s", (int)strcspn(name, "/"), name);
 	pxe__secret_info__init(&listed->info);
 	listed->info.name = listed->name;
@@ -163,7 +162,7 @@ void admin_on_secrets(
 
 	(void)request;
 	listing->admin = admin;
-	model_each_secret(admin_model(admin), list_secret, listing);
+	secret_map_each(admin_model(admin), MODEL_VAR_SECRET_PREFIX, list_secret, listing);
 	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_PROFILE, mark_profile, listing);
 	list.secrets = listing->infos;
 	list.n_secrets = listing->count;

@@ -3,6 +3,7 @@
 #include "node/vault/vault_keys.h"
 #include "proto/base/mem.h"
 #include "store/model/record.h"
+#include "store/model/secret_map.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -155,41 +156,35 @@ void vault_on_record(struct vault *vault, const uint8_t *key, size_t key_bytes)
 
 /* ---- what was lost */
 
-struct losses {
-	const struct vault_keys *keys;
-	const char **names;
-	size_t count, max;
-};
-
-static bool note_lost(void *ctx, const Pxe__Secret *secret)
+/* Without any key, this node cannot know. */
+static bool is_lost(const struct vault_keys *keys, const Pxe__Secret *secret)
 {
-	struct losses *losses = ctx;
-
-	if (vault_keys_find(losses->keys, secret->generation) != NULL)
-		return true;
-	if (losses->count < losses->max)
-		losses->names[losses->count] = secret->name;
-	losses->count++;
-	return true;
+	return keys->count > 0 && vault_keys_find(keys, secret->generation) == NULL;
 }
 
 size_t vault_lost(struct vault *vault, const char **ret_names, size_t max)
 {
-	struct losses losses = {.keys = look(vault), .names = ret_names, .max = max};
+	const struct model *model = vault->config.model(vault->config.ctx);
+	const struct vault_keys *keys = look(vault);
+	const Pxe__Secret *first;
+	size_t count = 0, end;
 
-	if (losses.keys->count > 0) /* else we do not know */
-		model_each_secret(vault->config.model(vault->config.ctx), note_lost, &losses);
-	return losses.count;
+	for (size_t at = 0; (first = secret_map_at(model, at)) != NULL; at = end) {
+		end = secret_map_end_of(model, first->generation);
+		if (!is_lost(keys, first))
+			continue;
+		for (size_t i = 0; i < end - at && count + i < max; i++)
+			ret_names[count + i] = secret_map_at(model, at + i)->name;
+		count += end - at;
+	}
+	return count;
 }
 
 bool vault_is_lost(struct vault *vault, const char *name)
 {
 	const Pxe__Secret *secret = model_secret(vault->config.model(vault->config.ctx), name);
-	struct losses losses = {.keys = look(vault)};
 
-	if (secret != NULL && losses.keys->count > 0)
-		(void)note_lost(&losses, secret);
-	return losses.count > 0;
+	return secret != NULL && is_lost(look(vault), secret);
 }
 
 /* ---- the data key */
@@ -239,25 +234,26 @@ static Pxe__Command *share(const struct vault_keys *keys, const Pxe__Member *mem
 	return command;
 }
 
-struct resealing {
-	const struct vault_keys *keys;
-	Pxe__Command *command;
-};
-
-/* The first secret that is sealed with a key of before. */
-static bool reseal(void *ctx, const Pxe__Secret *secret)
+/* Seals one secret again that has an older key. NULL: there is none that can be opened. */
+static Pxe__Command *reseal(const struct model *model, const struct vault_keys *keys)
 {
-	struct resealing *resealing = ctx;
 	uint8_t clear[VAULT_SECRET_MAX];
-	size_t bytes;
+	const Pxe__Secret *secret;
+	size_t at = 0, bytes;
 
-	if (secret->generation == resealing->keys->list[0].generation ||
-		open_secret(resealing->keys, secret, clear, &bytes) != 0)
-		return true;
-	resealing->command = put_command(resealing->keys, secret->name, clear, bytes);
-	resealing->command->secret_put->only_generation = secret->generation;
+	while ((secret = secret_map_at(model, at)) != NULL)
+		if (secret->generation == keys->list[0].generation || is_lost(keys, secret))
+			at = secret_map_end_of(model, secret->generation);
+		else if (open_secret(keys, secret, clear, &bytes) != 0)
+			at++;
+		else
+			break;
+	if (secret == NULL)
+		return NULL;
+	Pxe__Command *command = put_command(keys, secret->name, clear, bytes);
+	command->secret_put->only_generation = secret->generation;
 	sodium_memzero(clear, sizeof clear);
-	return false;
+	return command;
 }
 
 /* Who leaves makes no key, for it would know it. It shares the one that else would go with it. */
@@ -276,7 +272,6 @@ Pxe__Command *vault_next(struct vault *vault, uint64_t leader, char *ret_text, s
 	const struct model *model = vault->config.model(vault->config.ctx);
 	const struct vault_keys *keys = look(vault);
 	const Pxe__Member *self = model_member(model, vault->config.self), *other;
-	struct resealing resealing = {.keys = keys};
 	bool leads = leader == vault->config.self;
 
 	ret_text[0] = '\0';
@@ -299,6 +294,5 @@ Pxe__Command *vault_next(struct vault *vault, uint64_t leader, char *ret_text, s
 	other = member_without(model);
 	if (other != NULL)
 		return share(keys, other);
-	model_each_secret(model, reseal, &resealing);
-	return resealing.command;
+	return reseal(model, keys);
 }

@@ -18,7 +18,7 @@
  * - removes it by Command.secret_remove, or with its object: in store/model, who drops the object
  *   drops the record RECORD_SECRET of that name by mutate_remove().
  *
- * A secret has at most VAULT_SECRET_MAX bytes; there are 1100 at most (model.h).
+ * A secret has at most VAULT_SECRET_MAX bytes; there are 1100 at most, and a login for each host.
  *
  * **The data key** is looked after by the leader, by vault_next(): it makes the first one, gives a
  * copy to who has joined, and a new key to those who stay when somebody was removed; then it seals

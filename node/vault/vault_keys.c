@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "store/model/lookup_secret.h"
+#include "store/model/secret_map.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -111,26 +112,13 @@ bool vault_keys_open(const Pxe__Vault *vault, const uint8_t public_key[32],
 
 /* ---- a new one */
 
-struct use {
-	uint64_t generation;
-	bool found;
-};
-
-static bool find_use(void *ctx, const Pxe__Secret *secret)
-{
-	struct use *use = ctx;
-
-	use->found = use->found || secret->generation == use->generation;
-	return !use->found;
-}
-
 /* A secret may be on its way that is sealed with the newest. */
 static bool is_needed(const struct model *model, const struct vault_keys *keys, size_t index)
 {
-	struct use use = {.generation = keys->list[index].generation};
+	uint64_t generation = keys->list[index].generation;
+	size_t end = secret_map_end_of(model, generation);
 
-	model_each_secret(model, find_use, &use);
-	return index == 0 || use.found;
+	return index == 0 || (end > 0 && secret_map_at(model, end - 1)->generation == generation);
 }
 
 static ProtobufCBinaryData write_older(

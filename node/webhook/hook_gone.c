@@ -1,4 +1,5 @@
 #include "node/webhook/hook_gone.h"
+#include "store/model/secret_map.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -50,8 +51,6 @@ static bool find_obsolete(void *ctx, const Pxe__Secret *secret)
 	struct search *search = ctx;
 	char name[GONE_NAME_BYTES];
 
-	if (strncmp(secret->name, GONE_KIND, strlen(GONE_KIND)) != 0)
-		return true;
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++)
 		if (strcmp(secret->name, name_of(search->box->hook[i].target, name)) == 0)
 			return true;
@@ -72,7 +71,7 @@ bool hook_gone_record(struct replica *replica, struct vault *vault, const struct
 			return true;
 		}
 	}
-	model_each_secret(replica_model(replica), find_obsolete, &search);
+	secret_map_each(replica_model(replica), GONE_KIND, find_obsolete, &search);
 	if (search.obsolete == NULL)
 		return false;
 	removal.name = search.obsolete;

@@ -5,6 +5,7 @@
 #include "node/webhook/hook_gone.h"
 #include "node/webhook/hook_kind.h"
 #include "proto/base/mem.h"
+#include "store/model/secret_map.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -86,8 +87,7 @@ static bool read_hook(void *ctx, const Pxe__Secret *secret)
 	struct hook_target target;
 	int rc;
 
-	if (strncmp(secret->name, HOOK_SECRET_KIND, strlen(HOOK_SECRET_KIND)) != 0 ||
-		reading->count == HOOK_BOX_HOOKS)
+	if (reading->count == HOOK_BOX_HOOKS)
 		return true;
 	rc = hook_text_open(reading->service->config.vault, name, &target);
 	if (rc == 0) {
@@ -123,7 +123,8 @@ static void follow_vault(struct hook_service *service)
 
 	if (service->has_hooks && serial == service->vault_serial)
 		return;
-	model_each_secret(replica_model(service->config.replica), read_hook, &reading);
+	secret_map_each(
+		replica_model(service->config.replica), HOOK_SECRET_KIND, read_hook, &reading);
 	if (reading.is_whole) {
 		hook_box_set(service->box, reading.wish, reading.count);
 		drop_idle(service);

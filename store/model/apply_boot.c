@@ -106,25 +106,34 @@ Pxe__Verdict once_check_lock(
 		profile, lock, (int)strcspn(lock, " "), lock, strchr(lock, ' ') + 1);
 }
 
+/* Keeps the two machines with the lowest hardware addresses, in order. */
+static void boot_keep_lowest(void *ctx, const Pxe__Machine *machine)
+{
+	const Pxe__Machine **lowest = ctx;
+	for (size_t i = 0; i < 2 && machine != NULL; i++) {
+		const Pxe__Machine *kept = lowest[i];
+		if (kept == NULL || shelf_compare_keys(machine->mac.data, machine->mac.len,
+					    kept->mac.data, kept->mac.len) < 0) {
+			lowest[i] = machine;
+			machine = kept;
+		}
+	}
+}
+
 /* Whichever board started first would be erased. */
 static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
 {
-	const Pxe__Machine *machine, *first = NULL;
-	if (host->n_mac > 0 || host->uuid.len == 0)
+	const Pxe__Machine *pair[2] = {NULL, NULL};
+	if (host->n_mac > 0 || host->uuid.len != 16)
 		return OK;
-	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++) {
-		if (!internal_same_bytes(machine->uuid, host->uuid))
-			continue;
-		if (first != NULL)
-			return internal_refuse(a, INVALID,
-				"both %s and %s have the UUID of host %s, so the wrong machine could be "
-				"erased: run pxectl host set %s --mac MAC",
-				TEXT_HWADDR(first->mac.data, first->mac.len),
-				TEXT_HWADDR(machine->mac.data, machine->mac.len), host->name,
-				host->name);
-		first = machine;
-	}
-	return OK;
+	machine_map_each_of_uuid(a->model, host->uuid.data, boot_keep_lowest, pair);
+	if (pair[1] == NULL)
+		return OK;
+	return internal_refuse(a, INVALID,
+		"both %s and %s have the UUID of host %s, so the wrong machine could be "
+		"erased: run pxectl host set %s --mac MAC",
+		TEXT_HWADDR(pair[0]->mac.data, pair[0]->mac.len),
+		TEXT_HWADDR(pair[1]->mac.data, pair[1]->mac.len), host->name, host->name);
 }
 
 static Pxe__Verdict boot_check_erasure(

@@ -6,18 +6,6 @@
 
 #include "proto/rule/hardware.h"
 
-#define UNREQUESTED_MAX 2000 /* bounds the state that unknown machines can create */
-
-static size_t count_unrequested(const struct model *model)
-{
-	const Pxe__Machine *machine;
-	size_t count = 0;
-
-	for (size_t i = 0; (machine = internal_at(model, RECORD_MACHINE, i)) != NULL; i++)
-		count += machine->hardware != NULL && !machine->hardware->requested;
-	return count;
-}
-
 bool model_once_awaits_hardware(const Pxe__Once *once)
 {
 	return once != NULL && once->inspection && once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
@@ -54,11 +42,11 @@ Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report)
 	if (!is_requested && hardware_trusted(machine, true) != NULL)
 		return OK; /* the agent repeats a report whose reply was lost */
 	if (!is_requested && machine->hardware == NULL &&
-		count_unrequested(a->model) >= UNREQUESTED_MAX)
+		a->model->machines.unrequested >= MACHINE_UNREQUESTED_MAX)
 		return internal_refuse(a, DENIED,
 			"the cluster holds %d unrequested inventories: remove machines, or "
 			"inspect hosts with pxectl boot once",
-			UNREQUESTED_MAX);
+			MACHINE_UNREQUESTED_MAX);
 	store(a, machine, report->hardware, is_requested);
 	if (is_requested)
 		apply_boot_on_inventory(a, once);

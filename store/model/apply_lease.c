@@ -24,6 +24,7 @@
 #include "store/model/levels.h"
 #include "store/model/lookup_ip6.h"
 #include "store/model/mutate.h"
+#include "store/model/usage.h"
 
 #define LEASE_SWEEP_DEFAULT 256
 #define LEASE_SWEEP_MAX     16384
@@ -127,7 +128,7 @@ bool apply_lease_make_room(struct apply *a)
 
 bool apply_lease_make_room_derived(struct apply *a)
 {
-	return lease_room_below(a, internal_leases_max(a->model) / 10 * 9);
+	return lease_room_below(a, usage_derived_leases_max(a->model));
 }
 
 static Pxe__Verdict lease_make_room(struct apply *a)

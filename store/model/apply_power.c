@@ -8,13 +8,14 @@
 #include "proto/msg/event_text.h"
 #include "store/model/check.h"
 #include "store/model/mutate.h"
+#include "store/model/secret_map.h"
 #include <stdio.h>
 
 #define RESULT_TEXT_BYTES 640
 
 void model_power_secret_name(const char *host, char ret_name[MODEL_POWER_SECRET_BYTES])
 {
-	snprintf(ret_name, MODEL_POWER_SECRET_BYTES, "power/%s", host);
+	snprintf(ret_name, MODEL_POWER_SECRET_BYTES, MODEL_POWER_SECRET_PREFIX "%s", host);
 }
 
 static char *result_text(const char *text)

@@ -10,10 +10,10 @@
  * own old state is made good by its journal [R2].
  */
 #include "store/model/mutate.h"
+#include "store/model/usage.h"
 
-#define RESERVE_GIVE_MAX   1024  /* addresses of one command */
-#define RESERVE_PARTS_MAX  1024  /* of one return */
-#define RESERVE_BLOCKS_MAX 65536 /* in the state */
+#define RESERVE_GIVE_MAX  1024 /* addresses of one command */
+#define RESERVE_PARTS_MAX 1024 /* of one return */
 
 void apply_reserve_clear(struct apply *a, const Pxe__Block *block, uint64_t mask)
 {
@@ -120,10 +120,9 @@ Pxe__Verdict apply_reserve_give(struct apply *a, const Pxe__ReserveGive *give)
 	if (subnet == NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_NO_SUBNET,
 			"the subnet is not configured: see pxectl subnet list");
-	if (a->model->shelf[RECORD_BLOCK].count + RESERVE_GIVE_MAX > RESERVE_BLOCKS_MAX)
+	if (a->model->shelf[RECORD_BLOCK].count + RESERVE_GIVE_MAX > USAGE_BLOCKS_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"the fallback pools have reached the limit of %d blocks",
-			RESERVE_BLOCKS_MAX);
+			"the fallback pools have reached the limit of %d blocks", USAGE_BLOCKS_MAX);
 	uint32_t count = give->count < RESERVE_GIVE_MAX ? give->count : RESERVE_GIVE_MAX;
 	struct reserve_gift gift = {.owner = give->owner, .subnet = subnet->name, .left = count};
 	reserve_give_subnet(a, &gift, subnet);

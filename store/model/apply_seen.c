@@ -1,7 +1,8 @@
 /* store/model/apply_seen.c: the machines that were seen on the segment, the newest of them. Pure.
  *
- * Nodes tell what they hear; anybody can make machines up, so their number is bounded: those that
- * were not seen for longest go first, declared ones last. */
+ * Any client can invent machines, so the number of unknown ones is bounded: those that were not seen
+ * for longest are forgotten. */
+#include "proto/base/array.h"
 #include "proto/rule/hardware.h"
 #include "store/model/mutate.h"
 
@@ -21,9 +22,9 @@ static bool seen_is_plain(const char *text)
 
 /* ---- room ---- */
 
-/* Is there room for a machine that was not known? Where all others are declared, only for another
- * declared one. */
-static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
+/* Below STATE_LEVEL_ROOM_FOR_HOSTS, declared machines count against the limit too. If all are
+ * declared, only another declared one finds room. */
+static bool seen_make_shared_room(struct apply *a, const Pxe__Machine *newcomer)
 {
 	if (a->model->shelf[RECORD_MACHINE].count < MODEL_MACHINES_MAX)
 		return true;
@@ -34,6 +35,38 @@ static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
 	if (oldest == NULL || hardware_trusted(oldest, true) != NULL)
 		return false;
 	mutate_remove_same(a, RECORD_MACHINE, &oldest->base);
+	return true;
+}
+
+/* Any number of machines can claim the UUID of a host, so the total is bounded too. */
+static bool seen_is_full(const struct model *model)
+{
+	static const enum record_kind identities[] = {
+		RECORD_HOST_MAC, RECORD_HOST_UUID, RECORD_HOST_CLIENT_ID, RECORD_HOST_CIRCUIT};
+	size_t total = MODEL_MACHINES_MAX;
+	for (size_t i = 0; i < ARRAY_COUNT(identities); i++)
+		total += model->shelf[identities[i]].count;
+	return model->shelf[RECORD_MACHINE].count >= total;
+}
+
+/* Is there room for a machine without a record? Removed hosts can leave more unknown machines than
+ * the limit, so a newcomer displaces up to two. */
+static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
+{
+	if (!state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS))
+		return seen_make_shared_room(a, newcomer);
+	if (model_host_of_mac(a->model, newcomer->mac.data, newcomer->mac.len) != NULL)
+		return true;
+	bool is_unknown = !internal_machine_is_declared(a->model, newcomer);
+	for (unsigned displaced = 0; displaced < 2; displaced++) {
+		const Pxe__Machine *oldest = machine_map_oldest(a->model);
+		if (!seen_is_full(a->model) &&
+			!(is_unknown && machine_map_unknown_count(a->model) >= MODEL_MACHINES_MAX))
+			return true;
+		if (oldest == NULL)
+			return displaced > 0;
+		mutate_remove_same(a, RECORD_MACHINE, &oldest->base);
+	}
 	return true;
 }
 

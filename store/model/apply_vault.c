@@ -5,6 +5,7 @@
  */
 #include "store/model/lookup_secret.h"
 #include "store/model/mutate.h"
+#include "store/model/secret_map.h"
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -141,11 +142,29 @@ static bool vault_is_name(const char *name)
 /* "webhook/ops" is one of the kind "webhook". */
 static size_t vault_count_kind(const struct model *model, const char *name, size_t kind_bytes)
 {
-	const Pxe__Secret *secret;
-	size_t count = 0;
-	for (size_t i = 0; (secret = internal_at(model, RECORD_SECRET, i)) != NULL; i++)
-		count += strncmp(secret->name, name, kind_bytes + 1) == 0;
-	return count;
+	char prefix[MODEL_SECRET_NAME_MAX + 1];
+	if (name[kind_bytes] == '\0')
+		return 0;
+	snprintf(prefix, sizeof prefix, "%.*s", (int)kind_bytes + 1, name);
+	return secret_map_count(model, prefix);
+}
+
+/* BMC logins have room of their own, one for each host. */
+static Pxe__Verdict vault_check_room(struct apply *a, const char *name)
+{
+	static const char login[] = MODEL_POWER_SECRET_PREFIX;
+	size_t count = a->model->shelf[RECORD_SECRET].count;
+	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS)) {
+		if (strncmp(name, login, sizeof login - 1) != 0)
+			count -= secret_map_count(a->model, login);
+		else if (model_host(a->model, name + sizeof login - 1) != NULL)
+			return OK;
+	}
+	if (count < MODEL_SECRETS_MAX)
+		return OK;
+	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+		"the cluster has reached its limit of %d secrets: remove some first",
+		MODEL_SECRETS_MAX);
 }
 
 static Pxe__Verdict vault_admit(struct apply *a, const Pxe__SecretPut *put, bool exists)
@@ -161,10 +180,9 @@ static Pxe__Verdict vault_admit(struct apply *a, const Pxe__SecretPut *put, bool
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
 			"there is a %.*s of that name: remove it first, or give --replace",
 			kind_bytes, name);
-	if (!exists && a->model->shelf[RECORD_SECRET].count >= MODEL_SECRETS_MAX)
-		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"the cluster has reached its limit of %d secrets: remove some first",
-			MODEL_SECRETS_MAX);
+	Pxe__Verdict verdict = exists ? OK : vault_check_room(a, name);
+	if (verdict != OK)
+		return verdict;
 	if (!exists && put->kind_max != 0 &&
 		vault_count_kind(a->model, name, (size_t)kind_bytes) >= put->kind_max)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
@@ -206,15 +224,24 @@ Pxe__Verdict apply_secret_remove(struct apply *a, const Pxe__SecretRemove *remov
 	return OK;
 }
 
+struct host_search {
+	const char *host;
+	const Pxe__Secret *found;
+};
+
+static bool vault_look_for_host(void *ctx, const Pxe__Secret *secret)
+{
+	struct host_search *search = ctx;
+	if (strcmp(model_var_secret_host(secret->name), search->host) == 0)
+		search->found = secret;
+	return search->found == NULL;
+}
+
 static const Pxe__Secret *vault_find_of_host(const struct model *model, const char *host)
 {
-	const Pxe__Secret *secret;
-	for (size_t i = 0; (secret = internal_at(model, RECORD_SECRET, i)) != NULL; i++) {
-		const char *owner = model_var_secret_host(secret->name);
-		if (owner != NULL && strcmp(owner, host) == 0)
-			return secret;
-	}
-	return NULL;
+	struct host_search search = {host, NULL};
+	secret_map_each(model, MODEL_VAR_SECRET_PREFIX, vault_look_for_host, &search);
+	return search.found;
 }
 
 /* The seal does not cover the host's name (node/vault/vault_keys.c), so the box moves as it is. */

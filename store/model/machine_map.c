@@ -2,12 +2,67 @@
 
 #include "proto/rule/hardware.h"
 #include "store/model/internal.h"
+#include "store/model/levels.h"
 #include <assert.h>
 #include <string.h>
 
 #define MAP_KEY_MAX (8 + 16)
 
-static size_t map_key(const Pxe__Machine *machine, uint8_t ret_key[MAP_KEY_MAX])
+void machine_map_fini(struct machine_map *map)
+{
+	shelf_fini(&map->unknown);
+	shelf_fini(&map->declared);
+	hash_table_fini(&map->by_uuid);
+	*map = (struct machine_map){.unrequested = 0};
+}
+
+/* ---- by UUID ---- */
+
+static uint32_t uuid_hash(const uint8_t uuid[16])
+{
+	return hash_fnv32(HASH_FNV32_START, uuid, 16);
+}
+
+static bool is_indexed(const Pxe__Machine *machine)
+{
+	return machine->uuid.len == 16 && !model_uuid_is_common(machine->uuid.data);
+}
+
+void machine_map_each_of_uuid(const struct model *model, const uint8_t uuid[16],
+	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx)
+{
+	const bool is_common = model_uuid_is_common(uuid);
+	const Pxe__Machine *machine;
+	size_t cursor = 0;
+
+	while ((machine = is_common ? internal_at(model, RECORD_MACHINE, cursor++)
+				    : hash_table_next(&model->machines.by_uuid, uuid_hash(uuid),
+					      &cursor)) != NULL)
+		if (machine->uuid.len == 16 && memcmp(machine->uuid.data, uuid, 16) == 0)
+			visit(ctx, machine);
+}
+
+/* ---- by age ---- */
+
+/* It does not look for the host's record, which may be loaded or written later. */
+static bool has_identity(
+	const struct model *model, enum record_kind kind, ProtobufCBinaryData identity)
+{
+	uint8_t key[RECORD_KEY_MAX];
+
+	return identity.len > 0 && identity.len < RECORD_KEY_MAX &&
+	       shelf_find(&model->shelf[kind], key,
+		       record_key(kind, identity.data, identity.len, key)) != NULL;
+}
+
+bool internal_machine_is_declared(const struct model *model, const Pxe__Machine *machine)
+{
+	return hardware_trusted(machine, true) != NULL ||
+	       has_identity(model, RECORD_HOST_MAC, machine->mac) ||
+	       has_identity(model, RECORD_HOST_UUID, machine->uuid);
+}
+
+static size_t age_key(const Pxe__Machine *machine, uint8_t ret_key[MAP_KEY_MAX])
 {
 	assert(machine->mac.len <= 16);
 	for (unsigned i = 0; i < 8; i++)
@@ -16,33 +71,27 @@ static size_t map_key(const Pxe__Machine *machine, uint8_t ret_key[MAP_KEY_MAX])
 	return 8 + machine->mac.len;
 }
 
-void machine_map_fini(struct machine_map *map)
-{
-	shelf_fini(&map->waiting);
-	shelf_fini(&map->declared);
-	map->is_stale = false;
-}
-
-void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const Pxe__Machine *now)
+static void age_set(struct shelf *shelf, const Pxe__Machine *machine, bool is_member)
 {
 	uint8_t key[MAP_KEY_MAX];
-	if (old != NULL) {
-		size_t key_bytes = map_key(old, key);
-		shelf_record_free(shelf_take(&model->machines.waiting, key, key_bytes));
-		shelf_record_free(shelf_take(&model->machines.declared, key, key_bytes));
-	}
-	if (now != NULL) {
-		size_t key_bytes = map_key(now, key);
-		(void)shelf_make(&model->machines.waiting, key, key_bytes);
-	}
+	size_t key_bytes = age_key(machine, key);
+
+	if (is_member)
+		(void)shelf_make(shelf, key, key_bytes);
+	else
+		shelf_record_free(shelf_take(shelf, key, key_bytes));
 }
 
-void machine_map_on_host_gone(struct model *model)
+static void classify(void *ctx, const Pxe__Machine *machine)
 {
-	model->machines.is_stale = true;
+	struct model *model = ctx;
+	bool is_declared = internal_machine_is_declared(model, machine);
+
+	age_set(&model->machines.unknown, machine, !is_declared);
+	age_set(&model->machines.declared, machine, is_declared && model->machines.has_declared);
 }
 
-static const Pxe__Machine *map_machine(const struct model *model, const struct shelf *shelf)
+static const Pxe__Machine *first_of(const struct model *model, const struct shelf *shelf)
 {
 	if (shelf->count == 0)
 		return NULL;
@@ -50,35 +99,66 @@ static const Pxe__Machine *map_machine(const struct model *model, const struct s
 	return model_machine_seen(model, first->key + 8, first->key_bytes - 8);
 }
 
-static void map_move_first(struct shelf *from, struct shelf *to)
+const Pxe__Machine *machine_map_oldest(const struct model *model)
 {
-	struct shelf_record *first = from->records[0];
-	(void)shelf_make(to, first->key, first->key_bytes);
-	shelf_record_free(shelf_take(from, first->key, first->key_bytes));
-}
-
-bool internal_machine_is_declared(const struct model *model, const Pxe__Machine *machine)
-{
-	return hardware_trusted(machine, true) != NULL ||
-	       model_host_of_mac(model, machine->mac.data, machine->mac.len) != NULL ||
-	       internal_host_by(model, RECORD_HOST_UUID, machine->uuid) != NULL;
-}
-
-const Pxe__Machine *machine_map_oldest(struct model *model)
-{
-	struct machine_map *map = &model->machines;
-	while (map->is_stale && map->declared.count > 0)
-		map_move_first(&map->declared, &map->waiting);
-	map->is_stale = false;
-	const Pxe__Machine *oldest = map_machine(model, &map->waiting);
-	while (oldest != NULL && internal_machine_is_declared(model, oldest)) {
-		map_move_first(&map->waiting, &map->declared);
-		oldest = map_machine(model, &map->waiting);
-	}
-	return oldest;
+	return first_of(model, &model->machines.unknown);
 }
 
 const Pxe__Machine *machine_map_oldest_declared(struct model *model)
 {
-	return map_machine(model, &model->machines.declared);
+	const Pxe__Machine *machine;
+
+	if (!model->machines.has_declared) {
+		model->machines.has_declared = true;
+		for (size_t i = 0; (machine = internal_at(model, RECORD_MACHINE, i)) != NULL; i++)
+			classify(model, machine);
+	}
+	return first_of(model, &model->machines.declared);
+}
+
+size_t machine_map_unknown_count(const struct model *model)
+{
+	size_t count = model->machines.unknown.count;
+
+	return count - (size_t)internal_min(count, model->shelf[RECORD_HOST_CLIENT_ID].count +
+							   model->shelf[RECORD_HOST_CIRCUIT].count);
+}
+
+/* ---- changes ---- */
+
+static bool is_unrequested(const Pxe__Machine *machine)
+{
+	return machine->hardware != NULL && !machine->hardware->requested;
+}
+
+void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const Pxe__Machine *now)
+{
+	struct machine_map *map = &model->machines;
+
+	if (old != NULL) {
+		age_set(&map->unknown, old, false);
+		age_set(&map->declared, old, false);
+		map->unrequested -= is_unrequested(old);
+		if (is_indexed(old))
+			hash_table_remove(&map->by_uuid, uuid_hash(old->uuid.data), old);
+	}
+	if (now != NULL) {
+		classify(model, now);
+		map->unrequested += is_unrequested(now);
+		if (is_indexed(now))
+			hash_table_put(
+				&map->by_uuid, uuid_hash(now->uuid.data), (void *)(uintptr_t)now);
+	}
+}
+
+void machine_map_on_identity(struct model *model, const uint8_t *key, size_t key_bytes)
+{
+	const Pxe__Machine *machine = key[0] == RECORD_HOST_MAC
+					      ? model_machine_seen(model, key + 1, key_bytes - 1)
+					      : NULL;
+
+	if (machine != NULL)
+		classify(model, machine);
+	else if (key[0] == RECORD_HOST_UUID && key_bytes == 1 + 16)
+		machine_map_each_of_uuid(model, key + 1, classify, model);
 }

@@ -19,6 +19,7 @@ void model_clear(struct model *model)
 	pool_map_fini(&model->pools);
 	reserve_map_fini(&model->reserves);
 	machine_map_fini(&model->machines);
+	shelf_fini(&model->secrets_by_generation);
 	hash_table_fini(&model->hosts_by_folded_name);
 	hash_table_fini(&model->hosts_by_bmc);
 	for (size_t i = 0; i < RECORD_KINDS; i++)

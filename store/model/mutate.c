@@ -5,6 +5,7 @@
 #include "proto/msg/rollout_names.h"
 #include "store/model/lookup_bmc.h"
 #include "store/model/pool_fill.h"
+#include "store/model/secret_map.h"
 #include "store/model/undo.h"
 #include <assert.h>
 #include <errno.h>
@@ -107,6 +108,8 @@ static void mutate_reindex(struct model *model, enum record_kind kind, const Pro
 			model, msg_ip_get(((const Pxe__Hold *)(now != NULL ? now : old))->ip));
 	} else if (kind == RECORD_MACHINE) {
 		machine_map_on_machine(model, (const Pxe__Machine *)old, (const Pxe__Machine *)now);
+	} else if (kind == RECORD_SECRET) {
+		secret_map_on_secret(model, (const Pxe__Secret *)old, (const Pxe__Secret *)now);
 	} else if (kind == RECORD_REQUEST) {
 		mutate_on_request(
 			model, (const Pxe__RequestOutcome *)old, (const Pxe__RequestOutcome *)now);
@@ -117,6 +120,8 @@ static void mutate_reindex_key(struct model *model, const uint8_t *key, size_t k
 {
 	if (key[0] == RECORD_HOST_IP)
 		pool_fill_on_ip(model, ip_read(key + 1, key_bytes - 1));
+	else
+		machine_map_on_identity(model, key, key_bytes);
 }
 
 /* ---- changes ---- */
@@ -161,6 +166,20 @@ void model_digest(const struct model *model, uint8_t ret_digest[DIGEST_BYTES])
 	digest_bytes(&digest, ret_digest);
 }
 
+static void mutate_add(struct model *model, const uint8_t *key, size_t key_bytes,
+	const uint8_t *value, size_t value_bytes)
+{
+	digest_add(&model->digest, key, key_bytes, value, value_bytes);
+	model->record_bytes += key_bytes + value_bytes;
+}
+
+static void mutate_subtract(struct model *model, const uint8_t *key, size_t key_bytes,
+	const uint8_t *value, size_t value_bytes)
+{
+	digest_remove(&model->digest, key, key_bytes, value, value_bytes);
+	model->record_bytes -= key_bytes + value_bytes;
+}
+
 /* Set key -> value; takes the message over. */
 static void mutate_record(struct model *model, const uint8_t *key, size_t key_bytes,
 	ProtobufCBinaryData value, ProtobufCMessage *message)
@@ -169,9 +188,9 @@ static void mutate_record(struct model *model, const uint8_t *key, size_t key_by
 	if (model->undo != NULL)
 		undo_note(model->undo, record);
 	if (record->value != NULL && !mutate_is_restless(key[0]))
-		digest_remove(&model->digest, key, key_bytes, record->value, record->value_bytes);
+		mutate_subtract(model, key, key_bytes, record->value, record->value_bytes);
 	if (!mutate_is_restless(key[0]))
-		digest_add(&model->digest, key, key_bytes, value.data, value.len);
+		mutate_add(model, key, key_bytes, value.data, value.len);
 	uint8_t *copy = mem_dup(value.data, value.len);
 	free(record->value);
 	record->value = copy;
@@ -234,10 +253,8 @@ void mutate_remove(struct apply *a, enum record_kind kind, const void *name, siz
 	if (model->undo != NULL)
 		undo_note(model->undo, record);
 	if (!mutate_is_restless(key[0]))
-		digest_remove(&model->digest, key, key_bytes, record->value, record->value_bytes);
+		mutate_subtract(model, key, key_bytes, record->value, record->value_bytes);
 	mutate_notify_removed(a->sink, key, key_bytes);
-	if (kind == RECORD_HOST_MAC || kind == RECORD_HOST_UUID)
-		machine_map_on_host_gone(model);
 	if (record->message != NULL)
 		mutate_reindex(model, kind, record->message, NULL);
 	else
@@ -252,10 +269,10 @@ static void mutate_digest_lease(
 	size_t key_bytes = record_key(RECORD_LEASE, lease->ip.data, lease->ip.len, key);
 	ProtobufCBinaryData value = mutate_pack(model, &lease->base);
 	if (!is_added) {
-		digest_remove(&model->digest, key, key_bytes, value.data, value.len);
+		mutate_subtract(model, key, key_bytes, value.data, value.len);
 		return;
 	}
-	digest_add(&model->digest, key, key_bytes, value.data, value.len);
+	mutate_add(model, key, key_bytes, value.data, value.len);
 	mutate_notify(sink, key, key_bytes, value.data, value.len);
 }
 

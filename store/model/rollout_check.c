@@ -3,24 +3,19 @@
 
 #include "store/model/check.h"
 #include "store/model/once.h"
+#include "store/model/usage.h"
 
 #include <inttypes.h>
 
-#define ALL_HOSTS_MAX 100000 /* of all rollouts together */
-
 static Pxe__Verdict check_room(struct apply *a, size_t total)
 {
-	const Pxe__Rollout *rollout;
-	size_t count = 0, hosts = total;
-
-	for (; (rollout = model_rollout_at(a->model, count)) != NULL; count++)
-		hosts += rollout->total;
-	if (count < MODEL_ROLLOUTS_MAX && hosts <= ALL_HOSTS_MAX)
+	if (usage_of(a->model, USAGE_ROLLOUTS).used < MODEL_ROLLOUTS_MAX &&
+		usage_of(a->model, USAGE_ROLLOUT_HOSTS).used + total <= USAGE_ROLLOUT_HOSTS_MAX)
 		return OK;
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
 		"the cluster keeps at most %d rollouts with %d hosts in all: wait for one to end, or "
 		"cancel one (see pxectl rollout list)",
-		MODEL_ROLLOUTS_MAX, ALL_HOSTS_MAX);
+		MODEL_ROLLOUTS_MAX, USAGE_ROLLOUT_HOSTS_MAX);
 }
 
 static Pxe__Verdict check_power(struct apply *a, const Pxe__RolloutOptions *options)

@@ -11,6 +11,7 @@
  *
  * A repair (replica_repair.c) replaces the state alone: the core hears nothing of it.
  */
+#include "store/model/usage.h"
 #include "store/replica/replica_impl.h"
 
 static void install_ack(
@@ -231,6 +232,9 @@ static bool install_open(struct replica *r, uint64_t from, const Pxe__SnapshotCh
 	r->install.conf = (struct replica_conf_at){.index = chunk->conf_index, .conf = conf};
 	return true;
 }
+
+_Static_assert(REPLICA_SNAPSHOT_BYTES_MAX > USAGE_RECORD_BYTES_MAX / 100 * 105,
+	"a state within its limit fits in a snapshot");
 
 static bool install_append(struct replica_install *install, const ProtobufCBinaryData *records)
 {

@@ -1,4 +1,5 @@
 /* What is known of the machines on the segment. */
+#include "store/model/usage.h"
 #include "tests/unit/model/model_kit.h"
 
 static int setup(void **state)
@@ -6,6 +7,17 @@ static int setup(void **state)
 	struct kit *kit = calloc(1, sizeof(*kit));
 	assert_non_null(kit);
 	kit_init(kit);
+	kit_at(kit, 1000);
+	*state = kit;
+	return 0;
+}
+
+/* At the last level at which declared machines count against the limit. */
+static int setup_old(void **state)
+{
+	struct kit *kit = calloc(1, sizeof(*kit));
+	assert_non_null(kit);
+	kit_init_at(kit, STATE_LEVEL_ROOM_FOR_HOSTS - 1);
 	kit_at(kit, 1000);
 	*state = kit;
 	return 0;
@@ -198,6 +210,74 @@ static void test_where_all_are_declared_no_stranger_is_kept(void **state)
 	assert_non_null(seen(kit, MODEL_MACHINES_MAX + 1));
 }
 
+static uint64_t unknown(const struct kit *kit)
+{
+	return usage_of(kit->model, USAGE_UNKNOWN_MACHINES).used;
+}
+
+static void test_hosts_and_unknown_machines_do_not_displace_each_other(void **state)
+{
+	struct kit *kit = *state;
+	const unsigned hosts = MODEL_MACHINES_MAX + 1, last = hosts + MODEL_MACHINES_MAX + 1;
+	char name[16];
+	kit->sink = (struct model_sink){0};
+	for (unsigned n = 1; n <= hosts; n++) {
+		snprintf(name, sizeof(name), "n%05u", n);
+		kit_expect(kit, kit_host(kit, name, n, 0, NULL), V(OK), "");
+	}
+	fill(kit, hosts + 1, MODEL_MACHINES_MAX);
+	fill(kit, 1, hosts);
+	fill(kit, last, 1);
+	for (unsigned n = 1; n <= last; n++)
+		assert_int_equal(seen(kit, n) != NULL, n != hosts + 1);
+	assert_int_equal(unknown(kit), MODEL_MACHINES_MAX);
+
+	/* The machine of a removed host is unknown, and the list shrinks to its limit again. */
+	kit_expect(kit, kit_delete(kit, PXE__OBJECT_KIND__OBJECT_HOST, "n00001", false), V(OK), "");
+	assert_int_equal(unknown(kit), MODEL_MACHINES_MAX + 1);
+	fill(kit, last + 1, 1);
+	assert_int_equal(unknown(kit), MODEL_MACHINES_MAX);
+}
+
+static void test_machines_that_claim_the_uuid_of_a_host_are_bounded(void **state)
+{
+	struct kit *kit = *state;
+	uint8_t uuid[16] = {7};
+	kit->sink = (struct model_sink){0};
+	declare_by_uuid(kit, "n1", uuid);
+	fill(kit, 1, MODEL_MACHINES_MAX);
+	for (unsigned n = 1; n <= 3; n++) {
+		Pxe__Machine machine = PXE__MACHINE__INIT;
+		machine.uuid = kit_bytes(uuid, 16);
+		assert_int_equal(see_one(kit, 50000 + n, &machine), V(OK));
+	}
+	assert_int_equal(unknown(kit), MODEL_MACHINES_MAX - 2);
+}
+
+static void test_a_machine_is_declared_as_soon_as_a_host_has_its_identity(void **state)
+{
+	struct kit *kit = *state;
+	uint8_t uuid[16] = {7};
+	Pxe__Machine first = PXE__MACHINE__INIT, second = PXE__MACHINE__INIT;
+	first.uuid = second.uuid = kit_bytes(uuid, 16);
+	assert_int_equal(see_one(kit, 1, &first), V(OK));
+	assert_int_equal(see_one(kit, 2, &second), V(OK));
+	fill(kit, 3, 2);
+	assert_int_equal(unknown(kit), 4);
+	declare_by_uuid(kit, "n1", uuid);
+	assert_int_equal(unknown(kit), 2);
+	kit_expect(kit, kit_host(kit, "n3", 3, 0, NULL), V(OK), "");
+	assert_int_equal(unknown(kit), 1);
+
+	struct model *twin = kit_load(&kit->disk);
+	assert_int_equal(usage_of(twin, USAGE_UNKNOWN_MACHINES).used, 1);
+	assert_int_equal(usage_of(twin, USAGE_RECORD_BYTES).used,
+		usage_of(kit->model, USAGE_RECORD_BYTES).used);
+	model_free(twin);
+	kit_expect(kit, kit_delete(kit, PXE__OBJECT_KIND__OBJECT_HOST, "n1", false), V(OK), "");
+	assert_int_equal(unknown(kit), 3);
+}
+
 static void test_a_machine_can_be_forgotten(void **state)
 {
 	struct kit *kit = *state;
@@ -221,14 +301,23 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_news_add_to_what_is_known, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_hostile_texts_are_left_out, setup, teardown),
 		cmocka_unit_test_setup_teardown(
-			test_a_flood_drops_the_oldest_that_nobody_declared, setup, teardown),
+			test_a_flood_drops_the_oldest_that_nobody_declared, setup_old, teardown),
 		cmocka_unit_test_setup_teardown(
-			test_a_machine_that_is_nobodys_any_more_goes, setup, teardown_diskless),
+			test_a_machine_that_is_nobodys_any_more_goes, setup_old, teardown_diskless),
 		cmocka_unit_test_setup_teardown(
 			test_a_flood_is_the_same_on_a_node_that_was_started_since, setup,
 			teardown_diskless),
+		cmocka_unit_test_setup_teardown(test_where_all_are_declared_no_stranger_is_kept,
+			setup_old, teardown_diskless),
 		cmocka_unit_test_setup_teardown(
-			test_where_all_are_declared_no_stranger_is_kept, setup, teardown_diskless),
+			test_hosts_and_unknown_machines_do_not_displace_each_other, setup,
+			teardown_diskless),
+		cmocka_unit_test_setup_teardown(
+			test_machines_that_claim_the_uuid_of_a_host_are_bounded, setup,
+			teardown_diskless),
+		cmocka_unit_test_setup_teardown(
+			test_a_machine_is_declared_as_soon_as_a_host_has_its_identity, setup,
+			teardown),
 		cmocka_unit_test_setup_teardown(test_a_machine_can_be_forgotten, setup, teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

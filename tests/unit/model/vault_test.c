@@ -149,6 +149,36 @@ static void names_sizes_and_their_number_are_limited(void **state)
 	kit_fini(&kit);
 }
 
+/* Returns how many of so many hosts got a login. */
+static unsigned put_logins(struct kit *kit, unsigned hosts)
+{
+	char host[16], name[MODEL_POWER_SECRET_BYTES];
+	unsigned stored = 0;
+	assert_int_equal(put_key(kit, 1, (uint64_t[]){1, 0}), V(OK));
+	for (unsigned n = 1; n <= hosts; n++) {
+		snprintf(host, sizeof(host), "n%u", n);
+		assert_int_equal(kit_host(kit, host, n, 0, NULL), V(OK));
+		model_power_secret_name(host, name);
+		stored += put_secret(kit, name, 1, 1, 0) == V(OK);
+	}
+	return stored;
+}
+
+static void every_host_has_room_for_a_login(void **state)
+{
+	(void)state;
+	struct kit kit;
+	kit_init(&kit);
+	assert_int_equal(put_logins(&kit, MODEL_SECRETS_MAX + 1), MODEL_SECRETS_MAX + 1);
+	assert_int_equal(put_secret(&kit, "webhook/ops", 1, 1, 0), V(OK));
+	kit_expect(&kit, put_secret(&kit, "power/other", 1, 1, 0), V(LIMIT), "1100 secrets");
+	kit_fini(&kit);
+
+	kit_init_at(&kit, STATE_LEVEL_ROOM_FOR_HOSTS - 1);
+	assert_int_equal(put_logins(&kit, MODEL_SECRETS_MAX + 1), MODEL_SECRETS_MAX);
+	kit_fini(&kit);
+}
+
 static void a_kind_has_a_limit_and_a_name_may_have_to_be_new(void **state)
 {
 	(void)state;
@@ -339,6 +369,7 @@ int main(void)
 		cmocka_unit_test(who_is_removed_gets_no_key),
 		cmocka_unit_test(nothing_new_is_sealed_with_an_old_key),
 		cmocka_unit_test(names_sizes_and_their_number_are_limited),
+		cmocka_unit_test(every_host_has_room_for_a_login),
 		cmocka_unit_test(a_kind_has_a_limit_and_a_name_may_have_to_be_new),
 		cmocka_unit_test(a_host_takes_the_login_of_its_controller_along),
 		cmocka_unit_test(a_renamed_host_keeps_the_current_login),
