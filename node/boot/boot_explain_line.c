@@ -8,8 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define EXPLAIN_LINES_MAX 128
-
 void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, const char *from,
 	const char *format, ...)
 {
@@ -17,8 +15,6 @@ void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, con
 	char result[1024];
 	va_list args;
 
-	if (explanation->n_lines == EXPLAIN_LINES_MAX)
-		return;
 	va_start(args, format);
 	vsnprintf(result, sizeof result, format, args);
 	va_end(args);

@@ -1,6 +1,7 @@
 #include "node/content/content_kv.h"
 
 #include "node/observed/observed.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
@@ -20,6 +21,7 @@ int content_kv_init(struct content_kv *state, struct kv *kv, struct content_conf
 	state->kv = kv;
 	state->config = config;
 	state->model = content_snapshot_model(state->snapshot);
+	state->objects = NULL;
 	state->object_count = 0;
 	return 0;
 }
@@ -28,22 +30,22 @@ void content_kv_fini(struct content_kv *state)
 {
 	while (state->object_count > 0)
 		protobuf_c_message_free_unpacked(state->objects[--state->object_count], NULL);
+	free(state->objects);
 	content_config_release(state->config, state->snapshot);
 }
 
 static ProtobufCMessage *get_key(struct content_kv *state, const ProtobufCMessageDescriptor *type,
 	const uint8_t *key, size_t key_bytes)
 {
-	ProtobufCMessage *object = NULL;
+	ProtobufCMessage *object;
 	uint8_t *value;
 	size_t bytes;
 
 	if (kv_state_get(state->kv, key, key_bytes, &value, &bytes) != 0)
 		return NULL;
-	if (state->object_count < CONTENT_KV_OBJECTS)
-		object = protobuf_c_message_unpack(type, NULL, bytes, value);
+	object = protobuf_c_message_unpack(type, NULL, bytes, value);
 	if (object != NULL)
-		state->objects[state->object_count++] = object;
+		ARRAY_PUSH(state->objects, state->object_count, object);
 	free(value);
 	return object;
 }
@@ -65,6 +67,15 @@ const Pxe__ImageVersion *content_kv_version(
 
 	if (strlen(image) > MODEL_NAME_MAX)
 		return NULL;
+	/* Versions are large, and a script may name one many times. */
+	for (size_t i = 0; i < state->object_count; i++) {
+		if (state->objects[i]->descriptor != &pxe__image_version__descriptor)
+			continue;
+		const Pxe__ImageVersion *read = (const Pxe__ImageVersion *)state->objects[i];
+		if (strcmp(read->image, image) == 0 && read->digest.len == 32 &&
+			memcmp(read->digest.data, digest, 32) == 0)
+			return read;
+	}
 	return (const Pxe__ImageVersion *)get_key(state, &pxe__image_version__descriptor, key,
 		record_key_version(image, digest, key));
 }

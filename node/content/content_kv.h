@@ -12,14 +12,12 @@
 #include "store/model/model.h"
 #include "store/model/record.h"
 
-#define CONTENT_KV_OBJECTS 64
-
 struct content_kv {
 	struct kv *kv;
 	struct content_config *config;
 	const struct content_snapshot *snapshot;
 	const struct model *model; /* the snapshot's: no leases, versions, machines, once */
-	ProtobufCMessage *objects[CONTENT_KV_OBJECTS];
+	ProtobufCMessage **objects; /* all records that were read */
 	size_t object_count;
 };
 

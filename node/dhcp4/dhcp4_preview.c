@@ -3,6 +3,7 @@
 #include "node/dhcp/dhcp_boot.h"
 #include "node/dhcp4/dhcp4_pxe.h"
 #include "node/dhcp4/dhcp4_reply.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -10,8 +11,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-#define RANGES_MAX 256
 
 struct work {
 	struct dhcp_view view;
@@ -49,14 +48,12 @@ static bool visit_pool(void *ctx, const void *object)
 		work->ip = ip_v4(work->request.common.wanted_ip);
 	else if (work->ip == 0)
 		work->ip = first;
-	if (preview->ranges == NULL)
-		preview->ranges = mem_calloc(RANGES_MAX, sizeof(Pxe__AddressRange *));
-	Pxe__AddressRange *range = preview->ranges[preview->n_ranges++] =
-		mem_calloc(1, sizeof *range);
+	Pxe__AddressRange *range = mem_calloc(1, sizeof *range);
+	ARRAY_PUSH(preview->ranges, preview->n_ranges, range);
 	pxe__address_range__init(range);
 	range->first_ip = copy_bytes(pool->first_ip.data, pool->first_ip.len);
 	range->last_ip = copy_bytes(pool->last_ip.data, pool->last_ip.len);
-	return preview->n_ranges < RANGES_MAX;
+	return true;
 }
 
 static void choose_address(struct work *work)

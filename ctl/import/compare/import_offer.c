@@ -3,13 +3,14 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/rule.h"
 #include "proto/wire/dhcp4_build.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define TEXT_BYTES 1024
-#define RANGES_MAX 256            /* of one link */
+#define RANGES_MAX RULE_POOLS_MAX /* of one link */
 #define YEAR_S     (365u * 86400) /* as the importer writes a lease without end */
 
 /* ---- the request */

@@ -1,6 +1,7 @@
 /* What HTTP and TFTP give a machine by its levels, its one-shot boot and its templates, over a real
  * disk. */
 #include "node/content/content_config.h"
+#include "node/content/content_kv.h"
 #include "node/tftp/tftp_claim.h"
 #include "proto/base/text.h"
 #include "tests/unit/node/content/content_fixture.h"
@@ -543,10 +544,30 @@ static void test_a_tftp_claim_is_made_once_and_told_once(void **state)
 	claim_done(claim_done_ctx); /* after the server is gone */
 }
 
+static void test_one_request_reads_any_number_of_versions_and_each_once(void **state)
+{
+	struct fixture *f = *state;
+	struct content_config *config = content_config_new(f->kv);
+	struct content_kv records;
+	const uint8_t sha256[32] = {0};
+	uint8_t digests[100][32];
+
+	for (uint8_t i = 0; i < 100; i++)
+		fixture_version(f, "tiny", i, "vmlinuz", sha256, 1, true, 1, digests[i]);
+	fixture_sync(f);
+	assert_int_equal(content_kv_init(&records, f->kv, config), 0);
+	for (size_t i = 0; i < 200; i++)
+		assert_non_null(content_kv_version(&records, "tiny", digests[i % 100]));
+	assert_int_equal(records.object_count, 100);
+	content_kv_fini(&records);
+	content_config_free(config);
+}
+
 int main(void)
 {
 #define WITH_SITE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 	const struct CMUnitTest tests[] = {
+		WITH_SITE(test_one_request_reads_any_number_of_versions_and_each_once),
 		WITH_SITE(test_an_armed_boot_is_claimed_before_its_script_is_given),
 		WITH_SITE(test_a_menu_that_reports_the_local_disk_claims_nothing),
 		WITH_SITE(
