@@ -18,7 +18,7 @@ LAYERS = {
     "store": ["raft model kv transport blob", "leader", "replica"],
     "node": ["log packet http_client key_proxy cert observed reserve web boot", "events confine power vault rollout task",
              "images dhcp advert webhook", "dhcp4 dhcp6", "content dns", "http tftp nfs machines", "service_ip timeline",
-             "segment syslog admin", "api", "daemon", "."],
+             "segment syslog", "admin", "api", "daemon", "."],
     "ctl": ["cli", "client", "object import/common", "system import/dnsmasq import/dhcpd import/kea import/compare lease",
             "image boot cluster access dns webhook", "doctor site backup top serve", "import", "."]}
 LAYER_OF = {PurePath(top, name): number for top, layers in LAYERS.items() for number, layer in enumerate(layers) for name in layer.split()}

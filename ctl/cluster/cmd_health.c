@@ -13,7 +13,7 @@
 
 struct health {
 	bool ready;
-	struct findings reasons;
+	struct findings reasons, warnings;
 };
 
 /* Returns CTL_OK if the health is known; an unreachable cluster is not healthy. Otherwise prints the
@@ -26,8 +26,11 @@ static int ask(struct ctl *ctl, unsigned timeout_ms, struct health *ret_health)
 
 	client_release(ctl, 0);
 	finding_clear(&ret_health->reasons);
+	finding_clear(&ret_health->warnings);
 	result = client_try_status(ctl, NULL, timeout_ms, &status);
 	ret_health->ready = result == CTL_OK && health_of(status, &ret_health->reasons);
+	if (result == CTL_OK)
+		health_warnings(status, &ret_health->warnings);
 	snprintf(text, sizeof text, "%s", client_error(ctl));
 	if (result != CTL_UNREACHABLE || text[0] == '\0')
 		return client_report(ctl, result);
@@ -38,7 +41,7 @@ static int ask(struct ctl *ctl, unsigned timeout_ms, struct health *ret_health)
 
 static void print_json(const struct ctl *ctl, const struct health *health)
 {
-	char *text = health_json(health->ready, &health->reasons, true);
+	char *text = health_json(health->ready, &health->reasons, &health->warnings, true);
 
 	fprintf(ctl->out, "%s\n", text);
 	free(text);
@@ -52,6 +55,8 @@ static void print(const struct ctl *ctl, const struct health *health)
 		fprintf(ctl->out, "healthy\n");
 	for (size_t i = 0; ctl->format != CTL_JSON && i < health->reasons.count; i++)
 		fprintf(ctl->out, "%s\n", health->reasons.item[i].text);
+	for (size_t i = 0; ctl->format != CTL_JSON && i < health->warnings.count; i++)
+		ctl_note(ctl, "warning: %s", health->warnings.item[i].text);
 }
 
 static int cmd_health(struct ctl *ctl, const struct invocation *in)
@@ -83,6 +88,7 @@ static int cmd_health(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK && (wait ? !health.ready : health.reasons.count > 0))
 		result = CTL_NO;
 	finding_clear(&health.reasons);
+	finding_clear(&health.warnings);
 	return result;
 }
 
@@ -96,7 +102,8 @@ const struct command health_commands[] = {
 		"Exit code 0: healthy. 1: not healthy, or no node answers; the reasons are "
 		"printed, one per line. (status always exits with 0.) A cluster is also not "
 		"healthy when machines cannot boot, for example because a kernel is missing. "
-		"--wait prints such reasons, but exits with 0 once the nodes are ready.",
+		"--wait prints such reasons, but exits with 0 once the nodes are ready. "
+		"A limit that is 90 % used causes a warning on standard error.",
 		"  pxectl health\n  pxectl --timeout 5m health --wait", OPTIONS(health_options),
 		cmd_health},
 	{0},

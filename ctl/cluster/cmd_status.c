@@ -165,7 +165,7 @@ static int cmd_node_list(struct ctl *ctl, const struct invocation *in)
 	if (ctl->format == CTL_JSON) {
 		Pxe__Status nodes = *status;
 		nodes.n_pools = nodes.n_warnings = nodes.n_counters = nodes.n_service = 0;
-		nodes.n_problems = nodes.n_segments6 = 0;
+		nodes.n_problems = nodes.n_segments6 = nodes.n_limits = 0;
 		result = ctl_print_json(ctl, &nodes.base);
 	} else if (ctl->format == CTL_NAME) {
 		for (size_t i = 0; i < status->n_nodes; i++)

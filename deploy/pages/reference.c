@@ -163,9 +163,11 @@ static char *sample_metrics(void)
 	Pxe__Status status = PXE__STATUS__INIT;
 	Pxe__NodeStatus node = PXE__NODE_STATUS__INIT;
 	Pxe__PoolStatus pool = PXE__POOL_STATUS__INIT;
+	Pxe__Limit limit = PXE__LIMIT__INIT;
 	Pxe__ServiceAddress service = PXE__SERVICE_ADDRESS__INIT;
 
-	status.n_nodes = status.n_pools = status.n_service = 1;
+	status.n_nodes = status.n_pools = status.n_service = status.n_limits = 1;
+	status.limits = (Pxe__Limit *[]){&limit};
 	status.nodes = (Pxe__NodeStatus *[]){&node};
 	status.pools = (Pxe__PoolStatus *[]){&pool};
 	status.service = (Pxe__ServiceAddress *[]){&service};

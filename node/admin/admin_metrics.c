@@ -157,6 +157,24 @@ static void put_pools(FILE *out, const Pxe__Status *status)
 	}
 }
 
+static void put_limits(FILE *out, const Pxe__Status *status)
+{
+	static const struct metric metrics[] = {
+		{"limit_used",
+			"Use of a limit; for the load of this node, the peak of the last minute."},
+		{"limit_max", "Size of a limit."},
+	};
+
+	for (size_t m = 0; m < ARRAY_COUNT(metrics); m++) {
+		put_head(out, metrics[m].name, "gauge", metrics[m].help);
+		for (size_t i = 0; i < status->n_limits; i++) {
+			const Pxe__Limit *limit = status->limits[i];
+			put_sample(out, metrics[m].name, LABELS("limit", limit->name),
+				m == 0 ? limit->used : limit->max);
+		}
+	}
+}
+
 /* 1 for who says that it has the address: their sum is 1 unless it moves. */
 static void put_service(FILE *out, const Pxe__Status *status)
 {
@@ -271,6 +289,7 @@ char *admin_metrics_format(const Pxe__Status *status, uint64_t ip6_leases,
 	put_self(out, status);
 	put_nodes(out, status);
 	put_pools(out, status);
+	put_limits(out, status);
 	put_service(out, status);
 	if (boots != NULL)
 		put_boots(out, boots);

@@ -1,6 +1,7 @@
 /* The listeners: their sockets and who may connect; opening and closing the admin server. */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_limits.h"
 #include "node/admin/admin_rollout.h"
 #include "node/admin/admin_trial.h"
 #include "proto/base/mem.h"
@@ -193,6 +194,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_rollout_tick(admin);
 	admin_trial_tick(admin, now_ms);
 	admin_unread_sweep(&admin->unread);
+	admin_limits_sample(admin->limits, &admin->config, admin_model(admin), now_ms);
 }
 
 static bool given(const char *text)
@@ -238,6 +240,7 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	ret_error[0] = '\0';
 	admin = mem_calloc(1, sizeof *admin);
 	admin->config = *config;
+	admin->limits = admin_limits_new();
 	admin->doors[ADMIN_DOOR_WEB] = (struct admin_door){.admin = admin, .kind = ADMIN_DOOR_WEB};
 	uv_timer_init(config->loop, &admin->timer);
 	uv_timer_init(config->loop, &admin->newest);
@@ -268,6 +271,7 @@ static void on_timer_closed(uv_handle_t *handle)
 	if (--admin->handles > 0)
 		return;
 	gate_close(admin->gate); /* by now it has the last replies */
+	admin_limits_free(admin->limits);
 	sodium_memzero(admin, sizeof *admin);
 	free(admin);
 }

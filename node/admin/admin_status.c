@@ -3,6 +3,7 @@
 #include "node/admin/admin_status_impl.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -239,13 +240,13 @@ static void add_node(struct status *status, unsigned i)
 	status->message.n_nodes++;
 }
 
-/* ---- pools and counters */
+/* ---- pools, limits and counters */
 
 static void add_pools(struct status *status)
 {
-	struct model_pool_use uses[STATUS_POOLS_MAX];
+	struct model_pool_use *uses = mem_alloc(MODEL_POOLS_MAX * sizeof *uses);
 	size_t count = model_pool_uses(
-		admin_model(status->admin), status->message.cluster_ms, uses, STATUS_POOLS_MAX);
+		admin_model(status->admin), status->message.cluster_ms, uses, MODEL_POOLS_MAX);
 
 	for (size_t i = 0; i < count; i++) {
 		Pxe__PoolStatus *shown = &status->pools[i];
@@ -258,6 +259,16 @@ static void add_pools(struct status *status)
 		status->pool_list[i] = shown;
 	}
 	status->message.n_pools = count;
+	free(uses);
+}
+
+static void add_limits(struct status *status)
+{
+	status->message.limits = status->limit_list;
+	status->message.n_limits = admin_limits_get(status->admin->limits,
+		admin_model(status->admin), status->message.node, status->limits);
+	for (size_t i = 0; i < status->message.n_limits; i++)
+		status->limit_list[i] = &status->limits[i].message;
 }
 
 static void add_counter(void *into, const char *name, uint64_t value)
@@ -436,6 +447,7 @@ static void fill(struct status *status)
 	add_foreign(status);
 	admin_readers_fill(status->admin, &status->message);
 	add_counters(status);
+	add_limits(status);
 
 	admin_status_fill_segments6(status);
 	admin_status_warn_of_settings(status, model_settings(model));
@@ -445,6 +457,7 @@ static void fill(struct status *status)
 	admin_status_add_findings(status);
 	warn_of_images(status);
 	admin_status_warn_of_nodes(status);
+	admin_status_note_omitted(status);
 	status->message.ready = status->message.health == healthy;
 	if (status->message.ready && status->message.n_problems > 0)
 		status->message.health = degraded;

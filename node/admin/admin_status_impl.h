@@ -4,13 +4,13 @@
 #define NODE_ADMIN_ADMIN_STATUS_IMPL_H
 
 #include "node/admin/admin_impl.h"
+#include "node/admin/admin_limits.h"
 #include "node/admin/admin_segment.h"
 #include "proto/base/text.h"
 
-#define STATUS_POOLS_MAX    256
-#define STATUS_WARNINGS_MAX 24
+#define STATUS_WARNINGS_MAX 48
 #define STATUS_PROBLEMS_MAX 12
-#define STATUS_LINES_MAX    (STATUS_WARNINGS_MAX + STATUS_PROBLEMS_MAX)
+#define STATUS_LINES_MAX    (STATUS_WARNINGS_MAX + STATUS_PROBLEMS_MAX + 1)
 
 struct status_segment6 {
 	Pxe__Segment6 message;
@@ -25,11 +25,14 @@ struct status {
 	Pxe__NodeStatus nodes[MODEL_MEMBERS_MAX], *node_list[MODEL_MEMBERS_MAX];
 	char segment[MODEL_MEMBERS_MAX][ADMIN_SEGMENT_BYTES];
 	char addresses[MODEL_MEMBERS_MAX][TEXT_IP_BYTES];
-	Pxe__PoolStatus pools[STATUS_POOLS_MAX], *pool_list[STATUS_POOLS_MAX];
+	Pxe__PoolStatus pools[MODEL_POOLS_MAX], *pool_list[MODEL_POOLS_MAX];
 	Pxe__Counter counters[ADMIN_COUNTERS_MAX], *counter_list[ADMIN_COUNTERS_MAX];
 	char counter_names[ADMIN_COUNTERS_MAX][48];
 	char warnings[STATUS_LINES_MAX][640], *warning_list[STATUS_LINES_MAX];
 	Pxe__Problem problems[STATUS_PROBLEMS_MAX], *problem_list[STATUS_PROBLEMS_MAX];
+	size_t omitted_warnings, omitted_problems;
+	struct admin_limit limits[ADMIN_LIMITS_MAX];
+	Pxe__Limit *limit_list[ADMIN_LIMITS_MAX];
 	unsigned versions, held[MODEL_MEMBERS_MAX], missing[MODEL_MEMBERS_MAX];
 	const char *missing_image[MODEL_MEMBERS_MAX]; /* one of them */
 	unsigned lost; /* versions that no node has; not among the missing */
@@ -46,13 +49,15 @@ struct status {
 	ProtobufCBinaryData held_ip[MODEL_MEMBERS_MAX][MODEL_SERVICE_MAX];
 };
 
-/* One more line for the operator; beyond STATUS_WARNINGS_MAX they are left out. */
+/* One more line for the operator; beyond STATUS_WARNINGS_MAX they are only counted. */
 void admin_status_warn(struct status *status, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-/* Adds a problem and its warning; beyond STATUS_PROBLEMS_MAX they are left out. `kind` is a string
+/* Adds a problem and its warning; beyond STATUS_PROBLEMS_MAX they are only counted. `kind` is a string
  * literal. */
 void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* Call it last: it adds a line that counts the warnings and problems that found no room. */
+void admin_status_note_omitted(struct status *status);
 void admin_status_check_interfaces(struct status *status);
 void admin_status_fill_segments6(struct status *status);
 /* Can the machines on those segments reach the IPv6 addresses that they load files from? */

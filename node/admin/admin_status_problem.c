@@ -2,6 +2,7 @@
  * are up. Each makes the cluster "degraded" and is also one of the warnings. */
 #include "node/admin/admin_status_impl.h"
 
+#include "proto/base/hash_table.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/levels.h"
 
@@ -156,23 +157,47 @@ static const Pxe__Subnet *leasing_subnet(const struct status *status, const Pxe_
 											   : NULL;
 }
 
-/* Is the pool in use, and are all pools on its link full? */
-static bool is_link_full(const struct status *status, const Pxe__PoolStatus *pool)
+static uint32_t link_hash(const Pxe__Subnet *subnet)
 {
-	const Pxe__Subnet *subnet = leasing_subnet(status, pool);
+	return msg_subnet_is_shared(subnet)
+		       ? hash_string(subnet->shared_network) ^ hash_string(subnet->interface)
+		       : hash_string(subnet->name);
+}
 
-	if (subnet == NULL)
-		return false;
+/* `links` has one subnet of each link and family. */
+static bool has_link(const struct hash_table *links, const Pxe__Subnet *subnet)
+{
+	const Pxe__Subnet *other;
+	size_t cursor = 0;
+
+	while ((other = hash_table_next(links, link_hash(subnet), &cursor)) != NULL)
+		if (other == subnet || (msg_subnet_is6(other) == msg_subnet_is6(subnet) &&
+					       msg_subnets_share_link(other, subnet)))
+			return true;
+	return false;
+}
+
+/* For each pool: is it in use, and are all pools on its link full? */
+static void find_full_links(const struct status *status, bool ret_full[MODEL_POOLS_MAX])
+{
+	struct hash_table with_room = {0};
+	const Pxe__Subnet *subnet;
+	bool some_are_full = false;
+
 	for (size_t i = 0; i < status->message.n_pools; i++) {
-		const Pxe__PoolStatus *other = &status->pools[i];
-		const Pxe__Subnet *its =
-			other->used < other->size ? leasing_subnet(status, other) : NULL;
-		if (its == subnet ||
-			(its != NULL && msg_subnet_is6(its) == msg_subnet_is6(subnet) &&
-				msg_subnets_share_link(its, subnet)))
-			return false;
+		ret_full[i] = status->pools[i].used >= status->pools[i].size;
+		some_are_full = some_are_full || ret_full[i];
 	}
-	return true;
+	for (size_t i = 0; some_are_full && i < status->message.n_pools; i++) {
+		subnet = ret_full[i] ? NULL : leasing_subnet(status, &status->pools[i]);
+		if (subnet != NULL && !has_link(&with_room, subnet))
+			hash_table_put(&with_room, link_hash(subnet), (void *)(uintptr_t)subnet);
+	}
+	for (size_t i = 0; some_are_full && i < status->message.n_pools; i++) {
+		subnet = ret_full[i] ? leasing_subnet(status, &status->pools[i]) : NULL;
+		ret_full[i] = subnet != NULL && !has_link(&with_room, subnet);
+	}
+	hash_table_fini(&with_room);
 }
 
 /* After a recovery or a restore, new machines get addresses only from the nodes' fallback pools. */
@@ -204,6 +229,15 @@ static void find_in_recovery(struct status *status)
 	}
 }
 
+/* ---- limits */
+
+static void find_in_limits(struct status *status)
+{
+	for (size_t i = 0; i < status->message.n_limits; i++)
+		if (status->limits[i].is_problem)
+			admin_status_problem(status, "limit", "%s", status->limits[i].text);
+}
+
 void admin_status_find_problems(struct status *status)
 {
 	if (finding_is_out(&status->message))
@@ -214,6 +248,7 @@ void admin_status_find_problems(struct status *status)
 	find_in_families(status);
 	find_in_disks(status);
 	find_in_recovery(status);
+	find_in_limits(status);
 	find_in_profiles(status);
 }
 
@@ -221,7 +256,7 @@ void admin_status_find_problems(struct status *status)
 
 void admin_status_add_findings(struct status *status)
 {
-	bool short_of_room[MODEL_MEMBERS_MAX], link_full[STATUS_POOLS_MAX],
+	bool short_of_room[MODEL_MEMBERS_MAX], link_full[MODEL_POOLS_MAX],
 		impostor[DHCP4_WATCH_SERVERS];
 	const struct finding_facts facts = {
 		model_mclt_ms(admin_model(status->admin)), short_of_room, link_full, impostor};
@@ -232,9 +267,7 @@ void admin_status_add_findings(struct status *status)
 			admin_view_of(&status->view, status->nodes[i].id);
 		short_of_room[i] = node->live && node->status.short_of_room;
 	}
-	for (size_t i = 0; i < status->message.n_pools; i++)
-		link_full[i] = status->pools[i].used >= status->pools[i].size &&
-			       is_link_full(status, &status->pools[i]);
+	find_full_links(status, link_full);
 	for (size_t i = 0; i < status->message.n_foreign; i++)
 		impostor[i] = status->heard[i].in_our_name;
 	finding_list(&status->message, FOR_STATUS, &facts, &list);

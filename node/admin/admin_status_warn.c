@@ -32,8 +32,10 @@ void admin_status_warn(struct status *status, const char *format, ...)
 {
 	va_list args;
 
-	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX)
+	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX) {
+		status->omitted_warnings++;
 		return;
+	}
 	va_start(args, format);
 	add_line(status, format, args);
 	va_end(args);
@@ -44,8 +46,10 @@ void admin_status_problem(struct status *status, const char *kind, const char *f
 	size_t i = status->message.n_problems;
 	va_list args;
 
-	if (i == STATUS_PROBLEMS_MAX)
+	if (i == STATUS_PROBLEMS_MAX) {
+		status->omitted_problems++;
 		return;
+	}
 	pxe__problem__init(&status->problems[i]);
 	status->problems[i].kind = (char *)(uintptr_t)kind;
 	va_start(args, format);
@@ -53,6 +57,18 @@ void admin_status_problem(struct status *status, const char *kind, const char *f
 	va_end(args);
 	status->problem_list[i] = &status->problems[i];
 	status->message.n_problems++;
+}
+
+void admin_status_note_omitted(struct status *status)
+{
+	size_t i = status->message.n_warnings;
+
+	if (status->omitted_problems + status->omitted_warnings == 0)
+		return;
+	snprintf(status->warnings[i], sizeof status->warnings[i],
+		"not shown: %zu more problems and %zu more warnings; they appear when those above are resolved",
+		status->omitted_problems, status->omitted_warnings);
+	status->warning_list[status->message.n_warnings++] = status->warnings[i];
 }
 
 /* Disks that went back in time. */

@@ -9,7 +9,6 @@
 #include <assert.h>
 #include <string.h>
 
-#define PREFIXES_MAX      16
 #define VALID_SECONDS     86400
 #define PREFERRED_SECONDS 14400
 #define DNS_SECONDS       1800 /* three of the longest intervals (RFC 8106 §5.1) */
@@ -19,7 +18,7 @@
 struct subnets {
 	const struct model *model;
 	const Pxe__Subnet *own;
-	const Pxe__Subnet *list[PREFIXES_MAX]; /* in the order of their names */
+	const Pxe__Subnet *list[ADVERT_PREFIXES_MAX]; /* in the order of their names */
 	size_t count;
 };
 
@@ -42,7 +41,7 @@ static bool collect(void *ctx, const void *object)
 	if (advert_link_serves(subnet) &&
 		(subnet == subnets->own || msg_subnets_share_link(subnet, subnets->own)))
 		subnets->list[subnets->count++] = subnet;
-	return subnets->count < PREFIXES_MAX;
+	return subnets->count < ADVERT_PREFIXES_MAX;
 }
 
 static struct subnets subnets_of(const struct model *model, const Pxe__Subnet *own)

@@ -7,6 +7,8 @@
 #include "proto/wire/nd.h"
 #include "store/model/model.h"
 
+#define ADVERT_PREFIXES_MAX 16 /* of one link */
+
 #define ADVERT_OPTIONS_BYTES 1200
 
 struct advert_content {

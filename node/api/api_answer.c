@@ -262,11 +262,14 @@ static char *part_json(const ProtobufCMessage *message, const char *name)
 
 static char *status_health_json(const Pxe__Status *status)
 {
-	struct findings reasons = {.count = 0};
+	struct findings reasons = {.count = 0}, warnings = {.count = 0};
 	bool is_ready = health_of(status, &reasons);
-	char *body = health_json(is_ready, &reasons, false);
+	char *body;
 
+	health_warnings(status, &warnings);
+	body = health_json(is_ready, &reasons, &warnings, false);
 	finding_clear(&reasons);
+	finding_clear(&warnings);
 	return body;
 }
 

@@ -160,9 +160,10 @@ static json_t *read_schema(const struct api_route *route, json_t *schemas)
 
 static json_t *health_schema(void)
 {
-	return json_pack("{s:s, s:{s:{s:s}, s:{s:s}, s:o}}", "type", "object", "properties",
+	return json_pack("{s:s, s:{s:{s:s}, s:{s:s}, s:o, s:o}}", "type", "object", "properties",
 		"healthy", "type", "boolean", "ready", "type", "boolean", "reasons",
-		list_schema(text_schema("why the cluster is not healthy")));
+		list_schema(text_schema("why the cluster is not healthy")), "warnings",
+		list_schema(text_schema("a limit that is nearly or fully used")));
 }
 
 static json_t *warning_schema(void)

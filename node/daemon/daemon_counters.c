@@ -17,6 +17,7 @@ static void count_transfers(struct daemon *daemon, admin_count_cb *count, void *
 		malformed += tftp.malformed[i];
 	count(into, "tftp_malformed", malformed);
 	count(into, "tftp_not_found", tftp.not_found);
+	count(into, "tftp_limited", tftp.limited);
 	count(into, "tftp_active", tftp.active);
 	count(into, "tftp_adopted", tftp.adopted);
 	count(into, "tftp_left", tftp.left);
@@ -45,6 +46,7 @@ static void count_nfs(struct daemon *daemon, admin_count_cb *count, void *into)
 
 	nfs_server_get_stats(daemon->nfs, &stats);
 	count(into, "nfs_connections_active", stats.connections);
+	count(into, "nfs_readers_active", nfs_readers_count(daemon->readers));
 	count(into, "nfs_requests", stats.requests);
 	count(into, "nfs_bytes", stats.bytes);
 	count(into, "nfs_errors", stats.errors);
@@ -58,6 +60,7 @@ static void count_syslog(struct daemon *daemon, admin_count_cb *count, void *int
 	count(into, "syslog_lines", stats.lines);
 	count(into, "syslog_unknown", stats.unknown);
 	count(into, "syslog_left_out", stats.left_out);
+	count(into, "syslog_over_limit", stats.over_limit);
 	count(into, "syslog_empty", stats.empty);
 }
 
@@ -112,8 +115,10 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 	count(into, "peer_dropped_full", peers.dropped_full);
 	count(into, "peer_dropped_invalid", peers.dropped_invalid);
 	count(into, "keys_refused", zap_refused(daemon->zap));
-	if (daemon->machines != NULL)
+	if (daemon->machines != NULL) {
 		count(into, "machines_left_out", machines_left_out(daemon->machines));
+		count(into, "results_waiting_active", machines_results_waiting(daemon->machines));
+	}
 	if (daemon->syslog != NULL)
 		count_syslog(daemon, count, into);
 	if (daemon->timelines != NULL)

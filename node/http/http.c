@@ -16,8 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define HTTP_PLACES 4096
-#define HTTP_SPARE  1024 /* for those that come while others give way */
+#define HTTP_SPARE 1024 /* for those that come while others give way */
 /* Connections of one client; installers open dozens, a NAT stands for a rack. */
 #define HTTP_PER_CLIENT 512
 #define HTTP_BACKLOG    1024

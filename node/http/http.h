@@ -21,6 +21,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define HTTP_PLACES 4096 /* connections, unless the configuration has another number */
+
 struct confine;
 struct http_server;
 

@@ -212,6 +212,11 @@ uint64_t machines_left_out(const struct machines *machines)
 	return machines->inventory.left_out;
 }
 
+size_t machines_results_waiting(const struct machines *machines)
+{
+	return machines->results.count;
+}
+
 void machines_on_record(struct machines *machines)
 {
 	machines_claims_on_record(machines->claims);

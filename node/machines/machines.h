@@ -55,6 +55,8 @@ void machines_claim(void *machines, const struct content_claim *claim, void (*do
 
 /* Machines that were left out since start, as there were too many. */
 uint64_t machines_left_out(const struct machines *machines);
+/* Results of one-time boots that wait for a commit. */
+size_t machines_results_waiting(const struct machines *machines);
 /* Before replica_close(), and after no thread claims any more. Claims under way are told FAILED. */
 void machines_close(struct machines *machines);
 

@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ENDS_MAX    4096 /* that wait for a quorum */
 #define END_KEEP_MS (UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S)
 #define STATUS_MS   1000 /* a member's status that is older may not show its newest result */
 #define PAUSE_MS    (UINT64_C(2) * MACHINES_PACE_MS)
@@ -363,7 +362,8 @@ void machines_results_report(struct machines_results *results, const struct cont
 	struct machines_result *entry = find_repeated(results, &end);
 	bool is_repeated = entry != NULL;
 
-	if (!is_repeated && results->count >= (end.host[0] != '\0' ? ENDS_MAX : ENDS_MAX / 2)) {
+	if (!is_repeated && results->count >= (end.host[0] != '\0' ? MACHINES_RESULTS_MAX
+								   : MACHINES_RESULTS_MAX / 2)) {
 		done(done_ctx);
 		return;
 	}
@@ -387,7 +387,7 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
 
 	/* The other kinds leave room for results. */
-	if (results->count >= (is_result(kind) ? ENDS_MAX : ENDS_MAX / 8))
+	if (results->count >= (is_result(kind) ? MACHINES_RESULTS_MAX : MACHINES_RESULTS_MAX / 8))
 		return;
 	end.host = once->host;
 	end.kind = kind;

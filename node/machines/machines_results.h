@@ -16,6 +16,8 @@
 
 #include <sys/queue.h>
 
+#define MACHINES_RESULTS_MAX 4096 /* that wait for a commit */
+
 struct machines_results {
 	const struct machines_config *config;
 	LIST_HEAD(, machines_result) queue;

@@ -209,6 +209,14 @@ size_t nfs_readers_get(struct nfs_readers *readers, struct nfs_reader ret_list[N
 	return kept;
 }
 
+size_t nfs_readers_count(struct nfs_readers *readers)
+{
+	pthread_mutex_lock(&readers->lock);
+	size_t count = readers->count;
+	pthread_mutex_unlock(&readers->lock);
+	return count;
+}
+
 /* The newest time at which the machine of list[first] mounted any version; *ret_end: where the next
  * machine begins. */
 static uint32_t last_mount(

@@ -49,6 +49,7 @@ size_t nfs_readers_get(struct nfs_readers *readers, struct nfs_reader ret_list[N
 #define NFS_READER6_BYTES 40u
 size_t nfs_readers_pack(const struct nfs_reader *list, size_t count, bool is6, uint8_t *ret_data);
 void nfs_readers_on_told(struct nfs_readers *readers, bool is6, const uint8_t *data, size_t bytes);
+size_t nfs_readers_count(struct nfs_readers *readers);
 /* Of such a list, keep those who may read on: not who has mounted another version since it read
  * last, as a machine does that was started anew. Returns how many. Pure. */
 size_t nfs_readers_now(struct nfs_reader *list, size_t count);

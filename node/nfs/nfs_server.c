@@ -22,7 +22,6 @@
 #include <unistd.h>
 
 #define SERVER_THREADS    4
-#define SERVER_PLACES     4096
 #define SERVER_PER_CLIENT 512
 /* A machine that lost power says no word: its connection is to end all the same. */
 #define SERVER_SILENCE_S 60
@@ -170,7 +169,7 @@ int nfs_server_open(const struct nfs_server_config *config, struct nfs_server **
 		config->portmap_port != 0 ? config->portmap_port : NFS_PORTMAP_PORT);
 	server->ports.confine = config->confine;
 	nfs_connections_init(&server->connections,
-		config->places != 0 ? config->places : SERVER_PLACES, SERVER_PER_CLIENT);
+		config->places != 0 ? config->places : NFS_SERVER_PLACES, SERVER_PER_CLIENT);
 	server->trees = nfs_trees_new(config->content);
 	server->stop_watch = (struct nfs_watch){NFS_WATCH_STOP, server->stop};
 	struct epoll_event event = {.events = EPOLLIN, .data.ptr = &server->stop_watch};

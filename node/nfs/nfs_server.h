@@ -22,6 +22,8 @@
 
 struct confine;
 struct nfs_readers;
+#define NFS_SERVER_PLACES 4096 /* connections, unless the configuration has another number */
+
 struct nfs_server;
 
 struct nfs_server_config {

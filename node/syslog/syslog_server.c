@@ -21,7 +21,6 @@
 #define AGAIN_TICKS 30 /* between two tries to get the port */
 #define BATCH       32
 #define LINE_BYTES  2048 /* of a longer one the rest is cut off */
-#define LINES_PER_S 1000 /* of all senders */
 
 struct listener {
 	struct syslog_server *server;
@@ -84,7 +83,10 @@ static bool is_over(struct syslog_server *server)
 		server->second = second;
 		server->lines = 0;
 	}
-	return server->lines++ >= LINES_PER_S;
+	if (server->lines++ < SYSLOG_SERVER_LINES_PER_S)
+		return false;
+	server->stats.over_limit++;
+	return true;
 }
 
 static void take(struct syslog_server *server, ipaddr ip, const uint8_t *data, size_t bytes)

@@ -15,7 +15,8 @@
 #include "store/replica/replica.h"
 #include <uv.h>
 
-#define SYSLOG_PORT 514
+#define SYSLOG_PORT               514
+#define SYSLOG_SERVER_LINES_PER_S 1000 /* of all senders */
 
 struct syslog_server;
 
@@ -30,6 +31,7 @@ struct syslog_server_config {
 
 struct syslog_server_stats {
 	uint64_t lines, unknown, left_out, empty;
+	uint64_t over_limit; /* of left_out: because of SYSLOG_SERVER_LINES_PER_S */
 };
 
 int syslog_server_open(

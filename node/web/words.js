@@ -74,7 +74,7 @@ const archWords = (arch) => ARCHES[arch] || `architecture ${arch}`;
 
 /* Short forms; the warnings have the details. */
 const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", recovery: "new machines get no address yet", disks: "the disks are full",
-	subnet: "a subnet is not served"};
+	subnet: "a subnet is not served", limit: "a limit is reached"};
 
 /* How the cluster is: {level: good, warn or bad; text}. */
 function judge(status) {

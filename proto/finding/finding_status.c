@@ -4,6 +4,7 @@
 #include "proto/msg/msg_ip.h"
 
 #define POOL_NEARLY_FULL 90u /* per cent */
+#define POOLS_NAMED      6u  /* in a status: of the problems, and again of the warnings */
 
 static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP_BYTES])
 {
@@ -86,14 +87,17 @@ static void check_service(struct check *check)
 		check_node_service(check, status->nodes[i]);
 }
 
-static void check_pool(struct check *check, size_t index)
+static bool is_nearly_full(const Pxe__PoolStatus *pool)
 {
-	const Pxe__PoolStatus *pool = check->status->pools[index];
+	return pool->used * 100 >= pool->size * POOL_NEARLY_FULL;
+}
+
+static void check_pool(struct check *check, const Pxe__PoolStatus *pool, bool is_problem)
+{
 	bool is_full = pool->used >= pool->size;
-	bool is_problem = check->facts != NULL && check->facts->link_full[index];
 
 	check_about(check, "pool", pool->name);
-	if (pool->used * 100 < pool->size * POOL_NEARLY_FULL)
+	if (!is_nearly_full(pool))
 		check_add(check, FOR_DOCTOR, FINDING_OK, "%" PRIu64 " of %" PRIu64 " used",
 			pool->used, pool->size);
 	else if (check_add(check, pool->size > 0 ? FOR_PEOPLE : FOR_DOCTOR,
@@ -104,6 +108,31 @@ static void check_pool(struct check *check, size_t index)
 			 is_problem ? ", so new machines get no address" : "") &&
 		 is_problem)
 		check->list->item[check->list->count - 1].problem_kind = "pool";
+}
+
+/* A status names only a few pools, so that they do not displace its other findings. */
+static void check_pools(struct check *check)
+{
+	size_t problems = 0, warnings = 0;
+
+	for (size_t i = 0; i < check->status->n_pools; i++) {
+		const Pxe__PoolStatus *pool = check->status->pools[i];
+		bool is_problem = check->facts != NULL && check->facts->link_full[i];
+		if (check->report != FOR_STATUS ||
+			(pool->size > 0 && is_nearly_full(pool) &&
+				++*(is_problem ? &problems : &warnings) <= POOLS_NAMED))
+			check_pool(check, pool, is_problem);
+	}
+	check_about(check, "pools", "");
+	if (problems > POOLS_NAMED &&
+		check_add(check, FOR_STATUS, FINDING_BAD,
+			"%zu pools are full, so new machines get no address; to list them all: pxectl doctor",
+			problems))
+		check->list->item[check->list->count - 1].problem_kind = "pool";
+	if (warnings > POOLS_NAMED)
+		check_add(check, FOR_STATUS, FINDING_WARN,
+			"%zu pools are at least %u %% used; to list them all: pxectl doctor",
+			warnings, POOL_NEARLY_FULL);
 }
 
 static void check_foreign(struct check *check, size_t index)
@@ -155,8 +184,8 @@ static void check_dhcp(struct check *check)
 	if (status->n_pools == 0 && strcmp(status->dhcp, "on") == 0)
 		check_add(check, FOR_PEOPLE, FINDING_NOTE,
 			"no pool: unknown machines get no address; to add one: pxectl subnet add, pxectl pool add");
-	for (size_t i = 0; i < status->n_pools && !finding_is_out(status); i++)
-		check_pool(check, i);
+	if (!finding_is_out(status))
+		check_pools(check);
 }
 
 static uint64_t counter_of(const Pxe__Status *status, const char *name)
@@ -182,6 +211,16 @@ static void check_other_services(struct check *check)
 	if (status->dns_trouble)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"some machine names are missing from DNS; for details: pxectl dns status");
+}
+
+/* Limits from which machines suffer are among the problems. */
+static void check_limits(struct check *check)
+{
+	check_about(check, "limit", "");
+	for (size_t i = 0; i < check->status->n_limits; i++)
+		if (check->status->limits[i]->warning[0] != '\0')
+			check_add(check, FOR_PEOPLE, FINDING_WARN, "%s",
+				check->status->limits[i]->warning);
 }
 
 static void check_nodes(struct check *check)
@@ -222,6 +261,8 @@ void finding_list(const Pxe__Status *status, enum finding_report report,
 			"until you free space there");
 	check_dhcp(&check);
 	check_other_services(&check);
+	if (!is_out)
+		check_limits(&check);
 	for (size_t i = 0; i < status->n_problems; i++) {
 		check_about(&check, status->problems[i]->kind, "");
 		if (strcmp(status->problems[i]->kind, "pool") != 0) /* see check_pool() */

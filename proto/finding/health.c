@@ -24,15 +24,30 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 	return status->ready;
 }
 
-char *health_json(bool is_ready, const struct findings *reasons, bool is_indented)
+void health_warnings(const Pxe__Status *status, struct findings *warnings)
 {
-	json_t *texts = json_array(), *all;
+	for (size_t i = 0; i < status->n_limits && !finding_is_out(status); i++)
+		if (status->limits[i]->warning[0] != '\0')
+			finding_add(
+				warnings, FINDING_WARN, "limit", "%s", status->limits[i]->warning);
+}
+
+static json_t *texts_of(const struct findings *list)
+{
+	json_t *texts = json_array();
+
+	for (size_t i = 0; i < list->count; i++)
+		json_array_append_new(texts, json_string(list->item[i].text));
+	return texts;
+}
+
+char *health_json(bool is_ready, const struct findings *reasons, const struct findings *warnings,
+	bool is_indented)
+{
+	json_t *all = mem_check(json_pack("{s:b, s:b, s:o, s:o}", "healthy", reasons->count == 0,
+		"ready", is_ready, "reasons", texts_of(reasons), "warnings", texts_of(warnings)));
 	char *text;
 
-	for (size_t i = 0; i < reasons->count; i++)
-		json_array_append_new(texts, json_string(reasons->item[i].text));
-	all = mem_check(json_pack("{s:b, s:b, s:o}", "healthy", reasons->count == 0, "ready",
-		is_ready, "reasons", texts));
 	text = mem_check(json_dumps(all, is_indented ? JSON_INDENT(2) : 0));
 	json_decref(all);
 	return text;

@@ -1,4 +1,4 @@
-"""A site that has the stated maximum of hosts, subnets, pools, addresses, profiles, groups, service addresses and interfaces, and nearly that of leases.
+"""A site with the stated maximum of hosts, subnets, pools, addresses, profiles, groups, service addresses and interfaces, and nearly of leases.
 
 Its machines are behind one relay. Host number n has name_of(n), mac_of(n) and ip_of(n); higher numbers are unknown machines.
 """

@@ -86,6 +86,30 @@ static void a_sound_cluster_is_ok_throughout(void **state)
 		assert_int_equal(s->list.item[i].level, FINDING_OK);
 }
 
+static void a_status_names_some_full_pools_and_counts_all(void **state)
+{
+	struct site *s = *state;
+	Pxe__PoolStatus *pools[300];
+	bool link_full[300], short_of_room[3] = {false};
+	const struct finding_facts facts = {.short_of_room = short_of_room, .link_full = link_full};
+	size_t problems = 0;
+
+	s->pool.used = s->pool.size;
+	for (size_t i = 0; i < 300; i++) {
+		pools[i] = &s->pool;
+		link_full[i] = i >= 200;
+	}
+	s->status.pools = pools;
+	s->status.n_pools = 300;
+	finding_list(&s->status, FOR_STATUS, &facts, &s->list);
+	for (size_t i = 0; i < s->list.count; i++)
+		problems += s->list.item[i].problem_kind != NULL;
+	assert_int_equal(problems, 7);
+	assert_int_equal(s->list.count, 14);
+	assert_non_null(strstr(s->list.item[12].text, "100 pools are full"));
+	assert_non_null(strstr(s->list.item[13].text, "200 pools are at least 90 % used"));
+}
+
 static void what_keeps_machines_from_booting_is_bad(void **state)
 {
 	struct site *s = *state;
@@ -315,6 +339,8 @@ static void router_advertisements(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			a_status_names_some_full_pools_and_counts_all, setup, teardown),
 		TEST(a_sound_cluster_is_ok_throughout),
 		TEST(what_keeps_machines_from_booting_is_bad),
 		TEST(voters_and_nodes),
