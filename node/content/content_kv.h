@@ -16,7 +16,7 @@ struct content_kv {
 	struct kv *kv;
 	struct content_config *config;
 	const struct content_snapshot *snapshot;
-	const struct model *model; /* the snapshot's: no leases, versions, machines, once */
+	const struct model *model;  /* the snapshot's: no leases, versions, machines, once */
 	ProtobufCMessage **objects; /* all records that were read */
 	size_t object_count;
 };
