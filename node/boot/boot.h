@@ -57,6 +57,8 @@ struct boot_source {
 	/* Optional: every profile by name, for the built-in menu; false stops. */
 	void (*each_profile)(
 		void *ctx, bool (*visit)(void *visit_ctx, const void *profile), void *visit_ctx);
+	/* Optional: whether there are subnets, and all of them are IPv6. */
+	bool (*is_ip6_only)(void *ctx);
 	/* Optional: the next boot of a host, once; NULL: none. */
 	const Pxe__Once *(*once)(void *ctx, const char *host);
 	/* Optional: the profile that a rollout has pinned; NULL: none. */

@@ -3,6 +3,7 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_explain.h"
 #include "node/boot/boot_initrd.h"
+#include "node/boot/boot_ip4.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_vars.h"
 #include "node/boot/boot_wimboot.h"
@@ -195,29 +196,13 @@ static void explain_args(Pxe__BootExplanation *explanation, struct boot_vars *va
 		boot_explain_line(explanation, "problem", "args", "%s", error);
 }
 
-/* The first of the kernel's arguments that requires IPv4, or NULL. The initrds of Debian, Ubuntu, Arch
- * and Alpine configure only IPv4 for these, and dracut waits for an IPv4 lease. */
-static const char *find_ip4_argument(const char *args)
-{
-	static const char *const known[] = {"ip=dhcp", "ip={{ip}}:", "boot=live", "boot=casper"};
-
-	for (size_t i = 0; i < ARRAY_COUNT(known); i++) {
-		size_t bytes = strlen(known[i]);
-
-		for (const char *at = args; (at = strstr(at, known[i])) != NULL; at += bytes)
-			if ((at == args || at[-1] == ' ') &&
-				(at[bytes - 1] == ':' || at[bytes] == ' ' || at[bytes] == '\0'))
-				return known[i];
-	}
-	return NULL;
-}
-
 static void explain_ip6(Pxe__BootExplanation *explanation, const struct boot_vars *vars)
 {
 	const Pxe__Profile *profile = vars->choice->profile;
-	const char *argument = find_ip4_argument(profile->args);
+	const char *argument = boot_ip4_argument(profile->args);
 
-	if (argument == NULL)
+	/* Without any IPv4 subnet, the arguments have been reported as a problem already. */
+	if (argument == NULL || vars->is_ip6_only)
 		return;
 	boot_explain_line(explanation, vars->lacks_ip4 ? "problem" : "note", "IPv6",
 		"the kernel argument %s configures IPv4, so the system may not reach the nodes after "

@@ -105,6 +105,24 @@ static void model_source_each_profile(
 	model_each(ctx, PXE__OBJECT_KIND__OBJECT_PROFILE, visit, visit_ctx);
 }
 
+static bool count_ip6_subnet(void *ctx, const void *object)
+{
+	const Pxe__Subnet *subnet = object;
+	size_t *count = ctx;
+
+	*count = subnet->network_ip.len == IP_BYTES_MAX ? *count + 1 : 0;
+	return *count > 0;
+}
+
+/* In proxy mode, the other server's subnet need not be declared. */
+static bool model_source_is_ip6_only(void *ctx)
+{
+	size_t count = 0;
+
+	model_each(ctx, PXE__OBJECT_KIND__OBJECT_SUBNET, count_ip6_subnet, &count);
+	return count > 0 && model_dhcp_mode(ctx, NULL) != PXE__DHCP_MODE__DHCP_PROXY;
+}
+
 void boot_levels_of_model(const struct model *model, const struct boot_client *client,
 	struct model_levels *ret_levels)
 {
@@ -157,6 +175,7 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 		.machine = model_source_machine,
 		.place = model_source_place,
 		.each_profile = model_source_each_profile,
+		.is_ip6_only = model_source_is_ip6_only,
 		.levels = model_source_levels,
 	};
 }

@@ -1,5 +1,6 @@
 #include "node/boot/boot_vars.h"
 
+#include "node/boot/boot_ip4.h"
 #include "node/boot/boot_service.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
@@ -336,6 +337,8 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	else if (source->levels != NULL)
 		source->levels(source->ctx, client, &vars->levels);
 	fill_machine(vars, client);
+	vars->is_ip6_only = vars->ip4[0] == '\0' && source->is_ip6_only != NULL &&
+			    source->is_ip6_only(source->ctx);
 	fill_network(vars, source, client);
 	fill_nodes(vars, source, base_urls, base_url_count);
 	fill_root_server(vars, source, client);
@@ -587,8 +590,10 @@ int boot_vars_render_args(
 		if (boot_is_set(vars->levels.level[i].more_args))
 			strbuf_item(&all, " ", "%s", vars->levels.level[i].more_args);
 	char *text = strbuf_take(&all);
-	err = boot_vars_render(
-		vars, "args", text + strspn(text, " "), ret_args, NULL, ret_error, error_bytes);
+	err = vars->is_ip6_only ? boot_ip4_refuse(text, ret_error, error_bytes) : 0;
+	if (err == 0)
+		err = boot_vars_render(vars, "args", text + strspn(text, " "), ret_args, NULL,
+			ret_error, error_bytes);
 	free(text);
 	for (char *c = err == 0 ? *ret_args : NULL; c != NULL && *c != '\0'; c++)
 		*c = (unsigned char)*c < ' ' || *c == 0x7f ? ' ' : *c;

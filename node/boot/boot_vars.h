@@ -24,6 +24,7 @@ struct boot_vars {
 	/* Asked for the names that a text uses and that are not defined; may be NULL. */
 	const struct template_values *fallback;
 	bool lacks_ip4; /* it boots by IPv6 and has no IPv4 address: {{ip}} and its network are IPv6 */
+	bool is_ip6_only; /* nothing suggests that the machine can get an IPv4 address */
 	/* "" is not defined, unless it is said otherwise. */
 	char mac[TEXT_HWADDR_BYTES], mac_dash[TEXT_HWADDR_BYTES];
 	char ip[TEXT_IP_BYTES], ip4[TEXT_IP_BYTES], ip6[TEXT_IP_BYTES];
