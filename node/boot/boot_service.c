@@ -56,8 +56,8 @@ const char *boot_client_interface(
 	return boot_interface_of(source, client->subnet_ip != 0 ? client->subnet_ip : client->ip);
 }
 
-bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
-	struct boot_service *ret_service)
+static bool choose(const struct boot_source *source, const struct boot_client *client,
+	bool needs_owner, struct boot_service *ret_service)
 {
 	const Pxe__Settings *settings;
 	uint64_t best = 0;
@@ -71,15 +71,29 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 			holder_of(source, settings->service_ip[i], client->now_ms);
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		uint64_t score = score_of(client, ip);
-		if (holder == NULL || ip_is6(ip) != boot_client_is6(client) ||
+		if ((holder == NULL && needs_owner) || ip_is6(ip) != boot_client_is6(client) ||
 			(found && score <= best) ||
 			strcmp(boot_interface_of(source, ip), interface) != 0)
 			continue;
-		*ret_service = (struct boot_service){ip, (uint16_t)holder->http_port};
+		*ret_service =
+			(struct boot_service){ip, holder != NULL ? (uint16_t)holder->http_port : 0};
 		best = score;
 		found = true;
 	}
 	return found;
+}
+
+bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
+	struct boot_service *ret_service)
+{
+	return choose(source, client, true, ret_service);
+}
+
+ipaddr boot_service_any(const struct boot_source *source, const struct boot_client *client)
+{
+	struct boot_service service;
+
+	return choose(source, client, false, &service) ? service.ip : 0;
 }
 
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url)

@@ -28,6 +28,9 @@ const char *boot_client_interface(
 bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
 	struct boot_service *ret_service);
 
+/* The same choice, but regardless of owners. Returns 0 if there is no such address. */
+ipaddr boot_service_any(const struct boot_source *source, const struct boot_client *client);
+
 /* Does the URL name a service address? `settings` may be NULL. */
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url);
 /* The member that owns the address or is about to; 0: none, or it is not a service address. */

@@ -136,7 +136,7 @@ static void decide_no_server(const struct dhcp_request *request, struct boot_dec
 		snprintf(ret_decision->why, sizeof ret_decision->why, "%s",
 			!request->is6
 				? "no address to boot from: this node has none on the subnet's interface; see: pxectl status"
-				: "no IPv6 address to boot from: no node owns an IPv6 service address, and this "
+				: "no IPv6 address to boot from: there is no IPv6 service address, and this "
 				  "node has no IPv6 address. To add one: pxectl cluster set service=ADDRESS,...");
 }
 
@@ -159,6 +159,13 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	bool has_service =
 		(!view->isolated || own_ip == 0) && boot_service_of(&source, &client, &service);
 	client.levels = levels;
+	/* Firmware gives up after a reply without a file, but retries an address that a node is about
+	 * to take, as in the first moments of a restored cluster. */
+	if (!has_service && own_ip == 0) {
+		service =
+			(struct boot_service){boot_service_any(&source, &client), view->http_port};
+		has_service = service.ip != 0;
+	}
 	if (!has_service && own_ip == 0) {
 		decide_no_server(request, ret_decision);
 		return;

@@ -165,6 +165,26 @@ static void an_architecture_alone_asks_for_a_boot_file(void **state) /* FIELD6 1
 	expect_url(*state, "tftp://[2001:db8:20::11]/ipxe");
 }
 
+static void a_service_address_without_an_owner_is_named_rather_than_no_file(void **state)
+{
+	struct rig *rig = *state;
+	uint8_t server_ip[4], bytes[IP_BYTES_MAX];
+	ProtobufCBinaryData service = msg_ip_field(LAB6(5), bytes);
+	Pxe__Settings settings;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	rig_settings_fill(&settings, PXE__DHCP_MODE__DHCP_ON, server_ip);
+	settings.service_ip = &service;
+	settings.n_service_ip = 1;
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	put.level = state_level_max();
+	rig_put(rig, &put);
+	rig_node_ip6(rig, 0);
+	rig_lease6(rig, pxe);
+	expect_url(rig, "tftp://[2001:db8:20::5]/ipxe");
+}
+
 static void without_an_ipv6_address_the_event_says_why_nothing_boots(void **state)
 {
 	struct rig *rig = *state;
@@ -534,6 +554,7 @@ int main(void)
 		TEST(pxe_gets_a_url_and_no_vendor_class),
 		TEST(http_boot_gets_its_class_back),
 		TEST(an_architecture_alone_asks_for_a_boot_file),
+		TEST(a_service_address_without_an_owner_is_named_rather_than_no_file),
 		TEST(without_an_ipv6_address_the_event_says_why_nothing_boots),
 		TEST(a_stateless_subnet_leases_to_firmware_alone),
 		TEST(nothing_is_sent_where_it_is_off_or_the_host_is_ignored),
