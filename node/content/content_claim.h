@@ -54,6 +54,10 @@ struct content_claim {
 	uint8_t mac[16]; /* of the machine; 0 bytes: not known */
 	uint8_t mac_bytes;
 	char usual_profile[64]; /* as BootClaim.usual_profile */
+	/* Not "": the machine has chosen this profile from a menu. The request also waits until that is
+	 * recorded, because the record decides which templates the machine gets. */
+	char chosen_profile[64];
+	bool is_choice_only; /* nothing else is claimed */
 	/* Not NULL: nothing is claimed, and this HardwareReport, BootPermit or BootEnd is proposed. */
 	Pxe__Command *command;
 	/* Filled in before done() is called. It belongs to the server, and may be NULL. */

@@ -161,6 +161,27 @@ static bool wants_first_script(const struct content_boot *boot)
 		       content_query(boot->query, BOOT_HTTPS_TRY_NAME, value, sizeof value) == 0);
 }
 
+/* A request for a template does not name the profile. Without a quorum, no choice is recorded. */
+static void await_choice(
+	const struct content_boot *boot, const struct content_nodes *nodes, struct content *content)
+{
+	const struct boot_client *client = &boot->client;
+	const Pxe__Profile *profile = boot->choice.profile;
+	struct content_claim *claim = &content->claim;
+
+	if ((client->profile[0] == '\0' && !client->has_item) || client->mac_bytes == 0 ||
+		profile == NULL || profile->n_templates == 0 ||
+		strcmp(client->last_profile, profile->name) == 0 || nodes->isolated ||
+		boot->request->claim_tried || boot->request->by_tftp ||
+		content->kind == CONTENT_REFUSED)
+		return;
+	claim->is_choice_only = content->kind != CONTENT_CLAIM;
+	content->kind = CONTENT_CLAIM;
+	snprintf(claim->chosen_profile, sizeof claim->chosen_profile, "%s", profile->name);
+	memcpy(claim->mac, client->mac, sizeof claim->mac);
+	claim->mac_bytes = client->mac_bytes;
+}
+
 int content_open_script(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -188,6 +209,8 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	}
 	content->script = true;
 	unclaimed = is_unclaimed(&boot, content);
+	if (!unclaimed)
+		await_choice(&boot, &nodes, content);
 	content_boot_name(&boot, content);
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;

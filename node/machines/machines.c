@@ -178,6 +178,25 @@ static void claim_again(struct machines *machines, const struct event *event, co
 	}
 }
 
+/* As the event of the script would, which follows only when the script has been sent. */
+static bool record_choice(void *ctx, const struct content_claim *claim)
+{
+	struct machines *machines = ctx;
+	const struct model *model = model_of(machines);
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_SCRIPT, .mac_bytes = claim->mac_bytes};
+
+	memcpy(event.mac, claim->mac, sizeof event.mac);
+	snprintf(event.profile, sizeof event.profile, "%s", claim->chosen_profile);
+	enum machines_news news = machines_inventory_step(&machines->inventory, &event,
+		model_machine_seen(model, event.mac, event.mac_bytes),
+		model_host_of_mac(model, event.mac, event.mac_bytes) != NULL, "",
+		replica_now_ms(machines->config.replica));
+	if (news == MACHINES_NEW && !is_proposed(machines, &event))
+		tell_new(machines, &event);
+	hurry(machines);
+	return news != MACHINES_LEFT_OUT;
+}
+
 void machines_on_event(struct machines *machines, const struct event *event)
 {
 	const struct model *model = model_of(machines);
@@ -246,7 +265,8 @@ int machines_open(const struct machines_config *config, struct machines **ret_ma
 	machines->config = *config;
 	rc = machines_results_init(&machines->results, &machines->config);
 	if (rc == 0)
-		rc = machines_claims_open(&machines->config, &machines->results, &machines->claims);
+		rc = machines_claims_open(&machines->config, &machines->results, record_choice,
+			machines, &machines->claims);
 	if (rc != 0) {
 		machines_results_fini(&machines->results);
 		free(machines);

@@ -34,6 +34,7 @@ struct task {
 	bool is_settling;     /* decided by the log, but not in the durable state yet */
 	bool is_granted;      /* by the log */
 	bool is_confirmation; /* of a permit that the feature level cannot record */
+	bool awaits_choice;
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t revision;    /* of the configuration when the log decided */
 	struct machines_change change;
@@ -51,6 +52,8 @@ struct delivery {
 struct machines_claims {
 	const struct machines_config *config;
 	struct machines_results *results;
+	machines_choice_cb *record_choice;
+	void *choice_ctx;
 	pthread_mutex_t lock; /* incoming, count */
 	STAILQ_HEAD(, task) incoming;
 	size_t count;              /* of incoming and tasks */
@@ -162,6 +165,31 @@ static bool has_durable_config(const struct task *task)
 	return is_current;
 }
 
+static bool has_durable_choice(const struct task *task)
+{
+	const struct content_claim *claim = &task->claim;
+	uint8_t key[RECORD_KEY_MAX], *value = NULL;
+	size_t bytes = 0;
+
+	if (!task->awaits_choice)
+		return true;
+	if (kv_state_get(task->claims->config->kv, key,
+		    record_key(RECORD_MACHINE, claim->mac, claim->mac_bytes, key), &value,
+		    &bytes) != 0)
+		return false;
+	Pxe__Machine *machine = pxe__machine__unpack(NULL, bytes, value);
+	bool is_current = machine != NULL && strcmp(machine->profile, claim->chosen_profile) == 0;
+	pxe__machine__free_unpacked(machine, NULL);
+	free(value);
+	return is_current;
+}
+
+static void note_choice(struct task *task)
+{
+	task->awaits_choice = task->claim.chosen_profile[0] != '\0' &&
+			      task->claims->record_choice(task->claims->choice_ctx, &task->claim);
+}
+
 static void grant(const struct task *task)
 {
 	const struct machines_claims *claims = task->claims;
@@ -199,10 +227,14 @@ static void on_settle(uv_timer_t *timer)
 		next = LIST_NEXT(task, link);
 		if (!task->is_settling)
 			continue;
-		if (is_durable(claims, task->claim.host) && has_durable_config(task)) {
+		bool is_late = uv_now(claims->config->loop) >= task->deadline_ms;
+
+		/* A choice that could not be recorded does not stop the boot. */
+		if (is_durable(claims, task->claim.host) && has_durable_config(task) &&
+			(is_late || has_durable_choice(task))) {
 			grant(task);
 			end_claim(task);
-		} else if (uv_now(claims->config->loop) >= task->deadline_ms) {
+		} else if (is_late) {
 			end_claim(task);
 		} else {
 			more = true;
@@ -217,7 +249,7 @@ static bool is_reported(const struct task *task)
 {
 	for (const struct task *other = LIST_FIRST(&task->claims->tasks); other != NULL;
 		other = LIST_NEXT(other, link))
-		if (other != task && other->is_settling &&
+		if (other != task && other->is_settling && !other->claim.is_choice_only &&
 			strcmp(other->claim.host, task->claim.host) == 0 &&
 			strcmp(other->claim.boot, task->claim.boot) == 0)
 			return true;
@@ -260,6 +292,8 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 				&task->change, task->claims->config, task->claim.host);
 		if (is_delivery(&task->claim) && task->is_granted)
 			report_delivery(task);
+		if (task->is_granted)
+			note_choice(task);
 		uv_timer_start(&task->claims->settle, on_settle, 0, SETTLE_MS);
 	}
 }
@@ -379,8 +413,23 @@ static void propose_claim(struct task *task)
 		end_claim(task);
 }
 
+static void await_choice(struct task *task)
+{
+	struct machines_claims *claims = task->claims;
+
+	LIST_INSERT_HEAD(&claims->tasks, task, link);
+	task->is_settling = true;
+	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
+	note_choice(task);
+	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
+}
+
 static void begin(struct task *task)
 {
+	if (task->claim.is_choice_only) {
+		await_choice(task);
+		return;
+	}
 	if (!is_op(&task->claim, PXE__COMMAND__OP_BOOT_END)) {
 		propose_claim(task);
 		return;
@@ -455,7 +504,7 @@ void machines_claims_add(struct machines_claims *claims, const struct content_cl
 }
 
 int machines_claims_open(const struct machines_config *config, struct machines_results *results,
-	struct machines_claims **ret_claims)
+	machines_choice_cb *record_choice, void *ctx, struct machines_claims **ret_claims)
 {
 	struct machines_claims *claims = mem_calloc(1, sizeof *claims);
 	int rc = uv_async_init(config->loop, &claims->wake, on_wake);
@@ -466,6 +515,8 @@ int machines_claims_open(const struct machines_config *config, struct machines_r
 	}
 	claims->config = config;
 	claims->results = results;
+	claims->record_choice = record_choice;
+	claims->choice_ctx = ctx;
 	STAILQ_INIT(&claims->incoming);
 	pthread_mutex_init(&claims->lock, NULL);
 	uv_timer_init(config->loop, &claims->settle);

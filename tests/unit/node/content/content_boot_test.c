@@ -416,7 +416,26 @@ static void test_an_undeclared_machine_waits_and_goes_on_when_it_is_declared(voi
 	put_revision(f, 3);
 	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", NULL, false,
 		"item local Local disk\nitem installer installer (has answer files: may erase a disk)\nitem usual usual ");
-	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", "profile=usual", false, "echo usual");
+	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", "profile=usual", true, "echo usual");
+}
+
+static void test_the_script_of_a_menu_item_waits_until_the_choice_is_recorded(void **state)
+{
+	struct fixture *f = *state;
+	Pxe__Machine machine = PXE__MACHINE__INIT;
+	struct content content;
+
+	put_host(f, "menu");
+	put_revision(f, 2);
+	open_path(f, script, "profile=usual", false, &content);
+	assert_int_equal(content.kind, CONTENT_CLAIM);
+	assert_true(content.claim.is_choice_only);
+	assert_string_equal(content.claim.chosen_profile, "usual");
+	content_fini(&content);
+	machine.profile = fixture_text("usual");
+	fixture_put(f, RECORD_MACHINE, mac_n02, 6, &machine.base);
+	fixture_sync(f);
+	expect_text(f, script, "profile=usual", false, "echo usual");
 }
 
 static void expect_missing(struct fixture *f, const char *path)
@@ -581,6 +600,7 @@ int main(void)
 		WITH_SITE(test_a_template_that_lacks_a_value_names_template_line_and_variable),
 		WITH_SITE(test_a_group_of_what_was_seen_of_the_machine_decides),
 		WITH_SITE(test_an_undeclared_machine_waits_and_goes_on_when_it_is_declared),
+		WITH_SITE(test_the_script_of_a_menu_item_waits_until_the_choice_is_recorded),
 		WITH_SITE(test_by_uuid_only_hosts_that_say_theirs_are_found_in_either_order),
 		WITH_SITE(test_uboot_gets_its_own_form),
 		WITH_SITE(test_a_report_tells_failure_from_query_and_from_a_form),
