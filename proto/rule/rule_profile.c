@@ -221,6 +221,11 @@ static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile
 		return "has an initrd but no kernel: add the kernel";
 	if (has_files && profile->image[0] == '\0')
 		return "names files but no image that holds them: add the image";
+	if (!has_files && !has_script && !has_other && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
+		!has_server && !profile->local && profile->menu == NULL &&
+		(rule->level == 0 || rule->level > RULE_LEVEL_TRUST))
+		return "is an inspection without the agent's kernel: pxectl image add-agent creates "
+		       "the agent and the profile inspect";
 	if (!has_files && !has_server && !has_script && !has_other && !profile->local &&
 		profile->menu == NULL)
 		return "boots nothing: give it a kernel, a script, loaders, a menu, or local";
