@@ -422,8 +422,8 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 	vars->fallback = &hidden;
 	for (size_t i = 0; choice.profile != NULL && i < choice.profile->n_templates; i++) {
 		const Pxe__Template *file = choice.profile->templates[i];
-		if (strcmp(file->name, name) == 0 && boot_vars_render(vars, name, file->text, &text,
-							     NULL, error, sizeof error) != 0)
+		if (strcmp(file->name, name) == 0 &&
+			boot_vars_render_template(vars, file, &text, error, sizeof error) != 0)
 			text = mem_strdup(error);
 	}
 	free(vars);

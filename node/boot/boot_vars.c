@@ -486,8 +486,8 @@ static void advise(const struct boot_vars *vars, const char *what,
 	}
 }
 
-int boot_vars_render(const struct boot_vars *vars, const char *what, const char *text,
-	char **ret_text, size_t *ret_bytes, char *ret_error, size_t error_bytes)
+static int render(const struct boot_vars *vars, bool is_for_loader, const char *what,
+	const char *text, char **ret_text, size_t *ret_bytes, char *ret_error, size_t error_bytes)
 {
 	/* The values are only read. */
 	const struct template_values values = {(void *)(uintptr_t)vars, value_for_template};
@@ -498,7 +498,8 @@ int boot_vars_render(const struct boot_vars *vars, const char *what, const char 
 
 	assert(vars != NULL && what != NULL && text != NULL && ret_text != NULL);
 	assert(ret_error != NULL && error_bytes > 0);
-	err = template_render(text, &values, ret_text, &bytes, &place, reason, sizeof reason);
+	err = (is_for_loader ? template_render_for_loader : template_render)(
+		text, &values, ret_text, &bytes, &place, reason, sizeof reason);
 	if (err != 0) {
 		advise(vars, what, &place, reason, ret_error, error_bytes);
 		return err;
@@ -506,6 +507,12 @@ int boot_vars_render(const struct boot_vars *vars, const char *what, const char 
 	if (ret_bytes != NULL)
 		*ret_bytes = bytes;
 	return 0;
+}
+
+int boot_vars_render(const struct boot_vars *vars, const char *what, const char *text,
+	char **ret_text, size_t *ret_bytes, char *ret_error, size_t error_bytes)
+{
+	return render(vars, true, what, text, ret_text, ret_bytes, ret_error, error_bytes);
 }
 
 /* Heap. */
@@ -531,7 +538,7 @@ int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template 
 	int err;
 
 	snprintf(what, sizeof what, "template %.80s", template->name);
-	err = boot_vars_render(vars, what, is_windows ? converted : template->text, ret_text, NULL,
+	err = render(vars, false, what, is_windows ? converted : template->text, ret_text, NULL,
 		ret_error, error_bytes);
 	free(converted);
 	return err;

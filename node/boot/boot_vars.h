@@ -77,7 +77,7 @@ void boot_vars_for_ipxe(struct boot_vars *vars, bool rounds);
 const char *boot_vars_value(
 	const struct boot_vars *vars, const char *name, char ret_from[BOOT_VARS_FROM_BYTES]);
 
-/* Fill in a text; `what` names it in errors ("args", "template preseed.cfg"). 0 and heap text, or
+/* Fill in arguments or a loader's script; `what` names it in errors ("args"). 0 and heap text, or
  * an error of template_render() with all that an operator needs in ret_error: template, line and
  * variable. ret_bytes may be NULL. */
 int boot_vars_render(const struct boot_vars *vars, const char *what, const char *text,

@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/template/template_filter.h"
+#include "proto/template/template_names.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -38,6 +39,7 @@ struct scanner {
 	const char *at;
 	bool at_line_start;          /* nothing but `at` onwards stands on its line */
 	bool has_filters;            /* false: '|' is an error */
+	bool is_for_loader;          /* see template_render_for_loader() */
 	struct template_place place; /* of `at` */
 	char open[TEMPLATE_DELIMITER_MAX + 1], close[TEMPLATE_DELIMITER_MAX + 1];
 	char *error;
@@ -382,6 +384,24 @@ static int put(struct scanner *scanner, struct strbuf *output, const char *text,
 	return 0;
 }
 
+/* A machine has reported the value, and must not add an argument or a command with it. */
+static int put_as_word(struct scanner *scanner, struct strbuf *output, template_filter_cb *filter,
+	const char *value)
+{
+	struct strbuf word = {0};
+
+	if (filter != NULL)
+		filter(value, &word);
+	else
+		strbuf_add(&word, value);
+	for (size_t i = 0; i < word.bytes; i++)
+		if (word.text[i] == ' ')
+			word.text[i] = '_';
+	int err = put(scanner, output, word.bytes > 0 ? word.text : "", word.bytes);
+	free(word.text);
+	return err;
+}
+
 static int put_value(struct scanner *scanner, struct strbuf *output,
 	const struct template_values *values, const struct token *token)
 {
@@ -391,6 +411,9 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 		snprintf(scanner->error, scanner->error_bytes, "{{%s}} is not defined", name);
 		return -ENOENT;
 	}
+	if (template_name_fact(name) != NULL &&
+		!template_filter_keeps_spaces(token->filter, scanner->is_for_loader))
+		return put_as_word(scanner, output, token->filter, value);
 	if (token->filter == NULL)
 		return put(scanner, output, value, strlen(value));
 	const char *refusal = template_filter_refusal(token->filter, value);
@@ -431,8 +454,9 @@ static int fill_in(struct scanner *scanner, struct strbuf *output,
 	return err != 0 ? err : check_closed(scanner, &sections, ret_place);
 }
 
-int template_render(const char *text, const struct template_values *values, char **ret_text,
-	size_t *ret_bytes, struct template_place *ret_place, char *ret_error, size_t error_bytes)
+static int render(const char *text, bool is_for_loader, const struct template_values *values,
+	char **ret_text, size_t *ret_bytes, struct template_place *ret_place, char *ret_error,
+	size_t error_bytes)
 {
 	struct scanner scanner;
 	struct strbuf output = {0};
@@ -443,6 +467,7 @@ int template_render(const char *text, const struct template_values *values, char
 	*ret_text = NULL;
 	*ret_bytes = 0;
 	scanner_init(&scanner, text, ret_error, error_bytes);
+	scanner.is_for_loader = is_for_loader;
 	err = fill_in(&scanner, &output, values, ret_place);
 	if (err == 0) {
 		*ret_bytes = output.bytes;
@@ -450,4 +475,17 @@ int template_render(const char *text, const struct template_values *values, char
 	}
 	free(output.text);
 	return err;
+}
+
+int template_render(const char *text, const struct template_values *values, char **ret_text,
+	size_t *ret_bytes, struct template_place *ret_place, char *ret_error, size_t error_bytes)
+{
+	return render(text, false, values, ret_text, ret_bytes, ret_place, ret_error, error_bytes);
+}
+
+int template_render_for_loader(const char *text, const struct template_values *values,
+	char **ret_text, size_t *ret_bytes, struct template_place *ret_place, char *ret_error,
+	size_t error_bytes)
+{
+	return render(text, true, values, ret_text, ret_bytes, ret_place, ret_error, error_bytes);
 }

@@ -6,7 +6,7 @@
  * other delimiters. Names may have dots ("vars.disk"). A tag that stands alone on its line takes
  * the line with it, but for values. An undefined value is an error, an undefined name of a section
  * is none. ${...} is left alone: it belongs to iPXE and GRUB. {{x|filter}} quotes the value
- * (template_filter.h).
+ * (template_filter.h). A machine's own text, {{hw.x}}, has '_' for spaces unless a filter quotes it.
  */
 #ifndef PROTO_TEMPLATE_TEMPLATE_H
 #define PROTO_TEMPLATE_TEMPLATE_H
@@ -51,5 +51,9 @@ bool template_is_true(const char *value);
  * and reason; then *ret_text is NULL. */
 int template_render(const char *text, const struct template_values *values, char **ret_text,
 	size_t *ret_bytes, struct template_place *ret_place, char *ret_error, size_t error_bytes);
+/* The same for kernel arguments and the scripts of boot loaders, where few filters quote a space. */
+int template_render_for_loader(const char *text, const struct template_values *values,
+	char **ret_text, size_t *ret_bytes, struct template_place *ret_place, char *ret_error,
+	size_t error_bytes);
 
 #endif

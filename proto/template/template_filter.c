@@ -135,3 +135,9 @@ const char *template_filter_refusal(template_filter_cb *filter, const char *valu
 		return "has a backslash, which is not possible here";
 	return NULL;
 }
+
+/* The kernel knows only double quotes. */
+bool template_filter_keeps_spaces(template_filter_cb *filter, bool is_for_loader)
+{
+	return is_for_loader ? filter == put_url || filter == put_json : filter != NULL;
+}

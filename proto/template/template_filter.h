@@ -16,5 +16,7 @@ template_filter_cb *template_filter_find(const char *name, size_t name_bytes);
 
 /* Why the filter's language cannot hold `value`, without quoting it; NULL: it can. */
 const char *template_filter_refusal(template_filter_cb *filter, const char *value);
+/* Is a space in the filter's result a part of the value, and no separator? `filter` may be NULL. */
+bool template_filter_keeps_spaces(template_filter_cb *filter, bool is_for_loader);
 
 #endif

@@ -270,8 +270,8 @@ def test_only_a_requested_inventory_changes_what_a_host_boots(node, client):
     node.pxectl("group", "add", "big", "--match", "hardware=vendor=acme*", "--match", "hardware=memory_gib=32", "--match", "hardware=memory_gib=64",
                 "--profile", "big")
     assert client.udhcpc()
-    assert send(node, client, serial="a;${b}\n") == "ok\n"
-    wait_for("an unknown machine to match", lambda: "s=a___b__ d=/dev/disk/by-id/b" in script(client, node, client.mac))
+    assert send(node, client, serial="a;${b}\n single") == "ok\n"
+    wait_for("an unknown machine to match", lambda: "s=a___b___single d=/dev/disk/by-id/b" in script(client, node, client.mac))
 
     node.pxectl("host", "adopt", client.name, "--port", "leaf7:eth1/9")
     wait_for("the host not to match", lambda: "vmlinuz" not in script(client, node, client.mac))

@@ -23,6 +23,7 @@ static const char *value(void *ctx, const char *name)
 	}
 	return strcmp(name, "mac") == 0         ? "52:54:00:aa:00:01"
 	       : strcmp(name, "vars.disk") == 0 ? "/dev/sda & \"x\" <y>"
+	       : strcmp(name, "hw.serial") == 0 ? "7X rd.break"
 	       : strcmp(name, "empty") == 0     ? ""
 	       : strcmp(name, "ended") == 0     ? "Kim's\r\n"
 	       : strcmp(name, "lines") == 0     ? "a\n\nb"
@@ -202,10 +203,29 @@ static void test_line_filters_refuse_what_would_leave_the_line(void **state)
 	expect_error("{{joins|line}}", -EDOM, 1, 1, "{{joins}} has a backslash");
 }
 
+static void a_machines_text_is_one_word_unless_it_is_quoted(void **state)
+{
+	static const char text[] =
+		"{{hw.serial}} {{hw.serial|sh}} {{hw.serial|line}} {{hw.serial|json}} {{hw.serial|url}}";
+	struct template_place place;
+	char error[128], *filled;
+	size_t bytes;
+
+	(void)state;
+	expect(text, "7X_rd.break '7X rd.break' 7X rd.break \"7X rd.break\" 7X%20rd.break");
+	assert_int_equal(template_render_for_loader(
+				 text, &values, &filled, &bytes, &place, error, sizeof error),
+		0);
+	assert_string_equal(
+		filled, "7X_rd.break '7X_rd.break' 7X_rd.break \"7X rd.break\" 7X%20rd.break");
+	free(filled);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(filters_quote_values),
+		cmocka_unit_test(a_machines_text_is_one_word_unless_it_is_quoted),
 		cmocka_unit_test(test_line_filters_refuse_what_would_leave_the_line),
 		cmocka_unit_test(test_values_are_filled_in_unescaped),
 		cmocka_unit_test(test_sections_ask_whether_a_value_is_set),
