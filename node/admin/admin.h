@@ -106,6 +106,8 @@ struct admin_stats {
  * (port in use: which). Strings are copied. */
 int admin_open(const struct admin_config *config, struct admin **ret_admin, char *ret_error,
 	size_t error_bytes);
+/* From replica_config.on_record. */
+void admin_on_record(struct admin *admin, const uint8_t *key, size_t key_bytes);
 /* From replica_config.on_word. */
 void admin_on_word(struct admin *admin);
 /* Replies to admin_ask_web() go there, some before it returns. NULL: to nobody. */

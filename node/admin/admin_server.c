@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
+#include "store/model/record.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -195,6 +196,14 @@ static void on_tick(uv_timer_t *timer)
 	admin_trial_tick(admin, now_ms);
 	admin_unread_sweep(&admin->unread);
 	admin_limits_sample(admin->limits, &admin->config, admin_model(admin), now_ms);
+}
+
+/* The tick ends what a revoked key has open. It runs before any further request is read, but after
+ * the reply to the revocation, which may go to such a connection. */
+void admin_on_record(struct admin *admin, const uint8_t *key, size_t key_bytes)
+{
+	if (key_bytes == 0 || key[0] == RECORD_API_KEYS || key[0] == RECORD_OPERATOR)
+		uv_timer_start(&admin->timer, on_tick, 0, ADMIN_TICK_MS);
 }
 
 static bool given(const char *text)

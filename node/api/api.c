@@ -13,6 +13,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/record.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -321,6 +322,15 @@ void api_tick(struct api *api)
 		/* Also while the API is off: unlike other secrets, no operator can set this one again. */
 		make_authority(api);
 	}
+}
+
+void api_on_record(struct api *api, const uint8_t *key, size_t key_bytes)
+{
+	if (api->server == NULL || (key_bytes > 0 && key[0] != RECORD_OPERATOR))
+		return;
+	api_keys_set(
+		api->keys, replica_model(api->config.replica), replica_now_ms(api->config.replica));
+	api_server_wake(api->server); /* to end the key's tasks and watches */
 }
 
 void api_close(struct api *api)

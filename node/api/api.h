@@ -42,6 +42,8 @@ struct api_config {
 struct api *api_new(const struct api_config *config);
 /* Once a second: opens and closes as the settings say. */
 void api_tick(struct api *api);
+/* From replica_config.on_record. */
+void api_on_record(struct api *api, const uint8_t *key, size_t key_bytes);
 /* Before admin_close(). Waits for the threads, which have little left to do. */
 void api_close(struct api *api);
 

@@ -56,8 +56,7 @@ static bool add_key(void *ctx, const void *object)
 
 void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t cluster_ms)
 {
-	if (pthread_mutex_trylock(&keys->lock) != 0)
-		return; /* the loop waits for nobody; the next second will do */
+	pthread_mutex_lock(&keys->lock);
 	keys->ahead_ms = (int64_t)cluster_ms - (int64_t)clock_now_ms();
 	keys->count = 0;
 	keys->is_set = true;

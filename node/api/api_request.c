@@ -479,9 +479,19 @@ static enum MHD_Result on_head(struct api_request *request, const char *method)
 	return is_announced_too_long(request) ? refuse_length(request) : MHD_YES;
 }
 
+/* A client decides how long its body takes, so the key is checked again. Updates its role. */
+static bool has_valid_key(struct api_request *request)
+{
+	return api_keys_find(request->server->config.keys, request->key, &request->owner) ==
+	       API_KEY_GOOD;
+}
+
 static enum MHD_Result on_complete(struct api_request *request, const char *method)
 {
 	enter(request, HTTP_SERVED);
+	if (!has_valid_key(request))
+		return refuse_token(
+			request, "the token was revoked or has expired during this request");
 	if (!has_right(request))
 		return refuse_role(request);
 	if (request->call != NULL)

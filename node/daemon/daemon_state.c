@@ -48,6 +48,10 @@ static void on_record(void *ctx, const uint8_t *key, size_t key_bytes)
 		machines_on_record(daemon->machines);
 	if (daemon->puller != NULL)
 		image_puller_on_record(daemon->puller, key, key_bytes);
+	if (daemon->admin != NULL)
+		admin_on_record(daemon->admin, key, key_bytes);
+	if (daemon->api != NULL)
+		api_on_record(daemon->api, key, key_bytes);
 	daemon_network_on_record(daemon, key, key_bytes);
 	daemon_https_on_record(daemon->https, key, key_bytes);
 	if (daemon->dns != NULL)

@@ -271,7 +271,7 @@ def test_a_stranger_learns_nothing(healthy, client, tools):
         assert status == 401 and headers["www-authenticate"] == "Bearer" and "error" in answer, answer
         assert "0." not in json.dumps([headers, answer]), (headers, answer)
     node.pxectl("key", "revoke", f"{client.name}-viewer")
-    wait_for("the token to open nothing", lambda: tools["viewer"].curl(node, "/status")[0] == 401)
+    assert tools["viewer"].curl(node, "/openapi.json")[0] == 401, "also for what the API answers without the event loop"
     assert "does not know the token" in tools["viewer"].curl(node, "/status")[2]["error"]
     # no TLS, an old one, and another authority's certificates
     assert client.run("curl", "-s", "-m", "5", f"http://{node.ip}:7443/api/v1/status", check=False).stdout == ""

@@ -137,6 +137,18 @@ def test_tasks_and_uploads_end_when_their_key_loses_its_right(client, callers, e
     operator.send("DELETE", f"/uploads/{kept}")
 
 
+def test_a_request_whose_key_is_revoked_before_its_body_ends_is_refused(client, callers):  # noqa: F811
+    admin = callers[2]
+    tool = Tool(client, admin.tool.ca, "slow", admin.node.pxectl("key", "add", "slow", "--role", "operator").stdout.split()[0])
+    curl = ["curl", "-sv", "--cacert", tool.ca, "-H", f"@{tool.header}", "-H", "Expect: 100-continue", "-X", "POST", "-T", "-", "-o", "/dev/null",
+            "-w", "%{http_code}", f"https://{admin.node.ip}:7443/api/v1/uploads"]
+    with subprocess.Popen(["ip", "netns", "exec", client.ns, *curl], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                          text=True) as sender:
+        assert any("100 Continue" in line for line in sender.stderr)
+        admin.node.pxectl("key", "revoke", "slow", "--yes")
+        assert sender.communicate('{"file": "late", "bytes": 1}', timeout=PATIENCE)[0] == "401"
+
+
 @pytest.mark.sanitized
 def test_an_admin_lists_and_stops_what_fills_the_limits(client, callers):  # noqa: F811
     _, operator, admin = callers

@@ -1,7 +1,6 @@
 """People with keys and roles use pxectl from machines that are no nodes; what they changed is remembered."""
 
 import contextlib
-import itertools
 import re
 import shutil
 import signal
@@ -168,15 +167,13 @@ def test_the_api_key_changes_and_who_uses_pxectl_notices_nothing(healthy, client
     wait_for("rita's pxectl to learn it, too", lambda: rita.pxectl("status") and knows(rita, newest), every=0.5)
     with asking(rita):
         rita.pxectl("cluster", "rotate-key", "--end-old")
+        first.wait_applied()
+        assert away.pxectl("--endpoint", first.ip, "status", check=False).returncode == 3, "the old key ends with the commit"
         assert "old API key" not in first.pxectl("cluster", "info").stdout
     assert api_key(second) == newest
     assert rita.pxectl("cluster", "rotate-key", "--end-old", check=False).returncode == 6
 
     # who was away for all of that is told what to do
-    # A request that a node still accepts returns the new key, so each attempt uses a copy of the context.
-    copies = (twin(away, f"away-{number}") for number in itertools.count())
-    for node in healthy.nodes:
-        wait_for(f"{node.name} to refuse the old key", lambda n=node: next(copies).pxectl("--endpoint", n.ip, "status", check=False).returncode == 3)
     done = away.pxectl("status", check=False)
     assert done.returncode == 3 and "pxectl --server-key 'KEY' status" in done.stderr, done
     assert "healthy" in away.pxectl("--server-key", newest, "status").stdout
