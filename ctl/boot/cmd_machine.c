@@ -31,12 +31,12 @@ static const struct table_column machine_columns[] = {{"MAC", false, false}, {"H
 	{"NAME", false, true}, {"CLASS", false, true}, {"UUID", false, true}};
 
 static void machine_row(
-	struct table *table, const Pxe__Machine *machine, const Pxe__Host *host, uint64_t now_ms)
+	struct table *table, const Pxe__Machine *machine, const char *host, uint64_t now_ms)
 {
 	char text[SHOW_BYTES];
 
 	table_cell(table, show_mac(&machine->mac, text));
-	table_cell(table, host != NULL ? host->name : "");
+	table_cell(table, host);
 	table_cell(table, arch_of(machine, text));
 	table_cell(table, show_ip_pair(&machine->ip, &machine->ip6, text));
 	table_cell(table, machine->subnet);
@@ -54,7 +54,7 @@ static size_t select_unknown(const Pxe__ObjectList *machines, const Pxe__ObjectL
 	size_t count = 0;
 
 	for (size_t i = 0; i < machines->n_machines; i++) {
-		if (machine_word_host(hosts, &machines->machines[i]->mac) == NULL) {
+		if (machine_word_host_name(hosts, machines->machines[i])[0] == '\0') {
 			Pxe__Machine *machine = machines->machines[count];
 			machines->machines[count++] = machines->machines[i];
 			machines->machines[i] = machine;
@@ -80,7 +80,7 @@ static int print_machines(
 	table = table_new(machine_columns, ARRAY_COUNT(machine_columns));
 	for (size_t i = 0; i < machines->n_machines; i++) {
 		machine_row(table, machines->machines[i],
-			machine_word_host(hosts, &machines->machines[i]->mac),
+			machine_word_host_name(hosts, machines->machines[i]),
 			client_list_now_ms(machines));
 	}
 	result = show_table(ctl, table);
@@ -151,6 +151,7 @@ static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 
 struct adoption {
 	const Pxe__ObjectList *hosts;
+	const char *name;            /* of the host that gets the machine */
 	char mac[TEXT_HWADDR_BYTES]; /* "": none has asked yet */
 };
 
@@ -167,12 +168,24 @@ static bool asks(const Pxe__Event *event)
 		       event->kind == PXE__EVENT_KIND__EVENT_SCRIPT);
 }
 
+/* A host without a MAC address may adopt the machine that already counts as that host. */
+static bool is_other_host(const struct adoption *adoption, const Pxe__Event *event)
+{
+	for (size_t i = 0; i < adoption->hosts->n_hosts; i++) {
+		const Pxe__Host *host = adoption->hosts->hosts[i];
+
+		if (host->n_mac == 0 && strcmp(host->name, event->host) == 0)
+			return strcmp(host->name, adoption->name) != 0;
+	}
+	return machine_word_host(adoption->hosts, &event->mac) != NULL;
+}
+
 static bool take_next(void *ctx, const Pxe__AdminReply *reply)
 {
 	struct adoption *adoption = ctx;
 
 	if (reply->body_case != PXE__ADMIN_REPLY__BODY_EVENT || !asks(reply->event) ||
-		machine_word_host(adoption->hosts, &reply->event->mac) != NULL)
+		is_other_host(adoption, reply->event))
 		return true;
 	text_hwaddr_format(reply->event->mac.data, reply->event->mac.len, adoption->mac);
 	return false;
@@ -221,7 +234,7 @@ static int declare(
 
 static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 {
-	struct adoption adoption = {0};
+	struct adoption adoption = {.name = in->args[0]};
 	const char *mac = command_text(in, "mac"), *serial = command_text(in, "serial"),
 		   *port = command_text(in, "port");
 	const Pxe__Machine *machine = NULL;

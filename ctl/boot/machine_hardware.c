@@ -89,10 +89,9 @@ int machine_hardware_list(
 
 	for (size_t i = 0; i < machines->n_machines; i++) {
 		const Pxe__Machine *machine = machines->machines[i];
-		const Pxe__Host *host = machine_word_host(hosts, &machine->mac);
 
 		table_cell(table, TEXT_HWADDR(machine->mac.data, machine->mac.len));
-		table_cell(table, host != NULL ? host->name : "");
+		table_cell(table, machine_word_host_name(hosts, machine));
 		for (size_t k = 0; k < ARRAY_COUNT(facts); k++) {
 			const char *value = hardware_fact(machine->hardware, facts[k], text);
 			table_cell(table, value != NULL ? value : "");

@@ -95,3 +95,12 @@ const Pxe__Host *machine_word_host(const Pxe__ObjectList *hosts, const ProtobufC
 			return hosts->hosts[i];
 	return NULL;
 }
+
+/* Nodes before 0.4.0 do not name the host. */
+const char *machine_word_host_name(const Pxe__ObjectList *hosts, const Pxe__Machine *machine)
+{
+	const Pxe__Host *host =
+		machine->host[0] == '\0' ? machine_word_host(hosts, &machine->mac) : NULL;
+
+	return host != NULL ? host->name : machine->host;
+}

@@ -17,5 +17,7 @@ int machine_word_check(struct ctl *ctl, const char *word);
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes);
 /* NULL: no host of the list has this MAC address. */
 const Pxe__Host *machine_word_host(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac);
+/* The name of the host that a seen machine is; "": it is unknown. */
+const char *machine_word_host_name(const Pxe__ObjectList *hosts, const Pxe__Machine *machine);
 
 #endif

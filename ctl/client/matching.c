@@ -83,10 +83,12 @@ bool matching_has_host(struct matching *matching, const Pxe__Host *host)
 
 	for (size_t i = 0; i < host->n_mac; i++)
 		any |= matches(matching, host, take_machine(matching, &host->mac[i]), host->mac[i]);
-	for (size_t i = 0; host->uuid.len == 16 && i < seen->n_machines; i++) {
+	for (size_t i = 0; (host->uuid.len == 16 || host->n_mac == 0) && i < seen->n_machines;
+		i++) {
 		const Pxe__Machine *machine = seen->machines[i];
-		if (machine->uuid.len == 16 &&
-			memcmp(machine->uuid.data, host->uuid.data, 16) == 0) {
+		if ((host->n_mac == 0 && strcmp(machine->host, host->name) == 0) ||
+			(host->uuid.len == 16 && machine->uuid.len == 16 &&
+				memcmp(machine->uuid.data, host->uuid.data, 16) == 0)) {
 			matching->is_declared[i] = true;
 			any |= matches(matching, host, machine, machine->mac);
 		}

@@ -7,6 +7,7 @@
 #include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/url.h"
 #include "proto/download/download.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip.h"
@@ -144,12 +145,13 @@ static int64_t fetch_http(ipaddr ip, uint16_t port, const char *authority, const
 	char *ret_error, size_t error_bytes)
 {
 	CURL *curl = mem_check(curl_easy_init());
-	char url[FETCH_PATH + 64];
+	char base[URL_BASE_BYTES], url[FETCH_PATH + URL_BASE_BYTES];
 	struct download download = {.curl = curl, .put = discard};
 	long error = 0;
 
-	snprintf(url, sizeof url, "%s://%s:%u/%s", authority != NULL ? "https" : "http",
-		TEXT_IP_HOST(ip), (unsigned)port, path + (path[0] == '/'));
+	snprintf(url, sizeof url, "%s/%s",
+		url_base(authority != NULL ? "https" : "http", ip, port, base),
+		path + (path[0] == '/'));
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_PROXY, "");
 	if (authority != NULL) {

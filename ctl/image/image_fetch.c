@@ -7,7 +7,7 @@
 #include "proto/base/text.h"
 #include "proto/base/url.h"
 #include "proto/msg/confine_text.h"
-#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_member.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -34,9 +34,7 @@ static bool choose_nodes(struct image_fetch *fetch, const Pxe__ObjectList *membe
 {
 	for (size_t i = 0; i < members->n_members; i++) {
 		const Pxe__Member *member = members->members[i];
-		if (fetch->node_count < IMAGE_FETCH_NODES && member->serve_ip.len == 4 &&
-			member->http_port > 0 && member->http_port <= 65535 &&
-			member->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
+		if (fetch->node_count < IMAGE_FETCH_NODES && msg_member_serves(member) &&
 			(fetch->ctl->node == NULL || strcmp(fetch->ctl->node, member->name) == 0))
 			fetch->nodes[fetch->node_count++] = member;
 	}
@@ -46,17 +44,16 @@ static bool choose_nodes(struct image_fetch *fetch, const Pxe__ObjectList *membe
 static void make_blob_url(
 	const Pxe__Member *node, const uint8_t sha256[32], char ret_url[FETCH_URL_BYTES])
 {
-	char digits[65];
+	char base[URL_BASE_BYTES], digits[65];
 
-	snprintf(ret_url, FETCH_URL_BYTES, "http://%s:%u/blob/%s",
-		TEXT_IP4(msg_ip4_get(node->serve_ip)), (unsigned)node->http_port,
+	snprintf(ret_url, FETCH_URL_BYTES, "%s/blob/%s", msg_member_url(node, base),
 		text_hex_format(sha256, 32, digits, sizeof digits));
 }
 
 static void make_url(const struct image_fetch *fetch, const Pxe__Member *node,
 	const Pxe__ImageFile *file, char ret_url[FETCH_URL_BYTES])
 {
-	char ip[TEXT_IP4_BYTES], digits[65];
+	char base[URL_BASE_BYTES], digits[65];
 	struct strbuf url = strbuf_over(ret_url, FETCH_URL_BYTES);
 
 	if (fetch->by_hash) {
@@ -64,9 +61,8 @@ static void make_url(const struct image_fetch *fetch, const Pxe__Member *node,
 		return;
 	}
 	text_hex_format(fetch->version->digest.data, 32, digits, sizeof digits);
-	text_ip4_format(msg_ip4_get(node->serve_ip), ip);
-	strbuf_printf(&url, "http://%s:%u/%.63s@%s/", ip, (unsigned)node->http_port,
-		fetch->version->image, digits);
+	strbuf_printf(
+		&url, "%s/%.63s@%s/", msg_member_url(node, base), fetch->version->image, digits);
 	url_add_encoded(&url, file->path, "/");
 }
 

@@ -132,7 +132,8 @@ void known_unknown(
 	memset(&known->unknown, 0, sizeof known->unknown);
 	for (size_t i = 0; i < machines->n_machines; i++) {
 		const Pxe__Machine *machine = machines->machines[i];
-		if (bsearch(&machine->mac, macs, mac_count, sizeof *macs, compare_mac) != NULL)
+		if (machine->host[0] != '\0' ||
+			bsearch(&machine->mac, macs, mac_count, sizeof *macs, compare_mac) != NULL)
 			continue;
 		known->unknown.count++;
 		for (at = shown; at > 0 && newest[at - 1]->last_ms < machine->last_ms; at--)

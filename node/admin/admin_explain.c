@@ -154,7 +154,7 @@ static const char *read_client(const Pxe__BootExplainQuery *query, struct boot_c
 static void base_add(ipaddr ip, uint32_t port, char urls[BASE_URLS_MAX][BOOT_URL_BASE_BYTES],
 	const char *ret_urls[BASE_URLS_MAX], size_t *used)
 {
-	boot_url_base(ip, port, urls[*used]);
+	url_base("http", ip, port, urls[*used]);
 	ret_urls[*used] = urls[*used];
 	(*used)++;
 }

@@ -10,6 +10,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_facts.h"
 #include "store/model/lookup_once.h"
 #include "store/model/lookup_serial.h"
 #include "store/model/still.h"
@@ -210,6 +211,16 @@ static bool machine_matches(const struct list *list, const Pxe__Machine *machine
 	       (machine->ip6.len > 0 && ip_matches(list, machine->ip6));
 }
 
+static void append_machine(struct list *list, const Pxe__Machine *stored)
+{
+	const Pxe__Host *host = model_host_of_seen(admin_model(list->admin), stored);
+	Pxe__Machine shown = *stored;
+
+	shown.host = host != NULL ? host->name : (char *)(uintptr_t) "";
+	if (machine_matches(list, stored) || (host != NULL && matches(list, host->name)))
+		append_object(list, &shown.base);
+}
+
 /* For a list: that there is a script is told, not what it says. */
 static void append_brief(struct list *list, const Pxe__Profile *profile)
 {
@@ -260,8 +271,7 @@ static bool on_object(void *ctx, const void *object)
 		if (matches(list, token.for_name))
 			append_object(list, &token.base);
 	} else if (list->kind == KIND(MACHINE)) {
-		if (machine_matches(list, object))
-			append_object(list, object);
+		append_machine(list, object);
 	} else if (list->pattern[0] == '\0' || list->kind == KIND(SETTINGS) ||
 		   matches(list, kind_object_name(object))) {
 		if (list->brief && list->kind == KIND(PROFILE))

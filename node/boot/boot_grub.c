@@ -8,6 +8,7 @@
  * transfer to the hardware address that it found at its beginning, so it does not get on at the
  * next holder of a service address: after some 40 s it gives up, and the next node is asked. */
 #include "node/boot/boot_config.h"
+#include "node/boot/boot_detour.h"
 #include "node/boot/boot_menu.h"
 
 #include "proto/base/strbuf.h"
@@ -477,6 +478,30 @@ char *boot_grub_config(const struct boot_source *source, const struct boot_clien
 	work->retry = retry;
 	boot_config_head(work, boot_config_plain, &out);
 	put_body(work, &out);
+	free(work);
+	return strbuf_take(&out);
+}
+
+char *boot_grub_identify(const struct boot_source *source, const struct boot_client *client,
+	const char *const *base_urls, size_t base_url_count, unsigned retry)
+{
+	struct boot_script_work *work = boot_config_new(source, client, base_urls, base_url_count);
+	struct strbuf out = {0};
+
+	put_nodes(work, &out);
+	strbuf_add(&out, "set pxe_arch=unknown\n"
+			 "if [ \"$grub_platform\" = pc ]; then\n  set pxe_arch=bios\n"
+			 "elif [ \"$grub_cpu\" = i386 ]; then\n  set pxe_arch=uefi-x86\n"
+			 "elif [ \"$grub_cpu\" = x86_64 ]; then\n  set pxe_arch=uefi-x64\n"
+			 "elif [ \"$grub_cpu\" = arm64 ]; then\n  set pxe_arch=uefi-arm64\nfi\n");
+	put_for_each_node(work, &out);
+	strbuf_printf(&out,
+		"; do\n"
+		"  if source \"$node/boot/mac=%s&arch=$pxe_arch&retry=%u/grub.cfg\"; then\n"
+		"    break\n"
+		"  fi\n"
+		"done\n",
+		client->mac_bytes > 0 ? work->vars.mac_dash : "$net_default_mac", retry);
 	free(work);
 	return strbuf_take(&out);
 }

@@ -2,6 +2,7 @@
  * replace themselves by the answer, so that waiting for days takes no memory. */
 #include "node/boot/boot_script.h"
 
+#include "node/boot/boot_detour.h"
 #include "node/boot/boot_https.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_menu.h"
@@ -10,6 +11,7 @@
 #include "proto/rule/menu.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 /* Reporting the choice of the local disk must not delay it for long. */
@@ -108,6 +110,26 @@ void boot_menu_script_first(const struct boot_script_work *script, struct strbuf
 	}
 	strbuf_add(out, "clear crosscert ||\necho HTTPS failed: trying HTTP\n");
 	put_tries(script, text, out);
+	boot_script_rounds_end(script, out);
+}
+
+/* With Secure Boot on, a script that has ended without an error may have ignored a refusal. */
+void boot_menu_script_guard(const struct boot_script_work *script, struct strbuf *out)
+{
+	char first[32] = BOOT_GUARDED_NAME "=1";
+
+	if (script->client->has_item)
+		snprintf(first, sizeof first, BOOT_GUARDED_NAME "=1&item=%u", script->client->item);
+	boot_script_rounds_begin(script, out);
+	for (size_t i = 0; i < script->base_url_count; i++) {
+		boot_script_try(script, i, "imgfetch --name script", out);
+		put_self(script, first, out);
+		boot_script_next(script, i, out);
+		strbuf_add(out, "goto run\n");
+	}
+	strbuf_add(out, ":run\nimgexec --autofree script || goto refused\n" BOOT_SCRIPT_IS_SECURE
+			" || exit 0\n:refused\n");
+	boot_script_fail(script, BOOT_SCRIPT_RETURNED, out);
 	boot_script_rounds_end(script, out);
 }
 

@@ -24,6 +24,11 @@
 /* Why a one-time boot has failed, as scripts report it: words of a URL's query. */
 #define BOOT_SCRIPT_NOT_LOADED  "the+boot+loader+could+not+load+the+files"
 #define BOOT_SCRIPT_NOT_STARTED "the+kernel+did+not+start:+refused+by+Secure+Boot+or+not+bootable"
+#define BOOT_SCRIPT_RETURNED                                                                       \
+	"the+program+did+not+start+or+failed:+refused+by+Secure+Boot+or+not+bootable"
+
+/* False in builds before 2023, which have neither this setting nor the command "shim". */
+#define BOOT_SCRIPT_IS_SECURE "iseq ${efi/SecureBoot:int8} 1"
 
 /* A script that is being written. */
 struct boot_script_work {
@@ -82,6 +87,8 @@ void boot_menu_script_items(const struct boot_script_work *script, struct strbuf
 void boot_menu_script_all(const struct boot_script_work *script, struct strbuf *out);
 /* The first script (boot_https.h). */
 void boot_menu_script_first(const struct boot_script_work *script, struct strbuf *out);
+/* See boot_script_guard(). */
+void boot_menu_script_guard(const struct boot_script_work *script, struct strbuf *out);
 /* The built-in "wait". */
 void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out);
 /* The one-shot boot could not be claimed: ask again, but not for ever. */

@@ -40,8 +40,3 @@ ipaddr boot_url_ip(const char *url)
 	host[strcspn(host, "]")] = '\0';
 	return text_ip_parse(host + (host[0] == '['), &ip) == 0 ? ip : 0;
 }
-
-void boot_url_base(ipaddr ip, uint32_t port, char ret_url[BOOT_URL_BASE_BYTES])
-{
-	snprintf(ret_url, BOOT_URL_BASE_BYTES, "http://%s:%u", TEXT_IP_HOST(ip), port);
-}

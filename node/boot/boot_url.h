@@ -5,8 +5,9 @@
 #include "node/boot/boot.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/url.h"
 
-#define BOOT_URL_BASE_BYTES 64
+#define BOOT_URL_BASE_BYTES URL_BASE_BYTES
 #define BOOT_URL_PATH_BYTES (3 * 512) /* enough for any path that a node serves */
 
 /* Appends a path, percent-encoded. */
@@ -18,7 +19,5 @@ char *boot_url_mac(const struct boot_client *client, char ret_text[TEXT_HWADDR_B
 const char *boot_url_host(const char *url, char *ret_host, size_t host_bytes);
 /* The address that a URL names; 0 if its host is a name. */
 ipaddr boot_url_ip(const char *url);
-/* "http://10.0.0.1:80", "http://[2001:db8::1]:80". */
-void boot_url_base(ipaddr ip, uint32_t port, char ret_url[BOOT_URL_BASE_BYTES]);
 
 #endif

@@ -240,41 +240,36 @@ static int open_blob(struct content_source *source, struct content_kv *state,
 
 /* ---- names without an image */
 
-/* The image of what the machine that asks boots, by host, subnet or cluster, as profiles name it;
- * "" if nothing is known. */
-static void image_of_machine(struct content_source *source, struct content_kv *state,
-	const struct content_request *request, char *ret_image, size_t image_bytes)
-{
-	struct content_boot boot;
-
-	content_boot_resume(&boot, source, state, request, NULL);
-	snprintf(ret_image, image_bytes, "%s",
-		boot.choice.problem[0] == '\0' && boot.choice.profile != NULL ? boot.choice.image
-									      : "");
-}
-
 /* A Raspberry Pi asks for "SERIAL/start4.elf", then for "start4.elf"; boot programs that were not
  * told where they lie ask for what should be beside them (FIELD 58). */
 static int open_beside(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, struct content *content)
 {
-	char image[MODEL_NAME_MAX + 80], name[CONTENT_PATH_MAX], whole[2 * CONTENT_PATH_MAX];
+	char name[CONTENT_PATH_MAX], whole[2 * CONTENT_PATH_MAX];
 	const char *tail = name;
 	struct content_path path;
+	struct content_boot boot;
 	int err = content_path_normalise(request->path, name);
 
 	if (err != 0 || name[0] == '\0')
 		return -ENOENT;
-	image_of_machine(source, state, request, image, sizeof image);
-	if (image[0] == '\0')
+	content_boot_resume(&boot, source, state, request, NULL);
+	if (request->by_tftp && content_path_parse_made(request->path, &path) != 0 &&
+		content_identify_waits(&boot, NULL, content, &err))
+		return err;
+	if (boot.choice.problem[0] != '\0' || boot.choice.profile == NULL ||
+		boot.choice.image[0] == '\0')
 		return -ENOENT;
 	if (strspn(name, "0123456789abcdefABCDEF") == 8 && name[8] == '/')
 		tail = name + 9;
-	snprintf(whole, sizeof whole, "%s/%s", image, tail);
+	snprintf(whole, sizeof whole, "%.*s/%s", BOOT_REFERENCE_BYTES, boot.choice.image, tail);
 	err = content_path_parse(whole, &path);
 	if (err != 0 || path.kind != CONTENT_NAME_FILE)
 		return -ENOENT;
-	return open_file(source, state, request, &path, content);
+	err = open_file(source, state, request, &path, content);
+	if (err == 0)
+		content_identify_report(&boot);
+	return err;
 }
 
 /* iPXE's shim asks for "/ipxe.efi" if the firmware does not give it its own file name (FIELD 63).

@@ -38,6 +38,8 @@ void content_boot_read_mac(struct content_boot *boot, const struct content_path 
 			observed, boot->state->model, ip, client->now_ms, client->mac);
 	if (client->mac_bytes == 0)
 		client->mac_bytes = (uint8_t)content_kv_mac_of_ip(boot->state, ip, client->mac);
+	if (client->mac_bytes == 0)
+		client->mac_bytes = (uint8_t)content_identify_ip(boot, ip, client->mac);
 }
 
 /* The address of the other family. Only a running lease counts: a system may configure it statically. */
@@ -75,6 +77,7 @@ static void read_machine(struct content_boot *boot)
 
 	if (client->mac_bytes > 0)
 		machine = content_kv_machine(boot->state, client->mac, client->mac_bytes);
+	content_identify_firmware(boot, machine);
 	if (machine == NULL)
 		return;
 	if (client->arch == UINT16_MAX && machine->has_arch && machine->arch < UINT16_MAX)
@@ -83,7 +86,9 @@ static void read_machine(struct content_boot *boot)
 		client->has_uuid = true;
 		memcpy(client->uuid, machine->uuid.data, sizeof client->uuid);
 	}
-	snprintf(client->vendor_class, sizeof client->vendor_class, "%s", machine->vendor_class);
+	if (client->vendor_class[0] == '\0')
+		snprintf(client->vendor_class, sizeof client->vendor_class, "%s",
+			machine->vendor_class);
 	snprintf(client->last_profile, sizeof client->last_profile, "%s", machine->profile);
 	client->machine = machine;
 	client->last_boot_ms = machine->boot_ms;

@@ -58,6 +58,8 @@ struct content_claim {
 	 * recorded, because the record decides which templates the machine gets. */
 	char chosen_profile[64];
 	bool is_choice_only; /* nothing else is claimed */
+	/* Nothing is claimed: the request waits until this node knows the machine of `mac` or `ip`. */
+	bool awaits_machine;
 	/* Not NULL: nothing is claimed, and this HardwareReport, BootPermit or BootEnd is proposed. */
 	Pxe__Command *command;
 	/* Filled in before done() is called. It belongs to the server, and may be NULL. */

@@ -38,7 +38,7 @@ static size_t peers_of(struct content_source *source, struct content_kv *state,
 			.ip = msg_ip_get(member->serve_ip),
 			.port = (uint16_t)member->http_port,
 			.live = !told || content_node_is_live(&nodes, member->id, ""),
-			.full = content_member_serves(member),
+			.full = msg_member_serves(member),
 		};
 		for (size_t k = 0; version != NULL && k < version->n_holders; k++)
 			peers[i].holds = peers[i].holds || version->holders[k] == member->id;
@@ -53,11 +53,10 @@ static void base_url_of(struct content_source *source, const struct plan_peer *p
 	struct content_nodes nodes;
 
 	if (!by_https)
-		boot_url_base(ip, peer->port, ret_url);
+		url_base("http", ip, peer->port, ret_url);
 	else if (content_source_get_nodes(source, &nodes) &&
 		 boot_tls_is_ready(&nodes.tls, peer->id))
-		snprintf(ret_url, BOOT_URL_BASE_BYTES, "https://%s:%u", TEXT_IP_HOST(ip),
-			nodes.tls.port);
+		url_base("https", ip, nodes.tls.port, ret_url);
 }
 
 /* Fills in the sources of ret_want, whose hash is known. `version` and `request` may be NULL. */

@@ -8,9 +8,11 @@
 #include "node/content/content_kv.h"
 #include "node/content/content_path.h"
 #include "proto/base/ip.h"
+#include "proto/msg/msg_member.h"
 #include "proto/template/template.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 struct content_source {
 	struct content_source_config config;
@@ -25,11 +27,11 @@ struct content_source {
 	pthread_mutex_t ticket_lock; /* of the next two */
 	uint8_t ticket_key[BOOT_TICKET_KEY_BYTES];
 	bool has_ticket_key;
+	atomic_uint_least64_t report_due_ms; /* of content_identify_report() */
 };
 
 /* ---- content_nodes.c */
 bool content_node_is_live(const struct content_nodes *nodes, uint64_t id, const char *interface);
-bool content_member_serves(const Pxe__Member *member);
 /* false: never told. */
 bool content_source_get_nodes(struct content_source *source, struct content_nodes *ret_nodes);
 
@@ -99,6 +101,7 @@ struct content_boot {
 	struct boot_client client;
 	struct boot_choice choice; /* of content_boot_choose() */
 	unsigned retry;            /* how often its claim was tried already */
+	bool is_seen;              /* a record or a sighting has what its firmware sent */
 	bool embeds_items;         /* its loader starts the items of a menu without asking again */
 };
 
@@ -148,6 +151,20 @@ void content_boot_post_problem(struct content_boot *boot, const struct content *
 /* Ends the boot of content->ticket as a failure. */
 void content_boot_fail(
 	const struct content_boot *boot, const char *reason, const struct content *content);
+
+/* ---- content_identify.c. All but the first two need content_boot_choose() before them. */
+/* The length of the MAC address that this node has seen take the address; 0: none. */
+size_t content_identify_ip(const struct content_boot *boot, ipaddr ip, uint8_t ret_mac[16]);
+/* Adds to boot->client what this node has seen and the record lacks. `machine` may be NULL. */
+void content_identify_firmware(struct content_boot *boot, const Pxe__Machine *machine);
+/* Returns true if the request cannot be answered yet. `content` and *ret_err are then the result of
+ * content_open(). `path` may be NULL. */
+bool content_identify_waits(const struct content_boot *boot, const struct content_path *path,
+	struct content *content, int *ret_err);
+/* Is the boot loader to repeat its request, with its MAC address and architecture? */
+bool content_identify_asks(const struct content_boot *boot);
+/* Posts an alarm, at most one a minute, if the profile is the default one for lack of these. */
+void content_identify_report(const struct content_boot *boot);
 
 /* ---- content_ticket.c. Each function returns 0, and may have made the content CONTENT_REFUSED; or
  * -EIO if this node cannot tell now. */

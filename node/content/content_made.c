@@ -2,6 +2,7 @@
  * report. */
 #include "node/boot/boot_service.h"
 
+#include "node/boot/boot_detour.h"
 #include "node/boot/boot_https.h"
 #include "node/boot/boot_url.h"
 #include "node/boot/boot_vars.h"
@@ -36,7 +37,7 @@ static void base_add(struct base_list *list, ipaddr ip, uint32_t port)
 	if (ip == 0 || (ip_is6(ip) && ip_is_link_local(ip)) || port == 0 ||
 		list->count == MODEL_MEMBERS_MAX + 2)
 		return;
-	boot_url_base(ip, port, list->url[list->count]);
+	url_base("http", ip, port, list->url[list->count]);
 	for (size_t i = 0; i < list->count; i++)
 		if (strcmp(list->url[i], list->url[list->count]) == 0)
 			return;
@@ -54,7 +55,7 @@ static void base_add_self(const struct content_request *request, const Pxe__Sett
 		port = self->http_port;
 	if (!msg_is_service_ip(settings, request->local_ip))
 		base_add(list, request->local_ip, port);
-	if (self != NULL && content_member_serves(self))
+	if (self != NULL && msg_member_serves(self))
 		base_add(list, msg_member_ip_on(self, list->interface, list->is6), self->http_port);
 }
 
@@ -69,7 +70,7 @@ static void base_add_others(const struct content_source *source, struct content_
 		own = members[i]->id == source->config.self ? i : own;
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Member *member = members[(own + i) % count];
-		if (member->id != source->config.self && content_member_serves(member) &&
+		if (member->id != source->config.self && msg_member_serves(member) &&
 			!member->removing &&
 			content_node_is_live(nodes, member->id, list->interface) == live)
 			base_add(list, msg_member_ip_on(member, list->interface, list->is6),
@@ -182,6 +183,29 @@ static void await_choice(
 	claim->mac_bytes = client->mac_bytes;
 }
 
+/* A script that only requests the real one in a better way; NULL: none is needed. */
+static char *detour_script(const struct content_boot *boot, const struct base_list *bases)
+{
+	if (bases->count > 0 && content_identify_asks(boot))
+		return boot_script_identify(&boot->source, &boot->client, bases->pointers,
+			bases->count, wants_first_script(boot));
+	return wants_first_script(boot) ? boot_script_first(&boot->source, &boot->client,
+						  bases->pointers, bases->count)
+					: NULL;
+}
+
+static char *claimed_script(const struct content_boot *boot, const struct base_list *bases)
+{
+	char value[8], *guard = NULL;
+
+	if (content_query(boot->query, BOOT_GUARDED_NAME, value, sizeof value) != 0)
+		guard = boot_script_guard(
+			&boot->source, &boot->client, bases->pointers, bases->count);
+	return guard != NULL
+		       ? guard
+		       : boot_script(&boot->source, &boot->client, bases->pointers, bases->count);
+}
+
 int content_open_script(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content)
@@ -191,17 +215,18 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	struct content_nodes nodes;
 	bool unclaimed;
 	char *text;
+	int err;
 
 	content_boot_init(&boot, source, state, request, path);
 	content_boot_choose(&boot);
 	if (path->is_autoexec && needs_dhcp(source, &boot))
 		return -ENOENT;
+	if (content_identify_waits(&boot, path, content, &err))
+		return err;
 	base_urls(source, &boot, &bases);
 	(void)content_source_get_nodes(source, &nodes);
 	boot.source.tls = &nodes.tls;
-	text = wants_first_script(&boot)
-		       ? boot_script_first(&boot.source, &boot.client, bases.pointers, bases.count)
-		       : NULL;
+	text = detour_script(&boot, &bases);
 	if (text != NULL) { /* it claims nothing, and does not count as the boot's script */
 		content_boot_name(&boot, content);
 		content_set_text(content, text, PXE__BOOT_STAGE__STAGE_FILE);
@@ -217,9 +242,10 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	boot.source.problem = &(struct strbuf){0};
 	text = unclaimed ? boot_script_unclaimed(&boot.source, &boot.client, boot.retry,
 				   bases.pointers, bases.count)
-			 : boot_script(&boot.source, &boot.client, bases.pointers, bases.count);
+			 : claimed_script(&boot, &bases);
 	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
 	content_boot_post_problem(&boot, content);
+	content_identify_report(&boot);
 	return 0;
 }
 
@@ -286,7 +312,7 @@ static void name_nodes_alike(
 		return;
 	list->count = 1;
 	for (size_t i = 0; i < count; i++)
-		if (content_member_serves(members[i]) && !members[i]->removing)
+		if (msg_member_serves(members[i]) && !members[i]->removing)
 			base_add(list, msg_member_ip_on(members[i], list->interface, list->is6),
 				members[i]->http_port);
 	if (boot->choice.is_once && model_member(model, boot->choice.once->node) != NULL)
@@ -320,11 +346,14 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 
 	content_boot_init(&boot, source, state, request, path);
 	content_choose_for_template(&boot, path);
+	if (content_identify_waits(&boot, path, content, &err))
+		return err;
 	template = boot.choice.profile != NULL ? initrd_template(boot.choice.profile, path->file)
 					       : NULL;
 	if (template == NULL)
 		return -ENOENT;
 	content_boot_name(&boot, content);
+	content_identify_report(&boot);
 	err = content_ticket_guard_template(&boot, template, content);
 	if (err != 0 || content->kind == CONTENT_REFUSED)
 		return err;
@@ -386,17 +415,29 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 	struct base_list bases;
 	unsigned retry;
 	char *text;
+	int err;
 
 	content_boot_init(&boot, source, state, request, path);
 	boot.embeds_items = true;
-	if (!choose_by_name(&boot, path))
+	bool is_found = choose_by_name(&boot, path);
+
+	/* A UUID is only the first of the names that a loader tries. */
+	if ((is_found || !path->has_uuid) && content_identify_waits(&boot, path, content, &err))
+		return err;
+	if (!is_found)
 		return -ENOENT;
+	base_urls(source, &boot, &bases);
+	if (path->kind == CONTENT_NAME_GRUB && bases.count > 0 && content_identify_asks(&boot)) {
+		text = boot_grub_identify(
+			&boot.source, &boot.client, bases.pointers, bases.count, boot.retry);
+		content_set_text(content, text, PXE__BOOT_STAGE__STAGE_FILE);
+		return 0;
+	}
 	content->script = true;
 	retry = is_unclaimed(&boot, content) ? boot.retry + 1 : 0;
 	content_boot_name(&boot, content);
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;
-	base_urls(source, &boot, &bases);
 	boot.source.problem = &(struct strbuf){0};
 	if (path->kind == CONTENT_NAME_GRUB) {
 		text = boot_grub_config(
@@ -407,6 +448,7 @@ int content_open_config(struct content_source *source, struct content_kv *state,
 	}
 	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_SCRIPT);
 	content_boot_post_problem(&boot, content);
+	content_identify_report(&boot);
 	return 0;
 }
 

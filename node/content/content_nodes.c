@@ -27,12 +27,6 @@ bool content_source_get_nodes(struct content_source *source, struct content_node
 	return told;
 }
 
-bool content_member_serves(const Pxe__Member *member)
-{
-	return member->role == PXE__MEMBER_ROLE__MEMBER_FULL && msg_ip_get(member->serve_ip) != 0 &&
-	       member->http_port > 0 && member->http_port <= UINT16_MAX;
-}
-
 bool content_node_is_live(const struct content_nodes *nodes, uint64_t id, const char *interface)
 {
 	uint32_t absent = 0;

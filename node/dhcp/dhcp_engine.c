@@ -106,6 +106,8 @@ void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *v
 	if (count != DHCP_COUNT_NONE)
 		return;
 	count = dhcp_step_resolve(&step);
+	if (count == DHCP_COUNT_NONE)
+		ret_effects->received = step.request;
 	if (input->protocol->observe(&step, count))
 		return;
 	if (count != DHCP_COUNT_NONE) {

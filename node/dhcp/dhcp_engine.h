@@ -100,6 +100,8 @@ struct dhcp_effects {
 	size_t event_count;
 	struct event event[DHCP_EVENTS_MAX];
 	struct observed_address observed; /* proxy mode: the address that the client has */
+	/* A request that has just arrived, whichever node answers it; NULL: none. Valid until the next step. */
+	const struct dhcp_request *received;
 	struct dhcp_proposal proposal;
 	struct dhcp_journal journal;
 	/* On our own link: does anybody answer for it? See dhcp_engine_on_probe(). */

@@ -1,6 +1,7 @@
 #include "node/dhcp/dhcp_service.h"
 
 #include "node/dhcp/dhcp_engine.h"
+#include "node/dhcp/dhcp_sighting.h"
 #include "node/reserve/reserve.h"
 #include "proto/base/mem.h"
 #include "proto/wire/dhcp6.h"
@@ -314,6 +315,8 @@ static void ask(struct dhcp_service *service)
 static void run_effects(struct dhcp_service *service)
 {
 	struct dhcp_effects *effects = &service->effects;
+	dhcp_sighting_note(observed_sightings(service->config.observed), effects,
+		replica_now_ms(service->config.replica));
 	if (effects->observed.ip != 0)
 		observed_note(service->config.observed, &effects->observed,
 			replica_now_ms(service->config.replica));

@@ -27,6 +27,7 @@ void dhcp_step_clear_effects(struct dhcp_effects *effects)
 	effects->wants_word = false;
 	effects->event_count = 0;
 	effects->observed.ip = 0;
+	effects->received = NULL;
 }
 
 void dhcp_step_drop(struct dhcp_step *step, enum dhcp_count count)

@@ -140,7 +140,11 @@ static const char *build_offer(struct work *work, bool is_proxy)
 	describe_boot(work);
 	if (is_proxy && !dhcp_boot_has_file(&work->boot) && work->boot.kind != BOOT_MENU)
 		return work->boot.why;
-	if (!dhcp4_reply_build(&plan, &work->reply))
+	bool is_built = dhcp4_reply_build(&plan, &work->reply);
+	if (dhcp4_reply_lacks_boot(
+		    &plan, &work->reply, is_built, work->boot.why, sizeof work->boot.why))
+		work->boot.kind = BOOT_NONE;
+	if (!is_built)
 		return "the reply would be too long";
 	work->preview->offer = copy_bytes(work->reply.data, work->reply.size);
 	return work->boot.kind == BOOT_NONE ? work->boot.why : "";

@@ -63,7 +63,7 @@ static bool is_uefi_rom(const struct dhcp4_request *request)
 
 /* UEFI as the proxy's client: an OFFER with option 43 is lost on much fielded firmware, which then
  * asks port 4011 (FIELD 30). */
-static bool is_bare_offer(const struct dhcp4_plan *plan)
+bool dhcp4_pxe_is_bare_offer(const struct dhcp4_plan *plan)
 {
 	return plan->manner == DHCP4_MANNER_BESIDE && is_uefi_rom(plan->request);
 }
@@ -82,11 +82,12 @@ void dhcp4_pxe_header(const struct dhcp4_plan *plan, struct dhcp4_header *header
 		return;
 	/* For all: U-Boot and GRUB load from there, and do not say that they boot. After a bare
 	 * offer UEFI asks port 4011 there, so that must be the cluster. */
-	header->siaddr = is_bare_offer(plan) ? ip_v4(plan->boot->server_ip)
-					     : dhcp4_pxe_next_server(plan->boot);
+	header->siaddr = dhcp4_pxe_is_bare_offer(plan) ? ip_v4(plan->boot->server_ip)
+						       : dhcp4_pxe_next_server(plan->boot);
 	memcpy(header->sname, plan->boot->server_name, strlen(plan->boot->server_name));
 	size_t size = strlen(plan->boot->file);
-	if (dhcp_boot_has_file(plan->boot) && !is_bare_offer(plan) && size < DHCP4_FILE_BYTES)
+	if (dhcp_boot_has_file(plan->boot) && !dhcp4_pxe_is_bare_offer(plan) &&
+		size < DHCP4_FILE_BYTES)
 		memcpy(header->file, plan->boot->file, size);
 }
 
@@ -194,7 +195,7 @@ static void put_rom(const struct dhcp4_plan *plan, struct dhcp4_builder *builder
 {
 	const Pxe__PxeMenu *menu = menu_of(plan);
 	dhcp4_build_text(builder, DHCP4_VENDOR_CLASS, "PXEClient");
-	if (is_bare_offer(plan))
+	if (dhcp4_pxe_is_bare_offer(plan))
 		return;
 	if (menu != NULL) {
 		put_menu(plan, builder);
@@ -260,7 +261,7 @@ static void put_rom_trust(const struct dhcp4_plan *plan, struct dhcp4_builder *b
 {
 	ProtobufCBinaryData site = dhcp4_options_given(plan->levels, DHCP4_IPXE);
 	struct dhcp4_sub_builder own = {.size = 0};
-	if (!takes_trust(plan) || is_bare_offer(plan))
+	if (!takes_trust(plan) || dhcp4_pxe_is_bare_offer(plan))
 		return;
 	put_trust(plan, site, &own);
 	put_ipxe_settings(&own, site, builder);

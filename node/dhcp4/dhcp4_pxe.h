@@ -29,5 +29,7 @@ bool dhcp4_pxe_is_for_boot_server(const struct dhcp4_request *request);
 /* The item that the client chose of a menu (43.71, PXE 2.1 §2.2.2); false: none. The security bit
  * of the layer is left out (FIELD 36). */
 bool dhcp4_pxe_item(const struct dhcp4_request *request, uint16_t *ret_type, uint16_t *ret_layer);
+/* Does the reply only send UEFI firmware on to port 4011, without a boot file? */
+bool dhcp4_pxe_is_bare_offer(const struct dhcp4_plan *plan);
 
 #endif

@@ -9,6 +9,7 @@
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_build.h"
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #define OPTION_PIECE_MAX 255
@@ -346,4 +347,37 @@ bool dhcp4_reply_build(const struct dhcp4_plan *plan, struct dhcp_reply *ret_rep
 	if (reply->size == 0)
 		reply->size = build(plan, limit + relay_bytes, false, reply);
 	return reply->size > 0;
+}
+
+static bool has_option(const struct dhcp_reply *reply, uint8_t code)
+{
+	struct dhcp4_message sent;
+
+	return dhcp4_decode(reply->data, reply->size, &sent) == DHCP4_OK && dhcp4_has(&sent, code);
+}
+
+bool dhcp4_reply_lacks_boot(const struct dhcp4_plan *plan, const struct dhcp_reply *reply,
+	bool is_built, char *ret_why, size_t why_bytes)
+{
+	if (plan->boot == NULL || dhcp4_pxe_is_bare_offer(plan))
+		return false;
+	if (plan->boot->kind == BOOT_MENU) {
+		if (is_built && (plan->type == DHCP4_BOOTP || has_option(reply, DHCP4_VENDOR_INFO)))
+			return false;
+		snprintf(ret_why, why_bytes,
+			"the menu of profile %.63s does not fit into the %zu bytes that the client "
+			"accepts: shorten its texts",
+			plan->boot->profile, limit_of(plan));
+		return true;
+	}
+	size_t bytes = has_boot_file(plan) ? strlen(plan->boot->file) : 0;
+
+	if (bytes == 0 ||
+		(is_built && (bytes < DHCP4_FILE_BYTES || has_option(reply, DHCP4_BOOT_FILE))))
+		return false;
+	snprintf(ret_why, why_bytes,
+		"the boot file name of profile %.63s has %zu bytes, and does not fit into the %zu bytes "
+		"that the client accepts: use a path of at most %d bytes",
+		plan->boot->profile, bytes, limit_of(plan), DHCP4_FILE_BYTES - 1);
+	return true;
 }

@@ -39,5 +39,9 @@ struct dhcp4_plan {
  * meaning. */
 __attribute__((warn_unused_result)) bool dhcp4_reply_build(
 	const struct dhcp4_plan *plan, struct dhcp_reply *ret_reply);
+/* Returns true, with the reason and the remedy, if the reply that was built for the plan lacks the
+ * boot file or menu for want of room. `is_built`: the result of dhcp4_reply_build(). */
+bool dhcp4_reply_lacks_boot(const struct dhcp4_plan *plan, const struct dhcp_reply *reply,
+	bool is_built, char *ret_why, size_t why_bytes);
 
 #endif

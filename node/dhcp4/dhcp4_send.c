@@ -4,6 +4,8 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 
+#include <assert.h>
+
 bool dhcp4_send_is_identifier(const struct model *model, uint32_t ip)
 {
 	const Pxe__Settings *settings = model_settings(model);
@@ -30,7 +32,14 @@ uint32_t dhcp4_send_server_id(const struct dhcp_step *step)
 bool dhcp4_send_plan(struct dhcp_step *step, const struct dhcp4_plan *plan)
 {
 	struct dhcp_reply *reply = &step->effects->reply;
-	if (!dhcp4_reply_build(plan, reply)) {
+	struct boot_decision *boot = &step->engine->boot;
+	bool is_built = dhcp4_reply_build(plan, reply);
+	if (dhcp4_reply_lacks_boot(plan, reply, is_built, boot->why, sizeof boot->why)) {
+		assert(plan->boot == boot);
+		boot->kind = BOOT_NONE; /* the event of the reply then shows the reason */
+		dhcp_step_refused(step, PXE__VERDICT__VERDICT_INVALID, boot->why);
+	}
+	if (!is_built) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_REPLY_LONG);
 		return false;
 	}

@@ -1,6 +1,6 @@
 #include "node/images/plan.h"
 
-#include "proto/base/text.h"
+#include "proto/base/url.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -23,10 +23,8 @@ size_t plan_sources(const struct plan_peer *peers, size_t count, uint64_t self,
 		for (size_t i = 0; i < count && used < max; i++) {
 			const struct plan_peer *peer =
 				&peers[(i + sha256[0] + (size_t)self) % count];
-			if (rank(peer, self) == wanted) {
-				snprintf(ret_urls[used++], FETCH_URL_BYTES, "http://%s:%u",
-					TEXT_IP_HOST(peer->ip), peer->port);
-			}
+			if (rank(peer, self) == wanted)
+				url_base("http", peer->ip, peer->port, ret_urls[used++]);
 		}
 	}
 	return used;

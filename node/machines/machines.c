@@ -7,6 +7,7 @@
 #include "node/machines/machines_who.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/state_level.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -72,6 +73,7 @@ static void fill(struct machines *machines, size_t i, char *node)
 	machine->vendor_class = entry->vendor_class;
 	machine->hostname = entry->hostname;
 	machine->subnet = entry->subnet;
+	machine->host = entry->host;
 	if (entry->ip != 0)
 		machine->ip = msg_ip_field(entry->ip, machines->ip[i]);
 	if (entry->ip6 != 0)
@@ -197,6 +199,13 @@ static bool record_choice(void *ctx, const struct content_claim *claim)
 	return news != MACHINES_LEFT_OUT;
 }
 
+/* A record has neither the client identifier nor the circuit, so it names such a host. */
+static bool is_stored_as(const struct model *model, const Pxe__Host *host)
+{
+	return host->n_mac == 0 && (host->n_client_id + host->n_circuit_id > 0) &&
+	       state_level_is(model, STATE_LEVEL_ROOM_FOR_HOSTS);
+}
+
 void machines_on_event(struct machines *machines, const struct event *event)
 {
 	const struct model *model = model_of(machines);
@@ -212,14 +221,18 @@ void machines_on_event(struct machines *machines, const struct event *event)
 	subnet = known.ip != 0 ? model_subnet_of(model, known.ip) : NULL;
 	machine = model_machine_seen(model, known.mac, known.mac_bytes);
 	host = model_host_of_mac(model, known.mac, known.mac_bytes);
-	if (machines_inventory_step(&machines->inventory, &known, machine, host != NULL,
+	if (host == NULL && known.host[0] != '\0')
+		host = model_host(model, known.host); /* it is declared by UUID, for example */
+	struct event news = known;
+
+	if (host == NULL || !is_stored_as(model, host))
+		news.host[0] = '\0';
+	if (machines_inventory_step(&machines->inventory, &news, machine, host != NULL,
 		    subnet != NULL ? subnet->name : "", now_ms) == MACHINES_NEW &&
 		!is_proposed(machines, &known))
 		tell_new(machines, &known);
 	if (machines_inventory_is_urgent(&known, machine))
 		hurry(machines);
-	if (host == NULL && known.host[0] != '\0')
-		host = model_host(model, known.host); /* it is declared by UUID, for example */
 	if (host != NULL) {
 		machines_results_on_event(&machines->results, &known, host);
 		claim_again(machines, &known, host);

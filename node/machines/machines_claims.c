@@ -1,6 +1,7 @@
 #include "node/machines/machines_claims.h"
 
 #include "node/boot/boot_choice.h"
+#include "node/machines/machines_await.h"
 #include "node/machines/machines_change.h"
 #include "node/machines/machines_secrets.h"
 #include "proto/base/mem.h"
@@ -24,6 +25,7 @@
 #define FOREIGN_CLAIMS_MAX 50
 #define FOREIGN_PERIOD_MS  5000
 #define DELIVERIES_KEPT    251
+#define AWAITED_MAX        (MACHINES_CLAIMS_MAX / 8) /* they must leave room for claims */
 
 /* While it is proposed, only its outcome frees it, which may come after machines_claims_close(). */
 struct task {
@@ -60,6 +62,7 @@ struct machines_claims {
 	LIST_HEAD(, task) tasks;   /* proposed or settling */
 	uint64_t vault_serial;     /* when the threads last got the key for tickets */
 	uint64_t foreign_until_ms; /* end of the period, by the loop's clock */
+	unsigned awaited;          /* tasks that wait for a machine */
 	unsigned foreign_claims;   /* proposed in that period */
 	struct delivery deliveries[DELIVERIES_KEPT]; /* a collision only repeats an event */
 	uv_async_t wake;
@@ -217,6 +220,18 @@ static void note_verdict(struct task *task, const struct model_result *result)
 	snprintf(outcome->reason, sizeof outcome->reason, "%s", result->detail);
 }
 
+static bool end_if_known(struct task *task)
+{
+	struct machines_claims *claims = task->claims;
+
+	if (!machines_await_is_over(claims->config, &task->claim,
+		    uv_now(claims->config->loop) >= task->deadline_ms))
+		return false;
+	claims->awaited--;
+	end_claim(task);
+	return true;
+}
+
 static void on_settle(uv_timer_t *timer)
 {
 	struct machines_claims *claims = timer->data;
@@ -227,6 +242,10 @@ static void on_settle(uv_timer_t *timer)
 		next = LIST_NEXT(task, link);
 		if (!task->is_settling)
 			continue;
+		if (task->claim.awaits_machine) {
+			more |= !end_if_known(task);
+			continue;
+		}
 		bool is_late = uv_now(claims->config->loop) >= task->deadline_ms;
 
 		/* A choice that could not be recorded does not stop the boot. */
@@ -250,6 +269,7 @@ static bool is_reported(const struct task *task)
 	for (const struct task *other = LIST_FIRST(&task->claims->tasks); other != NULL;
 		other = LIST_NEXT(other, link))
 		if (other != task && other->is_settling && !other->claim.is_choice_only &&
+			!other->claim.awaits_machine &&
 			strcmp(other->claim.host, task->claim.host) == 0 &&
 			strcmp(other->claim.boot, task->claim.boot) == 0)
 			return true;
@@ -424,8 +444,27 @@ static void await_choice(struct task *task)
 	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
 }
 
+static void await_machine(struct task *task)
+{
+	struct machines_claims *claims = task->claims;
+
+	LIST_INSERT_HEAD(&claims->tasks, task, link);
+	if (claims->awaited == AWAITED_MAX || !machines_await_begin(claims->config, &task->claim)) {
+		end_claim(task);
+		return;
+	}
+	claims->awaited++;
+	task->is_settling = true;
+	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
+	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
+}
+
 static void begin(struct task *task)
 {
+	if (task->claim.awaits_machine) {
+		await_machine(task);
+		return;
+	}
 	if (task->claim.is_choice_only) {
 		await_choice(task);
 		return;

@@ -109,6 +109,7 @@ static struct machines_entry news_of(
 	if (!firmware)
 		snprintf(news.hostname, sizeof news.hostname, "%s", event->hostname);
 	if (tells_address(event)) {
+		snprintf(news.host, sizeof news.host, "%s", event->host);
 		*(ip_is6(event->ip) ? &news.ip6 : &news.ip) = event->ip;
 		/* A dual-stack machine keeps the subnet of its IPv4 address. */
 		if (news.ip != 0 || known == NULL || known->ip.len == 0)
@@ -132,6 +133,8 @@ static bool differs(const struct machines_entry *news, const Pxe__Machine *known
 			       memcmp(known->uuid.data, news->uuid, sizeof news->uuid) != 0)) ||
 	       (news->ip != 0 && msg_ip_get(known->ip) != news->ip) ||
 	       (news->ip6 != 0 && msg_ip_get(known->ip6) != news->ip6) ||
+	       (news->ip != 0 ? strcmp(news->host, known->host) != 0
+			      : text_differs(news->host, known->host)) ||
 	       text_differs(news->vendor_class, known->vendor_class) ||
 	       text_differs(news->hostname, known->hostname) ||
 	       text_differs(news->subnet, known->subnet);
@@ -161,6 +164,9 @@ static void merge(struct machines_entry *entry, const struct machines_entry *new
 	take_text(entry->hostname, news->hostname);
 	if (news->ip != 0 || entry->ip == 0)
 		take_text(entry->subnet, news->subnet);
+	if (news->ip != 0)
+		entry->host[0] = '\0';
+	take_text(entry->host, news->host);
 	take_text(entry->profile, news->profile);
 }
 

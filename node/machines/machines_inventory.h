@@ -30,6 +30,7 @@ struct machines_entry {
 	uint16_t arch;
 	uint8_t uuid[16];
 	char vendor_class[64], hostname[64], subnet[64], profile[64];
+	char host[64];             /* as Machine.host in the state */
 	ipaddr ip, ip6;            /* `ip` is IPv4 */
 	uint64_t seen_ms, boot_ms; /* cluster time */
 };

@@ -5,6 +5,7 @@
 #include "node/machines/machines_change.h"
 #include "node/machines/machines_end.h"
 #include "node/machines/machines_inventory.h"
+#include "node/machines/machines_unproven.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "store/model/lookup_once.h"
@@ -29,6 +30,7 @@ struct machines_result {
 	bool is_proposed, is_held;
 	bool lacks_mac; /* the proposal does, because this node's state was at an earlier level */
 	uint64_t deadline_ms; /* by the loop's clock */
+	uint64_t due_ms;      /* it is not proposed before, likewise */
 	uint64_t applied;     /* the log index when it arrived */
 	uint64_t queued_ms;   /* when it arrived, by the loop's clock; 0: in an earlier process */
 	uint64_t stamp_ms;    /* of the state at that time */
@@ -382,7 +384,7 @@ void machines_results_report(struct machines_results *results, const struct cont
 /* ---- what the node finds out by itself */
 
 static void queue_end(struct machines_results *results, const Pxe__Once *once,
-	Pxe__BootEndKind kind, char *text, ProtobufCBinaryData mac)
+	Pxe__BootEndKind kind, char *text, ProtobufCBinaryData mac, uint64_t delay_ms)
 {
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
 
@@ -403,10 +405,16 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 		end.boot = once->boot;
 	}
 	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT ||
-				kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM
-			? !is_ending(results, once->host, kind)
-			: find_repeated(results, &end) == NULL)
-		propose(add(results, &end));
+				kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM || delay_ms > 0
+			? is_ending(results, once->host, kind)
+			: find_repeated(results, &end) != NULL)
+		return;
+	struct machines_result *entry = add(results, &end);
+
+	if (delay_ms > 0)
+		entry->due_ms = uv_now(results->config->loop) + delay_ms;
+	else
+		propose(entry);
 }
 
 static bool has_booted_disk(
@@ -430,6 +438,7 @@ void machines_results_on_event(
 	struct event copy = *event;
 	Pxe__Once named = PXE__ONCE__INIT;
 	Pxe__BootEndKind kind;
+	uint64_t delay_ms = 0;
 	char text[256];
 
 	/* This node may lag behind the boot that a ticket names, so the log decides. */
@@ -446,9 +455,19 @@ void machines_results_on_event(
 	if (kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM &&
 		!has_booted_disk(model_of(results), once, event))
 		return;
+	if (machines_unproven_is(model_of(results), once, event)) {
+		if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
+			kind = PXE__BOOT_END_KIND__BOOT_END_FAILED;
+			snprintf(text, sizeof text, MACHINES_UNPROVEN_END);
+			delay_ms = MACHINES_UNPROVEN_MS;
+		} else if (machines_unproven_is_sign(model_of(results), once, event)) {
+			kind = PXE__BOOT_END_KIND__BOOT_END_PROGRESS;
+			snprintf(text, sizeof text, MACHINES_UNPROVEN_SIGN);
+		}
+	}
 	if (kind != PXE__BOOT_END_KIND__BOOT_END_NONE)
-		queue_end(
-			results, once, kind, text, (ProtobufCBinaryData){copy.mac_bytes, copy.mac});
+		queue_end(results, once, kind, text,
+			(ProtobufCBinaryData){copy.mac_bytes, copy.mac}, delay_ms);
 }
 
 /* Every node proposes this, because the leader may be a witness. The first proposal counts. */
@@ -459,7 +478,7 @@ static bool end_if_overdue(void *ctx, const void *once)
 
 	if (model_once_is_overdue(once, replica_now_ms(results->config->replica)))
 		queue_end(results, once, PXE__BOOT_END_KIND__BOOT_END_SILENT, text,
-			(ProtobufCBinaryData){0, NULL});
+			(ProtobufCBinaryData){0, NULL}, 0);
 	return true;
 }
 
@@ -470,7 +489,7 @@ static void retry_ends(struct machines_results *results)
 	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
 		entry = next) {
 		next = LIST_NEXT(entry, link);
-		if (entry->is_proposed)
+		if (entry->is_proposed || uv_now(results->config->loop) < entry->due_ms)
 			continue;
 		if (entry->has_key || uv_now(results->config->loop) < entry->deadline_ms) {
 			propose(entry);

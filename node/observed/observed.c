@@ -1,5 +1,6 @@
 #include "node/observed/observed.h"
 
+#include "node/observed/sighting.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/derived_ip.h"
@@ -33,6 +34,7 @@ struct entry {
 };
 
 struct observed {
+	struct sightings *sightings;
 	pthread_mutex_t lock;
 	struct entry entry[OBSERVED_ENTRIES];
 };
@@ -42,14 +44,22 @@ struct observed *observed_new(void)
 	struct observed *observed = mem_calloc(1, sizeof *observed);
 
 	pthread_mutex_init(&observed->lock, NULL);
+	observed->sightings = sightings_new();
 	return observed;
 }
 
 void observed_free(struct observed *observed)
 {
-	if (observed != NULL)
-		pthread_mutex_destroy(&observed->lock);
+	if (observed == NULL)
+		return;
+	sightings_free(observed->sightings);
+	pthread_mutex_destroy(&observed->lock);
 	free(observed);
+}
+
+struct sightings *observed_sightings(struct observed *observed)
+{
+	return observed != NULL ? observed->sightings : NULL;
 }
 
 static bool is_proxied(const struct model *model, ipaddr ip)

@@ -34,6 +34,7 @@ static bool is_same(const struct content_claim *a, const struct content_claim *b
 {
 	return strcmp(a->host, b->host) == 0 && strcmp(a->boot, b->boot) == 0 && a->ip == b->ip &&
 	       a->armed_ms == b->armed_ms && (a->command == NULL) == (b->command == NULL) &&
+	       a->awaits_machine == b->awaits_machine &&
 	       strcmp(a->usual_profile, b->usual_profile) == 0;
 }
 

@@ -91,14 +91,15 @@ function reservedIps(host) {
 async function readMachines() {
 	const [{machines}, {hosts}, {groups}] = await Promise.all([ask("/machines", {answerMs: 20000}), ask("/hosts", {answerMs: 20000}), ask("/groups", {answerMs: 20000})]);
 	const hostOf = new Map(hosts.flatMap((host) => host.mac.map((mac) => [mac, host])));
+	const named = new Map(hosts.map((host) => [host.name, host]));
 	const shown = machines.map((machine) => {
-		const host = hostOf.get(machine.mac);
+		const host = hostOf.get(machine.mac) || named.get(machine.host);
 		return {host, kind: host ? "host" : "unknown", name: host ? host.name : machine.hostname, mac: machine.mac, ip: machine.ip, ip6: machine.ip6, profile: machine.profile,
 			arch: machine.has_arch ? archWords(machine.arch) : "", vendor: machine.vendor_class, hardware: machine.hardware, last_ms: machine.last_ms};
 	});
-	const met = new Set(machines.map((machine) => machine.mac));
+	const met = new Set(shown.map((machine) => machine.host));
 	for (const host of hosts)
-		if (!host.mac.some((mac) => met.has(mac)))
+		if (!met.has(host))
 			shown.push({host, kind: "host", name: host.name, mac: host.mac[0] || "", ...reservedIps(host), profile: "", arch: "", vendor: "", last_ms: 0});
 	shown.sort((a, b) => Boolean(a.host) - Boolean(b.host) || (a.host ? collator.compare(a.name, b.name) : b.last_ms - a.last_ms));
 	Object.assign(seen, {machines: shown, byMac: new Map(shown.map((one) => [one.mac, one])), hosts, lockedGroups: namesOf(groups.filter((group) => group.locked))});

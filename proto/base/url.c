@@ -1,5 +1,8 @@
 #include "proto/base/url.h"
 
+#include "proto/base/text.h"
+
+#include <stdio.h>
 #include <string.h>
 
 void url_add_encoded(struct strbuf *out, const char *text, const char *keep)
@@ -12,4 +15,10 @@ void url_add_encoded(struct strbuf *out, const char *text, const char *keep)
 		else
 			strbuf_printf(out, "%%%02X", (unsigned char)c);
 	}
+}
+
+char *url_base(const char *scheme, ipaddr ip, unsigned port, char ret_url[URL_BASE_BYTES])
+{
+	snprintf(ret_url, URL_BASE_BYTES, "%s://%s:%u", scheme, TEXT_IP_HOST(ip), port);
+	return ret_url;
 }

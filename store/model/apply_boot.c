@@ -369,7 +369,8 @@ static bool boot_takes(const struct apply *a, const Pxe__Once *once, const Pxe__
 	if (once->inspection && end->kind == PXE__BOOT_END_KIND__BOOT_END_OK)
 		return false;
 	if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
-		return once->installation || boot_is_result(end);
+		return once->installation || boot_is_result(end) ||
+		       (once_has_permits(a) && end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS);
 	if (!boot_is_result(end) || end->arrived_ms == 0 || once->withdrawn)
 		return false;
 	if (model_once_may_still_fail(once, end->arrived_ms))
@@ -385,7 +386,7 @@ static void boot_report(struct apply *a, const Pxe__Once *once, const Pxe__BootE
 	event_text_clean(end->text, text, sizeof(text));
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_PROGRESS) {
 		draft.progress = text;
-		draft.started = once_has_permits(a);
+		draft.started = once_has_permits(a) && (once->installation || once->started);
 		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
 		return;
 	}

@@ -99,6 +99,10 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 		message_set_data(&machine->ip, news->ip.data, 4);
 	if (ip_is6(internal_ip(a->model, news->ip6)))
 		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
+	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
+	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS) &&
+		(news->ip.len == 4 || news->host[0] != '\0'))
+		message_set_string(&machine->host, rule_is_name(news->host) ? news->host : "");
 	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
 	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);
 	if (machine->first_ms == 0)

@@ -99,6 +99,10 @@ def test_an_image_reaches_every_node(healthy, client, files, tmp_path):
                                                    for path in (third.dir / "data" / "blobs").rglob("*") if path.is_file()))
     for node in healthy.nodes:
         assert client.run("curl", "-sSf", "--noproxy", "*", f"http://[{node.ip}]/tiny/vmlinuz").stdout == "kernel" * 1000
+    first.pxectl("image", "pull", "tiny", tmp_path / "pulled")
+    assert (tmp_path / "pulled" / "vmlinuz").read_text() == "kernel" * 1000
+    first.pxectl("backup", "create", "--keep", "2", "--images", tmp_path / "backups")
+    assert any(path.is_file() and path.read_bytes() == b"kernel" * 1000 for path in (tmp_path / "backups").rglob("*"))
 
 
 def test_curl_verifies_the_api_at_every_address(healthy, client):

@@ -187,8 +187,9 @@ def test_a_bios_goes_on_reading_the_iso_when_its_node_is_lost(lab, iso, power_on
 
 @pytest.mark.parametrize("firmware", ["uefi", "uefi-http"])
 def test_uefi_boots_the_iso_once(node, iso, power_on, firmware):
-    """HTTP Boot gets the ISO itself, so its download has to claim the boot."""
+    """HTTP Boot gets the ISO itself, so its download has to claim the boot. Nothing shows the cluster then that the ISO has started."""
     machine = power_on(firmware, "local", once="tool")
     assert machine.wait()[0]["payload"] == "ok"
     assert ("iPXE" in machine.console()) == (firmware == "uefi")
-    wait_for("the boot to be done", lambda: "done, try 1 of 1" in node.pxectl("boot", "explain", machine.name).stdout)
+    once = wait_for("the boot to end", lambda: (shown := node.json("boot", "show", machine.name))["state"] != "ONCE_CLAIMED" and shown)
+    assert once["tries"] == 1 and (once["state"] == "ONCE_DONE" if firmware == "uefi" else "the result is unknown" in once["text"]), once

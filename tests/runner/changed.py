@@ -19,7 +19,8 @@ def lab(names: str) -> list[str]:
 SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
 CLUSTER = [*SIM, *lab("nodes failover durable differ moved operator drain chaos golden upgrade")]
-BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines")
+BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
+            "identify refused_boot")
 RECIPES = lab("recipes answers install_scripts install_debian disks live_media windows")
 IMAGES = lab("image push damage refused")
 
@@ -59,9 +60,9 @@ TABLE = {
     "node/images": [*IMAGES, *lab("readers")],
     "node/key_proxy": lab("keys"),
     "node/log": lab("seeing unit"),
-    "node/machines": [*SIM, *lab("install. install_states erase secrets seeing agent rollout")],
+    "node/machines": [*SIM, *lab("install. install_states erase secrets seeing agent rollout identify refused_boot")],
     "node/nfs": ["corpus/nfs", *lab("nfs readers root_boot last_node_boot damage ipv6_content")],
-    "node/observed": lab("proxy"),
+    "node/observed": lab("proxy identify"),
     "node/packet": lab("dhcp watch service ipv6_service"),
     "node/power": lab("power rollout"),
     "node/reserve": ["corpus/reserve", *LEASES, *lab("durable")],

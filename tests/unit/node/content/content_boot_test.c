@@ -394,7 +394,9 @@ static void test_a_group_of_what_was_seen_of_the_machine_decides(void **state)
 	group.profile = fixture_text("installer");
 	fixture_put(f, RECORD_GROUP, "x", 1, &group.base);
 	put_revision(f, 2);
-	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", NULL, false, "unknown machine, and neither");
+	expect_text(f, "boot/52-54-00-aa-00-09.ipxe", NULL, false, "&arch=${pxe_arch}");
+	expect_text(
+		f, "boot/52-54-00-aa-00-09.ipxe", "arch=0", false, "unknown machine, and neither");
 	machine.mac = (ProtobufCBinaryData){6, mac};
 	machine.vendor_class = fixture_text("vendor-x:1");
 	fixture_put(f, RECORD_MACHINE, mac, 6, &machine.base);

@@ -346,7 +346,7 @@ static void test_scripts_know_their_machine(void **state)
 		"set node1 http://10.0.0.1:8080\n"
 		"set node2 http://10.0.0.2:80\n"
 		":start");
-	expect_script(f, "boot.ipxe", NULL, 0x0a000063, "profile disk from subnet lab");
+	expect_script(f, "boot.ipxe", "mac=", 0x0a000063, "profile disk from subnet lab");
 	expect_script(f, "boot/00-00-00-00-00-01.ipxe", NULL, 0x0b000001,
 		"Network boot: unknown machine");
 	expect_script(f, "boot.ipxe", "mac=%%%&uuid=junk&arch=x", 0x0b000001,
@@ -453,7 +453,7 @@ static void test_bare_names_are_of_the_machines_image(void **state)
 	assert_int_equal(content_open(f->content, &request, &content), -EINVAL);
 	request.path = "autoexec.ipxe";
 	assert_int_equal(content_open(f->content, &request, &content), 0);
-	assert_true(content.script);
+	assert_non_null(strstr(content.text, "/boot.ipxe?mac=${pxe_mac}"));
 	content_fini(&content);
 }
 

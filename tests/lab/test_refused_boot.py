@@ -1,0 +1,85 @@
+"""Boots that do not start are reported: a program that Secure Boot may have refused, and a file name that does not fit the reply."""
+
+import re
+
+import pytest
+from rawclient import RawClient
+
+from lab import wait_for
+
+UEFI = ("-V", "PXEClient:Arch:00007:UNDI:003016", "-x", "93:0007")
+LONG = "d" * 100 + "/" + "f" * 140
+
+
+@pytest.fixture(scope="module")
+def node(lab, tmp_path_factory):
+    node, files = lab.nodes[0], tmp_path_factory.mktemp("image")
+    for name in ("own.efi", "own.cfg"):
+        (files / name).write_text(name)
+    (files / "script").write_text("#!ipxe\nkernel {{image_url}}/own.efi\nboot\n")
+    node.pxectl("image", "push", "own", files)
+    node.pxectl("profile", "add", "loader", "--image", "own", "--loader", "uefi-x64=own.efi")
+    node.pxectl("profile", "add", "script", "--image", "own", "--script", files / "script")
+    return node
+
+
+def fetch(client, node, path):
+    return client.run("curl", "-sSf", "--noproxy", "*", f"http://{node.ip}/{path}").stdout
+
+
+def once(node, client):
+    return node.json("boot", "show", client.name)
+
+
+def arm(node, client, profile):
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "local")
+    node.pxectl("boot", "once", client.name, profile)
+    assert client.udhcpc(*UEFI)
+    for each in node.lab.nodes:
+        wait_for("the machine's record", lambda n=each: any(row["mac"] == client.mac for row in n.json("machine", "list")["machines"]))
+
+
+def ending(node, client):
+    return wait_for("the end of the boot", lambda: (shown := once(node, client))["state"] != "ONCE_CLAIMED" and shown)
+
+
+@pytest.mark.parametrize("profile", ["script", "loader"])
+def test_ipxe_reports_a_program_that_has_not_started(node, client, profile):
+    arm(node, client, profile)
+    script = fetch(client, node, f"boot/{client.mac}.ipxe?arch=7&boot=1a")
+    assert re.search(r"(?m)^(boot|imgexec .*) \|\| goto refused$", script), script
+    if profile == "script":
+        assert "own.efi\nboot\n" in fetch(client, node, re.search(r"--name script .*?\$\{base\}/(\S+)", script)[1])
+    fetch(client, node, re.search(r":refused\nimgfetch .*?/(phone-home\S+)", script)[1])
+    shown = once(node, client)
+    assert shown["state"] == "ONCE_FAILED" and shown["tries"] == 1 and "Secure Boot" in shown["text"], shown
+
+
+@pytest.mark.parametrize("sign", ["file", "report", pytest.param("none", marks=pytest.mark.full)])
+def test_a_loader_that_the_firmware_has_fetched_needs_a_sign_of_life(node, client, sign):
+    arm(node, client, "loader")
+    fetch(client, node, "own/own.efi")
+    if sign == "file":
+        fetch(client, node, "own/own.cfg")
+        wait_for("the sign", lambda: once(node, client)["progress"])
+        node.lab.wait_equal()
+    assert client.udhcpc()
+    if sign == "report":
+        fetch(client, node, f"phone-home/{client.mac}?status=ok")
+    shown = ending(node, client)
+    assert (shown["state"], "unknown" in shown["text"]) == (("ONCE_FAILED", True) if sign == "none" else ("ONCE_DONE", False)), shown
+
+
+def test_a_boot_file_name_that_does_not_fit_is_reported(node, client):
+    node.pxectl("profile", "add", "long", "--next-server", "10.77.0.9", "--loader", f"any={LONG}")
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "long")
+    raw = RawClient(client)
+
+    def is_reported():
+        return any("has 241 bytes, and does not fit" in each.logged() for each in node.lab.nodes)
+    try:
+        assert raw.discover(options={"57": "05c0", "61": "00" + "aa" * 60})["type"] == "offer" and not is_reported()
+        assert raw.discover(options={"61": "00" + "aa" * 60})["type"] == "offer"
+    finally:
+        raw.close()
+    wait_for("the report", is_reported)
