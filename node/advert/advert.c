@@ -18,7 +18,7 @@
 
 static bool is_active(const struct advert_view *view)
 {
-	return view->link.key != 0 && view->link_local != 0;
+	return (view->link.key != 0 || view->withdraws) && view->link_local != 0;
 }
 
 static bool is_multicast(const uint8_t mac[IP6_MAC_BYTES])
@@ -78,6 +78,63 @@ static struct nd_message advertisement(
 		.options_bytes = content->options_bytes};
 }
 
+/* `content` and, from item *at on, as many withdrawals as fit. */
+static struct advert_content with_withdrawals(const struct advert *advert,
+	const struct advert_content *content, size_t *at, uint64_t now_ms)
+{
+	struct advert_content whole = *content;
+	struct cursor_writer room;
+
+	cursor_writer_init(&room, whole.options + whole.options_bytes,
+		sizeof whole.options - whole.options_bytes);
+	/* A router that has not been heard yet may advertise the same prefix. */
+	if (advert->routers.has_searched)
+		advert_memory_withdraw(&advert->memory, at, &room, now_ms);
+	else
+		*at = advert->memory.count;
+	whole.options_bytes += room.size;
+	return whole;
+}
+
+/* Hosts follow the flags of the newest advertisement, so this has those of the router. */
+static struct advert_content empty_content(const struct advert *advert)
+{
+	const uint32_t traits = advert->routers.count > 0 ? advert->routers.list[0].traits : 0;
+	struct advert_content content = {.flags = 0};
+
+	if (traits & PXE__ROUTER_TRAIT__ROUTER_MANAGED)
+		content.flags |= ND_RA_MANAGED;
+	if (traits & PXE__ROUTER_TRAIT__ROUTER_OTHER)
+		content.flags |= ND_RA_OTHER;
+	return content;
+}
+
+/* Withdrawals that do not fit follow in further messages. */
+static void send_to_all(
+	struct advert *advert, const struct advert_content *content, uint64_t now_ms)
+{
+	const struct advert_content empty = {.flags = content->flags};
+	size_t at = 0;
+
+	do {
+		const struct advert_content whole = with_withdrawals(advert, content, &at, now_ms);
+		const struct nd_message message = advertisement(advert, &whole, IP6_ALL_NODES);
+
+		if (whole.options_bytes > 0)
+			advert->counts[ADVERT_COUNT_UNSOLICITED] +=
+				transmit(advert, &message, NULL);
+		content = &empty;
+	} while (at < advert->memory.count);
+}
+
+void advert_withdraw_now(struct advert *advert, uint64_t now_ms)
+{
+	const struct advert_content empty = empty_content(advert);
+
+	if (is_active(&advert->view))
+		send_to_all(advert, &empty, now_ms);
+}
+
 static void use_own_addresses(const struct advert *advert, struct nd_message *message)
 {
 	message->source = advert->view.link_local;
@@ -113,15 +170,20 @@ static void solicit(struct advert *advert)
 static void send_unsolicited(struct advert *advert, uint64_t now_ms)
 {
 	const struct advert_content *content = content_of(advert);
+	const struct advert_content empty = empty_content(advert);
 	const struct advert_view *view = &advert->view;
+	size_t at = 0;
 	/* Hosts may still follow a router that has stopped answering: do not contradict it. */
 	if (content == &view->link.alone && now_ms < advert->routers.lifetime_ms)
 		content = &view->link.beside_router;
-	if (content == NULL || content->options_bytes == 0) {
+	if (content == NULL || content->options_bytes == 0)
+		content = &empty;
+	const struct advert_content whole = with_withdrawals(advert, content, &at, now_ms);
+	if (!is_active(view) || whole.options_bytes == 0) {
 		advert->content_hash = 0;
 		return;
 	}
-	uint64_t hash = hash_mixed(content->options, content->options_bytes, content->flags);
+	uint64_t hash = hash_mixed(whole.options, whole.options_bytes, whole.flags);
 	if (hash != advert->content_hash) {
 		advert->content_hash = hash;
 		advert->burst = BURST;
@@ -136,9 +198,19 @@ static void send_unsolicited(struct advert *advert, uint64_t now_ms)
 		now_ms + (advert->burst > 0 ? BURST_MS
 					    : INTERVAL_MIN_MS +
 						      random % (INTERVAL_MAX_MS - INTERVAL_MIN_MS));
-	struct nd_message message = advertisement(advert, content, IP6_ALL_NODES);
-	if (is_first(view, content->options, content->options_bytes))
-		advert->counts[ADVERT_COUNT_UNSOLICITED] += transmit(advert, &message, NULL);
+	/* The node that ranks first may not remember what this one has advertised. */
+	if (view->withdraws || is_first(view, content->options, content->options_bytes))
+		send_to_all(advert, content, now_ms);
+}
+
+void advert_review(struct advert *advert, const struct model *model, const Pxe__Member *member,
+	const char *interface, struct advert_view *view, uint64_t now_ms)
+{
+	advert_link_of(model, member, interface, &view->link);
+	view->withdraws = member != NULL && advert_memory_review(&advert->memory, model, interface,
+						    &view->link, now_ms);
+	if (view->withdraws)
+		view->link.source = advert_link_source(model);
 }
 
 void advert_step(struct advert *advert, const struct advert_view *view, uint64_t now_ms)
@@ -153,6 +225,8 @@ void advert_step(struct advert *advert, const struct advert_view *view, uint64_t
 	advert->view = *view;
 	if (is_active(view) && advert_routers_step(&advert->routers, now_ms))
 		solicit(advert);
+	if (content_of(advert) != NULL)
+		advert_memory_add(&advert->memory, content_of(advert), view->link.network, now_ms);
 	send_unsolicited(advert, now_ms);
 }
 
@@ -210,7 +284,9 @@ static void on_solicitation(struct advert *advert, const uint8_t mac[IP6_MAC_BYT
 	ipaddr destination = is_peer ? ip6_solicited_node(advert->view.link.source)
 			     : solicitation->source != 0 ? solicitation->source
 							 : IP6_ALL_NODES;
-	struct nd_message message = advertisement(advert, content, destination);
+	size_t at = 0;
+	const struct advert_content whole = with_withdrawals(advert, content, &at, now_ms);
+	struct nd_message message = advertisement(advert, &whole, destination);
 	if (transmit(advert, &message, mac) && !is_peer)
 		advert->counts[ADVERT_COUNT_ANSWERED]++;
 }
@@ -223,6 +299,7 @@ static void on_advertisement(struct advert *advert, const uint8_t mac[IP6_MAC_BY
 	if (message->source != advert->view.link.source) {
 		advert->counts[ADVERT_COUNT_FROM_ROUTERS]++;
 		advert_routers_hear(&advert->routers, &advert->view.link, message, now_ms);
+		advert_memory_hear(&advert->memory, message, now_ms);
 	} else if (peer < advert->view.peer_count) {
 		advert->unanswered[peer] = 0;
 	}
@@ -247,7 +324,7 @@ void advert_on_packet(struct advert *advert, const uint8_t mac[IP6_MAC_BYTES], c
 
 static Pxe__AdvertState state_of(const struct advert *advert)
 {
-	if (!is_active(&advert->view))
+	if (!is_active(&advert->view) || advert->view.link.key == 0)
 		return PXE__ADVERT_STATE__ADVERT_INACTIVE;
 	if (content_of(advert) != NULL)
 		return PXE__ADVERT_STATE__ADVERT_SENDING;

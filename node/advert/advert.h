@@ -7,6 +7,7 @@
 #ifndef NODE_ADVERT_ADVERT_H
 #define NODE_ADVERT_ADVERT_H
 
+#include "node/advert/advert_memory.h"
 #include "node/advert/advert_routers.h"
 #include "proto/msg/peer.pb-c.h"
 
@@ -31,7 +32,8 @@ struct advert_peer {
 };
 
 struct advert_view {
-	struct advert_link link;
+	struct advert_link link; /* from advert_review() */
+	bool withdraws;          /* the same: there is something to withdraw */
 	uint64_t self;
 	ipaddr link_local; /* of the boot interface; 0: the interface cannot be used */
 	uint8_t mac[IP6_MAC_BYTES];
@@ -49,6 +51,7 @@ struct advert {
 
 	struct advert_view view;
 	struct advert_routers routers;
+	struct advert_memory memory;
 	unsigned unanswered[MODEL_MEMBERS_MAX]; /* this node's solicitations, for each peer */
 	uint64_t content_hash;                  /* of what is being advertised */
 	uint64_t unsolicited_ms;
@@ -60,8 +63,15 @@ struct advert {
 	} clients[ADVERT_CLIENT_SLOTS];
 };
 
+/* Sets view->link and view->withdraws for the next advert_step(). `member` is this node, or NULL if
+ * it may not serve; `interface` is as in advert_link_of(). */
+void advert_review(struct advert *advert, const struct model *model, const Pxe__Member *member,
+	const char *interface, struct advert_view *view, uint64_t now_ms);
 /* Call it about once a second. */
 void advert_step(struct advert *advert, const struct advert_view *view, uint64_t now_ms);
+
+/* Sends the withdrawals at once, for an interface that is about to be closed. */
+void advert_withdraw_now(struct advert *advert, uint64_t now_ms);
 
 /* A frame from `mac`. `check_sum` is as in ip6_decode(). */
 void advert_on_packet(struct advert *advert, const uint8_t mac[IP6_MAC_BYTES], const void *packet,

@@ -175,11 +175,10 @@ static void make_content(const struct subnets *all, bool has_router, struct adve
 	ret->options_bytes = options.size;
 }
 
-void advert_link_of(const struct model *model, const Pxe__Member *member, const char *interface,
-	struct advert_link *ret)
+void advert_link_of_subnet(
+	const struct model *model, const Pxe__Subnet *own, struct advert_link *ret)
 {
-	struct subnets subnets = subnets_of(
-		model, member != NULL ? model_own_subnet6(model, member, interface) : NULL);
+	struct subnets subnets = subnets_of(model, own);
 	const Pxe__Subnet *subnet = main_of(&subnets);
 
 	memset(ret, 0, sizeof *ret);
@@ -191,4 +190,11 @@ void advert_link_of(const struct model *model, const Pxe__Member *member, const 
 	ret->prefix_length = subnet->prefix_len;
 	make_content(&subnets, false, &ret->alone);
 	make_content(&subnets, true, &ret->beside_router);
+}
+
+void advert_link_of(const struct model *model, const Pxe__Member *member, const char *interface,
+	struct advert_link *ret)
+{
+	advert_link_of_subnet(
+		model, member != NULL ? model_own_subnet6(model, member, interface) : NULL, ret);
 }

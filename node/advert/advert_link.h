@@ -41,5 +41,8 @@ ipaddr advert_link_source(const struct model *model);
 /* `member` may be NULL. All zero if the cluster serves no IPv6 subnet on the member's segment. */
 void advert_link_of(const struct model *model, const Pxe__Member *member, const char *interface,
 	struct advert_link *ret);
+/* The same for the segment of a subnet, which may be NULL. */
+void advert_link_of_subnet(
+	const struct model *model, const Pxe__Subnet *own, struct advert_link *ret);
 
 #endif

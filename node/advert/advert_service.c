@@ -1,6 +1,7 @@
 #include "node/advert/advert_service.h"
 
 #include "node/advert/advert.h"
+#include "node/advert/advert_file.h"
 #include "node/log/log.h"
 #include "node/packet/packet.h"
 #include "proto/base/mem.h"
@@ -37,6 +38,7 @@ struct advert_service {
 	int error;       /* the errno that keeps this node from advertising; 0: none */
 	Pxe__AdvertState logged;
 	struct advert advert;
+	struct advert_file *file;
 };
 
 /* ---- the sockets */
@@ -160,7 +162,7 @@ static int follow_interface(struct advert_service *service, struct advert_view *
 	struct boot_interface found = {.index = 0};
 	struct ifaddrs *list = NULL;
 
-	if (view->link.key != 0 && getifaddrs(&list) < 0)
+	if ((view->link.key != 0 || view->withdraws) && getifaddrs(&list) < 0)
 		return errno;
 	for (const struct ifaddrs *entry = list; entry != NULL; entry = entry->ifa_next)
 		if (entry->ifa_addr != NULL && strcmp(entry->ifa_name, service->interface) == 0)
@@ -228,11 +230,12 @@ void advert_service_tick(
 	const struct model *model = replica_model(service->replica);
 	struct advert_view next = {.self = view->self};
 
-	advert_link_of(model, may_serve ? model_member(model, view->self) : NULL,
-		service->additional, &next.link);
+	advert_review(&service->advert, model, may_serve ? model_member(model, view->self) : NULL,
+		service->additional, &next, uv_now(service->loop));
 	service->error = follow_interface(service, &next);
 	add_peers(view, service->additional, &next);
 	advert_step(&service->advert, &next, uv_now(service->loop));
+	advert_file_save(service->file, &service->advert.memory);
 	log_state(service);
 }
 
@@ -244,7 +247,7 @@ void advert_service_on_firmware(struct advert_service *service, const uint8_t ma
 void advert_service_fill_status(const struct advert_service *service, Pxe__PeerStatus *status)
 {
 	advert_fill_status(&service->advert, status);
-	if (service->error != 0)
+	if (service->error != 0 && status->advert_link != 0)
 		status->advert_state = PXE__ADVERT_STATE__ADVERT_FAILED;
 }
 
@@ -272,8 +275,8 @@ void advert_service_each_counter(const uint64_t counts[ADVERT_COUNTS],
 		visit(ctx, names[i], counts[i]);
 }
 
-struct advert_service *advert_service_new(
-	uv_loop_t *loop, struct replica *replica, const char *interface, const char *additional)
+struct advert_service *advert_service_new(uv_loop_t *loop, struct replica *replica,
+	const char *interface, const char *additional, const char *data_dir)
 {
 	struct advert_service *service = mem_calloc(1, sizeof *service);
 
@@ -284,11 +287,27 @@ struct advert_service *advert_service_new(
 	service->packet_fd = service->group_fd = -1;
 	service->advert.ctx = service;
 	service->advert.send = send_frame;
+	service->file = advert_file_open(loop, data_dir, &service->advert.memory);
 	return service;
+}
+
+/* An additional interface is closed as soon as its last subnet is removed. */
+static void withdraw_last(struct advert_service *service)
+{
+	const struct model *model = replica_model(service->replica);
+	struct advert_view last = {.self = service->advert.view.self};
+
+	advert_review(&service->advert, model, model_member(model, last.self), service->additional,
+		&last, uv_now(service->loop));
+	if (last.withdraws && last.link.key == 0)
+		advert_withdraw_now(&service->advert, uv_now(service->loop));
 }
 
 void advert_service_close(struct advert_service *service)
 {
+	if (service->additional[0] != '\0')
+		withdraw_last(service);
+	advert_file_close(service->file);
 	close_sockets(service);
 	free(service);
 }

@@ -1,6 +1,7 @@
 /* node/advert/advert_service.h: connects advert.h to an interface and the replica.
  *
- * Edge. The sockets are open only while the node's segment has an IPv6 subnet.
+ * Edge. The sockets are open only while the node's segment has an IPv6 subnet, or while there is
+ * something to withdraw.
  */
 #ifndef NODE_ADVERT_ADVERT_SERVICE_H
 #define NODE_ADVERT_ADVERT_SERVICE_H
@@ -13,9 +14,9 @@
 struct advert_service;
 
 /* The arguments are borrowed until advert_service_close(). `additional` is the same name as
- * `interface`, or "" for the boot interface. */
-struct advert_service *advert_service_new(
-	uv_loop_t *loop, struct replica *replica, const char *interface, const char *additional);
+ * `interface`, or "" for the boot interface. `data_dir` is the interface's. */
+struct advert_service *advert_service_new(uv_loop_t *loop, struct replica *replica,
+	const char *interface, const char *additional, const char *data_dir);
 void advert_service_close(struct advert_service *service);
 
 /* Call it once a second. A node that may not serve, such as a removed one, sends nothing. */

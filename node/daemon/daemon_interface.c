@@ -110,8 +110,8 @@ int daemon_interface_open_segment(struct daemon_interface *interface)
 		return error_set(rc, daemon->error, sizeof daemon->error,
 			"cannot monitor interface %s: %s", interface->name, strerror(-rc));
 	bar_addresses(interface);
-	interface->advert = advert_service_new(
-		&daemon->loop, daemon->replica, interface->name, interface->additional);
+	interface->advert = advert_service_new(&daemon->loop, daemon->replica, interface->name,
+		interface->additional, interface->data_dir);
 	return 0;
 }
 

@@ -17,6 +17,7 @@ static struct segment {
 	Pxe__Member member;
 	struct advert node[NODES];
 	bool is_down[NODES], is_guarded[NODES], is_isolated, router_answers;
+	uint8_t router_prefix_flags; /* 0: the router advertises no prefix */
 	uint64_t now_ms;
 	unsigned solicitations, to_all, to_clients;
 	uint8_t last_to[6], last_packet[ND_PACKET_MAX];
@@ -34,7 +35,16 @@ static void deliver(const uint8_t from[6], const struct nd_message *message)
 
 static void router_advertises(ipaddr source, uint8_t flags, uint16_t seconds)
 {
+	uint8_t options[32];
+	struct cursor_writer writer;
+
+	cursor_writer_init(&writer, options, sizeof options);
+	if (s.router_prefix_flags != 0)
+		nd_put_prefix(&writer,
+			&(struct nd_prefix){NETWORK, 64, s.router_prefix_flags, 7200, 3600});
 	deliver(router_mac, &(struct nd_message){.type = ND_RA,
+				    .options = options,
+				    .options_bytes = writer.size,
 				    .source = source,
 				    .destination = IP6_ALL_NODES,
 				    .flags = flags,
@@ -87,7 +97,7 @@ static void step(uint8_t i)
 {
 	struct advert_view view = {.self = i + 1u, .mac = {2, 0, 0, 0, 0, i}};
 	view.link_local = ip6_link_local(view.mac);
-	advert_link_of(s.kit.model, &s.member, "", &view.link);
+	advert_review(&s.node[i], s.kit.model, &s.member, "", &view, s.now_ms);
 	for (uint8_t j = 0; j < NODES; j++)
 		if (j != i)
 			view.peers[view.peer_count++] = (struct advert_peer){j + 1u,
@@ -372,6 +382,196 @@ static void ra_guard_is_noticed(void **state)
 	assert_int_equal(status_of(0).adverts_unheard, 0);
 }
 
+/* ---- withdrawals */
+
+#define BOTH (ND_PREFIX_ON_LINK | ND_PREFIX_AUTONOMOUS)
+
+/* The flags with which the last advertisement withdraws NETWORK. */
+static unsigned withdrawn(void)
+{
+	struct nd_prefix prefix;
+	unsigned flags = 0;
+
+	for (size_t at = 0; nd_next_prefix(&s.last, &at, &prefix);)
+		if (prefix.network == NETWORK && prefix.valid_seconds == 0) {
+			assert_int_equal(prefix.preferred_seconds + flags, 0);
+			flags = prefix.flags;
+		}
+	return flags;
+}
+
+static void advertise_stateless(void)
+{
+	s.subnet.dhcpv6 = PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS;
+	put_subnet();
+	run(30);
+	s.to_all = 0;
+}
+
+static void remove_subnet(void)
+{
+	kit_expect(&s.kit, kit_delete(&s.kit, PXE__OBJECT_KIND__OBJECT_SUBNET, "lab6", true), V(OK),
+		"");
+}
+
+static void restart(size_t i)
+{
+	char *text = advert_memory_text(&s.node[i].memory, s.now_ms);
+
+	s.node[i] = (struct advert){.ctx = &s.node[i], .send = on_send};
+	advert_memory_read(&s.node[i].memory, text, s.now_ms);
+	free(text);
+}
+
+static void a_removed_prefix_is_withdrawn_for_its_lifetime_across_restarts(void **state)
+{
+	(void)state;
+	advertise_stateless();
+	s.is_down[1] = s.is_down[2] = true;
+	restart(0);
+	remove_subnet();
+	run(20);
+	assert_int_equal(s.to_all, 3);
+	assert_int_equal(withdrawn(), BOTH);
+	assert_int_equal(s.last.flags, 0);
+	assert_int_equal(solicit(1, true), 0); /* iPXE would take this for the segment's router */
+	assert_int_equal(status_of(0).advert_state, PXE__ADVERT_STATE__ADVERT_INACTIVE);
+	run(12 * 3600);
+	restart(0);
+	run(11 * 3600);
+	s.to_all = 0;
+	run(3600);
+	assert_true(s.to_all >= 5 && withdrawn() == BOTH);
+	s.to_all = s.solicitations = 0;
+	run(3600);
+	assert_int_equal(s.to_all + s.solicitations + s.node[0].memory.count, 0);
+}
+
+static void a_prefix_that_returns_is_no_longer_withdrawn(void **state)
+{
+	(void)state;
+	advertise_stateless();
+	remove_subnet();
+	run(20);
+	assert_int_equal(withdrawn(), BOTH);
+	put_subnet();
+	run(20);
+	assert_int_equal(s.last.options_bytes, 32);
+	assert_int_equal(withdrawn(), 0);
+}
+
+static void a_subnet_that_stays_loses_only_its_autonomous_flag(void **state)
+{
+	(void)state;
+	struct nd_prefix prefix;
+	size_t at = 0;
+
+	advertise_stateless();
+	s.subnet.dhcpv6 = PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATEFUL;
+	put_subnet();
+	run(1);
+	assert_int_equal(withdrawn(), ND_PREFIX_AUTONOMOUS);
+	assert_int_equal(solicit(1, true), 1);
+	assert_int_equal(withdrawn(), ND_PREFIX_AUTONOMOUS);
+	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.valid_seconds > 0);
+	assert_int_equal(prefix.flags, ND_PREFIX_ON_LINK);
+
+	advertise_stateless();
+	assert_int_equal(withdrawn(), 0);
+	s.subnet.adverts = PXE__SUBNET_ADVERTS__SUBNET_ADVERTS_OFF;
+	put_subnet();
+	run(1);
+	assert_int_equal(withdrawn(), ND_PREFIX_AUTONOMOUS);
+	assert_int_equal(s.last.options_bytes, 32);
+}
+
+static void what_a_router_advertises_is_not_withdrawn(void **state)
+{
+	(void)state;
+	advertise_stateless();
+	s.router_answers = true;
+	run(100);
+	assert_int_equal(s.to_all, 0); /* a router without the prefix does not remove it */
+	s.router_prefix_flags = BOTH;
+	run(100);
+	remove_subnet();
+	for (size_t i = 0; i < NODES; i++)
+		restart(i);
+	run(4 * 3600); /* beyond the lifetime of the first answer */
+	assert_int_equal(s.to_all, 0);
+}
+
+static void a_withdrawal_beside_a_router_has_its_flags(void **state)
+{
+	(void)state;
+	advertise_stateless();
+	s.router_answers = true;
+	s.router_prefix_flags = ND_PREFIX_ON_LINK;
+	run(100);
+	remove_subnet();
+	run(20);
+	assert_int_equal(withdrawn(), ND_PREFIX_AUTONOMOUS);
+	assert_int_equal(s.last.flags, ND_RA_MANAGED);
+}
+
+static void a_node_that_loses_its_address_withdraws_nothing(void **state)
+{
+	(void)state;
+	s.subnet.domain = (char[]){"lab"};
+	advertise_stateless();
+	s.member.serve_ip = msg_ip_field(kit_ip("10.0.0.2"), s.own_ip);
+	run(700);
+	assert_int_equal(s.to_all, 0);
+}
+
+static void removed_name_servers_and_domains_are_withdrawn(void **state)
+{
+	(void)state;
+	uint8_t kept[IP_BYTES_MAX], gone[IP_BYTES_MAX];
+	ProtobufCBinaryData servers[] = {
+		msg_ip_field(NETWORK + 0x53, kept), msg_ip_field(NETWORK + 0x54, gone)};
+	struct cursor_reader value;
+	size_t at = 0;
+
+	s.subnet.domain = (char[]){"lab"};
+	s.subnet.dns_ip = servers;
+	s.subnet.n_dns_ip = 2;
+	advertise_stateless();
+	s.subnet.domain = (char[]){""};
+	s.subnet.n_dns_ip = 1;
+	put_subnet();
+	for (size_t i = 0; i < NODES; i++)
+		restart(i);
+	run(20);
+	assert_true(nd_next_option(&s.last, ND_RDNSS, &at, &value));
+	assert_memory_not_equal(value.data, "\0\0\0\0\0\0", 6);
+	assert_true(nd_next_option(&s.last, ND_RDNSS, &at, &value) && value.size == 22);
+	assert_memory_equal(value.data, "\0\0\0\0\0\0", 6);
+	assert_memory_equal(value.data + 6, gone, sizeof gone);
+	assert_true(nd_next_option(&s.last, ND_DNSSL, &at, &value));
+	assert_memory_equal(value.data, "\0\0\0\0\0\0\3lab", 11);
+	run(3700);
+	assert_int_equal(s.last.options_bytes, 32 + 24);
+}
+
+static void many_withdrawals_take_several_messages(void **state)
+{
+	(void)state;
+	char line[128];
+
+	s.is_down[1] = s.is_down[2] = true;
+	advert_memory_read(&s.node[0].memory, "server 2001:db8:1:: 1 00\nprefix\n\n", s.now_ms);
+	assert_int_equal(s.node[0].memory.count, 0);
+	for (unsigned i = 1; i <= ADVERT_ITEMS_MAX + 10; i++) {
+		snprintf(line, sizeof line, "on-link 2001:db8:1:%x:: 1 20010db80001%04x%016x40\n",
+			i, i, 0);
+		advert_memory_read(&s.node[0].memory, line, s.now_ms);
+	}
+	assert_int_equal(s.node[0].memory.count, ADVERT_ITEMS_MAX);
+	run(60);
+	assert_int_equal(s.to_all, 3 * 4); /* 37 prefixes fit into one */
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -388,6 +588,14 @@ int main(void)
 		TEST(only_firmware_is_given_a_default_router),
 		TEST(floods_and_malformed_packets_are_bounded_and_counted),
 		TEST(ra_guard_is_noticed),
+		TEST(a_removed_prefix_is_withdrawn_for_its_lifetime_across_restarts),
+		TEST(a_prefix_that_returns_is_no_longer_withdrawn),
+		TEST(a_subnet_that_stays_loses_only_its_autonomous_flag),
+		TEST(what_a_router_advertises_is_not_withdrawn),
+		TEST(a_withdrawal_beside_a_router_has_its_flags),
+		TEST(a_node_that_loses_its_address_withdraws_nothing),
+		TEST(removed_name_servers_and_domains_are_withdrawn),
+		TEST(many_withdrawals_take_several_messages),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
