@@ -4,8 +4,10 @@
 #include "ctl/object/authority_note.h"
 #include "ctl/site/site_apply.h"
 #include "ctl/site/site_check.h"
+#include "ctl/site/site_commit.h"
 #include "ctl/site/site_confirm.h"
 #include "ctl/site/site_merge.h"
+#include "ctl/site/site_partial.h"
 #include "ctl/site/site_plan_json.h"
 #include "ctl/site/site_serial.h"
 #include "ctl/site/site_write.h"
@@ -32,6 +34,9 @@ struct run {
 	bool prune, merge, arms_all;
 	struct site_agreed agreed;
 	uint64_t if_revision; /* 0: any */
+	size_t commits;       /* of the plan */
+	struct site_outcome outcome;
+	bool has_pushed, has_announced;
 };
 
 static const char *file_of(struct ctl *ctl, const struct invocation *in)
@@ -215,6 +220,7 @@ static int run_plan(struct run *run, bool is_first)
 			(run->prune ? SITE_PRUNES : 0u) |
 				(run->arms_all ? SITE_ARMS_AFTER_RESTORE : 0u),
 			&run->plan);
+		run->commits = site_commit_count(&run->plan);
 		result = is_first || site_errors(run->site) > 0 ? report(run) : CTL_OK;
 	}
 	return result;
@@ -235,21 +241,33 @@ static size_t changes_of(const struct run *run)
 	       run->images.count;
 }
 
+static bool has_steps(const struct run *run)
+{
+	return !run->plan.together && run->plan.count > 1;
+}
+
 static void record_sum(const struct run *run, bool is_applied)
 {
 	const struct site_plan *plan = &run->plan;
+	json_t *sum = json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b}", "revision",
+		(json_int_t)run->have.revision, "added", (json_int_t)plan->added, "changed",
+		(json_int_t)plan->changed, "removed", (json_int_t)plan->removed, "armed",
+		(json_int_t)(plan->armed - plan->recorded), "recorded", (json_int_t)plan->recorded,
+		"images", (json_int_t)run->images.count, "total", (json_int_t)changes_of(run),
+		"applied", is_applied);
 
-	ctl_record(run->ctl,
-		json_pack("{s:{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b}}", "plan", "revision",
-			(json_int_t)run->have.revision, "added", (json_int_t)plan->added, "changed",
-			(json_int_t)plan->changed, "removed", (json_int_t)plan->removed, "armed",
-			(json_int_t)(plan->armed - plan->recorded), "recorded",
-			(json_int_t)plan->recorded, "images", (json_int_t)run->images.count,
-			"total", (json_int_t)changes_of(run), "applied", is_applied));
+	if (has_steps(run)) {
+		const size_t confirmed = site_partial_count(plan, run->outcome.made) +
+					 (run->has_pushed ? run->images.count : 0);
+
+		json_object_set_new(sum, "steps", json_integer((json_int_t)run->commits));
+		json_object_set_new(sum, "confirmed", json_integer((json_int_t)confirmed));
+	}
+	ctl_record(run->ctl, json_pack("{s:o}", "plan", sum));
 }
 
-/* `failure` and `result` are those of make_changes(), which follows the pushes; or NULL and CTL_OK. */
-static void record_plan(const struct run *run, const struct site_outcome *failure, int result)
+/* `failure` is NULL unless the plan was refused or has stopped. */
+static void record_plan(const struct run *run, const struct site_outcome *failure)
 {
 	json_t *changes;
 
@@ -257,10 +275,10 @@ static void record_plan(const struct run *run, const struct site_outcome *failur
 		return;
 	changes = json_deep_copy(run->images.changes);
 	for (size_t i = 0; failure != NULL && i < json_array_size(changes); i++)
-		json_object_set_new(
-			json_array_get(changes, i), "outcome", json_string(REPORT_DONE));
+		json_object_set_new(json_array_get(changes, i), "outcome",
+			json_string(run->has_pushed ? REPORT_DONE : REPORT_NOT_STARTED));
 	/* A task must not spend its memory on a list that pxed would leave out. */
-	const bool fits = site_plan_json_steps(&run->plan, failure, result == CTL_UNKNOWN,
+	const bool fits = site_plan_json_steps(&run->plan, failure,
 		task_child_memory_mib() != 0 ? TASK_CHILD_REPORT_MAX : SIZE_MAX, changes);
 
 	record_sum(run, false);
@@ -299,6 +317,24 @@ static void note_serials(const struct run *run)
 			count, count == 1 ? " is" : "s are", count == 1 ? "it" : "they");
 }
 
+/* Printed even with --quiet, and before any question. */
+static void note_steps(struct run *run)
+{
+	if (!has_steps(run) || run->has_announced)
+		return;
+	run->has_announced = true;
+	if (run->plan.level < SITE_LEVEL_SETS)
+		ctl_warn(run->ctl, "steps",
+			"the cluster is at feature level 1, so the changes are applied in several "
+			"steps, one at a time. An interruption leaves the earlier ones applied");
+	else
+		ctl_warn(run->ctl, "steps",
+			"the changes do not fit into one commit, so they are applied in %zu steps, "
+			"after the cluster has validated all of them. An interruption leaves the "
+			"earlier steps applied",
+			run->commits);
+}
+
 static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 {
 	struct run run = {.ctl = ctl};
@@ -309,9 +345,10 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = compare_images(&run, ctl->out);
 	if (result == CTL_OK) {
-		record_plan(&run, NULL, CTL_OK);
+		record_plan(&run, NULL);
 		site_plan_show(&run.plan, false, ctl->out);
 		note_serials(&run);
+		note_steps(&run);
 		result = site_confirm_warn(ctl, &run.plan);
 	}
 	if (result == CTL_OK) {
@@ -340,7 +377,8 @@ static int confirm(struct run *run)
 {
 	bool is_listed = shows_text(run->ctl) && run->plan.count <= SHOWN_STEPS;
 
-	record_plan(run, NULL, CTL_OK);
+	record_plan(run, NULL);
+	note_steps(run);
 	return site_confirm(run->ctl, run->site, &run->plan, is_listed, &run->agreed);
 }
 
@@ -361,35 +399,13 @@ static int plan_after_push(struct run *run)
 	return result == CTL_OK ? confirm(run) : result;
 }
 
-static int push_images(struct run *run)
+static int tell_refusal(const struct run *run, int result)
 {
-	const bool was_confirmed = run->ctl->yes;
-	struct site_images pushed;
-	FILE *nowhere;
-	int result;
-
-	if (run->images.count == 0)
-		return CTL_OK;
-	/* One question for all images, so that a refusal leaves all of them as they are. */
-	if (run->images.has_suspect) {
-		result = (int)ctl_confirm(
-			run->ctl, "A web page or an empty file will replace content of an image.");
-		if (result != CTL_OK)
-			return result;
-	}
-	nowhere = fopen("/dev/null", "we"); /* they were told before */
-	if (nowhere == NULL)
-		return ctl_fail(run->ctl, CTL_REFUSED, "cannot open /dev/null");
-	run->ctl->yes = was_confirmed || run->images.has_suspect;
-	result = site_apply_images(run->ctl, run->site, &run->have, true, nowhere, &pushed);
-	run->ctl->yes = was_confirmed;
-	json_decref(pushed.changes);
-	fclose(nowhere);
-	return result == CTL_OK ? plan_after_push(run) : result;
-}
-
-static int tell_refusal(const struct run *run, int result, const struct site_outcome *outcome)
-{
+	const struct site_outcome *outcome = &run->outcome;
+	const size_t made = site_partial_count(&run->plan, outcome->made);
+	const size_t total = site_partial_count(&run->plan, run->plan.count);
+	const char *nothing =
+		run->has_pushed ? "the images were pushed, but nothing else was" : "nothing was";
 	const struct site_step *step = outcome->refused;
 	const struct yaml_node *node =
 		step != NULL && step->object != NULL ? step->object->node : NULL;
@@ -409,44 +425,123 @@ static int tell_refusal(const struct run *run, int result, const struct site_out
 		fprintf(run->ctl->err, "%s\n", outcome->text);
 	}
 	ctl_record_remark(run->ctl, "errors", &remark);
-	record_plan(run, outcome, result);
+	record_plan(run, outcome);
+	if (outcome->made + outcome->unknown == 0 && run->plan.together)
+		return ctl_fail(run->ctl, (enum ctl_exit)result,
+			"%s changed: the %zu changes are applied together or not at all", nothing,
+			total);
+	if (outcome->made + outcome->unknown == 0)
+		return ctl_fail(run->ctl, (enum ctl_exit)result,
+			"%s changed: none of the %zu changes was applied", nothing, total);
 	if (result == CTL_UNKNOWN)
-		return ctl_fail(run->ctl, CTL_UNKNOWN,
+		ctl_fail(run->ctl, CTL_UNKNOWN,
 			"%zu of %zu changes are confirmed, and more may have been applied. To list "
 			"those that remain: pxectl diff",
-			outcome->made, run->plan.count);
-	if (run->plan.together)
-		return ctl_fail(run->ctl, (enum ctl_exit)result,
-			"%s changed: the %zu changes are applied together or not at all",
-			run->images.count > 0 ? "the images were pushed, but nothing else was"
-					      : "nothing was",
-			run->plan.count);
-	return ctl_fail(run->ctl, (enum ctl_exit)result,
-		"only %zu of %zu changes were applied. To list those that remain: pxectl diff. It is "
-		"safe to run it again: a change is never applied twice",
-		outcome->made, run->plan.count);
+			made, total);
+	else
+		ctl_fail(run->ctl, (enum ctl_exit)result,
+			"only %zu of %zu changes were applied. To list those that remain: pxectl diff. "
+			"It is safe to run it again: a change is never applied twice",
+			made, total);
+	if (!run->plan.together)
+		site_partial_print(run->ctl, &run->plan, outcome);
+	return result;
 }
 
-/* The changes; planned anew when somebody else was faster and no revision was asked for. */
-static int make_changes(struct run *run, struct site_outcome *ret_outcome)
+/* Has another change come between reading the configuration and the first commit? */
+static bool is_outdated(const struct run *run, int result)
 {
-	int result = CTL_OK;
+	return result == CTL_CONFLICT && run->outcome.refused == NULL &&
+	       run->outcome.made + run->outcome.unknown == 0;
+}
 
-	memset(ret_outcome, 0, sizeof *ret_outcome);
-	for (unsigned tries = 0; tries < APPLY_TRIES; tries++) {
-		result = site_apply(run->ctl, &run->plan, run->have.revision, ret_outcome);
-		if (result != CTL_CONFLICT || ret_outcome->refused != NULL ||
-			ret_outcome->made > 0 || run->if_revision != 0 || tries + 1 == APPLY_TRIES)
-			break;
-		int planned = run_plan(run, false);
-		planned = planned == CTL_OK ? confirm(run) : planned;
-		if (planned != CTL_OK) {
-			snprintf(ret_outcome->text, sizeof ret_outcome->text,
+static int try_plan(struct run *run, bool is_promised)
+{
+	bool is_tried;
+	int result =
+		site_send_trial(run->ctl, &run->plan, run->have.revision, &run->outcome, &is_tried);
+
+	if (!is_tried && is_promised)
+		ctl_warn(run->ctl, "steps",
+			"this node's version cannot validate the steps beforehand, so a refusal "
+			"leaves the earlier steps applied");
+	return result;
+}
+
+static int push_images(struct run *run)
+{
+	const bool was_confirmed = run->ctl->yes;
+	struct site_images pushed;
+	FILE *nowhere;
+	int result;
+
+	if (run->images.count == 0)
+		return CTL_OK;
+	/* A plan that the cluster refuses must not leave its images pushed. A plan that is only
+	 * outdated is made again after the push. */
+	result = run->plan.count > 0 ? try_plan(run, false) : CTL_OK;
+	if (result != CTL_OK && !is_outdated(run, result))
+		return tell_refusal(run, result);
+	/* One question for all images, so that a refusal leaves all of them as they are. */
+	if (run->images.has_suspect) {
+		result = (int)ctl_confirm(
+			run->ctl, "A web page or an empty file will replace content of an image.");
+		if (result != CTL_OK)
+			return result;
+	}
+	nowhere = fopen("/dev/null", "we"); /* they were told before */
+	if (nowhere == NULL)
+		return ctl_fail(run->ctl, CTL_REFUSED, "cannot open /dev/null");
+	run->ctl->yes = was_confirmed || run->images.has_suspect;
+	result = site_apply_images(run->ctl, run->site, &run->have, true, nowhere, &pushed);
+	run->ctl->yes = was_confirmed;
+	run->has_pushed = result == CTL_OK;
+	json_decref(pushed.changes);
+	fclose(nowhere);
+	return result == CTL_OK ? plan_after_push(run) : result;
+}
+
+/* For a reader of the report, in case this program is killed. */
+static void on_commit(void *ctx)
+{
+	const struct run *run = ctx;
+
+	if (has_steps(run))
+		record_sum(run, false);
+}
+
+/* Returns with the signals held if the plan has several steps, so that Ctrl-C ends the program only
+ * after the current step and the report. */
+static int send_plan(struct run *run)
+{
+	sigset_t before;
+	int result = has_steps(run) ? try_plan(run, true) : CTL_OK;
+
+	if (result != CTL_OK)
+		return result;
+	if (has_steps(run))
+		ctl_hold_signals(&before);
+	return site_send(run->ctl, &run->plan, run->have.revision, on_commit, run, &run->outcome);
+}
+
+/* The plan is made again if it is outdated and no revision was asked for. `signals` is the mask to
+ * restore for that. */
+static int make_changes(struct run *run, const sigset_t *signals)
+{
+	for (unsigned tries = 1;; tries++) {
+		int result = send_plan(run);
+
+		if (!is_outdated(run, result) || run->if_revision != 0 || tries == APPLY_TRIES)
+			return result;
+		ctl_release_signals(run->ctl, signals);
+		result = run_plan(run, false);
+		result = result == CTL_OK ? confirm(run) : result;
+		if (result != CTL_OK) {
+			snprintf(run->outcome.text, sizeof run->outcome.text,
 				"the changes could not be planned again");
-			return planned;
+			return result;
 		}
 	}
-	return result;
 }
 
 static void note_settings(const struct run *run)
@@ -460,16 +555,29 @@ static void note_settings(const struct run *run)
 	}
 }
 
+static void tell_success(const struct run *run)
+{
+	const uint64_t revision =
+		run->outcome.revision != 0 ? run->outcome.revision : run->have.revision;
+
+	record_applied(run, revision);
+	note_serials(run);
+	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
+	note_settings(run);
+	print_sum(run, run->ctl->out);
+	fprintf(run->ctl->out, " (revision %" PRIu64 ")\n", revision);
+}
+
 static int apply(struct run *run, bool dry_run)
 {
 	FILE *out = run->ctl->out;
-	struct site_outcome outcome;
+	sigset_t signals;
 	int result = compare_images(run, out);
 
 	if (result != CTL_OK)
 		return result;
 	if (dry_run || changes_of(run) == 0)
-		record_plan(run, NULL, CTL_OK);
+		record_plan(run, NULL);
 	if (changes_of(run) == 0) {
 		note_serials(run);
 		if (!dry_run) {
@@ -486,6 +594,7 @@ static int apply(struct run *run, bool dry_run)
 		site_plan_show(&run->plan, true, run->ctl->err); /* what is asked for */
 	if (dry_run) {
 		note_serials(run);
+		note_steps(run);
 		result = site_confirm_warn(run->ctl, &run->plan);
 		print_sum(run, out);
 		fprintf(out, "; nothing was done (revision %" PRIu64 ")\n", run->have.revision);
@@ -496,20 +605,17 @@ static int apply(struct run *run, bool dry_run)
 		result = push_images(run);
 	if (result != CTL_OK)
 		return result;
-	result = make_changes(run, &outcome);
+	sigprocmask(SIG_BLOCK, NULL, &signals);
+	result = make_changes(run, &signals);
 	if (run->images.count > 0)
 		site_apply_check_images(run->ctl, run->site);
-	if (result != CTL_OK)
-		return tell_refusal(run, result, &outcome);
-	if (outcome.revision == 0)
-		outcome.revision = run->have.revision;
-	record_applied(run, outcome.revision);
-	note_serials(run);
-	site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
-	note_settings(run);
-	print_sum(run, out);
-	fprintf(out, " (revision %" PRIu64 ")\n", outcome.revision);
-	return CTL_OK;
+	if (result == CTL_OK)
+		tell_success(run);
+	else
+		tell_refusal(run, result);
+	fflush(out);
+	ctl_release_signals(run->ctl, &signals);
+	return result;
 }
 
 static int cmd_apply(struct ctl *ctl, const struct invocation *in)

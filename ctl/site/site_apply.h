@@ -1,23 +1,10 @@
-/* ctl/site/site_apply.h: a plan made true: images pushed, changes sent in requests of many. */
+/* ctl/site/site_apply.h: compares and pushes the images of a site file. */
 #ifndef CTL_SITE_SITE_APPLY_H
 #define CTL_SITE_SITE_APPLY_H
 
 #include "ctl/site/site_plan.h"
 
 #include <jansson.h>
-
-struct site_outcome {
-	size_t made;       /* changes */
-	uint64_t revision; /* after them; 0: none was made */
-	/* The one that ended it; NULL: all were made, or the first request was not taken at all. */
-	const struct site_step *refused;
-	char text[1024]; /* why, if the result is not CTL_OK */
-};
-
-/* Send the steps in order. `guard`: the revision that all stands on; the first request is refused
- * whole (CTL_CONFLICT, refused == NULL) if it is another by then. */
-int site_apply(struct ctl *ctl, const struct site_plan *plan, uint64_t guard,
-	struct site_outcome *ret_outcome);
 
 struct site_images {
 	size_t count;     /* that differ from the cluster's */

@@ -33,9 +33,11 @@ static char *removals_of(const struct site_plan *plan)
 
 static bool is_agreed(const struct site_plan *plan, const char *removals)
 {
-	char line[96];
+	char line[96], *now = removals_of(plan);
+	const bool is_same = removals != NULL && strcmp(now, removals) == 0;
 
-	for (size_t i = 0; i < plan->count; i++) {
+	free(now);
+	for (size_t i = 0; i < plan->count && !is_same; i++) {
 		const struct site_step *step = &plan->steps[i];
 		snprintf(line, sizeof line, "\n%s %s\n", kind_noun(step->kind), step->name);
 		if (step->step == SITE_REMOVE &&

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "ctl/site/site_auto.h"
+#include "ctl/site/site_commit.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_lock.h"
 #include "ctl/site/site_serial.h"
@@ -22,12 +23,6 @@
 #include <string.h>
 
 #define FETCH_TRIES 5
-/* What one change of the cluster holds (store/model/apply_set.c). */
-#define TOGETHER_LEVEL      2
-#define TOGETHER_MAX        2048
-#define TOGETHER_BYTES      (900u << 10)
-#define TOGETHER_PART_BYTES 24 /* what each costs besides */
-#define TOGETHER_WIDE_MAX   64 /* changes of subnets, removals of groups and profiles */
 
 /* ---- what the cluster has */
 
@@ -435,27 +430,6 @@ static void plan_once(const struct site_serials *serials, struct site_plan *plan
 
 /* ---- the whole */
 
-/* The cluster judges changes together, if it can and they are not too many for one of its own. Else
- * each is judged on its own, and some must make way before. */
-static bool fits_together(const struct site_have *have, const struct site_plan *plan)
-{
-	size_t bytes = 0, wide = 0;
-
-	for (size_t i = 0; i < plan->count; i++)
-		wide += plan->steps[i].kind == KIND(SUBNET) ||
-			(plan->steps[i].step == SITE_REMOVE &&
-				(plan->steps[i].kind == KIND(GROUP) ||
-					plan->steps[i].kind == KIND(PROFILE)));
-	if (have->level < TOGETHER_LEVEL || plan->count > TOGETHER_MAX || wide > TOGETHER_WIDE_MAX)
-		return false;
-	for (size_t i = 0; i < plan->count && bytes <= TOGETHER_BYTES; i++) {
-		struct site_command command;
-		site_plan_command(&plan->steps[i], &command);
-		bytes += pxe__command__get_packed_size(&command.command) + TOGETHER_PART_BYTES;
-	}
-	return bytes <= TOGETHER_BYTES;
-}
-
 void site_plan_make(
 	struct site *site, const struct site_have *have, unsigned flags, struct site_plan *ret_plan)
 {
@@ -492,7 +466,8 @@ void site_plan_make(
 			plan_removals(site, have, kinds[count]->id, ret_plan);
 	site_lock_warn(have, ret_plan);
 	check_level(site, have);
-	ret_plan->together = fits_together(have, ret_plan);
+	ret_plan->level = have->level;
+	ret_plan->together = site_commit_fits(ret_plan);
 	if (!ret_plan->together) {
 		site_auto_choose(site, have, ret_plan);
 		site_way_check(site, have, ret_plan);

@@ -53,6 +53,7 @@ struct site_plan {
 	struct strbuf notes; /* lines about serials that arm nothing */
 	struct strbuf risks; /* lines of warnings that a person at a terminal must confirm */
 	struct site_machines machines; /* of the cluster */
+	uint32_t level;                /* of the cluster's state */
 	bool together; /* one change of the cluster: all of it is made, or nothing */
 };
 

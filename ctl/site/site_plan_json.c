@@ -36,18 +36,18 @@ static json_t *step_json(const struct site_step *step)
 	return json;
 }
 
-static const char *outcome_of(const struct site_plan *plan, size_t index,
-	const struct site_outcome *failure, bool is_unknown)
+static const char *outcome_of(
+	const struct site_plan *plan, size_t index, const struct site_outcome *failure)
 {
 	if (index < failure->made)
 		return REPORT_DONE;
-	if (is_unknown)
+	if (index < failure->made + failure->unknown)
 		return REPORT_UNKNOWN;
 	return &plan->steps[index] == failure->refused ? REPORT_FAILED : REPORT_NOT_STARTED;
 }
 
 bool site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
-	bool is_unknown, size_t max_bytes, json_t *changes)
+	size_t max_bytes, json_t *changes)
 {
 	size_t bytes = 0;
 
@@ -58,8 +58,8 @@ bool site_plan_json_steps(const struct site_plan *plan, const struct site_outcom
 			continue;
 		json = step_json(&plan->steps[i]);
 		if (failure != NULL)
-			json_object_set_new(json, "outcome",
-				json_string(outcome_of(plan, i, failure, is_unknown)));
+			json_object_set_new(
+				json, "outcome", json_string(outcome_of(plan, i, failure)));
 		bytes += json_dumpb(json, NULL, 0, JSON_COMPACT);
 		json_array_append_new(changes, json);
 	}

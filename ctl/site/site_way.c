@@ -95,13 +95,17 @@ static bool give_up(Pxe__Host *host, const Pxe__Host *after)
 	return host->n_mac + host->uuid.len + host->n_client_id + host->n_circuit_id > 0;
 }
 
+/* A host needs an identity. Removing it instead would also remove its lock, BMC login and secrets. */
 static ProtobufCMessage *way_of_host(const struct site_step *step)
 {
 	Pxe__Host *host = msg_copy(step->before);
 
 	if (!give_up(host, (const Pxe__Host *)(const void *)step->after)) {
-		pxe__host__free_unpacked(host, NULL);
-		return NULL;
+		char *placeholder = mem_printf("apply:%s", host->name);
+
+		edit_append_bytes(
+			&host->client_id, &host->n_client_id, placeholder, strlen(placeholder));
+		free(placeholder);
 	}
 	return &host->base;
 }

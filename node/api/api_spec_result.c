@@ -89,6 +89,8 @@ static json_t *plan(void)
 		{"recorded", "integer", "once serials that are recorded without arming", NULL},
 		{"images", "integer", "images to push", NULL},
 		{"total", "integer", "the sum of these", NULL},
+		{"steps", "integer", "only if the plan needs several commits: their number", NULL},
+		{"confirmed", "integer", "only with steps: the first so many changes are applied", NULL},
 		{"applied", "boolean", "the cluster has confirmed all changes", NULL});
 }
 

@@ -203,9 +203,9 @@ static Pxe__Verdict set_check(struct apply *a, struct set *set)
 					"change %zu affects the same object as change %zu: "
 					"combine them",
 					part->index + 1, twin->index + 1));
-		/* For these, all hosts and leases are examined. */
+		/* For these, earlier versions examine all hosts and leases. */
 		wide += set_is(part, SET_PUT, RECORD_SUBNET) || part->turn == SET_REMOVE_LAST;
-		if (wide > MODEL_SET_WIDE_MAX)
+		if (wide > MODEL_SET_WIDE_MAX && !state_level_is(a->model, STATE_LEVEL_WIDE_SETS))
 			return set_refuse(a, part,
 				internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
 					"more than %d changes of subnets and removals of groups "
