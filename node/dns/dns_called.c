@@ -1,6 +1,9 @@
 #include "node/dns/dns_called.h"
 
+#include "proto/base/text.h"
+#include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/defaults.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -48,6 +51,37 @@ static void make_name(struct dns_called *called, const char *text, const char *s
 	}
 }
 
+/* Is the name "h-" and the identifier, as far as it fits? */
+static bool is_called_after(const char *name, ProtobufCBinaryData id)
+{
+	char text[2 * MODEL_NAME_MAX + 1];
+	const size_t room = MODEL_NAME_MAX - strlen("h-");
+
+	if (strncmp(name, "h-", 2) != 0)
+		return false;
+	if (id.len == 16 && strncmp(name + 2, text_uuid_format(id.data, text), room) == 0)
+		return true;
+	text_hex_format(
+		id.data, id.len < MODEL_NAME_MAX ? id.len : MODEL_NAME_MAX, text, sizeof text);
+	return strncmp(name + 2, text, room) == 0;
+}
+
+/* pxectl import calls a reservation without a name after its identifier, and turns tell_name off. Such
+ * a machine keeps its own name in DNS, too. */
+static bool is_nameless(const Pxe__Settings *settings, const Pxe__Host *host)
+{
+	bool tells = DEFAULT_TELL_NAME;
+
+	if (settings->quirks != NULL)
+		tells = toggle_is_on(settings->quirks->tell_name, tells);
+	if (host->quirks != NULL)
+		tells = toggle_is_on(host->quirks->tell_name, tells);
+	for (size_t i = 0; !tells && host->hostname[0] == '\0' && i < msg_host_id_count(host); i++)
+		if (is_called_after(host->name, msg_host_id(host, i)))
+			return true;
+	return false;
+}
+
 bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret)
 {
 	const Pxe__Settings *settings = model_settings(model);
@@ -66,7 +100,7 @@ bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dn
 		host = model_host_of_lease(model, ip);
 	else
 		leased = false;
-	if (host != NULL) {
+	if (host != NULL && !is_nameless(settings, host)) {
 		make_name(ret, host->hostname[0] != '\0' ? host->hostname : host->name, domain);
 	} else if (leased) {
 		ret->rank = lease.since_ms;

@@ -31,6 +31,12 @@ def addresses(ns, scope="global"):
     return [address["local"] for link in shown for address in link["addr_info"] if address]
 
 
+def deprecated(ns):
+    """Those of the global addresses that new connections do not use."""
+    shown = json.loads(run("ip", "-j", "-n", ns, "-6", "addr", "show", "dev", "eth0", "scope", "global", "deprecated").stdout)
+    return [address["local"] for link in shown for address in link["addr_info"] if address]
+
+
 def add_address(ns, address):
     run("ip", "-n", ns, "addr", "add", f"{address}/64", "dev", "eth0", "nodad")
 

@@ -174,8 +174,20 @@ def test_the_nodes_resume_when_the_router_is_gone(lab):
     assert wait_for("the on-link route", lambda: routes(client.ns)) == {ipv6.SUBNET}
 
 
-def test_removing_the_subnet_removes_the_sockets_and_the_filter(lab):
-    lab.nodes[0].pxectl("subnet", "remove", "lab6", "--force", "--yes")
-    for node in lab.nodes:
+def test_a_removed_subnet_is_withdrawn_by_a_node_that_restarts_meanwhile(lab):
+    first, second, last = lab.nodes
+    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateless")
+    client = new_client(lab)
+    wait_for("a SLAAC address", lambda: ipv6.addresses(client.ns))
+    wait_for("the node to save the prefix", lambda: "autonomous" in (last.data / "adverts").read_text())
+    last.kill()
+    lab.sw("nft", "-f", "-", input=f"""table bridge guard {{ chain guard {{ type filter hook forward priority 0;
+        ether saddr != {last.exec("cat", "/sys/class/net/eth0/address").stdout.strip()} icmpv6 type nd-router-advert drop; }}; }}""")
+    wait_for("a quorum", lambda: first.own_status()["health"] != "no quorum" and lab.leader() is not last)
+    first.pxectl("subnet", "remove", "lab6", "--force", "--yes")
+    for node in first, second:
         wait_for("the filter to go", lambda node=node: "ip6" not in node.exec("nft", "list", "tables").stdout)
-        wait_for("the node to leave the group", lambda node=node: "ff02::2" not in run("ip", "-n", node.ns, "maddr").stdout.split())
+    assert ipv6.addresses(client.ns) and not ipv6.deprecated(client.ns)
+    last.start()
+    wait_for("the address to be deprecated", lambda: ipv6.deprecated(client.ns))
+    assert ipv6.deprecated(client.ns) == ipv6.addresses(client.ns) and not routes(client.ns)

@@ -44,7 +44,7 @@ TABLE = {
     "store/transport": ["unit/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
     "node": ALL,
     "node/admin": lab("pxectl commands errors health keys api. prometheus watch backup site usual_profile warnings limits"),
-    "node/advert": lab("ipv6_adverts ipv6_boot"),
+    "node/advert": lab("ipv6_adverts ipv6_boot ipv6_networkd"),
     "node/api": ["corpus/api", *lab("api ansible page ipv6_operator secret_values warnings")],
     "node/boot": ["corpus/grub", "unit/node/content/", *SIM, *BOOTS, *lab("media_boot isos root config install_scripts rollout_booted")],
     "node/cert": lab("https api_limits"),

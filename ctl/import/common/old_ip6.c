@@ -44,6 +44,17 @@ static bool is_of_request(struct old *old, const struct old_cond *cond)
 	return ways.is_cut;
 }
 
+/* Who may have an address of the pool, or without one, of the subnet. */
+static struct old_cond *guard_of(
+	struct old *old, const struct old_scope *subnet, const struct old_scope *pool)
+{
+	struct old_cond *when = pool != NULL ? pool->when : NULL;
+
+	for (; subnet != NULL; subnet = subnet->inside)
+		when = old_all(old, subnet->when, when);
+	return when;
+}
+
 /* ---- subnets */
 
 static struct yaml_node *add_group(
@@ -83,7 +94,8 @@ static void put_mode(struct old_site *site, const struct old_scope *subnet)
 	if (subnet->is_advertised)
 		import_remark(site->im, IMPORT_TODO, subnet->at, node,
 			"%s advertised its host as a default router, unless ra-param disabled that. "
-			"The nodes never do: let the segment's router send advertisements",
+			"The nodes never do, and their prefixes are valid for 24 h whatever the lease "
+			"time: let the segment's router send advertisements",
 			site->old->server);
 }
 
@@ -123,6 +135,11 @@ static void write_subnet(struct old_site *site, struct old_scope *subnet, bool h
 		old_put(site, subnet->node, answer.said[OLD_RAPID_COMMIT]);
 	if (old_ip6_is_silent(&answer))
 		put_ban(site, subnet);
+	if (facts_of(site, subnet)->ranges == 0 && guard_of(site->old, subnet, NULL) != NULL)
+		import_remark(site->im, IMPORT_TODO, subnet->at, subnet->node,
+			"this subnet was for clients matching: %.200s. Here it serves all; to exclude "
+			"the others, add a group with ignore: true",
+			old_cond_text(site->old, guard_of(site->old, subnet, NULL)));
 	if (!has_boot && yaml_child(import_cluster(site->im), "boot") != NULL)
 		yaml_set(site->tree, subnet->node, "boot", "none");
 	for (const struct old_scope *at = subnet; at != NULL; at = at->inside)
@@ -130,16 +147,6 @@ static void write_subnet(struct old_site *site, struct old_scope *subnet, bool h
 }
 
 /* ---- pools */
-
-static struct old_cond *guard_of(
-	struct old *old, const struct old_scope *subnet, const struct old_scope *pool)
-{
-	struct old_cond *when = pool->when;
-
-	for (; subnet != NULL; subnet = subnet->inside)
-		when = old_all(old, subnet->when, when);
-	return when;
-}
 
 static bool names_given_class(struct old *old, const struct old_cond *cond)
 {
@@ -255,6 +262,11 @@ static void check_value(struct old_site *site, const struct old_value *value)
 		import_remark(site->im, IMPORT_NOTE, value->at, NULL,
 			"%s: DHCPv6 clients get the configured lease time, whatever they request",
 			name);
+	else if (value->key == OLD_RAPID_COMMIT && value->scope->level > OLD_SUBNET &&
+		 !value->scope->has_subnets)
+		import_remark(site->im, IMPORT_LEFT_OUT, value->at, NULL,
+			"%s is imported only for whole IPv6 subnets; set the quirk in a group or host",
+			name);
 	else if (is_of_request(old, when))
 		import_remark(site->im, is_heard ? IMPORT_TODO : IMPORT_LEFT_OUT, value->at,
 			old->global->node,
@@ -313,6 +325,40 @@ static void check_known(struct old_site *site)
 			"the pools and groups that are for known or unknown clients");
 }
 
+/* The IPv4 part's delay is in the cluster's settings or in a group, which are for both families. */
+static void check_delay(struct old_site *site)
+{
+	const struct old *old4 = old_of(site->im);
+
+	for (const struct old_value *at = NULL; (at = old_next_value(old4, at)) != NULL;)
+		if (at->key == OLD_REPLY_DELAY && at->number > 0)
+			import_remark(site->im, IMPORT_TODO, at->at, site->old->global->node,
+				"this delay was only for DHCPv4, and here also applies to DHCPv6. If that "
+				"matters, move the quirk reply_delay_ms to the IPv4 subnets");
+}
+
+/* What differs whatever the configuration says. */
+static void note_defaults(struct old_site *site)
+{
+	const struct old *old = site->old;
+	const struct import_at at = old->first[OLD_SUBNET]->at;
+
+	import_remark(site->im, IMPORT_NOTE, at, NULL,
+		"%s identified DHCPv6 clients by DUID; the cluster uses the MAC address. For the "
+		"nodes' own segment, add an IPv6 service address or set the same shared_network: on "
+		"its IPv4 and IPv6 subnets",
+		old->server);
+	if (old->first[OLD_HOST] != NULL)
+		import_remark(site->im, IMPORT_NOTE, at, NULL,
+			"behind a DHCPv6 relay, hosts may lose their reservations and settings unless "
+			"the relay sends their MAC address (option 79)");
+	import_remark(site->im, IMPORT_NOTE, at, NULL,
+		"DHCPv6 defaults differ from %s's: the preferred lifetime and the refresh time (option "
+		"32) are the lease time, T1 and T2 are 50 and 80 %% of it, and a client gets one "
+		"address and no temporary ones",
+		old->server);
+}
+
 void old_ip6_site(struct old_site *site)
 {
 	static const char *const shared[] = {"ignore", "lease", "boot"};
@@ -344,9 +390,7 @@ void old_ip6_site(struct old_site *site)
 		check_shared(site, "groups", shared[i]);
 		check_shared(site, "hosts", shared[i]);
 	}
-	import_remark(site->im, IMPORT_NOTE, old->first[OLD_SUBNET]->at, NULL,
-		"%s identified DHCPv6 clients by DUID; the cluster uses the MAC address. For the "
-		"nodes' own segment, add an IPv6 service address or set the same shared_network: on "
-		"its IPv4 and IPv6 subnets",
-		old->server);
+	old_ip6_check_names(site);
+	check_delay(site);
+	note_defaults(site);
 }

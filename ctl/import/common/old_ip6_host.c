@@ -85,7 +85,7 @@ static void put_identifiers(struct old_site *site, const struct old_scope *host)
 				mac);
 		if (mac != NULL)
 			old_node_identity(site, host->node, "mac", mac, host->at);
-		else if (host->range != NULL && yaml_child(host->node, "mac") == NULL)
+		else if (yaml_child(host->node, "mac") == NULL)
 			import_remark(site->im, IMPORT_TODO, host->at, host->node,
 				"the cluster does not recognise a host by its DUID; set mac:");
 	}
@@ -110,6 +110,59 @@ static void report(struct old_site *site, const struct old_scope *host, const ch
 			"%s. If that matters, use a group with match: mac: and subnet:", text);
 }
 
+/* What the host has set itself in the site file, else what the pool gives to any client. */
+static const struct old_value *find_result(const struct old_site *site,
+	const struct old_scope *host, const struct old_answer *of_pool,
+	const struct old_value *like)
+{
+	const struct old_value *found = of_pool->said[like->key];
+
+	for (size_t i = 0; i < of_pool->option_count; i++)
+		found = old_is_about_same(of_pool->option[i], like) ? of_pool->option[i] : found;
+	for (const struct old_said *at = old_put_values(site, host->node); at != NULL;
+		at = at->next)
+		found = old_is_about_same(at->value, like) ? at->value : found;
+	return found;
+}
+
+/* A host without an address leases from a pool. There, its own settings override the pool's, which
+ * override the subnet's; the old server may have had another order. */
+static void check_pool(struct old_site *site, const struct old_asker *asker)
+{
+	struct old_answer answer, of_pool;
+
+	old_ask(site->old, asker, &answer);
+	old_ask(site->old,
+		&(struct old_asker){
+			.subnet = asker->subnet, .pool = asker->pool, .is_no_host = true},
+		&of_pool);
+	for (size_t i = 0; i <= answer.option_count; i++) {
+		const struct old_value *value =
+			i < answer.option_count ? answer.option[i] : answer.said[OLD_LEASE];
+		const struct old_value *result = find_result(site, asker->host, &of_pool, value);
+
+		if (!old_is_derived(value) && (result == NULL || !old_says_same(value, result)))
+			report(site, asker->host,
+				import_text(site->im,
+					"in the range of line %u, this host had another %s than here",
+					asker->pool->at.line, old_put_name(site, value)));
+	}
+}
+
+static void check_pools(struct old_site *site, struct old_asker asker)
+{
+	for (asker.pool = site->old->first[OLD_POOL]; asker.pool != NULL;
+		asker.pool = asker.pool->next)
+		if (asker.pool->inside == asker.subnet && asker.pool != asker.subnet->derived &&
+			old_holds(site->old, &asker, asker.pool->when))
+			check_pool(site, &asker);
+}
+
+static bool has_ip4(const struct old_site *site)
+{
+	return old_of(site->im)->first[OLD_SUBNET] != NULL;
+}
+
 static bool put_values(void *ctx, const struct old_client *client)
 {
 	const struct visit *visit = ctx;
@@ -126,22 +179,81 @@ static bool put_values(void *ctx, const struct old_client *client)
 
 	const struct old_value *own = find_put(site, host->node, OLD_LEASE);
 	if (answer.said[OLD_LEASE]->number != (own != NULL ? own : base.said[OLD_LEASE])->number) {
-		if (own == NULL && !visit->is_shared)
+		const bool is_put = own == NULL && !visit->is_shared;
+
+		if (is_put)
 			old_put(site, host->node, answer.said[OLD_LEASE]);
-		else
+		if (!is_put || has_ip4(site))
 			report(site, host,
 				"this host had another lease time for IPv6, but its lease: applies "
 				"to all of its addresses");
 	}
 	bool is_ignored = find_put(site, host->node, OLD_SILENT) != NULL;
-	if (old_ip6_is_silent(&answer) && !is_ignored &&
-		old_of(site->im)->first[OLD_SUBNET] == NULL)
+	if (old_ip6_is_silent(&answer) && !is_ignored && !has_ip4(site))
 		old_put(site, host->node, answer.said[OLD_SILENT]);
 	else if (old_ip6_is_silent(&answer) != is_ignored)
 		report(site, host,
 			"this host was ignored in only one address family, but ignore: applies to both");
+	if (host->range == NULL)
+		check_pools(site, asker);
 	return true;
 }
+
+/* ---- its name */
+
+/* The name that the cluster sends to the host's machine; NULL: it keeps its own. */
+static const char *name_of(const struct old_site *site, const struct yaml_node *node)
+{
+	const bool is_withheld = yaml_child(node, "quirks") != NULL &&
+				 yaml_child(yaml_child(node, "quirks"), "tell_name") != NULL;
+
+	if (yaml_child(node, "hostname") != NULL)
+		return yaml_get(node, "hostname");
+	return site->has_nameless || is_withheld ? NULL : yaml_get(node, "name");
+}
+
+/* For a host that the IPv4 part does not have. Its name in the site file may be an invented one. */
+static void put_name(struct old_site *site, const struct old_scope *host)
+{
+	if (host->hostname != NULL)
+		yaml_set(site->tree, host->node, "hostname", host->hostname);
+	else if (!site->has_nameless)
+		yaml_set_plain(site->tree, yaml_map(site->tree, host->node, "quirks"), "tell_name",
+			"false");
+}
+
+static void check_lost_name(struct old_site *site, const struct old_scope *host)
+{
+	const char *name = name_of(site, host->node);
+
+	if (host->hostname != NULL && (name == NULL || strcasecmp(name, host->hostname) != 0))
+		import_remark(site->im, IMPORT_TODO, host->at, host->node,
+			"the host name %s is not imported: a host has one name for all its addresses, "
+			"and this one has %s. To change that, set hostname:",
+			host->hostname, name != NULL ? name : "none");
+}
+
+void old_ip6_check_names(struct old_site *site)
+{
+	struct yaml_node *node = yaml_list(site->tree, import_root(site->im), "hosts")->first;
+
+	for (; node != NULL; node = node->next) {
+		const char *key = yaml_get(node, "name");
+		const bool is_named6 = import_recall(site->im, "old ip6 name", key) != NULL;
+		const bool is_of_ip4 = import_recall(site->im, "old twin", key) != NULL;
+
+		if (name_of(site, node) == NULL || (is_named6 && (is_of_ip4 || !has_ip4(site))))
+			continue;
+		import_remark(site->im, IMPORT_TODO, (struct import_at){node->file, node->line},
+			node,
+			"hosts such as %s got their name from %s only by DHCPv%d; here they get it in "
+			"both address families",
+			key, site->old->server, is_named6 ? 6 : 4);
+		return;
+	}
+}
+
+/* ---- its addresses */
 
 static void drop_strange_addresses(struct old_site *site, struct old_scope *host)
 {
@@ -197,9 +309,11 @@ void old_ip6_host(struct old_site *site, struct old_scope *host)
 	}
 	if (host->node == NULL) {
 		host->node = old_node_host(site, host, mac);
-		if (host->hostname != NULL)
-			yaml_set(site->tree, host->node, "hostname", host->hostname);
+		put_name(site, host);
 	}
+	check_lost_name(site, host);
+	if (host->hostname != NULL)
+		import_remember(site->im, "old ip6 name", yaml_get(host->node, "name"), host->node);
 	import_remember(site->im, "old ip6 host", yaml_get(host->node, "name"), host->node);
 	put_identifiers(site, host);
 	put_addresses(site, host);

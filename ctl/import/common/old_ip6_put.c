@@ -55,6 +55,21 @@ static void put_ntp(struct old_site *site, struct yaml_node *subnet, const struc
 			"sends the same servers in options 31 and 56; check ntp:");
 }
 
+static void check_ntp(
+	struct old_site *site, struct yaml_node *subnet, const struct old_answer *answer)
+{
+	const struct old_value *sntp =
+		find_option(answer, &(struct old_value){.key = OLD_OPTION,
+					    .option = {.space = IMPORT_DHCP6, .code = 31}});
+	const struct old_value *ntp =
+		find_option(answer, &(struct old_value){.key = OLD_OPTION,
+					    .option = {.space = IMPORT_DHCP6, .code = 56}});
+
+	if ((sntp == NULL) != (ntp == NULL) && yaml_child(subnet, "ntp") != NULL)
+		report(site, subnet, sntp != NULL ? sntp : ntp,
+			"sends the servers of ntp: in both options 31 and 56");
+}
+
 /* A subnet has fields for these options, and sends them only on request. */
 static void put_servers(
 	struct old_site *site, struct yaml_node *subnet, const struct old_value *value)
@@ -108,6 +123,8 @@ void old_ip6_put_options(struct old_site *site, struct yaml_node *object,
 			report(site, object, value,
 				"had this timer, but renew: and rebind: are for a whole subnet");
 	}
+	if (import_is_in(object, "subnets"))
+		check_ntp(site, object, answer);
 	for (size_t i = 0; i < base->option_count; i++)
 		if (find_option(answer, base->option[i]) == NULL)
 			report(site, object, base->option[i],

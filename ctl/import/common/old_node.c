@@ -69,6 +69,11 @@ struct yaml_node *old_node_host(
 {
 	const char *name = import_free_name(site->im, "hosts", host_name(site, host, identity));
 
+	if (host->hostname == NULL && host->name[0] != '\0' && strcmp(name, host->name) != 0)
+		import_remark(site->im, IMPORT_NOTE, host->at, NULL,
+			"this host is called %s here. DNS updates would register that name; rename the "
+			"host before you enable them",
+			name);
 	return old_place(import_named(site->im, "hosts", name), host->at);
 }
 

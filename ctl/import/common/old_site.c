@@ -302,7 +302,10 @@ void old_site(struct old *old)
 	old_boot_check(&site);
 	old_check(&site);
 	if (old->ip6 != NULL)
-		old_ip6_site(&(struct old_site){.old = old->ip6, .im = old->im, .tree = site.tree});
+		old_ip6_site(&(struct old_site){.old = old->ip6,
+			.im = old->im,
+			.tree = site.tree,
+			.has_nameless = site.has_nameless});
 	free(site.groups);
 	free(site.written);
 }

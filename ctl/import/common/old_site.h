@@ -112,6 +112,8 @@ void old_check(struct old_site *site);
 /* For these, site->old is the IPv6 part, and site->im the whole import. */
 void old_ip6_site(struct old_site *site);
 void old_ip6_host(struct old_site *site, struct old_scope *host);
+/* After all hosts: reports names that the old server sent in only one family. */
+void old_ip6_check_names(struct old_site *site);
 /* What the site file gives an unknown client by the subnet's own settings. */
 void old_ip6_ask(
 	const struct old_site *site, const struct old_scope *subnet, struct old_answer *ret_answer);

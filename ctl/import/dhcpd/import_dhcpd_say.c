@@ -192,6 +192,11 @@ static void on_permit(struct dhcpd *dd)
 		old_also(dd->old, list, who);
 	else if (is_in_pool && !block->is_if && allows && dhcpd_is(dd, 1, "all"))
 		old_also(dd->old, list, old_everybody(dd->old));
+	else if (!is_in_pool && dd->old->is_ip6 &&
+		 (dhcpd_is(dd, 1, "booting") || dhcpd_is(dd, 1, "unknown-clients")))
+		dhcpd_note(dd,
+			"%s: dhcpd -6 does not apply this outside a pool6, so it is not imported",
+			dhcpd_text(dd, 0));
 	else if (!is_in_pool && dhcpd_is(dd, 1, "booting"))
 		say_number(dd, OLD_SILENT, allows ? 0 : 1);
 	else if (!is_in_pool && dhcpd_is(dd, 1, "unknown-clients"))

@@ -126,6 +126,21 @@ static void on_tftp_root(struct dnsmasq *dn, const struct dnsmasq_line *line)
 
 /* --- the rest --- */
 
+static bool is_domain6(const struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	return line->count > 1 && import_ip6(dn->im, import_copy(dn->im, line->words[1],
+							     strcspn(line->words[1], "/"))) != 0;
+}
+
+/* A subnet's domain: would also be sent as a search list, which dnsmasq did not do. */
+static void on_domain6(struct dnsmasq *dn, const struct dnsmasq_line *line)
+{
+	if (is_domain6(dn, line) || (line->count == 1 && dn->old->first[OLD_SUBNET] != NULL))
+		dnsmasq_left_out(dn, line,
+			"domain: DHCPv6 clients got it as a part of their name (option 39). To keep that, "
+			"set domain: on the IPv6 subnets, which also send it as a search list");
+}
+
 /* domain=NAME[,SUBNET|FIRST,LAST]: dnsmasq tells it unless a dhcp-option says another. */
 static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
@@ -135,6 +150,10 @@ static void on_domain(struct dnsmasq *dn, const struct dnsmasq_line *line)
 	uint32_t ip;
 	unsigned prefix = 0;
 
+	if (dn->old->is_ip6 || is_domain6(dn, line)) {
+		on_domain6(dn, line);
+		return;
+	}
 	if (line->count > 1 && (text_cidr4_parse(line->words[1], &ip, &prefix) == 0 ||
 				       text_ip4_parse(line->words[1], &ip) == 0))
 		subnet = old_subnet_of(dn->old, ip);
@@ -197,7 +216,7 @@ static const struct dnsmasq_directive directives[] = {
 	{"dhcp-host", dnsmasq_on_host, .pass = PASS_TAGS, .family = FOR_BOTH},
 	{"shared-network", on_left_out, .pass = PASS_REST,
 		.text = ": set shared_network: NAME on the subnets of the link"},
-	{"domain", on_domain, .pass = PASS_TAGS},
+	{"domain", on_domain, .pass = PASS_TAGS, .family = FOR_BOTH},
 	{"tag-if", dnsmasq_on_tag_if, .pass = PASS_TAG_IF, .family = FOR_BOTH},
 	{"dhcp-option", dnsmasq_on_option, .pass = PASS_OPTIONS, .family = FOR_BOTH},
 	{"dhcp-option-force", dnsmasq_on_option, .pass = PASS_OPTIONS, .family = FOR_BOTH},

@@ -106,8 +106,8 @@ static bool read_ip6(
 	if (ip == 0 || word[strlen(word) - 1] != ']')
 		return false;
 	if (strchr(word, '/') != NULL)
-		dnsmasq_note(dn, line,
-			"%s: a machine keeps one address while it boots, so it gets the first",
+		dnsmasq_left_out(dn, line,
+			"%s: a host has one address in a subnet, so only the first is reserved",
 			word);
 	if (ip >> 64 != 0)
 		return add_ip(host, ip);

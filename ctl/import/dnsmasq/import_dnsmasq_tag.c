@@ -41,6 +41,8 @@ void dnsmasq_add_tag(struct dnsmasq *dn, const char *word, struct dnsmasq_tags *
 	/* Machines have the name of the interface as a tag. */
 	if (dn->interface_count == 1 && strcmp(name, dn->interface) == 0)
 		cond = NULL;
+	if (dn->old->is_ip6 && strcmp(name, "dhcpv6") == 0) /* all of its clients have this one */
+		cond = NULL;
 	if (tags->is_by_subnet && tag->subnets != NULL)
 		cond = tag->is_set ? old_any(dn->old, cond, tag->subnets) : tag->subnets;
 	tag->is_used = true;

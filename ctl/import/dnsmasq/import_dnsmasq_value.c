@@ -102,8 +102,10 @@ static bool is_own_ip6(ipaddr ip)
 bool dnsmasq_value6(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
 	const struct import_option *option, struct import_bytes *bytes)
 {
-	enum import_type type =
-		option->space == IMPORT_DHCP6 ? import_option6_type(option->code) : IMPORT_GUESS;
+	static const uint8_t typed[] = {21, 22, 23, 24, 27, 28, 29, 30, 31, 32, 41, 42, 56, 59, 60};
+	const bool is_typed = option->space == IMPORT_DHCP6 && option->code <= UINT8_MAX &&
+			      memchr(typed, (int)option->code, sizeof typed) != NULL;
+	enum import_type type = is_typed ? import_option6_type(option->code) : IMPORT_GUESS;
 	const char *why = "";
 
 	if (first >= line->count)

@@ -125,6 +125,12 @@ static void say_timers(struct kea *kea, struct old_scope *subnet, const struct k
 				(uint32_t)(part * 1e6 + 0.5));
 		else if (own->has_shares && share != NULL)
 			kea_left_out(kea, share, "'%s' is not between 0 and 1", share->text);
+		if (kea->old->is_ip6 && own->has_shares && timer == NULL && share != NULL &&
+			import_is_first(kea->im, import_json_at(share), share->key->text))
+			old_look(kea->old, subnet, import_json_at(share),
+				"%s was a share of the preferred lifetime, and here is one of the lease "
+				"time; check renew: and rebind:",
+				share->key->text);
 	}
 }
 
@@ -286,7 +292,8 @@ static void check_known(struct kea *kea)
 
 void kea_subnets(struct kea *kea, struct yaml_node *map)
 {
-	const struct kea_outer usual = {.in_subnet = true, .in_pool = true};
+	const struct kea_outer usual = {
+		.in_subnet = true, .in_pool = true, .has_shares = kea->old->is_ip6};
 	struct kea_outer own = read_outer(kea, map, &usual);
 
 	read_subnets(kea, map, NULL, &own);

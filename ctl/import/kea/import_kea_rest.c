@@ -18,7 +18,9 @@ static const struct parameter {
 } parameters[] = {
 	{" comment user-context ", NULL, NULL, NULL},
 	{" Logging Control-agent DhcpDdns Netconf ", " file ", NULL, NULL},
-	{" server-id data-directory mac-sources ", " Dhcp4 ", NULL, NULL},
+	{" server-id data-directory ", " Dhcp4 ", NULL, NULL},
+	{" mac-sources ", " Dhcp4 ", "",
+		"the cluster takes the MAC address from the frame, option 79 or the link-local address"},
 	{" pd-pools prefixes ", NULL, "", OLD_NO_PREFIXES},
 	{" pd-allocator ", SCOPES, NULL, NULL},
 	{" preferred-lifetime min-preferred-lifetime max-preferred-lifetime ", NULL, "",

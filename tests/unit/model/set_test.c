@@ -1,7 +1,7 @@
 /* Changes that are judged together: what they may do at once, and that a refusal leaves nothing. */
 #include "tests/unit/model/model_kit.h"
 
-#define PARTS_MAX 16
+#define PARTS_MAX (MODEL_SET_WIDE_MAX + 1)
 
 struct set {
 	Pxe__ChangeSet command;
@@ -424,6 +424,26 @@ static void test_each_host_of_a_set_gets_what_it_has_leased(void **state)
 	kit_fini(&kit);
 }
 
+static void test_the_limit_on_subnets_in_a_set_ends_with_its_level(void **state)
+{
+	char names[PARTS_MAX][16], network[16];
+	struct set set;
+	(void)state;
+	init(&set);
+	for (unsigned i = 0; i < PARTS_MAX; i++) {
+		snprintf(names[i], sizeof names[i], "s%02u", i);
+		snprintf(network, sizeof network, "10.1.%u.0", i);
+		subnet(&set, names[i], network, 24, NULL);
+	}
+	for (uint32_t level = STATE_LEVEL_WIDE_SETS - 1; level <= STATE_LEVEL_WIDE_SETS; level++) {
+		struct kit kit;
+		kit_init_at(&kit, level);
+		assert_int_equal(
+			apply(&kit, &set), level < STATE_LEVEL_WIDE_SETS ? V(LIMIT) : V(OK));
+		kit_fini(&kit);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -432,6 +452,7 @@ int main(void)
 		cmocka_unit_test(test_a_swapped_address_waits_until_every_node_knows),
 		cmocka_unit_test(test_pools_and_subnets_change_places),
 		cmocka_unit_test(test_all_of_it_or_nothing),
+		cmocka_unit_test(test_the_limit_on_subnets_in_a_set_ends_with_its_level),
 		cmocka_unit_test(test_what_is_no_set_is_refused),
 		cmocka_unit_test(test_a_subnet_that_grows_takes_no_second_address_in),
 		cmocka_unit_test(test_what_is_chosen_is_what_nobody_has_when_all_is_made),

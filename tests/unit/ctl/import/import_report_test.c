@@ -34,6 +34,7 @@ struct example {
 	const char *report; /* a part of a TODO or "left out"; NULL: there is none */
 	const char *site;   /* a part of the site file; NULL: any */
 	const char *tftp_server;
+	const char *absent;  /* not a part of the site file; NULL: any */
 	bool has_order_note; /* about the order in which hosts are looked up */
 };
 
@@ -65,7 +66,8 @@ static bool holds(const struct example *example)
 	bool is_right = (example->report != NULL ? has_remark(im, false, example->report)
 						 : !has_remark(im, false, "")) &&
 			has_remark(im, true, "matches one host") == example->has_order_note &&
-			(example->site == NULL || strstr(site, example->site) != NULL);
+			(example->site == NULL || strstr(site, example->site) != NULL) &&
+			(example->absent == NULL || strstr(site, example->absent) == NULL);
 	if (!is_right) {
 		(void)fprintf(stderr, "%s\nbecame\n%s", example->text, site);
 		import_report(im, stderr);
@@ -285,6 +287,90 @@ static void another_host_name_than_before_is_reported(void **state)
 	check(examples, sizeof examples / sizeof examples[0]);
 }
 
+#define DNSMASQ6 "port=0\ndhcp-range=2001:db8::100,2001:db8::1ff\n"
+#define SUBNET6  "subnet6 2001:db8::/64 { "
+#define RANGE6   "range6 2001:db8::100 2001:db8::1ff; "
+#define KEA6(global, subnet)                                                                       \
+	"\"Dhcp6\": {" global "\"subnet6\": [{" subnet "\"subnet\": \"2001:db8::/64\"}]}}"
+#define KEA4_WITH(host)                                                                            \
+	"{\"Dhcp4\": {\"subnet4\": [{\"subnet\": \"10.0.0.0/24\", \"reservations\": [{" KEA_MAC    \
+		host "}]}]},"
+#define KEA6_WITH(host) KEA6("", "\"reservations\": [{" KEA_MAC host "}],")
+#define MODE            "set dhcpv6:"
+#define WITHHELD        "    quirks:\n      tell_name: false\n"
+
+static void ipv6_hosts_get_no_invented_name_and_lose_none_silently(void **state)
+{
+	static const struct example examples[] = {
+		{import_kea, "{" KEA6_WITH(""), MODE, .site = WITHHELD},
+		{import_dnsmasq, DNSMASQ6 "dhcp-host=02:00:00:00:00:01,[2001:db8::5]\n", MODE,
+			.site = WITHHELD},
+		{import_dhcpd, SUBNET6 RANGE6 "}" HOST "fixed-address6 2001:db8::5; }", MODE,
+			.site = WITHHELD},
+		{import_kea, "{" KEA6_WITH(", \"hostname\": \"a\""), MODE, .site = "hostname: a\n",
+			.absent = "name from"},
+		{import_kea, KEA4_WITH(", \"hostname\": \"a\"") KEA6_WITH(", \"hostname\": \"a\""),
+			MODE, .absent = "name from"},
+		{import_kea, KEA4_WITH(", \"hostname\": \"a\"") KEA6_WITH(", \"hostname\": \"b\""),
+			.report = "host name b is not imported"},
+		{import_kea, KEA4_WITH("") KEA6_WITH(", \"hostname\": \"b\""),
+			.report = "this one has none"},
+		{import_kea, KEA4_WITH(", \"hostname\": \"a\"") KEA6_WITH(""),
+			.report = "only by DHCPv4"},
+		{import_dnsmasq, DNSMASQ DNSMASQ6 "dhcp-host=02:00:00:00:00:01,[2001:db8::5],a\n",
+			.report = "only by DHCPv6"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
+/* Each was compared with the replies of the real server. */
+static void ipv6_loses_nothing_silently(void **state)
+{
+	static const struct example examples[] = {
+		{import_dhcpd, SUBNET6 RANGE6 "deny unknown-clients; }" HOST "deny booting; }",
+			MODE, .absent = "ignore: true"},
+		{import_dhcpd,
+			SUBNET6 "pool6 { " RANGE6 "default-lease-time 900; } }" HOST
+				"default-lease-time 43200; }",
+			.report = "had another lease"},
+		{import_dhcpd,
+			SUBNET6 "option dhcp6.name-servers ::1; pool6 { " RANGE6
+				"option dhcp6.name-servers ::2; } }" HOST
+				"option dhcp6.name-servers ::1; }",
+			.report = "had another DHCPv6 option 23"},
+		{import_dhcpd,
+			SUBNET6 "pool6 { " RANGE6 "option dhcp6.name-servers ::2; } }" HOST
+				"option dhcp6.name-servers ::1; }",
+			MODE, .absent = "had another"},
+		{import_dhcpd, SUBNET6 RANGE6 "option dhcp6.sntp-servers ::1; }",
+			.report = "both options 31 and 56"},
+		{import_dhcpd, SUBNET6 RANGE6 "}" HOST "option dhcp6.rapid-commit; }",
+			.report = "only for whole IPv6 subnets"},
+		{import_dnsmasq, DNSMASQ6 "domain=lab.example\n", .report = "option 39"},
+		{import_dnsmasq, DNSMASQ DNSMASQ6 "dhcp-reply-delay=2\n",
+			.report = "also applies to DHCPv6"},
+		{import_dnsmasq, DNSMASQ DNSMASQ6 "dhcp-host=02:00:00:00:00:01,[2001:db8::5],2h\n",
+			.report = "applies to all of its addresses"},
+		{import_dnsmasq, DNSMASQ6 "dhcp-host=02:00:00:00:00:01,[2001:db8::4/126]\n",
+			.report = "only the first is reserved"},
+		{import_dnsmasq,
+			DNSMASQ6 "dhcp-option=tag:dhcpv6,option6:dns-server,[2001:db8::53]\n", MODE,
+			.site = "2001:db8::53"},
+		{import_dnsmasq, DNSMASQ6 "dhcp-option=option6:82,600\n", MODE, .site = "hex:0258"},
+		{import_kea, "{" KEA6("\"t1-percent\": 0.25,", ""), .report = "preferred lifetime",
+			.site = "renew: 30m\n"},
+		{import_kea, "{" KEA6("\"mac-sources\": [\"remote-id\"],", ""),
+			.report = "mac-sources"},
+		{import_kea, "{" KEA6("", "\"client-class\": \"VENDOR_CLASS_a\","),
+			.report = "Here it serves all"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
 static void one_tftp_server_is_replaced_and_others_are_kept(void **state)
 {
 	static const char boot[] = DNSMASQ "dhcp-boot=a.0,,10.0.0.5\n";
@@ -314,6 +400,8 @@ int main(void)
 		cmocka_unit_test(kea_loses_nothing_silently),
 		cmocka_unit_test(a_client_identifier_that_won_over_a_mac_is_reported),
 		cmocka_unit_test(another_host_name_than_before_is_reported),
+		cmocka_unit_test(ipv6_hosts_get_no_invented_name_and_lose_none_silently),
+		cmocka_unit_test(ipv6_loses_nothing_silently),
 		cmocka_unit_test(one_tftp_server_is_replaced_and_others_are_kept),
 	};
 

@@ -96,6 +96,32 @@ static void machines_and_hosts_have_their_names(void **state)
 	assert_int_equal(rank, DNS_DECLARED);
 }
 
+static void put_untold(struct kit *kit, const char *name)
+{
+	Pxe__Host host = *model_host(kit->model, name);
+	Pxe__Quirks quirks = PXE__QUIRKS__INIT;
+
+	quirks.tell_name = PXE__TOGGLE__TOGGLE_NO;
+	host.quirks = &quirks;
+	assert_int_equal(kit_put_host(kit, &host), V(OK));
+}
+
+static void a_name_that_an_import_has_invented_is_not_registered(void **state)
+{
+	struct kit *kit = *state;
+
+	set_domain(kit, "lab.example");
+	assert_int_equal(kit_host(kit, "h-020000000001", 1, 0, FIRST_IP), V(OK));
+	assert_string_equal(called(kit, FIRST_IP, NULL), "h-020000000001.lab.example");
+	put_untold(kit, "h-020000000001");
+	assert_string_equal(called(kit, FIRST_IP, NULL), "");
+	bind_as(kit, 1, FIRST_IP, "mail");
+	assert_string_equal(called(kit, FIRST_IP, NULL), "mail.lab.example");
+	assert_int_equal(kit_host(kit, "h-02", 2, 0, SECOND_IP), V(OK));
+	put_untold(kit, "h-02");
+	assert_string_equal(called(kit, SECOND_IP, NULL), "h-02.lab.example");
+}
+
 static void a_reserved_address_has_its_name_without_a_lease(void **state)
 {
 	struct kit *kit = *state;
@@ -318,6 +344,9 @@ int main(void)
 		cmocka_unit_test(a_label_is_what_names_can_have),
 		cmocka_unit_test_setup_teardown(
 			machines_and_hosts_have_their_names, kit_setup, kit_teardown),
+		cmocka_unit_test_setup_teardown(
+			a_name_that_an_import_has_invented_is_not_registered, kit_setup,
+			kit_teardown),
 		cmocka_unit_test_setup_teardown(
 			a_reserved_address_has_its_name_without_a_lease, kit_setup, kit_teardown),
 		cmocka_unit_test_setup_teardown(

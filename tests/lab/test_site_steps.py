@@ -1,0 +1,121 @@
+"""A plan that is too large for one commit is validated as a whole, and reports exactly how far it came."""
+
+import fcntl
+import json
+import os
+import re
+import signal
+import subprocess
+
+import pytest
+
+from lab import PATIENCE
+
+HOSTS = 3000  # in 47 steps, whose reports do not fit into a pipe of one page
+
+
+def mac(number):
+    return f"52:54:02:00:{number >> 8:02x}:{number & 255:02x}"
+
+
+def hosts(count=HOSTS):
+    return [{"name": f"s{number:04}", "mac": mac(number)} for number in range(count)]
+
+
+def write(path, **sections):
+    path.write_text(json.dumps({"version": 1, "name": "steps", **sections}, indent=1))
+    return path
+
+
+def revision(node):
+    return node.json("host", "list")["revision"]
+
+
+def names(node):
+    return [host["name"] for host in node.json("host", "list").get("hosts", [])]
+
+
+@pytest.fixture
+def node(healthy, tmp_path):
+    yield healthy.nodes[1]
+    healthy.nodes[1].pxectl("apply", "-f", write(tmp_path / "empty.yaml"), "--prune", "--yes")
+
+
+def test_a_refused_plan_changes_nothing_at_any_size(node, tmp_path):
+    site, leases, files = tmp_path / "site.yaml", tmp_path / "leases", tmp_path / "files"
+    subnets = [{"name": f"n{i}", "cidr": f"10.90.{i}.0/24", "pools": [{"range": f"10.90.{i}.10-10.90.{i}.20"}]} for i in range(70)]
+    before = revision(node)
+    assert "steps" not in node.pxectl("apply", "-f", write(site, subnets=subnets)).stderr
+    assert int(revision(node)) == int(before) + 1
+    leases.write_text("0 52:54:00:9a:00:03 10.90.69.10 busy *\n")
+    node.pxectl("lease", "import", "--from", "dnsmasq", leases)
+    files.mkdir()
+    (files / "vmlinuz").write_bytes(b"kernel")
+    before, kept = revision(node), [{**subnet, "dns": "10.90.0.53"} for subnet in subnets[:-1]]
+    image = [{"name": "unpushed", "from": "files"}]
+    for sections in {}, {"images": image}, {"hosts": hosts()}, {"hosts": hosts(), "images": image}:
+        refused = node.pxectl("apply", "-f", write(site, subnets=kept, **sections), "--prune", "--yes", check=False)
+        assert refused.returncode == 7 and "subnet n69 has 1 leases" in refused.stderr and "nothing was changed" in refused.stderr, refused.stderr
+        assert ("applied in 48 steps" in refused.stderr) == ("hosts" in sections), refused.stderr
+        assert revision(node) == before
+    assert "applied in 48 steps" in node.pxectl("diff", "-f", site, "--prune", check=False).stderr
+    node.pxectl("subnet", "remove", "n69", "--force")
+
+
+def apply_and_disturb(node, site, disturb, *options):
+    """Calls disturb(process) between the first step and the last. Returns the exit code, standard error and the report."""
+    pipe = site.with_name("report")
+    os.mkfifo(pipe)
+    reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
+    fcntl.fcntl(reader, fcntl.F_SETPIPE_SZ, 4096)
+    with open(site.with_name("stderr"), "w+") as errors:
+        process = subprocess.Popen(["ip", "netns", "exec", node.ns, node.lab.bin / "ctl" / "pxectl", "--dir", node.conf, "apply", "-f", site,
+                                    "--report", pipe, *options], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=errors)
+        report, is_disturbed = {}, False
+        with open(pipe, "rb", buffering=512) as lines:
+            os.close(reader)
+            for line in lines:
+                report.update(json.loads(line))
+                if report.get("plan", {}).get("confirmed") and not is_disturbed:
+                    is_disturbed = True
+                    disturb(process)
+        process.wait(timeout=PATIENCE)
+        errors.seek(0)
+        return process.returncode, errors.read(), report
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("cause", ["interrupt", "conflict"])
+def test_a_plan_that_stops_names_what_it_has_changed(node, tmp_path, cause):
+    def disturb(process):
+        if cause == "interrupt":
+            process.send_signal(signal.SIGTERM)
+        else:
+            node.pxectl("host", "add", "rival", "--mac", mac(HOSTS - 1))
+
+    site = write(tmp_path / "site.yaml", hosts=hosts())
+    code, said, report = apply_and_disturb(node, site, disturb)
+    if cause == "conflict":
+        node.pxectl("host", "remove", "rival", "--yes")
+    added = names(node)
+    assert code == (-signal.SIGTERM if cause == "interrupt" else 7) and 0 < len(added) < HOSTS, said[:500]
+    assert f"only {len(added)} of {HOSTS} changes were applied" in said, said[:500]
+    assert re.search(r"(?m)^  added host: (.*)$", said).group(1).split() == added
+    assert [change["name"] for change in report["changes"] if change["outcome"] == "done"] == added
+    assert report["plan"]["confirmed"] == len(added) and not report["plan"]["applied"]
+    assert f"{HOSTS - len(added)} added" in node.pxectl("apply", "-f", site).stdout
+
+
+@pytest.mark.full
+def test_hosts_that_swap_machines_in_a_large_plan_keep_their_secrets(node, tmp_path):
+    site, value = tmp_path / "site.yaml", tmp_path / "value"
+    node.pxectl("apply", "-f", write(site, hosts=hosts(2)))
+    value.write_text("hunter2")
+    node.pxectl("secret", "set", "root", "--file", value, "--for", "s0000")
+    secrets, swapped = node.json("secret", "list"), hosts()
+    swapped[0]["mac"], swapped[1]["mac"] = mac(1), mac(0)
+    _, said, _ = apply_and_disturb(node, write(site, hosts=swapped[2:] + swapped[:2]), lambda process: process.send_signal(signal.SIGTERM))
+    assert "host s0000 lacks the addresses that the file takes from it" in said, said[-500:]
+    node.pxectl("apply", "-f", site)
+    assert node.pxectl("diff", "-f", site).returncode == 0
+    assert node.json("secret", "list")["secrets"] == secrets["secrets"]
