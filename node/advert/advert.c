@@ -78,22 +78,15 @@ static struct nd_message advertisement(
 		.options_bytes = content->options_bytes};
 }
 
-/* `content` and, from item *at on, as many withdrawals as fit. */
-static struct advert_content with_withdrawals(const struct advert *advert,
-	const struct advert_content *content, size_t *at, uint64_t now_ms)
+/* Returns false if some do not fit. A router that has not been heard yet may advertise the same
+ * prefixes, so there are none before the search has ended. */
+static bool add_withdrawals(
+	const struct advert *advert, struct advert_content *content, uint64_t now_ms)
 {
-	struct advert_content whole = *content;
-	struct cursor_writer room;
+	size_t at = 0;
 
-	cursor_writer_init(&room, whole.options + whole.options_bytes,
-		sizeof whole.options - whole.options_bytes);
-	/* A router that has not been heard yet may advertise the same prefix. */
-	if (advert->routers.has_searched)
-		advert_memory_withdraw(&advert->memory, at, &room, now_ms);
-	else
-		*at = advert->memory.count;
-	whole.options_bytes += room.size;
-	return whole;
+	return !advert->routers.has_searched ||
+	       advert_memory_withdraw(&advert->memory, &at, content, now_ms);
 }
 
 /* Hosts follow the flags of the newest advertisement, so this has those of the router. */
@@ -109,30 +102,29 @@ static struct advert_content empty_content(const struct advert *advert)
 	return content;
 }
 
-/* Withdrawals that do not fit follow in further messages. */
-static void send_to_all(
-	struct advert *advert, const struct advert_content *content, uint64_t now_ms)
+static void send_to_all(struct advert *advert, const struct advert_content *content)
 {
-	const struct advert_content empty = {.flags = content->flags};
-	size_t at = 0;
+	const struct nd_message message = advertisement(advert, content, IP6_ALL_NODES);
 
-	do {
-		const struct advert_content whole = with_withdrawals(advert, content, &at, now_ms);
-		const struct nd_message message = advertisement(advert, &whole, IP6_ALL_NODES);
+	if (content->options_bytes > 0)
+		advert->counts[ADVERT_COUNT_UNSOLICITED] += transmit(advert, &message, NULL);
+}
 
-		if (whole.options_bytes > 0)
-			advert->counts[ADVERT_COUNT_UNSOLICITED] +=
-				transmit(advert, &message, NULL);
-		content = &empty;
-	} while (at < advert->memory.count);
+/* All of them, in messages of their own. */
+static void send_withdrawals(struct advert *advert, uint8_t flags, uint64_t now_ms)
+{
+	for (size_t at = 0; at < advert->memory.count;) {
+		struct advert_content content = {.flags = flags};
+
+		advert_memory_withdraw(&advert->memory, &at, &content, now_ms);
+		send_to_all(advert, &content);
+	}
 }
 
 void advert_withdraw_now(struct advert *advert, uint64_t now_ms)
 {
-	const struct advert_content empty = empty_content(advert);
-
-	if (is_active(&advert->view))
-		send_to_all(advert, &empty, now_ms);
+	if (is_active(&advert->view) && advert->routers.has_searched)
+		send_withdrawals(advert, empty_content(advert).flags, now_ms);
 }
 
 static void use_own_addresses(const struct advert *advert, struct nd_message *message)
@@ -172,13 +164,13 @@ static void send_unsolicited(struct advert *advert, uint64_t now_ms)
 	const struct advert_content *content = content_of(advert);
 	const struct advert_content empty = empty_content(advert);
 	const struct advert_view *view = &advert->view;
-	size_t at = 0;
 	/* Hosts may still follow a router that has stopped answering: do not contradict it. */
 	if (content == &view->link.alone && now_ms < advert->routers.lifetime_ms)
 		content = &view->link.beside_router;
 	if (content == NULL || content->options_bytes == 0)
 		content = &empty;
-	const struct advert_content whole = with_withdrawals(advert, content, &at, now_ms);
+	struct advert_content whole = *content;
+	const bool has_all = add_withdrawals(advert, &whole, now_ms);
 	if (!is_active(view) || whole.options_bytes == 0) {
 		advert->content_hash = 0;
 		return;
@@ -199,8 +191,12 @@ static void send_unsolicited(struct advert *advert, uint64_t now_ms)
 					    : INTERVAL_MIN_MS +
 						      random % (INTERVAL_MAX_MS - INTERVAL_MIN_MS));
 	/* The node that ranks first may not remember what this one has advertised. */
-	if (view->withdraws || is_first(view, content->options, content->options_bytes))
-		send_to_all(advert, content, now_ms);
+	if (!view->withdraws && !is_first(view, content->options, content->options_bytes))
+		return;
+	/* The content comes last: dhcpcd keeps only the newest advertisement of a sender. */
+	if (!has_all)
+		send_withdrawals(advert, content->flags, now_ms);
+	send_to_all(advert, has_all ? &whole : content);
 }
 
 void advert_review(struct advert *advert, const struct model *model, const Pxe__Member *member,
@@ -284,8 +280,8 @@ static void on_solicitation(struct advert *advert, const uint8_t mac[IP6_MAC_BYT
 	ipaddr destination = is_peer ? ip6_solicited_node(advert->view.link.source)
 			     : solicitation->source != 0 ? solicitation->source
 							 : IP6_ALL_NODES;
-	size_t at = 0;
-	const struct advert_content whole = with_withdrawals(advert, content, &at, now_ms);
+	struct advert_content whole = *content;
+	add_withdrawals(advert, &whole, now_ms);
 	struct nd_message message = advertisement(advert, &whole, destination);
 	if (transmit(advert, &message, mac) && !is_peer)
 		advert->counts[ADVERT_COUNT_ANSWERED]++;

@@ -180,12 +180,11 @@ static void on_searched(void *ctx, const struct advert_item *item)
 		item->kind == search->wanted->kind && has_same_value(item, search->wanted);
 }
 
-/* `alone` counts also beside a router: a router that appears must not make the nodes withdraw. */
-static bool link_has(const struct advert_link *link, const struct advert_item *item)
+static bool content_has(const struct advert_content *content, const struct advert_item *item)
 {
 	struct search search = {item, false};
 
-	visit_items(link->alone.options, link->alone.options_bytes,
+	visit_items(content->options, content->options_bytes,
 		&(struct visitor){on_searched, &search, 0});
 	return search.is_found;
 }
@@ -204,7 +203,7 @@ static bool is_configured(
 	if (item->kind == ADVERT_ITEM_ON_LINK)
 		return subnet->prefix_len == item->value[IP6_ADDRESS_BYTES];
 	advert_link_of_subnet(model, subnet, &link);
-	return link_has(&link, item);
+	return content_has(&link.alone, item);
 }
 
 static bool is_withdrawn(const struct advert_item *item, uint64_t now_ms)
@@ -223,7 +222,9 @@ bool advert_memory_review(struct advert_memory *memory, const struct model *mode
 
 		if (now_ms >= item->until_ms)
 			continue;
-		item->is_stale = !link_has(link, item) && !is_configured(item, model, interface);
+		/* `alone` counts beside a router, too: its arrival must not withdraw anything. */
+		item->is_stale =
+			!content_has(&link->alone, item) && !is_configured(item, model, interface);
 		has_withdrawn |= is_withdrawn(item, now_ms);
 		memory->items[kept++] = *item;
 	}
@@ -255,9 +256,22 @@ static void withdraw_prefix(const struct advert_memory *memory, size_t index,
 	nd_put_prefix(options, &prefix);
 }
 
-void advert_memory_withdraw(const struct advert_memory *memory, size_t *at,
-	struct cursor_writer *options, uint64_t now_ms)
+static bool has_prefix(const struct advert_content *content, const struct advert_item *item)
 {
+	struct advert_item on_link = *item;
+
+	on_link.kind = ADVERT_ITEM_ON_LINK; /* a node advertises every prefix with this flag */
+	return is_prefix(item) && content_has(content, &on_link);
+}
+
+bool advert_memory_withdraw(const struct advert_memory *memory, size_t *at,
+	struct advert_content *content, uint64_t now_ms)
+{
+	struct cursor_writer room;
+	bool has_skipped = false;
+
+	cursor_writer_init(&room, content->options + content->options_bytes,
+		sizeof content->options - content->options_bytes);
 	for (; *at < memory->count; ++*at) {
 		const struct advert_item *item = &memory->items[*at];
 		const size_t bytes =
@@ -265,14 +279,18 @@ void advert_memory_withdraw(const struct advert_memory *memory, size_t *at,
 
 		if (!is_withdrawn(item, now_ms))
 			continue;
-		if (options->capacity - options->size < bytes)
-			return;
-		if (is_prefix(item))
-			withdraw_prefix(memory, *at, options, now_ms);
+		if (room.capacity - room.size < bytes)
+			break;
+		if (has_prefix(content, item))
+			has_skipped = true;
+		else if (is_prefix(item))
+			withdraw_prefix(memory, *at, &room, now_ms);
 		else
-			nd_put_dns(options, item->kind == ADVERT_ITEM_SERVER ? ND_RDNSS : ND_DNSSL,
-				0, item->value, item->size);
+			nd_put_dns(&room, item->kind == ADVERT_ITEM_SERVER ? ND_RDNSS : ND_DNSSL, 0,
+				item->value, item->size);
 	}
+	content->options_bytes += room.size;
+	return *at == memory->count && !has_skipped;
 }
 
 /* ---- text: kind, network, hours that are left, value */

@@ -49,10 +49,12 @@ void advert_memory_hear(
  * `interface` ("" is the boot interface). Returns true if there is something to withdraw. */
 bool advert_memory_review(struct advert_memory *memory, const struct model *model,
 	const char *interface, const struct advert_link *link, uint64_t now_ms);
-/* Writes options that withdraw items, from index *at on, and advances it. *at is memory->count
- * afterwards, unless `options` has no room for the rest. */
-void advert_memory_withdraw(const struct advert_memory *memory, size_t *at,
-	struct cursor_writer *options, uint64_t now_ms);
+/* Appends options that withdraw items to `content`, from index *at on, and advances it. *at is
+ * memory->count afterwards, unless there is no room for the rest. It skips a prefix that `content`
+ * already has, because systemd-networkd 257 reads only one option for each prefix. Returns false if it
+ * has left anything out. */
+bool advert_memory_withdraw(const struct advert_memory *memory, size_t *at,
+	struct advert_content *content, uint64_t now_ms);
 
 /* A line for each item; the caller frees it. The text changes only with the items, and once an hour
  * while one is withdrawn. It has no dates, so the time during which a node is down does not count. */

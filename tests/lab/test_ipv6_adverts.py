@@ -179,7 +179,7 @@ def test_a_removed_subnet_is_withdrawn_by_a_node_that_restarts_meanwhile(lab):
     first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateless")
     client = new_client(lab)
     wait_for("a SLAAC address", lambda: ipv6.addresses(client.ns))
-    wait_for("the node to save the prefix", lambda: "autonomous" in (last.data / "adverts").read_text())
+    wait_for("the node to save the prefix", lambda: "autonomous" in (last.dir / "data/adverts").read_text())
     last.kill()
     lab.sw("nft", "-f", "-", input=f"""table bridge guard {{ chain guard {{ type filter hook forward priority 0;
         ether saddr != {last.exec("cat", "/sys/class/net/eth0/address").stdout.strip()} icmpv6 type nd-router-advert drop; }}; }}""")

@@ -358,7 +358,7 @@ static void ipv6_loses_nothing_silently(void **state)
 		{import_dnsmasq,
 			DNSMASQ6 "dhcp-option=tag:dhcpv6,option6:dns-server,[2001:db8::53]\n", MODE,
 			.site = "2001:db8::53"},
-		{import_dnsmasq, DNSMASQ6 "dhcp-option=option6:82,600\n", MODE, .site = "hex:0258"},
+		{import_dnsmasq, DNSMASQ6 "dhcp-option=option6:82,600\n", MODE, .site = "hex:02:58"},
 		{import_kea, "{" KEA6("\"t1-percent\": 0.25,", ""), .report = "preferred lifetime",
 			.site = "renew: 30m\n"},
 		{import_kea, "{" KEA6("\"mac-sources\": [\"remote-id\"],", ""),

@@ -20,6 +20,8 @@ static struct segment {
 	uint8_t router_prefix_flags; /* 0: the router advertises no prefix */
 	uint64_t now_ms;
 	unsigned solicitations, to_all, to_clients;
+	uint8_t before_packet[ND_PACKET_MAX]; /* the advertisement before `last` */
+	size_t last_size, before_size;
 	uint8_t last_to[6], last_packet[ND_PACKET_MAX];
 	struct nd_message last; /* the last advertisement to a client or to all hosts */
 } s;
@@ -81,6 +83,9 @@ static bool on_send(void *ctx, const uint8_t to[6], const uint8_t *packet, size_
 	s.to_all += is_group;
 	s.to_clients += !is_group;
 	memcpy(s.last_to, to, 6);
+	memcpy(s.before_packet, s.last_packet, s.last_size);
+	s.before_size = s.last_size;
+	s.last_size = size;
 	memcpy(s.last_packet, packet, size);
 	assert_int_equal(nd_decode(s.last_packet, size, true, &s.last), ND_OK);
 	return true;
@@ -470,11 +475,12 @@ static void a_subnet_that_stays_loses_only_its_autonomous_flag(void **state)
 	s.subnet.dhcpv6 = PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATEFUL;
 	put_subnet();
 	run(1);
-	assert_int_equal(withdrawn(), ND_PREFIX_AUTONOMOUS);
-	assert_int_equal(solicit(1, true), 1);
-	assert_int_equal(withdrawn(), ND_PREFIX_AUTONOMOUS);
+	assert_int_equal(s.last.options_bytes, 32); /* a prefix is in each message only once */
 	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.valid_seconds > 0);
 	assert_int_equal(prefix.flags, ND_PREFIX_ON_LINK);
+	assert_int_equal(nd_decode(s.before_packet, s.before_size, true, &s.last), ND_OK);
+	assert_int_equal(withdrawn(), ND_PREFIX_AUTONOMOUS);
+	assert_int_equal(s.last.flags, ND_RA_MANAGED | ND_RA_OTHER);
 
 	advertise_stateless();
 	assert_int_equal(withdrawn(), 0);
@@ -543,6 +549,7 @@ static void removed_name_servers_and_domains_are_withdrawn(void **state)
 	for (size_t i = 0; i < NODES; i++)
 		restart(i);
 	run(20);
+	assert_int_equal(solicit(1, true), 1);
 	assert_true(nd_next_option(&s.last, ND_RDNSS, &at, &value));
 	assert_memory_not_equal(value.data, "\0\0\0\0\0\0", 6);
 	assert_true(nd_next_option(&s.last, ND_RDNSS, &at, &value) && value.size == 22);
@@ -569,7 +576,7 @@ static void many_withdrawals_take_several_messages(void **state)
 	}
 	assert_int_equal(s.node[0].memory.count, ADVERT_ITEMS_MAX);
 	run(60);
-	assert_int_equal(s.to_all, 3 * 4); /* 37 prefixes fit into one */
+	assert_int_equal(s.to_all, 3 * (4 + 1)); /* 37 prefixes fit into one; then the content */
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
