@@ -21,12 +21,12 @@ def lab():
 
 
 class Networkd:
-    """With the default settings, so only an advertisement starts DHCPv6. Its other libraries are this host's."""
+    """Without WithoutRA=, only an advertisement starts DHCPv6. Its other libraries are this host's."""
 
     def __init__(self, host):
         libc, ssl, shared, systemd = (packaged.package("trixie", name) for name in ("libc6", "libssl3t64", "libsystemd-shared", "systemd"))
         conf = host.dir / "eth0.network"
-        conf.write_text("[Match]\nName=eth0\n")
+        conf.write_text("[Match]\nName=eth0\n[Network]\nDHCP=ipv6\n")
         # With a writable /sys, networkd waits for udev.
         prepare = ('mount -o remount,ro,bind /sys; mkdir -p /run/systemd/network /run/systemd/netif; cp "$0" /run/systemd/network; '
                    'chown -R systemd-network /run/systemd/netif; exec "$@"')

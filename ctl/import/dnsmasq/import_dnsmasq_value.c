@@ -99,17 +99,29 @@ static bool is_own_ip6(ipaddr ip)
 	       ip == IP6(0xfe80000000000000, 0);
 }
 
+/* Did dnsmasq send other bytes than the option's standard has, because it does not know its type? */
+static bool was_guessed(unsigned code, enum import_type type)
+{
+	static const uint8_t known[] = {21, 24, 29, 30, 32};
+
+	return (type == IMPORT_DOMAINS || type == IMPORT_U32) &&
+	       (code > UINT8_MAX || memchr(known, (int)code, sizeof known) == NULL);
+}
+
 bool dnsmasq_value6(struct dnsmasq *dn, const struct dnsmasq_line *line, size_t first,
 	const struct import_option *option, struct import_bytes *bytes)
 {
-	static const uint8_t typed[] = {21, 22, 23, 24, 27, 28, 29, 30, 31, 32, 41, 42, 56, 59, 60};
-	const bool is_typed = option->space == IMPORT_DHCP6 && option->code <= UINT8_MAX &&
-			      memchr(typed, (int)option->code, sizeof typed) != NULL;
-	enum import_type type = is_typed ? import_option6_type(option->code) : IMPORT_GUESS;
+	enum import_type type =
+		option->space == IMPORT_DHCP6 ? import_option6_type(option->code) : IMPORT_GUESS;
 	const char *why = "";
 
 	if (first >= line->count)
 		return true;
+	if (was_guessed(option->code, type))
+		old_look(dn->old, dn->old->global, line->at,
+			"dnsmasq does not know the format of DHCPv6 option %u, and may have sent other "
+			"bytes; here it has its standard format",
+			option->code);
 	if (type == IMPORT_GUESS && line->words[first][0] == '[')
 		type = IMPORT_IP6;
 	if (type != IMPORT_IP6 && type != IMPORT_NTP6)
