@@ -330,6 +330,10 @@ static void say_option(struct kea *kea, struct yaml_node *map, struct old_scope 
 		import_json_done(map);
 	} else if (!old_say_own(kea->old, scope, import_json_at(map), when, &option, bytes)) {
 		old_say_option(kea->old, scope, import_json_at(map), when, &option, bytes);
+		if (option.space == IMPORT_VENDOR6 && !option.always)
+			old_look(kea->old, scope, import_json_at(map),
+				"Kea sent this vendor option only to clients that requested its number; "
+				"here all clients that request option 17 get it");
 	}
 }
 

@@ -362,6 +362,11 @@ static void ipv6_loses_nothing_silently(void **state)
 			.report = "its standard format"},
 		{import_kea, "{" KEA6("\"t1-percent\": 0.25,", ""), .report = "preferred lifetime",
 			.site = "renew: 30m\n"},
+		{import_kea,
+			"{" KEA6(
+				"\"option-data\": [{\"space\": \"vendor-9\", \"code\": 1, \"data\": \"ab\"}],",
+				""),
+			.report = "request option 17"},
 		{import_kea, "{" KEA6("\"mac-sources\": [\"remote-id\"],", ""),
 			.report = "mac-sources"},
 		{import_kea, "{" KEA6("", "\"client-class\": \"VENDOR_CLASS_a\","),
