@@ -45,9 +45,10 @@ def metrics(site, name):
     return dict(re.findall(rf'^pxecluster_{name}{{\w+="([^"]*)".*}} (\d+)$', site.http("/metrics")[1], re.MULTILINE))
 
 
-def script_of(site, number):
+def boot(site, number, wanted):
+    """Until the host's script has this text. A change reaches the scripts when the node has written it to disk."""
     assert site.lease(number, FIRMWARE)["ip"] == site.lease(number, IPXE)["ip"] == ip_of(number)
-    return wait_for("the script", lambda: (got := site.http(f"/boot/{mac_of(number).replace(':', '-')}.ipxe", ip_of(number)))[0] == 200 and got[1])
+    wait_for(f"a script with '{wanted}'", lambda: wanted in site.http(f"/boot/{mac_of(number).replace(':', '-')}.ipxe", ip_of(number))[1])
 
 
 def test_the_manual_states_every_limit(site):
@@ -102,7 +103,7 @@ def test_a_host_is_changed_and_boots(site):
     node.pxectl("host", "rename", "replacement", name)
     node.pxectl("host", "set", name, "--profile", profile_of(7))
     assert profile_of(7) in node.pxectl("boot", "explain", name).stdout
-    assert f"profile={profile_of(7)}" in script_of(site, LAST - 1)
+    boot(site, LAST - 1, f"profile={profile_of(7)}")
     wait_for("the boot history", lambda: profile_of(7) in node.pxectl("boot", "history", name).stdout)
 
 
@@ -110,7 +111,7 @@ def test_a_rollout_installs_a_host(site):
     node, number = site.node, LAST - 2
     node.pxectl("boot", "once", name_of(number), "install", "--detach", "--yes")
     wait_for("the host to be armed", lambda: node.json("boot", "show", name_of(number))["state"] == "ONCE_ARMED")
-    assert "/phone-home/" in script_of(site, number)
+    boot(site, number, "/phone-home/")
     assert site.http(f"/phone-home/{mac_of(number)}?status=ok", ip_of(number)) == (200, "ok\n")
     node.pxectl("rollout", "show", "1", "--wait")
     assert node.json("boot", "show", name_of(number))["state"] == "ONCE_DONE"
@@ -126,7 +127,7 @@ def test_many_hosts_leave_room_for_an_inspection_and_an_unknown_machine(site):
     node.pxectl("profile", "remove", "install")
     node.pxectl("profile", "add", "inspect", "--ends", "inventory")
     node.pxectl("boot", "once", name_of(LAST), "inspect")
-    assert "agent" in script_of(site, LAST)
+    boot(site, LAST, "agent.img")
     assert site.http(f"/@hardware/{mac_of(LAST)}", ip_of(LAST), json.dumps({"vendor": "Example", "serial": "S99999"})) == (200, "ok\n")
     assert node.json("machine", "show", name_of(LAST))["hardware"]["serial"] == "S99999"
 
