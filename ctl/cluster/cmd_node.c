@@ -113,7 +113,7 @@ static int cmd_node_step_down(struct ctl *ctl, const struct invocation *in)
 	return CTL_OK;
 }
 
-/* ---- set: a node that was moved cannot report its new address itself */
+/* ---- set: a node that was moved is silent until an operator has confirmed its new address */
 
 /* The old address with another IP, and with another port unless `port` is 0. */
 static char *moved(char *old, ipaddr ip, uint16_t port, char ret_address[IP_PORT_BYTES])
@@ -150,6 +150,40 @@ static int move(struct ctl *ctl, const Pxe__Member *known, ipaddr ip, uint16_t p
 	return objects_change(ctl, &update.base, "node", known->name, words);
 }
 
+/* Nothing can be committed until the nodes have found each other; each then records its address. */
+static int expect_at(struct ctl *ctl, const Pxe__Status *status, const char *name, char *address)
+{
+	Pxe__NodeMove request = PXE__NODE_MOVE__INIT;
+	char words[IP_PORT_BYTES + 160];
+	int result;
+
+	request.name = (char *)(uintptr_t)name; /* only read */
+	request.peer_address = address;
+	snprintf(words, sizeof words,
+		"is expected at %s. The address is recorded when the node has heard from all other "
+		"voters; see: pxectl health --wait",
+		address);
+	result = client_request(ctl, &request.base, CLIENT_ANY_REPLY, NULL);
+	return result != CTL_OK
+		       ? result
+		       : objects_print_done(ctl, "node", name, words, status->revision, "");
+}
+
+static int set_address(struct ctl *ctl, const Pxe__Status *status, const Pxe__Member *known,
+	ipaddr ip, uint16_t port)
+{
+	bool is_heard = client_status_node(status, known->name)->silent_ms == 0;
+	char buffer[IP_PORT_BYTES], *peer = moved(known->peer_address, ip, port, buffer);
+	bool has_quorum = strcmp(status->health, "no quorum") != 0;
+
+	if (is_heard && has_quorum && strcmp(peer, known->peer_address) == 0)
+		return objects_print_done(ctl, "node", known->name, "already has this address",
+			status->revision, "nothing to do");
+	/* The node refuses a new address for a member that it hears at the registered one. */
+	return is_heard || !has_quorum ? expect_at(ctl, status, known->name, peer)
+				       : move(ctl, known, ip, port);
+}
+
 static int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 {
 	const char *name = in->args[0], *text = command_text(in, "address");
@@ -168,18 +202,11 @@ static int cmd_node_set(struct ctl *ctl, const struct invocation *in)
 			text);
 	}
 	int result = cmd_node_status(ctl, name, &status);
-	if (result == CTL_OK && client_status_node(status, name)->silent_ms == 0) {
-		result = ctl_fail(ctl, CTL_CONFLICT,
-			"%s still answers at its current address. First change the address on "
-			"that node (peer, api, join and serve_ip in its node.yaml, then "
-			"systemctl restart pxecluster), then run this command again",
-			name);
-	}
 	if (result == CTL_OK)
 		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MEMBER, name, &list);
 	if (result != CTL_OK)
 		return result;
-	return list->n_members == 1 ? move(ctl, list->members[0], ip, port)
+	return list->n_members == 1 ? set_address(ctl, status, list->members[0], ip, port)
 				    : ctl_fail(ctl, CTL_NOT_FOUND, "there is no node '%s'", name);
 }
 
@@ -199,7 +226,8 @@ const struct command node_commands[] = {
 		NULL, NO_OPTIONS, cmd_node_demote},
 	{"node", "set", "NAME", 1, 1, "change the address of a node",
 		"First change the address in that node's node.yaml, then run this on another "
-		"node. The node serves nothing until the other nodes reach it at the new address.",
+		"node. The node serves nothing until the other nodes reach it at the new address. "
+		"If several nodes have moved, run it for each of them, all on one node. It needs no quorum.",
 		"  pxectl node set pxe2 --address 10.20.0.22", OPTIONS(node_set_options),
 		cmd_node_set},
 	{0},

@@ -19,6 +19,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -315,8 +316,13 @@ static void check_clock(struct doctor *doctor)
 {
 	struct timex clock = {.modes = 0};
 	int state = adjtimex(&clock);
+	const Pxe__NodeStatus *own = own_node(doctor);
 
-	if (state == TIME_ERROR || (clock.status & STA_UNSYNC) != 0) {
+	if (own != NULL && finding_clock_is_off(own)) {
+		finding_add(&doctor->list, FINDING_WARN, "clock",
+			"differs from the cluster's time by %s; synchronise the clocks of all nodes",
+			TEXT_DURATION_SHORT((uint64_t)llabs(own->clock_offset_ms)));
+	} else if (state == TIME_ERROR || (clock.status & STA_UNSYNC) != 0) {
 		finding_add(&doctor->list, FINDING_WARN, "clock",
 			"not synchronised: after a restart without a quorum, this node extends no "
 			"leases; run chrony or systemd-timesyncd");

@@ -50,11 +50,14 @@ static int wait_for_node(const struct serve *serve)
 				"this node is part of a cluster; run it as a service: pxectl cluster adopt %s",
 				serve->node.directory);
 		}
-		if (status->leader[0] != '\0')
+		/* A kept node first registers its new address, if it has one. */
+		if (status->leader[0] != '\0' && status->n_nodes == 1 &&
+			strcmp(status->nodes[0]->address, TEXT_IP(serve->network.ip)) == 0)
 			return CTL_OK;
 	}
-	return ctl_fail(ctl, CTL_UNREACHABLE, "the server did not become ready within %u s",
-		READY_WAIT_MS / 1000);
+	return ctl_fail(ctl, CTL_UNREACHABLE,
+		"the server did not become ready within %u s; see %s/pxed.log",
+		READY_WAIT_MS / 1000, serve->node.directory);
 }
 
 /* Appends the lines that say what machines boot to `summary`. */
@@ -129,7 +132,7 @@ static int announce(const struct serve *serve, const char *summary)
 	return result;
 }
 
-static int set_up(const struct serve *serve)
+static int set_up(struct serve *serve)
 {
 	struct strbuf summary = {0};
 	int result = wait_for_node(serve);
@@ -142,7 +145,7 @@ static int set_up(const struct serve *serve)
 	if (result == CTL_OK)
 		result = add_systems(serve, &summary);
 	if (result == CTL_OK)
-		result = serve_network_start(serve->ctl, serve->in);
+		result = serve_network_start(serve->ctl, serve->in, &serve->network);
 	if (result == CTL_OK)
 		result = announce(serve, summary.text);
 	free(summary.text);
@@ -152,7 +155,7 @@ static int set_up(const struct serve *serve)
 /* Standard output, --output and --timeout are for the events alone. */
 static int work(void *ctx)
 {
-	const struct serve *serve = ctx;
+	struct serve *serve = ctx;
 	struct ctl *ctl = serve->ctl, watch = *ctl;
 	int result;
 
@@ -206,7 +209,8 @@ static int serve_in(struct ctl *ctl, const struct invocation *in, const char *di
 	if (result == CTL_OK && !serve.node.is_kept && in->arg_count == 0)
 		result = ctl_fail(ctl, CTL_USAGE, NO_SOURCE);
 	if (result == CTL_OK)
-		result = serve_network_choose(ctl, in, serve.node.conf.serve_ip, &serve.network);
+		result = serve_network_choose(
+			ctl, in, serve.node.is_kept ? &serve.node.conf : NULL, &serve.network);
 	if (result == CTL_OK)
 		result = serve_ports_claim(ctl, &serve.network);
 	if (result == CTL_OK)

@@ -16,7 +16,7 @@
 #include <ifaddrs.h>
 #include <string.h>
 
-#define NETWORK_NAME "lan" /* of the subnet and the pool */
+#define NETWORK_NAME "lan" /* of the subnet and the pool; those of further networks are numbered */
 /* 192.0.2.1 (RFC 5737), for looking up the default route. Nothing is sent to it. */
 #define REMOTE_IP 0xc0000201u
 
@@ -26,6 +26,7 @@
 struct wanted {
 	const char *interface;
 	ipaddr ip, first, last;
+	bool is_kept; /* `interface` is that of an earlier run */
 };
 
 static int read_range(const struct ctl *ctl, const struct invocation *in, struct wanted *wanted)
@@ -81,22 +82,37 @@ static int refuse_no_match(const struct ctl *ctl, const struct wanted *wanted, c
 	strbuf_add(&out, "there is no Ethernet interface");
 	if (wanted->interface != NULL)
 		strbuf_printf(&out, " '%s'", wanted->interface);
-	if (wanted->ip != 0)
-		strbuf_printf(
-			&out, " with %s, the address of the node in --data", TEXT_IP(wanted->ip));
-	else
-		strbuf_add(&out, " with an IPv4 address");
+	strbuf_add(&out, " with an IPv4 address");
 	if (wanted->first != 0)
 		strbuf_add(&out, " whose network contains --range");
+	if (wanted->is_kept)
+		strbuf_add(&out, "; the node in --data used it. To use another, give --interface");
 	return ctl_fail(ctl, CTL_USAGE,
 		"%s\n  This host has: %s\n  To add an address: ip address add ADDRESS/PREFIX dev INTERFACE",
 		text, known[0] != '\0' ? known : "none");
 }
 
-int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipaddr kept_ip,
-	struct serve_network *ret_network)
+/* A kept node has its address if the host still does. Otherwise it stays on its interface, so that it
+ * does not start to answer machines on a network that nobody has chosen. */
+static void prefer_kept(
+	const struct ifaddrs *all, const struct node_conf *kept, struct wanted *wanted)
 {
-	struct wanted wanted = {.interface = command_text(in, "interface"), .ip = kept_ip};
+	struct serve_network network;
+
+	wanted->ip = kept->serve_ip;
+	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next)
+		if (read_entry(entry, &network) && matches(&network, wanted))
+			return;
+	wanted->ip = 0;
+	wanted->is_kept = wanted->interface == NULL;
+	if (wanted->is_kept)
+		wanted->interface = kept->interface;
+}
+
+int serve_network_choose(const struct ctl *ctl, const struct invocation *in,
+	const struct node_conf *kept, struct serve_network *ret_network)
+{
+	struct wanted wanted = {.interface = command_text(in, "interface")};
 	struct serve_network chosen = {.ip = 0}, disabled = {.ip = 0}, network;
 	ipaddr routed_ip = node_interface_towards(REMOTE_IP);
 	char text[512];
@@ -110,6 +126,8 @@ int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipa
 	if (getifaddrs(&all) != 0)
 		return ctl_fail(ctl, CTL_REFUSED, "cannot list the network interfaces: %s",
 			strerror(errno));
+	if (kept != NULL)
+		prefer_kept(all, kept, &wanted);
 	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next) {
 		if (!read_entry(entry, &network))
 			continue;
@@ -209,24 +227,67 @@ int serve_network_probe(const struct ctl *ctl, struct serve_network *network)
 
 /* ---- the node's configuration */
 
-static int put_pool(struct ctl *ctl, const struct invocation *in)
+static bool is_own_name(const char *name)
+{
+	const size_t length = strlen(NETWORK_NAME);
+
+	return strncmp(name, NETWORK_NAME, length) == 0 &&
+	       name[length + strspn(name + length, "0123456789")] == '\0';
+}
+
+/* Sets network->subnet to the subnet of this host's address, and adds one if there is none. */
+static int put_subnet(struct ctl *ctl, const struct invocation *in, struct serve_network *network)
+{
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, KIND(SUBNET), NULL, &list);
+
+	if (result != CTL_OK)
+		return result;
+	for (size_t i = 0; i < list->n_subnets; i++) {
+		const Pxe__Subnet *subnet = list->subnets[i];
+
+		if (ip_in(network->ip, msg_ip_get(subnet->network_ip), subnet->prefix_len)) {
+			snprintf(network->subnet, sizeof network->subnet, "%s", subnet->name);
+			return CTL_OK;
+		}
+	}
+	snprintf(network->subnet, sizeof network->subnet, NETWORK_NAME);
+	for (unsigned number = 2; serve_step_exists(ctl, KIND(SUBNET), network->subnet); number++)
+		snprintf(network->subnet, sizeof network->subnet, NETWORK_NAME "%u", number);
+	return serve_step(ctl, in,
+		COMMAND_WORDS("subnet", "add", network->subnet,
+			TEXT_CIDR(ip_network(network->ip, network->prefix), network->prefix)));
+}
+
+/* The pool of a network on which this host was earlier is kept, but has no effect here. */
+static bool is_in_use(const struct serve_network *network, const Pxe__Pool *pool)
+{
+	return !is_own_name(pool->subnet) || strcmp(pool->subnet, network->subnet) == 0;
+}
+
+static bool has_pool_in_use(const struct serve_network *network, const Pxe__ObjectList *list)
+{
+	for (size_t i = 0; i < list->n_pools; i++)
+		if (is_in_use(network, list->pools[i]))
+			return true;
+	return false;
+}
+
+static int put_pool(struct ctl *ctl, const struct invocation *in, const char *name)
 {
 	const char *gateway = command_text(in, "gateway"), *dns = command_text(in, "dns");
 	int result = CTL_OK;
 
 	if (gateway != NULL)
-		result = serve_step(ctl, in,
-			COMMAND_WORDS("subnet", "set", NETWORK_NAME, "--gateway", gateway));
-	if (result == CTL_OK && dns != NULL)
 		result = serve_step(
-			ctl, in, COMMAND_WORDS("subnet", "set", NETWORK_NAME, "--dns", dns));
+			ctl, in, COMMAND_WORDS("subnet", "set", name, "--gateway", gateway));
+	if (result == CTL_OK && dns != NULL)
+		result = serve_step(ctl, in, COMMAND_WORDS("subnet", "set", name, "--dns", dns));
 	if (result != CTL_OK)
 		return result;
 	return serve_step(ctl, in,
-		COMMAND_WORDS("pool",
-			serve_step_exists(ctl, KIND(POOL), NETWORK_NAME) ? "set" : "add",
-			NETWORK_NAME, "--subnet", NETWORK_NAME, "--range",
-			command_text(in, "range")));
+		COMMAND_WORDS("pool", serve_step_exists(ctl, KIND(POOL), name) ? "set" : "add",
+			name, "--subnet", name, "--range", command_text(in, "range")));
 }
 
 /* The node is already running, so this does not wait for a confirmation. */
@@ -243,33 +304,30 @@ static int check_kept_range(const struct ctl *ctl, const struct serve_network *n
 }
 
 int serve_network_configure(
-	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
+	struct ctl *ctl, const struct invocation *in, struct serve_network *network)
 {
 	const Pxe__ObjectList *list;
-	int result = CTL_OK;
+	int result = put_subnet(ctl, in, network);
 
-	if (!serve_step_exists(ctl, KIND(SUBNET), NETWORK_NAME)) {
-		result = serve_step(ctl, in,
-			COMMAND_WORDS("subnet", "add", NETWORK_NAME,
-				TEXT_CIDR(ip_network(network->ip, network->prefix),
-					network->prefix)));
-	}
 	if (result != CTL_OK)
 		return result;
 	if (network->has_range)
-		return put_pool(ctl, in);
+		return put_pool(ctl, in, network->subnet);
 	result = client_objects(ctl, KIND(POOL), NULL, &list);
-	if (result != CTL_OK || list->n_pools == 0)
+	if (result != CTL_OK || !has_pool_in_use(network, list))
 		return result;
 	if (command_text(in, "range") == NULL)
 		return check_kept_range(ctl, network);
 	for (size_t i = 0; i < list->n_pools && result == CTL_OK; i++)
-		result = serve_step(ctl, in,
-			COMMAND_WORDS("pool", "remove", list->pools[i]->name, "--force", "--yes"));
-	return result == CTL_OK ? serve_network_start(ctl, in) : result;
+		if (is_in_use(network, list->pools[i]))
+			result = serve_step(ctl, in,
+				COMMAND_WORDS("pool", "remove", list->pools[i]->name, "--force",
+					"--yes"));
+	return result == CTL_OK ? serve_network_start(ctl, in, network) : result;
 }
 
-int serve_network_start(struct ctl *ctl, const struct invocation *in)
+int serve_network_start(
+	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
 {
 	const Pxe__ObjectList *list;
 	int result = client_objects(ctl, KIND(POOL), NULL, &list);
@@ -277,8 +335,8 @@ int serve_network_start(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	return serve_step(ctl, in,
-		COMMAND_WORDS(
-			"cluster", "set", list->n_pools > 0 ? "dhcp=on" : "dhcp=proxy", "--yes"));
+		COMMAND_WORDS("cluster", "set",
+			has_pool_in_use(network, list) ? "dhcp=on" : "dhcp=proxy", "--yes"));
 }
 
 static void print_warnings(
@@ -314,15 +372,17 @@ int serve_network_print(struct ctl *ctl, const struct serve_network *network)
 	if (result != CTL_OK)
 		return result;
 	for (size_t i = 0; i < list->n_pools; i++) {
+		if (!is_in_use(network, list->pools[i]))
+			continue;
 		ctl_note(ctl, "  addresses: %s to %s, from this host%s",
 			TEXT_IP(msg_ip_get(list->pools[i]->first_ip)),
 			TEXT_IP(msg_ip_get(list->pools[i]->last_ip)),
 			network->has_range ? ""
 					   : " (kept from an earlier run; --range none ends that)");
 	}
-	if (list->n_pools == 0 && network->other_server[0] != '\0')
+	if (!has_pool_in_use(network, list) && network->other_server[0] != '\0')
 		ctl_note(ctl, "  addresses: from the network's DHCP server, %s",
 			network->other_server);
-	print_warnings(ctl, network, list->n_pools > 0);
+	print_warnings(ctl, network, has_pool_in_use(network, list));
 	return CTL_OK;
 }

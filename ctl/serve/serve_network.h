@@ -5,6 +5,7 @@
 
 #include "ctl/cli/command.h"
 #include "proto/base/ip.h"
+#include "proto/cred/node_conf.h"
 
 #include <net/if.h>
 
@@ -12,6 +13,7 @@ struct serve_network {
 	char interface[IF_NAMESIZE];
 	ipaddr ip; /* IPv4 */
 	unsigned prefix;
+	char subnet[64]; /* its name, once serve_network_configure() has run */
 	bool is_up, has_link;
 	bool has_range;         /* --range names addresses */
 	char other_server[160]; /* the DHCP server that the probe found; "": none */
@@ -19,16 +21,17 @@ struct serve_network {
 	char port_holder[128];  /* the process that has the DHCP port on this interface; "": none */
 };
 
-/* Chooses the interface by the options. `kept_ip` is the address of a kept node, or 0. */
-int serve_network_choose(const struct ctl *ctl, const struct invocation *in, ipaddr kept_ip,
-	struct serve_network *ret_network);
+/* Chooses the interface by the options. `kept` is the configuration of a kept node, or NULL. */
+int serve_network_choose(const struct ctl *ctl, const struct invocation *in,
+	const struct node_conf *kept, struct serve_network *ret_network);
 /* Looks for other DHCP servers, for up to 5 s. A range beside one needs a confirmation. */
 int serve_network_probe(const struct ctl *ctl, struct serve_network *network);
 /* Stores the subnet and the pool. */
 int serve_network_configure(
-	struct ctl *ctl, const struct invocation *in, const struct serve_network *network);
+	struct ctl *ctl, const struct invocation *in, struct serve_network *network);
 /* Turns DHCP on: as the server if the node has a pool, otherwise as a proxy. */
-int serve_network_start(struct ctl *ctl, const struct invocation *in);
+int serve_network_start(
+	struct ctl *ctl, const struct invocation *in, const struct serve_network *network);
 /* Prints which server assigns the addresses, and warns if machines cannot boot on this network. */
 int serve_network_print(struct ctl *ctl, const struct serve_network *network);
 

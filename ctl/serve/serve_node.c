@@ -4,6 +4,7 @@
 #include "ctl/cluster/offline.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/clock.h"
+#include "proto/base/ip_port.h"
 #include "proto/base/text.h"
 #include "proto/host/port_holder.h"
 
@@ -100,6 +101,15 @@ static int create(struct ctl *ctl, const struct invocation *in, const struct ser
 			"--no-start"));
 }
 
+static void move_address(char address[NODE_CONF_ADDRESS_BYTES], ipaddr from, ipaddr to)
+{
+	uint16_t port;
+	ipaddr ip;
+
+	if (ip_port_parse(address, &ip, &port) && ip == from)
+		ip_port_format(to, port, address);
+}
+
 int serve_node_write(struct ctl *ctl, const struct invocation *in,
 	const struct serve_network *network, struct serve_node *node)
 {
@@ -124,6 +134,10 @@ int serve_node_write(struct ctl *ctl, const struct invocation *in,
 			node->directory, (unsigned)node->conf.http_port);
 	}
 	snprintf(node->conf.interface, sizeof node->conf.interface, "%s", network->interface);
+	move_address(node->conf.peer_address, node->conf.serve_ip, network->ip);
+	move_address(node->conf.api_address, node->conf.serve_ip, network->ip);
+	move_address(node->conf.join_address, node->conf.serve_ip, network->ip);
+	node->conf.serve_ip = network->ip;
 	if (node_conf_save(node->directory, &node->conf, error, sizeof error) != 0)
 		return ctl_fail(ctl, CTL_REFUSED, "%s", error);
 	return CTL_OK;

@@ -200,7 +200,7 @@ static Pxe__Command *new_authority(
 	int result = admin->config.vault == NULL || settings == NULL
 			     ? -EAGAIN
 			     : cert_make_authority(settings->cluster, scope,
-				       replica_now_ms(admin->config.replica) / 1000, pem);
+				       replica_real_ms(admin->config.replica) / 1000, pem);
 
 	if (result == 0)
 		result = vault_seal(admin->config.vault, CERT_SECRET, pem, strlen(pem), &command);

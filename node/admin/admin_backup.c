@@ -5,8 +5,9 @@
 
 #include "node/admin/admin_impl.h"
 #include "node/log/log.h"
-#include "proto/base/clock.h"
+#include "store/model/real_time.h"
 #include "store/model/record.h"
+#include "store/replica/replica_date.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -93,9 +94,9 @@ struct still *admin_backup_begin(const struct replica *replica, bool as_format_1
 	header.epoch = model_epoch(model);
 	header.revision = model_revision(model);
 	header.index = view.applied;
-	header.stamp_ms = model_stamp_ms(model);
+	header.stamp_ms = real_time_of(model_real_time(model), model_stamp_ms(model));
 	header.level = model_state_level(model) == STATE_LEVEL_FIRST ? 0 : model_state_level(model);
-	header.created_ms = clock_wall_ms();
+	header.created_ms = replica_date_ms(replica);
 	header.program = program;
 	if (self != NULL)
 		header.node = self->name;

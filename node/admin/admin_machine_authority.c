@@ -161,7 +161,7 @@ static void replace(
 	job->pending = pending;
 	snprintf(job->cluster, sizeof job->cluster, "%s",
 		model_settings(admin_model(admin))->cluster);
-	job->now_s = replica_now_ms(admin->config.replica) / 1000;
+	job->now_s = replica_real_ms(admin->config.replica) / 1000;
 	if (query->import_certificate[0] != '\0' || query->import_key[0] != '\0') {
 		job->certificate = mem_strdup(query->import_certificate);
 		job->key = mem_strdup(query->import_key);

@@ -7,6 +7,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/real_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -315,6 +316,9 @@ char *admin_metrics(struct admin *admin)
 
 	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_ONCE, count_installation,
 		&installations);
+	if (status != NULL)
+		status->cluster_ms =
+			real_time_of(model_real_time(admin_model(admin)), status->cluster_ms);
 	text = status == NULL ? NULL
 			      : admin_metrics_format(status, model_lease_count6(admin_model(admin)),
 					boots, &installations);

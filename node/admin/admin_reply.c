@@ -1,6 +1,7 @@
 /* The lowest layer of the admin server: replies, and the records of requests that wait. */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_time.h"
 #include "node/vault/vault.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -32,7 +33,7 @@ static int send_web(const struct admin *admin, const struct admin_client *client
 		       : -EHOSTUNREACH;
 }
 
-int admin_send(
+static int send_packed(
 	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
 {
 	zmq_msg_t message;
@@ -51,6 +52,20 @@ int admin_send(
 	}
 	if (result == -EAGAIN || result == -ENOMEM)
 		admin->stats.replies_dropped++;
+	return result;
+}
+
+int admin_send(
+	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
+{
+	const struct real_time *time = model_real_time(admin_model(admin));
+
+	if (time->count == 0 || client->door->kind == ADMIN_DOOR_JOIN)
+		return send_packed(admin, client, data, bytes);
+	ProtobufCBinaryData converted = admin_time_convert_reply(time, data, bytes);
+	int result = send_packed(admin, client, converted.data, converted.len);
+
+	free(converted.data);
 	return result;
 }
 

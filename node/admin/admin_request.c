@@ -1,6 +1,7 @@
 /* A request on its way to its handler: decoded, authorized and routed by admin_requests.h. */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_time.h"
 #include "proto/base/array.h"
 #include "proto/msg/budget.h"
 
@@ -84,6 +85,8 @@ void admin_on_request(
 			"the name pattern is too long: at most %d characters are allowed, including at most %d *",
 			ADMIN_PATTERN_MAX, ADMIN_PATTERN_STARS);
 	} else if (admin_is_reading(admin, client)) {
+		admin_time_convert_request(model_real_time(admin_model(admin)),
+			replica_now_ms(admin->config.replica), request);
 		dispatch(admin, client, request);
 	}
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET &&

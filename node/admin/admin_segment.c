@@ -107,7 +107,7 @@ enum admin_segment admin_segment_describe(const struct model *model,
 		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
 			"%.63s does not have its address %s, to which machines are sent. Configure "
 			"the address on its boot interface again, or change it in node.yaml and "
-			"with: pxectl node set",
+			"restart the node",
 			member->name, TEXT_IP(msg_ip_get(member->serve_ip)));
 		return ADMIN_SEGMENT_PROBLEM;
 	}

@@ -8,6 +8,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "store/leader/duty_place.h"
+#include "store/model/real_time.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -229,6 +230,7 @@ static void add_node(struct status *status, unsigned i)
 	node->images = member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? 0 : status->versions;
 	node->version = self ? own_version : (char *)(uintptr_t)admin_version_of(view);
 	node->level_max = admin_level_of(view);
+	node->clock_offset_ms = status->view.time_known ? view->clock_offset_ms : 0;
 	node->silent_ms = view->live ? 0 : view->heard_ms_ago;
 	node->ended = view->live ? node->ended : view->status.ended;
 	node->free_bytes = view->status.free_bytes;
@@ -389,6 +391,7 @@ static void fill_head(struct status *status)
 	status->message.term = status->view.term;
 	status->message.leases = model_lease_count(model);
 	status->message.cluster_ms = replica_now_ms(status->admin->config.replica);
+	status->message.time_offset_ms = real_time_offset_ms(model_real_time(model));
 }
 
 static char healthy[] = "healthy", degraded[] = "degraded";

@@ -12,7 +12,7 @@
 
 static void warn_of_expiry(struct status *status)
 {
-	uint64_t now_s = status->message.cluster_ms / 1000;
+	uint64_t now_s = replica_real_ms(status->admin->config.replica) / 1000;
 	struct cert_machines_public authority;
 
 	if (!admin_machine_authority_get(status->admin, &authority))

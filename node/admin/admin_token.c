@@ -3,6 +3,7 @@
 
 #include "proto/base/ip_port.h"
 #include "proto/cred/token.h"
+#include "store/model/real_time.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -68,8 +69,6 @@ static void make_token(
 	ret_token->expires_s = stored != NULL && stored->expires_ms != 0
 				       ? stored->expires_ms / 1000
 				       : replica_now_ms(admin->config.replica) / 1000 + valid_s;
-	if (ret_token->expires_s > UINT32_MAX)
-		ret_token->expires_s = UINT32_MAX;
 	add_join_addresses(admin, ret_token);
 }
 
@@ -107,8 +106,12 @@ void admin_on_token_create(
 	if (pending == NULL)
 		return;
 	make_token(admin, request, &token);
-	token_format(&token, pending->text);
 	pending->number = token.expires_s * 1000;
+	/* The joining host compares the token's text with its own clock. */
+	token.expires_s = real_time_of(model_real_time(admin_model(admin)), pending->number) / 1000;
+	if (token.expires_s > UINT32_MAX)
+		token.expires_s = UINT32_MAX;
+	token_format(&token, pending->text);
 	token_hash_secret(token.secret, hash);
 	record.id = (ProtobufCBinaryData){TOKEN_ID_BYTES, token.id};
 	record.secret_hash = (ProtobufCBinaryData){sizeof hash, hash};

@@ -36,7 +36,7 @@ const char *admin_refuse_client(const struct admin *admin, struct admin_client *
 		client->role = operator_key->role;
 		return operator_key->expires_ms != 0 &&
 				       operator_key->expires_ms <=
-					       replica_now_ms(admin->config.replica)
+					       replica_real_ms(admin->config.replica)
 			       ? WHO_EXPIRED
 			       : NULL;
 	}

@@ -13,7 +13,9 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/real_time.h"
 #include "store/model/record.h"
+#include "store/replica/replica_date.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -65,8 +67,8 @@ static void on_event(void *ctx, const Pxe__Event *event)
 					: model_host_of_mac(model, event->mac.data, event->mac.len);
 
 	api_activity_count(&api->local->activity, event, clock_now_ms());
-	if (api_feed_post(
-		    api->feed, event, node != NULL ? node->id : 0, host != NULL ? host->name : ""))
+	if (api_feed_post(api->feed, event, real_time_of(model_real_time(model), event->at_ms),
+		    node != NULL ? node->id : 0, host != NULL ? host->name : ""))
 		api_server_wake(api->server);
 }
 
@@ -98,7 +100,7 @@ static void make_authority(struct api *api)
 		return;
 	cert_cluster_scope(replica_model(api->config.replica), &scope);
 	if (cert_make_authority(settings->cluster, &scope,
-		    replica_now_ms(api->config.replica) / 1000, pem) == 0 &&
+		    replica_real_ms(api->config.replica) / 1000, pem) == 0 &&
 		vault_seal(api->config.vault, CERT_SECRET, pem, strlen(pem), &command) == 0) {
 		api->storing = replica_propose(api->config.replica, command, 0, on_stored, api) ==
 			       REPLICA_APPLIED;
@@ -162,7 +164,8 @@ static void log_omitted(const char *authority, const struct cert_names *names)
 /* The first one, or a new one when anything of it has changed. */
 static void keep_cert(struct api *api)
 {
-	uint64_t serial = vault_serial(api->config.vault), now_s = (uint64_t)time(NULL);
+	uint64_t serial = vault_serial(api->config.vault),
+		 now_s = replica_date_ms(api->config.replica) / 1000;
 	struct cert_names names;
 	uint8_t hash[32];
 	char *authority;
@@ -313,7 +316,7 @@ void api_tick(struct api *api)
 		open_it(api, port);
 	if (api->server != NULL) {
 		api_keys_set(api->keys, replica_model(api->config.replica),
-			replica_now_ms(api->config.replica));
+			replica_real_ms(api->config.replica));
 		tell_nodes(api);
 		set_task_endpoint(api);
 		keep_cert(api);
@@ -328,8 +331,8 @@ void api_on_record(struct api *api, const uint8_t *key, size_t key_bytes)
 {
 	if (api->server == NULL || (key_bytes > 0 && key[0] != RECORD_OPERATOR))
 		return;
-	api_keys_set(
-		api->keys, replica_model(api->config.replica), replica_now_ms(api->config.replica));
+	api_keys_set(api->keys, replica_model(api->config.replica),
+		replica_real_ms(api->config.replica));
 	api_server_wake(api->server); /* to end the key's tasks and watches */
 }
 

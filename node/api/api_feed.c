@@ -95,10 +95,10 @@ void api_feed_free(struct api_feed *feed)
 
 /* ---- from the loop into the box */
 
-static void fill(struct told_event *told, const Pxe__Event *event, uint64_t node, const char *host)
+static void fill(
+	struct told_event *told, const Pxe__Event *event, struct api_point point, const char *host)
 {
-	*told = (struct told_event){
-		.point = {node, event->at_ms, event->number}, .kind = event->kind};
+	*told = (struct told_event){.point = point, .kind = event->kind};
 	snprintf(told->host, sizeof told->host, "%s", event->host[0] != '\0' ? event->host : host);
 	if (event->mac.len > 0 && event->mac.len <= sizeof told->mac) {
 		memcpy(told->mac, event->mac.data, event->mac.len);
@@ -110,12 +110,16 @@ static void fill(struct told_event *told, const Pxe__Event *event, uint64_t node
 		pxe__event__pack(event, told->data);
 }
 
-bool api_feed_post(struct api_feed *feed, const Pxe__Event *event, uint64_t node, const char *host)
+bool api_feed_post(struct api_feed *feed, const Pxe__Event *event, uint64_t real_ms, uint64_t node,
+	const char *host)
 {
 	size_t put = atomic_load(&feed->put), taken = atomic_load(&feed->taken);
+	Pxe__Event shown = *event;
 	struct told_event told;
 
-	fill(&told, event, node, host);
+	/* Event ids keep cluster time, because they must grow. */
+	shown.at_ms = real_ms;
+	fill(&told, &shown, (struct api_point){node, event->at_ms, event->number}, host);
 	if (told.data == NULL || put - taken == API_FEED_BOX) {
 		free(told.data);
 		atomic_store(&feed->lost, true);

@@ -35,7 +35,8 @@ void api_feed_free(struct api_feed *feed);
 
 /* Loop thread. node: the member that tells of it; host: the declared one, "" none. True: the box was
  * empty, somebody should call api_feed_turn() soon. */
-bool api_feed_post(struct api_feed *feed, const Pxe__Event *event, uint64_t node, const char *host);
+bool api_feed_post(struct api_feed *feed, const Pxe__Event *event, uint64_t real_ms, uint64_t node,
+	const char *host);
 /* Writes down what is in the box and wakes who waits. One thread at a time; now_ms: CLOCK_MONOTONIC. */
 void api_feed_turn(struct api_feed *feed, uint64_t now_ms);
 size_t api_feed_watchers(struct api_feed *feed);

@@ -17,7 +17,7 @@ struct api_keys {
 	struct known_key *list;
 	size_t count;
 	bool is_set;
-	int64_t ahead_ms; /* of the cluster's time before clock_now_ms() */
+	int64_t ahead_ms; /* of real time before clock_now_ms() */
 };
 
 struct api_keys *api_keys_new(void)
@@ -54,10 +54,10 @@ static bool add_key(void *ctx, const void *object)
 	return true;
 }
 
-void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t cluster_ms)
+void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t real_ms)
 {
 	pthread_mutex_lock(&keys->lock);
-	keys->ahead_ms = (int64_t)cluster_ms - (int64_t)clock_now_ms();
+	keys->ahead_ms = (int64_t)real_ms - (int64_t)clock_now_ms();
 	keys->count = 0;
 	keys->is_set = true;
 	model_each(model, PXE__OBJECT_KIND__OBJECT_OPERATOR, add_key, keys);

@@ -20,15 +20,15 @@ struct known_key {
 	uint8_t key[32];
 	char name[64];
 	Pxe__KeyRole role;
-	uint64_t expires_ms; /* cluster time; 0: never */
+	uint64_t expires_ms; /* real time; 0: never */
 };
 
 struct api_keys;
 
 struct api_keys *api_keys_new(void);
 void api_keys_free(struct api_keys *keys);
-/* Loop thread, when they may have changed; cluster_ms: the cluster's time now. */
-void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t cluster_ms);
+/* Loop thread, when they may have changed; real_ms: real time now. */
+void api_keys_set(struct api_keys *keys, const struct model *model, uint64_t real_ms);
 /* Any thread. Until api_keys_set() has succeeded once, every key is unknown. */
 bool api_keys_are_set(struct api_keys *keys);
 enum api_key_state api_keys_look(struct api_keys *keys, const uint8_t key[32]);

@@ -13,7 +13,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SERIAL_BYTES 16
+#define SERIAL_BYTES    16
+#define YEAR_2026_S     1767225600u
+#define YEAR_9999_END_S UINT64_C(253402300799) /* the last date of X.509 */
 
 /* ---- pieces; each false when GnuTLS refuses */
 
@@ -33,6 +35,8 @@ bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *na
 
 	if (gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial) != 0)
 		return false;
+	until_s = until_s < YEAR_9999_END_S ? until_s : YEAR_9999_END_S;
+	from_s = from_s < until_s ? from_s : until_s;
 	serial[0] = (uint8_t)((serial[0] & 0x7f) | 1); /* above 0 (RFC 5280 §4.1.2.2) */
 	return gnutls_x509_crt_set_version(cert, 3) == 0 &&
 	       gnutls_x509_crt_set_serial(cert, serial, sizeof serial) == 0 &&
@@ -45,11 +49,20 @@ bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *na
 	       gnutls_x509_crt_set_subject_key_id(cert, id, id_bytes) == 0;
 }
 
-/* Clocks of clients may be a day behind. */
-static bool fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name,
-	uint64_t now_s, unsigned days)
+bool cert_fill_authority(
+	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t now_s)
 {
-	return cert_fill(cert, key, name, now_s - CERT_DAY_S, now_s + (uint64_t)days * CERT_DAY_S);
+	return cert_fill(cert, key, name, YEAR_2000_S,
+		(now_s > YEAR_2026_S ? now_s : YEAR_2026_S) +
+			(uint64_t)CERT_AUTHORITY_DAYS * CERT_DAY_S);
+}
+
+/* Clocks of clients may be a day behind. */
+static bool fill_node(
+	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t now_s)
+{
+	return cert_fill(cert, key, name, now_s > CERT_DAY_S ? now_s - CERT_DAY_S : 1,
+		now_s + (uint64_t)CERT_DAYS * CERT_DAY_S);
 }
 
 bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names)
@@ -218,9 +231,8 @@ int cert_make_authority(const char *cluster, const struct cert_scope *scope, uin
 	size_t used = 0;
 	bool good = make_key(&key) && gnutls_x509_crt_init(&cert) == 0;
 
-	assert(now_s > CERT_DAY_S);
 	snprintf(name, sizeof name, "pxecluster %.60s", cluster);
-	good = good && fill(cert, key, name, now_s, CERT_AUTHORITY_DAYS) &&
+	good = good && cert_fill_authority(cert, key, name, now_s) &&
 	       gnutls_x509_crt_set_basic_constraints(cert, 1, 0) == 0 &&
 	       gnutls_x509_crt_set_key_usage(
 		       cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) == 0 &&
@@ -287,10 +299,9 @@ int cert_issue(const char *authority, const struct cert_names *names, uint64_t n
 	struct cert_names permitted;
 	bool good = make_key(&key) && gnutls_x509_crt_init(&cert) == 0;
 
-	assert(names->count > 0 && names->count <= CERT_NAMES_MAX && now_s > CERT_DAY_S);
+	assert(names->count > 0 && names->count <= CERT_NAMES_MAX);
 	good = good && select_names(authority, names, &permitted) &&
-	       fill(cert, key, permitted.name[0], now_s, CERT_DAYS) &&
-	       cert_add_names(cert, &permitted) &&
+	       fill_node(cert, key, permitted.name[0], now_s) && cert_add_names(cert, &permitted) &&
 	       gnutls_x509_crt_set_basic_constraints(cert, 0, -1) == 0 &&
 	       gnutls_x509_crt_set_key_usage(cert, GNUTLS_KEY_DIGITAL_SIGNATURE) == 0 &&
 	       gnutls_x509_crt_set_key_purpose_oid(cert, GNUTLS_KP_TLS_WWW_SERVER, 0) == 0 &&

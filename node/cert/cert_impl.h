@@ -9,11 +9,15 @@
 #include <stdbool.h>
 
 #define CERT_DAY_S          86400u
-#define CERT_AUTHORITY_DAYS 7300u /* twenty years */
+#define CERT_AUTHORITY_DAYS 7300u      /* twenty years */
+#define YEAR_2000_S         946684800u /* since 1970 */
 
 /* Sets the version, a random serial number, the validity, the common name and the public key. */
 bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t from_s,
 	uint64_t until_s);
+/* The same for an authority. It is valid today even if the clock that gave now_s is wrong. */
+bool cert_fill_authority(
+	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t now_s);
 bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names);
 /* Both write a NUL-terminated PEM text. */
 bool cert_write(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes);

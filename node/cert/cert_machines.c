@@ -8,9 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define KEY_BITS     3072       /* EDK II from 2025.11 to 2026.05 refuses less */
-#define YEAR_2000_S  946684800u /* since 1970 */
-#define YEAR_2026_S  1767225600u
+#define KEY_BITS     3072 /* EDK II from 2025.11 to 2026.05 refuses less */
 #define LENGTH_BYTES 2
 
 /* ---- the stored form */
@@ -112,8 +110,6 @@ static bool load(const struct cert_machines *authority, struct pair *pair)
 
 int cert_machines_create(const char *cluster, uint64_t now_s, struct cert_machines *ret_authority)
 {
-	uint64_t until_s = (now_s > YEAR_2026_S ? now_s : YEAR_2026_S) +
-			   (uint64_t)CERT_AUTHORITY_DAYS * CERT_DAY_S;
 	struct pair pair = {NULL, NULL};
 	uint32_t number = 0;
 	char name[64];
@@ -121,7 +117,7 @@ int cert_machines_create(const char *cluster, uint64_t now_s, struct cert_machin
 
 	/* Clients find an issuer by its name, and firmware may still have a previous authority. */
 	snprintf(name, sizeof name, "pxecluster %.32s machines %08x", cluster, (unsigned)number);
-	good = good && cert_fill(pair.cert, pair.key, name, YEAR_2000_S, until_s) &&
+	good = good && cert_fill_authority(pair.cert, pair.key, name, now_s) &&
 	       gnutls_x509_crt_set_basic_constraints(pair.cert, 1, 0) == 0 &&
 	       gnutls_x509_crt_set_key_usage(
 		       pair.cert, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN) == 0 &&

@@ -139,7 +139,7 @@ static void create_authority_if_due(struct daemon_https *https, bool is_on)
 	if (!view.is_leader || !view.has_quorum)
 		return;
 	snprintf(https->job.name, sizeof https->job.name, "%s", model_settings(model)->cluster);
-	https->job.now_s = replica_now_ms(https->config.replica) / 1000;
+	https->job.now_s = replica_real_ms(https->config.replica) / 1000;
 	start_job(https, run_create, on_created);
 }
 
@@ -244,7 +244,7 @@ static void look(struct daemon_https *https)
 {
 	const Pxe__Settings *settings = model_settings(model_of(https));
 	uint16_t port = https_port_of(settings);
-	uint64_t now_s = replica_now_ms(https->config.replica) / 1000;
+	uint64_t now_s = replica_real_ms(https->config.replica) / 1000;
 	uint16_t cluster_port = https->cluster_port, own_port = https->own_port;
 	uint64_t serial = https->vault_serial;
 

@@ -9,6 +9,8 @@
 #include "proto/msg/msg_settings.h"
 #include "store/kv/kv.h"
 #include "store/model/record.h"
+#include "store/model/state_level.h"
+#include "store/replica/replica.h"
 #include "store/replica/replica_offline.h"
 
 #include <errno.h>
@@ -164,10 +166,20 @@ static int read_info(struct offline *offline, char *ret_error, size_t error_byte
 	return 0;
 }
 
-static uint32_t unknown_s(const struct offline *offline, uint64_t known_ms)
+/* A clock that is ahead would end leases early, so one that is not synchronised gives 0. A state
+ * without offsets needs it anyway: its cluster time could never catch up. */
+static uint64_t trusted_wall_ms(uint32_t level)
+{
+	const struct replica_env *env = replica_env_system();
+
+	return level < STATE_LEVEL_REAL_TIME || env->wall_synchronised(env->ctx) ? clock_wall_ms()
+										 : 0;
+}
+
+static uint32_t unknown_s(const struct offline *offline, uint64_t known_ms, uint64_t wall_ms)
 {
 	return daemon_offline_unknown_s(
-		offline->longest.lease_s, offline->longest.mclt_s, known_ms, clock_wall_ms());
+		offline->longest.lease_s, offline->longest.mclt_s, known_ms, wall_ms);
 }
 
 static void print_info(const struct offline *offline, uint32_t unknown, FILE *out)
@@ -212,11 +224,12 @@ int daemon_offline_info(
 	if (result != 0)
 		return result;
 	result = read_info(&offline, ret_error, error_bytes);
-	uint32_t unknown = unknown_s(&offline, offline.info.stamp_ms);
+	uint64_t wall_ms = trusted_wall_ms(offline.info.level);
+	uint32_t unknown = unknown_s(&offline, offline.info.stamp_ms, wall_ms);
 
 	if (result == 0 && recover)
 		result = replica_offline_recover(
-			offline.kv, clock_wall_ms(), unknown, ret_error, error_bytes);
+			offline.kv, wall_ms, unknown, ret_error, error_bytes);
 	if (result == 0 && recover)
 		result = replica_offline_info(offline.kv, &offline.info, ret_error, error_bytes);
 	if (result == 0)
@@ -233,13 +246,17 @@ struct restoring {
 	struct replica_offline_record *record;
 	size_t count;
 	uint64_t created_ms;
+	uint32_t level;
 	bool silent; /* see struct node_start */
 	bool failed; /* a record could not be unpacked */
 };
 
 static bool on_header(void *ctx, const Pxe__BackupHeader *header)
 {
-	((struct restoring *)ctx)->created_ms = header->created_ms;
+	struct restoring *restoring = ctx;
+
+	restoring->created_ms = header->created_ms;
+	restoring->level = header->level;
 	return true;
 }
 
@@ -333,16 +350,16 @@ static void free_records(struct restoring *restoring)
 static int restore_into(struct offline *offline, struct restoring *restoring,
 	const Pxe__Member *self, FILE *out, char *ret_error, size_t error_bytes)
 {
-	uint64_t id = 0;
+	uint64_t id = 0, wall_ms = trusted_wall_ms(restoring->level);
 	uint32_t unknown;
 	int result;
 
 	offline->longest = restoring->longest;
 	if (offline->longest.mclt_s == 0)
 		offline->longest.mclt_s = OFFLINE_MCLT_S;
-	unknown = unknown_s(offline, restoring->created_ms);
+	unknown = unknown_s(offline, restoring->created_ms, wall_ms);
 	result = replica_offline_restore(offline->kv, restoring->record, restoring->count, self,
-		clock_wall_ms(), unknown, &id, ret_error, error_bytes);
+		wall_ms, unknown, &id, ret_error, error_bytes);
 	if (result == 0 && id != self->id) {
 		snprintf(ret_error, error_bytes,
 			"the next member ID in the backup is %" PRIu64 ", not %" PRIu64, id,

@@ -82,6 +82,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 		observed_refresh(daemon->observed, replica_model(daemon->replica));
 	daemon_news_on_tick(daemon, &view); /* first: is this node a member at all? */
 	daemon_vault_tick(daemon);
+	daemon_move_tick(daemon, &view);
 	daemon_advert_tick(daemon, &view);
 	daemon_status_send(daemon, &view);
 	daemon_status_update_content(daemon, &view);

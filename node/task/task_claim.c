@@ -2,6 +2,7 @@
 
 #include "node/task/task_ending.h"
 #include "proto/base/mem.h"
+#include "store/model/real_time.h"
 #include "store/model/state_level.h"
 #include "store/replica/replica.h"
 
@@ -87,7 +88,7 @@ static void on_record(struct task_claim *claim, const Pxe__TaskRecord *record,
 							       : TASK_CLAIM_OTHER_BODY;
 	claim->proposed_ms = 0;
 	claim->deadline_ms = now_ms + UNREACHABLE_MS;
-	claim->started_wall_ms = record->started_ms;
+	claim->started_wall_ms = real_time_of(model_real_time(model), record->started_ms);
 	snprintf(claim->node, sizeof claim->node, "%s", node != NULL ? node->name : "");
 }
 

@@ -5,7 +5,9 @@
 #include "node/webhook/hook_gone.h"
 #include "node/webhook/hook_kind.h"
 #include "proto/base/mem.h"
+#include "store/model/real_time.h"
 #include "store/model/secret_map.h"
+#include "store/replica/replica_date.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -231,7 +233,9 @@ static uint64_t post(struct hook_service *service, const char *name, const Pxe__
 		*ret_problem = vault_error(rc);
 		return 0;
 	}
-	hook_text_post(event, target.secret, (uint64_t)time(NULL), &text);
+	hook_text_post(event,
+		real_time_of(model_real_time(replica_model(service->config.replica)), event->at_ms),
+		target.secret, replica_date_ms(service->config.replica) / 1000, &text);
 	for (size_t i = 0; i < HOOK_HEADERS; i++)
 		headers[i] = text.header[i];
 	request.url = target.url;

@@ -92,12 +92,14 @@ static void sign(const char *text, const uint8_t secret[HOOK_SECRET_BYTES],
 		sizeof mac, sodium_base64_VARIANT_ORIGINAL);
 }
 
-void hook_text_post(const Pxe__Event *event, const uint8_t secret[HOOK_SECRET_BYTES],
-	uint64_t now_s, struct hook_post *ret_post)
+void hook_text_post(const Pxe__Event *event, uint64_t real_ms,
+	const uint8_t secret[HOOK_SECRET_BYTES], uint64_t now_s, struct hook_post *ret_post)
 {
 	char id[120], mac[64], *text;
+	Pxe__Event shown = *event;
 
-	ret_post->body = mem_check(msg_json(&event->base, false));
+	shown.at_ms = real_ms; /* the id keeps cluster time, so that a retry has the same one */
+	ret_post->body = mem_check(msg_json(&shown.base, false));
 	write_id(event, id, sizeof id);
 	text = mem_printf("%s.%" PRIu64 ".%s", id, now_s, ret_post->body);
 	sign(text, secret, mac);

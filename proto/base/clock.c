@@ -23,7 +23,10 @@ uint64_t clock_now_ms(void)
 
 uint64_t clock_wall_ms(void)
 {
-	return clock_read_us(CLOCK_REALTIME) / 1000;
+	uint64_t now_us = clock_read_us(CLOCK_REALTIME);
+
+	/* 0 means "none" wherever a time is stored, and a date before 1970 has wrapped around. */
+	return now_us < 1000 || now_us > INT64_MAX ? 1 : now_us / 1000;
 }
 
 void clock_sleep_ms(unsigned ms)

@@ -71,5 +71,7 @@ char *finding_node_state(const Pxe__NodeStatus *node, char *ret_text, size_t byt
 /* "on pxe1 for 2h", "moving from pxe1 to pxe2". */
 char *finding_service_state(const Pxe__Status *status, const Pxe__ServiceAddress *address,
 	char *ret_text, size_t bytes);
+/* Does the node's clock differ from the cluster's time by enough to report it? */
+bool finding_clock_is_off(const Pxe__NodeStatus *node);
 
 #endif

@@ -2,8 +2,13 @@
  * only the first. */
 #include "proto/finding/finding_impl.h"
 
-#define NODE_DISK_LOW    (512ull * 1000 * 1000)
-#define NODE_REPAIRED_MS (24ull * 3600 * 1000) /* a repaired state is reported for this long */
+#include <stdlib.h>
+
+/* Clocks may be 2 s apart, and the cluster's time 2 s from theirs. */
+#define NODE_CLOCK_OFF_MS 5000
+#define NODE_TIME_LEVEL   4 /* from this feature level on, the cluster corrects its time */
+#define NODE_DISK_LOW     (512ull * 1000 * 1000)
+#define NODE_REPAIRED_MS  (24ull * 3600 * 1000) /* a repaired state is reported for this long */
 
 static bool is(const Pxe__NodeStatus *node, const char *state)
 {
@@ -102,6 +107,24 @@ static void check_disk(struct check *check, const Pxe__NodeStatus *node, bool is
 			TEXT_SIZE(node->free_bytes));
 }
 
+bool finding_clock_is_off(const Pxe__NodeStatus *node)
+{
+	return node->clock_offset_ms > NODE_CLOCK_OFF_MS ||
+	       node->clock_offset_ms < -NODE_CLOCK_OFF_MS;
+}
+
+static void check_clock(struct check *check, const Pxe__NodeStatus *node)
+{
+	if (!finding_clock_is_off(node))
+		return;
+	check_add(check, FOR_PEOPLE, FINDING_WARN,
+		"the clock of node %s is %s %s the cluster's time. Synchronise the nodes' clocks%s: the "
+		"cluster's time follows when most of them agree",
+		node->name, TEXT_DURATION_SHORT((uint64_t)llabs(node->clock_offset_ms)),
+		node->clock_offset_ms > 0 ? "ahead of" : "behind",
+		check->status->level < NODE_TIME_LEVEL ? " and finish the upgrade to 0.4.0" : "");
+}
+
 static void check_serving(struct check *check, const Pxe__NodeStatus *node, const char *state)
 {
 	if (node->off_segment)
@@ -148,6 +171,7 @@ void check_node(struct check *check, size_t index)
 	check_divergence(check, node);
 	check_serving(check, node, state);
 	check_disk(check, node, check->facts != NULL && check->facts->short_of_room[index]);
+	check_clock(check, node);
 	if (node->images_held < node->images)
 		check_add(check, FOR_DOCTOR, FINDING_WARN,
 			"has %" PRIu32 " of %" PRIu32 " images; other nodes serve the rest",

@@ -222,6 +222,20 @@ static Pxe__Verdict member_update_interface(
 	return OK;
 }
 
+/* Clients send their renewals to the server identifier, so it must not stay behind. */
+static void member_move_server_ip(struct apply *a, const Pxe__Member *old, const Pxe__Member *now)
+{
+	const Pxe__Settings *settings = model_settings(a->model);
+	if (!state_level_is(a->model, STATE_LEVEL_SERVER_IP_FOLLOWS) || now->serve_ip.len != 4 ||
+		old->serve_ip.len != 4 ||
+		!internal_same_bytes(settings->server_ip, old->serve_ip) ||
+		internal_same_bytes(old->serve_ip, now->serve_ip))
+		return;
+	Pxe__Settings *moved = msg_copy(&settings->base);
+	message_set_data(&moved->server_ip, now->serve_ip.data, now->serve_ip.len);
+	mutate_put(a, RECORD_SETTINGS, &moved->base);
+}
+
 Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *update)
 {
 	const Pxe__Member *given = update->member;
@@ -246,6 +260,7 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 		protobuf_c_message_free_unpacked(&member->base, NULL);
 		return verdict;
 	}
+	member_move_server_ip(a, old, member);
 	mutate_put(a, RECORD_MEMBER, &member->base);
 	mutate_next_revision(a);
 	return OK;

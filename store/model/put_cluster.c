@@ -175,7 +175,7 @@ Pxe__Verdict put_operator(struct apply *a, const Pxe__Put *put)
 		return internal_refuse(a, CONFLICT,
 			"this key is known as %s already: pxectl key list", same->name);
 	if (state_level_is(a->model, STATE_LEVEL_ROLES) && operator_->expires_ms != 0 &&
-		operator_->expires_ms <= a->now_ms)
+		operator_->expires_ms <= real_time_of(&a->model->real_time, a->now_ms))
 		return internal_refuse(a, INVALID,
 			"the expiry time of key %s is in the past: choose a later one",
 			operator_->name);

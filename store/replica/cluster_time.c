@@ -154,3 +154,27 @@ void cluster_time_slew(struct cluster_time *time, uint64_t boot_ms,
 	time->ppm = CLUSTER_TIME_LEAD_PPM;
 	time->adjust_us = (int64_t)(median_ms * 1000) - (int64_t)time->base_us;
 }
+
+uint64_t cluster_time_agreed_ms(
+	const struct cluster_time_sample *sample, size_t sample_count, size_t needed)
+{
+	assert(sample_count <= CLUSTER_TIME_SAMPLES_MAX);
+	bool any_synchronised = false;
+	for (size_t i = 0; i < sample_count; i++)
+		any_synchronised |= sample[i].synchronised;
+	for (size_t first = 0; first < sample_count; first++) {
+		uint64_t clock_ms[CLUSTER_TIME_SAMPLES_MAX], lowest_ms, spread_ms;
+		size_t count = 0;
+		bool synchronised = false;
+		for (size_t i = 0; i < sample_count; i++) {
+			if (sample[i].wall_ms < sample[first].wall_ms ||
+				sample[i].wall_ms - sample[first].wall_ms > CLUSTER_TIME_SKEW_MS)
+				continue;
+			clock_ms[count++] = sample[i].wall_ms;
+			synchronised |= sample[i].synchronised;
+		}
+		if (count >= needed && count > sample_count / 2 && synchronised == any_synchronised)
+			return cluster_time_median(clock_ms, count, &lowest_ms, &spread_ms);
+	}
+	return 0;
+}

@@ -5,7 +5,8 @@
  * Leases are kept in cluster time: milliseconds since 1970 that only the leader advances, by its
  * own elapsed CLOCK_BOOTTIME. It is slewed by at most 500 ppm towards the median of the members'
  * wall clocks, never jumps while the cluster lives and never goes back, so no node's wrong or
- * stepped clock can end a lease early or keep one.
+ * stepped clock can end a lease early or keep one. It may differ from real time by any amount: see
+ * store/model/real_time.h.
  *
  *              hears a leader, or resumes from a majority's clocks
  *   UNKNOWN ------------------------------------------------------> KNOWN
@@ -44,6 +45,7 @@ struct cluster_time_sample {
 			      * time when it last knew both; 0: it never did */
 	uint64_t least_ms;   /* cluster time is no less: it has counted so far, and may have told
 			      * clients so */
+	bool synchronised;   /* its wall clock is */
 };
 
 enum cluster_time_resumption {
@@ -76,5 +78,9 @@ enum cluster_time_resumption cluster_time_lead(struct cluster_time *time, uint64
 /* Leader, a few times a second: set course for the median of the wall clocks. */
 void cluster_time_slew(struct cluster_time *time, uint64_t boot_ms,
 	const struct cluster_time_sample *sample, size_t sample_count);
+/* Do at least `needed` wall clocks, and most of them, agree within CLUSTER_TIME_SKEW_MS? Returns
+ * their median, or 0. Clocks that are not synchronised do not outvote one that is. */
+uint64_t cluster_time_agreed_ms(
+	const struct cluster_time_sample *sample, size_t sample_count, size_t needed);
 
 #endif

@@ -83,7 +83,9 @@ bool replica_is_mute(const struct replica *r)
 
 void replica_send(struct replica *r, uint64_t to, Pxe__Envelope *envelope)
 {
-	if (r->transport != NULL && to != r->config.self && !replica_is_mute(r))
+	bool announces = r->sunk.move.is_stated && !r->sunk.is_replaced &&
+			 envelope->body_case == PXE__ENVELOPE__BODY_STATUS;
+	if (r->transport != NULL && to != r->config.self && (!replica_is_mute(r) || announces))
 		(void)transport_send(r->transport, to, envelope);
 }
 

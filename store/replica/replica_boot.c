@@ -22,12 +22,20 @@ static void boot_put_u64(struct replica *r, const char *name, uint64_t value)
 
 /* ---- first start */
 
+/* Cluster time can never be set, so it does not begin at a date that cannot be right. */
+static uint64_t boot_first_stamp_ms(const struct replica *r)
+{
+	const uint64_t year_2020_ms = UINT64_C(1577836800000),
+		       year_2080_ms = UINT64_C(3471292800000);
+	uint64_t wall_ms = r->config.env->now_wall_ms(r->config.env->ctx);
+	return wall_ms < year_2020_ms || wall_ms > year_2080_ms ? year_2020_ms : wall_ms;
+}
+
 static void boot_new_cluster(struct replica *r, const struct replica_bootstrap *bootstrap)
 {
-	const struct replica_env *env = r->config.env;
 	struct raft_conf conf = {.count = 1, .member = {{.id = r->config.self, .voter = true}}};
 	model_bootstrap(r->model, bootstrap->settings, bootstrap->self, r->config.level_max,
-		env->now_wall_ms(env->ctx), &r->applied.sink);
+		boot_first_stamp_ms(r), &r->applied.sink);
 	r->applied.index = r->applied.term = 1;
 	r->applied.stamp_ms = model_stamp_ms(r->model);
 	r->applied.record_bytes = 0;

@@ -20,9 +20,15 @@
  * A machine that sleeps, as virtual ones do, takes CLOCK_BOOTTIME with it. When its wall clock has
  * run ahead, HEARD is over: cluster time is estimated as after a restart until a leader is heard. Who
  * leads asks the others for the time before it stamps again, as its own count lacks what it slept.
+ *
+ * Cluster time that resumes too late ends leases early, and cannot be taken back. Resuming too early
+ * only keeps them longer, and an offset then corrects real time. With offsets, an outage therefore
+ * counts only as far as it is proven: see clock_proven_ms().
  */
 #include "store/replica/replica_impl.h"
 
+#include "store/model/state_level.h"
+#include "store/replica/replica_date.h"
 #include <assert.h>
 
 #define CLOCK_DRIFT_PART 1000 /* the error grows by one part in so many */
@@ -49,6 +55,18 @@ void replica_clock_boot(struct replica *r)
 {
 	r->clock.fact = clock_get_fact(r->kv, "clock");
 	r->clock.right = clock_get_fact(r->kv, "clock_right");
+	r->clock.fact_boot_ms = replica_disk_get_u64(r->kv, "clock_boot");
+	r->clock.term = raft_term_at(&r->raft, r->raft.last);
+}
+
+/* The leader has resumed from an earlier time while this node kept counting. Giving way slowly would
+ * take ten times as long as the difference. */
+static bool clock_is_far_ahead(const struct replica *r, uint64_t leader_ms)
+{
+	return state_level_is(r->model, STATE_LEVEL_REAL_TIME) &&
+	       leader_ms <= CLUSTER_TIME_MAX_MS &&
+	       cluster_time_now(&r->time, r->now_ms) >
+		       leader_ms + CLUSTER_TIME_SKEW_MS + REPLICA_FRESH_MS;
 }
 
 void replica_clock_heard(struct replica *r, uint64_t cluster_ms, uint64_t since_ms)
@@ -56,6 +74,10 @@ void replica_clock_heard(struct replica *r, uint64_t cluster_ms, uint64_t since_
 	if (cluster_ms == 0)
 		return;
 	bool recent = since_ms != 0 && r->now_ms - since_ms <= REPLICA_FRESH_MS;
+	if (recent && clock_is_far_ahead(r, cluster_ms))
+		cluster_time_init(&r->time, r->time.floor_ms, r->now_ms);
+	if (recent)
+		r->clock.term = r->raft.term;
 	/* Who knows nothing yet learns from one that may be old no more than a lower bound. */
 	if (recent || (r->time.known && cluster_ms > cluster_time_now(&r->time, r->now_ms)))
 		cluster_time_heard(&r->time, r->now_ms, cluster_ms);
@@ -92,6 +114,7 @@ void replica_clock_begin(struct kv *kv, uint64_t cluster_ms, uint64_t wall_ms)
 	const struct replica_clock_fact fact = {.cluster_ms = cluster_ms, .wall_ms = wall_ms};
 	clock_put_fact(kv, "clock", &fact);
 	clock_put_fact(kv, "clock_right", &(struct replica_clock_fact){0});
+	replica_disk_put_u64(kv, "clock_boot", 0);
 }
 
 bool replica_clock_is_told(
@@ -147,12 +170,13 @@ static void clock_write_fact(struct replica *r)
 	right.synchronised = right.wall_ms != 0;
 	clock_put_fact(r->kv, "clock", &fact);
 	clock_put_fact(r->kv, "clock_right", &right);
+	replica_disk_put_u64(r->kv, "clock_boot", r->now_ms);
 	r->tickets.queued = true;
 	r->clock.due_ms = r->now_ms + REPLICA_CLOCK_MS;
 	r->clock.fact = fact;
 	r->clock.right = right;
 	r->clock.written_wall_ms = fact.wall_ms;
-	r->clock.written_boot_ms = r->now_ms;
+	r->clock.fact_boot_ms = r->clock.written_boot_ms = r->now_ms;
 }
 
 /* Since the fact was written the wall clock was set: what the fact says of it is wrong now. */
@@ -250,31 +274,72 @@ static uint64_t clock_follow_ms(const struct replica_clock_fact *fact, uint64_t 
 	return fact->cluster_ms + (wall_ms > fact->wall_ms ? wall_ms - fact->wall_ms : 0);
 }
 
+static uint64_t clock_min(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+uint64_t replica_clock_of_wall_ms(const struct replica *r, uint64_t wall_ms)
+{
+	int64_t ms = (int64_t)clock_min(wall_ms, CLUSTER_TIME_MAX_MS) -
+		     real_time_offset_ms(model_real_time(r->model));
+	return ms > 0 ? (uint64_t)ms : 1;
+}
+
+/* Where cluster time is by the wall clocks; 0: there is no fact. */
+static uint64_t clock_claimed_ms(const struct replica *r, uint64_t wall_ms, uint64_t right_ms)
+{
+	uint64_t ms = clock_follow_ms(&r->clock.right, right_ms);
+	if (right_ms != 0 && ms != 0)
+		return clock_min(ms, replica_clock_of_wall_ms(r, right_ms));
+	/* Our clock may have been set, which looks like a sleep: only what we counted is sure. */
+	if (r->clock.counted)
+		return cluster_time_heading(&r->time, r->now_ms);
+	/* A clock that was far behind when the pair was written, and was set since, makes it seem
+	 * that much time has passed. The lower one keeps leases too long, at worst. */
+	return clock_min(
+		clock_follow_ms(&r->clock.fact, wall_ms), replica_clock_of_wall_ms(r, wall_ms));
+}
+
+/* Cluster time is at least this. The host clock proves what has passed since the fact, or after a
+ * reboot the uptime. The time for which the machine was off is proven only if its own clock and a
+ * synchronised one both show it. A sleep is never proven: a clock that was set looks the same. */
+static uint64_t clock_proven_ms(const struct replica *r, uint64_t wall_ms, uint64_t right_ms)
+{
+	const struct replica_clock *clock = &r->clock;
+	if (clock->counted || clock->fact.cluster_ms == 0)
+		return cluster_time_heading(&r->time, r->now_ms);
+	if (clock->fact_boot_ms != 0 && r->now_ms >= clock->fact_boot_ms)
+		return clock->fact.cluster_ms + (r->now_ms - clock->fact_boot_ms);
+	uint64_t by_uptime_ms = clock->fact.cluster_ms + r->now_ms;
+	uint64_t by_clocks_ms = clock_min(
+		clock_follow_ms(&clock->fact, wall_ms), clock_follow_ms(&clock->right, right_ms));
+	return by_clocks_ms > by_uptime_ms ? by_clocks_ms : by_uptime_ms;
+}
+
 uint64_t replica_clock_resume_ms(const struct replica *r)
 {
 	const struct replica_env *env = r->config.env;
 	uint64_t wall_ms = env->now_wall_ms(env->ctx), right_ms = clock_right_ms(r, false);
 	if (r->time.known)
 		return 0;
-	uint64_t ms = clock_follow_ms(&r->clock.right, right_ms);
-	if (right_ms != 0 && ms != 0)
-		return ms > right_ms ? right_ms : ms;
-	/* Our clock may have been set, which looks like a sleep: only what we counted is sure. */
-	if (r->clock.counted)
-		return cluster_time_heading(&r->time, r->now_ms);
-	/* A clock that was far behind when the pair was written, and was set since, makes it seem
-	 * that much time has passed. The lower one keeps leases too long, at worst. */
-	ms = clock_follow_ms(&r->clock.fact, wall_ms);
-	return ms > wall_ms ? wall_ms : ms;
+	uint64_t claimed_ms = clock_claimed_ms(r, wall_ms, right_ms);
+	if (!state_level_is(r->model, STATE_LEVEL_REAL_TIME))
+		return claimed_ms;
+	uint64_t proven_ms = clock_proven_ms(r, wall_ms, right_ms);
+	if (claimed_ms == 0)
+		claimed_ms = replica_clock_of_wall_ms(r, wall_ms);
+	return claimed_ms > proven_ms + CLOCK_STEP_MS ? proven_ms : claimed_ms;
 }
 
 uint64_t replica_clock_recover_ms(const struct replica *r, uint64_t wall_ms)
 {
 	uint64_t by_own_ms = clock_follow_ms(&r->clock.fact, wall_ms);
 	uint64_t by_right_ms = clock_follow_ms(&r->clock.right, wall_ms);
-	if (by_own_ms != 0 && by_own_ms < wall_ms)
-		wall_ms = by_own_ms;
-	return by_right_ms != 0 && by_right_ms < wall_ms ? by_right_ms : wall_ms;
+	uint64_t ms = replica_clock_of_wall_ms(r, wall_ms);
+	if (by_own_ms != 0 && by_own_ms < ms)
+		ms = by_own_ms;
+	return by_right_ms != 0 && by_right_ms < ms ? by_right_ms : ms;
 }
 
 uint64_t replica_now_ms(const struct replica *r)
@@ -290,4 +355,11 @@ uint64_t replica_now_ms(const struct replica *r)
 uint64_t replica_real_ms(const struct replica *r)
 {
 	return real_time_of(model_real_time(r->model), replica_now_ms(r));
+}
+
+uint64_t replica_date_ms(const struct replica *r)
+{
+	return r->time.known && state_level_is(r->model, STATE_LEVEL_REAL_TIME)
+		       ? replica_real_ms(r)
+		       : r->config.env->now_wall_ms(r->config.env->ctx);
 }

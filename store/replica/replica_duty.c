@@ -123,6 +123,17 @@ static void duty_do_tidy(
 	}
 }
 
+static void duty_do_time(struct replica *r)
+{
+	Pxe__TimeCorrect correct = PXE__TIME_CORRECT__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	if (!replica_time_correction(r, &correct.offset_ms))
+		return;
+	command.op_case = PXE__COMMAND__OP_TIME_CORRECT;
+	command.time_correct = &correct;
+	(void)replica_propose(r, &command, 0, NULL, NULL); /* the difference lasts if it fails */
+}
+
 void replica_duty_tick(struct replica *r)
 {
 	struct duty_view view;
@@ -149,6 +160,7 @@ void replica_duty_tick(struct replica *r)
 	duty_propose(r, &commands, &r->moves);
 	duty_do_level(r, &view, &commands);
 	duty_do_tidy(r, &view, &commands);
+	duty_do_time(r);
 	if (r->rollout_steps == 0) {
 		duty_rollout_step(&view, &r->rollout_turn, &commands);
 		duty_propose(r, &commands, &r->rollout_steps);

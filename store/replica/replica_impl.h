@@ -18,6 +18,7 @@
  *   replica_write_behind.c what was applied, to the disk behind the log
  *   replica_journal.c      this node's own journal
  *   replica_roster.c       members, told to one that cannot know them yet
+ *   replica_move.c         members that have moved while there is no quorum to record it
  *   replica_former.c       members that a recovery took for lost
  *   replica_transfers.c    word of TFTP transfers and HTTP connections, from member to member
  *   replica_snapshot.c     leader: the state, read for a node that the log no longer reaches
@@ -177,6 +178,10 @@ struct replica_clock {
 	uint64_t woke_ms; /* the machine slept until then, host clock, which may show the same as
 			   * before; 0: it did not */
 	bool counted;     /* cluster time was known before that */
+	uint64_t fact_boot_ms; /* host clock of `fact`, perhaps before a reboot; 0: not known */
+	uint64_t term;         /* PeerStatus.time_term */
+	uint64_t
+		differs_ms; /* leader: since when most clocks differ from real time; 0: they do not */
 };
 
 /* A message of the core that waits for the vote before it to be durable. */
@@ -263,6 +268,13 @@ struct replica_promise {
 	uint64_t commit, term, since_ms; /* term: of that leader */
 };
 
+/* A peer address that is not in the member's record yet. */
+struct replica_move {
+	char old_address[64], new_address[64];
+	bool is_stated;    /* at this node, or about it: this node repeats it to the others */
+	uint64_t heard_ms; /* when another member repeated it last; 0: never */
+};
+
 struct replica_member {
 	uint64_t id; /* 0: free */
 	bool heard, live, has_status;
@@ -287,6 +299,9 @@ struct replica_member {
 	uint64_t newest_ms;                /* ...and when that was heard last */
 	uint64_t other_ms, other_since_ms; /* an earlier process was heard last, and since */
 	uint64_t twin_ms;                  /* when both of them lived; 0: never */
+	struct replica_move move;
+	uint64_t registered_ms; /* when it was last heard from its registered address; 0: never */
+	bool is_redirected;     /* it is dialled at the address of `move` */
 };
 
 /* Members that another one told us of, and that our state does not have yet. */
@@ -358,13 +373,14 @@ struct replica_read_index {
 };
 
 struct replica_rollback {
-	bool is_owing;    /* was, at the last tick */
-	uint64_t told_ms; /* of more than before */
-	bool torn;        /* the others have lost what is committed here */
-	bool is_replaced; /* another machine runs as this node */
-	bool is_heard;    /* a member has found us */
-	bool is_astray;   /* none could: they know another address */
-	char address[64]; /* ours */
+	bool is_owing;            /* was, at the last tick */
+	uint64_t told_ms;         /* of more than before */
+	bool torn;                /* the others have lost what is committed here */
+	bool is_replaced;         /* another machine runs as this node */
+	bool is_heard;            /* a member has found us */
+	bool is_astray;           /* none could: they know another address */
+	char address[64];         /* ours */
+	struct replica_move move; /* to that address; once it is stated, statuses are sent */
 };
 
 struct replica {
@@ -639,6 +655,8 @@ uint64_t replica_clock_life_ms(const struct replica *r); /* PeerStatus.life_ms *
 bool replica_clock_is_told(
 	const struct replica *r, const struct replica_member *member, uint64_t *ret_age_ms);
 uint64_t replica_clock_resume_ms(const struct replica *r); /* PeerStatus.resume_ms */
+/* The cluster time that a wall clock's reading stands for, by the newest offset; at least 1. */
+uint64_t replica_clock_of_wall_ms(const struct replica *r, uint64_t wall_ms);
 /* Where a recovery is to go on by a wall clock that somebody has looked at: there, or where the
  * facts say that cluster time is if that is earlier. */
 uint64_t replica_clock_recover_ms(const struct replica *r, uint64_t wall_ms);
@@ -712,6 +730,20 @@ void replica_transfers_on_connections(
 void replica_transfers_on_readers(struct replica *r, const Pxe__Readers *readers);
 void replica_transfers_on_hooks(struct replica *r, uint64_t from, const Pxe__Hooks *hooks);
 
+/* replica_move.c */
+struct replica_move_list {
+	Pxe__Move entry[REPLICA_MEMBERS + 1], *pointer[REPLICA_MEMBERS + 1];
+	size_t count;
+};
+/* Where the member is dialled: record->peer_address itself, unless it has moved. */
+const char *replica_move_address(const struct replica *r, const Pxe__Member *record);
+void replica_move_on_status(
+	struct replica *r, struct replica_member *member, const Pxe__Envelope *envelope);
+/* Have the members given up any other address of this node? */
+bool replica_move_is_reached(const struct replica *r);
+/* For Envelope.moves; it borrows from the replica. */
+void replica_move_list(struct replica *r, struct replica_move_list *ret_list);
+
 /* replica_roster.c */
 void replica_roster_changed(struct replica *r); /* our members did */
 void replica_roster_on_message(struct replica *r, const Pxe__Roster *roster);
@@ -725,6 +757,8 @@ void replica_room_tick(struct replica *r);
 
 /* replica_time.c */
 void replica_time_lead(struct replica *r); /* leader: may it stamp? */
+/* Leader, once it may stamp: returns true if this offset of real time is to be proposed. */
+bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms);
 
 /* replica_sight.c */
 /* *ret_own: what we tell of ourselves, as far as duties look at it; the view points to it. */

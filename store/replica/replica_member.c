@@ -32,10 +32,12 @@ static void member_connect_one(struct replica *r, const Pxe__Member *member)
 	slot->gone_ms = 0;
 	if (r->transport == NULL)
 		return;
-	int status = member->public_key.len != 32 || member->peer_address == NULL
+	const char *address = replica_move_address(r, member);
+	slot->is_redirected = address != member->peer_address;
+	int status = member->public_key.len != 32 || address == NULL
 			     ? -EINVAL
-			     : transport_set_peer(r->transport, member->id, member->peer_address,
-				       member->public_key.data);
+			     : transport_set_peer(
+				       r->transport, member->id, address, member->public_key.data);
 	if (status != 0) {
 		/* No room: a removed member is still connected; tried again. */
 		if (!slot->unreachable && status == -EINVAL)
@@ -220,6 +222,7 @@ static void member_fill_status(struct replica *r, Pxe__PeerStatus *status)
 	status->cluster_ms = r->time.known ? heading_ms : 0;
 	status->least_ms = r->time.known ? 0 : heading_ms;
 	status->resume_ms = replica_clock_resume_ms(r);
+	status->time_term = r->clock.term;
 	status->life_ms = replica_clock_life_ms(r);
 	status->stamp_ms = replica_fresh_stamp_ms(r);
 	status->refusing = r->refusing;
@@ -235,7 +238,12 @@ static void member_tell(
 	struct replica *r, const struct replica_member *member, Pxe__PeerStatus *status)
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
+	struct replica_move_list moves;
 	replica_rollback_fill(r, member, status);
+	replica_move_list(r, &moves);
+	status->unregistered = member->is_redirected;
+	envelope.moves = moves.pointer;
+	envelope.n_moves = moves.count;
 	envelope.body_case = PXE__ENVELOPE__BODY_STATUS;
 	envelope.status = status;
 	envelope.interfaces = r->interfaces.list;

@@ -89,7 +89,8 @@ int replica_offline_info(
 		.term = r->raft.term,
 		.last = r->raft.last,
 		.applied = r->applied.index,
-		.stamp_ms = cluster_time_now(&r->time, 0), /* the newest in state and log */
+		.stamp_ms = real_time_of(model_real_time(r->model), cluster_time_now(&r->time, 0)),
+		.level = model_state_level(r->model),
 		.lease_count = model_lease_count(r->model),
 		.alone = offline_is_alone(r),
 	};
@@ -399,8 +400,9 @@ int replica_offline_restore(struct kv *kv, const struct replica_offline_record *
 	else if (status == -EINVAL && own.id >= next_id)
 		(void)error_set(status, ret_error, error_bytes, "this node's record is invalid");
 	if (status == 0)
-		status = offline_apply(
-			model, &recovery, own.id, wall_ms, unknown_s, true, ret_error, error_bytes);
+		status = offline_apply(model, &recovery, own.id,
+			real_time_to_cluster(model_real_time(model), wall_ms), unknown_s, true,
+			ret_error, error_bytes);
 	if (status == 0) {
 		offline_write_restored(kv, model, own.id, wall_ms);
 		*ret_self = own.id;

@@ -27,7 +27,8 @@ struct replica_offline_info {
 	char name[MODEL_NAME_MAX + 1]; /* "" if it is no member any more */
 	uint64_t epoch, term;
 	uint64_t last, applied; /* index of its log's last entry, and of its state */
-	uint64_t stamp_ms;      /* of its newest entry: who has the higher one knows more */
+	uint64_t stamp_ms;      /* real time of its newest entry */
+	uint32_t level;         /* of its state */
 	size_t lease_count;
 	bool alone; /* it is the only voter: it needs nobody */
 	unsigned member_count;
@@ -42,7 +43,7 @@ int replica_offline_info(
 /* The node goes on alone: all entries of its log count, then it is the only voter and member, and
  * the command Recover is applied (in an epoch above all that it heard of). Addresses that only
  * entries give which may never have been committed are nobody's for unknown_s (model_doubt()).
- * wall_ms: CLOCK_REALTIME now; cluster time goes on from it, or from where it would be by that
+ * wall_ms: CLOCK_REALTIME now, or 0 if that cannot be trusted; cluster time goes on from it, or from where it would be by that
  * clock had it not been set since if that is earlier, or from the newest stamp if that is later.
  * unknown_s: leases that this node never heard of may run for so long. Durable at return: it waits,
  * without the loop, until kv_backlog_bytes() is 0. 0; -EALREADY: it is the only voter already;

@@ -16,7 +16,7 @@
  *
  * Two machines with one disk (a clone) are one member to all others. If the copy was given an
  * address of its own, nobody calls it there: it is ASTRAY, and silent, as is a machine that was
- * moved, until the members know its new address. If both have one address, the process that began
+ * moved, until the members know its new address (replica_move.c). If both have one address, the process that began
  * last counts; the other one is told, and falls silent.
  */
 #include "store/replica/replica_impl.h"
@@ -123,7 +123,8 @@ bool replica_rollback_is_twin(
 static void rollback_hush(const struct replica *r)
 {
 	if (r->transport != NULL)
-		transport_set_silent(r->transport, replica_is_mute(r));
+		transport_set_silent(r->transport,
+			r->sunk.is_replaced || (r->sunk.is_astray && !r->sunk.move.is_stated));
 }
 
 static void rollback_on_newer(struct replica *r, uint64_t incarnation)
@@ -152,10 +153,9 @@ static bool rollback_is_sought_elsewhere(const struct replica *r)
 static void rollback_look_astray(struct replica *r)
 {
 	bool was_astray = r->sunk.is_astray;
-	for (unsigned i = 0; i < REPLICA_MEMBERS; i++)
-		r->sunk.is_heard = r->sunk.is_heard || r->member[i].heard;
+	r->sunk.is_heard = r->sunk.is_heard || replica_move_is_reached(r);
 	r->sunk.is_astray = !r->sunk.is_heard && rollback_is_sought_elsewhere(r);
-	if (r->sunk.is_astray != was_astray)
+	if (r->sunk.is_astray || was_astray)
 		rollback_hush(r);
 	if (r->sunk.is_astray && !was_astray)
 		replica_alarm(r,

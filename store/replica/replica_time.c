@@ -1,9 +1,21 @@
 /* store/replica/replica_time.c: leader: cluster time by the members' clocks: whether it may stamp
- * yet, and slewing (cluster_time.h).
+ * yet, slewing (cluster_time.h), and corrections of real time (store/model/real_time.h).
  */
 #include "store/replica/replica_impl.h"
 
+#include "store/model/state_level.h"
 #include <assert.h>
+#include <stdlib.h>
+
+/* A difference must last so long. Statuses that waited during a stall show clocks that are behind. */
+#define TIME_DIFFERS_MS 1000
+
+/* A later leader has resumed cluster time without this member, perhaps from an earlier time. Leases
+ * have been granted since, which a leap to the member's time would end early [P1]. */
+static bool time_is_superseded(const struct replica *r, const Pxe__PeerStatus *status)
+{
+	return status->time_term != 0 && status->time_term < r->clock.term;
+}
 
 static size_t time_samples(
 	const struct replica *r, struct cluster_time_sample *ret_sample, size_t max)
@@ -11,8 +23,9 @@ static size_t time_samples(
 	const struct replica_env *env = r->config.env;
 	size_t count = 0;
 	assert(max > REPLICA_MEMBERS - 1);
-	ret_sample[count++] = (struct cluster_time_sample){
-		.wall_ms = env->now_wall_ms(env->ctx), .resume_ms = replica_clock_resume_ms(r)};
+	ret_sample[count++] = (struct cluster_time_sample){.wall_ms = env->now_wall_ms(env->ctx),
+		.resume_ms = replica_clock_resume_ms(r),
+		.synchronised = r->status.wall_synchronised};
 	for (unsigned i = 0; i < REPLICA_MEMBERS && count < max; i++) {
 		const struct replica_member *member = &r->member[i];
 		uint64_t age_ms;
@@ -22,7 +35,8 @@ static size_t time_samples(
 			member->status.resume_ms > CLUSTER_TIME_MAX_MS ||
 			member->status.least_ms > CLUSTER_TIME_MAX_MS)
 			continue;
-		ret_sample[count++] = (struct cluster_time_sample){
+		struct cluster_time_sample *sample = &ret_sample[count++];
+		*sample = (struct cluster_time_sample){
 			.wall_ms = member->status.wall_ms + age_ms,
 			.cluster_ms = member->status.cluster_ms == 0
 					      ? 0
@@ -32,7 +46,14 @@ static size_t time_samples(
 					     : member->status.resume_ms + age_ms,
 			.least_ms =
 				member->status.least_ms == 0 ? 0 : member->status.least_ms + age_ms,
+			.synchronised = member->status.wall_synchronised,
 		};
+		if (time_is_superseded(r, &member->status) &&
+			state_level_is(r->model, STATE_LEVEL_REAL_TIME)) {
+			sample->resume_ms =
+				sample->cluster_ms != 0 ? sample->cluster_ms : sample->resume_ms;
+			sample->cluster_ms = sample->least_ms = 0;
+		}
 	}
 	return count;
 }
@@ -44,6 +65,8 @@ void replica_time_lead(struct replica *r)
 		return; /* what has passed meanwhile is looked at first, in the next tick */
 	size_t count = time_samples(r, sample, CLUSTER_TIME_SAMPLES_MAX);
 	size_t majority = raft_conf_majority(raft_conf_in_force(&r->raft, NULL));
+	for (size_t i = 0; i < count; i++)
+		sample[i].wall_ms = replica_clock_of_wall_ms(r, sample[i].wall_ms);
 	if (r->time_ready) {
 		if (count >= majority)
 			cluster_time_slew(&r->time, r->now_ms, sample, count);
@@ -54,6 +77,10 @@ void replica_time_lead(struct replica *r)
 	case CLUSTER_TIME_CONTINUED:
 	case CLUSTER_TIME_RESUMED: break;
 	case CLUSTER_TIME_DISAGREED:
+		/* With offsets, it also means only that the nodes have measured different parts of
+		 * an outage. The status reports clocks that differ. */
+		if (state_level_is(r->model, STATE_LEVEL_REAL_TIME))
+			break;
 		replica_alarm(r,
 			"the nodes' clocks differ by more than %u ms, "
 			"so cluster time resumes from the earliest: synchronise the clocks",
@@ -61,4 +88,30 @@ void replica_time_lead(struct replica *r)
 		break;
 	}
 	r->time_ready = true;
+	r->clock.term = r->raft.term;
+	r->clock.differs_ms = 0;
+}
+
+bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms)
+{
+	struct cluster_time_sample sample[CLUSTER_TIME_SAMPLES_MAX];
+	if (!state_level_is(r->model, STATE_LEVEL_REAL_TIME))
+		return false;
+	size_t count = time_samples(r, sample, CLUSTER_TIME_SAMPLES_MAX);
+	size_t majority = raft_conf_majority(raft_conf_in_force(&r->raft, NULL));
+	uint64_t wall_ms = cluster_time_agreed_ms(sample, count, majority);
+	int64_t offset_ms = (int64_t)wall_ms - (int64_t)cluster_time_now(&r->time, r->now_ms);
+	if (wall_ms == 0 || wall_ms > REAL_TIME_MAX_MS ||
+		llabs(offset_ms - real_time_offset_ms(model_real_time(r->model))) <=
+			CLUSTER_TIME_SKEW_MS) {
+		r->clock.differs_ms = 0;
+		return false;
+	}
+	if (r->clock.differs_ms == 0)
+		r->clock.differs_ms = r->now_ms;
+	if (r->now_ms - r->clock.differs_ms < TIME_DIFFERS_MS)
+		return false;
+	r->clock.differs_ms = 0;
+	*ret_offset_ms = offset_ms;
+	return true;
 }

@@ -34,6 +34,7 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 		break;
 	case PXE__ENVELOPE__BODY_STATUS:
 		replica_former_on_status(r, member, envelope->status);
+		replica_move_on_status(r, member, envelope);
 		if (!replica_member_on_status(r, member, envelope->status))
 			break;
 		replica_interfaces_set(

@@ -15,7 +15,8 @@ static void view_fill_conf(const struct replica *r, struct replica_member_view *
 	}
 }
 
-static void view_fill_self(const struct replica *r, struct replica_member_view *view)
+static void view_fill_self(
+	const struct replica *r, uint64_t real_ms, struct replica_member_view *view)
 {
 	const struct replica_digest *digest = replica_newest_digest(r);
 	view->id = r->config.self;
@@ -24,6 +25,7 @@ static void view_fill_self(const struct replica *r, struct replica_member_view *
 	view->interfaces = &r->interfaces;
 	view->match = r->raft.stored;
 	view->status.wall_ms = r->config.env->now_wall_ms(r->config.env->ctx);
+	view->clock_offset_ms = (int64_t)(view->status.wall_ms - real_ms);
 	view_fill_conf(r, view);
 	if (digest != NULL) {
 		view->digest_index = digest->index;
@@ -32,10 +34,14 @@ static void view_fill_self(const struct replica *r, struct replica_member_view *
 }
 
 static void view_fill_member(const struct replica *r, const struct replica_member *member,
-	struct replica_member_view *view)
+	uint64_t real_ms, struct replica_member_view *view)
 {
 	const struct raft_peer *peer = raft_peer(&r->raft, member->id);
+	uint64_t age_ms;
 	view->id = member->id;
+	if (replica_clock_is_told(r, member, &age_ms) &&
+		member->status.wall_ms <= CLUSTER_TIME_MAX_MS)
+		view->clock_offset_ms = (int64_t)(member->status.wall_ms + age_ms - real_ms);
 	view->live = member->live;
 	view->heard_ms_ago = member->heard ? r->now_ms - member->heard_ms : UINT64_MAX;
 	view->match = peer == NULL ? 0 : peer->match;
@@ -82,12 +88,13 @@ void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 	if (!ret_view->has_quorum)
 		ret_view->no_quorum_ms =
 			r->no_quorum_since_ms == 0 ? 1 : now_ms - r->no_quorum_since_ms + 1;
-	view_fill_self(r, &ret_view->member[ret_view->member_count++]);
+	uint64_t real_ms = replica_real_ms(r);
+	view_fill_self(r, real_ms, &ret_view->member[ret_view->member_count++]);
 	for (unsigned i = 0; i < REPLICA_MEMBERS && ret_view->member_count < MODEL_MEMBERS_MAX;
 		i++) {
 		if (r->member[i].id != 0)
-			view_fill_member(
-				r, &r->member[i], &ret_view->member[ret_view->member_count++]);
+			view_fill_member(r, &r->member[i], real_ms,
+				&ret_view->member[ret_view->member_count++]);
 	}
 }
 

@@ -193,6 +193,23 @@ def test_addresses_are_assigned_only_while_there_is_a_range(lab, host, client, l
 
 
 @pytest.mark.full
+def test_a_kept_node_follows_its_host_to_a_new_address(lab, host, client, linux):
+    def readdress(ip):
+        host.exec("sh", "-ec", f"ip -4 address flush dev eth0; ip address add {ip}/24 dev eth0")
+        host.ip = ip
+    data = ("--data", lab.dir / "kept")
+    with serving(host, linux, *data, *RANGE):
+        ip = client.udhcpc()["ip"]
+    readdress("10.88.0.5")
+    with serving(host, *data) as server:
+        assert json.loads(server.pxectl("-o", "json", "status"))["dhcp"] == "proxy" and "10.77.0.100" not in server.messages()
+    readdress("10.77.0.31")
+    with serving(host, *data) as server:
+        assert "warning" not in server.messages() and ip in server.pxectl("lease", "list")
+        assert client.udhcpc()["ip"] == ip and f"//{host.ip}" in script(client, host, "linux")
+
+
+@pytest.mark.full
 def test_a_kept_node_is_moved_and_becomes_the_first_of_a_cluster(lab, host, client, linux):
     first, moved, second = lab.dir / "kept", lab.dir / "moved", lab.nodes[1]
     adopt = ("--socket", host.dir / "run" / "api.sock", "cluster", "adopt", "--no-start")

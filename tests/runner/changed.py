@@ -18,7 +18,7 @@ def lab(names: str) -> list[str]:
 
 SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
-CLUSTER = [*SIM, *lab("nodes failover durable differ moved operator drain chaos golden upgrade")]
+CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operator drain chaos golden upgrade")]
 BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
             "identify refused_boot")
 RECIPES = lab("recipes answers install_scripts install_debian disks live_media windows")
@@ -82,7 +82,7 @@ TABLE = {
     "ctl/boot": lab("rollout install_states seeing power agent. disarm"),
     "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors json")],
     "ctl/client": lab("pxectl keys operator failover usual_profile"),
-    "ctl/cluster": lab("init nodes operator health moved drain readme"),
+    "ctl/cluster": lab("init nodes operator health moved renumber drain readme"),
     "ctl/dns": lab("dns"),
     "ctl/doctor": lab("health watch recipes"),
     "ctl/image": ["corpus/pe_", *IMAGES, *lab("download media isos root. signers windows profile_iso agent.")],

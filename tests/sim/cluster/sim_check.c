@@ -719,6 +719,8 @@ static bool is_healing(struct sim *sim, void *ctx)
 	struct healing *healing = ctx;
 
 	healing->missing = missing(sim, healing->text, sizeof healing->text);
+	if (healing->missing == NULL && sim->chaos.clocks_wrong > 0)
+		healing->missing = sim_time_missing(sim, healing->text, sizeof healing->text);
 	if (healing->missing != NULL)
 		return true;
 	healing->waiting = room_for_all(sim) ? count_waiting(sim) : 0;

@@ -33,6 +33,8 @@ static void draw_faults(struct sim *sim)
 {
 	struct sim_chaos *chaos = &sim->chaos;
 
+	if (chaos->clocks_wrong > 0)
+		return;
 	switch (sim_random(sim, 6)) {
 	case 0: chaos->recover = 4; break;
 	case 1: chaos->restore = 12; break;

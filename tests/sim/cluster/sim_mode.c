@@ -22,7 +22,8 @@ struct mode {
 	.gap_ms = 900, .crash = 6, .power = 4, .blackout = 1, .pause = 4, .stop = 2,               \
 	.partition = 8, .oneway = 2, .segment = 1, .heal = 10, .flap = 3, .step_down = 2,          \
 	.disk_slow = 2, .disk_fail = 1, .client_move = 2, LINKS
-#define CLIENTS .client_move = 4, .client_off = 6, .crowd = 1, .release = 3, .decline = 60
+#define WRONG_CLOCKS .clocks_wrong = 5, .clocks_right = 6, .clocks_restart = 3
+#define CLIENTS      .client_move = 4, .client_off = 6, .crowd = 1, .release = 3, .decline = 60
 
 static const struct mode modes[] = {
 	{"calm", 1, 5, 1, 4, 60, 2500, 4000, true, {.gap_ms = 800, CLIENTS, LINKS}},
@@ -323,10 +324,22 @@ static const struct mode modes[] = {
 	{"erasetwo", 2, 2, 0, 4, 6, 0, 0, false, {ERASE}},
 	{"rollout", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
 	{"rollouttwo", 2, 2, 0, 4, 6, 0, 0, false, {ERASE}},
+	{"time", 1, 5, 1, 6, 24, 700, 2500, false,
+		{.gap_ms = 1500,
+			WRONG_CLOCKS,
+			.crash = 2,
+			.power = 2,
+			.partition = 5,
+			.heal = 5,
+			CLIENTS,
+			LINKS,
+			.is_slow = true}},
+	{"timeerase", 1, 5, 1, 4, 6, 0, 0, false, {ERASE, WRONG_CLOCKS}},
+	{"timerollout", 1, 5, 1, 4, 6, 0, 0, false, {ERASE, WRONG_CLOCKS}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. */
-#define LATER_MODES 5
+#define LATER_MODES 8
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define COUNT       (SECRETS + 2 * (size_t)LATER_MODES)
@@ -348,6 +361,8 @@ static const struct script {
 	{"erasetwo", sim_erase_options, run_erase},
 	{"rollout", sim_rollout_options, run_rollout},
 	{"rollouttwo", sim_rollout_options, run_rollout},
+	{"timeerase", sim_erase_options, run_erase},
+	{"timerollout", sim_rollout_options, run_rollout},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level

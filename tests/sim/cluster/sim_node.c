@@ -317,6 +317,10 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 	if (node->power_cycled)
 		node->boot_zero_us =
 			(int64_t)sim->now_us - (int64_t)sim_between(sim, 2, 30) * SIM_S;
+	/* Without a right clock, the uptime tells how long the node was off at least. */
+	if (node->power_cycled && sim->chaos.clocks_wrong > 0 &&
+		node->boot_zero_us < (int64_t)node->down_us)
+		node->boot_zero_us = (int64_t)node->down_us;
 	node->power_cycled = false;
 	node->turn_due = false;
 	node->paused_until_us = 0;
@@ -373,6 +377,7 @@ void sim_node_crash(struct sim_node *node, bool power, uint64_t restart_us, cons
 	sim_kv_free(node->kv);
 	node->kv = NULL;
 	node->power_cycled = node->power_cycled || power;
+	node->down_us = sim->now_us;
 	if (power)
 		sim_address_power_off(node);
 	if (restart_us > 0)

@@ -75,6 +75,11 @@ bool replica_is_mute(const struct replica *r)
 	return r->sunk.is_replaced || r->sunk.is_astray;
 }
 
+bool replica_move_is_reached(const struct replica *r)
+{
+	return r->member[0].heard;
+}
+
 void transport_set_silent(struct transport *t, bool off)
 {
 	assert_non_null(t);

@@ -89,7 +89,7 @@ static void post(struct api_feed *feed, uint64_t node, uint64_t at_ms, uint64_t 
 	event.number = number;
 	event.kind = kind;
 	event.text = (char *)(uintptr_t)text;
-	(void)api_feed_post(feed, &event, node, "n07");
+	(void)api_feed_post(feed, &event, event.at_ms, node, "n07");
 }
 
 /* All that it gets now; the last id in ret_id, if wanted. */

@@ -21,7 +21,7 @@ static void test_id_time_and_body_are_signed(void **state)
 	event.at_ms = 1766304000123;
 	event.number = 57;
 	event.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED;
-	hook_text_post(&event, secret, 1766304001, &post);
+	hook_text_post(&event, event.at_ms, secret, 1766304001, &post);
 	assert_non_null(strstr(post.body, "\"EVENT_CONFIG_CHANGED\""));
 	assert_non_null(strstr(post.body, "\"host \\\"n01\\\" added\""));
 	assert_string_equal(post.header[1] + strlen("webhook-id: "), id);
