@@ -16,6 +16,7 @@
 #include "store/model/levels.h"
 #include "store/model/lookup_interface.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/lookup_link.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -79,8 +80,8 @@ static const Pxe__Subnet *likely_subnet6(
 static const char *place_in_ip6(
 	const struct model *model, const Pxe__Member *self, ipaddr beside, struct boot_client *who)
 {
-	const Pxe__Subnet *subnet =
-		beside != 0 ? model_subnet_of(model, beside) : likely_subnet6(model, self, who);
+	const Pxe__Subnet *subnet = model_link_subnet6(model,
+		beside != 0 ? model_subnet_of(model, beside) : likely_subnet6(model, self, who));
 	Pxe__ClientInfo client = PXE__CLIENT_INFO__INIT;
 	uint8_t identity[1 + sizeof who->mac] = {HTYPE_ETHERNET};
 
@@ -102,6 +103,8 @@ static const char *place_in_ip6(
 	client.uuid = (ProtobufCBinaryData){who->has_uuid ? sizeof who->uuid : 0, who->uuid};
 	client.client_id = who->client_id;
 	client.circuit_id = who->circuit_id;
+	client.has_arch = true;
+	client.arch = who->arch;
 	who->ip = model_address_without_offer(model, subnet, &client, who->now_ms);
 	who->subnet_ip = who->ip != 0 ? who->ip : msg_ip_get(subnet->network_ip);
 	return NULL;

@@ -8,6 +8,8 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "store/leader/duty_place.h"
+#include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
 #include "store/model/real_time.h"
 
 #include <stdio.h>
@@ -244,6 +246,24 @@ static void add_node(struct status *status, unsigned i)
 
 /* ---- pools, limits and counters */
 
+/* Finds the subnets that the cluster's DHCP mode and its pools say nothing about. */
+static bool note_subnet(void *ctx, const void *object)
+{
+	struct status *status = ctx;
+	const struct model *model = admin_model(status->admin);
+	const Pxe__Subnet *subnet = object;
+
+	if (model_dhcp_mode(model, subnet) == PXE__DHCP_MODE__DHCP_OFF)
+		return true;
+	if (status->message.served_subnet[0] == '\0' &&
+		(msg_subnet_is6(subnet) ||
+			subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_AS_CLUSTER))
+		status->message.served_subnet = subnet->name;
+	if (model_subnet_derives(model, subnet))
+		status->message.derived_subnet = subnet->name;
+	return status->message.derived_subnet[0] == '\0';
+}
+
 static void add_pools(struct status *status)
 {
 	struct model_pool_use *uses = mem_alloc(MODEL_POOLS_MAX * sizeof *uses);
@@ -439,6 +459,7 @@ static void fill(struct status *status)
 	status->message.problems = status->problem_list;
 	fill_head(status);
 	add_pools(status);
+	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, note_subnet, status);
 	model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, count_version, status);
 	for (unsigned i = 0; i < status->view.member_count; i++)
 		add_node(status, i);

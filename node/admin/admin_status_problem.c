@@ -5,6 +5,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/levels.h"
+#include "store/model/lookup_link.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -177,7 +178,7 @@ static bool has_link(const struct hash_table *links, const Pxe__Subnet *subnet)
 	return false;
 }
 
-/* For each pool: is it in use, and are all pools on its link full? */
+/* For each pool: is it in use, and does its link have neither a free pool address nor derived ones? */
 static void find_full_links(const struct status *status, bool ret_full[MODEL_POOLS_MAX])
 {
 	struct hash_table with_room = {0};
@@ -195,7 +196,8 @@ static void find_full_links(const struct status *status, bool ret_full[MODEL_POO
 	}
 	for (size_t i = 0; some_are_full && i < status->message.n_pools; i++) {
 		subnet = ret_full[i] ? leasing_subnet(status, &status->pools[i]) : NULL;
-		ret_full[i] = subnet != NULL && !has_link(&with_room, subnet);
+		ret_full[i] = subnet != NULL && !has_link(&with_room, subnet) &&
+			      !model_link_derives(admin_model(status->admin), subnet);
 	}
 	hash_table_fini(&with_room);
 }
@@ -221,7 +223,8 @@ static void find_in_recovery(struct status *status)
 			"the restore or recovery may be unknown; if all machines are off: pxectl "
 			"cluster known",
 			left);
-	} else {
+	} else if (leases ||
+		   message->derived_subnet[0] == '\0') { /* derived addresses never wait */
 		admin_status_warn(status,
 			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address; if all machines are off: pxectl "
 			"cluster known",

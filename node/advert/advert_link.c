@@ -171,7 +171,7 @@ static void make_content(const struct subnets *all, bool has_router, struct adve
 	put_dns(&options, all->model, subnet, ND_RDNSS);
 	put_dns(&options, all->model, subnet, ND_DNSSL);
 	assert(!options.failed);
-	ret->flags = is_stateful(subnet) ? ND_RA_MANAGED | ND_RA_OTHER : ND_RA_OTHER;
+	ret->flags = is_stateful(main_of(all)) ? ND_RA_MANAGED | ND_RA_OTHER : ND_RA_OTHER;
 	ret->options_bytes = options.size;
 }
 

@@ -42,7 +42,10 @@ bool dhcp_answer_is_repeat(
 	struct dhcp_repeats *repeats, const struct dhcp_request *request, uint64_t boot_ms)
 {
 	/* ROMs keep one xid from DISCOVER to REQUEST, so the type is part of the key. */
-	uint64_t hash = dhcp_request_key(request, request->type + 1u) | 1;
+	uint32_t salt = request->type + 1u;
+	if (request->is6 && request->is_relayed) /* a relay's copy is no retransmission */
+		salt += UINT8_MAX + 1;
+	uint64_t hash = dhcp_request_key(request, salt) | 1;
 	struct dhcp_repeat *slot = &repeats->slot[hash >> 1 & (DHCP_REPEAT_SLOTS - 1)];
 	bool known = slot->hash == hash && boot_ms - slot->first_ms < DHCP_REPEAT_MS;
 	bool repeat = known && (slot->xid == request->xid || request->waited_s > slot->secs);

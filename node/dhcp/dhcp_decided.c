@@ -101,6 +101,12 @@ static const char *refusal_text(
 	}
 }
 
+static bool has_no_address(const struct model_result *result)
+{
+	return result->verdict == PXE__VERDICT__VERDICT_POOL_FULL ||
+	       result->verdict == PXE__VERDICT__VERDICT_LIMIT;
+}
+
 /* Does the log's refusal speak against the address itself? Then the client is to let go of it [P4].
  * One that asked everybody, for an address that is outside of all we know, is left to the server
  * that knows it. */
@@ -117,7 +123,8 @@ static bool calls_for_nak(
 	/* A DHCPv6 client is refused only if there is no address at all. If a renewal was proposed
 	 * from a state that lagged, its retransmission gets another address. */
 	if (step->is6)
-		return result->verdict == PXE__VERDICT__VERDICT_POOL_FULL;
+		return result->verdict == PXE__VERDICT__VERDICT_POOL_FULL ||
+		       (stage == DHCP_STAGE_SELECTING && has_no_address(result));
 	if (result->verdict == PXE__VERDICT__VERDICT_IN_USE || dhcp_lease_is_mistaken(step, ip))
 		return true;
 	return result->verdict == PXE__VERDICT__VERDICT_NOT_AVAILABLE &&
@@ -161,7 +168,10 @@ static void refuse_decision(struct dhcp_step *step, enum dhcp_purpose purpose, i
 	}
 	if (is_met_from_reserve(step, purpose, wanted_ip, result))
 		return;
-	dhcp_step_drop(step, DHCP_COUNT_DROP_REFUSED);
+	if (step->request->stage == DHCP_STAGE_DISCOVER && has_no_address(result))
+		dhcp_send_no_offer(step);
+	else
+		dhcp_step_drop(step, DHCP_COUNT_DROP_REFUSED);
 	if (result->verdict != PXE__VERDICT__VERDICT_NOT_FOUND &&
 		result->verdict != PXE__VERDICT__VERDICT_RESERVE)
 		dhcp_step_refused(step, (unsigned)result->verdict, text);

@@ -3,6 +3,7 @@
 
 #include "proto/base/text.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/lookup_link.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -18,10 +19,11 @@ bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
 		return reserved == ip;
 	if (model_host_of_ip(model, ip) != NULL)
 		return false;
-	if (dhcp_step_is_derived(step, ip))
-		return true;
 	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
-	return subnet != NULL && model_pool_for(model, subnet, &step->who, ip) != NULL;
+	if (subnet == NULL || !model_subnet_assigns(model, subnet, &step->who))
+		return false;
+	return (step->is6 && model_is_derived_for(model, subnet, &step->who, ip)) ||
+	       model_pool_for(model, subnet, &step->who, ip) != NULL;
 }
 
 /* The binding that may be offered without the log [R9]. Since a recovery another may have been given
@@ -166,12 +168,15 @@ static bool defer_extension(struct dhcp_step *step, ipaddr ip)
 }
 
 /* Without quorum, and until the cluster has merged a lease, the node's own journal records it.
- * true: the request was granted, or waits. */
+ * true: the request was granted, waits, or exceeded the rate limit. */
 static bool bind_in_journal(struct dhcp_step *step, ipaddr ip)
 {
 	bool isolated = step->view->isolated;
 	if (!isolated && !dhcp_reserve_knows(step, ip))
 		return false;
+	if (step->is6 && !dhcp_reserve_knows(step, ip) && !dhcp_step_is_known(step) &&
+		!dhcp_pace_admit_bind(step))
+		return true;
 	if (may_have_expired(step, ip)) {
 		if (isolated && defer_extension(step, ip))
 			return true;
@@ -380,7 +385,7 @@ static void answer_request6(struct dhcp_step *step)
 /* Configuration only (RFC 2131 §4.3.5): no lease, no times, no address. */
 static void answer_inform(struct dhcp_step *step)
 {
-	if (!step->is6 || dhcp_step_is_known(step) || dhcp_pace_admit(step))
+	if (dhcp_pace_admit_options(step))
 		dhcp_send_reply(step, DHCP_PLAN_ACK, 0, 0);
 }
 

@@ -87,3 +87,20 @@ bool dhcp_pace_admit_bind(struct dhcp_step *step)
 	size_t nodes = step->view->live_count > 0 ? step->view->live_count : 1;
 	return admit(step, &step->engine->binding, rate_per_s(step->view) * nodes);
 }
+
+/* A request from beyond the link can have any source address, and its reply is larger. Such requests
+ * have budgets of their own, so that a flood delays neither new nor known clients. */
+bool dhcp_pace_admit_options(struct dhcp_step *step)
+{
+	const struct dhcp_input *input = step->input;
+	if (!step->request->is_relayed && (!input->unicast || input->has_mac))
+		return !step->is6 || dhcp_step_is_known(step) || dhcp_pace_admit(step);
+	struct dhcp_strangers *budget = &step->engine->informs[step->is6][dhcp_step_is_known(step)];
+	fill(budget, rate_per_s(step->view), step->view->boot_ms);
+	if (budget->left < THOUSANDTHS) {
+		dhcp_step_drop(step, DHCP_COUNT_DROP_INFORM_RATE);
+		return false;
+	}
+	budget->left -= THOUSANDTHS;
+	return true;
+}

@@ -2,6 +2,7 @@
 #include "node/dhcp/dhcp_step.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup_link.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -106,12 +107,13 @@ void dhcp_propose_found_full(struct dhcp_step *step)
 }
 
 /* Once a flood has taken the last address, each more of its packets would still cost a write on
- * every node. */
+ * every node. Boot firmware may still get a derived address of a stateless subnet. */
 static bool is_full_for(const struct dhcp_step *step)
 {
 	const struct dhcp_full *full = &step->engine->full;
 	return step->view->boot_ms < full->until_ms &&
-	       strcmp(full->subnet, step->subnet->name) == 0 && !dhcp_step_is_known(step);
+	       strcmp(full->subnet, step->subnet->name) == 0 && !dhcp_step_is_known(step) &&
+	       !(step->who.has_arch && model_link_derives(step->view->model, step->subnet));
 }
 
 void dhcp_propose_offer(struct dhcp_step *step)
@@ -120,8 +122,10 @@ void dhcp_propose_offer(struct dhcp_step *step)
 		dhcp_wait_for_returns(step))
 		return;
 	if (is_full_for(step)) {
-		if (!dhcp_reserve_stands_in(step) || !dhcp_reserve_offer(step))
-			dhcp_step_drop(step, DHCP_COUNT_DROP_REFUSED);
+		if (dhcp_reserve_stands_in(step) && dhcp_reserve_offer(step))
+			return;
+		if (!step->is6 || dhcp_pace_admit(step))
+			dhcp_send_no_offer(step);
 		return;
 	}
 	uint64_t ticket = enter(step, DHCP_PURPOSE_OFFER, 0);

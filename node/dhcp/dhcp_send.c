@@ -74,3 +74,13 @@ void dhcp_send_nak(struct dhcp_step *step, ipaddr ip, const char *why)
 	if (step->input->protocol->send(step, &plan))
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_NAK, ip, why);
 }
+
+void dhcp_send_no_offer(struct dhcp_step *step)
+{
+	const struct dhcp_plan plan = {
+		.kind = DHCP_PLAN_NAK, .subnet = step->subnet, .why = "no address is available"};
+	if (step->is6)
+		(void)step->input->protocol->send(step, &plan);
+	else
+		dhcp_step_drop(step, DHCP_COUNT_DROP_REFUSED);
+}

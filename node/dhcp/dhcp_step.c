@@ -67,6 +67,10 @@ enum dhcp_count dhcp_step_resolve(struct dhcp_step *step)
 	dhcp_request_client_info(request, &step->who);
 	if (model_has_matches(model))
 		dhcp_request_attributes(request, &step->who);
+	if (step->is6 && request->arch != UINT16_MAX) { /* for model_subnet_assigns() */
+		step->who.has_arch = true;
+		step->who.arch = request->arch;
+	}
 	model_levels_of(model, step->subnet, &step->who, 0, levels);
 	step->host = levels->host;
 	if (levels->ignore)

@@ -24,6 +24,7 @@
 
 #include "node/dhcp/dhcp_acked.h"
 #include "node/dhcp/dhcp_answer.h"
+#include "node/dhcp/dhcp_copies.h"
 #include "node/dhcp/dhcp_engine.h"
 #include "node/dhcp/dhcp_hold.h"
 #include "node/dhcp/dhcp_number.h"
@@ -75,6 +76,7 @@ struct dhcp_engine {
 	struct dhcp_declined declined[DHCP_DECLINED_SLOTS];
 	uint64_t sweep_ticket; /* tick: the deferred request to look at next; 0: from the oldest */
 	struct dhcp_repeats repeats;
+	struct dhcp_copies copies;
 	struct dhcp_acked acked;
 	struct dhcp_told told[DHCP_REFUSED_SLOTS];
 	uint64_t told_period; /* of DHCP_REFUSED_MS, and how many were told in it */
@@ -88,6 +90,8 @@ struct dhcp_engine {
 	struct model_levels levels;
 	struct dhcp_strangers strangers[DHCP_FAMILIES]; /* first offers */
 	struct dhcp_strangers binding;                  /* DHCPv6 leases that no Offer preceded */
+	/* Replies with options alone that leave the link: to unknown clients, and to known ones. */
+	struct dhcp_strangers informs[DHCP_FAMILIES][2];
 	struct dhcp_stripes stripes;
 	struct dhcp_preprobe preprobe;
 };
@@ -172,6 +176,8 @@ void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip
 void dhcp_send_ack(struct dhcp_step *step, const struct lease *lease);
 /* Callers know why the quorum says no [P4]. */
 void dhcp_send_nak(struct dhcp_step *step, ipaddr ip, const char *why);
+/* The cluster has no address to offer. DHCPv6 says so (RFC 9915 §18.3.9); DHCPv4 stays silent. */
+void dhcp_send_no_offer(struct dhcp_step *step);
 
 /* ---- dhcp_wait.c */
 /* The log is out of reach: held, or, if that is not to be, counted. */
@@ -197,6 +203,8 @@ bool dhcp_pace_delay(struct dhcp_step *step);
 bool dhcp_pace_admit(struct dhcp_step *step);
 /* The same for its first DHCPv6 lease. */
 bool dhcp_pace_admit_bind(struct dhcp_step *step);
+/* May the client have one more reply with options and without an address? If not, that is counted. */
+bool dhcp_pace_admit_options(struct dhcp_step *step);
 
 /* ---- dhcp_ask.c */
 /* Is the address to be asked for before it is offered? true: the OFFER waits. */

@@ -3,10 +3,14 @@
 
 #include "node/dhcp6/dhcp6_options.h"
 #include "node/dhcp6/dhcp6_reply.h"
+#include "store/model/lookup_link.h"
 #include "store/model/lookup_once.h"
 #include <string.h>
 
 #define BOOT_MAX_MS (UINT64_C(30) * 60 * 1000)
+/* Transmissions that must arrive through a relay alone before a client on the nodes' link is taken to
+ * have no direct path, as on an isolated switch port. */
+#define RELAYED_ALONE 3
 
 _Static_assert(sizeof(struct dhcp6_request) <= DHCP_REQUEST_BYTES, "the engine has room for it");
 
@@ -70,7 +74,45 @@ static enum dhcp_count locate(struct dhcp_step *step)
 	dhcp6_reply_server_duid(model, duid);
 	step->is_for_other = named.size > 0 && (named.size != sizeof duid ||
 						       memcmp(named.data, duid, sizeof duid) != 0);
-	return DHCP_COUNT_NONE;
+	/* As another client it would be moved. Without a reply it renews by multicast. */
+	return request->evidence == DHCP6_BY_NOTHING ? DHCP_COUNT_DROP_UNKNOWN : DHCP_COUNT_NONE;
+}
+
+/* Could the message get a lease for a second identity of its client? */
+static bool may_double_lease(const struct dhcp_step *step)
+{
+	const struct dhcp6_request *request = dhcp6_step_request(step);
+	ipaddr ip = request->common.wanted_ip;
+	struct lease lease;
+	if (step->subnet == NULL || step->is_leaseless || !request->has_ia ||
+		request->evidence == DHCP6_BY_EUI64 || !ip_is_link_local(request->sender_ip))
+		return false;
+	/* A client that has an address by its DUID was served through the relay before. */
+	if (request->common.client[0] == DHCP6_CLIENT_BY_DUID &&
+		(dhcp_step_is_derived(step, ip) ||
+			(model_lease_of_ip(step->view->model, ip, &lease) &&
+				dhcp_step_is_clients(step, &lease))))
+		return false;
+	return model_link_has_node(step->view->model, step->subnet);
+}
+
+/* Is it a relay's copy, without option 79, of a message that the nodes receive with the client's MAC
+ * address? The copy may be read first, or the original may be lost. */
+static bool is_copy(const struct dhcp_step *step)
+{
+	const struct dhcp6_request *request = dhcp6_step_request(step);
+	const struct dhcp_request *common = &request->common;
+	struct dhcp_copies *copies = &step->engine->copies;
+	uint64_t boot_ms = step->view->boot_ms;
+	if (request->evidence == DHCP6_BY_FRAME) {
+		if (request->sender_ip != ip6_link_local(common->mac))
+			dhcp_copies_note_original(copies, common, request->sender_ip, boot_ms);
+		return false;
+	}
+	if (!common->is_relayed || request->evidence == DHCP6_BY_SETTING)
+		return false;
+	unsigned alone = dhcp_copies_note_copy(copies, common, request->sender_ip, boot_ms);
+	return alone == 0 || (alone < RELAYED_ALONE && may_double_lease(step));
 }
 
 /* Every node answers RELEASE and DECLINE at once, with or without quorum: UEFI sends one RELEASE and
@@ -79,10 +121,17 @@ static enum dhcp_count locate(struct dhcp_step *step)
 static bool observe(struct dhcp_step *step, enum dhcp_count dropped)
 {
 	enum dhcp_stage stage = step->request->stage;
-	if (dropped != DHCP_COUNT_NONE ||
-		(stage != DHCP_STAGE_RELEASE && stage != DHCP_STAGE_DECLINE))
+	bool gives_up = stage == DHCP_STAGE_RELEASE || stage == DHCP_STAGE_DECLINE;
+	/* Also if the host is ignored: the copy may not find that host. */
+	bool is_copied = is_copy(step);
+	if (dropped != DHCP_COUNT_NONE)
 		return false;
-	(void)dhcp6_reply_status(step, DHCP6_SUCCESS, "");
+	if (gives_up)
+		(void)dhcp6_reply_status(step, DHCP6_SUCCESS, "");
+	else if (is_copied)
+		dhcp_step_drop(step, DHCP_COUNT_DROP_COPY);
+	if (is_copied || !gives_up)
+		return is_copied;
 	return stage == DHCP_STAGE_RELEASE || step->request->wanted_ip == 0;
 }
 
@@ -138,7 +187,7 @@ static void answer_leaseless(struct dhcp_step *step)
 		answer_confirm(step);
 	else if (step->request->stage == DHCP_STAGE_REBINDING)
 		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
-	else
+	else if (dhcp_pace_admit_options(step))
 		(void)dhcp6_reply_send(step, &plan);
 }
 

@@ -5,10 +5,12 @@
 #include "node/boot/boot_url.h"
 #include "node/dhcp/dhcp_boot.h"
 #include "node/dhcp6/dhcp6_options.h"
+#include <stdio.h>
 #include <string.h>
 
-#define PREFERENCE_MAX 255 /* with less, UEFI waits 4 s for a better ADVERTISE */
-#define REFRESH_MIN_S  600 /* RFC 9915 §21.23 */
+#define PREFERENCE_MAX   255 /* with less, UEFI waits 4 s for a better ADVERTISE */
+#define REFRESH_MIN_S    600 /* RFC 9915 §21.23 */
+#define DEPRECATED_MIN_S 30
 
 void dhcp6_reply_server_duid(const struct model *model, uint8_t ret_duid[DHCP6_SERVER_DUID_BYTES])
 {
@@ -28,7 +30,7 @@ static void address_reply(const struct dhcp_step *step, struct dhcp_reply *reply
 	const struct dhcp_input *input = step->input;
 	bool to_relay = message->relay_count > 0;
 	reply->where = to_relay ? DHCP_TO_RELAY : DHCP_TO_ADDRESS;
-	if (input->has_mac && ip_is_link_local(input->source_ip))
+	if (input->has_mac && (input->unicast || ip_is_link_local(input->source_ip)))
 		reply->where = DHCP_TO_HARDWARE;
 	reply->ip = input->source_ip;
 	memcpy(reply->mac, input->mac, sizeof reply->mac);
@@ -76,8 +78,20 @@ static bool is_surely_not_clients(const struct dhcp_step *step, ipaddr ip)
 	       model_reserved_ip(model, step->subnet, &step->who) != ip;
 }
 
-/* The other addresses that the client renews: its own are deprecated and run out, wrong ones end at
- * once. An address that is left out keeps the lifetimes that it has. */
+/* The reply that moves a client leaves its old address valid, so that open connections can finish.
+ * The next renewal ends it: systemd-networkd renews at half the shortest lifetime, and below 10 s
+ * without any pause. */
+static uint32_t old_lifetime_s(
+	const struct dhcp_step *step, ipaddr given_ip, const struct lease *old)
+{
+	uint64_t left_s = (old->expires_ms - step->view->now_ms) / 1000;
+	if (given_ip != 0 && (given_ip == step->request->wanted_ip || left_s < DEPRECATED_MIN_S))
+		return 0;
+	return left_s < DHCP6_INFINITY ? (uint32_t)left_s : DHCP6_INFINITY;
+}
+
+/* The other addresses that the client renews: its own are deprecated, wrong ones end at once. An
+ * address that is left out keeps the lifetimes that it has. */
 static void put_old_addresses(
 	const struct dhcp_step *step, ipaddr given_ip, struct dhcp6_builder *builder)
 {
@@ -91,9 +105,8 @@ static void put_old_addresses(
 		if (model_lease_of_ip(step->view->model, old.ip, &lease) &&
 			dhcp_step_is_clients(step, &lease) &&
 			lease_state_at(&lease, now_ms) == PXE__LEASE_STATE__LEASE_BOUND) {
-			uint64_t left_s = (lease.expires_ms - now_ms) / 1000;
-			dhcp6_build_address(builder, old.ip, 0,
-				left_s < DHCP6_INFINITY ? (uint32_t)left_s : DHCP6_INFINITY);
+			dhcp6_build_address(
+				builder, old.ip, 0, old_lifetime_s(step, given_ip, &lease));
 		} else if (is_surely_not_clients(step, old.ip)) {
 			dhcp6_build_address(builder, old.ip, 0, 0);
 		}
@@ -137,6 +150,52 @@ static void refuse_other_ias(
 	}
 }
 
+/* RFC 8415 §18.3.9 has these refused like any IA, although RFC 9915 has dropped them. */
+static void refuse_temporary_ias(const struct dhcp6_request *request, struct dhcp6_builder *builder)
+{
+	struct dhcp6_bytes rest = request->message.options;
+	struct dhcp6_option option;
+	while (dhcp6_next(&rest, &option)) {
+		if (option.code != DHCP6_IA_TA || option.value.size < sizeof request->ia.iaid)
+			continue;
+		dhcp6_build_open(builder, DHCP6_IA_TA);
+		cursor_put_bytes(&builder->writer, option.value.data, sizeof request->ia.iaid);
+		dhcp6_build_status(builder, DHCP6_NO_ADDRS_AVAIL, "no temporary addresses");
+		dhcp6_build_close(builder);
+	}
+}
+
+static bool has_binding(const struct dhcp_step *step, struct dhcp6_bytes ia_options)
+{
+	struct dhcp6_address address;
+	struct lease lease;
+	while (dhcp6_next_address(&ia_options, &address))
+		if (dhcp_reserve_knows(step, address.ip) ||
+			(model_lease_of_ip(step->view->model, address.ip, &lease) &&
+				dhcp_step_is_clients(step, &lease)))
+			return true;
+	return false;
+}
+
+/* RFC 9915 §18.3.7 and §18.3.8. The statuses change nothing for the client, and are left out if they
+ * do not fit, because it must get its reply (FIELD6 5). */
+static void put_unbound_ias(
+	const struct dhcp_step *step, uint16_t code, struct dhcp6_builder *builder)
+{
+	struct dhcp6_bytes rest = dhcp6_step_request(step)->message.options;
+	const struct dhcp6_builder before = *builder;
+	struct dhcp6_ia ia;
+	while (dhcp6_next_ia(&rest, code, &ia)) {
+		if (code == DHCP6_IA_NA && (!step->view->fresh || has_binding(step, ia.options)))
+			continue;
+		dhcp6_build_open_ia(builder, code, ia.iaid, 0, 0);
+		dhcp6_build_status(builder, DHCP6_NO_BINDING, "");
+		dhcp6_build_close(builder);
+	}
+	if (builder->writer.failed)
+		*builder = before;
+}
+
 /* ---- options */
 
 /* Returns whether the reply names a boot file. PXEClient is never echoed: firmware would then ask
@@ -152,6 +211,19 @@ static bool put_boot(const struct dhcp6_request *request, const struct boot_deci
 	return true;
 }
 
+/* RFC 4704 §4.2: the server sends the complete name. DHCPv6 has no other option for a host's domain.
+ * Returns `name` if it is complete, or if no domain is configured. */
+static const char *complete_name(const struct dhcp_step *step, const Pxe__Subnet *subnet,
+	const char *name, char buffer[DHCP4_DOMAIN_BYTES])
+{
+	const char *domain = subnet->domain[0] != '\0' ? subnet->domain
+						       : model_settings(step->view->model)->domain;
+	if (strchr(name, '.') != NULL || domain[0] == '\0')
+		return name;
+	int size = snprintf(buffer, DHCP4_DOMAIN_BYTES, "%s.%s", name, domain);
+	return size < DHCP4_DOMAIN_BYTES && dhcp4_domain_is_valid(buffer) ? buffer : name;
+}
+
 /* RFC 4704 §6: the cluster registers the name (S) or nobody does (N); O marks that the client asked
  * for something else. The name is the host's, else the client's own. */
 static void put_fqdn(
@@ -160,17 +232,19 @@ static void put_fqdn(
 	struct dhcp6_bytes options = dhcp6_step_request(step)->message.options;
 	bool registers = model_settings(step->view->model)->dns_update_ip.len > 0 && plan->ip != 0;
 	uint8_t asked = 0, flags = registers ? DHCP6_FQDN_S : DHCP6_FQDN_N;
-	char own[DHCP4_DOMAIN_BYTES] = "";
+	char own[DHCP4_DOMAIN_BYTES] = "", complete[DHCP4_DOMAIN_BYTES];
 	const char *name = own;
 	bool has_sent = dhcp6_fqdn(options, &asked, own);
 	if (step->host != NULL && step->host->hostname[0] != '\0')
 		name = step->host->hostname;
 	else if (step->host != NULL && plan->terms.tell_name)
 		name = step->host->name;
+	if (registers) /* in the cluster's domain, whichever one the client names */
+		own[strcspn(own, ".")] = '\0';
 	if (has_sent && (asked & DHCP6_FQDN_S) != (flags & DHCP6_FQDN_S))
 		flags |= DHCP6_FQDN_O;
 	if (has_sent || (name != own && dhcp6_wants(options, DHCP6_CLIENT_FQDN)))
-		dhcp6_build_fqdn(builder, flags, name);
+		dhcp6_build_fqdn(builder, flags, complete_name(step, plan->subnet, name, complete));
 }
 
 static bool wants_route(const struct dhcp_step *step, const struct dhcp_plan *plan)
@@ -198,6 +272,14 @@ static void put_configuration(
 	dhcp6_options_build(&options, request->message.options, builder);
 }
 
+/* RFC 9915 §18.3.9: a refusal has the requested options, such as SOL_MAX_RT. It names no boot file. */
+static void put_refusal_options(const struct dhcp_step *step, struct dhcp6_builder *builder)
+{
+	struct dhcp_options options;
+	dhcp6_options_collect(&step->engine->levels, step->subnet, true, &options);
+	dhcp6_options_build(&options, dhcp6_step_request(step)->message.options, builder);
+}
+
 bool dhcp6_reply_send(struct dhcp_step *step, const struct dhcp_plan *plan)
 {
 	static const enum dhcp_count sent[] = {[DHCP_PLAN_OFFER] = DHCP_COUNT_OFFER_SENT,
@@ -212,11 +294,14 @@ bool dhcp6_reply_send(struct dhcp_step *step, const struct dhcp_plan *plan)
 		put_own_ia(step, plan, &builder);
 	refuse_other_ias(request, DHCP6_IA_NA, &builder);
 	refuse_other_ias(request, DHCP6_IA_PD, &builder);
+	refuse_temporary_ias(request, &builder);
 	if (plan->kind == DHCP_PLAN_OFFER)
 		dhcp6_build_u8(&builder, DHCP6_PREFERENCE, PREFERENCE_MAX);
 	if (is_rapid)
 		dhcp6_build_option(&builder, DHCP6_RAPID_COMMIT, NULL, 0);
-	if (plan->kind != DHCP_PLAN_NAK)
+	if (plan->kind == DHCP_PLAN_NAK)
+		put_refusal_options(step, &builder);
+	else
 		put_configuration(step, plan, &builder);
 	return finish(step, &builder, sent[plan->kind]);
 }
@@ -226,6 +311,10 @@ bool dhcp6_reply_status(struct dhcp_step *step, enum dhcp6_status status, const 
 	struct dhcp6_builder builder;
 	begin(step, DHCP6_REPLY, &builder);
 	dhcp6_build_status(&builder, status, text);
+	if (step->request->stage != DHCP_STAGE_INIT_REBOOT && step->subnet != NULL) {
+		put_unbound_ias(step, DHCP6_IA_NA, &builder);
+		put_unbound_ias(step, DHCP6_IA_PD, &builder);
+	}
 	return finish(step, &builder,
 		status == DHCP6_SUCCESS ? DHCP_COUNT_STATUS_SENT : DHCP_COUNT_NAK_SENT);
 }

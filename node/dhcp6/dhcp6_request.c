@@ -1,15 +1,12 @@
 #include "node/dhcp6/dhcp6_request.h"
 
+#include "node/dhcp6/dhcp6_identity.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "store/model/lookup_ip6.h"
 #include <string.h>
 
-#define ARCHS_MAX      16
-#define WANTED_MAX     8
-#define HTYPE_NONE     0
-#define HTYPE_ETHERNET 1
-#define ID_TYPE_DUID   255
+#define ARCHS_MAX  16
+#define WANTED_MAX 8
 
 enum server_id_rule { SERVER_ID_NONE, SERVER_ID_REQUIRED, SERVER_ID_OPTIONAL };
 
@@ -63,107 +60,6 @@ static enum dhcp_count validate(const struct dhcp_input *input, const struct dhc
 			       dhcp6_find(message->options, DHCP6_IA_PD, NULL)))
 		return DHCP_COUNT_MALFORMED_OPTION;
 	return DHCP_COUNT_NONE;
-}
-
-/* ---- link and identity */
-
-static const struct dhcp6_relay *first_relay(const struct dhcp6_message *message)
-{
-	return message->relay_count > 0 ? &message->relays[message->relay_count - 1] : NULL;
-}
-
-/* Did the client's own frame arrive? A lightweight relay in a switch leaves its addresses as they
- * are (RFC 6221 §6.1). */
-static bool is_clients_frame(const struct dhcp_input *input, const struct dhcp6_message *message)
-{
-	for (size_t i = 0; i < message->relay_count; i++)
-		if (message->relays[i].link != 0 || message->relays[i].peer != input->source_ip)
-			return false;
-	return true;
-}
-
-/* RFC 9915 §13.1 */
-static ipaddr find_link(const struct dhcp_view *view, const struct dhcp_input *input,
-	const struct dhcp6_message *message)
-{
-	for (size_t i = message->relay_count; i > 0; i--) {
-		ipaddr link = message->relays[i - 1].link;
-		if (link != 0 && !ip_is_link_local(link))
-			return link;
-	}
-	if (!is_clients_frame(input, message))
-		return IP6_ANY;
-	if (input->unicast && !ip_is_link_local(input->source_ip))
-		return input->source_ip;
-	const Pxe__Member *self = model_member(view->model, view->self);
-	const Pxe__Subnet *own =
-		self != NULL ? model_own_subnet6(view->model, self, input->interface) : NULL;
-	return own != NULL ? ip_read(own->network_ip.data, own->network_ip.len) : IP6_ANY;
-}
-
-static bool is_unicast_mac(const uint8_t mac[IP6_MAC_BYTES])
-{
-	static const uint8_t none[IP6_MAC_BYTES];
-	return (mac[0] & 1) == 0 && memcmp(mac, none, sizeof none) != 0;
-}
-
-static bool find_mac(
-	const struct dhcp_input *input, const struct dhcp6_message *message, uint8_t *ret_mac)
-{
-	const struct dhcp6_relay *relay = first_relay(message);
-	if (relay != NULL && dhcp6_client_mac(relay->options, ret_mac) && is_unicast_mac(ret_mac))
-		return true;
-	memcpy(ret_mac, input->mac, IP6_MAC_BYTES);
-	if (input->has_mac && is_clients_frame(input, message) && is_unicast_mac(ret_mac))
-		return true;
-	return ip6_eui64_mac(relay != NULL ? relay->peer : input->source_ip, ret_mac) &&
-	       is_unicast_mac(ret_mac);
-}
-
-static void make_client_id(struct dhcp6_request *request)
-{
-	struct dhcp6_bytes duid = request->message.client_id;
-	struct cursor_writer writer;
-	if (duid.size == 0)
-		return;
-	cursor_writer_init(&writer, request->client_id, sizeof request->client_id);
-	cursor_put_u8(&writer, ID_TYPE_DUID);
-	cursor_put_u32(&writer, request->ia.iaid);
-	cursor_put_bytes(&writer, duid.data, duid.size);
-	request->common.client_id = dhcp_request_borrow(request->client_id, 5 + duid.size);
-}
-
-/* The identifier itself if it fits, as in DHCPv4; else its hash. */
-static void identify_by_duid(struct dhcp6_request *request, uint8_t prefix)
-{
-	struct dhcp_request *common = &request->common;
-	common->client_bytes =
-		(uint8_t)model_client_of_duid(prefix, common->client_id, common->client);
-}
-
-static void parse_identity(
-	const struct dhcp_view *view, const struct dhcp_input *input, struct dhcp6_request *request)
-{
-	struct dhcp_request *common = &request->common;
-	const Pxe__Subnet *subnet = model_subnet_of(view->model, common->link_ip);
-	uint8_t mac[IP6_MAC_BYTES];
-	bool has_mac = find_mac(input, &request->message, mac);
-	/* The DUID's address still finds a declared host. */
-	if (has_mac || dhcp6_duid_mac(request->message.client_id, mac)) {
-		memcpy(common->mac, mac, sizeof mac);
-		common->mac_bytes = sizeof mac;
-	}
-	make_client_id(request);
-	if (subnet != NULL && subnet->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID &&
-		common->client_id.len > 0) {
-		identify_by_duid(request, MODEL_BY_CLIENT_ID);
-	} else if (has_mac) {
-		common->client[0] = HTYPE_ETHERNET;
-		memcpy(common->client + 1, mac, sizeof mac);
-		common->client_bytes = 1 + sizeof mac;
-	} else {
-		identify_by_duid(request, HTYPE_NONE);
-	}
 }
 
 /* ---- addresses */
@@ -281,7 +177,7 @@ static void parse_boot(struct dhcp6_request *request)
 static void parse_attributes(struct dhcp6_request *request)
 {
 	struct dhcp_request *common = &request->common;
-	const struct dhcp6_relay *relay = first_relay(&request->message);
+	const struct dhcp6_relay *relay = dhcp6_first_relay(&request->message);
 	char name[DHCP4_DOMAIN_BYTES];
 	struct dhcp6_bytes value;
 	uint8_t flags;
@@ -323,11 +219,9 @@ enum dhcp_count dhcp6_request_parse(const struct dhcp_view *view, const struct d
 	common->xid = message->xid;
 	common->waited_s = elapsed / 100;
 	common->unicast = input->unicast;
-	common->is_relayed = !is_clients_frame(input, message);
 	common->rapid_commit = dhcp6_find(message->options, DHCP6_RAPID_COMMIT, NULL);
-	common->link_ip = find_link(view, input, message);
 	parse_ia(request);
-	parse_identity(view, input, request);
+	dhcp6_identity_find(view, input, request);
 	parse_wanted(view, request);
 	parse_boot(request);
 	parse_attributes(request);

@@ -1,16 +1,6 @@
 /* node/dhcp6/dhcp6_request.h: reads a DHCPv6 message into the engine's request.
  *
  * Pure; no heap. Borrows the packet.
- *
- * A client is its MAC address, as in DHCPv4 [P6]: DUID and IAID change between firmware, boot
- * loader and operating system (FIELD6 1, 2). The address comes from the first of these that exists:
- *
- *   1. option 79 of the relay next to the client (RFC 6939)
- *   2. the source of the frame, unless a router relayed the message
- *   3. the EUI-64 in the client's link-local address
- *
- * Without any, and in a subnet with `identify: client-id`, DUID and IAID are the identity. The MAC
- * address in a DUID never is, because all ports of a machine share it [P1] (FIELD6 16).
  */
 #ifndef NODE_DHCP6_DHCP6_REQUEST_H
 #define NODE_DHCP6_DHCP6_REQUEST_H
@@ -19,7 +9,18 @@
 #include "node/dhcp/dhcp_request.h"
 #include "proto/wire/dhcp6.h"
 
-#define DHCP6_CLIENT_ID_MAX (5 + DHCP6_DUID_MAX)
+#define DHCP6_CLIENT_ID_MAX  (5 + DHCP6_DUID_MAX)
+#define DHCP6_CLIENT_BY_DUID 0 /* the first byte of an identity without a MAC address */
+
+/* What a client is identified by; see dhcp6_identity.h. */
+enum dhcp6_evidence {
+	DHCP6_BY_FRAME, /* or by option 79 */
+	DHCP6_BY_EUI64,
+	DHCP6_BY_LEASE,
+	DHCP6_BY_DUID,
+	DHCP6_BY_SETTING, /* by DUID and IAID, because the subnet says so */
+	DHCP6_BY_NOTHING, /* a renewal from the leased address, whose lease does not match it */
+};
 
 struct dhcp6_request {
 	struct dhcp_request common;
@@ -27,6 +28,8 @@ struct dhcp6_request {
 	/* The one IA_NA that gets an address: the first that lists one, else the first. */
 	bool has_ia;
 	struct dhcp6_ia ia;
+	ipaddr sender_ip; /* the source address of the client's own packet */
+	enum dhcp6_evidence evidence;
 	bool is_uefi;                           /* UEFI firmware that boots by PXE or HTTP */
 	uint8_t client_id[DHCP6_CLIENT_ID_MAX]; /* 255, IAID, DUID, as in RFC 4361 */
 };

@@ -57,6 +57,14 @@ static uint64_t received_ms(uint64_t age_ms)
 	return age_ms < now_ms ? now_ms - age_ms : now_ms;
 }
 
+/* Is the message taken from the packet socket, and not from the UDP socket? A client that sends to our
+ * link-local address is on the link, so its frame shows its MAC address. */
+static bool is_read_as_frame(ipaddr destination, const uint8_t *message, size_t bytes)
+{
+	return destination == DHCP6_ALL_AGENTS ||
+	       (ip_is_link_local(destination) && bytes > 0 && message[0] != DHCP6_RELAY_FORW);
+}
+
 static size_t receive_frames(struct dhcp6_socket *sock)
 {
 	struct packet_frame frame[BATCH];
@@ -65,11 +73,14 @@ static size_t receive_frames(struct dhcp6_socket *sock)
 	size_t received = packet_receive_batch(sock->fd[WAY_FRAME], sock->config.interface_index,
 		(uint8_t *)sock->packet, PACKET_BYTES, frame);
 	for (size_t i = 0; i < received; i++) {
+		if (frame[i].bytes == 0) /* of another VLAN, or for another host */
+			continue;
 		/* The engine counts a damaged frame as a malformed, empty message. */
 		if (udp6_decode(sock->packet[i], frame[i].bytes, frame[i].has_checksum,
 			    &datagram) != IP6_OK)
 			datagram = (struct udp6_datagram){.payload = sock->packet[i]};
-		else if (datagram.flow.destination != DHCP6_ALL_AGENTS)
+		else if (!is_read_as_frame(datagram.flow.destination, datagram.payload,
+				 datagram.payload_bytes))
 			continue;
 		struct dhcp_input *input = &sock->input[count++];
 		*input = (struct dhcp_input){.protocol = &dhcp6_protocol,
@@ -77,7 +88,8 @@ static size_t receive_frames(struct dhcp6_socket *sock)
 			.packet_bytes = datagram.payload_bytes,
 			.received_ms = received_ms(frame[i].age_ms),
 			.source_ip = datagram.flow.source,
-			.destination_ip = DHCP6_ALL_AGENTS,
+			.destination_ip = datagram.flow.destination,
+			.unicast = ip_is_link_local(datagram.flow.destination),
 			.source_port = datagram.flow.source_port,
 			.has_mac = frame[i].has_mac};
 		memcpy(input->mac, frame[i].mac, sizeof input->mac);
@@ -120,7 +132,8 @@ static size_t receive_udp(struct dhcp6_socket *sock)
 	for (int i = 0; i < received; i++) {
 		const struct sockaddr *from = (const struct sockaddr *)&envelope[i].peer.ip;
 		ipaddr to = destination_of(&message[i].msg_hdr);
-		if (to == DHCP6_ALL_AGENTS) /* kernels before 4.20 lack IPV6_MULTICAST_ALL */
+		/* Kernels before 4.20 lack IPV6_MULTICAST_ALL, and deliver ff02::1:2 here, too. */
+		if (is_read_as_frame(to, sock->packet[i], message[i].msg_len))
 			continue;
 		sock->input[count++] = (struct dhcp_input){.protocol = &dhcp6_protocol,
 			.packet = sock->packet[i],
@@ -283,7 +296,7 @@ static int open_all(struct dhcp6_socket *sock)
 	int result = open_udp(sock);
 	if (result < 0)
 		return result;
-	packet_filter_udp6_multicast(DHCP6_SERVER_PORT, &filter);
+	packet_filter_udp6_on_link(DHCP6_SERVER_PORT, &filter);
 	result = sock->fd[WAY_FRAME] =
 		packet_open(sock->config.interface_index, IP6_ETHERTYPE, &filter);
 	for (size_t way = 0; way < WAYS && result >= 0; way++) {

@@ -3,8 +3,9 @@
  *
  * Edge: system calls, no decisions. Nothing blocks. Each packet arrives once:
  *
- *   packet socket   to ff02::1:2, with the sender's MAC address; sends the replies to these
- *   UDP socket      from relays, to one of our addresses or to ff05::1:3; sends all other replies
+ *   packet socket   to ff02::1:2, and from clients to our link-local address, with the sender's MAC
+ *                   address; sends the replies to these
+ *   UDP socket      all else that is sent to one of our addresses or to ff05::1:3; sends all other replies
  *   a third socket  only joins ff02::1:2, so that cards and switches let it through
  */
 #ifndef NODE_DHCP6_DHCP6_SOCKET_H

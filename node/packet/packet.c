@@ -88,12 +88,12 @@ void packet_filter_udp(
 	}
 }
 
-void packet_filter_udp6_multicast(uint16_t port, struct packet_filter *ret_filter)
+void packet_filter_udp6_on_link(uint16_t port, struct packet_filter *ret_filter)
 {
 	*ret_filter = (struct packet_filter){.count = 8,
 		.code = {
 			BPF_STMT(BPF_LD | BPF_B | BPF_ABS, offsetof(struct ip6_hdr, ip6_dst)),
-			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0xff, 0, 5),
+			BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 0xfe, 0, 5),
 			BPF_STMT(BPF_LD | BPF_B | BPF_ABS, offsetof(struct ip6_hdr, ip6_nxt)),
 			BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_UDP, 0, 3),
 			BPF_STMT(BPF_LD | BPF_H | BPF_ABS, sizeof(struct ip6_hdr) + 2),

@@ -38,8 +38,9 @@ struct packet_frame {
 void packet_filter_udp(uint16_t source_port, const uint16_t *ports, size_t count,
 	struct packet_filter *ret_filter);
 
-/* IPv6 datagrams of UDP, without extension headers, to this port of a multicast group. Pure. */
-void packet_filter_udp6_multicast(uint16_t port, struct packet_filter *ret_filter);
+/* IPv6 datagrams of UDP, without extension headers, to this port of a multicast group or of an address
+ * in fe00::/8, which holds the link-local ones. Pure. */
+void packet_filter_udp6_on_link(uint16_t port, struct packet_filter *ret_filter);
 
 /* ARP of machines that have an address, not the questions of those that look for one. Pure. */
 void packet_filter_arp_holders(struct packet_filter *ret_filter);

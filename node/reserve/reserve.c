@@ -2,8 +2,10 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/derived_ip.h"
 #include "store/model/levels.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/lookup_link.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -42,6 +44,10 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 	loaded.version = entry->version;
 	*entry = loaded;
 	reserve_find_oldest(reserve);
+	/* The journal does not record which clients were known; their next renewal shows it. */
+	reserve_table_set_stranger(&reserve->table, entry,
+		entry->serial == 0 &&
+			derived_ip_is_of(entry->ip, entry->client.bytes, entry->client.count));
 	return 0;
 }
 
@@ -159,6 +165,8 @@ static bool offer_fixed(const struct reserve *reserve, const struct reserve_ask 
 static bool offer_new(const struct reserve *reserve, const struct reserve_ask *ask,
 	ipaddr wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
 {
+	if (!model_subnet_assigns(ask->view->model, ask->subnet, ask->who))
+		return false;
 	if (model_subnet_derives(ask->view->model, ask->subnet))
 		return grant_derived(reserve, ask, reserve_rule_derive(reserve, ask, wanted_ip),
 			asked_s, ret_grant);
@@ -349,6 +357,8 @@ bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 	bool was_oldest = !is_new && entry->state_ms == reserve->oldest_ms;
 	note_grant(reserve, &ask, &grant, entry, is_new);
 	reserve_table_set_client(&reserve->table, entry, &ask.client);
+	reserve_table_set_stranger(&reserve->table, entry,
+		grant.source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, &ask, ip));
 	if (was_oldest && entry->state_ms > reserve->oldest_ms)
 		reserve_find_oldest(reserve);
 	else if (entry->state_ms < reserve->oldest_ms)

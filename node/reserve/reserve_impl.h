@@ -31,9 +31,10 @@ struct reserve_client {
 struct reserve_entry {
 	ipaddr ip;
 	bool is_used, is_removing;
-	bool is_old;    /* of an earlier life of this node: its end is not known */
-	bool is_marked; /* JournalEntry.merging */
-	bool is_sent;   /* in the proposal that is under way */
+	bool is_old;      /* of an earlier life of this node: its end is not known */
+	bool is_marked;   /* JournalEntry.merging */
+	bool is_sent;     /* in the proposal that is under way */
+	bool is_stranger; /* see reserve_rule_is_stranger() */
 	Pxe__JournalKind kind;
 	uint64_t serial, state_ms, expires_ms, incarnation;
 	uint32_t lease_s;      /* the longest that was granted at once */
@@ -64,7 +65,7 @@ struct reserve_index {
 struct reserve_table {
 	struct reserve_index entry_by_ip, entry_by_client, offered_by_ip, offered_by_client;
 	uint16_t entry_free[RESERVE_ENTRIES_MAX], offered_free[RESERVE_OFFERS_MAX];
-	size_t entry_count, offered_count;
+	size_t entry_count, offered_count, stranger_count;
 	size_t entry_end, offered_end; /* no slot from here on was ever used, or holds anything */
 	uint64_t swept_boot_ms;        /* offers that ran out were last looked for then */
 	struct reserve_entry entry[RESERVE_ENTRIES_MAX];
@@ -132,6 +133,8 @@ struct reserve_entry *reserve_table_add(
 	struct reserve_table *table, ipaddr ip, const struct reserve_client *client);
 void reserve_table_set_client(struct reserve_table *table, struct reserve_entry *entry,
 	const struct reserve_client *client);
+void reserve_table_set_stranger(
+	struct reserve_table *table, struct reserve_entry *entry, bool is_stranger);
 void reserve_table_remove(struct reserve_table *table, struct reserve_entry *entry);
 uint16_t reserve_table_slot(const struct reserve_table *table, const struct reserve_entry *entry);
 
@@ -180,6 +183,10 @@ uint64_t reserve_rule_fixed_ms(
 uint64_t reserve_rule_own_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 uint64_t reserve_rule_derived_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
+/* Could a flood have any number of such derived leases? Not of those that the cluster knows, nor of
+ * the first one of a declared MAC address. */
+bool reserve_rule_is_stranger(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 /* The derived address for this client; 0: none. */
 ipaddr reserve_rule_derive(

@@ -9,6 +9,9 @@
 #include "store/model/lookup_ip6.h"
 #include <string.h>
 
+#define STRANGERS_MIN  2048 /* entries that they may have, however many leases the cluster has */
+#define HTYPE_ETHERNET 1
+
 bool reserve_rule_serves(const struct reserve_view *view)
 {
 	const Pxe__Member *self = model_member(view->model, view->self);
@@ -99,16 +102,42 @@ uint64_t reserve_rule_fixed_ms(
 
 /* ---- derived addresses */
 
+bool reserve_rule_is_stranger(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct model *model = ask->view->model;
+	const struct reserve_client *client = &ask->client;
+	const struct reserve_entry *entry = NULL;
+	struct lease lease;
+	if (model_lease_of_ip(model, ip, &lease) && is_lease_of(&lease, client))
+		return false;
+	/* A client may put a host's MAC address or UUID into any number of DUIDs. */
+	if (client->bytes[0] != HTYPE_ETHERNET ||
+		model_host_of_mac(model, client->bytes + 1, client->count - 1u) == NULL)
+		return true;
+	while ((entry = reserve_table_entry_of(&reserve->table, client, entry)) != NULL)
+		if (ip_is6(entry->ip) && entry->ip != ip && !entry->is_stranger)
+			return true;
+	return false;
+}
+
+/* No pool bounds the number of derived addresses, so a flood must leave room in the journal: for the
+ * renewal of each lease that the cluster knows, and for hosts and fallback pools. */
+static bool has_room(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	size_t strangers = reserve->table.stranger_count;
+	return strangers < STRANGERS_MIN ||
+	       strangers + model_lease_count(ask->view->model) < RESERVE_DERIVED_MAX ||
+	       reserve_table_entry(&reserve->table, ip) != NULL ||
+	       !reserve_rule_is_stranger(reserve, ask, ip);
+}
+
 uint64_t reserve_rule_derived_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	const struct model *model = ask->view->model;
-	if (!model_is_derived_for(model, ask->subnet, ask->who, ip) || model_is_on_hold(model, ip))
-		return 0;
-	/* No pool bounds their number, so a flood must leave room in the journal. */
-	if (reserve->table.entry_count >= RESERVE_DERIVED_MAX &&
-		reserve_table_entry(&reserve->table, ip) == NULL &&
-		model_host_of(model, ask->who, NULL) == NULL)
+	if (!model_is_derived_for(model, ask->subnet, ask->who, ip) ||
+		model_is_on_hold(model, ip) || !has_room(reserve, ask, ip))
 		return 0;
 	return exclusive_ms(reserve, ask, ip);
 }

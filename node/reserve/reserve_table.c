@@ -156,12 +156,20 @@ void reserve_table_set_client(struct reserve_table *table, struct reserve_entry 
 	index_add(&table->entry_by_client, hash_client(client), slot);
 }
 
+void reserve_table_set_stranger(
+	struct reserve_table *table, struct reserve_entry *entry, bool is_stranger)
+{
+	table->stranger_count = table->stranger_count - entry->is_stranger + is_stranger;
+	entry->is_stranger = is_stranger;
+}
+
 void reserve_table_remove(struct reserve_table *table, struct reserve_entry *entry)
 {
 	uint16_t slot = reserve_table_slot(table, entry);
 	assert(entry->is_used && table->entry_count > 0);
 	index_remove(&table->entry_by_ip, hash_ip(entry->ip), slot);
 	index_remove(&table->entry_by_client, hash_client(&entry->client), slot);
+	reserve_table_set_stranger(table, entry, false);
 	entry->is_used = false;
 	table->entry_count--;
 	table->entry_free[RESERVE_ENTRIES_MAX - 1 - table->entry_count] = slot;

@@ -167,12 +167,34 @@ static void check_foreign(struct check *check, size_t index)
 			is_off ? " and run pxectl cluster set dhcp=on" : "");
 }
 
+static void check_no_pool(struct check *check)
+{
+	const Pxe__Status *status = check->status;
+
+	check_about(check, "pools", "");
+	if (status->n_pools > 0 || strcmp(status->dhcp, "on") != 0)
+		return;
+	if (status->derived_subnet[0] == '\0')
+		check_add(check, FOR_PEOPLE, FINDING_NOTE,
+			"no pool: unknown machines get no address; to add one: pxectl subnet add, pxectl pool add");
+	else
+		check_add(check, FOR_DOCTOR, FINDING_NOTE,
+			"no pool: unknown machines get only derived IPv6 addresses, as in subnet %s",
+			status->derived_subnet);
+}
+
 static void check_dhcp(struct check *check)
 {
 	const Pxe__Status *status = check->status;
 
 	check_about(check, "DHCP", "");
-	if (strcmp(status->dhcp, "off") == 0)
+	if (strcmp(status->dhcp, "off") == 0 && status->served_subnet[0] != '\0')
+		check_add(check, FOR_PEOPLE, FINDING_NOTE,
+			"DHCP is off, except in subnets that are IPv6 or have their own setting, such as %s; "
+			"to turn it on for the others: pxectl cluster set dhcp=on, or dhcp=proxy alongside "
+			"another DHCP server",
+			status->served_subnet);
+	else if (strcmp(status->dhcp, "off") == 0)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"DHCP is off, so machines get no reply; to turn it on: pxectl cluster set dhcp=on, "
 			"or dhcp=proxy alongside another DHCP server");
@@ -180,10 +202,7 @@ static void check_dhcp(struct check *check)
 		check_add(check, FOR_DOCTOR, FINDING_OK, "%s", status->dhcp);
 	for (size_t i = 0; i < status->n_foreign; i++)
 		check_foreign(check, i);
-	check_about(check, "pools", "");
-	if (status->n_pools == 0 && strcmp(status->dhcp, "on") == 0)
-		check_add(check, FOR_PEOPLE, FINDING_NOTE,
-			"no pool: unknown machines get no address; to add one: pxectl subnet add, pxectl pool add");
+	check_no_pool(check);
 	if (!finding_is_out(status))
 		check_pools(check);
 }

@@ -4,6 +4,7 @@
 #include "proto/rule/derived_ip.h"
 #include "store/model/levels.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/lookup_link.h"
 #include "store/model/mutate.h"
 #include <string.h>
 
@@ -221,6 +222,8 @@ static ipaddr choose(struct apply *a, struct lease_asker *asker, ipaddr wanted, 
 	}
 	for (size_t i = 0; ip == 0 && i < count; i++) {
 		lease_asker_look_at(asker, subnets[i]);
+		if (!model_subnet_assigns(a->model, subnets[i], asker->who))
+			continue;
 		if (model_subnet_derives(a->model, subnets[i]))
 			ip = choose_derived(a, asker, wanted);
 		else if (uses_pools)

@@ -2,6 +2,7 @@
 
 #include "store/model/levels.h"
 #include "store/model/lookup_ip6.h"
+#include "store/model/lookup_link.h"
 #include <string.h>
 
 void lease_asker_look_at(struct lease_asker *asker, const Pxe__Subnet *subnet)
@@ -136,6 +137,8 @@ enum lease_right lease_asker_right_to(
 	const Pxe__Host *reserved = model_host_of_ip(a->model, ip);
 	if (reserved != NULL)
 		return reserved == asker->host ? LEASE_RIGHT_RESERVED : LEASE_RIGHT_OTHERS;
+	if (!model_subnet_assigns(a->model, asker->subnet, asker->who))
+		return LEASE_RIGHT_NONE;
 	if (model_is_derived_for(a->model, asker->subnet, asker->who, ip))
 		return LEASE_RIGHT_POOL;
 	if (model_pool_for(a->model, asker->subnet, asker->who, ip) == NULL ||

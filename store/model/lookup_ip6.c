@@ -75,6 +75,16 @@ size_t model_client_of_duid(
 	return 1 + client_id.len;
 }
 
+bool model_lease_of_client_id(const struct model *model, ipaddr ip, ProtobufCBinaryData client_id,
+	struct lease *ret_lease)
+{
+	const struct lease_record *record = lease_table_find(&model->leases, ip);
+
+	return record != NULL && client_id.len > 0 && record->client_id_bytes == client_id.len &&
+	       memcmp(lease_record_client_id(record), client_id.data, client_id.len) == 0 &&
+	       model_lease_of_ip(model, ip, ret_lease);
+}
+
 bool model_subnet_derives(const struct model *model, const Pxe__Subnet *subnet)
 {
 	ipaddr first, last;

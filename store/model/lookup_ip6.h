@@ -27,6 +27,9 @@ const Pxe__Subnet *model_own_subnet6(
  * MODEL_BY_CLIENT_ID if the subnet identifies clients so, else 0. Returns its size. */
 size_t model_client_of_duid(
 	uint8_t type, ProtobufCBinaryData client_id, uint8_t ret_client[MODEL_CLIENT_MAX]);
+/* The lease of the address, if it was last granted to this client identifier. */
+bool model_lease_of_client_id(const struct model *model, ipaddr ip, ProtobufCBinaryData client_id,
+	struct lease *ret_lease);
 
 /* Do the subnet's clients get derived addresses (proto/rule/derived_ip.h)? They do in an IPv6 /64
  * without a pool. */

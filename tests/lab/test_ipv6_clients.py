@@ -1,11 +1,14 @@
-"""dhclient, dhcpcd and systemd-networkd get and renew DHCPv6 leases from three nodes, directly and through ISC's relay."""
+"""dhclient, dhcpcd, systemd-networkd and BusyBox get and renew DHCPv6 leases from three nodes, directly and through ISC's relay.
 
+A second relay copies the messages on the nodes' own link, where the clients' link-local addresses do not contain their MAC addresses."""
+
+import ipaddress
 import json
 import signal
-import subprocess
 from pathlib import Path
 
 import ipv6
+import packaged
 import pytest
 
 from lab import PREFIX6, Client, run, spawn, wait_for, wait_without
@@ -18,6 +21,9 @@ HOOK = """#!/bin/sh
     ip addr replace "$new_ip6_address/128" dev eth0 valid_lft "$new_max_life" preferred_lft "$new_preferred_life"
 [ -n "$new_dhcp6_name_servers" ] && echo "DNS=$new_dhcp6_name_servers" > "$OUT"
 exit 0
+"""
+BUSYBOX_HOOK = """#!/bin/sh
+case $1 in bound|renew) ip addr replace "$ipv6/64" dev eth0 nodad; echo "$1 $ipv6" >> "$OUT" ;; esac
 """
 
 
@@ -45,10 +51,13 @@ class System:
         with open(host.dir / "log", "wb") as log:
             self.process = spawn(host.isolated(*words), stdout=log, stderr=log)
 
+    def lifetimes(self):
+        shown = json.loads(run("ip", "-j", "-n", self.host.ns, "-6", "addr", "show", "dev", "eth0", "scope", "global").stdout)
+        return {each["local"]: each["valid_life_time"] for link in shown for each in link["addr_info"] if each}
+
     def seconds_left(self):
         """Of its address; 0 without it."""
-        shown = json.loads(run("ip", "-j", "-n", self.host.ns, "-6", "addr", "show", "dev", "eth0", "scope", "global").stdout)
-        lifetimes = {each["local"]: each["valid_life_time"] for link in shown for each in link["addr_info"] if each}
+        lifetimes = self.lifetimes()
         assert set(lifetimes) <= {self.address}, lifetimes
         return lifetimes.get(self.address, 0)
 
@@ -71,6 +80,23 @@ def behind(lab, router, name, mac):
     return machine
 
 
+def hide_mac(host):
+    """Gives it a link-local address like those of RFC 7217."""
+    run("ip", "-n", host.ns, "link", "set", "eth0", "addrgenmode", "none")
+    run("ip", "-n", host.ns, "-6", "addr", "flush", "dev", "eth0", "scope", "link")
+    ipv6.add_address(host.ns, f"fe80::7217:{host.mac[-2:]}")
+    return host
+
+
+def start_relay(router, card):
+    """Without an address to forward to, the relay uses the group of all DHCPv6 servers. It does not add option 79."""
+    wait_for("the relay's link-local addresses", lambda: "tentative" not in router.run("ip", "-6", "addr").stdout)
+    log = router.dir / "log"
+    with open(log, "wb") as out:
+        spawn(router.isolated("dhcrelay", "-6", "-d", "--no-pid", "-l", card, "-u", "eth0"), stdout=out, stderr=out)
+    wait_for("the relay to start", lambda: "Sending on" in log.read_text())
+
+
 def add_relay(lab):
     router = lab.client("relay", "52:54:00:7c:06:fe")
     ipv6.add_address(router.ns, f"{PREFIX6}9")
@@ -88,13 +114,19 @@ def lab():
 
 
 @pytest.fixture(scope="module")
-def systems(lab):
-    router, programs = add_relay(lab), ("dhclient", "dhcpcd", "networkd")
-    near = [lab.client(program, f"52:54:00:7c:06:{number:02x}") for number, program in enumerate(programs, 1)]
+def router(lab):
+    made, copier = add_relay(lab), lab.client("copier", "52:54:00:7c:06:fd")
+    ipv6.add_address(copier.ns, f"{PREFIX6}8")
+    start_relay(made, "far")
+    start_relay(copier, "eth0")
+    return made
+
+
+@pytest.fixture(scope="module")
+def systems(lab, router):
+    programs = ("dhclient", "dhcpcd", "networkd")
+    near = [hide_mac(lab.client(program, f"52:54:00:7c:06:{number:02x}")) for number, program in enumerate(programs, 1)]
     far = [behind(lab, router, f"far-{program}", f"52:54:00:7c:07:{number:02x}") for number, program in enumerate(programs, 1)]
-    wait_for("the relay's link-local addresses", lambda: "tentative" not in router.run("ip", "-6", "addr").stdout)
-    # Without an address to forward to, the relay uses the group of all DHCPv6 servers.
-    spawn(router.isolated("dhcrelay", "-6", "-d", "--no-pid", "-l", "far", "-u", "eth0"), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     every = [System(host, program, prefix) for hosts, prefix in ((near, PREFIX6), (far, FAR)) for host, program in zip(hosts, programs)]
     for system in every:
         wait_for(f"{system.host.name} to get {system.address}", system.seconds_left)
@@ -115,21 +147,26 @@ def wait_renewed(systems):
 
 
 def leases(node):
-    return {lease["mac"]: lease["ip"] for lease in node.json("lease", "list")["leases"]}
+    return sorted((lease.get("mac", ""), lease["ip"]) for lease in node.json("lease", "list")["leases"])
+
+
+def expected_leases(systems):
+    return sorted((system.host.mac, system.address) for system in systems)
 
 
 @pytest.mark.promise("P6")
 def test_each_gets_its_derived_address_and_the_name_server(lab, systems):
     for system in systems:
         wait_for(f"{system.host.name} to know its name server", lambda s=system: s.name_servers() == {DNS})
-    assert leases(lab.nodes[2]) == {system.host.mac: system.address for system in systems}
+    wait_for("the relay's copies", lambda: lab.nodes[2].counters().get("dhcp6_dropped_copy"))
+    assert leases(lab.nodes[2]) == expected_leases(systems)
 
 
 @pytest.mark.full
 def test_each_renews_after_the_leader_is_killed(healthy, systems):
     healthy.leader().kill()
     wait_renewed(systems)
-    assert leases(healthy.leader()) == {system.host.mac: system.address for system in systems}
+    assert leases(healthy.leader()) == expected_leases(systems)
 
 
 @pytest.mark.full
@@ -137,3 +174,45 @@ def test_each_renews_with_one_node_alone(healthy, systems):
     for node in healthy.nodes[:2]:
         node.kill(signal.SIGKILL)
     wait_renewed(systems)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("path", ["direct", "relayed"])
+def test_busybox_renews_by_unicast(healthy, router, path):
+    """It sends the RENEW from its leased address to the address that the REPLY came from, which may be the relay's."""
+    if path == "direct":
+        host, prefix = hide_mac(healthy.client("busybox", "52:54:00:7c:06:10")), PREFIX6
+    else:
+        host, prefix = behind(healthy, router, "far-busybox", "52:54:00:7c:07:10"), FAR
+    hook, told, address = host.dir / "hook", host.dir / "told", ipv6.derived(host.mac, prefix=prefix)
+    hook.write_text(BUSYBOX_HOOK)
+    hook.chmod(0o755)
+    ipv6.link_local(host.ns)
+    busybox = packaged.package("trixie", "busybox-static") / "usr/bin/busybox"  # Debian 12's lacks udhcpc6
+    with open(host.dir / "log", "wb") as log:
+        process = spawn(host.isolated("env", f"OUT={told}", busybox, "udhcpc6", "-f", "-i", "eth0", "-s", hook), stdout=log, stderr=log)
+    try:
+        wait_for("the lease", lambda: told.exists() and told.read_text())
+        healthy.leader().wait_applied()
+        process.send_signal(signal.SIGUSR1)
+        wait_for("the renewal", lambda: len(told.read_text().splitlines()) > 1)
+    finally:
+        process.kill()
+        process.wait()
+    assert told.read_text().splitlines()[:2] == [f"{event} {ipaddress.ip_address(address).exploded}" for event in ("bound", "renew")]
+    assert [ip for mac, ip in leases(healthy.nodes[0]) if mac == host.mac] == [address]
+    assert not any(node.counters().get("dhcp6_dropped_unknown") for node in healthy.nodes), "it had to fall back to multicast"
+
+
+@pytest.mark.full
+def test_a_move_to_a_reservation_takes_a_few_messages(healthy, systems):
+    first = healthy.nodes[0]
+    before = first.counters()
+    for number, system in enumerate(systems[:3]):
+        system.address = f"{PREFIX6}5{number}"
+        first.pxectl("host", "add", system.host.name, "--mac", system.host.mac, "--ip", system.address)
+    for system in systems[:3]:
+        wait_for(f"{system.host.name} to have {system.address} alone", lambda s=system: set(s.lifetimes()) == {s.address})
+    after = first.counters()
+    # The others renew meanwhile, and each message on the link is counted again as its copy.
+    assert sum(after[name] - before[name] for name in ("dhcp6_renew", "dhcp6_rebind")) < 100

@@ -59,6 +59,77 @@ def test_a_frame_with_a_wrong_checksum_is_counted(healthy, client):
     assert [node.counters()["dhcp6_information_request"] for node in healthy.nodes] == requests
 
 
+def test_frames_of_another_vlan_are_not_counted(healthy, client):
+    def counts():
+        return [{name: count for name, count in node.counters().items() if "malformed" in name} for node in healthy.nodes]
+    tagged = client.mac.replace(":", "") + "8100001e"
+    source6 = "fe80" + "00" * 13 + "01"
+    frames = [  # each is damaged, so it would be counted if it were read
+        "333300010002" + tagged + "86dd60000000000c1101" + source6 + "ff02" + "00" * 11 + "010002" + "02220223000cbad10b000001",
+        "333300000002" + tagged + "86dd6000000000083aff" + source6 + "ff02" + "00" * 13 + "02" + "8500bad100000000",
+        "ffffffffffff" + tagged + "0800450000200000000040117ace00000000ffffffff" + "00440043000c000001010600"]
+    before = counts()
+    with healthy.receiving("dhcp6_solicit"), healthy.receiving("dhcp_discover"):
+        client.run("python3", "-c", "import socket, sys; door = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)\n"
+                   "for frame in sys.argv[1:]: door.sendto(bytes.fromhex(frame), ('eth0', 0))", *frames)
+        dhclient(client)
+        client.udhcpc()
+    assert counts() == before
+
+
+@pytest.mark.full
+def test_a_stateful_subnet_beside_a_stateless_one_gives_the_address(healthy, client):
+    first, prefix = healthy.nodes[0], "fd00:77::"
+    first.pxectl("subnet", "add", "ula", f"{prefix}/64", "--shared-network", "wire")
+    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateless")
+    try:
+        address = ipv6.derived(client.mac, prefix=prefix)
+        assert address in first.pxectl("boot", "explain", client.mac, "--ipv6").stdout
+        assert dhclient(client)[1] == address
+    finally:
+        first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
+        first.pxectl("subnet", "remove", "ula", "--force")
+
+
+def test_status_knows_who_gets_a_derived_address(healthy):
+    first = healthy.nodes[0]
+
+    def warnings():
+        return " ".join(first.status().get("warnings", []))
+    first.pxectl("pool", "remove", "lab", "--force")
+    try:
+        assert "no address" not in warnings()
+        first.pxectl("subnet", "set", "lab6", "--dhcpv6", "off")
+        assert "unknown machines get no address" in warnings()
+        first.pxectl("-y", "cluster", "set", "dhcp=off")
+        assert "machines get no reply" in warnings()
+        first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
+        assert "machines get no reply" not in warnings() and "such as lab6" in warnings()
+    finally:
+        first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
+        first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
+        first.pxectl("-y", "cluster", "set", "dhcp=on")
+
+
+def test_a_full_pool_beside_derived_addresses_is_no_problem(healthy, client):
+    first, address = healthy.nodes[0], "fd00:78::100"
+
+    def problems():
+        return [problem["kind"] for problem in first.status().get("problems", [])]
+    first.pxectl("subnet", "add", "small", "fd00:78::/64", "--shared-network", "wire")
+    try:
+        first.pxectl("pool", "add", "small", "--subnet", "small", "--range", f"{address}-{address}")
+        first.pxectl("host", "add", client.name, "--mac", client.mac, "--ip", address)
+        assert "pool" not in problems()
+        first.pxectl("subnet", "set", "lab6", "--dhcpv6", "off")
+        assert "pool" in problems()
+    finally:
+        first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
+        first.pxectl("host", "remove", client.name)
+        first.pxectl("pool", "remove", "small", "--force")
+        first.pxectl("subnet", "remove", "small", "--force")
+
+
 def test_one_node_alone_serves_and_its_lease_is_merged(healthy, client):
     last = healthy.nodes[2]
     for node in healthy.nodes[:2]:

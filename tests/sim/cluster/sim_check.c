@@ -394,6 +394,11 @@ void sim_check_assigned(
 	if ((uint64_t)ip >= SIM_SUBNET_IPS && !derived_ip_is_of(ip, identity, sizeof identity))
 		fail(sim, SIM_OTHER_ADDRESS, client, ip,
 			"it is not derived from the MAC address of client %u", client->at);
+	if (model_lease_of_ip(replica_model(node->replica), ip, &lease) && lease.client_len > 0 &&
+		lease.client[0] != identity[0])
+		fail(sim, SIM_OTHER_ADDRESS, client, ip,
+			"node %u gives client %u a second lease, under its DUID", node->at + 1,
+			client->at);
 	if (!is_isolated(node) && model_lease_of_ip(replica_model(node->replica), ip, &lease) &&
 		lease.state == PXE__LEASE_STATE__LEASE_DECLINED &&
 		client->state == SIM_CLIENT_DISCOVER &&

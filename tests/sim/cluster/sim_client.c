@@ -38,6 +38,8 @@ struct sim_client *sim_client_new(struct sim *sim, unsigned subnet)
 	client->fresh_xid = sim_chance(sim, 300);
 	client->strays = sim_chance(sim, 200);
 	client->is_rapid = sim_chance(sim, 200);
+	if (sim_is_ipv6(sim, subnet))
+		sim_dhcp6_choose_paths(sim, client);
 	return client;
 }
 
@@ -129,8 +131,11 @@ void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim
 /* A unicast goes to whichever node has the server's address: one that the client reaches. */
 static int pick_node(struct sim *sim, const struct sim_client *client)
 {
-	if (sim_is_ipv6(sim, client->subnet))
-		return -1; /* DHCPv6 has no unicast */
+	bool renews_directly = client->renews_by_unicast && !client->relayed &&
+			       client->state == SIM_CLIENT_RENEW && client->tries == 0;
+
+	if (sim_is_ipv6(sim, client->subnet) && !renews_directly)
+		return -1;
 	unsigned first = sim_random(sim, sim->node_count);
 
 	for (unsigned i = 0; i < sim->node_count; i++) {
@@ -188,7 +193,8 @@ static void enter(struct sim *sim, struct sim_client *client, enum sim_client_st
 		client->began_us = sim->now_us;
 	send_state(sim, client);
 	uint64_t wait_us = FIRST_RETRY_MS * SIM_MS;
-	if (state == SIM_CLIENT_RENEW || state == SIM_CLIENT_REBIND)
+	/* A DHCPv6 server may ignore a unicast, so the multicast follows soon. */
+	if ((state == SIM_CLIENT_RENEW && !client->renews_by_unicast) || state == SIM_CLIENT_REBIND)
 		wait_us += (client->expires_us - sim->now_us) / 8;
 	sim_client_set_timer(sim, client, wait_us + sim_random(sim, 200 * SIM_MS));
 }

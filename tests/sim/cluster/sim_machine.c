@@ -460,6 +460,7 @@ void sim_machine_setup(struct sim *sim)
 		client->booting = machine;
 		client->mac[5] = (uint8_t)i; /* none is the second half of a dual-stack machine */
 		client->strays = client->fresh_xid = client->is_rapid = false;
+		client->renews_by_unicast = client->is_copied = client->has_private_ip = false;
 		machine->client = client;
 		machine->has_ipxe = sim_chance(sim, 700);
 		if (machine->has_ipxe && sim_chance(sim, 700))

@@ -594,7 +594,7 @@ static void on_turn(struct sim_node *node)
 static void on_packet(struct sim_node *node, const struct sim_event *event)
 {
 	const struct sim_bytes *bytes = event->data;
-	const struct sim_client *client = &node->sim->client[event->client];
+	struct sim_client *client = &node->sim->client[event->client];
 	uint64_t boot_ms = now_boot_ms(node),
 		 age_ms = (node->sim->now_us - bytes->arrives_us) / SIM_MS;
 	struct dhcp_input input = {.protocol = &dhcp4_protocol,

@@ -332,6 +332,17 @@ static void a_shared_network_has_all_its_prefixes(void **state)
 	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.network == NETWORK);
 	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.flags == ND_PREFIX_ON_LINK);
 	assert_false(nd_next_prefix(&s.last, &at, &prefix));
+	/* The link stays stateful if a router is to announce the stateful prefix. */
+	s.subnet.name = (char[]){"more6"};
+	s.subnet.shared_network = (char[]){"office"};
+	s.subnet.adverts = PXE__SUBNET_ADVERTS__SUBNET_ADVERTS_OFF;
+	s.network[7] = 1;
+	put_subnet();
+	run(6);
+	at = 0;
+	assert_int_equal(s.last.flags, ND_RA_MANAGED | ND_RA_OTHER);
+	assert_true(nd_next_prefix(&s.last, &at, &prefix) && prefix.network == NETWORK);
+	assert_false(nd_next_prefix(&s.last, &at, &prefix));
 }
 
 static void only_firmware_is_given_a_default_router(void **state)

@@ -253,13 +253,25 @@ static void a_renewal_moves_the_client_to_its_reservation(void **state) /* [R5] 
 		struct dhcp6_address old = rig_address6(rig, DHCP6_REPLY, 1);
 		assert_ip_equal(old.ip, DERIVED(1));
 		assert_int_equal(old.preferred_seconds, 0);
-		assert_int_equal(old.valid_seconds, RIG_LEASE_S - 100);
+		assert_int_equal(old.valid_seconds, round == 0 ? RIG_LEASE_S - 100 : 0);
 		ask.ip[1] = RESERVED;
 	}
 	isolate(*state);
 	send_isolated(*state, &ask);
 	ipaddr extended = make_durable(*state).ip;
 	assert_ip_equal(extended, RESERVED);
+}
+
+static void an_old_address_with_seconds_left_ends_with_the_move(void **state)
+{
+	struct rig *rig = rig_of(state);
+	const struct ask6 ask = {.type = DHCP6_REBIND, .client = 1, .ip = {DERIVED(1)}};
+	rig_lease6(rig, ask);
+	reserve_for(rig, 1, RESERVED);
+	pass(*state, (RIG_LEASE_S - 9) * 1000);
+	assert_true(rig_ask6(rig, &ask) == RESERVED);
+	assert_ip_equal(rig_address6(rig, DHCP6_REPLY, 1).ip, DERIVED(1));
+	assert_int_equal(rig_address6(rig, DHCP6_REPLY, 1).valid_seconds, 0);
 }
 
 static void a_wrong_address_ends_at_once(void **state)
@@ -315,6 +327,18 @@ static void every_node_answers_release_at_once_and_keeps_the_lease(void **state)
 		assert_int_equal(rig->effects.event_count + dhcp_engine_deferred(rig->engine), 0);
 	}
 	assert_true(is_bound(rig, DERIVED(1)));
+}
+
+static void a_release_of_what_is_not_leased_has_no_binding(void **state) /* RFC 9915 §18.3.7 */
+{
+	struct rig *rig = rig_of(state);
+	struct ask6 ask = {.type = DHCP6_RELEASE, .client = 1, .ip = {DERIVED(1)}};
+	rig_send6(rig, &ask);
+	expect_status(rig, DHCP6_SUCCESS);
+	assert_int_equal(dhcp6_status(rig_ia6(rig, DHCP6_REPLY).options), DHCP6_NO_BINDING);
+	rig_lease6(rig, ask);
+	rig_send6(rig, &ask);
+	assert_false(dhcp6_find(rig_reply6(rig, DHCP6_REPLY).options, DHCP6_IA_NA, NULL));
 }
 
 static void a_declined_address_is_followed_by_the_next(void **state)
@@ -472,6 +496,7 @@ static void add_more_ias(struct dhcp6_builder *builder)
 	dhcp6_build_close(builder);
 	dhcp6_build_open_ia(builder, DHCP6_IA_PD, RIG_IAID, 0, 0);
 	dhcp6_build_close(builder);
+	dhcp6_build_u32(builder, DHCP6_IA_TA, 8);
 }
 
 static void further_ias_are_refused(void **state) /* FIELD6 18 */
@@ -486,6 +511,10 @@ static void further_ias_are_refused(void **state) /* FIELD6 18 */
 	assert_int_equal(dhcp6_status(ia.options), DHCP6_NO_ADDRS_AVAIL);
 	assert_true(dhcp6_next_ia(&rest, DHCP6_IA_PD, &ia));
 	assert_int_equal(dhcp6_status(ia.options), DHCP6_NO_PREFIX_AVAIL);
+	assert_true(dhcp6_find(rest, DHCP6_IA_TA, &rest));
+	assert_memory_equal(rest.data, "\0\0\0\x08", 4);
+	assert_int_equal(dhcp6_status((struct dhcp6_bytes){rest.data + 4, rest.size - 4}),
+		DHCP6_NO_ADDRS_AVAIL);
 	rig_send6(rig, &(struct ask6){.type = DHCP6_REQUEST, .client = 2, .no_ia = true});
 	assert_false(rig->effects.has_proposal);
 	assert_false(dhcp6_find(rig_reply6(rig, DHCP6_REPLY).options, DHCP6_IA_NA, NULL));
@@ -533,6 +562,44 @@ static void floods_of_unknown_clients_are_limited(void **state)
 	rig_lease(rig, 200);
 }
 
+static void floods_without_quorum_are_limited(void **state)
+{
+	struct rig *rig = rig_of(state);
+	unsigned written = 0;
+	set_cluster(rig, NULL, 5);
+	reserve_for(rig, 20, RESERVED);
+	isolate(*state);
+	for (unsigned client = 1; client <= 20; client++) {
+		rig_send6(rig, &(struct ask6){.type = DHCP6_REQUEST,
+				       .client = client,
+				       .ip = {client < 20 ? DERIVED(client) : RESERVED},
+				       .relays = 1,
+				       .link = LAB6(1)});
+		if (rig->effects.has_journal)
+			written += make_durable(*state).ip != 0;
+	}
+	assert_int_equal(written, 5 + 1);
+	assert_int_equal(rig_count6(rig, DHCP_COUNT_DROP_UNKNOWN_RATE), 14);
+}
+
+static void relayed_requests_for_options_have_their_own_limit(void **state)
+{
+	struct rig *rig = rig_of(state);
+	struct ask6 ask = {.type = DHCP6_INFORMATION_REQUEST, .relays = 1, .link = LAB6(1)};
+	set_cluster(rig, NULL, 5);
+	reserve_for(rig, 2, RESERVED);
+	for (ask.client = 1; ask.client <= 2; ask.client++) { /* an unknown client, then a host */
+		for (ask.xid = 0; ask.xid < 20; ask.xid++)
+			rig_send6(rig, &ask);
+		assert_int_equal(rig_count6(rig, DHCP_COUNT_ACK_SENT), 5 * ask.client);
+		assert_int_equal(rig_count6(rig, DHCP_COUNT_DROP_INFORM_RATE), 15 * ask.client);
+	}
+	assert_true(rig_lease6(rig, (struct ask6){.client = 3}) == DERIVED(3));
+	pass(*state, 1000);
+	rig_send6(rig, &ask);
+	assert_true(rig->effects.has_reply);
+}
+
 static void a_lease_of_one_second_has_times_above_zero(void **state)
 {
 	uint32_t renew_s, rebind_s;
@@ -556,9 +623,11 @@ int main(void)
 		TEST(a_renewal_is_the_leaders),
 		TEST(nobody_waits_for_a_node_without_dhcpv6),
 		TEST(a_renewal_moves_the_client_to_its_reservation),
+		TEST(an_old_address_with_seconds_left_ends_with_the_move),
 		TEST(a_wrong_address_ends_at_once),
 		TEST(confirm_is_refused_only_on_the_newest_state),
 		TEST(every_node_answers_release_at_once_and_keeps_the_lease),
+		TEST(a_release_of_what_is_not_leased_has_no_binding),
 		TEST(a_declined_address_is_followed_by_the_next),
 		TEST(a_declined_address_is_not_advertised_before_its_commit),
 		TEST(an_isolated_node_leases_derived_addresses),
@@ -570,6 +639,8 @@ int main(void)
 		TEST(further_ias_are_refused),
 		TEST(the_families_of_one_machine_do_not_meet),
 		TEST(floods_of_unknown_clients_are_limited),
+		TEST(floods_without_quorum_are_limited),
+		TEST(relayed_requests_for_options_have_their_own_limit),
 		TEST(a_lease_of_one_second_has_times_above_zero),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

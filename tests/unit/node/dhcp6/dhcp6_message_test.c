@@ -410,6 +410,31 @@ static void options_follow_the_request_list(void **state)
 	assert_false(dhcp4_has(&rig->reply, 200));
 }
 
+static void expect_refusal_with_options(const struct rig *rig)
+{
+	assert_int_equal(dhcp6_status(rig_ia6(rig, DHCP6_ADVERTISE).options), DHCP6_NO_ADDRS_AVAIL);
+	expect_option(rig, DHCP6_DNS_SERVERS, server_bytes, 16);
+	expect_option(rig, 200, "asked", 5);
+	assert_null(option_of(rig, DHCP6_BOOT_URL).data);
+	assert_null(option_of(rig, DHCP6_PREFERENCE).data);
+}
+
+static void a_refusal_has_a_status_and_the_requested_options(void **state) /* RFC 9915 §18.3.9 */
+{
+	struct rig *rig = *state;
+	struct ask6 ask = {.type = DHCP6_SOLICIT, .wanted = {23, 200, 59}};
+	configure_options(rig);
+	rig_pool6(rig, "lab6", LAB6(0x100), LAB6(0x100));
+	assert_true(rig_lease6(rig, (struct ask6){.client = 1}) == LAB6(0x100));
+	for (ask.client = 2; ask.client <= 3; ask.client++) { /* the second one needs no commit */
+		rig_ask6(rig, &ask);
+		expect_refusal_with_options(rig);
+	}
+	set_lab6(rig, PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS, 0);
+	rig_ask6(rig, &ask);
+	expect_refusal_with_options(rig);
+}
+
 static void an_option_that_does_not_fit_is_left_out(void **state)
 {
 	struct rig *rig = *state;
@@ -478,6 +503,17 @@ static void the_name_is_the_hosts_or_the_clients_own(void **state)
 	expect_option(rig, DHCP6_CLIENT_FQDN, "\4\3n02", 5);
 	rig_lease6(rig, (struct ask6){.client = 2});
 	assert_null(option_of(rig, DHCP6_CLIENT_FQDN).data);
+}
+
+static void the_name_has_the_subnets_domain(void **state) /* RFC 4704 §4.2 */
+{
+	struct rig *rig = *state;
+	configure_options(rig);
+	rig_host(rig, "n02", 2, 0, false);
+	rig_lease6(rig, (struct ask6){.client = 1, .more = add_fqdn});
+	expect_option(rig, DHCP6_CLIENT_FQDN, "\6\6laptop\3lab\7example", 21);
+	rig_lease6(rig, (struct ask6){.client = 2, .more = add_fqdn});
+	expect_option(rig, DHCP6_CLIENT_FQDN, "\6\3n02\3lab\7example", 18);
 }
 
 static void add_ia(struct dhcp6_builder *builder)
@@ -564,10 +600,12 @@ int main(void)
 		TEST(the_mac_address_of_a_duid_is_no_identity),
 		TEST(a_subnet_may_go_by_duid_and_iaid),
 		TEST(options_follow_the_request_list),
+		TEST(a_refusal_has_a_status_and_the_requested_options),
 		TEST(an_option_that_does_not_fit_is_left_out),
 		TEST(explain_lists_the_options_of_dhcpv6),
 		TEST(explain_shows_the_url_that_firmware_gets),
 		TEST(the_name_is_the_hosts_or_the_clients_own),
+		TEST(the_name_has_the_subnets_domain),
 		TEST(invalid_messages_are_dropped_and_counted),
 		TEST(damaged_messages_are_survived),
 	};

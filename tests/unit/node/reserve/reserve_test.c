@@ -3,6 +3,7 @@
 #include "tests/unit/node/reserve/reserve_rig.h"
 
 #include "proto/base/text.h"
+#include "proto/rule/derived_ip.h"
 
 #include <errno.h>
 
@@ -688,6 +689,34 @@ static void a_flood_of_derived_leases_leaves_room_in_the_journal(void **state)
 	node_lease(node, 20001);
 }
 
+/* Each client has another identity, and names the MAC address of a declared host. */
+static void a_flood_in_a_hosts_name_leaves_room_for_every_lease(void **state)
+{
+	struct node *node = *state;
+	struct reserve_view view = node_view(node);
+	uint8_t identity[5] = {0};
+	unsigned granted = 0;
+	move_to_lab6(node);
+	rig_host(&node->rig, "n1", 1, 0, false);
+	assert_true(node_grant(node, 2, DERIVED(0, 2)));
+	node_settle(node);
+	for (unsigned number = 0; number < RESERVE_ENTRIES_MAX; number++) {
+		Pxe__ClientInfo who = who_is(node, 1);
+		memcpy(identity + 1, &number, sizeof number);
+		who.client = (ProtobufCBinaryData){sizeof identity, identity};
+		if (!reserve_grant(node->reserve, &view, &who, node_subnet(node),
+			    derived_ip(DERIVED(0, 0), identity, sizeof identity, 0), 0,
+			    &node->grant, &node->write))
+			break;
+		reserve_on_written(node->reserve, ++node->number);
+		granted++;
+	}
+	assert_int_equal(granted, RESERVE_DERIVED_MAX - 1);
+	expect_offer(node, 1, RESERVE_DERIVED, DERIVED(0, 1));
+	expect_offer(node, 2, RESERVE_DERIVED, DERIVED(0, 2));
+	assert_false(node_offer(node, 3, 0));
+}
+
 static void a_listed_ipv6_pool_has_fallback_addresses_beside_ipv4(void **state)
 {
 	struct node *node = *state;
@@ -775,6 +804,7 @@ int main(void)
 		TEST(a_derived_address_on_hold_is_not_leased),
 		TEST(a_derived_lease_outlasts_its_promise),
 		TEST(a_flood_of_derived_leases_leaves_room_in_the_journal),
+		TEST(a_flood_in_a_hosts_name_leaves_room_for_every_lease),
 		TEST(a_listed_ipv6_pool_has_fallback_addresses_beside_ipv4),
 		TEST(an_ipv6_reservation_needs_a_host_with_one_port),
 	};
