@@ -3,10 +3,12 @@
 set(unit_dir lib/systemd/system)
 set(sysusers_dir lib/sysusers.d)
 set(tmpfiles_dir lib/tmpfiles.d)
+set(sysctl_dir lib/sysctl.d)
 
 install(FILES systemd/pxecluster.service systemd/pxecluster-backup.service systemd/pxecluster-backup.timer DESTINATION ${unit_dir})
 install(FILES systemd/pxecluster.sysusers DESTINATION ${sysusers_dir} RENAME pxecluster.conf)
 install(FILES systemd/pxecluster.tmpfiles DESTINATION ${tmpfiles_dir} RENAME pxecluster.conf)
+install(FILES systemd/pxecluster.sysctl DESTINATION ${sysctl_dir} RENAME 10-pxecluster.conf)
 install(DIRECTORY examples/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/examples USE_SOURCE_PERMISSIONS)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/pxecluster/manual)
 

@@ -18,10 +18,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASK_NODE_MS   3000
-#define HISTORY_LIMIT 100
-#define LOG_LIMIT     1000
-#define LOG_LIMIT_MAX 1900
+#define ASK_NODE_MS       3000
+#define HISTORY_LIMIT     100
+#define HISTORY_LIMIT_MAX 8192 /* as many boots as a node keeps */
+#define LOG_LIMIT         1000
+#define LOG_LIMIT_MAX     1900
 
 /* ---- asking all nodes */
 
@@ -124,7 +125,7 @@ static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 	Pxe__BootHistory *all;
 	struct table *table;
 	char filter[64];
-	int result = command_number(ctl, in, "limit", 4096, &limit);
+	int result = command_number(ctl, in, "limit", HISTORY_LIMIT_MAX, &limit);
 
 	if (result != CTL_OK)
 		return result;

@@ -5,6 +5,7 @@
  *   proto/finding     the cluster as a node reports it
  *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
  *   doctor_subnets.c  subnets that neither an interface nor a relay reaches
+ *   doctor_load.c     neighbour tables, and nodes without a service address
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
  *   doctor_signers.c  signers and SBAT levels of boot loaders and kernels

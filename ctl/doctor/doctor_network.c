@@ -1,6 +1,7 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/client/client.h"
+#include "ctl/doctor/doctor_load.h"
 #include "proto/msg/msg_settings.h"
 
 #include <string.h>
@@ -86,12 +87,24 @@ static void check_file_address6(struct doctor *doctor, const Pxe__Settings *sett
 	}
 }
 
+static void check_load(struct doctor *doctor)
+{
+	struct doctor_load load = {.status = doctor->status, .subnets = doctor->subnets};
+
+	if (load.subnets == NULL || client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_MEMBER,
+					    "", &load.members) != CTL_OK)
+		return;
+	doctor_load_neighbours(&load, &doctor->list);
+	doctor_load_service(&load, &doctor->list);
+}
+
 void doctor_network(struct doctor *doctor)
 {
 	const Pxe__ObjectList *list;
 
 	check_segments(doctor);
 	doctor_subnets(doctor);
+	check_load(doctor);
 	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) == CTL_OK &&
 		list->settings != NULL) {
 		check_interfaces(doctor, list->settings->boot_interface_only);

@@ -22,6 +22,7 @@
 #define PERMIT_MS    120000
 #define REFUSALS_MAX 20 /* a node may refuse because it lacks the newest state */
 #define RETRY_MS     250
+#define SPREAD_BYTES (16u << 20) /* a range of this size is divided among the nodes */
 #define TEXT_BYTES   1024
 #define PATH_BYTES   512
 
@@ -148,7 +149,7 @@ static bool persist(struct job *job, struct transfer *transfer, uint64_t patienc
 	return true;
 }
 
-void job_download(
+static void download_range(
 	struct job *job, const char *path, uint64_t offset, uint64_t end, job_sink *sink, void *ctx)
 {
 	struct transfer transfer = {
@@ -161,6 +162,20 @@ void job_download(
 		job_log(job, "resuming at byte %" PRIu64 " from %s", offset, job->nodes[job->node]);
 	}
 	free(transfer.reply.text);
+}
+
+void job_download(
+	struct job *job, const char *path, uint64_t offset, uint64_t end, job_sink *sink, void *ctx)
+{
+	size_t parts = end - offset >= SPREAD_BYTES ? job->node_count : 1, first = job->node;
+
+	for (size_t i = 0; i < parts; i++) {
+		uint64_t part_end = offset + (end - offset) / (parts - i);
+
+		job->node = (first + i) % job->node_count;
+		download_range(job, path, offset, part_end, sink, ctx);
+		offset = part_end;
+	}
 }
 
 char *job_request(struct job *job, const char *path, const char *body)

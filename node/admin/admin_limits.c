@@ -2,6 +2,7 @@
 
 #include "node/advert/advert_link.h"
 #include "node/dhcp/dhcp_engine.h"
+#include "node/events/events_limit.h"
 #include "node/http/http.h"
 #include "node/http/http_handshakes.h"
 #include "node/machines/machines_inventory.h"
@@ -11,6 +12,8 @@
 #include "node/reserve/reserve.h"
 #include "node/syslog/syslog_server.h"
 #include "node/tftp/tftp_server.h"
+#include "node/timeline/timeline.h"
+#include "node/timeline/timeline_history.h"
 #include "node/webhook/hook_box.h"
 #include "node/webhook/hook_text.h"
 #include "proto/base/array.h"
@@ -18,6 +21,7 @@
 #include "proto/rule/defaults.h"
 #include "store/model/secret_map.h"
 #include "store/model/usage.h"
+#include "store/transport/transport_limit.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -39,9 +43,10 @@ struct row {
 	/* A limit of the state has one of these two. */
 	enum usage_kind state;
 	struct usage (*measure)(const struct model *model);
-	/* A limit of the node has `max` or `max_of`, and names counters of the status. */
+	/* A limit of the node has `max`, `max_of` or `size`, and names counters of the status. */
 	uint64_t max;
 	uint64_t (*max_of)(const struct model *model);
+	const char *size;               /* a maximum that the host sets; it is sampled, too */
 	const char *gauge;              /* how much is in use */
 	const char *dropped, *dropped6; /* these rise while the limit is reached */
 };
@@ -64,7 +69,8 @@ static uint64_t unknown_per_s(const struct model *model)
 								: DEFAULT_UNKNOWN_PER_S;
 }
 
-#define REFUSED "further ones are refused; remove those that are not needed"
+#define EVENTS_LOST "events are lost, and the boots of that time are not checked for stalls; "
+#define REFUSED     "further ones are refused; remove those that are not needed"
 
 /* Each has a line in deploy/docs/figures.md. */
 static const struct row rows[] = {
@@ -147,7 +153,7 @@ static const struct row rows[] = {
 	{"waiting_results", "results of one-time boots that wait for a commit",
 		"installers must repeat their reports; restore the quorum", HARM_AT_LIMIT,
 		.max = MACHINES_RESULTS_MAX, .gauge = "results_waiting_active"},
-	{"new_machines_per_second", "new machines per second",
+	{"new_machines_per_second", "new machines per second (beyond a burst of network boots)",
 		"further ones are listed only after their next DHCP message",
 		.max = MACHINES_NEW_PER_S, .dropped = "machines_left_out"},
 	{"syslog_lines_per_second", "syslog lines per second", "further ones are dropped",
@@ -155,6 +161,26 @@ static const struct row rows[] = {
 	{"webhook_events", "events that wait for a webhook",
 		"events are dropped; see pxectl webhook list", .max = HOOK_BOX_EVENTS,
 		.gauge = "webhook_waiting_active"},
+	{"queued_events", "queued events", EVENTS_LOST "reduce the load of this host",
+		.max = EVENTS_QUEUED_MAX, .dropped = "events_dropped"},
+	{"peer_messages", "messages that wait for another node",
+		EVENTS_LOST
+		"check that node's load and link, or upgrade it if it is older than 0.4.0",
+		.max = TRANSPORT_SEND_MESSAGES, .dropped = "events_unsent"},
+	{"boot_history", "boots in its history",
+		"boots in progress are forgotten, and may be miscounted; start fewer machines at once",
+		.max = TIMELINE_BOOTS, .dropped = "history_forgotten"},
+	{"unsaved_history_bytes", "bytes of boot history that wait for the disk",
+		"pxectl boot log lacks events; check whether the disk is slow or failing",
+		.max = HISTORY_SEGMENT_BYTES, .dropped = "history_lost"},
+	{"neighbours", "entries in the kernel's IPv4 neighbour table",
+		"further machines cannot load files; raise the sysctl net.ipv4.neigh.default.gc_thresh3",
+		HARM_AT_LIMIT, .size = "neighbours_max", .gauge = "neighbours_active",
+		.dropped = "neighbour_overflows"},
+	{"neighbours6", "entries in the kernel's IPv6 neighbour table",
+		"further machines cannot load files; raise the sysctl net.ipv6.neigh.default.gc_thresh3",
+		HARM_AT_LIMIT, .size = "neighbours6_max", .gauge = "neighbours6_active",
+		.dropped = "neighbour6_overflows"},
 };
 
 _Static_assert(ARRAY_COUNT(rows) <= ADMIN_LIMITS_MAX, "a status has room for every limit");
@@ -162,6 +188,7 @@ _Static_assert(ARRAY_COUNT(rows) <= ADMIN_LIMITS_MAX, "a status has room for eve
 /* The history of one limit of the node. */
 struct load {
 	uint64_t dropped; /* at the last sample */
+	uint64_t size;    /* likewise; 0: not known */
 	uint64_t peak, peak_ms;
 	uint64_t first_full_ms, last_full_ms; /* of the newest overload; 0: there was none */
 };
@@ -183,18 +210,20 @@ void admin_limits_free(struct admin_limits *limits)
 
 static bool is_of_node(const struct row *row)
 {
-	return row->max != 0 || row->max_of != NULL;
+	return row->max != 0 || row->max_of != NULL || row->size != NULL;
 }
 
-static uint64_t max_of(const struct row *row, const struct model *model)
+static uint64_t max_of(const struct row *row, const struct load *load, const struct model *model)
 {
+	if (row->size != NULL)
+		return load->size;
 	return row->max_of != NULL ? row->max_of(model) : row->max;
 }
 
 /* ---- the node's load */
 
 struct sample {
-	uint64_t used[ARRAY_COUNT(rows)], dropped[ARRAY_COUNT(rows)];
+	uint64_t used[ARRAY_COUNT(rows)], dropped[ARRAY_COUNT(rows)], size[ARRAY_COUNT(rows)];
 };
 
 static bool is_named(const char *wanted, const char *name)
@@ -209,6 +238,8 @@ static void on_counter(void *into, const char *name, uint64_t value)
 	for (size_t i = 0; i < ARRAY_COUNT(rows); i++)
 		if (is_named(rows[i].gauge, name))
 			sample->used[i] = value;
+		else if (is_named(rows[i].size, name))
+			sample->size[i] = value;
 		else if (is_named(rows[i].dropped, name) || is_named(rows[i].dropped6, name))
 			sample->dropped[i] += value;
 }
@@ -228,10 +259,23 @@ static void note_load(struct load *load, struct usage usage, uint64_t now_ms)
 		load->first_full_ms = now_ms;
 }
 
+static void sample_sizes(const struct replica *replica, struct sample *sample)
+{
+	struct replica_view view;
+
+	replica_get_view(replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++) {
+		if (view.member[i].id != view.self)
+			continue;
+		on_counter(sample, "neighbours_max", view.member[i].status.neighbours_max);
+		on_counter(sample, "neighbours6_max", view.member[i].status.neighbours6_max);
+	}
+}
+
 void admin_limits_sample(struct admin_limits *limits, const struct admin_config *config,
 	const struct model *model, uint64_t now_ms)
 {
-	struct sample sample = {{0}, {0}};
+	struct sample sample = {{0}, {0}, {0}};
 	struct dhcp_isolation isolation = {0};
 
 	if (now_ms - limits->sampled_ms < SAMPLE_MS)
@@ -242,11 +286,14 @@ void admin_limits_sample(struct admin_limits *limits, const struct admin_config 
 	if (config->isolation != NULL)
 		config->isolation(config->ctx, &isolation);
 	on_counter(&sample, "journal", isolation.journal);
+	if (config->replica != NULL)
+		sample_sizes(config->replica, &sample);
 	for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
 		struct load *load = &limits->load[i];
-		if (!is_of_node(&rows[i]))
+		load->size = sample.size[i];
+		struct usage usage = {sample.used[i], max_of(&rows[i], load, model)};
+		if (usage.max == 0) /* a limit of the state, or an unknown size */
 			continue;
-		struct usage usage = {sample.used[i], max_of(&rows[i], model)};
 		if (sample.dropped[i] > load->dropped)
 			usage.used = usage.max;
 		load->dropped = sample.dropped[i];
@@ -260,7 +307,7 @@ static struct usage usage_of_row(
 	const struct row *row, const struct load *load, const struct model *model)
 {
 	if (is_of_node(row))
-		return (struct usage){load->peak, max_of(row, model)};
+		return (struct usage){load->peak, max_of(row, load, model)};
 	return row->measure != NULL ? row->measure(model) : usage_of(model, row->state);
 }
 

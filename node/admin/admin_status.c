@@ -191,6 +191,8 @@ static void add_held(struct status *status, const struct replica_member_view *vi
 	node->disk_full = view->status.disk_full;
 	node->can_hold = view->status.can_hold;
 	node->off_segment = admin_segment_is_off(admin_model(status->admin), &view->status);
+	node->neighbours_max = view->status.neighbours_max;
+	node->neighbours6_max = view->status.neighbours6_max;
 	node->busy = view->status.busy;
 	node->unfiltered = view->status.unfiltered;
 	node->service_mac_lack = view->status.service_mac_lack;

@@ -7,10 +7,12 @@
 #include "node/boot/boot_url.h"
 #include "node/boot/boot_vars.h"
 #include "node/content/content_impl.h"
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/initrd.h"
@@ -110,6 +112,26 @@ static void base_urls(
 	/* Nodes need no IPv6 address besides the service address that was just reached. */
 	if (list->count == 0 && list->is6 && self != NULL)
 		base_add(list, boot->request->local_ip, self->http_port);
+}
+
+/* All nodes answer a relayed DHCP request, and the leader is first. Without a service address, such a
+ * machine therefore starts at any live node. Only the generated script for a kernel does so, because
+ * it falls back to the other nodes. */
+static void spread_relayed(
+	const struct content_boot *boot, const struct content_nodes *nodes, struct base_list *list)
+{
+	const struct model *model = boot->state->model;
+	const Pxe__Profile *profile = boot->choice.profile;
+	const Pxe__Subnet *subnet = model_subnet_of(model, boot->client.subnet_ip);
+
+	if (profile == NULL || profile->kernel[0] == '\0' || profile->script[0] != '\0' ||
+		subnet == NULL || msg_subnet_has(subnet, boot->request->local_ip) ||
+		nodes->isolated || list->count < 2 || list->count > nodes->live_count ||
+		boot_service_is_url(model_settings(model), list->url[0]))
+		return;
+	size_t first = hash_mixed(boot->client.mac, boot->client.mac_bytes, 0) % list->count;
+	for (size_t i = 0; i < list->count; i++)
+		list->pointers[i] = list->url[(first + i) % list->count];
 }
 
 /* ---- answers */
@@ -239,6 +261,8 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	content_boot_name(&boot, content);
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;
+	if (!unclaimed)
+		spread_relayed(&boot, &nodes, &bases);
 	boot.source.problem = &(struct strbuf){0};
 	text = unclaimed ? boot_script_unclaimed(&boot.source, &boot.client, boot.retry,
 				   bases.pointers, bases.count)

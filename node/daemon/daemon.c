@@ -96,6 +96,7 @@ static void daemon_close(struct daemon *daemon)
 		/* Workers of the image services finish while the loop runs on. */
 		uv_run(&daemon->loop, UV_RUN_NOWAIT);
 	}
+	daemon_events_close(daemon);
 	daemon_state_close(daemon);
 	events_close(daemon->events);
 	if (daemon->loop_open) {

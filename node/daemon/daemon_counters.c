@@ -71,6 +71,17 @@ static void count_confined(struct daemon *daemon, admin_count_cb *count, void *i
 	count(into, "nfs_wrong_interface", confine_refused(daemon->confine, CONFINE_NFS));
 }
 
+static void count_neighbours(struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	struct segment_neighbour_table ip4 = segment_neighbours_get(daemon->neighbours, false);
+	struct segment_neighbour_table ip6 = segment_neighbours_get(daemon->neighbours, true);
+
+	count(into, "neighbours_active", ip4.entries);
+	count(into, "neighbours6_active", ip6.entries);
+	count(into, "neighbour_overflows", ip4.overflows);
+	count(into, "neighbour6_overflows", ip6.overflows);
+}
+
 static void count_webhooks(struct daemon *daemon, admin_count_cb *count, void *into)
 {
 	struct hook_stats stats;
@@ -121,11 +132,19 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 	}
 	if (daemon->syslog != NULL)
 		count_syslog(daemon, count, into);
-	if (daemon->timelines != NULL)
+	if (daemon->timelines != NULL) {
 		count(into, "history_lost", timeline_service_lost(daemon->timelines));
+		count(into, "history_forgotten",
+			timeline_forgotten(timeline_service_timeline(daemon->timelines)));
+	}
+	if (daemon->neighbours != NULL)
+		count_neighbours(daemon, count, into);
 	if (daemon->hooks != NULL)
 		count_webhooks(daemon, count, into);
 	count(into, "events_dropped", events_dropped(daemon->events));
+	count(into, "events_unsent", daemon->exchange.unsent);
+	if (daemon->exchange.peers != NULL)
+		count(into, "events_missed", events_peers_missed(daemon->exchange.peers));
 	count(into, "loop_late_turns", daemon->turns.late);
 	count(into, "loop_longest_turn_ms", daemon_turns_longest(&daemon->turns, clock_now_ms()));
 }

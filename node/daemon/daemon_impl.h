@@ -31,6 +31,7 @@
 #include "node/confine/confine.h"
 #include "node/content/content.h"
 #include "node/daemon/daemon.h"
+#include "node/daemon/daemon_events.h"
 #include "node/daemon/daemon_gather.h"
 #include "node/daemon/daemon_https.h"
 #include "node/daemon/daemon_interface.h"
@@ -45,6 +46,7 @@
 #include "node/nfs/nfs_readers.h"
 #include "node/nfs/nfs_server.h"
 #include "node/power/power.h"
+#include "node/segment/segment_neighbours.h"
 #include "node/service_ip/address_tickle.h"
 #include "node/syslog/syslog_server.h"
 #include "node/tftp/tftp_content.h"
@@ -115,6 +117,7 @@ struct daemon {
 	struct transport *transport;
 	struct replica *replica;
 	struct events *events;
+	struct daemon_events exchange; /* of events with the other nodes */
 	struct blob_store *blobs;
 	struct image_guard *guard;
 	struct image_cluster_binding binding;
@@ -150,6 +153,7 @@ struct daemon {
 	struct confine *confine;               /* likewise */
 	ipaddr advert_filter;                  /* the source address that nftables drops; 0: none */
 	uint16_t unserved_port6;               /* as in PeerStatus */
+	struct segment_neighbours *neighbours; /* likewise */
 	struct admin *admin;
 	struct api *api;
 

@@ -16,19 +16,6 @@ static uint64_t events_now(void *ctx)
 	return daemon->replica != NULL ? replica_now_ms(daemon->replica) : 0;
 }
 
-static void events_broadcast(void *ctx, const Pxe__Event *event)
-{
-	struct daemon *daemon = ctx;
-	struct replica_view view;
-
-	if (daemon->replica == NULL)
-		return;
-	replica_get_view(daemon->replica, &view);
-	for (unsigned i = 0; i < view.member_count; i++)
-		if (view.member[i].live && view.member[i].id != view.self)
-			(void)replica_send_event(daemon->replica, view.member[i].id, event);
-}
-
 static void on_own_event(void *ctx, const struct event *posted, const Pxe__Event *event)
 {
 	struct daemon *daemon = ctx;
@@ -56,10 +43,19 @@ static int open_events(struct daemon *daemon)
 		.node = daemon->conf.name,
 		.ctx = daemon,
 		.now_ms = events_now,
-		.broadcast = events_broadcast,
+		.broadcast = daemon_events_broadcast,
 		.on_own = on_own_event};
+	int rc = events_open(&config, &daemon->events);
 
-	return events_open(&config, &daemon->events);
+	if (rc == 0)
+		daemon_events_open(daemon);
+	return rc;
+}
+
+static int open_neighbours(struct daemon *daemon)
+{
+	daemon->neighbours = segment_neighbours_open(&daemon->loop);
+	return 0;
 }
 
 static int open_observed(struct daemon *daemon)
@@ -319,6 +315,7 @@ DEFINE_CLOSE(nfs, nfs_server_close)
 DEFINE_CLOSE(https, daemon_https_close)
 DEFINE_CLOSE(http, http_server_close)
 DEFINE_CLOSE(confine, confine_free)
+DEFINE_CLOSE(neighbours, segment_neighbours_close)
 DEFINE_CLOSE(syslog, syslog_server_close)
 DEFINE_CLOSE(timelines, timeline_service_close)
 DEFINE_CLOSE(machines, machines_close)
@@ -373,6 +370,7 @@ static const struct part {
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
 	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
+	{NULL, FULL_NODES, open_neighbours, 11, {close_neighbours}},
 	{NULL, FULL_NODES, open_http, 10, {close_http}},
 	{NULL, ALL_NODES, open_https, 9, {close_https}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},

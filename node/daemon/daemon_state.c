@@ -97,17 +97,6 @@ static void on_journal(void *ctx, uint64_t number)
 		machines_on_journal(daemon->machines, number);
 }
 
-static void on_event(void *ctx, uint64_t from, const Pxe__Event *event)
-{
-	struct daemon *daemon = ctx;
-	(void)from;
-
-	if (daemon->observed != NULL)
-		observed_on_event(daemon->observed, replica_model(daemon->replica), event);
-	if (daemon->events != NULL)
-		events_deliver_foreign(daemon->events, event);
-}
-
 static void on_connections(void *ctx, uint64_t from, const Pxe__Connections *connections)
 {
 	struct daemon *daemon = ctx;
@@ -171,7 +160,8 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 		.ctx = daemon,
 		.on_record = on_record,
 		.on_view = daemon_news_on_view,
-		.on_event = on_event,
+		.on_events = daemon_events_on_batch,
+		.on_event = daemon_events_on_single,
 		.on_connections = on_connections,
 		.on_readers = daemon_readers_on_told,
 		.on_hooks = on_hooks,

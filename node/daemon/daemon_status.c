@@ -89,6 +89,10 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 	} else if (!daemon_is_witness(daemon)) {
 		return; /* not all open yet: we serve nothing */
 	}
+	if (daemon->neighbours != NULL) {
+		status.neighbours_max = segment_neighbours_get(daemon->neighbours, false).max;
+		status.neighbours6_max = segment_neighbours_get(daemon->neighbours, true).max;
+	}
 	status.boots =
 		atomic_load(&daemon->scripts) - daemon->scripts_at[daemon->ticks % DAEMON_BOOTS_S];
 	fill_disk(daemon->conf.data_dir, &status);

@@ -81,6 +81,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	if (daemon->observed != NULL)
 		observed_refresh(daemon->observed, replica_model(daemon->replica));
 	daemon_news_on_tick(daemon, &view); /* first: is this node a member at all? */
+	daemon_events_tick(daemon, &view);
 	daemon_vault_tick(daemon);
 	daemon_move_tick(daemon, &view);
 	daemon_advert_tick(daemon, &view);

@@ -122,6 +122,19 @@ static void fill_client(
 	memcpy(ret_client->uuid, request->uuid, sizeof request->uuid);
 }
 
+bool dhcp_boot_names_responder(const struct dhcp_view *view, const struct dhcp_request *request)
+{
+	struct boot_source source;
+	struct boot_client client;
+	struct boot_service service;
+	if (!request->is_pxe && !request->is_http)
+		return false;
+	boot_source_of_model(view->model, &source);
+	fill_client(request, 0, &client);
+	client.now_ms = view->now_ms;
+	return !boot_service_of(&source, &client, &service);
+}
+
 static ipaddr own_address(const struct dhcp_view *view, const char *interface, bool is6)
 {
 	if (!is6 && interface[0] == '\0')

@@ -18,6 +18,9 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	const struct model_levels *levels, ipaddr ip, const char *number,
 	struct boot_decision *ret_decision);
 
+/* Will the client load its files from the node that answers it, for lack of a service address? */
+bool dhcp_boot_names_responder(const struct dhcp_view *view, const struct dhcp_request *request);
+
 /* Does the decision name anything to load? */
 bool dhcp_boot_has_file(const struct boot_decision *decision);
 

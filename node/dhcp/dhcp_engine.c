@@ -2,8 +2,10 @@
  * What the answer is stands in dhcp_lease.c. */
 #include "node/dhcp/dhcp_engine.h"
 
+#include "node/dhcp/dhcp_boot.h"
 #include "node/dhcp/dhcp_step.h"
 #include "proto/base/mem.h"
+#include "store/model/state_level.h"
 #include <assert.h>
 #include <stdlib.h>
 
@@ -77,6 +79,19 @@ static bool is_our_turn(struct dhcp_step *step, uint64_t first, unsigned *ret_ra
 	return repeat || long_waits;
 }
 
+/* The leader commits fastest. But a client that boots from its responder goes by its own rank, which
+ * spreads the downloads, and names only a node that has just shown to be alive. Older nodes leave
+ * such a request to the leader, so this begins when all are upgraded. */
+static uint64_t first_responder(const struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	if (!dhcp_lease_is_for_log(step))
+		return dhcp_suggest_responder(step);
+	bool spreads = state_level_is(view->model, STATE_LEVEL_FIRM_OFFERS) &&
+		       dhcp_boot_names_responder(view, step->request);
+	return spreads ? 0 : view->leader;
+}
+
 static void defer(struct dhcp_step *step, uint64_t first, unsigned rank)
 {
 	struct dhcp_hold *deferred = &step->engine->deferred;
@@ -117,8 +132,7 @@ void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *v
 	dhcp_declined_note(&step);
 	dhcp_reserve_note(&step);
 	unsigned rank;
-	uint64_t first =
-		dhcp_lease_is_for_log(&step) ? view->leader : dhcp_suggest_responder(&step);
+	uint64_t first = first_responder(&step);
 	bool ours = is_our_turn(&step, first, &rank);
 	struct dhcp_held *earlier =
 		dhcp_hold_find(&engine->deferred, step.request, DHCP_PURPOSE_TURN);

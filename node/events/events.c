@@ -5,15 +5,16 @@
  *                 -> deliver: watchers, log, other nodes
  *
  * The first event after a pause wakes the loop at once; those that follow it closely are gathered for
- * EVENTS_GATHER_MS, or until the ring is half full. When more wait than one turn delivers, the loop is
+ * EVENTS_GATHER_MS, or until a turn's worth waits. When more wait than one turn delivers, the loop is
  * woken again: a timer that is due at once would let nobody else have a turn.
  *
- * Under load a node makes thousands of events a second. Watchers get all of them; the log and the
- * other nodes get at most EVENTS_TOLD_PER_S each (lines that machines logged have a budget of their
- * own), except the notable ones, and a line says how many were left out.
+ * Under load a node makes thousands of events a second. Watchers and the other nodes get all of them.
+ * The log gets at most EVENTS_LOGGED_PER_S, except the notable ones, and a line says how many were
+ * left out. A dropped event uses up its number, so that the other nodes notice the gap.
  */
 #include "node/events/events.h"
 
+#include "node/events/events_limit.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -28,12 +29,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EVENTS_RING        1024
-#define EVENTS_PER_TURN    128 /* then other handles of the loop have their turn */
-#define EVENTS_GATHER_MS   2
-#define EVENTS_WATCHERS    80
-#define EVENTS_TOLD_PER_S  200
-#define EVENTS_FIELD_BYTES 192
+#define EVENTS_RING         EVENTS_QUEUED_MAX
+#define EVENTS_PER_TURN     128 /* then other handles of the loop have their turn */
+#define EVENTS_GATHER_MS    2
+#define EVENTS_WATCHERS     80
+#define EVENTS_LOGGED_PER_S 200
+#define EVENTS_FIELD_BYTES  192
 
 struct watcher {
 	uint64_t handle; /* 0: free */
@@ -41,7 +42,7 @@ struct watcher {
 	void *ctx;
 };
 
-/* At most EVENTS_TOLD_PER_S in each second of the loop's time. */
+/* At most EVENTS_LOGGED_PER_S in each second of the loop's time. */
 struct budget {
 	uint64_t second;
 	unsigned used;
@@ -54,18 +55,18 @@ struct events {
 	uv_async_t wake;
 	uv_timer_t gathered;
 	unsigned open_handles;
-	pthread_mutex_t
-		lock; /* of the next five; the first `count` from `head` on are the loop's */
+	pthread_mutex_t lock; /* of the next six; the first `count` from `head` on are the loop's */
 	struct event ring[EVENTS_RING];
+	uint32_t dropped_after[EVENTS_RING];
 	size_t head, count;
 	bool gathers; /* the timer runs */
 	uint64_t dropped;
 	uint64_t number, next_handle, gaps;
 	struct watcher watchers[EVENTS_WATCHERS];
-	struct budget log_budget, peer_budget, syslog_budget;
+	struct budget log_budget;
 };
 
-/* Everything that is not routine traffic: always logged and told to the others. */
+/* Everything that is not routine traffic: always logged. */
 static bool is_notable(Pxe__EventKind kind)
 {
 	return kind >= PXE__EVENT_KIND__EVENT_NODE_LEADER;
@@ -106,7 +107,7 @@ static bool budget_allows(struct budget *budget, uint64_t now_ms, uint64_t *ret_
 		*ret_left_out = budget->left_out;
 		*budget = (struct budget){.second = now_ms / 1000};
 	}
-	if (budget->used == EVENTS_TOLD_PER_S) {
+	if (budget->used == EVENTS_LOGGED_PER_S) {
 		budget->left_out++;
 		return false;
 	}
@@ -156,7 +157,7 @@ static bool concerns_all(Pxe__EventKind kind)
 
 static void tell_watchers(struct events *events, const Pxe__Event *event)
 {
-	for (size_t i = 0; i < EVENTS_WATCHERS; i++)
+	for (size_t i = 0; i < EVENTS_WATCHERS && i < events->next_handle; i++)
 		if (events->watchers[i].handle != 0)
 			events->watchers[i].on_event(events->watchers[i].ctx, event);
 }
@@ -184,27 +185,17 @@ static void fill_message(struct events *events, struct event *from, uint64_t now
 	message->number = ++events->number;
 }
 
-/* What machines log is not to keep the steps of their boots from the others. */
-static struct budget *peer_budget_of(struct events *events, Pxe__EventKind kind)
-{
-	return kind == PXE__EVENT_KIND__EVENT_SYSLOG ? &events->syslog_budget
-						     : &events->peer_budget;
-}
-
 static void deliver_one(struct events *events, struct event *event, uint64_t now_ms)
 {
 	Pxe__Event message;
 	uint8_t ip[IP_BYTES_MAX];
-	uint64_t left_out;
 
 	fill_message(events, event, now_ms, ip, &message);
 	write_log(events, &message);
 	if (events->config.on_own != NULL)
 		events->config.on_own(events->config.ctx, event, &message);
 	tell_watchers(events, &message);
-	if (events->config.broadcast != NULL &&
-		(is_notable(event->kind) || budget_allows(peer_budget_of(events, event->kind),
-						    uv_now(events->config.loop), &left_out)))
+	if (events->config.broadcast != NULL)
 		events->config.broadcast(events->config.ctx, &message);
 }
 
@@ -246,6 +237,17 @@ static void drop(struct events *events, size_t count)
 	pthread_mutex_unlock(&events->lock);
 }
 
+static void skip_dropped(struct events *events, const struct event *delivered)
+{
+	uint32_t *dropped = &events->dropped_after[delivered - events->ring];
+
+	if (*dropped == 0)
+		return;
+	events->number += *dropped;
+	*dropped = 0;
+	events_note_gap(events);
+}
+
 static size_t deliver_some(struct events *events)
 {
 	uint64_t now_ms = events->config.now_ms(events->config.ctx);
@@ -254,8 +256,10 @@ static size_t deliver_some(struct events *events)
 
 	while (told < EVENTS_PER_TURN && (count = next_ones(events, &first)) > 0) {
 		count = count < EVENTS_PER_TURN - told ? count : EVENTS_PER_TURN - told;
-		for (size_t i = 0; i < count; i++)
+		for (size_t i = 0; i < count; i++) {
 			deliver(events, &first[i], now_ms);
+			skip_dropped(events, &first[i]);
+		}
 		told += count;
 		drop(events, count);
 	}
@@ -321,6 +325,7 @@ void events_post(struct events *events, const struct event *event)
 	pthread_mutex_lock(&events->lock);
 	if (events->count == EVENTS_RING) {
 		events->dropped++;
+		events->dropped_after[(events->head + EVENTS_RING - 1) % EVENTS_RING]++;
 	} else {
 		slot = &events->ring[(events->head + events->count) % EVENTS_RING];
 		*slot = *event;
@@ -329,7 +334,7 @@ void events_post(struct events *events, const struct event *event)
 		slot->profile[sizeof slot->profile - 1] = '\0';
 		boot_ticket_redact(slot->text);
 		events->count++;
-		wake = events->count == (events->gathers ? EVENTS_RING / 2 : 1);
+		wake = events->count == (events->gathers ? EVENTS_PER_TURN : 1);
 	}
 	pthread_mutex_unlock(&events->lock);
 	if (wake)

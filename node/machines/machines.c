@@ -30,7 +30,7 @@ struct machines {
 	uint8_t ip[MACHINES_BATCH][IP_BYTES_MAX], ip6[MACHINES_BATCH][IP_BYTES_MAX];
 	size_t batch_count;        /* of the last proposal */
 	struct proposal *proposal; /* NULL: none is in progress */
-	bool seen_waits;           /* an urgent change waits for its outcome */
+	bool seen_waits;           /* an urgent change or a whole batch waits for its outcome */
 	uint64_t seen_ms;          /* time of the last proposal, by the loop's clock */
 	uv_timer_t pace;
 };
@@ -110,7 +110,7 @@ static void propose_seen(struct machines *machines)
 	command.seen = &seen;
 	machines->proposal = mem_calloc(1, sizeof *machines->proposal);
 	machines->proposal->machines = machines;
-	machines->seen_waits = false;
+	machines->seen_waits = machines->inventory.count >= MACHINES_BATCH;
 	machines->seen_ms = uv_now(machines->config.loop);
 	if (replica_propose(machines->config.replica, &command, 0, on_seen, machines->proposal) !=
 		REPLICA_APPLIED)
@@ -227,11 +227,17 @@ void machines_on_event(struct machines *machines, const struct event *event)
 
 	if (host == NULL || !is_stored_as(model, host))
 		news.host[0] = '\0';
-	if (machines_inventory_step(&machines->inventory, &news, machine, host != NULL,
-		    subnet != NULL ? subnet->name : "", now_ms) == MACHINES_NEW &&
+	/* The steps of one boot are not to use up the allowance for new machines. */
+	bool was_proposed = machine == NULL &&
+			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&
+			    is_proposed(machines, &known);
+	if (machines_inventory_step(&machines->inventory, &news, machine,
+		    host != NULL || was_proposed, subnet != NULL ? subnet->name : "",
+		    now_ms) == MACHINES_NEW &&
 		!is_proposed(machines, &known))
 		tell_new(machines, &known);
-	if (machines_inventory_is_urgent(&known, machine))
+	if (machines_inventory_is_urgent(&known, machine) ||
+		machines->inventory.count == MACHINES_BATCH)
 		hurry(machines);
 	if (host != NULL) {
 		machines_results_on_event(&machines->results, &known, host);

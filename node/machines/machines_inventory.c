@@ -170,17 +170,31 @@ static void merge(struct machines_entry *entry, const struct machines_entry *new
 	take_text(entry->profile, news->profile);
 }
 
+bool machines_inventory_sees_boots(const struct machines_inventory *inventory, uint64_t now_ms)
+{
+	return now_ms - inventory->booting_ms < MACHINES_PACE_MS;
+}
+
 static bool may_be_new(struct machines_inventory *inventory, uint64_t now_ms)
 {
 	if (inventory->new_second != now_ms / 1000) {
+		uint64_t refill = (now_ms / 1000 - inventory->new_second) * MACHINES_NEW_PER_S;
+		inventory->burst_used -=
+			refill < inventory->burst_used ? refill : inventory->burst_used;
 		inventory->new_second = now_ms / 1000;
 		inventory->new_count = 0;
 	}
-	return inventory->new_count++ < MACHINES_NEW_PER_S;
+	if (inventory->new_count++ < MACHINES_NEW_PER_S)
+		return true;
+	if (!machines_inventory_sees_boots(inventory, now_ms) ||
+		inventory->burst_used == MACHINES_NEW_BURST)
+		return false;
+	inventory->burst_used++;
+	return true;
 }
 
 enum machines_news machines_inventory_step(struct machines_inventory *inventory,
-	const struct event *event, const Pxe__Machine *known, bool is_declared, const char *subnet,
+	const struct event *event, const Pxe__Machine *known, bool is_exempt, const char *subnet,
 	uint64_t now_ms)
 {
 	struct machines_entry news, *entry;
@@ -190,6 +204,8 @@ enum machines_news machines_inventory_step(struct machines_inventory *inventory,
 	if (event->mac_bytes == 0 || event->mac_bytes > sizeof event->mac ||
 		(!is_dhcp(event->kind) && !is_boot(event)))
 		return MACHINES_NOTHING;
+	if (known == NULL && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM)
+		inventory->booting_ms = now_ms;
 	news = news_of(event, known, subnet, now_ms);
 	entry = find(inventory, event, &is_there);
 	if (is_there) {
@@ -198,7 +214,7 @@ enum machines_news machines_inventory_step(struct machines_inventory *inventory,
 	}
 	if (!differs(&news, known))
 		return MACHINES_NOTHING;
-	if (entry == NULL || (known == NULL && !is_declared && !may_be_new(inventory, now_ms))) {
+	if (entry == NULL || (known == NULL && !is_exempt && !may_be_new(inventory, now_ms))) {
 		inventory->left_out++;
 		return MACHINES_LEFT_OUT;
 	}

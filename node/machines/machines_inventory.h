@@ -6,7 +6,7 @@
  *   event -> new, changed, or not seen for MACHINES_REFRESH_MS -> entry -> take() -> one Seen
  *
  * Whoever proposes keeps the pace (MACHINES_BATCH machines at most every MACHINES_PACE_MS; every
- * MACHINES_HURRY_MS if one of them boots by what is to be told).
+ * MACHINES_HURRY_MS if one of them boots by what is to be told, or if a whole batch waits).
  */
 #ifndef NODE_MACHINES_MACHINES_INVENTORY_H
 #define NODE_MACHINES_MACHINES_INVENTORY_H
@@ -14,9 +14,12 @@
 #include "node/events/events.h"
 #include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
+#include "proto/rule/storm.h"
 
-#define MACHINES_SLOTS      1024
-#define MACHINES_NEW_PER_S  50 /* machines without a record that are taken up in a second */
+#define MACHINES_SLOTS     8192
+#define MACHINES_NEW_PER_S 50 /* machines without a record that are taken up in a second */
+/* So many more are taken up while new machines boot from the network. This allowance refills at the same rate. */
+#define MACHINES_NEW_BURST  STORM_MACHINES
 #define MACHINES_BATCH      256
 #define MACHINES_PACE_MS    2000
 #define MACHINES_HURRY_MS   100
@@ -40,7 +43,9 @@ struct machines_inventory {
 	size_t count;
 	uint64_t new_second;
 	unsigned new_count;
-	uint64_t left_out; /* there was no room, or too many were new */
+	uint64_t burst_used;
+	uint64_t booting_ms; /* when a machine without a record was last seen booting */
+	uint64_t left_out;   /* there was no room, or too many were new */
 };
 
 enum machines_news {
@@ -50,13 +55,16 @@ enum machines_news {
 	MACHINES_LEFT_OUT,
 };
 
-/* Take up what an event tells. known: the cluster's record; NULL: none. is_declared: a host
- * lists its MAC address, so MACHINES_NEW_PER_S does not apply; an inspection needs the record.
+/* Take up what an event tells. known: the cluster's record; NULL: none. is_exempt:
+ * MACHINES_NEW_PER_S does not apply, because a host lists its MAC address (an inspection needs the
+ * record), or because it has just been proposed.
  * subnet: of the machine's address, or "". now_ms: cluster time. Events that are not of a machine
  * are nothing. */
 enum machines_news machines_inventory_step(struct machines_inventory *inventory,
-	const struct event *event, const Pxe__Machine *known, bool is_declared, const char *subnet,
+	const struct event *event, const Pxe__Machine *known, bool is_exempt, const char *subnet,
 	uint64_t now_ms);
+/* Have machines without a record just booted from the network? */
+bool machines_inventory_sees_boots(const struct machines_inventory *inventory, uint64_t now_ms);
 /* Does the event tell the architecture, and the record none or another one? What the machine is
  * about to load may depend on it: it is to be proposed at once. */
 bool machines_inventory_is_urgent(const struct event *event, const Pxe__Machine *known);

@@ -23,71 +23,6 @@ struct timeline_history {
 	size_t bytes; /* of the last */
 };
 
-/* ---- bytes */
-
-static size_t put_varint(uint8_t *out, size_t value)
-{
-	size_t n = 0;
-
-	for (; value >= 0x80; value >>= 7)
-		out[n++] = (uint8_t)(value | 0x80);
-	out[n++] = (uint8_t)value;
-	return n;
-}
-
-/* 0: not whole, or more than an event may have. */
-static size_t get_varint(const uint8_t *data, size_t bytes, size_t *ret_value)
-{
-	*ret_value = 0;
-	for (size_t i = 0; i < bytes && i < 3; i++) {
-		*ret_value |= (size_t)(data[i] & 0x7f) << (7 * i);
-		if ((data[i] & 0x80) == 0)
-			return *ret_value > 0 && *ret_value <= HISTORY_EVENT_MAX ? i + 1 : 0;
-	}
-	return 0;
-}
-
-bool timeline_bytes_add(struct timeline_bytes *bytes, const Pxe__Event *event)
-{
-	size_t size = pxe__event__get_packed_size(event);
-
-	if (size == 0 || size > HISTORY_EVENT_MAX)
-		return false;
-	bytes->data = array_reserve(bytes->data, bytes->bytes + size + 4, 1);
-	bytes->bytes += put_varint(bytes->data + bytes->bytes, size);
-	bytes->bytes += pxe__event__pack(event, bytes->data + bytes->bytes);
-	return true;
-}
-
-void timeline_bytes_fini(struct timeline_bytes *bytes)
-{
-	free(bytes->data);
-	*bytes = (struct timeline_bytes){0};
-}
-
-size_t timeline_bytes_each(const uint8_t *data, size_t bytes,
-	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx)
-{
-	size_t at = 0, size, head;
-	bool more = true;
-
-	while (more && at < bytes) {
-		Pxe__Event *event;
-		head = get_varint(data + at, bytes - at, &size);
-		if (head == 0 || size > bytes - at - head)
-			break;
-		event = pxe__event__unpack(NULL, size, data + at + head);
-		if (event == NULL)
-			break;
-		more = visit == NULL || visit(ctx, event);
-		pxe__event__free_unpacked(event, NULL);
-		at += head + size;
-	}
-	return at;
-}
-
-/* ---- files */
-
 static void path_of(const struct timeline_history *history, unsigned number, char path[PATH_BYTES])
 {
 	snprintf(path, PATH_BYTES, "%s/events.%08u", history->directory, number);
@@ -102,7 +37,7 @@ static int open_last(struct timeline_history *history)
 
 	path_of(history, history->last, path);
 	if (file_read(path, SIZE_MAX, &data, &bytes) == 0)
-		whole = timeline_bytes_each((const uint8_t *)data, bytes, NULL, NULL);
+		whole = event_bytes_each((const uint8_t *)data, bytes, NULL, NULL);
 	free(data);
 	history->fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 	if (history->fd < 0 || (whole < bytes && ftruncate(history->fd, (off_t)whole) != 0))
@@ -175,7 +110,7 @@ int timeline_history_each(struct timeline_history *history,
 		path_of(history, number, path);
 		int rc = file_read(path, SIZE_MAX, &data, &bytes);
 		if (rc == 0)
-			(void)timeline_bytes_each((const uint8_t *)data, bytes, visit, ctx);
+			(void)event_bytes_each((const uint8_t *)data, bytes, visit, ctx);
 		else if (rc != -ENOENT)
 			result = rc;
 		free(data);

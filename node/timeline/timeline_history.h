@@ -1,5 +1,5 @@
 /* node/timeline/timeline_history.h: what happened, kept in files: the newest HISTORY_SEGMENTS
- * segments of HISTORY_SEGMENT_BYTES, each a row of events (varint length, Event).
+ * segments of HISTORY_SEGMENT_BYTES, each a sequence of events (event_bytes.h).
  *
  * Edge file. Nothing is synced: a crash costs the last events, and a torn tail is cut off at start.
  * Blocks: to be called on a worker, but for open and load, which the start waits for. Calls on one
@@ -8,30 +8,15 @@
 #ifndef NODE_TIMELINE_TIMELINE_HISTORY_H
 #define NODE_TIMELINE_TIMELINE_HISTORY_H
 
-#include "proto/msg/event.pb-c.h"
+#include "node/events/event_bytes.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #define HISTORY_SEGMENTS      4
 #define HISTORY_SEGMENT_BYTES (8u * 1024 * 1024)
-#define HISTORY_EVENT_MAX     4096 /* bytes of one event */
 
 struct timeline_history;
-
-/* Bytes on their way to the files. */
-struct timeline_bytes {
-	uint8_t *data;
-	size_t bytes;
-};
-
-/* Add an event. false: it is longer than HISTORY_EVENT_MAX; nothing was added. Pure
- * but for the heap. */
-bool timeline_bytes_add(struct timeline_bytes *bytes, const Pxe__Event *event);
-void timeline_bytes_fini(struct timeline_bytes *bytes);
-/* Visit the events in order; false stops; NULL only counts. Returns the bytes of whole events. */
-size_t timeline_bytes_each(const uint8_t *data, size_t bytes,
-	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx);
 
 /* The directory is made if it is missing. 0 or negative errno with a line in ret_error. */
 int timeline_history_open(const char *directory, struct timeline_history **ret_history,

@@ -19,10 +19,12 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#define TICK_MS      1000
-#define UNSAVED_MAX  (1024u * 1024)
-#define SEARCHES_MAX 32
-#define TELL_MS      120000 /* a stall that is older is no news */
+#define TICK_MS        1000
+#define UNSAVED_MAX    HISTORY_SEGMENT_BYTES /* about the events of one storm */
+#define SEARCHES_MAX   32
+#define TELL_MS        120000 /* a stall that is older is no news */
+#define JUST_SILENT_MS 250    /* two status messages are overdue */
+#define LONG_SILENT_MS 10000  /* the daemon has noted the gap by then */
 
 static_assert(TIMELINE_LATE_FAILURE_MS == MODEL_ONCE_SAME_MS, "history and boot show agree");
 
@@ -45,13 +47,14 @@ struct timeline_service {
 	uv_timer_t tick;
 	uv_work_t work;
 	bool busy, closing, timer_open;
-	struct timeline_bytes unsaved, writing;
+	struct event_bytes unsaved, writing;
 	int write_result;
 	bool write_failed; /* and it was told */
 	STAILQ_HEAD(, search) searches;
 	struct search *running;
 	size_t search_count;
 	uint64_t lost;
+	uint64_t loaded_ms; /* of the newest event that the files had at the start */
 	struct timeline_counts counts;
 };
 
@@ -154,8 +157,21 @@ static void keep(struct timeline_service *service, const Pxe__Event *event)
 {
 	if (service->history == NULL)
 		return;
-	if (service->unsaved.bytes > UNSAVED_MAX || !timeline_bytes_add(&service->unsaved, event))
+	if (service->unsaved.bytes > UNSAVED_MAX || !event_bytes_add(&service->unsaved, event))
 		service->lost++;
+}
+
+/* A member that has just died may have served the last steps of the boot that a DISCOVER replaces. */
+static void suspect_silent_members(const struct timeline_service *service)
+{
+	struct replica_view view;
+
+	replica_get_view(service->config.replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++)
+		if (view.member[i].id != view.self &&
+			view.member[i].heard_ms_ago >= JUST_SILENT_MS &&
+			view.member[i].heard_ms_ago < LONG_SILENT_MS)
+			events_note_gap(service->config.events);
 }
 
 static void on_event(void *ctx, const Pxe__Event *event)
@@ -176,6 +192,10 @@ static void on_event(void *ctx, const Pxe__Event *event)
 			known.mac = (ProtobufCBinaryData){mac_bytes, mac};
 		}
 	}
+	if (known.kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
+		known.stage != PXE__BOOT_STAGE__STAGE_SYSTEM)
+		suspect_silent_members(service);
+	timeline_set_gaps(service->timeline, events_gaps(service->config.events));
 	boot = timeline_step(service->timeline, &known, ahead_of(service, &known));
 	if (boot != NULL || (known.mac.len > 0 && is_kept(&known)))
 		keep(service, &known);
@@ -187,6 +207,8 @@ static bool on_kept(void *ctx, const Pxe__Event *event)
 	struct timeline_service *service = ctx;
 
 	(void)timeline_step(service->timeline, event, ahead_of(service, event));
+	if (event->at_ms > service->loaded_ms)
+		service->loaded_ms = event->at_ms;
 	return true;
 }
 
@@ -234,8 +256,8 @@ static void free_search(struct search *search)
 static void free_service(struct timeline_service *service)
 {
 	timeline_history_close(service->history);
-	timeline_bytes_fini(&service->unsaved);
-	timeline_bytes_fini(&service->writing);
+	event_bytes_fini(&service->unsaved);
+	event_bytes_fini(&service->writing);
 	timeline_free(service->timeline);
 	free(service);
 }
@@ -276,7 +298,7 @@ static void end_search(struct timeline_service *service, struct search *search)
 	Pxe__Event **row;
 
 	/* What came while the worker searched. */
-	(void)timeline_bytes_each(service->unsaved.data, service->unsaved.bytes, on_found, search);
+	(void)event_bytes_each(service->unsaved.data, service->unsaved.bytes, on_found, search);
 	row = mem_calloc(search->count, sizeof *row);
 	for (size_t i = 0; i < search->count; i++)
 		row[i] = search->found[(search->at + i) % search->count];
@@ -339,7 +361,7 @@ static void start_work(struct timeline_service *service)
 
 static void begin_write(struct timeline_service *service)
 {
-	struct timeline_bytes empty = service->writing;
+	struct event_bytes empty = service->writing;
 
 	service->writing = service->unsaved;
 	service->unsaved = empty;
@@ -370,6 +392,7 @@ static void on_tick(uv_timer_t *timer)
 {
 	struct timeline_service *service = timer->data;
 
+	timeline_set_gaps(service->timeline, events_gaps(service->config.events));
 	timeline_tick(
 		service->timeline, replica_now_ms(service->config.replica), on_stalled, service);
 	if (!service->busy && service->history != NULL && service->unsaved.bytes > 0)
@@ -413,7 +436,8 @@ int timeline_service_open(
 	snprintf(service->node, sizeof service->node, "%s", config->node);
 	if (timeline_history_open(config->directory, &service->history, text, sizeof text) == 0) {
 		(void)timeline_history_each(service->history, on_kept, service);
-		timeline_tick(service->timeline, replica_now_ms(config->replica), NULL, NULL);
+		timeline_tick(service->timeline, service->loaded_ms, NULL, NULL);
+		events_note_gap(config->events); /* while this node was not running */
 	} else {
 		log_warn("%s; boots from before this start are not shown", text);
 	}

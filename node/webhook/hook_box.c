@@ -89,28 +89,19 @@ void hook_box_set(struct hook_box *box, const struct hook_wish *wishes, size_t c
 struct hook_event *hook_box_get(
 	struct hook_box *box, const char *node, uint64_t at_ms, uint64_t number)
 {
-	for (size_t i = box->count; i-- > 0;) { /* mostly a new one */
-		struct hook_event *event = box->event[i];
+	for (struct hook_event *event = box->chain[number % HOOK_BOX_CHAINS]; event != NULL;
+		event = event->chain_next)
 		if (event->at_ms == at_ms && event->number == number &&
 			strcmp(event->node, node) == 0)
 			return event;
-	}
 	return NULL;
 }
 
-/* The oldest that nobody waits for; if all are waited for, the oldest. False: then that is newer than
- * at_ms. Else nodes with different boxes would push out each other's events for ever. */
-static bool make_room(struct hook_box *box, uint64_t at_ms)
+static void drop(struct hook_box *box, size_t at)
 {
-	struct hook_event *event;
-	size_t at = 0;
+	struct hook_event *event = box->event[at];
+	struct hook_event **link = &box->chain[event->number % HOOK_BOX_CHAINS];
 
-	while (at < box->count && box->event[at]->waits != 0)
-		at++;
-	if (at == box->count && box->event[0]->at_ms > at_ms)
-		return false;
-	at = at == box->count ? 0 : at;
-	event = box->event[at];
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++) {
 		struct hook *hook = &box->hook[i];
 		if ((event->waits & bit_of(box, hook)) != 0) {
@@ -120,8 +111,28 @@ static bool make_room(struct hook_box *box, uint64_t at_ms)
 		if (hook->sent == event)
 			hook->sent = NULL;
 	}
+	while (*link != event)
+		link = &(*link)->chain_next;
+	*link = event->chain_next;
 	free_event(event);
 	ARRAY_REMOVE(box->event, box->count, at);
+	box->sent -= at < box->sent;
+}
+
+/* The oldest that nobody waits for; if all are waited for, the oldest. False: then that is newer than
+ * at_ms. Else nodes with different boxes would push out each other's events for ever. */
+static bool make_room(struct hook_box *box, uint64_t at_ms)
+{
+	size_t at = 0;
+
+	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++)
+		if (box->hook[i].waiting == box->count)
+			at = box->count;
+	while (at < box->count && box->event[at]->waits != 0)
+		at++;
+	if (at == box->count && box->event[0]->at_ms > at_ms)
+		return false;
+	drop(box, at == box->count ? 0 : at);
 	return true;
 }
 
@@ -138,6 +149,8 @@ struct hook_event *hook_box_add(struct hook_box *box, const Pxe__Event *from, ui
 	event = hook_box_get(box, from->node, from->at_ms, from->number);
 	if (event != NULL)
 		return event;
+	if (box->sent > HOOK_BOX_SENT)
+		drop(box, 0);
 	if (box->count == HOOK_BOX_EVENTS && !make_room(box, from->at_ms))
 		return NULL;
 	event = mem_calloc(1, sizeof *event);
@@ -152,6 +165,8 @@ struct hook_event *hook_box_add(struct hook_box *box, const Pxe__Event *from, ui
 	for (size_t i = 0; i < HOOK_BOX_HOOKS; i++)
 		box->hook[i].waiting += (waits >> i) & 1;
 	box->event[box->count++] = event;
+	event->chain_next = box->chain[event->number % HOOK_BOX_CHAINS];
+	box->chain[event->number % HOOK_BOX_CHAINS] = event;
 	return event;
 }
 
@@ -164,6 +179,8 @@ void hook_box_done(struct hook_box *box, struct hook_event *event, const char *n
 	event->waits &= ~bit_of(box, hook);
 	event->done |= bit_of(box, hook);
 	hook->waiting--;
+	while (box->sent < box->count && box->event[box->sent]->waits == 0)
+		box->sent++;
 }
 
 /* ---- the leader sends */
@@ -177,7 +194,7 @@ uint64_t hook_box_pause_ms(unsigned failures)
 
 static struct hook_event *oldest_for(struct hook_box *box, uint32_t bit)
 {
-	for (size_t i = 0; i < box->count; i++)
+	for (size_t i = box->sent; i < box->count; i++)
 		if ((box->event[i]->waits & ~box->event[i]->refused & bit) != 0)
 			return box->event[i];
 	return NULL;
@@ -262,7 +279,7 @@ static void describe_failing(const struct hook_box *box, uint64_t now_ms, struct
 		const struct hook *hook = &box->hook[i];
 		if (hook->is_gone)
 			continue;
-		if (hook->waiting >= HOOK_MANY &&
+		if (hook->waiting > HOOK_MANY &&
 			(slowest == NULL || hook->waiting > slowest->waiting))
 			slowest = hook;
 		if (hook->failures == 0 || hook->waiting == 0 ||
@@ -331,7 +348,7 @@ size_t hook_box_untold(
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < box->count && count < max; i++) {
+	for (size_t i = box->sent; i < box->count && count < max; i++) {
 		struct hook_event *event = box->event[i];
 		if (event->waits == 0 || event->tell_ms > now_ms)
 			continue;

@@ -5,8 +5,8 @@
  * left. What others may lack is told to them again (hook_box_untold()): by each node to the leader, by
  * the leader to all, so that what waits outlives a restart of one node after the other.
  *
- * What was sent stays in the box, so that it is known when it comes again, until there is need of the
- * room. A full box drops the oldest event, and counts it for the webhooks that have not had it.
+ * What was sent stays in the box, so that it is known when it comes again, until HOOK_BOX_SENT newer
+ * events were sent or the room is needed. A full box drops the oldest event, and counts it for the webhooks that have not had it.
  *
  * An event that the receiver refuses is sent again after the others: it may be the only one.
  *
@@ -17,20 +17,24 @@
 
 #include "proto/msg/event.pb-c.h"
 #include "proto/rule/rule.h"
+#include "proto/rule/storm.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define HOOK_BOX_HOOKS    16
-#define HOOK_BOX_EVENTS   4096
+#define HOOK_BOX_HOOKS 16
+/* A boot makes up to four events: new machine, script, system and report. A storm fills half the box. */
+#define HOOK_BOX_EVENTS   (8 * STORM_MACHINES)
+#define HOOK_BOX_SENT     4096
+#define HOOK_BOX_CHAINS   8192
 #define HOOK_PAUSE_MAX_MS 300000
 #define HOOK_DEFER_MAX_MS 3600000 /* longest pause that a receiver can request */
 #define HOOK_GONE_TEXT    "the receiver answered HTTP 410 (Gone)"
 #define HOOK_TOLD_MS      1000  /* the leader has heard of an event by itself within this */
 #define HOOK_AGAIN_MS     15000 /* the leader tells others again of what waits; all fit in between */
 #define HOOK_REFUSED_MS   10000                 /* longest pause after a refusal */
-#define HOOK_MANY         (HOOK_BOX_EVENTS / 2) /* when so many wait, operators are told */
+#define HOOK_MANY         (HOOK_BOX_EVENTS / 2) /* when more wait, operators are told */
 #define HOOK_LONG_MS      15000 /* a webhook that fails for so long is told to operators */
 
 struct hook_event {
@@ -42,6 +46,7 @@ struct hook_event {
 	uint64_t tell_ms; /* others are told of it then; UINT64_MAX: the leader knows */
 	uint8_t *data;    /* Event, packed */
 	size_t bytes;
+	struct hook_event *chain_next;
 };
 
 struct hook {
@@ -62,6 +67,8 @@ struct hook_box {
 	struct hook hook[HOOK_BOX_HOOKS];
 	struct hook_event *event[HOOK_BOX_EVENTS]; /* oldest first */
 	size_t count;
+	size_t sent; /* no webhook waits for the events before this index */
+	struct hook_event *chain[HOOK_BOX_CHAINS]; /* by event number */
 };
 
 struct hook_box *hook_box_new(void);

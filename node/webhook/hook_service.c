@@ -20,7 +20,9 @@
 #define TICK_MS    200
 #define TROUBLE_MS 2000 /* the leader tells of it so often */
 #define RECORD_MS  2000 /* between proposals to record a 410 */
-#define TEST_TEXT  "a test: pxectl webhook test"
+/* From the leader in one tick: a full box is told within HOOK_AGAIN_MS. */
+#define TELL_MESSAGES (HOOK_BOX_EVENTS / (HOOK_AGAIN_MS / TICK_MS * REPLICA_HOOKS_MAX) + 1)
+#define TEST_TEXT     "a test: pxectl webhook test"
 
 /* One request for a webhook. */
 struct sending {
@@ -271,7 +273,8 @@ static void send_more(struct hook_service *service)
 
 /* ---- nodes tell each other */
 
-static void tell_waiting(struct hook_service *service)
+/* One message. True: it was full. */
+static bool tell_waiting(struct hook_service *service)
 {
 	struct hook_event *untold[REPLICA_HOOKS_MAX];
 	Pxe__HookEvent told[REPLICA_HOOKS_MAX], *list[REPLICA_HOOKS_MAX];
@@ -298,6 +301,7 @@ static void tell_waiting(struct hook_service *service)
 			service->config.replica, service->leads ? 0 : service->leader, &hooks);
 	for (size_t i = 0; i < count; i++)
 		pxe__event__free_unpacked(told[i].event, NULL);
+	return count == REPLICA_HOOKS_MAX;
 }
 
 static void take(struct hook_service *service, uint64_t from, const Pxe__HookEvent *told)
@@ -400,8 +404,11 @@ static void on_tick(uv_timer_t *timer)
 	if (service->leads && service->has_hooks && now_ms(service) >= service->record_ms &&
 		hook_gone_record(service->config.replica, service->config.vault, service->box))
 		service->record_ms = now_ms(service) + RECORD_MS;
-	if (service->leads || (service->leader != 0 && service->leader != service->self))
-		tell_waiting(service);
+	for (unsigned i = 0; service->leads && i < TELL_MESSAGES && tell_waiting(service); i++)
+		continue;
+	/* The leader answers each event in a message of its own, so it gets few at a time. */
+	if (service->leader != 0 && service->leader != service->self)
+		(void)tell_waiting(service);
 }
 
 /* ---- tests */

@@ -8,6 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/transport/transport_internal.h"
+#include "store/transport/transport_limit.h"
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -16,8 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Waiting for one peer; what is beyond is dropped and Raft repeats it. */
-#define SEND_MESSAGES      256
 #define RECONNECT_MIN_MS   20
 #define RECONNECT_MAX_MS   200
 #define CONNECT_TIMEOUT_MS 400
@@ -60,7 +59,7 @@ static int set_dealer_options(const struct transport_peer *peer, void *socket)
 	 * last, for ever, and that may be the one that is about to be closed. */
 	if (transport_set_options(peer->transport, socket) ||
 		zmq_setsockopt(socket, ZMQ_CURVE_SERVERKEY, peer->public_key, 32) ||
-		transport_set_int(socket, ZMQ_SNDHWM, SEND_MESSAGES) ||
+		transport_set_int(socket, ZMQ_SNDHWM, TRANSPORT_SEND_MESSAGES) ||
 		transport_set_int(socket, ZMQ_RCVHWM, 1) || /* nobody answers here */
 		transport_set_int(socket, ZMQ_IMMEDIATE, 0) ||
 		transport_set_int(socket, ZMQ_RECONNECT_IVL, RECONNECT_MIN_MS) ||

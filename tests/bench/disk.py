@@ -91,7 +91,6 @@ def bench_rack(ours: dhcp.Ours, client: Client, count: int) -> None:
     for pid in [os.getpid(), *ours.pids()]:
         stay_on(other_cores, pid)
     rows = {"idle": ours.measure("steady", 40)}
-    before = [node.counters()["http_bytes"] for node in lab.nodes]
     os.sched_setaffinity(0, [agents_core])
     agents = [start_agent(client, seed, seed / "disk", nice=19) for seed in seeds]
     os.sched_setaffinity(0, other_cores)
@@ -99,8 +98,6 @@ def bench_rack(ours: dhcp.Ours, client: Client, count: int) -> None:
     rows[f"{sum(agent.poll() is None for agent in agents)} agents"] = busy
     for agent in agents:
         check(outcome(agent, 900))
-    sent = [node.counters()["http_bytes"] - then for node, then in zip(lab.nodes, before)]
-    print("shares of the nodes:", ", ".join(f"{each / sum(sent):.0%}" for each in sent))
     for what, row in rows.items():
         print(f"DHCP, {what}:", ", ".join(f"{key} {row[key]}" for key in ("p50_ms", "p99_ms", "repeated", "failed")))
 

@@ -1,6 +1,7 @@
 """Disk images and inventories on a real cluster. The agent writes to files; test_agent_boot.py has it in machines."""
 
 import json
+import random
 import shutil
 from pathlib import Path
 
@@ -129,6 +130,20 @@ def test_the_write_resumes_from_another_node(healthy, node, client, disk):
     code, output = outcome(agent)
     assert code == 0 and "resuming at byte" in output and result(healthy.living()[0], client)[0] == 0, output
     check_written(disk, healthy.dir / "gpt.raw")
+
+
+@pytest.mark.full
+def test_each_node_serves_an_equal_part_of_a_large_image(healthy, node, client, disk):
+    image = healthy.dir / "large.raw"
+    image.write_bytes(bytes(MIB) + random.Random(2).randbytes(28 * MIB))
+    run("sfdisk", "-q", "--no-tell-kernel", "--wipe=never", image, input="label: gpt\n,,L\n")
+    node.pxectl("profile", "add", "large", "--disk-image", image)
+    seed = arm(node, client, "large")
+    before = [each.counters()["http_bytes"] for each in healthy.nodes]
+    code, output = outcome(start_agent(client, seed, disk))
+    assert code == 0 and result(node, client)[0] == 0, output
+    assert disk.read_bytes()[MIB:28 * MIB] == image.read_bytes()[MIB:28 * MIB]
+    assert all(each.counters()["http_bytes"] - then > 8 * MIB for each, then in zip(healthy.nodes, before))
 
 
 def test_a_disk_that_loses_data_fails_and_has_no_partition_table(lab, node, client, disk):

@@ -54,7 +54,7 @@ def boot(site, number, wanted):
 def test_the_manual_states_every_limit(site):
     figures = (ROOT / "deploy" / "docs" / "figures.md").read_text()
     stated = {name: int(number.replace(" ", "")) for number, name in re.findall(r"^\|[^|]*\| (\d[\d ]*)[^|]*\| `(\w+)` \|", figures, re.MULTILINE)}
-    actual = {name: int(limit["max"]) for name, limit in limits(site.node).items()}
+    actual = {name: int(limit["max"]) for name, limit in limits(site.node).items() if not name.startswith("neighbours")}  # the host sets these
     assert actual == {name: stated[name] for name in stated.keys() - {"leases_with_derived"}}  # the site has no IPv6 subnet
     assert LIMITS.items() <= actual.items()
 

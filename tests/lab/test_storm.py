@@ -3,26 +3,22 @@
 tests/storm/ plays the machines. PXE_STORM=N sets how many (100 without it).
 """
 
-import json
 import os
 import signal
-import subprocess
-import threading
 
 import history
 import pytest
 from chaos import Capture
 from conftest import big_lab
+from crowd import FILES, Storm, add_crowd, memory_kb, push_files
 
-from lab import LabError, run, spawn, wait_for
+from lab import wait_for
 
 MACHINES = int(os.environ.get("PXE_STORM", "100"))
 START_OVER_S = max(5, MACHINES // 20)
-LIMIT_S = 300
 SERVICE = ("10.77.0.5", "10.77.0.6")
 GROWN_KB = 64 << 10  # of a daemon: much less than one file for each machine. 500 machines: 8 MB
 RATE = "300mbit"  # of each node's link: 500 machines need a minute, so they are in all stages at once
-FILES = {"snponly.efi": 1 << 20, "kernel": 4 << 20, "initrd": 8 << 20}
 STAGES = ("rom_dhcp", "loader", "ipxe_dhcp", "script", "kernel", "initrd", "system_dhcp", "phone_home")
 
 
@@ -38,13 +34,8 @@ def lab():
 
 @pytest.fixture(scope="module")
 def crowd(lab):
-    """The host that plays all machines. It stands for a switch with hundreds of hosts: nodes reach their addresses through it, since the
-    kernel's table of neighbours is one for all namespaces and would be full of them."""
-    client = lab.client("storm", "52:54:00:7b:00:01")
-    run("ip", "-n", client.ns, "addr", "add", "10.77.9.9/16", "dev", "eth0")
+    client = add_crowd(lab)
     for node in lab.nodes:
-        node.exec("ip", "route", "add", "10.77.16.0/20", "via", "10.77.9.9", "dev", "eth0")
-        node.exec("ip", "route", "add", "10.77.32.0/19", "via", "10.77.9.9", "dev", "eth0")
         # a card of that speed with the kernel's own queue, which sends what asks for low delay first
         node.exec("tc", "qdisc", "add", "dev", "eth0", "root", "handle", "1:", "tbf", "rate", RATE, "burst", "256kb", "latency", "50ms")
         node.exec("tc", "qdisc", "add", "dev", "eth0", "parent", "1:1", "handle", "10:", "pfifo_fast")
@@ -60,73 +51,6 @@ def wait_held(lab):
     """Until each service address is at one node."""
     for ip in SERVICE:
         wait_for(f"one node to hold {ip}", lambda ip=ip: len(holders(lab, ip)) == 1)
-
-
-def push_files(lab, sizes=None, subnet="big"):
-    """Loader, kernel and initrd of random bytes, which machines of the subnet boot; nobody runs them."""
-    node = lab.nodes[0]
-    lab.files = lab.dir / "files"
-    for image, names in (("ipxe", ["snponly.efi"]), ("storm", ["kernel", "initrd"])):
-        directory = lab.dir / image
-        directory.mkdir()
-        lab.files.mkdir(exist_ok=True)
-        for name in names:
-            (directory / name).write_bytes(os.urandom((sizes or FILES)[name]))
-            (lab.files / name).symlink_to(directory / name)
-        node.pxectl("image", "push", image, directory, timeout=120)
-    node.pxectl("profile", "add", "storm", "--image", "storm", "--kernel", "kernel", "--initrd", "initrd",
-                "--args", "console=ttyS0 phone={{phone_home}}")
-    node.pxectl("subnet", "set", subnet, "--profile", "storm")
-
-
-class Storm:
-    """pxe_storm, and what it says."""
-
-    def __init__(self, lab, crowd, machines, over_s, files=None):
-        self.report = lab.dir / "storm.json"
-        self.lines = []
-        words = [lab.bin / "tests" / "storm" / "pxe_storm", "--interface", "eth0", "--files", files or lab.files, "--machines", machines,
-                 "--start-over", f"{over_s}s", "--timeout", f"{LIMIT_S}s", "--json", self.report]
-        self.process = spawn(["ip", "netns", "exec", crowd.ns, *[str(word) for word in words]], stdin=subprocess.DEVNULL,
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        self.reader = threading.Thread(target=self.read)
-        self.reader.start()
-
-    def read(self):
-        for line in self.process.stdout:
-            self.lines.append(line.rstrip())
-
-    def count(self, name):
-        """How many machines are there now: a stage, "off", "booted" or "failed"."""
-        words = next((line for line in reversed(self.lines) if " s: off " in line), "").split()
-        return int(words[words.index(name) + 1]) if name in words else 0
-
-    def wait(self, what, condition):
-        def holds():
-            if self.process.poll() is not None:
-                raise LabError(f"the storm was over before {what}:\n" + "\n".join(self.lines))
-            return condition()
-        wait_for(what, holds, timeout=LIMIT_S)
-
-    def end(self):
-        """The report; the exit code says whether every machine booted."""
-        code = self.process.wait(timeout=LIMIT_S + 60)
-        self.reader.join()
-        print("\n".join(self.lines))
-        assert code in (0, 1), "\n".join(self.lines)
-        return json.loads(self.report.read_text())
-
-    def close(self):
-        if self.process.poll() is None:
-            self.process.kill()
-        self.process.wait()
-        self.reader.join()
-
-
-def memory_kb(node):
-    """Resident memory of the node's daemon."""
-    with open(f"/proc/{node.process.pid}/status") as status:
-        return int(next(line.split()[1] for line in status if line.startswith("VmRSS")))
 
 
 def check(lab, storm, capture):

@@ -18,9 +18,10 @@ import history
 import pytest
 from chaos import Capture
 from conftest import BUILD, ROOT, finish, make_lab
+from crowd import Storm, push_files
 from everyday import LEASE_S, Clients, Operator
 from test_secrets import Machine, prepare, report_path
-from test_storm import SERVICE, Storm, push_files, wait_held
+from test_storm import SERVICE, wait_held
 
 from lab import PATIENCE, LabError, remove, run, wait_for
 

@@ -20,7 +20,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define STORM_MACHINES_MAX 4096
+#define STORM_MACHINES_MAX 16384
 #define STORM_FILES_MAX    16
 
 struct storm_options {

@@ -9,6 +9,7 @@ struct site {
 	struct admin_limits *limits;
 	struct admin_limit list[ADMIN_LIMITS_MAX];
 	uint64_t now_ms, transfers, dropped6;
+	const char *counter; /* it rises like dropped6; may be NULL */
 };
 
 static int setup(void **state)
@@ -39,6 +40,10 @@ static void count_load(void *ctx, admin_count_cb *count, void *into)
 	count(into, "tftp_active", site->transfers);
 	count(into, "dhcp_dropped_pending_full", 0);
 	count(into, "dhcp6_dropped_pending_full", site->dropped6);
+	if (site->counter != NULL) {
+		count(into, site->counter, site->dropped6);
+		count(into, "neighbours6_max", 1024);
+	}
 }
 
 static void pass(struct site *site, unsigned seconds, unsigned dropped_per_s)
@@ -136,6 +141,26 @@ static void only_a_lasting_overload_is_a_problem(void **state)
 	assert_string_equal(limit(site, "dhcp_pending")->text, "");
 }
 
+static void lost_events_are_a_warning_and_a_full_neighbour_table_a_problem(void **state)
+{
+	static const char *const losses[][2] = {{"events_dropped", "queued_events"},
+		{"events_unsent", "peer_messages"}, {"history_forgotten", "boot_history"},
+		{"history_lost", "unsaved_history_bytes"}};
+	struct site *site = *state;
+
+	assert_null(limit(site, "neighbours6"));
+	for (size_t i = 0; i < sizeof losses / sizeof *losses; i++) {
+		assert_string_equal(limit(site, losses[i][1])->text, "");
+		site->counter = losses[i][0];
+		pass(site, 40, 1);
+		assert_string_not_equal(limit(site, losses[i][1])->message.warning, "");
+	}
+	site->counter = "neighbour6_overflows";
+	pass(site, 40, 1);
+	assert_true(limit(site, "neighbours6")->is_problem);
+	assert_non_null(strstr(limit(site, "neighbours6")->text, "1024 of at most 1024 entries"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -145,6 +170,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_peak_is_a_warning_for_a_minute, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			only_a_lasting_overload_is_a_problem, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			lost_events_are_a_warning_and_a_full_neighbour_table_a_problem, setup,
+			teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

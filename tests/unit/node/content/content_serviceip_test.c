@@ -119,6 +119,44 @@ static void test_the_service_address_stands_first_then_the_nodes_that_live(void 
 			"set node3 http://10.0.0.3:80\n"));
 }
 
+/* Counts, for 300 machines behind a relay, which node their script tries first. */
+static void count_first_nodes(struct fixture *f, unsigned ret_count[4])
+{
+	for (unsigned i = 0; i < 300; i++) {
+		char path[64];
+		struct content content;
+		snprintf(path, sizeof path, "boot/52-54-00-bb-%02x-%02x.ipxe", i >> 8, i & 255);
+		const struct content_request request = {.path = path,
+			.client_ip = 0x0a010032,
+			.local_ip = NODE(1),
+			.local_port = 8080};
+		assert_int_equal(content_open(f->content, &request, &content), 0);
+		const char *first = strstr(content.text, "set node0 http://10.0.0.");
+		assert_non_null(first);
+		assert_non_null(strstr(content.text, " http://10.0.0.1:8080\n"));
+		ret_count[(first[strlen("set node0 http://10.0.0.")] - '0') % 4]++;
+		content_fini(&content);
+	}
+}
+
+static void test_without_a_service_address_relayed_machines_spread_over_live_nodes(void **state)
+{
+	struct fixture *f = *state;
+	Pxe__Subnet subnet = PXE__SUBNET__INIT;
+	uint8_t network[4] = {10, 1, 0, 0};
+	unsigned count[4] = {0};
+
+	subnet.name = fixture_text("far");
+	subnet.network_ip = (ProtobufCBinaryData){4, network};
+	subnet.prefix_len = 24;
+	fixture_put(f, RECORD_SUBNET, "far", 3, &subnet.base);
+	put_place(f, 0);
+	know(f, false, 2, 1, 3);
+	count_first_nodes(f, count);
+	assert_in_range(count[1], 120, 180);
+	assert_int_equal(count[3], 300 - count[1]);
+}
+
 /* Who is asked at the service address has it: it is the one that is lost when that is. */
 static void test_the_holders_own_address_stands_behind_the_others(void **state)
 {
@@ -366,6 +404,9 @@ static void test_only_a_running_lease_gives_the_address_of_the_other_family(void
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			test_without_a_service_address_relayed_machines_spread_over_live_nodes,
+			setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_the_service_address_stands_first_then_the_nodes_that_live, setup,
 			teardown),

@@ -398,6 +398,24 @@ static void the_leader_answers_what_the_log_decides_also_when_it_is_behind_itsel
 	}
 }
 
+/* Only one node gets each REQUEST, since the nodes share their state here. */
+static void a_client_that_boots_from_its_responder_goes_by_its_own_rank(void **state)
+{
+	struct cluster *cluster = *state;
+	for (size_t i = 0; i < NODES; i++)
+		cluster->node[i].view.leader = 2;
+	for (unsigned client = 1; client <= 30; client++) {
+		struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = 7};
+		size_t offered = 0, heard = client % NODES;
+		ask_text(&ask, DHCP4_VENDOR_CLASS, "PXEClient:Arch:00007:UNDI:003016");
+		assert_int_equal(broadcast(cluster, &ask, &offered), 1);
+		ask.type = DHCP4_REQUEST;
+		ask.requested = cluster->node[offered].reply.header.yiaddr;
+		ask.server = RIG_SERVER_IP;
+		assert_int_equal(rig_ask(&cluster->node[heard], &ask), heard == offered);
+	}
+}
+
 static void when_a_member_goes_only_its_own_clients_move(void **state)
 {
 	(void)state;
@@ -439,6 +457,7 @@ int main(void)
 		TEST(one_client_takes_one_deferred_place),
 		TEST(the_leader_answers_what_the_log_decides_also_when_it_is_behind_itself),
 		cmocka_unit_test(ranks_of_a_client_are_a_permutation_on_any_set_of_members),
+		TEST(a_client_that_boots_from_its_responder_goes_by_its_own_rank),
 		cmocka_unit_test(what_the_log_decides_is_the_leaders),
 		cmocka_unit_test(when_a_member_goes_only_its_own_clients_move),
 	};

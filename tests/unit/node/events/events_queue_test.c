@@ -1,5 +1,6 @@
 /* Events: in order, from several threads, bounded, to watchers and other nodes. */
 #include "node/events/events.h"
+#include "node/events/events_limit.h"
 
 #include <pthread.h>
 #include <setjmp.h>
@@ -134,30 +135,13 @@ static void test_a_full_queue_counts_what_it_drops(void **state)
 {
 	struct rig *r = *state;
 	events_watch(r->events, on_event, &r->seen);
-	for (unsigned i = 0; i < 1500; i++)
+	for (unsigned i = 0; i < EVENTS_QUEUED_MAX + 500; i++)
 		post(r->events, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, 1, i);
-	while (r->seen.watched + events_dropped(r->events) < 1500)
+	while (r->seen.watched + events_dropped(r->events) < EVENTS_QUEUED_MAX + 500)
 		uv_run(&r->loop, UV_RUN_NOWAIT);
 	assert_true(r->seen.in_order); /* the oldest are kept */
-	assert_int_equal(r->seen.watched, 1024);
-	assert_int_equal(events_dropped(r->events), 1500 - 1024);
-}
-
-static void test_routine_is_told_to_others_sparingly_and_news_always(void **state)
-{
-	struct rig *r = *state;
-	events_watch(r->events, on_event, &r->seen);
-	for (unsigned i = 0; i < 900; i++)
-		post(r->events, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, 1, i);
-	while (r->seen.watched < 900)
-		uv_run(&r->loop, UV_RUN_NOWAIT);
-	assert_in_range(r->seen.told, 200, 899);
-	unsigned before = r->seen.told;
-	for (unsigned i = 0; i < 10; i++)
-		post(r->events, PXE__EVENT_KIND__EVENT_NODE_LEADER, 2, i);
-	while (r->seen.watched < 910)
-		uv_run(&r->loop, UV_RUN_NOWAIT);
-	assert_int_equal(r->seen.told, before + 10);
+	assert_int_equal(r->seen.watched, EVENTS_QUEUED_MAX);
+	assert_int_equal(events_dropped(r->events), 500);
 }
 
 struct told {
@@ -243,7 +227,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_threads_post_and_watchers_see_all_in_order),
 		TEST(test_a_full_queue_counts_what_it_drops),
-		TEST(test_routine_is_told_to_others_sparingly_and_news_always),
 		TEST(test_a_file_that_left_at_once_is_begun_and_done),
 		TEST(test_events_behind_others_are_delivered_without_a_new_reason),
 		TEST(test_a_turn_of_the_loop_delivers_only_some),

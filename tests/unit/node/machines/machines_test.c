@@ -141,6 +141,7 @@ static void made_up_machines_are_bounded(void **state)
 	assert_non_null(entries);
 	for (unsigned i = 0; i < 100000; i++) {
 		struct event event = discover(i * 2654435761u);
+		event.stage = PXE__BOOT_STAGE__STAGE_SYSTEM;
 		new_count += machines_inventory_step(inventory, &event, NULL, false, "", NOW) ==
 			     MACHINES_NEW;
 	}
@@ -163,6 +164,31 @@ static void made_up_machines_are_bounded(void **state)
 	assert_true(machines_inventory_take(inventory, entries, MACHINES_SLOTS) > 0);
 	assert_int_equal(inventory->count, 0);
 	free(entries);
+	free(inventory);
+}
+
+static unsigned count_new(struct machines_inventory *inventory, uint64_t now_ms)
+{
+	struct machines_entry entry;
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < 2 * STORM_MACHINES; i++) {
+		struct event event = discover(i);
+		count += machines_inventory_step(inventory, &event, NULL, false, "", now_ms) ==
+			 MACHINES_NEW;
+		(void)machines_inventory_take(inventory, &entry, 1);
+	}
+	return count;
+}
+
+static void a_storm_of_booting_machines_is_recorded_but_no_endless_flood(void **state)
+{
+	struct machines_inventory *inventory = calloc(1, sizeof *inventory);
+	(void)state;
+	assert_non_null(inventory);
+	assert_int_equal(count_new(inventory, NOW), STORM_MACHINES + MACHINES_NEW_PER_S);
+	assert_int_equal(count_new(inventory, NOW + 1000), 2 * MACHINES_NEW_PER_S);
+	assert_int_equal(count_new(inventory, NOW + 3600000), STORM_MACHINES + MACHINES_NEW_PER_S);
 	free(inventory);
 }
 
@@ -297,6 +323,7 @@ int main(void)
 			what_the_cluster_knows_is_proposed_again_only_when_it_changed_or_is_old),
 		cmocka_unit_test(a_script_says_what_the_machine_booted_and_when),
 		cmocka_unit_test(made_up_machines_are_bounded),
+		cmocka_unit_test(a_storm_of_booting_machines_is_recorded_but_no_endless_flood),
 		cmocka_unit_test(a_claimed_boot_ends_by_report_or_by_the_systems_first_request),
 		cmocka_unit_test(each_change_of_a_boot_is_told_and_no_repeat),
 		cmocka_unit_test(a_dual_stack_machine_has_both_addresses_and_its_ipv4_subnet),

@@ -124,6 +124,28 @@ static void a_machine_that_begins_anew_has_failed_unless_it_had_all(void **state
 	timeline_free(timeline);
 }
 
+static void silence_after_lost_events_is_no_failure(void **state)
+{
+	static struct timeline_counts counts;
+	struct timeline *timeline = watched(&counts);
+	(void)state;
+	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), false);
+	tell(timeline, 2000, K(TFTP_DONE), S(LOADER), false);
+	timeline_set_gaps(timeline, 1);
+	timeline_tick(timeline, 3000 + TIMELINE_EARLY_MS, nobody, NULL);
+	tell(timeline, 40000, K(DHCP_DISCOVER), S(NONE), false);
+	tell(timeline, 41000, K(TFTP_DONE), S(LOADER), false);
+	timeline_set_gaps(timeline, 2);
+	tell(timeline, 42000, K(DHCP_DISCOVER), S(NONE), false);
+	tell(timeline, 43000, K(TFTP_DONE), S(LOADER), false);
+	assert_int_equal(counts.row[0].begun, 3);
+	assert_int_equal(failures(&counts.row[0]), 0);
+	/* The third boot began after the last gap. */
+	timeline_tick(timeline, 44000 + TIMELINE_EARLY_MS, nobody, NULL);
+	assert_int_equal(failures(&counts.row[0]), 1);
+	timeline_free(timeline);
+}
+
 static void profiles_beyond_the_bound_share_the_last_row(void **state)
 {
 	static struct timeline_counts counts;
@@ -147,6 +169,7 @@ int main(void)
 		cmocka_unit_test(a_boot_counts_once_as_begun_and_as_finished),
 		cmocka_unit_test(a_boot_that_stands_still_counts_where_it_stopped),
 		cmocka_unit_test(a_machine_that_begins_anew_has_failed_unless_it_had_all),
+		cmocka_unit_test(silence_after_lost_events_is_no_failure),
 		cmocka_unit_test(profiles_beyond_the_bound_share_the_last_row),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

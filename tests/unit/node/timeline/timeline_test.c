@@ -375,15 +375,15 @@ static bool count_event(void *ctx, const Pxe__Event *event)
 
 static void write_events(struct timeline_history *history, unsigned from, unsigned to)
 {
-	struct timeline_bytes bytes = {0};
+	struct event_bytes bytes = {0};
 	char text[] = "a line";
 	for (unsigned i = from; i <= to; i++) {
 		Pxe__Event event;
 		make_event(&event, text, i);
-		assert_true(timeline_bytes_add(&bytes, &event));
+		assert_true(event_bytes_add(&bytes, &event));
 	}
 	assert_int_equal(timeline_history_write(history, bytes.data, bytes.bytes), 0);
-	timeline_bytes_fini(&bytes);
+	event_bytes_fini(&bytes);
 }
 
 static void history_is_there_after_a_restart_and_a_torn_tail_is_cut_off(void **state)
@@ -416,7 +416,7 @@ static void files_are_bounded(void **state)
 	char directory[] = "/tmp/timeline.XXXXXX", path[64], text[256];
 	static char line[3001];
 	struct timeline_history *history;
-	struct timeline_bytes bytes = {0};
+	struct event_bytes bytes = {0};
 	struct stat stat_buffer;
 	unsigned there = 0;
 	Pxe__Event event;
@@ -426,10 +426,10 @@ static void files_are_bounded(void **state)
 	assert_int_equal(timeline_history_open(directory, &history, text, sizeof text), 0);
 	make_event(&event, line, 1);
 	while (bytes.bytes < 1000000)
-		assert_true(timeline_bytes_add(&bytes, &event));
+		assert_true(event_bytes_add(&bytes, &event));
 	for (unsigned i = 0; i < 50; i++)
 		assert_int_equal(timeline_history_write(history, bytes.data, bytes.bytes), 0);
-	timeline_bytes_fini(&bytes);
+	event_bytes_fini(&bytes);
 	timeline_history_close(history);
 	for (unsigned i = 0; i < 20; i++) {
 		snprintf(path, sizeof path, "%s/events.%08u", directory, i);

@@ -196,26 +196,41 @@ static void test_a_full_box_drops_what_was_taken_then_the_oldest_and_counts_it(v
 
 	for (uint64_t i = 1; i <= HOOK_BOX_EVENTS; i++) {
 		hook_box_trouble(*state, 0, text, sizeof text);
-		assert_int_equal(text[0] != '\0', i > HOOK_MANY);
+		assert_int_equal(text[0] != '\0', i > HOOK_MANY + 1);
 		add_down(*state, i, 0);
 	}
 	assert_int_equal(hook_box_next(*state, ops, 0)->number, 1);
 	hook_box_done(*state, hook_box_get(*state, "pxe1", 1003, 3), "ops");
 	hook_box_done(*state, hook_box_get(*state, "pxe1", 1003, 3), "chat");
-	add_down(*state, 5000, 0);
+	add_down(*state, HOOK_BOX_EVENTS + 1, 0);
 	assert_int_equal(ops->dropped, 0);
 	assert_null(hook_box_get(*state, "pxe1", 1003, 3));
-	add_down(*state, 5001, 0); /* the first, which is under way */
+	add_down(*state, HOOK_BOX_EVENTS + 2, 0); /* the first, which is under way */
 	assert_int_equal(ops->dropped, 1);
 	assert_int_equal(chat->dropped, 1);
 	assert_int_equal(ops->waiting, HOOK_BOX_EVENTS);
 	hook_box_trouble(*state, 0, text, sizeof text);
 	assert_string_equal(
-		text, "webhook ops responds too slowly: 4096 events are queued, 1 was dropped");
+		text, "webhook ops responds too slowly: 40000 events are queued, 1 was dropped");
 	assert_null(add_down(*state, 1, 0)); /* told by a node that has it still */
 	assert_int_equal(ops->dropped, 1);
 	assert_null(hook_box_answered(*state, ops, NULL, 0));
 	assert_int_equal(send(*state, "ops", NULL, 0), 2);
+}
+
+static void test_sent_events_are_remembered_only_for_a_while(void **state)
+{
+	const struct hook_box *box = *state;
+	const uint64_t last = (uint64_t)2 * HOOK_BOX_SENT;
+
+	for (uint64_t i = 1; i <= last; i++) {
+		add(*state, PXE__EVENT_KIND__EVENT_SCRIPT, i, 0);
+		assert_int_equal(send(*state, "ops", NULL, 0), i);
+	}
+	assert_int_equal(box->count, HOOK_BOX_SENT + 1);
+	assert_null(hook_box_get(*state, "pxe1", 1001, 1));
+	add(*state, PXE__EVENT_KIND__EVENT_SCRIPT, last - HOOK_BOX_SENT, 0);
+	assert_int_equal(send(*state, "ops", NULL, 0), 0);
 }
 
 static void test_a_new_webhook_gets_events_from_then_on(void **state)
@@ -277,6 +292,7 @@ int main(void)
 {
 #define WITH_BOX(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 	const struct CMUnitTest tests[] = {
+		WITH_BOX(test_sent_events_are_remembered_only_for_a_while),
 		WITH_BOX(test_groups_say_who_gets_what),
 		WITH_BOX(test_events_go_in_order_one_at_a_time_and_once),
 		WITH_BOX(test_who_fails_is_asked_later_and_later_and_others_are_not),

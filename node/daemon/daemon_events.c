@@ -1,0 +1,145 @@
+#include "node/daemon/daemon_events.h"
+
+#include "node/daemon/daemon_impl.h"
+#include "node/events/event_bytes.h"
+
+#include <string.h>
+
+#define BATCHES_LEVEL 4u  /* a member that knows this feature level accepts batches */
+#define SINGLE_PER_S  200 /* more would displace Raft's messages from the queue */
+/* A member that is silent for less than this is still sent events: it may only be slow. */
+#define SILENT_MS 5000
+/* A member that has lost its quorum gets few new boots after this. If it is still silent, the
+ * majority goes back to reporting stalled boots. */
+#define ABANDONED_MS 10000
+
+struct older_members {
+	struct daemon *daemon;
+	uint64_t id[MODEL_MEMBERS_MAX];
+	size_t count;
+};
+
+static bool may_send_single(struct daemon *daemon, Pxe__EventKind kind)
+{
+	struct daemon_events *exchange = &daemon->exchange;
+	uint64_t second = uv_now(&daemon->loop) / 1000;
+	unsigned *sent = kind == PXE__EVENT_KIND__EVENT_SYSLOG ? &exchange->single_lines
+							       : &exchange->single_others;
+
+	if (exchange->single_second != second)
+		exchange->single_lines = exchange->single_others = 0;
+	exchange->single_second = second;
+	return kind >= PXE__EVENT_KIND__EVENT_NODE_LEADER || ++*sent <= SINGLE_PER_S;
+}
+
+static bool send_single(void *ctx, const Pxe__Event *event)
+{
+	const struct older_members *older = ctx;
+	struct daemon *daemon = older->daemon;
+
+	if (!may_send_single(daemon, event->kind)) {
+		daemon->exchange.unsent += older->count;
+		return true;
+	}
+	for (size_t i = 0; i < older->count; i++)
+		(void)replica_send_event(daemon->replica, older->id[i], event);
+	return true;
+}
+
+static bool was_reached(const struct daemon_events *exchange, uint64_t id)
+{
+	for (size_t i = 0; i < MODEL_MEMBERS_MAX; i++)
+		if (exchange->reached[i] == id)
+			return true;
+	return false;
+}
+
+/* The queue to a member that has just returned is still full from its absence. That is no overload,
+ * so refusals count only after the first accepted batch. */
+static void send_batch(void *ctx, const Pxe__Events *batch, size_t count)
+{
+	struct daemon *daemon = ctx;
+	struct daemon_events *exchange = &daemon->exchange;
+	struct older_members older = {.daemon = daemon};
+	uint64_t reached[MODEL_MEMBERS_MAX] = {0};
+	struct replica_view view;
+
+	replica_get_view(daemon->replica, &view);
+	for (unsigned i = 0; i < view.member_count && i < MODEL_MEMBERS_MAX; i++) {
+		const struct replica_member_view *member = &view.member[i];
+		if (member->id == view.self || (!member->live && member->heard_ms_ago >= SILENT_MS))
+			continue;
+		if (member->status.level_max < BATCHES_LEVEL) {
+			older.id[older.count++] = member->id;
+		} else if (replica_send_events(daemon->replica, member->id, batch)) {
+			reached[i] = member->id;
+		} else if (member->live && was_reached(exchange, member->id)) {
+			reached[i] = member->id;
+			exchange->unsent += count;
+		}
+	}
+	memcpy(exchange->reached, reached, sizeof reached);
+	if (older.count > 0)
+		(void)event_bytes_each(batch->packed.data, batch->packed.len, send_single, &older);
+}
+
+static void on_foreign(void *ctx, const Pxe__Event *event)
+{
+	struct daemon *daemon = ctx;
+
+	if (daemon->observed != NULL)
+		observed_on_event(daemon->observed, replica_model(daemon->replica), event);
+	events_deliver_foreign(daemon->events, event);
+}
+
+void daemon_events_broadcast(void *ctx, const Pxe__Event *event)
+{
+	const struct daemon *daemon = ctx;
+
+	if (daemon->exchange.peers != NULL)
+		events_peers_add(daemon->exchange.peers, event);
+}
+
+void daemon_events_on_batch(void *ctx, uint64_t from, const Pxe__Events *batch)
+{
+	const struct daemon *daemon = ctx;
+
+	if (daemon->exchange.peers != NULL)
+		events_peers_on_batch(daemon->exchange.peers, from, batch);
+}
+
+void daemon_events_on_single(void *ctx, uint64_t from, const Pxe__Event *event)
+{
+	const struct daemon *daemon = ctx;
+
+	if (daemon->exchange.peers != NULL)
+		events_peers_on_event(daemon->exchange.peers, from, event);
+}
+
+void daemon_events_tick(struct daemon *daemon, const struct replica_view *view)
+{
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct replica_member_view *member = &view->member[i];
+		if (!member->live && member->heard_ms_ago >= SILENT_MS &&
+			(member->heard_ms_ago < ABANDONED_MS || !view->has_quorum))
+			events_note_gap(daemon->events);
+	}
+}
+
+void daemon_events_open(struct daemon *daemon)
+{
+	const struct events_peers_config config = {.loop = &daemon->loop,
+		.events = daemon->events,
+		.ctx = daemon,
+		.send = send_batch,
+		.on_event = on_foreign};
+
+	daemon->exchange.peers = events_peers_open(&config);
+}
+
+void daemon_events_close(struct daemon *daemon)
+{
+	if (daemon->exchange.peers != NULL)
+		events_peers_close(daemon->exchange.peers);
+	daemon->exchange.peers = NULL;
+}

@@ -1,0 +1,73 @@
+#include "node/events/event_bytes.h"
+
+#include "proto/base/arena.h"
+#include "proto/base/array.h"
+
+#include <stdlib.h>
+
+#define EVENTS_PER_ARENA 64
+
+static size_t put_varint(uint8_t *out, size_t value)
+{
+	size_t n = 0;
+
+	for (; value >= 0x80; value >>= 7)
+		out[n++] = (uint8_t)(value | 0x80);
+	out[n++] = (uint8_t)value;
+	return n;
+}
+
+/* 0: not whole, or more than an event may have. */
+static size_t get_varint(const uint8_t *data, size_t bytes, size_t *ret_value)
+{
+	*ret_value = 0;
+	for (size_t i = 0; i < bytes && i < 3; i++) {
+		*ret_value |= (size_t)(data[i] & 0x7f) << (7 * i);
+		if ((data[i] & 0x80) == 0)
+			return *ret_value > 0 && *ret_value <= EVENT_BYTES_MAX ? i + 1 : 0;
+	}
+	return 0;
+}
+
+bool event_bytes_add(struct event_bytes *bytes, const Pxe__Event *event)
+{
+	size_t size = pxe__event__get_packed_size(event);
+
+	if (size == 0 || size > EVENT_BYTES_MAX)
+		return false;
+	bytes->data = array_reserve(bytes->data, bytes->bytes + size + 4, 1);
+	bytes->bytes += put_varint(bytes->data + bytes->bytes, size);
+	bytes->bytes += pxe__event__pack(event, bytes->data + bytes->bytes);
+	return true;
+}
+
+void event_bytes_fini(struct event_bytes *bytes)
+{
+	free(bytes->data);
+	*bytes = (struct event_bytes){0};
+}
+
+size_t event_bytes_each(const uint8_t *data, size_t bytes,
+	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx)
+{
+	size_t at = 0, size, head;
+	struct arena arena = {0};
+	ProtobufCAllocator allocator = arena_allocator(&arena);
+	bool more = true;
+
+	for (size_t count = 1; more && at < bytes; count++) {
+		Pxe__Event *event;
+		head = get_varint(data + at, bytes - at, &size);
+		if (head == 0 || size > bytes - at - head)
+			break;
+		event = pxe__event__unpack(&allocator, size, data + at + head);
+		if (event == NULL)
+			break;
+		more = visit == NULL || visit(ctx, event);
+		if (count % EVENTS_PER_ARENA == 0)
+			arena_fini(&arena);
+		at += head + size;
+	}
+	arena_fini(&arena);
+	return at;
+}

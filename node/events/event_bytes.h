@@ -1,0 +1,28 @@
+/* node/events/event_bytes.h: a sequence of packed events (varint length, Event), as in the history
+ * files and in the messages between nodes. Pure but for the heap.
+ */
+#ifndef NODE_EVENTS_EVENT_BYTES_H
+#define NODE_EVENTS_EVENT_BYTES_H
+
+#include "proto/msg/event.pb-c.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define EVENT_BYTES_MAX 4096 /* of one event */
+
+/* All zero is an empty sequence. */
+struct event_bytes {
+	uint8_t *data;
+	size_t bytes;
+};
+
+/* False: the event is longer than EVENT_BYTES_MAX, and was not added. */
+bool event_bytes_add(struct event_bytes *bytes, const Pxe__Event *event);
+void event_bytes_fini(struct event_bytes *bytes);
+/* Visits the events in order, until `visit` returns false; it may be NULL. Returns the bytes of
+ * whole events. */
+size_t event_bytes_each(const uint8_t *data, size_t bytes,
+	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx);
+
+#endif
