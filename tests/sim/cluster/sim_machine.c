@@ -113,6 +113,8 @@ static void begin_writing(struct sim *sim, struct sim_machine *machine)
 
 /* ---- requests */
 
+/* The simulated installers are scripts, but stand for kernels, which need no guard for Secure Boot.
+ * So iPXE asks for the script itself, as the guard would. */
 static void format_script_url(const struct sim_machine *machine, char *ret_url, size_t url_bytes)
 {
 	const char *url = machine->script_url;
@@ -122,9 +124,9 @@ static void format_script_url(const struct sim_machine *machine, char *ret_url, 
 		snprintf(ret_url, url_bytes, "/boot/retry=%u/grub.cfg-01-%s", machine->retry,
 			mac_of(machine, mac));
 	else if (strchr(url, '?') != NULL)
-		snprintf(ret_url, url_bytes, "%s&retry=%u", url, machine->retry);
+		snprintf(ret_url, url_bytes, "%s&guarded=1&retry=%u", url, machine->retry);
 	else /* the URL is for TFTP, and has its query after "/boot/" */
-		snprintf(ret_url, url_bytes, "/boot/retry=%u&%s", machine->retry,
+		snprintf(ret_url, url_bytes, "/boot/guarded=1&retry=%u&%s", machine->retry,
 			url + strlen("/boot/"));
 }
 
