@@ -1,11 +1,15 @@
 #include "ctl/site/site_commit.h"
 
+#include "proto/rule/rule.h"
+
 /* What the nodes accept in one commit (store/model/apply_set.c). */
 #define COMMIT_CHANGES_MAX 2048
 #define COMMIT_BYTES_MAX   (900u << 10)
 #define COMMIT_PART_BYTES  24 /* the overhead of each change */
 #define COMMIT_WIDE_MAX    64
 #define COMMIT_LEVEL_WIDE  4 /* from this level on, COMMIT_WIDE_MAX does not apply */
+/* A node checks a changed subnet against all subnets and pools. This many pairs take about 15 ms. */
+#define COMMIT_PAIRS_MAX ((size_t)COMMIT_WIDE_MAX * (RULE_SUBNETS_MAX + RULE_POOLS_MAX))
 /* One of several commits. */
 #define SMALL_CHANGES_MAX 64
 #define SMALL_BYTES_MAX   (256u << 10)
@@ -27,18 +31,23 @@ static bool is_wide(const struct site_step *step)
 		       (step->kind == KIND(GROUP) || step->kind == KIND(PROFILE)));
 }
 
-bool site_commit_fits(const struct site_plan *plan)
+bool site_commit_fits(const struct site_have *have, const struct site_plan *plan)
 {
-	size_t bytes = 0, wide = 0;
+	size_t bytes = 0, wide = 0, subnets = 0;
+	size_t ranges = have->list[KIND(SUBNET)]->n_subnets + have->list[KIND(POOL)]->n_pools;
 
-	if (plan->level < SITE_LEVEL_SETS || plan->count > COMMIT_CHANGES_MAX)
+	if (have->level < SITE_LEVEL_SETS || plan->count > COMMIT_CHANGES_MAX)
 		return false;
 	for (size_t i = 0; i < plan->count; i++) {
-		bytes += bytes_of(&plan->steps[i]);
-		wide += is_wide(&plan->steps[i]);
+		const struct site_step *step = &plan->steps[i];
+
+		bytes += bytes_of(step);
+		wide += is_wide(step);
+		subnets += step->kind == KIND(SUBNET);
+		ranges += step->kind == KIND(SUBNET) && step->step == SITE_ADD;
 	}
-	return bytes <= COMMIT_BYTES_MAX &&
-	       (plan->level >= COMMIT_LEVEL_WIDE || wide <= COMMIT_WIDE_MAX);
+	return bytes <= COMMIT_BYTES_MAX && subnets * ranges <= COMMIT_PAIRS_MAX &&
+	       (have->level >= COMMIT_LEVEL_WIDE || wide <= COMMIT_WIDE_MAX);
 }
 
 size_t site_commit_end(const struct site_plan *plan, size_t first)

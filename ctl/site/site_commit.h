@@ -10,8 +10,8 @@
 
 #define SITE_LEVEL_SETS 2 /* below it, the changes of a commit are applied one at a time */
 
-/* Can a cluster at plan->level apply the whole plan atomically? */
-bool site_commit_fits(const struct site_plan *plan);
+/* Can the cluster apply the whole plan atomically? */
+bool site_commit_fits(const struct site_have *have, const struct site_plan *plan);
 /* The index after the last change of the commit that begins at `first`. */
 size_t site_commit_end(const struct site_plan *plan, size_t first);
 size_t site_commit_count(const struct site_plan *plan);

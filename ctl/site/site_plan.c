@@ -467,7 +467,7 @@ void site_plan_make(
 	site_lock_warn(have, ret_plan);
 	check_level(site, have);
 	ret_plan->level = have->level;
-	ret_plan->together = site_commit_fits(ret_plan);
+	ret_plan->together = site_commit_fits(have, ret_plan);
 	if (!ret_plan->together) {
 		site_auto_choose(site, have, ret_plan);
 		site_way_check(site, have, ret_plan);

@@ -9,7 +9,8 @@
 
 #define TRIAL_ID_BYTES      16
 #define TRIAL_IDLE_MS       10000 /* a client sends its steps without a pause */
-#define TRIAL_PIECE_RECORDS 512   /* copied in one event-loop iteration */
+#define TRIAL_PIECE_RECORDS 32 /* a pool costs as much as a hundred leases, so the clock decides */
+#define TRIAL_ITERATION_NS  4000000 /* of copying in one event-loop iteration */
 
 struct admin_trial {
 	struct admin *admin;
@@ -101,9 +102,11 @@ static bool copy_next(void *work)
 {
 	struct admin_trial *trial = work;
 	const struct model_sink visitor = {.ctx = trial, .put = copy_record};
+	const uint64_t end_ns = uv_hrtime() + TRIAL_ITERATION_NS;
 
-	if (still_next_records(trial->records, TRIAL_PIECE_RECORDS, &visitor))
-		return true;
+	while (still_next_records(trial->records, TRIAL_PIECE_RECORDS, &visitor))
+		if (uv_hrtime() >= end_ns)
+			return true;
 	trial->is_complete = !trial->has_lost_record;
 	if (trial->is_complete)
 		answer_ok(trial->admin, &trial->client);

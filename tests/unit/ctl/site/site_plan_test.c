@@ -1,6 +1,7 @@
 /* A site file beside what the cluster has: what is missing or in the way, what would change, and
  * which addresses are chosen. */
 #include "ctl/object/free_ip.h"
+#include "ctl/site/site_commit.h"
 #include "ctl/site/site_merge.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -520,6 +521,37 @@ static void an_ipv6_address_is_chosen_only_without_an_ipv4_pool(void **state)
 	}
 }
 
+static size_t count_commits(uint32_t level, unsigned subnets)
+{
+	struct strbuf text = {0};
+	struct cluster cluster;
+	struct site_plan plan;
+
+	strbuf_add(&text, "subnets:\n");
+	for (unsigned i = 0; i < subnets; i++)
+		strbuf_printf(
+			&text, "- {name: s%u, cidr: 10.%u.%u.0/24}\n", i, 8 + i / 256, i % 256);
+	struct site *site = site_kit_open("x.yaml", text.text);
+	cluster_open(&cluster, cluster_text);
+	cluster.have.level = level;
+	site_plan_make(site, &cluster.have, 0, &plan);
+	size_t count = site_commit_count(&plan);
+	site_plan_fini(&plan);
+	cluster_close(&cluster);
+	site_close(site);
+	free(text.text);
+	return count;
+}
+
+static void a_plan_is_one_commit_unless_the_level_or_its_cost_forbids_that(void **state)
+{
+	(void)state;
+	assert_int_equal(count_commits(3, 64), 1);
+	assert_int_equal(count_commits(3, 65), 2);
+	assert_int_equal(count_commits(4, 500), 1);
+	assert_int_equal(count_commits(4, 1000), 16);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -529,6 +561,7 @@ int main(void)
 		cmocka_unit_test(merging_keeps_the_family_that_has_no_column),
 		cmocka_unit_test(spelling_and_order_of_families_are_no_change),
 		cmocka_unit_test(merging_changes_only_what_has_a_column),
+		cmocka_unit_test(a_plan_is_one_commit_unless_the_level_or_its_cost_forbids_that),
 		cmocka_unit_test(without_merging_all_that_has_no_column_is_listed_as_erased),
 		cmocka_unit_test(what_the_cluster_has_is_not_missing_in_a_part_of_a_site),
 		cmocka_unit_test(what_the_cluster_has_not_is_an_error),
