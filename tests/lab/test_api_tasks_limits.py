@@ -141,7 +141,7 @@ def test_a_request_whose_key_is_revoked_before_its_body_ends_is_refused(client, 
     admin = callers[2]
     tool = Tool(client, admin.tool.ca, "slow", admin.node.pxectl("key", "add", "slow", "--role", "operator").stdout.split()[0])
     curl = ["curl", "-sv", "--cacert", tool.ca, "-H", f"@{tool.header}", "-H", "Expect: 100-continue", "-X", "POST", "-T", "-", "-o", "/dev/null",
-            "-w", "%{http_code}", f"https://{admin.node.ip}:7443/api/v1/uploads"]
+            "--expect100-timeout", str(PATIENCE), "-w", "%{http_code}", f"https://{admin.node.ip}:7443/api/v1/uploads"]
     with subprocess.Popen(["ip", "netns", "exec", client.ns, *curl], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           text=True) as sender:
         assert any("100 Continue" in line for line in sender.stderr)
