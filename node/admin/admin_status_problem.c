@@ -261,8 +261,11 @@ void admin_status_add_findings(struct status *status)
 {
 	bool short_of_room[MODEL_MEMBERS_MAX], link_full[MODEL_POOLS_MAX],
 		impostor[DHCP4_WATCH_SERVERS];
-	const struct finding_facts facts = {
-		model_mclt_ms(admin_model(status->admin)), short_of_room, link_full, impostor};
+	struct dhcp_isolation own;
+
+	admin_isolation(status->admin, &own);
+	const struct finding_facts facts = {model_mclt_ms(admin_model(status->admin)),
+		short_of_room, link_full, impostor, own.leased};
 	struct findings list = {.count = 0};
 
 	for (size_t i = 0; i < status->message.n_nodes; i++) {

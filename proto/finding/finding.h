@@ -51,9 +51,10 @@ struct findings {
 struct finding_facts {
 	uint64_t mclt_ms;
 	const bool
-		*short_of_room; /* nodes: the space reserved for the database is nearly used up */
-	const bool *link_full;  /* pools: it is in use, and all pools on its link are full */
-	const bool *impostor;   /* foreign: it uses this cluster's server identifier */
+		*short_of_room;   /* nodes: the space reserved for the database is nearly used up */
+	const bool *link_full;    /* pools: it is in use, and all pools on its link are full */
+	const bool *impostor;     /* foreign: it uses this cluster's server identifier */
+	uint32_t unmerged_leases; /* running leases in the responding node's journal */
 };
 
 /* Appends the findings that belong in the report. `facts` is NULL unless that is FOR_STATUS. */

@@ -141,10 +141,13 @@ static void check_serving(struct check *check, const Pxe__NodeStatus *node, cons
 
 static void check_leaving(struct check *check, const Pxe__NodeStatus *node)
 {
-	if (node->journal > 0 && !is(node, "isolated"))
+	/* NodeStatus.journal also counts the fallback addresses that a node hands back as a pool
+	 * fills. Only the node itself can tell them from leases. */
+	if (check->facts != NULL && check->facts->unmerged_leases > 0 &&
+		strcmp(node->name, check->status->node) == 0 && !is(node, "isolated"))
 		check_add(check, FOR_STATUS, FINDING_NOTE,
 			"%" PRIu32 " leases that %s granted while isolated are being merged",
-			node->journal, node->name);
+			check->facts->unmerged_leases, node->name);
 	if (is(node, "removing") && !node->forced)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"%s is being removed; it must first hand back %" PRIu32

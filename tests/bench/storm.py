@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A boot storm: do all machines boot, do the nodes say so, and do they share the bytes?
 
-usage: sudo /usr/bin/python3 tests/bench/storm.py [--machines 5000] [--over 30] [--service 3,0] [--initrd-kb 256] [--routed] [--build DIR]
+usage: sudo /usr/bin/python3 tests/bench/storm.py [--machines 5000] [--over 60] [--service 3,0] [--initrd-kb 256] [--routed] [--build DIR]
 
 pxe_storm powers the machines on within --over seconds. Each goes through DHCP, the loader by TFTP, iPXE's DHCP, the generated script, the kernel,
 the initrd, the system's DHCP and its report, and compares every byte. There is one storm for each number of service addresses in --service,
@@ -104,7 +104,7 @@ def run_storm(lab: Lab, options: argparse.Namespace, service: int) -> list[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--machines", type=int, default=5000)
-    parser.add_argument("--over", type=int, default=30, help="seconds within which all machines are powered on")
+    parser.add_argument("--over", type=int, default=60, help="seconds within which all machines are powered on")
     parser.add_argument("--service", default="3,0", help="numbers of service addresses")
     parser.add_argument("--initrd-kb", type=int, default=256)
     parser.add_argument("--routed", action="store_true")

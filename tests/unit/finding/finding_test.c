@@ -253,7 +253,7 @@ static void facts_refine_the_warnings_of_a_status(void **state)
 {
 	struct site *s = *state;
 	bool short_of_room[3] = {false}, link_full = false, impostor = false;
-	const struct finding_facts facts = {60000, short_of_room, &link_full, &impostor};
+	const struct finding_facts facts = {60000, short_of_room, &link_full, &impostor, 0};
 
 	s->pool.used = 100;
 	assert_int_equal(count_in(s, FOR_STATUS, &facts), 1);
@@ -270,6 +270,21 @@ static void facts_refine_the_warnings_of_a_status(void **state)
 	assert_int_equal(count_in(s, FOR_STATUS, &facts), 2);
 	assert_non_null(strstr(s->list.item[0].text, "nearly full"));
 	assert_non_null(strstr(s->list.item[1].text, "this cluster's server identifier"));
+}
+
+static void addresses_that_are_handed_back_are_no_leases(void **state)
+{
+	struct site *s = *state;
+	bool short_of_room[3] = {false}, link_full = false;
+	struct finding_facts facts = {.short_of_room = short_of_room, .link_full = &link_full};
+	char own[] = "pxe2";
+
+	s->status.node = s->node[1].name = own;
+	s->node[1].journal = s->node[2].journal = 251;
+	assert_int_equal(count_in(s, FOR_STATUS, &facts), 0);
+	facts.unmerged_leases = 2;
+	assert_int_equal(count_in(s, FOR_STATUS, &facts), 1);
+	assert_non_null(strstr(s->list.item[0].text, "2 leases that pxe2 granted while isolated"));
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -351,6 +366,7 @@ int main(void)
 		TEST(router_advertisements),
 		TEST(the_reports_share_one_diagnosis),
 		TEST(facts_refine_the_warnings_of_a_status),
+		TEST(addresses_that_are_handed_back_are_no_leases),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
