@@ -11,7 +11,7 @@ pxe_library(pxe_node DIRS ${dirs}
   PkgConfig::MNL)
 
 # The web page, as bytes: "node/web/page_bytes.h". The scripts in the order in which they are read.
-set(page_scripts draw stages words talk view table form question choices help causes objects work remarks
+set(page_scripts draw stages words talk lists view table form question choices help causes objects work remarks
   versions loaders recipe images import bulk machines graphs audit act story rollout_start rollouts main)
 set(page_header ${PROJECT_BINARY_DIR}/gen/node/web/page_bytes.h)
 file(GLOB page_parts CONFIGURE_DEPENDS web/*.html web/*.css web/*.js web/*.cmake)

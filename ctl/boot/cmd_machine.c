@@ -49,7 +49,7 @@ static void machine_row(
 }
 
 /* Moves the machines that are not declared as hosts to the front; returns their number. */
-static size_t select_unknown(const Pxe__ObjectList *machines, const Pxe__ObjectList *hosts)
+static size_t select_unknown(const Pxe__ObjectList *machines, const struct hash_table *hosts)
 {
 	size_t count = 0;
 
@@ -64,7 +64,7 @@ static size_t select_unknown(const Pxe__ObjectList *machines, const Pxe__ObjectL
 }
 
 static int print_machines(
-	struct ctl *ctl, const Pxe__ObjectList *machines, const Pxe__ObjectList *hosts)
+	struct ctl *ctl, const Pxe__ObjectList *machines, const struct hash_table *hosts)
 {
 	struct table *table;
 	char text[SHOW_BYTES];
@@ -99,12 +99,16 @@ static int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
 		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
 	if (result != CTL_OK)
 		return result;
+	struct hash_table index = machine_word_index(hosts);
 	Pxe__ObjectList shown = *machines;
 	if (command_flag(in, "unknown"))
-		shown.n_machines = select_unknown(machines, hosts);
+		shown.n_machines = select_unknown(machines, &index);
 	if (command_flag(in, "hardware") && (ctl->format == CTL_TABLE || ctl->format == CTL_WIDE))
-		return machine_hardware_list(ctl, &shown, hosts);
-	return print_machines(ctl, &shown, hosts);
+		result = machine_hardware_list(ctl, &shown, &index);
+	else
+		result = print_machines(ctl, &shown, &index);
+	hash_table_fini(&index);
+	return result;
 }
 
 static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uint64_t now_ms)
@@ -151,6 +155,7 @@ static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 
 struct adoption {
 	const Pxe__ObjectList *hosts;
+	struct hash_table index;
 	const char *name;            /* of the host that gets the machine */
 	char mac[TEXT_HWADDR_BYTES]; /* "": none has asked yet */
 };
@@ -177,7 +182,7 @@ static bool is_other_host(const struct adoption *adoption, const Pxe__Event *eve
 		if (host->n_mac == 0 && strcmp(host->name, event->host) == 0)
 			return strcmp(host->name, adoption->name) != 0;
 	}
-	return machine_word_host(adoption->hosts, &event->mac) != NULL;
+	return machine_word_host(&adoption->index, &event->mac) != NULL;
 }
 
 static bool take_next(void *ctx, const Pxe__AdminReply *reply)
@@ -257,12 +262,14 @@ static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
 	if (result != CTL_OK)
 		return result;
 	adoption.hosts = hosts;
+	adoption.index = machine_word_index(hosts);
 	if (machine != NULL)
 		text_hwaddr_format(machine->mac.data, machine->mac.len, adoption.mac);
 	else if (mac == NULL)
 		result = wait_for_next(ctl, &adoption);
 	else
 		snprintf(adoption.mac, sizeof adoption.mac, "%s", mac);
+	hash_table_fini(&adoption.index);
 	if (result == CTL_OK)
 		result = declare(ctl, in, hosts, adoption.mac);
 	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)

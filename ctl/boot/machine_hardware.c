@@ -75,7 +75,7 @@ void machine_hardware_show(const struct ctl *ctl, const Pxe__Hardware *hardware,
 }
 
 int machine_hardware_list(
-	struct ctl *ctl, const Pxe__ObjectList *machines, const Pxe__ObjectList *hosts)
+	struct ctl *ctl, const Pxe__ObjectList *machines, const struct hash_table *hosts)
 {
 	static const char *const facts[] = {"vendor", "model", "serial", "cpu_threads",
 		"memory_gib", "disks", "switch", "switch_port", "bmc_ip", "firmware", "cpu"};

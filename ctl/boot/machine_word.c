@@ -88,16 +88,34 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 	return result;
 }
 
-const Pxe__Host *machine_word_host(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac)
+static uint32_t hash_mac(const ProtobufCBinaryData *mac)
 {
+	return (uint32_t)hash_mixed(mac->data, mac->len, 0);
+}
+
+struct hash_table machine_word_index(const Pxe__ObjectList *hosts)
+{
+	struct hash_table index = {0};
+
 	for (size_t i = 0; i < hosts->n_hosts; i++)
-		if (msg_host_has_mac(hosts->hosts[i], mac))
-			return hosts->hosts[i];
+		for (size_t k = 0; k < hosts->hosts[i]->n_mac; k++)
+			hash_table_put(&index, hash_mac(&hosts->hosts[i]->mac[k]), hosts->hosts[i]);
+	return index;
+}
+
+const Pxe__Host *machine_word_host(const struct hash_table *hosts, const ProtobufCBinaryData *mac)
+{
+	const Pxe__Host *host;
+	size_t cursor = 0;
+
+	while ((host = hash_table_next(hosts, hash_mac(mac), &cursor)) != NULL)
+		if (msg_host_has_mac(host, mac))
+			return host;
 	return NULL;
 }
 
 /* Nodes before 0.4.0 do not name the host. */
-const char *machine_word_host_name(const Pxe__ObjectList *hosts, const Pxe__Machine *machine)
+const char *machine_word_host_name(const struct hash_table *hosts, const Pxe__Machine *machine)
 {
 	const Pxe__Host *host =
 		machine->host[0] == '\0' ? machine_word_host(hosts, &machine->mac) : NULL;

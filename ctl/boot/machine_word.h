@@ -4,6 +4,7 @@
 #define CTL_BOOT_MACHINE_WORD_H
 
 #include "ctl/cli/ctl.h"
+#include "proto/base/hash_table.h"
 
 #define MACHINE_WORD_BYTES 64
 
@@ -15,9 +16,11 @@ int machine_word_check(struct ctl *ctl, const char *word);
 /* The hardware address; of a host with several the first, as a note tells. CTL_OK, or the exit
  * code, told. */
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes);
-/* NULL: no host of the list has this MAC address. */
-const Pxe__Host *machine_word_host(const Pxe__ObjectList *hosts, const ProtobufCBinaryData *mac);
+/* Indexes hosts by their MAC addresses. The table borrows them; release it with hash_table_fini(). */
+struct hash_table machine_word_index(const Pxe__ObjectList *hosts);
+/* NULL: no host of the index has this MAC address. */
+const Pxe__Host *machine_word_host(const struct hash_table *hosts, const ProtobufCBinaryData *mac);
 /* The name of the host that a seen machine is; "": it is unknown. */
-const char *machine_word_host_name(const Pxe__ObjectList *hosts, const Pxe__Machine *machine);
+const char *machine_word_host_name(const struct hash_table *hosts, const Pxe__Machine *machine);
 
 #endif

@@ -4,15 +4,17 @@
 #include "node/dns/dns_called.h"
 #include "node/dns/dns_explain.h"
 #include "node/dns/dns_service.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#define NAMES_MAX 10000
-#define NOTES_MAX 5
-#define TEXT_MAX  (DNS_EXPLAIN_BYTES + 64)
+#define NAMES_MAX     10000
+#define PIECE_ENTRIES 1024 /* of the plan, in one turn of the loop */
+#define NOTES_MAX     5
+#define TEXT_MAX      (DNS_EXPLAIN_BYTES + 64)
 
 struct row {
 	Pxe__DnsName name;
@@ -21,15 +23,18 @@ struct row {
 };
 
 struct rows {
-	const struct admin *admin;
-	const struct dns_report *report;
+	struct admin *admin;
+	struct admin_client client;
+	uint8_t server_ip[IP_BYTES_MAX];
+	struct dns_report report;   /* as of the present piece */
+	size_t address_at, name_at; /* in the plan's tables, where entries keep their places */
 	bool all;
 	Pxe__DnsStatus status;
 	struct row *row;
 	Pxe__DnsName **list;
 	size_t count;
 	size_t without_reverse;                  /* addresses */
-	const struct dns_entry *reverse_example; /* one of them */
+	char reverse_example[DNS_EXPLAIN_BYTES]; /* the reason for the first of them */
 	char *notes[NOTES_MAX], note_texts[NOTES_MAX][TEXT_MAX];
 };
 
@@ -78,7 +83,7 @@ static void add_fault(struct rows *rows, const struct dns_entry *entry, const ch
 	char why[DNS_EXPLAIN_BYTES], text[TEXT_MAX];
 
 	snprintf(text, sizeof text, "%s%s", entry->is_gone ? "not removed: " : "",
-		dns_explain_fault(entry, rows->report->key, why));
+		dns_explain_fault(entry, rows->report.key, why));
 	add_row(rows,
 		is_foreign ? PXE__DNS_NAME_STATE__DNS_NAME_FOREIGN
 			   : PXE__DNS_NAME_STATE__DNS_NAME_REFUSED,
@@ -112,12 +117,14 @@ static bool has_address_record(const struct dns_address *address)
 static void add_holder(struct rows *rows, const struct dns_address *address)
 {
 	const struct dns_entry *forward = &address->name->entry, *reverse = &address->entry;
-	const struct dns_plan *plan = rows->report->plan;
+	const struct dns_plan *plan = rows->report.plan;
 	const char *name = address->name->text;
 
 	if (dns_entry_lacks_reverse_zone(reverse)) {
-		rows->without_reverse++;
-		rows->reverse_example = reverse;
+		if (rows->without_reverse++ == 0)
+			snprintf(rows->reverse_example, sizeof rows->reverse_example, "%s",
+				dns_explain_fault(
+					reverse, rows->report.key, (char[DNS_EXPLAIN_BYTES]){0}));
 		reverse = forward;
 	}
 	if (forward->fault != DNS_FAULT_NONE || reverse->fault != DNS_FAULT_NONE) {
@@ -161,15 +168,19 @@ static void add_address(struct rows *rows, const struct dns_address *address)
 		add_fault(rows, reverse, dns_entry_name(reverse, text), address->ip);
 }
 
-static void add_all(struct rows *rows)
+/* False: nothing is left. */
+static bool add_piece(struct rows *rows)
 {
-	const struct dns_plan *plan = rows->report->plan;
+	const struct dns_plan *plan = rows->report.plan;
+	size_t left = PIECE_ENTRIES;
 
-	for (size_t i = 0; i < plan->addresses.node_end; i++)
-		if (plan->addresses.nodes[i].item != NULL)
-			add_address(rows, plan->addresses.nodes[i].item);
-	for (size_t i = 0; i < plan->names.node_end; i++) {
-		const struct dns_name *name = plan->names.nodes[i].item;
+	for (; left > 0 && rows->address_at < plan->addresses.node_end; left--) {
+		const struct dns_address *address = plan->addresses.nodes[rows->address_at++].item;
+		if (address != NULL)
+			add_address(rows, address);
+	}
+	for (; left > 0 && rows->name_at < plan->names.node_end; left--) {
+		const struct dns_name *name = plan->names.nodes[rows->name_at++].item;
 		if (name == NULL || name->first != NULL)
 			continue;
 		if (name->entry.fault != DNS_FAULT_NONE)
@@ -178,7 +189,7 @@ static void add_all(struct rows *rows)
 			add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_REMOVING, name->text, 0,
 				name->entry.asked_s, name->entry.is_ip6 ? "AAAA records" : "");
 	}
-	rows->status.checking = (uint32_t)dns_plan_checking(plan) + rows->report->is_behind;
+	return left == 0;
 }
 
 /* The buffer of a new note, of TEXT_MAX bytes. */
@@ -214,7 +225,6 @@ static void add_notes(struct rows *rows)
 {
 	const struct model *model = admin_model(rows->admin);
 	const char *domain = model_settings(model)->domain;
-	char why[DNS_EXPLAIN_BYTES];
 
 	if (domain[0] == '\0') {
 		snprintf(new_note(rows), TEXT_MAX,
@@ -226,74 +236,105 @@ static void add_notes(struct rows *rows)
 	if (rows->without_reverse > 0) {
 		snprintf(new_note(rows), TEXT_MAX, "%zu address%s no PTR record: %s",
 			rows->without_reverse, rows->without_reverse == 1 ? " has" : "es have",
-			dns_explain_fault(rows->reverse_example, rows->report->key, why));
+			rows->reverse_example);
 	}
-	if (rows->report->key_is_doubtful && rows->report->problem[0] == '\0') {
+	if (rows->report.key_is_doubtful && rows->report.problem[0] == '\0') {
 		snprintf(new_note(rows), TEXT_MAX,
 			"the DNS server answers BADKEY to queries signed with the key '%.100s', so "
 			"updates may fail too; compare the key with the server's configuration",
-			rows->report->key);
+			rows->report.key);
 	}
-	if (rows->report->plan->probed > 0)
+	if (rows->report.plan->probed > 0)
 		snprintf(new_note(rows), TEXT_MAX, DNS_EXPLAIN_PROBED);
 }
 
-static void reply_rows(struct admin *admin, const struct admin_client *client, struct rows *rows)
+static void rows_free(void *work)
 {
-	rows->row = calloc(NAMES_MAX, sizeof *rows->row);
-	rows->list = calloc(NAMES_MAX, sizeof *rows->list);
-	if (rows->row == NULL || rows->list == NULL) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
-	} else {
-		add_all(rows);
-		add_notes(rows);
-		rows->status.names = rows->list;
-		rows->status.n_names = rows->count;
-		admin_reply_body(admin, client, &rows->status.base);
-	}
+	struct rows *rows = work;
+
 	free(rows->row);
 	free(rows->list);
+	free(rows);
+}
+
+static struct rows *rows_new(struct admin *admin, const struct admin_client *client, bool all)
+{
+	struct rows *rows = mem_calloc(1, sizeof *rows);
+
+	rows->admin = admin;
+	rows->client = *client;
+	rows->all = all;
+	rows->row = mem_calloc(NAMES_MAX, sizeof *rows->row);
+	rows->list = mem_calloc(NAMES_MAX, sizeof(Pxe__DnsName *));
+	pxe__dns_status__init(&rows->status);
+	return rows;
+}
+
+/* This node does not update DNS now. */
+static void reply_elsewhere(struct rows *rows)
+{
+	struct admin *admin = rows->admin;
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	const Pxe__Member *leader = model_member(admin_model(admin), view.leader);
+
+	if (view.leader == view.self && view.has_quorum && !view.diverged) {
+		rows->status.checking = 1; /* the service is still reading the state */
+	} else if (leader == NULL || view.leader == view.self) {
+		admin_reply_no_quorum(admin, &rows->client);
+		return;
+	} else {
+		rows->status.leader = leader->name;
+	}
+	admin_reply_body(admin, &rows->client, &rows->status.base);
+}
+
+/* False: the client has its reply. */
+static bool rows_next(void *work)
+{
+	struct rows *rows = work;
+	struct admin *admin = rows->admin;
+	struct dns_report *report = &rows->report;
+	Pxe__DnsStatus *status = &rows->status;
+
+	if (admin->config.dns != NULL)
+		dns_service_get_report(admin->config.dns, report);
+	if (report->server_ip == 0 || !report->leads)
+		pxe__dns_status__init(status); /* that may have changed since the last piece */
+	else if (add_piece(rows))
+		return true;
+	status->now_ms = replica_now_ms(admin->config.replica);
+	if (report->server_ip != 0) {
+		status->server_ip = msg_ip_field(report->server_ip, rows->server_ip);
+		status->key = report->key;
+		status->problem = report->problem;
+		status->problem_ms = report->problem_ms;
+	}
+	if (report->server_ip != 0 && !report->leads) {
+		reply_elsewhere(rows);
+		return false;
+	}
+	if (report->server_ip != 0) {
+		add_notes(rows);
+		status->checking = (uint32_t)dns_plan_checking(report->plan) + report->is_behind;
+		status->names = rows->list;
+		status->n_names = rows->count;
+	}
+	admin_reply_body(admin, &rows->client, &status->base);
+	return false;
 }
 
 void admin_on_dns(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
-	const Pxe__DnsQuery *query = request->dns;
-	struct dns_report report = {.server_ip = 0};
-	struct rows rows = {.admin = admin, .report = &report, .all = query->all};
-	struct replica_view view;
-	const Pxe__Member *leader;
-	uint8_t ip[IP_BYTES_MAX];
+	static const struct admin_maker in_pieces = {NULL, rows_next, rows_free};
+	struct rows *rows = rows_new(admin, client, request->dns->all);
 
-	pxe__dns_status__init(&rows.status);
-	rows.status.now_ms = replica_now_ms(admin->config.replica);
-	if (admin->config.dns != NULL && query->check)
+	if (admin->config.dns != NULL && request->dns->check)
 		dns_service_check(admin->config.dns);
-	if (admin->config.dns != NULL)
-		dns_service_get_report(admin->config.dns, &report);
-	if (report.server_ip == 0) {
-		admin_reply_body(admin, client, &rows.status.base);
-		return;
-	}
-	rows.status.server_ip = msg_ip_field(report.server_ip, ip);
-	rows.status.key = report.key;
-	rows.status.problem = report.problem;
-	rows.status.problem_ms = report.problem_ms;
-	if (report.leads) {
-		reply_rows(admin, client, &rows);
-		return;
-	}
-	replica_get_view(admin->config.replica, &view);
-	leader = model_member(admin_model(admin), view.leader);
-	if (view.leader == view.self && view.has_quorum && !view.diverged) {
-		rows.status.checking = 1; /* the service is still reading the state */
-		admin_reply_body(admin, client, &rows.status.base);
-		return;
-	}
-	if (leader == NULL || view.leader == view.self) {
-		admin_reply_no_quorum(admin, client);
-		return;
-	}
-	rows.status.leader = leader->name;
-	admin_reply_body(admin, client, &rows.status.base);
+	if (rows_next(rows))
+		admin_long_continue(admin, client, &in_pieces, rows);
+	else
+		rows_free(rows);
 }

@@ -76,6 +76,7 @@ enum admin_pending_kind {
 	ADMIN_PENDING_COMMIT, /* is told how far a pushed image is, by the timer */
 	ADMIN_PENDING_HOOK,   /* waits for who receives a webhook's test */
 	ADMIN_PENDING_LIST,   /* waits until this node's state is the newest */
+	ADMIN_PENDING_STATUS, /* waits until the profiles of revision `number` are checked */
 	ADMIN_PENDING_LONG,   /* waits for its turn, or is made piece by piece */
 	ADMIN_PENDING_POWER, /* waits for the log, then for a management controller; or the other way */
 	ADMIN_PENDING_POWER_RETRY, /* waits for the result of the first request, by the timer */
@@ -163,6 +164,10 @@ struct admin_imported {
 struct admin_boot_cache {
 	struct boot_report report;
 	uint64_t revision, expires_ms;
+	struct boot_report next;
+	uint64_t next_revision;
+	bool is_checking; /* `next` is in progress */
+	bool is_large;    /* `report` took several pieces, so only ticks work on the next */
 };
 
 struct admin {
@@ -407,7 +412,15 @@ void admin_alone_free(struct admin_alone *alone);
 size_t admin_alone_count(const struct admin_alone *alone);
 const Pxe__Lease *admin_alone_at(const struct admin_alone *alone, size_t i);
 bool admin_alone_has(const struct admin_alone *alone, ipaddr ip);
+/* admin_boot_cache.c: the check of the profiles in use, which takes several ticks if they are many. */
+/* The last complete report. If that is outdated, this begins the next one. */
+const struct boot_report *admin_boot_cache_report(struct admin *admin);
+/* Does the report cover this revision, or the present one? */
+bool admin_boot_cache_covers(const struct admin *admin, uint64_t revision);
+/* Continues the next report. False: none is in progress. */
+bool admin_boot_cache_continue(struct admin *admin);
 /* admin_status.c */
+void admin_status_tick(struct admin *admin);
 /* What admin_on_status() answers; to be freed by free(). NULL: no memory. */
 Pxe__Status *admin_status_new(struct admin *admin);
 /* admin_service.c: service addresses, for the status. */

@@ -1,10 +1,13 @@
 /* Lists: the model's objects, packed as they are visited and sent in parts of PART_BYTES, so that a
  * hundred thousand leases are neither held twice nor one message. Each part is an AdminReply whose
- * ObjectList holds some of the objects; the client joins them. A list of leases takes several turns
- * of the loop (admin_long.c): its leases are of one moment, their hosts as they are named when each
- * is packed. */
+ * ObjectList holds some of the objects; the client joins them. A large list takes several turns
+ * of the loop (admin_long.c): its objects are of one moment, but the hosts of leases and the locks of
+ * hosts are looked up when each is packed. */
 #include "node/admin/admin_impl.h"
 
+#include "node/admin/admin_cursor.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
@@ -13,6 +16,7 @@
 #include "store/model/lookup_facts.h"
 #include "store/model/lookup_once.h"
 #include "store/model/lookup_serial.h"
+#include "store/model/recent.h"
 #include "store/model/still.h"
 
 #include <fnmatch.h>
@@ -20,11 +24,12 @@
 #include <string.h>
 
 #define PART_BYTES         (256 * 1024)
-#define READERS_FIELD      20 /* ObjectList.readers */
-#define OLD_API_KEYS_FIELD 22 /* ObjectList.old_api_keys */
-#define DETACHED_FIELD     23 /* ObjectList.detached */
-#define KNOWN_HOSTS_FIELD  24 /* ObjectList.known_hosts */
-#define LOCKS_FIELD        26 /* ObjectList.locks */
+#define PIECE_NS           3000000 /* a piece ends early if its objects are costly to select or pack */
+#define READERS_FIELD      20      /* ObjectList.readers */
+#define OLD_API_KEYS_FIELD 22      /* ObjectList.old_api_keys */
+#define DETACHED_FIELD     23      /* ObjectList.detached */
+#define KNOWN_HOSTS_FIELD  24      /* ObjectList.known_hosts */
+#define LOCKS_FIELD        26      /* ObjectList.locks */
 
 struct list {
 	struct admin *admin;
@@ -36,7 +41,10 @@ struct list {
 	ipaddr network;      /* the pattern as an address or a prefix; 0: it is neither */
 	unsigned prefix;
 	Pxe__ObjectList tail; /* the fields that stand once, behind the objects */
-	struct still *leases; /* those that are yet to be looked at; NULL: not a long list */
+	char cursor[ADMIN_CURSOR_BYTES];
+	struct still *still; /* the objects that are yet to be looked at; may be NULL */
+	uint8_t mac[16];     /* the pattern as a hardware address */
+	size_t mac_bytes;    /* 0: it is none */
 	uint8_t *data;
 	size_t bytes, capacity, count;
 	struct admin_alone *alone; /* leases that this node gave alone; NULL: none */
@@ -162,16 +170,13 @@ static bool lease_matches(const struct list *list, const Pxe__Lease *lease)
 {
 	char mac[TEXT_HWADDR_BYTES] = "";
 	const char *host;
-	uint8_t wanted[16];
-	size_t wanted_bytes;
 
 	if (list->pattern[0] == '\0')
 		return true;
 	if (lease->mac.len > 0 && lease->mac.len <= 16) {
 		text_hwaddr_format(lease->mac.data, lease->mac.len, mac);
-		if (text_hwaddr_parse(list->pattern, wanted, &wanted_bytes) == 0 &&
-			wanted_bytes == lease->mac.len &&
-			memcmp(wanted, lease->mac.data, wanted_bytes) == 0)
+		if (list->mac_bytes == lease->mac.len &&
+			memcmp(list->mac, lease->mac.data, list->mac_bytes) == 0)
 			return true;
 	}
 	host = host_of(list, lease);
@@ -251,17 +256,11 @@ static bool has_page(const Pxe__ListQuery *query)
 	return query->after[0] != '\0' || query->limit != 0 || query->group[0] != '\0';
 }
 
-static bool is_on_page(const Pxe__ListQuery *query, const void *object)
-{
-	return (query->after[0] == '\0' || strcmp(kind_object_name(object), query->after) > 0) &&
-	       (query->group[0] == '\0' || msg_host_names_group(object, query->group));
-}
-
 static bool on_object(void *ctx, const void *object)
 {
 	struct list *list = ctx;
 
-	if (!is_on_page(list->query, object))
+	if (list->query->group[0] != '\0' && !msg_host_names_group(object, list->query->group))
 		return true;
 	if (list->kind == KIND(LEASE)) {
 		append_lease(list, object);
@@ -316,37 +315,73 @@ static void append_readers(struct list *list)
 	admin_readers_free(readers);
 }
 
-static void append_serials(struct list *list)
+static void add_removed(void *ctx, const uint8_t *name, size_t name_bytes)
 {
-	const struct model *model = admin_model(list->admin);
-	const Pxe__DetachedOnce *detached;
-	const Pxe__KnownHost *known;
+	struct list *list = ctx;
 
-	list->tail.serials_lost_ms = model_serials_lost_ms(model);
-	for (size_t i = 0; (detached = model_detached_once_at(model, i)) != NULL; i++) {
-		append_field(list, DETACHED_FIELD, &detached->base);
-		if (list->bytes >= PART_BYTES)
-			send_part(list, true);
-	}
-	for (size_t i = 0; (known = model_known_host_at(model, i)) != NULL; i++) {
-		append_field(list, KNOWN_HOSTS_FIELD, &known->base);
-		if (list->bytes >= PART_BYTES)
-			send_part(list, true);
-	}
+	ARRAY_PUSH(list->tail.removed, list->tail.n_removed,
+		list->kind == KIND(MACHINE) ? mem_strdup(TEXT_HWADDR(name, name_bytes))
+					    : mem_strndup((const char *)name, name_bytes));
 }
 
-static void visit(struct list *list)
+/* The records that a list has to look at. Not for leases. */
+static struct still_part part_of(const struct admin *admin, const Pxe__ListQuery *query)
 {
-	const Pxe__Settings *settings = model_settings(admin_model(list->admin));
+	const bool is_filtered = query->name[0] != '\0' || query->group[0] != '\0';
+	const enum record_kind kind = record_kind_of_object(query->kind);
 
-	if (list->kind != KIND(SETTINGS))
-		model_each(admin_model(list->admin), list->kind, on_object, list);
-	else if (settings != NULL)
-		on_object(list, settings);
-	if (list->readers && list->count > 0)
-		append_readers(list);
-	if (list->query->serials && list->kind == KIND(ONCE))
-		append_serials(list);
+	return (struct still_part){.kind = kind,
+		.after = query->after[0] != '\0' ? query->after : NULL,
+		.version = admin_cursor_version(admin->config.replica, kind, query->cursor),
+		.max = is_filtered ? 0 : query->limit};
+}
+
+/* Holds what has to come from the moment of the list, besides its objects. */
+static void hold_others(struct list *list, const struct model *model)
+{
+	if (!list->query->serials || list->kind != KIND(ONCE))
+		return;
+	list->tail.serials_lost_ms = model_serials_lost_ms(model);
+	still_add(list->still, model, (struct still_part){.kind = RECORD_DETACHED_ONCE});
+	still_add(list->still, model, (struct still_part){.kind = RECORD_KNOWN_HOST});
+}
+
+static void hold(struct list *list)
+{
+	const struct model *model = admin_model(list->admin);
+	const struct still_part part = part_of(list->admin, list->query);
+
+	if (list->kind == KIND(LEASE)) {
+		list->alone = admin_alone_new(list->admin, list->tail.now_ms);
+		list->still = still_of_leases_new(model);
+		return;
+	}
+	list->still = still_empty_new();
+	still_add(list->still, model, part);
+	hold_others(list, model);
+	if (list->query->cursor[0] != '\0')
+		list->tail.cursor = admin_cursor_format(list->admin->config.replica, list->cursor);
+	list->tail.changes_only = part.version != 0;
+	if (list->tail.changes_only)
+		model_each_removed(model, part.kind, part.version, add_removed, list);
+}
+
+/* False: the list is complete, or has failed. */
+static bool append_next(struct list *list)
+{
+	const ProtobufCMessage *message = still_next_message(list->still);
+
+	if (message == NULL)
+		return false;
+	if (message->descriptor == &pxe__detached_once__descriptor)
+		append_field(list, DETACHED_FIELD, message);
+	else if (message->descriptor == &pxe__known_host__descriptor)
+		append_field(list, KNOWN_HOSTS_FIELD, message);
+	else
+		return on_object(list, message);
+	if (list->bytes >= PART_BYTES)
+		send_part(list, true);
+	return !list->failed;
 }
 
 /* A list of this moment. It borrows from the client and the query. */
@@ -368,19 +403,22 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 	if (text_cidr_parse(list->pattern, &list->network, &list->prefix) != 0 &&
 		text_ip_parse(list->pattern, &list->network) == 0)
 		list->prefix = ip_bits(list->network);
+	if (text_hwaddr_parse(list->pattern, list->mac, &list->mac_bytes) != 0)
+		list->mac_bytes = 0;
 	replica_get_view(admin->config.replica, &view);
 	tail->revision = model_revision(admin_model(admin));
 	tail->level = model_state_level(admin_model(admin));
 	tail->stale = !view.has_quorum || view.left_behind;
 	tail->now_ms = replica_now_ms(admin->config.replica);
 	tail->as_of_ms = tail->stale ? model_stamp_ms(admin_model(admin)) : tail->now_ms;
-	if (list->kind == KIND(LEASE))
-		list->alone = admin_alone_new(admin, tail->now_ms);
 }
 
 static void list_fini(struct list *list)
 {
-	still_free(list->leases);
+	for (size_t i = 0; i < list->tail.n_removed; i++)
+		free(list->tail.removed[i]);
+	free(list->tail.removed);
+	still_free(list->still);
 	admin_alone_free(list->alone);
 	free(list->data);
 }
@@ -403,6 +441,8 @@ static void finish(struct list *list)
 			list->kind == KIND(ONCE) ? " of host" : "", list->pattern);
 		return;
 	}
+	if (list->readers && list->count > 0)
+		append_readers(list);
 	if (reserve(list, pxe__object_list__get_packed_size(&list->tail)))
 		list->bytes += pxe__object_list__pack(&list->tail, list->data + list->bytes);
 	if (!list->failed)
@@ -414,9 +454,9 @@ static void finish(struct list *list)
 	}
 }
 
-/* ---- leases, piece by piece */
+/* ---- piece by piece */
 
-static void *leases_begin(struct admin_pending *pending)
+static void *long_begin(struct admin_pending *pending)
 {
 	struct list *list = malloc(sizeof *list);
 
@@ -426,22 +466,38 @@ static void *leases_begin(struct admin_pending *pending)
 		return NULL;
 	}
 	list_init(list, pending->admin, &pending->client, pending->list);
-	list->leases = still_of_leases_new(admin_model(pending->admin));
+	hold(list);
 	return list;
 }
 
-static bool leases_next(void *work)
+/* False: none is left. */
+static bool append_piece(struct list *list)
+{
+	const uint64_t end_ns = uv_hrtime() + PIECE_NS;
+
+	for (size_t i = 1; i <= ADMIN_PIECE_RECORDS; i++) {
+		if (!append_next(list))
+			return false;
+		if (i % 16 == 0 && uv_hrtime() > end_ns)
+			break;
+	}
+	return true;
+}
+
+static bool long_next(void *work)
 {
 	struct list *list = work;
 
-	if (still_next_leases(list->leases, ADMIN_PIECE_RECORDS, on_object, list) ||
-		append_alone(list))
+	if (list->kind != KIND(LEASE)
+			? append_piece(list)
+			: still_next_leases(list->still, ADMIN_PIECE_RECORDS, on_object, list) ||
+				  append_alone(list))
 		return true;
 	finish(list);
 	return false;
 }
 
-static void leases_free(void *work)
+static void long_free(void *work)
 {
 	list_fini(work);
 	free(work);
@@ -461,6 +517,13 @@ static bool refuse_page(
 	else if (has_page(query) && kind_of(query->kind)->columns == NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"this list has no pages: remove after and limit");
+	else if (query->cursor[0] != '\0' && !recent_covers(record_kind_of_object(query->kind)))
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"this list cannot be limited to changes: remove cursor");
+	else if (query->cursor[0] != '\0' &&
+		 (has_page(query) || query->name[0] != '\0' || query->serials || query->locks))
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"a cursor is for a whole list: remove name, group, after, limit, serials and locks");
 	else if (has_group && model_group(admin_model(admin), query->group) == NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			"there is no group '%.63s'", query->group);
@@ -469,16 +532,56 @@ static bool refuse_page(
 	return true;
 }
 
+/* Appends the one object that the pattern can mean, if there is such an object. False: the pattern
+ * may match others, so all have to be looked at. */
+static bool look_up(struct list *list)
+{
+	const struct model *model = admin_model(list->admin);
+	const bool is_ip = list->network != 0 && strchr(list->pattern, '/') == NULL;
+	const void *object;
+
+	if (list->pattern[0] == '\0' || strpbrk(list->pattern, "*?[\\") != NULL ||
+		has_page(list->query) || list->query->serials)
+		return false;
+	/* A host may be named like an address, and an EUI-64 looks like an IPv6 address. */
+	if (list->kind == KIND(LEASE) && is_ip && model_host(model, list->pattern) == NULL &&
+		!(ip_is6(list->network) && list->mac_bytes > 0)) {
+		list->alone = admin_alone_new(list->admin, list->tail.now_ms);
+		model_each_of_ip(model, list->network, on_object, list);
+		while (append_alone(list))
+			;
+		return true;
+	}
+	if (list->kind == KIND(MACHINE) && list->mac_bytes > 0 && !is_ip &&
+		strchr(list->pattern, ':') != NULL)
+		object = model_machine_seen(model, list->mac, list->mac_bytes);
+	else if (record_type_of(record_kind_of_object(list->kind)).form == RECORD_KEY_NAME)
+		object = model_object(model, list->kind, list->pattern);
+	else
+		return false;
+	if (object != NULL)
+		(void)on_object(list, object);
+	return true;
+}
+
+static bool is_small(const struct admin *admin, const Pxe__ListQuery *query)
+{
+	const struct model *model = admin_model(admin);
+	const struct still_part parts[] = {
+		part_of(admin, query), {.kind = RECORD_DETACHED_ONCE}, {.kind = RECORD_KNOWN_HOST}};
+	bool is_within = query->kind != KIND(LEASE);
+
+	for (size_t i = 0; i < (query->serials ? ARRAY_COUNT(parts) : 1); i++)
+		is_within = is_within &&
+			    still_part_is_within(model, parts[i], ADMIN_PIECE_RECORDS, PART_BYTES);
+	return is_within;
+}
+
 void admin_give_list(
 	struct admin *admin, const struct admin_client *client, const Pxe__ListQuery *query)
 {
-	static const struct admin_maker all_leases = {leases_begin, leases_next, leases_free};
-	const struct model *model = admin_model(admin);
-	bool of_leases = query->kind == KIND(LEASE);
+	static const struct admin_maker in_pieces = {long_begin, long_next, long_free};
 	struct list list;
-	uint8_t mac[16];
-	size_t mac_bytes;
-	ipaddr ip = 0;
 
 	if (kind_of(query->kind) == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
@@ -488,22 +591,17 @@ void admin_give_list(
 	}
 	if (refuse_page(admin, client, query))
 		return;
-	/* The lease of an address is found at once. But a host may be named like an address, and an
-	 * EUI-64 looks like an IPv6 address. */
-	if (of_leases &&
-		(text_ip_parse(query->name, &ip) != 0 || model_host(model, query->name) != NULL ||
-			(ip_is6(ip) && text_hwaddr_parse(query->name, mac, &mac_bytes) == 0))) {
-		admin_long_ask(admin, client, &all_leases, query);
-		return;
-	}
 	list_init(&list, admin, client, query);
-	if (of_leases)
-		model_each_of_ip(model, ip, on_object, &list);
-	else
-		visit(&list);
-	while (append_alone(&list))
-		;
-	finish(&list);
+	if (look_up(&list)) {
+		finish(&list);
+	} else if (is_small(admin, query)) {
+		hold(&list);
+		while (append_next(&list))
+			;
+		finish(&list);
+	} else {
+		admin_long_ask(admin, client, &in_pieces, query);
+	}
 	list_fini(&list);
 }
 
@@ -517,10 +615,11 @@ void admin_on_info(
 	(void)request;
 	query.kind = KIND(SETTINGS);
 	list_init(&list, admin, client, &query);
-	visit(&list);
+	if (model_settings(admin_model(admin)) != NULL)
+		(void)on_object(&list, model_settings(admin_model(admin)));
 	list.kind = KIND(MEMBER);
 	list.field = kind_list_field(kind_of(list.kind))->id;
-	visit(&list);
+	model_each(admin_model(admin), list.kind, on_object, &list);
 	for (size_t i = 0; keys != NULL && i < keys->n_old; i++)
 		append_field(&list, OLD_API_KEYS_FIELD, &keys->old[i]->base);
 	finish(&list);

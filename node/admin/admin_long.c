@@ -1,4 +1,4 @@
-/* Answers that go over all leases: lists of them, and backups. Nobody else is answered during a
+/* Answers that go over a large table: lists, backups and the status of DNS. Nobody else is answered during a
  * turn of the loop, so each turn makes only a piece of one.
  *
  * They wait in two lanes, that of the HTTP API and that of pxectl. A lane makes one after the
@@ -8,7 +8,7 @@
 #include <assert.h>
 
 #define LONG_WAITING_MAX 64 /* in a lane: half of ADMIN_PENDING_MAX stays for changes */
-#define LONG_BUSY        "this node is busy with other lease lists or backups; run it again in a moment"
+#define LONG_BUSY        "this node is busy with other long lists or backups; run it again in a moment"
 
 static uv_timer_t *lane_of(struct admin *admin, const struct admin_client *client)
 {
@@ -61,8 +61,8 @@ static void on_turn(uv_timer_t *lane)
 	size_t count = look_at(lane, &pending);
 
 	assert(count > 0);
-	/* Work that has begun is the check of a rollout, which only an operator can ask for. With
-	 * rests, its client would time out. */
+	/* Work that has begun is the check of a rollout or the status of DNS. With rests, its client
+	 * would time out. */
 	const bool rests = lane == &admin->web_lane && pending->maker->begin != NULL;
 	if ((pending->work == NULL && !begin(pending)) || !pending->maker->next(pending->work)) {
 		admin_long_drop(pending);

@@ -6,6 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
+#include "store/model/census.h"
 #include "store/model/lookup_ip6.h"
 #include "store/model/real_time.h"
 
@@ -17,17 +18,29 @@
 /* `labels` holds names and values in turn, and ends with NULL. */
 static void put_sample(FILE *out, const char *name, const char *const *labels, uint64_t value)
 {
-	fprintf(out, "pxecluster_%s", name);
+	char digits[20];
+	size_t at = sizeof digits;
+
+	/* There are three samples for each pool, so this avoids printf() and the stream's lock. */
+	fputs_unlocked("pxecluster_", out);
+	fputs_unlocked(name, out);
 	for (size_t i = 0; labels[i] != NULL; i += 2) {
-		fprintf(out, "%c%s=\"", i == 0 ? '{' : ',', labels[i]);
-		for (const char *at = labels[i + 1]; *at != '\0'; at++) {
-			if (*at == '\\' || *at == '"' || *at == '\n')
-				fputc('\\', out);
-			fputc(*at == '\n' ? 'n' : *at, out);
+		putc_unlocked(i == 0 ? '{' : ',', out);
+		fputs_unlocked(labels[i], out);
+		fputs_unlocked("=\"", out);
+		for (const char *next = labels[i + 1]; *next != '\0'; next++) {
+			if (*next == '\\' || *next == '"' || *next == '\n')
+				putc_unlocked('\\', out);
+			putc_unlocked(*next == '\n' ? 'n' : *next, out);
 		}
-		fputc('"', out);
+		putc_unlocked('"', out);
 	}
-	fprintf(out, "} %" PRIu64 "\n", value);
+	do
+		digits[--at] = (char)('0' + value % 10);
+	while ((value /= 10) != 0);
+	fputs_unlocked("} ", out);
+	fwrite_unlocked(digits + at, 1, sizeof digits - at, out);
+	putc_unlocked('\n', out);
 }
 
 #define LABELS(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -235,16 +248,6 @@ static void put_installations(FILE *out, const struct admin_installations *insta
 	}
 }
 
-static bool count_installation(void *ctx, const void *object)
-{
-	struct admin_installations *installations = ctx;
-	const Pxe__Once *once = object;
-
-	if (once->installation && (unsigned)once->state <= PXE__ONCE_STATE__ONCE_FAILED)
-		installations->count[once->state]++;
-	return true;
-}
-
 /* ---- counters */
 
 static bool ends_in(const char *name, const char *ending)
@@ -314,8 +317,8 @@ char *admin_metrics(struct admin *admin)
 	struct admin_installations installations = {{0}};
 	char *text;
 
-	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_ONCE, count_installation,
-		&installations);
+	memcpy(installations.count, model_census(admin_model(admin))->installations,
+		sizeof installations.count);
 	if (status != NULL)
 		status->cluster_ms =
 			real_time_of(model_real_time(admin_model(admin)), status->cluster_ms);

@@ -4,6 +4,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/erasing.h"
+#include "store/model/census.h"
 #include "store/model/lookup_once.h"
 #include "store/model/lookup_serial.h"
 
@@ -64,7 +65,8 @@ void admin_once_each_disarmed(const struct model *model, uint64_t first, uint64_
 
 	if (first == 0)
 		return;
-	model_each(model, PXE__OBJECT_KIND__OBJECT_ONCE, visit_if_disarmed, &search);
+	if (model_census(model)->disarmed_revision >= first)
+		model_each(model, PXE__OBJECT_KIND__OBJECT_ONCE, visit_if_disarmed, &search);
 	visit_removed(model, &search);
 }
 

@@ -191,6 +191,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_watch_tick(admin, now_ms);
 	admin_import_tick(admin, now_ms);
 	admin_on_word(admin);
+	admin_status_tick(admin);
 	admin_power_tick(admin);
 	admin_rollout_tick(admin);
 	admin_trial_tick(admin, now_ms);
@@ -313,6 +314,7 @@ void admin_close(struct admin *admin)
 			admin_long_drop(pending);
 		else if (pending->kind == ADMIN_PENDING_COMMIT ||
 			 pending->kind == ADMIN_PENDING_LIST ||
+			 pending->kind == ADMIN_PENDING_STATUS ||
 			 pending->kind == ADMIN_PENDING_HOOK ||
 			 pending->kind == ADMIN_PENDING_POWER_RETRY ||
 			 pending->kind == ADMIN_PENDING_POWER_STORE)

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define STATUS_WAITING_MAX    32 /* with more pending requests, a status does not wait */
 #define STATUS_LEVEL_PROBLEMS 3u /* a pxectl of this level or above knows Status.problems */
 
 /* ---- images */
@@ -500,20 +501,65 @@ Pxe__Status *admin_status_new(struct admin *admin)
 	return &status->message;
 }
 
-void admin_on_status(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+/* `status` may be NULL. */
+static void reply(struct admin *admin, const struct admin_client *client, const Pxe__Status *status)
 {
-	Pxe__Status *status = admin_status_new(admin);
-
-	(void)request;
 	if (status == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
 		return;
 	}
+
+	Pxe__Status shown = *status;
+
 	/* `health --wait` of an older pxectl knows only this word, and a problem must not stall the
 	 * upgrade that it waits in. It still gets the problems as warnings. */
-	if (status->ready && client->level < STATUS_LEVEL_PROBLEMS)
-		status->health = healthy;
-	admin_reply_body(admin, client, &status->base);
+	if (shown.ready && client->level < STATUS_LEVEL_PROBLEMS)
+		shown.health = healthy;
+	admin_reply_body(admin, client, &shown.base);
+}
+
+/* A status after a change must show whether the change has broken a profile. */
+void admin_on_status(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	const uint64_t revision = model_revision(admin_model(admin));
+
+	(void)request;
+	(void)admin_boot_cache_report(admin);
+	if (!admin_boot_cache_covers(admin, revision) &&
+		admin->pending_count < STATUS_WAITING_MAX) {
+		struct admin_pending *pending =
+			admin_pending_new(admin, client, ADMIN_PENDING_STATUS);
+
+		if (pending != NULL)
+			pending->number = revision;
+		return;
+	}
+
+	Pxe__Status *status = admin_status_new(admin);
+
+	reply(admin, client, status);
+	free(status);
+}
+
+void admin_status_tick(struct admin *admin)
+{
+	struct admin_pending *pending, *next;
+	Pxe__Status *status = NULL;
+	const bool has_checked = admin_boot_cache_continue(admin);
+
+	for (pending = LIST_FIRST(&admin->pending); pending != NULL; pending = next) {
+		next = LIST_NEXT(pending, link);
+		if (pending->kind != ADMIN_PENDING_STATUS)
+			continue;
+		if (!admin_boot_cache_covers(admin, pending->number)) {
+			if (!has_checked)
+				(void)admin_boot_cache_report(admin);
+			continue;
+		}
+		status = status != NULL ? status : admin_status_new(admin);
+		reply(admin, &pending->client, status);
+		admin_pending_free(pending);
+	}
 	free(status);
 }

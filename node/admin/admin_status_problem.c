@@ -10,31 +10,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Not every change that matters raises the revision: a one-time boot does not, for example. */
-#define PROBLEM_BOOT_CACHE_MS 5000u
-
 /* ---- profiles */
-
-static const struct boot_report *boot_report_of(struct admin *admin)
-{
-	const struct replica_env *env = replica_env_system();
-	const struct model *model = admin_model(admin);
-	struct admin_boot_cache *cache = &admin->boot_cache;
-	uint64_t now_ms = env->now_boot_ms(env->ctx);
-
-	if (cache->revision == model_revision(model) && now_ms < cache->expires_ms)
-		return &cache->report;
-	/* Without memory the previous report stands, and the next status tries again. */
-	if (boot_check(model, admin->config.lists, &cache->report) == 0) {
-		cache->revision = model_revision(model);
-		cache->expires_ms = now_ms + PROBLEM_BOOT_CACHE_MS;
-	}
-	return &cache->report;
-}
 
 static void find_in_profiles(struct status *status)
 {
-	const struct boot_report *report = boot_report_of(status->admin);
+	const struct boot_report *report = admin_boot_cache_report(status->admin);
 
 	for (size_t i = 0; i < report->fault_count; i++) {
 		const struct boot_fault *fault = &report->fault[i];

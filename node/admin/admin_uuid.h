@@ -6,9 +6,9 @@
 
 #include "store/model/model.h"
 
-#define ADMIN_UUID_HOSTS_MAX 64 /* that are looked at for a second machine */
+#define ADMIN_UUID_HOSTS_MAX 64 /* that are reported for a second machine */
 
-/* A line for each, with what to do; `text` is borrowed for the call. O(hosts and machines seen). */
+/* A line for each, with what to do; `text` is borrowed for the call. */
 void admin_uuid_each(
 	const struct model *model, void (*tell)(void *ctx, const char *text), void *ctx);
 

@@ -175,6 +175,19 @@ static char *named_list(const char *name, ProtobufCMessage *const *messages, siz
 	return body;
 }
 
+static void put_changes(FILE *out, const Pxe__ObjectList *list)
+{
+	fprintf(out, ", \"cursor\": \"%s\", \"changes_only\": %s, \"removed\": [", list->cursor,
+		list->changes_only ? "true" : "false");
+	for (size_t i = 0; i < list->n_removed; i++) {
+		char *name = mem_check(msg_json_string(list->removed[i]));
+
+		fprintf(out, "%s%s", i > 0 ? ", " : "", name);
+		free(name);
+	}
+	fputc(']', out);
+}
+
 /* The objects of one part, and of the last one what stands behind them. False: it is malformed. */
 static bool put_part(
 	FILE *out, const struct api_part *part, const struct kind *kind, bool is_form, size_t *put)
@@ -199,9 +212,12 @@ static bool put_part(
 	if (!part->more) {
 		fprintf(out,
 			"], \"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
-			", \"now_ms\": %" PRIu64 "}",
+			", \"now_ms\": %" PRIu64,
 			list->revision, list->stale ? "true" : "false", list->as_of_ms,
 			list->now_ms);
+		if (list->cursor[0] != '\0')
+			put_changes(out, list);
+		fputc('}', out);
 	}
 	pxe__object_list__free_unpacked(list, NULL);
 	return true;

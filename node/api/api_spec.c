@@ -7,6 +7,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field.h"
+#include "store/model/recent.h"
 
 #include <ctype.h>
 #include <jansson.h>
@@ -130,6 +131,15 @@ static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 			"the node has no quorum: this is its copy, as of as_of_ms"));
 	json_object_set_new(fields, "as_of_ms", json_pack("{s:s}", "type", "integer"));
 	json_object_set_new(fields, "now_ms", json_pack("{s:s}", "type", "integer"));
+	if (!recent_covers(record_kind_of_object(kind->id)))
+		return schema;
+	json_object_set_new(fields, "cursor",
+		json_pack("{s:s, s:s}", "type", "string", "description",
+			"if the request had a cursor: the one for the next request"));
+	json_object_set_new(fields, "changes_only",
+		json_pack("{s:s, s:s}", "type", "boolean", "description",
+			"the list has only the objects that have changed since the request's cursor"));
+	json_object_set_new(fields, "removed", list_schema(json_pack("{s:s}", "type", "string")));
 	return schema;
 }
 
@@ -253,6 +263,8 @@ static bool applies_to(const struct api_route *route, const char *parameter)
 {
 	if (route->what != API_LIST)
 		return true;
+	if (strcmp(parameter, "cursor") == 0)
+		return recent_covers(record_kind_of_object(route->kind));
 	if (strcmp(parameter, "group") == 0)
 		return route->kind == KIND(HOST);
 	return kind_of(route->kind)->columns != NULL ||

@@ -8,30 +8,34 @@
 #include "proto/base/strbuf.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
+#include "store/model/census.h"
 
-#include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define CHECK_USES_MAX   ((size_t)2 * MODEL_PROFILES_MAX) /* further ones are not checked */
 #define CHECK_ANY_ARCH   (-1)
 #define CHECK_TEXT_BYTES 256
+
+static const char user_host[] = "host ", user_once[] = "the next boot of host ";
 
 /* A profile that something names. The strings belong to the model. */
 struct use {
 	const char *profile;
-	const char *user_kind, *user_name; /* the first object that names it */
-	int32_t arch;                      /* or CHECK_ANY_ARCH */
+	const char *user_kind,
+		*user_name; /* the first object that names it; no name: a host or a boot */
+	int32_t arch;       /* or CHECK_ANY_ARCH */
 };
 
 struct check {
 	const struct model *model;
 	struct boot_source source;
-	struct use use[CHECK_USES_MAX]; /* each pair of profile and architecture once */
+	struct use *use; /* each pair of profile and architecture once */
 	size_t use_count;
-	struct hash_table known; /* `use`, by profile name */
+	struct hash_table known; /* 1 + the index of each in `use`, by profile name */
+	struct boot_report *report;
+	/* The use of each fault whose user has not been named yet; NULL: it has. */
+	const struct use *unnamed[BOOT_CHECK_FAULTS_MAX];
 };
 
 /* ---- profiles in use */
@@ -39,16 +43,17 @@ struct check {
 static void use_add(struct check *check, struct use use)
 {
 	uint32_t hash = hash_string(use.profile);
-	const struct use *known;
+	uintptr_t number;
 	size_t cursor = 0;
 
-	if (use.profile[0] == '\0' || check->use_count == CHECK_USES_MAX)
+	if (use.profile[0] == '\0')
 		return;
-	while ((known = hash_table_next(&check->known, hash, &cursor)) != NULL)
-		if (known->arch == use.arch && strcmp(known->profile, use.profile) == 0)
+	while ((number = (uintptr_t)hash_table_next(&check->known, hash, &cursor)) != 0)
+		if (check->use[number - 1].arch == use.arch &&
+			strcmp(check->use[number - 1].profile, use.profile) == 0)
 			return;
-	check->use[check->use_count] = use;
-	hash_table_put(&check->known, hash, &check->use[check->use_count++]);
+	ARRAY_PUSH(check->use, check->use_count, use);
+	hash_table_put(&check->known, hash, (void *)(uintptr_t)check->use_count);
 }
 
 static void use_level(struct check *check, const char *kind, const char *name, const char *profile,
@@ -81,24 +86,33 @@ static bool use_group(void *check, const void *object)
 	return true;
 }
 
-static bool use_host(void *check, const void *object)
+static int compare_uses(const void *a, const void *b)
 {
-	const Pxe__Host *host = object;
+	const struct use *one = a, *other = b;
+	int order = strcmp(one->profile, other->profile);
 
-	if (!host->ignore) {
-		use_level(check, "host ", host->name, host->profile, host->profiles,
-			host->n_profiles);
-	}
-	return true;
+	return order != 0 ? order : one->arch - other->arch;
 }
 
-static bool use_once(void *check, const void *object)
+/* Those of hosts or one-time boots, in an order that is the same on every node. */
+static void use_tally(struct check *check, const char *kind, const struct tally *tally)
 {
-	const Pxe__Once *once = object;
+	const struct tally_entry *entry;
+	struct use *uses = NULL;
+	size_t count = 0, cursor = 0;
 
-	if (boot_once_is_open(once))
-		use_level(check, "the next boot of host ", once->host, once->profile, NULL, 0);
-	return true;
+	while ((entry = tally_next(tally, &cursor)) != NULL) {
+		const size_t bytes = strlen(entry->key);
+
+		ARRAY_PUSH(uses, count,
+			(struct use){entry->key, kind, NULL,
+				bytes < entry->key_bytes ? dhcp4_arch_parse(entry->key + bytes + 1)
+							 : CHECK_ANY_ARCH});
+	}
+	ARRAY_SORT(uses, count, compare_uses);
+	for (size_t i = 0; i < count; i++)
+		use_add(check, uses[i]);
+	free(uses);
 }
 
 static void use_all(struct check *check)
@@ -112,8 +126,8 @@ static void use_all(struct check *check)
 	}
 	model_each(check->model, PXE__OBJECT_KIND__OBJECT_SUBNET, use_subnet, check);
 	model_each(check->model, PXE__OBJECT_KIND__OBJECT_GROUP, use_group, check);
-	model_each(check->model, PXE__OBJECT_KIND__OBJECT_HOST, use_host, check);
-	model_each(check->model, PXE__OBJECT_KIND__OBJECT_ONCE, use_once, check);
+	use_tally(check, user_host, &model_census(check->model)->host_boots);
+	use_tally(check, user_once, &model_census(check->model)->open_profiles);
 	/* The list grows during this loop, so menus inside menus are followed too. */
 	for (size_t i = 0; i < check->use_count; i++) {
 		const Pxe__Profile *profile = model_profile(check->model, check->use[i].profile);
@@ -309,8 +323,9 @@ static bool check_files(const struct check *check, const struct boot_script_work
 
 /* ---- the report */
 
-static void report_add(struct boot_report *report, const struct use *use, const char *cause)
+static void report_add(struct check *check, const struct use *use, const char *cause)
 {
+	struct boot_report *report = check->report;
 	struct boot_fault *fault;
 
 	for (size_t i = 0; i < report->fault_count; i++)
@@ -320,13 +335,61 @@ static void report_add(struct boot_report *report, const struct use *use, const 
 		report->has_more = true;
 		return;
 	}
+	check->unnamed[report->fault_count] = use->user_name == NULL ? use : NULL;
 	fault = &report->fault[report->fault_count++];
 	snprintf(fault->profile, sizeof fault->profile, "%s", use->profile);
-	snprintf(fault->user, sizeof fault->user, "%s%s", use->user_kind, use->user_name);
+	snprintf(fault->user, sizeof fault->user, "%s%s", use->user_kind,
+		use->user_name != NULL ? use->user_name : "");
 	snprintf(fault->cause, sizeof fault->cause, "%s", cause);
 }
 
-static void report_use(const struct check *check, const struct use *use, struct boot_report *report)
+static bool lacks_name(const struct check *check, const char *kind)
+{
+	for (size_t i = 0; i < BOOT_CHECK_FAULTS_MAX; i++)
+		if (check->unnamed[i] != NULL && check->unnamed[i]->user_kind == kind)
+			return true;
+	return false;
+}
+
+/* `arch` is NULL if the user names the profile for all architectures. */
+static void name_user(struct check *check, const char *kind, const char *name, const char *profile,
+	const char *arch)
+{
+	for (size_t i = 0; i < check->report->fault_count; i++) {
+		const struct use *use = check->unnamed[i];
+		struct boot_fault *fault = &check->report->fault[i];
+
+		if (use == NULL || use->user_kind != kind || strcmp(use->profile, profile) != 0 ||
+			use->arch != (arch != NULL ? dhcp4_arch_parse(arch) : CHECK_ANY_ARCH))
+			continue;
+		snprintf(fault->user, sizeof fault->user, "%s%s", kind, name);
+		check->unnamed[i] = NULL;
+	}
+}
+
+static bool name_host(void *check, const void *object)
+{
+	const Pxe__Host *host = object;
+
+	if (host->ignore)
+		return true;
+	name_user(check, user_host, host->name, host->profile, NULL);
+	for (size_t i = 0; i < host->n_profiles; i++)
+		name_user(check, user_host, host->name, host->profiles[i]->profile,
+			host->profiles[i]->arch);
+	return lacks_name(check, user_host);
+}
+
+static bool name_once(void *check, const void *object)
+{
+	const Pxe__Once *once = object;
+
+	if (boot_once_is_open(once))
+		name_user(check, user_once, once->host, once->profile, NULL);
+	return lacks_name(check, user_once);
+}
+
+static void report_use(struct check *check, const struct use *use)
 {
 	static const struct model_levels no_levels;
 	struct boot_client client = {.levels = &no_levels};
@@ -340,7 +403,7 @@ static void report_use(const struct check *check, const struct use *use, struct 
 	if (choice->local || (choice->profile == NULL && strcmp(use->profile, "none") == 0))
 		return;
 	if (choice->problem[0] != '\0') {
-		report_add(report, use, choice->problem);
+		report_add(check, use, choice->problem);
 		return;
 	}
 	if (choice->profile != NULL && choice->profile->menu != NULL &&
@@ -348,26 +411,26 @@ static void report_use(const struct check *check, const struct use *use, struct 
 		return; /* only its first item boots, which is a use of its own */
 	if (!check_loaders(check, choice, use->arch, &client.arch, cause) ||
 		!check_client_loaders(check, choice, cause))
-		report_add(report, use, cause);
+		report_add(check, use, cause);
 	if (choice->profile != NULL && !check_files(check, &work, cause))
-		report_add(report, use, cause);
+		report_add(check, use, cause);
 }
 
-int boot_check(const struct model *model, struct boot_lists lists, struct boot_report *ret_report)
+void boot_check(const struct model *model, struct boot_lists lists, struct boot_report *report)
 {
-	struct check *check = calloc(1, sizeof *check);
+	struct check check = {.model = model, .report = report};
+	const size_t end = report->next_use + BOOT_CHECK_PIECE_USES;
 
-	assert(model != NULL && ret_report != NULL);
-	if (check == NULL)
-		return -ENOMEM;
-	check->model = model;
-	boot_source_of_model(model, &check->source);
-	check->source.lists = lists;
-	use_all(check);
-	memset(ret_report, 0, sizeof *ret_report);
-	for (size_t i = 0; i < check->use_count && !ret_report->has_more; i++)
-		report_use(check, &check->use[i], ret_report);
-	hash_table_fini(&check->known);
-	free(check);
-	return 0;
+	boot_source_of_model(model, &check.source);
+	check.source.lists = lists;
+	use_all(&check);
+	for (size_t i = report->next_use; i < end && i < check.use_count && !report->has_more; i++)
+		report_use(&check, &check.use[i]);
+	report->next_use = end < check.use_count && !report->has_more ? end : 0;
+	if (lacks_name(&check, user_host))
+		model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, name_host, &check);
+	if (lacks_name(&check, user_once))
+		model_each(model, PXE__OBJECT_KIND__OBJECT_ONCE, name_once, &check);
+	hash_table_fini(&check.known);
+	free(check.use);
 }

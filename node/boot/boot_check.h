@@ -5,8 +5,8 @@
  * that is named for one architecture must boot on that one. Any other must boot on at least one,
  * because a site needs boot loaders only for the machines that it has.
  *
- * No clock and no I/O, except through `lists`. The cost is one pass over the hosts plus a few
- * lookups for each profile in use.
+ * No clock and no I/O, except through `lists`. The cost is a few lookups for each profile in
+ * use. The hosts are searched only to name the user of a profile that cannot boot.
  */
 #ifndef NODE_BOOT_BOOT_CHECK_H
 #define NODE_BOOT_BOOT_CHECK_H
@@ -15,6 +15,7 @@
 
 #define BOOT_CHECK_FAULTS_MAX  4
 #define BOOT_CHECK_CAUSE_BYTES 400
+#define BOOT_CHECK_PIECE_USES  1024 /* pairs of a profile and an architecture */
 
 struct boot_fault {
 	char profile[64];                   /* the first profile with this cause */
@@ -25,12 +26,13 @@ struct boot_fault {
 struct boot_report {
 	struct boot_fault fault[BOOT_CHECK_FAULTS_MAX]; /* each has a different cause */
 	size_t fault_count;
-	bool has_more; /* there are further causes */
+	bool has_more;   /* there are further causes */
+	size_t next_use; /* where the next piece begins; 0: the report is complete */
 };
 
-/* Returns 0, or -ENOMEM with *ret_report untouched. A file whose presence `lists` cannot tell is
- * assumed to exist. */
-int boot_check(const struct model *model, struct boot_lists lists, struct boot_report *ret_report)
-	__attribute__((warn_unused_result));
+/* Checks the next BOOT_CHECK_PIECE_USES, and adds to the report, which is all zero at first. If the
+ * configuration changes between pieces, some may be left out. A file whose presence `lists` cannot
+ * tell is assumed to exist. */
+void boot_check(const struct model *model, struct boot_lists lists, struct boot_report *report);
 
 #endif

@@ -168,12 +168,14 @@ static void tell_alone(struct daemon *daemon, const struct replica_view *now,
 
 void daemon_news_on_isolation(struct daemon *daemon, const struct replica_view *now)
 {
-	struct dhcp_isolation isolation;
+	struct dhcp_isolation isolation = {.isolated = false};
 
-	daemon_status_get_isolation(daemon, &isolation);
+	if (daemon->dhcp != NULL)
+		dhcp_service_get_isolation_briefly(dhcp_server_service(daemon->dhcp), &isolation);
 	/* One whose state is not the right one serves nothing, alone or not. */
 	if (isolation.isolated && !daemon->alone.isolated && !daemon->removed && !now->diverged &&
 		!is_leaving(daemon, now->self)) {
+		daemon_status_get_isolation(daemon, &isolation);
 		tell_alone(daemon, now, &isolation);
 		daemon->was_alone = true;
 	}

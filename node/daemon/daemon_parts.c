@@ -61,7 +61,8 @@ static int open_neighbours(struct daemon *daemon)
 static int open_observed(struct daemon *daemon)
 {
 	daemon->observed = observed_new();
-	observed_refresh(daemon->observed, replica_model(daemon->replica));
+	while (observed_refresh(daemon->observed, replica_model(daemon->replica)))
+		;
 	return 0;
 }
 

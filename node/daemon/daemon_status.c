@@ -132,13 +132,14 @@ void daemon_status_update_content(struct daemon *daemon, const struct replica_vi
 {
 	struct content_nodes nodes = {.live_count = 0};
 	struct model_interfaces additional = model_interfaces(replica_model(daemon->replica));
-	struct dhcp_isolation isolation;
+	struct dhcp_isolation isolation = {.isolated = false};
 
 	daemon_https_get_tls(daemon->https, view, &daemon->tls);
 	if (daemon->content == NULL)
 		return;
 	nodes.tls = daemon->tls;
-	daemon_status_get_isolation(daemon, &isolation);
+	if (daemon->dhcp != NULL)
+		dhcp_service_get_isolation_briefly(dhcp_server_service(daemon->dhcp), &isolation);
 	nodes.isolated = isolation.isolated;
 	for (unsigned i = 0; i < view->member_count; i++) {
 		const struct replica_member_view *member = &view->member[i];

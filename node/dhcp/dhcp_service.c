@@ -564,22 +564,30 @@ void dhcp_service_set_removed(struct dhcp_service *service, bool removed)
 
 /* ---- what it tells */
 
-void dhcp_service_get_isolation(
+void dhcp_service_get_isolation_briefly(
 	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation)
 {
 	struct replica_view view;
-	struct reserve_view reserve_view;
 	uint64_t oldest_ms;
 	replica_get_view(service->config.replica, &view);
-	fill_reserve_view(service, &view, &reserve_view);
 	*ret_isolation = (struct dhcp_isolation){
 		.isolated = is_isolated(service, &view),
 		.since_ms = view.has_quorum ? 0 : view.no_quorum_ms,
 		.extends_bindings = view.time_known,
 	};
+	reserve_state(service->reserve, &ret_isolation->journal, &oldest_ms);
+}
+
+void dhcp_service_get_isolation(
+	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation)
+{
+	struct replica_view view;
+	struct reserve_view reserve_view;
+	dhcp_service_get_isolation_briefly(service, ret_isolation);
+	replica_get_view(service->config.replica, &view);
+	fill_reserve_view(service, &view, &reserve_view);
 	reserve_usage(service->reserve, &reserve_view, &ret_isolation->reserve_total,
 		&ret_isolation->reserve_free, &ret_isolation->leased);
-	reserve_state(service->reserve, &ret_isolation->journal, &oldest_ms);
 }
 
 uint64_t dhcp_service_counter(const struct dhcp_service *service, bool is6, enum dhcp_count count)

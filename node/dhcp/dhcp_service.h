@@ -90,6 +90,9 @@ void dhcp_service_set_removed(struct dhcp_service *service, bool removed);
 /* What this node is and may do without the quorum. Not free: once a second or so. */
 void dhcp_service_get_isolation(
 	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation);
+/* The same without counting the addresses of the fallback pool and its leases: these are 0. */
+void dhcp_service_get_isolation_briefly(
+	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation);
 uint64_t dhcp_service_counter(const struct dhcp_service *service, bool is6, enum dhcp_count count);
 
 #endif

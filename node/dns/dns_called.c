@@ -4,6 +4,7 @@
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/defaults.h"
+#include "store/model/census.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -160,8 +161,7 @@ static void protect_names(struct dns_plan *plan, const struct model *model, ipad
 	struct dns_called *called, uint32_t now_s)
 {
 	/* A host may be declared with or without the domain. */
-	if (dns_claims_have(&plan->claims, model, called->label) ||
-		dns_claims_have(&plan->claims, model, called->name))
+	if (model_has_host_label(model, called->label) || model_has_host_label(model, called->name))
 		called->denial = DNS_DENIED_HOST;
 	else if (is_name_of_node(model, ip, called))
 		called->denial = DNS_DENIED_NODE;

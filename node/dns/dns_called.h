@@ -6,8 +6,8 @@
 #ifndef NODE_DNS_DNS_CALLED_H
 #define NODE_DNS_DNS_CALLED_H
 
-#include "node/dns/dns_label.h"
 #include "node/dns/dns_plan.h"
+#include "proto/wire/dns_label.h"
 #include "store/model/model.h"
 
 #define DNS_TTL_MIN_S 60

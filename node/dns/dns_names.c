@@ -458,5 +458,4 @@ void dns_plan_fini(struct dns_plan *plan)
 	hash_table_fini(&plan->addresses);
 	hash_table_fini(&plan->names);
 	hash_table_fini(&plan->zones);
-	dns_claims_fini(&plan->claims);
 }

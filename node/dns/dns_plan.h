@@ -22,7 +22,6 @@
 #ifndef NODE_DNS_DNS_PLAN_H
 #define NODE_DNS_DNS_PLAN_H
 
-#include "node/dns/dns_claims.h"
 #include "node/dns/dns_order.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/ip.h"
@@ -140,7 +139,6 @@ struct dns_queue {
 
 struct dns_plan {
 	struct hash_table addresses, names, zones;
-	struct dns_claims claims;
 	struct dns_queue list[DNS_LISTS];
 	bool filled;          /* the state was read once: who has a name keeps it */
 	bool follows;         /* we do not lead */

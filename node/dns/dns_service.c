@@ -20,7 +20,8 @@
 #include <time.h>
 
 #define TICK_MS      100
-#define SLICE        2000 /* addresses looked at in a turn: some milliseconds */
+#define BUSY_TICK_MS 25  /* while there are addresses to look at */
+#define SLICE        500 /* addresses looked at in a turn: some milliseconds */
 #define CHANGED_MAX  (1u << 20)
 #define CHECKS_PER_S 100 /* addresses that requests may have compared, on average */
 #define ANSWER_MS    10000
@@ -476,12 +477,39 @@ static void follow_level(struct dns_service *service)
 	memcpy(cluster->id, model_settings(model)->cluster_id.data, sizeof cluster->id);
 }
 
+struct old_plan {
+	uv_work_t work;
+	struct dns_plan plan;
+};
+
+static void release_plan(uv_work_t *work)
+{
+	dns_plan_fini(&((struct old_plan *)work->data)->plan);
+}
+
+static void on_plan_released(uv_work_t *work, int status)
+{
+	(void)status;
+	free(work->data);
+}
+
+/* A worker frees the entries, because there may be hundreds of thousands. */
+static void drop_plan(struct dns_service *service)
+{
+	struct old_plan *old = mem_calloc(1, sizeof *old);
+
+	old->work.data = old;
+	old->plan = service->plan;
+	dns_plan_init(&service->plan);
+	if (uv_queue_work(service->config.loop, &old->work, release_plan, on_plan_released) != 0)
+		abort(); /* it fails only without a function */
+}
+
 static void turn_off(struct dns_service *service)
 {
 	hang_up(service);
 	clear_problem(service);
-	dns_plan_fini(&service->plan);
-	dns_plan_init(&service->plan);
+	drop_plan(service);
 	service->changed_count = 0;
 	service->list_due = service->lists = service->scan_due = service->leads = false;
 	service->has_time = service->has_logged_probes = false;
@@ -528,6 +556,8 @@ static void on_tick(uv_timer_t *timer)
 	if (service->server_ip == 0)
 		return;
 	follow_state(service);
+	if (!is_up_to_date(service))
+		(void)uv_timer_start(timer, on_tick, BUSY_TICK_MS, TICK_MS);
 	take_time(service, &view);
 	if (!service->has_time)
 		return;

@@ -6,13 +6,15 @@
 #include "proto/rule/derived_ip.h"
 #include "proto/wire/ip6.h"
 #include "store/model/levels.h"
+#include "store/model/machine_map.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define WAYS     8 /* entries that an address can occupy */
-#define SET_BITS 15
+#define WAYS            8 /* entries that an address can occupy */
+#define SET_BITS        15
+#define REFRESH_RECORDS 10000
 
 _Static_assert(OBSERVED_ENTRIES == WAYS << SET_BITS, "the sets fill the table");
 _Static_assert(OBSERVED_ENTRIES >= 2 * (MODEL_HOSTS_MAX + MODEL_MACHINES_MAX),
@@ -37,6 +39,7 @@ struct observed {
 	struct sightings *sightings;
 	pthread_mutex_t lock;
 	struct entry entry[OBSERVED_ENTRIES];
+	size_t refresh_at; /* the index of the next machine record; only for the loop's thread */
 };
 
 struct observed *observed_new(void)
@@ -157,21 +160,14 @@ void observed_on_event(
 		put(observed, fresh, event->mac.data, event->mac.len);
 }
 
-struct refresh {
-	struct observed *observed;
-	const struct model *model;
-};
-
-static bool put_record(void *ctx, const void *object)
+static void put_record(
+	struct observed *observed, const struct model *model, const Pxe__Machine *machine)
 {
-	const struct refresh *refresh = ctx;
-	const Pxe__Machine *machine = object;
 	const struct entry fresh = {
 		.at_ms = machine->last_ms, .ip = msg_ip_get(machine->ip), .source = SOURCE_RECORD};
 
-	if (is_proxied(refresh->model, fresh.ip))
-		put(refresh->observed, fresh, machine->mac.data, machine->mac.len);
-	return true;
+	if (is_proxied(model, fresh.ip))
+		put(observed, fresh, machine->mac.data, machine->mac.len);
 }
 
 static bool find_proxy_subnet(void *ctx, const void *object)
@@ -183,14 +179,23 @@ static bool find_proxy_subnet(void *ctx, const void *object)
 	return !*found;
 }
 
-void observed_refresh(struct observed *observed, const struct model *model)
+bool observed_refresh(struct observed *observed, const struct model *model)
 {
-	struct refresh refresh = {observed, model};
 	bool has_proxy = model_dhcp_mode(model, NULL) == PXE__DHCP_MODE__DHCP_PROXY;
 
 	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_proxy_subnet, &has_proxy);
-	if (has_proxy)
-		model_each(model, PXE__OBJECT_KIND__OBJECT_MACHINE, put_record, &refresh);
+	if (observed == NULL || !has_proxy)
+		return false;
+	for (size_t i = 0; i < REFRESH_RECORDS; i++) {
+		const Pxe__Machine *machine = model_machine_at(model, observed->refresh_at++);
+
+		if (machine == NULL) {
+			observed->refresh_at = 0;
+			return false;
+		}
+		put_record(observed, model, machine);
+	}
+	return true;
 }
 
 size_t observed_mac_of_ip(struct observed *observed, const struct model *model, ipaddr ip,

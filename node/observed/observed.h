@@ -46,7 +46,8 @@ void observed_note(
 	struct observed *observed, const struct observed_address *address, uint64_t now_ms);
 void observed_on_event(
 	struct observed *observed, const struct model *model, const Pxe__Event *event);
-void observed_refresh(struct observed *observed, const struct model *model);
+/* Reads the next machine records. True: the pass over them is not finished. */
+bool observed_refresh(struct observed *observed, const struct model *model);
 
 /* The MAC address that an IPv6 address contains, as a modified EUI-64 (SLAAC, link-local) or as a
  * derived address. Other addresses may look the same by chance, so use it only for a known machine,

@@ -438,6 +438,10 @@ void reserve_state(const struct reserve *reserve, unsigned *ret_count, uint64_t 
 	*ret_oldest_ms = reserve->oldest_ms;
 }
 
+/* The blocks of a larger fallback pool take too long to examine. An address of it that the
+ * configuration no longer permits then counts as free until it is returned. */
+#define USAGE_EXAMINED_MAX 32768
+
 struct usage {
 	const struct reserve *reserve;
 	struct reserve_ask ask; /* of a client that there is not */
@@ -477,7 +481,11 @@ void reserve_usage(const struct reserve *reserve, const struct reserve_view *vie
 {
 	struct usage usage = {.reserve = reserve, .ask = {.view = view}};
 	const struct reserve_table *table = &reserve->table;
-	model_each_block(view->model, view->self, add_block, &usage);
+	const uint64_t held = model_reserve_held(view->model, view->self);
+	if (held > USAGE_EXAMINED_MAX)
+		usage.total = usage.free = (uint32_t)held;
+	else
+		model_each_block(view->model, view->self, add_block, &usage);
 	*ret_leased = 0;
 	for (size_t i = 0; i < table->entry_end; i++) {
 		const struct reserve_entry *entry = &table->entry[i];

@@ -87,9 +87,14 @@ function reservedIps(host) {
 	return {ip: all.find((ip) => !isIp6(ip)), ip6: all.find(isIp6)};
 }
 
+const shownLists = {machines: null, hosts: null, groups: null};
+
 /* Machines that were seen, and hosts that are declared, as one list: unknown ones, newest first, then hosts by name. */
 async function readMachines() {
-	const [{machines}, {hosts}, {groups}] = await Promise.all([ask("/machines", {answerMs: 20000}), ask("/hosts", {answerMs: 20000}), ask("/groups", {answerMs: 20000})]);
+	const [machines, hosts, groups] = await Promise.all([readList("/machines", "machines", "mac"), readList("/hosts", "hosts"), readList("/groups", "groups")]);
+	if (shownLists.machines === machines && shownLists.hosts === hosts && shownLists.groups === groups)
+		return;
+	Object.assign(shownLists, {machines, hosts, groups});
 	const hostOf = new Map(hosts.flatMap((host) => host.mac.map((mac) => [mac, host])));
 	const named = new Map(hosts.map((host) => [host.name, host]));
 	const shown = machines.map((machine) => {
@@ -111,7 +116,7 @@ async function readMachines() {
 }
 
 async function readOnce() {
-	seen.once = (await ask("/boot-once", {answerMs: 20000})).once;
+	seen.once = await readList("/boot-once", "once", "host");
 	draw();
 }
 

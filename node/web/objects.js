@@ -28,7 +28,7 @@ async function readObjects() {
 	if (seen.kinds.length === 0)
 		seen.kinds = (await ask("/fields")).kinds.map((/** @type {Kind} */ kind) => ({...kind, fields: describedFields(kind.noun, kind.fields)}));
 	for (const {plural} of seen.kinds.filter((kind) => kind.plural !== "hosts"))
-		seen.objects[plural] = (await ask(`/${plural}?view=form`, {answerMs: 20000}))[plural];
+		seen.objects[plural] = await readList(`/${plural}?view=form`, plural);
 	seen.settings = await ask("/settings");
 	seen.profiles = seen.objects.profiles;
 	draw();

@@ -53,6 +53,10 @@ static void report_use(struct report *report, const ProtobufCMessage *scope, boo
 	char buffer[SCOPES_BYTES];
 	struct strbuf text = strbuf_over(buffer, sizeof buffer);
 
+	if (warning->omitted > 0) {
+		warning->omitted++;
+		return;
+	}
 	strbuf_add(&text, is_removed ? "machines that leave " : "");
 	add_scope(&text, scope);
 	if (use->arch[0] != '\0')
@@ -64,7 +68,7 @@ static void report_use(struct report *report, const ProtobufCMessage *scope, boo
 	}
 	if (strcmp(use->entry->name, use->entry->profile->name) != 0)
 		strbuf_printf(&text, " (as the default of menu %.63s)", use->entry->name);
-	if (warning->omitted == 0 && warning->scopes.bytes + text.bytes < SCOPES_BYTES)
+	if (warning->scopes.bytes + text.bytes < SCOPES_BYTES)
 		strbuf_item(&warning->scopes, ", ", "%s", buffer);
 	else
 		warning->omitted++;

@@ -14,7 +14,7 @@ struct erasing_entry {
 /* A configuration, with its entries looked up once. Borrows `config`. */
 struct erasing_view {
 	const Pxe__ObjectList *config;
-	struct erasing_entry *entry; /* the caller frees it */
+	struct erasing_entry *entry; /* in the order of names; the caller frees it */
 	size_t entry_count;
 };
 

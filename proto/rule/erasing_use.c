@@ -39,34 +39,57 @@ bool erasing_is_offered(const Pxe__Profile *profile,
 	return erasing_profile(profile);
 }
 
+static int compare_entries(const void *a, const void *b)
+{
+	return strcmp(
+		((const struct erasing_entry *)a)->name, ((const struct erasing_entry *)b)->name);
+}
+
+/* `entries` are in the order of names. NULL: none has this one. */
+static const struct erasing_entry *find_entry(
+	const struct erasing_entry *entries, size_t count, const char *name)
+{
+	const struct erasing_entry wanted = {.name = name};
+
+	return count > 0 ? bsearch(&wanted, entries, count, sizeof wanted, compare_entries) : NULL;
+}
+
 /* The profile that a menu boots if no key is pressed; NULL if there is none. */
-static const Pxe__Profile *default_item(const Pxe__ObjectList *config, const Pxe__PxeMenu *menu)
+static const Pxe__Profile *default_item(
+	const struct erasing_entry *all, size_t count, const Pxe__PxeMenu *menu)
 {
 	if (menu->n_items == 0 || (menu->n_items > 1 && menu->timeout_s >= DHCP4_MENU_FOR_EVER))
 		return NULL;
-	for (size_t i = 0; i < config->n_profiles; i++)
-		if (strcmp(config->profiles[i]->name, menu->items[0]->profile) == 0)
-			return config->profiles[i];
-	return NULL;
+
+	const struct erasing_entry *item = find_entry(all, count, menu->items[0]->profile);
+
+	return item != NULL ? item->profile : NULL;
 }
 
 struct erasing_view erasing_view_of(const Pxe__ObjectList *config)
 {
 	struct erasing_view view = {.config = config};
+	struct erasing_entry *all = NULL;
+	size_t count = 0;
 
-	for (size_t i = 0; i < config->n_profiles; i++) {
-		const Pxe__Profile *profile = config->profiles[i];
+	for (size_t i = 0; i < config->n_profiles; i++)
+		ARRAY_PUSH(all, count,
+			(struct erasing_entry){config->profiles[i]->name, config->profiles[i]});
+	ARRAY_SORT(all, count, compare_entries);
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__Profile *profile = all[i].profile;
 
 		for (unsigned depth = 0; depth < MENU_DEPTH_MAX && profile != NULL; depth++) {
 			if (erasing_profile(profile)) {
 				ARRAY_PUSH(view.entry, view.entry_count,
-					(struct erasing_entry){config->profiles[i]->name, profile});
+					(struct erasing_entry){all[i].name, profile});
 				break;
 			}
-			profile =
-				profile->menu != NULL ? default_item(config, profile->menu) : NULL;
+			profile = profile->menu != NULL ? default_item(all, count, profile->menu)
+							: NULL;
 		}
 	}
+	free(all);
 	return view;
 }
 
@@ -115,15 +138,14 @@ static void add_named(const struct erasing_view *view, const ProtobufCMessage *s
 {
 	const struct boots boots = boots_of(scope);
 
-	for (size_t i = 0; i < view->entry_count && !boots.is_ignored; i++) {
-		const struct erasing_entry *entry = &view->entry[i];
+	for (size_t i = 0; i <= boots.arch_count && !boots.is_ignored; i++) {
+		const struct erasing_entry *entry = find_entry(view->entry, view->entry_count,
+			i == 0 ? boots.profile : boots.by_arch[i - 1]->profile);
 
-		if (strcmp(boots.profile, entry->name) == 0)
-			ARRAY_PUSH(uses->use, uses->count, (struct erasing_use){entry, "", owner});
-		for (size_t k = 0; k < boots.arch_count; k++)
-			if (strcmp(boots.by_arch[k]->profile, entry->name) == 0)
-				ARRAY_PUSH(uses->use, uses->count,
-					(struct erasing_use){entry, boots.by_arch[k]->arch, owner});
+		if (entry != NULL)
+			ARRAY_PUSH(uses->use, uses->count,
+				(struct erasing_use){
+					entry, i == 0 ? "" : boots.by_arch[i - 1]->arch, owner});
 	}
 }
 

@@ -7,9 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Text of what groups match by: three characters a byte. */
-#define MATCH_TEXT_BYTES (3 * 255 + 1)
-
 static bool match_same_letter(char a, char b)
 {
 	return tolower((unsigned char)a) == tolower((unsigned char)b);
@@ -66,6 +63,15 @@ static void match_plain_text(ProtobufCBinaryData data, char ret_text[MATCH_TEXT_
 	ret_text[data.len] = '\0';
 }
 
+const char *match_text(ProtobufCBinaryData data, bool is_plain, char ret_text[MATCH_TEXT_BYTES])
+{
+	if (is_plain)
+		match_plain_text(data, ret_text);
+	else
+		match_hex_text(data, ret_text);
+	return ret_text;
+}
+
 /* An empty list demands nothing; what the machine did not send matches nothing. */
 static bool match_any(char *const *patterns, size_t count, ProtobufCBinaryData data, bool is_plain)
 {
@@ -74,10 +80,7 @@ static bool match_any(char *const *patterns, size_t count, ProtobufCBinaryData d
 		return true;
 	if (data.len == 0)
 		return false;
-	if (is_plain)
-		match_plain_text(data, text);
-	else
-		match_hex_text(data, text);
+	match_text(data, is_plain, text);
 	for (size_t i = 0; i < count; i++)
 		if (match_glob(patterns[i], text))
 			return true;

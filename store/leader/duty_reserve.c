@@ -7,6 +7,8 @@
 #define RESERVE_GIVE_MS   200  /* a member is looked after so often */
 #define RESERVE_GIVE_MAX  1024 /* addresses of one command: the model gives no more */
 #define RESERVE_GIVES_MAX 4    /* commands for one member and subnet at a time */
+#define RESERVE_ROUND_MAX                                                                          \
+	8192 /* addresses of all commands at a time, which are applied in one turn */
 #define RESERVE_SETTLE_MS 200
 #define RESERVE_REST_MS   1000 /* without a new stamp: the cluster is at rest */
 
@@ -23,11 +25,12 @@ struct reserve_give {
 	const struct duty_view *view;
 	uint64_t owner;
 	struct duty_commands *commands;
+	uint64_t given; /* addresses so far */
 };
 
 static bool reserve_give_subnet(void *ctx, const void *object)
 {
-	const struct reserve_give *give = ctx;
+	struct reserve_give *give = ctx;
 	const struct model *model = give->view->model;
 	const Pxe__Subnet *subnet = object;
 	uint64_t target = model_reserve_target(model, subnet, give->owner), free_count, held;
@@ -48,8 +51,9 @@ static bool reserve_give_subnet(void *ctx, const void *object)
 				    .op = PXE__COMMAND__OP_RESERVE_GIVE, .reserve_give = part}))
 			return false;
 		left -= part.count;
+		give->given += part.count;
 	}
-	return true;
+	return give->given < RESERVE_ROUND_MAX;
 }
 
 /* It is there, knows its journal, and is to stay. */
@@ -82,7 +86,7 @@ static uint64_t reserve_next(const struct duty_view *view)
 uint64_t duty_reserve_give(const struct duty_view *view, struct duty_commands *commands)
 {
 	assert(view != NULL && commands != NULL);
-	struct reserve_give give = {view, reserve_next(view), commands};
+	struct reserve_give give = {view, reserve_next(view), commands, 0};
 	if (give.owner != 0)
 		model_each(
 			view->model, PXE__OBJECT_KIND__OBJECT_SUBNET, reserve_give_subnet, &give);

@@ -15,6 +15,7 @@
  * A lease that runs by what is certainly committed, and was renewed since, is its client's whatever
  * else was decided [R4].
  */
+#include "store/model/lease_order.h"
 #include "store/model/mutate.h"
 #include "store/model/put.h"
 

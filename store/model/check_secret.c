@@ -104,6 +104,8 @@ static bool check_open_boots(struct apply *a, const Pxe__Profile *profile)
 {
 	bool uses_secrets = rule_profile_uses_secrets(profile);
 	const Pxe__Once *once;
+	if (!tally_has(&a->model->census.open_profiles, profile->name))
+		return true;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
 		if (once->secrets == uses_secrets || !internal_once_is_open(once) ||
 			once->rollout != 0 || strcmp(once->profile, profile->name) != 0)

@@ -17,13 +17,12 @@ static const Pxe__Pool *delete_pool_of(const struct model *model, const char *su
 
 static size_t delete_count_leases(const struct apply *a, const char *subnet)
 {
-	size_t count = 0;
-	for (size_t i = 0; i < a->model->leases.count; i++) {
-		const struct lease_record *record = lease_table_at(&a->model->leases, i);
-		if (record->free_at_ms > a->now_ms &&
-			strcmp(lease_record_subnet(record), subnet) == 0)
-			count++;
-	}
+	const struct lease_table *leases = &a->model->leases;
+	const struct tally_entry *all = tally_find(&leases->subnets, subnet, strlen(subnet));
+	const struct lease_record *ended;
+	size_t count = all != NULL ? all->count : 0, cursor = 0;
+	while (count > 0 && (ended = lease_table_next_free(leases, a->now_ms, &cursor)) != NULL)
+		count -= strcmp(lease_record_subnet(ended), subnet) == 0;
 	return count;
 }
 
@@ -31,6 +30,8 @@ static const Pxe__Host *delete_host_in(const struct model *model, const Pxe__Sub
 {
 	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
+	if (!internal_has_reservation(model, subnet, first, last))
+		return NULL;
 	const Pxe__Host *host;
 	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
 		ipaddr ip = internal_host_ip_in(host, first, last);
@@ -43,7 +44,6 @@ static const Pxe__Host *delete_host_in(const struct model *model, const Pxe__Sub
 Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet)
 {
 	const Pxe__Pool *pool = delete_pool_of(a->model, subnet->name);
-	const Pxe__Host *host = delete_host_in(a->model, subnet);
 	size_t leases = delete_count_leases(a, subnet->name);
 	if (leases > 0)
 		return internal_refuse(a, CONFLICT,
@@ -55,6 +55,7 @@ Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet)
 			"subnet %s has the pool %s: remove the pool first, "
 			"or remove it with --force",
 			subnet->name, pool->name);
+	const Pxe__Host *host = delete_host_in(a->model, subnet);
 	if (host != NULL)
 		return internal_refuse(a, CONFLICT,
 			"host %s has a reserved address in subnet %s: change the host first, "
@@ -103,8 +104,9 @@ static bool delete_boots(
 static const char *delete_scope_user(
 	const struct model *model, const char *profile, const char **ret_name)
 {
+	const bool has_host = tally_has(&model->census.host_profiles, profile);
 	const Pxe__Host *host;
-	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
+	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
 		*ret_name = host->name;
 		if (delete_boots(host->profile, host->profiles, host->n_profiles, profile))
 			return "host";
@@ -165,8 +167,10 @@ static const char *delete_profile_user(
 Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove)
 {
 	const char *user_name;
-	const char *user = delete_profile_user(a->model, remove->name, &user_name);
-	if (user != NULL && !remove->even_if_used)
+	const char *user = remove->even_if_used
+				   ? NULL
+				   : delete_profile_user(a->model, remove->name, &user_name);
+	if (user != NULL)
 		return internal_refuse(a, CONFLICT,
 			"profile %s is used by %s %s: change that first, or remove with --force",
 			remove->name, user, user_name);
@@ -194,8 +198,9 @@ static const char *delete_group_user(
 			delete_names(pool->except, pool->n_except, group))
 			return "pool";
 	}
+	const bool has_host = tally_has(&model->census.host_groups, group);
 	const Pxe__Host *host;
-	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
+	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
 		*ret_name = host->name;
 		if (delete_names(host->groups, host->n_groups, group))
 			return "host";
@@ -207,8 +212,9 @@ static const char *delete_group_user(
 Pxe__Verdict delete_group(struct apply *a, const Pxe__Delete *remove)
 {
 	const char *user_name;
-	const char *user = delete_group_user(a->model, remove->name, &user_name);
-	if (user != NULL && !remove->even_if_used)
+	const char *user =
+		remove->even_if_used ? NULL : delete_group_user(a->model, remove->name, &user_name);
+	if (user != NULL)
 		return internal_refuse(a, CONFLICT,
 			"group %s is used by %s %s: change that first, or remove with --force",
 			remove->name, user, user_name);

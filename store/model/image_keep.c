@@ -52,6 +52,16 @@ static const Pxe__Rollout *keep_rollout_of(const struct model *model, const Pxe_
 	return NULL;
 }
 
+static bool keep_has_open_boot(
+	const struct model *model, const Pxe__Image *image, ProtobufCBinaryData digest)
+{
+	const struct tally_entry *entry;
+	for (size_t cursor = 0; (entry = tally_next(&model->census.open_images, &cursor)) != NULL;)
+		if (keep_names(entry->key, image, digest))
+			return true;
+	return false;
+}
+
 const char *internal_image_user(const struct model *model, const Pxe__Image *image,
 	ProtobufCBinaryData digest, const char **ret_name)
 {
@@ -62,8 +72,9 @@ const char *internal_image_user(const struct model *model, const Pxe__Image *ima
 			keep_names(profile->disk_image, image, digest))
 			return "profile";
 	}
+	const bool has_boot = keep_has_open_boot(model, image, digest);
 	const Pxe__Once *once;
-	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
+	for (size_t i = 0; has_boot && (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
 		bool is_open = once->state == PXE__ONCE_STATE__ONCE_ARMED ||
 			       once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
 		*ret_name = once->host;

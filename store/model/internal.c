@@ -132,3 +132,22 @@ const struct shelf_record *internal_reservation(const struct model *model, ipadd
 	size_t key_bytes = record_key_ip(RECORD_HOST_IP, ip, key);
 	return shelf_find(&model->shelf[RECORD_HOST_IP], key, key_bytes);
 }
+
+bool internal_has_reservation(
+	const struct model *model, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
+{
+	const struct shelf *shelf = &model->shelf[RECORD_HOST_IP];
+	uint8_t first_key[RECORD_KEY_MAX], last_key[RECORD_KEY_MAX];
+	size_t bytes = record_key_ip(RECORD_HOST_IP, first, first_key);
+	size_t last_bytes = record_key_ip(RECORD_HOST_IP, last, last_key);
+	if (bytes != last_bytes)
+		return true; /* the range has addresses of both families: the caller must search */
+	/* The keys of both families are interleaved. */
+	for (size_t i = shelf_lower_bound(shelf, first_key, bytes);
+		i < shelf->count && shelf_compare(shelf->records[i], last_key, bytes) <= 0; i++)
+		if (shelf->records[i]->key_bytes == bytes &&
+			!internal_is_elsewhere(
+				model, ip_read(shelf->records[i]->key + 1, bytes - 1), subnet))
+			return true;
+	return false;
+}

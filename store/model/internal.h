@@ -5,12 +5,15 @@
 
 #include "proto/base/hash_table.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/census.h"
 #include "store/model/digest.h"
+#include "store/model/group_index.h"
 #include "store/model/lease_table.h"
 #include "store/model/machine_map.h"
 #include "store/model/model.h"
 #include "store/model/pool_map.h"
 #include "store/model/real_time.h"
+#include "store/model/recent.h"
 #include "store/model/record.h"
 #include "store/model/reserve_map.h"
 #include "store/model/shelf.h"
@@ -38,7 +41,10 @@ struct model {
 	struct pool_map pools;
 	struct reserve_map reserves;
 	struct machine_map machines;
-	struct shelf secrets_by_generation;     /* keys only: see lookup_secret.h */
+	struct shelf secrets_by_generation; /* keys only: see lookup_secret.h */
+	struct group_index groups;
+	struct census census;
+	struct recent recent;
 	struct hash_table hosts_by_folded_name; /* Pxe__Host, by its name in any letter case */
 	struct hash_table hosts_by_bmc;         /* Pxe__Host: see lookup_bmc.h */
 	struct digest digest;                   /* not of all records: see model_digest() */
@@ -133,12 +139,15 @@ static inline bool internal_once_is_open(const Pxe__Once *once)
 static inline const void *internal_at(
 	const struct model *model, enum record_kind kind, size_t index)
 {
-	return index < model->shelf[kind].count ? model->shelf[kind].records[index]->message : NULL;
+	return index < model->shelf[kind].count ? shelf_message_at(&model->shelf[kind], index)
+						: NULL;
 }
 
 /* The message of a record, or NULL. `name` is its key without the byte of the kind. */
 const void *internal_find(
 	const struct model *model, enum record_kind kind, const void *name, size_t name_bytes);
+/* The index of the first record whose name is not below `name`. */
+size_t internal_index_of(const struct model *model, enum record_kind kind, const char *name);
 /* The stored message that has the same key as this one, or NULL. */
 const void *internal_find_same(
 	const struct model *model, enum record_kind kind, const ProtobufCMessage *message);
@@ -164,6 +173,9 @@ const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Su
 void internal_visit_lease(struct lease_record *record, const struct model_sink *visitor);
 /* The record of the reservation of this address, NULL: none. */
 const struct shelf_record *internal_reservation(const struct model *model, ipaddr ip);
+/* False if no host reserves an address from first to last, other than in another subnet. */
+bool internal_has_reservation(
+	const struct model *model, const Pxe__Subnet *subnet, ipaddr first, ipaddr last);
 
 /* The hash of a name in hosts_by_folded_name. */
 uint32_t internal_folded_hash(const char *name);
@@ -228,8 +240,6 @@ Pxe__Verdict apply_put(struct apply *a, const Pxe__Put *put);
 Pxe__Verdict apply_delete(struct apply *a, const Pxe__Delete *remove);
 Pxe__Verdict apply_set(struct apply *a, const Pxe__ChangeSet *set);
 Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename);
-/* put_choose.c. NULL: nothing. */
-void put_choice_free(struct put_choice *choice);
 Pxe__Verdict apply_image_stage(struct apply *a, const Pxe__ImageStage *stage);
 Pxe__Verdict apply_image_held(struct apply *a, const Pxe__ImageHeld *held);
 Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publish);

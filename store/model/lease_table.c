@@ -154,6 +154,11 @@ static uint32_t lease_record_hash(const struct lease_record *record)
 		lease_record_subnet(record), lease_record_client(record), record->client_bytes);
 }
 
+static uint32_t lease_mac_hash(const uint8_t *mac, size_t mac_bytes)
+{
+	return (uint32_t)hash_mixed(mac, mac_bytes, 0);
+}
+
 struct lease_record *lease_table_find(const struct lease_table *leases, ipaddr ip)
 {
 	size_t cursor = 0;
@@ -168,8 +173,15 @@ struct lease_record *lease_table_set(struct lease_table *leases, const Pxe__Leas
 {
 	struct lease_record *record = lease_record_new(lease);
 	struct lease_record *old = lease_table_find(leases, record->ip);
+	struct tally_entry *subnet =
+		tally_add(&leases->subnets, lease_record_subnet(record), record->subnet_bytes);
+	subnet->lowest = record->ip < subnet->lowest ? record->ip : subnet->lowest;
+	subnet->highest = record->ip > subnet->highest ? record->ip : subnet->highest;
 	if (old != NULL)
 		lease_table_remove(leases, old);
+	if (record->mac_bytes > 0)
+		hash_table_put(&leases->by_mac,
+			lease_mac_hash(lease_record_mac(record), record->mac_bytes), record);
 	hash_table_put(&leases->by_ip, lease_ip_hash(record->ip), record);
 	hash_table_put(&leases->by_client, lease_record_hash(record), record);
 	leases->count++;
@@ -188,6 +200,10 @@ void lease_table_remove(struct lease_table *leases, struct lease_record *record)
 	leases->count6 -= ip_is6(record->ip);
 	hash_table_remove(&leases->by_ip, lease_ip_hash(record->ip), record);
 	hash_table_remove(&leases->by_client, lease_record_hash(record), record);
+	if (record->mac_bytes > 0)
+		hash_table_remove(&leases->by_mac,
+			lease_mac_hash(lease_record_mac(record), record->mac_bytes), record);
+	tally_remove(&leases->subnets, lease_record_subnet(record), record->subnet_bytes);
 	heap_remove(&leases->freeing, &record->freeing);
 	if (record->released_ms != 0)
 		heap_remove(&leases->released, &record->released);
@@ -208,6 +224,18 @@ struct lease_record *lease_table_next_of_client(const struct lease_table *leases
 	return NULL;
 }
 
+struct lease_record *lease_table_next_of_mac(
+	const struct lease_table *leases, ProtobufCBinaryData mac, size_t *cursor)
+{
+	uint32_t hash = lease_mac_hash(mac.data, mac.len);
+	struct lease_record *record;
+	while ((record = hash_table_next(&leases->by_mac, hash, cursor)) != NULL)
+		if (record->mac_bytes == mac.len &&
+			memcmp(lease_record_mac(record), mac.data, mac.len) == 0)
+			return record;
+	return NULL;
+}
+
 /* The record of a node at this offset in it. */
 static struct lease_record *lease_of_node(struct heap_node *node, size_t offset)
 {
@@ -217,6 +245,13 @@ static struct lease_record *lease_of_node(struct heap_node *node, size_t offset)
 struct lease_record *lease_table_at(const struct lease_table *leases, size_t at)
 {
 	assert(at < leases->count);
+	if (at + LEASE_FETCH_AHEAD < leases->count) {
+		const struct lease_record *next =
+			lease_of_node(leases->freeing.nodes[at + LEASE_FETCH_AHEAD],
+				offsetof(struct lease_record, freeing));
+		__builtin_prefetch(&next->free_at_ms);
+		__builtin_prefetch(&next->holders);
+	}
 	return lease_of_node(leases->freeing.nodes[at], offsetof(struct lease_record, freeing));
 }
 
@@ -238,81 +273,6 @@ struct lease_record *lease_table_first_released(const struct lease_table *leases
 		heap_first(&leases->released), offsetof(struct lease_record, released));
 }
 
-/* By one byte of the address; what is equal in it keeps its order. */
-static void lease_sort_by(
-	const struct lease_place *from, struct lease_place *to, size_t count, unsigned shift)
-{
-	size_t begin[257] = {0};
-	for (size_t i = 0; i < count; i++)
-		begin[(from[i].ip >> shift & 255) + 1]++;
-	for (size_t byte = 1; byte < 256; byte++)
-		begin[byte] += begin[byte - 1];
-	for (size_t i = 0; i < count; i++)
-		to[begin[from[i].ip >> shift & 255]++] = from[i];
-}
-
-/* Looks at each record once: with very many, that is what costs. */
-static void lease_order_init(
-	struct lease_order *order, const struct lease_table *leases, bool holds)
-{
-	size_t count = leases->count;
-	*order = (struct lease_order){.count = count, .bits = 32};
-	order->places = mem_alloc(count * sizeof(*order->places));
-	order->spare = mem_alloc(count * sizeof(*order->spare));
-	for (size_t i = 0; i < count; i++) {
-		struct lease_record *record = lease_table_at(leases, i);
-		if (i + LEASE_FETCH_AHEAD < count)
-			__builtin_prefetch(
-				&lease_table_at(leases, i + LEASE_FETCH_AHEAD)->holders, 1);
-		order->places[i] = (struct lease_place){record->ip, record};
-		if (ip_is6(record->ip))
-			order->bits = 128;
-		if (holds) {
-			assert(record->holders < UINT8_MAX);
-			record->holders++;
-		}
-	}
-}
-
-bool lease_order_step(struct lease_order *order)
-{
-	if (order->sorted_bits == order->bits)
-		return false;
-	struct lease_place *sorted = order->spare;
-	lease_sort_by(order->places, sorted, order->count, order->sorted_bits);
-	order->spare = order->places;
-	order->places = sorted;
-	order->sorted_bits += 8;
-	return true;
-}
-
-void lease_order_fini(struct lease_order *order)
-{
-	free(order->places);
-	free(order->spare);
-	*order = (struct lease_order){0};
-}
-
-struct lease_record **lease_table_sorted(const struct lease_table *leases)
-{
-	struct lease_order order;
-	if (leases->count == 0)
-		return NULL;
-	struct lease_record **sorted = mem_alloc(leases->count * sizeof(struct lease_record *));
-	lease_order_init(&order, leases, false);
-	while (lease_order_step(&order))
-		;
-	for (size_t i = 0; i < order.count; i++)
-		sorted[i] = order.places[i].record;
-	lease_order_fini(&order);
-	return sorted;
-}
-
-void lease_table_hold(const struct lease_table *leases, struct lease_order *ret_order)
-{
-	lease_order_init(ret_order, leases, true);
-}
-
 bool lease_table_fini_some(struct lease_table *leases, size_t max)
 {
 	for (; max > 0 && leases->count > 0; max--, leases->count--)
@@ -327,5 +287,7 @@ void lease_table_fini(struct lease_table *leases)
 	heap_fini(&leases->released);
 	hash_table_fini(&leases->by_ip);
 	hash_table_fini(&leases->by_client);
+	hash_table_fini(&leases->by_mac);
+	tally_fini(&leases->subnets);
 	*leases = (struct lease_table){0};
 }

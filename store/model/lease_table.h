@@ -1,5 +1,5 @@
-/* store/model/lease_table.h: all leases, compact, found by address, by (subnet, client), and by
- * when they become free.
+/* store/model/lease_table.h: all leases, compact, found by address, by (subnet, client), by
+ * hardware address, and by when they become free.
  *
  * Pure, but for the heap memory it owns. A lease is replaced as a whole: take a view (a Pxe__Lease
  * that borrows from the record), change it, and set it.
@@ -11,6 +11,7 @@
 #include "proto/base/heap.h"
 #include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
+#include "store/model/tally.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -28,13 +29,14 @@ struct lease_record {
 	uint32_t node;
 	uint8_t state; /* Pxe__LeaseState */
 	uint8_t client_bytes, mac_bytes, client_id_bytes, uuid_bytes, hostname_bytes, subnet_bytes;
-	uint8_t holders; /* the table, while it has it, and each lease_table_hold() */
+	uint8_t holders; /* the table, while it has it, and each lease_order */
 	uint8_t bytes[];
 };
 
 /* All zero is an empty table. */
 struct lease_table {
-	struct hash_table by_ip, by_client;
+	struct hash_table by_ip, by_client, by_mac;
+	struct tally subnets; /* by name; no lease of one lies outside `lowest` to `highest` */
 	struct heap freeing;  /* all, by when they become free */
 	struct heap released; /* those that were given up early, by when */
 	size_t count;
@@ -54,6 +56,9 @@ void lease_table_remove(struct lease_table *leases, struct lease_record *record)
  * first. */
 struct lease_record *lease_table_next_of_client(const struct lease_table *leases,
 	const char *subnet, const uint8_t *client, size_t client_bytes, size_t *cursor);
+/* The same for a hardware address. An empty one has no leases. */
+struct lease_record *lease_table_next_of_mac(
+	const struct lease_table *leases, ProtobufCBinaryData mac, size_t *cursor);
 /* Each record once, in no defined order: `at` counts up to leases->count. Holds until the next
  * change of the table. */
 struct lease_record *lease_table_at(const struct lease_table *leases, size_t at);
@@ -65,26 +70,6 @@ struct lease_record *lease_table_next_free(
 	const struct lease_table *leases, uint64_t until_ms, size_t *cursor);
 /* The record that was given up first, of those that wait to be settled; NULL: none. */
 struct lease_record *lease_table_first_released(const struct lease_table *leases);
-/* All records by ascending address, heap memory of leases->count pointers; NULL if there are none.
- */
-struct lease_record **lease_table_sorted(const struct lease_table *leases);
-
-/* Records on their way to be sorted by address, a byte of it at a time. */
-struct lease_order {
-	struct lease_place {
-		ipaddr ip;
-		struct lease_record *record;
-	} * places, *spare;
-	size_t count;
-	unsigned sorted_bits, bits; /* of the widest address */
-};
-
-/* All records, not sorted yet; each stays as it is, whatever becomes of the table. The caller lets
- * go of each, then calls lease_order_fini(). */
-void lease_table_hold(const struct lease_table *leases, struct lease_order *ret_order);
-/* False: nothing was left to do, `places` are by ascending address. */
-bool lease_order_step(struct lease_order *order);
-void lease_order_fini(struct lease_order *order);
 
 /* The last holder's frees the record. */
 void lease_record_let_go(struct lease_record *record);

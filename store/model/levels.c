@@ -32,6 +32,19 @@ static bool levels_admits(const struct model *model, const Pxe__Group *group,
 		group->match, subnet != NULL ? subnet->name : NULL, who, machine, host != NULL);
 }
 
+/* The groups for which levels_admits() may be true. */
+static struct group_set levels_candidates(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Machine *machine, const Pxe__Host *host)
+{
+	if (machine == NULL && model->groups.facts.entries.count > 0 && who->mac.len > 0)
+		machine = model_machine_seen(model, who->mac.data, who->mac.len);
+	struct group_set set = group_index_select(
+		&model->groups, subnet != NULL ? subnet->name : NULL, who, machine, host != NULL);
+	for (size_t i = 0; host != NULL && i < host->n_groups; i++)
+		group_set_add(&set, internal_index_of(model, RECORD_GROUP, host->groups[i]));
+	return set;
+}
+
 bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, const char *name)
 {
@@ -147,8 +160,13 @@ const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *su
 		*ret_name = host->name;
 		return "host";
 	}
+	if (model->groups.ignoring == 0)
+		return NULL;
+	const struct group_set candidates = levels_candidates(model, subnet, who, NULL, host);
 	const Pxe__Group *group;
-	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
+	for (size_t i = group_set_next(&candidates, 0);
+		(group = internal_at(model, RECORD_GROUP, i)) != NULL;
+		i = group_set_next(&candidates, i + 1)) {
 		if (!group->ignore || !levels_admits(model, group, subnet, who, NULL, host))
 			continue;
 		*ret_name = group->name;
@@ -260,9 +278,11 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 	const Pxe__Group *group;
 	const Pxe__Group *mine[MODEL_GROUPS_MAX];
 	size_t count = 0;
-	for (size_t i = 0;
+	const struct group_set candidates =
+		levels_candidates(model, subnet, who, machine, levels->host);
+	for (size_t i = group_set_next(&candidates, 0);
 		count < MODEL_GROUPS_MAX && (group = internal_at(model, RECORD_GROUP, i)) != NULL;
-		i++) {
+		i = group_set_next(&candidates, i + 1)) {
 		if (!levels_admits(model, group, subnet, who, machine, levels->host))
 			continue;
 		size_t at = count++;

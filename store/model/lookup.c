@@ -4,6 +4,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/internal.h"
+#include "store/model/lease_order.h"
 #include "store/model/levels.h"
 #include <assert.h>
 #include <string.h>
@@ -17,6 +18,13 @@ const void *internal_find(
 	size_t key_bytes = record_key(kind, name, name_bytes, key);
 	const struct shelf_record *record = shelf_find(&model->shelf[kind], key, key_bytes);
 	return record == NULL ? NULL : record->message;
+}
+
+size_t internal_index_of(const struct model *model, enum record_kind kind, const char *name)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	size_t key_bytes = record_key(kind, name, strnlen(name, RECORD_KEY_MAX - 1), key);
+	return shelf_lower_bound(&model->shelf[kind], key, key_bytes);
 }
 
 const void *internal_find_same(
@@ -442,9 +450,15 @@ void model_each(const struct model *model, Pxe__ObjectKind kind,
 		return;
 	}
 	const struct shelf *shelf = &model->shelf[record_kind];
-	for (size_t i = 0; i < shelf->count; i++)
-		if (!visit(ctx, shelf->records[i]->message))
+	for (size_t i = 0; i < shelf->count; i++) {
+		const size_t ahead = i + SHELF_FETCH_AHEAD / 2;
+		/* That is what the searches of all hosts compare. */
+		if (record_kind == RECORD_HOST && ahead < shelf->count)
+			__builtin_prefetch(
+				((const Pxe__Host *)shelf->records[ahead]->message)->profile);
+		if (!visit(ctx, shelf_message_at(shelf, i)))
 			return;
+	}
 }
 
 void internal_visit_lease(struct lease_record *record, const struct model_sink *visitor)

@@ -32,12 +32,7 @@ bool model_has_uuid_hosts(const struct model *model)
 
 bool model_is_pool_ip(const struct model *model, ipaddr ip)
 {
-	const Pxe__Pool *pool;
-
-	for (size_t i = 0; (pool = internal_at(model, RECORD_POOL, i)) != NULL; i++)
-		if (msg_ip_get(pool->first_ip) <= ip && ip <= msg_ip_get(pool->last_ip))
-			return true;
-	return false;
+	return pool_map_span_of(&model->pools, ip) != NULL;
 }
 
 /* The host may have been declared or renamed since the machine's last request. */

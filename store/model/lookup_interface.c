@@ -29,8 +29,16 @@ bool model_ip_is_on(const struct model *model, ipaddr ip, const char *interface)
 
 const Pxe__Subnet *model_subnet_on(const struct model *model, const char *interface, bool is6)
 {
-	const Pxe__Subnet *subnet;
+	const Pxe__Subnet *subnet, *first = NULL;
+	size_t cursor = 0;
 
+	while ((subnet = hash_table_next(&model->census.subnets_by_interface,
+			hash_string(interface), &cursor)) != NULL)
+		if (msg_subnet_is6(subnet) == is6 && strcmp(subnet->interface, interface) == 0 &&
+			(first == NULL || strcmp(subnet->name, first->name) < 0))
+			first = subnet;
+	if (interface[0] != '\0')
+		return first;
 	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
 		if (msg_subnet_is6(subnet) == is6 && strcmp(subnet->interface, interface) == 0)
 			return subnet;

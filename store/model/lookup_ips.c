@@ -36,12 +36,12 @@ static size_t ips_of_hosts(
 ipaddr model_ip_of_mac(const struct model *model, const uint8_t *mac, size_t mac_bytes)
 {
 	ipaddr ip = 0;
-	for (size_t i = 0; i < model->leases.count; i++) {
-		const struct lease_record *record = lease_table_at(&model->leases, i);
-		if (record->mac_bytes == mac_bytes && (ip == 0 || record->ip < ip) &&
-			memcmp(lease_record_mac(record), mac, mac_bytes) == 0)
+	const ProtobufCBinaryData wanted = {mac_bytes, (uint8_t *)(uintptr_t)mac};
+	const struct lease_record *record;
+	size_t cursor = 0;
+	while ((record = lease_table_next_of_mac(&model->leases, wanted, &cursor)) != NULL)
+		if (ip == 0 || record->ip < ip)
 			ip = record->ip;
-	}
 	return ip;
 }
 

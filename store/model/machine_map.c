@@ -13,7 +13,13 @@ void machine_map_fini(struct machine_map *map)
 	shelf_fini(&map->unknown);
 	shelf_fini(&map->declared);
 	hash_table_fini(&map->by_uuid);
+	tally_fini(&map->shared_uuids);
 	*map = (struct machine_map){.unrequested = 0};
+}
+
+const Pxe__Machine *model_machine_at(const struct model *model, size_t index)
+{
+	return internal_at(model, RECORD_MACHINE, index);
 }
 
 /* ---- by UUID ---- */
@@ -76,10 +82,7 @@ static void age_set(struct shelf *shelf, const Pxe__Machine *machine, bool is_me
 	uint8_t key[MAP_KEY_MAX];
 	size_t key_bytes = age_key(machine, key);
 
-	if (is_member)
-		(void)shelf_make(shelf, key, key_bytes);
-	else
-		shelf_record_free(shelf_take(shelf, key, key_bytes));
+	shelf_set_key(shelf, key, key_bytes, is_member);
 }
 
 static void classify(void *ctx, const Pxe__Machine *machine)
@@ -96,7 +99,7 @@ static const Pxe__Machine *first_of(const struct model *model, const struct shel
 	if (shelf->count == 0)
 		return NULL;
 	const struct shelf_record *first = shelf->records[0];
-	return model_machine_seen(model, first->key + 8, first->key_bytes - 8);
+	return model_machine_seen(model, first->key + 8, first->key_bytes - 8u);
 }
 
 const Pxe__Machine *machine_map_oldest(const struct model *model)
@@ -124,6 +127,43 @@ size_t machine_map_unknown_count(const struct model *model)
 							   model->shelf[RECORD_HOST_CIRCUIT].count);
 }
 
+/* ---- shared UUIDs ---- */
+
+struct sharers {
+	const struct model *model;
+	size_t count;
+	bool has_stranger; /* no host has its MAC address */
+};
+
+static void count_sharer(void *ctx, const Pxe__Machine *machine)
+{
+	struct sharers *sharers = ctx;
+
+	sharers->count++;
+	sharers->has_stranger = sharers->has_stranger ||
+				!has_identity(sharers->model, RECORD_HOST_MAC, machine->mac);
+}
+
+static void update_shared(struct model *model, ProtobufCBinaryData uuid)
+{
+	struct tally *shared = &model->machines.shared_uuids;
+	struct sharers sharers = {.model = model};
+
+	if (uuid.len != 16 || model_uuid_is_common(uuid.data))
+		return;
+	if (tally_find(shared, uuid.data, 16) != NULL)
+		tally_remove(shared, uuid.data, 16);
+	if (has_identity(model, RECORD_HOST_UUID, uuid))
+		machine_map_each_of_uuid(model, uuid.data, count_sharer, &sharers);
+	if (sharers.count > 1 && sharers.has_stranger)
+		(void)tally_add(shared, uuid.data, 16);
+}
+
+const struct tally *model_shared_uuids(const struct model *model)
+{
+	return &model->machines.shared_uuids;
+}
+
 /* ---- changes ---- */
 
 static bool is_unrequested(const Pxe__Machine *machine)
@@ -141,6 +181,7 @@ void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const 
 		map->unrequested -= is_unrequested(old);
 		if (is_indexed(old))
 			hash_table_remove(&map->by_uuid, uuid_hash(old->uuid.data), old);
+		update_shared(model, old->uuid);
 	}
 	if (now != NULL) {
 		classify(model, now);
@@ -148,6 +189,7 @@ void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const 
 		if (is_indexed(now))
 			hash_table_put(
 				&map->by_uuid, uuid_hash(now->uuid.data), (void *)(uintptr_t)now);
+		update_shared(model, now->uuid);
 	}
 }
 
@@ -157,8 +199,11 @@ void machine_map_on_identity(struct model *model, const uint8_t *key, size_t key
 					      ? model_machine_seen(model, key + 1, key_bytes - 1)
 					      : NULL;
 
-	if (machine != NULL)
+	if (machine != NULL) {
 		classify(model, machine);
-	else if (key[0] == RECORD_HOST_UUID && key_bytes == 1 + 16)
+		update_shared(model, machine->uuid);
+	} else if (key[0] == RECORD_HOST_UUID && key_bytes == 1 + 16) {
 		machine_map_each_of_uuid(model, key + 1, classify, model);
+		update_shared(model, (ProtobufCBinaryData){16, (uint8_t *)(uintptr_t)(key + 1)});
+	}
 }

@@ -9,6 +9,7 @@
 #include "proto/base/hash_table.h"
 #include "store/model/model.h"
 #include "store/model/shelf.h"
+#include "store/model/tally.h"
 
 #define MACHINE_UNREQUESTED_MAX 2000 /* inventories; bounds the state that any machine can create */
 
@@ -19,6 +20,7 @@ struct machine_map {
 	struct shelf declared; /* only while has_declared: old feature levels need it */
 	bool has_declared;
 	struct hash_table by_uuid; /* Pxe__Machine, unless many boards share its UUID */
+	struct tally shared_uuids; /* see model_shared_uuids() */
 	size_t unrequested;        /* machines with an inventory that was not requested */
 };
 
@@ -39,5 +41,10 @@ size_t machine_map_unknown_count(const struct model *model);
  * of all machines. */
 void machine_map_each_of_uuid(const struct model *model, const uint8_t uuid[16],
 	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx);
+/* The UUIDs of hosts that several machines have, unless all of these are declared by their MAC
+ * addresses, or the UUID is a common one. */
+const struct tally *model_shared_uuids(const struct model *model);
+/* In the order of MAC addresses; NULL after the last one. */
+const Pxe__Machine *model_machine_at(const struct model *model, size_t index);
 
 #endif

@@ -20,6 +20,10 @@ void model_clear(struct model *model)
 	reserve_map_fini(&model->reserves);
 	machine_map_fini(&model->machines);
 	shelf_fini(&model->secrets_by_generation);
+	group_index_fini(&model->groups);
+	census_fini(&model->census);
+	recent_reset(&model->recent, 0);
+	const struct recent recent = model->recent;
 	hash_table_fini(&model->hosts_by_folded_name);
 	hash_table_fini(&model->hosts_by_bmc);
 	for (size_t i = 0; i < RECORD_KINDS; i++)
@@ -29,6 +33,7 @@ void model_clear(struct model *model)
 		free(model->request_words[i]);
 	free(model->packed);
 	memset(model, 0, sizeof(*model));
+	model->recent = recent;
 }
 
 void model_free(struct model *model)
@@ -42,7 +47,13 @@ void model_free(struct model *model)
 bool model_free_some(struct model *model, size_t max)
 {
 	assert(model != NULL && max > 0);
-	if (!lease_table_fini_some(&model->leases, max))
+	size_t left = max - internal_min(max, model->leases.count);
+	(void)lease_table_fini_some(&model->leases, max);
+	for (size_t i = 0; i < RECORD_KINDS; i++)
+		left -= shelf_fini_some(&model->shelf[i], left);
+	left -= shelf_fini_some(&model->machines.unknown, left);
+	left -= shelf_fini_some(&model->secrets_by_generation, left);
+	if (left == 0)
 		return false;
 	model_free(model);
 	return true;
@@ -56,6 +67,8 @@ void model_swap(struct model *a, struct model *b)
 	*a = *b;
 	*b = *was;
 	free(was);
+	recent_reset(&a->recent, b->recent.version);
+	recent_reset(&b->recent, a->recent.version);
 }
 
 void model_bootstrap(struct model *model, const Pxe__Settings *settings, const Pxe__Member *first,
@@ -250,7 +263,7 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 	else
 		ret_result->verdict = model_apply_op(&a);
 	rollout_follow(&a);
-	put_choice_free(a.choice);
+	free(a.choice);
 	ret_result->revision = model->revision;
 	dedup_remember(&a);
 }

@@ -55,6 +55,13 @@ static void mutate_on_host(struct model *model, const Pxe__Host *old, const Pxe_
 		hash_table_put(&model->hosts_by_folded_name, internal_folded_hash(now->name),
 			(void *)(uintptr_t)now);
 	model_bmc_on_host(model, old, now);
+	recent_on_host(&model->recent, old, now);
+}
+
+static void mutate_on_group(struct model *model, const Pxe__Group *old, const Pxe__Group *now)
+{
+	size_t index = internal_index_of(model, RECORD_GROUP, (now != NULL ? now : old)->name);
+	group_index_on_group(&model->groups, index, old, now);
 }
 
 static void mutate_on_block(struct model *model, const Pxe__Block *old, const Pxe__Block *now)
@@ -83,12 +90,15 @@ static void mutate_on_request(
 static void mutate_reindex(struct model *model, enum record_kind kind, const ProtobufCMessage *old,
 	const ProtobufCMessage *now)
 {
+	census_on_record(&model->census, kind, old, now);
 	if (kind == RECORD_SUBNET) {
 		pool_fill_on_subnet(model, (const Pxe__Subnet *)old, (const Pxe__Subnet *)now);
 	} else if (kind == RECORD_POOL) {
 		pool_fill_on_pool(model, (const Pxe__Pool *)old, (const Pxe__Pool *)now);
 	} else if (kind == RECORD_HOST) {
 		mutate_on_host(model, (const Pxe__Host *)old, (const Pxe__Host *)now);
+	} else if (kind == RECORD_GROUP) {
+		mutate_on_group(model, (const Pxe__Group *)old, (const Pxe__Group *)now);
 	} else if (kind == RECORD_MEMBER) {
 		mutate_on_member(model, (const Pxe__Member *)old);
 		mutate_on_member(model, (const Pxe__Member *)now);
@@ -122,6 +132,8 @@ static void mutate_reindex_key(struct model *model, const uint8_t *key, size_t k
 		pool_fill_on_ip(model, ip_read(key + 1, key_bytes - 1));
 	else
 		machine_map_on_identity(model, key, key_bytes);
+	if (key[0] == RECORD_HOST_MAC)
+		recent_on_host_mac(model, key + 1, key_bytes - 1);
 }
 
 /* ---- changes ---- */
@@ -184,25 +196,25 @@ static void mutate_subtract(struct model *model, const uint8_t *key, size_t key_
 static void mutate_record(struct model *model, const uint8_t *key, size_t key_bytes,
 	ProtobufCBinaryData value, ProtobufCMessage *message)
 {
-	struct shelf_record *record = shelf_make(&model->shelf[key[0]], key, key_bytes);
+	struct shelf *shelf = &model->shelf[key[0]];
+	struct shelf_record *record = shelf_record_new(key, key_bytes);
+	struct shelf_record *old = shelf_put(shelf, record);
 	if (model->undo != NULL)
-		undo_note(model->undo, record);
-	if (record->value != NULL && !mutate_is_restless(key[0]))
-		mutate_subtract(model, key, key_bytes, record->value, record->value_bytes);
+		undo_note(model->undo, old != NULL ? old : record);
+	if (old != NULL && !mutate_is_restless(key[0]))
+		mutate_subtract(model, key, key_bytes, old->value, old->value_bytes);
 	if (!mutate_is_restless(key[0]))
 		mutate_add(model, key, key_bytes, value.data, value.len);
-	uint8_t *copy = mem_dup(value.data, value.len);
-	free(record->value);
-	record->value = copy;
+	record->value = mem_dup(value.data, value.len);
 	record->value_bytes = value.len;
-	ProtobufCMessage *old = record->message;
 	record->message = message;
+	record->version = shelf->version = ++model->recent.version;
 	if (message != NULL)
-		mutate_reindex(model, (enum record_kind)key[0], old, message);
+		mutate_reindex(model, (enum record_kind)key[0], old != NULL ? old->message : NULL,
+			message);
 	else
 		mutate_reindex_key(model, key, key_bytes);
-	if (old != NULL)
-		protobuf_c_message_free_unpacked(old, NULL);
+	shelf_record_let_go(old);
 }
 
 /* Before a record is replaced or removed. A change that is only reverted has no command. */
@@ -255,11 +267,12 @@ void mutate_remove(struct apply *a, enum record_kind kind, const void *name, siz
 	if (!mutate_is_restless(key[0]))
 		mutate_subtract(model, key, key_bytes, record->value, record->value_bytes);
 	mutate_notify_removed(a->sink, key, key_bytes);
+	recent_on_removal(&model->recent, key, key_bytes);
 	if (record->message != NULL)
 		mutate_reindex(model, kind, record->message, NULL);
 	else
 		mutate_reindex_key(model, key, key_bytes);
-	shelf_record_free(record);
+	shelf_record_let_go(record);
 }
 
 static void mutate_digest_lease(

@@ -222,7 +222,8 @@ void once_machine_on_lock(struct apply *a, const Pxe__Host *host)
 	rollout_on_lock(a, host != NULL ? host->name : NULL);
 	if (host != NULL)
 		disarm_if_locked(a, model_once(a->model, host->name));
-	for (size_t i = 0; host == NULL && (once = internal_at(a->model, RECORD_ONCE, i)) != NULL;
-		i++)
+	if (host != NULL || a->model->census.open_profiles.entries.count == 0)
+		return;
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
 		disarm_if_locked(a, once);
 }

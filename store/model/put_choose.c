@@ -7,14 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Sorting all leases takes ten times as long as looking through them for one hardware address. */
-#define CHOOSE_LOOKS_MAX      4
 #define CHOOSE_HTYPE_ETHERNET 1
 
 struct put_choice {
-	const struct lease_record **leases; /* that run, by choose_compare() */
-	size_t count;
-	size_t looks; /* so far; above CHOOSE_LOOKS_MAX `leases` has all, before those of one machine */
 	/* Where the search in the nodes' reserves goes on: the pool by its place on the shelf. */
 	size_t pool;
 	ipaddr ip; /* 0: at its end */
@@ -29,94 +24,28 @@ static bool choose_may_have(const struct model *model, ipaddr ip)
 
 /* ---- what the machine has */
 
-static int choose_compare_mac(const uint8_t *a, size_t a_bytes, const uint8_t *b, size_t b_bytes)
+/* The newest running lease; of equal ones, that of the lowest address. 0: none. */
+static ipaddr choose_lease_of(const struct apply *a, ProtobufCBinaryData mac, bool is6)
 {
-	if (a_bytes != b_bytes)
-		return a_bytes < b_bytes ? -1 : 1;
-	return a_bytes == 0 ? 0 : memcmp(a, b, a_bytes);
-}
-
-/* By hardware address, the newest first. */
-static int choose_compare(const void *a, const void *b)
-{
-	const struct lease_record *one = *(const struct lease_record *const *)a;
-	const struct lease_record *other = *(const struct lease_record *const *)b;
-	int order = choose_compare_mac(
-		lease_record_mac(one), one->mac_bytes, lease_record_mac(other), other->mac_bytes);
-	if (order != 0)
-		return order;
-	if (one->started_ms != other->started_ms)
-		return one->started_ms > other->started_ms ? -1 : 1;
-	return (one->ip > other->ip) - (one->ip < other->ip);
-}
-
-/* Made once for a command: a set may choose for many, and no lease changes meanwhile. */
-static struct put_choice *choose_begin(struct apply *a)
-{
-	if (a->choice != NULL)
-		return a->choice;
-	a->choice = mem_calloc(1, sizeof *a->choice);
-	a->choice->leases = mem_calloc(a->model->leases.count + 1, sizeof *a->choice->leases);
-	return a->choice;
-}
-
-/* Afterwards choice->leases holds at least those of this hardware address. */
-static void choose_gather(const struct apply *a, struct put_choice *choice, ProtobufCBinaryData mac)
-{
-	if (choice->looks > CHOOSE_LOOKS_MAX)
-		return;
-	bool takes_all = ++choice->looks > CHOOSE_LOOKS_MAX;
-	choice->count = 0;
-	for (size_t i = 0; i < a->model->leases.count; i++) {
-		const struct lease_record *lease = lease_table_at(&a->model->leases, i);
-		if (lease->mac_bytes > 0 && lease->free_at_ms > a->now_ms &&
-			lease->state != PXE__LEASE_STATE__LEASE_DECLINED &&
-			(takes_all || choose_compare_mac(lease_record_mac(lease), lease->mac_bytes,
-					      mac.data, mac.len) == 0))
-			choice->leases[choice->count++] = lease;
+	const struct lease_record *lease, *best = NULL;
+	size_t cursor = 0;
+	while ((lease = lease_table_next_of_mac(&a->model->leases, mac, &cursor)) != NULL) {
+		if (lease->free_at_ms <= a->now_ms ||
+			lease->state == PXE__LEASE_STATE__LEASE_DECLINED ||
+			ip_is6(lease->ip) != is6 || !choose_may_have(a->model, lease->ip))
+			continue;
+		if (best == NULL || lease->started_ms > best->started_ms ||
+			(lease->started_ms == best->started_ms && lease->ip < best->ip))
+			best = lease;
 	}
-	qsort(choice->leases, choice->count, sizeof *choice->leases, choose_compare);
+	return best != NULL ? best->ip : 0;
 }
 
-void put_choice_free(struct put_choice *choice)
-{
-	if (choice != NULL)
-		free(choice->leases);
-	free(choice);
-}
-
-static ipaddr choose_lease_of(const struct model *model, const struct put_choice *choice,
-	ProtobufCBinaryData mac, bool is6)
-{
-	size_t low = 0, high = choice->count;
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		const struct lease_record *lease = choice->leases[middle];
-		if (choose_compare_mac(
-			    lease_record_mac(lease), lease->mac_bytes, mac.data, mac.len) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	for (; low < choice->count; low++) {
-		const struct lease_record *lease = choice->leases[low];
-		if (choose_compare_mac(
-			    lease_record_mac(lease), lease->mac_bytes, mac.data, mac.len) != 0)
-			break;
-		if (ip_is6(lease->ip) == is6 && choose_may_have(model, lease->ip))
-			return lease->ip;
-	}
-	return 0;
-}
-
-static ipaddr choose_lease(
-	const struct apply *a, struct put_choice *choice, const Pxe__Host *host, bool is6)
+static ipaddr choose_lease(const struct apply *a, const Pxe__Host *host, bool is6)
 {
 	ipaddr ip = 0;
-	for (size_t i = 0; ip == 0 && i < host->n_mac; i++) {
-		choose_gather(a, choice, host->mac[i]);
-		ip = choose_lease_of(a->model, choice, host->mac[i], is6);
-	}
+	for (size_t i = 0; ip == 0 && i < host->n_mac; i++)
+		ip = choose_lease_of(a, host->mac[i], is6);
 	return ip;
 }
 
@@ -185,13 +114,14 @@ static ipaddr choose_derived(const struct model *model, const Pxe__Host *host)
 static ipaddr choose_address(struct apply *a, const Pxe__Host *host)
 {
 	const struct pool_map *pools = &a->model->pools;
-	struct put_choice *choice = choose_begin(a);
+	if (a->choice == NULL)
+		a->choice = mem_calloc(1, sizeof *a->choice);
 	bool is6 = pools->span_count == 0 || ip_is6(pools->spans[0].first);
-	ipaddr ip = choose_lease(a, choice, host, false);
+	ipaddr ip = choose_lease(a, host, false);
 	if (ip == 0 && is6)
-		ip = choose_lease(a, choice, host, true);
+		ip = choose_lease(a, host, true);
 	ip = ip != 0 ? ip : choose_free(a->model, is6);
-	ip = ip != 0 ? ip : choose_in_reserve(a->model, choice, is6);
+	ip = ip != 0 ? ip : choose_in_reserve(a->model, a->choice, is6);
 	return ip == 0 && is6 ? choose_derived(a->model, host) : ip;
 }
 

@@ -42,6 +42,11 @@ static Pxe__Verdict put_check_hosts_stay(struct apply *a, const Pxe__Subnet *old
 {
 	ipaddr old_first, old_last;
 	internal_subnet_range(old, &old_first, &old_last);
+	if (!(old_first < first && internal_has_reservation(a->model, subnet, old_first,
+					   first <= old_last ? first - 1 : old_last)) &&
+		!(old_last > last && internal_has_reservation(a->model, subnet,
+					     last >= old_first ? last + 1 : old_first, old_last)))
+		return OK;
 	const Pxe__Host *host;
 	for (size_t i = 0; (host = internal_at(a->model, RECORD_HOST, i)) != NULL; i++) {
 		ipaddr ip = internal_host_ip_in(host, old_first, old_last);
@@ -61,6 +66,10 @@ static Pxe__Verdict put_check_leases_stay(
 {
 	size_t count = 0;
 	ipaddr lowest = ~(ipaddr)0;
+	const struct tally_entry *leases =
+		tally_find(&a->model->leases.subnets, subnet->name, strlen(subnet->name));
+	if (leases == NULL || (leases->lowest >= first && leases->highest <= last))
+		return OK;
 	for (size_t i = 0; i < a->model->leases.count; i++) {
 		const struct lease_record *record = lease_table_at(&a->model->leases, i);
 		if (strcmp(lease_record_subnet(record), subnet->name) != 0 ||

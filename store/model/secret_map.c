@@ -74,8 +74,7 @@ void secret_map_on_secret(struct model *model, const Pxe__Secret *old, const Pxe
 	uint8_t key[MAP_KEY_MAX];
 
 	if (old != NULL)
-		shelf_record_free(
-			shelf_take(index, key, generation_key(old->generation, old->name, key)));
+		shelf_set_key(index, key, generation_key(old->generation, old->name, key), false);
 	if (now != NULL)
-		(void)shelf_make(index, key, generation_key(now->generation, now->name, key));
+		shelf_set_key(index, key, generation_key(now->generation, now->name, key), true);
 }

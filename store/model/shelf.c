@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-void shelf_record_free(struct shelf_record *record)
+void shelf_record_let_go(struct shelf_record *record)
 {
-	if (record == NULL)
+	if (record == NULL || --record->holders > 0)
 		return;
 	if (record->message != NULL)
 		protobuf_c_message_free_unpacked(record->message, NULL);
@@ -17,10 +17,17 @@ void shelf_record_free(struct shelf_record *record)
 	free(record);
 }
 
+size_t shelf_fini_some(struct shelf *shelf, size_t max)
+{
+	size_t dropped = 0;
+	for (; dropped < max && shelf->count > 0; dropped++)
+		shelf_record_let_go(shelf->records[--shelf->count]);
+	return dropped;
+}
+
 void shelf_fini(struct shelf *shelf)
 {
-	for (size_t i = 0; i < shelf->count; i++)
-		shelf_record_free(shelf->records[i]);
+	(void)shelf_fini_some(shelf, SIZE_MAX);
 	free(shelf->records);
 	*shelf = (struct shelf){0};
 }
@@ -60,18 +67,27 @@ struct shelf_record *shelf_find(const struct shelf *shelf, const uint8_t *key, s
 	return shelf->records[at];
 }
 
-struct shelf_record *shelf_make(struct shelf *shelf, const uint8_t *key, size_t key_bytes)
+struct shelf_record *shelf_record_new(const uint8_t *key, size_t key_bytes)
 {
-	assert(key != NULL && key_bytes > 0);
-	size_t at = shelf_lower_bound(shelf, key, key_bytes);
-	if (at < shelf->count && shelf_compare(shelf->records[at], key, key_bytes) == 0)
-		return shelf->records[at];
+	assert(key != NULL && key_bytes > 0 && key_bytes <= UINT16_MAX);
 	struct shelf_record *record = mem_calloc(1, sizeof(*record) + key_bytes);
 	memcpy(record->key, key, key_bytes);
-	record->key_bytes = key_bytes;
-	ARRAY_INSERT(shelf->records, shelf->count, at);
-	shelf->records[at] = record;
+	record->key_bytes = (uint16_t)key_bytes;
+	record->holders = 1;
 	return record;
+}
+
+struct shelf_record *shelf_put(struct shelf *shelf, struct shelf_record *record)
+{
+	size_t at = shelf_lower_bound(shelf, record->key, record->key_bytes);
+	struct shelf_record *old = NULL;
+	if (at < shelf->count &&
+		shelf_compare(shelf->records[at], record->key, record->key_bytes) == 0)
+		old = shelf->records[at];
+	else
+		ARRAY_INSERT(shelf->records, shelf->count, at);
+	shelf->records[at] = record;
+	return old;
 }
 
 struct shelf_record *shelf_take(struct shelf *shelf, const uint8_t *key, size_t key_bytes)
@@ -82,4 +98,10 @@ struct shelf_record *shelf_take(struct shelf *shelf, const uint8_t *key, size_t 
 	struct shelf_record *record = shelf->records[at];
 	ARRAY_REMOVE(shelf->records, shelf->count, at);
 	return record;
+}
+
+void shelf_set_key(struct shelf *shelf, const uint8_t *key, size_t key_bytes, bool is_member)
+{
+	shelf_record_let_go(is_member ? shelf_put(shelf, shelf_record_new(key, key_bytes))
+				      : shelf_take(shelf, key, key_bytes));
 }

@@ -1,71 +1,87 @@
 #include "store/model/still.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "store/model/internal.h"
+#include "store/model/lease_order.h"
 #include <assert.h>
 #include <string.h>
 
-/* A copied record; its key and its value follow it. */
-struct still_head {
-	size_t key_bytes, value_bytes;
-};
+#define STILL_RECORD_BYTES 256 /* a larger record counts as several */
 
 struct still {
-	struct lease_order leases; /* held from lease_at on */
-	size_t lease_at;
+	struct lease_order *leases; /* NULL: none */
 	bool was_called;
-	uint8_t *copied; /* the other records, by key */
-	size_t copied_at, copied_bytes;
-	size_t before_bytes; /* of those, whose keys are below those of leases */
+	struct shelf others; /* held from `at` on */
+	size_t at;
+	size_t before_count;          /* of those, whose keys are below those of leases */
+	struct shelf_record *current; /* held; NULL: none */
 };
+
+struct still *still_empty_new(void)
+{
+	return mem_calloc(1, sizeof(struct still));
+}
 
 struct still *still_of_leases_new(const struct model *model)
 {
-	struct still *still = mem_calloc(1, sizeof(*still));
-	lease_table_hold(&model->leases, &still->leases);
+	struct still *still = still_empty_new();
+	still->leases = lease_order_new(&model->leases);
 	return still;
 }
 
-static size_t still_shelf_bytes(const struct shelf *shelf)
+/* The indexes of the part's records end at the result. */
+static size_t still_range(const struct model *model, struct still_part part, size_t *ret_begin)
 {
-	size_t bytes = 0;
-	for (size_t i = 0; i < shelf->count; i++)
-		bytes += sizeof(struct still_head) + shelf->records[i]->key_bytes +
-			 shelf->records[i]->value_bytes;
-	return bytes;
+	const struct shelf *shelf = &model->shelf[part.kind];
+	size_t begin = part.version >= shelf->version ? shelf->count : 0;
+	if (begin == 0 && part.after != NULL)
+		begin = internal_index_of(model, part.kind, part.after) +
+			(internal_find(model, part.kind, part.after, strlen(part.after)) != NULL);
+	*ret_begin = begin;
+	return part.max != 0 && part.max < shelf->count - begin ? begin + part.max : shelf->count;
 }
 
-static void still_append(struct still *still, const void *data, size_t bytes)
+bool still_part_is_within(
+	const struct model *model, struct still_part part, size_t records, size_t bytes)
 {
-	if (bytes > 0)
-		memcpy(still->copied + still->copied_bytes, data, bytes);
-	still->copied_bytes += bytes;
+	size_t begin, end = still_range(model, part, &begin), sum = 0;
+	if (end - begin > records)
+		return false;
+	for (size_t i = begin; i < end; i++)
+		sum += model->shelf[part.kind].records[i]->value_bytes;
+	return sum <= bytes;
 }
 
-static void still_copy_shelf(struct still *still, const struct shelf *shelf)
+void still_add(struct still *still, const struct model *model, struct still_part part)
 {
-	for (size_t i = 0; i < shelf->count; i++) {
-		const struct shelf_record *record = shelf->records[i];
-		struct still_head head = {record->key_bytes, record->value_bytes};
-		still_append(still, &head, sizeof(head));
-		still_append(still, record->key, record->key_bytes);
-		still_append(still, record->value, record->value_bytes);
+	struct shelf_record *const *records = model->shelf[part.kind].records;
+	struct shelf *others = &still->others;
+	size_t begin, end = still_range(model, part, &begin);
+	others->records = array_reserve(
+		others->records, others->count + end - begin + 1, sizeof(struct shelf_record *));
+	for (size_t i = begin; i < end; i++) {
+		if (i + 2 * SHELF_FETCH_AHEAD < end)
+			__builtin_prefetch(&records[i + 2 * SHELF_FETCH_AHEAD]->holders, 1);
+		if (records[i]->version <= part.version)
+			continue;
+		records[i]->holders++;
+		others->records[others->count++] = records[i];
 	}
 }
 
 struct still *still_new(const struct model *model)
 {
 	struct still *still = still_of_leases_new(model);
-	size_t bytes = 0;
+	size_t count = 1;
 	for (size_t kind = 0; kind < RECORD_KINDS; kind++)
-		bytes += still_shelf_bytes(&model->shelf[kind]);
-	still->copied = mem_alloc(bytes + 1);
+		count += model->shelf[kind].count;
+	still->others.records = mem_alloc(count * sizeof(struct shelf_record *));
 	for (size_t kind = 0; kind < RECORD_KINDS; kind++) {
 		if (kind == RECORD_LEASE)
-			still->before_bytes = still->copied_bytes;
-		still_copy_shelf(still, &model->shelf[kind]);
+			still->before_count = still->others.count;
+		still_add(still, model, (struct still_part){.kind = (enum record_kind)kind});
 	}
-	assert(still->copied_bytes == bytes);
 	return still;
 }
 
@@ -73,10 +89,10 @@ void still_free(struct still *still)
 {
 	if (still == NULL)
 		return;
-	while (still->lease_at < still->leases.count)
-		lease_record_let_go(still->leases.places[still->lease_at++].record);
-	lease_order_fini(&still->leases);
-	free(still->copied);
+	lease_order_free(still->leases);
+	shelf_record_let_go(still->current);
+	(void)shelf_fini_some(&still->others, still->others.count - still->at);
+	free(still->others.records);
 	free(still);
 }
 
@@ -84,11 +100,12 @@ void still_free(struct still *still)
 static bool still_sorts(struct still *still)
 {
 	bool is_first = !still->was_called;
+	bool is_large = lease_order_count(still->leases) > STILL_SORTED_AT_ONCE;
 	still->was_called = true;
-	if (is_first && still->leases.count > STILL_SORTED_AT_ONCE)
+	if (is_first && is_large)
 		return true;
-	while (lease_order_step(&still->leases))
-		if (still->leases.count > STILL_SORTED_AT_ONCE)
+	while (lease_order_step(still->leases))
+		if (is_large)
 			return true;
 	return false;
 }
@@ -100,28 +117,29 @@ bool still_next_leases(
 	assert(max > 0);
 	if (still_sorts(still))
 		return true;
-	for (; is_going && max > 0 && still->lease_at < still->leases.count; max--) {
+	for (; is_going && max > 0 && lease_order_count(still->leases) > 0; max--) {
 		uint8_t ip_bytes[IP_BYTES_MAX];
-		struct lease_record *record = still->leases.places[still->lease_at++].record;
+		struct lease_record *record = lease_order_take(still->leases);
 		Pxe__Lease lease = lease_record_view(record, ip_bytes);
 		is_going = visit(ctx, &lease);
 		lease_record_let_go(record);
 	}
-	return is_going && still->lease_at < still->leases.count;
+	return is_going && lease_order_count(still->leases) > 0;
 }
 
-static void still_next_copied(struct still *still, const struct model_sink *visitor)
+const ProtobufCMessage *still_next_message(struct still *still)
 {
-	struct still_head head;
-	memcpy(&head, still->copied + still->copied_at, sizeof(head));
-	const uint8_t *key = still->copied + still->copied_at + sizeof(head);
-	visitor->put(visitor->ctx, key, head.key_bytes, key + head.key_bytes, head.value_bytes);
-	still->copied_at += sizeof(head) + head.key_bytes + head.value_bytes;
+	shelf_record_let_go(still->current);
+	still->current = NULL;
+	if (still->at == still->others.count)
+		return NULL;
+	still->current = still->others.records[still->at];
+	return shelf_message_at(&still->others, still->at++);
 }
 
 static bool still_has_more(const struct still *still)
 {
-	return still->lease_at < still->leases.count || still->copied_at < still->copied_bytes;
+	return lease_order_count(still->leases) > 0 || still->at < still->others.count;
 }
 
 bool still_next_records(struct still *still, size_t max, const struct model_sink *visitor)
@@ -129,13 +147,15 @@ bool still_next_records(struct still *still, size_t max, const struct model_sink
 	assert(max > 0);
 	if (still_sorts(still))
 		return true;
-	for (; max > 0 && still_has_more(still); max--) {
-		if (still->copied_at < still->before_bytes ||
-			still->lease_at == still->leases.count) {
-			still_next_copied(still, visitor);
+	for (size_t cost = 0; cost < max && still_has_more(still); cost++) {
+		if (still->at < still->before_count || lease_order_count(still->leases) == 0) {
+			struct shelf_record *record = still->others.records[still->at++];
+			visitor->put(visitor->ctx, record->key, record->key_bytes, record->value,
+				record->value_bytes);
+			cost += record->value_bytes / STILL_RECORD_BYTES;
+			shelf_record_let_go(record);
 		} else {
-			struct lease_record *record =
-				still->leases.places[still->lease_at++].record;
+			struct lease_record *record = lease_order_take(still->leases);
 			internal_visit_lease(record, visitor);
 			lease_record_let_go(record);
 		}

@@ -70,9 +70,15 @@ static void apply_tell_conflicts(
 /* How many ordinary commands it takes as long as. */
 static size_t apply_weight(const Pxe__Command *command)
 {
-	return command->op_case == PXE__COMMAND__OP_LEASE_IMPORT && command->lease_import != NULL
-		       ? 1 + command->lease_import->n_leases
-		       : 1;
+	if (command->op_case == PXE__COMMAND__OP_LEASE_IMPORT && command->lease_import != NULL)
+		return 1 + command->lease_import->n_leases;
+	if (command->op_case == PXE__COMMAND__OP_CHANGE_SET && command->change_set != NULL)
+		return 1 + 8 * command->change_set->n_parts;
+	if (command->op_case == PXE__COMMAND__OP_SEEN && command->seen != NULL)
+		return 1 + 2 * command->seen->n_machines;
+	if (command->op_case == PXE__COMMAND__OP_RESERVE_GIVE && command->reserve_give != NULL)
+		return 1 + command->reserve_give->count / 8;
+	return 1;
 }
 
 /* False: this program cannot. */

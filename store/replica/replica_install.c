@@ -11,6 +11,7 @@
  *
  * A repair (replica_repair.c) replaces the state alone: the core hears nothing of it.
  */
+#include "store/model/record.h"
 #include "store/model/usage.h"
 #include "store/replica/replica_impl.h"
 
@@ -174,15 +175,28 @@ void replica_install_on_durable(struct replica *r)
 
 /* ---- some records in each turn */
 
+/* How many leases it takes as long to load. A pool looks up each of its addresses. */
+static size_t install_weight(const struct kv_record *record)
+{
+	if (record->key[0] == RECORD_POOL || record->key[0] == RECORD_SUBNET)
+		return 64;
+	return (record->key[0] == RECORD_HOST ? 2 : 1) + record->value_bytes / 128;
+}
+
 /* False: the next bytes are no record that a model accepts. */
 static bool install_load_some(struct replica_install *install, unsigned max)
 {
 	struct kv_record record;
-	for (unsigned i = 0; i < max && install->loaded_bytes < install->records.used_bytes; i++)
+	size_t weight = 0;
+	for (unsigned i = 0; i < max && weight < REPLICA_LOAD_RECORDS &&
+			     install->loaded_bytes < install->records.used_bytes;
+		i++) {
 		if (!kv_records_next(&install->records, &install->loaded_bytes, &record) ||
 			model_load(install->model, record.key, record.key_bytes, record.value,
 				record.value_bytes) != 0)
 			return false;
+		weight += install_weight(&record);
+	}
 	return true;
 }
 

@@ -166,3 +166,22 @@ def test_the_error_of_a_grub_or_pxelinux_configuration_is_a_step_of_the_boot(hea
     wait_for("both errors", lambda: sum(step["text"].startswith("cannot boot: image tiny has no file vmlinux")
                                         for one in node.json("boot", "history", "typo")["boots"] for step in one["steps"]) == 2)
     node.pxectl("host", "remove", "typo", "--force")
+
+
+@pytest.mark.full
+def test_it_fetches_only_the_hosts_that_have_changed(healthy, tokens, browser):
+    node, file = healthy.nodes[0], healthy.dir / "many.csv"
+    file.write_text("name,mac\n" + "".join(f"many{n:03},52:54:00:7c:00:{n:02x}\n" for n in range(200)))
+    node.pxectl("apply", "-f", file)
+    browser.open(f"https://{node.ip}:7443/#token={tokens['viewer']}")
+    hosts = "seen.hosts.filter((host) => host.name.startsWith('many'))"
+    browser.wait("the hosts", f"typeof seen !== 'undefined' && {hosts}.length === 200")
+    node.pxectl("host", "set", "many007", "--profile", "local")
+    node.pxectl("host", "rename", "many100", "many")
+    names = ["many", *(f"many{n:03}" for n in range(200) if n != 100)]
+    browser.wait("the changes", f"{hosts}.map((host) => host.name).join() === '{','.join(names)}' && {hosts}[8].profile === 'local'")
+    sizes = "performance.getEntriesByType('resource').filter((one) => one.name.includes('/hosts')).map((one) => one.decodedBodySize)"
+    first, *later = browser.js(sizes)
+    assert later and max(later) < first / 20
+    node.pxectl("host", "remove", *names, "--force")
+    browser.wait("the removals", f"{hosts}.length === 0")

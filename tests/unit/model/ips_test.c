@@ -2,6 +2,7 @@
 #include "tests/unit/model/random_command.h"
 
 #include "store/model/internal.h"
+#include "store/model/lease_order.h"
 
 #define IPS_MAX 4096
 
@@ -42,7 +43,8 @@ static bool check_mac(void *ctx, const void *object)
 {
 	const Pxe__Lease *lease = object;
 	struct search search = {.mac = lease->mac};
-	model_each(ctx, PXE__OBJECT_KIND__OBJECT_LEASE, find_mac, &search);
+	if (lease->mac.len > 0)
+		model_each(ctx, PXE__OBJECT_KIND__OBJECT_LEASE, find_mac, &search);
 	assert_int_equal(model_ip_of_mac(ctx, lease->mac.data, lease->mac.len), search.ip);
 	return true;
 }

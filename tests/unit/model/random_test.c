@@ -128,11 +128,61 @@ static bool check_pool(void *ctx, const void *object)
 	return true;
 }
 
+static void assert_same_tally(const struct tally *kept, struct tally *counted)
+{
+	const struct tally_entry *entry;
+	assert_int_equal(kept->entries.count, counted->entries.count);
+	for (size_t cursor = 0; (entry = tally_next(counted, &cursor)) != NULL;) {
+		const struct tally_entry *own = tally_find(kept, entry->key, entry->key_bytes);
+		assert_non_null(own);
+		assert_int_equal(own->count, entry->count);
+	}
+	tally_fini(counted);
+}
+
+/* The checks of removals trust these counts instead of searching the records. */
+static void check_census(const struct model *model)
+{
+	struct tally profiles = {0}, groups = {0}, boots = {0}, subnets = {0};
+	const Pxe__Host *host;
+	const Pxe__Once *once;
+	for (size_t i = 0; (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
+		tally_note(&profiles, host->profile, true);
+		for (size_t k = 0; k < host->n_profiles; k++)
+			tally_note(&profiles, host->profiles[k]->profile, true);
+		for (size_t k = 0; k < host->n_groups; k++)
+			tally_note(&groups, host->groups[k], true);
+		assert_true(model_has_host_label(model, host->name));
+		const ipaddr ip = msg_ip_get(host->ip);
+		const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
+		assert_true(subnet == NULL || internal_has_reservation(model, subnet, ip, ip));
+	}
+	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++)
+		if (internal_once_is_open(once))
+			tally_note(&boots, once->profile, true);
+	for (size_t i = 0; i < model->leases.count; i++) {
+		const struct lease_record *lease = lease_table_at(&model->leases, i);
+		const struct tally_entry *entry = tally_find(
+			&model->leases.subnets, lease_record_subnet(lease), lease->subnet_bytes);
+		tally_note(&subnets, lease_record_subnet(lease), true);
+		assert_true(
+			entry != NULL && entry->lowest <= lease->ip && lease->ip <= entry->highest);
+		const ipaddr lowest =
+			model_ip_of_mac(model, lease_record_mac(lease), lease->mac_bytes);
+		assert_true(lease->mac_bytes == 0 || (lowest != 0 && lowest <= lease->ip));
+	}
+	assert_same_tally(&model->census.host_profiles, &profiles);
+	assert_same_tally(&model->census.host_groups, &groups);
+	assert_same_tally(&model->census.open_profiles, &boots);
+	assert_same_tally(&model->leases.subnets, &subnets);
+}
+
 /* What belongs to one object only is found by it, and pools are where they say. */
 static void check_configuration(struct model *model)
 {
 	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, check_host, model);
 	model_each(model, PXE__OBJECT_KIND__OBJECT_POOL, check_pool, model);
+	check_census(model);
 }
 
 /* Is it one of the pool's addresses that may be given out; and is it given out now? */

@@ -2,6 +2,7 @@
 #include "tests/unit/model/model_kit.h"
 
 #include "store/model/internal.h"
+#include "store/model/mutate.h"
 #include "store/model/still.h"
 
 #define IP(last) (0x0a000000u + (last))
@@ -144,9 +145,54 @@ static void test_many_leases_are_sorted_over_several_calls(void **state)
 	still_free(read);
 }
 
+static size_t count_machines_since(const struct model *model, uint64_t version)
+{
+	struct still *still = still_empty_new();
+	size_t count = 0;
+	assert_true(model_knows_version(model, RECORD_MACHINE, version));
+	still_add(still, model, (struct still_part){.kind = RECORD_MACHINE, .version = version});
+	while (still_next_message(still) != NULL)
+		count++;
+	still_free(still);
+	return count;
+}
+
+static void test_a_machine_counts_as_changed_when_its_host_comes_or_goes(void **state)
+{
+	(void)state;
+	struct kit kit;
+	uint8_t mac[6], uuid[16] = {1, 2, 3};
+	Pxe__Machine machine = PXE__MACHINE__INIT;
+	Pxe__Host board = PXE__HOST__INIT;
+	kit_init(&kit);
+	machine.mac = kit_bytes(mac, sizeof mac);
+	for (unsigned n = 1; n <= 3; n++) {
+		kit_mac(n, mac);
+		mutate_put(&(struct apply){.model = kit.model,
+				   .sink = &(struct model_sink){&kit.disk, kit_disk_put,
+					   kit_disk_remove}},
+			RECORD_MACHINE, msg_copy(&machine.base));
+	}
+	uint64_t version = model_version(kit.model);
+	assert_int_equal(kit_host(&kit, "n2", 2, 0, NULL), V(OK));
+	assert_int_equal(count_machines_since(kit.model, version), 1);
+	version = model_version(kit.model);
+	assert_int_equal(count_machines_since(kit.model, version), 0);
+	assert_int_equal(kit_delete(&kit, PXE__OBJECT_KIND__OBJECT_HOST, "n2", true), V(OK));
+	assert_int_equal(count_machines_since(kit.model, version), 1);
+	version = model_version(kit.model);
+	board.name = (char[]){"board"};
+	board.uuid = kit_bytes(uuid, sizeof uuid);
+	assert_int_equal(kit_put_host(&kit, &board), V(OK));
+	assert_false(model_knows_version(kit.model, RECORD_MACHINE, version));
+	assert_true(model_knows_version(kit.model, RECORD_HOST, version));
+	kit_fini(&kit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_a_machine_counts_as_changed_when_its_host_comes_or_goes),
 		cmocka_unit_test(test_records_are_those_of_its_moment_in_pieces_of_any_size),
 		cmocka_unit_test(test_leases_come_by_address_when_their_model_is_gone),
 		cmocka_unit_test(test_one_that_is_given_up_leaves_the_model_and_others_whole),

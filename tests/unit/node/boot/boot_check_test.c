@@ -88,9 +88,9 @@ static void force_remove(struct rig *rig, Pxe__ObjectKind kind, const char *name
 
 static struct boot_report check(const struct rig *rig)
 {
-	struct boot_report report;
+	struct boot_report report = {0};
 
-	assert_int_equal(boot_check(rig->model, (struct boot_lists){0}, &report), 0);
+	boot_check(rig->model, (struct boot_lists){0}, &report);
 	return report;
 }
 
@@ -146,7 +146,8 @@ static void a_missing_loader_is_reported_once_for_all_profiles(void **state)
 	put_host(*state, 2, "other", NULL);
 	force_remove(*state, PXE__OBJECT_KIND__OBJECT_IMAGE, "ipxe");
 	expect_fault(*state, "no boot loader: image ipxe does not exist");
-	assert_string_equal(check(*state).fault[0].user, "host n1");
+	assert_string_equal(check(*state).fault[0].profile, "other"); /* the first by name */
+	assert_string_equal(check(*state).fault[0].user, "host n2");
 }
 
 static void a_missing_loader_does_not_hide_a_missing_kernel(void **state)

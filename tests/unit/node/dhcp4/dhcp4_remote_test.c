@@ -88,8 +88,8 @@ static void expect_header(const struct rig *rig, uint32_t siaddr, const char *fi
 
 static size_t fault_count(const struct rig *rig)
 {
-	static struct boot_report report;
-	assert_int_equal(boot_check(rig->model, (struct boot_lists){0}, &report), 0);
+	struct boot_report report = {0};
+	boot_check(rig->model, (struct boot_lists){0}, &report);
 	return report.fault_count;
 }
 

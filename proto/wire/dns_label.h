@@ -1,6 +1,6 @@
-/* node/dns/dns_label.h: names of machines and domains, as DNS can have them. Pure. */
-#ifndef NODE_DNS_DNS_LABEL_H
-#define NODE_DNS_DNS_LABEL_H
+/* proto/wire/dns_label.h: names of machines and domains, as DNS can have them. Pure. */
+#ifndef PROTO_WIRE_DNS_LABEL_H
+#define PROTO_WIRE_DNS_LABEL_H
 
 #include "proto/wire/dhcp4_domain.h"
 

@@ -1,4 +1,4 @@
-#include "node/dns/dns_label.h"
+#include "proto/wire/dns_label.h"
 
 #include "proto/base/array.h"
 

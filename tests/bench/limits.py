@@ -1,0 +1,260 @@
+#!/usr/bin/python3
+"""The longest event-loop iteration of each operation, and the memory, of a node whose site has all the stated limits.
+
+usage: sudo /usr/bin/python3 tests/bench/limits.py [--only site|groups] [--build DIR]
+
+site    One node takes the site of tests/lab/limits_site.py, and sees the machines of all its hosts. Each line gives the duration of an
+        operation, and the CPU time of its longest iteration (tests/lab/loop_cpu.c). The DNS server refuses connections, so all names stay
+        pending. A second node joins at the end.
+groups  The CPU time that one node needs for a new lease without groups, and with 256 that match by MAC address, vendor class, subnet,
+        circuit or architecture. The client belongs to one of them. Medians of alternating rounds.
+
+The exit code is 1 if an iteration took over 20 ms, or if the groups make a lease cost over 1.25 times as much. Operations in parentheses
+are single commits of many changes, which are not divided; they do not count.
+"""
+
+import argparse
+import contextlib
+import json
+import re
+import signal
+import statistics
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / "bench"), str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
+
+from dhcp import Ours  # noqa: E402
+from lab import PATIENCE, Lab, LabError, Node, remove, wait_for  # noqa: E402
+from limits_site import FIRMWARE, IPXE, LARGE, LIMITS, RELAY, SMALL, LimitsSite, ip_of, mac_of, name_of, profile_of  # noqa: E402
+
+LAB, GROUPS_LAB = "pxblimits", "pxbgroups"
+LIMIT_MS = 20
+LIMIT_RATIO = 1.25
+LAST = LIMITS["hosts"] - 1
+METRICS_S = 16  # an idle node refreshes its metrics every 15 s
+PAGE_LISTS = ["/machines?", "/hosts?", "/groups?", "/boot-once?", *(f"/{kind}?view=form&" for kind in ("subnets", "pools", "groups", "profiles"))]
+ROUNDS, ROUND_CLIENTS = 5, 5000
+
+
+def proc_of(node: Node) -> Path:
+    if node.process is None:
+        raise LabError(f"{node.name} is not running")
+    return Path(f"/proc/{node.process.pid}")
+
+
+def memory_mb(node: Node) -> dict[str, int]:
+    lines = (proc_of(node) / "status").read_text(encoding="utf-8").splitlines()
+    return {line.split(":")[0]: int(line.split()[1]) * 1024 // 10**6 for line in lines if line.startswith(("RssAnon", "VmRSS", "VmHWM"))}
+
+
+def cpu_s(node: Node) -> float:
+    return sum(int((thread / "schedstat").read_text(encoding="ascii").split()[0]) for thread in (proc_of(node) / "task").iterdir()) / 1e9
+
+
+class Bench:
+    def __init__(self, lab: Lab) -> None:
+        self.lab, self.site = lab, LimitsSite(lab)
+        self.node, self.joiner = lab.nodes
+        for node in lab.nodes:
+            node.environment["LD_PRELOAD"] = str(lab.bin / "tests" / "loop_cpu.so")
+        lab.nodes.remove(self.joiner)
+        self.longest_ms = 0.0
+        self.token = ""
+
+    def build(self) -> None:
+        self.site.build()
+        self.site.see(range(LIMITS["hosts"]))
+        self.node.pxectl("cluster", "set", "api=on")
+        self.token = self.node.pxectl("key", "add", "bench", "--role", "operator").stdout.split()[0]
+        wait_for("the API", lambda: self.node.exec("curl", "-sk", f"https://{self.node.ip}:7443/", check=False).returncode == 0)
+
+    @contextlib.contextmanager
+    def operation(self, title: str) -> Iterator[None]:
+        began = time.monotonic()
+        yield
+        seconds = time.monotonic() - began
+        time.sleep(0.3)  # for the work that follows a change
+        longest = []
+        for node in self.lab.nodes:
+            iterations = re.findall(r"^loop_cpu (\d+) (\d+)$", node.logged(), re.M)
+            if not iterations or not node.alive():
+                raise LabError(f"{node.name} has ended, or the target loop_cpu is not built:\n{node.tail()}")
+            longest.append(max((int(cpu_us) / 1000 for end_us, cpu_us in iterations if int(end_us) >= began * 1e6), default=0))
+        if not title.startswith("("):
+            self.longest_ms = max(self.longest_ms, *longest)
+        print(f"{title[:70]:70}{seconds:7.1f} s", *(f"{ms:7.1f} ms" for ms in longest), flush=True)
+
+    def pxectl(self, command: str, code: int = 0, title: str = "") -> None:
+        with self.operation(title or command.replace(f"{self.lab.dir}/", "") + (", refused" if code > 1 else "")):
+            done = self.node.pxectl(*command.split(), check=False, settle=False, timeout=5 * PATIENCE)
+        if done.returncode != code:
+            raise LabError(f"{command}: exit code {done.returncode} instead of {code}: {done.stderr[-1000:]}")
+
+    def curl(self, path: str, method: str = "GET", body: Any = None) -> str:
+        data = [] if body is None else ["-H", "Content-Type: application/json", "-d", json.dumps(body)]
+        return str(self.node.exec("curl", "-sk", "--fail-with-body", "-X", method, "-H", f"Authorization: Bearer {self.token}", *data,
+                                  f"https://{self.node.ip}:7443/api/v1{path}").stdout)
+
+    def api(self, path: str, method: str = "GET", body: Any = None) -> None:
+        with self.operation(f"{method} {path}"):
+            self.curl(path, method, body)
+
+    def apply(self, title: str, options: str = "", **objects: Any) -> None:
+        """The objects of a second site file."""
+        file = self.lab.dir / "more.json"
+        file.write_text(json.dumps({"version": 1, "name": "more", **objects}), encoding="utf-8")
+        self.pxectl(f"apply -f {file} --yes {options}", title=title)
+
+    def report_memory(self, when: str, node: Node) -> None:
+        found = memory_mb(node)
+        print(f"memory {when}: {found['RssAnon']} MB private, {found['VmRSS']} MB resident, at most {found['VmHWM']} MB", flush=True)
+
+    def idle(self) -> None:
+        with self.operation("idle, with the metrics refresh and the leader's tasks"):
+            time.sleep(METRICS_S)
+        with self.operation("GET /metrics, every second"):
+            for _ in range(3):
+                self.site.http("/metrics")
+                time.sleep(1)
+
+    def read(self) -> None:
+        for command in ("status", "health", f"host show {name_of(LAST)}", f"machine show {mac_of(LAST)}", f"machine show {name_of(LAST)}",
+                        f"lease show {mac_of(LAST)}", f"boot explain {name_of(LAST)}", "boot history", "boot log n9999*", "audit",
+                        "host list", "host list n9*", "lease list", "machine list", "pool list", "profile list", "export",
+                        f"diff -f {self.site.file}", f"backup create {self.lab.dir}/limits.pxb"):
+            self.pxectl(command)
+        with self.operation("doctor"):
+            self.node.pxectl("doctor", check=False, timeout=5 * PATIENCE)
+        for path in ("/status", f"/hosts/{name_of(LAST)}", "/hosts?limit=100&after=n50000", "/hosts?group=rack007", "/leases"):
+            self.api(path)
+
+    def page(self) -> None:
+        """The lists that the page reads when it opens, and after each minute or change."""
+        cursors = dict.fromkeys(PAGE_LISTS, "0")
+        for title in ("the page opens", "the page reads again after a host was changed"):
+            with self.operation(title):
+                texts = {path: self.curl(f"{path}cursor={cursor}") for path, cursor in cursors.items()}
+            cursors = {path: json.loads(text)["cursor"] for path, text in texts.items()}
+            print(f"    {sum(map(len, texts.values()))} bytes", flush=True)
+            self.node.pxectl("host", "set", name_of(7), "--var", f"changed={len(title)}")
+
+    def change(self) -> None:
+        host, subnet, unconfirmed = name_of(LAST), f"s{len(SMALL) - 1:04}", 2
+        for command in (f"host set {host} --var a=b", f"host remove {host}", f"host add {host} --mac {mac_of(LAST)} --ip auto --profile install",
+                        f"host rename {host} other", f"host rename other {host}", f"boot once {name_of(1)} install --detach --yes",
+                        f"boot cancel {name_of(1)}", f"subnet set {subnet} --lease 2h", "subnet set large --lease 2h",
+                        f"pool set large --range {LARGE[256]}-{LARGE[1 << 20]}", "group set rack007 --var a=b",
+                        "group set model007 --locked yes", f"profile set {profile_of(7)} --var a=b", "cluster set lease=3h"):
+            self.pxectl(command)
+        for command in ("subnet remove large", "group remove rack127", f"profile remove {profile_of(4094)}"):
+            self.pxectl(command, unconfirmed)
+        self.api(f"/hosts/{host}", "PATCH", {"profile": "local"})
+        self.api("/groups/rack007", "PATCH", {"lease_s": 7200})
+        self.api("/profiles/install", "PATCH", {"args": "report={{phone_home}} a={{vars.unset}}"})
+        self.api(f"/subnets/{subnet}", "PATCH", {"lease_s": 3600})
+
+    def prune(self) -> None:
+        """The site has no room for more profiles or hosts, so some of its own are removed first."""
+        profiles = [profile_of(n) for n in range(4000, 4060)]
+        self.node.pxectl("profile", "remove", *profiles, "--force")
+        self.pxectl("health", 1, title="health, while hosts name missing profiles")
+        spare = [{"name": f"spare{n}", "image": "tiny", "kernel": "vmlinuz"} for n in range(len(profiles))]
+        self.apply("apply 60 profiles", profiles=spare)
+        self.apply("prune 60 profiles", "--prune")
+        self.node.pxectl("apply", "-f", self.site.file, "--yes", timeout=5 * PATIENCE)
+        for count, title in ((100, "host set, 100 hosts"), (2048, "(host set, 2048 hosts)")):
+            self.pxectl(f"host set {' '.join(map(name_of, range(count)))} --var count={count}", title=title)
+
+    def serve(self) -> None:
+        with self.operation("200 hosts boot"):
+            for number in range(200):
+                self.site.lease(number, FIRMWARE)
+                self.site.lease(number, IPXE)
+                self.site.http(f"/boot/{mac_of(number).replace(':', '-')}.ipxe", ip_of(number))
+        with self.operation("DNS updates are enabled"):
+            self.node.pxectl("cluster", "set", "domain=example.org", f"dns-update={RELAY}")
+            time.sleep(3 * METRICS_S)
+        self.pxectl(f"host set {name_of(7)} --var dns=on")
+        with self.operation("dns status"):
+            self.node.pxectl("dns", "status", check=False)
+        self.report_memory("with DNS", self.node)
+        self.pxectl("cluster set dns-update=")
+
+    def join(self) -> None:
+        self.lab.nodes.append(self.joiner)
+        with self.operation("a second node joins"):
+            self.lab.join(self.joiner)
+            self.lab.wait_serving()
+        with self.operation("both nodes get their fallback pools"):
+            time.sleep(2 * METRICS_S)
+        self.report_memory("of the second node", self.joiner)
+
+    def restart(self) -> None:
+        self.node.kill()
+        began = time.monotonic()
+        self.node.start()
+        self.lab.wait_serving()
+        print(f"time from start until the node serves: {time.monotonic() - began:.1f} s")
+        self.site.http(f"/boot/{mac_of(0).replace(':', '-')}.ipxe")  # boots are served from a second copy of the configuration
+        self.report_memory("after a start and a boot", self.node)
+
+
+def measure_site(build: Path) -> bool:
+    with Lab(LAB, nodes=2, build=build, in_memory=True) as lab:
+        bench = Bench(lab)
+        for step in (bench.build, bench.restart, bench.idle, bench.read, bench.page, bench.change, bench.prune, bench.serve, bench.join):
+            step()
+    print(f"longest iteration: {bench.longest_ms:.1f} ms")
+    return bench.longest_ms <= LIMIT_MS
+
+
+def group(number: int) -> dict[str, Any]:
+    matches = [{"mac": [f"d4:be:{number:02x}:*"]}, {"vendor_class": [f"*model-{number}*"]}, {"subnet": ["big"], "mac": [f"*:ff:ff:{number:02x}"]},
+               {"circuit_id": [f"switch{number}/*"]}, {"arch": ["uefi-arm64"], "user_class": [f"class{number}"]}]
+    return {"name": f"g{number:03}", "match": matches[number % len(matches)] if number > 0 else {"subnet": ["big"]}, "vars": {"group": str(number)}}
+
+
+def measure_groups(build: Path) -> bool:
+    ours = Ours(str(build), GROUPS_LAB, nodes=1)
+    ours.prepare(["probe=no", "unknown-per-s=1000000"])
+    node, file = ours.lab.nodes[0], ours.lab.dir / "groups.json"
+    costs: dict[int, list[float]] = {0: [], LIMITS["groups"]: []}
+    for turn, count in enumerate(list(costs) * ROUNDS):
+        file.write_text(json.dumps({"version": 1, "name": "groups", "groups": [group(number) for number in range(count)]}), encoding="utf-8")
+        node.pxectl("apply", "-f", file, "--prune", "--yes")
+        before = cpu_s(node)
+        done = ours.client.run(build / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", "600", "--in-flight", "250",
+                               "--clients", str(ROUND_CLIENTS), "--first", str(1 + turn * ROUND_CLIENTS), timeout=660)
+        costs[count].append((cpu_s(node) - before) / ROUND_CLIENTS * 1e6)
+        if json.loads(done.stdout)["failed"] > 0:
+            raise LabError(f"clients got no lease: {done.stdout}")
+    without, with_groups = (statistics.median(values) for values in costs.values())
+    print(f"a lease costs {without:.1f} us without groups and {with_groups:.1f} us with them: {with_groups / without:.2f} times as much")
+    return with_groups <= LIMIT_RATIO * without
+
+
+def main() -> int:
+    parts = {"site": measure_site, "groups": measure_groups}
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--only", choices=parts)
+    parser.add_argument("--build", type=Path, default=ROOT / "build" / "dev", help="folder with pxed, pxectl and the tests' programs")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
+    try:
+        passed = [measure(options.build.resolve()) for name, measure in parts.items() if options.only in (None, name)]
+    except LabError as error:
+        print(f"bench: {error}", file=sys.stderr)
+        return 1
+    finally:
+        remove(LAB)
+        remove(GROUPS_LAB)
+    return int(not all(passed))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
