@@ -43,7 +43,7 @@ def test_a_boot_whose_steps_a_node_has_missed_is_no_failure_there(lab, client):
 
     begun = len(deaf.json("--node", deaf.name, "boot", "history", "--limit", HISTORY_LIMIT).get("boots", []))
     server.pxectl("host", "add", client.name, "--mac", client.mac, "--ip", "10.77.0.60")
-    assert client.udhcpc()
+    client.run("ip", "addr", "add", "10.77.0.60/16", "dev", "eth0")  # after DHCP, the isolated node could take over the request
     fetch(f"boot/{client.mac.replace(':', '-')}.ipxe")
     wait_for("the beginning", lambda: states(deaf) == ["BOOT_RUNNING"])
     lab.partition([deaf], [node for node in lab.nodes if node is not deaf])
@@ -55,7 +55,7 @@ def test_a_boot_whose_steps_a_node_has_missed_is_no_failure_there(lab, client):
     wait_for("the loss to be counted", lambda: deaf.counters()["events_missed"] > 0)
     assert client.udhcpc("-V", "PXEClient:Arch:00007", "-x", "93:0007")
     wait_for("the second boot", lambda: boot_counts(deaf)["begun"] == begun + 2)
-    assert boot_counts(deaf)["failed"] == 0
+    assert states(deaf) == ["BOOT_RUNNING", "BOOT_REPLACED"] and boot_counts(deaf)["failed"] == 0
 
 
 def test_doctor_knows_the_neighbour_tables_and_the_idle_nodes(lab):
