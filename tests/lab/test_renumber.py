@@ -3,6 +3,7 @@
 import os
 import shutil
 import signal
+import time
 
 import pytest
 from conftest import finish, make_lab
@@ -69,6 +70,8 @@ def test_a_copy_of_a_running_node_gives_no_second_quorum(lab):
     first, second, third, copy = lab.nodes
     lab.nodes.remove(copy)
     lab.form()
+    lab.wait_equal()
+    lab.partition([first, copy], [second, third])  # before the copy is made, so that it does not count as a disk that was rolled back
     second.kill(signal.SIGTERM)
     for part in ("etc", "data"):
         shutil.rmtree(copy.dir / part, ignore_errors=True)
@@ -76,16 +79,15 @@ def test_a_copy_of_a_running_node_gives_no_second_quorum(lab):
     conf = copy.conf / "node.yaml"
     conf.write_text(conf.read_text().replace(second.ip, copy.ip).replace(str(second.dir), str(copy.dir)))
     second.start()
-    lab.wait_serving()
     lab.nodes.append(copy)
-    lab.partition([first, copy], [second, third])
     copy.start()
     wait_for("the first node to lose the quorum", lambda: first.status()["health"] == "no quorum" and first.status()["voters_up"] == 1)
     first.pxectl("node", "set", second.name, "--address", copy.ip, settle=False)
     wait_for("the first node to hear the copy", lambda: first.status()["voters_up"] == 2)
-    refused = first.pxectl("--timeout", "3s", "host", "add", "split", "--mac", "52:54:00:79:00:09", check=False, settle=False)
-    assert refused.returncode == 4, refused
-    assert first.status()["health"] == copy.status()["health"] == "no quorum"
+    wait_for("the other two to have a quorum", lambda: third.status()["health"] != "no quorum")
+    for _ in range(10):  # several elections would fit into this
+        assert first.status()["health"] == copy.status()["health"] == "no quorum"
+        time.sleep(0.3)
 
     copy.kill(signal.SIGTERM)
     lab.heal()

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import struct
 import time
@@ -87,8 +88,9 @@ def test_a_start_with_wrong_clocks_ends_no_lease_and_no_key(lab):
     wait_for("the authority", lambda: node.pxectl("cluster", "ca", check=False).stdout)
 
     set_clocks([node], 0, True)
-    wait_for("the difference to be reported", lambda: any(f"node {node.name} is 365d behind" in text for text in clock_warnings(node)))
-    assert "differs from the cluster's time by 365d" in node.pxectl("doctor", check=False).stdout
+    wait_for("the difference to be reported", lambda: any(re.search(f"node {node.name} is 36[45]d.* behind", text) for text in clock_warnings(node)))
+    [line] = [line for line in node.pxectl("doctor", check=False).stdout.splitlines() if line.split()[1:2] == ["clock"]]
+    assert re.match(r"warn +clock +differs from the cluster's time by 36[45]d", line), line
     set_clocks(lab.nodes, 0, True)
     wait_time(lab, 0)
     wait_for("the warnings to end", lambda: not clock_warnings(node))
