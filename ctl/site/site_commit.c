@@ -12,6 +12,7 @@
 #define COMMIT_PAIRS_MAX ((size_t)COMMIT_WIDE_MAX * (RULE_SUBNETS_MAX + RULE_POOLS_MAX))
 /* One of several commits. */
 #define SMALL_CHANGES_MAX 64
+#define SMALL_RANGE_COST  4 /* a subnet or pool counts as so many changes */
 #define SMALL_BYTES_MAX   (256u << 10)
 
 _Static_assert(SMALL_CHANGES_MAX <= COMMIT_WIDE_MAX, "any level accepts a small commit");
@@ -50,16 +51,21 @@ bool site_commit_fits(const struct site_have *have, const struct site_plan *plan
 	       (have->level >= COMMIT_LEVEL_WIDE || wide <= COMMIT_WIDE_MAX);
 }
 
+static size_t cost_of(const struct site_step *step)
+{
+	return step->kind == KIND(SUBNET) || step->kind == KIND(POOL) ? SMALL_RANGE_COST : 1;
+}
+
 size_t site_commit_end(const struct site_plan *plan, size_t first)
 {
 	const bool makes_way = plan->steps[first].step == SITE_MAKE_WAY;
-	size_t end = first + 1, bytes;
+	size_t end = first + 1, cost = cost_of(&plan->steps[first]), bytes;
 
 	if (plan->together)
 		return plan->count;
 	bytes = bytes_of(&plan->steps[first]);
 	/* An object that makes way is changed again later, and a commit may have it only once. */
-	while (end < plan->count && end - first < SMALL_CHANGES_MAX &&
+	while (end < plan->count && (cost += cost_of(&plan->steps[end])) <= SMALL_CHANGES_MAX &&
 		(plan->steps[end].step == SITE_MAKE_WAY) == makes_way &&
 		(bytes += bytes_of(&plan->steps[end])) <= SMALL_BYTES_MAX)
 		end++;

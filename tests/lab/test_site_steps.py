@@ -56,9 +56,9 @@ def test_a_refused_plan_changes_nothing_at_any_size(node, tmp_path):
     for sections in {}, {"images": image}, {"hosts": hosts()}, {"hosts": hosts(), "images": image}:
         refused = node.pxectl("apply", "-f", write(site, subnets=kept, **sections), "--prune", "--yes", check=False)
         assert refused.returncode == 7 and "subnet n69 has 1 leases" in refused.stderr and "nothing was changed" in refused.stderr, refused.stderr
-        assert ("applied in 48 steps" in refused.stderr) == ("hosts" in sections), refused.stderr
+        assert ("applied in 52 steps" in refused.stderr) == ("hosts" in sections), refused.stderr
         assert revision(node) == before
-    assert "applied in 48 steps" in node.pxectl("diff", "-f", site, "--prune", check=False).stderr
+    assert "applied in 52 steps" in node.pxectl("diff", "-f", site, "--prune", check=False).stderr
     node.pxectl("subnet", "remove", "n69", "--force")
 
 

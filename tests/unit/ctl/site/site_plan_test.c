@@ -547,9 +547,9 @@ static void a_plan_is_one_commit_unless_the_level_or_its_cost_forbids_that(void 
 {
 	(void)state;
 	assert_int_equal(count_commits(3, 64), 1);
-	assert_int_equal(count_commits(3, 65), 2);
+	assert_int_equal(count_commits(3, 65), 5);
 	assert_int_equal(count_commits(4, 500), 1);
-	assert_int_equal(count_commits(4, 1000), 16);
+	assert_int_equal(count_commits(4, 1000), 63);
 }
 
 int main(void)
