@@ -8,6 +8,7 @@ current, and neither the pages nor the product's messages use the phrases in DIA
 
 import json
 import re
+import runpy
 import shlex
 import subprocess
 import sys
@@ -18,6 +19,7 @@ ROOT = Path(__file__).resolve().parent.parent
 MANUAL = ROOT / "deploy" / "docs"
 REFERENCE = MANUAL / "reference.md"
 SYSTEMS = MANUAL / "systems.md"
+MODES = MANUAL / "modes.md"
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 FROZEN = ROOT / "store" / "model" / "legacy_text.c"  # texts that older releases stored, which must not change
 
@@ -138,11 +140,23 @@ def systems_page(pxectl: Path) -> str:
             + "\n## Media that are recognised but cannot boot\n\n" + table(["medium", "why, and what to do"], refused))
 
 
+def modes_page() -> str:
+    """The page up to the end of its HTML comment, then the table that the lab tests run."""
+    matrix = runpy.run_path(str(ROOT / "tests" / "lab" / "matrix" / "table.py"))
+    reasons = list(dict.fromkeys(reason for _, reason in matrix["REFUSED"].values()))
+
+    def cell(job: str, mode: str) -> str:
+        return f"no ({reasons.index(matrix['REFUSED'][job, mode][1]) + 1})" if (job, mode) in matrix["REFUSED"] else "yes"
+    rows = [[title, *(cell(job, mode) for mode in matrix["MODES"])] for job, title in matrix["JOBS"].items()]
+    return (MODES.read_text().partition("-->")[0] + "-->\n\n" + table(["job", *matrix["MODES"].values()], rows) + "\n"
+            + "".join(f"{number}. {reason}\n" for number, reason in enumerate(reasons, 1)))
+
+
 def main() -> int:
     build = Path(sys.argv[1]).resolve()
     reference = subprocess.run([build / "deploy" / "reference"], text=True, capture_output=True, check=True).stdout
     wrong = []
-    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(build / "ctl" / "pxectl"))):
+    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(build / "ctl" / "pxectl")), (MODES, modes_page())):
         if "--write" in sys.argv:
             page.write_text(text)
         if page.read_text() != text:

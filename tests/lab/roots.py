@@ -33,7 +33,7 @@ def make_debian(top, archive):
     (units / "systemd-networkd.service.d/log.conf").write_text("[Service]\nEnvironment=SYSTEMD_LOG_LEVEL=debug\n")  # logs renewals
 
 
-def make_tree(top, guest):
+def make_tree(top, guest, files=FILES):
     """The tree: the guest's kernel and initrd, and files that do not compress, with their sums."""
     for folder in ("boot", "etc", "usr/sbin", "data"):
         (top / folder).mkdir(parents=True)
@@ -42,7 +42,7 @@ def make_tree(top, guest):
     (top / f"boot/config-{VERSION}").write_text("CONFIG_SQUASHFS_ZSTD=y\n")
     (top / "usr/sbin/init").write_text("#!/bin/sh\n")
     sums = []
-    for number in range(FILES):
+    for number in range(files):
         data = os.urandom(4 << 20)
         (top / f"data/{number}").write_bytes(data)
         sums.append(f"{hashlib.sha256(data).hexdigest()}  data/{number}\n")

@@ -20,7 +20,7 @@ SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
 CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operator drain chaos golden upgrade")]
 BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
-            "identify refused_boot")
+            "identify refused_boot matrix.")
 RECIPES = lab("recipes answers install_scripts install_debian disks live_media windows")
 IMAGES = lab("image push damage refused")
 
@@ -68,7 +68,7 @@ TABLE = {
     "node/reserve": ["corpus/reserve", *LEASES, *lab("durable")],
     "node/rollout": [*SIM, *lab("rollout")],
     "node/segment": [*SIM, *lab("service networks interfaces ipv6_service")],
-    "node/service_ip": [*SIM, *lab("service ipv6_service takeover drain unit")],
+    "node/service_ip": [*SIM, *lab("matrix_failover service ipv6_service takeover drain unit")],
     "node/syslog": ["corpus/syslog", *lab("seeing ipv6_content")],
     "node/task": lab("api_tasks page_jobs power"),
     "node/tftp": lab("takeover personal damage drain hostile ipv6_content"),
@@ -109,6 +109,7 @@ TABLE = {
     "tests/golden": ["golden/", *lab("golden")],
     "tests/import": lab("imported_site ipv6_import"),
     "tests/lab": ["lab/"],
+    "tests/lab/matrix": lab("matrix"),
     "tests/sim": ["sim/"],
     "tests/storm": lab("storm load rack readers upgrade"),
     "tests/unit": ["unit/"],
@@ -127,6 +128,7 @@ def mirrored(path: PurePath) -> list[str]:
 def lab_uses() -> dict[str, set[str]]:
     """The modules that each module of tests/lab imports or starts."""
     texts = {path.stem: path.read_text(encoding="utf-8") for path in (ROOT / "tests" / "lab").glob("*.py")}
+    texts["matrix"] = "".join(path.read_text(encoding="utf-8") for path in (ROOT / "tests" / "lab" / "matrix").glob("*.py"))
     return {name: {*re.findall(r"^ *(?:import|from) (\w+)", text, re.M), *re.findall(r'\b(\w+)\.py"', text)} for name, text in texts.items()}
 
 

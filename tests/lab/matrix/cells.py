@@ -1,0 +1,49 @@
+"""Runs the cells of the table. The cells of one mode share a cluster, until one of them fails or uses it up."""
+
+import contextlib
+
+import pytest
+from conftest import faults
+
+from . import jobs
+from .modes import LAST_RELEASE, site_in
+from .table import JOBS, MODES, REFUSED, Refused
+
+
+def cells(short=()):
+    """The parameters of a test. Only the cells in `short` belong to the short run."""
+    def marks(job, mode):
+        return ([] if (job, mode) in short else [pytest.mark.full]) + ([pytest.mark.needs(f"build/{LAST_RELEASE}")] if mode == "upgrade" else [])
+    return [pytest.param(job, mode, id=f"{mode}-{job}", marks=marks(job, mode)) for mode in MODES for job in JOBS]
+
+
+class Sites(contextlib.ExitStack):
+    site = None
+
+    def get(self, mode):
+        if self.site is None or self.site.mode != mode or self.site.is_spent:
+            self.site = None
+            self.close()
+            self.site = self.enter_context(site_in(mode))
+        return self.site
+
+    def run(self, job, mode, loses_node):
+        site = self.get(mode)
+        try:
+            if (job, mode) in REFUSED:
+                with pytest.raises(Refused, match=REFUSED[job, mode][0]):
+                    getattr(jobs, job)(site, f"job-{job}")
+            else:
+                with site.losing(loses_node):
+                    getattr(jobs, job)(site, f"job-{job}")
+            site.assert_clean()
+            assert not [text for node in site.lab.nodes for text in faults(node)]
+        except BaseException:
+            site.is_spent = True
+            raise
+
+
+@pytest.fixture(scope="module")
+def sites():
+    with Sites() as made:
+        yield made

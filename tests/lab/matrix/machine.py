@@ -1,0 +1,104 @@
+"""A scripted UEFI machine. It uses only what the network tells it: it follows its leases and the real script, and fetches every URL in the
+kernel's arguments."""
+
+import hashlib
+import re
+import ssl
+import subprocess
+
+import ipv6
+
+from lab import PATIENCE, run
+
+from .ipxe import Exit, Ipxe, Started
+from .leases import lease4, lease6
+from .table import Refused
+
+LEASE = {"4": lease4, "6": lease6}
+NEEDS_IP4 = re.compile(r" (ip=dhcp|boot=live|boot=casper)( |$)")
+
+
+class Machine:
+    """families: the versions of IP that it uses, beginning with that of its firmware. enrolled: the PEM file of the machine authority."""
+
+    def __init__(self, client, families, authority=None):
+        self.client, self.name, self.mac, self.families, self.authority = client, client.name, client.mac, families, authority
+        self.trusts, self.urls, self.started = False, [], Started()
+        self.after_download = lambda url: None
+        if "6" in families:
+            ipv6.link_local(client.ns)
+
+    def curl(self, url, *options):
+        """The content, or None."""
+        trust = ["--cacert", self.authority] if self.trusts else []
+        done = subprocess.run(["ip", "netns", "exec", self.client.ns, "curl", "-fsSgL", "--noproxy", "*", *trust, *map(str, options), url],
+                              capture_output=True, check=False, timeout=2 * PATIENCE)
+        print(self.name, url, done.stderr.decode().strip() or f"{len(done.stdout)} bytes")
+        return done.stdout if done.returncode == 0 else None
+
+    def tftp(self, url):
+        """BusyBox retransmits a request about as soon as iPXE does; curl would wait for seconds."""
+        host, _, path = url.removeprefix("tftp://").partition("/")
+        done = self.client.run("busybox", "tftp", "-g", "-b", 1400, "-r", path, "-l", self.client.dir / "tftp", host, check=False)
+        print(self.name, url, done.stderr.strip())
+        return (self.client.dir / "tftp").read_bytes() if done.returncode == 0 else None
+
+    def download(self, url, stall_s=0):
+        """As a boot loader does: one attempt."""
+        limits = ["--connect-timeout", stall_s, "--speed-time", stall_s] if stall_s else []
+        content = self.tftp(url) if url.startswith("tftp:") else self.curl(url, *limits)
+        if content is not None:
+            self.urls.append(url)
+            self.after_download(url)
+        return content
+
+    def get(self, url, *options):
+        """As an installer does: it repeats a request that no server answers, but not one that fails."""
+        content = self.curl(url, "--connect-timeout", 1, "--retry", PATIENCE, "--retry-delay", 1, "--retry-max-time", PATIENCE, "--retry-connrefused",
+                            *options)
+        assert content is not None, url
+        return content
+
+    def boot(self, choice=None):
+        """Until the kernel or the disc starts. Raises Refused with the console's text if iPXE returns to the firmware."""
+        first = LEASE[self.families[0]](self.client, "firmware")
+        loader = self.download(first.url)
+        assert loader and loader.startswith(b"MZ"), first
+        if self.authority:
+            self.trusts = hashlib.sha256(ssl.PEM_cert_to_DER_cert(self.authority.read_text())).digest() in first.ipxe_options
+        leases = {family: LEASE[family](self.client, "ipxe") for family in sorted(self.families)}
+        settings = {"mac": self.mac, "mac:hexhyp": self.mac.replace(":", "-"), "platform": "efi", "buildarch": "x86_64",
+                    **{"ip" if family == "4" else "ip6": lease.ip for family, lease in leases.items()}}
+        ipxe = Ipxe(self.download, settings, choice)
+        try:
+            ipxe.do_chain({}, ipxe.expand(next(lease.url for lease in leases.values() if lease.url)))
+        except Exit as console:
+            raise Refused(str(console)) from None
+        except Started as started:
+            self.started = started
+            return started
+        raise AssertionError("iPXE got no script")
+
+    def start_system(self):
+        """The kernel has started, and configures the network."""
+        assert "4" in self.families or not NEEDS_IP4.search(self.started.args), f"the system waits for an IPv4 lease: {self.started.args}"
+        for family in self.families:
+            LEASE[family](self.client, "system")
+
+    def argument(self, name):
+        return re.search(rf"(?:^| ){re.escape(name)}=(\S+)", self.started.args)[1]
+
+    def follow(self, name, suffix=""):
+        """The file that a kernel argument names."""
+        return self.get(self.argument(name) + suffix)
+
+    def unpack(self, root):
+        """The files that the nodes have added to the initramfs."""
+        root.mkdir(exist_ok=True)
+        for name, content in self.started.initrds:
+            if content.startswith(b"07070"):
+                (self.client.dir / "cpio").write_bytes(content)
+                run("cpio", "-idu", "--quiet", "--no-absolute-filenames", "-F", self.client.dir / "cpio", cwd=root)
+            elif name:
+                (root / name).write_bytes(content)
+        return root
