@@ -70,7 +70,7 @@ static void locate_link_local(struct content_boot *boot, uint64_t self)
 }
 
 /* What DHCP heard of the machine: groups go by it; and what it booted. */
-static void read_machine(struct content_boot *boot)
+void content_boot_read_machine(struct content_boot *boot)
 {
 	struct boot_client *client = &boot->client;
 	const Pxe__Machine *machine = NULL;
@@ -156,7 +156,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	read_query(boot);
 	if (!(path->has_uuid && path->mac_bytes == 0))
 		content_boot_read_mac(boot, path);
-	read_machine(boot);
+	content_boot_read_machine(boot);
 }
 
 void content_boot_choose(struct content_boot *boot)

@@ -81,7 +81,7 @@ static bool is_chosen_by_scopes(const struct content_boot *boot)
 	       boot->client.profile[0] == '\0';
 }
 
-static bool lacks_firmware(const struct content_boot *boot)
+bool content_identify_lacks_firmware(const struct content_boot *boot)
 {
 	const struct model *model = boot->state->model;
 	struct model_levels room;
@@ -132,7 +132,7 @@ bool content_identify_waits(const struct content_boot *boot, const struct conten
 	if (sightings_of(boot) == NULL || !is_chosen_by_scopes(boot) ||
 		mode_of(boot) == PXE__DHCP_MODE__DHCP_OFF || has_waited_in_vain(boot))
 		return false;
-	bool is_required = lacks_firmware(boot);
+	bool is_required = content_identify_lacks_firmware(boot);
 
 	if (!boot->request->claim_tried && (is_required || is_worth_waiting(boot, path))) {
 		content->kind = CONTENT_CLAIM;
@@ -163,7 +163,7 @@ bool content_identify_asks(const struct content_boot *boot)
 {
 	return mode_of(boot) == PXE__DHCP_MODE__DHCP_OFF && is_chosen_by_scopes(boot) &&
 	       ((lacks_identity(boot) && !has_parameter(boot, "mac")) ||
-		       (lacks_firmware(boot) && !has_parameter(boot, "arch")));
+		       (content_identify_lacks_firmware(boot) && !has_parameter(boot, "arch")));
 }
 
 void content_identify_report(const struct content_boot *boot)
@@ -178,7 +178,7 @@ void content_identify_report(const struct content_boot *boot)
 		return;
 	bool is_unidentified = lacks_identity(boot);
 
-	if ((!is_unidentified && !lacks_firmware(boot)) ||
+	if ((!is_unidentified && !content_identify_lacks_firmware(boot)) ||
 		!atomic_compare_exchange_strong(
 			&source->report_due_ms, &due_ms, now_ms + REPORT_EVERY_MS))
 		return;

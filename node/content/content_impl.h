@@ -112,6 +112,9 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	const struct content_path *path);
 /* By the path, the query or the address. content_boot_init() omits this for a path with a UUID. */
 void content_boot_read_mac(struct content_boot *boot, const struct content_path *path);
+void content_boot_read_machine(struct content_boot *boot);
+/* Does the choice depend on firmware that is not known? */
+bool content_identify_lacks_firmware(const struct content_boot *boot);
 void content_boot_choose(struct content_boot *boot);
 /* Both, for a request that continues a boot. */
 void content_boot_resume(struct content_boot *boot, struct content_source *source,

@@ -421,9 +421,13 @@ static bool choose_by_name(struct content_boot *boot, const struct content_path 
 		text_uuid_swap(client->uuid, client->uuid);
 		content_boot_choose(boot);
 	}
-	if (choice->host != NULL && choice->host->n_mac == 0 && boot_once_is_open(choice->once)) {
-		/* Other boards may have this UUID, so the claim names the machine if it is known. */
+	/* Other boards may have this UUID, so a claim names the machine if it is known. Its firmware is
+	 * recorded under its MAC address. */
+	if (choice->host != NULL &&
+		((choice->host->n_mac == 0 && boot_once_is_open(choice->once)) ||
+			content_identify_lacks_firmware(boot))) {
 		content_boot_read_mac(boot, path);
+		content_boot_read_machine(boot);
 		content_boot_choose(boot);
 	}
 	return choice->host != NULL && choice->profile_name != NULL &&

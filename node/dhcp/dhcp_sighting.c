@@ -30,16 +30,35 @@ static void note_request(
 			sightings, request->wanted_ip, request->mac, request->mac_bytes, now_ms);
 }
 
+/* Another device may be using the address. */
+static void forget_ip(struct sightings *sightings, ipaddr ip, const uint8_t *mac, size_t mac_bytes,
+	uint64_t now_ms)
+{
+	struct sighting known;
+
+	if (sighting_of_ip(sightings, ip, &known) && known.mac_bytes == mac_bytes &&
+		memcmp(known.mac, mac, mac_bytes) == 0)
+		sighting_note_ip(sightings, ip, NULL, 0, now_ms);
+}
+
 void dhcp_sighting_note(
 	struct sightings *sightings, const struct dhcp_effects *effects, uint64_t now_ms)
 {
-	if (effects->received != NULL)
-		note_request(sightings, effects->received, now_ms);
+	const struct dhcp_request *request = effects->received;
+
+	if (request != NULL)
+		note_request(sightings, request, now_ms);
+	/* UEFI firmware releases an IPv6 address that it continues to use. */
+	if (request != NULL && (request->stage == DHCP_STAGE_DECLINE ||
+				       (request->stage == DHCP_STAGE_RELEASE && !request->is6)))
+		forget_ip(sightings, request->wanted_ip, request->mac, request->mac_bytes, now_ms);
 	for (size_t i = 0; i < effects->event_count; i++) {
 		const struct event *event = &effects->event[i];
 
 		if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK)
 			sighting_note_ip(
 				sightings, event->ip, event->mac, event->mac_bytes, now_ms);
+		else if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_NAK)
+			forget_ip(sightings, event->ip, event->mac, event->mac_bytes, now_ms);
 	}
 }

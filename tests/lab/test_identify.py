@@ -124,3 +124,23 @@ def test_hosts_without_a_mac_address_are_not_listed_as_unknown(site, client):
     assert list(listed("--unknown")) == [macs[""]]
     node.pxectl("host", "remove", "by-uuid", "by-id", "by-port", "--yes")
     assert len(listed("--unknown")) == len(macs)
+
+
+def test_a_request_by_uuid_gets_the_profile_of_the_machines_architecture(site, client):
+    node, uuid = site.nodes[0], "00000001-0002-0003-0004-000000000005"
+    node.pxectl("host", "add", client.name, "--uuid", uuid)
+    assert client.udhcpc(*UBOOT)
+    assert booted(fetch(client, node, f"pxelinux.cfg/{uuid}")) == {"arm"}
+
+
+@pytest.mark.full
+def test_a_declined_address_no_longer_identifies_its_machine(site, client):
+    node, raw = site.nodes[0], RawClient(client)
+    raw.mac = "52:54:00:79:0d:01"
+    node.pxectl("host", "add", client.name, "--mac", raw.mac, "--profile", "own")
+    ack = raw.lease(options={"60": b"PXEClient".hex(), "93": "0000"})
+    with site.receiving("dhcp_decline"):
+        raw.ask("send", type="decline", requested=ack["ip"], server=ack["server"])
+    raw.close()
+    run("ip", "-n", client.ns, "addr", "add", f"{ack['ip']}/24", "dev", "eth0")
+    wait_for("the device with that address to get the default profile", lambda: booted(fetch(client, node, "boot.ipxe")) == {"default"})
