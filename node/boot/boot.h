@@ -57,7 +57,7 @@ struct boot_source {
 	/* Optional: every profile by name, for the built-in menu; false stops. */
 	void (*each_profile)(
 		void *ctx, bool (*visit)(void *visit_ctx, const void *profile), void *visit_ctx);
-	/* Optional: whether there are subnets, and all of them are IPv6. */
+	/* Optional: whether there are subnets, and they and the nodes have only IPv6. */
 	bool (*is_ip6_only)(void *ctx);
 	/* Optional: the next boot of a host, once; NULL: none. */
 	const Pxe__Once *(*once)(void *ctx, const char *host);

@@ -27,10 +27,12 @@ int boot_ip4_refuse(const char *args, char *ret_error, size_t error_bytes)
 {
 	const char *argument = boot_ip4_argument(args);
 
-	if (argument == NULL)
+	/* A system that loads nothing from the network may start anyway. */
+	if (argument == NULL || (strstr(args, "_url") == NULL && strstr(args, "server") == NULL &&
+					strstr(args, "://") == NULL))
 		return 0;
 	return error_set(-EINVAL, ret_error, error_bytes,
-		"the kernel argument %s requires IPv4, but all subnets are IPv6. With a dracut "
+		"the kernel argument %s requires IPv4, but the nodes and subnets have only IPv6. With a dracut "
 		"initrd, use ip=dhcp6. If another server assigns IPv4 addresses, add its subnet "
 		"with --dhcp off",
 		argument);

@@ -6,7 +6,7 @@
 
 /* The first of these kernel arguments that requires IPv4, or NULL. */
 const char *boot_ip4_argument(const char *args);
-/* For a cluster whose subnets are all IPv6. Returns -EINVAL with a message if the arguments require IPv4. */
+/* For a cluster without IPv4. Returns -EINVAL with a message if the arguments require IPv4. */
 int boot_ip4_refuse(const char *args, char *ret_error, size_t error_bytes);
 
 #endif

@@ -114,13 +114,17 @@ static bool count_ip6_subnet(void *ctx, const void *object)
 	return *count > 0;
 }
 
-/* In proxy mode, the other server's subnet need not be declared. */
+/* Where a node has an IPv4 address, another server may assign IPv4 addresses in an undeclared subnet. */
 static bool model_source_is_ip6_only(void *ctx)
 {
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = 0;
 
+	for (size_t i = model_members(ctx, members, MODEL_MEMBERS_MAX); i-- > 0;)
+		if (members[i]->serve_ip.len == 4)
+			return false;
 	model_each(ctx, PXE__OBJECT_KIND__OBJECT_SUBNET, count_ip6_subnet, &count);
-	return count > 0 && model_dhcp_mode(ctx, NULL) != PXE__DHCP_MODE__DHCP_PROXY;
+	return count > 0;
 }
 
 void boot_levels_of_model(const struct model *model, const struct boot_client *client,
