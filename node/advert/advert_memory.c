@@ -223,8 +223,9 @@ bool advert_memory_review(struct advert_memory *memory, const struct model *mode
 		if (now_ms >= item->until_ms)
 			continue;
 		/* `alone` counts beside a router, too: its arrival must not withdraw anything. */
-		item->is_stale =
-			!content_has(&link->alone, item) && !is_configured(item, model, interface);
+		item->is_stale = !content_has(&link->alone, item) &&
+				 !content_has(&link->beside_router, item) &&
+				 !is_configured(item, model, interface);
 		has_withdrawn |= is_withdrawn(item, now_ms);
 		memory->items[kept++] = *item;
 	}
