@@ -17,6 +17,7 @@
 #include "node/webhook/hook_box.h"
 #include "node/webhook/hook_text.h"
 #include "proto/base/array.h"
+#include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/rule/defaults.h"
 #include "store/model/secret_map.h"
@@ -353,4 +354,34 @@ size_t admin_limits_get(const struct admin_limits *limits, const struct model *m
 			limit->message.warning = limit->text;
 	}
 	return count;
+}
+
+/* Nodes of different versions have different tables, so a row is identified by its name. */
+static uint32_t id_of(const struct row *row)
+{
+	return hash_string(row->name);
+}
+
+uint32_t admin_limits_overload(const struct admin_limits *limits)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(rows); i++)
+		if (is_of_node(&rows[i]) &&
+			do_machines_suffer(&rows[i], &limits->load[i], (struct usage){0, 0}))
+			return id_of(&rows[i]);
+	return 0;
+}
+
+void admin_limits_describe_overload(
+	uint32_t overload, const char *node, char ret_text[ADMIN_LIMIT_TEXT_BYTES])
+{
+	const char *what = "requests", *effect = "it refuses some";
+
+	for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+		if (id_of(&rows[i]) == overload) {
+			what = rows[i].what;
+			effect = rows[i].effect;
+		}
+	}
+	snprintf(ret_text, ADMIN_LIMIT_TEXT_BYTES, "%.63s stays at its limit of %s: %s", node, what,
+		effect);
 }

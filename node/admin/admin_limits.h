@@ -34,5 +34,10 @@ void admin_limits_sample(struct admin_limits *limits, const struct admin_config 
 /* The limits that apply to this state. Returns their number. */
 size_t admin_limits_get(const struct admin_limits *limits, const struct model *model,
 	const char *node, struct admin_limit ret_list[ADMIN_LIMITS_MAX]);
+/* For PeerStatus.overload: identifies a limit of this node from which machines suffer; 0: none. */
+uint32_t admin_limits_overload(const struct admin_limits *limits);
+/* Describes another node's overload. */
+void admin_limits_describe_overload(
+	uint32_t overload, const char *node, char ret_text[ADMIN_LIMIT_TEXT_BYTES]);
 
 #endif

@@ -197,6 +197,7 @@ static void on_tick(uv_timer_t *timer)
 	admin_trial_tick(admin, now_ms);
 	admin_unread_sweep(&admin->unread);
 	admin_limits_sample(admin->limits, &admin->config, admin_model(admin), now_ms);
+	replica_set_overload(admin->config.replica, admin_limits_overload(admin->limits));
 }
 
 /* The tick ends what a revoked key has open. It runs before any further request is read, but after

@@ -219,6 +219,17 @@ static void find_in_limits(struct status *status)
 	for (size_t i = 0; i < status->message.n_limits; i++)
 		if (status->limits[i].is_problem)
 			admin_status_problem(status, "limit", "%s", status->limits[i].text);
+	for (unsigned i = 0; i < status->view.member_count; i++) {
+		const struct replica_member_view *node = &status->view.member[i];
+		const Pxe__Member *member = model_member(admin_model(status->admin), node->id);
+		char text[ADMIN_LIMIT_TEXT_BYTES];
+
+		if (!node->live || node->status.overload == 0 || member == NULL ||
+			strcmp(member->name, status->message.node) == 0)
+			continue;
+		admin_limits_describe_overload(node->status.overload, member->name, text);
+		admin_status_problem(status, "limit", "%s", text);
+	}
 }
 
 void admin_status_find_problems(struct status *status)

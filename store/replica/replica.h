@@ -253,6 +253,8 @@ int replica_journal_each(struct replica *replica,
 void replica_journal_state(struct replica *replica, unsigned count, uint64_t oldest_state_ms);
 /* PeerStatus.holds_results; a change is sent at once. */
 void replica_set_holds_results(struct replica *replica, bool holds_results);
+/* PeerStatus.overload. */
+void replica_set_overload(struct replica *replica, uint32_t overload);
 /* Of the process: JournalEntry.incarnation. */
 uint64_t replica_incarnation(const struct replica *replica);
 

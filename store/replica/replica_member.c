@@ -194,6 +194,11 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	}
 }
 
+void replica_set_overload(struct replica *r, uint32_t overload)
+{
+	r->status.overload = overload;
+}
+
 void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status)
 {
 	*status = r->status;

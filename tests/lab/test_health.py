@@ -148,3 +148,20 @@ def test_a_restored_cluster_that_refuses_new_machines_and_lacks_its_images(lab, 
     expect_problem(node, "boot", "no node has the files of image tiny")
     node.pxectl("image", "push", "tiny", files)
     expect_healthy(node)
+
+
+@pytest.mark.full
+def test_a_node_that_stays_at_a_limit_fails_the_health_at_other_nodes(lab, client):
+    busy, idle = lab.nodes[0], lab.spare
+    lab.nodes.append(idle)
+    lab.join(idle)
+    busy.pxectl("cluster", "set", "unknown-per-s=1")
+    idle.exec("nft", "table netdev test { chain in { type filter hook ingress device eth0 priority 0; udp dport 67 drop; }; }")
+    raw = RawClient(client)
+
+    def reasons():
+        raw.each([{"mac": f"02:{os.urandom(5).hex(':')}"} for _ in range(10)], tries=2, wait=0.2)
+        return [problem["text"] for problem in idle.own_status()["problems"] if problem["kind"] == "limit"]
+    assert wait_for("the problem", reasons)[0].startswith(f"{busy.name} stays at its limit of new unknown DHCP clients per second")
+    raw.close()
+    assert idle.pxectl("--node", idle.name, "health", check=False).returncode == 1
