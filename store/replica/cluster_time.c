@@ -178,3 +178,16 @@ uint64_t cluster_time_agreed_ms(
 	}
 	return 0;
 }
+
+uint64_t cluster_time_nearest_ms(
+	const struct cluster_time_sample *sample, size_t sample_count, uint64_t real_ms)
+{
+	uint64_t clock_ms[CLUSTER_TIME_SAMPLES_MAX], lowest_ms, spread_ms;
+
+	for (size_t i = 0; i < sample_count; i++)
+		clock_ms[i] = sample[i].wall_ms;
+	(void)cluster_time_median(clock_ms, sample_count, &lowest_ms, &spread_ms);
+	if (lowest_ms > real_ms)
+		return lowest_ms;
+	return lowest_ms + spread_ms < real_ms ? lowest_ms + spread_ms : 0;
+}

@@ -82,5 +82,8 @@ void cluster_time_slew(struct cluster_time *time, uint64_t boot_ms,
  * their median, or 0. Clocks that are not synchronised do not outvote one that is. */
 uint64_t cluster_time_agreed_ms(
 	const struct cluster_time_sample *sample, size_t sample_count, size_t needed);
+/* For clocks that disagree: if all of them are on the same side of real_ms, the nearest one; else 0. */
+uint64_t cluster_time_nearest_ms(
+	const struct cluster_time_sample *sample, size_t sample_count, uint64_t real_ms);
 
 #endif

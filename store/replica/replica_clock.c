@@ -311,7 +311,9 @@ static uint64_t clock_proven_ms(const struct replica *r, uint64_t wall_ms, uint6
 		return cluster_time_heading(&r->time, r->now_ms);
 	if (clock->fact_boot_ms != 0 && r->now_ms >= clock->fact_boot_ms)
 		return clock->fact.cluster_ms + (r->now_ms - clock->fact_boot_ms);
-	uint64_t by_uptime_ms = clock->fact.cluster_ms + r->now_ms;
+	/* A restore or a recovery stores no uptime, and the host may have been up long before it. */
+	uint64_t by_uptime_ms =
+		clock->fact.cluster_ms + r->now_ms - (clock->fact_boot_ms == 0 ? r->opened_ms : 0);
 	uint64_t by_clocks_ms = clock_min(
 		clock_follow_ms(&clock->fact, wall_ms), clock_follow_ms(&clock->right, right_ms));
 	return by_clocks_ms > by_uptime_ms ? by_clocks_ms : by_uptime_ms;

@@ -58,11 +58,29 @@ static size_t time_samples(
 	return count;
 }
 
+/* The same for this node's own time, if it has the entries of a later leader but not its time. */
+static void time_drop_superseded(struct replica *r)
+{
+	uint64_t index = r->raft.last;
+
+	if (r->clock.term >= r->raft.term || !state_level_is(r->model, STATE_LEVEL_REAL_TIME))
+		return;
+	while (index > 0 && raft_term_at(&r->raft, index) == r->raft.term)
+		index--;
+	uint64_t term = raft_term_at(&r->raft, index);
+
+	if (term <= r->clock.term)
+		return;
+	r->clock.term = term;
+	cluster_time_init(&r->time, r->time.floor_ms, r->now_ms);
+}
+
 void replica_time_lead(struct replica *r)
 {
 	struct cluster_time_sample sample[CLUSTER_TIME_SAMPLES_MAX];
 	if (r->raft.role != RAFT_LEADER || replica_fresh_slept(r))
 		return; /* what has passed meanwhile is looked at first, in the next tick */
+	time_drop_superseded(r);
 	size_t count = time_samples(r, sample, CLUSTER_TIME_SAMPLES_MAX);
 	size_t majority = raft_conf_majority(raft_conf_in_force(&r->raft, NULL));
 	for (size_t i = 0; i < count; i++)
@@ -100,6 +118,8 @@ bool replica_time_correction(struct replica *r, int64_t *ret_offset_ms)
 	size_t count = time_samples(r, sample, CLUSTER_TIME_SAMPLES_MAX);
 	size_t majority = raft_conf_majority(raft_conf_in_force(&r->raft, NULL));
 	uint64_t wall_ms = cluster_time_agreed_ms(sample, count, majority);
+	if (wall_ms == 0 && count >= majority)
+		wall_ms = cluster_time_nearest_ms(sample, count, replica_real_ms(r));
 	int64_t offset_ms = (int64_t)wall_ms - (int64_t)cluster_time_now(&r->time, r->now_ms);
 	if (wall_ms == 0 || wall_ms > REAL_TIME_MAX_MS ||
 		llabs(offset_ms - real_time_offset_ms(model_real_time(r->model))) <=

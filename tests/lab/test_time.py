@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from conftest import BUILD, finish, make_lab
+from test_backup import restore_options
 
 from lab import remove, run, wait_for
 
@@ -132,3 +133,35 @@ def test_a_cluster_that_was_created_with_a_wrong_clock_shows_real_times(lab, yea
     wait_for("the API to refuse the key", lambda: run(
         "ip", "netns", "exec", node.ns, "curl", "-sk", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}",
         "-H", f"Authorization: Bearer {token}", f"https://{node.ip}:7443/api/v1/leases").stdout == "401")
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("lab", [1], indirect=True)
+def test_the_uptime_of_its_host_does_not_shorten_the_wait_after_a_restore(lab):
+    """The backup is three days old, and the new host's clock is not synchronised."""
+    [node] = lab.nodes
+    set_clocks(lab.nodes, -3 * DAY, True)
+    lab.form()
+    add_pool(node)
+    node.pxectl("backup", "create", lab.dir / "backup.pxb")
+    node.kill(signal.SIGTERM)
+    node.wipe()
+    Path(node.environment["PXE_CLOCK"]).write_bytes(struct.pack("qq", 0, 0))
+    node.exec("env", *(f"{name}={value}" for name, value in node.environment.items()), node.bin / "ctl" / "pxectl", "--dir", node.conf,
+              "backup", "restore", lab.dir / "backup.pxb", "--node-name", node.name, *restore_options(node))
+    node.start()
+    wait_time(lab, 0)
+    status = node.status()
+    assert int(status["unknown_until_ms"]) - int(status["cluster_ms"]) > (3600 - NEAR) * 1000
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("lab", [2], indirect=True)
+def test_dates_follow_clocks_that_disagree_but_are_all_ahead(lab):
+    lab.form()
+    for node in lab.nodes:
+        node.kill(signal.SIGTERM)
+        set_clocks([node], 3 * DAY + 10 * node.number, False)
+    for node in lab.nodes:
+        node.start()
+    wait_time(lab, 3 * DAY)
