@@ -60,6 +60,26 @@ static bool ends_boot(const struct dhcp_step *step)
 	return machine != NULL && step->view->now_ms < machine->boot_ms + BOOT_MAX_MS;
 }
 
+/* Returns the first address of any IA that is not of the client's link; 0: there is none. */
+static ipaddr find_off_link(const struct dhcp_step *step)
+{
+	struct dhcp6_bytes rest = dhcp6_step_request(step)->message.options;
+	struct dhcp6_address address;
+	struct dhcp6_ia ia;
+	while (dhcp6_next_ia(&rest, DHCP6_IA_NA, &ia))
+		while (dhcp6_next_address(&ia.options, &address))
+			if (address.ip != 0 && dhcp_step_subnet_of(step, address.ip) == NULL)
+				return address.ip;
+	return 0;
+}
+
+/* RFC 8415 §18.3.2. A node that may not know a new subnet takes the address as a hint instead. */
+static bool requests_off_link(const struct dhcp_step *step)
+{
+	return step->request->stage == DHCP_STAGE_SELECTING && step->subnet != NULL &&
+	       step->view->has_quorum && step->view->fresh && find_off_link(step) != 0;
+}
+
 static enum dhcp_count locate(struct dhcp_step *step)
 {
 	const struct dhcp6_request *request = dhcp6_step_request(step);
@@ -69,7 +89,7 @@ static enum dhcp_count locate(struct dhcp_step *step)
 	step->subnet = model_subnet_of(model, request->common.link_ip);
 	step->mode = step->subnet != NULL ? model_dhcp_mode(model, step->subnet)
 					  : PXE__DHCP_MODE__DHCP_ON;
-	step->is_leaseless = needs_no_lease(request, step->subnet);
+	step->is_leaseless = needs_no_lease(request, step->subnet) || requests_off_link(step);
 	step->ends_boot = ends_boot(step);
 	dhcp6_reply_server_duid(model, duid);
 	step->is_for_other = named.size > 0 && (named.size != sizeof duid ||
@@ -135,19 +155,6 @@ static bool observe(struct dhcp_step *step, enum dhcp_count dropped)
 	return stage == DHCP_STAGE_RELEASE || step->request->wanted_ip == 0;
 }
 
-/* Returns the first address of any IA that is not of the client's link; 0: there is none. */
-static ipaddr find_off_link(const struct dhcp_step *step)
-{
-	struct dhcp6_bytes rest = dhcp6_step_request(step)->message.options;
-	struct dhcp6_address address;
-	struct dhcp6_ia ia;
-	while (dhcp6_next_ia(&rest, DHCP6_IA_NA, &ia))
-		while (dhcp6_next_address(&ia.options, &address))
-			if (address.ip != 0 && dhcp_step_subnet_of(step, address.ip) == NULL)
-				return address.ip;
-	return 0;
-}
-
 /* The inventory learns the address only if it is the client's. */
 static void confirm(struct dhcp_step *step)
 {
@@ -165,7 +172,7 @@ static void answer_confirm(struct dhcp_step *step)
 {
 	const struct dhcp_view *view = step->view;
 	ipaddr wrong_ip = find_off_link(step);
-	if (step->request->wanted_ip == 0) {
+	if (step->request->wanted_ip == 0 && wrong_ip == 0) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
 	} else if (wrong_ip == 0) {
 		confirm(step);
@@ -183,7 +190,7 @@ static void answer_leaseless(struct dhcp_step *step)
 {
 	const struct dhcp_plan plan = {
 		.kind = DHCP_PLAN_NAK, .subnet = step->subnet, .why = "this subnet is stateless"};
-	if (step->request->stage == DHCP_STAGE_INIT_REBOOT)
+	if (step->request->stage == DHCP_STAGE_INIT_REBOOT || requests_off_link(step))
 		answer_confirm(step);
 	else if (step->request->stage == DHCP_STAGE_REBINDING)
 		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);

@@ -311,7 +311,13 @@ bool dhcp6_reply_status(struct dhcp_step *step, enum dhcp6_status status, const 
 	struct dhcp6_builder builder;
 	begin(step, DHCP6_REPLY, &builder);
 	dhcp6_build_status(&builder, status, text);
-	if (step->request->stage != DHCP_STAGE_INIT_REBOOT && step->subnet != NULL) {
+	if (step->request->stage == DHCP_STAGE_SELECTING) {
+		dhcp6_build_open_ia(&builder, DHCP6_IA_NA, dhcp6_step_request(step)->ia.iaid, 0, 0);
+		dhcp6_build_status(&builder, status, text);
+		dhcp6_build_close(&builder);
+		refuse_other_ias(dhcp6_step_request(step), DHCP6_IA_NA, &builder);
+		refuse_other_ias(dhcp6_step_request(step), DHCP6_IA_PD, &builder);
+	} else if (step->request->stage != DHCP_STAGE_INIT_REBOOT && step->subnet != NULL) {
 		put_unbound_ias(step, DHCP6_IA_NA, &builder);
 		put_unbound_ias(step, DHCP6_IA_PD, &builder);
 	}

@@ -21,7 +21,7 @@ void dhcp6_reply_server_duid(const struct model *model, uint8_t ret_duid[DHCP6_S
 
 /* As dhcp_protocol.send. DHCPv6 has no NAK: a refusal is NoAddrsAvail in each IA_NA. */
 bool dhcp6_reply_send(struct dhcp_step *step, const struct dhcp_plan *plan);
-/* The REPLY to a CONFIRM, RELEASE or DECLINE. */
+/* The REPLY to a CONFIRM, RELEASE or DECLINE, or to a REQUEST for an address of another link. */
 bool dhcp6_reply_status(struct dhcp_step *step, enum dhcp6_status status, const char *text);
 
 #endif

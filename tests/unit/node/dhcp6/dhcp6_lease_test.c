@@ -311,6 +311,17 @@ static void confirm_is_refused_only_on_the_newest_state(void **state) /* [P4] */
 	expect_status(rig, DHCP6_SUCCESS);
 }
 
+static void a_request_for_an_address_of_another_link_is_refused(void **state)
+{
+	struct rig *rig = rig_of(state);
+	rig_send6(rig, &(struct ask6){.type = DHCP6_REQUEST, .client = 1, .ip = {FAR6(7)}});
+	struct dhcp6_ia ia = rig_ia6(rig, DHCP6_REPLY);
+	assert_true(ia.options.size >= 6);
+	assert_int_equal(ia.options.data[1], DHCP6_STATUS_CODE);
+	assert_int_equal(ia.options.data[5], DHCP6_NOT_ON_LINK);
+	assert_false(rig->effects.has_proposal);
+}
+
 static void every_node_answers_release_at_once_and_keeps_the_lease(void **state) /* FIELD6 4, 5 */
 {
 	struct rig *rig = rig_of(state);
@@ -617,6 +628,7 @@ int main(void)
 		TEST(solicit_is_answered_from_any_state_without_the_log),
 		TEST(request_is_answered_after_its_commit),
 		TEST(the_requested_address_is_only_a_hint),
+		TEST(a_request_for_an_address_of_another_link_is_refused),
 		TEST(a_repeated_request_needs_a_confirmation_but_no_commit),
 		TEST(rapid_commit_is_used_only_where_configured),
 		TEST(renew_and_rebind_extend_known_and_unknown_leases),
