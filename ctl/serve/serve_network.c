@@ -326,12 +326,29 @@ int serve_network_configure(
 	return result == CTL_OK ? serve_network_start(ctl, in, network) : result;
 }
 
+/* In a directory of version 0.3.0, the identifier does not follow the host's address by itself. */
+static int move_server_id(
+	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
+{
+	const Pxe__ObjectList *list;
+	char setting[TEXT_IP_BYTES + 16];
+	int result = client_objects(ctl, KIND(SETTINGS), NULL, &list);
+
+	if (result != CTL_OK || list->settings->n_service_ip > 0 ||
+		msg_ip_get(list->settings->server_ip) == network->ip)
+		return result;
+	snprintf(setting, sizeof setting, "server_id=%s", TEXT_IP(network->ip));
+	return serve_step(ctl, in, COMMAND_WORDS("cluster", "set", setting, "--yes"));
+}
+
 int serve_network_start(
 	struct ctl *ctl, const struct invocation *in, const struct serve_network *network)
 {
 	const Pxe__ObjectList *list;
-	int result = client_objects(ctl, KIND(POOL), NULL, &list);
+	int result = move_server_id(ctl, in, network);
 
+	if (result == CTL_OK)
+		result = client_objects(ctl, KIND(POOL), NULL, &list);
 	if (result != CTL_OK)
 		return result;
 	return serve_step(ctl, in,

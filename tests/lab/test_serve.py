@@ -300,7 +300,10 @@ def test_a_directory_of_release_0_3_0_gets_the_built_in_menu(lab, host, router, 
             server.pxectl("host", "add", "pc", "--mac", client.mac, "--profile", "serve-menu")
     finally:
         host.bin = ours
-    with serving(host, *data) as server:
+    host.ip = "10.77.0.31"
+    host.exec("sh", "-ec", f"ip -4 address flush dev eth0; ip address add {host.ip}/24 dev eth0")
+    with serving(host, *data, "--interface", "eth0") as server:
+        assert json.loads(server.pxectl("-o", "json", "status"))["server_ip"] == host.ip
         client.udhcpc()
         assert menu(client, host) == ["Local disk", "linux"] and "choose --timeout 30000 selected" in script(client, host)
         assert server.pxectl("-o", "name", "profile", "list").split() == ["linux"]
