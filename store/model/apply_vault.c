@@ -25,15 +25,6 @@ const Pxe__Secret *model_secret(const struct model *model, const char *name)
 	return internal_find(model, RECORD_SECRET, name, strlen(name));
 }
 
-void model_each_secret(
-	const struct model *model, bool (*visit)(void *ctx, const Pxe__Secret *secret), void *ctx)
-{
-	const struct shelf *secrets = &model->shelf[RECORD_SECRET];
-	for (size_t i = 0; i < secrets->count; i++)
-		if (!visit(ctx, (const Pxe__Secret *)secrets->records[i]->message))
-			return;
-}
-
 /* A member that stays has this key. */
 static bool vault_is_for(const struct model *model, ProtobufCBinaryData public_key)
 {

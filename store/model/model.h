@@ -247,9 +247,6 @@ bool model_vault_has(const struct model *model, const Pxe__Member *member);
 /* It has one, and nobody who stays has: without it, all secrets are lost. */
 bool model_vault_hangs_on(const struct model *model, const Pxe__Member *leaving);
 const Pxe__Secret *model_secret(const struct model *model, const char *name);
-/* By name; false stops. */
-void model_each_secret(
-	const struct model *model, bool (*visit)(void *ctx, const Pxe__Secret *secret), void *ctx);
 /* Keys of the API that were changed; NULL: there was never anything about them. */
 const Pxe__ApiKeys *model_api_keys(const struct model *model);
 /* Of the secret that holds the other half of an API key: "api/" and 16 digits. */
