@@ -125,6 +125,8 @@ static void begin(struct scenario *scenario)
 	struct sim *sim = scenario->sim;
 
 	sim_setup(sim);
+	if (scenario->has_boots)
+		scenario_boot_setup(sim);
 	for (unsigned i = 0; i < sim->client_count; i++) {
 		sim->client[i].scripted = true;
 		sim->client[i].relayed = sim->client[i].strays = false;

@@ -138,6 +138,8 @@ void sim_machine_retire(struct sim *sim, struct sim_machine *machine);
 
 /* ---- sim_site.c */
 void sim_site_setup(struct sim *sim);
+/* The part of that which adds the installers and makes the disk the default. */
+void sim_site_put_profiles(struct sim *sim);
 /* Repeats an unanswered command, and reads the one-time boots. true: a command may follow. */
 bool sim_site_poll(struct sim *sim);
 void sim_site_draw(struct sim *sim);

@@ -371,7 +371,7 @@ void sim_machine_on_reply(struct sim *sim, struct sim_request *request)
 {
 	struct sim_machine *machine = request->machine;
 
-	if (machine->request != request)
+	if (machine->request != request || machine->client->scripted)
 		return;
 	machine->request = NULL;
 	trace_reply(sim, request);

@@ -777,6 +777,13 @@ static void put_default_profile(struct sim *sim)
 	pxe__settings__free_unpacked(object.settings, NULL);
 }
 
+void sim_site_put_profiles(struct sim *sim)
+{
+	put_default_profile(sim);
+	for (unsigned i = 0; i < SIM_INSTALLERS; i++)
+		put_profile(sim, i);
+}
+
 void sim_site_setup(struct sim *sim)
 {
 	struct sim_site *site = mem_calloc(1, sizeof *site);
@@ -785,9 +792,7 @@ void sim_site_setup(struct sim *sim)
 	sim->erase->site = site;
 	site->sim = sim;
 	site->busy_permille = sim_between(sim, 150, 700);
-	put_default_profile(sim);
-	for (unsigned i = 0; i < SIM_INSTALLERS; i++)
-		put_profile(sim, i);
+	sim_site_put_profiles(sim);
 	add_group(&changes, false);
 	for (unsigned i = 0; i < sim->client_count; i++) {
 		struct entry *entry = &site->config.entries[i];
