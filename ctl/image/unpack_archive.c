@@ -169,8 +169,12 @@ bool unpack_archive_is_tar(int fd)
 	bool is_tar;
 
 	if (open_tar(&reader, fd)) {
-		/* A file that begins with zeros, such as a disk image, reads as an empty archive. */
-		is_tar = archive_read_next_header(reader.archive, &entry) != ARCHIVE_EOF;
+		/* A file that begins with zeros, such as a disk image, reads as an empty archive. If the
+		 * sum of its first sector happens to be 0, it reads as an entry without a name. */
+		int result = archive_read_next_header(reader.archive, &entry);
+		const char *name = result == ARCHIVE_OK ? archive_entry_pathname(entry) : NULL;
+
+		is_tar = result != ARCHIVE_EOF && (name == NULL || name[0] != '\0');
 	} else {
 		const struct unpack_stream_state *state = unpack_stream_state(reader.stream);
 		is_tar = state->error != NULL && (state->is_at_file_end || state->is_unsupported);

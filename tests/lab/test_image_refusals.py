@@ -139,3 +139,15 @@ def test_zstd_is_read_with_any_window_and_in_several_frames(node, tmp_path, comm
     node.pxectl("image", "push", "long-disk", make(f"{DISK} cat raw | {command} >$1", tmp_path, tmp_path / "disk"), "--disk")
     node.pxectl("image", "push", "plain-disk", tmp_path / "raw", "--disk")
     assert files_of(node, "long-disk") == files_of(node, "plain-disk")
+
+
+def test_a_disk_whose_first_sector_has_the_checksum_of_a_tar_header_is_a_disk(node, tmp_path):
+    """A tar header's checksum is the sum of its signed bytes, with eight spaces for the checksum itself."""
+    raw = make(f"{DISK} mv raw $1", tmp_path, tmp_path / "disk")
+    data = bytearray(raw.read_bytes())
+    data[432:444] = bytes(12)
+    for at in range(432, 444):
+        data[at] = max(-128, min(127, -8 * 32 - sum(memoryview(data)[:512].cast("b")))) % 256
+    raw.write_bytes(data)
+    node.pxectl("image", "push", "lookalike", raw, "--disk")
+    assert "disk.map" in files_of(node, "lookalike")
