@@ -227,7 +227,7 @@ static void make_filter(
 	snprintf(ret_filter->pattern, sizeof ret_filter->pattern, "%s", text);
 	if (host != NULL)
 		(void)add_host(ret_filter, host);
-	else
+	else if (strpbrk(text, "*?[\\") != NULL)
 		model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_HOST, add_host, ret_filter);
 }
 

@@ -61,9 +61,10 @@ static void on_turn(uv_timer_t *lane)
 	size_t count = look_at(lane, &pending);
 
 	assert(count > 0);
-	/* Work that has begun is the check of a rollout or the status of DNS. With rests, its client
-	 * would time out. */
-	const bool rests = lane == &admin->web_lane && pending->maker->begin != NULL;
+	/* Only lists of leases rest. The clients of other work would time out, or be refused. */
+	const bool rests = lane == &admin->web_lane && pending->maker->begin != NULL &&
+			   pending->list != NULL &&
+			   pending->list->kind == PXE__OBJECT_KIND__OBJECT_LEASE;
 	if ((pending->work == NULL && !begin(pending)) || !pending->maker->next(pending->work)) {
 		admin_long_drop(pending);
 		if (count == 1)

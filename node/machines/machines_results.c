@@ -1,5 +1,6 @@
 #include "node/machines/machines_results.h"
 
+#include "node/boot/boot_choice.h"
 #include "node/boot/boot_ready.h"
 #include "node/log/log.h"
 #include "node/machines/machines_change.h"
@@ -8,6 +9,7 @@
 #include "node/machines/machines_unproven.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
+#include "store/model/census.h"
 #include "store/model/lookup_once.h"
 #include "store/model/message.h"
 #include "store/model/state_level.h"
@@ -476,7 +478,8 @@ static bool end_if_overdue(void *ctx, const void *once)
 	struct machines_results *results = ctx;
 	char text[] = "";
 
-	if (model_once_is_overdue(once, replica_now_ms(results->config->replica)))
+	if (boot_once_is_open(once) &&
+		model_once_is_overdue(once, replica_now_ms(results->config->replica)))
 		queue_end(results, once, PXE__BOOT_END_KIND__BOOT_END_SILENT, text,
 			(ProtobufCBinaryData){0, NULL}, 0);
 	return true;
@@ -507,7 +510,9 @@ void machines_results_tick(struct machines_results *results)
 	replica_get_view(results->config->replica, &view);
 	watch_quorum(results, &view);
 	retry_ends(results);
-	model_each(model_of(results), PXE__OBJECT_KIND__OBJECT_ONCE, end_if_overdue, results);
+	if (model_census(model_of(results))->open_profiles.entries.count > 0)
+		model_each(
+			model_of(results), PXE__OBJECT_KIND__OBJECT_ONCE, end_if_overdue, results);
 }
 
 /* ---- results that a further try must wait for */

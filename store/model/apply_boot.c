@@ -485,6 +485,8 @@ Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
 bool apply_boot_uses(const struct model *model, const char *profile, const char **ret_host)
 {
 	const Pxe__Once *once;
+	if (!tally_has(&model->census.open_profiles, profile))
+		return false;
 	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
 		*ret_host = once->host;
 		if (internal_once_is_open(once) && strcmp(once->profile, profile) == 0)
