@@ -158,6 +158,7 @@ int serve_network_choose(const struct ctl *ctl, const struct invocation *in,
 			"choose the machines' network with --interface. This host has: %s", text);
 	chosen.has_range = wanted.first != 0;
 	*ret_network = chosen;
+	ret_network->kept_ip = kept != NULL ? kept->serve_ip : 0;
 	return CTL_OK;
 }
 
@@ -334,8 +335,8 @@ static int move_server_id(
 	char setting[TEXT_IP_BYTES + 16];
 	int result = client_objects(ctl, KIND(SETTINGS), NULL, &list);
 
-	if (result != CTL_OK || list->settings->n_service_ip > 0 ||
-		msg_ip_get(list->settings->server_ip) == network->ip)
+	if (result != CTL_OK || network->kept_ip == 0 || network->kept_ip == network->ip ||
+		msg_ip_get(list->settings->server_ip) != network->kept_ip)
 		return result;
 	snprintf(setting, sizeof setting, "server_id=%s", TEXT_IP(network->ip));
 	return serve_step(ctl, in, COMMAND_WORDS("cluster", "set", setting, "--yes"));

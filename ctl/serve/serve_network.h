@@ -11,7 +11,8 @@
 
 struct serve_network {
 	char interface[IF_NAMESIZE];
-	ipaddr ip; /* IPv4 */
+	ipaddr ip;      /* IPv4 */
+	ipaddr kept_ip; /* that a kept node had in its previous run; 0: it is new */
 	unsigned prefix;
 	char subnet[64]; /* its name, once serve_network_configure() has run */
 	bool is_up, has_link;
