@@ -106,8 +106,8 @@ enum admin_segment admin_segment_describe(const struct model *model,
 	if (status->lacks_address) {
 		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
 			"%.63s does not have its address %s, to which machines are sent. Configure "
-			"the address on its boot interface again, or change it in node.yaml and "
-			"restart the node",
+			"the address on its boot interface again, or change it in node.yaml, "
+			"restart the node and run pxectl node set --address",
 			member->name, TEXT_IP(msg_ip_get(member->serve_ip)));
 		return ADMIN_SEGMENT_PROBLEM;
 	}

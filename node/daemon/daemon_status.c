@@ -62,6 +62,15 @@ static uint32_t busy_with(struct daemon *daemon)
 			  tftp.active_service);
 }
 
+/* Until its new address is committed, the cluster sends machines to the old one. */
+static bool is_moving(const struct daemon *daemon, const struct replica_view *view)
+{
+	const Pxe__Member *self = model_member(replica_model(daemon->replica), view->self);
+
+	return self != NULL && self->serve_ip.len > 0 && daemon->conf.serve_ip != 0 &&
+	       msg_ip_get(self->serve_ip) != daemon->conf.serve_ip;
+}
+
 void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 {
 	static char version[] = PXE_VERSION;
@@ -74,7 +83,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 	if (daemon->boot.dhcp6 != NULL) { /* it opens last, and not if DHCPv4 has failed to */
 		daemon_status_get_isolation(daemon, &isolation);
 		status.serving = view->has_quorum && !view->diverged && !daemon->stopping &&
-				 !is_draining(daemon) &&
+				 !is_draining(daemon) && !is_moving(daemon, view) &&
 				 !segment_watch_is_off(daemon->boot.segment);
 		status.dhcp_per_s = dhcp_server_rate(daemon->dhcp);
 		status.isolated = isolation.isolated;

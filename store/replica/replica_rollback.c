@@ -160,7 +160,7 @@ static void rollback_look_astray(struct replica *r)
 	if (r->sunk.is_astray && !was_astray)
 		replica_alarm(r,
 			"this node is at %s but is registered at %s, so it does not serve. "
-			"If it moved, run on another node: pxectl node set %s --address %s. "
+			"If it moved, run: pxectl node set %s --address %s. "
 			"If it is a clone, wipe and rejoin it",
 			r->sunk.address, model_member(r->model, r->config.self)->peer_address,
 			model_member(r->model, r->config.self)->name, r->sunk.address);

@@ -47,6 +47,8 @@ def test_nodes_move_and_keep_their_leases_and_configuration(lab, moving):
         wait_for("the quorum to be lost", lambda: last.status()["health"] == "no quorum")
         for node in moved:
             last.pxectl("node", "set", node.name, "--address", node.ip, settle=False)
+    last.pxectl("health", "--wait")
+    assert addresses(last) == [node.ip for node in lab.nodes]
     for node in lab.nodes:
         wait_for(f"{node.name} to be healthy with the new addresses",
                  lambda n=node: n.status()["health"] == "healthy" and addresses(n) == [each.ip for each in lab.nodes])
