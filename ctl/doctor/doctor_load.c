@@ -94,11 +94,11 @@ static void check_table(
 		return;
 	if (is_short)
 		snprintf(cause, sizeof cause,
-			"the pools of its segments have %" PRIu64 " addresses", demand->pooled);
+			"the pools of its segments can hold %" PRIu64 " leases", machines);
 	finding_add(list, is_short ? FINDING_WARN : FINDING_NOTE, "neighbour table",
 		"the kernel of %s can send to at most %" PRIu32 " %s machines at once, and %s; "
-		"further boots would fail. On that host, outside any container, run this and save "
-		"the values in /etc/sysctl.d: sysctl net.%s.neigh.default.gc_thresh2=%u "
+		"further boots would fail. On that host, outside any container, set at least these "
+		"values and save them in /etc/sysctl.d: sysctl net.%s.neigh.default.gc_thresh2=%u "
 		"net.%s.neigh.default.gc_thresh3=%u",
 		node->name, max, is6 ? "IPv6" : "IPv4", cause, family, ADVISED_THRESH2, family,
 		ADVISED_THRESH3);
@@ -155,7 +155,7 @@ static void check_addresses(const struct doctor_load *load, ProtobufCBinaryData 
 			nodes - count, nodes - count == 1 ? " stays" : "s stay");
 	finding_add(list, FINDING_NOTE, "load",
 		"%zu nodes share %zu %s service address%s%s%s, so %s. To spread the load, give each "
-		"node one: pxectl cluster set service=ADDRESS,...",
+		"node one, and repeat the present ones: pxectl cluster set service=ADDRESS,...",
 		nodes, count, ip_is6(msg_ip_get(first)) ? "IPv6" : "IPv4", count == 1 ? "" : "es",
 		interface[0] != '\0' ? " on " : "", interface, effect);
 }

@@ -330,7 +330,7 @@ static void describe(const struct row *row, const char *node, struct admin_limit
 		is_of_node(row) ? node : "the cluster", is_of_node(row) ? "had" : "has",
 		message->used, message->max, row->what,
 		is_of_node(row) ? " in the last minute" : "",
-		message->used < message->max ? "at the limit, " : "", row->effect);
+		message->used < message->max ? "when that is reached, " : "", row->effect);
 }
 
 size_t admin_limits_get(const struct admin_limits *limits, const struct model *model,

@@ -59,7 +59,7 @@ static void check_routers(struct check *check, const Pxe__Segment6 *segment)
 		!(segment->stateful ? has_prefix : has_slaac))
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"router %s does not advertise the prefix of subnet %s%s; add it on the router, "
-			"or run: pxectl subnet set %s --adverts on",
+			"or run, for each IPv6 subnet of that link: pxectl subnet set %s --adverts on",
 			ROUTER_IP(routers[0]), segment->subnet,
 			segment->stateful ? ", so machines may not reach the nodes"
 					  : " with the autonomous flag, so machines get no address",

@@ -112,7 +112,7 @@ static void only_pools_on_the_nodes_segments_need_entries(void **state)
 	site->node[2].neighbours_max = 0; /* it is down, or too old to tell */
 	expect(site, doctor_load_neighbours, FINDING_WARN,
 		"pxe2 can send to at most 1024 IPv4 machines at once, and the pools of its segments "
-		"have 60900 addresses");
+		"can hold 60900 leases");
 }
 
 static void ipv6_has_its_own_table(void **state)
