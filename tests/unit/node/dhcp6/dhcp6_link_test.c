@@ -41,13 +41,12 @@ static void one_stateful_subnet_makes_the_link_stateful(void **state)
 {
 	struct rig *rig = *state;
 	const Pxe__SubnetDhcp6 modes[] = {STATELESS, OFF};
-	unsigned client = 1;
 	set_mode(rig, "far6", STATEFUL);
-	for (size_t i = 0; i < 2; i++) {
+	for (unsigned i = 0; i < 2; i++) {
 		const struct ask6 ways[] = {
-			{.client = client++},
-			{.client = client++, .more = add_arch},
-			{.client = client++, .relays = 1, .link = LAB6(1)},
+			{.client = 3 * i + 1},
+			{.client = 3 * i + 2, .more = add_arch},
+			{.client = 3 * i + 3, .relays = 1, .link = LAB6(1)},
 		};
 		set_mode(rig, "lab6", modes[i]);
 		for (size_t k = 0; k < 3; k++)
