@@ -8,13 +8,14 @@ import subprocess
 
 import ipv6
 
-from lab import PATIENCE, run
+from lab import PATIENCE, run, wait_for
 
 from .ipxe import Exit, Ipxe, Started
 from .leases import lease4, lease6
 from .table import Refused
 
 LEASE = {"4": lease4, "6": lease6}
+HTTP_ERROR = 22  # curl's exit code
 NEEDS_IP4 = re.compile(r" (ip=dhcp|boot=live|boot=casper)( |$)")
 
 
@@ -28,12 +29,16 @@ class Machine:
         if "6" in families:
             ipv6.link_local(client.ns)
 
-    def curl(self, url, *options):
-        """The content, or None."""
+    def run_curl(self, url, *options):
         trust = ["--cacert", self.authority] if self.trusts else []
         done = subprocess.run(["ip", "netns", "exec", self.client.ns, "curl", "-fsSgL", "--noproxy", "*", *trust, *map(str, options), url],
                               capture_output=True, check=False, timeout=2 * PATIENCE)
         print(self.name, url, done.stderr.decode().strip() or f"{len(done.stdout)} bytes")
+        return done
+
+    def curl(self, url, *options):
+        """The content, or None."""
+        done = self.run_curl(url, *options)
         return done.stdout if done.returncode == 0 else None
 
     def tftp(self, url):
@@ -52,12 +57,11 @@ class Machine:
             self.after_download(url)
         return content
 
-    def get(self, url, *options):
-        """As an installer does: it repeats a request that no server answers, but not one that fails."""
-        content = self.curl(url, "--connect-timeout", 1, "--retry", PATIENCE, "--retry-delay", 1, "--retry-max-time", PATIENCE, "--retry-connrefused",
-                            *options)
-        assert content is not None, url
-        return content
+    def get(self, url):
+        """As an installer does: it repeats a request whose connection fails, but not one that the server refuses."""
+        done = wait_for(f"a response from {url}", lambda: (done := self.run_curl(url, "--connect-timeout", 1)).returncode in (0, HTTP_ERROR) and done)
+        assert done.returncode == 0, (url, done.stderr)
+        return done.stdout
 
     def boot(self, choice=None):
         """Until the kernel or the disc starts. Raises Refused with the console's text if iPXE returns to the firmware."""

@@ -88,7 +88,7 @@ class Site:
             self.lost.start()
 
     def complaints(self):
-        """What status, health and the metrics of each node report as wrong."""
+        """What status, the metrics, health and doctor report as wrong."""
         found = []
         for node in self.lab.nodes:
             status = node.own_status() or {}
@@ -96,10 +96,10 @@ class Site:
             found += [f"{node.name}: {text}" for text in status.get("warnings", []) if not text.startswith(self.advice)]
             metrics = node.exec("curl", "-fsSg", "--noproxy", "*", f"http://{url_host(node.ip)}/metrics", check=False)
             found += [metrics.stderr] if metrics.returncode else [match[0] for match in FAULT_METRICS.finditer(metrics.stdout)]
+        for command in () if found else ("health", "doctor"):
+            done = self.workplace.pxectl(command, check=False)
+            found += [done.stdout] if done.returncode else []
         return found
 
     def assert_clean(self):
         wait_without("a clean status", self.complaints)
-        self.workplace.pxectl("health")
-        done = self.workplace.pxectl("doctor", check=False)
-        assert done.returncode == 0, done.stdout
