@@ -62,6 +62,33 @@ static struct usage measure_prefixes(const struct model *model)
 	return (struct usage){usage_link_subnets(model, true), ADVERT_PREFIXES_MAX};
 }
 
+struct read_versions {
+	const char *image;
+	uint64_t count, most;
+};
+
+/* The versions of an image are visited one after another. */
+static bool count_read_version(void *ctx, const void *object)
+{
+	const Pxe__ImageVersion *version = object;
+	struct read_versions *read = ctx;
+
+	if (strcmp(read->image, version->image) != 0)
+		read->count = 0;
+	read->image = version->image;
+	read->count += version->until_ms != 0 && version->read_ms != 0;
+	read->most = read->count > read->most ? read->count : read->most;
+	return true;
+}
+
+static struct usage measure_read_versions(const struct model *model)
+{
+	struct read_versions read = {.image = ""};
+
+	model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, count_read_version, &read);
+	return (struct usage){read.most, MODEL_READ_MAX};
+}
+
 static uint64_t unknown_per_s(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
@@ -97,6 +124,9 @@ static const struct row rows[] = {
 	{"interfaces", "additional interfaces", "further ones are refused; use a DHCP relay",
 		.state = USAGE_INTERFACES},
 	{"images", "images", REFUSED, .state = USAGE_IMAGES},
+	{"read_versions", "replaced versions of one image that machines have read by NFS",
+		"a push removes the oldest, and its machines lose their root; see pxectl image show",
+		.measure = measure_read_versions},
 	{"keys", "keys", REFUSED, .state = USAGE_OPERATORS},
 	{"tokens", "tokens", REFUSED, .state = USAGE_TOKENS},
 	{"webhooks", "webhooks", REFUSED, .measure = measure_webhooks},

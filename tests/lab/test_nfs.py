@@ -314,6 +314,7 @@ def test_a_replaced_version_stays_for_its_readers(site, reader):
         node.pxectl("image", "push", "root", directory, timeout=120)
     assert "machines read from it" in node.pxectl("image", "show", "root").stdout
     reader.reads_on("as before")
+    assert [int(limit["used"]) for limit in node.status()["limits"] if limit["name"] == "read_versions"] == [1]
 
 
 def test_it_is_turned_off_and_on_while_somebody_reads(site, reader):
