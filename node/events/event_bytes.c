@@ -47,6 +47,18 @@ void event_bytes_fini(struct event_bytes *bytes)
 	*bytes = (struct event_bytes){0};
 }
 
+size_t event_bytes_count(const uint8_t *data, size_t bytes)
+{
+	size_t count = 0, size, head;
+
+	for (size_t at = 0; at < bytes; at += head + size, count++) {
+		head = get_varint(data + at, bytes - at, &size);
+		if (head == 0 || size > bytes - at - head)
+			break;
+	}
+	return count;
+}
+
 size_t event_bytes_each(const uint8_t *data, size_t bytes,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx)
 {

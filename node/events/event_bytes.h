@@ -24,5 +24,7 @@ void event_bytes_fini(struct event_bytes *bytes);
  * whole events. */
 size_t event_bytes_each(const uint8_t *data, size_t bytes,
 	bool (*visit)(void *ctx, const Pxe__Event *event), void *ctx);
+/* The number of whole events, which are not unpacked. */
+size_t event_bytes_count(const uint8_t *data, size_t bytes);
 
 #endif

@@ -8,7 +8,7 @@
  * EVENTS_GATHER_MS, or until a turn's worth waits. When more wait than one turn delivers, the loop is
  * woken again: a timer that is due at once would let nobody else have a turn.
  *
- * Under load a node makes thousands of events a second. Watchers and the other nodes get all of them.
+ * Under load a node makes thousands of events a second. Watchers and events_peers.c get all of them.
  * The log gets at most EVENTS_LOGGED_PER_S, except the notable ones, and a line says how many were
  * left out. A dropped event uses up its number, so that the other nodes notice the gap.
  */

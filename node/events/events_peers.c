@@ -6,9 +6,10 @@
 
 #include <stdlib.h>
 
-#define BATCH_BYTES 32768 /* a batch of this size leaves at once */
-#define ANNOUNCE_MS 1000
-#define BURST_MS    ((uint64_t)EVENTS_PEERS_BURST * EVENTS_PEERS_PACE_MS)
+#define BATCH_BYTES   32768 /* a batch of this size leaves at once */
+#define DETAILS_PER_S 200
+#define ANNOUNCE_MS   1000
+#define BURST_MS      ((uint64_t)EVENTS_PEERS_BURST * EVENTS_PEERS_PACE_MS)
 
 struct sender {
 	uint64_t id; /* 0: free */
@@ -23,7 +24,8 @@ struct events_peers {
 	size_t queued_count;
 	uint64_t paced_ms; /* when the batches so far would have been sent at the steady rate */
 	struct sender senders[MODEL_MEMBERS_MAX];
-	struct sender *current; /* of the message that is being read */
+	uint64_t detail_second, details; /* sent in that second */
+	uint64_t omitted;                /* details since the start */
 	uint64_t missed;
 };
 
@@ -37,7 +39,7 @@ static void send_batch(struct events_peers *peers)
 	Pxe__Events batch = PXE__EVENTS__INIT;
 
 	batch.packed = (ProtobufCBinaryData){peers->queued.bytes, peers->queued.data};
-	batch.newest = events_newest(peers->config.events);
+	batch.newest = events_newest(peers->config.events) - peers->omitted;
 	peers->config.send(peers->config.ctx, &batch, peers->queued_count);
 	peers->queued.bytes = peers->queued_count = 0;
 	if (peers->paced_ms < now_ms)
@@ -52,11 +54,28 @@ static void on_timer(uv_timer_t *timer)
 	send_batch(timer->data);
 }
 
+/* The messages that precede an operating system's ACK belong to no boot, and other nodes only show
+ * them to their watchers. At thousands of leases per second, they would lower the rate. */
+static bool omits_detail(struct events_peers *peers, const Pxe__Event *event)
+{
+	uint64_t second = uv_now(peers->config.loop) / 1000;
+
+	if (event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM ||
+		(event->kind != PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
+			event->kind != PXE__EVENT_KIND__EVENT_DHCP_OFFER &&
+			event->kind != PXE__EVENT_KIND__EVENT_DHCP_REQUEST))
+		return false;
+	peers->details = second == peers->detail_second ? peers->details + 1 : 1;
+	peers->detail_second = second;
+	peers->omitted += peers->details > DETAILS_PER_S;
+	return peers->details > DETAILS_PER_S;
+}
+
 void events_peers_add(struct events_peers *peers, const Pxe__Event *event)
 {
 	uint64_t free_ms = uv_now(peers->config.loop) + BURST_MS;
 
-	if (!event_bytes_add(&peers->queued, event))
+	if (omits_detail(peers, event) || !event_bytes_add(&peers->queued, event))
 		return;
 	peers->queued_count++;
 	if (peers->queued.bytes >= BATCH_BYTES)
@@ -69,7 +88,7 @@ void events_peers_add(struct events_peers *peers, const Pxe__Event *event)
 /* ---- receiving */
 
 /* A new sender replaces the one that has been silent for longest. */
-static void find_sender(struct events_peers *peers, uint64_t id)
+static struct sender *find_sender(struct events_peers *peers, uint64_t id)
 {
 	struct sender *found = &peers->senders[0];
 
@@ -79,42 +98,44 @@ static void find_sender(struct events_peers *peers, uint64_t id)
 	if (found->id != id)
 		*found = (struct sender){.id = id, .newest = UINT64_MAX};
 	found->heard_ms = uv_now(peers->config.loop);
-	peers->current = found;
+	return found;
 }
 
 /* All events of the sender up to `number` should have arrived by now. A lower number than before
  * means that the sender is new or has restarted; the size of that gap is not known. */
-static void expect(struct events_peers *peers, uint64_t number)
+static void expect(struct events_peers *peers, struct sender *sender, uint64_t number)
 {
-	struct sender *sender = peers->current;
-
 	if (number > sender->newest)
 		peers->missed += number - sender->newest;
 	if (number != sender->newest)
 		events_note_gap(peers->config.events);
-	sender->newest = number;
 }
 
 static bool take(void *ctx, const Pxe__Event *event)
 {
-	struct events_peers *peers = ctx;
+	const struct events_peers *peers = ctx;
 
-	expect(peers, event->number - 1);
-	peers->current->newest = event->number;
 	peers->config.on_event(peers->config.ctx, event);
 	return true;
 }
 
+/* Events.newest does not count omitted details, so the events are counted instead of their numbers. */
 void events_peers_on_batch(struct events_peers *peers, uint64_t from, const Pxe__Events *batch)
 {
-	find_sender(peers, from);
+	struct sender *sender = find_sender(peers, from);
+	size_t count = event_bytes_count(batch->packed.data, batch->packed.len);
+
+	expect(peers, sender, batch->newest >= count ? batch->newest - count : 0);
+	sender->newest = batch->newest;
 	(void)event_bytes_each(batch->packed.data, batch->packed.len, take, peers);
-	expect(peers, batch->newest);
 }
 
 void events_peers_on_event(struct events_peers *peers, uint64_t from, const Pxe__Event *event)
 {
-	find_sender(peers, from);
+	struct sender *sender = find_sender(peers, from);
+
+	expect(peers, sender, event->number - 1);
+	sender->newest = event->number;
 	(void)take(peers, event);
 }
 

@@ -1,9 +1,10 @@
 /* node/events/events_peers.h: the exchange of events with the other nodes.
  *
- * A node sends all its events, in batches: the queue to a peer also carries Raft's messages, and
+ * A node sends its events in batches: the queue to a peer also carries Raft's messages, and
  * holds few. An event leaves at once unless many batches have just left; then the rate is one batch
  * in EVENTS_PEERS_PACE_MS. Nothing is retransmitted. Each node numbers its events, and announces the
  * newest number every second, so the receiver notices a loss and calls events_note_gap().
+ * Under load, it omits the DHCP messages that precede an operating system's ACK; that is no loss.
  *
  * Loop thread.
  */

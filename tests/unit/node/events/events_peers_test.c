@@ -15,7 +15,7 @@ struct rig {
 	struct events *sending, *receiving;
 	struct events_peers *sender, *receiver;
 	bool is_cut;
-	size_t batches, sent, arrived;
+	size_t batches, sent, arrived, acks;
 };
 
 static uint64_t now_ms(void *ctx)
@@ -52,6 +52,7 @@ static void on_event(void *ctx, const Pxe__Event *event)
 
 	assert_string_equal(event->node, "pxe1");
 	rig->arrived++;
+	rig->acks += event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK;
 }
 
 static void post(struct rig *rig, size_t count)
@@ -124,6 +125,23 @@ static void a_full_queue_arrives_whole_in_few_messages(void **state)
 	assert_int_equal(events_peers_missed(rig->receiver), 0);
 }
 
+static void every_ack_arrives_and_omitted_details_are_no_gap(void **state)
+{
+	struct rig *rig = *state;
+	struct event posted = {.stage = PXE__BOOT_STAGE__STAGE_SYSTEM};
+
+	for (size_t i = 0; i < 2 * 5000; i++) {
+		posted.kind = i % 2 == 0 ? PXE__EVENT_KIND__EVENT_DHCP_REQUEST
+					 : PXE__EVENT_KIND__EVENT_DHCP_ACK;
+		events_post(rig->sending, &posted);
+	}
+	while (rig->acks < 5000)
+		uv_run(&rig->loop, UV_RUN_ONCE);
+	assert_in_range(rig->arrived, 1 + 5000 + 200, 2 * 5000);
+	assert_int_equal(events_gaps(rig->receiving), 1);
+	assert_int_equal(events_peers_missed(rig->receiver), 0);
+}
+
 static void a_lost_message_is_noticed_although_no_event_follows(void **state)
 {
 	struct rig *rig = *state;
@@ -175,6 +193,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_full_queue_arrives_whole_in_few_messages),
+		TEST(every_ack_arrives_and_omitted_details_are_no_gap),
 		TEST(a_lost_message_is_noticed_although_no_event_follows),
 		TEST(events_that_the_queue_drops_are_a_gap_on_both_nodes),
 		TEST(an_older_node_that_skips_events_or_restarts_is_noticed),
