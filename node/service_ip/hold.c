@@ -121,10 +121,11 @@ static void wait_step(struct hold_slot *slot, const struct hold_place *place, ui
 		probe_from(slot, now_ms);
 }
 
-/* Until then the kernel certainly has the address, and answers other nodes' probes. */
+/* Until then the kernel certainly has the address, and answers other nodes' probes. The lifetime
+ * counts from before the call, because the process may have been stopped before it saw the result. */
 static uint64_t defended_until_ms(const struct hold_slot *slot)
 {
-	return slot->kernel_until_ms - HOLD_LATE_MS - HOLD_CLOCK_MS;
+	return slot->granted_ms + HOLD_KERNEL_MS - HOLD_LATE_MS - HOLD_CLOCK_MS;
 }
 
 /* An ADD relies on fresh state, on the previous ADD, or on the probes just before it. */
@@ -137,6 +138,7 @@ static void add(struct hold_slot *slot, unsigned number, const struct hold_input
 		slot->add_by_ms = defended_until_ms(slot);
 	else
 		slot->add_by_ms = input->now_ms + HOLD_PROBE_MS;
+	slot->requested_ms = input->now_ms;
 	slot->due_ms = input->now_ms + HOLD_RENEW_MS;
 	tell(effects, HOLD_ADD, slot, number);
 }
@@ -344,6 +346,7 @@ static bool on_added(struct hold_slot *slot, uint64_t now_ms)
 	bool was_there = is_kept(slot, now_ms);
 	slot->there = true;
 	slot->kernel_until_ms = now_ms + HOLD_KERNEL_MS;
+	slot->granted_ms = slot->requested_ms;
 	if (is_late(slot, now_ms)) {
 		slot->due_ms = now_ms; /* once more, by what is known then */
 		return true;

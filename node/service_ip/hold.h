@@ -129,6 +129,8 @@ struct hold_slot {
 	bool there;
 	/* By then the kernel has dropped it, unless its clock stood still. */
 	uint64_t kernel_until_ms;
+	uint64_t requested_ms,
+		granted_ms; /* the steps of the newest ADD, and of the newest successful one */
 	uint64_t add_by_ms; /* the decision for the last ADD is valid until then */
 	uint64_t added_ms;  /* announcements count from here */
 	uint64_t announced_ms, told_ms, probed_ms;
