@@ -542,7 +542,12 @@ static uint64_t skewed_random(void *ctx)
 	return replica_env_system()->random(NULL);
 }
 
-static void test_after_all_were_down_wrong_clocks_raise_an_alarm(void **state)
+static bool is_ten_minutes_later(struct cluster *cluster, void *stamp_ms)
+{
+	return replica_real_ms(cluster->node[0].replica) >= *(uint64_t *)stamp_ms + 500000;
+}
+
+static void test_after_all_were_down_unproven_clocks_move_only_real_time(void **state)
 {
 	struct cluster cluster;
 	struct skewed skewed[3] = {{0}};
@@ -562,18 +567,15 @@ static void test_after_all_were_down_wrong_clocks_raise_an_alarm(void **state)
 	for (unsigned i = 0; i < 3; i++)
 		cluster_restart(&cluster, i);
 	cluster_wait_leader(&cluster);
-	assert_int_equal(
-		cluster.node[0].alarms + cluster.node[1].alarms + cluster.node[2].alarms, 1);
-	uint64_t now_ms = replica_now_ms(cluster.node[0].replica);
-	assert_true(
-		now_ms >= stamp_ms + 500000); /* the machines were off for ten minutes: so it is */
-	assert_true(now_ms <= replica_env_system()->now_wall_ms(NULL) + 612000);
+	cluster_wait(&cluster, is_ten_minutes_later, &stamp_ms, "real time follows the clocks");
+	assert_true(replica_real_ms(cluster.node[0].replica) <=
+		    replica_env_system()->now_wall_ms(NULL) + 612000);
 	struct bind_command bind;
 	struct model_result result;
 	bind_command_init(&bind, 7);
 	assert_int_equal(
 		cluster_do(&cluster, &cluster.node[0], &bind.command, &result), REPLICA_APPLIED);
-	assert_true(model_stamp_ms(replica_model(cluster.node[0].replica)) >= stamp_ms + 500000);
+	assert_true(model_stamp_ms(replica_model(cluster.node[0].replica)) < stamp_ms + 500000);
 	cluster_close(&cluster);
 }
 
@@ -649,7 +651,7 @@ static bool is_swept(struct cluster *cluster, void *ctx)
 static void test_what_has_run_out_is_swept(void **state)
 {
 	struct cluster cluster;
-	struct skewed skewed = {.offset_ms = 3600000};
+	struct skewed skewed = {.offset_ms = 3600000, .boot_offset_ms = 3600000};
 	struct replica_env env = {
 		&skewed, skewed_boot, skewed_wall, skewed_synchronised, skewed_random};
 	struct bind_command bind;
@@ -773,7 +775,7 @@ int main(void)
 		cmocka_unit_test(test_an_outcome_that_never_comes_is_unknown),
 		cmocka_unit_test(test_outstanding_proposals_are_bounded),
 		cmocka_unit_test(test_a_command_that_is_too_large_is_refused),
-		cmocka_unit_test(test_after_all_were_down_wrong_clocks_raise_an_alarm),
+		cmocka_unit_test(test_after_all_were_down_unproven_clocks_move_only_real_time),
 		cmocka_unit_test(test_a_stepped_clock_moves_nothing),
 		cmocka_unit_test(test_a_node_that_slept_trusts_nothing_it_knew),
 		cmocka_unit_test(test_what_has_run_out_is_swept),

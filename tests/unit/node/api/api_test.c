@@ -1,11 +1,9 @@
-/* The API's certificate authority after a restore and while nobody uses it; and the certificate of a
- * node whose clock was wrong. */
+/* The API's certificate authority after a restore and while nobody uses it. */
 #include "node/api/api.h"
 #include "node/cert/cert.h"
 #include "node/vault/vault_keys.h"
 #include "proto/rule/rule_level.h"
 #include "tests/unit/node/admin/vault_rig.h"
-#include "tests/unit/node/api/caller.h"
 
 #include <dlfcn.h>
 #include <sodium.h>
@@ -34,34 +32,12 @@ int crypto_aead_xchacha20poly1305_ietf_decrypt(unsigned char *clear,
 	return real(clear, clear_bytes, none, sealed, sealed_bytes, more, more_bytes, nonce, key);
 }
 
-static int64_t behind_s; /* this machine's clock */
-
-static time_t real_time(time_t *ret_now)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	if (ret_now != NULL)
-		*ret_now = now.tv_sec;
-	return now.tv_sec;
-}
-
-time_t time(time_t *ret_now)
-{
-	time_t now = real_time(NULL) - behind_s;
-
-	if (ret_now != NULL)
-		*ret_now = now;
-	return now;
-}
-
 static void open_rig(struct rig *rig, struct node *node)
 {
 	Pxe__Command *command;
 
 	vault_rig_open(&rig->with, node, NULL);
-	assert_int_equal(
-		cert_make_authority("lab", NULL, (uint64_t)real_time(NULL), rig->authority), 0);
+	assert_int_equal(cert_make_authority("lab", NULL, (uint64_t)time(NULL), rig->authority), 0);
 	assert_int_equal(vault_seal(rig->with.vault, CERT_SECRET, rig->authority,
 				 strlen(rig->authority), &command),
 		0);
@@ -183,51 +159,6 @@ static void test_after_a_restore_who_asks_for_the_certificate_is_to_wait(void **
 	close_rig(&rig);
 }
 
-static uint16_t turn_on(struct rig *rig)
-{
-	Pxe__Settings settings = *model_settings(replica_model(rig->with.node->replica));
-	Pxe__Put put = PXE__PUT__INIT;
-
-	settings.api = PXE__TOGGLE__TOGGLE_YES;
-	settings.api_port = free_port();
-	put.object_case = PXE__PUT__OBJECT_SETTINGS;
-	put.settings = &settings;
-	put.level = rule_level_max();
-	put_object(rig->with.node, rig->with.socket, &put);
-	return (uint16_t)settings.api_port;
-}
-
-static void run(struct rig *rig)
-{
-	api_tick(rig->api);
-	turn(rig->with.node);
-}
-
-/* It was off for months, and has no battery. */
-static void test_once_its_clock_is_set_a_node_has_a_certificate_that_is_valid(void **state)
-{
-	struct rig rig;
-	bool is_valid = false;
-	uint16_t port;
-	int fd;
-
-	open_rig(&rig, *state);
-	gnutls_global_set_time_function(real_time); /* of the client */
-	behind_s = INT64_C(100) * 86400;
-	port = turn_on(&rig);
-	while (!caller_connect(port, &fd))
-		run(&rig);
-	close(fd);
-	assert_false(caller_trusts(port, rig.authority, "pxe1"));
-	behind_s = 0;
-	for (unsigned i = 0; !is_valid && i < WAIT_MS / 10; i++) {
-		run(&rig);
-		is_valid = caller_trusts(port, rig.authority, "pxe1");
-	}
-	close_rig(&rig);
-	assert_true(is_valid);
-}
-
 static void test_who_wants_a_new_certificate_too_early_is_to_wait(void **state)
 {
 	Pxe__AdminReply *reply;
@@ -251,9 +182,6 @@ int main(void)
 			test_after_a_restore_nobody_is_to_set_the_authority_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_after_a_restore_who_asks_for_the_certificate_is_to_wait, setup,
-			teardown),
-		cmocka_unit_test_setup_teardown(
-			test_once_its_clock_is_set_a_node_has_a_certificate_that_is_valid, setup,
 			teardown),
 		cmocka_unit_test_setup_teardown(
 			test_who_wants_a_new_certificate_too_early_is_to_wait, setup, teardown),
