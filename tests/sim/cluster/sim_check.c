@@ -609,20 +609,24 @@ static void check_answers(struct sim *sim)
 {
 	for (unsigned c = 0; c < sim->client_count; c++) {
 		struct sim_client *client = &sim->client[c];
-		bool heard = false;
+		uint32_t heard = 0;
 
 		for (unsigned i = 0; i < sim->node_count; i++)
-			heard = heard || (sim->node[i].answerable_us != 0 &&
-						 sim_net_hears(sim, client, &sim->node[i]) &&
-						 can_serve(sim, &sim->node[i], client));
-		if (client->began_us == 0 || !heard || may_be_silence(sim, client))
+			if (sim->node[i].answerable_us != 0 &&
+				sim_net_hears(sim, client, &sim->node[i]) &&
+				can_serve(sim, &sim->node[i], client))
+				heard |= UINT32_C(1) << i;
+		client->heard_by &= heard;
+		if (client->began_us == 0 || heard == 0 || may_be_silence(sim, client)) {
 			client->heard_us = 0;
-		else if (client->heard_us == 0)
+		} else if (client->heard_us == 0 || client->heard_by == 0) {
 			client->heard_us = sim->now_us;
-		else if (sim->now_us - client->heard_us > ANSWER_US)
+			client->heard_by = heard;
+		} else if (sim->now_us - client->heard_us > ANSWER_US) {
 			fail(sim, SIM_NO_ANSWER, client, client->ip,
 				"client %u has asked for %" PRIu64 " ms", c,
 				(sim->now_us - client->began_us) / SIM_MS);
+		}
 	}
 }
 
