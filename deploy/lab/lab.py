@@ -109,10 +109,11 @@ class Node:
         self.dir = lab.dir / self.name
         self.bin = lab.bin  # the build that it runs
         self.process = None
-        # These three apply from the next start on.
+        # These four apply from the next start on.
         self.environment = {}  # further variables; the libraries in LD_PRELOAD are copied into the sandbox
         self.drop_in = []  # further lines of the unit
         self.unconfined = ""  # the reason why it must run as root, without the sandbox
+        self.sandbox = []  # a command, such as a tracer, that starts pxed instead of the unit's sandbox
         self.log_mark = 0  # logged() starts at this byte
 
     @property
@@ -133,14 +134,18 @@ class Node:
 
     def start(self, wait=True):
         environment = {**os.environ, "ASAN_OPTIONS": "abort_on_error=0:detect_leaks=1", **self.environment}
-        words, nice = [str(self.bin / "node" / "pxed"), "--dir", str(self.conf)], 0
-        if not self.unconfined:
+        words, nice = [*self.sandbox, str(self.bin / "node" / "pxed"), "--dir", str(self.conf)], 0
+        if not self.unconfined and not self.sandbox:
             words, priority = service.command(self.lab.installation, self.bin, self.dir, self.drop_in, environment.pop("LD_PRELOAD", "").split())
             nice = priority - os.getpriority(os.PRIO_PROCESS, 0)
         with open(self.log, "ab") as log:
             self.process = spawn(["ip", "netns", "exec", self.ns, *words], nice=nice, stdout=log, stderr=log, env=environment)
         if wait:
             wait_for(f"{self.name} to answer pxectl (see {self.log})", self.answers)
+
+    def sandboxed(self):
+        """From its next start on, pxed runs in the unit's sandbox again."""
+        self.sandbox, self.unconfined = [], ""
 
     def answers(self):
         if self.process is not None and self.process.poll() is not None:
