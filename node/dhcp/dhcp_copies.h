@@ -5,7 +5,7 @@
  * directly. Unless the relay adds option 79, its copy would look like another client's message.
  *
  * A slot holds one exchange: a message and its retransmissions. An exchange that loses its slot to
- * another one starts to count anew.
+ * another one is counted from zero again.
  */
 #ifndef NODE_DHCP_DHCP_COPIES_H
 #define NODE_DHCP_DHCP_COPIES_H

@@ -34,7 +34,7 @@
 #define HOOK_TOLD_MS      1000  /* the leader has heard of an event by itself within this */
 #define HOOK_AGAIN_MS     15000 /* the leader tells others again of what waits; all fit in between */
 #define HOOK_REFUSED_MS   10000                 /* longest pause after a refusal */
-#define HOOK_MANY         (HOOK_BOX_EVENTS / 2) /* when more wait, operators are told */
+#define HOOK_MANY         (HOOK_BOX_EVENTS / 2) /* a longer queue is reported */
 #define HOOK_LONG_MS      15000 /* a webhook that fails for so long is told to operators */
 
 struct hook_event {

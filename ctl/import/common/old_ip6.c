@@ -44,7 +44,7 @@ static bool is_of_request(struct old *old, const struct old_cond *cond)
 	return ways.is_cut;
 }
 
-/* Who may have an address of the pool, or without one, of the subnet. */
+/* The clients that may get an address of the pool, or of the subnet if there is no pool. */
 static struct old_cond *guard_of(
 	struct old *old, const struct old_scope *subnet, const struct old_scope *pool)
 {
