@@ -5,9 +5,9 @@
 #include "node/dns/dns_explain.h"
 #include "node/dns/dns_link.h"
 #include "node/dns/dns_memory.h"
-#include "node/images/plan.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
+#include "proto/base/backoff.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -206,7 +206,7 @@ static void lose(struct dns_service *service, const char *why)
 		"that the nodes can reach it",
 		TEXT_IP(service->server_ip), DNS_PORT, why);
 	hang_up(service);
-	set_problem(service, plan_backoff_ms(++service->failures), text);
+	set_problem(service, backoff_ms(++service->failures), text);
 }
 
 static void on_down(void *ctx, const char *why)

@@ -30,13 +30,6 @@ size_t plan_sources(const struct plan_peer *peers, size_t count, uint64_t self,
 	return used;
 }
 
-uint64_t plan_backoff_ms(unsigned failures)
-{
-	uint64_t ms = failures > 5 ? 30000 : UINT64_C(500) << failures;
-
-	return ms > 30000 ? 30000 : ms;
-}
-
 bool plan_may_publish(const struct plan_peer *peers, size_t count)
 {
 	size_t full = 0, holders = 0;

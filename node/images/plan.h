@@ -25,9 +25,6 @@ struct plan_peer {
 size_t plan_sources(const struct plan_peer *peers, size_t count, uint64_t self,
 	const uint8_t sha256[32], char (*ret_urls)[FETCH_URL_BYTES], size_t max);
 
-/* How long to wait after the n-th failure in a row (1 is the first): 1 s, 2 s, 4 s ... 30 s. */
-uint64_t plan_backoff_ms(unsigned failures);
-
 /* May the leader publish a staged version although not all full members hold it? A majority of them
  * must, and those that do not must be dead or without room: any other is still fetching. */
 bool plan_may_publish(const struct plan_peer *peers, size_t count);

@@ -13,6 +13,7 @@
 #include "node/images/plan.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
+#include "proto/base/backoff.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -196,7 +197,7 @@ static void end_round(struct puller_version *version)
 	version->next_ms = 0;
 	if (version->failed) {
 		version->failures++;
-		version->next_ms = clock_now_ms() + plan_backoff_ms(version->failures);
+		version->next_ms = clock_now_ms() + backoff_ms(version->failures);
 	}
 }
 

@@ -14,12 +14,11 @@
 #include "node/nfs/nfs_rpc.h"
 #include "node/nfs/nfs_tree.h"
 #include "proto/base/ip.h"
+#include "proto/wire/nfs.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define NFS_PORT            2049
-#define NFS_PORTMAP_PORT    111
 #define NFS_PROGRAM         100003u
 #define NFS_MOUNT_PROGRAM   100005u
 #define NFS_PORTMAP         100000u

@@ -1,9 +1,9 @@
 #include "node/service_ip/address_filter.h"
 
-#include "node/nfs/nfs_answer.h"
 #include "node/service_ip/hold.h"
 #include "node/service_ip/nft.h"
 #include "proto/base/array.h"
+#include "proto/wire/nfs.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -1,5 +1,7 @@
 /* store/model/lookup_rollout.c: reads rollouts and their hosts, and says when a step is due. Pure. */
-#include "store/model/rollout.h"
+#include "store/model/lookup_rollout.h"
+
+#include "store/model/internal.h"
 
 #define DRAFT_MS 120000 /* after which a draft that does not grow is abandoned */
 /* The history. The limits on new rollouts are higher, so that it never stands in their way. */

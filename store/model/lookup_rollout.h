@@ -19,6 +19,8 @@
 #include "proto/msg/rollout_names.h"
 #include "store/model/model.h"
 
+#define ROLLOUT_DAY_MS (UINT64_C(24) * 3600 * 1000)
+
 #define MODEL_ROLLOUTS_MAX 64
 
 /* NULL if there is none. Drafts and expired rollouts are included. */
@@ -48,6 +50,12 @@ Pxe__RolloutHostState model_rollout_state_of(
 const Pxe__Once *model_rollout_boot_of(const struct model *model, const Pxe__RolloutHost *host);
 /* A rollout that would still arm the host; NULL: none. */
 const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char *host);
+
+/* May it arm further hosts, now or after a resume? */
+bool rollout_may_continue(const Pxe__Rollout *rollout);
+bool rollout_may_arm(const Pxe__Rollout *rollout);
+bool rollout_lost_client(const Pxe__Rollout *rollout, uint64_t now_ms);
+bool rollout_has_expired(const struct model *model, const Pxe__Rollout *rollout, uint64_t now_ms);
 
 /* Would a RolloutStep change it? */
 bool model_rollout_is_due(const struct model *model, const Pxe__Rollout *rollout, uint64_t now_ms);

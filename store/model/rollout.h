@@ -8,14 +8,6 @@
 #include "store/model/mutate.h"
 
 #define ROLLOUT_TEXT_BYTES 640
-#define ROLLOUT_DAY_MS     (UINT64_C(24) * 3600 * 1000)
-
-/* ---- lookup_rollout.c */
-/* May it arm further hosts, now or after a resume? */
-bool rollout_may_continue(const Pxe__Rollout *rollout);
-bool rollout_may_arm(const Pxe__Rollout *rollout);
-bool rollout_lost_client(const Pxe__Rollout *rollout, uint64_t now_ms);
-bool rollout_has_expired(const struct model *model, const Pxe__Rollout *rollout, uint64_t now_ms);
 
 /* ---- rollout_pin.c */
 /* A heap copy of the profile, with its images named by the digests that they have now. */

@@ -4,6 +4,7 @@
 #include "node/images/fetch_many.h"
 #include "node/images/guard.h"
 #include "node/images/plan.h"
+#include "proto/base/backoff.h"
 #include "store/blob/blob_sums.h"
 #include "tests/unit/node/content/content_fixture.h"
 
@@ -64,8 +65,8 @@ static void test_backoff_grows_to_a_limit(void **state)
 
 	(void)state;
 	for (unsigned i = 0; i < 7; i++)
-		assert_int_equal(plan_backoff_ms(i + 1), expected[i]);
-	assert_int_equal(plan_backoff_ms(4000000000u), 30000);
+		assert_int_equal(backoff_ms(i + 1), expected[i]);
+	assert_int_equal(backoff_ms(4000000000u), 30000);
 }
 
 static void test_publishing_without_all(void **state)
