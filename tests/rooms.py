@@ -11,32 +11,57 @@ from collections.abc import Iterator
 from pathlib import Path, PurePath
 
 ROOT = Path(__file__).resolve().parents[1]
-MAY_INCLUDE = {"proto": [], "store": ["proto"], "node": ["proto", "store"], "ctl": ["proto"]}
-# From the lowest layer up. Directories of one layer are independent of each other; "." is the top-level directory itself.
+# The parts of the product. The agent is a program of its own, so it is not a layer of node/.
+MAY_INCLUDE = {"node/agent": ["proto"], "proto": [], "store": ["proto"], "node": ["proto", "store"], "ctl": ["proto"]}
+# The subdirectories of a directory, from the lowest layer up. Those of one layer are independent of each other; "." is the directory's own files.
 LAYERS = {
     "proto": ["base", "wire yaml template download", "msg host", "cred rule", "value finding"],
     "store": ["raft model kv transport blob", "leader", "replica"],
-    "node": ["log packet http_client key_proxy cert observed reserve web boot", "events confine power vault rollout task",
-             "images dhcp advert webhook", "dhcp4 dhcp6", "content dns", "http tftp nfs machines", "service_ip timeline",
-             "segment syslog", "admin", "api", "daemon", "."],
-    "ctl": ["cli", "client", "object import/common", "system import/dnsmasq import/dhcpd import/kea import/compare lease",
-            "image boot cluster access dns webhook", "doctor site backup top serve", "import", "."]}
-LAYER_OF = {PurePath(top, name): number for top, layers in LAYERS.items() for number, layer in enumerate(layers) for name in layer.split()}
+    "store/model": [".", "state", "lookup", "update", "apply"],
+    "node": ["log boot", "link events keys", "files lease outbound failover", "tracking", "manage", "daemon", "."],
+    "node/link": ["packet confine observed netlink"],
+    "node/keys": ["cert vault"],
+    "node/files": ["images", "content", "http tftp nfs"],
+    "node/lease": ["reserve advert", "dhcp", "dhcp4 dhcp6"],
+    "node/outbound": ["http_client dns", "power webhook"],
+    "node/failover": ["service_ip segment"],
+    "node/tracking": ["machines", "timeline", "syslog"],
+    "node/manage": ["key_proxy web task rollout", "admin", "api"],
+    "node/manage/admin": ["server", "cluster", "requests", "status", "."],
+    "ctl": ["cli", "client", "object", "system lease", "image boot cluster access dns webhook", "doctor site backup top serve", "import", "."],
+    "ctl/image": ["media", "transfer", "root efi windows", "profile", "."],
+    "ctl/import": ["common", "source", "site", "dnsmasq dhcpd kea compare", "."]}
+
+
+def part_of(path: PurePath) -> str:
+    return next(part for part in MAY_INCLUDE if path.is_relative_to(part))
+
+
+def layer_in(directory: PurePath, path: PurePath) -> int | None:
+    """The layer, among those of the directory, of a file in or below it."""
+    name = "." if path.parent == directory else path.relative_to(directory).parts[0]
+    return next((number for number, layer in enumerate(LAYERS.get(str(directory), ["."])) if name in layer.split()), None)
+
+
+def has_layer(path: PurePath) -> bool:
+    return all(layer_in(directory, path) is not None for directory in path.parents if directory.is_relative_to(part_of(path)))
 
 
 def may_include(source: PurePath, header: PurePath) -> bool:
-    if source.parts[0] != header.parts[0]:
-        return header.parts[0] in MAY_INCLUDE[source.parts[0]]
-    return source.parent == header.parent or LAYER_OF.get(header.parent, sys.maxsize) < LAYER_OF[source.parent]
+    if part_of(source) != part_of(header):
+        return part_of(header) in MAY_INCLUDE[part_of(source)]
+    shared = next(directory for directory in source.parents if header.is_relative_to(directory))
+    lower, upper = layer_in(shared, header), layer_in(shared, source)
+    return source.parent == header.parent or (lower is not None and upper is not None and lower < upper)
 
 
 def errors(includes: dict[PurePath, list[PurePath]]) -> Iterator[str]:
     for source, headers in includes.items():
-        if source.parent not in LAYER_OF:
+        if not has_layer(source):
             yield f"{source}: its directory has no layer; add it to LAYERS in tests/rooms.py"
             continue
         for header in headers:
-            if not may_include(source, header):
+            if not any(map(header.is_relative_to, MAY_INCLUDE)) or not may_include(source, header):
                 yield f"{source} includes {header}, which is not in a lower layer"
     try:
         graphlib.TopologicalSorter(includes).prepare()
@@ -46,7 +71,7 @@ def errors(includes: dict[PurePath, list[PurePath]]) -> Iterator[str]:
 
 def main() -> int:
     includes = {PurePath(path.relative_to(ROOT)): [PurePath(name) for name in re.findall(r'#include "(.+)"', path.read_text(encoding="utf-8"))]
-                for top in LAYERS for path in sorted((ROOT / top).rglob("*.[ch]"))}
+                for top in MAY_INCLUDE for path in sorted((ROOT / top).rglob("*.[ch]"))}
     found = list(errors(includes))
     print("\n".join(found) or "the layers are in order")
     return 1 if found else 0

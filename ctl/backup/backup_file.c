@@ -88,7 +88,7 @@ static bool on_record(
 		keep_version(content, value, value_bytes);
 	else if (key[0] == 'N')
 		count_subnet(content, value, value_bytes);
-	else if (is_secret(key, key_bytes, "tls/ca")) /* node/cert has both names */
+	else if (is_secret(key, key_bytes, "tls/ca")) /* node/keys/cert has both names */
 		content->has_cert = true;
 	else if (is_secret(key, key_bytes, "tls/machines"))
 		content->has_machine_cert = true;

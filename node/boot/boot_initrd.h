@@ -22,7 +22,7 @@
 #include "proto/rule/initrd.h"
 #include "proto/rule/rule.h"
 
-/* First components of generated paths (node/content/content.h). No image name begins with '@'. */
+/* First components of generated paths (node/files/content/content.h). No image name begins with '@'. */
 #define BOOT_INITRD_HEAD "@head"
 #define BOOT_INITRD_PAD  "@pad"
 #define BOOT_INITRD_CPIO "@cpio"

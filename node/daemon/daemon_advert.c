@@ -1,10 +1,10 @@
-/* Router advertisements (node/advert), and the filter that keeps the other nodes' advertisements from
+/* Router advertisements (node/lease/advert), and the filter that keeps the other nodes' advertisements from
  * configuring this host. The filter outlives the daemon, because the other nodes continue. */
 #include "node/daemon/daemon_impl.h"
 
-#include "node/advert/advert_link.h"
+#include "node/lease/advert/advert_link.h"
+#include "node/link/netlink/nft.h"
 #include "node/log/log.h"
-#include "node/service_ip/nft.h"
 #include "store/model/lookup_ip6.h"
 
 #include <linux/netfilter.h>

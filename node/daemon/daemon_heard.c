@@ -1,6 +1,6 @@
 #include "node/daemon/daemon_heard.h"
 
-#include "node/tftp/tftp_handover.h"
+#include "node/files/tftp/tftp_handover.h"
 
 #include <assert.h>
 #include <string.h>

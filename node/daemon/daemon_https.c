@@ -1,8 +1,8 @@
 #include "node/daemon/daemon_https.h"
 
-#include "node/cert/cert_cluster.h"
-#include "node/cert/cert_machines.h"
 #include "node/events/events_printf.h"
+#include "node/keys/cert/cert_cluster.h"
+#include "node/keys/cert/cert_machines.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/rule/https.h"

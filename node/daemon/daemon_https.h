@@ -10,8 +10,8 @@
 
 #include "node/boot/boot_tls.h"
 #include "node/events/events.h"
-#include "node/http/http.h"
-#include "node/vault/vault.h"
+#include "node/files/http/http.h"
+#include "node/keys/vault/vault.h"
 #include "store/replica/replica.h"
 
 #include <uv.h>

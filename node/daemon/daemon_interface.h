@@ -6,11 +6,11 @@
 #ifndef NODE_DAEMON_DAEMON_INTERFACE_H
 #define NODE_DAEMON_DAEMON_INTERFACE_H
 
-#include "node/advert/advert_service.h"
-#include "node/dhcp4/dhcp4_server.h"
-#include "node/dhcp6/dhcp6_server.h"
-#include "node/segment/segment_watch.h"
-#include "node/service_ip/address.h"
+#include "node/failover/segment/segment_watch.h"
+#include "node/failover/service_ip/address.h"
+#include "node/lease/advert/advert_service.h"
+#include "node/lease/dhcp4/dhcp4_server.h"
+#include "node/lease/dhcp6/dhcp6_server.h"
 #include "proto/cred/node_conf.h"
 
 struct daemon;

@@ -9,7 +9,7 @@
 #ifndef NODE_DAEMON_DAEMON_LEASE_H
 #define NODE_DAEMON_DAEMON_LEASE_H
 
-#include "node/nfs/nfs_readers.h"
+#include "node/files/nfs/nfs_readers.h"
 #include "store/model/model.h"
 
 /* Pure. The lease of the reader's address is in its last quarter (eighth, if it has not read here),

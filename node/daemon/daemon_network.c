@@ -1,8 +1,8 @@
 /* What all interfaces share: the connections to service addresses, the confinement of boot content,
  * and the IPv6 listeners. */
 #include "node/daemon/daemon_impl.h"
+#include "node/files/nfs/nfs_answer.h"
 #include "node/log/log.h"
-#include "node/nfs/nfs_answer.h"
 #include "proto/base/array.h"
 #include "store/model/lookup_ip6.h"
 #include "store/model/record.h"

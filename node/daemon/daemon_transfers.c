@@ -1,7 +1,7 @@
 #include "node/daemon/daemon_transfers.h"
 
 #include "node/daemon/daemon_heard.h"
-#include "node/tftp/tftp_peers.h" /* for its limits */
+#include "node/files/tftp/tftp_peers.h" /* for its limits */
 #include "proto/base/mem.h"
 
 #include <assert.h>

@@ -12,7 +12,7 @@
 #ifndef NODE_DAEMON_DAEMON_TRANSFERS_H
 #define NODE_DAEMON_DAEMON_TRANSFERS_H
 
-#include "node/tftp/tftp_server.h"
+#include "node/files/tftp/tftp_server.h"
 #include "store/replica/replica.h"
 
 #include <uv.h>

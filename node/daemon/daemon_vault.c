@@ -2,7 +2,7 @@
 #include "node/daemon/daemon_impl.h"
 
 #include "node/events/events_printf.h"
-#include "node/vault/ticket_key.h"
+#include "node/keys/vault/ticket_key.h"
 
 #include <string.h>
 

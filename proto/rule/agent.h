@@ -1,4 +1,4 @@
-/* proto/rule/agent.h: the templates by which a profile instructs the agent (deploy/agent). */
+/* proto/rule/agent.h: the templates by which a profile instructs the agent (node/agent). */
 #ifndef PROTO_RULE_AGENT_H
 #define PROTO_RULE_AGENT_H
 

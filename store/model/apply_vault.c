@@ -1,6 +1,6 @@
 /* store/model/apply_vault.c: secrets, and the key that they are sealed with. Pure.
  *
- * Here they are bytes that nobody reads: members seal and open them (node/vault). What counts is
+ * Here they are bytes that nobody reads: members seal and open them (node/keys/vault). What counts is
  * that a node that was removed gets no new key, and that nothing new is sealed with one that it has.
  */
 #include "store/model/lookup_secret.h"
@@ -235,7 +235,7 @@ static const Pxe__Secret *vault_find_of_host(const struct model *model, const ch
 	return search.found;
 }
 
-/* The seal does not cover the host's name (node/vault/vault_keys.c), so the box moves as it is. */
+/* The seal does not cover the host's name (node/keys/vault/vault_keys.c), so the box moves as it is. */
 void apply_secret_move_host(struct apply *a, const char *host, const char *new_host)
 {
 	const Pxe__Secret *secret;

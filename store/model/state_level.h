@@ -88,7 +88,7 @@ enum state_level {
 	/* Not of what is applied: a node that knows this level reports on its segment. */
 	STATE_LEVEL_SEGMENTS = 3,
 	/* Not of what is applied: DHCID records identify the record that they stand for, in a form
-	 * that older nodes do not recognise (node/dns/dns_mark.h). */
+	 * that older nodes do not recognise (node/outbound/dns/dns_mark.h). */
 	STATE_LEVEL_DNS_MARKS = 3,
 	/* A one-time boot may be an installation, which ends with its report (Profile.ends). */
 	STATE_LEVEL_INSTALLATIONS = 3,

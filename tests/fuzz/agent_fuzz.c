@@ -1,5 +1,5 @@
 /* Any bytes as each input of the agent: an LLDP frame, the map of a disk image, and a disk rule. */
-#include "deploy/agent/lldp.h"
+#include "node/agent/lldp.h"
 #include "proto/base/mem.h"
 #include "proto/rule/disk_rule.h"
 #include "proto/rule/hardware.h"

@@ -1,8 +1,8 @@
 /* Paths, queries, ranges and tags as strangers send them. What is parsed must keep its promises: no
  * way out of the tree, no range beyond the file. The pure files of the daemon are compiled in,
  * since fuzzers link with no service. */
-#include "node/content/content_path.c"
-#include "node/http/http_range.c"
+#include "node/files/content/content_path.c"
+#include "node/files/http/http_range.c"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* Answers of name servers: whatever comes, what is read of them lies within their bytes, and none is
  * believed without the key. */
-#include "node/dns/dns_tsig.h"
+#include "node/outbound/dns/dns_tsig.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* What strangers send to the NFS server: calls are found in any bytes, and each has an answer that
  * names no bytes but those of its file. */
-#include "node/nfs/nfs_answer.h"
+#include "node/files/nfs/nfs_answer.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -4,7 +4,7 @@
  * Input: one byte, the length of a journal entry that is loaded first (its bytes follow); then
  * steps of two bytes. Whoever grants it, an address is never told to two clients at a time [P1],
  * and no merge finds a conflict [R6]. */
-#include "tests/unit/node/reserve/reserve_rig.h"
+#include "tests/unit/node/lease/reserve/reserve_rig.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,5 +1,5 @@
 /* Lines that strangers log: no control byte gets through, and the text is always ended. */
-#include "node/syslog/syslog_line.h"
+#include "node/tracking/syslog/syslog_line.h"
 
 #include <stddef.h>
 #include <stdint.h>

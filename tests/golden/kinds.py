@@ -35,7 +35,7 @@ def find(pattern: str, tree: Path, *globs: str) -> set[str]:
 def kinds_of_source(tree: Path) -> set[str]:
     letters = find(r"RECORD_\w+ = '(.)'", tree, "store/model/record.h") | find(r"\.record = '(.)'", tree, "proto/rule/kind.c")
     by_address = find(r"RECORD_\w+ = '(.)', +/\* \+ ip,", tree, "store/model/record.h")
-    secrets = find(r'#define \w*(?:SECRET|KIND)\w* +"([a-z-]+/[a-z]*)"', tree, "node/*/*.[ch]", "store/model/*.[ch]")
+    secrets = find(r'#define \w*(?:SECRET|KIND)\w* +"([a-z-]+/[a-z]*)"', tree, "node/**/*.[ch]", "store/model/**/*.[ch]")
     return letters | {f"{letter} {family}" for letter in by_address for family in ("IPv4", "IPv6")} | {f"{SECRET} {name}" for name in secrets}
 
 

@@ -3,7 +3,7 @@
  *
  *   lab_predict RULE...        one line for each: the verdict, the disk and the text, with tabs
  */
-#include "deploy/agent/disks.h"
+#include "node/agent/disks.h"
 #include "node/boot/boot_disk_choice.h"
 #include "proto/rule/hardware.h"
 #include "proto/value/edit_message.h"

@@ -22,13 +22,14 @@ CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operato
 BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
             "identify refused_boot matrix.")
 RECIPES = lab("recipes answers install_scripts install_debian disks live_media windows")
+AGENT = ["corpus/agent", *lab("agent disks install_scripts rollout_booted")]
 IMAGES = lab("image push damage refused")
 
 # A path selects the row of its longest prefix. The unit tests that mirror its folder are added.
 TABLE = {
     "CMakeLists.txt": ALL, "README.md": lab("readme"), "proto": ALL,
     "proto/cred": ["corpus/", *lab("keys init nodes errors")],
-    "proto/download": ["unit/node/images/", *IMAGES, *lab("download media. agent. backup health")],
+    "proto/download": ["unit/node/files/images/", *IMAGES, *lab("download media. agent. backup health")],
     "proto/finding": lab("health watch prometheus limits"),
     "proto/host": lab("init serve errors agent. api_tasks_limits"),
     "proto/template": ["corpus/", *lab("personal answers secrets.")],
@@ -43,39 +44,41 @@ TABLE = {
     "store/replica": [*CLUSTER, *lab("backup")],
     "store/transport": ["unit/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
     "node": ALL,
-    "node/admin": lab("pxectl commands errors health keys api. prometheus watch backup site usual_profile warnings limits"),
-    "node/advert": lab("ipv6_adverts ipv6_boot ipv6_networkd"),
-    "node/api": ["corpus/api", *lab("api ansible page ipv6_operator secret_values warnings")],
-    "node/boot": ["corpus/grub", "unit/node/content/", *SIM, *BOOTS, *lab("media_boot isos root config install_scripts rollout_booted")],
-    "node/cert": lab("https api_limits"),
-    "node/confine": lab("networks interfaces"),
-    "node/content": ["corpus/content", *SIM, *BOOTS, *lab("damage ipv6_content")],
-    "node/dhcp": ["unit/node/dhcp", "corpus/dhcp", *LEASES, *lab("config proxy interfaces ipv6_storm")],
-    "node/dhcp4": ["corpus/dhcp4", *LEASES, *lab("config proxy other_servers imported_site old_server interfaces hostile storm")],
-    "node/dhcp6": ["corpus/dhcp", *SIM, *lab("ipv6")],
-    "node/dns": ["corpus/dns", *lab("dns ipv6_dns")],
+    "node/agent": AGENT,
+    "node/link/netlink": lab("matrix_failover service ipv6_service networks interfaces unit"),
+    "node/manage/admin": lab("pxectl commands errors health keys api. prometheus watch backup site usual_profile warnings limits"),
+    "node/lease/advert": lab("ipv6_adverts ipv6_boot ipv6_networkd"),
+    "node/manage/api": ["corpus/api", *lab("api ansible page ipv6_operator secret_values warnings")],
+    "node/boot": ["corpus/grub", "unit/node/files/content/", *SIM, *BOOTS, *lab("media_boot isos root config install_scripts rollout_booted")],
+    "node/keys/cert": lab("https api_limits"),
+    "node/link/confine": lab("networks interfaces"),
+    "node/files/content": ["corpus/content", *SIM, *BOOTS, *lab("damage ipv6_content")],
+    "node/lease/dhcp": ["unit/node/lease/dhcp", "corpus/dhcp", *LEASES, *lab("config proxy interfaces ipv6_storm")],
+    "node/lease/dhcp4": ["corpus/dhcp4", *LEASES, *lab("config proxy other_servers imported_site old_server interfaces hostile storm")],
+    "node/lease/dhcp6": ["corpus/dhcp", *SIM, *lab("ipv6")],
+    "node/outbound/dns": ["corpus/dns", *lab("dns ipv6_dns")],
     "node/events": lab("seeing webhook top storm_reports"),
-    "node/http": lab("https places drain damage personal retry hostile ipv6_content"),
-    "node/http_client": lab("webhook power"),
-    "node/images": [*IMAGES, *lab("readers")],
-    "node/key_proxy": lab("keys"),
+    "node/files/http": lab("https places drain damage personal retry hostile ipv6_content"),
+    "node/outbound/http_client": lab("webhook power"),
+    "node/files/images": [*IMAGES, *lab("readers")],
+    "node/manage/key_proxy": lab("keys"),
     "node/log": lab("seeing unit"),
-    "node/machines": [*SIM, *lab("install. install_states erase secrets seeing agent rollout identify refused_boot")],
-    "node/nfs": ["corpus/nfs", *lab("nfs readers root_boot last_node_boot damage ipv6_content")],
-    "node/observed": lab("proxy identify"),
-    "node/packet": lab("dhcp watch service ipv6_service"),
-    "node/power": lab("power rollout"),
-    "node/reserve": ["corpus/reserve", *LEASES, *lab("durable")],
-    "node/rollout": [*SIM, *lab("rollout")],
-    "node/segment": [*SIM, *lab("service networks interfaces ipv6_service")],
-    "node/service_ip": [*SIM, *lab("matrix_failover service ipv6_service takeover drain unit")],
-    "node/syslog": ["corpus/syslog", *lab("seeing ipv6_content")],
-    "node/task": lab("api_tasks page_jobs power"),
-    "node/tftp": lab("takeover personal damage drain hostile ipv6_content"),
-    "node/timeline": lab("seeing stages top storm_reports"),
-    "node/vault": lab("secret power https_server"),
-    "node/web": lab("page stages"),
-    "node/webhook": lab("webhook"),
+    "node/tracking/machines": [*SIM, *lab("install. install_states erase secrets seeing agent rollout identify refused_boot")],
+    "node/files/nfs": ["corpus/nfs", *lab("nfs readers root_boot last_node_boot damage ipv6_content")],
+    "node/link/observed": lab("proxy identify"),
+    "node/link/packet": lab("dhcp watch service ipv6_service"),
+    "node/outbound/power": lab("power rollout"),
+    "node/lease/reserve": ["corpus/reserve", *LEASES, *lab("durable")],
+    "node/manage/rollout": [*SIM, *lab("rollout")],
+    "node/failover/segment": [*SIM, *lab("service networks interfaces ipv6_service")],
+    "node/failover/service_ip": [*SIM, *lab("matrix_failover service ipv6_service takeover drain unit")],
+    "node/tracking/syslog": ["corpus/syslog", *lab("seeing ipv6_content")],
+    "node/manage/task": lab("api_tasks page_jobs power"),
+    "node/files/tftp": lab("takeover personal damage drain hostile ipv6_content"),
+    "node/tracking/timeline": lab("seeing stages top storm_reports"),
+    "node/keys/vault": lab("secret power https_server"),
+    "node/manage/web": lab("page stages"),
+    "node/outbound/webhook": lab("webhook"),
     "ctl": ["unit/ctl/", "lab/"],
     "ctl/access": lab("keys api."),
     "ctl/backup": ["corpus/backup", *lab("backup nodes golden")],
@@ -95,7 +98,7 @@ TABLE = {
     "ctl/top": lab("top stages"),
     "ctl/webhook": lab("webhook"),
     "deploy": lab("package container arm64 setup"),
-    "deploy/agent": ["corpus/agent", *lab("agent disks install_scripts rollout_booted")],
+    "deploy/agent": AGENT,
     "deploy/ansible": lab("ansible"),
     "deploy/demo": ["deploy/demo"],
     "deploy/docs": lab("readme"),
@@ -120,8 +123,8 @@ def mirrored(path: PurePath) -> list[str]:
     """The unit tests of a source file's folder."""
     if len(path.parts) < 3:
         return []
-    top, folder = path.parts[:2]
-    return [f"unit/{top}/{folder}/" if top in ("node", "ctl") else f"unit/{folder}/"]
+    mirrors = [mirror for folder in path.parents[:-2] for mirror in (folder, PurePath(*folder.parts[1:]))]
+    return [f"unit/{mirror}/" for mirror in mirrors if (ROOT / "tests" / "unit" / mirror).is_dir()][:1]
 
 
 @cache

@@ -45,9 +45,9 @@ def test_a_stage_and_a_pattern_select_the_tests_of_both(lab):
 
 
 def test_a_changed_source_selects_its_unit_tests_and_slow_lab_tests(lab):
-    patterns = changed.patterns_for(["node/dns/dns_link.c"])
+    patterns = changed.patterns_for(["node/outbound/dns/dns_link.c"])
     jobs = chosen(lab, patterns)
-    assert "unit/node/dns/" in patterns and "lab/test_nfs" not in jobs and not jobs["lab/test_dns_zones"].is_part
+    assert "unit/node/outbound/dns/" in patterns and "lab/test_nfs" not in jobs and not jobs["lab/test_dns_zones"].is_part
 
 
 def test_a_changed_lab_module_selects_the_files_that_import_it(lab):

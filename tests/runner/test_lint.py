@@ -15,7 +15,7 @@ UNTYPED = "def twice(number):\n    return 2 * number\n"
 TYPED = "def twice(number: int) -> int:\n    return 2 * number\n"
 BAD_C = "static inline int same(int a)\n{\n\tif (a > 0)\n\t\treturn 1;\n\telse\n\t\treturn 1;\n}\n"
 OLD = {"deploy/old.py": UNTYPED, "tests/unit/old_test.c": BAD_C, "tests/unit/old.h": "/* old */\n" + BAD_C,
-       "node/web/old.js": "function shared(a) { return a; }\nmisspelt();\n", ".gitignore": "/build/\n"}
+       "node/manage/web/old.js": "function shared(a) { return a; }\nmisspelt();\n", ".gitignore": "/build/\n"}
 
 
 def git(*words):
@@ -53,14 +53,14 @@ def released(tmp_path, monkeypatch):
 
 
 GOOD = {"mypy": {"deploy/new.py": TYPED, "tests/tool/new.py": TYPED, "tests/tool/test_new.py": UNTYPED, "tests/lab/helper.py": UNTYPED},
-        "tsc": {"node/web/new.js": "shared(1);\n"},
+        "tsc": {"node/manage/web/new.js": "shared(1);\n"},
         "clang-tidy": {"tests/unit/new_test.c": '#include "tests/unit/old.h"\nint main(void) { return same(1); }\n'}}
 
 
 @pytest.mark.parametrize("tool", GOOD)
 def test_good_new_files_pass_beside_old_ones_that_were_edited_or_moved(tool):
     write(GOOD[tool])
-    write({"node/web/old.js": OLD["node/web/old.js"] + "shared(2);\n"})
+    write({"node/manage/web/old.js": OLD["node/manage/web/old.js"] + "shared(2);\n"})
     git("mv", "deploy/old.py", "deploy/moved.py")
     git("mv", "tests/unit/old_test.c", "tests/unit/moved_test.c")
     commit()
@@ -71,7 +71,7 @@ def test_good_new_files_pass_beside_old_ones_that_were_edited_or_moved(tool):
 @pytest.mark.parametrize(("tool", "name", "text", "finding"), [
     ("mypy", "deploy/new.py", UNTYPED + "# new\n" * 20, "missing a type annotation"),
     ("mypy", "tests/tool/new", "#!/usr/bin/python3\n" + UNTYPED, "missing a type annotation"),
-    ("tsc", "node/web/new.js", "'text'.noSuchMethod();\n", "noSuchMethod"),
+    ("tsc", "node/manage/web/new.js", "'text'.noSuchMethod();\n", "noSuchMethod"),
     ("clang-tidy", "tests/unit/new_test.c", BAD_C, "bugprone-branch-clone"),
     ("clang-tidy", "node/new.c", BAD_C, "bugprone-branch-clone")], ids=lambda value: value if "/" in value[:12] else "")
 def test_a_bad_new_file_fails_before_it_is_committed(tool, name, text, finding):

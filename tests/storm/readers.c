@@ -17,7 +17,7 @@
  * CLOCK_MONOTONIC) and got it. Ends with exit code 0 at SIGTERM or after `for`, with 1 at the first
  * wrong byte or error of the server.
  */
-#include "node/nfs/nfs_answer.h"
+#include "node/files/nfs/nfs_answer.h"
 #include "proto/base/text.h"
 
 #include <arpa/inet.h>

@@ -1,5 +1,5 @@
-# Unit tests mirror the tree. Each *_test.c is one test of ctest. The files of a folder share a program: unit/node/dns/dns_link_test.c
-# runs as `tests/unit_node_dns dns_link_test` in the build directory.
+# Unit tests mirror the tree. Each *_test.c is one test of ctest. The files of a folder share a program:
+# unit/node/outbound/dns/dns_link_test.c runs as `tests/unit_node_outbound_dns dns_link_test` in the build directory.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 set(tests_dir ${PROJECT_SOURCE_DIR}/tests)
 set(environment "TSAN_OPTIONS=suppressions=${tests_dir}/tsan.supp" "PXE_TESTS=${tests_dir}")
@@ -8,7 +8,7 @@ set(environment "TSAN_OPTIONS=suppressions=${tests_dir}/tsan.supp" "PXE_TESTS=${
 add_compile_options(-O0)
 
 # What runs on several threads. A build with TSan has only these tests.
-set(threaded "^unit/(kv/kv_(test|crash|error|rate)|blob/|node/(api/api_server|events/|key_proxy/|http_client/|tftp/tftp_server|http/|nfs/nfs_server))")
+set(threaded "^unit/(kv/kv_(test|crash|error|rate)|blob/|node/(.*/)?(api/api_server|events/|key_proxy/|http_client/|tftp/tftp_server|http/|nfs/nfs_server))")
 add_custom_target(unit_programs)
 
 # These files replace functions of the product or of a library, so each has a program of its own: unit_FOLDER_FILE.
@@ -77,7 +77,7 @@ function(unit_folder folder)
   unit_program(${program} "${tests}" ${ARGN})
 endfunction()
 
-# unit_tests(FOLDER LIBRARY...): the folder and those directly below it. FOLDER/support holds code that they share.
+# unit_tests(FOLDER LIBRARY...): the folder and those below it. FOLDER/support holds code that they share.
 function(unit_tests top)
   set(libraries ${ARGN})
   file(GLOB support CONFIGURE_DEPENDS ${top}/support/*.c)
@@ -86,7 +86,7 @@ function(unit_tests top)
     target_link_libraries(unit_${top}_support PRIVATE pxe_flags ${ARGN} PkgConfig::CMOCKA)
     list(PREPEND libraries unit_${top}_support)
   endif()
-  file(GLOB folders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${top}/*_test.c ${top}/*/*_test.c)
+  file(GLOB_RECURSE folders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${top}/*_test.c)
   list(TRANSFORM folders REPLACE "/[^/]*$" "")
   list(REMOVE_DUPLICATES folders)
   foreach(folder ${folders})
@@ -98,6 +98,6 @@ foreach(folder base wire template download msg rule cred finding host raft model
   unit_tests(${folder} pxe_${folder})
 endforeach()
 unit_tests(storm pxe_storm_machine)
-if(TARGET unit_node_admin)
-  target_link_libraries(unit_node_admin PRIVATE unit_replica_support)
+if(TARGET unit_node_manage_admin)
+  target_link_libraries(unit_node_manage_admin PRIVATE unit_replica_support)
 endif()

@@ -1,7 +1,7 @@
 /* tests/sim/cluster/sim_address.c: service addresses: the nodes' interfaces, ARP, and what must
  * never happen with them.
  *
- * The nodes run node/service_ip/hold.c; this takes the place of node/service_ip/address.c and its edge.
+ * The nodes run node/failover/service_ip/hold.c; this takes the place of node/failover/service_ip/address.c and its edge.
  * An interface belongs to the machine's kernel: it goes on while the process is dead or stands
  * still, answers ARP, and drops an address when its lifetime has run out in true time, up to
  * HOLD_LATE_MS late; only a loss of power empties it. A call to the kernel may be held up by a stop
@@ -346,7 +346,7 @@ void sim_address_on_arp(struct sim_node *node, const struct sim_event *event)
 		hold_on_arp(&node->hold, ip, size, true, node->env.now_boot_ms(node));
 }
 
-/* ---- a look, as node/service_ip/address.c takes it */
+/* ---- a look, as node/failover/service_ip/address.c takes it */
 
 static ipaddr ip_of(const struct hold_effect *effect)
 {

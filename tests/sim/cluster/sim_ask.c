@@ -1,5 +1,5 @@
 /* tests/sim/cluster/sim_ask.c: a node asks the link whether anybody uses an address, and clients
- * answer, as node/dhcp/dhcp_probe.c and a client's kernel do.
+ * answer, as node/lease/dhcp/dhcp_probe.c and a client's kernel do.
  *
  * Who has a lease that runs answers, unless it is off. It is asked twice, 80 ms apart, and question
  * and answer are as late as any packet of the segment. One exchange may be lost, the second one is
@@ -8,7 +8,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
-#include "node/dhcp/dhcp_probe.h"
+#include "node/lease/dhcp/dhcp_probe.h"
 
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
-/* tests/sim/cluster/sim_bmc.c: a node's node/rollout/rollout_power.c, and the management controllers
+/* tests/sim/cluster/sim_bmc.c: a node's node/manage/rollout/rollout_power.c, and the management controllers
  * that it commands. A controller may be slow, refuse a command, or not confirm it. It carries out an
  * accepted command even if the node has died meanwhile.
  */
 #include "tests/sim/cluster/sim_rollout.h"
 
-#include "node/rollout/rollout_power.h"
+#include "node/manage/rollout/rollout_power.h"
 #include "store/model/lookup_rollout.h"
 
 #define TICK_US (200 * SIM_MS) /* ADMIN_TICK_MS */

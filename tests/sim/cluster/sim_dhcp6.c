@@ -12,7 +12,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
-#include "node/dhcp6/dhcp6_protocol.h"
+#include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "proto/base/hash.h"
 #include "proto/wire/dhcp6_build.h"
 

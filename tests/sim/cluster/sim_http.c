@@ -1,9 +1,9 @@
-/* tests/sim/cluster/sim_http.c: a node's node/content and node/machines, and what node/http does
+/* tests/sim/cluster/sim_http.c: a node's node/files/content and node/tracking/machines, and what node/files/http does
  * with them: open the content, have its claim made, open it again, and post the event.
  */
 #include "tests/sim/cluster/sim_erase.h"
 
-#include "node/machines/machines.h"
+#include "node/tracking/machines/machines.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 

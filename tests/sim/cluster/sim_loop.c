@@ -1,4 +1,4 @@
-/* tests/sim/cluster/sim_loop.c: what node/machines and node/content use of libuv, of node/events and
+/* tests/sim/cluster/sim_loop.c: what node/tracking/machines and node/files/content use of libuv, of node/events and
  * of the clock, in simulated time.
  *
  * uv_loop_t.data is the struct sim_node, and so is a struct events. Handles are closed only when the
@@ -6,7 +6,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
-#include "node/machines/machines.h"
+#include "node/tracking/machines/machines.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 
@@ -133,7 +133,7 @@ void events_post(struct events *events, const struct event *event)
 	post(node, sim_random(node->sim, GATHER_US), &posted->call);
 }
 
-/* ---- the system's clocks stand still: node/content is told the time before each request */
+/* ---- the system's clocks stand still: node/files/content is told the time before each request */
 
 uint64_t clock_read_us(clockid_t clock)
 {

@@ -6,7 +6,7 @@
  */
 #include "tests/sim/cluster/sim.h"
 
-#include "node/machines/machines.h"
+#include "node/tracking/machines/machines.h"
 #include "proto/msg/msg_ip.h"
 
 #include <assert.h>

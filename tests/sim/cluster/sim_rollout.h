@@ -1,7 +1,7 @@
 /* tests/sim/cluster/sim_rollout.h: the modes that check P10 through rollouts. They add to sim_erase.h.
  *
  *   sim_rollout.c        the operator's commands for rollouts, and a run
- *   sim_bmc.c            a node's real node/rollout/rollout_power.c, and the machines' controllers
+ *   sim_bmc.c            a node's real node/manage/rollout/rollout_power.c, and the machines' controllers
  *   sim_rollout_check.c  judges what happened to the machines by what the operator asked for
  *   sim_rollout_table.c  judges the rollouts' tables by what happened to the machines
  *

@@ -1,4 +1,4 @@
-#include "deploy/agent/lldp.h"
+#include "node/agent/lldp.h"
 
 #include "proto/base/mem.h"
 #include "proto/value/edit_message.h"

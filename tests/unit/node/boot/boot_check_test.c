@@ -1,6 +1,6 @@
 /* Which configurations boot_check() reports, and which it must leave alone. */
 #include "node/boot/boot_check.h"
-#include "tests/unit/node/dhcp4/dhcp4_rig.h"
+#include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 
 #define TEXT(literal) ((char *)(uintptr_t)(literal))
 

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "node/daemon/daemon_heard.h"
-#include "node/tftp/tftp_handover.h"
+#include "node/files/tftp/tftp_handover.h"
 
 #define NOW_MS 1000000u
 

@@ -6,11 +6,11 @@
 #ifndef TESTS_UNIT_NODE_SUPPORT_IMAGE_PAIR_H
 #define TESTS_UNIT_NODE_SUPPORT_IMAGE_PAIR_H
 
-#include "node/http/http.h"
-#include "node/images/intake.h"
-#include "node/images/puller.h"
+#include "node/files/http/http.h"
+#include "node/files/images/intake.h"
+#include "node/files/images/puller.h"
 #include "store/model/model.h"
-#include "tests/unit/node/content/content_fixture.h"
+#include "tests/unit/node/files/content/content_fixture.h"
 
 #define PUSH_CHUNK (256u << 10)
 

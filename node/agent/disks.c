@@ -1,0 +1,176 @@
+#include "node/agent/disks.h"
+
+#include "node/agent/sysfs.h"
+#include "proto/base/array.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/host/process.h"
+#include "proto/value/edit_message.h"
+
+#include <glob.h>
+#include <jansson.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#define UBUNTU_ROOT_LABEL "cloudimg-rootfs" /* by which every release finds its root */
+#define SETTLE_MS         5000              /* controllers find their disks in the background */
+
+/* All namespaces of an NVMe drive claim its link by-id/nvme-MODEL_SERIAL, so that is a last resort. */
+#define LINKS "/dev/disk/{by-id/nvme-{eui,uuid}.*,by-path/*-nvme-*,by-id/*,by-path/*}"
+
+static const char *text_of(const json_t *device, const char *key)
+{
+	const char *text = json_string_value(json_object_get(device, key));
+
+	return text != NULL ? text : "";
+}
+
+/* An array of all disks and partitions. */
+static json_t *read_devices(struct job *job)
+{
+	free(job_run(job, PROCESS_WORDS("udevadm", "settle")));
+	char *output = job_run(
+		job, PROCESS_WORDS("lsblk", "--json", "--list", "--bytes", "--output",
+			     "NAME,PKNAME,TYPE,SIZE,RO,ROTA,TRAN,MODEL,SERIAL,PTUUID,LABEL"));
+	for (char *at = output; *at != '\0'; at++) /* labels need not be UTF-8 */
+		if ((unsigned char)*at > '~')
+			*at = '_';
+	json_t *json = json_loads(output, 0, NULL),
+	       *devices = json_incref(json_object_get(json, "blockdevices"));
+	json_decref(json);
+	free(output);
+	return devices != NULL ? devices : json_array();
+}
+
+/* The first link in the order of LINKS. A name that cleaning would change is of no use. */
+static void find_path(Pxe__Disk *disk)
+{
+	char resolved[PATH_MAX], clean[HARDWARE_TEXT_BYTES];
+	glob_t links;
+
+	glob(LINKS, GLOB_BRACE, NULL, &links);
+	for (size_t i = 0; i < links.gl_pathc && disk->path[0] == '\0'; i++) {
+		snprintf(clean, sizeof clean, "%s", links.gl_pathv[i]);
+		hardware_clean_text(clean);
+		if (realpath(clean, resolved) != NULL &&
+			strcmp(resolved + strlen("/dev/"), disk->name) == 0)
+			edit_set_text(&disk->path, clean);
+	}
+	globfree(&links);
+}
+
+/* Also a LUN of a SAN, which may belong to other machines. The kernel's flag is of no use: it is
+ * set for SATA disks in hot-plug bays and for Adaptec's RAID volumes, and not for SD cards. */
+static bool is_removable(const json_t *device)
+{
+	static const char *const external[] = {"usb", "fc", "fcoe", "iscsi"};
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_COUNT(external); i++)
+		if (strcmp(text_of(device, "tran"), external[i]) == 0)
+			return true;
+	snprintf(path, sizeof path, "/sys/block/%s", text_of(device, "name"));
+	return strcmp(SYSFS_TEXT(path, "device/type"), "SD") == 0;
+}
+
+static void add_disk(const json_t *device, Pxe__Hardware *hardware)
+{
+	Pxe__Disk *disk = edit_new(&pxe__disk__descriptor);
+	bool is_usb = strcmp(text_of(device, "tran"), "usb") == 0;
+	const char *type = json_is_true(json_object_get(device, "rota")) ? "hdd" : "ssd";
+
+	edit_set_text(&disk->name, text_of(device, "name"));
+	edit_set_text(&disk->model, text_of(device, "model"));
+	edit_set_text(&disk->serial, text_of(device, "serial"));
+	hardware_clean_text(disk->serial); /* rules use it as the inventory shows it */
+	edit_set_text(&disk->type, is_usb                                ? "usb"
+				   : strncmp(disk->name, "nvme", 4) == 0 ? "nvme"
+									 : type);
+	disk->bytes = (uint64_t)json_integer_value(json_object_get(device, "size"));
+	disk->removable = is_removable(device);
+	find_path(disk);
+	edit_append_message(&hardware->disks, &hardware->n_disks, disk);
+}
+
+void disks_list(struct job *job, Pxe__Hardware *hardware)
+{
+	json_t *devices = read_devices(job);
+	size_t count;
+
+	do {
+		count = json_array_size(devices);
+		json_decref(devices);
+		clock_sleep_ms(SETTLE_MS);
+		devices = read_devices(job);
+	} while (json_array_size(devices) != count);
+	for (size_t i = 0; i < count; i++) {
+		const json_t *device = json_array_get(devices, i);
+
+		if (strcmp(text_of(device, "type"), "disk") == 0 &&
+			!json_is_true(json_object_get(device, "ro")) &&
+			json_integer_value(json_object_get(device, "size")) > 0)
+			add_disk(device, hardware);
+	}
+	json_decref(devices);
+}
+
+void disks_check_drivers(struct job *job)
+{
+	glob_t devices;
+
+	glob("/sys/bus/pci/devices/*", 0, NULL, &devices);
+	for (size_t i = 0; i < devices.gl_pathc; i++) {
+		const char *device = devices.gl_pathv[i];
+
+		if (strncmp(SYSFS_TEXT(device, "class"), "0x01", 4) == 0 &&
+			SYSFS_LINK(device, "driver")[0] == '\0')
+			job_fail(job,
+				"storage controller %s has no driver, so disks may be hidden: set the variable disk to a path or serial number",
+				basename(device));
+	}
+	globfree(&devices);
+}
+
+void disks_check_local(struct job *job, const char *name)
+{
+	static const char *const fabrics[] = {"tcp", "rdma", "fc", "loop"};
+	char *pattern = mem_printf("/sys/block/%s/device{,/nvme[0-9]*}", name);
+	char *srp = mem_printf("/sys/block/%s/device/../../srp_host", name);
+	bool is_remote = strncmp(name, "rbd", 3) == 0 || access(srp, F_OK) == 0;
+	glob_t controllers;
+
+	glob(pattern, GLOB_BRACE, NULL, &controllers);
+	for (size_t i = 0; i < controllers.gl_pathc; i++)
+		for (size_t k = 0; k < ARRAY_COUNT(fabrics); k++)
+			if (strcmp(SYSFS_TEXT(controllers.gl_pathv[i], "transport"), fabrics[k]) ==
+				0)
+				is_remote = true;
+	globfree(&controllers);
+	free(srp);
+	free(pattern);
+	if (is_remote)
+		job_fail(job,
+			"%s is a network volume: set the variable disk to a path or serial number",
+			name);
+}
+
+void disks_check_unique(struct job *job, const char *path, const char *table_id, const char *label)
+{
+	json_t *devices = read_devices(job);
+
+	for (size_t i = 0; i < json_array_size(devices); i++) {
+		const json_t *device = json_array_get(devices, i);
+		const char *disk =
+			text_of(device, text_of(device, "pkname")[0] != '\0' ? "pkname" : "name");
+
+		if (strcmp(disk, path + strlen("/dev/")) != 0 &&
+			(strcasecmp(text_of(device, "ptuuid"), table_id) == 0 ||
+				strcasecmp(text_of(device, "label"), label) == 0 ||
+				strcmp(text_of(device, "label"), UBUNTU_ROOT_LABEL) == 0))
+			job_fail(job,
+				"%s holds a cloud image or seed, which the new system could use by mistake: install to %s, or wipe it",
+				disk, disk);
+	}
+	json_decref(devices);
+}

@@ -1,0 +1,165 @@
+#include "node/agent/install.h"
+
+#include "node/agent/disks.h"
+#include "node/agent/permit.h"
+#include "node/agent/stream.h"
+#include "node/agent/uefi.h"
+#include "proto/base/array.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/host/process.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/rule/agent.h"
+#include "proto/rule/disk_rule.h"
+#include "proto/value/edit_message.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#define SEED_LABEL      "CIDATA"
+#define BOOT_CODE_BYTES 440
+
+struct install {
+	struct target target;
+	struct disk_map map;
+	struct layout layout;
+	uint8_t *head, *seed;
+};
+
+/* A FAT file system for cloud-init's NoCloud data source. */
+static uint8_t *make_seed(const struct target *target)
+{
+	static const char *const names[] = {AGENT_CLOUD_FILES};
+	uint8_t *seed = target_buffer(LAYOUT_SEED_BYTES);
+	char image[32], sectors[24], sector_bytes[16], path[PATH_MAX];
+	int fd = memfd_create("seed", 0); /* mtools inherits it */
+
+	snprintf(image, sizeof image, "/proc/self/fd/%d", fd);
+	snprintf(sectors, sizeof sectors, "%zu", LAYOUT_SEED_BYTES / target->sector_bytes);
+	snprintf(sector_bytes, sizeof sector_bytes, "%u", target->sector_bytes);
+	if (fd < 0 || ftruncate(fd, LAYOUT_SEED_BYTES) != 0)
+		job_fail(target->job, "not enough memory for the cloud-init seed");
+	free(job_run(target->job, PROCESS_WORDS("mformat", "-i", image, "-M", sector_bytes, "-T",
+					  sectors, "-h", "2", "-s", "32", "-v", SEED_LABEL, "::")));
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+		snprintf(path, sizeof path, "%s/%s", target->job->directory, names[i]);
+		if (access(path, F_OK) == 0)
+			free(job_run(target->job, PROCESS_WORDS("mcopy", "-i", image, path, "::")));
+		else if (i < 2)
+			job_fail(target->job,
+				"the profile's seed lacks %s, which cloud-init requires", names[i]);
+	}
+	if (file_read_at(fd, 0, seed, LAYOUT_SEED_BYTES) != 0)
+		job_fail(target->job, "cannot read the cloud-init seed");
+	close(fd);
+	return seed;
+}
+
+static void prepare(struct job *job, const char *path, struct install *ret_install)
+{
+	target_open(job, path, &ret_install->target);
+	ret_install->head = stream_open(job, &ret_install->map);
+	layout_plan(&ret_install->target, ret_install->map.bytes, ret_install->head,
+		&ret_install->layout);
+	ret_install->seed = make_seed(&ret_install->target);
+}
+
+/* Frees `data`. */
+static void commit(const struct target *target, uint64_t offset, uint8_t *data, size_t bytes)
+{
+	uint64_t hash = disk_map_hash(data, bytes);
+
+	target_write(target, offset, data, bytes);
+	target_flush(target);
+	target_verify(target, offset, data, bytes, hash);
+	free(data);
+}
+
+static void erase(const struct target *target, uint64_t offset, size_t bytes)
+{
+	commit(target, offset, memset(target_buffer(bytes), 0, bytes), bytes);
+}
+
+static void write_disk(struct install *install, const Pxe__Disk *disk)
+{
+	const struct target *target = &install->target;
+	uint64_t tail_offset = target->bytes - LAYOUT_TAIL_BYTES;
+
+	permit_get(target, disk);
+	job_log(target->job, "erasing %s (%s)", target->path, TEXT_SIZE(target->bytes));
+	erase(target, 0, DISK_MAP_CHUNK_BYTES);
+	erase(target, tail_offset, LAYOUT_TAIL_BYTES);
+	commit(target, install->layout.seed_offset, install->seed, LAYOUT_SEED_BYTES);
+	stream_copy(target, &install->map);
+	commit(target, tail_offset, install->layout.tail, LAYOUT_TAIL_BYTES);
+	commit(target, 0, install->head, DISK_MAP_CHUNK_BYTES);
+	free(install->map.chunks);
+	close(target->fd);
+}
+
+static void report(struct job *job, const char *path)
+{
+	char *text = mem_printf("wrote %s to %s and verified it", job->disk_image, path);
+
+	job_report_success(job, text);
+	free(text);
+}
+
+void install_to(struct job *job, const char *path)
+{
+	struct install install;
+
+	prepare(job, path, &install);
+	write_disk(&install, NULL);
+	report(job, path);
+}
+
+static bool resolve(const Pxe__Hardware *hardware, const char *path, char ret_resolved[PATH_MAX])
+{
+	(void)hardware;
+	return realpath(path, ret_resolved) != NULL;
+}
+
+Pxe__Disk *install_choose_disk(struct job *job)
+{
+	Pxe__Hardware *hardware = edit_new(&pxe__hardware__descriptor);
+	struct disk_choice choice;
+
+	disks_list(job, hardware);
+	disk_rule_choose(job->disk, hardware, resolve, &choice);
+	if (choice.disk == NULL)
+		job_fail(job, "%s", choice.error);
+	if (!choice.is_named) {
+		disks_check_drivers(job);
+		disks_check_local(job, choice.disk->name);
+	}
+	Pxe__Disk *chosen = msg_copy(&choice.disk->base);
+	pxe__hardware__free_unpacked(hardware, NULL);
+	return chosen;
+}
+
+void install_machine(struct job *job)
+{
+	bool is_uefi = strcmp(uefi_mode(), "bios") != 0;
+	Pxe__Disk *disk = install_choose_disk(job);
+	char *path = mem_printf("/dev/%s", disk->name);
+	struct install install;
+
+	prepare(job, path, &install);
+	if (is_uefi)
+		uefi_check(job, &install.layout);
+	if (!is_uefi && disk_map_hash(install.head, BOOT_CODE_BYTES) == DISK_MAP_HOLE)
+		job_fail(job,
+			"the machine boots by BIOS, but the image has no boot code in its MBR");
+	disks_check_unique(job, path, install.layout.id, SEED_LABEL);
+	write_disk(&install, disk);
+	if (is_uefi)
+		uefi_add_entry(&install.target, &install.layout);
+	report(job, path);
+	free(path);
+	pxe__disk__free_unpacked(disk, NULL);
+}

@@ -1,9 +1,0 @@
-/* node/dhcp4/dhcp4_protocol.h: DHCPv4, BOOTP and PXE for the engine of node/dhcp. Pure. */
-#ifndef NODE_DHCP4_DHCP4_PROTOCOL_H
-#define NODE_DHCP4_DHCP4_PROTOCOL_H
-
-#include "node/dhcp/dhcp_protocol.h"
-
-extern const struct dhcp_protocol dhcp4_protocol;
-
-#endif

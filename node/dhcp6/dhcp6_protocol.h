@@ -1,9 +1,0 @@
-/* node/dhcp6/dhcp6_protocol.h: DHCPv6 (RFC 9915) for the engine of node/dhcp. Pure. */
-#ifndef NODE_DHCP6_DHCP6_PROTOCOL_H
-#define NODE_DHCP6_DHCP6_PROTOCOL_H
-
-#include "node/dhcp/dhcp_protocol.h"
-
-extern const struct dhcp_protocol dhcp6_protocol;
-
-#endif

@@ -1,0 +1,136 @@
+#include "node/failover/service_ip/address_filter.h"
+
+#include "node/failover/service_ip/hold.h"
+#include "node/link/netlink/nft.h"
+#include "proto/base/array.h"
+#include "proto/wire/nfs.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <linux/netfilter.h>
+#include <netinet/icmp6.h>
+#include <netinet/in.h>
+#include <netinet/ip_icmp.h>
+
+#define FILTER_CHAIN "silent"
+
+#define TCP_SEQUENCE_AT 4
+#define TCP_FLAGS_AT    13
+#define TCP_RST_ACK     0x14
+
+#define ICMP6_QUOTED_DESTINATION_AT 32
+
+static const struct family {
+	const char *set;
+	uint8_t protocol;
+	uint32_t key_type, ip_bytes, source_at;
+} families[] = {
+	{"service", NFPROTO_IPV4, NFT_KEY_IPV4, sizeof(uint32_t), 12},
+	{"service6", NFPROTO_IPV6, NFT_KEY_IPV6, IP_BYTES_MAX, 8},
+};
+
+/* False, and no set, if the family has none of the addresses. */
+static bool add_set(
+	struct nft_batch *batch, const struct family *family, const ipaddr *ips, size_t count)
+{
+	struct nlmsghdr *message = NULL;
+	struct nlattr *elements = NULL;
+	for (size_t i = 0; i < count; i++) {
+		uint8_t ip[IP_BYTES_MAX];
+		if (ip_write(ips[i], ip) != family->ip_bytes)
+			continue;
+		if (message == NULL) {
+			(void)nft_add_set(
+				batch, family->set, 0, family->key_type, family->ip_bytes);
+			message = nft_add(
+				batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
+			mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, family->set);
+			elements = mnl_attr_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS);
+		}
+		struct nlattr *element = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
+		nft_put_value(message, NFTA_SET_ELEM_KEY, ip, family->ip_bytes);
+		mnl_attr_nest_end(message, element);
+	}
+	if (message != NULL)
+		mnl_attr_nest_end(message, elements);
+	return message != NULL;
+}
+
+/* A rule about packets of this protocol that have a service address at `offset` of the header
+ * `base`. The caller ends it. */
+static struct nlmsghdr *add_rule(struct nft_batch *batch, const struct family *family,
+	uint8_t protocol, uint32_t base, uint32_t offset)
+{
+	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN);
+	nft_load_meta(message, NFT_META_NFPROTO);
+	nft_demand_byte(message, family->protocol);
+	nft_load_payload(message, base, offset, family->ip_bytes);
+	nft_demand_in_set(message, family->set);
+	nft_load_meta(message, NFT_META_L4PROTO);
+	nft_demand_byte(message, protocol);
+	return message;
+}
+
+/* Destination unreachable. For an IPv6 address that it has just lost, a kernel sends that from
+ * another address, so the rule looks at the quoted packet. */
+static void add_icmp_rule(struct nft_batch *batch, const struct family *family)
+{
+	bool is6 = family->protocol == NFPROTO_IPV6;
+	struct nlmsghdr *message =
+		is6 ? add_rule(batch, family, IPPROTO_ICMPV6, NFT_PAYLOAD_TRANSPORT_HEADER,
+			      ICMP6_QUOTED_DESTINATION_AT)
+		    : add_rule(batch, family, IPPROTO_ICMP, NFT_PAYLOAD_NETWORK_HEADER,
+			      family->source_at);
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
+	nft_demand_byte(message, is6 ? ICMP6_DST_UNREACH : ICMP_DEST_UNREACH);
+	nft_count(message);
+	nft_drop(message);
+	nft_rule_end(batch);
+}
+
+/* A RST that answers a SYN has ACK and the sequence number 0; one that answers anything of a
+ * connection has no ACK and its number (RFC 9293 §3.5.2). */
+static void add_reset_rule(struct nft_batch *batch, const struct family *family, uint16_t from_port)
+{
+	const uint16_t port = htons(from_port);
+	const uint32_t sequence = 0;
+	struct nlmsghdr *message =
+		add_rule(batch, family, IPPROTO_TCP, NFT_PAYLOAD_NETWORK_HEADER, family->source_at);
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, sizeof port);
+	nft_demand(message, &port, sizeof port);
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1);
+	nft_mask_byte(message, TCP_RST_ACK);
+	nft_demand_byte(message, TCP_RST_ACK);
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_SEQUENCE_AT, sizeof sequence);
+	nft_demand(message, &sequence, sizeof sequence);
+	nft_count(message);
+	nft_drop(message);
+	nft_rule_end(batch);
+}
+
+int address_filter_set(
+	const char *table, const ipaddr *ips, size_t count, uint16_t http_port, uint16_t https_port)
+{
+	assert(count <= HOLD_SLOTS_MAX && (ips != NULL || count == 0));
+	struct nft_batch batch;
+	nft_begin(&batch, NFPROTO_INET, table, count == 0);
+	if (count > 0)
+		nft_add_chain(&batch, FILTER_CHAIN, NF_INET_LOCAL_OUT, NULL);
+	for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
+		const struct family *family = &families[i];
+		if (!add_set(&batch, family, ips, count))
+			continue;
+		add_icmp_rule(&batch, family);
+		add_reset_rule(&batch, family, http_port);
+		if (https_port != 0)
+			add_reset_rule(&batch, family, https_port);
+		add_reset_rule(&batch, family, NFS_PORT);
+		add_reset_rule(&batch, family, NFS_PORTMAP_PORT);
+	}
+	return nft_commit(&batch);
+}
+
+bool address_filter_is_set(const char *table)
+{
+	return nft_table_is_there(NFPROTO_INET, table);
+}

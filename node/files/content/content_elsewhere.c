@@ -1,0 +1,234 @@
+/* Files, and lists of files, that are published and not on this node. */
+#include "node/files/content/content_cache.h"
+
+#include "node/boot/boot_url.h"
+#include "node/files/content/content_impl.h"
+#include "node/files/images/plan.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+#include "proto/base/url.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
+#include "store/model/lookup_interface.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+/* ---- who has it */
+
+struct holders {
+	size_t count; /* members that hold the version, but for this one */
+	/* One that lives, another one for each client, so that a rack spreads its load; "": none. */
+	char base_url[BOOT_URL_BASE_BYTES];
+};
+
+static size_t peers_of(struct content_source *source, struct content_kv *state,
+	const Pxe__ImageVersion *version, struct plan_peer peers[MODEL_MEMBERS_MAX])
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t count = model_members(state->model, members, MODEL_MEMBERS_MAX);
+	struct content_nodes nodes;
+	bool told = content_source_get_nodes(source, &nodes);
+
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__Member *member = members[i];
+		peers[i] = (struct plan_peer){
+			.id = member->id,
+			.ip = msg_ip_get(member->serve_ip),
+			.port = (uint16_t)member->http_port,
+			.live = !told || content_node_is_live(&nodes, member->id, ""),
+			.full = msg_member_serves(member),
+		};
+		for (size_t k = 0; version != NULL && k < version->n_holders; k++)
+			peers[i].holds = peers[i].holds || version->holders[k] == member->id;
+	}
+	return count;
+}
+
+/* A client that came by HTTPS is never redirected to HTTP: ret_url stays as it is then. */
+static void base_url_of(struct content_source *source, const struct plan_peer *peer, ipaddr ip,
+	bool by_https, char ret_url[BOOT_URL_BASE_BYTES])
+{
+	struct content_nodes nodes;
+
+	if (!by_https)
+		url_base("http", ip, peer->port, ret_url);
+	else if (content_source_get_nodes(source, &nodes) &&
+		 boot_tls_is_ready(&nodes.tls, peer->id))
+		url_base("https", ip, nodes.tls.port, ret_url);
+}
+
+/* Fills in the sources of ret_want, whose hash is known. `version` and `request` may be NULL. */
+static void find_members(struct content_source *source, struct content_kv *state,
+	const Pxe__ImageVersion *version, const struct content_request *request,
+	struct relay_want *ret_want, struct holders *ret_holders)
+{
+	struct plan_peer peers[MODEL_MEMBERS_MAX];
+	size_t count = peers_of(source, state, version, peers);
+	uint64_t self = source->config.self;
+	ipaddr client_ip = request != NULL ? request->client_ip : 0;
+	const char *interface =
+		model_interface_of(state->model, request != NULL ? request->local_ip : 0);
+	struct content_nodes nodes;
+	bool told = content_source_get_nodes(source, &nodes);
+
+	ret_want->base_url_count = plan_sources(
+		peers, count, self, ret_want->sha256, ret_want->base_urls, RELAY_SOURCES_MAX);
+	*ret_holders = (struct holders){.count = 0};
+	for (size_t i = 0; i < count; i++) {
+		const struct plan_peer *peer = &peers[(i + ip_hash(client_ip)) % count];
+		if (!peer->holds || !peer->full || peer->id == self)
+			continue;
+		ret_holders->count++;
+		ipaddr ip = msg_member_ip_on(
+			model_member(state->model, peer->id), interface, ip_is6(client_ip));
+		if ((!told || content_node_is_live(&nodes, peer->id, interface)) && ip != 0 &&
+			ret_holders->base_url[0] == '\0')
+			base_url_of(source, peer, ip, request != NULL && request->by_https,
+				ret_holders->base_url);
+	}
+}
+
+size_t content_find_sources(struct content_source *source, struct relay_want *ret_want)
+{
+	struct plan_peer peers[MODEL_MEMBERS_MAX];
+	struct content_kv state;
+	uint64_t self = source->config.self;
+	size_t live_count = 0;
+
+	ret_want->base_url_count = 0;
+	if (content_kv_init(&state, source->config.kv, source->settings) != 0)
+		return 0;
+	size_t count = peers_of(source, &state, NULL, peers);
+	content_kv_fini(&state);
+	ret_want->base_url_count = plan_sources(
+		peers, count, self, ret_want->sha256, ret_want->base_urls, RELAY_SOURCES_MAX);
+	for (size_t i = 0; i < count; i++)
+		live_count += peers[i].live && peers[i].full && peers[i].id != self;
+	return live_count < ret_want->base_url_count ? live_count : ret_want->base_url_count;
+}
+
+/* ---- files */
+
+static int redirect(const char *base, const struct content_path *path, struct content *content)
+{
+	const char *name = basename(path->file);
+	char digits[65];
+	int bytes;
+
+	text_hex_format(content->sha256, 32, digits, sizeof digits);
+	if (name[strspn(name,
+		    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._")] != '\0')
+		name = "file";
+	bytes = snprintf(content->redirect_url, sizeof content->redirect_url, "%s/blob/%s/%s", base,
+		digits, name);
+	if (base[0] == '\0' || bytes < 0 || (size_t)bytes >= sizeof content->redirect_url)
+		return -EIO;
+	content->kind = CONTENT_ELSEWHERE;
+	return 0;
+}
+
+int content_open_elsewhere(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	const uint8_t digest[32], struct content *content)
+{
+	const Pxe__ImageVersion *version = content_kv_version(state, path->image, digest);
+	struct relay_want want = {.bytes = content->bytes};
+	struct holders holders;
+
+	memcpy(want.sha256, content->sha256, 32);
+	find_members(source, state, version, request, &want, &holders);
+	if (holders.count == 0)
+		return -EIO;
+	if (source->config.relays != NULL && !content->damaged)
+		content->relay = relay_open(source->config.relays, &want);
+	if (content->relay != NULL) {
+		content->kind = CONTENT_RELAY;
+		return 0;
+	}
+	return redirect(holders.base_url, path, content);
+}
+
+/* Any other member may have it: those that lack it say so. Not for nodes that fetch: they would go
+ * round in circles. */
+int content_open_blob_elsewhere(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, struct content *content)
+{
+	struct relay_want want = {.bytes = request->relay_bytes};
+	struct holders holders;
+
+	if (request->relay_bytes == 0 || source->config.relays == NULL)
+		return -ENOENT;
+	memcpy(want.sha256, content->sha256, 32);
+	find_members(source, state, NULL, request, &want, &holders);
+	if (want.base_url_count > 0)
+		content->relay = relay_open(source->config.relays, &want);
+	if (content->relay == NULL)
+		return -EIO;
+	content->kind = CONTENT_RELAY;
+	content->bytes = request->relay_bytes;
+	return 0;
+}
+
+/* ---- lists of files */
+
+int content_fetch_list(struct content_source *source, struct content_kv *state,
+	const Pxe__ImageVersion *version, struct relay **ret_relay)
+{
+	struct relay_want want = {.bytes = version->list_bytes};
+	struct relay *relay = NULL;
+	struct holders holders;
+	int result = content_cache_add_list(source->cache, source->config.blobs, version);
+
+	if (result != -ENOENT)
+		return result == 0 ? 0 : -EIO;
+	memcpy(want.sha256, version->digest.data, 32);
+	find_members(source, state, version, NULL, &want, &holders);
+	if (holders.count > 0 && source->config.relays != NULL)
+		relay = relay_open(source->config.relays, &want);
+	if (relay == NULL)
+		return -EIO;
+	content_cache_await_list(source->cache, version->digest.data, relay);
+	*ret_relay = relay;
+	return -EINPROGRESS;
+}
+
+/* A member that lives knows the files of the version. */
+static int send_elsewhere(struct content_source *source, struct content_kv *state,
+	const Pxe__ImageVersion *version, const struct content_request *request,
+	const struct content_path *path, struct content *content)
+{
+	struct relay_want want = {.bytes = 0};
+	struct holders holders;
+	char digits[65];
+	struct strbuf url = strbuf_over(content->redirect_url, sizeof content->redirect_url);
+
+	find_members(source, state, version, request, &want, &holders);
+	if (holders.base_url[0] == '\0')
+		return -EIO;
+	strbuf_printf(&url, "%s/%s@%s/", holders.base_url, path->image,
+		text_hex_format(version->digest.data, 32, digits, sizeof digits));
+	url_add_encoded(&url, path->file, "/");
+	if (url.overflowed)
+		return -EIO;
+	content->kind = CONTENT_ELSEWHERE;
+	return 0;
+}
+
+int content_know_list(struct content_source *source, struct content_kv *state,
+	const Pxe__ImageVersion *version, const struct content_request *request,
+	const struct content_path *path, struct content *content)
+{
+	int result = content_fetch_list(source, state, version, &content->relay);
+
+	if (result == 0)
+		return 0;
+	if (result == -EINPROGRESS && !request->list_awaited) {
+		content->kind = CONTENT_AWAITED;
+		return 0;
+	}
+	relay_close(content->relay);
+	content->relay = NULL;
+	return send_elsewhere(source, state, version, request, path, content);
+}

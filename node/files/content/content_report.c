@@ -1,0 +1,136 @@
+/* /phone-home/MAC: reads and answers the report of a booted system or an installer. */
+#include "node/files/content/content_impl.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/report_status.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#define REPORT_VALUE_BYTES (CONTENT_BODY_MAX + 1)
+
+struct report {
+	struct content *content;
+	enum report_status status;
+};
+
+static void add_status(struct report *report, enum report_status status)
+{
+	if (status > report->status)
+		report->status = status;
+}
+
+/* Appends untrusted text, shortened and made printable. */
+static void add_text(struct report *report, const char *text)
+{
+	char *all = report->content->report;
+	struct strbuf buf = strbuf_resume(all, sizeof report->content->report);
+
+	strbuf_item(&buf, ", ", "%.150s", text);
+	for (char *c = all; *c != '\0'; c++)
+		*c = *c < ' ' || *c >= 0x7f ? '?' : *c;
+}
+
+/* A truncated form may end inside an escape. */
+void content_report_value(const char *form, const char *name, char *ret_value, size_t value_bytes)
+{
+	char copy[REPORT_VALUE_BYTES], *escape;
+
+	snprintf(copy, sizeof copy, "%s", form != NULL ? form : "");
+	for (char *at = strchr(copy, '+'); at != NULL; at = strchr(at, '+'))
+		*at = ' ';
+	escape = strrchr(copy, '%');
+	if (escape != NULL && strlen(escape) < 3)
+		*escape = '\0';
+	if (content_query(copy, name, ret_value, value_bytes) != 0)
+		ret_value[0] = '\0';
+}
+
+static void read_form(struct report *report, const char *form)
+{
+	static const char *const names[] = {"status", "text", "marker", "os"};
+	char value[REPORT_VALUE_BYTES];
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+		content_report_value(form, names[i], value, sizeof value);
+		if (value[0] == '\0')
+			continue;
+		if (i == 0)
+			add_status(report, report_status_of(value));
+		add_text(report, value);
+	}
+}
+
+static void read_json_status(struct report *report, const char *body)
+{
+	json_t *object = json_loads(body, 0, NULL);
+	const char *status = json_string_value(json_object_get(object, "status"));
+
+	if (status != NULL)
+		add_status(report, report_status_of(status));
+	json_decref(object);
+}
+
+void content_report_read(const struct content_request *request, struct content *content)
+{
+	struct report report = {content, REPORT_NONE};
+	const char *body = request->body != NULL ? request->body : "";
+
+	body += strspn(body, " \t\r\n");
+	read_form(&report, request->query != NULL ? request->query : "");
+	if (body[0] == '{')
+		read_json_status(&report, body);
+	if (request->body_is_form && body[0] != '{')
+		read_form(&report, body);
+	else if (body[0] != '\0')
+		add_text(&report, body);
+	content->failed = report.status == REPORT_FAILED;
+	/* A report without a readable status may be a failure, so it is no success. */
+	content->interim = report.status == REPORT_INTERIM || report.status == REPORT_NONE;
+}
+
+static void propose_result(struct content *content)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+	char text[256];
+
+	snprintf(text, sizeof text, "phone home: %.200s",
+		content->report[0] != '\0' ? content->report
+		: content->failed          ? "failed"
+					   : "ok");
+	end.host = content->host;
+	end.mac = (ProtobufCBinaryData){content->mac_bytes, content->mac};
+	end.kind = content->failed ? PXE__BOOT_END_KIND__BOOT_END_FAILED
+				   : PXE__BOOT_END_KIND__BOOT_END_OK;
+	end.text = text;
+	end.armed_ms = content->ticket.armed_ms;
+	end.boot = content->ticket.boot;
+	command.op_case = PXE__COMMAND__OP_BOOT_END;
+	command.boot_end = &end;
+	content_boot_propose(&command, content);
+}
+
+/* This node may not know of the boot, or even of its host, so the log judges every result [P10]. By
+ * TFTP, only failures count. */
+void content_report_answer(const struct content_boot *boot, struct content *content)
+{
+	const struct content_request *request = boot->request;
+	bool is_result = !content->interim && (content->failed || !request->by_tftp);
+
+	if (is_result && !request->claim_tried) {
+		propose_result(content);
+	} else if (is_result &&
+		   (request->outcome == NULL || request->outcome->verdict != CONTENT_GRANTED)) {
+		content_set_text(content,
+			mem_strdup(
+				"the result is not committed yet: repeat it, or try another node\n"),
+			PXE__BOOT_STAGE__STAGE_NONE);
+		content->http_status = 503;
+	} else {
+		content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
+	}
+}

@@ -1,0 +1,177 @@
+#include "node/files/content/content_version.h"
+
+#include "node/files/content/content_cache.h"
+#include "node/files/content/content_impl.h"
+#include "proto/base/text.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+int content_version_find(struct content_source *source, const char *path,
+	struct content_version *ret_version, char ret_folder[CONTENT_PATH_MAX])
+{
+	struct content_path parsed;
+	struct content_kv state;
+	int err = content_path_parse_folder(path, &parsed);
+
+	if (err == 0)
+		err = content_kv_init(&state, source->config.kv, source->settings);
+	if (err != 0)
+		return err;
+	err = content_kv_digest(&state, parsed.image, parsed.pin, ret_version->digest);
+	content_kv_fini(&state);
+	if (err == 0) {
+		strcpy(ret_version->image, parsed.image);
+		strcpy(ret_folder, parsed.file);
+	}
+	return err;
+}
+
+struct digest_visit {
+	const uint8_t *digest;
+	size_t digest_bytes;
+	struct content_version *version;
+	bool found;
+};
+
+static bool visit_digest(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	struct digest_visit *visit = ctx;
+	const uint8_t *digest = key + key_bytes - 32;
+	Pxe__ImageVersion *version;
+
+	/* One byte of kind, the image's name, and a zero byte stand before the digest. */
+	if (key_bytes < 34 || key_bytes - 34 >= sizeof visit->version->image ||
+		memcmp(digest, visit->digest, visit->digest_bytes) != 0)
+		return true;
+	version = pxe__image_version__unpack(NULL, value_bytes, value);
+	if (version != NULL && version->published) {
+		visit->found = true;
+		snprintf(visit->version->image, sizeof visit->version->image, "%s", version->image);
+		memcpy(visit->version->digest, digest, 32);
+	}
+	if (version != NULL)
+		pxe__image_version__free_unpacked(version, NULL);
+	return !visit->found;
+}
+
+int content_version_of_digest(struct content_source *source, const uint8_t *digest,
+	size_t digest_bytes, struct content_version *ret_version)
+{
+	const uint8_t kind = RECORD_IMAGE_VERSION;
+	struct digest_visit visit = {digest, digest_bytes, ret_version, false};
+
+	assert(digest_bytes <= 32);
+	(void)kv_state_each_prefix(source->config.kv, &kind, 1, visit_digest, &visit);
+	return visit.found ? 0 : -ENOENT;
+}
+
+struct image_visit {
+	bool (*visit)(void *ctx, const char *name);
+	void *ctx;
+};
+
+static bool visit_image(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	const struct image_visit *visit = ctx;
+	Pxe__Image *image = pxe__image__unpack(NULL, value_bytes, value);
+	bool goes_on;
+
+	(void)key;
+	(void)key_bytes;
+	if (image == NULL)
+		return true;
+	goes_on = image->current_digest.len != 32 || visit->visit(visit->ctx, image->name);
+	pxe__image__free_unpacked(image, NULL);
+	return goes_on;
+}
+
+void content_version_each_image(
+	struct content_source *source, bool (*visit)(void *ctx, const char *name), void *ctx)
+{
+	const uint8_t kind = RECORD_IMAGE;
+	struct image_visit each = {visit, ctx};
+
+	(void)kv_state_each_prefix(source->config.kv, &kind, 1, visit_image, &each);
+}
+
+/* Into the version's own files. 0, or as content_fetch_list(). */
+static int fill_files(struct content_source *source, Pxe__ImageVersion *version)
+{
+	struct relay *relay = NULL;
+	struct content_kv state;
+	int err;
+
+	if (version->list_files == 0)
+		return 0;
+	err = content_kv_init(&state, source->config.kv, source->settings);
+	if (err != 0)
+		return err;
+	err = content_fetch_list(source, &state, version, &relay);
+	content_kv_fini(&state);
+	relay_close(relay);
+	return err != 0 ? err : content_cache_fill(source->cache, version);
+}
+
+Pxe__ImageVersion *content_version_load(
+	struct content_source *source, const struct content_version *version)
+{
+	uint8_t key[RECORD_KEY_MAX], *value;
+	Pxe__ImageVersion *loaded;
+	size_t bytes;
+
+	if (kv_state_get(source->config.kv, key,
+		    record_key_version(version->image, version->digest, key), &value, &bytes) != 0)
+		return NULL;
+	loaded = pxe__image_version__unpack(NULL, bytes, value);
+	free(value);
+	if (loaded != NULL && fill_files(source, loaded) != 0) {
+		pxe__image_version__free_unpacked(loaded, NULL);
+		loaded = NULL;
+	}
+	return loaded;
+}
+
+static bool visit_exists(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	(void)key;
+	(void)key_bytes;
+	(void)value;
+	(void)value_bytes;
+	*(bool *)ctx = true;
+	return false;
+}
+
+bool content_version_exists(struct content_source *source, const struct content_version *version)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	bool exists = false;
+
+	/* The value, a long list, is not copied. */
+	(void)kv_state_each_prefix(source->config.kv, key,
+		record_key_version(version->image, version->digest, key), visit_exists, &exists);
+	return exists;
+}
+
+int content_version_open(struct content_source *source, const uint8_t sha256[32], uint64_t bytes,
+	ipaddr client_ip, struct content *ret_content)
+{
+	char path[80] = "blob/";
+	const struct content_request request = {
+		.path = path, .client_ip = client_ip, .relay_bytes = bytes};
+	int err;
+
+	*ret_content = (struct content){.fd = -1, .bytes = bytes};
+	memcpy(ret_content->sha256, sha256, 32);
+	err = content_open_here(source, false, ret_content);
+	if (err != -ENOENT)
+		return err;
+	text_hex_format(sha256, 32, path + 5, sizeof path - 5);
+	return content_open(source, &request, ret_content);
+}

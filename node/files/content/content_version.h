@@ -1,0 +1,39 @@
+/* node/files/content/content_version.h: versions of images as a whole, for who shows all of their files.
+ *
+ * Any thread, as content.h. What can be seen here is what can be fetched by content_open().
+ */
+#ifndef NODE_FILES_CONTENT_CONTENT_VERSION_H
+#define NODE_FILES_CONTENT_CONTENT_VERSION_H
+
+#include "node/files/content/content.h"
+#include "node/files/content/content_path.h"
+#include "proto/base/ip.h"
+#include "proto/msg/records.pb-c.h"
+
+struct content_version {
+	char image[64];
+	uint8_t digest[32];
+};
+
+/* What "IMAGE" or "IMAGE@DIGITS" means now; folders below it go to ret_folder. 0, or as
+ * content_open(). */
+int content_version_find(struct content_source *source, const char *path,
+	struct content_version *ret_version, char ret_folder[CONTENT_PATH_MAX]);
+/* The published version whose digest begins so; 0 or -ENOENT. */
+int content_version_of_digest(struct content_source *source, const uint8_t *digest,
+	size_t digest_bytes, struct content_version *ret_version);
+/* Calls `visit` with the name of each image that has a current version, until it returns false. */
+void content_version_each_image(
+	struct content_source *source, bool (*visit)(void *ctx, const char *name), void *ctx);
+/* Its record with all of its files, to be freed by pxe__image_version__free_unpacked(); NULL: it is
+ * gone, or the list of its files is not here yet, and comes now. */
+Pxe__ImageVersion *content_version_load(
+	struct content_source *source, const struct content_version *version);
+/* Is one that was found still there? Cheap. */
+bool content_version_exists(struct content_source *source, const struct content_version *version);
+/* A file of a version by its hash, as content_open(): FILE, or RELAY while it comes from another
+ * node. */
+int content_version_open(struct content_source *source, const uint8_t sha256[32], uint64_t bytes,
+	ipaddr client_ip, struct content *ret_content);
+
+#endif

@@ -1,0 +1,37 @@
+/* node/keys/cert/cert_impl.h: the steps of making a certificate, which both authorities use. Each returns
+ * false if GnuTLS refuses. */
+#ifndef NODE_KEYS_CERT_CERT_IMPL_H
+#define NODE_KEYS_CERT_CERT_IMPL_H
+
+#include "node/keys/cert/cert.h"
+
+#include <gnutls/x509.h>
+#include <stdbool.h>
+
+#define CERT_DAY_S          86400u
+#define CERT_AUTHORITY_DAYS 7300u      /* twenty years */
+#define YEAR_2000_S         946684800u /* since 1970 */
+
+/* Sets the version, a random serial number, the validity, the common name and the public key. */
+bool cert_fill(gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t from_s,
+	uint64_t until_s);
+/* The same for an authority. It is valid today even if the clock that gave now_s is wrong. */
+bool cert_fill_authority(
+	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, const char *name, uint64_t now_s);
+bool cert_add_names(gnutls_x509_crt_t cert, const struct cert_names *names);
+/* Both write a NUL-terminated PEM text. */
+bool cert_write(gnutls_x509_crt_t cert, char *ret_pem, size_t pem_bytes);
+bool cert_write_key(gnutls_x509_privkey_t key, char *ret_pem, size_t pem_bytes);
+
+/* The stored form of a machine authority. Also false if it is too large. */
+struct cert_machines;
+bool cert_machines_pack(
+	gnutls_x509_crt_t cert, gnutls_x509_privkey_t key, struct cert_machines *ret_authority);
+
+/* For GnuTLS functions that only read it. */
+static inline gnutls_datum_t cert_datum(const void *data, size_t bytes)
+{
+	return (gnutls_datum_t){(unsigned char *)(uintptr_t)data, (unsigned)bytes};
+}
+
+#endif

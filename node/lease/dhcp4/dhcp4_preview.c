@@ -1,0 +1,207 @@
+#include "node/lease/dhcp4/dhcp4_preview.h"
+
+#include "node/lease/dhcp/dhcp_boot.h"
+#include "node/lease/dhcp4/dhcp4_pxe.h"
+#include "node/lease/dhcp4/dhcp4_reply.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
+#include "store/model/levels.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct work {
+	struct dhcp_view view;
+	struct dhcp4_request request;
+	Pxe__ClientInfo who;
+	const Pxe__Subnet *link;
+	struct model_levels levels;
+	struct boot_decision boot;
+	struct dhcp_reply reply;
+	uint32_t ip; /* to offer; 0: none */
+	Pxe__DhcpPreview *preview;
+};
+
+static ProtobufCBinaryData copy_bytes(const void *data, size_t size)
+{
+	return (ProtobufCBinaryData){size, mem_dup(data, size)};
+}
+
+/* ---- the address */
+
+/* The requested address if a pool admits the client to it, else the start of the first such pool. */
+static bool visit_pool(void *ctx, const void *object)
+{
+	struct work *work = ctx;
+	const Pxe__Pool *pool = object;
+	Pxe__DhcpPreview *preview = work->preview;
+	uint32_t first = msg_ip4_get(pool->first_ip), last = msg_ip4_get(pool->last_ip);
+	const Pxe__Subnet *subnet = model_subnet_on_link(work->view.model, work->link, first);
+
+	if (subnet == NULL ||
+		(model_pool_for(work->view.model, subnet, &work->who, first) == NULL &&
+			model_pool_for(work->view.model, subnet, &work->who, last) == NULL))
+		return true;
+	if (work->request.common.wanted_ip >= first && work->request.common.wanted_ip <= last)
+		work->ip = ip_v4(work->request.common.wanted_ip);
+	else if (work->ip == 0)
+		work->ip = first;
+	Pxe__AddressRange *range = mem_calloc(1, sizeof *range);
+	ARRAY_PUSH(preview->ranges, preview->n_ranges, range);
+	pxe__address_range__init(range);
+	range->first_ip = copy_bytes(pool->first_ip.data, pool->first_ip.len);
+	range->last_ip = copy_bytes(pool->last_ip.data, pool->last_ip.len);
+	return true;
+}
+
+static void choose_address(struct work *work)
+{
+	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
+	size_t count = model_link_subnets(work->view.model, work->link, subnets);
+
+	for (size_t i = 0; i < count && work->ip == 0; i++)
+		work->ip = ip_v4(model_reserved_ip(work->view.model, subnets[i], &work->who));
+	work->preview->reserved = work->ip != 0;
+	if (work->ip == 0)
+		model_each(work->view.model, PXE__OBJECT_KIND__OBJECT_POOL, visit_pool, work);
+}
+
+/* ---- what is booted */
+
+static char *render_script(const struct work *work)
+{
+	const struct dhcp4_request *request = &work->request;
+	struct boot_client client = {.mac_bytes = request->common.mac_bytes,
+		.arch = request->common.arch,
+		.is_pxe = true,
+		.is_ipxe = true,
+		.levels = &work->levels,
+		.now_ms = work->view.now_ms,
+		.ip = work->ip,
+		.subnet_ip = request->common.link_ip};
+	struct boot_source source;
+	char url[48];
+
+	memcpy(client.mac, request->common.mac, request->common.mac_bytes);
+	boot_source_of_model(work->view.model, &source);
+	snprintf(url, sizeof url, "http://%s:%u", TEXT_IP4(work->view.serve_ip),
+		work->view.http_port);
+	return boot_script(&source, &client, (const char *const[]){url}, 1);
+}
+
+static void describe_boot(struct work *work)
+{
+	const struct boot_decision *boot = &work->boot;
+	Pxe__DhcpPreview *preview = work->preview;
+	const struct model_level *level;
+	const char *profile =
+		model_profile_of_levels(&work->levels, work->request.common.arch, &level);
+	char image[MODEL_NAME_MAX + 1], digest[65];
+
+	preview->profile = mem_strdup(profile != NULL ? profile : "");
+	if (!dhcp_boot_has_file(boot) || boot->remote)
+		return;
+	if (boot->kind == BOOT_SCRIPT || boot->kind == BOOT_LOCAL) {
+		preview->script = render_script(work);
+	} else if (dhcp_boot_image_of(boot->file, image, digest)) {
+		const char *scheme = strstr(boot->file, "://");
+		const char *path = scheme != NULL ? strchr(scheme + 3, '/') : boot->file;
+
+		preview->builtin_ipxe = strcmp(image, "ipxe") == 0;
+		preview->path = mem_strdup(strchr(path + strspn(path, "/"), '/') + 1);
+	}
+}
+
+/* ---- the reply */
+
+static const char *build_offer(struct work *work, bool is_proxy)
+{
+	const struct model *model = work->view.model;
+	struct dhcp4_plan plan = {.view = &work->view,
+		.request = &work->request,
+		.subnet = is_proxy ? work->link : model_subnet_of(model, work->ip),
+		.levels = &work->levels,
+		.boot = &work->boot,
+		.type = DHCP4_OFFER,
+		/* Firmware gets the file of a proxy from port 4011. */
+		.manner = is_proxy ? DHCP4_MANNER_BOOT_SERVER : DHCP4_MANNER_WHOLE,
+		.server_id = work->view.serve_ip,
+		.ip = work->ip};
+
+	model_levels_of(model, plan.subnet, &work->who, work->ip, &work->levels);
+	plan.host = work->levels.host;
+	dhcp_terms_of(&work->levels, &plan.terms);
+	if (!is_proxy)
+		plan.lease_s = model_lease_time_s(model, plan.subnet, &work->who, work->ip, 0);
+	dhcp_boot_choose(
+		&work->view, &work->request.common, &work->levels, work->ip, "", &work->boot);
+	describe_boot(work);
+	if (is_proxy && !dhcp_boot_has_file(&work->boot) && work->boot.kind != BOOT_MENU)
+		return work->boot.why;
+	bool is_built = dhcp4_reply_build(&plan, &work->reply);
+	if (dhcp4_reply_lacks_boot(
+		    &plan, &work->reply, is_built, work->boot.why, sizeof work->boot.why))
+		work->boot.kind = BOOT_NONE;
+	if (!is_built)
+		return "the reply would be too long";
+	work->preview->offer = copy_bytes(work->reply.data, work->reply.size);
+	return work->boot.kind == BOOT_NONE ? work->boot.why : "";
+}
+
+/* Returns the problem, or "". */
+static const char *preview_of(struct work *work, ProtobufCBinaryData discover, uint32_t link_ip)
+{
+	const struct dhcp_input input = {
+		.packet = discover.data, .packet_bytes = discover.len, .link_ip = link_ip};
+	struct dhcp4_request *request = &work->request;
+
+	if (discover.len == 0 || dhcp4_request_parse(&input, request) != DHCP_COUNT_NONE ||
+		request->common.stage != DHCP_STAGE_DISCOVER)
+		return "the request is not a valid DHCPDISCOVER";
+	work->link = model_subnet_of(work->view.model, link_ip);
+	if (work->link == NULL)
+		return "its subnet is not declared";
+	if (work->link->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF)
+		return "its subnet has dhcp off";
+	if (work->link->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID)
+		dhcp4_request_by_client_id(request);
+	dhcp_request_client_info(&request->common, &work->who);
+	dhcp_request_attributes(&request->common, &work->who);
+	model_levels_of(work->view.model, work->link, &work->who, 0, &work->levels);
+	if (work->levels.ignore)
+		return "its host or one of its groups is ignored";
+	if (work->link->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_PROXY)
+		return request->common.is_pxe || request->common.is_http
+			       ? build_offer(work, true)
+			       : "its subnet is in proxy mode";
+	choose_address(work);
+	return work->ip != 0 ? build_offer(work, false) : "no pool accepts this client";
+}
+
+Pxe__BootExplanation *dhcp4_previews(
+	const struct model *model, const Pxe__Member *self, const Pxe__BootExplainQuery *query)
+{
+	Pxe__BootExplanation *explanation = mem_calloc(1, sizeof *explanation);
+	struct work *work = mem_calloc(1, sizeof *work);
+
+	pxe__boot_explanation__init(explanation);
+	explanation->previews = mem_calloc(query->n_discovers, sizeof(Pxe__DhcpPreview *));
+	work->view = (struct dhcp_view){.model = model,
+		.now_ms = model_stamp_ms(model),
+		.self = self->id,
+		.serve_ip = ip_v4(msg_member_ip_on(
+			self, model_interface_of(model, msg_ip_get(query->ip)), false)),
+		.http_port = (uint16_t)self->http_port};
+	for (size_t i = 0; i < query->n_discovers; i++) {
+		work->ip = 0;
+		work->preview = explanation->previews[explanation->n_previews++] =
+			mem_calloc(1, sizeof *work->preview);
+		pxe__dhcp_preview__init(work->preview);
+		work->preview->problem =
+			mem_strdup(preview_of(work, query->discovers[i], msg_ip4_get(query->ip)));
+	}
+	free(work);
+	return explanation;
+}

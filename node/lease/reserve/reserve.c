@@ -1,0 +1,508 @@
+#include "node/lease/reserve/reserve_impl.h"
+
+#include "proto/base/mem.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/rule/derived_ip.h"
+#include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
+#include "store/model/lookup_link.h"
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define OVER_MS 1000 /* beyond a thousandth of the lease: clocks do not run alike */
+
+struct reserve *reserve_new(uint64_t boot_ms)
+{
+	struct reserve *reserve = mem_alloc(sizeof *reserve);
+	memset(reserve, 0, offsetof(struct reserve, table.entry));
+	reserve_table_init(&reserve->table);
+	reserve->start_boot_ms = boot_ms;
+	reserve->oldest_ms = UINT64_MAX;
+	return reserve;
+}
+
+void reserve_free(struct reserve *reserve)
+{
+	free(reserve);
+}
+
+int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_bytes)
+{
+	struct reserve_entry loaded;
+	int result = reserve_entry_decode(value, value_bytes, &loaded);
+	if (result < 0)
+		return result;
+	if (reserve_table_entry(&reserve->table, loaded.ip) != NULL)
+		return -EBADMSG;
+	struct reserve_entry *entry = reserve_table_add(&reserve->table, loaded.ip, &loaded.client);
+	if (entry == NULL)
+		return -ENOSPC;
+	loaded.is_used = true;
+	loaded.version = entry->version;
+	*entry = loaded;
+	reserve_find_oldest(reserve);
+	/* The journal does not record which clients were known; their next renewal shows it. */
+	reserve_table_set_stranger(&reserve->table, entry,
+		entry->serial == 0 &&
+			derived_ip_is_of(entry->ip, entry->client.bytes, entry->client.count));
+	return 0;
+}
+
+void reserve_find_oldest(struct reserve *reserve)
+{
+	const struct reserve_table *table = &reserve->table;
+	uint64_t oldest_ms = UINT64_MAX;
+	for (size_t i = 0; i < table->entry_end; i++)
+		if (table->entry[i].is_used && table->entry[i].state_ms < oldest_ms)
+			oldest_ms = table->entry[i].state_ms;
+	reserve->oldest_ms = oldest_ms;
+}
+
+/* ---- writes and their numbers */
+
+void reserve_give_write(
+	struct reserve *reserve, struct reserve_entry *entry, struct reserve_write *ret_write)
+{
+	assert(reserve->written == NULL); /* reserve_on_written() was called for the last one */
+	if (entry->is_removing) {
+		ret_write->key_bytes = ip_write(entry->ip, ret_write->key);
+		ret_write->value_bytes = 0;
+	} else {
+		reserve_entry_encode(entry, ret_write);
+	}
+	entry->number = UINT64_MAX;
+	reserve->written = entry;
+}
+
+void reserve_on_written(struct reserve *reserve, uint64_t number)
+{
+	assert(reserve->written != NULL && number > reserve->durable && number < UINT64_MAX);
+	reserve->written->number = number;
+	reserve->written = NULL;
+}
+
+/* What was removed durably is forgotten; the job that removed it waits for that. */
+void reserve_on_durable(struct reserve *reserve, uint64_t durable)
+{
+	struct reserve_job *job = &reserve->job;
+	if (durable > reserve->durable)
+		reserve->durable = durable;
+	if (job->stage != RESERVE_STAGE_DRAIN)
+		return;
+	bool waits = false, removed = false;
+	for (size_t i = 0; i < job->count; i++) {
+		struct reserve_entry *entry = &reserve->table.entry[job->slot[i]];
+		if (!entry->is_used || !entry->is_removing)
+			continue;
+		bool gone = entry->number <= reserve->durable;
+		if (gone)
+			reserve_table_remove(&reserve->table, entry);
+		removed = removed || gone;
+		waits = waits || !gone;
+	}
+	if (removed)
+		reserve_find_oldest(reserve);
+	if (!waits)
+		job->stage = RESERVE_STAGE_NONE;
+}
+
+/* ---- offers and grants */
+
+static bool begin(const struct reserve_view *view, const Pxe__ClientInfo *who,
+	const Pxe__Subnet *subnet, struct reserve_ask *ret_ask)
+{
+	*ret_ask = (struct reserve_ask){.view = view, .who = who, .subnet = subnet};
+	return reserve_rule_serves(view) && reserve_client_of(who, &ret_ask->client);
+}
+
+/* Never more than MCLT, nor than the client would get with the quorum; rounded down. */
+static bool fill_grant(const struct reserve_ask *ask, enum reserve_source source, ipaddr ip,
+	uint64_t left_ms, uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	uint64_t mclt_ms = model_mclt_ms(ask->view->model);
+	uint64_t lease_s = (left_ms < mclt_ms ? left_ms : mclt_ms) / 1000;
+	uint32_t usual_s = model_lease_time_s(ask->view->model, ask->subnet, ask->who, ip, asked_s);
+	if (lease_s > usual_s)
+		lease_s = usual_s;
+	if (lease_s == 0)
+		return false;
+	*ret_grant = (struct reserve_grant){source, ip, (uint32_t)lease_s};
+	return true;
+}
+
+static bool grant_derived(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	uint64_t left_ms = reserve_rule_derived_ms(reserve, ask, ip);
+	return left_ms > 0 && fill_grant(ask, RESERVE_DERIVED, ip, left_ms, asked_s, ret_grant);
+}
+
+static bool offer_binding(const struct reserve *reserve, const struct reserve_ask *ask,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	struct lease lease;
+	if (!model_lease_of_client(ask->view->model, ask->subnet->name, ask->client.bytes,
+		    ask->client.count, &lease))
+		return false;
+	uint64_t left_ms = reserve_rule_binding_ms(reserve, ask, lease.ip);
+	return left_ms >= RESERVE_LEASE_MIN_S * 1000 &&
+	       (grant_derived(reserve, ask, lease.ip, asked_s, ret_grant) ||
+		       fill_grant(ask, RESERVE_BINDING, lease.ip, left_ms, asked_s, ret_grant));
+}
+
+static bool offer_fixed(const struct reserve *reserve, const struct reserve_ask *ask,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	ipaddr ip = model_reserved_ip(ask->view->model, ask->subnet, ask->who);
+	return ip != 0 && fill_grant(ask, RESERVE_FIXED, ip,
+				  reserve_rule_fixed_ms(reserve, ask, ip), asked_s, ret_grant);
+}
+
+/* A subnet has pools or derived addresses, never both. */
+static bool offer_new(const struct reserve *reserve, const struct reserve_ask *ask,
+	ipaddr wanted_ip, uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	if (!model_subnet_assigns(ask->view->model, ask->subnet, ask->who))
+		return false;
+	if (model_subnet_derives(ask->view->model, ask->subnet))
+		return grant_derived(reserve, ask, reserve_rule_derive(reserve, ask, wanted_ip),
+			asked_s, ret_grant);
+	ipaddr ip = reserve_rule_pick(reserve, ask, wanted_ip);
+	return ip != 0 && fill_grant(ask, RESERVE_OWN, ip, reserve_rule_own_ms(reserve, ask, ip),
+				  asked_s, ret_grant);
+}
+
+/* Whatever is the client's already on any subnet of the link comes before a new address. */
+static bool offer_on_link(struct reserve *reserve, struct reserve_ask *ask, ipaddr wanted_ip,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	const Pxe__Subnet *subnets[MODEL_LINK_SUBNETS_MAX];
+	size_t count = model_link_subnets(ask->view->model, ask->subnet, subnets);
+	for (unsigned source = RESERVE_BINDING; source <= RESERVE_OWN; source++) {
+		for (size_t i = 0; i < count; i++) {
+			ask->subnet = subnets[i];
+			if ((source == RESERVE_BINDING &&
+				    offer_binding(reserve, ask, asked_s, ret_grant)) ||
+				(source == RESERVE_FIXED &&
+					offer_fixed(reserve, ask, asked_s, ret_grant)) ||
+				(source == RESERVE_OWN &&
+					offer_new(reserve, ask, wanted_ip, asked_s, ret_grant)))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* What we leased to the client alone, of our blocks; or, until the cluster has taken it over, what we
+ * extended of a binding: alone we have better for the client than the rest of a promise. */
+static bool find_leased(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	const struct reserve_view *view = ask->view;
+	return fill_grant(ask, RESERVE_OWN, ip, reserve_rule_own_ms(reserve, ask, ip), asked_s,
+		       ret_grant) ||
+	       (view->has_quorum && view->now_ms >= model_unknown_until_ms(view->model) &&
+		       fill_grant(ask, RESERVE_BINDING, ip,
+			       reserve_rule_binding_ms(reserve, ask, ip), asked_s, ret_grant));
+}
+
+/* Look at the subnet of the link where we leased the client an address; false: nowhere. */
+static bool look_at_leased(const struct reserve *reserve, struct reserve_ask *ask, uint32_t asked_s,
+	struct reserve_grant *ret_grant)
+{
+	const struct reserve_view *view = ask->view;
+	const struct reserve_entry *entry = NULL;
+	struct reserve_ask at = *ask;
+	while ((entry = reserve_table_entry_of(&reserve->table, &ask->client, entry)) != NULL) {
+		at.subnet = model_subnet_on_link(view->model, ask->subnet, entry->ip);
+		if (at.subnet == NULL || entry->kind != PXE__JOURNAL_KIND__JOURNAL_LEASE ||
+			entry->is_removing ||
+			view->boot_ms >= reserve_rule_over_ms(reserve, view, entry) ||
+			!find_leased(reserve, &at, entry->ip, asked_s, ret_grant))
+			continue;
+		*ask = at;
+		return true;
+	}
+	return false;
+}
+
+bool reserve_leases(const struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet)
+{
+	struct reserve_ask ask;
+	struct reserve_grant grant;
+	return begin(view, who, subnet, &ask) && look_at_leased(reserve, &ask, 0, &grant);
+}
+
+bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr wanted_ip, uint32_t asked_s,
+	struct reserve_grant *ret_grant)
+{
+	struct reserve_ask ask;
+	struct reserve_grant grant;
+	if (!begin(view, who, subnet, &ask))
+		return false;
+	struct reserve_ask at = ask;
+	if (!look_at_leased(reserve, &at, asked_s, &grant) &&
+		!offer_on_link(reserve, &ask, wanted_ip, asked_s, &grant))
+		return false;
+	/* Any node can grant a derived address, and a flood of them must not fill the table. */
+	bool kept = grant.source != RESERVE_DERIVED &&
+		    reserve_table_offer(&reserve->table, grant.ip, &ask.client, view->boot_ms);
+	/* The others are this client's whether we remember the offer or not. */
+	if (!kept && grant.source == RESERVE_OWN)
+		return false;
+	*ret_grant = grant;
+	return true;
+}
+
+ipaddr reserve_offered_ip(
+	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who)
+{
+	struct reserve_client client;
+	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
+		return 0;
+	const struct reserve_offered *offered =
+		reserve_table_offered_to(&reserve->table, &client, false, view->boot_ms);
+	return offered != NULL ? offered->ip : 0;
+}
+
+void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, ipaddr ip)
+{
+	struct reserve_client client;
+	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
+		return;
+	struct reserve_offered *offered =
+		reserve_table_offered_to(&reserve->table, &client, ip_is6(ip), view->boot_ms);
+	if (offered != NULL && offered->ip != ip)
+		reserve_table_withdraw(&reserve->table, offered);
+}
+
+static bool find_grant(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
+	uint32_t asked_s, struct reserve_grant *ret_grant)
+{
+	/* A derived address is not limited by what is left of the promise. */
+	return grant_derived(reserve, ask, ip, asked_s, ret_grant) ||
+	       fill_grant(ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, ask, ip),
+		       asked_s, ret_grant) ||
+	       fill_grant(ask, RESERVE_FIXED, ip, reserve_rule_fixed_ms(reserve, ask, ip), asked_s,
+		       ret_grant) ||
+	       fill_grant(ask, RESERVE_OWN, ip, reserve_rule_own_ms(reserve, ask, ip), asked_s,
+		       ret_grant);
+}
+
+static uint64_t later(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* The entry says both what the client was told before, if it is the same one, and what it is told
+ * now. */
+static void note_grant(const struct reserve *reserve, const struct reserve_ask *ask,
+	const struct reserve_grant *grant, struct reserve_entry *entry, bool is_new)
+{
+	const struct reserve_view *view = ask->view;
+	uint64_t lease_ms = (uint64_t)grant->lease_s * 1000;
+	uint64_t state_ms = model_stamp_ms(view->model);
+	uint64_t end_ms = view->boot_ms + lease_ms, over_ms = end_ms + lease_ms / 1000 + OVER_MS;
+	bool renews = !is_new && !entry->is_removing &&
+		      entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
+		      reserve_same_client(&entry->client, &ask->client);
+	if (renews) {
+		over_ms = later(over_ms, reserve_rule_over_ms(reserve, view, entry));
+		end_ms = entry->is_old ? end_ms : later(end_ms, entry->end_boot_ms);
+		state_ms = entry->state_ms < state_ms ? entry->state_ms : state_ms;
+	} else {
+		entry->is_marked = false;
+		entry->lease_s = 0;
+	}
+	if (grant->lease_s > entry->lease_s)
+		entry->lease_s = grant->lease_s;
+	entry->kind = PXE__JOURNAL_KIND__JOURNAL_LEASE;
+	entry->is_old = false;
+	entry->is_removing = false;
+	entry->serial = 0;
+	if (grant->source == RESERVE_OWN)
+		entry->serial = reserve_rule_block(view, grant->ip)->serial;
+	entry->state_ms = state_ms;
+	entry->end_boot_ms = end_ms;
+	entry->over_boot_ms = over_ms;
+	entry->expires_ms = view->time_known ? view->now_ms + (end_ms - view->boot_ms) : 0;
+	entry->incarnation = view->incarnation;
+	entry->version++;
+	reserve_entry_set_who(entry, ask->who);
+	snprintf(entry->subnet, sizeof entry->subnet, "%s", ask->subnet->name);
+}
+
+bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
+	struct reserve_grant *ret_grant, struct reserve_write *ret_write)
+{
+	struct reserve_ask ask;
+	struct reserve_grant grant;
+	const Pxe__Subnet *own = model_subnet_on_link(view->model, subnet, ip);
+	if (!begin(view, who, own != NULL ? own : subnet, &ask) ||
+		!find_grant(reserve, &ask, ip, asked_s, &grant))
+		return false;
+	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	bool is_new = entry == NULL;
+	if (is_new)
+		entry = reserve_table_add(&reserve->table, ip, &ask.client);
+	if (entry == NULL)
+		return false;
+	bool was_oldest = !is_new && entry->state_ms == reserve->oldest_ms;
+	note_grant(reserve, &ask, &grant, entry, is_new);
+	reserve_table_set_client(&reserve->table, entry, &ask.client);
+	reserve_table_set_stranger(&reserve->table, entry,
+		grant.source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, &ask, ip));
+	if (was_oldest && entry->state_ms > reserve->oldest_ms)
+		reserve_find_oldest(reserve);
+	else if (entry->state_ms < reserve->oldest_ms)
+		reserve->oldest_ms = entry->state_ms;
+	struct reserve_offered *offered = reserve_table_offered(&reserve->table, ip, view->boot_ms);
+	if (offered != NULL && reserve_same_client(&offered->client, &ask.client))
+		reserve_table_withdraw(&reserve->table, offered);
+	reserve_give_write(reserve, entry, ret_write);
+	*ret_grant = grant;
+	return true;
+}
+
+/* The client's entry at the address, if the cluster does not know of it. */
+static struct reserve_entry *entry_of(
+	const struct reserve *reserve, const Pxe__ClientInfo *who, ipaddr ip)
+{
+	struct reserve_client client;
+	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	bool known = entry != NULL && !entry->is_removing &&
+		     entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
+		     reserve_client_of(who, &client) &&
+		     reserve_same_client(&entry->client, &client);
+	return known ? entry : NULL;
+}
+
+bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write)
+{
+	struct reserve_entry *entry = entry_of(reserve, who, ip);
+	if (entry == NULL || view->boot_ms >= reserve_rule_over_ms(reserve, view, entry))
+		return false;
+	entry->kind = PXE__JOURNAL_KIND__JOURNAL_DECLINED;
+	entry->version++;
+	reserve_give_write(reserve, entry, ret_write);
+	return true;
+}
+
+bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip,
+	struct reserve_write *ret_write)
+{
+	struct reserve_grant grant;
+	if ((reserve_rule_block(view, ip) == NULL &&
+		    !model_is_derived_for(view->model, subnet, who, ip)) ||
+		!reserve_grant(reserve, view, who, subnet, ip, 0, &grant, ret_write))
+		return false;
+	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	entry->kind = PXE__JOURNAL_KIND__JOURNAL_DECLINED;
+	reserve_entry_encode(entry, ret_write);
+	return true;
+}
+
+bool reserve_knows(const struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, ipaddr ip)
+{
+	struct reserve_client client;
+	const struct reserve_entry *entry = entry_of(reserve, who, ip);
+	const struct reserve_offered *offered =
+		reserve_table_offered(&reserve->table, ip, view->boot_ms);
+	if (entry != NULL && view->boot_ms < reserve_rule_over_ms(reserve, view, entry))
+		return true;
+	return offered != NULL && reserve_client_of(who, &client) &&
+	       reserve_same_client(&offered->client, &client);
+}
+
+bool reserve_is_merging(const struct reserve *reserve, const Pxe__ClientInfo *who, ipaddr ip)
+{
+	const struct reserve_entry *entry = entry_of(reserve, who, ip);
+	return entry != NULL && entry->is_sent;
+}
+
+/* ---- what there is */
+
+void reserve_state(const struct reserve *reserve, unsigned *ret_count, uint64_t *ret_oldest_ms)
+{
+	*ret_count = (unsigned)reserve->table.entry_count;
+	*ret_oldest_ms = reserve->oldest_ms;
+}
+
+/* The blocks of a larger fallback pool take too long to examine. An address of it that the
+ * configuration no longer permits then counts as free until it is returned. */
+#define USAGE_EXAMINED_MAX 32768
+
+struct usage {
+	const struct reserve *reserve;
+	struct reserve_ask ask; /* of a client that there is not */
+	uint32_t total, free;
+};
+
+/* Whether an address is free is asked where the state or our own memory knows something of it. */
+static bool add_block(void *ctx, const Pxe__Block *block)
+{
+	struct usage *usage = ctx;
+	uint64_t leased, usable = model_block_usable(usage->ask.view->model, block, &leased);
+	usage->total += (uint32_t)__builtin_popcountll(block->mask);
+	if (block->free_at_ms != 0)
+		return true;
+	usage->free += (uint32_t)__builtin_popcountll(usable & ~leased);
+	for (; leased != 0; leased &= leased - 1)
+		usage->free += reserve_rule_is_free(usage->reserve, &usage->ask,
+			msg_ip_get(block->first_ip) + (uint32_t)__builtin_ctzll(leased));
+	return true;
+}
+
+/* One that add_block() took for free. */
+static void take_off(struct usage *usage, ipaddr ip)
+{
+	const struct reserve_view *view = usage->ask.view;
+	const Pxe__Block *block = reserve_rule_block(view, ip);
+	uint64_t leased;
+	if (block == NULL)
+		return;
+	uint64_t usable = model_block_usable(view->model, block, &leased);
+	usage->free -= ((usable & ~leased) >> (ip % MODEL_BLOCK_IPS) & 1) != 0 &&
+		       !reserve_rule_is_free(usage->reserve, &usage->ask, ip);
+}
+
+void reserve_usage(const struct reserve *reserve, const struct reserve_view *view,
+	uint32_t *ret_total, uint32_t *ret_free, uint32_t *ret_leased)
+{
+	struct usage usage = {.reserve = reserve, .ask = {.view = view}};
+	const struct reserve_table *table = &reserve->table;
+	const uint64_t held = model_reserve_held(view->model, view->self);
+	if (held > USAGE_EXAMINED_MAX)
+		usage.total = usage.free = (uint32_t)held;
+	else
+		model_each_block(view->model, view->self, add_block, &usage);
+	*ret_leased = 0;
+	for (size_t i = 0; i < table->entry_end; i++) {
+		const struct reserve_entry *entry = &table->entry[i];
+		if (!entry->is_used)
+			continue;
+		take_off(&usage, entry->ip);
+		if (!entry->is_removing && entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
+			view->boot_ms < reserve_rule_over_ms(reserve, view, entry))
+			++*ret_leased;
+	}
+	for (size_t i = 0; i < table->offered_end; i++) {
+		const struct reserve_offered *offered = &table->offered[i];
+		if (offered->is_used &&
+			reserve_table_offered(table, offered->ip, view->boot_ms) == offered &&
+			reserve_table_entry(table, offered->ip) == NULL)
+			take_off(&usage, offered->ip);
+	}
+	*ret_total = usage.total;
+	*ret_free = usage.free;
+}

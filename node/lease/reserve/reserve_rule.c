@@ -1,0 +1,323 @@
+/* May this client have this address, and for how long? Each rule stands by itself: what it allows
+ * is safe whatever the rest of the cluster does meanwhile. */
+#include "node/lease/reserve/reserve_impl.h"
+
+#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/rule/derived_ip.h"
+#include "store/model/levels.h"
+#include "store/model/lookup_ip6.h"
+#include <string.h>
+
+#define STRANGERS_MIN  2048 /* entries that they may have, however many leases the cluster has */
+#define HTYPE_ETHERNET 1
+
+bool reserve_rule_serves(const struct reserve_view *view)
+{
+	const Pxe__Member *self = model_member(view->model, view->self);
+	return self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_FULL && !self->removing;
+}
+
+static bool is_lease_of(const struct lease *lease, const struct reserve_client *client)
+{
+	return lease->client_len == client->count &&
+	       memcmp(lease->client, client->bytes, client->count) == 0;
+}
+
+/* Has what our state says about the address run out, whatever our clock is off by [R4]? */
+static bool is_free_for_certain(const struct reserve_view *view, const struct lease *lease)
+{
+	uint64_t last_ms =
+		lease->expires_ms > lease->promised_ms ? lease->expires_ms : lease->promised_ms;
+	return view->time_known && view->now_ms > view->time_error_ms &&
+	       view->now_ms - view->time_error_ms > MODEL_REST_MS &&
+	       view->now_ms - view->time_error_ms - MODEL_REST_MS >= last_ms;
+}
+
+/* An earlier life may have granted up to its last moment, and more than MCLT is now. */
+uint64_t reserve_rule_over_ms(const struct reserve *reserve, const struct reserve_view *view,
+	const struct reserve_entry *entry)
+{
+	if (!entry->is_old)
+		return entry->over_boot_ms;
+	uint64_t lease_ms = (uint64_t)entry->lease_s * 1000, mclt_ms = model_mclt_ms(view->model);
+	return reserve->start_boot_ms + (lease_ms > mclt_ms ? lease_ms : mclt_ms) +
+	       MODEL_MAX_SKEW_MS;
+}
+
+/* Does our own memory stand against the client? */
+static bool is_taken(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	if (entry == NULL || entry->is_removing)
+		return false;
+	if (entry->kind != PXE__JOURNAL_KIND__JOURNAL_LEASE)
+		return true;
+	if (reserve_same_client(&entry->client, &ask->client))
+		return false;
+	/* What the cluster may have been told is not ours to judge any more. */
+	return entry->is_marked ||
+	       ask->view->boot_ms < reserve_rule_over_ms(reserve, ask->view, entry);
+}
+
+uint64_t reserve_rule_binding_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct reserve_view *view = ask->view;
+	struct lease lease;
+	if (!view->time_known || !model_lease_of_ip(view->model, ip, &lease) ||
+		!is_lease_of(&lease, &ask->client) ||
+		strcmp(lease.subnet, ask->subnet->name) != 0 ||
+		ip_is6(ip) != msg_subnet_is6(ask->subnet))
+		return 0;
+	if (!model_lease_is_extendable(view->model, &lease) || is_taken(reserve, ask, ip))
+		return 0;
+	uint64_t latest_ms = view->now_ms + view->time_error_ms;
+	return lease.promised_ms > latest_ms ? lease.promised_ms - latest_ms : 0;
+}
+
+/* Of an address that the configuration gives to this client alone. */
+static uint64_t exclusive_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct reserve_view *view = ask->view;
+	struct lease lease;
+	if (model_block_of(view->model, ip) != NULL || is_taken(reserve, ask, ip))
+		return 0;
+	if (model_lease_of_ip(view->model, ip, &lease)) {
+		bool own = is_lease_of(&lease, &ask->client) &&
+			   lease.state != PXE__LEASE_STATE__LEASE_DECLINED;
+		if (!own && !is_free_for_certain(view, &lease))
+			return 0;
+	}
+	return model_mclt_ms(view->model);
+}
+
+uint64_t reserve_rule_fixed_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	bool is_fixed = model_is_fixed_to(ask->view->model, ask->subnet, ask->who, ip);
+	return is_fixed ? exclusive_ms(reserve, ask, ip) : 0;
+}
+
+/* ---- derived addresses */
+
+bool reserve_rule_is_stranger(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct model *model = ask->view->model;
+	const struct reserve_client *client = &ask->client;
+	const struct reserve_entry *entry = NULL;
+	struct lease lease;
+	if (model_lease_of_ip(model, ip, &lease) && is_lease_of(&lease, client))
+		return false;
+	/* A client may put a host's MAC address or UUID into any number of DUIDs. */
+	if (client->bytes[0] != HTYPE_ETHERNET ||
+		model_host_of_mac(model, client->bytes + 1, client->count - 1u) == NULL)
+		return true;
+	while ((entry = reserve_table_entry_of(&reserve->table, client, entry)) != NULL)
+		if (ip_is6(entry->ip) && entry->ip != ip && !entry->is_stranger)
+			return true;
+	return false;
+}
+
+/* No pool bounds the number of derived addresses, so a flood must leave room in the journal: for the
+ * renewal of each lease that the cluster knows, and for hosts and fallback pools. */
+static bool has_room(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	size_t strangers = reserve->table.stranger_count;
+	return strangers < STRANGERS_MIN ||
+	       strangers + model_lease_count(ask->view->model) < RESERVE_DERIVED_MAX ||
+	       reserve_table_entry(&reserve->table, ip) != NULL ||
+	       !reserve_rule_is_stranger(reserve, ask, ip);
+}
+
+uint64_t reserve_rule_derived_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct model *model = ask->view->model;
+	if (!model_is_derived_for(model, ask->subnet, ask->who, ip) ||
+		model_is_on_hold(model, ip) || !has_room(reserve, ask, ip))
+		return 0;
+	return exclusive_ms(reserve, ask, ip);
+}
+
+ipaddr reserve_rule_derive(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip)
+{
+	const struct reserve_client *client = &ask->client;
+	const struct reserve_entry *entry = NULL;
+	struct lease lease;
+	while ((entry = reserve_table_entry_of(&reserve->table, client, entry)) != NULL)
+		if (reserve_rule_derived_ms(reserve, ask, entry->ip) > 0)
+			return entry->ip;
+	if (model_lease_of_client(
+		    ask->view->model, ask->subnet->name, client->bytes, client->count, &lease) &&
+		reserve_rule_derived_ms(reserve, ask, lease.ip) > 0)
+		return lease.ip;
+	if (reserve_rule_derived_ms(reserve, ask, wanted_ip) > 0)
+		return wanted_ip;
+	for (unsigned number = 0; number < DERIVED_IP_NUMBERS; number++) {
+		ipaddr ip = derived_ip(
+			msg_ip_get(ask->subnet->network_ip), client->bytes, client->count, number);
+		if (reserve_rule_derived_ms(reserve, ask, ip) > 0)
+			return ip;
+	}
+	return 0;
+}
+
+/* ---- our own blocks */
+
+const Pxe__Block *reserve_rule_block(const struct reserve_view *view, ipaddr ip)
+{
+	const Pxe__Block *block = model_block_of(view->model, ip);
+	bool ours = block != NULL && block->owner == view->self && block->free_at_ms == 0;
+	return ours ? block : NULL;
+}
+
+/* The state cannot know more than that the address was free when we were given it, but that a
+ * stranger was found there since. */
+static bool is_quarantined(const struct reserve_view *view, ipaddr ip)
+{
+	struct lease lease;
+	return model_lease_of_ip(view->model, ip, &lease) &&
+	       lease.state == PXE__LEASE_STATE__LEASE_DECLINED &&
+	       !is_free_for_certain(view, &lease);
+}
+
+/* Of a usable address of our own blocks: for how long may the client have it? */
+static uint64_t own_ms(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct reserve_view *view = ask->view;
+	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	const struct reserve_offered *offered =
+		reserve_table_offered(&reserve->table, ip, view->boot_ms);
+	uint64_t mclt_ms = model_mclt_ms(view->model);
+	if (offered != NULL && !reserve_same_client(&offered->client, &ask->client))
+		return 0;
+	if (is_taken(reserve, ask, ip) || is_quarantined(view, ip))
+		return 0;
+	if (entry == NULL || !entry->is_marked)
+		return mclt_ms;
+	/* The cluster has been told, or may have been: from when it takes it over it keeps the
+	 * address for this client for MCLT, and no longer. */
+	if (entry->is_old)
+		return 0;
+	if (!entry->is_sent)
+		return mclt_ms;
+	uint64_t age_ms = view->boot_ms - reserve->job.sent_boot_ms;
+	return age_ms < mclt_ms ? mclt_ms - age_ms : 0;
+}
+
+bool reserve_rule_is_free(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	return own_ms(reserve, ask, ip) > 0;
+}
+
+static bool is_bit(const Pxe__Block *block, uint64_t bits, ipaddr ip)
+{
+	ipaddr bit = ip - msg_ip_get(block->first_ip);
+	return bit < MODEL_BLOCK_IPS && (bits >> bit & 1) != 0;
+}
+
+/* By the groups of the address's pool. */
+static bool is_admitted(const struct reserve_ask *ask, ipaddr ip)
+{
+	return model_pool_for(ask->view->model, ask->subnet, ask->who, ip) != NULL;
+}
+
+uint64_t reserve_rule_own_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	const Pxe__Block *block = reserve_rule_block(ask->view, ip);
+	uint64_t leased;
+	if (block == NULL || strcmp(block->subnet, ask->subnet->name) != 0 ||
+		!is_bit(block, model_block_usable(ask->view->model, block, &leased), ip) ||
+		!is_admitted(ask, ip))
+		return 0;
+	return own_ms(reserve, ask, ip);
+}
+
+struct pick {
+	const struct reserve *reserve;
+	const struct reserve_ask *ask;
+	uint64_t hash;
+	size_t count;       /* blocks of the subnet seen so far */
+	size_t from, until; /* of those, the ones to look into */
+	ipaddr found;
+};
+
+static bool is_pickable(const struct pick *pick, const Pxe__Block *block)
+{
+	return block->free_at_ms == 0 && strcmp(block->subnet, pick->ask->subnet->name) == 0;
+}
+
+static bool count_block(void *ctx, const Pxe__Block *block)
+{
+	struct pick *pick = ctx;
+	pick->count += is_pickable(pick, block);
+	return true;
+}
+
+static bool look_into_block(void *ctx, const Pxe__Block *block)
+{
+	struct pick *pick = ctx;
+	if (!is_pickable(pick, block))
+		return true;
+	size_t number = pick->count++;
+	if (number < pick->from || number >= pick->until)
+		return number < pick->until;
+	ipaddr base = msg_ip_get(block->first_ip);
+	uint64_t leased, usable = model_block_usable(pick->ask->view->model, block, &leased);
+	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++) {
+		unsigned bit = (unsigned)(pick->hash + i) % MODEL_BLOCK_IPS;
+		if ((usable >> bit & 1) == 0 || !is_admitted(pick->ask, base + bit) ||
+			own_ms(pick->reserve, pick->ask, base + bit) == 0)
+			continue;
+		pick->found = base + bit;
+		return false;
+	}
+	return true;
+}
+
+static ipaddr look_into(struct pick *pick, size_t from, size_t until)
+{
+	const struct reserve_view *view = pick->ask->view;
+	pick->from = from;
+	pick->until = until;
+	pick->count = 0;
+	model_each_block(view->model, view->self, look_into_block, pick);
+	return pick->found;
+}
+
+/* By hash of the client, with probing: clients are spread over the blocks, and each comes back to
+ * its address. */
+static ipaddr pick_by_hash(const struct reserve *reserve, const struct reserve_ask *ask)
+{
+	struct pick pick = {.reserve = reserve,
+		.ask = ask,
+		.hash = reserve_hash(ask->client.bytes, ask->client.count)};
+	model_each_block(ask->view->model, ask->view->self, count_block, &pick);
+	size_t count = pick.count;
+	if (count == 0)
+		return 0;
+	size_t start = (size_t)((pick.hash >> 8) % count);
+	ipaddr ip = look_into(&pick, start, count);
+	return ip != 0 ? ip : look_into(&pick, 0, start);
+}
+
+ipaddr reserve_rule_pick(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr wanted_ip)
+{
+	const struct reserve_entry *entry = NULL;
+	const struct reserve_offered *offered = reserve_table_offered_to(
+		&reserve->table, &ask->client, msg_subnet_is6(ask->subnet), ask->view->boot_ms);
+	if (offered != NULL && reserve_rule_own_ms(reserve, ask, offered->ip) > 0)
+		return offered->ip;
+	while ((entry = reserve_table_entry_of(&reserve->table, &ask->client, entry)) != NULL)
+		if (reserve_rule_own_ms(reserve, ask, entry->ip) > 0)
+			return entry->ip;
+	if (wanted_ip != 0 && reserve_rule_own_ms(reserve, ask, wanted_ip) > 0)
+		return wanted_ip;
+	return pick_by_hash(reserve, ask);
+}

@@ -1,0 +1,212 @@
+#include "node/manage/task/task.h"
+
+#include "node/manage/task/task_ending.h"
+#include "node/manage/task/task_result.h"
+#include "proto/base/clock.h"
+#include "proto/base/file.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/msg_json_text.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A task is shown as running until its result is committed, so that a client which has seen its end
+ * gets that result from other nodes too; but no longer than this. */
+#define RECORD_WAIT_MS 2000
+
+static bool is_unstarted(const struct task *task)
+{
+	return task->words.count > 0;
+}
+
+bool task_is_accepted(const struct task *task)
+{
+	return task->has_process || task->claim.result != NULL ||
+	       task->claim.state == TASK_CLAIM_REPLAYED;
+}
+
+static bool may_launch(const struct task *task)
+{
+	return is_unstarted(task) && task->refusal == 0 &&
+	       (task->claim.state == TASK_CLAIM_GRANTED || task->claim.state == TASK_CLAIM_NONE);
+}
+
+bool task_needs_slot(const struct task *task)
+{
+	return task->process.pid != 0 || may_launch(task) ||
+	       (task->claim.state == TASK_CLAIM_PENDING && !task->claim.is_lookup);
+}
+
+bool task_is_running(const struct task *task)
+{
+	if (!task->has_process)
+		return task->claim.result == NULL;
+	return task->process.pid != 0 || (task->claim.state == TASK_CLAIM_GRANTED &&
+						 clock_now_ms() < task->ended_ms + RECORD_WAIT_MS);
+}
+
+static void drop_command(struct task *task)
+{
+	task_words_fini(&task->words);
+	task->words = (struct task_words){0};
+	explicit_bzero(task->key.secret_key, sizeof task->key.secret_key);
+}
+
+int task_launch(struct task *task, char ret_error[TASK_ERROR_BYTES])
+{
+	int err = file_make_directories(task->scratch, 0700, 0700);
+
+	if (err == 0)
+		err = task_process_start(task->words.word, &task->key,
+			task->upload[0] != '\0' ? task->upload : task->scratch, task->scratch,
+			&task->process);
+	drop_command(task);
+	task->has_process = err == 0;
+	if (err == 0)
+		return 0;
+	file_remove_tree(task->scratch);
+	return error_set(-EIO, ret_error, TASK_ERROR_BYTES, "this node cannot run pxectl: %s",
+		strerror(-err));
+}
+
+void task_fini(struct task *task)
+{
+	if (task->has_process)
+		task_process_fini(&task->process);
+	drop_command(task);
+	free(task->claim.result);
+}
+
+/* ---- as JSON */
+
+/* `code` is borrowed, and NULL while it runs. */
+static json_t *summary(const struct task *task, json_t *code)
+{
+	const bool is_replayed = task->claim.state == TASK_CLAIM_REPLAYED;
+	const char *state = code == NULL                    ? "running"
+			    : json_integer_value(code) == 0 ? "done"
+							    : "failed";
+
+	return json_pack("{s:s, s:s, s:o, s:s, s:s*, s:s, s:I, s:O*}", "id", task->id, "kind",
+		task->kind->name, "subject", msg_json_text(task->subject), "owner", task->key_name,
+		"node", is_replayed ? task->claim.node : NULL, "state", state, "started_ms",
+		(json_int_t)(is_replayed ? task->claim.started_wall_ms : task->started_wall_ms),
+		"code", code);
+}
+
+static void add_text(json_t *json, const char *name, int fd)
+{
+	char *text = task_process_text(fd);
+
+	json_object_set_new(json, name, msg_json_text(text));
+	free(text);
+}
+
+/* The members that an ending has. */
+static json_t *outcome(const struct task *task, bool has_ended, bool with_output)
+{
+	if (!task->has_process)
+		return task_ending_parse(task->claim.result);
+	json_t *json =
+		json_pack("{s:o*}", "code", has_ended ? json_integer(task->process.code) : NULL);
+
+	if (with_output) {
+		add_text(json, "output", task->process.output);
+		add_text(json, "messages", task->process.messages);
+		json_object_set_new(
+			json, "result", task_result(task->process.report, task->kind, has_ended));
+	}
+	return json;
+}
+
+static json_t *describe(const struct task *task, bool with_output)
+{
+	json_t *members = outcome(task, !task_is_running(task), with_output);
+	json_t *json = summary(task, json_object_get(members, "code"));
+
+	if (with_output)
+		json_object_update_missing(json, members);
+	json_decref(members);
+	return json;
+}
+
+json_t *task_summary(const struct task *task)
+{
+	return describe(task, false);
+}
+
+json_t *task_json(const struct task *task)
+{
+	return describe(task, true);
+}
+
+/* ---- following it */
+
+/* A success without its token would be of no use to a client, so the retry gets a failure. */
+static char *ending_of(const struct task *task)
+{
+	const bool is_secret = task->kind->outputs_secret;
+
+	if (is_secret && task->process.code == 0)
+		return task_ending_of_error(TASK_ENDING_CONFLICT,
+			"the first attempt has created the key, but the cluster does not store its token. Read the task at the node that ran it, or revoke the key and add it again with a new Idempotency-Key");
+	json_t *json = outcome(task, true, true);
+
+	if (is_secret) {
+		json_object_del(json, "output");
+		json_object_del(json, "result");
+	}
+	char *ending = task_ending_of(json);
+
+	json_decref(json);
+	return ending;
+}
+
+static void on_exit_of(struct task *task)
+{
+	file_remove_tree(task->scratch);
+	if (task->upload[0] != '\0' && task->kind->uses_disk && task->process.code == 0)
+		file_remove_tree(task->upload);
+	else if (task->upload[0] != '\0')
+		upload_mark_used(task->upload);
+	if (task->claim.state == TASK_CLAIM_GRANTED)
+		task->claim.result = ending_of(task);
+}
+
+static void enforce_limits(struct task *task)
+{
+	char text[TASK_ERROR_BYTES];
+
+	if (task->kind->uses_disk && file_free_bytes(task->scratch) < TASK_DISK_RESERVE) {
+		task_process_kill(&task->process,
+			"stopped, because this node's disk is nearly full. Use another node, or pxectl on your own computer");
+	} else if (task_process_output_bytes(&task->process) > (uint64_t)TASK_OUTPUT_MIB << 20) {
+		snprintf(text, sizeof text,
+			"stopped, because its output exceeds %d MiB. Divide the work, or use pxectl on your own computer",
+			TASK_OUTPUT_MIB);
+		task_process_kill(&task->process, text);
+	}
+}
+
+bool task_follow(struct task *task)
+{
+	const bool had_result = task->claim.result != NULL;
+	char error[TASK_ERROR_BYTES];
+
+	if (may_launch(task) && task_launch(task, error) != 0)
+		task->claim.result = task_ending_of_error(TASK_ENDING_REFUSED, error);
+	if (task->claim.state != TASK_CLAIM_PENDING)
+		drop_command(task);
+	if (task->process.pid != 0) {
+		task_process_poll(&task->process);
+		if (task->process.pid != 0)
+			enforce_limits(task);
+		else
+			on_exit_of(task);
+	}
+	if (task->ended_ms == 0 && task->claim.state != TASK_CLAIM_PENDING &&
+		task->process.pid == 0)
+		task->ended_ms = clock_now_ms();
+	return !had_result && task->claim.result != NULL;
+}

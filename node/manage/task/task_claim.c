@@ -1,0 +1,140 @@
+#include "node/manage/task/task_claim.h"
+
+#include "node/manage/task/task_ending.h"
+#include "proto/base/mem.h"
+#include "store/model/real_time.h"
+#include "store/model/state_level.h"
+#include "store/replica/replica.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ELECTION_MS    3000 /* a claim waits so long for a leader */
+#define PROPOSE_MS     5000
+#define UNREACHABLE_MS 5000 /* then the outcome of a task on a silent node is unknown */
+
+#define CHECK_FIRST                                                                                \
+	"The task is not repeated. Check what it has changed; to run it again, use a new Idempotency-Key"
+
+static void on_proposed(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	(void)ctx;
+	(void)outcome;
+	(void)result;
+}
+
+static bool propose(struct replica *replica, Pxe__TaskRecord *record)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	command.op_case = PXE__COMMAND__OP_TASK_RECORD;
+	command.task_record = record;
+	return replica_propose(replica, &command, PROPOSE_MS, on_proposed, NULL) == REPLICA_APPLIED;
+}
+
+static bool propose_claim(struct task_claim *claim, struct replica *replica)
+{
+	Pxe__TaskRecord record = PXE__TASK_RECORD__INIT;
+
+	record.id = (ProtobufCBinaryData){sizeof claim->id, claim->id};
+	record.body_hash = claim->body_hash;
+	record.attempt = claim->attempt;
+	if (claim->result != NULL)
+		record.result =
+			(ProtobufCBinaryData){strlen(claim->result), (uint8_t *)claim->result};
+	return propose(replica, &record);
+}
+
+static char *lost_result(void)
+{
+	return task_ending_of_error(TASK_ENDING_UNKNOWN,
+		"the first attempt was interrupted on its node, for example by a restart, so its outcome is unknown. " CHECK_FIRST);
+}
+
+void task_claim_abandon(const Pxe__TaskRecord *record, struct replica *replica)
+{
+	Pxe__TaskRecord ended = *record;
+	char *result = lost_result();
+
+	ended.result = (ProtobufCBinaryData){strlen(result), (uint8_t *)result};
+	(void)propose(replica, &ended);
+	free(result);
+}
+
+static void replay(struct task_claim *claim, const Pxe__TaskRecord *record,
+	const struct replica *replica, uint64_t self, uint64_t now_ms)
+{
+	free(claim->result);
+	claim->result = NULL;
+	if (record != NULL && record->result.len > 0)
+		claim->result = mem_dup(record->result.data, record->result.len);
+	else if (record == NULL || record->node == self)
+		claim->result = lost_result();
+	else if (replica_is_live(replica, record->node))
+		claim->deadline_ms = now_ms + UNREACHABLE_MS;
+	else if (now_ms >= claim->deadline_ms)
+		claim->result = task_ending_of_error(TASK_ENDING_UNKNOWN,
+			"the node that runs the first attempt cannot be reached, so its outcome is unknown. " CHECK_FIRST);
+}
+
+static void on_record(struct task_claim *claim, const Pxe__TaskRecord *record,
+	const struct model *model, uint64_t now_ms)
+{
+	const Pxe__Member *node = model_member(model, record->node);
+
+	claim->state = record->attempt == claim->attempt       ? TASK_CLAIM_GRANTED
+		       : record->body_hash == claim->body_hash ? TASK_CLAIM_REPLAYED
+							       : TASK_CLAIM_OTHER_BODY;
+	claim->proposed_ms = 0;
+	claim->deadline_ms = now_ms + UNREACHABLE_MS;
+	claim->started_wall_ms = real_time_of(model_real_time(model), record->started_ms);
+	snprintf(claim->node, sizeof claim->node, "%s", node != NULL ? node->name : "");
+}
+
+static void request(struct task_claim *claim, struct replica *replica, uint64_t now_ms)
+{
+	if (claim->deadline_ms == 0)
+		claim->deadline_ms = now_ms + ELECTION_MS;
+	if (claim->is_lookup) {
+		claim->state = TASK_CLAIM_NOT_FOUND;
+	} else if (!state_level_is(replica_model(replica), STATE_LEVEL_TASKS)) {
+		claim->state = TASK_CLAIM_NONE;
+	} else if (now_ms >= claim->deadline_ms) {
+		claim->state = TASK_CLAIM_NO_QUORUM;
+	} else if (claim->proposed_ms == 0 && propose_claim(claim, replica)) {
+		claim->proposed_ms = now_ms;
+		claim->deadline_ms = now_ms + PROPOSE_MS;
+	}
+}
+
+/* Returns true while a proposal is outstanding. */
+static bool record_result(struct task_claim *claim, const Pxe__TaskRecord *record,
+	struct replica *replica, uint64_t now_ms)
+{
+	if (record == NULL || record->attempt != claim->attempt || record->result.len > 0) {
+		claim->state = TASK_CLAIM_RECORDED;
+		return false;
+	}
+	if (claim->proposed_ms == 0 || now_ms >= claim->proposed_ms + PROPOSE_MS)
+		claim->proposed_ms = propose_claim(claim, replica) ? now_ms : 0;
+	return claim->proposed_ms != 0;
+}
+
+bool task_claim_step(
+	struct task_claim *claim, struct replica *replica, uint64_t self, uint64_t now_ms)
+{
+	const struct model *model = replica_model(replica);
+	const Pxe__TaskRecord *record = task_record_find(model, claim->id);
+
+	if (claim->state == TASK_CLAIM_PENDING && record != NULL)
+		on_record(claim, record, model, now_ms);
+	else if (claim->state == TASK_CLAIM_PENDING)
+		request(claim, replica, now_ms);
+	/* A result that was copied outlives its record. */
+	if (claim->state == TASK_CLAIM_REPLAYED && (record != NULL || claim->result == NULL))
+		replay(claim, record, replica, self, now_ms);
+	if (claim->state == TASK_CLAIM_GRANTED && claim->result != NULL)
+		return record_result(claim, record, replica, now_ms);
+	return claim->state == TASK_CLAIM_PENDING;
+}

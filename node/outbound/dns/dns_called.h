@@ -1,0 +1,32 @@
+/* node/outbound/dns/dns_called.h: what an address is called in DNS, by the state of the cluster. Pure.
+ *
+ * By the host that is declared for the machine that has it, or that it is reserved for; else by what
+ * the machine calls itself. The domain is the subnet's, else the cluster's.
+ */
+#ifndef NODE_OUTBOUND_DNS_DNS_CALLED_H
+#define NODE_OUTBOUND_DNS_DNS_CALLED_H
+
+#include "node/outbound/dns/dns_plan.h"
+#include "proto/wire/dns_label.h"
+#include "store/model/model.h"
+
+#define DNS_TTL_MIN_S 60
+#define DNS_TTL_MAX_S 3600
+
+struct dns_called {
+	char name[DHCP4_DOMAIN_BYTES]; /* in lower case; "": it has none */
+	char label[DNS_LABEL_MAX + 1]; /* that it asks for, also if it is denied */
+	enum dns_denial denial;
+	uint64_t rank;  /* as in dns_plan_set() */
+	uint32_t ttl_s; /* a third of the lease: nobody remembers it for longer */
+};
+
+/* false: the state says nothing of the address. */
+bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dns_called *ret);
+
+/* What it is called goes into the plan, unless an unknown client asks for the name of a host, a
+ * node, or a machine that has it in the other address family. Of a lease that ended before the plan knew its name nothing is removed:
+ * a plan is filled with the state as of its own time first, model_stamp_ms(). */
+void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms);
+
+#endif

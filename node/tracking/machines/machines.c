@@ -1,0 +1,315 @@
+#include "node/tracking/machines/machines.h"
+
+#include "node/tracking/machines/machines_claims.h"
+#include "node/tracking/machines/machines_end.h"
+#include "node/tracking/machines/machines_inventory.h"
+#include "node/tracking/machines/machines_results.h"
+#include "node/tracking/machines/machines_who.h"
+#include "proto/base/mem.h"
+#include "proto/msg/msg_ip.h"
+#include "store/model/state_level.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A proposed Seen. Its outcome frees it, which may come after machines_close(). */
+struct proposal {
+	struct machines *machines; /* NULL: closed */
+};
+
+struct machines {
+	struct machines_config config;
+	struct machines_claims *claims;
+	struct machines_results results;
+	struct machines_inventory inventory;
+	struct machines_entry batch[MACHINES_BATCH];
+	Pxe__Machine message[MACHINES_BATCH];
+	Pxe__Machine *messages[MACHINES_BATCH];
+	uint8_t ip[MACHINES_BATCH][IP_BYTES_MAX], ip6[MACHINES_BATCH][IP_BYTES_MAX];
+	size_t batch_count;        /* of the last proposal */
+	struct proposal *proposal; /* NULL: none is in progress */
+	bool seen_waits;           /* an urgent change or a whole batch waits for its outcome */
+	uint64_t seen_ms;          /* time of the last proposal, by the loop's clock */
+	uv_timer_t pace;
+};
+
+static const struct model *model_of(const struct machines *machines)
+{
+	return replica_model(machines->config.replica);
+}
+
+static void on_pace(uv_timer_t *timer);
+
+static void on_seen(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	struct proposal *proposal = ctx;
+	struct machines *machines = proposal->machines;
+	(void)outcome; /* what was not taken comes again with the machine's next message */
+	(void)result;
+
+	if (machines != NULL) {
+		machines->proposal = NULL;
+		if (machines->seen_waits) {
+			uv_timer_start(
+				&machines->pace, on_pace, MACHINES_HURRY_MS, MACHINES_PACE_MS);
+		}
+	}
+	free(proposal);
+}
+
+static void fill(struct machines *machines, size_t i, char *node)
+{
+	struct machines_entry *entry = &machines->batch[i];
+	Pxe__Machine *machine = &machines->message[i];
+
+	pxe__machine__init(machine);
+	machine->mac = (ProtobufCBinaryData){entry->mac_bytes, entry->mac};
+	if (entry->has_uuid)
+		machine->uuid = (ProtobufCBinaryData){sizeof entry->uuid, entry->uuid};
+	machine->has_arch = entry->has_arch;
+	machine->arch = entry->arch;
+	machine->vendor_class = entry->vendor_class;
+	machine->hostname = entry->hostname;
+	machine->subnet = entry->subnet;
+	machine->host = entry->host;
+	if (entry->ip != 0)
+		machine->ip = msg_ip_field(entry->ip, machines->ip[i]);
+	if (entry->ip6 != 0)
+		machine->ip6 = msg_ip_field(entry->ip6, machines->ip6[i]);
+	machine->last_ms = entry->seen_ms;
+	machine->boot_ms = entry->boot_ms;
+	if (entry->boot_ms != 0) {
+		machine->profile = entry->profile;
+		machine->node = node;
+	}
+	machines->messages[i] = machine;
+}
+
+static void propose_seen(struct machines *machines)
+{
+	const Pxe__Member *self = model_member(model_of(machines), machines->config.self);
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Seen seen = PXE__SEEN__INIT;
+	struct replica_view view;
+	char node[64];
+
+	replica_get_view(machines->config.replica, &view);
+	if (machines->inventory.count == 0 || machines->proposal != NULL || !view.has_quorum ||
+		view.refusing)
+		return;
+	snprintf(node, sizeof node, "%s", self != NULL ? self->name : "");
+	seen.n_machines =
+		machines_inventory_take(&machines->inventory, machines->batch, MACHINES_BATCH);
+	machines->batch_count = seen.n_machines;
+	for (size_t i = 0; i < seen.n_machines; i++)
+		fill(machines, i, node);
+	seen.machines = machines->messages;
+	command.op_case = PXE__COMMAND__OP_SEEN;
+	command.seen = &seen;
+	machines->proposal = mem_calloc(1, sizeof *machines->proposal);
+	machines->proposal->machines = machines;
+	machines->seen_waits = machines->inventory.count >= MACHINES_BATCH;
+	machines->seen_ms = uv_now(machines->config.loop);
+	if (replica_propose(machines->config.replica, &command, 0, on_seen, machines->proposal) !=
+		REPLICA_APPLIED)
+		on_seen(machines->proposal, REPLICA_UNKNOWN, NULL);
+}
+
+static void on_pace(uv_timer_t *timer)
+{
+	struct machines *machines = timer->data;
+
+	machines_results_tick(&machines->results);
+	propose_seen(machines);
+}
+
+/* Before the machine asks for what is made for it: that may be another node, which goes by the
+ * record. */
+static void hurry(struct machines *machines)
+{
+	uint64_t due_ms = machines->seen_ms + MACHINES_HURRY_MS;
+	uint64_t now_ms = uv_now(machines->config.loop);
+
+	if (machines->proposal != NULL)
+		machines->seen_waits = true;
+	else if (machines->seen_ms == 0 || now_ms >= due_ms)
+		propose_seen(machines);
+	else
+		uv_timer_start(&machines->pace, on_pace, due_ms - now_ms, MACHINES_PACE_MS);
+}
+
+/* Is the machine in a proposal that has not been applied yet? */
+static bool is_proposed(const struct machines *machines, const struct event *event)
+{
+	for (size_t i = 0; machines->proposal != NULL && i < machines->batch_count; i++)
+		if (machines->batch[i].mac_bytes == event->mac_bytes &&
+			memcmp(machines->batch[i].mac, event->mac, event->mac_bytes) == 0)
+			return true;
+	return false;
+}
+
+static void tell_new(struct machines *machines, const struct event *from)
+{
+	struct event event = *from;
+
+	event.kind = PXE__EVENT_KIND__EVENT_MACHINE_NEW;
+	event.bytes = 0;
+	event.took_ms = 0;
+	event.profile[0] = '\0';
+	snprintf(event.text, sizeof event.text, "%s", event.vendor_class);
+	events_post(machines->config.events, &event);
+}
+
+static void nobody_waits(void *ctx)
+{
+	(void)ctx;
+}
+
+static void claim_again(struct machines *machines, const struct event *event, const Pxe__Host *host)
+{
+	struct content_claim claim = {.boot = ""};
+
+	if (machines_end_begins_again(model_once(model_of(machines), host->name), event,
+		    replica_now_ms(machines->config.replica))) {
+		snprintf(claim.host, sizeof claim.host, "%s", host->name);
+		memcpy(claim.mac, event->mac, sizeof claim.mac);
+		claim.mac_bytes = event->mac_bytes;
+		machines_claim(machines, &claim, nobody_waits, NULL);
+	}
+}
+
+/* As the event of the script would, which follows only when the script has been sent. */
+static bool record_choice(void *ctx, const struct content_claim *claim)
+{
+	struct machines *machines = ctx;
+	const struct model *model = model_of(machines);
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_SCRIPT, .mac_bytes = claim->mac_bytes};
+
+	memcpy(event.mac, claim->mac, sizeof event.mac);
+	snprintf(event.profile, sizeof event.profile, "%s", claim->chosen_profile);
+	enum machines_news news = machines_inventory_step(&machines->inventory, &event,
+		model_machine_seen(model, event.mac, event.mac_bytes),
+		model_host_of_mac(model, event.mac, event.mac_bytes) != NULL, "",
+		replica_now_ms(machines->config.replica));
+	if (news == MACHINES_NEW && !is_proposed(machines, &event))
+		tell_new(machines, &event);
+	hurry(machines);
+	return news != MACHINES_LEFT_OUT;
+}
+
+/* A record has neither the client identifier nor the circuit, so it names such a host. */
+static bool is_stored_as(const struct model *model, const Pxe__Host *host)
+{
+	return host->n_mac == 0 && (host->n_client_id + host->n_circuit_id > 0) &&
+	       state_level_is(model, STATE_LEVEL_ROOM_FOR_HOSTS);
+}
+
+void machines_on_event(struct machines *machines, const struct event *event)
+{
+	const struct model *model = model_of(machines);
+	uint64_t now_ms = replica_now_ms(machines->config.replica);
+	struct event known = *event;
+	const Pxe__Machine *machine;
+	const Pxe__Subnet *subnet;
+	const Pxe__Host *host;
+
+	if (known.mac_bytes == 0 && !machines_mac_of_ip(model, machines->config.observed, known.ip,
+					    now_ms, known.mac, &known.mac_bytes))
+		return;
+	subnet = known.ip != 0 ? model_subnet_of(model, known.ip) : NULL;
+	machine = model_machine_seen(model, known.mac, known.mac_bytes);
+	host = model_host_of_mac(model, known.mac, known.mac_bytes);
+	if (host == NULL && known.host[0] != '\0')
+		host = model_host(model, known.host); /* it is declared by UUID, for example */
+	struct event news = known;
+
+	if (host == NULL || !is_stored_as(model, host))
+		news.host[0] = '\0';
+	/* The steps of one boot are not to use up the allowance for new machines. */
+	bool was_proposed = machine == NULL &&
+			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&
+			    is_proposed(machines, &known);
+	if (machines_inventory_step(&machines->inventory, &news, machine,
+		    host != NULL || was_proposed, subnet != NULL ? subnet->name : "",
+		    now_ms) == MACHINES_NEW &&
+		!is_proposed(machines, &known))
+		tell_new(machines, &known);
+	if (machines_inventory_is_urgent(&known, machine) ||
+		machines->inventory.count == MACHINES_BATCH)
+		hurry(machines);
+	if (host != NULL) {
+		machines_results_on_event(&machines->results, &known, host);
+		claim_again(machines, &known, host);
+	}
+}
+
+uint64_t machines_left_out(const struct machines *machines)
+{
+	return machines->inventory.left_out;
+}
+
+size_t machines_results_waiting(const struct machines *machines)
+{
+	return machines->results.count;
+}
+
+void machines_on_record(struct machines *machines)
+{
+	machines_claims_on_record(machines->claims);
+}
+
+void machines_on_journal(struct machines *machines, uint64_t number)
+{
+	machines_results_on_journal(&machines->results, number);
+}
+
+void machines_claim(
+	void *ctx, const struct content_claim *claim, void (*done)(void *done_ctx), void *done_ctx)
+{
+	struct machines *machines = ctx;
+
+	machines_claims_add(machines->claims, claim, done, done_ctx);
+}
+
+int machines_open(const struct machines_config *config, struct machines **ret_machines)
+{
+	struct machines *machines;
+	int rc;
+
+	assert(config != NULL && config->loop != NULL && config->replica != NULL &&
+		config->kv != NULL && config->events != NULL && ret_machines != NULL);
+	machines = mem_calloc(1, sizeof *machines);
+	machines->config = *config;
+	rc = machines_results_init(&machines->results, &machines->config);
+	if (rc == 0)
+		rc = machines_claims_open(&machines->config, &machines->results, record_choice,
+			machines, &machines->claims);
+	if (rc != 0) {
+		machines_results_fini(&machines->results);
+		free(machines);
+		return rc;
+	}
+	uv_timer_init(config->loop, &machines->pace);
+	machines->pace.data = machines;
+	uv_timer_start(&machines->pace, on_pace, MACHINES_PACE_MS, MACHINES_PACE_MS);
+	*ret_machines = machines;
+	return 0;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+void machines_close(struct machines *machines)
+{
+	if (machines == NULL)
+		return;
+	machines_claims_close(machines->claims);
+	machines_results_fini(&machines->results);
+	if (machines->proposal != NULL)
+		machines->proposal->machines = NULL;
+	uv_close((uv_handle_t *)&machines->pace, on_closed);
+}

@@ -1,0 +1,52 @@
+#include "node/tracking/machines/machines_change.h"
+
+#include "node/tracking/machines/machines_end.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void machines_change_begin(
+	struct machines_change *change, const struct machines_config *config, const char *host)
+{
+	const Pxe__Once *once = model_once(replica_model(config->replica), host);
+
+	pxe__once__init(&change->before);
+	change->existed = once != NULL;
+	if (once != NULL) {
+		snprintf(change->profile, sizeof change->profile, "%s", once->profile);
+		change->before.profile = change->profile;
+		change->before.state = once->state;
+		change->before.tries = once->tries;
+		change->before.armed_ms = once->armed_ms;
+	}
+}
+
+void machines_change_post(
+	const struct machines_config *config, const char *host, struct event *event)
+{
+	const struct model *model = replica_model(config->replica);
+	const Pxe__Host *record = model_host(model, host);
+	const Pxe__Once *once = model_once(model, host);
+
+	event->kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE;
+	snprintf(event->host, sizeof event->host, "%s", host);
+	snprintf(event->profile, sizeof event->profile, "%s", once != NULL ? once->profile : "");
+	if (record != NULL && record->n_mac > 0 && record->mac[0].len <= sizeof event->mac) {
+		event->mac_bytes = (uint8_t)record->mac[0].len;
+		memcpy(event->mac, record->mac[0].data, record->mac[0].len);
+	}
+	events_post(config->events, event);
+}
+
+void machines_change_report(const struct machines_change *change,
+	const struct machines_config *config, const char *host)
+{
+	const Pxe__Once *after = model_once(replica_model(config->replica), host);
+	struct event event = {.text = ""};
+
+	if (after == NULL || !machines_end_text(change->existed ? &change->before : NULL, after,
+				     event.text, sizeof event.text))
+		return;
+	event.failed = after->state == PXE__ONCE_STATE__ONCE_FAILED;
+	machines_change_post(config, host, &event);
+}

@@ -1,0 +1,595 @@
+#include "node/tracking/machines/machines_claims.h"
+
+#include "node/boot/boot_choice.h"
+#include "node/tracking/machines/machines_await.h"
+#include "node/tracking/machines/machines_change.h"
+#include "node/tracking/machines/machines_secrets.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_ip.h"
+#include "store/model/lookup_once.h"
+#include "store/model/lookup_secret.h"
+#include "store/model/record.h"
+#include "store/model/state_level.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SETTLE_MS 4 /* between two reads of the durable state */
+/* At most this many claims from foreign addresses are proposed in each period. */
+#define FOREIGN_CLAIMS_MAX 50
+#define FOREIGN_PERIOD_MS  5000
+#define DELIVERIES_KEPT    251
+#define AWAITED_MAX        (MACHINES_CLAIMS_MAX / 8) /* they must leave room for claims */
+
+/* While it is proposed, only its outcome frees it, which may come after machines_claims_close(). */
+struct task {
+	struct machines_claims *claims; /* NULL: closed */
+	STAILQ_ENTRY(task) queue;
+	LIST_ENTRY(task) link;
+	struct content_claim claim;
+	bool is_settling;     /* decided by the log, but not in the durable state yet */
+	bool is_granted;      /* by the log */
+	bool is_confirmation; /* of a permit that the feature level cannot record */
+	bool awaits_choice;
+	uint64_t deadline_ms; /* by the loop's clock */
+	uint64_t revision;    /* of the configuration when the log decided */
+	struct machines_change change;
+	void (*done)(void *ctx);
+	void *ctx;
+};
+
+/* A delivery of secrets that this node has reported. */
+struct delivery {
+	ipaddr ip;
+	uint64_t armed_ms;
+	Pxe__Transport by;
+};
+
+struct machines_claims {
+	const struct machines_config *config;
+	struct machines_results *results;
+	machines_choice_cb *record_choice;
+	void *choice_ctx;
+	pthread_mutex_t lock; /* incoming, count */
+	STAILQ_HEAD(, task) incoming;
+	size_t count;              /* of incoming and tasks */
+	LIST_HEAD(, task) tasks;   /* proposed or settling */
+	uint64_t vault_serial;     /* when the threads last got the key for tickets */
+	uint64_t foreign_until_ms; /* end of the period, by the loop's clock */
+	unsigned awaited;          /* tasks that wait for a machine */
+	unsigned foreign_claims;   /* proposed in that period */
+	struct delivery deliveries[DELIVERIES_KEPT]; /* a collision only repeats an event */
+	uv_async_t wake;
+	uv_timer_t settle;
+	unsigned open_handles;
+};
+
+static const struct model *model_of(const struct machines_claims *claims)
+{
+	return replica_model(claims->config->replica);
+}
+
+/* It requests the secrets of a boot, not the boot itself. */
+static bool is_delivery(const struct content_claim *claim)
+{
+	return claim->armed_ms != 0;
+}
+
+static bool is_op(const struct content_claim *claim, Pxe__Command__OpCase op)
+{
+	return claim->command != NULL && claim->command->op_case == op;
+}
+
+static bool has_permits(const struct machines_claims *claims)
+{
+	return state_level_is(model_of(claims), STATE_LEVEL_PERMITS);
+}
+
+static void free_task(struct task *task)
+{
+	pxe__command__free_unpacked(task->claim.command, NULL);
+	free(task);
+}
+
+static void uncount(struct machines_claims *claims)
+{
+	pthread_mutex_lock(&claims->lock);
+	claims->count--;
+	pthread_mutex_unlock(&claims->lock);
+}
+
+static void end_claim(struct task *task)
+{
+	LIST_REMOVE(task, link);
+	uncount(task->claims);
+	task->done(task->ctx);
+	free_task(task);
+}
+
+/* Arming the host again overwrites the record of a delivery, so it is also an event [P9]. Each node
+ * reports the first one that it grants: the node that proposed an earlier one may have failed. */
+static void report_delivery(const struct task *task)
+{
+	const struct content_claim *claim = &task->claim;
+	struct delivery *known =
+		&task->claims->deliveries[(claim->armed_ms + claim->ip) % DELIVERIES_KEPT];
+	struct event event = {.text = ""};
+
+	if (known->armed_ms == claim->armed_ms && known->ip == claim->ip && known->by == claim->by)
+		return;
+	*known = (struct delivery){claim->ip, claim->armed_ms, claim->by};
+	snprintf(event.text, sizeof event.text, "secrets given to %s by %s", TEXT_IP(claim->ip),
+		claim->by == PXE__TRANSPORT__TRANSPORT_HTTPS  ? "HTTPS"
+		: claim->by == PXE__TRANSPORT__TRANSPORT_HTTP ? "HTTP"
+							      : "TFTP");
+	machines_change_post(task->claims->config, task->claim.host, &event);
+}
+
+/* Does the disk hold the record as the model does? That is what other threads read. */
+static bool is_durable(const struct machines_claims *claims, const char *host)
+{
+	const Pxe__Once *once = model_once(model_of(claims), host);
+	uint8_t key[RECORD_KEY_MAX], *value = NULL;
+	size_t key_bytes = record_key(RECORD_ONCE, host, strlen(host), key), value_bytes = 0;
+	int rc = kv_state_get(claims->config->kv, key, key_bytes, &value, &value_bytes);
+	bool same;
+
+	if (once == NULL || rc != 0)
+		return once == NULL && rc == -ENOENT;
+	ProtobufCBinaryData wanted = msg_pack(&once->base);
+	same = wanted.len == value_bytes && memcmp(wanted.data, value, value_bytes) == 0;
+	free(wanted.data);
+	free(value);
+	return same;
+}
+
+/* The log does not know which profile is a machine's usual one. The request finds that out from the
+ * configuration on the disk, which must not be older than the claim [P10]. */
+static bool has_durable_config(const struct task *task)
+{
+	uint8_t key[RECORD_KEY_MAX], *value = NULL;
+	size_t bytes = 0;
+
+	if (task->claim.usual_profile[0] == '\0')
+		return true;
+	if (kv_state_get(task->claims->config->kv, key, record_key(RECORD_CLOCK, NULL, 0, key),
+		    &value, &bytes) != 0)
+		return false;
+	Pxe__Clock *clock = pxe__clock__unpack(NULL, bytes, value);
+	bool is_current = clock != NULL && clock->revision >= task->revision;
+	pxe__clock__free_unpacked(clock, NULL);
+	free(value);
+	return is_current;
+}
+
+static bool has_durable_choice(const struct task *task)
+{
+	const struct content_claim *claim = &task->claim;
+	uint8_t key[RECORD_KEY_MAX], *value = NULL;
+	size_t bytes = 0;
+
+	if (!task->awaits_choice)
+		return true;
+	if (kv_state_get(task->claims->config->kv, key,
+		    record_key(RECORD_MACHINE, claim->mac, claim->mac_bytes, key), &value,
+		    &bytes) != 0)
+		return false;
+	Pxe__Machine *machine = pxe__machine__unpack(NULL, bytes, value);
+	bool is_current = machine != NULL && strcmp(machine->profile, claim->chosen_profile) == 0;
+	pxe__machine__free_unpacked(machine, NULL);
+	free(value);
+	return is_current;
+}
+
+static void note_choice(struct task *task)
+{
+	task->awaits_choice = task->claim.chosen_profile[0] != '\0' &&
+			      task->claims->record_choice(task->claims->choice_ctx, &task->claim);
+}
+
+static void grant(const struct task *task)
+{
+	const struct machines_claims *claims = task->claims;
+	struct content_outcome *outcome = task->claim.outcome;
+
+	if (outcome == NULL || !task->is_granted)
+		return;
+	if (!is_delivery(&task->claim))
+		outcome->verdict = CONTENT_GRANTED;
+	else if (claims->config->vault != NULL)
+		machines_secrets_open(
+			claims->config->vault, model_of(claims), task->claim.host, outcome);
+}
+
+/* After any other refusal of a claim, the machine boots its usual profile. */
+static void note_verdict(struct task *task, const struct model_result *result)
+{
+	struct content_outcome *outcome = task->claim.outcome;
+
+	task->is_granted = result->verdict == PXE__VERDICT__VERDICT_OK;
+	if (outcome == NULL || task->is_granted ||
+		(!is_delivery(&task->claim) && result->verdict != PXE__VERDICT__VERDICT_DENIED))
+		return;
+	outcome->verdict = CONTENT_DENIED;
+	snprintf(outcome->reason, sizeof outcome->reason, "%s", result->detail);
+}
+
+static bool end_if_known(struct task *task)
+{
+	struct machines_claims *claims = task->claims;
+
+	if (!machines_await_is_over(claims->config, &task->claim,
+		    uv_now(claims->config->loop) >= task->deadline_ms))
+		return false;
+	claims->awaited--;
+	end_claim(task);
+	return true;
+}
+
+static void on_settle(uv_timer_t *timer)
+{
+	struct machines_claims *claims = timer->data;
+	struct task *next;
+	bool more = false;
+
+	for (struct task *task = LIST_FIRST(&claims->tasks); task != NULL; task = next) {
+		next = LIST_NEXT(task, link);
+		if (!task->is_settling)
+			continue;
+		if (task->claim.awaits_machine) {
+			more |= !end_if_known(task);
+			continue;
+		}
+		bool is_late = uv_now(claims->config->loop) >= task->deadline_ms;
+
+		/* A choice that could not be recorded does not stop the boot. */
+		if (is_durable(claims, task->claim.host) && has_durable_config(task) &&
+			(is_late || has_durable_choice(task))) {
+			grant(task);
+			end_claim(task);
+		} else if (is_late) {
+			end_claim(task);
+		} else {
+			more = true;
+		}
+	}
+	if (!more)
+		uv_timer_stop(timer);
+}
+
+/* A client that retransmits has its boot claimed twice, which is one event. */
+static bool is_reported(const struct task *task)
+{
+	for (const struct task *other = LIST_FIRST(&task->claims->tasks); other != NULL;
+		other = LIST_NEXT(other, link))
+		if (other != task && other->is_settling && !other->claim.is_choice_only &&
+			!other->claim.awaits_machine &&
+			strcmp(other->claim.host, task->claim.host) == 0 &&
+			strcmp(other->claim.boot, task->claim.boot) == 0)
+			return true;
+	return false;
+}
+
+/* A command without effect on boots has shown that this node's state is as new as the request. */
+static struct model_result judge_unrecorded(const struct task *task)
+{
+	const struct machines_claims *claims = task->claims;
+	struct model_result result = {.verdict = PXE__VERDICT__VERDICT_CONFLICT};
+
+	if (!has_permits(claims))
+		result.verdict = model_permit_is_granted(model_permit_judge(model_of(claims),
+					 task->claim.command->boot_permit,
+					 replica_now_ms(claims->config->replica), result.detail,
+					 sizeof result.detail))
+					 ? PXE__VERDICT__VERDICT_OK
+					 : PXE__VERDICT__VERDICT_DENIED;
+	return result;
+}
+
+static void on_claimed(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	struct task *task = ctx;
+
+	if (task->claims == NULL) {
+		free_task(task);
+	} else if (outcome != REPLICA_APPLIED) {
+		end_claim(task);
+	} else {
+		struct model_result verdict =
+			task->is_confirmation ? judge_unrecorded(task) : *result;
+
+		task->is_settling = true;
+		task->revision = model_revision(model_of(task->claims));
+		note_verdict(task, &verdict);
+		if (!is_delivery(&task->claim) && !is_reported(task))
+			machines_change_report(
+				&task->change, task->claims->config, task->claim.host);
+		if (is_delivery(&task->claim) && task->is_granted)
+			report_delivery(task);
+		if (task->is_granted)
+			note_choice(task);
+		uv_timer_start(&task->claims->settle, on_settle, 0, SETTLE_MS);
+	}
+}
+
+/* A result of the previous arming must not be taken for one of this arming. Also, the entries that
+ * this node has not applied yet may hold the first try. */
+static bool must_defer_first_try(struct machines_claims *claims, const char *host)
+{
+	struct replica_view view;
+
+	replica_get_view(claims->config->replica, &view);
+	return machines_results_are_held(claims->results, host, true) ||
+	       (view.applied < view.last && machines_results_may_be_unheard(claims->results, true));
+}
+
+/* Another try erases the disk again, so it must not overtake a result that this node or another one
+ * has queued. The machine repeats a request whose claim failed. */
+static bool may_overtake_result(struct machines_claims *claims, const struct content_claim *claim)
+{
+	const Pxe__Once *once = model_once(model_of(claims), claim->host);
+
+	if (!boot_once_is_open(once) || is_delivery(claim) ||
+		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
+		!model_once_may_erase(model_of(claims), once))
+		return false;
+	/* The machine may run another system by now, whose result would count for this try. */
+	if (claim->command == NULL && machines_results_may_predate(claims->results, once->armed_ms))
+		return true;
+	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
+		return must_defer_first_try(claims, claim->host);
+	if (machines_results_are_held(claims->results, claim->host, claim->command != NULL))
+		return true;
+	if (claim->command != NULL)
+		return false;
+	/* Without a boot number, what looks like a repeated request may be a restart. */
+	bool is_repeated =
+		model_once_is_of(once, claim->boot, replica_now_ms(claims->config->replica));
+	return (!is_repeated || claim->boot[0] == '\0' || once->boot[0] == '\0') &&
+	       machines_results_may_be_unheard(claims->results, is_repeated);
+}
+
+/* Anyone can request the script of a boot with secrets, or send a hardware report, and each costs a
+ * log entry. */
+static bool is_foreign(const struct machines_claims *claims, const struct content_claim *claim)
+{
+	const struct model *model = model_of(claims);
+	const Pxe__Once *once = model_once(model, claim->host);
+	uint64_t now_ms = replica_now_ms(claims->config->replica);
+
+	if (claim->command != NULL)
+		return is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) &&
+		       !model_once_awaits_hardware(once);
+	return once != NULL && claim->usual_profile[0] == '\0' && once->secrets &&
+	       !is_delivery(claim) && !model_once_admits_ip(model, once, claim->ip, now_ms) &&
+	       !model_ip_is_of_host(model, model_host(model, claim->host), claim->ip, now_ms);
+}
+
+/* This node may lack the newest lease, so a claim over the limit is left undecided, and the client
+ * retries. */
+static bool exceeds_foreign_limit(struct machines_claims *claims, const struct content_claim *claim)
+{
+	if (!is_foreign(claims, claim))
+		return false;
+	if (uv_now(claims->config->loop) >= claims->foreign_until_ms) {
+		claims->foreign_until_ms = uv_now(claims->config->loop) + FOREIGN_PERIOD_MS;
+		claims->foreign_claims = 0;
+	}
+	if (claims->foreign_claims == FOREIGN_CLAIMS_MAX)
+		return true;
+	claims->foreign_claims++;
+	return false;
+}
+
+static void propose_claim(struct task *task)
+{
+	struct machines_claims *claims = task->claims;
+	const Pxe__Once *once = model_once(model_of(claims), task->claim.host);
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
+	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
+	Pxe__Sweep sweep = PXE__SWEEP__INIT;
+	uint8_t ip[IP_BYTES_MAX];
+
+	claim.host = give.host = task->claim.host;
+	claim.boot = give.boot = task->claim.boot;
+	if (task->claim.ip != 0 && state_level_is(model_of(claims), RULE_LEVEL_TRUST))
+		claim.ip = give.ip = msg_ip_field(task->claim.ip, ip);
+	claim.image = task->claim.image;
+	give.armed_ms = task->claim.armed_ms;
+	give.by = task->claim.by;
+	if (has_permits(claims)) {
+		claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
+		claim.usual_profile = task->claim.usual_profile;
+		claim.armed_ms = once != NULL ? once->armed_ms : UINT64_MAX; /* matches none */
+	}
+	task->is_confirmation =
+		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
+	if (task->is_confirmation) {
+		command.op_case = PXE__COMMAND__OP_SWEEP;
+		command.sweep = &sweep;
+	} else if (task->claim.command != NULL) {
+		command = *task->claim.command;
+	} else if (is_delivery(&task->claim)) {
+		command.op_case = PXE__COMMAND__OP_BOOT_GIVE;
+		command.boot_give = &give;
+	} else {
+		command.op_case = PXE__COMMAND__OP_BOOT_CLAIM;
+		command.boot_claim = &claim;
+	}
+	machines_change_begin(&task->change, claims->config, task->claim.host);
+	LIST_INSERT_HEAD(&claims->tasks, task, link);
+	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
+	if (may_overtake_result(claims, &task->claim) ||
+		exceeds_foreign_limit(claims, &task->claim) ||
+		replica_propose(claims->config->replica, &command, MACHINES_CLAIM_MS, on_claimed,
+			task) != REPLICA_APPLIED)
+		end_claim(task);
+}
+
+static void await_choice(struct task *task)
+{
+	struct machines_claims *claims = task->claims;
+
+	LIST_INSERT_HEAD(&claims->tasks, task, link);
+	task->is_settling = true;
+	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
+	note_choice(task);
+	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
+}
+
+static void await_machine(struct task *task)
+{
+	struct machines_claims *claims = task->claims;
+
+	LIST_INSERT_HEAD(&claims->tasks, task, link);
+	if (claims->awaited == AWAITED_MAX || !machines_await_begin(claims->config, &task->claim)) {
+		end_claim(task);
+		return;
+	}
+	claims->awaited++;
+	task->is_settling = true;
+	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
+	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
+}
+
+static void begin(struct task *task)
+{
+	if (task->claim.awaits_machine) {
+		await_machine(task);
+		return;
+	}
+	if (task->claim.is_choice_only) {
+		await_choice(task);
+		return;
+	}
+	if (!is_op(&task->claim, PXE__COMMAND__OP_BOOT_END)) {
+		propose_claim(task);
+		return;
+	}
+	machines_results_report(task->claims->results, &task->claim, task->done, task->ctx);
+	uncount(task->claims);
+	free_task(task);
+}
+
+static void share_key(struct machines_claims *claims)
+{
+	if (claims->config->vault == NULL)
+		return;
+	claims->vault_serial = vault_serial(claims->config->vault);
+	machines_secrets_share_key(claims->config->vault, claims->config->content);
+}
+
+static bool has_stale_key(const struct machines_claims *claims)
+{
+	return claims->config->vault != NULL &&
+	       claims->vault_serial != vault_serial(claims->config->vault);
+}
+
+/* The vault is opened later, when the command has been applied completely. */
+void machines_claims_on_record(struct machines_claims *claims)
+{
+	if (has_stale_key(claims))
+		uv_async_send(&claims->wake);
+}
+
+static void on_wake(uv_async_t *handle)
+{
+	struct machines_claims *claims = handle->data;
+	STAILQ_HEAD(, task) batch = STAILQ_HEAD_INITIALIZER(batch);
+
+	if (has_stale_key(claims))
+		share_key(claims);
+	pthread_mutex_lock(&claims->lock);
+	STAILQ_CONCAT(&batch, &claims->incoming);
+	pthread_mutex_unlock(&claims->lock);
+	while (!STAILQ_EMPTY(&batch)) {
+		struct task *task = STAILQ_FIRST(&batch);
+
+		STAILQ_REMOVE_HEAD(&batch, queue);
+		begin(task);
+	}
+}
+
+void machines_claims_add(struct machines_claims *claims, const struct content_claim *claim,
+	void (*done)(void *done_ctx), void *done_ctx)
+{
+	struct task *task = NULL;
+
+	assert(claims != NULL && claim != NULL && done != NULL);
+	pthread_mutex_lock(&claims->lock);
+	if (claims->count < MACHINES_CLAIMS_MAX) {
+		task = mem_calloc(1, sizeof *task);
+		task->claims = claims;
+		task->claim = *claim;
+		if (claim->command != NULL)
+			task->claim.command = msg_copy(&claim->command->base);
+		task->done = done;
+		task->ctx = done_ctx;
+		claims->count++;
+		STAILQ_INSERT_TAIL(&claims->incoming, task, queue);
+	}
+	pthread_mutex_unlock(&claims->lock);
+	if (task == NULL)
+		done(done_ctx);
+	else
+		uv_async_send(&claims->wake);
+}
+
+int machines_claims_open(const struct machines_config *config, struct machines_results *results,
+	machines_choice_cb *record_choice, void *ctx, struct machines_claims **ret_claims)
+{
+	struct machines_claims *claims = mem_calloc(1, sizeof *claims);
+	int rc = uv_async_init(config->loop, &claims->wake, on_wake);
+
+	if (rc != 0) {
+		free(claims);
+		return rc;
+	}
+	claims->config = config;
+	claims->results = results;
+	claims->record_choice = record_choice;
+	claims->choice_ctx = ctx;
+	STAILQ_INIT(&claims->incoming);
+	pthread_mutex_init(&claims->lock, NULL);
+	uv_timer_init(config->loop, &claims->settle);
+	claims->wake.data = claims->settle.data = claims;
+	claims->open_handles = 2;
+	share_key(claims);
+	*ret_claims = claims;
+	return 0;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+	struct machines_claims *claims = handle->data;
+
+	if (--claims->open_handles == 0) {
+		pthread_mutex_destroy(&claims->lock);
+		free(claims);
+	}
+}
+
+void machines_claims_close(struct machines_claims *claims)
+{
+	struct task *next;
+
+	on_wake(&claims->wake); /* those that the loop has not seen yet */
+	for (struct task *task = LIST_FIRST(&claims->tasks); task != NULL; task = next) {
+		next = LIST_NEXT(task, link);
+		task->done(task->ctx);
+		if (task->is_settling)
+			free_task(task);
+		else
+			task->claims = NULL;
+	}
+	LIST_INIT(&claims->tasks);
+	uv_close((uv_handle_t *)&claims->wake, on_closed);
+	uv_close((uv_handle_t *)&claims->settle, on_closed);
+}

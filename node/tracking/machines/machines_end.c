@@ -1,0 +1,145 @@
+#include "node/tracking/machines/machines_end.h"
+
+#include "proto/msg/once_text.h"
+#include "proto/wire/dhcp4_names.h"
+#include "store/model/lookup_once.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool has_restarted(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
+{
+	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && event->arch != 0 &&
+	       !event->is_ipxe && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM &&
+	       now_ms >= once->claimed_ms + MACHINES_BACK_MS;
+}
+
+/* A machine whose usual boot is the disk may fetch nothing that would have to be claimed. */
+static bool is_back(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
+{
+	return once->tries >= once->tries_max && has_restarted(once, event, now_ms);
+}
+
+bool machines_end_begins_again(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
+{
+	assert(event != NULL);
+	return once != NULL && once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
+	       once->tries < once->tries_max &&
+	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
+	       event->arch == 1u + DHCP4_ARCH_RPI && !event->is_ipxe &&
+	       now_ms >= once->claimed_ms + MODEL_ONCE_SAME_MS;
+}
+
+/* An installation ends only with a final report, or when the machine has used up its tries. */
+static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct event *event,
+	uint64_t now_ms, char *ret_text, size_t text_bytes)
+{
+	static const char usual_status[] = "installing, ";
+	const size_t usual_bytes = sizeof usual_status - 1;
+	bool is_report = event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
+
+	if (is_back(once, event, now_ms))
+		return PXE__BOOT_END_KIND__BOOT_END_SILENT;
+	if (is_report) {
+		snprintf(ret_text, text_bytes, "%s",
+			event->text + (strncmp(event->text, usual_status, usual_bytes) == 0
+						      ? usual_bytes
+						      : 0));
+	} else if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && once->progress[0] == '\0') {
+		snprintf(ret_text, text_bytes, "the installer has started");
+	} else if (once->boot[0] == '\0' && !once->started && has_restarted(once, event, now_ms)) {
+		/* Its loader knows no boot number. After any progress, a request is a further try. */
+		snprintf(ret_text, text_bytes, "the machine has restarted");
+	}
+	return ret_text[0] != '\0' && strcmp(ret_text, once->progress) != 0
+		       ? PXE__BOOT_END_KIND__BOOT_END_PROGRESS
+		       : PXE__BOOT_END_KIND__BOOT_END_NONE;
+}
+
+/* An installer runs on after its report, and asks again if its link goes down. Anaconda's vendor class
+ * is not listed, because the installed system may inherit it. */
+static bool is_from_installer(const struct event *event)
+{
+	return strcmp(event->vendor_class, "pxe-agent") == 0 ||
+	       strcmp(event->vendor_class, "d-i") == 0;
+}
+
+bool machines_end_knows(const Pxe__Once *once, const struct boot_ticket *ticket)
+{
+	return once != NULL && once->state != PXE__ONCE_STATE__ONCE_ARMED &&
+	       once->armed_ms == ticket->armed_ms && strcmp(once->boot, ticket->boot) == 0;
+}
+
+Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *event, uint64_t now_ms,
+	char *ret_text, size_t text_bytes)
+{
+	assert(event != NULL && ret_text != NULL && text_bytes > 0);
+	ret_text[0] = '\0';
+	if (once != NULL && model_once_awaits_system(once) &&
+		event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && !is_from_installer(event))
+		return PXE__BOOT_END_KIND__BOOT_END_SYSTEM;
+	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
+		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	/* A report of success or failure was proposed before it was answered. */
+	if (event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME &&
+		(!event->interim || (once->secrets && event->ticket.armed_ms == 0)))
+		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	if (event->ticket.armed_ms != 0 && event->failed &&
+		event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME) {
+		snprintf(ret_text, text_bytes, "%s", event->text);
+		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
+	}
+	if (once->installation)
+		return end_of_installation(once, event, now_ms, ret_text, text_bytes);
+	if (is_back(once, event, now_ms)) {
+		snprintf(ret_text, text_bytes,
+			"the machine restarted %u times without reporting a result", once->tries);
+		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
+	}
+	if (once->inspection)
+		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
+		snprintf(ret_text, text_bytes, "the system requested an address");
+		return PXE__BOOT_END_KIND__BOOT_END_OK;
+	}
+	if (event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME)
+		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	snprintf(ret_text, text_bytes, "phone home: %.200s",
+		event->text[0] != '\0' ? event->text : "ok");
+	return PXE__BOOT_END_KIND__BOOT_END_OK;
+}
+
+bool machines_end_text(
+	const Pxe__Once *before, const Pxe__Once *after, char *ret_text, size_t text_bytes)
+{
+	assert(ret_text != NULL && text_bytes > 0);
+	if (after == NULL) {
+		snprintf(ret_text, text_bytes, "cancelled%s%s", before != NULL ? " " : "",
+			before != NULL ? before->profile : "");
+		return before != NULL;
+	}
+	if (before != NULL && before->state == after->state && before->tries == after->tries &&
+		before->armed_ms == after->armed_ms)
+		return false;
+	switch (after->state) {
+	case PXE__ONCE_STATE__ONCE_ARMED:
+		snprintf(ret_text, text_bytes, "armed %.63s, %u tr%s", after->profile,
+			after->tries_max, after->tries_max == 1 ? "y" : "ies");
+		return true;
+	case PXE__ONCE_STATE__ONCE_CLAIMED:
+		snprintf(ret_text, text_bytes, "%s %.63s, try %u of %u",
+			after->installation ? once_text_state(after->state, true) : "claimed",
+			after->profile, after->tries, after->tries_max);
+		return true;
+	case PXE__ONCE_STATE__ONCE_DONE:
+	case PXE__ONCE_STATE__ONCE_FAILED:
+		snprintf(ret_text, text_bytes, "%s %.63s: %.160s",
+			once_text_state(after->state, after->installation), after->profile,
+			after->text);
+		return true;
+	case PXE__ONCE_STATE__ONCE_NONE:
+	case _PXE__ONCE_STATE_IS_INT_SIZE: break;
+	}
+	return false;
+}

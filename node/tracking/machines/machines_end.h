@@ -1,0 +1,31 @@
+/* node/tracking/machines/machines_end.h: what ends a boot that was armed once, and how such a boot is told.
+ * Pure. */
+#ifndef NODE_TRACKING_MACHINES_MACHINES_END_H
+#define NODE_TRACKING_MACHINES_MACHINES_END_H
+
+#include "node/events/events.h"
+#include "proto/msg/command.pb-c.h"
+
+/* Firmware that asks so long after the claim has begun anew; sooner it may be a program that the
+ * boot loaded. */
+#define MACHINES_BACK_MS 20000
+
+/* Does this event of the host's machine end the boot? The booted system was seen, it reported without a
+ * final status, or * the firmware is back and no tries are left. For an installation it may also be PROGRESS. once:
+ * NULL is none. now_ms: cluster time. The reason or the progress is in ret_text. */
+Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *event, uint64_t now_ms,
+	char *ret_text, size_t text_bytes);
+
+/* Has the record been claimed by the boot that the ticket names? once: NULL is none. */
+bool machines_end_knows(const Pxe__Once *once, const struct boot_ticket *ticket);
+
+/* Does the machine begin the boot once more? The others claim each try by what they load; a
+ * Raspberry Pi loads nothing that tells one boot from the next, so its ROM's first word counts. */
+bool machines_end_begins_again(const Pxe__Once *once, const struct event *event, uint64_t now_ms);
+
+/* What became of a boot between two states of its record (NULL: none), as a line such as "claimed
+ * debian12, try 1 of 3". false: nothing that is worth a word. */
+bool machines_end_text(
+	const Pxe__Once *before, const Pxe__Once *after, char *ret_text, size_t text_bytes);
+
+#endif

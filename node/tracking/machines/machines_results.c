@@ -1,0 +1,608 @@
+#include "node/tracking/machines/machines_results.h"
+
+#include "node/boot/boot_choice.h"
+#include "node/boot/boot_ready.h"
+#include "node/log/log.h"
+#include "node/tracking/machines/machines_change.h"
+#include "node/tracking/machines/machines_end.h"
+#include "node/tracking/machines/machines_inventory.h"
+#include "node/tracking/machines/machines_unproven.h"
+#include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
+#include "store/model/census.h"
+#include "store/model/lookup_once.h"
+#include "store/model/message.h"
+#include "store/model/state_level.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define END_KEEP_MS (UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S)
+#define STATUS_MS   1000 /* a member's status that is older may not show its newest result */
+#define PAUSE_MS    (UINT64_C(2) * MACHINES_PACE_MS)
+/* After the quorum has returned, queued results are replicated within this time. */
+#define RESULTS_DUE_MS (5000 + 2 * MACHINES_PACE_MS)
+
+/* While it is proposed, only its outcome frees it, which may come after machines_results_fini(). */
+struct machines_result {
+	struct machines_results *results; /* NULL: closed */
+	LIST_ENTRY(machines_result) link;
+	Pxe__BootEnd *end;
+	bool is_proposed, is_held;
+	bool lacks_mac; /* the proposal does, because this node's state was at an earlier level */
+	uint64_t deadline_ms; /* by the loop's clock */
+	uint64_t due_ms;      /* it is not proposed before, likewise */
+	uint64_t applied;     /* the log index when it arrived */
+	uint64_t queued_ms;   /* when it arrived, by the loop's clock; 0: in an earlier process */
+	uint64_t stamp_ms;    /* of the state at that time */
+	uint64_t armed_ms;    /* identifies the boot if its host is renamed; 0: not known */
+	bool has_key;         /* it is in the journal, or being written */
+	uint8_t key[REPLICA_RESULT_KEY_BYTES];
+	uint64_t journal_number;
+	struct machines_change change;
+	/* The request that waits for its answer; `done` is NULL if none does. */
+	struct content_outcome *outcome;
+	void (*done)(void *ctx);
+	void *ctx;
+};
+
+static const struct model *model_of(const struct machines_results *results)
+{
+	return replica_model(results->config->replica);
+}
+
+static bool has_permits(const struct machines_results *results)
+{
+	return state_level_is(model_of(results), STATE_LEVEL_PERMITS);
+}
+
+static bool is_result(Pxe__BootEndKind kind)
+{
+	return kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
+	       kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
+}
+
+static bool is_ending(
+	const struct machines_results *results, const char *host, Pxe__BootEndKind kind)
+{
+	for (const struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
+		entry = LIST_NEXT(entry, link))
+		if (entry->end->kind == kind && strcmp(entry->end->host, host) == 0)
+			return true;
+	return false;
+}
+
+/* ---- the queue */
+
+static struct machines_result *add(struct machines_results *results, const Pxe__BootEnd *end)
+{
+	const Pxe__Once *once = model_once(model_of(results), end->host);
+	struct machines_result *entry = mem_calloc(1, sizeof *entry);
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	entry->results = results;
+	entry->end = msg_copy(&end->base);
+	entry->applied = view.applied;
+	entry->queued_ms = uv_now(results->config->loop);
+	entry->stamp_ms = model_stamp_ms(model_of(results));
+	entry->armed_ms = once != NULL ? once->armed_ms : 0;
+	entry->deadline_ms = uv_now(results->config->loop) + END_KEEP_MS;
+	LIST_INSERT_HEAD(&results->queue, entry, link);
+	results->count++;
+	return entry;
+}
+
+static void answer(struct machines_result *entry, bool is_acknowledged)
+{
+	void (*done)(void *ctx) = entry->done;
+
+	if (done == NULL)
+		return;
+	if (is_acknowledged && entry->outcome != NULL)
+		entry->outcome->verdict = CONTENT_GRANTED;
+	entry->done = NULL;
+	done(entry->ctx);
+}
+
+static void free_entry(struct machines_result *entry)
+{
+	pxe__boot_end__free_unpacked(entry->end, NULL);
+	free(entry);
+}
+
+static void drop(struct machines_result *entry)
+{
+	struct machines_results *results = entry->results;
+
+	answer(entry, false);
+	if (entry->has_key)
+		replica_journal_put(
+			results->config->replica, entry->key, sizeof entry->key, NULL, 0);
+	results->held -= entry->is_held;
+	replica_set_holds_results(results->config->replica, results->held > 0);
+	LIST_REMOVE(entry, link);
+	results->count--;
+	free_entry(entry);
+}
+
+/* ---- without a quorum */
+
+/* Can this node keep every further try from overtaking a result in its journal? Unless it knows the
+ * time, it dates the result by its state, which must then include the claim. */
+static bool may_acknowledge_alone(const struct machines_results *results)
+{
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	if (view.member_count == 0 || model_settings(model_of(results)) == NULL)
+		return false; /* It has just joined, and does not know the other members yet. */
+	return !replica_others_suffice(&view) && !view.left_behind && !view.diverged &&
+	       (view.time_known || view.applied == view.last);
+}
+
+static void hold(struct machines_result *entry)
+{
+	entry->results->held += !entry->is_held;
+	entry->is_held = true;
+	replica_set_holds_results(entry->results->config->replica, true);
+}
+
+/* Releases below that feature level cannot read the entry, and a node may still go back to one. */
+static void write_journal(struct machines_result *entry)
+{
+	struct machines_results *results = entry->results;
+	const uint64_t parts[] = {replica_incarnation(results->config->replica), ++results->serial};
+
+	if (entry->has_key || !has_permits(results))
+		return;
+	ProtobufCBinaryData packed = msg_pack(&entry->end->base);
+	entry->key[0] = 'r';
+	memcpy(entry->key + 1, parts, sizeof parts);
+	entry->has_key = true;
+	entry->journal_number = replica_journal_put(
+		results->config->replica, entry->key, sizeof entry->key, packed.data, packed.len);
+	free(packed.data);
+}
+
+static void answer_if_durable(struct machines_result *entry)
+{
+	if (entry->done != NULL && entry->has_key &&
+		entry->journal_number <= entry->results->durable)
+		answer(entry, may_acknowledge_alone(entry->results));
+}
+
+/* Anyone can send a report, so those of undeclared machines are not kept. The other kinds are
+ * repeated or dispensable, except that a system starts only once: that stays queued in memory. */
+static void keep(struct machines_result *entry)
+{
+	if (entry->end->kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM)
+		return;
+	if (!is_result(entry->end->kind) || entry->end->host[0] == '\0') {
+		answer(entry, may_acknowledge_alone(entry->results));
+		drop(entry);
+		return;
+	}
+	hold(entry);
+	write_journal(entry);
+	if (entry->has_key)
+		answer_if_durable(entry);
+	else
+		answer(entry, false);
+}
+
+void machines_results_on_journal(struct machines_results *results, uint64_t number)
+{
+	results->durable = number;
+	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
+		entry = LIST_NEXT(entry, link))
+		answer_if_durable(entry);
+}
+
+/* ---- proposing */
+
+/* Returns true, and updates the entry, if the host was renamed while its report waited. From
+ * STATE_LEVEL_PERMITS on, the log finds the host by the MAC address. */
+static bool follow_rename(struct machines_result *entry)
+{
+	const struct model *model = model_of(entry->results);
+	const Pxe__Host *host = model_once_host(model, entry->end->mac, "");
+	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
+
+	if (once == NULL || once->armed_ms != entry->armed_ms ||
+		strcmp(once->host, entry->end->host) == 0)
+		return false;
+	message_set_string(&entry->end->host, once->host);
+	return true;
+}
+
+static void on_ended(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	struct machines_result *entry = ctx;
+
+	entry->is_proposed = false;
+	if (entry->results == NULL) {
+		free_entry(entry);
+	} else if (outcome != REPLICA_APPLIED ||
+		   result->verdict == PXE__VERDICT__VERDICT_DUPLICATE ||
+		   (result->verdict != PXE__VERDICT__VERDICT_OK && follow_rename(entry))) {
+		keep(entry); /* the next tick retries it */
+	} else {
+		if (result->verdict == PXE__VERDICT__VERDICT_OK)
+			machines_change_report(
+				&entry->change, entry->results->config, entry->end->host);
+		/* If this node's clock or its old state has spoilt the report, the client's retry counts. */
+		answer(entry, result->verdict != PXE__VERDICT__VERDICT_STALE &&
+				      !(entry->lacks_mac && has_permits(entry->results)));
+		drop(entry);
+	}
+}
+
+/* Without a quorum, this node's estimate of the cluster time may have been ahead. The result would
+ * then seem to belong to a later try. */
+static uint64_t corrected_arrival_ms(const struct machines_result *entry)
+{
+	const struct machines_config *config = entry->results->config;
+	uint64_t now_ms = replica_now_ms(config->replica);
+	uint64_t age_ms = uv_now(config->loop) - entry->queued_ms;
+
+	if (entry->queued_ms == 0 || now_ms >= entry->end->arrived_ms + age_ms ||
+		entry->end->arrived_ms <= entry->stamp_ms)
+		return entry->end->arrived_ms;
+	return now_ms > entry->stamp_ms + age_ms ? now_ms - age_ms : entry->stamp_ms;
+}
+
+/* May free the entry. */
+static void propose(struct machines_result *entry)
+{
+	const struct machines_config *config = entry->results->config;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootEnd end = *entry->end;
+
+	end.arrived_ms = corrected_arrival_ms(entry);
+	entry->lacks_mac = !has_permits(entry->results);
+	if (entry->lacks_mac) {
+		end.mac = (ProtobufCBinaryData){0, NULL};
+		end.latest_ms = 0;
+	}
+	command.op_case = PXE__COMMAND__OP_BOOT_END;
+	command.boot_end = &end;
+	machines_change_begin(&entry->change, config, end.host);
+	entry->is_proposed = true;
+	if (replica_propose(config->replica, &command, MACHINES_CLAIM_MS, on_ended, entry) !=
+		REPLICA_APPLIED)
+		on_ended(entry, REPLICA_NO_QUORUM, NULL);
+}
+
+/* ---- reports */
+
+/* A process that was paused does not know whether there was a quorum meanwhile. */
+static void watch_quorum(struct machines_results *results, const struct replica_view *view)
+{
+	uint64_t now_ms = uv_now(results->config->loop);
+	uint64_t cluster_ms = replica_now_ms(results->config->replica);
+
+	if (results->watched_cluster_ms != 0 &&
+		cluster_ms > results->watched_cluster_ms + PAUSE_MS) {
+		results->leap_from_ms = results->watched_cluster_ms;
+		results->leap_seen_ms = now_ms;
+	}
+	results->watched_cluster_ms = cluster_ms;
+	if (now_ms > results->watched_ms + PAUSE_MS) {
+		results->paused_ms = results->watched_ms;
+		results->resumed_ms = results->no_quorum_ms = now_ms;
+	}
+	if (!view->has_quorum)
+		results->no_quorum_ms = now_ms;
+	results->watched_ms = now_ms;
+}
+
+/* A report may have waited in a socket while this process was paused, and the other nodes may have
+ * begun a later installation meanwhile. It is therefore dated before the pause. */
+static uint64_t arrival_ms(struct machines_results *results)
+{
+	uint64_t cluster_ms = replica_now_ms(results->config->replica);
+	uint64_t now_ms = uv_now(results->config->loop);
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	watch_quorum(results, &view);
+	if (results->resumed_ms == 0 || now_ms > results->resumed_ms + MACHINES_PACE_MS ||
+		!replica_others_suffice(&view))
+		return cluster_ms;
+	return cluster_ms > now_ms - results->paused_ms ? cluster_ms - (now_ms - results->paused_ms)
+							: 1;
+}
+
+/* A DHCP request that has waited during a pause may be the installer's, and the installation may be over
+ * by now. If the computer's clock stood still too, only the cluster time shows the pause. */
+static bool follows_leap(const struct machines_results *results)
+{
+	return results->leap_seen_ms != 0 &&
+	       uv_now(results->config->loop) <= results->leap_seen_ms + PAUSE_MS;
+}
+
+/* The other nodes may have ended the installation without this one, and the machine may run another
+ * system by now. arrival_ms() cannot rule that out, because it is the earliest possible time. */
+static uint64_t latest_arrival_ms(const struct machines_results *results)
+{
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	if (!replica_others_suffice(&view))
+		return 0;
+	return view.time_known ? replica_now_ms(results->config->replica) + view.time_error_ms
+			       : UINT64_MAX;
+}
+
+/* A client repeats its report while there is no quorum, during which the log does not advance. */
+static struct machines_result *find_repeated(
+	const struct machines_results *results, const Pxe__BootEnd *end)
+{
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
+		entry = LIST_NEXT(entry, link))
+		if (entry->is_held && entry->applied == view.applied &&
+			entry->end->kind == end->kind && entry->end->armed_ms == end->armed_ms &&
+			strcmp(entry->end->host, end->host) == 0 &&
+			entry->end->mac.len == end->mac.len &&
+			(end->mac.len == 0 ||
+				memcmp(entry->end->mac.data, end->mac.data, end->mac.len) == 0))
+			return entry;
+	return NULL;
+}
+
+void machines_results_report(struct machines_results *results, const struct content_claim *claim,
+	void (*done)(void *done_ctx), void *done_ctx)
+{
+	Pxe__BootEnd end = *claim->command->boot_end;
+	const Pxe__Host *host = model_once_host(model_of(results), end.mac, end.host);
+
+	if (host != NULL)
+		end.host = host->name;
+	struct machines_result *entry = find_repeated(results, &end);
+	bool is_repeated = entry != NULL;
+
+	if (!is_repeated && results->count >= (end.host[0] != '\0' ? MACHINES_RESULTS_MAX
+								   : MACHINES_RESULTS_MAX / 2)) {
+		done(done_ctx);
+		return;
+	}
+	end.latest_ms = latest_arrival_ms(results);
+	end.arrived_ms = arrival_ms(results);
+	if (!is_repeated)
+		entry = add(results, &end);
+	answer(entry, false);
+	entry->outcome = claim->outcome;
+	entry->done = done;
+	entry->ctx = done_ctx;
+	if (!entry->is_proposed)
+		propose(entry);
+}
+
+/* ---- what the node finds out by itself */
+
+static void queue_end(struct machines_results *results, const Pxe__Once *once,
+	Pxe__BootEndKind kind, char *text, ProtobufCBinaryData mac, uint64_t delay_ms)
+{
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	/* The other kinds leave room for results. */
+	if (results->count >= (is_result(kind) ? MACHINES_RESULTS_MAX : MACHINES_RESULTS_MAX / 8))
+		return;
+	end.host = once->host;
+	end.kind = kind;
+	end.text = text;
+	end.mac = mac;
+	end.latest_ms = latest_arrival_ms(results);
+	end.arrived_ms = arrival_ms(results);
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM && follows_leap(results))
+		end.arrived_ms = results->leap_from_ms;
+	/* A result was inferred from this record, so it must not end a later boot. */
+	if (once->secrets || (is_result(kind) && has_permits(results))) {
+		end.armed_ms = once->armed_ms;
+		end.boot = once->boot;
+	}
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT ||
+				kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM || delay_ms > 0
+			? is_ending(results, once->host, kind)
+			: find_repeated(results, &end) != NULL)
+		return;
+	struct machines_result *entry = add(results, &end);
+
+	if (delay_ms > 0)
+		entry->due_ms = uv_now(results->config->loop) + delay_ms;
+	else
+		propose(entry);
+}
+
+static bool has_booted_disk(
+	const struct model *model, const Pxe__Once *once, const struct event *event)
+{
+	const char *profile = boot_ready_netbooted(
+		model, once, model_machine_seen(model, event->mac, event->mac_bytes));
+
+	if (profile != NULL)
+		log_warn(
+			"host %s may have booted profile %s instead of its disk, so its request for "
+			"an address does not count for its rollout",
+			once->host, profile);
+	return profile == NULL;
+}
+
+void machines_results_on_event(
+	struct machines_results *results, const struct event *event, const Pxe__Host *host)
+{
+	const Pxe__Once *once = model_once(model_of(results), host->name);
+	struct event copy = *event;
+	Pxe__Once named = PXE__ONCE__INIT;
+	Pxe__BootEndKind kind;
+	uint64_t delay_ms = 0;
+	char text[256];
+
+	/* This node may lag behind the boot that a ticket names, so the log decides. */
+	if (copy.ticket.armed_ms != 0 && !machines_end_knows(once, &copy.ticket)) {
+		named.host = host->name;
+		named.state = PXE__ONCE_STATE__ONCE_CLAIMED;
+		named.installation = named.secrets = true;
+		named.armed_ms = copy.ticket.armed_ms;
+		named.boot = copy.ticket.boot;
+		once = &named;
+	}
+	kind = machines_end_of(
+		once, event, replica_now_ms(results->config->replica), text, sizeof text);
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM &&
+		!has_booted_disk(model_of(results), once, event))
+		return;
+	if (machines_unproven_is(model_of(results), once, event)) {
+		if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
+			kind = PXE__BOOT_END_KIND__BOOT_END_FAILED;
+			snprintf(text, sizeof text, MACHINES_UNPROVEN_END);
+			delay_ms = MACHINES_UNPROVEN_MS;
+		} else if (machines_unproven_is_sign(model_of(results), once, event)) {
+			kind = PXE__BOOT_END_KIND__BOOT_END_PROGRESS;
+			snprintf(text, sizeof text, MACHINES_UNPROVEN_SIGN);
+		}
+	}
+	if (kind != PXE__BOOT_END_KIND__BOOT_END_NONE)
+		queue_end(results, once, kind, text,
+			(ProtobufCBinaryData){copy.mac_bytes, copy.mac}, delay_ms);
+}
+
+/* Every node proposes this, because the leader may be a witness. The first proposal counts. */
+static bool end_if_overdue(void *ctx, const void *once)
+{
+	struct machines_results *results = ctx;
+	char text[] = "";
+
+	if (boot_once_is_open(once) &&
+		model_once_is_overdue(once, replica_now_ms(results->config->replica)))
+		queue_end(results, once, PXE__BOOT_END_KIND__BOOT_END_SILENT, text,
+			(ProtobufCBinaryData){0, NULL}, 0);
+	return true;
+}
+
+static void retry_ends(struct machines_results *results)
+{
+	struct machines_result *next;
+
+	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
+		entry = next) {
+		next = LIST_NEXT(entry, link);
+		if (entry->is_proposed || uv_now(results->config->loop) < entry->due_ms)
+			continue;
+		if (entry->has_key || uv_now(results->config->loop) < entry->deadline_ms) {
+			propose(entry);
+			continue;
+		}
+		log_warn("cannot record the boot result of %s: no quorum", entry->end->host);
+		drop(entry);
+	}
+}
+
+void machines_results_tick(struct machines_results *results)
+{
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	watch_quorum(results, &view);
+	retry_ends(results);
+	if (model_census(model_of(results))->open_profiles.entries.count > 0)
+		model_each(
+			model_of(results), PXE__OBJECT_KIND__OBJECT_ONCE, end_if_overdue, results);
+}
+
+/* ---- results that a further try must wait for */
+
+bool machines_results_are_held(
+	const struct machines_results *results, const char *host, bool only_acknowledged)
+{
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++) {
+		const struct replica_member_view *member = &view.member[i];
+		bool is_needed = member->voter && !replica_others_suffice(&view);
+
+		/* A member may have been needed when it acknowledged, before another one joined. */
+		if (member->status.holds_results &&
+			(is_needed ||
+				(member->live && !(only_acknowledged && member->status.isolated))))
+			return true;
+	}
+	return results->held > 0 || is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_OK) ||
+	       is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_FAILED);
+}
+
+bool machines_results_may_be_unheard(struct machines_results *results, bool only_acknowledged)
+{
+	struct replica_view view;
+
+	replica_get_view(results->config->replica, &view);
+	watch_quorum(results, &view);
+	if (only_acknowledged && (replica_others_suffice(&view) || view.member_count == 1))
+		return false;
+	/* Only a member without which there is no quorum acknowledges results by itself. */
+	for (unsigned i = 0; !replica_others_suffice(&view) && i < view.member_count; i++)
+		if (view.member[i].voter && view.member[i].id != view.self &&
+			view.member[i].heard_ms_ago > STATUS_MS)
+			return true;
+	return uv_now(results->config->loop) < results->no_quorum_ms + RESULTS_DUE_MS;
+}
+
+bool machines_results_may_predate(struct machines_results *results, uint64_t cluster_ms)
+{
+	uint64_t now_ms = replica_now_ms(results->config->replica);
+	uint64_t earliest_ms = arrival_ms(results);
+
+	return earliest_ms < now_ms && earliest_ms < cluster_ms;
+}
+
+/* ---- life cycle */
+
+static bool load(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	Pxe__BootEnd *end = key_bytes == REPLICA_RESULT_KEY_BYTES
+				    ? pxe__boot_end__unpack(NULL, value_bytes, value)
+				    : NULL;
+
+	if (end == NULL)
+		return true;
+	struct machines_result *entry = add(ctx, end);
+	entry->applied = UINT64_MAX; /* not known, so no report is taken for a repetition of it */
+	entry->queued_ms = 0;
+	entry->has_key = true;
+	memcpy(entry->key, key, key_bytes);
+	hold(entry);
+	pxe__boot_end__free_unpacked(end, NULL);
+	return true;
+}
+
+int machines_results_init(struct machines_results *results, const struct machines_config *config)
+{
+	*results = (struct machines_results){.config = config,
+		.no_quorum_ms = uv_now(config->loop),
+		.watched_ms = uv_now(config->loop)};
+	return replica_journal_each(config->replica, load, results);
+}
+
+void machines_results_fini(struct machines_results *results)
+{
+	struct machines_result *next;
+
+	for (struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
+		entry = next) {
+		next = LIST_NEXT(entry, link);
+		answer(entry, false);
+		if (entry->is_proposed)
+			entry->results = NULL;
+		else
+			free_entry(entry);
+	}
+	LIST_INIT(&results->queue);
+	results->count = 0;
+}

@@ -1,0 +1,63 @@
+#include "node/tracking/machines/machines_secrets.h"
+
+#include "proto/rule/rule.h"
+#include "store/model/lookup_once.h"
+#include "store/model/lookup_secret.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+struct opening {
+	struct vault *vault;
+	const struct model *model;
+	const char *host;
+	struct content_outcome *outcome;
+};
+
+static bool open_one(void *ctx, const char *name)
+{
+	const struct opening *opening = ctx;
+	const Pxe__Secret *secret = model_var_secret(opening->model, name, opening->host);
+	struct content_outcome *outcome = opening->outcome;
+	uint8_t value[VAULT_SECRET_MAX];
+	size_t bytes = 0;
+	int err;
+
+	if (secret == NULL || content_outcome_secret(outcome, name) != NULL)
+		return true;
+	err = vault_open(opening->vault, secret->name, value, &bytes);
+	if (err == 0) {
+		content_outcome_add(outcome, name, value, bytes);
+		explicit_bzero(value, bytes);
+		return true;
+	}
+	outcome->verdict = err == -ENOKEY ? CONTENT_LOST : CONTENT_UNDECIDED;
+	snprintf(outcome->reason, sizeof outcome->reason,
+		"secret %.63s cannot be decrypted: set it again with pxectl secret set", name);
+	return false;
+}
+
+void machines_secrets_open(struct vault *vault, const struct model *model, const char *host,
+	struct content_outcome *outcome)
+{
+	const Pxe__Once *once = model_once(model, host);
+	const Pxe__Profile *profile = once != NULL ? model_once_profile(model, once) : NULL;
+	struct opening opening = {vault, model, host, outcome};
+
+	if (profile != NULL && rule_profile_each_secret(profile, open_one, &opening))
+		outcome->verdict = CONTENT_GRANTED;
+	else
+		content_outcome_fini(outcome);
+}
+
+void machines_secrets_share_key(struct vault *vault, struct content_source *content)
+{
+	uint8_t key[VAULT_SECRET_MAX];
+	size_t bytes = 0;
+	bool has_key = vault_open(vault, BOOT_TICKET_SECRET, key, &bytes) == 0 &&
+		       bytes == BOOT_TICKET_KEY_BYTES;
+
+	content_source_set_ticket_key(content, has_key ? key : NULL);
+	explicit_bzero(key, sizeof key);
+}

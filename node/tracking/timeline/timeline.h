@@ -1,0 +1,135 @@
+/* node/tracking/timeline/timeline.h: the boots of machines, put together from the events of all nodes.
+ *
+ * Pure; one allocation, stated limits: the oldest boots make room. Times are cluster time.
+ *
+ *   DISCOVER of firmware --begins--> RUNNING --the system asks--> UP --it reports--> REPORTED
+ *                                      |  ^                        \--a failure----> FAILED
+ *                    nothing for long: |  | anything else of it
+ *                                      v  |
+ *                         STALLED (or FAILED, if its last transfer failed)
+ *   RUNNING --told to boot from its disk--> TO_DISK --the system asks--> UP
+ *   an installation is INSTALLING instead of UP, until it is INSTALLED or FAILED
+ *   a new boot of the machine makes what was RUNNING, STALLED or INSTALLING REPLACED
+ *
+ * A DISCOVER begins a boot when the machine was silent for TIMELINE_AGAIN_MS, or had got further
+ * than its firmware goes: past the address for the firmware itself, past the loader for an iPXE
+ * that was loaded. Firmware that goes on to the other address family before a kernel was fetched
+ * continues its boot. Events may come late and out of order: steps stand in order of time.
+ */
+#ifndef NODE_TRACKING_TIMELINE_TIMELINE_H
+#define NODE_TRACKING_TIMELINE_TIMELINE_H
+
+#include "proto/base/ip.h"
+#include "proto/msg/admin.pb-c.h"
+#include "proto/msg/event.pb-c.h"
+#include "proto/rule/storm.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define TIMELINE_BOOTS      8192 /* STORM_MACHINES, and room for those that boot twice */
+#define TIMELINE_STEPS      200  /* of one boot; the rest is left out, but for its end */
+#define TIMELINE_POOL       (32 * STORM_MACHINES) /* steps of all boots; one has about 20 */
+#define TIMELINE_NODES      32                    /* names of nodes; of more, steps say none */
+#define TIMELINE_TEXT_BYTES 112
+#define TIMELINE_RANKS      7 /* how far a boot may come: timeline_rank_name() */
+#define TIMELINE_AGAIN_MS   60000
+#define TIMELINE_EARLY_MS   30000  /* silence before the kernel was fetched: stalled */
+#define TIMELINE_LATE_MS    600000 /* after it, and while a transfer runs */
+/* For this long after an installer reported success, its report of a failure overrides that. */
+#define TIMELINE_LATE_FAILURE_MS 120000
+
+struct timeline;
+
+struct timeline_step {
+	uint64_t at_ms, bytes;
+	uint32_t took_ms;
+	uint32_t next; /* 1 + place in the pool; 0: the last */
+	Pxe__EventKind kind;
+	Pxe__BootStage stage;
+	uint8_t node; /* see timeline_node_name() */
+	uint64_t number;
+	char text[TIMELINE_TEXT_BYTES];
+};
+
+struct timeline_boot {
+	uint8_t mac[16];
+	uint8_t mac_bytes; /* 0: free */
+	char host[64];     /* as the events say */
+	ipaddr ip, ip6;    /* `ip` is IPv4; 0: not known */
+	uint32_t arch;     /* 1 + option 93; 0: not known */
+	uint64_t started_ms, newest_ms;
+	Pxe__BootState state;
+	char profile[64];
+	char text[160];         /* where it stands, why it stalled */
+	uint32_t nodes;         /* bit i: node i took part */
+	unsigned rank;          /* how far it came: enum in timeline.c */
+	unsigned told;          /* bit of each enum timeline_news */
+	unsigned transfers;     /* that run */
+	bool settled;           /* nothing more is to be fetched: the local disk, a menu ... */
+	bool installs;          /* its profile is an installation */
+	bool has_result;        /* of that installation */
+	bool has_script;        /* a script has named its profile */
+	bool has_menu;          /* it was shown the built-in menu */
+	bool firmware_tried[2]; /* IPv4, IPv6 */
+	bool by_proxy;          /* another DHCP server gave it its address */
+	bool by_https;          /* the newest DHCP reply named an https:// URL */
+	uint32_t first, last;   /* steps, 1 + place in the pool */
+	unsigned step_count;
+	uint64_t gaps;                 /* timeline_set_gaps() when it began */
+	uint32_t mac_next, ip_next[2]; /* 1 + index: older boots of the same hash */
+};
+
+/* What is told of a boot, each at most once: BEGUN when its profile is known, or with the next one;
+ * FINISHED when the system is up or installed, or the machine was
+ * told to boot from its disk; FAILED when it failed, stalled, or began anew before it was done. A
+ * boot may go on after it stalled, and then finish, too. */
+enum timeline_news { TIMELINE_BEGUN, TIMELINE_FINISHED, TIMELINE_FAILED };
+typedef void timeline_news_cb(void *ctx, const struct timeline_boot *boot, enum timeline_news news);
+
+struct timeline *timeline_new(void);
+void timeline_free(struct timeline *timeline);
+/* From now on `news` is called from within timeline_step() and timeline_tick(); it must not call the
+ * timeline. */
+void timeline_watch(struct timeline *timeline, timeline_news_cb *news, void *ctx);
+
+/* What follows for the machine by what an event tells. */
+enum timeline_ahead {
+	TIMELINE_GOES_ON,
+	TIMELINE_INSTALLS, /* it goes on, and ends with an installer's report */
+	TIMELINE_SETTLED, /* nothing (more) is to be fetched: its profile is the disk, a menu, none */
+	TIMELINE_TO_DISK, /* ... and now it was told to boot from its disk */
+};
+
+/* Take up an event of any node. Returns the boot that it is a step of; NULL: of
+ * none. The pointer is good until the next call. */
+const struct timeline_boot *timeline_step(
+	struct timeline *timeline, const Pxe__Event *event, enum timeline_ahead ahead);
+
+/* The number of occasions on which events were lost so far. Silence proves nothing about a boot that
+ * was in progress on such an occasion: it neither stalls, nor fails when the machine begins again. */
+void timeline_set_gaps(struct timeline *timeline, uint64_t gaps);
+/* Boots that were dropped for lack of room while they were in progress. */
+uint64_t timeline_forgotten(const struct timeline *timeline);
+
+/* Once in a while: boots that have stalled since. `told` gets each one once, with the name of the
+ * node that served its last step; it may be NULL. */
+void timeline_tick(struct timeline *timeline, uint64_t now_ms,
+	void (*told)(void *ctx, const struct timeline_boot *boot, const char *node), void *ctx);
+
+/* Newest first; false stops. */
+void timeline_each(const struct timeline *timeline,
+	bool (*visit)(void *ctx, const struct timeline_boot *boot), void *ctx);
+/* The first step, and the next ones. NULL: no more. */
+const struct timeline_step *timeline_first(
+	const struct timeline *timeline, const struct timeline_boot *boot);
+const struct timeline_step *timeline_next(
+	const struct timeline *timeline, const struct timeline_step *step);
+/* "address", "loader", "script", "kernel", "initrd", "system", "report". */
+const char *timeline_rank_name(unsigned rank);
+/* "" for a node that is not known any more. */
+const char *timeline_node_name(const struct timeline *timeline, unsigned node);
+/* The newest boot of the machine that has this address. NULL: none. ip: host order. */
+const struct timeline_boot *timeline_boot_of_ip(const struct timeline *timeline, ipaddr ip);
+
+#endif
