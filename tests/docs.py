@@ -21,7 +21,7 @@ REFERENCE = MANUAL / "reference.md"
 SYSTEMS = MANUAL / "systems.md"
 MODES = MANUAL / "modes.md"
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
-FROZEN = ROOT / "store" / "model" / "legacy_text.c"  # texts that older releases stored, which must not change
+FROZEN = ROOT / "store" / "model" / "state" / "legacy_text.c"  # texts that older releases stored, which must not change
 
 # Phrases that are not standard technical English, and what to write instead.
 DIALECT = {

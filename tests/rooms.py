@@ -28,8 +28,8 @@ LAYERS = {
     "node/tracking": ["machines", "timeline", "syslog"],
     "node/manage": ["key_proxy web task rollout", "admin", "api"],
     "node/manage/admin": ["server", "cluster", "requests", "status", "."],
-    "ctl": ["cli", "client", "object", "system lease", "image boot cluster access dns webhook", "doctor site backup top serve", "import", "."],
-    "ctl/image": ["media", "transfer", "root efi windows", "profile", "."],
+    "ctl": ["cli", "client", "object", "system", "image boot cluster access dns webhook", "doctor site backup top serve", "import", "lease", "."],
+    "ctl/image": ["media", "transfer", "root efi", "windows profile", "."],
     "ctl/import": ["common", "source", "site", "dnsmasq dhcpd kea compare", "."]}
 
 

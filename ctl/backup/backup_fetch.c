@@ -2,7 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/image/image_fetch.h"
+#include "ctl/image/transfer/image_fetch.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
 

@@ -3,7 +3,7 @@
 #include "ctl/cli/progress.h"
 #include "ctl/cli/show.h"
 #include "ctl/cluster/offline.h"
-#include "ctl/image/temp_tree.h"
+#include "ctl/image/media/temp_tree.h"
 #include "proto/base/file.h"
 #include "proto/msg/restore_files.h"
 

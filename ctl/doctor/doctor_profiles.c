@@ -4,7 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/client/usual.h"
 #include "ctl/doctor/doctor.h"
-#include "ctl/image/image_needs.h"
+#include "ctl/image/transfer/image_needs.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/answer_report.h"

@@ -1,8 +1,8 @@
 #include "ctl/doctor/doctor.h"
 
 #include "ctl/client/client.h"
-#include "ctl/image/profile_root.h"
-#include "ctl/image/root_facts.h"
+#include "ctl/image/profile/profile_root.h"
+#include "ctl/image/root/root_facts.h"
 
 static void check_profile(
 	struct doctor *doctor, const struct image_lists *lists, const Pxe__Profile *profile)

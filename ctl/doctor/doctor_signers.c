@@ -2,8 +2,8 @@
  * without Secure Boot needs no signatures, so an unsigned loader is no warning. */
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
-#include "ctl/image/efi_report.h"
-#include "ctl/image/loaders.h"
+#include "ctl/image/efi/efi_report.h"
+#include "ctl/image/transfer/loaders.h"
 #include "proto/rule/nbp.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* image add-agent: the agent's image, and the profile that inspects machines with it. */
 #include "ctl/cli/directory.h"
 #include "ctl/client/client.h"
-#include "ctl/image/image_set.h"
-#include "ctl/image/profile_agent.h"
+#include "ctl/image/profile/profile_agent.h"
+#include "ctl/image/transfer/image_set.h"
 #include "proto/host/process.h"
 
 #include <string.h>

@@ -4,9 +4,9 @@
  * the URL's hash, until the image is pushed. */
 #include "ctl/cli/show.h"
 #include "ctl/image/cmd_push.h"
-#include "ctl/image/fetch_url.h"
-#include "ctl/image/image_hash.h"
-#include "ctl/image/temp_tree.h"
+#include "ctl/image/media/image_hash.h"
+#include "ctl/image/media/temp_tree.h"
+#include "ctl/image/transfer/fetch_url.h"
 #include "ctl/object/edit.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"

@@ -1,11 +1,11 @@
 /* image add-loaders: boot loaders as images, from this host's packages or from a release. */
 #include "ctl/cli/command.h"
 #include "ctl/client/client.h"
-#include "ctl/image/efi_report.h"
-#include "ctl/image/image_push.h"
-#include "ctl/image/image_source.h"
-#include "ctl/image/loaders.h"
+#include "ctl/image/efi/efi_report.h"
 #include "ctl/image/loaders_from.h"
+#include "ctl/image/transfer/image_push.h"
+#include "ctl/image/transfer/image_source.h"
+#include "ctl/image/transfer/loaders.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/warning.h"
 

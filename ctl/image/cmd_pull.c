@@ -3,9 +3,9 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/directory.h"
 #include "ctl/cli/show.h"
-#include "ctl/image/image_crew.h"
-#include "ctl/image/image_fetch.h"
-#include "ctl/image/image_list.h"
+#include "ctl/image/media/image_crew.h"
+#include "ctl/image/transfer/image_fetch.h"
+#include "ctl/image/transfer/image_list.h"
 #include "proto/base/text.h"
 #include "proto/msg/manifest.h"
 

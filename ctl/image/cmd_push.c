@@ -1,9 +1,9 @@
 /* image push. */
 #include "ctl/image/cmd_push.h"
-#include "ctl/image/disc_whole.h"
-#include "ctl/image/disk_image.h"
-#include "ctl/image/image_system.h"
-#include "ctl/image/root_image.h"
+#include "ctl/image/media/disc_whole.h"
+#include "ctl/image/root/root_image.h"
+#include "ctl/image/transfer/disk_image.h"
+#include "ctl/image/transfer/image_system.h"
 #include "ctl/object/edit.h"
 
 int cmd_push_check(const struct ctl *ctl, const struct invocation *in)

@@ -1,6 +1,6 @@
 #include "ctl/image/loaders_from.h"
 
-#include "ctl/image/efi_set.h"
+#include "ctl/image/efi/efi_set.h"
 #include "proto/base/file.h"
 
 #include <limits.h>

@@ -7,7 +7,7 @@
 #define CTL_IMAGE_LOADERS_FROM_H
 
 #include "ctl/cli/command.h"
-#include "ctl/image/image_files.h"
+#include "ctl/image/transfer/image_files.h"
 
 /* `top` is the unpacked ipxeboot.tar.gz, or its directory ipxeboot. Reads --from and --shim. The list
  * may hold the files of the package ipxe: its BIOS programs stay, and its UEFI programs are replaced. */

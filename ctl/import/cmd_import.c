@@ -2,11 +2,11 @@
  * nothing is changed. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
-#include "ctl/import/common/old_load.h"
 #include "ctl/import/compare/import_compare.h"
 #include "ctl/import/dhcpd/import_dhcpd.h"
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "ctl/import/kea/import_kea.h"
+#include "ctl/import/source/old_load.h"
 #include "ctl/site/site.h"
 #include "ctl/site/site_json.h"
 

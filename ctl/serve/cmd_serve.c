@@ -3,7 +3,7 @@
 #include "ctl/cli/directory.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_setup.h"
-#include "ctl/image/temp_tree.h"
+#include "ctl/image/media/temp_tree.h"
 #include "ctl/serve/serve_events.h"
 #include "ctl/serve/serve_menu.h"
 #include "ctl/serve/serve_message.h"

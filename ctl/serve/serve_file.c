@@ -1,6 +1,6 @@
 #include "ctl/serve/serve_file.h"
 
-#include "ctl/image/image_archive.h"
+#include "ctl/image/transfer/image_archive.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 

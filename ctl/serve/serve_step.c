@@ -2,7 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/image/image_push.h"
+#include "ctl/image/transfer/image_push.h"
 #include "ctl/serve/serve_message.h"
 #include "proto/base/mem.h"
 

@@ -3,7 +3,7 @@
 #define CTL_SERVE_SERVE_STEP_H
 
 #include "ctl/cli/command.h"
-#include "ctl/image/image_files.h"
+#include "ctl/image/transfer/image_files.h"
 #include "proto/rule/kind.h"
 
 /* Runs a command, and returns its exit code. If it succeeds, only its notes and warnings are printed.

@@ -2,10 +2,10 @@
 
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
-#include "ctl/image/image_guard.h"
-#include "ctl/image/image_needs.h"
-#include "ctl/image/image_push.h"
-#include "ctl/image/image_source.h"
+#include "ctl/image/transfer/image_guard.h"
+#include "ctl/image/transfer/image_needs.h"
+#include "ctl/image/transfer/image_push.h"
+#include "ctl/image/transfer/image_source.h"
 #include "ctl/site/site_impl.h"
 #include "proto/base/text.h"
 

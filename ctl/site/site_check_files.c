@@ -1,7 +1,7 @@
 /* Kernels, initrds and ISOs that no machine could load: they are not in the profile's image. */
 #include "ctl/site/site_check.h"
 
-#include "ctl/image/image_list.h"
+#include "ctl/image/transfer/image_list.h"
 #include "ctl/object/image_ref.h"
 #include "proto/rule/initrd.h"
 #include "proto/rule/warning.h"

@@ -2,7 +2,7 @@
 
 #include "proto/rule/rule.h"
 
-/* What the nodes accept in one commit (store/model/apply_set.c). */
+/* What the nodes accept in one commit (store/model/apply/apply_set.c). */
 #define COMMIT_CHANGES_MAX 2048
 #define COMMIT_BYTES_MAX   (900u << 10)
 #define COMMIT_PART_BYTES  24 /* the overhead of each change */

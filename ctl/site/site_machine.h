@@ -1,6 +1,6 @@
 /* ctl/site/site_machine.h: finds what the cluster knows of a machine under another host name. Pure.
  *
- * A machine is recognized as the model recognizes it (store/model/once_machine.c): by a MAC address,
+ * A machine is recognized as the model recognizes it (store/model/update/once_machine.c): by a MAC address,
  * or by any identity of a host that has no MAC address.
  */
 #ifndef CTL_SITE_SITE_MACHINE_H

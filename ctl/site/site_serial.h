@@ -1,6 +1,6 @@
 /* ctl/site/site_serial.h: what the `once` serials of a site file do to the cluster [P10].
  *
- * It predicts the model's decision (store/model/lookup_serial.h). After a restore or a recovery, it also
+ * It predicts the model's decision (store/model/lookup/lookup_serial.h). After a restore or a recovery, it also
  * vouches for the serials of a file that has been applied since. Different files can have the same
  * name, so a file counts as applied only if one of its hosts was applied under that name.
  */

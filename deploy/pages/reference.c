@@ -1,7 +1,7 @@
 /* deploy/pages/reference.c: prints deploy/docs/reference.md from the product's own tables: settings,
  * node.yaml, commands, template variables and metrics. tests/docs.py checks that the page is current. */
 #include "ctl/commands.h"
-#include "node/manage/admin/admin_metrics.h"
+#include "node/manage/admin/status/admin_metrics.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"

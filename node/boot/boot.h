@@ -73,7 +73,7 @@ struct boot_source {
 	/* Optional: the same by the first hexadecimal digits of the digest. */
 	const Pxe__ImageVersion *(*pinned)(void *ctx, const char *image, const char *digits);
 	struct boot_lists lists; /* optional, too */
-	/* Optional: what the levels of the configuration say for the machine, store/model/levels.h.
+	/* Optional: what the levels of the configuration say for the machine, store/model/state/levels.h.
 	 */
 	void (*levels)(
 		void *ctx, const struct boot_client *client, struct model_levels *ret_levels);

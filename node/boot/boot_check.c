@@ -8,7 +8,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/census.h"
+#include "store/model/state/census.h"
 
 #include <stdio.h>
 #include <stdlib.h>

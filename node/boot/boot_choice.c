@@ -5,7 +5,7 @@
 #include "proto/rule/menu.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/lookup_once.h"
+#include "store/model/lookup/lookup_once.h"
 
 #include <assert.h>
 #include <stdio.h>

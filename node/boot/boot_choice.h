@@ -7,8 +7,8 @@
 #define NODE_BOOT_BOOT_CHOICE_H
 
 #include "node/boot/boot.h"
-#include "store/model/levels.h"
 #include "store/model/model.h"
+#include "store/model/state/levels.h"
 
 #define BOOT_PIN_DIGITS      16 /* hexadecimal digits of a digest that URLs carry */
 #define BOOT_FILE_MAX        512

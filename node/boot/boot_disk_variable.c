@@ -3,7 +3,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/match.h"
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 
 #include <string.h>
 

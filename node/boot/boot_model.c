@@ -1,9 +1,9 @@
 #include "node/boot/boot.h"
 
 #include "proto/base/text.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_rollout.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/model.h"
+#include "store/model/state/levels.h"
 
 #include <assert.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/args.h"
 #include "proto/template/template_names.h"
-#include "store/model/lookup_interface.h"
-#include "store/model/lookup_secret.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/lookup/lookup_secret.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 #include "proto/base/text.h"
 #include "proto/rule/hardware.h"
 #include "proto/template/template.h"
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 
 #define BOOT_VARS_FROM_BYTES 96
 #define BOOT_VARS_URL_MAX    160 /* of one node */

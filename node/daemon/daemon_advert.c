@@ -5,7 +5,7 @@
 #include "node/lease/advert/advert_link.h"
 #include "node/link/netlink/nft.h"
 #include "node/log/log.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
 
 #include <linux/netfilter.h>
 #include <string.h>

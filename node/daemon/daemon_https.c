@@ -6,7 +6,7 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/rule/https.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <errno.h>
 #include <stdio.h>

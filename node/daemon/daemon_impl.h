@@ -47,7 +47,7 @@
 #include "node/keys/vault/cluster_key.h"
 #include "node/keys/vault/vault.h"
 #include "node/link/confine/confine.h"
-#include "node/manage/admin/admin.h"
+#include "node/manage/admin/server/admin.h"
 #include "node/manage/api/api.h"
 #include "node/outbound/dns/dns_service.h"
 #include "node/outbound/power/power.h"

@@ -3,8 +3,8 @@
 #include "node/daemon/daemon_impl.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/state/levels.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "node/daemon/daemon_level.h"
 
 #include "node/log/log.h"
-#include "node/manage/admin/admin_backup.h"
+#include "node/manage/admin/cluster/admin_backup.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"

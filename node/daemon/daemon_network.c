@@ -4,8 +4,8 @@
 #include "node/files/nfs/nfs_answer.h"
 #include "node/log/log.h"
 #include "proto/base/array.h"
-#include "store/model/lookup_ip6.h"
-#include "store/model/record.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/state/record.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #include "proto/msg/backup.h"
 #include "proto/msg/msg_settings.h"
 #include "store/kv/kv.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 #include "store/model/state_level.h"
 #include "store/replica/replica.h"
 #include "store/replica/replica_offline.h"

@@ -1,7 +1,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/daemon/daemon_level.h"
 #include "proto/base/strbuf.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  * table. The fields of ObjectList and Put that carry a kind are found by its message type.
  *
  * A new kind needs its message in records.proto, its rows in field.c, its row in kind.c, and its
- * checks in store/model/object.c.
+ * checks in store/model/update/object.c.
  */
 #ifndef PROTO_RULE_KIND_H
 #define PROTO_RULE_KIND_H
@@ -18,7 +18,7 @@ struct kind {
 	const ProtobufCMessageDescriptor *type;
 	Pxe__KeyRole role; /* that may change or remove such objects */
 	/* Its objects are stored under this letter and their name. Letters are permanent, and unique
-	 * among those of store/model/record.h. 0: record.c describes its keys. */
+	 * among those of store/model/state/record.h. 0: record.c describes its keys. */
 	char record;
 	uint32_t level;         /* the feature level that introduced it; 0: the first */
 	const char *name_field; /* that lists are filtered by; NULL: "name" */

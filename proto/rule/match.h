@@ -1,7 +1,7 @@
 /* proto/rule/match.h: whether a machine fits the `match` of a group. Pure.
  *
  * The nodes decide by it when they apply the log, so a change of its result needs a feature level.
- * store/model/group_index.c must never rule out a match that holds. */
+ * store/model/state/group_index.c must never rule out a match that holds. */
 #ifndef PROTO_RULE_MATCH_H
 #define PROTO_RULE_MATCH_H
 

@@ -2,9 +2,9 @@
 #include "store/leader/duty_place.h"
 
 #include "proto/msg/msg_ip.h"
-#include "store/model/lookup_interface.h"
-#include "store/model/lookup_ip6.h"
-#include "store/model/place.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/place.h"
 #include <assert.h>
 
 #define PLACE_DEAD_MS    500    /* silence after which a member's service addresses move */

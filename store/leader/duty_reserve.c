@@ -1,7 +1,7 @@
 /* store/leader/duty_reserve.c: giving reserves, and settling. Pure. */
 #include "store/leader/duty_reserve.h"
 
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 #include <assert.h>
 
 #define RESERVE_GIVE_MS   200  /* a member is looked after so often */

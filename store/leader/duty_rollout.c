@@ -1,6 +1,6 @@
 #include "store/leader/duty_rollout.h"
 
-#include "store/model/lookup_rollout.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 void duty_rollout_step(const struct duty_view *view, uint64_t *turn, struct duty_commands *commands)
 {

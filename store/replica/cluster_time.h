@@ -6,7 +6,7 @@
  * own elapsed CLOCK_BOOTTIME. It is slewed by at most 500 ppm towards the median of the members'
  * wall clocks, never jumps while the cluster lives and never goes back, so no node's wrong or
  * stepped clock can end a lease early or keep one. It may differ from real time by any amount: see
- * store/model/real_time.h.
+ * store/model/state/real_time.h.
  *
  *              hears a leader, or resumes from a majority's clocks
  *   UNKNOWN ------------------------------------------------------> KNOWN

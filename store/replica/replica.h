@@ -77,7 +77,7 @@ struct replica_config {
 	uint32_t level_max;
 	unsigned load_records; /* of another node's state in one turn; 0: 1024 */
 	void *ctx;
-	/* After each command that changed configuration or leases; key as in store/model/record.h.
+	/* After each command that changed configuration or leases; key as in store/model/state/record.h.
 	 * At the end of the turn, so the model already holds all of the batch. key_bytes 0:
 	 * everything may have changed (a snapshot was installed). May be NULL. */
 	void (*on_record)(void *ctx, const uint8_t *key, size_t key_bytes);
@@ -209,7 +209,7 @@ bool replica_is_live(const struct replica *replica, uint64_t member);
  * goes back, but once, when what followed from this machine's own clock [R8] turns out to have been
  * ahead of what a leader says. */
 uint64_t replica_now_ms(const struct replica *replica);
-/* The same moment in real time (store/model/real_time.h), which may be set forward and back. */
+/* The same moment in real time (store/model/state/real_time.h), which may be set forward and back. */
 uint64_t replica_real_ms(const struct replica *replica);
 
 /* An operator states a member's new peer address while there is no quorum (replica_move.c). The

@@ -10,7 +10,7 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 #include <stdio.h>
 #include <string.h>
 

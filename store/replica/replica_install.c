@@ -11,8 +11,8 @@
  *
  * A repair (replica_repair.c) replaces the state alone: the core hears nothing of it.
  */
-#include "store/model/record.h"
-#include "store/model/usage.h"
+#include "store/model/lookup/usage.h"
+#include "store/model/state/record.h"
 #include "store/replica/replica_impl.h"
 
 static void install_ack(

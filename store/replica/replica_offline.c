@@ -11,7 +11,7 @@
 #include "store/replica/replica_offline.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>

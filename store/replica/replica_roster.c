@@ -8,7 +8,7 @@
  */
 #include "store/replica/replica_impl.h"
 
-#include "store/model/message.h"
+#include "store/model/update/message.h"
 
 #define ROSTER_MS 1000
 

@@ -1,5 +1,5 @@
 /* store/replica/replica_time.c: leader: cluster time by the members' clocks: whether it may stamp
- * yet, slewing (cluster_time.h), and corrections of real time (store/model/real_time.h).
+ * yet, slewing (cluster_time.h), and corrections of real time (store/model/state/real_time.h).
  */
 #include "store/replica/replica_impl.h"
 

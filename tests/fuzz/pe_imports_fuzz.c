@@ -1,5 +1,5 @@
 /* Any bytes as a Windows program: never a crash, and each imported name is a plain file name. */
-#include "ctl/image/pe_imports.h"
+#include "ctl/image/efi/pe_imports.h"
 
 #include <assert.h>
 #include <string.h>

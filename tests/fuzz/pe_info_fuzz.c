@@ -1,5 +1,5 @@
 /* Any bytes as an EFI program: no crash, counts within their limits, and a report in printable ASCII. */
-#include "ctl/image/efi_report.h"
+#include "ctl/image/efi/efi_report.h"
 
 #include <assert.h>
 #include <stdlib.h>

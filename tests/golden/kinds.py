@@ -33,8 +33,8 @@ def find(pattern: str, tree: Path, *globs: str) -> set[str]:
 
 
 def kinds_of_source(tree: Path) -> set[str]:
-    letters = find(r"RECORD_\w+ = '(.)'", tree, "store/model/record.h") | find(r"\.record = '(.)'", tree, "proto/rule/kind.c")
-    by_address = find(r"RECORD_\w+ = '(.)', +/\* \+ ip,", tree, "store/model/record.h")
+    letters = find(r"RECORD_\w+ = '(.)'", tree, "store/model/state/record.h") | find(r"\.record = '(.)'", tree, "proto/rule/kind.c")
+    by_address = find(r"RECORD_\w+ = '(.)', +/\* \+ ip,", tree, "store/model/state/record.h")
     secrets = find(r'#define \w*(?:SECRET|KIND)\w* +"([a-z-]+/[a-z]*)"', tree, "node/**/*.[ch]", "store/model/**/*.[ch]")
     return letters | {f"{letter} {family}" for letter in by_address for family in ("IPv4", "IPv6")} | {f"{SECRET} {name}" for name in secrets}
 
@@ -70,7 +70,7 @@ def main(words: list[str]) -> str | None:
         return __doc__
     if not missing:
         return None
-    return f"These kinds of record (store/model/record.h) have no golden sample: {sorted(missing)}. Make golden_make.py store them.{remedy}"
+    return f"These kinds of record (store/model/state/record.h) have no golden sample: {sorted(missing)}. Make golden_make.py store them.{remedy}"
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks that model_apply() still produces every text that released versions store (store/model/legacy_text.h).
+"""Checks that model_apply() still produces every text that released versions store (store/model/state/legacy_text.h).
 
 The golden logs contain only some refusals. texts.txt lists all texts of more than one word, each with the number of places
 that produce it. A place produces a text if it has that string literal, or a current wording that legacy_text.c maps to it.
@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-TABLE = ROOT / "store/model/legacy_text.c"
-SOURCES = ("store/model/*.c", "proto/rule/*.c", "proto/template/template.c")
+TABLE = ROOT / "store/model/state/legacy_text.c"
+SOURCES = ("store/model/*/*.c", "proto/rule/*.c", "proto/template/template.c")
 STRING = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"/\*.*?\*/|#include[^\n]*|'(?:[^'\\\n]|\\.)'|({STRING}(?:\s*{STRING})*)|(\w*\(|[),])", re.S)
 # The functions that map a text, and which argument that is.
@@ -50,7 +50,7 @@ def errors() -> Iterator[str]:
     produced: Counter[str] = Counter()
     for (text, is_mapped), count in found.items():
         produced[pairs.get(text, text) if is_mapped else text] += count
-    for stored in re.findall(rf"boot_wording\(\s*a,\s*((?:{STRING}\s*)+)", (ROOT / "store/model/apply_boot.c").read_text()):
+    for stored in re.findall(rf"boot_wording\(\s*a,\s*((?:{STRING}\s*)+)", (ROOT / "store/model/apply/apply_boot.c").read_text()):
         produced.update(text for text, _ in literals(stored))
     frozen = {text: int(count) for count, text in re.findall(r'^(\d+) "(.*)"$', Path(__file__).with_suffix(".txt").read_text(), re.M)}
     for text, count in frozen.items():

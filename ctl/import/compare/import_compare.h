@@ -5,7 +5,7 @@
 #define CTL_IMPORT_COMPARE_IMPORT_COMPARE_H
 
 #include "ctl/cli/ctl.h"
-#include "ctl/import/common/old.h"
+#include "ctl/import/source/old.h"
 
 /* machines: to show with all that they are told: hardware addresses, or client identifiers and names
  * of hosts of the files; none: every client of old_client_each(), and only what

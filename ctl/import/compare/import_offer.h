@@ -4,8 +4,8 @@
 #ifndef CTL_IMPORT_COMPARE_IMPORT_OFFER_H
 #define CTL_IMPORT_COMPARE_IMPORT_OFFER_H
 
-#include "ctl/import/common/old_load.h"
 #include "ctl/import/compare/import_show.h"
+#include "ctl/import/source/old_load.h"
 #include "proto/msg/admin.pb-c.h"
 
 #define IMPORT_OFFER_BYTES 1472

@@ -11,7 +11,7 @@
 #ifndef CTL_IMPORT_DHCPD_IMPORT_DHCPD_H
 #define CTL_IMPORT_DHCPD_IMPORT_DHCPD_H
 
-#include "ctl/import/common/import_expression.h"
+#include "ctl/import/source/import_expression.h"
 
 #define DHCPD_WORDS_MAX  1024u
 #define DHCPD_BLOCKS_MAX 64u /* inside each other */

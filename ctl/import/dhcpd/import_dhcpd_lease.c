@@ -1,6 +1,6 @@
 #include "ctl/import/dhcpd/import_dhcpd_lease.h"
 
-#include "ctl/import/common/old_client.h"
+#include "ctl/import/source/old_client.h"
 #include "proto/base/array.h"
 
 /* ---- lease times */

@@ -3,7 +3,7 @@
 #ifndef CTL_IMPORT_DHCPD_IMPORT_DHCPD_LEASE_H
 #define CTL_IMPORT_DHCPD_IMPORT_DHCPD_LEASE_H
 
-#include "ctl/import/common/old.h"
+#include "ctl/import/source/old.h"
 
 /* dhcpd keeps the default lease time between min-lease-time and max-lease-time; the cluster does
  * not. Gives each subnet, pool and host the time that its clients had. */

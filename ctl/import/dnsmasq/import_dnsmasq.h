@@ -19,7 +19,7 @@
 #ifndef CTL_IMPORT_DNSMASQ_IMPORT_DNSMASQ_H
 #define CTL_IMPORT_DNSMASQ_IMPORT_DNSMASQ_H
 
-#include "ctl/import/common/old.h"
+#include "ctl/import/source/old.h"
 
 #define DNSMASQ_LINES_MAX    1000000u
 #define DNSMASQ_WORDS_MAX    1024u

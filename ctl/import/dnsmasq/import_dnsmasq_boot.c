@@ -3,8 +3,8 @@
  * A client's menu has the pxe-service lines of its architecture and its tags. A client for which
  * there are none gets the file of dhcp-boot. */
 #include "ctl/import/common/import_boot.h"
-#include "ctl/import/common/old_client.h"
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
+#include "ctl/import/source/old_client.h"
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"

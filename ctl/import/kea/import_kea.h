@@ -13,8 +13,8 @@
 #ifndef CTL_IMPORT_KEA_IMPORT_KEA_H
 #define CTL_IMPORT_KEA_IMPORT_KEA_H
 
-#include "ctl/import/common/old.h"
 #include "ctl/import/kea/import_json.h"
+#include "ctl/import/source/old.h"
 
 #define KEA_LEASE_S 7200u /* where no file says another time */
 

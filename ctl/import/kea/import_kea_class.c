@@ -2,7 +2,7 @@
  * in which Kea finds out who belongs to them. */
 #include "ctl/import/kea/import_kea.h"
 
-#include "ctl/import/common/import_expression.h"
+#include "ctl/import/source/import_expression.h"
 #include "proto/base/array.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Kea's built-in classes, and the classes that a subnet, pool or option is restricted to. */
 #include "ctl/import/kea/import_kea.h"
 
-#include "ctl/import/common/import_expression.h"
+#include "ctl/import/source/import_expression.h"
 
 #include <string.h>
 

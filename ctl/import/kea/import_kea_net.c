@@ -1,7 +1,7 @@
 /* Kea's shared networks, subnets and pools. */
 #include "ctl/import/kea/import_kea.h"
 
-#include "ctl/import/common/old_client.h"
+#include "ctl/import/source/old_client.h"
 #include "proto/base/text.h"
 
 #include <stdlib.h>

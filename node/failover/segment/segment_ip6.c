@@ -3,7 +3,7 @@
 #include "node/log/log.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 #include "store/model/state_level.h"
 
 #include <net/if.h>

@@ -1,8 +1,8 @@
 #include "node/failover/segment/segment_subnet.h"
 
 #include "proto/msg/msg_settings.h"
-#include "store/model/lookup_interface.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/lookup/lookup_ip6.h"
 
 #include <string.h>
 

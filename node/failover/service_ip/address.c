@@ -3,7 +3,7 @@
 #include "node/failover/service_ip/address_filter.h"
 #include "node/failover/service_ip/hold_input.h"
 #include "proto/base/mem.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include "node/failover/service_ip/address_neighbour.h"
 #include "node/link/netlink/address_netlink.h"
 #include "proto/base/clock.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 #include <net/if.h>
 
 #define ADDRESS_WHY_BYTES 240

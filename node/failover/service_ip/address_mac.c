@@ -9,7 +9,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/neighbour.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

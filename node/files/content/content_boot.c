@@ -10,8 +10,8 @@
 #include "proto/rule/erasing.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/lookup_interface.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state_level.h"
 
 #include <errno.h>

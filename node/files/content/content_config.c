@@ -2,8 +2,8 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "store/model/record.h"
-#include "store/model/refresh.h"
+#include "store/model/state/record.h"
+#include "store/model/update/refresh.h"
 
 #include <assert.h>
 #include <errno.h>

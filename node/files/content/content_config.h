@@ -3,7 +3,7 @@
  *
  * Any thread. HTTP and TFTP may not look at the loop's model, so they load their own from the
  * durable state, and for each revision of the configuration what changed; they decide with the same
- * functions (store/model/levels.h). It holds settings, members, subnets, groups, hosts, profiles
+ * functions (store/model/state/levels.h). It holds settings, members, subnets, groups, hosts, profiles
  * and images; not what changes without the configuration (leases, what was seen, one-shot boots),
  * nor pools, which say nothing about booting, nor the file lists of versions, which are large.
  */

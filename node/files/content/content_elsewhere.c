@@ -9,7 +9,7 @@
 #include "proto/base/url.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 
 #include <errno.h>
 #include <stdio.h>

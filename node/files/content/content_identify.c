@@ -12,8 +12,8 @@
 #include "node/link/observed/sighting.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_facts.h"
+#include "store/model/lookup/lookup_facts.h"
+#include "store/model/state/levels.h"
 
 #include <errno.h>
 #include <stdio.h>

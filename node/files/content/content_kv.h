@@ -10,7 +10,7 @@
 #include "node/files/content/content_config.h"
 #include "store/kv/kv.h"
 #include "store/model/model.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 struct content_kv {
 	struct kv *kv;

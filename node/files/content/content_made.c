@@ -17,7 +17,7 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 
 #include <errno.h>
 #include <stdio.h>

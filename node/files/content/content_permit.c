@@ -10,7 +10,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
-#include "store/model/lookup_once.h"
+#include "store/model/lookup/lookup_once.h"
 
 #include <stdio.h>
 #include <string.h>

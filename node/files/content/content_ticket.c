@@ -9,7 +9,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
-#include "store/model/lookup_secret.h"
+#include "store/model/lookup/lookup_secret.h"
 
 #include <errno.h>
 #include <stdio.h>

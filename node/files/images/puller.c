@@ -3,7 +3,7 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <assert.h>
 

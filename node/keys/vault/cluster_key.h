@@ -1,5 +1,5 @@
 /* node/keys/vault/cluster_key.h: the keys of the cluster's API, as a node has them: the one that clients are
- * told, and those of before that are still good (store/model/apply_api_key.c). Pure but for chance.
+ * told, and those of before that are still good (store/model/apply/apply_api_key.c). Pure but for chance.
  */
 #ifndef NODE_KEYS_VAULT_CLUSTER_KEY_H
 #define NODE_KEYS_VAULT_CLUSTER_KEY_H

@@ -2,8 +2,8 @@
 
 #include "node/keys/vault/vault_keys.h"
 #include "proto/base/mem.h"
-#include "store/model/record.h"
-#include "store/model/secret_map.h"
+#include "store/model/state/record.h"
+#include "store/model/state/secret_map.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 #include "node/keys/vault/vault_keys.h"
 
 #include "proto/base/mem.h"
-#include "store/model/lookup_secret.h"
-#include "store/model/secret_map.h"
+#include "store/model/lookup/lookup_secret.h"
+#include "store/model/state/secret_map.h"
 
 #include <assert.h>
 #include <sodium.h>

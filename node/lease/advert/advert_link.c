@@ -4,7 +4,7 @@
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp6.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
 
 #include <assert.h>
 #include <string.h>

@@ -17,7 +17,7 @@
 #include "node/lease/dhcp/dhcp_step.h"
 
 #include "proto/base/text.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
 #include <assert.h>
 #include <stdio.h>
 

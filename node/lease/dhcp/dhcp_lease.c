@@ -2,8 +2,8 @@
 #include "node/lease/dhcp/dhcp_step.h"
 
 #include "proto/base/text.h"
-#include "store/model/lookup_ip6.h"
-#include "store/model/lookup_link.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_link.h"
 #include <stdio.h>
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #ifndef NODE_LEASE_DHCP_DHCP_OPTIONS_H
 #define NODE_LEASE_DHCP_DHCP_OPTIONS_H
 
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 
 #define DHCP_OPTIONS_MAX     192
 #define DHCP_OPTIONS_SCRATCH 4096

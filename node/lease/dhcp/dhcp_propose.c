@@ -2,7 +2,7 @@
 #include "node/lease/dhcp/dhcp_step.h"
 
 #include "proto/msg/msg_ip.h"
-#include "store/model/lookup_link.h"
+#include "store/model/lookup/lookup_link.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

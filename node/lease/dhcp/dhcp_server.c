@@ -6,7 +6,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
 #include <assert.h>
 #include <inttypes.h>
 #include <net/if.h>

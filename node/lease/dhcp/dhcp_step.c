@@ -2,7 +2,7 @@
  * request. All files that answer use this one; it uses none of them. */
 #include "node/lease/dhcp/dhcp_step.h"
 
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

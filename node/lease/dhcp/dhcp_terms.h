@@ -6,7 +6,7 @@
 #ifndef NODE_LEASE_DHCP_DHCP_TERMS_H
 #define NODE_LEASE_DHCP_DHCP_TERMS_H
 
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 
 struct dhcp_terms {
 	bool overload;           /* option 52 may be used (FIELD 7) */

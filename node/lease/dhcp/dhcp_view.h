@@ -9,7 +9,7 @@
 #include "node/boot/boot.h"
 #include "node/boot/boot_tls.h"
 #include "node/lease/reserve/reserve.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 #include "store/model/model.h"
 
 #define DHCP_INPUT_MAX 2048 /* bytes of one request; longer ones are counted and dropped */

@@ -7,7 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/msg/service_mac.h"
 #include "proto/wire/dhcp4.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/state/levels.h"
 #include <assert.h>
 #include <errno.h>
 #include <net/ethernet.h>

@@ -1,9 +1,9 @@
 #include "node/lease/dhcp6/dhcp6_identity.h"
 
 #include "proto/msg/msg_ip.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_ip6.h"
-#include "store/model/lookup_link.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_link.h"
+#include "store/model/state/levels.h"
 #include <string.h>
 
 #define HTYPE_ETHERNET 1

@@ -3,8 +3,8 @@
 
 #include "node/lease/dhcp6/dhcp6_options.h"
 #include "node/lease/dhcp6/dhcp6_reply.h"
-#include "store/model/lookup_link.h"
-#include "store/model/lookup_once.h"
+#include "store/model/lookup/lookup_link.h"
+#include "store/model/lookup/lookup_once.h"
 #include <string.h>
 
 #define BOOT_MAX_MS (UINT64_C(30) * 60 * 1000)

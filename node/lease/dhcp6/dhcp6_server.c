@@ -4,7 +4,7 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/host/port_holder.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
 #include <errno.h>
 #include <net/if.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/derived_ip.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_ip6.h"
-#include "store/model/lookup_link.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_link.h"
+#include "store/model/state/levels.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>

@@ -5,8 +5,8 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/derived_ip.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/state/levels.h"
 #include <string.h>
 
 #define STRANGERS_MIN  2048 /* entries that they may have, however many leases the cluster has */

@@ -6,7 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/host/packet_info.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 
 #include <net/if.h>
 #include <netinet/in.h>

@@ -5,8 +5,8 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/derived_ip.h"
 #include "proto/wire/ip6.h"
-#include "store/model/levels.h"
-#include "store/model/machine_map.h"
+#include "store/model/state/levels.h"
+#include "store/model/state/machine_map.h"
 
 #include <pthread.h>
 #include <stdlib.h>

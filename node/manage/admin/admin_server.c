@@ -1,13 +1,13 @@
 /* The listeners: their sockets and who may connect; opening and closing the admin server. */
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 
-#include "node/manage/admin/admin_limits.h"
-#include "node/manage/admin/admin_rollout.h"
-#include "node/manage/admin/admin_trial.h"
+#include "node/manage/admin/requests/admin_rollout.h"
+#include "node/manage/admin/requests/admin_trial.h"
+#include "node/manage/admin/status/admin_limits.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -13,8 +13,8 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/real_time.h"
-#include "store/model/record.h"
+#include "store/model/state/real_time.h"
+#include "store/model/state/record.h"
 #include "store/replica/replica_date.h"
 
 #include <assert.h>

@@ -21,7 +21,7 @@
 
 #include "node/events/events.h"
 #include "node/keys/vault/vault.h"
-#include "node/manage/admin/admin.h"
+#include "node/manage/admin/server/admin.h"
 #include "store/blob/blob.h"
 #include "store/replica/replica.h"
 #include <uv.h>

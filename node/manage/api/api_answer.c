@@ -1,6 +1,6 @@
 #include "node/manage/api/api_answer.h"
 
-#include "node/manage/admin/admin_warn.h"
+#include "node/manage/admin/server/admin_warn.h"
 #include "node/manage/api/api_form.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -313,7 +313,7 @@ static char *message_json(const struct api_route *route, bool is_form, const str
 	return body;
 }
 
-/* The message of a successful change has one warning on each line (node/manage/admin/admin_warn.h). */
+/* The message of a successful change has one warning on each line (node/manage/admin/server/admin_warn.h). */
 static void add_warnings(struct api_answer *answer, const struct api_part *done)
 {
 	char *lines = mem_strndup((const char *)done->message, done->message_bytes), *rest = lines;

@@ -11,7 +11,7 @@
 #ifndef NODE_MANAGE_API_API_DESK_H
 #define NODE_MANAGE_API_API_DESK_H
 
-#include "node/manage/admin/admin.h"
+#include "node/manage/admin/server/admin.h"
 #include "node/manage/api/api_reply.h"
 
 #include <stdbool.h>

@@ -7,7 +7,7 @@
 #ifndef NODE_MANAGE_API_API_ROUTE_H
 #define NODE_MANAGE_API_API_ROUTE_H
 
-#include "node/manage/admin/admin_right.h"
+#include "node/manage/admin/server/admin_right.h"
 #include "node/manage/task/task_kind.h"
 #include "proto/rule/kind.h"
 

@@ -1,13 +1,13 @@
 #include "node/manage/api/api_spec.h"
 
-#include "node/manage/admin/admin_right.h"
+#include "node/manage/admin/server/admin_right.h"
 #include "node/manage/api/api_build.h"
 #include "node/manage/api/api_route.h"
 #include "node/manage/api/api_spec_local.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field.h"
-#include "store/model/recent.h"
+#include "store/model/state/recent.h"
 
 #include <ctype.h>
 #include <jansson.h>

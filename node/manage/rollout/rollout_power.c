@@ -2,7 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/power_text.h"
-#include "store/model/lookup_rollout.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef NODE_MANAGE_ROLLOUT_ROLLOUT_VIEW_H
 #define NODE_MANAGE_ROLLOUT_ROLLOUT_VIEW_H
 
-#include "store/model/lookup_rollout.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #define ROLLOUT_VIEW_HOSTS 1000 /* of one reply */
 

@@ -1,5 +1,5 @@
 /* node/manage/task/task_claim.h: the cluster's permission to run a task that has an Idempotency-Key, and the
- * result that its retries get (store/model/task_record.h).
+ * result that its retries get (store/model/apply/task_record.h).
  *
  *   PENDING --this attempt's record is committed--> GRANTED --`result` is committed--> RECORDED
  *      |-----another attempt's record exists------> REPLAYED
@@ -14,7 +14,7 @@
 #ifndef NODE_MANAGE_TASK_TASK_CLAIM_H
 #define NODE_MANAGE_TASK_TASK_CLAIM_H
 
-#include "store/model/task_record.h"
+#include "store/model/apply/task_record.h"
 
 enum task_claim_state {
 	TASK_CLAIM_NONE,

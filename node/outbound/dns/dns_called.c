@@ -4,7 +4,7 @@
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/defaults.h"
-#include "store/model/census.h"
+#include "store/model/state/census.h"
 
 #include <stdio.h>
 #include <string.h>

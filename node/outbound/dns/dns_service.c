@@ -11,7 +11,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <errno.h>
 #include <stdio.h>

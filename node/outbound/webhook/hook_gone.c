@@ -1,5 +1,5 @@
 #include "node/outbound/webhook/hook_gone.h"
-#include "store/model/secret_map.h"
+#include "store/model/state/secret_map.h"
 
 #include <inttypes.h>
 #include <stdio.h>

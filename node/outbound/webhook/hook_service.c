@@ -5,8 +5,8 @@
 #include "node/outbound/webhook/hook_gone.h"
 #include "node/outbound/webhook/hook_kind.h"
 #include "proto/base/mem.h"
-#include "store/model/real_time.h"
-#include "store/model/secret_map.h"
+#include "store/model/state/real_time.h"
+#include "store/model/state/secret_map.h"
 #include "store/replica/replica_date.h"
 
 #include <errno.h>

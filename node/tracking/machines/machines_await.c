@@ -2,8 +2,8 @@
 
 #include "node/link/observed/sighting.h"
 #include "node/tracking/machines/machines_who.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_facts.h"
+#include "store/model/lookup/lookup_facts.h"
+#include "store/model/state/levels.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,9 +8,9 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/lookup_once.h"
-#include "store/model/lookup_secret.h"
-#include "store/model/record.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_secret.h"
+#include "store/model/state/record.h"
 #include "store/model/state_level.h"
 
 #include <assert.h>

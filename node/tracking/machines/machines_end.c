@@ -2,7 +2,7 @@
 
 #include "proto/msg/once_text.h"
 #include "proto/wire/dhcp4_names.h"
-#include "store/model/lookup_once.h"
+#include "store/model/lookup/lookup_once.h"
 
 #include <assert.h>
 #include <stdio.h>

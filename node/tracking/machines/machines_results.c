@@ -9,10 +9,10 @@
 #include "node/tracking/machines/machines_unproven.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
-#include "store/model/census.h"
-#include "store/model/lookup_once.h"
-#include "store/model/message.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/state/census.h"
 #include "store/model/state_level.h"
+#include "store/model/update/message.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 #include "node/tracking/machines/machines_secrets.h"
 
 #include "proto/rule/rule.h"
-#include "store/model/lookup_once.h"
-#include "store/model/lookup_secret.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_secret.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -17,7 +17,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <stdio.h>
 #include <stdlib.h>

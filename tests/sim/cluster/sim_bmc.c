@@ -5,7 +5,7 @@
 #include "tests/sim/cluster/sim_rollout.h"
 
 #include "node/manage/rollout/rollout_power.h"
-#include "store/model/lookup_rollout.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #define TICK_US (200 * SIM_MS) /* ADMIN_TICK_MS */
 

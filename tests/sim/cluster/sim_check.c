@@ -8,7 +8,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/derived_ip.h"
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * machines [P10]. */
 #include "tests/sim/cluster/sim_rollout.h"
 
-#include "store/model/lookup_rollout.h"
+#include "store/model/lookup/lookup_rollout.h"
 
 #include <string.h>
 

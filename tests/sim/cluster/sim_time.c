@@ -1,5 +1,5 @@
 /* tests/sim/cluster/sim_time.c: clocks that are wrong by hours or years, on any number of nodes, and
- * the check that real time follows them once they are right (store/model/real_time.h). */
+ * the check that real time follows them once they are right (store/model/state/real_time.h). */
 #include "tests/sim/cluster/sim.h"
 
 #include <inttypes.h>

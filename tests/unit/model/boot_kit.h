@@ -3,7 +3,7 @@
 #define TESTS_UNIT_MODEL_BOOT_KIT_H
 
 #include "proto/msg/msg_copy.h"
-#include "store/model/lookup_once.h"
+#include "store/model/lookup/lookup_once.h"
 #include "tests/unit/model/model_kit.h"
 
 #define ONCE(name) PXE__ONCE_STATE__ONCE_##name

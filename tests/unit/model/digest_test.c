@@ -1,4 +1,4 @@
-#include "store/model/digest.h"
+#include "store/model/state/digest.h"
 #include "tests/unit/model/model_kit.h"
 
 static void add(struct digest *digest, const char *key, const char *value)

@@ -2,7 +2,7 @@
  * address. */
 #include "tests/unit/model/model_kit.h"
 
-#include "store/model/internal.h"
+#include "store/model/state/internal.h"
 
 #define IP(last) (0x0a000000u + (last))
 

@@ -1,7 +1,7 @@
 /* No unwanted erasure [P10]: permits, the machine that a boot belongs to, and locks. */
 #include "proto/msg/msg_copy.h"
-#include "store/model/lookup_once.h"
-#include "store/model/lookup_serial.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_serial.h"
 #include "tests/unit/model/boot_kit.h"
 
 /* Hosts n1 and n2 are machines 1 and 2. */

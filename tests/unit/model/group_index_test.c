@@ -3,7 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/rule/match.h"
-#include "store/model/group_index.h"
+#include "store/model/state/group_index.h"
 
 #define GROUPS RULE_GROUPS_MAX
 #define TEXT   32

@@ -1,6 +1,6 @@
 /* Groups, guarded pools, shared networks, identities, BOOTP and leases of other servers. Kit: lease
  * 100 s, MCLT 20 s, offer 10 s, subnet lab 10.0.0.0/24 with the pool .10 to .19. */
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 #include "tests/unit/model/model_kit.h"
 
 #define IP(last) (0x0a000000u + (last))

@@ -1,7 +1,7 @@
 /* Additional interfaces: the subnets that name them, and the members' addresses on them. */
 #include "tests/unit/model/model_kit.h"
 
-#include "store/model/lookup_interface.h"
+#include "store/model/lookup/lookup_interface.h"
 
 #define ADDRESS(vlan, host) (0xac100000u + ((vlan) << 8) + (host)) /* 172.16.vlan.host */
 

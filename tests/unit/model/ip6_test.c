@@ -3,8 +3,8 @@
 
 #include "proto/base/sha256.h"
 #include "proto/rule/derived_ip.h"
-#include "store/model/levels.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/state/levels.h"
 
 #define NET      "2001:db8:20::"
 #define IP(tail) kit_address(NET tail)

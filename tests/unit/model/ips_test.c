@@ -1,8 +1,8 @@
 /* The state's addresses, read some at a time while it changes. */
 #include "tests/unit/model/random_command.h"
 
-#include "store/model/internal.h"
-#include "store/model/lease_order.h"
+#include "store/model/state/internal.h"
+#include "store/model/state/lease_order.h"
 
 #define IPS_MAX 4096
 

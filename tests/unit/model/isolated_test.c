@@ -10,7 +10,7 @@
 #include "tests/unit/model/model_kit.h"
 
 #include "proto/rule/derived_ip.h"
-#include "store/model/lookup_ip6.h"
+#include "store/model/lookup/lookup_ip6.h"
 
 #define LISTED  32 /* addresses from the start of the subnet */
 #define CLIENTS 10

@@ -1,5 +1,5 @@
 /* Where service addresses go: rows of text "members | addresses and holders -> where they go". */
-#include "store/model/place.h"
+#include "store/model/lookup/place.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

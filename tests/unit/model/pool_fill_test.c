@@ -1,8 +1,8 @@
 /* A pool that is filled 64 addresses at a time is as if each had been judged by itself. */
 #include "tests/unit/model/model_kit.h"
 
-#include "store/model/mutate.h"
-#include "store/model/pool_fill.h"
+#include "store/model/update/mutate.h"
+#include "store/model/update/pool_fill.h"
 
 #define NET   0x0a000000u /* 10.0.0.0/21 */
 #define SIZE  2048u

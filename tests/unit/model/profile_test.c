@@ -1,5 +1,5 @@
 /* What levels and profiles may say about booting, and what a machine then gets. */
-#include "store/model/levels.h"
+#include "store/model/state/levels.h"
 #include "tests/unit/model/model_kit.h"
 
 #define ARCH_X64      7

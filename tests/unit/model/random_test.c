@@ -1,7 +1,7 @@
 /* Random commands: nodes stay equal, and hostile bytes do no harm. */
 #include "tests/unit/model/random_command.h"
 
-#include "store/model/internal.h"
+#include "store/model/state/internal.h"
 
 /* ---- equality ---- */
 

@@ -1,5 +1,5 @@
 /* The mapping from cluster time to real time. */
-#include "store/model/real_time.h"
+#include "store/model/state/real_time.h"
 #include "tests/unit/model/model_kit.h"
 
 #define HOUR_MS  INT64_C(3600000)

@@ -8,7 +8,7 @@
 
 #include "proto/base/array.h"
 #include "proto/rule/kind.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 static void each_kind_has_a_letter_of_its_own(void **state)
 {

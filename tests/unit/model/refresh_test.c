@@ -1,6 +1,6 @@
 /* A model that is only read follows the stored records: after any change it is what a model loaded
  * anew would be, and only what differs was touched. */
-#include "store/model/refresh.h"
+#include "store/model/update/refresh.h"
 #include "tests/unit/model/model_kit.h"
 
 #define HOSTS  12

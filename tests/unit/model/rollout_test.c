@@ -1,5 +1,5 @@
 /* Rollouts: batches, stops, what withdraws a host, power commands, the pinned profile and the history. */
-#include "store/model/lookup_rollout.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "tests/unit/model/boot_kit.h"
 
 #define HOSTS 6

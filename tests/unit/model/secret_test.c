@@ -2,7 +2,7 @@
  * configuration may do meanwhile. */
 #include "tests/unit/model/model_kit.h"
 
-#include "store/model/lookup_secret.h"
+#include "store/model/lookup/lookup_secret.h"
 
 #define ONCE(name) PXE__ONCE_STATE__ONCE_##name
 #define END(name)  PXE__BOOT_END_KIND__BOOT_END_##name

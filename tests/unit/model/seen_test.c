@@ -1,5 +1,5 @@
 /* What is known of the machines on the segment. */
-#include "store/model/usage.h"
+#include "store/model/lookup/usage.h"
 #include "tests/unit/model/model_kit.h"
 
 static int setup(void **state)

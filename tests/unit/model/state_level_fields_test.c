@@ -1,7 +1,7 @@
 /* tests/unit/model/state_level_fields_test.c: what a level does not have is refused, and what an
  * older writer does not know is kept. */
 #include "model_kit.h"
-#include "store/model/state_level_fields.h"
+#include "store/model/update/state_level_fields.h"
 #include "tests/unit/beside.h"
 
 /* As if these had come later. */

@@ -1,9 +1,9 @@
 /* A still shows the state of its moment, whatever the model does while it is read. */
 #include "tests/unit/model/model_kit.h"
 
-#include "store/model/internal.h"
-#include "store/model/mutate.h"
-#include "store/model/still.h"
+#include "store/model/lookup/still.h"
+#include "store/model/state/internal.h"
+#include "store/model/update/mutate.h"
 
 #define IP(last) (0x0a000000u + (last))
 #define LEASES   8

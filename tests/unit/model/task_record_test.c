@@ -1,5 +1,5 @@
 /* The tasks that the cluster remembers for retries. */
-#include "store/model/task_record.h"
+#include "store/model/apply/task_record.h"
 #include "tests/unit/model/model_kit.h"
 
 static const Pxe__TaskRecord *find(const struct kit *kit, uint64_t number)

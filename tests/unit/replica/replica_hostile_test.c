@@ -1,6 +1,6 @@
 /* What a member may send that no correct one does: it is counted and dropped, the node goes on; and
  * what it does when states differ. */
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 #include "store/raft/raft.h"
 #include "store/replica/replica_impl.h"
 #include "tests/unit/replica/support/cluster.h"

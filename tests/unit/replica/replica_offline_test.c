@@ -1,5 +1,5 @@
 /* The disk of a stopped node: looked at, recovered, restored. */
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 #include "store/replica/replica_offline.h"
 #include "tests/unit/free_port.h"
 #include "tests/unit/replica/support/cluster.h"

@@ -1,7 +1,7 @@
 /* Disc images that genisoimage made and the test then changed: UDF structures that genisoimage does not
  * write, and seeded damage to the metadata. */
-#include "ctl/image/image_archive.h"
-#include "ctl/image/temp_tree.h"
+#include "ctl/image/media/temp_tree.h"
+#include "ctl/image/transfer/image_archive.h"
 #include "proto/base/little_endian.h"
 
 #include <fcntl.h>

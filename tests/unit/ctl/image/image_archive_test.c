@@ -1,7 +1,7 @@
 /* Archives as trees: good ones come out as they went in, hostile ones are refused whole with the
  * entry named. All are made here. */
-#include "ctl/image/image_archive.h"
-#include "ctl/image/temp_tree.h"
+#include "ctl/image/media/temp_tree.h"
+#include "ctl/image/transfer/image_archive.h"
 
 #include <archive.h>
 #include <archive_entry.h>

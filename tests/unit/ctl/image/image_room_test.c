@@ -1,5 +1,5 @@
 /* What of an image must be sent, as far as that can be known before it is hashed. */
-#include "ctl/image/image_room.h"
+#include "ctl/image/transfer/image_room.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* The upload against a node that is played here: one that obeys, an old one, one that is busy, one
  * that holds a part. */
-#include "ctl/image/image_upload.h"
+#include "ctl/image/transfer/image_upload.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

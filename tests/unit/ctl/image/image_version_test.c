@@ -1,6 +1,6 @@
 /* Which version of an image is meant, how two differ, what boot loaders are called. */
-#include "ctl/image/image_diff.h"
-#include "ctl/image/loaders.h"
+#include "ctl/image/transfer/image_diff.h"
+#include "ctl/image/transfer/loaders.h"
 #include "ctl/object/image_ref.h"
 #include "proto/value/edit_message.h"
 

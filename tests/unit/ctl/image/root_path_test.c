@@ -1,6 +1,6 @@
 /* What paths of a root file system mean: what is left out, which files are kernels, which names are
  * none. */
-#include "ctl/image/root_path.h"
+#include "ctl/image/root/root_path.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Root file systems as they are read: what a tar may not hold, what a finished one should not. */
-#include "ctl/image/root_survey.h"
+#include "ctl/image/root/root_survey.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

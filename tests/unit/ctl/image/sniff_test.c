@@ -1,5 +1,5 @@
 /* What counts as a web page or an empty file. */
-#include "ctl/image/sniff.h"
+#include "ctl/image/media/sniff.h"
 
 #include "proto/base/array.h"
 

@@ -1,5 +1,5 @@
 /* A directory that goes with the command that made it, however and whenever that ends. */
-#include "ctl/image/temp_tree.h"
+#include "ctl/image/media/temp_tree.h"
 
 #include <fcntl.h>
 #include <glob.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_CTL_IMPORT_ASKER_H
 #define TESTS_UNIT_CTL_IMPORT_ASKER_H
 
-#include "ctl/import/common/old.h"
+#include "ctl/import/source/old.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

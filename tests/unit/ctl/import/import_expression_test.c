@@ -1,6 +1,6 @@
 /* Conditions of ISC dhcpd and Kea hold for whom they hold there: dhcpd 4.4.3 and Kea 2.2 said so of the
  * same machine, a network card's ROM. */
-#include "ctl/import/common/import_expression.h"
+#include "ctl/import/source/import_expression.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

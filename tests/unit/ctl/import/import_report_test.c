@@ -1,8 +1,8 @@
 /* What an importer does not carry over is reported; what is harmless is not. */
-#include "ctl/import/common/old_load.h"
 #include "ctl/import/dhcpd/import_dhcpd.h"
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "ctl/import/kea/import_kea.h"
+#include "ctl/import/source/old_load.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* What a server of before is told, as a site file that says the same: boots by asking, groups in the order
  * in which they override each other. */
-#include "ctl/import/common/old.h"
+#include "ctl/import/source/old.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

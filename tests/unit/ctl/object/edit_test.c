@@ -1,7 +1,7 @@
 /* Options into objects: what is named changes and nothing else; wrong values are told and change
  * nothing that is sent. */
 #include "ctl/commands.h"
-#include "ctl/image/profile_root.h"
+#include "ctl/image/profile/profile_root.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 #include "proto/base/text.h"

@@ -5,7 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

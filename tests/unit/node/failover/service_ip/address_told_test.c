@@ -1,7 +1,7 @@
 /* HTTP connections as the nodes tell each other of them. */
 #include "node/failover/service_ip/address_told.h"
 #include "proto/msg/msg_ip.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

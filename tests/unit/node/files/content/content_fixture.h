@@ -8,7 +8,7 @@
 #include "proto/msg/records.pb-c.h"
 #include "store/blob/blob.h"
 #include "store/kv/kv.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 
 #include <assert.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* Which settings a change changes. */
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The doors answer to a new key of the API, or stay as they were. */
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 
 #include "tests/unit/node/manage/admin/admin_rig.h"
 

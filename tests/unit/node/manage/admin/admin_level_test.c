@@ -2,7 +2,7 @@
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
 #include "node/daemon/daemon_level.h"
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "proto/msg/backup.h"
 
 static int setup_old(void **state)

@@ -1,7 +1,7 @@
 /* When a limit becomes a warning, and when a problem. */
 #include "node/files/tftp/tftp_server.h"
-#include "node/manage/admin/admin_limits.h"
-#include "store/model/levels.h"
+#include "node/manage/admin/status/admin_limits.h"
+#include "store/model/state/levels.h"
 #include "tests/unit/model/model_kit.h"
 
 struct site {

@@ -2,9 +2,9 @@
  * only the changes. They are asked for as the HTTP API does, whose replies come in the same turn. */
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
-#include "node/manage/admin/admin_impl.h"
-#include "store/model/mutate.h"
-#include "store/model/recent.h"
+#include "node/manage/admin/server/admin_impl.h"
+#include "store/model/state/recent.h"
+#include "store/model/update/mutate.h"
 
 #include <sodium.h>
 

@@ -1,5 +1,5 @@
 /* The status as Prometheus reads it. */
-#include "node/manage/admin/admin_metrics.h"
+#include "node/manage/admin/status/admin_metrics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

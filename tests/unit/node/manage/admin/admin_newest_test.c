@@ -1,7 +1,7 @@
 /* A node that lags behind, and who asks it for what another one has just confirmed. */
 #include "tests/unit/replica/support/cluster.h"
 
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "proto/msg/admin.pb-c.h"
 
 #include <setjmp.h>

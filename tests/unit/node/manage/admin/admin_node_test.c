@@ -5,7 +5,7 @@
 #include "proto/msg/journal.pb-c.h"
 
 #include "node/daemon/daemon_offline.h"
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "proto/msg/backup.h"
 
 struct seen {

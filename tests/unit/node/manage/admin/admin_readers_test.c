@@ -1,5 +1,5 @@
 /* How many machines read from images, and how many of them from versions that were replaced. */
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 
 enum { OLD = 1, NEW };

@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_NODE_MANAGE_ADMIN_ADMIN_RIG_H
 #define TESTS_UNIT_NODE_MANAGE_ADMIN_ADMIN_RIG_H
 
-#include "node/manage/admin/admin.h"
+#include "node/manage/admin/server/admin.h"
 #include "proto/cred/keyfile.h"
 #include "proto/cred/token.h"
 #include "proto/msg/admin.pb-c.h"

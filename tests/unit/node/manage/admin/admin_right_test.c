@@ -1,5 +1,5 @@
 /* Who may ask what. */
-#include "node/manage/admin/admin_right.h"
+#include "node/manage/admin/server/admin_right.h"
 
 #include "proto/rule/kind.h"
 

@@ -1,5 +1,5 @@
 /* What the audit may keep of a value. */
-#include "node/manage/admin/admin_values.h"
+#include "node/manage/admin/server/admin_values.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

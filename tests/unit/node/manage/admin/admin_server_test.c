@@ -1,6 +1,6 @@
 /* The admin server over its three doors, with a real one-node cluster behind it: disk, consensus,
  * model. */
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
 /* ---- tests */

@@ -1,5 +1,5 @@
 /* Real time in replies, and cluster time in requests. */
-#include "node/manage/admin/admin_time.h"
+#include "node/manage/admin/server/admin_time.h"
 #include "proto/msg/msg_copy.h"
 
 #include <setjmp.h>

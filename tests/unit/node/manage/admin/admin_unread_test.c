@@ -1,5 +1,5 @@
 /* Clients that ask and do not read: what that may cost the node, and that nobody else pays for it. */
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
 #define UNREAD_MAX   (1u << 20)

@@ -1,5 +1,5 @@
 /* What `status` says of hosts whose UUID does not tell their machine from others. */
-#include "node/manage/admin/admin_uuid.h"
+#include "node/manage/admin/status/admin_uuid.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 
 struct told {

@@ -1,6 +1,6 @@
 /* Requests of the HTTP API as steps: what is asked of the node, and what the client gets for its
  * replies. */
-#include "node/manage/admin/admin_right.h"
+#include "node/manage/admin/server/admin_right.h"
 #include "node/manage/api/api_body.h"
 #include "node/manage/api/api_call.h"
 #include "node/manage/api/api_input.h"

@@ -1,5 +1,5 @@
 /* Questions of the API's threads to a real node: answered as those of pxectl, so many and no more. */
-#include "node/manage/admin/admin_impl.h"
+#include "node/manage/admin/server/admin_impl.h"
 #include "node/manage/api/api_desk.h"
 #include "tests/unit/node/manage/admin/admin_rig.h"
 

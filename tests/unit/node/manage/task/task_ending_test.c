@@ -1,6 +1,6 @@
 /* The result of a task, as the cluster stores it for retries. */
 #include "node/manage/task/task_ending.h"
-#include "store/model/task_record.h"
+#include "store/model/apply/task_record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

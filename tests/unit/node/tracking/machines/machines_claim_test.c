@@ -2,7 +2,7 @@
  * when the claimer is told, ended by the system; and machines that become records. */
 #include "node/tracking/machines/machines.h"
 #include "node/tracking/machines/machines_inventory.h"
-#include "store/model/record.h"
+#include "store/model/state/record.h"
 #include "tests/unit/node/manage/admin/admin_rig.h"
 
 struct told {

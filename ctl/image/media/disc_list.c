@@ -1,0 +1,86 @@
+#include "ctl/image/media/disc_list.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
+#include <string.h>
+
+struct disc_entry *disc_list_append(struct disc_list *list, const char *path, enum disc_kind kind)
+{
+	ARRAY_PUSH(list->entries, list->count,
+		(struct disc_entry){.path = mem_strdup(path), .kind = kind});
+	return &list->entries[list->count - 1];
+}
+
+int disc_list_add(struct disc_list *list, const struct unpack *unpack, size_t parent,
+	const char *name, enum disc_kind kind)
+{
+	const char *above = list->entries[parent].path;
+	char joined[2 * PATH_MAX], path[PATH_MAX];
+	int result = unpack_check_count(unpack, list->count);
+
+	snprintf(joined, sizeof joined, "%s%s%s", above, above[0] != '\0' ? "/" : "", name);
+	if (result == CTL_OK &&
+		(name[0] == '\0' || strcmp(name, ".") == 0 || strchr(name, '/') != NULL))
+		result = unpack_refuse_source(unpack, joined, "a file name is corrupt");
+	if (result == CTL_OK)
+		result = unpack_path(unpack, joined, path);
+	if (result == CTL_OK)
+		disc_list_append(list, path, kind)->parent = parent;
+	return result;
+}
+
+int disc_list_check_loop(const struct disc_list *list, const struct unpack *unpack, size_t index)
+{
+	const struct disc_entry *entry = &list->entries[index];
+
+	while (index != 0) {
+		index = list->entries[index].parent;
+		if (list->entries[index].block == entry->block)
+			return unpack_refuse_source(
+				unpack, entry->path, "a directory contains itself");
+	}
+	return CTL_OK;
+}
+
+void disc_list_fini(struct disc_list *list)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		free(list->entries[i].path);
+		free(list->entries[i].target);
+		free(list->entries[i].udf_path);
+		free(list->entries[i].extents);
+	}
+	free(list->entries);
+	*list = (struct disc_list){0};
+}
+
+static char *put_utf8(char *to, uint32_t code)
+{
+	static const uint8_t lead[] = {0x00, 0xc0, 0xe0, 0xf0};
+	unsigned more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+
+	*to++ = (char)(lead[more] | code >> (6 * more));
+	while (more-- > 0)
+		*to++ = (char)(0x80 | (code >> (6 * more) & 0x3f));
+	*to = '\0';
+	return to;
+}
+
+bool disc_list_decode(char text[PATH_MAX], const uint8_t *from, size_t bytes, size_t unit_bytes)
+{
+	char *to = text + strlen(text);
+
+	for (size_t i = 0; i + unit_bytes <= bytes; i += unit_bytes) {
+		uint32_t code = unit_bytes == 1 ? from[i] : (uint32_t)(from[i] << 8 | from[i + 1]);
+		if (code >> 10 == 0x36 && i + 4 <= bytes && from[i + 2] >> 2 == 0x37) {
+			code = 0x10000 +
+			       ((code & 0x3ff) << 10 | (from[i + 2] & 3u) << 8 | from[i + 3]);
+			i += 2;
+		}
+		if (code == 0 || to + 5 > text + PATH_MAX)
+			return false;
+		to = put_utf8(to, code);
+	}
+	return true;
+}

@@ -1,0 +1,246 @@
+#include "ctl/image/media/unpack.h"
+
+#include "ctl/cli/show.h"
+#include "proto/base/array.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/msg/manifest.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define UNPACK_NAME_BYTES 96 /* of a name in a message */
+#define UNPACK_NOTES_MAX  20u
+
+/* ---- messages */
+
+static const char *printable(const char *path, char ret_text[UNPACK_NAME_BYTES])
+{
+	size_t i;
+
+	for (i = 0; i < UNPACK_NAME_BYTES - 1 && path[i] != '\0'; i++)
+		ret_text[i] = (unsigned char)path[i] < ' ' || path[i] == 0x7f ? '?' : path[i];
+	ret_text[i] = '\0';
+	return ret_text;
+}
+
+int unpack_refuse_entry(const struct unpack *unpack, const char *path, const char *why)
+{
+	char name[UNPACK_NAME_BYTES];
+
+	return ctl_fail(unpack->ctl, CTL_USAGE, "%s: entry '%s' %s; nothing was pushed",
+		unpack->source, printable(path, name), why);
+}
+
+int unpack_refuse_source(const struct unpack *unpack, const char *path, const char *why)
+{
+	char name[UNPACK_NAME_BYTES];
+	bool has_path = path != NULL && path[0] != '\0';
+
+	return ctl_fail(unpack->ctl, CTL_USAGE,
+		"%s is not a complete archive: %s%s%s%s; nothing was pushed. Download it again, "
+		"or push it as one file with --as-file",
+		unpack->source, why != NULL ? why : "it cannot be read",
+		has_path ? " (entry '" : "", has_path ? printable(path, name) : "",
+		has_path ? "')" : "");
+}
+
+int unpack_refuse_write(const struct unpack *unpack, const char *path)
+{
+	int error = errno;
+	char name[UNPACK_NAME_BYTES];
+
+	if (error == EEXIST || error == ENOTDIR || error == EISDIR || error == ELOOP) {
+		return unpack_refuse_entry(
+			unpack, path, "appears twice, or as both a file and a directory");
+	}
+	return ctl_fail(unpack->ctl, CTL_REFUSED,
+		"cannot write '%s' below %s: %s; nothing was pushed. Choose another directory "
+		"with TMPDIR=DIR",
+		printable(path, name), unpack->directory, strerror(error));
+}
+
+void unpack_leave_out(struct unpack *unpack, const char *path, const char *why)
+{
+	char name[UNPACK_NAME_BYTES];
+
+	if (unpack->left_out++ < UNPACK_NOTES_MAX)
+		ctl_note(unpack->ctl, "left out: %s: %s", printable(path, name), why);
+}
+
+void unpack_advance(struct unpack *unpack, uint64_t offset)
+{
+	if (offset > unpack->progress.done && offset <= unpack->progress.total)
+		progress_add(&unpack->progress, offset - unpack->progress.done);
+}
+
+void unpack_end(struct unpack *unpack)
+{
+	unpack->progress.done = unpack->progress.total;
+	progress_end(&unpack->progress);
+	if (unpack->left_out > UNPACK_NOTES_MAX) {
+		ctl_note(unpack->ctl, "left out: %zu more entries",
+			unpack->left_out - UNPACK_NOTES_MAX);
+	}
+}
+
+/* ---- names */
+
+int unpack_check_count(const struct unpack *unpack, size_t count)
+{
+	if (count <= UNPACK_ENTRIES_MAX)
+		return CTL_OK;
+	return ctl_fail(unpack->ctl, CTL_USAGE,
+		"%s has more than %d entries; nothing was pushed. Unpack it yourself and push the "
+		"directory",
+		unpack->source, UNPACK_ENTRIES_MAX);
+}
+
+static bool plain_path(const char *text, char ret_path[PATH_MAX])
+{
+	const char *from = text;
+	size_t bytes;
+
+	while (from[0] == '.' && from[1] == '/') {
+		from += 2;
+		from += strspn(from, "/");
+	}
+	bytes = strlen(from);
+	while (bytes > 0 && from[bytes - 1] == '/')
+		bytes--;
+	if (strcmp(from, ".") == 0 || (bytes == 0 && text[0] == '.')) {
+		ret_path[0] = '\0';
+		return true;
+	}
+	snprintf(ret_path, PATH_MAX, "%.*s", (int)(bytes < PATH_MAX ? bytes : PATH_MAX - 1), from);
+	return text[0] != '/' && manifest_path_is_plain(ret_path);
+}
+
+int unpack_path(const struct unpack *unpack, const char *name, char ret_path[PATH_MAX])
+{
+	if (plain_path(name, ret_path))
+		return CTL_OK;
+	return unpack_refuse_entry(unpack, name,
+		"has a name that is not allowed in an image: paths must be relative and at most "
+		"255 bytes long, without '..', backslashes or control characters");
+}
+
+int unpack_directories(const struct unpack *unpack, const char *path, bool self)
+{
+	char folder[PATH_MAX];
+	struct stat st;
+
+	for (const char *slash = path;; slash++) {
+		slash = strchrnul(slash, '/');
+		if (*slash == '\0' && !self)
+			return CTL_OK;
+		snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
+		if (mkdirat(unpack->root_fd, folder, 0700) != 0 &&
+			(errno != EEXIST ||
+				fstatat(unpack->root_fd, folder, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+				!S_ISDIR(st.st_mode)))
+			return unpack_refuse_write(unpack, path);
+		if (*slash == '\0')
+			return CTL_OK;
+	}
+}
+
+int unpack_link_add(struct unpack *unpack, const char *path, const char *target)
+{
+	if (target == NULL || target[0] == '\0' || strlen(target) >= PATH_MAX)
+		return unpack_refuse_entry(unpack, path, "is a link without a valid target");
+	ARRAY_PUSH(unpack->links, unpack->link_count,
+		(struct unpack_link){mem_strdup(path), mem_strdup(target)});
+	return CTL_OK;
+}
+
+int unpack_hard_link(struct unpack *unpack, const char *path, const char *target)
+{
+	char plain[PATH_MAX];
+	int result;
+
+	if (!plain_path(target, plain))
+		return unpack_refuse_entry(
+			unpack, path, "is a link that points outside the archive");
+	result = unpack_directories(unpack, path, false);
+	if (result != CTL_OK || linkat(unpack->root_fd, plain, unpack->root_fd, path, 0) == 0)
+		return result;
+	if (errno != ENOENT)
+		return unpack_refuse_write(unpack, path);
+	for (size_t i = 0; i < unpack->link_count; i++)
+		if (strcmp(unpack->links[i].path, plain) == 0)
+			return unpack_link_add(unpack, path, unpack->links[i].target);
+	return unpack_refuse_entry(unpack, path, "is a link to a missing file");
+}
+
+/* ---- files */
+
+static int reserve_room(struct unpack *unpack, const char *path, uint64_t bytes)
+{
+	char need[SHOW_BYTES], room[SHOW_BYTES], name[UNPACK_NAME_BYTES];
+
+	if (bytes <= unpack->room_bytes - unpack->written_bytes) {
+		unpack->written_bytes += bytes;
+		return CTL_OK;
+	}
+	return ctl_fail(unpack->ctl, CTL_REFUSED,
+		"%s does not fit: unpacking needs at least %s (up to entry '%s'), but %s has only "
+		"%s free. Choose another directory with TMPDIR=DIR",
+		unpack->source,
+		show_size(bytes > UINT64_MAX - unpack->written_bytes
+				  ? bytes
+				  : unpack->written_bytes + bytes,
+			need),
+		printable(path, name), unpack->directory, show_size(unpack->room_bytes, room));
+}
+
+int unpack_file_open(
+	struct unpack *unpack, const char *path, uint64_t bytes, struct unpack_file *ret_file)
+{
+	int result = unpack_directories(unpack, path, false);
+
+	if (result == CTL_OK && bytes > INT64_MAX)
+		result = unpack_refuse_entry(unpack, path, "has an invalid size");
+	if (result == CTL_OK)
+		result = reserve_room(unpack, path, bytes);
+	if (result != CTL_OK)
+		return result;
+	*ret_file = (struct unpack_file){.path = path,
+		.fd = openat(unpack->root_fd, path,
+			O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600),
+		.bytes = bytes};
+	return ret_file->fd >= 0 ? CTL_OK : unpack_refuse_write(unpack, path);
+}
+
+int unpack_file_write(struct unpack *unpack, struct unpack_file *file, uint64_t offset,
+	const void *data, size_t bytes)
+{
+	const char *from = data;
+
+	if (offset > (uint64_t)INT64_MAX - bytes)
+		return unpack_refuse_entry(unpack, file->path, "has an invalid size");
+	if (offset + bytes > file->bytes) {
+		int result = reserve_room(unpack, file->path, offset + bytes - file->bytes);
+		if (result != CTL_OK)
+			return result;
+		file->bytes = offset + bytes;
+	}
+	if (bytes > 0 && from[0] == '\0' && memcmp(from, from + 1, bytes - 1) == 0)
+		return CTL_OK; /* zeros become a hole */
+	if (lseek(file->fd, (off_t)offset, SEEK_SET) < 0 ||
+		file_write_all(file->fd, data, bytes) != 0)
+		return unpack_refuse_write(unpack, file->path);
+	return CTL_OK;
+}
+
+int unpack_file_close(const struct unpack *unpack, const struct unpack_file *file, int result)
+{
+	if (result == CTL_OK && ftruncate(file->fd, (off_t)file->bytes) != 0)
+		result = unpack_refuse_write(unpack, file->path);
+	if (close(file->fd) != 0 && result == CTL_OK)
+		result = unpack_refuse_write(unpack, file->path);
+	return result;
+}

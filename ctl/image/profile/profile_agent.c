@@ -1,0 +1,170 @@
+#include "ctl/image/profile/profile_agent.h"
+
+#include "ctl/object/edit.h"
+#include "ctl/object/image_ref.h"
+#include "ctl/system/recipe_profile.h"
+#include "proto/rule/agent.h"
+#include "proto/rule/warning.h"
+#include "proto/wire/disk_map.h"
+
+#include <string.h>
+
+#define JOB_BEGIN                                                                                  \
+	"{\"mac\": \"{{mac}}\", \"nodes\": \"{{base_urls}}\",\n"                                   \
+	" \"phone_home\": \"{{phone_home}}\",\n"
+
+static const char inspection_job[] =
+	JOB_BEGIN " {{#vars.lldp_wait}}\"lldp_wait\": {{vars.lldp_wait|json}},{{/vars.lldp_wait}}\n"
+		  " \"once\": \"{{#once}}{{once}}{{/once}}\"}\n";
+
+static const char disk_job[] =
+	JOB_BEGIN AGENT_JOB_DISK " \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"}\n";
+
+static const char meta_data[] = "instance-id: {{mac_dash}}-{{once}}\n"
+				"local-hostname: {{hostname|json}}\n"
+				"{{#vars.ssh_key}}\n"
+				"public-keys: {{vars.ssh_key|list}}\n"
+				"{{/vars.ssh_key}}\n";
+
+/* By itself, cloud-init configures only IPv4, and may choose another card. */
+static const char network_config[] = "version: 2\n"
+				     "ethernets:\n"
+				     "  boot:\n"
+				     "    match: {macaddress: \"{{mac}}\"}\n"
+				     "    dhcp-identifier: mac\n"
+				     "    dhcp4: {{#ip4}}true{{/ip4}}{{^ip4}}false{{/ip4}}\n"
+				     "{{^ip4}}\n"
+				     "    dhcp6: true\n"
+				     "{{/ip4}}\n";
+
+static bool has_file(const Pxe__ImageVersion *version, const char *path)
+{
+	for (size_t i = 0; i < version->n_files; i++)
+		if (strcmp(version->files[i]->path, path) == 0)
+			return true;
+	return false;
+}
+
+/* NULL after printing the error. */
+static const Pxe__ImageVersion *find_image(const struct ctl *ctl, const struct image_lists *lists,
+	const char *name, const char *file, const char *remedy)
+{
+	const Pxe__ImageVersion *version = NULL;
+	struct image_ref ref;
+	char error[400];
+
+	if (image_ref_parse(name, &ref, error, sizeof error) == 0)
+		version = image_lists_find(lists, &ref, error, sizeof error);
+	if (version != NULL && has_file(version, file))
+		return version;
+	ctl_fail(ctl, CTL_NOT_FOUND, "image %s %s: %s", name,
+		version == NULL ? "does not exist" : "is of another kind", remedy);
+	return NULL;
+}
+
+static int use_images(struct ctl *ctl, Pxe__Profile *profile)
+{
+	struct image_lists lists;
+	int result = image_lists_load(ctl, &lists);
+
+	if (result != CTL_OK)
+		return result;
+	if (profile->image[0] == '\0')
+		edit_set_text(&profile->image, PROFILE_AGENT_IMAGE);
+	const Pxe__ImageVersion *agent = find_image(ctl, &lists, profile->image, "agent.img",
+		strstr(profile->image, "arm64") != NULL ? "run pxectl image add-agent --arch arm64"
+							: "run pxectl image add-agent");
+	if (agent == NULL ||
+		(profile->disk_image[0] != '\0' &&
+			find_image(ctl, &lists, profile->disk_image, DISK_MAP_FILE,
+				"push a disk image with pxectl image push NAME FILE --disk") ==
+				NULL))
+		return CTL_NOT_FOUND;
+	edit_set_text(&profile->kernel, "vmlinuz");
+	edit_clear_texts(&profile->initrd, &profile->n_initrd);
+	edit_append_text(&profile->initrd, &profile->n_initrd, "agent.img", strlen("agent.img"));
+	edit_set_text(&profile->shim, has_file(agent, "shimx64.efi")    ? "shimx64.efi"
+				      : has_file(agent, "shimaa64.efi") ? "shimaa64.efi"
+									: "");
+	return CTL_OK;
+}
+
+static void add_template(Pxe__Profile *profile, const char *name, const char *text)
+{
+	if (recipe_profile_template(profile, name) != NULL)
+		return;
+	Pxe__Template *template = edit_new(&pxe__template__descriptor);
+	edit_set_text(&template->name, name);
+	edit_set_text(&template->text, text);
+	edit_append_message(&profile->templates, &profile->n_templates, template);
+}
+
+static void list_seed(Pxe__Profile *profile)
+{
+	static const char *const names[] = {AGENT_JOB, AGENT_CLOUD_FILES};
+
+	edit_clear_texts(&profile->seed, &profile->n_seed);
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		if (recipe_profile_template(profile, names[i]) != NULL)
+			edit_append_text(
+				&profile->seed, &profile->n_seed, names[i], strlen(names[i]));
+}
+
+static bool has_private_key(const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_vars; i++)
+		if (strcmp(profile->vars[i]->name, "ssh_key") == 0)
+			return warning_has_private_key(profile->vars[i]->value);
+	return false;
+}
+
+/* cloud-init would not recognise user-data that begins with a byte order mark. */
+static void remove_byte_order_mark(Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_templates; i++) {
+		char *text = profile->templates[i]->text;
+
+		if (strcmp(profile->templates[i]->name, "user-data") == 0 &&
+			strncmp(text, "\xef\xbb\xbf", 3) == 0)
+			memmove(text, text + 3, strlen(text + 3) + 1);
+	}
+}
+
+static void add_disk_templates(Pxe__Profile *profile)
+{
+	add_template(profile, AGENT_JOB, disk_job);
+	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
+	add_template(profile, "meta-data", meta_data);
+	add_template(profile, "user-data", AGENT_EMPTY_USER_DATA);
+	add_template(profile, "network-config", network_config);
+}
+
+int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
+{
+	bool writes_disk = profile->disk_image[0] != '\0';
+
+	if (!writes_disk && recipe_profile_template(profile, AGENT_ONCE) != NULL &&
+		command_text(in, "disk-image") != NULL)
+		return ctl_fail(ctl, CTL_USAGE,
+			"this profile needs a disk image: name one, or remove the profile");
+	if (!writes_disk && profile->ends != PXE__ENDS__ENDS_INVENTORY)
+		return CTL_OK;
+	if (writes_disk && profile->ends == PXE__ENDS__ENDS_INVENTORY)
+		return ctl_fail(
+			ctl, CTL_USAGE, "an inspection writes no disk image: add another profile");
+	if (writes_disk && has_private_key(profile))
+		return ctl_fail(ctl, CTL_USAGE,
+			"ssh_key is a private key: give the content of its .pub file");
+	if (writes_disk) {
+		profile->ends = PXE__ENDS__ENDS_REPORT;
+		remove_byte_order_mark(profile);
+		add_disk_templates(profile);
+	} else {
+		add_template(profile, AGENT_JOB, inspection_job);
+	}
+	list_seed(profile);
+	return profile->kernel[0] == '\0' || command_text(in, "image") != NULL ||
+			       command_text(in, "disk-image") != NULL
+		       ? use_images(ctl, profile)
+		       : CTL_OK;
+}

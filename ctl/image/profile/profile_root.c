@@ -1,0 +1,337 @@
+#include "ctl/image/profile/profile_root.h"
+
+#include "ctl/client/client.h"
+#include "ctl/image/root/root_facts.h"
+#include "ctl/image/root/root_image.h"
+#include "ctl/image/root/root_initrd.h"
+#include "ctl/image/transfer/image_list.h"
+#include "ctl/object/edit.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/rule/defaults.h"
+
+#include <string.h>
+
+#define TREE_URL   "{{image_url}}/" ROOT_IMAGE_TREE
+#define TREE_MOUNT "{{root_server}}:/{{image}}"
+#define EACH       " systemd.hostname={{hostname}}"
+/* Not ip=dhcp: dracut gives that address the lease's lifetime, and who was held up for longer would
+ * lose the network under its root. */
+#define DRACUT_NETWORK                                                                             \
+	" ip={{ip}}::{{gateway}}:{{netmask}}:{{hostname}}::none rd.neednet=1 "                     \
+	"rd.live.overlay.overlayfs=1"
+
+enum root_way { ROOT_BY_NFS, ROOT_BY_HTTP };
+
+static const struct {
+	enum root_system system;
+	enum root_way way;
+	const char *args, *in_memory; /* what --in-memory adds; NULL: it is so anyway */
+	bool tried;
+} lines[] = {
+	{ROOT_LIVE_BOOT, ROOT_BY_NFS,
+		"boot=live netboot=nfs nfsroot=" TREE_MOUNT " ip=dhcp panic=10" EACH, " toram",
+		true},
+	{ROOT_LIVE_BOOT, ROOT_BY_HTTP, "boot=live fetch=" TREE_URL " ip=dhcp panic=10" EACH, NULL,
+		true},
+	{ROOT_DRACUT, ROOT_BY_NFS,
+		"root=live:nfs://{{root_server}}/{{image}}/" ROOT_IMAGE_TREE DRACUT_NETWORK EACH,
+		" rd.live.ram=1", true},
+	{ROOT_DRACUT, ROOT_BY_HTTP, "root=live:" TREE_URL DRACUT_NETWORK EACH, NULL, true},
+	{ROOT_CASPER, ROOT_BY_NFS,
+		"boot=casper netboot=nfs nfsroot=" TREE_MOUNT " live-media-path=live ip=dhcp" EACH,
+		" toram", false},
+};
+
+static int find_line(enum root_system system, enum root_way way)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
+		if (lines[i].system == system && lines[i].way == way)
+			return (int)i;
+	return -1;
+}
+
+/* ---- arguments that are there */
+
+struct written {
+	int line; /* -1: --root did not write them */
+	bool in_memory;
+	const char *more; /* what was added; "" nothing */
+};
+
+static bool is_end_of_word(char next)
+{
+	return next == ' ' || next == '\0';
+}
+
+static struct written read_written(const char *args)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(lines); i++) {
+		const char *memory = lines[i].in_memory, *rest;
+		struct written written = {.line = (int)i};
+		if (strncmp(args, lines[i].args, strlen(lines[i].args)) != 0)
+			continue;
+		rest = args + strlen(lines[i].args);
+		if (memory != NULL && strncmp(rest, memory, strlen(memory)) == 0 &&
+			is_end_of_word(rest[strlen(memory)])) {
+			written.in_memory = true;
+			rest += strlen(memory);
+		}
+		if (is_end_of_word(rest[0])) {
+			written.more = rest + strspn(rest, " ");
+			return written;
+		}
+	}
+	return (struct written){.line = -1, .more = ""};
+}
+
+bool profile_root_needs_nfs(const Pxe__Profile *profile)
+{
+	struct written written = read_written(profile->args);
+
+	return written.line >= 0 && lines[written.line].way == ROOT_BY_NFS && !written.in_memory;
+}
+
+/* Do they say by themselves where the root is? */
+static bool names_root(const char *args)
+{
+	static const char *const words[] = {"root=", "boot=", "nfsroot=", "fetch="};
+
+	for (const char *at = args; *at != '\0'; at += strspn(at, " ")) {
+		for (size_t i = 0; i < ARRAY_COUNT(words); i++)
+			if (strncmp(at, words[i], strlen(words[i])) == 0)
+				return true;
+		at += strcspn(at, " ");
+	}
+	return false;
+}
+
+/* ---- what is in the image */
+
+static int find_facts(struct ctl *ctl, const char *image, struct root_facts *ret_facts)
+{
+	const Pxe__ImageVersion *version = NULL;
+	struct image_lists lists;
+	struct image_ref ref;
+	char error[400];
+	int result;
+
+	if (image_ref_parse(image, &ref, error, sizeof error) != 0)
+		return ctl_fail(ctl, CTL_USAGE, "--root: %s", error);
+	result = image_lists_load(ctl, &lists);
+	if (result == CTL_OK &&
+		(version = image_lists_find(&lists, &ref, error, sizeof error)) == NULL) {
+		result = ctl_fail(ctl, CTL_NOT_FOUND,
+			"%s\n  Push the root file system first: pxectl image push %s DIR --root",
+			error, ref.name);
+	}
+	if (result == CTL_OK)
+		result = image_list_fill(ctl, lists.members, version);
+	if (result == CTL_OK && root_facts_file(version) == NULL) {
+		result = ctl_fail(ctl, CTL_USAGE,
+			"image %s is not a root file system image; push it with --root: pxectl "
+			"image push %s DIR --root",
+			ref.name, ref.name);
+	}
+	if (result == CTL_OK)
+		result = root_facts_fetch(ctl, &lists, version, ret_facts);
+	return result;
+}
+
+/* ---- the profile */
+
+static void set_args(int line, bool in_memory, const char *more, Pxe__Profile *profile)
+{
+	const char *memory =
+		in_memory && lines[line].in_memory != NULL ? lines[line].in_memory : "";
+	char *all =
+		mem_printf("%s%s%s%s", lines[line].args, memory, more[0] != '\0' ? " " : "", more);
+
+	edit_set_text(&profile->args, all);
+	free(all);
+}
+
+/* --args without --root: the machine keeps its root. */
+static int keep_root(const struct ctl *ctl, const struct invocation *in, const char *args_before,
+	Pxe__Profile *profile)
+{
+	const char *more = command_text(in, "args");
+	struct written written = read_written(args_before);
+
+	if (more == NULL || names_root(more) || command_text(in, "kernel") != NULL ||
+		command_text(in, "initrd") != NULL)
+		return CTL_OK;
+	if (written.line >= 0) {
+		set_args(written.line, written.in_memory, edit_is_none(more) ? "" : more, profile);
+	} else if (strstr(args_before, "{{root_server}}") != NULL ||
+		   strstr(args_before, ROOT_IMAGE_TREE) != NULL) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"--args would remove the arguments that mount the root file system. Add "
+			"--root %s, or give the complete arguments, which are currently: %s",
+			profile->image, args_before);
+	}
+	return CTL_OK;
+}
+
+static enum root_way way_of(const struct invocation *in, const char *args_before)
+{
+	const char *by = command_text(in, "by");
+	int line = read_written(args_before).line;
+
+	if (by != NULL)
+		return strcmp(by, "http") == 0 ? ROOT_BY_HTTP : ROOT_BY_NFS;
+	return line >= 0 ? lines[line].way : ROOT_BY_NFS;
+}
+
+static int check_options(const struct ctl *ctl, const struct invocation *in)
+{
+	static const char *const others[] = {"image", "kernel", "initrd", "script", "local"};
+	const char *by = command_text(in, "by");
+
+	if (command_text(in, "root") == NULL) {
+		return by == NULL && !command_flag(in, "in-memory")
+			       ? CTL_OK
+			       : ctl_fail(ctl, CTL_USAGE, "--by and --in-memory require --root");
+	}
+	for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
+		const char *value = command_text(in, others[i]);
+		if (command_flag(in, others[i]) && (value == NULL || !edit_is_none(value))) {
+			return ctl_fail(ctl, CTL_USAGE, "--root determines what boots: remove --%s",
+				others[i]);
+		}
+	}
+	return by == NULL || strcmp(by, "nfs") == 0 || strcmp(by, "http") == 0
+		       ? CTL_OK
+		       : ctl_fail_field(ctl, "by", CTL_USAGE, "--by %s: expected nfs or http", by);
+}
+
+static bool is_loader_named(const struct invocation *in, const char *arch)
+{
+	size_t iterator = 0, bytes = strlen(arch);
+	const char *value;
+
+	while ((value = command_next(in, "loader", &iterator)) != NULL)
+		if (strncmp(value, arch, bytes) == 0 && value[bytes] == '=')
+			return true;
+	return false;
+}
+
+/* What the profile has from before, and would boot instead of the root. */
+static int check_others(
+	const struct ctl *ctl, const struct invocation *in, const Pxe__Profile *profile)
+{
+	const struct {
+		const char *option, *text;
+	} scripts[] = {
+		{"script", profile->script},
+		{"grub-script", profile->grub_script},
+		{"pxelinux-script", profile->pxelinux_script},
+	};
+
+	for (size_t i = 0; i < ARRAY_COUNT(scripts); i++) {
+		if (scripts[i].text[0] != '\0' && command_text(in, scripts[i].option) == NULL) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"the profile has a script that would boot instead of the root; to "
+				"remove it, add: --%s none",
+				scripts[i].option);
+		}
+	}
+	for (size_t i = 0; i < profile->n_loaders; i++) {
+		const char *arch = profile->loaders[i]->arch;
+		if (!is_loader_named(in, arch)) {
+			return ctl_fail(ctl, CTL_USAGE,
+				"the profile has a boot loader that would start instead of the "
+				"root; to remove it, add: --loader %s=none",
+				arch);
+		}
+	}
+	return CTL_OK;
+}
+
+/* Arguments of before that may be for another system. */
+static int check_args(const struct ctl *ctl, const struct invocation *in, const char *args_before)
+{
+	return command_text(in, "args") != NULL || args_before[0] == '\0' ||
+			       read_written(args_before).line >= 0
+		       ? CTL_OK
+		       : ctl_fail(ctl, CTL_USAGE,
+				 "the profile already has kernel arguments; choose which to keep "
+				 "with --args TEXT or --args none. They are: %s",
+				 args_before);
+}
+
+/* Roots are mounted from service addresses: they stay when a node is lost. */
+static int check_nfs(struct ctl *ctl)
+{
+	const Pxe__ObjectList *list;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list);
+
+	if (result != CTL_OK)
+		return result;
+	if (list->settings == NULL || list->settings->n_service_ip == 0) {
+		result = ctl_fail(ctl, CTL_REFUSED,
+			"an NFS root requires a service address, and the cluster has none. Set an "
+			"unused address: pxectl cluster set service=IP (or use --by http)");
+	} else if (!toggle_is_on(list->settings->nfs, DEFAULT_NFS)) {
+		result = ctl_fail(ctl, CTL_REFUSED,
+			"images cannot be mounted because NFS is off. Enable it: pxectl cluster "
+			"set nfs=yes (or use --by http)");
+	}
+	return result;
+}
+
+int profile_root_write(const struct ctl *ctl, const struct invocation *in, enum root_system system,
+	const char *args_before, Pxe__Profile *profile)
+{
+	static const char initrd[] = ROOT_IMAGE_INITRD;
+	struct written before = read_written(args_before);
+	enum root_way way = way_of(in, args_before);
+	const char *more = command_text(in, "args");
+	int line = find_line(system, way);
+
+	if (line < 0) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"the system in image %s (%s) cannot load its root file system by %s",
+			command_text(in, "root"), root_system_name(system),
+			way == ROOT_BY_HTTP ? "HTTP" : "NFS");
+	}
+	if (!lines[line].tried) {
+		ctl_note(ctl,
+			"note: %s has not been tested in this mode; try it on one machine first",
+			root_system_name(system));
+	}
+	more = more == NULL ? before.more : edit_is_none(more) ? "" : more;
+	set_args(line,
+		command_flag(in, "in-memory") ||
+			(before.in_memory && command_text(in, "by") == NULL),
+		more, profile);
+	edit_set_text(&profile->image, command_text(in, "root"));
+	edit_set_text(&profile->kernel, ROOT_IMAGE_KERNEL);
+	edit_clear_texts(&profile->initrd, &profile->n_initrd);
+	edit_append_text(&profile->initrd, &profile->n_initrd, initrd, strlen(initrd));
+	profile->local = false;
+	return CTL_OK;
+}
+
+int profile_root_edit(struct ctl *ctl, const struct invocation *in, const char *args_before,
+	Pxe__Profile *profile)
+{
+	struct root_facts facts = {0};
+	int result = check_options(ctl, in);
+
+	if (result == CTL_OK && command_text(in, "root") == NULL)
+		return keep_root(ctl, in, args_before, profile);
+	if (result == CTL_OK)
+		result = check_others(ctl, in, profile);
+	if (result == CTL_OK)
+		result = check_args(ctl, in, args_before);
+	if (result == CTL_OK && way_of(in, args_before) == ROOT_BY_NFS)
+		result = check_nfs(ctl);
+	if (result == CTL_OK)
+		result = find_facts(ctl, command_text(in, "root"), &facts);
+	if (result == CTL_OK)
+		result = profile_root_write(ctl, in, facts.system, args_before, profile);
+	if (result == CTL_OK && facts.is_outdated && profile_root_needs_nfs(profile))
+		ctl_note(ctl, "note: image %s: " ROOT_FACTS_OUTDATED, profile->image);
+	return result;
+}

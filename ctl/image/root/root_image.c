@@ -1,0 +1,382 @@
+#include "ctl/image/root/root_image.h"
+
+#include "ctl/image/root/root_initrd.h"
+#include "ctl/image/root/root_pack.h"
+#include "ctl/image/root/root_squashfs.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <locale.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define IMAGE_PATH_BYTES   512
+#define IMAGE_BUFFER_BYTES (256 * 1024)
+
+struct making {
+	const struct ctl *ctl;
+	const char *name;   /* of the source, in messages */
+	const char *source; /* what is read: the spooled file of a pipe */
+	const char *directory;
+	const struct root_wanted *wanted;
+	struct root_survey survey;
+	const char *kernel, *initrd; /* where they are now */
+	char version[ROOT_VERSION_BYTES];
+	enum root_system system;
+	bool is_packed; /* a finished squashfs */
+	char spool[IMAGE_PATH_BYTES], packed[IMAGE_PATH_BYTES], facts[IMAGE_PATH_BYTES];
+};
+
+/* ---- a pipe */
+
+static int spool(struct making *making)
+{
+	char *buffer = mem_alloc(IMAGE_BUFFER_BYTES);
+	int fd = open(making->spool, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
+	    result = CTL_OK;
+	ssize_t got = 0;
+
+	while (fd >= 0 && (got = read(STDIN_FILENO, buffer, IMAGE_BUFFER_BYTES)) > 0 &&
+		file_write_all(fd, buffer, (size_t)got) == 0) {
+	}
+	if (fd < 0 || got != 0) {
+		result = ctl_fail(making->ctl, CTL_REFUSED,
+			"cannot store the piped input in %s: %s; choose another directory with "
+			"TMPDIR=DIR",
+			making->directory, strerror(errno));
+	} else if (lseek(fd, 0, SEEK_CUR) == 0) {
+		result = ctl_fail(making->ctl, CTL_USAGE, "the piped input is empty");
+	}
+	if (fd >= 0)
+		close(fd);
+	free(buffer);
+	return result;
+}
+
+static int open_source(struct making *making)
+{
+	if (strcmp(making->name, "-") != 0)
+		return CTL_OK;
+	if (isatty(STDIN_FILENO)) {
+		return ctl_fail(making->ctl, CTL_USAGE,
+			"- reads a tar archive from a pipe, for example: podman export CONTAINER "
+			"| pxectl image push NAME - --root");
+	}
+	making->name = "the piped input";
+	making->source = making->spool;
+	return spool(making);
+}
+
+/* ---- is it a root, and which kernel does it start with? */
+
+static int check_tree(const struct making *making)
+{
+	const struct root_survey *survey = &making->survey;
+
+	if (!survey->has_etc || (!survey->has_init && survey->file_count == 0)) {
+		return ctl_fail(making->ctl, CTL_USAGE,
+			"%s is not the top of a root file system: it lacks etc/ or an init program",
+			making->name);
+	}
+	return survey->has_init
+		       ? CTL_OK
+		       : ctl_fail(making->ctl, CTL_USAGE,
+				 "%s has no init program, so it cannot boot. In the tree, run: %s "
+				 "install systemd%s",
+				 making->name, survey->has_apt ? "apt" : "dnf",
+				 survey->has_apt ? "-sysv" : "");
+}
+
+/* A name of the tree's, or else a file of this machine. */
+static int find_named(const struct making *making, const char *option, const char *name,
+	const char **ret_path, char *ret_version)
+{
+	const struct root_file *file = root_survey_named(&making->survey, name);
+
+	if (file == NULL && access(name, R_OK) != 0) {
+		return ctl_fail(making->ctl, CTL_USAGE,
+			"--%s %s: no such file in the tree or on this host", option, name);
+	}
+	*ret_path = file != NULL ? file->copy : name;
+	if (ret_version != NULL)
+		snprintf(ret_version, ROOT_VERSION_BYTES, "%s", file != NULL ? file->version : "");
+	return CTL_OK;
+}
+
+static int refuse_no_kernel(const struct making *making)
+{
+	const struct root_survey *survey = &making->survey;
+
+	if (making->is_packed) {
+		return ctl_fail(making->ctl, CTL_USAGE,
+			"%s has no kernel with a matching initrd in boot/; specify both with "
+			"--kernel FILE --initrd FILE",
+			making->name);
+	}
+	return ctl_fail(making->ctl, CTL_USAGE,
+		"%s has no kernel with a matching initrd. In the tree, run: %s", making->name,
+		survey->has_apt ? "apt install linux-image-amd64 live-boot"
+				: "dnf install kernel dracut-live dracut-network nfs-utils");
+}
+
+static int choose_kernel(struct making *making)
+{
+	const struct root_wanted *wanted = making->wanted;
+	const struct root_file *newest = root_survey_newest(&making->survey), *initrd;
+	int result = CTL_OK;
+
+	if (wanted->kernel != NULL) {
+		result = find_named(
+			making, "kernel", wanted->kernel, &making->kernel, making->version);
+	} else if (newest != NULL) {
+		making->kernel = newest->copy;
+		snprintf(making->version, sizeof making->version, "%s", newest->version);
+	} else {
+		return refuse_no_kernel(making);
+	}
+	if (result != CTL_OK)
+		return result;
+	if (wanted->initrd != NULL)
+		return find_named(making, "initrd", wanted->initrd, &making->initrd, NULL);
+	initrd = root_survey_part(&making->survey, ROOT_INITRD, making->version);
+	if (initrd == NULL) {
+		return ctl_fail_field(making->ctl, "kernel", CTL_USAGE,
+			"--kernel %s: the tree has no initrd for this version; specify one with "
+			"--initrd",
+			wanted->kernel);
+	}
+	making->initrd = initrd->copy;
+	return CTL_OK;
+}
+
+/* A finished squashfs is pushed as it is, and everybody on the network can read it. */
+static int check_secrets(const struct making *making)
+{
+	char question[IMAGE_PATH_BYTES + 400];
+
+	if (making->survey.has_machine_id) {
+		ctl_note(making->ctl,
+			"note: %s contains a machine ID, which all machines would share. Before "
+			"packing it, run: truncate -s 0 etc/machine-id",
+			making->name);
+	}
+	if (!making->survey.has_host_keys)
+		return CTL_OK;
+	snprintf(question, sizeof question,
+		"%.400s contains private SSH host keys, which anyone on the network could read. "
+		"To have each machine generate its own, unpack the file and push the directory: "
+		"unsquashfs -d DIR FILE",
+		making->name);
+	return (int)ctl_confirm(making->ctl, question);
+}
+
+static void note_network(const struct making *making)
+{
+	if (making->survey.drops_network && !making->survey.keeps_network) {
+		ctl_note(making->ctl,
+			"note: %s has ifupdown or systemd-networkd, so machines that read it by NFS "
+			"may hang at reboot and poweroff. Use --in-memory in their profile, or unpack "
+			"it and push the directory: unsquashfs -d DIR FILE",
+			making->name);
+	}
+}
+
+static int refuse_initrd(const struct making *making)
+{
+	const struct root_survey *survey = &making->survey;
+	const char *kernel = making->version[0] != '\0' ? making->version : making->wanted->kernel;
+
+	if (survey->has_apt && !survey->has_dracut) {
+		return ctl_fail(making->ctl, CTL_USAGE,
+			"the initrd of kernel %s cannot mount a root by NFS. In the tree, run: "
+			"apt install live-boot",
+			kernel);
+	}
+	return ctl_fail(making->ctl, CTL_USAGE,
+		"the initrd of kernel %s cannot mount a root by NFS. In the tree, run: %s && "
+		"dracut -f -N --add \"%slivenet dmsquash-live nfs\" --kver %s",
+		kernel,
+		survey->has_apt ? "apt install dracut-live dracut-network isc-dhcp-client procps "
+				  "nfs-common netbase curl"
+				: "dnf install dracut-live dracut-network nfs-utils",
+		survey->has_apt ? "network-legacy " : "",
+		making->version[0] != '\0' ? making->version : "VERSION");
+}
+
+/* Can the initrd mount what the image will hold? */
+static int check_initrd(struct making *making)
+{
+	char error[200];
+
+	if (root_initrd_read(making->initrd, &making->system, error, sizeof error) != 0) {
+		return ctl_fail(making->ctl, CTL_USAGE, "the initrd of %s is corrupt: %s",
+			making->name, error);
+	}
+	return making->system != ROOT_SYSTEM_NONE ? CTL_OK : refuse_initrd(making);
+}
+
+/* ---- the files */
+
+/* Does the kernel's configuration have this line? */
+static bool has_line(const struct root_file *config, const char *wanted)
+{
+	char line[256];
+	bool found = false;
+	FILE *file = config != NULL ? fopen(config->copy, "re") : NULL;
+
+	while (file != NULL && !found && fgets(line, sizeof line, file) != NULL) {
+		line[strcspn(line, "\n")] = '\0';
+		found = strcmp(line, wanted) == 0;
+	}
+	if (file != NULL)
+		fclose(file);
+	return found;
+}
+
+static int pack(struct making *making)
+{
+	const struct root_survey *survey = &making->survey;
+	const struct root_pack pack = {.out = making->packed,
+		.zstd = has_line(root_survey_part(survey, ROOT_CONFIG, making->version),
+			"CONFIG_SQUASHFS_ZSTD=y"),
+		.makes_keys = survey->has_sshd && survey->has_systemd,
+		.keeps_network = survey->has_systemd,
+		.newest_s = survey->newest_s,
+		.bytes = survey->bytes};
+	struct root_source *source;
+	int result = root_source_open(making->ctl, making->source, making->name, &source);
+
+	if (result == CTL_OK) {
+		result = root_pack(making->ctl, source, &pack);
+		root_source_close(source);
+	}
+	return result;
+}
+
+static int write_facts(const struct making *making)
+{
+	FILE *file = fopen(making->facts, "we");
+
+	if (file != NULL) {
+		fprintf(file, "format: 2\nsystem: %s\n", root_system_name(making->system));
+		if (making->version[0] != '\0')
+			fprintf(file, "kernel: \"%s\"\n", making->version);
+	}
+	return file != NULL && fclose(file) == 0
+		       ? CTL_OK
+		       : ctl_fail(making->ctl, CTL_REFUSED, "cannot write %s: %s", making->facts,
+				 strerror(errno));
+}
+
+static int list_files(const struct making *making, struct root_image *image)
+{
+	const struct {
+		const char *path, *source;
+	} files[ROOT_IMAGE_FILES] = {
+		{ROOT_IMAGE_INITRD, making->initrd},
+		{ROOT_IMAGE_TREE, making->is_packed ? making->source : making->packed},
+		{ROOT_IMAGE_FACTS, making->facts},
+		{ROOT_IMAGE_KERNEL, making->kernel},
+	};
+
+	for (size_t i = 0; i < ROOT_IMAGE_FILES; i++) {
+		struct stat st;
+		if (stat(files[i].source, &st) != 0 || !S_ISREG(st.st_mode)) {
+			return ctl_fail(making->ctl, CTL_USAGE, "cannot read %s as a file",
+				files[i].source);
+		}
+		image_files_add(&image->files, &image->file_count, files[i].path, files[i].source,
+			(uint64_t)st.st_size);
+	}
+	return CTL_OK;
+}
+
+/* ---- all of it */
+
+static int survey(struct making *making)
+{
+	char folder[IMAGE_PATH_BYTES + 16];
+	const char *from = making->source;
+	struct root_source *source;
+	int result = CTL_OK;
+
+	making->is_packed = root_squashfs_is(making->source);
+	if (making->is_packed) {
+		snprintf(folder, sizeof folder, "%s/parts", making->directory);
+		result = root_squashfs_parts(making->ctl, making->source, folder);
+		from = folder;
+	}
+	if (result == CTL_OK)
+		result = root_source_open(making->ctl, from, making->name, &source);
+	if (result == CTL_OK) {
+		result = root_survey(
+			making->ctl, source, making->directory, making->wanted, &making->survey);
+		root_source_close(source);
+	}
+	return result;
+}
+
+static int make(struct making *making, struct root_image *image)
+{
+	int result = root_pack_check(making->ctl);
+
+	if (result == CTL_OK)
+		result = open_source(making);
+	if (result == CTL_OK)
+		result = survey(making);
+	if (result == CTL_OK)
+		result = making->is_packed ? check_secrets(making) : check_tree(making);
+	if (result == CTL_OK)
+		result = choose_kernel(making);
+	if (result == CTL_OK)
+		result = check_initrd(making);
+	if (result == CTL_OK && making->is_packed)
+		note_network(making);
+	if (result == CTL_OK && !making->is_packed)
+		result = pack(making);
+	if (result == CTL_OK)
+		result = write_facts(making);
+	return result == CTL_OK ? list_files(making, image) : result;
+}
+
+int root_image_make(const struct ctl *ctl, const char *source, const struct root_wanted *wanted,
+	struct root_image *ret_image)
+{
+	struct making making = {.ctl = ctl,
+		.name = source,
+		.source = source,
+		.directory = ret_image->tree.path,
+		.wanted = wanted};
+	/* libarchive converts names to the locale's character set: the same everywhere. */
+	locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	locale_t before = utf8 != (locale_t)0 ? uselocale(utf8) : (locale_t)0;
+	int result;
+
+	assert(source != NULL && wanted != NULL && ret_image != NULL);
+	memset(ret_image, 0, sizeof *ret_image);
+	result = temp_tree_open(ctl, &ret_image->tree);
+	if (result == CTL_OK) {
+		const char *directory = ret_image->tree.path;
+		snprintf(making.spool, sizeof making.spool, "%s/pipe.tar", directory);
+		snprintf(making.packed, sizeof making.packed, "%s/tree.squashfs", directory);
+		snprintf(making.facts, sizeof making.facts, "%s/root.yaml", directory);
+		result = make(&making, ret_image);
+	}
+	root_survey_fini(&making.survey);
+	if (utf8 != (locale_t)0) {
+		uselocale(before);
+		freelocale(utf8);
+	}
+	return result;
+}
+
+void root_image_fini(struct root_image *image)
+{
+	image_files_free_list(image->files, image->file_count);
+	temp_tree_close(&image->tree);
+	memset(image, 0, sizeof *image);
+}

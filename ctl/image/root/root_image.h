@@ -1,0 +1,35 @@
+/* ctl/image/root/root_image.h: a root file system as the files of an image that diskless machines boot:
+ *
+ *   vmlinuz, initrd.img        the tree's newest kernel, or the one that is named
+ *   live/filesystem.squashfs   the whole tree
+ *   root.yaml                  what its initrd is, for whoever makes a profile of it (root_facts.h)
+ *
+ * Blocks on the disk and on the programs of squashfs-tools. A source is read twice: before anything
+ * is packed, it is known whether machines can boot it.
+ */
+#ifndef CTL_IMAGE_ROOT_ROOT_IMAGE_H
+#define CTL_IMAGE_ROOT_ROOT_IMAGE_H
+
+#include "ctl/image/media/temp_tree.h"
+#include "ctl/image/root/root_survey.h"
+#include "ctl/image/transfer/image_files.h"
+
+#define ROOT_IMAGE_KERNEL "vmlinuz"
+#define ROOT_IMAGE_INITRD "initrd.img"
+#define ROOT_IMAGE_TREE   "live/filesystem.squashfs"
+#define ROOT_IMAGE_FACTS  "root.yaml"
+#define ROOT_IMAGE_FILES  4
+
+struct root_image {
+	struct temp_tree tree;
+	struct image_file_at *files; /* as image_files_find() gives them */
+	size_t file_count;
+};
+
+/* `source`: a directory, a tar, "-" for a tar on standard input, or a finished squashfs file.
+ * CTL_OK, or an exit code after telling; root_image_fini() in both cases. */
+int root_image_make(const struct ctl *ctl, const char *source, const struct root_wanted *wanted,
+	struct root_image *ret_image);
+void root_image_fini(struct root_image *image);
+
+#endif

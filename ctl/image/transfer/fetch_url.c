@@ -1,0 +1,147 @@
+#include "ctl/image/transfer/fetch_url.h"
+
+#include "ctl/image/transfer/fetch_coding.h"
+#include "proto/base/clock.h"
+#include "proto/base/file.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/download/download.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#define FETCH_CONNECT_S  10L
+#define FETCH_REDIRECTS  10L
+#define FETCH_PAUSE_MS   500u
+#define FETCH_TAKE_BYTES (256l << 10) /* at once, at most */
+
+struct fetching {
+	const struct ctl *ctl;
+	struct fetch_url *fetch;
+	bool has_begun; /* in this try */
+	int result;     /* of on_begin */
+};
+
+static int on_response(void *ctx, const struct download_part *part)
+{
+	struct fetching *fetching = ctx;
+	const struct fetch_url *fetch = fetching->fetch;
+
+	if (fetching->has_begun && part->offset > 0)
+		return 0;
+	fetching->has_begun = true;
+	if (fetch->put == NULL && (ftruncate(fetch->fd, (off_t)part->offset) != 0 ||
+					  lseek(fetch->fd, 0, SEEK_END) < 0))
+		return errno;
+	if (fetch->progress != NULL) {
+		progress_start(fetch->progress, fetching->ctl, "download",
+			part->has_bytes ? part->bytes : 0);
+		fetch->progress->done = part->offset;
+	}
+	if (fetch->on_begin != NULL)
+		fetching->result = fetch->on_begin(fetch->ctx, part);
+	return fetching->result == CTL_OK ? 0 : ECANCELED;
+}
+
+static int put(void *ctx, const void *data, size_t bytes)
+{
+	const struct fetch_url *fetch = ((const struct fetching *)ctx)->fetch;
+	int error = fetch->put != NULL ? fetch->put(fetch->ctx, data, bytes)
+				       : -file_write_all(fetch->fd, data, bytes);
+
+	if (error == 0 && fetch->progress != NULL)
+		progress_add(fetch->progress, bytes);
+	return error;
+}
+
+static void set_options(CURL *curl, const struct fetch_url *fetch)
+{
+	curl_easy_setopt(curl, CURLOPT_URL, fetch->url);
+	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+	curl_easy_setopt(curl, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+	curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L);
+	curl_easy_setopt(curl, CURLOPT_MAXREDIRS, FETCH_REDIRECTS);
+	curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, FETCH_TAKE_BYTES);
+	curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT,
+		fetch->connect_s != 0 ? (long)fetch->connect_s : FETCH_CONNECT_S);
+	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+	curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)fetch->stall_s);
+	curl_easy_setopt(curl, CURLOPT_USERAGENT, "pxectl/" PXE_VERSION);
+}
+
+static bool is_bad_url(CURLcode code)
+{
+	return code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL;
+}
+
+static bool is_transient(const struct download *download, enum download_result result)
+{
+	if (result == DOWNLOAD_STATUS)
+		return download->status >= 500 || download->status == 408 ||
+		       download->status == 429;
+	return result == DOWNLOAD_BROKEN && !is_bad_url(download->code) &&
+	       download->code != CURLE_PEER_FAILED_VERIFICATION &&
+	       download->code != CURLE_TOO_MANY_REDIRECTS;
+}
+
+static int exit_code(const struct download *download, enum download_result result)
+{
+	switch (result) {
+	case DOWNLOAD_COMPLETE: return CTL_OK;
+	case DOWNLOAD_BROKEN: return is_bad_url(download->code) ? CTL_USAGE : CTL_UNREACHABLE;
+	case DOWNLOAD_STATUS:
+		return download->status == 404 || download->status == 410 ? CTL_NOT_FOUND
+									  : CTL_REFUSED;
+	case DOWNLOAD_UNUSABLE:
+	case DOWNLOAD_STOPPED: break;
+	}
+	return CTL_REFUSED;
+}
+
+static enum download_result run_tries(struct fetching *fetching, struct download *download)
+{
+	for (unsigned tries = 1, pause_ms = FETCH_PAUSE_MS;; tries++, pause_ms *= 2) {
+		fetching->has_begun = false;
+		enum download_result result = download_run(download);
+		if (tries == fetching->fetch->tries || !is_transient(download, result))
+			return result;
+		clock_sleep_ms(pause_ms);
+	}
+}
+
+int fetch_url(const struct ctl *ctl, struct fetch_url *fetch, char *ret_error, size_t error_bytes)
+{
+	struct fetching fetching = {.ctl = ctl, .fetch = fetch};
+	struct download download = {
+		.curl = fetch->curl != NULL ? fetch->curl : mem_check(curl_easy_init()),
+		.part = fetch->part,
+		.has_checksum = fetch->sha256 != NULL,
+		.on_response = on_response,
+		.put = put,
+		.ctx = &fetching};
+
+	assert(fetch->url != NULL && fetch->tries > 0);
+	assert(fetch->put != NULL ? fetch->part.is_immutable : fetch->fd >= 0);
+	set_options(download.curl, fetch);
+	enum download_result result = run_tries(&fetching, &download);
+	if (fetch->curl == NULL)
+		curl_easy_cleanup(download.curl);
+	else
+		curl_easy_reset(download.curl); /* connections stay */
+	fetch->part = download.part;
+	fetch->status = download.status;
+	if (fetching.result != CTL_OK)
+		return error_set(fetching.result, ret_error, error_bytes, "%s", "");
+	if (result == DOWNLOAD_STOPPED) {
+		return error_set(CTL_REFUSED, ret_error, error_bytes,
+			"cannot write the downloaded data: %s", strerror(download.sink_error));
+	}
+	if (result == DOWNLOAD_COMPLETE && fetch->progress != NULL && fetch->progress->total > 0)
+		progress_end(fetch->progress);
+	if (result == DOWNLOAD_COMPLETE && download.coding != DOWNLOAD_CODING_NONE)
+		return fetch_coding_remove(ctl, fetch, &download, ret_error, error_bytes);
+	return error_set(
+		exit_code(&download, result), ret_error, error_bytes, "%s", download.error);
+}

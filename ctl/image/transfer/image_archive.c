@@ -1,0 +1,120 @@
+#include "ctl/image/transfer/image_archive.h"
+
+#include "ctl/image/media/disc.h"
+#include "ctl/image/media/image_hash.h"
+#include "ctl/image/media/unpack_archive.h"
+#include "proto/base/array.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <locale.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+bool image_archive_is(const char *name)
+{
+	static const char *const suffixes[] = {".iso", ".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz",
+		".tar.zst", ".tzst", ".tar.bz2", ".tbz2", ".zip"};
+	size_t bytes = strlen(name);
+
+	for (size_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
+		size_t suffix = strlen(suffixes[i]);
+		if (bytes > suffix && strcasecmp(name + bytes - suffix, suffixes[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The formats that begin at offset 0 come first: an archive may contain a disc image. */
+static enum image_archive_kind kind_of(int fd)
+{
+	char magic[5];
+
+	if (pread(fd, magic, sizeof magic, 0) == sizeof magic && memcmp(magic, "07070", 5) == 0)
+		return IMAGE_ARCHIVE_NONE; /* cpio */
+	if (unpack_archive_is_zip(fd))
+		return IMAGE_ARCHIVE_ZIP;
+	if (unpack_archive_is_tar(fd))
+		return IMAGE_ARCHIVE_TAR;
+	return disc_is(fd) ? IMAGE_ARCHIVE_DISC : IMAGE_ARCHIVE_NONE;
+}
+
+enum image_archive_kind image_archive_kind(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	enum image_archive_kind kind = IMAGE_ARCHIVE_NONE;
+
+	if (fd >= 0) {
+		kind = kind_of(fd);
+		close(fd);
+	}
+	return kind;
+}
+
+static int write_entries(struct unpack *unpack, enum image_archive_kind kind)
+{
+	switch (kind) {
+	case IMAGE_ARCHIVE_DISC: return disc_unpack(unpack);
+	case IMAGE_ARCHIVE_TAR: return unpack_archive_tar(unpack);
+	case IMAGE_ARCHIVE_ZIP: return unpack_archive_zip(unpack);
+	case IMAGE_ARCHIVE_NONE: break;
+	}
+	if (unpack_archive_ends_as_zip(unpack->source_fd, unpack->source_bytes))
+		return unpack_archive_zip(unpack);
+	return unpack_archive_refuse(unpack);
+}
+
+static int unpack_all(struct unpack *unpack)
+{
+	enum image_archive_kind kind;
+	struct stat st;
+	int result;
+
+	unpack->source_fd = open(unpack->source, O_RDONLY | O_CLOEXEC);
+	if (unpack->source_fd < 0 || fstat(unpack->source_fd, &st) != 0)
+		return image_refuse_read(unpack->ctl, unpack->source, errno);
+	unpack->source_bytes = (uint64_t)st.st_size;
+	unpack->root_fd = open(unpack->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (unpack->root_fd < 0)
+		return unpack_refuse_write(unpack, "");
+	progress_start(&unpack->progress, unpack->ctl, "unpack", unpack->source_bytes);
+	kind = kind_of(unpack->source_fd);
+	result = write_entries(unpack, kind);
+	/* Discs that are root file systems have links to /proc and the like. */
+	if (result == CTL_OK)
+		result = unpack_link_finish(unpack, kind != IMAGE_ARCHIVE_DISC);
+	if (result == CTL_OK)
+		unpack_end(unpack);
+	return result;
+}
+
+int image_archive_unpack(
+	const struct ctl *ctl, const char *path, const char *directory, uint64_t room_bytes)
+{
+	struct unpack unpack = {.ctl = ctl,
+		.source = path,
+		.directory = directory,
+		.source_fd = -1,
+		.root_fd = -1,
+		.room_bytes = room_bytes};
+	/* libarchive converts names to the locale's character set: the same everywhere. */
+	locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	locale_t before = utf8 != (locale_t)0 ? uselocale(utf8) : (locale_t)0;
+	int result;
+
+	assert(path != NULL && directory != NULL);
+	result = unpack_all(&unpack);
+	unpack_link_fini(&unpack);
+	if (unpack.source_fd >= 0)
+		close(unpack.source_fd);
+	if (unpack.root_fd >= 0)
+		close(unpack.root_fd);
+	if (utf8 != (locale_t)0) {
+		uselocale(before);
+		freelocale(utf8);
+	}
+	return result;
+}

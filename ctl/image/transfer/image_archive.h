@@ -1,0 +1,31 @@
+/* ctl/image/transfer/image_archive.h: an ISO image, tar or zip archive as a tree of files. Blocks on the disk.
+ *
+ * Archives come from outside. One that cannot be read completely is refused, and so is one with an
+ * absolute path, "..", a backslash or control character in a name, a path of more than 255 bytes, a
+ * name twice, or more data than the disk holds. Devices and the like are left out with a note.
+ */
+#ifndef CTL_IMAGE_TRANSFER_IMAGE_ARCHIVE_H
+#define CTL_IMAGE_TRANSFER_IMAGE_ARCHIVE_H
+
+#include "ctl/cli/ctl.h"
+
+enum image_archive_kind {
+	IMAGE_ARCHIVE_NONE,
+	IMAGE_ARCHIVE_DISC, /* ISO 9660 or UDF */
+	IMAGE_ARCHIVE_TAR,  /* also compressed */
+	IMAGE_ARCHIVE_ZIP,
+};
+
+/* By its name, in any case:
+ * .iso .tar .tar.gz .tgz .tar.xz .txz .tar.zst .tzst .tar.bz2 .tbz2 .zip */
+bool image_archive_is(const char *name);
+/* By the content of the regular file `path`. Kernels, cpio archives and disk images are none. */
+enum image_archive_kind image_archive_kind(const char *path);
+/* Unpack into `directory`, which is empty and private; at most room_bytes. Links to files and
+ * directories of the archive become symbolic links there, which stay inside. A link that leads outside
+ * is left out of a disc image, and is an error in other archives. CTL_OK; CTL_USAGE (the archive) or
+ * CTL_REFUSED (this machine) after printing the error; then the directory holds a part. */
+int image_archive_unpack(
+	const struct ctl *ctl, const char *path, const char *directory, uint64_t room_bytes);
+
+#endif

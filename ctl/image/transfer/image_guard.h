@@ -1,0 +1,25 @@
+/* ctl/image/transfer/image_guard.h: keeps the result of a failed download, a web page or an empty file, from
+ * replacing the content of an image. Reads the files, and queries the cluster if one is suspect.
+ *
+ * Such a file replaces content if the current version has content under the same path. In a version
+ * without directories, as URLs and single files make it, it also does if content disappears. In a
+ * large tree, a text file may become empty.
+ *
+ * It also keeps boot loaders from being removed or replaced by accident. */
+#ifndef CTL_IMAGE_TRANSFER_IMAGE_GUARD_H
+#define CTL_IMAGE_TRANSFER_IMAGE_GUARD_H
+
+#include "ctl/image/transfer/image_files.h"
+
+/* Before a push: asks for a confirmation if content would be replaced, and prints a warning if the
+ * new version has no content at all. CTL_OK, or an exit code after printing the reason. */
+int image_guard_confirm(struct ctl *ctl, const struct image_files *files);
+/* For a preview: prints the question as a warning. */
+int image_guard_warn(struct ctl *ctl, const struct image_files *files, bool *ret_has_warned);
+
+/* Before the image `name` is removed, or with `next` replaced: warns if it would lose the boot
+ * loaders that the nodes look for under that name. Only on a terminal does it ask, because scripts
+ * have always needed no confirmation for this. Returns as image_guard_confirm(). */
+int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersion *next);
+
+#endif

@@ -1,0 +1,278 @@
+/* image push: hash -> ask what is missing -> send it -> commit -> wait until every living node
+ * holds it, or says that it has no room.
+ *
+ * All goes to one node, for what it was sent is there and nowhere else. If it dies, the push begins
+ * anew with another: what that one holds already is not sent again. */
+#include "ctl/image/transfer/image_push.h"
+
+#include "ctl/cli/ctl_report.h"
+#include "ctl/cli/show.h"
+#include "ctl/client/client.h"
+#include "ctl/image/transfer/image_guard.h"
+#include "ctl/image/transfer/image_list.h"
+#include "ctl/image/transfer/image_needs.h"
+#include "ctl/image/transfer/image_room.h"
+#include "ctl/image/transfer/image_upload.h"
+#include "ctl/object/edit.h"
+#include "proto/base/array.h"
+#include "proto/msg/manifest.h"
+#include "proto/msg/msg_copy.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PUSH_TRIES    3
+#define PUSH_IDLE_MS  30000 /* hashing and syncing a large file at the other end takes its time */
+#define PUSH_TOTAL_MS 120000
+
+struct push {
+	struct ctl *ctl;
+	struct image_files *files;
+	struct image_list *list;   /* of an image of very many files; else NULL */
+	Pxe__ImageVersion *record; /* the version as the cluster is told of it */
+	Pxe__PushMissing *missing; /* so far */
+	uint64_t next;             /* where in the list to ask on; 0: nowhere */
+	Pxe__PushState *state;     /* newest */
+};
+
+/* ---- what is missing */
+
+static bool keep_missing(void *ctx, const Pxe__AdminReply *reply)
+{
+	struct push *push = ctx;
+	const Pxe__PushMissing *more = reply->missing;
+	Pxe__PushMissing *all = push->missing;
+
+	if (reply->body_case != PXE__ADMIN_REPLY__BODY_MISSING)
+		return true;
+	if (all == NULL)
+		all = push->missing = edit_new(&pxe__push_missing__descriptor);
+	for (size_t i = 0; i < more->n_sha256; i++)
+		edit_append_bytes(
+			&all->sha256, &all->n_sha256, more->sha256[i].data, more->sha256[i].len);
+	push->next = more->list_next;
+	return true;
+}
+
+/* Version 0.1.0 knows of no lists, and sees none. */
+static void tell_old_node(void *ctx, const Pxe__AdminReply *reply)
+{
+	const struct push *push = ctx;
+
+	if (push->list != NULL && strcmp(reply->message, "the image has no files") == 0) {
+		ctl_note(push->ctl,
+			"the node runs version 0.1.0, which accepts at most %d files; upgrade it",
+			MANIFEST_FILES_MAX);
+	}
+}
+
+static int ask_missing(struct push *push, uint64_t list_at)
+{
+	Pxe__PushBegin body = PXE__PUSH_BEGIN__INIT;
+	struct client_call call = {.idle_ms = PUSH_IDLE_MS,
+		.total_ms = PUSH_TOTAL_MS,
+		.sticky = true,
+		.on_reply = keep_missing,
+		.on_refused = tell_old_node,
+		.ctx = push};
+
+	body.version = push->record;
+	body.list_at = list_at;
+	push->next = 0;
+	return client_stream(push->ctl, &body.base, &call);
+}
+
+static void forget_missing(struct push *push)
+{
+	pxe__push_missing__free_unpacked(push->missing, NULL);
+	push->missing = NULL;
+}
+
+/* ---- sending */
+
+static const struct image_upload_io client_io = {.post = client_send, .take = client_take};
+
+static int send_missing(struct push *push)
+{
+	uint64_t there_bytes = image_upload_there_bytes(push->files->version, push->missing);
+	char there[SHOW_BYTES];
+	int result = image_upload(push->ctl, push->files, push->missing, &client_io);
+
+	if (result == CTL_OK && there_bytes > 0)
+		ctl_note(push->ctl, "         %s already present", show_size(there_bytes, there));
+	return result;
+}
+
+/* Does the node lack the list itself? It is asked for alone. */
+static bool lacks_list(const struct push *push)
+{
+	const Pxe__PushMissing *missing = push->missing;
+
+	return push->list != NULL && missing != NULL && missing->n_sha256 == 1 &&
+	       missing->sha256[0].len == 32 &&
+	       memcmp(missing->sha256[0].data, push->record->digest.data, 32) == 0;
+}
+
+/* All that is missing. The list of very many files is sent first; then they are compared part by
+ * part. */
+static int begin(struct push *push)
+{
+	int result;
+
+	forget_missing(push);
+	result = ask_missing(push, 0);
+	if (result == CTL_OK && lacks_list(push)) {
+		result = image_upload(push->ctl, &push->list->files, push->missing, &client_io);
+		forget_missing(push);
+		if (result == CTL_OK)
+			result = ask_missing(push, 0);
+	}
+	while (result == CTL_OK && push->next != 0)
+		result = ask_missing(push, push->next);
+	return result;
+}
+
+/* ---- commit and copies */
+
+static void show_state(const struct push *push, const Pxe__PushState *state)
+{
+	bool tty = isatty(fileno(push->ctl->err));
+
+	if (push->ctl->quiet)
+		return;
+	fprintf(push->ctl->err, "%sreplicas", tty ? "\r" : "");
+	for (size_t i = 0; i < state->n_holder_names; i++)
+		fprintf(push->ctl->err, "  %s %s", state->holder_names[i], tty ? "✓" : "ok");
+	fprintf(push->ctl->err, "%s%s", state->published ? "  published" : "", tty ? "   " : "\n");
+	fflush(push->ctl->err);
+}
+
+static bool keep_state(void *ctx, const Pxe__AdminReply *reply)
+{
+	struct push *push = ctx;
+	const Pxe__PushState *state = reply->push;
+	bool changed;
+
+	if (reply->body_case != PXE__ADMIN_REPLY__BODY_PUSH)
+		return true;
+	changed = push->state == NULL || push->state->n_holders != state->n_holders ||
+		  push->state->published != state->published;
+	pxe__push_state__free_unpacked(push->state, NULL);
+	push->state = msg_copy(&state->base);
+	if (changed)
+		show_state(push, state);
+	return true;
+}
+
+static int commit(struct push *push)
+{
+	Pxe__PushCommit body = PXE__PUSH_COMMIT__INIT;
+	struct client_call call = {.idle_ms = PUSH_IDLE_MS,
+		.total_ms = push->ctl->timeout_ms != 0 ? push->ctl->timeout_ms : UINT_MAX,
+		.sticky = true,
+		.on_reply = keep_state,
+		.ctx = push};
+	int result;
+
+	body.version = push->record;
+	result = client_stream(push->ctl, &body.base, &call);
+	if (!push->ctl->quiet && isatty(fileno(push->ctl->err)) && push->state != NULL)
+		fputc('\n', push->ctl->err);
+	return result;
+}
+
+static int push_once(struct push *push)
+{
+	int result = begin(push);
+
+	if (result == CTL_OK && push->missing == NULL)
+		return client_malformed(push->ctl);
+	if (result == CTL_OK && push->missing->n_sha256 > 0)
+		result = send_missing(push);
+	return result == CTL_OK ? commit(push) : result;
+}
+
+/* `members` are added to the result in the report; NULL: the push is not the command's result. */
+static int print_result(const struct push *push, const char *image, json_t *members)
+{
+	char digest[SHOW_BYTES];
+
+	if (push->state == NULL)
+		return client_malformed(push->ctl);
+	if (members != NULL) {
+		json_t *json = ctl_message_json(&push->state->base);
+		json_object_set_new(json, "image", msg_json_text(image));
+		json_object_update(json, members);
+		ctl_record_done(push->ctl, json);
+	}
+	fprintf(push->ctl->out, "image %s -> sha256:%s, on %zu node%s (revision %" PRIu64 ")\n",
+		image, show_digest(&push->files->version->digest, digest), push->state->n_holders,
+		push->state->n_holders == 1 ? "" : "s", push->state->revision);
+	for (size_t i = 0; i < push->state->n_no_room_names; i++) {
+		ctl_note(push->ctl,
+			"%s does not have enough disk space for a copy; it reads the files from "
+			"the other nodes",
+			push->state->no_room_names[i]);
+	}
+	return CTL_OK;
+}
+
+static int push_files(struct ctl *ctl, struct image_files *files, json_t *members)
+{
+	struct push push = {.ctl = ctl, .files = files, .record = files->version};
+	struct image_list list;
+	int result = image_guard_confirm(ctl, files);
+
+	if (result != CTL_OK)
+		return result;
+	if (manifest_is_many(files->version)) {
+		result = image_list_make(ctl, files, &list);
+		if (result != CTL_OK)
+			return result;
+		push.list = &list;
+		push.record = &list.record;
+	}
+	for (unsigned tries = 1;; tries++) {
+		result = push_once(&push);
+		if (result == CTL_OK || tries == PUSH_TRIES || ctl->client == NULL ||
+			(result != CTL_UNREACHABLE && result != CTL_UNKNOWN &&
+				result != CTL_NOT_FOUND))
+			break;
+		ctl_note(ctl, "trying again with another node");
+	}
+	if (result == CTL_OK)
+		result = print_result(&push, files->version->image, members);
+	forget_missing(&push);
+	if (push.list != NULL)
+		image_list_fini(&list);
+	pxe__push_state__free_unpacked(push.state, NULL);
+	return result;
+}
+
+int image_push(struct ctl *ctl, struct image_files *files)
+{
+	return push_files(ctl, files, NULL);
+}
+
+int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
+	const char *system_json)
+{
+	struct image_files files;
+	int result = image_room_check(ctl, list, count);
+
+	if (result == CTL_OK)
+		result = image_files_of(ctl, image, list, count, &files);
+	if (result == CTL_OK) {
+		json_t *members = json_pack("{s:o*}", "system",
+			system_json != NULL ? json_loads(system_json, JSON_DECODE_ANY, NULL)
+					    : NULL);
+		result = push_files(ctl, &files, members);
+		json_decref(members);
+		image_files_fini(&files);
+	}
+	if (result == CTL_OK)
+		image_needs_warn(ctl, image);
+	return result;
+}

@@ -1,0 +1,15 @@
+/* ctl/image/transfer/image_push.h: files as a new version of an image, on all nodes. */
+#ifndef CTL_IMAGE_TRANSFER_IMAGE_PUSH_H
+#define CTL_IMAGE_TRANSFER_IMAGE_PUSH_H
+
+#include "ctl/image/transfer/image_files.h"
+
+/* Send what the cluster lacks, commit, wait until every living node holds it, tell the result. An
+ * exit code. It may ask for a confirmation first (image_guard.h). */
+int image_push(struct ctl *ctl, struct image_files *files);
+/* Is there room? Then hash and push, and warn of missing files; the list is put in order. Unless it is NULL, `system_json`
+ * becomes the member "system" of -o json. */
+int image_push_list(struct ctl *ctl, const char *image, struct image_file_at *list, size_t count,
+	const char *system_json);
+
+#endif

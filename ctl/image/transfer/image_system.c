@@ -1,0 +1,126 @@
+#include "ctl/image/transfer/image_system.h"
+
+#include "ctl/image/transfer/medium_image.h"
+#include "ctl/system/recipe_match.h"
+#include "proto/base/strbuf.h"
+#include "proto/rule/rule.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SYSTEM_COMMAND_BYTES 300
+
+/* The command that makes a profile of the image; "" if the medium cannot boot. */
+static void next_command(
+	const struct recipe_match *match, const char *image, char ret_text[SYSTEM_COMMAND_BYTES])
+{
+	const struct recipe *recipe = match->recipe;
+	bool has_prefix = recipe->has_unattended && strncmp(image, "install", 7) != 0 &&
+			  strlen("install-") + strlen(image) <= RULE_NAME_MAX;
+
+	ret_text[0] = '\0';
+	if (recipe->refuse != NULL)
+		return;
+	snprintf(ret_text, SYSTEM_COMMAND_BYTES, "pxectl profile add-os %.100s%s%s%s --image %s",
+		match->tied != NULL ? recipe->name : "", match->tied != NULL ? " " : "",
+		has_prefix ? "install-" : "", image, image);
+}
+
+static char *system_json(const struct recipe_match *match, const char *next)
+{
+	const struct recipe *recipe = match->recipe;
+	json_t *release = json_string(match->release); /* NULL unless it is UTF-8 */
+	json_t *object = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s}", "recipe", recipe->name,
+		"title", recipe->title, "release", release != NULL ? release : json_string(""),
+		"tied_with", match->tied != NULL ? match->tied->name : "", "refusal",
+		recipe->refuse != NULL ? recipe->refuse : "", "next", next);
+	char *text = json_dumps(object, 0);
+
+	json_decref(object);
+	return text;
+}
+
+static void note_recognised(struct strbuf *out, const struct recipe_match *match, const char *next)
+{
+	const struct recipe *recipe = match->recipe;
+	char system[RECIPE_MATCH_TEXT_BYTES];
+
+	strbuf_printf(out, "recognised: %s\n", recipe_match_text(match, system));
+	if (match->tied != NULL) {
+		strbuf_printf(out,
+			"warning: the recipes %s and %s match equally well; name the right one\n",
+			recipe->name, match->tied->name);
+	}
+	if (recipe->refuse != NULL) {
+		strbuf_printf(out, "warning: %s\n", recipe->refuse);
+		return;
+	}
+	if (recipe->value_count > 0 || recipe->files.count > 0) {
+		strbuf_add(out,
+			"note: a profile for this system contains values from the medium. Update "
+			"any profile created for an earlier version of the image: pxectl profile "
+			"add-os NAME --replace\n");
+	}
+	if (recipe->var_count > 0)
+		strbuf_printf(out, "variables: pxectl profile add-os --list %s\n", recipe->name);
+	strbuf_printf(out, "next: %s\n", next);
+}
+
+static void note_unrecognised(struct strbuf *out, const char *image, const struct image_set *set,
+	struct medium *medium, bool keeps_iso)
+{
+	const struct medium_file *file =
+		medium->count == 1 ? medium_find(medium, "", "*.iso") : NULL;
+	const char *iso = image_set_iso(set);
+
+	if (iso != NULL) {
+		strbuf_add(out,
+			"no recipe recognises this ISO. A small, self-contained ISO can boot as it is\n");
+		if (!keeps_iso)
+			strbuf_add(out, "next: repeat this command with --keep-iso, then\n");
+		strbuf_printf(out, "%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO "\n",
+			keeps_iso ? "next:" : "     ", image, image);
+	} else if (file != NULL) {
+		strbuf_printf(out,
+			"note: the ISO was not unpacked, so its system was not recognised. To boot it "
+			"as it is: pxectl profile add %s --image %s --iso '%s'\n",
+			image, image, file->path);
+	}
+}
+
+struct image_system image_system_of(
+	const struct ctl *ctl, const char *image, const struct image_set *set, bool keeps_iso)
+{
+	struct image_system system = {.needs_iso = false};
+	char next[SYSTEM_COMMAND_BYTES];
+	struct recipe_set recipes;
+	struct recipe_match match;
+	struct medium medium;
+	struct strbuf notes = {0};
+
+	(void)recipe_set_load(ctl, NULL, &recipes);
+	medium_image_local(set->files, set->file_count, &medium);
+	match = recipe_match(&recipes, &medium, NULL);
+	if (medium.error[0] != '\0') {
+		strbuf_printf(&notes, "warning: the system was not recognised: %s\n", medium.error);
+	} else if (match.recipe != NULL) {
+		next_command(&match, image, next);
+		note_recognised(&notes, &match, next);
+		system.json = system_json(&match, next);
+		system.needs_iso =
+			match.recipe->needs_iso || (match.tied != NULL && match.tied->needs_iso);
+	} else {
+		note_unrecognised(&notes, image, set, &medium, keeps_iso);
+	}
+	system.notes = strbuf_take(&notes);
+	medium_fini(&medium);
+	recipe_set_fini(&recipes);
+	return system;
+}
+
+void image_system_fini(struct image_system *system)
+{
+	free(system->notes);
+	free(system->json);
+}

@@ -1,0 +1,251 @@
+/* The check of an import: every client is queried as every kind, once by the old server's rules and
+ * once by the cluster's, with the values that went into the site file. Each value that comes out
+ * differently is reported. What clients boot is checked in old_boot.c. */
+#include "ctl/import/site/old_site.h"
+
+#include "proto/base/text.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+struct check {
+	struct old_site *site;
+	const struct old_client *client;
+	uint16_t arch;
+	bool is_ipxe;
+	struct old_answer before, after;
+};
+
+/* ---- by the cluster's rules */
+
+/* Later values override earlier ones, but no value ends silence. */
+static void hear(struct old_answer *answer, const struct old_said *said)
+{
+	for (; said != NULL; said = said->next) {
+		const struct old_value **place = old_answer_place(answer, said->value);
+
+		if (place != NULL && (said->value->key != OLD_SILENT || said->value->number != 0))
+			*place = said->value;
+	}
+}
+
+static void hear_scope(
+	const struct old_site *site, struct old_answer *answer, const struct old_scope *scope)
+{
+	if (scope != NULL && scope->node != NULL)
+		hear(answer, old_put_values(site, scope->node));
+}
+
+static void ask_site(
+	const struct old_site *site, const struct old_asker *asker, struct old_answer *ret_answer)
+{
+	memset(ret_answer, 0, sizeof *ret_answer);
+	hear_scope(site, ret_answer, site->old->global);
+	hear_scope(site, ret_answer, asker->subnet);
+	hear_scope(site, ret_answer, asker->pool);
+	for (size_t i = 0; i < site->written_count; i++)
+		if (site->written[i]->first != NULL &&
+			old_holds(site->old, asker, site->written[i]->when))
+			hear(ret_answer, site->written[i]->first);
+	hear_scope(site, ret_answer, asker->host);
+}
+
+/* ---- differences */
+
+static void report(const struct check *check, const struct old_value *value, const char *outcome)
+{
+	struct old *old = check->site->old;
+
+	if (!old_put_is_unreported(check->site, value))
+		return;
+	import_remark(old->im, IMPORT_TODO, value->at,
+		value->scope->node != NULL ? value->scope->node : old->global->node,
+		"%s: %.150s (%s) %s", old_put_name(check->site, value),
+		old_client_name(old, check->client),
+		old_kind_name(old, check->arch, check->is_ipxe), outcome);
+}
+
+static void compare(
+	const struct check *check, const struct old_value *before, const struct old_value *after)
+{
+	if (before == after || (before != NULL && after != NULL && old_says_same(before, after)))
+		return;
+	if (before == NULL)
+		report(check, after,
+			"did not get this, but does here. If that matters, move it to a group of "
+			"the clients that need it");
+	else if (after == NULL)
+		report(check, before,
+			"got this, but does not here. Set it in a group or on the host");
+	else
+		report(check, before,
+			import_text(check->site->im,
+				"got this, but here the value of line %u overrides it. Set it in "
+				"a later group or on the host",
+				after->at.line));
+}
+
+static bool is_address(const struct old_value *value, uint32_t ip)
+{
+	uint32_t wire = htonl(ip);
+
+	return value == NULL || (value->size == 4 && memcmp(value->data, &wire, 4) == 0);
+}
+
+/* lease_s: what the old server granted, within its limits. */
+static void compare_lease(const struct check *check, uint32_t lease_s)
+{
+	const struct old_value *lease = check->before.said[OLD_LEASE];
+	const struct old_value *least = check->before.said[OLD_LEASE_MIN];
+	const struct old_value *after = check->after.said[OLD_LEASE];
+
+	if (lease == NULL || lease->number == lease_s)
+		compare(check, lease, after);
+	else if (after == NULL || after->number == lease_s)
+		return;
+	else if (lease_s < lease->number)
+		report(check, check->before.said[OLD_LEASE_MAX],
+			"had its lease time limited by this, but here lease: overrides "
+			"lease_max:. Set lease: in a group or on the host");
+	else
+		report(check, least != NULL ? least : lease,
+			import_text(check->site->im,
+				"got a lease of %u s because of min-lease-time, and gets %u s "
+				"here. Set lease: in a group or on the host",
+				lease_s, after->number));
+}
+
+static void compare_derived(const struct check *check)
+{
+	const struct old *old = check->site->old;
+	const struct old_scope *subnet = check->client->subnet;
+	const struct old_value *netmask = old_option_of(&check->before, 1);
+	const struct old_value *broadcast = old_option_of(&check->before, 28);
+	uint32_t mask = text_ip4_mask(subnet->prefix), lease_s = old_lease_s(old, &check->before);
+	struct old_timers before = old_timers_of(&check->before, lease_s);
+	struct old_timers after = old_timers_of(&check->after, lease_s);
+
+	if (!is_address(netmask, mask))
+		report(check, netmask, "got a netmask that is not the subnet's. Check cidr:");
+	if (!is_address(broadcast, ip_v4(subnet->network) | ~mask))
+		report(check, broadcast,
+			"got a broadcast address that is not the subnet's last address. Check "
+			"cidr:");
+	compare_lease(check, lease_s);
+	for (size_t i = 0; i < 2; i++)
+		if (before.seconds[i] != after.seconds[i])
+			report(check, before.value[i] != NULL ? before.value[i] : after.value[i],
+				import_text(check->site->im,
+					"had a timer of %u s, and has %u s here: renew: and rebind: "
+					"are fixed times for a whole subnet",
+					before.seconds[i], after.seconds[i]));
+}
+
+static const struct old_value *find_option(
+	const struct old_answer *answer, const struct old_value *like)
+{
+	for (size_t i = 0; i < answer->option_count; i++)
+		if (old_is_about_same(answer->option[i], like))
+			return answer->option[i];
+	return NULL;
+}
+
+static void compare_options(const struct check *check)
+{
+	struct old_load load;
+
+	old_load_of(check->site->old, &check->before, check->arch, &load);
+	bool boots = old_kind_is_pxe(check->arch) && (load.file != NULL || load.menu != NULL);
+	for (size_t i = 0; i < check->before.option_count; i++) {
+		const struct old_value *value = check->before.option[i];
+
+		if (old_is_derived(value) || value->text != NULL)
+			continue;
+		if (!boots || !old_load_replaces(value))
+			compare(check, value, find_option(&check->after, value));
+		else if (old_load_needs(&load, value))
+			report(check, value,
+				"got this with its boot file. The cluster sends PXE clients its own "
+				"options 43, 60, 66 and 67; check that the client boots without it");
+	}
+	for (size_t i = 0; i < check->after.option_count; i++) {
+		const struct old_value *value = check->after.option[i];
+
+		if (!old_is_derived(value) && !(boots && old_load_replaces(value)) &&
+			find_option(&check->before, value) == NULL)
+			compare(check, NULL, value);
+	}
+}
+
+/* In the cluster, hostname: overrides option 12 of a group, a subnet or the cluster. */
+static void compare_name(const struct check *check)
+{
+	const struct old_scope *host = check->client->host;
+	const struct old_value *option = old_option_of(&check->before, 12);
+
+	if (!check->site->old->rules.name_option_wins || option == NULL || host == NULL ||
+		host->node == NULL || yaml_child(host->node, "hostname") == NULL)
+		return;
+	const char *name = yaml_get(host->node, "hostname");
+	if (option->size != strlen(name) || memcmp(option->data, name, option->size) != 0)
+		report(check, option,
+			"got this instead of its host name, but here hostname: overrides it. "
+			"Remove hostname: from the hosts that need the option");
+}
+
+static void compare_answers(const struct check *check)
+{
+	const struct old_value *before = check->before.said[OLD_SILENT];
+	const struct old_value *after = check->after.said[OLD_SILENT];
+	bool was_silent = before != NULL && before->number != 0;
+
+	if (was_silent && after == NULL)
+		report(check, before, "got no reply, but gets one here. Set ignore: on its host");
+	else if (!was_silent && after != NULL)
+		report(check, after,
+			"got a reply despite this, but gets none here: no setting overrides "
+			"ignore: or dhcp: off. Restrict it to the intended clients");
+	if (was_silent || after != NULL || check->client->subnet->is_proxy)
+		return;
+	compare_derived(check);
+	compare_options(check);
+	compare_name(check);
+}
+
+static bool check_client(void *ctx, const struct old_client *client)
+{
+	struct check *check = ctx;
+	const struct old *old = check->site->old;
+	struct old_asker asker;
+
+	if (client->subnet == NULL || (client->host != NULL && client->host->is_twin))
+		return true;
+	check->client = client;
+	for (size_t i = 0; i < 2 * old->arch_count; i++) {
+		check->arch = old->arch[i / 2];
+		check->is_ipxe = i % 2 != 0;
+		if ((check->is_ipxe && !old_kind_has_ipxe(check->arch)) ||
+			!old_client_asker(old, client, check->arch, check->is_ipxe, &asker) ||
+			(asker.pool == NULL && old_client_address(client) == 0 &&
+				!client->subnet->is_proxy))
+			continue;
+		old_ask(old, &asker, &check->before);
+		ask_site(check->site, &asker, &check->after);
+		compare_answers(check);
+	}
+	return true;
+}
+
+void old_check(struct old_site *site)
+{
+	struct check check = {.site = site};
+	const struct old_traits traits = old_traits_of_all(site->old);
+
+	old_client_each(site->old, &traits, check_client, &check);
+	if (traits.is_cut)
+		import_remark(site->im, IMPORT_TODO, traits.trait[traits.count - 1].at,
+			site->old->global->node,
+			"the conditions name more than %d kinds of clients. The others were not "
+			"checked, and their boot files may be missing",
+			OLD_TRAITS_MAX);
+}

@@ -1,0 +1,189 @@
+/* Backups: all records of the model as of one applied entry; they are visited over several turns of
+ * the loop (admin_long.c), and leave in parts. What a backup does not hold: the bytes of images,
+ * secret keys (the state has none), and this node's own files. */
+#include "node/manage/admin/cluster/admin_backup.h"
+
+#include "node/log/log.h"
+#include "node/manage/admin/server/admin_impl.h"
+#include "store/model/state/real_time.h"
+#include "store/model/state/record.h"
+#include "store/replica/replica_date.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BACKUP_PART_BYTES (256u * 1024)
+#define BACKUP_BEHIND_MS  10000u
+
+struct backup {
+	struct admin *admin;
+	const struct admin_client *client;
+	struct backup_writer writer;
+	struct still *records; /* those that are yet to be written */
+	size_t used;
+	uint64_t bytes;
+	bool is_stale;
+	bool failed; /* the client is gone, or too slow */
+	uint8_t data[BACKUP_PART_BYTES];
+};
+
+static void send_part(struct backup *backup, bool more)
+{
+	Pxe__BackupPart part = PXE__BACKUP_PART__INIT;
+
+	if (backup->failed)
+		return;
+	part.data = (ProtobufCBinaryData){backup->used, backup->data};
+	part.stale = backup->is_stale;
+	backup->failed = admin_reply_part(backup->admin, backup->client, &part.base, more) != 0;
+	backup->bytes += backup->used;
+	backup->used = 0;
+}
+
+static void on_bytes(void *ctx, const uint8_t *data, size_t bytes)
+{
+	struct backup *backup = ctx;
+
+	while (bytes > 0) {
+		size_t room = BACKUP_PART_BYTES - backup->used;
+		size_t step = bytes < room ? bytes : room;
+		memcpy(backup->data + backup->used, data, step);
+		backup->used += step;
+		data += step;
+		bytes -= step;
+		if (backup->used == BACKUP_PART_BYTES)
+			send_part(backup, true);
+	}
+}
+
+static void on_record(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	/* A viewer may take a backup, but may not read the output of other keys' tasks. */
+	if (key[0] != RECORD_TASK)
+		backup_write_record(ctx, key, key_bytes, value, value_bytes);
+}
+
+/* A pxed of 0.1.0 accepts format 1 and would restore a newer state without its level and key roles.
+ * It refuses a record of a kind that it does not know; later versions drop this one on a restore. */
+static void bar_first_release(const struct model *model, struct backup_writer *writer)
+{
+	const uint8_t key = RECORD_API_KEYS;
+
+	if (model_state_level(model) > STATE_LEVEL_FIRST && model_api_keys(model) == NULL)
+		backup_write_record(writer, &key, sizeof key, &key, 0);
+}
+
+struct still *admin_backup_begin(const struct replica *replica, bool as_format_1,
+	struct backup_writer *writer, void *ctx,
+	void (*put)(void *ctx, const uint8_t *data, size_t bytes))
+{
+	const struct model *model = replica_model(replica);
+	const Pxe__Settings *settings = model_settings(model);
+	const Pxe__Member *self;
+	Pxe__BackupHeader header = PXE__BACKUP_HEADER__INIT;
+	static char program[] = PXE_VERSION;
+	struct replica_view view;
+
+	replica_get_view(replica, &view);
+	self = model_member(model, view.self);
+	header.version = as_format_1 ? BACKUP_VERSION_1 : 0;
+	header.cluster = settings->cluster;
+	header.cluster_id = settings->cluster_id;
+	header.epoch = model_epoch(model);
+	header.revision = model_revision(model);
+	header.index = view.applied;
+	header.stamp_ms = real_time_of(model_real_time(model), model_stamp_ms(model));
+	header.level = model_state_level(model) == STATE_LEVEL_FIRST ? 0 : model_state_level(model);
+	header.created_ms = replica_date_ms(replica);
+	header.program = program;
+	if (self != NULL)
+		header.node = self->name;
+	backup_write_header(writer, ctx, put, &header);
+	if (as_format_1)
+		bar_first_release(model, writer);
+	return still_new(model);
+}
+
+bool admin_backup_next(struct still *records, struct backup_writer *writer)
+{
+	const struct model_sink visitor = {.ctx = writer, .put = on_record};
+
+	if (still_next_records(records, ADMIN_PIECE_RECORDS, &visitor) && !writer->failed)
+		return true;
+	backup_write_trailer(writer);
+	return false;
+}
+
+/* ---- for a client */
+
+/* Under load every node is a moment behind its leader, and not always fresh. */
+static bool is_stale(const struct replica *replica)
+{
+	struct replica_view view;
+
+	replica_get_view(replica, &view);
+	return !view.has_quorum || (!view.is_leader && view.fresh_age_ms > BACKUP_BEHIND_MS);
+}
+
+static void *backup_begin(struct admin_pending *pending)
+{
+	struct admin *admin = pending->admin;
+	struct backup *backup;
+
+	if (model_settings(admin_model(admin)) == NULL || admin_is_removed(admin)) {
+		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"this node does not have the cluster's state; use another node: pxectl --node "
+			"NAME backup create");
+		return NULL;
+	}
+	backup = calloc(1, sizeof *backup);
+	if (backup == NULL) {
+		admin_reply_text(
+			admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, ADMIN_NO_MEMORY);
+		return NULL;
+	}
+	backup->admin = admin;
+	backup->is_stale = is_stale(admin->config.replica);
+	backup->client = &pending->client;
+	backup->records = admin_backup_begin(admin->config.replica, pending->client.level == 0,
+		&backup->writer, backup, on_bytes);
+	return backup;
+}
+
+static bool backup_next(void *work)
+{
+	struct backup *backup = work;
+
+	if (admin_backup_next(backup->records, &backup->writer))
+		return !backup->failed;
+	if (backup->writer.failed) {
+		admin_reply_text(backup->admin, backup->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			ADMIN_NO_MEMORY);
+		return false;
+	}
+	send_part(backup, false);
+	if (!backup->failed) {
+		log_info("backup created: %" PRIu64 " records, %" PRIu64 " bytes, for %s",
+			backup->writer.records, backup->bytes, backup->client->user);
+	}
+	return false;
+}
+
+static void backup_free(void *work)
+{
+	struct backup *backup = work;
+
+	still_free(backup->records);
+	free(backup);
+}
+
+void admin_on_backup(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	static const struct admin_maker maker = {backup_begin, backup_next, backup_free};
+
+	(void)request;
+	admin_long_ask(admin, client, &maker, NULL);
+}

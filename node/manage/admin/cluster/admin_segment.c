@@ -1,0 +1,176 @@
+#include "node/manage/admin/cluster/admin_segment.h"
+
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/wire/neighbour.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/state_level.h"
+
+#include <stdio.h>
+
+/* NULL if the member is down. */
+static const Pxe__PeerStatus *status_of(
+	const struct replica_view *view, uint64_t id, const char *interface)
+{
+	for (unsigned i = 0; i < view->member_count; i++)
+		if (view->member[i].id == id && view->member[i].live)
+			return replica_status_on(&view->member[i], interface);
+	return NULL;
+}
+
+bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status)
+{
+	uint32_t slots = model_slots_on(model, "");
+
+	return slots != 0 && (slots & ~status->barred_slots) == 0;
+}
+
+uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t id,
+	const char *interface, const Pxe__PeerStatus *status)
+{
+	const Pxe__PeerStatus *other = status_of(view, status->segment_unheard, interface);
+
+	if (status->segment_unheard != 0) {
+		bool loses =
+			status->barred_slots != 0 ||
+			(other != NULL && other->barred_slots == 0 && other->segment_unheard != 0 &&
+				other->segment_weight > status->segment_weight);
+		return loses ? status->segment_unheard : 0;
+	}
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct replica_member_view *member = &view->member[i];
+		other = replica_status_on(member, interface);
+		if (member->live && other->segment_unheard == id && other->barred_slots == 0)
+			return member->id;
+	}
+	return 0;
+}
+
+static bool has_service_addresses(const struct model *model)
+{
+	return model_slots_on(model, "") != 0;
+}
+
+static bool share_subnet(const struct model *model, const Pxe__Member *a, const Pxe__Member *b)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, msg_ip_get(a->serve_ip));
+
+	return subnet != NULL && subnet == model_subnet_of(model, msg_ip_get(b->serve_ip));
+}
+
+static void describe_split(const struct model *model, const Pxe__Member *member,
+	const Pxe__Member *other, const Pxe__PeerStatus *status, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const char *effect = "Machines may not reach the service addresses";
+	const char *remedy = "Check cables, VLANs and `interface` in node.yaml, or remove the node "
+			     "that is on the wrong segment; a witness may be anywhere";
+
+	if (!has_service_addresses(model)) {
+		effect = "This works only if relays forward requests to both";
+		remedy = "The cluster cannot use service addresses";
+	} else if (admin_segment_is_off(model, status)) {
+		effect = "It owns no service address and serves no clients";
+	} else if (status->barred_slots != 0) {
+		effect = "It owns only the service addresses of its own segment";
+	}
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s is not on the segment of %.63s: %s does not pass between their boot "
+		"interfaces. %s. %s",
+		member->name, other->name, neighbour_protocol(msg_ip_get(other->serve_ip)), effect,
+		remedy);
+}
+
+/* A node without IPv6 has a finding of its own. */
+static enum admin_segment describe_port6(const Pxe__Member *member, const Pxe__PeerStatus *status,
+	char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	if (status->unserved_port6 == 0 || status->ip6_disabled)
+		return ADMIN_SEGMENT_OK;
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s cannot listen on IPv6 port %u, so IPv6 machines cannot use that service there. "
+		"Its log has the reason; if another program uses the port, stop it",
+		member->name, status->unserved_port6);
+	return ADMIN_SEGMENT_PROBLEM;
+}
+
+enum admin_segment admin_segment_describe(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const Pxe__Member *member = model_member(model, id), *other;
+	const Pxe__PeerStatus *status = status_of(view, id, "");
+	bool has_service = has_service_addresses(model);
+
+	ret_text[0] = '\0';
+	if (member == NULL || member->role != PXE__MEMBER_ROLE__MEMBER_FULL || status == NULL)
+		return ADMIN_SEGMENT_OK;
+	if (status->lacks_address) {
+		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+			"%.63s does not have its address %s, to which machines are sent. Configure "
+			"the address on its boot interface again, or change it in node.yaml, "
+			"restart the node and run pxectl node set --address",
+			member->name, TEXT_IP(msg_ip_get(member->serve_ip)));
+		return ADMIN_SEGMENT_PROBLEM;
+	}
+	if (status->level_max >= STATE_LEVEL_SEGMENTS && status->link_mac.len > 0 &&
+		status->segment_weight == 0) {
+		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+			"the boot interface of %.63s has no link. Check its cable and switch port",
+			member->name);
+		return has_service ? ADMIN_SEGMENT_PROBLEM : ADMIN_SEGMENT_WARNING;
+	}
+	other = model_member(model, admin_segment_separated_from(view, id, "", status));
+	if (other == NULL)
+		return describe_port6(member, status, ret_text);
+	describe_split(model, member, other, status, ret_text);
+	if (has_service)
+		return ADMIN_SEGMENT_PROBLEM;
+	return share_subnet(model, member, other) ? ADMIN_SEGMENT_WARNING : ADMIN_SEGMENT_NOTE;
+}
+
+struct unrouted {
+	uint32_t hash;
+	const Pxe__Subnet *subnet;
+};
+
+static bool find_unrouted(void *ctx, const void *object)
+{
+	struct unrouted *unrouted = ctx;
+	const Pxe__Subnet *subnet = object;
+	ipaddr network = msg_ip_get(subnet->network_ip);
+
+	if (ip_is6(network) && ip_hash(network) == unrouted->hash)
+		unrouted->subnet = subnet;
+	return true;
+}
+
+enum admin_segment admin_segment_describe_ip6(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const Pxe__Member *member = model_member(model, id);
+	const Pxe__PeerStatus *status = status_of(view, id, "");
+
+	if (member == NULL || status == NULL)
+		return ADMIN_SEGMENT_OK;
+	if (status->ip6_disabled) {
+		snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+			"IPv6 is disabled on the boot interface of %.63s, so it serves no IPv6 clients "
+			"and owns no IPv6 service address. On that node, set the sysctl "
+			"net.ipv6.conf.INTERFACE.disable_ipv6=0, and boot without ipv6.disable=1",
+			member->name);
+		return ADMIN_SEGMENT_PROBLEM;
+	}
+	struct unrouted unrouted = {.hash = status->unrouted_subnet};
+
+	if (unrouted.hash != 0)
+		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_unrouted, &unrouted);
+	if (unrouted.subnet == NULL)
+		return ADMIN_SEGMENT_OK;
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s has no route to subnet %.63s (%s), so machines there cannot load files from "
+		"it. If the subnet is behind a relay, add a route on that node. If it is on the "
+		"nodes' segment, add a service address in it, or give it the shared network of the "
+		"nodes' subnet",
+		member->name, unrouted.subnet->name,
+		TEXT_CIDR(msg_ip_get(unrouted.subnet->network_ip), unrouted.subnet->prefix_len));
+	return ADMIN_SEGMENT_WARNING;
+}

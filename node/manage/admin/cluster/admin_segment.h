@@ -1,0 +1,33 @@
+/* node/manage/admin/cluster/admin_segment.h: what the nodes report about their segment (node/failover/segment), in words
+ * for an operator. Pure. */
+#ifndef NODE_MANAGE_ADMIN_CLUSTER_ADMIN_SEGMENT_H
+#define NODE_MANAGE_ADMIN_CLUSTER_ADMIN_SEGMENT_H
+
+#include "store/replica/replica.h"
+
+#define ADMIN_SEGMENT_BYTES 560
+
+enum admin_segment {
+	ADMIN_SEGMENT_OK,
+	ADMIN_SEGMENT_NOTE,    /* probably intended: nodes in several subnets, behind relays */
+	ADMIN_SEGMENT_WARNING, /* probably not intended, but it may do no harm */
+	ADMIN_SEGMENT_PROBLEM, /* machines may fail to boot */
+};
+
+/* ret_text names the member and says what is wrong and what to do; it is empty for
+ * ADMIN_SEGMENT_OK, which is also the result for a witness and for a member that is down. */
+enum admin_segment admin_segment_describe(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
+/* The same for what keeps the member from serving IPv6 (node/failover/segment/segment_ip6.h).
+ * ADMIN_SEGMENT_OK leaves ret_text as it is. */
+enum admin_segment admin_segment_describe_ip6(const struct model *model,
+	const struct replica_view *view, uint64_t id, char ret_text[ADMIN_SEGMENT_BYTES]);
+/* The member that this one is separated from; 0: none. Both sides notice a split, and it is
+ * reported for the side that loses. A node that notices nothing itself, as one before 0.3.0 does,
+ * is reported by the others. `status` is its report on the interface. */
+uint64_t admin_segment_separated_from(const struct replica_view *view, uint64_t id,
+	const char *interface, const Pxe__PeerStatus *status);
+/* Has the boot segment service addresses, and is the member barred from all of them? */
+bool admin_segment_is_off(const struct model *model, const Pxe__PeerStatus *status);
+
+#endif

@@ -1,0 +1,273 @@
+/* An operator's request for one change: the checks before it is proposed. */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "node/boot/boot_ready.h"
+#include "node/manage/admin/cluster/admin_segment.h"
+#include "node/manage/admin/requests/admin_rollout.h"
+#include "node/manage/admin/requests/admin_usual.h"
+#include "node/manage/admin/requests/admin_var_secret.h"
+#include "node/manage/admin/server/admin_right.h"
+#include "proto/msg/rollout_names.h"
+#include "proto/rule/kind.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_rollout.h"
+#include "store/model/lookup/lookup_serial.h"
+#include "store/model/state/levels.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* What an operator may not do by hand: NULL, or why. */
+static const char *refuse_put(const struct admin *admin, const Pxe__Put *put, uint64_t if_revision)
+{
+	const Pxe__Settings *now = model_settings(admin_model(admin));
+	const Pxe__Settings *next;
+
+	if (put->object_case == PXE__PUT__OBJECT__NOT_SET) {
+		return "this node does not know that kind of object; "
+		       "is pxectl newer than the node?";
+	}
+	if (put->object_case == PXE__PUT__OBJECT_TOKEN)
+		return "create tokens with: pxectl cluster token create";
+	if (put->object_case != PXE__PUT__OBJECT_SETTINGS)
+		return NULL;
+	/* The cluster may have replaced its key since these settings were read. The revision check
+	 * reports that as a conflict, after which the client reads them again. */
+	if (if_revision != 0 && if_revision != model_revision(admin_model(admin)))
+		return NULL;
+	next = put->settings;
+	if (now == NULL || next->cluster_id.len != now->cluster_id.len ||
+		memcmp(next->cluster_id.data, now->cluster_id.data, now->cluster_id.len) != 0 ||
+		next->api_public_key.len != now->api_public_key.len ||
+		memcmp(next->api_public_key.data, now->api_public_key.data,
+			now->api_public_key.len) != 0 ||
+		next->next_member_id != now->next_member_id || next->epoch != now->epoch)
+		return "the cluster's identity and keys cannot be changed";
+	return NULL;
+}
+
+const char *admin_refuse_change(
+	const struct admin *admin, const Pxe__Command *command, uint64_t if_revision)
+{
+	if (command == NULL)
+		return "the request contains no change";
+	if (command->op_case == PXE__COMMAND__OP_PUT)
+		return refuse_put(admin, command->put,
+			if_revision != 0 ? if_revision : command->put->if_revision);
+	switch (admin_right_of_op(command->op_case)) {
+	case ADMIN_RIGHT_NONE:
+		return "this node does not know that change; is pxectl newer than the node?";
+	case ADMIN_RIGHT_NODES: return "only nodes may make this change";
+	case ADMIN_RIGHT_VIEWER:
+	case ADMIN_RIGHT_OPERATOR:
+	case ADMIN_RIGHT_ADMIN: break;
+	}
+	return NULL;
+}
+
+static bool only_records(const struct admin *admin, const Pxe__Command *command)
+{
+	return command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
+	       model_arming_of(admin_model(admin), command->boot_once) == MODEL_ARMING_RECORDS;
+}
+
+const char *admin_refuse_older_client(
+	const struct admin *admin, const Pxe__AdminRequest *request, const Pxe__Command *command)
+{
+	if (request->level >= STATE_LEVEL_PERMITS || !only_records(admin, command))
+		return NULL;
+	return "the cluster was restored or recovered, so the serials of one-time boots in this file "
+	       "may have run already. Apply it once with a pxectl that is as new as the nodes, which "
+	       "records them without arming";
+}
+
+static bool may_disarm(const Pxe__Command *command)
+{
+	if (command->op_case == PXE__COMMAND__OP_REMOVE)
+		return command->remove->kind == KIND(HOST);
+	return command->op_case == PXE__COMMAND__OP_PUT &&
+	       (command->put->object_case == PXE__PUT__OBJECT_HOST ||
+		       command->put->object_case == PXE__PUT__OBJECT_GROUP);
+}
+
+/* The host that the command writes, if a group locks it now; "": none. */
+static const char *group_locked(const struct model *model, const Pxe__Command *command)
+{
+	const Pxe__Host *host = command->op_case == PXE__COMMAND__OP_PUT &&
+						command->put->object_case == PXE__PUT__OBJECT_HOST
+					? (const void *)admin_object_before(model, command->put)
+					: NULL;
+	char lock[MODEL_LOCK_BYTES];
+
+	return host != NULL && !host->locked &&
+			       model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock)
+		       ? host->name
+		       : "";
+}
+
+/* A group that matches a MAC address locks the machine even without its host. */
+static bool loses_lock(
+	const struct model *model, const Pxe__Host *host, char ret_lock[MODEL_LOCK_BYTES])
+{
+	bool stays = host->n_mac > 0;
+
+	for (size_t i = 0; i < host->n_mac; i++)
+		stays = stays && model_is_locked(model, NULL, host->mac[i], ret_lock);
+	return !stays && model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, ret_lock);
+}
+
+static void warn_of_removal(
+	const struct model *model, const Pxe__Delete *removal, const struct warning_check *check)
+{
+	const Pxe__Host *host =
+		removal->kind == KIND(HOST) ? model_host(model, removal->name) : NULL;
+	const Pxe__Group *group =
+		removal->kind == KIND(GROUP) ? model_group(model, removal->name) : NULL;
+	char lock[MODEL_LOCK_BYTES];
+
+	if (host != NULL && loses_lock(model, host, lock))
+		warning_add(check, WARNING_UNLOCK, "", 0,
+			"host %s was locked%s%s, and its machine is no longer protected against erasure. " WARNING_REMEDY
+			"To protect it, add the host again with --locked yes",
+			host->name, host->locked ? "" : " by ", host->locked ? "" : lock);
+	if (group != NULL && group->locked)
+		warning_add(check, WARNING_UNLOCK, "", 0,
+			"group %s was locked, and no longer protects its machines against erasure. " WARNING_REMEDY
+			"To protect them, set --locked yes on their hosts or on another group",
+			group->name);
+}
+
+static char *warnings_of(
+	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
+{
+	const struct model *model = admin_model(admin);
+	struct admin_warnings warnings = admin_warnings_for(client);
+	struct warning_check check = admin_warn_into(&warnings);
+
+	if (only_records(admin, command))
+		warning_add(&check, WARNING_SERIAL, "serial", 0,
+			"host %.63s is not armed: serial %u may have run before the cluster was "
+			"restored or recovered, so it was only recorded. " WARNING_REMEDY
+			"To arm it, repeat the request with \"serial_is_new\": true, or raise the serial",
+			command->boot_once->host, command->boot_once->serial);
+	if (command->op_case == PXE__COMMAND__OP_REMOVE)
+		warn_of_removal(model, command->remove, &check);
+	/* pxectl runs the remaining checks itself, so that it can ask first, and for older nodes. */
+	if (!warnings.is_for_web)
+		return warnings.lines.text;
+	admin_usual_check(model, command, &check);
+	if (command->op_case == PXE__COMMAND__OP_PUT)
+		admin_warn_of_object(&warnings, model, admin->config.lists,
+			replica_now_ms(admin->config.replica),
+			admin_object_before(model, command->put), kind_put_object(command->put));
+	return warnings.lines.text;
+}
+
+/* The host whose next boot the change is about; "": none. */
+static const char *boot_of(const Pxe__Command *command)
+{
+	return command->op_case == PXE__COMMAND__OP_BOOT_ONCE     ? command->boot_once->host
+	       : command->op_case == PXE__COMMAND__OP_BOOT_CANCEL ? command->boot_cancel->host
+								  : "";
+}
+
+/* A host that is only waiting in a rollout may have the record of an earlier boot, which says nothing
+ * about this cancel. */
+static bool cancels_a_boot(const struct model *model, const Pxe__Command *command)
+{
+	if (command->op_case != PXE__COMMAND__OP_BOOT_CANCEL)
+		return false;
+	const Pxe__Once *once = model_once(model, command->boot_cancel->host);
+
+	return once == NULL || !once->withdrawn ||
+	       model_rollout_awaiting(model, once->host) == NULL;
+}
+
+/* Returns true if it has replied. */
+static bool refuse_unbootable(
+	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
+{
+	char error[BOOT_READY_ERROR_BYTES];
+
+	if (model_arming_of(admin_model(admin), once) != MODEL_ARMING_ARMS ||
+		boot_ready(
+			admin_model(admin), admin->config.lists, once->host, once->profile, error))
+		return false;
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		"host %s is not armed, because it cannot boot profile %s: %s", once->host,
+		once->profile, error);
+	return true;
+}
+
+/* True if the command promotes a node that machines cannot reach, and has been refused. */
+static bool refuse_promotion(
+	struct admin *admin, const struct admin_client *client, const Pxe__MemberSet *set)
+{
+	const Pxe__Member *member = model_member_named(admin_model(admin), set->name);
+	char text[ADMIN_SEGMENT_BYTES];
+	struct replica_view view;
+
+	if (set->mode != PXE__MEMBER_MODE__MEMBER_MODE_PROMOTE || member == NULL ||
+		!member->standby)
+		return false;
+	replica_get_view(admin->config.replica, &view);
+	if (admin_segment_describe(admin_model(admin), &view, member->id, text) !=
+		ADMIN_SEGMENT_PROBLEM)
+		return false;
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, "not promoted: %s", text);
+	return true;
+}
+
+void admin_on_change(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	Pxe__Command *command = request->change->command;
+	struct admin_pending *pending;
+	char text[ADMIN_TEXT_BYTES];
+
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		    admin_refuse_change(admin, command, 0)) ||
+		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			admin_level_refuse(admin, command, text, sizeof text)) ||
+		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			admin_refuse_older_client(admin, request, command)) ||
+		admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			admin_var_secret_refuse_lost(admin, command, text)))
+		return;
+	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
+		refuse_unbootable(admin, client, command->boot_once))
+		return;
+	if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
+		admin_on_rename(admin, client, request);
+		return;
+	}
+	if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
+		command->rollout_change->action == ROLLOUT_ACTION(KEEP)) {
+		admin_rollout_keep(admin, client, command);
+		return;
+	}
+	if (command->op_case == PXE__COMMAND__OP_MEMBER_SET &&
+		refuse_promotion(admin, client, command->member_set))
+		return;
+	if (command->op_case == PXE__COMMAND__OP_LEASE_IMPORT) {
+		if (command->lease_import->n_leases > 0) {
+			admin_on_import(admin, client, command->lease_import);
+			return;
+		}
+		if (admin_import_is_known(admin, client, command->lease_import))
+			return;
+	}
+	pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	if (pending != NULL) {
+		pending->imported = command->op_case == PXE__COMMAND__OP_LEASE_IMPORT;
+		admin_describe(admin_model(admin), command, pending->text, sizeof pending->text);
+		pending->member_removed = command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE;
+		snprintf(pending->boot_of, sizeof pending->boot_of, "%s", boot_of(command));
+		pending->cancels = cancels_a_boot(admin_model(admin), command);
+		pending->may_disarm = may_disarm(command);
+		snprintf(pending->group_locked, sizeof pending->group_locked, "%s",
+			group_locked(admin_model(admin), command));
+		pending->warnings = warnings_of(admin, client, command);
+		admin_propose_pending(admin, pending, command, &request->request_id);
+	}
+}

@@ -1,0 +1,459 @@
+/* Many changes in one request: proposed in their order, a window of them at a time, so that a
+ * thousand share the log entries that one would take.
+ *
+ *   commands: done ... done | under way (at most WINDOW) | not yet proposed
+ *
+ * Those under way are of one kind: the first of another kind waits until they are applied, for it
+ * may name them. The first refusal ends it: what is under way by then is still awaited and told,
+ * nothing more is proposed. Each command has a request id of its own, so the same request, sent
+ * again to any node, makes nothing twice.
+ *
+ * Changes `together` are one command, under the id of the first.
+ */
+#include "node/manage/admin/requests/admin_changes.h"
+
+#include "node/log/log.h"
+#include "node/manage/admin/requests/admin_var_secret.h"
+#include "proto/base/mem.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define CHANGES_WINDOW 64
+
+enum change_state { CHANGE_WAITS, CHANGE_UNDER_WAY, CHANGE_DONE, CHANGE_REFUSED };
+
+struct change {
+	struct admin_changes *all;
+	enum change_state state;
+	uint64_t revision, id;
+	char detail[256];
+};
+
+struct admin_changes {
+	struct admin_pending *pending; /* ours */
+	Pxe__Changes *request;         /* ours */
+	struct admin_set *set;         /* ours; NULL: they are not made together */
+	Pxe__Command **commands;       /* to propose: the request's, or one of all of them */
+	size_t count;
+	struct change *change; /* one for each command */
+	size_t next, under_way;
+	size_t refused; /* 1 + index of the first; 0: none */
+	Pxe__AdminStatus status;
+	char message[ADMIN_TEXT_BYTES];
+	bool stopped;
+};
+
+static void free_changes(struct admin_changes *all)
+{
+	admin_pending_free(all->pending);
+	admin_set_free(all->set);
+	pxe__changes__free_unpacked(all->request, NULL);
+	free(all->change);
+	free(all);
+}
+
+/* ---- the outcome of one */
+
+static void stop(struct admin_changes *all, size_t index, Pxe__AdminStatus status, const char *text)
+{
+	const bool is_unknown = status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME;
+	const bool was_unknown = all->status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME;
+
+	/* The reply names the first failure, except that a refusal must not hide an unknown outcome. */
+	if (all->refused != 0 &&
+		(is_unknown == was_unknown ? all->refused <= index + 1 : was_unknown))
+		return;
+	all->stopped = true;
+	all->refused = index + 1;
+	all->status = status;
+	snprintf(all->message, sizeof all->message, "%s", text);
+}
+
+static void settle(struct admin_changes *all, size_t index, Pxe__Verdict verdict,
+	const char *detail, uint64_t revision, uint64_t id)
+{
+	struct change *change = &all->change[index];
+	Pxe__AdminStatus status = admin_status_of_verdict(verdict);
+
+	change->state = status == PXE__ADMIN_STATUS__ADMIN_OK ? CHANGE_DONE : CHANGE_REFUSED;
+	change->revision = revision;
+	change->id = id;
+	snprintf(change->detail, sizeof change->detail, "%s", detail);
+	if (change->state == CHANGE_REFUSED)
+		stop(all, index, status, admin_verdict_text(verdict, detail));
+}
+
+/* If the command was decided before, settles it with that outcome and returns true. */
+static bool settle_known(struct admin_changes *all, size_t index)
+{
+	const Pxe__RequestOutcome *known = model_request(
+		admin_model(all->pending->admin), all->commands[index]->request_id.data);
+
+	if (known != NULL)
+		settle(all, index, (Pxe__Verdict)known->verdict, known->detail, known->revision,
+			known->id);
+	return known != NULL;
+}
+
+static void go_on(struct admin_changes *all);
+
+static void on_applied(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	struct change *change = ctx;
+	struct admin_changes *all = change->all;
+	size_t index = (size_t)(change - all->change);
+	struct admin *admin = all->pending->admin;
+
+	all->under_way--;
+	if (admin != NULL && outcome == REPLICA_APPLIED) {
+		if (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE || !settle_known(all, index))
+			settle(all, index, result->verdict, result->detail, result->revision,
+				result->id);
+	} else {
+		change->state = CHANGE_REFUSED;
+		stop(all, index, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
+			"a majority did not respond in time, so the change may or may not have "
+			"been applied.\n  It is safe to run it again: a change is never applied "
+			"twice");
+	}
+	go_on(all);
+}
+
+/* ---- proposing */
+
+static bool is_same_kind(const Pxe__Command *a, const Pxe__Command *b)
+{
+	if (a->op_case != b->op_case)
+		return false;
+	if (a->op_case == PXE__COMMAND__OP_PUT) {
+		return a->put->object_case == b->put->object_case &&
+		       (a->put->object_case != PXE__PUT__OBJECT_PROFILE ||
+			       b->put->profile->menu == NULL);
+	}
+	return a->op_case != PXE__COMMAND__OP_REMOVE || a->remove->kind == b->remove->kind;
+}
+
+/* False: it is to be tried again when another one is applied, or all is over. */
+static bool propose(struct admin_changes *all, size_t index)
+{
+	struct admin *admin = all->pending->admin;
+	Pxe__Command *command = all->commands[index];
+	Pxe__Command proposed = *command;
+	struct admin_asked asked;
+	char text[ADMIN_TEXT_BYTES];
+	enum replica_outcome outcome;
+
+	if (settle_known(all, index))
+		return true;
+	if (all->set != NULL) {
+		admin_describe_all(admin_model(admin), all->request->commands,
+			all->request->n_commands, text, MODEL_ASKED_MAX + 1);
+	} else {
+		admin_describe(admin_model(admin), command, text, sizeof text);
+	}
+	admin_audit(admin, &all->pending->client, text, &proposed, &asked);
+	struct admin_values *values = admin_values_attach(admin_model(admin), &proposed);
+	outcome = replica_propose(admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_applied,
+		&all->change[index]);
+	admin_values_free(values);
+	if (outcome == REPLICA_APPLIED) {
+		all->change[index].state = CHANGE_UNDER_WAY;
+		all->under_way++;
+		return true;
+	}
+	if (outcome == REPLICA_BUSY && all->under_way > 0)
+		return false;
+	if (outcome == REPLICA_NO_QUORUM) {
+		stop(all, index, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM,
+			admin_quorum_text(admin, text));
+	} else if (outcome == REPLICA_NO_SPACE) {
+		stop(all, index, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"no space: the disks of a majority are nearly full; free space on them "
+			"('pxectl status' lists them), then run it again");
+	} else if (outcome == REPLICA_BUSY) {
+		stop(all, index, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"this node is busy with other changes; run it again in a moment");
+	} else {
+		stop(all, index, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
+			"the change may or may not have been applied. It is safe to run it again");
+	}
+	return false;
+}
+
+/* ---- the answer */
+
+static void tell(struct admin_changes *all, size_t done, uint64_t revision)
+{
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
+	struct admin *admin = all->pending->admin;
+	char who[ADMIN_USER_BYTES + 8];
+
+	admin_asker(admin, &all->pending->client, who, sizeof who);
+	if (all->refused != 0)
+		log_info("refused: %s, %s: %.300s", all->pending->text, who, all->message);
+	if (done > 0) {
+		snprintf(event.text, sizeof event.text, "%zu change%s, %s (revision %" PRIu64 ")",
+			done, done == 1 ? "" : "s", who, revision);
+		events_post(admin->config.events, &event);
+	}
+}
+
+/* Arming alone makes no revision: its outcome has the revision of an earlier change. */
+static void report_disarmed(const struct admin_changes *all, struct admin_warnings *warnings)
+{
+	uint64_t first = 0, last = 0;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const uint64_t revision = all->change[i].revision;
+
+		if (all->change[i].state != CHANGE_DONE ||
+			all->commands[i]->op_case == PXE__COMMAND__OP_BOOT_ONCE)
+			continue;
+		first = first == 0 || revision < first ? revision : first;
+		last = revision > last ? revision : last;
+	}
+	admin_report_disarmed(all->pending, first, last, warnings);
+}
+
+static void answer(struct admin_changes *all)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	Pxe__ChangesDone body = PXE__CHANGES_DONE__INIT;
+	size_t count = all->request->n_commands;
+	Pxe__ChangeDone *done = mem_calloc(count, sizeof *done);
+	Pxe__ChangeDone **list = mem_calloc(count, sizeof *list);
+	struct admin_warnings warnings = admin_warnings_for(&all->pending->client);
+	uint64_t revision = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct change *change = &all->change[all->set != NULL ? 0 : i];
+		if (change->state != CHANGE_DONE)
+			continue;
+		pxe__change_done__init(&done[i]);
+		done[i].revision = change->revision;
+		done[i].id = change->id;
+		done[i].detail = change->detail;
+		list[body.n_done++] = &done[i];
+		revision = change->revision > revision ? change->revision : revision;
+	}
+	report_disarmed(all, &warnings);
+	if (warnings.lines.text != NULL)
+		body.warnings = warnings.lines.text;
+	body.done = list;
+	/* Of a set the model says which one it was. */
+	body.refused = (uint32_t)(all->set != NULL && all->refused != 0 ? all->change[0].id
+									: all->refused);
+	reply.status = all->status;
+	reply.message = all->message;
+	reply.body_case = PXE__ADMIN_REPLY__BODY_CHANGES_DONE;
+	reply.changes_done = &body;
+	tell(all, body.n_done, revision);
+	admin_reply(all->pending->admin, &all->pending->client, &reply);
+	free(warnings.lines.text);
+	free(list);
+	free(done);
+}
+
+/* Propose what may be proposed now; answer when all is over. Frees `all` then. */
+static void go_on(struct admin_changes *all)
+{
+	Pxe__Command **commands = all->commands;
+
+	if (all->pending->admin == NULL)
+		all->stopped = true; /* the server is closed: nobody is to be answered */
+	while (!all->stopped && all->next < all->count && all->under_way < CHANGES_WINDOW) {
+		if (all->under_way > 0 &&
+			!is_same_kind(commands[all->next - 1], commands[all->next]))
+			break;
+		if (!propose(all, all->next))
+			break;
+		all->next++;
+	}
+	if (all->under_way == 0) {
+		if (all->pending->admin != NULL)
+			answer(all);
+		free_changes(all);
+	}
+}
+
+/* ---- the request */
+
+/* ADMIN_OK, or what is wrong with the n-th (from 0) in ret_text. */
+static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__AdminRequest *request,
+	const Pxe__Changes *changes, size_t *ret_index, char ret_text[ADMIN_TEXT_BYTES])
+{
+	*ret_index = 0;
+	size_t most = changes->together ? MODEL_SET_MAX : ADMIN_CHANGES_MAX;
+	if (changes->n_commands == 0 || changes->n_commands > most) {
+		snprintf(ret_text, ADMIN_TEXT_BYTES, "a request must contain 1 to %zu changes",
+			most);
+		return PXE__ADMIN_STATUS__ADMIN_INVALID;
+	}
+	if (changes->together && !state_level_is(admin_model(admin), STATE_LEVEL_SETS)) {
+		snprintf(ret_text, ADMIN_TEXT_BYTES,
+			"the cluster's feature level is too low for atomic sets of changes: "
+			"pxectl cluster upgrade");
+		return PXE__ADMIN_STATUS__ADMIN_REFUSED;
+	}
+	for (size_t i = 0; i < changes->n_commands; i++) {
+		const Pxe__Command *command = changes->commands[i];
+		const char *refusal = admin_refuse_change(admin, command, changes->if_revision);
+		*ret_index = i;
+		if (refusal == NULL && command->op_case == PXE__COMMAND__OP_LEASE_IMPORT &&
+			command->lease_import->n_leases > 0)
+			refusal = "a list of leases must be sent as a separate request";
+		if (refusal == NULL && command->request_id.len != 16)
+			refusal = "the change lacks a 16-byte request id";
+		if (refusal != NULL) {
+			snprintf(ret_text, ADMIN_TEXT_BYTES, "%s", refusal);
+			return PXE__ADMIN_STATUS__ADMIN_INVALID;
+		}
+		if (admin_level_refuse(admin, command, ret_text, ADMIN_TEXT_BYTES) != NULL)
+			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
+		refusal = admin_refuse_older_client(admin, request, command);
+		if (refusal != NULL) {
+			snprintf(ret_text, ADMIN_TEXT_BYTES, "%s", refusal);
+			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
+		}
+		if (admin_var_secret_refuse_lost(admin, command, ret_text) != NULL)
+			return PXE__ADMIN_STATUS__ADMIN_INVALID;
+	}
+	return PXE__ADMIN_STATUS__ADMIN_OK;
+}
+
+bool admin_changes_refuse(struct admin *admin, const struct admin_client *client,
+	const Pxe__AdminRequest *request, const Pxe__Changes *changes)
+{
+	size_t index;
+	char text[ADMIN_TEXT_BYTES];
+	Pxe__AdminStatus status = refuse(admin, request, changes, &index, text);
+
+	if (status != PXE__ADMIN_STATUS__ADMIN_OK)
+		admin_reply_text(admin, client, status, "change %zu of %zu: %.600s", index + 1,
+			changes->n_commands, text);
+	return status != PXE__ADMIN_STATUS__ADMIN_OK;
+}
+
+void admin_changes_reply_outdated(
+	struct admin *admin, const struct admin_client *client, uint64_t revision)
+{
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		"the configuration is at revision %" PRIu64 ", not %" PRIu64
+		": read it again, then retry",
+		model_revision(admin_model(admin)), revision);
+}
+
+static void part_of(const Pxe__Command *command, Pxe__ChangeSet__Part *ret_part)
+{
+	pxe__change_set__part__init(ret_part);
+	if (command->op_case == PXE__COMMAND__OP_PUT) {
+		ret_part->change_case = PXE__CHANGE_SET__PART__CHANGE_PUT;
+		ret_part->put = command->put;
+	} else if (command->op_case == PXE__COMMAND__OP_REMOVE) {
+		ret_part->change_case = PXE__CHANGE_SET__PART__CHANGE_REMOVE;
+		ret_part->remove = command->remove;
+	} else if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
+		ret_part->change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;
+		ret_part->boot_once = command->boot_once;
+	}
+}
+
+struct admin_set *admin_set_new(const Pxe__Changes *request)
+{
+	struct admin_set *set = mem_calloc(1, sizeof *set);
+	size_t count = request->n_commands;
+
+	set->list = mem_calloc(count, sizeof *set->list);
+	set->parts = mem_calloc(count, sizeof *set->parts);
+
+	for (size_t i = 0; i < count; i++) {
+		part_of(request->commands[i], &set->parts[i]);
+		set->list[i] = &set->parts[i];
+	}
+	pxe__change_set__init(&set->body);
+	set->body.parts = set->list;
+	set->body.n_parts = count;
+	set->body.if_revision = request->if_revision;
+	pxe__command__init(&set->command);
+	set->command.op_case = PXE__COMMAND__OP_CHANGE_SET;
+	set->command.change_set = &set->body;
+	set->command.request_id = request->commands[0]->request_id;
+	set->commands[0] = &set->command;
+	return set;
+}
+
+void admin_set_free(struct admin_set *set)
+{
+	if (set == NULL)
+		return;
+	free(set->parts);
+	free(set->list);
+	free(set);
+}
+
+/* The request's memory goes with it: a copy. NULL: no memory. */
+static Pxe__Changes *copy_of(const Pxe__Changes *changes)
+{
+	size_t bytes = pxe__changes__get_packed_size(changes);
+	uint8_t *data = malloc(bytes + 1);
+	Pxe__Changes *copy = NULL;
+
+	if (data != NULL) {
+		pxe__changes__pack(changes, data);
+		copy = pxe__changes__unpack(NULL, bytes, data);
+		free(data);
+	}
+	return copy;
+}
+
+static bool is_retry(const struct admin *admin, const Pxe__Changes *changes)
+{
+	return model_request(admin_model(admin), changes->commands[0]->request_id.data) != NULL;
+}
+
+/* A node that lags behind the client cannot judge a set's revision, and another node may be proposing
+ * the same request. The model checks the revision of a set when it is applied. */
+static bool is_outdated(const Pxe__Changes *changes, uint64_t revision)
+{
+	return changes->if_revision != 0 && (changes->together ? changes->if_revision < revision
+							       : changes->if_revision != revision);
+}
+
+void admin_on_changes(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	const Pxe__Changes *changes = request->changes;
+	uint64_t revision = model_revision(admin_model(admin));
+	struct admin_changes *all;
+
+	if (admin_changes_refuse(admin, client, request, changes))
+		return;
+	/* What was begun before is gone on with: its own changes moved the revision. */
+	if (is_outdated(changes, revision) && !is_retry(admin, changes)) {
+		admin_changes_reply_outdated(admin, client, changes->if_revision);
+		return;
+	}
+	all = calloc(1, sizeof *all);
+	if (all == NULL)
+		return; /* unanswered: it is asked again */
+	all->request = copy_of(changes);
+	all->change = calloc(changes->n_commands, sizeof *all->change);
+	all->pending = all->request == NULL || all->change == NULL
+			       ? NULL
+			       : admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	if (all->pending == NULL) {
+		if (all->request != NULL)
+			pxe__changes__free_unpacked(all->request, NULL);
+		free(all->change);
+		free(all);
+		return;
+	}
+	for (size_t i = 0; i < changes->n_commands; i++)
+		all->change[i].all = all;
+	all->set = changes->together ? admin_set_new(all->request) : NULL;
+	all->commands = all->set != NULL ? all->set->commands : all->request->commands;
+	all->count = all->set != NULL ? 1 : all->request->n_commands;
+	snprintf(all->pending->text, sizeof all->pending->text, "%zu changes", changes->n_commands);
+	go_on(all);
+}

@@ -1,0 +1,46 @@
+/* Reports the one-time boots that a change has disarmed: as warnings for its reply, and as events. */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "node/manage/admin/server/admin_once.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define LISTED_MAX 100 /* in one reply */
+
+struct report {
+	struct admin *admin;
+	char who[ADMIN_USER_BYTES + 8];
+	struct warning_check check;
+	size_t count;
+};
+
+static void add_boot(void *ctx, const Pxe__Once *once, uint64_t revision, const char *why)
+{
+	struct report *report = ctx;
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE};
+
+	if (report->count++ < LISTED_MAX)
+		warning_add(&report->check, WARNING_DISARMED, "", 0,
+			"the one-time boot of host %s (%s) is disarmed: %s%s", once->host,
+			once->profile, why,
+			once->tries > 0 ? ". The machine had already loaded it" : "");
+	admin_name_machine(report->admin, once->host, &event);
+	snprintf(event.profile, sizeof event.profile, "%s", once->profile);
+	snprintf(event.text, sizeof event.text,
+		"disarmed %.63s: %.90s, %.60s (revision %" PRIu64 ")", once->profile, why,
+		report->who, revision);
+	events_post(report->admin->config.events, &event);
+}
+
+void admin_report_disarmed(const struct admin_pending *pending, uint64_t first, uint64_t last,
+	struct admin_warnings *warnings)
+{
+	struct report report = {.admin = pending->admin, .check = admin_warn_into(warnings)};
+
+	admin_asker(pending->admin, &pending->client, report.who, sizeof report.who);
+	admin_once_each_disarmed(admin_model(pending->admin), first, last, add_boot, &report);
+	if (report.count > LISTED_MAX)
+		warning_add(&report.check, WARNING_DISARMED, "", 0,
+			"%zu more one-time boots are disarmed", report.count - LISTED_MAX);
+}

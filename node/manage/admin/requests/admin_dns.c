@@ -1,0 +1,340 @@
+/* Names in DNS: which are right, which wait, and what is to be done. */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "node/outbound/dns/dns_called.h"
+#include "node/outbound/dns/dns_explain.h"
+#include "node/outbound/dns/dns_service.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define NAMES_MAX     10000
+#define PIECE_ENTRIES 1024 /* of the plan, in one turn of the loop */
+#define NOTES_MAX     5
+#define TEXT_MAX      (DNS_EXPLAIN_BYTES + 64)
+
+struct row {
+	Pxe__DnsName name;
+	uint8_t ip[IP_BYTES_MAX];
+	char owner[DHCP4_DOMAIN_BYTES], text[TEXT_MAX];
+};
+
+struct rows {
+	struct admin *admin;
+	struct admin_client client;
+	uint8_t server_ip[IP_BYTES_MAX];
+	struct dns_report report;   /* as of the present piece */
+	size_t address_at, name_at; /* in the plan's tables, where entries keep their places */
+	bool all;
+	Pxe__DnsStatus status;
+	struct row *row;
+	Pxe__DnsName **list;
+	size_t count;
+	size_t without_reverse;                  /* addresses */
+	char reverse_example[DNS_EXPLAIN_BYTES]; /* the reason for the first of them */
+	char *notes[NOTES_MAX], note_texts[NOTES_MAX][TEXT_MAX];
+};
+
+static uint32_t *count_of(struct rows *rows, Pxe__DnsNameState state)
+{
+	switch (state) {
+	case PXE__DNS_NAME_STATE__DNS_NAME_RIGHT: return &rows->status.right;
+	case PXE__DNS_NAME_STATE__DNS_NAME_WAITING: return &rows->status.waiting;
+	case PXE__DNS_NAME_STATE__DNS_NAME_REMOVING: return &rows->status.removing;
+	case PXE__DNS_NAME_STATE__DNS_NAME_TAKEN: return &rows->status.taken;
+	case PXE__DNS_NAME_STATE__DNS_NAME_FOREIGN: return &rows->status.foreign;
+	case PXE__DNS_NAME_STATE__DNS_NAME_REFUSED:
+	case _PXE__DNS_NAME_STATE_IS_INT_SIZE: break;
+	}
+	return &rows->status.refused;
+}
+
+/* ip 0: none; since_s 0: not told. */
+static void add_row(struct rows *rows, Pxe__DnsNameState state, const char *name, ipaddr ip,
+	uint32_t since_s, const char *text)
+{
+	struct row *row = &rows->row[rows->count];
+
+	(*count_of(rows, state))++;
+	if (state == PXE__DNS_NAME_STATE__DNS_NAME_RIGHT && !rows->all)
+		return;
+	if (rows->count == NAMES_MAX) {
+		rows->status.left_out++;
+		return;
+	}
+	pxe__dns_name__init(&row->name);
+	snprintf(row->owner, sizeof row->owner, "%s", name);
+	row->name.name = row->owner;
+	row->name.state = state;
+	row->name.since_ms = (uint64_t)since_s * 1000;
+	snprintf(row->text, sizeof row->text, "%s", text);
+	row->name.text = row->text;
+	if (ip != 0)
+		row->name.ip = msg_ip_field(ip, row->ip);
+	rows->list[rows->count++] = &row->name;
+}
+
+static void add_fault(struct rows *rows, const struct dns_entry *entry, const char *name, ipaddr ip)
+{
+	bool is_foreign = entry->fault == DNS_FAULT_FOREIGN || entry->fault == DNS_FAULT_WILDCARD;
+	char why[DNS_EXPLAIN_BYTES], text[TEXT_MAX];
+
+	snprintf(text, sizeof text, "%s%s", entry->is_gone ? "not removed: " : "",
+		dns_explain_fault(entry, rows->report.key, why));
+	add_row(rows,
+		is_foreign ? PXE__DNS_NAME_STATE__DNS_NAME_FOREIGN
+			   : PXE__DNS_NAME_STATE__DNS_NAME_REFUSED,
+		name, ip, entry->asked_s, text);
+}
+
+static void add_denial(struct rows *rows, const struct dns_address *address)
+{
+	struct dns_called called;
+
+	(void)dns_called(admin_model(rows->admin), address->ip,
+		replica_now_ms(rows->admin->config.replica), &called);
+	add_row(rows,
+		address->denial == DNS_DENIED_DOMAIN ? PXE__DNS_NAME_STATE__DNS_NAME_REFUSED
+						     : PXE__DNS_NAME_STATE__DNS_NAME_TAKEN,
+		called.name[0] != '\0' ? called.name : called.label, address->ip, 0,
+		dns_explain_denial((enum dns_denial)address->denial));
+}
+
+static bool has_address_record(const struct dns_address *address)
+{
+	ipaddr ips[DNS_SET_MAX];
+	uint32_t ttl_s;
+	size_t count = dns_entry_ips(&address->name->entry, ips, &ttl_s);
+
+	while (count > 0 && ips[count - 1] != address->ip)
+		count--;
+	return count > 0;
+}
+
+static void add_holder(struct rows *rows, const struct dns_address *address)
+{
+	const struct dns_entry *forward = &address->name->entry, *reverse = &address->entry;
+	const struct dns_plan *plan = rows->report.plan;
+	const char *name = address->name->text;
+
+	if (dns_entry_lacks_reverse_zone(reverse)) {
+		if (rows->without_reverse++ == 0)
+			snprintf(rows->reverse_example, sizeof rows->reverse_example, "%s",
+				dns_explain_fault(
+					reverse, rows->report.key, (char[DNS_EXPLAIN_BYTES]){0}));
+		reverse = forward;
+	}
+	if (forward->fault != DNS_FAULT_NONE || reverse->fault != DNS_FAULT_NONE) {
+		add_fault(rows, forward->fault != DNS_FAULT_NONE ? forward : reverse, name,
+			address->ip);
+	} else if (!has_address_record(address)) {
+		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, name, address->ip, 0,
+			"the name already has the maximum number of addresses");
+	} else if (!dns_entry_is_confirmed(plan, forward)) {
+		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_WAITING, name, address->ip,
+			forward->asked_s, "");
+	} else {
+		add_row(rows,
+			dns_entry_is_confirmed(plan, reverse)
+				? PXE__DNS_NAME_STATE__DNS_NAME_RIGHT
+				: PXE__DNS_NAME_STATE__DNS_NAME_WAITING,
+			name, address->ip, reverse->asked_s,
+			forward->is_probed || reverse->is_probed ? "not checked by a query" : "");
+	}
+}
+
+static void add_address(struct rows *rows, const struct dns_address *address)
+{
+	const struct dns_entry *reverse = &address->entry;
+	char text[DHCP4_DOMAIN_BYTES];
+	ipaddr holder = 0;
+
+	if (address->denial != DNS_DENIED_NONE) {
+		add_denial(rows, address);
+	} else if (dns_address_holds(address, &holder)) {
+		add_holder(rows, address);
+		return;
+	} else if (address->name != NULL) {
+		snprintf(text, sizeof text, "%s claimed the same name first", TEXT_IP(holder));
+		add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_TAKEN, address->name->text, address->ip,
+			0, text);
+	}
+	/* Without a reverse zone, a removal is only pending if the record was there before. */
+	if (reverse->fault != DNS_FAULT_NONE &&
+		(reverse->is_gone || !dns_entry_lacks_reverse_zone(reverse)))
+		add_fault(rows, reverse, dns_entry_name(reverse, text), address->ip);
+}
+
+/* False: nothing is left. */
+static bool add_piece(struct rows *rows)
+{
+	const struct dns_plan *plan = rows->report.plan;
+	size_t left = PIECE_ENTRIES;
+
+	for (; left > 0 && rows->address_at < plan->addresses.node_end; left--) {
+		const struct dns_address *address = plan->addresses.nodes[rows->address_at++].item;
+		if (address != NULL)
+			add_address(rows, address);
+	}
+	for (; left > 0 && rows->name_at < plan->names.node_end; left--) {
+		const struct dns_name *name = plan->names.nodes[rows->name_at++].item;
+		if (name == NULL || name->first != NULL)
+			continue;
+		if (name->entry.fault != DNS_FAULT_NONE)
+			add_fault(rows, &name->entry, name->text, 0);
+		else
+			add_row(rows, PXE__DNS_NAME_STATE__DNS_NAME_REMOVING, name->text, 0,
+				name->entry.asked_s, name->entry.is_ip6 ? "AAAA records" : "");
+	}
+	return left == 0;
+}
+
+/* The buffer of a new note, of TEXT_MAX bytes. */
+static char *new_note(struct rows *rows)
+{
+	size_t at = rows->status.n_notes++;
+
+	rows->status.notes = rows->notes;
+	rows->notes[at] = rows->note_texts[at];
+	return rows->notes[at];
+}
+
+/* false: the domain has an empty label, and got a note. */
+static bool note_domain(struct rows *rows, const char *stored)
+{
+	char used[DHCP4_DOMAIN_BYTES];
+
+	if (dhcp4_domain_is_valid(stored) || !dns_label_domain(stored, used))
+		return true;
+	snprintf(new_note(rows), TEXT_MAX,
+		"the domain '%.200s' has an empty label; DNS uses %.200s, but DHCP sends it as it "
+		"is: correct the setting",
+		stored, used);
+	return false;
+}
+
+static bool note_subnet(void *ctx, const void *object)
+{
+	return note_domain(ctx, ((const Pxe__Subnet *)object)->domain);
+}
+
+static void add_notes(struct rows *rows)
+{
+	const struct model *model = admin_model(rows->admin);
+	const char *domain = model_settings(model)->domain;
+
+	if (domain[0] == '\0') {
+		snprintf(new_note(rows), TEXT_MAX,
+			"machines in subnets without a domain get no DNS name; to set a default: pxectl cluster "
+			"set domain=NAME");
+	}
+	if (note_domain(rows, domain))
+		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, note_subnet, rows);
+	if (rows->without_reverse > 0) {
+		snprintf(new_note(rows), TEXT_MAX, "%zu address%s no PTR record: %s",
+			rows->without_reverse, rows->without_reverse == 1 ? " has" : "es have",
+			rows->reverse_example);
+	}
+	if (rows->report.key_is_doubtful && rows->report.problem[0] == '\0') {
+		snprintf(new_note(rows), TEXT_MAX,
+			"the DNS server answers BADKEY to queries signed with the key '%.100s', so "
+			"updates may fail too; compare the key with the server's configuration",
+			rows->report.key);
+	}
+	if (rows->report.plan->probed > 0)
+		snprintf(new_note(rows), TEXT_MAX, DNS_EXPLAIN_PROBED);
+}
+
+static void rows_free(void *work)
+{
+	struct rows *rows = work;
+
+	free(rows->row);
+	free(rows->list);
+	free(rows);
+}
+
+static struct rows *rows_new(struct admin *admin, const struct admin_client *client, bool all)
+{
+	struct rows *rows = mem_calloc(1, sizeof *rows);
+
+	rows->admin = admin;
+	rows->client = *client;
+	rows->all = all;
+	rows->row = mem_calloc(NAMES_MAX, sizeof *rows->row);
+	rows->list = mem_calloc(NAMES_MAX, sizeof(Pxe__DnsName *));
+	pxe__dns_status__init(&rows->status);
+	return rows;
+}
+
+/* This node does not update DNS now. */
+static void reply_elsewhere(struct rows *rows)
+{
+	struct admin *admin = rows->admin;
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	const Pxe__Member *leader = model_member(admin_model(admin), view.leader);
+
+	if (view.leader == view.self && view.has_quorum && !view.diverged) {
+		rows->status.checking = 1; /* the service is still reading the state */
+	} else if (leader == NULL || view.leader == view.self) {
+		admin_reply_no_quorum(admin, &rows->client);
+		return;
+	} else {
+		rows->status.leader = leader->name;
+	}
+	admin_reply_body(admin, &rows->client, &rows->status.base);
+}
+
+/* False: the client has its reply. */
+static bool rows_next(void *work)
+{
+	struct rows *rows = work;
+	struct admin *admin = rows->admin;
+	struct dns_report *report = &rows->report;
+	Pxe__DnsStatus *status = &rows->status;
+
+	if (admin->config.dns != NULL)
+		dns_service_get_report(admin->config.dns, report);
+	if (report->server_ip == 0 || !report->leads)
+		pxe__dns_status__init(status); /* that may have changed since the last piece */
+	else if (add_piece(rows))
+		return true;
+	status->now_ms = replica_now_ms(admin->config.replica);
+	if (report->server_ip != 0) {
+		status->server_ip = msg_ip_field(report->server_ip, rows->server_ip);
+		status->key = report->key;
+		status->problem = report->problem;
+		status->problem_ms = report->problem_ms;
+	}
+	if (report->server_ip != 0 && !report->leads) {
+		reply_elsewhere(rows);
+		return false;
+	}
+	if (report->server_ip != 0) {
+		add_notes(rows);
+		status->checking = (uint32_t)dns_plan_checking(report->plan) + report->is_behind;
+		status->names = rows->list;
+		status->n_names = rows->count;
+	}
+	admin_reply_body(admin, &rows->client, &status->base);
+	return false;
+}
+
+void admin_on_dns(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	static const struct admin_maker in_pieces = {NULL, rows_next, rows_free};
+	struct rows *rows = rows_new(admin, client, request->dns->all);
+
+	if (admin->config.dns != NULL && request->dns->check)
+		dns_service_check(admin->config.dns);
+	if (rows_next(rows))
+		admin_long_continue(admin, client, &in_pieces, rows);
+	else
+		rows_free(rows);
+}

@@ -1,0 +1,139 @@
+/* Lists that hold all that was changed before they were asked for. A node that lags behind does not know
+ * what another one has just confirmed: the answer waits until the leader says that this node's copy
+ * is the newest, which takes one way there and back. */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "node/manage/admin/requests/admin_rollout.h"
+
+static bool has_quorum(const struct replica_view *view)
+{
+	return view->has_quorum && !view->left_behind;
+}
+
+/* `rollouts` counts if `query` is NULL. */
+static void give(struct admin *admin, const struct admin_client *client,
+	const Pxe__ListQuery *query, const Pxe__RolloutQuery *rollouts)
+{
+	if (query != NULL)
+		admin_give_list(admin, client, query);
+	else
+		admin_rollout_give(admin, client, rollouts);
+}
+
+static void give_newest(struct admin *admin, const struct admin_client *client,
+	const Pxe__ListQuery *query, const Pxe__RolloutQuery *rollouts)
+{
+	struct admin_pending *pending;
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	if (!has_quorum(&view)) {
+		admin_reply_no_quorum(admin, client);
+		return;
+	}
+	if (view.word_ms == UINT64_MAX) {
+		give(admin, client, query, rollouts);
+		return;
+	}
+	pending = admin_pending_new(admin, client, ADMIN_PENDING_LIST);
+	if (pending == NULL)
+		return;
+	if (query != NULL)
+		admin_pending_keep_query(pending, query);
+	else
+		pending->rollouts = *rollouts; /* only its numbers are read */
+	pending->since_ms = uv_now(admin->config.loop);
+	pending->number = replica_ask_word(admin->config.replica);
+}
+
+static bool is_late(const struct admin_pending *pending)
+{
+	return uv_now(pending->admin->config.loop) > pending->since_ms + ADMIN_PROPOSE_MS;
+}
+
+/* The list that waits longest of those that wait for nothing any more; NULL: there is none. */
+static struct admin_pending *find_due(struct admin *admin, const struct replica_view *view)
+{
+	struct admin_pending *due = NULL;
+
+	for (struct admin_pending *one = LIST_FIRST(&admin->pending); one != NULL;
+		one = LIST_NEXT(one, link))
+		if (one->kind == ADMIN_PENDING_LIST &&
+			(!has_quorum(view) || view->word_ms > one->number || is_late(one)) &&
+			(due == NULL || one->since_ms <= due->since_ms))
+			due = one;
+	return due;
+}
+
+static void answer(struct admin_pending *pending, const struct replica_view *view)
+{
+	struct admin *admin = pending->admin;
+
+	if (!has_quorum(view)) {
+		admin_reply_no_quorum(admin, &pending->client);
+	} else if (view->word_ms > pending->number) {
+		give(admin, &pending->client, pending->list, &pending->rollouts);
+	} else {
+		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"this node lags behind the others; use another node: pxectl --node NAME");
+	}
+	admin_pending_free(pending);
+}
+
+static bool has_waiting(const struct admin *admin)
+{
+	const struct admin_pending *one = LIST_FIRST(&admin->pending);
+
+	while (one != NULL && one->kind != ADMIN_PENDING_LIST)
+		one = LIST_NEXT(one, link);
+	return one != NULL;
+}
+
+static void on_next(uv_timer_t *timer);
+
+/* One in a turn of the loop, which then has as much time for others as the answer took. */
+static void answer_next(struct admin *admin)
+{
+	uint64_t begun_ns = uv_hrtime();
+	struct admin_pending *due;
+	struct replica_view view;
+
+	if (!has_waiting(admin))
+		return;
+	replica_get_view(admin->config.replica, &view);
+	due = find_due(admin, &view);
+	if (due == NULL)
+		return;
+	answer(due, &view);
+	/* The loop's time is that of the turn's beginning. */
+	uv_timer_start(&admin->newest, on_next, 1 + 2 * (uv_hrtime() - begun_ns) / 1000000, 0);
+}
+
+static void on_next(uv_timer_t *timer)
+{
+	answer_next(timer->data);
+}
+
+void admin_on_word(struct admin *admin)
+{
+	if (!uv_is_active((const uv_handle_t *)&admin->newest))
+		answer_next(admin);
+}
+
+void admin_on_list(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	if (request->list->consistent)
+		give_newest(admin, client, request->list, NULL);
+	else
+		admin_give_list(admin, client, request->list);
+}
+
+void admin_on_rollouts(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	if (request->rollouts->consistent)
+		give_newest(admin, client, NULL, request->rollouts);
+	else
+		admin_rollout_give(admin, client, request->rollouts);
+}

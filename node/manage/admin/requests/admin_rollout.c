@@ -1,0 +1,178 @@
+/* Rollouts that have started: their tables, their power commands and their events. */
+#include "node/manage/admin/requests/admin_rollout.h"
+
+#include "node/manage/rollout/rollout_power.h"
+#include "node/manage/rollout/rollout_view.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+void admin_rollout_give(
+	struct admin *admin, const struct admin_client *client, const Pxe__RolloutQuery *query)
+{
+	struct rollout_view *view =
+		rollout_view_new(admin_model(admin), query, replica_now_ms(admin->config.replica));
+
+	if (view != NULL)
+		admin_reply_body(admin, client, &view->list.base);
+	else
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
+			"there is no rollout %" PRIu64 ": see pxectl rollout list", query->number);
+	free(view);
+}
+
+static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	struct admin_pending *pending = ctx;
+	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
+
+	if (admin_is_applied(pending, outcome, result, NULL))
+		admin_reply_body(pending->admin, &pending->client, &done.base);
+	admin_pending_free(pending);
+}
+
+void admin_rollout_keep(
+	struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
+{
+	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+	Pxe__Command plain = PXE__COMMAND__INIT;
+
+	if (pending == NULL)
+		return;
+	plain.op_case = PXE__COMMAND__OP_ROLLOUT_CHANGE;
+	plain.rollout_change = command->rollout_change;
+	const enum replica_outcome outcome =
+		replica_propose(admin->config.replica, &plain, ADMIN_PROPOSE_MS, on_kept, pending);
+	if (outcome != REPLICA_APPLIED) {
+		admin_reply_unproposed(admin, client, outcome);
+		admin_pending_free(pending);
+	}
+}
+
+/* ---- power */
+
+static bool can_switch(void *admin, const char *host)
+{
+	return admin_power_is_ready(admin, host);
+}
+
+static void on_switched(struct admin_pending *pending)
+{
+	const struct admin_power_result *result = &pending->power_result;
+	char text[sizeof result->text + sizeof result->note + 2];
+
+	snprintf(text, sizeof text, "%s%s%s", result->text, result->note[0] != '\0' ? "; " : "",
+		result->note);
+	rollout_power_done(pending->admin->rollout_power, (size_t)pending->number,
+		result->status == PXE__ADMIN_STATUS__ADMIN_OK ? ROLLOUT_POWER(DONE)
+		: result->status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME
+			? ROLLOUT_POWER(UNKNOWN)
+			: ROLLOUT_POWER(FAILED),
+		text);
+}
+
+static void send_power(void *ctx, size_t job, const Pxe__Rollout *rollout, const char *host)
+{
+	struct admin *admin = ctx;
+	struct admin_pending *pending = admin_pending_own(admin, ADMIN_PENDING_POWER);
+	Pxe__PowerQuery query = PXE__POWER_QUERY__INIT;
+
+	snprintf(pending->client.user, sizeof pending->client.user, "operator:rollout %" PRIu64,
+		rollout->number);
+	pending->number = job;
+	pending->on_switched = on_switched;
+	query.host = (char *)(uintptr_t)host; /* only read */
+	query.action = rollout->options->power_cycle ? PXE__POWER_ACTION__POWER_CYCLE
+						     : PXE__POWER_ACTION__POWER_ON;
+	query.pxe = true;
+	query.boot_mode = rollout->options->boot_mode;
+	admin_power_switch(pending, &query);
+}
+
+/* ---- events */
+
+/* The results that a machine reports are posted by the node that receives them. */
+static void post_host(
+	struct admin *admin, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
+{
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE};
+	const char *profile = rollout->options->profile;
+
+	event.failed = host->state == ROLLOUT_HOST(FAILED) && host->cause != ROLLOUT_CAUSE(BOOT) &&
+		       !host->is_final;
+	if (host->armed_ms > admin->rollouts_posted_ms)
+		snprintf(event.text, sizeof event.text, "armed %.63s, by rollout %" PRIu64, profile,
+			rollout->number);
+	else if (event.failed || host->cause == ROLLOUT_CAUSE(STOPPED))
+		snprintf(event.text, sizeof event.text, "%s %.63s in rollout %" PRIu64 ": %.130s",
+			event.failed ? "failed" : "disarmed", profile, rollout->number,
+			event.failed ? host->text : rollout->reason);
+	else
+		return;
+	admin_name_machine(admin, host->host, &event);
+	snprintf(event.profile, sizeof event.profile, "%s", profile);
+	events_post(admin->config.events, &event);
+}
+
+static void post_state(struct admin *admin, const Pxe__Rollout *rollout)
+{
+	static const char *const words[] = {[ROLLOUT_STATE(PAUSED)] = "is paused",
+		[ROLLOUT_STATE(DONE)] = "is done",
+		[ROLLOUT_STATE(FAILED)] = "has failed",
+		[ROLLOUT_STATE(CANCELLED)] = "was cancelled"};
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
+
+	snprintf(event.text, sizeof event.text,
+		"rollout %" PRIu64 " of %.63s %s, %" PRIu32 " of %" PRIu32
+		" hosts succeeded%s%.100s",
+		rollout->number, rollout->options->profile,
+		rollout->state == ROLLOUT_STATE(RUNNING) ? "is running" : words[rollout->state],
+		rollout->done, rollout->total, rollout->reason[0] != '\0' ? ": " : "",
+		rollout->reason);
+	events_post(admin->config.events, &event);
+}
+
+/* Every node keeps up, so that a new leader does not post old changes again. */
+static void post_changes(struct admin *admin)
+{
+	const struct model *model = admin_model(admin);
+	const Pxe__Rollout *rollout;
+	const Pxe__RolloutHost *host;
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	for (size_t i = 0; view.is_leader && (rollout = model_rollout_at(model, i)) != NULL; i++) {
+		if (!rollout_is_listed(rollout) || rollout->changed_ms <= admin->rollouts_posted_ms)
+			continue;
+		struct model_rollout_hosts hosts =
+			model_rollout_hosts(model, rollout->number, NULL);
+		while ((host = model_rollout_next(&hosts)) != NULL)
+			if (host->changed_ms > admin->rollouts_posted_ms)
+				post_host(admin, rollout, host);
+		if (rollout->state_ms > admin->rollouts_posted_ms)
+			post_state(admin, rollout);
+	}
+	admin->rollouts_posted_ms = model_stamp_ms(model);
+}
+
+/* ---- life cycle */
+
+void admin_rollout_open(struct admin *admin)
+{
+	admin->rollout_power = rollout_power_new(&(struct rollout_power_config){
+		admin->config.replica, admin, can_switch, send_power});
+	admin->rollouts_posted_ms = model_stamp_ms(admin_model(admin));
+}
+
+void admin_rollout_close(struct admin *admin)
+{
+	rollout_power_free(admin->rollout_power);
+	admin->rollout_power = NULL;
+}
+
+void admin_rollout_tick(struct admin *admin)
+{
+	post_changes(admin);
+	rollout_power_tick(admin->rollout_power);
+}

@@ -1,0 +1,194 @@
+/* Checks every host of a rollout before it starts, and finds the disk that each would lose. */
+#include "node/manage/admin/requests/admin_rollout.h"
+
+#include "node/boot/boot_disk.h"
+#include "node/boot/boot_ready.h"
+#include "node/manage/admin/requests/admin_var_secret.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_rollout.h"
+#include "store/model/update/message.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define SLICE_NS  3000000
+#define RECENT_MS (UINT64_C(24) * 3600 * 1000)
+
+void admin_plan_init(
+	struct admin_plan *plan, const struct admin *admin, const Pxe__RolloutStart *start)
+{
+	const struct model *model = admin_model(admin);
+	Pxe__RolloutPlan empty = PXE__ROLLOUT_PLAN__INIT;
+
+	empty.erases = model_profile_may_erase(model, start->options->profile);
+	empty.revision = model_revision(model);
+	*plan = (struct admin_plan){.start = msg_copy(&start->base), .plan = msg_copy(&empty.base)};
+}
+
+void admin_plan_fini(struct admin_plan *plan)
+{
+	pxe__rollout_start__free_unpacked(plan->start, NULL);
+	pxe__rollout_plan__free_unpacked(plan->plan, NULL);
+}
+
+/* ---- one host */
+
+static Pxe__RolloutProblem check_boot(const struct admin *admin, const Pxe__RolloutOptions *options,
+	char *host, char ret_text[ADMIN_TEXT_BYTES])
+{
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	char error[BOOT_READY_ERROR_BYTES];
+	const char *usual;
+
+	once.host = host;
+	once.profile = options->profile;
+	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+	command.boot_once = &once;
+	if (admin_var_secret_refuse_lost(admin, &command, ret_text) != NULL)
+		return ROLLOUT_PROBLEM(BOOT);
+	if (!boot_ready(admin_model(admin), admin->config.lists, host, options->profile, error))
+		snprintf(ret_text, ADMIN_TEXT_BYTES, "host %s cannot boot profile %.63s: %s", host,
+			options->profile, error);
+	else if (options->until_booted &&
+		 (usual = boot_ready_netboot(admin_model(admin), host)) != NULL)
+		snprintf(ret_text, ADMIN_TEXT_BYTES,
+			"after its installation, host %s would boot profile %s instead of its disk: run "
+			"pxectl host set %s --profile local",
+			host, usual, host);
+	else
+		return ROLLOUT_PROBLEM(NONE);
+	return ROLLOUT_PROBLEM(BOOT);
+}
+
+static Pxe__RolloutProblem check_power(const struct admin *admin,
+	const Pxe__RolloutOptions *options, const Pxe__Host *host, char ret_text[ADMIN_TEXT_BYTES])
+{
+	char text[ADMIN_TEXT_BYTES];
+
+	if (!rollout_switches_power(options))
+		return ROLLOUT_PROBLEM(NONE);
+	const char *refusal = admin_power_refuse(admin, host,
+		options->power_cycle ? PXE__POWER_ACTION__POWER_CYCLE : PXE__POWER_ACTION__POWER_ON,
+		text);
+	if (refusal == NULL)
+		return ROLLOUT_PROBLEM(NONE);
+	snprintf(ret_text, ADMIN_TEXT_BYTES, "%.63s: %.560s", host->name, refusal);
+	return ROLLOUT_PROBLEM(POWER);
+}
+
+static void check_disk(const struct model *model, const char *profile, const Pxe__Host *host,
+	Pxe__RolloutCheck *check)
+{
+	struct boot_disk disk;
+
+	boot_disk_predict(model, host, model_profile(model, profile), &disk);
+	if (disk.verdict == BOOT_DISK_CHOSEN)
+		check->disk = msg_copy(&disk.disk->base);
+	if (disk.verdict != BOOT_DISK_NONE && disk.text[0] != '\0')
+		check->disk_note = mem_strdup(disk.text);
+	if (disk.verdict == BOOT_DISK_REFUSED && check->problem == ROLLOUT_PROBLEM(NONE)) {
+		check->problem = ROLLOUT_PROBLEM(DISK);
+		check->text = mem_printf("%s: %s", host->name, disk.text);
+	}
+}
+
+static void check_host(const struct admin *admin, const Pxe__RolloutOptions *options,
+	uint32_t position, Pxe__RolloutCheck *check)
+{
+	const struct model *model = admin_model(admin);
+	struct model_result result;
+	char text[ADMIN_TEXT_BYTES];
+
+	check->problem = model_rollout_problem(model, options, check->host, position, &result);
+	snprintf(text, sizeof text, "%s", result.detail);
+	const Pxe__Host *host =
+		check->problem != ROLLOUT_PROBLEM(NO_HOST) ? model_host(model, check->host) : NULL;
+	if (check->problem == ROLLOUT_PROBLEM(NONE))
+		check->problem = check_boot(admin, options, check->host, text);
+	if (check->problem == ROLLOUT_PROBLEM(NONE))
+		check->problem = check_power(admin, options, host, text);
+	if (check->problem != ROLLOUT_PROBLEM(NONE))
+		check->text = mem_strdup(text);
+	if (host != NULL)
+		check_disk(model, options->profile, host, check);
+}
+
+/* ---- the plan */
+
+static void count_overlap(struct admin_plan *plan, const struct model *model, const char *host)
+{
+	const Pxe__Rollout *other = model_rollout_awaiting(model, host);
+	const Pxe__Once *once = model_once(model, host);
+
+	if (other != NULL && rollout_is_listed(other)) {
+		plan->taken++;
+		plan->taken_from = other->number;
+	}
+	if (once != NULL && once->rollout != 0 && once->installation &&
+		once->state == PXE__ONCE_STATE__ONCE_DONE &&
+		model_stamp_ms(model) < once->ended_ms + RECENT_MS) {
+		plan->repeated++;
+		plan->repeated_of = once->rollout;
+	}
+}
+
+static void add_warnings(const struct admin_plan *plan)
+{
+	Pxe__RolloutPlan *message = plan->plan;
+
+	if (plan->repeated > 0 && message->erases)
+		ARRAY_PUSH(message->warnings, message->n_warnings,
+			mem_printf(
+				"%zu of the hosts would be erased again, after a rollout installed them "
+				"in the last 24 hours: see pxectl rollout show %" PRIu64,
+				plan->repeated, plan->repeated_of));
+	if (plan->taken > 0)
+		ARRAY_PUSH(message->warnings, message->n_warnings,
+			mem_printf("%zu of the hosts are also waiting in another rollout (%" PRIu64
+				   "); the first one to arm a host takes it out of the other",
+				plan->taken, plan->taken_from));
+	if (plan->start->options->batch > ROLLOUT_BATCH_MAX &&
+		plan->start->n_hosts > ROLLOUT_BATCH_MAX)
+		ARRAY_PUSH(message->warnings, message->n_warnings,
+			mem_printf("a batch has at most %d hosts", ROLLOUT_BATCH_MAX));
+}
+
+static void add_host(struct admin_plan *plan, const struct admin *admin)
+{
+	const Pxe__RolloutOptions *options = plan->start->options;
+	Pxe__RolloutCheck *check = mem_alloc(sizeof *check);
+	const uint32_t position = plan->started++;
+
+	if (position == plan->batch_end) {
+		plan->batch++;
+		plan->batch_end += rollout_next_batch(options, position);
+	}
+	pxe__rollout_check__init(check);
+	check->host = mem_strndup(plan->start->hosts[position], MODEL_NAME_MAX + 1);
+	check->batch = plan->batch;
+	check->canary = position < options->canaries;
+	check_host(admin, options, position, check);
+	if (check->problem != ROLLOUT_PROBLEM(NO_HOST))
+		count_overlap(plan, admin_model(admin), check->host);
+	if (check->problem != ROLLOUT_PROBLEM(NONE) && plan->plan->problems++ == 0)
+		plan->first_problem = check;
+	if (plan->start->dry_run || check == plan->first_problem)
+		ARRAY_PUSH(plan->plan->hosts, plan->plan->n_hosts, check);
+	else
+		protobuf_c_message_free_unpacked(&check->base, NULL);
+}
+
+bool admin_plan_advance(struct admin_plan *plan, const struct admin *admin)
+{
+	const uint64_t until_ns = uv_hrtime() + SLICE_NS;
+
+	while (plan->started < plan->start->n_hosts && uv_hrtime() < until_ns)
+		add_host(plan, admin);
+	if (plan->started < plan->start->n_hosts)
+		return false;
+	add_warnings(plan);
+	return true;
+}

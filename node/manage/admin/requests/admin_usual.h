@@ -1,0 +1,16 @@
+/* node/manage/admin/requests/admin_usual.h: the node's warnings about what machines usually boot: the check of
+ * proto/rule/erasing.h on the model, and groups that select every machine. Pure. */
+#ifndef NODE_MANAGE_ADMIN_REQUESTS_ADMIN_USUAL_H
+#define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_USUAL_H
+
+#include "proto/rule/erasing.h"
+#include "proto/rule/warning.h"
+#include "store/model/model.h"
+
+/* erasing_list() of the model. */
+void admin_usual_list(const struct model *model, erasing_warn *warn, void *ctx);
+/* Reports the warnings for a command that is about to be proposed. */
+void admin_usual_check(
+	const struct model *model, const Pxe__Command *command, struct warning_check *check);
+
+#endif

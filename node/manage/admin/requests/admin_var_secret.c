@@ -1,0 +1,209 @@
+/* The secrets of templates: set, removed and listed. No reply, event or audit entry has a value. */
+#include "node/manage/admin/requests/admin_var_secret.h"
+
+#include "node/keys/vault/vault.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/template/template_names.h"
+#include "store/model/lookup/lookup_secret.h"
+#include "store/model/lookup/lookup_serial.h"
+#include "store/model/lookup/usage.h"
+#include "store/model/state/secret_map.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#define VAR_PROFILES_MAX 16 /* listed for one secret */
+
+/* ---- set and remove */
+
+static bool is_plain_text(ProtobufCBinaryData value)
+{
+	char text[VAULT_SECRET_MAX + 1];
+	unsigned line, column;
+	bool is_plain;
+
+	memcpy(text, value.data, value.len);
+	text[value.len] = '\0';
+	is_plain = strlen(text) == value.len && text_is_utf8(text, &line, &column);
+	for (const char *at = text; is_plain && *at != '\0'; at += text_utf8_bytes(at))
+		is_plain = *at == '\n' || *at == '\t' || !text_is_control(at);
+	sodium_memzero(text, sizeof text);
+	return is_plain;
+}
+
+/* NULL, or what is wrong. Nothing is quoted: a value may have been typed in the wrong place. */
+static const char *refuse_set(const Pxe__SecretSet *set)
+{
+	if (!rule_is_variable_name(set->name) || strlen(set->name) > TEMPLATE_SECRET_NAME_MAX)
+		return "a secret's name has 1 to 59 letters, digits and '_'";
+	if (set->host[0] != '\0' && !rule_is_name(set->host))
+		return "the host's name is not valid: see pxectl host list";
+	if (set->remove)
+		return set->value.len == 0 ? NULL
+					   : "a request that removes a secret takes no value";
+	if (set->value.len == 0)
+		return "the secret is empty";
+	if (set->value.len > VAULT_SECRET_MAX)
+		return "the secret has more than 4096 bytes";
+	if (!is_plain_text(set->value))
+		return "the secret must be UTF-8 text with no control characters other than line "
+		       "feeds and tabs: encode binary data as base64";
+	return NULL;
+}
+
+static bool refuse_level(struct admin *admin, const struct admin_client *client)
+{
+	const struct state_level_flaw flaw = {.level = STATE_LEVEL_SECRETS, .what = "secret set"};
+	struct admin_level level;
+	char text[ADMIN_TEXT_BYTES];
+
+	if (state_level_is(admin_model(admin), STATE_LEVEL_SECRETS))
+		return false;
+	admin_level_get(admin, &level);
+	admin_level_flaw_text(
+		&flaw, &level, replica_now_ms(admin->config.replica), text, sizeof text);
+	return admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, text);
+}
+
+void admin_on_secret_set(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	const Pxe__SecretSet *set = request->secret_set;
+	char name[MODEL_VAR_SECRET_BYTES], what[MODEL_ASKED_MAX];
+	Pxe__Command *sealed;
+	int rc;
+
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, refuse_set(set)) ||
+		refuse_level(admin, client))
+		return;
+	model_var_secret_name(set->name, set->host, name);
+	snprintf(what, sizeof what, "secret %.63s%s%.63s %s", set->name,
+		set->host[0] != '\0' ? " of host " : "", set->host,
+		set->remove ? "removed" : "set");
+	if (set->remove) {
+		admin_remove_secret(admin, client, name, &request->request_id, what);
+		return;
+	}
+	rc = vault_seal(admin->config.vault, name, set->value.data, set->value.len, &sealed);
+	if (rc != 0) {
+		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, rc);
+		return;
+	}
+	sealed->secret_put->kind_max = USAGE_VAR_SECRETS_MAX;
+	admin_propose(admin, client, sealed, &request->request_id, what);
+	pxe__command__free_unpacked(sealed, NULL);
+}
+
+/* ---- list */
+
+static bool is_lost(const struct admin *admin, const Pxe__Secret *secret)
+{
+	return admin->config.vault != NULL && vault_is_lost(admin->config.vault, secret->name);
+}
+
+struct listing {
+	const struct admin *admin;
+	const Pxe__Profile *profile; /* whose secrets are being marked */
+	size_t count;
+	Pxe__SecretInfo *infos[MODEL_SECRETS_MAX];
+	struct listed {
+		Pxe__SecretInfo info;
+		char name[TEMPLATE_SECRET_NAME_MAX + 1];
+		char *profiles[VAR_PROFILES_MAX];
+	} listed[MODEL_SECRETS_MAX];
+};
+
+static bool list_secret(void *ctx, const Pxe__Secret *secret)
+{
+	struct listing *listing = ctx;
+	struct listed *listed = &listing->listed[listing->count];
+	const char *host = model_var_secret_host(secret->name);
+	const char *name = secret->name + strlen(MODEL_VAR_SECRET_PREFIX);
+
+	snprintf(listed->name, sizeof listed->name, "%.*s", (int)strcspn(name, "/"), name);
+	pxe__secret_info__init(&listed->info);
+	listed->info.name = listed->name;
+	listed->info.host = (char *)(uintptr_t)host; /* only read */
+	listed->info.profiles = listed->profiles;
+	listed->info.lost = is_lost(listing->admin, secret);
+	listing->infos[listing->count++] = &listed->info;
+	return listing->count < MODEL_SECRETS_MAX;
+}
+
+static bool mark_use(void *ctx, const char *name)
+{
+	struct listing *listing = ctx;
+	char *profile = listing->profile->name;
+
+	for (size_t i = 0; i < listing->count; i++) {
+		Pxe__SecretInfo *info = listing->infos[i];
+		if (info->n_profiles < VAR_PROFILES_MAX && strcmp(info->name, name) == 0 &&
+			(info->n_profiles == 0 || info->profiles[info->n_profiles - 1] != profile))
+			info->profiles[info->n_profiles++] = profile;
+	}
+	return true;
+}
+
+static bool mark_profile(void *ctx, const void *profile)
+{
+	struct listing *listing = ctx;
+
+	listing->profile = profile;
+	return rule_profile_each_secret(profile, mark_use, listing);
+}
+
+void admin_on_secrets(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	struct listing *listing = mem_calloc(1, sizeof *listing);
+	Pxe__SecretList list = PXE__SECRET_LIST__INIT;
+
+	(void)request;
+	listing->admin = admin;
+	secret_map_each(admin_model(admin), MODEL_VAR_SECRET_PREFIX, list_secret, listing);
+	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_PROFILE, mark_profile, listing);
+	list.secrets = listing->infos;
+	list.n_secrets = listing->count;
+	admin_reply_body(admin, client, &list.base);
+	free(listing);
+}
+
+/* ---- arming */
+
+struct loss {
+	const struct admin *admin;
+	const char *host;
+	char *text;
+};
+
+static bool is_readable(void *ctx, const char *name)
+{
+	const struct loss *loss = ctx;
+	const Pxe__Secret *secret = model_var_secret(admin_model(loss->admin), name, loss->host);
+
+	if (secret == NULL || !is_lost(loss->admin, secret))
+		return true;
+	const char *owner = model_var_secret_host(secret->name);
+	snprintf(loss->text, ADMIN_TEXT_BYTES,
+		"host %.63s is not armed, because secret %.63s comes from a backup and cannot be "
+		"decrypted: pxectl secret set %.63s%s%.63s",
+		loss->host, name, name, owner[0] != '\0' ? " --for " : "", owner);
+	return false;
+}
+
+const char *admin_var_secret_refuse_lost(
+	const struct admin *admin, const Pxe__Command *command, char ret_text[ADMIN_TEXT_BYTES])
+{
+	if (command->op_case != PXE__COMMAND__OP_BOOT_ONCE)
+		return NULL;
+	const Pxe__BootOnce *once = command->boot_once;
+	const Pxe__Profile *profile = model_profile(admin_model(admin), once->profile);
+	struct loss loss = {admin, once->host, ret_text};
+
+	if (profile == NULL || model_host(admin_model(admin), once->host) == NULL ||
+		model_arming_of(admin_model(admin), once) != MODEL_ARMING_ARMS)
+		return NULL;
+	return rule_profile_each_secret(profile, is_readable, &loss) ? NULL : ret_text;
+}

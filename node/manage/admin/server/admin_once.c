@@ -1,0 +1,151 @@
+#include "node/manage/admin/server/admin_once.h"
+
+#include "proto/base/array.h"
+#include "proto/base/text.h"
+#include "proto/msg/once_text.h"
+#include "proto/rule/erasing.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_serial.h"
+#include "store/model/state/census.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- disarmed boots */
+
+struct search {
+	uint64_t first, last;
+	admin_once_visit *visit;
+	void *ctx;
+};
+
+static bool visit_if_disarmed(void *ctx, const void *object)
+{
+	const struct search *search = ctx;
+	const Pxe__Once *once = object;
+
+	if (once->disarmed_revision >= search->first && once->disarmed_revision <= search->last)
+		search->visit(search->ctx, once, once->disarmed_revision, once_text_reason(once));
+	return true;
+}
+
+static int by_host(const void *a, const void *b)
+{
+	return strcmp((*(const Pxe__DetachedOnce *const *)a)->once->host,
+		(*(const Pxe__DetachedOnce *const *)b)->once->host);
+}
+
+/* A removed host leaves one record with each identity of its machine. */
+static void visit_removed(const struct model *model, const struct search *search)
+{
+	const Pxe__DetachedOnce *detached, **found = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; (detached = model_detached_once_at(model, i)) != NULL; i++)
+		if (detached->revision + 1 >= search->first && detached->revision < search->last &&
+			detached->once != NULL &&
+			(detached->once->state == PXE__ONCE_STATE__ONCE_ARMED ||
+				detached->once->state == PXE__ONCE_STATE__ONCE_CLAIMED) &&
+			model_host(model, detached->once->host) == NULL)
+			ARRAY_PUSH(found, count, detached);
+	if (count > 1)
+		qsort(found, count, sizeof(Pxe__DetachedOnce *), by_host);
+	for (size_t i = 0; i < count; i++)
+		if (i == 0 || by_host(&found[i - 1], &found[i]) != 0)
+			search->visit(search->ctx, found[i]->once, found[i]->revision + 1,
+				"the host was removed");
+	free(found);
+}
+
+void admin_once_each_disarmed(const struct model *model, uint64_t first, uint64_t last,
+	admin_once_visit *visit, void *ctx)
+{
+	struct search search = {first, last, visit, ctx};
+
+	if (first == 0)
+		return;
+	if (model_census(model)->disarmed_revision >= first)
+		model_each(model, PXE__OBJECT_KIND__OBJECT_ONCE, visit_if_disarmed, &search);
+	visit_removed(model, &search);
+}
+
+/* ---- cancelled boots */
+
+static bool erases_unasked(const Pxe__Profile *profile)
+{
+	return profile != NULL && erasing_profile(profile) && !erasing_asks_permit(profile);
+}
+
+static bool may_erase_unasked(const struct model *model, const Pxe__Once *once)
+{
+	const Pxe__Profile *profile = model_once_profile(model, once);
+
+	if (profile == NULL)
+		return true;
+	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++)
+		if (erases_unasked(model_profile(model, profile->menu->items[i]->profile)))
+			return true;
+	return erases_unasked(profile);
+}
+
+static Pxe__Cancelled judge(const struct model *model, const Pxe__Once *once)
+{
+	/* Earlier levels forget a cancelled boot, even if it had begun. */
+	if (!state_level_is(model, STATE_LEVEL_PERMITS))
+		return PXE__CANCELLED__CANCELLED_UNKNOWN;
+	if (once == NULL)
+		return PXE__CANCELLED__CANCELLED_NOT_LOADED;
+	if (once->state != PXE__ONCE_STATE__ONCE_DONE || !once->withdrawn)
+		return PXE__CANCELLED__CANCELLED_UNKNOWN;
+	if (once->n_erasures > 0)
+		return PXE__CANCELLED__CANCELLED_PERMITTED;
+	/* With may_run, it replaced a boot whose installer had been loaded. */
+	if (once->tries == 0)
+		return once->may_run ? PXE__CANCELLED__CANCELLED_MAY_ERASE
+				     : PXE__CANCELLED__CANCELLED_NOT_LOADED;
+	if (may_erase_unasked(model, once))
+		return PXE__CANCELLED__CANCELLED_MAY_ERASE;
+	return model_once_may_erase(model, once) ? PXE__CANCELLED__CANCELLED_NO_PERMIT
+						 : PXE__CANCELLED__CANCELLED_HARMLESS;
+}
+
+static void describe_permit(
+	const struct model *model, const Pxe__Once *once, char ret_text[ADMIN_ONCE_TEXT_BYTES])
+{
+	const Pxe__Erasure *erasure = once->erasures[once->n_erasures - 1];
+	const uint64_t age_s = (model_stamp_ms(model) - erasure->permitted_ms) / 1000;
+	char disk[ONCE_TEXT_DISK_BYTES];
+
+	snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
+		"too late, a permit to erase %s was given %s ago%s",
+		once_text_erased(erasure, disk), TEXT_DURATION_SHORT((age_s + 1) * 1000),
+		once->n_erasures > 1 ? ", after others that pxectl boot show lists" : "");
+}
+
+Pxe__Cancelled admin_once_cancelled(
+	const struct model *model, const char *host, char ret_text[ADMIN_ONCE_TEXT_BYTES])
+{
+	static const char *const words[] = {
+		[PXE__CANCELLED__CANCELLED_UNKNOWN] = "",
+		[PXE__CANCELLED__CANCELLED_NOT_LOADED] = "in time, nothing was loaded",
+		[PXE__CANCELLED__CANCELLED_HARMLESS] =
+			"the profile was already loaded, but it is not an installer",
+		[PXE__CANCELLED__CANCELLED_NO_PERMIT] =
+			"in time, the installer is loaded but will get no permit to erase a disk",
+		[PXE__CANCELLED__CANCELLED_MAY_ERASE] =
+			"the installer is loaded and asks for no permit, so it may be erasing a disk",
+	};
+	const Pxe__Once *once = model_once(model, host);
+	const Pxe__Cancelled cancelled = judge(model, once);
+
+	if (cancelled == PXE__CANCELLED__CANCELLED_PERMITTED)
+		describe_permit(model, once, ret_text);
+	else if (cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE && once->tries == 0)
+		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
+			"nothing was loaded for this boot, but the installer of an earlier one has not "
+			"reported a result and may be erasing a disk");
+	else
+		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES, "%s", words[cancelled]);
+	return cancelled;
+}

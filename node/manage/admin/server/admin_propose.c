@@ -1,0 +1,225 @@
+/* Proposing one change, and replying once this node has applied it.
+ *
+ *   request id known to the state? -> the remembered outcome (a retry, perhaps by another node)
+ *   else propose -> applied: verdict -> status
+ *                -> no quorum: at once, nothing was done
+ *                -> no outcome in time: unknown
+ */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "node/log/log.h"
+#include "node/manage/admin/server/admin_once.h"
+#include "store/model/lookup/lookup_once.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void reply_done(struct admin *admin, const struct admin_client *client, Pxe__Verdict verdict,
+	const char *detail, uint64_t revision, uint64_t id)
+{
+	Pxe__AdminStatus status = admin_status_of_verdict(verdict);
+	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
+
+	if (status != PXE__ADMIN_STATUS__ADMIN_OK) {
+		admin_reply_text(admin, client, status, "%s", admin_verdict_text(verdict, detail));
+		return;
+	}
+	done.revision = revision;
+	done.id = id;
+	if (detail[0] != '\0')
+		done.detail = (char *)(uintptr_t)detail; /* only read while packing */
+	admin_reply_body(admin, client, &done.base);
+}
+
+bool admin_answer_known(
+	struct admin *admin, const struct admin_client *client, const uint8_t request_id[16])
+{
+	const Pxe__RequestOutcome *known = model_request(admin_model(admin), request_id);
+
+	if (known != NULL) {
+		reply_done(admin, client, (Pxe__Verdict)known->verdict, known->detail,
+			known->revision, 0);
+	}
+	return known != NULL;
+}
+
+static void reply_token(struct admin *admin, const struct admin_pending *pending)
+{
+	Pxe__TokenCreated created = PXE__TOKEN_CREATED__INIT;
+
+	created.token = (char *)(uintptr_t)pending->text; /* only read while packing */
+	created.expires_ms = pending->number;
+	admin_reply_body(admin, &pending->client, &created.base);
+}
+
+static void warn_if_unlocked(
+	const struct model *model, const char *name, struct admin_warnings *warnings)
+{
+	const Pxe__Host *host = name[0] != '\0' ? model_host(model, name) : NULL;
+	const struct warning_check check = admin_warn_into(warnings);
+	char lock[MODEL_LOCK_BYTES];
+
+	if (host != NULL && !model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock))
+		warning_add(&check, WARNING_UNLOCK, "groups", 0,
+			"host %s has left its locked group, and is no longer locked", name);
+}
+
+/* With the warnings, and with what the change did to one-time boots. */
+static void reply_changed(struct admin *admin, const struct admin_pending *pending,
+	const char *detail, uint64_t revision, uint64_t id)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
+	struct admin_warnings warnings = admin_warnings_for(&pending->client);
+	char text[ADMIN_ONCE_TEXT_BYTES];
+
+	done.revision = revision;
+	done.id = id;
+	done.detail = (char *)(uintptr_t)detail; /* only read while packing */
+	if (pending->cancels) {
+		done.cancelled = admin_once_cancelled(admin_model(admin), pending->boot_of, text);
+		done.detail = text;
+	}
+	if (pending->warnings != NULL)
+		strbuf_add(&warnings.lines, pending->warnings);
+	warn_if_unlocked(admin_model(admin), pending->group_locked, &warnings);
+	if (pending->may_disarm)
+		admin_report_disarmed(pending, revision, revision, &warnings);
+	if (warnings.lines.text != NULL)
+		reply.message = warnings.lines.text;
+	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
+	reply.done = &done;
+	admin_reply(admin, &pending->client, &reply);
+	free(warnings.lines.text);
+}
+
+/* A change is an event, on every node; a refusal is told here only. */
+static void tell(struct admin *admin, const struct admin_pending *pending, Pxe__Verdict verdict,
+	const char *detail, uint64_t revision)
+{
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_CONFIG_CHANGED};
+	const char *what =
+		pending->kind == ADMIN_PENDING_TOKEN ? "join token created" : pending->text;
+	char who[ADMIN_USER_BYTES + 8];
+
+	if (pending->imported && verdict == PXE__VERDICT__VERDICT_OK) {
+		admin_import_count(admin, &pending->client, 1);
+		return;
+	}
+	admin_asker(admin, &pending->client, who, sizeof who);
+	if (verdict != PXE__VERDICT__VERDICT_OK) {
+		log_info("refused: %s, %s: %s", what, who, admin_verdict_text(verdict, detail));
+		return;
+	}
+	if (pending->member_removed) {
+		event.kind = PXE__EVENT_KIND__EVENT_NODE_REMOVED;
+		what = strchr(what, ' ') != NULL ? strchr(what, ' ') + 1 : what; /* its name */
+	}
+	if (pending->boot_of[0] != '\0') {
+		event.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE;
+		admin_name_machine(admin, pending->boot_of, &event);
+	}
+	snprintf(event.text, sizeof event.text, "%.120s, %s (revision %" PRIu64 ")", what, who,
+		revision);
+	events_post(admin->config.events, &event);
+}
+
+static void answer(struct admin *admin, const struct admin_pending *pending, Pxe__Verdict verdict,
+	const char *detail, uint64_t revision, uint64_t id)
+{
+	const bool is_done = admin_status_of_verdict(verdict) == PXE__ADMIN_STATUS__ADMIN_OK;
+
+	if (is_done && pending->kind == ADMIN_PENDING_TOKEN)
+		reply_token(admin, pending);
+	else if (is_done)
+		reply_changed(admin, pending, detail, revision, id);
+	else if (pending->field != NULL && pending->client.door->kind == ADMIN_DOOR_WEB)
+		admin_reply_text(admin, &pending->client, admin_status_of_verdict(verdict),
+			"%s%c%s", admin_verdict_text(verdict, detail), ADMIN_WARN_FIELD,
+			pending->field);
+	else
+		reply_done(admin, &pending->client, verdict, detail, revision, id);
+	tell(admin, pending, verdict, detail, revision);
+}
+
+/* If the request was decided before, replies with that outcome and returns true. */
+static bool answer_again(struct admin *admin, const struct admin_pending *pending)
+{
+	const Pxe__RequestOutcome *known =
+		pending->has_request_id ? model_request(admin_model(admin), pending->request_id)
+					: NULL;
+
+	if (known != NULL)
+		answer(admin, pending, (Pxe__Verdict)known->verdict, known->detail, known->revision,
+			0);
+	return known != NULL;
+}
+
+static void on_applied(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	struct admin_pending *pending = ctx;
+	struct admin *admin = pending->admin;
+
+	pending->field = outcome == REPLICA_APPLIED ? result->field : NULL;
+	if (admin != NULL && outcome != REPLICA_APPLIED)
+		admin_reply_unproposed(admin, &pending->client, REPLICA_UNKNOWN);
+	else if (admin != NULL && (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE ||
+					  !answer_again(admin, pending)))
+		answer(admin, pending, result->verdict, result->detail, result->revision,
+			result->id);
+	admin_pending_free(pending);
+}
+
+void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
+	const Pxe__Command *command, const ProtobufCBinaryData *request_id)
+{
+	const char *what =
+		pending->kind == ADMIN_PENDING_TOKEN ? "join token created" : pending->text;
+	Pxe__Command proposed = *command;
+	struct admin_asked asked;
+	enum replica_outcome outcome;
+
+	proposed.request_id = *request_id;
+	if (request_id->len == 16) {
+		memcpy(pending->request_id, request_id->data, 16);
+		pending->has_request_id = true;
+	}
+	if (answer_again(admin, pending)) {
+		admin_pending_free(pending);
+		return;
+	}
+	admin_audit(admin, &pending->client, what, &proposed, &asked);
+	struct admin_values *values = admin_values_attach(admin_model(admin), &proposed);
+	outcome = replica_propose(
+		admin->config.replica, &proposed, ADMIN_PROPOSE_MS, on_applied, pending);
+	admin_values_free(values);
+	if (outcome == REPLICA_APPLIED)
+		return; /* on_applied will come */
+	admin_reply_unproposed(admin, &pending->client, outcome);
+	admin_pending_free(pending);
+}
+
+void admin_propose(struct admin *admin, const struct admin_client *client,
+	const Pxe__Command *command, const ProtobufCBinaryData *request_id, const char *what)
+{
+	struct admin_pending *pending = admin_pending_new(admin, client, ADMIN_PENDING_CHANGE);
+
+	if (pending == NULL)
+		return;
+	snprintf(pending->text, sizeof pending->text, "%s", what);
+	admin_propose_pending(admin, pending, command, request_id);
+}
+
+void admin_remove_secret(struct admin *admin, const struct admin_client *client, const char *name,
+	const ProtobufCBinaryData *request_id, const char *what)
+{
+	Pxe__SecretRemove removal = PXE__SECRET_REMOVE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	removal.name = (char *)(uintptr_t)name; /* only read */
+	command.op_case = PXE__COMMAND__OP_SECRET_REMOVE;
+	command.secret_remove = &removal;
+	admin_propose(admin, client, &command, request_id, what);
+}

@@ -1,0 +1,137 @@
+/* What to say when there is no quorum: how many answer, who is silent since when, and what to do.
+ */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const char *name_of(const struct model *model, uint64_t id, char buffer[32])
+{
+	const Pxe__Member *member = model_member(model, id);
+
+	if (member != NULL)
+		return member->name;
+	snprintf(buffer, 32, "member %" PRIu64, id);
+	return buffer;
+}
+
+/* Appends "pxe1, pxe2": the voters that are up, or those that are down. */
+static void add_voters(struct strbuf *text, const struct replica_view *view,
+	const struct model *model, bool live, bool with_age)
+{
+	char buffer[32];
+	const char *separator = "";
+
+	for (unsigned i = 0; i < view->member_count; i++) {
+		const struct replica_member_view *member = &view->member[i];
+		if (!member->voter || member->live != live)
+			continue;
+		strbuf_printf(text, "%s%s", separator, name_of(model, member->id, buffer));
+		separator = ", ";
+		if (with_age && member->heard_ms_ago == UINT64_MAX)
+			strbuf_add(text, " unreachable since this node started");
+		else if (with_age)
+			strbuf_printf(text, " unreachable for %s",
+				TEXT_DURATION_SHORT(admin_whole_seconds(member->heard_ms_ago)));
+	}
+}
+
+/* Voters, and those of them that answer. */
+static unsigned count_voters(const struct replica_view *view, unsigned *ret_live)
+{
+	unsigned voters = 0;
+
+	*ret_live = 0;
+	for (unsigned i = 0; i < view->member_count; i++) {
+		voters += view->member[i].voter;
+		*ret_live += view->member[i].voter && view->member[i].live;
+	}
+	return voters;
+}
+
+char *admin_quorum_line(const struct replica_view *view, const struct model *model, char *ret_text,
+	size_t text_bytes)
+{
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
+	unsigned live, voters = count_voters(view, &live);
+
+	strbuf_printf(&text, "no quorum: %u of %u voters answer%s%s", live, voters,
+		live == 1 ? "s" : "", live > 0 ? " (" : "");
+	add_voters(&text, view, model, true, false);
+	strbuf_printf(&text, "%s%s", live > 0 ? ")" : "", live < voters ? "; " : "");
+	add_voters(&text, view, model, false, true);
+	return ret_text;
+}
+
+char *admin_quorum_advice(const struct replica_view *view, const struct model *model,
+	char *ret_text, size_t text_bytes)
+{
+	struct strbuf text = strbuf_over(ret_text, text_bytes);
+	unsigned live, voters = count_voters(view, &live), missing;
+
+	if (live > voters / 2) {
+		strbuf_add(&text, "the nodes are electing a leader; try again in a moment");
+		return ret_text;
+	}
+	missing = voters / 2 + 1 - live;
+	strbuf_add(&text, "bring back ");
+	if (missing < voters - live)
+		strbuf_printf(&text, "%u of ", missing);
+	add_voters(&text, view, model, false, false);
+	strbuf_add(&text, ", or the link to them; only if they are permanently lost, run on one "
+			  "surviving node: systemctl stop pxecluster, then pxectl cluster recover");
+	return ret_text;
+}
+
+char *admin_quorum_text(const struct admin *admin, char ret_text[ADMIN_TEXT_BYTES])
+{
+	char advice[ADMIN_TEXT_BYTES];
+	struct replica_view view;
+	unsigned live;
+
+	replica_get_view(admin->config.replica, &view);
+	unsigned voters = count_voters(&view, &live);
+	struct strbuf text = strbuf_resume(
+		admin_quorum_line(&view, admin_model(admin), ret_text, ADMIN_TEXT_BYTES),
+		ADMIN_TEXT_BYTES);
+	strbuf_printf(&text, ".\n  This request changed nothing%s\n  To do: %s",
+		live > voters / 2 ? "." : "; existing leases stay valid.",
+		admin_quorum_advice(&view, admin_model(admin), advice, sizeof advice));
+	return ret_text;
+}
+
+bool admin_is_removed(const struct admin *admin)
+{
+	return admin->config.removed != NULL && admin->config.removed(admin->config.ctx);
+}
+
+bool admin_is_left_behind(const struct admin *admin)
+{
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	return view.left_behind;
+}
+
+void admin_reply_no_quorum(struct admin *admin, const struct admin_client *client)
+{
+	const char *why_out = admin_is_removed(admin)       ? ADMIN_REMOVED
+			      : admin_is_left_behind(admin) ? ADMIN_LEFT_BEHIND
+							    : NULL;
+	struct dhcp_isolation own;
+	char text[ADMIN_TEXT_BYTES], isolated[100] = "";
+
+	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, why_out))
+		return;
+	admin_isolation(admin, &own);
+	if (own.isolated)
+		snprintf(isolated, sizeof isolated,
+			"\n  This node serves in isolation, with %" PRIu32
+			" fallback addresses left for new machines",
+			own.reserve_free);
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NO_QUORUM, "%s%s",
+		admin_quorum_text(admin, text), isolated);
+}

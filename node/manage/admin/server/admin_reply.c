@@ -1,0 +1,239 @@
+/* The lowest layer of the admin server: replies, and the records of requests that wait. */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "node/keys/vault/vault.h"
+#include "node/manage/admin/server/admin_time.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define KEY_ANNOUNCE_MS 3000
+/* Bytes of unread replies for one key. Above the limit requests are refused; above the margin for
+ * those refusals they are dropped. */
+#define ADMIN_UNREAD_MAX      (128u << 20)
+#define ADMIN_UNREAD_REFUSALS (1u << 20)
+
+/* ---- replies */
+
+static int send_web(const struct admin *admin, const struct admin_client *client, const void *data,
+	size_t bytes)
+{
+	uint64_t number;
+
+	assert(client->identity_bytes == sizeof number);
+	memcpy(&number, client->identity, sizeof number);
+	return admin->on_web != NULL && admin->on_web(admin->web_ctx, number, data, bytes)
+		       ? 0
+		       : -EHOSTUNREACH;
+}
+
+static int send_packed(
+	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
+{
+	zmq_msg_t message;
+	int result = -EHOSTUNREACH;
+
+	if (client->door->kind == ADMIN_DOOR_WEB)
+		return send_web(admin, client, data, bytes);
+	if (client->door->socket == NULL)
+		return result;
+	result = admin_unread_message(&admin->unread, client->key, data, bytes, &message);
+	if (result == 0) {
+		result = zmq_uv_send_message(
+			client->door->socket, client->identity, client->identity_bytes, &message);
+		if (result != 0)
+			zmq_msg_close(&message);
+	}
+	if (result == -EAGAIN || result == -ENOMEM)
+		admin->stats.replies_dropped++;
+	return result;
+}
+
+int admin_send(
+	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
+{
+	const struct real_time *time = model_real_time(admin_model(admin));
+
+	if (time->count == 0 || client->door->kind == ADMIN_DOOR_JOIN)
+		return send_packed(admin, client, data, bytes);
+	ProtobufCBinaryData converted = admin_time_convert_reply(time, data, bytes);
+	int result = send_packed(admin, client, converted.data, converted.len);
+
+	free(converted.data);
+	return result;
+}
+
+/* The API key that clients should use from now on. A new key is withheld until all nodes accept it. */
+static ProtobufCBinaryData announced_key(const struct admin *admin)
+{
+	const Pxe__ApiKeys *keys = model_api_keys(admin_model(admin));
+	bool is_new = keys != NULL && keys->n_old > 0 &&
+		      replica_now_ms(admin->config.replica) < keys->changed_ms + KEY_ANNOUNCE_MS;
+
+	return admin->key_count == 0 || is_new
+		       ? (ProtobufCBinaryData){0, NULL}
+		       : (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)admin->keys[0].public_key};
+}
+
+int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply)
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	uint8_t *data;
+	size_t bytes;
+	int result;
+
+	reply->sequence = client->sequence;
+	if (!reply->more && reply->body_case != PXE__ADMIN_REPLY__BODY_PROGRESS) {
+		reply->n_members = admin_members(admin, members);
+		reply->members = (Pxe__Member **)(uintptr_t)members; /* only read while packing */
+		reply->members_revision = model_revision(admin_model(admin));
+		reply->api_public_key = announced_key(admin);
+	}
+	reply->level = model_state_level(admin_model(admin));
+	bytes = pxe__admin_reply__get_packed_size(reply);
+	data = malloc(bytes + 1);
+	if (data == NULL) {
+		admin->stats.replies_dropped++;
+		return -ENOMEM;
+	}
+	pxe__admin_reply__pack(reply, data);
+	result = admin_send(admin, client, data, bytes);
+	free(data);
+	reply->n_members = 0;
+	reply->members = NULL;
+	return result;
+}
+
+int admin_reply_part(struct admin *admin, const struct admin_client *client,
+	const ProtobufCMessage *body, bool more)
+{
+	const ProtobufCMessageDescriptor *type = &pxe__admin_reply__descriptor;
+	const ProtobufCFieldDescriptor *field = type->fields;
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+
+	while (field->descriptor != body->descriptor) {
+		field++;
+		assert(field < type->fields + type->n_fields);
+	}
+	reply.body_case = (Pxe__AdminReply__BodyCase)field->id;
+	memcpy((char *)&reply + field->offset, &body, sizeof(void *));
+	reply.more = more;
+	return admin_reply(admin, client, &reply);
+}
+
+void admin_reply_body(
+	struct admin *admin, const struct admin_client *client, const ProtobufCMessage *body)
+{
+	(void)admin_reply_part(admin, client, body, false);
+}
+
+void admin_reply_text(struct admin *admin, const struct admin_client *client,
+	Pxe__AdminStatus status, const char *format, ...)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	char text[ADMIN_TEXT_BYTES];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	reply.status = status;
+	reply.message = text;
+	admin_reply(admin, client, &reply);
+}
+
+bool admin_refuse(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,
+	const char *refusal)
+{
+	if (refusal != NULL)
+		admin_reply_text(admin, client, status, "%s", refusal);
+	return refusal != NULL;
+}
+
+void admin_reply_unsealed(
+	struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status, int error)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+
+	reply.status = status;
+	reply.message = (char *)(uintptr_t)vault_error(error); /* only read while packing */
+	reply.again = error == -EAGAIN;
+	admin_reply(admin, client, &reply);
+}
+
+bool admin_is_reading(struct admin *admin, const struct admin_client *client)
+{
+	size_t unread = admin_unread_bytes(admin->unread, client->key);
+	size_t most = admin->config.unread_max != 0 ? admin->config.unread_max : ADMIN_UNREAD_MAX;
+
+	if (unread <= most)
+		return true;
+	if (unread > most + ADMIN_UNREAD_REFUSALS) {
+		admin->stats.replies_dropped++;
+		return false;
+	}
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		"%s of earlier replies to your key are still unread; retry when your other commands have finished",
+		TEXT_SIZE(unread));
+	return false;
+}
+
+/* ---- pending requests */
+
+struct admin_pending *admin_pending_own(struct admin *admin, enum admin_pending_kind kind)
+{
+	struct admin_pending *pending = mem_calloc(1, sizeof *pending);
+
+	pending->admin = admin;
+	pending->kind = kind;
+	LIST_INSERT_HEAD(&admin->pending, pending, link);
+	admin->pending_count++;
+	return pending;
+}
+
+struct admin_pending *admin_pending_new(
+	struct admin *admin, const struct admin_client *client, enum admin_pending_kind kind)
+{
+	if (admin->pending_count >= ADMIN_PENDING_MAX) {
+		if (client->door->kind != ADMIN_DOOR_JOIN) {
+			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+				"this node already has %zu pending requests; run it again in a moment",
+				admin->pending_count);
+		}
+		return NULL;
+	}
+	struct admin_pending *pending = admin_pending_own(admin, kind);
+	pending->client = *client;
+	return pending;
+}
+
+void admin_pending_free(struct admin_pending *pending)
+{
+	if (pending->admin != NULL) {
+		LIST_REMOVE(pending, link);
+		pending->admin->pending_count--;
+	}
+	admin_values_free(pending->values);
+	free(pending->warnings);
+	pxe__list_query__free_unpacked(pending->list, NULL);
+	free(pending);
+}
+
+void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuery *query)
+{
+	const size_t text_max = 255; /* a waiting request must not keep much memory */
+
+	pending->list = mem_dup(query, sizeof *query);
+	pending->list->name = mem_strndup(query->name, text_max);
+	pending->list->after = mem_strndup(query->after, text_max);
+	pending->list->group = mem_strndup(query->group, text_max);
+	pending->list->cursor = mem_strndup(query->cursor, text_max);
+	pending->list->base.n_unknown_fields = 0;
+	pending->list->base.unknown_fields = NULL;
+}

@@ -1,0 +1,96 @@
+/* A request on its way to its handler: decoded, authorized and routed by admin_requests.h. */
+#include "node/manage/admin/server/admin_impl.h"
+
+#include "node/manage/admin/server/admin_time.h"
+#include "proto/base/array.h"
+#include "proto/msg/budget.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#define ADMIN_PATTERN_MAX   255
+#define ADMIN_PATTERN_STARS 8
+/* Of memory, for the largest sound request: an image's file list takes three blocks for a file, a
+ * host of a set of changes up to thirty. */
+#define ADMIN_REQUEST_BLOCKS 131072
+#define ADMIN_REQUEST_HEAP   (16u << 20) /* bytes */
+
+#define ROW(body, handler, role, quorum)                                                           \
+	[PXE__ADMIN_REQUEST__BODY_##body] = {handler, NEEDS_##quorum},
+static const struct route {
+	admin_handler *handler;
+	enum { NEEDS_LOCAL, NEEDS_QUORUM } needs;
+} routes[] = {ADMIN_REQUESTS(ROW)};
+
+static void dispatch(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
+{
+	size_t body = (size_t)request->body_case;
+
+	if (body >= ARRAY_COUNT(routes) || routes[body].handler == NULL)
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"this node (version %s) does not support the request; is pxectl newer than the node?",
+			PXE_VERSION);
+	else if (routes[body].needs == NEEDS_QUORUM && admin_is_left_behind(admin))
+		admin_reply_no_quorum(admin, client);
+	else
+		routes[body].handler(admin, client, request);
+}
+
+/* Names are compared with it one after the other, on the loop. */
+static bool is_pattern_too_long(const Pxe__AdminRequest *request)
+{
+	const char *pattern = "";
+	size_t stars = 0;
+
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_LIST)
+		pattern = request->list->name;
+	else if (request->body_case == PXE__ADMIN_REQUEST__BODY_AUDIT)
+		pattern = request->audit->who;
+	else if (request->body_case == PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY)
+		pattern = request->boot_history->filter;
+	for (const char *at = pattern; *at != '\0' && stars <= ADMIN_PATTERN_STARS; at++)
+		stars += *at == '*';
+	return stars > ADMIN_PATTERN_STARS || strlen(pattern) > ADMIN_PATTERN_MAX;
+}
+
+void admin_on_request(
+	struct admin *admin, struct admin_client *client, const uint8_t *data, size_t bytes)
+{
+	struct msg_budget budget;
+	Pxe__AdminRequest *request;
+	const char *refusal;
+	char text[ADMIN_TEXT_BYTES];
+
+	msg_budget_init(&budget, ADMIN_REQUEST_BLOCKS, ADMIN_REQUEST_HEAP);
+	request = pxe__admin_request__unpack(&budget.allocator, bytes, data);
+	if (request == NULL) {
+		admin->stats.malformed++;
+		return;
+	}
+	client->sequence = request->sequence;
+	client->level = request->level;
+	snprintf(client->login, sizeof client->login, "%s", request->user);
+	if (request->request_id.len != 0 && request->request_id.len != 16) {
+		admin->stats.malformed++;
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"malformed request: its id has %zu bytes, not 16", request->request_id.len);
+	} else if ((refusal = admin_refuse_client(admin, client)) != NULL ||
+		   (refusal = admin_refuse_right(client, request, text, sizeof text)) != NULL) {
+		admin_reply_text(
+			admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED, "%s", refusal);
+	} else if (is_pattern_too_long(request)) {
+		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
+			"the name pattern is too long: at most %d characters are allowed, including at most %d *",
+			ADMIN_PATTERN_MAX, ADMIN_PATTERN_STARS);
+	} else if (admin_is_reading(admin, client)) {
+		admin_time_convert_request(model_real_time(admin_model(admin)),
+			replica_now_ms(admin->config.replica), request);
+		dispatch(admin, client, request);
+	}
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET &&
+		request->secret_set->value.len > 0)
+		sodium_memzero(request->secret_set->value.data, request->secret_set->value.len);
+	pxe__admin_request__free_unpacked(request, NULL);
+}

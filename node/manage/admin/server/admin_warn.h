@@ -1,0 +1,31 @@
+/* node/manage/admin/server/admin_warn.h: the warnings in the reply to a change.
+ *
+ * The reply's message has one on each line. For pxectl a line is the warning's message. For the HTTP
+ * API it is the JSON of warning_json(), with the additional member "message".
+ */
+#ifndef NODE_MANAGE_ADMIN_SERVER_ADMIN_WARN_H
+#define NODE_MANAGE_ADMIN_SERVER_ADMIN_WARN_H
+
+#include "node/boot/boot.h"
+#include "proto/base/strbuf.h"
+#include "proto/rule/warning.h"
+#include "store/model/model.h"
+
+/* In the message of a refusal for the HTTP API, this may follow the text, and precedes the name of
+ * the field at fault. */
+#define ADMIN_WARN_FIELD '\x1f'
+
+struct admin_warnings {
+	struct strbuf lines; /* the owner frees the text */
+	bool is_for_web;
+};
+
+/* A check that appends to `warnings`, for warning_add(). */
+struct warning_check admin_warn_into(struct admin_warnings *warnings);
+/* Runs warning_check() on an object that is about to replace `before`, which may be NULL. `now_ms`
+ * is the cluster time. Pure, except through `lists`. */
+void admin_warn_of_object(struct admin_warnings *warnings, const struct model *model,
+	struct boot_lists lists, uint64_t now_ms, const ProtobufCMessage *before,
+	const ProtobufCMessage *object);
+
+#endif

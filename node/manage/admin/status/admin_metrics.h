@@ -1,0 +1,25 @@
+/* node/manage/admin/status/admin_metrics.h: the status as Prometheus reads it.
+ *
+ * Pure but for its memory. Sums, nodes and pools; no hardware address, no host name, no lease.
+ */
+#ifndef NODE_MANAGE_ADMIN_STATUS_ADMIN_METRICS_H
+#define NODE_MANAGE_ADMIN_STATUS_ADMIN_METRICS_H
+
+#include "node/tracking/timeline/timeline_count.h"
+#include "proto/msg/admin.pb-c.h"
+
+/* How many hosts have an installation in each state, indexed by Pxe__OnceState. */
+struct admin_installations {
+	uint64_t count[PXE__ONCE_STATE__ONCE_FAILED + 1];
+};
+
+/* Exposition format 0.0.4. ip6_leases: how many of status->leases are IPv6. boots, installations:
+ * NULL: not known. To be freed; NULL: no memory. */
+char *admin_metrics_format(const Pxe__Status *status, uint64_t ip6_leases,
+	const struct timeline_counts *boots, const struct admin_installations *installations);
+/* What a counter means, by its name in the status. NULL: nobody has said. */
+const char *admin_metrics_help(const char *counter);
+/* The name of each counter in turn; NULL after the last. */
+const char *admin_metrics_counter_at(size_t index);
+
+#endif

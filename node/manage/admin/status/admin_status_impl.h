@@ -1,0 +1,73 @@
+/* node/manage/admin/status/admin_status_impl.h: a status in the making: admin_status.c fills it,
+ * admin_status_warn.c and admin_status_problem.c judge it. */
+#ifndef NODE_MANAGE_ADMIN_STATUS_ADMIN_STATUS_IMPL_H
+#define NODE_MANAGE_ADMIN_STATUS_ADMIN_STATUS_IMPL_H
+
+#include "node/manage/admin/cluster/admin_segment.h"
+#include "node/manage/admin/server/admin_impl.h"
+#include "node/manage/admin/status/admin_limits.h"
+#include "proto/base/text.h"
+
+#define STATUS_WARNINGS_MAX 48
+#define STATUS_PROBLEMS_MAX 12
+#define STATUS_LINES_MAX    (STATUS_WARNINGS_MAX + STATUS_PROBLEMS_MAX + 1)
+
+struct status_segment6 {
+	Pxe__Segment6 message;
+	Pxe__Router routers[2], *router_list[2];
+	uint8_t router_ip[2][IP_BYTES_MAX];
+};
+
+struct status {
+	Pxe__Status message; /* first: admin_status_new() gives it out */
+	struct admin *admin;
+	struct replica_view view;
+	Pxe__NodeStatus nodes[MODEL_MEMBERS_MAX], *node_list[MODEL_MEMBERS_MAX];
+	char segment[MODEL_MEMBERS_MAX][ADMIN_SEGMENT_BYTES];
+	char addresses[MODEL_MEMBERS_MAX][TEXT_IP_BYTES];
+	Pxe__PoolStatus pools[MODEL_POOLS_MAX], *pool_list[MODEL_POOLS_MAX];
+	Pxe__Counter counters[ADMIN_COUNTERS_MAX], *counter_list[ADMIN_COUNTERS_MAX];
+	char counter_names[ADMIN_COUNTERS_MAX][48];
+	char warnings[STATUS_LINES_MAX][640], *warning_list[STATUS_LINES_MAX];
+	Pxe__Problem problems[STATUS_PROBLEMS_MAX], *problem_list[STATUS_PROBLEMS_MAX];
+	size_t omitted_warnings, omitted_problems;
+	struct admin_limit limits[ADMIN_LIMITS_MAX];
+	Pxe__Limit *limit_list[ADMIN_LIMITS_MAX];
+	unsigned versions, held[MODEL_MEMBERS_MAX], missing[MODEL_MEMBERS_MAX];
+	const char *missing_image[MODEL_MEMBERS_MAX]; /* one of them */
+	unsigned lost; /* versions that no node has; not among the missing */
+	const char *lost_image;
+	char cluster_id[33];
+	uint8_t server_ip[4];
+	Pxe__ForeignServer foreign[DHCP4_WATCH_SERVERS], *foreign_list[DHCP4_WATCH_SERVERS];
+	struct dhcp4_foreign heard[DHCP4_WATCH_SERVERS];
+	uint8_t foreign_ip[DHCP4_WATCH_SERVERS][2][4];
+	struct status_segment6 segments6[MODEL_MEMBERS_MAX + MSG_INTERFACES_MAX];
+	Pxe__Segment6 *segment6_list[MODEL_MEMBERS_MAX + MSG_INTERFACES_MAX];
+	struct admin_service service;
+	struct admin_level level;
+	ProtobufCBinaryData held_ip[MODEL_MEMBERS_MAX][MODEL_SERVICE_MAX];
+};
+
+/* One more line for the operator; beyond STATUS_WARNINGS_MAX they are only counted. */
+void admin_status_warn(struct status *status, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+/* Adds a problem and its warning; beyond STATUS_PROBLEMS_MAX they are only counted. `kind` is a string
+ * literal. */
+void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Call it last: it adds a line that counts the warnings and problems that found no room. */
+void admin_status_note_omitted(struct status *status);
+void admin_status_check_interfaces(struct status *status);
+void admin_status_fill_segments6(struct status *status);
+/* Can the machines on those segments reach the IPv6 addresses that they load files from? */
+void admin_status_check_segments6(struct status *status);
+/* Call it after the nodes and pools are filled in. */
+void admin_status_find_problems(struct status *status);
+/* Call it when the message is complete apart from its warnings and problems. */
+void admin_status_add_findings(struct status *status);
+void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings);
+void admin_status_warn_of_https(struct status *status, const Pxe__Settings *settings);
+void admin_status_warn_of_nodes(struct status *status);
+
+#endif

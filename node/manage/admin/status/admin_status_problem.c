@@ -1,0 +1,278 @@
+/* Problems: conditions that keep machines from booting, or are about to, while the nodes themselves
+ * are up. Each makes the cluster "degraded" and is also one of the warnings. */
+#include "node/manage/admin/status/admin_status_impl.h"
+
+#include "proto/base/hash_table.h"
+#include "proto/msg/msg_settings.h"
+#include "store/model/lookup/lookup_link.h"
+#include "store/model/state/levels.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* ---- profiles */
+
+static void find_in_profiles(struct status *status)
+{
+	const struct boot_report *report = admin_boot_cache_report(status->admin);
+
+	for (size_t i = 0; i < report->fault_count; i++) {
+		const struct boot_fault *fault = &report->fault[i];
+		admin_status_problem(status, "boot", "profile %s, used by %s, cannot boot: %s",
+			fault->profile, fault->user, fault->cause);
+	}
+	if (report->has_more) {
+		admin_status_problem(status, "boot",
+			"more profiles cannot boot; they are listed when those above are repaired");
+	}
+}
+
+/* ---- disks */
+
+/* A node on a full disk continues in the space that its database allocated in advance. Only when
+ * that runs low on a majority does the cluster refuse leases, which Status.no_space reports. */
+static void find_in_disks(struct status *status)
+{
+	unsigned full = 0;
+
+	for (unsigned i = 0; i < status->view.member_count; i++) {
+		const struct replica_member_view *node = &status->view.member[i];
+		full += node->voter && node->live && node->status.disk_full;
+	}
+	if (full > status->message.voters / 2 && !status->view.refusing) {
+		admin_status_problem(status, "disks",
+			"the disk is full on %u of %" PRIu32
+			" voters: images cannot be pushed, and new leases will be refused when the "
+			"space reserved for the database is used up; free space on those nodes",
+			full, status->message.voters);
+	}
+}
+
+/* ---- segments */
+
+static void find_in_segments(struct status *status)
+{
+	const struct model *model = admin_model(status->admin);
+
+	for (size_t i = 0; i < status->message.n_nodes; i++) {
+		Pxe__NodeStatus *node = &status->nodes[i];
+		enum admin_segment found =
+			admin_segment_describe(model, &status->view, node->id, status->segment[i]);
+		if (found == ADMIN_SEGMENT_OK || found == ADMIN_SEGMENT_NOTE)
+			found = admin_segment_describe_ip6(
+				model, &status->view, node->id, status->segment[i]);
+		node->segment = status->segment[i];
+		if (found == ADMIN_SEGMENT_PROBLEM)
+			admin_status_problem(status, "segment", "%s", node->segment);
+		else if (found == ADMIN_SEGMENT_WARNING)
+			admin_status_warn(status, "%s", node->segment);
+	}
+}
+
+/* ---- address families */
+
+struct ip4_search {
+	const struct model *model;
+	const Pxe__Subnet *found;
+};
+
+static bool find_ip4_subnet(void *ctx, const void *object)
+{
+	struct ip4_search *search = ctx;
+
+	if (!msg_subnet_is6(object) && msg_subnet_interface(object)[0] == '\0' &&
+		model_dhcp_mode(search->model, object) != PXE__DHCP_MODE__DHCP_OFF)
+		search->found = object;
+	return search->found == NULL;
+}
+
+/* A node whose address is IPv6 does not answer DHCPv4. */
+static void find_in_families(struct status *status)
+{
+	struct ip4_search search = {.model = admin_model(status->admin)};
+	const Pxe__Member *members[MODEL_MEMBERS_MAX], *without = NULL;
+	size_t count = admin_members(status->admin, members);
+	bool has_ip4 = false;
+
+	for (size_t i = 0; i < count; i++) {
+		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL)
+			continue;
+		if (ip_is6(msg_ip_get(members[i]->serve_ip)))
+			without = members[i];
+		else
+			has_ip4 = true;
+	}
+	if (without == NULL && (count == 0 || model_server_ip(search.model) != 0))
+		return;
+	model_each(search.model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_ip4_subnet, &search);
+	if (search.found == NULL)
+		return;
+	if (!has_ip4) {
+		admin_status_problem(status, "subnet",
+			"subnet %s is IPv4, but the nodes have only IPv6 addresses, so its clients get "
+			"no answer; move the nodes to IPv4 addresses (pxectl node set), or run: pxectl "
+			"subnet set %s --dhcp off",
+			search.found->name, search.found->name);
+	} else if (model_server_ip(search.model) == 0) {
+		admin_status_problem(status, "subnet",
+			"subnet %s is IPv4, but the cluster has no DHCP server identifier, so its "
+			"clients get no answer; to set one: pxectl cluster set server-id=IP",
+			search.found->name);
+	} else if (without != NULL) {
+		admin_status_warn(status,
+			"%s has an IPv6 address, so it does not serve the IPv4 subnet %s; to move it: "
+			"pxectl node set",
+			without->name, search.found->name);
+	}
+}
+
+/* ---- addresses */
+
+/* NULL if the cluster does not lease addresses from this pool. */
+static const Pxe__Subnet *leasing_subnet(const struct status *status, const Pxe__PoolStatus *pool)
+{
+	const struct model *model = admin_model(status->admin);
+	const Pxe__Subnet *subnet = model_subnet(model, pool->subnet);
+
+	return subnet != NULL && model_dhcp_mode(model, subnet) == PXE__DHCP_MODE__DHCP_ON ? subnet
+											   : NULL;
+}
+
+static uint32_t link_hash(const Pxe__Subnet *subnet)
+{
+	return msg_subnet_is_shared(subnet)
+		       ? hash_string(subnet->shared_network) ^ hash_string(subnet->interface)
+		       : hash_string(subnet->name);
+}
+
+/* `links` has one subnet of each link and family. */
+static bool has_link(const struct hash_table *links, const Pxe__Subnet *subnet)
+{
+	const Pxe__Subnet *other;
+	size_t cursor = 0;
+
+	while ((other = hash_table_next(links, link_hash(subnet), &cursor)) != NULL)
+		if (other == subnet || (msg_subnet_is6(other) == msg_subnet_is6(subnet) &&
+					       msg_subnets_share_link(other, subnet)))
+			return true;
+	return false;
+}
+
+/* For each pool: is it in use, and does its link have neither a free pool address nor derived ones? */
+static void find_full_links(const struct status *status, bool ret_full[MODEL_POOLS_MAX])
+{
+	struct hash_table with_room = {0};
+	const Pxe__Subnet *subnet;
+	bool some_are_full = false;
+
+	for (size_t i = 0; i < status->message.n_pools; i++) {
+		ret_full[i] = status->pools[i].used >= status->pools[i].size;
+		some_are_full = some_are_full || ret_full[i];
+	}
+	for (size_t i = 0; some_are_full && i < status->message.n_pools; i++) {
+		subnet = ret_full[i] ? NULL : leasing_subnet(status, &status->pools[i]);
+		if (subnet != NULL && !has_link(&with_room, subnet))
+			hash_table_put(&with_room, link_hash(subnet), (void *)(uintptr_t)subnet);
+	}
+	for (size_t i = 0; some_are_full && i < status->message.n_pools; i++) {
+		subnet = ret_full[i] ? leasing_subnet(status, &status->pools[i]) : NULL;
+		ret_full[i] = subnet != NULL && !has_link(&with_room, subnet) &&
+			      !model_link_derives(admin_model(status->admin), subnet);
+	}
+	hash_table_fini(&with_room);
+}
+
+/* After a recovery or a restore, new machines get addresses only from the nodes' fallback pools. */
+static void find_in_recovery(struct status *status)
+{
+	const Pxe__Status *message = &status->message;
+	bool leases = false, has_fallback = false;
+	char left[TEXT_DURATION_BYTES];
+
+	if (message->unknown_until_ms <= message->cluster_ms)
+		return;
+	for (size_t i = 0; i < message->n_pools; i++)
+		leases = leases || leasing_subnet(status, &status->pools[i]) != NULL;
+	for (size_t i = 0; i < message->n_nodes; i++)
+		has_fallback = has_fallback || status->nodes[i].reserve_free > 0;
+	text_duration_short(
+		admin_whole_seconds(message->unknown_until_ms - message->cluster_ms), left);
+	if (leases && !has_fallback) {
+		admin_status_problem(status, "recovery",
+			"new machines wait for an address for %s more, because leases from before "
+			"the restore or recovery may be unknown; if all machines are off: pxectl "
+			"cluster known",
+			left);
+	} else if (leases ||
+		   message->derived_subnet[0] == '\0') { /* derived addresses never wait */
+		admin_status_warn(status,
+			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address; if all machines are off: pxectl "
+			"cluster known",
+			left);
+	}
+}
+
+/* ---- limits */
+
+static void find_in_limits(struct status *status)
+{
+	for (size_t i = 0; i < status->message.n_limits; i++)
+		if (status->limits[i].is_problem)
+			admin_status_problem(status, "limit", "%s", status->limits[i].text);
+	for (unsigned i = 0; i < status->view.member_count; i++) {
+		const struct replica_member_view *node = &status->view.member[i];
+		const Pxe__Member *member = model_member(admin_model(status->admin), node->id);
+		char text[ADMIN_LIMIT_TEXT_BYTES];
+
+		if (!node->live || node->status.overload == 0 || member == NULL ||
+			strcmp(member->name, status->message.node) == 0)
+			continue;
+		admin_limits_describe_overload(node->status.overload, member->name, text);
+		admin_status_problem(status, "limit", "%s", text);
+	}
+}
+
+void admin_status_find_problems(struct status *status)
+{
+	if (finding_is_out(&status->message))
+		return;
+	find_in_segments(status);
+	admin_status_check_interfaces(status);
+	admin_status_check_segments6(status);
+	find_in_families(status);
+	find_in_disks(status);
+	find_in_recovery(status);
+	find_in_limits(status);
+	find_in_profiles(status);
+}
+
+/* ---- proto/finding */
+
+void admin_status_add_findings(struct status *status)
+{
+	bool short_of_room[MODEL_MEMBERS_MAX], link_full[MODEL_POOLS_MAX],
+		impostor[DHCP4_WATCH_SERVERS];
+	struct dhcp_isolation own;
+
+	admin_isolation(status->admin, &own);
+	const struct finding_facts facts = {model_mclt_ms(admin_model(status->admin)),
+		short_of_room, link_full, impostor, own.leased};
+	struct findings list = {.count = 0};
+
+	for (size_t i = 0; i < status->message.n_nodes; i++) {
+		const struct replica_member_view *node =
+			admin_view_of(&status->view, status->nodes[i].id);
+		short_of_room[i] = node->live && node->status.short_of_room;
+	}
+	find_full_links(status, link_full);
+	for (size_t i = 0; i < status->message.n_foreign; i++)
+		impostor[i] = status->heard[i].in_our_name;
+	finding_list(&status->message, FOR_STATUS, &facts, &list);
+	for (size_t i = 0; i < list.count; i++)
+		if (list.item[i].problem_kind != NULL)
+			admin_status_problem(
+				status, list.item[i].problem_kind, "%s", list.item[i].text);
+		else
+			admin_status_warn(status, "%s", list.item[i].text);
+	finding_clear(&list);
+}

@@ -1,0 +1,220 @@
+/* The warnings of a status that need more than the Status itself; proto/finding has the others. */
+#include "node/manage/admin/cluster/admin_authority.h"
+#include "node/manage/admin/requests/admin_usual.h"
+#include "node/manage/admin/status/admin_status_impl.h"
+#include "node/manage/admin/status/admin_uuid.h"
+
+#include "node/keys/cert/cert.h"
+#include "node/keys/vault/vault.h"
+#include "node/outbound/webhook/hook_service.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+#include "store/model/lookup/lookup_rollout.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define USUAL_WARNINGS_MAX 4 /* so that they do not displace other warnings */
+
+__attribute__((format(printf, 2, 0))) static char *add_line(
+	struct status *status, const char *format, va_list args)
+{
+	size_t i = status->message.n_warnings++;
+
+	vsnprintf(status->warnings[i], sizeof status->warnings[i], format, args);
+	status->warning_list[i] = status->warnings[i];
+	return status->warnings[i];
+}
+
+void admin_status_warn(struct status *status, const char *format, ...)
+{
+	va_list args;
+
+	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX) {
+		status->omitted_warnings++;
+		return;
+	}
+	va_start(args, format);
+	add_line(status, format, args);
+	va_end(args);
+}
+
+void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
+{
+	size_t i = status->message.n_problems;
+	va_list args;
+
+	if (i == STATUS_PROBLEMS_MAX) {
+		status->omitted_problems++;
+		return;
+	}
+	pxe__problem__init(&status->problems[i]);
+	status->problems[i].kind = (char *)(uintptr_t)kind;
+	va_start(args, format);
+	status->problems[i].text = add_line(status, format, args);
+	va_end(args);
+	status->problem_list[i] = &status->problems[i];
+	status->message.n_problems++;
+}
+
+void admin_status_note_omitted(struct status *status)
+{
+	size_t i = status->message.n_warnings;
+
+	if (status->omitted_problems + status->omitted_warnings == 0)
+		return;
+	snprintf(status->warnings[i], sizeof status->warnings[i],
+		"not shown: %zu more problems and %zu more warnings; they appear when those above are resolved",
+		status->omitted_problems, status->omitted_warnings);
+	status->warning_list[status->message.n_warnings++] = status->warnings[i];
+}
+
+/* Disks that went back in time. */
+static void warn_of_disks(struct status *status)
+{
+	const struct replica_view *view = &status->view;
+
+	for (unsigned i = 0; i < view->member_count && !finding_is_out(&status->message); i++) {
+		const struct replica_member_view *node = &view->member[i];
+		const Pxe__Member *known = model_member(admin_model(status->admin), node->id);
+
+		if (known == NULL || !node->live || node->status.owed == 0)
+			continue;
+		if (node->status.owed == UINT64_MAX) {
+			admin_status_warn(status,
+				"%s has changes that the other nodes lost with a disk, so it has stopped serving; run pxectl node remove %s --force, wipe it and join it again",
+				known->name, known->name);
+		} else {
+			admin_status_warn(status,
+				"the disk of %s was rolled back to an older state: it does not serve or vote until it has caught up with the other nodes%s",
+				known->name,
+				view->has_quorum
+					? ""
+					: ". Start the nodes that are down; only if they are permanently lost: pxectl cluster recover");
+		}
+	}
+}
+
+static void warn_of_secrets(struct status *status)
+{
+	struct vault *vault = status->admin->config.vault;
+	const char *names[4];
+	size_t found = vault == NULL ? 0 : vault_lost(vault, names, 4), count = found;
+	char text[4 * (MODEL_SECRET_NAME_MAX + 2)] = "";
+	struct strbuf list = strbuf_over(text, sizeof text);
+
+	if (found > 0 && vault_is_lost(vault, CERT_SECRET))
+		count--; /* the leader sees to it (node/manage/api/api.c) */
+	for (size_t i = 0, shown = 0; i < found && i < 4 && shown < 3; i++)
+		if (strcmp(names[i], CERT_SECRET) != 0)
+			strbuf_printf(&list, "%s%s", shown++ == 0 ? "" : ", ", names[i]);
+	if (count > 0) {
+		admin_status_warn(status,
+			"%zu secret%s from a backup cannot be decrypted, because backups omit the key; set again: %.200s%s",
+			count, count == 1 ? "" : "s", text, count > 3 ? ", ..." : "");
+	}
+}
+
+/* Who does not come by until the first of them ends may know the cluster no more. */
+static void warn_of_api_key(struct status *status)
+{
+	const Pxe__ApiKeys *keys = model_api_keys(admin_model(status->admin));
+	uint64_t now_ms = status->message.cluster_ms, until_ms = UINT64_MAX;
+
+	for (size_t i = 0; keys != NULL && i < keys->n_old; i++)
+		if (keys->old[i]->until_ms > now_ms && keys->old[i]->until_ms < until_ms)
+			until_ms = keys->old[i]->until_ms;
+	if (until_ms == UINT64_MAX)
+		return;
+	admin_status_warn(status,
+		"the API key was changed%s; the old key is valid for %s more. Before then, run pxectl once on each host that has a context",
+		keys->by_removal ? " because a node was removed" : "",
+		TEXT_DURATION_SHORT(admin_whole_seconds(until_ms - now_ms)));
+}
+
+struct usual_warnings {
+	struct status *status;
+	size_t count;
+};
+
+static void on_usual(void *ctx, const char *text)
+{
+	struct usual_warnings *warnings = ctx;
+
+	if (++warnings->count <= USUAL_WARNINGS_MAX)
+		admin_status_warn(warnings->status, "%s", text);
+}
+
+static void warn_of_usual_profiles(struct status *status)
+{
+	struct usual_warnings warnings = {status, 0};
+
+	admin_usual_list(admin_model(status->admin), on_usual, &warnings);
+	if (warnings.count > USUAL_WARNINGS_MAX)
+		admin_status_warn(status,
+			"%zu erasing profiles are usual profiles; to list them all: pxectl doctor",
+			warnings.count);
+}
+
+/* Nobody has seen it stop if no client was following it, or if that client was lost. */
+static void warn_of_rollouts(struct status *status)
+{
+	const Pxe__Rollout *rollout;
+
+	for (size_t i = 0; (rollout = model_rollout_at(admin_model(status->admin), i)) != NULL; i++)
+		if (rollout->state == ROLLOUT_STATE(PAUSED) &&
+			rollout->stop != ROLLOUT_STOP(OPERATOR) &&
+			(rollout->stop == ROLLOUT_STOP(CLIENT_LOST) ||
+				!rollout->options->followed || rollout->run > 0))
+			admin_status_warn(status,
+				"rollout %" PRIu64
+				" of %s is paused, because %s: see pxectl rollout show %" PRIu64,
+				rollout->number, rollout->options->profile, rollout->reason,
+				rollout->number);
+}
+
+void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings)
+{
+	const struct model *model = admin_model(status->admin);
+	struct hook_service *hooks = status->admin->config.hooks;
+	char text[ADMIN_TEXT_BYTES];
+
+	if (admin_is_removed(status->admin)) {
+		admin_status_warn(status, "%s", ADMIN_REMOVED);
+	} else if (status->view.left_behind) {
+		admin_status_warn(status, "%s", ADMIN_LEFT_BEHIND);
+	} else if (settings == NULL) {
+		admin_status_warn(status,
+			"this node has no state yet: it is waiting for the other nodes to send it");
+	}
+	if (settings == NULL)
+		return;
+	if (!finding_is_out(&status->message) && !status->view.has_quorum) {
+		admin_quorum_line(&status->view, model, text, sizeof text);
+		admin_status_warn(status, "%.390s", text);
+		admin_quorum_advice(&status->view, model, text, sizeof text);
+		admin_status_warn(status, "%.390s", text);
+	}
+	warn_of_usual_profiles(status);
+	warn_of_rollouts(status);
+	warn_of_secrets(status);
+	warn_of_api_key(status);
+	if (hooks != NULL && hook_service_trouble(hooks)[0] != '\0')
+		admin_status_warn(status, "%s", hook_service_trouble(hooks));
+	if (toggle_is_on(settings->api, DEFAULT_API) &&
+		admin_authority_check_addresses(status->admin, text))
+		admin_status_warn(status, "%.390s", text);
+}
+
+static void warn_of_uuid(void *status, const char *text)
+{
+	admin_status_warn(status, "%.390s", text);
+}
+
+void admin_status_warn_of_nodes(struct status *status)
+{
+	warn_of_disks(status);
+	admin_uuid_each(admin_model(status->admin), warn_of_uuid, status);
+}

@@ -1,0 +1,204 @@
+/* store/model/apply/apply_claim.c: a boot claims the one-time boot of its host. Pure.
+ *
+ * The claim goes through the log, so of two boots, or two nodes that answer one boot, only one can
+ * have it. See also lookup_once.h, and for boots with secrets lookup_secret.h. */
+#include "store/model/update/once.h"
+
+#include "proto/base/text.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_secret.h"
+#include "store/model/update/check.h"
+#include <string.h>
+
+#define BOOT_NUMBER_MAX 23
+
+static bool boot_is_number(const char *boot)
+{
+	return strlen(boot) <= BOOT_NUMBER_MAX &&
+	       strspn(boot, "0123456789abcdefghijklmnopqrstuvwxyz-") == strlen(boot);
+}
+
+bool model_once_is_of(const Pxe__Once *once, const char *boot, uint64_t now_ms)
+{
+	if (once->state != PXE__ONCE_STATE__ONCE_CLAIMED || once->started)
+		return false;
+	/* The boot that has the secrets cannot acquire a number afterwards: that is another boot. */
+	if (boot[0] != '\0' && (once->boot[0] != '\0' || once->given_ms != 0))
+		return strcmp(boot, once->boot) == 0;
+	return now_ms < internal_after(once->claimed_ms, MODEL_ONCE_SAME_MS);
+}
+
+bool model_once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms)
+{
+	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
+				       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
+					       !model_once_is_of(once, boot, now_ms)));
+}
+
+bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms)
+{
+	if (once == NULL || once_has_lapsed(once, now_ms))
+		return false;
+	return once->state == PXE__ONCE_STATE__ONCE_ARMED || model_once_is_of(once, boot, now_ms) ||
+	       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED && once->tries < once->tries_max &&
+		       !once_is_late(once, now_ms));
+}
+
+static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	Pxe__Once draft = *once;
+	ProtobufCBinaryData mac = claim->mac;
+	/* A host without MAC addresses may match several machines. All tries go to the first. */
+	if (once_has_permits(a) && once->n_mac == 0 && mac.len > 0 && mac.len <= 16 &&
+		model_host(a->model, once->host)->n_mac == 0) {
+		draft.mac = &mac;
+		draft.n_mac = 1;
+	}
+	Pxe__Once *copy = msg_copy(&draft.base);
+	const Pxe__Profile *profile = model_once_profile(a->model, once);
+	copy->installation = once_installs(a->model, profile);
+	copy->inspection = profile != NULL && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
+			   state_level_is(a->model, STATE_LEVEL_HARDWARE);
+	copy->deadline_ms =
+		!copy->installation
+			? 0
+			: internal_after(a->now_ms,
+				  UINT64_C(1000) * (profile->time_limit_s != 0
+								   ? profile->time_limit_s
+								   : DEFAULT_TIME_LIMIT_H * 3600));
+	message_set_string(&copy->progress, "");
+	copy->state = PXE__ONCE_STATE__ONCE_CLAIMED;
+	copy->tries++;
+	copy->started = copy->inherits_installer = false;
+	copy->claimed_ms = a->now_ms;
+	copy->node = a->command->origin;
+	message_set_string(&copy->boot, claim->boot);
+	message_set_string(&copy->image, claim->image);
+	if (once->secrets)
+		message_set_data(&copy->claimed_ip, claim->ip.data, claim->ip.len);
+	mutate_put(a, RECORD_ONCE, &copy->base);
+}
+
+/* The boot that has the claim repeats it. It may state its number only now, after which no other
+ * boot is taken for it. Its next loader may have another of the host's addresses. */
+static void boot_claim_again(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	bool is_named = once->boot[0] == '\0' && claim->boot[0] != '\0';
+	bool has_moved = once->secrets && !internal_same_bytes(once->claimed_ip, claim->ip);
+	Pxe__Once draft = *once;
+	if (is_named)
+		draft.boot = claim->boot;
+	if (has_moved)
+		draft.claimed_ip = claim->ip;
+	if (is_named || has_moved)
+		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
+}
+
+static Pxe__Verdict boot_check_claimant(
+	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	ipaddr ip = internal_ip(a->model, claim->ip);
+	bool is_same_boot = model_once_is_of(once, claim->boot, a->now_ms);
+	if (is_same_boot ? model_once_admits_ip(a->model, once, ip, a->now_ms)
+			 : model_ip_is_of_host(
+				   a->model, model_host(a->model, once->host), ip, a->now_ms))
+		return OK;
+	if (is_same_boot && once->given_ms != 0)
+		return internal_refuse(a, DENIED,
+			"the secrets of host %s were already given to another address", once->host);
+	return internal_refuse(a, DENIED,
+		"the one-time boot of host %s has secrets, and %s is neither leased to that host nor "
+		"declared for it",
+		once->host, TEXT_IP(ip));
+}
+
+/* The claiming node may have mistaken the machine for this host. A claim from just before the level
+ * was raised names no machine. */
+static Pxe__Verdict boot_check_machine(
+	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	const Pxe__Host *host = model_host(a->model, once->host);
+	if (!once_has_permits(a) || !model_once_may_erase(a->model, once))
+		return OK;
+	if (claim->mac.len > 0 && !model_once_admits_mac(once, host, claim->mac))
+		return internal_refuse(
+			a, CONFLICT, "host %s was armed for another machine", once->host);
+	return once_check_lock(a, host, claim->mac, once->profile);
+}
+
+static void boot_forget_detached(struct apply *a, ProtobufCBinaryData mac)
+{
+	const Pxe__DetachedOnce *detached = model_detached_once(a->model, mac);
+	if (detached == NULL || !detached->once->may_run)
+		return;
+	Pxe__DetachedOnce *copy = msg_copy(&detached->base);
+	copy->once->may_run = false;
+	mutate_put(a, RECORD_DETACHED_ONCE, &copy->base);
+}
+
+/* The machine has restarted, so no system of an earlier one-time boot runs on it any more. */
+static Pxe__Verdict boot_claim_usual(struct apply *a, const Pxe__BootClaim *claim)
+{
+	const Pxe__Host *host = model_once_host(a->model, claim->mac, claim->host);
+	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
+	if (!check_name(a, "profile", claim->usual_profile))
+		return INVALID;
+	if (once_check_lock(a, host, claim->mac, claim->usual_profile) != OK)
+		return DENIED;
+	if (internal_once_is_open(once) && model_once_admits_mac(once, host, claim->mac))
+		return internal_refuse(a, CONFLICT, "host %s has a one-time boot", host->name);
+	boot_forget_detached(a, claim->mac);
+	if (once != NULL && once->may_run && !internal_once_is_open(once) &&
+		(host->n_mac == 0 || internal_has_bytes(host->mac, host->n_mac, claim->mac))) {
+		Pxe__Once *copy = msg_copy(&once->base);
+		copy->may_run = false;
+		mutate_put(a, RECORD_ONCE, &copy->base);
+	}
+	return OK;
+}
+
+Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
+{
+	struct rule rule = check_rule(a);
+	if (claim->usual_profile[0] != '\0' && once_has_permits(a))
+		return boot_claim_usual(a, claim);
+	if (!check_name(a, "host", claim->host) ||
+		(claim->image[0] != '\0' &&
+			!rule_image_ref(&rule, "image of the boot", claim->image)))
+		return INVALID;
+	if (!boot_is_number(claim->boot))
+		return internal_refuse(
+			a, INVALID, "a boot id may contain only letters, digits and '-'");
+	const Pxe__Once *once = model_once(a->model, claim->host);
+	if (!internal_once_is_open(once))
+		return internal_refuse(
+			a, CONFLICT, "host %s has no armed one-time boot", claim->host);
+	/* The machine may have given up on this claim long ago, and run another system by now. */
+	if (once_has_permits(a) && claim->armed_ms != 0 && claim->armed_ms != once->armed_ms)
+		return internal_refuse(
+			a, CONFLICT, "host %s was armed again after this request", claim->host);
+	Pxe__Verdict verdict = boot_check_machine(a, once, claim);
+	if (verdict != OK)
+		return verdict;
+	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
+		return DENIED;
+	if (model_once_applies(once, claim->boot, a->now_ms)) {
+		if (model_once_is_of(once, claim->boot, a->now_ms))
+			boot_claim_again(a, once, claim);
+		else
+			boot_claim(a, once, claim);
+		boot_forget_detached(a, claim->mac);
+		once_machine_note_claim(a, claim->host);
+		return OK;
+	}
+	bool has_lapsed = once_has_lapsed(once, a->now_ms);
+	once_end_silent(a, once);
+	if (has_lapsed)
+		return internal_refuse(a, CONFLICT,
+			"the one-time boot of host %s has lapsed: to retry, run pxectl boot once",
+			claim->host);
+	return internal_refuse(a, CONFLICT,
+		"host %s restarted with no tries left, so it boots its usual profile: to retry, "
+		"run pxectl boot once %s",
+		claim->host, claim->host);
+}

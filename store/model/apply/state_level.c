@@ -1,0 +1,25 @@
+/* store/model/apply/state_level.c: raising the state's level. Pure. */
+#include "store/model/state_level.h"
+
+#include "store/model/lookup/lookup_serial.h"
+#include "store/model/update/mutate.h"
+
+Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
+{
+	uint32_t level = model_state_level(a->model);
+	if (raise->level <= level)
+		return internal_refuse(
+			a, CONFLICT, "the cluster is at feature level %u already", level);
+	if (raise->level > state_level_max()) /* a node ends before it applies that */
+		return internal_refuse(a, PXE__VERDICT__VERDICT_UNSUPPORTED,
+			"feature level %u is not known: the highest is %u", raise->level,
+			state_level_max());
+	/* What the old level leaves open is so for the rest of that time. */
+	if (level < STATE_LEVEL_RESTORED && model_restored_ms(a->model) != 0)
+		a->model->restored_ms = a->now_ms;
+	a->model->level = raise->level;
+	if (level < STATE_LEVEL_PERMITS && model_may_be_recently_recovered(a->model, a->now_ms))
+		apply_serial_on_loss(a);
+	mutate_next_revision(a);
+	return OK;
+}

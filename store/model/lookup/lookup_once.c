@@ -1,0 +1,160 @@
+/* store/model/lookup/lookup_once.c: the machine that a one-time boot belongs to, and locks. Pure. */
+#include "store/model/lookup/lookup_once.h"
+
+#include "proto/rule/erasing.h"
+#include "store/model/lookup/lookup_rollout.h"
+#include "store/model/state/internal.h"
+#include "store/model/state/levels.h"
+
+#include <stdio.h>
+
+static const Pxe__Profile *find_profile(void *model, const char *name)
+{
+	return model_profile(model, name);
+}
+
+bool model_may_erase(const struct model *model, const Pxe__Profile *profile)
+{
+	return erasing_is_offered(profile, find_profile, (void *)(uintptr_t)model);
+}
+
+bool model_profile_may_erase(const struct model *model, const char *name)
+{
+	return model_may_erase(model, model_profile(model, name));
+}
+
+const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once)
+{
+	const Pxe__Profile *pinned =
+		once->rollout != 0 ? model_rollout_profile(model, once->rollout) : NULL;
+
+	return pinned != NULL ? pinned : model_profile(model, once->profile);
+}
+
+bool model_once_may_erase(const struct model *model, const Pxe__Once *once)
+{
+	return model_may_erase(model, model_once_profile(model, once));
+}
+
+/* ---- locks */
+
+/* Groups are matched against what the state holds of the machine. */
+static bool is_in_group(const struct model *model, const Pxe__Group *group, const Pxe__Host *host,
+	ProtobufCBinaryData mac)
+{
+	const Pxe__Machine *machine =
+		mac.len > 0 ? model_machine_seen(model, mac.data, mac.len) : NULL;
+	const Pxe__Subnet *subnet = NULL;
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+
+	who.mac = mac;
+	if (host != NULL) {
+		who.uuid = host->uuid;
+		subnet = host->ip.len > 0 ? model_subnet_of(model, msg_ip_get(host->ip)) : NULL;
+	}
+	if (machine != NULL) {
+		who.uuid = machine->uuid.len > 0 ? machine->uuid : who.uuid;
+		who.has_arch = machine->has_arch;
+		who.arch = machine->arch;
+		who.vendor_class = (ProtobufCBinaryData){
+			strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
+		if (model_in_group(
+			    model, model_subnet(model, machine->subnet), &who, host, group->name))
+			return true;
+	}
+	return model_in_group(model, subnet, &who, host, group->name);
+}
+
+bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
+	char ret_lock[MODEL_LOCK_BYTES])
+{
+	const Pxe__Group *group;
+
+	if (host != NULL && host->locked) {
+		snprintf(ret_lock, MODEL_LOCK_BYTES, "host %s", host->name);
+		return true;
+	}
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
+		bool is_member = group->locked && is_in_group(model, group, host, mac);
+
+		for (size_t k = 0; group->locked && host != NULL && k < host->n_mac; k++)
+			is_member = is_member || is_in_group(model, group, host, host->mac[k]);
+		if (is_member) {
+			snprintf(ret_lock, MODEL_LOCK_BYTES, "group %s", group->name);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- identity */
+
+static bool is_same_set(const ProtobufCBinaryData *list, size_t count,
+	const ProtobufCBinaryData *other, size_t other_count)
+{
+	bool is_same = count == other_count;
+	for (size_t i = 0; is_same && i < count; i++)
+		is_same = internal_has_bytes(other, other_count, list[i]);
+	return is_same;
+}
+
+bool model_is_same_machine(const Pxe__Host *old, const Pxe__Host *now)
+{
+	return is_same_set(old->mac, old->n_mac, now->mac, now->n_mac) &&
+	       is_same_set(old->client_id, old->n_client_id, now->client_id, now->n_client_id) &&
+	       is_same_set(
+		       old->circuit_id, old->n_circuit_id, now->circuit_id, now->n_circuit_id) &&
+	       internal_same_bytes(old->uuid, now->uuid);
+}
+
+bool model_once_admits_mac(const Pxe__Once *once, const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	if (once->n_mac > 0)
+		return internal_has_bytes(once->mac, once->n_mac, mac);
+	return host->n_mac == 0 || internal_has_bytes(host->mac, host->n_mac, mac);
+}
+
+bool model_once_loses_machine(const Pxe__Once *once, const Pxe__Host *old, const Pxe__Host *next)
+{
+	if (old->n_mac == 0)
+		return !model_is_same_machine(old, next);
+	if (old->uuid.len > 0 && next->uuid.len > 0 && !internal_same_bytes(old->uuid, next->uuid))
+		return true;
+	for (size_t i = 0; i < next->n_mac; i++)
+		if (once != NULL ? model_once_admits_mac(once, old, next->mac[i])
+				 : internal_has_bytes(old->mac, old->n_mac, next->mac[i]))
+			return false;
+	return true;
+}
+
+const Pxe__DetachedOnce *model_detached_once(const struct model *model, ProtobufCBinaryData id)
+{
+	const Pxe__DetachedOnce *detached =
+		id.len > 0 ? internal_find(model, RECORD_DETACHED_ONCE, id.data, id.len) : NULL;
+
+	return detached != NULL && detached->once != NULL ? detached : NULL;
+}
+
+const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinaryData mac)
+{
+	const Pxe__DetachedOnce *note = model_detached_once(model, mac);
+	const Pxe__Once *once = note != NULL && note->once->state == PXE__ONCE_STATE__ONCE_NONE
+					? model_once(model, note->once->host)
+					: NULL;
+
+	return once != NULL && internal_has_bytes(once->mac, once->n_mac, mac) &&
+			       (once->may_run || once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		       ? once
+		       : NULL;
+}
+
+const Pxe__Host *model_once_host(
+	const struct model *model, ProtobufCBinaryData mac, const char *name)
+{
+	const Pxe__Host *host = mac.len > 0 ? model_host_of_mac(model, mac.data, mac.len) : NULL;
+	const Pxe__Once *claimed = host == NULL ? model_once_claimed_by(model, mac) : NULL;
+
+	if (claimed != NULL)
+		return model_host(model, claimed->host);
+	return host != NULL || !rule_is_name(name) ? host : model_host(model, name);
+}

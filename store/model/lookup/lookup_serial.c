@@ -1,0 +1,55 @@
+#include "store/model/lookup/lookup_serial.h"
+
+#include "store/model/state/internal.h"
+
+#include <string.h>
+
+static bool is_in_doubt(const struct model *model, const char *host)
+{
+	const Pxe__KnownHost *known =
+		rule_is_name(host) ? internal_find(model, RECORD_KNOWN_HOST, host, strlen(host))
+				   : NULL;
+
+	return model->serials_lost_ms != 0 && (known == NULL || !known->has_serial);
+}
+
+enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce *once)
+{
+	const Pxe__Once *old = model_once(model, once->host);
+
+	if (once->serial == 0)
+		return MODEL_ARMING_ARMS;
+	if (old != NULL && once->serial <= old->serial)
+		return once->serial == old->serial && old->serial_only && once->serial_is_new
+			       ? MODEL_ARMING_ARMS
+			       : MODEL_ARMING_NOTHING;
+	return !once->serial_is_new && is_in_doubt(model, once->host) ? MODEL_ARMING_RECORDS
+								      : MODEL_ARMING_ARMS;
+}
+
+/* Earlier levels do not record when a recovery was, but each one moves Clock.kept_ms. */
+bool model_may_be_recently_recovered(const struct model *model, uint64_t now_ms)
+{
+	const uint64_t recent_ms = UINT64_C(7) * 24 * 3600 * 1000;
+	const Pxe__Settings *settings = model_settings(model);
+
+	return settings != NULL && settings->epoch > 1 && model->kept_ms != 0 &&
+	       now_ms < internal_after(model->kept_ms, recent_ms);
+}
+
+uint64_t model_serials_lost_ms(const struct model *model)
+{
+	if (!state_level_is(model, STATE_LEVEL_PERMITS))
+		return model_may_be_recently_recovered(model, model->stamp_ms) ? model->kept_ms : 0;
+	return model->serials_lost_ms;
+}
+
+const Pxe__KnownHost *model_known_host_at(const struct model *model, size_t index)
+{
+	return internal_at(model, RECORD_KNOWN_HOST, index);
+}
+
+const Pxe__DetachedOnce *model_detached_once_at(const struct model *model, size_t index)
+{
+	return internal_at(model, RECORD_DETACHED_ONCE, index);
+}

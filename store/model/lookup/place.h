@@ -1,0 +1,43 @@
+/* store/model/lookup/place.h: which member is to have which service address. Pure.
+ *
+ * An address stays where it is while that member can have it. One whose member cannot goes to the
+ * one with the fewest; of several to the first by a hash of member and address, so that a dead
+ * node's addresses spread. Nothing else moves, unless `balance`: then one at a time, from the one
+ * with the most to the one with the fewest, while they differ by two or more; one that is busy
+ * loses none by that, since a download by HTTP does not survive the move. A member never gets or
+ * keeps an address that it is barred from.
+ */
+#ifndef STORE_MODEL_LOOKUP_PLACE_H
+#define STORE_MODEL_LOOKUP_PLACE_H
+
+#include "proto/base/ip.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum place_ability {
+	PLACE_CANNOT,   /* dead, stopping, a witness, without a link; drained, while others can */
+	PLACE_FINISHES, /* keeps what it has for now, gets nothing */
+	PLACE_CAN,
+};
+
+struct place_member {
+	uint64_t id; /* not 0 */
+	enum place_ability ability;
+	bool busy;
+	bool is_last_resort; /* it takes the addresses that no PLACE_CAN member can own */
+	uint32_t barred;     /* bit i: machines would not reach address[i] on this member */
+};
+
+struct place_address {
+	ipaddr ip;       /* host order; of IPv6 a digest: only to spread */
+	uint64_t holder; /* member; 0: none */
+};
+
+/* ret_holder[i]: who is to have address[i]; 0: nobody can. */
+void place_choose(const struct place_member *member, size_t member_count,
+	const struct place_address *address, size_t address_count, bool balance,
+	uint64_t *ret_holder);
+
+#endif

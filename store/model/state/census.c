@@ -1,0 +1,156 @@
+#include "store/model/state/census.h"
+
+#include "proto/base/mem.h"
+#include "proto/rule/erasing.h"
+#include "proto/wire/dns_label.h"
+#include "store/model/state/internal.h"
+#include "store/model/state/levels.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void census_fini(struct census *census)
+{
+	tally_fini(&census->host_profiles);
+	tally_fini(&census->host_boots);
+	tally_fini(&census->host_groups);
+	tally_fini(&census->common_uuid_hosts);
+	hash_table_fini(&census->hosts_by_label);
+	hash_table_fini(&census->subnets_by_interface);
+	tally_fini(&census->open_profiles);
+	tally_fini(&census->open_images);
+	tally_fini(&census->erasing_profiles);
+	*census = (struct census){0};
+}
+
+const struct census *model_census(const struct model *model)
+{
+	return &model->census;
+}
+
+/* ---- DNS labels */
+
+static uint32_t census_label(const char *text, char ret_label[DNS_LABEL_MAX + 1])
+{
+	dns_label(text, "", true, ret_label);
+	return (uint32_t)hash_mixed(ret_label, strlen(ret_label), 0);
+}
+
+static void census_note_label(
+	struct census *census, const Pxe__Host *host, const char *text, bool is_added)
+{
+	char label[DNS_LABEL_MAX + 1];
+	const uint32_t hash = census_label(text, label);
+
+	if (is_added)
+		hash_table_put(&census->hosts_by_label, hash, (void *)(uintptr_t)host);
+	else
+		hash_table_remove(&census->hosts_by_label, hash, host);
+}
+
+static bool census_has_label(const char *text, const char *wanted)
+{
+	char label[DNS_LABEL_MAX + 1];
+
+	dns_label(text, "", true, label);
+	return text[0] != '\0' && strcmp(label, wanted) == 0;
+}
+
+bool model_has_host_label(const struct model *model, const char *text)
+{
+	char label[DNS_LABEL_MAX + 1];
+	const uint32_t hash = census_label(text, label);
+	const Pxe__Host *host;
+	size_t cursor = 0;
+
+	while ((host = hash_table_next(&model->census.hosts_by_label, hash, &cursor)) != NULL)
+		if (census_has_label(host->name, label) || census_has_label(host->hostname, label))
+			return true;
+	return false;
+}
+
+/* ---- changes */
+
+static void census_note_arch(struct tally *boots, const Pxe__ArchProfile *entry, bool is_added)
+{
+	const size_t head_bytes = strlen(entry->profile) + 1, arch_bytes = strlen(entry->arch);
+	char *key = mem_alloc(head_bytes + arch_bytes);
+
+	memcpy(key, entry->profile, head_bytes);
+	memcpy(key + head_bytes, entry->arch, arch_bytes);
+	if (is_added)
+		(void)tally_add(boots, key, head_bytes + arch_bytes);
+	else
+		tally_remove(boots, key, head_bytes + arch_bytes);
+	free(key);
+}
+
+static void census_note_host(struct census *census, const Pxe__Host *host, bool is_added)
+{
+	tally_note(&census->host_profiles, host->profile, is_added);
+	if (!host->ignore)
+		tally_note(&census->host_boots, host->profile, is_added);
+	for (size_t i = 0; i < host->n_profiles; i++) {
+		tally_note(&census->host_profiles, host->profiles[i]->profile, is_added);
+		if (!host->ignore)
+			census_note_arch(&census->host_boots, host->profiles[i], is_added);
+	}
+	for (size_t i = 0; i < host->n_groups; i++)
+		tally_note(&census->host_groups, host->groups[i], is_added);
+	if (host->n_mac == 0 && host->uuid.len == 16 && model_uuid_is_common(host->uuid.data))
+		tally_note(&census->common_uuid_hosts, host->name, is_added);
+	/* The host may be in the table twice; both entries always come and go together. */
+	census_note_label(census, host, host->name, is_added);
+	if (host->hostname[0] != '\0')
+		census_note_label(census, host, host->hostname, is_added);
+}
+
+static void census_note_once(struct census *census, const Pxe__Once *once, bool is_added)
+{
+	if (internal_once_is_open(once)) {
+		tally_note(&census->open_profiles, once->profile, is_added);
+		tally_note(&census->open_images, once->image, is_added);
+	}
+	if (once->installation && (unsigned)once->state <= PXE__ONCE_STATE__ONCE_FAILED) {
+		uint64_t *count = &census->installations[once->state];
+
+		*count = is_added ? *count + 1 : *count - 1;
+	}
+	census->disarmed_revision =
+		internal_max(census->disarmed_revision, once->disarmed_revision);
+}
+
+static void census_note_subnet(struct census *census, const Pxe__Subnet *subnet, bool is_added)
+{
+	const uint32_t hash = hash_string(subnet->interface);
+
+	if (subnet->interface[0] == '\0')
+		return;
+	if (is_added)
+		hash_table_put(&census->subnets_by_interface, hash, (void *)(uintptr_t)subnet);
+	else
+		hash_table_remove(&census->subnets_by_interface, hash, subnet);
+}
+
+static void census_note(
+	struct census *census, enum record_kind kind, const void *record, bool is_added)
+{
+	if (record == NULL)
+		return;
+	if (kind == RECORD_HOST)
+		census_note_host(census, record, is_added);
+	else if (kind == RECORD_SUBNET)
+		census_note_subnet(census, record, is_added);
+	else if (kind == RECORD_ONCE)
+		census_note_once(census, record, is_added);
+	else if (kind == RECORD_PROFILE && erasing_profile(record))
+		tally_note(
+			&census->erasing_profiles, ((const Pxe__Profile *)record)->name, is_added);
+}
+
+void census_on_record(struct census *census, enum record_kind kind, const ProtobufCMessage *old,
+	const ProtobufCMessage *now)
+{
+	census_note(census, kind, now, true);
+	census_note(census, kind, old, false);
+}

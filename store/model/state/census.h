@@ -1,0 +1,39 @@
+/* store/model/state/census.h: what the hosts, one-time boots, subnets and profiles name or are, in sum.
+ * Pure; derived from the records.
+ *
+ * There can be 100 000 hosts and boots. A check consults these counts first, and
+ * searches the records only to name the one that it has to report. */
+#ifndef STORE_MODEL_STATE_CENSUS_H
+#define STORE_MODEL_STATE_CENSUS_H
+
+#include "store/model/model.h"
+#include "store/model/state/record.h"
+#include "store/model/state/tally.h"
+
+/* All zero is the census of an empty state. */
+struct census {
+	struct tally host_profiles; /* for any architecture */
+	/* Of hosts that are not ignored: the profile; for one architecture, also a NUL and its name. */
+	struct tally host_boots;
+	struct tally host_groups;
+	struct tally common_uuid_hosts;   /* those that have no MAC address, by name */
+	struct hash_table hosts_by_label; /* Pxe__Host: see model_has_host_label() */
+	struct hash_table
+		subnets_by_interface; /* Pxe__Subnet, by hash_string() of an additional one */
+	struct tally open_profiles, open_images; /* of boots that are armed or claimed */
+	struct tally erasing_profiles;           /* see erasing_profile() */
+	uint64_t installations[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* by state */
+	uint64_t disarmed_revision; /* no one-time boot has a higher one */
+};
+
+void census_fini(struct census *census);
+/* A record has changed from `old` to `now`; either may be NULL. */
+void census_on_record(struct census *census, enum record_kind kind, const ProtobufCMessage *old,
+	const ProtobufCMessage *now);
+
+const struct census *model_census(const struct model *model);
+/* Does the name or the hostname of a host make the same DNS label as `text`, by dns_label() for a
+ * declared host without a domain? */
+bool model_has_host_label(const struct model *model, const char *text);
+
+#endif

@@ -1,0 +1,153 @@
+#include "store/model/state/internal.h"
+
+#include "store/model/state/legacy_text.h"
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+bool internal_stores_detail(const struct apply *a)
+{
+	return a->command != NULL && a->command->request_id.len == 16 &&
+	       !state_level_is(a->model, STATE_LEVEL_QUIET_REFUSALS);
+}
+
+const char *internal_wording(const struct apply *a, const char *text)
+{
+	return internal_stores_detail(a) ? legacy_text(text) : text;
+}
+
+Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *format, ...)
+{
+	va_list arguments;
+	va_start(arguments, format);
+	vsnprintf(a->result->detail, sizeof(a->result->detail), internal_wording(a, format),
+		arguments);
+	va_end(arguments);
+	return verdict;
+}
+
+ipaddr internal_ip(const struct model *model, ProtobufCBinaryData field)
+{
+	return field.len == 4 || state_level_is(model, STATE_LEVEL_IP6) ? msg_ip_get(field) : 0;
+}
+
+size_t internal_leases_max(const struct model *model)
+{
+	return state_level_is(model, STATE_LEVEL_IP6) ? RULE_LEASES_MAX : RULE_LEASES_MAX_LEVEL_2;
+}
+
+bool internal_is_elsewhere(const struct model *model, ipaddr ip, const Pxe__Subnet *subnet)
+{
+	const Pxe__Subnet *at = model_subnet_of(model, ip);
+	return at != NULL && strcmp(at->name, subnet->name) != 0;
+}
+
+static bool internal_find_gateway(const struct model *model, const Pxe__Subnet *subnet,
+	bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
+{
+	size_t more = state_level_is(model, STATE_LEVEL_GATEWAYS) ? subnet->n_more_gateway_ip : 0;
+	if (is_it(ctx, msg_ip_get(subnet->gateway_ip)))
+		return true;
+	for (size_t i = 0; i < more; i++)
+		if (is_it(ctx, msg_ip_get(subnet->more_gateway_ip[i])))
+			return true;
+	return false;
+}
+
+static bool internal_find_interface_ip(
+	const Pxe__Member *member, bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
+{
+	for (size_t i = 0; i < member->n_interface_addresses; i++)
+		if (is_it(ctx, msg_ip_get(member->interface_addresses[i]->ip)))
+			return true;
+	return false;
+}
+
+static const char *internal_find_special_ip(const struct model *model, const Pxe__Subnet *subnet,
+	bool with_gateways, bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
+{
+	ipaddr first, last;
+	internal_subnet_range(subnet, &first, &last);
+	if (is_it(ctx, first))
+		return "the network address of its subnet";
+	if (!ip_is6(last) && is_it(ctx, last))
+		return "the broadcast address of its subnet";
+	if (with_gateways && internal_find_gateway(model, subnet, is_it, ctx))
+		return "the gateway of its subnet";
+	const Pxe__Settings *settings = model_settings(model);
+	if (settings != NULL && is_it(ctx, msg_ip_get(settings->server_ip)))
+		return "the cluster's server address";
+	const Pxe__Place *place;
+	for (size_t i = 0; (place = internal_at(model, RECORD_PLACE, i)) != NULL; i++)
+		if (is_it(ctx, msg_ip_get(place->ip)))
+			return "a service address";
+	const Pxe__Member *member;
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++)
+		if (is_it(ctx, msg_ip_get(member->serve_ip)) ||
+			(ip_is6(first) && is_it(ctx, msg_ip_get(member->serve_ip6))) ||
+			internal_find_interface_ip(member, is_it, ctx))
+			return "the address of a node";
+	return NULL;
+}
+
+const char *internal_find_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet,
+	bool (*is_it)(void *ctx, ipaddr ip), void *ctx)
+{
+	return internal_find_special_ip(model, subnet, true, is_it, ctx);
+}
+
+static bool internal_is_ip(void *ctx, ipaddr ip)
+{
+	return ip == *(const ipaddr *)ctx;
+}
+
+const char *internal_ip_of_cluster(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
+{
+	return internal_find_ip_of_cluster(model, subnet, internal_is_ip, &ip);
+}
+
+const char *internal_why_not_reserved(
+	const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
+{
+	return internal_find_special_ip(
+		model, subnet, !state_level_is(model, STATE_LEVEL_GATEWAYS), internal_is_ip, &ip);
+}
+
+bool internal_is_gateway(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
+{
+	return internal_find_gateway(model, subnet, internal_is_ip, &ip);
+}
+
+bool internal_never_leased(const struct model *model, const Pxe__Subnet *subnet, ipaddr ip)
+{
+	uint32_t host = ip & 0xff;
+	if (subnet->prefix_len < 24 && (host == 0 || host == 255))
+		return true;
+	return internal_ip_of_cluster(model, subnet, ip) != NULL;
+}
+
+const struct shelf_record *internal_reservation(const struct model *model, ipaddr ip)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	size_t key_bytes = record_key_ip(RECORD_HOST_IP, ip, key);
+	return shelf_find(&model->shelf[RECORD_HOST_IP], key, key_bytes);
+}
+
+bool internal_has_reservation(
+	const struct model *model, const Pxe__Subnet *subnet, ipaddr first, ipaddr last)
+{
+	const struct shelf *shelf = &model->shelf[RECORD_HOST_IP];
+	uint8_t first_key[RECORD_KEY_MAX], last_key[RECORD_KEY_MAX];
+	size_t bytes = record_key_ip(RECORD_HOST_IP, first, first_key);
+	size_t last_bytes = record_key_ip(RECORD_HOST_IP, last, last_key);
+	if (bytes != last_bytes)
+		return true; /* the range has addresses of both families: the caller must search */
+	/* The keys of both families are interleaved. */
+	for (size_t i = shelf_lower_bound(shelf, first_key, bytes);
+		i < shelf->count && shelf_compare(shelf->records[i], last_key, bytes) <= 0; i++)
+		if (shelf->records[i]->key_bytes == bytes &&
+			!internal_is_elsewhere(
+				model, ip_read(shelf->records[i]->key + 1, bytes - 1), subnet))
+			return true;
+	return false;
+}

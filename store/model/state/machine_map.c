@@ -1,0 +1,209 @@
+#include "store/model/state/machine_map.h"
+
+#include "proto/rule/hardware.h"
+#include "store/model/state/internal.h"
+#include "store/model/state/levels.h"
+#include <assert.h>
+#include <string.h>
+
+#define MAP_KEY_MAX (8 + 16)
+
+void machine_map_fini(struct machine_map *map)
+{
+	shelf_fini(&map->unknown);
+	shelf_fini(&map->declared);
+	hash_table_fini(&map->by_uuid);
+	tally_fini(&map->shared_uuids);
+	*map = (struct machine_map){.unrequested = 0};
+}
+
+const Pxe__Machine *model_machine_at(const struct model *model, size_t index)
+{
+	return internal_at(model, RECORD_MACHINE, index);
+}
+
+/* ---- by UUID ---- */
+
+static uint32_t uuid_hash(const uint8_t uuid[16])
+{
+	return hash_fnv32(HASH_FNV32_START, uuid, 16);
+}
+
+static bool is_indexed(const Pxe__Machine *machine)
+{
+	return machine->uuid.len == 16 && !model_uuid_is_common(machine->uuid.data);
+}
+
+void machine_map_each_of_uuid(const struct model *model, const uint8_t uuid[16],
+	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx)
+{
+	const bool is_common = model_uuid_is_common(uuid);
+	const Pxe__Machine *machine;
+	size_t cursor = 0;
+
+	while ((machine = is_common ? internal_at(model, RECORD_MACHINE, cursor++)
+				    : hash_table_next(&model->machines.by_uuid, uuid_hash(uuid),
+					      &cursor)) != NULL)
+		if (machine->uuid.len == 16 && memcmp(machine->uuid.data, uuid, 16) == 0)
+			visit(ctx, machine);
+}
+
+/* ---- by age ---- */
+
+/* It does not look for the host's record, which may be loaded or written later. */
+static bool has_identity(
+	const struct model *model, enum record_kind kind, ProtobufCBinaryData identity)
+{
+	uint8_t key[RECORD_KEY_MAX];
+
+	return identity.len > 0 && identity.len < RECORD_KEY_MAX &&
+	       shelf_find(&model->shelf[kind], key,
+		       record_key(kind, identity.data, identity.len, key)) != NULL;
+}
+
+bool internal_machine_is_declared(const struct model *model, const Pxe__Machine *machine)
+{
+	return hardware_trusted(machine, true) != NULL ||
+	       has_identity(model, RECORD_HOST_MAC, machine->mac) ||
+	       has_identity(model, RECORD_HOST_UUID, machine->uuid);
+}
+
+static size_t age_key(const Pxe__Machine *machine, uint8_t ret_key[MAP_KEY_MAX])
+{
+	assert(machine->mac.len <= 16);
+	for (unsigned i = 0; i < 8; i++)
+		ret_key[i] = (uint8_t)(machine->last_ms >> (56 - 8 * i));
+	memcpy(ret_key + 8, machine->mac.data, machine->mac.len);
+	return 8 + machine->mac.len;
+}
+
+static void age_set(struct shelf *shelf, const Pxe__Machine *machine, bool is_member)
+{
+	uint8_t key[MAP_KEY_MAX];
+	size_t key_bytes = age_key(machine, key);
+
+	shelf_set_key(shelf, key, key_bytes, is_member);
+}
+
+static void classify(void *ctx, const Pxe__Machine *machine)
+{
+	struct model *model = ctx;
+	bool is_declared = internal_machine_is_declared(model, machine);
+
+	age_set(&model->machines.unknown, machine, !is_declared);
+	age_set(&model->machines.declared, machine, is_declared && model->machines.has_declared);
+}
+
+static const Pxe__Machine *first_of(const struct model *model, const struct shelf *shelf)
+{
+	if (shelf->count == 0)
+		return NULL;
+	const struct shelf_record *first = shelf->records[0];
+	return model_machine_seen(model, first->key + 8, first->key_bytes - 8u);
+}
+
+const Pxe__Machine *machine_map_oldest(const struct model *model)
+{
+	return first_of(model, &model->machines.unknown);
+}
+
+const Pxe__Machine *machine_map_oldest_declared(struct model *model)
+{
+	const Pxe__Machine *machine;
+
+	if (!model->machines.has_declared) {
+		model->machines.has_declared = true;
+		for (size_t i = 0; (machine = internal_at(model, RECORD_MACHINE, i)) != NULL; i++)
+			classify(model, machine);
+	}
+	return first_of(model, &model->machines.declared);
+}
+
+size_t machine_map_unknown_count(const struct model *model)
+{
+	size_t count = model->machines.unknown.count;
+
+	return count - (size_t)internal_min(count, model->shelf[RECORD_HOST_CLIENT_ID].count +
+							   model->shelf[RECORD_HOST_CIRCUIT].count);
+}
+
+/* ---- shared UUIDs ---- */
+
+struct sharers {
+	const struct model *model;
+	size_t count;
+	bool has_stranger; /* no host has its MAC address */
+};
+
+static void count_sharer(void *ctx, const Pxe__Machine *machine)
+{
+	struct sharers *sharers = ctx;
+
+	sharers->count++;
+	sharers->has_stranger = sharers->has_stranger ||
+				!has_identity(sharers->model, RECORD_HOST_MAC, machine->mac);
+}
+
+static void update_shared(struct model *model, ProtobufCBinaryData uuid)
+{
+	struct tally *shared = &model->machines.shared_uuids;
+	struct sharers sharers = {.model = model};
+
+	if (uuid.len != 16 || model_uuid_is_common(uuid.data))
+		return;
+	if (tally_find(shared, uuid.data, 16) != NULL)
+		tally_remove(shared, uuid.data, 16);
+	if (has_identity(model, RECORD_HOST_UUID, uuid))
+		machine_map_each_of_uuid(model, uuid.data, count_sharer, &sharers);
+	if (sharers.count > 1 && sharers.has_stranger)
+		(void)tally_add(shared, uuid.data, 16);
+}
+
+const struct tally *model_shared_uuids(const struct model *model)
+{
+	return &model->machines.shared_uuids;
+}
+
+/* ---- changes ---- */
+
+static bool is_unrequested(const Pxe__Machine *machine)
+{
+	return machine->hardware != NULL && !machine->hardware->requested;
+}
+
+void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const Pxe__Machine *now)
+{
+	struct machine_map *map = &model->machines;
+
+	if (old != NULL) {
+		age_set(&map->unknown, old, false);
+		age_set(&map->declared, old, false);
+		map->unrequested -= is_unrequested(old);
+		if (is_indexed(old))
+			hash_table_remove(&map->by_uuid, uuid_hash(old->uuid.data), old);
+		update_shared(model, old->uuid);
+	}
+	if (now != NULL) {
+		classify(model, now);
+		map->unrequested += is_unrequested(now);
+		if (is_indexed(now))
+			hash_table_put(
+				&map->by_uuid, uuid_hash(now->uuid.data), (void *)(uintptr_t)now);
+		update_shared(model, now->uuid);
+	}
+}
+
+void machine_map_on_identity(struct model *model, const uint8_t *key, size_t key_bytes)
+{
+	const Pxe__Machine *machine = key[0] == RECORD_HOST_MAC
+					      ? model_machine_seen(model, key + 1, key_bytes - 1)
+					      : NULL;
+
+	if (machine != NULL) {
+		classify(model, machine);
+		update_shared(model, machine->uuid);
+	} else if (key[0] == RECORD_HOST_UUID && key_bytes == 1 + 16) {
+		machine_map_each_of_uuid(model, key + 1, classify, model);
+		update_shared(model, (ProtobufCBinaryData){16, (uint8_t *)(uintptr_t)(key + 1)});
+	}
+}

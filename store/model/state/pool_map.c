@@ -1,0 +1,179 @@
+#include "store/model/state/pool_map.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+void pool_map_fini(struct pool_map *map)
+{
+	for (size_t i = 0; i < map->span_count; i++)
+		free(map->spans[i].bits[0]);
+	for (size_t i = 0; i < map->subnet_count; i++)
+		free(map->subnets[i].held.share);
+	free(map->spans);
+	free(map->subnets);
+	*map = (struct pool_map){0};
+}
+
+/* ---- subnets ---- */
+
+size_t pool_map_subnet_from(const struct pool_map *map, ipaddr ip)
+{
+	size_t low = 0, high = map->subnet_count;
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		if (map->subnets[middle].last < ip)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const struct pool_subnet *pool_map_subnet_of(const struct pool_map *map, ipaddr ip)
+{
+	size_t at = pool_map_subnet_from(map, ip);
+	if (at == map->subnet_count || map->subnets[at].first > ip)
+		return NULL;
+	return &map->subnets[at];
+}
+
+/* ---- spans ---- */
+
+size_t pool_map_span_from(const struct pool_map *map, ipaddr ip)
+{
+	size_t low = 0, high = map->span_count;
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		if (map->spans[middle].last < ip)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const struct pool_span *pool_map_span_of(const struct pool_map *map, ipaddr ip)
+{
+	size_t at = pool_map_span_from(map, ip);
+	if (at == map->span_count || map->spans[at].first > ip)
+		return NULL;
+	return &map->spans[at];
+}
+
+size_t pool_map_spans_in(const struct pool_map *map, ipaddr first, ipaddr last, size_t *ret_begin)
+{
+	size_t begin = pool_map_span_from(map, first);
+	size_t end = begin;
+	while (end < map->span_count && map->spans[end].last <= last)
+		end++;
+	*ret_begin = begin;
+	return end;
+}
+
+bool pool_map_is_free(const struct pool_map *map, ipaddr ip)
+{
+	const struct pool_span *span = pool_map_span_of(map, ip);
+	return span != NULL && pool_map_is(span, ip, POOL_FREE);
+}
+
+ipaddr pool_map_last_free(const struct pool_span *span)
+{
+	for (size_t word = (pool_span_size(span) + 63) / 64; word > 0 && span->count[POOL_FREE] > 0;
+		word--) {
+		uint64_t bits = span->bits[POOL_FREE][word - 1];
+		if (bits != 0)
+			return span->first + (uint32_t)((word - 1) * 64) + 63 -
+			       (uint32_t)__builtin_clzll(bits);
+	}
+	return 0;
+}
+
+/* ---- choice ---- */
+
+static uint64_t pool_span_word(const struct pool_span *span, enum pool_use use, int64_t index)
+{
+	int64_t words = (int64_t)((pool_span_size(span) + 63) / 64);
+	return index < 0 || index >= words ? 0 : span->bits[use][index];
+}
+
+uint64_t pool_map_window(const struct pool_span *span, ipaddr window_ip, enum pool_use use)
+{
+	assert(window_ip % 64 == 0);
+	int64_t bit = (int64_t)(window_ip - span->first); /* may be negative */
+	int64_t index = bit >= 0 ? bit / 64 : -((63 - bit) / 64);
+	unsigned shift = (unsigned)(bit - index * 64);
+	uint64_t low = pool_span_word(span, use, index);
+	return shift == 0 ? low
+			  : low >> shift | pool_span_word(span, use, index + 1) << (64 - shift);
+}
+
+uint64_t pool_map_window_of(
+	const struct pool_map *map, const char *subnet, ipaddr window_ip, enum pool_use use)
+{
+	uint64_t bits = 0;
+	for (size_t i = pool_map_span_from(map, window_ip); i < map->span_count; i++) {
+		const struct pool_span *span = &map->spans[i];
+		if (span->first > window_ip + 63)
+			break;
+		if (strcmp(span->pool->subnet, subnet) == 0)
+			bits |= pool_map_window(span, window_ip, use);
+	}
+	return bits;
+}
+
+/* First free address of a span at or after bit `from` and before bit `to`; 0: none. */
+static ipaddr pool_span_pick(const struct pool_span *span, size_t from, size_t to)
+{
+	if (span->count[POOL_FREE] == 0 || from >= to)
+		return 0;
+	for (size_t word = from / 64; word <= (to - 1) / 64; word++) {
+		uint64_t bits = span->bits[POOL_FREE][word];
+		if (word == from / 64)
+			bits &= UINT64_MAX << (from % 64);
+		if (bits == 0)
+			continue;
+		size_t bit = word * 64 + (size_t)__builtin_ctzll(bits);
+		return bit < to ? span->first + (uint32_t)bit : 0;
+	}
+	return 0;
+}
+
+ipaddr pool_map_next_free(const struct pool_span *span, ipaddr from)
+{
+	if (from > span->last)
+		return 0;
+	return pool_span_pick(
+		span, from > span->first ? (size_t)(from - span->first) : 0, pool_span_size(span));
+}
+
+static bool pool_span_admits(const struct pool_span *span, const struct pool_guard *guard)
+{
+	return guard == NULL || guard->admits(guard->ctx, span->pool);
+}
+
+ipaddr pool_map_pick(const struct pool_map *map, ipaddr first, ipaddr last, uint64_t hash,
+	const struct pool_guard *guard)
+{
+	size_t begin;
+	size_t end = pool_map_spans_in(map, first, last, &begin);
+	uint64_t total = 0;
+	for (size_t i = begin; i < end; i++)
+		total += pool_span_size(&map->spans[i]);
+	if (total == 0)
+		return 0;
+	size_t offset = (size_t)(hash % total);
+	size_t at = begin;
+	while (offset >= pool_span_size(&map->spans[at]))
+		offset -= pool_span_size(&map->spans[at++]);
+	ipaddr ip = 0;
+	for (size_t step = 0; ip == 0 && step <= end - begin; step++) {
+		const struct pool_span *span =
+			&map->spans[begin + (at - begin + step) % (end - begin)];
+		bool is_last = step == end - begin; /* back where it began */
+		if (pool_span_admits(span, guard))
+			ip = pool_span_pick(span, step == 0 ? offset : 0,
+				is_last ? offset : pool_span_size(span));
+	}
+	return ip;
+}

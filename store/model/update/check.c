@@ -1,0 +1,121 @@
+#include "store/model/update/check.h"
+
+#include "proto/base/text.h"
+#include "store/model/state/legacy_text.h"
+#include "store/model/state/levels.h"
+#include "store/model/update/check_secret.h"
+#include <string.h>
+
+/* The first flaw is the one that is told. */
+static void check_on_flaw(const struct rule *rule, const char *text)
+{
+	struct apply *a = rule->ctx;
+	if (rule->flaws == 0)
+		internal_refuse(a, INVALID, "%s", text);
+}
+
+struct rule check_rule(struct apply *a)
+{
+	return (struct rule){.on_flaw = check_on_flaw,
+		.ctx = a,
+		.level = model_state_level(a->model),
+		.wording = internal_stores_detail(a) ? legacy_text : NULL};
+}
+
+Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict)
+{
+	if (verdict != OK)
+		a->result->field = field;
+	return verdict;
+}
+
+bool check_name(struct apply *a, const char *what, const char *name)
+{
+	struct rule rule = check_rule(a);
+	return rule_name(&rule, what, name);
+}
+
+bool check_path(struct apply *a, const char *what, const char *path)
+{
+	struct rule rule = check_rule(a);
+	return rule_path(&rule, what, path);
+}
+
+bool check_ip(struct apply *a, const char *what, ProtobufCBinaryData ip)
+{
+	struct rule rule = check_rule(a);
+	return rule_ip(&rule, what, ip);
+}
+
+bool check_endpoint(struct apply *a, const char *what, const char *endpoint)
+{
+	static const char allowed[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]";
+	const char *colon = strrchr(endpoint, ':');
+	uint64_t port = 0;
+	bool is_good = colon != NULL && colon != endpoint && strlen(endpoint) <= 255 &&
+		       text_u64_parse(colon + 1, 65535, &port) == 0 && port > 0 &&
+		       strspn(endpoint, allowed) == strlen(endpoint);
+	if (!is_good)
+		internal_refuse(a, INVALID, "%s is not of the form ADDRESS:PORT", what);
+	return is_good;
+}
+
+bool check_public_key(struct apply *a, const char *what, ProtobufCBinaryData key)
+{
+	static const uint8_t zero[32];
+	if (key.len == 32 && memcmp(key.data, zero, 32) != 0)
+		return true;
+	internal_refuse(a, INVALID, "%s is not a public key of 32 bytes", what);
+	return false;
+}
+
+bool check_profile_ref(struct apply *a, const char *what, const char *profile)
+{
+	if (profile[0] == '\0')
+		return true;
+	if (!check_name(a, what, profile))
+		return false;
+	if (rule_is_builtin_profile(profile) || model_profile(a->model, profile) != NULL)
+		return true;
+	internal_refuse(a, INVALID,
+		"%s ('%s') does not exist: add it first, or see: pxectl profile list", what,
+		profile);
+	return false;
+}
+
+bool check_boot_refs(struct apply *a, const char *what, const char *profile,
+	Pxe__ArchProfile *const *profiles, size_t count)
+{
+	if (!check_profile_ref(a, what, profile) || !check_secret_absent(a, profile))
+		return check_field(a, "profile", INVALID) == OK;
+	for (size_t i = 0; i < count; i++)
+		if (!check_profile_ref(a, "profile by architecture", profiles[i]->profile) ||
+			!check_secret_absent(a, profiles[i]->profile))
+			return check_field(a, "profiles", INVALID) == OK;
+	return true;
+}
+
+bool check_group_refs(struct apply *a, const char *what, char *const *names, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (model_group(a->model, names[i]) != NULL || rule_is_builtin_group(names[i]))
+			continue;
+		internal_refuse(a, INVALID,
+			"group %s, named by %s, does not exist: add it first, or see: "
+			"pxectl group list",
+			names[i], what);
+		return false;
+	}
+	return true;
+}
+
+bool check_revision(struct apply *a, uint64_t if_revision)
+{
+	if (if_revision == 0 || if_revision == a->model->revision)
+		return true;
+	internal_refuse(a, CONFLICT,
+		"the configuration is at revision %llu, not %llu: review the changes, then retry",
+		(unsigned long long)a->model->revision, (unsigned long long)if_revision);
+	return false;
+}

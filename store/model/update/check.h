@@ -1,0 +1,37 @@
+/* store/model/update/check.h: is a value given by an operator or a node acceptable? Pure.
+ *
+ * What a value or an object may be by itself says proto/rule/rule.h, for pxectl too; here is what
+ * the rest of the configuration has to say. Each function answers true, or false with a detail for
+ * a person in a->result: what is wrong, and what to do. `what` names the field in that text ("host
+ * name"). Bytes are hostile: nothing is printed before it was found printable.
+ */
+#ifndef STORE_MODEL_UPDATE_CHECK_H
+#define STORE_MODEL_UPDATE_CHECK_H
+
+#include "proto/rule/rule.h"
+#include "store/model/state/internal.h"
+
+/* For the functions of rule.h: the first flaw that is told becomes the detail of a->result. */
+struct rule check_rule(struct apply *a);
+/* As rule_name(), rule_path(), rule_ip(). */
+bool check_name(struct apply *a, const char *what, const char *name);
+bool check_path(struct apply *a, const char *what, const char *path);
+bool check_ip(struct apply *a, const char *what, ProtobufCBinaryData ip);
+/* Is the configuration at this revision? 0: at any. The verdict is CONFLICT else. */
+bool check_revision(struct apply *a, uint64_t if_revision);
+/* "host:port". */
+bool check_endpoint(struct apply *a, const char *what, const char *endpoint);
+/* 32 bytes, not all zero. */
+bool check_public_key(struct apply *a, const char *what, ProtobufCBinaryData key);
+/* Empty, a built-in profile, or one that exists. */
+bool check_profile_ref(struct apply *a, const char *what, const char *profile);
+/* The same of all that a level boots, none of which may use secrets. */
+bool check_boot_refs(struct apply *a, const char *what, const char *profile,
+	Pxe__ArchProfile *const *profiles, size_t count);
+/* Names of groups that exist, or are built in. */
+bool check_group_refs(struct apply *a, const char *what, char *const *names, size_t count);
+
+/* If the verdict is a refusal, records the field of the object that caused it. Returns the verdict. */
+Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict);
+
+#endif

@@ -1,0 +1,56 @@
+/* store/model/update/once.h: what the files that change one-time boots share. Private to store/model. */
+#ifndef STORE_MODEL_UPDATE_ONCE_H
+#define STORE_MODEL_UPDATE_ONCE_H
+
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/update/mutate.h"
+
+static inline bool once_has_permits(const struct apply *a)
+{
+	return state_level_is(a->model, STATE_LEVEL_PERMITS);
+}
+
+/* A boot that was claimed below STATE_LEVEL_PERMITS does not have the flag. */
+static inline bool once_may_run(const Pxe__Once *once)
+{
+	return once->may_run || once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
+}
+
+/* ---- apply_boot.c */
+struct once_origin {
+	const Pxe__Profile *profile; /* NULL for a built-in one */
+	uint64_t rollout;            /* this and the rest are as in Once; 0 without a rollout */
+	uint32_t position;
+	bool awaits_system;
+};
+
+/* These three change nothing. */
+Pxe__Verdict once_check_host(struct apply *a, const char *name);
+Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t tries);
+Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile);
+/* The host exists. Refuses what once_check_arming() refuses. */
+Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin);
+bool once_installs(const struct model *model, const Pxe__Profile *profile);
+/* May the machine still run an installer that will ask for a permit? `once` may be NULL. */
+bool once_has_installer(const struct model *model, const Pxe__Once *once);
+bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
+bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);
+/* Stores a copy of `once` that has ended. `once` is invalid afterwards if it is the stored one. */
+void once_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState state, const char *text);
+/* Fails a boot that will not report any more. */
+void once_end_silent(struct apply *a, const Pxe__Once *once);
+/* DENIED, with the remedy, if the machine is locked. `host` may be NULL and `mac` may be empty. */
+Pxe__Verdict once_check_lock(
+	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile);
+
+/* ---- once_machine.c. These do nothing below STATE_LEVEL_PERMITS. */
+/* Before `old` is replaced by `next`, or removed (NULL). */
+void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *next);
+/* After a claim or a rename: notes which machine has the boot of a host without MAC addresses. */
+void once_machine_note_claim(struct apply *a, const char *host);
+/* After `host` was stored: it takes over what its machine has from an earlier host. */
+void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new);
+/* Disarms the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */
+void once_machine_on_lock(struct apply *a, const Pxe__Host *host);
+
+#endif

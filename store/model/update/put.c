@@ -1,0 +1,40 @@
+/* store/model/update/put.c: what all kinds of object share when one is created or replaced. Pure. */
+#include "store/model/update/put.h"
+
+#include "store/model/update/state_level_fields.h"
+
+const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put)
+{
+	const ProtobufCMessage *object = put_message(put);
+	return internal_find_same(a->model, record_kind_of_message(object), object);
+}
+
+Pxe__Verdict put_admit(
+	struct apply *a, const Pxe__Put *put, size_t max, const char *what, const char *name)
+{
+	bool exists = put_old(a, put) != NULL;
+	if (put->precondition == PXE__PRECONDITION__PUT_CREATE && exists)
+		return check_field(a, "name",
+			internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
+				"%s %s exists: change it with set, or choose another name", what,
+				name));
+	if (put->precondition == PXE__PRECONDITION__PUT_UPDATE && !exists)
+		return internal_refuse(
+			a, NOT_FOUND, "%s %s does not exist: see pxectl %s list", what, name, what);
+	if (!exists && a->model->shelf[record_kind_of_message(put_message(put))].count >= max)
+		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+			"the cluster has reached its limit of %zu %ss: remove one first", max,
+			what);
+	return OK;
+}
+
+ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put)
+{
+	uint32_t writer = put->level == 0 ? STATE_LEVEL_FIRST : put->level;
+	if (!state_level_is(a->model, STATE_LEVEL_KEEPS) || put_message(put) == NULL ||
+		writer >= model_state_level(a->model))
+		return NULL;
+	const ProtobufCMessage *old = put_old(a, put);
+	return old == NULL ? NULL
+			   : state_level_keep(&state_level_table, writer, old, put_message(put));
+}

@@ -1,0 +1,58 @@
+/* store/model/update/rollout.h: what the files that change rollouts share. Private to store/model.
+ *
+ * A change works on a shallow copy of the stored Rollout, and ends with rollout_put(). */
+#ifndef STORE_MODEL_UPDATE_ROLLOUT_H
+#define STORE_MODEL_UPDATE_ROLLOUT_H
+
+#include "store/model/lookup/lookup_rollout.h"
+#include "store/model/update/mutate.h"
+
+#define ROLLOUT_TEXT_BYTES 640
+
+/* ---- rollout_pin.c */
+/* A heap copy of the profile, with its images named by the digests that they have now. */
+Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile);
+/* A pinned image version that no longer exists; NULL: none. */
+const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout);
+
+/* ---- rollout_table.c */
+/* Stores a copy, and ends the rollout if no host is left. What *rollout borrows is invalid afterwards. */
+void rollout_put(struct apply *a, Pxe__Rollout *rollout);
+/* Stores a copy of `host` and counts it. `old` is the stored record, or NULL. */
+void rollout_put_host(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *old,
+	Pxe__RolloutHost *host);
+/* Adds an entry to the audit log. */
+void rollout_audit(struct apply *a, const Pxe__Rollout *rollout, const char *what);
+/* No rollout but the one with the number `except` will arm the host any more. */
+void rollout_withdraw(struct apply *a, const char *host, uint64_t except, Pxe__RolloutCause cause,
+	const char *text);
+/* Withdraws locked hosts from the rollouts that erase: this host, or all if it is NULL. */
+void rollout_on_lock(struct apply *a, const char *host);
+void rollout_on_rename(struct apply *a, const char *host, const char *name);
+
+/* ---- rollout_check.c */
+Pxe__Verdict rollout_check_options(
+	struct apply *a, const Pxe__RolloutOptions *options, size_t total);
+Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOptions *options,
+	const Pxe__Profile *profile, const char *name, uint32_t position);
+
+/* ---- rollout_follow.c */
+/* Pauses the rollout if it is open, and disarms the hosts that this kind of stop disarms. */
+void rollout_stop(struct apply *a, Pxe__Rollout *rollout, Pxe__RolloutStop stop);
+void rollout_cancel(struct apply *a, Pxe__Rollout *rollout, Pxe__RolloutStop stop);
+/* Fails an active host and disarms it. That may stop the rollout. */
+void rollout_fail(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *host,
+	Pxe__RolloutCause cause, const char *text);
+/* How long a host may take for a step that the rollout has started. */
+uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout);
+/* After each command: updates the hosts whose one-time boots it has changed. */
+void rollout_follow(struct apply *a);
+void rollout_on_recover(struct apply *a);
+
+/* ---- the commands */
+Pxe__Verdict apply_rollout_add(struct apply *a, const Pxe__RolloutAdd *add);
+Pxe__Verdict apply_rollout_change(struct apply *a, const Pxe__RolloutChange *change);
+Pxe__Verdict apply_rollout_step(struct apply *a, const Pxe__RolloutStep *step);
+Pxe__Verdict apply_rollout_switch(struct apply *a, const Pxe__RolloutSwitch *command);
+
+#endif

@@ -1,0 +1,187 @@
+/* store/model/update/rollout_check.c: what prevents a rollout from starting. Pure. It changes nothing. */
+#include "store/model/update/rollout.h"
+
+#include "store/model/lookup/usage.h"
+#include "store/model/update/check.h"
+#include "store/model/update/once.h"
+
+#include <inttypes.h>
+
+static Pxe__Verdict check_room(struct apply *a, size_t total)
+{
+	if (usage_of(a->model, USAGE_ROLLOUTS).used < MODEL_ROLLOUTS_MAX &&
+		usage_of(a->model, USAGE_ROLLOUT_HOSTS).used + total <= USAGE_ROLLOUT_HOSTS_MAX)
+		return OK;
+	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+		"the cluster keeps at most %d rollouts with %d hosts in all: wait for one to end, or "
+		"cancel one (see pxectl rollout list)",
+		MODEL_ROLLOUTS_MAX, USAGE_ROLLOUT_HOSTS_MAX);
+}
+
+static Pxe__Verdict check_power(struct apply *a, const Pxe__RolloutOptions *options)
+{
+	if (options->power_cycle && options->wake)
+		return internal_refuse(a, INVALID,
+			"power_cycle restarts running machines and wake does not: choose one");
+	if (options->boot_mode[0] == '\0')
+		return OK;
+	if (strcmp(options->boot_mode, "uefi") != 0 && strcmp(options->boot_mode, "bios") != 0)
+		return internal_refuse(a, INVALID, "boot_mode must be uefi or bios");
+	return rollout_switches_power(options)
+		       ? OK
+		       : internal_refuse(a, INVALID, "boot_mode needs power_cycle or wake");
+}
+
+/* Other one-time boots end when the system requests an address, which proves no success. */
+static Pxe__Verdict check_profile(struct apply *a, const Pxe__RolloutOptions *options)
+{
+	if (!check_name(a, "profile", options->profile))
+		return INVALID;
+	const Pxe__Profile *profile = model_profile(a->model, options->profile);
+	if (profile == NULL && rule_is_builtin_profile(options->profile))
+		return internal_refuse(a, INVALID,
+			"a rollout requires a profile that reports its result, and %s does not",
+			options->profile);
+	if (profile == NULL)
+		return internal_refuse(a, NOT_FOUND,
+			"there is no profile %s: see pxectl profile list", options->profile);
+	if (profile->ends == PXE__ENDS__ENDS_ADDRESS)
+		return internal_refuse(a, INVALID,
+			"a rollout requires a profile that reports its result. If %s does, run: pxectl "
+			"profile set %s --ends report",
+			profile->name, profile->name);
+	if (options->until_booted && !once_installs(a->model, profile))
+		return internal_refuse(a, INVALID,
+			"profile %s installs no system, so the rollout cannot wait for one to boot",
+			profile->name);
+	return once_check_request(a, profile->name, options->tries);
+}
+
+Pxe__Verdict rollout_check_options(
+	struct apply *a, const Pxe__RolloutOptions *options, size_t total)
+{
+	if (options == NULL)
+		return internal_refuse(a, INVALID, "a rollout needs options that name a profile");
+	if (total == 0 || total > ROLLOUT_HOSTS_MAX)
+		return internal_refuse(a, INVALID, "a rollout has 1 to %d hosts, not %zu",
+			ROLLOUT_HOSTS_MAX, total);
+	if (options->time_limit_s != 0 && (options->time_limit_s < RULE_TIME_LIMIT_MIN_S ||
+						  options->time_limit_s > RULE_TIME_LIMIT_MAX_S))
+		return internal_refuse(a, INVALID, "the time limit must be from %u to %u seconds",
+			RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
+	Pxe__Verdict verdict = check_power(a, options);
+	if (verdict == OK)
+		verdict = check_profile(a, options);
+	return verdict == OK ? check_room(a, total) : verdict;
+}
+
+/* ---- hosts */
+
+/* Did it lose its operator, who may not know how far it has come? */
+static bool is_interrupted(const Pxe__Rollout *rollout, uint64_t now_ms)
+{
+	return (rollout->stop == ROLLOUT_STOP(INTERRUPTED) ||
+		       rollout->stop == ROLLOUT_STOP(CLIENT_LOST) ||
+		       rollout->stop == ROLLOUT_STOP(OPERATOR)) &&
+	       rollout->state != ROLLOUT_STATE(CANCELLED) &&
+	       (rollout_is_open(rollout) ||
+		       now_ms < internal_after(rollout->ended_ms, ROLLOUT_DAY_MS));
+}
+
+/* Cancelling a host shows that the operator has looked. Other withdrawals do not. */
+static bool has_cancelled_host(const struct model *model, const Pxe__Rollout *rollout)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, rollout->number, NULL);
+	const Pxe__RolloutHost *host;
+
+	while (rollout->withdrawn > 0 && (host = model_rollout_next(&hosts)) != NULL)
+		if (host->cause == ROLLOUT_CAUSE(CANCELLED))
+			return true;
+	return false;
+}
+
+/* A command that is repeated must not erase the hosts that its first run has dealt with. */
+static bool check_repeat(
+	struct apply *a, const Pxe__Rollout *other, const char *profile, const char *name)
+{
+	const bool is_running = other->state == ROLLOUT_STATE(RUNNING);
+	const Pxe__RolloutHost *host;
+
+	if (!rollout_is_listed(other) || (!is_running && !is_interrupted(other, a->now_ms)))
+		return true;
+	const bool is_same = strcmp(other->options->profile, profile) == 0;
+	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, other->number, name);
+	while ((host = model_rollout_next(&hosts)) != NULL) {
+		const bool is_done = host->state == ROLLOUT_HOST(DONE);
+
+		if (is_done ? !is_same || has_cancelled_host(a->model, other)
+			    : !rollout_host_is_active(host->state))
+			continue;
+		internal_refuse(a, CONFLICT,
+			"rollout %" PRIu64
+			" %s, and has already %s host %s. To continue it: pxectl "
+			"rollout resume %" PRIu64
+			" --wait. To start again: pxectl rollout cancel %" PRIu64,
+			other->number, is_running ? "is running" : "was interrupted",
+			is_done ? "finished" : "started", name, other->number, other->number);
+		return false;
+	}
+	return true;
+}
+
+Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOptions *options,
+	const Pxe__Profile *profile, const char *name, uint32_t position)
+{
+	const Pxe__Rollout *other;
+
+	if (once_check_host(a, name) != OK)
+		return ROLLOUT_PROBLEM(NO_HOST);
+	const Pxe__Verdict verdict = once_check_arming(a, model_host(a->model, name), profile);
+	if (verdict != OK)
+		return verdict == CONFLICT ? ROLLOUT_PROBLEM(LOCKED) : ROLLOUT_PROBLEM(BOOT);
+	for (size_t i = 0; (other = model_rollout_at(a->model, i)) != NULL; i++)
+		if (!check_repeat(a, other, options->profile, name))
+			return ROLLOUT_PROBLEM(ROLLOUT);
+	/* It would be erased even if the rollout stopped before its batch. */
+	const Pxe__Once *once = model_once(a->model, name);
+	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_ARMED ||
+		position < rollout_next_batch(options, 0))
+		return ROLLOUT_PROBLEM(NONE);
+	internal_refuse(a, CONFLICT,
+		"%s is already armed to boot %s, and would not wait for its batch. First run: pxectl "
+		"boot cancel %s",
+		name, once->profile, name);
+	return ROLLOUT_PROBLEM(ARMED);
+}
+
+/* ---- before a command is proposed */
+
+static struct apply trial_of(const struct model *model, struct model_result *result)
+{
+	static const Pxe__Command command = PXE__COMMAND__INIT;
+
+	result->detail[0] = '\0';
+	return (struct apply){.model = (struct model *)(uintptr_t)model, /* only read */
+		.command = &command,
+		.result = result,
+		.now_ms = model->stamp_ms};
+}
+
+bool model_rollout_admits(const struct model *model, const Pxe__RolloutOptions *options,
+	size_t total, struct model_result *ret_result)
+{
+	struct apply a = trial_of(model, ret_result);
+
+	ret_result->verdict = rollout_check_options(&a, options, total);
+	return ret_result->verdict == OK;
+}
+
+Pxe__RolloutProblem model_rollout_problem(const struct model *model,
+	const Pxe__RolloutOptions *options, const char *host, uint32_t position,
+	struct model_result *ret_result)
+{
+	struct apply a = trial_of(model, ret_result);
+
+	return rollout_check_host(
+		&a, options, model_profile(model, options->profile), host, position);
+}

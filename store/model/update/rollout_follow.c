@@ -1,0 +1,271 @@
+/* store/model/update/rollout_follow.c: follows the one-time boots of a rollout's hosts, and stops it. Pure. */
+#include "store/model/update/rollout.h"
+
+#include "proto/msg/once_text.h"
+#include "store/model/update/once.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static const char *const reasons[] = {
+	[ROLLOUT_STOP(NONE)] = "",
+	[ROLLOUT_STOP(CANARY)] = "a canary failed",
+	[ROLLOUT_STOP(FAILURES)] = "the failure limit was reached",
+	[ROLLOUT_STOP(OPERATOR)] = "an operator stopped it",
+	[ROLLOUT_STOP(INTERRUPTED)] = "the command was interrupted",
+	[ROLLOUT_STOP(TIMEOUT)] = "the command's timeout expired",
+	[ROLLOUT_STOP(CLIENT_LOST)] = "the command that followed it was lost",
+	[ROLLOUT_STOP(IMAGE)] = "a version of an image that it uses was removed",
+	[ROLLOUT_STOP(RECOVERY)] =
+		("the cluster was restored or recovered, so further hosts may have "
+		 "been installed than it shows"),
+};
+
+uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout)
+{
+	const uint32_t limit_s = rollout->options->time_limit_s;
+
+	return UINT64_C(1000) * (limit_s != 0 ? limit_s : ROLLOUT_TIME_LIMIT_S);
+}
+
+/* ---- stopping */
+
+/* Returns the host's boot afterwards; NULL if it has none. */
+static Pxe__Once *disarm(struct apply *a, const Pxe__RolloutHost *host, const char *why)
+{
+	const Pxe__Once *once = model_rollout_boot_of(a->model, host);
+	char text[256];
+
+	if (internal_once_is_open(once)) {
+		Pxe__Once draft = *once;
+
+		snprintf(text, sizeof text, ONCE_TEXT_DISARMED "rollout %" PRIu64 ": %.200s",
+			host->number, why);
+		draft.withdrawn = true;
+		once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED, text);
+	}
+	return (Pxe__Once *)(uintptr_t)model_rollout_boot_of(a->model, host); /* only read */
+}
+
+/* An installer that asks for no permit may be erasing as soon as it is loaded. */
+static bool is_untouched(const Pxe__Rollout *rollout, const Pxe__Once *once)
+{
+	return once->state == PXE__ONCE_STATE__ONCE_ARMED ||
+	       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED && rollout->asks_permit &&
+		       once->n_erasures == 0);
+}
+
+/* A machine that was restarted for the rollout would otherwise have to be restarted again. If the client
+ * stops, hosts that wait for a restart by hand stay armed, as they do without a rollout. */
+static bool is_disarmed_by(
+	const Pxe__Rollout *rollout, const Pxe__RolloutHost *host, const Pxe__Once *once)
+{
+	const Pxe__RolloutStop stop = rollout->stop;
+
+	if (once == NULL || !is_untouched(rollout, once))
+		return false;
+	if (rollout->state == ROLLOUT_STATE(CANCELLED) || stop == ROLLOUT_STOP(CANARY) ||
+		stop == ROLLOUT_STOP(FAILURES))
+		return true;
+	return once->state == PXE__ONCE_STATE__ONCE_ARMED &&
+	       (host->power == ROLLOUT_POWER(DUE) ||
+		       (stop == ROLLOUT_STOP(OPERATOR) && !rollout->options->power_cycle));
+}
+
+static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, rollout->number, NULL);
+	const Pxe__RolloutHost *old;
+	char text[] = "disarmed before any disk was erased";
+	char repeated[] = "disarmed before this attempt erased a disk";
+	char changed[] = "disarmed, after the host was given another MAC address";
+
+	while (rollout->active > 0 && (old = model_rollout_next(&hosts)) != NULL) {
+		if (!rollout_host_is_active(old->state) ||
+			!is_disarmed_by(rollout, old, model_rollout_boot_of(a->model, old)))
+			continue;
+		Pxe__RolloutHost host = *old;
+		(void)disarm(a, old, rollout->reason);
+		host.state = ROLLOUT_HOST(WAITING);
+		host.cause = ROLLOUT_CAUSE(STOPPED);
+		host.text = host.attempts > 1 ? repeated : text;
+		if (host.is_final) {
+			host.state = ROLLOUT_HOST(WITHDRAWN);
+			host.cause = ROLLOUT_CAUSE(CHANGED);
+			host.text = changed;
+		}
+		rollout_put_host(a, rollout, old, &host);
+	}
+}
+
+static void enter(
+	struct apply *a, Pxe__Rollout *rollout, Pxe__RolloutState state, Pxe__RolloutStop stop)
+{
+	const bool is_news = rollout->state != state || rollout->stop != stop;
+	char what[MODEL_ASKED_MAX + 1];
+
+	rollout->state = state;
+	rollout->stop = stop;
+	rollout->reason = (char *)(uintptr_t)reasons[stop]; /* only read */
+	disarm_hosts(a, rollout);
+	snprintf(what, sizeof what, "%s: %s",
+		state == ROLLOUT_STATE(PAUSED) ? "paused" : "cancelled", rollout->reason);
+	if (is_news && a->command->asker == NULL)
+		rollout_audit(a, rollout, what);
+}
+
+/* A failure remains the reason, whoever pauses the rollout afterwards. */
+void rollout_stop(struct apply *a, Pxe__Rollout *rollout, Pxe__RolloutStop stop)
+{
+	const bool has_failed =
+		rollout->stop == ROLLOUT_STOP(CANARY) || rollout->stop == ROLLOUT_STOP(FAILURES);
+
+	if (rollout_is_open(rollout))
+		enter(a, rollout, ROLLOUT_STATE(PAUSED), has_failed ? rollout->stop : stop);
+}
+
+void rollout_cancel(struct apply *a, Pxe__Rollout *rollout, Pxe__RolloutStop stop)
+{
+	rollout->ended_ms = a->now_ms;
+	enter(a, rollout, ROLLOUT_STATE(CANCELLED), stop);
+}
+
+void rollout_on_recover(struct apply *a)
+{
+	const Pxe__Rollout *stored;
+
+	for (size_t i = 0; (stored = model_rollout_at(a->model, i)) != NULL; i++) {
+		Pxe__Rollout rollout = *stored;
+
+		if (!rollout_may_continue(stored))
+			continue;
+		if (stored->state == ROLLOUT_STATE(DRAFT))
+			rollout.state = ROLLOUT_STATE(EXPIRED);
+		else
+			rollout_cancel(a, &rollout, ROLLOUT_STOP(RECOVERY));
+		rollout_put(a, &rollout);
+	}
+}
+
+/* ---- failures */
+
+static void put_failure(
+	struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *old, Pxe__RolloutHost *host)
+{
+	const uint32_t limit = rollout->options->max_failures;
+
+	host->run = rollout->run;
+	rollout_put_host(a, rollout, old, host);
+	rollout->failures++;
+	if (host->canary)
+		rollout_stop(a, rollout, ROLLOUT_STOP(CANARY));
+	else if (limit != 0 && rollout->failures >= limit)
+		rollout_stop(a, rollout, ROLLOUT_STOP(FAILURES));
+}
+
+void rollout_fail(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *old,
+	Pxe__RolloutCause cause, const char *text)
+{
+	Pxe__RolloutHost host = *old;
+
+	host.state = ROLLOUT_HOST(FAILED);
+	host.cause = cause;
+	host.text = (char *)(uintptr_t)text; /* only read */
+	host.boot = disarm(a, old, text);
+	put_failure(a, rollout, old, &host);
+}
+
+/* ---- following */
+
+static Pxe__RolloutHostState state_of(const Pxe__Once *once)
+{
+	if (once == NULL || once->withdrawn)
+		return ROLLOUT_HOST(WITHDRAWN);
+	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
+		return ROLLOUT_HOST(ARMED);
+	if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		return ROLLOUT_HOST(RUNNING);
+	if (once->state != PXE__ONCE_STATE__ONCE_DONE)
+		return ROLLOUT_HOST(FAILED);
+	return once->awaits_system ? ROLLOUT_HOST(RESTARTING) : ROLLOUT_HOST(DONE);
+}
+
+static void explain_withdrawal(const struct model *model, Pxe__RolloutHost *host)
+{
+	const Pxe__Once *current = model_once(model, host->host);
+	const char *text = "was cancelled";
+
+	host->cause = ROLLOUT_CAUSE(CANCELLED);
+	if (model_host(model, host->host) == NULL) {
+		host->cause = ROLLOUT_CAUSE(CHANGED);
+		text = "the host was removed";
+	} else if (current != NULL && current != host->boot) {
+		host->cause = ROLLOUT_CAUSE(REPLACED);
+		text = "was replaced by another one";
+	} else if (current != NULL && strcmp(current->text, ONCE_TEXT_CANCELLED) != 0) {
+		host->cause = ROLLOUT_CAUSE(CHANGED);
+		text = current->state == PXE__ONCE_STATE__ONCE_FAILED
+			       ? current->text
+			       : "the host was given another machine";
+	}
+	host->text = (char *)(uintptr_t)text; /* only read */
+}
+
+/* A host that has ended changes only by a late report: a failure just after a success, a success that
+ * had waited for the quorum, or an installed system that starts after the time limit. */
+static bool is_change(const Pxe__RolloutHost *old, Pxe__RolloutHostState state)
+{
+	if (state == old->state || rollout_host_is_active(old->state))
+		return state != old->state;
+	if (old->state == ROLLOUT_HOST(DONE))
+		return state == ROLLOUT_HOST(FAILED);
+	return old->state == ROLLOUT_HOST(FAILED) &&
+	       (state == ROLLOUT_HOST(DONE) ||
+		       (state == ROLLOUT_HOST(RESTARTING) && old->cause == ROLLOUT_CAUSE(BOOT)));
+}
+
+static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__RolloutHost *old)
+{
+	const Pxe__Once *once = model_rollout_boot_of(a->model, old);
+	Pxe__Rollout rollout = *stored;
+	Pxe__RolloutHost host = *old;
+	char no_text[] = "";
+
+	host.state = state_of(once);
+	if (!is_change(old, host.state))
+		return;
+	if (old->state == ROLLOUT_HOST(FAILED) && old->run == rollout.run && rollout.failures > 0)
+		rollout.failures--;
+	host.cause = host.state == ROLLOUT_HOST(FAILED) ? ROLLOUT_CAUSE(BOOT) : ROLLOUT_CAUSE(NONE);
+	host.text = no_text;
+	if (once != NULL && !internal_once_is_open(once))
+		host.boot = (Pxe__Once *)(uintptr_t)once; /* only read */
+	/* An installation has the time limit of its profile. */
+	if (host.state == ROLLOUT_HOST(RUNNING) && once->installation)
+		host.deadline_ms = 0;
+	else
+		host.deadline_ms = internal_after(a->now_ms, rollout_time_limit_ms(&rollout));
+	if (host.state == ROLLOUT_HOST(WITHDRAWN))
+		explain_withdrawal(a->model, &host);
+	if (host.state == ROLLOUT_HOST(WITHDRAWN) || host.state == ROLLOUT_HOST(FAILED))
+		put_failure(a, &rollout, old, &host);
+	else
+		rollout_put_host(a, &rollout, old, &host);
+	rollout_put(a, &rollout);
+}
+
+/* A stop changes further boots, so the list grows during the loop. */
+void rollout_follow(struct apply *a)
+{
+	for (size_t i = 0; i < a->changed_boot_count; i++) {
+		const struct changed_boot changed = a->changed_boots[i];
+		const Pxe__Rollout *rollout = model_rollout(a->model, changed.rollout);
+		const Pxe__RolloutHost *host = model_rollout_host(
+			a->model, changed.rollout, changed.host, changed.position);
+
+		if (rollout != NULL && host != NULL && rollout_is_listed(rollout))
+			follow(a, rollout, host);
+	}
+	free(a->changed_boots);
+}

@@ -1,0 +1,173 @@
+/* store/model/update/rollout_table.c: stores a rollout and its hosts, and keeps its counts right. Pure. */
+#include "store/model/update/rollout.h"
+
+#include "store/model/lookup/lookup_once.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+void rollout_audit(struct apply *a, const Pxe__Rollout *rollout, const char *what)
+{
+	char from[32], text[MODEL_ASKED_MAX + 1];
+	Pxe__Asker asker = PXE__ASKER__INIT;
+
+	snprintf(from, sizeof from, "rollout %" PRIu64, rollout->number);
+	snprintf(text, sizeof text, "%s %s", from, what);
+	asker.who = rollout->who;
+	asker.from = from;
+	asker.what = text;
+	dedup_audit(a, &asker);
+}
+
+/* A late report can change the result of a rollout that has ended. */
+static void settle(const struct apply *a, Pxe__Rollout *rollout)
+{
+	const bool has_ended =
+		rollout->state == ROLLOUT_STATE(DONE) || rollout->state == ROLLOUT_STATE(FAILED);
+
+	if (rollout->active == 0)
+		rollout->deadline_ms = 0;
+	if (!has_ended && !rollout_is_open(rollout))
+		return;
+	if (rollout->waiting + rollout->active == 0) {
+		rollout->state = rollout->done == rollout->total ? ROLLOUT_STATE(DONE)
+								 : ROLLOUT_STATE(FAILED);
+		rollout->ended_ms = has_ended ? rollout->ended_ms : a->now_ms;
+	} else if (has_ended) {
+		rollout->state = ROLLOUT_STATE(RUNNING);
+		rollout->ended_ms = 0;
+	}
+}
+
+void rollout_put(struct apply *a, Pxe__Rollout *rollout)
+{
+	const Pxe__Rollout *old = model_rollout(a->model, rollout->number);
+
+	settle(a, rollout);
+	if (old == NULL || old->state != rollout->state)
+		rollout->state_ms = a->now_ms;
+	rollout->changed_ms = a->now_ms;
+	mutate_put(a, RECORD_ROLLOUT, msg_copy(&rollout->base));
+}
+
+static void count(Pxe__Rollout *rollout, const Pxe__RolloutHost *host, int change)
+{
+	const Pxe__RolloutHostState state = model_rollout_state_of(rollout, host);
+	uint32_t *counter = state == ROLLOUT_HOST(WAITING)  ? &rollout->waiting
+			    : rollout_host_is_active(state) ? &rollout->active
+			    : state == ROLLOUT_HOST(DONE)   ? &rollout->done
+			    : state == ROLLOUT_HOST(FAILED) ? &rollout->failed
+							    : &rollout->withdrawn;
+
+	*counter += (uint32_t)change;
+	if (state == ROLLOUT_HOST(FAILED) && !host->is_final)
+		rollout->retryable += (uint32_t)change;
+}
+
+void rollout_put_host(
+	struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *old, Pxe__RolloutHost *host)
+{
+	if (old != NULL)
+		count(rollout, old, -1);
+	count(rollout, host, 1);
+	if (!rollout_host_is_active(host->state))
+		host->deadline_ms = 0;
+	if (host->deadline_ms != 0 &&
+		(rollout->deadline_ms == 0 || host->deadline_ms < rollout->deadline_ms))
+		rollout->deadline_ms = host->deadline_ms;
+	if (host->state != ROLLOUT_HOST(ARMED) && host->power == ROLLOUT_POWER(DUE))
+		host->power = ROLLOUT_POWER(NONE);
+	host->changed_ms = a->now_ms;
+	mutate_put(a, RECORD_ROLLOUT_HOST, msg_copy(&host->base));
+}
+
+/* ---- changes of hosts */
+
+/* A failed host keeps its result. An active one that was changed may finish, but is not armed again. */
+static void withdraw_from(struct apply *a, const Pxe__Rollout *stored, const char *name,
+	Pxe__RolloutCause cause, const char *text)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, stored->number, name);
+	Pxe__Rollout rollout = *stored;
+	const Pxe__RolloutHost *old;
+	bool has_changed = false;
+
+	while ((old = model_rollout_next(&hosts)) != NULL) {
+		Pxe__RolloutHost host = *old;
+
+		if (model_rollout_state_of(&rollout, old) == ROLLOUT_HOST(WAITING)) {
+			host.state = ROLLOUT_HOST(WITHDRAWN);
+			host.cause = cause;
+			host.text = (char *)(uintptr_t)text; /* only read */
+		} else if (!old->is_final && (old->state == ROLLOUT_HOST(FAILED) ||
+						     (rollout_host_is_active(old->state) &&
+							     cause == ROLLOUT_CAUSE(CHANGED)))) {
+			host.is_final = true;
+		} else {
+			continue;
+		}
+		rollout_put_host(a, &rollout, old, &host);
+		has_changed = true;
+	}
+	if (has_changed)
+		rollout_put(a, &rollout);
+}
+
+void rollout_withdraw(struct apply *a, const char *host, uint64_t except, Pxe__RolloutCause cause,
+	const char *text)
+{
+	const Pxe__Rollout *rollout;
+
+	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++)
+		if (rollout->number != except && rollout_may_continue(rollout))
+			withdraw_from(a, rollout, host, cause, text);
+}
+
+static void withdraw_if_locked(struct apply *a, uint64_t number, const char *name)
+{
+	const Pxe__Host *host = model_host(a->model, name);
+	char lock[MODEL_LOCK_BYTES], text[MODEL_LOCK_BYTES + 16];
+
+	if (host == NULL || !model_is_locked(a->model, host, (ProtobufCBinaryData){0, NULL}, lock))
+		return;
+	snprintf(text, sizeof text, "%s was locked", lock);
+	withdraw_from(a, model_rollout(a->model, number), host->name, ROLLOUT_CAUSE(CHANGED), text);
+}
+
+void rollout_on_lock(struct apply *a, const char *host)
+{
+	const Pxe__Rollout *rollout;
+	const Pxe__RolloutHost *entry;
+
+	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
+		if (!rollout->erases || !rollout_may_continue(rollout))
+			continue;
+		const uint64_t number = rollout->number;
+		struct model_rollout_hosts hosts = model_rollout_hosts(a->model, number, host);
+		while ((entry = model_rollout_next(&hosts)) != NULL)
+			if (entry->state == ROLLOUT_HOST(WAITING) ||
+				entry->state == ROLLOUT_HOST(FAILED))
+				withdraw_if_locked(a, number, entry->host);
+	}
+}
+
+void rollout_on_rename(struct apply *a, const char *host, const char *name)
+{
+	const Pxe__Rollout *rollout;
+
+	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
+		for (;;) {
+			struct model_rollout_hosts hosts =
+				model_rollout_hosts(a->model, rollout->number, host);
+			const Pxe__RolloutHost *old = model_rollout_next(&hosts);
+
+			if (old == NULL)
+				break;
+			Pxe__RolloutHost *moved = msg_copy(&old->base);
+			mutate_remove_same(a, RECORD_ROLLOUT_HOST, &old->base);
+			message_set_string(&moved->host, name);
+			moved->changed_ms = a->now_ms;
+			mutate_put(a, RECORD_ROLLOUT_HOST, &moved->base);
+		}
+	}
+}

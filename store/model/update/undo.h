@@ -1,0 +1,35 @@
+/* store/model/update/undo.h: what records were before several changes that are made together, so that none
+ * remains if one of them is refused. Pure, but for the heap memory it owns.
+ *
+ * While a journal is open, mutate.c notes each record in it before it changes. Leases are no part of
+ * it: they may not change meanwhile.
+ */
+#ifndef STORE_MODEL_UPDATE_UNDO_H
+#define STORE_MODEL_UPDATE_UNDO_H
+
+#include "store/model/model.h"
+#include "store/model/state/shelf.h"
+
+struct undo_entry {
+	size_t number; /* in the journal */
+	size_t key_bytes, value_bytes;
+	bool was_there;
+	uint8_t bytes[]; /* key, value */
+};
+
+struct undo {
+	struct undo_entry **entries; /* the oldest first */
+	size_t count;
+};
+
+/* Open the journal; one at a time. */
+void undo_open(struct undo *undo, struct model *model);
+/* From mutate.c: the record is about to change. A record without a value was not there. */
+void undo_note(struct undo *undo, const struct shelf_record *record);
+/* Free the entries. mutate_revert() takes the changes back, and calls this. */
+void undo_fini(struct undo *undo);
+/* The changes stand: the sink, which was to hear of none of them before, hears of each record that
+ * is another now. Closes it. */
+void undo_accept(struct undo *undo, struct model *model, const struct model_sink *sink);
+
+#endif
