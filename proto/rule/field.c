@@ -156,6 +156,10 @@ static const struct field fields[] = {
 		.preset = DEFAULT_TIME_LIMIT_H * 3600,
 		.help = "with --ends report: an installation fails if a try takes longer; "
 			"default " DIGITS(DEFAULT_TIME_LIMIT_H) "h"},
+	{OF(PROFILE), "memory_mib", "memory_mib", "memory-mib", FIELD_NUMBER, 1, 16777216, "MIB",
+		.level = 4,
+		.help = "least memory that the system needs; large files that it loads into memory "
+			"raise the need; or none"},
 	{OF(PROFILE), "script", "script", "script", FIELD_SCRIPT,
 		.help = "a complete iPXE script instead of kernel and initrd; or none"},
 	{OF(PROFILE), "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,

@@ -33,11 +33,13 @@ static const struct {
 	[WARNING_VARIABLE_UNSET] = {"variable_unset", "note"},
 	[WARNING_CLOUD_INIT] = {"cloud_init", "warning"},
 	[WARNING_REPORT_MISSING] = {"report_missing", "warning"},
+	[WARNING_MEMORY_NEED] = {"memory_need", "note"},
 	[WARNING_ERASING_PROFILE] = {"erasing_profile", "warning"},
 	[WARNING_MATCH_EMPTY] = {"match_empty", "warning"},
 	[WARNING_UNLOCK] = {"unlock", "warning"},
 	[WARNING_DISARMED] = {"disarmed", "warning"},
 	[WARNING_SERIAL] = {"serial", "warning"},
+	[WARNING_MEMORY_SHORT] = {"memory_short", "warning"},
 };
 
 const char *warning_kind_name(enum warning_kind kind)
