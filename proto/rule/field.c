@@ -160,6 +160,9 @@ static const struct field fields[] = {
 		.level = 4,
 		.help = "least memory that the system needs; large files that it loads into memory "
 			"raise the need; or none"},
+	{OF(PROFILE), "accepts", "accepts", "accepts", FIELD_VARS, .value = "NAME=RULE", .level = 4,
+		.help = "values of a variable that the system can use: a shell pattern, then a "
+			"description; NAME= removes it"},
 	{OF(PROFILE), "script", "script", "script", FIELD_SCRIPT,
 		.help = "a complete iPXE script instead of kernel and initrd; or none"},
 	{OF(PROFILE), "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,
