@@ -145,7 +145,7 @@ static bool is_additional_interface(struct confine *confine, int index)
 static void refuse(
 	struct confine *confine, enum confine_protocol protocol, int index, ipaddr client_ip)
 {
-	static const char *const names[CONFINE_PROTOCOLS] = {"HTTP", "TFTP", "NFS"};
+	static const char *const names[CONFINE_PROTOCOLS] = {"HTTP", "TFTP", "NFS", "syslog"};
 	uint64_t count = atomic_fetch_add(&confine->refused[protocol], 1) + 1;
 	uint64_t now_ns = uv_hrtime(), due_ns = atomic_load(&confine->log_due_ns[protocol]);
 	char name[IF_NAMESIZE];

@@ -17,7 +17,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum confine_protocol { CONFINE_HTTP, CONFINE_TFTP, CONFINE_NFS, CONFINE_PROTOCOLS };
+enum confine_protocol {
+	CONFINE_HTTP,
+	CONFINE_TFTP,
+	CONFINE_NFS,
+	CONFINE_SYSLOG, /* by TCP */
+	CONFINE_PROTOCOLS
+};
 
 struct confine;
 
