@@ -128,7 +128,7 @@ static bool decide_own_ipxe(const struct boot_source *source, const struct boot_
 	struct boot_loader loader;
 
 	if (choice->profile == NULL || !(choice->profile->own_ipxe || client->no_http) || !bios ||
-		client->broadcast || ip_is6(decision->server_ip) ||
+		client->is_chainloaded || ip_is6(decision->server_ip) ||
 		!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem) ||
 		loader.remote || strstr(loader.path, "undionly") == NULL)
 		return false;

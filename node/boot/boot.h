@@ -97,16 +97,18 @@ struct boot_client {
 	uint8_t mac_bytes;
 	bool has_uuid;
 	uint8_t uuid[16];
-	uint16_t arch;  /* option 93; UINT16_MAX: none given (BIOS assumed for a PXE client) */
-	bool is_pxe;    /* option 60 begins with "PXEClient" (or it is iPXE) */
-	bool is_http;   /* option 60 begins with "HTTPClient": UEFI HTTP Boot */
-	bool is_ipxe;   /* user class "iPXE" */
-	bool broadcast; /* asked for broadcast replies (RFC 2131 §2): an iPXE does so when it runs
-			 * on another PXE stack, as one that a ROM has loaded does, and not when it
-			 * is the ROM itself */
-	bool no_http;   /* an iPXE whose build speaks no HTTP */
-	bool no_https;  /* an iPXE that lists its features, and not HTTPS among them */
-	bool by_https;  /* the request came over TLS */
+	uint16_t arch; /* option 93; UINT16_MAX: none given (BIOS assumed for a PXE client) */
+	bool is_pxe;   /* option 60 begins with "PXEClient" (or it is iPXE) */
+	bool is_http;  /* option 60 begins with "HTTPClient": UEFI HTTP Boot */
+	bool is_ipxe;  /* user class "iPXE" */
+	/* An iPXE that another network boot program has started, and not the ROM itself. */
+	bool is_chainloaded;
+	/* gPXE, or an iPXE that was built without HTTP or cannot start a kernel. */
+	bool is_limited;
+	bool no_menu;  /* an iPXE that was built without menus */
+	bool no_http;  /* an iPXE whose build speaks no HTTP */
+	bool no_https; /* an iPXE that lists its features, and not HTTPS among them */
+	bool by_https; /* the request came over TLS */
 	/* What groups match by, besides; "": not known. */
 	char vendor_class[256], user_class[256];
 	/* The levels of the machine, if somebody knows them better than the source can, which has

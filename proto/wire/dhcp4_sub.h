@@ -44,6 +44,7 @@ enum dhcp4_ipxe_code {
 	DHCP4_IPXE_HTTP = 19,
 	DHCP4_IPXE_HTTPS = 20,
 	DHCP4_IPXE_TFTP = 21,
+	DHCP4_IPXE_BZIMAGE = 24,
 	DHCP4_IPXE_MENU = 39,
 	DHCP4_IPXE_EFI = 36,
 	DHCP4_IPXE_TRUST = 90, /* SHA-256 fingerprints of root certificates */

@@ -114,7 +114,7 @@ static void fill_client(
 		.is_ipxe = request->is_ipxe,
 		.no_http = request->no_http,
 		.no_https = request->no_https,
-		.broadcast = request->broadcast,
+		.is_chainloaded = request->is_chainloaded,
 		.ip = ip,
 		.subnet_ip = request->link_ip,
 	};

@@ -46,7 +46,8 @@ struct dhcp_request {
 	bool is_system;    /* an operating system: neither firmware nor a boot loader */
 	bool is_quiet;     /* firmware that is not booting: its exchange stays out of the events */
 	/* As in struct boot_client. */
-	bool is_pxe, is_http, is_ipxe, no_http, no_https, broadcast, has_item;
+	bool is_pxe, is_http, is_ipxe, no_http, no_https, no_menu, has_item;
+	bool is_limited, is_chainloaded;
 	uint16_t item;
 	uint16_t arch; /* UINT16_MAX: none */
 	/* What hosts and groups match by; empty: not sent. */
@@ -71,7 +72,7 @@ static inline bool dhcp_request_renews(const struct dhcp_request *request)
  * printable ASCII. */
 void dhcp_request_set_hostname(struct dhcp_request *request, const char *name);
 
-/* Sets `arch` from the client's list, once is_pxe, is_http, is_ipxe and the MAC address are set. */
+/* Sets `arch` from the client's list, once is_pxe, is_http, is_ipxe, mac and uuid are set. */
 void dhcp_request_set_arch(struct dhcp_request *request, const uint16_t *archs, size_t count);
 
 /* How commands name the client. Borrows from `request`. */

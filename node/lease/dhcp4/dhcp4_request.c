@@ -129,7 +129,7 @@ static void parse_boot(struct dhcp4_request *request)
 		request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTP);
 	request->common.no_https =
 		request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTPS);
-	request->common.broadcast = (message->header.flags & DHCP4_FLAG_BROADCAST) != 0;
+	request->common.is_chainloaded = (message->header.flags & DHCP4_FLAG_BROADCAST) != 0;
 	request->common.has_item = dhcp4_pxe_item(request, &request->common.item, &layer);
 	request->common.has_uuid = dhcp4_uuid(message, request->common.uuid);
 	/* Known as people and dmidecode write it; firmware sends it as SMBIOS stores it. */

@@ -420,7 +420,7 @@ static void test_own_ipxe_comes_first_and_ends_the_loop(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof row / sizeof row[0]; i++) {
 		client_parse(row[i].client, &client);
-		client.broadcast = row[i].broadcast;
+		client.is_chainloaded = row[i].broadcast;
 		profiles[0].own_ipxe = row[i].own;
 		profiles[10].own_ipxe = row[i].own;
 		boot_decide(&site, &client, 0x0a000002, 80, &decision);
