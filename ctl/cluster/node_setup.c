@@ -9,15 +9,14 @@
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
+#include "proto/host/process.h"
 #include "proto/msg/msg_ip.h"
 
 #include <errno.h>
 #include <ftw.h>
 #include <inttypes.h>
 #include <pwd.h>
-#include <spawn.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define DAEMON_USER   "pxecluster"
@@ -362,21 +361,6 @@ int node_setup_adopt(const struct ctl *ctl, const struct invocation *in, const c
 
 /* ---- the daemon */
 
-static int run_systemctl(void)
-{
-	char program[] = "systemctl", enable[] = "enable", now[] = "--now", quiet[] = "--quiet",
-	     unit[] = DAEMON_UNIT;
-	char *argv[] = {program, enable, now, quiet, unit, NULL};
-	int status = 0;
-	pid_t pid;
-
-	if (posix_spawnp(&pid, program, NULL, NULL, argv, environ) != 0)
-		return -1;
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-	}
-	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
-
 /* One look; true: it votes. */
 static bool votes(struct ctl *ctl, const char *name, char *ret_line, size_t bytes)
 {
@@ -435,7 +419,8 @@ int node_setup_start(
 		ctl_note(ctl, "Start the node with:  pxed --dir %s", ctl->directory);
 		return CTL_OK;
 	}
-	if (run_systemctl() == 0)
+	if (process_run(PROCESS_WORDS("systemctl", "enable", "--now", "--quiet", DAEMON_UNIT), NULL,
+		    NULL, NULL) == 0)
 		return wait_for_vote(ctl, name);
 	return ctl_fail(ctl, CTL_REFUSED,
 		"the files are written, but %s did not start; see: journalctl -u %s", DAEMON_UNIT,

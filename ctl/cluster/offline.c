@@ -4,14 +4,13 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/host/process.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define OFFLINE_OUTPUT_MAX (64u << 10)
@@ -145,36 +144,18 @@ static char *read_all(int fd)
 	return text;
 }
 
-static int spawn(const char *program, char *const *argv, int input, int output, pid_t *ret_pid)
-{
-	posix_spawn_file_actions_t actions;
-	int result;
-
-	posix_spawn_file_actions_init(&actions);
-	if (input >= 0)
-		posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-	else
-		posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-	result = posix_spawnp(ret_pid, program, &actions, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
-	return result;
-}
-
 static int finish(const struct ctl *ctl, const struct offline_process *process)
 {
-	int status = 0;
+	int code = process_wait(process->pid);
 
-	while (waitpid(process->pid, &status, 0) < 0 && errno == EINTR) {
-	}
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+	if (code == 0)
 		return CTL_OK;
-	if (WIFEXITED(status) && WEXITSTATUS(status) == OFFLINE_NOT_DONE) {
+	if (code == OFFLINE_NOT_DONE) {
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"pxed is still running on this node; stop it first: systemctl stop "
 			"pxecluster");
 	}
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 127) {
+	if (code == 127) {
 		return ctl_fail(ctl, CTL_REFUSED,
 			"cannot run %s: this command requires pxed; install the package "
 			"pxecluster-node",
@@ -187,21 +168,17 @@ static int finish(const struct ctl *ctl, const struct offline_process *process)
 static int start(const struct ctl *ctl, const char *mode, const char *argument, int input,
 	int output, struct offline_process *ret_process)
 {
-	char dir[] = "--dir", directory[300], word[64], more[300];
-	char *argv[] = {
-		ret_process->program, dir, directory, word, argument != NULL ? more : NULL, NULL};
 	int result;
 
 	ret_process->mode = mode;
 	(void)offline_find_program(ret_process->program);
-	snprintf(directory, sizeof directory, "%s", ctl->directory);
-	snprintf(word, sizeof word, "%s", mode);
-	snprintf(more, sizeof more, "%s", argument != NULL ? argument : "");
-	result = spawn(ret_process->program, argv, input, output, &ret_process->pid);
+	result = process_start(
+		PROCESS_WORDS(ret_process->program, "--dir", ctl->directory, mode, argument), NULL,
+		input >= 0 ? input : PROCESS_NULL, output, PROCESS_INHERITED, &ret_process->pid);
 	return result == 0
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_REFUSED, "cannot run %s: %s; this command requires pxed",
-				 ret_process->program, strerror(result));
+				 ret_process->program, strerror(-result));
 }
 
 int offline_feed(const struct ctl *ctl, const char *mode, struct offline_process *ret_process)
@@ -228,8 +205,7 @@ void offline_feed_stop(struct offline_process *process)
 {
 	(void)kill(process->pid, SIGKILL);
 	close(process->input);
-	while (waitpid(process->pid, NULL, 0) < 0 && errno == EINTR) {
-	}
+	(void)process_wait(process->pid);
 }
 
 int offline_ask(const struct ctl *ctl, const char *mode, const char *argument, int input,

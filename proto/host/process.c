@@ -12,21 +12,25 @@
 
 #define OUTPUT_BYTES_MAX ((size_t)64 << 20)
 
-static int start(
-	const char *const *words, const char *const *environment, int output_fd, pid_t *ret_pid)
+int process_start(const char *const *words, const char *const *environment, int input, int output,
+	int errors, pid_t *ret_pid)
 {
+	const int sources[] = {input, output, errors};
 	posix_spawn_file_actions_t actions;
 
 	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	posix_spawn_file_actions_adddup2(&actions, output_fd, STDOUT_FILENO);
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (sources[fd] == PROCESS_NULL)
+			posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
+		else if (sources[fd] != PROCESS_INHERITED)
+			posix_spawn_file_actions_adddup2(&actions, sources[fd], fd);
 	int error = posix_spawnp(ret_pid, words[0], &actions, NULL, (char *const *)(uintptr_t)words,
 		environment != NULL ? (char *const *)(uintptr_t)environment : environ);
 	posix_spawn_file_actions_destroy(&actions);
 	return -error;
 }
 
-static int exit_code_of(pid_t pid)
+int process_wait(pid_t pid)
 {
 	int status = 0;
 
@@ -45,13 +49,14 @@ int process_run(const char *const *words, const char *const *environment, char *
 
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return -EMFILE;
-	int result = start(words, environment, fds[1], &pid);
+	int result =
+		process_start(words, environment, PROCESS_NULL, fds[1], PROCESS_INHERITED, &pid);
 	close(fds[1]);
 	FILE *stream = mem_check(fdopen(fds[0], "r"));
 	int error = file_read_stream(stream, OUTPUT_BYTES_MAX, &output, &bytes);
 	fclose(stream);
 	if (result == 0)
-		result = exit_code_of(pid);
+		result = process_wait(pid);
 	if (error != 0)
 		return error;
 	if (ret_bytes != NULL)

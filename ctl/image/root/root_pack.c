@@ -4,16 +4,15 @@
 #include "ctl/image/root/root_network.h"
 #include "ctl/image/root/root_path.h"
 #include "proto/base/mem.h"
+#include "proto/host/process.h"
 
 #include <archive.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define PACK_BUFFER_BYTES (256 * 1024)
@@ -74,23 +73,17 @@ static int start_program(const struct packing *packing, int input, pid_t *ret_pi
 		"-tar", "-comp", pack->zstd ? "zstd" : "gzip", "-Xcompression-level",
 		pack->zstd ? "3" : "6", "-b", "256K", "-root-mode", "755", "-noappend",
 		"-no-progress", "-quiet", NULL};
-	char *const *argv = (char *const *)(uintptr_t)(geteuid() == 0 ? words + 2 : words);
-	posix_spawn_file_actions_t actions;
+	const char *const *argv = geteuid() == 0 ? words + 2 : words;
 	char newest[32];
 	int error;
 
 	/* The time of the file system, and the latest of a file in it. */
 	snprintf(newest, sizeof newest, "%" PRIu64, pack->newest_s);
 	setenv("SOURCE_DATE_EPOCH", newest, 1);
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-	posix_spawn_file_actions_adddup2(&actions, packing->said, STDOUT_FILENO);
-	posix_spawn_file_actions_adddup2(&actions, packing->said, STDERR_FILENO);
-	error = posix_spawnp(ret_pid, argv[0], &actions, NULL, argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
+	error = process_start(argv, NULL, input, packing->said, packing->said, ret_pid);
 	return error == 0 ? CTL_OK
 			  : ctl_fail(packing->ctl, CTL_REFUSED, "cannot start %s: %s", argv[0],
-				    strerror(error));
+				    strerror(-error));
 }
 
 /* The last line that it wrote; why it failed is there. */
@@ -112,11 +105,8 @@ static int end_program(const struct packing *packing, pid_t pid)
 {
 	char text[PACK_SAID_BYTES];
 	const char *said;
-	int status = -1;
 
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-	}
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+	if (process_wait(pid) == 0)
 		return CTL_OK;
 	said = last_said(packing, text);
 	return ctl_fail(packing->ctl, CTL_REFUSED, "mksquashfs failed: %s%s", said,
@@ -297,7 +287,7 @@ static int run(struct packing *packing)
 		kill(pid, SIGKILL); /* what is wrong with the tree has been told */
 	close(ends[1]);
 	if (result == CTL_USAGE) {
-		waitpid(pid, NULL, 0);
+		(void)process_wait(pid);
 		return result;
 	}
 	ended = end_program(packing, pid);

@@ -2,13 +2,12 @@
 
 #include "ctl/image/root/root_network.h"
 #include "proto/base/little_endian.h"
+#include "proto/host/process.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define SUPERBLOCK_BYTES 96
@@ -46,27 +45,20 @@ int root_squashfs_parts(const struct ctl *ctl, const char *path, const char *fol
 		"usr/lib/systemd/system/networking.service",
 		"etc/systemd/system/multi-user.target.wants/systemd-networkd.service",
 		"etc/netplan", (ROOT_NETWORK_GENERATOR), NULL};
-	posix_spawn_file_actions_t actions;
 	bool is_whole;
-	int status = -1, error;
+	int error;
 	pid_t pid;
 
 	if (!read_superblock(path, &is_whole))
 		return ctl_fail(ctl, CTL_USAGE, "cannot read %s", path);
 	if (!is_whole)
 		return ctl_fail(ctl, CTL_USAGE, "%s is truncated; nothing was pushed", path);
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-	error = posix_spawnp(
-		&pid, words[0], &actions, NULL, (char *const *)(uintptr_t)words, environ);
-	posix_spawn_file_actions_destroy(&actions);
+	error = process_start(words, NULL, PROCESS_NULL, PROCESS_NULL, PROCESS_INHERITED, &pid);
 	if (error != 0)
-		return ctl_fail(ctl, CTL_REFUSED, "cannot start unsquashfs: %s", strerror(error));
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-	}
+		return ctl_fail(ctl, CTL_REFUSED, "cannot start unsquashfs: %s", strerror(-error));
+	int code = process_wait(pid);
 	/* The folder is made even when nothing in the file has these names. */
-	return WIFEXITED(status) && access(folder, R_OK | X_OK) == 0
+	return code >= 0 && code < 128 && access(folder, R_OK | X_OK) == 0
 		       ? CTL_OK
 		       : ctl_fail(ctl, CTL_USAGE, "%s cannot be read as squashfs", path);
 }
