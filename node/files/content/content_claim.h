@@ -73,4 +73,19 @@ struct content_claim {
 typedef void content_claim_cb(
 	void *ctx, const struct content_claim *claim, void (*done)(void *done_ctx), void *done_ctx);
 
+/* A claim in progress. The server and the code that decides the claim share it, because the outcome
+ * may arrive after the request or the server has ended. */
+struct content_pending;
+
+/* Passes the claim to `claim_cb`. on_done() may be NULL. It is called at most once, on any thread,
+ * perhaps before this returns, and never after content_pending_silence() has returned. */
+struct content_pending *content_pending_begin(const struct content_claim *claim,
+	content_claim_cb *claim_cb, void *claim_ctx, void (*on_done)(void *ctx), void *ctx);
+/* NULL: it is not decided yet. The caller may take the secrets out of the outcome. */
+struct content_outcome *content_pending_outcome(struct content_pending *pending);
+/* Prevents the call of on_done(). Returns true if that call was still to come. */
+bool content_pending_silence(struct content_pending *pending);
+/* Ends the server's use of it, which includes content_pending_silence(). */
+void content_pending_end(struct content_pending *pending);
+
 #endif

@@ -1,33 +1,19 @@
 #include "node/files/tftp/tftp_claim.h"
 
 #include <assert.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct tftp_claim {
 	struct content_claim what;
-	struct content_outcome outcome; /* complete when is_done */
-	uint64_t expires_ms;            /* 0: not set yet */
-	atomic_bool is_done;
-	atomic_uint users; /* the table, and whoever is to report the outcome */
+	struct content_pending *pending;
+	uint64_t expires_ms; /* 0: not set yet */
 };
 
 static void release(struct tftp_claim *claim)
 {
-	if (atomic_fetch_sub(&claim->users, 1) == 1) {
-		content_outcome_fini(&claim->outcome);
-		free(claim);
-	}
-}
-
-/* Any thread. */
-static void on_done(void *ctx)
-{
-	struct tftp_claim *claim = ctx;
-
-	atomic_store(&claim->is_done, true);
-	release(claim);
+	content_pending_end(claim->pending);
+	free(claim);
 }
 
 static bool is_same(const struct content_claim *a, const struct content_claim *b)
@@ -47,7 +33,7 @@ static struct tftp_claim **find_place(struct tftp_claims *claims)
 		struct tftp_claim **place = &claims->entry[i];
 		if (*place == NULL)
 			return place;
-		if (atomic_load(&(*place)->is_done))
+		if (content_pending_outcome((*place)->pending) != NULL)
 			done = place;
 	}
 	if (done != NULL) {
@@ -68,10 +54,11 @@ enum tftp_claim_state tftp_claim_ask(struct tftp_claims *claims, const struct co
 	for (unsigned i = 0; i < TFTP_CLAIMS_MAX; i++) {
 		claim = claims->entry[i];
 		if (claim != NULL && is_same(&claim->what, what)) {
-			if (!atomic_load(&claim->is_done))
+			struct content_outcome *outcome = content_pending_outcome(claim->pending);
+			if (outcome == NULL)
 				return TFTP_CLAIM_WAITS;
-			*ret_outcome = claim->outcome;
-			claim->outcome = (struct content_outcome){.secrets = NULL};
+			*ret_outcome = *outcome;
+			*outcome = (struct content_outcome){.secrets = NULL};
 			claims->entry[i] = NULL;
 			release(claim);
 			return TFTP_CLAIM_TRIED;
@@ -82,11 +69,8 @@ enum tftp_claim_state tftp_claim_ask(struct tftp_claims *claims, const struct co
 	if (claim == NULL)
 		return TFTP_CLAIM_WAITS;
 	claim->what = *what;
-	claim->what.outcome = &claim->outcome;
-	atomic_init(&claim->is_done, false);
-	atomic_init(&claim->users, 2);
 	*place = claim;
-	claims->claim(claims->ctx, &claim->what, on_done, claim);
+	claim->pending = content_pending_begin(what, claims->claim, claims->ctx, NULL, NULL);
 	return TFTP_CLAIM_WAITS;
 }
 
