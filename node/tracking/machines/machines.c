@@ -180,25 +180,6 @@ static void claim_again(struct machines *machines, const struct event *event, co
 	}
 }
 
-/* As the event of the script would, which follows only when the script has been sent. */
-static bool record_choice(void *ctx, const struct content_claim *claim)
-{
-	struct machines *machines = ctx;
-	const struct model *model = model_of(machines);
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_SCRIPT, .mac_bytes = claim->mac_bytes};
-
-	memcpy(event.mac, claim->mac, sizeof event.mac);
-	snprintf(event.profile, sizeof event.profile, "%s", claim->chosen_profile);
-	enum machines_news news = machines_inventory_step(&machines->inventory, &event,
-		model_machine_seen(model, event.mac, event.mac_bytes),
-		model_host_of_mac(model, event.mac, event.mac_bytes) != NULL, "",
-		replica_now_ms(machines->config.replica));
-	if (news == MACHINES_NEW && !is_proposed(machines, &event))
-		tell_new(machines, &event);
-	hurry(machines);
-	return news != MACHINES_LEFT_OUT;
-}
-
 /* A record has neither the client identifier nor the circuit, so it names such a host. */
 static bool is_stored_as(const struct model *model, const Pxe__Host *host)
 {
@@ -206,39 +187,67 @@ static bool is_stored_as(const struct model *model, const Pxe__Host *host)
 	       state_level_is(model, STATE_LEVEL_ROOM_FOR_HOSTS);
 }
 
+/* Updates the inventory from an event that has a MAC address. Returns false if the machine is left out. */
+static bool note_event(struct machines *machines, const struct event *event, const Pxe__Host *host)
+{
+	const struct model *model = model_of(machines);
+	const uint64_t now_ms = replica_now_ms(machines->config.replica);
+	const Pxe__Subnet *subnet = event->ip != 0 ? model_subnet_of(model, event->ip) : NULL;
+	const Pxe__Machine *machine = model_machine_seen(model, event->mac, event->mac_bytes);
+	struct event stored = *event;
+
+	if (host == NULL || !is_stored_as(model, host))
+		stored.host[0] = '\0';
+	/* The steps of one boot are not to use up the allowance for new machines. */
+	bool was_proposed = machine == NULL &&
+			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&
+			    is_proposed(machines, event);
+	enum machines_news news = machines_inventory_step(&machines->inventory, &stored, machine,
+		host != NULL || was_proposed, subnet != NULL ? subnet->name : "", now_ms);
+
+	if (news == MACHINES_NEW && !is_proposed(machines, event))
+		tell_new(machines, event);
+	if (machines_inventory_is_urgent(event, machine) ||
+		machines->inventory.count == MACHINES_BATCH)
+		hurry(machines);
+	return news != MACHINES_LEFT_OUT;
+}
+
+static const Pxe__Host *host_of_event(const struct model *model, const struct event *event)
+{
+	const Pxe__Host *host = model_host_of_mac(model, event->mac, event->mac_bytes);
+
+	/* It may be declared by UUID, for example. */
+	return host == NULL && event->host[0] != '\0' ? model_host(model, event->host) : host;
+}
+
+/* As the event of the script would, which follows only when the script has been sent. */
+static bool record_choice(void *ctx, const struct content_claim *claim)
+{
+	struct machines *machines = ctx;
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_SCRIPT, .mac_bytes = claim->mac_bytes};
+
+	memcpy(event.mac, claim->mac, sizeof event.mac);
+	snprintf(event.host, sizeof event.host, "%s", claim->host);
+	snprintf(event.profile, sizeof event.profile, "%s", claim->chosen_profile);
+	bool is_recorded = note_event(machines, &event, host_of_event(model_of(machines), &event));
+
+	hurry(machines);
+	return is_recorded;
+}
+
 void machines_on_event(struct machines *machines, const struct event *event)
 {
 	const struct model *model = model_of(machines);
 	uint64_t now_ms = replica_now_ms(machines->config.replica);
 	struct event known = *event;
-	const Pxe__Machine *machine;
-	const Pxe__Subnet *subnet;
 	const Pxe__Host *host;
 
 	if (known.mac_bytes == 0 && !machines_mac_of_ip(model, machines->config.observed, known.ip,
 					    now_ms, known.mac, &known.mac_bytes))
 		return;
-	subnet = known.ip != 0 ? model_subnet_of(model, known.ip) : NULL;
-	machine = model_machine_seen(model, known.mac, known.mac_bytes);
-	host = model_host_of_mac(model, known.mac, known.mac_bytes);
-	if (host == NULL && known.host[0] != '\0')
-		host = model_host(model, known.host); /* it is declared by UUID, for example */
-	struct event news = known;
-
-	if (host == NULL || !is_stored_as(model, host))
-		news.host[0] = '\0';
-	/* The steps of one boot are not to use up the allowance for new machines. */
-	bool was_proposed = machine == NULL &&
-			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&
-			    is_proposed(machines, &known);
-	if (machines_inventory_step(&machines->inventory, &news, machine,
-		    host != NULL || was_proposed, subnet != NULL ? subnet->name : "",
-		    now_ms) == MACHINES_NEW &&
-		!is_proposed(machines, &known))
-		tell_new(machines, &known);
-	if (machines_inventory_is_urgent(&known, machine) ||
-		machines->inventory.count == MACHINES_BATCH)
-		hurry(machines);
+	host = host_of_event(model, &known);
+	(void)note_event(machines, &known, host);
 	if (host != NULL) {
 		machines_results_on_event(&machines->results, &known, host);
 		claim_again(machines, &known, host);

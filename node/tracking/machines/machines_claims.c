@@ -149,41 +149,43 @@ static bool is_durable(const struct machines_claims *claims, const char *host)
 	return same;
 }
 
-/* The log does not know which profile is a machine's usual one. The request finds that out from the
- * configuration on the disk, which must not be older than the claim [P10]. */
-static bool has_durable_config(const struct task *task)
+/* A record as other threads read it, unpacked on the heap; NULL if the disk does not have it. */
+static void *read_record(const struct task *task, enum record_kind kind, const void *name,
+	size_t name_bytes, const ProtobufCMessageDescriptor *type)
 {
 	uint8_t key[RECORD_KEY_MAX], *value = NULL;
 	size_t bytes = 0;
 
+	if (kv_state_get(task->claims->config->kv, key, record_key(kind, name, name_bytes, key),
+		    &value, &bytes) != 0)
+		return NULL;
+	void *record = protobuf_c_message_unpack(type, NULL, bytes, value);
+	free(value);
+	return record;
+}
+
+/* The log does not know which profile is a machine's usual one. The request finds that out from the
+ * configuration on the disk, which must not be older than the claim [P10]. */
+static bool has_durable_config(const struct task *task)
+{
 	if (task->claim.usual_profile[0] == '\0')
 		return true;
-	if (kv_state_get(task->claims->config->kv, key, record_key(RECORD_CLOCK, NULL, 0, key),
-		    &value, &bytes) != 0)
-		return false;
-	Pxe__Clock *clock = pxe__clock__unpack(NULL, bytes, value);
+	Pxe__Clock *clock = read_record(task, RECORD_CLOCK, NULL, 0, &pxe__clock__descriptor);
 	bool is_current = clock != NULL && clock->revision >= task->revision;
 	pxe__clock__free_unpacked(clock, NULL);
-	free(value);
 	return is_current;
 }
 
 static bool has_durable_choice(const struct task *task)
 {
 	const struct content_claim *claim = &task->claim;
-	uint8_t key[RECORD_KEY_MAX], *value = NULL;
-	size_t bytes = 0;
 
 	if (!task->awaits_choice)
 		return true;
-	if (kv_state_get(task->claims->config->kv, key,
-		    record_key(RECORD_MACHINE, claim->mac, claim->mac_bytes, key), &value,
-		    &bytes) != 0)
-		return false;
-	Pxe__Machine *machine = pxe__machine__unpack(NULL, bytes, value);
+	Pxe__Machine *machine = read_record(
+		task, RECORD_MACHINE, claim->mac, claim->mac_bytes, &pxe__machine__descriptor);
 	bool is_current = machine != NULL && strcmp(machine->profile, claim->chosen_profile) == 0;
 	pxe__machine__free_unpacked(machine, NULL);
-	free(value);
 	return is_current;
 }
 
@@ -433,27 +435,21 @@ static void propose_claim(struct task *task)
 		end_claim(task);
 }
 
-static void await_choice(struct task *task)
+/* Nothing is claimed: the request waits for the machine's record, or for its choice in that record. */
+static void await_record(struct task *task)
 {
 	struct machines_claims *claims = task->claims;
 
 	LIST_INSERT_HEAD(&claims->tasks, task, link);
-	task->is_settling = true;
-	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
-	note_choice(task);
-	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
-}
-
-static void await_machine(struct task *task)
-{
-	struct machines_claims *claims = task->claims;
-
-	LIST_INSERT_HEAD(&claims->tasks, task, link);
-	if (claims->awaited == AWAITED_MAX || !machines_await_begin(claims->config, &task->claim)) {
+	if (!task->claim.awaits_machine) {
+		note_choice(task);
+	} else if (claims->awaited < AWAITED_MAX &&
+		   machines_await_begin(claims->config, &task->claim)) {
+		claims->awaited++;
+	} else {
 		end_claim(task);
 		return;
 	}
-	claims->awaited++;
 	task->is_settling = true;
 	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
 	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
@@ -461,12 +457,8 @@ static void await_machine(struct task *task)
 
 static void begin(struct task *task)
 {
-	if (task->claim.awaits_machine) {
-		await_machine(task);
-		return;
-	}
-	if (task->claim.is_choice_only) {
-		await_choice(task);
+	if (task->claim.awaits_machine || task->claim.is_choice_only) {
+		await_record(task);
 		return;
 	}
 	if (!is_op(&task->claim, PXE__COMMAND__OP_BOOT_END)) {
