@@ -1,7 +1,6 @@
 #include "proto/wire/arp.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "proto/wire/cursor.h"
 
@@ -51,38 +50,4 @@ void arp_encode(const struct arp_packet *packet, uint8_t ret_body[ARP_BYTES])
 	cursor_put_bytes(&writer, packet->target_mac, ARP_MAC_BYTES);
 	cursor_put_u32(&writer, packet->target_ip);
 	assert(!writer.failed && writer.size == ARP_BYTES);
-}
-
-struct arp_packet arp_probe(const uint8_t mac[ARP_MAC_BYTES], uint32_t address)
-{
-	struct arp_packet packet = {.op = ARP_REQUEST, .target_ip = address};
-	memcpy(packet.sender_mac, mac, ARP_MAC_BYTES);
-	return packet;
-}
-
-struct arp_packet arp_announcement(const uint8_t mac[ARP_MAC_BYTES], uint32_t address)
-{
-	struct arp_packet packet = {.op = ARP_REQUEST, .sender_ip = address, .target_ip = address};
-	memcpy(packet.sender_mac, mac, ARP_MAC_BYTES);
-	return packet;
-}
-
-struct arp_packet arp_reply(const struct arp_packet *request, const uint8_t mac[ARP_MAC_BYTES])
-{
-	struct arp_packet packet = {
-		.op = ARP_REPLY, .sender_ip = request->target_ip, .target_ip = request->sender_ip};
-	memcpy(packet.sender_mac, mac, ARP_MAC_BYTES);
-	memcpy(packet.target_mac, request->sender_mac, ARP_MAC_BYTES);
-	return packet;
-}
-
-bool arp_shows_conflict(
-	const struct arp_packet *packet, uint32_t address, const uint8_t mac[ARP_MAC_BYTES])
-{
-	if (memcmp(packet->sender_mac, mac, ARP_MAC_BYTES) == 0)
-		return false;
-	bool has_it = packet->sender_ip == address;
-	bool probes_it =
-		packet->op == ARP_REQUEST && packet->sender_ip == 0 && packet->target_ip == address;
-	return has_it || probes_it;
 }

@@ -209,24 +209,6 @@ enum dhcp6_reason dhcp6_decode(const void *packet, size_t size, struct dhcp6_mes
 	return decode_options(ret_message);
 }
 
-const char *dhcp6_type_name(enum dhcp6_type type)
-{
-	static const char *const names[] = {"unknown", "SOLICIT", "ADVERTISE", "REQUEST", "CONFIRM",
-		"RENEW", "REBIND", "REPLY", "RELEASE", "DECLINE", "RECONFIGURE",
-		"INFORMATION-REQUEST", "RELAY-FORW", "RELAY-REPL"};
-
-	return names[type <= DHCP6_RELAY_REPL ? type : 0];
-}
-
-const char *dhcp6_reason_name(enum dhcp6_reason reason)
-{
-	static const char *const names[DHCP6_REASON_COUNT] = {"ok", "short", "long",
-		"option_truncated", "bad_duid", "bad_ia", "bad_relay", "relays_deep"};
-
-	assert(reason < DHCP6_REASON_COUNT);
-	return names[reason];
-}
-
 bool dhcp6_find(struct dhcp6_bytes options, uint16_t code, struct dhcp6_bytes *ret_value)
 {
 	struct cursor_reader value;
@@ -245,16 +227,6 @@ bool dhcp6_u16(struct dhcp6_bytes options, uint16_t code, uint16_t *ret)
 	if (!next_of(&options, code, 0, &value) || value.size != 2)
 		return false;
 	*ret = cursor_u16(&value);
-	return true;
-}
-
-bool dhcp6_u32(struct dhcp6_bytes options, uint16_t code, uint32_t *ret)
-{
-	struct cursor_reader value;
-
-	if (!next_of(&options, code, 0, &value) || value.size != 4)
-		return false;
-	*ret = cursor_u32(&value);
 	return true;
 }
 

@@ -153,11 +153,6 @@ struct dhcp6_address {
 __attribute__((warn_unused_result)) enum dhcp6_reason dhcp6_decode(
 	const void *packet, size_t size, struct dhcp6_message *ret_message);
 
-/* "SOLICIT", ...; "unknown" for other numbers. */
-const char *dhcp6_type_name(enum dhcp6_type type);
-/* In lower case with underscores, for a counter's label. */
-const char *dhcp6_reason_name(enum dhcp6_reason reason);
-
 /* Iterators: each call takes the next match off the front of *rest, a copy of a run of options.
  * `code` is DHCP6_IA_NA or DHCP6_IA_PD. Addresses are in the options of an IA_NA. */
 bool dhcp6_next(struct dhcp6_bytes *rest, struct dhcp6_option *ret_option);
@@ -174,7 +169,6 @@ bool dhcp6_next_item(struct dhcp6_bytes *rest, struct dhcp6_bytes *ret_item);
  * malformed. `ret_value` may be NULL. */
 bool dhcp6_find(struct dhcp6_bytes options, uint16_t code, struct dhcp6_bytes *ret_value);
 bool dhcp6_u16(struct dhcp6_bytes options, uint16_t code, uint16_t *ret);
-bool dhcp6_u32(struct dhcp6_bytes options, uint16_t code, uint32_t *ret);
 
 /* The first `capacity` entries of a list such as option 6 or 61. Returns how many were stored. */
 size_t dhcp6_u16_list(struct dhcp6_bytes options, uint16_t code, uint16_t *ret, size_t capacity);

@@ -97,11 +97,6 @@ void dhcp6_build_u8(struct dhcp6_builder *builder, uint16_t code, uint8_t value)
 	dhcp6_build_option(builder, code, &value, 1);
 }
 
-void dhcp6_build_u16(struct dhcp6_builder *builder, uint16_t code, uint16_t value)
-{
-	dhcp6_build_u16_list(builder, code, &value, 1);
-}
-
 void dhcp6_build_u32(struct dhcp6_builder *builder, uint16_t code, uint32_t value)
 {
 	dhcp6_build_open(builder, code);
@@ -145,13 +140,6 @@ static void put_item(struct cursor_writer *writer, const char *text)
 {
 	cursor_put_u16(writer, (uint16_t)strlen(text));
 	cursor_put_bytes(writer, text, strlen(text));
-}
-
-void dhcp6_build_user_class(struct dhcp6_builder *builder, const char *text)
-{
-	dhcp6_build_open(builder, DHCP6_USER_CLASS);
-	put_item(&builder->writer, text);
-	dhcp6_build_close(builder);
 }
 
 void dhcp6_build_vendor_class(struct dhcp6_builder *builder, uint32_t enterprise, const char *text)

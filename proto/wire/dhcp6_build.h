@@ -52,7 +52,6 @@ void dhcp6_build_close(struct dhcp6_builder *builder);
 void dhcp6_build_option(
 	struct dhcp6_builder *builder, uint16_t code, const void *data, size_t size);
 void dhcp6_build_u8(struct dhcp6_builder *builder, uint16_t code, uint8_t value);
-void dhcp6_build_u16(struct dhcp6_builder *builder, uint16_t code, uint16_t value);
 void dhcp6_build_u32(struct dhcp6_builder *builder, uint16_t code, uint32_t value);
 void dhcp6_build_u16_list(
 	struct dhcp6_builder *builder, uint16_t code, const uint16_t *values, size_t count);
@@ -63,8 +62,7 @@ void dhcp6_build_address(struct dhcp6_builder *builder, ipaddr ip, uint32_t pref
 	uint32_t valid_seconds);
 void dhcp6_build_status(struct dhcp6_builder *builder, enum dhcp6_status status, const char *text);
 
-/* Each with one item. */
-void dhcp6_build_user_class(struct dhcp6_builder *builder, const char *text);
+/* With one item. */
 void dhcp6_build_vendor_class(struct dhcp6_builder *builder, uint32_t enterprise, const char *text);
 
 /* A name without a dot is sent as a partial name; an invalid or empty one is left out. */

@@ -17,8 +17,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	arp_encode(&packet, body);
 	if (size < ARP_BYTES || memcmp(body, data, ARP_BYTES) != 0)
 		abort();
-	struct arp_packet reply = arp_reply(&packet, packet.target_mac);
-	if (arp_shows_conflict(&reply, packet.sender_ip, reply.sender_mac))
-		abort();
 	return 0;
 }

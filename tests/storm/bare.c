@@ -14,6 +14,7 @@
 #include "proto/wire/arp.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/udp4.h"
+#include "tests/client_packets.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -10,6 +10,7 @@
 
 #include "proto/wire/arp.h"
 #include "proto/wire/udp4.h"
+#include "tests/client_packets.h"
 
 static const uint8_t mac_a[6] = {0x52, 0x54, 0, 0xaa, 0, 1};
 static const uint8_t mac_b[6] = {0x52, 0x54, 0, 0xaa, 0, 2};
@@ -23,15 +24,6 @@ static void probe_has_these_bytes(void **state)
 	struct arp_packet probe = arp_probe(mac_a, 0x0a000009);
 	arp_encode(&probe, body);
 	assert_memory_equal(body, expected, sizeof expected);
-}
-
-static void announcement_names_the_address_twice(void **state)
-{
-	(void)state;
-	struct arp_packet packet = arp_announcement(mac_a, 0x0a000009);
-	assert_int_equal(packet.op, ARP_REQUEST);
-	assert_int_equal(packet.sender_ip, 0x0a000009);
-	assert_int_equal(packet.target_ip, 0x0a000009);
 }
 
 static void reply_turns_the_request_around(void **state)
@@ -71,22 +63,6 @@ static void arp_refuses_other_forms(void **state)
 			i < 6 ? ARP_NOT_ETHERNET_IP4 : ARP_BAD_OP);
 	}
 	assert_int_equal(decoded.target_ip, 77);
-}
-
-/* RFC 5227 §2.1.1 */
-static void conflict_is_a_holder_or_another_prober(void **state)
-{
-	(void)state;
-	uint32_t address = 0x0a000009;
-	struct arp_packet packet = arp_probe(mac_b, address);
-	assert_true(arp_shows_conflict(&packet, address, mac_a));
-	assert_false(arp_shows_conflict(&packet, address, mac_b)); /* our own, looped back */
-	assert_false(arp_shows_conflict(&packet, address + 1, mac_a));
-	packet = arp_announcement(mac_b, address);
-	assert_true(arp_shows_conflict(&packet, address, mac_a));
-	packet.sender_ip =
-		address + 1; /* an ordinary question for the address: nobody has it yet */
-	assert_false(arp_shows_conflict(&packet, address, mac_a));
 }
 
 /* Checksums computed independently (scapy): 10.0.0.1:67 -> 255.255.255.255:68, "hello". */
@@ -225,10 +201,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(probe_has_these_bytes),
-		cmocka_unit_test(announcement_names_the_address_twice),
 		cmocka_unit_test(reply_turns_the_request_around),
 		cmocka_unit_test(arp_refuses_other_forms),
-		cmocka_unit_test(conflict_is_a_holder_or_another_prober),
 		cmocka_unit_test(udp_headers_have_these_bytes),
 		cmocka_unit_test(udp_round_trip),
 		cmocka_unit_test(every_flipped_bit_is_noticed),

@@ -10,6 +10,7 @@
 #include "proto/base/text.h"
 #include "proto/wire/dhcp6_build.h"
 #include "proto/wire/nd.h"
+#include "tests/client_packets.h"
 
 #define LINK_LOCAL     IP6(0xfe80000000000000, 1)
 #define HOST           IP6(0x20010db800000000, 5)

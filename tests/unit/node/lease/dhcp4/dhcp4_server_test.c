@@ -5,6 +5,7 @@
 #include "node/lease/dhcp4/dhcp4_socket.h"
 #include "proto/wire/dhcp4_build.h"
 #include "proto/wire/udp4.h"
+#include "tests/client_packets.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

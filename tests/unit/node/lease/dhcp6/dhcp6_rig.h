@@ -5,6 +5,7 @@
 #include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp6_build.h"
+#include "tests/client_packets.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 
 #define LAB6(low)       IP6(0x20010db800200000, low) /* the nodes' segment */
