@@ -201,6 +201,9 @@ enum replica_outcome replica_propose(struct replica *replica, Pxe__Command *comm
 
 const struct model *replica_model(const struct replica *replica);
 void replica_get_view(const struct replica *replica, struct replica_view *ret_view);
+/* Writes the applied state to disk without the usual delay. Returns the index that
+ * replica_view.stored reaches when that is done. */
+uint64_t replica_store_state(struct replica *replica);
 /* Somebody wants to know whether the state is still the newest, now or later: on_word. Returns now: it
  * is, once replica_view.word_ms is above that. */
 uint64_t replica_ask_word(struct replica *replica);

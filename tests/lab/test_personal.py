@@ -94,6 +94,18 @@ def test_a_change_is_seen_at_once_on_every_node(healthy, personal, client):
         healthy.wait_equal()
 
 
+def test_a_node_serves_a_change_as_soon_as_it_has_confirmed_it(healthy, personal, client):
+    client.udhcpc()
+    node = healthy.nodes[1]
+    rounds = (f'for n in $(seq 20); do {node.bin}/ctl/pxectl --dir {node.conf} -q host set h3 --var number=$n && '
+              f'curl -sS http://{node.ip}/t/{dashed(3)}/id.txt | grep number; done')
+    try:
+        assert node.exec("sh", "-c", rounds).stdout.splitlines() == [f"number {n}" for n in range(1, 21)]
+    finally:
+        node.pxectl("host", "set", "h3", "--var", "number=n3")
+        healthy.wait_equal()
+
+
 def test_a_missing_variable_is_named_and_nothing_else_breaks(healthy, personal, client):
     client.udhcpc()
     node = healthy.nodes[2]

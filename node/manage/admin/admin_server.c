@@ -200,12 +200,19 @@ static void on_tick(uv_timer_t *timer)
 	replica_set_overload(admin->config.replica, admin_limits_overload(admin->limits));
 }
 
+static void on_keys_changed(uv_timer_t *timer)
+{
+	admin_stored_flush(timer->data);
+	uv_timer_start(timer, on_tick, ADMIN_TICK_MS, ADMIN_TICK_MS);
+	on_tick(timer);
+}
+
 /* The tick ends what a revoked key has open. It runs before any further request is read, but after
  * the reply to the revocation, which may go to such a connection. */
 void admin_on_record(struct admin *admin, const uint8_t *key, size_t key_bytes)
 {
 	if (key_bytes == 0 || key[0] == RECORD_API_KEYS || key[0] == RECORD_OPERATOR)
-		uv_timer_start(&admin->timer, on_tick, 0, ADMIN_TICK_MS);
+		uv_timer_start(&admin->timer, on_keys_changed, 0, 0);
 }
 
 static bool given(const char *text)
@@ -255,10 +262,12 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	admin->doors[ADMIN_DOOR_WEB] = (struct admin_door){.admin = admin, .kind = ADMIN_DOOR_WEB};
 	uv_timer_init(config->loop, &admin->timer);
 	uv_timer_init(config->loop, &admin->newest);
+	uv_timer_init(config->loop, &admin->stored);
 	uv_timer_init(config->loop, &admin->lane);
 	uv_timer_init(config->loop, &admin->web_lane);
 	admin->timer.data = admin->newest.data = admin->lane.data = admin->web_lane.data = admin;
-	admin->handles = 4;
+	admin->stored.data = admin;
+	admin->handles = 5;
 	admin_rollout_open(admin);
 	result = open_doors(admin, config, ret_error, error_bytes);
 	if (result == 0) {
@@ -293,6 +302,7 @@ void admin_close(struct admin *admin)
 
 	if (admin == NULL)
 		return;
+	admin_stored_flush(admin);
 	admin_import_close(admin);
 	admin_rollout_close(admin);
 	events_unwatch(admin->config.events, admin->watch_handle);
@@ -326,6 +336,7 @@ void admin_close(struct admin *admin)
 	admin_trial_close(admin);
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
+	uv_close((uv_handle_t *)&admin->stored, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->lane, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->web_lane, on_timer_closed);
 }

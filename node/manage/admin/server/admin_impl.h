@@ -77,6 +77,7 @@ enum admin_pending_kind {
 	ADMIN_PENDING_HOOK,   /* waits for who receives a webhook's test */
 	ADMIN_PENDING_LIST,   /* waits until this node's state is the newest */
 	ADMIN_PENDING_STATUS, /* waits until the profiles of revision `number` are checked */
+	ADMIN_PENDING_STORED, /* its reply waits until the state is on disk */
 	ADMIN_PENDING_LONG,   /* waits for its turn, or is made piece by piece */
 	ADMIN_PENDING_POWER, /* waits for the log, then for a management controller; or the other way */
 	ADMIN_PENDING_POWER_RETRY, /* waits for the result of the first request, by the timer */
@@ -113,6 +114,7 @@ struct admin_pending {
 	uint8_t request_id[16];
 	bool has_request_id;
 	char boot_of[64];      /* CHANGE: it arms or cancels the next boot of this host; "": no */
+	bool affects_boots;    /* CHANGE: it may change what a machine downloads */
 	bool cancels;          /* CHANGE: ... it cancels */
 	bool may_disarm;       /* CHANGE: it writes or removes a host or a group */
 	char group_locked[64]; /* CHANGE: it writes this host, which a group locks; "": no */
@@ -127,7 +129,9 @@ struct admin_pending {
 	uint64_t number;             /* TOKEN: expiry in ms; COMMIT: revision */
 	size_t holders;              /* COMMIT: as last told */
 	bool published;
-	uint64_t complete_index; /* COMMIT: applied when the version was complete; 0: not yet */
+	/* COMMIT, STORED: the log index whose state must be on disk; 0: not known yet */
+	uint64_t complete_index;
+	Pxe__AdminReply *reply; /* STORED: freed with this */
 	uint64_t told_ms;
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
 	uint64_t since_ms;               /* LIST and LONG, too */
@@ -189,6 +193,7 @@ struct admin {
 	char socket_path[108];
 	uv_timer_t timer;  /* 200 ms: progress of pushes; keep-alive of watchers */
 	uv_timer_t newest; /* runs while more LIST wait for their answer than one turn gives */
+	uv_timer_t stored; /* runs while a STORED waits */
 	uv_timer_t lane, web_lane;          /* each runs while a LONG is in it */
 	unsigned handles;                   /* that are open */
 	LIST_HEAD(, admin_pending) pending; /* newest first */
@@ -317,6 +322,13 @@ void admin_audit(const struct admin *admin, const struct admin_client *client, c
 /* admin_rename.c: a change that is a HostRename, and that the cluster's level admits. */
 void admin_on_rename(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
+
+/* admin_stored.c */
+/* Sends a copy of the reply when the state that this node has applied so far is on its disk. */
+void admin_reply_when_stored(
+	struct admin *admin, const struct admin_client *client, const Pxe__AdminReply *reply);
+/* Sends all such replies now. Call it before connections are closed. */
+void admin_stored_flush(struct admin *admin);
 
 /* admin_propose.c */
 /* Propose what a node makes for an operator; the answer is a ChangeDone. `what` is done by it. */

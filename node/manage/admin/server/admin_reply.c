@@ -221,6 +221,7 @@ void admin_pending_free(struct admin_pending *pending)
 	}
 	admin_values_free(pending->values);
 	free(pending->warnings);
+	pxe__admin_reply__free_unpacked(pending->reply, NULL);
 	pxe__list_query__free_unpacked(pending->list, NULL);
 	free(pending);
 }
