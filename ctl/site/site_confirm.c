@@ -104,7 +104,7 @@ static int confirm_risks(
 	free(agreed->risks);
 	agreed->risks = mem_strdup(plan->risks.text);
 	print_risks(ctl, plan);
-	return isatty(STDIN_FILENO)
+	return plan->unlocks || isatty(STDIN_FILENO)
 		       ? (int)ctl_confirm(
 				 ctl, "This may allow the disks of these machines to be erased.")
 		       : CTL_OK;

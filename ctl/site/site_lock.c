@@ -75,6 +75,7 @@ void site_lock_warn(const struct site_have *have, struct site_plan *plan)
 {
 	const struct site_machines *machines = &plan->machines;
 	bool *is_taken = mem_calloc(machines->count + 1, sizeof *is_taken);
+	const size_t other_risks = plan->risks.bytes;
 	const struct site_machine *machine;
 
 	for (size_t i = 0; i < plan->count; i++) {
@@ -109,5 +110,6 @@ void site_lock_warn(const struct site_have *have, struct site_plan *plan)
 				"warning: host %s will be removed, and its lock with it\n",
 				old->name);
 	}
+	plan->unlocks = plan->risks.bytes > other_risks;
 	free(is_taken);
 }

@@ -86,21 +86,22 @@ def test_a_lock_is_shown_and_stops_the_arming_of_the_whole_selection(node):
         node.pxectl("group", "remove", "precious", "--yes")
 
 
-def test_a_file_unlocks_only_what_it_says_and_warns(node, tmp_path):
+def test_a_file_unlocks_only_what_it_says_and_asks(node, tmp_path):
     apply_table(node, f"name,mac,groups,locked\nd1,{A},rack,yes\nd2,{B},rack,\n")
     assert apply_table(node, f"name,mac,groups,hostname\nd1,{A},rack,first\nd2,{B},rack,\n").stderr == "" and locked(node) == ["d1"]
     assert "lock" not in apply_table(node, f"name,mac,groups\nd3,{A},rack\nd2,{B},rack\n", "--prune", "--yes").stderr
     assert locked(node) == ["d3"], "the lock follows the machine"
     node.table.write_text(f"name,mac,groups,locked\nd3,{A},rack,no\nd2,{B},rack,\n")
     assert typed(node, b"n\n", "apply", "-f", node.table).returncode == 1 and locked(node) == ["d3"]
-    assert node.pxectl("-q", "apply", "-f", node.table).stderr.count("warning: host d3 will be unlocked") == 1 and locked(node) == []
+    assert node.pxectl("apply", "-f", node.table, check=False).returncode == 2 and locked(node) == ["d3"], "a script must confirm it too"
+    assert node.pxectl("-q", "apply", "-f", node.table, "--yes").stderr.count("warning: host d3 will be unlocked") == 1 and locked(node) == []
 
     groups = tmp_path / "groups.yaml"
     for keys in (", locked: yes", ", lease: 1h"):
         groups.write_text(f"version: 1\ngroups:\n  - {{name: rack{keys}}}\n")
         node.pxectl("apply", "-f", groups)
         assert node.json("group", "show", "rack")["locked"]
-    assert "host d2 will leave the locked group rack" in apply_table(node, f"name,mac,groups\nd3,{A},rack\nd2,{B},\n").stderr
+    assert "host d2 will leave the locked group rack" in apply_table(node, f"name,mac,groups\nd3,{A},rack\nd2,{B},\n", "--yes").stderr
     assert "host d3 has left its locked group" in node.pxectl("host", "set", "d3", "--group", "none").stderr
 
 
