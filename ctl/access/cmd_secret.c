@@ -5,6 +5,7 @@
 #include "ctl/cli/text_file.h"
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
+#include "ctl/system/recipe_profile.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -134,6 +135,7 @@ static int cmd_secret_set(struct ctl *ctl, const struct invocation *in)
 		result = get_value(ctl, in, &value);
 	if (value == NULL)
 		return result;
+	recipe_warn_of_password(ctl, set.name, value);
 	set.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
 	result = send_change(ctl, &set);
 	wipe(value);

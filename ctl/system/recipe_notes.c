@@ -93,14 +93,17 @@ static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *pro
 }
 
 /* A password instead of its hash would lock everybody out. */
+void recipe_warn_of_password(const struct ctl *ctl, const char *name, const char *value)
+{
+	if (strcmp(name, "root_password_hash") == 0 && strchr("$*!", value[0]) == NULL)
+		ctl_note(ctl,
+			"warning: root_password_hash is not a hash. Give the output of 'mkpasswd -m sha-512', in single quotes");
+}
+
 static void note_logins(const struct recipe_job *job, const Pxe__Profile *profile)
 {
-	for (size_t i = 0; i < profile->n_vars; i++) {
-		const char *name = profile->vars[i]->name, *value = profile->vars[i]->value;
-		if (strcmp(name, "root_password_hash") == 0 && strchr("$*!", value[0]) == NULL)
-			ctl_note(job->ctl,
-				"warning: root_password_hash is not a hash. Give the output of 'mkpasswd -m sha-512', in single quotes");
-	}
+	for (size_t i = 0; i < profile->n_vars; i++)
+		recipe_warn_of_password(job->ctl, profile->vars[i]->name, profile->vars[i]->value);
 }
 
 /* A mistyped --var would otherwise go unnoticed until the machine is installed. */

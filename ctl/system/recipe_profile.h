@@ -35,5 +35,7 @@ bool recipe_profile_uses(const Pxe__Profile *profile, const char *name);
 
 /* Prints what the operator should know of a profile that was just stored (recipe_notes.c). */
 void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile);
+/* Warns if the value of this variable or secret must be a password hash, and is not one. */
+void recipe_warn_of_password(const struct ctl *ctl, const char *name, const char *value);
 
 #endif

@@ -47,6 +47,18 @@ static void check_report(const struct warning_check *check, const Pxe__Profile *
 				bare->name, profile->name);
 }
 
+static void check_grub_script(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	const char *script = profile->grub_script;
+
+	if (profile->ends != PXE__ENDS__ENDS_REPORT && strstr(script, "linux") != NULL &&
+		strstr(script, "exit") != NULL && strstr(script, "status=failed") == NULL)
+		warning_add(check, WARNING_REPORT_MISSING, "grub_script", 0,
+			"if the GRUB script exits because its kernel did not start, a one-time boot counts "
+			"as done. " WARNING_REMEDY
+			"Before exit, run: cat \"/boot/status=failed/phone-home/{{mac_dash}}\"");
+}
+
 /* ---- profiles that write a disk image */
 
 /* cloud-init recognises user-data by its first bytes, and ignores what it does not recognise. */
@@ -112,6 +124,7 @@ void warning_check_profile(const struct warning_check *check, const Pxe__Profile
 	warning_check_kernel(check, profile);
 	warning_check_images(check, profile);
 	check_iso(check, profile);
+	check_grub_script(check, profile);
 	if (check->list != NULL && warning_is_wanted(check, WARNING_VARIABLE_UNSET))
 		warning_check_unset(check, profile);
 	if (profile->disk_image[0] != '\0')

@@ -70,6 +70,37 @@ def test_a_loader_that_the_firmware_has_fetched_needs_a_sign_of_life(node, clien
     assert (shown["state"], "unknown" in shown["text"]) == (("ONCE_FAILED", True) if sign == "none" else ("ONCE_DONE", False)), shown
 
 
+@pytest.mark.parametrize("path", ["boot/{}.ipxe?arch=7&boot=1a", "grub/grub.cfg-01-{}"])
+def test_a_profile_that_breaks_after_arming_fails_the_boot(node, client, path):
+    node.pxectl("profile", "add", client.name, "--image", "own", "--kernel", "own.efi")
+    arm(node, client, client.name)
+    node.pxectl("profile", "set", client.name, "--kernel", "missing")
+    assert "has no file missing" in fetch(client, node, path.format(client.mac.replace(":", "-")))
+    assert client.udhcpc()
+    shown = ending(node, client)
+    assert shown["state"] == "ONCE_FAILED" and "has no file missing" in shown["text"], shown
+
+
+def test_an_installer_that_reports_nothing_has_an_unknown_result(node, client, tmp_path):
+    (tmp_path / "ks").write_text("clearpart --all\n")
+    node.pxectl("profile", "add", "silent", "--image", "own", "--kernel", "own.efi", "--template", f"ks.cfg={tmp_path / 'ks'}")
+    arm(node, client, "silent")
+    fetch(client, node, f"boot/{client.mac}.ipxe?arch=7&boot=1a")
+    node.lab.wait_equal()
+    assert client.udhcpc()
+    assert "the result of the installation is unknown" in ending(node, client)["text"]
+
+
+def test_settings_that_would_hide_a_failure_get_a_warning(node, tmp_path):
+    for last, is_hidden in (("", True), ('cat "/boot/status=failed/phone-home/{{mac_dash}}"\n', False)):
+        (tmp_path / "grub").write_text(f"linux /own/own.efi\nboot\n{last}exit\n")
+        done = node.pxectl("profile", "add", f"grub{len(last)}", "--image", "own", "--grub-script", tmp_path / "grub")
+        assert ("counts as done" in done.stderr) == is_hidden, done.stderr
+    for value, is_plain in (("$6$salt$digest", False), ("correct horse", True)):
+        done = node.pxectl("secret", "set", "root_password_hash", "-", input=value)
+        assert ("is not a hash" in done.stderr) == is_plain and value not in done.stderr, done.stderr
+
+
 def test_a_boot_file_name_that_does_not_fit_is_reported(node, client):
     node.pxectl("profile", "add", "long", "--next-server", "10.77.0.9", "--loader", f"any={LONG}")
     node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "long")

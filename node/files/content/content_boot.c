@@ -275,6 +275,11 @@ void content_set_text(struct content *content, char *text, Pxe__BootStage stage)
 
 /* ---- refusals */
 
+static bool has_verdict(const struct content_request *request, enum content_verdict verdict)
+{
+	return request->outcome != NULL && request->outcome->verdict == verdict;
+}
+
 static void post_failure(const struct content_boot *boot, struct event *event)
 {
 	event->kind = boot->request->by_tftp ? PXE__EVENT_KIND__EVENT_TFTP_FAILED
@@ -312,6 +317,11 @@ void content_boot_post_problem(struct content_boot *boot, const struct content *
 		memcpy(event.mac, content->mac, sizeof event.mac);
 		snprintf(event.host, sizeof event.host, "%s", content->host);
 		snprintf(event.text, sizeof event.text, EVENT_TEXT_UNBOOTABLE "%.230s", problem);
+		/* Otherwise the DHCP request of the system on the disk would count as its success. */
+		if (boot->choice.is_once && has_verdict(boot->request, CONTENT_GRANTED)) {
+			event.failed = true;
+			event.ticket = content_ticket_of(boot->choice.once);
+		}
 		post_failure(boot, &event);
 	}
 	free(problem);
@@ -331,11 +341,6 @@ void content_boot_fail(
 }
 
 /* ---- claims */
-
-static bool has_verdict(const struct content_request *request, enum content_verdict verdict)
-{
-	return request->outcome != NULL && request->outcome->verdict == verdict;
-}
 
 static bool find_erasing(void *is_found, const void *profile)
 {

@@ -169,7 +169,10 @@ bool content_identify_asks(const struct content_boot *boot);
 /* Posts an alarm, at most one a minute, if the profile is the default one for lack of these. */
 void content_identify_report(const struct content_boot *boot);
 
-/* ---- content_ticket.c. Each function returns 0, and may have made the content CONTENT_REFUSED; or
+/* ---- content_ticket.c */
+/* Names the current try of a one-time boot. */
+struct boot_ticket content_ticket_of(const Pxe__Once *once);
+/* Each of the following returns 0, and may have made the content CONTENT_REFUSED; or
  * -EIO if this node cannot tell now. */
 /* After a granted claim: puts the ticket into boot->client, if the boot has secrets. */
 int content_ticket_issue(struct content_boot *boot, struct content *content);

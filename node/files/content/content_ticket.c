@@ -26,7 +26,7 @@ void content_source_set_ticket_key(struct content_source *source, const uint8_t 
 	pthread_mutex_unlock(&source->ticket_lock);
 }
 
-static struct boot_ticket ticket_of(const Pxe__Once *once)
+struct boot_ticket content_ticket_of(const Pxe__Once *once)
 {
 	struct boot_ticket ticket = {.armed_ms = once->armed_ms};
 
@@ -38,7 +38,7 @@ static struct boot_ticket ticket_of(const Pxe__Once *once)
 static int encode(struct content_boot *boot)
 {
 	struct content_source *source = boot->owner;
-	struct boot_ticket ticket = ticket_of(boot->choice.once);
+	struct boot_ticket ticket = content_ticket_of(boot->choice.once);
 	int err;
 
 	pthread_mutex_lock(&source->ticket_lock);
@@ -97,7 +97,7 @@ int content_ticket_issue(struct content_boot *boot, struct content *content)
 		return encode(boot);
 	/* The script tells the reason at the console, and continues with the next boot device. */
 	boot->client.ticket_refusal = needs_https;
-	content->ticket = ticket_of(choice->once);
+	content->ticket = content_ticket_of(choice->once);
 	content_boot_fail(boot, needs_https, content);
 	return 0;
 }

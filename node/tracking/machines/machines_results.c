@@ -467,6 +467,11 @@ void machines_results_on_event(
 			snprintf(text, sizeof text, MACHINES_UNPROVEN_SIGN);
 		}
 	}
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_OK &&
+		event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP &&
+		model_once_may_erase(model_of(results), once))
+		snprintf(text, sizeof text,
+			"the system requested an address; the result of the installation is unknown");
 	if (kind != PXE__BOOT_END_KIND__BOOT_END_NONE)
 		queue_end(results, once, kind, text,
 			(ProtobufCBinaryData){copy.mac_bytes, copy.mac}, delay_ms);
