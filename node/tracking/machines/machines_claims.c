@@ -410,6 +410,7 @@ static void propose_claim(struct task *task)
 		claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
 		claim.usual_profile = task->claim.usual_profile;
 		claim.armed_ms = once != NULL ? once->armed_ms : UINT64_MAX; /* matches none */
+		claim.requested_ms = replica_now_ms(claims->config->replica);
 	}
 	task->is_confirmation =
 		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);

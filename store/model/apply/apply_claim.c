@@ -9,6 +9,7 @@
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/update/check.h"
 #include <string.h>
+#include <sys/param.h>
 
 #define BOOT_NUMBER_MAX 23
 
@@ -157,6 +158,22 @@ static Pxe__Verdict boot_claim_usual(struct apply *a, const Pxe__BootClaim *clai
 	return OK;
 }
 
+/* A node without a quorum may pass a claim on after another node has answered the repeated request.
+ * If it only seems late because of that node's clock, the machine's next request is accepted. */
+static bool boot_claim_is_late(
+	const struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	uint64_t newest_ms = once->claimed_ms;
+
+	if (!once_has_permits(a) || claim->requested_ms == 0 ||
+		once->state != PXE__ONCE_STATE__ONCE_CLAIMED ||
+		model_once_is_of(once, claim->boot, a->now_ms))
+		return false;
+	if (once->n_erasures > 0)
+		newest_ms = MAX(newest_ms, once->erasures[once->n_erasures - 1]->permitted_ms);
+	return claim->requested_ms < newest_ms;
+}
+
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 {
 	struct rule rule = check_rule(a);
@@ -177,6 +194,9 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 	if (once_has_permits(a) && claim->armed_ms != 0 && claim->armed_ms != once->armed_ms)
 		return internal_refuse(
 			a, CONFLICT, "host %s was armed again after this request", claim->host);
+	if (boot_claim_is_late(a, once, claim))
+		return internal_refuse(a, CONFLICT,
+			"this request is older than the current try of host %s", claim->host);
 	Pxe__Verdict verdict = boot_check_machine(a, once, claim);
 	if (verdict != OK)
 		return verdict;

@@ -76,6 +76,7 @@ static const struct state_level_item items[] = {
 	{&pxe__boot_claim__descriptor, "mac", 4, false, NULL},
 	{&pxe__boot_claim__descriptor, "usual_profile", 4, false, NULL},
 	{&pxe__boot_claim__descriptor, "armed_ms", 4, false, NULL},
+	{&pxe__boot_claim__descriptor, "requested_ms", 4, false, NULL},
 	{&pxe__boot_end__descriptor, "mac", 4, false, NULL},
 	{&pxe__boot_end__descriptor, "latest_ms", 4, false, NULL},
 	{&pxe__once__descriptor, "mac", 4, false, NULL},
