@@ -271,6 +271,26 @@ static void a_delayed_claim_does_not_take_a_later_arming(void **state)
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &late), V(OK), "");
 }
 
+static void a_claim_from_before_the_permit_is_not_a_restart(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootClaim late = PXE__BOOT_CLAIM__INIT;
+
+	kit_expect(kit, arm(kit, "n1", "os", 1, 0), V(OK), "");
+	kit_expect(kit, claim(kit, "n1", 1, "a"), V(OK), "");
+	late.host = text("n1");
+	late.boot = text("a");
+	late.requested_ms = kit->now_ms + 1;
+	kit_at(kit, 1000);
+	kit_expect(kit, permit(kit, 1, "first"), V(OK), "");
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &late), V(CONFLICT), "older than");
+	assert_int_equal(once_of(kit, "n1")->state, ONCE(CLAIMED));
+	late.requested_ms = kit->now_ms;
+	kit_expect(
+		kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &late), V(CONFLICT), "no tries left");
+	assert_int_equal(once_of(kit, "n1")->state, ONCE(FAILED));
+}
+
 static void a_running_installer_is_remembered_under_a_name_with_a_harmless_record(void **state)
 {
 	struct kit *kit = *state;
@@ -573,6 +593,7 @@ int main(void)
 		TEST(swapped_names_disarm_and_both_machines_keep_the_serial),
 		TEST(a_late_result_does_not_revive_a_disarmed_boot),
 		TEST(a_delayed_claim_does_not_take_a_later_arming),
+		TEST(a_claim_from_before_the_permit_is_not_a_restart),
 		TEST(a_late_result_counts_only_if_it_certainly_came_before_the_end),
 		TEST(a_late_result_does_not_count_after_a_usual_installer_has_started),
 		TEST(a_running_installer_is_remembered_under_a_name_with_a_harmless_record),
