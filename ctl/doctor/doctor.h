@@ -2,12 +2,14 @@
  *
  *   cmd_doctor.c      runs the checks and prints the findings
  *   doctor_local.c    this machine, if it is a node: interface, ports, disk, clock
+ *   doctor_host.c     its routes and sysctls, and its nightly backup
  *   proto/finding     the cluster as a node reports it
  *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
  *   doctor_subnets.c  subnets that neither an interface nor a relay reaches
  *   doctor_load.c     neighbour tables, and nodes without a service address
  *   doctor_fetch.c    boot loaders, from each node as a machine would load them
  *   doctor_profiles.c profiles with missing files, or with answer files of earlier versions
+ *   doctor_armed.c    erasing boots that have been armed for a long time
  *   doctor_signers.c  signers and SBAT levels of boot loaders and kernels
  *   doctor_authority.c name constraints of the HTTP API's certificate authority
  *   doctor_root.c     root images of diskless machines that must be pushed again
@@ -36,7 +38,13 @@ struct doctor {
  * in which the cluster answers DHCPv6. */
 bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp);
 
+bool doctor_has_route(ipaddr ip);
+/* `boots` and `profiles` are the cluster's lists. Pure. */
+void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles, uint64_t now_ms,
+	struct findings *list);
+
 void doctor_local(struct doctor *doctor);
+void doctor_host(struct doctor *doctor, bool serves);
 void doctor_network(struct doctor *doctor);
 void doctor_subnets(struct doctor *doctor);
 void doctor_fetch(struct doctor *doctor);

@@ -246,17 +246,6 @@ static void judge(
 	}
 }
 
-static bool has_route(ipaddr ip)
-{
-	const union net_address address = net_address(ip, TFTP_PORT);
-	int fd = socket(net_family(ip), SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool has = fd >= 0 && connect(fd, &address.any, net_address_bytes(&address)) == 0;
-
-	if (fd >= 0)
-		close(fd);
-	return has;
-}
-
 /* Sets the doctor's https_port if there is anything to check. Returns the descriptor behind its
  * authority_path, or -1; libcurl with GnuTLS reads an authority only from a file. */
 static int open_authority(struct doctor *doctor)
@@ -323,7 +312,7 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 	int64_t tftp, http;
 
 	snprintf(what, sizeof what, "files of %.36s", name);
-	if (ip_is6(ip) && !has_route(ip)) {
+	if (ip_is6(ip) && !doctor_has_route(ip)) {
 		finding_add(&doctor->list, FINDING_NOTE, what,
 			"not checked from this host, which has no route to %s", TEXT_IP(ip));
 		return;

@@ -160,10 +160,28 @@ static void check_addresses(const struct doctor_load *load, ProtobufCBinaryData 
 		interface[0] != '\0' ? " on " : "", interface, effect);
 }
 
+/* Without a gateway to probe, two nodes that no longer hear each other cannot tell which is miswired. */
+static void check_pair(
+	const struct doctor_load *load, ProtobufCBinaryData service, struct findings *list)
+{
+	const Pxe__Subnet *subnet = subnet_of_ip(load, service);
+
+	if (count_serving(load->status) == 2 && subnet != NULL && subnet->interface[0] != '\0' &&
+		!msg_subnet_is6(subnet) && subnet->gateway_ip.len == 0)
+		finding_add(list, FINDING_NOTE, "failover",
+			"subnet %s has no gateway, so if one of the two nodes is connected to the wrong VLAN, "
+			"it may keep the service addresses. Add a third node, or: pxectl subnet set %s --gateway IP",
+			subnet->name, subnet->name);
+}
+
 void doctor_load_service(const struct doctor_load *load, struct findings *list)
 {
 	const Pxe__Status *status = load->status;
 
+	if (status->n_service == 0 && count_serving(status) > 1)
+		finding_add(list, FINDING_NOTE, "failover",
+			"the cluster has no service address, so a boot may fail if its node fails. Give each "
+			"node one: pxectl cluster set service=ADDRESS,...");
 	for (size_t i = 0; i < status->n_service; i++) {
 		size_t count = 0, earlier = 0;
 		for (size_t k = 0; k < status->n_service; k++) {
@@ -173,7 +191,9 @@ void doctor_load_service(const struct doctor_load *load, struct findings *list)
 				earlier += k < i;
 			}
 		}
-		if (earlier == 0)
+		if (earlier == 0) {
 			check_addresses(load, status->service[i]->ip, count, list);
+			check_pair(load, status->service[i]->ip, list);
+		}
 	}
 }

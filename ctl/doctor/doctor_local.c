@@ -455,4 +455,5 @@ void doctor_local(struct doctor *doctor)
 	check_clock(doctor);
 	check_segment(doctor);
 	check_service(doctor);
+	doctor_host(doctor, !is_witness(doctor));
 }

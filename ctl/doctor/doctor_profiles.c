@@ -138,7 +138,7 @@ static void on_usual(void *ctx, const char *text)
 
 void doctor_profiles(struct doctor *doctor)
 {
-	const Pxe__ObjectList *list;
+	const Pxe__ObjectList *list, *boots;
 
 	if (client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &list) != CTL_OK)
 		return;
@@ -147,6 +147,8 @@ void doctor_profiles(struct doctor *doctor)
 	for (size_t i = 0; i < list->n_profiles; i++)
 		check_report(doctor, list->profiles[i]);
 	(void)usual_list(doctor->ctl, on_usual, doctor);
+	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_ONCE, "", &boots) == CTL_OK)
+		doctor_armed(boots, list, client_list_now_ms(boots), &doctor->list);
 	check_grub(doctor, list);
 	image_needs_check(doctor->ctl, on_missing_file, doctor);
 }

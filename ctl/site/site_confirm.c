@@ -50,7 +50,7 @@ static bool is_agreed(const struct site_plan *plan, const char *removals)
 static int confirm_removals(const struct ctl *ctl, const struct site *site,
 	const struct site_plan *plan, struct site_agreed *agreed)
 {
-	char question[256];
+	char question[400];
 
 	if (is_agreed(plan, agreed->removals))
 		return CTL_OK;
@@ -61,9 +61,12 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 	free(agreed->removals);
 	agreed->removals = removals_of(plan);
 	snprintf(question, sizeof question,
-		"%zu object%s that the file '%s' created %s no longer in it and will be removed",
+		"%zu object%s that the file '%s' created %s no longer in it and will be removed%s",
 		plan->removed, plan->removed == 1 ? "" : "s", site_owner(site),
-		plan->removed == 1 ? "is" : "are");
+		plan->removed == 1 ? "is" : "are",
+		strstr(agreed->removals, "\nhost ") != NULL
+			? ". A host loses its power login and its secrets; to keep them under a new name, first run pxectl host rename"
+			: "");
 	return (int)ctl_confirm(ctl, question);
 }
 

@@ -234,6 +234,13 @@ void warning_check_settings(const struct warning_check *check, const Pxe__Settin
 	}
 	if (before == NULL)
 		return;
+	for (size_t is6 = 0; is6 < 2 && settings->n_service_ip > 0; is6++)
+		if (msg_service_ip(before, is6) != 0 && msg_service_ip(settings, is6) == 0 &&
+			msg_service_ip(before, !is6) == 0)
+			warning_add(check, WARNING_ADDRESS_DROPPED, "service_ip", 0,
+				"no %s service address is left, because service= replaces the addresses of both "
+				"families; " WARNING_REMEDY "to keep %s, list it too",
+				is6 ? "IPv6" : "IPv4", TEXT_IP(msg_service_ip(before, is6)));
 	if (server_ip != msg_ip_get(before->server_ip) && msg_service_ip(settings, false) == 0)
 		check_server_ip(check, server_ip);
 	else

@@ -46,6 +46,19 @@ static void check_ssh_key(const struct warning_check *check, const ProtobufCMess
 	}
 }
 
+static void check_literal_secrets(const struct warning_check *check, const ProtobufCMessage *object)
+{
+	size_t count;
+	Pxe__Variable *const *vars = warning_vars(object, &count);
+
+	for (size_t i = 0; i < count; i++)
+		if (strstr(vars[i]->value, "{{secret.") != NULL)
+			warning_add(check, WARNING_VARIABLE_UNSET, "vars", i,
+				"vars.%s names a secret, but values are not expanded, so machines get that name. " WARNING_REMEDY
+				"Use the secret in a template of the seed, or with pxectl profile add-os --secret",
+				vars[i]->name);
+}
+
 /* Can the pattern match a hardware address of 6, 8 or 16 bytes? */
 static bool fits_mac(const char *pattern)
 {
@@ -167,6 +180,7 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 
 	check_lease_times(check, object);
 	check_ssh_key(check, object);
+	check_literal_secrets(check, object);
 	if (warning_is_wanted(check, WARNING_LETTER_CASE)) {
 		check_variable_case(check, object);
 		check_name_case(check, object);

@@ -22,6 +22,7 @@ CASES = [
     ("host", {"vars": {"ssh_key": "ssh-ed25519 AAAAC3Nz me"}, "ip": ["10.77.0.60"]}, []),
     ("host", {"ip": ["10.98.0.1"]}, [("address_is_gateway", "ip", 0, "gateway of subnet routed")]),
     ("host", {"ip": ["LEASED"]}, [("address_leased", "ip", 0, "is still leased to")]),
+    ("group", {"vars": {"pw": "{{secret.pw}}"}}, [("variable_unset", "vars", 0, "values are not expanded")]),
     ("group", {"lease": "5s"}, [("lease_short", "lease_s", 0, "a lease of 5s")]),
     ("group", {"match": {"mac": ["52:54:*", "52:54:00"]}}, [("mac_pattern", "match.mac", 1, "'52:54:00' cannot match")]),
     ("subnet", {"gateway": "10.97.0.1"}, [("gateway_outside", "gateway_ip", 0, "is outside 10.99.0.0/24")]),

@@ -87,7 +87,7 @@ TABLE = {
     "ctl/client": lab("pxectl keys operator failover usual_profile"),
     "ctl/cluster": lab("init nodes operator health moved renumber drain readme"),
     "ctl/dns": lab("dns"),
-    "ctl/doctor": lab("health watch recipes"),
+    "ctl/doctor": lab("health watch recipes doctor_host"),
     "ctl/image": ["corpus/pe_", *IMAGES, *lab("download media isos root. signers windows profile_iso agent.")],
     "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files")],
     "ctl/lease": lab("lease_files import. dhcp unknown_outcome"),

@@ -128,8 +128,8 @@ static void ipv6_has_its_own_table(void **state)
 
 static void each_node_needs_as_many_service_addresses_as_the_others(void **state)
 {
-	static const char *const texts[] = {NULL, "2 nodes stay idle", "1 node stays idle", NULL,
-		"some nodes serve more files than others"};
+	static const char *const texts[] = {"has no service address", "2 nodes stay idle",
+		"1 node stays idle", NULL, "some nodes serve more files than others"};
 	struct site *site = *state;
 
 	for (size_t count = 0; count <= 4; count++) {
@@ -143,6 +143,19 @@ static void each_node_needs_as_many_service_addresses_as_the_others(void **state
 	expect(site, doctor_load_service, FINDING_NOTE, "2 nodes share 1 IPv6 service address,");
 }
 
+static void two_nodes_on_a_vlan_need_its_gateway(void **state)
+{
+	struct site *site = *state;
+	char interface[] = "vlan20";
+
+	site->status.n_nodes = site->status.n_service = 2;
+	expect(site, doctor_load_service, FINDING_NOTE, NULL);
+	site->subnet[HOME].interface = interface;
+	expect(site, doctor_load_service, FINDING_NOTE, "subnet home has no gateway");
+	site->subnet[HOME].gateway_ip = (ProtobufCBinaryData){4, addresses[3]};
+	expect(site, doctor_load_service, FINDING_NOTE, NULL);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -151,6 +164,7 @@ int main(void)
 		TEST(only_pools_on_the_nodes_segments_need_entries),
 		TEST(ipv6_has_its_own_table),
 		TEST(each_node_needs_as_many_service_addresses_as_the_others),
+		TEST(two_nodes_on_a_vlan_need_its_gateway),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

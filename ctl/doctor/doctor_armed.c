@@ -1,0 +1,41 @@
+/* An armed boot does not expire, so one that was forgotten erases a disk at some later restart. */
+#include "ctl/doctor/doctor.h"
+
+#include "proto/rule/erasing.h"
+#include "proto/rule/kind.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FORGOTTEN_MS (UINT64_C(24) * 3600 * 1000)
+
+void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles, uint64_t now_ms,
+	struct findings *list)
+{
+	const Pxe__Profile *profile = NULL;
+	const Pxe__Once *oldest = NULL;
+	bool erases = false;
+	size_t count = 0;
+
+	for (size_t i = 0; i < boots->n_once; i++) {
+		const Pxe__Once *once = boots->once[i];
+
+		if (once->state != PXE__ONCE_STATE__ONCE_ARMED ||
+			once->armed_ms + FORGOTTEN_MS > now_ms)
+			continue;
+		if (profile == NULL || strcmp(profile->name, once->profile) != 0) {
+			profile = (const void *)kind_find(
+				profiles, PXE__OBJECT_KIND__OBJECT_PROFILE, once->profile);
+			erases = profile != NULL && erasing_profile(profile);
+		}
+		count += erases;
+		if (erases && (oldest == NULL || once->armed_ms < oldest->armed_ms))
+			oldest = once;
+	}
+	if (oldest != NULL)
+		finding_add(list, FINDING_WARN, "erasure",
+			"%zu host%s been armed for more than a day, and will be erased at the next "
+			"network boot; %s for the longest time. If that is no "
+			"longer wanted: pxectl boot cancel %s",
+			count, count == 1 ? " has" : "s have", oldest->host, oldest->host);
+}

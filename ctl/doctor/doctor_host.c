@@ -1,0 +1,135 @@
+/* Settings of a node's operating system that make boots or backups fail without an error in pxed. */
+#include "ctl/doctor/doctor.h"
+
+#include "ctl/client/client.h"
+#include "proto/base/net.h"
+#include "proto/base/text.h"
+#include "proto/host/process.h"
+#include "proto/msg/msg_address.h"
+#include "proto/wire/tftp.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define BACKUP_UNIT "pxecluster-backup.service"
+
+bool doctor_has_route(ipaddr ip)
+{
+	const union net_address address = net_address(ip, TFTP_PORT);
+	int fd = socket(net_family(ip), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool has = fd >= 0 && connect(fd, &address.any, net_address_bytes(&address)) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return has;
+}
+
+/* The nodes report missing IPv6 routes and additional interfaces themselves. */
+static void check_routes(struct doctor *doctor)
+{
+	const Pxe__Subnet *first = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; doctor->subnets != NULL && i < doctor->subnets->n_subnets; i++) {
+		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
+
+		if (msg_subnet_is6(subnet) || subnet->interface[0] != '\0' ||
+			subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF ||
+			doctor_has_route(msg_ip_get(subnet->network_ip) + 1))
+			continue;
+		if (count++ == 0)
+			first = subnet;
+	}
+	if (first != NULL)
+		finding_add(&doctor->list, FINDING_WARN, "routes",
+			"this node has no route to subnet %s (%s)%s, so machines there cannot load files "
+			"from it. Add a route through the subnet's relay on every node",
+			first->name, TEXT_CIDR(msg_ip_get(first->network_ip), first->prefix_len),
+			count > 1 ? " and to further subnets" : "");
+}
+
+static bool is_sysctl_set(const char *family, const char *interface, const char *name)
+{
+	char path[128];
+
+	snprintf(path, sizeof path, "/proc/sys/net/%s/conf/%s/%s", family, interface, name);
+	FILE *file = fopen(path, "re");
+	if (file == NULL)
+		return false;
+	int digit = fgetc(file);
+	fclose(file);
+	return digit != '0';
+}
+
+/* Is it another interface with an IPv4 address in the network of the boot address? */
+static bool is_second_port(const struct node_conf *conf, const struct ifaddrs *entry)
+{
+	if (entry->ifa_addr == NULL || entry->ifa_netmask == NULL ||
+		entry->ifa_addr->sa_family != AF_INET || (entry->ifa_flags & IFF_NOARP) != 0 ||
+		(entry->ifa_flags & IFF_LOOPBACK) != 0 || ip_is6(conf->serve_ip))
+		return false;
+	const ipaddr mask = net_address_ip(entry->ifa_netmask),
+		     ip = net_address_ip(entry->ifa_addr);
+
+	/* Service addresses are on interfaces of their own, with a host mask. */
+	return (ip & mask) == (conf->serve_ip & mask) && ip != conf->serve_ip &&
+	       if_nametoindex(entry->ifa_name) != if_nametoindex(conf->interface);
+}
+
+/* Linux answers ARP for the boot address on any interface, and files are refused on the others. */
+static void check_second_port(struct doctor *doctor)
+{
+	const Pxe__ObjectList *list;
+	struct ifaddrs *all;
+
+	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) !=
+			CTL_OK ||
+		list->settings == NULL ||
+		list->settings->boot_interface_only != PXE__TOGGLE__TOGGLE_YES ||
+		is_sysctl_set("ipv4", "all", "arp_ignore") || getifaddrs(&all) != 0)
+		return;
+	for (const struct ifaddrs *entry = all; entry != NULL; entry = entry->ifa_next)
+		if (is_second_port(doctor->conf, entry) &&
+			!is_sysctl_set("ipv4", entry->ifa_name, "arp_ignore"))
+			finding_add(&doctor->list, FINDING_WARN, "interface",
+				"%s is in the network of %s too, and the requests of machines that reach it are "
+				"refused. To prevent that: sysctl net.ipv4.conf.all.arp_ignore=1",
+				entry->ifa_name, doctor->conf->interface);
+	freeifaddrs(all);
+}
+
+/* A node does not receive the advertisements of a router daemon on its own host. */
+static void check_own_router(struct doctor *doctor)
+{
+	const Pxe__Status *status = doctor->status;
+
+	for (size_t i = 0; status->n_nodes == 1 && i < status->n_segments6; i++)
+		if (status->segments6[i]->advertising > 0 &&
+			is_sysctl_set("ipv6", doctor->conf->interface, "forwarding"))
+			finding_add(&doctor->list, FINDING_NOTE, "advertisements",
+				"this host forwards IPv6. If it also sends router advertisements, the node cannot "
+				"hear them, and contradicts them: pxectl subnet set %s --adverts off",
+				status->segments6[i]->subnet);
+}
+
+static void check_backup(struct doctor *doctor)
+{
+	if (access("/run/systemd/system", F_OK) == 0 &&
+		process_run(PROCESS_WORDS("systemctl", "is-failed", "--quiet", BACKUP_UNIT), NULL,
+			NULL, NULL) == 0)
+		finding_add(&doctor->list, FINDING_WARN, "backup",
+			"the last nightly backup has failed; see: journalctl -u " BACKUP_UNIT);
+}
+
+void doctor_host(struct doctor *doctor, bool serves)
+{
+	if (serves && doctor->status != NULL) {
+		check_routes(doctor);
+		check_second_port(doctor);
+		check_own_router(doctor);
+	}
+	check_backup(doctor);
+}
