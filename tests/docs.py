@@ -3,7 +3,7 @@
 current, and neither the pages nor the product's messages use the phrases in DIALECT.
 
     tests/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
-    tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md and the tables of deploy/docs/systems.md
+    tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md and the tables of systems.md, support.md and modes.md
 """
 
 import json
@@ -19,9 +19,11 @@ ROOT = Path(__file__).resolve().parent.parent
 MANUAL = ROOT / "deploy" / "docs"
 REFERENCE = MANUAL / "reference.md"
 SYSTEMS = MANUAL / "systems.md"
+SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 FROZEN = ROOT / "store" / "model" / "state" / "legacy_text.c"  # texts that older releases stored, which must not change
+STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not": "untested"}  # by the key `tried` of a recipe
 
 # Phrases that are not standard technical English, and what to write instead.
 DIALECT = {
@@ -126,18 +128,31 @@ def table(titles: list[str], rows: list[list[str]]) -> str:
     return lines[0] + "|---" * len(titles) + "|\n" + "".join(lines[1:])
 
 
-def systems_page(pxectl: Path) -> str:
-    """The page up to the end of its HTML comment, then tables of the shipped recipes; --dir hides those of this machine's site."""
+def shipped_recipes(pxectl: Path) -> list[dict[str, str]]:
+    """--dir hides the recipes of this machine's site."""
     done = subprocess.run([pxectl, "--dir", "/nonexistent", "-o", "json", "profile", "add-os", "--list"], text=True, capture_output=True, check=True)
     if done.stderr:
         sys.exit(done.stderr)
-    recipes = json.loads(done.stdout)["recipes"]
-    booting = [[f"`{each['name']}`", each["title"], "yes" if each["kind"] == "unattended" else "no", each["memory"], each["tried"],
-                each["tried_text"]] for each in recipes if each["kind"] != "refused"]
+    return list(json.loads(done.stdout)["recipes"])
+
+
+def systems_page(recipes: list[dict[str, str]]) -> str:
+    """The page up to the end of its HTML comment, then tables of the recipes."""
+    booting = [[f"`{each['name']}`", each["title"], "yes" if each["kind"] == "unattended" else "no", each["memory"]]
+               for each in recipes if each["kind"] != "refused"]
     refused = [[each["title"], each["refusal"]] for each in recipes if each["kind"] == "refused"]
     return (SYSTEMS.read_text().partition("-->")[0] + "-->\n\n## Systems that boot\n\n"
-            + table(["recipe", "system and medium", "unattended", "memory", "tried", "what ran"], booting)
+            + table(["recipe", "system and medium", "unattended", "memory"], booting)
             + "\n## Media that are recognised but cannot boot\n\n" + table(["medium", "why, and what to do"], refused))
+
+
+def support_page(recipes: list[dict[str, str]]) -> str:
+    """The page up to the end of its HTML comment, then what ran of each recipe. Recipes that were tested in the same way share a row."""
+    names: dict[tuple[str, str], list[str]] = {}
+    for each in sorted((each for each in recipes if each["kind"] != "refused"), key=lambda each: list(STATUS).index(each["tried"])):
+        names.setdefault((STATUS[each["tried"]], each["tried_text"]), []).append(f"`{each['name']}`")
+    rows = [[", ".join(group), status, text] for (status, text), group in names.items()]
+    return SUPPORT.read_text().partition("-->")[0] + "-->\n\n" + table(["recipe", "status", "what ran"], rows)
 
 
 def modes_page() -> str:
@@ -156,7 +171,8 @@ def main() -> int:
     build = Path(sys.argv[1]).resolve()
     reference = subprocess.run([build / "deploy" / "reference"], text=True, capture_output=True, check=True).stdout
     wrong = []
-    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(build / "ctl" / "pxectl")), (MODES, modes_page())):
+    recipes = shipped_recipes(build / "ctl" / "pxectl")
+    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page())):
         if "--write" in sys.argv:
             page.write_text(text)
         if page.read_text() != text:

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Which tests stand for which quirk of real firmware and clients: lists every row and the tests that name it ("FIELD 29" in a comment
-or docstring), and fails when a row has none.
+or docstring, or "FIELD6 5" for IPv6), and fails when a row has none. deploy/docs/clients.md describes the rows.
 
-usage: tests/field.py [ROW...]
+usage: tests/field.py [ROW...]      such as 29, or 6:5 for FIELD6 5
 """
 
 import re
@@ -78,14 +78,35 @@ ROWS = {
     "61": "transfers at a single port",
     "62": "unknown TFTP options",
     "63": "iPXE's shim requests /ipxe.efi",
+    "6:1": "the UUID in a DUID has either byte order",
+    "6:2": "the IAID changes, and does not identify the client",
+    "6:3": "UEFI gets a default router, so that it does not wait for a route",
+    "6:4": "a RELEASE does not end the lease",
+    "6:5": "every node replies to a RELEASE immediately",
+    "6:6": "the class PXEClient is never sent",
+    "6:7": "HTTP Boot gets the class HTTPClient",
+    "6:8": "boot firmware gets an address on a stateless link",
+    "6:9": "iPXE follows the first router advertisement",
+    "6:10": "one transaction id for SOLICIT and REQUEST",
+    "6:11": "iPXE waits for DHCPv4",
+    "6:12": "neighbour advertisements announce the new owner of a service address",
+    "6:13": "a TFTP transfer continues at the new owner",
+    "6:14": "GRUB's device has the address in brackets",
+    "6:15": "a REQUEST without an address; nothing follows the address in a reply",
+    "6:16": "a MAC address in a DUID does not identify the client",
+    "6:17": "rapid commit only where it is configured",
+    "6:18": "a request for a prefix gets NoPrefixAvail",
+    "6:19": "relays that do not send option 79",
+    "6:20": "many clients with one MAC address",
 }
 
 LEFT_OUT = {
     "27": "nothing that a server can do",
     "45": "Intel Macs of before 2018 only",
+    "6:11": "nothing that a server can do",
 }
 
-MENTION = re.compile(r"FIELD ((?:\d+[bc]?)(?:, ?(?:FIELD )?\d+[bc]?\b)*)")
+MENTION = re.compile(r"FIELD(6?) ((?:\d+[bc]?)(?:, ?(?:FIELD )?\d+[bc]?\b)*)")
 TEST = re.compile(r"^static void (\w+)\(|^def (test_\w+)\(")
 
 
@@ -110,7 +131,8 @@ def mentions():
         lines = path.read_text(errors="replace").splitlines()
         for number, line in enumerate(lines):
             for match in MENTION.finditer(line):
-                for row in re.findall(r"\d+[bc]?", match[1]):
+                for name in re.findall(r"\d+[bc]?", match[2]):
+                    row = f"6:{name}" if match[1] else name
                     place = f"{path.relative_to(TESTS)}: {test_near(lines, number)}"
                     if place not in found[row]:
                         found[row].append(place)
@@ -123,7 +145,8 @@ def main():
     wrong = [row for row in wanted if row not in ROWS]
     for row in [row for row in wanted if row in ROWS]:
         why = f"  (left out: {LEFT_OUT[row]})" if row in LEFT_OUT else "" if found[row] else "  NO TEST"
-        print(f"FIELD {row:4} {ROWS[row]}{why}")
+        family, _, name = row.rpartition(":")
+        print(f"FIELD{family:1} {name:3} {ROWS[row]}{why}")
         for place in found[row]:
             print(f"           {place}")
         if row not in LEFT_OUT and not found[row]:

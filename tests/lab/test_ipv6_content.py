@@ -97,7 +97,7 @@ s.send(b"\\0\\1missing\\0octet\\0")
 print(s.recv(100))""").stdout
 
 
-def test_scripts_name_the_nodes_by_ipv6(lab):
+def test_scripts_name_the_nodes_by_ipv6(lab):  # FIELD6 14
     node, ns = lab.nodes[1], lab.machine6.ns
     for server in (node.ip6, f"{link_local_of(lab, node)}%25eth0"):
         script = curl(ns, f"http://[{server}]/boot.ipxe").stdout
@@ -185,7 +185,7 @@ def test_other_interfaces_are_refused(lab):
 
 
 @pytest.mark.parametrize("source", ["global", pytest.param("link-local", marks=pytest.mark.full)])
-def test_a_tftp_transfer_continues_at_the_next_owner(lab, source):
+def test_a_tftp_transfer_continues_at_the_next_owner(lab, source):  # FIELD6 13
     machine, owner = lab.machine6, lab.holders(ipv6.SERVICE)[0]
     address = ipv6.derived(MAC) if source == "global" else f"{ipv6.link_local(machine.ns)}%eth0"
     out = machine.dir / f"moved-{source}"

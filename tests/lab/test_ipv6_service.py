@@ -101,7 +101,7 @@ def cut_off(node):
 
 @pytest.mark.full
 @pytest.mark.parametrize("loss", [drain, cut_off, kill])
-def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):
+def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):  # FIELD6 12
     """The kill comes last: a node that has just restarted may get an address and lose it again, which is a second move."""
     old = holder(lab, SERVICE)
     ping(machine)

@@ -99,8 +99,6 @@ def test_a_machine_boots_after_the_commands_of_the_readme(lab, tmp_path):
     assert marker["payload"] == "ok" and marker["ip"].startswith(("10.20.2.", "10.20.3.")), marker
     (tmp_path / "deploy").symlink_to(ROOT / "deploy")
     (tmp_path / "updater.iso").write_bytes(b"iso")
-    for profile in ("pve", "rocky9"):  # the examples change these
-        nodes["pxe2"].pxectl("profile", "add", profile, "--image", "debian12", "--kernel", "vmlinuz")
-    for _, command in [*commands("deploy/docs/machines.md"), *commands("deploy/docs/booting.md")]:
+    for _, command in [each for page in ("machines", "booting", "one-time-boots", "templates") for each in commands(f"deploy/docs/{page}.md")]:
         done = typed(nodes["pxe2"], command, tmp_path, check=False)
         assert done.returncode == 0 or done.returncode == 7 and "exist" in done.stderr, (command, done.returncode, done.stderr)

@@ -116,7 +116,7 @@ static void request_after_the_offer_is_answered_by_the_same_node_alone(void **st
 {
 	struct cluster *cluster = *state;
 	for (unsigned client = 1; client <= 20; client++) {
-		/* ROMs keep one xid: the REQUEST is no repeat of the DISCOVER. */
+		/* ROMs keep one xid: the REQUEST is no repeat of the DISCOVER (FIELD6 10). */
 		struct ask ask = {.type = DHCP4_DISCOVER, .client = client, .xid = 7};
 		size_t offered = 0, acked = 0;
 		assert_int_equal(broadcast(cluster, &ask, &offered), 1);
