@@ -1,6 +1,7 @@
 """The README's first cluster, command by command as it is written there: three nodes, and a machine boots. Then the pages on machines and on
 what they boot."""
 
+import contextlib
 import os
 import re
 import shutil
@@ -21,9 +22,9 @@ exec {bin}/ctl/pxectl --dir {dir}/etc "$@"
 """
 
 
-@pytest.fixture
-def lab():
-    name = f"pxr{os.getpid()}"
+@contextlib.contextmanager
+def segment(name):
+    """Three servers with the interface and the addresses of the manual's examples."""
     try:
         lab = make_lab(name, 3)
         for node in lab.nodes:
@@ -31,6 +32,15 @@ def lab():
             run("ip", "-n", node.ns, "link", "set", "eth0", "name", "eth1", "up")
             run("ip", "-n", node.ns, "addr", "flush", "dev", "eth1")
             run("ip", "-n", node.ns, "addr", "add", f"10.20.0.{10 + node.number}/22", "dev", "eth1")
+        yield lab
+    finally:
+        remove(name)
+
+
+@pytest.fixture
+def lab():
+    with segment(f"pxr{os.getpid()}") as lab:
+        for node in lab.nodes:
             tools = node.dir / "tools"
             tools.mkdir()
             for tool, text in (("sudo", SUDO), ("apt", APT), ("pxectl", PXECTL.format(dir=node.dir, bin=lab.bin))):
@@ -38,8 +48,6 @@ def lab():
                 (tools / tool).chmod(0o755)
         yield lab
         finish(lab)
-    finally:
-        remove(name)
 
 
 def commands(page):
