@@ -81,29 +81,43 @@ def serving_node(lab):
     return wait_for("a download", lambda: next((node for node in lab.living() if node.counters()["http_active"]), None))
 
 
-@pytest.mark.parametrize("firmware", ["bios", "uefi-secure"])
-def test_an_installation_survives_failures_and_ends_in_an_ssh_login(healthy, client, firmware):
+def finish_without_the_serving_node(lab, machine, rollout):
+    """Returns a node that is left."""
+    serving_node(lab).kill()
+    wait_for_reboot(machine)
+    assert "resuming at byte" in machine.console()
+    node = lab.living()[0]
+    assert "installed" in node.pxectl("boot", "show", machine.name, "--wait").stdout
+    assert "verifying /dev/vda" in node.pxectl("boot", "log", machine.name).stdout
+    assert "No problems found" in run("sgdisk", "--verify", machine.disk).stdout
+    assert lab.rollouts.states(rollout) == ["RESTARTING"]
+    return node
+
+
+def test_an_installation_survives_a_power_cut_and_the_loss_of_its_node(healthy):
+    """test_tutorial.py logs in to such a BIOS machine."""
     node = healthy.nodes[0]
-    node.pxectl("profile", "set", "debian", "--chain", "ipxe" if firmware == "bios" else "shim")
-    with machine_with_two_disks(healthy, firmware, "--var", "disk=size=1GB..") as machine:
+    node.pxectl("profile", "set", "debian", "--chain", "ipxe")
+    with machine_with_two_disks(healthy, "bios", "--var", "disk=size=1GB..") as machine:
         rollout = healthy.rollouts.start([machine.name], "debian", until_booted=True)
         machine.start()
         wait_for_writing(machine)
-        if firmware == "bios":
-            machine.stop()
-            assert node.json("boot", "show", machine.name)["state"] == "ONCE_CLAIMED"
-            os.truncate(machine.disk, 0)  # so that the next write shows
-            os.truncate(machine.disk, 2 << 30)
-            machine.start()
-            wait_for_writing(machine)
-        serving_node(healthy).kill()
-        wait_for_reboot(machine)
-        assert "resuming at byte" in machine.console()
-        node = healthy.living()[0]
-        assert "installed" in node.pxectl("boot", "show", machine.name, "--wait").stdout
-        assert "verifying /dev/vda" in node.pxectl("boot", "log", machine.name).stdout
-        assert "No problems found" in run("sgdisk", "--verify", machine.disk).stdout
-        assert healthy.rollouts.states(rollout) == ["RESTARTING"]
+        machine.stop()
+        assert node.json("boot", "show", machine.name)["state"] == "ONCE_CLAIMED"
+        os.truncate(machine.disk, 0)  # so that the next write shows
+        os.truncate(machine.disk, 2 << 30)
+        machine.start()
+        wait_for_writing(machine)
+        finish_without_the_serving_node(healthy, machine, rollout)
+
+
+def test_an_installation_with_secure_boot_survives_the_loss_of_its_node_and_ends_in_an_ssh_login(healthy, client):
+    healthy.nodes[0].pxectl("profile", "set", "debian", "--chain", "shim")
+    with machine_with_two_disks(healthy, "uefi-secure", "--var", "disk=size=1GB..") as machine:
+        rollout = healthy.rollouts.start([machine.name], "debian", until_booted=True)
+        machine.start()
+        wait_for_writing(machine)
+        node = finish_without_the_serving_node(healthy, machine, rollout)
 
         power_cycle(machine)
         assert client.udhcpc()

@@ -42,7 +42,7 @@ FULL_MACHINES = [
     "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",
     "test_erase_boot.test_restarts_count_as_tries_and_a_stale_node_does_not_install_again",
     "test_install_debian.test_the_installer_reports_a_mirror_that_it_cannot_reach",
-    "test_agent_boot.test_an_installation_survives_failures_and_ends_in_an_ssh_login[bios]",
+    "test_tutorial.test_the_tutorial_leads_to_an_ssh_login_and_through_a_node_failure",
     "test_agent_boot.test_an_ambiguous_rule_writes_nothing",
     "test_disks_boot.test_real_serial_numbers_and_a_real_controller_without_a_driver[agent]",
     "test_disks_boot.test_real_serial_numbers_and_a_real_controller_without_a_driver[recipe]",
