@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks the README and the manual against the product: every `pxectl` command and option exists, every link resolves, the generated pages are
-current, and neither the pages nor the product's messages use the phrases in DIALECT.
+current, the manual is not longer than WORDS_MAX, and neither the pages nor the product's messages use the phrases in DIALECT.
 
     tests/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md and the tables of systems.md, support.md and modes.md
@@ -21,6 +21,7 @@ REFERENCE = MANUAL / "reference.md"
 SYSTEMS = MANUAL / "systems.md"
 SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
+WORDS_MAX = 48000  # of the manual without the reference, as wc -w counts them
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 FROZEN = ROOT / "store" / "model" / "state" / "legacy_text.c"  # texts that older releases stored, which must not change
 STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not": "untested"}  # by the key `tried` of a recipe
@@ -123,6 +124,12 @@ def unlisted_pages() -> Iterator[str]:
             yield f"{index.relative_to(ROOT)} does not list {page.name}"
 
 
+def excess_words() -> Iterator[str]:
+    words = sum(len(page.read_text().split()) for page in MANUAL.glob("*.md") if page != REFERENCE)
+    if words > WORDS_MAX:
+        yield f"the manual has {words} words besides the reference, and may have {WORDS_MAX}: remove repetition, or move internals to a README"
+
+
 def table(titles: list[str], rows: list[list[str]]) -> str:
     lines = ["| " + " | ".join(cell.replace("|", "\\|") for cell in row) + " |\n" for row in [titles, *rows]]
     return lines[0] + "|---" * len(titles) + "|\n" + "".join(lines[1:])
@@ -177,7 +184,7 @@ def main() -> int:
             page.write_text(text)
         if page.read_text() != text:
             wrong.append(f"{page.relative_to(ROOT)} is not what the program prints: tests/docs.py {sys.argv[1]} --write")
-    wrong += [*wrong_wording(), *unlisted_pages()]
+    wrong += [*wrong_wording(), *unlisted_pages(), *excess_words()]
     for page in pages():
         wrong += wrong_links(page)
         wrong += wrong_commands(page, build / "ctl" / "pxectl")
