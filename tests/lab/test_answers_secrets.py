@@ -1,6 +1,7 @@
 """The shipped recipes with --secret. Each installer of test_answers.py takes its answers from the seed of a one-time boot, which then
-ends as a success. With PXE_ROOTS, real initrds of dracut and initramfs-tools carry the seed to the root file system."""
+ends as a success. A real initrd of initramfs-tools carries the seed to the root file system, and with PXE_ROOTS so does one of dracut."""
 
+import json
 import os
 import re
 import shutil
@@ -199,43 +200,72 @@ def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, t
     shutil.rmtree(root)
 
 
-# The stand-in for an installer: it reports whether the answer file has arrived.
+# The stand-in for an installer: it reports a success if the answer file has arrived.
 INIT = """#!/bin/sh
+modprobe virtio_net
 for card in /sys/class/net/e*; do ip link set "${card##*/}" up; ip address add %s/24 dev "${card##*/}"; done
 wget -O /run/install.sh %s && . /run/install.sh
-if grep -qF '%s' /run/pxecluster/%s; then report ok; else report failed "no seed in $(ls /run)"; fi
+if grep -qF '%s' /run/pxecluster/%s; then report ok; fi
+echo "the stand-in has finished"
 sleep 3600
 """
 
 
+def check_the_seed_reaches_the_root(lab, medium, answers, args, make_disk):
+    """`make_disk` takes the text of the stand-in, and returns the disk with the root file system."""
+    node, number = lab.nodes[0], next(lab.numbers)
+    name, mac = f"seed{number}", f"52:54:00:73:01:{number:02x}"
+    node.pxectl("image", "push", name, medium, timeout=600)
+    node.pxectl("profile", "add-os", name, *SECRET, "--args", f"{args} console=ttyS0 no_timer_check")
+    arm(node, name, mac, {"root_password_hash": HASH})
+    disk = make_disk(INIT % (node.json("host", "show", name)["ip"], f"http://{node.ip}/t/{mac}/install.sh", HASH, answers))
+    machine = lab.machine(name, mac, "bios", memory=768, disk=disk)
+    machine.start()
+    try:
+        wait_for("the stand-in", lambda: "the stand-in has finished" in machine.console(), timeout=1200, every=1)
+        assert ended(node, name)["state"] == "ONCE_DONE"
+    finally:
+        print(machine.last_words())
+        machine.stop()
+
+
+@pytest.mark.vm
+@pytest.mark.needs("cloud image")
+def test_initramfs_tools_carries_the_seed_to_the_root(bootable, tmp_path):
+    """The kernel, the initrd and the root file system are those of a Debian disk image."""
+    medium, disk = make_medium("ubuntu", tmp_path / "medium"), tmp_path / "disk"
+    run("qemu-img", "convert", "-O", "raw", run(ROOT / "tests/cloud-image", timeout=3600).stdout.strip(), disk)
+    root = f"{disk}?offset={512 * json.loads(run('sfdisk', '--json', disk).stdout)['partitiontable']['partitions'][0]['start']}"
+    run("debugfs", "-R", f"rdump /boot {tmp_path}", root)
+    for pattern, path in ("vmlinuz-*", "casper/vmlinuz"), ("initrd.img-*", "casper/initrd"):
+        shutil.move(next(tmp_path.glob(f"boot/{pattern}")), medium / path)
+
+    def make_disk(init):
+        (tmp_path / "init").write_text(init)
+        (tmp_path / "init").chmod(0o755)
+        run("debugfs", "-w", "-f", "-", root, input=f"write {tmp_path}/init stand-in\ncd usr/bin\nwrite {shutil.which('busybox')} wget\n")
+        return disk
+    check_the_seed_reaches_the_root(bootable, medium, "user-data", "boot=local root=LABEL=root fsck.mode=skip init=/stand-in", make_disk)
+    disk.unlink()
+
+
 @pytest.mark.vm
 @pytest.mark.skipif("PXE_ROOTS" not in os.environ, reason="left to --long")
-@pytest.mark.parametrize("recipe, answers, initrd, paths", [
-    ("rhel", "ks.cfg", "dracut.img", ("images/pxeboot/vmlinuz", "images/pxeboot/initrd.img")),
-    ("ubuntu", "user-data", "initrd.img-*", ("casper/vmlinuz", "casper/initrd"))], ids=["dracut", "initramfs-tools"])
-def test_a_real_initrd_carries_the_seed_to_the_root(bootable, tmp_path, recipe, answers, initrd, paths):
-    node, number = bootable.nodes[0], next(bootable.numbers)
-    name, mac = f"seed{number}", f"52:54:00:73:01:{number:02x}"
-    medium, root = make_medium(recipe, tmp_path / "medium"), tmp_path / "root"
+def test_dracut_carries_the_seed_to_the_root(bootable, tmp_path):
+    medium, root = make_medium("rhel", tmp_path / "medium"), tmp_path / "root"
     run("tar", "-C", tmp_path, "-xf", run(ROOT / "tests/root-tree", "bookworm", timeout=1800).stdout.strip(), "./boot", timeout=300)
-    for pattern, path in zip(("vmlinuz-*", initrd), paths):
+    for pattern, path in ("vmlinuz-*", "images/pxeboot/vmlinuz"), ("dracut.img", "images/pxeboot/initrd.img"):
         shutil.move(next(tmp_path.glob(f"boot/{pattern}")), medium / path)
-    node.pxectl("image", "push", name, medium, timeout=600)
-    node.pxectl("profile", "add-os", name, *SECRET, "--args", "root=/dev/vda rootfstype=squashfs console=ttyS0 no_timer_check")
-    arm(node, name, mac, {"root_password_hash": HASH})
     for folder in ("bin", "sbin", "etc", "dev", "proc", "sys", "run"):
         (root / folder).mkdir(parents=True)
     shutil.copy(shutil.which("busybox"), root / "bin")
     for program in ("sh", "cat", "grep", "ip", "ls", "sed", "sleep", "tr", "wget"):
         (root / "bin" / program).symlink_to("busybox")
     (root / "etc/os-release").write_text("ID=stand-in\n")
-    (root / "sbin/init").write_text(INIT % (node.json("host", "show", name)["ip"], f"http://{node.ip}/t/{mac}/install.sh", HASH, answers))
-    (root / "sbin/init").chmod(0o755)
-    run("mksquashfs", root, tmp_path / "disk", "-quiet")
-    machine = bootable.machine(name, mac, "bios", memory=768, disk=tmp_path / "disk")
-    machine.start()
-    try:
-        assert ended(node, name, timeout=1200, every=2)["state"] == "ONCE_DONE"
-    finally:
-        print(machine.last_words())
-        machine.stop()
+
+    def make_disk(init):
+        (root / "sbin/init").write_text(init)
+        (root / "sbin/init").chmod(0o755)
+        run("mksquashfs", root, tmp_path / "disk", "-quiet")
+        return tmp_path / "disk"
+    check_the_seed_reaches_the_root(bootable, medium, "ks.cfg", "root=/dev/vda rootfstype=squashfs", make_disk)
