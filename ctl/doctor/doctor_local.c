@@ -14,6 +14,7 @@
 #include "proto/rule/defaults.h"
 #include "proto/wire/dhcp4.h"
 #include "proto/wire/dhcp6.h"
+#include "proto/wire/syslog.h"
 
 #include <errno.h>
 #include <ifaddrs.h>
@@ -236,7 +237,8 @@ static void check_ports(struct doctor *doctor)
 }
 
 /* Only what another program takes from us is worth a word: the node serves all else without. */
-static void check_nfs_port(struct doctor *doctor, int protocol, uint16_t port, const char *what)
+static void check_optional_port(
+	struct doctor *doctor, int protocol, uint16_t port, const char *what, const char *effect)
 {
 	char holder[128], name[48];
 
@@ -254,23 +256,29 @@ static void check_nfs_port(struct doctor *doctor, int protocol, uint16_t port, c
 		/* rpcbind tells clients our port; systemd has it open for rpcbind. */
 		finding_add(&doctor->list, FINDING_OK, name, "%s: %s", what, holder);
 	} else {
-		finding_add(&doctor->list, FINDING_WARN, name,
-			"%s: in use by %s, so images cannot be mounted from this node: stop it, or "
-			"leave NFS to it: pxectl cluster set nfs=no",
-			what, holder);
+		finding_add(&doctor->list, FINDING_WARN, name, "%s: in use by %s, so %s", what,
+			holder, effect);
 	}
 }
 
-static void check_nfs(struct doctor *doctor)
+static void check_optional_ports(struct doctor *doctor)
 {
+	static const char no_nfs[] = "images cannot be mounted from this node: stop it, or leave "
+				     "NFS to it: pxectl cluster set nfs=no";
+	static const char no_log[] = "pxectl boot log lacks the lines sent to it: make that "
+				     "program leave the port, or run: pxectl cluster set syslog=no";
 	const Pxe__ObjectList *list;
 
 	if (doctor->status == NULL || is_witness(doctor) ||
 		client_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &list) != CTL_OK)
 		return;
 	if (list->settings != NULL && toggle_is_on(list->settings->nfs, DEFAULT_NFS)) {
-		check_nfs_port(doctor, IPPROTO_TCP, LOCAL_NFS_PORT, "NFS");
-		check_nfs_port(doctor, IPPROTO_UDP, LOCAL_MAP_PORT, "port mapper");
+		check_optional_port(doctor, IPPROTO_TCP, LOCAL_NFS_PORT, "NFS", no_nfs);
+		check_optional_port(doctor, IPPROTO_UDP, LOCAL_MAP_PORT, "port mapper", no_nfs);
+	}
+	if (list->settings != NULL && toggle_is_on(list->settings->syslog, DEFAULT_SYSLOG)) {
+		check_optional_port(doctor, IPPROTO_UDP, SYSLOG_PORT, "syslog by UDP", no_log);
+		check_optional_port(doctor, IPPROTO_TCP, SYSLOG_PORT, "syslog by TCP", no_log);
 	}
 }
 
@@ -450,7 +458,7 @@ void doctor_local(struct doctor *doctor)
 	check_interface(doctor);
 	check_daemon(doctor);
 	check_ports(doctor);
-	check_nfs(doctor);
+	check_optional_ports(doctor);
 	check_disk(doctor);
 	check_clock(doctor);
 	check_segment(doctor);

@@ -54,6 +54,7 @@ static void count_nfs(struct daemon *daemon, admin_count_cb *count, void *into)
 
 static void count_syslog(struct daemon *daemon, admin_count_cb *count, void *into)
 {
+	struct syslog_tcp_stats tcp = syslog_tcp_get_stats(syslog_server_tcp(daemon->syslog));
 	struct syslog_server_stats stats = {0};
 
 	syslog_server_get_stats(daemon->syslog, &stats);
@@ -62,6 +63,8 @@ static void count_syslog(struct daemon *daemon, admin_count_cb *count, void *int
 	count(into, "syslog_left_out", stats.left_out);
 	count(into, "syslog_over_limit", stats.over_limit);
 	count(into, "syslog_empty", stats.empty);
+	count(into, "syslog_connections_active", tcp.connections);
+	count(into, "syslog_tcp_throttled", tcp.throttled);
 }
 
 static void count_confined(struct daemon *daemon, admin_count_cb *count, void *into)
@@ -69,6 +72,7 @@ static void count_confined(struct daemon *daemon, admin_count_cb *count, void *i
 	count(into, "http_wrong_interface", confine_refused(daemon->confine, CONFINE_HTTP));
 	count(into, "tftp_wrong_interface", confine_refused(daemon->confine, CONFINE_TFTP));
 	count(into, "nfs_wrong_interface", confine_refused(daemon->confine, CONFINE_NFS));
+	count(into, "syslog_wrong_interface", confine_refused(daemon->confine, CONFINE_SYSLOG));
 }
 
 static void count_neighbours(struct daemon *daemon, admin_count_cb *count, void *into)

@@ -12,9 +12,15 @@
 static uint64_t connection_changes(void *ctx)
 {
 	const struct daemon *daemon = ctx;
+	uint64_t changes = 0;
 
-	return (daemon->http == NULL ? 0 : http_server_connection_changes(daemon->http)) +
-	       (daemon->nfs == NULL ? 0 : nfs_server_connection_changes(daemon->nfs));
+	if (daemon->http != NULL)
+		changes += http_server_connection_changes(daemon->http);
+	if (daemon->nfs != NULL)
+		changes += nfs_server_connection_changes(daemon->nfs);
+	if (daemon->syslog != NULL)
+		changes += syslog_tcp_get_stats(syslog_server_tcp(daemon->syslog)).changes;
+	return changes;
 }
 
 static size_t connections(void *ctx, struct tcp_connection *ret_list, size_t max)
@@ -28,6 +34,10 @@ static size_t connections(void *ctx, struct tcp_connection *ret_list, size_t max
 		count = http_server_get_connections(daemon->http, ret_list, max);
 	if (daemon->nfs != NULL)
 		count += nfs_server_get_connections(daemon->nfs, ret_list + count, max - count);
+	/* rsyslog loses the line that it writes to a connection that the next owner does not know. */
+	if (daemon->syslog != NULL)
+		count += syslog_tcp_get_connections(
+			syslog_server_tcp(daemon->syslog), ret_list + count, max - count);
 	return count;
 }
 

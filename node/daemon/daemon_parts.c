@@ -125,6 +125,7 @@ static int open_syslog(struct daemon *daemon)
 	struct syslog_server_config config = {.loop = &daemon->loop,
 		.replica = daemon->replica,
 		.events = daemon->events,
+		.confine = daemon->confine,
 		.observed = daemon->observed,
 		.timelines = daemon->timelines};
 
@@ -367,11 +368,11 @@ static const struct part {
 		{close_puller, close_intake, close_content}},
 	{"the machine inventory", FULL_NODES, open_machines, 14, {close_machines}},
 	{"the boot timelines", FULL_NODES, open_timelines, 13, {close_timelines}},
-	{"the syslog server", FULL_NODES, open_syslog, 12, {close_syslog}},
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
 	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
 	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
 	{NULL, FULL_NODES, open_neighbours, 11, {close_neighbours}},
+	{"the syslog server", FULL_NODES, open_syslog, 10, {close_syslog}},
 	{NULL, FULL_NODES, open_http, 10, {close_http}},
 	{NULL, ALL_NODES, open_https, 9, {close_https}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},

@@ -289,7 +289,7 @@ static const struct field fields[] = {
 		.help = "item that the built-in menu preselects: local (the disk), or a profile "
 			"that erases no disk"},
 	{OF(SETTINGS), "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO_OR(DEFAULT_SYSLOG),
-		.help = "receive log lines from machines on UDP port 514"},
+		.help = "receive log lines from machines on UDP and TCP port 514"},
 	{OF(SETTINGS), "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO_OR(DEFAULT_NFS), .level = 2,
 		.help = "images can be mounted from the nodes by NFS"},
 	{OF(SETTINGS), "boot_interface_only", "boot_interface_only", "boot-interface-only",

@@ -460,6 +460,7 @@ TABLE = """table inet pxecluster {
 \t\tip saddr @service tcp sport 80 tcp flags rst,ack / rst,ack tcp sequence 0 counter drop
 \t\tip saddr @service tcp sport 2049 tcp flags rst,ack / rst,ack tcp sequence 0 counter drop
 \t\tip saddr @service tcp sport 111 tcp flags rst,ack / rst,ack tcp sequence 0 counter drop
+\t\tip saddr @service tcp sport 514 tcp flags rst,ack / rst,ack tcp sequence 0 counter drop
 \t}
 }
 """

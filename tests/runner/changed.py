@@ -72,7 +72,7 @@ TABLE = {
     "node/manage/rollout": [*SIM, *lab("rollout")],
     "node/failover/segment": [*SIM, *lab("service networks interfaces ipv6_service")],
     "node/failover/service_ip": [*SIM, *lab("matrix_failover service ipv6_service takeover drain unit")],
-    "node/tracking/syslog": ["corpus/syslog", *lab("seeing ipv6_content")],
+    "node/tracking/syslog": ["corpus/syslog", *lab("seeing ipv6_content syslog")],
     "node/manage/task": lab("api_tasks page_jobs power"),
     "node/files/tftp": lab("takeover personal damage drain hostile ipv6_content"),
     "node/tracking/timeline": lab("seeing stages top storm_reports"),

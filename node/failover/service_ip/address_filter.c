@@ -4,6 +4,7 @@
 #include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
 #include "proto/wire/nfs.h"
+#include "proto/wire/syslog.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -126,6 +127,7 @@ int address_filter_set(
 			add_reset_rule(&batch, family, https_port);
 		add_reset_rule(&batch, family, NFS_PORT);
 		add_reset_rule(&batch, family, NFS_PORTMAP_PORT);
+		add_reset_rule(&batch, family, SYSLOG_PORT);
 	}
 	return nft_commit(&batch);
 }

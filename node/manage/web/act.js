@@ -29,7 +29,7 @@ const releaseQuestion = (lease) => ({
 });
 
 const syslogQuestion = () => ({
-	title: "Collect the logs of installers", yes: "Collect them", text: "The nodes then receive log lines from machines on UDP port 514.",
+	title: "Collect the logs of installers", yes: "Collect them", text: "The nodes then receive log lines from machines on UDP and TCP port 514.",
 	run: async () => {
 		await ask("/settings", {method: "PATCH", body: {syslog: "TOGGLE_YES"}});
 		return "The nodes collect logs.";

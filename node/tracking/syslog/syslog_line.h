@@ -1,4 +1,4 @@
-/* node/tracking/syslog/syslog_line.h: a datagram of a log, and how many of them one sender may send. Pure;
+/* node/tracking/syslog/syslog_line.h: a message of a log, and how many of them one sender may send. Pure;
  * the bytes come from strangers.
  *
  * Read are RFC 5424 and what RFC 3164 describes, with and without a host name (busybox leaves it

@@ -2,6 +2,7 @@
 
 #include "node/log/log.h"
 #include "node/tracking/machines/machines_who.h"
+#include "node/tracking/syslog/syslog_frame.h"
 #include "node/tracking/syslog/syslog_line.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
@@ -20,7 +21,6 @@
 #define TICK_MS     1000
 #define AGAIN_TICKS 30 /* between two tries to get the port */
 #define BATCH       32
-#define LINE_BYTES  2048 /* of a longer one the rest is cut off */
 
 struct listener {
 	struct syslog_server *server;
@@ -28,17 +28,24 @@ struct listener {
 	int fd;
 };
 
+/* The attempts to open a port, which the host's own syslog daemon may have. */
+struct attempts {
+	unsigned wait; /* ticks until the next one */
+	bool has_failed;
+};
+
 struct syslog_server {
 	struct syslog_server_config config;
 	uv_timer_t tick;
 	struct listener *listener4, *listener6; /* NULL: the port is not open */
-	unsigned wait;                          /* ticks until the port is tried again */
-	bool told;                              /* that it cannot be had */
-	uint64_t second;                        /* of the loop's clock, and the lines in it */
+	struct syslog_tcp *tcp;
+	ipaddr address6; /* 0: IPv6 is not served */
+	struct attempts udp4, tcp4, tcp6;
+	uint64_t second; /* of the loop's clock, and the lines in it */
 	unsigned lines;
 	struct syslog_rate rate;
 	struct syslog_server_stats stats;
-	uint8_t buffer[BATCH][LINE_BYTES];
+	uint8_t buffer[BATCH][SYSLOG_MESSAGE_BYTES];
 };
 
 /* Whose address is it? */
@@ -89,21 +96,38 @@ static bool is_over(struct syslog_server *server)
 	return true;
 }
 
-static void take(struct syslog_server *server, ipaddr ip, const uint8_t *data, size_t bytes)
+static void take_message(void *ctx, ipaddr ip, const uint8_t *data, size_t bytes)
 {
+	struct syslog_server *server = ctx;
 	struct syslog_line line;
 
-	if (!syslog_rate_allows(&server->rate, ip, uv_now(server->config.loop)) ||
-		is_over(server)) {
-		server->stats.left_out++;
-		return;
-	}
 	if (!syslog_line_parse(data, bytes, &line)) {
 		server->stats.empty++;
 		return;
 	}
 	/* That something went wrong is worth a word. */
 	post(server, ip, line.severity <= 4 ? syslog_line_severity(line.severity) : "", line.text);
+}
+
+static void take_datagram(
+	struct syslog_server *server, ipaddr ip, const uint8_t *data, size_t bytes)
+{
+	if (!syslog_rate_allows(&server->rate, ip, uv_now(server->config.loop)) || is_over(server))
+		server->stats.left_out++;
+	else
+		take_message(server, ip, data, bytes);
+}
+
+/* A refused connection counts as one dropped line. */
+static bool admit_sender(void *ctx, ipaddr ip)
+{
+	struct syslog_server *server = ctx;
+	struct event event = {0};
+
+	if (find_sender(server, ip, &event))
+		return true;
+	server->stats.unknown++;
+	return false;
 }
 
 static void on_readable(uv_poll_t *handle, int status, int events)
@@ -120,7 +144,7 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 		return;
 	memset(message, 0, sizeof message);
 	for (size_t i = 0; i < BATCH; i++) {
-		part[i] = (struct iovec){server->buffer[i], LINE_BYTES};
+		part[i] = (struct iovec){server->buffer[i], SYSLOG_MESSAGE_BYTES};
 		message[i].msg_hdr.msg_iov = &part[i];
 		message[i].msg_hdr.msg_iovlen = 1;
 		message[i].msg_hdr.msg_name = &from[i];
@@ -128,7 +152,8 @@ static void on_readable(uv_poll_t *handle, int status, int events)
 	}
 	count = recvmmsg(listener->fd, message, BATCH, MSG_DONTWAIT, NULL);
 	for (int i = 0; i < count; i++)
-		take(server, net_address_ip(&from[i].any), server->buffer[i], message[i].msg_len);
+		take_datagram(server, net_address_ip(&from[i].any), server->buffer[i],
+			message[i].msg_len);
 }
 
 /* ---- the port, as the settings say */
@@ -177,6 +202,7 @@ static bool is_enabled(const struct syslog_server *server)
 
 int syslog_server_set_ip6(struct syslog_server *server, ipaddr address)
 {
+	server->address6 = address;
 	if (address == 0 || !is_enabled(server))
 		stop_listening(&server->listener6);
 	else if (server->listener6 == NULL)
@@ -184,31 +210,56 @@ int syslog_server_set_ip6(struct syslog_server *server, ipaddr address)
 	return 0;
 }
 
-static void complain(struct syslog_server *server, int rc)
+static bool is_due(struct attempts *attempts)
 {
-	char holder[128] = "";
-
-	if (rc == -EADDRINUSE)
-		(void)port_holder(IPPROTO_UDP, server->config.port, holder, sizeof holder);
-	log_warn("cannot receive syslog messages on UDP port %u: %s%s%s; stop that program, or "
-		 "disable syslog: pxectl cluster set syslog=no",
-		server->config.port, strerror(-rc), holder[0] != '\0' ? ", in use by " : "",
-		holder);
+	return attempts->wait == 0 || --attempts->wait == 0;
 }
 
-static void open_port(struct syslog_server *server)
+/* Logs a success, and the first of a series of failures. */
+static void record_attempt(
+	const struct syslog_server *server, struct attempts *attempts, int protocol, int rc)
 {
-	int rc = listen_on(server, INADDR_ANY, &server->listener4);
+	const char *name = protocol == IPPROTO_UDP ? "UDP" : "TCP";
+	const char *family = attempts == &server->tcp6 ? " for IPv6" : "";
+	char holder[128] = "";
 
-	if (rc != 0) {
-		if (!server->told)
-			complain(server, rc);
-		server->told = true;
-		server->wait = AGAIN_TICKS;
-		return;
+	if (rc == 0) {
+		log_info("receiving syslog messages on %s port %u%s", name, server->config.port,
+			family);
+	} else if (!attempts->has_failed) {
+		if (rc == -EADDRINUSE)
+			(void)port_holder(protocol, server->config.port, holder, sizeof holder);
+		log_warn("cannot receive syslog messages on %s port %u%s: %s%s%s; stop that "
+			 "program, or disable syslog: pxectl cluster set syslog=no",
+			name, server->config.port, family, strerror(-rc),
+			holder[0] != '\0' ? ", in use by " : "", holder);
 	}
-	server->told = false;
-	log_info("receiving syslog messages on UDP port %u", server->config.port);
+	*attempts = (struct attempts){.wait = rc != 0 ? AGAIN_TICKS : 0, .has_failed = rc != 0};
+}
+
+static void follow_udp4(struct syslog_server *server, bool is_wanted)
+{
+	if (!is_wanted) {
+		stop_listening(&server->listener4);
+		server->udp4 = (struct attempts){0};
+	} else if (server->listener4 == NULL && is_due(&server->udp4)) {
+		record_attempt(server, &server->udp4, IPPROTO_UDP,
+			listen_on(server, INADDR_ANY, &server->listener4));
+	}
+}
+
+static void follow_tcp(struct syslog_server *server, bool is6, bool is_wanted)
+{
+	struct attempts *attempts = is6 ? &server->tcp6 : &server->tcp4;
+	ipaddr address = is6 ? server->address6 : INADDR_ANY;
+
+	if (!is_wanted) {
+		syslog_tcp_stop(server->tcp, is6);
+		*attempts = (struct attempts){0};
+	} else if (!syslog_tcp_is_listening(server->tcp, is6) && is_due(attempts)) {
+		record_attempt(server, attempts, IPPROTO_TCP,
+			syslog_tcp_listen(server->tcp, address, &server->config.port));
+	}
 }
 
 static void tell_left_out(struct syslog_server *server)
@@ -227,15 +278,12 @@ static void tell_left_out(struct syslog_server *server)
 static void on_tick(uv_timer_t *timer)
 {
 	struct syslog_server *server = timer->data;
+	bool is_on = is_enabled(server);
 
 	tell_left_out(server);
-	if (!is_enabled(server)) {
-		stop_listening(&server->listener4);
-		server->wait = 0;
-		server->told = false;
-	} else if (server->listener4 == NULL && (server->wait == 0 || --server->wait == 0)) {
-		open_port(server);
-	}
+	follow_udp4(server, is_on);
+	follow_tcp(server, false, is_on);
+	follow_tcp(server, true, is_on && server->address6 != 0);
 }
 
 /* ---- open and close */
@@ -246,6 +294,16 @@ int syslog_server_open(const struct syslog_server_config *config, struct syslog_
 
 	assert(config != NULL && config->loop != NULL && config->replica != NULL &&
 		config->events != NULL && config->timelines != NULL && ret_server != NULL);
+	const struct syslog_tcp_config tcp = {.loop = config->loop,
+		.confine = config->confine,
+		.ctx = server,
+		.admits = admit_sender,
+		.on_message = take_message};
+	int rc = syslog_tcp_open(&tcp, &server->tcp);
+	if (rc != 0) {
+		free(server);
+		return rc;
+	}
 	server->config = *config;
 	server->config.port = config->port != 0 ? config->port : SYSLOG_PORT;
 	uv_timer_init(config->loop, &server->tick);
@@ -261,11 +319,17 @@ void syslog_server_get_stats(
 	*ret_stats = server->stats;
 }
 
+const struct syslog_tcp *syslog_server_tcp(const struct syslog_server *server)
+{
+	return server->tcp;
+}
+
 void syslog_server_close(struct syslog_server *server)
 {
 	if (server != NULL) {
 		stop_listening(&server->listener4);
 		stop_listening(&server->listener6);
+		syslog_tcp_close(server->tcp);
 		uv_close((uv_handle_t *)&server->tick, on_closed);
 	}
 }
