@@ -1,5 +1,5 @@
 # Functions for an installer's scripts: report, fetch, store_join_token, one_disk and wipe_disk.
-# Source this file.
+# A kickstart also uses anaconda_error and watch_anaconda. Source this file.
 #
 # POSIX sh, also BusyBox ash. It needs sed, tr, readlink, dd, and curl or wget. Each function runs in
 # a subshell, so it changes none of the caller's variables, and works with and without `set -eu`.
@@ -561,3 +561,58 @@ wipe_disk() (
 	report failed "$problem" || true
 	exit 1
 )
+
+# ---- Anaconda
+
+# anaconda_error: print the error that stopped Anaconda. This is the last critical entry of its log,
+# without the frames of the traceback, or else the last error. An entry may have several lines.
+anaconda_error() (
+	text='' level='' state=other
+	while IFS= read -r line; do
+		case $state:$level:$line in
+		*:??:??:??,???\ CRT\ * | *:ERR:??:??:??,???\ ERR\ * | *::??:??:??,???\ ERR\ *)
+			line=${line#* } state=message text=''
+			level=${line%% *} line=${line#*: }
+			;;
+		*:??:??:??,???\ *) state=other ;;
+		esac
+		case $state:$line in
+		other:* | message: | frames: | frames:\ *) ;;
+		message:Traceback\ *) state=frames ;;
+		frames:*) state=message text=$(printf '%s\n' "$line" | sed 's/^[A-Za-z0-9_.]*\.\([A-Z]\)/\1/') ;;
+		*) text="${text:+$text }$line" ;;
+		esac
+	done 2>/dev/null </tmp/anaconda.log || true
+	printf '%s\n' "${text:-no error was logged; see /tmp/anaconda.log on the machine}" | tr -s ' '
+)
+
+# Print the log entry about a failed script that has --erroronfail. Returns 1 if there is none. Since
+# RHEL 10, a separate process runs the scripts, and logs to /tmp/syslog.
+pxe_fatal_script() {
+	grep -hos 'Error code [0-9-]* running the kickstart script at line [0-9]*' /tmp/anaconda.log /tmp/syslog |
+		while read -r entry; do
+			sed -n "${entry##* }p" /run/install/ks.cfg | grep -q '^%.* --erroronfail' && echo "$entry"
+		done | grep -m 1 .
+}
+
+# watch_anaconda: report the failures for which Anaconda does not run %onerror: an invalid kickstart,
+# and a failed script. Call it at the end of %pre. It continues in the background.
+watch_anaconda() {
+	(
+		set +e
+		trap '' HUP
+		text=
+		while [ -z "$text" ] && [ -e /tmp/anaconda.log ]; do
+			sleep 2
+			if ! grep -Eq '^[0-9:,]+ ERR [a-z.]*kickstart\.parsing: ' /tmp/anaconda.log; then
+				text=$(pxe_fatal_script)
+			elif [ -d /run/pxecluster ]; then
+				# The rest of the message may quote a secret.
+				text=$(anaconda_error | sed 's/:.*//')
+			else
+				text=$(anaconda_error)
+			fi
+		done
+		[ -z "$text" ] || report failed "Anaconda: $text"
+	) </dev/null >/dev/null 2>&1 &
+}
