@@ -13,7 +13,7 @@ import yaml
 from conftest import ROOT
 from installer_shell import InstallerShell
 
-from lab import LabError, wait_for
+from lab import LabError, run, wait_for
 
 pytestmark = pytest.mark.full
 
@@ -281,6 +281,13 @@ def test_an_installer_that_cannot_select_a_disk_gets_no_answers_without_one(targ
         machine.template(name)
     machine.node.pxectl("host", "set", machine.client.name, "--var", "disk=sda")
     assert "sda" in machine.template(name)
+
+
+@pytest.mark.parametrize("recipe", ["fedora-coreos", "flatcar"])
+def test_ignition_accepts_both_configs(target, recipe):
+    machine = target(recipe, AWKWARD)
+    for name in ("live.ign", "config.ign"):
+        assert run("ignition-validate", "-", input=machine.template(name)).stdout == ""
 
 
 @pytest.mark.parametrize("recipe, program", [("fedora-coreos", "coreos-installer"), ("flatcar", "flatcar-install")])

@@ -30,7 +30,7 @@ vars:
   join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
 memory: 4G
 tried: answers
-tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer, also with secrets."
+tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer, also with secrets. CoreOS did not run."
 sources:
   - "Fedora CoreOS documentation: Live-booting via PXE and iPXE"
   - "coreos-installer: coreos-installer-service and its systemd units"

@@ -25,7 +25,7 @@ note: >-
   downloads that file from Flatcar's servers.
 memory: 4G
 tried: answers
-tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer."
+tried_text: "ignition-validate accepts both configs, and the script ran in a chroot with a stub installer. Flatcar did not run."
 sources:
   - "Flatcar documentation: Installing to disk; Startup process"
   - "Flatcar: flatcar-install, minimal-init"

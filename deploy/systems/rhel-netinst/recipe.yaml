@@ -33,8 +33,10 @@ vars:
   timezone: {default: UTC, help: "time zone"}
 note: This medium has no packages. Set the variable mirror, or push the DVD instead.
 memory: 4G
-tried: answers
-tried_text: "ksvalidator accepts the kickstart for RHEL 7 to 10 and Fedora 43, and its scripts ran in a chroot, also with secrets. The installer did not run."
+tried: not
+tried_text: >-
+  The kickstart's scripts ran in a chroot, with secrets. Debian's dnf installed test packages from the
+  mirror. Neither Anaconda nor a kickstart validator ran.
 sources:
   - "Anaconda: Boot options; kickstart.py, modules/boss/installation.py"
   - "pykickstart: parser.py"

@@ -34,8 +34,10 @@ vars:
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
 memory: 4G
-tried: answers
-tried_text: "ksvalidator accepts the kickstart for RHEL 7 to 10 and Fedora 43, and its scripts ran in a chroot, also with secrets. The installer did not run."
+tried: not
+tried_text: >-
+  The kickstart's scripts ran in a chroot, also with secrets. Debian's dnf installed test packages from the
+  image, and its rsyslog sent a log as Anaconda's does. Neither Anaconda nor a kickstart validator ran.
 sources:
   - "Anaconda: Boot options; kickstart.py, modules/boss/installation.py"
   - "pykickstart: parser.py"

@@ -9,6 +9,6 @@ note: >-
   wimboot --from FILE.
 memory: 2G
 tried: not
-tried_text: "It has not been tried with Windows. wimboot started a stand-in boot manager in QEMU."
+tried_text: "It has not been tried with Windows. Only recognition and the profile were tested, with a stand-in medium."
 sources:
   - "Sources of wimboot 2.9.0"

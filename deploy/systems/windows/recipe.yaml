@@ -28,8 +28,8 @@ obtain: "Download the x64 ISO from Microsoft, then: pxectl image push windows FI
 memory: 4G
 tried: not
 tried_text: >-
-  It has not been tried with Windows. wimboot started a stand-in boot manager in QEMU, and
-  install.cmd ran under Wine with stand-ins for the Windows tools.
+  It has not been tried with Windows. install.cmd ran under Wine with stand-ins for the Windows tools.
+  The test with wimboot in QEMU runs only on request, because Debian has no package of wimboot.
 sources:
   - "Sources of wimboot 2.9.0"
   - "Microsoft: Windows Setup Automation Overview"
