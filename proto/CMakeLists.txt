@@ -40,7 +40,7 @@ pxe_library(pxe_download DIRS download LIBS pxe_base PkgConfig::CURL)
 pxe_library(pxe_template DIRS template LIBS pxe_base)
 
 # What an object of the configuration may say, for nodes that refuse by it and for pxectl that tells it first.
-pxe_library(pxe_rule DIRS rule LIBS pxe_msg pxe_pb pxe_wire pxe_template)
+pxe_library(pxe_rule DIRS rule LIBS pxe_msg pxe_pb pxe_wire pxe_template pxe_yaml)
 
 # Fields as text, for commands, site files, forms and the audit.
 pxe_library(pxe_value DIRS value LIBS pxe_rule pxe_cred)

@@ -7,17 +7,21 @@
 #include "proto/host/process.h"
 #include "proto/value/edit_message.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <jansson.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
-#define UBUNTU_ROOT_LABEL "cloudimg-rootfs" /* by which every release finds its root */
-#define SETTLE_MS         5000              /* controllers find their disks in the background */
+#define SETTLE_MS 5000 /* controllers find their disks in the background */
 
 /* All namespaces of an NVMe drive claim its link by-id/nvme-MODEL_SERIAL, so that is a last resort. */
 #define LINKS "/dev/disk/{by-id/nvme-{eui,uuid}.*,by-path/*-nvme-*,by-id/*,by-path/*}"
+
+#define COLUMNS                                                                                    \
+	"NAME,PKNAME,TYPE,SIZE,RO,ROTA,TRAN,MODEL,SERIAL,LABEL,UUID,PARTLABEL,PARTUUID,PTUUID"
 
 static const char *text_of(const json_t *device, const char *key)
 {
@@ -31,8 +35,7 @@ static json_t *read_devices(struct job *job)
 {
 	free(job_run(job, PROCESS_WORDS("udevadm", "settle")));
 	char *output = job_run(
-		job, PROCESS_WORDS("lsblk", "--json", "--list", "--bytes", "--output",
-			     "NAME,PKNAME,TYPE,SIZE,RO,ROTA,TRAN,MODEL,SERIAL,PTUUID,LABEL"));
+		job, PROCESS_WORDS("lsblk", "--json", "--list", "--bytes", "--output", COLUMNS));
 	for (char *at = output; *at != '\0'; at++) /* labels need not be UTF-8 */
 		if ((unsigned char)*at > '~')
 			*at = '_';
@@ -155,22 +158,60 @@ void disks_check_local(struct job *job, const char *name)
 			name);
 }
 
-void disks_check_unique(struct job *job, const char *path, const char *table_id, const char *label)
+/* What udev has found on the disk and on the partitions that the kernel sees in it. */
+static void add_listed_names(const json_t *devices, const char *disk, struct names *names)
+{
+	for (size_t i = 0; i < json_array_size(devices); i++) {
+		const json_t *device = json_array_get(devices, i);
+
+		if (strcmp(text_of(device, "name"), disk) != 0 &&
+			strcmp(text_of(device, "pkname"), disk) != 0)
+			continue;
+		names_add(names, NAME_LABEL, text_of(device, "label"));
+		names_add(names, NAME_UUID, text_of(device, "uuid"));
+		names_add(names, NAME_PARTITION_LABEL, text_of(device, "partlabel"));
+		names_add(names, NAME_PARTITION_UUID, text_of(device, "partuuid"));
+		names_add(names, NAME_TABLE_ID, text_of(device, "ptuuid"));
+	}
+}
+
+/* The installed system may assemble arrays and activate logical volumes, which the agent's udev does
+ * not. A disk that cannot be opened is no reason to stop: that system cannot use it either. */
+static void add_scanned_names(struct job *job, const json_t *disk, struct names *names)
+{
+	char *path = mem_printf("/dev/%s", text_of(disk, "name"));
+	struct volume volume = {.fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC),
+		.bytes = (uint64_t)json_integer_value(json_object_get(disk, "size"))};
+
+	if (volume.fd >= 0) {
+		names_scan(names, &volume);
+		close(volume.fd);
+	} else if (volume.bytes > 0) {
+		job_log(job, "cannot check the labels on %s: %s", path, strerror(errno));
+	}
+	free(path);
+}
+
+void disks_check_unique(struct job *job, const char *path, const struct names *names)
 {
 	json_t *devices = read_devices(job);
 
 	for (size_t i = 0; i < json_array_size(devices); i++) {
 		const json_t *device = json_array_get(devices, i);
-		const char *disk =
-			text_of(device, text_of(device, "pkname")[0] != '\0' ? "pkname" : "name");
+		const char *disk = text_of(device, "name");
+		struct names found = {0};
 
-		if (strcmp(disk, path + strlen("/dev/")) != 0 &&
-			(strcasecmp(text_of(device, "ptuuid"), table_id) == 0 ||
-				strcasecmp(text_of(device, "label"), label) == 0 ||
-				strcmp(text_of(device, "label"), UBUNTU_ROOT_LABEL) == 0))
+		if (text_of(device, "pkname")[0] != '\0' ||
+			strcmp(disk, path + strlen("/dev/")) == 0)
+			continue;
+		add_listed_names(devices, disk, &found);
+		add_scanned_names(job, device, &found);
+		const struct name *common = names_find_common(names, &found);
+		if (common != NULL)
 			job_fail(job,
-				"%s holds a cloud image or seed, which the new system could use by mistake: install to %s, or wipe it",
-				disk, disk);
+				"%s has the %s %.36s, which the new system could use by mistake: install to %s, or wipe it",
+				disk, names_kind_text(common->kind), common->text, disk);
+		names_fini(&found);
 	}
 	json_decref(devices);
 }

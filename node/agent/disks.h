@@ -3,6 +3,7 @@
 #define NODE_AGENT_DISKS_H
 
 #include "node/agent/job.h"
+#include "node/agent/names.h"
 #include "proto/msg/records.pb-c.h"
 
 /* Appends the writable disks, once no new one has appeared for some seconds. */
@@ -12,8 +13,8 @@ void disks_check_drivers(struct job *job);
 /* Fails if the disk is a volume of NVMe over Fabrics, SRP or Ceph. Such a volume is not `removable`,
  * so it takes part in the choice: skipping it would redirect `smallest` to another disk. */
 void disks_check_local(struct job *job, const char *name);
-/* Fails if a disk other than `path` has this partition table ID or a file system with this label. The
- * installed system could mount that disk instead of its own. */
-void disks_check_unique(struct job *job, const char *path, const char *table_id, const char *label);
+/* Fails if a disk other than `path` has one of these names. The installed system could use that disk
+ * instead of its own. */
+void disks_check_unique(struct job *job, const char *path, const struct names *names);
 
 #endif

@@ -8,6 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/host/process.h"
 #include "proto/msg/msg_json.h"
+#include "proto/rule/serial_number.h"
 #include "proto/value/edit_message.h"
 
 #include <fcntl.h>
@@ -107,7 +108,9 @@ void inspect_machine(struct job *job)
 
 	edit_set_text(&hardware->vendor, SYSFS_TEXT(DMI, "sys_vendor"));
 	edit_set_text(&hardware->model, SYSFS_TEXT(DMI, "product_name"));
-	edit_set_text(&hardware->serial, SYSFS_TEXT(DMI, "product_serial"));
+	edit_set_text(&hardware->serial,
+		serial_number_choose(SYSFS_TEXT(DMI, "product_serial"),
+			SYSFS_TEXT(DMI, "board_serial"), SYSFS_TEXT(DMI, "chassis_serial")));
 	edit_set_text(&hardware->firmware, uefi_mode());
 	hardware->memory_bytes = memory_bytes();
 	read_processors(job, hardware);

@@ -2,6 +2,7 @@
 
 #include "node/agent/disks.h"
 #include "node/agent/permit.h"
+#include "node/agent/preview.h"
 #include "node/agent/stream.h"
 #include "node/agent/uefi.h"
 #include "proto/base/array.h"
@@ -20,8 +21,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define SEED_LABEL      "CIDATA"
 #define BOOT_CODE_BYTES 440
+/* ZFS, bcachefs, DRBD, Linux RAID and firmware RAID keep signatures this near to the end of a volume. */
+#define SIGNATURE_BYTES ((uint64_t)4 << 20)
 
 struct install {
 	struct target target;
@@ -43,8 +45,9 @@ static uint8_t *make_seed(const struct target *target)
 	snprintf(sector_bytes, sizeof sector_bytes, "%u", target->sector_bytes);
 	if (fd < 0 || ftruncate(fd, LAYOUT_SEED_BYTES) != 0)
 		job_fail(target->job, "not enough memory for the cloud-init seed");
-	free(job_run(target->job, PROCESS_WORDS("mformat", "-i", image, "-M", sector_bytes, "-T",
-					  sectors, "-h", "2", "-s", "32", "-v", SEED_LABEL, "::")));
+	free(job_run(target->job,
+		PROCESS_WORDS("mformat", "-i", image, "-M", sector_bytes, "-T", sectors, "-h", "2",
+			"-s", "32", "-v", NAMES_SEED_LABEL, "::")));
 	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
 		snprintf(path, sizeof path, "%s/%s", target->job->directory, names[i]);
 		if (access(path, F_OK) == 0)
@@ -84,6 +87,16 @@ static void erase(const struct target *target, uint64_t offset, size_t bytes)
 	commit(target, offset, memset(target_buffer(bytes), 0, bytes), bytes);
 }
 
+/* An old signature at the end of a volume hides its file system from libblkid, and so from the next
+ * boot. The last partition grows up to the seed, or over it if the seed is deleted. */
+static void erase_seed_area(const struct target *target, uint64_t offset)
+{
+	uint64_t start = offset > SIGNATURE_BYTES ? offset - SIGNATURE_BYTES : 0,
+		 end = offset + LAYOUT_SEED_BYTES + SIGNATURE_BYTES;
+
+	erase(target, start, (end < target->bytes ? end : target->bytes) - start);
+}
+
 static void write_disk(struct install *install, const Pxe__Disk *disk)
 {
 	const struct target *target = &install->target;
@@ -92,7 +105,9 @@ static void write_disk(struct install *install, const Pxe__Disk *disk)
 	permit_get(target, disk);
 	job_log(target->job, "erasing %s (%s)", target->path, TEXT_SIZE(target->bytes));
 	erase(target, 0, DISK_MAP_CHUNK_BYTES);
-	erase(target, tail_offset, LAYOUT_TAIL_BYTES);
+	erase_seed_area(target, install->layout.seed_offset);
+	erase(target, target->bytes - SIGNATURE_BYTES,
+		SIGNATURE_BYTES); /* an MBR may end earlier */
 	commit(target, install->layout.seed_offset, install->seed, LAYOUT_SEED_BYTES);
 	stream_copy(target, &install->map);
 	commit(target, tail_offset, install->layout.tail, LAYOUT_TAIL_BYTES);
@@ -142,6 +157,16 @@ Pxe__Disk *install_choose_disk(struct job *job)
 	return chosen;
 }
 
+static void check_other_disks(const struct install *install)
+{
+	struct names names = {0};
+
+	preview_names(&install->target, &install->map, &names);
+	names_add(&names, NAME_LABEL, NAMES_SEED_LABEL);
+	disks_check_unique(install->target.job, install->target.path, &names);
+	names_fini(&names);
+}
+
 void install_machine(struct job *job)
 {
 	bool is_uefi = strcmp(uefi_mode(), "bios") != 0;
@@ -155,7 +180,7 @@ void install_machine(struct job *job)
 	if (!is_uefi && disk_map_hash(install.head, BOOT_CODE_BYTES) == DISK_MAP_HOLE)
 		job_fail(job,
 			"the machine boots by BIOS, but the image has no boot code in its MBR");
-	disks_check_unique(job, path, install.layout.id, SEED_LABEL);
+	check_other_disks(&install);
 	write_disk(&install, disk);
 	if (is_uefi)
 		uefi_add_entry(&install.target, &install.layout);

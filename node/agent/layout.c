@@ -81,7 +81,6 @@ static void edit_table(
 {
 	struct fdisk_context *fdisk = mem_check(fdisk_new_context());
 	uint64_t end = target->bytes, mbr_end = (uint64_t)UINT32_MAX * target->sector_bytes;
-	char *id = NULL;
 
 	fdisk_set_ask(fdisk, ignore_messages, NULL);
 	fdisk_disable_dialogs(fdisk, 1);
@@ -90,11 +89,8 @@ static void edit_table(
 	layout->is_gpt = memcmp(head + target->sector_bytes, "EFI PART", 8) == 0;
 	if (fdisk_assign_device_by_fd(fdisk, fd, "image", 0) != 0 ||
 		!fdisk_is_labeltype(
-			fdisk, layout->is_gpt ? FDISK_DISKLABEL_GPT : FDISK_DISKLABEL_DOS) ||
-		fdisk_get_disklabel_id(fdisk, &id) != 0)
+			fdisk, layout->is_gpt ? FDISK_DISKLABEL_GPT : FDISK_DISKLABEL_DOS))
 		job_fail(target->job, "the partition table of the image is not valid");
-	snprintf(layout->id, sizeof layout->id, "%s", id + (layout->is_gpt ? 0 : strlen("0x")));
-	free(id);
 	find_esp(fdisk, head, layout);
 	if (!layout->is_gpt && end > mbr_end)
 		end = mbr_end;
@@ -115,6 +111,8 @@ void layout_plan(
 	int fd = memfd_create("layout", MFD_CLOEXEC);
 	uint8_t boot_flag = head[MBR_BOOT_FLAG];
 
+	if (sector_bytes == 0) /* earlier releases stored some such images */
+		job_fail(target->job, "the image has no partition table: push one of a whole disk");
 	if (sector_bytes != target->sector_bytes)
 		job_fail(target->job,
 			"the image is for sectors of %u bytes, but %s has sectors of %u",

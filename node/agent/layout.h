@@ -11,7 +11,6 @@
 struct layout {
 	uint8_t *tail; /* the end of the disk, in a target_buffer() */
 	uint64_t seed_offset;
-	char id[40]; /* of the table, as lsblk shows it */
 	bool is_gpt;
 	struct layout_esp {
 		uint32_t number;       /* from 1; 0: there is no EFI system partition */

@@ -11,6 +11,7 @@
 
 #define SLOTS       6
 #define PROGRESS_MS 10000
+#define CORRUPT     "chunk %zu of image %s arrived corrupt"
 
 struct slot {
 	const struct stream *stream;
@@ -41,10 +42,8 @@ static void decompress(struct job *job, const struct disk_map *map, size_t index
 {
 	size_t bytes = disk_map_chunk_bytes(map, index);
 
-	/* The other chunks are compared with their hashes when they are read back. */
-	if (ZSTD_decompress(ret_raw, bytes, frame, map->chunks[index].frame_bytes) != bytes ||
-		(index == 0 && disk_map_hash(ret_raw, bytes) != map->chunks[0].hash))
-		job_fail(job, "chunk %zu of image %s arrived corrupt", index, job->disk_image);
+	if (ZSTD_decompress(ret_raw, bytes, frame, map->chunks[index].frame_bytes) != bytes)
+		job_fail(job, CORRUPT, index, job->disk_image);
 }
 
 static void append(void *ctx, const uint8_t *data, size_t bytes)
@@ -54,23 +53,35 @@ static void append(void *ctx, const uint8_t *data, size_t bytes)
 	*end = mempcpy(*end, data, bytes);
 }
 
+uint8_t *stream_fetch(struct job *job, const struct disk_map *map, size_t index)
+{
+	uint8_t *frame = mem_alloc(DISK_MAP_FRAME_MAX), *end = frame,
+		*raw = target_buffer(DISK_MAP_CHUNK_BYTES);
+	uint64_t offset = 0;
+
+	for (size_t i = 0; i < index; i++)
+		offset += map->chunks[i].frame_bytes;
+	download(job, offset, offset + map->chunks[index].frame_bytes, append, &end);
+	decompress(job, map, index, frame, raw);
+	if (disk_map_hash(raw, disk_map_chunk_bytes(map, index)) != map->chunks[index].hash)
+		job_fail(job, CORRUPT, index, job->disk_image);
+	free(frame);
+	return raw;
+}
+
 uint8_t *stream_open(struct job *job, struct disk_map *ret_map)
 {
 	char *path = mem_printf("%s/" DISK_MAP_FILE, job->disk_image),
 	     *text = job_request(job, path, NULL);
-	uint8_t *frame = mem_alloc(DISK_MAP_FRAME_MAX), *end = frame,
-		*head = target_buffer(DISK_MAP_CHUNK_BYTES);
 
 	if (!disk_map_decode(text, ret_map))
 		job_fail(job, "%s is not valid: push the image again with --disk", path);
-	download(job, 0, ret_map->chunks[0].frame_bytes, append, &end);
-	decompress(job, ret_map, 0, frame, head);
-	free(frame);
 	free(text);
 	free(path);
-	return head;
+	return stream_fetch(job, ret_map, 0);
 }
 
+/* The chunk is compared with its hash when it is read back. */
 static void *write_chunk(void *ctx)
 {
 	const struct slot *slot = ctx;

@@ -7,7 +7,9 @@
 #include "node/agent/target.h"
 #include "proto/wire/disk_map.h"
 
-/* Fetches the map, and returns the verified first chunk in a target_buffer(). */
+/* Returns one verified chunk in a target_buffer(). */
+uint8_t *stream_fetch(struct job *job, const struct disk_map *map, size_t index);
+/* Fetches the map, and returns the first chunk as stream_fetch() does. */
 uint8_t *stream_open(struct job *job, struct disk_map *ret_map);
 /* Writes all other chunks, flushes the disk's cache, and reads them back. */
 void stream_copy(const struct target *target, const struct disk_map *map);

@@ -26,7 +26,7 @@ void target_open(struct job *job, const char *path, struct target *ret_target)
 
 uint8_t *target_buffer(size_t bytes)
 {
-	return mem_check(aligned_alloc(4096, bytes));
+	return mem_check(aligned_alloc(4096, (bytes + 4095) / 4096 * 4096));
 }
 
 void target_write(const struct target *target, uint64_t offset, const uint8_t *data, size_t bytes)

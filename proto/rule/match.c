@@ -132,9 +132,7 @@ static bool match_known(const Pxe__Match *match, bool is_known)
 	       (match->known == PXE__KNOWN__KNOWN_YES) == is_known;
 }
 
-/* Does the fact that `condition` names match any of the patterns for it? */
-static bool match_fact(
-	const Pxe__Match *match, const char *condition, const Pxe__Hardware *hardware)
+bool match_fact(const Pxe__Match *match, const char *condition, const Pxe__Hardware *hardware)
 {
 	size_t name_bytes = strcspn(condition, "=");
 	char name[32], buffer[HARDWARE_TEXT_BYTES];

@@ -15,6 +15,9 @@
  * `data` is not empty. Returns ret_text. */
 const char *match_text(ProtobufCBinaryData data, bool is_plain, char ret_text[MATCH_TEXT_BYTES]);
 
+/* Whether the fact that `condition` ("NAME=...") names fits any of the match's patterns for it. */
+bool match_fact(const Pxe__Match *match, const char *condition, const Pxe__Hardware *hardware);
+
 /* `subnet`: the name of the machine's subnet, or NULL. `machine`: its record, or NULL.
  * `is_known`: a host is declared for it. */
 bool match_holds(const Pxe__Match *match, const char *subnet, const Pxe__ClientInfo *who,

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/rule/agent.h"
 #include "proto/rule/answer_report.h"
+#include "proto/rule/user_data.h"
 
 #include <string.h>
 
@@ -61,18 +62,29 @@ static void check_grub_script(const struct warning_check *check, const Pxe__Prof
 
 /* ---- profiles that write a disk image */
 
-/* cloud-init recognises user-data by its first bytes, and ignores what it does not recognise. */
-static void check_user_data(const struct warning_check *check, const char *text, size_t index)
+static void check_user_data(
+	const struct warning_check *check, const Pxe__Template *template, size_t index)
 {
-	if (text[0] != '#' && strncmp(text, "{{", 2) != 0 &&
-		strcasestr(text, "MIME-Version:") == NULL)
+	static const char *const remedies[] = {
+		[USER_DATA_NO_HEADER] = "its first line must be #cloud-config, or #! for a script",
+		[USER_DATA_INDENTED_HEADER] = "remove the spaces and empty lines at its beginning",
+		[USER_DATA_JINJA_NO_HEADER] =
+			"its second line must be #cloud-config, or #! for a script",
+		[USER_DATA_NOT_A_MAP] =
+			"a #cloud-config must consist of lines such as \"key: value\"",
+		[USER_DATA_NOT_A_LIST] = "a #cloud-config-archive must be a list"};
+	unsigned line;
+	enum user_data_verdict verdict = user_data_check(template->text, &line);
+
+	if (verdict == USER_DATA_INVALID_YAML)
 		warning_add(check, WARNING_CLOUD_INIT, "templates", index,
-			"cloud-init will ignore this user-data: " WARNING_REMEDY
-			"its first line must be #cloud-config");
-	if (strncmp(text, "#!", 2) == 0 && text[strcspn(text, "\r\n")] == '\r')
+			"cloud-init will ignore this %s: " WARNING_REMEDY
+			"correct the YAML of the #cloud-config near line %u",
+			template->name, line);
+	else if (remedies[verdict] != NULL)
 		warning_add(check, WARNING_CLOUD_INIT, "templates", index,
-			"this user-data is a script with CRLF line ends, and will not run: " WARNING_REMEDY
-			"save it with LF");
+			"cloud-init will ignore this %s: " WARNING_REMEDY "%s", template->name,
+			remedies[verdict]);
 }
 
 static bool is_read_by_agent(const char *template)
@@ -94,7 +106,8 @@ static bool provides_login(const Pxe__Profile *profile)
 			return true;
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (strcmp(profile->templates[i]->name, "user-data") == 0)
-			return strcmp(profile->templates[i]->text, AGENT_EMPTY_USER_DATA) != 0;
+			return user_data_check(profile->templates[i]->text, &(unsigned){0}) ==
+			       USER_DATA_USABLE;
 	return false;
 }
 
@@ -114,8 +127,9 @@ static void check_cloud_init(const struct warning_check *check, const Pxe__Profi
 				"template %s is not written to the disk: cloud-init gets only user-data, "
 				"meta-data, vendor-data and network-config",
 				template->name);
-		if (strcmp(template->name, "user-data") == 0)
-			check_user_data(check, template->text, i);
+		if (strcmp(template->name, "user-data") == 0 ||
+			strcmp(template->name, "vendor-data") == 0)
+			check_user_data(check, template, i);
 	}
 }
 

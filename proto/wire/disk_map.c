@@ -8,7 +8,8 @@
 #include <string.h>
 #include <xxhash.h>
 
-#define MAGIC "pxecluster-disk-1"
+#define MAGIC          "pxecluster-disk-1"
+#define MBR_PROTECTIVE 0xee /* the type of the entry that stands for a GPT */
 
 uint64_t disk_map_hash(const uint8_t *data, size_t bytes)
 {
@@ -69,6 +70,26 @@ static uint64_t little_endian(const uint8_t *data, size_t bytes)
 	return number;
 }
 
+/* The boot sector of a file system also ends in 55 AA. It has code or text in place of the entries, or,
+ * from mformat and mkfs.fat, one entry for the file system itself. As in Linux, a table is valid only
+ * if each status is 0 or 0x80. Returns the end of the last partition, or 0. */
+static uint64_t mbr_bytes(const uint8_t *head)
+{
+	bool is_fat = memcmp(head + 54, "FAT", 3) == 0 || memcmp(head + 82, "FAT", 3) == 0;
+	uint64_t bytes = 0;
+
+	for (const uint8_t *entry = head + 446; entry < head + 510; entry += 16) {
+		uint64_t start = little_endian(entry + 8, 4), size = little_endian(entry + 12, 4);
+
+		if ((entry[0] != 0 && entry[0] != 0x80) || entry[4] == MBR_PROTECTIVE)
+			return 0;
+		if (entry[4] != 0 && size > 0 && (start > 0 || !is_fat) &&
+			(start + size) * 512 > bytes)
+			bytes = (start + size) * 512;
+	}
+	return bytes;
+}
+
 /* UEFI 2.10, sections 5.2.1 and 5.3.2. */
 unsigned disk_map_geometry(const uint8_t *head, uint64_t *ret_bytes)
 {
@@ -81,11 +102,6 @@ unsigned disk_map_geometry(const uint8_t *head, uint64_t *ret_bytes)
 			return sector;
 		}
 	}
-	for (const uint8_t *entry = head + 446; entry < head + 510; entry += 16) {
-		uint64_t end = (little_endian(entry + 8, 4) + little_endian(entry + 12, 4)) * 512;
-
-		if (entry[4] != 0 && end > *ret_bytes)
-			*ret_bytes = end;
-	}
+	*ret_bytes = mbr_bytes(head);
 	return *ret_bytes > 0 ? 512 : 0;
 }

@@ -1,7 +1,7 @@
 /* proto/yaml/yaml_tree.h: a whole YAML document as a tree of maps, lists and texts, each with its
  * place, for files of any depth that people write.
  *
- * Pure. The only place that knows libfyaml. All values are texts: no numbers, booleans
+ * Pure. It is built on libfyaml. All values are texts: no numbers, booleans
  * or dates are guessed. Input is untrusted: depth and number of nodes are limited, aliases (*name)
  * and merge keys (<<) are refused, so that nothing expands. What is read belongs to the struct
  * yaml_tree. Memory that is not there ends the program.

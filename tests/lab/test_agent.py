@@ -110,13 +110,13 @@ def test_files_from_a_windows_editor_reach_cloud_init_without_byte_order_marks(l
 
 
 def test_mistakes_that_would_prevent_a_login_are_reported(node, tmp_path):
-    (tmp_path / "script").write_bytes(b"#!/bin/sh\r\nid\r\n")
+    (tmp_path / "script").write_text("\n#!/bin/sh\nid\n")
     private = "ssh_key=-----BEGIN OPENSSH PRIVATE KEY-----"
     assert "no public key" in node.pxectl("profile", "add", "slips", "--disk-image", "gpt-disk").stderr
     done = node.pxectl("profile", "set", "slips", "--var", private, check=False)
     assert done.returncode == 2 and "private key" in done.stderr and not node.json("profile", "show", "slips")["vars"]
     assert "private key" in node.pxectl("group", "add", "slips", "--var", private).stderr
-    for option, value, warning in (("--var", "ssh_key=key.pub", "not a public key"), ("--template", f"user-data={tmp_path}/script", "CRLF"),
+    for option, value, warning in (("--var", "ssh_key=key.pub", "not a public key"), ("--template", f"user-data={tmp_path}/script", "will ignore"),
                                    ("--template", f"userdata={tmp_path}/script", "userdata is not written")):
         assert warning in node.pxectl("profile", "set", "slips", option, value).stderr
     node.pxectl("profile", "remove", "slips", "--yes")
@@ -304,6 +304,18 @@ def test_only_a_requested_inventory_changes_what_a_host_boots(node, client):
     node.pxectl("host", "remove", client.name, "--yes")
     assert send(node, client, serial="MOVED") == "ok\n"
     wait_for("the removed host to be rediscovered", lambda: node.json("machine", "show", client.mac)["hardware"]["serial"] == "MOVED")
+
+
+def test_a_placeholder_stays_as_the_serial_number_while_a_group_selects_the_machine_by_it(node, client):
+    def stored_after(serial):
+        assert send(node, client, serial=serial) == "ok\n"
+        return node.json("machine", "show", client.mac)["hardware"]["serial"]
+
+    assert client.udhcpc()
+    node.pxectl("group", "add", "old", "--match", "hardware=serial=0123456789", "--match", "hardware=serial=REAL1")
+    assert [stored_after(serial) for serial in ("REAL1", "REAL2", "0123456789", "BOARD1")] == ["REAL1", "REAL2", "0123456789", "0123456789"]
+    node.pxectl("group", "remove", "old", "--yes")
+    assert stored_after("BOARD1") == "BOARD1"
 
 
 @pytest.mark.full

@@ -22,7 +22,7 @@ CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operato
 BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
             "identify refused_boot matrix.")
 RECIPES = lab("recipes answers install_scripts install_debian disks live_media windows")
-AGENT = ["corpus/agent", *lab("agent disks install_scripts rollout_booted")]
+AGENT = ["corpus/agent", *lab("agent disks old_disks install_scripts rollout_booted")]
 IMAGES = lab("image push damage refused")
 
 # A path selects the row of its longest prefix. The unit tests that mirror its folder are added.
@@ -88,7 +88,7 @@ TABLE = {
     "ctl/cluster": lab("init nodes operator health moved renumber drain readme tutorial"),
     "ctl/dns": lab("dns"),
     "ctl/doctor": lab("health watch recipes doctor_host"),
-    "ctl/image": ["corpus/pe_", *IMAGES, *lab("download media isos root. signers windows profile_iso agent.")],
+    "ctl/image": ["corpus/pe_", *IMAGES, *lab("download media isos root. signers windows profile_iso agent. cloud_init")],
     "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files")],
     "ctl/lease": lab("lease_files import. dhcp unknown_outcome"),
     "ctl/object": lab("config commands errors profile_iso other_servers secret_values warnings"),

@@ -26,11 +26,14 @@ static const char meta_data[] = "instance-id: {{mac_dash}}-{{once}}\n"
 				"public-keys: {{vars.ssh_key|list}}\n"
 				"{{/vars.ssh_key}}\n";
 
-/* By itself, cloud-init configures only IPv4, and may choose another card. */
+/* By itself, cloud-init configures only IPv4, and may choose another card. Its renderers for networkd
+ * and ifupdown select the card by name. Only with set-name does it wait for the card's driver, and use
+ * a name that udev will not change. */
 static const char network_config[] = "version: 2\n"
 				     "ethernets:\n"
 				     "  boot:\n"
 				     "    match: {macaddress: \"{{mac}}\"}\n"
+				     "    set-name: boot\n"
 				     "    dhcp-identifier: mac\n"
 				     "    dhcp4: {{#ip4}}true{{/ip4}}{{^ip4}}false{{/ip4}}\n"
 				     "{{^ip4}}\n"
@@ -124,7 +127,8 @@ static void remove_byte_order_mark(Pxe__Profile *profile)
 	for (size_t i = 0; i < profile->n_templates; i++) {
 		char *text = profile->templates[i]->text;
 
-		if (strcmp(profile->templates[i]->name, "user-data") == 0 &&
+		if ((strcmp(profile->templates[i]->name, "user-data") == 0 ||
+			    strcmp(profile->templates[i]->name, "vendor-data") == 0) &&
 			strncmp(text, "\xef\xbb\xbf", 3) == 0)
 			memmove(text, text + 3, strlen(text + 3) + 1);
 	}

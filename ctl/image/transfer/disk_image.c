@@ -249,11 +249,11 @@ static int pack(struct disk *disk)
 	if (sector_bytes == 0)
 		return refuse(
 			disk, "has no partition table: use a raw or qcow2 image of a whole disk");
-	if (table_bytes > DISK_MAP_BYTES_MAX)
-		return refuse(disk, TOO_LARGE);
 	if (!unpack_stream_state(disk->stream)->is_compressed)
 		result = check_size(
 			disk, (uint64_t)lseek(disk->fd, 0, SEEK_END), table_bytes, sector_bytes);
+	else if (table_bytes > DISK_MAP_BYTES_MAX)
+		result = refuse(disk, TOO_LARGE);
 	if (result == CTL_OK)
 		result = compress_chunks(disk);
 	if (result == CTL_OK)

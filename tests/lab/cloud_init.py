@@ -1,0 +1,61 @@
+"""Runs parts of cloud-init, which must be on PYTHONPATH, and prints their results as JSON. It needs a network namespace and a /sys of its own.
+
+usage: cloud_init.py user-data FILE...           whether each file gives a configuration or a script that can be run; none is run
+       cloud_init.py network FILE MAC early|late  the card's name and each renderer's files, if its driver loads before or after cloud-init starts
+"""
+
+import json
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from types import SimpleNamespace
+
+from cloudinit import handlers, helpers, settings, user_data, util
+from cloudinit.distros.networking import LinuxNetworking
+from cloudinit.handlers.cloud_config import CloudConfigPartHandler
+from cloudinit.handlers.jinja_template import JinjaTemplatePartHandler
+from cloudinit.handlers.shell_script import ShellScriptPartHandler
+from cloudinit.net import eni, get_interfaces_by_mac, netplan, network_state, networkd
+
+
+def has_effect(file, directory):
+    paths = helpers.Paths({"cloud_dir": directory, "run_dir": directory}, SimpleNamespace(get_instance_id=lambda: "one"))
+    Path(paths.get_runpath("instance_data_sensitive")).write_text('{"v1": {"name": "n07"}}')
+    config, script = CloudConfigPartHandler(paths), ShellScriptPartHandler(paths)
+    known = helpers.ContentHandlers()
+    for handler in (config, script, JinjaTemplatePartHandler(paths, sub_handlers=[config, script])):
+        known.register(handler)
+    handlers.walk(user_data.UserDataProcessor(paths).process(Path(file).read_bytes()), handlers.walker_callback,
+                  {"handlers": known, "data": None, "frequency": settings.PER_INSTANCE, "excluded": []})
+    scripts = [path.read_bytes() for path in Path(script.script_dir).glob("*")]
+    return bool(config.cloud_buf) or any(text.startswith(b"#!/bin/sh\n") for text in scripts)
+
+
+def judge(*files):
+    with tempfile.TemporaryDirectory() as directory:
+        return [has_effect(file, tempfile.mkdtemp(dir=directory)) for file in files]
+
+
+def render(file, mac, driver):
+    """The steps of cloud-init's apply_network_config(). The driver has loaded at the latest when udev has settled."""
+    def load_driver(**_):
+        if mac not in get_interfaces_by_mac():
+            subprocess.run(["ip", "link", "add", "eno1", "address", mac, "type", "veth", "peer", "name", "eno2"], check=True)
+
+    config, networking = util.load_yaml(Path(file).read_text()), LinuxNetworking()
+    networking.settle = load_driver
+    if driver == "early":
+        load_driver()
+    networking.wait_for_physdevs(config)
+    networking.apply_network_config_names(config)
+    state, result = network_state.parse_net_config_data(config), {}
+    for name, renderer in (("networkd", networkd.Renderer()), ("eni", eni.Renderer()), ("netplan", netplan.Renderer({"clean_default": False}))):
+        with tempfile.TemporaryDirectory() as directory:
+            renderer.render_network_state(state, target=directory)
+            result[name] = "".join(path.read_text() for path in Path(directory).rglob("*") if path.is_file())
+    load_driver()
+    return result | {"card": get_interfaces_by_mac()[mac]}
+
+
+print(json.dumps({"user-data": judge, "network": render}[sys.argv[1]](*sys.argv[2:])))
