@@ -5,7 +5,7 @@ The host's /usr is mounted read-only. Programs that would change a machine are s
 from installer_root import set_disks
 
 STUBS = ["coreos-installer", "flatcar-install", "systemctl", "udevadm", "blockdev", "dmsetup", "mdadm", "restorecon", "firewall-offline-cmd",
-         "localcli", "vim-cmd"]
+         "localcli", "vim-cmd", "systemd-run"]
 DATA = b"old data" * (1 << 17)
 ENTER = ('mount --bind -o ro /usr "$0/usr" && mount --bind /dev/null "$0/dev/null" && mount --bind /dev/zero "$0/dev/zero" && '
          'exec chroot "$0" env -i PATH=/stubs:/usr/bin "$@"')

@@ -290,12 +290,14 @@ def test_ignition_accepts_both_configs(target, recipe):
         assert run("ignition-validate", "-", input=machine.template(name)).stdout == ""
 
 
-@pytest.mark.parametrize("recipe, program", [("fedora-coreos", "coreos-installer"), ("flatcar", "flatcar-install")])
-def test_a_failed_write_is_reported_and_the_machine_stays_up(target, recipe, program):
+@pytest.mark.parametrize("recipe, program, output, reported", [
+    ("fedora-coreos", "coreos-installer", r"Read 1%%\rError: writing\n\nCaused by:\n    No space\n", "Error: writing Caused by: No space"),
+    ("flatcar", "flatcar-install", r"Downloading\nGPG signature is not valid\n\n", "GPG signature is not valid")])
+def test_a_failed_write_is_reported_and_the_machine_stays_up(target, recipe, program, output, reported):
     machine = target(recipe, {})
-    machine.shell.stub(program, code=1)
+    machine.shell.write(f"/stubs/{program}", f"#!/bin/sh\nprintf '{output}' >&2\nexit 1\n")
     ignition(machine)
-    assert machine.reports()[-1].startswith("failed") and machine.shell.calls("systemctl") == []
+    assert machine.reports()[-1] == "failed, " + reported and machine.shell.calls("systemctl") == []
 
 
 @pytest.mark.parametrize("recipe", ["ubuntu", "rhel"])

@@ -255,6 +255,19 @@ def test_debian_stops_with_the_reason_if_the_permit_is_refused(debian):
     assert re.fullmatch(r"No disk was changed: no permit to erase /dev/sda: .* is locked.*\n", done.stdout), done
 
 
+@pytest.mark.parametrize("lines, complaint", [
+    (["grub-installer: grub-install: error: embedding is not possible", "grub-installer: error: Running 'grub-install /dev/sda' failed."],
+     "grub-install: error: embedding is not possible"),
+    (["in-target: E: Unable to locate package vi", "in-target: Setting up libgpg-error0"], "E: Unable to locate package vi")])
+def test_debian_reports_the_message_of_the_program_that_failed(debian, lines, complaint):
+    installer, root = debian
+    lines = ["main-menu[9]: INFO: Menu item 'choose-mirror' selected", "choose-mirror[8]: WARNING **: earlier",
+             "main-menu[9]: INFO: Menu item 'step' selected", *lines, "main-menu[9]: WARNING **: Menu item 'step' failed."]
+    (root / "var/log/syslog").write_text("".join(f"Jan  1 10:00:00 {line}\n" for line in lines))
+    installer.sh(root, "sleep() { :; }; set -- watch; . /lib/pxecluster/debian.sh")
+    assert installer.reports() == [f"failed, step step failed: {complaint}"]
+
+
 def test_debians_partitioner_sees_only_the_chosen_disk(debian):
     installer, root = debian
     devices = root / "var/lib/partman/devices"

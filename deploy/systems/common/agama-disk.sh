@@ -1,6 +1,47 @@
 #!/bin/sh
 # Agama runs this before it loads profile.jsonnet, which cannot be loaded without the file that
 # names the disk. Agama ignores the exit status.
+
+# Agama has no hook for errors. These messages in its journal mean that the installation has stopped.
+first_error() {
+	while IFS= read -r line; do
+		case $line in
+		*': Installation error: #<'*)
+			line=${line#*: Installation error: #<}
+			printf '%s\n' "${line%%>. Backtrace: *}"
+			;;
+		*' agama-autoinstall['*']: Could not load configuration from '*/agama-disk.sh:*) continue ;;
+		*' agama-autoinstall['*']: Could not load configuration from '*)
+			printf '%s\n' "${line#*configuration from *: }"
+			;;
+		*' agama-autoinstall['*']: Error: '*'following message:')
+			read -r line
+			case $line in *']: '?*) ;; *) read -r line ;; esac
+			printf '%s\n' "${line#*]: }"
+			;;
+		*' agama-autoinstall['*']: Error: '* | *']: Installation failed: '*) printf '%s\n' "${line#*]: }" ;;
+		*) continue ;;
+		esac
+		return 0
+	done
+	return 1
+}
+
+if [ "${1-}" = watch ]; then
+	# shellcheck source=/dev/null
+	. /tmp/install.sh
+	journalctl --boot --follow --no-tail --output=short --unit='agama*' |
+		{ error=$(first_error) && report_error "$error"; }
+	exit
+fi
+
+# The watcher must outlive Agama's service. Leap 16.0 reboots at once after an error, so the watcher
+# keeps the network for five seconds of a shutdown.
+start_watcher() {
+	systemd-run --unit=pxecluster-watch -p After=network-online.target -p KillSignal=SIGCONT \
+		-p TimeoutStopSec=5 sh "$(readlink -f "$0")" watch || true
+}
+
 set -e
 nodes='{{base_url}} {{base_urls}}'
 for node in $nodes; do
@@ -11,7 +52,7 @@ done
 
 # A site's own profile may select its disks itself, or import pxe-one-disk and keep some partitions.
 fetch profile.jsonnet /tmp/profile.jsonnet
-grep -Eq '/tmp/pxe-(one|wiped)-disk' /tmp/profile.jsonnet || exit 0
+grep -Eq '/tmp/pxe-(one|wiped)-disk' /tmp/profile.jsonnet || { start_watcher && exit; }
 
 disk=$(one_disk)
 printf '%s' "$disk" > /tmp/pxe-one-disk
@@ -20,3 +61,4 @@ if grep -q /tmp/pxe-wiped-disk /tmp/profile.jsonnet; then
 	wipe_disk "$disk"
 	cp /tmp/pxe-one-disk /tmp/pxe-wiped-disk
 fi
+start_watcher

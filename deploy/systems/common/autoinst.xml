@@ -109,6 +109,34 @@ END
 report installing "erasing $disk"
 wipe_disk "$disk"
 
+# AutoYaST has no hook for errors. It logs one with level 3, and waits in a dialog. It also logs
+# harmless errors, so only one that is followed by five minutes of silence counts.
+last_error() {
+	tail -n 500 "$1" | {
+		error='' continues=''
+		while IFS= read -r line; do
+			case $line in
+			????-??-??\ *' <'[35]'> '*' [Ruby] '*) error=${line#* \[Ruby\] *:[0-9]* } continues=yes ;;
+			????-??-??\ *' [Ruby] '*) error='' continues='' ;;
+			????-??-??\ *) continues='' ;;
+			*) error="$error${continues:+ $line}" ;;
+			esac
+		done
+		printf '%s' "$error"
+	}
+}
+(
+	log=/var/log/YaST2/y2log size=''
+	while [ -f $log ]; do
+		before=$size size=$(wc -c <$log) || true
+		if [ "$size" = "$before" ] && error=$(last_error $log) && [ -n "$error" ]; then
+			report_error "$error"
+			break
+		fi
+		sleep 300
+	done
+) </dev/null >/dev/null 2>&1 &
+
 # YaST names a language without its encoding: en_US.
 sed -e "s|/dev/pxe[-]one-disk|$disk|" -e 's|\(<language>[a-zA-Z_]*\)\.[^<]*|\1|' \
 	/tmp/profile/autoinst.xml > /tmp/profile/modified.xml

@@ -1,8 +1,10 @@
-# Functions for an installer's scripts: report, fetch, store_join_token, one_disk and wipe_disk.
-# A kickstart also uses anaconda_error and watch_anaconda. Source this file.
+# Functions for an installer's scripts: report, report_error, run_installer, fetch,
+# store_join_token, one_disk and wipe_disk. Source this file.
+# A kickstart also uses anaconda_error and watch_anaconda.
 #
-# POSIX sh, also BusyBox ash. It needs sed, tr, readlink, dd, and curl or wget. Each function runs in
-# a subshell, so it changes none of the caller's variables, and works with and without `set -eu`.
+# POSIX sh, also BusyBox ash. It needs sed, tr, readlink, dd, and curl or wget; run_installer also
+# needs tee. Each function runs in a subshell, so it changes none of the caller's variables, and
+# works with and without `set -eu`.
 
 pxe_nodes='{{base_url}} {{base_urls}}'
 pxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}
@@ -79,6 +81,52 @@ report() (
 	failed | error) [ -e "$pxe_refused" ] || pxe_request 120 "$path" /dev/null ;;
 	*) pxe_request 0 "$path" /dev/null || true ;;
 	esac
+)
+
+# The text of the seed, if this boot has one.
+pxe_seed() (
+	set +f
+	cat /run/pxecluster/* 2>/dev/null || true
+	[ ! -f /phone-home.url ] || cat /*.cfg /*.xml /join-token 2>/dev/null || true
+)
+
+# An installer's error may quote its answers, and reports are not secret. This replaces password
+# hashes, and the words of eight or more characters that occur in the seed.
+pxe_without_secrets() (
+	export LC_ALL=C
+	unset IFS
+	set -f
+	seed=$(pxe_seed)
+	text=$(printf '%s' "$1" | sed 's|[$][0-9a-z]\{1,2\}[$][A-Za-z0-9$./=,]*|...|g')
+	# A secret may contain punctuation, or be a part of a URL.
+	for word in $(printf '%s' "$text" | tr "\"'\`,;()<>" ' ') $(printf '%s' "$text" | tr -c 'A-Za-z0-9_-' ' '); do
+		[ ${#word} -ge 8 ] || continue
+		case $seed in *"$word"*) ;; *) continue ;; esac
+		case $text in *"$word"*) text="${text%%"$word"*}...${text#*"$word"}" ;; esac
+	done
+	printf '%s' "$text"
+)
+
+# report_error TEXT [OTHERWISE]: report a failure with TEXT, which is the installer's own message and
+# may have several lines. OTHERWISE is sent if it is empty.
+report_error() (
+	export LC_ALL=C
+	text=$(printf '%s' "$1" | tr -c '!-~' ' ' | sed 's/  */ /g; s/^ //; s/ $//; s/^\(.\{2000\}\).*/\1/')
+	text=$(pxe_without_secrets "$text")
+	report failed "${text:-${2-the installer failed}}"
+)
+
+# run_installer COMMAND...: run the command. If it fails, report its output from the first line that
+# begins with "Error", or else its last line, and return 1.
+run_installer() (
+	log=/tmp/pxe-installer.log
+	rm -f $log.ok
+	{ "$@" 2>&1 && : >$log.ok; } | tee $log || true
+	[ ! -e $log.ok ] || exit 0
+	text=$(tr '\r' '\n' <$log | sed -n '/^Error/,$p')
+	[ -n "$text" ] || text=$(tr '\r' '\n' <$log | sed -n '/[^[:space:]]/h; $g; $p')
+	report_error "$text" "$1 failed without a message" || true
+	exit 1
 )
 
 # fetch NAME FILE: store the profile's template NAME in FILE, from the seed or else from a node.

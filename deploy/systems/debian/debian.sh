@@ -61,12 +61,14 @@ shows_dialog() {
 	return 1
 }
 
-# The last complaint that the current step has logged, or else its last line.
+# The last complaint that the current step has logged, or else its last line. A step's summary of a
+# failure does not replace the message of the program that failed.
 last_complaint() {
 	awk '/main-menu.*Menu item .* selected/ { complaint = last = ""; next }
 		$4 ~ /^(kernel|main-menu)/ { next }
 		{ $1 = $2 = $3 = $4 = ""; sub(/^ */, ""); last = $0 }
-		/WARNING|ERROR|[Ee]rror|[Ff]ailed|E: / { complaint = $0 }
+		complaint != "" && /^error: (exiting on error|Running .* failed)/ { next }
+		/(^|[ :])(WARNING|ERROR|[Ee]rrors?|[Ff]ailed|E:)([ :.,]|$)/ { complaint = $0 }
 		END { print (complaint != "" ? complaint : last) }' $log
 }
 

@@ -10,9 +10,5 @@ fi
 disk=$(one_disk) || exit 1
 report installing "erasing $disk"
 wipe_disk "$disk" || exit 1
-if coreos-installer install --offline --ignition-file /tmp/config.ign "$disk"; then
-	report ok && systemctl --no-block reboot
-else
-	report failed "the installer failed; see journalctl -u write-disk on the machine"
-	exit 1
-fi
+run_installer coreos-installer install --offline --ignition-file /tmp/config.ign "$disk" || exit 1
+report ok && systemctl --no-block reboot
