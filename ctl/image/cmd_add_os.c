@@ -13,6 +13,7 @@
 #include "ctl/system/recipe_list.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
+#include "proto/rule/field.h"
 #include "proto/rule/rule.h"
 
 #include <stdlib.h>
@@ -183,6 +184,8 @@ static int read_level(struct add_os *add)
 	int result = client_objects(add->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
 
 	add->job.cluster_knows_shim = result == CTL_OK && settings->level >= RULE_LEVEL_TRUST;
+	add->job.cluster_knows_accepts =
+		result == CTL_OK && settings->level >= field_by_json(OF(PROFILE), "accepts")->level;
 	return result;
 }
 

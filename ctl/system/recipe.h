@@ -55,6 +55,7 @@ struct recipe_release {
 struct recipe_var {
 	const char *name, *help;
 	const char *fallback; /* NULL: no default */
+	const char *pattern;  /* of the values that the system can use; NULL: any */
 	bool is_required;
 	bool may_be_secret; /* add-os --secret takes it from the secret of the same name */
 };

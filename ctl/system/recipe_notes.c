@@ -3,6 +3,7 @@
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
+#include "proto/rule/accept.h"
 #include "proto/rule/answer_report.h"
 #include "proto/rule/rule.h"
 
@@ -104,6 +105,22 @@ static void note_logins(const struct recipe_job *job, const Pxe__Profile *profil
 {
 	for (size_t i = 0; i < profile->n_vars; i++)
 		recipe_warn_of_password(job->ctl, profile->vars[i]->name, profile->vars[i]->value);
+}
+
+static void note_unusable(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_accepts; i++) {
+		const Pxe__Variable *rule = profile->accepts[i];
+
+		for (size_t k = 0; k < profile->n_vars; k++)
+			if (strcmp(profile->vars[k]->name, rule->name) == 0 &&
+				accept_refuses(profile, rule, profile->vars[k]->value))
+				ctl_note(job->ctl,
+					"warning: the system cannot use the value of the variable %s. "
+					"Expected: %s. Run pxectl profile set %s --var %s=VALUE",
+					rule->name, accept_description(rule), profile->name,
+					rule->name);
+	}
 }
 
 /* A mistyped --var would otherwise go unnoticed until the machine is installed. */
@@ -269,6 +286,7 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 	note_required(job, profile);
 	note_needs_one(job, profile);
 	note_logins(job, profile);
+	note_unusable(job, profile);
 	note_exposed(job, profile);
 	note_unused(job, profile);
 	note_erasing(job, profile);

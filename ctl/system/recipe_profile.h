@@ -15,6 +15,7 @@ struct recipe_job {
 	const Pxe__Profile *replaced; /* its variables are kept; may be NULL */
 	struct recipe_texts secrets;  /* variables that are taken from secrets of the same name */
 	bool cluster_knows_shim;      /* its feature level has Profile.shim */
+	bool cluster_knows_accepts;   /* the same for Profile.accepts */
 };
 
 /* Fills in `profile`, which has its name, image and chain. An exit code; the error is printed. */

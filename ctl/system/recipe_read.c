@@ -158,8 +158,8 @@ static void read_vars(struct reader *reader, const struct yaml_node *root)
 
 	recipe->vars = alloc_entries(yaml, root, "vars", sizeof *recipe->vars, &at);
 	for (; at != NULL; at = at->next) {
-		const struct yaml_node *map =
-			recipe_yaml_map(yaml, at, WORDS("help", "default", "required", "secret"));
+		const struct yaml_node *map = recipe_yaml_map(
+			yaml, at, WORDS("help", "default", "required", "secret", "pattern"));
 		struct recipe_var *var = &recipe->vars[recipe->var_count++];
 		char name[128];
 
@@ -170,6 +170,12 @@ static void read_vars(struct reader *reader, const struct yaml_node *root)
 			recipe_yaml_choice(yaml, map, "required", WORDS("false", "true")) == 1;
 		var->may_be_secret =
 			recipe_yaml_choice(yaml, map, "secret", WORDS("false", "true")) == 1;
+		var->pattern = recipe_yaml_text(yaml, map, "pattern");
+		if (var->pattern != NULL &&
+			(var->pattern[0] == '\0' || strpbrk(var->pattern, " \n") != NULL)) {
+			recipe_yaml_fail(yaml, yaml_tree_get(map, "pattern"),
+				"a pattern is one word: write [[:space:]] for a space");
+		}
 		snprintf(name, sizeof name, "vars.%s", var->name);
 		if (template_name_variable(name) == NULL) {
 			recipe_yaml_fail(yaml, at->key,

@@ -1,6 +1,6 @@
 #include "node/boot/boot_disk.h"
 
-#include "node/boot/boot_disk_variable.h"
+#include "node/boot/boot_variable.h"
 #include "proto/rule/agent.h"
 #include "proto/rule/erasing.h"
 #include "proto/rule/hardware.h"
@@ -82,11 +82,10 @@ static const Pxe__Hardware *newest_inventory(const struct model *model, const Px
 	return newest;
 }
 
-void boot_disk_predict(const struct model *model, const Pxe__Host *host,
-	const Pxe__Profile *profile, struct boot_disk *ret)
+static void predict(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile,
+	const Pxe__Hardware *hardware, struct boot_disk *ret)
 {
-	struct boot_disk_machine machine = {
-		.host = host->name, .hardware = newest_inventory(model, host)};
+	struct boot_disk_machine machine = {.host = host->name, .hardware = hardware};
 	enum boot_disk_installer installer;
 
 	if (profile == NULL || profile->local ||
@@ -106,10 +105,23 @@ void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"inventories are stored by MAC address, and the host has none: pxectl host "
 			"set HOST --mac MAC");
-	else if (!boot_disk_variable(model, host, profile, &machine.rule))
+	else if (!boot_variable_predict(model, host, profile, "disk", &machine.rule))
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"the variable disk may depend on the network card, subnet or DHCP options with "
 			"which the machine boots. Run pxectl host set HOST --var disk=VALUE");
 	else
 		boot_disk_choose(installer, &machine, ret);
+}
+
+void boot_disk_predict(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, struct boot_disk *ret)
+{
+	predict(model, host, profile, newest_inventory(model, host), ret);
+}
+
+bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, struct boot_disk *ret)
+{
+	predict(model, host, profile, NULL, ret);
+	return ret->verdict == BOOT_DISK_REFUSED;
 }

@@ -13,5 +13,8 @@
 /* `profile` need not be the model's current one. It is NULL for a built-in profile such as local. */
 void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, struct boot_disk *ret);
+/* Would the installer refuse the variable `disk` on any hardware? If so, ret->text has the reason. */
+bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, struct boot_disk *ret);
 
 #endif

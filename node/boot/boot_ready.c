@@ -2,10 +2,12 @@
 
 #include "node/boot/boot_menu.h"
 #include "node/boot/boot_script.h"
+#include "node/boot/boot_variable.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/accept.h"
 #include "proto/rule/args.h"
 #include "proto/template/template_names.h"
 #include "store/model/lookup/lookup_interface.h"
@@ -129,6 +131,39 @@ static bool check_texts(const struct boot_vars *vars, char *ret_error)
 	return is_good;
 }
 
+/* The error does not quote the value, which may be a password in place of its hash. */
+static bool check_value(const struct ready *ready, const Pxe__Variable *rule, char *ret_error)
+{
+	const struct boot_choice *choice = &ready->work.choice;
+	char name[128], from[BOOT_VARS_FROM_BYTES];
+
+	snprintf(name, sizeof name, "vars.%s", rule->name);
+	const char *value = boot_vars_value(&ready->work.vars, name, from);
+
+	/* Without a MAC address, only the host's own variables are certain to apply. */
+	if (choice->host->n_mac == 0 ? value == NULL || strncmp(from, "host ", 5) != 0
+				     : !boot_variable_predict(ready->model, choice->host,
+					       choice->profile, rule->name, &value))
+		return true;
+	if (value == NULL || !accept_refuses(choice->profile, rule, value))
+		return true;
+	snprintf(ret_error, BOOT_READY_ERROR_BYTES,
+		"the system cannot use the value of the variable %.40s. Expected: %.150s. Run pxectl "
+		"host set %.63s --var %.40s=VALUE",
+		rule->name, accept_description(rule), choice->host->name, rule->name);
+	return false;
+}
+
+static bool check_values(const struct ready *ready, char *ret_error)
+{
+	const Pxe__Profile *profile = ready->work.choice.profile;
+
+	for (size_t i = 0; i < profile->n_accepts; i++)
+		if (!check_value(ready, profile->accepts[i], ret_error))
+			return false;
+	return true;
+}
+
 static bool check_files(const struct boot_script_work *work, char *ret_error)
 {
 	const size_t bytes = BOOT_READY_ERROR_BYTES;
@@ -170,7 +205,8 @@ static bool check(struct ready *ready, const Pxe__Host *host, char *ret_error)
 	snprintf(work->vars.node, sizeof work->vars.node, READY_UNKNOWN);
 	ready->guesses = (struct template_values){ready, guess};
 	work->vars.fallback = &ready->guesses;
-	return (work->choice.profile->kernel[0] == '\0' || check_kernel(work, ret_error)) &&
+	return check_values(ready, ret_error) &&
+	       (work->choice.profile->kernel[0] == '\0' || check_kernel(work, ret_error)) &&
 	       (!boot_profile_boots_iso(work->choice.profile) || check_files(work, ret_error)) &&
 	       check_texts(&work->vars, ret_error);
 }

@@ -1,5 +1,5 @@
-/* node/boot/boot_ready.h: checks that a profile can be rendered for a host, before a one-time boot
- * is armed. Pure, except through `lists`.
+/* node/boot/boot_ready.h: checks that a profile can be rendered for a host, and that its system can
+ * use the host's variables (accept.h), before a one-time boot is armed. Pure, except through `lists`.
  *
  * Only certain failures count. What is not known until the machine boots (its address, its UUID,
  * and variables of a subnet or group that may turn out to apply) is assumed to be defined.

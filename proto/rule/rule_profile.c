@@ -300,6 +300,8 @@ bool rule_profile(struct rule *rule, const void *object)
 		rule_text(
 			rule_at(rule, "title", 0), "title", profile->title, RULE_TITLE_MAX, false);
 	rule_vars(rule_at(rule, "vars", 0), what, profile->vars, profile->n_vars);
+	if (rule->level == 0 || rule->level >= field_by_json(OF(PROFILE), "accepts")->level)
+		rule_vars(rule_at(rule, "accepts", 0), what, profile->accepts, profile->n_accepts);
 	rule_owner(rule_at(rule, "owner", 0), profile->owner);
 	rule_menu(rule_at(rule, "menu", 0), profile);
 	if (flaw != NULL)

@@ -56,9 +56,12 @@ def script_of(node, host, arch=7):
     return host.run("curl", "-fsS", "--noproxy", "*", f"http://{node.ip}/boot/{host.mac.replace(':', '-')}.ipxe?arch={arch}&boot=1a2b").stdout
 
 
-def load(node, host, profile, directory):
-    """Arms the host and fetches its files as iPXE does. Returns their names in order."""
+def load(node, host, profile, directory, variables=None):
+    """Arms the host and fetches its files as iPXE does. Returns their names in order. The variables are set in between, so that
+    wrong ones reach the machine."""
     node.pxectl("boot", "once", host.name, profile)
+    for name, value in (variables or {}).items():
+        node.pxectl("host", "set", host.name, "--var", f"{name}={value}")
     script = script_of(node, host)
     base = re.search(r"^set node0 (.*)", script, re.M)
     assert base, script
@@ -219,9 +222,7 @@ def pe(wine, programs, host, tmp_path):
 
 def install(node, pe, profile="win", **variables):
     """Whether the cluster has recorded a success, and what it shows."""
-    for name, value in variables.items():
-        node.pxectl("host", "set", pe.client.name, "--var", f"{name}={value}")
-    load(node, pe.client, profile, pe.system32)
+    load(node, pe.client, profile, pe.system32, variables)
     code = pe.install()
     node.lab.wait_equal()
     state = node.json("boot", "show", pe.client.name, check=False)["state"]

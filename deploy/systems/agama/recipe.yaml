@@ -28,17 +28,17 @@ vars:
   registration_code: {secret: true, help: "SUSE registration code"}
   disk: {help: "the disk to erase, as a path or a rule; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
-  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
+  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)", pattern: "[$*!]*"}
   join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
 note: >-
-  For SLES, set product=SLES. Agama cannot report an error: the installation then fails when it
-  reaches its time limit or runs out of tries.
+  For SLES, set product=SLES. If Agama waits for the answer to a question, the
+  installation fails at its time limit.
 memory: 3G
 tried: answers
-tried_text: "Agama's schema accepts the profile, and its scripts ran in a chroot, also with secrets. The installer did not run."
+tried_text: "jsonnet evaluates the profile, and its scripts ran in a chroot, also with secrets and a made-up journal. The installer did not run."
 sources:
   - "Agama: Network-based installation; Boot options; Profile reference"
-  - "Agama: agama-autoinstall, storage/finisher.rb, software/manager.rb"
+  - "Agama: agama-autoinstall, storage/finisher.rb, software/manager.rb, manager.rb"

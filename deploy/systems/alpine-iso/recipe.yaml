@@ -14,9 +14,9 @@ args: >-
   alpine_repo={{#vars.repo}}{{vars.repo}}{{/vars.repo}}{{^vars.repo}}@{url}/apks{{/vars.repo}}{{#vars.ssh_key}} ssh_key={{base_url}}/t/{{mac_dash}}/keys{{/vars.ssh_key}}{{#vars.apkovl}} apkovl={{vars.apkovl}}{{/vars.apkovl}}
 templates: [keys]
 vars:
-  repo: {help: "URL of the package repository; default: the packages on the ISO"}
+  repo: {help: "URL of the package repository; default: the packages on the ISO", pattern: "!(*[[:space:]]*)"}
   ssh_key: {help: "public SSH keys of root, one per line"}
-  apkovl: {help: "URL of an overlay archive with the machine's configuration"}
+  apkovl: {help: "URL of an overlay archive with the machine's configuration", pattern: "!(*[[:space:]]*)"}
 note: >-
   The ISO's initramfs has no drivers for physical network cards, only for virtio.
   For other machines, push the alpine-netboot archive.

@@ -24,8 +24,9 @@ vars:
   repo:
     default: http://dl-cdn.alpinelinux.org/alpine/latest-stable/main
     help: "URL of the package repository of the archive's release"
+    pattern: "!(*[[:space:]]*)"
   ssh_key: {help: "public SSH keys of root, one per line"}
-  apkovl: {help: "URL of an overlay archive with the machine's configuration"}
+  apkovl: {help: "URL of an overlay archive with the machine's configuration", pattern: "!(*[[:space:]]*)"}
 note: >-
   The repository must be that of the archive's release, which the archive does not state.
   Name the release (add-os alpine-3.22) or set the variable repo; the default is latest-stable.

@@ -34,15 +34,21 @@ secrets:
 vars:
   disk: {help: "the disk to erase, as a path or a rule; needed if the machine has several"}
   ssh_key: {help: "root's public SSH keys, one per line"}
-  root_password_hash: {secret: true, help: "root's password for the console, from mkpasswd -m sha-512"}
+  root_password_hash: {secret: true, help: "root's password for the console, from mkpasswd -m sha-512", pattern: "[$*!]*"}
   join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "language and country"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
-  mirror: {default: deb.debian.org, help: "HOST or HOST:PORT of the package mirror"}
+  mirror:
+    default: deb.debian.org
+    help: "HOST or HOST:PORT of the package mirror, without http://"
+    pattern: "!(|*://*|*[[:space:]]*)"
   mirror_directory: {default: /debian, help: "path of the archive on the mirror"}
-  security_mirror: {default: security.debian.org, help: "host that serves security updates, or 'no' to disable them"}
-  proxy: {help: "URL of an HTTP proxy for the mirrors"}
+  security_mirror:
+    default: security.debian.org
+    help: "host that serves security updates, or 'no' to disable them"
+    pattern: "!(*://*|*[[:space:]]*)"
+  proxy: {help: "URL of an HTTP proxy for the mirrors", pattern: "http?(s)://!(*[[:space:]]*)"}
   suite: {help: "release to install; by default that of the installer"}
   tasks: {default: standard, help: "tasksel's tasks, separated by commas"}
   packages: {help: "additional packages, separated by spaces"}
@@ -52,9 +58,9 @@ obtain: >-
 memory: 1G
 tried: start
 tried_text: >-
-  Debian 12's installer ran in QEMU, with stubs for four parts of its partitioner. Under UEFI it
-  partitioned the named disk and began the base system; under BIOS it correctly refused to choose
-  between two disks. No run reached the boot loader. With secrets, the installer read its preseed
-  from the seed in QEMU, and reported with the ticket. Debian 11, 13 and arm64 were not started.
+  Debian 12's installer ran in QEMU, under UEFI and with secrets under BIOS, until it reported a
+  mirror that it could not reach. The scripts for the disk and the last step ran in a chroot of its
+  initrd. A whole installation is tested only by --long, with a full mirror; no run has reached
+  the boot loader. Debian 11, 13 and arm64 were not started.
 sources:
   - "Sources of Debian's installer: preseed, partman-base, partman-auto, partman-efi, partman-lvm, partman-md, user-setup, apt-setup, grub-installer, finish-install"

@@ -18,8 +18,11 @@ secrets:
     ESXi's loader takes no initrd, so the installer cannot get a seed. Change the password after the
     installation.
 vars:
-  disk: {required: true, help: "the disk to erase, by its ESXi name: mpx.vmhba0:C0:T0:L0, naa.ID"}
-  root_password_hash: {required: true, help: "password hash of root (mkpasswd -m sha-512)"}
+  disk:
+    required: true
+    help: "the disk to erase, by its ESXi name: mpx.vmhba0:C0:T0:L0, naa.ID"
+    pattern: "?(/vmfs/devices/disks/|/dev/disks/)@(+([a-z0-9]).|vmhba)?*"
+  root_password_hash: {required: true, help: "password hash of root (mkpasswd -m sha-512)", pattern: "[$*!]*"}
   ssh_key: {help: "public SSH keys of root, one per line; enables SSH, but not with Secure Boot"}
 note: >-
   Only UEFI machines can boot this profile. Its answer file accepts VMware's license agreement.

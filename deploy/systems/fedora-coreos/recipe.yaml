@@ -26,7 +26,7 @@ secrets:
 vars:
   disk: {help: "the disk to erase, as a path or a rule; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of the user core, one per line"}
-  root_password_hash: {secret: true, help: "password hash of the user core (mkpasswd -m sha-512)"}
+  root_password_hash: {secret: true, help: "password hash of the user core (mkpasswd -m sha-512)", pattern: "[$*!]*"}
   join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
 memory: 4G
 tried: answers

@@ -19,20 +19,23 @@ secrets:
   templates: [phone-home.url]
   seed: [autoinst.xml, join-token, phone-home.url]
 vars:
-  mirror: {required: true, help: "URL of the release's repository, such as .../leap/15.6/repo/oss"}
+  mirror:
+    required: true
+    help: "URL of the release's repository, such as .../leap/15.6/repo/oss"
+    pattern: "+([a-z]):/!(*[[:space:]]*)"
   disk: {help: "the disk to erase, as a path or a rule; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
-  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
+  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)", pattern: "[$*!]*"}
   join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
   timezone: {default: UTC, help: "time zone"}
 note: >-
   This medium has no packages. Set the variable mirror, or push the DVD instead.
-  AutoYaST cannot report an error. It shows the error on the console and waits, until the time limit.
+  An error that AutoYaST has logged is reported after five to ten minutes without progress.
 memory: 2G
 tried: answers
-tried_text: "AutoYaST's schema accepts five of the profile's eleven sections (the rest were only parsed), and its scripts ran in a chroot, also with secrets. The installer did not run."
+tried_text: "An XML parser accepts the profile, and its scripts ran in a chroot, also with secrets and a made-up log. The installer did not run."
 sources:
   - "linuxrc: file.c"
   - "AutoYaST: schema, script.rb, autosetup_helpers.rb"

@@ -9,7 +9,8 @@ args: "ramdisk_size=16777216 rw quiet BOOTIF=01-{{mac_dash}}"
 note: >-
   This ISO cannot install unattended. For that, push the ISO created by:
   proxmox-auto-install-assistant prepare-iso FILE.iso --fetch-from http --url http://ADDRESS/t/answer.toml
-  where ADDRESS is a service address or a node's address.
+  where ADDRESS is a service address or a node's address. The directory that its option --pxe
+  creates works too.
 memory: 6G
 tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."

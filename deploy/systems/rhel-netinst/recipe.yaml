@@ -23,10 +23,13 @@ secrets:
   initrd: [keep-seed.conf=etc/systemd/system/initrd-switch-root.service.d/pxecluster.conf]
   seed: [ks.cfg, join-token, phone-home.url]
 vars:
-  mirror: {required: true, help: "URL of the release's package tree, such as .../9/BaseOS/x86_64/os"}
+  mirror:
+    required: true
+    help: "URL of the release's package tree, such as .../9/BaseOS/x86_64/os"
+    pattern: "@(http|https|ftp|nfs|hd):!(*[[:space:]]*)"
   disk: {help: "the disk to erase, as a path or a rule; needed if the machine has several"}
   ssh_key: {help: "public SSH keys of root, one per line"}
-  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)"}
+  root_password_hash: {secret: true, help: "password hash of root (mkpasswd -m sha-512)", pattern: "[$*!]*"}
   join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}

@@ -10,7 +10,9 @@ args: >-
   boot=casper ip=dhcp BOOTIF=01-{{mac_dash}} cloud-config-url=/dev/null
   url={{#vars.iso_url}}{{vars.iso_url}}{{/vars.iso_url}}{{^vars.iso_url}}{{iso_url}}{{/vars.iso_url}}
 vars:
-  iso_url: {help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"}
+  iso_url:
+    help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"
+    pattern: "@(http|https|ftp)://!(*[[:space:]]*).iso"
 note: >-
   This starts a live session from a copy of the ISO in memory. For an unattended installation,
   push the live server ISO.

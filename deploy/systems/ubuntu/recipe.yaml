@@ -25,11 +25,19 @@ secrets:
   initrd: [keep-seed.sh=conf/param.conf]
   seed: [user-data, meta-data, vendor-data, join-token, phone-home.url]
 vars:
-  iso_url: {help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"}
+  iso_url:
+    help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"
+    pattern: "@(http|https|ftp)://!(*[[:space:]]*).iso"
   disk: {help: "the disk to erase, as a path or a rule; needed if the machine has several"}
-  user: {default: ubuntu, help: "name of the administrator's account"}
+  user:
+    default: ubuntu
+    help: "name of the administrator's account; Ubuntu reserves root, admin and other system names"
+    pattern: "!(|root|admin|adm|backup|daemon|operator|staff|sudo|users|*[[:space:]:]*)"
   ssh_key: {help: "public SSH keys of that account, one per line"}
-  root_password_hash: {secret: true, help: "password hash of that account; without it, sudo needs no password"}
+  root_password_hash:
+    secret: true
+    help: "password hash of that account; without it, sudo needs no password"
+    pattern: "[$*!]*"
   join_token: {secret: true, help: "text for /etc/join-token, which only root can read"}
   locale: {default: en_US.UTF-8, help: "locale"}
   keyboard: {default: us, help: "keyboard layout"}
@@ -37,7 +45,8 @@ vars:
 note: For Secure Boot, use Ubuntu's netboot archive instead. The GRUB on this ISO is not built for TFTP.
 memory: 6G
 tried: answers
-tried_text: "The schemas of Subiquity and cloud-init accept the answer file, and its scripts ran in a chroot, also with secrets. The installer did not run."
+tried_text: "A YAML parser accepts the answer file, and its scripts ran in a chroot, also with secrets and made-up logs. The installer did not run."
 sources:
   - "Ubuntu Server documentation: How to netboot the server installer on amd64"
   - "Subiquity: Autoinstall configuration reference; server.py, controllers/cmdlist.py"
+  - "curtin: commands/install.py, util.py"

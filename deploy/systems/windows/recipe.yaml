@@ -13,8 +13,10 @@ unattended:
   time_limit: 2h
 vars:
   edition: {required: true, help: "name or index of an image in install.wim, such as Windows 11 Pro"}
-  disk: {help: "diskpart's number of the disk to erase; needed if the machine has several"}
-  computer_name: {help: "at most 15 letters, digits and '-'; by default the host name"}
+  disk: {help: "diskpart's number of the disk to erase; needed if the machine has several", pattern: "+([0-9])"}
+  computer_name:
+    help: "at most 15 letters, digits and '-'; by default the host name"
+    pattern: "!(*[!A-Za-z0-9-]*|????????????????*|+([0-9]))"
   admin_user: {default: admin, help: "local administrator; the password is the secret admin_password"}
   product_key: {secret: true, help: "without it, some editions ask for a key at their first start"}
   language: {default: "@{language}", help: "display language; install.wim must contain it"}

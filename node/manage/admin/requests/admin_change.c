@@ -1,6 +1,7 @@
 /* An operator's request for one change: the checks before it is proposed. */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/boot/boot_disk.h"
 #include "node/boot/boot_ready.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/requests/admin_rollout.h"
@@ -187,12 +188,19 @@ static bool cancels_a_boot(const struct model *model, const Pxe__Command *comman
 static bool refuse_unbootable(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
 {
+	const struct model *model = admin_model(admin);
+	const Pxe__Host *host = model_host(model, once->host);
 	char error[BOOT_READY_ERROR_BYTES];
+	struct boot_disk disk;
 
-	if (model_arming_of(admin_model(admin), once) != MODEL_ARMING_ARMS ||
-		boot_ready(
-			admin_model(admin), admin->config.lists, once->host, once->profile, error))
+	if (host == NULL || model_arming_of(model, once) != MODEL_ARMING_ARMS)
 		return false;
+	if (boot_ready(model, admin->config.lists, once->host, once->profile, error)) {
+		if (!boot_disk_is_malformed(
+			    model, host, model_profile(model, once->profile), &disk))
+			return false;
+		snprintf(error, sizeof error, "%s", disk.text);
+	}
 	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 		"host %s is not armed, because it cannot boot profile %s: %s", once->host,
 		once->profile, error);

@@ -253,7 +253,7 @@ static void test_every_unattended_recipe_is_recognised(void **state)
 			continue;
 		const char *expected = strcmp(name, "esxi") == 0      ? "refused: ESXi needs"
 				       : strcmp(name, "windows") == 0 ? "refused: Windows needs"
-				       : strcmp(name, "proxmox-auto") == 0
+				       : strncmp(name, "proxmox-", 8) == 0
 					       ? "refused: Proxmox VE needs"
 					       : NULL;
 		expect_with("type=ssd", expected != NULL ? expected : "chosen sdb");

@@ -1,4 +1,4 @@
-#include "node/boot/boot_disk_variable.h"
+#include "node/boot/boot_variable.h"
 
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#define VARIABLE "disk"
 /* Limits the time for one host. Each combination of card and subnet costs BOOT_COST, and one more for
  * each group that has a match. Beyond the limit, the value counts as uncertain. */
 #define COST_MAX  (BOOT_COST + MODEL_GROUPS_MAX)
@@ -17,6 +16,7 @@ struct search {
 	const struct model *model;
 	const Pxe__Host *host;
 	const Pxe__Profile *profile;
+	const char *name;
 	const Pxe__Group
 		*groups[MODEL_GROUPS_MAX]; /* those that set the variable and have a match */
 	size_t group_count;
@@ -27,10 +27,10 @@ struct search {
 	bool is_certain;
 };
 
-static const char *value_in(Pxe__Variable *const *vars, size_t count)
+static const char *value_in(const struct search *search, Pxe__Variable *const *vars, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (strcmp(vars[i]->name, VARIABLE) == 0)
+		if (strcmp(vars[i]->name, search->name) == 0)
 			return vars[i]->value;
 	return NULL;
 }
@@ -46,7 +46,7 @@ static bool collect_group(void *ctx, const void *object)
 	const Pxe__Group *group = object;
 
 	search->boot_cost += group->match != NULL;
-	if (group->match != NULL && value_in(group->vars, group->n_vars) != NULL)
+	if (group->match != NULL && value_in(search, group->vars, group->n_vars) != NULL)
 		search->groups[search->group_count++] = group;
 	return search->group_count < MODEL_GROUPS_MAX;
 }
@@ -92,7 +92,7 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 	who.has_arch = machine != NULL && machine->has_arch;
 	who.arch = who.has_arch ? machine->arch : 0;
 	model_levels_of_machine(search->model, subnet, &who, machine, 0, &levels);
-	const char *value = model_var_of_levels(&levels, search->profile, VARIABLE, &level);
+	const char *value = model_var_of_levels(&levels, search->profile, search->name, &level);
 	const Pxe__Group *source = level != NULL && strcmp(level->kind, "group") == 0
 					   ? model_group(search->model, level->name)
 					   : NULL;
@@ -104,7 +104,7 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 		const Pxe__Group *group = search->groups[i];
 
 		search->is_certain = !overrides(group, source) ||
-				     is_same(value, value_in(group->vars, group->n_vars)) ||
+				     is_same(value, value_in(search, group->vars, group->n_vars)) ||
 				     !may_match(group, subnet, &who, machine);
 	}
 }
@@ -114,7 +114,7 @@ static bool is_plain(const struct search *search, const Pxe__Subnet *subnet)
 	for (size_t i = 0; i < search->group_count; i++)
 		if (search->groups[i]->match->n_subnet > 0)
 			return false;
-	return subnet == NULL || value_in(subnet->vars, subnet->n_vars) == NULL;
+	return subnet == NULL || value_in(search, subnet->vars, subnet->n_vars) == NULL;
 }
 
 static void try_subnet(struct search *search, const Pxe__Subnet *subnet)
@@ -140,16 +140,17 @@ static bool try_unreserved(void *ctx, const void *subnet)
 	return search->is_certain;
 }
 
-bool boot_disk_variable(const struct model *model, const Pxe__Host *host,
-	const Pxe__Profile *profile, const char **ret_value)
+bool boot_variable_predict(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const char *name, const char **ret_value)
 {
 	struct search search = {.model = model,
 		.host = host,
 		.profile = profile,
+		.name = name,
 		.boot_cost = BOOT_COST,
 		.is_certain = true};
 
-	*ret_value = value_in(host->vars, host->n_vars);
+	*ret_value = value_in(&search, host->vars, host->n_vars);
 	if (*ret_value != NULL)
 		return true;
 	model_each(model, PXE__OBJECT_KIND__OBJECT_GROUP, collect_group, &search);

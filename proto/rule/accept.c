@@ -1,0 +1,67 @@
+#include "proto/rule/accept.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/template/template.h"
+#include "proto/template/template_names.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct use {
+	const char *variable;
+	bool as_value, as_section;
+};
+
+static bool note_use(void *ctx, const char *name, struct template_place place, bool section)
+{
+	struct use *use = ctx;
+	const char *variable = template_name_variable(name);
+
+	(void)place;
+	if (variable != NULL && strcmp(variable, use->variable) == 0)
+		*(section ? &use->as_section : &use->as_value) = true;
+	return true;
+}
+
+static bool passes_on(const char *text, const char *variable, const char *value)
+{
+	struct use use = {.variable = variable};
+
+	template_each_name(text, note_use, &use);
+	return use.as_value && (template_is_true(value) || !use.as_section);
+}
+
+static bool matches(const Pxe__Variable *rule, const char *value)
+{
+	char *pattern = mem_printf("%.*s", (int)strcspn(rule->value, " "), rule->value);
+	bool is_match = strlen(value) <= ACCEPT_VALUE_BYTES_MAX &&
+			fnmatch(pattern, value, FNM_EXTMATCH) == 0;
+
+	free(pattern);
+	return is_match;
+}
+
+bool accept_refuses(const Pxe__Profile *profile, const Pxe__Variable *rule, const char *value)
+{
+	const char *const texts[] = {
+		profile->args, profile->script, profile->grub_script, profile->pxelinux_script};
+
+	if (matches(rule, value))
+		return false;
+	for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
+		if (passes_on(texts[i], rule->name, value))
+			return true;
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (passes_on(profile->templates[i]->text, rule->name, value))
+			return true;
+	return false;
+}
+
+const char *accept_description(const Pxe__Variable *rule)
+{
+	const char *space = strchr(rule->value, ' ');
+
+	return space != NULL ? space + 1 : rule->value;
+}
