@@ -12,6 +12,7 @@
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/state/levels.h"
 #include "store/model/state_level.h"
 
 #include <errno.h>
@@ -172,6 +173,50 @@ void content_boot_resume(struct content_boot *boot, struct content_source *sourc
 	content_boot_init(boot, source, state, request, path);
 	boot->client.goes_on = true;
 	content_boot_choose(boot);
+}
+
+/* If the machine last booted the profile of a group that only DHCP can match, the request gets it
+ * too, as the script's URL did. */
+static bool recall_group(void *ctx, const void *object)
+{
+	const Pxe__Group *group = object;
+	struct boot_client *client = ctx;
+	bool is_its = strcmp(group->profile, client->last_profile) == 0;
+
+	for (size_t i = 0; i < group->n_profiles; i++)
+		is_its = is_its || strcmp(group->profiles[i]->profile, client->last_profile) == 0;
+	if (!is_its || !model_group_matches_dhcp_options(group))
+		return true;
+	snprintf(client->profile, sizeof client->profile, "%s", client->last_profile);
+	snprintf(client->profile_from, sizeof client->profile_from, "menu or group");
+	return false;
+}
+
+/* Without a quorum a choice from a menu is not recorded, so the recorded one may be that of an
+ * earlier boot. */
+void content_choose_for_system(struct content_boot *boot)
+{
+	struct content_nodes nodes;
+
+	(void)content_source_get_nodes(boot->owner, &nodes);
+	boot->client.goes_on = boot->client.is_system = true;
+	boot->client.recalls_menu = !nodes.isolated;
+	content_boot_choose(boot);
+	if (boot->client.last_profile[0] == '\0' || boot->client.profile[0] != '\0' ||
+		strncmp(boot->choice.profile_from, "host", 4) == 0)
+		return;
+	model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_GROUP, recall_group, &boot->client);
+	if (boot->client.profile[0] != '\0')
+		content_boot_choose(boot);
+}
+
+void content_choose_for_template(struct content_boot *boot, const struct content_path *path)
+{
+	content_choose_for_system(boot);
+	/* The loader's configuration has named the profile; no one-time boot replaces it now. */
+	if (path->kind != CONTENT_NAME_TEMPLATE && boot->choice.is_once &&
+		strcmp(boot->choice.profile_name, boot->client.profile) != 0)
+		content_boot_without_once(boot);
 }
 
 /* ---- what of its boot */

@@ -120,6 +120,10 @@ void content_boot_choose(struct content_boot *boot);
 void content_boot_resume(struct content_boot *boot, struct content_source *source,
 	struct content_kv *state, const struct content_request *request,
 	const struct content_path *path);
+/* Chooses the profile that the running system was booted with. */
+void content_choose_for_system(struct content_boot *boot);
+/* Chooses the profile that a template or a seed belongs to. */
+void content_choose_for_template(struct content_boot *boot, const struct content_path *path);
 /* Machine, host and profile into the content. */
 void content_boot_name(const struct content_boot *boot, struct content *content);
 /* What a file of an image is to the boot. */
@@ -169,6 +173,11 @@ bool content_identify_asks(const struct content_boot *boot);
 /* Posts an alarm, at most one a minute, if the profile is the default one for lack of these. */
 void content_identify_report(const struct content_boot *boot);
 
+/* ---- content_port.c */
+/* After content_choose_for_template(): if the body of the request shows that another port of the
+ * sender's machine has booted, `boot` becomes that port's. */
+void content_port_follow(struct content_boot *boot, const struct content_path *path);
+
 /* ---- content_ticket.c */
 /* Names the current try of a one-time boot. */
 struct boot_ticket content_ticket_of(const Pxe__Once *once);
@@ -186,8 +195,6 @@ int content_ticket_guard_report(
 	struct content_boot *boot, const char *ticket, struct content *content);
 
 /* ---- content_made.c */
-/* Chooses the profile that a template or a seed belongs to. */
-void content_choose_for_template(struct content_boot *boot, const struct content_path *path);
 /* As boot_vars_render_template(). `secrets` is NULL unless the template is part of a seed. */
 int content_render(const struct content_boot *boot, const Pxe__Template *template,
 	const struct template_values *secrets, char **ret_text, char *ret_error,

@@ -279,50 +279,6 @@ void content_hash_text(struct content *content)
 	content->has_sha256 = true;
 }
 
-/* If the machine last booted the profile of a group that only DHCP can match, the request gets it
- * too, as the script's URL did. */
-static bool recall_group(void *ctx, const void *object)
-{
-	const Pxe__Group *group = object;
-	struct boot_client *client = ctx;
-	bool is_its = strcmp(group->profile, client->last_profile) == 0;
-
-	for (size_t i = 0; i < group->n_profiles; i++)
-		is_its = is_its || strcmp(group->profiles[i]->profile, client->last_profile) == 0;
-	if (!is_its || !model_group_matches_dhcp_options(group))
-		return true;
-	snprintf(client->profile, sizeof client->profile, "%s", client->last_profile);
-	snprintf(client->profile_from, sizeof client->profile_from, "menu or group");
-	return false;
-}
-
-/* The profile that the running system was booted with. Without a quorum a choice from a menu is not
- * recorded, so the recorded one may be that of an earlier boot. */
-static void choose_for_system(struct content_source *source, struct content_boot *boot)
-{
-	struct content_nodes nodes;
-
-	(void)content_source_get_nodes(source, &nodes);
-	boot->client.goes_on = boot->client.is_system = true;
-	boot->client.recalls_menu = !nodes.isolated;
-	content_boot_choose(boot);
-	if (boot->client.last_profile[0] == '\0' || boot->client.profile[0] != '\0' ||
-		strncmp(boot->choice.profile_from, "host", 4) == 0)
-		return;
-	model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_GROUP, recall_group, &boot->client);
-	if (boot->client.profile[0] != '\0')
-		content_boot_choose(boot);
-}
-
-void content_choose_for_template(struct content_boot *boot, const struct content_path *path)
-{
-	choose_for_system(boot->owner, boot);
-	/* The loader's configuration has named the profile; no one-time boot replaces it now. */
-	if (path->kind != CONTENT_NAME_TEMPLATE && boot->choice.is_once &&
-		strcmp(boot->choice.profile_name, boot->client.profile) != 0)
-		content_boot_without_once(boot);
-}
-
 /* Behind a service address, all nodes render a seed to the same bytes. Without one, URLs must name a
  * node that is known to be up, which is this one. */
 static void name_nodes_alike(
@@ -370,6 +326,7 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 
 	content_boot_init(&boot, source, state, request, path);
 	content_choose_for_template(&boot, path);
+	content_port_follow(&boot, path);
 	if (content_identify_waits(&boot, path, content, &err))
 		return err;
 	template = boot.choice.profile != NULL ? initrd_template(boot.choice.profile, path->file)
@@ -493,7 +450,7 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 
 	content_boot_init(&boot, source, state, request, path);
 	report.query = boot.query;
-	choose_for_system(source, &boot);
+	content_choose_for_system(&boot);
 	content_boot_name(&boot, content);
 	err = content_ticket_guard_report(&boot, path->ticket, content);
 	if (err != 0 || content->kind == CONTENT_REFUSED)
