@@ -88,6 +88,7 @@ void dhcp_explain(const struct dhcp_protocol *protocol, const struct model *mode
 	protocol->boot_options(levels, subnet, options);
 	for (size_t i = 0; i < options->count; i++)
 		explain_option(&options->value[i], explanation);
+	dhcp_options_fini(options);
 	free(options);
 	free(levels);
 }

@@ -1,14 +1,33 @@
 #include "node/lease/dhcp/dhcp_options.h"
 
+#include "proto/base/array.h"
+
+#include <stdlib.h>
 #include <string.h>
+
+void dhcp_options_init(struct dhcp_options *options)
+{
+	memset(options, 0, offsetof(struct dhcp_options, scratch));
+}
+
+void dhcp_options_fini(struct dhcp_options *options)
+{
+	free(options->value);
+	hash_table_fini(&options->by_code);
+	hash_table_fini(&options->by_enterprise);
+}
+
+static bool has_enterprise(Pxe__OptionSpace space)
+{
+	return space == PXE__OPTION_SPACE__OPTION_VIVSO ||
+	       space == PXE__OPTION_SPACE__OPTION_VENDOR6;
+}
 
 struct dhcp_option dhcp_option_of(const Pxe__Option *option)
 {
-	bool has_enterprise = option->space == PXE__OPTION_SPACE__OPTION_VIVSO ||
-			      option->space == PXE__OPTION_SPACE__OPTION_VENDOR6;
 	return (struct dhcp_option){
 		.space = option->space,
-		.enterprise = has_enterprise ? option->enterprise : 0,
+		.enterprise = has_enterprise(option->space) ? option->enterprise : 0,
 		.code = (uint16_t)option->code,
 		.always = option->always,
 		.size = option->data.len,
@@ -16,24 +35,66 @@ struct dhcp_option dhcp_option_of(const Pxe__Option *option)
 	};
 }
 
-static bool is_same(const struct dhcp_option *one, const struct dhcp_option *other)
+static uint32_t hash_of(const struct dhcp_option *value, bool by_code)
 {
-	return one->space == other->space && one->code == other->code &&
-	       one->enterprise == other->enterprise;
+	const uint32_t key[] = {value->space, value->enterprise, by_code ? value->code : 0};
+
+	return (uint32_t)hash_mixed(key, sizeof key, 0);
+}
+
+/* The first value with the space and enterprise of `like` and, if `by_code`, with its code. */
+static struct dhcp_option *find(
+	const struct dhcp_options *options, const struct dhcp_option *like, bool by_code)
+{
+	const struct hash_table *table = by_code ? &options->by_code : &options->by_enterprise;
+	const uint32_t hash = hash_of(like, by_code);
+	uintptr_t number;
+	size_t cursor = 0;
+
+	while ((number = (uintptr_t)hash_table_next(table, hash, &cursor)) != 0) {
+		struct dhcp_option *value = &options->value[number - 1];
+		if (value->space == like->space && value->enterprise == like->enterprise &&
+			(!by_code || value->code == like->code))
+			return value;
+	}
+	return NULL;
+}
+
+/* Adds an option with the space, enterprise and code of `like`, and no value yet. */
+static struct dhcp_option *append(struct dhcp_options *options, const struct dhcp_option *like)
+{
+	const size_t index = options->count;
+	struct dhcp_option *added = ARRAY_APPEND(options->value, options->count);
+	void *number = (void *)(uintptr_t)options->count;
+
+	*added = (struct dhcp_option){
+		.space = like->space, .enterprise = like->enterprise, .code = like->code};
+	hash_table_put(&options->by_code, hash_of(added, true), number);
+	if (!has_enterprise(added->space))
+		return added;
+	struct dhcp_option *first = find(options, added, false);
+	if (first != NULL) {
+		options->value[first->last_part].next_part = index;
+		first->last_part = index;
+	} else {
+		added->begins_enterprise = true;
+		added->last_part = index;
+		hash_table_put(&options->by_enterprise, hash_of(added, false), number);
+	}
+	return added;
 }
 
 void dhcp_options_put(struct dhcp_options *options, const struct dhcp_option *value)
 {
-	size_t at = 0;
 	if (value->size > DHCP_OPTION_BYTES)
 		return;
-	while (at < options->count && !is_same(&options->value[at], value))
-		at++;
-	if (at == DHCP_OPTIONS_MAX)
-		return;
-	options->count += at == options->count;
-	options->value[at] = *value;
-	options->value[at].level = options->level;
+	struct dhcp_option *stored = find(options, value, true);
+	if (stored == NULL)
+		stored = append(options, value);
+	stored->always = value->always;
+	stored->size = value->size;
+	stored->data = value->data;
+	stored->level = options->level;
 }
 
 uint8_t *dhcp_options_scratch(struct dhcp_options *options, size_t size)
@@ -59,19 +120,14 @@ void dhcp_options_put_copy(struct dhcp_options *options, Pxe__OptionSpace space,
 struct dhcp_option *dhcp_options_find(
 	struct dhcp_options *options, Pxe__OptionSpace space, uint16_t code)
 {
-	for (size_t i = 0; i < options->count; i++)
-		if (options->value[i].space == space && options->value[i].code == code &&
-			!options->value[i].sent)
-			return &options->value[i];
-	return NULL;
+	struct dhcp_option *value =
+		find(options, &(struct dhcp_option){.space = space, .code = code}, true);
+
+	return value != NULL && !value->sent ? value : NULL;
 }
 
-bool dhcp_options_begins_enterprise(
-	const struct dhcp_options *options, Pxe__OptionSpace space, size_t index)
+const struct dhcp_option *dhcp_options_next_part(
+	const struct dhcp_options *options, const struct dhcp_option *part)
 {
-	for (size_t i = 0; i < index; i++)
-		if (options->value[i].space == space &&
-			options->value[i].enterprise == options->value[index].enterprise)
-			return false;
-	return options->value[index].space == space;
+	return part->next_part != 0 ? &options->value[part->next_part] : NULL;
 }

@@ -124,8 +124,8 @@ static void end_with_nul(struct dhcp_options *options, struct dhcp_option *value
 	value->size++;
 }
 
-static void put_level(struct dhcp_options *options, const struct model_level *level, bool with_nul,
-	bool boot_is_ours)
+static void put_level(
+	struct dhcp_options *options, const struct model_level *level, bool boot_is_ours)
 {
 	for (size_t i = 0; i < level->option_count; i++) {
 		const Pxe__Option *option = level->options[i];
@@ -135,8 +135,6 @@ static void put_level(struct dhcp_options *options, const struct model_level *le
 		if (!is_of_dhcp4 || option->code > UINT8_MAX ||
 			(option->space == SPACE_DHCP && is_engines_own(option->code, boot_is_ours)))
 			continue;
-		if (with_nul && option->space == SPACE_DHCP)
-			end_with_nul(options, &value);
 		dhcp_options_put(options, &value);
 	}
 }
@@ -186,7 +184,7 @@ static void join_vendor(struct dhcp_options *options)
 
 /* Per enterprise its number, a length, and the parts (RFC 3925 §4). */
 static void join_enterprise(
-	struct dhcp_options *options, uint32_t enterprise, struct joined *joined)
+	const struct dhcp_options *options, const struct dhcp_option *first, struct joined *joined)
 {
 	size_t begin = joined->size;
 	struct joined part = {.data = joined->data + begin + 5};
@@ -195,14 +193,12 @@ static void join_enterprise(
 	part.capacity = joined->capacity - begin - 5;
 	if (part.capacity > UINT8_MAX)
 		part.capacity = UINT8_MAX;
-	for (size_t i = 0; i < options->count; i++) {
-		const struct dhcp_option *value = &options->value[i];
-		if (value->space == SPACE_VIVSO && value->enterprise == enterprise)
-			join(&part, value);
-	}
+	for (const struct dhcp_option *value = first; value != NULL;
+		value = dhcp_options_next_part(options, value))
+		join(&part, value);
 	if (part.size == 0)
 		return;
-	msg_ip4_put(enterprise, joined->data + begin);
+	msg_ip4_put(first->enterprise, joined->data + begin);
 	joined->data[begin + 4] = (uint8_t)part.size;
 	joined->size = begin + 5 + part.size;
 	joined->level = part.level;
@@ -215,8 +211,8 @@ static void join_vivso(struct dhcp_options *options)
 		.capacity = DHCP_OPTION_BYTES};
 	size_t count = options->count;
 	for (size_t i = 0; joined.data != NULL && i < count; i++)
-		if (dhcp_options_begins_enterprise(options, SPACE_VIVSO, i))
-			join_enterprise(options, options->value[i].enterprise, &joined);
+		if (options->value[i].begins_enterprise)
+			join_enterprise(options, &options->value[i], &joined);
 	put_joined(options, DHCP4_VIVSO, &joined);
 }
 
@@ -224,8 +220,7 @@ void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet 
 	bool tell_name, bool with_nul, bool boot_is_ours, struct dhcp_options *ret_options)
 {
 	struct dhcp_options *options = ret_options;
-	options->count = 0;
-	options->scratch_used = 0;
+	dhcp_options_init(options);
 	options->level = levels->count > 0 ? &levels->level[levels->count - 1] : NULL;
 	/* A host's own name is what it is called for want of anything better. */
 	if (levels->host != NULL && tell_name)
@@ -239,11 +234,15 @@ void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet 
 			put_subnet(options, subnet, with_nul);
 		if (strcmp(level->kind, "host") == 0 && levels->host != NULL)
 			put_text(options, DHCP4_HOST_NAME, levels->host->hostname, with_nul);
-		put_level(options, level, with_nul, boot_is_ours);
+		put_level(options, level, boot_is_ours);
 	}
 	if (!boot_is_ours)
 		join_vendor(options);
 	join_vivso(options);
+	/* Last, so that the copies take no memory from the joined options. */
+	for (size_t i = 0; with_nul && i < options->count; i++)
+		if (options->value[i].space == SPACE_DHCP)
+			end_with_nul(options, &options->value[i]);
 }
 
 ProtobufCBinaryData dhcp4_options_given(const struct model_levels *levels, uint8_t code)

@@ -10,7 +10,7 @@
  * together as option 43, the VIVSO options as option 125 (RFC 3925), so what is left to send is of
  * the DHCP space. `subnet` is that of the address. with_nul: this client wants strings ended by a
  * NUL (FIELD 9). tell_name: as in struct dhcp_terms. boot_is_ours: also leave out what tells what
- * to boot. */
+ * to boot. The caller ends with dhcp_options_fini(). */
 void dhcp4_options_collect(const struct model_levels *levels, const Pxe__Subnet *subnet,
 	bool tell_name, bool with_nul, bool boot_is_ours, struct dhcp_options *ret_options);
 

@@ -132,6 +132,7 @@ static void put_configured(const struct dhcp4_plan *plan, struct dhcp4_builder *
 			(!has_list || value->always) && !is_for_askers_only(value->code))
 			put_asked(builder, &options, (uint8_t)value->code, wants_routes);
 	}
+	dhcp_options_fini(&options);
 }
 
 static void put_text_if_missing(struct dhcp4_builder *builder, uint8_t code, const char *text)

@@ -57,8 +57,7 @@ void dhcp6_options_collect(const struct model_levels *levels, const Pxe__Subnet 
 {
 	struct dhcp_options *options = ret_options;
 	const Pxe__Settings *settings = levels->settings;
-	options->count = 0;
-	options->scratch_used = 0;
+	dhcp_options_init(options);
 	for (size_t i = 0; i < levels->count; i++) {
 		const struct model_level *level = &levels->level[i];
 		options->level = level;
@@ -86,16 +85,14 @@ static void build_if_room(struct dhcp_option *value, struct dhcp6_builder *build
 }
 
 /* One option 17 with all sub-options of the enterprise, if it is wanted or one is always sent. */
-static void build_vendor(const struct dhcp_options *options, uint32_t enterprise, bool is_wanted,
-	struct dhcp6_builder *builder)
+static void build_vendor(const struct dhcp_options *options, const struct dhcp_option *first,
+	bool is_wanted, struct dhcp6_builder *builder)
 {
 	const struct dhcp6_builder before = *builder;
 	dhcp6_build_open(builder, DHCP6_VENDOR_OPTIONS);
-	cursor_put_u32(&builder->writer, enterprise);
-	for (size_t i = 0; i < options->count; i++) {
-		const struct dhcp_option *part = &options->value[i];
-		if (part->space != SPACE_VENDOR6 || part->enterprise != enterprise)
-			continue;
+	cursor_put_u32(&builder->writer, first->enterprise);
+	for (const struct dhcp_option *part = first; part != NULL;
+		part = dhcp_options_next_part(options, part)) {
 		dhcp6_build_option(builder, part->code, part->data, part->size);
 		is_wanted = is_wanted || part->always;
 	}
@@ -118,8 +115,8 @@ void dhcp6_options_build(
 		struct dhcp_option *value = &options->value[i];
 		if (value->space == SPACE_DHCP6 && value->always && !value->sent)
 			build_if_room(value, builder);
-		else if (dhcp_options_begins_enterprise(options, SPACE_VENDOR6, i))
-			build_vendor(options, value->enterprise,
-				dhcp6_wants(asked, DHCP6_VENDOR_OPTIONS), builder);
+		else if (value->begins_enterprise)
+			build_vendor(
+				options, value, dhcp6_wants(asked, DHCP6_VENDOR_OPTIONS), builder);
 	}
 }

@@ -7,7 +7,7 @@
 
 /* The DHCP6 and VENDOR6 options of all scopes. The fields `dns`, `domain` and `ntp` are options 23,
  * 24, 31 and 56 of their scope. `subnet` is that of the address. boot_is_ours: leave out 16, 59 and
- * 60. */
+ * 60. The caller ends with dhcp_options_fini(). */
 void dhcp6_options_collect(const struct model_levels *levels, const Pxe__Subnet *subnet,
 	bool boot_is_ours, struct dhcp_options *ret_options);
 

@@ -270,6 +270,7 @@ static void put_configuration(
 	}
 	dhcp6_options_collect(plan->levels, plan->subnet, has_boot, &options);
 	dhcp6_options_build(&options, request->message.options, builder);
+	dhcp_options_fini(&options);
 }
 
 /* RFC 9915 §18.3.9: a refusal has the requested options, such as SOL_MAX_RT. It names no boot file. */
@@ -278,6 +279,7 @@ static void put_refusal_options(const struct dhcp_step *step, struct dhcp6_build
 	struct dhcp_options options;
 	dhcp6_options_collect(&step->engine->levels, step->subnet, true, &options);
 	dhcp6_options_build(&options, dhcp6_step_request(step)->message.options, builder);
+	dhcp_options_fini(&options);
 }
 
 bool dhcp6_reply_send(struct dhcp_step *step, const struct dhcp_plan *plan)

@@ -235,9 +235,10 @@ static void an_explanation_names_the_level_of_lease_time_and_options(void **stat
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }
 
-static const struct dhcp_option *hostname_of(
-	struct rig *rig, unsigned client, struct dhcp_options *options)
+/* 0: the client is told no name. */
+static size_t hostname_bytes(struct rig *rig, unsigned client)
 {
+	struct dhcp_options options;
 	struct model_levels levels;
 	struct dhcp_terms terms;
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
@@ -248,34 +249,32 @@ static const struct dhcp_option *hostname_of(
 	model_levels_of(rig->model, model_subnet(rig->model, "lab"), &who, 0, &levels);
 	dhcp_terms_of(&levels, &terms);
 	dhcp4_options_collect(
-		&levels, model_subnet(rig->model, "lab"), terms.tell_name, false, true, options);
-	for (size_t i = 0; i < options->count; i++)
-		if (options->value[i].code == DHCP4_HOST_NAME)
-			return &options->value[i];
-	return NULL;
+		&levels, model_subnet(rig->model, "lab"), terms.tell_name, false, true, &options);
+	const struct dhcp_option *name =
+		dhcp_options_find(&options, PXE__OPTION_SPACE__OPTION_DHCP, DHCP4_HOST_NAME);
+	const size_t bytes = name != NULL ? name->size : 0;
+	dhcp_options_fini(&options);
+	return bytes;
 }
 
 /* Servers of before told no name where none was given: machines keep the one that they have. */
 static void a_host_is_told_its_own_name_unless_the_quirk_says_no(void **state)
 {
 	struct rig *rig = *state;
-	struct dhcp_options *options = malloc(sizeof *options);
 	Pxe__Settings settings = *model_settings(rig->model);
 	Pxe__Quirks quirks = PXE__QUIRKS__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
 
-	assert_non_null(options);
 	set_host(rig, "n01", 1, "", NULL, 0, NULL);
 	set_host(rig, "n02", 2, "given", NULL, 0, NULL);
-	assert_non_null(hostname_of(rig, 1, options));
+	assert_int_equal(hostname_bytes(rig, 1), strlen("n01"));
 	quirks.tell_name = PXE__TOGGLE__TOGGLE_NO;
 	settings.quirks = &quirks;
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = &settings;
 	rig_put(rig, &put);
-	assert_null(hostname_of(rig, 1, options));
-	assert_int_equal(hostname_of(rig, 2, options)->size, strlen("given"));
-	free(options);
+	assert_int_equal(hostname_bytes(rig, 1), 0);
+	assert_int_equal(hostname_bytes(rig, 2), strlen("given"));
 }
 
 static void options_replace_the_fields_of_the_subnet(void **state)
@@ -368,6 +367,33 @@ static void enterprises_stand_apart_in_option_125(void **state) /* RFC 3925 */
 		"c\x00\x00\x00\x09\x03\x01\x01"
 		"b",
 		20);
+}
+
+static void the_hosts_options_are_sent_however_many_its_groups_have(void **state)
+{
+	enum { GROUPS = 16, EACH = 64 };
+	struct rig *rig = *state;
+	const uint8_t wanted[] = {DHCP4_ROOT_PATH, DHCP4_VENDOR_INFO};
+	Pxe__Option options[EACH], *list[EACH];
+	char name[16];
+	for (unsigned group = 0; group < GROUPS; group++) {
+		for (unsigned i = 0; i < EACH; i++) {
+			options[i] = vivso(1 + group * EACH + i, 1, "v");
+			list[i] = &options[i];
+		}
+		snprintf(name, sizeof name, "g%u", group);
+		set_group(rig, name, group, "many", list, EACH, NULL, false);
+	}
+	options[0] = option(DHCP4_ROOT_PATH, "/srv");
+	options[1] = option(1, "one");
+	options[1].space = PXE__OPTION_SPACE__OPTION_VENDOR;
+	set_host(rig, "n01", 1, "", list, 2, NULL);
+	struct ask ask = discover(1);
+	ask_list(&ask, wanted, sizeof wanted);
+	ask_option(&ask, DHCP4_VENDOR_CLASS, "many", 4);
+	assert_true(rig_ask(rig, &ask));
+	expect_text(rig, DHCP4_ROOT_PATH, "/srv");
+	expect_bytes(rig, DHCP4_VENDOR_INFO, "\x01\x03one", 5);
 }
 
 static void a_long_value_goes_in_pieces(void **state) /* RFC 3396 */
@@ -665,6 +691,7 @@ int main(void)
 		TEST(always_options_come_unasked_and_last),
 		TEST(vendor_parts_of_all_levels_make_one_option_43),
 		TEST(enterprises_stand_apart_in_option_125),
+		TEST(the_hosts_options_are_sent_however_many_its_groups_have),
 		TEST(a_long_value_goes_in_pieces),
 		TEST(classless_routes_stand_before_routers),
 		TEST(v6only_is_told_only_to_who_asks_for_it),
