@@ -175,13 +175,20 @@ static int cmd_secret_remove(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+#define MORE_LONGEST " and 4096 more (see -o json)"
+
 static void add_row(struct table *table, const Pxe__SecretInfo *secret)
 {
 	char profiles[SHOW_BYTES] = "";
 	struct strbuf list = strbuf_over(profiles, sizeof profiles);
+	size_t shown = 0;
 
-	for (size_t i = 0; i < secret->n_profiles; i++)
-		strbuf_item(&list, ",", "%s", secret->profiles[i]);
+	while (shown < secret->n_profiles &&
+		list.bytes + strlen(secret->profiles[shown]) + sizeof MORE_LONGEST <
+			sizeof profiles)
+		strbuf_item(&list, ",", "%s", secret->profiles[shown++]);
+	if (shown < secret->n_profiles)
+		strbuf_printf(&list, " and %zu more (see -o json)", secret->n_profiles - shown);
 	table_cell(table, secret->name);
 	table_cell(table, secret->host[0] != '\0' ? secret->host : "(all)");
 	table_cell(table, profiles);

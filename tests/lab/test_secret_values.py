@@ -167,6 +167,24 @@ def test_bad_input_is_refused_and_not_repeated(lab, tmp_path):
     assert listed(node) == before
 
 
+def test_the_list_names_every_profile_that_uses_a_secret(lab, host, tmp_path):
+    node, site, names = lab.nodes[0], tmp_path / "many.yaml", [f"a-profile-with-a-long-name-{number:02}" for number in range(40)]
+    (tmp_path / "answers").write_text("{{secret.many}} {{secret.many}}\n")
+    profiles = [{"name": name, "image": "linux", "kernel": "vmlinuz", "templates": {"answers": "answers"}, "seed": ["answers"], "ends": "report"}
+                for name in names]
+    site.write_text(json.dumps({"version": 1, "profiles": profiles}))
+    node.pxectl("apply", "-f", site)
+    for words in (["many"], ["many", "--for", host.name], ["many2"]):
+        node.pxectl("secret", "set", words[0], "-", *words[1:], input="value")
+    rows = listed(node)
+    assert rows["many", ""]["profiles"] == rows["many", host.name]["profiles"] == names and rows["many2", ""]["profiles"] == []
+    shown, more = re.search(r"(\S+) and (\d+) more", node.pxectl("secret", "list").stdout).groups()
+    assert shown.split(",") == names[:-int(more)]
+    node.pxectl("profile", "remove", *names)
+    for words in (["many"], ["many", "--for", host.name], ["many2"]):
+        node.pxectl("secret", "remove", *words)
+
+
 @pytest.mark.full
 def test_a_hosts_own_value_follows_the_host(lab, host):
     node, name = lab.nodes[0], host.name + "-renamed"

@@ -2,6 +2,7 @@
 #include "node/manage/admin/requests/admin_var_secret.h"
 
 #include "node/keys/vault/vault.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/template/template_names.h"
@@ -12,9 +13,8 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-
-#define VAR_PROFILES_MAX 16 /* listed for one secret */
 
 /* ---- set and remove */
 
@@ -103,46 +103,58 @@ static bool is_lost(const struct admin *admin, const Pxe__Secret *secret)
 	return admin->config.vault != NULL && vault_is_lost(admin->config.vault, secret->name);
 }
 
+/* All values of one name share this. */
+struct users {
+	char name[TEMPLATE_SECRET_NAME_MAX + 1];
+	char **profiles;
+	size_t count;
+};
+
 struct listing {
 	const struct admin *admin;
 	const Pxe__Profile *profile; /* whose secrets are being marked */
-	size_t count;
-	Pxe__SecretInfo *infos[MODEL_SECRETS_MAX];
-	struct listed {
-		Pxe__SecretInfo info;
-		char name[TEMPLATE_SECRET_NAME_MAX + 1];
-		char *profiles[VAR_PROFILES_MAX];
-	} listed[MODEL_SECRETS_MAX];
+	size_t count, name_count;
+	Pxe__SecretInfo info[MODEL_SECRETS_MAX], *infos[MODEL_SECRETS_MAX];
+	struct users users[MODEL_SECRETS_MAX]; /* sorted by name, as the secrets are visited */
 };
+
+static int compare_users(const void *name, const void *users)
+{
+	return strcmp(name, ((const struct users *)users)->name);
+}
+
+static struct users *find_users(struct listing *listing, const char *name)
+{
+	return bsearch(
+		name, listing->users, listing->name_count, sizeof *listing->users, compare_users);
+}
 
 static bool list_secret(void *ctx, const Pxe__Secret *secret)
 {
 	struct listing *listing = ctx;
-	struct listed *listed = &listing->listed[listing->count];
-	const char *host = model_var_secret_host(secret->name);
+	struct users *unused = &listing->users[listing->name_count];
+	Pxe__SecretInfo *info = &listing->info[listing->count];
 	const char *name = secret->name + strlen(MODEL_VAR_SECRET_PREFIX);
 
-	snprintf(listed->name, sizeof listed->name, "%.*s", (int)strcspn(name, "/"), name);
-	pxe__secret_info__init(&listed->info);
-	listed->info.name = listed->name;
-	listed->info.host = (char *)(uintptr_t)host; /* only read */
-	listed->info.profiles = listed->profiles;
-	listed->info.lost = is_lost(listing->admin, secret);
-	listing->infos[listing->count++] = &listed->info;
+	snprintf(unused->name, sizeof unused->name, "%.*s", (int)strcspn(name, "/"), name);
+	if (find_users(listing, unused->name) == NULL)
+		listing->name_count++;
+	pxe__secret_info__init(info);
+	info->name = listing->users[listing->name_count - 1].name;
+	info->host = (char *)(uintptr_t)model_var_secret_host(secret->name); /* only read */
+	info->lost = is_lost(listing->admin, secret);
+	listing->infos[listing->count++] = info;
 	return listing->count < MODEL_SECRETS_MAX;
 }
 
 static bool mark_use(void *ctx, const char *name)
 {
 	struct listing *listing = ctx;
+	struct users *users = find_users(listing, name);
 	char *profile = listing->profile->name;
 
-	for (size_t i = 0; i < listing->count; i++) {
-		Pxe__SecretInfo *info = listing->infos[i];
-		if (info->n_profiles < VAR_PROFILES_MAX && strcmp(info->name, name) == 0 &&
-			(info->n_profiles == 0 || info->profiles[info->n_profiles - 1] != profile))
-			info->profiles[info->n_profiles++] = profile;
-	}
+	if (users != NULL && (users->count == 0 || users->profiles[users->count - 1] != profile))
+		ARRAY_PUSH(users->profiles, users->count, profile);
 	return true;
 }
 
@@ -164,9 +176,17 @@ void admin_on_secrets(
 	listing->admin = admin;
 	secret_map_each(admin_model(admin), MODEL_VAR_SECRET_PREFIX, list_secret, listing);
 	model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_PROFILE, mark_profile, listing);
+	for (size_t i = 0; i < listing->count; i++) {
+		const struct users *users = find_users(listing, listing->info[i].name);
+
+		listing->info[i].profiles = users->profiles;
+		listing->info[i].n_profiles = users->count;
+	}
 	list.secrets = listing->infos;
 	list.n_secrets = listing->count;
 	admin_reply_body(admin, client, &list.base);
+	for (size_t i = 0; i < listing->name_count; i++)
+		free(listing->users[i].profiles);
 	free(listing);
 }
 
