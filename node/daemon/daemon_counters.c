@@ -147,8 +147,10 @@ void daemon_counters(void *ctx, admin_count_cb *count, void *into)
 		count_webhooks(daemon, count, into);
 	count(into, "events_dropped", events_dropped(daemon->events));
 	count(into, "events_unsent", daemon->exchange.unsent);
-	if (daemon->exchange.peers != NULL)
+	if (daemon->exchange.peers != NULL) {
 		count(into, "events_missed", events_peers_missed(daemon->exchange.peers));
+		count(into, "events_omitted", events_peers_omitted(daemon->exchange.peers));
+	}
 	count(into, "loop_late_turns", daemon->turns.late);
 	count(into, "loop_longest_turn_ms", daemon_turns_longest(&daemon->turns, clock_now_ms()));
 }

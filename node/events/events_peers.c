@@ -85,6 +85,11 @@ void events_peers_add(struct events_peers *peers, const Pxe__Event *event)
 			peers->paced_ms > free_ms ? peers->paced_ms - free_ms : 0, 0);
 }
 
+uint64_t events_peers_omitted(const struct events_peers *peers)
+{
+	return peers->omitted;
+}
+
 /* ---- receiving */
 
 /* A new sender replaces the one that has been silent for longest. */

@@ -36,6 +36,8 @@ void events_peers_on_batch(struct events_peers *peers, uint64_t from, const Pxe_
 void events_peers_on_event(struct events_peers *peers, uint64_t from, const Pxe__Event *event);
 /* Events of other nodes that did not arrive, since the first message of each. */
 uint64_t events_peers_missed(const struct events_peers *peers);
+/* Events of this node that it did not send because of the load. */
+uint64_t events_peers_omitted(const struct events_peers *peers);
 /* Sends what is queued. */
 void events_peers_close(struct events_peers *peers);
 

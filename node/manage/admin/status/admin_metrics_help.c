@@ -224,6 +224,8 @@ static const struct {
 	{"events_unsent",
 		"Events that could not be sent to a reachable node, counted for each such node."},
 	{"events_missed", "Events of other nodes that did not arrive, also during a partition."},
+	{"events_omitted",
+		"DISCOVER, OFFER and REQUEST events of operating systems beyond 200 per second, which only this node's watchers see. No boot or lease is affected."},
 	{"events_dropped", "Boot events dropped because there were too many."},
 	{"loop_late_turns", "Event-loop iterations that took over 10 ms."},
 	{"loop_longest_turn_ms", "Longest event-loop iteration in the last minute."},

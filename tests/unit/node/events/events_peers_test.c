@@ -138,6 +138,7 @@ static void every_ack_arrives_and_omitted_details_are_no_gap(void **state)
 	while (rig->acks < 5000)
 		uv_run(&rig->loop, UV_RUN_ONCE);
 	assert_in_range(rig->arrived, 1 + 5000 + 200, 2 * 5000);
+	assert_int_equal(events_peers_omitted(rig->sender), 1 + 2 * 5000 - rig->arrived);
 	assert_int_equal(events_gaps(rig->receiving), 1);
 	assert_int_equal(events_peers_missed(rig->receiver), 0);
 }
