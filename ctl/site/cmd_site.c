@@ -335,38 +335,6 @@ static void note_steps(struct run *run)
 			run->commits);
 }
 
-static int cmd_diff(struct ctl *ctl, const struct invocation *in)
-{
-	struct run run = {.ctl = ctl};
-	int result = run_open(&run, in);
-
-	if (result == CTL_OK)
-		result = run_plan(&run, true);
-	if (result == CTL_OK)
-		result = compare_images(&run, ctl->out);
-	if (result == CTL_OK) {
-		record_plan(&run, NULL);
-		site_plan_show(&run.plan, false, ctl->out);
-		note_serials(&run);
-		note_steps(&run);
-		result = site_confirm_warn(ctl, &run.plan);
-	}
-	if (result == CTL_OK) {
-		print_sum(&run, ctl->out);
-		if (changes_of(&run) > 0) {
-			fprintf(ctl->out,
-				"   apply with: pxectl apply -f %s%s%s%s --if-revision %" PRIu64,
-				file_of(ctl, in), run.prune ? " --prune" : "",
-				run.merge ? " --merge" : "",
-				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
-			result = CTL_NO;
-		}
-		fputc('\n', ctl->out);
-	}
-	run_close(&run);
-	return result;
-}
-
 /* Does the operator see the plan's text on standard output? */
 static bool shows_text(const struct ctl *ctl)
 {
@@ -399,13 +367,9 @@ static int plan_after_push(struct run *run)
 	return result == CTL_OK ? confirm(run) : result;
 }
 
-static int tell_refusal(const struct run *run, int result)
+static void tell_cause(const struct run *run, int result)
 {
 	const struct site_outcome *outcome = &run->outcome;
-	const size_t made = site_partial_count(&run->plan, outcome->made);
-	const size_t total = site_partial_count(&run->plan, run->plan.count);
-	const char *nothing =
-		run->has_pushed ? "the images were pushed, but nothing else was" : "nothing was";
 	const struct site_step *step = outcome->refused;
 	const struct yaml_node *node =
 		step != NULL && step->object != NULL ? step->object->node : NULL;
@@ -426,6 +390,17 @@ static int tell_refusal(const struct run *run, int result)
 	}
 	ctl_record_remark(run->ctl, "errors", &remark);
 	record_plan(run, outcome);
+}
+
+static int tell_refusal(const struct run *run, int result)
+{
+	const struct site_outcome *outcome = &run->outcome;
+	const size_t made = site_partial_count(&run->plan, outcome->made);
+	const size_t total = site_partial_count(&run->plan, run->plan.count);
+	const char *nothing =
+		run->has_pushed ? "the images were pushed, but nothing else was" : "nothing was";
+
+	tell_cause(run, result);
 	if (outcome->made + outcome->unknown == 0 && run->plan.together)
 		return ctl_fail(run->ctl, (enum ctl_exit)result,
 			"%s changed: the %zu changes are applied together or not at all", nothing,
@@ -568,6 +543,67 @@ static void tell_success(const struct run *run)
 	fprintf(run->ctl->out, " (revision %" PRIu64 ")\n", revision);
 }
 
+/* For diff and --dry-run: reports the refusal that applying the plan would meet. The differences are
+ * useful without that, so a viewer or a node without a quorum gets only a warning. */
+static int preview(struct run *run)
+{
+	bool is_tried;
+
+	if (run->plan.count == 0)
+		return CTL_OK;
+	const int result =
+		site_send_trial(run->ctl, &run->plan, run->have.revision, &run->outcome, &is_tried);
+	const char *why = run->outcome.text;
+
+	if (run->outcome.is_judged) {
+		tell_cause(run, result);
+		/* For diff, CTL_NO means that the changes can be applied. */
+		return ctl_fail(run->ctl, result == CTL_NO ? CTL_REFUSED : (enum ctl_exit)result,
+			"the cluster would refuse these changes, and apply none of them");
+	}
+	if (!is_tried)
+		why = "that needs an operator's key and a node of version 0.4.0 or newer";
+	if (!is_tried || result != CTL_OK)
+		ctl_warn(run->ctl, "not_validated",
+			"the cluster has not validated these changes, so it may refuse them: %.*s",
+			(int)strcspn(why, "\n"), why);
+	return CTL_OK;
+}
+
+static int cmd_diff(struct ctl *ctl, const struct invocation *in)
+{
+	struct run run = {.ctl = ctl};
+	int result = run_open(&run, in);
+
+	if (result == CTL_OK)
+		result = run_plan(&run, true);
+	if (result == CTL_OK)
+		result = compare_images(&run, ctl->out);
+	if (result == CTL_OK) {
+		record_plan(&run, NULL);
+		site_plan_show(&run.plan, false, ctl->out);
+		note_serials(&run);
+		note_steps(&run);
+		result = site_confirm_warn(ctl, &run.plan);
+	}
+	if (result == CTL_OK)
+		result = preview(&run);
+	if (result == CTL_OK) {
+		print_sum(&run, ctl->out);
+		if (changes_of(&run) > 0) {
+			fprintf(ctl->out,
+				"   apply with: pxectl apply -f %s%s%s%s --if-revision %" PRIu64,
+				file_of(ctl, in), run.prune ? " --prune" : "",
+				run.merge ? " --merge" : "",
+				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
+			result = CTL_NO;
+		}
+		fputc('\n', ctl->out);
+	}
+	run_close(&run);
+	return result;
+}
+
 static int apply(struct run *run, bool dry_run)
 {
 	FILE *out = run->ctl->out;
@@ -596,6 +632,8 @@ static int apply(struct run *run, bool dry_run)
 		note_serials(run);
 		note_steps(run);
 		result = site_confirm_warn(run->ctl, &run->plan);
+		if (result == CTL_OK)
+			result = preview(run);
 		print_sum(run, out);
 		fprintf(out, "; nothing was done (revision %" PRIu64 ")\n", run->have.revision);
 		return result;
@@ -673,7 +711,8 @@ const struct command site_commands[] = {
 		"warning, as it may exist in the cluster; diff and apply look there.",
 		"  pxectl validate -f site.yaml", OPTIONS(site_options), cmd_validate},
 	{"diff", NULL, "[FILE]", 0, 1, "show what applying a site file would change",
-		"Exit code 0: nothing would change. 1: something would.",
+		"Exit code 0: nothing would change. 1: something would. If the cluster would refuse "
+		"the changes, the reason and the exit code are those of apply.",
 		"  pxectl diff -f site.yaml", OPTIONS(diff_options), cmd_diff},
 	{"apply", NULL, "[FILE]", 0, 1, "make the cluster match a site file",
 		"Objects that are not in the file are kept. It is safe to run this again, even "

@@ -115,6 +115,8 @@ static int try_commits(struct ctl *ctl, const struct site_plan *plan, Pxe__Trial
 	}
 	if (result == CTL_UNREACHABLE || (result == CTL_NO && outcome->refused == NULL))
 		return CTL_NO;
+	outcome->is_judged = outcome->refused != NULL || result == CTL_USAGE ||
+			     result == CTL_CONFLICT || result == CTL_REFUSED;
 	query.changes = NULL;
 	(void)ask(ctl, &query.base, true, &commit); /* or else the node discards its copy later */
 	return result;

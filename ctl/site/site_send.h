@@ -14,7 +14,8 @@ struct site_outcome {
 	size_t unknown;    /* so many after those may have been applied; the rest was not */
 	uint64_t revision; /* after the changes that were applied; 0: there are none */
 	const struct site_step *refused; /* NULL: the failure is not due to one change */
-	char text[1024];                 /* why, if the result is not CTL_OK */
+	bool is_judged;  /* of a trial: the cluster has refused the changes, not the trial itself */
+	char text[1024]; /* why, if the result is not CTL_OK */
 };
 
 /* A node applies the plan to a copy of its state. Nodes before 0.4.0 cannot: then the result is CTL_OK

@@ -39,6 +39,10 @@ def test_a_key_opens_what_its_role_says_until_it_is_revoked(healthy, client):
     assert "pxe3" in vera.pxectl("status").stdout
     done = vera.pxectl("host", "add", "v1", "--mac", "52:54:00:58:00:01", check=False)
     assert done.returncode == 5 and "vera is a viewer, but this request requires an operator" in done.stderr, done
+    table = healthy.dir / "vera.csv"
+    table.write_text("name,mac\nv1,52:54:00:58:00:01\n")
+    done = vera.pxectl("diff", "-f", table, check=False)
+    assert done.returncode == 1 and "+ host v1" in done.stdout and "has not validated these changes" in done.stderr, done
 
     # otto's secret never leaves his machine
     public = otto.pxectl("context", "key").stdout.strip()

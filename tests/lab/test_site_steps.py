@@ -58,8 +58,24 @@ def test_a_refused_plan_changes_nothing_at_any_size(node, tmp_path):
         assert refused.returncode == 7 and "subnet n69 has 1 leases" in refused.stderr and "nothing was changed" in refused.stderr, refused.stderr
         assert ("applied in 52 steps" in refused.stderr) == ("hosts" in sections), refused.stderr
         assert revision(node) == before
-    assert "applied in 52 steps" in node.pxectl("diff", "-f", site, "--prune", check=False).stderr
+    shown = node.pxectl("diff", "-f", site, "--prune", check=False)
+    assert shown.returncode == 7 and "applied in 52 steps" in shown.stderr and "subnet n69 has 1 leases" in shown.stderr, shown.stderr
     node.pxectl("subnet", "remove", "n69", "--force")
+
+
+def test_diff_reports_the_refusal_that_apply_would_meet(node, tmp_path):
+    site = tmp_path / "site.yaml"
+    node.pxectl("apply", "-f", write(site, subnets=[{"name": "old", "cidr": "10.91.0.0/24"}]))
+    node.pxectl("host", "add", "stays", "--mac", mac(1), "--ip", "10.91.0.5")
+    write(site)
+    reports = [node.json(*words, "-f", site, "--prune", check=False) for words in (["diff"], ["apply", "--dry-run"], ["apply", "--yes"])]
+    for report in reports:
+        assert report["code"] == 7 and "host stays has a reserved address in subnet old" in json.dumps(report["errors"]), report
+        assert report["changes"] == reports[-1]["changes"]
+    assert "apply with" not in node.pxectl("diff", "-f", site, "--prune", check=False).stdout
+    node.pxectl("host", "remove", "stays", "--yes")
+    before, shown = revision(node), node.pxectl("diff", "-f", site, "--prune", check=False)
+    assert (shown.returncode, shown.stderr) == (1, "") and "apply with" in shown.stdout and revision(node) == before
 
 
 def apply_and_disturb(node, site, disturb, *options):
