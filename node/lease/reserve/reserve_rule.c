@@ -7,6 +7,7 @@
 #include "proto/rule/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
+#include "store/model/state/reserve_map.h"
 #include <string.h>
 
 #define STRANGERS_MIN  2048 /* entries that they may have, however many leases the cluster has */
@@ -238,72 +239,47 @@ uint64_t reserve_rule_own_ms(
 	return own_ms(reserve, ask, ip);
 }
 
-struct pick {
-	const struct reserve *reserve;
-	const struct reserve_ask *ask;
-	uint64_t hash;
-	size_t count;       /* blocks of the subnet seen so far */
-	size_t from, until; /* of those, the ones to look into */
-	ipaddr found;
-};
-
-static bool is_pickable(const struct pick *pick, const Pxe__Block *block)
+static bool is_pickable(const struct reserve_view *view, const Pxe__Block *block)
 {
-	return block->free_at_ms == 0 && strcmp(block->subnet, pick->ask->subnet->name) == 0;
+	return block->owner == view->self && block->free_at_ms == 0;
 }
 
-static bool count_block(void *ctx, const Pxe__Block *block)
+/* 0: the block has no address for the client. */
+static ipaddr pick_in_block(const struct reserve *reserve, const struct reserve_ask *ask,
+	const Pxe__Block *block, uint64_t hash)
 {
-	struct pick *pick = ctx;
-	pick->count += is_pickable(pick, block);
-	return true;
-}
-
-static bool look_into_block(void *ctx, const Pxe__Block *block)
-{
-	struct pick *pick = ctx;
-	if (!is_pickable(pick, block))
-		return true;
-	size_t number = pick->count++;
-	if (number < pick->from || number >= pick->until)
-		return number < pick->until;
 	ipaddr base = msg_ip_get(block->first_ip);
-	uint64_t leased, usable = model_block_usable(pick->ask->view->model, block, &leased);
+	uint64_t leased, usable = model_block_usable(ask->view->model, block, &leased);
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++) {
-		unsigned bit = (unsigned)(pick->hash + i) % MODEL_BLOCK_IPS;
-		if ((usable >> bit & 1) == 0 || !is_admitted(pick->ask, base + bit) ||
-			own_ms(pick->reserve, pick->ask, base + bit) == 0)
-			continue;
-		pick->found = base + bit;
-		return false;
+		unsigned bit = (unsigned)(hash + i) % MODEL_BLOCK_IPS;
+		if ((usable >> bit & 1) != 0 && is_admitted(ask, base + bit) &&
+			own_ms(reserve, ask, base + bit) > 0)
+			return base + bit;
 	}
-	return true;
-}
-
-static ipaddr look_into(struct pick *pick, size_t from, size_t until)
-{
-	const struct reserve_view *view = pick->ask->view;
-	pick->from = from;
-	pick->until = until;
-	pick->count = 0;
-	model_each_block(view->model, view->self, look_into_block, pick);
-	return pick->found;
+	return 0;
 }
 
 /* By hash of the client, with probing: clients are spread over the blocks, and each comes back to
  * its address. */
 static ipaddr pick_by_hash(const struct reserve *reserve, const struct reserve_ask *ask)
 {
-	struct pick pick = {.reserve = reserve,
-		.ask = ask,
-		.hash = reserve_hash(ask->client.bytes, ask->client.count)};
-	model_each_block(ask->view->model, ask->view->self, count_block, &pick);
-	size_t count = pick.count;
-	if (count == 0)
+	const uint64_t hash = reserve_hash(ask->client.bytes, ask->client.count);
+	size_t count, pickable = 0, start = 0;
+	const Pxe__Block *const *blocks =
+		model_blocks_of_subnet(ask->view->model, ask->subnet->name, &count);
+	ipaddr ip = 0;
+	for (size_t i = 0; i < count; i++)
+		pickable += is_pickable(ask->view, blocks[i]);
+	if (pickable == 0)
 		return 0;
-	size_t start = (size_t)((pick.hash >> 8) % count);
-	ipaddr ip = look_into(&pick, start, count);
-	return ip != 0 ? ip : look_into(&pick, 0, start);
+	for (size_t skipped = 0; skipped < (hash >> 8) % pickable; start++)
+		skipped += is_pickable(ask->view, blocks[start]);
+	for (size_t i = 0; ip == 0 && i < count; i++) {
+		const Pxe__Block *block = blocks[(start + i) % count];
+		if (is_pickable(ask->view, block))
+			ip = pick_in_block(reserve, ask, block, hash);
+	}
+	return ip;
 }
 
 ipaddr reserve_rule_pick(

@@ -4,11 +4,10 @@
 #include "proto/rule/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
+#include "store/model/lookup/waiting_hosts.h"
 #include "store/model/state/levels.h"
 #include "store/model/update/mutate.h"
 #include <string.h>
-
-#define CHOOSE_HTYPE_ETHERNET 1
 
 /* Remove what is free for others anyway, first come first, until an address of the asker's pools is
  * free. */
@@ -31,42 +30,11 @@ struct choose_guarded {
 	const struct lease_asker *asker;
 };
 
-/* By any of its declared hardware addresses. */
-static bool choose_host_has_one(
-	const struct apply *a, const Pxe__Subnet *subnet, const Pxe__Host *host)
-{
-	for (size_t i = 0; i < host->n_mac; i++) {
-		uint8_t client[1 + 16] = {CHOOSE_HTYPE_ETHERNET};
-		if (host->mac[i].len == 0 || host->mac[i].len > 16)
-			continue;
-		memcpy(client + 1, host->mac[i].data, host->mac[i].len);
-		if (internal_lease_of_client(
-			    a->model, subnet->name, client, 1 + host->mac[i].len) != NULL)
-			return true;
-	}
-	return false;
-}
-
 static bool choose_guard_admits(void *ctx, const Pxe__Pool *pool)
 {
 	const struct choose_guarded *guarded = ctx;
 	return internal_pool_admits(
 		guarded->model, guarded->asker->subnet, guarded->asker->who, pool);
-}
-
-/* Addresses of the subnet that are kept for declared hosts which have none yet; counted up to
- * `enough`. */
-static uint64_t choose_kept_for_known(
-	const struct apply *a, const struct lease_asker *asker, uint64_t enough)
-{
-	const Pxe__Host *host;
-	uint64_t kept = 0;
-	for (size_t i = 0; kept < enough && (host = internal_at(a->model, RECORD_HOST, i)) != NULL;
-		i++)
-		if (internal_host_ip_in(host, asker->first, asker->last) == 0 && !host->ignore &&
-			!choose_host_has_one(a, asker->subnet, host))
-			kept++;
-	return kept;
 }
 
 /* A flood of strangers must leave something for declared machines. Looked at when the pools are
@@ -91,7 +59,7 @@ static bool choose_for_known_only(const struct apply *a, const struct lease_aske
 	/* What nodes hold in reserve they give back before the pools are full. */
 	model_reserve_usage(a->model, asker->subnet, 0, &in_pools, &held);
 	free += held;
-	return free <= most && choose_kept_for_known(a, asker, most) >= free;
+	return free <= most && waiting_hosts_reach(a->model, asker->subnet, free);
 }
 
 static bool choose_is_available(const struct apply *a, const struct lease_asker *asker, ipaddr ip)

@@ -32,10 +32,17 @@ struct pool_span {
 	uint64_t in_blocks; /* of its addresses, whatever else they are */
 };
 
+/* Of the first `examined` hosts, `count` are waiting: see waiting_hosts.h. */
+struct pool_waiting {
+	uint64_t host_changes; /* it is valid while this equals the map's */
+	size_t examined, count;
+};
+
 struct pool_subnet {
 	ipaddr first, last;
 	const Pxe__Subnet *subnet; /* borrowed */
 	struct held_count held;
+	struct pool_waiting waiting;
 };
 
 /* Whether a pool may be used for whom an address is looked for. */
@@ -51,6 +58,7 @@ struct pool_map {
 	struct pool_subnet *subnets;
 	size_t subnet_count;
 	uint64_t address_count; /* of all spans */
+	uint64_t host_changes;
 };
 
 void pool_map_fini(struct pool_map *map);

@@ -1,5 +1,6 @@
 #include "store/model/state/reserve_map.h"
 
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "store/model/state/internal.h"
 #include <assert.h>
@@ -12,16 +13,48 @@ static uint32_t reserve_hash(ipaddr number)
 
 /* ---- blocks ---- */
 
+/* The index in `sorted` of the first block that is not before this subnet and serial. */
+static size_t reserve_sorted_from(
+	const struct reserve_map *map, const char *subnet, uint64_t serial)
+{
+	size_t low = 0, high = map->blocks.count;
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		int order = strcmp(map->sorted[middle]->subnet, subnet);
+		if (order < 0 || (order == 0 && map->sorted[middle]->serial < serial))
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const Pxe__Block *const *model_blocks_of_subnet(
+	const struct model *model, const char *subnet, size_t *ret_count)
+{
+	const struct reserve_map *map = &model->reserves;
+	size_t begin = reserve_sorted_from(map, subnet, 0);
+	*ret_count = reserve_sorted_from(map, subnet, UINT64_MAX) - begin;
+	return *ret_count > 0 ? &map->sorted[begin] : NULL;
+}
+
 void reserve_map_on_block(struct reserve_map *map, const Pxe__Block *old, const Pxe__Block *now)
 {
 	ipaddr first_ip = msg_ip_get(now != NULL ? now->first_ip : old->first_ip);
 	uint32_t hash = reserve_hash(first_ip / MODEL_BLOCK_IPS);
 	if (old != NULL) {
 		assert(msg_ip_get(old->first_ip) == first_ip);
+		size_t at = reserve_sorted_from(map, old->subnet, old->serial);
+		assert(map->sorted[at] == old);
+		array_remove(map->sorted, map->blocks.count, at, sizeof(Pxe__Block *));
 		hash_table_remove(&map->blocks, hash, old);
 		map->orphans -= old->free_at_ms != 0 ? 1 : 0;
 	}
 	if (now != NULL) {
+		size_t at = reserve_sorted_from(map, now->subnet, now->serial);
+		map->sorted =
+			array_insert(map->sorted, map->blocks.count, at, sizeof(Pxe__Block *));
+		map->sorted[at] = now;
 		hash_table_put(&map->blocks, hash, (void *)(uintptr_t)now);
 		map->orphans += now->free_at_ms != 0 ? 1 : 0;
 	}
@@ -127,6 +160,7 @@ void reserve_map_fini(struct reserve_map *map)
 	heap_fini(&map->oldest);
 	hash_table_fini(&map->blocks);
 	hash_table_fini(&map->holds);
+	free(map->sorted);
 	free(map->held.share);
 	*map = (struct reserve_map){0};
 }

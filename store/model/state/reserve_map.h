@@ -14,12 +14,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct model;
+
 /* All zero is an empty map. */
 struct reserve_map {
-	struct hash_table blocks; /* Pxe__Block, borrowed, by its window */
-	struct hash_table holds;  /* struct reserve_hold, by address */
-	struct heap oldest;       /* holds by since_ms */
-	size_t orphans;           /* blocks with free_at_ms */
+	struct hash_table blocks;  /* Pxe__Block, borrowed, by its window */
+	const Pxe__Block **sorted; /* the same, by subnet name and then by serial */
+	struct hash_table holds;   /* struct reserve_hold, by address */
+	struct heap oldest;        /* holds by since_ms */
+	size_t orphans;            /* blocks with free_at_ms */
 	struct held_count held;
 };
 
@@ -38,6 +41,9 @@ void reserve_map_on_hold(struct reserve_map *map, const Pxe__Hold *old, const Px
  * end. *cursor is 0 at first. */
 const Pxe__Block *reserve_map_next_block(
 	const struct reserve_map *map, ipaddr window, size_t *cursor);
+/* The blocks that name this subnet, of any owner, by serial. Valid until the model changes. */
+const Pxe__Block *const *model_blocks_of_subnet(
+	const struct model *model, const char *subnet, size_t *ret_count);
 bool reserve_map_has_hold(const struct reserve_map *map, ipaddr ip);
 /* The next hold of an address, in no defined order; NULL at the end. *cursor is 0 at first. */
 const Pxe__Hold *reserve_map_next_hold(const struct reserve_map *map, ipaddr ip, size_t *cursor);

@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/rollout_names.h"
 #include "store/model/lookup/lookup_bmc.h"
+#include "store/model/lookup/waiting_hosts.h"
 #include "store/model/state/secret_map.h"
 #include "store/model/update/pool_fill.h"
 #include "store/model/update/undo.h"
@@ -54,6 +55,7 @@ static void mutate_on_host(struct model *model, const Pxe__Host *old, const Pxe_
 	if (now != NULL)
 		hash_table_put(&model->hosts_by_folded_name, internal_folded_hash(now->name),
 			(void *)(uintptr_t)now);
+	model->pools.host_changes++;
 	model_bmc_on_host(model, old, now);
 	recent_on_host(&model->recent, old, now);
 }
@@ -295,14 +297,21 @@ struct lease_record *mutate_put_lease(struct apply *a, const Pxe__Lease *lease)
 	uint8_t ip_bytes[IP_BYTES_MAX];
 	assert(model->undo == NULL);
 	struct lease_record *old = lease_table_find(&model->leases, msg_ip_get(lease->ip));
+	Pxe__Lease before;
 	if (old != NULL) {
-		Pxe__Lease before = lease_record_view(old, ip_bytes);
+		old->holders++;
+		before = lease_record_view(old, ip_bytes);
 		mutate_digest_lease(model, &before, false, NULL);
 	}
 	mutate_digest_lease(model, lease, true, a->sink);
+	waiting_hosts_before_lease(model, lease);
 	struct lease_record *record = lease_table_set(&model->leases, lease);
-	if (old == NULL)
+	if (old != NULL) {
+		waiting_hosts_after_lease(model, &before);
+		lease_record_let_go(old);
+	} else {
 		pool_fill_on_ip(model, record->ip);
+	}
 	return record;
 }
 
@@ -316,7 +325,10 @@ void mutate_remove_lease(struct apply *a, struct lease_record *record)
 	mutate_digest_lease(model, &lease, false, NULL);
 	size_t key_bytes = record_key(RECORD_LEASE, lease.ip.data, lease.ip.len, key);
 	mutate_notify_removed(a->sink, key, key_bytes);
+	record->holders++;
 	lease_table_remove(&model->leases, record);
+	waiting_hosts_after_lease(model, &lease);
+	lease_record_let_go(record);
 	pool_fill_on_ip(model, ip);
 }
 

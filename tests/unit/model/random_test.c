@@ -1,6 +1,7 @@
 /* Random commands: nodes stay equal, and hostile bytes do no harm. */
 #include "tests/unit/model/random_command.h"
 
+#include "store/model/lookup/waiting_hosts.h"
 #include "store/model/state/internal.h"
 
 /* ---- equality ---- */
@@ -237,6 +238,13 @@ static bool add_block(void *ctx, const Pxe__Block *block)
 static bool check_held(void *ctx, const void *object)
 {
 	const struct model *model = ctx;
+	const char *name = ((const Pxe__Subnet *)object)->name;
+	size_t count, found_count = 0;
+	const Pxe__Block *const *blocks = model_blocks_of_subnet(model, name, &count), *block;
+	for (size_t i = 0; (block = internal_at(model, RECORD_BLOCK, i)) != NULL; i++)
+		if (strcmp(block->subnet, name) == 0)
+			assert_true(found_count < count && blocks[found_count++] == block);
+	assert_int_equal(found_count, count);
 	uint64_t free_count, held;
 	for (uint64_t owner = 0; owner < 8; owner++) {
 		struct holding found = {.ips = 0}, all = {.last = ~(ipaddr)0};
@@ -262,6 +270,36 @@ static void check_reserves(struct model *model)
 		assert_int_equal(uses[i].reserve, found.ips);
 	}
 	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, check_held, model);
+}
+
+static bool is_waiting(const struct model *model, const struct pool_subnet *entry, size_t index)
+{
+	const Pxe__Host *host = internal_at(model, RECORD_HOST, index);
+	for (size_t i = 0; i < model->leases.count; i++) {
+		const struct lease_record *lease = lease_table_at(&model->leases, i);
+		uint8_t *client = (uint8_t *)(uintptr_t)lease_record_client(lease);
+		if (lease->state != PXE__LEASE_STATE__LEASE_DECLINED && lease->client_bytes > 1 &&
+			client[0] == 1 &&
+			strcmp(lease_record_subnet(lease), entry->subnet->name) == 0 &&
+			internal_has_bytes(host->mac, host->n_mac,
+				(ProtobufCBinaryData){lease->client_bytes - 1u, client + 1}))
+			return false;
+	}
+	return !host->ignore && internal_host_ip_in(host, entry->first, entry->last) == 0;
+}
+
+/* The remembered count of waiting hosts gives the same answers as a new one. `turn` varies how far
+ * the hosts are counted. */
+static void check_waiting(struct model *model, unsigned turn)
+{
+	for (size_t i = 0; i < model->pools.subnet_count; i++) {
+		const struct pool_subnet *entry = &model->pools.subnets[i];
+		size_t count = 0;
+		for (size_t host = 0; host < model->shelf[RECORD_HOST].count; host++)
+			count += is_waiting(model, entry, host);
+		const size_t asked = turn % (count + 2);
+		assert_int_equal(waiting_hosts_reach(model, entry->subnet, asked), asked <= count);
+	}
 }
 
 /* One model lives from the start, the other is loaded anew from the first one's disk time and
@@ -291,6 +329,7 @@ static void run_twins(uint64_t seed, unsigned commands, unsigned *verdicts,
 		check_places(kit.model, ret_placements);
 		check_configuration(kit.model);
 		check_pool_uses(&kit);
+		check_waiting(kit.model, i);
 		check_reserves(kit.model);
 		check_reserves(twin);
 		kit_assert_same_digest(kit.model, twin);
