@@ -113,6 +113,9 @@ int main(int argc, char **argv)
 	 * it has seen one: a few lists of all leases would stay in memory for good. */
 	(void)mallopt(M_MMAP_THRESHOLD, PXED_LARGE_BLOCK_BYTES);
 	(void)mallopt(M_TRIM_THRESHOLD, PXED_LARGE_BLOCK_BYTES);
+	/* Small blocks are merged when they are freed. Otherwise, after a copy of the state has been
+	 * freed in pieces, one later allocation merges all of its blocks and stalls the event loop. */
+	(void)mallopt(M_MXFAST, 0);
 	if (mode != MODE_RUN)
 		return run_offline(mode, directory, path);
 	if (daemon_open(directory, &daemon, error, sizeof error) < 0) {

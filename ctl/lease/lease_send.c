@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEND_WINDOW        3u  /* requests under way */
+#define SEND_WINDOW        2u  /* requests under way; a node may apply them in one iteration */
 #define SEND_WINDOW_SINGLE 64u /* of one lease each */
 #define SEND_IDLE_MS       10000u
 #define SEND_LOOK_MS       100u /* so often it is seen that somebody breaks it off */

@@ -1,11 +1,12 @@
 #!/usr/bin/python3
 """The longest event-loop iteration of each operation, and the memory, of a node whose site has all the stated limits.
 
-usage: sudo /usr/bin/python3 tests/bench/limits.py [--only site|groups] [--build DIR]
+usage: sudo /usr/bin/python3 tests/bench/limits.py [--only PART,...] [--build DIR]
 
 site    One node takes the site of tests/lab/limits_site.py, and sees the machines of all its hosts. Each line gives the duration of an
         operation, and the CPU time of its longest iteration (tests/lab/loop_cpu.c). The DNS server refuses connections, so all names stay
-        pending. A second node joins at the end.
+        pending. A second node joins at the end. Building the site takes about two minutes. Instead of all its parts, name some:
+        idle, read, history, page, change, prune (with secrets), steps, crowd, serve, join (with isolation)
 groups  The CPU time that one node needs for a new lease without groups, and with 256 that match by MAC address, vendor class, subnet,
         circuit or architecture. The client belongs to one of them. Medians of alternating rounds.
 
@@ -21,16 +22,17 @@ import signal
 import statistics
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "bench"), str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
+import rawclient  # noqa: E402
 from dhcp import Ours  # noqa: E402
 from lab import PATIENCE, Lab, LabError, Node, remove, wait_for  # noqa: E402
-from limits_site import FIRMWARE, IPXE, LARGE, LIMITS, RELAY, SMALL, LimitsSite, ip_of, mac_of, name_of, profile_of  # noqa: E402
+from limits_site import AT_ONCE, FIRMWARE, IPXE, LARGE, LIMITS, RELAY, SMALL, LimitsSite, ip_of, mac_of, name_of, profile_of  # noqa: E402
 
 LAB, GROUPS_LAB = "pxblimits", "pxbgroups"
 LIMIT_MS = 20
@@ -39,6 +41,10 @@ LAST = LIMITS["hosts"] - 1
 METRICS_S = 16  # an idle node refreshes its metrics every 15 s
 PAGE_LISTS = ["/machines?", "/hosts?", "/groups?", "/boot-once?", *(f"/{kind}?view=form&" for kind in ("subnets", "pools", "groups", "profiles"))]
 ROUNDS, ROUND_CLIENTS = 5, 5000
+SITE_PARTS = ["idle", "read", "history", "page", "change", "prune", "steps", "crowd", "serve", "join"]
+BOOTS, BOOT_STEPS = 8192, 18  # a full history
+SECRET_VALUES = 1000
+UNKNOWN = 400_000  # machines from this number on have no host and no lease
 
 
 def proc_of(node: Node) -> Path:
@@ -67,8 +73,10 @@ class Bench:
         self.token = ""
 
     def build(self) -> None:
-        self.site.build()
-        self.site.see(range(LIMITS["hosts"]))
+        with self.operation("the site is applied, and its leases are imported"):
+            self.site.build()
+        with self.operation("the machines of all hosts are seen"):
+            self.site.see(range(LIMITS["hosts"]))
         self.node.pxectl("cluster", "set", "api=on")
         self.token = self.node.pxectl("key", "add", "bench", "--role", "operator").stdout.split()[0]
         wait_for("the API", lambda: self.node.exec("curl", "-sk", f"https://{self.node.ip}:7443/", check=False).returncode == 0)
@@ -133,6 +141,13 @@ class Bench:
         for path in ("/status", f"/hosts/{name_of(LAST)}", "/hosts?limit=100&after=n50000", "/hosts?group=rack007", "/leases"):
             self.api(path)
 
+    def history(self) -> None:
+        for first in range(0, BOOTS, AT_ONCE):
+            for _ in range(BOOT_STEPS // 2):
+                self.site.discover(range(first, min(first + AT_ONCE, BOOTS)), FIRMWARE)
+        self.pxectl(f"boot history --limit {BOOTS}")
+        self.api(f"/boots?limit={BOOTS}")
+
     def page(self) -> None:
         """The lists that the page reads when it opens, and after each minute or change."""
         cursors = dict.fromkeys(PAGE_LISTS, "0")
@@ -145,7 +160,7 @@ class Bench:
 
     def change(self) -> None:
         host, subnet, unconfirmed = name_of(LAST), f"s{len(SMALL) - 1:04}", 2
-        for command in (f"host set {host} --var a=b", f"host remove {host}", f"host add {host} --mac {mac_of(LAST)} --ip auto --profile install",
+        for command in (f"host set {host} --var a=b", f"host remove {host}", f"host add {host} --mac {mac_of(LAST)} --ip auto --profile install", "status",
                         f"host rename {host} other", f"host rename other {host}", f"boot once {name_of(1)} install --detach --yes",
                         f"boot cancel {name_of(1)}", f"subnet set {subnet} --lease 2h", "subnet set large --lease 2h",
                         f"pool set large --range {LARGE[256]}-{LARGE[1 << 20]}", "group set rack007 --var a=b",
@@ -163,12 +178,44 @@ class Bench:
         profiles = [profile_of(n) for n in range(4000, 4060)]
         self.node.pxectl("profile", "remove", *profiles, "--force")
         self.pxectl("health", 1, title="health, while hosts name missing profiles")
-        spare = [{"name": f"spare{n}", "image": "tiny", "kernel": "vmlinuz"} for n in range(len(profiles))]
+        answers = self.lab.dir / "answers"
+        answers.write_text("{{secret.root}}\n", encoding="ascii")
+        spare = [{"name": f"spare{n}", "image": "tiny", "kernel": "vmlinuz", "templates": {"answers": answers.name}, "seed": ["answers"]}
+                 for n in range(len(profiles))]
         self.apply("apply 60 profiles", profiles=spare)
+        for number in range(SECRET_VALUES):
+            self.node.pxectl("secret", "set", "root", "--file", answers, "--for", name_of(number), settle=False)
+        self.pxectl("secret list", title=f"secret list: these profiles use a secret with {SECRET_VALUES} values")
+        self.api("/secrets")
         self.apply("prune 60 profiles", "--prune")
         self.node.pxectl("apply", "-f", self.site.file, "--yes", timeout=5 * PATIENCE)
         for count, title in ((100, "host set, 100 hosts"), (2048, "(host set, 2048 hosts)")):
             self.pxectl(f"host set {' '.join(map(name_of, range(count)))} --var count={count}", title=title)
+
+    def steps(self) -> None:
+        """Plans for the whole site. The node validates each on a copy of its state."""
+        site, file = json.loads(self.site.file.read_text(encoding="utf-8")), self.lab.dir / "changed.json"
+        next(subnet for subnet in site["subnets"] if subnet["name"] == "large")["cidr"] = str(LARGE.supernet())
+        file.write_text(json.dumps(site), encoding="utf-8")
+        self.pxectl(f"diff -f {file}", 1, title="diff, with one subnet enlarged")
+        for subnet in site["subnets"]:
+            subnet["lease"] = "5h"
+        for profile in site["profiles"]:
+            profile["vars"] = {"changed": "yes"}
+        file.write_text(json.dumps(site), encoding="utf-8")
+        self.pxectl(f"apply -f {file} --yes", title="apply in steps: all subnets and profiles change")
+        self.report_memory("after these plans", self.node)
+
+    def crowd(self) -> None:
+        """The last addresses of a pool are kept for declared hosts, so these clients get no reply."""
+        self.node.pxectl("pool", "set", "large", "--range", f"{LARGE[256]}-{LARGE[220_000]}")
+        for count in (1, AT_ONCE):
+            with self.operation(f"unknown machines ask at a nearly full pool: {count}"):
+                for number in range(UNKNOWN, UNKNOWN + count):
+                    message = {"op": "discover", "xid": number, "mac": mac_of(number), "giaddr": str(LARGE[1])}
+                    self.site.relay.sendto(rawclient.dhcp(message), (self.node.ip, 67))
+                self.site.lease(LAST - 1, {})
+        self.node.pxectl("pool", "set", "large", "--range", f"{LARGE[256]}-{LARGE[1 << 20]}")
 
     def serve(self) -> None:
         with self.operation("200 hosts boot"):
@@ -193,6 +240,10 @@ class Bench:
         with self.operation("both nodes get their fallback pools"):
             time.sleep(2 * METRICS_S)
         self.report_memory("of the second node", self.joiner)
+        self.joiner.kill()
+        self.lab.nodes.remove(self.joiner)
+        with self.operation(f"{AT_ONCE} unknown machines ask an isolated node"):
+            self.site.discover(range(UNKNOWN + AT_ONCE, UNKNOWN + 2 * AT_ONCE), {})
 
     def restart(self) -> None:
         self.node.kill()
@@ -204,11 +255,11 @@ class Bench:
         self.report_memory("after a start and a boot", self.node)
 
 
-def measure_site(build: Path) -> bool:
+def measure_site(build: Path, parts: Sequence[str]) -> bool:
     with Lab(LAB, nodes=2, build=build, in_memory=True) as lab:
         bench = Bench(lab)
-        for step in (bench.build, bench.restart, bench.idle, bench.read, bench.page, bench.change, bench.prune, bench.serve, bench.join):
-            step()
+        for part in ("build", "restart", *parts):
+            getattr(bench, part)()
     print(f"longest iteration: {bench.longest_ms:.1f} ms")
     return bench.longest_ms <= LIMIT_MS
 
@@ -239,14 +290,16 @@ def measure_groups(build: Path) -> bool:
 
 
 def main() -> int:
-    parts = {"site": measure_site, "groups": measure_groups}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--only", choices=parts)
+    parser.add_argument("--only", type=lambda text: text.split(","), default=["site", "groups"], metavar="PART,...")
     parser.add_argument("--build", type=Path, default=ROOT / "build" / "dev", help="folder with pxed, pxectl and the tests' programs")
     options = parser.parse_args()
+    if unknown := set(options.only) - {"site", "groups", *SITE_PARTS}:
+        parser.error(f"there is no part {min(unknown)}; see --help")
+    parts = [part for part in SITE_PARTS if {part, "site"} & set(options.only)]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     try:
-        passed = [measure(options.build.resolve()) for name, measure in parts.items() if options.only in (None, name)]
+        passed = [not parts or measure_site(options.build.resolve(), parts), "groups" not in options.only or measure_groups(options.build.resolve())]
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
         return 1

@@ -122,6 +122,8 @@ def test_many_hosts_leave_room_for_an_inspection_and_an_unknown_machine(site):
     site.see([*range(SEEN), LAST, UNKNOWN])
     assert node.pxectl("-o", "name", "machine", "list", "--unknown").stdout.split() == [mac_of(UNKNOWN)]
     assert len(node.json("machine", "list")["machines"]) == SEEN + 4
+    boots = node.json("boot", "history", "--limit", "8192")["boots"]  # the node sends them in several pieces
+    assert len(boots) == len({(boot["mac"], boot["started_ms"]) for boot in boots}) == 8192
 
     site.push("agent", "vmlinuz", "agent.img")
     node.pxectl("profile", "remove", "install")

@@ -34,6 +34,7 @@ struct timeline {
 	uint32_t free_step;  /* 1 + index of the first free one */
 	uint32_t used_steps; /* from the start of the pool, that were ever used */
 	size_t newest, oldest, count;
+	uint64_t serial;                           /* of the newest boot */
 	uint32_t by_mac[HASHES], by_ip[2][HASHES]; /* 1 + index; IPv4, IPv6 */
 	/* The reverse of each boot's ip_next. Behind NAT or a proxy, all boots are in one chain. */
 	uint32_t ip_previous[TIMELINE_BOOTS][2];
@@ -245,6 +246,7 @@ static struct timeline_boot *begin(struct timeline *timeline, const Pxe__Event *
 	timeline->count++;
 	boot = &timeline->boot[timeline->newest];
 	memset(boot, 0, sizeof *boot);
+	boot->serial = ++timeline->serial;
 	boot->mac_bytes = (uint8_t)event->mac.len;
 	memcpy(boot->mac, event->mac.data, event->mac.len);
 	boot->started_ms = boot->newest_ms = event->at_ms;

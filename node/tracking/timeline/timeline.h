@@ -53,6 +53,7 @@ struct timeline_step {
 };
 
 struct timeline_boot {
+	uint64_t serial; /* counts the boots in the order in which they began, from 1 */
 	uint8_t mac[16];
 	uint8_t mac_bytes; /* 0: free */
 	char host[64];     /* as the events say */

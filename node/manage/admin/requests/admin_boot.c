@@ -3,6 +3,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/tracking/timeline/timeline_service.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/state_level.h"
@@ -15,6 +16,7 @@
 #define BOOTS_DEFAULT  100
 #define BOOTS_MAX      TIMELINE_BOOTS
 #define BOOTS_PER_PART 16
+#define PIECE_RECORDS  ((size_t)2 * ADMIN_PIECE_RECORDS) /* boots and steps, which are small */
 #define LINES_DEFAULT  1000
 
 /* A boot as a message; borrows from the timeline. */
@@ -26,12 +28,16 @@ struct boot_message {
 	uint8_t ip[IP_BYTES_MAX], ip6[IP_BYTES_MAX];
 };
 
+/* The reply to one query, of which each event-loop iteration sends a piece. */
 struct boot_part {
 	struct admin *admin;
-	const struct admin_client *client;
+	struct admin_client client;
 	const struct timeline *timeline;
-	const Pxe__BootHistoryQuery *query;
+	char *filter;
+	uint64_t since_ms;
+	uint64_t before; /* the serial of the last boot that was sent */
 	size_t left;
+	size_t piece_records; /* boots and steps in this iteration */
 	size_t count;
 	bool failed;
 	struct boot_message message[BOOTS_PER_PART];
@@ -97,7 +103,7 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 	message->boot.host = borrowed(host != NULL ? host->name : "");
 	message->boot.started_ms = boot->started_ms;
 	message->boot.newest_ms = boot->newest_ms;
-	message->boot.state = admin_boot_state(boot->state, part->client->level);
+	message->boot.state = admin_boot_state(boot->state, part->client.level);
 	message->boot.profile = borrowed(boot->profile);
 	message->boot.text = borrowed(boot->text);
 	message->boot.arch = boot->arch;
@@ -114,6 +120,7 @@ static void fill(struct boot_part *part, const struct timeline_boot *boot)
 	message->boot.nodes = message->nodes;
 	fill_steps(part->timeline, boot, message);
 	part->boots[part->count++] = &message->boot;
+	part->piece_records += 1 + message->boot.n_steps;
 }
 
 static void send_part(struct boot_part *part, bool more)
@@ -122,13 +129,13 @@ static void send_part(struct boot_part *part, bool more)
 
 	history.n_boots = part->count;
 	history.boots = part->boots;
-	part->failed = admin_reply_part(part->admin, part->client, &history.base, more) != 0;
+	part->failed = admin_reply_part(part->admin, &part->client, &history.base, more) != 0;
 	part->count = 0;
 }
 
 static bool matches(const struct boot_part *part, const struct timeline_boot *boot)
 {
-	const char *filter = part->query->filter;
+	const char *filter = part->filter;
 	char text[TEXT_HWADDR_BYTES];
 	const Pxe__Host *host;
 	uint8_t mac[16];
@@ -148,12 +155,35 @@ static bool on_boot(void *ctx, const struct timeline_boot *boot)
 {
 	struct boot_part *part = ctx;
 
-	if (boot->newest_ms < part->query->since_ms || !matches(part, boot))
+	if (boot->serial >= part->before || boot->newest_ms < part->since_ms ||
+		!matches(part, boot))
 		return true;
 	fill(part, boot);
+	part->before = boot->serial;
 	if (part->count == BOOTS_PER_PART)
 		send_part(part, true);
-	return --part->left > 0 && !part->failed;
+	return --part->left > 0 && !part->failed && part->piece_records < PIECE_RECORDS;
+}
+
+/* Nothing that borrows from the timeline is left over. Returns false after the last reply. */
+static bool send_piece(void *work)
+{
+	struct boot_part *part = work;
+
+	part->piece_records = 0;
+	timeline_each(part->timeline, on_boot, part);
+	const bool more = part->left > 0 && part->piece_records >= PIECE_RECORDS;
+	if (!part->failed)
+		send_part(part, more);
+	return more && !part->failed;
+}
+
+static void free_part(void *work)
+{
+	struct boot_part *part = work;
+
+	free(part->filter);
+	free(part);
 }
 
 static bool has_timelines(struct admin *admin, const struct admin_client *client)
@@ -168,6 +198,7 @@ static bool has_timelines(struct admin *admin, const struct admin_client *client
 void admin_on_boot_history(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
+	static const struct admin_maker maker = {.next = send_piece, .free = free_part};
 	const Pxe__BootHistoryQuery *query = request->boot_history;
 	struct boot_part *part;
 
@@ -179,16 +210,19 @@ void admin_on_boot_history(
 		return;
 	}
 	part->admin = admin;
-	part->client = client;
+	part->client = *client;
 	part->timeline = timeline_service_timeline(admin->config.timelines);
-	part->query = query;
+	part->filter = mem_strdup(query->filter);
+	part->since_ms = query->since_ms;
+	part->before = UINT64_MAX;
 	part->left = query->limit == 0          ? BOOTS_DEFAULT
 		     : query->limit > BOOTS_MAX ? BOOTS_MAX
 						: query->limit;
-	timeline_each(part->timeline, on_boot, part);
-	if (!part->failed)
-		send_part(part, false);
-	free(part);
+	/* A short history does not wait for the long lists of other clients. */
+	if (send_piece(part))
+		admin_long_continue(admin, client, &maker, part);
+	else
+		free_part(part);
 }
 
 /* ---- log lines */
