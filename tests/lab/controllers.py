@@ -1,4 +1,4 @@
-"""Management controllers for the lab: the Redfish mock of redfish_bmc.py, and OpenIPMI's ipmi_sim."""
+"""Management controllers for the lab: the Redfish mock of redfish_bmc.py, OpenIPMI's ipmi_sim, and pyghmi's server."""
 
 import json
 import os
@@ -132,3 +132,14 @@ class Ipmi(Controller):
 
     def has(self, name):
         return (self.dir / f"is-{name}").read_text().strip()
+
+
+class Pyghmi(Controller):
+    def __init__(self, lab, name, number):
+        super().__init__(lab, name, number)
+        self.url = f"ipmi://{url_host(self.ip)}"
+        self.run("/usr/bin/python3", "-B", f"{HERE}/pyghmi_bmc.py", self.ip)
+        wait_for("the controller to listen", lambda: ":623" in run("ip", "netns", "exec", self.ns, "ss", "-Hlun").stdout)
+
+    def actions(self):
+        return (self.dir / "log").read_text().splitlines()

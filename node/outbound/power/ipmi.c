@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CYCLE_TRIES 3
-#define LINE_BYTES  200
-#define NO_SESSION  "Unable to establish IPMI v2"
-#define FLAGS_LABEL "Boot parameter data: "
+#define SWITCH_TRIES 3
+#define LINE_BYTES   200
+#define NO_SESSION   "Unable to establish IPMI v2"
+#define FLAGS_LABEL  "Boot parameter data: "
 
 /* The first two bytes of boot parameter 5 (IPMI 2.0, "Boot Option Parameters"). */
 #define FLAG_VALID  0x8000u
@@ -26,13 +26,19 @@
 
 static Pxe__PowerState wanted_state(const struct ipmi *ipmi)
 {
-	return ipmi->goal.action == PXE__POWER_ACTION__POWER_OFF ? OFF : ON;
+	return ipmi->control == IPMI_OFF ? OFF : ON;
+}
+
+/* A restart must not be sent twice, and the power state does not show whether it has happened. */
+static bool is_restart(const struct ipmi *ipmi)
+{
+	return ipmi->control == IPMI_CYCLE || ipmi->control == IPMI_RESET;
 }
 
 /* IPMI has no way to leave the mode as it is. Most machines that have a controller use UEFI. */
 static bool is_uefi(const struct ipmi *ipmi)
 {
-	return ipmi->goal.mode != POWER_BOOT_BIOS;
+	return ipmi->goal.mode != POWER_BOOT_BIOS && !ipmi->omits_mode;
 }
 
 static size_t add(const char **args, size_t count, const char *const *more)
@@ -47,8 +53,11 @@ static size_t add(const char **args, size_t count, const char *const *more)
 
 void ipmi_args(struct ipmi *ipmi, const char *ret_args[IPMI_ARGS_MAX])
 {
-	bool is_once = ipmi->step == IPMI_SWITCH && ipmi->is_cycle;
-	const char *word = is_once ? "cycle" : wanted_state(ipmi) == ON ? "on" : "off";
+	static const char *const controls[] = {[IPMI_ON] = "on",
+		[IPMI_OFF] = "off",
+		[IPMI_CYCLE] = "cycle",
+		[IPMI_RESET] = "reset"};
+	bool is_once = ipmi->step == IPMI_SWITCH && is_restart(ipmi);
 	const char *const head[] = {"ipmitool", "-v", "-I", "lanplus", "-H", ipmi->host, "-p",
 		ipmi->port, "-U", ipmi->user, "-E", "-L",
 		ipmi->needs_admin ? "ADMINISTRATOR" : "OPERATOR", "-N", is_once ? "5" : "1", "-R",
@@ -57,7 +66,7 @@ void ipmi_args(struct ipmi *ipmi, const char *ret_args[IPMI_ARGS_MAX])
 		[IPMI_STATUS] = {"power", "status"},
 		[IPMI_BOOT] = {"bootdev", "pxe", is_uefi(ipmi) ? "options=efiboot" : NULL},
 		[IPMI_BOOT_CHECK] = {"bootparam", "get", "5"},
-		[IPMI_SWITCH] = {"power", word},
+		[IPMI_SWITCH] = {"power", controls[ipmi->control]},
 		[IPMI_CHECK] = {"power", "status"},
 	};
 
@@ -104,6 +113,19 @@ static bool is_level_refused(const char *line)
 	       (has(line, "Set Session Privilege") && has(line, "failed: "));
 }
 
+/* The completion codes with which a controller rejects what it does not implement. */
+static bool is_unsupported(const char *line)
+{
+	static const char *const codes[] = {"failed: Invalid command", "failed: Invalid data field",
+		"failed: Parameter out of range", "failed: Command illegal",
+		"failed: Command not supported", "failed: Cannot execute command"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(codes); i++)
+		if (has(line, codes[i]))
+			return true;
+	return false;
+}
+
 static void fail(struct ipmi *ipmi, int exit_code, const char *text)
 {
 	struct power_outcome *outcome = &ipmi->outcome;
@@ -120,6 +142,9 @@ static void fail(struct ipmi *ipmi, int exit_code, const char *text)
 		   has(line, "illegal parameter")) {
 		power_outcome_fail(outcome, "the BMC rejected the user name or password");
 		outcome->is_login_old = true;
+	} else if (has(text, "no response from RAKP 1")) {
+		power_outcome_fail(
+			outcome, "the BMC did not respond to the login: check the user name");
 	} else if (has(text, "Get Auth Capabilities error")) {
 		power_outcome_fail(outcome, "no response to IPMI 2.0 (UDP port %s)", ipmi->port);
 	} else {
@@ -129,16 +154,29 @@ static void fail(struct ipmi *ipmi, int exit_code, const char *text)
 	ipmi->step = IPMI_OVER;
 }
 
-/* True: the controller has refused the session's parameters, and nothing was done. The same run
- * follows with other ones. */
+/* A controller may reject a cipher suite, reply with another one (pyghmi), or not reply at all.
+ * Silence counts only in the job's first session; later it means that packets were lost. */
+static bool is_suite_refused(const struct ipmi *ipmi, const char *text)
+{
+	return has(text, "Error in open session response") ||
+	       has(text, "is not what we requested 0x") ||
+	       (ipmi->step == IPMI_STATUS && has(text, NO_SESSION) && !has(text, "RAKP 2") &&
+		       !has(text, "Get Auth Capabilities error"));
+}
+
+/* True: the controller has refused a parameter of the session or an optional flag, and nothing was
+ * done. The same run follows with other ones. */
 static bool renegotiates(struct ipmi *ipmi, const char *text)
 {
 	char line[LINE_BYTES];
 
 	if (!ipmi->needs_admin && is_level_refused(error_line(text, line)))
 		ipmi->needs_admin = true;
-	else if (!ipmi->is_old && has(text, "Error in open session response"))
+	else if (!ipmi->is_old && is_suite_refused(ipmi, text))
 		ipmi->is_old = true;
+	else if (ipmi->step == IPMI_BOOT && is_uefi(ipmi) && !ipmi->goal.is_mode_given &&
+		 is_unsupported(error_line(text, line)))
+		ipmi->omits_mode = true;
 	else
 		return false;
 	return true;
@@ -159,9 +197,12 @@ static void on_status(struct ipmi *ipmi, const char *text)
 
 	take_state(ipmi, text);
 	/* A controller has nothing to cycle while the system is off. */
-	ipmi->is_cycle = action == PXE__POWER_ACTION__POWER_CYCLE && ipmi->outcome.state != OFF;
+	if (action == PXE__POWER_ACTION__POWER_CYCLE && ipmi->outcome.state != OFF)
+		ipmi->control = IPMI_CYCLE;
+	else
+		ipmi->control = action == PXE__POWER_ACTION__POWER_OFF ? IPMI_OFF : IPMI_ON;
 	if (action == PXE__POWER_ACTION__POWER_STATUS ||
-		(!ipmi->is_cycle && ipmi->outcome.state == wanted_state(ipmi)))
+		(!is_restart(ipmi) && ipmi->outcome.state == wanted_state(ipmi)))
 		ipmi->step = IPMI_OVER;
 	else
 		ipmi->step = ipmi->goal.pxe && wanted_state(ipmi) == ON ? IPMI_BOOT : IPMI_SWITCH;
@@ -176,6 +217,7 @@ static void on_boot_check(struct ipmi *ipmi, const char *text)
 	char digits[5] = "";
 	unsigned long flags;
 
+	ipmi->outcome.note[0] = '\0'; /* of the flags that were set before the power was cut */
 	if (label != NULL)
 		snprintf(digits, sizeof digits, "%.4s", label + strlen(FLAGS_LABEL));
 	flags = strtoul(digits, NULL, 16);
@@ -195,12 +237,30 @@ static void on_boot_check(struct ipmi *ipmi, const char *text)
 	} else if (((flags & FLAG_EFI) != 0) != is_uefi(ipmi)) {
 		power_outcome_note(&ipmi->outcome, "the BMC ignored the boot mode");
 	}
-	if (ipmi->goal.mode == POWER_BOOT_UNKNOWN)
+	if (ipmi->omits_mode)
+		power_outcome_note(&ipmi->outcome,
+			"the BMC refused the flag for UEFI, so the machine may boot as a legacy BIOS");
+	else if (ipmi->goal.mode == POWER_BOOT_UNKNOWN)
 		power_outcome_note(&ipmi->outcome,
 			"UEFI was assumed, because the machine has not booted from the cluster "
 			"before; for legacy BIOS, add --boot-mode bios");
 	ipmi->is_boot_set = true;
 	ipmi->step = IPMI_SWITCH;
+}
+
+/* Is the machine being switched off in order to be switched on again? */
+static bool is_first_half(const struct ipmi *ipmi)
+{
+	return ipmi->control == IPMI_OFF && ipmi->goal.action == PXE__POWER_ACTION__POWER_CYCLE;
+}
+
+/* ipmitool does not retransmit for a restart, not even its login. A controller that has just cut
+ * the power may refuse to restore it for some seconds. */
+static bool is_worth_retrying(const struct ipmi *ipmi, const char *text)
+{
+	if (is_restart(ipmi))
+		return has(text, NO_SESSION) && !has(text, "RAKP 2");
+	return ipmi->outcome.changed;
 }
 
 static void on_switch(struct ipmi *ipmi, int exit_code, const char *text)
@@ -214,11 +274,16 @@ static void on_switch(struct ipmi *ipmi, int exit_code, const char *text)
 			(has(line, "failed: Timeout") || has(line, "could not be provided")));
 	if (exit_code == 0 || (ipmi->is_unanswered && !has(text, NO_SESSION))) {
 		ipmi->outcome.is_unsure = true; /* until the state is read back */
-		ipmi->delay_ms = ipmi->is_cycle && exit_code == 0 ? POWER_POLL_MS : 0;
+		ipmi->delay_ms = is_restart(ipmi) && exit_code == 0 ? POWER_POLL_MS : 0;
 		ipmi->checks = 0;
 		ipmi->step = IPMI_CHECK;
-	} else if (!ipmi->is_cycle || !has(text, NO_SESSION) || has(text, "RAKP 2") ||
-		   ++ipmi->tries == CYCLE_TRIES) {
+	} else if (ipmi->control == IPMI_CYCLE && is_unsupported(line)) {
+		ipmi->control = IPMI_OFF;
+	} else if (is_first_half(ipmi) && is_unsupported(line)) {
+		ipmi->control = IPMI_RESET;
+	} else if (is_worth_retrying(ipmi, text) && ++ipmi->tries < SWITCH_TRIES) {
+		ipmi->delay_ms = has(text, NO_SESSION) ? 0 : 2 * POWER_POLL_MS;
+	} else {
 		fail(ipmi, exit_code, text);
 	}
 }
@@ -243,17 +308,21 @@ static void give_up(struct ipmi *ipmi)
 static void on_check(struct ipmi *ipmi, const char *text)
 {
 	struct power_outcome *outcome = &ipmi->outcome;
-	bool is_lost_cycle = ipmi->is_cycle && ipmi->is_unanswered;
+	bool is_lost_cycle = is_restart(ipmi) && ipmi->is_unanswered;
 	bool is_doubtful;
 
 	take_state(ipmi, text);
 	is_doubtful =
 		ipmi->is_unanswered || outcome->state == PXE__POWER_STATE__POWER_STATE_UNKNOWN;
 	ipmi->checks = is_doubtful ? ipmi->checks + 1 : 0;
-	if (is_lost_cycle && outcome->state == OFF) {
-		outcome->is_unsure = ipmi->is_cycle = false;
+	if ((is_lost_cycle || is_first_half(ipmi)) && outcome->state == OFF) {
+		outcome->is_unsure = false;
 		outcome->changed = true;
-		ipmi->step = IPMI_SWITCH;
+		/* Switching off may have cleared the boot flags. */
+		ipmi->step = is_first_half(ipmi) && ipmi->goal.pxe ? IPMI_BOOT : IPMI_SWITCH;
+		ipmi->delay_ms = POWER_POLL_MS;
+		ipmi->control = IPMI_ON;
+		ipmi->tries = 0;
 	} else if (!is_lost_cycle && outcome->state == wanted_state(ipmi)) {
 		outcome->is_unsure = false;
 		outcome->changed = true;

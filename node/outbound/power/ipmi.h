@@ -6,7 +6,11 @@
  * status is read instead: if the machine is off, it is switched on; if it is on, the outcome is
  * unsure.
  *
- * A session has cipher suite 17 (SHA-256), or 3 (SHA-1) if the controller refuses that. The list of
+ * The power cycle is optional (IPMI 2.0, "Chassis Control"). If the controller does not have it, the
+ * machine is switched off and on, and failing that it gets a hard reset. The reset comes last because
+ * VirtualBMC applies a new boot device only after the power was off.
+ *
+ * A session has cipher suite 17 (SHA-256), or else 3 (SHA-1), which is mandatory. The list of
  * suites is not requested: many controllers ignore the request, and ipmitool then waits 9 s. The
  * privilege level is OPERATOR, which suffices by the IPMI specification, or ADMINISTRATOR if the
  * controller demands it.
@@ -26,6 +30,8 @@
 
 enum ipmi_step { IPMI_STATUS, IPMI_BOOT, IPMI_BOOT_CHECK, IPMI_SWITCH, IPMI_CHECK, IPMI_OVER };
 
+enum ipmi_control { IPMI_ON, IPMI_OFF, IPMI_CYCLE, IPMI_RESET };
+
 struct ipmi {
 	/* Set by the caller; pointers are borrowed. */
 	struct power_goal goal;
@@ -36,12 +42,13 @@ struct ipmi {
 	unsigned delay_ms; /* before the next run */
 	char host[sizeof((struct bmc *)0)->address];
 	char port[8];
-	bool is_old;        /* it has suite 3 */
-	bool needs_admin;   /* it has refused the level OPERATOR */
-	bool is_cycle;      /* the switch is "power cycle" */
-	bool is_unanswered; /* the switch got no response */
+	bool is_old;               /* it has suite 3 */
+	bool needs_admin;          /* it has refused the level OPERATOR */
+	enum ipmi_control control; /* of the switch */
+	bool omits_mode;           /* it has refused the flag for UEFI */
+	bool is_unanswered;        /* the switch got no response */
 	bool is_boot_set;
-	unsigned tries;  /* of a cycle that got no session, so that nothing was sent */
+	unsigned tries;  /* of a switch that was certainly not carried out */
 	unsigned checks; /* of the power state after the switch */
 
 	struct power_outcome outcome;

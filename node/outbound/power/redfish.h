@@ -72,28 +72,31 @@ struct redfish_boot {
 	bool is_etag_refused;
 	unsigned etag_form, retries, checks;
 	bool uses_settings, omits_mode;
+	bool lacks_once; /* the override can only be Continuous */
 	bool needs_off;  /* it was refused during the power-on self-test */
 	bool is_doubted; /* the response to the last PATCH reported a problem */
 	bool is_set;     /* and read back */
 	bool is_open;    /* a PATCH may be in effect, and its result was not read yet */
 	bool was_shown;  /* the network was read back as the target, in whatever mode */
 	bool is_queued;  /* its task waits for the restart */
-	bool is_legacy, is_continuous;
+	bool is_legacy, lacks_mode, is_continuous;
 	char problem[2][REDFISH_TEXT_BYTES]; /* of the system, and of its settings object */
 };
 
 struct redfish_reset {
 	char target[REDFISH_PATH_BYTES], info[REDFISH_PATH_BYTES];
-	unsigned allowed; /* a bit for each ResetType that is of use here */
-	bool has_list;    /* of allowed types */
-	unsigned type;    /* of the request */
+	unsigned allowed;  /* a bit for each ResetType that is of use here */
+	unsigned rejected; /* the same for those that the controller turned out not to have */
+	bool has_list;     /* of allowed types */
+	unsigned type;     /* of the request */
 	enum redfish_power power;
-	bool in_two_steps; /* a cycle by ForceOff and On */
+	bool in_two_steps; /* a cycle by switching off and on */
 	bool was_cut;      /* the first of the two is done */
 	bool is_open;      /* a request may be in effect, and its result was not read yet */
 	bool sends_etag;
 	unsigned refusals, checks, waits;
-	char doubt[REDFISH_TEXT_BYTES]; /* why it may not have been accepted; "": it was */
+	char rejection[REDFISH_TEXT_BYTES]; /* of the first rejected type of this step; "": none */
+	char doubt[REDFISH_TEXT_BYTES];     /* why it may not have been accepted; "": it was */
 };
 
 struct redfish_task {

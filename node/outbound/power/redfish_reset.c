@@ -2,6 +2,10 @@
  *
  * On and ForceOff are idempotent, and are sent again after a temporary refusal. A restart is never
  * sent twice. Where it is missing or refused, the cycle is ForceOff, a wait for Off, and On.
+ *
+ * Every type is optional, and so is the list of them, which may also be wrong. A type that the
+ * controller rejects gives way to the next one with the same effect. The types that depend on the
+ * operating system come last.
  */
 #include "node/outbound/power/redfish_impl.h"
 
@@ -12,10 +16,24 @@
 
 #define SHUTDOWN_POLLS 10 /* that `on` waits for the end of a shutdown */
 
-enum type { ON, FORCE_ON, BUTTON, FORCE_OFF, POWER_CYCLE, FORCE_RESTART, NO_TYPE };
+/* The types of each effect are adjacent, in the order of preference. The button has two effects. */
+enum type {
+	ON,
+	FORCE_ON,
+	BUTTON_ON,
+	FORCE_OFF,
+	SHUTDOWN,
+	BUTTON_OFF,
+	POWER_CYCLE,
+	FORCE_RESTART,
+	FULL_POWER_CYCLE,
+	GRACEFUL_RESTART,
+	NO_TYPE
+};
 
-static const char *const type_names[NO_TYPE] = {
-	"On", "ForceOn", "PushPowerButton", "ForceOff", "PowerCycle", "ForceRestart"};
+static const char *const type_names[NO_TYPE] = {"On", "ForceOn", "PushPowerButton", "ForceOff",
+	"GracefulShutdown", "PushPowerButton", "PowerCycle", "ForceRestart", "FullPowerCycle",
+	"GracefulRestart"};
 static const char *const power_names[] = {[REDFISH_POWER_UNKNOWN] = "unknown",
 	[REDFISH_ON] = "On",
 	[REDFISH_OFF] = "Off",
@@ -62,6 +80,11 @@ void redfish_reset_on_system(struct redfish *redfish, const struct redfish_reply
 	take_types(reset, json_object_get(action, "ResetType@Redfish.AllowableValues"));
 	(void)redfish_reply_path(
 		redfish_reply_string(action, "target"), redfish->bmc, reset->target);
+	/* DSP0266, "POST (action)", prescribes the path. */
+	if (reset->target[0] == '\0')
+		snprintf(reset->target, sizeof reset->target,
+			"%.220s%sActions/ComputerSystem.Reset", redfish->system,
+			redfish->system[strlen(redfish->system) - 1] == '/' ? "" : "/");
 	redfish->step = REDFISH_PLAN;
 	if (!reset->has_list && redfish->goal.action != PXE__POWER_ACTION__POWER_STATUS &&
 		redfish_reply_path(redfish_reply_string(action, "@Redfish.ActionInfo"),
@@ -84,22 +107,31 @@ void redfish_reset_on_info(struct redfish *redfish, const struct redfish_reply *
 
 /* ---- what to do next */
 
-/* The first allowed type from `first` to `last`. */
+/* The first usable type from `first` to `last`. Without a list, only the common ones are tried. */
 static enum type choose(const struct redfish_reset *reset, enum type first, enum type last)
 {
-	unsigned allowed =
-		reset->has_list ? reset->allowed : 1u << ON | 1u << FORCE_OFF | 1u << FORCE_RESTART;
+	const unsigned common = 1u << ON | 1u << FORCE_ON | 1u << FORCE_OFF | 1u << SHUTDOWN |
+				1u << FORCE_RESTART | 1u << GRACEFUL_RESTART;
+	unsigned usable = (reset->has_list ? reset->allowed : common) & ~reset->rejected;
 
+	/* The button would start a system that is off, or is about to be. */
+	if (reset->power != REDFISH_ON)
+		usable &= ~(1u << BUTTON_OFF);
 	for (unsigned type = first; type <= last; type++)
-		if ((allowed & 1u << type) != 0)
+		if ((usable & 1u << type) != 0)
 			return (enum type)type;
 	return NO_TYPE;
 }
 
+static bool switches_off(const struct redfish_reset *reset)
+{
+	return reset->type >= FORCE_OFF && reset->type <= BUTTON_OFF;
+}
+
 static bool has_two_steps(const struct redfish_reset *reset)
 {
-	return choose(reset, FORCE_OFF, FORCE_OFF) != NO_TYPE &&
-	       choose(reset, ON, BUTTON) != NO_TYPE;
+	return choose(reset, FORCE_OFF, BUTTON_OFF) != NO_TYPE &&
+	       choose(reset, ON, BUTTON_ON) != NO_TYPE;
 }
 
 static enum type next_type(const struct redfish *redfish)
@@ -108,9 +140,9 @@ static enum type next_type(const struct redfish *redfish)
 	enum type restart = choose(reset, POWER_CYCLE, FORCE_RESTART);
 
 	if (redfish->goal.action == PXE__POWER_ACTION__POWER_OFF)
-		return choose(reset, FORCE_OFF, FORCE_OFF);
+		return choose(reset, FORCE_OFF, BUTTON_OFF);
 	if (reset->power == REDFISH_OFF)
-		return choose(reset, ON, BUTTON);
+		return choose(reset, ON, BUTTON_ON);
 	/* The button would shut down a system that runs. */
 	if (redfish->goal.action == PXE__POWER_ACTION__POWER_ON)
 		return choose(reset, ON, FORCE_ON);
@@ -118,8 +150,8 @@ static enum type next_type(const struct redfish *redfish)
 	if (has_two_steps(reset) &&
 		(reset->in_two_steps || redfish->boot.needs_off || restart == NO_TYPE ||
 			reset->power == REDFISH_POWERING_OFF))
-		return FORCE_OFF;
-	return restart;
+		return choose(reset, FORCE_OFF, BUTTON_OFF);
+	return choose(reset, POWER_CYCLE, GRACEFUL_RESTART);
 }
 
 static bool is_as_wanted(const struct redfish *redfish)
@@ -145,8 +177,10 @@ void redfish_reset_plan(struct redfish *redfish)
 		return;
 	}
 	reset->type = next_type(redfish);
-	defers_boot = redfish->boot.needs_off && reset->type == FORCE_OFF;
-	if (reset->target[0] == '\0' || reset->type == NO_TYPE) {
+	defers_boot = redfish->boot.needs_off && switches_off(reset);
+	if (reset->type == NO_TYPE && reset->rejection[0] != '\0') {
+		power_outcome_fail(&redfish->outcome, "switching: %s", reset->rejection);
+	} else if (reset->type == NO_TYPE) {
 		power_outcome_fail(
 			&redfish->outcome, "the BMC does not support this action for the system");
 	} else if (reset->was_cut && reset->power != REDFISH_OFF) {
@@ -173,13 +207,22 @@ json_t *redfish_reset_body(const struct redfish *redfish)
 
 static bool is_restart(const struct redfish_reset *reset)
 {
-	return reset->type == POWER_CYCLE || reset->type == FORCE_RESTART;
+	return reset->type >= POWER_CYCLE;
 }
 
+/* Controllers use many different MessageIds for this, or none, so the status decides. */
 static bool is_unsupported(const struct redfish_reply *reply)
 {
-	return reply->status == 400 && (redfish_reply_has_id(reply, "NotSupported") ||
-					       redfish_reply_has_id(reply, "NotInList"));
+	return (reply->status == 400 || reply->status == 405 || reply->status == 422 ||
+		       reply->status == 501) &&
+	       !redfish_reply_is_conflict(reply) && !redfish_reply_is_busy(reply);
+}
+
+static void reject_type(struct redfish_reset *reset, const struct redfish_reply *reply)
+{
+	reset->rejected |= 1u << reset->type;
+	if (reset->rejection[0] == '\0')
+		snprintf(reset->rejection, sizeof reset->rejection, "%s", reply->problem);
 }
 
 /* Nothing was done. The system is read again first: iDRAC returns 409 for a state that it has
@@ -192,12 +235,13 @@ static void on_refused(struct redfish *redfish, const struct redfish_reply *repl
 	redfish->step = REDFISH_SYSTEM;
 	if (redfish_reply_needs_etag(reply) && !reset->sends_etag)
 		reset->sends_etag = true;
-	else if (is_restart(reset) && (is_conflict || is_unsupported(reply)) &&
-		 has_two_steps(reset))
+	else if (is_restart(reset) && is_conflict && !reset->in_two_steps && has_two_steps(reset))
 		reset->in_two_steps = true;
 	else if (!is_restart(reset) && (is_conflict || redfish_reply_is_busy(reply)) &&
 		 reset->refusals++ < REDFISH_RETRIES)
 		redfish->delay_ms = redfish_reply_delay_ms(reply, REDFISH_RETRY_MS);
+	else if (is_unsupported(reply))
+		reject_type(reset, reply);
 	else
 		power_outcome_fail(&redfish->outcome, "switching: %s", reply->problem);
 }
@@ -218,6 +262,10 @@ void redfish_reset_on_post(struct redfish *redfish, const struct redfish_reply *
 		if (reply->status == 202 && is_restart(reset))
 			power_outcome_note(&redfish->outcome,
 				"the BMC queued the restart, but returned no task to follow");
+		if (reset->type == GRACEFUL_RESTART)
+			power_outcome_note(&redfish->outcome,
+				"the BMC has only a graceful restart, which the operating system may ignore");
+		reset->rejection[0] = '\0';
 		redfish->delay_ms = is_restart(reset) ? POWER_POLL_MS : 0;
 		redfish->step = REDFISH_RESET_CHECK;
 	}
@@ -226,7 +274,7 @@ void redfish_reset_on_post(struct redfish *redfish, const struct redfish_reply *
 /* Some controllers report PoweringOn for the whole power-on self-test. */
 static bool is_reached(const struct redfish_reset *reset)
 {
-	if (reset->type == FORCE_OFF)
+	if (switches_off(reset))
 		return reset->power == REDFISH_OFF;
 	return reset->power == REDFISH_ON ||
 	       (reset->power == REDFISH_POWERING_ON && reset->checks >= POWER_DOUBT_POLLS);
@@ -241,8 +289,7 @@ void redfish_reset_on_check(struct redfish *redfish, const struct redfish_reply 
 	if (is_reached(reset)) {
 		reset->is_open = false;
 		redfish->outcome.changed = true;
-		if (reset->type == FORCE_OFF &&
-			redfish->goal.action == PXE__POWER_ACTION__POWER_CYCLE)
+		if (switches_off(reset) && redfish->goal.action == PXE__POWER_ACTION__POWER_CYCLE)
 			reset->was_cut = true;
 		else
 			redfish->step = REDFISH_LOGOUT;

@@ -232,6 +232,89 @@ static void a_cycle_that_came_to_no_session_is_tried_again(void **state)
 	assert_string_not_equal(ipmi.outcome.error, "");
 }
 
+#define REFUSED(control, code) "Set Chassis Power Control to " control " failed: " code "\n"
+#define INVALID                "Invalid data field in request"
+
+static void a_missing_cycle_becomes_off_and_on(void **state)
+{
+	static const char *const refusals[] = {REFUSED("Cycle", INVALID),
+		REFUSED("Cycle", "Invalid command"),
+		REFUSED("Cycle", "Command not supported in present state")};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
+		struct ipmi ipmi = begin_cycle();
+		assert_true(ipmi_next(&ipmi, 1, refusals[i]));
+		expect_args(&ipmi, HEAD "17 chassis power off");
+		assert_true(ipmi_next(&ipmi, 0, ""));
+		assert_true(ipmi_next(&ipmi, 0, "Chassis Power is on\n"));
+		expect_args(&ipmi, HEAD "17 chassis power status");
+		assert_true(ipmi_next(&ipmi, 0, "Chassis Power is off\n"));
+		assert_true(ipmi_next(&ipmi, 1, REFUSED("Up/On", "Node busy")));
+		expect_args(&ipmi, HEAD "17 chassis power on");
+		assert_true(ipmi_next(&ipmi, 0, ""));
+		assert_false(ipmi_next(&ipmi, 0, "Chassis Power is on\n"));
+		assert_true(ipmi.outcome.changed);
+		assert_string_equal(ipmi.outcome.error, "");
+	}
+}
+
+static void a_machine_that_stays_off_is_reported(void **state)
+{
+	struct ipmi ipmi = begin_cycle();
+
+	(void)state;
+	assert_true(ipmi_next(&ipmi, 1, REFUSED("Cycle", INVALID)));
+	assert_true(ipmi_next(&ipmi, 0, ""));
+	assert_true(ipmi_next(&ipmi, 0, "Chassis Power is off\n"));
+	for (unsigned i = 0; i < 3; i++)
+		assert_int_equal(ipmi_next(&ipmi, 1, REFUSED("Up/On", INVALID)), i < 2);
+	assert_non_null(strstr(ipmi.outcome.error, "switched off, but not on again"));
+}
+
+static void the_reset_comes_last_and_is_sent_once(void **state)
+{
+	struct ipmi ipmi = begin_cycle();
+
+	(void)state;
+	assert_true(ipmi_next(&ipmi, 1, REFUSED("Cycle", INVALID)));
+	assert_true(ipmi_next(&ipmi, 1, REFUSED("Down/Off", INVALID)));
+	expect_args(&ipmi, ONCE "17 chassis power reset");
+	assert_true(ipmi_next(&ipmi, 1, "Unable to set Chassis Power Control to Reset\n"));
+	assert_false(ipmi_next(&ipmi, 0, "Chassis Power is on\n"));
+	assert_true(ipmi.outcome.is_unsure && !ipmi.outcome.changed);
+}
+
+static void silence_changes_the_suite_only_in_the_first_session(void **state)
+{
+	struct ipmi ipmi = {.bmc = &bmc, .user = "admin"};
+
+	(void)state;
+	assert_true(ipmi_next(&ipmi, 1, ALONE));
+	expect_args(&ipmi, HEAD "3 chassis power status");
+	assert_false(ipmi_next(&ipmi, 1, ALONE));
+	ipmi = begin_cycle();
+	assert_true(ipmi_next(&ipmi, 1, ALONE));
+	expect_args(&ipmi, ONCE "17 chassis power cycle");
+}
+
+static void a_refused_uefi_flag_is_left_out_unless_it_was_requested(void **state)
+{
+	static const char refusal[] = "Set Chassis Boot Parameter 5 failed: " INVALID "\n";
+	struct ipmi ipmi = begin_boot(POWER_BOOT_UNKNOWN);
+
+	(void)state;
+	assert_true(ipmi_next(&ipmi, 0, refusal));
+	expect_args(&ipmi, HEAD "17 chassis bootdev pxe");
+	assert_true(ipmi_next(&ipmi, 0, SET));
+	assert_true(ipmi_next(&ipmi, 0, "Boot parameter data: 8004000000"));
+	assert_non_null(strstr(ipmi.outcome.note, "refused the flag for UEFI"));
+	ipmi = begin_boot(POWER_BOOT_UEFI);
+	ipmi.goal.is_mode_given = true;
+	assert_false(ipmi_next(&ipmi, 0, refusal));
+	assert_non_null(strstr(ipmi.outcome.error, INVALID));
+}
+
 static void a_login_is_read_as_it_was_written(void **state)
 {
 	const struct power_login login = {"ipmi://a", "sha256//x", "admin", "p w"};
@@ -271,6 +354,11 @@ int main(void)
 		cmocka_unit_test(whether_it_was_switched_may_not_be_known),
 		cmocka_unit_test(a_cycle_without_an_answer_is_not_sent_again),
 		cmocka_unit_test(a_cycle_that_came_to_no_session_is_tried_again),
+		cmocka_unit_test(a_missing_cycle_becomes_off_and_on),
+		cmocka_unit_test(a_machine_that_stays_off_is_reported),
+		cmocka_unit_test(the_reset_comes_last_and_is_sent_once),
+		cmocka_unit_test(silence_changes_the_suite_only_in_the_first_session),
+		cmocka_unit_test(a_refused_uefi_flag_is_left_out_unless_it_was_requested),
 		cmocka_unit_test(a_login_is_read_as_it_was_written),
 		cmocka_unit_test(the_packet_has_the_address_16_times),
 	};

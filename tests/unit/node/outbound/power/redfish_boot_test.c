@@ -181,6 +181,51 @@ static void what_remains_set_is_reported(void **state)
 	end(&s, FAILED, "the next boot remains set to the network");
 }
 
+#define CONTINUOUS                                                                                 \
+	"{'Boot':{'BootSourceOverrideTarget':'Pxe','BootSourceOverrideEnabled':'Continuous'}}"
+
+static void the_override_is_continuous_only_if_the_controller_lacks_once(void **state)
+{
+	struct script s;
+
+	(void)state;
+	start(&s, cycle,
+		SYSTEM_WITH("On", USUAL,
+			"'Boot':{'BootSourceOverrideEnabled@Redfish.AllowableValues':['Disabled','Continuous']},"));
+	step(&s, "PATCH /s/1 " CONTINUOUS, 204, "");
+	step(&s, "GET /s/1", 200, CONTINUOUS);
+	restarts(&s, "for later boots");
+	start(&s, cycle, SYSTEM("On"));
+	step(&s, PATCH, 400,
+		ERROR("Base.1.8.PropertyValueNotInList", "The value Once is not allowed"));
+	step(&s, "GET /s/1", 200, SYSTEM("On"));
+	step(&s, "PATCH /s/1 " CONTINUOUS, 204, "");
+	step(&s, "GET /s/1", 200, CONTINUOUS);
+	restarts(&s, "for later boots");
+	start(&s, cycle, SYSTEM("On"));
+	step(&s, PATCH, 400,
+		ERROR("Base.1.8.PropertyValueNotInList", "The value Pxe is not allowed"));
+	end(&s, FAILED, "Pxe is not allowed");
+}
+
+static void a_system_without_a_boot_mode_boots_with_a_caveat(void **state)
+{
+	struct script s;
+
+	(void)state;
+	start(&s,
+		(struct power_goal){.action = CYCLE,
+			.pxe = true,
+			.mode = POWER_BOOT_UEFI,
+			.is_mode_given = true},
+		SYSTEM("On"));
+	step(&s, "PATCH /s/1 " OVERRIDE "," MODE("UEFI") "}}", 400, "");
+	step(&s, "GET /s/1", 200, SYSTEM("On"));
+	step(&s, PATCH, 204, "");
+	step(&s, "GET /s/1", 200, IS_SET);
+	restarts(&s, "no setting for the boot mode");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -192,6 +237,8 @@ int main(void)
 		cmocka_unit_test(an_override_that_may_remain_is_reported),
 		cmocka_unit_test(only_a_task_that_waits_for_the_restart_is_left),
 		cmocka_unit_test(what_remains_set_is_reported),
+		cmocka_unit_test(the_override_is_continuous_only_if_the_controller_lacks_once),
+		cmocka_unit_test(a_system_without_a_boot_mode_boots_with_a_caveat),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,7 +25,13 @@ static void the_type_follows_from_the_state_and_the_allowed_values(void **state)
 		{CYCLE, SYSTEM_WITH("On", "", ""), RESET("ForceRestart"), SYSTEM("On")},
 		{ON, SYSTEM_WITH("Off", "'ForceOn'", ""), RESET("ForceOn"), SYSTEM("On")},
 		{ON, SYSTEM_WITH("Off", "'PushPowerButton'", ""), RESET("PushPowerButton"),
-			SYSTEM("On")}};
+			SYSTEM("On")},
+		{OFF, SYSTEM_WITH("On", "'PushPowerButton','GracefulShutdown'", ""),
+			RESET("GracefulShutdown"), SYSTEM("Off")},
+		{OFF, SYSTEM_WITH("On", "'PushPowerButton'", ""), RESET("PushPowerButton"),
+			SYSTEM("Off")},
+		{ON, "{'PowerState':'Off'}",
+			"POST /s/1/Actions/ComputerSystem.Reset {'ResetType':'On'}", SYSTEM("On")}};
 	struct script s;
 
 	(void)state;
@@ -36,6 +42,8 @@ static void the_type_follows_from_the_state_and_the_allowed_values(void **state)
 		end(&s, CHANGED, "");
 	}
 	start(&s, on, SYSTEM_WITH("Paused", "'PushPowerButton'", ""));
+	end(&s, FAILED, "does not support this action");
+	start(&s, off, SYSTEM_WITH("PoweringOff", "'PushPowerButton'", ""));
 	end(&s, FAILED, "does not support this action");
 	start(&s, on, SYSTEM("PoweringOn"));
 	end(&s, UNCHANGED, "");
@@ -141,7 +149,51 @@ static void a_missing_or_refused_restart_becomes_off_and_on(void **state)
 	step(&s, RESET("ForceOff"), 204, "");
 	reads(&s, 1, SYSTEM("Off"));
 	step(&s, RESET("On"), 400, ERROR("X", "Power budget exceeded"));
+	reads(&s, 1, SYSTEM("Off"));
 	end(&s, FAILED, "Power budget exceeded; the machine was switched off, but not on again");
+}
+
+static void a_rejected_type_gives_way_to_the_next(void **state)
+{
+	static const char *const listed = SYSTEM_WITH("On", USUAL ",'ForceRestart'", "");
+	struct script s;
+
+	(void)state;
+	start(&s, cycle, listed);
+	step(&s, RESET("PowerCycle"), 501, "");
+	reads(&s, 1, listed);
+	step(&s, RESET("ForceRestart"), 204, "");
+	reads(&s, 1, listed);
+	end(&s, CHANGED, "");
+	start(&s, cycle, SYSTEM_WITH("On", "", ""));
+	step(&s, RESET("ForceRestart"), 400, ERROR("Base.1.0.GeneralError", "Unknown type"));
+	reads(&s, 1, SYSTEM_WITH("On", "", ""));
+	step(&s, RESET("ForceOff"), 204, "");
+	reads(&s, 1, SYSTEM_WITH("Off", "", ""));
+	step(&s, RESET("On"), 400, "");
+	reads(&s, 1, SYSTEM_WITH("Off", "", ""));
+	step(&s, RESET("ForceOn"), 204, "");
+	reads(&s, 1, SYSTEM_WITH("On", "", ""));
+	end(&s, CHANGED, "");
+}
+
+/* The power state shows whether a shutdown has happened, but not whether a restart has. */
+static void a_graceful_restart_comes_last_and_has_a_caveat(void **state)
+{
+	struct script s;
+
+	(void)state;
+	start(&s, cycle, SYSTEM_WITH("On", "'On','GracefulRestart','GracefulShutdown'", ""));
+	step(&s, RESET("GracefulShutdown"), 204, "");
+	reads(&s, 3, SYSTEM("On"));
+	reads(&s, 1, SYSTEM("Off"));
+	step(&s, RESET("On"), 204, "");
+	reads(&s, 1, SYSTEM("On"));
+	end(&s, CHANGED, "");
+	start(&s, cycle, SYSTEM_WITH("On", "'On','GracefulRestart'", ""));
+	step(&s, RESET("GracefulRestart"), 204, "");
+	reads(&s, 1, SYSTEM("On"));
+	end(&s, CHANGED, "may ignore");
 }
 
 static void begin_task(struct script *s)
@@ -207,6 +259,8 @@ int main(void)
 		cmocka_unit_test(the_state_settles_a_lost_answer_to_off),
 		cmocka_unit_test(after_a_conflict_the_state_is_read_again),
 		cmocka_unit_test(a_missing_or_refused_restart_becomes_off_and_on),
+		cmocka_unit_test(a_rejected_type_gives_way_to_the_next),
+		cmocka_unit_test(a_graceful_restart_comes_last_and_has_a_caveat),
 		cmocka_unit_test(a_task_is_followed_to_its_end),
 		cmocka_unit_test(a_task_that_only_its_monitor_names_is_read),
 		cmocka_unit_test(a_task_without_a_result_is_unsure),
