@@ -316,8 +316,8 @@ def make_disk(path):
 
 class Machine:
     """A virtual machine that boots from the segment. Its firmware: bios (with iPXE as the card's ROM), uefi (PXE), uefi-http (HTTP
-    Boot), or with Microsoft's keys uefi-secure (PXE), uefi-secure-http and uefi-secure-arm64 (PXE). Its console is a serial line; some
-    programs want a screen, too.
+    Boot), or with Microsoft's keys uefi-secure (PXE), uefi-secure-http and uefi-secure-arm64 (PXE); or u-boot (x86). Its console is a
+    serial line; some programs want a screen, too.
     families: the versions of IP that UEFI boots by: "4", "6" or "46".
     ovmf: the directory of the UEFI firmware. variables: the file that its variables start from.
     qemu: more arguments for QEMU.
@@ -359,6 +359,11 @@ class Machine:
                  "-netdev", f"tap,id=n0,ifname={self.tap},script=no,downscript=no", *map(str, self.qemu)]
         if self.firmware == "bios":
             words += ["-machine", "pc,graphics=off", "-device", f"virtio-net-pci,netdev=n0,mac={self.mac},bootindex=1"]
+        elif self.firmware == "u-boot":
+            # This U-Boot misreads the address of a virtio card, and the guest has no other driver, so each gets a card of its own.
+            words += ["-bios", "/usr/lib/u-boot/qemu-x86/u-boot.rom", "-netdev", "hubport,id=up,hubid=0,netdev=n0"]
+            for card in ("e1000", "virtio-net-pci"):
+                words += ["-netdev", f"hubport,id={card},hubid=0", "-device", f"{card},romfile=,netdev={card},mac={self.mac}"]
         else:
             words += self.uefi_words()
         if self.screen:
