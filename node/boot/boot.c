@@ -116,25 +116,50 @@ static void decide_file(const struct boot_source *source, const struct boot_choi
 		decide_none(decision, problem);
 }
 
-/* A ROM that is an iPXE, where the profile wants the cluster's own, or that cannot load a script by
- * HTTP (FIELD 38): that one comes by TFTP and then runs on the ROM's stack, which ends the loop.
- * Only undionly does so surely: any other iPXE would be sent round for ever. DHCPv6 has no broadcast
- * flag to tell the two apart, so there the ROM gets the script. */
+static bool lacks_features(const struct boot_choice *choice, const struct boot_client *client)
+{
+	bool has_menu =
+		choice->builtin == BOOT_BUILTIN_MENU || boot_profile_has_menu(choice->profile);
+
+	return client->is_limited || (client->no_menu && has_menu);
+}
+
+/* Should a ROM that is an iPXE start this loader first (FIELD 38)? With own_ipxe the ROM and the
+ * loader have the same features, and only undionly surely shows that it was chainloaded. A limited
+ * ROM gets whatever a plain PXE ROM would run the script with. */
+static bool wants_loader(const struct boot_choice *choice, const struct boot_client *client,
+	const struct boot_loader *loader)
+{
+	if (!lacks_features(choice, client))
+		return (client->arch == UINT16_MAX || client->arch == DHCP4_ARCH_BIOS) &&
+		       strstr(loader->path, "undionly") != NULL;
+	return boot_is_ipxe_file(loader->path) || choice->local ||
+	       (boot_choice_has_script(choice, client->arch) &&
+		       nbp_find(choice->profile, NBP_IPXE) == NULL);
+}
+
+/* A chainloaded iPXE gets the script whatever it lacks, which ends the loop. DHCPv6 shows neither
+ * features nor chainloading, so there the ROM gets the script. */
 static bool decide_own_ipxe(const struct boot_source *source, const struct boot_choice *choice,
 	const struct boot_client *client, struct boot_decision *decision)
 {
-	bool bios = client->arch == UINT16_MAX || client->arch == DHCP4_ARCH_BIOS;
+	/* The local disk has no loader of its own, but its script needs an iPXE too. */
+	const struct boot_choice of_cluster = {.settings = choice->settings, .image = ""};
+	bool is_asked_for = choice->profile != NULL && choice->profile->own_ipxe && !choice->local;
 	char problem[256];
 	struct boot_loader loader;
 
-	if (choice->profile == NULL || !(choice->profile->own_ipxe || client->no_http) || !bios ||
-		client->is_chainloaded || ip_is6(decision->server_ip) ||
-		!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem) ||
-		loader.remote || strstr(loader.path, "undionly") == NULL)
+	if (!(is_asked_for || lacks_features(choice, client)) || client->is_chainloaded ||
+		ip_is6(decision->server_ip) ||
+		!boot_loader_find(source, choice->local ? &of_cluster : choice, client->arch,
+			&loader, problem, sizeof problem) ||
+		loader.remote || !wants_loader(choice, client, &loader))
 		return false;
-	decision->kind = BOOT_LOADER;
-	snprintf(decision->file, sizeof decision->file, "tftp://%s/%.400s",
-		TEXT_IP(decision->server_ip), loader.path);
+	decide_loader(decision, &loader);
+	/* Other programs, shim among them, derive the paths of further files from the file name. */
+	if (boot_is_ipxe_file(loader.path) && strcasestr(basename(loader.path), "shim") == NULL)
+		snprintf(decision->file, sizeof decision->file, "tftp://%s/%.400s",
+			TEXT_IP(decision->server_ip), loader.path);
 	return true;
 }
 
@@ -151,7 +176,7 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 		decide_none(decision, problem);
 		return;
 	}
-	if (!choice->local && decide_own_ipxe(source, choice, client, decision))
+	if (decide_own_ipxe(source, choice, client, decision))
 		return;
 	if (!choice->local && file != NULL) {
 		decide_file(source, choice, file, decision);
@@ -159,8 +184,14 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 	}
 	decision->kind = choice->local ? BOOT_LOCAL : BOOT_SCRIPT;
 	script_url(choice, client, base, decision);
-	if (choice->local || boot_choice_has_script(choice, client->arch))
+	if (choice->local || boot_choice_has_script(choice, client->arch)) {
+		if (client->no_http && !client->is_chainloaded &&
+			strncmp(decision->file, "http", 4) == 0)
+			decide_none(decision,
+				"the machine's iPXE was built without HTTP, and the cluster has no iPXE to "
+				"give it: pxectl image add-loaders ipxe");
 		return;
+	}
 	if (!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem))
 		decide_none(decision, problem);
 	else if (loader.remote || !boot_is_ipxe_file(loader.path))

@@ -225,6 +225,18 @@ static void explain_wimboot(Pxe__BootExplanation *explanation, const struct boot
 	free(work);
 }
 
+static void explain_rpi(
+	Pxe__BootExplanation *explanation, const char *from, const Pxe__Profile *profile)
+{
+	boot_explain_line(explanation, "cmdline.txt", from,
+		"the first line of the %s, followed by the arguments",
+		initrd_template(profile, "cmdline.txt") != NULL ? "template" : "image's file");
+	if (profile->n_initrd > 0 || profile->n_seed > 0)
+		boot_explain_line(explanation, "note", from,
+			"a Raspberry Pi loads only the kernel and initramfs that config.txt names%s",
+			profile->n_seed > 0 ? ", so it does not load the seed" : "");
+}
+
 /* Each variable of the operator's own that the texts use. */
 static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice,
@@ -271,6 +283,8 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 		template_each_name(profile->templates[i]->text, explain_name, &used);
 	if (boot_wimboot_is_used(profile))
 		explain_wimboot(explanation, source, client, choice);
+	else if (client->arch == DHCP4_ARCH_RPI)
+		explain_rpi(explanation, from, profile);
 	else if (boot_is_set(profile->kernel))
 		explain_args(explanation, vars, choice, client->arch);
 	if (boot_is_set(profile->kernel) && boot_client_is6(client))

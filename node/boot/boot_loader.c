@@ -48,8 +48,10 @@ static const struct {
 	{PXE__CHAIN__CHAIN_PXELINUX, DHCP4_ARCH_UEFI_ARM64, "grub/grubaa64.efi"},
 };
 
-/* What a Raspberry Pi looks for beside its kernel, by model. */
-static const char *const loader_rpi[] = {"bootcode.bin", "start4.elf", "start.elf"};
+/* What a Raspberry Pi looks for beside its kernel, by model. A Pi 5 has its firmware in an EEPROM,
+ * and begins with config.txt. boot.img is a disk image that holds all the files. */
+static const char *const loader_rpi[] = {
+	"bootcode.bin", "start4.elf", "start.elf", "config.txt", "boot.img"};
 
 bool boot_is_ipxe_file(const char *path)
 {

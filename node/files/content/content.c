@@ -209,8 +209,11 @@ static int open_file(struct content_source *source, struct content_kv *state,
 	struct content *content)
 {
 	uint8_t digest[32];
-	int err = content_find_file(source, state, request, path, digest, content);
+	int err;
 
+	if (content_cmdline_open(source, state, request, path, content, &err))
+		return err;
+	err = content_find_file(source, state, request, path, digest, content);
 	if (err != 0 || content->kind != CONTENT_FILE)
 		return err;
 	content->media_type = content_media_type(path->file);

@@ -61,6 +61,13 @@ int content_open_seed(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
 
+/* ---- content_cmdline.c */
+/* Returns true if the path names the cmdline.txt of a Raspberry Pi whose profile adds to it. `content`
+ * and *ret_err are then the result of content_open(). */
+bool content_cmdline_open(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content, int *ret_err);
+
 /* ---- content_here.c */
 /* The file of content->sha256 and ->bytes from this node's own disk. A small one is verified at once, and
  * a descriptor comes with its verifier [P7]. 0; -ENOENT: it is not here; -EIO: it is damaged, and the puller is notified. */
@@ -199,6 +206,9 @@ int content_ticket_guard_report(
 int content_render(const struct content_boot *boot, const Pxe__Template *template,
 	const struct template_values *secrets, char **ret_text, char *ret_error,
 	size_t error_bytes);
+/* As boot_vars_render_args(). */
+int content_render_args(
+	const struct content_boot *boot, char **ret_args, char *ret_error, size_t error_bytes);
 /* Gives a CONTENT_TEXT the hash of its bytes. */
 void content_hash_text(struct content *content);
 /* What is made for a machine. As content_open(). */

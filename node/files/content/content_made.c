@@ -314,6 +314,18 @@ int content_render(const struct content_boot *boot, const Pxe__Template *templat
 	return boot_vars_render_template(&vars, template, ret_text, ret_error, error_bytes);
 }
 
+int content_render_args(
+	const struct content_boot *boot, char **ret_args, char *ret_error, size_t error_bytes)
+{
+	struct base_list bases;
+	struct boot_vars vars;
+
+	base_urls(boot->owner, boot, &bases);
+	boot_vars_init(
+		&vars, &boot->source, &boot->client, &boot->choice, bases.pointers, bases.count);
+	return boot_vars_render_args(&vars, ret_args, ret_error, error_bytes);
+}
+
 /* Templates belong to a boot that has begun, so nothing is claimed for them. */
 int content_open_template(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,

@@ -112,6 +112,8 @@ static void fill_client(
 		.is_pxe = request->is_pxe,
 		.is_http = request->is_http,
 		.is_ipxe = request->is_ipxe,
+		.is_limited = request->is_limited,
+		.no_menu = request->no_menu,
 		.no_http = request->no_http,
 		.no_https = request->no_https,
 		.is_chainloaded = request->is_chainloaded,

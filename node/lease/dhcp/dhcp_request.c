@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
+#include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
 #include <string.h>
 
@@ -27,16 +28,37 @@ static uint16_t choose_arch(const struct dhcp_request *request, const uint16_t *
 	return count > 0 ? archs[0] : UINT16_MAX;
 }
 
-/* What Raspberry Pi Trading has for its machines. Their ROMs say BIOS, or nothing (FIELD 25). */
-static bool is_raspberry(const struct dhcp_request *request)
+static bool has_raspberry_mac(const struct dhcp_request *request)
 {
 	static const uint8_t ouis[][3] = {{0xb8, 0x27, 0xeb}, {0xdc, 0xa6, 0x32},
-		{0xe4, 0x5f, 0x01}, {0x28, 0xcd, 0xc1}, {0xd8, 0x3a, 0xdd}, {0x2c, 0xcf, 0x67}};
-	bool says_bios = request->arch == DHCP4_ARCH_BIOS || request->arch == UINT16_MAX;
-	for (size_t i = 0; says_bios && i < ARRAY_COUNT(ouis); i++)
+		{0xe4, 0x5f, 0x01}, {0x28, 0xcd, 0xc1}, {0xd8, 0x3a, 0xdd}, {0x2c, 0xcf, 0x67},
+		{0x88, 0xa2, 0x9e}, {0x98, 0xfe, 0x54}};
+	for (size_t i = 0; i < ARRAY_COUNT(ouis); i++)
 		if (request->mac_bytes == 6 && memcmp(request->mac, ouis[i], 3) == 0)
 			return true;
 	return false;
+}
+
+/* Since the Pi 4, option 97 consists of "RPi" and the model's digit, the board revision, the last
+ * four bytes of the MAC address, and the serial number. The operator can replace the first part
+ * (DHCP_OPTION97). A revision is little-endian, and has bit 23 set. */
+static bool has_raspberry_uuid(const struct dhcp_request *request)
+{
+	uint8_t sent[sizeof request->uuid];
+	if (!request->has_uuid)
+		return false;
+	text_uuid_swap(request->uuid, sent);
+	if (memcmp(sent, "RPi", 3) == 0 && sent[3] >= '4' && sent[3] <= '9')
+		return true;
+	return request->mac_bytes == 6 && (sent[6] & 0x80) != 0 &&
+	       memcmp(sent + 8, request->mac + 2, 4) == 0;
+}
+
+/* Their ROMs claim to be a BIOS, or send no architecture (FIELD 25). */
+static bool is_raspberry(const struct dhcp_request *request)
+{
+	return (request->arch == DHCP4_ARCH_BIOS || request->arch == UINT16_MAX) &&
+	       (has_raspberry_mac(request) || has_raspberry_uuid(request));
 }
 
 void dhcp_request_set_arch(struct dhcp_request *request, const uint16_t *archs, size_t count)

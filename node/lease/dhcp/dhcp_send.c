@@ -22,6 +22,23 @@ static Pxe__EventKind event_of(const struct dhcp_step *step, enum dhcp_plan_kind
 				       : PXE__EVENT_KIND__EVENT_DHCP_ACK;
 }
 
+void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip)
+{
+	struct dhcp_engine *engine = step->engine;
+	const char *number =
+		dhcp_number_of(&engine->numbers, step->view, step->request, step->host);
+
+	dhcp_boot_choose(step->view, step->request, &engine->levels, ip, number, &engine->boot);
+	if (dhcp_chainload_loops(
+		    &engine->chainloads, step->request, &engine->boot, step->view->boot_ms)) {
+		struct dhcp_request chainloaded = *step->request;
+
+		chainloaded.is_chainloaded = true;
+		dhcp_boot_choose(
+			step->view, &chainloaded, &engine->levels, ip, number, &engine->boot);
+	}
+}
+
 /* OFFER and ACK of `ip`. A machine that wants to boot and gets nothing to boot is worth a word. */
 void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip, uint32_t lease_s)
 {
@@ -29,9 +46,7 @@ void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip
 	struct boot_decision *boot = &step->engine->boot;
 	struct dhcp_plan plan = {.kind = kind, .ip = ip, .lease_s = lease_s, .boot = boot};
 	set_scopes(step, at_ip, &plan);
-	dhcp_boot_choose(step->view, step->request, plan.levels, at_ip,
-		dhcp_number_of(&step->engine->numbers, step->view, step->request, step->host),
-		boot);
+	dhcp_send_choose_boot(step, at_ip);
 	if (!step->input->protocol->send(step, &plan))
 		return;
 	const char *text = "";

@@ -24,6 +24,7 @@
 
 #include "node/lease/dhcp/dhcp_acked.h"
 #include "node/lease/dhcp/dhcp_answer.h"
+#include "node/lease/dhcp/dhcp_chainload.h"
 #include "node/lease/dhcp/dhcp_copies.h"
 #include "node/lease/dhcp/dhcp_engine.h"
 #include "node/lease/dhcp/dhcp_hold.h"
@@ -83,6 +84,7 @@ struct dhcp_engine {
 	unsigned told_count;
 	struct dhcp_full full;
 	struct dhcp_numbers numbers;
+	struct dhcp_chainloads chainloads;
 	uint64_t counter[DHCP_FAMILIES][DHCP_COUNT_COUNT];
 	struct dhcp_request *request; /* DHCP_REQUEST_BYTES; this and the next three: work areas */
 	struct dhcp_input input;
@@ -170,6 +172,8 @@ void dhcp_declined_note(struct dhcp_step *step);
 bool dhcp_declined_is(const struct dhcp_step *step, ipaddr ip);
 
 /* ---- dhcp_send.c */
+/* Decides engine->boot for a reply, by engine->levels. `ip`: the client's address; 0: unknown. */
+void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip);
 /* An OFFER or ACK of `ip` with this lease time; ip 0: to INFORM. */
 void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip, uint32_t lease_s);
 /* The ACK of a lease that runs, with the time that is left of it. */

@@ -111,10 +111,7 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 		.type = type,
 		.manner = manner,
 	};
-	dhcp_boot_choose(step->view, &request->common, &step->engine->levels,
-		step->request->wanted_ip,
-		dhcp_number_of(&step->engine->numbers, step->view, step->request, step->host),
-		boot);
+	dhcp_send_choose_boot(step, step->request->wanted_ip);
 	if (!dhcp_boot_has_file(boot) && boot->kind != BOOT_MENU) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_BOOT);
 		if (boot->kind == BOOT_NONE)

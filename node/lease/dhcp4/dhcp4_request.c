@@ -82,15 +82,41 @@ static void parse_hostname(struct dhcp4_request *request)
 		dhcp_request_set_hostname(&request->common, name);
 }
 
-/* iPXE lists what it was built with, and its version (ipxe.org/howto/dhcpd). */
-static bool lacks_feature(const struct dhcp4_message *message, uint8_t feature)
+static bool has_feature(const struct dhcp4_message *message, uint8_t feature)
 {
 	const uint8_t *own, *value;
 	size_t size, value_bytes;
 	return dhcp4_option(message, DHCP4_IPXE, &own, &size) &&
-	       dhcp4_sub_find(
-		       DHCP4_SUB_VENDOR, own, size, DHCP4_IPXE_VERSION, &value, &value_bytes) &&
-	       !dhcp4_sub_find(DHCP4_SUB_VENDOR, own, size, feature, &value, &value_bytes);
+	       dhcp4_sub_find(DHCP4_SUB_VENDOR, own, size, feature, &value, &value_bytes);
+}
+
+/* iPXE lists what it was built with, and its version (ipxe.org/howto/dhcpd). */
+static bool lacks_feature(const struct dhcp4_message *message, uint8_t feature)
+{
+	return has_feature(message, DHCP4_IPXE_VERSION) && !has_feature(message, feature);
+}
+
+/* iPXE's predecessor has the same option 175, but cannot run its scripts. Before 2009 it sent
+ * neither a user class nor its version. */
+static bool is_gpxe(const struct dhcp4_message *message)
+{
+	return dhcp4_has_user_class(message, "gPXE") ||
+	       (!dhcp4_has(message, DHCP4_USER_CLASS) && has_feature(message, DHCP4_IPXE_TFTP) &&
+		       !has_feature(message, DHCP4_IPXE_VERSION));
+}
+
+/* Under UEFI a kernel is an EFI program like our loader, so only a BIOS can lack its format and
+ * still be helped. An iPXE that inherits its address asks for broadcast replies (FIELD 38). */
+static void parse_ipxe(const struct dhcp4_message *message, struct dhcp_request *common)
+{
+	bool is_bios = common->arch == DHCP4_ARCH_BIOS || common->arch == UINT16_MAX;
+	common->no_http = lacks_feature(message, DHCP4_IPXE_HTTP);
+	common->no_https = lacks_feature(message, DHCP4_IPXE_HTTPS);
+	common->no_menu = lacks_feature(message, DHCP4_IPXE_MENU);
+	common->is_limited = is_gpxe(message) || common->no_http ||
+			     (is_bios && lacks_feature(message, DHCP4_IPXE_BZIMAGE));
+	common->is_chainloaded =
+		!is_gpxe(message) && (message->header.flags & DHCP4_FLAG_BROADCAST) != 0;
 }
 
 /* UEFI's IP driver may lease an address of its own, and does not say what it is. It must not pass for
@@ -119,21 +145,18 @@ static void parse_boot(struct dhcp4_request *request)
 	request->common.is_pxe = request->common.is_ipxe ||
 				 request->common.stage == DHCP_STAGE_BOOTP ||
 				 dhcp4_vendor_class_begins(message, "PXEClient");
+	request->common.has_uuid = dhcp4_uuid(message, request->common.uuid);
+	/* Known as people and dmidecode write it; firmware sends it as SMBIOS stores it. */
+	text_uuid_swap(request->common.uuid, request->common.uuid);
 	dhcp_request_set_arch(&request->common, archs, dhcp4_archs(message, archs, ARCHS_MAX));
 	/* U-Boot may send no option 93. */
 	request->common.is_system = !request->common.is_pxe && !request->common.is_http &&
 				    request->common.arch == UINT16_MAX &&
 				    !dhcp4_vendor_class_begins(message, "U-Boot") &&
 				    !asks_like_firmware(message);
-	request->common.no_http =
-		request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTP);
-	request->common.no_https =
-		request->common.is_ipxe && lacks_feature(message, DHCP4_IPXE_HTTPS);
-	request->common.is_chainloaded = (message->header.flags & DHCP4_FLAG_BROADCAST) != 0;
+	if (request->common.is_ipxe)
+		parse_ipxe(message, &request->common);
 	request->common.has_item = dhcp4_pxe_item(request, &request->common.item, &layer);
-	request->common.has_uuid = dhcp4_uuid(message, request->common.uuid);
-	/* Known as people and dmidecode write it; firmware sends it as SMBIOS stores it. */
-	text_uuid_swap(request->common.uuid, request->common.uuid);
 }
 
 static void parse_relay(const struct dhcp_input *input, struct dhcp4_request *request)

@@ -119,7 +119,7 @@ static void ipxe_without_http_gets_ours_first(void **state)
 {
 	struct rig *rig = *state;
 	const uint8_t without[] = {0xeb, 3, 1, 0x15, 1, 0x15, 1, 1},
-		      with[] = {0xeb, 3, 1, 0x15, 1, 0x13, 1, 1, 0x15, 1, 1};
+		      with[] = {0xeb, 3, 1, 0x15, 1, 0x13, 1, 1, 0x15, 1, 1, 0x18, 1, 1};
 	struct ask ask;
 	pxe_ask_rom(&ask, BIOS, 0);
 	ask.flags = 0;

@@ -1,0 +1,174 @@
+/* The kernel command line of a Raspberry Pi, whose firmware reads it from cmdline.txt.
+ *
+ * It is the first line of the profile's template of that name, or else of the image's file, followed
+ * by the profile's arguments. The kernel takes the last of two values, so the arguments prevail.
+ * Like a boot loader's configuration, it needs the claim of a one-time boot [P10], and only the
+ * client that was granted the claim gets the boot's ticket in it [P9].
+ */
+#include "node/files/content/content_impl.h"
+
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/rule/initrd.h"
+#include "proto/wire/dhcp4_names.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define CMDLINE_NAME "cmdline.txt"
+#define CMDLINE_MAX  2047 /* of a Linux kernel on arm64 */
+#define ERROR_BYTES  512
+
+/* With os_prefix in config.txt, the name has a directory or any other prefix. */
+static bool is_cmdline_name(const char *file)
+{
+	size_t bytes = strlen(file);
+
+	return bytes >= strlen(CMDLINE_NAME) &&
+	       strcasecmp(file + bytes - strlen(CMDLINE_NAME), CMDLINE_NAME) == 0;
+}
+
+static const Pxe__Template *template_of(const struct content_boot *boot)
+{
+	return initrd_template(boot->choice.profile, CMDLINE_NAME);
+}
+
+static bool has_additions(const struct content_boot *boot)
+{
+	struct model_levels room;
+	const struct model_levels *levels = boot_levels(&boot->source, &boot->client, &room);
+
+	for (size_t i = 0; i < levels->count; i++)
+		if (boot_is_set(levels->level[i].more_args))
+			return true;
+	return boot_is_set(boot->choice.profile->args) || template_of(boot) != NULL;
+}
+
+/* The architecture is unknown if another server answers DHCP. */
+static bool is_generated(const struct content_boot *boot, const struct content_path *path)
+{
+	return (boot->client.arch == DHCP4_ARCH_RPI || boot->client.arch == UINT16_MAX) &&
+	       content_boot_is_image(boot, path->image) && has_additions(boot);
+}
+
+static void set_failure(const char *reason, struct content *content)
+{
+	content_set_text(content, mem_printf(CMDLINE_NAME ": %s\n", reason), content->stage);
+	content->kind = CONTENT_UNSOUND;
+}
+
+/* As content_open(). *ret_text stays NULL unless this node can read the file now. */
+static int read_file(const struct content_boot *boot, const struct content_path *path,
+	struct content *content, char **ret_text)
+{
+	struct content file = {.fd = -1};
+	uint8_t digest[32];
+	int err = content_find_file(boot->owner, boot->state, boot->request, path, digest, &file);
+
+	if (err == -ENOENT) {
+		*ret_text = mem_strdup("");
+		err = 0;
+	} else if (err == 0 && file.kind == CONTENT_FILE && file.bytes > CONTENT_HOT_BYTES) {
+		set_failure("the image's file is too large for a kernel command line", content);
+	} else if (err == 0 && file.kind == CONTENT_FILE &&
+		   content_open_here(boot->owner, true, &file) == 0) {
+		*ret_text = mem_printf("%.*s", (int)file.bytes, (const char *)file.held->data);
+	} else if (err == 0) {
+		/* The file is on its way to this node, and the client retransmits its request. */
+		if (file.kind == CONTENT_FILE)
+			err = content_open_elsewhere(
+				boot->owner, boot->state, boot->request, path, digest, &file);
+		content->kind = CONTENT_AWAITED;
+	}
+	content_fini(&file);
+	return err;
+}
+
+/* As read_file(). */
+static int read_template(struct content_boot *boot, struct content *content, char **ret_text)
+{
+	char error[ERROR_BYTES];
+	int err = content_ticket_guard_template(boot, template_of(boot), content);
+
+	if (err == 0 && content->kind == CONTENT_FILE &&
+		content_render(boot, template_of(boot), NULL, ret_text, error, sizeof error) != 0)
+		set_failure(error, content);
+	return err;
+}
+
+/* The firmware reads only the first line. */
+static void set_line(const struct content_boot *boot, const char *base, struct content *content)
+{
+	char error[ERROR_BYTES], *args = NULL;
+	struct strbuf line = {0};
+
+	if (content_render_args(boot, &args, error, sizeof error) != 0) {
+		set_failure(error, content);
+		return;
+	}
+	strbuf_printf(&line, "%.*s", (int)strcspn(base, "\r\n"), base);
+	if (args[0] != '\0')
+		strbuf_item(&line, " ", "%s", args);
+	free(args);
+	if (line.bytes > CMDLINE_MAX) {
+		snprintf(error, sizeof error,
+			"the kernel command line is too long: %zu bytes, at most %d", line.bytes,
+			CMDLINE_MAX);
+		set_failure(error, content);
+		free(strbuf_take(&line));
+		return;
+	}
+	strbuf_add_char(&line, '\n');
+	content_set_text(content, strbuf_take(&line), content->stage);
+}
+
+static int generate(
+	struct content_boot *boot, const struct content_path *path, struct content *content)
+{
+	char *base = NULL;
+	int err = content_boot_claim(boot, content);
+
+	if (err != 0 || content->kind != CONTENT_FILE)
+		return err;
+	if (boot->choice.problem[0] != '\0') {
+		set_failure(boot->choice.problem, content);
+		return 0;
+	}
+	if (!content_boot_is_image(boot, path->image))
+		return -ENOENT; /* the one-time boot has no tries left */
+	err = content_ticket_issue(boot, content);
+	if (err != 0 || content->kind != CONTENT_FILE)
+		return err;
+	if (boot->client.ticket_refusal != NULL) {
+		set_failure(boot->client.ticket_refusal, content);
+		return 0;
+	}
+	err = template_of(boot) != NULL ? read_template(boot, content, &base)
+					: read_file(boot, path, content, &base);
+	if (base != NULL)
+		set_line(boot, base, content);
+	free(base);
+	return err;
+}
+
+bool content_cmdline_open(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content, int *ret_err)
+{
+	struct content_boot boot;
+
+	if (!request->by_tftp || !is_cmdline_name(path->file))
+		return false;
+	content_boot_resume(&boot, source, state, request, NULL);
+	if (!is_generated(&boot, path))
+		return false;
+	boot.client.goes_on = false;
+	content_boot_choose(&boot);
+	content_boot_name(&boot, content);
+	content->stage = PXE__BOOT_STAGE__STAGE_FILE;
+	*ret_err = generate(&boot, path, content);
+	return true;
+}
