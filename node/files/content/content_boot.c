@@ -352,6 +352,14 @@ void content_boot_refuse(
 	post_failure(boot, &event);
 }
 
+struct boot_ticket content_ticket_of(const Pxe__Once *once)
+{
+	struct boot_ticket ticket = {.armed_ms = once->armed_ms};
+
+	snprintf(ticket.boot, sizeof ticket.boot, "%s", once->boot);
+	return ticket;
+}
+
 void content_boot_post_problem(struct content_boot *boot, const struct content *content)
 {
 	char *problem = boot->source.problem->text;

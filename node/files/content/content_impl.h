@@ -160,6 +160,8 @@ void content_set_text(struct content *content, char *text, Pxe__BootStage stage)
 /* Makes the content CONTENT_REFUSED, and posts an event with the reason. */
 void content_boot_refuse(
 	const struct content_boot *boot, const char *reason, struct content *content);
+/* Names the current try of a one-time boot. */
+struct boot_ticket content_ticket_of(const Pxe__Once *once);
 /* Posts what boot->source.problem has received, if anything, and frees that text. */
 void content_boot_post_problem(struct content_boot *boot, const struct content *content);
 /* Ends the boot of content->ticket as a failure. */
@@ -185,10 +187,7 @@ void content_identify_report(const struct content_boot *boot);
  * sender's machine has booted, `boot` becomes that port's. */
 void content_port_follow(struct content_boot *boot, const struct content_path *path);
 
-/* ---- content_ticket.c */
-/* Names the current try of a one-time boot. */
-struct boot_ticket content_ticket_of(const Pxe__Once *once);
-/* Each of the following returns 0, and may have made the content CONTENT_REFUSED; or
+/* ---- content_ticket.c. Each function returns 0, and may have made the content CONTENT_REFUSED; or
  * -EIO if this node cannot tell now. */
 /* After a granted claim: puts the ticket into boot->client, if the boot has secrets. */
 int content_ticket_issue(struct content_boot *boot, struct content *content);

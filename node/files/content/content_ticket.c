@@ -26,14 +26,6 @@ void content_source_set_ticket_key(struct content_source *source, const uint8_t 
 	pthread_mutex_unlock(&source->ticket_lock);
 }
 
-struct boot_ticket content_ticket_of(const Pxe__Once *once)
-{
-	struct boot_ticket ticket = {.armed_ms = once->armed_ms};
-
-	snprintf(ticket.boot, sizeof ticket.boot, "%s", once->boot);
-	return ticket;
-}
-
 /* -EIO: this node has no key yet. */
 static int encode(struct content_boot *boot)
 {
