@@ -4,6 +4,8 @@ import re
 
 import pytest
 
+from lab import wait_for
+
 pytestmark = pytest.mark.full
 
 FILES = {"config.txt": "kernel=kernel_2712.img\n", "cmdline.txt": "console=tty1 root=/dev/mmcblk0p2\r\n# no argument\n", "kernel_2712.img": "kernel",
@@ -87,3 +89,13 @@ def test_a_one_time_boot_is_claimed_and_only_its_machine_gets_the_ticket(lab, no
     assert fetch(client, node, f"{path}?status=ok", "http") is not None
     assert (once := node.json("boot", "show", client.name))["state"] == "ONCE_DONE", once
     assert fetch(client, node, "cmdline.txt").endswith(" usual\n")
+
+
+def test_a_one_time_boot_fails_if_its_line_cannot_be_made(node, client):
+    add_host(node, client, "--args", "usual")
+    node.pxectl("boot", "once", client.name, client.name)
+    node.pxectl("profile", "set", client.name, "--args", "root={{vars.missing}}")
+    start(client)
+    assert fetch(client, node, "cmdline.txt") is None
+    once = wait_for("the boot to fail", lambda: (shown := node.json("boot", "show", client.name))["state"] == "ONCE_FAILED" and shown)
+    assert "cmdline.txt" in once["text"]

@@ -54,14 +54,21 @@ static bool is_generated(const struct content_boot *boot, const struct content_p
 	       content_boot_is_image(boot, path->image) && has_additions(boot);
 }
 
-static void set_failure(const char *reason, struct content *content)
+/* The firmware continues without the file, so a one-time boot must fail now. Otherwise whatever
+ * system comes up would count as its success. */
+static void set_failure(struct content_boot *boot, const char *reason, struct content *content)
 {
 	content_set_text(content, mem_printf(CMDLINE_NAME ": %s\n", reason), content->stage);
 	content->kind = CONTENT_UNSOUND;
+	if (boot->choice.is_once) {
+		boot->source.problem = &(struct strbuf){0};
+		strbuf_printf(boot->source.problem, CMDLINE_NAME ": %s", reason);
+		content_boot_post_problem(boot, content);
+	}
 }
 
 /* As content_open(). *ret_text stays NULL unless this node can read the file now. */
-static int read_file(const struct content_boot *boot, const struct content_path *path,
+static int read_file(struct content_boot *boot, const struct content_path *path,
 	struct content *content, char **ret_text)
 {
 	struct content file = {.fd = -1};
@@ -72,7 +79,8 @@ static int read_file(const struct content_boot *boot, const struct content_path 
 		*ret_text = mem_strdup("");
 		err = 0;
 	} else if (err == 0 && file.kind == CONTENT_FILE && file.bytes > CONTENT_HOT_BYTES) {
-		set_failure("the image's file is too large for a kernel command line", content);
+		set_failure(
+			boot, "the image's file is too large for a kernel command line", content);
 	} else if (err == 0 && file.kind == CONTENT_FILE &&
 		   content_open_here(boot->owner, true, &file) == 0) {
 		*ret_text = mem_printf("%.*s", (int)file.bytes, (const char *)file.held->data);
@@ -95,18 +103,18 @@ static int read_template(struct content_boot *boot, struct content *content, cha
 
 	if (err == 0 && content->kind == CONTENT_FILE &&
 		content_render(boot, template_of(boot), NULL, ret_text, error, sizeof error) != 0)
-		set_failure(error, content);
+		set_failure(boot, error, content);
 	return err;
 }
 
 /* The firmware reads only the first line. */
-static void set_line(const struct content_boot *boot, const char *base, struct content *content)
+static void set_line(struct content_boot *boot, const char *base, struct content *content)
 {
 	char error[ERROR_BYTES], *args = NULL;
 	struct strbuf line = {0};
 
 	if (content_render_args(boot, &args, error, sizeof error) != 0) {
-		set_failure(error, content);
+		set_failure(boot, error, content);
 		return;
 	}
 	strbuf_printf(&line, "%.*s", (int)strcspn(base, "\r\n"), base);
@@ -117,7 +125,7 @@ static void set_line(const struct content_boot *boot, const char *base, struct c
 		snprintf(error, sizeof error,
 			"the kernel command line is too long: %zu bytes, at most %d", line.bytes,
 			CMDLINE_MAX);
-		set_failure(error, content);
+		set_failure(boot, error, content);
 		free(strbuf_take(&line));
 		return;
 	}
@@ -134,7 +142,7 @@ static int generate(
 	if (err != 0 || content->kind != CONTENT_FILE)
 		return err;
 	if (boot->choice.problem[0] != '\0') {
-		set_failure(boot->choice.problem, content);
+		set_failure(boot, boot->choice.problem, content);
 		return 0;
 	}
 	if (!content_boot_is_image(boot, path->image))
@@ -143,7 +151,7 @@ static int generate(
 	if (err != 0 || content->kind != CONTENT_FILE)
 		return err;
 	if (boot->client.ticket_refusal != NULL) {
-		set_failure(boot->client.ticket_refusal, content);
+		set_failure(boot, boot->client.ticket_refusal, content);
 		return 0;
 	}
 	err = template_of(boot) != NULL ? read_template(boot, content, &base)
