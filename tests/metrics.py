@@ -22,7 +22,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 EXAMPLES = ROOT / "deploy" / "examples"
 ALERTS, CONFIG, DASHBOARD = EXAMPLES / "prometheus-alerts.yaml", EXAMPLES / "prometheus.yaml", EXAMPLES / "grafana-dashboard.json"
-HELP = ROOT / "node" / "admin" / "admin_metrics_help.c"
+HELP = ROOT / "node/manage/admin/status/admin_metrics_help.c"
 OF_PROMETHEUS = {"cluster", "instance", "job", "__address__"}
 VARIABLES = {"$__rate_interval": "5m", "$__range": "6h", "$cluster": "lab", "$node": "pxe1"}
 
@@ -74,7 +74,7 @@ def wrong_commands(path: Path, pxectl: Path) -> Iterator[str]:
 def without_help(metrics: set[str]) -> Iterator[str]:
     """Counters of a node; all other metrics get their text where they are written."""
     rows = re.findall(r'\{"(\w+)",\s*"', HELP.read_text())
-    written = (ROOT / "node" / "admin" / "admin_metrics.c").read_text()
+    written = (ROOT / "node/manage/admin/status/admin_metrics.c").read_text()
     for name in sorted(metrics):
         short = name.removeprefix("pxecluster_")
         counter = re.sub("_seconds$", "_ms", short.removesuffix("_total"))
