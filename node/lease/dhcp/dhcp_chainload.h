@@ -16,15 +16,18 @@
 #define DHCP_CHAINLOAD_SLOTS 1024
 /* Exchanges in a row that get the loader. The second is for a ROM whose boot was interrupted. */
 #define DHCP_CHAINLOAD_ROUNDS 2
-/* An exchange ends after this time even if the transaction id stays the same, as under UEFI. */
+/* gPXE, and iPXE under UEFI, may use the same transaction id at every start. An exchange therefore
+ * also ends after this time, or when iPXE's count of transmissions in `secs` begins again. */
 #define DHCP_CHAINLOAD_EXCHANGE_MS 20000
 #define DHCP_CHAINLOAD_KEEP_MS     60000 /* from one exchange to the next of a loop */
 
 /* Zero-initialise. */
 struct dhcp_chainloads {
 	struct dhcp_chainload {
-		uint64_t key;      /* a hash of the client and its profile */
-		uint64_t began_ms; /* of the last exchange, by dhcp_view.boot_ms */
+		uint64_t key;         /* a hash of the client and its profile */
+		uint64_t began_ms;    /* of the last exchange, by dhcp_view.boot_ms */
+		uint64_t discover_ms; /* of its last DISCOVER, */
+		uint16_t waited_s;    /* which had this in `secs` */
 		uint32_t xid;
 		unsigned rounds;
 	} slot[DHCP_CHAINLOAD_SLOTS];

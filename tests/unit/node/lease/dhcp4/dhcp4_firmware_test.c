@@ -108,6 +108,12 @@ static void a_loop_ends_although_the_transaction_id_repeats(void **state)
 		expect(rig, ask_of(&limited[2], 1, 1), round == 3 ? SCRIPT : SNPONLY);
 		rig_pass(rig, DHCP_CHAINLOAD_EXCHANGE_MS);
 	}
+	for (unsigned round = 1; round <= 3; round++) {
+		struct ask ask = ask_of(&limited[2], 2, 1);
+
+		for (ask.secs = 4; ask.secs <= 8; ask.secs += 4) /* as iPXE counts */
+			expect(rig, ask, round == 3 ? SCRIPT : SNPONLY);
+	}
 }
 
 static void quick_restarts_are_not_a_loop(void **state)
