@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/rule/agent.h"
 #include "proto/rule/answer_report.h"
+#include "proto/rule/rule.h"
 #include "proto/rule/user_data.h"
 
 #include <string.h>
@@ -126,6 +127,12 @@ static void check_cloud_init(const struct warning_check *check, const Pxe__Profi
 			warning_add(check, WARNING_CLOUD_INIT, "templates", i,
 				"template %s is not written to the disk: cloud-init gets only user-data, "
 				"meta-data, vendor-data and network-config",
+				template->name);
+		else if (strcmp(template->name, AGENT_ONCE) != 0 && /* fetched from a node */
+			 !rule_profile_seeds(profile, template->name))
+			warning_add(check, WARNING_CLOUD_INIT, "templates", i,
+				"template %s is not written to the disk: " WARNING_REMEDY
+				"add it to the profile's seed",
 				template->name);
 		if (strcmp(template->name, "user-data") == 0 ||
 			strcmp(template->name, "vendor-data") == 0)

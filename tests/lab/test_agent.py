@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import shutil
 from pathlib import Path
 
@@ -120,6 +121,15 @@ def test_mistakes_that_would_prevent_a_login_are_reported(node, tmp_path):
                                    ("--template", f"userdata={tmp_path}/script", "userdata is not written")):
         assert warning in node.pxectl("profile", "set", "slips", option, value).stderr
     node.pxectl("profile", "remove", "slips", "--yes")
+
+
+def test_a_cloud_init_template_outside_the_seed_is_reported(node, tmp_path):
+    profile = {"name": "unlisted", "image": "agent", "kernel": "vmlinuz", "disk_image": "gpt-disk", "ends": "report",
+               "templates": dict.fromkeys(["agent.json", "agent.once", "vendor-data"], "#cloud-config\n{}\n")}
+    for seed, warned in ((["agent.json"], ["vendor-data"]), (["agent.json", "vendor-data"], [])):
+        (tmp_path / "site.yaml").write_text(yaml.safe_dump({"version": 1, "profiles": [profile | {"seed": seed}]}))
+        done = node.pxectl("apply", "-f", tmp_path / "site.yaml", "--dry-run")
+        assert re.findall(r"template (\S+) is not written to the disk", done.stdout + done.stderr) == warned
 
 
 @pytest.mark.full
