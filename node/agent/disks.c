@@ -21,7 +21,7 @@
 #define LINKS "/dev/disk/{by-id/nvme-{eui,uuid}.*,by-path/*-nvme-*,by-id/*,by-path/*}"
 
 #define COLUMNS                                                                                    \
-	"NAME,PKNAME,TYPE,SIZE,RO,ROTA,TRAN,MODEL,SERIAL,LABEL,UUID,PARTLABEL,PARTUUID,PTUUID"
+	"NAME,PKNAME,TYPE,SIZE,RO,ROTA,TRAN,MODEL,SERIAL,WWN,LABEL,UUID,PARTLABEL,PARTUUID,PTUUID"
 
 static const char *text_of(const json_t *device, const char *key)
 {
@@ -192,17 +192,42 @@ static void add_scanned_names(struct job *job, const json_t *disk, struct names 
 	free(path);
 }
 
+static const json_t *find_device(const json_t *devices, const char *name)
+{
+	for (size_t i = 0; i < json_array_size(devices); i++)
+		if (strcmp(text_of(json_array_get(devices, i), "name"), name) == 0)
+			return json_array_get(devices, i);
+	return NULL;
+}
+
+/* Linux shows a SAS or SAN disk once for each path to it. On other buses, equal IDs prove nothing: USB
+ * enclosures and cheap drives share theirs. */
+static bool is_other_path(const json_t *device, const json_t *target)
+{
+	static const char *const buses[] = {"sas", "fc", "fcoe", "iscsi"};
+	static const char *const keys[] = {"tran", "wwn", "serial", "size"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
+		if (!json_equal(json_object_get(device, keys[i]), json_object_get(target, keys[i])))
+			return false;
+	for (size_t i = 0; i < ARRAY_COUNT(buses); i++)
+		if (strcmp(text_of(device, "tran"), buses[i]) == 0)
+			return text_of(device, "wwn")[0] != '\0';
+	return false;
+}
+
 void disks_check_unique(struct job *job, const char *path, const struct names *names)
 {
 	json_t *devices = read_devices(job);
+	const json_t *target = find_device(devices, path + strlen("/dev/"));
 
 	for (size_t i = 0; i < json_array_size(devices); i++) {
 		const json_t *device = json_array_get(devices, i);
 		const char *disk = text_of(device, "name");
 		struct names found = {0};
 
-		if (text_of(device, "pkname")[0] != '\0' ||
-			strcmp(disk, path + strlen("/dev/")) == 0)
+		if (text_of(device, "pkname")[0] != '\0' || device == target ||
+			is_other_path(device, target))
 			continue;
 		add_listed_names(devices, disk, &found);
 		add_scanned_names(job, device, &found);

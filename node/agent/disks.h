@@ -14,7 +14,7 @@ void disks_check_drivers(struct job *job);
  * so it takes part in the choice: skipping it would redirect `smallest` to another disk. */
 void disks_check_local(struct job *job, const char *name);
 /* Fails if a disk other than `path` has one of these names. The installed system could use that disk
- * instead of its own. */
+ * instead of its own. A second path to the same disk does not count. */
 void disks_check_unique(struct job *job, const char *path, const struct names *names);
 
 #endif

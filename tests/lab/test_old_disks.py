@@ -35,9 +35,9 @@ def images(lab):
 
 
 class Machine:
-    """lsblk lists the disks, but none of their partitions and labels; and then `rows`."""
+    """lsblk lists the disks, but none of their partitions and labels; and then `rows`. `facts` has further columns for each disk."""
 
-    def __init__(self, lab, profile, others, *rows):
+    def __init__(self, lab, profile, others, *rows, facts=None):
         number, node = next(lab.numbers), lab.nodes[0]
         self.client = client = lab.client(f"old{number}", f"52:54:00:7a:40:{number:02x}")
         node.pxectl("host", "add", client.name, "--mac", client.mac, "--var", "disk=/dev/sda")
@@ -51,7 +51,8 @@ class Machine:
             shell.path(f"/dev/{name}").write_bytes(data)
         self.target = shell.path("/dev/sda")
         os.truncate(self.target, TARGET_BYTES)
-        listed = [{"name": name, "type": "disk", "size": len(data) or TARGET_BYTES} for name, data in self.disks.items()]
+        listed = [{"name": name, "type": "disk", "size": len(data) or TARGET_BYTES} | (facts or {}).get(name, {})
+                  for name, data in self.disks.items()]
         shell.write("/stubs/lsblk", f"#!/bin/sh\necho '{json.dumps({'blockdevices': [*listed, *rows]})}'\n")
         shell.write("/sys/class/net/eth0/address", client.mac + "\n")
         shell.write("/sys/class/net/eth0/device/driver", "")
@@ -90,6 +91,15 @@ def test_only_a_name_that_the_image_has_too_stops_the_installation(lab, images):
     for (_, name, _), (code, is_written, console) in zip(conflicts, refused, strict=True):
         assert (code, is_written) == (1, False) and f"sdc has the {name}," in console, (name, console)
     assert "install to sdc, or wipe it" in lab.nodes[0].pxectl("boot", "show", machines[8].client.name).stdout
+
+
+def test_a_second_path_to_the_chosen_disk_does_not_stop_a_reinstallation(lab, images):
+    lun = {"tran": "sas", "wwn": "0x5000c500a1", "serial": "Z1"}
+    pairs = [(lun, lun), (lun, lun | {"wwn": "0x5000c500a2"}), (lun | {"wwn": None},) * 2, (lun | {"tran": "usb"},) * 2]
+    machines = [Machine(lab, "gpt", [images["gpt"].ljust(TARGET_BYTES, b"\0")], facts={"sda": first, "sdb": second}) for first, second in pairs]
+    with ThreadPoolExecutor(len(machines)) as pool:
+        results = list(pool.map(Machine.boot, machines))
+    assert [(code, written, "sdb has the label" in console) for code, written, console in results] == [(0, True, False)] + 3 * [(1, False, True)]
 
 
 def test_the_inventory_has_the_serial_number_of_the_board_instead_of_a_placeholder(lab, images):
