@@ -149,7 +149,7 @@ def systems_page(recipes: list[dict[str, str]]) -> str:
                for each in recipes if each["kind"] != "refused"]
     refused = [[each["title"], each["refusal"]] for each in recipes if each["kind"] == "refused"]
     return (SYSTEMS.read_text().partition("-->")[0] + "-->\n\n## Systems that boot\n\n"
-            + table(["recipe", "system and medium", "unattended", "memory"], booting)
+            + table(["recipe", "system and medium", "unattended", "least memory"], booting)
             + "\n## Media that are recognised but cannot boot\n\n" + table(["medium", "why, and what to do"], refused))
 
 

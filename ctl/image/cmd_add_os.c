@@ -11,8 +11,10 @@
 #include "ctl/system/recipe_answers.h"
 #include "ctl/system/recipe_choose.h"
 #include "ctl/system/recipe_list.h"
+#include "ctl/system/recipe_memory.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
+#include "proto/rule/defaults.h"
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
 
@@ -178,15 +180,22 @@ static int choose_secrets(struct add_os *add)
 	return CTL_OK;
 }
 
-static int read_level(struct add_os *add)
+static int read_settings(struct add_os *add)
 {
 	const Pxe__ObjectList *settings;
 	int result = client_objects(add->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
 
-	add->job.cluster_knows_shim = result == CTL_OK && settings->level >= RULE_LEVEL_TRUST;
+	if (result != CTL_OK)
+		return result;
+	add->job.cluster_knows_shim = settings->level >= RULE_LEVEL_TRUST;
 	add->job.cluster_knows_accepts =
-		result == CTL_OK && settings->level >= field_by_json(OF(PROFILE), "accepts")->level;
-	return result;
+		settings->level >= field_by_json(OF(PROFILE), "accepts")->level;
+	add->job.cluster_knows_memory =
+		settings->level >= field_by_json(OF(PROFILE), "memory_mib")->level;
+	return recipe_memory_choose_way(&add->job, command_text(add->in, "by"),
+		settings->settings != NULL &&
+			settings->level >= field_by_json(OF(SETTINGS), "nfs")->level &&
+			toggle_is_on(settings->settings->nfs, DEFAULT_NFS));
 }
 
 static int make_profile(struct add_os *add)
@@ -280,7 +289,7 @@ static int add_profile(struct add_os *add)
 	if (result == CTL_OK)
 		result = read_answers(add);
 	if (result == CTL_OK)
-		result = read_level(add);
+		result = read_settings(add);
 	if (result == CTL_OK)
 		result = make_profile(add);
 	if (result == CTL_OK)
@@ -351,11 +360,14 @@ static const struct command_option add_os_options[] = {
 	{"chain", "ipxe|grub|shim|pxelinux", false,
 		"the boot loader that starts the kernel; shim uses the medium's shim, if the "
 		"recipe names one"},
+	{"by", "nfs|http", false,
+		"how Arch Linux and SystemRescue load their system: nfs, the default if NFS is on, "
+		"needs less memory"},
 	{"drivers", "IMAGE", false,
 		"for Windows: image with network and disk drivers, as unpacked .inf packages"},
 	{"replace", NULL, false,
-		"replace the profile if it exists, keeping its image, chain, variables and secrets, "
-		"and your own answer file"},
+		"replace the profile if it exists, keeping its image, chain, variables, secrets and "
+		"--by, and your own answer file"},
 	{"recipe", "DIR", false,
 		"use the recipe in this directory, or prefer the recipes below it"},
 	{"list", NULL, false, "list the recipes, or those for OS or --image, with their variables"},

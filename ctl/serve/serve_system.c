@@ -6,6 +6,7 @@
 #include "ctl/image/transfer/image_set.h"
 #include "ctl/image/transfer/loaders.h"
 #include "ctl/image/transfer/medium_image.h"
+#include "ctl/object/object_notes.h"
 #include "ctl/serve/serve_file.h"
 #include "ctl/serve/serve_menu.h"
 #include "ctl/serve/serve_step.h"
@@ -142,6 +143,8 @@ static int add_os(const struct system *system, bool is_unattended)
 
 	words_add(&words, COMMAND_WORDS("profile", "add-os", profile, "--image", system->name.text,
 				  "--replace"));
+	/* On a workstation, another NFS server or a firewall may be in the way unnoticed. */
+	words_add(&words, COMMAND_WORDS("--by", "http"));
 	if (!is_unattended)
 		words_add(&words, COMMAND_WORDS("--ask"));
 	words_forward(&words, system->all->in, "--args");
@@ -269,7 +272,11 @@ static int add_plain_iso(struct system *system)
 		return result;
 	profile.name = profile.image = system->name.text;
 	profile.iso = iso->path;
-	return serve_step_put_profile(system->all->ctl, &profile);
+	result = serve_step_put_profile(system->all->ctl, &profile);
+	if (result == CTL_OK)
+		object_notes_print(system->all->ctl, &profile.base,
+			(struct object_notes){.ignored = ~WARNING_BIT(WARNING_MEMORY_NEED)});
+	return result;
 }
 
 static int refuse_loose(const struct ctl *ctl, const struct image_file_at *file)

@@ -120,7 +120,10 @@ static const Pxe__ImageVersion *find_image(void *ctx, const char *reference, boo
 void site_check_files(struct ctl *ctl, struct site *site)
 {
 	struct files files = {.site = site, .ctl = ctl};
-	const struct warning_check check = {.report = warn, .ctx = &files, .image = find_image};
+	const struct warning_check check = {.report = warn,
+		.ctx = &files,
+		.ignored = WARNING_BIT(WARNING_MEMORY_NEED),
+		.image = find_image};
 
 	for (size_t i = 0; i < site_count(site); i++) {
 		files.profile = site_at(site, i);

@@ -1,6 +1,7 @@
 #include "ctl/system/medium.h"
 
 #include "proto/base/array.h"
+#include "proto/base/strbuf.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -113,6 +114,43 @@ struct medium_file *medium_find(struct medium *medium, const char *folder, const
 			return file;
 		pattern = end + 1;
 	}
+}
+
+/* What the only * stands for in the file that is found for `pattern`; NULL if there is no such *. */
+static const char *star_text(struct medium *medium, const char *folder, const char *pattern)
+{
+	const struct medium_file *file = medium_find(medium, folder, pattern);
+
+	if (file == NULL)
+		return NULL;
+	const char *path = file->path + strlen(folder), *end;
+
+	while (!is_match(pattern, end = strchrnul(pattern, '|'), path))
+		pattern = end + 1;
+	const size_t bytes = (size_t)(end - pattern);
+	const char *star = memchr(pattern, '*', bytes);
+
+	if (star == NULL || star != memrchr(pattern, '*', bytes))
+		return NULL;
+	return arena_copy(&medium->arena, path + (star - pattern), strlen(path) - (bytes - 1));
+}
+
+struct medium_file *medium_find_paired(
+	struct medium *medium, const char *folder, const char *pattern, const char *leader)
+{
+	const char *text = star_text(medium, folder, leader);
+	struct medium_file *file = NULL;
+	char paired[MEDIUM_PATH_BYTES];
+	struct strbuf out = strbuf_over(paired, sizeof paired);
+
+	for (const char *at = pattern; text != NULL && *at != '\0'; at++)
+		if (*at == '*')
+			strbuf_add(&out, text);
+		else
+			strbuf_add_char(&out, *at);
+	if (text != NULL)
+		file = medium_find(medium, folder, paired);
+	return file != NULL ? file : medium_find(medium, folder, pattern);
 }
 
 /* The end of the file's path that has as many components as the pattern, or all of the path. */

@@ -46,6 +46,11 @@ void medium_fini(struct medium *medium);
  * scan the files that begin like the pattern up to its first '*'. */
 struct medium_file *medium_find(struct medium *medium, const char *folder, const char *pattern);
 
+/* As medium_find(), but prefers a file in which * stands for the same text as in the file that is
+ * found for the pattern `leader`. This pairs "initrd-*.img" with "vmlinuz-*". */
+struct medium_file *medium_find_paired(
+	struct medium *medium, const char *folder, const char *pattern, const char *leader);
+
 /* Calls `visit` with each folder in which `pattern` matches a file, perhaps several times. The
  * folder is valid during the call. */
 void medium_each_folder(struct medium *medium, const char *pattern,

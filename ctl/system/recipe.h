@@ -92,6 +92,7 @@ struct recipe {
 	struct recipe_value *values;
 	size_t value_count;
 	bool needs_iso;
+	const char *nfs_args; /* replaces always.args if the medium is mounted by NFS */
 	struct recipe_part always, unattended;
 	struct recipe_part secrets;  /* its arguments replace those of `unattended` */
 	const char *secrets_refusal; /* why this system cannot take secrets */
@@ -102,6 +103,7 @@ struct recipe {
 	size_t var_count;
 
 	const char *note, *obtain, *memory, *tried_text;
+	uint32_t memory_mib; /* `memory` as a number; 0 if it is absent or not a size */
 	enum recipe_tried tried;
 
 	/* A recipe of this name that takes precedence is invalid: its error. This one then still

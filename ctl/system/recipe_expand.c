@@ -10,14 +10,25 @@
 #include <ctype.h>
 #include <string.h>
 
+const struct medium_file *recipe_profile_file(const struct recipe_job *job, const char *pattern)
+{
+	const char *kernel = job->match.recipe->kernel;
+
+	return medium_find_paired(
+		job->medium, job->match.folder, pattern, kernel != NULL ? kernel : "");
+}
+
 /* ---- placeholders */
 
 /* Paths go into URLs among kernel arguments, so blanks and the like are percent-encoded. */
 #define PATH_UNENCODED "/+"
+/* A system that mounts its medium only to copy it can do without a service address. */
+#define NFS_SERVER                                                                                 \
+	"{{#root_server}}{{root_server}}{{/root_server}}{{^root_server}}{{server}}{{/root_server}}"
 
 static bool put_file(const struct recipe_job *job, const char *pattern, struct strbuf *out)
 {
-	const struct medium_file *file = medium_find(job->medium, job->match.folder, pattern);
+	const struct medium_file *file = recipe_profile_file(job, pattern);
 
 	if (file == NULL) {
 		ctl_fail(job->ctl, CTL_NOT_FOUND, "recipe %s needs %s%s, which the image lacks",
@@ -65,6 +76,11 @@ static bool put_placeholder(const struct recipe_job *job, const char *name, stru
 	if (strcmp(name, "seed") == 0) {
 		for (size_t i = 0; i < recipe->secrets.seed.count; i++)
 			strbuf_printf(out, "%s%s", i > 0 ? " " : "", recipe->secrets.seed.text[i]);
+		return true;
+	}
+	if (strcmp(name, "export") == 0) {
+		strbuf_printf(out, NFS_SERVER ":/{{image}}%s%.*s", folder[0] != '\0' ? "/" : "",
+			folder[0] != '\0' ? (int)strlen(folder) - 1 : 0, folder);
 		return true;
 	}
 	assert(strcmp(name, "url") == 0); /* recipe_read() refuses other names */

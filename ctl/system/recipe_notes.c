@@ -1,4 +1,5 @@
 /* What profile add-os prints after it has stored a profile. */
+#include "ctl/system/recipe_memory.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/strbuf.h"
@@ -32,8 +33,6 @@ static void note_system(const struct recipe_job *job)
 			"%s. To use another directory, push only that one",
 			match->folder, match->other_folder, match->folder);
 	}
-	if (match->recipe->memory != NULL)
-		ctl_note(job->ctl, "note: the machine needs %s of memory", match->recipe->memory);
 }
 
 static void note_tried(const struct recipe_job *job)
@@ -276,6 +275,7 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 
 	fflush(job->ctl->out);
 	note_system(job);
+	recipe_memory_note(job, profile);
 	note_tried(job);
 	if (note != NULL)
 		ctl_note(job->ctl, "note: %s", note);

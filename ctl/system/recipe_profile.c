@@ -46,7 +46,8 @@ static int set_args(const struct recipe_job *job, Pxe__Profile *profile)
 	const char *unattended = recipe_secret_is_wanted(job) && recipe->secrets.args != NULL
 					 ? recipe->secrets.args
 					 : recipe->unattended.args;
-	const char *parts[] = {recipe->always.args, job->is_unattended ? unattended : NULL};
+	const char *parts[] = {job->by_nfs ? recipe->nfs_args : recipe->always.args,
+		job->is_unattended ? unattended : NULL};
 	char *joined = recipe_profile_join_args(parts, 2),
 	     *args = recipe_profile_expand(job, joined);
 	char source[PATH_MAX + 32];
@@ -100,7 +101,7 @@ static int add_initrd(const struct recipe_job *job, const char *entry, Pxe__Prof
 	const char *name = strchrnul(entry, '=');
 	bool is_iso = strcmp(pattern, RECIPE_ISO) == 0;
 	const struct medium_file *file =
-		medium_find(job->medium, is_iso ? "" : job->match.folder, pattern);
+		is_iso ? medium_find(job->medium, "", pattern) : recipe_profile_file(job, pattern);
 	char text[1024];
 
 	if (file == NULL && (name[0] != '=' || recipe_profile_template(profile, pattern) == NULL)) {
@@ -368,5 +369,7 @@ int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile)
 		result = recipe_secret_apply(job, profile);
 	set_shim(job, profile);
 	set_accepts(job, profile);
+	if (job->cluster_knows_memory)
+		profile->memory_mib = recipe->memory_mib;
 	return job->medium->error[0] != '\0' ? CTL_UNREACHABLE : result;
 }

@@ -14,12 +14,18 @@ struct recipe_job {
 	const char *more_args;        /* the operator's; may be NULL */
 	const Pxe__Profile *replaced; /* its variables are kept; may be NULL */
 	struct recipe_texts secrets;  /* variables that are taken from secrets of the same name */
+	bool by_nfs;                  /* the recipe's nfs_args apply */
+	bool could_use_nfs;           /* they could, but the replaced profile used HTTP */
+	bool cluster_knows_memory;    /* its feature level has Profile.memory_mib */
 	bool cluster_knows_shim;      /* its feature level has Profile.shim */
 	bool cluster_knows_accepts;   /* the same for Profile.accepts */
 };
 
 /* Fills in `profile`, which has its name, image and chain. An exit code; the error is printed. */
 int recipe_profile_make(const struct recipe_job *job, Pxe__Profile *profile);
+
+/* The file of the medium for `pattern`, or NULL. Among several, the one that belongs to the kernel. */
+const struct medium_file *recipe_profile_file(const struct recipe_job *job, const char *pattern);
 
 /* `text` with each @{name} replaced; heap. NULL after printing what the medium lacks. */
 char *recipe_profile_expand(const struct recipe_job *job, const char *text);

@@ -2,6 +2,7 @@
 #include "ctl/cli/text_file.h"
 #include "ctl/system/recipe_yaml.h"
 #include "proto/base/text.h"
+#include "proto/rule/field.h"
 #include "proto/rule/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
@@ -50,7 +51,7 @@ static bool has_placeholder(const struct recipe *recipe, const char *name)
 		if (strcmp(recipe->values[i].name, name) == 0)
 			return true;
 	return strcmp(name, "url") == 0 || strcmp(name, "release") == 0 ||
-	       strcmp(name, "seed") == 0;
+	       strcmp(name, "seed") == 0 || strcmp(name, "export") == 0;
 }
 
 /* `text` begins at `place`. */
@@ -285,6 +286,17 @@ static void read_secrets(struct reader *reader, const struct yaml_node *root)
 		recipe_yaml_fail(yaml, map, "'secrets' needs either 'seed' or 'refuse'");
 }
 
+/* The key may also hold any other text, which is then only printed. */
+static uint32_t mib_of(const char *memory)
+{
+	const struct field *field = field_by_json(OF(PROFILE), "memory_mib");
+	uint64_t bytes;
+
+	if (memory == NULL || text_size_parse(memory, &bytes) != 0 || bytes >> 20 > field->max)
+		return 0;
+	return (uint32_t)(bytes >> 20);
+}
+
 static void read_boot(struct reader *reader, const struct yaml_node *root)
 {
 	struct recipe_yaml *yaml = &reader->yaml;
@@ -304,11 +316,13 @@ static void read_boot(struct reader *reader, const struct yaml_node *root)
 	read_values_and_releases(reader, root); /* before any text that may hold placeholders */
 	read_vars(reader, root);
 	recipe->always = read_part(reader, root);
+	recipe->nfs_args = read_expandable(reader, root, "nfs_args");
 	read_unattended(reader, root);
 	read_secrets(reader, root);
 	recipe->note = read_expandable(reader, root, "note");
 	recipe->obtain = recipe_yaml_text(yaml, root, "obtain");
 	recipe->memory = recipe_yaml_text(yaml, root, "memory");
+	recipe->memory_mib = mib_of(recipe->memory);
 	recipe->tried = (enum recipe_tried)recipe_yaml_choice(
 		yaml, root, "tried", WORDS("not", "answers", "start", "whole"));
 	recipe->tried_text = recipe_yaml_text(yaml, root, "tried_text");
@@ -322,8 +336,8 @@ static void read_root(struct reader *reader, const struct yaml_node *root)
 	recipe_yaml_map(yaml, root,
 		WORDS("title", "names", "match", "release", "releases", "refuse", "kernel",
 			"initrd", "loaders", "chain", "secure_boot", "shim", "iso", "files",
-			"values", "args", "templates", "seed", "unattended", "secrets", "vars",
-			"note", "obtain", "memory", "tried", "tried_text", "sources"));
+			"values", "args", "nfs_args", "templates", "seed", "unattended", "secrets",
+			"vars", "note", "obtain", "memory", "tried", "tried_text", "sources"));
 	recipe->title = recipe_yaml_need(yaml, root, "title");
 	recipe->names = recipe_yaml_texts(yaml, root, "names");
 	recipe->sources = recipe_yaml_texts(yaml, root, "sources");

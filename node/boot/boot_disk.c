@@ -67,7 +67,7 @@ static const Pxe__Profile *find_profile(void *model, const char *name)
 /* ---- the host */
 
 /* An inventory that no operator requested may come from any machine, so it is not used. */
-static const Pxe__Hardware *newest_inventory(const struct model *model, const Pxe__Host *host)
+const Pxe__Hardware *boot_disk_inventory(const struct model *model, const Pxe__Host *host)
 {
 	const Pxe__Hardware *newest = NULL;
 
@@ -116,7 +116,7 @@ static void predict(const struct model *model, const Pxe__Host *host, const Pxe_
 void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, struct boot_disk *ret)
 {
-	predict(model, host, profile, newest_inventory(model, host), ret);
+	predict(model, host, profile, boot_disk_inventory(model, host), ret);
 }
 
 bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,

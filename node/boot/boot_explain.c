@@ -5,6 +5,7 @@
 #include "node/boot/boot_initrd.h"
 #include "node/boot/boot_ip4.h"
 #include "node/boot/boot_iso.h"
+#include "node/boot/boot_memory.h"
 #include "node/boot/boot_vars.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
@@ -377,6 +378,16 @@ static void explain_kernel(const struct boot_source *source, Pxe__BootExplanatio
 		boot_explain_line(explanation, "args", from, "%s", profile->args);
 }
 
+static void explain_memory(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_choice *choice)
+{
+	const struct memory_need need = boot_memory_need(source, choice->profile, choice->image);
+
+	if (need.reason[0] != '\0')
+		boot_explain_line(explanation, "note", "memory",
+			"the machine needs %s of memory: %s", MEMORY_SIZE(need.bytes), need.reason);
+}
+
 Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	const struct boot_client *client, ipaddr server_ip, uint16_t http_port,
 	const char *const *base_urls, size_t base_url_count)
@@ -397,6 +408,7 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 		boot_explain_secure(source, explanation, client, &choice);
 		if (choice.profile != NULL && !choice.local) {
 			explain_kernel(source, explanation, &choice, client->arch);
+			explain_memory(source, explanation, &choice);
 			explain_texts(
 				explanation, source, client, &choice, base_urls, base_url_count);
 		}

@@ -9,6 +9,7 @@
  * next holder of a service address: after some 40 s it gives up, and the next node is asked. */
 #include "node/boot/boot_config.h"
 #include "node/boot/boot_detour.h"
+#include "node/boot/boot_memory.h"
 #include "node/boot/boot_menu.h"
 
 #include "proto/base/strbuf.h"
@@ -250,14 +251,27 @@ static void put_report(const struct boot_script_work *work, const char *why, str
 }
 
 /* What follows the rounds, which end only if the kernel has not started. */
-static void put_failure(const struct boot_script_work *work, struct strbuf *out)
+static void put_failure(const struct boot_script_work *work, const char *cause, struct strbuf *out)
 {
+	struct boot_failure_texts texts = boot_script_failure(work, BOOT_FAILURE_SECURE, cause);
+
+	/* GRUB sets `lockdown` under Secure Boot. */
+	if (cause[0] != '\0') {
+		strbuf_add(out, "if [ \"$pxe_from\" = refused -a \"$lockdown\" = y ]; then\n  ");
+		put_say(out, texts.console);
+		put_report(work, texts.report, out);
+		strbuf_add(out, "el");
+	}
+	texts = boot_script_failure(work, BOOT_FAILURE_NOT_STARTED, cause);
 	strbuf_add(out, "if [ \"$pxe_from\" = refused ]; then\n  ");
-	put_say(out, BOOT_SCRIPT_REFUSED);
-	put_report(work, BOOT_SCRIPT_NOT_STARTED, out);
+	put_say(out, texts.console);
+	put_report(work, texts.report, out);
+	texts = boot_script_failure(work, BOOT_FAILURE_NOT_LOADED, cause);
 	strbuf_add(out, "else\n  ");
-	put_say(out, "Network boot: could not load the kernel and initrd from any node");
-	put_report(work, BOOT_SCRIPT_NOT_LOADED, out);
+	put_say(out, cause[0] != '\0'
+			     ? texts.console
+			     : "Network boot: could not load the kernel and initrd from any node");
+	put_report(work, texts.report, out);
 	strbuf_printf(out, "fi\nsleep %d\n", GRUB_PROBLEM_S);
 	put_local(out);
 }
@@ -288,7 +302,9 @@ static void put_kernel(const struct boot_script_work *work, struct strbuf *out)
 			image.reference);
 		put_say(out, line);
 		put_rounds(round.text, out);
-		put_failure(work, out);
+		put_failure(work,
+			boot_memory_cause(work->choice.profile, &image, work->client->arch).text,
+			out);
 	} else {
 		put_problem(out, boot_script_fatal(work, error));
 	}

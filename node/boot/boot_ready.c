@@ -1,5 +1,6 @@
 #include "node/boot/boot_ready.h"
 
+#include "node/boot/boot_memory.h"
 #include "node/boot/boot_menu.h"
 #include "node/boot/boot_script.h"
 #include "node/boot/boot_variable.h"
@@ -9,6 +10,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/accept.h"
 #include "proto/rule/args.h"
+#include "proto/rule/defaults.h"
 #include "proto/template/template_names.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_secret.h"
@@ -211,6 +213,18 @@ static bool check(struct ready *ready, const Pxe__Host *host, char *ret_error)
 	       check_texts(&work->vars, ret_error);
 }
 
+static bool check_nfs(const struct model *model, const Pxe__Profile *profile, char *ret_error)
+{
+	if (!memory_need_relies_on_nfs(profile) ||
+		toggle_is_on(model_settings(model)->nfs, DEFAULT_NFS))
+		return true;
+	snprintf(ret_error, BOOT_READY_ERROR_BYTES,
+		"it copies its system by NFS, which is off. Run pxectl cluster set nfs=yes, or "
+		"pxectl profile add-os %.63s --replace --by http",
+		profile->name);
+	return false;
+}
+
 bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
 {
@@ -220,6 +234,9 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 
 	if (record == NULL || model_profile(model, profile) == NULL)
 		return true;
+	if (boot_memory_check(model, lists, host, profile, ret_error) == BOOT_MEMORY_IMPOSSIBLE ||
+		!check_nfs(model, model_profile(model, profile), ret_error))
+		return false;
 	ready = mem_calloc(1, sizeof *ready);
 	ready->model = model;
 	boot_source_of_model(model, &ready->source);

@@ -18,12 +18,7 @@
 /* Runs the program that was fetched last. Its failure is not a failure of the node. */
 #define BOOT_SCRIPT_RUN "boot ||\n" BOOT_SCRIPT_EXIT "\n"
 
-/* For the console. */
-#define BOOT_SCRIPT_REFUSED                                                                        \
-	"The kernel did not start: Secure Boot refused it, or it is not bootable"
 /* Why a one-time boot has failed, as scripts report it: words of a URL's query. */
-#define BOOT_SCRIPT_NOT_LOADED  "the+boot+loader+could+not+load+the+files"
-#define BOOT_SCRIPT_NOT_STARTED "the+kernel+did+not+start:+refused+by+Secure+Boot+or+not+bootable"
 #define BOOT_SCRIPT_RETURNED                                                                       \
 	"the+program+did+not+start+or+failed:+refused+by+Secure+Boot+or+not+bootable"
 
@@ -65,12 +60,24 @@ void boot_script_node_url(
 	const struct boot_script_work *script, size_t index, bool secure, struct strbuf *out);
 void boot_script_next(const struct boot_script_work *script, size_t index, struct strbuf *out);
 void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out);
+/* The same, with the text of boot_memory_cause(). */
+void boot_script_rounds_end_with(
+	const struct boot_script_work *script, const char *cause, struct strbuf *out);
 /* The path at which a one-time boot reports, "/phone-home/..."; NULL for any other boot. A script
  * that leaves for the next boot device must report a failure there first. Otherwise the disk's old
  * system requests an address, and that ends the boot as a success. */
 const char *boot_script_report_path(const struct boot_script_work *script);
 /* Reports the failure of a one-time boot to the first node that answers; continues at ":giveup". */
 void boot_script_fail(const struct boot_script_work *script, const char *why, struct strbuf *out);
+/* What to say if the files could not be loaded, or the kernel has not started. `cause` is the text of
+ * boot_memory_cause(). Unless that is empty, only BOOT_FAILURE_SECURE names Secure Boot: it is for a
+ * script that has found it to be on. */
+enum boot_failure { BOOT_FAILURE_NOT_LOADED, BOOT_FAILURE_NOT_STARTED, BOOT_FAILURE_SECURE };
+struct boot_failure_texts {
+	char console[200], report[200]; /* the report is encoded for a URL's query */
+};
+struct boot_failure_texts boot_script_failure(
+	const struct boot_script_work *script, enum boot_failure failure, const char *cause);
 /* ":giveup": the way to the next boot device. */
 void boot_script_giveup(struct strbuf *out);
 

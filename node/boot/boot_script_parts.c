@@ -3,6 +3,7 @@
 
 #include "node/boot/boot_https.h"
 #include "proto/base/strbuf.h"
+#include "proto/wire/dhcp4_names.h"
 
 #include <string.h>
 
@@ -86,6 +87,29 @@ const char *boot_script_report_path(const struct boot_script_work *script)
 	return script->choice.is_once ? strstr(script->vars.phone_home, "/phone-home/") : NULL;
 }
 
+struct boot_failure_texts boot_script_failure(
+	const struct boot_script_work *script, enum boot_failure failure, const char *cause)
+{
+	struct boot_failure_texts texts = {"", ""};
+	struct strbuf report = strbuf_over(texts.report, sizeof texts.report);
+
+	strbuf_add(&report, failure == BOOT_FAILURE_NOT_LOADED
+				    ? "the boot loader could not load the files"
+				    : "the kernel did not start");
+	if (cause[0] != '\0')
+		strbuf_printf(&report, ": %s%s",
+			failure == BOOT_FAILURE_SECURE ? "refused by Secure Boot or " : "", cause);
+	else if (failure != BOOT_FAILURE_NOT_LOADED)
+		strbuf_add(&report, script->client->arch == DHCP4_ARCH_BIOS
+					    ? ": not bootable or too little memory"
+					    : ": refused by Secure Boot or not bootable");
+	memcpy(texts.console, texts.report, sizeof texts.console);
+	texts.console[0] = 'T';
+	for (char *at = texts.report; (at = strchr(at, ' ')) != NULL;)
+		*at = '+';
+	return texts;
+}
+
 void boot_script_fail(const struct boot_script_work *script, const char *why, struct strbuf *out)
 {
 	const char *path = boot_script_report_path(script);
@@ -100,6 +124,14 @@ void boot_script_fail(const struct boot_script_work *script, const char *why, st
 
 void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out)
 {
+	boot_script_rounds_end_with(script, "", out);
+}
+
+void boot_script_rounds_end_with(
+	const struct boot_script_work *script, const char *cause, struct strbuf *out)
+{
+	const struct boot_failure_texts texts =
+		boot_script_failure(script, BOOT_FAILURE_NOT_LOADED, cause);
 	bool reports = boot_script_report_path(script) != NULL;
 
 	strbuf_add(out, ":failed\necho Could not boot from");
@@ -107,11 +139,13 @@ void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf
 		strbuf_add_char(out, ' ');
 		boot_script_node_url(script, i, script->by_https, out);
 	}
+	if (cause[0] != '\0')
+		strbuf_printf(out, "\necho %s", texts.console);
 	strbuf_printf(out, "\ninc round\niseq ${round} %d && goto %s ||\nsleep %d\ngoto start\n",
 		SCRIPT_ROUNDS, reports ? "report" : "giveup", SCRIPT_PAUSE_S);
 	if (reports) {
 		strbuf_add(out, ":report\n");
-		boot_script_fail(script, BOOT_SCRIPT_NOT_LOADED, out);
+		boot_script_fail(script, texts.report, out);
 	}
 	boot_script_giveup(out);
 }

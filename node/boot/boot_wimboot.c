@@ -1,6 +1,7 @@
 #include "node/boot/boot_wimboot.h"
 
 #include "node/boot/boot_initrd.h"
+#include "node/boot/boot_memory.h"
 #include "node/boot/boot_seed.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -244,7 +245,11 @@ static void put_plan(const struct plan *plan, struct strbuf *out)
 	boot_script_rounds_begin(plan->work, out);
 	for (size_t node = 0; node < plan->work->base_url_count; node++)
 		put_node(plan, node, out);
-	boot_script_rounds_end(plan->work, out);
+	boot_script_rounds_end_with(plan->work,
+		boot_memory_cause(
+			plan->work->choice.profile, &plan->image, plan->work->client->arch)
+			.text,
+		out);
 	strbuf_add(
 		out, ":unsupported\necho Network boot: " BOOT_WIMBOOT_FIRMWARE "\ngoto giveup\n");
 }

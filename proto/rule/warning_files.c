@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/suggest.h"
 #include "proto/rule/initrd.h"
+#include "proto/rule/memory_need.h"
 #include "proto/wire/disk_map.h"
 
 #include <string.h>
@@ -130,13 +131,39 @@ static const Pxe__ImageVersion *find_image(const struct warning_check *check, co
 	return version;
 }
 
+struct sized_image {
+	const struct warning_check *check;
+	const Pxe__ImageVersion *version;
+};
+
+static uint64_t file_bytes(const void *ctx, const char *path)
+{
+	const struct sized_image *image = ctx;
+	uint64_t bytes;
+
+	return lacks_file(image->check, image->version, path, &bytes) ? 0 : bytes;
+}
+
+static void check_memory(const struct warning_check *check, const Pxe__Profile *profile,
+	const Pxe__ImageVersion *version)
+{
+	const struct memory_need need =
+		memory_need_of(profile, file_bytes, &(struct sized_image){check, version});
+
+	if (need.reason[0] != '\0')
+		warning_add(check, WARNING_MEMORY_NEED, "memory_mib", 0,
+			"the machine needs %s of memory: %s", MEMORY_SIZE(need.bytes), need.reason);
+}
+
 void warning_check_images(const struct warning_check *check, const Pxe__Profile *profile)
 {
 	const Pxe__ImageVersion *version = find_image(check, "image", profile->image, "DIR");
 	uint64_t bytes;
 
-	if (version != NULL)
+	if (version != NULL) {
 		warning_check_files(check, profile, version);
+		check_memory(check, profile, version);
+	}
 	version = find_image(check, "disk_image", profile->disk_image, "FILE --disk");
 	if (version != NULL && lacks_file(check, version, DISK_MAP_FILE, &bytes))
 		warning_add(check, WARNING_FILE_MISSING, "disk_image", 0,

@@ -1,5 +1,6 @@
 """How pxectl serve finds and unpacks ISOs."""
 
+import os
 import re
 import shutil
 
@@ -73,3 +74,9 @@ def test_a_kept_iso_gets_the_memdisk_that_it_lacks(lab, host, router, client):  
         assert profiles(client, server, "bios") == ["local"]
     with serving(host, *data) as server:
         assert profiles(client, server, "bios") == ["local", "memtest86-x64"]
+
+
+def test_a_large_plain_iso_states_its_memory(host, router, tmp_path):  # noqa: F811
+    os.truncate(shutil.copy(MEMTEST, tmp_path / "large.iso"), 150 << 20)
+    with serving(host, tmp_path / "large.iso") as server:
+        assert "needs 512M of memory" in server.messages()

@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.vm, pytest.mark.full]
 LIVE_BOOT = ("live/vmlinuz", "live/initrd.img", "live/filesystem.squashfs")
 KIWI = ("boot/x86_64/loader/linux", "boot/x86_64/loader/initrd", "LiveOS/squashfs.img")
 MEDIA = {"debian-live": LIVE_BOOT, "fedora-live": KIWI}
-MARKERS = {"fedora-live": ("boot/grub2/grub.cfg", "Fedora")}
+MARKERS = {"fedora-live": ("boot/grub2/grub.cfg", "root=live:CDLABEL=Fedora")}
 
 # (recipe, what makes the initrd): the lab's guest always; Debian's live-boot and dracut take minutes.
 STARTS = [("debian-live", "guest"), ("fedora-live", "dracut"), ("debian-live", "live-boot")]

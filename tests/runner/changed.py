@@ -21,7 +21,7 @@ LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6
 CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operator drain chaos golden upgrade")]
 BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
             "identify raspberry_pi uboot refused_boot matrix.")
-RECIPES = lab("recipes recipe_values proxmox installer_errors answers install_scripts install_debian disks live_media windows")
+RECIPES = lab("recipes recipe_values proxmox installer_errors answers install_scripts install_debian disks live_media memory memory_boot windows")
 AGENT = ["corpus/agent", *lab("agent disks old_disks install_scripts rollout_booted")]
 IMAGES = lab("image push damage refused")
 

@@ -2,13 +2,13 @@ title: Alpine Linux (ISO; runs from memory, virtual machines only)
 names: [alpine]
 match:
   has:
-    - boot/vmlinuz-lts|boot/vmlinuz-virt
-    - boot/initramfs-lts|boot/initramfs-virt
-    - boot/modloop-lts|boot/modloop-virt
+    - "boot/vmlinuz-lts|boot/vmlinuz-virt|boot/vmlinuz-*"
+    - "boot/initramfs-lts|boot/initramfs-virt|boot/initramfs-*"
+    - "boot/modloop-lts|boot/modloop-virt|boot/modloop-*"
     - "apks/*/APKINDEX.tar.gz"
-kernel: boot/vmlinuz-lts|boot/vmlinuz-virt
-initrd: [boot/initramfs-lts|boot/initramfs-virt]
-files: {modloop: boot/modloop-lts|boot/modloop-virt}
+kernel: "boot/vmlinuz-lts|boot/vmlinuz-virt|boot/vmlinuz-*"
+initrd: ["boot/initramfs-lts|boot/initramfs-virt|boot/initramfs-*"]
+files: {modloop: "boot/modloop-lts|boot/modloop-virt|boot/modloop-*"}
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} modules=loop,squashfs modloop=@{url}/@{modloop}
   alpine_repo={{#vars.repo}}{{vars.repo}}{{/vars.repo}}{{^vars.repo}}@{url}/apks{{/vars.repo}}{{#vars.ssh_key}} ssh_key={{base_url}}/t/{{mac_dash}}/keys{{/vars.ssh_key}}{{#vars.apkovl}} apkovl={{vars.apkovl}}{{/vars.apkovl}}

@@ -1,9 +1,9 @@
 title: Alpine Linux (netboot archive; runs from memory)
 match:
   has:
-    - boot/vmlinuz-lts|boot/vmlinuz-virt
-    - boot/initramfs-lts|boot/initramfs-virt
-    - boot/modloop-lts|boot/modloop-virt
+    - "boot/vmlinuz-lts|boot/vmlinuz-virt|boot/vmlinuz-*"
+    - "boot/initramfs-lts|boot/initramfs-virt|boot/initramfs-*"
+    - "boot/modloop-lts|boot/modloop-virt|boot/modloop-*"
 # The archive does not state its release; files copied from the standard ISO do.
 release: {file: .alpine-release, after: "alpine-standard-"}
 releases:
@@ -13,9 +13,9 @@ releases:
   "3.22": {repo: "http://dl-cdn.alpinelinux.org/alpine/v3.22/main"}
   "3.23": {repo: "http://dl-cdn.alpinelinux.org/alpine/v3.23/main"}
   "3.24": {repo: "http://dl-cdn.alpinelinux.org/alpine/v3.24/main"}
-kernel: boot/vmlinuz-lts|boot/vmlinuz-virt
-initrd: [boot/initramfs-lts|boot/initramfs-virt]
-files: {modloop: boot/modloop-lts|boot/modloop-virt}
+kernel: "boot/vmlinuz-lts|boot/vmlinuz-virt|boot/vmlinuz-*"
+initrd: ["boot/initramfs-lts|boot/initramfs-virt|boot/initramfs-*"]
+files: {modloop: "boot/modloop-lts|boot/modloop-virt|boot/modloop-*"}
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} modules=loop,squashfs modloop=@{url}/@{modloop}
   alpine_repo={{vars.repo}}{{#vars.ssh_key}} ssh_key={{base_url}}/t/{{mac_dash}}/keys{{/vars.ssh_key}}{{#vars.apkovl}} apkovl={{vars.apkovl}}{{/vars.apkovl}}

@@ -1,16 +1,18 @@
-title: Arch Linux (live ISO)
+title: Arch Linux and systems built with archiso (live ISO)
 match:
-  has: [arch/boot/x86_64/vmlinuz-linux, arch/boot/x86_64/initramfs-linux.img]
-kernel: arch/boot/x86_64/vmlinuz-linux
+  has: ["arch/boot/x86_64/vmlinuz*", "arch/boot/x86_64/initramfs*.img|arch/boot/x86_64/archiso.img"]
+kernel: "arch/boot/x86_64/vmlinuz-linux|arch/boot/x86_64/vmlinuz*"
 initrd:
-  - arch/boot/intel-ucode.img?
-  - arch/boot/amd-ucode.img?
-  - arch/boot/x86_64/initramfs-linux.img
+  - arch/boot/intel-ucode.img|arch/boot/intel_ucode.img?
+  - arch/boot/amd-ucode.img|arch/boot/amd_ucode.img?
+  - "arch/boot/x86_64/initramfs-linux.img|arch/boot/x86_64/initramfs*.img|arch/boot/x86_64/archiso.img"
 # Every archiso image has a checksum. cms_verify=y would reject images that a site built unsigned.
 args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_http_srv=@{url}/ checksum=y"
+# archiso always copies its root file system into memory. By HTTP it first downloads it there too.
+nfs_args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_nfs_srv=@{export} checksum=y"
 memory: 2G
 tried: not
-tried_text: "Only recognition and URLs were tested, with placeholder files."
+tried_text: "A stand-in for archiso's hooks, with klibc's nfsmount, loaded a file of real size at the stated memory. Arch Linux did not run."
 sources:
   - "archiso: archiso_pxe-linux.cfg"
-  - "mkinitcpio-archiso: hooks archiso_pxe_common and archiso_pxe_http"
+  - "mkinitcpio-archiso: hooks archiso, archiso_pxe_common, archiso_pxe_http and archiso_pxe_nfs"

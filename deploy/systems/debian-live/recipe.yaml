@@ -1,13 +1,12 @@
 title: Debian live and other systems built with live-boot (live ISO)
 match:
-  has: [live/filesystem.squashfs, "live/vmlinuz*", "live/initrd.img*"]
+  has: [live/filesystem.squashfs, "live/vmlinuz*", "live/initrd*"]
 kernel: "live/vmlinuz|live/vmlinuz*"
-initrd: ["live/initrd.img|live/initrd.img*"]
+initrd: ["live/initrd.img*|live/initrd*.img|live/initrd*"]
 shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 # live-boot uses DHCP by default, and takes any ip= argument for a static configuration.
 args: "boot=live components BOOTIF=01-{{mac_dash}} fetch=@{url}/live/filesystem.squashfs"
-note: Each machine copies live/filesystem.squashfs into memory, and needs about twice its size.
-memory: 4G
+memory: 3G
 tried: start
 tried_text: "Debian 12 with live-boot, in this medium's layout, started in QEMU with these arguments. No released ISO ran."
 sources:

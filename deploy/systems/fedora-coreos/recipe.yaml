@@ -2,12 +2,12 @@ title: Fedora CoreOS (live ISO, or its three PXE files)
 names: [coreos]
 match:
   has:
-    - "images/pxeboot/vmlinuz|*-live-kernel.x86_64|*-live-kernel-x86_64"
-    - "images/pxeboot/initrd.img|*-live-initramfs.x86_64.img"
-    - "images/pxeboot/rootfs.img|*-live-rootfs.x86_64.img"
-kernel: "images/pxeboot/vmlinuz|*-live-kernel.x86_64|*-live-kernel-x86_64"
-initrd: ["images/pxeboot/initrd.img|*-live-initramfs.x86_64.img"]
-files: {rootfs: "images/pxeboot/rootfs.img|*-live-rootfs.x86_64.img"}
+    - "images/pxeboot/vmlinuz|*-live-kernel.x86_64|*-live-kernel-x86_64|*-live-kernel.aarch64|*-live-kernel-aarch64"
+    - "images/pxeboot/initrd.img|*-live-initramfs.x86_64.img|*-live-initramfs.aarch64.img"
+    - "images/pxeboot/rootfs.img|*-live-rootfs.x86_64.img|*-live-rootfs.aarch64.img"
+kernel: "images/pxeboot/vmlinuz|*-live-kernel.x86_64|*-live-kernel-x86_64|*-live-kernel.aarch64|*-live-kernel-aarch64"
+initrd: ["images/pxeboot/initrd.img|*-live-initramfs.x86_64.img|*-live-initramfs.aarch64.img"]
+files: {rootfs: "images/pxeboot/rootfs.img|*-live-rootfs.x86_64.img|*-live-rootfs.aarch64.img"}
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} coreos.live.rootfs_url=@{url}/@{rootfs}
   ignition.firstboot ignition.platform.id=metal

@@ -1,7 +1,7 @@
 title: NixOS (netboot files; runs from memory)
 match:
-  has: [bzImage, initrd, netboot.ipxe]
-kernel: bzImage
+  has: [bzImage|Image, initrd, netboot.ipxe]
+kernel: bzImage|Image
 initrd: [initrd]
 # Each build has its own init path and kernel arguments.
 values:

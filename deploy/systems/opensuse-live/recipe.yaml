@@ -1,7 +1,7 @@
 title: openSUSE live ISO
 match:
   # The Agama installer has the same files, but no root= argument in its boot menu.
-  has: [boot/x86_64/loader/linux, boot/x86_64/loader/initrd, LiveOS/squashfs.img]
+  has: ["boot/*/loader/linux", "boot/*/loader/initrd", LiveOS/squashfs.img, boot/grub2/grub.cfg]
   contains: {file: boot/grub2/grub.cfg, text: "root=live:CDLABEL=openSUSE"}
 refuse: >-
   This is a live desktop or rescue system without an unattended installer. Push the DVD of Leap 15

@@ -4,8 +4,8 @@ match:
   has: [boot/linux26, boot/initrd.img, .cd-info|.disk/info]
   contains: {file: auto-installer-mode.toml, text: 'mode = "http"'}
 kernel: boot/linux26
-# The ISO comes first: after a compressed initrd, an archive may start at an unaligned offset.
-initrd: [image.iso=proxmox.iso, boot/initrd.img]
+# The ISO comes last: the kernel's EFI stub copies all that it has read for each further initrd.
+initrd: [boot/initrd.img, image.iso=proxmox.iso]
 iso: whole
 args: "ramdisk_size=16777216 rw quiet BOOTIF=01-{{mac_dash}}"
 unattended:

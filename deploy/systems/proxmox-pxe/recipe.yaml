@@ -3,8 +3,8 @@ names: [proxmox]
 match:
   has: ["*-auto-from-http*.iso", vmlinuz, initrd.img]
 kernel: vmlinuz
-# The ISO comes first: after a compressed initrd, an archive may start at an unaligned offset.
-initrd: ["*-auto-from-http*.iso=proxmox.iso", initrd.img]
+# The ISO comes last: the kernel's EFI stub copies all that it has read for each further initrd.
+initrd: [initrd.img, "*-auto-from-http*.iso=proxmox.iso"]
 args: "ramdisk_size=16777216 rw quiet BOOTIF=01-{{mac_dash}}"
 unattended:
   args: proxmox-start-auto-installer

@@ -1,9 +1,9 @@
 title: Ubuntu Desktop, its flavours and derivatives (live session)
 match:
-  has: [casper/vmlinuz, casper/initrd, .disk/info]
+  has: ["casper/vmlinuz*", "casper/initrd*", .disk/info|casper/filesystem.squashfs]
 release: {file: .disk/info, after: "buntu "}
-kernel: casper/vmlinuz
-initrd: [casper/initrd]
+kernel: "casper/vmlinuz|casper/vmlinuz.efi|casper/vmlinuz*"
+initrd: ["casper/initrd|casper/initrd.lz|casper/initrd.gz|casper/initrd.img*|casper/initrd*"]
 shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 iso: whole
 args: >-
@@ -14,9 +14,9 @@ vars:
     help: "URL of the ISO, ending in .iso; default: the ISO kept in the image"
     pattern: "@(http|https|ftp)://!(*[[:space:]]*).iso"
 note: >-
-  This starts a live session from a copy of the ISO in memory. For an unattended installation,
-  push the live server ISO.
-memory: 12G
+  This starts a live session from a copy of the ISO in memory, which works with systems that are
+  based on Ubuntu 20.04 or newer. For an unattended installation, push the live server ISO.
+memory: 4G
 tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."
 sources:

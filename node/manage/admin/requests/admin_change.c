@@ -2,6 +2,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/boot/boot_disk.h"
+#include "node/boot/boot_memory.h"
 #include "node/boot/boot_ready.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/requests/admin_rollout.h"
@@ -138,6 +139,20 @@ static void warn_of_removal(
 			group->name);
 }
 
+static void warn_of_memory(
+	const struct admin *admin, const Pxe__BootOnce *once, const struct warning_check *check)
+{
+	const struct model *model = admin_model(admin);
+	char text[BOOT_MEMORY_TEXT_BYTES];
+
+	if (model_arming_of(model, once) == MODEL_ARMING_ARMS &&
+		boot_memory_check(model, admin->config.lists, once->host, once->profile, text) !=
+			BOOT_MEMORY_FITS)
+		warning_add(check, WARNING_MEMORY_SHORT, "profile", 0,
+			"host %.63s will probably fail to boot profile %.63s: %s", once->host,
+			once->profile, text);
+}
+
 static char *warnings_of(
 	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
@@ -151,6 +166,8 @@ static char *warnings_of(
 			"restored or recovered, so it was only recorded. " WARNING_REMEDY
 			"To arm it, repeat the request with \"serial_is_new\": true, or raise the serial",
 			command->boot_once->host, command->boot_once->serial);
+	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE)
+		warn_of_memory(admin, command->boot_once, &check);
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)
 		warn_of_removal(model, command->remove, &check);
 	/* pxectl runs the remaining checks itself, so that it can ask first, and for older nodes. */

@@ -24,6 +24,7 @@ struct admin_plan {
 	Pxe__RolloutCheck *first_problem; /* in `plan` */
 	size_t taken, repeated;           /* hosts that concern other rollouts */
 	uint64_t taken_from, repeated_of;
+	size_t small; /* hosts that have less memory than the profile needs */
 };
 
 /* Copies the request, whose options model_rollout_admits() has accepted. */

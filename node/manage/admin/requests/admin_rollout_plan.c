@@ -2,6 +2,7 @@
 #include "node/manage/admin/requests/admin_rollout.h"
 
 #include "node/boot/boot_disk.h"
+#include "node/boot/boot_memory.h"
 #include "node/boot/boot_ready.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "proto/base/array.h"
@@ -13,8 +14,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define SLICE_NS  3000000
-#define RECENT_MS (UINT64_C(24) * 3600 * 1000)
+#define SMALL_HOSTS_NAMED 5
+#define SLICE_NS          3000000
+#define RECENT_MS         (UINT64_C(24) * 3600 * 1000)
 
 void admin_plan_init(
 	struct admin_plan *plan, const struct admin *admin, const Pxe__RolloutStart *start)
@@ -135,10 +137,27 @@ static void count_overlap(struct admin_plan *plan, const struct model *model, co
 	}
 }
 
+static void warn_of_memory(struct admin_plan *plan, const struct admin *admin, const char *host)
+{
+	const char *profile = plan->start->options->profile;
+	char text[BOOT_MEMORY_TEXT_BYTES];
+
+	if (boot_memory_check(admin_model(admin), admin->config.lists, host, profile, text) ==
+			BOOT_MEMORY_DOUBTFUL &&
+		plan->small++ < SMALL_HOSTS_NAMED)
+		ARRAY_PUSH(plan->plan->warnings, plan->plan->n_warnings,
+			mem_printf("host %s will probably fail to boot profile %s: %s", host,
+				profile, text));
+}
+
 static void add_warnings(const struct admin_plan *plan)
 {
 	Pxe__RolloutPlan *message = plan->plan;
 
+	if (plan->small > SMALL_HOSTS_NAMED)
+		ARRAY_PUSH(message->warnings, message->n_warnings,
+			mem_printf("%zu hosts in all have too little memory for the profile",
+				plan->small));
 	if (plan->repeated > 0 && message->erases)
 		ARRAY_PUSH(message->warnings, message->n_warnings,
 			mem_printf(
@@ -171,6 +190,8 @@ static void add_host(struct admin_plan *plan, const struct admin *admin)
 	check->batch = plan->batch;
 	check->canary = position < options->canaries;
 	check_host(admin, options, position, check);
+	if (check->problem == ROLLOUT_PROBLEM(NONE))
+		warn_of_memory(plan, admin, check->host);
 	if (check->problem != ROLLOUT_PROBLEM(NO_HOST))
 		count_overlap(plan, admin_model(admin), check->host);
 	if (check->problem != ROLLOUT_PROBLEM(NONE) && plan->plan->problems++ == 0)

@@ -218,7 +218,7 @@ static void test_grub_boots_the_pinned_version_from_every_node(void **state)
 		"sleep 5\n"
 		"done\n"
 		"if [ \"$pxe_from\" = refused ]; then\n"
-		"  echo 'The kernel did not start: Secure Boot refused it, or it is not bootable'\n"
+		"  echo 'The kernel did not start: not bootable or too little memory'\n"
 		"else\n"
 		"  echo 'Network boot: could not load the kernel and initrd from any node'\n"
 		"fi\n"

@@ -1,0 +1,86 @@
+#include "ctl/system/recipe_memory.h"
+
+#include "proto/rule/initrd.h"
+#include "proto/rule/memory_need.h"
+
+#include <string.h>
+
+/* The path of an export is a kernel argument, and cannot be encoded like that of a URL. */
+static bool can_be_mounted(const struct recipe_job *job)
+{
+	const char *folder = job->match.folder;
+
+	return folder[0] == '\0' ||
+	       initrd_is_name(arena_copy(&job->medium->arena, folder, strlen(folder) - 1));
+}
+
+static const char *nfs_obstacle(const struct recipe_job *job, bool cluster_has_nfs)
+{
+	if (job->match.recipe->nfs_args == NULL)
+		return "this system's recipe has no arguments for NFS; remove the option";
+	if (!cluster_has_nfs)
+		return "NFS is off; enable it with pxectl cluster set nfs=yes";
+	if (!can_be_mounted(job))
+		return "the name of the system's directory has special characters; push only that "
+		       "directory";
+	return NULL;
+}
+
+int recipe_memory_choose_way(struct recipe_job *job, const char *by, bool cluster_has_nfs)
+{
+	const char *obstacle = nfs_obstacle(job, cluster_has_nfs);
+
+	/* A profile that works by HTTP stays so, because a firewall may block NFS. */
+	if (by == NULL) {
+		job->by_nfs = obstacle == NULL &&
+			      (job->replaced == NULL ||
+				      strstr(job->replaced->args, "/{{image}}") != NULL);
+		job->could_use_nfs = obstacle == NULL && !job->by_nfs;
+		return CTL_OK;
+	}
+	job->by_nfs = strcmp(by, "nfs") == 0;
+	if (!job->by_nfs && strcmp(by, "http") != 0)
+		return ctl_fail_field(
+			job->ctl, "by", CTL_USAGE, "--by %s: expected nfs or http", by);
+	return job->by_nfs && obstacle != NULL
+		       ? ctl_fail_field(job->ctl, "by", CTL_USAGE, "--by nfs: %s", obstacle)
+		       : CTL_OK;
+}
+
+/* An ISO that machines download from another server is as large as the files that it contains. */
+static uint64_t file_bytes(const void *ctx, const char *path)
+{
+	const struct recipe_job *job = ctx;
+	const struct medium_file *file = medium_find(job->medium, "", path);
+	uint64_t bytes = 0;
+
+	if (file != NULL)
+		return file->bytes;
+	for (size_t i = 0; strcmp(path, RECIPE_ISO) == 0 && i < job->medium->count; i++)
+		bytes += job->medium->files[i].bytes;
+	return bytes;
+}
+
+void recipe_memory_note(const struct recipe_job *job, const Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	Pxe__Profile complete = *profile; /* below feature level 4 it lacks the minimum */
+	char iso[] = RECIPE_ISO;
+
+	complete.memory_mib = recipe->memory_mib;
+	if (recipe->needs_iso)
+		complete.iso = iso;
+	const struct memory_need need = memory_need_of(&complete, file_bytes, job);
+
+	if (need.bytes > 0)
+		ctl_note(job->ctl, "note: the machine needs %s of memory%s%s",
+			MEMORY_SIZE(need.bytes), need.reason[0] != '\0' ? ": " : "", need.reason);
+	if (recipe->memory != NULL && recipe->memory_mib == 0)
+		ctl_note(job->ctl, "note: the system needs %s of memory", recipe->memory);
+	if (job->by_nfs)
+		ctl_note(job->ctl,
+			"note: the machine copies its system by NFS (ports 111 and 2049). If it cannot, "
+			"add --replace --by http, which needs more memory");
+	if (job->could_use_nfs)
+		ctl_note(job->ctl, "note: it needs less memory by NFS: add --by nfs");
+}
