@@ -91,7 +91,8 @@ static int read_file(struct content_boot *boot, const struct content_path *path,
 				boot->owner, boot->state, boot->request, path, digest, &file);
 		content->kind = CONTENT_AWAITED;
 	}
-	content_fini(&file);
+	content_bytes_free(file.held);
+	relay_close(file.relay);
 	return err;
 }
 
