@@ -133,7 +133,6 @@ static bool check_texts(const struct boot_vars *vars, char *ret_error)
 	return is_good;
 }
 
-/* The error does not quote the value, which may be a password in place of its hash. */
 static bool check_value(const struct ready *ready, const Pxe__Variable *rule, char *ret_error)
 {
 	const struct boot_choice *choice = &ready->work.choice;
@@ -149,10 +148,7 @@ static bool check_value(const struct ready *ready, const Pxe__Variable *rule, ch
 		return true;
 	if (value == NULL || !accept_refuses(choice->profile, rule, value))
 		return true;
-	snprintf(ret_error, BOOT_READY_ERROR_BYTES,
-		"the system cannot use the value of the variable %.40s. Expected: %.150s. Run pxectl "
-		"host set %.63s --var %.40s=VALUE",
-		rule->name, accept_description(rule), choice->host->name, rule->name);
+	accept_explain(rule, choice->host->name, ret_error, BOOT_READY_ERROR_BYTES);
 	return false;
 }
 

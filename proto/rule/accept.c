@@ -6,6 +6,7 @@
 #include "proto/template/template_names.h"
 
 #include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,7 +37,7 @@ static bool passes_on(const char *text, const char *variable, const char *value)
 static bool matches(const Pxe__Variable *rule, const char *value)
 {
 	char *pattern = mem_printf("%.*s", (int)strcspn(rule->value, " "), rule->value);
-	bool is_match = strlen(value) <= ACCEPT_VALUE_BYTES_MAX &&
+	bool is_match = strlen(value) > ACCEPT_VALUE_BYTES_MAX ||
 			fnmatch(pattern, value, FNM_EXTMATCH) == 0;
 
 	free(pattern);
@@ -57,6 +58,14 @@ bool accept_refuses(const Pxe__Profile *profile, const Pxe__Variable *rule, cons
 		if (passes_on(profile->templates[i]->text, rule->name, value))
 			return true;
 	return false;
+}
+
+void accept_explain(const Pxe__Variable *rule, const char *host, char *ret_text, size_t text_bytes)
+{
+	snprintf(ret_text, text_bytes,
+		"the system cannot use the value of the variable %.40s. Expected: %.150s. Run pxectl "
+		"host set %.63s --var %.40s=VALUE",
+		rule->name, accept_description(rule), host, rule->name);
 }
 
 const char *accept_description(const Pxe__Variable *rule)

@@ -10,13 +10,16 @@
 
 #include <stdbool.h>
 
-/* Longer values match no pattern, because the depth of the matcher's recursion grows with them. */
-#define ACCEPT_VALUE_BYTES_MAX 2048
+/* Longer values are not checked, because the matcher's time grows at least with their square. */
+#define ACCEPT_VALUE_BYTES_MAX 256
 
 /* Returns true if the profile would pass this value to its system although the rule excludes it. A
  * profile that does not use the variable refuses nothing. Neither does one that tests it with a
  * section, if the value switches that section off. */
 bool accept_refuses(const Pxe__Profile *profile, const Pxe__Variable *rule, const char *value);
+
+/* Explains a refusal. It does not quote the value, which may be a password in place of its hash. */
+void accept_explain(const Pxe__Variable *rule, const char *host, char *ret_text, size_t text_bytes);
 
 /* The rule's description, or its pattern if it has none. */
 const char *accept_description(const Pxe__Variable *rule);

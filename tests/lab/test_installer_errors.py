@@ -56,6 +56,13 @@ def test_an_error_that_quotes_secrets_is_reported_without_them(lab, client, tmp_
     assert machine.result()["text"].endswith("failed, OSError: ['useradd', '-p', '...'] ... http://a/...")
 
 
+def test_a_short_secret_is_removed_only_as_a_whole_word(lab, client, tmp_path):
+    machine = SeededTarget(lab, client, tmp_path, "ubuntu", {"root_password_hash": HASH, "join_token": "c*d"},
+                           *SECRET, "--secret", "join_token").start()
+    fail_subiquity(machine, {SERVER: traceback("c*d ac*de has no disk for 'c*d' c*d")})
+    assert machine.result()["text"].endswith("failed, ... ac*de has no disk for '...' ...")
+
+
 def test_agama_reports_the_first_error_of_its_journal(lab, client, tmp_path):
     machine = Target(lab, client, tmp_path, "agama", {})
     agama(machine)

@@ -49,6 +49,13 @@ class Port:
         return tomllib.loads(self.answers(*ports)).get("global", {}).get("fqdn", "").partition(".")[0]
 
 
+def test_an_alarm_names_the_pool_address_that_the_system_will_keep(lab, node):
+    first, second = Port(lab, "local").arm().boot(), Port(lab)
+    assert first.host_in_answers(first, second) == second.host_in_answers(first, second) == first.name
+    [alarm] = wait_for("the alarm", lambda: [line for line in node.logged().splitlines() if f"Proxmox on {first.name} " in line])
+    assert "ALARM" in alarm and f"pool address {second.client.udhcpc()['ip']} " in alarm
+
+
 def test_a_second_port_gets_the_answers_only_while_the_host_installs(lab, node):
     first, second = Port(lab, "local").arm(), Port(lab)
     assert second.answers(first, second) == ""

@@ -4,6 +4,8 @@ import pytest
 from conftest import ROOT
 from test_answers import make_medium
 
+from lab import wait_for
+
 pytestmark = pytest.mark.full
 
 REFUSAL = "cannot use the value of the variable "
@@ -13,7 +15,7 @@ VALUES = {
                      "keyboard": (["no"], ["us"]), "timezone": (["America/Indiana/Knox"], ["Etc/GMT+1"])},
     "ubuntu": {"iso_url": (["http://a/b.iso", "no"], ["http://a/b.iso?x=1", "http://a/b c.iso", "b.iso"]), "user": (["admin7"], ["admin"]),
                "root_password_hash": (["$6$a$b", "*"], ["swordfish"])},
-    "ubuntu-netboot": {"iso_url": (["https://a/b.iso"], ["no"])},
+    "ubuntu-netboot": {"iso_url": (["https://a/b.iso", "https://a/" + "b" * 2100 + ".iso"], ["no"])},
     "debian": {"mirror": (["cache:3142/deb.debian.org"], ["http://deb.debian.org"]), "proxy": (["http://a:3128/"], ["a:3128"])},
     "opensuse-net": {"mirror": (["nfs://a/b"], ["a/b"])},
     "rhel-netinst": {"mirror": (["nfs:a:/b"], ["a:80/b"])},
@@ -68,6 +70,18 @@ def test_own_answers_keep_a_rule_unless_they_use_the_variable_differently(node, 
     (tmp_path / "own").write_text((ROOT / "deploy/systems/common/answer.toml").read_text().replace(old, new))
     add_os(node, tmp_path, "proxmox-pxe", client.name, "--answers", tmp_path / "own", "--var", "disk=/dev/disk/by-id/x")
     assert (node.pxectl("boot", "once", client.name, client.name, check=False).returncode != 0) == is_refused
+
+
+def test_a_boot_that_a_site_file_armed_fails_before_its_kernel(node, client, tmp_path):
+    add_os(node, tmp_path, "proxmox-pxe", client.name, "--var", "disk=/dev/disk/by-id/x")
+    (tmp_path / "site.yaml").write_text(
+        f"version: 1\nhosts:\n  - {{name: {client.name}, mac: '{client.mac}', once: {{profile: {client.name}, serial: 1}}}}\n")
+    node.pxectl("apply", tmp_path / "site.yaml", "--yes")
+    assert client.udhcpc()
+    script = client.run("curl", "-fs", "--noproxy", "*", f"http://{node.ip}/boot/{client.mac}.ipxe").stdout
+    assert REFUSAL + "disk" in script and "proxmox-start-auto-installer" not in script
+    wait_for("the failure", lambda: node.json("boot", "show", client.name)["state"] == "ONCE_FAILED")
+    assert REFUSAL + "disk" in node.json("boot", "show", client.name)["text"]
 
 
 def test_a_malformed_disk_rule_is_refused(node, client, tmp_path):

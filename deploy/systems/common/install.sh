@@ -90,8 +90,21 @@ pxe_seed() (
 	[ ! -f /phone-home.url ] || cat /*.cfg /*.xml /join-token 2>/dev/null || true
 )
 
+# pxe_is_value WORD SEED: whether the word has the place of a value in the seed. It then follows
+# "=", or precedes a quotation mark, a tag, "@", an option or the end of a line.
+pxe_is_value() {
+	case $1 in *[A-Za-z0-9]*) ;; *) return 1 ;; esac
+	case "
+$2
+" in
+	*[!A-Za-z0-9\$_-]"$1"[\"\'\<@]* | *[!A-Za-z0-9\$_-]"$1
+"* | *="$1 "* | *" $1 --"*) return 0 ;;
+	esac
+	return 1
+}
+
 # An installer's error may quote its answers, and reports are not secret. This replaces password
-# hashes, and the words of eight or more characters that occur in the seed.
+# hashes, the words of eight or more characters that occur in the seed, and its shorter values.
 pxe_without_secrets() (
 	export LC_ALL=C
 	unset IFS
@@ -100,9 +113,20 @@ pxe_without_secrets() (
 	text=$(printf '%s' "$1" | sed 's|[$][0-9a-z]\{1,2\}[$][A-Za-z0-9$./=,]*|...|g')
 	# A secret may contain punctuation, or be a part of a URL.
 	for word in $(printf '%s' "$text" | tr "\"'\`,;()<>" ' ') $(printf '%s' "$text" | tr -c 'A-Za-z0-9_-' ' '); do
-		[ ${#word} -ge 8 ] || continue
 		case $seed in *"$word"*) ;; *) continue ;; esac
-		case $text in *"$word"*) text="${text%%"$word"*}...${text#*"$word"}" ;; esac
+		if [ ${#word} -ge 8 ]; then
+			case $text in *"$word"*) text="${text%%"$word"*}...${text#*"$word"}" ;; esac
+		elif pxe_is_value "$word" "$seed"; then
+			# Only a whole word is replaced. The brackets give it a neighbour on each side.
+			text="[$text]"
+			rest=${text#*[!A-Za-z0-9]"$word"[!A-Za-z0-9]}
+			if [ "$rest" != "$text" ]; then
+				head=${text%?"$rest"}
+				text="${head%"$word"}...${text#"$head"}"
+			fi
+			text=${text#?}
+			text=${text%?}
+		fi
 	done
 	printf '%s' "$text"
 )

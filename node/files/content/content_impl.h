@@ -27,7 +27,8 @@ struct content_source {
 	pthread_mutex_t ticket_lock; /* of the next two */
 	uint8_t ticket_key[BOOT_TICKET_KEY_BYTES];
 	bool has_ticket_key;
-	atomic_uint_least64_t report_due_ms; /* of content_identify_report() */
+	atomic_uint_least64_t report_due_ms;      /* of content_identify_report() */
+	atomic_uint_least64_t port_report_due_ms; /* of content_port_report() */
 };
 
 /* ---- content_nodes.c */
@@ -186,6 +187,8 @@ void content_identify_report(const struct content_boot *boot);
 /* After content_choose_for_template(): if the body of the request shows that another port of the
  * sender's machine has booted, `boot` becomes that port's. */
 void content_port_follow(struct content_boot *boot, const struct content_path *path);
+/* Posts an alarm, at most one a second, if these answers make the sender keep an address of a pool. */
+void content_port_report(const struct content_boot *boot, const char *answers);
 
 /* ---- content_ticket.c. Each function returns 0, and may have made the content CONTENT_REFUSED; or
  * -EIO if this node cannot tell now. */

@@ -356,6 +356,7 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 		content->kind = CONTENT_UNSOUND;
 		return 0;
 	}
+	content_port_report(&boot, text);
 	content_set_text(content, text, PXE__BOOT_STAGE__STAGE_TEMPLATE);
 	content->media_type = content_media_type(template->name);
 	if (boot.client.ticket[0] == '\0') /* else no cache may store it */

@@ -10,16 +10,21 @@
  */
 #include "node/files/content/content_impl.h"
 
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
 #include "store/model/lookup/lookup_once.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <string.h>
 
 /* From a boot script to the installer's request. The machine loads a whole ISO in between. */
 #define PORT_RECENT_MS (60ull * 60 * 1000)
+
+#define PORT_REPORT_EVERY_MS 1000
 
 struct ports {
 	struct port {
@@ -126,4 +131,31 @@ void content_port_follow(struct content_boot *boot, const struct content_path *p
 		return;
 	other = *boot;
 	choose_for_port(&other, path, found, boot);
+}
+
+/* Proxmox configures the address of the port with its default route statically, and renews no lease.
+ * That port normally also sends this request. */
+void content_port_report(const struct content_boot *boot, const char *answers)
+{
+	struct content_source *source = boot->owner;
+	const Pxe__Host *host = boot->choice.host;
+	const ipaddr ip = boot->request->client_ip;
+
+	if (boot->request->body == NULL || source->config.events == NULL ||
+		strstr(answers, "\n[network]\nsource = \"from-dhcp\"") == NULL ||
+		(host != NULL && msg_host_has_ip(host, ip)) ||
+		content_kv_lease(boot->state, ip) == NULL)
+		return;
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_ALARM};
+	const uint64_t now_ms = clock_now_ms();
+	uint64_t due_ms = atomic_load(&source->port_report_due_ms);
+
+	if (now_ms < due_ms || !atomic_compare_exchange_strong(&source->port_report_due_ms, &due_ms,
+				       now_ms + PORT_REPORT_EVERY_MS))
+		return;
+	snprintf(event.text, sizeof event.text,
+		"Proxmox on %.63s will keep the pool address %.45s as a static one. Reserve it for "
+		"that port, or another machine may get it",
+		host != NULL ? host->name : "an unknown machine", TEXT_IP(ip));
+	events_post(source->config.events, &event);
 }
