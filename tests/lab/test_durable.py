@@ -672,12 +672,15 @@ def test_a_damaged_state_is_never_served(healthy, count):
             kept = node.dir / "kept.mdb"
             run("cp", "-a", state_file(node), kept)
             flip(state_file(node), count, seed)
+            starts = node.log.read_bytes().count(b" is serving on ")
             node.start(wait=False)
-            wait_for("an end or an answer", lambda: node.process.poll() is not None or node.answers())
+            # An answer to pxectl would prove nothing, because it may come from another node.
+            wait_for("an end or a start", lambda: node.process.poll() is not None or node.log.read_bytes().count(b" is serving on ") > starts)
             if node.process.poll() is None:
                 raw.lease(mac=next(lab.macs))  # reads and writes go through it
             if node.process.poll() is None:
                 with_others(lab, node)
+            if node.process.poll() is None:
                 node.kill()
             else:
                 expect_end(node, "does not match|contains no state|corrupt")

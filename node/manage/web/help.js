@@ -90,7 +90,7 @@ const FORM_HELP = {
 	"ends": ["What ends a one-time boot: the system's request for an address, an installer's report, or the agent's inventory."],
 	"time_limit": ["An installation that ends with a report fails if a try takes longer.", "90m"],
 	"memory_mib": ["The least memory that the system needs, in MiB. Large files that it loads into memory raise the need.", "4096"],
-	"accepts": ["The values of a variable that the system can use: a shell pattern, a space, and a description. A host with another value cannot be armed.", ["iso_url", "http://*.iso a URL that ends in .iso"]],
+	"accepts": ["The values of a variable that the system can use: a shell pattern, a space, and a description. A host with another value cannot be armed.", ["iso_url", "*.iso a URL that ends in .iso"]],
 	"script": ["A complete iPXE script, instead of a kernel and initrd.", "#!ipxe\nchain https://boot.example.org/menu.ipxe"],
 	"grub_script": ["A complete grub.cfg, instead of the generated one.", "linux {{image}}/vmlinuz\nboot"],
 	"pxelinux_script": ["A complete PXELINUX configuration, instead of the generated one.", "default disk\nlabel disk\n  localboot 0"],

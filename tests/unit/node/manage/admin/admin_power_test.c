@@ -117,8 +117,16 @@ static void who_loses_its_controller_meanwhile_is_left_alone(void **state)
 	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
 	send_host(&rig, "n07", "");
 	send_off(&rig, false);
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the host has no BMC");
+	for (unsigned i = 0, refusals = 0; i < 2; i++) { /* the replies come in any order */
+		Pxe__AdminReply *reply = read_reply(rig.with.node, rig.with.socket);
+		bool is_refusal = strstr(reply->message, "the host has no BMC") != NULL;
+
+		assert_int_equal(reply->status, is_refusal ? PXE__ADMIN_STATUS__ADMIN_REFUSED
+							   : PXE__ADMIN_STATUS__ADMIN_OK);
+		refusals += is_refusal;
+		assert_true(i == 0 || refusals == 1);
+		pxe__admin_reply__free_unpacked(reply, NULL);
+	}
 	close_power(&rig);
 }
 
