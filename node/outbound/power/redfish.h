@@ -72,7 +72,6 @@ struct redfish_boot {
 	bool is_etag_refused;
 	unsigned etag_form, retries, checks;
 	bool uses_settings, omits_mode;
-	bool lacks_once; /* the override can only be Continuous */
 	bool needs_off;  /* it was refused during the power-on self-test */
 	bool is_doubted; /* the response to the last PATCH reported a problem */
 	bool is_set;     /* and read back */

@@ -3,8 +3,10 @@
  * Controllers disagree on the request, so its variants are tried in turn; the PATCH is idempotent.
  *   - Resource: the system, then its settings object (iDRAC 10, AMI, Nokia).
  *   - BootSourceOverrideMode: with it (some require it), then without (read-only on iLO).
- *   - BootSourceOverrideEnabled: Once, or Continuous if the controller says that it lacks Once.
  *   - If-Match: the forms of enum etag_form, one after each 412 or 428.
+ *
+ * Continuous is no substitute for Once: nothing would clear it, so every later start would boot the
+ * host's usual profile instead of its disk.
  */
 #include "node/outbound/power/redfish_impl.h"
 
@@ -74,19 +76,6 @@ static const char *mismatch(const struct redfish *redfish, const struct redfish_
 	return NULL;
 }
 
-static bool allows_enabled(const struct redfish_reply *reply, const char *value)
-{
-	const json_t *list = json_object_get(json_object_get(reply->body, "Boot"),
-		"BootSourceOverrideEnabled@Redfish.AllowableValues");
-
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const char *name = json_string_value(json_array_get(list, i));
-		if (name != NULL && strcmp(name, value) == 0)
-			return true;
-	}
-	return false;
-}
-
 void redfish_boot_on_system(struct redfish *redfish, const struct redfish_reply *reply)
 {
 	struct redfish_boot *boot = &redfish->boot;
@@ -97,7 +86,6 @@ void redfish_boot_on_system(struct redfish *redfish, const struct redfish_reply 
 	(void)redfish_reply_link(
 		json_object_get(settings, "SettingsObject"), redfish->bmc, boot->settings);
 	snprintf(boot->mode, sizeof boot->mode, "%s", strlen(mode) < sizeof boot->mode ? mode : "");
-	boot->lacks_once |= allows_enabled(reply, "Continuous") && !allows_enabled(reply, "Once");
 	/* Switching off can clear an override that was set before. */
 	if (!boot->uses_settings && mismatch(redfish, reply) != NULL)
 		boot->is_set = boot->was_shown = false;
@@ -133,7 +121,7 @@ const char *redfish_boot_etag(const struct redfish *redfish)
 json_t *redfish_boot_body(const struct redfish *redfish)
 {
 	json_t *boot = json_pack("{s:s, s:s}", "BootSourceOverrideTarget", "Pxe",
-		"BootSourceOverrideEnabled", redfish->boot.lacks_once ? "Continuous" : "Once");
+		"BootSourceOverrideEnabled", "Once");
 
 	if (mode_to_send(redfish)[0] != '\0')
 		json_object_set_new(
@@ -191,15 +179,6 @@ static bool is_refused_during_post(const struct redfish_reply *reply)
 		       strstr(reply->message, "in POST") != NULL);
 }
 
-/* "The value Once for the property BootSourceOverrideEnabled is not in the list of acceptable
- * values". No other refusal justifies an override that outlasts this boot. */
-static bool is_once_refused(const struct redfish_reply *reply)
-{
-	return reply->verdict == REDFISH_REFUSED && strstr(reply->message, "Once") != NULL &&
-	       (redfish_reply_has_id(reply, "NotInList") ||
-		       redfish_reply_has_id(reply, "NotSupported"));
-}
-
 void redfish_boot_on_patch(struct redfish *redfish, const struct redfish_reply *reply)
 {
 	struct redfish_boot *boot = &redfish->boot;
@@ -223,9 +202,6 @@ void redfish_boot_on_patch(struct redfish *redfish, const struct redfish_reply *
 			   redfish_reply_is_conflict(reply)) &&
 		   boot->retries++ < REDFISH_RETRIES) {
 		redfish->delay_ms = redfish_reply_delay_ms(reply, REDFISH_RETRY_MS);
-		redfish->step = REDFISH_BOOT_READ;
-	} else if (!boot->lacks_once && is_once_refused(reply)) {
-		boot->lacks_once = true;
 		redfish->step = REDFISH_BOOT_READ;
 	} else if (reply->verdict == REDFISH_REFUSED) {
 		try_next_variant(redfish);
@@ -279,6 +255,6 @@ void redfish_boot_report(struct redfish *redfish)
 			"the BMC is set to a legacy BIOS boot; for UEFI, add --boot-mode uefi");
 	if (boot->lacks_mode && redfish->goal.is_mode_given)
 		power_outcome_note(outcome, "the BMC has no setting for the boot mode");
-	if (boot->is_continuous || (boot->lacks_once && boot->is_set))
+	if (boot->is_continuous)
 		power_outcome_note(outcome, "the BMC keeps the network boot for later boots, too");
 }

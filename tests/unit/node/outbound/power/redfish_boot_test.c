@@ -181,10 +181,7 @@ static void what_remains_set_is_reported(void **state)
 	end(&s, FAILED, "the next boot remains set to the network");
 }
 
-#define CONTINUOUS                                                                                 \
-	"{'Boot':{'BootSourceOverrideTarget':'Pxe','BootSourceOverrideEnabled':'Continuous'}}"
-
-static void the_override_is_continuous_only_if_the_controller_lacks_once(void **state)
+static void a_permanent_override_is_never_requested(void **state)
 {
 	struct script s;
 
@@ -192,20 +189,9 @@ static void the_override_is_continuous_only_if_the_controller_lacks_once(void **
 	start(&s, cycle,
 		SYSTEM_WITH("On", USUAL,
 			"'Boot':{'BootSourceOverrideEnabled@Redfish.AllowableValues':['Disabled','Continuous']},"));
-	step(&s, "PATCH /s/1 " CONTINUOUS, 204, "");
-	step(&s, "GET /s/1", 200, CONTINUOUS);
-	restarts(&s, "for later boots");
-	start(&s, cycle, SYSTEM("On"));
 	step(&s, PATCH, 400,
 		ERROR("Base.1.8.PropertyValueNotInList", "The value Once is not allowed"));
-	step(&s, "GET /s/1", 200, SYSTEM("On"));
-	step(&s, "PATCH /s/1 " CONTINUOUS, 204, "");
-	step(&s, "GET /s/1", 200, CONTINUOUS);
-	restarts(&s, "for later boots");
-	start(&s, cycle, SYSTEM("On"));
-	step(&s, PATCH, 400,
-		ERROR("Base.1.8.PropertyValueNotInList", "The value Pxe is not allowed"));
-	end(&s, FAILED, "Pxe is not allowed");
+	end(&s, FAILED, "Once is not allowed");
 }
 
 static void a_system_without_a_boot_mode_boots_with_a_caveat(void **state)
@@ -237,7 +223,7 @@ int main(void)
 		cmocka_unit_test(an_override_that_may_remain_is_reported),
 		cmocka_unit_test(only_a_task_that_waits_for_the_restart_is_left),
 		cmocka_unit_test(what_remains_set_is_reported),
-		cmocka_unit_test(the_override_is_continuous_only_if_the_controller_lacks_once),
+		cmocka_unit_test(a_permanent_override_is_never_requested),
 		cmocka_unit_test(a_system_without_a_boot_mode_boots_with_a_caveat),
 	};
 
