@@ -1,10 +1,14 @@
 #include "node/boot/boot_memory.h"
 
 #include "node/boot/boot_disk.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp4_names.h"
+#include "store/model/state/levels.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Boot loaders load less than this on any machine. */
@@ -35,6 +39,36 @@ static bool exceeds_bios(const Pxe__Profile *profile, const struct memory_need *
 	return boot_is_set(profile->kernel) && need->loaded_bytes >= MEMORY_BIOS_INITRD_BYTES;
 }
 
+/* The host's scopes may add an argument such as copytoram=n. The host must have a MAC address. */
+static struct memory_need need_of_host(const struct model *model, struct boot_lists lists,
+	const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	struct boot_client client = {
+		.arch = UINT16_MAX, .ip = msg_ip_get(host->ip), .subnet_ip = msg_ip_get(host->ip)};
+	Pxe__Profile complete = *profile;
+	struct boot_source source;
+	struct model_levels room;
+	struct strbuf args = {0};
+
+	boot_source_of_model(model, &source);
+	source.lists = lists;
+	if (host->mac[0].len <= sizeof client.mac) {
+		client.mac_bytes = (uint8_t)host->mac[0].len;
+		memcpy(client.mac, host->mac[0].data, client.mac_bytes);
+	}
+	const struct model_levels *levels = boot_levels(&source, &client, &room);
+
+	strbuf_add(&args, profile->args);
+	for (size_t i = 0; !profile->uki && i < levels->count; i++)
+		if (boot_is_set(levels->level[i].more_args))
+			strbuf_item(&args, " ", "%s", levels->level[i].more_args);
+	complete.args = strbuf_take(&args);
+	const struct memory_need need = boot_memory_need(&source, &complete, profile->image);
+
+	free(complete.args);
+	return need;
+}
+
 enum boot_memory_fit boot_memory_check(const struct model *model, struct boot_lists lists,
 	const char *host, const char *profile, char ret_text[BOOT_MEMORY_TEXT_BYTES])
 {
@@ -42,13 +76,10 @@ enum boot_memory_fit boot_memory_check(const struct model *model, struct boot_li
 	const Pxe__Profile *wanted = model_profile(model, profile);
 	const Pxe__Hardware *hardware =
 		machine != NULL ? boot_disk_inventory(model, machine) : NULL;
-	struct boot_source source;
 
 	if (wanted == NULL || hardware == NULL || hardware->memory_bytes == 0)
 		return BOOT_MEMORY_FITS;
-	boot_source_of_model(model, &source);
-	source.lists = lists;
-	const struct memory_need need = boot_memory_need(&source, wanted, wanted->image);
+	const struct memory_need need = need_of_host(model, lists, machine, wanted);
 	const uint64_t bytes = hardware->memory_bytes;
 
 	/* Without SMBIOS, the inventory lacks what the firmware and the kernel have reserved. */

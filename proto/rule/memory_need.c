@@ -99,6 +99,18 @@ static const char *find_argument(const char *args, const char *key)
 	return value;
 }
 
+/* Is the argument in a section, so that some machines do not get it? `key` may be NULL. */
+static bool is_conditional(const char *args, const char *key)
+{
+	const char *end = key != NULL ? find_argument(args, key) : NULL;
+	int depth = 0;
+
+	for (const char *at = args; end != NULL && at < end; at++)
+		if (at[0] == '{' && at[1] == '{')
+			depth += (at[2] == '#' || at[2] == '^') - (at[2] == '/');
+	return depth > 0;
+}
+
 /* What follows `tag` in the word that begins at `value`, or NULL. */
 static const char *after_tag(const char *value, const char *tag)
 {
@@ -189,7 +201,9 @@ bool memory_need_relies_on_nfs(const Pxe__Profile *profile)
 {
 	const char *value = find_argument(profile->args, "archiso_nfs_srv=");
 
-	return value != NULL && after_tag(value, "/{{image}}") != NULL;
+	return value != NULL && after_tag(value, ":/{{image}}") != NULL &&
+	       (after_tag(value, "{{server}}") != NULL ||
+		       after_tag(value, "{{root_server}}") != NULL);
 }
 
 /* ---- what the boot loader loads */
@@ -303,7 +317,9 @@ static struct memory_need need_of_kernel(const struct image *image)
 	need.least_bytes = need.loaded_bytes + (is_linux ? loaded.named_bytes : 0);
 	if (rule != NULL) {
 		peak = larger(peak, copy_peak(profile, rule, copied.bytes, unpacked));
-		need.least_bytes = larger(need.least_bytes, rule->copies * copied.bytes);
+		if (!is_conditional(profile->args, rule->key) &&
+			!is_conditional(profile->args, rule->with))
+			need.least_bytes = larger(need.least_bytes, rule->copies * copied.bytes);
 	}
 	/* The running system keeps the copy, and half of its usual minimum for itself. */
 	need.bytes = larger(with_system(peak), copied.bytes + MEMORY_MIB(profile->memory_mib) / 2);

@@ -51,6 +51,12 @@ static void test_needs(void **state)
 		{LINUX "args='fetch={{image_url}}/" ROOT "' memory_mib=8192", "8G", 2000, ROOT},
 		{LINUX "args='nfsroot={{root_server}}:/{{image}}'", "0M", 0, ""},
 		{LINUX "args='nfsroot={{root_server}}:/{{image}} toram'", "3G", 2000, ROOT},
+		/* A copy that only some machines make is no reason to refuse any. */
+		{LINUX "args='nfsroot={{root_server}}:/{{image}}{{#vars.r}} toram{{/vars.r}}'",
+			"3G", 92, ROOT},
+		{LINUX "args='{{^vars.n}}fetch={{image_url}}/" ROOT "{{/vars.n}}'", "3G", 92, ROOT},
+		{LINUX "args='{{#vars.q}}quiet{{/vars.q}} fetch={{image_url}}/" ROOT "'", "3G",
+			2000, ROOT},
 		{LINUX "args='root=live:{{image_url}}/" ROOT "'", "3G", 2000, ROOT},
 		{LINUX "args='root=live:nfs://s/{{image}}/" ROOT "'", "0M", 0, ""},
 		{LINUX "args='root=live:nfs://s/{{image}}/" ROOT " rd.live.ram=1'", "11G", 2000,
@@ -88,9 +94,20 @@ static void test_needs(void **state)
 	}
 }
 
+static void test_only_the_clusters_nfs_server_counts(void **state)
+{
+	char own[] = "archiso_nfs_srv={{root_server}}:/{{image}}",
+	     other[] = "archiso_nfs_srv=10.0.0.9:/{{image}} report={{server}}";
+
+	(void)state;
+	assert_true(memory_need_relies_on_nfs(&(Pxe__Profile){.args = own}));
+	assert_false(memory_need_relies_on_nfs(&(Pxe__Profile){.args = other}));
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_needs)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_needs),
+		cmocka_unit_test(test_only_the_clusters_nfs_server_counts)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
