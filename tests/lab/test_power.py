@@ -195,14 +195,14 @@ def test_ipmi_cuts_the_power_once_though_no_answer_comes(lab):
 def test_ipmi_with_pyghmi_which_has_one_cipher_suite_and_no_power_cycle(lab):
     node, controller = lab.nodes[0], Pyghmi(lab, "pyghmi", 22)
     try:
-        node.pxectl("host", "add", "n05", "--mac", MAC + "05", "--bmc", controller.url)
-        refused(login(node, "n05", password="wrong", check=False), "rejected the user name or password")
-        refused(login(node, "n05", user="nobody", check=False), "check the user name")
-        login(node, "n05")
-        assert power(node, "status", "n05").stdout == "n05  off\n"
-        assert power(node, "on", "n05").stdout == "n05  switched on\n"
-        assert power(node, "cycle", "n05", "--pxe").stdout == "n05  switched off and on\n"
-        assert power(node, "off", "n05").stdout == "n05  switched off\n"
+        node.pxectl("host", "add", "n15", "--mac", MAC + "15", "--bmc", controller.url)
+        refused(login(node, "n15", password="wrong", check=False), "rejected the user name or password")
+        refused(login(node, "n15", user="nobody", check=False), "check the user name")
+        login(node, "n15")
+        assert power(node, "status", "n15").stdout == "n15  off\n"
+        assert power(node, "on", "n15").stdout == "n15  switched on\n"
+        assert power(node, "cycle", "n15", "--pxe").stdout == "n15  switched off and on\n"
+        assert power(node, "off", "n15").stdout == "n15  switched off\n"
         assert controller.actions() == ["on from hd", "off", "on from network", "off"]
     finally:
         controller.stop()

@@ -287,6 +287,7 @@ def test_a_failed_step_is_reported_and_leaves_no_password(node, pe, call, code, 
     ({0: "SATA"}, {"computer_name": "sixteen-letters1"}, "computer_name"), ({0: "SATA"}, {"computer_name": "a.b"}, "computer_name"),
     ({0: "SATA"}, {"computer_name": "123"}, "computer_name")])
 def test_nothing_is_erased_if_a_setting_is_wrong(node, pe, disks, variables, text):
+    node.pxectl("profile", "set", "win", "--accepts", "disk=", "--accepts", "computer_name=")  # so that the values reach install.cmd
     pe.disks = disks
     is_installed, shown = install(node, pe, **variables)
     assert not is_installed and text in shown and pe.erased == [], shown
