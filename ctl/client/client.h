@@ -110,6 +110,7 @@ struct client_call {
 	unsigned total_ms; /* 0: --timeout, or 10 s. UINT_MAX: for ever, as long as answers come */
 	/* Only the node that is asked first: the request belongs to what it holds (image push). */
 	bool sticky;
+	bool awaits_election; /* with `sticky`: the request is repeated there while a leader is elected */
 	/* A stream such as watch; needs idle_ms. After the first reply it reconnects for as long as
 	 * it takes, and it is a success if the time ends while a node answers. */
 	bool ends_in_time;

@@ -264,6 +264,8 @@ static bool is_worth_asking_again(const struct request *request, const Pxe__Admi
 {
 	uint64_t spent_ms = clock_now_ms() - request->start_ms;
 
+	if (reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM)
+		return request->call->awaits_election && spent_ms < CLIENT_ELECTION_MS;
 	return reply->again && spent_ms < CLIENT_AGAIN_MS && spent_ms < total_ms(request) / 2;
 }
 
@@ -327,13 +329,13 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	request->was_streaming = request->call->ends_in_time;
 	learn(request, reply);
 	endpoints_trust(&client->endpoints, reply->api_public_key.data, reply->api_public_key.len);
-	if (reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM &&
-		ask_elsewhere(request, i, reply->message))
-		return false;
 	if (is_worth_asking_again(request, reply)) {
 		ask_again(request);
 		return false;
 	}
+	if (reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM &&
+		ask_elsewhere(request, i, reply->message))
+		return false;
 	request->bound = reply->more ? i : -1;
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
 		warn(request->ctl, reply->changes_done->warnings);

@@ -74,6 +74,7 @@ static int ask_missing(struct push *push, uint64_t list_at)
 	struct client_call call = {.idle_ms = PUSH_IDLE_MS,
 		.total_ms = PUSH_TOTAL_MS,
 		.sticky = true,
+		.awaits_election = true,
 		.on_reply = keep_missing,
 		.on_refused = tell_old_node,
 		.ctx = push};
@@ -172,6 +173,7 @@ static int commit(struct push *push)
 	struct client_call call = {.idle_ms = PUSH_IDLE_MS,
 		.total_ms = push->ctl->timeout_ms != 0 ? push->ctl->timeout_ms : UINT_MAX,
 		.sticky = true,
+		.awaits_election = true,
 		.on_reply = keep_state,
 		.ctx = push};
 	int result;

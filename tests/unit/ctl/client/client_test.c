@@ -22,6 +22,7 @@ enum manner {
 	OBEYS,
 	SILENT,
 	NO_QUORUM,
+	ELECTING, /* it has no quorum at the first request */
 	READY_LATER,
 	NEVER_READY,
 	SILENT_THEN_NO_QUORUM, /* it has proposed the first attempt, and then lost the quorum */
@@ -61,7 +62,8 @@ static void answer(
 		reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
 	} else if (nodes->manner[i] == NOT_FOUND) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_NOT_FOUND;
-	} else if (nodes->manner[i] == NO_QUORUM || nodes->manner[i] == SILENT_THEN_NO_QUORUM) {
+	} else if (nodes->manner[i] == NO_QUORUM || nodes->manner[i] == SILENT_THEN_NO_QUORUM ||
+		   (nodes->manner[i] == ELECTING && nodes->asked[i] == 1)) {
 		reply.status = PXE__ADMIN_STATUS__ADMIN_NO_QUORUM;
 		reply.message = text;
 	} else if (nodes->manner[i] == NEVER_READY ||
@@ -257,6 +259,35 @@ static void test_no_quorum_anywhere_is_told_as_the_nodes_say(void **state)
 	close_nodes(&nodes);
 }
 
+static bool ignore_reply(void *ctx, const Pxe__AdminReply *reply)
+{
+	(void)ctx;
+	(void)reply;
+	return true;
+}
+
+static void test_a_push_waits_for_an_election_at_its_node(void **state)
+{
+	(void)state;
+	const struct client_call call = {
+		.sticky = true, .awaits_election = true, .on_reply = ignore_reply};
+	Pxe__PushBegin begin = PXE__PUSH_BEGIN__INIT;
+
+	for (int is_lasting = 0; is_lasting < 2; is_lasting++) {
+		struct nodes nodes;
+		char *told;
+		open_nodes(&nodes, is_lasting ? NO_QUORUM : ELECTING, OBEYS);
+		struct ctl ctl = person(&nodes, 0, NULL, &told);
+		assert_int_equal(client_stream(&ctl, &begin.base, &call),
+			is_lasting ? CTL_NO_QUORUM : CTL_OK);
+		assert_true(nodes.asked[0] > 1 && nodes.asked[1] == 0);
+		client_close(ctl.client);
+		fclose(ctl.err);
+		free(told);
+		close_nodes(&nodes);
+	}
+}
+
 static void test_a_node_that_is_about_to_be_ready_is_asked_again(void **state)
 {
 	(void)state;
@@ -446,6 +477,7 @@ int main(void)
 		cmocka_unit_test(test_a_silent_node_is_followed_by_the_next_with_the_same_id),
 		cmocka_unit_test(test_a_node_without_the_quorum_is_followed_by_the_next),
 		cmocka_unit_test(test_no_quorum_anywhere_is_told_as_the_nodes_say),
+		cmocka_unit_test(test_a_push_waits_for_an_election_at_its_node),
 		cmocka_unit_test(test_a_node_that_is_about_to_be_ready_is_asked_again),
 		cmocka_unit_test(test_a_power_login_waits_until_the_node_is_ready),
 		cmocka_unit_test(test_the_refusal_of_a_node_that_never_gets_ready_is_told),
