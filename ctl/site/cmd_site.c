@@ -596,6 +596,8 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 				file_of(ctl, in), run.prune ? " --prune" : "",
 				run.merge ? " --merge" : "",
 				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
+			if (run.plan.unlocks)
+				fputs("   # a script also needs --yes", ctl->out);
 			result = CTL_NO;
 		}
 		fputc('\n', ctl->out);

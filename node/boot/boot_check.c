@@ -1,5 +1,6 @@
 #include "node/boot/boot_check.h"
 
+#include "node/boot/boot_nfs.h"
 #include "node/boot/boot_script.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
@@ -412,7 +413,9 @@ static void report_use(struct check *check, const struct use *use)
 	if (!check_loaders(check, choice, use->arch, &client.arch, cause) ||
 		!check_client_loaders(check, choice, cause))
 		report_add(check, use, cause);
-	if (choice->profile != NULL && !check_files(check, &work, cause))
+	if (choice->profile != NULL &&
+		(!check_files(check, &work, cause) ||
+			!boot_nfs_check(choice->settings, choice->profile, cause, sizeof cause)))
 		report_add(check, use, cause);
 }
 

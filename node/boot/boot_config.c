@@ -1,11 +1,11 @@
 #include "node/boot/boot_config.h"
 
+#include "node/boot/boot_accept.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/accept.h"
 #include "proto/rule/erasing.h"
 #include "proto/wire/disk_map.h"
 
@@ -14,25 +14,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* The check before arming cannot know every value, a value may change afterwards, and a site file arms
- * without that check. */
-static void check_values(struct boot_script_work *work)
-{
-	struct boot_choice *choice = &work->choice;
-	char name[128];
-
-	for (size_t i = 0; i < choice->profile->n_accepts && choice->problem[0] == '\0'; i++) {
-		const Pxe__Variable *rule = choice->profile->accepts[i];
-
-		snprintf(name, sizeof name, "vars.%s", rule->name);
-		const char *value = boot_vars_value(&work->vars, name, NULL);
-
-		if (value != NULL && accept_refuses(choice->profile, rule, value))
-			accept_explain(
-				rule, choice->host->name, choice->problem, sizeof choice->problem);
-	}
-}
 
 struct boot_script_work *boot_config_new(const struct boot_source *source,
 	const struct boot_client *client, const char *const *base_urls, size_t base_url_count)
@@ -48,8 +29,11 @@ struct boot_script_work *boot_config_new(const struct boot_source *source,
 	boot_choose(source, client, &work->choice);
 	boot_choose_of_menu(source, client, &work->choice);
 	boot_vars_init(&work->vars, source, client, &work->choice, base_urls, base_url_count);
-	if (work->choice.is_once && work->choice.profile != NULL)
-		check_values(work);
+	/* The check before arming cannot know every value, a value may change afterwards, and a site
+	 * file arms without that check. */
+	if (work->choice.is_once && work->choice.profile != NULL && work->choice.problem[0] == '\0')
+		(void)boot_accept_check(
+			&work->vars, NULL, work->choice.problem, sizeof work->choice.problem);
 	return work;
 }
 

@@ -1,11 +1,13 @@
 #include "node/boot/boot.h"
 
+#include "node/boot/boot_accept.h"
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_explain.h"
 #include "node/boot/boot_initrd.h"
 #include "node/boot/boot_ip4.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_memory.h"
+#include "node/boot/boot_nfs.h"
 #include "node/boot/boot_vars.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
@@ -238,6 +240,17 @@ static void explain_rpi(
 			profile->n_seed > 0 ? ", so it does not load the seed" : "");
 }
 
+static void explain_needs(
+	Pxe__BootExplanation *explanation, const char *from, const struct boot_vars *vars)
+{
+	char error[400];
+
+	if (!boot_accept_check(vars, NULL, error, sizeof error))
+		boot_explain_line(explanation, "problem", from, "%s", error);
+	if (!boot_nfs_check(vars->choice->settings, vars->choice->profile, error, sizeof error))
+		boot_explain_line(explanation, "problem", from, "%s", error);
+}
+
 /* Each variable of the operator's own that the texts use. */
 static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_source *source,
 	const struct boot_client *client, const struct boot_choice *choice,
@@ -282,6 +295,7 @@ static void explain_texts(Pxe__BootExplanation *explanation, const struct boot_s
 		template_each_name(texts[i], explain_name, &used);
 	for (size_t i = 0; i < profile->n_templates; i++)
 		template_each_name(profile->templates[i]->text, explain_name, &used);
+	explain_needs(explanation, from, vars);
 	if (boot_wimboot_is_used(profile))
 		explain_wimboot(explanation, source, client, choice);
 	else if (client->arch == DHCP4_ARCH_RPI)

@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_memory.h"
 #include "node/boot/boot_menu.h"
+#include "node/boot/boot_nfs.h"
 #include "node/boot/boot_script.h"
 #include "node/boot/boot_variable.h"
 #include "node/boot/boot_wimboot.h"
@@ -10,7 +11,6 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/accept.h"
 #include "proto/rule/args.h"
-#include "proto/rule/defaults.h"
 #include "proto/template/template_names.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_secret.h"
@@ -209,18 +209,6 @@ static bool check(struct ready *ready, const Pxe__Host *host, char *ret_error)
 	       check_texts(&work->vars, ret_error);
 }
 
-static bool check_nfs(const struct model *model, const Pxe__Profile *profile, char *ret_error)
-{
-	if (!memory_need_relies_on_nfs(profile) ||
-		toggle_is_on(model_settings(model)->nfs, DEFAULT_NFS))
-		return true;
-	snprintf(ret_error, BOOT_READY_ERROR_BYTES,
-		"it copies its system by NFS, which is off. Run pxectl cluster set nfs=yes, or "
-		"pxectl profile add-os %.63s --replace --by http",
-		profile->name);
-	return false;
-}
-
 bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
 {
@@ -231,7 +219,8 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 	if (record == NULL || model_profile(model, profile) == NULL)
 		return true;
 	if (boot_memory_check(model, lists, host, profile, ret_error) == BOOT_MEMORY_IMPOSSIBLE ||
-		!check_nfs(model, model_profile(model, profile), ret_error))
+		!boot_nfs_check(model_settings(model), model_profile(model, profile), ret_error,
+			BOOT_READY_ERROR_BYTES))
 		return false;
 	ready = mem_calloc(1, sizeof *ready);
 	ready->model = model;

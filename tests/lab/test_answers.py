@@ -208,9 +208,10 @@ def target(lab, client, tmp_path):
 
 @pytest.mark.parametrize("recipe", INSTALLERS)
 def test_awkward_values_and_the_named_disk_reach_the_installer(target, recipe):
-    machine = target(recipe, AWKWARD | {"disk": "/dev/sdb"}, disks=["sda", "sdb"])
+    disk, zone = "naa.5000" if recipe == "esxi" else "/dev/sdb", "Europe/Oslo" if recipe == "proxmox-auto" else AWKWARD["timezone"]
+    machine = target(recipe, AWKWARD | {"disk": disk, "timezone": zone}, disks=["sda", "sdb"])
     applied = INSTALLERS[recipe](machine)
-    expected = {"disks": ["/dev/sdb"], "keys": KEYS, "hash": HASH, "keyboard": "no", "timezone": "Etc/GMT+1"}
+    expected = {"disks": [disk], "keys": KEYS, "hash": HASH, "keyboard": "no", "timezone": zone}
     assert applied == {name: expected[name] for name in applied}
     assert machine.shell.changed_disks() == (["/dev/sdb"] if recipe in CHOOSING else [])
     assert machine.reports()[-1].split(",")[0] == "ok"
@@ -279,8 +280,9 @@ def test_an_installer_that_cannot_select_a_disk_gets_no_answers_without_one(targ
     machine = target(recipe, {"root_password_hash": HASH})
     with pytest.raises(LabError, match="returned error"):
         machine.template(name)
-    machine.node.pxectl("host", "set", machine.client.name, "--var", "disk=sda")
-    assert "sda" in machine.template(name)
+    disk = "naa.5000" if recipe == "esxi" else "sda"
+    machine.node.pxectl("host", "set", machine.client.name, "--var", f"disk={disk}")
+    assert disk in machine.template(name)
 
 
 @pytest.mark.parametrize("recipe", ["fedora-coreos", "flatcar"])

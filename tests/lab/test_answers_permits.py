@@ -145,7 +145,7 @@ def test_a_success_is_repeated_until_it_is_acknowledged(healthy, machine):
 @pytest.mark.parametrize("recipe", ASKING)
 def test_each_installer_stops_if_the_permit_is_refused(lab, client, tmp_path, recipe):
     """The machine has booted through a card that its locked host does not list, so it still gets its answers."""
-    target = Target(lab, client, tmp_path, recipe, {"disk": "sda", "root_password_hash": HASH})
+    target = Target(lab, client, tmp_path, recipe, {"disk": "naa.5000" if recipe == "esxi" else "sda", "root_password_hash": HASH})
     locked = client.mac.replace("79:00", "79:03")
     target.node.pxectl("host", "add", f"locked-{client.name}", "--mac", locked, "--locked", "yes")
     target.shell.write("/sys/class/net/eth1/address", locked + "\n")
@@ -156,7 +156,7 @@ def test_each_installer_stops_if_the_permit_is_refused(lab, client, tmp_path, re
 
 
 def test_esxi_gets_no_disk_if_no_node_answers(lab, client, tmp_path):
-    target = Target(lab, client, tmp_path, "esxi", {"disk": "sda", "root_password_hash": HASH})
+    target = Target(lab, client, tmp_path, "esxi", {"disk": "naa.5000", "root_password_hash": HASH})
     pre = dict(kickstart(target.follow("ks="))[1])["%pre --interpreter=busybox"]
     shell = InstallerShell(client, tmp_path / "offline", [])
     stubs = """wget() { echo "$*" >>/calls; return 1; }

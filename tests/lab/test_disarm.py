@@ -92,6 +92,7 @@ def test_a_file_unlocks_only_what_it_says_and_asks(node, tmp_path):
     assert "lock" not in apply_table(node, f"name,mac,groups\nd3,{A},rack\nd2,{B},rack\n", "--prune", "--yes").stderr
     assert locked(node) == ["d3"], "the lock follows the machine"
     node.table.write_text(f"name,mac,groups,locked\nd3,{A},rack,no\nd2,{B},rack,\n")
+    assert "a script also needs --yes" in node.pxectl("diff", "-f", node.table, check=False).stdout
     assert typed(node, b"n\n", "apply", "-f", node.table).returncode == 1 and locked(node) == ["d3"]
     assert node.pxectl("apply", "-f", node.table, check=False).returncode == 2 and locked(node) == ["d3"], "a script must confirm it too"
     assert node.pxectl("-q", "apply", "-f", node.table, "--yes").stderr.count("warning: host d3 will be unlocked") == 1 and locked(node) == []

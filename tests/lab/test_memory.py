@@ -76,9 +76,33 @@ def test_arch_uses_nfs_where_it_is_on_and_needs_more_memory_without(node):
     try:
         assert "--by http" in node.pxectl("boot", "once", "n01", "first", check=False).stderr
         assert node.pxectl("profile", "add-os", "third", "--image", "arch", "--by", "nfs", check=False).returncode == 2
+        assert "HTTP instead of NFS" in node.pxectl("profile", "add-os", "first", "--image", "arch", "--replace").stderr
         assert (add("first"), way("first")) == (2560, "http")
     finally:
         node.pxectl("cluster", "set", "nfs=yes")
+
+
+def test_a_usual_profile_that_needs_nfs_is_reported_while_nfs_is_off(node):
+    node.pxectl("profile", "add-os", "copied", "--image", "arch")
+    node.pxectl("profile", "add", "mounted", "--image", "arch", "--kernel", node.json("profile", "show", "copied")["kernel"],
+                "--args", "nfsroot={{root_server}}:/{{image}}")
+    causes = {"copied": "copies its system by NFS, which is off", "mounted": "mounts its root by NFS, which is off"}
+    for number, name in enumerate(causes):
+        node.pxectl("host", "add", name, "--mac", f"52:54:00:7e:02:0{number}", "--ip", "auto", "--profile", name)
+    assert "which is off" not in node.pxectl("health", check=False).stdout
+    node.pxectl("cluster", "set", "nfs=no")
+    try:
+        for name, cause in causes.items():
+            for words in (["status"], ["health"], ["boot", "explain", name]):
+                assert cause in " ".join(node.pxectl(*words, check=False).stdout.split()), words
+    finally:
+        node.pxectl("cluster", "set", "nfs=yes")
+        node.pxectl("host", "remove", *causes, "--yes")
+
+
+def test_an_ordinary_image_is_refused_as_a_disk_image_or_an_agent(node):
+    for image, reason in (("arch", "is not an agent image"), ("agent", "is not a disk image")):
+        assert reason in node.pxectl("profile", "add", "wrong", "--image", image, "--disk-image", "arch", check=False).stderr
 
 
 def test_arming_compares_the_need_with_the_inventory(lab, node):

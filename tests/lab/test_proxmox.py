@@ -70,6 +70,34 @@ def test_a_second_port_gets_the_answers_only_while_the_host_installs(lab, node):
     assert second.answers(first, second) == ""
 
 
+@pytest.mark.promise("P10")
+def test_erasing_answers_are_withheld_after_a_success_and_under_a_lock(lab, node, tmp_path):
+    (tmp_path / "late").write_text("for the installed system")
+    node.pxectl("profile", "add-os", "again", "--image", "pve", "--var", "disk=sda")
+    node.pxectl("profile", "set", "again", "--template", f"late={tmp_path / 'late'}")
+    port = Port(lab, "local").arm("again").boot()
+    assert port.host_in_answers() == port.name
+    assert port.curl(f"phone-home/{port.mac}?status=ok") == "ok\n"
+    wait_for("the refusal", lambda: port.answers() == "")
+    node.wait_logged("the installation has succeeded")
+    assert port.curl("t/late") == "for the installed system"
+    node.pxectl("host", "set", port.name, "--profile", "again", "--yes")
+    assert port.answers() == ""
+    assert port.boot().host_in_answers() == port.name, "it has restarted into its usual profile"
+    node.pxectl("host", "set", port.name, "--locked", "yes")
+    assert (port.answers(), port.curl("t/late")) == ("", "for the installed system")
+
+
+def test_an_unusable_value_does_not_reach_the_answers(lab, node):
+    refusal = "cannot use the value of the variable disk"
+    armed, usual = Port(lab, "local").arm().boot(), Port(lab, "pve").boot()
+    node.pxectl("host", "set", armed.name, usual.name, "--var", "disk=type=nvme")
+    assert armed.answers() == usual.answers() == ""
+    assert refusal in node.pxectl("boot", "explain", usual.name, check=False).stdout
+    wait_for("the failure", lambda: node.json("boot", "show", armed.name)["state"] == "ONCE_FAILED")
+    assert refusal in node.json("boot", "show", armed.name)["text"]
+
+
 def test_another_machine_does_not_get_the_answers(lab, node):
     first, unknown, other = Port(lab, "local").arm().boot(), Port(lab), Port(lab, "local")
     assert unknown.answers(first) == unknown.answers(unknown) == other.answers(first, other) == ""

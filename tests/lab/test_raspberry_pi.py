@@ -48,6 +48,10 @@ def test_the_arguments_follow_the_first_line_of_the_images_file(lab, node, clien
     for each in lab.nodes:
         assert fetch(client, each, "01020304/cmdline.txt") == f"console=tty1 root=/dev/mmcblk0p2 {args}"
     assert fetch(client, node, "next/cmdline.txt") == f"console=serial0 {args}", "os_prefix"
+    own = client.mac.replace(":", "-")
+    assert fetch(client, node, f"{own}/cmdline.txt") == f"console=tty1 root=/dev/mmcblk0p2 {args}"
+    assert fetch(client, node, f"{own}/config.txt") == FILES["config.txt"]
+    assert fetch(client, node, "other/cmdline.txt") is fetch(client, node, "2c-cf-67-00-00-05/cmdline.txt") is None
     assert fetch(client, node, "pi/cmdline.txt", "http").endswith("# no argument\n"), "a running system gets the file itself"
     assert "cmdline.txt" in node.pxectl("boot", "explain", client.name).stdout
 

@@ -50,7 +50,7 @@ static bool has_file(const Pxe__ImageVersion *version, const char *path)
 
 /* NULL after printing the error. */
 static const Pxe__ImageVersion *find_image(const struct ctl *ctl, const struct image_lists *lists,
-	const char *name, const char *file, const char *remedy)
+	const char *name, const char *file, const char *mismatch, const char *remedy)
 {
 	const Pxe__ImageVersion *version = NULL;
 	struct image_ref ref;
@@ -61,7 +61,7 @@ static const Pxe__ImageVersion *find_image(const struct ctl *ctl, const struct i
 	if (version != NULL && has_file(version, file))
 		return version;
 	ctl_fail(ctl, CTL_NOT_FOUND, "image %s %s: %s", name,
-		version == NULL ? "does not exist" : "is of another kind", remedy);
+		version == NULL ? "does not exist" : mismatch, remedy);
 	return NULL;
 }
 
@@ -75,11 +75,13 @@ static int use_images(struct ctl *ctl, Pxe__Profile *profile)
 	if (profile->image[0] == '\0')
 		edit_set_text(&profile->image, PROFILE_AGENT_IMAGE);
 	const Pxe__ImageVersion *agent = find_image(ctl, &lists, profile->image, "agent.img",
+		"is not an agent image",
 		strstr(profile->image, "arm64") != NULL ? "run pxectl image add-agent --arch arm64"
 							: "run pxectl image add-agent");
 	if (agent == NULL ||
 		(profile->disk_image[0] != '\0' &&
 			find_image(ctl, &lists, profile->disk_image, DISK_MAP_FILE,
+				"is not a disk image",
 				"push a disk image with pxectl image push NAME FILE --disk") ==
 				NULL))
 		return CTL_NOT_FOUND;

@@ -243,12 +243,36 @@ static int open_blob(struct content_source *source, struct content_kv *state,
 
 /* ---- names without an image */
 
-/* A Raspberry Pi asks for "SERIAL/start4.elf", then for "start4.elf"; boot programs that were not
- * told where they lie ask for what should be beside them (FIELD 58). */
+static int open_in_image(const struct content_boot *boot, const char *file, struct content *content)
+{
+	char whole[2 * CONTENT_PATH_MAX];
+	struct content_path path;
+
+	snprintf(whole, sizeof whole, "%.*s/%s", BOOT_REFERENCE_BYTES, boot->choice.image, file);
+	if (content_path_parse(whole, &path) != 0 || path.kind != CONTENT_NAME_FILE)
+		return -ENOENT;
+	return open_file(boot->owner, boot->state, boot->request, &path, content);
+}
+
+/* What follows the directory that is named after the client's MAC address; NULL: there is none. */
+static const char *after_own_mac(const struct boot_client *client, const char *name)
+{
+	const uint8_t *mac = client->mac;
+	char prefix[sizeof "00-00-00-00-00-00/"];
+
+	snprintf(prefix, sizeof prefix, "%02x-%02x-%02x-%02x-%02x-%02x/", mac[0], mac[1], mac[2],
+		mac[3], mac[4], mac[5]);
+	return client->mac_bytes == 6 && strncasecmp(name, prefix, strlen(prefix)) == 0
+		       ? name + strlen(prefix)
+		       : NULL;
+}
+
+/* A Raspberry Pi asks for "SERIAL/start4.elf" or "MAC/start4.elf", then for "start4.elf"; boot programs
+ * that were not told where they lie ask for what should be beside them (FIELD 58). */
 static int open_beside(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, struct content *content)
 {
-	char name[CONTENT_PATH_MAX], whole[2 * CONTENT_PATH_MAX];
+	char name[CONTENT_PATH_MAX];
 	const char *tail = name;
 	struct content_path path;
 	struct content_boot boot;
@@ -265,11 +289,9 @@ static int open_beside(struct content_source *source, struct content_kv *state,
 		return -ENOENT;
 	if (strspn(name, "0123456789abcdefABCDEF") == 8 && name[8] == '/')
 		tail = name + 9;
-	snprintf(whole, sizeof whole, "%.*s/%s", BOOT_REFERENCE_BYTES, boot.choice.image, tail);
-	err = content_path_parse(whole, &path);
-	if (err != 0 || path.kind != CONTENT_NAME_FILE)
-		return -ENOENT;
-	err = open_file(source, state, request, &path, content);
+	err = open_in_image(&boot, tail, content);
+	if (err == -ENOENT && (tail = after_own_mac(&boot.client, name)) != NULL)
+		err = open_in_image(&boot, tail, content);
 	if (err == 0)
 		content_identify_report(&boot);
 	return err;

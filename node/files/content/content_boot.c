@@ -389,7 +389,7 @@ void content_boot_fail(
 
 	memcpy(event.mac, boot->client.mac, sizeof event.mac);
 	snprintf(event.host, sizeof event.host, "%s", boot->choice.host->name);
-	snprintf(event.text, sizeof event.text, "no seed: %.240s", reason);
+	snprintf(event.text, sizeof event.text, "%.250s", reason);
 	post_failure(boot, &event);
 }
 

@@ -47,11 +47,25 @@ static bool has_additions(const struct content_boot *boot)
 	return boot_is_set(boot->choice.profile->args) || template_of(boot) != NULL;
 }
 
+/* The image needs no such file at its top, or under the prefix of the profile's kernel. */
+static bool is_in_image(const struct content_boot *boot, const char *file)
+{
+	struct boot_image image;
+	char problem[ERROR_BYTES];
+
+	return strncasecmp(file, boot->choice.profile->kernel,
+		       strlen(file) - strlen(CMDLINE_NAME)) == 0 ||
+	       (boot_image_open(
+			&boot->source, boot->choice.image, &image, problem, sizeof problem) &&
+		       boot_image_has(&image, file));
+}
+
 /* The architecture is unknown if another server answers DHCP. */
 static bool is_generated(const struct content_boot *boot, const struct content_path *path)
 {
 	return (boot->client.arch == DHCP4_ARCH_RPI || boot->client.arch == UINT16_MAX) &&
-	       content_boot_is_image(boot, path->image) && has_additions(boot);
+	       content_boot_is_image(boot, path->image) && has_additions(boot) &&
+	       is_in_image(boot, path->file);
 }
 
 /* The firmware continues without the file, so a one-time boot must fail now. Otherwise whatever

@@ -6,6 +6,7 @@
 #include "node/boot/boot_https.h"
 #include "node/boot/boot_url.h"
 #include "node/boot/boot_vars.h"
+#include "node/files/content/content_answers.h"
 #include "node/files/content/content_impl.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
@@ -350,6 +351,8 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 	err = content_ticket_guard_template(&boot, template, content);
 	if (err != 0 || content->kind == CONTENT_REFUSED)
 		return err;
+	if (content_answers_withhold(&boot, template, content))
+		return 0;
 	if (content_render(&boot, template, NULL, &text, error, sizeof error) != 0) {
 		content_set_text(
 			content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);

@@ -54,8 +54,12 @@ static void set_failure(struct content_boot *boot, const char *reason, struct co
 {
 	content_set_text(content, mem_printf("%s\n", reason), PXE__BOOT_STAGE__STAGE_INITRD);
 	content->kind = CONTENT_UNSOUND;
-	if (content->ticket.armed_ms != 0)
-		content_boot_fail(boot, reason, content);
+	if (content->ticket.armed_ms != 0) {
+		char *text = mem_printf("no seed: %.240s", reason);
+
+		content_boot_fail(boot, text, content);
+		free(text);
+	}
 }
 
 static int render(struct content_boot *boot, const char *name, struct content *content)

@@ -235,7 +235,8 @@ static void on_boot_check(struct ipmi *ipmi, const char *text)
 		power_outcome_note(&ipmi->outcome,
 			"the BMC accepted the boot device, but does not report it as valid");
 	} else if (((flags & FLAG_EFI) != 0) != is_uefi(ipmi)) {
-		power_outcome_note(&ipmi->outcome, "the BMC ignored the boot mode");
+		power_outcome_note(&ipmi->outcome,
+			"the network boot is set, but the BMC ignored the boot mode (UEFI or BIOS)");
 	}
 	if (ipmi->omits_mode)
 		power_outcome_note(&ipmi->outcome,

@@ -57,7 +57,8 @@ static void the_boot_device_and_the_power_are_read_back(void **state)
 			     "Boot parameter data: 8004000000", ""},
 		{POWER_BOOT_UEFI, NULL, "Boot parameter data: a004000000", ""},
 		{POWER_BOOT_UNKNOWN, NULL, "Boot parameter data: a004000000", "--boot-mode bios"},
-		{POWER_BOOT_UEFI, NULL, "Boot parameter data: 8004000000", "ignored the boot mode"},
+		{POWER_BOOT_UEFI, NULL, "Boot parameter data: 8004000000",
+			"network boot is set, but the BMC ignored the boot mode"},
 		{POWER_BOOT_UEFI, NULL, "Boot parameter data: 0004000000", "report it as valid"},
 		{POWER_BOOT_UEFI, NULL, "Get Chassis Boot Parameter 5 failed",
 			"does not report it"}};

@@ -1,0 +1,86 @@
+/* A boot's templates stay available after it has ended, because its system may still need them:
+ * cloud-init reads its data after the first DHCP request, and an installed system may fetch a script.
+ * An installer that asks for no permit, however, erases a disk as soon as it has its answers, even if
+ * it was started from another medium [P10].
+ */
+#include "node/files/content/content_answers.h"
+
+#include "node/boot/boot_accept.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/rule/erasing.h"
+
+#include <string.h>
+
+static bool partitions_disk(const Pxe__Template *template)
+{
+	/* Of preseed, kickstart, autoinstall, Proxmox, ESXi, AutoYaST and Windows Setup. */
+	static const char *const signs[] = {"partman/confirm", "clearpart",
+		"autoinstall:", "[disk-setup", "--overwritevmfs", "<partitioning",
+		"<WillWipeDisk>"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
+		if (strstr(template->text, signs[i]) != NULL)
+			return true;
+	return false;
+}
+
+/* Once.may_run is cleared when the machine starts an installer as its usual profile or from a menu. */
+static bool is_installed(const struct boot_choice *choice)
+{
+	return choice->is_once && choice->once->installation && choice->once->may_run &&
+	       choice->once->state == PXE__ONCE_STATE__ONCE_DONE;
+}
+
+static bool withhold_erasure(
+	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
+{
+	const struct boot_choice *choice = &boot->choice;
+
+	if (!(choice->is_locked || is_installed(choice)) || !partitions_disk(template) ||
+		erasing_asks_permit(choice->profile))
+		return false;
+	content_boot_refuse(boot,
+		choice->is_locked
+			? "these answers erase a disk, and the host or one of its groups is locked"
+			: "these answers erase a disk, and the installation has succeeded. To repeat "
+			  "it, run pxectl boot once",
+		content);
+	return true;
+}
+
+/* An installer that has its permit is not interrupted because a variable changes. */
+static bool has_begun_erasing(const struct boot_choice *choice)
+{
+	const Pxe__Once *once = choice->once;
+
+	return choice->is_once && once->n_erasures > 0 &&
+	       once->erasures[once->n_erasures - 1]->attempt == once->tries;
+}
+
+static bool withhold_value(
+	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
+{
+	const struct boot_choice *choice = &boot->choice;
+	struct boot_vars vars;
+	char error[400];
+
+	if (choice->profile->n_accepts == 0 || has_begun_erasing(choice))
+		return false;
+	boot_vars_init(&vars, &boot->source, &boot->client, choice, NULL, 0);
+	if (boot_accept_check(&vars, template, error, sizeof error))
+		return false;
+	content_set_text(content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
+	content->kind = CONTENT_UNSOUND;
+	if (choice->is_once && choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED) {
+		content->ticket = content_ticket_of(choice->once);
+		content_boot_fail(boot, error, content);
+	}
+	return true;
+}
+
+bool content_answers_withhold(
+	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
+{
+	return withhold_erasure(boot, template, content) || withhold_value(boot, template, content);
+}
