@@ -71,17 +71,18 @@ def test_a_second_port_gets_the_answers_only_while_the_host_installs(lab, node):
 
 
 @pytest.mark.promise("P10")
-def test_erasing_answers_are_withheld_after_a_success_and_under_a_lock(lab, node, tmp_path):
+@pytest.mark.parametrize("status", ["ok", "failed"])
+def test_erasing_answers_are_withheld_after_the_end_and_under_a_lock(lab, node, tmp_path, status):
     (tmp_path / "late").write_text("for the installed system")
-    node.pxectl("profile", "add-os", "again", "--image", "pve", "--var", "disk=sda")
-    node.pxectl("profile", "set", "again", "--template", f"late={tmp_path / 'late'}")
-    port = Port(lab, "local").arm("again").boot()
+    node.pxectl("profile", "add-os", f"again-{status}", "--image", "pve", "--var", "disk=sda")
+    node.pxectl("profile", "set", f"again-{status}", "--template", f"late={tmp_path / 'late'}")
+    port = Port(lab, "local").arm(f"again-{status}").boot()
     assert port.host_in_answers() == port.name
-    assert port.curl(f"phone-home/{port.mac}?status=ok") == "ok\n"
+    assert port.curl(f"phone-home/{port.mac}?status={status}") == "ok\n"
     wait_for("the refusal", lambda: port.answers() == "")
-    node.wait_logged("the installation has succeeded")
+    node.wait_logged("the installation has ended")
     assert port.curl("t/late") == "for the installed system"
-    node.pxectl("host", "set", port.name, "--profile", "again", "--yes")
+    node.pxectl("host", "set", port.name, "--profile", f"again-{status}", "--yes")
     assert port.answers() == ""
     assert port.boot().host_in_answers() == port.name, "it has restarted into its usual profile"
     node.pxectl("host", "set", port.name, "--locked", "yes")

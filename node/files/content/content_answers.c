@@ -26,10 +26,10 @@ static bool partitions_disk(const Pxe__Template *template)
 }
 
 /* Once.may_run is cleared when the machine starts an installer as its usual profile or from a menu. */
-static bool is_installed(const struct boot_choice *choice)
+static bool has_ended(const struct boot_choice *choice)
 {
 	return choice->is_once && choice->once->installation && choice->once->may_run &&
-	       choice->once->state == PXE__ONCE_STATE__ONCE_DONE;
+	       !boot_once_is_open(choice->once);
 }
 
 static bool withhold_erasure(
@@ -37,13 +37,13 @@ static bool withhold_erasure(
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if (!(choice->is_locked || is_installed(choice)) || !partitions_disk(template) ||
+	if (!(choice->is_locked || has_ended(choice)) || !partitions_disk(template) ||
 		erasing_asks_permit(choice->profile))
 		return false;
 	content_boot_refuse(boot,
 		choice->is_locked
 			? "these answers erase a disk, and the host or one of its groups is locked"
-			: "these answers erase a disk, and the installation has succeeded. To repeat "
+			: "these answers erase a disk, and the installation has ended. To repeat "
 			  "it, run pxectl boot once",
 		content);
 	return true;
