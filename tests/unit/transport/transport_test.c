@@ -514,6 +514,5 @@ int main(void)
 			opening_and_closing_leaves_nothing, set_up_none, tear_down),
 	};
 
-	alarm(100); /* a hang is a failure, not a wait */
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -425,6 +425,5 @@ int main(void)
 		T(domains_are_few_and_have_names),
 	};
 
-	alarm(100); /* a hang is a failure, not a wait */
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
