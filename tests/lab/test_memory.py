@@ -121,11 +121,11 @@ def test_arming_compares_the_need_with_the_inventory(lab, node):
 
 
 def test_a_hosts_own_arguments_can_avoid_the_copy(lab, node):
-    node.pxectl("profile", "add", "mounted", "--image", "arch", "--kernel", "arch/version", "--args", "archiso_nfs_srv={{server}}:/{{image}}")
+    node.pxectl("profile", "add", "uncopied", "--image", "arch", "--kernel", "arch/version", "--args", "archiso_nfs_srv={{server}}:/{{image}}")
     inspected(lab, node, "small", 768)
-    assert "has 768M of memory" in node.pxectl("boot", "once", "small", "mounted", check=False).stderr
+    assert "has 768M of memory" in node.pxectl("boot", "once", "small", "uncopied", check=False).stderr
     node.pxectl("host", "set", "small", "--more-args", "copytoram=n")
-    assert "memory" not in node.pxectl("boot", "once", "small", "mounted").stderr
+    assert "memory" not in node.pxectl("boot", "once", "small", "uncopied").stderr
 
 
 @pytest.mark.parametrize("chain, arch, file", [("ipxe", "bios", "boot.ipxe"), ("ipxe", "uefi-x64", "boot.ipxe"), ("grub", "uefi-x64", "grub.cfg")])

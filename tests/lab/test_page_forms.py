@@ -55,6 +55,7 @@ def test_images_become_profiles_and_boot_loaders_are_protected(node, client, use
     assert [node.json("profile", "show", "ipxe-image")[key] for key in ("image", "iso")] == ["ipxe-image", "image.iso"]
 
     user.click("Use this version…")
+    user.sees("The image ipxe-image is used by profile ipxe-image")  # this line moves the button when it appears
     user.click("Use this version")
     assert "Warning: profile ipxe-image" in user.finished("the current version of ipxe-image")
     assert "image.iso" not in files_of(node, "ipxe-image")
