@@ -1,6 +1,7 @@
 #include "node/agent/install.h"
 
 #include "node/agent/disks.h"
+#include "node/agent/names.h"
 #include "node/agent/permit.h"
 #include "node/agent/preview.h"
 #include "node/agent/stream.h"
@@ -157,11 +158,11 @@ Pxe__Disk *install_choose_disk(struct job *job)
 	return chosen;
 }
 
-static void check_other_disks(const struct install *install)
+static void check_other_disks(const struct install *install, const struct volume *image)
 {
 	struct names names = {0};
 
-	preview_names(&install->target, &install->map, &names);
+	names_scan(&names, image);
 	names_add(&names, NAME_LABEL, NAMES_SEED_LABEL);
 	disks_check_unique(install->target.job, install->target.path, &names);
 	names_fini(&names);
@@ -175,12 +176,14 @@ void install_machine(struct job *job)
 	struct install install;
 
 	prepare(job, path, &install);
+	struct volume image = preview_open(&install.target, &install.map);
 	if (is_uefi)
-		uefi_check(job, &install.layout);
+		uefi_check(job, &install.layout, &image);
 	if (!is_uefi && disk_map_hash(install.head, BOOT_CODE_BYTES) == DISK_MAP_HOLE)
 		job_fail(job,
 			"the machine boots by BIOS, but the image has no boot code in its MBR");
-	check_other_disks(&install);
+	check_other_disks(&install, &image);
+	preview_close(&image);
 	write_disk(&install, disk);
 	if (is_uefi)
 		uefi_add_entry(&install.target, &install.layout);

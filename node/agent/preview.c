@@ -67,16 +67,24 @@ static void load_logical_tables(const struct volume *image)
 	}
 }
 
-void preview_names(const struct target *target, const struct disk_map *map, struct names *names)
+struct volume preview_open(const struct target *target, const struct disk_map *map)
 {
-	struct preview preview = {target->job, map, memfd_create("image", MFD_CLOEXEC),
-		mem_calloc(map->count, sizeof(bool))};
-	struct volume image = {preview.fd, 0, map->bytes, target->sector_bytes, load, &preview};
+	struct preview *preview = mem_alloc(sizeof *preview);
 
-	if (preview.fd < 0 || ftruncate(preview.fd, (off_t)map->bytes) != 0)
+	*preview = (struct preview){target->job, map, memfd_create("image", MFD_CLOEXEC),
+		mem_calloc(map->count, sizeof(bool))};
+	if (preview->fd < 0 || ftruncate(preview->fd, (off_t)map->bytes) != 0)
 		job_fail(target->job, "not enough memory to examine the image");
+	struct volume image = {preview->fd, 0, map->bytes, target->sector_bytes, load, preview};
 	load_logical_tables(&image);
-	names_scan(names, &image);
-	close(preview.fd);
-	free(preview.is_loaded);
+	return image;
+}
+
+void preview_close(struct volume *image)
+{
+	struct preview *preview = image->ctx;
+
+	close(preview->fd);
+	free(preview->is_loaded);
+	free(preview);
 }

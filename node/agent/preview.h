@@ -3,11 +3,12 @@
 #ifndef NODE_AGENT_PREVIEW_H
 #define NODE_AGENT_PREVIEW_H
 
-#include "node/agent/names.h"
 #include "node/agent/target.h"
+#include "node/agent/volume.h"
 #include "proto/wire/disk_map.h"
 
-/* Adds the image's labels and UUIDs to `names`. The image must have the target's sector size. */
-void preview_names(const struct target *target, const struct disk_map *map, struct names *names);
+/* The image must have the target's sector size. `map` must stay valid until preview_close(). */
+struct volume preview_open(const struct target *target, const struct disk_map *map);
+void preview_close(struct volume *image);
 
 #endif

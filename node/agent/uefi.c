@@ -5,6 +5,8 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/host/process.h"
+#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/efi_fat.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -68,19 +70,25 @@ const char *uefi_mode(void)
 	return get("SecureBoot", &secure) == 1 && secure.data[0] == 1 ? "uefi-secure" : "uefi";
 }
 
-/* A distribution's shim comes before the default loader, which may rewrite the boot order. */
+static bool is_arm64(void)
+{
+	struct utsname system;
+
+	uname(&system);
+	return strcmp(system.machine, "aarch64") == 0;
+}
+
+/* Searches the file system at `offset` of `path`. A distribution's shim comes before the default
+ * loader, which may rewrite the boot order. */
 static void find_loader(
-	const struct target *target, const struct layout *layout, char ret_path[LOADER_BYTES])
+	struct job *job, const char *path, uint64_t offset, char ret_path[LOADER_BYTES])
 {
 	static const char *const names[] = {"*/shim", "BOOT/BOOT", "*/grub", "*/systemd-boot"};
 	char image[PATH_MAX], pattern[64], *files = NULL;
 	size_t best = ARRAY_COUNT(names);
-	struct utsname system;
+	const char *arch = is_arm64() ? "aa64" : "x64";
 
-	uname(&system);
-	const char *arch = strcmp(system.machine, "aarch64") == 0 ? "aa64" : "x64";
-	snprintf(image, sizeof image, "%s@@%" PRIu64, target->path,
-		layout->esp.start * target->sector_bytes);
+	snprintf(image, sizeof image, "%s@@%" PRIu64, path, offset);
 	process_run(PROCESS_WORDS("mdir", "-/", "-a", "-b", "-i", image, "::"),
 		PROCESS_WORDS("MTOOLS_SKIP_CHECK=1"), &files, NULL);
 	for (char *rest = files, *file; (file = strsep(&rest, "\n")) != NULL;) {
@@ -95,8 +103,8 @@ static void find_loader(
 	}
 	free(files);
 	if (best == ARRAY_COUNT(names))
-		job_fail(target->job, "the image's EFI system partition has no boot loader for %s",
-			system.machine);
+		job_fail(job, "the image's EFI system partition has no boot loader for %s",
+			is_arm64() ? "aarch64" : "x86_64");
 }
 
 static struct strbuf load_option(const struct layout *layout, const char *loader)
@@ -182,7 +190,26 @@ static void put_in_order(struct job *job, uint16_t number)
 	set(job, "BootOrder", order.data, 2 * count);
 }
 
-void uefi_check(struct job *job, const struct layout *layout)
+static bool read_volume(void *ctx, uint64_t offset, void *ret_data, size_t bytes)
+{
+	return volume_read(ctx, offset, ret_data, bytes);
+}
+
+/* Most images have a default loader, which is found without a download of the whole partition. */
+static void check_loader(struct job *job, struct volume esp)
+{
+	const uint32_t wanted =
+		efi_fat_arch_bit(is_arm64() ? DHCP4_ARCH_UEFI_ARM64 : DHCP4_ARCH_UEFI_X64);
+	char path[64], loader[LOADER_BYTES];
+
+	if (efi_fat_read(&(struct efi_fat_input){read_volume, &esp}, 0).archs & wanted)
+		return;
+	volume_load(&esp, 0, esp.bytes);
+	snprintf(path, sizeof path, "/proc/%d/fd/%d", getpid(), esp.fd);
+	find_loader(job, path, esp.offset, loader);
+}
+
+void uefi_check(struct job *job, const struct layout *layout, const struct volume *image)
 {
 	if (layout->esp.number == 0)
 		job_fail(job,
@@ -190,6 +217,8 @@ void uefi_check(struct job *job, const struct layout *layout)
 	if (access(VARIABLES, W_OK) != 0)
 		job_fail(job,
 			"no boot entry can be added, because the UEFI variables are not writable");
+	check_loader(job, volume_part(image, layout->esp.start * image->sector_bytes,
+				  layout->esp.size * image->sector_bytes));
 }
 
 void uefi_add_entry(const struct target *target, const struct layout *layout)
@@ -197,7 +226,7 @@ void uefi_add_entry(const struct target *target, const struct layout *layout)
 	char loader[LOADER_BYTES] = "", name[16];
 	uint16_t number = choose_number(target->job);
 
-	find_loader(target, layout, loader);
+	find_loader(target->job, target->path, layout->esp.start * target->sector_bytes, loader);
 	struct strbuf option = load_option(layout, loader);
 	snprintf(name, sizeof name, "Boot%04X", number);
 	set(target->job, name, option.text, option.bytes);

@@ -166,6 +166,29 @@ def test_an_ambiguous_rule_writes_nothing(healthy):
         assert "FAILED: 3 non-removable disks" in machine.console() and machine.disk.stat().st_blocks == 0
 
 
+def test_an_image_for_another_architecture_writes_nothing(healthy):
+    node, image = healthy.nodes[0], make_image(healthy.dir / "arm64.raw")
+    esp = ("-i", f"{image}@@1M")
+    run("mformat", *esp, "-T", "8192", "-h", "2", "-s", "32", "::")
+    run("mmd", *esp, "::EFI", "::EFI/BOOT")
+    run("mcopy", *esp, healthy.dir / "user-data", "::EFI/BOOT/BOOTAA64.EFI")
+    node.pxectl("profile", "add", "arm64", "--disk-image", image, "--args", "console=ttyS0")
+    with machine_with_two_disks(healthy, "uefi", "--var", "disk=size=1GB..") as machine:
+        node.pxectl("boot", "once", machine.name, "arm64")
+        machine.start()
+        done = node.pxectl("boot", "show", machine.name, "--wait", check=False, timeout=BOOT_S)
+        assert done.returncode == 1 and "no boot loader for x86_64" in done.stdout + done.stderr, done
+        assert machine.disk.stat().st_blocks == 0
+
+        machine.stop()
+        run("mmd", *esp, "::EFI/debian")  # a loader that only a boot entry can start
+        run("mcopy", *esp, healthy.dir / "user-data", "::EFI/debian/grubx64.efi")
+        node.pxectl("profile", "add", "both", "--disk-image", image.rename(healthy.dir / "both.raw"), "--args", "console=ttyS0")
+        node.pxectl("boot", "once", machine.name, "both")
+        machine.start()
+        assert "installed" in node.pxectl("boot", "show", machine.name, "--wait", timeout=BOOT_S).stdout
+
+
 def start_lldpd(lab, port):
     (lab.dir / "lldpd.conf").write_text("configure system hostname leaf7\nconfigure lldp tx-interval 1\nconfigure lldp portidsubtype ifname\n")
     return spawn(["ip", "netns", "exec", lab.switch, "lldpd", "-d", "-I", port, "-u", lab.dir / "lldpd.socket", "-O", lab.dir / "lldpd.conf"])
