@@ -22,9 +22,10 @@
 static const char usage[] =
 	"usage: pxed [--dir DIR] [--check | --offline-info | --recover | --restore FILE | "
 	"--restore-files]\n"
-	"            [--version]\n"
+	"            [--hold-dhcp] [--version]\n"
 	"  --dir DIR   the directory of node.yaml and keys/ (default " NODE_CONF_DIRECTORY ")\n"
 	"  --check     check the configuration and exit\n"
+	"  --hold-dhcp answer no DHCP message until SIGUSR1 arrives; used by 'pxectl serve'\n"
 	"Offline modes, used by 'pxectl cluster recover' and 'pxectl backup restore' while pxed "
 	"is stopped:\n"
 	"  --offline-info   summarize this node's copy of the cluster state\n"
@@ -77,10 +78,12 @@ int main(int argc, char **argv)
 		{"check", no_argument, NULL, 'c'}, {"offline-info", no_argument, NULL, 'i'},
 		{"recover", no_argument, NULL, 'r'}, {"restore", required_argument, NULL, 'R'},
 		{"restore-files", no_argument, NULL, 'F'}, {"version", no_argument, NULL, 'V'},
-		{"help", no_argument, NULL, 'h'}, {NULL, 0, NULL, 0}};
+		{"hold-dhcp", no_argument, NULL, 'H'}, {"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0}};
 	const char *directory = NODE_CONF_DIRECTORY, *path = NULL;
 	char error[NODE_CONF_ERROR_BYTES];
 	enum mode mode = MODE_RUN;
+	bool holds_dhcp = false;
 	struct daemon *daemon;
 	int option;
 
@@ -91,6 +94,7 @@ int main(int argc, char **argv)
 		case 'i': mode = MODE_INFO; break;
 		case 'r': mode = MODE_RECOVER; break;
 		case 'F': mode = MODE_FILES; break;
+		case 'H': holds_dhcp = true; break;
 		case 'R':
 			mode = MODE_RESTORE;
 			path = optarg;
@@ -124,5 +128,7 @@ int main(int argc, char **argv)
 		return EXIT_FAILURE;
 	}
 	start_pause_clear();
+	if (holds_dhcp)
+		daemon_hold_dhcp(daemon);
 	return daemon_run(daemon);
 }

@@ -143,6 +143,8 @@ static int set_up(struct serve *serve)
 	if (result == CTL_OK)
 		result = serve_menu_prepare(serve->ctl, serve->in);
 	if (result == CTL_OK)
+		result = serve_node_release_dhcp(serve->ctl, &serve->node);
+	if (result == CTL_OK)
 		result = add_systems(serve, &summary);
 	if (result == CTL_OK)
 		result = serve_network_start(serve->ctl, serve->in, &serve->network);

@@ -169,7 +169,7 @@ __attribute__((noreturn)) static void exec_daemon(const char *directory, int log
 	setsid();
 	dup2(log_fd, STDOUT_FILENO);
 	dup2(log_fd, STDERR_FILENO);
-	execlp(program, program, "--dir", directory, (char *)NULL);
+	execlp(program, program, "--dir", directory, "--hold-dhcp", (char *)NULL);
 	fprintf(stderr, "cannot run pxed: %s; install the package pxecluster-node\n",
 		strerror(errno));
 	_exit(CTL_REFUSED);
@@ -221,7 +221,7 @@ static int supervise(const struct ctl *ctl, pid_t *pxed, pid_t *worker, int log_
 }
 
 int serve_node_run(
-	const struct ctl *ctl, const struct serve_node *node, int (*work)(void *ctx), void *ctx)
+	const struct ctl *ctl, struct serve_node *node, int (*work)(void *ctx), void *ctx)
 {
 	char path[NODE_CONF_PATH_BYTES];
 	pid_t pxed, worker;
@@ -236,6 +236,7 @@ int serve_node_run(
 	pxed = fork_dependent(&mask);
 	if (pxed == 0)
 		exec_daemon(node->directory, log_fd);
+	node->pxed = pxed;
 	worker = fork_dependent(&mask);
 	if (worker == 0)
 		exit(work(ctx));
@@ -244,4 +245,12 @@ int serve_node_run(
 	stop(pxed, SIGTERM);
 	close(log_fd);
 	return result;
+}
+
+int serve_node_release_dhcp(const struct ctl *ctl, const struct serve_node *node)
+{
+	if (node->pxed <= 0 || kill(node->pxed, SIGUSR1) != 0)
+		return ctl_fail(ctl, CTL_UNREACHABLE, "pxed is not running; see %s/pxed.log",
+			node->directory);
+	return CTL_OK;
 }

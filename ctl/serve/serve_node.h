@@ -8,12 +8,15 @@
 #include "ctl/serve/serve_network.h"
 #include "proto/cred/node_conf.h"
 
+#include <sys/types.h>
+
 #define SERVE_NODE_PATH_BYTES 96 /* leaves room for the socket's name in a sockaddr_un */
 
 struct serve_node {
 	char directory[SERVE_NODE_PATH_BYTES]; /* absolute */
 	bool is_kept;                          /* an earlier run created it */
 	struct node_conf conf;                 /* of a new node, only the paths are set */
+	pid_t pxed;                            /* set for work() */
 };
 
 /* Locks the directory until this process and its children end. It must be empty or hold a kept node. */
@@ -25,6 +28,9 @@ int serve_node_write(struct ctl *ctl, const struct invocation *in,
 /* Runs pxed, and work() in a second process, until one of them ends or Ctrl-C arrives. Both have
  * ended when this returns, and they also end if this process is killed. Ctrl-C is CTL_OK. */
 int serve_node_run(
-	const struct ctl *ctl, const struct serve_node *node, int (*work)(void *ctx), void *ctx);
+	const struct ctl *ctl, struct serve_node *node, int (*work)(void *ctx), void *ctx);
+/* For work(), once pxed has answered a request. Until then pxed ignores DHCP, because the range and the
+ * profile of an earlier run may no longer be wanted. */
+int serve_node_release_dhcp(const struct ctl *ctl, const struct serve_node *node);
 
 #endif

@@ -19,6 +19,8 @@ struct daemon;
  * for a person in ret_error; everything that was opened is closed again. */
 int daemon_open(
 	const char *directory, struct daemon **ret_daemon, char *ret_error, size_t error_bytes);
+/* Before daemon_run(): the node answers no DHCP message until it receives SIGUSR1. */
+void daemon_hold_dhcp(struct daemon *daemon);
 /* Runs until SIGTERM or SIGINT: then hands over leadership, tells the others, closes. Returns the
  * exit code. */
 int daemon_run(struct daemon *daemon);

@@ -97,7 +97,7 @@ struct daemon {
 	bool loop_open;
 	struct daemon_turns turns;
 	struct daemon_gather gather;
-	uv_signal_t term, interrupt;
+	uv_signal_t term, interrupt, release_dhcp;
 	uv_timer_t tick, stop_look;
 	bool stopping;
 	uint64_t stop_since_ms; /* loop time */

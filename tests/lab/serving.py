@@ -78,7 +78,7 @@ def running(host, port, *words):
     process = spawn(["ip", "netns", "exec", host.ns, *words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         wait_for(f"{words[0]} to listen", lambda: f":{port} " in host.exec("ss", "-lntu").stdout)
-        yield
+        yield process
     finally:
         process.terminate()
         process.wait()

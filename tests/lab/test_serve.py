@@ -185,6 +185,12 @@ def test_addresses_are_assigned_only_while_there_is_a_range(lab, host, client, l
         with dnsmasq(other):
             result = refusal(host, *words)
         assert result[0] == code and "already assigns addresses" in result[1], result
+    with running(host, 67, host.bin / "node" / "pxed", "--dir", data[1], "--hold-dhcp") as pxed:
+        assert client.udhcpc("-t", "2") is None
+        pxed.send_signal(signal.SIGUSR1)
+        assert client.udhcpc()
+    log = (data[1] / "pxed.log").read_text()  # of the run that was refused
+    assert "DHCP is held" in log and "DHCP is released" not in log
     with serving(host, linux, *data, "--range", "none") as server:
         assert "no DHCP server answered on eth0" in server.messages()
         assert menu(client, host) == ["Local disk", "linux", "seeded (has answer files: may erase a disk)"]

@@ -35,7 +35,8 @@ struct dhcp_service {
 	struct dhcp_engine *engine;
 	struct reserve *reserve;
 	bool closing;
-	bool removed;    /* dhcp_service_set_removed() */
+	bool removed; /* dhcp_service_set_removed() */
+	bool is_held;
 	bool had_quorum; /* in this process */
 	bool view_is_current;
 	bool task_out; /* a merge or a return is proposed */
@@ -157,6 +158,7 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 		.others_suffice = replica_others_suffice(seen),
 		.diverged = seen->diverged,
 		.removed = service->removed && !seen->has_quorum,
+		.is_held = service->is_held,
 		.self = service->config.self,
 		.leader = seen->has_quorum && state_level_is(replica_model(service->config.replica),
 						      STATE_LEVEL_FIRST_OFFERS)
@@ -560,6 +562,12 @@ void dhcp_service_set_removed(struct dhcp_service *service, bool removed)
 {
 	service->view_is_current = service->view_is_current && service->removed == removed;
 	service->removed = removed;
+}
+
+void dhcp_service_set_held(struct dhcp_service *service, bool is_held)
+{
+	service->view_is_current = false;
+	service->is_held = is_held;
 }
 
 /* ---- what it tells */

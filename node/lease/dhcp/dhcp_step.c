@@ -40,7 +40,7 @@ void dhcp_step_drop(struct dhcp_step *step, enum dhcp_count count)
 enum dhcp_count dhcp_step_gate(const struct dhcp_view *view)
 {
 	const Pxe__Settings *settings = model_settings(view->model);
-	if (settings == NULL)
+	if (settings == NULL || view->is_held)
 		return DHCP_COUNT_DROP_OFF;
 	if (view->diverged)
 		return DHCP_COUNT_DROP_DIVERGED;

@@ -50,6 +50,7 @@ struct dhcp_view {
 	bool waiting;              /* no quorum, and not isolated yet: requests are held [P3] */
 	bool diverged;             /* our state is not the others': silence */
 	bool removed;              /* the others refuse us, and there is no quorum: silence */
+	bool is_held;              /* dhcp_service_set_held(): silence */
 	uint64_t self;             /* member id */
 	uint64_t leader;           /* member id; 0: unknown */
 	uint32_t serve_ip;         /* our IPv4 address for TFTP, HTTP and raw answers */
