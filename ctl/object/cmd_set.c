@@ -15,6 +15,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/suggest.h"
+#include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -23,8 +24,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SET_TRIES    5
-#define SET_KEYS_MAX 64
+#define SET_TRIES     5
+#define SET_KEYS_MAX  64
+#define SET_STATUS_MS 3000
 
 /* ---- words */
 
@@ -166,12 +168,29 @@ static uint32_t probe_services(
 	return probed;
 }
 
+/* Not a refusal, because a server that has just been stopped is still listed. */
+static void warn_of_other_servers(struct ctl *ctl)
+{
+	const Pxe__Status *status;
+
+	if (client_try_status(ctl, NULL, SET_STATUS_MS, &status) != CTL_OK)
+		return;
+	for (size_t i = 0; i < status->n_foreign; i++)
+		if (!status->foreign[i]->expected)
+			ctl_warn(ctl, NULL,
+				"the DHCP server %s answered on this segment %s ago. Stop it and import its "
+				"leases, or both servers may assign the same address",
+				TEXT_IP(msg_ip_get(status->foreign[i]->ip)),
+				TEXT_DURATION_SHORT(status->foreign[i]->heard_ms));
+}
+
 /* Change what was read, tell what this machine sees of it, write. */
 static int change_and_put(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
 	FILE *changes, struct client_done *ret_done, char ret_text[OBJECTS_ERROR_BYTES])
 {
 	Pxe__Settings *settings = msg_copy(&list->settings->base);
 	struct object_notes notes = {.before = &list->settings->base};
+	const bool was_on = settings->dhcp == PXE__DHCP_MODE__DHCP_ON;
 	int result = cmd_set_apply(ctl, in->args, in->arg_count, settings, changes);
 
 	if (result == CTL_OK)
@@ -185,6 +204,8 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 		object_notes_print(ctl, &settings->base, notes);
 	if (result == CTL_OK && toggle_is_on(settings->api, DEFAULT_API))
 		authority_note(ctl);
+	if (result == CTL_OK && !was_on && settings->dhcp == PXE__DHCP_MODE__DHCP_ON)
+		warn_of_other_servers(ctl);
 	pxe__settings__free_unpacked(settings, NULL);
 	return result;
 }

@@ -48,6 +48,25 @@ def test_dhclient_gets_its_derived_address_and_confirms_it(healthy, client):
     assert client.udhcpc() is not None
 
 
+def test_a_client_that_chooses_another_server_raises_one_alarm(healthy, client):
+    first = healthy.nodes[0]
+    request = "03000001" + "0001000a00030001" + client.mac.replace(":", "") + "0002000a00030001020000000099"
+    send = ("import socket; servers = ('ff02::1:2', 547, 0, socket.if_nametoindex('eth0'));"
+            f"socket.socket(socket.AF_INET6, socket.SOCK_DGRAM).sendto(bytes.fromhex('{request}'), servers)")
+    ipv6.link_local(client.ns)
+
+    def alarms_after_a_request():
+        with healthy.receiving("dhcp6_request"):
+            client.run("python3", "-c", send)
+        return first.logged().count("chose another DHCPv6 server")
+    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "off")
+    healthy.wait_equal()
+    assert alarms_after_a_request() == 0
+    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
+    healthy.wait_equal()
+    assert [alarms_after_a_request() for _ in range(3)][-1] == 1
+
+
 def test_a_frame_with_a_wrong_checksum_is_counted(healthy, client):
     ethernet = "333300010002" + client.mac.replace(":", "") + "86dd"
     header = "60000000000c1101" + "fe80" + "00" * 13 + "01" + "ff02" + "00" * 11 + "010002"

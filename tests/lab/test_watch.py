@@ -222,6 +222,9 @@ def test_a_new_cluster_stays_silent_where_another_server_answers(lab, rogue):
         assert second.counters().get("dhcp_offer_sent", 0) == 0
         second.pxectl("cluster", "set", "dhcp=proxy")
         assert second.json("status")["dhcp"] == "proxy"
+        assert lab.client("c6", "52:54:00:7a:00:06").udhcpc()
+        wait_for("the node to hear the other server", lambda: second.json("status").get("foreign"))
+        assert "both servers may assign the same address" in second.pxectl("cluster", "set", "dhcp=on").stderr
     finally:
         second.kill(15)
         second.wipe()

@@ -82,6 +82,7 @@ struct dhcp_engine {
 	struct dhcp_told told[DHCP_REFUSED_SLOTS];
 	uint64_t told_period; /* of DHCP_REFUSED_MS, and how many were told in it */
 	unsigned told_count;
+	uint64_t other_server_alarm_ms; /* boot_ms before which that alarm is not repeated */
 	struct dhcp_full full;
 	struct dhcp_numbers numbers;
 	struct dhcp_chainloads chainloads;

@@ -7,7 +7,8 @@
 #include "store/model/lookup/lookup_once.h"
 #include <string.h>
 
-#define BOOT_MAX_MS (UINT64_C(30) * 60 * 1000)
+#define OTHER_SERVER_ALARM_MS (UINT64_C(10) * 60 * 1000)
+#define BOOT_MAX_MS           (UINT64_C(30) * 60 * 1000)
 /* Transmissions that must arrive through a relay alone before a client on the nodes' link is taken to
  * have no direct path, as on an isolated switch port. */
 #define RELAYED_ALONE 3
@@ -135,6 +136,20 @@ static bool is_copy(const struct dhcp_step *step)
 	return alone == 0 || (alone < RELAYED_ALONE && may_double_lease(step));
 }
 
+/* A REQUEST follows an ADVERTISE, so the server that it names is running. */
+static void report_other_server(struct dhcp_step *step)
+{
+	uint64_t *next_ms = &step->engine->other_server_alarm_ms;
+
+	if (step->request->stage != DHCP_STAGE_SELECTING || step->subnet == NULL ||
+		step->view->boot_ms < *next_ms)
+		return;
+	*next_ms = step->view->boot_ms + OTHER_SERVER_ALARM_MS;
+	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_ALARM, 0,
+		"a client chose another DHCPv6 server, which may give it no boot file. Stop that "
+		"server, or give the subnet --dhcpv6 off");
+}
+
 /* Every node answers RELEASE and DECLINE at once, with or without quorum: UEFI sends one RELEASE and
  * hangs if no reply comes (FIELD6 5). A RELEASE changes nothing, because UEFI goes on using the
  * address (FIELD6 4); the lease runs out. */
@@ -144,6 +159,8 @@ static bool observe(struct dhcp_step *step, enum dhcp_count dropped)
 	bool gives_up = stage == DHCP_STAGE_RELEASE || stage == DHCP_STAGE_DECLINE;
 	/* Also if the host is ignored: the copy may not find that host. */
 	bool is_copied = is_copy(step);
+	if (dropped == DHCP_COUNT_DROP_OTHER_SERVER)
+		report_other_server(step);
 	if (dropped != DHCP_COUNT_NONE)
 		return false;
 	if (gives_up)
