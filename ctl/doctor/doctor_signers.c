@@ -104,6 +104,23 @@ static const struct efi_program *shim_of_kernel(
 		signers, "shim", machine == PE_MACHINE_ARM64 ? "shimaa64.efi" : "shimx64.efi");
 }
 
+/* Site files and the API do not examine the kernel. Only likely files are worth a download. */
+static void check_undeclared_uki(struct signers *signers, const Pxe__Profile *profile)
+{
+	const struct efi_program *kernel;
+	struct efi_image image;
+
+	if (profile->uki || !efi_is_loader_name(profile->kernel) ||
+		!find_image(signers, profile->image, &image))
+		return;
+	kernel = efi_set_fetch(&signers->set, &image, profile->kernel, true);
+	if (kernel != NULL && kernel->info.kind == PE_UKI && profile->args[0] == '\0')
+		finding_add(&signers->list, FINDING_WARN, EFI_REPORT_WHAT,
+			"%s is a unified kernel image, and may lose its built-in arguments: pxectl "
+			"profile set %s --uki yes",
+			kernel->path, profile->name);
+}
+
 static void check_kernel(struct signers *signers, const Pxe__Profile *profile)
 {
 	const struct efi_program *kernel;
@@ -160,8 +177,10 @@ void doctor_signers(struct doctor *doctor)
 	for (size_t i = 0; i < signers.profiles->n_profiles; i++)
 		fetch_profile_loaders(&signers, signers.profiles->profiles[i]);
 	efi_report_loaders(&signers.set, &signers.list);
-	for (size_t i = 0; i < signers.profiles->n_profiles; i++)
+	for (size_t i = 0; i < signers.profiles->n_profiles; i++) {
 		check_kernel(&signers, signers.profiles->profiles[i]);
+		check_undeclared_uki(&signers, signers.profiles->profiles[i]);
+	}
 	if (signers.list.count > 0)
 		finding_add(&doctor->list, FINDING_OK, EFI_REPORT_WHAT, EFI_REPORT_CAVEAT);
 	add_distinct(&signers.list, &doctor->list);

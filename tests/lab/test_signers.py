@@ -266,6 +266,16 @@ def profile(node, name):
     return node.json("profile", "show", name)
 
 
+def test_doctor_finds_a_unified_kernel_image_that_a_site_file_does_not_declare(node, system, tmp_path):
+    node.pxectl("image", "pull", "os", tmp_path / "os", timeout=120)
+    node.pxectl("image", "push", "unified", write(tmp_path / "unified", {"node.efi": (tmp_path / "os/uki").read_bytes()}), timeout=120)
+    for more, is_reported in (("", True), (", uki: true", False)):
+        (tmp_path / "site.yaml").write_text(f"version: 1\nprofiles:\n  - {{name: unified, image: unified, kernel: node.efi{more}}}\n")
+        node.pxectl("apply", "-f", tmp_path / "site.yaml")
+        assert any("profile set unified --uki yes" in text for text in doctor(node, "warn")) == is_reported
+    node.pxectl("profile", "remove", "unified")
+
+
 def test_a_unified_kernel_image_is_detected(node, system, tmp_path):
     add = ("profile", "add", "uki", "--image", "os", "--kernel", "uki")
     template = write(tmp_path, {"t": b"text"}) / "t"
