@@ -22,6 +22,8 @@
 /* One warning for each erasing profile: one line of at most 600 bytes, with the remedy. */
 typedef void erasing_warn(void *ctx, const char *text);
 
+/* Is it an answer file that partitions a disk? */
+bool erasing_partitions_disk(const Pxe__Template *template);
 /* Is it an installation (ends with a report), does it ask for a permit, or does it have an answer file
  * that partitions a disk? */
 bool erasing_profile(const Pxe__Profile *profile);

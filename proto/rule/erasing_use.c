@@ -13,15 +13,24 @@
 
 /* ---- profiles */
 
+bool erasing_partitions_disk(const Pxe__Template *template)
+{
+	/* Of preseed, kickstart, autoinstall, Proxmox, ESXi, AutoYaST and Windows Setup. */
+	static const char *const signs[] = {"partman/confirm", "clearpart",
+		"autoinstall:", "[disk-setup", "--overwritevmfs", "<partitioning",
+		"<WillWipeDisk>"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
+		if (strstr(template->text, signs[i]) != NULL)
+			return true;
+	return false;
+}
+
 bool erasing_profile(const Pxe__Profile *profile)
 {
-	/* Of preseed, kickstart and autoinstall files. Those of earlier releases do not report. */
-	static const char *const partitions[] = {"partman/confirm", "clearpart", "autoinstall:"};
-
 	for (size_t i = 0; i < profile->n_templates; i++)
-		for (size_t k = 0; k < ARRAY_COUNT(partitions); k++)
-			if (strstr(profile->templates[i]->text, partitions[k]) != NULL)
-				return true;
+		if (erasing_partitions_disk(profile->templates[i]))
+			return true;
 	return profile->ends == PXE__ENDS__ENDS_REPORT || erasing_asks_permit(profile);
 }
 

@@ -48,6 +48,7 @@ enum warning_kind {
 	WARNING_CLOUD_INIT,
 	WARNING_REPORT_MISSING,
 	WARNING_MEMORY_NEED,
+	WARNING_SEED_INCOMPLETE,
 	/* The following are effects of a change, which warning_check() does not report. */
 	WARNING_ERASING_PROFILE,
 	WARNING_MATCH_EMPTY,

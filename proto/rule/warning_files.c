@@ -10,6 +10,9 @@
 #include <string.h>
 #include <strings.h>
 
+/* UEFI fails to load further files after a large one, and GRUB's waiting transfers time out. */
+#define LARGE_INITRD_BYTES ((uint64_t)512 << 20)
+
 bool warning_is_iso(const char *path)
 {
 	size_t bytes = strlen(path);
@@ -98,6 +101,11 @@ static void check_initrd(const struct warning_check *check, const Pxe__Profile *
 		warning_add(check, WARNING_INITRD_INVALID, "initrd", index,
 			"%.200s is too large for an initramfs, whose files must be smaller than 4 GiB: "
 			"machines cannot boot this profile",
+			entry.path);
+	} else if (bytes >= LARGE_INITRD_BYTES && index + 1 < profile->n_initrd) {
+		warning_add(check, WARNING_INITRD_INVALID, "initrd", index,
+			"UEFI and GRUB may fail to load the initrds that follow %.200s, which is "
+			"large; " WARNING_REMEDY "make the largest file the last initrd",
 			entry.path);
 	}
 }

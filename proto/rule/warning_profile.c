@@ -61,6 +61,37 @@ static void check_grub_script(const struct warning_check *check, const Pxe__Prof
 			"Before exit, run: cat \"/boot/status=failed/phone-home/{{mac_dash}}\"");
 }
 
+/* ---- the seed and its secrets */
+
+static void check_seed(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	const Pxe__Profile *before = (const void *)check->before;
+
+	for (size_t i = 0; before != NULL && profile->n_seed > 0 && i < profile->n_templates; i++) {
+		const char *name = profile->templates[i]->name;
+
+		if (rule_profile_seeds(before, name) && !rule_profile_seeds(profile, name))
+			warning_add(check, WARNING_SEED_INCOMPLETE, "seed", 0,
+				"the system no longer gets /%s, because the new seed replaces the whole "
+				"list; " WARNING_REMEDY "to keep it, list it too",
+				name);
+	}
+}
+
+/* A live system may use secrets without a report, so this is said only once. */
+static void check_secrets_end(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	const Pxe__Profile *before = (const void *)check->before;
+
+	if (profile->ends == PXE__ENDS__ENDS_ADDRESS && rule_profile_uses_secrets(profile) &&
+		(before == NULL || before->ends != profile->ends ||
+			!rule_profile_uses_secrets(before)))
+		warning_add(check, WARNING_REPORT_MISSING, "ends", 0,
+			"the profile uses secrets, but any DHCP exchange with the host's MAC address ends "
+			"its boot as a success; " WARNING_REMEDY
+			"if the system reports to {{phone_home}}, use --ends report");
+}
+
 /* ---- profiles that write a disk image */
 
 static void check_user_data(
@@ -148,8 +179,11 @@ void warning_check_profile(const struct warning_check *check, const Pxe__Profile
 	check_grub_script(check, profile);
 	if (check->list != NULL && warning_is_wanted(check, WARNING_VARIABLE_UNSET))
 		warning_check_unset(check, profile);
-	if (profile->disk_image[0] != '\0')
+	if (profile->disk_image[0] != '\0') {
 		check_cloud_init(check, profile);
-	else
-		check_report(check, profile);
+		return;
+	}
+	check_report(check, profile);
+	check_seed(check, profile);
+	check_secrets_end(check, profile);
 }

@@ -101,6 +101,38 @@ def test_settings_that_would_hide_a_failure_get_a_warning(node, tmp_path):
         assert ("is not a hash" in done.stderr) == is_plain and value not in done.stderr, done.stderr
 
 
+def test_secrets_without_a_report_and_a_shortened_seed_get_a_warning(node, tmp_path):
+    (tmp_path / "answers").write_text("{{secret.token}}\n")
+    (tmp_path / "hook").write_text("#!/bin/sh\n")
+
+    def warnings(*options):
+        stderr = node.pxectl("profile", "set", "seeded", *options).stderr
+        return [text for text in ("as a success", "no longer gets /hook") if text in stderr]
+    node.pxectl("profile", "add", "seeded", "--image", "own", "--kernel", "own.efi", "--template", f"hook={tmp_path / 'hook'}", "--seed", "hook")
+    assert warnings("--template", f"answers={tmp_path / 'answers'}", "--seed", "answers", "--seed", "hook") == ["as a success"]
+    assert warnings("--args", "quiet") == []
+    assert warnings("--seed", "answers", "--ends", "report") == ["no longer gets /hook"]
+
+
+@pytest.mark.full
+def test_a_large_initrd_that_is_not_the_last_gets_a_warning(node, tmp_path):
+    for name, size in (("kernel", 1), ("small", 1), ("large", 512 << 20)):
+        with open(tmp_path / name, "wb") as file:
+            file.truncate(size)
+    node.pxectl("image", "push", "large", tmp_path, timeout=300)
+    for first, last in (("large", "small"), ("small", "large")):
+        done = node.pxectl("profile", "add", f"{first}-first", "--image", "large", "--kernel", "kernel",
+                           "--initrd", f"{first}=a", "--initrd", f"{last}=b")
+        assert ("make the largest file the last initrd" in done.stderr) == (first == "large"), done.stderr
+
+
+@pytest.mark.parametrize("text", ["[disk-setup]", "install --firstdisk --overwritevmfs", "<partitioning>", "<WillWipeDisk>true"])
+def test_any_installers_answers_that_partition_a_disk_make_a_profile_erasing(node, client, tmp_path, text):
+    (tmp_path / "answers").write_text(text)
+    node.pxectl("profile", "add", client.name, "--image", "own", "--kernel", "own.efi", "--template", f"answers={tmp_path / 'answers'}")
+    assert "ERASES A DISK" in node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", client.name).stderr
+
+
 def test_a_boot_file_name_that_does_not_fit_is_reported(node, client):
     node.pxectl("profile", "add", "long", "--next-server", "10.77.0.9", "--loader", f"any={LONG}")
     node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "long")

@@ -6,24 +6,10 @@
 #include "node/files/content/content_answers.h"
 
 #include "node/boot/boot_accept.h"
-#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/rule/erasing.h"
 
 #include <string.h>
-
-static bool partitions_disk(const Pxe__Template *template)
-{
-	/* Of preseed, kickstart, autoinstall, Proxmox, ESXi, AutoYaST and Windows Setup. */
-	static const char *const signs[] = {"partman/confirm", "clearpart",
-		"autoinstall:", "[disk-setup", "--overwritevmfs", "<partitioning",
-		"<WillWipeDisk>"};
-
-	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
-		if (strstr(template->text, signs[i]) != NULL)
-			return true;
-	return false;
-}
 
 /* Once.may_run is cleared when the machine starts an installer as its usual profile or from a menu. */
 static bool has_ended(const struct boot_choice *choice)
@@ -37,7 +23,7 @@ static bool withhold_erasure(
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if (!(choice->is_locked || has_ended(choice)) || !partitions_disk(template) ||
+	if (!(choice->is_locked || has_ended(choice)) || !erasing_partitions_disk(template) ||
 		erasing_asks_permit(choice->profile))
 		return false;
 	content_boot_refuse(boot,
