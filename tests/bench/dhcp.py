@@ -19,8 +19,9 @@ pool. After each measurement of new leases, every server must have every lease t
 is on the disks of two of three, by the means that nodes have (LMDB, and ZeroMQ with CURVE); where addresses are probed, also with
 two ARP probes for each lease.
 
-It prints the median of all rounds: leases a second, what a client waited (median and 99th percentile), how many had to ask again or got none,
-and what 1 000 leases cost each server in seconds of a processor. Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build.
+It prints medians of all rounds, some with ranges: leases a second, what a client waited (median and 99th percentile), how many had to ask again
+or got none, and what 1 000 leases cost each server in seconds of a processor.
+Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build.
 """
 
 import argparse
@@ -39,6 +40,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
 from lab import PREFIX6, Lab, LabError, remove, wait_for  # noqa: E402
+from spread import spread  # noqa: E402
 
 HOOKS = "/usr/lib/x86_64-linux-gnu/kea/hooks"
 RENEW_LEASE_S = 24  # a renewal within the first quarter needs no log
@@ -250,13 +252,14 @@ def median(rows: list[dict[str, Any]], key: str) -> float:
 
 
 def show(found: dict[tuple[str, str], list[dict[str, Any]]], whats: list[str]) -> None:
-    print(f"\n{'':<14}{'':<22}{'leases/s':>9}{'p50 ms':>8}{'p99 ms':>8}{'worst':>8}{'again':>7}{'none':>6}   s of a processor / 1 000")
+    print(f"\n{'':<14}{'':<22}{'leases/s':>24}{'p50 ms':>8}{'p99 ms':>20}{'worst':>8}{'again':>7}{'none':>6}   s of a processor / 1 000")
     for what in whats:
         kinds = [kind for measured, kind in found if measured == what]
         for kind in kinds:
             rows = found[what, kind]
             cpu = " ".join(f"{statistics.median(each):.2f}" for each in zip(*(row["cpu"] for row in rows)))
-            print(f"{what:<14}{kind:<22}{median(rows, 'per_s'):>9.0f}{median(rows, 'p50_ms'):>8.1f}{median(rows, 'p99_ms'):>8.1f}"
+            print(f"{what:<14}{kind:<22}{spread(row['per_s'] for row in rows):>24}{median(rows, 'p50_ms'):>8.1f}"
+                  f"{spread(row['p99_ms'] for row in rows):>20}"
                   f"{median(rows, 'worst_ms'):>8.0f}{median(rows, 'repeated'):>7.0f}{median(rows, 'failed'):>6.0f}   {cpu}")
         for kind in kinds[1:]:
             times = median(found[what, kinds[0]], "per_s") / max(median(found[what, kind], "per_s"), 1)

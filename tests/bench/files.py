@@ -32,6 +32,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
 from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
+from spread import spread  # noqa: E402
 
 GIB = 1 << 30
 PULLED = 8000
@@ -64,11 +65,11 @@ class Times:
         print(f"  {what:<24}{who:<18}{value:.2f} {self.unit}", file=sys.stderr, flush=True)
 
     def show(self) -> None:
-        """The median of each, and how many times the first one's value that of each other is."""
+        """The median and range of each, and how many times the first one's value that of each other is."""
         for what, servers in self.found.items():
             middle = {who: statistics.median(servers[who]) for who in sorted(servers, key=lambda who: who != "pxecluster")}
             ours = next(iter(middle.values()))
-            told = [f"{who} {value:.2f}" + (f" (ours: {ours / value:.2f} times that)" if i > 0 else "")
+            told = [f"{who} {spread(servers[who], 2)}" + (f" (ours: {ours / value:.2f} times that)" if i > 0 else "")
                     for i, (who, value) in enumerate(middle.items())]
             print(f"{what:<22} {self.unit:>6}  {', '.join(told)}", flush=True)
 

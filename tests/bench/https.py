@@ -28,6 +28,7 @@ sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 import dhcp  # noqa: E402
 from files import GETTER_IP, Times, start_rival  # noqa: E402
 from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
+from spread import spread  # noqa: E402
 
 LOAD = ["/usr/bin/python3", str(ROOT / "tests" / "lab" / "tls_load.py")]
 SIZES = {"large": 16 << 20, "64K": 64 << 10}
@@ -125,9 +126,9 @@ def bench_flood(ours: dhcp.Ours, rounds: int, seconds: int) -> None:
         for what, ips in targets.items():
             found[what].append(measure_dhcp(ours, client, ips, seconds))
     columns = ["handshakes", "p50_ms", "p99_ms", "worst_ms", "repeated", "failed"]
-    print(f"{'DHCP':<22}" + "".join(f"{column.replace('handshakes', 'handshakes/s'):>14}" for column in columns))
+    print(f"{'DHCP':<22}" + "".join(f"{column.replace('handshakes', 'handshakes/s'):>24}" for column in columns))
     for what, rows in found.items():
-        print(f"{what:<22}" + "".join(f"{dhcp.median(rows, column):>14.1f}" for column in columns))
+        print(f"{what:<22}" + "".join(f"{spread((row[column] for row in rows), 1):>24}" for column in columns))
 
 
 def main() -> int:

@@ -26,6 +26,7 @@ sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
 from dhcp import Ours  # noqa: E402
 from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
+from spread import spread  # noqa: E402
 
 FILE_BYTES = 256 << 20
 CONNECTIONS = 4
@@ -81,14 +82,13 @@ def compare(lab: Lab, client: Any, servers: list[Server], sizes: list[str], seco
         read(lab, client, server, sizes[-1], 1)  # the file gets into the page cache
         server.speeds.clear()
         server.costs.clear()
-    print(f"\n  {'at once':>7} {'server':>12} {'MB/s':>6} {'processor s/GB':>15}")
+    print(f"\n  {'at once':>7} {'server':>12} {'MB/s':>20} {'processor s/GB':>20}")
     for size in sizes:
         for _ in range(rounds):
             for server in servers:
                 read(lab, client, server, size, seconds)
         for server in servers:
-            speed, cost = statistics.median(server.speeds[size]), statistics.median(server.costs[size])
-            print(f"  {size:>7} {server.name:>12} {speed:6.0f} {cost:15.2f}", flush=True)
+            print(f"  {size:>7} {server.name:>12} {spread(server.speeds[size]):>20} {spread(server.costs[size], 2):>20}", flush=True)
 
 
 def ours(lab: Lab) -> Server:
@@ -135,9 +135,9 @@ def leases(cluster: Ours, rate: int, seconds: int) -> dict[str, Any]:
 
 
 def tell(title: str, rows: list[dict[str, Any]]) -> None:
-    p50, p99, worst = (statistics.median(row[key] for row in rows) for key in ("p50_ms", "p99_ms", "worst_ms"))
+    p50, p99, worst = (spread((row[key] for row in rows), 1) for key in ("p50_ms", "p99_ms", "worst_ms"))
     failed = sum(row["failed"] for row in rows)
-    print(f"{title:<40} {p50:6.1f} ms, 99 % within {p99:.1f}, worst {worst:.0f}; {failed} without a lease")
+    print(f"{title:<40} {p50} ms, 99 % within {p99}, worst {worst}; {failed} without a lease")
 
 
 def beside_dhcp(cluster: Ours, client: Any, server: Server, rate: int, seconds: int, rounds: int) -> None:
