@@ -48,23 +48,21 @@ def test_dhclient_gets_its_derived_address_and_confirms_it(healthy, client):
     assert client.udhcpc() is not None
 
 
-def test_a_client_that_chooses_another_server_raises_one_alarm(healthy, client):
-    first = healthy.nodes[0]
+def test_firmware_that_chooses_another_server_raises_one_alarm(healthy, client):
+    first, uefi = healthy.nodes[0], "003d00020007"
     request = "03000001" + "0001000a00030001" + client.mac.replace(":", "") + "0002000a00030001020000000099"
-    send = ("import socket; servers = ('ff02::1:2', 547, 0, socket.if_nametoindex('eth0'));"
-            f"socket.socket(socket.AF_INET6, socket.SOCK_DGRAM).sendto(bytes.fromhex('{request}'), servers)")
+    send = ("import socket, sys; servers = ('ff02::1:2', 547, 0, socket.if_nametoindex('eth0'));"
+            "socket.socket(socket.AF_INET6, socket.SOCK_DGRAM).sendto(bytes.fromhex(sys.argv[1]), servers)")
     ipv6.link_local(client.ns)
 
-    def alarms_after_a_request():
-        with healthy.receiving("dhcp6_request"):
-            client.run("python3", "-c", send)
+    def alarms_after(mode, options):
+        first.pxectl("subnet", "set", "lab6", "--dhcpv6", mode)
+        healthy.wait_equal()
+        for _ in range(3):
+            with healthy.receiving("dhcp6_request"):
+                client.run("python3", "-c", send, request + options)
         return first.logged().count("chose another DHCPv6 server")
-    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "off")
-    healthy.wait_equal()
-    assert alarms_after_a_request() == 0
-    first.pxectl("subnet", "set", "lab6", "--dhcpv6", "stateful")
-    healthy.wait_equal()
-    assert [alarms_after_a_request() for _ in range(3)][-1] == 1
+    assert [alarms_after("off", uefi), alarms_after("stateful", ""), alarms_after("stateful", uefi)] == [0, 0, 1]
 
 
 def test_a_frame_with_a_wrong_checksum_is_counted(healthy, client):

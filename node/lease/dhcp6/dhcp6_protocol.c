@@ -3,6 +3,7 @@
 
 #include "node/lease/dhcp6/dhcp6_options.h"
 #include "node/lease/dhcp6/dhcp6_reply.h"
+#include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/lookup/lookup_once.h"
 #include <string.h>
@@ -136,18 +137,19 @@ static bool is_copy(const struct dhcp_step *step)
 	return alone == 0 || (alone < RELAYED_ALONE && may_double_lease(step));
 }
 
-/* A REQUEST follows an ADVERTISE, so the server that it names is running. */
+/* A REQUEST follows an ADVERTISE, so the server that it names is running. Routers and installed
+ * systems may be meant to use it, so only boot firmware counts. */
 static void report_other_server(struct dhcp_step *step)
 {
 	uint64_t *next_ms = &step->engine->other_server_alarm_ms;
 
 	if (step->request->stage != DHCP_STAGE_SELECTING || step->subnet == NULL ||
-		step->view->boot_ms < *next_ms)
+		step->request->arch == UINT16_MAX || step->view->boot_ms < *next_ms)
 		return;
 	*next_ms = step->view->boot_ms + OTHER_SERVER_ALARM_MS;
-	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_ALARM, 0,
-		"a client chose another DHCPv6 server, which may give it no boot file. Stop that "
-		"server, or give the subnet --dhcpv6 off");
+	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_ALARM, msg_ip_get(step->subnet->network_ip),
+		"a booting machine in this subnet chose another DHCPv6 server, which may give it no "
+		"boot file. Stop that server, or give the subnet --dhcpv6 off");
 }
 
 /* Every node answers RELEASE and DECLINE at once, with or without quorum: UEFI sends one RELEASE and
