@@ -213,6 +213,8 @@ int rollout_start_refuse_repeat(
 		if (plan->hosts[i]->problem == ROLLOUT_PROBLEM(ROLLOUT))
 			return ctl_fail(
 				ctl, CTL_CONFLICT, "%s. No host was armed", plan->hosts[i]->text);
+	for (size_t i = 0; plan->erases && i < plan->n_warnings; i++)
+		ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
 	return CTL_OK;
 }
 

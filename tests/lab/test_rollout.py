@@ -204,6 +204,15 @@ def test_an_interrupted_rollout_is_resumed_and_not_repeated(rack):
     assert "2 succeeded" in rack.node.pxectl(*resume.split()).stdout
 
 
+@pytest.mark.full
+def test_repeating_a_rollout_that_failed_warns_of_its_finished_hosts(rack):
+    rack.start("--canary", 1, "--batch", 1)
+    rack.install("r1")
+    rack.install("r2", "failed")
+    assert rack.results(1)["r1"] == "installed"
+    assert "1 of the hosts would be erased again" in rack.node.pxectl("boot", "once", "r1", "r3", "install").stderr
+
+
 def test_cancelling_a_rack_includes_the_hosts_that_wait_in_a_rollout(rack):
     number = rack.node.pxectl("-o", "name", "boot", "once", "@rack", "install", "--detach", "--batch", 1).stdout.strip()
     wait_for("the first batch", lambda: rack.armed() == ["r1"])
