@@ -226,6 +226,20 @@ static void note_replaced(const struct recipe_job *job, const Pxe__Profile *prof
 			"were: %s",
 			job->replaced->args);
 	}
+	if (job->replaced->shim[0] != '\0' && strcmp(job->replaced->shim, profile->shim) != 0) {
+		ctl_note(job->ctl,
+			"warning: the profile no longer uses the shim %s. If Secure Boot needs it: pxectl "
+			"profile set %s --shim %s",
+			job->replaced->shim, profile->name, job->replaced->shim);
+	}
+	if (job->answers != NULL && job->replaced->ends == PXE__ENDS__ENDS_ADDRESS &&
+		profile->ends == PXE__ENDS__ENDS_REPORT) {
+		ctl_note(job->ctl,
+			"warning: a one-time boot now ends with the report of status=ok. If only the "
+			"installed system sends it, a restart repeats the installation; then run: pxectl "
+			"profile set %s --ends address",
+			profile->name);
+	}
 }
 
 static void note_end(const struct recipe_job *job, const Pxe__Profile *profile)

@@ -225,6 +225,19 @@ def test_replace_keeps_the_variables_but_follows_the_release(node, tmp_path):
     assert (variables(node, "follows"), variables(node, "stays")) == ({"disk": "sdb", "suite": "two"}, {"suite": "mine"})
 
 
+def test_replace_reports_the_shim_and_the_end_that_were_set_by_hand(node, tmp_path):
+    medium = write(tmp_path / "medium", layout("rhel"))
+    (medium / "mine.efi").write_bytes(Path("/usr/lib/shim/shimx64.efi.signed").read_bytes())
+    node.pxectl("image", "push", "by-hand", medium)
+    answers = write(tmp_path, {"ks": 'clearpart --all\n%post\ncurl "{{phone_home}}?status=ok"\n%end\n'}) / "ks"
+    node.pxectl("profile", "add-os", "by-hand", "--answers", answers)
+    node.pxectl("profile", "set", "by-hand", "--ends", "address", "--shim", "mine.efi")
+    for is_lost in True, False:
+        notes = node.pxectl("profile", "add-os", "by-hand", "--replace").stderr
+        assert [f"profile set by-hand {option}" in notes for option in ("--ends address", "--shim mine.efi")] == [is_lost] * 2, notes
+    node.pxectl("profile", "remove", "by-hand", "--yes")
+
+
 def test_replace_does_not_make_an_asking_profile_erase_disks(node, tmp_path):
     site_recipe(node, "own")
     push_own(node, "asking", tmp_path)
