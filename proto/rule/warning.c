@@ -35,6 +35,7 @@ static const struct {
 	[WARNING_REPORT_MISSING] = {"report_missing", "warning"},
 	[WARNING_MEMORY_NEED] = {"memory_need", "note"},
 	[WARNING_SEED_INCOMPLETE] = {"seed_incomplete", "warning"},
+	[WARNING_SHIM_UNUSED] = {"shim_unused", "note"},
 	[WARNING_ERASING_PROFILE] = {"erasing_profile", "warning"},
 	[WARNING_MATCH_EMPTY] = {"match_empty", "warning"},
 	[WARNING_UNLOCK] = {"unlock", "warning"},

@@ -49,6 +49,7 @@ enum warning_kind {
 	WARNING_REPORT_MISSING,
 	WARNING_MEMORY_NEED,
 	WARNING_SEED_INCOMPLETE,
+	WARNING_SHIM_UNUSED,
 	/* The following are effects of a change, which warning_check() does not report. */
 	WARNING_ERASING_PROFILE,
 	WARNING_MATCH_EMPTY,

@@ -21,7 +21,36 @@ static ipaddr gateway_at(const Pxe__Subnet *subnet, size_t index)
 	return msg_ip_get(index == 0 ? subnet->gateway_ip : subnet->more_gateway_ip[index - 1]);
 }
 
-/* ---- subnets */
+static bool pool_has(const Pxe__Pool *pool, ipaddr ip)
+{
+	return msg_ip_get(pool->first_ip) <= ip && ip <= msg_ip_get(pool->last_ip) &&
+	       !msg_pool_excludes(pool, ip);
+}
+
+/* ---- subnets and pools */
+
+/* A pool skips only the gateways of its own subnet. */
+static void check_leased_gateways(const struct warning_check *check, const char *field,
+	const Pxe__Subnet *subnet, const Pxe__Pool *pool)
+{
+	for (size_t i = 0; i <= subnet->n_more_gateway_ip; i++) {
+		const ipaddr ip = gateway_at(subnet, i);
+
+		if (ip != 0 && !msg_subnet_has(subnet, ip) && pool_has(pool, ip))
+			warning_add(check, WARNING_ADDRESS_IS_GATEWAY, field, 0,
+				"pool %s may lease %s, which is a gateway of subnet %s: " WARNING_REMEDY
+				"exclude it from the pool",
+				pool->name, TEXT_IP(ip), subnet->name);
+	}
+}
+
+void warning_check_pool(const struct warning_check *check, const Pxe__Pool *pool)
+{
+	const Pxe__ObjectList *list = warning_list(check, KIND(SUBNET));
+
+	for (size_t i = 0; list != NULL && i < list->n_subnets; i++)
+		check_leased_gateways(check, "first_ip", list->subnets[i], pool);
+}
 
 static bool lacks_pool(const struct warning_check *check, const Pxe__Subnet *subnet)
 {
@@ -49,18 +78,22 @@ static bool lacks_service6(const struct warning_check *check)
 void warning_check_subnet(const struct warning_check *check, const Pxe__Subnet *subnet)
 {
 	const bool is_new = check->before == NULL;
+	const Pxe__ObjectList *pools = NULL;
 
 	for (size_t i = 0; i <= subnet->n_more_gateway_ip; i++) {
 		const ipaddr ip = gateway_at(subnet, i);
 
-		if (ip != 0 && !msg_subnet_has(subnet, ip))
-			warning_add(check, WARNING_GATEWAY_OUTSIDE,
-				i == 0 ? "gateway_ip" : "more_gateway_ip", i == 0 ? 0 : i - 1,
-				"gateway %s is outside %s: it must be on the same link, and some clients "
-				"ignore it; " WARNING_REMEDY "correct it unless this is intended",
-				TEXT_IP(ip),
-				TEXT_CIDR(msg_ip_get(subnet->network_ip), subnet->prefix_len));
+		if (ip == 0 || msg_subnet_has(subnet, ip))
+			continue;
+		pools = warning_list(check, KIND(POOL));
+		warning_add(check, WARNING_GATEWAY_OUTSIDE,
+			i == 0 ? "gateway_ip" : "more_gateway_ip", i == 0 ? 0 : i - 1,
+			"gateway %s is outside %s: it must be on the same link, and some clients "
+			"ignore it; " WARNING_REMEDY "correct it unless this is intended",
+			TEXT_IP(ip), TEXT_CIDR(msg_ip_get(subnet->network_ip), subnet->prefix_len));
 	}
+	for (size_t i = 0; pools != NULL && i < pools->n_pools; i++)
+		check_leased_gateways(check, "gateway_ip", subnet, pools->pools[i]);
 	if ((is_new || check->is_review) && msg_subnet_leases_ip6(subnet) &&
 		subnet->prefix_len != DERIVED_IP_PREFIX && lacks_pool(check, subnet))
 		warning_add(check, WARNING_POOL_MISSING, "network_ip", 0,
@@ -107,8 +140,7 @@ static void check_pools(const struct warning_check *check, ipaddr ip, size_t ind
 	for (size_t i = 0; list != NULL && i < list->n_pools; i++) {
 		const Pxe__Pool *pool = list->pools[i];
 
-		if (msg_ip_get(pool->first_ip) <= ip && ip <= msg_ip_get(pool->last_ip) &&
-			!msg_pool_excludes(pool, ip))
+		if (pool_has(pool, ip))
 			warning_add(check, WARNING_ADDRESS_IN_POOL, HOST_IP_FIELD(index),
 				"address %s lies in pool %s: it works, but the pool loses that address",
 				TEXT_IP(ip), pool->name);

@@ -188,6 +188,7 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 	switch ((int)kind_of_type(object->descriptor)->id) {
 	case KIND(GROUP): check_match(check, ((const Pxe__Group *)record)->match); break;
 	case KIND(SUBNET): warning_check_subnet(check, record); break;
+	case KIND(POOL): warning_check_pool(check, record); break;
 	case KIND(HOST): warning_check_host(check, record); break;
 	case KIND(PROFILE): warning_check_profile(check, record); break;
 	case KIND(SETTINGS): warning_check_settings(check, record); break;

@@ -102,11 +102,6 @@ static void check_initrd(const struct warning_check *check, const Pxe__Profile *
 			"%.200s is too large for an initramfs, whose files must be smaller than 4 GiB: "
 			"machines cannot boot this profile",
 			entry.path);
-	} else if (bytes >= LARGE_INITRD_BYTES && index + 1 < profile->n_initrd) {
-		warning_add(check, WARNING_INITRD_INVALID, "initrd", index,
-			"UEFI and GRUB may fail to load the initrds that follow %.200s, which is "
-			"large; " WARNING_REMEDY "make the largest file the last initrd",
-			entry.path);
 	}
 }
 
@@ -163,6 +158,21 @@ static void check_memory(const struct warning_check *check, const Pxe__Profile *
 			"the machine needs %s of memory: %s", MEMORY_SIZE(need.bytes), need.reason);
 }
 
+static void check_initrd_order(const struct warning_check *check, const Pxe__Profile *profile,
+	const Pxe__ImageVersion *version)
+{
+	struct initrd_entry entry;
+
+	for (size_t i = 0; i + 1 < profile->n_initrd; i++)
+		if (initrd_split(profile->initrd[i], &entry) &&
+			file_bytes(&(struct sized_image){check, version}, entry.path) >=
+				LARGE_INITRD_BYTES)
+			warning_add(check, WARNING_INITRD_INVALID, "initrd", i,
+				"UEFI and GRUB may fail to load the initrds that follow %.200s, which is "
+				"large; " WARNING_REMEDY "make the largest file the last initrd",
+				entry.path);
+}
+
 void warning_check_images(const struct warning_check *check, const Pxe__Profile *profile)
 {
 	const Pxe__ImageVersion *version = find_image(check, "image", profile->image, "DIR");
@@ -171,6 +181,7 @@ void warning_check_images(const struct warning_check *check, const Pxe__Profile 
 	if (version != NULL) {
 		warning_check_files(check, profile, version);
 		check_memory(check, profile, version);
+		check_initrd_order(check, profile, version);
 	}
 	version = find_image(check, "disk_image", profile->disk_image, "FILE --disk");
 	if (version != NULL && lacks_file(check, version, DISK_MAP_FILE, &bytes))

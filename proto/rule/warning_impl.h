@@ -29,6 +29,7 @@ static inline Pxe__Variable *const *warning_vars(const ProtobufCMessage *object,
 
 /* warning_address.c */
 void warning_check_subnet(const struct warning_check *check, const Pxe__Subnet *subnet);
+void warning_check_pool(const struct warning_check *check, const Pxe__Pool *pool);
 void warning_check_host(const struct warning_check *check, const Pxe__Host *host);
 void warning_check_settings(const struct warning_check *check, const Pxe__Settings *settings);
 /* warning_profile.c */

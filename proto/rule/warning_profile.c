@@ -61,6 +61,18 @@ static void check_grub_script(const struct warning_check *check, const Pxe__Prof
 			"Before exit, run: cat \"/boot/status=failed/phone-home/{{mac_dash}}\"");
 }
 
+static void check_script_shim(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	if (profile->shim[0] != '\0' && profile->chain != PXE__CHAIN__CHAIN_SHIM &&
+		strstr(profile->script, "kernel") != NULL &&
+		strstr(profile->script, "shim ") == NULL)
+		warning_add(check, WARNING_SHIM_UNUSED, "script", 0,
+			"the script does not load the profile's shim, so Secure Boot may refuse its "
+			"kernel. " WARNING_REMEDY
+			"After kernel, add: iseq ${efi/SecureBoot:int8} 1 && shim {{image_url}}/%.200s ||",
+			profile->shim);
+}
+
 /* ---- the seed and its secrets */
 
 static void check_seed(const struct warning_check *check, const Pxe__Profile *profile)
@@ -86,7 +98,7 @@ static void check_secrets_end(const struct warning_check *check, const Pxe__Prof
 	if (profile->ends == PXE__ENDS__ENDS_ADDRESS && rule_profile_uses_secrets(profile) &&
 		(before == NULL || before->ends != profile->ends ||
 			!rule_profile_uses_secrets(before)))
-		warning_add(check, WARNING_REPORT_MISSING, "ends", 0,
+		warning_add(check, WARNING_REPORT_MISSING, "seed", 0,
 			"the profile uses secrets, but any DHCP exchange with the host's MAC address ends "
 			"its boot as a success; " WARNING_REMEDY
 			"if the system reports to {{phone_home}}, use --ends report");
@@ -177,6 +189,7 @@ void warning_check_profile(const struct warning_check *check, const Pxe__Profile
 	warning_check_images(check, profile);
 	check_iso(check, profile);
 	check_grub_script(check, profile);
+	check_script_shim(check, profile);
 	if (check->list != NULL && warning_is_wanted(check, WARNING_VARIABLE_UNSET))
 		warning_check_unset(check, profile);
 	if (profile->disk_image[0] != '\0') {

@@ -101,6 +101,23 @@ def test_settings_that_would_hide_a_failure_get_a_warning(node, tmp_path):
         assert ("is not a hash" in done.stderr) == is_plain and value not in done.stderr, done.stderr
 
 
+def test_a_script_that_ignores_the_profiles_shim_gets_a_note(node, tmp_path):
+    for line in ("", "shim own.efi\n"):
+        (tmp_path / "script").write_text(f"#!ipxe\nkernel own.efi\n{line}boot\n")
+        done = node.pxectl("profile", "add", f"script{len(line)}", "--image", "later", "--shim", "shim.efi", "--script", tmp_path / "script")
+        assert ("does not load the profile's shim" in done.stderr) == (line == ""), done.stderr
+
+
+def test_a_pool_that_contains_the_gateway_of_another_subnet_gets_a_warning(node):
+    def is_warned(*words):
+        return "may lease 10.91.0.20, which is a gateway of subnet other" in node.pxectl(*words).stderr
+    node.pxectl("subnet", "add", "pooled", "10.91.0.0/24")
+    assert not is_warned("pool", "add", "pooled", "--subnet", "pooled", "--range", "10.91.0.10-10.91.0.30")
+    assert is_warned("subnet", "add", "other", "10.92.0.0/24", "--gateway", "10.91.0.20")
+    assert is_warned("pool", "set", "pooled", "--range", "10.91.0.10-10.91.0.40")
+    assert not is_warned("pool", "set", "pooled", "--exclude", "10.91.0.20")
+
+
 def test_secrets_without_a_report_and_a_shortened_seed_get_a_warning(node, tmp_path):
     (tmp_path / "answers").write_text("{{secret.token}}\n")
     (tmp_path / "hook").write_text("#!/bin/sh\n")
@@ -112,6 +129,9 @@ def test_secrets_without_a_report_and_a_shortened_seed_get_a_warning(node, tmp_p
     assert warnings("--template", f"answers={tmp_path / 'answers'}", "--seed", "answers", "--seed", "hook") == ["as a success"]
     assert warnings("--args", "quiet") == []
     assert warnings("--seed", "answers", "--ends", "report") == ["no longer gets /hook"]
+    (tmp_path / "site.yaml").write_text("version: 1\nprofiles:\n"
+                                        "  - {name: filed, image: own, kernel: own.efi, templates: {answers: answers}, seed: [answers]}\n")
+    assert "as a success" in node.pxectl("apply", "-f", tmp_path / "site.yaml").stderr
 
 
 @pytest.mark.full
@@ -124,6 +144,8 @@ def test_a_large_initrd_that_is_not_the_last_gets_a_warning(node, tmp_path):
         done = node.pxectl("profile", "add", f"{first}-first", "--image", "large", "--kernel", "kernel",
                            "--initrd", f"{first}=a", "--initrd", f"{last}=b")
         assert ("make the largest file the last initrd" in done.stderr) == (first == "large"), done.stderr
+    (tmp_path / "small").write_text("new")
+    assert "cannot boot" not in node.pxectl("image", "push", "large", tmp_path, timeout=300).stderr
 
 
 @pytest.mark.parametrize("text", ["[disk-setup]", "install --firstdisk --overwritevmfs", "<partitioning>", "<WillWipeDisk>true"])
