@@ -206,7 +206,7 @@ def test_an_interrupted_rollout_is_resumed_and_not_repeated(rack):
 
 @pytest.mark.full
 def test_repeating_a_rollout_that_failed_warns_of_its_finished_hosts(rack):
-    rack.start("--canary", 1, "--batch", 1)
+    rack.start("--canary", 2)
     rack.install("r1")
     rack.install("r2", "failed")
     assert rack.results(1)["r1"] == "installed"
