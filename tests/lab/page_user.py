@@ -96,6 +96,9 @@ class User:
     def picture(self, name):
         """Checks that nothing is wider than the window. Saves a screenshot if PXE_PICTURES names a directory."""
         self.settle()
-        assert self.browser.js(f"[document.documentElement, {TOP}].every((one) => one.scrollWidth <= one.clientWidth)"), name
+        too_wide = self.browser.js(f"""[document.documentElement, {TOP}].filter((one) => one.scrollWidth > one.clientWidth).map((one) => [
+            one.tagName, one.scrollWidth, one.clientWidth,
+            [...one.querySelectorAll('*')].find((part) => part.getBoundingClientRect().right > one.clientWidth)?.outerHTML.slice(0, 200)])""")
+        assert not too_wide, f"{name}: {too_wide}"
         if "PXE_PICTURES" in os.environ:
             self.browser.picture(Path(os.environ["PXE_PICTURES"]) / f"{name}.png")

@@ -65,8 +65,10 @@ def test_a_rollout_is_checked_started_followed_and_controlled(healthy, node, use
     install(node, machines[0], "failed", FAILURE)
     user.sees("a canary failed", FAILURE, "erased sdb")
     user.picture("rollout-failed")
-    user.browser.look(375, 740, dark=True)
-    user.picture("phone-rollout")
+    for _ in range(8):  # whether a wide layout survives a resize depends on the order of the browser's events
+        user.browser.look(1280, 900)
+        user.browser.look(375, 740, dark=True)
+        user.picture("phone-rollout")
     user.click("Repeat failed hosts…")
     user.click("Erase and install 3 hosts")
     user.sees("1 in progress, 2 not started")

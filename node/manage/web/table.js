@@ -52,7 +52,7 @@ function drawHeading(id, {title, head}) {
 
 /** @param {string} id @param {Column[]} columns @param {any[]} rows @param {(row: any) => string} keyOf */
 function drawTable(id, columns, rows, keyOf) {
-	const shown = columns.filter((column) => innerWidth >= (column.from || 0));
+	const shown = columns.filter((column) => hasWidth(column.from || 0));
 	const style = {"grid-template-columns": shown.map((column) => column.width || "minmax(0, 1fr)").join(" ")};
 	const drawCell = (/** @type {Column} */ column, /** @type {any} */ row) =>
 		h("span.cell", {key: column.title, title: !column.cell && column.value(row)}, (column.cell || column.value)(row));

@@ -13,7 +13,10 @@ const seen = {
 };
 const BOOTS_FIRST = 12, RECENT_MS = 900000;
 const ASKING = "Loading…";
-const isNarrow = () => window.innerWidth <= 640;
+/** On a phone, innerWidth grows with content that overflows, so it would keep a wide layout after the screen is turned.
+ * @param {number} pixels */
+const hasWidth = (pixels) => matchMedia(`(min-width: ${pixels}px)`).matches;
+const isNarrow = () => !hasWidth(641);
 const nowMs = () => Date.now() + seen.ahead;
 
 const bootName = (boot) => boot.host || (seen.byMac.get(boot.mac) || {}).name || boot.mac;
