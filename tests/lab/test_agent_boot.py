@@ -172,6 +172,7 @@ def test_an_image_for_another_architecture_writes_nothing(healthy):
     run("mformat", *esp, "-T", "8192", "-h", "2", "-s", "32", "::")
     run("mmd", *esp, "::EFI", "::EFI/BOOT")
     run("mcopy", *esp, healthy.dir / "user-data", "::EFI/BOOT/BOOTAA64.EFI")
+    node.pxectl("image", "add-loaders", "ipxe")
     node.pxectl("profile", "add", "arm64", "--disk-image", image, "--args", "console=ttyS0")
     with machine_with_two_disks(healthy, "uefi", "--var", "disk=size=1GB..") as machine:
         node.pxectl("boot", "once", machine.name, "arm64")
