@@ -104,8 +104,10 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_MEMBER ||
 		key[0] == RECORD_SUBNET || key[0] == RECORD_PLACE)
 		confine_follow(daemon->confine, replica_model(daemon->replica));
-	if (is_all || key[0] == RECORD_SUBNET)
+	if (is_all || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS)
 		daemon_network_follow_ip6(daemon);
+	if (daemon->syslog != NULL && (is_all || key[0] == RECORD_SETTINGS))
+		syslog_server_follow_settings(daemon->syslog);
 	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next) {
 		if (is_all || key[0] == RECORD_PLACE)
 			segment_watch_refresh(one->segment);

@@ -141,5 +141,7 @@ def test_the_hosts_own_rsyslog_keeps_its_port(lab, healthy, machine, tmp_path):
         wait_for("a healthy cluster", lambda: node.pxectl("health", check=False).returncode == 0)
         assert re.search(r"warn +port 514 +syslog by TCP: in use by rsyslogd", node.pxectl("doctor", check=False).stdout)
     for setting, count in ("no", 0), ("yes", 2):
-        node.pxectl("cluster", "set", f"syslog={setting}")
+        leader = lab.leader()
+        leader.pxectl("cluster", "set", f"syslog={setting}")
+        assert len(listeners(leader)) == count
         wait_for(f"{count} listeners", lambda count=count: all(len(listeners(each)) == count for each in lab.nodes))

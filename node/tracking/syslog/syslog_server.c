@@ -275,15 +275,19 @@ static void tell_left_out(struct syslog_server *server)
 	}
 }
 
-static void on_tick(uv_timer_t *timer)
+void syslog_server_follow_settings(struct syslog_server *server)
 {
-	struct syslog_server *server = timer->data;
 	bool is_on = is_enabled(server);
 
-	tell_left_out(server);
 	follow_udp4(server, is_on);
 	follow_tcp(server, false, is_on);
 	follow_tcp(server, true, is_on && server->address6 != 0);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+	tell_left_out(timer->data);
+	syslog_server_follow_settings(timer->data);
 }
 
 /* ---- open and close */

@@ -41,6 +41,8 @@ int syslog_server_open(
 /* Also listens on an IPv6 address, usually IP6_ANY, while syslog is enabled; 0 stops that. Returns 0
  * or the negative errno of UDP. TCP follows within a second, and a failure there is only logged. */
 int syslog_server_set_ip6(struct syslog_server *server, ipaddr address);
+/* Opens or closes the ports now. Otherwise, that happens within a second of a change. */
+void syslog_server_follow_settings(struct syslog_server *server);
 void syslog_server_get_stats(
 	const struct syslog_server *server, struct syslog_server_stats *ret_stats);
 /* Valid until the server is closed. */
