@@ -13,7 +13,9 @@ from lab import wait_machines
 pytestmark = [pytest.mark.vm, pytest.mark.full]
 
 MAC = "52:54:00:7b:00:01"
+# Linux does not reserve the memory that initrdmem= names, and sometimes unpacks itself there. mem= keeps it below that address.
 INITRD_AT = "0x10000000"
+ARGS = f"console=ttyS0 quiet no_timer_check mem={INITRD_AT}"
 # The x86 build neither runs `pxe` by itself nor sends an architecture, so a script makes it behave like an arm64 board. Its `pxe` also
 # gives the kernel a wrong size for the initrd, so the script loads that file.
 SCRIPT = f"""setenv autoload no; setenv bootp_arch 0x16; setenv pxefile_addr_r 0x900000
@@ -38,7 +40,7 @@ def test_u_boot_starts_the_kernel_of_a_one_time_boot(lab, tmp_path):
     (tmp_path / "boot.scr.uimg").write_bytes(script_image(SCRIPT))
     node.pxectl("image", "push", "tiny", tmp_path)
     node.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz",
-                "--args", f"console=ttyS0 quiet initrdmem={INITRD_AT},{(tmp_path / 'initrd.img').stat().st_size} " "phone={{phone_home}}")
+                "--args", f"{ARGS} initrdmem={INITRD_AT},{(tmp_path / 'initrd.img').stat().st_size} " "phone={{phone_home}}")
     node.pxectl("host", "add", "board", "--mac", MAC, "--profile", "local")
     node.pxectl("boot", "once", "board", "tiny")
     machine = lab.machine("board", MAC, "u-boot")
