@@ -4,8 +4,9 @@
 
 #include <errno.h>
 #include <netinet/tcp.h>
-#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 struct sockaddr_in net_address4(uint32_t ip, uint16_t port)
@@ -109,4 +110,20 @@ int net_bind_udp(ipaddr ip, uint16_t *port, unsigned options)
 int net_listen_tcp(ipaddr ip, uint16_t *port, unsigned options, int backlog)
 {
 	return open_bound(SOCK_STREAM, ip, port, options, backlog);
+}
+
+bool net_unix_has_listener(const char *path)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return false;
+	snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+	/* EAGAIN means that the listener's backlog is full. */
+	const bool has_listener =
+		connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 ||
+		errno == EAGAIN;
+	close(fd);
+	return has_listener;
 }

@@ -5,6 +5,7 @@
 #include "proto/base/ip.h"
 
 #include <netinet/in.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 enum net_option {
@@ -38,5 +39,7 @@ struct sockaddr_in net_address4(uint32_t ip, uint16_t port);
  * one family: 0 binds to all IPv4 addresses, IP6_ANY to all IPv6 addresses. */
 int net_bind_udp(ipaddr ip, uint16_t *port, unsigned options);
 int net_listen_tcp(ipaddr ip, uint16_t *port, unsigned options, int backlog);
+/* Whether a process listens on this unix stream socket. It sees a connection that closes at once. */
+bool net_unix_has_listener(const char *path);
 
 #endif

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from conftest import BUILD
 
-from lab import PREFIX, Lab, wait_for
+from lab import PATIENCE, PREFIX, Lab, wait_for
 
 
 @pytest.fixture
@@ -68,3 +68,18 @@ def test_a_cluster_may_begin_with_service_addresses(fresh):
     assert f"the DHCP server identifier is now {PREFIX}.7 instead of {PREFIX}.5" in done.stderr
     done = node.pxectl("cluster", "set", f"service={node.ip}", check=False)
     assert done.returncode != 0 and "the address of node pxe1" in done.stderr
+
+
+def test_a_second_daemon_does_not_take_the_socket_of_the_first():
+    with Lab(f"pxi{os.getpid()}", nodes=2, build=BUILD) as lab:
+        first, second = lab.nodes
+        socket = first.dir / "run" / "api.sock"
+        init(first)
+        second.pxectl("cluster", "init", "--name", "other", "--interface", "eth0", "--data", second.dir / "data", "--socket", socket, "--no-start")
+        first.start()
+        refused = second.exec("timeout", PATIENCE // 2, second.bin / "node" / "pxed", "--dir", second.conf, check=False)
+        assert refused.returncode == 1 and f"{socket} is in use by another pxed" in refused.stderr, refused
+        assert first.json("status")["cluster"] == "lab"
+        first.kill()
+        assert socket.exists()
+        first.start()

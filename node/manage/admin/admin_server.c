@@ -5,6 +5,7 @@
 #include "node/manage/admin/requests/admin_trial.h"
 #include "node/manage/admin/status/admin_limits.h"
 #include "proto/base/mem.h"
+#include "proto/base/net.h"
 #include "proto/base/strbuf.h"
 #include "proto/cred/keyfile.h"
 #include "store/model/state/record.h"
@@ -156,9 +157,13 @@ static int open_ipc(struct admin *admin, const char *path, char *ret_error, size
 		return error_set(-ENAMETOOLONG, ret_error, error_bytes,
 			"%s: the socket path is longer than %zu bytes", path,
 			sizeof admin->socket_path - 1);
+	/* Otherwise, commands for the other node would reach this one, perhaps in another cluster. */
+	if (net_unix_has_listener(path))
+		return error_set(-EADDRINUSE, ret_error, error_bytes,
+			"%s is in use by another pxed; stop that one, or change 'socket' in node.yaml",
+			path);
 	snprintf(admin->socket_path, sizeof admin->socket_path, "%s", path);
-	/* Left by a daemon that was killed; a running one holds the data directory's lock. */
-	unlink(path);
+	unlink(path); /* left by a daemon that was killed */
 	snprintf(endpoint, sizeof endpoint, "ipc://%s", path);
 	result = open_door(admin, ADMIN_DOOR_IPC, endpoint, ret_error, error_bytes);
 	if (result == 0 && chmod(path, 0660) != 0) {
