@@ -7,6 +7,7 @@ Three pxed nodes on a virtual segment; they, their rivals, the clients and the k
 of their rounds the middle one counts.
 
   push   1 GiB that no node has, as one file and as 4 096, until all three nodes have it on their disks; beside three copies by cp, and a sync
+  many   (only if named) a push of 1 GiB in 200 000 files, and the peak memory of pxectl and of the nodes. Each round has a new cluster
   pull   8 000 files, 1 GiB, from the nodes into a directory; beside one copy by cp. Both end with a sync
   http   files in the page cache, fetched over connections that stay open (tests/storm/getters.c), beside nginx, with sendfile and without
   tftp   the same by clients as storm_tftp.h has them, beside atftpd
@@ -17,11 +18,13 @@ Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build. `deploy/in
 import argparse
 import json
 import os
+import re
 import shutil
 import signal
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 from functools import partial
@@ -31,11 +34,12 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
-from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
+from lab import Client, Lab, LabError, Node, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
 GIB = 1 << 30
 PULLED = 8000
+PUSHED_MANY = 200_000
 SERVED = {"large": 64 << 20, "64K": 64 << 10, "4K": 4 << 10, "tftp": 8 << 20}
 MANY = 4096  # files of 16K, as in an installer's repository
 HTTP = [("large", 1), ("large", 64), ("64K", 64), ("4K", 64), ("many", 64)]
@@ -119,6 +123,29 @@ def bench_push(lab: Lab, rounds: int) -> Times:
             for target in targets:
                 shutil.rmtree(target)
     return times
+
+
+def peak_mb(node: Node) -> float:
+    assert node.process is not None
+    peak_kib, = re.findall(r"^VmHWM:\s*(\d+)", Path(f"/proc/{node.process.pid}/status").read_text(encoding="utf-8"), re.M)
+    return int(peak_kib) * 1024 / 1e6
+
+
+def bench_many(build: str | None, rounds: int) -> None:
+    times, memory = Times("s"), Times("MB")
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
+        source, usage = Path(folder) / "many", Path(folder) / "usage"
+        make_tree(source, PUSHED_MANY)
+        for _ in range(rounds):
+            with Lab("pxbmany", nodes=3, build=build) as lab:
+                lab.form()
+                node = lab.nodes[0]
+                push = ["time", "-f", "%M", "-o", usage, lab.bin / "ctl" / "pxectl", "--dir", node.conf, "image", "push", "many", source]
+                times.add(f"push, {PUSHED_MANY} files", "pxecluster", seconds_of(partial(node.exec, *push, timeout=3600)))
+                memory.add("peak of pxectl", "pxecluster", int(usage.read_text(encoding="ascii")) * 1024 / 1e6)
+                memory.add("highest peak of a node", "pxecluster", max(map(peak_mb, lab.nodes)))
+    times.show()
+    memory.show()
 
 
 def bench_pull(lab: Lab, rounds: int) -> Times:
@@ -245,7 +272,11 @@ def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     lab = Lab("pxbfile", nodes=3, build=options.build)
     try:
-        bench(lab, options.what.split(","), options.rounds, options.seconds)
+        what = options.what.split(",")
+        if "many" in what:
+            bench_many(options.build, options.rounds)
+        if what != ["many"]:
+            bench(lab, what, options.rounds, options.seconds)
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
         return 1
