@@ -104,7 +104,7 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_MEMBER ||
 		key[0] == RECORD_SUBNET || key[0] == RECORD_PLACE)
 		confine_follow(daemon->confine, replica_model(daemon->replica));
-	if (is_all || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS)
+	if (is_all || key[0] == RECORD_SUBNET)
 		daemon_network_follow_ip6(daemon);
 	if (daemon->syslog != NULL && (is_all || key[0] == RECORD_SETTINGS))
 		syslog_server_follow_settings(daemon->syslog);

@@ -200,14 +200,19 @@ static bool is_enabled(const struct syslog_server *server)
 	return settings != NULL && toggle_is_on(settings->syslog, DEFAULT_SYSLOG);
 }
 
+static int follow_udp6(struct syslog_server *server)
+{
+	if (server->address6 == 0 || !is_enabled(server))
+		stop_listening(&server->listener6);
+	else if (server->listener6 == NULL)
+		return listen_on(server, server->address6, &server->listener6);
+	return 0;
+}
+
 int syslog_server_set_ip6(struct syslog_server *server, ipaddr address)
 {
 	server->address6 = address;
-	if (address == 0 || !is_enabled(server))
-		stop_listening(&server->listener6);
-	else if (server->listener6 == NULL)
-		return listen_on(server, address, &server->listener6);
-	return 0;
+	return follow_udp6(server);
 }
 
 static bool is_due(struct attempts *attempts)
@@ -280,6 +285,7 @@ void syslog_server_follow_settings(struct syslog_server *server)
 	bool is_on = is_enabled(server);
 
 	follow_udp4(server, is_on);
+	(void)follow_udp6(server); /* the next syslog_server_set_ip6() reports a failure */
 	follow_tcp(server, false, is_on);
 	follow_tcp(server, true, is_on && server->address6 != 0);
 }
