@@ -167,6 +167,12 @@ class Node:
     def alive(self):
         return self.process is not None and self.process.poll() is None
 
+    def memory_bytes(self, field: str = "VmRSS") -> int:
+        """Returns a memory field of the daemon's /proc/PID/status, such as VmHWM or RssAnon."""
+        assert self.process is not None
+        status = Path(f"/proc/{self.process.pid}/status").read_text(encoding="utf-8")
+        return int(status.split(f"\n{field}:")[1].split()[0]) * 1024
+
     def limit(self, *options, **kwargs):
         """Runs prlimit on the process, as its user: root would need CAP_SYS_RESOURCE, which containers lack."""
         assert self.process is not None

@@ -18,7 +18,6 @@ Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build. `deploy/in
 import argparse
 import json
 import os
-import re
 import shutil
 import signal
 import statistics
@@ -34,7 +33,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
-from lab import Client, Lab, LabError, Node, remove, run, wait_for  # noqa: E402
+from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
 GIB = 1 << 30
@@ -125,12 +124,6 @@ def bench_push(lab: Lab, rounds: int) -> Times:
     return times
 
 
-def peak_mb(node: Node) -> float:
-    assert node.process is not None
-    peak_kib, = re.findall(r"^VmHWM:\s*(\d+)", Path(f"/proc/{node.process.pid}/status").read_text(encoding="utf-8"), re.M)
-    return int(peak_kib) * 1024 / 1e6
-
-
 def bench_many(build: str | None, rounds: int) -> None:
     times, memory = Times("s"), Times("MB")
     with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
@@ -143,7 +136,7 @@ def bench_many(build: str | None, rounds: int) -> None:
                 push = ["time", "-f", "%M", "-o", usage, lab.bin / "ctl" / "pxectl", "--dir", node.conf, "image", "push", "many", source]
                 times.add(f"push, {PUSHED_MANY} files", "pxecluster", seconds_of(partial(node.exec, *push, timeout=3600)))
                 memory.add("peak of pxectl", "pxecluster", int(usage.read_text(encoding="ascii")) * 1024 / 1e6)
-                memory.add("highest peak of a node", "pxecluster", max(map(peak_mb, lab.nodes)))
+                memory.add("highest peak of a node", "pxecluster", max(one.memory_bytes("VmHWM") for one in lab.nodes) / 1e6)
     times.show()
     memory.show()
 

@@ -143,12 +143,7 @@ class Many(Ours):
 
     def memory(self) -> list[tuple[float, float]]:
         """Of each node, MB: its own, and all that is counted as resident."""
-        found = []
-        for node in self.lab.nodes:
-            lines = Path(f"/proc/{node.process.pid}/status").read_text(encoding="utf-8").splitlines()
-            kb = {line.split(":")[0]: int(line.split()[1]) for line in lines if line.startswith("Rss") or line.startswith("VmRSS")}
-            found.append((kb["RssAnon"] * 1024 / 1e6, kb["VmRSS"] * 1024 / 1e6))
-        return found
+        return [(node.memory_bytes("RssAnon") / 1e6, node.memory_bytes() / 1e6) for node in self.lab.nodes]
 
     def start_one(self) -> float:
         """Seconds until a node that was killed tells that it serves again."""

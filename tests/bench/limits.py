@@ -53,11 +53,6 @@ def proc_of(node: Node) -> Path:
     return Path(f"/proc/{node.process.pid}")
 
 
-def memory_mb(node: Node) -> dict[str, int]:
-    lines = (proc_of(node) / "status").read_text(encoding="utf-8").splitlines()
-    return {line.split(":")[0]: int(line.split()[1]) * 1024 // 10**6 for line in lines if line.startswith(("RssAnon", "VmRSS", "VmHWM"))}
-
-
 def cpu_s(node: Node) -> float:
     return sum(int((thread / "schedstat").read_text(encoding="ascii").split()[0]) for thread in (proc_of(node) / "task").iterdir()) / 1e9
 
@@ -119,8 +114,8 @@ class Bench:
         self.pxectl(f"apply -f {file} --yes {options}", title=title)
 
     def report_memory(self, when: str, node: Node) -> None:
-        found = memory_mb(node)
-        print(f"memory {when}: {found['RssAnon']} MB private, {found['VmRSS']} MB resident, at most {found['VmHWM']} MB", flush=True)
+        private, resident, peak = (node.memory_bytes(field) // 10**6 for field in ("RssAnon", "VmRSS", "VmHWM"))
+        print(f"memory {when}: {private} MB private, {resident} MB resident, at most {peak} MB", flush=True)
 
     def idle(self) -> None:
         with self.operation("idle, with the metrics refresh and the leader's tasks"):

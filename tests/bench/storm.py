@@ -29,7 +29,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
 from conftest import configure_big_lab  # noqa: E402
-from crowd import Storm, add_crowd, memory_kb, push_files  # noqa: E402
+from crowd import Storm, add_crowd, push_files  # noqa: E402
 from lab import Lab, LabError, Node, spawn, wait_for  # noqa: E402
 from storm_reports import misreports, shares, warnings  # noqa: E402
 
@@ -97,7 +97,7 @@ def run_storm(lab: Lab, options: argparse.Namespace, service: int) -> list[str]:
     time.sleep(STALL_S)
     faults += webhook_faults(lab, lab.dir / "webhook.jsonl", options.machines)
     print("  CPU time of the nodes:", ", ".join(f"{cpu_seconds(node) - then:.1f} s" for node, then in zip(lab.nodes, before)))
-    print("  resident memory:", ", ".join(f"{memory_kb(node) / 1000:.0f} MB" for node in lab.nodes))
+    print("  resident memory:", ", ".join(f"{node.memory_bytes() / 1e6:.0f} MB" for node in lab.nodes))
     return faults + [text for node in lab.nodes for text in misreports(node, options.machines)]
 
 

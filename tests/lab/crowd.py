@@ -88,9 +88,3 @@ class Storm:
             self.process.kill()
         self.process.wait()
         self.reader.join()
-
-
-def memory_kb(node):
-    """Resident memory of the node's daemon."""
-    with open(f"/proc/{node.process.pid}/status") as status:
-        return int(next(line.split()[1] for line in status if line.startswith("VmRSS")))

@@ -28,11 +28,6 @@ print(json.dumps(list(ThreadPoolExecutor(48).map(patch, range(48)))))
 HEADROOM_BYTES = 160 << 20  # two parsed bodies of empty objects would exceed it
 
 
-def data_bytes(pid):
-    with open(f"/proc/{pid}/status", encoding="utf-8") as status:
-        return int(status.read().split("VmData:")[1].split()[0]) << 10
-
-
 def test_no_role_exhausts_a_node_that_has_a_memory_cap(healthy, client, tools):  # noqa: F811
     node, file = healthy.nodes[0], client.dir / "body"
     node.pxectl("host", "add", "big", "--mac", "52:54:00:5e:00:01")
@@ -41,7 +36,7 @@ def test_no_role_exhausts_a_node_that_has_a_memory_cap(healthy, client, tools): 
         file.write_text(json.dumps(body, separators=(",", ":")))
         return set(json.loads(client.run(sys.executable, "-c", FLOOD, node.ip, tools[role].ca, tools[role].header, file, timeout=300).stdout))
 
-    node.limit(f"--data={data_bytes(node.process.pid) + HEADROOM_BYTES}:")
+    node.limit(f"--data={node.memory_bytes('VmData') + HEADROOM_BYTES}:")
     try:
         assert flood("viewer", {"options": [{}] * 349000}) == {403}
         assert flood("operator", {"options": [{}] * 349000}) - {503} == {413}

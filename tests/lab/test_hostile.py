@@ -52,7 +52,7 @@ def steady(segment):
 
 
 def resident(node):
-    return int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{node.process.pid}/status").read_text())[1]) // 1024
+    return node.memory_bytes() >> 20
 
 
 def descriptors(node):

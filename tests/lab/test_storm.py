@@ -10,7 +10,7 @@ import history
 import pytest
 from chaos import Capture
 from conftest import big_lab
-from crowd import FILES, Storm, add_crowd, memory_kb, push_files
+from crowd import FILES, Storm, add_crowd, push_files
 
 from lab import wait_for
 
@@ -86,14 +86,14 @@ def test_a_byte_that_is_wrong_fails_a_machine(lab, crowd):
 
 @pytest.mark.full
 def test_all_boot(lab, crowd):
-    before = {node.name: memory_kb(node) for node in lab.nodes}
+    before = {node.name: node.memory_bytes() // 1024 for node in lab.nodes}
     capture, storm = Capture(lab, [crowd.name]), Storm(lab, crowd, MACHINES, START_OVER_S)
     try:
         check(lab, storm, capture)
     finally:
         storm.close()
         capture.close()
-    after = {node.name: memory_kb(node) for node in lab.nodes}
+    after = {node.name: node.memory_bytes() // 1024 for node in lab.nodes}
     print("resident kB of the daemons before and after:", before, after)
     assert all(after[name] - before[name] < GROWN_KB for name in before), (before, after)
 
@@ -122,4 +122,4 @@ def test_all_boot_while_a_holder_and_the_leader_are_killed(lab, crowd):
                 node.start()
     lab.wait_serving()
     lab.wait_equal()
-    print("resident kB of the daemons at the end:", {node.name: memory_kb(node) for node in lab.nodes})
+    print("resident kB of the daemons at the end:", {node.name: node.memory_bytes() // 1024 for node in lab.nodes})
