@@ -418,8 +418,25 @@ static bool tries_other_family(const struct timeline_boot *boot, const Pxe__Even
 	       boot->firmware_tried[!is_by_ip6(event)] && !boot->firmware_tried[is_by_ip6(event)];
 }
 
+/* The timestamps of two nodes cannot order events that are close together. A DISCOVER that the boot
+ * still lacks is then taken to precede the other node's step. */
+static bool was_overtaken(const struct timeline *timeline, const struct timeline_boot *boot,
+	const Pxe__Event *discover, bool is_ipxe)
+{
+	const struct timeline_step *step = timeline_first(timeline, boot), *last = NULL;
+
+	if (discover->at_ms > boot->newest_ms + TIMELINE_SKEW_MS)
+		return false;
+	for (; step != NULL; last = step, step = timeline_next(timeline, step))
+		if (step->kind == discover->kind && (strcmp(step->text, "iPXE") == 0) == is_ipxe)
+			return false;
+	return last != NULL &&
+	       strcmp(timeline_node_name(timeline, last->node), discover->node) != 0;
+}
+
 /* Does firmware, or an iPXE that it has loaded, begin here? */
-static bool begins(const struct timeline_boot *boot, const Pxe__Event *event)
+static bool begins(
+	const struct timeline *timeline, const struct timeline_boot *boot, const Pxe__Event *event)
 {
 	bool is_ipxe = strcmp(event->text, "iPXE") == 0;
 
@@ -435,7 +452,8 @@ static bool begins(const struct timeline_boot *boot, const Pxe__Event *event)
 	if (tries_other_family(boot, event) || (is_by_ip6(event) && event->arch == 0 && !is_ipxe))
 		return false;
 	return event->at_ms >= boot->newest_ms &&
-	       boot->rank > (is_ipxe ? (unsigned)RANK_LOADER : (unsigned)RANK_ADDRESS);
+	       boot->rank > (is_ipxe ? (unsigned)RANK_LOADER : (unsigned)RANK_ADDRESS) &&
+	       !was_overtaken(timeline, boot, event, is_ipxe);
 }
 
 /* A transfer's path without the reason behind it. */
@@ -674,7 +692,7 @@ const struct timeline_boot *timeline_step(
 	if (!concerns_boots(event) || event->mac.len > sizeof boot->mac)
 		return NULL;
 	boot = boot_of_event(timeline, event);
-	if (event->mac.len > 0 && begins(boot, event)) {
+	if (event->mac.len > 0 && begins(timeline, boot, event)) {
 		if (boot != NULL)
 			replace(timeline, boot);
 		boot = begin(timeline, event);

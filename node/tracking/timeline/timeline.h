@@ -32,7 +32,8 @@
 #define TIMELINE_POOL       (32 * STORM_MACHINES) /* steps of all boots; one has about 20 */
 #define TIMELINE_NODES      32                    /* names of nodes; of more, steps say none */
 #define TIMELINE_TEXT_BYTES 112
-#define TIMELINE_RANKS      7 /* how far a boot may come: timeline_rank_name() */
+#define TIMELINE_RANKS      7  /* how far a boot may come: timeline_rank_name() */
+#define TIMELINE_SKEW_MS    20 /* by which the cluster time of two nodes is assumed to differ */
 #define TIMELINE_AGAIN_MS   60000
 #define TIMELINE_EARLY_MS   30000  /* silence before the kernel was fetched: stalled */
 #define TIMELINE_LATE_MS    600000 /* after it, and while a transfer runs */

@@ -101,6 +101,33 @@ static void boot_all(struct timeline *timeline, uint64_t at_ms)
 	tell(timeline, at_ms + 4100, K(HTTP_DONE), S(INITRD), "debian12/initrd.img");
 }
 
+/* pxe1 answers DHCP. pxe3 serves the loader and, at 2000 ms, the script. Returns the number of boots
+ * after a DISCOVER of iPXE that arrives last. */
+static unsigned boots_after_discover(const char *node, uint64_t at_ms, bool is_second)
+{
+	struct timeline *timeline = timeline_new();
+
+	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
+	tell_of(timeline, 1, "pxe3", 1100, K(TFTP_DONE), S(LOADER), "ipxe/snponly.efi");
+	if (is_second)
+		tell(timeline, 1900, K(DHCP_DISCOVER), S(NONE), "iPXE");
+	tell_of(timeline, 1, "pxe3", 2000, K(TFTP_START), S(SCRIPT), "boot.ipxe");
+	tell_of(timeline, 1, node, at_ms, K(DHCP_DISCOVER), S(NONE), "iPXE");
+	unsigned count = boots_of(timeline);
+	timeline_free(timeline);
+	return count;
+}
+
+static void a_discover_that_another_nodes_step_overtook_is_no_restart(void **state)
+{
+	(void)state;
+	assert_int_equal(boots_after_discover("pxe1", 2000, false), 1);
+	assert_int_equal(boots_after_discover("pxe1", 2000 + TIMELINE_SKEW_MS, false), 1);
+	assert_int_equal(boots_after_discover("pxe1", 2001 + TIMELINE_SKEW_MS, false), 2);
+	assert_int_equal(boots_after_discover("pxe3", 2000, false), 2);
+	assert_int_equal(boots_after_discover("pxe1", 2000, true), 2);
+}
+
 static Pxe__BootState state_after_silence(const char *first_script, Pxe__EventKind last)
 {
 	struct timeline *timeline = timeline_new();
@@ -583,6 +610,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_the_system_does_leaves_the_profile_that_was_booted),
+		cmocka_unit_test(a_discover_that_another_nodes_step_overtook_is_no_restart),
 		cmocka_unit_test(a_system_that_was_chosen_in_the_menu_may_wait_for_its_user),
 		cmocka_unit_test(a_boot_goes_from_discover_to_the_systems_report),
 		cmocka_unit_test(firmware_that_begins_again_replaces_what_ran),
