@@ -173,6 +173,12 @@ class Node:
         status = Path(f"/proc/{self.process.pid}/status").read_text(encoding="utf-8")
         return int(status.split(f"\n{field}:")[1].split()[0]) * 1024
 
+    def cpu_seconds(self) -> float:
+        """Returns the CPU time of the daemon's current threads."""
+        assert self.process is not None
+        threads = Path(f"/proc/{self.process.pid}/task").iterdir()
+        return sum(int((thread / "schedstat").read_text(encoding="ascii").split()[0]) for thread in threads) / 1e9
+
     def limit(self, *options, **kwargs):
         """Runs prlimit on the process, as its user: root would need CAP_SYS_RESOURCE, which containers lack."""
         assert self.process is not None

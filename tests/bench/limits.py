@@ -47,16 +47,6 @@ SECRET_VALUES = 1000
 UNKNOWN = 400_000  # machines from this number on have no host and no lease
 
 
-def proc_of(node: Node) -> Path:
-    if node.process is None:
-        raise LabError(f"{node.name} is not running")
-    return Path(f"/proc/{node.process.pid}")
-
-
-def cpu_s(node: Node) -> float:
-    return sum(int((thread / "schedstat").read_text(encoding="ascii").split()[0]) for thread in (proc_of(node) / "task").iterdir()) / 1e9
-
-
 class Bench:
     def __init__(self, lab: Lab) -> None:
         self.lab, self.site = lab, LimitsSite(lab)
@@ -273,10 +263,10 @@ def measure_groups(build: Path) -> bool:
     for turn, count in enumerate(list(costs) * ROUNDS):
         file.write_text(json.dumps({"version": 1, "name": "groups", "groups": [group(number) for number in range(count)]}), encoding="utf-8")
         node.pxectl("apply", "-f", file, "--prune", "--yes")
-        before = cpu_s(node)
+        before = node.cpu_seconds()
         done = ours.client.run(build / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", "600", "--in-flight", "250",
                                "--clients", str(ROUND_CLIENTS), "--first", str(1 + turn * ROUND_CLIENTS), timeout=660)
-        costs[count].append((cpu_s(node) - before) / ROUND_CLIENTS * 1e6)
+        costs[count].append((node.cpu_seconds() - before) / ROUND_CLIENTS * 1e6)
         if json.loads(done.stdout)["failed"] > 0:
             raise LabError(f"clients got no lease: {done.stdout}")
     without, with_groups = (statistics.median(values) for values in costs.values())

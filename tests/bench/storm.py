@@ -18,7 +18,6 @@ they reach the machines through a gateway instead, and need no entries.
 import argparse
 import collections
 import json
-import os
 import signal
 import subprocess
 import sys
@@ -30,7 +29,7 @@ sys.path[:0] = [str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
 from conftest import configure_big_lab  # noqa: E402
 from crowd import Storm, add_crowd, push_files  # noqa: E402
-from lab import Lab, LabError, Node, spawn, wait_for  # noqa: E402
+from lab import Lab, LabError, spawn, wait_for  # noqa: E402
 from storm_reports import misreports, shares, warnings  # noqa: E402
 
 STALL_S = 35  # TIMELINE_EARLY_MS, and a margin
@@ -65,12 +64,6 @@ def add_service_addresses(lab: Lab, count: int) -> None:
     lab.nodes[0].pxectl("health", "--wait")
 
 
-def cpu_seconds(node: Node) -> float:
-    assert node.process is not None
-    words = Path(f"/proc/{node.process.pid}/stat").read_text(encoding="utf-8").rsplit(") ", 1)[1].split()
-    return (int(words[11]) + int(words[12])) / os.sysconf("SC_CLK_TCK")
-
-
 def run_storm(lab: Lab, options: argparse.Namespace, service: int) -> list[str]:
     """Prints the figures, and returns the faults."""
     configure_big_lab(lab)
@@ -79,7 +72,7 @@ def run_storm(lab: Lab, options: argparse.Namespace, service: int) -> list[str]:
     add_webhook(lab, lab.dir / "webhook.jsonl")
     crowd = add_crowd(lab, routed=options.routed)
     faults: list[str] = []
-    before = [cpu_seconds(node) for node in lab.nodes]
+    before = [node.cpu_seconds() for node in lab.nodes]
     with Storm(lab, crowd, options.machines, options.over) as storm:
         while storm.process.poll() is None:
             faults += [f"during the storm, {text}" for node in lab.nodes for text in warnings(node)]
@@ -96,7 +89,7 @@ def run_storm(lab: Lab, options: argparse.Namespace, service: int) -> list[str]:
         faults.append("the shares are uneven")
     time.sleep(STALL_S)
     faults += webhook_faults(lab, lab.dir / "webhook.jsonl", options.machines)
-    print("  CPU time of the nodes:", ", ".join(f"{cpu_seconds(node) - then:.1f} s" for node, then in zip(lab.nodes, before)))
+    print("  CPU time of the nodes:", ", ".join(f"{node.cpu_seconds() - then:.1f} s" for node, then in zip(lab.nodes, before)))
     print("  resident memory:", ", ".join(f"{node.memory_bytes() / 1e6:.0f} MB" for node in lab.nodes))
     return faults + [text for node in lab.nodes for text in misreports(node, options.machines)]
 

@@ -405,10 +405,16 @@ static bool is_by_ip6(const Pxe__Event *event)
 	return event->ip.len == IP_BYTES_MAX;
 }
 
+/* The text of a DHCP event or step names the client's program. */
+static bool names_ipxe(const char *text)
+{
+	return strcmp(text, "iPXE") == 0;
+}
+
 static bool is_firmware_start(const Pxe__Event *event)
 {
 	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && event->arch != 0 &&
-	       strcmp(event->text, "iPXE") != 0;
+	       !names_ipxe(event->text);
 }
 
 /* UEFI tries PXEv6 when PXEv4 has failed or its boot loader has exited, or the other way round. */
@@ -428,7 +434,7 @@ static bool was_overtaken(const struct timeline *timeline, const struct timeline
 	if (discover->at_ms > boot->newest_ms + TIMELINE_SKEW_MS)
 		return false;
 	for (; step != NULL; last = step, step = timeline_next(timeline, step))
-		if (step->kind == discover->kind && (strcmp(step->text, "iPXE") == 0) == is_ipxe)
+		if (step->kind == discover->kind && names_ipxe(step->text) == is_ipxe)
 			return false;
 	return last != NULL &&
 	       strcmp(timeline_node_name(timeline, last->node), discover->node) != 0;
@@ -438,7 +444,7 @@ static bool was_overtaken(const struct timeline *timeline, const struct timeline
 static bool begins(
 	const struct timeline *timeline, const struct timeline_boot *boot, const Pxe__Event *event)
 {
-	bool is_ipxe = strcmp(event->text, "iPXE") == 0;
+	bool is_ipxe = names_ipxe(event->text);
 
 	if (event->kind != PXE__EVENT_KIND__EVENT_DHCP_DISCOVER) {
 		/* Of a machine whose beginning nobody has told us. */
@@ -614,7 +620,7 @@ static void follow(struct timeline *timeline, struct timeline_boot *boot, const 
 		event_text_clean(event->host, boot->host, sizeof boot->host);
 	if (names_profile(boot, event))
 		event_text_clean(event->profile, boot->profile, sizeof boot->profile);
-	if (event->arch != 0 && (boot->arch == 0 || strcmp(event->text, "iPXE") != 0))
+	if (event->arch != 0 && (boot->arch == 0 || !names_ipxe(event->text)))
 		boot->arch = event->arch;
 	/* What a DISCOVER or REQUEST asks for is a wish. */
 	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
