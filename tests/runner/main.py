@@ -28,7 +28,7 @@ RELEASE_PASSED = BUILD / "release-passed"  # deploy/release requires it
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/run", formatter_class=argparse.RawDescriptionHelpFormatter,
-                                     description="Without options: the short run, at most 12 minutes on two cores.",
+                                     description="Without options: the short run, which CI uses.",
                                      epilog="stages:\n" + "\n".join(f"{name:9} {what}" for name, what in STAGES.items()))
     parser.add_argument("words", nargs="*", metavar="STAGE|PATTERN",
                         help="only these stages, and the tests of --full that have a pattern in their name; * stands for any text")
