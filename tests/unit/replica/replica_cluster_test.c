@@ -648,6 +648,15 @@ static bool is_swept(struct cluster *cluster, void *ctx)
 	return model_lease_count(replica_model(cluster->node[0].replica)) == 0;
 }
 
+/* A node can prove how long it was stopped only from this record, which it writes in a tick. */
+static bool has_stored_its_clock(struct cluster *cluster, void *ctx)
+{
+	uint8_t value[64];
+	size_t bytes;
+	(void)ctx;
+	return kv_meta_get(cluster->node[0].kv, "clock", value, sizeof value, &bytes) == 0;
+}
+
 static void test_what_has_run_out_is_swept(void **state)
 {
 	struct cluster cluster;
@@ -669,10 +678,14 @@ static void test_what_has_run_out_is_swept(void **state)
 		cluster_do(&cluster, &cluster.node[0], &command, &result), REPLICA_APPLIED);
 	assert_int_equal(result.verdict, PXE__VERDICT__VERDICT_OK);
 	assert_int_equal(model_lease_count(replica_model(cluster.node[0].replica)), 1);
+	uint64_t offered_ms = model_stamp_ms(replica_model(cluster.node[0].replica));
+	cluster_wait(&cluster, has_stored_its_clock, NULL, "the clock is stored");
 	node_stop(&cluster.node[0]);
 	cluster.node[0].env = &env; /* an hour later */
 	cluster_restart(&cluster, 0);
 	cluster_wait(&cluster, is_swept, NULL, "the offer that ran out is gone");
+	/* The offer expired during that hour, and not while the test was waiting. */
+	assert_true(model_stamp_ms(replica_model(cluster.node[0].replica)) >= offered_ms + 3500000);
 	cluster_close(&cluster);
 }
 
