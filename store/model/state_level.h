@@ -9,7 +9,8 @@
  *   | 1     | 0.1.0   | all that it did, with the words of its refusals, which are stored
  *   | 2     | 0.2.0   | the names below with that value
  *   | 3     | 0.3.0   | the names below with that value
- *   | 4     | 0.4.0   | not released yet: every further change to `apply` goes here
+ *   | 4     | 0.4.0   | the names below with that value
+ *   | 5     | 0.5.0   | not released yet: every further change to `apply` goes here
  *
  * Behind a level goes whatever changes a record or a verdict: choice of addresses, defaults,
  * limits, checks, names, order, words that are stored, and corrections of faults. It is one

@@ -19,7 +19,8 @@ static void test_each_level_has_a_release(void **state)
 		{2, "0.2.0", "0.2.0 or newer"},
 		{3, "0.3.0", "0.3.0 or newer"},
 		{4, "0.4.0", "0.4.0 or newer"},
-		{5, "a newer version", "a newer version"},
+		{5, "0.5.0", "0.5.0 or newer"},
+		{6, "a newer version", "a newer version"},
 		{UINT32_MAX, "a newer version", "a newer version"},
 	};
 
@@ -29,7 +30,7 @@ static void test_each_level_has_a_release(void **state)
 		assert_string_equal(rule_level_needs(cases[i].level), cases[i].needs);
 	}
 	/* A build for tests of upgrades knows one more. */
-	assert_true(rule_level_max() == 4 || rule_level_max() == 5);
+	assert_true(rule_level_max() == 5 || rule_level_max() == 6);
 }
 
 int main(void)
