@@ -486,7 +486,7 @@ static void advise(const struct boot_vars *vars, const char *what,
 	}
 }
 
-static int render(const struct boot_vars *vars, bool is_for_loader, const char *what,
+static int render(const struct boot_vars *vars, enum template_use use, const char *what,
 	const char *text, char **ret_text, size_t *ret_bytes, char *ret_error, size_t error_bytes)
 {
 	/* The values are only read. */
@@ -498,8 +498,8 @@ static int render(const struct boot_vars *vars, bool is_for_loader, const char *
 
 	assert(vars != NULL && what != NULL && text != NULL && ret_text != NULL);
 	assert(ret_error != NULL && error_bytes > 0);
-	err = (is_for_loader ? template_render_for_loader : template_render)(
-		text, &values, ret_text, &bytes, &place, reason, sizeof reason);
+	err = template_render_for(
+		use, text, &values, ret_text, &bytes, &place, reason, sizeof reason);
 	if (err != 0) {
 		advise(vars, what, &place, reason, ret_error, error_bytes);
 		return err;
@@ -512,7 +512,8 @@ static int render(const struct boot_vars *vars, bool is_for_loader, const char *
 int boot_vars_render(const struct boot_vars *vars, const char *what, const char *text,
 	char **ret_text, size_t *ret_bytes, char *ret_error, size_t error_bytes)
 {
-	return render(vars, true, what, text, ret_text, ret_bytes, ret_error, error_bytes);
+	return render(
+		vars, TEMPLATE_LOADER, what, text, ret_text, ret_bytes, ret_error, error_bytes);
 }
 
 /* Heap. */
@@ -538,8 +539,8 @@ int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template 
 	int err;
 
 	snprintf(what, sizeof what, "template %.80s", template->name);
-	err = render(vars, false, what, is_windows ? converted : template->text, ret_text, NULL,
-		ret_error, error_bytes);
+	err = render(vars, template_use_of_file(template->name, template->text), what,
+		is_windows ? converted : template->text, ret_text, NULL, ret_error, error_bytes);
 	free(converted);
 	return err;
 }

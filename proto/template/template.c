@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,7 +40,7 @@ struct scanner {
 	const char *at;
 	bool at_line_start;          /* nothing but `at` onwards stands on its line */
 	bool has_filters;            /* false: '|' is an error */
-	bool is_for_loader;          /* see template_render_for_loader() */
+	enum template_use use;       /* of the result */
 	struct template_place place; /* of `at` */
 	char open[TEMPLATE_DELIMITER_MAX + 1], close[TEMPLATE_DELIMITER_MAX + 1];
 	char *error;
@@ -411,8 +412,8 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 		snprintf(scanner->error, scanner->error_bytes, "{{%s}} is not defined", name);
 		return -ENOENT;
 	}
-	if (template_name_fact(name) != NULL &&
-		!template_filter_keeps_spaces(token->filter, scanner->is_for_loader))
+	if (template_name_fact(name) != NULL && scanner->use != TEMPLATE_FILE &&
+		!template_filter_keeps_spaces(token->filter, scanner->use == TEMPLATE_LOADER))
 		return put_as_word(scanner, output, token->filter, value);
 	if (token->filter == NULL)
 		return put(scanner, output, value, strlen(value));
@@ -454,9 +455,18 @@ static int fill_in(struct scanner *scanner, struct strbuf *output,
 	return err != 0 ? err : check_closed(scanner, &sections, ret_place);
 }
 
-static int render(const char *text, bool is_for_loader, const struct template_values *values,
-	char **ret_text, size_t *ret_bytes, struct template_place *ret_place, char *ret_error,
-	size_t error_bytes)
+enum template_use template_use_of_file(const char *name, const char *text)
+{
+	const bool is_for_loader = strncmp(text, "#!ipxe", strlen("#!ipxe")) == 0 ||
+				   fnmatch("grub*.cfg", name, FNM_CASEFOLD) == 0 ||
+				   fnmatch("*cmdline.txt", name, FNM_CASEFOLD) == 0;
+
+	return is_for_loader ? TEMPLATE_LOADER_FILE : TEMPLATE_FILE;
+}
+
+int template_render_for(enum template_use use, const char *text,
+	const struct template_values *values, char **ret_text, size_t *ret_bytes,
+	struct template_place *ret_place, char *ret_error, size_t error_bytes)
 {
 	struct scanner scanner;
 	struct strbuf output = {0};
@@ -467,7 +477,7 @@ static int render(const char *text, bool is_for_loader, const struct template_va
 	*ret_text = NULL;
 	*ret_bytes = 0;
 	scanner_init(&scanner, text, ret_error, error_bytes);
-	scanner.is_for_loader = is_for_loader;
+	scanner.use = use;
 	err = fill_in(&scanner, &output, values, ret_place);
 	if (err == 0) {
 		*ret_bytes = output.bytes;
@@ -480,12 +490,6 @@ static int render(const char *text, bool is_for_loader, const struct template_va
 int template_render(const char *text, const struct template_values *values, char **ret_text,
 	size_t *ret_bytes, struct template_place *ret_place, char *ret_error, size_t error_bytes)
 {
-	return render(text, false, values, ret_text, ret_bytes, ret_place, ret_error, error_bytes);
-}
-
-int template_render_for_loader(const char *text, const struct template_values *values,
-	char **ret_text, size_t *ret_bytes, struct template_place *ret_place, char *ret_error,
-	size_t error_bytes)
-{
-	return render(text, true, values, ret_text, ret_bytes, ret_place, ret_error, error_bytes);
+	return template_render_for(TEMPLATE_FILE, text, values, ret_text, ret_bytes, ret_place,
+		ret_error, error_bytes);
 }

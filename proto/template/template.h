@@ -6,7 +6,7 @@
  * other delimiters. Names may have dots ("vars.disk"). A tag that stands alone on its line takes
  * the line with it, but for values. An undefined value is an error, an undefined name of a section
  * is none. ${...} is left alone: it belongs to iPXE and GRUB. {{x|filter}} quotes the value
- * (template_filter.h). A machine's own text, {{hw.x}}, has '_' for spaces unless a filter quotes it.
+ * (template_filter.h).
  */
 #ifndef PROTO_TEMPLATE_TEMPLATE_H
 #define PROTO_TEMPLATE_TEMPLATE_H
@@ -51,9 +51,21 @@ bool template_is_true(const char *value);
  * and reason; then *ret_text is NULL. */
 int template_render(const char *text, const struct template_values *values, char **ret_text,
 	size_t *ret_bytes, struct template_place *ret_place, char *ret_error, size_t error_bytes);
-/* The same for kernel arguments and the scripts of boot loaders, where few filters quote a space. */
-int template_render_for_loader(const char *text, const struct template_values *values,
-	char **ret_text, size_t *ret_bytes, struct template_place *ret_place, char *ret_error,
-	size_t error_bytes);
+
+/* What reads the result. In text for a boot loader or the kernel, a space begins another argument, so
+ * a value that a machine has reported, {{hw.x}}, has '_' for its spaces. */
+enum template_use {
+	TEMPLATE_FILE,        /* spaces stay */
+	TEMPLATE_LOADER_FILE, /* they stay only with a filter */
+	TEMPLATE_LOADER, /* a profile's arguments and scripts: only with a filter that quotes them */
+};
+
+/* The use of a profile's template file. Loader files are iPXE scripts, grub*.cfg and a Raspberry
+ * Pi's cmdline.txt. */
+enum template_use template_use_of_file(const char *name, const char *text);
+/* As template_render(), which is for TEMPLATE_FILE. */
+int template_render_for(enum template_use use, const char *text,
+	const struct template_values *values, char **ret_text, size_t *ret_bytes,
+	struct template_place *ret_place, char *ret_error, size_t error_bytes);
 
 #endif

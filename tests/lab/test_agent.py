@@ -290,6 +290,21 @@ def send(node, client, **changes):
     return wait_for("the cluster to take the report", reply)
 
 
+def test_inventory_values_keep_their_spaces_except_in_text_for_a_loader(node, client, tmp_path):
+    texts = {"post.sh": "{{hw.vendor}}\n", "cmdline.txt": "v={{hw.vendor}}\n", "next": "#!ipxe\nimgargs vmlinuz v={{hw.vendor}}\n"}
+    for name, text in texts.items():
+        (tmp_path / name).write_text(text)
+    node.pxectl("profile", "add", "spaces", "--image", "agent", "--kernel", "vmlinuz", "--args", "v={{hw.vendor}}",
+                *(f"--template={name}={tmp_path / name}" for name in texts))
+    node.pxectl("group", "add", "spaces", "--match", "hardware=vendor=Dell*", "--profile", "spaces")
+    assert client.udhcpc()
+    assert send(node, client, vendor="Dell Inc.") == "ok\n"
+    wait_for("the machine to match", lambda: "v=Dell_Inc." in script(client, node, client.mac))
+    assert [get(client, node, f"t/{client.mac}/{name}") for name in texts] == [
+        "Dell Inc.\n", "v=Dell_Inc.\n", "#!ipxe\nimgargs vmlinuz v=Dell_Inc.\n"]
+    node.pxectl("group", "remove", "spaces")
+
+
 def test_only_a_requested_inventory_changes_what_a_host_boots(node, client):
     node.pxectl("profile", "add", "big", "--image", "agent", "--kernel", "vmlinuz", "--args", "s={{hw.serial}} d={{hw.smallest_disk}}")
     node.pxectl("group", "add", "big", "--match", "hardware=vendor=acme*", "--match", "hardware=memory_gib=32", "--match", "hardware=memory_gib=64",

@@ -203,7 +203,7 @@ static void test_line_filters_refuse_what_would_leave_the_line(void **state)
 	expect_error("{{joins|line}}", -EDOM, 1, 1, "{{joins}} has a backslash");
 }
 
-static void a_machines_text_is_one_word_unless_it_is_quoted(void **state)
+static void expect_for(enum template_use use, const char *wanted)
 {
 	static const char text[] =
 		"{{hw.serial}} {{hw.serial|sh}} {{hw.serial|line}} {{hw.serial|json}} {{hw.serial|url}}";
@@ -211,21 +211,33 @@ static void a_machines_text_is_one_word_unless_it_is_quoted(void **state)
 	char error[128], *filled;
 	size_t bytes;
 
-	(void)state;
-	expect(text, "7X_rd.break '7X rd.break' 7X rd.break \"7X rd.break\" 7X%20rd.break");
-	assert_int_equal(template_render_for_loader(
-				 text, &values, &filled, &bytes, &place, error, sizeof error),
+	assert_int_equal(template_render_for(
+				 use, text, &values, &filled, &bytes, &place, error, sizeof error),
 		0);
-	assert_string_equal(
-		filled, "7X_rd.break '7X_rd.break' 7X_rd.break \"7X rd.break\" 7X%20rd.break");
+	assert_string_equal(filled, wanted);
 	free(filled);
+}
+
+static void a_machines_text_loses_its_spaces_only_for_a_loader(void **state)
+{
+	(void)state;
+	expect("{{hw.serial}}", "7X rd.break");
+	expect_for(template_use_of_file("ks.cfg", "text"),
+		"7X rd.break '7X rd.break' 7X rd.break \"7X rd.break\" 7X%20rd.break");
+	expect_for(TEMPLATE_LOADER_FILE,
+		"7X_rd.break '7X rd.break' 7X rd.break \"7X rd.break\" 7X%20rd.break");
+	expect_for(TEMPLATE_LOADER,
+		"7X_rd.break '7X_rd.break' 7X_rd.break \"7X rd.break\" 7X%20rd.break");
+	assert_int_equal(template_use_of_file("next", "#!ipxe\n"), TEMPLATE_LOADER_FILE);
+	assert_int_equal(template_use_of_file("grub-2.cfg", ""), TEMPLATE_LOADER_FILE);
+	assert_int_equal(template_use_of_file("cmdline.txt", ""), TEMPLATE_LOADER_FILE);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(filters_quote_values),
-		cmocka_unit_test(a_machines_text_is_one_word_unless_it_is_quoted),
+		cmocka_unit_test(a_machines_text_loses_its_spaces_only_for_a_loader),
 		cmocka_unit_test(test_line_filters_refuse_what_would_leave_the_line),
 		cmocka_unit_test(test_values_are_filled_in_unescaped),
 		cmocka_unit_test(test_sections_ask_whether_a_value_is_set),
