@@ -64,12 +64,13 @@ static int push_set(struct ctl *ctl, const struct invocation *in, struct image_s
 }
 
 int cmd_push_paths(
-	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool by_content)
+	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool are_downloads)
 {
+	const bool by_content = are_downloads || command_flag(in, "keep-iso");
 	enum image_unpack unpack = by_content ? IMAGE_UNPACK_BY_CONTENT : IMAGE_UNPACK_BY_NAME;
 	const char *patterns[COMMAND_GIVEN_MAX], *pattern;
 	size_t pattern_count = 0, iterator = 0;
-	struct image_set set = {0};
+	struct image_set set = {.has_downloads = are_downloads};
 	int result = CTL_OK;
 
 	if (command_flag(in, "disk"))
@@ -120,7 +121,7 @@ static int cmd_image_push(struct ctl *ctl, const struct invocation *in)
 		(command_text(in, "kernel") != NULL || command_text(in, "initrd") != NULL))
 		result = ctl_fail(ctl, CTL_USAGE, "--kernel and --initrd require --root");
 	if (result == CTL_OK)
-		result = cmd_push_paths(ctl, in, in->args + 1, command_flag(in, "keep-iso"));
+		result = cmd_push_paths(ctl, in, in->args + 1, false);
 	return result;
 }
 

@@ -5,9 +5,9 @@
 #include "ctl/cli/command.h"
 
 /* Validate the name and the options; push `paths`, one for each
- * argument after the name. by_content: also unpack archives whose name does not say what they are. */
+ * argument after the name. A download is unpacked even if its name does not say that it is an archive. */
 int cmd_push_check(const struct ctl *ctl, const struct invocation *in);
 int cmd_push_paths(
-	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool by_content);
+	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool are_downloads);
 
 #endif

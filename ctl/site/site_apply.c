@@ -7,8 +7,10 @@
 #include "ctl/image/transfer/image_push.h"
 #include "ctl/image/transfer/image_source.h"
 #include "ctl/site/site_impl.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static bool begins_with(const ProtobufCBinaryData *digest, const char *digits)
@@ -31,6 +33,21 @@ static json_t *push_json(
 	return json_pack("{s:s, s:s, s:o, s:[{s:s, s:s, s:s}]}", "action", "push", "kind", "image",
 		"name", msg_json_text(name), "fields", "field", "digest", "before", before, "after",
 		after);
+}
+
+static int preview_push(
+	struct ctl *ctl, struct site *site, const struct image_files *files, bool *ret_is_suspect)
+{
+	struct image_planned planned = {
+		.profiles = mem_calloc(site_count(site), sizeof(Pxe__Profile *))};
+
+	for (size_t i = 0; i < site_count(site); i++)
+		if (site_at(site, i)->kind == KIND(PROFILE))
+			planned.profiles[planned.count++] = (const void *)site_at(site, i)->message;
+	const int result = image_guard_warn(ctl, files, planned, ret_is_suspect);
+
+	free(planned.profiles);
+	return result;
 }
 
 static int do_image(struct ctl *ctl, struct site *site, const struct site_object *object,
@@ -62,7 +79,7 @@ static int do_image(struct ctl *ctl, struct site *site, const struct site_object
 				files.version->n_files == 1 ? "" : "s",
 				show_size(files.version->bytes, bytes));
 			result = push ? image_push(ctl, &files)
-				      : image_guard_warn(ctl, &files, &is_suspect);
+				      : preview_push(ctl, site, &files, &is_suspect);
 			json_array_append_new(
 				images->changes, push_json(object->name, image, digest));
 			images->count++;

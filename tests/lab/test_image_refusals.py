@@ -5,6 +5,7 @@ import struct
 import zlib
 
 import pytest
+from lab import run
 from test_image import files_of, tree_of
 from test_media import make
 
@@ -30,27 +31,62 @@ def write(directory, files):
 # ---- web pages and empty files
 
 
+@pytest.fixture(scope="module")
+def guarded(lab):
+    """A profile that boots the image of that name."""
+    post = write(lab.dir, {"post.sh": "wget {{image_url}}/revoked"}) / "post.sh"
+    lab.nodes[0].pxectl("profile", "add", "guarded", "--image", "guarded", "--kernel", "vmlinuz", "--initrd", "initrd", "--initrd", "extra=etc/extra",
+                        "--args", "inst.ks={{image_url}}/ks.cfg quiet", "--template", f"post.sh={post}")
+
+
 @pytest.mark.parametrize(("old", "new", "asks"), [
     (WORKING, {**WORKING, "initrd": PAGE}, True),
     (WORKING, {**WORKING, "initrd": ""}, True),
     (WORKING, {"index.html": PAGE}, True),
     (WORKING, {"vmlinuz-2": "kernel 2", "initrd-2": PAGE}, True),
     (WORKING, {"mirror/index.html": PAGE}, True),
-    ({"boot/linux": "kernel", "a": "a"}, {"boot/linux": "\n", "a": "b"}, True),
+    ({"boot/linux": "MZ\0", "a": "a"}, {"boot/linux": "\n", "a": "b"}, True),
     (SYSTEM, {**SYSTEM, "boot/linux": ""}, True),
-    (SYSTEM, {**SYSTEM, "etc/machine-id": PAGE}, True),
+    (SYSTEM, {**SYSTEM, "etc/machine-id": PAGE}, False),
+    ({**WORKING, "revoked": "key"}, {**WORKING, "revoked": ""}, False),
+    ({**WORKING, "a": "a"}, {**WORKING, "a": "", "vmlinuz": ""}, True),
+    ({**WORKING, "ks.cfg": "text"}, {**WORKING, "ks.cfg": ""}, True),
+    ({**WORKING, "extra": "text"}, {**WORKING, "extra": ""}, True),
+    ({**WORKING, "images/install.img": "hsqs\0"}, {**WORKING, "images/install.img": ""}, True),
     (SYSTEM, {**SYSTEM, "etc/machine-id": ""}, False),
     (WORKING, {**WORKING, "readme.html": PAGE, "marker": ""}, False),
     ({"boot/linux-1": "kernel", "id-1": ""}, {"boot/linux-2": "kernel", "id-2": "", "doc/a.html": PAGE}, False),
     ({**WORKING, "status": PAGE, "meta-data": ""}, {**WORKING, "status": PAGE + "2", "meta-data": ""}, False),
 ])
-def test_content_is_replaced_by_a_page_or_nothing_only_after_a_confirmation(node, tmp_path, old, new, asks):
+def test_booted_content_is_replaced_by_a_page_or_nothing_only_after_a_confirmation(node, guarded, tmp_path, old, new, asks):
     old, new = write(tmp_path / "old", old), write(tmp_path / "new", new)
     node.pxectl("image", "push", "guarded", old, "--yes")
     done = node.pxectl("image", "push", "guarded", new, check=False)
     assert (done.returncode, files_of(node, "guarded")) == ((2, tree_of(old)) if asks else (0, tree_of(new))), done
     node.pxectl("image", "push", "guarded", new, "--yes")
     assert files_of(node, "guarded") == tree_of(new)
+
+
+@pytest.mark.parametrize("way", ["push", "apply", "archive", "add"])
+def test_files_that_nothing_boots_are_emptied_without_a_confirmation(node, tmp_path, way):
+    name, files, archive = f"emptied-{way}", tmp_path / "files", tmp_path / "files.tar"
+    site = write(tmp_path, {"site.yaml": f"images:\n  - {{name: {name}, from: files}}\n"}) / "site.yaml"
+    words = {"push": ("image", "push", name, files), "apply": ("apply", site), "archive": ("image", "push", name, archive),
+             "add": ("image", "add", name, f"file://{archive}")}[way]
+    for revoked, keys in (("key", "KRL\0"), ("", "")):
+        write(files, {"sshd_config": "RevokedKeys revoked", "revoked": revoked, "revoked.krl": keys})
+        run("tar", "-cf", archive, "-C", files, ".")
+        messages = node.pxectl(*words).stderr
+        assert files_of(node, name) == tree_of(files)
+    assert messages.count("warning: revoked is empty, and replaces revoked") == 1, messages
+
+
+def test_an_empty_download_needs_the_confirmation_without_a_profile(node, tmp_path):
+    node.pxectl("image", "push", "fetched", write(tmp_path, {"list": "text"}))
+    before = tree_of(tmp_path)
+    write(tmp_path, {"list": ""})
+    assert node.pxectl("image", "add", "fetched", f"file://{tmp_path}/list", check=False).returncode == 2
+    assert files_of(node, "fetched") == before
 
 
 def test_a_new_image_of_a_page_gets_a_warning(node, tmp_path):
@@ -63,6 +99,7 @@ def test_a_site_file_needs_the_confirmation_too(node, tmp_path):
     site.write_text(f"images:\n  - {{name: earlier, from: {earlier}}}\n  - {{name: sited, from: {files}}}\n")
     node.pxectl("apply", site)
     working = tree_of(files)
+    site.write_text(site.read_text() + "profiles:\n  - {name: sited, image: sited, kernel: vmlinuz}\n")  # the cluster does not have it yet
     write(files, {"vmlinuz": PAGE})
     write(earlier, {"vmlinuz": "kernel 2"})
     assert "warning: vmlinuz is a web page" in node.pxectl("diff", site, check=False).stderr

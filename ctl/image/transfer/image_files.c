@@ -60,8 +60,8 @@ static int check_inside(const struct search *search, const char *source)
 void image_files_add(struct image_file_at **list, size_t *count, const char *path,
 	const char *source, uint64_t bytes)
 {
-	ARRAY_PUSH(
-		*list, *count, (struct image_file_at){mem_strdup(path), mem_strdup(source), bytes});
+	ARRAY_PUSH(*list, *count,
+		(struct image_file_at){mem_strdup(path), mem_strdup(source), bytes, false});
 }
 
 static int add_file(struct search *search, const char *path, const char *source, uint64_t bytes)
@@ -196,6 +196,7 @@ static void take_files(const struct image_file_at *list, size_t count, struct im
 			&entry->sha256, hashes[i].sha256, 32); /* zeros, until it is hashed */
 		entry->bytes = list[i].bytes;
 		files->sources[i] = mem_strdup(list[i].source);
+		files->is_download[i] = list[i].is_download;
 		ARRAY_PUSH(files->version->files, files->version->n_files, entry);
 	}
 }
@@ -232,6 +233,7 @@ int image_files_of(const struct ctl *ctl, const char *image, struct image_file_a
 	edit_set_text(&ret_files->version->image, image);
 	ret_files->sources = mem_calloc(count, sizeof(char *));
 	ret_files->stamps = mem_calloc(count, sizeof *ret_files->stamps);
+	ret_files->is_download = mem_calloc(count, sizeof(bool));
 	image_files_sort(list, count);
 	take_files(list, count, ret_files, hashes);
 	/* Check first, since hashing may take hours. */
@@ -306,6 +308,7 @@ void image_files_fini(struct image_files *files)
 		free(files->sources[i]);
 	free(files->sources);
 	free(files->stamps);
+	free(files->is_download);
 	pxe__image_version__free_unpacked(files->version, NULL);
 	memset(files, 0, sizeof *files);
 }

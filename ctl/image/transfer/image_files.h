@@ -9,12 +9,14 @@ struct image_files {
 	Pxe__ImageVersion *version; /* image, digest, files in byte order of their paths, bytes */
 	char **sources;             /* where each file is, parallel to version->files */
 	struct image_stamp *stamps; /* what each was when it was hashed */
+	bool *is_download;          /* as in struct image_file_at */
 };
 
 /* A file by the path that it has in the image, and where it is now. */
 struct image_file_at {
 	char *path, *source;
 	uint64_t bytes;
+	bool is_download; /* it was downloaded or uploaded by itself, and not in an archive */
 };
 /* patterns: keep only files whose path or last name matches one of them; none: all. Symbolic links
  * are followed in the directory, unless they lead in a circle; a file that is outside

@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/media/sniff.h"
+#include "ctl/image/transfer/image_booted.h"
 #include "ctl/image/transfer/image_fetch.h"
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/image/transfer/loaders.h"
@@ -22,7 +23,14 @@ struct guard {
 	enum sniff *sniffs; /* parallel to next->files */
 	size_t suspect_count;
 	struct image_lists lists;
+	const bool *is_download; /* parallel to next->files */
+	const Pxe__ObjectList *profiles, *settings;
+	struct image_planned planned;
+	char text[GUARD_TEXT_BYTES]; /* describes a replacement; empty if there is none */
 };
+
+/* What a file of the current version holds. */
+enum content { CONTENT_NONE, CONTENT_TEXT, CONTENT_BINARY };
 
 static int compare_path(const void *path, const void *file)
 {
@@ -44,34 +52,75 @@ static bool has_page_name(const Pxe__ImageFile *file)
 	return fnmatch("*.?(x)htm?(l)", file->path, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
-/* Of the current version. A file that cannot be read counts as content. */
-static bool is_content(const struct guard *guard, const Pxe__ImageFile *file, bool counts_text)
+/* Of the current version. A file that cannot be read counts as binary. */
+static enum content content_of(const struct guard *guard, const Pxe__ImageFile *file)
 {
 	char head[SNIFF_BYTES], error[IMAGE_FETCH_PEEK_ERROR_BYTES];
 	size_t bytes = file->bytes < sizeof head ? (size_t)file->bytes : sizeof head;
 
 	if (bytes == 0 || has_page_name(file))
-		return false;
+		return CONTENT_NONE;
 	if (!image_fetch_peek(guard->ctl, guard->lists.members, file, head, bytes, error))
-		return true;
-	return sniff_head(head, bytes) == SNIFF_CONTENT &&
-	       (counts_text || memchr(head, '\0', bytes) != NULL);
+		return CONTENT_BINARY;
+	if (sniff_head(head, bytes) != SNIFF_CONTENT)
+		return CONTENT_NONE;
+	return memchr(head, '\0', bytes) != NULL ? CONTENT_BINARY : CONTENT_TEXT;
 }
 
-static bool describe(
-	const struct guard *guard, size_t index, const char *old, uint64_t bytes, char *ret_text)
+static enum image_booted higher(enum image_booted a, enum image_booted b)
+{
+	return a > b ? a : b;
+}
+
+static enum image_booted how_booted(const struct guard *guard, const char *path)
+{
+	const char *image = guard->next->image;
+	enum image_booted booted = image_booted_by_cluster(guard->settings->settings, image, path);
+
+	for (size_t i = 0; i < guard->profiles->n_profiles; i++)
+		booted = higher(
+			booted, image_booted_by_profile(guard->profiles->profiles[i], image, path));
+	for (size_t i = 0; i < guard->planned.count; i++)
+		booted = higher(
+			booted, image_booted_by_profile(guard->planned.profiles[i], image, path));
+	return booted;
+}
+
+static void describe(struct guard *guard, size_t index, const char *old, uint64_t bytes, bool asks)
 {
 	char size[SHOW_BYTES];
 
-	snprintf(ret_text, GUARD_TEXT_BYTES,
-		"%.255s is %s, and would replace %.255s (%s) of image %.63s. Machines that need "
-		"it may no longer boot; check where the file came from.",
-		guard->next->files[index]->path, sniff_name(guard->sniffs[index]), old,
-		show_size(bytes, size), guard->next->image);
-	return true;
+	snprintf(guard->text, sizeof guard->text,
+		"%.255s is %s, and %s %.255s (%s) of image %.63s%s",
+		guard->next->files[index]->path, sniff_name(guard->sniffs[index]),
+		asks ? "would replace" : "replaces", old, show_size(bytes, size),
+		guard->next->image,
+		asks ? ". Machines that need it may no longer boot; check where the file came from."
+		     : "");
 }
 
-static bool overwrites_content(const struct guard *guard, char *ret_text)
+/* The suspect file `index` takes the place of `old`. Describes that if `old` has at least the content
+ * `least`, and returns true if it also needs a confirmation. */
+static bool judge(struct guard *guard, size_t index, const Pxe__ImageFile *old, enum content least)
+{
+	const enum image_booted booted = how_booted(guard, old->path);
+	const bool is_guarded = guard->is_download[index] || booted == IMAGE_FILE_BOOTED;
+
+	/* One warning is enough, and reading a file costs a request. */
+	if (!is_guarded && booted == IMAGE_NOT_BOOTED && guard->text[0] != '\0')
+		return false;
+	const enum content content = content_of(guard, old);
+	const bool asks = is_guarded || (booted == IMAGE_BOOTED && content == CONTENT_BINARY);
+
+	if (content < least)
+		return false;
+	if (asks || guard->text[0] == '\0')
+		describe(guard, index, old->path, old->bytes, asks);
+	return asks;
+}
+
+/* Returns as judge(). */
+static bool judge_overwritten(struct guard *guard)
 {
 	for (size_t i = 0; i < guard->next->n_files; i++) {
 		const Pxe__ImageFile *file = guard->next->files[i];
@@ -82,8 +131,8 @@ static bool overwrites_content(const struct guard *guard, char *ret_text)
 
 		if (guard->sniffs[i] != SNIFF_CONTENT && old != NULL &&
 			memcmp(old->sha256.data, file->sha256.data, file->sha256.len) != 0 &&
-			is_content(guard, old, counts_text))
-			return describe(guard, i, old->path, old->bytes, ret_text);
+			judge(guard, i, old, counts_text ? CONTENT_TEXT : CONTENT_BINARY))
+			return true;
 	}
 	return false;
 }
@@ -107,20 +156,24 @@ static size_t find_substitute(const struct guard *guard)
 	return found;
 }
 
-static bool displaces_content(const struct guard *guard, char *ret_text)
+/* Returns as judge(). */
+static bool judge_displaced(struct guard *guard)
 {
 	const Pxe__ImageVersion *current = guard->current;
 	size_t index = find_substitute(guard);
 
 	if (index == SIZE_MAX)
 		return false;
-	if (current->list_files != 0) /* its list could not be downloaded */
-		return describe(guard, index, "the files", current->bytes, ret_text);
+	if (current->list_files != 0) { /* its list could not be downloaded */
+		describe(guard, index, "the files", current->bytes, true);
+		return true;
+	}
 	for (size_t i = 0; i < current->n_files; i++) {
 		const Pxe__ImageFile *old = current->files[i];
 
-		if (find_file(guard->next, old->path) == NULL && is_content(guard, old, true))
-			return describe(guard, index, old->path, old->bytes, ret_text);
+		if (find_file(guard->next, old->path) == NULL &&
+			judge(guard, index, old, CONTENT_TEXT))
+			return true;
 	}
 	return false;
 }
@@ -144,25 +197,39 @@ static int load_current(struct guard *guard, const char *name)
 	return result;
 }
 
-static int check(struct ctl *ctl, const struct image_files *files, bool asks, bool *ret_replaces)
+static int load_configuration(struct guard *guard)
+{
+	int result =
+		client_objects(guard->ctl, PXE__OBJECT_KIND__OBJECT_PROFILE, "", &guard->profiles);
+
+	return result != CTL_OK ? result
+				: client_objects(guard->ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "",
+					  &guard->settings);
+}
+
+static int check(struct ctl *ctl, const struct image_files *files, struct image_planned planned,
+	bool asks, bool *ret_needs_yes)
 {
 	const Pxe__ImageVersion *next = files->version;
-	struct guard guard = {
-		.ctl = ctl, .next = next, .sniffs = mem_calloc(next->n_files, sizeof(enum sniff))};
-	char text[GUARD_TEXT_BYTES];
+	struct guard guard = {.ctl = ctl,
+		.next = next,
+		.sniffs = mem_calloc(next->n_files, sizeof(enum sniff)),
+		.is_download = files->is_download,
+		.planned = planned};
 
 	for (size_t i = 0; i < next->n_files; i++) {
 		guard.sniffs[i] = sniff_path(files->sources[i]);
 		guard.suspect_count += guard.sniffs[i] != SNIFF_CONTENT;
 	}
 	int result = guard.suspect_count > 0 ? load_current(&guard, next->image) : CTL_OK;
-	*ret_replaces = result == CTL_OK && guard.current != NULL &&
-			(overwrites_content(&guard, text) || displaces_content(&guard, text));
-	if (*ret_replaces) {
-		if (asks && !ctl->yes)
-			result = (int)ctl_confirm(ctl, text);
-		else
-			ctl_warn(ctl, NULL, "%s", text);
+	if (result == CTL_OK && guard.current != NULL)
+		result = load_configuration(&guard);
+	*ret_needs_yes = result == CTL_OK && guard.current != NULL &&
+			 (judge_overwritten(&guard) || judge_displaced(&guard));
+	if (*ret_needs_yes && asks && !ctl->yes) {
+		result = (int)ctl_confirm(ctl, guard.text);
+	} else if (*ret_needs_yes || (asks && guard.text[0] != '\0')) {
+		ctl_warn(ctl, NULL, "%s", guard.text);
 	} else if (result == CTL_OK && asks && guard.suspect_count > 0 &&
 		   guard.suspect_count == next->n_files) {
 		ctl_note(ctl, "warning: %s is %s", next->files[0]->path,
@@ -218,7 +285,7 @@ int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersi
 int image_guard_confirm(struct ctl *ctl, const struct image_files *files)
 {
 	bool has_asked = false;
-	int result = check(ctl, files, true, &has_asked);
+	int result = check(ctl, files, (struct image_planned){0}, true, &has_asked);
 
 	/* Without a terminal, image_needs_warn() names the missing loaders after the push. */
 	if (result != CTL_OK || has_asked || !can_ask(ctl))
@@ -226,7 +293,8 @@ int image_guard_confirm(struct ctl *ctl, const struct image_files *files)
 	return image_guard_loaders(ctl, files->version->image, files->version);
 }
 
-int image_guard_warn(struct ctl *ctl, const struct image_files *files, bool *ret_has_warned)
+int image_guard_warn(struct ctl *ctl, const struct image_files *files, struct image_planned planned,
+	bool *ret_has_warned)
 {
-	return check(ctl, files, false, ret_has_warned);
+	return check(ctl, files, planned, false, ret_has_warned);
 }

@@ -5,17 +5,27 @@
  * without directories, as URLs and single files make it, it also does if content disappears. In a
  * large tree, a text file may become empty.
  *
+ * That needs a confirmation if the file is a download, or if the old one is booted (image_booted.h).
+ * Any other file may have been changed on purpose, and gets a warning.
+ *
  * It also keeps boot loaders from being removed or replaced by accident. */
 #ifndef CTL_IMAGE_TRANSFER_IMAGE_GUARD_H
 #define CTL_IMAGE_TRANSFER_IMAGE_GUARD_H
 
 #include "ctl/image/transfer/image_files.h"
 
-/* Before a push: asks for a confirmation if content would be replaced, and prints a warning if the
+/* Profiles that the cluster will have after the push, besides its present ones. */
+struct image_planned {
+	const Pxe__Profile **profiles;
+	size_t count;
+};
+
+/* Before a push: asks or warns if content would be replaced, and prints a warning if the
  * new version has no content at all. CTL_OK, or an exit code after printing the reason. */
 int image_guard_confirm(struct ctl *ctl, const struct image_files *files);
 /* For a preview: prints the question as a warning. */
-int image_guard_warn(struct ctl *ctl, const struct image_files *files, bool *ret_has_warned);
+int image_guard_warn(struct ctl *ctl, const struct image_files *files, struct image_planned planned,
+	bool *ret_has_warned);
 
 /* Before the image `name` is removed, or with `next` replaced: warns if it would lose the boot
  * loaders that the nodes look for under that name. Only on a terminal does it ask, because scripts

@@ -1,6 +1,7 @@
 #include "ctl/image/transfer/image_needs.h"
 
 #include "ctl/client/client.h"
+#include "ctl/image/transfer/image_booted.h"
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/image/transfer/loaders.h"
 #include "proto/base/mem.h"
@@ -12,7 +13,6 @@
 #include <string.h>
 
 #define NEEDS_PATH_BYTES 512
-#define NEEDS_PATH_ENDS  " \t\r\n\"'`;,?&|<>()\\"
 
 struct needs {
 	struct ctl *ctl;
@@ -78,7 +78,7 @@ static void check_text(struct needs *needs, const char *text, const char *prefix
 
 	for (const char *at = strstr(text, prefix); at != NULL; at = strstr(at, prefix)) {
 		at += strlen(prefix);
-		snprintf(path, sizeof path, "%.*s", (int)strcspn(at, NEEDS_PATH_ENDS), at);
+		snprintf(path, sizeof path, "%.*s", (int)strcspn(at, IMAGE_PATH_ENDS), at);
 		check_if_removed(needs, path);
 	}
 }

@@ -30,8 +30,10 @@ int image_set_add(const struct ctl *ctl, struct image_set *set, const char *path
 	if (result != CTL_OK)
 		return result;
 	result = image_files_find(ctl, source->path, patterns, pattern_count, &files, &count);
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
+		files[i].is_download = set->has_downloads && strcmp(files[i].source, path) == 0;
 		ARRAY_PUSH(set->files, set->file_count, files[i]);
+	}
 	free(files);
 	image_files_sort(set->files, set->file_count);
 	return result == CTL_OK ? check_unique(ctl, set, path) : result;

@@ -17,6 +17,7 @@ struct image_set {
 	size_t file_count;
 	struct image_source *sources; /* they keep the unpacked files on the disk */
 	size_t source_count;
+	bool has_downloads; /* the sources were downloaded or uploaded; set it before adding them */
 };
 
 /* Add the files of `path`. With patterns, only the files that match one (image_files_find()). */
