@@ -192,6 +192,7 @@ static void explain_args(Pxe__BootExplanation *explanation, struct boot_vars *va
 		boot_vars_for_ipxe(vars, false);
 		is_sound = boot_vars_check_args(vars, error, sizeof error) == 0;
 	}
+	is_sound = is_sound && boot_vars_check_ip4(vars, error, sizeof error) == 0;
 	if (is_sound && boot_vars_render_args(vars, &args, error, sizeof error) == 0)
 		is_sound = args_check(program, args, error, sizeof error);
 	free(args);

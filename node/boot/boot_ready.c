@@ -183,6 +183,7 @@ static bool check_kernel(const struct boot_script_work *work, char *ret_error)
 	is_good = check_files(work, ret_error) &&
 		  (program != ARGS_IPXE ||
 			  boot_vars_check_args(&work->vars, ret_error, bytes) == 0) &&
+		  boot_vars_check_ip4(&work->vars, ret_error, bytes) == 0 &&
 		  boot_vars_render_args(&work->vars, &args, ret_error, bytes) == 0 &&
 		  args_check(program, args, ret_error, bytes);
 	free(args);

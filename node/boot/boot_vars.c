@@ -586,22 +586,35 @@ int boot_vars_check_args(const struct boot_vars *vars, char *ret_error, size_t e
 		held.name);
 }
 
-int boot_vars_render_args(
-	const struct boot_vars *vars, char **ret_args, char *ret_error, size_t error_bytes)
+/* The unrendered arguments of the profile and the levels. Heap. */
+static char *args_text(const struct boot_vars *vars)
 {
 	struct strbuf all = {0};
-	int err;
 
 	if (boot_is_set(vars->choice->profile->args))
 		strbuf_add(&all, vars->choice->profile->args);
 	for (size_t i = 0; i < more_args_count(vars); i++)
 		if (boot_is_set(vars->levels.level[i].more_args))
 			strbuf_item(&all, " ", "%s", vars->levels.level[i].more_args);
-	char *text = strbuf_take(&all);
-	err = vars->is_ip6_only ? boot_ip4_refuse(text, ret_error, error_bytes) : 0;
-	if (err == 0)
-		err = boot_vars_render(vars, "args", text + strspn(text, " "), ret_args, NULL,
-			ret_error, error_bytes);
+	return strbuf_take(&all);
+}
+
+int boot_vars_check_ip4(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
+{
+	char *text = args_text(vars);
+	int err = vars->is_ip6_only ? boot_ip4_refuse(text, ret_error, error_bytes) : 0;
+
+	free(text);
+	return err;
+}
+
+int boot_vars_render_args(
+	const struct boot_vars *vars, char **ret_args, char *ret_error, size_t error_bytes)
+{
+	char *text = args_text(vars);
+	int err = boot_vars_render(
+		vars, "args", text + strspn(text, " "), ret_args, NULL, ret_error, error_bytes);
+
 	free(text);
 	for (char *c = err == 0 ? *ret_args : NULL; c != NULL && *c != '\0'; c++)
 		*c = (unsigned char)*c < ' ' || *c == 0x7f ? ' ' : *c;

@@ -90,6 +90,9 @@ int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template 
 /* What a variable holds is text, and iPXE has no way to write "${": 0, or -EINVAL with a line if a
  * variable of the kernel's arguments has it. In the arguments themselves it is iPXE's. */
 int boot_vars_check_args(const struct boot_vars *vars, char *ret_error, size_t error_bytes);
+/* 0, or -EINVAL with a line if the arguments need IPv4 and the cluster knows of none. Another server
+ * may still assign IPv4 addresses, so this is no reason to withhold a boot script. */
+int boot_vars_check_ip4(const struct boot_vars *vars, char *ret_error, size_t error_bytes);
 /* The kernel's arguments, filled in: the profile's, then what subnet, groups and host add. One
  * line, control bytes as blanks. As boot_vars_render(). */
 int boot_vars_render_args(

@@ -7,6 +7,7 @@ import ipv6
 import pytest
 from browser import Browser
 from conftest import ROOT
+from matrix.modes import site_in
 from test_ansible import Ansible
 
 from lab import PREFIX6, wait_for
@@ -179,6 +180,17 @@ def test_each_missing_step_of_the_setup_is_reported():
         assert "IPV6" not in first.pxectl("cluster", "info").stdout
         ipv6.add_address(first.ns, first.ip6)
         wait_for("the node's address", lambda: first.pxectl("cluster", "info").stdout.split()[-1] == first.ip6)
+
+
+def test_a_usual_profile_may_rely_on_the_ipv4_addresses_of_another_server(tmp_path):
+    with site_in("ipv6") as site:
+        first = site.workplace
+        (tmp_path / "vmlinuz").write_text("kernel")
+        first.pxectl("image", "push", "live", tmp_path / "vmlinuz")
+        first.pxectl("profile", "add", "live", "--image", "live", "--kernel", "vmlinuz", "--args", "ip=dhcp fetch={{image_url}}/root")
+        machine = site.host("live")
+        assert "ip=dhcp" in machine.boot().args.split()
+        assert "requires IPv4" in first.pxectl("boot", "once", machine.name, "live", check=False).stderr
 
 
 def test_the_page_shows_and_finds_ipv6_addresses(lab, node):

@@ -18,6 +18,8 @@ from test_isos import fat
 
 from lab import Node, run, url_host, wait_for
 
+from .table import NEEDS_IP4, Refused
+
 KEY = test_answers.KEYS[1]
 SYSTEM = {name: random.Random(name).randbytes(size) for name, size in (("vmlinuz", 2 * MIB), ("initrd.img", 5 * MIB))}
 
@@ -174,6 +176,8 @@ def diskless(site, name):
     site.add_service_address()
     site.operator.add("profile", name, root="root")
     machine = site.host(name)
+    if NEEDS_IP4[0] in (explanation := site.operator.run("boot", "explain", machine.name)):
+        raise Refused(explanation)
     machine.boot()
     machine.start_system()
     server, _, path = machine.argument("nfsroot").rpartition(":")
