@@ -4,10 +4,12 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define DIGEST_BYTES 8
 
@@ -105,8 +107,53 @@ static bool is_generated(
 	return is_found;
 }
 
-static int ask(const struct recipe_job *job, const struct recipe_template *source)
+/* The lines that may select, partition or keep disks. Heap. */
+static char *disk_lines(const char *text)
 {
+	static const char *const words[] = {"/dev/", "delete", "device", "disk", "drive", "erase",
+		"exist", "filesystem", "format", "initiali", "interactive", "keep", "layout",
+		"logvol", "lvm", "match", "mount", "part", "preserve", "raid", "serial", "storage",
+		"<use>", "vmfs", "volgroup", "volume", "wipe", "zerombr"};
+	struct strbuf lines = {0};
+
+	for (const char *at = text; *at != '\0'; at += strspn(at, "\n")) {
+		char *line = mem_printf("%.*s", (int)strcspn(at, "\n"), at);
+		bool is_found = false;
+
+		for (size_t i = 0; i < ARRAY_COUNT(words) && !is_found; i++)
+			is_found = strcasestr(line, words[i]) != NULL;
+		if (is_found)
+			strbuf_printf(&lines, "%s\n", line);
+		at += strlen(line);
+		free(line);
+	}
+	return strbuf_take(&lines);
+}
+
+static bool treats_disks_alike(const char *stored, const char *source, const struct recipe *recipe)
+{
+	char *old_text = normalise(stored, recipe), *new_text = normalise(source, recipe);
+	char *old_lines = disk_lines(old_text), *new_lines = disk_lines(new_text);
+	const bool is_alike = is_expansion(old_lines, new_lines);
+
+	free(old_text);
+	free(new_text);
+	free(old_lines);
+	free(new_lines);
+	return is_alike;
+}
+
+/* The stored file is an earlier version of the site's recipe, or was given with --answers; the profile
+ * does not say which. Scripts regenerate their profiles after each edit of a recipe, so they are
+ * stopped only if that could erase more. */
+static int confirm_replacement(
+	const struct recipe_job *job, const struct recipe_template *source, const char *stored)
+{
+	if (!isatty(STDIN_FILENO) && treats_disks_alike(stored, source->text, job->match.recipe)) {
+		ctl_warn(job->ctl, NULL, "%s of profile %s differs from %s, which replaces it",
+			source->name, job->replaced->name, source->path);
+		return CTL_OK;
+	}
 	char *question = mem_printf(
 		"%s of profile %s differs from %s, which will replace it and may erase a whole "
 		"disk. If the profile has your own answer file, pass that with --answers FILE",
@@ -129,7 +176,7 @@ int recipe_answers_keep(struct recipe_job *job, const struct recipe_set *recipes
 	if (stored == NULL || is_generated(stored, recipe, recipes))
 		return CTL_OK;
 	if (!recipe_set_is_shipped(source->path))
-		return ask(job, source);
+		return confirm_replacement(job, source, stored);
 	ctl_note(job->ctl,
 		"note: %s of profile %s is your own file, and is kept. To use the recipe's, which "
 		"erases a whole disk, add --answers %s",

@@ -257,6 +257,17 @@ def test_replace_asks_if_the_answer_file_may_be_an_earlier_one_of_a_site_recipe(
     assert "keep" not in profile(node, "unsure")["templates"][0]["text"]
 
 
+def test_a_script_regenerates_a_profile_after_each_edit_of_its_recipe(node, tmp_path):
+    recipe = shutil.copytree(SYSTEMS / "rhel", tmp_path / "recipe")
+    text = (SYSTEMS / "common/ks.cfg").read_text()
+    node.pxectl("image", "push", "edited", write(tmp_path / "medium", layout("rhel")))
+    for edit, code in (("echo 1", 0), ("echo 2", 0), ("wipefs -a /dev/sdb", 2)):
+        write(recipe, {"ks.cfg": f"{text}%post\n{edit}\n%end\n"})
+        done = add_os(node, "edited", "--recipe", recipe, "--replace")
+        stored = "".join(template["text"] for template in profile(node, "edited")["templates"])
+        assert (done.returncode, edit in stored) == (code, code == 0), done
+
+
 @pytest.mark.parametrize("recipe, name", [("rhel", "ks.cfg"), ("esxi", "ks.cfg"), ("ubuntu", "user-data")])
 def test_replace_renews_the_answer_file_of_the_last_release_unless_it_was_edited(node, tmp_path, recipe, name):
     released = (Path(__file__).parent / "answers-0.3.0" / f"{recipe}-{name}").read_text()
