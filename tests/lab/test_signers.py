@@ -279,12 +279,18 @@ def test_doctor_finds_a_unified_kernel_image_that_a_site_file_does_not_declare(n
 def test_a_unified_kernel_image_is_detected(node, system, tmp_path):
     add = ("profile", "add", "uki", "--image", "os", "--kernel", "uki")
     template = write(tmp_path, {"t": b"text"}) / "t"
-    refused(node, 2, "use --args none", *add, "--args", "quiet")
-    refused(node, 2, "use --initrd none", *add, "--initrd", "initrd")
+    for field, value in (("args", "quiet"), ("initrd", "initrd")):
+        assert "is a unified kernel image" in node.pxectl(*add, f"--{field}", value).stderr
+        assert value in profile(node, "uki")[field] and not profile(node, "uki").get("uki")
+        refused(node, 2, f"use --{field} none", "profile", "set", "uki", "--kernel", "uki")
+        node.pxectl("profile", "remove", "uki")
     refused(node, 2, "use --seed none", *add, "--template", f"t={template}", "--seed", "t")
     node.pxectl(*add)
     assert profile(node, "uki")["uki"]
-    refused(node, 2, "unified kernel image", "profile", "set", "uki", "--args", "quiet")
+    assert "is a unified kernel image" in node.pxectl("profile", "set", "uki", "--args", "quiet").stderr
+    assert not profile(node, "uki").get("uki")
+    refused(node, 2, "unified kernel image", "profile", "set", "uki", "--uki", "yes", "--args", "quiet")
+    node.pxectl("profile", "set", "uki", "--args", "none", "--initrd", "none", "--uki", "yes")
     node.pxectl("profile", "set", "uki", "--var", "a=b")
     assert profile(node, "uki")["uki"]
     for kernel in ("vmlinuz", "not-pushed-yet"):

@@ -28,7 +28,26 @@ static bool needs_detection(const struct invocation *in, const Pxe__Profile *pro
 			       (profile->uki || option_against_uki(profile) == NULL)));
 }
 
-static int detect_uki(const struct efi_image *image, Pxe__Profile *profile)
+/* A unified kernel image accepts arguments and initrds unless Secure Boot is on. Giving them
+ * therefore means --uki no, unless the command says otherwise. */
+static void allow_given_arguments(
+	const struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
+{
+	const bool are_given = (command_text(in, "args") != NULL && profile->args[0] != '\0') ||
+			       (command_text(in, "initrd") != NULL && profile->n_initrd > 0);
+
+	if (!profile->uki || !are_given || command_text(in, "uki") != NULL)
+		return;
+	profile->uki = false;
+	ctl_warn(ctl, NULL,
+		"%s is a unified kernel image, which contains its own arguments and initrd. Yours "
+		"may replace them, or be ignored under Secure Boot. To boot it as it is, use --args "
+		"none --initrd none --uki yes",
+		profile->kernel);
+}
+
+static int detect_uki(
+	const struct efi_image *image, const struct invocation *in, Pxe__Profile *profile)
 {
 	const Pxe__ImageFile *file = warning_find_file(image->version, profile->kernel);
 	const char *option = option_against_uki(profile);
@@ -48,6 +67,7 @@ static int detect_uki(const struct efi_image *image, Pxe__Profile *profile)
 		}
 		return CTL_OK;
 	}
+	allow_given_arguments(image->ctl, in, profile);
 	if (profile->uki && option != NULL) {
 		return ctl_fail(image->ctl, CTL_USAGE,
 			"%s is a unified kernel image, which contains its own arguments and initrd: "
@@ -130,6 +150,8 @@ int profile_efi_inspect(struct ctl *ctl, const struct invocation *in, Pxe__Profi
 
 	if (has_new_kernel && command_text(in, "uki") == NULL)
 		profile->uki = false;
+	if (!detects)
+		allow_given_arguments(ctl, in, profile);
 	if ((!detects && !checks_shim) ||
 		image_ref_parse(profile->image, &ref, error, sizeof error) != 0)
 		return CTL_OK;
@@ -146,6 +168,6 @@ int profile_efi_inspect(struct ctl *ctl, const struct invocation *in, Pxe__Profi
 		return CTL_OK;
 	}
 	if (detects)
-		result = detect_uki(&image, profile);
+		result = detect_uki(&image, in, profile);
 	return result == CTL_OK && checks_shim ? check_shim(&image, profile) : result;
 }
