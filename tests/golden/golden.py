@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """What a release stored, and whether this tree still opens it.
 
-  tests/golden/golden.py make FILE.tar.gz         with the release itself
-  tests/golden/golden.py check FILE.tar.gz...     with any later tree
+  tests/golden/golden.py make FILE.tar.gz                       with the release itself
+  tests/golden/golden.py upgrade PREVIOUS.tar.gz FILE.tar.xz    likewise: see golden_make_upgrade.py
+  tests/golden/golden.py check FILE.tar.gz...                   with any later tree
 
 Uses build/dev, or the build that PXE_BUILD names. Needs root: everything runs in network namespaces of its own, which are removed
 afterwards.
@@ -17,11 +18,15 @@ from pathlib import Path
 
 from golden_check import check
 from golden_make import make
+from golden_make_upgrade import make_upgrade
 
 
 def main(words: list[str]) -> int:
     if len(words) == 2 and words[0] == "make":
         return make(Path(words[1]))
+    if len(words) == 3 and words[0] == "upgrade":
+        make_upgrade(Path(words[1]), Path(words[2]))
+        return 0
     if len(words) < 2 or words[0] != "check":
         print(__doc__, file=sys.stderr)
         return 2

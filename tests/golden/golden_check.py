@@ -36,6 +36,15 @@ def relocate(node: Node) -> None:
     path.write_text(text)
 
 
+def unpack(lab: Lab, file: Path) -> None:
+    """Gives the lab's nodes the disks of an archive."""
+    with tarfile.open(file) as archive:
+        archive.extractall(lab.dir)
+    for node in lab.nodes:
+        (node.dir / "run").mkdir(exist_ok=True)
+        relocate(node)
+
+
 def stop(node: Node) -> list[str]:
     """In order, as a service manager does."""
     code = node.kill(signal.SIGTERM)
@@ -101,11 +110,7 @@ def check(file: Path) -> list[str]:
     """What is wrong, a line each."""
     wrong = []
     with Lab(lab_name(), nodes=2, build=BUILD) as lab:
-        with tarfile.open(file) as archive:
-            archive.extractall(lab.dir)
-        for node in lab.nodes:
-            (node.dir / "run").mkdir(exist_ok=True)
-            relocate(node)
+        unpack(lab, file)
         site = Site(lab) if (lab.dir / CREDENTIALS).exists() else None  # archives before 0.3.0 need none
         try:
             for node in lab.nodes:

@@ -93,13 +93,8 @@ def store_credentials(site: Site) -> None:
 def store_task(site: Site, token: str) -> None:
     """A retry at the second node names the first one only if the cluster has the task's record."""
     one, two = site.lab.nodes
-
-    def run_at(node: Node) -> dict:
-        done = site.machine.run("curl", "-skf", "--noproxy", "*", "-H", f"Authorization: Bearer {token}", "-H", "Idempotency-Key: golden",
-                                "--json", '{"hosts": ["renamed"]}', f"https://{node.ip}:7444/api/v1/run/boot-cancel", check=False)
-        return json.loads(done.stdout or "{}")
-    wait_for("the task to end", lambda: "code" in run_at(one))
-    wait_for("the other node to know the task", lambda: run_at(two).get("node") == one.name)
+    wait_for("the task to end", lambda: "code" in site.run_task(one, token))
+    wait_for("the other node to know the task", lambda: site.run_task(two, token).get("node") == one.name)
 
 
 def boot(lab: Lab, raws: dict[str, RawClient]) -> None:

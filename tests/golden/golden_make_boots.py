@@ -2,7 +2,7 @@
 
 import json
 
-from golden_site import DISK_IMAGE, Site
+from golden_site import DISK_IMAGE, PERMIT, REMOVED_MAC, Site
 from disk_images import MIB, push_placeholder_agent
 from lab import run, wait_for
 
@@ -33,23 +33,25 @@ def installations(site: Site) -> None:
 
 def erasures(site: Site) -> None:
     """A permit, a lock, and a machine whose host was removed during its installation."""
-    site.report("installing", "status=permit&boot_id=1&disk=sda&bytes=480000000000&model=SSD&serial=S1")
+    site.report("installing", PERMIT)
     site.node.pxectl("host", "add", "locked", "--mac", "52:54:00:60:10:01", "--locked", "yes")
-    site.node.pxectl("host", "add", "removed", "--mac", "52:54:00:60:10:02")
+    site.node.pxectl("host", "add", "removed", "--mac", REMOVED_MAC)
     site.node.pxectl("boot", "once", "removed", "install")
     site.script("removed")
     site.node.pxectl("host", "remove", "removed", "--yes")
 
 
 def rollouts(site: Site) -> None:
-    """A rollout that its canary has paused, so that nothing is due when the state is opened."""
-    for number in (1, 2):
+    """A rollout that its canary has paused, and one whose canary is armed. The second has no time limit, so it never expires."""
+    for number in (1, 2, 3, 4):
         site.node.pxectl("host", "add", f"rolled{number}", "--mac", f"52:54:00:60:11:0{number}")
     site.node.pxectl("boot", "once", "rolled1", "rolled2", "install", "--canary", "1", "--detach")
-    wait_for("the canary", lambda: site.node.pxectl("boot", "show", "rolled1", "-o", "json", check=False).stdout.count("ONCE_ARMED"))
+    site.wait_armed("rolled1")
     site.script("rolled1")
     site.report("rolled1", "status=failed&text=no+disk")
     site.wait_once("rolled1", "FAILED")
+    site.node.pxectl("boot", "once", "rolled3", "rolled4", "install", "--canary", "1", "--detach")
+    site.wait_armed("rolled3")
 
 
 def boots_with_secrets(site: Site) -> None:

@@ -37,9 +37,10 @@ def shown(node: Node) -> dict:
             said[f"boot show {host['name']}"] = boot
     said["image show tiny"] = ask("image", "show", "tiny")
     said["cluster info"] = ask("cluster", "info")
-    for command in ("secret list", "key list", "audit list", "cluster ca", "cluster ca --machines"):
+    for command in ("secret list", "key list", "audit list", "cluster ca", "cluster ca --machines",
+                    "rollout list", "rollout show 1", "rollout show 2"):
         answer = ask(*command.split())
-        if "failed" not in answer:  # earlier releases stored no certificate authority
+        if "failed" not in answer:  # earlier releases stored no certificate authority or rollout
             said[command] = answer
     said["export"] = {"text": node.pxectl("--node", node.name, "export").stdout}
     return said

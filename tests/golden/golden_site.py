@@ -3,6 +3,7 @@
 Released archives contain these addresses and names, so they must not change.
 """
 
+import json
 import os
 import re
 import shutil
@@ -21,6 +22,9 @@ SECRETS = {"password": "the shared value", "token": "the host's own value"}
 DISK_IMAGE = "expect/disk.raw"
 RECEIVER_PORTS = {"ops": 8080, "gone": 8081}
 MACHINE_IP = "10.77.0.40"  # reserved for the host secrets-given
+
+REMOVED_MAC = "52:54:00:60:10:02"  # its host was removed during an installation
+PERMIT = "status=permit&boot_id=1&disk=sda&bytes=480000000000&model=SSD&serial=S1"
 
 
 class Bmc(Redfish):
@@ -69,6 +73,14 @@ class Site:
 
     def is_disabled(self, name: str) -> bool:
         return any(hook["name"] == name and hook["disabled"] for hook in self.node.json("webhook", "list", check=False)["webhooks"])
+
+    # ---- tasks
+
+    def run_task(self, node: Node, token: str) -> dict:
+        """Starts or retries the task that cancels the one-time boot of the host `renamed`."""
+        done = self.machine.run("curl", "-skf", "--noproxy", "*", "-H", f"Authorization: Bearer {token}", "-H", "Idempotency-Key: golden",
+                                "--json", '{"hosts": ["renamed"]}', f"https://{node.ip}:7444/api/v1/run/boot-cancel", check=False)
+        return json.loads(done.stdout or "{}")
 
     # ---- DHCP
 
@@ -121,8 +133,12 @@ class Site:
         run("cpio", "-iu", "--no-absolute-filenames", "-F", "cpio", cwd=directory)
         return directory
 
-    def report(self, host: str, query: str) -> None:
-        self.get(f"phone-home/{self.mac(host)}?{query}")
+    def report(self, host: str, query: str) -> str:
+        return self.get(f"phone-home/{self.mac(host)}?{query}")
+
+    def wait_armed(self, host: str) -> None:
+        """For a host of a rollout, which has no one-time boot before its turn."""
+        wait_for(f"{host} to be armed", lambda: "ONCE_ARMED" in self.node.pxectl("boot", "show", host, "-o", "json", check=False).stdout)
 
     def wait_once(self, host: str, *states: str) -> dict:
         """Returns the host's one-time boot when it is in one of these states."""

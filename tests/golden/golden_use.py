@@ -7,7 +7,7 @@ import json
 import re
 from collections.abc import Iterator
 
-from golden_site import CREDENTIALS, DISK_IMAGE, SECRETS, Site
+from golden_site import CREDENTIALS, DISK_IMAGE, PERMIT, REMOVED_MAC, SECRETS, Site
 from disk_images import MIB, outcome, start_agent
 from lab import wait_for, wait_without
 
@@ -44,6 +44,46 @@ def addresses(site: Site) -> Iterator[str]:
     yield from expect("n01 by DHCPv6", reserved, "2001:db8:77::21")
     if not re.fullmatch("fd00:30::10[0-9a-f]{2}", pooled):
         yield f"n01 by DHCPv6 on the additional interface: {pooled} is not in the pool"
+
+
+def permits(site: Site) -> Iterator[str]:
+    """The stored permit is recognised when it is repeated, unless the installation has run out of time."""
+    reply, once = site.report("installing", PERMIT), site.node.json("boot", "show", "installing")
+    if reply != "granted\n" and int(site.node.json("lease", "list")["as_of_ms"]) < int(once["deadline_ms"]):
+        yield f"the repeated permit is not granted: {reply!r}"
+    yield from expect("the permitted disks", [erasure["disk"]["serial"] for erasure in once["erasures"]], ["S1"])
+    if not (reply := site.get(f"phone-home/{REMOVED_MAC}?{PERMIT}")).startswith("refused: "):
+        yield f"the installer of the removed host is not refused its permit: {reply!r}"
+
+
+def locks(site: Site) -> Iterator[str]:
+    done = site.node.pxectl("boot", "once", "locked", "install", check=False)
+    if done.returncode == 0 or "is locked" not in done.stderr:
+        yield f"the installation of the locked host is not refused: {done.stdout}{done.stderr}"
+
+
+def rollouts(site: Site) -> Iterator[str]:
+    """The running rollout installs its canary, and then the other host."""
+    def states() -> list[str]:
+        return [host["state"].removeprefix("ROLLOUT_HOST_") for host in site.node.json("rollout", "show", "2")["hosts"]]
+    yield from expect("the hosts of the running rollout", states(), ["ARMED", "WAITING"])
+    for host in ("rolled3", "rolled4"):
+        site.wait_armed(host)
+        if "vmlinuz" not in site.script(host):
+            yield f"the rollout does not start the installation of {host}"
+        yield from expect(f"the permit of {host}", site.report(host, PERMIT), "granted\n")
+        site.report(host, "status=ok")
+    wait_for("the rollout to finish", lambda: states() == ["DONE", "DONE"])
+
+
+def tasks(site: Site) -> Iterator[str]:
+    """A retry of the stored task gets the first attempt's result, and does not cancel a later boot."""
+    one, two = site.lab.nodes
+    token = json.loads((site.lab.dir / CREDENTIALS).read_text())["robot"]
+    one.pxectl("boot", "once", "renamed", "kernel")
+    task = wait_for("the task's result", lambda: "code" in (reply := site.run_task(two, token)) and reply)
+    yield from expect("the node that ran the task", task.get("node"), one.name)
+    yield from expect("the boot after the retry of the task", one.json("boot", "show", "renamed")["state"], "ONCE_ARMED")
 
 
 def installations(site: Site) -> Iterator[str]:
@@ -105,4 +145,6 @@ def credentials(site: Site) -> Iterator[str]:
 
 
 def check_use(site: Site) -> list[str]:
-    return [text for check in (journal, addresses, installations, secrets, inventory, disk_image, credentials) for text in check(site)]
+    version = tuple(map(int, re.findall(r"\d+", (site.lab.dir / "expect" / "version").read_text())[:3]))
+    added = (permits, locks, rollouts, tasks) if version >= (0, 4, 0) else ()
+    return [text for check in (journal, addresses, *added, installations, secrets, inventory, disk_image, credentials) for text in check(site)]

@@ -1,11 +1,12 @@
 /* tests/golden/replay.c: golden_replay FILE...
  *
  * Exit code 0: all states came out as they were stored; 1: another one did; 2: a file cannot be
- * read.
+ * read. For each file that matches, a second line names the commands that succeeded (commands.py).
  */
 #include "tests/golden/replay.h"
 
 #include <archive_entry.h>
+#include <assert.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -79,8 +80,13 @@ void replay_batch(struct replay *replay, uint64_t index, const uint8_t *batch, s
 		replay_unreadable("entry %" PRIu64 " is no batch", index);
 	model_begin(replay->model, message->stamp_ms, NULL);
 	for (size_t i = 0; i < message->n_commands; i++) {
+		const Pxe__Command *command = message->commands[i];
+
 		result = (struct model_result){0};
-		model_apply(replay->model, message->commands[i], NULL, &result);
+		model_apply(replay->model, command, NULL, &result);
+		assert(command->op_case < REPLAY_OPS_MAX);
+		if (result.verdict == PXE__VERDICT__VERDICT_OK && !result.was_known)
+			replay->has_succeeded[command->op_case] = true;
 	}
 	name_commands(replay, message);
 	replay->index = index;
@@ -107,6 +113,19 @@ bool replay_is(struct replay *replay, const uint8_t *digest, size_t digest_bytes
 	return false;
 }
 
+static void print_summary(const struct replay *replay)
+{
+	printf("the same state after %u commands in %u entries\n  succeeded:", replay->commands,
+		replay->entries);
+	for (unsigned i = 0; i < pxe__command__descriptor.n_fields; i++) {
+		const ProtobufCFieldDescriptor *field = &pxe__command__descriptor.fields[i];
+
+		if (field->id < REPLAY_OPS_MAX && replay->has_succeeded[field->id])
+			printf(" %s", field->name);
+	}
+	putchar('\n');
+}
+
 static bool replay_file(const char *path)
 {
 	struct replay replay = {.model = model_new()};
@@ -121,8 +140,7 @@ static bool replay_file(const char *path)
 	bool is_log = strstr(path, ".log") != NULL;
 	bool same = is_log ? replay_log(&replay, archive) : replay_node(&replay, archive);
 	if (same)
-		printf("the same state after %u commands in %u entries\n", replay.commands,
-			replay.entries);
+		print_summary(&replay);
 	archive_read_free(archive);
 	model_free(replay.model);
 	return same;

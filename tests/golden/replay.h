@@ -13,12 +13,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define REPLAY_OPS_MAX 256 /* above the field numbers of Command */
+
 struct replay {
 	struct model *model;
 	uint64_t index; /* of the newest entry */
 	unsigned entries, commands;
 	char newest[200];    /* names of the newest entry's commands */
 	uint64_t same_index; /* up to which the state was found to be the same */
+
+	bool has_succeeded[REPLAY_OPS_MAX]; /* by Command.op_case */
 };
 
 /* A file that cannot be read ends the process: exit code 2, a line on stderr. */
@@ -33,7 +37,8 @@ void replay_batch(struct replay *replay, uint64_t index, const uint8_t *batch, s
 /* Is the state the one whose digest begins so? If not, tells it on stdout. */
 bool replay_is(struct replay *replay, const uint8_t *digest, size_t digest_bytes);
 
-/* The data directory of the first node of a cluster, in an archive of golden.py. */
+/* The data directory of the first node of a cluster, in an archive of golden.py. The log is applied
+ * from the archive's first.mdb on, or else from the cluster's creation. */
 bool replay_node(struct replay *replay, struct archive *archive);
 /* The log of a run of cluster_sim (log.h), compressed or not. */
 bool replay_log(struct replay *replay, struct archive *archive);

@@ -1,5 +1,5 @@
 /* tests/golden/replay_node.c: the log on the disk of the node that made its cluster, from the
- * cluster's first state on. */
+ * cluster's first state on, or from an earlier copy of that disk. */
 #include "proto/cred/node_conf.h"
 #include "store/raft/raft.h"
 #include "tests/golden/replay.h"
@@ -14,6 +14,7 @@
 
 #define START_PATH  "pxe1/etc/start.yaml.done"
 #define STATE_PATH  "pxe1/data/state.mdb/data.mdb"
+#define FIRST_PATH  "first.mdb"
 #define MAP_BYTES   ((size_t)1 << 32)
 #define ENTRY_HEAD  12 /* of a stored log entry: term (8), type (4), both little endian */
 #define DIGEST_HEAD 8  /* of the stored digest: the index that it is of */
@@ -25,6 +26,7 @@
 struct node_files {
 	struct node_start start;
 	int state_fd; /* of state.mdb's data, in memory */
+	int first_fd; /* likewise of the earlier copy; -1: there is none */
 };
 
 static void read_start(struct archive *archive, struct node_start *ret_start)
@@ -40,24 +42,32 @@ static void read_start(struct archive *archive, struct node_start *ret_start)
 	free(text);
 }
 
+static int read_database(struct archive *archive, const char *path)
+{
+	int fd = memfd_create("state", MFD_CLOEXEC);
+
+	if (archive_read_data_into_fd(archive, fd) != ARCHIVE_OK)
+		replay_unreadable("%s: %s", path, archive_error_string(archive));
+	return fd;
+}
+
 static void read_files(struct archive *archive, struct node_files *ret_files)
 {
 	struct archive_entry *entry;
 
-	*ret_files = (struct node_files){.state_fd = -1};
+	*ret_files = (struct node_files){.state_fd = -1, .first_fd = -1};
 	while (archive_read_next_header(archive, &entry) == ARCHIVE_OK) {
 		const char *path = archive_entry_pathname(entry);
 
-		if (strcmp(path, START_PATH) == 0) {
+		if (strcmp(path, START_PATH) == 0)
 			read_start(archive, &ret_files->start);
-		} else if (strcmp(path, STATE_PATH) == 0) {
-			ret_files->state_fd = memfd_create("state", MFD_CLOEXEC);
-			if (archive_read_data_into_fd(archive, ret_files->state_fd) != ARCHIVE_OK)
-				replay_unreadable(
-					"%s: %s", STATE_PATH, archive_error_string(archive));
-		}
+		else if (strcmp(path, STATE_PATH) == 0)
+			ret_files->state_fd = read_database(archive, path);
+		else if (strcmp(path, FIRST_PATH) == 0)
+			ret_files->first_fd = read_database(archive, path);
 	}
-	if (ret_files->start.kind == NODE_START_NONE || ret_files->state_fd < 0)
+	if ((ret_files->start.kind == NODE_START_NONE && ret_files->first_fd < 0) ||
+		ret_files->state_fd < 0)
 		replay_unreadable("%s or %s is missing", START_PATH, STATE_PATH);
 }
 
@@ -124,7 +134,7 @@ static uint64_t disk_first_ms(const struct node_disk *disk)
 	return joined_ms;
 }
 
-/* Golden clusters are new: they end at the level at which they began. */
+/* A cluster without an earlier copy is new: it ends at the level at which it began. */
 static uint32_t disk_level(const struct node_disk *disk)
 {
 	uint8_t clock = 'c';
@@ -137,6 +147,25 @@ static uint32_t disk_level(const struct node_disk *disk)
 	uint32_t level = message->level > 0 ? message->level : STATE_LEVEL_FIRST;
 	pxe__clock__free_unpacked(message, NULL);
 	return level;
+}
+
+/* Starts from the state of an earlier copy of the disk, and closes `fd`. */
+static void load_first(struct replay *replay, int fd)
+{
+	struct node_disk first;
+	MDB_cursor *cursor;
+	MDB_val key, value;
+
+	disk_open(fd, &first);
+	(void)disk_digest(&first, &replay->index);
+	disk_check(mdb_cursor_open(first.txn, first.state, &cursor));
+	while (mdb_cursor_get(cursor, &key, &value, MDB_NEXT) == 0)
+		if (model_load(replay->model, key.mv_data, key.mv_size, value.mv_data,
+			    value.mv_size) != 0)
+			replay_unreadable("%s: a record cannot be read", FIRST_PATH);
+	mdb_cursor_close(cursor);
+	disk_close(&first);
+	close(fd);
 }
 
 static void apply_entry(struct replay *replay, const struct node_disk *disk, uint64_t index)
@@ -208,9 +237,13 @@ bool replay_node(struct replay *replay, struct archive *archive)
 	read_files(archive, &files);
 	disk_open(files.state_fd, &disk);
 	const uint8_t *digest = disk_digest(&disk, &last);
-	model_bootstrap(replay->model, files.start.settings, files.start.self, disk_level(&disk),
-		disk_first_ms(&disk), NULL);
-	replay->index = 1; /* that state is in no log */
+	if (files.first_fd >= 0) {
+		load_first(replay, files.first_fd);
+	} else {
+		model_bootstrap(replay->model, files.start.settings, files.start.self,
+			disk_level(&disk), disk_first_ms(&disk), NULL);
+		replay->index = 1; /* that state is in no log */
+	}
 	while (replay->index < last) {
 		uint64_t index = replay->index + 1;
 

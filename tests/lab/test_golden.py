@@ -1,5 +1,6 @@
 """What each release stored is opened by this tree, shown as it was, and goes on to work."""
 
+import re
 import sys
 
 import pytest
@@ -8,8 +9,11 @@ from conftest import ROOT
 GOLDEN = ROOT / "tests" / "golden"
 sys.path.insert(0, str(GOLDEN))
 
+import commands  # noqa: E402
 from golden_check import check  # noqa: E402
 from golden_make import make  # noqa: E402
+from golden_make_logs import make_logs  # noqa: E402
+from golden_make_upgrade import make_upgrade  # noqa: E402
 from kinds import without_sample  # noqa: E402
 
 
@@ -20,9 +24,16 @@ def test_what_a_release_stored_opens_whole(file):
 
 
 @pytest.mark.full
-def test_this_tree_can_be_recorded_with_every_kind_of_record(tmp_path):
+@pytest.mark.needs("build/dev")
+def test_this_tree_can_be_recorded_with_every_kind_of_record_and_command(tmp_path):
     file = tmp_path / "next.tar.gz"
     make(file)
     assert without_sample(ROOT, [file]) == set()
+    previous = (ROOT / "deploy" / "releases").read_text().splitlines()[-1].split()[0]
+    make_upgrade(GOLDEN / f"{previous}.tar.gz", tmp_path / "next-upgraded.tar.xz")
+    replay = ROOT / "build/dev/tests/golden/golden_replay"
+    runs = re.search(r'^runs="(.*?)"', (ROOT / "deploy" / "release").read_text(), re.M | re.S)[1].split()
+    make_logs(ROOT / "build/dev/tests/sim/cluster/cluster_sim", replay, tmp_path / "next", runs)
+    assert commands.without_sample(replay, ROOT, tmp_path.glob("next*")) == set()
     wrong = check(file)
     assert not wrong, "\n".join(wrong)
