@@ -4,6 +4,7 @@
 The golden logs contain only some refusals. texts.txt lists all texts of more than one word, each with the number of places
 that produce it. A place produces a text if it has that string literal, or a current wording that legacy_text.c maps to it.
 From level 3 on, Once.text is stored in its current wording, so both wordings of such a text are listed.
+From level 4 on, a rollout stores why it could not arm a host. Those refusals are marked `verbatim`: legacy_text.c cannot map them.
 Lower a number only when places are merged, and never edit a text.
 """
 import re
@@ -14,7 +15,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 TABLE = ROOT / "store/model/state/legacy_text.c"
-SOURCES = ("store/model/*/*.c", "proto/rule/*.c", "proto/template/template.c")
+SOURCES = ("store/model/*/*.c", "proto/rule/*.c", "proto/template/template.c", "proto/msg/once_text.h")
 STRING = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"/\*.*?\*/|#include[^\n]*|'(?:[^'\\\n]|\\.)'|({STRING}(?:\s*{STRING})*)|(\w*\(|[),])", re.S)
 # The functions that map a text, and which argument that is.
@@ -52,7 +53,11 @@ def errors() -> Iterator[str]:
         produced[pairs.get(text, text) if is_mapped else text] += count
     for stored in re.findall(rf"boot_wording\(\s*a,\s*((?:{STRING}\s*)+)", (ROOT / "store/model/apply/apply_boot.c").read_text()):
         produced.update(text for text, _ in literals(stored))
-    frozen = {text: int(count) for count, text in re.findall(r'^(\d+) "(.*)"$', Path(__file__).with_suffix(".txt").read_text(), re.M)}
+    listed = re.findall(r'^(\d+) "(.*)"( verbatim)?$', Path(__file__).with_suffix(".txt").read_text(), re.M)
+    frozen = {text: int(count) for count, text, _ in listed}
+    for _, text, verbatim in listed:
+        if verbatim and text in pairs.values():
+            yield f'"{text}" is stored verbatim: keep it, and put a new wording behind a new feature level'
     for text, count in frozen.items():
         if produced[text] < count:
             yield f'"{text}" is produced in {produced[text]} of {count} places: map its new wording to it in legacy_text.c'
