@@ -18,7 +18,7 @@ from golden_records import keys
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 # Kinds that no release has stored yet, as the error message names them. test_golden.py checks that the recorder stores them.
-UNRELEASED: set[str] = {"d", "e", "f", "o", "r"}
+UNRELEASED: set[str] = set()
 # Samples are counted in a backup, which leaves out tasks. golden_make.py checks that the nodes have stored one.
 NOT_IN_BACKUPS = {"t"}
 SECRET = "x"

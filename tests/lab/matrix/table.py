@@ -22,7 +22,6 @@ REFUSED = {
     ("inspect", "api"): ("pxectl image add-agent", "Only `pxectl` can build the agent. The API can then boot the profile `inspect`."),
     ("apply", "api"): ("no such path", PXECTL_FILES),
     ("backup", "api"): ("no such path", PXECTL_FILES),
-    ("rollout", "upgrade"): ("rollouts need feature level 4", "Rollouts require a [finished upgrade](upgrade.md)."),
 }
 
 
