@@ -5,7 +5,7 @@ A mutant costs one compilation and some links: everything else comes from the bu
 budget; one that survives, or whose source is no longer there, is a failure.
 
   raft      tests/sim/raft/mutants.txt: by the simulation of the Raft core, or by its directed tests
-  cluster   tests/sim/cluster/mutants.txt: by the scenarios and modes of the cluster's simulation that its `by` lines name
+  cluster   tests/sim/cluster/mutants.txt: by the scenarios, modes and unit tests that its `by` lines name
 
 usage: tests/sim/mutants.py SUITE --build DIR [--seeds N] [--jobs N] [--only TEXT] [--search]
 
@@ -155,6 +155,11 @@ def failure_of(text):
     return "FAIL (ended by a signal)"
 
 
+def failed_test(text):
+    """The first case that a unit test reports as failed, or None."""
+    return next((line.split("]")[-1].strip().split(":")[0] for line in text.splitlines() if "FAILED  ]" in line), None)
+
+
 class Raft:
     """A directed test or a seed of any mode."""
 
@@ -171,8 +176,7 @@ class Raft:
         for name in self.tests:
             code, text = run([program_of(self.unit), name], 20)
             if code != 0:
-                failed = [line.split("]")[-1].strip() for line in text.splitlines() if "FAILED  ]" in line]
-                return (failed or [f"{name} (assertion)"])[0].split(":")[0]
+                return failed_test(text) or f"{name} (assertion)"
         return None
 
     def try_simulation(self, program_of):
@@ -208,35 +212,40 @@ class Cluster:
         self.modes = modes.group(1).split()
 
     def ways(self, mutant):
-        """(label, words) of each try: `by scenario NAME`, or `by MODE SEEDS`, e.g. 1-40."""
-        if mutant is not None and not self.args.search:
-            for by in mutant.by:
-                if by[0] == "scenario" and len(by) == 2:
-                    yield f"scenario {by[1]}", ["--scenario", str(self.scenario(by[1]))]
-                elif by[0] in self.modes and len(by) == 2:
-                    yield f"{by[0]} {by[1]}", ["--mode", by[0], "--seeds", by[1]]
-                else:
-                    raise RuntimeError(f"no such way: by {' '.join(by)}")
-            return
-        for scenario in self.scenarios:
-            yield f"scenario {scenario.stem}", ["--scenario", str(scenario)]
-        for mode in self.modes:
-            yield f"{mode} 1-{self.args.seeds}", ["--mode", mode, "--seeds", f"1-{self.args.seeds}"]
+        """(label, target, words) of each try: `by scenario NAME`, `by unit FOLDER/FILE`, or `by MODE SEEDS`, e.g. 1-40."""
+        listed = mutant.by if mutant is not None else []
+        if mutant is None or self.args.search:
+            listed = [*(["scenario", scenario.stem] for scenario in self.scenarios), *([mode, f"1-{self.args.seeds}"] for mode in self.modes),
+                      *(by for by in listed if by[0] == "unit")]
+        for by in listed:
+            if len(by) != 2 or by[0] not in ("scenario", "unit", *self.modes):
+                raise RuntimeError(f"no such way: by {' '.join(by)}")
+            if by[0] == "scenario":
+                yield " ".join(by), self.sim, ["--scenario", str(self.scenario(by[1]))]
+            elif by[0] == "unit":
+                folder, _, file = by[1].rpartition("/")
+                target = f"tests/unit_{folder.replace('/', '_')}"
+                self.build.need(target)
+                yield " ".join(by), target, [file]
+            else:
+                yield " ".join(by), self.sim, ["--mode", by[0], "--seeds", by[1]]
 
     def scenario(self, name):
         return next(path for path in self.scenarios if path.stem == name)
 
     def find(self, mutant, program_of):
         found = []
-        for label, words in self.ways(mutant):
-            code, text = run([program_of(self.sim), *words]) if label not in self.skipped else (0, "")
+        for label, target, words in self.ways(mutant):
+            code, text = run([program_of(target), *words]) if label not in self.skipped else (0, "")
             if code == 0:
                 continue
             if mutant is None:
                 self.skipped.add(label)
             line = failure_of(text)
             seed = re.search(r"^FAIL mode (\S+) seed (\d+): (.*?):", line)
-            if seed:
+            if target != self.sim:
+                found.append(f"{label}: {failed_test(text) or 'assertion'}")
+            elif seed:
                 first = int(label.split()[1].split("-")[0])
                 count = int(seed.group(2)) - first + 1
                 found.append(f"{seed.group(1)}, seed {seed.group(2)} ({count} tried): {seed.group(3)}")

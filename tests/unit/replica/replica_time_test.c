@@ -409,6 +409,56 @@ static void test_a_state_is_fresh_only_when_the_time_is_known(void **state)
 	cluster_close(&cluster);
 }
 
+/* The first entry of node 1 in a later term. It has no recent echo, so it does not tell the time. */
+static void send_entry_of_later_leader(struct cluster_node *node, uint64_t cluster_ms)
+{
+	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
+	Pxe__RaftMessage append = PXE__RAFT_MESSAGE__INIT;
+	Pxe__LogEntry entry = PXE__LOG_ENTRY__INIT, *entries[] = {&entry};
+	const struct replica_view view = view_of(node);
+
+	entry.type = RAFT_NOOP;
+	entry.term = append.term = view.term + 1;
+	append.kind = RAFT_APPEND;
+	append.index = append.prev = view.last;
+	append.log_term = view.term;
+	append.commit = view.commit;
+	append.entries = entries;
+	append.n_entries = 1;
+	append.cluster_ms = cluster_ms;
+	envelope.from = 1;
+	envelope.body_case = PXE__ENVELOPE__BODY_RAFT;
+	envelope.raft = &append;
+	replica_on_message(node->replica, 1, &envelope);
+	assert_int_equal(view_of(node).last, view.last + 1);
+}
+
+/* [P1] The later leader has resumed from an earlier time, and leases may have been granted by it. */
+static void test_a_new_leader_drops_its_time_if_a_later_leader_has_superseded_it(void **state)
+{
+	struct cluster cluster;
+	struct clocks clocks = {0};
+	struct replica_env env = clocks_env(&clocks);
+	struct cluster_node *node = &cluster.node[1];
+
+	(void)state;
+	start_with_clocks(&cluster, &env);
+	uint64_t earlier_ms = replica_now_ms(node->replica);
+	node_stop(&cluster.node[0]);
+	cluster_wait(&cluster, has_no_quorum, node, "it is isolated");
+	clocks.boot_offset_ms += 3600000;
+	send_entry_of_later_leader(node, earlier_ms);
+	assert_true(view_of(node).time_known);
+	assert_true(replica_now_ms(node->replica) > earlier_ms + 3500000);
+
+	cluster_restart(&cluster, 0); /* Its log is shorter, so it cannot win the election. */
+	cluster_must_bind(&cluster, node, 1);
+	assert_int_equal(view_of(node).leader, node->id);
+	assert_in_range(model_stamp_ms(replica_model(node->replica)), earlier_ms - 2000,
+		earlier_ms + 1800000);
+	cluster_close(&cluster);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -425,6 +475,8 @@ int main(void)
 		cmocka_unit_test(
 			test_a_clock_that_was_set_wrong_says_nothing_when_it_is_right_again),
 		cmocka_unit_test(test_a_state_is_fresh_only_when_the_time_is_known),
+		cmocka_unit_test(
+			test_a_new_leader_drops_its_time_if_a_later_leader_has_superseded_it),
 	};
 	cmocka_set_test_filter(getenv("PXE_TEST_FILTER"));
 	return cmocka_run_group_tests(tests, NULL, NULL);
