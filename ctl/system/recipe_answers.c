@@ -28,6 +28,11 @@ static const char *const released[] = {
 	"2b6d86bad48da28f", /* answer.toml */
 	"c41e16fb60e2194c", /* ESXi's ks.cfg */
 	"3711140d75845223", /* unattend.xml */
+	"0ce632d80b724827", /* 0.4.0: ks.cfg */
+	"c7608983b5f14f50", /* user-data */
+	"276095720e3a70db", /* autoinst.xml */
+	"0bd4644352c1fd09", /* profile.jsonnet */
+	"53b763650e2ae046", /* ESXi's ks.cfg */
 };
 
 static void make_secret(char **text, const char *name)
