@@ -100,6 +100,7 @@ void replica_close(struct replica *r)
 	replica_disk_flush(r);
 	replica_pending_abandon(r, true);
 	replica_tell(r);
+	replica_served_close(r);
 	replica_loop_close(r->loop);
 	r->loop = NULL;
 	replica_unmake(r);

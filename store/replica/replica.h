@@ -137,8 +137,7 @@ static inline const Pxe__PeerStatus *replica_status_on(
 struct replica_view {
 	uint64_t self, leader; /* leader 0: unknown */
 	uint64_t term, commit, applied, last;
-	uint64_t stored; /* applied index of the state on disk, which other threads read */
-	bool is_leader;  /* and an entry of its own term is committed */
+	bool is_leader; /* and an entry of its own term is committed */
 	/* Leader known and heard from (or we lead with fresh contact to a majority). */
 	bool has_quorum;
 	uint64_t no_quorum_ms; /* for how long it has been without; 0 with */
@@ -201,9 +200,10 @@ enum replica_outcome replica_propose(struct replica *replica, Pxe__Command *comm
 
 const struct model *replica_model(const struct replica *replica);
 void replica_get_view(const struct replica *replica, struct replica_view *ret_view);
-/* Writes the applied state to disk without the usual delay. Returns the index that
- * replica_view.stored reaches when that is done. */
-uint64_t replica_store_state(struct replica *replica);
+/* Calls `done` once every reachable node that keeps up, this one included, serves the state that is
+ * applied here now. It is called exactly once, at the end of a turn and in the order of the calls:
+ * after a second at the latest, or by replica_close(). */
+void replica_when_served(struct replica *replica, void (*done)(void *ctx), void *ctx);
 /* Somebody wants to know whether the state is still the newest, now or later: on_word. Returns now: it
  * is, once replica_view.word_ms is above that. */
 uint64_t replica_ask_word(struct replica *replica);

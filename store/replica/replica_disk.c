@@ -65,6 +65,12 @@ uint64_t replica_disk_see_durable(struct replica *r, uint64_t ticket)
 	return log_last;
 }
 
+uint64_t replica_disk_served(const struct replica *r)
+{
+	/* A state from another node is on the disk before it replaces the model. */
+	return r->tickets.applied < r->applied.index ? r->tickets.applied : r->applied.index;
+}
+
 /* ---- the log */
 
 void replica_disk_log(struct replica *r, uint64_t index, uint64_t term, uint32_t type,

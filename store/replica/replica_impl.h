@@ -41,6 +41,7 @@
  *   replica_duty.c         leader: carries out its duties
  *   replica_member.c       members known, peers connected, liveness, statuses
  *   replica_read_index.c   was our state the newest after a request came?
+ *   replica_served.c       waiting until all nodes serve a change
  *   replica_view.c         what the user may see
  *
  *   replica_boot.c         first start, restart: durable state -> core and model
@@ -90,6 +91,7 @@
 #define REPLICA_CONFS_MAX          64
 #define REPLICA_BEHIND_MS          20 /* so long may the state on disk be behind what is applied */
 #define REPLICA_BEHIND_BYTES       (1u << 20)
+#define REPLICA_SERVED_MS          1000 /* a node that takes longer to serve a change is lagging */
 #define REPLICA_DIGEST_EVERY       256
 #define REPLICA_DIGESTS            64
 #define REPLICA_DIGEST_MS          200 /* and so often, of the entries' own time */
@@ -302,6 +304,7 @@ struct replica_member {
 	struct replica_move move;
 	uint64_t registered_ms; /* when it was last heard from its registered address; 0: never */
 	bool is_redirected;     /* it is dialled at the address of `move` */
+	uint64_t served_sent;   /* PeerStatus.served in our last reply to its `awaited` */
 };
 
 /* Members that another one told us of, and that our state does not have yet. */
@@ -372,6 +375,20 @@ struct replica_read_index {
 	uint64_t sent_ms;               /* when we asked last */
 };
 
+/* A call of replica_when_served(). */
+struct replica_served_wait {
+	uint64_t index, since_ms;
+	void (*done)(void *ctx);
+	void *ctx;
+};
+
+struct replica_served {
+	struct replica_served_wait *wait; /* those of the last REPLICA_SERVED_MS, oldest first */
+	size_t count, finished;           /* the first `finished` have had their callback */
+	uint64_t overdue;                 /* the highest index of all earlier ones */
+	uint64_t announced;               /* the highest that was sent as PeerStatus.awaited */
+};
+
 struct replica_rollback {
 	bool is_owing;            /* was, at the last tick */
 	uint64_t told_ms;         /* of more than before */
@@ -412,6 +429,7 @@ struct replica {
 	struct replica_former former;
 	struct replica_rollback sunk;
 	struct replica_read_index word;
+	struct replica_served served;
 	struct replica_journal journal;
 	struct replica_clock clock;
 
@@ -560,6 +578,8 @@ uint64_t replica_disk_submit(struct replica *r, bool urgent); /* the ticket */
 void replica_disk_flush(struct replica *r);                   /* end of turn */
 /* Returns the last log index that became durable; 0: none. */
 uint64_t replica_disk_see_durable(struct replica *r, uint64_t ticket);
+/* The index of the state that both the model and the disk have. */
+uint64_t replica_disk_served(const struct replica *r);
 void replica_disk_compact(struct replica *r);
 /* One entry, from memory or disk: false if neither has it. Free with kv_entry_fini() if
  * *ret_copied. */
@@ -634,6 +654,7 @@ bool replica_member_on_status(
 	struct replica *r, struct replica_member *member, const Pxe__PeerStatus *status);
 void replica_member_tick(struct replica *r);                 /* liveness, statuses */
 void replica_member_ask(struct replica *r, uint64_t leader); /* its word, by a status */
+void replica_member_send_status(struct replica *r, const struct replica_member *member);
 void replica_member_fini(struct replica *r);
 
 /* replica_journal.c */
@@ -701,6 +722,11 @@ void replica_repair_done(struct replica *r); /* and when it has replaced ours */
 uint64_t replica_read_index_ms(const struct replica *r);
 void replica_read_index_turn_end(struct replica *r);
 void replica_read_index_on_status(struct replica *r, const struct replica_member *member);
+
+/* replica_served.c */
+void replica_served_store(struct replica *r); /* queues the state for the disk if a node waits */
+void replica_served_turn_end(struct replica *r);
+void replica_served_close(struct replica *r);
 
 /* replica_rollback.c */
 void replica_rollback_boot(struct replica *r);

@@ -205,6 +205,8 @@ void replica_member_own_status(const struct replica *r, Pxe__PeerStatus *status)
 	status->version = (char *)r->version;
 	status->applied = r->applied.index;
 	status->stored = r->raft.stored;
+	status->served = replica_disk_served(r);
+	status->awaited = r->served.finished < r->served.count ? r->served.announced : 0;
 	status->incarnation = r->proposals.incarnation;
 	status->short_of_room = kv_is_short(r->kv);
 	status->settled_ms = replica_journal_settled_ms(r);
@@ -290,6 +292,13 @@ void replica_member_ask(struct replica *r, uint64_t leader)
 		return;
 	member_fill_status(r, &status);
 	status.asks = true;
+	member_tell(r, member, &status);
+}
+
+void replica_member_send_status(struct replica *r, const struct replica_member *member)
+{
+	Pxe__PeerStatus status;
+	member_fill_status(r, &status);
 	member_tell(r, member, &status);
 }
 

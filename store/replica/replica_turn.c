@@ -127,6 +127,7 @@ void replica_turn_end(struct replica *r)
 	replica_disk_flush(r);
 	bool more = replica_apply(r);
 	more = replica_install_turn_end(r) || more;
+	replica_served_store(r);
 	replica_write_behind_turn_end(r);
 	replica_disk_compact(r);
 	replica_disk_flush(r);
@@ -142,6 +143,7 @@ void replica_turn_end(struct replica *r)
 		r->config.on_view(r->config.ctx);
 	replica_tell(r);
 	replica_journal_tell(r);
+	replica_served_turn_end(r);
 	replica_level_tell_unfit(r);
 	if (more)
 		replica_wake(r);

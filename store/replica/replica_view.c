@@ -72,7 +72,6 @@ void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 		.commit = r->raft.commit,
 		.applied = r->applied.index,
 		.last = r->raft.last,
-		.stored = r->tickets.applied,
 		.is_leader = replica_leads(r),
 		.has_quorum = replica_fresh_has_quorum(r),
 		.fresh = replica_is_fresh(r),

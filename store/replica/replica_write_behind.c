@@ -95,13 +95,6 @@ void replica_write_behind_turn_end(struct replica *r)
 		replica_write_behind_flush(r);
 }
 
-uint64_t replica_store_state(struct replica *r)
-{
-	replica_write_behind_flush(r);
-	replica_wake(r);
-	return r->applied.index;
-}
-
 void replica_write_behind_drop(struct replica *r)
 {
 	r->behind.waits = false;

@@ -12,7 +12,7 @@ set(threaded "^unit/(kv/kv_(test|crash|error|rate)|blob/|node/(.*/)?(api/api_ser
 add_custom_target(unit_programs)
 
 # These files replace functions of the product or of a library, so each has a program of its own: unit_FOLDER_FILE.
-set(alone api_test blob_chunks_test blob_test outward_test replica_read_index_test replica_rollback_rules_test)
+set(alone api_test blob_chunks_test blob_test outward_test replica_read_index_test replica_rollback_rules_test replica_served_test)
 
 # These files take long, so they run only in the configuration "full".
 set(slow "/(disc|kv_check|pieces|replica_(chaos|cluster|journal|soak)|tftp_takeover|version_list|wide|model/(load|seen))_test$")

@@ -191,7 +191,8 @@ static void on_tick(uv_timer_t *timer)
 	struct admin *admin = timer->data;
 	uint64_t now_ms = uv_now(admin->config.loop);
 
-	admin_keys_tick(admin);
+	if (admin->keys_waits == 0)
+		admin_keys_tick(admin);
 	admin_push_tick(admin, now_ms);
 	admin_watch_tick(admin, now_ms);
 	admin_import_tick(admin, now_ms);
@@ -205,15 +206,32 @@ static void on_tick(uv_timer_t *timer)
 	replica_set_overload(admin->config.replica, admin_limits_overload(admin->limits));
 }
 
+static void on_held_sent(void *ctx)
+{
+	struct admin_pending *pending = ctx;
+	struct admin *admin = pending->admin;
+
+	admin_pending_free(pending);
+	if (admin != NULL && --admin->keys_waits == 0)
+		uv_timer_start(&admin->timer, on_tick, 0, ADMIN_TICK_MS);
+}
+
+/* The end of an API key closes its connections. The reply to that change may be held for one of
+ * them, so the listeners follow the keys only after the held replies. */
 static void on_keys_changed(uv_timer_t *timer)
 {
-	admin_stored_flush(timer->data);
+	struct admin *admin = timer->data;
+
+	if (!TAILQ_EMPTY(&admin->held)) {
+		admin->keys_waits++;
+		replica_when_served(admin->config.replica, on_held_sent,
+			admin_pending_own(admin, ADMIN_PENDING_KEYS));
+	}
 	uv_timer_start(timer, on_tick, ADMIN_TICK_MS, ADMIN_TICK_MS);
 	on_tick(timer);
 }
 
-/* The tick ends what a revoked key has open. It runs before any further request is read, but after
- * the reply to the revocation, which may go to such a connection. */
+/* The tick ends what a revoked key has open. */
 void admin_on_record(struct admin *admin, const uint8_t *key, size_t key_bytes)
 {
 	if (key_bytes == 0 || key[0] == RECORD_API_KEYS || key[0] == RECORD_OPERATOR)
@@ -263,16 +281,15 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	ret_error[0] = '\0';
 	admin = mem_calloc(1, sizeof *admin);
 	admin->config = *config;
+	TAILQ_INIT(&admin->held);
 	admin->limits = admin_limits_new();
 	admin->doors[ADMIN_DOOR_WEB] = (struct admin_door){.admin = admin, .kind = ADMIN_DOOR_WEB};
 	uv_timer_init(config->loop, &admin->timer);
 	uv_timer_init(config->loop, &admin->newest);
-	uv_timer_init(config->loop, &admin->stored);
 	uv_timer_init(config->loop, &admin->lane);
 	uv_timer_init(config->loop, &admin->web_lane);
 	admin->timer.data = admin->newest.data = admin->lane.data = admin->web_lane.data = admin;
-	admin->stored.data = admin;
-	admin->handles = 5;
+	admin->handles = 4;
 	admin_rollout_open(admin);
 	result = open_doors(admin, config, ret_error, error_bytes);
 	if (result == 0) {
@@ -307,7 +324,7 @@ void admin_close(struct admin *admin)
 
 	if (admin == NULL)
 		return;
-	admin_stored_flush(admin);
+	admin_send_held(admin);
 	admin_import_close(admin);
 	admin_rollout_close(admin);
 	events_unwatch(admin->config.events, admin->watch_handle);
@@ -341,7 +358,6 @@ void admin_close(struct admin *admin)
 	admin_trial_close(admin);
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
-	uv_close((uv_handle_t *)&admin->stored, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->lane, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->web_lane, on_timer_closed);
 }

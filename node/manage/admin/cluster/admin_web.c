@@ -10,6 +10,7 @@
 
 void admin_set_web(struct admin *admin, admin_web_cb *on_reply, void *ctx)
 {
+	admin_send_held(admin);
 	admin->on_web = on_reply;
 	admin->web_ctx = ctx;
 }
@@ -24,6 +25,7 @@ void admin_ask_web(struct admin *admin, const struct admin_web *request)
 	keyfile_z85_encode(request->key, client.key);
 	snprintf(client.address, sizeof client.address, "%s", request->address);
 	admin->stats.requests++;
+	client.is_change = request->known_id != NULL;
 	/* Whose key is none any more is told so by the request itself. */
 	if (request->known_id != NULL && admin_refuse_client(admin, &client) == NULL &&
 		admin_answer_known(admin, &client, request->known_id))

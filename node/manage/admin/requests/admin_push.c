@@ -307,17 +307,6 @@ static void refuse_for_room(
 		pending->text, text);
 }
 
-/* HTTP, TFTP and NFS read the state from disk, which lags behind the model. */
-static bool is_served(const struct admin *admin, struct admin_pending *pending)
-{
-	struct replica_view view;
-
-	replica_get_view(admin->config.replica, &view);
-	if (pending->complete_index == 0)
-		pending->complete_index = view.applied;
-	return view.stored >= pending->complete_index;
-}
-
 /* True: this one is finished. */
 static bool follow(struct admin *admin, struct admin_pending *pending, uint64_t now_ms)
 {
@@ -337,7 +326,7 @@ static bool follow(struct admin *admin, struct admin_pending *pending, uint64_t 
 		refuse_for_room(admin, pending, version);
 		return true;
 	}
-	last = is_in_service(admin, version) && copies.everywhere && is_served(admin, pending);
+	last = is_in_service(admin, version) && copies.everywhere;
 	if (!last && version->n_holders == pending->holders &&
 		is_in_service(admin, version) == pending->published &&
 		now_ms - pending->told_ms < PUSH_TELL_MS)

@@ -7,7 +7,7 @@
  *   join  TCP with CURVE, same server key; admits any key, understands nothing but JoinRequest
  *   web   what node/manage/api took by HTTP, from who has an operator's key
  *
- * Nothing here blocks: changes are proposed and answered when they are applied, watchers have
+ * Nothing here blocks: changes are proposed and answered when the nodes serve them, watchers have
  * bounded queues, pushed bytes go to the image intake and are acknowledged from its callbacks.
  * Requests that do not parse are counted and dropped. Loop thread only.
  *

@@ -51,6 +51,7 @@ struct admin_client {
 	uint8_t identity[ADMIN_IDENTITY_MAX];
 	size_t identity_bytes;
 	uint64_t sequence;
+	bool is_change;              /* its request is one: see `reply` in admin_requests.h */
 	uint32_t level;              /* AdminRequest.level; 0: a pxectl of 0.1.0 */
 	char key[64];                /* of the connection, in Z85; "" on the unix socket */
 	char user[ADMIN_USER_BYTES]; /* "local", "operator:alice", "node:pxe2" */
@@ -77,7 +78,7 @@ enum admin_pending_kind {
 	ADMIN_PENDING_HOOK,   /* waits for who receives a webhook's test */
 	ADMIN_PENDING_LIST,   /* waits until this node's state is the newest */
 	ADMIN_PENDING_STATUS, /* waits until the profiles of revision `number` are checked */
-	ADMIN_PENDING_STORED, /* its reply waits until the state is on disk */
+	ADMIN_PENDING_KEYS,   /* new API keys wait for the replies that are held */
 	ADMIN_PENDING_LONG,   /* waits for its turn, or is made piece by piece */
 	ADMIN_PENDING_POWER, /* waits for the log, then for a management controller; or the other way */
 	ADMIN_PENDING_POWER_RETRY, /* waits for the result of the first request, by the timer */
@@ -114,7 +115,6 @@ struct admin_pending {
 	uint8_t request_id[16];
 	bool has_request_id;
 	char boot_of[64];      /* CHANGE: it arms or cancels the next boot of this host; "": no */
-	bool affects_boots;    /* CHANGE: it may change what a machine downloads */
 	bool cancels;          /* CHANGE: ... it cancels */
 	bool may_disarm;       /* CHANGE: it writes or removes a host or a group */
 	char group_locked[64]; /* CHANGE: it writes this host, which a group locks; "": no */
@@ -129,9 +129,6 @@ struct admin_pending {
 	uint64_t number;             /* TOKEN: expiry in ms; COMMIT: revision */
 	size_t holders;              /* COMMIT: as last told */
 	bool published;
-	/* COMMIT, STORED: the log index whose state must be on disk; 0: not known yet */
-	uint64_t complete_index;
-	Pxe__AdminReply *reply; /* STORED: freed with this */
 	uint64_t told_ms;
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
 	uint64_t since_ms;               /* LIST and LONG, too */
@@ -193,11 +190,12 @@ struct admin {
 	char socket_path[108];
 	uv_timer_t timer;  /* 200 ms: progress of pushes; keep-alive of watchers */
 	uv_timer_t newest; /* runs while more LIST wait for their answer than one turn gives */
-	uv_timer_t stored; /* runs while a STORED waits */
 	uv_timer_t lane, web_lane;          /* each runs while a LONG is in it */
 	unsigned handles;                   /* that are open */
 	LIST_HEAD(, admin_pending) pending; /* newest first */
-	size_t pending_count;
+	TAILQ_HEAD(, admin_held) held;      /* replies that wait until their change is served */
+	size_t pending_count;               /* of both */
+	unsigned keys_waits;                /* ADMIN_PENDING_KEYS */
 	struct admin_unread *unread;
 	struct admin_limits *limits;
 	struct admin_watcher watchers[ADMIN_WATCHERS_MAX];
@@ -219,7 +217,7 @@ struct admin {
 /* admin_requests.h */
 typedef void admin_handler(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
-#define ADMIN_DECLARE(body, handler, role, quorum) admin_handler handler;
+#define ADMIN_DECLARE(body, handler, role, quorum, reply) admin_handler handler;
 ADMIN_REQUESTS(ADMIN_DECLARE)
 
 /* admin_lookup.c; functions that find nothing return NULL. */
@@ -239,13 +237,20 @@ void admin_isolation(const struct admin *admin, struct dhcp_isolation *ret_isola
 /* Makes the event one of this host's machine. */
 void admin_name_machine(const struct admin *admin, const char *name, struct event *event);
 
-/* admin_reply.c */
+/* admin_send.c */
 /* Send to a client. -EHOSTUNREACH: it is gone; -EAGAIN: its queue is full, the reply was dropped
  * and counted. */
 int admin_send(
 	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes);
-/* Set sequence (and, on the last reply, the members) and send. The reply's own fields are borrowed.
- */
+/* Holds a copy until the nodes serve the state that this node has applied (replica_when_served()). */
+void admin_send_when_served(
+	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes);
+/* Sends all held replies now. Call it before their connections are closed. */
+void admin_send_held(struct admin *admin);
+
+/* admin_reply.c */
+/* Set sequence (and, on the last reply, the members) and send; the confirmation of a change is held
+ * until that change is served. The reply's own fields are borrowed. */
 int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply);
 /* A reply with this body, whose type selects the member of AdminReply.body. */
 int admin_reply_part(struct admin *admin, const struct admin_client *client,
@@ -322,13 +327,6 @@ void admin_audit(const struct admin *admin, const struct admin_client *client, c
 /* admin_rename.c: a change that is a HostRename, and that the cluster's level admits. */
 void admin_on_rename(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request);
-
-/* admin_stored.c */
-/* Sends a copy of the reply when the state that this node has applied so far is on its disk. */
-void admin_reply_when_stored(
-	struct admin *admin, const struct admin_client *client, const Pxe__AdminReply *reply);
-/* Sends all such replies now. Call it before connections are closed. */
-void admin_stored_flush(struct admin *admin);
 
 /* admin_propose.c */
 /* Propose what a node makes for an operator; the answer is a ChangeDone. `what` is done by it. */

@@ -91,10 +91,7 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 		reply.message = warnings.lines.text;
 	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
 	reply.done = &done;
-	if (pending->affects_boots)
-		admin_reply_when_stored(admin, &pending->client, &reply);
-	else
-		admin_reply(admin, &pending->client, &reply);
+	admin_reply(admin, &pending->client, &reply);
 	free(warnings.lines.text);
 }
 
@@ -175,19 +172,6 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 	admin_pending_free(pending);
 }
 
-/* A change of the cluster's settings may close the HTTP API, so its client gets the reply at once. */
-static bool affects_boots(const struct admin_client *client, const Pxe__Command *command)
-{
-	const Pxe__Command__OpCase op = command->op_case;
-
-	if (op == PXE__COMMAND__OP_PUT && client->door->kind == ADMIN_DOOR_WEB)
-		return command->put->object_case != PXE__PUT__OBJECT_SETTINGS;
-	return op == PXE__COMMAND__OP_PUT || op == PXE__COMMAND__OP_REMOVE ||
-	       op == PXE__COMMAND__OP_CHANGE_SET || op == PXE__COMMAND__OP_HOST_RENAME ||
-	       op == PXE__COMMAND__OP_IMAGE_TAG || op == PXE__COMMAND__OP_BOOT_ONCE ||
-	       op == PXE__COMMAND__OP_BOOT_CANCEL || op == PXE__COMMAND__OP_BOOT_END;
-}
-
 void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 	const Pxe__Command *command, const ProtobufCBinaryData *request_id)
 {
@@ -197,7 +181,6 @@ void admin_propose_pending(struct admin *admin, struct admin_pending *pending,
 	struct admin_asked asked;
 	enum replica_outcome outcome;
 
-	pending->affects_boots = affects_boots(&pending->client, command);
 	proposed.request_id = *request_id;
 	if (request_id->len == 16) {
 		memcpy(pending->request_id, request_id->data, 16);

@@ -1,8 +1,7 @@
-/* The lowest layer of the admin server: replies, and the records of requests that wait. */
+/* Replies, and the records of requests that wait. */
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/keys/vault/vault.h"
-#include "node/manage/admin/server/admin_time.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 
@@ -21,54 +20,6 @@
 
 /* ---- replies */
 
-static int send_web(const struct admin *admin, const struct admin_client *client, const void *data,
-	size_t bytes)
-{
-	uint64_t number;
-
-	assert(client->identity_bytes == sizeof number);
-	memcpy(&number, client->identity, sizeof number);
-	return admin->on_web != NULL && admin->on_web(admin->web_ctx, number, data, bytes)
-		       ? 0
-		       : -EHOSTUNREACH;
-}
-
-static int send_packed(
-	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
-{
-	zmq_msg_t message;
-	int result = -EHOSTUNREACH;
-
-	if (client->door->kind == ADMIN_DOOR_WEB)
-		return send_web(admin, client, data, bytes);
-	if (client->door->socket == NULL)
-		return result;
-	result = admin_unread_message(&admin->unread, client->key, data, bytes, &message);
-	if (result == 0) {
-		result = zmq_uv_send_message(
-			client->door->socket, client->identity, client->identity_bytes, &message);
-		if (result != 0)
-			zmq_msg_close(&message);
-	}
-	if (result == -EAGAIN || result == -ENOMEM)
-		admin->stats.replies_dropped++;
-	return result;
-}
-
-int admin_send(
-	struct admin *admin, const struct admin_client *client, const void *data, size_t bytes)
-{
-	const struct real_time *time = model_real_time(admin_model(admin));
-
-	if (time->count == 0 || client->door->kind == ADMIN_DOOR_JOIN)
-		return send_packed(admin, client, data, bytes);
-	ProtobufCBinaryData converted = admin_time_convert_reply(time, data, bytes);
-	int result = send_packed(admin, client, converted.data, converted.len);
-
-	free(converted.data);
-	return result;
-}
-
 /* The API key that clients should use from now on. A new key is withheld until all nodes accept it. */
 static ProtobufCBinaryData announced_key(const struct admin *admin)
 {
@@ -81,12 +32,20 @@ static ProtobufCBinaryData announced_key(const struct admin *admin)
 		       : (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)admin->keys[0].public_key};
 }
 
+/* A refusal has a body if a part of the request was carried out. */
+static bool confirms_change(const struct admin_client *client, const Pxe__AdminReply *reply)
+{
+	return client->is_change && !reply->more &&
+	       (reply->status == PXE__ADMIN_STATUS__ADMIN_OK ||
+		       reply->body_case != PXE__ADMIN_REPLY__BODY__NOT_SET);
+}
+
 int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__AdminReply *reply)
 {
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	uint8_t *data;
 	size_t bytes;
-	int result;
+	int result = 0;
 
 	reply->sequence = client->sequence;
 	if (!reply->more && reply->body_case != PXE__ADMIN_REPLY__BODY_PROGRESS) {
@@ -103,7 +62,10 @@ int admin_reply(struct admin *admin, const struct admin_client *client, Pxe__Adm
 		return -ENOMEM;
 	}
 	pxe__admin_reply__pack(reply, data);
-	result = admin_send(admin, client, data, bytes);
+	if (confirms_change(client, reply))
+		admin_send_when_served(admin, client, data, bytes);
+	else
+		result = admin_send(admin, client, data, bytes);
 	free(data);
 	reply->n_members = 0;
 	reply->members = NULL;
@@ -221,7 +183,6 @@ void admin_pending_free(struct admin_pending *pending)
 	}
 	admin_values_free(pending->values);
 	free(pending->warnings);
-	pxe__admin_reply__free_unpacked(pending->reply, NULL);
 	pxe__list_query__free_unpacked(pending->list, NULL);
 	free(pending);
 }

@@ -1,6 +1,7 @@
 /* A request on its way to its handler: decoded, authorized and routed by admin_requests.h. */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/manage/admin/server/admin_right.h"
 #include "node/manage/admin/server/admin_time.h"
 #include "proto/base/array.h"
 #include "proto/msg/budget.h"
@@ -16,12 +17,21 @@
 #define ADMIN_REQUEST_BLOCKS 131072
 #define ADMIN_REQUEST_HEAP   (16u << 20) /* bytes */
 
-#define ROW(body, handler, role, quorum)                                                           \
-	[PXE__ADMIN_REQUEST__BODY_##body] = {handler, NEEDS_##quorum},
+#define ROW(body, handler, role, quorum, reply)                                                    \
+	[PXE__ADMIN_REQUEST__BODY_##body] = {handler, NEEDS_##quorum, REPLY_##reply},
 static const struct route {
 	admin_handler *handler;
 	enum { NEEDS_LOCAL, NEEDS_QUORUM } needs;
+	enum { REPLY_AT_ONCE, REPLY_SERVED } reply;
 } routes[] = {ADMIN_REQUESTS(ROW)};
+
+static bool is_change(const Pxe__AdminRequest *request)
+{
+	size_t body = (size_t)request->body_case;
+
+	return body < ARRAY_COUNT(routes) && routes[body].reply == REPLY_SERVED &&
+	       admin_right_of(request) != ADMIN_RIGHT_VIEWER;
+}
 
 static void dispatch(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
@@ -87,6 +97,7 @@ void admin_on_request(
 	} else if (admin_is_reading(admin, client)) {
 		admin_time_convert_request(model_real_time(admin_model(admin)),
 			replica_now_ms(admin->config.replica), request);
+		client->is_change = is_change(request);
 		dispatch(admin, client, request);
 	}
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET &&

@@ -9,6 +9,8 @@
  *   role     the lowest role that may send the request. admin_right_of() refines it by the content
  *   quorum   QUORUM: a fenced node refuses the request, because fenced nodes may still form a
  *            majority among themselves, and what they commit is lost. LOCAL: every node accepts it
+ *   reply    SERVED: the request may change the replicated state, so admin_reply() holds its final
+ *            reply until the nodes serve the result, unless a viewer may send it. AT_ONCE: it does not
  *
  * Feature levels apply to the commands that a handler proposes: see admin_level_refuse().
  */
@@ -17,41 +19,41 @@
 
 /* clang-format off */
 #define ADMIN_REQUESTS(ROW) \
-	ROW(STATUS,         admin_on_status,         VIEWER,   LOCAL) \
-	ROW(INFO,           admin_on_info,           VIEWER,   LOCAL) \
-	ROW(LIST,           admin_on_list,           VIEWER,   LOCAL) \
-	ROW(WATCH,          admin_on_watch,          VIEWER,   LOCAL) \
-	ROW(AUDIT,          admin_on_audit,          VIEWER,   LOCAL) \
-	ROW(BOOT_EXPLAIN,   admin_on_boot_explain,   VIEWER,   LOCAL) \
-	ROW(BOOT_HISTORY,   admin_on_boot_history,   VIEWER,   LOCAL) \
-	ROW(BOOT_LOG,       admin_on_boot_log,       VIEWER,   LOCAL) \
-	ROW(LEASE_JUDGE,    admin_on_lease_judge,    VIEWER,   LOCAL) \
-	ROW(DNS,            admin_on_dns,            VIEWER,   LOCAL) \
-	ROW(SECRETS,        admin_on_secrets,        VIEWER,   LOCAL) /* has no values */ \
-	ROW(ROLLOUTS,       admin_on_rollouts,       VIEWER,   LOCAL) \
-	ROW(AUTHORITY,      admin_on_authority,      VIEWER,   LOCAL) /* renew: ADMIN, QUORUM */ \
-	ROW(BACKUP,         admin_on_backup,         VIEWER,   QUORUM) /* has only what lists show */ \
-	ROW(CHANGE,         admin_on_change,         OPERATOR, QUORUM) \
-	ROW(CHANGES,        admin_on_changes,        OPERATOR, QUORUM) \
-	ROW(TRIAL,          admin_on_trial,          OPERATOR, QUORUM) \
-	ROW(PUSH_BEGIN,     admin_on_push_begin,     OPERATOR, QUORUM) \
-	ROW(PUSH_DATA,      admin_on_push_data,      OPERATOR, LOCAL) \
-	ROW(PUSH_FILES,     admin_on_push_files,     OPERATOR, LOCAL) \
-	ROW(PUSH_COMMIT,    admin_on_push_commit,    OPERATOR, QUORUM) \
-	ROW(IMAGE_VERIFY,   admin_on_image_verify,   OPERATOR, LOCAL) /* moves corrupt files aside */ \
-	ROW(POWER,          admin_on_power,          OPERATOR, QUORUM) /* status: VIEWER */ \
-	ROW(POWER_LOGIN,    admin_on_power_login,    OPERATOR, QUORUM) \
-	ROW(ROLLOUT_START,  admin_on_rollout_start,  OPERATOR, QUORUM) \
-	ROW(SECRET_SET,     admin_on_secret_set,     OPERATOR, QUORUM) \
-	ROW(TOKEN_CREATE,   admin_on_token_create,   ADMIN,    QUORUM) \
-	ROW(ROTATE_KEY,     admin_on_rotate_key,     ADMIN,    QUORUM) \
-	ROW(DNS_KEY,        admin_on_dns_key,        ADMIN,    QUORUM) \
-	ROW(WEBHOOKS,       admin_on_webhooks,       ADMIN,    LOCAL) /* many URLs contain a token */ \
-	ROW(WEBHOOK_ADD,    admin_on_webhook_add,    ADMIN,    QUORUM) \
-	ROW(WEBHOOK_REMOVE, admin_on_webhook_remove, ADMIN,    QUORUM) \
-	ROW(WEBHOOK_TEST,   admin_on_webhook_test,   ADMIN,    LOCAL) \
-	ROW(NODE_MOVE,      admin_on_node_move,      ADMIN,    QUORUM) /* needs none, but no fence */ \
-	ROW(STEP_DOWN,      admin_on_step_down,      ADMIN,    LOCAL)
+	ROW(STATUS,         admin_on_status,         VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(INFO,           admin_on_info,           VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(LIST,           admin_on_list,           VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(WATCH,          admin_on_watch,          VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(AUDIT,          admin_on_audit,          VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(BOOT_EXPLAIN,   admin_on_boot_explain,   VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(BOOT_HISTORY,   admin_on_boot_history,   VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(BOOT_LOG,       admin_on_boot_log,       VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(LEASE_JUDGE,    admin_on_lease_judge,    VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(DNS,            admin_on_dns,            VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(SECRETS,        admin_on_secrets,        VIEWER,   LOCAL,  AT_ONCE) /* has no values */ \
+	ROW(ROLLOUTS,       admin_on_rollouts,       VIEWER,   LOCAL,  AT_ONCE) \
+	ROW(AUTHORITY,      admin_on_authority,      VIEWER,   LOCAL,  SERVED) /* renew: ADMIN, QUORUM */ \
+	ROW(BACKUP,         admin_on_backup,         VIEWER,   QUORUM, AT_ONCE) /* has only what lists show */ \
+	ROW(CHANGE,         admin_on_change,         OPERATOR, QUORUM, SERVED) \
+	ROW(CHANGES,        admin_on_changes,        OPERATOR, QUORUM, SERVED) \
+	ROW(TRIAL,          admin_on_trial,          OPERATOR, QUORUM, AT_ONCE) \
+	ROW(PUSH_BEGIN,     admin_on_push_begin,     OPERATOR, QUORUM, AT_ONCE) \
+	ROW(PUSH_DATA,      admin_on_push_data,      OPERATOR, LOCAL,  AT_ONCE) \
+	ROW(PUSH_FILES,     admin_on_push_files,     OPERATOR, LOCAL,  AT_ONCE) \
+	ROW(PUSH_COMMIT,    admin_on_push_commit,    OPERATOR, QUORUM, SERVED) \
+	ROW(IMAGE_VERIFY,   admin_on_image_verify,   OPERATOR, LOCAL,  AT_ONCE) /* moves corrupt files aside */ \
+	ROW(POWER,          admin_on_power,          OPERATOR, QUORUM, SERVED) /* status: VIEWER */ \
+	ROW(POWER_LOGIN,    admin_on_power_login,    OPERATOR, QUORUM, SERVED) \
+	ROW(ROLLOUT_START,  admin_on_rollout_start,  OPERATOR, QUORUM, SERVED) \
+	ROW(SECRET_SET,     admin_on_secret_set,     OPERATOR, QUORUM, SERVED) \
+	ROW(TOKEN_CREATE,   admin_on_token_create,   ADMIN,    QUORUM, SERVED) \
+	ROW(ROTATE_KEY,     admin_on_rotate_key,     ADMIN,    QUORUM, SERVED) \
+	ROW(DNS_KEY,        admin_on_dns_key,        ADMIN,    QUORUM, SERVED) \
+	ROW(WEBHOOKS,       admin_on_webhooks,       ADMIN,    LOCAL,  AT_ONCE) /* many URLs contain a token */ \
+	ROW(WEBHOOK_ADD,    admin_on_webhook_add,    ADMIN,    QUORUM, SERVED) \
+	ROW(WEBHOOK_REMOVE, admin_on_webhook_remove, ADMIN,    QUORUM, SERVED) \
+	ROW(WEBHOOK_TEST,   admin_on_webhook_test,   ADMIN,    LOCAL,  AT_ONCE) \
+	ROW(NODE_MOVE,      admin_on_node_move,      ADMIN,    QUORUM, AT_ONCE) /* needs none, but no fence */ \
+	ROW(STEP_DOWN,      admin_on_step_down,      ADMIN,    LOCAL,  AT_ONCE)
 /* clang-format on */
 
 #endif

@@ -12,7 +12,8 @@
 
 /* ---- the tables */
 
-#define ROW(body, handler, role, quorum) [PXE__ADMIN_REQUEST__BODY_##body] = ADMIN_RIGHT_##role,
+#define ROW(body, handler, role, quorum, reply)                                                    \
+	[PXE__ADMIN_REQUEST__BODY_##body] = ADMIN_RIGHT_##role,
 static const enum admin_right bodies[] = {ADMIN_REQUESTS(ROW)};
 
 /* PUT and REMOVE: at least; the object says what they need. */

@@ -47,6 +47,31 @@ static void expect(struct vault_rig *rig, Pxe__AdminStatus status, const char *t
 	pxe__admin_reply__free_unpacked(reply, NULL);
 }
 
+/* Of `count` requests that were sent at once, only the last is refused. Its reply may come first,
+ * because the others are held until their changes are served. */
+static void expect_last_refused(
+	struct vault_rig *rig, unsigned count, Pxe__AdminStatus status, const char *text)
+{
+	uint64_t last = 0, refused = 0;
+	unsigned refusals = 0;
+
+	for (unsigned i = 0; i < count; i++) {
+		Pxe__AdminReply *reply = read_reply(rig->node, rig->socket);
+
+		last = reply->sequence > last ? reply->sequence : last;
+		if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
+			assert_int_equal(reply->status, status);
+			assert_non_null(strstr(reply->message, text));
+			refused = reply->sequence;
+			refusals++;
+		}
+		pxe__admin_reply__free_unpacked(reply, NULL);
+	}
+	assert_int_equal(refusals, 1);
+	assert_int_not_equal(last, 0);
+	assert_int_equal(refused, last);
+}
+
 static void of_many_that_are_added_at_once_none_is_too_many(void **state)
 {
 	struct vault_rig rig;
@@ -57,9 +82,8 @@ static void of_many_that_are_added_at_once_none_is_too_many(void **state)
 		snprintf(name, sizeof name, "hook%u", i);
 		send_add(&rig, name, i);
 	}
-	for (unsigned i = 0; i < HOOK_BOX_HOOKS; i++)
-		expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_REFUSED, "limit of 16 webhooks");
+	expect_last_refused(
+		&rig, HOOK_BOX_HOOKS + 1, PXE__ADMIN_STATUS__ADMIN_REFUSED, "limit of 16 webhooks");
 	vault_rig_close(&rig);
 }
 
@@ -70,8 +94,7 @@ static void of_two_with_one_name_the_first_stays(void **state)
 	vault_rig_open(&rig, *state, NULL);
 	send_add(&rig, "ops", 1);
 	send_add(&rig, "ops", 2);
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_OK, "");
-	expect(&rig, PXE__ADMIN_STATUS__ADMIN_CONFLICT, "give --replace");
+	expect_last_refused(&rig, 2, PXE__ADMIN_STATUS__ADMIN_CONFLICT, "give --replace");
 	vault_rig_close(&rig);
 }
 
