@@ -201,8 +201,9 @@ void daemon_interfaces_fill_status(struct daemon *daemon, Pxe__PeerStatus *statu
 /* admin_config.foreign */
 size_t daemon_interfaces_foreign(void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS]);
 /* Opens or closes the IPv6 listeners of the file and syslog servers. Once a second, and when a subnet
- * changes. */
+ * or the settings change. */
 void daemon_network_follow_ip6(struct daemon *daemon);
+bool daemon_network_wants_nfs(const struct daemon *daemon);
 /* replica_config.on_record */
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes);
 

@@ -95,6 +95,16 @@ void daemon_network_follow_ip6(struct daemon *daemon)
 	daemon->unserved_port6 = 0;
 }
 
+bool daemon_network_wants_nfs(const struct daemon *daemon)
+{
+	const struct model *model = replica_model(daemon->replica);
+	const Pxe__Settings *settings = model_settings(model);
+
+	/* Below that level nobody could turn it off, nor keep the versions that are read. */
+	return state_level_is(model, STATE_LEVEL_READ) && settings != NULL &&
+	       toggle_is_on(settings->nfs, DEFAULT_NFS);
+}
+
 void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t key_bytes)
 {
 	bool is_all = key_bytes == 0;
@@ -104,7 +114,9 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_MEMBER ||
 		key[0] == RECORD_SUBNET || key[0] == RECORD_PLACE)
 		confine_follow(daemon->confine, replica_model(daemon->replica));
-	if (is_all || key[0] == RECORD_SUBNET)
+	if (daemon->nfs != NULL && (is_all || key[0] == RECORD_SETTINGS))
+		nfs_server_follow(daemon->nfs, daemon_network_wants_nfs(daemon));
+	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_SUBNET)
 		daemon_network_follow_ip6(daemon);
 	if (daemon->syslog != NULL && (is_all || key[0] == RECORD_SETTINGS))
 		syslog_server_follow_settings(daemon->syslog);

@@ -56,18 +56,6 @@ static void refresh_metrics(struct daemon *daemon)
 		http_server_set_metrics(daemon->http, text);
 }
 
-static void follow_nfs(struct daemon *daemon, const struct replica_view *view)
-{
-	const struct model *model = replica_model(daemon->replica);
-	const Pxe__Settings *settings = model_settings(model);
-	/* Below that level nobody could turn it off, nor keep the versions that are read. */
-	bool wanted = state_level_is(model, STATE_LEVEL_READ) && settings != NULL &&
-		      toggle_is_on(settings->nfs, DEFAULT_NFS);
-
-	nfs_server_tick(daemon->nfs, wanted);
-	daemon_reads_tell(daemon, view);
-}
-
 void daemon_tick_on_timer(uv_timer_t *timer)
 {
 	struct daemon *daemon = timer->data;
@@ -92,8 +80,10 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 	if (daemon->http != NULL)
 		http_server_tick(daemon->http, clock_now_ms());
 	daemon_readers_tick(daemon, &view);
-	if (daemon->nfs != NULL)
-		follow_nfs(daemon, &view);
+	if (daemon->nfs != NULL) {
+		nfs_server_tick(daemon->nfs, daemon_network_wants_nfs(daemon));
+		daemon_reads_tell(daemon, &view);
+	}
 	daemon_network_follow_ip6(daemon);
 	refresh_metrics(daemon);
 	if (!daemon->stopping)

@@ -195,6 +195,12 @@ void nfs_server_tick(struct nfs_server *server, bool wanted)
 	nfs_connections_wake(&server->connections, server->epoll);
 }
 
+void nfs_server_follow(struct nfs_server *server, bool wanted)
+{
+	if (wanted != server->serves)
+		nfs_server_tick(server, wanted);
+}
+
 int nfs_server_set_ip6(struct nfs_server *server, ipaddr address)
 {
 	bool wanted = server->serves && address != 0;

@@ -44,6 +44,8 @@ struct nfs_server_stats {
 int nfs_server_open(const struct nfs_server_config *config, struct nfs_server **ret_server);
 /* Open the ports, or close them and end all connections. Once a second, from one thread. */
 void nfs_server_tick(struct nfs_server *server, bool wanted);
+/* Between two ticks, from their thread: does the same if `wanted` has changed. */
+void nfs_server_follow(struct nfs_server *server, bool wanted);
 /* As http_server_set_ip6(), after nfs_server_tick() and from its thread. */
 int nfs_server_set_ip6(struct nfs_server *server, ipaddr address);
 /* Digests of the versions that clients used and the cluster is to be told of: at once, and again
