@@ -192,8 +192,8 @@ class Node:
             (self.dir / part).mkdir(parents=True)
 
     def pxectl(self, *args, check=True, settle=True, **kwargs):
-        """In a lab that settles, a successful change returns when every reachable node has applied it: any node may answer the next
-        client. A test of what happens before that passes settle=False."""
+        """A change returns when the nodes serve it, but nodes of releases before 0.5.0 do not take part in that. While a lab that
+        settles runs a released build, this therefore waits until all nodes have applied the change, unless `settle` is false."""
         words = [str(word) for word in (self.bin / "ctl" / "pxectl", "--dir", self.conf, *args)]
         if not kwargs and agreement.is_json_query(args) and (server := self.bin / "ctl" / "lab_query").exists():
             try:
@@ -202,7 +202,7 @@ class Node:
                 raise LabError(f"no answer within {PATIENCE} s from: {' '.join(words)}") from error
             return checked(done) if check else done
         done = self.exec(*words, check=check, **kwargs)
-        if settle and self.lab.settles and done.returncode == 0 and agreement.is_change(args):
+        if settle and self.lab.settles and done.returncode == 0 and agreement.is_change(args) and self.lab.runs_release():
             self.wait_applied(*args[args.index("--node"):][:2] if "--node" in args else ())
         return done
 
@@ -219,7 +219,8 @@ class Node:
         return {row["name"]: int(row["value"]) for row in self.json("--node", self.name, "status", check=False)["counters"]}
 
     def wait_applied(self, *options):
-        """Until every reachable node has applied what the answering node has applied now."""
+        """Until every reachable node has applied what the answering node has applied now. This is for changes that no command has
+        made, such as a lease or a step of a rollout."""
         index = None
 
         def lagging():
@@ -640,6 +641,10 @@ class Lab:
 
     def living(self):
         return [n for n in self.nodes if n.alive()]
+
+    def runs_release(self) -> bool:
+        """Whether a living node runs programs that deploy/build-release has built."""
+        return any((Path(node.bin) / "commit").exists() for node in self.living())
 
     def holders(self, ip):
         """The nodes whose interface has the address; that of a dead daemon keeps it for a second."""

@@ -123,7 +123,7 @@ def test_without_a_quorum_nothing_is_written_and_the_failure_arrives_later(healt
 
 def test_the_permit_and_the_result_go_past_an_isolated_node(healthy, machine):
     healthy.partition(healthy.nodes[:1], healthy.nodes[1:])
-    wait_for("a leader among the others", lambda: healthy.nodes[1].pxectl("cluster", "set", "syslog=no", settle=False, check=False).returncode == 0)
+    wait_for("a leader among the others", lambda: healthy.nodes[1].pxectl("cluster", "set", "syslog=no", check=False).returncode == 0)
     assert machine.run(f"{ERASE}; report ok").returncode == 0 and machine.is_erased()
     once = wait_for("the result", lambda: (shown := machine.once(healthy.nodes[1]))["state"] == "ONCE_DONE" and shown)
     assert len(once["erasures"]) == 1

@@ -294,7 +294,7 @@ def test_a_new_certificate_ends_the_old_one_on_every_node(healthy, client, tools
 
     def renew(node):
         authorities.append(client.dir / f"ca{len(authorities)}.pem")
-        authorities[-1].write_text(node.pxectl("cluster", "ca", "--new", "--yes", settle=False).stdout)
+        authorities[-1].write_text(node.pxectl("cluster", "ca", "--new", "--yes").stdout)
 
     def wait_for_newest(*addresses):
         for address in addresses:

@@ -47,8 +47,8 @@ def test_the_warning_is_given_exactly_for_user_data_that_cloud_init_ignores(lab,
     for number, sample in enumerate(SAMPLES):
         (tmp_path / "template").write_text(sample)
         (tmp_path / str(number)).write_text(sample.removeprefix(DELIMITERS).replace("{{name}}", "n07"))
-        text = lab.nodes[0].pxectl("profile", "add", f"p{number}", "--disk-image", "cloud-disk", "--template", f"user-data={tmp_path}/template",
-                                   settle=False).stderr
+        text = lab.nodes[0].pxectl("profile", "add", f"p{number}", "--disk-image", "cloud-disk",
+                                   "--template", f"user-data={tmp_path}/template").stderr
         warned.append(("will ignore this user-data" in text, "no public key" in text))
     effects = cloud_init("user-data", *(tmp_path / str(number) for number in range(len(SAMPLES))))
     assert [(sample, has_effect) for sample, has_effect, said in zip(SAMPLES, effects, warned, strict=True) if said != (not has_effect,) * 2] == []

@@ -182,7 +182,7 @@ def test_a_renamed_host_keeps_what_it_has(node, rack, client):
 
 def test_key_set_changes_what_the_same_token_may_do(lab, node, tmp_path):
     def alice(*words):
-        return lab.spare.pxectl(*words, check=False, settle=False, env={**os.environ, "XDG_CONFIG_HOME": str(tmp_path)}).returncode
+        return lab.spare.pxectl(*words, check=False, env={**os.environ, "XDG_CONFIG_HOME": str(tmp_path)}).returncode
     assert alice("context", "add", "lab", node.pxectl("key", "add", "alice", "--role", "viewer", "--expires", "1h").stdout.strip()) == 0
     assert alice("group", "add", "hers") == 5
     assert alice("key", "set", "alice", "--role", "admin") == 5

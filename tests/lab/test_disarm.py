@@ -59,7 +59,6 @@ def test_the_api_warns_of_a_disarmed_boot_and_keeps_a_lock_that_it_is_not_given(
     def change(method, body):
         status, _, answer = tools["operator"].curl(node, "/hosts/d1", "-X", method, data=json.dumps(body))
         assert status == 200, answer
-        node.wait_applied()
         return answer.get("warnings", [])
 
     node.pxectl("boot", "once", "d1", "install")

@@ -218,7 +218,7 @@ def test_a_result_that_a_paused_node_reads_late_does_not_end_the_next_installati
         # The node notices a pause of more than 4 s.
         report = host.client.run("curl", "-s", "-m", "5", "--noproxy", "*", f"http://{paused.ip}/phone-home/{host.client.mac}?status=ok", check=False)
         assert report.returncode != 0
-        host.node.pxectl("boot", "once", host.name, host.profile, settle=False)
+        host.node.pxectl("boot", "once", host.name, host.profile)
         assert "vmlinuz" in host.script("2")
     finally:
         paused.process.send_signal(signal.SIGCONT)

@@ -126,7 +126,7 @@ def test_an_iso_is_refused_wherever_it_is_cut(node, tmp_path):
                          (DEBIAN["netboot"], -2048), (gpt, -2048), (mbr, -4096)]:
         cut.write_bytes(source.read_bytes()[:size])
         for words in ((cut,), (cut, "--as-file"), (cut.parent,)):
-            done = node.pxectl("image", "push", "cut", *words, check=False, settle=False)
+            done = node.pxectl("image", "push", "cut", *words, check=False)
             assert done.returncode == 2 and "is truncated to" in done.stderr, (source, size, done)
     assert node.pxectl("image", "show", "cut", check=False).returncode == 6
     stale = MEMTEST.read_bytes()[:458] + (1 << 20).to_bytes(4, "little") + MEMTEST.read_bytes()[462:]

@@ -171,7 +171,6 @@ def test_the_api_key_changes_and_who_uses_pxectl_notices_nothing(healthy, client
     wait_for("rita's pxectl to learn it, too", lambda: rita.pxectl("status") and knows(rita, newest), every=0.5)
     with asking(rita):
         rita.pxectl("cluster", "rotate-key", "--end-old")
-        first.wait_applied()
         assert away.pxectl("--endpoint", first.ip, "status", check=False).returncode == 3, "the old key ends with the commit"
         assert "old API key" not in first.pxectl("cluster", "info").stdout
     assert api_key(second) == newest

@@ -104,7 +104,7 @@ def test_a_medium_arrives_whole_and_is_refused_when_it_is_cut(node, tree, tmp_pa
     needed = size - 512 if name == "a.tar" else int.from_bytes(medium.read_bytes()[32848:32852], "little") * 2048 if ".iso" in name else size
     for cut in sorted([needed - 1, *random.Random(name).sample(range(needed), CUTS)], reverse=True):
         os.truncate(medium, cut)
-        done = node.pxectl("image", "push", "cut", medium, check=False, settle=False)
+        done = node.pxectl("image", "push", "cut", medium, check=False)
         assert done.returncode == 2 and "nothing was pushed" in done.stderr, (cut, size, done)
     assert node.pxectl("image", "show", "cut", check=False).returncode == 6
 

@@ -74,7 +74,7 @@ def test_a_broken_off_push_goes_on_where_it_was(healthy):
         entry.is_file() and entry.stat().st_size > (1 << 22) for top in incoming if top.exists() for entry in top.rglob("*")), every=0.01)
     push.send_signal(signal.SIGINT)
     push.communicate(timeout=PATIENCE)
-    node.pxectl("image", "push", "big", file, settle=False)
+    node.pxectl("image", "push", "big", file)
     assert "big" in healthy.nodes[1].pxectl("image", "list").stdout
     node.pxectl("image", "remove", "big", "--yes")
 

@@ -17,7 +17,7 @@ def test_status_names_every_node(healthy):
 
 def test_a_change_prints_its_revision_and_a_repeat_is_refused(healthy):
     node = healthy.nodes[0]
-    done = node.pxectl("host", "add", "one", "--mac", "52:54:00:55:00:01", settle=False)
+    done = node.pxectl("host", "add", "one", "--mac", "52:54:00:55:00:01")
     assert "revision" in done.stdout
     done = node.pxectl("host", "add", "one", "--mac", "52:54:00:55:00:01", check=False)
     assert done.returncode == 7 and "exists" in done.stderr
@@ -78,8 +78,8 @@ def test_a_token_survives_a_join_that_was_refused(healthy):
 
 def test_set_changes_only_what_is_named(healthy):
     node = healthy.nodes[2]
-    node.pxectl("host", "add", "keep", "--mac", "52:54:00:55:00:20", "--ip", "10.77.0.70", "--hostname", "kept", settle=False)
-    node.pxectl("host", "set", "keep", "--ip", "10.77.0.71", settle=False)
+    node.pxectl("host", "add", "keep", "--mac", "52:54:00:55:00:20", "--ip", "10.77.0.70", "--hostname", "kept")
+    node.pxectl("host", "set", "keep", "--ip", "10.77.0.71")
     host = json.loads(node.pxectl("-o", "json", "host", "show", "keep").stdout)
     assert host["ip"] == "10.77.0.71" and host["hostname"] == "kept"
 
@@ -101,7 +101,7 @@ def test_changes_during_a_change_of_leader_apply_once(healthy):
     timer = threading.Timer(0.3, lambda: leader.kill(signal.SIGKILL))
     timer.start()
     for number in range(30):
-        done = asked.pxectl("host", "add", f"once{number}", "--mac", f"52:54:00:56:00:{number:02x}", check=False, settle=False)
+        done = asked.pxectl("host", "add", f"once{number}", "--mac", f"52:54:00:56:00:{number:02x}", check=False)
         assert done.returncode == 0, (number, done)
     timer.join()
     names = [h["name"] for h in asked.json("host", "list")["hosts"]]

@@ -43,7 +43,6 @@ def lab():
     name = f"pxr{os.getpid()}"
     try:
         lab = make_lab(name, 1)
-        lab.settles = False
         lab.form()
         lab.nodes[0].pxectl("subnet", "add", "lab", "10.77.0.0/24", "--gateway", "10.77.0.1")
         lab.nodes[0].pxectl("host", "add", "n01", "--mac", MAC, "--ip", "10.77.0.60")

@@ -46,7 +46,7 @@ def test_nodes_move_and_keep_their_leases_and_configuration(lab, moving):
     if len(lab.nodes) > 1:
         wait_for("the quorum to be lost", lambda: last.status()["health"] == "no quorum")
         for node in moved:
-            last.pxectl("node", "set", node.name, "--address", node.ip, settle=False)
+            last.pxectl("node", "set", node.name, "--address", node.ip)
     last.pxectl("health", "--wait")
     assert addresses(last) == [node.ip for node in lab.nodes]
     for node in lab.nodes:
@@ -84,7 +84,7 @@ def test_a_copy_of_a_running_node_gives_no_second_quorum(lab):
     lab.nodes.append(copy)
     copy.start()
     wait_for("the first node to lose the quorum", lambda: first.status()["health"] == "no quorum" and first.status()["voters_up"] == 1)
-    first.pxectl("node", "set", second.name, "--address", copy.ip, settle=False)
+    first.pxectl("node", "set", second.name, "--address", copy.ip)
     wait_for("the first node to hear the copy", lambda: first.status()["voters_up"] == 2)
     wait_for("the other two to have a quorum", lambda: third.status()["health"] != "no quorum")
     for _ in range(10):  # several elections would fit into this

@@ -103,7 +103,7 @@ def alone():
 def restore(node, backup):
     node.kill(signal.SIGTERM)
     node.wipe()
-    node.pxectl("backup", "restore", backup, "--node-name", node.name, *restore_options(node), settle=False)
+    node.pxectl("backup", "restore", backup, "--node-name", node.name, *restore_options(node))
     node.start()
     node.lab.wait_serving()
 

@@ -227,7 +227,7 @@ def test_a_kept_node_is_moved_and_becomes_the_first_of_a_cluster(lab, host, clie
         assert "kept from an earlier run" in server.messages() and menu(client, host) == ["Local disk", "linux"]
     assert refusal(host, linux / "notes.gz", "--data", first)[0] == 2  # it must leave the menu in place
     first.rename(moved)
-    host.pxectl(*adopt, moved, settle=False)
+    host.pxectl(*adopt, moved)
     assert refusal(host, linux, "--data", moved)[0] == 7
     host.start()
     wait_for("a leader", lambda: host.json("status")["leader"])

@@ -98,8 +98,6 @@ class Api:
         if status.startswith("4"):
             raise Refused(reply["error"])
         assert status.startswith("2"), reply
-        if body is not None:
-            node.wait_applied()
         return reply
 
     def task(self, task, **body):
@@ -108,7 +106,6 @@ class Api:
         if ended["code"] in REFUSALS:
             raise Refused(ended["messages"])
         assert ended["state"] == "done", ended
-        self.site.lab.living()[0].wait_applied()
         return ended["result"]
 
     def add(self, kind, name, **fields):
