@@ -1,0 +1,45 @@
+"""Reads the chapters of the operator's scripts. README.md describes their format."""
+
+from dataclasses import dataclass
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+INDENT = "    "
+
+
+@dataclass
+class Step:
+    name: str  # CHAPTER:LINE
+    command: str  # for bash, or a directive that begins with "@"
+    exact: bool  # its output is compared as text
+    content: str = ""  # of the directive @file
+
+
+def read_chapter(path: Path) -> list[Step]:
+    steps: list[Step] = []
+    for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
+        if line.startswith(INDENT):
+            if not steps or not steps[-1].command.startswith("@file "):
+                raise ValueError(f"{path}:{number}: only the lines of an @file may be indented")
+            steps[-1].content += line.removeprefix(INDENT) + "\n"
+        elif line and not line.startswith("#"):
+            steps.append(Step(f"{path.stem}:{number}", line.removeprefix("= "), line.startswith("= ")))
+    return steps
+
+
+def version_key(version: str) -> list[int]:
+    return [int(part) for part in version.split(".")]
+
+
+def versions() -> list[str]:
+    """Those that have a directory here, oldest first."""
+    return sorted((path.name for path in HERE.glob("[0-9]*")), key=version_key)
+
+
+def chapters_of(version: str) -> dict[str, Path]:
+    """A release's script has its own chapters and those of all earlier releases."""
+    paths = [path for other in versions() if version_key(other) <= version_key(version) for path in sorted((HERE / other).glob("*.steps"))]
+    chapters = {path.stem: path for path in paths}
+    if len(chapters) != len(paths):
+        raise ValueError(f"two chapters of {version} have the same name: rename the newer one")
+    return chapters
