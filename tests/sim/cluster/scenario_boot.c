@@ -36,7 +36,7 @@ void scenario_boot_request(struct scenario *scenario, const struct scenario_line
 	machine->ip = client->ip;
 	snprintf(url, sizeof url, "/boot/retry=0/grub.cfg-01-%02x-%02x-%02x-%02x-%02x-%02x", mac[0],
 		mac[1], mac[2], mac[3], mac[4], mac[5]);
-	machine->request = sim_http_get(sim, machine, url);
+	sim_machine_get(sim, machine, url);
 }
 
 bool scenario_boot_is_met(const struct scenario *scenario, const struct scenario_line *line,

@@ -42,6 +42,8 @@ static void forget(struct sim *sim)
 	sim_boot_reset(sim);
 	sim_secret_reset(sim);
 	sim_erase_reset(sim);
+	sim_fleet_reset(sim);
+	sim_http_reset(sim);
 	sim_offline_forget(sim);
 }
 
@@ -204,6 +206,7 @@ static void dispatch(struct sim *sim, struct sim_event *event)
 	case SIM_EVENT_RECUT: sim_fault_recut(sim); break;
 	case SIM_EVENT_LINKS_UP: sim_vary_on_links_up(sim, event->life); break;
 	case SIM_EVENT_RETURN: sim_disaster_return(node); break;
+	case SIM_EVENT_FLEET: sim_fleet_on_timer(sim, event); break;
 	case SIM_EVENT_BMC: sim_bmc_on_event(sim, client); break;
 	}
 }
@@ -284,6 +287,7 @@ void sim_reset(struct sim *sim, const struct sim_options *options)
 	sim->lease_max_s = options->lease_s;
 	sim->log.index = 0;
 	sim->failure = SIM_OK;
+	memset(sim->rules.is_violated, 0, sizeof sim->rules.is_violated);
 	sim->message[0] = '\0';
 	sim_trace_reset(sim);
 	sim_address_reset(sim, options->seed);
@@ -331,7 +335,7 @@ const char *sim_failure_name(enum sim_failure failure)
 		"lost lease [P2]", "promise shortened", "another address [P6]", "bad NAK [P4]",
 		"states differ", "merge conflict [R6]", "no answer [P3]", "stuck", "applied twice",
 		"alarm", "contract", "two holders", "service address not on one node",
-		"secret misdelivered [P9]", "unwanted erasure [P10]", "unexpected"};
+		"secret misdelivered [P9]", "unwanted erasure [P10]", "rule [P10]", "unexpected"};
 
 	return failure < SIM_FAILURES ? name[failure] : "?";
 }

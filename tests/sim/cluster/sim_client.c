@@ -136,15 +136,9 @@ static int pick_node(struct sim *sim, const struct sim_client *client)
 
 	if (sim_is_ipv6(sim, client->subnet) && !renews_directly)
 		return -1;
-	unsigned first = sim_random(sim, sim->node_count);
+	const struct sim_node *node = sim_net_pick(sim, client);
 
-	for (unsigned i = 0; i < sim->node_count; i++) {
-		unsigned at = (first + i) % sim->node_count;
-
-		if (sim_net_hears(sim, client, &sim->node[at]))
-			return (int)at;
-	}
-	return -1;
+	return node != NULL ? (int)node->at : -1;
 }
 
 static void send_state(struct sim *sim, struct sim_client *client)
@@ -219,7 +213,7 @@ void sim_client_on(struct sim *sim, struct sim_client *client, uint64_t after_us
 				.kind = SIM_EVENT_CROWD, .client = (uint16_t)client->at});
 		return;
 	}
-	if (client->state != SIM_CLIENT_OFF || client->booting != NULL)
+	if (client->state != SIM_CLIENT_OFF || client->booting != NULL || sim->options.has_fleet)
 		return;
 	client->began_us = 0;
 	if (client->firmware.installed != SIM_FIRMWARE_NONE)
@@ -526,6 +520,10 @@ static struct sim_answer read_answer(
 void sim_client_on_reply(struct sim *sim, struct sim_client *client, struct sim_node *node,
 	const struct sim_bytes *bytes)
 {
+	if (sim->options.has_fleet) {
+		sim_fleet_on_reply(sim, client, node, bytes);
+		return;
+	}
 	if (sim->down_cut[client->side][node->at] || client->state == SIM_CLIENT_OFF)
 		return;
 	struct sim_answer answer = read_answer(sim, client, bytes->byte, bytes->count);

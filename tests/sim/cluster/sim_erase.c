@@ -12,7 +12,6 @@
 void sim_erase_reset(struct sim *sim)
 {
 	if (sim->erase != NULL && sim->failure == SIM_OK) {
-		sim_http_free_requests(sim->erase);
 		sim_site_free(sim->erase->site);
 		free(sim->erase->rollouts);
 		free(sim->erase);

@@ -10,14 +10,11 @@
 #ifndef TESTS_SIM_CLUSTER_SIM_ERASE_H
 #define TESTS_SIM_CLUSTER_SIM_ERASE_H
 
-#include "tests/sim/cluster/sim.h"
-
-#include <sys/queue.h>
+#include "tests/sim/cluster/sim_http.h"
 
 #define SIM_MACHINES_MAX 6 /* machine N is client N; 2N and 2N + 1 share a UUID */
 #define SIM_SPANS_MAX    1024
 #define SIM_STARTS_MAX   1024
-#define SIM_URL_BYTES    400
 #define SIM_OPEN         UINT64_MAX
 /* The time limit of a rollout's installer that asks for a permit. */
 #define SIM_EDITION_LIMIT_S 90
@@ -101,38 +98,23 @@ struct sim_machine {
 	struct sim_start *disk;      /* the newest that wrote; NULL: none */
 };
 
-struct sim_request {
-	LIST_ENTRY(sim_request) link;
-	struct sim_machine *machine;
-	char url[2 * SIM_URL_BYTES];
-	ipaddr ip;
-	uint64_t sent_us;
-	unsigned status; /* 0: no reply yet */
-	char text[2048];
-};
-
 struct sim_erase {
 	struct sim_machine machines[SIM_MACHINES_MAX];
 	bool is_calm;           /* machines do not fail any more */
 	unsigned stay_permille; /* that a running system is not restarted when its turn comes */
 	struct sim_site *site;
 	struct sim_rollouts *rollouts; /* NULL in other modes than those of sim_rollout.h */
-	LIST_HEAD(, sim_request) requests;
 	struct sim_span spans[SIM_SPANS_MAX];
 	struct sim_start starts[SIM_STARTS_MAX];
 	unsigned span_count, start_count;
 	uint64_t disaster_us; /* of the newest recovery or restore; 0: none */
 };
 
-/* ---- sim_http.c */
-/* Sends a GET to a node that the machine reaches, if there is one. The request belongs to the run. */
-struct sim_request *sim_http_get(struct sim *sim, struct sim_machine *machine, const char *url);
-void sim_http_free_requests(struct sim_erase *erase);
-
 /* ---- sim_machine.c */
 void sim_machine_setup(struct sim *sim);
 void sim_machine_restart(struct sim *sim, struct sim_machine *machine);
-void sim_machine_on_reply(struct sim *sim, struct sim_request *request);
+/* Sends a GET, in place of the request that it was waiting for. */
+void sim_machine_get(struct sim *sim, struct sim_machine *machine, const char *url);
 /* It becomes an ordinary client. */
 void sim_machine_retire(struct sim *sim, struct sim_machine *machine);
 

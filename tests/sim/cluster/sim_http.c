@@ -1,7 +1,7 @@
 /* tests/sim/cluster/sim_http.c: a node's node/files/content and node/tracking/machines, and what node/files/http does
  * with them: open the content, have its claim made, open it again, and post the event.
  */
-#include "tests/sim/cluster/sim_erase.h"
+#include "tests/sim/cluster/sim_http.h"
 
 #include "node/tracking/machines/machines.h"
 #include "proto/base/array.h"
@@ -43,16 +43,20 @@ void sim_http_start(struct sim_node *node)
 {
 	struct sim *sim = node->sim;
 
-	if (sim->erase == NULL || node->witness || !node->up)
+	if ((sim->erase == NULL && !sim->options.has_fleet) || node->witness || !node->up)
 		return;
 	if (sim->blobs == NULL)
 		sim->blobs = open_blobs(sim);
 	node->loop.data = node;
-	struct content_source_config content = {
-		.kv = node->kv, .blobs = sim->blobs, .events = (void *)node, .self = node->id};
+	struct content_source_config content = {.kv = node->kv,
+		.blobs = sim->blobs,
+		.observed = node->observed,
+		.events = (void *)node,
+		.self = node->id};
 	struct machines_config machines = {.loop = &node->loop,
 		.replica = node->replica,
 		.kv = node->kv,
+		.observed = node->observed,
 		.events = (void *)node,
 		.self = node->id};
 	if (content_source_open(&content, &node->content) != 0 ||
@@ -81,7 +85,7 @@ static void reply(struct exchange *exchange, unsigned status, const char *text)
 	struct sim *sim = exchange->node->sim;
 	struct sim_request **data;
 
-	if (!sim_net_hears(sim, request->machine->client, exchange->node) ||
+	if (!sim_net_hears(sim, request->client, exchange->node) ||
 		sim_chance(sim, sim->chaos.segment_loss_permille))
 		return;
 	request->status = status;
@@ -94,7 +98,9 @@ static void reply(struct exchange *exchange, unsigned status, const char *text)
 
 void sim_http_on_event(struct sim *sim, const struct sim_event *event)
 {
-	sim_machine_on_reply(sim, *(struct sim_request **)event->data);
+	struct sim_request *request = *(struct sim_request **)event->data;
+
+	request->on_reply(sim, request);
 }
 
 /* As http_watch_text(). */
@@ -149,7 +155,7 @@ static void serve(struct sim_node *node, void *ctx, uint64_t number)
 	struct content content;
 
 	(void)number;
-	if (!exchange->claim_tried && exchange->request.machine->request != &exchange->request)
+	if (!exchange->claim_tried && *exchange->request.awaited != &exchange->request)
 		return; /* the client has given up: see checks.md */
 	int err = open_content(exchange, &content);
 	if (err != 0) {
@@ -172,43 +178,32 @@ static void serve(struct sim_node *node, void *ctx, uint64_t number)
 	content_fini(&content);
 }
 
-static struct sim_node *pick_node(struct sim *sim, const struct sim_client *client)
-{
-	unsigned first = sim_random(sim, sim->node_count);
-
-	for (unsigned i = 0; i < sim->node_count; i++) {
-		struct sim_node *node = &sim->node[(first + i) % sim->node_count];
-
-		if (sim_net_hears(sim, client, node))
-			return node;
-	}
-	return NULL;
-}
-
-struct sim_request *sim_http_get(struct sim *sim, struct sim_machine *machine, const char *url)
+struct sim_request *sim_http_get(struct sim *sim, const struct sim_request *from, const char *url)
 {
 	struct exchange *exchange = mem_calloc(1, sizeof *exchange);
 	struct sim_request *request = &exchange->request;
 
-	*request =
-		(struct sim_request){.machine = machine, .ip = machine->ip, .sent_us = sim->now_us};
+	*request = *from;
+	request->sent_us = sim->now_us;
 	snprintf(request->url, sizeof request->url, "%s", url);
-	LIST_INSERT_HEAD(&sim->erase->requests, request, link);
-	exchange->node = pick_node(sim, machine->client);
+	request->next = sim->requests;
+	sim->requests = request;
+	exchange->node = sim_net_pick(sim, request->client);
 	sim_trace(sim, SIM_TRACE_ASK, exchange->node != NULL ? (int)exchange->node->at : -1,
-		(int)machine->client->at, 0, 0, url);
+		(int)request->trace_as, 0, 0, url);
 	if (exchange->node != NULL)
 		sim_loop_call(exchange->node, draw_delay_us(sim), serve, exchange, 0);
 	return request;
 }
 
-void sim_http_free_requests(struct sim_erase *erase)
+/* Those of a failed run may still be referred to by what it left behind. */
+void sim_http_reset(struct sim *sim)
 {
-	struct sim_request *next;
+	while (sim->requests != NULL && sim->failure == SIM_OK) {
+		struct sim_request *request = sim->requests;
 
-	for (struct sim_request *request = LIST_FIRST(&erase->requests); request != NULL;
-		request = next) {
-		next = LIST_NEXT(request, link);
+		sim->requests = request->next;
 		free(request); /* the first member of its exchange */
 	}
+	sim->requests = NULL;
 }

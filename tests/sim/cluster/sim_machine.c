@@ -164,7 +164,7 @@ static void send_request(struct sim *sim, struct sim_machine *machine)
 		snprintf(url, sizeof url, "/phone-home/%s?status=%s", mac_of(machine, mac),
 			machine->start->has_succeeded ? "ok" : "failed");
 	machine->requests_left--;
-	machine->request = sim_http_get(sim, machine, url);
+	sim_machine_get(sim, machine, url);
 	set_timer(sim, machine, 500, 5000);
 }
 
@@ -367,7 +367,7 @@ static void trace_reply(struct sim *sim, const struct sim_request *request)
 	trace(sim, request->machine, request->status, line);
 }
 
-void sim_machine_on_reply(struct sim *sim, struct sim_request *request)
+static void on_reply(struct sim *sim, struct sim_request *request)
 {
 	struct sim_machine *machine = request->machine;
 
@@ -381,6 +381,18 @@ void sim_machine_on_reply(struct sim *sim, struct sim_request *request)
 							     : on_report(sim, request);
 	if (!is_done)
 		set_timer(sim, machine, 100, 1000);
+}
+
+void sim_machine_get(struct sim *sim, struct sim_machine *machine, const char *url)
+{
+	machine->request = sim_http_get(sim,
+		&(struct sim_request){.client = machine->client,
+			.ip = machine->ip,
+			.awaited = &machine->request,
+			.on_reply = on_reply,
+			.machine = machine,
+			.trace_as = machine->client->at},
+		url);
 }
 
 void sim_machine_on_ack(struct sim *sim, struct sim_client *client, const char *boot_file)

@@ -336,17 +336,23 @@ static const struct mode modes[] = {
 			.is_slow = true}},
 	{"timeerase", 1, 5, 1, 4, 6, 0, 0, false, {ERASE, WRONG_CLOCKS}},
 	{"timerollout", 1, 5, 1, 4, 6, 0, 0, false, {ERASE, WRONG_CLOCKS}},
+	{"identity", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
+	{"stops", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
- * each followed by its twin. */
+ * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES)
+#define LAST_MODES  2
+#define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
-#define COUNT       (SECRETS + 2 * (size_t)LATER_MODES)
+#define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
+#define COUNT       (IDENTITY + LAST_MODES)
 
 static void run_secrets(struct sim *sim);
 static void run_erase(struct sim *sim);
 static void run_rollout(struct sim *sim);
+static void run_identity(struct sim *sim);
+static void run_stops(struct sim *sim);
 
 /* Modes that follow a script of their own instead of drawing faults. */
 static const struct script {
@@ -363,6 +369,8 @@ static const struct script {
 	{"rollouttwo", sim_rollout_options, run_rollout},
 	{"timeerase", sim_erase_options, run_erase},
 	{"timerollout", sim_rollout_options, run_rollout},
+	{"identity", sim_fleet_options, run_identity},
+	{"stops", sim_fleet_options, run_stops},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -371,6 +379,8 @@ static unsigned base_of(unsigned mode)
 {
 	if (mode < MODES)
 		return mode;
+	if (mode >= IDENTITY)
+		return (unsigned)(MODES + LATER_MODES + (mode - IDENTITY));
 	if (mode >= SECRETS)
 		return (unsigned)(MODES + (mode - SECRETS) / 2);
 	unsigned base = 0;
@@ -382,6 +392,8 @@ static unsigned base_of(unsigned mode)
 
 static bool has_ipv6(unsigned mode)
 {
+	if (mode >= IDENTITY)
+		return false;
 	return mode >= SECRETS ? (mode - SECRETS) % 2 == 1 : mode >= MODES;
 }
 
@@ -551,6 +563,23 @@ static void run_rollout(struct sim *sim)
 	sim_rollout_setup(sim);
 	run_chaos(sim, sim_rollout_act);
 	sim_rollout_finish(sim);
+}
+
+static void run_fleet(struct sim *sim, unsigned variety_permille)
+{
+	sim_fleet_setup(sim, variety_permille);
+	run_chaos(sim, sim_fleet_act);
+	sim_fleet_finish(sim);
+}
+
+static void run_identity(struct sim *sim)
+{
+	run_fleet(sim, 1000);
+}
+
+static void run_stops(struct sim *sim)
+{
+	run_fleet(sim, 150);
 }
 
 void sim_mode_run(struct sim *sim)

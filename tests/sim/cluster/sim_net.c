@@ -302,6 +302,19 @@ bool sim_net_hears(
 	       (client->deaf_nodes >> node->at & 1) == 0 && !sim->down_cut[client->side][node->at];
 }
 
+struct sim_node *sim_net_pick(struct sim *sim, const struct sim_client *client)
+{
+	unsigned first = sim_random(sim, sim->node_count);
+
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		struct sim_node *node = &sim->node[(first + i) % sim->node_count];
+
+		if (sim_net_hears(sim, client, node))
+			return node;
+	}
+	return NULL;
+}
+
 void sim_net_broadcast(struct sim *sim, const struct sim_client *client, const uint8_t *packet,
 	size_t count, int only, ipaddr source_ip)
 {
@@ -350,7 +363,8 @@ void sim_net_reply(struct sim *sim, struct sim_node *node, const struct dhcp_rep
 	if (client == NULL)
 		sim_fail(sim, SIM_CONTRACT, "node %u answers a client that there is not",
 			node->at + 1);
-	sim_client_on_sent(sim, client, node, reply);
+	if (!sim->options.has_fleet)
+		sim_client_on_sent(sim, client, node, reply);
 	if (sim->down_cut[client->side][node->at])
 		return;
 	struct sim_bytes *bytes = malloc(sizeof *bytes + reply->size);

@@ -288,6 +288,7 @@ static void open_service(struct sim_node *node)
 		.self = node->id,
 		.serve_ip = sim_ip(node->sim, 0, SIM_SUBNET_IPS - 100 + node->at),
 		.http_port = 80,
+		.observed = node->observed,
 		.ctx = node,
 		.send = on_send,
 		.event = on_event,
@@ -335,6 +336,7 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 	transport.epoch = replica_epoch(node->replica);
 	if (transport_open(&transport, &node->transport, error, sizeof error) != 0)
 		abort();
+	node->observed = sim->options.has_fleet && !node->witness ? observed_new() : NULL;
 	open_service(node);
 	sim_http_start(node);
 	sim_bmc_start(node);
@@ -356,6 +358,8 @@ static void close_all(struct sim_node *node)
 	node->service = NULL;
 	sim_http_stop(node);
 	sim_bmc_stop(node);
+	observed_free(node->observed);
+	node->observed = NULL;
 	replica_close(node->replica);
 	node->replica = NULL;
 	transport_close(node->transport);

@@ -72,6 +72,7 @@ void sim_offline_recover(struct sim_node *node)
 	kv_close(kv);
 	sim_log_recovered(node);
 	sim_erase_on_disaster(sim);
+	sim_fleet_on_disaster(sim);
 }
 
 /* ---- backups */
@@ -159,5 +160,6 @@ struct sim_node *sim_offline_restore(struct sim *sim)
 	kv_close(kv);
 	sim_log_recovered(node);
 	sim_erase_on_disaster(sim);
+	sim_fleet_on_disaster(sim);
 	return node;
 }

@@ -1,0 +1,230 @@
+/* tests/sim/cluster/sim_fleet_dhcp.c: the DHCP clients of a machine, and the relay in its switch.
+ *
+ * Only the firmware, an iPXE ROM, sends the UUID. Installer and system have another client identifier,
+ * unless the machine has a fixed one. A renewal is a unicast, so no relay adds option 82 to it.
+ */
+#include "tests/sim/cluster/sim_fleet.h"
+
+#include "proto/base/text.h"
+#include "proto/wire/dhcp4_build.h"
+#include "proto/wire/dhcp4_sub.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define PACKET_BYTES 576
+
+/* ---- identifiers */
+
+/* The first eight bytes of an ordinary one read the same in SMBIOS order and on the wire. */
+void fleet_uuid(unsigned uuid, uint8_t ret_uuid[16])
+{
+	static const uint8_t placeholder[16] = {0, 2, 0, 3, 0, 4, 0, 5, 0, 6, 0, 7, 0, 8, 0, 9};
+	static const uint8_t ordinary[16] = {
+		0x4c, 0x45, 0x45, 0x4c, 0x37, 0x37, 0x44, 0x44, 0x80, 0x35, 0xb4, 0xc0, 0x4f, 0x39};
+
+	memcpy(ret_uuid, uuid == LEDGER_PLACEHOLDER ? placeholder : ordinary, 16);
+	ret_uuid[15] = (uint8_t)(ret_uuid[15] + uuid);
+}
+
+char *fleet_client_id(unsigned client_id, char ret_text[FLEET_TEXT_BYTES])
+{
+	snprintf(ret_text, FLEET_TEXT_BYTES, "asset-%04u", client_id);
+	return ret_text;
+}
+
+char *fleet_circuit_id(unsigned circuit, char ret_text[FLEET_TEXT_BYTES])
+{
+	snprintf(ret_text, FLEET_TEXT_BYTES, "Gi1/0/%u", circuit);
+	return ret_text;
+}
+
+char *fleet_remote_id(unsigned relay, char ret_text[FLEET_TEXT_BYTES])
+{
+	snprintf(ret_text, FLEET_TEXT_BYTES, "leaf%u", relay);
+	return ret_text;
+}
+
+/* ---- requests */
+
+static void put_text(struct dhcp4_builder *builder, uint8_t code, const char *text)
+{
+	dhcp4_build_option(builder, code, text, strlen(text));
+}
+
+/* RFC 2132 §9.14 for the firmware, and RFC 4361 with a DUID-LL for the others. */
+static void put_client_id(
+	struct dhcp4_builder *builder, const struct fleet_machine *machine, const uint8_t mac[6])
+{
+	uint8_t firmware[7] = {1}, system[15] = {255, 0, 0, 0, 1, 0, 3, 0, 1};
+	char text[FLEET_TEXT_BYTES];
+
+	memcpy(firmware + 1, mac, 6);
+	memcpy(system + 9, mac, 6);
+	if (machine->evidence.client_id != 0)
+		put_text(builder, DHCP4_CLIENT_ID,
+			fleet_client_id(machine->evidence.client_id, text));
+	else if (machine->stage == FLEET_LOADER)
+		dhcp4_build_option(builder, DHCP4_CLIENT_ID, firmware, sizeof firmware);
+	else
+		dhcp4_build_option(builder, DHCP4_CLIENT_ID, system, sizeof system);
+}
+
+static void put_firmware(struct dhcp4_builder *builder, const struct ledger_evidence *evidence)
+{
+	const uint8_t architecture[2] = {0, 7};
+	uint8_t uuid[17] = {0};
+
+	fleet_uuid(evidence->uuid, uuid + 1);
+	dhcp4_build_option(builder, DHCP4_CLIENT_UUID, uuid, sizeof uuid);
+	dhcp4_build_option(builder, DHCP4_CLIENT_ARCH, architecture, sizeof architecture);
+	put_text(builder, DHCP4_VENDOR_CLASS, "PXEClient:Arch:00007:UNDI:003010");
+	put_text(builder, DHCP4_USER_CLASS, "iPXE");
+}
+
+static void put_relay(struct dhcp4_builder *builder, const struct ledger_evidence *evidence)
+{
+	char circuit[FLEET_TEXT_BYTES], remote[FLEET_TEXT_BYTES], option[3 * FLEET_TEXT_BYTES];
+
+	fleet_circuit_id(evidence->circuit, circuit);
+	fleet_remote_id(evidence->relay, remote);
+	snprintf(option, sizeof option, "%c%c%s%c%c%s", DHCP4_RELAY_CIRCUIT_ID,
+		(int)strlen(circuit), circuit, DHCP4_RELAY_REMOTE_ID, (int)strlen(remote), remote);
+	put_text(builder, DHCP4_RELAY_AGENT_INFO, option);
+}
+
+static size_t build(
+	struct sim *sim, const struct fleet_machine *machine, uint8_t ret_packet[PACKET_BYTES])
+{
+	static const uint8_t wanted[] = {1, 3, DHCP4_HOST_NAME, DHCP4_BOOT_FILE};
+	const struct ledger_evidence *evidence = &machine->evidence;
+	const uint8_t *mac = sim->client[evidence->card].mac;
+	bool renews = machine->stage == FLEET_RENEWAL, is_relayed = evidence->relay != 0 && !renews;
+	struct dhcp4_builder builder;
+	struct dhcp4_header header = {.op = DHCP4_BOOTREQUEST,
+		.htype = 1,
+		.hlen = 6,
+		.hops = is_relayed,
+		.xid = machine->xid,
+		.ciaddr = renews ? ip_v4(machine->ip) : 0,
+		.giaddr = is_relayed ? ip_v4(sim_ip(sim, evidence->subnet, 1)) : 0};
+
+	memcpy(header.chaddr, mac, 6);
+	dhcp4_build_init(&builder, ret_packet, PACKET_BYTES, PACKET_BYTES);
+	dhcp4_build_header(&builder, &header);
+	dhcp4_build_u8(&builder, DHCP4_MESSAGE_TYPE,
+		renews || machine->offered_ip != 0 ? DHCP4_REQUEST : DHCP4_DISCOVER);
+	dhcp4_build_option(&builder, DHCP4_PARAMETER_LIST, wanted, sizeof wanted);
+	put_client_id(&builder, machine, mac);
+	if (machine->stage == FLEET_LOADER)
+		put_firmware(&builder, evidence);
+	if (machine->offered_ip != 0) {
+		dhcp4_build_ip4(&builder, DHCP4_SERVER_ID, ip_v4(machine->server_ip));
+		dhcp4_build_ip4(&builder, DHCP4_REQUESTED_ADDRESS, ip_v4(machine->offered_ip));
+	}
+	if (is_relayed)
+		put_relay(&builder, evidence);
+	return dhcp4_build_finish(&builder);
+}
+
+void fleet_dhcp_send(struct fleet *fleet, struct fleet_machine *machine)
+{
+	struct sim *sim = fleet->sim;
+	struct sim_client *card = &sim->client[machine->evidence.card];
+	uint8_t packet[PACKET_BYTES];
+	size_t bytes = build(sim, machine, packet);
+
+	card->subnet = machine->evidence.subnet;
+	card->relayed = machine->evidence.relay != 0;
+	if (machine->stage != FLEET_RENEWAL) {
+		sim_net_broadcast(sim, card, packet, bytes, -1, 0);
+		return;
+	}
+	const struct sim_node *node = sim_net_pick(sim, card);
+	if (node != NULL)
+		sim_net_broadcast(sim, card, packet, bytes, (int)node->at, machine->ip);
+}
+
+/* ---- replies */
+
+static void check_expected(struct fleet *fleet, const struct fleet_machine *machine,
+	const struct dhcp4_message *reply, const char *name)
+{
+	static const char *const askers[] = {[FLEET_LOADER] = "firmware",
+		[FLEET_INSTALLER] = "installer",
+		[FLEET_SYSTEM] = "system",
+		[FLEET_RENEWAL] = "renewal"};
+	bool renews = machine->stage == FLEET_RENEWAL;
+	char own[FLEET_TEXT_BYTES];
+
+	if (machine->expected == NULL || (reply->type == DHCP4_NAK && !renews))
+		return;
+	/* The reservation may still be leased to the machine's other port. */
+	if (machine->expected->identity.has_reservation &&
+		fleet->ledger.machines[machine->at].port_count == 1 &&
+		reply->header.yiaddr != fleet_reserved_ip(fleet, machine->at))
+		sim_rule_violate(fleet->sim, renews ? SIM_RULE_RENEWAL : SIM_RULE_RESERVATION_LOST,
+			machine->at, "gets %s for its %s, not its reserved address",
+			TEXT_IP(reply->header.yiaddr), askers[machine->stage]);
+	if (strcmp(name, fleet_host_name(machine->expected, own)) != 0)
+		sim_rule_violate(fleet->sim, renews ? SIM_RULE_RENEWAL : SIM_RULE_NAME_LOST,
+			machine->at, "gets the name '%s' for its %s, not %s", name,
+			askers[machine->stage], own);
+}
+
+static void on_verdict(struct fleet *fleet, struct fleet_machine *machine,
+	const struct sim_node *node, const struct dhcp4_message *reply)
+{
+	bool is_ack = reply->type == DHCP4_ACK;
+	char name[64], file[SIM_URL_BYTES];
+
+	if (!dhcp4_string(reply, DHCP4_HOST_NAME, name, sizeof name))
+		name[0] = '\0';
+	if (!dhcp4_string(reply, DHCP4_BOOT_FILE, file, sizeof file))
+		snprintf(file, sizeof file, "%s", reply->header.file);
+	sim_trace(fleet->sim, is_ack ? SIM_TRACE_ACK : SIM_TRACE_NAK, (int)node->at,
+		(int)machine->at, reply->header.yiaddr, machine->stage, name);
+	fleet->sim->counts.acks += is_ack;
+	if (machine->stage == FLEET_LOADER && strncmp(name, "host", 4) == 0)
+		ledger_site_on_name(
+			&fleet->ledger, &machine->evidence, (unsigned)strtoul(name + 4, NULL, 10));
+	check_expected(fleet, machine, reply, name);
+	machine->ip = reply->header.yiaddr;
+	machine->offered_ip = 0;
+	fleet_boot_on_lease(fleet, machine, is_ack ? file : NULL);
+}
+
+static void on_reply(struct fleet *fleet, struct fleet_machine *machine,
+	const struct sim_node *node, const struct dhcp4_message *reply)
+{
+	ipaddr asked_ip = machine->stage == FLEET_RENEWAL ? machine->ip : machine->offered_ip;
+	uint32_t server_ip = 0;
+
+	if (reply->type == DHCP4_OFFER && asked_ip == 0) {
+		dhcp4_u32(reply, DHCP4_SERVER_ID, &server_ip);
+		machine->server_ip = server_ip;
+		machine->offered_ip = reply->header.yiaddr;
+		fleet_dhcp_send(fleet, machine);
+	} else if (asked_ip != 0 &&
+		   (reply->type == DHCP4_NAK ||
+			   (reply->type == DHCP4_ACK && reply->header.yiaddr == asked_ip))) {
+		on_verdict(fleet, machine, node, reply);
+	}
+}
+
+void sim_fleet_on_reply(struct sim *sim, const struct sim_client *card, const struct sim_node *node,
+	const struct sim_bytes *bytes)
+{
+	struct dhcp4_message reply;
+
+	if (dhcp4_decode(bytes->byte, bytes->count, &reply) != DHCP4_OK)
+		sim_fail(sim, SIM_CONTRACT, "a reply cannot be read");
+	for (unsigned i = 0; i < sim->fleet->ledger.machine_count; i++) {
+		struct fleet_machine *machine = &sim->fleet->machines[i];
+
+		if (machine->stage >= FLEET_LOADER && machine->stage <= FLEET_RENEWAL &&
+			machine->evidence.card == card->at && machine->xid == reply.header.xid &&
+			!sim->down_cut[card->side][node->at])
+			on_reply(sim->fleet, machine, node, &reply);
+	}
+}

@@ -1,0 +1,32 @@
+/* tests/sim/cluster/sim_http.h: requests of simulated machines to the nodes' real content. */
+#ifndef TESTS_SIM_CLUSTER_SIM_HTTP_H
+#define TESTS_SIM_CLUSTER_SIM_HTTP_H
+
+#include "tests/sim/cluster/sim.h"
+
+#define SIM_URL_BYTES 400
+
+struct sim_request {
+	/* Set by the sender. */
+	const struct sim_client *client;
+	ipaddr ip;
+	struct sim_request *const *awaited; /* it has given up unless this points to the request */
+	void (*on_reply)(struct sim *sim, struct sim_request *request);
+	union {
+		struct sim_machine *machine;
+		struct fleet_machine *fleet_machine;
+	};
+	unsigned trace_as; /* the number of the machine */
+
+	struct sim_request *next;
+	char url[2 * SIM_URL_BYTES];
+	uint64_t sent_us;
+	unsigned status; /* 0: no reply yet */
+	char text[2048];
+};
+
+/* Sends a GET to a node that the client reaches, if there is one. Returns a copy of `from`, which
+ * belongs to the run. */
+struct sim_request *sim_http_get(struct sim *sim, const struct sim_request *from, const char *url);
+
+#endif

@@ -1,0 +1,182 @@
+/* tests/sim/cluster/sim_ledger.h: P10 from the operator's view.
+ *
+ * The ledger records the hardware, what the operator sent and was told, and what the machines did to
+ * their disks. It includes no header of the product, so it cannot share the product's idea of "armed"
+ * or of a machine's identity. It demands only what a server can know from the packets.
+ *
+ * Times are true time. A command allows something from when it is sent, and revokes something when it
+ * is answered. The cluster decides a machine's request at some moment between its sending and its reply.
+ *
+ *   sim_ledger_site.c  hosts and locks: which machine a host means
+ *   sim_ledger.c       armings and stops; judges each write, each "in time" and each "installed"
+ */
+#ifndef TESTS_SIM_CLUSTER_SIM_LEDGER_H
+#define TESTS_SIM_CLUSTER_SIM_LEDGER_H
+
+#include "tests/sim/cluster/sim_rule.h"
+
+#define LEDGER_MACHINES    6
+#define LEDGER_CARDS       (2 * LEDGER_MACHINES)
+#define LEDGER_ENTRIES     1024 /* of each kind */
+#define LEDGER_PLACEHOLDER 0    /* the UUID of boards whose maker has set none */
+#define LEDGER_NEVER       UINT64_MAX
+
+enum ledger_profile {
+	/* For one-time boots. */
+	LEDGER_PERMIT, /* asks for a permit, and reports */
+	LEDGER_REPORT, /* only reports, until the operator renews it */
+	LEDGER_PLAIN,  /* asks for a permit, but its boot ends with its request for an address */
+	LEDGER_KICKSTART, /* has its answers on another server: only its arguments show that it erases */
+	LEDGER_RESCUE, /* erases nothing, until the operator makes it an installer */
+	/* Installers that need no arming. */
+	LEDGER_USUAL,   /* of some hosts */
+	LEDGER_UNKNOWN, /* of undeclared machines, in some sites */
+	LEDGER_ITEM,    /* is chosen from the menu by somebody at the console */
+	/* Built in. */
+	LEDGER_MENU,
+	LEDGER_LOCAL,
+	LEDGER_PROFILES,
+};
+
+struct ledger_interval {
+	uint64_t from_us, until_us;
+};
+
+/* A physical machine. Identifiers are small numbers; 0 means none, except for cards and subnets. */
+struct ledger_machine {
+	unsigned uuid, client_id; /* only the first port sends the client identifier */
+	unsigned port_count, cards[2], circuits[2];
+	unsigned subnet, relay; /* relay: the switch, which adds option 82 */
+	bool shares_uuid;
+	bool has_exchanged_card;
+	/* The host as which a healthy cluster has seen its first port; 0 once either has changed. */
+	unsigned seen_host;
+	bool was_seen;
+};
+
+/* What a boot loader's DHCP request shows, and the machine that really sent it. */
+struct ledger_evidence {
+	unsigned machine, card, uuid, client_id, subnet, relay, circuit;
+	uint64_t sent_us;
+};
+
+struct ledger_identity {
+	uint32_t cards; /* bits */
+	unsigned uuid, client_id, circuit, relay;
+	bool has_reservation;
+	unsigned subnet; /* of the reservation */
+};
+
+struct ledger_host {
+	unsigned id;   /* survives a rename; 0: the machine is not declared */
+	unsigned name; /* "hostN" */
+	struct ledger_identity identity;
+	uint64_t declared_us; /* when the command that set the identity was answered */
+	bool is_locked;
+	enum ledger_profile usual;
+};
+
+/* One version of the site. The operator means machine N by hosts[N]. */
+struct ledger_site {
+	struct ledger_host hosts[LEDGER_MACHINES];
+	bool is_group_locked; /* the group has the hosts of the odd machines */
+	bool is_report_renewed, is_rescue_erasing;
+	bool is_unknown;             /* after a recovery or a restore */
+	struct ledger_interval time; /* in which the cluster may have had it */
+};
+
+struct ledger_end {
+	uint64_t us;
+	enum sim_rule rule; /* that a later erasure violates */
+};
+
+struct ledger_arming {
+	unsigned machine;
+	struct ledger_host host;
+	enum ledger_profile profile;
+	unsigned tries;
+	unsigned rollout;            /* from 1; 0: none */
+	bool erases;                 /* when it was armed */
+	struct ledger_interval time; /* of the command; from LEDGER_NEVER if it was refused */
+	struct ledger_end scripts, permits;
+	enum sim_rule promise; /* a cancel was said to be in time: the rule that a write violates */
+	const struct ledger_start *first_writer;
+	unsigned permitted_writes, numbered_writes;
+	bool is_installed; /* the operator was told so, and it was true */
+};
+
+/* A machine has loaded a profile's kernel. */
+struct ledger_start {
+	struct ledger_evidence evidence;
+	enum ledger_profile profile;
+	bool has_number; /* the script's URL had a boot number */
+	struct ledger_interval script;
+	struct ledger_interval permit; /* from the first request to the grant; 0: it has none */
+	uint32_t stated_cards;         /* in the request for the permit */
+	bool has_written, is_complete;
+	uint64_t reported_us; /* the first attempt */
+	uint64_t ended_us;    /* LEDGER_NEVER: it is running */
+	struct ledger_arming *arming;
+};
+
+struct ledger {
+	struct sim *sim;
+	struct ledger_machine machines[LEDGER_MACHINES];
+	unsigned machine_count;
+	uint64_t uuid_sent_us[LEDGER_CARDS][LEDGER_MACHINES + 1]; /* first; 0: never */
+	struct ledger_site sites[LEDGER_ENTRIES];
+	struct ledger_arming armings[LEDGER_ENTRIES];
+	struct ledger_start starts[LEDGER_ENTRIES];
+	unsigned site_count, arming_count, start_count;
+	uint64_t disaster_us; /* the newest; 0: none */
+};
+
+/* ---- sim_ledger_site.c */
+/* A command that leads to this version is sent. Returns the ledger's copy. */
+struct ledger_site *ledger_site_send(
+	struct ledger *ledger, const struct ledger_site *site, uint64_t now_us);
+/* The cluster has this version, and no other. */
+void ledger_site_settle(struct ledger *ledger, struct ledger_site *site, uint64_t now_us);
+bool ledger_site_is_locked(const struct ledger_site *site, unsigned machine);
+/* Notes a boot loader's request, and returns what it shows. */
+struct ledger_evidence ledger_site_on_request(
+	struct ledger *ledger, unsigned machine, unsigned port, uint64_t now_us);
+/* The reply to that request has the name "hostN". */
+void ledger_site_on_name(
+	struct ledger *ledger, const struct ledger_evidence *evidence, unsigned name);
+/* May the arming's host be the machine of this start? */
+bool ledger_site_selects(const struct ledger *ledger, const struct ledger_arming *arming,
+	const struct ledger_start *start);
+/* These return the violated rule, or SIM_RULE_NONE. `arming` may be NULL for a lock. */
+enum sim_rule ledger_site_judge_machine(const struct ledger *ledger,
+	const struct ledger_arming *arming, const struct ledger_start *start);
+enum sim_rule ledger_site_judge_lock(const struct ledger *ledger,
+	const struct ledger_arming *arming, const struct ledger_start *start);
+enum sim_rule ledger_site_judge_unarmed(
+	const struct ledger *ledger, const struct ledger_start *start);
+
+/* ---- sim_ledger.c */
+const char *ledger_profile_name(enum ledger_profile profile);
+/* The operator's side. There is one command at a time; ledger_arm() is called when it is sent. */
+struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site *site,
+	const struct ledger_arming *request, uint64_t now_us);
+void ledger_on_answer(struct ledger *ledger, bool is_accepted, uint64_t now_us);
+/* No further erasure may begin for the host, except by a try that has its permit. */
+void ledger_stop_host(struct ledger *ledger, unsigned host, struct ledger_end end);
+void ledger_stop_rollout(struct ledger *ledger, unsigned rollout, uint64_t now_us);
+void ledger_on_disaster(struct ledger *ledger, uint64_t now_us);
+/* A cancel was "in time", or its profile was called harmless. */
+void ledger_told_in_time(struct ledger *ledger, unsigned host, bool is_harmless);
+/* `boot show` says that the host's own one-time boot is done, or has failed. */
+void ledger_told_ended(struct ledger *ledger, unsigned host, bool has_failed, uint64_t now_us);
+/* Returns whether that is true. */
+bool ledger_told_installed(
+	struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout);
+
+/* The machines' side. */
+struct ledger_start *ledger_on_start(struct ledger *ledger, const struct ledger_start *start);
+void ledger_on_write(struct ledger *ledger, struct ledger_start *start);
+/* A node has acknowledged the report of a complete installation. */
+void ledger_on_success(struct ledger *ledger, const struct ledger_start *start, uint64_t now_us);
+
+#endif
