@@ -116,6 +116,14 @@ static void on_cancelled(struct fleet_operator *op, const struct model *model, b
 			"has the state ONCE_DONE after its installation was cancelled");
 }
 
+/* The operator may reset the machine to stop its installer. */
+static void on_rollout_cancelled(struct fleet_operator *op, const struct rollout *rollout)
+{
+	ledger_stop_rollout(op->ledger, rollout->request.rollout, now_us(op));
+	if (!op->fleet->is_calm && sim_chance(op->fleet->sim, 500))
+		fleet_boot_restart(op->fleet, &op->fleet->machines[op->order.machine]);
+}
+
 static void on_rollout_answer(struct fleet_operator *op, const struct model *model)
 {
 	const Pxe__Command *command = op->order.command;
@@ -125,7 +133,7 @@ static void on_rollout_answer(struct fleet_operator *op, const struct model *mod
 		rollout->number =
 			model_rollout_of_request(model, command->rollout_add->request_id)->number;
 	else if (command->rollout_change->action == ROLLOUT_ACTION(CANCEL))
-		ledger_stop_rollout(op->ledger, rollout->request.rollout, now_us(op));
+		on_rollout_cancelled(op, rollout);
 }
 
 static void forget_order(struct fleet_operator *op)
@@ -480,9 +488,10 @@ static void start_rollout(struct fleet_operator *op, unsigned machine)
 	}
 	rollout->id[0] = sim_random64(sim);
 	rollout->request.rollout = op->rollout_count;
-	rollout->request.profile = sim_chance(sim, 700) ? LEDGER_PERMIT : LEDGER_REPORT;
+	rollout->request.profile =
+		op->habit->profile == LEDGER_REPORT ? LEDGER_REPORT : LEDGER_PERMIT;
 	options.profile = (char *)(uintptr_t)ledger_profile_name(rollout->request.profile);
-	options.tries = rollout->request.tries = sim_between(sim, 1, 3);
+	options.tries = rollout->request.tries = sim_between(sim, 1, 4);
 	options.batch = sim_between(sim, 1, 3);
 	options.canaries = sim_random(sim, 2);
 	options.max_failures = sim_random(sim, 3);
@@ -553,6 +562,7 @@ static const struct habit habits[] = {
 	{arm, LEDGER_REPORT, {edit_profile, cancel}},
 	{arm, LEDGER_REPORT, {arm_again, rename_host}},
 	{arm, LEDGER_PLAIN, {cancel, arm_again}},
+	{arm, LEDGER_PLAIN, {toggle_lock, toggle_lock}},
 	{arm, LEDGER_KICKSTART, {cancel, toggle_lock}},
 	{arm_or_edit, LEDGER_RESCUE, {edit_profile, cancel}},
 	{start_rollout, LEDGER_PERMIT, {steer_rollout, steer_rollout}},
@@ -577,10 +587,25 @@ static action *draw_action(struct fleet_operator *op, unsigned machine)
 	return is_meeting ? op->habit->meeting[sim_random(sim, 2)] : op->habit->arm;
 }
 
-/* The last machine is a spare. */
+/* A machine whose armed installer is about to write, or is writing, gets more attention. The last
+ * machine is a spare. */
+static unsigned draw_machine(struct fleet_operator *op)
+{
+	unsigned count = op->ledger->machine_count - 1, first = sim_random(op->fleet->sim, count);
+
+	for (unsigned i = 0; i < count; i++) {
+		const struct fleet_machine *machine = &op->fleet->machines[(first + i) % count];
+
+		if ((machine->stage == FLEET_PERMIT || machine->stage == FLEET_WRITING) &&
+			machine->start->profile < LEDGER_USUAL && sim_chance(op->fleet->sim, 300))
+			return machine->at;
+	}
+	return first;
+}
+
 void fleet_operator_draw(struct fleet_operator *op)
 {
-	unsigned machine = sim_random(op->fleet->sim, op->ledger->machine_count - 1);
+	unsigned machine = draw_machine(op);
 	action *act = draw_action(op, machine);
 
 	if (act != NULL)
@@ -610,7 +635,7 @@ static void show_boot(struct fleet_operator *op, const struct model *model, unsi
 	if (shown->rollout == 0 && (is_done || shown->state == PXE__ONCE_STATE__ONCE_FAILED))
 		ledger_told_ended(op->ledger, host->id, !is_done, now_us(op));
 	if (is_done && shown->installation)
-		(void)ledger_told_installed(
+		ledger_told_installed(
 			op->ledger, machine, host->id, rollout_of(op, shown->rollout));
 }
 

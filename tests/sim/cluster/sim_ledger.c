@@ -200,7 +200,7 @@ static enum sim_rule judge_installed(
 	return rule;
 }
 
-bool ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout)
+void ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout)
 {
 	struct ledger_arming *arming = NULL, *shown = NULL;
 
@@ -210,19 +210,21 @@ bool ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned hos
 			shown = arming;
 	if (ledger->disaster_us != 0 &&
 		(shown == NULL || shown->time.from_us <= ledger->disaster_us))
-		return false; /* the cluster may show any earlier boot */
-	if (shown != NULL && shown->is_installed)
-		return true;
-	enum sim_rule rule =
-		shown == NULL ? SIM_RULE_INSTALLED_INHERITED : judge_installed(ledger, shown);
-	if (rule != SIM_RULE_NONE) {
-		sim_rule_violate(ledger->sim, rule, machine, "is shown as installed, but %s",
-			shown == NULL ? "its host was never armed"
-				      : "has no complete installation of this arming");
-		return false;
+		return; /* the cluster may show any earlier boot */
+	if (shown == NULL) {
+		sim_rule_violate(ledger->sim, SIM_RULE_INSTALLED_INHERITED, machine,
+			"is shown as installed, but its host was never armed");
+		return;
 	}
-	shown->is_installed = true;
-	return true;
+	if (shown->is_shown_installed)
+		return;
+	enum sim_rule rule = judge_installed(ledger, shown);
+	shown->is_shown_installed = true;
+	shown->is_installed = rule == SIM_RULE_NONE;
+	if (rule != SIM_RULE_NONE)
+		sim_rule_violate(ledger->sim, rule, machine,
+			"is shown as installed, but has no complete installation since %.3f s",
+			seconds(shown->time.from_us));
 }
 
 /* ---- what the machines do */

@@ -102,7 +102,7 @@ struct ledger_arming {
 	enum sim_rule promise; /* a cancel was said to be in time: the rule that a write violates */
 	const struct ledger_start *first_writer;
 	unsigned permitted_writes, numbered_writes;
-	bool is_installed; /* the operator was told so, and it was true */
+	bool is_shown_installed, is_installed; /* the operator was told so; and it was true */
 };
 
 /* A machine has loaded a profile's kernel. */
@@ -169,8 +169,7 @@ void ledger_on_disaster(struct ledger *ledger, uint64_t now_us);
 void ledger_told_in_time(struct ledger *ledger, unsigned host, bool is_harmless);
 /* `boot show` says that the host's own one-time boot is done, or has failed. */
 void ledger_told_ended(struct ledger *ledger, unsigned host, bool has_failed, uint64_t now_us);
-/* Returns whether that is true. */
-bool ledger_told_installed(
+void ledger_told_installed(
 	struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout);
 
 /* The machines' side. */
