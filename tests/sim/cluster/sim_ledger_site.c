@@ -154,12 +154,15 @@ void ledger_site_on_name(
 bool ledger_site_selects(const struct ledger *ledger, const struct ledger_arming *arming,
 	const struct ledger_start *start)
 {
+	/* The identity of the time of the arming no longer counts once the boot has ended. */
+	bool keeps_identity = start->script.from_us < arming->scripts.us ||
+			      arming->scripts.rule == SIM_RULE_AFTER_REMOVAL;
 	const struct ledger_site *site = NULL;
 
 	while ((site = next_site(ledger, site, time_of_identity(start))) != NULL) {
 		const struct ledger_host *host = &site->hosts[arming->machine];
 
-		if (selects(site, &arming->host, &start->evidence) ||
+		if ((keeps_identity && selects(site, &arming->host, &start->evidence)) ||
 			(host->id == arming->host.id && selects(site, host, &start->evidence)))
 			return true;
 	}
