@@ -22,9 +22,10 @@ bool dhcp_reserve_is_merging(const struct dhcp_step *step, ipaddr ip)
 
 ipaddr dhcp_reserve_offered(const struct dhcp_step *step)
 {
-	if (!has_reserve(step))
+	if (!has_reserve(step) || step->subnet == NULL)
 		return 0;
-	return reserve_offered_ip(step->view->reserve, &step->view->reserve_view, &step->who);
+	return reserve_offered_ip(
+		step->view->reserve, &step->view->reserve_view, &step->who, step->subnet);
 }
 
 ipaddr dhcp_reserve_choose(struct dhcp_step *step)
@@ -95,11 +96,11 @@ bool dhcp_reserve_offer(struct dhcp_step *step)
 void dhcp_reserve_note(struct dhcp_step *step)
 {
 	const struct dhcp_request *request = step->request;
-	if (!has_reserve(step) || !step->view->has_quorum ||
+	if (!has_reserve(step) || !step->view->has_quorum || step->subnet == NULL ||
 		request->stage != DHCP_STAGE_SELECTING || request->wanted_ip == 0)
 		return;
-	reserve_on_selected(
-		step->view->reserve, &step->view->reserve_view, &step->who, request->wanted_ip);
+	reserve_on_selected(step->view->reserve, &step->view->reserve_view, &step->who,
+		step->subnet, request->wanted_ip);
 }
 
 /* true: a write for the client is under way, and this request was seen to. */

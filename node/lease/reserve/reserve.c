@@ -251,7 +251,8 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 		return false;
 	/* Any node can grant a derived address, and a flood of them must not fill the table. */
 	bool kept = grant.source != RESERVE_DERIVED &&
-		    reserve_table_offer(&reserve->table, grant.ip, &ask.client, view->boot_ms);
+		    reserve_table_offer(&reserve->table, grant.ip, &ask.client,
+			    reserve_link_of(subnet), view->boot_ms);
 	/* The others are this client's whether we remember the offer or not. */
 	if (!kept && grant.source == RESERVE_OWN)
 		return false;
@@ -259,25 +260,25 @@ bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	return true;
 }
 
-ipaddr reserve_offered_ip(
-	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who)
+ipaddr reserve_offered_ip(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet)
 {
 	struct reserve_client client;
 	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
 		return 0;
-	const struct reserve_offered *offered =
-		reserve_table_offered_to(&reserve->table, &client, false, view->boot_ms);
+	const struct reserve_offered *offered = reserve_table_offered_to(
+		&reserve->table, &client, reserve_link_of(subnet), view->boot_ms);
 	return offered != NULL ? offered->ip : 0;
 }
 
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, ipaddr ip)
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip)
 {
 	struct reserve_client client;
 	if (reserve->table.offered_count == 0 || !reserve_client_of(who, &client))
 		return;
-	struct reserve_offered *offered =
-		reserve_table_offered_to(&reserve->table, &client, ip_is6(ip), view->boot_ms);
+	struct reserve_offered *offered = reserve_table_offered_to(
+		&reserve->table, &client, reserve_link_of(subnet), view->boot_ms);
 	if (offered != NULL && offered->ip != ip)
 		reserve_table_withdraw(&reserve->table, offered);
 }

@@ -77,13 +77,13 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 bool reserve_offer(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr wanted_ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant);
-/* The IPv4 address that reserve_offer() keeps for the client; 0: none. */
-ipaddr reserve_offered_ip(
-	struct reserve *reserve, const struct reserve_view *view, const Pxe__ClientInfo *who);
-/* The client has taken the offer of `ip`, from whomever: another address of that family that we
- * keep for it is free again. */
+/* The address that reserve_offer() keeps for the client on the link of this subnet; 0: none. */
+ipaddr reserve_offered_ip(struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet);
+/* The client has taken some node's offer of `ip`. Another address that this node keeps for it on that
+ * link is free again. */
 void reserve_on_selected(struct reserve *reserve, const struct reserve_view *view,
-	const Pxe__ClientInfo *who, ipaddr ip);
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip);
 /* REQUEST of `ip`, in `subnet` or its shared network: may the client have it? On true the entry in
  * ret_write must be durable before the ACK leaves; it counts as taken from now on. */
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,

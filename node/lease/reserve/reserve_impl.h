@@ -53,6 +53,7 @@ struct reserve_offered {
 	ipaddr ip;
 	bool is_used;
 	uint64_t until_boot_ms;
+	uint64_t link; /* reserve_link_of() */
 	struct reserve_client client;
 };
 
@@ -140,12 +141,14 @@ uint16_t reserve_table_slot(const struct reserve_table *table, const struct rese
 
 struct reserve_offered *reserve_table_offered(
 	const struct reserve_table *table, ipaddr ip, uint64_t boot_ms);
+/* The same number for all subnets of one link and family. */
+uint64_t reserve_link_of(const Pxe__Subnet *subnet);
 struct reserve_offered *reserve_table_offered_to(const struct reserve_table *table,
-	const struct reserve_client *client, bool is6, uint64_t boot_ms);
-/* The client is offered the address from now on, and no other of its family. false: the table is
+	const struct reserve_client *client, uint64_t link, uint64_t boot_ms);
+/* The client is offered the address from now on, and no other on its link. false: the table is
  * full. */
 bool reserve_table_offer(struct reserve_table *table, ipaddr ip,
-	const struct reserve_client *client, uint64_t boot_ms);
+	const struct reserve_client *client, uint64_t link, uint64_t boot_ms);
 void reserve_table_withdraw(struct reserve_table *table, struct reserve_offered *offered);
 
 uint64_t reserve_hash(const uint8_t *bytes, size_t count);

@@ -287,7 +287,7 @@ ipaddr reserve_rule_pick(
 {
 	const struct reserve_entry *entry = NULL;
 	const struct reserve_offered *offered = reserve_table_offered_to(
-		&reserve->table, &ask->client, msg_subnet_is6(ask->subnet), ask->view->boot_ms);
+		&reserve->table, &ask->client, reserve_link_of(ask->subnet), ask->view->boot_ms);
 	if (offered != NULL && reserve_rule_own_ms(reserve, ask, offered->ip) > 0)
 		return offered->ip;
 	while ((entry = reserve_table_entry_of(&reserve->table, &ask->client, entry)) != NULL)

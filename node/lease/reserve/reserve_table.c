@@ -1,6 +1,7 @@
 #include "node/lease/reserve/reserve_impl.h"
 
 #include "proto/base/hash.h"
+#include "proto/msg/msg_interface.h"
 #include <assert.h>
 #include <string.h>
 
@@ -188,22 +189,30 @@ struct reserve_offered *reserve_table_offered(
 	return NULL;
 }
 
+uint64_t reserve_link_of(const Pxe__Subnet *subnet)
+{
+	if (!msg_subnet_is_shared(subnet))
+		return hash_mixed(subnet->network_ip.data, subnet->network_ip.len, 0);
+	return hash_mixed(subnet->shared_network, strlen(subnet->shared_network),
+		hash_mixed(subnet->interface, strlen(subnet->interface), subnet->network_ip.len));
+}
+
 static struct reserve_offered *offered_to(
-	const struct reserve_table *table, const struct reserve_client *client, bool is6)
+	const struct reserve_table *table, const struct reserve_client *client, uint64_t link)
 {
 	const struct reserve_index *index = &table->offered_by_client;
 	for (uint16_t i = index_first(index, hash_client(client)); i != RESERVE_SLOT_NONE;
 		i = index->next[i])
-		if (ip_is6(table->offered[i].ip) == is6 &&
+		if (table->offered[i].link == link &&
 			reserve_same_client(&table->offered[i].client, client))
 			return offered_at(table, i);
 	return NULL;
 }
 
 struct reserve_offered *reserve_table_offered_to(const struct reserve_table *table,
-	const struct reserve_client *client, bool is6, uint64_t boot_ms)
+	const struct reserve_client *client, uint64_t link, uint64_t boot_ms)
 {
-	struct reserve_offered *offered = offered_to(table, client, is6);
+	struct reserve_offered *offered = offered_to(table, client, link);
 	return offered != NULL && boot_ms < offered->until_boot_ms ? offered : NULL;
 }
 
@@ -232,9 +241,9 @@ static void sweep_offers(struct reserve_table *table, uint64_t boot_ms)
 }
 
 bool reserve_table_offer(struct reserve_table *table, ipaddr ip,
-	const struct reserve_client *client, uint64_t boot_ms)
+	const struct reserve_client *client, uint64_t link, uint64_t boot_ms)
 {
-	struct reserve_offered *before = offered_to(table, client, ip_is6(ip));
+	struct reserve_offered *before = offered_to(table, client, link);
 	if (before != NULL)
 		reserve_table_withdraw(table, before);
 	if (table->offered_count == RESERVE_OFFERS_MAX)
@@ -251,6 +260,7 @@ bool reserve_table_offer(struct reserve_table *table, ipaddr ip,
 	*offered = (struct reserve_offered){.ip = ip,
 		.is_used = true,
 		.until_boot_ms = boot_ms + RESERVE_OFFER_MS,
+		.link = link,
 		.client = *client};
 	index_add(&table->offered_by_ip, hash_ip(ip), slot);
 	index_add(&table->offered_by_client, hash_client(client), slot);

@@ -176,7 +176,7 @@ static void an_own_address_is_offered_only_if_that_is_remembered(void **state)
 		/* The first one is offered one after the other: only the last is kept for it. */
 		msg_ip4_put(i < RESERVE_OFFERS_MAX ? 0 : i - RESERVE_OFFERS_MAX, client.bytes);
 		assert_true(reserve_table_offer(&node->reserve->table, IP(10, 9, 0, 0) + i, &client,
-			node->rig.view.boot_ms));
+			0, node->rig.view.boot_ms));
 	}
 	assert_false(node_offer(node, 1, 0));
 	rig_pass(&node->rig, RESERVE_OFFER_MS);
