@@ -56,6 +56,31 @@ int machine_word_check(struct ctl *ctl, const char *word)
 	return result;
 }
 
+/* Of the machines that are bound to a host without a MAC address, the one that was seen last. */
+static int find_bound(
+	struct ctl *ctl, const Pxe__Host *host, uint8_t ret_mac[16], size_t *ret_mac_bytes)
+{
+	const Pxe__ObjectList *seen;
+	const Pxe__Machine *newest = NULL;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, "", &seen);
+
+	for (size_t i = 0; result == CTL_OK && i < seen->n_machines; i++)
+		if (strcmp(seen->machines[i]->host, host->name) == 0 &&
+			seen->machines[i]->mac.len <= 16 &&
+			(newest == NULL || seen->machines[i]->last_ms > newest->last_ms))
+			newest = seen->machines[i];
+	if (result != CTL_OK)
+		return result;
+	if (newest == NULL)
+		return ctl_fail(ctl, CTL_USAGE,
+			"host %s is declared without a MAC address, and no machine has been seen as that "
+			"host; give the machine's MAC address instead, see: pxectl machine list",
+			host->name);
+	memcpy(ret_mac, newest->mac.data, newest->mac.len);
+	*ret_mac_bytes = newest->mac.len;
+	return CTL_OK;
+}
+
 int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], size_t *ret_mac_bytes)
 {
 	const Pxe__ObjectList *hosts;
@@ -73,10 +98,7 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 		result = ctl_fail(ctl, CTL_USAGE, "'%s' matches %zu hosts; name exactly one", word,
 			hosts->n_hosts);
 	} else if (host->n_mac == 0 || host->mac[0].len == 0 || host->mac[0].len > 16) {
-		result = ctl_fail(ctl, CTL_USAGE,
-			"host %s is declared without a MAC address; give the machine's MAC "
-			"address instead, see: pxectl machine list",
-			host->name);
+		result = find_bound(ctl, host, ret_mac, ret_mac_bytes);
 	} else {
 		memcpy(ret_mac, host->mac[0].data, host->mac[0].len);
 		*ret_mac_bytes = host->mac[0].len;

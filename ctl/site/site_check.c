@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/rule.h"
 
 #include <stdlib.h>
@@ -218,13 +219,54 @@ static void see_bytes(struct site_view *view, const struct site_object *object, 
 	}
 }
 
+static void see_circuit(
+	struct site_view *view, const struct site_object *object, size_t index, const char *scope)
+{
+	const ProtobufCBinaryData id =
+		((const Pxe__Host *)(const void *)object->message)->circuit_id[index];
+	char hex[2 * 128 + 1], text[2 * WHAT_BYTES];
+
+	if (id.len == 0 || id.len > 128)
+		return;
+	snprintf(text, sizeof text, "circuit_id %s%s",
+		text_hex_format(id.data, id.len, hex, sizeof hex), scope);
+	site_see(view, object, site_item_node(object, "circuit_id", index), text);
+}
+
+/* A circuit is unique within its scope (proto/msg/msg_circuit.h). The cluster checks reservations
+ * whose subnet is not known here. */
+static void see_circuits(struct site_view *view, const struct site_object *object)
+{
+	const Pxe__Host *host = (const Pxe__Host *)(const void *)object->message;
+	char hex[2 * 128 + 1], scope[WHAT_BYTES];
+
+	for (size_t i = 0; i < host->n_circuit_id; i++) {
+		for (size_t k = 0; k < host->n_remote_id && host->remote_id[k].len <= 128; k++) {
+			snprintf(scope, sizeof scope, " with remote_id %s",
+				text_hex_format(host->remote_id[k].data, host->remote_id[k].len,
+					hex, sizeof hex));
+			see_circuit(view, object, i, scope);
+		}
+		for (size_t k = 0; host->n_remote_id == 0 && k <= host->n_more_ip; k++) {
+			const struct site_object *subnet = site_span_find(&view->subnets,
+				msg_ip_get(k == 0 ? host->ip : host->more_ip[k - 1]));
+
+			if (subnet == NULL)
+				continue;
+			snprintf(scope, sizeof scope, " in subnet %s", subnet->name);
+			see_circuit(view, object, i, scope);
+		}
+		if (host->n_remote_id + host->ip.len + host->n_more_ip == 0)
+			see_circuit(view, object, i, "");
+	}
+}
+
 static void see_identities(struct site_view *view, const struct site_object *object)
 {
 	const Pxe__Host *host = (const Pxe__Host *)(const void *)object->message;
 
 	see_bytes(view, object, "mac", host->mac, host->n_mac);
 	see_bytes(view, object, "client_id", host->client_id, host->n_client_id);
-	see_bytes(view, object, "circuit_id", host->circuit_id, host->n_circuit_id);
 	see_bytes(view, object, "uuid", &host->uuid, 1);
 }
 
@@ -287,6 +329,9 @@ void site_check(struct site *site, const struct site_rest *rest)
 	if (view->cluster != NULL && view->cluster->node == NULL)
 		keep_names(view, view->cluster);
 	site_check_spans(view);
+	for (size_t i = 0; i < view->count; i++)
+		if (view->objects[i]->kind == KIND(HOST))
+			see_circuits(view, view->objects[i]);
 	site_check_ips(view);
 	site_check_vars(view);
 	site_check_warnings(view);

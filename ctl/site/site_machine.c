@@ -1,6 +1,9 @@
 #include "ctl/site/site_machine.h"
 
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/msg/msg_address.h"
+#include "proto/msg/msg_circuit.h"
 #include "proto/msg/msg_host.h"
 #include "proto/rule/kind.h"
 
@@ -17,10 +20,35 @@ static int by_id(const void *a, const void *b)
 	return one->len == 0 ? 0 : memcmp(one->data, other->data, one->len);
 }
 
-void site_machines_init(
-	struct site_machines *machines, const Pxe__ObjectList *hosts, const Pxe__ObjectList *boots)
+static ProtobufCBinaryData id_of(const struct site_machines *machines, const Pxe__Host *host,
+	size_t index, uint8_t room[MSG_CIRCUIT_KEY_MAX])
 {
-	*machines = (struct site_machines){0};
+	const Pxe__ObjectList *subnets = machines->subnets;
+	const Pxe__Subnet *subnet = NULL;
+
+	for (size_t i = 0; host->n_circuit_id > 0 && subnets != NULL && i < subnets->n_subnets; i++)
+		if (msg_subnet_has(subnets->subnets[i], msg_ip_get(host->ip)))
+			subnet = subnets->subnets[i];
+	return msg_circuit_host_id(host, index, subnet, room);
+}
+
+static void add_machine(
+	struct site_machines *machines, const Pxe__Host *host, size_t index, const Pxe__Once *once)
+{
+	uint8_t room[MSG_CIRCUIT_KEY_MAX];
+	ProtobufCBinaryData id = id_of(machines, host, index, room);
+
+	if (id.data == room) {
+		id.data = mem_dup(room, id.len);
+		ARRAY_PUSH(machines->keys, machines->key_count, id.data);
+	}
+	ARRAY_PUSH(machines->list, machines->count, (struct site_machine){id, host, once});
+}
+
+void site_machines_init(struct site_machines *machines, const Pxe__ObjectList *hosts,
+	const Pxe__ObjectList *subnets, const Pxe__ObjectList *boots)
+{
+	*machines = (struct site_machines){.subnets = subnets};
 	for (size_t i = 0; i < hosts->n_hosts; i++) {
 		const Pxe__Host *host = hosts->hosts[i];
 		const size_t count = host->n_mac > 0 ? host->n_mac : msg_host_id_count(host);
@@ -29,8 +57,7 @@ void site_machines_init(
 				      : NULL;
 
 		for (size_t k = 0; k < count; k++)
-			ARRAY_PUSH(machines->list, machines->count,
-				(struct site_machine){msg_host_id(host, k), host, once});
+			add_machine(machines, host, k, once);
 	}
 	for (size_t i = 0; boots != NULL && i < boots->n_detached; i++)
 		ARRAY_PUSH(machines->list, machines->count,
@@ -42,6 +69,9 @@ void site_machines_init(
 
 void site_machines_fini(struct site_machines *machines)
 {
+	for (size_t i = 0; i < machines->key_count; i++)
+		free(machines->keys[i]);
+	free(machines->keys);
 	free(machines->list);
 	*machines = (struct site_machines){0};
 }
@@ -49,8 +79,18 @@ void site_machines_fini(struct site_machines *machines)
 const struct site_machine *site_machines_next(
 	const struct site_machines *machines, const Pxe__Host *host, size_t *cursor)
 {
-	while (machines->count > 0 && *cursor < msg_host_id_count(host)) {
-		const struct site_machine key = {.id = msg_host_id(host, (*cursor)++)};
+	uint8_t room[MSG_CIRCUIT_KEY_MAX];
+
+	/* A circuit is looked up twice: without its scope, and with it. */
+	while (machines->count > 0 && *cursor < 2 * msg_host_id_count(host)) {
+		const size_t index = *cursor / 2;
+		const bool is_scoped = (*cursor)++ % 2 == 1;
+		const struct site_machine key = {.id = is_scoped
+							       ? id_of(machines, host, index, room)
+							       : msg_host_id(host, index)};
+
+		if (is_scoped && key.id.data != room)
+			continue;
 		const struct site_machine *found =
 			bsearch(&key, machines->list, machines->count, sizeof key, by_id);
 

@@ -20,11 +20,14 @@ struct site_machine {
 struct site_machines {
 	struct site_machine *list; /* sorted by id */
 	size_t count;
+	const Pxe__ObjectList *subnets;
+	uint8_t **keys; /* the ids of circuits that have a scope; heap */
+	size_t key_count;
 };
 
 /* `boots` may be NULL. */
-void site_machines_init(
-	struct site_machines *machines, const Pxe__ObjectList *hosts, const Pxe__ObjectList *boots);
+void site_machines_init(struct site_machines *machines, const Pxe__ObjectList *hosts,
+	const Pxe__ObjectList *subnets, const Pxe__ObjectList *boots);
 void site_machines_fini(struct site_machines *machines);
 
 /* The next machine of `host` that does not belong to a host of that name now; NULL: there is no

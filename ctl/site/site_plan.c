@@ -439,7 +439,8 @@ void site_plan_make(
 	size_t count = 0;
 
 	memset(ret_plan, 0, sizeof *ret_plan);
-	site_machines_init(&ret_plan->machines, have->list[KIND(HOST)], have->once);
+	site_machines_init(
+		&ret_plan->machines, have->list[KIND(HOST)], have->list[KIND(SUBNET)], have->once);
 	for (size_t i = 0; i < site_count(site); i++)
 		if (site_at(site, i)->kind == KIND(IMAGE))
 			check_image(site, have, site_at(site, i));

@@ -51,7 +51,6 @@ static void hold_all(struct helds *helds, const Pxe__Host *host, size_t step)
 	hold(helds, 'm', host->mac, host->n_mac, step);
 	hold(helds, 'u', &host->uuid, 1, step);
 	hold(helds, 'c', host->client_id, host->n_client_id, step);
-	hold(helds, 'p', host->circuit_id, host->n_circuit_id, step);
 }
 
 static bool has(const ProtobufCBinaryData *list, size_t count, const ProtobufCBinaryData *data)
@@ -77,6 +76,25 @@ static void intersect(ProtobufCBinaryData *list, size_t *count, const ProtobufCB
 	*count = kept;
 }
 
+static bool has_same_switches(const Pxe__Host *host, const Pxe__Host *after)
+{
+	bool is_same = host->n_remote_id == after->n_remote_id;
+
+	for (size_t i = 0; is_same && i < host->n_remote_id; i++)
+		is_same = has(after->remote_id, after->n_remote_id, &host->remote_id[i]);
+	return is_same;
+}
+
+/* Hosts on different switches have the same circuits, so only one that is given up is in the way. */
+static void hold_circuits(
+	struct helds *helds, const Pxe__Host *host, const Pxe__Host *after, size_t step)
+{
+	for (size_t i = 0; i < host->n_circuit_id; i++)
+		if (!has_same_switches(host, after) ||
+			!has(after->circuit_id, after->n_circuit_id, &host->circuit_id[i]))
+			hold(helds, 'p', &host->circuit_id[i], 1, step);
+}
+
 /* `host` without what `after` has no more. False: nothing is left that tells which machine it is.
  */
 static bool give_up(Pxe__Host *host, const Pxe__Host *after)
@@ -91,7 +109,10 @@ static bool give_up(Pxe__Host *host, const Pxe__Host *after)
 	intersect(host->more_ip, &host->n_more_ip, after->more_ip, after->n_more_ip);
 	intersect(host->mac, &host->n_mac, after->mac, after->n_mac);
 	intersect(host->client_id, &host->n_client_id, after->client_id, after->n_client_id);
-	intersect(host->circuit_id, &host->n_circuit_id, after->circuit_id, after->n_circuit_id);
+	intersect(host->circuit_id, &host->n_circuit_id, after->circuit_id,
+		has_same_switches(host, after) ? after->n_circuit_id : 0);
+	if (host->n_circuit_id == 0)
+		edit_clear_bytes(&host->remote_id, &host->n_remote_id);
 	return host->n_mac + host->uuid.len + host->n_client_id + host->n_circuit_id > 0;
 }
 
@@ -164,10 +185,17 @@ static void mark_hosts(const struct site_plan *plan, bool *in_the_way)
 	struct helds held = {0}, wanted = {0};
 
 	for (size_t i = 0; i < plan->count; i++) {
-		if (site_step_host(&plan->steps[i]) != NULL && plan->steps[i].before != NULL)
-			hold_all(&held, (const Pxe__Host *)(const void *)plan->steps[i].before, i);
-		if (site_step_host(&plan->steps[i]) != NULL)
-			hold_all(&wanted, site_step_host(&plan->steps[i]), i);
+		const Pxe__Host *before = (const Pxe__Host *)(const void *)plan->steps[i].before;
+		const Pxe__Host *after = site_step_host(&plan->steps[i]);
+
+		if (after == NULL)
+			continue;
+		hold_all(&wanted, after, i);
+		hold(&wanted, 'p', after->circuit_id, after->n_circuit_id, i);
+		if (before != NULL) {
+			hold_all(&held, before, i);
+			hold_circuits(&held, before, after, i);
+		}
 	}
 	ARRAY_SORT(held.list, held.count, compare_held);
 	for (size_t i = 0; i < wanted.count && held.count > 0; i++) {

@@ -33,11 +33,11 @@ static void base_url(ipaddr ip, uint16_t port, char *url, size_t url_bytes)
  * a host by the relay's circuit, and the menu's item was chosen before. */
 static bool is_told_by_url(const struct boot_choice *choice)
 {
-	return choice->profile != NULL &&
-	       (strncmp(choice->profile_from, "group ", 6) == 0 ||
-		       strncmp(choice->profile_from, "menu", 4) == 0 ||
-		       (strncmp(choice->profile_from, "host ", 5) == 0 &&
-			       strncmp(choice->host_from, "client", 6) == 0));
+	return choice->profile != NULL && (strncmp(choice->profile_from, "group ", 6) == 0 ||
+						  strncmp(choice->profile_from, "menu", 4) == 0 ||
+						  (strncmp(choice->profile_from, "host ", 5) == 0 &&
+							  choice->host_by != MODEL_HOST_BY_MAC &&
+							  choice->host_by != MODEL_HOST_BY_UUID));
 }
 
 /* The script's URL names the machine by hardware address, and by UUID if only that tells who it is.
@@ -49,7 +49,7 @@ static void script_query(
 
 	if (client->has_uuid &&
 		(client->mac_bytes == 0 ||
-			(choice->host != NULL && strcmp(choice->host_from, "UUID") == 0)))
+			(choice->host != NULL && choice->host_by == MODEL_HOST_BY_UUID)))
 		strbuf_item(query, "&", "uuid=%s", text_uuid_format(client->uuid, uuid));
 	if (client->arch != UINT16_MAX)
 		strbuf_item(query, "&", "arch=%u", client->arch);

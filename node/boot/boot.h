@@ -77,6 +77,9 @@ struct boot_source {
 	 */
 	void (*levels)(
 		void *ctx, const struct boot_client *client, struct model_levels *ret_levels);
+	/* Optional: as model_bars(). */
+	bool (*bars)(void *ctx, const Pxe__Host *host, const Pxe__Machine *machine,
+		const Pxe__Once *once, char *ret_reason);
 	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
 	uint64_t self;              /* the member that serves; 0: not told */
 	/* Optional: receives the error of a script or configuration that can only print that error. */
@@ -114,9 +117,13 @@ struct boot_client {
 	/* The levels of the machine, if somebody knows them better than the source can, which has
 	 * only what stands here; borrowed. */
 	const struct model_levels *levels;
-	const Pxe__Machine *machine; /* its record, if the source lacks it; borrowed; may be NULL */
-	char boot[24];               /* number of this boot, as Once.boot; "": not known */
-	uint64_t now_ms;             /* cluster time, for one-shot boots */
+	/* Its record, with the binding that selects its host; borrowed; may be NULL. */
+	const Pxe__Machine *machine;
+	const char
+		*host; /* the host that it is taken for if nothing else selects one; may be NULL */
+	const char *bar; /* why its claim of an erasing profile was refused; NULL: it was not */
+	char boot[24];   /* number of this boot, as Once.boot; "": not known */
+	uint64_t now_ms; /* cluster time, for one-shot boots */
 	/* Of its boot with secrets. "": it has none, or the result is not for the machine itself. */
 	char ticket[BOOT_TICKET_BYTES];
 	const char *ticket_refusal; /* why it gets no ticket; NULL: it was not refused */

@@ -11,21 +11,12 @@
 #include <stdio.h>
 #include <string.h>
 
-static const Pxe__Host *choose_host(
-	const struct boot_source *source, const struct boot_client *client, const char **ret_from)
+static const Pxe__Host *host_of_mac(
+	const struct boot_source *source, const struct boot_client *client)
 {
-	const Pxe__Host *host = NULL;
-
-	*ret_from = "";
-	if (client->mac_bytes > 0 && source->host_of_mac != NULL) {
-		host = source->host_of_mac(source->ctx, client->mac, client->mac_bytes);
-		*ret_from = "MAC address";
-	}
-	if (host == NULL && client->has_uuid && source->host_of_uuid != NULL) {
-		host = source->host_of_uuid(source->ctx, client->uuid);
-		*ret_from = "UUID";
-	}
-	return host;
+	return client->mac_bytes > 0 && source->host_of_mac != NULL
+		       ? source->host_of_mac(source->ctx, client->mac, client->mac_bytes)
+		       : NULL;
 }
 
 static void add_level(struct model_levels *levels, const char *kind, const char *name,
@@ -68,15 +59,18 @@ static const Pxe__Subnet *subnet_of(
 const struct model_levels *boot_levels(const struct boot_source *source,
 	const struct boot_client *client, struct model_levels *room)
 {
-	const char *from;
-
 	if (client->levels != NULL)
 		return client->levels;
 	if (source->levels != NULL) {
 		source->levels(source->ctx, client, room);
 	} else {
+		const Pxe__Host *host = host_of_mac(source, client);
+
+		room->host_by = host != NULL ? MODEL_HOST_BY_MAC : MODEL_HOST_BY_UUID;
+		if (host == NULL && client->has_uuid && source->host_of_uuid != NULL)
+			host = source->host_of_uuid(source->ctx, client->uuid);
 		levels_of_objects(source->settings != NULL ? source->settings(source->ctx) : NULL,
-			subnet_of(source, client), choose_host(source, client, &from), room);
+			subnet_of(source, client), host, room);
 	}
 	return room;
 }
@@ -296,6 +290,10 @@ static void check_erasure(const struct boot_client *client, struct boot_choice *
 	choice->erases = choice->profile != NULL && erasing_profile(choice->profile);
 	if (!choice->erases || !choice->bars_erasure || client->goes_on)
 		return;
+	if (!choice->is_locked && choice->bar[0] != '\0') {
+		snprintf(choice->problem, sizeof choice->problem, BOOT_BARRED "%s", choice->bar);
+		return;
+	}
 	snprintf(choice->problem, sizeof choice->problem,
 		"profile %.63s erases a disk, but %s, so the machine boots from its local disk",
 		choice->profile_name,
@@ -339,12 +337,30 @@ static void choose_who(const struct boot_source *source, const struct boot_clien
 {
 	choice->settings = source->settings != NULL ? source->settings(source->ctx) : NULL;
 	choice->subnet = subnet_of(source, client);
-	choice->host = choose_host(source, client, &choice->host_from);
-	if (levels->host != NULL && levels->host != choice->host &&
-		(choice->host == NULL || strcmp(levels->host->name, choice->host->name) != 0)) {
-		choice->host = levels->host;
-		choice->host_from = "client identifier or circuit ID";
-	}
+	choice->host = levels->host;
+	choice->host_by = levels->host_by;
+	/* Where DHCP tells clients apart by their identifiers, the firmware's need not be declared. */
+	if (choice->host == NULL && (choice->host = host_of_mac(source, client)) != NULL)
+		choice->host_by = MODEL_HOST_BY_MAC;
+}
+
+/* A barred machine leaves its one-time boot armed, for the machine that was meant. */
+static void choose_bar(const struct boot_source *source, const struct boot_client *client,
+	struct boot_choice *choice)
+{
+	const Pxe__Once *once = choice->is_once || choice->wants_claim ? choice->once : NULL;
+
+	if (client->bar != NULL)
+		snprintf(choice->bar, sizeof choice->bar, "%s", client->bar);
+	else if (source->bars == NULL ||
+		 !source->bars(source->ctx, choice->host, client->machine, once, choice->bar))
+		return;
+	choice->bars_erasure = true;
+	if (once == NULL || client->goes_on ||
+		!erasing_is_offered(profile_of_once(source, once), source->profile, source->ctx))
+		return;
+	choice->is_once = choice->wants_claim = false;
+	snprintf(choice->problem, sizeof choice->problem, BOOT_BARRED "%s", choice->bar);
 }
 
 void boot_choose(const struct boot_source *source, const struct boot_client *client,
@@ -367,6 +383,9 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	ret_choice->is_locked = levels->locked;
 	ret_choice->bars_erasure = levels->locked || client->without_erasure;
 	choose_once(source, client, ret_choice);
+	choose_bar(source, client, ret_choice);
+	if (ret_choice->problem[0] != '\0')
+		return;
 	if (!ret_choice->is_once && boot_is_set(client->profile)) {
 		ret_choice->profile_name = client->profile;
 		snprintf(ret_choice->profile_from, sizeof ret_choice->profile_from, "%s",

@@ -7,8 +7,11 @@
 #define NODE_BOOT_BOOT_CHOICE_H
 
 #include "node/boot/boot.h"
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/model.h"
 #include "store/model/state/levels.h"
+
+#define BOOT_BARRED "not erased: " /* begins a problem that has boot_choice.bar */
 
 #define BOOT_PIN_DIGITS      16 /* hexadecimal digits of a digest that URLs carry */
 #define BOOT_FILE_MAX        512
@@ -24,22 +27,23 @@ enum boot_builtin { BOOT_BUILTIN_NOT, BOOT_BUILTIN_LOCAL, BOOT_BUILTIN_MENU, BOO
 struct boot_choice {
 	const Pxe__Settings *settings; /* may be NULL: no state yet */
 	const Pxe__Host *host;         /* NULL: unknown machine */
-	const char *host_from;         /* "MAC address" or "UUID" */
-	const Pxe__Subnet *subnet;     /* NULL: the link is not configured */
-	const char *profile_name;      /* NULL: none chosen */
+	enum model_host_by host_by;
+	const Pxe__Subnet *subnet;   /* NULL: the link is not configured */
+	const char *profile_name;    /* NULL: none chosen */
 	char profile_from[96];       /* "once", "host n02", "group dell", "subnet lab", "cluster" */
 	const Pxe__Profile *profile; /* NULL: none chosen, or not defined, or built in */
 	enum boot_builtin builtin;   /* of a name that is built in, but for "none" */
 	bool local;                  /* the built-in "local", or a profile that says so */
 	/* Of the profile, or the version that the one-shot boot began with; may be "". */
 	const char *image;
-	const Pxe__Once *once; /* the host's, whatever its state; NULL: none */
-	bool is_once;          /* the profile is that of the one-shot boot */
-	bool wants_claim;      /* the one-shot boot must be claimed before anything is given */
-	bool erases;           /* the profile erases a disk */
-	bool is_locked;        /* by the host or a group */
-	bool bars_erasure;     /* the machine gets no erasing profile now */
-	char problem[256];     /* "" or why nothing can be booted and what to do */
+	const Pxe__Once *once;     /* the host's, whatever its state; NULL: none */
+	bool is_once;              /* the profile is that of the one-shot boot */
+	bool wants_claim;          /* the one-shot boot must be claimed before anything is given */
+	bool erases;               /* the profile erases a disk */
+	bool is_locked;            /* by the host or a group */
+	bool bars_erasure;         /* the machine gets no erasing profile now */
+	char bar[MODEL_BAR_BYTES]; /* "" or how its identifiers bar erasure */
+	char problem[256];         /* "" or why nothing can be booted and what to do */
 };
 
 void boot_choose(const struct boot_source *source, const struct boot_client *client,

@@ -46,6 +46,13 @@ static bool is_derived(const struct boot_client *client)
 	       memcmp(mac, client->mac, sizeof mac) == 0;
 }
 
+static const char *host_from(enum model_host_by by)
+{
+	return by == MODEL_HOST_BY_MAC    ? "MAC address"
+	       : by == MODEL_HOST_BY_UUID ? "UUID"
+					  : "client identifier or circuit ID";
+}
+
 static void explain_who(Pxe__BootExplanation *explanation, const struct boot_client *client,
 	const struct boot_choice *choice)
 {
@@ -54,7 +61,8 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 			TEXT_HWADDR(client->mac, client->mac_bytes));
 	}
 	if (choice->host != NULL)
-		boot_explain_line(explanation, "host", choice->host_from, "%s", choice->host->name);
+		boot_explain_line(
+			explanation, "host", host_from(choice->host_by), "%s", choice->host->name);
 	else
 		boot_explain_line(explanation, "host", "", "unknown");
 	if (boot_is_set(client->groups))
@@ -64,6 +72,8 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 			choice->host != NULL && choice->host->locked ? "host" : "group",
 			"yes: it gets no profile that erases a disk");
 	}
+	if (choice->bar[0] != '\0')
+		boot_explain_line(explanation, "erasure", "identifiers", "barred: %s", choice->bar);
 	if (client->ignored && (choice->host == NULL || !choice->host->ignore)) {
 		boot_explain_line(explanation, "problem", "group",
 			"one of the machine's groups is set to be ignored: pxectl group set NAME "

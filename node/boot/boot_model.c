@@ -1,6 +1,7 @@
 #include "node/boot/boot.h"
 
 #include "proto/base/text.h"
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/model.h"
 #include "store/model/state/levels.h"
@@ -135,7 +136,11 @@ void boot_levels_of_model(const struct model *model, const struct boot_client *c
 	/* Only read, but the message's fields are not const. */
 	struct boot_client copy = *client;
 	ProtobufCBinaryData user_class = {strlen(copy.user_class), (uint8_t *)copy.user_class};
+	const Pxe__Host *bound = model_bound_host_in(model, client->machine, ip_is6(ip));
+	const char *host = bound != NULL ? bound->name : client->host;
 
+	if (host != NULL)
+		who.host = (char *)(uintptr_t)host;
 	who.mac = (ProtobufCBinaryData){copy.mac_bytes, copy.mac};
 	if (copy.has_uuid)
 		who.uuid = (ProtobufCBinaryData){sizeof copy.uuid, copy.uuid};
@@ -155,6 +160,12 @@ static void model_source_levels(
 	void *ctx, const struct boot_client *client, struct model_levels *ret_levels)
 {
 	boot_levels_of_model(ctx, client, ret_levels);
+}
+
+static bool model_source_bars(void *ctx, const Pxe__Host *host, const Pxe__Machine *machine,
+	const Pxe__Once *once, char *ret_reason)
+{
+	return model_bars(ctx, host, machine, once, ret_reason);
 }
 
 void boot_source_of_model(const struct model *model, struct boot_source *ret_source)
@@ -181,5 +192,6 @@ void boot_source_of_model(const struct model *model, struct boot_source *ret_sou
 		.each_profile = model_source_each_profile,
 		.is_ip6_only = model_source_is_ip6_only,
 		.levels = model_source_levels,
+		.bars = model_source_bars,
 	};
 }

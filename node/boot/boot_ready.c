@@ -103,6 +103,7 @@ static void client_of(const Pxe__Host *host, const char *profile, struct boot_cl
 		ret_client->client_id = host->client_id[0];
 	if (host->n_circuit_id > 0)
 		ret_client->circuit_id = host->circuit_id[0];
+	ret_client->host = host->name;
 	ret_client->ip = ret_client->subnet_ip = msg_ip_get(host->ip);
 	snprintf(ret_client->profile, sizeof ret_client->profile, "%s", profile);
 }
@@ -264,7 +265,8 @@ const char *boot_ready_netboot(const struct model *model, const char *host)
 		return NULL;
 	boot_source_of_model(model, &source);
 	client_of(record, "", &client);
-	client.machine = model_machine_seen(model, client.mac, client.mac_bytes);
+	client.machine = record->n_mac > 0 ? model_machine_seen(model, client.mac, client.mac_bytes)
+					   : model_machine_bound_to(model, record);
 	if (client.machine != NULL && client.machine->has_arch)
 		client.arch = (uint16_t)client.machine->arch;
 	boot_choose(&source, &client, &choice);

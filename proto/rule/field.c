@@ -193,7 +193,12 @@ static const struct field fields[] = {
 		.help = "client identifier (option 61), for a machine that is not identified by "
 			"its MAC address; or none"},
 	{OF(HOST), "circuit_id", "circuit_id", "circuit", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
-		.help = "match any machine on this relay port (option 82); or none"},
+		.help = "match any machine on this relay port (option 82), but only in the subnets "
+			"of the host's reserved addresses, if it has any; or none"},
+	{OF(HOST), "remote_id", "remote_id", "remote-id", FIELD_IDENTITIES,
+		.max = RULE_REMOTE_IDS_MAX, .level = 5,
+		.help = "the switch that has this circuit, by its remote ID (option 82); the circuit "
+			"then matches in any subnet; or none"},
 	{OF(HOST), "ip", "ip", "ip", FIELD_RESERVED, .max = RULE_IPS_MAX, .usual = "from the pool",
 		.help = "reserved address, one in each subnet; auto: its current lease, or a free "
 			"one; or none"},

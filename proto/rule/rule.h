@@ -23,6 +23,7 @@
 #define RULE_PERCENT_MAX         90 /* of addresses that are kept */
 #define RULE_SERVERS_MAX         8  /* name servers, time servers */
 #define RULE_IPS_MAX             16 /* reserved for one host */
+#define RULE_REMOTE_IDS_MAX      4  /* of one host */
 #define RULE_MACS_MAX            16 /* of one host, also other identities of a kind */
 #define RULE_GROUPS_OF_MAX       32 /* that one object names */
 #define RULE_PREFIX6_MIN         64 /* a link is at most a /64 (RFC 7421) */

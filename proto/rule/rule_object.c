@@ -2,6 +2,7 @@
 #include "proto/rule/rule.h"
 
 #include "proto/base/text.h"
+#include "proto/msg/msg_circuit.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -599,6 +600,26 @@ static bool rule_ids(struct rule *rule, const Pxe__Host *host, const char *what,
 	return true;
 }
 
+static void rule_remote_ids(struct rule *rule, const Pxe__Host *host)
+{
+	if (host->n_remote_id > 0 && host->n_circuit_id == 0)
+		rule_refuse(rule,
+			"host %s has a remote id, which names only a switch: set its circuit, too",
+			host->name);
+	if (host->n_remote_id > RULE_REMOTE_IDS_MAX)
+		rule_refuse(rule, "host %s has %zu remote ids: use at most %d", host->name,
+			host->n_remote_id, RULE_REMOTE_IDS_MAX);
+	if (!rule_ids(rule, host, "remote id", host->remote_id, host->n_remote_id))
+		return;
+	for (size_t i = 0; i < host->n_remote_id; i++)
+		for (size_t k = 0; k < host->n_circuit_id; k++)
+			if (host->remote_id[i].len + host->circuit_id[k].len > MSG_CIRCUIT_IDS_MAX)
+				rule_refuse(rule,
+					"a circuit and a remote id of host %s are too long: use at most "
+					"%d bytes for both",
+					host->name, MSG_CIRCUIT_IDS_MAX);
+}
+
 static void rule_identity(struct rule *rule, const Pxe__Host *host)
 {
 	if (host->n_mac == 0 && host->uuid.len == 0 && host->n_client_id == 0 &&
@@ -616,6 +637,7 @@ static void rule_identity(struct rule *rule, const Pxe__Host *host)
 		host->n_client_id);
 	rule_ids(rule_at(rule, "circuit_id", 0), host, "circuit", host->circuit_id,
 		host->n_circuit_id);
+	rule_remote_ids(rule_at(rule, "remote_id", 0), host);
 	if (host->uuid.len != 0 && (host->uuid.len != 16 || rule_is_filled(host->uuid, 0) ||
 					   rule_is_filled(host->uuid, 0xff)))
 		rule_refuse(rule_at(rule, "uuid", 0),

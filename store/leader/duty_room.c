@@ -56,6 +56,7 @@ bool duty_room_adds(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_HOST_POWER: /* only its outcome is kept, in place of the oldest */
 	case PXE__COMMAND__OP_BOOT_CLAIM: /* of a record that is there */
 	case PXE__COMMAND__OP_BOOT_GIVE:
+	case PXE__COMMAND__OP_IDENTIFY: /* bounded; a machine's boot waits for it */
 	case PXE__COMMAND__OP_BOOT_PERMIT:
 	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
 	case PXE__COMMAND__OP_ROLLOUT_STEP: /* it also disarms hosts, and removes old rollouts */

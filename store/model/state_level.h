@@ -131,6 +131,8 @@ enum state_level {
 	STATE_LEVEL_REAL_TIME = 4,
 	/* A server identifier that is a member's address follows that member to a new one. */
 	STATE_LEVEL_SERVER_IP_FOLLOWS = 4,
+	/* Machines have bindings, circuits have scopes, and contradictions bar erasure [P10]. */
+	STATE_LEVEL_BINDINGS = 5,
 };
 
 /* The highest level that this program knows. */

@@ -23,11 +23,12 @@ static bool withhold_erasure(
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if (!(choice->is_locked || has_ended(choice)) || !erasing_partitions_disk(template) ||
-		erasing_asks_permit(choice->profile))
+	if (!(choice->is_locked || choice->bar[0] != '\0' || has_ended(choice)) ||
+		!erasing_partitions_disk(template) || erasing_asks_permit(choice->profile))
 		return false;
 	content_boot_refuse(boot,
-		choice->is_locked
+		choice->bar[0] != '\0' ? choice->bar
+		: choice->is_locked
 			? "these answers erase a disk, and the host or one of its groups is locked"
 			: "these answers erase a disk, and the installation has ended. To repeat "
 			  "it, run pxectl boot once",

@@ -1,6 +1,7 @@
 #include "node/files/content/content_impl.h"
 
 #include "node/files/images/version_list.h"
+#include "node/link/observed/sighting.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
@@ -78,6 +79,9 @@ void content_boot_read_machine(struct content_boot *boot)
 
 	if (client->mac_bytes > 0)
 		machine = content_kv_machine(boot->state, client->mac, client->mac_bytes);
+	machine = content_kv_identify(boot->state, machine,
+		sighting_identifiers(observed_sightings(boot->owner->config.observed), client->mac,
+			client->mac_bytes, client->now_ms));
 	content_identify_firmware(boot, machine);
 	if (machine == NULL)
 		return;

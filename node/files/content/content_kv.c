@@ -3,7 +3,9 @@
 #include "node/link/observed/observed.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -85,6 +87,23 @@ const Pxe__Machine *content_kv_machine(
 {
 	return (const Pxe__Machine *)get(
 		state, &pxe__machine__descriptor, RECORD_MACHINE, mac, mac_bytes);
+}
+
+const Pxe__Machine *content_kv_identify(
+	struct content_kv *state, const Pxe__Machine *stored, Pxe__Identify *sent)
+{
+	struct binding_draft draft;
+
+	if (sent == NULL)
+		return stored;
+	model_binding_draft(state->model, stored, sent, &draft);
+	ProtobufCMessage *copy = draft.is_changed ? msg_copy(&draft.machine.base) : NULL;
+
+	pxe__identify__free_unpacked(sent, NULL);
+	if (copy == NULL)
+		return stored;
+	ARRAY_PUSH(state->objects, state->object_count, copy);
+	return (const Pxe__Machine *)copy;
 }
 
 const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip)

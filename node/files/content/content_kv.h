@@ -34,6 +34,10 @@ const Pxe__ImageVersion *content_kv_version(
 const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip);
 const Pxe__Machine *content_kv_machine(
 	struct content_kv *state, const uint8_t *mac, size_t mac_bytes);
+/* The record of a machine with identifiers that may not be committed yet. It takes `sent` over, and
+ * returns `stored`, which may be NULL, if `sent` is NULL. */
+const Pxe__Machine *content_kv_identify(
+	struct content_kv *state, const Pxe__Machine *stored, Pxe__Identify *sent);
 /* The digest of the published version [P7] that begins with the digits of `pin`; "": the current
  * one. 0 or -ENOENT. */
 int content_kv_digest(

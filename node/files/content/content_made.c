@@ -141,6 +141,14 @@ static void spread_relayed(
  * it gets its usual profile, unless that erases a disk [P10]. */
 static bool is_unclaimed(struct content_boot *boot, struct content *content)
 {
+	const struct content_outcome *outcome = boot->request->outcome;
+
+	/* The log has judged the claim with the records of all machines, which this thread lacks. */
+	if (outcome != NULL && outcome->verdict == CONTENT_DENIED &&
+		!boot_choice_has_secrets(&boot->choice)) {
+		boot->client.bar = outcome->reason;
+		content_boot_choose(boot);
+	}
 	if (boot->retry >= BOOT_CLAIM_RETRIES) {
 		boot->client.without_erasure = true;
 		content_boot_without_once(boot);

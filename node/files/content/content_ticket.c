@@ -9,6 +9,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
 
 #include <errno.h>
@@ -111,8 +112,14 @@ static bool is_from_host(const struct content_boot *boot)
 	if (lease == NULL || (lease->state != PXE__LEASE_STATE__LEASE_BOUND &&
 				     lease->state != PXE__LEASE_STATE__LEASE_OFFERED))
 		return model_ip_is_of_host(model, boot->choice.host, ip, boot->client.now_ms);
-	return lease->mac.len > 0 &&
-	       model_host_of_mac(model, lease->mac.data, lease->mac.len) == boot->choice.host;
+	if (lease->mac.len == 0)
+		return false;
+	const Pxe__Host *host = model_host_of_mac(model, lease->mac.data, lease->mac.len);
+
+	/* Other machines may match a host's UUID or circuit, so only the claimant's binding counts. */
+	return host != NULL ? host == boot->choice.host
+			    : once->n_mac == 1 &&
+				      model_once_admits_mac(once, boot->choice.host, lease->mac);
 }
 
 static bool find_secret(void *is_found, const char *name, struct template_place place, bool section)

@@ -156,7 +156,7 @@ static void decide_no_server(const struct dhcp_request *request, struct boot_dec
 }
 
 void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
-	const struct model_levels *levels, ipaddr ip, const char *number,
+	struct dhcp_boot_machine machine, ipaddr ip, const char *number,
 	struct boot_decision *ret_decision)
 {
 	struct boot_source source;
@@ -173,7 +173,8 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	 * It need not have one in IPv6; it takes over the service addresses that lose their owner. */
 	bool has_service =
 		(!view->isolated || own_ip == 0) && boot_service_of(&source, &client, &service);
-	client.levels = levels;
+	client.levels = machine.levels;
+	client.machine = machine.record;
 	/* Firmware gives up after a reply without a file, but retries an address that a node is about
 	 * to take, as in the first moments of a restored cluster. */
 	if (!has_service && own_ip == 0) {

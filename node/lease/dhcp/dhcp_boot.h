@@ -12,10 +12,16 @@
 #include "node/boot/boot.h"
 #include "node/lease/dhcp/dhcp_request.h"
 
+/* What is known of the client besides its request. */
+struct dhcp_boot_machine {
+	const struct model_levels *levels;
+	const Pxe__Machine *record; /* with the request's identifiers; may be NULL */
+};
+
 /* `ip`: the client's address, 0 unknown. `number`: of dhcp_number_of(), or "". For a client that is not PXE, see boot_decide_plain();
  * server_ip is told to all. */
 void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
-	const struct model_levels *levels, ipaddr ip, const char *number,
+	struct dhcp_boot_machine machine, ipaddr ip, const char *number,
 	struct boot_decision *ret_decision);
 
 /* Will the client load its files from the node that answers it, for lack of a service address? */

@@ -123,6 +123,9 @@ void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *v
 	count = dhcp_step_resolve(&step);
 	if (count == DHCP_COUNT_NONE)
 		ret_effects->received = step.request;
+	if (count == DHCP_COUNT_NONE && step.identity != NULL &&
+		(step.identity->sent.firmware || step.identity->draft.is_changed))
+		ret_effects->identifiers = &step.identity->sent;
 	if (input->protocol->observe(&step, count))
 		return;
 	if (count != DHCP_COUNT_NONE) {
@@ -186,7 +189,11 @@ void dhcp_engine_on_outcome(struct dhcp_engine *engine, const struct dhcp_view *
 		/* What was proposed after the request came is newer than that. */
 		step.is_confirmed = !held->merged;
 		step.rounds = held->rounds;
-		if (step.subnet == NULL)
+		step.is_identified = held->purpose == DHCP_PURPOSE_IDENTIFY;
+		step.was_proposed = !step.is_identified;
+		if (step.is_identified)
+			dhcp_lease_answer(&step);
+		else if (step.subnet == NULL)
 			count = DHCP_COUNT_DROP_NO_SUBNET;
 		else
 			dhcp_decided(&step, held->purpose, held->wanted_ip, result);

@@ -102,6 +102,7 @@ struct dhcp_effects {
 	struct observed_address observed; /* proxy mode: the address that the client has */
 	/* A request that has just arrived, whichever node answers it; NULL: none. Valid until the next step. */
 	const struct dhcp_request *received;
+	const Pxe__Identify *identifiers; /* of `received`, if they may matter to its boot */
 	struct dhcp_proposal proposal;
 	struct dhcp_journal journal;
 	/* On our own link: does anybody answer for it? See dhcp_engine_on_probe(). */

@@ -1,5 +1,5 @@
-/* node/lease/dhcp/dhcp_hold.h: a bounded table of requests that wait, one per client, family and
- * purpose.
+/* node/lease/dhcp/dhcp_hold.h: a bounded table of requests that wait, one per client, family,
+ * link and purpose.
  *
  * Used for requests whose proposal or write is under way, those left to another node, and those
  * that wait for the quorum. Each entry keeps a copy of the packet, so that an answer is made from
@@ -22,7 +22,8 @@
 enum dhcp_purpose {
 	DHCP_PURPOSE_OFFER,
 	DHCP_PURPOSE_BIND,
-	DHCP_PURPOSE_JOURNAL, /* our own disk */
+	DHCP_PURPOSE_IDENTIFY, /* the commit of the machine's binding */
+	DHCP_PURPOSE_JOURNAL,  /* our own disk */
 	DHCP_PURPOSE_TURN,
 	DHCP_PURPOSE_QUORUM,
 	DHCP_PURPOSE_PEERS,   /* connections that may return after a pause */

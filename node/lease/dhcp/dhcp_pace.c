@@ -4,7 +4,8 @@
 
 #include <stdio.h>
 
-#define THOUSANDTHS 1000u
+#define IDENTIFY_PER_S 200
+#define THOUSANDTHS    1000u
 
 /* ---- later */
 
@@ -86,6 +87,17 @@ bool dhcp_pace_admit_bind(struct dhcp_step *step)
 {
 	size_t nodes = step->view->live_count > 0 ? step->view->live_count : 1;
 	return admit(step, &step->engine->binding, rate_per_s(step->view) * nodes);
+}
+
+/* Each record of an unknown machine may evict another one, so this budget is small. */
+bool dhcp_pace_admit_identify(struct dhcp_step *step)
+{
+	struct dhcp_strangers *budget = &step->engine->identifying;
+	fill(budget, IDENTIFY_PER_S, step->view->boot_ms);
+	if (budget->left < THOUSANDTHS)
+		return false;
+	budget->left -= THOUSANDTHS;
+	return true;
 }
 
 /* A request from beyond the link can have any source address, and its reply is larger. Such requests

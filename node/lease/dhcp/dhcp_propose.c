@@ -67,7 +67,7 @@ static uint64_t enter(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr 
 	}
 	if (held != NULL) {
 		bool bootp = step->request->stage == DHCP_STAGE_BOOTP;
-		bool same = purpose == DHCP_PURPOSE_OFFER ||
+		bool same = purpose == DHCP_PURPOSE_OFFER || purpose == DHCP_PURPOSE_IDENTIFY ||
 			    (held->wanted_ip == wanted_ip && held->bootp == bootp &&
 				    held->renews == renews);
 		dhcp_step_drop(step, same ? DHCP_COUNT_MERGED : DHCP_COUNT_DROP_CLIENT_BUSY);
@@ -97,6 +97,24 @@ static uint64_t enter(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr 
 	held->give_up_ms = step->give_up_ms;
 	held->rounds = step->rounds;
 	return dhcp_hold_ticket(&engine->pending, held);
+}
+
+/* Without a quorum the request is answered at once [P3]. The machine then boots from this node, which
+ * keeps its identifiers (node/link/observed/sighting.h). A request that has waited for something else
+ * has already been here. */
+bool dhcp_propose_identify(struct dhcp_step *step)
+{
+	if (step->identity == NULL || !step->identity->draft.is_changed ||
+		!step->view->has_quorum || step->is_identified || step->was_proposed ||
+		step->delayed || (step->host == NULL && !dhcp_pace_admit_identify(step)))
+		return false;
+	uint64_t ticket = enter(step, DHCP_PURPOSE_IDENTIFY, 0);
+	if (ticket != 0) {
+		struct dhcp_proposal *proposal = begin(step, ticket);
+		proposal->command.op_case = PXE__COMMAND__OP_IDENTIFY;
+		proposal->command.identify = &step->identity->sent;
+	}
+	return true;
 }
 
 void dhcp_propose_found_full(struct dhcp_step *step)

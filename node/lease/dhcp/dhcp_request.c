@@ -101,6 +101,8 @@ uint64_t dhcp_request_hash(const uint8_t *client, size_t client_bytes, uint64_t 
 
 uint64_t dhcp_request_key(const struct dhcp_request *request, uint32_t salt)
 {
-	return dhcp_request_hash(
-		request->client, request->client_bytes, (uint64_t)request->is6 << 32 | salt);
+	const uint64_t link = (uint64_t)(request->network_ip >> 64) ^ (uint64_t)request->network_ip;
+
+	return dhcp_request_hash(request->client, request->client_bytes,
+		((uint64_t)request->is6 << 32 | salt) + link * 0xd6e8feb86659fd93u);
 }

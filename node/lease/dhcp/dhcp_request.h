@@ -39,6 +39,7 @@ struct dhcp_request {
 	char hostname[MODEL_NAME_MAX + 1]; /* see dhcp_request_set_hostname() */
 	ipaddr wanted_ip;                  /* the address that the message is about; 0: none */
 	ipaddr link_ip;                    /* an address of the client's link: selects the subnet */
+	ipaddr network_ip;                 /* of that subnet; 0: there is none */
 	uint32_t asked_s;                  /* lease time; 0: none */
 	bool unicast;                      /* the other nodes may not have received it */
 	bool is_relayed;
@@ -86,7 +87,8 @@ void dhcp_request_attributes(const struct dhcp_request *request, Pxe__ClientInfo
 uint64_t dhcp_request_hash(const uint8_t *client, size_t client_bytes, uint64_t salt);
 
 /* The key of the client in a table of this node. A dual-stack machine is one client that sends
- * requests in both families at once, so the family is part of the key. */
+ * requests in both families at once, and a port may carry several VLANs, so the family and the link
+ * are part of the key. */
 uint64_t dhcp_request_key(const struct dhcp_request *request, uint32_t salt);
 
 #endif

@@ -27,15 +27,16 @@ void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip)
 	struct dhcp_engine *engine = step->engine;
 	const char *number =
 		dhcp_number_of(&engine->numbers, step->view, step->request, step->host);
+	const struct dhcp_boot_machine machine = {
+		&engine->levels, step->identity != NULL ? &step->identity->draft.machine : NULL};
 
-	dhcp_boot_choose(step->view, step->request, &engine->levels, ip, number, &engine->boot);
+	dhcp_boot_choose(step->view, step->request, machine, ip, number, &engine->boot);
 	if (dhcp_chainload_loops(
 		    &engine->chainloads, step->request, &engine->boot, step->view->boot_ms)) {
 		struct dhcp_request chainloaded = *step->request;
 
 		chainloaded.is_chainloaded = true;
-		dhcp_boot_choose(
-			step->view, &chainloaded, &engine->levels, ip, number, &engine->boot);
+		dhcp_boot_choose(step->view, &chainloaded, machine, ip, number, &engine->boot);
 	}
 }
 

@@ -48,6 +48,8 @@ void dhcp_sighting_note(
 
 	if (request != NULL)
 		note_request(sightings, request, now_ms);
+	if (effects->identifiers != NULL)
+		sighting_note_identifiers(sightings, effects->identifiers);
 	/* UEFI firmware releases an IPv6 address that it continues to use. */
 	if (request != NULL && (request->stage == DHCP_STAGE_DECLINE ||
 				       (request->stage == DHCP_STAGE_RELEASE && !request->is6)))

@@ -2,6 +2,7 @@
  * request. All files that answer use this one; it uses none of them. */
 #include "node/lease/dhcp/dhcp_step.h"
 
+#include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include <assert.h>
 #include <stdio.h>
@@ -28,6 +29,7 @@ void dhcp_step_clear_effects(struct dhcp_effects *effects)
 	effects->event_count = 0;
 	effects->observed.ip = 0;
 	effects->received = NULL;
+	effects->identifiers = NULL;
 }
 
 void dhcp_step_drop(struct dhcp_step *step, enum dhcp_count count)
@@ -71,6 +73,7 @@ enum dhcp_count dhcp_step_resolve(struct dhcp_step *step)
 		step->who.has_arch = true;
 		step->who.arch = request->arch;
 	}
+	dhcp_binding_resolve(step);
 	model_levels_of(model, step->subnet, &step->who, 0, levels);
 	step->host = levels->host;
 	if (levels->ignore)
@@ -84,7 +87,13 @@ enum dhcp_count dhcp_step_read(struct dhcp_step *step, const struct dhcp_input *
 	step->input = input;
 	step->is6 = input->protocol->is6;
 	step->request = step->engine->request;
-	return input->protocol->parse(step->view, input, step->engine->request);
+	struct dhcp_request *request = step->engine->request;
+	enum dhcp_count count = input->protocol->parse(step->view, input, request);
+	const Pxe__Subnet *link = count == DHCP_COUNT_NONE
+					  ? model_subnet_of(step->view->model, request->link_ip)
+					  : NULL;
+	request->network_ip = link != NULL ? msg_ip_get(link->network_ip) : 0;
+	return count;
 }
 
 bool dhcp_step_resume(struct dhcp_step *step, const struct dhcp_held *held)

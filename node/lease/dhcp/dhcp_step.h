@@ -4,6 +4,7 @@
  * Pure. Private to the protocols (dhcp_protocol.h) and to the files below; each of these uses only
  * those above it:
  *
+ *   dhcp_binding.c    what a request adds to the binding of its machine
  *   dhcp_step.c       who asks, what the cluster has for it, what is counted and told
  *   dhcp_declined.c   addresses that their clients found in use
  *   dhcp_send.c       OFFER, ACK and NAK
@@ -32,6 +33,7 @@
 #include "node/lease/dhcp/dhcp_preprobe.h"
 #include "node/lease/dhcp/dhcp_protocol.h"
 #include "proto/base/ip.h"
+#include "store/model/lookup/lookup_binding.h"
 
 struct dhcp_told {
 	uint64_t hash; /* of client and kind of refusal; 0: empty */
@@ -67,6 +69,13 @@ struct dhcp_strangers {
 	uint64_t refused; /* since it was told */
 };
 
+/* The identifiers of a request, and its machine's record with them. Not to be copied. */
+struct dhcp_binding {
+	Pxe__Identify sent;
+	Pxe__RelayPort port;
+	struct binding_draft draft;
+};
+
 struct dhcp_engine {
 	struct dhcp_hold pending;
 	struct dhcp_hold deferred;
@@ -91,7 +100,9 @@ struct dhcp_engine {
 	struct dhcp_input input;
 	struct boot_decision boot;
 	struct model_levels levels;
+	struct dhcp_binding identity;                   /* a work area, too */
 	struct dhcp_strangers strangers[DHCP_FAMILIES]; /* first offers */
+	struct dhcp_strangers identifying;              /* bindings of unknown machines */
 	struct dhcp_strangers binding;                  /* DHCPv6 leases that no Offer preceded */
 	/* Replies with options alone that leave the link: to unknown clients, and to known ones. */
 	struct dhcp_strangers informs[DHCP_FAMILIES][2];
@@ -105,9 +116,11 @@ struct dhcp_step {
 	const struct dhcp_view *view;
 	const struct dhcp_input *input;
 	const struct dhcp_request *request;
-	Pxe__ClientInfo who;       /* the client, for the model; borrows from the request */
-	const Pxe__Subnet *subnet; /* of the link, as the relay or interface says; NULL: none */
-	const Pxe__Host *host;     /* NULL: unknown machine */
+	Pxe__ClientInfo who;           /* the client, for the model; borrows from the request */
+	const Pxe__Subnet *subnet;     /* of the link, as the relay or interface says; NULL: none */
+	const Pxe__Host *host;         /* NULL: unknown machine */
+	struct dhcp_binding *identity; /* the engine's; NULL: the request has no binding */
+	bool is_identified;            /* its binding was proposed, whatever the outcome */
 	bool is6;
 	bool is_leaseless;       /* it is not about a lease: see dhcp_protocol.answer_leaseless */
 	bool ends_boot;          /* if a system sends this INFORM, it has just come up */
@@ -126,6 +139,9 @@ struct dhcp_step {
 	struct dhcp_terms terms; /* of the machine, whatever its address */
 	struct dhcp_effects *effects;
 };
+
+/* ---- dhcp_binding.c. Sets step->identity, and step->who.host if the request needs it. */
+void dhcp_binding_resolve(struct dhcp_step *step);
 
 /* ---- dhcp_step.c */
 void dhcp_step_clear_effects(struct dhcp_effects *effects);
@@ -210,6 +226,8 @@ bool dhcp_pace_admit(struct dhcp_step *step);
 bool dhcp_pace_admit_bind(struct dhcp_step *step);
 /* May the client have one more reply with options and without an address? If not, that is counted. */
 bool dhcp_pace_admit_options(struct dhcp_step *step);
+/* May the binding of an unknown machine be stored? If not, the request is answered without that. */
+bool dhcp_pace_admit_identify(struct dhcp_step *step);
 
 /* ---- dhcp_ask.c */
 /* Is the address to be asked for before it is offered? true: the OFFER waits. */
@@ -254,6 +272,8 @@ void dhcp_reserve_durable(struct dhcp_step *step, const struct dhcp_held *held);
 /* ---- dhcp_propose.c */
 /* For a client that waits; merges with what is under way for it. */
 void dhcp_propose_offer(struct dhcp_step *step);
+/* true: the request changes its machine's binding, and waits until that is committed. */
+bool dhcp_propose_identify(struct dhcp_step *step);
 void dhcp_propose_bind(struct dhcp_step *step, ipaddr ip, bool create);
 /* The quarantine of an address that a stranger answers for; the client waits. */
 void dhcp_propose_taken(struct dhcp_step *step, ipaddr ip);

@@ -135,8 +135,8 @@ static const char *build_offer(struct work *work, bool is_proxy)
 	dhcp_terms_of(&work->levels, &plan.terms);
 	if (!is_proxy)
 		plan.lease_s = model_lease_time_s(model, plan.subnet, &work->who, work->ip, 0);
-	dhcp_boot_choose(
-		&work->view, &work->request.common, &work->levels, work->ip, "", &work->boot);
+	dhcp_boot_choose(&work->view, &work->request.common,
+		(struct dhcp_boot_machine){&work->levels, NULL}, work->ip, "", &work->boot);
 	describe_boot(work);
 	if (is_proxy && !dhcp_boot_has_file(&work->boot) && work->boot.kind != BOOT_MENU)
 		return work->boot.why;

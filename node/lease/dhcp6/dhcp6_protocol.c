@@ -4,6 +4,7 @@
 #include "node/lease/dhcp6/dhcp6_options.h"
 #include "node/lease/dhcp6/dhcp6_reply.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/lookup/lookup_once.h"
 #include <string.h>
@@ -54,7 +55,7 @@ static bool ends_boot(const struct dhcp_step *step)
 		step->subnet->dhcpv6 != PXE__SUBNET_DHCP6__SUBNET_DHCP6_STATELESS)
 		return false;
 	const struct model *model = step->view->model;
-	const Pxe__Host *host = model_host_of_mac(model, request->mac, request->mac_bytes);
+	const Pxe__Host *host = model_bound_host_of_mac(model, request->mac, request->mac_bytes);
 	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
 	if (once != NULL && model_once_awaits_system(once))
 		return true;

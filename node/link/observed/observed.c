@@ -5,6 +5,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/derived_ip.h"
 #include "proto/wire/ip6.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/machine_map.h"
 
@@ -213,7 +214,7 @@ size_t observed_mac_of_ip(struct observed *observed, const struct model *model, 
 		return 0;
 	reserver = now_ms > found.at_ms + OBSERVED_FRESH_MS ? model_host_of_ip(model, ip) : NULL;
 	if (reserver != NULL &&
-		reserver != model_host_of_mac(model, found.owner.mac, found.owner.mac_bytes))
+		reserver != model_bound_host_of_mac(model, found.owner.mac, found.owner.mac_bytes))
 		return 0;
 	memcpy(ret_mac, found.owner.mac, found.owner.mac_bytes);
 	return found.owner.mac_bytes;

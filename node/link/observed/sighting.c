@@ -2,6 +2,7 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -10,6 +11,8 @@
 
 #define WAYS 8 /* entries that a key can occupy */
 #define SETS 4096
+/* A boot without a quorum may request its templates this long after its DHCP request. */
+#define IDENTIFIERS_KEEP_MS (UINT64_C(60) * 60 * 1000)
 
 struct key {
 	uint8_t is_ip, bytes;
@@ -19,6 +22,7 @@ struct key {
 struct entry {
 	struct key key; /* 0 bytes: unused */
 	struct sighting sighting;
+	ProtobufCBinaryData identifiers; /* a packed Identify, on the heap; may be empty */
 };
 
 struct sightings {
@@ -36,8 +40,12 @@ struct sightings *sightings_new(void)
 
 void sightings_free(struct sightings *sightings)
 {
-	if (sightings != NULL)
-		pthread_mutex_destroy(&sightings->lock);
+	if (sightings == NULL)
+		return;
+	for (size_t set = 0; set < SETS; set++)
+		for (size_t i = 0; i < WAYS; i++)
+			free(sightings->entry[set][i].identifiers.data);
+	pthread_mutex_destroy(&sightings->lock);
 	free(sightings);
 }
 
@@ -91,8 +99,12 @@ static void put(struct sightings *sightings, struct key key, const struct sighti
 	pthread_mutex_lock(&sightings->lock);
 	struct entry *entry = find(sightings, &key);
 
-	if (!has_key(entry, &key) || !adds_nothing(sighting, &entry->sighting))
-		*entry = (struct entry){key, *sighting};
+	if (!has_key(entry, &key)) {
+		free(entry->identifiers.data);
+		*entry = (struct entry){.key = key, .sighting = *sighting};
+	} else if (!adds_nothing(sighting, &entry->sighting)) {
+		entry->sighting = *sighting;
+	}
 	pthread_mutex_unlock(&sightings->lock);
 }
 
@@ -119,6 +131,44 @@ bool sighting_of_mac(struct sightings *sightings, const uint8_t *mac, size_t mac
 {
 	return sightings != NULL && mac_bytes > 0 &&
 	       get(sightings, key_of_mac(mac, mac_bytes), ret_sighting);
+}
+
+/* The entry is that of sighting_note(), which the same request has just called. */
+void sighting_note_identifiers(struct sightings *sightings, const Pxe__Identify *sent)
+{
+	if (sightings == NULL)
+		return;
+	const struct key key = key_of_mac(sent->mac.data, sent->mac.len);
+
+	pthread_mutex_lock(&sightings->lock);
+	struct entry *entry = find(sightings, &key);
+
+	if (has_key(entry, &key)) {
+		free(entry->identifiers.data);
+		entry->identifiers = msg_pack(&sent->base);
+	}
+	pthread_mutex_unlock(&sightings->lock);
+}
+
+Pxe__Identify *sighting_identifiers(
+	struct sightings *sightings, const uint8_t *mac, size_t mac_bytes, uint64_t now_ms)
+{
+	Pxe__Identify *sent = NULL;
+
+	if (sightings == NULL || mac_bytes == 0)
+		return NULL;
+	const struct key key = key_of_mac(mac, mac_bytes);
+
+	pthread_mutex_lock(&sightings->lock);
+	const struct entry *entry = find(sightings, &key);
+
+	if (has_key(entry, &key) && entry->identifiers.len > 0)
+		sent = pxe__identify__unpack(NULL, entry->identifiers.len, entry->identifiers.data);
+	pthread_mutex_unlock(&sightings->lock);
+	if (sent == NULL || now_ms < sent->received_ms + IDENTIFIERS_KEEP_MS)
+		return sent;
+	pxe__identify__free_unpacked(sent, NULL);
+	return NULL;
 }
 
 void sighting_note_ip(struct sightings *sightings, ipaddr ip, const uint8_t *mac, size_t mac_bytes,

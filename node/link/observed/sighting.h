@@ -10,6 +10,7 @@
 #define NODE_LINK_OBSERVED_SIGHTING_H
 
 #include "proto/base/ip.h"
+#include "proto/msg/command.pb-c.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -41,6 +42,12 @@ struct sightings *observed_sightings(struct observed *observed);
 void sighting_note(struct sightings *sightings, const struct sighting *sighting);
 bool sighting_of_mac(struct sightings *sightings, const uint8_t *mac, size_t mac_bytes,
 	struct sighting *ret_sighting);
+
+/* The identifiers of a machine's newest request, for as long as its binding may not be committed. */
+void sighting_note_identifiers(struct sightings *sightings, const Pxe__Identify *sent);
+/* Returns a copy on the heap, or NULL. */
+Pxe__Identify *sighting_identifiers(
+	struct sightings *sightings, const uint8_t *mac, size_t mac_bytes, uint64_t now_ms);
 
 /* The entry of an address has only `at_ms` and the MAC address. mac_bytes may be 0. */
 void sighting_note_ip(struct sightings *sightings, ipaddr ip, const uint8_t *mac, size_t mac_bytes,

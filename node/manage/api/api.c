@@ -13,6 +13,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/real_time.h"
 #include "store/model/state/record.h"
 #include "store/replica/replica_date.h"
@@ -62,9 +63,10 @@ static void on_event(void *ctx, const Pxe__Event *event)
 	struct api *api = ctx;
 	const struct model *model = replica_model(api->config.replica);
 	const Pxe__Member *node = model_member_named(model, event->node);
-	const Pxe__Host *host = event->mac.len == 0 || event->mac.len > 16
-					? NULL
-					: model_host_of_mac(model, event->mac.data, event->mac.len);
+	const Pxe__Host *host =
+		event->mac.len == 0 || event->mac.len > 16
+			? NULL
+			: model_bound_host_of_mac(model, event->mac.data, event->mac.len);
 
 	api_activity_count(&api->local->activity, event, clock_now_ms());
 	if (api_feed_post(api->feed, event, real_time_of(model_real_time(model), event->at_ms),

@@ -33,6 +33,7 @@ const FORM_HELP = {
 	"uuid": ["The machine's SMBIOS UUID, as its firmware shows it.", "4c4c4544-0051-3510-8052-b4c04f4d3132"],
 	"client_id": ["DHCP client identifiers, for a machine that is not identified by its MAC address.", "01:52:54:00:aa:00:01"],
 	"circuit_id": ["Any machine on this port of a DHCP relay is this host.", "Gi1/0/7"],
+	"remote_id": ["The switch that has this circuit. Without it, the circuit matches only in the subnets of the reserved addresses.", "leaf7"],
 	"ip": ["At most one in each subnet. Enter auto to keep its lease or to get a free address. If empty, it gets an address from a pool.", "10.20.0.101"],
 	"hostname": ["The name that is sent to the machine. If empty, it gets the host's name.", "db1"],
 	"groups": ["It also belongs to the groups whose rules match it.", "rack7"],

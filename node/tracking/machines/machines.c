@@ -7,6 +7,7 @@
 #include "node/tracking/machines/machines_who.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/state_level.h"
 
 #include <assert.h>
@@ -180,11 +181,17 @@ static void claim_again(struct machines *machines, const struct event *event, co
 	}
 }
 
-/* A record has neither the client identifier nor the circuit, so it names such a host. */
-static bool is_stored_as(const struct model *model, const Pxe__Host *host)
+/* Machine.host. Without bindings, a record has neither the client identifier nor the circuit, so it
+ * names such a host. With them, that name stays until the machine's first binding replaces it. */
+static const char *stored_host(
+	const struct model *model, const Pxe__Machine *machine, const Pxe__Host *host)
 {
-	return host->n_mac == 0 && (host->n_client_id + host->n_circuit_id > 0) &&
-	       state_level_is(model, STATE_LEVEL_ROOM_FOR_HOSTS);
+	if (state_level_is(model, STATE_LEVEL_BINDINGS))
+		return machine != NULL ? machine->host : "";
+	return host != NULL && host->n_mac == 0 && host->n_client_id + host->n_circuit_id > 0 &&
+			       state_level_is(model, STATE_LEVEL_ROOM_FOR_HOSTS)
+		       ? host->name
+		       : "";
 }
 
 /* Updates the inventory from an event that has a MAC address. Returns false if the machine is left out. */
@@ -193,11 +200,10 @@ static bool note_event(struct machines *machines, const struct event *event, con
 	const struct model *model = model_of(machines);
 	const uint64_t now_ms = replica_now_ms(machines->config.replica);
 	const Pxe__Subnet *subnet = event->ip != 0 ? model_subnet_of(model, event->ip) : NULL;
-	const Pxe__Machine *machine = model_machine_seen(model, event->mac, event->mac_bytes);
+	const Pxe__Machine *machine = model_machine_reported(model, event->mac, event->mac_bytes);
 	struct event stored = *event;
 
-	if (host == NULL || !is_stored_as(model, host))
-		stored.host[0] = '\0';
+	snprintf(stored.host, sizeof stored.host, "%s", stored_host(model, machine, host));
 	/* The steps of one boot are not to use up the allowance for new machines. */
 	bool was_proposed = machine == NULL &&
 			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&

@@ -2,6 +2,7 @@
 
 #include "node/link/observed/sighting.h"
 #include "node/tracking/machines/machines_who.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/state/levels.h"
 
@@ -37,7 +38,7 @@ static bool find_machine(const struct machines_config *config, const struct cont
 		return false;
 	if (sighting_of_mac(sightings, found.mac, found.mac_bytes, &known))
 		return true;
-	const Pxe__Machine *machine = model_machine_seen(model, found.mac, found.mac_bytes);
+	const Pxe__Machine *machine = model_machine_reported(model, found.mac, found.mac_bytes);
 
 	if (machine != NULL)
 		note_record(sightings, machine, &found);

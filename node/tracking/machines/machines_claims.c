@@ -1,6 +1,7 @@
 #include "node/tracking/machines/machines_claims.h"
 
 #include "node/boot/boot_choice.h"
+#include "node/link/observed/sighting.h"
 #include "node/tracking/machines/machines_await.h"
 #include "node/tracking/machines/machines_change.h"
 #include "node/tracking/machines/machines_secrets.h"
@@ -8,6 +9,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/state/record.h"
@@ -39,6 +41,7 @@ struct task {
 	bool awaits_choice;
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t revision;    /* of the configuration when the log decided */
+	uint64_t binding_ms;  /* Binding.since_ms of the machine then; 0: it had none */
 	struct machines_change change;
 	void (*done)(void *ctx);
 	void *ctx;
@@ -189,6 +192,31 @@ static bool has_durable_choice(const struct task *task)
 	return is_current;
 }
 
+/* The request chooses again, and must find the host that the log has judged the claim by. */
+static bool has_durable_binding(const struct task *task)
+{
+	const struct content_claim *claim = &task->claim;
+
+	if (task->binding_ms == 0)
+		return true;
+	Pxe__Machine *machine = read_record(
+		task, RECORD_MACHINE, claim->mac, claim->mac_bytes, &pxe__machine__descriptor);
+	bool is_current = machine != NULL && model_binding_of(machine).since_ms >= task->binding_ms;
+	pxe__machine__free_unpacked(machine, NULL);
+	return is_current;
+}
+
+static void note_binding(struct task *task)
+{
+	const struct content_claim *claim = &task->claim;
+	const Pxe__Machine *machine =
+		claim->mac_bytes > 0
+			? model_machine_seen(model_of(task->claims), claim->mac, claim->mac_bytes)
+			: NULL;
+
+	task->binding_ms = machine != NULL ? model_binding_of(machine).since_ms : 0;
+}
+
 static void note_choice(struct task *task)
 {
 	task->awaits_choice = task->claim.chosen_profile[0] != '\0' &&
@@ -252,7 +280,7 @@ static void on_settle(uv_timer_t *timer)
 
 		/* A choice that could not be recorded does not stop the boot. */
 		if (is_durable(claims, task->claim.host) && has_durable_config(task) &&
-			(is_late || has_durable_choice(task))) {
+			has_durable_binding(task) && (is_late || has_durable_choice(task))) {
 			grant(task);
 			end_claim(task);
 		} else if (is_late) {
@@ -308,6 +336,7 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 
 		task->is_settling = true;
 		task->revision = model_revision(model_of(task->claims));
+		note_binding(task);
 		note_verdict(task, &verdict);
 		if (!is_delivery(&task->claim) && !is_reported(task))
 			machines_change_report(
@@ -411,6 +440,8 @@ static void propose_claim(struct task *task)
 		claim.usual_profile = task->claim.usual_profile;
 		claim.armed_ms = once != NULL ? once->armed_ms : UINT64_MAX; /* matches none */
 		claim.requested_ms = replica_now_ms(claims->config->replica);
+		claim.identify = sighting_identifiers(observed_sightings(claims->config->observed),
+			task->claim.mac, task->claim.mac_bytes, claim.requested_ms);
 	}
 	task->is_confirmation =
 		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
@@ -434,6 +465,7 @@ static void propose_claim(struct task *task)
 		replica_propose(claims->config->replica, &command, MACHINES_CLAIM_MS, on_claimed,
 			task) != REPLICA_APPLIED)
 		end_claim(task);
+	pxe__identify__free_unpacked(claim.identify, NULL);
 }
 
 /* Nothing is claimed: the request waits for the machine's record, or for its choice in that record. */

@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/host/port_holder.h"
+#include "store/model/lookup/lookup_binding.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
@@ -74,7 +75,7 @@ static void post(struct syslog_server *server, ipaddr ip, const char *severity, 
 		server->stats.unknown++;
 		return;
 	}
-	host = model_host_of_mac(model, event.mac, event.mac_bytes);
+	host = model_bound_host_of_mac(model, event.mac, event.mac_bytes);
 	snprintf(event.host, sizeof event.host, "%s", host != NULL ? host->name : "");
 	snprintf(event.text, sizeof event.text, "%s%s%.240s", severity,
 		severity[0] != '\0' ? ": " : "", text);

@@ -5,6 +5,8 @@
 #include "store/model/update/once.h"
 
 #include "proto/base/text.h"
+#include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/update/check.h"
@@ -113,6 +115,41 @@ static Pxe__Verdict boot_check_claimant(
 		once->host, TEXT_IP(ip));
 }
 
+/* The claiming node may not have the machine's binding yet. It then repeats its choice. */
+static bool boot_is_bound_as_claimed(const struct apply *a, const Pxe__BootClaim *claim)
+{
+	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS) || claim->mac.len == 0 ||
+		model_host_of_mac(a->model, claim->mac.data, claim->mac.len) != NULL)
+		return true;
+	const Pxe__Machine *machine = model_machine_seen(a->model, claim->mac.data, claim->mac.len);
+	const Pxe__Host *bound = model_bound_host(a->model, machine);
+	const Pxe__Host *host =
+		rule_is_name(claim->host) ? model_host(a->model, claim->host) : NULL;
+	/* Where the cluster sees no DHCP, only the request for the script has a UUID. */
+	return bound == host || (bound == NULL && model_may_be_host_by_uuid(machine, host));
+}
+
+/* `once` is the boot that is claimed, or NULL. */
+static Pxe__Verdict boot_check_bar(
+	struct apply *a, const Pxe__Host *host, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	const char *profile = once != NULL ? once->profile : claim->usual_profile;
+	char reason[MODEL_BAR_BYTES];
+	if (!boot_is_bound_as_claimed(a, claim))
+		return internal_refuse(a, CONFLICT, "this machine is bound to another host by now");
+	if (once_check_lock(a, host, claim->mac, profile) != OK)
+		return DENIED;
+	if (!model_bars_mac(a->model, host, claim->mac, once, reason))
+		return OK;
+	return internal_refuse(a, DENIED, "%s", reason);
+}
+
+static bool boot_has_own_host(const struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	const Pxe__Host *own = model_host_of_mac(a->model, mac.data, mac.len);
+	return own != NULL && own != host && state_level_is(a->model, STATE_LEVEL_BINDINGS);
+}
+
 /* The claiming node may have mistaken the machine for this host. A claim from just before the level
  * was raised names no machine. */
 static Pxe__Verdict boot_check_machine(
@@ -121,10 +158,11 @@ static Pxe__Verdict boot_check_machine(
 	const Pxe__Host *host = model_host(a->model, once->host);
 	if (!once_has_permits(a) || !model_once_may_erase(a->model, once))
 		return OK;
-	if (claim->mac.len > 0 && !model_once_admits_mac(once, host, claim->mac))
+	if (claim->mac.len > 0 && (!model_once_admits_mac(once, host, claim->mac) ||
+					  boot_has_own_host(a, host, claim->mac)))
 		return internal_refuse(
 			a, CONFLICT, "host %s was armed for another machine", once->host);
-	return once_check_lock(a, host, claim->mac, once->profile);
+	return boot_check_bar(a, host, once, claim);
 }
 
 static void boot_forget_detached(struct apply *a, ProtobufCBinaryData mac)
@@ -144,8 +182,9 @@ static Pxe__Verdict boot_claim_usual(struct apply *a, const Pxe__BootClaim *clai
 	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
 	if (!check_name(a, "profile", claim->usual_profile))
 		return INVALID;
-	if (once_check_lock(a, host, claim->mac, claim->usual_profile) != OK)
-		return DENIED;
+	Pxe__Verdict verdict = boot_check_bar(a, host, NULL, claim);
+	if (verdict != OK)
+		return verdict;
 	if (internal_once_is_open(once) && model_once_admits_mac(once, host, claim->mac))
 		return internal_refuse(a, CONFLICT, "host %s has a one-time boot", host->name);
 	boot_forget_detached(a, claim->mac);
@@ -177,6 +216,8 @@ static bool boot_claim_is_late(
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 {
 	struct rule rule = check_rule(a);
+	if (claim->identify != NULL && state_level_is(a->model, STATE_LEVEL_BINDINGS))
+		(void)apply_seen_identify(a, claim->identify);
 	if (claim->usual_profile[0] != '\0' && once_has_permits(a))
 		return boot_claim_usual(a, claim);
 	if (!check_name(a, "host", claim->host) ||

@@ -4,6 +4,8 @@
  * for longest are forgotten. */
 #include "proto/base/array.h"
 #include "proto/rule/hardware.h"
+#include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/update/mutate.h"
 
 #include <string.h>
@@ -78,10 +80,16 @@ static void seen_merge_text(char **field, const char *text, bool is_good)
 		message_set_string(field, text);
 }
 
-static void seen_merge_identity(Pxe__Machine *machine, const Pxe__Machine *news)
+/* A report may be delayed, so only an Identify replaces a UUID. */
+static void seen_merge_identity(
+	const struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
 {
-	if (news->uuid.len == 16)
+	bool has_bindings = state_level_is(a->model, STATE_LEVEL_BINDINGS);
+
+	if (news->uuid.len == 16 && (!has_bindings || machine->uuid.len == 0)) {
 		message_set_data(&machine->uuid, news->uuid.data, 16);
+		machine->uuid_ms = has_bindings ? a->now_ms : 0;
+	}
 	if (news->has_arch && news->arch <= UINT16_MAX) {
 		machine->has_arch = true;
 		machine->arch = news->arch;
@@ -94,7 +102,7 @@ static void seen_merge_identity(Pxe__Machine *machine, const Pxe__Machine *news)
 static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
 {
 	uint64_t last_ms = internal_min(news->last_ms, a->now_ms);
-	seen_merge_identity(machine, news);
+	seen_merge_identity(a, machine, news);
 	if (news->ip.len == 4)
 		message_set_data(&machine->ip, news->ip.data, 4);
 	if (ip_is6(internal_ip(a->model, news->ip6)))
@@ -147,4 +155,51 @@ Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen)
 		for (size_t i = 0; i < seen->n_read; i++)
 			internal_image_was_read(a, seen->read[i]);
 	return OK;
+}
+
+/* ---- bindings ---- */
+
+static bool seen_is_sound(const Pxe__Identify *sent)
+{
+	const Pxe__RelayPort *port = sent->port;
+
+	return sent->mac.len > 0 && sent->mac.len <= 16 &&
+	       (sent->uuid.len == 0 || sent->uuid.len == 16) && sent->client_id.len <= UINT8_MAX &&
+	       (port == NULL ||
+		       (port->circuit_id.len <= UINT8_MAX && port->remote_id.len <= UINT8_MAX &&
+			       record_is_ip(port->link_ip)));
+}
+
+Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent)
+{
+	struct binding_draft draft;
+
+	if (!seen_is_sound(sent))
+		return internal_refuse(a, INVALID, "the identifiers of the request are malformed");
+	const Pxe__Machine *old = model_machine_seen(a->model, sent->mac.data, sent->mac.len);
+	Pxe__Identify dated = *sent;
+
+	dated.received_ms = internal_min(sent->received_ms, a->now_ms);
+	model_bar_identify(a->model, old, &dated, &draft);
+	if (!draft.is_changed)
+		return OK;
+	if (old == NULL && !seen_make_room(a, &draft.machine))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+			"there is no room for the record of another machine: see pxectl machine list");
+	draft.machine.last_ms = internal_max(draft.machine.last_ms, dated.received_ms);
+	mutate_put(a, RECORD_MACHINE, msg_copy(&draft.machine.base));
+	return OK;
+}
+
+void apply_seen_on_host_removed(struct apply *a, const Pxe__Host *host)
+{
+	const Pxe__Machine *machine;
+
+	/* Each record that is rewritten drops out of the search. */
+	while ((machine = model_machine_kept_for(a->model, host)) != NULL) {
+		Pxe__Machine *copy = msg_copy(&machine->base);
+
+		copy->binding->has_host = false;
+		mutate_put(a, RECORD_MACHINE, &copy->base);
+	}
 }

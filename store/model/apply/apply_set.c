@@ -15,6 +15,7 @@
 #include "proto/msg/msg_field.h"
 #include "store/model/update/object.h"
 #include "store/model/update/put.h"
+#include "store/model/update/put_circuit.h"
 #include "store/model/update/undo.h"
 #include <stdint.h>
 #include <stdlib.h>
@@ -249,8 +250,8 @@ static void set_make_way_for_host(struct apply *a, const struct set *set, const 
 	set_yield_ids(a, set, RECORD_HOST_MAC, host->mac, host->n_mac, host->name);
 	set_yield_ids(
 		a, set, RECORD_HOST_CLIENT_ID, host->client_id, host->n_client_id, host->name);
-	set_yield_ids(
-		a, set, RECORD_HOST_CIRCUIT, host->circuit_id, host->n_circuit_id, host->name);
+	for (size_t i = 0; i < put_circuit_key_count(a->model, host); i++)
+		set_yield(a, set, put_circuit_rival_at(a->model, host, i), host->name, false);
 	if (host->uuid.len > 0)
 		set_yield_ids(a, set, RECORD_HOST_UUID, &host->uuid, 1, host->name);
 }

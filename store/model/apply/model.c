@@ -148,6 +148,7 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_BOOT_GIVE: return state_level_is(model, STATE_LEVEL_SECRETS);
 	case PXE__COMMAND__OP_SERIALS_KNOWN:
 	case PXE__COMMAND__OP_BOOT_PERMIT: return state_level_is(model, STATE_LEVEL_PERMITS);
+	case PXE__COMMAND__OP_IDENTIFY: return state_level_is(model, STATE_LEVEL_BINDINGS);
 	case PXE__COMMAND__OP_TASK_RECORD: return state_level_is(model, STATE_LEVEL_TASKS);
 	case PXE__COMMAND__OP_TIME_CORRECT: return state_level_is(model, STATE_LEVEL_REAL_TIME);
 	case PXE__COMMAND__OP_ROLLOUT_ADD:
@@ -222,6 +223,7 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 	case PXE__COMMAND__OP_TASK_RECORD: return task_record_apply(a, command->task_record);
 	case PXE__COMMAND__OP_TIME_CORRECT: return apply_time_correct(a, command->time_correct);
 	case PXE__COMMAND__OP_SEEN: return apply_seen(a, command->seen);
+	case PXE__COMMAND__OP_IDENTIFY: return apply_seen_identify(a, command->identify);
 	case PXE__COMMAND__OP_PLACE_MOVE: return apply_place_move(a, command->place_move);
 	case PXE__COMMAND__OP_PLACE_TAKEN: return apply_place_taken(a, command->place_taken);
 	case PXE__COMMAND__OP_LEVEL_RAISE: return apply_level_raise(a, command->level_raise);

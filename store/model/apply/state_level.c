@@ -3,6 +3,7 @@
 
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/update/mutate.h"
+#include "store/model/update/put_circuit.h"
 
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 {
@@ -20,6 +21,8 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 	a->model->level = raise->level;
 	if (level < STATE_LEVEL_PERMITS && model_may_be_recently_recovered(a->model, a->now_ms))
 		apply_serial_on_loss(a);
+	if (level < STATE_LEVEL_BINDINGS && raise->level >= STATE_LEVEL_BINDINGS)
+		put_circuit_reindex(a);
 	mutate_next_revision(a);
 	return OK;
 }

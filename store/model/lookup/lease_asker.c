@@ -54,7 +54,7 @@ Pxe__Verdict lease_asker_init(struct apply *a, const Pxe__ClientInfo *who, const
 			"DHCPv6 is off in subnet %s (to change that: pxectl subnet set %s --dhcpv6 "
 			"stateful)",
 			found->name, found->name);
-	const Pxe__Host *host = model_host_of(a->model, who, NULL);
+	const Pxe__Host *host = model_host_of(a->model, found, who, NULL);
 	const char *name, *kind = internal_ignored_by(a->model, found, who, host, &name);
 	if (kind != NULL)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_IGNORED,

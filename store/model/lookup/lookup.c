@@ -159,26 +159,9 @@ const Pxe__Host *model_host_of_mac(const struct model *model, const uint8_t *mac
 	return lookup_host_by(model, RECORD_HOST_MAC, mac, mac_bytes);
 }
 
-bool model_uuid_is_common(const uint8_t uuid[16])
-{
-	/* What firmware says whose maker set none, and the same with the other order of bytes. */
-	static const uint8_t common[][16] = {
-		{3, 0, 2, 0, 4, 0, 5, 0, 0, 6, 0, 7, 0, 8, 0, 9},
-		{0, 2, 0, 3, 0, 4, 0, 5, 0, 6, 0, 7, 0, 8, 0, 9},
-		{0x12, 0x34, 0x56, 0x78, 0x12, 0x34, 0x56, 0x78, 0x90, 0xab, 0xcd, 0xde, 0xef, 0xaa,
-			0xbb, 0xcc},
-		{0x78, 0x56, 0x34, 0x12, 0x34, 0x12, 0x78, 0x56, 0x90, 0xab, 0xcd, 0xde, 0xef, 0xaa,
-			0xbb, 0xcc},
-	};
-	for (size_t i = 0; i < ARRAY_COUNT(common); i++)
-		if (memcmp(uuid, common[i], sizeof common[i]) == 0)
-			return true;
-	return memcmp(uuid, uuid + 1, 15) == 0; /* all bytes are one */
-}
-
 const Pxe__Host *model_host_of_uuid(const struct model *model, const uint8_t uuid[16])
 {
-	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE) && model_uuid_is_common(uuid))
+	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE) && msg_uuid_is_common(uuid))
 		return NULL;
 	return lookup_host_by(model, RECORD_HOST_UUID, uuid, 16);
 }

@@ -1,6 +1,7 @@
 #include "store/model/lookup/lookup_facts.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
 
@@ -48,7 +49,7 @@ static const Pxe__Host *host_of_lease(const struct model *model, const Pxe__Mach
 	if (who.mac.len != machine->mac.len ||
 		memcmp(who.mac.data, machine->mac.data, who.mac.len) != 0)
 		return NULL;
-	const Pxe__Host *host = model_host_of(model, &who, NULL);
+	const Pxe__Host *host = model_host_of(model, NULL, &who, NULL);
 
 	return host != NULL ? host : model_host_of_ip(model, msg_ip_get(machine->ip));
 }
@@ -59,11 +60,11 @@ const Pxe__Host *model_host_of_seen(const struct model *model, const Pxe__Machin
 
 	if (host != NULL)
 		return host;
-	if (machine->uuid.len == 16)
-		host = model_host_of_uuid(model, machine->uuid.data);
-	if (host == NULL && machine->host[0] != '\0')
+	host = model_bound_host(model, machine);
+	/* A record of feature level 4 gets its binding with the machine's next request. */
+	if (host == NULL && machine->binding == NULL && machine->host[0] != '\0')
 		host = model_host(model, machine->host);
-	if (host == NULL && machine->ip.len > 0)
+	if (host == NULL && machine->binding == NULL && machine->ip.len > 0)
 		host = host_of_lease(model, machine);
 	return host != NULL && host->n_mac == 0 ? host : NULL;
 }

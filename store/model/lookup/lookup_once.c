@@ -2,6 +2,7 @@
 #include "store/model/lookup/lookup_once.h"
 
 #include "proto/rule/erasing.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
@@ -104,6 +105,7 @@ bool model_is_same_machine(const Pxe__Host *old, const Pxe__Host *now)
 	       is_same_set(old->client_id, old->n_client_id, now->client_id, now->n_client_id) &&
 	       is_same_set(
 		       old->circuit_id, old->n_circuit_id, now->circuit_id, now->n_circuit_id) &&
+	       is_same_set(old->remote_id, old->n_remote_id, now->remote_id, now->n_remote_id) &&
 	       internal_same_bytes(old->uuid, now->uuid);
 }
 
@@ -114,10 +116,11 @@ bool model_once_admits_mac(const Pxe__Once *once, const Pxe__Host *host, Protobu
 	return host->n_mac == 0 || internal_has_bytes(host->mac, host->n_mac, mac);
 }
 
-bool model_once_loses_machine(const Pxe__Once *once, const Pxe__Host *old, const Pxe__Host *next)
+bool model_once_loses_machine(const struct model *model, const Pxe__Once *once,
+	const Pxe__Host *old, const Pxe__Host *next)
 {
 	if (old->n_mac == 0)
-		return !model_is_same_machine(old, next);
+		return !model_is_same_machine(old, next) || model_circuit_moves(model, old, next);
 	if (old->uuid.len > 0 && next->uuid.len > 0 && !internal_same_bytes(old->uuid, next->uuid))
 		return true;
 	for (size_t i = 0; i < next->n_mac; i++)
@@ -156,5 +159,7 @@ const Pxe__Host *model_once_host(
 
 	if (claimed != NULL)
 		return model_host(model, claimed->host);
+	if (host == NULL)
+		host = model_bound_host_of_mac(model, mac.data, mac.len);
 	return host != NULL || !rule_is_name(name) ? host : model_host(model, name);
 }

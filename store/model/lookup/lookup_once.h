@@ -16,6 +16,8 @@
  *   come from its installer. That lasts until the machine claims an erasing profile as its usual one
  *   or from a menu (BootClaim.usual_profile), which shows that it has restarted.
  * - A locked machine cannot be armed with an erasing profile, claim one, or get a permit.
+ *   Neither can a machine whose identifiers contradict each other claim one or get a permit
+ *   (lookup_bar.h).
  */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_ONCE_H
 #define STORE_MODEL_LOOKUP_LOOKUP_ONCE_H
@@ -47,14 +49,15 @@ static inline bool model_once_awaits_system(const Pxe__Once *once)
 bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	char ret_lock[MODEL_LOCK_BYTES]);
 
-/* Do both have the same MAC addresses, client identifiers, circuits and UUID? */
+/* Do both have the same MAC addresses, client identifiers, circuits, remote IDs and UUID? */
 bool model_is_same_machine(const Pxe__Host *old, const Pxe__Host *now);
 
 /* Is this the machine that was armed? `mac` is empty if it is not known. */
 bool model_once_admits_mac(const Pxe__Once *once, const Pxe__Host *host, ProtobufCBinaryData mac);
 
 /* Does replacing `old` with `next` give the host another machine? `once` is the host's, or NULL. */
-bool model_once_loses_machine(const Pxe__Once *once, const Pxe__Host *old, const Pxe__Host *next);
+bool model_once_loses_machine(const struct model *model, const Pxe__Once *once,
+	const Pxe__Host *old, const Pxe__Host *next);
 
 /* What an earlier host has left with the machine that has this MAC address or UUID; NULL: nothing. */
 const Pxe__DetachedOnce *model_detached_once(const struct model *model, ProtobufCBinaryData id);
@@ -63,7 +66,7 @@ const Pxe__DetachedOnce *model_detached_once(const struct model *model, Protobuf
 const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinaryData mac);
 
 /* The host that a command means: the one with the MAC address, else the one whose boot that machine
- * has claimed, else the named one. NULL: none. */
+ * has claimed, else the one that it is bound to, else the named one. NULL: none. */
 const Pxe__Host *model_once_host(
 	const struct model *model, ProtobufCBinaryData mac, const char *name);
 

@@ -3,6 +3,7 @@
  * The reasons are printed on the machine's console and stored in its history. */
 #include "store/model/lookup/lookup_once.h"
 
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/state/internal.h"
 
 #include <stdarg.h>
@@ -162,7 +163,7 @@ enum model_permit model_permit_judge(const struct model *model, const Pxe__BootP
 	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
 	const Pxe__DetachedOnce *detached = model_detached_once(model, permit->mac);
 	struct hearing hearing = {model, permit, host, once, now_ms, ret_reason, reason_bytes};
-	char lock[MODEL_LOCK_BYTES];
+	char lock[MODEL_LOCK_BYTES], bar[MODEL_BAR_BYTES];
 
 	ret_reason[0] = '\0';
 	if (permit->disk == NULL || permit->mac.len == 0 || permit->mac.len > 16 ||
@@ -172,6 +173,10 @@ enum model_permit model_permit_judge(const struct model *model, const Pxe__BootP
 		return refuse(&hearing,
 			"%s is locked: to unlock it, run pxectl %.*s set %s --locked no", lock,
 			(int)strcspn(lock, " "), lock, strchr(lock, ' ') + 1);
+	if (model_bars_mac(model, host, permit->mac,
+		    once != NULL && (internal_once_is_open(once) || once->may_run) ? once : NULL,
+		    bar))
+		return refuse(&hearing, "%s", bar);
 	if (!has_own_answers(&hearing))
 		return refuse(&hearing, "this installer has the answers of another machine");
 	if (detached != NULL && detached->once->may_run &&

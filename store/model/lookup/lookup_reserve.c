@@ -88,7 +88,7 @@ bool model_is_fixed_to(
 	const char *name;
 	if (ip == 0 || host == NULL ||
 		internal_ignored_by(model, subnet, who, host, &name) != NULL ||
-		model_host_of(model, who, NULL) != host ||
+		model_host_of(model, subnet, who, NULL) != host ||
 		model_reserved_ip(model, subnet, who) != ip ||
 		(ip_is6(ip) && !lookup_is_only_port(host, who)))
 		return false;

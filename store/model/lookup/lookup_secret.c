@@ -2,6 +2,7 @@
 
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/ip6.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
 
@@ -56,17 +57,18 @@ static enum lessee lessee_of(
 	if (record == NULL || !lease_is_in_use(record, now_ms))
 		return LESSEE_NONE;
 	Pxe__ClientInfo who = internal_client_of_lease(record);
-	const Pxe__Host *declared = model_host_of(model, &who, NULL);
+	const Pxe__Host *declared = model_host_of_lessee(model, &who);
 	return declared == NULL   ? LESSEE_UNDECLARED
 	       : declared == host ? LESSEE_HOST
 				  : LESSEE_OTHER_HOST;
 }
 
-/* A lease does not record the relay port, so a host that is declared by one looks undeclared. */
-static bool is_another_machine(const Pxe__Host *host, enum lessee lessee)
+/* Without bindings, a host that is declared by a relay port looks undeclared. */
+static bool is_another_machine(const struct model *model, const Pxe__Host *host, enum lessee lessee)
 {
 	return lessee == LESSEE_OTHER_HOST ||
-	       (lessee == LESSEE_UNDECLARED && host->n_circuit_id == 0);
+	       (lessee == LESSEE_UNDECLARED &&
+		       (host->n_circuit_id == 0 || state_level_is(model, STATE_LEVEL_BINDINGS)));
 }
 
 static bool is_slaac_of(const struct model *model, const Pxe__Host *host, ipaddr ip)
@@ -85,7 +87,7 @@ bool model_ip_is_of_host(
 	const Pxe__Host *reserver = model_host_of_ip(model, ip);
 	if (lessee == LESSEE_HOST)
 		return true;
-	if (is_another_machine(host, lessee))
+	if (is_another_machine(model, host, lessee))
 		return false;
 	return reserver != NULL ? reserver == host : is_slaac_of(model, host, ip);
 }
@@ -99,7 +101,7 @@ bool model_once_admits_ip(
 	if (once->given_ms != 0 && ip != msg_ip_get(once->given_ip))
 		return false;
 	if (ip == msg_ip_get(once->claimed_ip) || once->given_ms != 0)
-		return !is_another_machine(host, lessee_of(model, host, ip, now_ms));
+		return !is_another_machine(model, host, lessee_of(model, host, ip, now_ms));
 	return model_ip_is_of_host(model, host, ip, now_ms);
 }
 
@@ -139,7 +141,8 @@ const char *model_host_why_no_ip(const struct model *model, const Pxe__Host *hos
 {
 	if (host->ip.len > 0 || host->n_more_ip > 0)
 		return NULL;
-	if (host->n_mac == 0 && host->uuid.len == 0 && host->n_client_id == 0)
+	if (host->n_mac == 0 && host->uuid.len == 0 && host->n_client_id == 0 &&
+		!state_level_is(model, STATE_LEVEL_BINDINGS))
 		return "it is identified only by a relay port";
 	if (!any_subnet_ties_addresses(model))
 		return "the cluster leases no addresses (proxy mode, or DHCP is off)";

@@ -97,7 +97,7 @@ static void census_note_host(struct census *census, const Pxe__Host *host, bool 
 	}
 	for (size_t i = 0; i < host->n_groups; i++)
 		tally_note(&census->host_groups, host->groups[i], is_added);
-	if (host->n_mac == 0 && host->uuid.len == 16 && model_uuid_is_common(host->uuid.data))
+	if (host->n_mac == 0 && host->uuid.len == 16 && msg_uuid_is_common(host->uuid.data))
 		tally_note(&census->common_uuid_hosts, host->name, is_added);
 	/* The host may be in the table twice; both entries always come and go together. */
 	census_note_label(census, host, host->name, is_added);

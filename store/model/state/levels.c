@@ -58,64 +58,6 @@ bool model_in_group(const struct model *model, const Pxe__Subnet *subnet,
 
 /* ---- who it is ---- */
 
-/* Firmware makes its client identifier of the UUID: type 0, then its bytes. */
-static bool levels_is_uuid(ProtobufCBinaryData client_id)
-{
-	return client_id.len == 17 && client_id.data[0] == 0;
-}
-
-static const Pxe__Host *levels_host_of_client_id(
-	const struct model *model, ProtobufCBinaryData client_id)
-{
-	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE) && levels_is_uuid(client_id) &&
-		model_uuid_is_common(client_id.data + 1))
-		return NULL;
-	return internal_host_by(model, RECORD_HOST_CLIENT_ID, client_id);
-}
-
-/* It shares its hardware address with others, which may be the declared machine. */
-static bool levels_is_by_client_id(const struct model *model, const Pxe__ClientInfo *who)
-{
-	return who->client.len > 0 && who->client.data[0] == MODEL_BY_CLIENT_ID &&
-	       state_level_is(model, STATE_LEVEL_IDENTIFY);
-}
-
-const Pxe__Host *model_host_of(
-	const struct model *model, const Pxe__ClientInfo *who, const char **ret_by)
-{
-	const Pxe__Host *host = NULL;
-	const char *by = "hardware address";
-	if (!levels_is_by_client_id(model, who))
-		host = model_host_of_mac(model, who->mac.data, who->mac.len);
-	if (host == NULL) {
-		host = levels_host_of_client_id(model, who->client_id);
-		by = "client identifier";
-	}
-	if (host == NULL && who->uuid.len == 16) {
-		host = model_host_of_uuid(model, who->uuid.data);
-		by = "UUID";
-	}
-	if (host == NULL) {
-		host = internal_host_by(model, RECORD_HOST_CIRCUIT, who->circuit_id);
-		by = "circuit";
-	}
-	if (ret_by != NULL)
-		*ret_by = host == NULL ? "" : by;
-	return host;
-}
-
-const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientInfo *who)
-{
-	Pxe__ClientInfo machine = *who;
-	machine.circuit_id = (ProtobufCBinaryData){0, NULL};
-	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE)) {
-		machine.uuid = (ProtobufCBinaryData){0, NULL};
-		if (levels_is_uuid(machine.client_id))
-			machine.client_id = machine.uuid;
-	}
-	return model_host_of(model, &machine, NULL);
-}
-
 Pxe__ClientInfo internal_client_of_lease(const struct lease_record *record)
 {
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
@@ -147,7 +89,7 @@ const Pxe__Host *model_host_of_lease(const struct model *model, ipaddr ip)
 ipaddr model_reserved_ip(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
 {
-	const Pxe__Host *host = model_host_of(model, who, NULL);
+	const Pxe__Host *host = model_host_of(model, subnet, who, NULL);
 	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
 	return host == NULL ? 0 : internal_host_ip_in(host, first, last);
@@ -307,7 +249,7 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 	struct model_levels *levels = ret_levels;
 	levels->count = 0;
 	levels->ignore = levels->locked = false;
-	levels->host = model_host_of(model, who, NULL);
+	levels->host = model_host_of(model, subnet, who, &levels->host_by);
 	levels->settings = model_settings(model);
 	levels_add_settings(levels, levels->settings);
 	levels_add_subnet(levels, subnet);
@@ -333,7 +275,7 @@ bool internal_pool_admits(const struct model *model, const Pxe__Subnet *subnet,
 {
 	if (pool->n_only == 0 && pool->n_except == 0)
 		return true;
-	const Pxe__Host *host = model_host_of(model, who, NULL);
+	const Pxe__Host *host = model_host_of(model, subnet, who, NULL);
 	return (pool->n_only == 0 ||
 		       levels_any_group(model, subnet, who, host, pool->only, pool->n_only)) &&
 	       !levels_any_group(model, subnet, who, host, pool->except, pool->n_except);

@@ -8,6 +8,7 @@
 #define STORE_MODEL_STATE_LEVELS_H
 
 #include "store/model/model.h"
+#include "store/model/state/host_of.h"
 
 #define MODEL_GROUPS_MAX       RULE_GROUPS_MAX
 #define MODEL_LINK_SUBNETS_MAX 32 /* of a shared network */
@@ -35,19 +36,10 @@ struct model_levels {
 	struct model_level level[MODEL_LEVELS_MAX];
 	const Pxe__Settings *settings; /* NULL: none */
 	const Pxe__Host *host;         /* NULL: unknown machine */
-	bool ignore;                   /* its host or a group says: never answer */
-	bool locked;                   /* its host or a group says: never erase a disk */
+	enum model_host_by host_by;
+	bool ignore; /* its host or a group says: never answer */
+	bool locked; /* its host or a group says: never erase a disk */
 };
-
-/* The host that is declared for this machine: by hardware address (but not if its subnet goes by
- * client identifiers), else by client identifier, else by UUID, else by the relay's circuit. NULL:
- * unknown machine. *ret_by (may be NULL): "hardware address", "client identifier", "UUID",
- * "circuit". */
-const Pxe__Host *model_host_of(
-	const struct model *model, const Pxe__ClientInfo *who, const char **ret_by);
-
-/* Many boards have this UUID, as their makers set none: it is no identity. */
-bool model_uuid_is_common(const uint8_t uuid[16]);
 
 const Pxe__Group *model_group(const struct model *model, const char *name); /* NULL: none */
 
@@ -73,11 +65,6 @@ const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *su
  * same shared network and address family; NULL: neither. */
 const Pxe__Subnet *model_subnet_on_link(
 	const struct model *model, const Pxe__Subnet *link, ipaddr ip);
-
-/* The host that the machine itself is declared as: as model_host_of(), but not by the relay's
- * circuit, which is a port, and whoever is at it, nor by a UUID, which several boards may have:
- * they share what is set for the host, but no lease [P1]. */
-const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientInfo *who);
 
 /* How the subnet's clients are served: as the subnet says, else the cluster. The cluster's mode is
  * for DHCPv4: an IPv6 subnet is ON unless its dhcp or its dhcpv6 is off. */

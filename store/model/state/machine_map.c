@@ -13,6 +13,8 @@ void machine_map_fini(struct machine_map *map)
 	shelf_fini(&map->unknown);
 	shelf_fini(&map->declared);
 	hash_table_fini(&map->by_uuid);
+	hash_table_fini(&map->by_trait);
+	shelf_fini(&map->contradicting);
 	tally_fini(&map->shared_uuids);
 	*map = (struct machine_map){.unrequested = 0};
 }
@@ -31,13 +33,13 @@ static uint32_t uuid_hash(const uint8_t uuid[16])
 
 static bool is_indexed(const Pxe__Machine *machine)
 {
-	return machine->uuid.len == 16 && !model_uuid_is_common(machine->uuid.data);
+	return machine->uuid.len == 16 && !msg_uuid_is_common(machine->uuid.data);
 }
 
 void machine_map_each_of_uuid(const struct model *model, const uint8_t uuid[16],
 	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx)
 {
-	const bool is_common = model_uuid_is_common(uuid);
+	const bool is_common = msg_uuid_is_common(uuid);
 	const Pxe__Machine *machine;
 	size_t cursor = 0;
 
@@ -46,6 +48,69 @@ void machine_map_each_of_uuid(const struct model *model, const uint8_t uuid[16],
 					      &cursor)) != NULL)
 		if (machine->uuid.len == 16 && memcmp(machine->uuid.data, uuid, 16) == 0)
 			visit(ctx, machine);
+}
+
+/* ---- by other identifiers ---- */
+
+static void trait_set(
+	struct machine_map *map, const Pxe__Machine *machine, ProtobufCBinaryData id, bool is_added)
+{
+	if (id.len == 0)
+		return;
+	const uint32_t hash = hash_fnv32(HASH_FNV32_START, id.data, id.len);
+
+	if (is_added)
+		hash_table_put(&map->by_trait, hash, (void *)(uintptr_t)machine);
+	else
+		hash_table_remove(&map->by_trait, hash, machine);
+}
+
+static void traits_set(struct machine_map *map, const Pxe__Machine *machine, bool is_added)
+{
+	const Pxe__Binding *binding = machine->binding;
+
+	for (size_t i = 0; i < machine->n_former; i++)
+		if (msg_uuid_is_distinct(machine->former[i]->uuid))
+			trait_set(map, machine, machine->former[i]->uuid, is_added);
+	for (size_t i = 0; machine->hardware != NULL && i < machine->hardware->n_nics; i++)
+		if (!internal_same_bytes(machine->hardware->nics[i]->mac, machine->mac))
+			trait_set(map, machine, machine->hardware->nics[i]->mac, is_added);
+	if (binding == NULL)
+		return;
+	trait_set(map, machine, binding->client_id, is_added);
+	if (binding->port != NULL)
+		trait_set(map, machine, binding->port->circuit_id, is_added);
+	if (binding->port6 != NULL)
+		trait_set(map, machine, binding->port6->circuit_id, is_added);
+	if (binding->contradicts)
+		shelf_set_key(&map->contradicting, machine->mac.data, machine->mac.len, is_added);
+}
+
+const Pxe__Machine *machine_map_next_of_uuid(
+	const struct model *model, const uint8_t uuid[16], size_t *cursor)
+{
+	const Pxe__Machine *machine;
+
+	do
+		machine = hash_table_next(&model->machines.by_uuid, uuid_hash(uuid), cursor);
+	while (machine != NULL && memcmp(machine->uuid.data, uuid, 16) != 0);
+	return machine;
+}
+
+const Pxe__Machine *machine_map_next_of_trait(
+	const struct model *model, ProtobufCBinaryData id, size_t *cursor)
+{
+	return hash_table_next(
+		&model->machines.by_trait, hash_fnv32(HASH_FNV32_START, id.data, id.len), cursor);
+}
+
+const Pxe__Machine *model_contradicting_machine_at(const struct model *model, size_t index)
+{
+	const struct shelf *shelf = &model->machines.contradicting;
+
+	return index < shelf->count ? model_machine_seen(model, shelf->records[index]->key,
+					      shelf->records[index]->key_bytes)
+				    : NULL;
 }
 
 /* ---- by age ---- */
@@ -64,6 +129,7 @@ static bool has_identity(
 bool internal_machine_is_declared(const struct model *model, const Pxe__Machine *machine)
 {
 	return hardware_trusted(machine, true) != NULL ||
+	       (machine->binding != NULL && machine->binding->has_host) ||
 	       has_identity(model, RECORD_HOST_MAC, machine->mac) ||
 	       has_identity(model, RECORD_HOST_UUID, machine->uuid);
 }
@@ -149,7 +215,7 @@ static void update_shared(struct model *model, ProtobufCBinaryData uuid)
 	struct tally *shared = &model->machines.shared_uuids;
 	struct sharers sharers = {.model = model};
 
-	if (uuid.len != 16 || model_uuid_is_common(uuid.data))
+	if (uuid.len != 16 || msg_uuid_is_common(uuid.data))
 		return;
 	if (tally_find(shared, uuid.data, 16) != NULL)
 		tally_remove(shared, uuid.data, 16);
@@ -181,6 +247,7 @@ void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const 
 		map->unrequested -= is_unrequested(old);
 		if (is_indexed(old))
 			hash_table_remove(&map->by_uuid, uuid_hash(old->uuid.data), old);
+		traits_set(map, old, false);
 		update_shared(model, old->uuid);
 	}
 	if (now != NULL) {
@@ -189,6 +256,7 @@ void machine_map_on_machine(struct model *model, const Pxe__Machine *old, const 
 		if (is_indexed(now))
 			hash_table_put(
 				&map->by_uuid, uuid_hash(now->uuid.data), (void *)(uintptr_t)now);
+		traits_set(map, now, true);
 		update_shared(model, now->uuid);
 	}
 }

@@ -1,7 +1,7 @@
 /* store/model/state/machine_map.h: indexes of the machines that were seen. Pure; derived from the records.
  *
- * A machine is declared if a host has its MAC address or UUID, or if its inventory was requested. All
- * others are unknown. Pointers are borrowed from the model.
+ * A machine is declared if a host has its MAC address or UUID, if it is bound to a host, or if its
+ * inventory was requested. All others are unknown. Pointers are borrowed from the model.
  */
 #ifndef STORE_MODEL_STATE_MACHINE_MAP_H
 #define STORE_MODEL_STATE_MACHINE_MAP_H
@@ -19,9 +19,11 @@ struct machine_map {
 	struct shelf unknown;
 	struct shelf declared; /* only while has_declared: old feature levels need it */
 	bool has_declared;
-	struct hash_table by_uuid; /* Pxe__Machine, unless many boards share its UUID */
-	struct tally shared_uuids; /* see model_shared_uuids() */
-	size_t unrequested;        /* machines with an inventory that was not requested */
+	struct hash_table by_uuid;  /* Pxe__Machine, unless many boards share its UUID */
+	struct hash_table by_trait; /* Pxe__Machine; see machine_map_next_of_trait() */
+	struct shelf contradicting; /* MAC addresses; see Binding.contradicts */
+	struct tally shared_uuids;  /* see model_shared_uuids() */
+	size_t unrequested;         /* machines with an inventory that was not requested */
 };
 
 void machine_map_fini(struct machine_map *map);
@@ -41,6 +43,17 @@ size_t machine_map_unknown_count(const struct model *model);
  * of all machines. */
 void machine_map_each_of_uuid(const struct model *model, const uint8_t uuid[16],
 	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx);
+/* The next machine with this UUID, in no defined order; NULL at the end. *cursor is 0 at first. A UUID
+ * that many boards share finds none. */
+const Pxe__Machine *machine_map_next_of_uuid(
+	const struct model *model, const uint8_t uuid[16], size_t *cursor);
+/* The same for the machines that may have this client identifier or circuit ID in their binding, this
+ * UUID in a former one, or this MAC address in their inventory. The caller must compare, and may get a
+ * machine twice. */
+const Pxe__Machine *machine_map_next_of_trait(
+	const struct model *model, ProtobufCBinaryData id, size_t *cursor);
+/* The machines with Binding.contradicts, in the order of MAC addresses; NULL after the last one. */
+const Pxe__Machine *model_contradicting_machine_at(const struct model *model, size_t index);
 /* The UUIDs of hosts that several machines have, unless all of these are declared by their MAC
  * addresses, or the UUID is a common one. */
 const struct tally *model_shared_uuids(const struct model *model);

@@ -25,7 +25,7 @@ enum record_kind {
 	RECORD_HOST_UUID = 'U',       /* + 16 bytes -> host name (bytes) */
 	RECORD_HOST_IP = 'R',         /* + ip, 4 or 16 bytes -> host name (bytes) */
 	RECORD_HOST_CLIENT_ID = 'C',  /* + client identifier -> host name (bytes) */
-	RECORD_HOST_CIRCUIT = 'K',    /* + relay's circuit -> host name (bytes) */
+	RECORD_HOST_CIRCUIT = 'K',    /* + msg_circuit_key() -> host name (bytes) */
 	RECORD_PROFILE = 'F',         /* + name -> Profile */
 	RECORD_IMAGE = 'I',           /* + name -> Image */
 	RECORD_IMAGE_VERSION = 'V',   /* + name + 0 byte + 32 bytes digest -> ImageVersion */

@@ -338,6 +338,7 @@ Pxe__Verdict delete_host(struct apply *a, const Pxe__Delete *remove)
 	const Pxe__Host *host = model_host(a->model, remove->name);
 
 	apply_hardware_on_host_removed(a, host);
+	apply_seen_on_host_removed(a, host);
 	put_host_remove(a, host);
 	mutate_remove(a, RECORD_ONCE, remove->name, strlen(remove->name));
 	return OK;

@@ -5,6 +5,7 @@
  */
 #include "store/model/update/once.h"
 
+#include "proto/msg/msg_circuit.h"
 #include "proto/msg/msg_host.h"
 #include "proto/msg/once_text.h"
 #include "store/model/lookup/lookup_once.h"
@@ -22,6 +23,16 @@ static void disarm(struct apply *a, const Pxe__Once *once, const char *text)
 	draft.withdrawn = true;
 	draft.disarmed_revision = a->model->revision + 1;
 	once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED, text);
+}
+
+/* msg_host_id(), with the scope of a circuit. */
+static ProtobufCBinaryData id_of(const struct apply *a, const Pxe__Host *host, size_t index,
+	uint8_t room[MSG_CIRCUIT_KEY_MAX])
+{
+	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS))
+		return msg_host_id(host, index);
+	return msg_circuit_host_id(
+		host, index, model_subnet_of(a->model, msg_ip_get(host->ip)), room);
 }
 
 /* ---- leaving */
@@ -93,7 +104,7 @@ static void lose_machine(struct apply *a, const Pxe__Once *once)
 /* A rollout would arm every network card that the host has at its turn, so a new one counts. */
 static void leave_rollouts(struct apply *a, const Pxe__Host *old, const Pxe__Host *next)
 {
-	bool is_other = next == NULL || model_once_loses_machine(NULL, old, next);
+	bool is_other = next == NULL || model_once_loses_machine(a->model, NULL, old, next);
 
 	for (size_t i = 0; !is_other && i < next->n_mac; i++)
 		is_other = !internal_has_bytes(old->mac, old->n_mac, next->mac[i]);
@@ -106,16 +117,17 @@ static void leave_rollouts(struct apply *a, const Pxe__Host *old, const Pxe__Hos
 void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *next)
 {
 	const Pxe__Once *once = model_once(a->model, old->name);
+	uint8_t room[MSG_CIRCUIT_KEY_MAX];
 
 	leave_rollouts(a, old, next);
 	if (once == NULL || !once_has_permits(a))
 		return;
-	bool is_lost = next == NULL || model_once_loses_machine(once, old, next);
+	bool is_lost = next == NULL || model_once_loses_machine(a->model, once, old, next);
 	for (size_t i = 0; i < old->n_mac; i++)
 		if (next == NULL || !internal_has_bytes(next->mac, next->n_mac, old->mac[i]))
 			detach(a, once, old->mac[i]);
 	for (size_t i = 0; old->n_mac == 0 && is_lost && i < msg_host_id_count(old); i++)
-		detach(a, once, msg_host_id(old, i));
+		detach(a, once, id_of(a, old, i, room));
 	if (next != NULL && is_lost)
 		lose_machine(a, once);
 	else if (next != NULL && old->n_mac > 0 && internal_once_is_open(once))
@@ -183,10 +195,18 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 
 void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
 {
+	uint8_t room[MSG_CIRCUIT_KEY_MAX];
+
 	if (!once_has_permits(a))
 		return;
-	for (size_t i = 0; i < msg_host_id_count(host); i++)
+	for (size_t i = 0; i < msg_host_id_count(host); i++) {
+		ProtobufCBinaryData scoped = id_of(a, host, i, room);
+
+		/* A circuit without a scope may have been at any switch. */
 		adopt(a, host, msg_host_id(host, i), is_new);
+		if (scoped.data == room)
+			adopt(a, host, scoped, is_new);
+	}
 	once_machine_on_lock(a, host);
 }
 

@@ -6,24 +6,35 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/once.h"
 #include "store/model/update/put.h"
+#include "store/model/update/put_circuit.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Has another host one of them? `what`: "client id". */
-static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host, const char *what,
-	enum record_kind kind, const ProtobufCBinaryData *ids, size_t count)
+static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host)
 {
-	for (size_t i = 0; i < count; i++) {
-		const Pxe__Host *other = internal_host_by(a->model, kind, ids[i]);
-		if (other != NULL && strcmp(other->name, host->name) != 0)
-			return check_field(a,
-				kind == RECORD_HOST_CIRCUIT ? "circuit_id" : "client_id",
-				internal_refuse(a, CONFLICT,
-					"a %s of host %s belongs to host %s: pxectl host show %s",
-					what, host->name, other->name, other->name));
+	const Pxe__Host *other = NULL;
+	for (size_t i = 0; other == NULL && i < host->n_client_id; i++) {
+		other = internal_host_by(a->model, RECORD_HOST_CLIENT_ID, host->client_id[i]);
+		other = other != NULL && strcmp(other->name, host->name) != 0 ? other : NULL;
 	}
-	return OK;
+	bool is_circuit = other == NULL;
+	if (is_circuit)
+		other = put_circuit_rival(a->model, host);
+	if (other == NULL)
+		return OK;
+	if (is_circuit && state_level_is(a->model, STATE_LEVEL_BINDINGS))
+		return check_field(a, "circuit_id",
+			internal_refuse(a, CONFLICT,
+				"a circuit of host %s belongs to host %s: if they are on different "
+				"switches, give each its --remote-id, or reserve addresses in "
+				"different subnets",
+				host->name, other->name));
+	return check_field(a, is_circuit ? "circuit_id" : "client_id",
+		internal_refuse(a, CONFLICT,
+			"a %s of host %s belongs to host %s: pxectl host show %s",
+			is_circuit ? "circuit" : "client id", host->name, other->name,
+			other->name));
 }
 
 static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
@@ -39,11 +50,7 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 					TEXT_HWADDR(host->mac[i].data, host->mac[i].len),
 					other->name, other->name));
 	}
-	Pxe__Verdict verdict = put_check_ids(
-		a, host, "client id", RECORD_HOST_CLIENT_ID, host->client_id, host->n_client_id);
-	if (verdict == OK)
-		verdict = put_check_ids(a, host, "circuit", RECORD_HOST_CIRCUIT, host->circuit_id,
-			host->n_circuit_id);
+	Pxe__Verdict verdict = put_check_ids(a, host);
 	if (verdict != OK || host->uuid.len == 0)
 		return verdict;
 	const Pxe__Host *other = internal_host_by(a->model, RECORD_HOST_UUID, host->uuid);
@@ -140,8 +147,7 @@ void put_host_index(struct apply *a, const Pxe__Host *host, const Pxe__Host *old
 		mutate_put_text(a, RECORD_HOST_MAC, host->mac[i], host->name);
 	for (size_t i = 0; i < host->n_client_id; i++)
 		mutate_put_text(a, RECORD_HOST_CLIENT_ID, host->client_id[i], host->name);
-	for (size_t i = 0; i < host->n_circuit_id; i++)
-		mutate_put_text(a, RECORD_HOST_CIRCUIT, host->circuit_id[i], host->name);
+	put_circuit_index(a, host);
 	if (host->uuid.len != 0)
 		mutate_put_text(a, RECORD_HOST_UUID, host->uuid, host->name);
 	for (size_t i = 0; i < internal_host_ips(host); i++) {
@@ -165,8 +171,7 @@ static void put_unindex(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 	put_unindex_list(a, RECORD_HOST_MAC, old->mac, old->n_mac, now->mac, now->n_mac);
 	put_unindex_list(a, RECORD_HOST_CLIENT_ID, old->client_id, old->n_client_id, now->client_id,
 		now->n_client_id);
-	put_unindex_list(a, RECORD_HOST_CIRCUIT, old->circuit_id, old->n_circuit_id,
-		now->circuit_id, now->n_circuit_id);
+	put_circuit_unindex(a, old, now);
 	if (old->uuid.len != 0 && !internal_same_bytes(old->uuid, now->uuid))
 		mutate_remove(a, RECORD_HOST_UUID, old->uuid.data, old->uuid.len);
 	for (size_t i = 0; i < internal_host_ips(old); i++) {
@@ -255,6 +260,9 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 		put_common(less->client_id, less->n_client_id, next->client_id, next->n_client_id);
 	less->n_circuit_id = put_common(
 		less->circuit_id, less->n_circuit_id, next->circuit_id, next->n_circuit_id);
+	/* The Put that follows indexes the circuits in their new scope. */
+	if (!put_circuit_has_same_keys(a->model, less, next))
+		less->n_circuit_id = put_common(less->circuit_id, less->n_circuit_id, NULL, 0);
 	once_machine_leave(a, host, next);
 	put_hold(a, host, less);
 	put_unindex(a, host, less);

@@ -102,6 +102,12 @@ static const struct state_level_item items[] = {
 	{&pxe__clock__descriptor, "last_rollout", 4, false, NULL},
 	{&pxe__clock__descriptor, "offsets", 4, false, NULL},
 	{&pxe__command__descriptor, "time_correct", 4, false, NULL},
+	{&pxe__command__descriptor, "identify", 5, false, NULL},
+	{&pxe__client_info__descriptor, "host", 5, false, NULL},
+	{&pxe__boot_claim__descriptor, "identify", 5, false, NULL},
+	{&pxe__machine__descriptor, "binding", 5, false, NULL},
+	{&pxe__machine__descriptor, "former", 5, false, NULL},
+	{&pxe__machine__descriptor, "uuid_ms", 5, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};

@@ -296,7 +296,7 @@ static bool has_another_fixed(
 	who.client_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
 	sim_client_uuid(client->at, uuid);
 	who.uuid = (ProtobufCBinaryData){.data = uuid, .len = sizeof uuid};
-	const Pxe__Host *host = model_host_of(model, &who, NULL);
+	const Pxe__Host *host = model_host_of(model, NULL, &who, NULL);
 	if (host == NULL || (host->ip.len == 0 && host->n_more_ip == 0) ||
 		msg_ip_get(host->ip) == ip)
 		return false;

@@ -161,7 +161,7 @@ static void test_what_a_group_matches(void **state)
 		group.name = text("g");
 		group.match = &match;
 		assert_int_equal(put_group(&kit, &group), V(OK));
-		const Pxe__Host *host = model_host_of(kit.model, info, NULL);
+		const Pxe__Host *host = model_host_of(kit.model, NULL, info, NULL);
 		if (model_in_group(kit.model, model_subnet(kit.model, "lab"), info, host, "g") !=
 			rows[i].expected)
 			fail_msg("%s %s", rows[i].field, rows[i].pattern);

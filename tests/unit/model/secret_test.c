@@ -350,7 +350,7 @@ static void test_a_host_that_was_seen_in_a_proxy_subnet_needs_a_declared_address
 	kit_expect(kit, arm_host(kit, "n2", "install"), V(INVALID), "where another server leases");
 }
 
-static void test_a_host_on_a_relay_port_needs_a_declared_address(void **state)
+static void test_a_host_on_a_relay_port_needs_no_declared_address(void **state)
 {
 	struct kit *kit = *state;
 	Pxe__Host host = PXE__HOST__INIT;
@@ -359,7 +359,7 @@ static void test_a_host_on_a_relay_port_needs_a_declared_address(void **state)
 	host.circuit_id = &port;
 	host.n_circuit_id = 1;
 	kit_expect(kit, kit_put_host(kit, &host), V(OK), "");
-	kit_expect(kit, arm_host(kit, "n2", "install"), V(INVALID), "only by a relay port");
+	kit_expect(kit, arm_host(kit, "n2", "install"), V(OK), "");
 }
 
 /* ---- claim and give ---- */
@@ -715,7 +715,7 @@ int main(void)
 		TEST(test_arming_needs_the_secrets_that_are_certainly_used),
 		TEST(test_in_proxy_mode_a_host_needs_a_declared_address),
 		TEST(test_a_host_that_was_seen_in_a_proxy_subnet_needs_a_declared_address),
-		TEST(test_a_host_on_a_relay_port_needs_a_declared_address),
+		TEST(test_a_host_on_a_relay_port_needs_no_declared_address),
 		TEST(test_only_the_hosts_addresses_may_claim),
 		TEST(test_a_boot_without_secrets_is_claimed_from_anywhere_and_given_none),
 		TEST(test_a_give_needs_the_claim_the_ticket_and_the_address),

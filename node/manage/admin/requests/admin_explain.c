@@ -13,6 +13,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/wire/dhcp4_names.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
@@ -27,7 +28,7 @@
 
 static const Pxe__Host *host_of(const struct model *model, const struct boot_client *who)
 {
-	const Pxe__Host *host = model_host_of_mac(model, who->mac, who->mac_bytes);
+	const Pxe__Host *host = model_bound_host_of_mac(model, who->mac, who->mac_bytes);
 
 	return host == NULL && who->has_uuid ? model_host_of_uuid(model, who->uuid) : host;
 }
@@ -202,6 +203,10 @@ static void explain_as_seen(
 		who->has_uuid = true;
 		memcpy(who->uuid, machine->uuid.data, sizeof who->uuid);
 	}
+	/* A query that describes another request does not go by the stored binding. */
+	if (query->uuid.len + query->client_id.len + query->circuit_id.len + query->ip.len == 0 ||
+		(query->ip.len == IP_BYTES_MAX && query->uuid.len == 0))
+		who->machine = machine;
 	if (machine != NULL && vendor_class[0] == '\0')
 		vendor_class = machine->vendor_class;
 	snprintf(who->vendor_class, sizeof who->vendor_class, "%s", vendor_class);

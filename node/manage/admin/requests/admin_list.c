@@ -12,6 +12,7 @@
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
@@ -147,7 +148,7 @@ static char *host_of(const struct list *list, const Pxe__Lease *lease)
 	who.mac = lease->mac;
 	who.client_id = lease->client_id;
 	who.uuid = lease->uuid;
-	host = model_host_of(admin_model(list->admin), &who, NULL);
+	host = model_host_of_lessee(admin_model(list->admin), &who);
 	return host != NULL ? host->name : (char *)(uintptr_t) "";
 }
 

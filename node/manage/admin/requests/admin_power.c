@@ -12,6 +12,7 @@
 #include "node/outbound/power/wake.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/power_text.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_bmc.h"
 #include "store/model/lookup/lookup_interface.h"
 
@@ -289,6 +290,10 @@ static enum power_boot_mode last_boot_mode(const struct admin *admin, const Pxe_
 		if (machine != NULL && machine->has_arch) /* RFC 4578: 0 is BIOS */
 			return machine->arch != 0 ? POWER_BOOT_UEFI : POWER_BOOT_BIOS;
 	}
+	const Pxe__Machine *bound = model_machine_bound_to(admin_model(admin), host);
+
+	if (bound != NULL && bound->has_arch)
+		return bound->arch != 0 ? POWER_BOOT_UEFI : POWER_BOOT_BIOS;
 	return POWER_BOOT_UNKNOWN;
 }
 

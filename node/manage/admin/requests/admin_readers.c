@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/levels.h"
 
 #include <stdlib.h>
@@ -115,7 +116,7 @@ static void name_machine(const struct admin *admin, ipaddr ip, struct entry *ent
 		who.client = (ProtobufCBinaryData){entry->lease.client_len, entry->lease.client};
 		who.mac = (ProtobufCBinaryData){entry->lease.mac_len, entry->lease.mac};
 		entry->message.mac = who.mac;
-		host = model_machine_of(model, &who);
+		host = model_host_of_lessee(model, &who);
 	} else if (host != NULL && host->n_mac > 0) {
 		entry->message.mac = host->mac[0];
 	}

@@ -5,6 +5,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "proto/base/text.h"
+#include "store/model/lookup/lookup_binding.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -92,7 +93,7 @@ static bool is_mac_of_host(
 {
 	const Pxe__Host *host = mac->len == 0 || mac->len > 16
 					? NULL
-					: model_host_of_mac(model, mac->data, mac->len);
+					: model_bound_host_of_mac(model, mac->data, mac->len);
 
 	return host != NULL && fnmatch(pattern, host->name, 0) == 0;
 }

@@ -1,6 +1,7 @@
 #include "node/manage/admin/status/admin_uuid.h"
 
 #include "proto/base/text.h"
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/state/census.h"
 #include "store/model/state/machine_map.h"
 
@@ -65,6 +66,30 @@ static bool describe_pair(
 	return true;
 }
 
+/* A flag may be outdated, so each machine is judged again. */
+static void report_contradictions(
+	const struct model *model, void (*report)(void *ctx, const char *text), void *ctx)
+{
+	char reason[MODEL_BAR_BYTES], text[MODEL_BAR_BYTES + 128];
+	const Pxe__Machine *machine;
+	size_t count = 0;
+
+	for (size_t i = 0; (machine = model_contradicting_machine_at(model, i)) != NULL; i++) {
+		const Pxe__Host *host = model_bar_finding(model, machine, reason);
+
+		if (host == NULL)
+			continue;
+		if (count++ == ADMIN_UUID_HOSTS_MAX) {
+			report(ctx, "more machines have contradicting identifiers; they are listed "
+				    "when those above are corrected");
+			return;
+		}
+		snprintf(text, sizeof text, "host %.63s gets no profile that erases a disk: %s",
+			host->name, reason);
+		report(ctx, text);
+	}
+}
+
 void admin_uuid_each(
 	const struct model *model, void (*tell)(void *ctx, const char *text), void *ctx)
 {
@@ -72,6 +97,7 @@ void admin_uuid_each(
 	char text[TEXT_BYTES];
 	size_t cursor = 0, told = 0;
 
+	report_contradictions(model, tell, ctx);
 	while ((entry = tally_next(&model_census(model)->common_uuid_hosts, &cursor)) != NULL) {
 		snprintf(text, sizeof text,
 			"host %.63s is declared by a UUID that many boards share, so it identifies no machine; set its MAC address: pxectl host set %.63s --mac MAC",

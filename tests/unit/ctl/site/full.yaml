@@ -150,6 +150,7 @@ hosts:
     uuid: 4c4c4544-0051-3510-8052-b4c04f4d3133
     client_id: ["01:52:54:00:aa:00:01", "text:deadbeef"]
     circuit_id: [port7, 0aff]
+    remote_id: [leaf7]
     ip: [10.20.0.101, 192.168.7.2]
     hostname: node-1.example.org
     groups: [racks, blocked]

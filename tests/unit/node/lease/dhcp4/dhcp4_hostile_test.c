@@ -147,6 +147,7 @@ static void changed_and_cut_packets_never_harm(void **state)
 			size = next_random(&seed) % (size + 1);
 		rig_send_bytes(rig, &ask, packet, size);
 		assert_false(rig->effects.has_reply && rig->effects.has_proposal);
+		rig_commit_binding(rig);
 		if (rig->effects.has_proposal)
 			rig_commit(rig);
 		rig_pass(rig, 10);

@@ -533,10 +533,19 @@ static inline Pxe__Verdict rig_commit(struct rig *rig)
 	return verdict;
 }
 
+/* If the request waits for its machine's binding, commits that. */
+static inline void rig_commit_binding(struct rig *rig)
+{
+	if (rig->effects.has_proposal &&
+		rig->effects.proposal.command.op_case == PXE__COMMAND__OP_IDENTIFY)
+		rig_commit(rig);
+}
+
 /* Send; if the engine proposes, commit at once. true: there is an answer in rig->reply. */
 static inline bool rig_ask(struct rig *rig, const struct ask *ask)
 {
 	rig_send(rig, ask);
+	rig_commit_binding(rig);
 	if (rig->effects.has_proposal)
 		rig_commit(rig);
 	return rig->effects.has_reply;

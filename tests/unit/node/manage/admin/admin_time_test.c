@@ -19,7 +19,7 @@ static void check_fields(const ProtobufCMessageDescriptor *type)
 		" armed as_of at boot changed claimed cluster created deadline ended expires first "
 		"followed_until given joined last level_at mounted newest next now permitted power "
 		"problem promised published read released removing repaired reported serials_lost "
-		"since stamp started state system unknown_until until ";
+		"since stamp started state system unknown_until until uuid ";
 
 	for (unsigned i = 0; i < type->n_fields; i++) {
 		const ProtobufCFieldDescriptor *field = &type->fields[i];

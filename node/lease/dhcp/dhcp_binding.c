@@ -1,0 +1,66 @@
+/* The identifiers of a request, and the host that its machine's binding selects. */
+#include "node/lease/dhcp/dhcp_step.h"
+
+#include "store/model/lookup/lookup_bar.h"
+#include "store/model/state_level.h"
+
+/* Clients that are told apart by their identifiers share a MAC address, and so its record. Only the
+ * firmware, whose next requests name nothing but that address, may change it. */
+static bool has_binding(const struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+
+	return request->mac_bytes > 0 && step->subnet != NULL &&
+	       request->stage != DHCP_STAGE_RELEASE && request->stage != DHCP_STAGE_DECLINE &&
+	       state_level_is(step->view->model, STATE_LEVEL_BINDINGS) &&
+	       (!request->is_system || !model_is_by_client_id(step->view->model, &step->who));
+}
+
+/* A unicast may have been routed past the relay, so it says nothing about the port. */
+static bool shows_port(const struct dhcp_request *request)
+{
+	return request->is_relayed || !request->unicast;
+}
+
+static void read_identifiers(const struct dhcp_step *step, struct dhcp_binding *identity)
+{
+	const struct dhcp_request *request = step->request;
+	Pxe__Identify *sent = &identity->sent;
+
+	pxe__identify__init(sent);
+	sent->mac = step->who.mac;
+	sent->uuid = step->who.uuid;
+	sent->client_id = request->client_id;
+	sent->firmware = !request->is_system;
+	sent->received_ms = step->arrival_ms;
+	if (!shows_port(request))
+		return;
+	pxe__relay_port__init(&identity->port);
+	identity->port.circuit_id = request->circuit_id;
+	identity->port.remote_id = request->remote_id;
+	identity->port.link_ip = step->subnet->network_ip;
+	sent->port = &identity->port;
+}
+
+void dhcp_binding_resolve(struct dhcp_step *step)
+{
+	const struct model *model = step->view->model;
+	struct dhcp_binding *identity = &step->engine->identity;
+
+	step->identity = has_binding(step) ? identity : NULL;
+	if (step->identity == NULL)
+		return;
+	read_identifiers(step, identity);
+	model_bar_identify(model, model_machine_seen(model, step->who.mac.data, step->who.mac.len),
+		&identity->sent, &identity->draft);
+	const Pxe__Machine *machine = &identity->draft.machine;
+
+	if ((machine->binding == NULL && machine->uuid.len == 0) ||
+		model_is_by_client_id(model, &step->who))
+		return;
+	const Pxe__Host *host =
+		model_host_of_request(model, step->subnet, machine, &identity->sent);
+
+	if (host != NULL && host != model_host_of(model, step->subnet, &step->who, NULL))
+		step->who.host = host->name;
+}

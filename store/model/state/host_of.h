@@ -1,0 +1,46 @@
+/* store/model/state/host_of.h: which host a set of identifiers selects. Pure; hosts are borrowed from
+ * the model.
+ *
+ * DHCP passes the identifiers of a request. Every other service passes those of the machine's binding
+ * (store/model/lookup/lookup_binding.h), and so gets the same host.
+ */
+#ifndef STORE_MODEL_STATE_HOST_OF_H
+#define STORE_MODEL_STATE_HOST_OF_H
+
+#include "proto/msg/msg_uuid.h"
+#include "store/model/model.h"
+
+/* In the order of precedence. */
+enum model_host_by {
+	MODEL_HOST_BY_NOTHING,
+	MODEL_HOST_BY_MAC, /* not if the subnet identifies its clients by option 61 */
+	MODEL_HOST_BY_CLIENT_ID,
+	MODEL_HOST_BY_UUID,
+	MODEL_HOST_BY_BINDING, /* ClientInfo.host */
+	MODEL_HOST_BY_CIRCUIT,
+};
+
+/* NULL: the machine is unknown. `link` is a subnet of the client's link, or NULL. ret_by may be NULL. */
+const Pxe__Host *model_host_of(const struct model *model, const Pxe__Subnet *link,
+	const Pxe__ClientInfo *who, enum model_host_by *ret_by);
+
+/* The host whose network ports share one lease. A circuit, a UUID and a binding do not count, because
+ * several machines may have them [P1]. */
+const Pxe__Host *model_machine_of(const struct model *model, const Pxe__ClientInfo *who);
+
+/* Does the client's subnet tell clients with one MAC address apart by their identifiers? */
+bool model_is_by_client_id(const struct model *model, const Pxe__ClientInfo *who);
+const Pxe__Host *model_host_of_client_id(const struct model *model, ProtobufCBinaryData client_id);
+
+/* The host at this port (proto/msg/msg_circuit.h). The narrowest scope takes precedence. */
+const Pxe__Host *model_host_of_circuit(const struct model *model, const Pxe__Subnet *link,
+	ProtobufCBinaryData circuit_id, ProtobufCBinaryData remote_id);
+/* A host, other than the one named `but`, whose circuit has the scope of a reservation on this link. */
+const Pxe__Host *model_host_of_circuit_on_link(const struct model *model, const Pxe__Subnet *link,
+	ProtobufCBinaryData circuit_id, const char *but);
+/* Would a change of the host's reservations make its circuits match behind another switch? */
+bool model_circuit_moves(const struct model *model, const Pxe__Host *old, const Pxe__Host *next);
+/* Are they one subnet, or subnets of one link? Either may be NULL. */
+bool model_is_same_link(const Pxe__Subnet *a, const Pxe__Subnet *b);
+
+#endif
