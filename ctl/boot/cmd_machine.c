@@ -1,16 +1,19 @@
-/* machine list, show, remove; host adopt. */
+/* machine list, show and remove, and the table entry of host adopt. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/objects.h"
 
+#include "ctl/boot/machine_adopt.h"
 #include "ctl/boot/machine_hardware.h"
 #include "ctl/boot/machine_word.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/wire/dhcp4_names.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static const char *arch_of(const Pxe__Machine *machine, char text[SHOW_BYTES])
@@ -111,12 +114,44 @@ static int cmd_machine_list(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+static void show_identity(const struct ctl *ctl, const char *name, ProtobufCBinaryData id)
+{
+	char text[2 * UINT8_MAX + 1];
+	bool is_text = true;
+
+	if (id.len == 0 || id.len > UINT8_MAX)
+		return;
+	for (size_t i = 0; i < id.len; i++)
+		is_text = is_text && id.data[i] >= ' ' && id.data[i] <= '~';
+	if (is_text)
+		snprintf(text, sizeof text, "%.*s", (int)id.len, (const char *)id.data);
+	else
+		text_hex_format(id.data, id.len, text, sizeof text);
+	char *shown = mem_printf("%s%s", is_text ? "" : "0x", text);
+
+	show_pair(ctl, name, shown);
+	free(shown);
+}
+
+static void show_binding(const struct ctl *ctl, const Pxe__Binding *binding)
+{
+	const Pxe__RelayPort *port = binding->port != NULL ? binding->port : binding->port6;
+
+	show_identity(ctl, "client id", binding->client_id);
+	if (port != NULL) {
+		show_identity(ctl, "circuit", port->circuit_id);
+		show_identity(ctl, "remote id", port->remote_id);
+	}
+}
+
 static void show_machine(const struct ctl *ctl, const Pxe__Machine *machine, uint64_t now_ms)
 {
 	char text[SHOW_BYTES];
 
 	show_pair(ctl, "machine", show_mac(&machine->mac, text));
 	show_pair(ctl, "uuid", show_uuid(&machine->uuid, text));
+	if (machine->binding != NULL)
+		show_binding(ctl, machine->binding);
 	show_pair(ctl, "arch", arch_of(machine, text));
 	show_pair(ctl, "vendor class", machine->vendor_class);
 	show_pair(ctl, "client name", machine->hostname);
@@ -151,134 +186,6 @@ static int cmd_machine_show(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
-/* ---- adopt */
-
-struct adoption {
-	const Pxe__ObjectList *hosts;
-	struct hash_table index;
-	const char *name;            /* of the host that gets the machine */
-	char mac[TEXT_HWADDR_BYTES]; /* "": none has asked yet */
-};
-
-/* A machine that wants to boot, or is waiting for somebody to approve it. */
-static bool asks(const Pxe__Event *event)
-{
-	return event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM && event->mac.len > 0 &&
-	       event->mac.len <= 16 &&
-	       (event->kind == PXE__EVENT_KIND__EVENT_MACHINE_NEW ||
-		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER ||
-		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
-		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_REFUSED ||
-		       event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
-		       event->kind == PXE__EVENT_KIND__EVENT_SCRIPT);
-}
-
-/* A host without a MAC address may adopt the machine that already counts as that host. */
-static bool is_other_host(const struct adoption *adoption, const Pxe__Event *event)
-{
-	for (size_t i = 0; i < adoption->hosts->n_hosts; i++) {
-		const Pxe__Host *host = adoption->hosts->hosts[i];
-
-		if (host->n_mac == 0 && strcmp(host->name, event->host) == 0)
-			return strcmp(host->name, adoption->name) != 0;
-	}
-	return machine_word_host(&adoption->index, &event->mac) != NULL;
-}
-
-static bool take_next(void *ctx, const Pxe__AdminReply *reply)
-{
-	struct adoption *adoption = ctx;
-
-	if (reply->body_case != PXE__ADMIN_REPLY__BODY_EVENT || !asks(reply->event) ||
-		is_other_host(adoption, reply->event))
-		return true;
-	text_hwaddr_format(reply->event->mac.data, reply->event->mac.len, adoption->mac);
-	return false;
-}
-
-static int wait_for_next(struct ctl *ctl, struct adoption *adoption)
-{
-	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
-	struct client_call call = {.on_reply = take_next, .ctx = adoption};
-	int result;
-
-	ctl_note(ctl, "waiting for a request from an unknown machine ...");
-	result = client_watch(ctl, &query.base, call);
-	if (result == CTL_OK && adoption->mac[0] == '\0')
-		return ctl_fail(
-			ctl, CTL_NO, "no unknown machine sent a request before the timeout");
-	ctl_note(ctl, "%s", adoption->mac);
-	return result;
-}
-
-static bool is_declared(const Pxe__ObjectList *hosts, const char *name)
-{
-	for (size_t i = 0; i < hosts->n_hosts; i++)
-		if (strcmp(hosts->hosts[i]->name, name) == 0)
-			return true;
-	return false;
-}
-
-/* As `host add`, or `host set` if there is such a host, with that hardware address. */
-static int declare(
-	struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *hosts, const char *mac)
-{
-	struct invocation host = *in;
-
-	host.given_count = 0;
-	for (size_t i = 0; i < in->given_count; i++)
-		if (strcmp(in->given[i].option, "next") != 0 &&
-			strcmp(in->given[i].option, "mac") != 0 &&
-			strcmp(in->given[i].option, "serial") != 0 &&
-			strcmp(in->given[i].option, "port") != 0)
-			host.given[host.given_count++] = in->given[i];
-	host.given[host.given_count].option = "mac";
-	host.given[host.given_count++].value = mac;
-	return is_declared(hosts, in->args[0]) ? objects_set(ctl, &host) : objects_add(ctl, &host);
-}
-
-static int cmd_host_adopt(struct ctl *ctl, const struct invocation *in)
-{
-	struct adoption adoption = {.name = in->args[0]};
-	const char *mac = command_text(in, "mac"), *serial = command_text(in, "serial"),
-		   *port = command_text(in, "port");
-	const Pxe__Machine *machine = NULL;
-	const Pxe__ObjectList *hosts;
-	int result = edit_check_name(ctl, "host", in->args[0]);
-
-	if (result == CTL_OK &&
-		(mac != NULL) + (serial != NULL) + (port != NULL) + command_flag(in, "next") != 1) {
-		return ctl_fail(ctl, CTL_USAGE,
-			"write either --next, for the next unknown machine that sends a request, "
-			"or --mac MAC, --serial TEXT or --port SWITCH:PORT; "
-			"to list the candidates: pxectl machine list --unknown");
-	}
-	if (result == CTL_OK)
-		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &hosts);
-	if (result == CTL_OK && port != NULL && strchr(port, ':') == NULL)
-		return ctl_fail_field(ctl, "port", CTL_USAGE, "--port %s: write SWITCH:PORT", port);
-	if (result == CTL_OK && (serial != NULL || port != NULL))
-		result = machine_hardware_find(ctl, serial, port, &machine);
-	if (result != CTL_OK)
-		return result;
-	adoption.hosts = hosts;
-	adoption.index = machine_word_index(hosts);
-	if (machine != NULL)
-		text_hwaddr_format(machine->mac.data, machine->mac.len, adoption.mac);
-	else if (mac == NULL)
-		result = wait_for_next(ctl, &adoption);
-	else
-		snprintf(adoption.mac, sizeof adoption.mac, "%s", mac);
-	hash_table_fini(&adoption.index);
-	if (result == CTL_OK)
-		result = declare(ctl, in, hosts, adoption.mac);
-	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)
-		ctl_note(ctl,
-			"note: to use its inventory in groups and templates, run: pxectl boot once %s inspect",
-			in->args[0]);
-	return result;
-}
-
 static const struct command_option machine_list_options[] = {
 	{"unknown", NULL, false, "only machines that are not declared as hosts"},
 	{"hardware", NULL, false, "show their inventories instead of their boots"},
@@ -299,9 +206,10 @@ static const struct command_option adopt_options[] = {
 const struct command machine_commands[] = {
 	{"host", "adopt", "NAME", 1, 1,
 		"declare a machine that was seen, or the next unknown one, as a host",
-		"If the host already exists, the machine's MAC address replaces the host's.",
+		"The host gets the machine's MAC address, those of its inventory, and its UUID unless\n"
+		"other machines have that too. If the host already exists, these replace its own.",
 		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
-		cmd_host_adopt},
+		machine_adopt},
 	{"machine", "list", "[MAC|IP|CIDR|HOST]", 0, 1,
 		"list machines seen on the network, whether declared as hosts or not", NULL,
 		"  pxectl machine list --unknown", OPTIONS(machine_list_options), cmd_machine_list},
