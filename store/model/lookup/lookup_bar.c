@@ -131,8 +131,8 @@ static bool bars_by_client_id(const struct inquiry *inquiry)
 	const Pxe__Machine *other;
 	size_t cursor = 0;
 
-	while (own->client_id.len > 0 && (other = machine_map_next_of_trait(inquiry->model,
-						  own->client_id, &cursor)) != NULL) {
+	while ((other = machine_map_next_of_trait(inquiry->model, own->client_id, &cursor)) !=
+		NULL) {
 		const Pxe__Binding binding = model_binding_of(other);
 
 		if (!is_self(inquiry, other) && binding.since_ms > own->since_ms &&
@@ -366,7 +366,7 @@ static bool bars(const struct model *model, const Pxe__Host *host, const Pxe__Ma
 	if (host == NULL || is_declared_by_mac(&inquiry) ||
 		(msg_uuid_is_distinct(host->uuid) && is_same_uuid(host->uuid, machine->uuid)))
 		return false;
-	if (inquiry.binding.client_id.len > 0)
+	if (model_host_of_client_id(model, inquiry.binding.client_id) == host)
 		return bars_by_client_id(&inquiry);
 	return bars_by_circuit(&inquiry, inquiry.binding.port) ||
 	       bars_by_circuit(&inquiry, inquiry.binding.port6);

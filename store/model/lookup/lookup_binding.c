@@ -222,7 +222,20 @@ static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe_
 	*port = sent->port->circuit_id.len > 0 ? sent->port : NULL;
 }
 
-/* Each stage of a boot sends a client identifier of its own, so only a declared one is evidence. */
+/* Firmware makes its identifier of the MAC address or of the UUID, or sends a DUID (RFC 4361). Any
+ * other one was configured for this machine. */
+static bool has_configured_id(const Pxe__Identify *sent)
+{
+	const ProtobufCBinaryData id = sent->client_id;
+
+	if (!sent->firmware || id.len < 2 || id.data[0] == 0xff ||
+		(id.data[0] == 0 && id.len == 17))
+		return false;
+	return id.len != 1 + sent->mac.len ||
+	       memcmp(id.data + 1, sent->mac.data, sent->mac.len) != 0;
+}
+
+/* Each stage of a boot sends a client identifier of its own, so most undeclared ones are no evidence. */
 static void take_client_id(const struct model *model, const Pxe__Identify *sent, Pxe__Binding *next)
 {
 	const Pxe__Host *old = model_host_of_client_id(model, next->client_id);
@@ -235,7 +248,8 @@ static void take_client_id(const struct model *model, const Pxe__Identify *sent,
 	}
 	rest.client_id = (ProtobufCBinaryData){0, NULL};
 	now = old != NULL ? model_host_of_binding(model, sent->mac, &rest) : NULL;
-	if (now != NULL && now != old)
+	if ((now != NULL && now != old) ||
+		(has_configured_id(sent) && !internal_same_bytes(sent->client_id, next->client_id)))
 		*next = rest;
 }
 

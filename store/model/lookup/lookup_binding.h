@@ -9,7 +9,8 @@
  * removed. An identifier stays until other evidence arrives:
  *
  *   UUID               firmware sends another one. If it is another board's, all others end, too.
- *   client identifier  the other identifiers select another host.
+ *   client identifier  the other identifiers select another host, or firmware sends another one
+ *                      that was configured.
  *   switch port        a request of its family arrives at another port. A system's request on another
  *                      link ends nothing, because one port may carry several VLANs.
  */

@@ -91,7 +91,7 @@ struct ledger_identity fleet_draw_identity(struct fleet *fleet, unsigned machine
 		identity.client_id = hardware->client_id;
 	if (kind >= BY_CIRCUIT)
 		identity.circuit = hardware->circuits[0];
-	if (kind == BY_PORT && fleet_site_has_remote_ids())
+	if (kind == BY_PORT)
 		identity.relay = hardware->relay;
 	if (kind <= BY_MAC_AND_UUID || identity.uuid + identity.client_id + identity.circuit == 0)
 		identity.cards = UINT32_C(1) << hardware->cards[0];

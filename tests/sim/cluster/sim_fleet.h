@@ -87,8 +87,6 @@ void fleet_boot_on_lease(struct fleet *fleet, struct fleet_machine *machine, con
 /* ---- sim_fleet_site.c */
 char *fleet_host_name(const struct ledger_host *host, char ret_name[FLEET_TEXT_BYTES]);
 ipaddr fleet_reserved_ip(const struct fleet *fleet, unsigned machine);
-/* Can a host name its switch? */
-bool fleet_site_has_remote_ids(void);
 /* Adds the image, the profiles and the group, and sets the profile of undeclared machines. */
 void fleet_site_setup(struct fleet *fleet, enum ledger_profile of_unknown);
 /* The command that leads from one version to the next, and then arms `once`, which may be NULL. The

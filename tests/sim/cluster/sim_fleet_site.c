@@ -101,31 +101,6 @@ static ProtobufCBinaryData data_of(char *text)
 	return (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
 }
 
-/* By name, so that the simulator also builds with a product that lacks the field. */
-static const ProtobufCFieldDescriptor *remote_id_field(void)
-{
-	return protobuf_c_message_descriptor_get_field_by_name(&pxe__host__descriptor, "remote_id");
-}
-
-bool fleet_site_has_remote_ids(void)
-{
-	return remote_id_field() != NULL;
-}
-
-static void set_remote_id(Pxe__Host *host, ProtobufCBinaryData *remote_id)
-{
-	const ProtobufCFieldDescriptor *field = remote_id_field();
-	const size_t one = 1;
-
-	assert(field->type == PROTOBUF_C_TYPE_BYTES);
-	if (field->label != PROTOBUF_C_LABEL_REPEATED) {
-		memcpy((char *)host + field->offset, remote_id, sizeof *remote_id);
-		return;
-	}
-	memcpy((char *)host + field->offset, (const void *)&remote_id, sizeof(void *));
-	memcpy((char *)host + field->quantifier_offset, &one, sizeof one);
-}
-
 static void add_host(struct fleet *fleet, struct changes *changes, unsigned machine,
 	const struct ledger_host *of)
 {
@@ -150,8 +125,8 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 	host.n_client_id = identity->client_id != 0;
 	host.circuit_id = &circuit_id;
 	host.n_circuit_id = identity->circuit != 0;
-	if (identity->relay != 0)
-		set_remote_id(&host, &remote_id);
+	host.remote_id = &remote_id;
+	host.n_remote_id = identity->relay != 0;
 	if (identity->has_reservation)
 		host.ip = msg_ip_field(fleet_reserved_ip(fleet, machine), ip);
 	host.profile = profile_name(of->usual);

@@ -98,7 +98,7 @@ static void request(struct kit *kit, struct ids ids)
 	Pxe__Seen seen = PXE__SEEN__INIT;
 	uint8_t ip[IP_BYTES_MAX], mac[6];
 
-	kit->now_ms += 1000;
+	kit_at(kit, kit->now_ms - KIT_START_MS + 1000);
 	kit_mac(ids.machine, mac);
 	port.circuit_id = bytes_of(ids.circuit);
 	port.remote_id = bytes_of(ids.remote);
@@ -113,7 +113,7 @@ static void request(struct kit *kit, struct ids ids)
 	seen.machines = records;
 	seen.n_machines = 1;
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_SEEN, &seen), V(OK), "");
-	kit->now_ms += 1000;
+	kit_at(kit, kit->now_ms - KIT_START_MS + 1000);
 }
 
 static const char *host_of(const struct kit *kit, unsigned machine)
@@ -194,6 +194,9 @@ static void a_binding_ends_with_other_evidence(void **state)
 	assert_string_equal(host_of(kit, 3), "by-id");
 	request(kit, IDS(.machine = 3, .uuid = U2));
 	assert_string_equal(host_of(kit, 3), "");
+	request(kit, IDS(.machine = 4, .client_id = "db-2"));
+	request(kit, IDS(.machine = 4, .client_id = "db-3"));
+	assert_string_equal(host_of(kit, 4), "");
 }
 
 static void a_node_without_the_binding_cannot_claim_for_an_unknown_machine(void **state)
