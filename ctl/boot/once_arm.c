@@ -8,6 +8,7 @@
 #include "proto/rule/erasing.h"
 
 #include <string.h>
+#include <unistd.h>
 
 static int arm(struct ctl *ctl, const char *host, const void *ctx)
 {
@@ -64,42 +65,82 @@ static const Pxe__Profile *find_profile(void *profiles, const char *name)
 	return (const void *)kind_find(profiles, KIND(PROFILE), name);
 }
 
-/* The cluster would refuse a locked host, but only after the hosts before it were armed. */
-static int check_unlocked(struct ctl *ctl, const struct select_names *names, const char *profile)
+/* Nodes before 0.5.0 do not say what the profile would do, so their rule is applied here. */
+static int erases_at_old_level(struct ctl *ctl, uint32_t level, const char *name, bool *ret_erases)
 {
-	const Pxe__ObjectList *hosts, *profiles;
-	size_t locked = 0;
-	int result = client_objects_with(ctl, KIND(HOST), NULL, CLIENT_LOCKS, &hosts);
+	const Pxe__ObjectList *profiles;
+	int result = client_objects(ctl, KIND(PROFILE), NULL, &profiles);
 
-	if (result != CTL_OK || hosts->n_locks == 0)
+	if (result != CTL_OK)
 		return result;
-	result = client_objects(ctl, KIND(PROFILE), NULL, &profiles);
-	void *ctx = (void *)(uintptr_t)profiles; /* only read */
-	if (result != CTL_OK || !erasing_is_offered(find_profile(ctx, profile), find_profile, ctx))
+	const struct erases_context context = {
+		.level = level, .items = {(void *)(uintptr_t)profiles, find_profile}};
+	const Pxe__Profile *profile = find_profile(context.items.ctx, name);
+
+	*ret_erases = profile != NULL && erases_of(profile, &context).erases == ERASES(YES);
+	return CTL_OK;
+}
+
+/* The node's warning follows when the host is armed, so a script sees it too. */
+static int confirm_uncovered(
+	const struct ctl *ctl, const Pxe__HostLock *first, size_t count, const char *profile)
+{
+	char question[400];
+
+	snprintf(question, sizeof question,
+		"%.63s%s locked, but the lock does not cover profile %.63s: the cluster cannot tell "
+		"whether it erases a disk.",
+		first->host, count == 1 ? " is" : " and other selected hosts are", profile);
+	return (int)ctl_confirm(ctl, question);
+}
+
+/* The cluster would refuse a locked host, but only after the hosts before it were armed. */
+static int check_locks(
+	struct ctl *ctl, const struct select_names *names, const char *profile, bool refuses)
+{
+	const Pxe__ObjectList *hosts;
+	const Pxe__HostLock *uncovered = NULL;
+	size_t locked = 0, uncovered_count = 0;
+	bool erases_all = false;
+	int result =
+		client_locks_for(ctl, names->count == 1 ? names->name[0] : NULL, profile, &hosts);
+
+	if (result != CTL_OK) /* arming reports a missing host */
+		return result == CTL_NOT_FOUND ? CTL_OK : client_report(ctl, result);
+	if (hosts->n_locks > 0 && hosts->level < ERASES_LEVEL &&
+		(result = erases_at_old_level(ctl, hosts->level, profile, &erases_all)) != CTL_OK)
 		return result;
 	for (size_t i = 0; i < names->count; i++) {
-		const char *by = client_list_lock(hosts, names->name[i]);
+		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
 
-		if (by == NULL)
-			continue;
-		fprintf(ctl->err, "%s is locked: to unlock it, run pxectl %.*s set%s --locked no\n",
-			names->name[i], (int)strcspn(by, " "), by, by + strcspn(by, " "));
-		locked++;
+		if (lock != NULL && refuses && (erases_all || lock->erases == ERASES(YES))) {
+			fprintf(ctl->err,
+				"%s is locked: to unlock it, run pxectl %.*s set%s --locked no\n",
+				lock->host, (int)strcspn(lock->by, " "), lock->by,
+				lock->by + strcspn(lock->by, " "));
+			locked++;
+		} else if (lock != NULL && hosts->level >= ERASES_LEVEL &&
+			   lock->erases == ERASES(UNKNOWN) && uncovered_count++ == 0) {
+			uncovered = lock;
+		}
 	}
-	if (locked == 0)
-		return CTL_OK;
-	return ctl_fail(ctl, CTL_CONFLICT,
-		"profile %s erases a disk, and %zu of the %zu selected hosts %s locked. No host was "
-		"armed",
-		profile, locked, names->count, locked == 1 ? "is" : "are");
+	if (locked > 0)
+		return ctl_fail(ctl, CTL_CONFLICT,
+			"profile %s erases a disk, and %zu of the %zu selected hosts %s locked. No host "
+			"was armed",
+			profile, locked, names->count, locked == 1 ? "is" : "are");
+	return uncovered != NULL && isatty(STDIN_FILENO)
+		       ? confirm_uncovered(ctl, uncovered, uncovered_count, profile)
+		       : CTL_OK;
 }
 
 int once_arm_run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
+	const bool has_steps = names->count > 1 || order->switches_power;
 	int result = CTL_OK;
 
-	if (names->count > 1 || order->switches_power)
-		result = check_unlocked(ctl, names, order->profile);
+	if (has_steps || isatty(STDIN_FILENO))
+		result = check_locks(ctl, names, order->profile, has_steps);
 	if (result == CTL_OK && names->count > 1)
 		result = rollout_start_refuse_repeat(ctl, names, order->profile);
 	if (result == CTL_OK && order->switches_power)

@@ -73,6 +73,7 @@ enum client_detail {
 	CLIENT_READERS, /* image versions include the machines that read them; older nodes send none */
 	CLIENT_SERIALS, /* see ListQuery.serials */
 	CLIENT_LOCKS,   /* see ListQuery.locks */
+	CLIENT_EFFECTS, /* as CLIENT_BRIEF, and see ListQuery.effects */
 };
 
 /* List objects; `name` may be NULL. Prints a warning if the node has no quorum. */
@@ -84,6 +85,12 @@ int client_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
 	enum client_detail detail, const Pxe__ObjectList **ret_list);
 int client_try_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
 	enum client_detail detail, const Pxe__ObjectList **ret_list);
+/* The hosts that `name` matches (NULL: all), with their locks and what `profile` would do on each.
+ * Like client_try_objects(), it does not print its error. */
+int client_locks_for(
+	struct ctl *ctl, const char *name, const char *profile, const Pxe__ObjectList **ret_hosts);
+/* From a list of hosts with their locks; NULL: it is not locked. */
+const Pxe__HostLock *client_list_find_lock(const Pxe__ObjectList *hosts, const char *host);
 /* "host NAME" or "group NAME", from a list of hosts with CLIENT_LOCKS; NULL: it is not locked. */
 const char *client_list_lock(const Pxe__ObjectList *hosts, const char *host);
 /* The cluster time at which a list was sent, even if its content is older. */

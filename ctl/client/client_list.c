@@ -55,32 +55,33 @@ static int by_host(const void *name, const void *lock)
 	return strcmp(name, (*(Pxe__HostLock *const *)lock)->host);
 }
 
-const char *client_list_lock(const Pxe__ObjectList *hosts, const char *host)
+const Pxe__HostLock *client_list_find_lock(const Pxe__ObjectList *hosts, const char *host)
 {
 	Pxe__HostLock *const *found = hosts->n_locks == 0
 					      ? NULL
 					      : bsearch(host, hosts->locks, hosts->n_locks,
 							sizeof(Pxe__HostLock *), by_host);
 
-	return found != NULL ? (*found)->by : NULL;
+	return found != NULL ? *found : NULL;
 }
 
-int client_try_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
-	enum client_detail detail, const Pxe__ObjectList **ret_list)
+const char *client_list_lock(const Pxe__ObjectList *hosts, const char *host)
 {
-	Pxe__ListQuery query = PXE__LIST_QUERY__INIT;
+	const Pxe__HostLock *lock = client_list_find_lock(hosts, host);
+
+	return lock != NULL ? lock->by : NULL;
+}
+
+static int try_query(
+	struct ctl *ctl, Pxe__ListQuery query, const char *name, const Pxe__ObjectList **ret_list)
+{
 	struct gathered all = {NULL, 0};
 	struct client_call call = {.on_reply = gather, .on_restart = restart, .ctx = &all};
 	Pxe__ObjectList *list;
 	int result;
 
-	query.kind = kind;
 	query.consistent = ctl->reads_newest;
 	query.name = (char *)(uintptr_t)(name == NULL ? "" : name); /* only read */
-	query.brief = detail == CLIENT_BRIEF;
-	query.readers = detail == CLIENT_READERS;
-	query.serials = detail == CLIENT_SERIALS;
-	query.locks = detail == CLIENT_LOCKS;
 	result = client_try_stream(ctl, &query.base, &call);
 	*ret_list = list =
 		result == CTL_OK ? pxe__object_list__unpack(NULL, all.bytes, all.data) : NULL;
@@ -93,6 +94,31 @@ int client_try_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *n
 	client_keep(ctl, &list->base);
 	warn_stale(ctl, list);
 	return CTL_OK;
+}
+
+int client_try_objects_with(struct ctl *ctl, Pxe__ObjectKind kind, const char *name,
+	enum client_detail detail, const Pxe__ObjectList **ret_list)
+{
+	Pxe__ListQuery query = PXE__LIST_QUERY__INIT;
+
+	query.kind = kind;
+	query.brief = detail == CLIENT_BRIEF || detail == CLIENT_EFFECTS;
+	query.readers = detail == CLIENT_READERS;
+	query.serials = detail == CLIENT_SERIALS;
+	query.locks = detail == CLIENT_LOCKS;
+	query.effects = detail == CLIENT_EFFECTS;
+	return try_query(ctl, query, name, ret_list);
+}
+
+int client_locks_for(
+	struct ctl *ctl, const char *name, const char *profile, const Pxe__ObjectList **ret_hosts)
+{
+	Pxe__ListQuery query = PXE__LIST_QUERY__INIT;
+
+	query.kind = PXE__OBJECT_KIND__OBJECT_HOST;
+	query.locks = true;
+	query.locks_profile = (char *)(uintptr_t)profile; /* only read */
+	return try_query(ctl, query, name, ret_hosts);
 }
 
 int client_try_objects(

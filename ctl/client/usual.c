@@ -1,6 +1,7 @@
 #include "ctl/client/usual.h"
 
 #include "ctl/client/client_impl.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/kind.h"
 
@@ -52,7 +53,7 @@ static int read_scopes(struct ctl *ctl, const char *host, Pxe__ObjectList *confi
 static bool has_erasing(const Pxe__ObjectList *config)
 {
 	for (size_t i = 0; i < config->n_profiles; i++)
-		if (erasing_profile(config->profiles[i]))
+		if (erases_of(config->profiles[i], NULL).erases == ERASES(YES))
 			return true;
 	return false;
 }
@@ -95,47 +96,62 @@ static void add_warning(void *warnings, const char *text)
 	strbuf_printf(warnings, "warning: %s\n", text);
 }
 
-static int find_warnings(
-	struct ctl *ctl, const Pxe__Command *const *commands, size_t count, struct strbuf *warnings)
+struct warnings {
+	struct strbuf erasing, uncovered;
+};
+
+static int find_warnings(struct ctl *ctl, const Pxe__Command *const *commands, size_t count,
+	struct warnings *warnings)
 {
 	const size_t mark = client_mark(ctl);
-	bool is_concerned = false, writes_profile = false;
+	bool is_concerned = false, writes_profile = false, may_lock = false;
 	Pxe__ObjectList config;
 	int result;
 
 	for (size_t i = 0; i < count; i++) {
 		is_concerned |= erasing_concerns(commands[i]);
 		writes_profile |= is_put_of(commands[i], PXE__PUT__OBJECT_PROFILE);
+		may_lock |= erasing_lock_scope(commands[i]) != NULL;
 	}
 	if (!is_concerned)
 		return CTL_OK;
 	result = read_list(ctl, KIND(PROFILE), NULL, &config);
-	if (result == CTL_OK && (writes_profile || has_erasing(&config)))
+	may_lock = may_lock && config.level >= ERASES_LEVEL;
+	if (result == CTL_OK && (writes_profile || may_lock || has_erasing(&config)))
 		result = read_scopes(ctl, needed_host(commands, count), &config);
 	if (result == CTL_OK)
-		erasing_check(&config, commands, count, add_warning, warnings);
+		erasing_check(&config, commands, count, add_warning, &warnings->erasing);
+	if (result == CTL_OK && may_lock)
+		erasing_lock_check(&config, commands, count, add_warning, &warnings->uncovered);
 	client_release(ctl, mark);
 	return result;
 }
 
 int usual_check(struct ctl *ctl, const Pxe__Command *const *commands, size_t count, bool asks)
 {
-	struct strbuf warnings = {0};
+	struct warnings warnings = {0};
 	int result = find_warnings(ctl, commands, count, &warnings);
+	const char *erasing = warnings.erasing.text, *uncovered = warnings.uncovered.text;
 
-	if (warnings.text == NULL)
+	if (erasing == NULL && uncovered == NULL)
 		return result;
-	if (ctl->client->confirmed == NULL || strcmp(ctl->client->confirmed, warnings.text) != 0) {
-		ctl_warn_lines(ctl, "erasing_profile", warnings.text);
+	char *all = mem_printf(
+		"%s%s", erasing != NULL ? erasing : "", uncovered != NULL ? uncovered : "");
+
+	if (ctl->client->confirmed == NULL || strcmp(ctl->client->confirmed, all) != 0) {
+		ctl_warn_lines(ctl, "erasing_profile", erasing);
+		ctl_warn_lines(ctl, "lock_uncovered", uncovered);
 		if (asks && isatty(STDIN_FILENO))
-			result = (int)ctl_confirm(
-				ctl, "An erasing profile will be a usual profile.");
+			result = (int)ctl_confirm(ctl,
+				erasing != NULL
+					? "An erasing profile will be a usual profile."
+					: "A locked machine will boot a profile that may erase a disk.");
 	}
 	free(ctl->client->confirmed);
-	ctl->client->confirmed = NULL;
-	if (result == CTL_OK && asks)
-		ctl->client->confirmed = strbuf_take(&warnings);
-	free(warnings.text);
+	ctl->client->confirmed = result == CTL_OK && asks ? mem_strdup(all) : NULL;
+	free(all);
+	free(warnings.erasing.text);
+	free(warnings.uncovered.text);
 	return result;
 }
 

@@ -1,4 +1,5 @@
-/* ctl/client/usual.h: warns before a change makes an erasing profile a usual profile.
+/* ctl/client/usual.h: warns before a change makes an erasing profile a usual profile, or gives a
+ * locked machine a usual profile that its lock does not cover.
  *
  * The check is that of proto/rule/erasing.h. The functions read the configuration from the cluster,
  * so they block. They return CTL_OK, or an exit code after printing the error.

@@ -1,7 +1,7 @@
 /* An armed boot does not expire, so one that was forgotten erases a disk at some later restart. */
 #include "ctl/doctor/doctor.h"
 
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 #include "proto/rule/kind.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles,
 		if (profile == NULL || strcmp(profile->name, once->profile) != 0) {
 			profile = (const void *)kind_find(
 				profiles, PXE__OBJECT_KIND__OBJECT_PROFILE, once->profile);
-			erases = profile != NULL && erasing_profile(profile);
+			erases = profile != NULL && erases_of(profile, NULL).erases == ERASES(YES);
 		}
 		count += erases;
 		if (erases && (oldest == NULL || once->armed_ms < oldest->armed_ms))

@@ -1,13 +1,13 @@
 /* Erasing profiles whose installer asks for no permit, so that a cancel or a lock cannot stop it once
  * it has started [P10]. */
 #include "ctl/doctor/doctor.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 
 #include <string.h>
 
 void doctor_permits(struct doctor *doctor, const Pxe__Profile *profile)
 {
-	if (!erasing_profile(profile) || erasing_asks_permit(profile))
+	if (erases_of(profile, NULL).erases != ERASES(YES) || erasing_asks_permit(profile))
 		return;
 	if (strstr(profile->args, "proxmox-start-auto-installer") != NULL) {
 		finding_add(&doctor->list, FINDING_NOTE, "permits",

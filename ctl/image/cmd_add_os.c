@@ -15,6 +15,7 @@
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
 #include "proto/rule/defaults.h"
+#include "proto/rule/erases.h"
 #include "proto/rule/field.h"
 #include "proto/rule/rule.h"
 
@@ -190,12 +191,28 @@ static int read_settings(struct add_os *add)
 	add->job.cluster_knows_shim = settings->level >= RULE_LEVEL_TRUST;
 	add->job.cluster_knows_accepts =
 		settings->level >= field_by_json(OF(PROFILE), "accepts")->level;
+	add->job.cluster_knows_erases = settings->level >= ERASES_LEVEL;
 	add->job.cluster_knows_memory =
 		settings->level >= field_by_json(OF(PROFILE), "memory_mib")->level;
 	return recipe_memory_choose_way(&add->job, command_text(add->in, "by"),
 		settings->settings != NULL &&
 			settings->level >= field_by_json(OF(SETTINGS), "nfs")->level &&
 			toggle_is_on(settings->settings->nfs, DEFAULT_NFS));
+}
+
+/* An interactive installer stays undeclared, because a host's arguments can make it unattended. */
+static Pxe__Erases declaration_of(const struct add_os *add)
+{
+	const struct recipe_job *job = &add->job;
+
+	if (job->is_unattended)
+		return ERASES(YES);
+	if (job->replaced != NULL && job->replaced->erases != ERASES(UNKNOWN) &&
+		!command_flag(add->in, "ask"))
+		return erases_carried_over(job->replaced, add->profile);
+	return job->match.recipe->is_harmless && erases_of(add->profile, NULL).erases != ERASES(YES)
+		       ? ERASES(NO)
+		       : ERASES(UNKNOWN);
 }
 
 static int make_profile(struct add_os *add)
@@ -243,6 +260,8 @@ static int make_profile(struct add_os *add)
 		result = edit_option(add->ctl, add->in, &profile->base, "vars");
 	if (result == CTL_OK)
 		result = check_variables(add, profile);
+	if (result == CTL_OK && job->cluster_knows_erases)
+		profile->erases = declaration_of(add);
 	return result == CTL_OK
 		       ? winpe_image_finish(add->ctl, &add->winpe, job, profile, &add->revision)
 		       : result;

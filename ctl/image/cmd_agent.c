@@ -4,6 +4,7 @@
 #include "ctl/image/profile/profile_agent.h"
 #include "ctl/image/transfer/image_set.h"
 #include "proto/host/process.h"
+#include "proto/rule/profile_job.h"
 
 #include <string.h>
 
@@ -46,17 +47,16 @@ static int check_names(struct ctl *ctl, const char *image, const char *name, boo
 
 	for (size_t i = 0; result == CTL_OK && i < list->n_profiles; i++) {
 		const Pxe__Profile *profile = list->profiles[i];
-		bool inspects = profile->ends == PXE__ENDS__ENDS_INVENTORY;
+		const struct profile_job *job = profile_job_of(profile);
 
-		if (strcmp(profile->image, image) == 0 && !inspects &&
-			profile->disk_image[0] == '\0')
+		if (strcmp(profile->image, image) == 0 && job->progress == NULL)
 			result = ctl_fail(ctl, CTL_CONFLICT,
 				"profile %s uses another image named %s: copy that to a new name with pxectl image tag, and change the profile",
 				profile->name, image);
 		if (strcmp(profile->name, name) != 0)
 			continue;
 		*ret_has_profile = true;
-		if (!inspects)
+		if (job->id != PROFILE_JOB_INSPECT)
 			ctl_note(ctl,
 				"note: your profile %s is kept. For inspections: pxectl profile add NAME --image %s --ends inventory",
 				name, image);

@@ -3,7 +3,9 @@
 
 #include "ctl/object/edit_iso.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/answer_report.h"
+#include "proto/rule/erases.h"
 #include "proto/rule/nbp.h"
 #include "proto/value/value.h"
 
@@ -67,9 +69,20 @@ static void end_without_result(const struct ctl *ctl, Pxe__Profile *profile)
 		bare->name);
 }
 
+static void carry_declaration(const struct ctl *ctl, const Pxe__Profile *old, Pxe__Profile *profile)
+{
+	if (profile->erases != ERASES(NO) || erases_carried_over(old, profile) == ERASES(NO))
+		return;
+	profile->erases = ERASES(UNKNOWN);
+	ctl_note(ctl,
+		"note: profile %s now counts as erasing (%s), so locked hosts do not get it. If it "
+		"still erases no disk, add --erases no",
+		profile->name, erases_of(profile, NULL).reason);
+}
+
 static int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
 {
-	char *args_before = mem_strdup(profile->args);
+	Pxe__Profile *old = msg_copy(&profile->base);
 	bool had_result = command_text(in, "template") != NULL && answer_report_has_result(profile);
 	int result = edit_fields(ctl, in, &profile->base);
 
@@ -85,8 +98,10 @@ static int edit_profile(struct ctl *ctl, const struct invocation *in, Pxe__Profi
 		(command_text(in, "iso") != NULL && profile->iso[0] != '\0'))
 		profile->local = command_flag(in, "local");
 	if (result == CTL_OK && in->command->profile != NULL)
-		result = in->command->profile->edit(ctl, in, args_before, profile);
-	free(args_before);
+		result = in->command->profile->edit(ctl, in, old->args, profile);
+	if (result == CTL_OK && command_text(in, "erases") == NULL)
+		carry_declaration(ctl, old, profile);
+	pxe__profile__free_unpacked(old, NULL);
 	if (result == CTL_OK && !boots_anything(profile)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"a profile needs something to boot: --image and --kernel, --root IMAGE, "

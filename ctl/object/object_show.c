@@ -120,6 +120,14 @@ static void parse_columns(const struct kind *kind, struct columns *ret_columns)
 	}
 }
 
+static const char *erases_text(struct yaml_tree *tree, const Pxe__ProfileEffect *effect)
+{
+	char word[FIELD_WORD_BYTES];
+
+	return yaml_format(tree, "%s",
+		field_word(field_by_json(OF(PROFILE), "erases"), (int)effect->erases, word));
+}
+
 /* "yes", the group that locks a host, or "". */
 static const char *lock_text(const Pxe__ObjectList *list, const ProtobufCMessage *object)
 {
@@ -141,10 +149,14 @@ void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__Obje
 	parse_columns(kind, &columns);
 	for (size_t i = 0; i < count && !has_locks; i++)
 		has_locks = lock_text(list, objects[i])[0] != '\0';
-	assert(columns.count + has_locks <= TABLE_COLUMNS_MAX);
-	if (has_locks)
-		columns.heads[columns.count] = (struct table_column){.title = "LOCKED"};
-	table = table_new(columns.heads, columns.count + has_locks);
+	const bool has_effects = count > 0 && list->n_effects == count;
+	const bool has_last = has_locks || has_effects;
+
+	assert(columns.count + has_last <= TABLE_COLUMNS_MAX);
+	if (has_last)
+		columns.heads[columns.count] =
+			(struct table_column){.title = has_locks ? "LOCKED" : "ERASES"};
+	table = table_new(columns.heads, columns.count + has_last);
 	for (size_t i = 0; i < count; i++) {
 		if (i % ROWS_AT_ONCE == 0) {
 			yaml_tree_free(tree);
@@ -155,6 +167,8 @@ void object_show_table(struct ctl *ctl, const struct kind *kind, const Pxe__Obje
 			table_cell(table, cell_text(tree, objects[i], columns.names[j]));
 		if (has_locks)
 			table_cell(table, lock_text(list, objects[i]));
+		else if (has_effects)
+			table_cell(table, erases_text(tree, list->effects[i]));
 	}
 	yaml_tree_free(tree);
 	show_table(ctl, table);
@@ -169,6 +183,25 @@ static void show_group_lock(struct ctl *ctl, const Pxe__Host *host)
 			CTL_OK &&
 		list->n_locks > 0)
 		show_pair(ctl, "locked by", list->locks[0]->by);
+}
+
+/* A declaration is among the fields. Nodes before 0.5.0 send no effects. */
+static void show_effect(struct ctl *ctl, const Pxe__Profile *profile)
+{
+	const Pxe__ObjectList *list;
+
+	if (client_try_objects_with(ctl, KIND(PROFILE), profile->name, CLIENT_EFFECTS, &list) !=
+			CTL_OK ||
+		list->n_effects != 1)
+		return;
+	const Pxe__ProfileEffect *effect = list->effects[0];
+	struct yaml_tree *tree = yaml_tree_new();
+
+	show_pair(ctl, "job", effect->job);
+	if (profile->erases == PXE__ERASES__ERASES_UNKNOWN || profile->erases != effect->erases)
+		show_pair(ctl, "erases",
+			yaml_format(tree, "%s (%s)", erases_text(tree, effect), effect->reason));
+	yaml_tree_free(tree);
 }
 
 void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessage *object)
@@ -188,6 +221,8 @@ void object_show(struct ctl *ctl, const struct kind *kind, const ProtobufCMessag
 	if (kind->id == KIND(HOST)) {
 		show_group_lock(ctl, (const Pxe__Host *)(const void *)object);
 		show_derived_of_host(ctl, (const Pxe__Host *)(const void *)object);
+	} else if (kind->id == KIND(PROFILE)) {
+		show_effect(ctl, (const Pxe__Profile *)(const void *)object);
 	} else if (kind->id == KIND(SUBNET)) {
 		show_derived_of_subnet(ctl, (const Pxe__Subnet *)(const void *)object);
 	}

@@ -69,7 +69,9 @@ int objects_print_list(struct ctl *ctl, const struct invocation *in, const Pxe__
 int objects_list(struct ctl *ctl, const struct invocation *in)
 {
 	const Pxe__ObjectKind kind = kind_of_noun(in->command->noun)->id;
-	const enum client_detail for_table = kind == KIND(HOST) ? CLIENT_LOCKS : CLIENT_BRIEF;
+	const enum client_detail for_table = kind == KIND(HOST)      ? CLIENT_LOCKS
+					     : kind == KIND(PROFILE) ? CLIENT_EFFECTS
+								     : CLIENT_BRIEF;
 	const Pxe__ObjectList *list;
 	int result = client_objects_with(ctl, kind, in->arg_count > 0 ? in->args[0] : "",
 		ctl->format == CTL_JSON ? CLIENT_FULL : for_table, &list);

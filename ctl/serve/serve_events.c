@@ -10,6 +10,7 @@
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field.h"
+#include "proto/rule/profile_job.h"
 #include "proto/wire/dhcp4_names.h"
 
 #include <fnmatch.h>
@@ -102,7 +103,7 @@ static void describe_script(const struct serve_events *events, struct serve_even
 		const Pxe__Profile *profile = events->profiles->profiles[i];
 
 		if (strcmp(profile->name, event->profile) == 0) {
-			boot->installs = profile->ends == PXE__ENDS__ENDS_REPORT;
+			boot->installs = profile_job_of(profile)->installs;
 			name = profile->title[0] != '\0' ? profile->title : name;
 		}
 	}

@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_host.h"
+#include "proto/rule/erases.h"
 #include "proto/rule/field.h"
 
 #include <stdlib.h>
@@ -21,6 +22,10 @@ void site_lock_keep(const struct site_object *object, const struct site_machines
 	const struct site_machine *machine;
 	size_t cursor = 0;
 
+	if (object->kind == KIND(PROFILE) && before != NULL &&
+		yaml_tree_get(object->node, "erases") == NULL)
+		((Pxe__Profile *)(void *)after)->erases =
+			erases_carried_over((const void *)before, (const void *)after);
 	if (locked == NULL || yaml_tree_get(object->node, "locked") != NULL)
 		return;
 	*locked = is_locked(before);

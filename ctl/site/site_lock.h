@@ -1,6 +1,6 @@
 /* ctl/site/site_lock.h: a site file removes no lock unnoticed [P10]. Pure.
  *
- * `locked` is the one key whose absence does not mean its default. */
+ * `locked` and a profile's `erases` are the keys whose absence does not mean their default. */
 #ifndef CTL_SITE_SITE_LOCK_H
 #define CTL_SITE_SITE_LOCK_H
 
@@ -8,7 +8,7 @@
 #include "ctl/site/site_plan.h"
 
 /* Unless the file sets `locked` for the object, `after` keeps the lock of `before` (NULL: it is new),
- * and a host gets that of the host that had its machine. */
+ * and a host gets that of the host that had its machine. A profile keeps its declaration likewise. */
 void site_lock_keep(const struct site_object *object, const struct site_machines *machines,
 	const ProtobufCMessage *before, ProtobufCMessage *after);
 /* Adds a line to plan->risks for each lock that the plan removes or narrows. */

@@ -105,6 +105,7 @@ struct recipe {
 	const char *note, *obtain, *memory, *tried_text;
 	uint32_t memory_mib; /* `memory` as a number; 0 if it is absent or not a size */
 	enum recipe_tried tried;
+	bool is_harmless; /* erases: no */
 
 	/* A recipe of this name that takes precedence is invalid: its error. This one then still
 	 * recognises media, but must not be used in its place. */

@@ -17,8 +17,9 @@ struct recipe_job {
 	bool by_nfs;                  /* the recipe's nfs_args apply */
 	bool could_use_nfs;           /* they could, but the replaced profile used HTTP */
 	bool cluster_knows_memory;    /* its feature level has Profile.memory_mib */
-	bool cluster_knows_shim;      /* its feature level has Profile.shim */
-	bool cluster_knows_accepts;   /* the same for Profile.accepts */
+	bool cluster_knows_erases;
+	bool cluster_knows_shim;    /* its feature level has Profile.shim */
+	bool cluster_knows_accepts; /* the same for Profile.accepts */
 };
 
 /* Fills in `profile`, which has its name, image and chain. An exit code; the error is printed. */

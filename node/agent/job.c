@@ -35,6 +35,20 @@ static const char *text_of(const json_t *json, const char *key)
 	return text != NULL ? text : "";
 }
 
+/* Returns NULL for a job that this agent does not know. */
+static const struct profile_job *kind_of_job(const json_t *json)
+{
+	const char *name = text_of(json, AGENT_JOB_KEY);
+
+	if (name[0] == '\0')
+		return profile_job_get(text_of(json, "disk_image")[0] != '\0'
+					       ? PROFILE_JOB_WRITE_IMAGE
+					       : PROFILE_JOB_INSPECT);
+	const struct profile_job *kind = profile_job_named(name);
+
+	return kind != NULL && kind->progress != NULL ? kind : NULL;
+}
+
 void job_load(const char *directory, struct job *ret_job)
 {
 	char path[PATH_BYTES];
@@ -44,7 +58,8 @@ void job_load(const char *directory, struct job *ret_job)
 	snprintf(path, sizeof path, "%s/" AGENT_JOB, directory);
 	json_t *json = json_load_file(path, 0, &error);
 	char *nodes = mem_strdup(text_of(json, "nodes"));
-	*ret_job = (struct job){.directory = directory,
+	*ret_job = (struct job){.kind = kind_of_job(json),
+		.directory = directory,
 		.mac = text_of(json, "mac"),
 		.phone_home = strstr(text_of(json, "phone_home"), "phone-home/"),
 		.once = text_of(json, "once"),
@@ -61,6 +76,16 @@ void job_load(const char *directory, struct job *ret_job)
 	sha256_of(ret_job->mac, strlen(ret_job->mac), hash); /* spreads a rack over the nodes */
 	ret_job->node = hash[0] % ret_job->node_count;
 	curl_global_init(CURL_GLOBAL_DEFAULT);
+}
+
+void job_check(struct job *job)
+{
+	if (job->kind == NULL)
+		job_fail(job, AGENT_JOB
+			" names a job that this agent does not have: correct it, or renew "
+			"the agent with pxectl image add-agent");
+	if (job->kind->has_disk_image && job->disk_image[0] == '\0')
+		job_fail(job, AGENT_JOB " names no disk image for the job %s", job->kind->name);
 }
 
 void job_fini(struct job *job)
@@ -211,7 +236,7 @@ void job_log(struct job *job, const char *format, ...)
 	vsnprintf(text, sizeof text, format, args);
 	va_end(args);
 	printf("pxe-agent: %s\n", text);
-	report(job, job->disk_image[0] != '\0' ? "installing" : "inspecting", text, 0);
+	report(job, job->kind != NULL ? job->kind->progress : "", text, 0);
 }
 
 void job_fail(struct job *job, const char *format, ...)

@@ -4,6 +4,8 @@
 #ifndef NODE_AGENT_JOB_H
 #define NODE_AGENT_JOB_H
 
+#include "proto/rule/profile_job.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,12 +14,13 @@
 
 /* From AGENT_JOB. A text that is not given is "". */
 struct job {
+	const struct profile_job *kind;
 	const char *directory;  /* of the seed */
 	const char *mac;        /* of the card that booted */
 	const char *phone_home; /* path of reports */
 	const char *once;       /* number of the one-time boot */
-	const char *disk_image; /* "": the job is an inspection */
-	const char *disk;       /* proto/rule/disk_rule.h */
+	const char *disk_image;
+	const char *disk; /* proto/rule/disk_rule.h */
 	const char *lldp_wait;
 	const char *nodes[JOB_NODES_MAX]; /* base URLs */
 	size_t node_count;
@@ -27,6 +30,8 @@ struct job {
 };
 
 void job_load(const char *directory, struct job *ret_job);
+/* Fails unless this agent can do the job. The report needs the network. */
+void job_check(struct job *job);
 void job_fini(struct job *job);
 
 /* To the console, and to the boot log if a node answers. */

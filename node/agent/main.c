@@ -11,14 +11,26 @@
 /* What /init does next. After any other exit code, the error stays on the console. */
 enum { EXIT_REBOOT = 0, EXIT_USAGE = 2, EXIT_POWER_OFF = 3 };
 
+/* One for each job that has an agent. */
+static void (*const handlers[PROFILE_JOBS])(struct job *job) = {
+	[PROFILE_JOB_INSPECT] = inspect_machine,
+	[PROFILE_JOB_WRITE_IMAGE] = install_machine,
+};
+
 static void boot(struct job *job)
 {
 	network_start(job);
+	job_check(job);
 	job_log(job, "agent " PXE_VERSION " has started");
-	if (job->disk_image[0] != '\0')
-		install_machine(job);
-	else
-		inspect_machine(job);
+	handlers[job->kind->id](job);
+}
+
+static void write_image(struct job *job, const char *path)
+{
+	job_check(job);
+	if (job->kind->id != PROFILE_JOB_WRITE_IMAGE)
+		job_fail(job, "the job is %s, which writes no disk image", job->kind->name);
+	install_to(job, path);
 }
 
 static int print_choice(const char *rule)
@@ -50,7 +62,7 @@ int main(int argc, char **argv)
 	if (boots)
 		boot(&job);
 	else
-		install_to(&job, argv[3]);
+		write_image(&job, argv[3]);
 	/* As the machine's usual profile, the agent would start again after a reboot. */
 	int code = job.once[0] != '\0' ? EXIT_REBOOT : EXIT_POWER_OFF;
 	job_fini(&job);

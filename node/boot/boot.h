@@ -82,6 +82,7 @@ struct boot_source {
 		const Pxe__Once *once, char *ret_reason);
 	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
 	uint64_t self;              /* the member that serves; 0: not told */
+	uint32_t state_level;       /* see store/model/state_level.h; 0: the newest */
 	/* Optional: receives the error of a script or configuration that can only print that error. */
 	struct strbuf *problem;
 };

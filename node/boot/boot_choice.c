@@ -1,7 +1,7 @@
 #include "node/boot/boot_choice.h"
 
+#include "node/boot/boot_erases.h"
 #include "proto/base/array.h"
-#include "proto/rule/erasing.h"
 #include "proto/rule/menu.h"
 #include "proto/rule/nbp.h"
 #include "proto/wire/dhcp4_names.h"
@@ -157,8 +157,7 @@ static bool is_for_other_machine(const struct boot_source *source, const struct 
 	ProtobufCBinaryData mac = {client->mac_bytes, (uint8_t *)(uintptr_t)client->mac};
 
 	return !model_once_admits_mac(choice->once, choice->host, mac) &&
-	       erasing_is_offered(
-		       profile_of_once(source, choice->once), source->profile, source->ctx);
+	       boot_erases_is_offered(source, client, profile_of_once(source, choice->once));
 }
 
 /* The host's one-shot boot, if this boot gets it. */
@@ -285,10 +284,11 @@ static void check_uki(const struct boot_client *client, struct boot_choice *choi
 	}
 }
 
-static void check_erasure(const struct boot_client *client, struct boot_choice *choice)
+static void check_erasure(const struct boot_source *source, const struct boot_client *client,
+	struct boot_choice *choice)
 {
-	choice->erases = choice->profile != NULL && erasing_profile(choice->profile);
-	if (!choice->erases || !choice->bars_erasure || client->goes_on)
+	choice->erases = choice->profile != NULL && erases_for_certain(choice->profile);
+	if (client->goes_on || !boot_erases_is_barred(source, client, choice, choice->profile))
 		return;
 	if (!choice->is_locked && choice->bar[0] != '\0') {
 		snprintf(choice->problem, sizeof choice->problem, BOOT_BARRED "%s", choice->bar);
@@ -316,7 +316,7 @@ static bool recalls_withdrawn_boot(
 {
 	return once != NULL && once->may_run && withholds_answers(once) &&
 	       strcmp(client->last_profile, once->profile) == 0 &&
-	       erasing_is_offered(profile_of_once(source, once), source->profile, source->ctx);
+	       boot_erases_is_offered(source, client, profile_of_once(source, once));
 }
 
 static void choose_recalled(const struct boot_source *source, const struct boot_client *client,
@@ -357,7 +357,7 @@ static void choose_bar(const struct boot_source *source, const struct boot_clien
 		return;
 	choice->bars_erasure = true;
 	if (once == NULL || client->goes_on ||
-		!erasing_is_offered(profile_of_once(source, once), source->profile, source->ctx))
+		!boot_erases_is_offered(source, client, profile_of_once(source, once)))
 		return;
 	choice->is_once = choice->wants_claim = false;
 	snprintf(choice->problem, sizeof choice->problem, BOOT_BARRED "%s", choice->bar);
@@ -402,7 +402,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	choose_once_image(ret_choice);
 	choose_recalled(source, client, ret_choice);
 	check_uki(client, ret_choice);
-	check_erasure(client, ret_choice);
+	check_erasure(source, client, ret_choice);
 }
 
 static void choose_item(const struct boot_source *source, const struct boot_client *client,
@@ -419,7 +419,7 @@ static void choose_item(const struct boot_source *source, const struct boot_clie
 	choose_profile(source, choice);
 	check_once_profile(choice);
 	check_uki(client, choice);
-	check_erasure(client, choice);
+	check_erasure(source, client, choice);
 }
 
 bool boot_profile_has_menu(const Pxe__Profile *profile)

@@ -39,7 +39,7 @@ struct boot_choice {
 	const Pxe__Once *once;     /* the host's, whatever its state; NULL: none */
 	bool is_once;              /* the profile is that of the one-shot boot */
 	bool wants_claim;          /* the one-shot boot must be claimed before anything is given */
-	bool erases;               /* the profile erases a disk */
+	bool erases;               /* erases_for_certain() of the profile */
 	bool is_locked;            /* by the host or a group */
 	bool bars_erasure;         /* the machine gets no erasing profile now */
 	char bar[MODEL_BAR_BYTES]; /* "" or how its identifiers bar erasure */

@@ -1,12 +1,12 @@
 #include "node/boot/boot_config.h"
 
 #include "node/boot/boot_accept.h"
+#include "node/boot/boot_erases.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/erasing.h"
 #include "proto/wire/disk_map.h"
 
 #include <assert.h>
@@ -52,7 +52,7 @@ struct boot_script_work *boot_config_item(
 
 	if (profile == NULL ? !local : !can_start(profile, own))
 		return NULL;
-	if (profile != NULL && work->choice.bars_erasure && erasing_profile(profile))
+	if (boot_erases_is_barred(work->source, work->client, &work->choice, profile))
 		return NULL;
 	item = mem_dup(work, sizeof *work);
 	item->problem = NULL;

@@ -2,8 +2,8 @@
 
 #include "node/boot/boot_variable.h"
 #include "proto/rule/agent.h"
-#include "proto/rule/erasing.h"
 #include "proto/rule/hardware.h"
+#include "store/model/lookup/lookup_erases.h"
 
 #include <string.h>
 
@@ -59,11 +59,6 @@ static bool find_installer(const Pxe__Profile *profile, enum boot_disk_installer
 	return true;
 }
 
-static const Pxe__Profile *find_profile(void *model, const char *name)
-{
-	return model_profile(model, name);
-}
-
 /* ---- the host */
 
 /* An inventory that no operator requested may come from any machine, so it is not used. */
@@ -88,8 +83,7 @@ static void predict(const struct model *model, const Pxe__Host *host, const Pxe_
 	struct boot_disk_machine machine = {.host = host->name, .hardware = hardware};
 	enum boot_disk_installer installer;
 
-	if (profile == NULL || profile->local ||
-		!erasing_is_offered(profile, find_profile, (void *)(uintptr_t)model))
+	if (profile == NULL || profile->local || !model_may_erase(model, host, profile))
 		*ret = (struct boot_disk){.verdict = BOOT_DISK_NONE};
 	else if (profile->menu != NULL && profile->menu->n_items > 0)
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,

@@ -13,6 +13,9 @@ struct boot_inspector {
 		struct boot_grub_info *ret_info);
 	int (*read_iso)(void *ctx, const Pxe__ImageVersion *version, const char *path,
 		struct el_torito *ret_disc);
+	/* *ret_sign is erases_sign_in() of the file. May be NULL. */
+	int (*read_sign)(void *ctx, const Pxe__ImageVersion *version, const char *path,
+		const char **ret_sign);
 	void *ctx;
 };
 

@@ -4,6 +4,8 @@
 
 /* In the seed: a JSON object of strings. Keys are only ever added. */
 #define AGENT_JOB "agent.json"
+/* Its key that names the job (profile_job.h). Profiles from before 0.5.0 lack it. */
+#define AGENT_JOB_KEY "job"
 /* The line of that template which passes the disk rule. */
 #define AGENT_JOB_DISK " {{#vars.disk}}\"disk\": {{vars.disk|json}},{{/vars.disk}}\n"
 /* Fetched from a node: {{once}} while the one-time boot is in progress. */

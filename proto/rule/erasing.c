@@ -159,7 +159,7 @@ bool erasing_concerns(const Pxe__Command *command)
 	if (change.after == NULL)
 		return false;
 	if (change.kind == KIND(PROFILE))
-		return profile->menu != NULL || erasing_profile(profile);
+		return profile->menu != NULL || erases_of(profile, NULL).erases == ERASES(YES);
 	return change.kind == KIND(SUBNET) || change.kind == KIND(SETTINGS);
 }
 
@@ -201,6 +201,26 @@ static Pxe__ObjectList config_after(const struct check *check)
 	config.groups = objects_after(check, KIND(GROUP), &config.n_groups);
 	config.profiles = objects_after(check, KIND(PROFILE), &config.n_profiles);
 	return config;
+}
+
+Pxe__ObjectList erasing_config_after(
+	const Pxe__ObjectList *config, const Pxe__Command *const *commands, size_t count)
+{
+	struct check check = {.before = {.config = config}};
+
+	for (size_t i = 0; i < count; i++)
+		ARRAY_PUSH(check.change, check.change_count, change_of(commands[i]));
+	const Pxe__ObjectList after = config_after(&check);
+
+	free(check.change);
+	return after;
+}
+
+void erasing_config_fini(Pxe__ObjectList *after)
+{
+	free(after->subnets);
+	free(after->groups);
+	free(after->profiles);
 }
 
 /* ---- comparing */
@@ -375,9 +395,7 @@ void erasing_check(const Pxe__ObjectList *config, const Pxe__Command *const *com
 			compare_unchanged(&check, scope_kinds[k]);
 	}
 	report_finish(&check.report, "becomes", warn, ctx);
-	free(after.subnets);
-	free(after.groups);
-	free(after.profiles);
+	erasing_config_fini(&after);
 	free(check.after.entry);
 	free(check.before.entry);
 	free(check.change);

@@ -1,8 +1,7 @@
 /* proto/rule/erasing.h: finds erasing profiles that machines boot every time, instead of once. Pure,
  * but uses the heap.
  *
- * The model decides by erasing_profile(), erasing_is_offered() and erasing_asks_permit() [P10], so a
- * change of their results needs a feature level. The other functions only produce warnings.
+ * erases.h decides whether a profile erases. These functions only produce warnings.
  *
  * A profile is the usual profile of the cluster, a subnet, a group or a host if that scope names it,
  * for all architectures or for one, or names a menu that starts it without a key press. A scope
@@ -16,25 +15,12 @@
 #define PROTO_RULE_ERASING_H
 
 #include "proto/msg/admin.pb-c.h"
+#include "proto/rule/erases.h"
 
 #include <stdbool.h>
 
 /* One warning for each erasing profile: one line of at most 600 bytes, with the remedy. */
 typedef void erasing_warn(void *ctx, const char *text);
-
-/* Is it an answer file that partitions a disk? */
-bool erasing_partitions_disk(const Pxe__Template *template);
-/* Is it an installation (ends with a report), does it ask for a permit, or does it have an answer file
- * that partitions a disk? */
-bool erasing_profile(const Pxe__Profile *profile);
-/* Does the profile, or an item of its menu, erase? `profile` may be NULL, and find() may return NULL. */
-bool erasing_is_offered(const Pxe__Profile *profile,
-	const Pxe__Profile *(*find)(void *ctx, const char *name), void *ctx);
-
-/* Does its installer ask for a permit before it erases, as far as its texts show? */
-bool erasing_asks_permit(const Pxe__Profile *profile);
-/* Does its answer file let one_disk of install.sh choose the disk? */
-bool erasing_calls_one_disk(const Pxe__Profile *profile);
 
 /* Warns of the scopes that name an erasing profile now. */
 void erasing_list(const Pxe__ObjectList *config, erasing_warn *warn, void *ctx);
@@ -45,5 +31,30 @@ bool erasing_concerns(const Pxe__Command *command);
  * them writes a profile, `config` needs only the hosts that they change. */
 void erasing_check(const Pxe__ObjectList *config, const Pxe__Command *const *commands, size_t count,
 	erasing_warn *warn, void *ctx);
+
+/* ---- erasing_lock.c: locked machines still get a profile whose answer is "unknown" */
+
+#define ERASING_LOCK_TEXT_BYTES 360
+
+/* The warning with its remedy. `lock` is "host NAME" or "group NAME". */
+void erasing_lock_text(
+	const char *lock, const char *profile, char ret_text[ERASING_LOCK_TEXT_BYTES]);
+
+/* The host or group that the command writes, if it may be locked; else NULL. */
+const ProtobufCMessage *erasing_lock_scope(const Pxe__Command *command);
+/* Warns of the locked hosts and groups that the commands write, if they get such a usual profile.
+ * `config` needs only the hosts that the commands change. */
+void erasing_lock_check(const Pxe__ObjectList *config, const Pxe__Command *const *commands,
+	size_t count, erasing_warn *warn, void *ctx);
+
+/* Returns false if the profile is to be reported again for other scopes. */
+typedef bool erasing_uncovered(
+	void *ctx, const ProtobufCMessage *scope, const Pxe__Profile *profile);
+/* A search of the present. It borrows `config`, which needs no hosts. */
+struct erasing_locks *erasing_locks_new(const Pxe__ObjectList *config);
+void erasing_locks_free(struct erasing_locks *locks);
+/* If the host or group is locked, reports those of its usual profiles that were not reported yet. */
+void erasing_locks_add(struct erasing_locks *locks, const ProtobufCMessage *scope,
+	erasing_uncovered *report, void *ctx);
 
 #endif

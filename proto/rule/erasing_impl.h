@@ -31,6 +31,12 @@ struct erasing_uses {
 };
 
 struct erasing_view erasing_view_of(const Pxe__ObjectList *config);
+/* A view with an entry for every profile. */
+struct erasing_view erasing_view_of_all(const Pxe__ObjectList *config);
+/* The configuration after the commands, without hosts and in no order. It borrows the objects. */
+Pxe__ObjectList erasing_config_after(
+	const Pxe__ObjectList *config, const Pxe__Command *const *commands, size_t count);
+void erasing_config_fini(Pxe__ObjectList *after);
 /* Appends the erasing profiles that the scope names. */
 void erasing_add_own(
 	const struct erasing_view *view, const ProtobufCMessage *scope, struct erasing_uses *uses);

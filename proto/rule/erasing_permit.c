@@ -1,6 +1,6 @@
 /* Whether a profile's installer asks for a permit [P10]. The templates are searched, not executed. */
 #include "proto/base/array.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 
 #include <string.h>
 

@@ -13,41 +13,6 @@
 
 /* ---- profiles */
 
-bool erasing_partitions_disk(const Pxe__Template *template)
-{
-	/* Of preseed, kickstart, autoinstall, Proxmox, ESXi, AutoYaST and Windows Setup. */
-	static const char *const signs[] = {"partman/confirm", "clearpart",
-		"autoinstall:", "[disk-setup", "--overwritevmfs", "<partitioning",
-		"<WillWipeDisk>"};
-
-	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
-		if (strstr(template->text, signs[i]) != NULL)
-			return true;
-	return false;
-}
-
-bool erasing_profile(const Pxe__Profile *profile)
-{
-	for (size_t i = 0; i < profile->n_templates; i++)
-		if (erasing_partitions_disk(profile->templates[i]))
-			return true;
-	return profile->ends == PXE__ENDS__ENDS_REPORT || erasing_asks_permit(profile);
-}
-
-bool erasing_is_offered(const Pxe__Profile *profile,
-	const Pxe__Profile *(*find)(void *ctx, const char *name), void *ctx)
-{
-	if (profile == NULL)
-		return false;
-	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
-		const Pxe__Profile *item = find(ctx, profile->menu->items[i]->profile);
-
-		if (item != NULL && erasing_profile(item))
-			return true;
-	}
-	return erasing_profile(profile);
-}
-
 static int compare_entries(const void *a, const void *b)
 {
 	return strcmp(
@@ -75,21 +40,29 @@ static const Pxe__Profile *default_item(
 	return item != NULL ? item->profile : NULL;
 }
 
-struct erasing_view erasing_view_of(const Pxe__ObjectList *config)
+struct erasing_view erasing_view_of_all(const Pxe__ObjectList *config)
 {
 	struct erasing_view view = {.config = config};
-	struct erasing_entry *all = NULL;
-	size_t count = 0;
 
 	for (size_t i = 0; i < config->n_profiles; i++)
-		ARRAY_PUSH(all, count,
+		ARRAY_PUSH(view.entry, view.entry_count,
 			(struct erasing_entry){config->profiles[i]->name, config->profiles[i]});
-	ARRAY_SORT(all, count, compare_entries);
+	ARRAY_SORT(view.entry, view.entry_count, compare_entries);
+	return view;
+}
+
+struct erasing_view erasing_view_of(const Pxe__ObjectList *config)
+{
+	const struct erasing_view whole = erasing_view_of_all(config);
+	struct erasing_view view = {.config = config};
+	struct erasing_entry *all = whole.entry;
+	const size_t count = whole.entry_count;
+
 	for (size_t i = 0; i < count; i++) {
 		const Pxe__Profile *profile = all[i].profile;
 
 		for (unsigned depth = 0; depth < MENU_DEPTH_MAX && profile != NULL; depth++) {
-			if (erasing_profile(profile)) {
+			if (erases_of(profile, NULL).erases == ERASES(YES)) {
 				ARRAY_PUSH(view.entry, view.entry_count,
 					(struct erasing_entry){all[i].name, profile});
 				break;

@@ -151,6 +151,10 @@ static const struct field fields[] = {
 		.level = 3,
 		.help = "what ends a one-time boot: the system's first DHCP request (default), "
 			"the report of an installer, or the agent's inventory"},
+	{OF(PROFILE), "erases", "erases", "erases", FIELD_WORD, .value = "unknown|no|yes",
+		.level = 5,
+		.help = "whether it erases a disk without asking, so that locked hosts must not get "
+			"it; unknown (default): the cluster guesses"},
 	{OF(PROFILE), "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
 		.preset = DEFAULT_TIME_LIMIT_H * 3600,
@@ -500,6 +504,8 @@ int field_word_number(const struct field *field, const char *word)
 {
 	char known[FIELD_WORD_BYTES];
 
+	/* Programs that rewrite YAML turn yes and no into these. */
+	word = strcmp(word, "true") == 0 ? "yes" : strcmp(word, "false") == 0 ? "no" : word;
 	for (int i = 0; field_word(field, i, known)[0] != '\0'; i++)
 		if (strcmp(known, word) == 0)
 			return i;

@@ -1,13 +1,14 @@
 #include "proto/rule/menu_builtin.h"
 
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 
 #include <stdio.h>
 
 char *menu_builtin_label(const Pxe__Profile *profile, char ret_label[MENU_BUILTIN_LABEL_BYTES])
 {
-	const bool installs = profile->ends == PXE__ENDS__ENDS_REPORT;
-	const bool has_answers = profile->n_templates > 0;
+	const Pxe__Erases erases = erases_of(profile, NULL).erases;
+	const bool installs = erases == ERASES(YES);
+	const bool has_answers = erases == ERASES(UNKNOWN) && profile->n_templates > 0;
 
 	/* Boot loaders cut long lines off, so the warning precedes a title. */
 	if (profile->title[0] != '\0')
@@ -26,5 +27,5 @@ char *menu_builtin_label(const Pxe__Profile *profile, char ret_label[MENU_BUILTI
 
 bool menu_builtin_may_preselect(const Pxe__Profile *profile)
 {
-	return !erasing_profile(profile) && profile->menu == NULL;
+	return !erases_for_certain(profile) && profile->menu == NULL;
 }

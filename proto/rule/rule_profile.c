@@ -3,6 +3,7 @@
 
 #include "proto/rule/agent.h"
 #include "proto/rule/args.h"
+#include "proto/rule/erases.h"
 #include "proto/rule/field.h"
 #include "proto/rule/nbp.h"
 #include "proto/template/template.h"
@@ -266,6 +267,20 @@ static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, con
 		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
 }
 
+static void rule_profile_erases(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	if (rule->level != 0 && rule->level < ERASES_LEVEL)
+		return;
+	if ((unsigned)profile->erases > ERASES(YES))
+		rule_refuse(rule_at(rule, "erases", 0),
+			"%s has an unknown value for 'erases': use yes, no or unknown", what);
+	if (profile->erases == ERASES(NO) && erasing_asks_permit(profile))
+		rule_refuse(rule_at(rule, "erases", 0),
+			"%s %s, so 'erases' cannot be no. To erase a locked host, unlock it", what,
+			profile->disk_image[0] != '\0' ? "writes a disk image"
+						       : "asks for a permit to erase a disk");
+}
+
 static void rule_profile_chain(struct rule *rule, const Pxe__Profile *profile, const char *what)
 {
 	if (profile->chain >= PXE__CHAIN__CHAIN_DEFAULT &&
@@ -296,6 +311,7 @@ bool rule_profile(struct rule *rule, const void *object)
 	rule_profile_chain(rule, profile, what);
 	rule_profile_trust(rule, profile);
 	rule_profile_end(rule, profile, what);
+	rule_profile_erases(rule, profile, what);
 	if (rule->level == 0 || rule->level >= RULE_LEVEL_MENU)
 		rule_text(
 			rule_at(rule, "title", 0), "title", profile->title, RULE_TITLE_MAX, false);

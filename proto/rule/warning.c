@@ -42,6 +42,7 @@ static const struct {
 	[WARNING_DISARMED] = {"disarmed", "warning"},
 	[WARNING_SERIAL] = {"serial", "warning"},
 	[WARNING_MEMORY_SHORT] = {"memory_short", "warning"},
+	[WARNING_LOCK_UNCOVERED] = {"lock_uncovered", "warning"},
 };
 
 const char *warning_kind_name(enum warning_kind kind)

@@ -188,6 +188,25 @@ def test_only_an_armed_boot_writes(lab, node, client, disk):
     assert "profile gpt" in node.pxectl("image", "remove", "gpt-disk", check=False).stderr and node.json("image", "show", "gpt-disk")
 
 
+def test_the_agent_does_only_the_job_that_it_is_told(node, client, disk):
+    seed = arm(node, client)
+    job = json.loads((seed / "agent.json").read_text())
+    assert job.pop("job") == "write-image" and node.json("profile", "show", "gpt")["erases"] == "ERASES_YES"
+    for name in ("inspect", "wipe"):
+        (seed / "agent.json").write_text(json.dumps(job | {"job": name}))
+        code, output = outcome(start_agent(client, seed, disk))
+        assert code == 1 and "job" in output and disk.read_bytes().count(OLD[0]) == len(OLD), output
+
+
+def test_the_instructions_of_an_earlier_release_name_no_job(node, client, disk):
+    seed = arm(node, client)
+    job = json.loads((seed / "agent.json").read_text())
+    del job["job"]
+    (seed / "agent.json").write_text(json.dumps(job))
+    code, output = outcome(start_agent(client, seed, disk))
+    assert code == 0 and result(node, client)[0] == 0, output
+
+
 def test_a_lock_stops_an_agent_that_has_started_and_is_no_failure(node, client, disk):
     seed = arm(node, client)
     node.pxectl("host", "set", client.name, "--locked", "yes")

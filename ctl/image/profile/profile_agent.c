@@ -1,24 +1,26 @@
 #include "ctl/image/profile/profile_agent.h"
 
+#include "ctl/client/client.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/system/recipe_profile.h"
+#include "proto/base/mem.h"
 #include "proto/rule/agent.h"
+#include "proto/rule/erases.h"
+#include "proto/rule/profile_job.h"
 #include "proto/rule/warning.h"
 #include "proto/wire/disk_map.h"
 
 #include <string.h>
 
-#define JOB_BEGIN                                                                                  \
-	"{\"mac\": \"{{mac}}\", \"nodes\": \"{{base_urls}}\",\n"                                   \
-	" \"phone_home\": \"{{phone_home}}\",\n"
-
-static const char inspection_job[] =
-	JOB_BEGIN " {{#vars.lldp_wait}}\"lldp_wait\": {{vars.lldp_wait|json}},{{/vars.lldp_wait}}\n"
-		  " \"once\": \"{{#once}}{{once}}{{/once}}\"}\n";
-
-static const char disk_job[] =
-	JOB_BEGIN AGENT_JOB_DISK " \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"}\n";
+/* The members of AGENT_JOB that only one job has. */
+static const char *const job_members[PROFILE_JOBS] = {
+	[PROFILE_JOB_INSPECT] =
+		" {{#vars.lldp_wait}}\"lldp_wait\": {{vars.lldp_wait|json}},{{/vars.lldp_wait}}\n"
+		" \"once\": \"{{#once}}{{once}}{{/once}}\"",
+	[PROFILE_JOB_WRITE_IMAGE] =
+		AGENT_JOB_DISK " \"disk_image\": \"{{disk_image}}\", \"once\": \"{{once}}\"",
+};
 
 static const char meta_data[] = "instance-id: {{mac_dash}}-{{once}}\n"
 				"local-hostname: {{hostname|json}}\n"
@@ -104,6 +106,18 @@ static void add_template(Pxe__Profile *profile, const char *name, const char *te
 	edit_append_message(&profile->templates, &profile->n_templates, template);
 }
 
+static void add_job(Pxe__Profile *profile)
+{
+	const struct profile_job *job = profile_job_of(profile);
+	char *text = mem_printf("{\"" AGENT_JOB_KEY "\": \"%s\", \"mac\": \"{{mac}}\", "
+				"\"nodes\": \"{{base_urls}}\",\n"
+				" \"phone_home\": \"{{phone_home}}\",\n%s}\n",
+		job->name, job_members[job->id]);
+
+	add_template(profile, AGENT_JOB, text);
+	free(text);
+}
+
 static void list_seed(Pxe__Profile *profile)
 {
 	static const char *const names[] = {AGENT_JOB, AGENT_CLOUD_FILES};
@@ -138,11 +152,22 @@ static void remove_byte_order_mark(Pxe__Profile *profile)
 
 static void add_disk_templates(Pxe__Profile *profile)
 {
-	add_template(profile, AGENT_JOB, disk_job);
+	add_job(profile);
 	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
 	add_template(profile, "meta-data", meta_data);
 	add_template(profile, "user-data", AGENT_EMPTY_USER_DATA);
 	add_template(profile, "network-config", network_config);
+}
+
+/* A cluster that is still being upgraded cannot store it, and concludes the same from the job. */
+static int declare_erasing(struct ctl *ctl, Pxe__Profile *profile)
+{
+	const Pxe__ObjectList *settings;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
+
+	if (result == CTL_OK && settings->level >= ERASES_LEVEL)
+		profile->erases = ERASES(YES);
+	return result;
 }
 
 int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
@@ -166,9 +191,16 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 		remove_byte_order_mark(profile);
 		add_disk_templates(profile);
 	} else {
-		add_template(profile, AGENT_JOB, inspection_job);
+		add_job(profile);
 	}
 	list_seed(profile);
+	int result = writes_disk && command_text(in, "disk-image") != NULL &&
+				     command_text(in, "erases") == NULL
+			     ? declare_erasing(ctl, profile)
+			     : CTL_OK;
+
+	if (result != CTL_OK)
+		return result;
 	return profile->kernel[0] == '\0' || command_text(in, "image") != NULL ||
 			       command_text(in, "disk-image") != NULL
 		       ? use_images(ctl, profile)

@@ -11,6 +11,7 @@ args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_http_srv=@{url
 # archiso always copies its root file system into memory. By HTTP it first downloads it there too.
 nfs_args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_nfs_srv=@{export} checksum=y"
 memory: 2G
+erases: no
 tried: not
 tried_text: "A stand-in for archiso's hooks, with klibc's nfsmount, loaded a file of real size at the stated memory. Arch Linux did not run."
 sources:

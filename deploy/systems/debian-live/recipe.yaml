@@ -7,6 +7,7 @@ shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 # live-boot uses DHCP by default, and takes any ip= argument for a static configuration.
 args: "boot=live components BOOTIF=01-{{mac_dash}} fetch=@{url}/live/filesystem.squashfs"
 memory: 3G
+erases: no
 tried: start
 tried_text: "Debian 12 with live-boot, in this medium's layout, started in QEMU with these arguments. No released ISO ran."
 sources:

@@ -12,6 +12,7 @@ args: >-
   rd.live.overlay.overlayfs=1
 note: This starts a live session. For an unattended installation, push the DVD or the netinst ISO.
 memory: 4G
+erases: no
 tried: start
 tried_text: "Debian 12 with dracut, in this medium's layout, started in QEMU with these arguments. Fedora did not run."
 sources:

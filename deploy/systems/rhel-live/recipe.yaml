@@ -11,6 +11,7 @@ args: >-
   rd.live.overlay.overlayfs=1
 note: This starts a live session. For an unattended installation, push the DVD or the netinst ISO.
 memory: 4G
+erases: no
 tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."
 sources:

@@ -12,6 +12,7 @@ args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=sysresccd archiso_http_srv=
 # archiso always copies its root file system into memory. By HTTP it first downloads it there too.
 nfs_args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=sysresccd archiso_nfs_srv=@{export} checksum=y"
 memory: 2G
+erases: no
 tried: not
 tried_text: "Only recognition and URLs were tested, with placeholder files."
 sources:

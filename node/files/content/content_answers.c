@@ -6,8 +6,8 @@
 #include "node/files/content/content_answers.h"
 
 #include "node/boot/boot_accept.h"
+#include "node/boot/boot_erases.h"
 #include "proto/base/mem.h"
-#include "proto/rule/erasing.h"
 
 #include <string.h>
 
@@ -18,13 +18,25 @@ static bool has_ended(const struct boot_choice *choice)
 	       !boot_once_is_open(choice->once);
 }
 
+/* A guess withholds answers only from a barred machine: an installed system may read them again. */
+static bool is_barred(const struct content_boot *boot, const Pxe__Template *template)
+{
+	const struct boot_choice *choice = &boot->choice;
+
+	if ((choice->is_locked || choice->bar[0] != '\0') &&
+		state_level_is(boot->state->model, STATE_LEVEL_ERASES))
+		return erases_is_answer_file(choice->profile, template) &&
+		       boot_erases_is_barred(&boot->source, &boot->client, choice, choice->profile);
+	return (choice->is_locked || has_ended(choice)) && erases_partitions_disk(template) &&
+	       erases_for_certain(choice->profile);
+}
+
 static bool withhold_erasure(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if (!(choice->is_locked || choice->bar[0] != '\0' || has_ended(choice)) ||
-		!erasing_partitions_disk(template) || erasing_asks_permit(choice->profile))
+	if (!is_barred(boot, template) || erasing_asks_permit(choice->profile))
 		return false;
 	content_boot_refuse(boot,
 		choice->bar[0] != '\0' ? choice->bar

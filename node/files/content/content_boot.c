@@ -8,7 +8,7 @@
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/lookup/lookup_interface.h"
@@ -401,13 +401,14 @@ void content_boot_fail(
 
 static bool find_erasing(void *is_found, const void *profile)
 {
-	*(bool *)is_found = erasing_profile(profile);
+	*(bool *)is_found = erases_for_certain(profile);
 	return !*(bool *)is_found;
 }
 
 bool content_boot_erases(const struct content_boot *boot)
 {
 	const struct boot_choice *choice = &boot->choice;
+	const Pxe__PxeMenu *menu = choice->profile != NULL ? choice->profile->menu : NULL;
 	bool is_found = false;
 
 	if (choice->is_once || choice->bars_erasure ||
@@ -418,8 +419,13 @@ bool content_boot_erases(const struct content_boot *boot)
 	if (choice->builtin == BOOT_BUILTIN_MENU)
 		model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_PROFILE, find_erasing,
 			&is_found);
-	return is_found ||
-	       erasing_is_offered(choice->profile, boot->source.profile, boot->source.ctx);
+	for (size_t i = 0; !is_found && menu != NULL && i < menu->n_items; i++) {
+		const Pxe__Profile *item =
+			model_profile(boot->state->model, menu->items[i]->profile);
+
+		is_found = item != NULL && erases_for_certain(item);
+	}
+	return is_found || choice->erases;
 }
 
 /* Even a repeated request needs the log: this node's state may be out of date [P10], and the log

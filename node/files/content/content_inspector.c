@@ -5,6 +5,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
+#include "proto/rule/erases.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -18,11 +19,12 @@
 /* An ISO is too large to verify here. A result from a corrupt copy must not outlast its repair. */
 #define INSPECTOR_ISO_MS (10u * 60 * 1000)
 
-enum inspector_kind { INSPECTOR_GRUB, INSPECTOR_ISO };
+enum inspector_kind { INSPECTOR_GRUB, INSPECTOR_ISO, INSPECTOR_SIGN };
 
 union inspector_info {
 	struct boot_grub_info grub;
 	struct el_torito disc;
+	const char *sign;
 };
 
 struct inspector_entry {
@@ -81,34 +83,65 @@ static void cache_add(struct content_inspector *inspector, const uint8_t digest[
 	pthread_mutex_unlock(&inspector->lock);
 }
 
+/* Returns 0 and the verified content with a final NUL, on the heap, or a negative errno. */
+static int read_whole(struct blob_store *blobs, const struct manifest_file *file, char **ret_data)
+{
+	uint8_t sha256[32];
+	uint64_t bytes;
+	const int fd = blob_open(blobs, file->sha256, &bytes);
+
+	if (fd < 0)
+		return fd;
+	char *data = mem_alloc((size_t)file->bytes + 1);
+	int err = bytes == file->bytes ? file_read_at(fd, 0, data, (size_t)bytes) : -EIO;
+
+	close(fd);
+	if (err == 0) {
+		sha256_of(data, (size_t)bytes, sha256);
+		err = memcmp(sha256, file->sha256, sizeof sha256) == 0 ? 0 : -EIO;
+	}
+	if (err != 0) {
+		blob_suspect(blobs, file->sha256);
+		free(data);
+		return err;
+	}
+	data[bytes] = '\0';
+	*ret_data = data;
+	return 0;
+}
+
 /* 1, or a negative errno. */
 static int read_program(
 	struct blob_store *blobs, const struct manifest_file *file, struct boot_grub_info *ret_info)
 {
-	uint8_t sha256[32];
-	uint64_t bytes;
-	char *program;
-	int fd, err;
+	char *program = NULL;
 
 	if (file->bytes == 0 || file->bytes > INSPECTOR_PROGRAM_MAX) {
 		*ret_info = (struct boot_grub_info){0};
 		return 1;
 	}
-	fd = blob_open(blobs, file->sha256, &bytes);
-	if (fd < 0)
-		return fd;
-	program = mem_alloc((size_t)file->bytes);
-	err = bytes == file->bytes ? file_read_at(fd, 0, program, (size_t)bytes) : -EIO;
-	if (err == 0) {
-		sha256_of(program, (size_t)bytes, sha256);
-		err = memcmp(sha256, file->sha256, sizeof sha256) == 0 ? 0 : -EIO;
-	}
+	const int err = read_whole(blobs, file, &program);
+
 	if (err == 0)
-		*ret_info = boot_grub_info_of(program, (size_t)bytes);
-	else
-		blob_suspect(blobs, file->sha256);
+		*ret_info = boot_grub_info_of(program, (size_t)file->bytes);
 	free(program);
-	close(fd);
+	return err == 0 ? 1 : err;
+}
+
+/* 1, or a negative errno. A file with a NUL is not a text. */
+static int read_answers(
+	struct blob_store *blobs, const struct manifest_file *file, const char **ret_sign)
+{
+	char *text = NULL;
+
+	*ret_sign = NULL;
+	if (file->bytes == 0 || file->bytes > ERASES_FILE_MAX)
+		return 1;
+	const int err = read_whole(blobs, file, &text);
+
+	if (text != NULL && strlen(text) == file->bytes)
+		*ret_sign = erases_sign_in(text);
+	free(text);
 	return err == 0 ? 1 : err;
 }
 
@@ -156,6 +189,8 @@ static int inspect(struct content_inspector *inspector, const Pxe__ImageVersion 
 	if (found == 1)
 		found = kind == INSPECTOR_GRUB
 				? read_program(inspector->blobs, &file, &ret_info->grub)
+			: kind == INSPECTOR_SIGN
+				? read_answers(inspector->blobs, &file, &ret_info->sign)
 				: read_catalogue(inspector->blobs, &file, &ret_info->disc);
 	if (found >= 0)
 		cache_add(inspector, version->digest.data, path, kind, found, *ret_info);
@@ -184,11 +219,22 @@ static int read_iso(
 	return found;
 }
 
+static int read_sign(
+	void *ctx, const Pxe__ImageVersion *version, const char *path, const char **ret_sign)
+{
+	union inspector_info info;
+	int found = inspect(ctx, version, path, INSPECTOR_SIGN, &info);
+
+	if (found == 1)
+		*ret_sign = info.sign;
+	return found;
+}
+
 struct boot_inspector *content_inspector_new(struct blob_store *blobs)
 {
 	struct content_inspector *inspector = mem_calloc(1, sizeof *inspector);
 
-	inspector->reader = (struct boot_inspector){read_grub, read_iso, inspector};
+	inspector->reader = (struct boot_inspector){read_grub, read_iso, read_sign, inspector};
 	inspector->blobs = blobs;
 	pthread_mutex_init(&inspector->lock, NULL);
 	return &inspector->reader;

@@ -4,6 +4,7 @@
 #include "node/manage/api/api_form.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/finding/health.h"
 #include "proto/msg/msg_copy.h"
@@ -188,9 +189,19 @@ static void put_changes(FILE *out, const Pxe__ObjectList *list)
 	fputc(']', out);
 }
 
+static void add_effects(struct strbuf *effects, const Pxe__ObjectList *list)
+{
+	for (size_t i = 0; i < list->n_effects; i++) {
+		char *text = mem_check(msg_json(&list->effects[i]->base, false));
+
+		strbuf_item(effects, ", ", "%s", text);
+		free(text);
+	}
+}
+
 /* The objects of one part, and of the last one what stands behind them. False: it is malformed. */
-static bool put_part(
-	FILE *out, const struct api_part *part, const struct kind *kind, bool is_form, size_t *put)
+static bool put_part(FILE *out, const struct api_part *part, const struct kind *kind, bool is_form,
+	size_t *put, struct strbuf *effects)
 {
 	Pxe__ObjectList *list = pxe__object_list__unpack(NULL, part->body_bytes, part->body);
 	ProtobufCMessage *const *objects;
@@ -209,6 +220,7 @@ static bool put_part(
 			msg_json_put(out, objects[i]);
 		}
 	}
+	add_effects(effects, list);
 	if (!part->more) {
 		fprintf(out,
 			"], \"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
@@ -217,6 +229,9 @@ static bool put_part(
 			list->now_ms);
 		if (list->cursor[0] != '\0')
 			put_changes(out, list);
+		if (kind->id == KIND(PROFILE))
+			fprintf(out, ", \"effects\": [%s]",
+				effects->text != NULL ? effects->text : "");
 		fputc('}', out);
 	}
 	pxe__object_list__free_unpacked(list, NULL);
@@ -231,13 +246,15 @@ static char *list_json(const struct api_replies *replies, const struct kind *kin
 	size_t bytes, at = 0, put = 0;
 	FILE *out = open_memstream(&body, &bytes);
 	struct api_part part;
+	struct strbuf effects = {0};
 	bool is_whole = true;
 
 	if (out == NULL)
 		return NULL;
 	fprintf(out, "{\"%s\": [", kind_plural(kind));
 	while (is_whole && api_replies_next(replies, &at, &part))
-		is_whole = put_part(out, &part, kind, is_form, &put) && ferror(out) == 0;
+		is_whole = put_part(out, &part, kind, is_form, &put, &effects) && ferror(out) == 0;
+	free(effects.text);
 	if (fclose(out) == 0 && is_whole)
 		return body;
 	free(body);

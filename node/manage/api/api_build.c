@@ -137,8 +137,10 @@ Pxe__AdminRequest *api_build_request(const struct api_route *route, ProtobufCMes
 			abort(); /* the table is wrong */
 		json_decref(fixed);
 	}
-	if (route->asks == PXE__ADMIN_REQUEST__BODY_LIST)
+	if (route->asks == PXE__ADMIN_REQUEST__BODY_LIST) {
 		request->list->kind = route->kind;
+		request->list->effects = route->kind == PXE__OBJECT_KIND__OBJECT_PROFILE;
+	}
 	return request;
 }
 

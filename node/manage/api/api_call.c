@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json_read.h"
+#include "proto/rule/erases.h"
 #include "proto/rule/field.h"
 #include "store/model/state_level.h"
 
@@ -174,11 +175,30 @@ static bool take_body(struct api_call *call, ProtobufCMessage *object)
 			     : api_build_body(object, call->body, &call->answer);
 }
 
+static bool lacks_erases(const struct api_call *call, const ProtobufCMessage *object)
+{
+	return object->descriptor == &pxe__profile__descriptor &&
+	       json_object_get(call->body, "erases") == NULL;
+}
+
+static bool take_change(struct api_call *call, ProtobufCMessage *object)
+{
+	Pxe__Profile *old = lacks_erases(call, object) ? msg_copy(object) : NULL;
+	Pxe__Profile *profile = (void *)object;
+	const bool is_taken = take_body(call, object);
+
+	if (old != NULL) {
+		profile->erases = erases_carried_over(old, profile);
+		pxe__profile__free_unpacked(old, NULL);
+	}
+	return is_taken;
+}
+
 /* object: what is there, or empty; it becomes the request's. */
 static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 	Pxe__Precondition precondition, uint64_t if_revision)
 {
-	if (!take_body(call, object) || !api_build_judge(object, &call->answer)) {
+	if (!take_change(call, object) || !api_build_judge(object, &call->answer)) {
 		protobuf_c_message_free_unpacked(object, NULL);
 		return API_NEXT_ANSWER;
 	}
@@ -188,6 +208,8 @@ static enum api_next put(struct api_call *call, ProtobufCMessage *object,
 	if (call->route->what == API_REPLACE && field_at(object, "locked", NULL) != NULL &&
 		json_object_get(call->body, "locked") == NULL)
 		request->change->command->put->level = STATE_LEVEL_PERMITS - 1;
+	if (call->route->what == API_REPLACE && lacks_erases(call, object))
+		request->change->command->put->level = STATE_LEVEL_ERASES - 1;
 	return ask(call, request, CALL_CHANGE);
 }
 

@@ -26,6 +26,8 @@ static json_t *stored_form(
 
 	if (field->type == FIELD_TOGGLE && json_is_boolean(value))
 		return enum_name(member, (int)(json_is_true(value) ? field->max : field->min));
+	if (field->type == FIELD_WORD && json_is_boolean(value))
+		text = json_is_true(value) ? "yes" : "no";
 	if (text == NULL)
 		return NULL;
 	if (field->type == FIELD_WORD)

@@ -131,6 +131,9 @@ static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 			"the node has no quorum: this is its copy, as of as_of_ms"));
 	json_object_set_new(fields, "as_of_ms", json_pack("{s:s}", "type", "integer"));
 	json_object_set_new(fields, "now_ms", json_pack("{s:s}", "type", "integer"));
+	if (kind->id == KIND(PROFILE))
+		json_object_set_new(fields, "effects",
+			list_schema(schema_of(&pxe__profile_effect__descriptor, schemas)));
 	if (!recent_covers(record_kind_of_object(kind->id)))
 		return schema;
 	json_object_set_new(fields, "cursor",
@@ -265,6 +268,10 @@ static bool applies_to(const struct api_route *route, const char *parameter)
 		return true;
 	if (strcmp(parameter, "cursor") == 0)
 		return recent_covers(record_kind_of_object(route->kind));
+	if (strcmp(parameter, "effects") == 0)
+		return route->kind == KIND(PROFILE);
+	if (strcmp(parameter, "locks_profile") == 0)
+		return false;
 	if (strcmp(parameter, "group") == 0)
 		return route->kind == KIND(HOST);
 	return kind_of(route->kind)->columns != NULL ||

@@ -1,8 +1,10 @@
 /* Actions on many hosts: reinstalling, power, changes and removal. A question acts on exactly the hosts that it lists. */
 
-/** An installer that reports its result, or any profile with answer files.
- * @param {string} name */
-const mayErase = (name) => seen.profiles.some((profile) => profile.name === name && (profile.ends === "report" || profile.templates));
+/** The node's answer. It is undefined for a built-in profile.
+ * @param {string} name @returns {string | undefined} */
+const erasesOf = (name) => seen.effects.find((effect) => effect.profile === name)?.erases;
+/** @param {string} name */
+const mayErase = (name) => erasesOf(name) === "ERASES_YES";
 
 /** For profiles that are booted every time.
  * @param {string[]} profiles */
@@ -34,8 +36,11 @@ function drawInheritedDisks(profile, settings) {
 
 /** @param {Values[]} hosts @param {string} profile @param {Values} settings */
 function drawErasure(hosts, profile, settings) {
-	if (!mayErase(profile))
-		return [profile && h("p.soft", {}, `${profile} has no answer file here. Whether it erases a disk depends on the system that it boots.`), drawTargets(hosts)];
+	const isUnknown = erasesOf(profile) === "ERASES_UNKNOWN", locked = hosts.filter(lockOf);
+	if (!mayErase(profile)) {
+		return [isUnknown && h("p.soft", {}, `The cluster cannot tell whether ${profile} erases a disk. Declare that in the profile's field Erases.`),
+			isUnknown && locked.length > 0 && h("p.caution", {}, `The lock of ${hostWords(locked)} does not cover this profile.`), drawTargets(hosts)];
+	}
 	return [h("p.caution", {}, "The installation erases a disk of each of these machines. The shipped recipes use the disk that the variable disk names, or else the only one."),
 		drawTargets(hosts, (host) => (diskOf(host) ? `disk=${diskOf(host)}` : "inherited disk")), !hosts.every(diskOf) && drawInheritedDisks(profile, settings)];
 }
@@ -43,7 +48,7 @@ function drawErasure(hosts, profile, settings) {
 /** A profile that reports its result is booted by a rollout, and any other on all hosts at once.
  * @param {Values[]} hosts @param {Values} values at first @returns {Promise<Question>} */
 async function reinstallQuestion(hosts, values = {canaries: hosts.length > 1 ? "1" : ""}) {
-	const [settings] = await Promise.all([ask("/settings"), readObjects()]);
+	const [settings] = await Promise.all([ask("/settings"), readObjects(), readEffects()]);
 	const manual = hosts.filter((host) => !host.bmc);
 	/** @type {Field[]} */
 	const fields = [{name: "profile", shape: "text", required: true, options: profileOptions("choose…")},

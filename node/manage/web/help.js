@@ -89,6 +89,7 @@ const FORM_HELP = {
 	"shim": ["The path of the distribution's shim in the image. It verifies the kernel under Secure Boot.", "EFI/BOOT/BOOTX64.EFI"],
 	"uki": ["The kernel is a unified kernel image, which takes no arguments or initrd."],
 	"ends": ["What ends a one-time boot: the system's request for an address, an installer's report, or the agent's inventory."],
+	"erases": ["Whether it erases a disk without asking, so that locked hosts must not get it. If unknown, the cluster guesses."],
 	"time_limit": ["An installation that ends with a report fails if a try takes longer.", "90m"],
 	"memory_mib": ["The least memory that the system needs, in MiB. Large files that it loads into memory raise the need.", "4096"],
 	"accepts": ["The values of a variable that the system can use: a shell pattern, a space, and a description. A host with another value cannot be armed.", ["iso_url", "*.iso a URL that ends in .iso"]],

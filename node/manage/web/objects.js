@@ -24,12 +24,19 @@ function valueText(value) {
 	return (Array.isArray(value) ? value.map(valueText) : Object.entries(value).map(([name, item]) => `${name}=${valueText(item)}`)).join(", ");
 }
 
+/** A menu's answer depends on its items, so all answers are read together. */
+async function readEffects() {
+	seen.effects = (await ask("/profiles?brief=true")).effects || [];
+}
+
 async function readObjects() {
 	if (seen.kinds.length === 0)
 		seen.kinds = (await ask("/fields")).kinds.map((/** @type {Kind} */ kind) => ({...kind, fields: describedFields(kind.noun, kind.fields)}));
 	for (const {plural} of seen.kinds.filter((kind) => kind.plural !== "hosts"))
 		seen.objects[plural] = await readList(`/${plural}?view=form`, plural);
 	seen.settings = await ask("/settings");
+	if (seen.profiles !== seen.objects.profiles)
+		await readEffects();
 	seen.profiles = seen.objects.profiles;
 	draw();
 }

@@ -8,6 +8,7 @@ const OUTCOME_LEVEL = {failed: "bad", unknown: "bad", not_started: "warn", runni
  * @type {Record<string, string>} */
 const PAGE_REMEDIES = {
 	erasing_profile: "To install once, set the profile to local, then select the hosts under Machines and choose Reinstall.",
+	lock_uncovered: "Open the profile, and set Erases to yes or no.",
 	file_missing: "Open the profile, and choose one of the image's files.",
 	image_missing: "Add the image under Images, or choose another one in the profile.",
 	iso_limits: "For a distribution's installer or live system, upload its ISO under Images and choose Make a profile.",

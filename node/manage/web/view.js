@@ -5,6 +5,7 @@ const seen = {
 	status: null, statusAt: 0, ahead: 0, /* of the cluster's clock before this one's, ms */
 	boots: new Map(), /* "MAC started" -> boot */
 	machines: null, images: null, versions: [], profiles: [], once: [], lockedGroups: [], byMac: new Map(), heard: new Map(), /* MAC -> newest event of a boot */
+	effects: [], /* what each profile does, as the node concludes */
 	bootsRead: false, hosts: [], minutes: [],
 	kinds: [], objects: {}, /* plural -> objects as forms have them; all kinds but hosts */
 	tab: "overview", group: "",

@@ -9,6 +9,7 @@
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/nbp.h"
+#include "proto/rule/profile_job.h"
 #include "proto/rule/rule.h"
 
 #include <assert.h>
@@ -137,7 +138,7 @@ static enum timeline_ahead ahead_of(const struct timeline_service *service, cons
 	profile = model_profile(replica_model(service->config.replica), event->profile);
 	if (profile != NULL ? profile->local : strcmp(event->profile, "local") == 0)
 		return is_told(event) ? TIMELINE_TO_DISK : TIMELINE_SETTLED;
-	if (profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT)
+	if (profile_job_of(profile)->installs)
 		return TIMELINE_INSTALLS;
 	if (profile != NULL &&
 		(leaves_cluster(profile, event, answer) || is_self_contained(profile, event)))

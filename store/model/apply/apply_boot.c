@@ -8,6 +8,7 @@
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/nbp.h"
+#include "proto/rule/profile_job.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/lookup/lookup_serial.h"
@@ -26,7 +27,7 @@
 
 bool once_installs(const struct model *model, const Pxe__Profile *profile)
 {
-	return profile != NULL && profile->ends == PXE__ENDS__ENDS_REPORT &&
+	return profile_job_of(profile)->installs &&
 	       state_level_is(model, STATE_LEVEL_INSTALLATIONS);
 }
 
@@ -139,7 +140,7 @@ static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
 static Pxe__Verdict boot_check_erasure(
 	struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
 {
-	if (!once_has_permits(a) || !model_may_erase(a->model, profile))
+	if (!once_has_permits(a) || !model_may_erase(a->model, host, profile))
 		return OK;
 	if (once_check_lock(a, host, (ProtobufCBinaryData){0, NULL}, profile->name) != OK)
 		return CONFLICT;

@@ -5,6 +5,7 @@
 #include "store/model/update/once.h"
 
 #include "proto/base/text.h"
+#include "proto/rule/profile_job.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_once.h"
@@ -60,7 +61,7 @@ static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootCl
 	Pxe__Once *copy = msg_copy(&draft.base);
 	const Pxe__Profile *profile = model_once_profile(a->model, once);
 	copy->installation = once_installs(a->model, profile);
-	copy->inspection = profile != NULL && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
+	copy->inspection = profile_job_of(profile)->id == PROFILE_JOB_INSPECT &&
 			   state_level_is(a->model, STATE_LEVEL_HARDWARE);
 	copy->deadline_ms =
 		!copy->installation

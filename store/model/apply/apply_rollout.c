@@ -2,7 +2,7 @@
 #include "store/model/update/rollout.h"
 
 #include "proto/msg/event_text.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 #include "store/model/update/once.h"
 
 #include <inttypes.h>
@@ -23,7 +23,7 @@ static const Pxe__Rollout *create(struct apply *a, const Pxe__RolloutAdd *add)
 	rollout.state = ROLLOUT_STATE(DRAFT);
 	rollout.who = who;
 	rollout.total = add->total;
-	rollout.erases = model_may_erase(a->model, pinned.profile);
+	rollout.erases = model_may_erase(a->model, NULL, pinned.profile);
 	rollout.asks_permit = pinned.profile->menu == NULL && erasing_asks_permit(pinned.profile);
 	rollout.image = pinned.profile->image;
 	rollout.disk_image = pinned.profile->disk_image;

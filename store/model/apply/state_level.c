@@ -3,6 +3,7 @@
 
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/update/mutate.h"
+#include "store/model/update/once.h"
 #include "store/model/update/put_circuit.h"
 
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
@@ -23,6 +24,9 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 		apply_serial_on_loss(a);
 	if (level < STATE_LEVEL_BINDINGS && raise->level >= STATE_LEVEL_BINDINGS)
 		put_circuit_reindex(a);
+	/* A locked host may be armed with a profile that only now is known to erase. */
+	if (level < STATE_LEVEL_ERASES && raise->level >= STATE_LEVEL_ERASES)
+		once_machine_on_lock(a, NULL);
 	mutate_next_revision(a);
 	return OK;
 }

@@ -1,28 +1,12 @@
 /* store/model/lookup/lookup_once.c: the machine that a one-time boot belongs to, and locks. Pure. */
 #include "store/model/lookup/lookup_once.h"
 
-#include "proto/rule/erasing.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>
-
-static const Pxe__Profile *find_profile(void *model, const char *name)
-{
-	return model_profile(model, name);
-}
-
-bool model_may_erase(const struct model *model, const Pxe__Profile *profile)
-{
-	return erasing_is_offered(profile, find_profile, (void *)(uintptr_t)model);
-}
-
-bool model_profile_may_erase(const struct model *model, const char *name)
-{
-	return model_may_erase(model, model_profile(model, name));
-}
 
 const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once)
 {
@@ -34,7 +18,8 @@ const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Onc
 
 bool model_once_may_erase(const struct model *model, const Pxe__Once *once)
 {
-	return model_may_erase(model, model_once_profile(model, once));
+	return model_may_erase(
+		model, model_host(model, once->host), model_once_profile(model, once));
 }
 
 /* ---- locks */

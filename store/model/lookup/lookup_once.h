@@ -22,6 +22,7 @@
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_ONCE_H
 #define STORE_MODEL_LOOKUP_LOOKUP_ONCE_H
 
+#include "store/model/lookup/lookup_erases.h"
 #include "store/model/model.h"
 
 #define MODEL_ERASURES_MAX 64 /* of one arming: disks times tries */
@@ -29,11 +30,6 @@
 #define MODEL_DETACHED_MAX MODEL_HOSTS_MAX
 #define MODEL_LOCK_BYTES   (MODEL_NAME_MAX + 8)
 
-/* Does the named profile, or an item of its menu, erase a disk? */
-bool model_profile_may_erase(const struct model *model, const char *name);
-
-/* The same for a profile, which may be NULL. */
-bool model_may_erase(const struct model *model, const Pxe__Profile *profile);
 /* What the boot loads: the profile that its rollout has pinned, else the named one. NULL: none. */
 const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once);
 bool model_once_may_erase(const struct model *model, const Pxe__Once *once);

@@ -1,7 +1,7 @@
 #include "store/model/state/census.h"
 
 #include "proto/base/mem.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 #include "proto/wire/dns_label.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
@@ -20,6 +20,7 @@ void census_fini(struct census *census)
 	tally_fini(&census->open_profiles);
 	tally_fini(&census->open_images);
 	tally_fini(&census->erasing_profiles);
+	tally_fini(&census->suspect_profiles);
 	*census = (struct census){0};
 }
 
@@ -88,6 +89,9 @@ static void census_note_arch(struct tally *boots, const Pxe__ArchProfile *entry,
 static void census_note_host(struct census *census, const Pxe__Host *host, bool is_added)
 {
 	tally_note(&census->host_profiles, host->profile, is_added);
+	if (host->locked)
+		census->locked_hosts =
+			is_added ? census->locked_hosts + 1 : census->locked_hosts - 1;
 	if (!host->ignore)
 		tally_note(&census->host_boots, host->profile, is_added);
 	for (size_t i = 0; i < host->n_profiles; i++) {
@@ -132,6 +136,14 @@ static void census_note_subnet(struct census *census, const Pxe__Subnet *subnet,
 		hash_table_remove(&census->subnets_by_interface, hash, subnet);
 }
 
+static void census_note_profile(struct census *census, const Pxe__Profile *profile, bool is_added)
+{
+	if (erases_for_certain(profile))
+		tally_note(&census->erasing_profiles, profile->name, is_added);
+	if (erases_of(profile, NULL).erases == ERASES(YES))
+		tally_note(&census->suspect_profiles, profile->name, is_added);
+}
+
 static void census_note(
 	struct census *census, enum record_kind kind, const void *record, bool is_added)
 {
@@ -143,9 +155,8 @@ static void census_note(
 		census_note_subnet(census, record, is_added);
 	else if (kind == RECORD_ONCE)
 		census_note_once(census, record, is_added);
-	else if (kind == RECORD_PROFILE && erasing_profile(record))
-		tally_note(
-			&census->erasing_profiles, ((const Pxe__Profile *)record)->name, is_added);
+	else if (kind == RECORD_PROFILE)
+		census_note_profile(census, record, is_added);
 }
 
 void census_on_record(struct census *census, enum record_kind kind, const ProtobufCMessage *old,

@@ -21,7 +21,9 @@ struct census {
 	struct hash_table
 		subnets_by_interface; /* Pxe__Subnet, by hash_string() of an additional one */
 	struct tally open_profiles, open_images; /* of boots that are armed or claimed */
-	struct tally erasing_profiles;           /* see erasing_profile() */
+	struct tally erasing_profiles;           /* see erases_for_certain() */
+	struct tally suspect_profiles; /* those, and the ones that erase by their own texts */
+	size_t locked_hosts;           /* by their own setting */
 	uint64_t installations[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* by state */
 	uint64_t disarmed_revision; /* no one-time boot has a higher one */
 };

@@ -75,6 +75,9 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 	if (!a->in_set && !object_check_profile(a, profile))
 		return INVALID;
 	mutate_put(a, RECORD_PROFILE, msg_copy(&profile->base));
+	if (state_level_is(a->model, STATE_LEVEL_ERASES) &&
+		tally_has(&a->model->census.open_profiles, profile->name))
+		once_machine_on_lock(a, NULL);
 	return OK;
 }
 

@@ -1,6 +1,7 @@
 /* store/model/update/put.c: what all kinds of object share when one is created or replaced. Pure. */
 #include "store/model/update/put.h"
 
+#include "proto/rule/erases.h"
 #include "store/model/update/state_level_fields.h"
 
 const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put)
@@ -35,6 +36,13 @@ ProtobufCMessage *put_keep_old(const struct apply *a, const Pxe__Put *put)
 		writer >= model_state_level(a->model))
 		return NULL;
 	const ProtobufCMessage *old = put_old(a, put);
-	return old == NULL ? NULL
-			   : state_level_keep(&state_level_table, writer, old, put_message(put));
+	ProtobufCMessage *whole =
+		old == NULL ? NULL
+			    : state_level_keep(&state_level_table, writer, old, put_message(put));
+	if (whole != NULL && put->object_case == PXE__PUT__OBJECT_PROFILE &&
+		writer < STATE_LEVEL_ERASES) {
+		Pxe__Profile *profile = (void *)whole;
+		profile->erases = erases_carried_over((const void *)old, profile);
+	}
+	return whole;
 }

@@ -4,6 +4,8 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/erases.h"
+#include "proto/rule/profile_job.h"
 #include "store/model/update/check_secret.h"
 #include <string.h>
 
@@ -105,8 +107,9 @@ static bool put_check_menu_default(struct apply *a, const char *name, const char
 	if (!check_boot_refs(a, "menu-default", name, NULL, 0))
 		return false;
 	/* A default that became an installation later does not block other changes. */
-	if (profile == NULL || (profile->ends != PXE__ENDS__ENDS_REPORT && profile->menu == NULL) ||
-		strcmp(name, old_name) == 0)
+	if (profile == NULL || strcmp(name, old_name) == 0 ||
+		(profile->menu == NULL &&
+			!(profile_job_of(profile)->installs && erases_for_certain(profile))))
 		return true;
 	internal_refuse(a, INVALID,
 		"profile %s %s, so it cannot be the default of the built-in menu: choose another "

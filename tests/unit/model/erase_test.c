@@ -399,7 +399,7 @@ static void a_lock_disarms_and_refuses_only_what_erases(void **state)
 		"n1 is locked");
 	kit_expect(kit, arm(kit, "n1", "live", 0, 0), V(OK), "");
 	put_profile(kit, "live", PXE__ENDS__ENDS_REPORT, "");
-	kit_expect(kit, claim(kit, "n1", 1, "b"), V(DENIED), "host n1 is locked");
+	assert_string_equal(once_of(kit, "n1")->text, "disarmed: host n1 was locked");
 }
 
 static void a_lock_lets_a_permitted_installation_finish_but_not_restart(void **state)

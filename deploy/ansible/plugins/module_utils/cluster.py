@@ -163,6 +163,8 @@ def as_told(name: str, value: Any) -> Any:
         return [{"name": key, "value": str(text)} for key, text in sorted(value.items())]
     if name == "ip" and value not in ("", "auto"):
         return normal_ip(value)
+    if name == "erases":
+        return "ERASES_YES" if value else "ERASES_NO"
     if name == "more_ip":
         return [normal_ip(ip) for ip in value]
     return value

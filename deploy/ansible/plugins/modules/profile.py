@@ -27,6 +27,9 @@ options:
   script:
     description: A complete iPXE script instead of a kernel.
     type: str
+  erases:
+    description: Whether the profile erases a disk without asking, so that locked hosts must not get it.
+    type: bool
   more:
     description: Other fields, in the format that C(GET /profiles/NAME) returns.
     type: dict
@@ -57,6 +60,7 @@ FIELDS = {
     "initrd": {"type": "list", "elements": "str"},
     "args": {"type": "str"},
     "script": {"type": "str"},
+    "erases": {"type": "bool"},
     "vars": {"type": "dict"},
 }
 

@@ -2,10 +2,12 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/boot/boot_disk.h"
+#include "node/boot/boot_erases.h"
 #include "node/boot/boot_memory.h"
 #include "node/boot/boot_ready.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/requests/admin_rollout.h"
+#include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_usual.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/server/admin_right.h"
@@ -89,7 +91,8 @@ static bool may_disarm(const Pxe__Command *command)
 		return command->remove->kind == KIND(HOST);
 	return command->op_case == PXE__COMMAND__OP_PUT &&
 	       (command->put->object_case == PXE__PUT__OBJECT_HOST ||
-		       command->put->object_case == PXE__PUT__OBJECT_GROUP);
+		       command->put->object_case == PXE__PUT__OBJECT_GROUP ||
+		       command->put->object_case == PXE__PUT__OBJECT_PROFILE);
 }
 
 /* The host that the command writes, if a group locks it now; "": none. */
@@ -153,6 +156,32 @@ static void warn_of_memory(
 			once->profile, text);
 }
 
+/* What the boot would do to a locked host. It is "no" if the host is not locked. */
+static Pxe__Erases erases_locked(
+	const struct admin *admin, const Pxe__BootOnce *once, char ret_lock[MODEL_LOCK_BYTES])
+{
+	const struct model *model = admin_model(admin);
+	const Pxe__Host *host = model_host(model, once->host);
+	const Pxe__Profile *profile = model_profile(model, once->profile);
+
+	if (host == NULL || profile == NULL || !state_level_is(model, STATE_LEVEL_ERASES) ||
+		model_arming_of(model, once) != MODEL_ARMING_ARMS ||
+		!model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, ret_lock))
+		return ERASES(NO);
+	return boot_erases_on_host(model, admin->config.lists, host, profile).erases;
+}
+
+static void warn_of_lock(
+	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
+{
+	char lock[MODEL_LOCK_BYTES], text[ERASING_LOCK_TEXT_BYTES];
+
+	if (erases_locked(admin, once, lock) != ERASES(UNKNOWN))
+		return;
+	erasing_lock_text(lock, once->profile, text);
+	admin_uncovered_warn(check, text);
+}
+
 static char *warnings_of(
 	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
@@ -166,14 +195,17 @@ static char *warnings_of(
 			"restored or recovered, so it was only recorded. " WARNING_REMEDY
 			"To arm it, repeat the request with \"serial_is_new\": true, or raise the serial",
 			command->boot_once->host, command->boot_once->serial);
-	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE)
+	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		warn_of_memory(admin, command->boot_once, &check);
+		warn_of_lock(admin, command->boot_once, &check);
+	}
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)
 		warn_of_removal(model, command->remove, &check);
 	/* pxectl runs the remaining checks itself, so that it can ask first, and for older nodes. */
 	if (!warnings.is_for_web)
 		return warnings.lines.text;
 	admin_usual_check(model, command, &check);
+	admin_uncovered_check(model, command, admin_uncovered_warn, &check);
 	if (command->op_case == PXE__COMMAND__OP_PUT)
 		admin_warn_of_object(&warnings, model, admin->config.lists,
 			replica_now_ms(admin->config.replica),
@@ -224,6 +256,25 @@ static bool refuse_unbootable(
 	return true;
 }
 
+/* The model refuses the other erasing profiles, but cannot read the answer files in images. Returns
+ * true if it has replied. */
+static bool refuse_locked(
+	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
+{
+	const struct model *model = admin_model(admin);
+	char lock[MODEL_LOCK_BYTES];
+
+	if (erases_locked(admin, once, lock) != ERASES(YES) ||
+		model_may_erase(
+			model, model_host(model, once->host), model_profile(model, once->profile)))
+		return false;
+	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+		"profile %s erases a disk by an answer file in an image, and %s is locked: to unlock "
+		"it, run pxectl %.*s set%s --locked no",
+		once->profile, lock, (int)strcspn(lock, " "), lock, strchr(lock, ' '));
+	return true;
+}
+
 /* True if the command promotes a node that machines cannot reach, and has been refused. */
 static bool refuse_promotion(
 	struct admin *admin, const struct admin_client *client, const Pxe__MemberSet *set)
@@ -260,7 +311,8 @@ void admin_on_change(
 			admin_var_secret_refuse_lost(admin, command, text)))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
-		refuse_unbootable(admin, client, command->boot_once))
+		(refuse_unbootable(admin, client, command->boot_once) ||
+			refuse_locked(admin, client, command->boot_once)))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
 		admin_on_rename(admin, client, request);

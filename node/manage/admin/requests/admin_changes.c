@@ -13,6 +13,7 @@
 #include "node/manage/admin/requests/admin_changes.h"
 
 #include "node/log/log.h"
+#include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "proto/base/mem.h"
 
@@ -216,6 +217,16 @@ static void report_disarmed(const struct admin_changes *all, struct admin_warnin
 	admin_report_disarmed(all->pending, first, last, warnings);
 }
 
+static void report_uncovered(const struct admin_changes *all, struct admin_warnings *warnings)
+{
+	const struct admin *admin = all->pending->admin;
+	struct warning_check check = admin_warn_into(warnings);
+
+	if (all->refused == 0)
+		admin_uncovered_armed(admin_model(admin), admin->config.lists, all->request,
+			admin_uncovered_warn, &check);
+}
+
 static void answer(struct admin_changes *all)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -238,6 +249,7 @@ static void answer(struct admin_changes *all)
 		revision = change->revision > revision ? change->revision : revision;
 	}
 	report_disarmed(all, &warnings);
+	report_uncovered(all, &warnings);
 	if (warnings.lines.text != NULL)
 		body.warnings = warnings.lines.text;
 	body.done = list;

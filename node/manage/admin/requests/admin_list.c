@@ -5,6 +5,7 @@
  * hosts are looked up when each is packed. */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/boot/boot_erases.h"
 #include "node/manage/admin/server/admin_cursor.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -12,6 +13,7 @@
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/profile_job.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_once.h"
@@ -31,6 +33,7 @@
 #define DETACHED_FIELD     23      /* ObjectList.detached */
 #define KNOWN_HOSTS_FIELD  24      /* ObjectList.known_hosts */
 #define LOCKS_FIELD        26      /* ObjectList.locks */
+#define EFFECTS_FIELD      30      /* ObjectList.effects */
 
 struct list {
 	struct admin *admin;
@@ -243,13 +246,33 @@ static void append_brief(struct list *list, const Pxe__Profile *profile)
 static void append_lock(struct list *list, const Pxe__Host *host)
 {
 	Pxe__HostLock lock = PXE__HOST_LOCK__INIT;
+	const struct model *model = admin_model(list->admin);
+	const Pxe__Profile *profile = model_profile(model, list->query->locks_profile);
 	char by[MODEL_LOCK_BYTES];
 
-	if (!model_is_locked(admin_model(list->admin), host, (ProtobufCBinaryData){0, NULL}, by))
+	if (!model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, by))
 		return;
 	lock.host = host->name;
 	lock.by = by;
+	if (profile != NULL)
+		lock.erases =
+			boot_erases_on_host(model, list->admin->config.lists, host, profile).erases;
+	else if (list->query->locks_profile[0] != '\0')
+		lock.erases = ERASES(NO);
 	append_field(list, LOCKS_FIELD, &lock.base);
+}
+
+static void append_effect(struct list *list, const Pxe__Profile *profile)
+{
+	struct erases_answer answer = boot_erases_on_host(
+		admin_model(list->admin), list->admin->config.lists, NULL, profile);
+	Pxe__ProfileEffect effect = PXE__PROFILE_EFFECT__INIT;
+
+	effect.profile = profile->name;
+	effect.job = (char *)(uintptr_t)profile_job_of(profile)->name; /* only read */
+	effect.erases = answer.erases;
+	effect.reason = answer.reason;
+	append_field(list, EFFECTS_FIELD, &effect.base);
 }
 
 static bool has_page(const Pxe__ListQuery *query)
@@ -280,6 +303,8 @@ static bool on_object(void *ctx, const void *object)
 			append_object(list, object);
 		if (list->query->locks && list->kind == KIND(HOST))
 			append_lock(list, object);
+		if (list->query->effects && list->kind == KIND(PROFILE))
+			append_effect(list, object);
 	}
 	if (list->bytes >= PART_BYTES)
 		send_part(list, true);

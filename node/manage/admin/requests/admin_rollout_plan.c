@@ -24,7 +24,7 @@ void admin_plan_init(
 	const struct model *model = admin_model(admin);
 	Pxe__RolloutPlan empty = PXE__ROLLOUT_PLAN__INIT;
 
-	empty.erases = model_profile_may_erase(model, start->options->profile);
+	empty.erases = model_may_erase(model, NULL, model_profile(model, start->options->profile));
 	empty.revision = model_revision(model);
 	*plan = (struct admin_plan){.start = msg_copy(&start->base), .plan = msg_copy(&empty.base)};
 }

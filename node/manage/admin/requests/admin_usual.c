@@ -34,6 +34,7 @@ static void *objects_of(const struct model *model, Pxe__ObjectKind kind, size_t 
 /* The profiles that erase, or whose menu may start one that does. */
 struct suspects {
 	const struct model *model;
+	const struct tally *erasing;
 	const char
 		*changed; /* the profile that a command writes, which counts as erasing; "": none */
 	struct objects profiles;
@@ -47,8 +48,7 @@ static bool is_suspect(const struct suspects *suspects, const Pxe__Profile *prof
 	const char *name = profile->name;
 
 	for (unsigned depth = 0; depth < MENU_DEPTH_MAX; depth++) {
-		if (tally_has(&model_census(suspects->model)->erasing_profiles, name) ||
-			strcmp(name, suspects->changed) == 0)
+		if (tally_has(suspects->erasing, name) || strcmp(name, suspects->changed) == 0)
 			return true;
 		if (depth > 0)
 			profile = model_profile(suspects->model, name);
@@ -95,12 +95,30 @@ static bool add_host(void *ctx, const void *object)
 	return suspects->unseen > 0;
 }
 
+static void scopes_init(const struct model *model, Pxe__ObjectList *config)
+{
+	pxe__object_list__init(config);
+	config->settings = (Pxe__Settings *)(uintptr_t)model_settings(model); /* only read */
+	config->subnets = objects_of(model, KIND(SUBNET), &config->n_subnets);
+	config->groups = objects_of(model, KIND(GROUP), &config->n_groups);
+}
+
+void admin_usual_config_init(const struct model *model, Pxe__ObjectList *config)
+{
+	scopes_init(model, config);
+	config->profiles = objects_of(model, KIND(PROFILE), &config->n_profiles);
+}
+
 /* Only the profiles and hosts that can matter for the command, or for the present if it is NULL.
  * Borrows the objects from the model. */
 static void config_init(
 	const struct model *model, const Pxe__Command *command, Pxe__ObjectList *config)
 {
-	struct suspects suspects = {.model = model, .changed = ""};
+	const struct census *census = model_census(model);
+	/* A guess must not raise a lasting alert for a site whose configuration has not changed. */
+	struct suspects suspects = {.model = model,
+		.erasing = command != NULL ? &census->suspect_profiles : &census->erasing_profiles,
+		.changed = ""};
 	Pxe__ObjectKind kind = KIND(NONE);
 	const char *name = "";
 
@@ -116,10 +134,7 @@ static void config_init(
 		add_named(&suspects, name);
 	}
 	model_each(model, KIND(PROFILE), add_suspect, &suspects);
-	pxe__object_list__init(config);
-	config->settings = (Pxe__Settings *)(uintptr_t)model_settings(model); /* only read */
-	config->subnets = objects_of(model, KIND(SUBNET), &config->n_subnets);
-	config->groups = objects_of(model, KIND(GROUP), &config->n_groups);
+	scopes_init(model, config);
 	config->profiles = (void *)suspects.profiles.object;
 	config->n_profiles = suspects.profiles.count;
 	if (kind == KIND(HOST) && model_host(model, name) != NULL)
@@ -131,7 +146,7 @@ static void config_init(
 	tally_fini(&suspects.named);
 }
 
-static void config_fini(Pxe__ObjectList *config)
+void admin_usual_config_fini(Pxe__ObjectList *config)
 {
 	free(config->subnets);
 	free(config->groups);
@@ -147,7 +162,7 @@ void admin_usual_list(const struct model *model, erasing_warn *warn, void *ctx)
 		return;
 	config_init(model, NULL, &config);
 	erasing_list(&config, warn, ctx);
-	config_fini(&config);
+	admin_usual_config_fini(&config);
 }
 
 static void on_erasing(void *check, const char *text)
@@ -175,6 +190,6 @@ void admin_usual_check(
 	if (erasing_concerns(command)) {
 		config_init(model, command, &config);
 		erasing_check(&config, &command, 1, on_erasing, check);
-		config_fini(&config);
+		admin_usual_config_fini(&config);
 	}
 }

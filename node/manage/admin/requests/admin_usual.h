@@ -7,6 +7,10 @@
 #include "proto/rule/warning.h"
 #include "store/model/model.h"
 
+/* The settings, subnets, groups and profiles, which it borrows from the model. */
+void admin_usual_config_init(const struct model *model, Pxe__ObjectList *config);
+void admin_usual_config_fini(Pxe__ObjectList *config);
+
 /* erasing_list() of the model. */
 void admin_usual_list(const struct model *model, erasing_warn *warn, void *ctx);
 /* Reports the warnings for a command that is about to be proposed. */

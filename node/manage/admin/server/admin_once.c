@@ -3,7 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erases.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state/census.h"
@@ -72,9 +72,14 @@ void admin_once_each_disarmed(const struct model *model, uint64_t first, uint64_
 
 /* ---- cancelled boots */
 
-static bool erases_unasked(const Pxe__Profile *profile)
+static bool erases_unasked(
+	const struct model *model, const Pxe__Once *once, const Pxe__Profile *profile)
 {
-	return profile != NULL && erasing_profile(profile) && !erasing_asks_permit(profile);
+	const struct erases_context without_items = {.level = model_state_level(model)};
+
+	return profile != NULL && !erasing_asks_permit(profile) &&
+	       model_erases(model, without_items, model_host(model, once->host), profile).erases ==
+		       ERASES(YES);
 }
 
 static bool may_erase_unasked(const struct model *model, const Pxe__Once *once)
@@ -84,9 +89,10 @@ static bool may_erase_unasked(const struct model *model, const Pxe__Once *once)
 	if (profile == NULL)
 		return true;
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++)
-		if (erases_unasked(model_profile(model, profile->menu->items[i]->profile)))
+		if (erases_unasked(
+			    model, once, model_profile(model, profile->menu->items[i]->profile)))
 			return true;
-	return erases_unasked(profile);
+	return erases_unasked(model, once, profile);
 }
 
 static Pxe__Cancelled judge(const struct model *model, const Pxe__Once *once)
@@ -130,7 +136,7 @@ Pxe__Cancelled admin_once_cancelled(
 		[PXE__CANCELLED__CANCELLED_UNKNOWN] = "",
 		[PXE__CANCELLED__CANCELLED_NOT_LOADED] = "in time, nothing was loaded",
 		[PXE__CANCELLED__CANCELLED_HARMLESS] =
-			"the profile was already loaded, but it is not an installer",
+			"the profile was already loaded, but it is not known to erase a disk",
 		[PXE__CANCELLED__CANCELLED_NO_PERMIT] =
 			"in time, the installer is loaded but will get no permit to erase a disk",
 		[PXE__CANCELLED__CANCELLED_MAY_ERASE] =

@@ -196,6 +196,7 @@ void admin_pending_keep_query(struct admin_pending *pending, const Pxe__ListQuer
 	pending->list->after = mem_strndup(query->after, text_max);
 	pending->list->group = mem_strndup(query->group, text_max);
 	pending->list->cursor = mem_strndup(query->cursor, text_max);
+	pending->list->locks_profile = mem_strndup(query->locks_profile, text_max);
 	pending->list->base.n_unknown_fields = 0;
 	pending->list->base.unknown_fields = NULL;
 }

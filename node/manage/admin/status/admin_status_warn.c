@@ -1,5 +1,6 @@
 /* The warnings of a status that need more than the Status itself; proto/finding has the others. */
 #include "node/manage/admin/cluster/admin_authority.h"
+#include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_usual.h"
 #include "node/manage/admin/status/admin_status_impl.h"
 #include "node/manage/admin/status/admin_uuid.h"
@@ -158,6 +159,18 @@ static void warn_of_usual_profiles(struct status *status)
 			warnings.count);
 }
 
+static void warn_of_uncovered_profiles(struct status *status)
+{
+	struct usual_warnings warnings = {status, 0};
+
+	admin_uncovered_list(
+		admin_model(status->admin), status->admin->config.lists, on_usual, &warnings);
+	if (warnings.count > USUAL_WARNINGS_MAX)
+		admin_status_warn(status,
+			"locks do not cover %zu profiles that locked hosts get; pxectl profile list shows them as unknown",
+			warnings.count);
+}
+
 /* Nobody has seen it stop if no client was following it, or if that client was lost. */
 static void warn_of_rollouts(struct status *status)
 {
@@ -198,6 +211,7 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 		admin_status_warn(status, "%.390s", text);
 	}
 	warn_of_usual_profiles(status);
+	warn_of_uncovered_profiles(status);
 	warn_of_rollouts(status);
 	warn_of_secrets(status);
 	warn_of_api_key(status);

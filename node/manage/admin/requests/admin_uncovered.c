@@ -1,0 +1,182 @@
+#include "node/manage/admin/requests/admin_uncovered.h"
+
+#include "node/boot/boot_erases.h"
+#include "node/manage/admin/requests/admin_usual.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/rule/kind.h"
+#include "proto/rule/profile_job.h"
+#include "proto/rule/warning.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/state/census.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct search {
+	const struct model *model;
+	struct boot_lists lists;
+	bool has_locked_group;
+	Pxe__ObjectList config;
+	struct erasing_locks *locks;
+	struct tally reported; /* profiles */
+	struct tally kinds;    /* of the hosts that were examined: see is_new_kind() */
+	erasing_warn *warn;
+	void *ctx;
+};
+
+/* `host` is NULL for a group. Returns false if the lock does cover the profile on this host. */
+static bool report(
+	struct search *search, const char *lock, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	char text[ERASING_LOCK_TEXT_BYTES];
+
+	if (tally_has(&search->reported, profile->name))
+		return true;
+	if (boot_erases_on_host(search->model, search->lists, host, profile).erases !=
+		ERASES(UNKNOWN))
+		return false;
+	tally_note(&search->reported, profile->name, true);
+	erasing_lock_text(lock, profile->name, text);
+	search->warn(search->ctx, text);
+	return true;
+}
+
+static bool on_uncovered(void *search, const ProtobufCMessage *scope, const Pxe__Profile *profile)
+{
+	const bool is_host = scope->descriptor == &pxe__host__descriptor;
+	char lock[MODEL_LOCK_BYTES];
+
+	snprintf(lock, sizeof lock, "%s %s", is_host ? "host" : "group", kind_object_name(scope));
+	return report(search, lock, is_host ? (const void *)scope : NULL, profile);
+}
+
+static uint64_t hash_with(uint64_t hash, const char *text)
+{
+	return hash_mixed(text, strlen(text) + 1, hash);
+}
+
+/* There can be 100 000 hosts, but they differ in few ways that decide their lock and profile. */
+static bool is_new_kind(struct search *search, const Pxe__Host *host)
+{
+	const Pxe__Subnet *subnet = host->profile[0] == '\0' && host->ip.len > 0
+					    ? model_subnet_of(search->model, msg_ip_get(host->ip))
+					    : NULL;
+	const bool flags[] = {host->locked, host->ignore, host->more_args[0] != '\0'};
+	uint64_t hash = hash_with(hash_mixed(flags, sizeof flags, 0), host->profile);
+
+	hash = hash_with(hash, subnet != NULL ? subnet->name : "");
+	for (size_t i = 0; i < host->n_profiles; i++)
+		hash = hash_with(hash, host->profiles[i]->profile);
+	for (size_t i = 0; i < host->n_groups; i++)
+		hash = hash_with(hash, host->groups[i]);
+	return tally_add(&search->kinds, &hash, sizeof hash)->count == 1;
+}
+
+static bool check_host(void *ctx, const void *object)
+{
+	struct search *search = ctx;
+	const Pxe__Host *host = object;
+
+	if ((host->locked || (search->has_locked_group && host->n_groups > 0)) &&
+		is_new_kind(search, host))
+		erasing_locks_add(search->locks, &host->base, on_uncovered, search);
+	return true;
+}
+
+static bool check_once(void *ctx, const void *object)
+{
+	struct search *search = ctx;
+	const Pxe__Once *once = object;
+	char lock[MODEL_LOCK_BYTES];
+
+	if (!boot_once_is_open(once) || once->rollout != 0 ||
+		tally_has(&search->reported, once->profile))
+		return true;
+	const Pxe__Profile *profile = model_profile(search->model, once->profile);
+	const Pxe__Host *host = model_host(search->model, once->host);
+
+	if (profile != NULL && profile->erases == ERASES(UNKNOWN) &&
+		profile_job_of(profile)->erases == ERASES(UNKNOWN) && host != NULL &&
+		model_is_locked(search->model, host, (ProtobufCBinaryData){0, NULL}, lock))
+		(void)report(search, lock, host, profile);
+	return true;
+}
+
+static bool find_lock(void *has_lock, const void *group)
+{
+	*(bool *)has_lock = ((const Pxe__Group *)group)->locked;
+	return !*(bool *)has_lock;
+}
+
+static bool has_locked_group(const struct model *model)
+{
+	bool has_lock = false;
+
+	model_each(model, KIND(GROUP), find_lock, &has_lock);
+	return has_lock;
+}
+
+void admin_uncovered_list(
+	const struct model *model, struct boot_lists lists, erasing_warn *warn, void *ctx)
+{
+	struct search search = {.model = model, .lists = lists, .warn = warn, .ctx = ctx};
+
+	search.has_locked_group = has_locked_group(model);
+	/* Below that level, the operator could not follow the advice. */
+	if (!state_level_is(model, STATE_LEVEL_ERASES) ||
+		(model_census(model)->locked_hosts == 0 && !search.has_locked_group))
+		return;
+	admin_usual_config_init(model, &search.config);
+	search.locks = erasing_locks_new(&search.config);
+	model_each(model, KIND(HOST), check_host, &search);
+	/* The hosts of a group without a match were all examined. */
+	for (size_t i = 0; i < search.config.n_groups; i++)
+		if (search.config.groups[i]->match != NULL)
+			erasing_locks_add(search.locks, &search.config.groups[i]->base,
+				on_uncovered, &search);
+	if (model_census(model)->open_profiles.entries.count > 0)
+		model_each(model, KIND(ONCE), check_once, &search);
+	erasing_locks_free(search.locks);
+	admin_usual_config_fini(&search.config);
+	tally_fini(&search.reported);
+	tally_fini(&search.kinds);
+}
+
+void admin_uncovered_armed(const struct model *model, struct boot_lists lists,
+	const Pxe__Changes *changes, erasing_warn *warn, void *ctx)
+{
+	struct search search = {.model = model, .lists = lists, .warn = warn, .ctx = ctx};
+
+	for (size_t i = 0; state_level_is(model, STATE_LEVEL_ERASES) && i < changes->n_commands;
+		i++)
+		if (changes->commands[i]->op_case == PXE__COMMAND__OP_BOOT_ONCE)
+			(void)check_once(
+				&search, model_once(model, changes->commands[i]->boot_once->host));
+	tally_fini(&search.reported);
+}
+
+void admin_uncovered_warn(void *check, const char *text)
+{
+	warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0, "%s", text);
+}
+
+void admin_uncovered_check(
+	const struct model *model, const Pxe__Command *command, erasing_warn *warn, void *ctx)
+{
+	const ProtobufCMessage *scope = erasing_lock_scope(command);
+	Pxe__ObjectList config;
+
+	if (scope == NULL || !state_level_is(model, STATE_LEVEL_ERASES))
+		return;
+	const bool is_host = scope->descriptor == &pxe__host__descriptor;
+	Pxe__Host *before =
+		is_host ? (void *)(uintptr_t)model_host(model, kind_object_name(scope)) : NULL;
+
+	admin_usual_config_init(model, &config);
+	Pxe__ObjectList with_host = config;
+
+	with_host.hosts = &before;
+	with_host.n_hosts = before != NULL;
+	erasing_lock_check(&with_host, &command, 1, warn, ctx);
+	admin_usual_config_fini(&config);
+}

@@ -1,0 +1,22 @@
+/* node/manage/admin/requests/admin_uncovered.h: the profiles that locked hosts get although it is not
+ * known whether they erase [P10]. Pure, except through `lists`. */
+#ifndef NODE_MANAGE_ADMIN_REQUESTS_ADMIN_UNCOVERED_H
+#define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_UNCOVERED_H
+
+#include "node/boot/boot.h"
+#include "proto/rule/erasing.h"
+#include "store/model/model.h"
+
+/* Gives one warning for each such profile that is armed, or is a usual profile. */
+void admin_uncovered_list(
+	const struct model *model, struct boot_lists lists, erasing_warn *warn, void *ctx);
+/* The same for the hosts that the changes, which have been applied, have armed. */
+void admin_uncovered_armed(const struct model *model, struct boot_lists lists,
+	const Pxe__Changes *changes, erasing_warn *warn, void *ctx);
+/* An erasing_warn whose `ctx` is a struct warning_check. */
+void admin_uncovered_warn(void *check, const char *text);
+/* Warns if the change locks a host or group that has such a usual profile, or gives it one. */
+void admin_uncovered_check(
+	const struct model *model, const Pxe__Command *command, erasing_warn *warn, void *ctx);
+
+#endif

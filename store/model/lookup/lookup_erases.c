@@ -1,0 +1,87 @@
+#include "store/model/lookup/lookup_erases.h"
+
+#include "proto/msg/msg_ip.h"
+#include "store/model/state_level.h"
+
+_Static_assert(ERASES_LEVEL == STATE_LEVEL_ERASES, "the rule and the model change together");
+
+static const Pxe__Profile *find_profile(void *model, const char *name)
+{
+	return model_profile(model, name);
+}
+
+struct erases_context model_erases_context(const struct model *model)
+{
+	return (struct erases_context){.level = model_state_level(model),
+		.items = {(void *)(uintptr_t)model, find_profile}};
+}
+
+static const char *variable_of(const void *levels, const Pxe__Profile *profile, const char *name)
+{
+	const struct model_level *level;
+
+	return model_var_of_levels(levels, profile, name, &level);
+}
+
+static const char *more_args_of(const void *ctx, size_t index)
+{
+	const struct model_levels *levels = ctx;
+
+	if (index >= levels->count)
+		return NULL;
+	return levels->level[index].more_args != NULL ? levels->level[index].more_args : "";
+}
+
+void model_erases_set_machine(struct erases_context *context, const struct model_levels *levels)
+{
+	context->machine.ctx = levels;
+	context->machine.variable = variable_of;
+	context->machine.more_args = more_args_of;
+}
+
+/* `mac` is empty for a host that has none. Groups are matched against what the state holds. */
+static void levels_of_card(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, struct model_levels *ret_levels)
+{
+	const Pxe__Machine *machine =
+		mac.len > 0 ? model_machine_seen(model, mac.data, mac.len) : NULL;
+	const Pxe__Subnet *subnet = host->ip.len > 0  ? model_subnet_of(model, msg_ip_get(host->ip))
+				    : machine != NULL ? model_subnet(model, machine->subnet)
+						      : NULL;
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+
+	who.mac = mac;
+	who.uuid = host->uuid;
+	if (host->n_client_id > 0)
+		who.client_id = host->client_id[0];
+	if (host->n_circuit_id > 0)
+		who.circuit_id = host->circuit_id[0];
+	who.has_arch = machine != NULL && machine->has_arch;
+	who.arch = who.has_arch ? machine->arch : 0;
+	model_levels_of_machine(model, subnet, &who, machine, 0, ret_levels);
+}
+
+struct erases_answer model_erases(const struct model *model, struct erases_context context,
+	const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	struct erases_answer answer = erases_of(profile, &context);
+	struct model_levels levels;
+
+	if (host == NULL || (answer.erases == ERASES(NO) && profile->menu == NULL) ||
+		!state_level_is(model, STATE_LEVEL_ERASES))
+		return answer;
+	for (size_t i = 0; answer.erases != ERASES(YES) && (i == 0 || i < host->n_mac); i++) {
+		levels_of_card(model, host,
+			i < host->n_mac ? host->mac[i] : (ProtobufCBinaryData){0, NULL}, &levels);
+		model_erases_set_machine(&context, &levels);
+		answer = erases_of(profile, &context);
+	}
+	return answer;
+}
+
+bool model_may_erase(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	return profile != NULL &&
+	       model_erases(model, model_erases_context(model), host, profile).erases ==
+		       ERASES(YES);
+}
