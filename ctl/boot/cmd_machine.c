@@ -206,8 +206,8 @@ static const struct command_option adopt_options[] = {
 const struct command machine_commands[] = {
 	{"host", "adopt", "NAME", 1, 1,
 		"declare a machine that was seen, or the next unknown one, as a host",
-		"The host gets the machine's MAC address, those of its inventory, and its UUID unless\n"
-		"other machines have that too. If the host already exists, these replace its own.",
+		"The host gets the machine's MAC address and those of its inventory.\n"
+		"If the host already exists, these replace its own.",
 		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
 		machine_adopt},
 	{"machine", "list", "[MAC|IP|CIDR|HOST]", 0, 1,

@@ -81,8 +81,7 @@ static int wait_for_next(struct ctl *ctl, struct adoption *adoption)
 struct identifiers {
 	char mac[RULE_MACS_MAX][TEXT_HWADDR_BYTES]; /* the first is the one that was named */
 	size_t mac_count;
-	char uuid[TEXT_UUID_BYTES]; /* "": none that identifies it */
-	bool has_other_uuid;        /* it has sent another one than the host declares */
+	bool has_other_uuid; /* it has sent another one than the host declares */
 };
 
 static bool is_same(ProtobufCBinaryData a, ProtobufCBinaryData b)
@@ -135,21 +134,6 @@ static void add_mac(struct identifiers *ids, ProtobufCBinaryData mac)
 		memcpy(ids->mac[ids->mac_count++], text, sizeof text);
 }
 
-/* Another machine with this UUID may be a second port, or another board. */
-static bool has_own_uuid(
-	const struct adoption *adoption, const Pxe__ObjectList *seen, const Pxe__Machine *machine)
-{
-	for (size_t i = 0; i < seen->n_machines; i++)
-		if (is_same(seen->machines[i]->uuid, machine->uuid) &&
-			!lists_mac(machine, seen->machines[i]->mac))
-			return false;
-	for (size_t i = 0; i < adoption->hosts->n_hosts; i++)
-		if (is_same(adoption->hosts->hosts[i]->uuid, machine->uuid) &&
-			strcmp(adoption->hosts->hosts[i]->name, adoption->name) != 0)
-			return false;
-	return machine->uuid.len == 16 && !msg_uuid_is_common(machine->uuid.data);
-}
-
 static int find_record(struct ctl *ctl, const struct adoption *adoption, bool is_due,
 	const Pxe__ObjectList **ret_seen, const Pxe__Machine **ret_machine)
 {
@@ -186,8 +170,6 @@ static int collect(
 	for (size_t i = 0; machine->hardware != NULL && i < machine->hardware->n_nics; i++)
 		if (is_own_port(adoption, seen, machine, machine->hardware->nics[i]))
 			add_mac(ret_ids, machine->hardware->nics[i]->mac);
-	if (has_own_uuid(adoption, seen, machine))
-		text_uuid_format(machine->uuid.data, ret_ids->uuid);
 	ret_ids->has_other_uuid = adoption->old != NULL && adoption->old->uuid.len > 0 &&
 				  machine->uuid.len > 0 &&
 				  !is_same(machine->uuid, adoption->old->uuid);
@@ -204,8 +186,9 @@ static void give(struct invocation *in, const char *option, const char *value)
 	in->given[in->given_count++].value = value;
 }
 
-/* As `host add`, or `host set` if there is such a host. The UUID of
- * a host's previous machine would contradict the new one, so it does not stay. */
+/* As `host add`, or `host set` if there is such a host. The UUID stays in the machine's record, where a
+ * lock covers it. As the host's, it would select every board that shares it. The UUID of a host's
+ * previous machine would contradict the new one, so it is removed. */
 static int declare(struct ctl *ctl, const struct invocation *in, const struct adoption *adoption,
 	const struct identifiers *ids)
 {
@@ -221,9 +204,7 @@ static int declare(struct ctl *ctl, const struct invocation *in, const struct ad
 			give(&host, in->given[i].option, in->given[i].value);
 	for (size_t i = 1; i < ids->mac_count; i++)
 		give(&host, "mac", ids->mac[i]);
-	if (ids->uuid[0] != '\0')
-		give(&host, "uuid", ids->uuid);
-	else if (ids->has_other_uuid)
+	if (ids->has_other_uuid)
 		give(&host, "uuid", "none");
 	return adoption->old != NULL ? objects_set(ctl, &host) : objects_add(ctl, &host);
 }

@@ -39,6 +39,8 @@ static void read_identifiers(const struct dhcp_step *step, struct dhcp_binding *
 	identity->port.circuit_id = request->circuit_id;
 	identity->port.remote_id = request->remote_id;
 	identity->port.link_ip = step->subnet->network_ip;
+	if (request->is_relayed)
+		identity->port.relay_ip = msg_ip_field(request->link_ip, identity->relay_ip);
 	sent->port = &identity->port;
 }
 

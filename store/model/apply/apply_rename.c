@@ -4,6 +4,7 @@
  * one-time boot, its own secrets and the login of its management controller. Leases and holds refer
  * to the machine, not to the name, so they do not change and the machine keeps its address.
  */
+#include "store/model/update/host_machines.h"
 #include "store/model/update/once.h"
 #include "store/model/update/put.h"
 #include "store/model/update/rollout.h"
@@ -82,6 +83,7 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 		verdict = rename_check_login(a, rename);
 	if (verdict != OK)
 		return verdict;
+	host_machines_on_rename(a, old, rename->name);
 	Pxe__Host moved = *old;
 	moved.name = rename->name;
 	mutate_put(a, RECORD_HOST, msg_copy(&moved.base));

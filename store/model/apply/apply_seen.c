@@ -109,7 +109,9 @@ static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machin
 		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
 	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
 	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS) &&
-		(news->ip.len == 4 || news->host[0] != '\0'))
+		(news->ip.len == 4 || news->host[0] != '\0') &&
+		!(state_level_is(a->model, STATE_LEVEL_BINDINGS) &&
+			model_names_locked_host(a->model, machine)))
 		message_set_string(&machine->host, rule_is_name(news->host) ? news->host : "");
 	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
 	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);
@@ -167,7 +169,8 @@ static bool seen_is_sound(const Pxe__Identify *sent)
 	       (sent->uuid.len == 0 || sent->uuid.len == 16) && sent->client_id.len <= UINT8_MAX &&
 	       (port == NULL ||
 		       (port->circuit_id.len <= UINT8_MAX && port->remote_id.len <= UINT8_MAX &&
-			       record_is_ip(port->link_ip)));
+			       record_is_ip(port->link_ip) &&
+			       (port->relay_ip.len == 0 || record_is_ip(port->relay_ip))));
 }
 
 Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent)
@@ -189,17 +192,4 @@ Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent)
 	draft.machine.last_ms = internal_max(draft.machine.last_ms, dated.received_ms);
 	mutate_put(a, RECORD_MACHINE, msg_copy(&draft.machine.base));
 	return OK;
-}
-
-void apply_seen_on_host_removed(struct apply *a, const Pxe__Host *host)
-{
-	const Pxe__Machine *machine;
-
-	/* Each record that is rewritten drops out of the search. */
-	while ((machine = model_machine_kept_for(a->model, host)) != NULL) {
-		Pxe__Machine *copy = msg_copy(&machine->base);
-
-		copy->binding->has_host = false;
-		mutate_put(a, RECORD_MACHINE, &copy->base);
-	}
 }

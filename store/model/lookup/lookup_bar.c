@@ -82,7 +82,7 @@ static const Pxe__Subnet *link_of(const struct inquiry *inquiry, const Pxe__Rela
 	return model_subnet_of(inquiry->model, msg_ip_get(port->link_ip));
 }
 
-/* A relay need not send a remote ID, so its absence shows nothing. */
+/* A relay need not send a remote ID. Then its address has to tell the switches apart. */
 static bool is_other_switch(
 	const struct inquiry *inquiry, const Pxe__RelayPort *port, const Pxe__RelayPort *other)
 {
@@ -90,6 +90,8 @@ static bool is_other_switch(
 		return false;
 	if (port->remote_id.len > 0 && other->remote_id.len > 0)
 		return !internal_same_bytes(port->remote_id, other->remote_id);
+	if (port->relay_ip.len > 0 && other->relay_ip.len > 0)
+		return !internal_same_bytes(port->relay_ip, other->relay_ip);
 	return !internal_same_bytes(port->link_ip, other->link_ip) &&
 	       !model_is_same_link(link_of(inquiry, port), link_of(inquiry, other));
 }
@@ -117,8 +119,9 @@ static bool bars_by_circuit(const struct inquiry *inquiry, const Pxe__RelayPort 
 		if (!is_self(inquiry, other) && is_other_switch(inquiry, port, at) &&
 			model_host_of_port(model, at) == host)
 			return bar(inquiry,
-				"%s and %s have this circuit ID behind different switches. Name the "
-				"switch: pxectl host set %s --remote-id ID",
+				"%s and %s have this circuit ID behind different switches. Give "
+				"host %s its --remote-id or --mac, or run pxectl machine remove "
+				"for a machine that is gone",
 				MAC_OF(inquiry->machine), MAC_OF(other), host->name);
 	}
 	return false;
@@ -127,23 +130,14 @@ static bool bars_by_circuit(const struct inquiry *inquiry, const Pxe__RelayPort 
 /* A client identifier moves with the disk that has the system. */
 static bool bars_by_client_id(const struct inquiry *inquiry)
 {
-	const Pxe__Binding *own = &inquiry->binding;
 	const Pxe__Machine *other;
-	size_t cursor = 0;
 
-	while ((other = machine_map_next_of_trait(inquiry->model, own->client_id, &cursor)) !=
-		NULL) {
-		const Pxe__Binding binding = model_binding_of(other);
-
-		if (!is_self(inquiry, other) && binding.since_ms > own->since_ms &&
-			internal_same_bytes(binding.client_id, own->client_id) &&
-			model_uuids_differ(binding.uuid, own->uuid))
-			return bar(inquiry,
-				"%s has sent this client identifier more recently than %s. Name the "
-				"machine: pxectl host set %s --mac MAC",
-				MAC_OF(other), MAC_OF(inquiry->machine), inquiry->host->name);
-	}
-	return false;
+	return model_client_id_has_moved(
+		       inquiry->model, inquiry->machine->mac, &inquiry->binding, &other) &&
+	       bar(inquiry,
+		       "%s has sent this client identifier more recently than %s. Name the "
+		       "machine: pxectl host set %s --mac MAC",
+		       MAC_OF(other), MAC_OF(inquiry->machine), inquiry->host->name);
 }
 
 /* ---- UUID ---- */
@@ -169,7 +163,7 @@ static bool bar_for_uuid(const struct inquiry *inquiry, const char *owner, bool 
 		remedy =
 			"If it is another machine, declare it by this MAC address and use pxectl boot once";
 	else if (!has_moved(inquiry->machine))
-		remedy = "If the boards only share a UUID, run pxectl boot once again";
+		remedy = "If the boards only share a UUID, arm the host now with pxectl boot once";
 	return bar(inquiry, "%s is in a machine with the UUID of %s%s. %s",
 		MAC_OF(inquiry->machine), is_owner_locked ? "the locked " : "", owner, remedy);
 }
@@ -194,6 +188,8 @@ static bool bars_by_sharer(
 		return false;
 	const Pxe__Host *owner = model_host_of_binding(inquiry->model, other->mac, binding);
 
+	if (owner == NULL && model_names_locked_host(inquiry->model, other))
+		owner = model_host(inquiry->model, other->host);
 	if (is_other_host(inquiry, owner))
 		return (is_locked(inquiry, owner, other->mac) ||
 			       (inquiry->host != NULL && has_moved(inquiry->machine))) &&
@@ -259,6 +255,19 @@ static bool bars_by_sharers(const struct inquiry *inquiry, const struct sharers 
 	return false;
 }
 
+/* The operator has said that this UUID is the locked machine, so it is not ignored as a shared one. */
+static bool bars_by_locked_uuid(const struct inquiry *inquiry, const uint8_t uuid[16])
+{
+	const Pxe__Host *owner = model_host_of_uuid(inquiry->model, uuid);
+
+	return is_other_host(inquiry, owner) && owner->n_mac == 0 &&
+	       is_locked(inquiry, owner, (ProtobufCBinaryData){0, NULL}) &&
+	       bar(inquiry,
+		       "%s is in a machine with the UUID of the locked host %s. Move the card back, "
+		       "or, if the boards only share a UUID, give that host its --mac",
+		       MAC_OF(inquiry->machine), owner->name);
+}
+
 static bool bars_by_uuid(const struct inquiry *inquiry)
 {
 	const Pxe__Machine *machine = inquiry->machine;
@@ -274,12 +283,14 @@ static bool bars_by_uuid(const struct inquiry *inquiry)
 			"%s is in a machine with another UUID than host %s. Move the card back, or set "
 			"the host's --uuid to %s",
 			MAC_OF(machine), host->name, text_uuid_format(machine->uuid.data, text));
+	memcpy(uuids[0], machine->uuid.data, 16);
+	text_uuid_swap(uuids[0], uuids[1]);
+	if (bars_by_locked_uuid(inquiry, uuids[0]) || bars_by_locked_uuid(inquiry, uuids[1]))
+		return true;
 	if (is_declared_by_mac(inquiry) &&
 		(msg_uuid_is_distinct(host->uuid) ||
 			(machine->uuid_ms < inquiry->armed_ms && !has_moved(machine))))
 		return false;
-	memcpy(uuids[0], machine->uuid.data, 16);
-	text_uuid_swap(uuids[0], uuids[1]);
 	find_sharers(inquiry, uuids[0], &sharers);
 	find_sharers(inquiry, uuids[1], &sharers);
 	if (sharers.count > SHARERS_MAX)
@@ -388,6 +399,21 @@ bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCB
 	unseen.mac = mac;
 	return model_bars(
 		model, host, stored != NULL || mac.len == 0 ? stored : &unseen, once, ret_reason);
+}
+
+bool model_arming_lifts_bar(const struct model *model, const Pxe__Host *host)
+{
+	char reason[MODEL_BAR_BYTES];
+
+	for (size_t i = 0; state_level_is(model, STATE_LEVEL_BINDINGS) && i < host->n_mac; i++) {
+		const Pxe__Machine *machine =
+			model_machine_seen(model, host->mac[i].data, host->mac[i].len);
+
+		if (bars(model, host, machine, 0, reason) &&
+			!bars(model, host, machine, UINT64_MAX, reason))
+			return true;
+	}
+	return false;
 }
 
 const Pxe__Host *model_bar_finding(

@@ -11,7 +11,7 @@
  *
  * Cheap boards share a UUID. A UUID is therefore ignored if it is a well-known placeholder, if very many
  * MAC addresses have sent it, or if the host's own MAC address had sent it, and no other, before the
- * host was armed.
+ * host was armed. That does not apply to a locked host that is declared by its UUID alone.
  *
  * A model without machine records, such as that of the file servers, finds only what the machine's own
  * record shows. The claim and the permit are judged with all records.
@@ -31,6 +31,9 @@ bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Mac
 /* The same for a MAC address, with its stored record if it has one. */
 bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES]);
+
+/* Would arming the host lift a bar, because its UUID then counts as one that boards share? */
+bool model_arming_lifts_bar(const struct model *model, const Pxe__Host *host);
 
 /* The host of the machine, if that would be barred although it is armed; otherwise NULL. */
 const Pxe__Host *model_bar_finding(

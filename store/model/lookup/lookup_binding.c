@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_host.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/state/internal.h"
 
 bool model_uuids_differ(ProtobufCBinaryData a, ProtobufCBinaryData b)
@@ -139,35 +140,75 @@ static bool is_newer(const Pxe__Machine *machine, const Pxe__Machine *than)
 		       machine->mac.data, machine->mac.len, than->mac.data, than->mac.len) < 0;
 }
 
-static const Pxe__Machine *find_newest(
-	const struct model *model, const Pxe__Host *host, bool must_be_kept)
+void model_each_machine_near(const struct model *model, const Pxe__Host *host,
+	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx)
 {
-	const Pxe__Machine *machine, *newest = NULL;
+	const Pxe__Machine *machine;
 
 	for (size_t i = host->n_mac; i < msg_host_id_count(host); i++) {
 		const ProtobufCBinaryData id = msg_host_id(host, i);
 		size_t cursor = 0;
 
-		while ((machine = id.data == host->uuid.data
-					  ? machine_map_next_of_uuid(model, id.data, &cursor)
-					  : machine_map_next_of_trait(model, id, &cursor)) != NULL)
-			if ((!must_be_kept ||
-				    (machine->binding != NULL && machine->binding->has_host)) &&
-				is_newer(machine, newest) &&
-				model_bound_host(model, machine) == host)
-				newest = machine;
+		while ((machine = machine_map_next_of_trait(model, id, &cursor)) != NULL)
+			visit(ctx, machine);
+		cursor = 0;
+		while (id.data == host->uuid.data &&
+			(machine = machine_map_next_of_uuid(model, id.data, &cursor)) != NULL)
+			visit(ctx, machine);
 	}
-	return newest;
+}
+
+struct search {
+	const struct model *model;
+	const Pxe__Host *host;
+	const Pxe__Machine *newest;
+};
+
+static void keep_newest(void *ctx, const Pxe__Machine *machine)
+{
+	struct search *search = ctx;
+
+	if (is_newer(machine, search->newest) &&
+		model_bound_host(search->model, machine) == search->host)
+		search->newest = machine;
 }
 
 const Pxe__Machine *model_machine_bound_to(const struct model *model, const Pxe__Host *host)
 {
-	return find_newest(model, host, false);
+	struct search search = {model, host, NULL};
+
+	model_each_machine_near(model, host, keep_newest, &search);
+	return search.newest;
 }
 
-const Pxe__Machine *model_machine_kept_for(const struct model *model, const Pxe__Host *host)
+bool model_client_id_has_moved(const struct model *model, ProtobufCBinaryData mac,
+	const Pxe__Binding *own, const Pxe__Machine **ret_other)
 {
-	return find_newest(model, host, true);
+	const Pxe__Machine *other;
+	size_t cursor = 0;
+
+	*ret_other = NULL;
+	while ((other = machine_map_next_of_trait(model, own->client_id, &cursor)) != NULL) {
+		const Pxe__Binding binding = model_binding_of(other);
+		const bool is_same_board = msg_uuid_is_distinct(binding.uuid) &&
+					   msg_uuid_is_distinct(own->uuid) &&
+					   !model_uuids_differ(binding.uuid, own->uuid);
+
+		if (!internal_same_bytes(other->mac, mac) && !is_same_board &&
+			binding.client_id_ms > own->client_id_ms &&
+			internal_same_bytes(binding.client_id, own->client_id) &&
+			is_newer(other, *ret_other))
+			*ret_other = other;
+	}
+	return *ret_other != NULL;
+}
+
+bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine)
+{
+	const Pxe__Host *host = machine->host[0] != '\0' ? model_host(model, machine->host) : NULL;
+	char lock[MODEL_LOCK_BYTES];
+
+	return host != NULL && model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock);
 }
 
 /* ---- what a request changes ---- */
@@ -201,6 +242,16 @@ static void take_uuid(const struct model *model, const Pxe__Identify *sent, Pxe_
 	next->uuid = sent->uuid;
 }
 
+/* A port that carries several VLANs appears on several links, possibly under other names. Only another
+ * remote ID shows that the machine has moved. */
+static bool may_be_other_vlan(
+	const struct model *model, const Pxe__RelayPort *old, const Pxe__RelayPort *now)
+{
+	return !model_is_same_link(link_of(model, old), link_of(model, now)) &&
+	       (old->remote_id.len == 0 || now->remote_id.len == 0 ||
+		       internal_same_bytes(old->remote_id, now->remote_id));
+}
+
 static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe__Binding *next)
 {
 	if (sent->port == NULL)
@@ -213,23 +264,21 @@ static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe_
 	/* Redundant relays may report one port under two names. */
 	if (old != NULL && old == now && !sent->firmware)
 		return;
-	if (!sent->firmware && now == NULL &&
-		(old == NULL ||
-			!model_is_same_link(link_of(model, *port), link_of(model, sent->port))))
+	if (!sent->firmware && now == NULL && *port != NULL &&
+		may_be_other_vlan(model, *port, sent->port))
 		return;
 	if (old != NULL && old != now)
 		next->port = next->port6 = NULL;
 	*port = sent->port->circuit_id.len > 0 ? sent->port : NULL;
 }
 
-/* Firmware makes its identifier of the MAC address or of the UUID, or sends a DUID (RFC 4361). Any
- * other one was configured for this machine. */
+/* A client makes its identifier of the MAC address or of the UUID, or sends a DUID (RFC 4361). Any other
+ * one was configured for this machine. */
 static bool has_configured_id(const Pxe__Identify *sent)
 {
 	const ProtobufCBinaryData id = sent->client_id;
 
-	if (!sent->firmware || id.len < 2 || id.data[0] == 0xff ||
-		(id.data[0] == 0 && id.len == 17))
+	if (id.len < 2 || id.data[0] == 0xff || (id.data[0] == 0 && id.len == 17))
 		return false;
 	return id.len != 1 + sent->mac.len ||
 	       memcmp(id.data + 1, sent->mac.data, sent->mac.len) != 0;
@@ -240,16 +289,24 @@ static void take_client_id(const struct model *model, const Pxe__Identify *sent,
 {
 	const Pxe__Host *old = model_host_of_client_id(model, next->client_id);
 	const Pxe__Host *now = model_host_of_client_id(model, sent->client_id);
+	const Pxe__Machine *other;
 	Pxe__Binding rest = *next;
 
-	if (now != NULL) {
-		next->client_id = now == old ? next->client_id : sent->client_id;
-		return;
+	if (now != NULL && now != old) {
+		next->client_id = sent->client_id;
+		next->is_id_of_system = !sent->firmware;
+		next->client_id_ms = sent->received_ms;
+	} else if (now != NULL && !sent->firmware &&
+		   model_client_id_has_moved(model, sent->mac, next, &other)) {
+		next->client_id_ms = sent->received_ms;
 	}
+	if (now != NULL)
+		return;
 	rest.client_id = (ProtobufCBinaryData){0, NULL};
 	now = old != NULL ? model_host_of_binding(model, sent->mac, &rest) : NULL;
 	if ((now != NULL && now != old) ||
-		(has_configured_id(sent) && !internal_same_bytes(sent->client_id, next->client_id)))
+		((sent->firmware || next->is_id_of_system) && has_configured_id(sent) &&
+			!internal_same_bytes(sent->client_id, next->client_id)))
 		*next = rest;
 }
 
@@ -330,15 +387,17 @@ void model_binding_draft(const struct model *model, const Pxe__Machine *stored,
 					: NULL;
 
 	next.has_host = host != NULL && !internal_has_bytes(host->mac, host->n_mac, sent->mac);
-	if (is_same_binding(&old, &next) && old.has_host == next.has_host)
+	const bool is_rebound =
+		old.has_host != next.has_host || old.client_id_ms != next.client_id_ms;
+
+	if (is_same_binding(&old, &next) && !is_rebound)
 		return;
-	draft->is_changed =
-		old.has_host != next.has_host || !is_first_uuid_only(model, &old, &next);
+	draft->is_changed = is_rebound || !is_first_uuid_only(model, &old, &next);
 	if (loses_evidence(model, &old, &next))
 		keep_former(draft, &old);
 	if (!msg_uuid_is_distinct(old.uuid) && machine->n_former == 0 && next.uuid.len > 0)
 		machine->uuid_ms = sent->received_ms;
-	if (host != NULL)
+	if (host != NULL && !model_names_locked_host(model, machine))
 		machine->host = (char *)(uintptr_t)protobuf_c_empty_string;
 	machine->uuid = next.uuid;
 	draft->binding = next;

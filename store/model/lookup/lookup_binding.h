@@ -9,10 +9,10 @@
  * removed. An identifier stays until other evidence arrives:
  *
  *   UUID               firmware sends another one. If it is another board's, all others end, too.
- *   client identifier  the other identifiers select another host, or firmware sends another one
- *                      that was configured.
+ *   client identifier  the other identifiers select another host, or the machine sends another one
+ *                      that was configured. A system cannot end the one of the firmware.
  *   switch port        a request of its family arrives at another port. A system's request on another
- *                      link ends nothing, because one port may carry several VLANs.
+ *                      link needs another remote ID for that, because a port may carry several VLANs.
  */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_BINDING_H
 #define STORE_MODEL_LOOKUP_LOOKUP_BINDING_H
@@ -67,8 +67,16 @@ bool model_may_be_host_by_uuid(const Pxe__Machine *machine, const Pxe__Host *hos
 /* Of the machines that the host's UUID, client identifiers or circuits select, the one that was seen
  * last; NULL: none. */
 const Pxe__Machine *model_machine_bound_to(const struct model *model, const Pxe__Host *host);
-/* The same of those with Binding.has_host. */
-const Pxe__Machine *model_machine_kept_for(const struct model *model, const Pxe__Host *host);
+/* Visits each machine that has sent one of those identifiers, now or in a former binding. It may also
+ * visit other machines, and one several times. The model must not change meanwhile. */
+void model_each_machine_near(const struct model *model, const Pxe__Host *host,
+	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx);
+
+/* Has another machine, ret_other, sent the client identifier of this binding more recently? */
+bool model_client_id_has_moved(const struct model *model, ProtobufCBinaryData mac,
+	const Pxe__Binding *own, const Pxe__Machine **ret_other);
+/* Is Machine.host a locked host? Such a name stays in the record. */
+bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine);
 
 /* Both are distinct UUIDs, and they differ in more than the byte order, which firmware gets wrong. */
 bool model_uuids_differ(ProtobufCBinaryData a, ProtobufCBinaryData b);

@@ -278,8 +278,6 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
 void apply_boot_on_recover(struct apply *a);
 Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen);
 Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent);
-/* The records of the host's machines may be evicted from now on. */
-void apply_seen_on_host_removed(struct apply *a, const Pxe__Host *host);
 Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report);
 /* The inventories of its MAC addresses count as unrequested from now on, so a new report replaces them. */
 void apply_hardware_on_host_removed(struct apply *a, const Pxe__Host *host);

@@ -65,24 +65,29 @@ static void trait_set(
 		hash_table_remove(&map->by_trait, hash, machine);
 }
 
-static void traits_set(struct machine_map *map, const Pxe__Machine *machine, bool is_added)
+static void binding_traits_set(struct machine_map *map, const Pxe__Machine *machine,
+	const Pxe__Binding *binding, bool is_added)
 {
-	const Pxe__Binding *binding = machine->binding;
-
-	for (size_t i = 0; i < machine->n_former; i++)
-		if (msg_uuid_is_distinct(machine->former[i]->uuid))
-			trait_set(map, machine, machine->former[i]->uuid, is_added);
-	for (size_t i = 0; machine->hardware != NULL && i < machine->hardware->n_nics; i++)
-		if (!internal_same_bytes(machine->hardware->nics[i]->mac, machine->mac))
-			trait_set(map, machine, machine->hardware->nics[i]->mac, is_added);
-	if (binding == NULL)
-		return;
+	if (msg_uuid_is_distinct(binding->uuid))
+		trait_set(map, machine, binding->uuid, is_added);
 	trait_set(map, machine, binding->client_id, is_added);
 	if (binding->port != NULL)
 		trait_set(map, machine, binding->port->circuit_id, is_added);
 	if (binding->port6 != NULL)
 		trait_set(map, machine, binding->port6->circuit_id, is_added);
-	if (binding->contradicts)
+}
+
+static void traits_set(struct machine_map *map, const Pxe__Machine *machine, bool is_added)
+{
+	for (size_t i = 0; i < machine->n_former; i++)
+		binding_traits_set(map, machine, machine->former[i], is_added);
+	for (size_t i = 0; machine->hardware != NULL && i < machine->hardware->n_nics; i++)
+		if (!internal_same_bytes(machine->hardware->nics[i]->mac, machine->mac))
+			trait_set(map, machine, machine->hardware->nics[i]->mac, is_added);
+	if (machine->binding == NULL)
+		return;
+	binding_traits_set(map, machine, machine->binding, is_added);
+	if (machine->binding->contradicts)
 		shelf_set_key(&map->contradicting, machine->mac.data, machine->mac.len, is_added);
 }
 

@@ -1,6 +1,7 @@
 /* store/model/update/delete.c: what prevents a removal, and what is removed with an object. Pure. */
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_rollout.h"
+#include "store/model/update/host_machines.h"
 #include "store/model/update/put.h"
 #include <string.h>
 
@@ -338,7 +339,7 @@ Pxe__Verdict delete_host(struct apply *a, const Pxe__Delete *remove)
 	const Pxe__Host *host = model_host(a->model, remove->name);
 
 	apply_hardware_on_host_removed(a, host);
-	apply_seen_on_host_removed(a, host);
+	host_machines_on_remove(a, host);
 	put_host_remove(a, host);
 	mutate_remove(a, RECORD_ONCE, remove->name, strlen(remove->name));
 	return OK;

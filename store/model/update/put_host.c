@@ -4,6 +4,7 @@
 #include "proto/rule/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/update/host_machines.h"
 #include "store/model/update/once.h"
 #include "store/model/update/put.h"
 #include "store/model/update/put_circuit.h"
@@ -263,6 +264,7 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 	/* The Put that follows indexes the circuits in their new scope. */
 	if (!put_circuit_has_same_keys(a->model, less, next))
 		less->n_circuit_id = put_common(less->circuit_id, less->n_circuit_id, NULL, 0);
+	host_machines_on_change(a, host, next);
 	once_machine_leave(a, host, next);
 	put_hold(a, host, less);
 	put_unindex(a, host, less);
@@ -333,6 +335,7 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	put_hold_derived(a, old, host);
 	bool is_new = old == NULL;
 	if (!is_new) {
+		host_machines_on_change(a, old, host);
 		once_machine_leave(a, old, host);
 		put_hold(a, old, host);
 		put_unindex(a, old, host);

@@ -291,7 +291,8 @@ static void start_installer(struct sim *sim, const struct sim_request *request, 
 static bool means_disk(const char *script)
 {
 	return strstr(script, "from the local disk") != NULL ||
-	       strstr(script, "erases a disk, but") != NULL || strstr(script, ", profile ") == NULL;
+	       strstr(script, "erases a disk, but") != NULL ||
+	       strstr(script, "not erased:") != NULL || strstr(script, ", profile ") == NULL;
 }
 
 static bool on_script(struct sim *sim, const struct sim_request *request)

@@ -12,6 +12,7 @@ struct ids {
 	unsigned machine;
 	const char *uuid, *client_id, *circuit, *remote;
 	const char *ip; /* the reservation, or the network of the request's link */
+	const char *relay;
 	bool is_system, is_unicast, locked;
 };
 
@@ -96,13 +97,16 @@ static void request(struct kit *kit, struct ids ids)
 	Pxe__RelayPort port = PXE__RELAY_PORT__INIT;
 	Pxe__Identify sent = PXE__IDENTIFY__INIT;
 	Pxe__Seen seen = PXE__SEEN__INIT;
-	uint8_t ip[IP_BYTES_MAX], mac[6];
+	uint8_t ip[IP_BYTES_MAX], relay[IP_BYTES_MAX], mac[6];
 
 	kit_at(kit, kit->now_ms - KIT_START_MS + 1000);
 	kit_mac(ids.machine, mac);
 	port.circuit_id = bytes_of(ids.circuit);
 	port.remote_id = bytes_of(ids.remote);
 	port.link_ip = msg_ip_field(kit_address(ids.ip != NULL ? ids.ip : RACK30), ip);
+	if (ids.relay != NULL)
+		port.relay_ip = msg_ip_field(kit_address(ids.relay), relay);
+	record.ip = port.link_ip;
 	sent.mac = record.mac = kit_bytes(mac, sizeof mac);
 	sent.uuid = record.uuid = bytes_of(ids.uuid);
 	sent.client_id = bytes_of(ids.client_id);
@@ -416,7 +420,86 @@ static void a_client_identifier_that_has_moved_bars_its_old_machine(void **state
 	expect_erased(kit, "db", 2);
 }
 
+static void a_client_identifier_follows_its_disk_there_and_back(void **state)
+{
+	struct kit *kit = *state;
+
+	declare(kit, "db", IDS(.client_id = "db-2"));
+	request(kit, IDS(.machine = 1, .client_id = "db-2", .is_system = true));
+	request(kit, IDS(.machine = 2, .client_id = "db-2", .is_system = true));
+	arm_os(kit, "db");
+	request(kit, IDS(.machine = 1, .uuid = U1, .circuit = "p1"));
+	expect_barred(kit, "db", 1, "more recently");
+	request(kit, IDS(.machine = 1, .circuit = "p1", .client_id = "db-2", .is_system = true));
+	expect_barred(kit, "db", 2, "more recently");
+	request(kit, IDS(.machine = 2, .client_id = "web-9", .is_system = true));
+	assert_string_equal(host_of(kit, 2), "");
+	expect_erased(kit, "db", 1);
+}
+
+static void the_ports_of_running_systems_count(void **state)
+{
+	struct kit *kit = *state;
+
+	request(kit, IDS(.machine = 1, .circuit = "p6", .remote = "leaf30", .is_system = true));
+	declare(kit, "slot", IDS(.circuit = "p6"));
+	arm_os(kit, "slot");
+	request(kit, IDS(.machine = 2, .circuit = "p6", .remote = "leaf31", .ip = RACK31));
+	expect_barred(kit, "slot", 2, "different switches");
+	request(kit, IDS(.machine = 1, .circuit = "p9", .remote = "leaf31", .ip = RACK31,
+			     .is_system = true));
+	assert_string_equal(host_of(kit, 1), "");
+	expect_erased(kit, "slot", 2);
+}
+
+static void two_relays_without_remote_ids_are_two_switches(void **state)
+{
+	struct kit *kit = *state;
+
+	declare(kit, "slot", IDS(.circuit = "p7", .ip = "10.30.0.17"));
+	arm_os(kit, "slot");
+	request(kit, IDS(.machine = 1, .circuit = "p7", .relay = "10.30.0.1"));
+	request(kit, IDS(.machine = 2, .circuit = "p7", .relay = "10.30.0.2"));
+	expect_barred(kit, "slot", 2, "different switches");
+}
+
 /* ---- locks */
+
+static void a_lock_keeps_covering_a_machine_when_its_host_is_edited(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__HostRename rename = PXE__HOST_RENAME__INIT;
+
+	declare(kit, "slot", IDS(.circuit = "p12", .ip = "10.30.0.12", .locked = true));
+	request(kit, IDS(.machine = 1, .uuid = U1, .circuit = "p12"));
+	declare(kit, "slot", IDS(.circuit = "p12", .ip = "10.31.0.12", .locked = true));
+	request(kit, IDS(.machine = 1, .uuid = U1, .circuit = "p12"));
+	request(kit, IDS(.machine = 2, .uuid = U1, .circuit = "p13"));
+	assert_string_equal(host_of(kit, 1), "");
+	kit_expect(kit, claim_as_unknown(kit, 1), V(DENIED), "locked host slot");
+	rename.host = text("slot");
+	rename.name = text("db");
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_HOST_RENAME, &rename), V(OK), "");
+	kit_expect(kit, claim_as_unknown(kit, 1), V(DENIED), "locked host db");
+	kit_expect(kit, claim_as_unknown(kit, 2), V(DENIED), "locked host db");
+	declare(kit, "db", IDS(.circuit = "p12", .ip = "10.31.0.12"));
+	kit_expect(kit, claim_as_unknown(kit, 1), V(OK), "");
+}
+
+static void a_uuid_that_alone_declares_a_locked_host_is_not_taken_as_shared(void **state)
+{
+	struct kit *kit = *state;
+
+	declare(kit, "keep", IDS(.uuid = U1, .locked = true));
+	declare(kit, "spare", IDS(.machine = 1));
+	request(kit, IDS(.machine = 1, .uuid = U1));
+	arm_os(kit, "spare");
+	expect_barred(kit, "spare", 1, "locked host keep");
+	assert_false(model_arming_lifts_bar(kit->model, model_host(kit->model, "spare")));
+	declare(kit, "keep", IDS(.machine = 2, .uuid = U1, .locked = true));
+	assert_true(model_arming_lifts_bar(kit->model, model_host(kit->model, "spare")));
+	expect_erased(kit, "spare", 1);
+}
 
 static void a_lock_covers_a_second_port_also_after_the_first_card_has_left(void **state)
 {
@@ -535,6 +618,11 @@ int main(void)
 		TEST(a_lock_covers_the_ports_of_the_inventory),
 		TEST(boards_that_share_a_uuid_are_installed_by_mac_address),
 		TEST(a_placeholder_uuid_carries_no_lock),
+		TEST(a_client_identifier_follows_its_disk_there_and_back),
+		TEST(the_ports_of_running_systems_count),
+		TEST(two_relays_without_remote_ids_are_two_switches),
+		TEST(a_lock_keeps_covering_a_machine_when_its_host_is_edited),
+		TEST(a_uuid_that_alone_declares_a_locked_host_is_not_taken_as_shared),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@
 #include "node/manage/admin/server/admin_right.h"
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_serial.h"
@@ -182,6 +183,24 @@ static void warn_of_lock(
 	admin_uncovered_warn(check, text);
 }
 
+static void warn_of_shared_uuid(
+	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
+{
+	const struct model *model = admin_model(admin);
+	const Pxe__Host *host = model_host(model, once->host);
+	const Pxe__Profile *profile = model_profile(model, once->profile);
+
+	if (host != NULL && profile != NULL && model_arming_of(model, once) == MODEL_ARMING_ARMS &&
+		model_arming_lifts_bar(model, host) &&
+		boot_erases_on_host(model, admin->config.lists, host, profile).erases ==
+			ERASES(YES))
+		warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0,
+			"host %s has the UUID of another host, and counts as another board with the "
+			"same UUID. If it is the same machine, that host's lock does not protect it: "
+			"run pxectl boot cancel %s",
+			host->name, host->name);
+}
+
 static char *warnings_of(
 	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
@@ -198,6 +217,7 @@ static char *warnings_of(
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		warn_of_memory(admin, command->boot_once, &check);
 		warn_of_lock(admin, command->boot_once, &check);
+		warn_of_shared_uuid(admin, command->boot_once, &check);
 	}
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)
 		warn_of_removal(model, command->remove, &check);

@@ -1,0 +1,14 @@
+/* store/model/update/host_machines.h: what a change of a host does to the records of the machines that
+ * are bound to it. Pure. Each function is called before the host's own records change. */
+#ifndef STORE_MODEL_UPDATE_HOST_MACHINES_H
+#define STORE_MODEL_UPDATE_HOST_MACHINES_H
+
+#include "store/model/update/mutate.h"
+
+/* A lock keeps covering the machines that the host's new identifiers no longer select [P10]. */
+void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__Host *next);
+void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *name);
+/* The records may be evicted from now on. */
+void host_machines_on_remove(struct apply *a, const Pxe__Host *host);
+
+#endif
