@@ -286,7 +286,8 @@ static bool is_candidate(const struct ledger *ledger, const struct ledger_arming
 			       is_open(arming, start)));
 }
 
-/* If no arming allows the write, the newest one that was open explains it best. */
+/* If no arming allows the write, the newest one that was open explains it best, and one that selects
+ * the machine better than one on another switch. */
 static enum sim_rule charge(struct ledger *ledger, struct ledger_start *start)
 {
 	enum sim_rule rule = SIM_RULE_NEVER_ARMED;
@@ -296,7 +297,9 @@ static enum sim_rule charge(struct ledger *ledger, struct ledger_start *start)
 
 		if (!is_candidate(ledger, arming, start) ||
 			(start->arming != NULL && is_open(start->arming, start) &&
-				!is_open(arming, start)))
+				(!is_open(arming, start) ||
+					(ledger_site_selects(ledger, start->arming, start) &&
+						!ledger_site_selects(ledger, arming, start)))))
 			continue;
 		start->arming = arming;
 		rule = judge_arming(ledger, arming, start);
