@@ -169,9 +169,12 @@ def modes_page() -> str:
 
     def cell(job: str, mode: str) -> str:
         return f"no ({reasons.index(matrix['REFUSED'][job, mode][1]) + 1})" if (job, mode) in matrix["REFUSED"] else "yes"
-    rows = [[title, *(cell(job, mode) for mode in matrix["MODES"])] for job, title in matrix["JOBS"].items()]
-    return (MODES.read_text().partition("-->")[0] + "-->\n\n" + table(["job", *matrix["MODES"].values()], rows) + "\n"
-            + "".join(f"{number}. {reason}\n" for number, reason in enumerate(reasons, 1)))
+
+    def jobs_in(modes: dict[str, str]) -> str:
+        return table(["job", *modes.values()], [[title, *(cell(job, mode) for mode in modes)] for job, title in matrix["JOBS"].items()])
+    return (MODES.read_text().partition("-->")[0] + "-->\n\n" + jobs_in(matrix["MODES"]) + "\n"
+            + "".join(f"{number}. {reason}\n" for number, reason in enumerate(reasons, 1))
+            + "\n## Kinds of identity\n\n" + jobs_in(matrix["IDENTITIES"]))
 
 
 def main() -> int:

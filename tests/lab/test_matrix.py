@@ -3,9 +3,10 @@
 import pytest
 from matrix.cells import cells, sites  # noqa: F401
 
-# Each job and each mode once. An upgrade needs the build of the previous release, which the short run lacks.
+# Each job and each mode once, and one kind of identity. An upgrade needs the build of the previous release, which the short run lacks.
 SHORT = {("rollout", "default"), ("menu", "proxy"), ("kickstart", "relay"), ("inspect", "interface"), ("images", "ipv6"), ("backup", "ipv6"),
-         ("disk", "dual"), ("secrets", "https"), ("diskless", "one"), ("apply", "two"), ("install", "serve"), ("iso", "api"), ("kernel", "api")}
+         ("disk", "dual"), ("secrets", "https"), ("diskless", "one"), ("apply", "two"), ("install", "serve"), ("iso", "api"), ("kernel", "api"),
+         ("secrets", "circuit")}
 
 
 @pytest.mark.parametrize("job, mode", cells(SHORT))

@@ -2,9 +2,15 @@
 
 import pytest
 from matrix.cells import cells, sites  # noqa: F401
-from matrix.table import REFUSED
+from matrix.table import IDENTITIES, REFUSED
+
+IDENTITY_SAMPLE = {("disk", "client_id"), ("rollout", "uuid"), ("secrets", "circuit")}
 
 
-@pytest.mark.parametrize("job, mode", [cell for cell in cells() if tuple(cell.values) not in REFUSED])
+def is_wanted(job, mode):
+    return (job, mode) in IDENTITY_SAMPLE if mode in IDENTITIES else (job, mode) not in REFUSED
+
+
+@pytest.mark.parametrize("job, mode", [cell for cell in cells() if is_wanted(*cell.values)])
 def test_job(sites, job, mode):  # noqa: F811
     sites.run(job, mode, loses_node=True)

@@ -44,9 +44,9 @@ def relay(lab):
 
 
 @contextlib.contextmanager
-def relaying(lab, relay, *words):
-    """ISC's relay, which adds option 82 and tells all three nodes."""
-    process = subprocess.Popen(relay.isolated("dhcrelay", "-4", "-d", "-a", "--no-pid", *words, *[node.ip for node in lab.nodes]),
+def relaying(lab, relay, *words, servers=None):
+    """ISC's relay, which adds option 82 and forwards to the servers, by default to all nodes."""
+    process = subprocess.Popen(relay.isolated("dhcrelay", "-4", "-d", "-a", "--no-pid", *words, *(servers or [node.ip for node in lab.nodes])),
                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         wait_for("dhcrelay to listen", lambda: ":67 " in run("ip", "netns", "exec", relay.ns, "ss", "-lun").stdout)

@@ -20,7 +20,7 @@ SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
 CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operator drain chaos golden upgrade")]
 BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
-            "identify raspberry_pi uboot refused_boot matrix.")
+            "identify identity. raspberry_pi uboot refused_boot matrix.")
 RECIPES = lab("recipes recipe_values proxmox installer_errors answers install_scripts install_debian disks live_media memory memory_boot windows")
 AGENT = ["corpus/agent", *lab("agent disks old_disks install_scripts rollout_booted")]
 IMAGES = lab("image push damage refused")
@@ -112,7 +112,7 @@ TABLE = {
     "tests/golden": ["golden/", *lab("golden")],
     "tests/import": lab("imported_site ipv6_import"),
     "tests/lab": ["lab/"],
-    "tests/lab/matrix": lab("matrix"),
+    "tests/lab/matrix": lab("matrix identity"),
     "tests/scripts": lab("scripts"),
     "tests/sim": ["sim/"],
     "tests/storm": lab("storm load rack readers upgrade"),

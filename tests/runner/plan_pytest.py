@@ -40,6 +40,7 @@ FULL_MACHINES = [
     "test_serve_boot.test_a_machine_without_an_operator_starts_its_disk",
     "test_readme.test_a_machine_boots_after_the_commands_of_the_readme",
     "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",
+    *(f"test_identity_boot.test_a_host_by_circuit_installs_once_and_not_when_locked[{firmware}]" for firmware in ("bios", "uefi")),
     "test_erase_boot.test_restarts_count_as_tries_and_a_stale_node_does_not_install_again",
     "test_install_debian.test_the_installer_reports_a_mirror_that_it_cannot_reach",
     "test_tutorial.test_the_tutorial_leads_to_an_ssh_login_and_through_a_node_failure",

@@ -7,14 +7,14 @@ from conftest import faults
 
 from . import jobs
 from .modes import LAST_RELEASE, site_in
-from .table import JOBS, MODES, REFUSED, Refused
+from .table import IDENTITIES, JOBS, MODES, REFUSED, Refused
 
 
 def cells(short=()):
     """The parameters of a test. Only the cells in `short` belong to the short run."""
     def marks(job, mode):
         return ([] if (job, mode) in short else [pytest.mark.full]) + ([pytest.mark.needs(f"build/{LAST_RELEASE}")] if mode == "upgrade" else [])
-    return [pytest.param(job, mode, id=f"{mode}-{job}", marks=marks(job, mode)) for mode in MODES for job in JOBS]
+    return [pytest.param(job, mode, id=f"{mode}-{job}", marks=marks(job, mode)) for mode in MODES | IDENTITIES for job in JOBS]
 
 
 class Sites(contextlib.ExitStack):

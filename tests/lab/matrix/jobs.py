@@ -18,7 +18,7 @@ from test_isos import fat
 
 from lab import Node, run, url_host, wait_for
 
-from .table import NEEDS_IP4, Refused
+from .table import IDENTITIES, NEEDS_IP4, Refused
 
 KEY = test_answers.KEYS[1]
 SYSTEM = {name: random.Random(name).randbytes(size) for name, size in (("vmlinuz", 2 * MIB), ("initrd.img", 5 * MIB))}
@@ -33,7 +33,7 @@ def push_once(site, name, make, *flags):
 
 def add_kernel_profile(site, name, **fields):
     push_once(site, "system", lambda path: serving.make_tree(path, SYSTEM))
-    (answers := site.lab.dir / "answers").write_text(f"{name} {{{{mac}}}} {{{{image_url}}}}/vmlinuz")
+    (answers := site.lab.dir / "answers").write_text(f"{name} {{{{mac}}}} {{{{name}}}} {{{{image_url}}}}/vmlinuz")
     site.operator.add("profile", name, image="system", kernel="vmlinuz", initrd=["initrd.img"], templates={"answers": answers},
                       args="answers={{base_url}}/t/{{mac_dash}}/answers again={{image_url}}/initrd.img report={{phone_home}}", **fields)
 
@@ -44,9 +44,9 @@ def boot_kernel(site, machine, profile, choice=None):
     is_intact = [started.kernel, *(content for _, content in started.initrds)] == list(SYSTEM.values())
     assert is_intact and (not site.authority or machine.urls[-1].startswith("https:")), machine.urls
     machine.start_system()
-    name, mac, url = machine.follow("answers").decode().split()
+    name, mac, host_name, url = machine.follow("answers").decode().split()
     is_intact = [machine.get(url), machine.follow("again")] == list(SYSTEM.values())
-    assert (name, mac, is_intact) == (profile, machine.mac, True)
+    assert (name, mac, host_name, is_intact) == (profile, machine.mac, machine.host_name, True)
 
 
 def wait_up(site, machine):
@@ -67,8 +67,11 @@ def kernel(site, name):
 
 def menu(site, name):
     add_kernel_profile(site, name)
-    machine = site.machine()
-    site.operator.add("group", name, match={"mac": machine.mac}, profile="menu")
+    if site.mode in IDENTITIES:
+        machine = site.host("menu")
+    else:
+        machine = site.machine()
+        site.operator.add("group", name, match={"mac": machine.mac}, profile="menu")
     boot_kernel(site, machine, name, choice=name)
     wait_up(site, machine)
 
@@ -176,7 +179,7 @@ def diskless(site, name):
     site.add_service_address()
     site.operator.add("profile", name, root="root")
     machine = site.host(name)
-    if NEEDS_IP4[0] in (explanation := site.operator.run("boot", "explain", machine.name)):
+    if NEEDS_IP4[0] in (explanation := site.operator.run("boot", "explain", machine.mac)):
         raise Refused(explanation)
     machine.boot()
     machine.start_system()
@@ -228,6 +231,8 @@ def apply(site, name):
     site.operator.run("profile", "remove", name)
     site.lose()
     site.operator.apply(path)
+    if site.mode == "circuit":  # a port may have another machine by now, so the removed host's address is withheld for a while
+        machine.reservation = None
     assert re.sub(r"(?m)^#.*", "", site.operator.export()) == re.sub(r"(?m)^#.*", "", exported)
     boot_kernel(site, machine, name)
 

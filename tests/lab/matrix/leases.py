@@ -28,6 +28,8 @@ class Lease:
     ip: str
     url: str  # of the boot file, or ""
     ipxe_options: bytes = b""
+    name: str = ""
+    server: str = ""
 
 
 def open_socket(ns, *kind):
@@ -64,8 +66,10 @@ def ask_boot_server(client, ip, server, request):
         return rawclient.parse(next(replies(sock, lambda _: sock.sendto(message, (server, 4011)))), server)
 
 
-def lease4(client, stage):
-    request = {"mac": client.mac, "xid": random.getrandbits(32), "options": OPTIONS4[stage], "broadcast": True}
+def lease4(client, stage, options=None, needs_file=True):
+    """options: further ones to send. needs_file: a boot loader waits for an offer with a boot file, which may be a proxy's."""
+    needs_file = needs_file and stage != "system"
+    request = {"mac": client.mac, "xid": random.getrandbits(32), "options": OPTIONS4[stage] | (options or {}), "broadcast": True}
     offer = boot = None
     with contextlib.closing(open_socket(client.ns, socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0800))[0]) as sock:
         sock.bind(("eth0", 0))
@@ -76,18 +80,19 @@ def lease4(client, stage):
         for reply in exchange(op="discover"):
             offer = offer or (reply if reply["ip"] != "0.0.0.0" else None)
             boot = boot or (reply if boot_url4(reply) or reply["ip"] == "0.0.0.0" else None)
-            if offer and (boot or stage == "system"):
+            if offer and (boot or not needs_file):
                 break
         ack = next(reply for reply in exchange(op="request", requested=offer["ip"], server=offer["server"]) if reply["type"] != "offer")
     assert ack["type"] == "ack", ack
     prefix = bin(int(ack["options"]["1"], 16)).count("1")
     gateway = f"route replace default via {socket.inet_ntoa(bytes.fromhex(ack['options']['3'])[:4])}\n" if "3" in ack["options"] else ""
     run("ip", "-n", client.ns, "-batch", "-", input=f"addr replace {ack['ip']}/{prefix} dev eth0\n{gateway}")
-    if stage == "system" or boot["ip"] != "0.0.0.0":
+    if not needs_file or boot["ip"] != "0.0.0.0":
         boot = ack
     elif stage == "firmware" or not boot_url4(boot):
         boot = ask_boot_server(client, ack["ip"], boot["server"], request)
-    return Lease(ack["ip"], boot_url4(boot), bytes.fromhex(boot["options"].get("175", "")))
+    return Lease(ack["ip"], boot_url4(boot), bytes.fromhex(boot["options"].get("175", "")),
+                 bytes.fromhex(ack["options"].get("12", "")).decode(), ack["server"])
 
 
 def read_options6(data):

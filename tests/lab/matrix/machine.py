@@ -14,7 +14,6 @@ from .ipxe import Exit, Ipxe, Started
 from .leases import lease4, lease6
 from .table import Refused
 
-LEASE = {"4": lease4, "6": lease6}
 HTTP_ERROR = 22  # curl's exit code
 NEEDS_IP4 = re.compile(r" (ip=dhcp|boot=live|boot=casper)( |$)")
 
@@ -26,10 +25,27 @@ class Machine:
         self.client, self.name, self.mac, self.families, self.authority = client, client.name, client.mac, families, authority
         self.trusts, self.urls, self.started = False, [], Started()
         self.after_download = lambda url: None
+        self.options, self.uuid = {"firmware": {}, "ipxe": {}, "system": {}}, ""  # further DHCPv4 options of each stage
+        self.host_name = f"mac-{self.mac.replace(':', '')}"
+        self.reservation = None  # if it is set, each stage must get this address, and the system its host's name
+        self.needs_file, self.via = True, None  # via: the node that receives all HTTP requests
         if "6" in families:
             ipv6.link_local(client.ns)
 
+    def send(self, code, value, *stages):
+        for stage in stages:
+            self.options[stage][str(code)] = value.hex()
+
+    def lease(self, family, stage):
+        if family == "6":
+            return lease6(self.client, stage)
+        lease = lease4(self.client, stage, self.options[stage], self.needs_file)
+        if self.reservation:
+            assert lease.ip == self.reservation and (stage != "system" or lease.name == self.host_name), (stage, lease)
+        return lease
+
     def run_curl(self, url, *options):
+        options += ("--connect-to", f"::{self.via.ip}:") if self.via else ()
         trust = ["--cacert", self.authority] if self.trusts else []
         done = subprocess.run(["ip", "netns", "exec", self.client.ns, "curl", "-fsSgL", "--noproxy", "*", *trust, *map(str, options), url],
                               capture_output=True, check=False, timeout=2 * PATIENCE)
@@ -65,13 +81,15 @@ class Machine:
 
     def boot(self, choice=None):
         """Until the kernel or the disc starts. Raises Refused with the console's text if iPXE returns to the firmware."""
-        first = LEASE[self.families[0]](self.client, "firmware")
+        first = self.lease(self.families[0], "firmware")
+        if not first.url and not self.needs_file:
+            raise Refused("no boot file")
         loader = self.download(first.url)
         assert loader and loader.startswith(b"MZ"), first
         if self.authority:
             self.trusts = hashlib.sha256(ssl.PEM_cert_to_DER_cert(self.authority.read_text())).digest() in first.ipxe_options
-        leases = {family: LEASE[family](self.client, "ipxe") for family in sorted(self.families)}
-        settings = {"mac": self.mac, "mac:hexhyp": self.mac.replace(":", "-"), "platform": "efi", "buildarch": "x86_64",
+        leases = {family: self.lease(family, "ipxe") for family in sorted(self.families)}
+        settings = {"mac": self.mac, "mac:hexhyp": self.mac.replace(":", "-"), "platform": "efi", "buildarch": "x86_64", "uuid": self.uuid,
                     **{"ip" if family == "4" else "ip6": lease.ip for family, lease in leases.items()}}
         ipxe = Ipxe(self.download, settings, choice)
         try:
@@ -87,7 +105,7 @@ class Machine:
         """The kernel has started, and configures the network."""
         assert "4" in self.families or not NEEDS_IP4.search(self.started.args), f"the system waits for an IPv4 lease: {self.started.args}"
         for family in self.families:
-            LEASE[family](self.client, "system")
+            self.lease(family, "system")
 
     def argument(self, name):
         return re.search(rf"(?:^| ){re.escape(name)}=(\S+)", self.started.args)[1]

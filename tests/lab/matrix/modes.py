@@ -9,11 +9,13 @@ import ipv6
 import serving
 from conftest import BUILD, ROOT, finish, make_lab
 from modes import beside_dnsmasq
+from switches import Switch
 from test_relay import FAR_ROUTER, RELAY, relaying
 from vlans import Vlan
 
 from lab import PATIENCE, PREFIX, Node, remove, run, wait_for
 
+from . import identities
 from .operators import Api
 from .site import Site
 
@@ -82,6 +84,25 @@ def relay(site):
     site.stack.enter_context(relaying(lab, router, "-id", "eth1", "-iu", "eth0"))
     site.connect = lambda client: lab.sw("ip", "link", "set", client.name, "master", "far")
     site.reserve = lambda machine: f"10.78.0.{10 + int(machine.mac[-2:], 16)}"
+
+
+def client_id(site):
+    default(site)
+    site.identify = identities.by_client_id
+    site.reserve = lambda machine: f"{PREFIX}.{30 + int(machine.mac[-2:], 16)}"
+
+
+def uuid(site):
+    client_id(site)
+    site.identify = identities.by_uuid
+
+
+def circuit(site):
+    default(site)
+    switch = site.stack.enter_context(Switch(site.lab, 78))
+    site.identify = identities.by_circuit
+    site.connect = lambda client: switch.plug(client, identities.port_of(client))
+    site.reserve = lambda machine: f"{switch.prefix}{10 + int(machine.mac[-2:], 16)}"
 
 
 def interface(site):

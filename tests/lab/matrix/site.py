@@ -10,6 +10,7 @@ import serving
 
 from lab import PREFIX, run, url_host, wait_for, wait_without
 
+from .identities import by_mac
 from .machine import Machine
 from .operators import Pxectl
 
@@ -27,6 +28,7 @@ class Site:
         self.families, self.authority, self.service, self.has_service = "4", None, f"{PREFIX}.5", False
         self.connect = lambda client: None  # moves a new machine to its segment
         self.reserve = lambda machine: "auto"  # returns the address that a host is declared with
+        self.identify = by_mac  # see identities.py
         self.advice = ()  # the beginnings of the warnings that describe this mode itself
         self.numbers, self.images, self.secrets, self.web = iter(range(1, 200)), set(), [], None
         self.loses_node, self.lost, self.is_spent = False, None, False
@@ -40,7 +42,9 @@ class Site:
 
     def host(self, profile="local"):
         machine = self.machine()
-        self.operator.add("host", machine.name, mac=[machine.mac], ip=self.reserve(machine), profile=profile)
+        ip, machine.host_name = self.reserve(machine), machine.name
+        self.operator.add("host", machine.name, **self.identify(machine), ip=ip, profile=profile)
+        machine.reservation = None if self.identify is by_mac else ip
         return machine
 
     def add_service_address(self, *others):

@@ -10,6 +10,8 @@ MODES = {
     "default": "default", "proxy": "proxy", "relay": "relay", "interface": "additional interface", "ipv6": "IPv6 only", "dual": "dual stack",
     "https": "HTTPS", "one": "one node", "two": "two nodes", "serve": "`serve`", "api": "API only", "upgrade": "during an upgrade",
 }
+# Further modes: the default one, with hosts that are not declared by MAC address.
+IDENTITIES = {"client_id": "client identifier", "uuid": "UUID", "circuit": "switch port, behind a relay"}
 # (job, mode): a phrase of the refusal, and the explanation for the manual.
 NEEDS_IP4 = ("requires IPv4, but the nodes and subnets have only IPv6", "The system's initrd configures only IPv4. See [IPv6](ipv6.md#clients).")
 PXECTL_IMAGE = "Only `pxectl` can push this kind of image and create its profile. The API can then boot that profile."

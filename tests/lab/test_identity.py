@@ -1,0 +1,347 @@
+"""A machine has one identity in every protocol, and a lock covers all of it (deploy/docs/identity.md). The machines are those of the matrix."""
+
+import contextlib
+import itertools
+import json
+import re
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+import serving
+from conftest import faults
+from matrix import identities
+from matrix.cells import sites  # noqa: F401 (a fixture)
+from matrix.table import Refused
+from modes import OTHER_SERVER
+from rawclient import RawClient
+from switches import Switch
+from test_agent import REPORT
+from test_erase import DISK, isolate
+
+from lab import PREFIX, wait_for
+
+KINDS = {"mac": identities.by_mac, "client_id": identities.by_client_id, "uuid": identities.by_uuid, "circuit": identities.by_circuit}
+SWITCH_NUMBERS = itertools.count(30)
+full = pytest.mark.full
+
+
+class Room:
+    """Unknown machines get the profile `install`, which erases. `live` is harmless."""
+
+    def __init__(self, site):
+        self.site, self.lab, self.node, self.add = site, site.lab, site.workplace, site.operator.add
+        if "tiny" not in site.images:
+            site.images.add("tiny")
+            site.operator.push("tiny", serving.make_tree(self.lab.dir / "tiny", {"vmlinuz": b"kernel" * 1000}))
+            self.add_profile("live", "")
+            self.add_profile("install", "{{permit_url}}", ends="report")
+            self.add("group", "new", match={"known": "no"}, profile="install")
+
+    def add_profile(self, name, permit_url, **fields):
+        (answers := self.lab.dir / "answers").write_text("{{profile}} as {{name}}\n" + permit_url)
+        self.add("profile", name, image="tiny", kernel="vmlinuz", templates={"answers": answers},
+                 args="answers={{base_url}}/t/{{mac_dash}}/answers report={{phone_home}}", **fields)
+
+    def switch(self, *nodes):
+        return self.site.stack.enter_context(Switch(self.lab, next(SWITCH_NUMBERS), [node.ip for node in nodes]))
+
+    def machine(self, switch=None, port=None, uuid=None):
+        machine = self.site.machine()
+        machine.needs_file = self.site.mode == "proxy"
+        if switch:
+            switch.plug(machine.client, port or identities.port_of(machine))
+        if uuid:
+            identities.by_uuid(machine, uuid)
+        return machine
+
+    def host(self, kind, switch=None, **fields):
+        """The host has a reservation, except in proxy mode."""
+        machine = self.machine(switch)
+        machine.host_name = machine.name
+        if self.site.mode != "proxy":
+            fields["ip"] = machine.reservation = (switch.prefix if switch else f"{PREFIX}.") + str(int(machine.mac[-2:], 16) + (10 if switch else 200))
+        self.add("host", machine.name, **KINDS[kind](machine), profile="live", **fields)
+        return machine
+
+    def arm(self, name):
+        self.node.pxectl("boot", "once", name, "install")
+
+    def lock(self, name, value="yes"):
+        self.node.pxectl("host", "set", name, "--locked", value)
+
+    def state(self, name):
+        return self.node.json("boot", "show", name)["state"]
+
+    def wait_seen(self, machine):
+        wait_for(f"the record of {machine.mac}", lambda: any(
+            seen["mac"] == machine.mac and seen.get("uuid") for seen in self.node.json("machine", "list")["machines"]))
+
+    def findings(self, name):
+        return [line for line in self.node.pxectl("status", check=False).stdout.splitlines() if f"host {name} gets no profile that erases" in line]
+
+
+@pytest.fixture
+def room(sites, request):  # noqa: F811
+    site = sites.get(getattr(request, "param", "default"))
+    failures = request.session.testsfailed
+    yield Room(site)
+    site.lab.heal()
+    site.is_spent = request.session.testsfailed > failures
+    assert not [text for node in site.lab.nodes for text in faults(node)]
+
+
+def has_permit(machine, url):
+    return machine.curl(f"{url}&boot_id=k{len(machine.urls)}&macs={machine.mac}{DISK}") is not None
+
+
+def start(machine):
+    """Returns "disk", or "PROFILE as NAME". An installer must get its permit, and then reports its success."""
+    try:
+        machine.boot()
+    except Refused as console:
+        assert "no boot file" in str(console) or "local disk" in str(console), console
+        return "disk"
+    machine.start_system()
+    outcome, _, permit_url = machine.follow("answers").decode().partition("\n")
+    if permit_url:
+        assert has_permit(machine, permit_url), outcome
+        machine.follow("report", "?status=ok")
+    return outcome
+
+
+def assert_installs_once(room, machine):
+    room.arm(machine.name)
+    assert start(machine) == f"install as {machine.name}"
+    assert room.state(machine.name) == "ONCE_DONE"
+    assert start(machine) == f"live as {machine.name}"
+
+
+def assert_lock_holds(room, machine):
+    """The machine is not taken for an unknown one, and does not get the installer as its usual profile either."""
+    assert start(machine) == f"live as {machine.name}"
+    room.lock(machine.name, "no")
+    room.node.pxectl("host", "set", machine.name, "--profile", "install")
+    room.lock(machine.name)
+    if room.site.mode != "proxy":  # there, the scripted firmware would wait for an offer
+        assert start(machine) == "disk"
+    assert not has_permit(machine, f"http://{room.node.ip}/phone-home/{machine.mac}?status=permit")
+
+
+def test_the_system_of_a_host_by_uuid_keeps_its_address_and_name(room):
+    machine = room.host("uuid")
+    assert start(machine) == f"live as {machine.name}"
+    bound = machine.client.udhcpc()
+    assert (bound["ip"], bound["hostname"]) == (machine.reservation, machine.name)
+
+
+@full
+def test_a_host_by_circuit_renews_by_unicast_at_each_node(room):
+    switch = room.switch()
+    machine = room.host("circuit", switch, option="mtu=1400")
+    lease = machine.lease("4", "system")
+    switch.stop_relay()  # dhcrelay would add the circuit to unicast requests too
+    with contextlib.closing(RawClient(machine.client)) as raw:
+        for server in (lease.server, *(node.ip for node in room.lab.nodes)):
+            ack = raw.repeat("unicast", 30, type="request", to=server, ciaddr=lease.ip, options={"55": "01030c1a"})
+            assert (ack["type"], ack["ip"]) == ("ack", machine.reservation)
+            assert (ack["options"]["12"], ack["options"]["26"]) == (machine.name.encode().hex(), f"{1400:04x}")
+
+
+@full
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_locked_host_gets_no_installer_while_unknown_machines_do(room, kind):
+    switch = room.switch()
+    unknown = room.machine(switch)
+    assert start(unknown) == f"install as {unknown.host_name}"
+    assert_lock_holds(room, room.host(kind, switch, locked="yes"))
+
+
+def test_a_lock_covers_the_second_port(room):
+    first = room.host("mac")
+    identities.by_uuid(first)
+    assert start(first) == f"live as {first.name}"
+    room.wait_seen(first)
+    room.lock(first.name)
+    second = room.machine(uuid=first.uuid)
+    assert start(second) == "disk"
+    assert f"locked host {first.name}" in room.node.pxectl("boot", "explain", second.mac).stdout
+    room.lock(first.name, "no")
+    assert start(second) == f"install as {second.host_name}"
+
+
+@full
+def test_a_lock_follows_a_server_to_another_switch_port(room):
+    switch = room.switch()
+    machine = room.host("circuit", switch, locked="yes")
+    assert start(machine) == f"live as {machine.name}"
+    switch.plug(machine.client, "spare")
+    machine.reservation = None
+    assert start(machine) == "disk"
+    room.node.pxectl("machine", "remove", machine.mac)
+    assert start(machine).startswith("install as mac-")
+
+
+@full
+def test_a_moved_adapter_does_not_erase_the_machine_that_it_is_in(room):
+    adapter, keep = room.host("mac"), room.host("uuid", locked="yes")
+    own_uuid = identities.by_uuid(adapter)["uuid"]
+    room.node.pxectl("host", "set", adapter.name, "--uuid", own_uuid)
+    room.arm(adapter.name)
+    armed = room.state(adapter.name)
+    identities.by_uuid(adapter, keep.uuid)
+    assert start(adapter) == "disk"
+    assert not has_permit(adapter, f"http://{room.node.ip}/phone-home/{adapter.mac}?status=permit")
+    [finding] = wait_for("the finding", lambda: room.findings(adapter.name))
+    assert adapter.mac in finding and "Move the card back" in finding
+    assert room.state(adapter.name) == armed
+
+    identities.by_uuid(adapter, own_uuid)
+    assert start(adapter) == f"install as {adapter.name}"
+    assert not room.findings(adapter.name)
+
+
+@full
+@pytest.mark.parametrize("uuid, is_placeholder", [("03000200-0400-0500-0006-000700080009", True), ("12345678-1234-5678-90ab-cddeefaabb01", False)])
+def test_boards_that_share_a_uuid_are_installed_by_mac_address(room, uuid, is_placeholder):
+    locked, other = room.host("mac", locked="yes"), room.host("mac")
+    for machine in (locked, other):
+        identities.by_uuid(machine, uuid)
+    for machine in [locked] if is_placeholder else [locked, other]:
+        assert start(machine) == f"live as {machine.name}"
+    assert_installs_once(room, other)
+    assert start(locked) == f"live as {locked.name}"
+
+
+def behind(machine, port, remote_id):
+    """The switch adds option 82 with a remote ID, which dhcrelay alone does not send."""
+    machine.send(82, b"".join(bytes([code, len(text)]) + text.encode() for code, text in ((1, port), (2, remote_id))), *machine.options)
+
+
+@full
+def test_a_circuit_matches_only_in_the_subnet_of_its_reservation(room):
+    near, far = room.switch(), room.switch()
+    room.add("host", "near12", circuit="swp12", ip=f"{near.prefix}112", profile="live")
+    room.arm("near12")
+    stranger = room.machine(far, "swp12")
+    assert start(stranger) == f"install as {stranger.host_name}"
+    room.add("host", "far12", circuit="swp12", ip=f"{far.prefix}112", profile="live")
+    assert start(stranger) == "live as far12"
+    assert start(room.machine(near, "swp12")) == "install as near12"
+
+
+@full
+def test_a_circuit_behind_two_switches_erases_nothing_until_the_switch_is_named(room):
+    room.add("host", "any13", circuit="swp13", profile="live")
+    machines = [room.machine(room.switch(), "swp13") for _ in range(2)]
+    for machine, remote_id in zip(machines, ("left", "right")):
+        behind(machine, "swp13", remote_id)
+        assert start(machine) == "live as any13"
+    room.arm("any13")
+    assert [start(machine) for machine in machines] == ["disk", "disk"]
+    assert "--remote-id" in wait_for("the finding", lambda: room.findings("any13"))[0]
+    room.node.pxectl("host", "set", "any13", "--remote-id", "right")
+    room.arm("any13")  # the change has disarmed it
+    assert [start(machine) for machine in machines] == [f"install as {machines[0].host_name}", "install as any13"]
+
+
+@full
+def test_a_site_file_and_its_export_keep_the_same_circuit_of_several_switches_apart(room):
+    switches = [room.switch() for _ in range(3)]
+    names = ["a14", "b14", "c14"]
+    (path := room.lab.dir / "site.yaml").write_text(f"""version: 1
+hosts:
+  - {{name: a14, circuit_id: swp14, ip: {switches[0].prefix}114, boot: live}}
+  - {{name: b14, circuit_id: swp14, ip: {switches[1].prefix}114, boot: live}}
+  - {{name: c14, circuit_id: swp14, remote_id: leaf-c, boot: live}}
+""")
+    machines = [room.machine(switch, "swp14") for switch in switches]
+    behind(machines[2], "swp14", "leaf-c")
+    room.site.operator.apply(path)
+    assert [start(machine) for machine in machines] == [f"live as {name}" for name in names]
+
+    path.write_text(room.site.operator.export())
+    for name in names:
+        room.node.pxectl("host", "remove", name, "--yes")
+    room.site.operator.apply(path)
+    machines[0].reservation, machines[0].host_name = f"{switches[0].prefix}114", "a14"
+    room.arm("b14")
+    assert [start(machine) for machine in machines] == ["live as a14", "install as b14", "live as c14"]
+
+
+@full
+def test_adopt_stores_the_uuid_and_the_inventoried_ports(room):
+    first, second = room.machine(), room.machine()
+    identities.by_uuid(first)
+    room.site.operator.push("agent", serving.make_tree(room.lab.dir / "agent", {"vmlinuz": b"kernel", "agent.img": b"agent"}))
+    room.add("profile", "inspect", ends="inventory")
+    room.node.pxectl("group", "set", "new", "--profile", "inspect")
+    first.boot()
+    first.start_system()
+    report = REPORT | {"serial": "SN-ADOPT", "nics": [{"name": f"eth{number}", "mac": port.mac} for number, port in enumerate((first, second))]}
+    assert first.curl(f"http://{room.node.ip}/@hardware/{first.mac}", "-d", json.dumps(report))
+    room.node.pxectl("group", "set", "new", "--profile", "install")
+    room.wait_seen(first)
+
+    room.node.pxectl("host", "adopt", "db1", "--serial", "SN-ADOPT", "--profile", "live")
+    [host] = [host for host in room.node.json("host", "list")["hosts"] if host["name"] == "db1"]
+    assert host["mac"] == [first.mac, second.mac] and first.uuid in room.node.pxectl("host", "show", "db1").stdout
+    assert start(second) == "live as db1"
+    assert start(room.machine(uuid=first.uuid)) == "live as db1"
+
+
+@full
+def test_a_port_in_two_vlans_is_offered_an_address_of_each(room):
+    """Both requests are under way at once."""
+    switches = [room.switch(), room.switch()]
+    macs = [f"52:54:00:7e:01:{number:02x}" for number in range(20)]
+    with contextlib.ExitStack() as stack:
+        ports = [stack.enter_context(contextlib.closing(RawClient(room.machine(switch).client))) for switch in switches]
+        threads = stack.enter_context(ThreadPoolExecutor())
+        for mac in macs:
+            offers = threads.map(lambda port, mac=mac: port.discover(30, mac=mac, broadcast=True), ports)
+            assert [offer["ip"].rpartition(".")[0] + "." for offer in offers] == [switch.prefix for switch in switches]
+
+
+@full
+@pytest.mark.parametrize("kind", ["client_id", "uuid", "circuit"])
+def test_a_node_that_saw_no_dhcp_knows_the_host(room, kind):
+    switch = room.switch(room.lab.nodes[1])
+    armed, locked = room.host(kind, switch), room.host(kind, switch, locked="yes")
+    armed.via = locked.via = room.lab.nodes[2]
+    assert_installs_once(room, armed)
+    assert_lock_holds(room, locked)
+
+
+@full
+def test_an_isolated_node_identifies_new_machines_and_erases_none(room):
+    """Not covered: a new host by client identifier, which an isolated node takes for an unknown machine when iPXE sends another identifier."""
+    alone = room.lab.nodes[2]
+    switch = room.switch(alone)
+    locked = [room.host(kind, switch, locked="yes") for kind in ("mac", "uuid", "circuit")]
+    armed = room.host("circuit", switch)
+    room.arm(armed.name)
+    room.lab.wait_equal()
+    isolate(room.lab, alone)
+    for machine in (*locked, armed):
+        machine.via, machine.reservation = alone, None  # without a quorum, a host without a MAC address gets an address of the pool
+    assert [start(machine) for machine in locked] == [f"live as {machine.name}" for machine in locked]
+    armed.lease("4", "firmware")
+    url = armed.lease("4", "ipxe").url.replace("${mac}", armed.mac)
+    script = armed.get(re.sub(r"\$\{[^}]*\}", "", url)).decode()
+    assert "Trying again" in script and "vmlinuz" not in script
+
+    room.lab.heal()
+    room.lab.wait_serving()
+    assert start(armed) == f"install as {armed.name}"
+
+
+@full
+@pytest.mark.parametrize("room", ["proxy"], indirect=True)
+def test_each_kind_of_identity_in_proxy_mode(room):
+    """The other server has a range for 10.78.0.0/24. A host without a reservation is known by its binding alone."""
+    other = room.lab.other_server
+    with Switch(room.lab, 78, [OTHER_SERVER, *(node.ip for node in room.lab.nodes)]) as switch:
+        other.run("ip", "route", "add", f"{switch.prefix}0/24", "via", switch.uplink)
+        for kind in ("client_id", "uuid", "circuit"):
+            assert_installs_once(room, room.host(kind, switch))
+            assert_lock_holds(room, room.host(kind, switch, locked="yes"))
