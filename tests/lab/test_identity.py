@@ -314,10 +314,9 @@ def test_a_node_that_saw_no_dhcp_knows_the_host(room, kind):
 
 @full
 def test_an_isolated_node_identifies_new_machines_and_erases_none(room):
-    """Not covered: a new host by client identifier, which an isolated node takes for an unknown machine when iPXE sends another identifier."""
     alone = room.lab.nodes[2]
     switch = room.switch(alone)
-    locked = [room.host(kind, switch, locked="yes") for kind in ("mac", "uuid", "circuit")]
+    locked = [room.host(kind, switch, locked="yes") for kind in ("mac", "client_id", "uuid", "circuit")]
     armed = room.host("circuit", switch)
     room.arm(armed.name)
     room.lab.wait_equal()

@@ -1,8 +1,14 @@
 /* The identifiers of a request, and the host that its machine's binding selects. */
 #include "node/lease/dhcp/dhcp_step.h"
 
+#include "node/link/observed/sighting.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/state_level.h"
+
+#include <string.h>
+
+/* A request within this time of the previous one comes from the next stage of the same boot. */
+#define NEXT_STAGE_MS 60000
 
 /* Clients that are told apart by their identifiers share a MAC address, and so its record. Only the
  * firmware, whose next requests name nothing but that address, may change it. */
@@ -44,6 +50,27 @@ static void read_identifiers(const struct dhcp_step *step, struct dhcp_binding *
 	sent->port = &identity->port;
 }
 
+/* Without a quorum, the binding of the firmware's request was not stored. A loader sends a client
+ * identifier of its own, so the configured one is taken from this node's memory of that request. */
+static void recall_client_id(const struct dhcp_step *step, struct dhcp_binding *identity)
+{
+	Pxe__Identify *sent = &identity->sent;
+
+	if (step->view->has_quorum || !sent->firmware || model_has_configured_id(sent))
+		return;
+	Pxe__Identify *old = sighting_identifiers(
+		step->view->sightings, sent->mac.data, sent->mac.len, step->view->now_ms);
+
+	if (old != NULL && old->firmware && model_has_configured_id(old) &&
+		old->client_id.len <= sizeof identity->client_id &&
+		!model_uuids_differ(old->uuid, sent->uuid) &&
+		sent->received_ms < old->received_ms + NEXT_STAGE_MS) {
+		memcpy(identity->client_id, old->client_id.data, old->client_id.len);
+		sent->client_id = (ProtobufCBinaryData){old->client_id.len, identity->client_id};
+	}
+	pxe__identify__free_unpacked(old, NULL);
+}
+
 void dhcp_binding_resolve(struct dhcp_step *step)
 {
 	const struct model *model = step->view->model;
@@ -53,6 +80,7 @@ void dhcp_binding_resolve(struct dhcp_step *step)
 	if (step->identity == NULL)
 		return;
 	read_identifiers(step, identity);
+	recall_client_id(step, identity);
 	model_bar_identify(model, model_machine_seen(model, step->who.mac.data, step->who.mac.len),
 		&identity->sent, &identity->draft);
 	const Pxe__Machine *machine = &identity->draft.machine;

@@ -151,6 +151,7 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 	service->had_quorum = service->had_quorum || seen->has_quorum;
 	*view = (struct dhcp_view){
 		.has_quorum = seen->has_quorum,
+		.sightings = observed_sightings(service->config.observed),
 		.fresh = seen->fresh,
 		.word_ms = seen->word_ms,
 		.refusing = seen->refusing,

@@ -73,7 +73,7 @@ struct dhcp_strangers {
 struct dhcp_binding {
 	Pxe__Identify sent;
 	Pxe__RelayPort port;
-	uint8_t relay_ip[IP_BYTES_MAX];
+	uint8_t relay_ip[IP_BYTES_MAX], client_id[UINT8_MAX];
 	struct binding_draft draft;
 };
 

@@ -18,6 +18,7 @@
 
 struct dhcp_protocol;
 struct replica_interfaces;
+struct sightings;
 
 /* One datagram that arrived on port 67, 4011 or 547. */
 struct dhcp_input {
@@ -59,7 +60,8 @@ struct dhcp_view {
 	const struct boot_tls *tls;             /* borrowed; NULL: no HTTPS */
 	bool last; /* every other live member comes before us: we are draining, or isolated from
 		    * those that we hear */
-	struct reserve *reserve; /* borrowed; NULL: none */
+	struct sightings *sightings; /* borrowed; NULL: none */
+	struct reserve *reserve;     /* borrowed; NULL: none */
 	struct reserve_view reserve_view;
 	size_t live_count;
 	/* Full members that answer DHCP now; with ourselves, if we do. */

@@ -272,9 +272,7 @@ static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe_
 	*port = sent->port->circuit_id.len > 0 ? sent->port : NULL;
 }
 
-/* A client makes its identifier of the MAC address or of the UUID, or sends a DUID (RFC 4361). Any other
- * one was configured for this machine. */
-static bool has_configured_id(const Pxe__Identify *sent)
+bool model_has_configured_id(const Pxe__Identify *sent)
 {
 	const ProtobufCBinaryData id = sent->client_id;
 
@@ -305,7 +303,7 @@ static void take_client_id(const struct model *model, const Pxe__Identify *sent,
 	rest.client_id = (ProtobufCBinaryData){0, NULL};
 	now = old != NULL ? model_host_of_binding(model, sent->mac, &rest) : NULL;
 	if ((now != NULL && now != old) ||
-		((sent->firmware || next->is_id_of_system) && has_configured_id(sent) &&
+		((sent->firmware || next->is_id_of_system) && model_has_configured_id(sent) &&
 			!internal_same_bytes(sent->client_id, next->client_id)))
 		*next = rest;
 }

@@ -72,6 +72,9 @@ const Pxe__Machine *model_machine_bound_to(const struct model *model, const Pxe_
 void model_each_machine_near(const struct model *model, const Pxe__Host *host,
 	void (*visit)(void *ctx, const Pxe__Machine *machine), void *ctx);
 
+/* A client makes its identifier of the MAC address or of the UUID, or sends a DUID (RFC 4361). Any other
+ * one was configured for this machine. */
+bool model_has_configured_id(const Pxe__Identify *sent);
 /* Has another machine, ret_other, sent the client identifier of this binding more recently? */
 bool model_client_id_has_moved(const struct model *model, ProtobufCBinaryData mac,
 	const Pxe__Binding *own, const Pxe__Machine **ret_other);
