@@ -136,7 +136,7 @@ def test_a_warning_of_the_api_is_passed_on(lab, ansible):
 def test_a_lock_holds_against_a_kickstart_until_it_is_declared_harmless(lab, ansible):
     profile = {"name": "ks", "script": "#!ipxe\nkernel http://10.77.0.1/vmlinuz inst.ks=http://10.77.0.1/ks.cfg\nboot\n"}
     assert changed([ansible.task("profile", **profile)]) == [True]
-    lab.nodes[0].pxectl("host", "add", "db1", "--mac", "52:54:00:5d:00:21", "--locked", "yes")
+    lab.nodes[0].pxectl("host", "add", "db1", "--mac", "52:54:00:5d:00:71", "--locked", "yes")
     assert ansible.task("boot_once", host="db1", profile="ks")["code"] == 7
     assert changed([ansible.task("profile", **profile, erases=False) for _ in range(2)]) == [True, False]
     assert ansible.task("boot_once", host="db1", profile="ks")["changed"]
