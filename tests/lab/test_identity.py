@@ -269,7 +269,7 @@ hosts:
 
 
 @full
-def test_adopt_stores_the_uuid_and_the_inventoried_ports(room):
+def test_adopt_takes_the_inventoried_ports_and_a_lock_then_covers_the_uuid(room):
     first, second = room.machine(), room.machine()
     identities.by_uuid(first)
     room.site.operator.push("agent", serving.make_tree(room.lab.dir / "agent", {"vmlinuz": b"kernel", "agent.img": b"agent"}))
@@ -284,9 +284,12 @@ def test_adopt_stores_the_uuid_and_the_inventoried_ports(room):
 
     room.node.pxectl("host", "adopt", "db1", "--serial", "SN-ADOPT", "--profile", "live")
     [host] = [host for host in room.node.json("host", "list")["hosts"] if host["name"] == "db1"]
-    assert host["mac"] == [first.mac, second.mac] and first.uuid in room.node.pxectl("host", "show", "db1").stdout
+    assert host["mac"] == [first.mac, second.mac]
     assert start(second) == "live as db1"
-    assert start(room.machine(uuid=first.uuid)) == "live as db1"
+    twin = room.machine(uuid=first.uuid)
+    assert start(twin).startswith("install as mac-"), "another board with the same UUID must not become the host"
+    room.lock("db1")
+    assert start(twin) == "disk"
 
 
 @full
