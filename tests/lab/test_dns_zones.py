@@ -116,17 +116,18 @@ def test_an_unknown_client_gets_no_name_of_a_host_or_node(lab, node):
 @pytest.mark.parametrize("domain, served", [(f"apps.{ZONE}", ["192.0.2.81"]),
                                             pytest.param(f"alias.{ZONE}", ["192.0.2.80", f"www.{ZONE}."], marks=pytest.mark.full)])
 def test_only_a_declared_host_overrides_a_wildcard(lab, node, domain, served):
+    name = f"shop{next(NUMBERS)}"  # a released lease of an earlier test may keep its name for the two seconds of its grace period
     node.pxectl("cluster", "set", f"domain={domain}")
-    ip = unknown_client(lab, "shop")
+    ip = unknown_client(lab, name)
     code, rows = checked(lab)
-    assert code == 1 and "wildcard" in rows[f"shop.{domain}"]
-    assert lab.server.ask(f"shop.{domain}") == served and lab.server.address(ip) == []
-    node.pxectl("host", "add", "shop", "--mac", next(lease["mac"] for lease in node.json("lease", "list")["leases"] if lease["ip"] == ip))
+    assert code == 1 and "wildcard" in rows[f"{name}.{domain}"]
+    assert lab.server.ask(f"{name}.{domain}") == served and lab.server.address(ip) == []
+    node.pxectl("host", "add", name, "--mac", next(lease["mac"] for lease in node.json("lease", "list")["leases"] if lease["ip"] == ip))
     assert checked(lab) == (0, {})
-    assert lab.server.ask(f"shop.{domain}") == [ip]
-    node.pxectl("host", "remove", "shop", "--yes")
+    assert lab.server.ask(f"{name}.{domain}") == [ip]
+    node.pxectl("host", "remove", name, "--yes")
     assert checked(lab)[0] == 1
-    assert lab.server.ask(f"shop.{domain}") == served and lab.server.address(ip) == []
+    assert lab.server.ask(f"{name}.{domain}") == served and lab.server.address(ip) == []
 
 
 @pytest.mark.full
