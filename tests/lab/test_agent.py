@@ -322,6 +322,7 @@ def test_inventory_values_keep_their_spaces_except_in_text_for_a_loader(node, cl
     assert [get(client, node, f"t/{client.mac}/{name}") for name in texts] == [
         "Dell Inc.\n", "v=Dell_Inc.\n", "#!ipxe\nimgargs vmlinuz v=Dell_Inc.\n"]
     node.pxectl("group", "remove", "spaces")
+    node.pxectl("machine", "remove", client.mac)
 
 
 def test_only_a_requested_inventory_changes_what_a_host_boots(node, client):
