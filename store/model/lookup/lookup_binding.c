@@ -264,6 +264,9 @@ static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe_
 	/* Redundant relays may report one port under two names. */
 	if (old != NULL && old == now && !sent->firmware)
 		return;
+	/* On the nodes' own segment, a request arrives both directly and through the relay. */
+	if (!sent->firmware && old == NULL && sent->port->circuit_id.len == 0)
+		return;
 	if (!sent->firmware && now == NULL && *port != NULL &&
 		may_be_other_vlan(model, *port, sent->port))
 		return;

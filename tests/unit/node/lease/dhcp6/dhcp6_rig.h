@@ -176,6 +176,7 @@ static inline void rig_send6_bytes(
 	dhcp_engine_on_packet(rig->engine, &rig->view, &input, &rig->effects);
 	rig_note_effects(rig);
 	free(exact);
+	rig_commit_binding(rig);
 }
 
 static inline void rig_send6(struct rig *rig, const struct ask6 *ask)

@@ -16,7 +16,8 @@
 static void check_fields(const ProtobufCMessageDescriptor *type)
 {
 	static const char times[] =
-		" armed as_of at boot changed claimed cluster created deadline ended expires first "
+		" armed as_of at boot changed claimed client_id cluster created deadline ended "
+		"expires first "
 		"followed_until given joined last level_at mounted newest next now permitted power "
 		"problem promised published read released removing repaired reported serials_lost "
 		"since stamp started state system unknown_until until uuid ";
