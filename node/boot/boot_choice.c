@@ -11,70 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static const Pxe__Host *host_of_mac(
-	const struct boot_source *source, const struct boot_client *client)
-{
-	return client->mac_bytes > 0 && source->host_of_mac != NULL
-		       ? source->host_of_mac(source->ctx, client->mac, client->mac_bytes)
-		       : NULL;
-}
-
-static void add_level(struct model_levels *levels, const char *kind, const char *name,
-	const char *profile, Pxe__ArchProfile *const *profiles, size_t profile_count)
-{
-	levels->level[levels->count++] = (struct model_level){.kind = kind,
-		.name = name,
-		.profile = profile,
-		.profiles = profiles,
-		.profile_count = profile_count};
-}
-
-/* Of a source that knows single objects alone. */
-static void levels_of_objects(const Pxe__Settings *settings, const Pxe__Subnet *subnet,
-	const Pxe__Host *host, struct model_levels *levels)
-{
-	levels->count = 0;
-	levels->host = host;
-	levels->ignore = host != NULL && host->ignore;
-	levels->locked = host != NULL && host->locked;
-	if (settings != NULL)
-		add_level(levels, "cluster", "", settings->profile, settings->profiles,
-			settings->n_profiles);
-	if (subnet != NULL)
-		add_level(levels, "subnet", subnet->name, subnet->profile, subnet->profiles,
-			subnet->n_profiles);
-	if (host != NULL)
-		add_level(levels, "host", host->name, host->profile, host->profiles,
-			host->n_profiles);
-}
-
-static const Pxe__Subnet *subnet_of(
-	const struct boot_source *source, const struct boot_client *client)
-{
-	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
-
-	return ip != 0 && source->subnet_of != NULL ? source->subnet_of(source->ctx, ip) : NULL;
-}
-
-const struct model_levels *boot_levels(const struct boot_source *source,
-	const struct boot_client *client, struct model_levels *room)
-{
-	if (client->levels != NULL)
-		return client->levels;
-	if (source->levels != NULL) {
-		source->levels(source->ctx, client, room);
-	} else {
-		const Pxe__Host *host = host_of_mac(source, client);
-
-		room->host_by = host != NULL ? MODEL_HOST_BY_MAC : MODEL_HOST_BY_UUID;
-		if (host == NULL && client->has_uuid && source->host_of_uuid != NULL)
-			host = source->host_of_uuid(source->ctx, client->uuid);
-		levels_of_objects(source->settings != NULL ? source->settings(source->ctx) : NULL,
-			subnet_of(source, client), host, room);
-	}
-	return room;
-}
-
 const char *boot_arch_name(uint16_t arch, char buffer[32])
 {
 	const char *name = dhcp4_arch_name(arch == UINT16_MAX ? DHCP4_ARCH_BIOS : arch);
@@ -336,11 +272,12 @@ static void choose_who(const struct boot_source *source, const struct boot_clien
 	const struct model_levels *levels, struct boot_choice *choice)
 {
 	choice->settings = source->settings != NULL ? source->settings(source->ctx) : NULL;
-	choice->subnet = subnet_of(source, client);
+	choice->subnet = boot_levels_subnet_of(source, client);
 	choice->host = levels->host;
 	choice->host_by = levels->host_by;
 	/* Where DHCP tells clients apart by their identifiers, the firmware's need not be declared. */
-	if (choice->host == NULL && (choice->host = host_of_mac(source, client)) != NULL)
+	if (choice->host == NULL &&
+		(choice->host = boot_levels_host_of_mac(source, client)) != NULL)
 		choice->host_by = MODEL_HOST_BY_MAC;
 }
 

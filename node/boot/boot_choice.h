@@ -7,6 +7,7 @@
 #define NODE_BOOT_BOOT_CHOICE_H
 
 #include "node/boot/boot.h"
+#include "node/boot/boot_levels.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/model.h"
 #include "store/model/state/levels.h"
@@ -53,10 +54,6 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
  * of the first item if there is nothing to choose. Does nothing if the choice has a problem. */
 void boot_choose_of_menu(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice);
-
-/* The levels that decide for a client: client->levels, or what the source says, in `room`. */
-const struct model_levels *boot_levels(const struct boot_source *source,
-	const struct boot_client *client, struct model_levels *room);
 
 /* "NAME", "NAME@PIN", "NAME@prev": the image of a profile, with the version that its name points to
  * now. */

@@ -49,6 +49,14 @@ static bool is_locked(const struct inquiry *inquiry, const Pxe__Host *host, Prot
 	return model_is_locked(inquiry->model, host, mac, lock);
 }
 
+bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine)
+{
+	const Pxe__Host *host = machine->host[0] != '\0' ? model_host(model, machine->host) : NULL;
+	char lock[MODEL_LOCK_BYTES];
+
+	return host != NULL && model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock);
+}
+
 static bool is_declared_by_mac(const struct inquiry *inquiry)
 {
 	const Pxe__Host *host = inquiry->host;
@@ -432,6 +440,9 @@ void model_bar_identify(const struct model *model, const Pxe__Machine *stored,
 	char reason[MODEL_BAR_BYTES];
 
 	model_binding_draft(model, stored, sent, ret_draft);
+	if (ret_draft->is_changed && ret_draft->binding.has_host &&
+		!model_names_locked_host(model, &ret_draft->machine))
+		ret_draft->machine.host = (char *)(uintptr_t)protobuf_c_empty_string;
 	if (!sent->firmware && !ret_draft->is_changed)
 		return;
 	const bool contradicts = model_bar_finding(model, &ret_draft->machine, reason) != NULL;

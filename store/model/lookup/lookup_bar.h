@@ -32,6 +32,9 @@ bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Mac
 bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES]);
 
+/* Is Machine.host a locked host? Such a name stays in the record. */
+bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine);
+
 /* Would arming the host lift a bar, because its UUID then counts as one that boards share? */
 bool model_arming_lifts_bar(const struct model *model, const Pxe__Host *host);
 

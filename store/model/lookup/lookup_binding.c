@@ -2,7 +2,6 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_host.h"
-#include "store/model/lookup/lookup_once.h"
 #include "store/model/state/internal.h"
 
 bool model_uuids_differ(ProtobufCBinaryData a, ProtobufCBinaryData b)
@@ -203,14 +202,6 @@ bool model_client_id_has_moved(const struct model *model, ProtobufCBinaryData ma
 	return *ret_other != NULL;
 }
 
-bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine)
-{
-	const Pxe__Host *host = machine->host[0] != '\0' ? model_host(model, machine->host) : NULL;
-	char lock[MODEL_LOCK_BYTES];
-
-	return host != NULL && model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, lock);
-}
-
 /* ---- what a request changes ---- */
 
 static bool is_same_port(const Pxe__RelayPort *a, const Pxe__RelayPort *b)
@@ -398,8 +389,6 @@ void model_binding_draft(const struct model *model, const Pxe__Machine *stored,
 		keep_former(draft, &old);
 	if (!msg_uuid_is_distinct(old.uuid) && machine->n_former == 0 && next.uuid.len > 0)
 		machine->uuid_ms = sent->received_ms;
-	if (host != NULL && !model_names_locked_host(model, machine))
-		machine->host = (char *)(uintptr_t)protobuf_c_empty_string;
 	machine->uuid = next.uuid;
 	draft->binding = next;
 	draft->binding.uuid = (ProtobufCBinaryData){0, NULL};

@@ -78,8 +78,6 @@ bool model_has_configured_id(const Pxe__Identify *sent);
 /* Has another machine, ret_other, sent the client identifier of this binding more recently? */
 bool model_client_id_has_moved(const struct model *model, ProtobufCBinaryData mac,
 	const Pxe__Binding *own, const Pxe__Machine **ret_other);
-/* Is Machine.host a locked host? Such a name stays in the record. */
-bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine);
 
 /* Both are distinct UUIDs, and they differ in more than the byte order, which firmware gets wrong. */
 bool model_uuids_differ(ProtobufCBinaryData a, ProtobufCBinaryData b);

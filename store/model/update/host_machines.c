@@ -2,7 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "store/model/lookup/lookup_binding.h"
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/put_circuit.h"
 
