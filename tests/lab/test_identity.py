@@ -59,7 +59,8 @@ class Room:
         machine = self.machine(switch)
         machine.host_name = machine.name
         if self.site.mode != "proxy":
-            fields["ip"] = machine.reservation = (switch.prefix if switch else f"{PREFIX}.") + str(int(machine.mac[-2:], 16) + (10 if switch else 200))
+            prefix, first = (switch.prefix, 10) if switch else (f"{PREFIX}.", 200)
+            fields["ip"] = machine.reservation = f"{prefix}{first + int(machine.mac[-2:], 16)}"
         self.add("host", machine.name, **KINDS[kind](machine), profile="live", **fields)
         return machine
 
