@@ -20,7 +20,7 @@ def installations(site: Site) -> None:
     node.pxectl("boot", "once", "armed", "installing", "installed", "failed", "install")
     node.pxectl("boot", "once", "restarted", "install", "--tries", "1")
     node.pxectl("boot", "once", "timed-out", "hasty")
-    for host in ("timed-out", "installing", "installed", "failed", "restarted", "restarted"):
+    for host in ("timed-out", "installing", "installed", "failed", "restarted"):
         site.script(host)
     site.report("installing", "status=installing&text=partitioning")
     site.report("installed", "status=ok")
@@ -28,7 +28,8 @@ def installations(site: Site) -> None:
     wait_for("the interim report", lambda: site.wait_once("installing", "CLAIMED")["progress"])
     site.wait_once("installed", "DONE")
     site.wait_once("failed", "FAILED")
-    site.wait_once("restarted", "FAILED")
+    # A request within the error of the node's cluster time counts as older than the first try, and so ends nothing.
+    wait_for("the restart to end the last try", lambda: site.script("restarted") and node.json("boot", "show", "restarted")["state"] == "ONCE_FAILED")
 
 
 def erasures(site: Site) -> None:

@@ -19,8 +19,8 @@ def lab(names: str) -> list[str]:
 SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
 CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operator drain chaos golden upgrade")]
-BOOTS = lab("boot loaders personal retry install. install_states erase ipxe_releases secrets secure_boot https_urls proxy_machines "
-            "identify identity. raspberry_pi uboot refused_boot matrix.")
+BOOTS = lab("boot loaders personal retry install. install_states erase erasing_profiles erasing_upgrade ipxe_releases secrets secure_boot "
+            "https_urls proxy_machines identify identity. raspberry_pi uboot refused_boot matrix.")
 RECIPES = lab("recipes recipe_values proxmox installer_errors answers install_scripts install_debian disks live_media memory memory_boot windows")
 AGENT = ["corpus/agent", *lab("agent disks old_disks install_scripts rollout_booted")]
 IMAGES = lab("image push damage refused")
