@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#define BOOT_US    (15 * (uint64_t)SIM_S) /* every machine restarts within this time */
 #define STEP_US    (100 * SIM_MS)
 #define INSTALL_US (30 * (uint64_t)SIM_S) /* after the time that healing may take */
 
@@ -92,7 +93,9 @@ void sim_erase_finish(struct sim *sim)
 
 	sim_heal(sim);
 	sim->erase->is_calm = true;
-	uint64_t until_us = sim->now_us + sim->options.heal_us + INSTALL_US;
+	/* A board that shares the UUID of another host must have started once before it is armed. */
+	uint64_t from_us = sim->now_us + (sim_site_declares_uuid(sim, machine) ? BOOT_US : 0);
+	uint64_t until_us = from_us + sim->options.heal_us + INSTALL_US;
 	while (arming == NULL || !arming->is_shown_installed) {
 		if (sim->now_us > until_us) {
 			sim->failed_client = (int)machine;
@@ -100,7 +103,7 @@ void sim_erase_finish(struct sim *sim)
 				machine);
 		}
 		sim_run_until(sim, sim->now_us + STEP_US);
-		if (poll_and_check(sim) && arming == NULL)
+		if (poll_and_check(sim) && arming == NULL && sim->now_us >= from_us)
 			arming = sim_site_install(sim, machine);
 	}
 	for (unsigned i = 0; i < sim->client_count; i++)

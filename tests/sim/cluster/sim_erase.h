@@ -127,6 +127,8 @@ bool sim_site_poll(struct sim *sim);
 void sim_site_draw(struct sim *sim);
 /* Unlocks the machine, declares it by its MAC address and arms it, in one command. */
 const struct sim_span *sim_site_install(struct sim *sim, unsigned machine);
+/* Does the host of the machine's neighbour declare the UUID that both have? */
+bool sim_site_declares_uuid(const struct sim *sim, unsigned machine);
 void sim_site_on_disaster(struct sim *sim);
 void sim_site_free(struct sim_site *site);
 /* The rest is for rollouts. One draw of the commands that meet a host in a rollout. */

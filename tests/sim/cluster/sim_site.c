@@ -586,6 +586,13 @@ void sim_site_send(struct sim *sim, Pxe__Command *command, const char *text)
 	send_command(sim->erase->site, command);
 }
 
+bool sim_site_declares_uuid(const struct sim *sim, unsigned machine)
+{
+	const struct entry *neighbour = &sim->erase->site->config.entries[machine ^ 1];
+
+	return neighbour->name != 0 && neighbour->identity != BY_MAC;
+}
+
 const struct sim_span *sim_site_install(struct sim *sim, unsigned machine)
 {
 	struct sim_site *site = sim->erase->site;
@@ -594,6 +601,9 @@ const struct sim_span *sim_site_install(struct sim *sim, unsigned machine)
 
 	*entry = (struct entry){.name = entry->name != 0 ? entry->name : ++site->names};
 	next->is_group_locked = false;
+	/* The lock of a host that has declared the machine's UUID may still cover the machine. */
+	for (unsigned i = 0; i < sim->client_count; i++)
+		next->entries[i].is_locked = false;
 	send_once(site, SIM_INSTALLER_PERMIT, 3, 0, true);
 	return site->intent.arming;
 }
