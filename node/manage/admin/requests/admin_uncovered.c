@@ -16,6 +16,7 @@ struct search {
 	const struct model *model;
 	struct boot_lists lists;
 	bool has_locked_group;
+	struct tally named_locks; /* the locked groups that hosts name */
 	Pxe__ObjectList config;
 	struct erasing_locks *locks;
 	struct tally reported; /* profiles */
@@ -76,9 +77,12 @@ static bool check_host(void *ctx, const void *object)
 {
 	struct search *search = ctx;
 	const Pxe__Host *host = object;
+	const bool has_named_locks = search->named_locks.entries.count > 0;
+	bool is_locked = host->locked;
 
-	if ((host->locked || (search->has_locked_group && host->n_groups > 0)) &&
-		is_new_kind(search, host))
+	for (size_t i = 0; has_named_locks && !is_locked && i < host->n_groups; i++)
+		is_locked = tally_has(&search->named_locks, host->groups[i]);
+	if (is_locked && is_new_kind(search, host))
 		erasing_locks_add(search->locks, &host->base, on_uncovered, search);
 	return true;
 }
@@ -102,18 +106,15 @@ static bool check_once(void *ctx, const void *object)
 	return true;
 }
 
-static bool find_lock(void *has_lock, const void *group)
+static bool note_lock(void *ctx, const void *object)
 {
-	*(bool *)has_lock = ((const Pxe__Group *)group)->locked;
-	return !*(bool *)has_lock;
-}
+	struct search *search = ctx;
+	const Pxe__Group *group = object;
 
-static bool has_locked_group(const struct model *model)
-{
-	bool has_lock = false;
-
-	model_each(model, KIND(GROUP), find_lock, &has_lock);
-	return has_lock;
+	search->has_locked_group = search->has_locked_group || group->locked;
+	if (group->locked && tally_has(&model_census(search->model)->host_groups, group->name))
+		tally_note(&search->named_locks, group->name, true);
+	return true;
 }
 
 void admin_uncovered_list(
@@ -121,14 +122,16 @@ void admin_uncovered_list(
 {
 	struct search search = {.model = model, .lists = lists, .warn = warn, .ctx = ctx};
 
-	search.has_locked_group = has_locked_group(model);
 	/* Below that level, the operator could not follow the advice. */
-	if (!state_level_is(model, STATE_LEVEL_ERASES) ||
-		(model_census(model)->locked_hosts == 0 && !search.has_locked_group))
+	if (!state_level_is(model, STATE_LEVEL_ERASES))
+		return;
+	model_each(model, KIND(GROUP), note_lock, &search);
+	if (model_census(model)->locked_hosts == 0 && !search.has_locked_group)
 		return;
 	admin_usual_config_init(model, &search.config);
 	search.locks = erasing_locks_new(&search.config);
-	model_each(model, KIND(HOST), check_host, &search);
+	if (model_census(model)->locked_hosts > 0 || search.named_locks.entries.count > 0)
+		model_each(model, KIND(HOST), check_host, &search);
 	/* The hosts of a group without a match were all examined. */
 	for (size_t i = 0; i < search.config.n_groups; i++)
 		if (search.config.groups[i]->match != NULL)
@@ -140,6 +143,7 @@ void admin_uncovered_list(
 	admin_usual_config_fini(&search.config);
 	tally_fini(&search.reported);
 	tally_fini(&search.kinds);
+	tally_fini(&search.named_locks);
 }
 
 void admin_uncovered_armed(const struct model *model, struct boot_lists lists,
