@@ -8,6 +8,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/derived_ip.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/levels.h"
 #include <inttypes.h>
 #include <stdarg.h>
@@ -297,6 +298,8 @@ static bool has_another_fixed(
 	sim_client_uuid(client->at, uuid);
 	who.uuid = (ProtobufCBinaryData){.data = uuid, .len = sizeof uuid};
 	const Pxe__Host *host = model_host_of(model, NULL, &who, NULL);
+	if (host == NULL) /* an earlier request may have had the host's client identifier */
+		host = model_bound_host_of_mac(model, mac, sizeof mac);
 	if (host == NULL || (host->ip.len == 0 && host->n_more_ip == 0) ||
 		msg_ip_get(host->ip) == ip)
 		return false;
