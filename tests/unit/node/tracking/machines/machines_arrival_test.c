@@ -1,0 +1,281 @@
+/* A node dates what a machine tells it, so that the log can match it to the right system [P10].
+ * The cluster is one real node whose clock the tests advance. */
+#include "node/tracking/machines/machines_inventory.h"
+#include "node/tracking/machines/machines_results.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/state_level.h"
+#include "tests/unit/replica/support/cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define LEVEL STATE_LEVEL_ROLLOUTS
+
+static char host_name[] = "n07", profile_name[] = "os";
+static uint8_t host_mac[6] = {2, 0, 0, 0, 0, 7};
+
+struct rig {
+	struct cluster cluster;
+	struct cluster_node *node;
+	struct replica_env env;
+	uint64_t skipped_ms; /* added to the replica's clocks, but not to the loop's */
+	struct machines_config config;
+	struct machines_results results;
+};
+
+static uint64_t now_boot_ms(void *ctx)
+{
+	return replica_env_system()->now_boot_ms(NULL) + ((struct rig *)ctx)->skipped_ms;
+}
+
+static uint64_t now_wall_ms(void *ctx)
+{
+	return replica_env_system()->now_wall_ms(NULL) + ((struct rig *)ctx)->skipped_ms;
+}
+
+static uint64_t node_time_ms(void *replica)
+{
+	return replica_now_ms(replica);
+}
+
+static void commit(struct rig *rig, Pxe__Command__OpCase op, void *message)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	command.op_case = op;
+	command.offer = message; /* all members of the union are pointers */
+	cluster_must(&rig->cluster, rig->node, &command);
+}
+
+static void declare_host_and_installer(struct rig *rig)
+{
+	ProtobufCBinaryData mac = {sizeof host_mac, host_mac};
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__Host host = PXE__HOST__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	profile.name = profile.kernel = profile.image = profile_name;
+	profile.ends = PXE__ENDS__ENDS_REPORT;
+	put.level = LEVEL;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	commit(rig, PXE__COMMAND__OP_PUT, &put);
+	host.name = host_name;
+	host.mac = &mac;
+	host.n_mac = 1;
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	commit(rig, PXE__COMMAND__OP_PUT, &put);
+}
+
+static int setup(void **state)
+{
+	struct rig *rig = calloc(1, sizeof *rig);
+
+	assert_non_null(rig);
+	cluster_level_max = LEVEL;
+	cluster_open(&rig->cluster);
+	cluster_level_max = 0;
+	rig->env = *replica_env_system();
+	rig->env.ctx = rig;
+	rig->env.now_boot_ms = now_boot_ms;
+	rig->env.now_wall_ms = now_wall_ms;
+	rig->node = &rig->cluster.node[0];
+	node_stop(rig->node);
+	rig->node->env = &rig->env;
+	cluster_restart(&rig->cluster, 0);
+	cluster_wait_leader(&rig->cluster);
+	declare_host_and_installer(rig);
+	assert_false(state_level_is(replica_model(rig->node->replica), LEVEL + 1));
+
+	const struct events_config events_config = {.loop = &rig->cluster.loop,
+		.node = rig->node->name,
+		.ctx = rig->node->replica,
+		.now_ms = node_time_ms};
+	rig->config = (struct machines_config){.loop = &rig->cluster.loop,
+		.replica = rig->node->replica,
+		.kv = rig->node->kv,
+		.self = rig->node->id};
+	assert_int_equal(events_open(&events_config, &rig->config.events), 0);
+	assert_int_equal(machines_results_init(&rig->results, &rig->config), 0);
+	*state = rig;
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	struct rig *rig = *state;
+
+	machines_results_fini(&rig->results);
+	events_close(rig->config.events);
+	cluster_close(&rig->cluster);
+	free(rig);
+	return 0;
+}
+
+static const Pxe__Once *once_of(const struct rig *rig)
+{
+	const Pxe__Once *once = model_once(replica_model(rig->node->replica), host_name);
+
+	assert_non_null(once);
+	return once;
+}
+
+static bool queue_is_empty(struct cluster *cluster, void *results)
+{
+	(void)cluster;
+	return ((struct machines_results *)results)->count == 0;
+}
+
+/* Requires that one report is queued, and waits for the log's verdict on it. */
+static void settle(struct rig *rig)
+{
+	assert_int_equal(rig->results.count, 1);
+	cluster_wait(&rig->cluster, queue_is_empty, &rig->results, "the report is applied");
+}
+
+static Pxe__BootClaim claim_of_host(void)
+{
+	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
+
+	claim.host = host_name;
+	claim.mac = (ProtobufCBinaryData){sizeof host_mac, host_mac};
+	return claim;
+}
+
+static Pxe__BootEnd success_of_host(void)
+{
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	end.host = host_name;
+	end.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
+	return end;
+}
+
+/* ---- results */
+
+static void ignore_reply(void *ctx)
+{
+	(void)ctx;
+}
+
+static void ignore_outcome(
+	void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	(void)ctx;
+	(void)outcome;
+	(void)result;
+}
+
+static void report_success(struct rig *rig)
+{
+	Pxe__BootEnd end = success_of_host();
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	command.op_case = PXE__COMMAND__OP_BOOT_END;
+	command.boot_end = &end;
+	machines_results_report(
+		&rig->results, &(struct content_claim){.command = &command}, ignore_reply, NULL);
+}
+
+/* Such a result is that of the system that ran before, although it follows the claim in the log. */
+static void a_result_that_arrives_before_the_claim_is_committed_ends_nothing(void **state)
+{
+	struct rig *rig = *state;
+	Pxe__BootOnce request = PXE__BOOT_ONCE__INIT;
+	Pxe__BootClaim claim = claim_of_host();
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	request.host = host_name;
+	request.profile = profile_name;
+	commit(rig, PXE__COMMAND__OP_BOOT_ONCE, &request);
+	command.op_case = PXE__COMMAND__OP_BOOT_CLAIM;
+	command.boot_claim = &claim;
+	assert_int_equal(replica_propose(rig->node->replica, &command, CLUSTER_WAIT_MS,
+				 ignore_outcome, NULL),
+		REPLICA_APPLIED);
+	report_success(rig);
+	rig->skipped_ms += 100; /* Both commands get their time stamp in the loop's next turn. */
+	settle(rig);
+	assert_int_equal(once_of(rig)->state, PXE__ONCE_STATE__ONCE_CLAIMED);
+
+	report_success(rig);
+	settle(rig);
+	assert_int_equal(once_of(rig)->state, PXE__ONCE_STATE__ONCE_DONE);
+}
+
+/* ---- the installed system of a rollout */
+
+static bool is_armed(struct cluster *cluster, void *ctx)
+{
+	(void)ctx;
+	return model_once(replica_model(cluster->node[0].replica), host_name) != NULL;
+}
+
+/* The leader arms the host by itself. */
+static void start_rollout_until_booted(struct rig *rig)
+{
+	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
+	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
+	char *hosts[] = {host_name};
+	uint8_t request_id[16] = {1};
+
+	options.profile = profile_name;
+	options.batch = 1;
+	options.until_booted = true;
+	add.request_id = (ProtobufCBinaryData){sizeof request_id, request_id};
+	add.options = &options;
+	add.hosts = hosts;
+	add.n_hosts = add.total = 1;
+	commit(rig, PXE__COMMAND__OP_ROLLOUT_ADD, &add);
+	cluster_wait(&rig->cluster, is_armed, NULL, "the rollout arms its host");
+}
+
+static void see_dhcp_request(struct rig *rig)
+{
+	struct event event = {
+		.kind = PXE__EVENT_KIND__EVENT_SYSTEM_UP, .mac_bytes = sizeof host_mac};
+
+	memcpy(event.mac, host_mac, sizeof host_mac);
+	machines_results_on_event(
+		&rig->results, &event, model_host(replica_model(rig->node->replica), host_name));
+	settle(rig);
+}
+
+/* The installer's request may have waited in a socket while another node recorded the result. */
+static void a_dhcp_request_read_after_a_pause_is_not_the_installed_system(void **state)
+{
+	struct rig *rig = *state;
+	Pxe__BootClaim claim = claim_of_host();
+	Pxe__BootEnd end = success_of_host();
+
+	start_rollout_until_booted(rig);
+	commit(rig, PXE__COMMAND__OP_BOOT_CLAIM, &claim);
+	machines_results_tick(&rig->results);
+	rig->skipped_ms += 10 * MACHINES_PACE_MS;
+	commit(rig, PXE__COMMAND__OP_BOOT_END, &end);
+	see_dhcp_request(rig);
+	assert_true(model_once_awaits_system(once_of(rig)));
+
+	/* The same request counts at a service that has seen no pause. */
+	machines_results_fini(&rig->results);
+	assert_int_equal(machines_results_init(&rig->results, &rig->config), 0);
+	see_dhcp_request(rig);
+	assert_int_not_equal(once_of(rig)->system_ms, 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing),
+		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system),
+	};
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
