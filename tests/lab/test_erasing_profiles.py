@@ -136,6 +136,15 @@ def test_locking_a_host_warns_of_an_unknown_profile_that_it_inherits(machine):
     assert typed(machine.node, b"n\n", "host", "set", machine.name, "--var", "a=b").returncode == 0, "an unrelated change does not ask"
 
 
+def test_the_status_notices_a_locked_host_that_is_added_after_an_earlier_status(machine):
+    machine.add(*KERNEL)
+    assert machine.listed() == []
+    machine.node.pxectl("host", "add", "late", "--mac", "52:54:00:7e:1a:7e", "--profile", machine.profile, "--locked", "yes")
+    assert len(machine.listed()) == 1 and len(machine.listed()) == 1
+    machine.node.pxectl("host", "set", "late", "--locked", "no")
+    assert machine.listed() == []
+
+
 def test_no_overrides_the_guess_but_lapses_when_the_profile_becomes_an_installer(machine):
     machine.add(*KERNEL, "--erases", "no")
     machine.set("--profile", machine.profile)

@@ -3,6 +3,7 @@
 
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_trial.h"
+#include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/status/admin_limits.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
@@ -356,6 +357,7 @@ void admin_close(struct admin *admin)
 			pending->admin = NULL;
 	}
 	admin_trial_close(admin);
+	admin_uncovered_cache_fini(&admin->uncovered_cache);
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->lane, on_timer_closed);

@@ -2,6 +2,9 @@
 
 #include "node/boot/boot_erases.h"
 #include "node/manage/admin/requests/admin_usual.h"
+#include "node/manage/admin/server/admin_impl.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/profile_job.h"
@@ -10,6 +13,7 @@
 #include "store/model/state/census.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 struct search {
@@ -19,6 +23,7 @@ struct search {
 	struct tally named_locks; /* the locked groups that hosts name */
 	Pxe__ObjectList config;
 	struct erasing_locks *locks;
+	struct admin_uncovered_cache *cache;
 	struct tally reported; /* profiles */
 	struct tally kinds;    /* of the hosts that were examined: see is_new_kind() */
 	erasing_warn *warn;
@@ -73,7 +78,7 @@ static bool is_new_kind(struct search *search, const Pxe__Host *host)
 	return tally_add(&search->kinds, &hash, sizeof hash)->count == 1;
 }
 
-static bool check_host(void *ctx, const void *object)
+static bool note_host(void *ctx, const void *object)
 {
 	struct search *search = ctx;
 	const Pxe__Host *host = object;
@@ -83,8 +88,36 @@ static bool check_host(void *ctx, const void *object)
 	for (size_t i = 0; has_named_locks && !is_locked && i < host->n_groups; i++)
 		is_locked = tally_has(&search->named_locks, host->groups[i]);
 	if (is_locked && is_new_kind(search, host))
-		erasing_locks_add(search->locks, &host->base, on_uncovered, search);
+		ARRAY_PUSH(search->cache->hosts, search->cache->host_count, mem_strdup(host->name));
 	return true;
+}
+
+void admin_uncovered_cache_fini(struct admin_uncovered_cache *cache)
+{
+	for (size_t i = 0; i < cache->host_count; i++)
+		free(cache->hosts[i]);
+	free(cache->hosts);
+	*cache = (struct admin_uncovered_cache){0};
+}
+
+/* The verdicts are not cached, because they also depend on the files of images and on the inventory. */
+static void check_hosts(struct search *search)
+{
+	const struct model *model = search->model;
+	struct admin_uncovered_cache *cache = search->cache;
+
+	if (cache->revision != model_revision(model) || cache->epoch != model_epoch(model)) {
+		admin_uncovered_cache_fini(cache);
+		cache->epoch = model_epoch(model);
+		cache->revision = model_revision(model);
+		model_each(model, KIND(HOST), note_host, search);
+	}
+	for (size_t i = 0; i < cache->host_count; i++) {
+		const Pxe__Host *host = model_host(model, cache->hosts[i]);
+
+		if (host != NULL)
+			erasing_locks_add(search->locks, &host->base, on_uncovered, search);
+	}
 }
 
 static bool check_once(void *ctx, const void *object)
@@ -117,10 +150,11 @@ static bool note_lock(void *ctx, const void *object)
 	return true;
 }
 
-void admin_uncovered_list(
-	const struct model *model, struct boot_lists lists, erasing_warn *warn, void *ctx)
+void admin_uncovered_list(const struct model *model, struct boot_lists lists,
+	struct admin_uncovered_cache *cache, erasing_warn *warn, void *ctx)
 {
-	struct search search = {.model = model, .lists = lists, .warn = warn, .ctx = ctx};
+	struct search search = {
+		.model = model, .lists = lists, .cache = cache, .warn = warn, .ctx = ctx};
 
 	/* Below that level, the operator could not follow the advice. */
 	if (!state_level_is(model, STATE_LEVEL_ERASES))
@@ -131,7 +165,7 @@ void admin_uncovered_list(
 	admin_usual_config_init(model, &search.config);
 	search.locks = erasing_locks_new(&search.config);
 	if (model_census(model)->locked_hosts > 0 || search.named_locks.entries.count > 0)
-		model_each(model, KIND(HOST), check_host, &search);
+		check_hosts(&search);
 	/* The hosts of a group without a match were all examined. */
 	for (size_t i = 0; i < search.config.n_groups; i++)
 		if (search.config.groups[i]->match != NULL)

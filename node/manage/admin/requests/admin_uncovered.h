@@ -7,9 +7,13 @@
 #include "proto/rule/erasing.h"
 #include "store/model/model.h"
 
+struct admin_uncovered_cache;
+
+void admin_uncovered_cache_fini(struct admin_uncovered_cache *cache);
+
 /* Gives one warning for each such profile that is armed, or is a usual profile. */
-void admin_uncovered_list(
-	const struct model *model, struct boot_lists lists, erasing_warn *warn, void *ctx);
+void admin_uncovered_list(const struct model *model, struct boot_lists lists,
+	struct admin_uncovered_cache *cache, erasing_warn *warn, void *ctx);
 /* The same for the hosts that the changes, which have been applied, have armed. */
 void admin_uncovered_armed(const struct model *model, struct boot_lists lists,
 	const Pxe__Changes *changes, erasing_warn *warn, void *ctx);

@@ -171,6 +171,14 @@ struct admin_boot_cache {
 	bool is_large;    /* `report` took several pieces, so only ticks work on the next */
 };
 
+/* The names of one locked host of each kind, for admin_uncovered_list(). The search for them reads all
+ * hosts, so it is repeated only when the configuration has changed. All zero is an empty cache. */
+struct admin_uncovered_cache {
+	uint64_t epoch, revision;
+	char **hosts;
+	size_t host_count;
+};
+
 struct admin {
 	struct admin_config config;
 	struct admin_door doors[ADMIN_DOORS];
@@ -205,6 +213,7 @@ struct admin {
 	struct admin_stats stats;
 	struct admin_imported imported;
 	struct admin_boot_cache boot_cache;
+	struct admin_uncovered_cache uncovered_cache;
 	struct admin_trial *trial; /* NULL: no plan is being validated */
 	struct rollout_power *rollout_power;
 	uint64_t

@@ -163,8 +163,8 @@ static void warn_of_uncovered_profiles(struct status *status)
 {
 	struct usual_warnings warnings = {status, 0};
 
-	admin_uncovered_list(
-		admin_model(status->admin), status->admin->config.lists, on_usual, &warnings);
+	admin_uncovered_list(admin_model(status->admin), status->admin->config.lists,
+		&status->admin->uncovered_cache, on_usual, &warnings);
 	if (warnings.count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status,
 			"locks do not cover %zu profiles that locked hosts get; pxectl profile list shows them as unknown",
