@@ -85,11 +85,6 @@ static bool bars_by_declaration(const struct inquiry *inquiry)
 		       MAC_OF(inquiry->machine), what, other->name, MAC_OF(inquiry->machine));
 }
 
-static const Pxe__Subnet *link_of(const struct inquiry *inquiry, const Pxe__RelayPort *port)
-{
-	return model_subnet_of(inquiry->model, msg_ip_get(port->link_ip));
-}
-
 /* A relay need not send a remote ID. Then its address has to tell the switches apart. */
 static bool is_other_switch(
 	const struct inquiry *inquiry, const Pxe__RelayPort *port, const Pxe__RelayPort *other)
@@ -101,7 +96,8 @@ static bool is_other_switch(
 	if (port->relay_ip.len > 0 && other->relay_ip.len > 0)
 		return !internal_same_bytes(port->relay_ip, other->relay_ip);
 	return !internal_same_bytes(port->link_ip, other->link_ip) &&
-	       !model_is_same_link(link_of(inquiry, port), link_of(inquiry, other));
+	       !model_is_same_link(model_link_of_port(inquiry->model, port),
+		       model_link_of_port(inquiry->model, other));
 }
 
 static bool bars_by_circuit(const struct inquiry *inquiry, const Pxe__RelayPort *port)
@@ -114,7 +110,7 @@ static bool bars_by_circuit(const struct inquiry *inquiry, const Pxe__RelayPort 
 	if (host->n_remote_id > 0 || model_host_of_port(model, port) != host)
 		return false;
 	const Pxe__Host *twin = model_host_of_circuit_on_link(
-		model, link_of(inquiry, port), port->circuit_id, host->name);
+		model, model_link_of_port(model, port), port->circuit_id, host->name);
 
 	if (twin != NULL)
 		return bar(inquiry,

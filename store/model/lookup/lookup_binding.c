@@ -16,7 +16,7 @@ bool model_uuids_differ(ProtobufCBinaryData a, ProtobufCBinaryData b)
 
 /* ---- from a machine to its host ---- */
 
-static const Pxe__Subnet *link_of(const struct model *model, const Pxe__RelayPort *port)
+const Pxe__Subnet *model_link_of_port(const struct model *model, const Pxe__RelayPort *port)
 {
 	return model_subnet_of(model, msg_ip_get(port->link_ip));
 }
@@ -26,7 +26,7 @@ const Pxe__Host *model_host_of_port(const struct model *model, const Pxe__RelayP
 	if (port == NULL || port->circuit_id.len == 0)
 		return NULL;
 	return model_host_of_circuit(
-		model, link_of(model, port), port->circuit_id, port->remote_id);
+		model, model_link_of_port(model, port), port->circuit_id, port->remote_id);
 }
 
 Pxe__Binding model_binding_of(const Pxe__Machine *machine)
@@ -51,7 +51,7 @@ static const Pxe__Host *host_at(const struct model *model, ProtobufCBinaryData m
 		return model_host_of(model, NULL, &who, NULL);
 	who.circuit_id = port->circuit_id;
 	who.remote_id = port->remote_id;
-	return model_host_of(model, link_of(model, port), &who, NULL);
+	return model_host_of(model, model_link_of_port(model, port), &who, NULL);
 }
 
 const Pxe__Host *model_host_of_binding(
@@ -106,10 +106,10 @@ const Pxe__Host *model_host_of_request(const struct model *model, const Pxe__Sub
 	const Pxe__RelayPort *port = sent->port;
 
 	if (port == NULL && binding.port != NULL &&
-		model_is_same_link(link, link_of(model, binding.port)))
+		model_is_same_link(link, model_link_of_port(model, binding.port)))
 		port = binding.port;
 	if (port == NULL && binding.port6 != NULL &&
-		model_is_same_link(link, link_of(model, binding.port6)))
+		model_is_same_link(link, model_link_of_port(model, binding.port6)))
 		port = binding.port6;
 	return host_at(model, machine->mac, &binding, port);
 }
@@ -238,7 +238,8 @@ static void take_uuid(const struct model *model, const Pxe__Identify *sent, Pxe_
 static bool may_be_other_vlan(
 	const struct model *model, const Pxe__RelayPort *old, const Pxe__RelayPort *now)
 {
-	return !model_is_same_link(link_of(model, old), link_of(model, now)) &&
+	return !model_is_same_link(
+		       model_link_of_port(model, old), model_link_of_port(model, now)) &&
 	       (old->remote_id.len == 0 || now->remote_id.len == 0 ||
 		       internal_same_bytes(old->remote_id, now->remote_id));
 }

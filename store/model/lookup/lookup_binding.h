@@ -54,6 +54,8 @@ const Pxe__Host *model_bound_host_in(
 /* The host that a MAC address has with this binding, which includes the UUID. */
 const Pxe__Host *model_host_of_binding(
 	const struct model *model, ProtobufCBinaryData mac, const Pxe__Binding *binding);
+/* The subnet in which the request from this port arrived; NULL: it no longer exists. */
+const Pxe__Subnet *model_link_of_port(const struct model *model, const Pxe__RelayPort *port);
 /* `port` may be NULL. */
 const Pxe__Host *model_host_of_port(const struct model *model, const Pxe__RelayPort *port);
 /* For ClientInfo.host: the host of a request that lacks some identifiers of its machine. */
