@@ -10,8 +10,9 @@
 /* A request within this time of the previous one comes from the next stage of the same boot. */
 #define NEXT_STAGE_MS 60000
 
-/* Clients that are told apart by their identifiers share a MAC address, and so its record. Only the
- * firmware, whose next requests name nothing but that address, may change it. */
+/* Does the request use and update the binding of its MAC address? Clients that are identified by client
+ * identifier may share one MAC address, so their operating systems do not. Their firmware does, because
+ * TFTP and HTTP recognise it only by the MAC address. */
 static bool has_binding(const struct dhcp_step *step)
 {
 	const struct dhcp_request *request = step->request;
