@@ -87,6 +87,7 @@ static enum dhcp4_reason find_fields(const uint8_t *packet, size_t size,
 struct dhcp4_tally {
 	uint16_t pieces[256];
 	uint32_t bytes[256];
+	bool has_split_option; /* some code has several pieces */
 };
 
 static enum dhcp4_reason count_options(const uint8_t *packet, const struct dhcp4_field *fields,
@@ -101,7 +102,8 @@ static enum dhcp4_reason count_options(const uint8_t *packet, const struct dhcp4
 				return reason;
 			if (piece.code == DHCP4_END)
 				break;
-			tally->pieces[piece.code]++;
+			if (++tally->pieces[piece.code] > 1)
+				tally->has_split_option = true;
 			tally->bytes[piece.code] += (uint32_t)piece.size;
 		}
 	}
@@ -157,7 +159,7 @@ static enum dhcp4_reason decode_options(struct dhcp4_message *message)
 		find_fields(message->packet, message->packet_bytes, fields, &field_count);
 	if (reason == DHCP4_OK)
 		reason = count_options(message->packet, fields, field_count, &tally);
-	if (reason == DHCP4_OK)
+	if (reason == DHCP4_OK && tally.has_split_option)
 		reason = place_joined(message, &tally);
 	if (reason != DHCP4_OK)
 		return reason;
