@@ -18,28 +18,25 @@ const char *once_text_state(Pxe__OnceState state, bool is_installation)
 	return "none";
 }
 
-static bool is_withdrawn_as(const Pxe__Once *once, const char *prefix)
-{
-	return once->withdrawn && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
-	       strncmp(once->text, prefix, strlen(prefix)) == 0;
-}
-
 const char *once_text_word(const Pxe__Once *once)
 {
-	if (is_withdrawn_as(once, ONCE_TEXT_DISARMED))
-		return "disarmed";
-	if (is_withdrawn_as(once, ONCE_TEXT_NOT_ARMED))
+	const Pxe__OncePhase phase = once_phase(once);
+
+	if (phase == ONCE_PHASE(CANCELLED))
+		return once_stop_cause(once) == ONCE_STOP(CANCEL) ? "cancelled" : "disarmed";
+	if (phase == ONCE_PHASE(NOT_ARMED))
 		return "not armed";
-	return once_text_state(once->state, once->installation);
+	return once_text_state(once_state_of_phase(phase), once_is_installation(once));
 }
 
 const char *once_text_reason(const Pxe__Once *once)
 {
-	if (is_withdrawn_as(once, ONCE_TEXT_DISARMED))
-		return once->text + strlen(ONCE_TEXT_DISARMED);
-	if (is_withdrawn_as(once, ONCE_TEXT_NOT_ARMED))
-		return once->text + strlen(ONCE_TEXT_NOT_ARMED);
-	return once->text;
+	const char *word = once_text_word(once), *text = once_published(once).text;
+
+	if (!once_is_withdrawn(once) || strncmp(text, word, strlen(word)) != 0)
+		return text;
+	text += strlen(word);
+	return text + strspn(text, ": ");
 }
 
 char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES])

@@ -3,21 +3,13 @@
 #ifndef PROTO_MSG_ONCE_TEXT_H
 #define PROTO_MSG_ONCE_TEXT_H
 
-#include "proto/msg/records.pb-c.h"
-#include <stdbool.h>
-
-/* Once.text of a cancelled boot whose record is kept. Its state is DONE. */
-#define ONCE_TEXT_CANCELLED "cancelled"
-/* How Once.text begins if a change of the configuration ended the boot, and if only its serial was
- * recorded. The state of both is FAILED. */
-#define ONCE_TEXT_DISARMED  "disarmed: "
-#define ONCE_TEXT_NOT_ARMED "not armed: "
+#include "proto/msg/once_phase.h"
 
 /* "armed", "installing", "installed" or "failed" for an installation; other boots are "under way"
  * and "done". */
 const char *once_text_state(Pxe__OnceState state, bool is_installation);
-/* once_text_state() of the record, but "disarmed" or "not armed" for a boot that has not failed by
- * itself. */
+/* once_text_state() of the record, but "cancelled", "disarmed" or "not armed" for a boot that has
+ * not failed by itself. */
 const char *once_text_word(const Pxe__Once *once);
 /* Once.text, without the word of once_text_word(). */
 const char *once_text_reason(const Pxe__Once *once);

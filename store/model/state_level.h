@@ -135,6 +135,8 @@ enum state_level {
 	STATE_LEVEL_BINDINGS = 5,
 	/* A profile declares whether it erases, or else the nodes guess (proto/rule/erases.h). */
 	STATE_LEVEL_ERASES = 5,
+	/* A one-time boot stores its phase and its last try, and results carry the try's token [P10]. */
+	STATE_LEVEL_PHASES = 5,
 };
 
 /* The highest level that this program knows. */

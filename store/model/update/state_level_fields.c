@@ -108,6 +108,20 @@ static const struct state_level_item items[] = {
 	{&pxe__machine__descriptor, "binding", 5, false, NULL},
 	{&pxe__machine__descriptor, "former", 5, false, NULL},
 	{&pxe__machine__descriptor, "uuid_ms", 5, false, NULL},
+	{&pxe__once__descriptor, "phase", 5, false, NULL},
+	{&pxe__once__descriptor, "stop", 5, false, NULL},
+	{&pxe__once__descriptor, "job", 5, false, NULL},
+	{&pxe__once__descriptor, "ends", 5, false, NULL},
+	{&pxe__once__descriptor, "erases", 5, false, NULL},
+	{&pxe__once__descriptor, "planned_disk", 5, false, NULL},
+	{&pxe__once__descriptor, "last_try", 5, false, NULL},
+	{&pxe__boot_once__descriptor, "planned_disk", 5, false, NULL},
+	{&pxe__boot_claim__descriptor, "item", 5, false, NULL},
+	{&pxe__boot_end__descriptor, "once_ms", 5, false, NULL},
+	{&pxe__boot_end__descriptor, "attempt", 5, false, NULL},
+	{&pxe__boot_end__descriptor, "may_follow", 5, false, NULL},
+	{&pxe__boot_end_kind__descriptor, "BOOT_END_ADDRESS", 5, false, NULL},
+	{&pxe__boot_end_kind__descriptor, "BOOT_END_RESTART", 5, false, NULL},
 };
 
 const struct state_level_table state_level_table = {items, ARRAY_COUNT(items), true};

@@ -1,0 +1,108 @@
+#include "proto/msg/once_phase.h"
+
+#include <string.h>
+
+#define STATE(name) PXE__ONCE_STATE__ONCE_##name
+
+static bool is_converted(const Pxe__Once *once)
+{
+	return once->phase != ONCE_PHASE(NONE);
+}
+
+static bool text_begins(const Pxe__Once *once, const char *prefix)
+{
+	return strncmp(once->text, prefix, strlen(prefix)) == 0;
+}
+
+static bool has_permit(const Pxe__Once *once)
+{
+	return once->n_erasures > 0 && once->erasures[once->n_erasures - 1]->attempt == once->tries;
+}
+
+static bool was_cancelled(const Pxe__Once *once)
+{
+	return once->state == STATE(DONE) && strcmp(once->text, ONCE_TEXT_CANCELLED) == 0;
+}
+
+Pxe__OncePhase once_phase(const Pxe__Once *once)
+{
+	if (once == NULL || is_converted(once) || once->state == STATE(NONE))
+		return once != NULL ? once->phase : ONCE_PHASE(NONE);
+	if (once->state == STATE(ARMED))
+		return ONCE_PHASE(ARMED);
+	if (once->state == STATE(CLAIMED))
+		return has_permit(once) ? ONCE_PHASE(ERASING)
+		       : once->started  ? ONCE_PHASE(RUNNING)
+					: ONCE_PHASE(LOADING);
+	if (was_cancelled(once) || (once->withdrawn && text_begins(once, ONCE_TEXT_DISARMED)))
+		return ONCE_PHASE(CANCELLED);
+	/* Any other withdrawn record has only a serial, or the result of another host or machine. */
+	if (once->withdrawn)
+		return ONCE_PHASE(NOT_ARMED);
+	return once->state == STATE(DONE) ? ONCE_PHASE(SUCCEEDED) : ONCE_PHASE(FAILED);
+}
+
+Pxe__OnceStop once_stop_cause(const Pxe__Once *once)
+{
+	if (is_converted(once) || !once_is_withdrawn(once))
+		return once->stop;
+	return once->serial_only     ? ONCE_STOP(RECOVERY)
+	       : was_cancelled(once) ? ONCE_STOP(CANCEL)
+				     : ONCE_STOP(CHANGE);
+}
+
+Pxe__Ends once_ends(const Pxe__Once *once)
+{
+	if (is_converted(once))
+		return once->ends;
+	return once->installation ? PXE__ENDS__ENDS_REPORT
+	       : once->inspection ? PXE__ENDS__ENDS_INVENTORY
+				  : PXE__ENDS__ENDS_ADDRESS;
+}
+
+Pxe__OnceTry once_last_try(const Pxe__Once *once)
+{
+	Pxe__OnceTry last = PXE__ONCE_TRY__INIT;
+
+	if (once != NULL && once->last_try != NULL)
+		return *once->last_try;
+	if (once == NULL || !(once->may_run || once->state == STATE(CLAIMED)))
+		return last;
+	last.profile = once->profile;
+	/* No arming has the time 1, so no token names the try of an unknown arming. */
+	last.armed_ms = once->tries > 0 && !once->inherits_installer ? once->armed_ms : 1;
+	last.superseded = last.armed_ms == 1 || once_phase(once) == ONCE_PHASE(NOT_ARMED);
+	if (once->inherits_installer) {
+		last.erases = PXE__ERASES__ERASES_YES;
+		return last;
+	}
+	last.number = once->tries;
+	last.has_permit = has_permit(once);
+	if (once->reported)
+		last.end = once->state == STATE(DONE) ? TRY_END(SUCCESS) : TRY_END(FAILURE);
+	return last;
+}
+
+Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase)
+{
+	return phase == ONCE_PHASE(NONE)        ? STATE(NONE)
+	       : phase == ONCE_PHASE(ARMED)     ? STATE(ARMED)
+	       : phase <= ONCE_PHASE(ERASING)   ? STATE(CLAIMED)
+	       : phase == ONCE_PHASE(SUCCEEDED) ? STATE(DONE)
+						: STATE(FAILED);
+}
+
+Pxe__Once once_published(const Pxe__Once *once)
+{
+	static char inherited[] =
+		ONCE_TEXT_NOT_ARMED "the earlier result belongs to another host or machine";
+	Pxe__Once copy = *once;
+
+	copy.phase = once_phase(once);
+	copy.stop = once_stop_cause(once);
+	copy.ends = once_ends(once);
+	copy.state = once_state_of_phase(copy.phase);
+	if (copy.phase == ONCE_PHASE(NOT_ARMED) && !text_begins(once, ONCE_TEXT_NOT_ARMED))
+		copy.text = inherited;
+	return copy;
+}

@@ -1,0 +1,76 @@
+/* proto/msg/once_phase.h: reads the record of a one-time boot, whatever its feature level. Pure.
+ *
+ * A record of level 5 or later stores its phase and its last try. Earlier records, and the replies of
+ * earlier releases, have only a state and flags, which this file converts. No other file outside
+ * store/model/once/ reads those; tests/rooms.py checks that.
+ *
+ * `once` may be NULL in every function that returns a phase or a bool. */
+#ifndef PROTO_MSG_ONCE_PHASE_H
+#define PROTO_MSG_ONCE_PHASE_H
+
+#include "proto/msg/records.pb-c.h"
+
+#include <stdbool.h>
+
+#define ONCE_PHASE(name) PXE__ONCE_PHASE__PHASE_##name
+#define ONCE_STOP(name)  PXE__ONCE_STOP__ONCE_STOP_##name
+#define TRY_END(name)    PXE__ONCE_TRY_END__TRY_END_##name
+#define ONCE_PHASES      (ONCE_PHASE(NOT_ARMED) + 1)
+
+/* Once.text of a cancelled boot, and how it begins for one that was disarmed or not armed. */
+#define ONCE_TEXT_CANCELLED "cancelled"
+#define ONCE_TEXT_DISARMED  "disarmed: "
+#define ONCE_TEXT_NOT_ARMED "not armed: "
+
+Pxe__OncePhase once_phase(const Pxe__Once *once);
+Pxe__OnceStop once_stop_cause(const Pxe__Once *once);
+Pxe__Ends once_ends(const Pxe__Once *once);
+/* What the machine may still be running; armed_ms is 0 if nothing. The result borrows from `once`. */
+Pxe__OnceTry once_last_try(const Pxe__Once *once);
+
+/* Is it loading, running or erasing? */
+static inline bool once_is_under_way(const Pxe__Once *once)
+{
+	const Pxe__OncePhase phase = once_phase(once);
+
+	return phase >= ONCE_PHASE(LOADING) && phase <= ONCE_PHASE(ERASING);
+}
+
+/* Is it armed or under way? */
+static inline bool once_is_open(const Pxe__Once *once)
+{
+	return once_phase(once) == ONCE_PHASE(ARMED) || once_is_under_way(once);
+}
+
+/* Has it ended without a result of its own? */
+static inline bool once_is_withdrawn(const Pxe__Once *once)
+{
+	return once_phase(once) >= ONCE_PHASE(CANCELLED);
+}
+
+static inline bool once_is_installation(const Pxe__Once *once)
+{
+	return once != NULL && once_ends(once) == PXE__ENDS__ENDS_REPORT;
+}
+
+/* Was only its serial recorded, because a restore or a recovery had left it in doubt? */
+static inline bool once_has_only_serial(const Pxe__Once *once)
+{
+	return once_phase(once) == ONCE_PHASE(NOT_ARMED) &&
+	       once_stop_cause(once) == ONCE_STOP(RECOVERY);
+}
+
+/* Has the installation succeeded, and does its rollout wait for the installed system? */
+static inline bool once_awaits_system(const Pxe__Once *once)
+{
+	return once_phase(once) == ONCE_PHASE(SUCCEEDED) && once->awaits_system;
+}
+
+/* The value of Once.state in this phase. */
+Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase);
+
+/* A shallow copy as replies show it: with `phase`, `stop` and `ends`, and with the state ONCE_DONE only
+ * for a success. */
+Pxe__Once once_published(const Pxe__Once *once);
+
+#endif
