@@ -157,8 +157,9 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	if (once->rollout != 0)
 		show_count(ctl, "rollout", once->rollout);
 	show_pair(ctl, "state", once_text_word(once));
+	show_pair(ctl, "phase", once_text_phase(once_phase(once)));
 	show_pair(ctl, "why", once_text_reason(once));
-	if (once->state != PXE__ONCE_STATE__ONCE_DONE)
+	if (once_phase(once) != ONCE_PHASE(SUCCEEDED))
 		show_pair(ctl, "progress", once->progress);
 	snprintf(text, sizeof text, "%" PRIu32 " of %" PRIu32, once->tries, once->tries_max);
 	show_pair(ctl, "tries", text);
@@ -169,7 +170,7 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 		show_erasure(ctl, once->erasures[i], now_ms);
 	if (once->secrets)
 		show_secrets(ctl, once, now_ms);
-	if (once->installation && once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+	if (once_is_installation(once) && once_is_under_way(once))
 		show_pair(ctl, "time limit", show_when(once->deadline_ms, now_ms, text));
 	show_pair(ctl, "ended", show_when(once->ended_ms, now_ms, text));
 }
@@ -186,12 +187,13 @@ static int fail_waiting(
 static void print_once(
 	const struct ctl *ctl, const Pxe__Once *once, uint64_t number, uint64_t now_ms)
 {
+	const Pxe__Once shown = once_published(once); /* the node may be of an earlier release */
 	char text[SHOW_BYTES];
 
 	if (ctl->format == CTL_JSON) {
 		snprintf(text, sizeof text, "%" PRIu64, number);
 		(void)ctl_print_json_with(
-			ctl, &once->base, "waits_in_rollout", number != 0 ? text : NULL);
+			ctl, &shown.base, "waits_in_rollout", number != 0 ? text : NULL);
 		return;
 	}
 	show_once(ctl, once, now_ms);
@@ -208,7 +210,7 @@ static int show_boots(struct ctl *ctl, const struct invocation *in, const Pxe__O
 		const struct select_names names = {&list->once[0]->host, 1};
 		const uint64_t number = rollout_pending_waits(pending, once->host);
 
-		if (number != 0 && once->state >= PXE__ONCE_STATE__ONCE_DONE)
+		if (number != 0 && !once_is_open(once))
 			return fail_waiting(ctl, CTL_NO, once->host, number);
 		return once_wait(ctl, &names, once->profile);
 	}

@@ -7,6 +7,7 @@
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
 #include "proto/base/mem.h"
+#include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -32,10 +33,7 @@ static bool is_given_by_name(const struct cancel *cancel, const char *host)
 
 static bool is_armed(const Pxe__ObjectList *boots, const char *host)
 {
-	const Pxe__Once *once = (const void *)kind_find(boots, KIND(ONCE), host);
-
-	return once != NULL && once->state != PXE__ONCE_STATE__ONCE_DONE &&
-	       once->state != PXE__ONCE_STATE__ONCE_FAILED;
+	return once_is_open((const void *)kind_find(boots, KIND(ONCE), host));
 }
 
 /* A cancel that may have come too late is a warning, so that --quiet does not hide it. */

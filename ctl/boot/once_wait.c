@@ -47,13 +47,13 @@ void once_wait_describe(const Pxe__Once *once, char ret_line[ONCE_WAIT_LINE_BYTE
 	const char *state = once_text_word(once);
 	char took[SHOW_BYTES];
 
-	if (once->state == PXE__ONCE_STATE__ONCE_ARMED) {
+	if (once_phase(once) == ONCE_PHASE(ARMED)) {
 		snprintf(ret_line, ONCE_WAIT_LINE_BYTES, "armed: waiting for the machine to boot");
-	} else if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED) {
+	} else if (once_is_under_way(once)) {
 		snprintf(ret_line, ONCE_WAIT_LINE_BYTES,
 			"%s, try %" PRIu32 " of %" PRIu32 "%s%.255s", state, once->tries,
 			once->tries_max, once->progress[0] != '\0' ? ": " : "", once->progress);
-	} else if (once->state == PXE__ONCE_STATE__ONCE_DONE && once->installation) {
+	} else if (once_phase(once) == ONCE_PHASE(SUCCEEDED) && once_is_installation(once)) {
 		snprintf(ret_line, ONCE_WAIT_LINE_BYTES, "%s after %.40s", state,
 			show_duration_s(MAX(1, (once->ended_ms - once->claimed_ms) / 1000), took));
 	} else {
@@ -83,13 +83,15 @@ static void abandon(struct once_wait *wait, struct watched *watched, const char 
 
 static void finish(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
+	const Pxe__Once shown = once_published(once); /* the node may be of an earlier release */
+
 	if (wait->ctl->format == CTL_JSON)
-		(void)ctl_print_json(wait->ctl, &once->base);
+		(void)ctl_print_json(wait->ctl, &shown.base);
 	else
 		fprintf(wait->ctl->out, "%s: %s\n", watched->host, watched->line);
 	fflush(wait->ctl->out);
 	watched->is_over = true;
-	watched->is_good = once->state == PXE__ONCE_STATE__ONCE_DONE;
+	watched->is_good = once_phase(once) == ONCE_PHASE(SUCCEEDED);
 	wait->over++;
 	wait->good += watched->is_good;
 	record(wait, watched);
@@ -98,7 +100,7 @@ static void finish(struct once_wait *wait, struct watched *watched, const Pxe__O
 /* An installer may report a failure after its success, while other hosts are still awaited. */
 static void revise(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
-	if (once->armed_ms != watched->armed_ms || once->state != PXE__ONCE_STATE__ONCE_FAILED)
+	if (once->armed_ms != watched->armed_ms || once_phase(once) != ONCE_PHASE(FAILED))
 		return;
 	wait->over--;
 	wait->good--;
@@ -119,7 +121,6 @@ void once_wait_note_erasures(
 
 static void follow(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
-	bool is_done = once->state == PXE__ONCE_STATE__ONCE_DONE;
 	char line[ONCE_WAIT_LINE_BYTES];
 	bool is_news;
 
@@ -131,7 +132,8 @@ static void follow(struct once_wait *wait, struct watched *watched, const Pxe__O
 	}
 	once_wait_note_erasures(wait->ctl, watched->host, once, watched->erasures);
 	watched->erasures = once->n_erasures;
-	if (is_done && strcmp(once->text, ONCE_TEXT_CANCELLED) == 0) {
+	if (once_phase(once) == ONCE_PHASE(CANCELLED) &&
+		once_stop_cause(once) == ONCE_STOP(CANCEL)) {
 		abandon(wait, watched, "was cancelled");
 		return;
 	}
@@ -140,7 +142,7 @@ static void follow(struct once_wait *wait, struct watched *watched, const Pxe__O
 	once_wait_describe(once, line);
 	is_news = strcmp(line, watched->line) != 0;
 	memcpy(watched->line, line, sizeof line);
-	if (is_done || once->state == PXE__ONCE_STATE__ONCE_FAILED) {
+	if (!once_is_open(once)) {
 		finish(wait, watched, once);
 	} else if (is_news) {
 		ctl_note(wait->ctl, "%s: %s", watched->host, line);

@@ -1,6 +1,7 @@
 /* An armed boot does not expire, so one that was forgotten erases a disk at some later restart. */
 #include "ctl/doctor/doctor.h"
 
+#include "proto/msg/once_phase.h"
 #include "proto/rule/erases.h"
 #include "proto/rule/kind.h"
 
@@ -20,8 +21,7 @@ void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles,
 	for (size_t i = 0; i < boots->n_once; i++) {
 		const Pxe__Once *once = boots->once[i];
 
-		if (once->state != PXE__ONCE_STATE__ONCE_ARMED ||
-			once->armed_ms + FORGOTTEN_MS > now_ms)
+		if (once_phase(once) != ONCE_PHASE(ARMED) || once->armed_ms + FORGOTTEN_MS > now_ms)
 			continue;
 		if (profile == NULL || strcmp(profile->name, once->profile) != 0) {
 			profile = (const void *)kind_find(

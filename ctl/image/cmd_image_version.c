@@ -15,6 +15,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/manifest.h"
+#include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -179,9 +180,7 @@ static bool is_pinned(const struct gc *gc, const Pxe__ImageVersion *version)
 			return true;
 	for (size_t i = 0; i < gc->once->n_once; i++) {
 		const Pxe__Once *boot = gc->once->once[i];
-		bool open = boot->state == PXE__ONCE_STATE__ONCE_ARMED ||
-			    boot->state == PXE__ONCE_STATE__ONCE_CLAIMED;
-		if (open && refers_to(boot->image, version, true))
+		if (once_is_open(boot) && refers_to(boot->image, version, true))
 			return true;
 	}
 	return false;

@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/mem.h"
+#include "proto/msg/once_text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -129,8 +130,8 @@ enum site_serial_effect site_serials_judge(
 		return SITE_SERIAL_NOTHING;
 	}
 	if (own_serial == host->once_serial)
-		return own != NULL && own->serial_only && serials->arms_all ? SITE_SERIAL_ARMS
-									    : SITE_SERIAL_NOTHING;
+		return once_has_only_serial(own) && serials->arms_all ? SITE_SERIAL_ARMS
+								      : SITE_SERIAL_NOTHING;
 	return serials->arms_all || !is_in_doubt(serials, message) ? SITE_SERIAL_ARMS
 								   : SITE_SERIAL_RECORDS;
 }

@@ -118,7 +118,7 @@ def boot_once(lab, summary, disk):
         if marker.get("phone") != "ok":
             raise LabError(f"db1: the booted system could not phone home: {marker}")
         summary.add("one-time boot: power-on until Linux reports", took)
-        wait_for("that boot to be over", lambda: other.json("boot", "show", "db1")["state"] == "ONCE_DONE")
+        wait_for("that boot to be over", lambda: other.json("boot", "show", "db1")["phase"] == "PHASE_SUCCEEDED")
         machine.start()
         wait_for("db1 to boot its disk", lambda: DISK_MARKER in machine.console(), timeout=120)
         if machine.marker():

@@ -102,6 +102,7 @@ Pxe__Once once_published(const Pxe__Once *once)
 	copy.stop = once_stop_cause(once);
 	copy.ends = once_ends(once);
 	copy.state = once_state_of_phase(copy.phase);
+	copy.last_try = NULL;
 	if (copy.phase == ONCE_PHASE(NOT_ARMED) && !text_begins(once, ONCE_TEXT_NOT_ARMED))
 		copy.text = inherited;
 	return copy;

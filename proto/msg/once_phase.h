@@ -70,7 +70,7 @@ static inline bool once_awaits_system(const Pxe__Once *once)
 Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase);
 
 /* A shallow copy as replies show it: with `phase`, `stop` and `ends`, and with the state ONCE_DONE only
- * for a success. */
+ * for a success. It has no `last_try`, which is not part of any interface. */
 Pxe__Once once_published(const Pxe__Once *once);
 
 #endif

@@ -18,6 +18,14 @@ const char *once_text_state(Pxe__OnceState state, bool is_installation)
 	return "none";
 }
 
+const char *once_text_phase(Pxe__OncePhase phase)
+{
+	static const char *const names[ONCE_PHASES] = {"none", "armed", "loading", "running",
+		"erasing", "succeeded", "failed", "cancelled", "not_armed"};
+
+	return (unsigned)phase < ONCE_PHASES ? names[phase] : "unknown";
+}
+
 const char *once_text_word(const Pxe__Once *once)
 {
 	const Pxe__OncePhase phase = once_phase(once);

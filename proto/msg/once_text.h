@@ -8,6 +8,8 @@
 /* "armed", "installing", "installed" or "failed" for an installation; other boots are "under way"
  * and "done". */
 const char *once_text_state(Pxe__OnceState state, bool is_installation);
+/* The phase in lower case, without its prefix: "erasing", "not_armed". */
+const char *once_text_phase(Pxe__OncePhase phase);
 /* once_text_state() of the record, but "cancelled", "disarmed" or "not armed" for a boot that has
  * not failed by itself. */
 const char *once_text_word(const Pxe__Once *once);

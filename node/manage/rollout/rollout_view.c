@@ -14,13 +14,18 @@ static void add_host(struct rollout_view *view, const struct model *model,
 	const Pxe__Rollout *rollout, const Pxe__RolloutHost *stored)
 {
 	Pxe__RolloutHost *host = &view->hosts[view->list.n_hosts];
+	Pxe__Once *boot = &view->boots[view->list.n_hosts];
 
 	view->host_list[view->list.n_hosts++] = host;
 	*host = *stored;
 	host->state = model_rollout_state_of(rollout, stored);
 	if (rollout_host_is_active(host->state))
 		host->boot = borrowed(model_rollout_boot_of(model, stored));
-	if (host->text[0] != '\0' || host->boot == NULL)
+	if (host->boot == NULL)
+		return;
+	*boot = once_published(host->boot);
+	host->boot = boot;
+	if (host->text[0] != '\0')
 		return;
 	host->text = host->state == ROLLOUT_HOST(RUNNING) ? host->boot->progress
 							  : borrowed(once_text_reason(host->boot));

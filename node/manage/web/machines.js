@@ -3,21 +3,32 @@
 /** Names of hosts.
  * @type {Set<string>} */
 const selected = new Set();
-const ONCE_LEVEL = {ONCE_ARMED: "warn", ONCE_CLAIMED: "busy", ONCE_DONE: "good", ONCE_FAILED: "bad"};
+/** In the order of the list. `share` is its word in the sum, and `installation` replaces `word` for an installation.
+ * @type {Record<string, {level: string, share: string, word: string, installation?: string, isPending?: boolean}>} */
+const PHASES = {
+	PHASE_FAILED: {level: "bad", share: "failed", word: "failed"},
+	PHASE_ERASING: {level: "busy", share: "running", word: "erasing", installation: "installing", isPending: true},
+	PHASE_RUNNING: {level: "busy", share: "running", word: "booting", installation: "installing", isPending: true},
+	PHASE_LOADING: {level: "busy", share: "running", word: "booting", installation: "installing", isPending: true},
+	PHASE_ARMED: {level: "warn", share: "armed", word: "armed", isPending: true},
+	PHASE_SUCCEEDED: {level: "good", share: "done", word: "booted", installation: "installed"},
+	PHASE_CANCELLED: {level: "warn", share: "not armed", word: "disarmed"},
+	PHASE_NOT_ARMED: {level: "warn", share: "not armed", word: "not armed"},
+};
 const INSTALLATIONS_SHOWN_MS = 86400000;
 
 /** @param {string} host @returns {Values | undefined} */
-const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filter((once) => once.state in ONCE_LEVEL).map((once) => [once.host, once]))).get(host);
+const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filter((once) => once.phase in PHASES).map((once) => [once.host, once]))).get(host);
 /** @param {Values | undefined} once */
-const isPending = (once) => ["ONCE_ARMED", "ONCE_CLAIMED"].includes(once?.state);
-/** "disarmed" or "not armed" for a boot that has not failed by itself.
- * @param {Values} once @returns {string | undefined} */
-const withdrawnWord = (once) => (!once.withdrawn || once.state !== "ONCE_FAILED" ? undefined
-	: once.serial_only ? "not armed" : once.disarmed_revision > 0 || once.tries === 0 ? "disarmed" : undefined);
+const isPending = (once) => Boolean(PHASES[once?.phase]?.isPending);
+/** Has it ended without a result of its own?
+ * @param {Values} once */
+const isWithdrawn = (once) => ["PHASE_CANCELLED", "PHASE_NOT_ARMED"].includes(once.phase);
 /** @param {Values} once @returns {string} */
-const onceWord = (once) => withdrawnWord(once) || (once.installation ? INSTALLATION_STATES : {...INSTALLATION_STATES, ONCE_CLAIMED: "booting", ONCE_DONE: "booted"})[once.state];
+const onceWord = (once) => (once.phase === "PHASE_CANCELLED" && once.stop === "ONCE_STOP_CANCEL" ? "cancelled"
+	: (once.ends === "ENDS_REPORT" && PHASES[once.phase].installation) || PHASES[once.phase].word);
 /** @param {Values} once */
-const drawOnceState = (once) => h(`span.pill.${withdrawnWord(once) ? "warn" : ONCE_LEVEL[once.state]}`, {}, onceWord(once));
+const drawOnceState = (once) => h(`span.pill.${PHASES[once.phase].level}`, {}, onceWord(once));
 /** @param {Values} machine */
 const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
 
@@ -48,7 +59,7 @@ function machineColumns(rows) {
 		{title: "Select", width: "26px", value: () => "", head: drawSelector(names, "select all listed hosts"), cell: (row) => row.host && drawSelector([row.name], `select ${row.name}`)},
 		{title: "Machine", width: "minmax(0, 1.3fr)", value: (row) => row.name, cell: (row) => h("a", {href: linkTo(row.mac || row.name), title: row.name},
 			row.host ? [h("span.name", {}, row.name), lockOf(row.host) && h("span.tag", {}, "locked")] : [h("span.warn", {}, "unknown"), h("span.tag", {}, row.name)])},
-		{title: "One-time boot", width: "105px", value: (row) => onceOfMachine(row)?.state, cell: (row) => onceOfMachine(row) && drawOnceState(onceOfMachine(row))},
+		{title: "One-time boot", width: "105px", value: (row) => onceOfMachine(row)?.phase, cell: (row) => onceOfMachine(row) && drawOnceState(onceOfMachine(row))},
 		{title: "MAC address", width: "140px", from: 641, isBrief: true, value: (row) => parseInt(row.mac.replaceAll(":", ""), 16), cell: (row) => h("span.mono", {}, row.mac)},
 		{title: "Address", width: "120px", from: 641, isBrief: true, value: (row) => row.ip, cell: (row) => h("span.mono", {}, row.ip)},
 		hasIp6 && {title: "IPv6 address", width: "300px", from: 950, value: (row) => row.ip6, cell: (row) => h("span.mono", {}, row.ip6)},
@@ -125,16 +136,16 @@ const ONCE_COLUMNS = [
 	{title: "Profile", value: (once) => once.profile},
 	{title: "Try", width: "60px", from: 900, value: (once) => (once.tries > 0 ? `${once.tries} of ${once.tries_max}` : "")},
 	{title: "Since", width: "100px", from: 641, value: onceSince, cell: (once) => h("span.soft", {}, ago(nowMs() - onceSince(once)))},
-	{title: "Latest report", width: "minmax(0, 2fr)", from: 641, isBrief: true, value: (once) => ({ONCE_ARMED: "waiting for a network boot", ONCE_CLAIMED: once.progress}[once.state] ?? once.text)},
+	{title: "Latest report", width: "minmax(0, 2fr)", from: 641, isBrief: true, value: (once) => (once.phase === "PHASE_ARMED" ? "waiting for a network boot" : isPending(once) ? once.progress : once.text)},
 ];
 
 function drawInstallations() {
-	const order = ["ONCE_FAILED", "ONCE_CLAIMED", "ONCE_ARMED", "ONCE_DONE"];
-	const recent = memo("recent", [seen.once], () => seen.once.filter((once) => isPending(once) || (order.includes(once.state) && nowMs() - once.ended_ms < INSTALLATIONS_SHOWN_MS))
-		.sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state)));
+	const order = Object.keys(PHASES);
+	const recent = memo("recent", [seen.once], () => seen.once.filter((once) => isPending(once) || (once.phase in PHASES && nowMs() - once.ended_ms < INSTALLATIONS_SHOWN_MS))
+		.sort((a, b) => order.indexOf(a.phase) - order.indexOf(b.phase)));
 	const rows = memo("found once", [recent, seen.find, seen.hosts], () => recent.filter((once) => matches(once.host, once.profile, onceWord(once), ...macsOf(once.host))));
-	const shares = order.map((state, i) => ({level: ONCE_LEVEL[state], word: ["failed", "running", "armed", "done"][i], many: rows.filter((once) => once.state === state && !withdrawnWord(once)).length}))
-		.concat({level: "warn", word: "not armed", many: rows.filter(withdrawnWord).length})
+	const shares = [...new Map(Object.values(PHASES).map(({share, level}) => [share, level]))]
+		.map(([word, level]) => ({level, word, many: rows.filter((once) => PHASES[once.phase].share === word).length}))
 		.filter((share) => share.many > 0);
 	return drawSection("Installations", shares.map((share) => h(`span.${share.level}`, {key: share.word}, `${share.many} ${share.word}`)), null,
 		rows.length === 0 ? drawEmpty(recent, "None in the last 24 hours. Select hosts under Machines, then choose Reinstall.") : [

@@ -117,6 +117,9 @@ async function readMachines() {
 
 async function readOnce() {
 	seen.once = await readList("/boot-once", "once", "host");
+	/* During an upgrade the page may fail over to a node before 0.5.0, whose open boots must remain visible. */
+	for (const once of seen.once)
+		once.phase ??= {ONCE_ARMED: "PHASE_ARMED", ONCE_CLAIMED: "PHASE_RUNNING"}[once.state];
 	draw();
 }
 

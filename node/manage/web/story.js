@@ -64,8 +64,6 @@ function drawWhy(why) {
 		why.script && h("details", {}, h("summary", {}, "Boot script"), h("pre", {}, why.script))];
 }
 
-const INSTALLATION_STATES = {ONCE_ARMED: "armed", ONCE_CLAIMED: "installing", ONCE_DONE: "installed", ONCE_FAILED: "failed"};
-
 /** @param {Values} [disk] */
 function diskWords(disk) {
 	const facts = [disk?.bytes > 0 && size(disk.bytes), disk?.model, disk?.serial && `serial ${disk.serial}`].filter(Boolean).join(", ");
@@ -76,10 +74,10 @@ function diskWords(disk) {
 const erasureWords = ({disk, attempt, permitted_ms: ms}) => `${diskWords(disk)}, in try ${attempt}, ${ago(nowMs() - ms)}`;
 
 function installationWords(once) {
-	if (withdrawnWord(once))
+	if (isWithdrawn(once))
 		return `${once.profile}, ${once.text}`;
-	const detail = once.state === "ONCE_CLAIMED" ? `, try ${once.tries} of ${once.tries_max}` : once.state === "ONCE_FAILED" ? `: ${once.text}` : "";
-	return `${once.profile}, ${INSTALLATION_STATES[once.state]}${detail}`;
+	const detail = isPending(once) && once.tries > 0 ? `, try ${once.tries} of ${once.tries_max}` : once.phase === "PHASE_FAILED" ? `: ${once.text}` : "";
+	return `${once.profile}, ${onceWord(once)}${detail}`;
 }
 
 function drawMachineStory(name) {
@@ -93,7 +91,7 @@ function drawMachineStory(name) {
 		h("div.head", {}, h("h2", {id: "panel-title"}, machine.name || machine.mac), h("button", {onclick: closePanel}, "Close")),
 		["BOOT_FAILED", "BOOT_STALLED"].includes(lastBoot?.state) && h("p.caution", {key: "cause"}, `The last boot did not finish: ${lastBoot.text}`),
 		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip], ["IPv6 address", lease6 ? lease6.ip : machine.ip6],
-			["next boot", once && `${once.profile}, once`], ["installation", newest && (newest.installation || withdrawnWord(newest)) && installationWords(newest)],
+			["next boot", once && `${once.profile}, once`], ["installation", newest && (newest.ends === "ENDS_REPORT" || isWithdrawn(newest)) && installationWords(newest)],
 			["erased", newest && newest.erasures?.map(erasureWords).join("; ")], ["locked", machine.host && lockOf(machine.host)],
 			["firmware", machine.arch], ["vendor class", machine.vendor], ["last seen", lastMs > 0 && ago(nowMs() - lastMs)]]),
 		h("div.acts", {}, !isHost && act("operator", "Declare as a host…", () => adoptQuestion(machine)),

@@ -11,6 +11,7 @@
 #include "node/manage/admin/requests/admin_usual.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/server/admin_right.h"
+#include "proto/msg/once_text.h"
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "store/model/lookup/lookup_bar.h"
@@ -249,8 +250,7 @@ static bool cancels_a_boot(const struct model *model, const Pxe__Command *comman
 		return false;
 	const Pxe__Once *once = model_once(model, command->boot_cancel->host);
 
-	return once == NULL || !once->withdrawn ||
-	       model_rollout_awaiting(model, once->host) == NULL;
+	return !once_is_withdrawn(once) || model_rollout_awaiting(model, once->host) == NULL;
 }
 
 /* Returns true if it has replied. */

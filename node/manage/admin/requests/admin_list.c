@@ -12,6 +12,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/once_phase.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/profile_job.h"
 #include "store/model/lookup/lookup_binding.h"
@@ -243,6 +244,25 @@ static void append_brief(struct list *list, const Pxe__Profile *profile)
 	append_object(list, &shown.base);
 }
 
+static void append_once(struct list *list, const Pxe__Once *stored)
+{
+	const Pxe__Once shown = once_published(stored);
+
+	append_object(list, &shown.base);
+}
+
+static void append_detached(struct list *list, const Pxe__DetachedOnce *stored)
+{
+	Pxe__DetachedOnce shown = *stored;
+	Pxe__Once once;
+
+	if (stored->once != NULL) {
+		once = once_published(stored->once);
+		shown.once = &once;
+	}
+	append_field(list, DETACHED_FIELD, &shown.base);
+}
+
 static void append_lock(struct list *list, const Pxe__Host *host)
 {
 	Pxe__HostLock lock = PXE__HOST_LOCK__INIT;
@@ -299,6 +319,8 @@ static bool on_object(void *ctx, const void *object)
 		   matches(list, kind_object_name(object))) {
 		if (list->brief && list->kind == KIND(PROFILE))
 			append_brief(list, object);
+		else if (list->kind == KIND(ONCE))
+			append_once(list, object);
 		else
 			append_object(list, object);
 		if (list->query->locks && list->kind == KIND(HOST))
@@ -400,7 +422,7 @@ static bool append_next(struct list *list)
 	if (message == NULL)
 		return false;
 	if (message->descriptor == &pxe__detached_once__descriptor)
-		append_field(list, DETACHED_FIELD, message);
+		append_detached(list, (const void *)message);
 	else if (message->descriptor == &pxe__known_host__descriptor)
 		append_field(list, KNOWN_HOSTS_FIELD, message);
 	else

@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/once_phase.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/profile_job.h"
 #include "proto/rule/warning.h"
@@ -126,7 +127,7 @@ static bool check_once(void *ctx, const void *object)
 	const Pxe__Once *once = object;
 	char lock[MODEL_LOCK_BYTES];
 
-	if (!boot_once_is_open(once) || once->rollout != 0 ||
+	if (!once_is_open(once) || once->rollout != 0 ||
 		tally_has(&search->reported, once->profile))
 		return true;
 	const Pxe__Profile *profile = model_profile(search->model, once->profile);

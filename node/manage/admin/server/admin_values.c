@@ -4,6 +4,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/once_phase.h"
 #include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
 #include "proto/yaml/yaml_make.h"
@@ -170,13 +171,12 @@ static void add_image(struct admin_values *values, const char *name, ProtobufCBi
 static void add_once(struct admin_values *values, const char *host, const Pxe__BootOnce *once)
 {
 	const Pxe__Once *old = model_once(values->model, host);
-	bool is_armed = old != NULL && (old->state == PXE__ONCE_STATE__ONCE_ARMED ||
-					       old->state == PXE__ONCE_STATE__ONCE_CLAIMED);
 
 	if (once != NULL && model_arming_of(values->model, once) != MODEL_ARMING_ARMS)
 		return;
 	begin(values, "host", host);
-	compare(values, "once", is_armed ? old->profile : "", once != NULL ? once->profile : "");
+	compare(values, "once", once_is_open(old) ? old->profile : "",
+		once != NULL ? once->profile : "");
 }
 
 static const char *serve_ip_of(struct admin_values *values, const Pxe__Member *member)
