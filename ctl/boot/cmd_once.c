@@ -271,6 +271,11 @@ static const struct command_option boot_once_options[] = {
 		"arm nothing; check every host, and show the disk that it would lose"},
 };
 
+static const struct command_option boot_cancel_options[] = {
+	{"matching", NULL, false,
+		"@GROUP also selects the hosts that only match the group's rules"},
+};
+
 static const struct command_option boot_show_options[] = {WAIT_FOR_BOOT_OPTION};
 
 const struct command once_commands[] = {
@@ -296,7 +301,7 @@ const struct command once_commands[] = {
 		"taken out of it, and the others are skipped. The output "
 		"says for each host whether its installer was loaded, and whether it may have erased a "
 		"disk. The exit code is 6 if no host was armed, or if a host that is given by name was not.",
-		"  pxectl boot cancel @rack7", NO_OPTIONS, once_cancel},
+		"  pxectl boot cancel @rack7", OPTIONS(boot_cancel_options), once_cancel},
 	{"boot", "show", "HOST", 1, 1, "show a host's one-time boot and its result", NULL, NULL,
 		OPTIONS(boot_show_options), cmd_boot_show},
 	{0},

@@ -119,6 +119,20 @@ static int cancel_all(
 	return CTL_OK;
 }
 
+static int select_cancelled(
+	struct ctl *ctl, const struct invocation *in, struct select_names *ret_names)
+{
+	const Pxe__ObjectList *hosts;
+
+	if (!command_flag(in, "matching"))
+		return select_ask(ctl, in->args, in->arg_count, ret_names);
+	const int result = client_objects(ctl, KIND(HOST), "", &hosts);
+
+	return result == CTL_OK
+		       ? select_with_matching(ctl, hosts, in->args, in->arg_count, ret_names)
+		       : result;
+}
+
 int once_cancel(struct ctl *ctl, const struct invocation *in)
 {
 	struct cancel cancel = {.words = mem_dup(in->args, in->arg_count * sizeof(char *)),
@@ -128,7 +142,7 @@ int once_cancel(struct ctl *ctl, const struct invocation *in)
 
 	qsort(cancel.words, cancel.word_count, sizeof(char *), compare_words);
 	ctl->reads_newest = true;
-	result = select_ask(ctl, in->args, in->arg_count, &names);
+	result = select_cancelled(ctl, in, &names);
 	if (result == CTL_OK)
 		result = client_report(ctl, rollout_pending_read(ctl, &cancel.pending));
 	if (result == CTL_OK)

@@ -241,6 +241,11 @@ static size_t changes_of(const struct run *run)
 	       run->images.count;
 }
 
+static size_t not_armed(const struct run *run)
+{
+	return run->plan.recorded + run->plan.unused;
+}
+
 static bool has_steps(const struct run *run)
 {
 	return !run->plan.together && run->plan.count > 1;
@@ -256,6 +261,8 @@ static void record_sum(const struct run *run, bool is_applied)
 		"images", (json_int_t)run->images.count, "total", (json_int_t)changes_of(run),
 		"applied", is_applied);
 
+	json_object_set_new(sum, "erasing", json_integer((json_int_t)plan->erasing));
+	json_object_set_new(sum, "not_armed", json_integer((json_int_t)not_armed(run)));
 	if (has_steps(run)) {
 		const size_t confirmed = site_partial_count(plan, run->outcome.made) +
 					 (run->has_pushed ? run->images.count : 0);
@@ -293,6 +300,13 @@ static void record_applied(const struct run *run, uint64_t revision)
 	ctl_record(run->ctl, json_pack("{s:I}", "revision", (json_int_t)revision));
 }
 
+static void print_not_armed(const struct run *run, FILE *out)
+{
+	if (not_armed(run) > 0)
+		fprintf(out, ", but %zu once serial%s nothing", not_armed(run),
+			not_armed(run) == 1 ? " arms" : "s arm");
+}
+
 static void print_sum(const struct run *run, FILE *out)
 {
 	fprintf(out, "%zu added, %zu changed, %zu removed", run->plan.added,
@@ -300,6 +314,7 @@ static void print_sum(const struct run *run, FILE *out)
 	if (run->images.count > 0)
 		fprintf(out, ", %zu image%s to push", run->images.count,
 			run->images.count == 1 ? "" : "s");
+	print_not_armed(run, out);
 }
 
 /* Printed even with --quiet, because a boot that the file asks for will not happen. */
@@ -622,8 +637,9 @@ static int apply(struct run *run, bool dry_run)
 			site_serials_confirm(run->ctl, run->site, &run->have, run->merge);
 			record_applied(run, run->have.revision);
 		}
-		fprintf(out, "0 changes: the cluster matches the file (revision %" PRIu64 ")\n",
-			run->have.revision);
+		fputs("0 changes: the cluster matches the file", out);
+		print_not_armed(run, out);
+		fprintf(out, " (revision %" PRIu64 ")\n", run->have.revision);
 		return CTL_OK;
 	}
 	if (dry_run || shows_text(run->ctl))

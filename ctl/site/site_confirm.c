@@ -1,7 +1,9 @@
 #include "ctl/site/site_confirm.h"
 
+#include "ctl/client/select.h"
 #include "ctl/client/usual.h"
 #include "ctl/site/site_merge.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 
@@ -14,6 +16,7 @@ void site_agreed_fini(struct site_agreed *agreed)
 	free(agreed->removals);
 	free(agreed->erasures);
 	free(agreed->risks);
+	free(agreed->armings);
 }
 
 /* ---- removals */
@@ -113,6 +116,54 @@ static int confirm_risks(
 		       : CTL_OK;
 }
 
+/* ---- one-time boots that erase */
+
+/* Returns all their hosts and profiles as one text, on the heap. */
+static char *armings_of(const struct site_plan *plan, char ret_hosts[SELECT_TEXT_BYTES])
+{
+	struct select_names hosts = {0}; /* the names are borrowed */
+	struct strbuf all = {0};
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+
+		if (step->step != SITE_ARM || step->erases != ERASES(YES))
+			continue;
+		ARRAY_PUSH(hosts.name, hosts.count, (char *)(uintptr_t)step->name);
+		strbuf_printf(&all, "%s %s\n", step->name, step->object->once_profile);
+	}
+	select_names_text(&hosts, ret_hosts);
+	free(hosts.name);
+	return strbuf_take(&all);
+}
+
+/* `agreed` NULL: only the warning. */
+static int confirm_armings(
+	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
+{
+	char hosts[SELECT_TEXT_BYTES];
+
+	if (plan->erasing == 0)
+		return CTL_OK;
+	char *all = armings_of(plan, hosts);
+	const bool is_new =
+		agreed == NULL || agreed->armings == NULL || strcmp(agreed->armings, all) != 0;
+
+	if (is_new)
+		ctl_warn(ctl, "arms_erasure",
+			"the file arms %zu host%s with a profile that erases a disk at the next network boot: %s",
+			plan->erasing, plan->erasing == 1 ? "" : "s", hosts);
+	if (agreed == NULL) {
+		free(all);
+		return CTL_OK;
+	}
+	free(agreed->armings);
+	agreed->armings = all;
+	return is_new && isatty(STDIN_FILENO)
+		       ? (int)ctl_confirm(ctl, "A disk of each of these hosts will be erased.")
+		       : CTL_OK;
+}
+
 /* ---- settings without a column */
 
 /* Also with --quiet: values are lost. */
@@ -133,6 +184,7 @@ int site_confirm_warn(struct ctl *ctl, const struct site_plan *plan)
 		warn(ctl, &erasure);
 	site_erasure_fini(&erasure);
 	print_risks(ctl, plan);
+	(void)confirm_armings(ctl, plan, NULL);
 	return check_usual(ctl, plan, false);
 }
 
@@ -167,6 +219,8 @@ int site_confirm(struct ctl *ctl, const struct site *site, const struct site_pla
 
 	if (result == CTL_OK)
 		result = confirm_risks(ctl, plan, agreed);
+	if (result == CTL_OK)
+		result = confirm_armings(ctl, plan, agreed);
 	if (result == CTL_OK)
 		result = check_usual(ctl, plan, true);
 	return result == CTL_OK ? confirm_removals(ctl, site, plan, agreed) : result;

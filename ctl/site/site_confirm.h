@@ -1,5 +1,5 @@
 /* ctl/site/site_confirm.h: the questions before a plan loses something: removed objects, settings that
- * a table has no column for, locks, and disks (ctl/client/usual.h). */
+ * a table has no column for, locks, and disks (site_erases.h, ctl/client/usual.h). */
 #ifndef CTL_SITE_SITE_CONFIRM_H
 #define CTL_SITE_SITE_CONFIRM_H
 
@@ -8,7 +8,7 @@
 /* What the operator has seen, so that a new plan asks again only if it loses something else. All
  * zero at first. */
 struct site_agreed {
-	char *removals, *erasures, *risks;
+	char *removals, *erasures, *risks, *armings;
 };
 void site_agreed_fini(struct site_agreed *agreed);
 

@@ -5,6 +5,7 @@
 #include "ctl/object/objects.h"
 #include "ctl/site/site_auto.h"
 #include "ctl/site/site_commit.h"
+#include "ctl/site/site_erases.h"
 #include "ctl/site/site_impl.h"
 #include "ctl/site/site_lock.h"
 #include "ctl/site/site_serial.h"
@@ -23,6 +24,7 @@
 #include <string.h>
 
 #define FETCH_TRIES 5
+#define NOTED_MAX   100 /* serials that arm nothing */
 
 /* ---- what the cluster has */
 
@@ -43,6 +45,14 @@ static bool assigns_ip(const struct site *site, const struct site_have *have)
 			if (before == NULL || !msg_host_has_ip(before, msg_host_ip(host, k)))
 				return true;
 	}
+	return false;
+}
+
+static bool has_once(const struct site *site)
+{
+	for (size_t i = 0; i < site_count(site); i++)
+		if (site_at(site, i)->once_profile != NULL)
+			return true;
 	return false;
 }
 
@@ -93,6 +103,9 @@ static int fetch_once(
 	}
 	if (result == CTL_OK && site != NULL && site_count_of(site, KIND(HOST)) > 0)
 		result = client_objects_with(ctl, KIND(ONCE), "", CLIENT_SERIALS, &have->once);
+	if (result == CTL_OK && site != NULL && has_once(site))
+		result =
+			client_objects_with(ctl, KIND(PROFILE), "", CLIENT_EFFECTS, &have->effects);
 	if (result == CTL_OK && site != NULL &&
 		(assigns_ip(site, have) || moves_subnet(site, have)))
 		result = client_objects(ctl, KIND(LEASE), "", &have->leases);
@@ -416,9 +429,11 @@ static void plan_once(const struct site_serials *serials, struct site_plan *plan
 		const struct site_object *object = site_at(serials->site, i);
 		const enum site_serial_effect effect =
 			object->once_profile != NULL
-				? site_serials_judge(serials, object, &plan->notes)
+				? site_serials_judge(serials, object,
+					  plan->unused < NOTED_MAX ? &plan->notes : NULL)
 				: SITE_SERIAL_NOTHING;
-		if (effect == SITE_SERIAL_NOTHING)
+		plan->unused += effect == SITE_SERIAL_UNUSED;
+		if (effect == SITE_SERIAL_NOTHING || effect == SITE_SERIAL_UNUSED)
 			continue;
 		struct site_step *step = add_step(plan, SITE_ARM, KIND(HOST), object->name);
 		step->object = object;
@@ -426,6 +441,9 @@ static void plan_once(const struct site_serials *serials, struct site_plan *plan
 		step->serial_is_new = !step->only_records && have->level >= SITE_LEVEL_MACHINES;
 		plan->recorded += step->only_records;
 	}
+	if (plan->unused > NOTED_MAX)
+		strbuf_printf(&plan->notes, "note: %zu more once serials arm nothing\n",
+			plan->unused - NOTED_MAX);
 }
 
 /* ---- the whole */
@@ -461,6 +479,7 @@ void site_plan_make(
 	site_serials_init(
 		&serials, site, have, &ret_plan->machines, (flags & SITE_ARMS_AFTER_RESTORE) != 0);
 	plan_once(&serials, ret_plan);
+	site_erases_mark(site, have, ret_plan);
 	check_old_level(site, &serials, ret_plan);
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))

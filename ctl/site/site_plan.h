@@ -19,6 +19,7 @@
 struct site_have {
 	const Pxe__ObjectList *list[KIND_MAX]; /* for the kinds of a site file */
 	const Pxe__ObjectList *once;           /* NULL unless the file has hosts */
+	const Pxe__ObjectList *effects; /* of the profiles; NULL unless the file has a `once` */
 	const Pxe__ObjectList *members;
 	const Pxe__ObjectList *leases; /* NULL unless a host gets a new address or a subnet moves */
 	uint64_t revision;
@@ -43,13 +44,16 @@ struct site_step {
 	ProtobufCMessage *after;          /* ours; NULL: removed, or armed */
 	bool only_records;                /* ARM: the serial may have run before a restore */
 	bool serial_is_new;               /* ARM: as in BootOnce */
+	Pxe__Erases erases;               /* ARM: see site_erases.h */
 };
 
 struct site_plan {
 	struct site_step *steps; /* in order; SITE_MAKE_WAY is not shown */
 	size_t count;
 	size_t added, changed, removed, armed;
-	size_t recorded;     /* of `armed`: those that only record a serial */
+	size_t recorded; /* of `armed`: those that only record a serial */
+	size_t erasing;  /* of `armed`: those whose boot erases a disk */
+	size_t unused;   /* other serials that arm nothing, although their host has not run them */
 	struct strbuf notes; /* lines about serials that arm nothing */
 	struct strbuf risks; /* lines of warnings that a person at a terminal must confirm */
 	bool unlocks;        /* one of them is about a lock, which a script must confirm too */

@@ -1,6 +1,7 @@
 #include "ctl/site/site_plan_json.h"
 
 #include "ctl/cli/ctl_report.h"
+#include "proto/rule/erases.h"
 #include "proto/value/value_diff.h"
 
 static void add_field(void *fields, const char *key, const char *before, const char *after)
@@ -8,6 +9,11 @@ static void add_field(void *fields, const char *key, const char *before, const c
 	json_array_append_new(
 		fields, json_pack("{s:o, s:o, s:o}", "field", msg_json_text(key), "before",
 				msg_json_text(before), "after", msg_json_text(after)));
+}
+
+static const char *erasure_of(const struct site_step *step)
+{
+	return step->erases == ERASES(YES) ? "yes" : step->erases == ERASES(NO) ? "no" : "unknown";
 }
 
 static json_t *step_json(const struct site_step *step)
@@ -32,6 +38,8 @@ static json_t *step_json(const struct site_step *step)
 		json_object_set_new(json, "serial", json_integer(step->object->once_serial));
 		if (step->only_records)
 			json_object_set_new(json, "action", json_string("record"));
+		else
+			json_object_set_new(json, "erases", json_string(erasure_of(step)));
 	}
 	return json;
 }

@@ -1,6 +1,7 @@
 /* A plan as diff and apply print it. */
 #include "ctl/site/site_plan.h"
 
+#include "proto/rule/erases.h"
 #include "proto/value/value_diff.h"
 
 #include <string.h>
@@ -92,6 +93,13 @@ static void print_auto(struct shown *shown)
 		print_field(shown, "ip", "", "auto");
 }
 
+static const char *erasure_of(const struct site_step *step)
+{
+	return step->erases == ERASES(YES)  ? ", which erases a disk"
+	       : step->erases == ERASES(NO) ? ""
+					    : "; it is not known whether that erases a disk";
+}
+
 static void show_step(const struct site_step *step, FILE *out)
 {
 	struct shown shown = {step, out, 0};
@@ -118,8 +126,9 @@ static void show_step(const struct site_step *step, FILE *out)
 			fprintf(out, "once: serial %u is recorded, but %s is not armed\n",
 				step->object->once_serial, step->object->once_profile);
 		else
-			fprintf(out, "once: boots %s the next time (serial %u)\n",
-				step->object->once_profile, step->object->once_serial);
+			fprintf(out, "once: boots %s the next time (serial %u)%s\n",
+				step->object->once_profile, step->object->once_serial,
+				erasure_of(step));
 		break;
 	case SITE_MAKE_WAY: break;
 	}

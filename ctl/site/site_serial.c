@@ -2,7 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/mem.h"
-#include "proto/msg/once_text.h"
+#include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -97,19 +97,31 @@ static const Pxe__Once *find_brought(const struct site_serials *serials, const P
 	return highest;
 }
 
-static void note_unused(const struct site_object *host, const Pxe__Once *record, bool is_brought,
-	struct strbuf *notes)
+static enum site_serial_effect unused(const struct site_object *host, const Pxe__Once *record,
+	bool is_brought, struct strbuf *notes)
 {
+	if (notes == NULL)
+		return SITE_SERIAL_UNUSED;
 	strbuf_printf(notes, "note: host %s: once serial %" PRIu32 " arms nothing, because ",
 		host->name, host->once_serial);
 	if (is_brought)
 		strbuf_printf(notes, "its machine has already had serial %" PRIu32 " as host %s",
 			record->serial, record->host);
-	else
+	else if (record->serial > host->once_serial)
 		strbuf_printf(
 			notes, "it is lower than the recorded serial %" PRIu32, record->serial);
+	else
+		strbuf_printf(notes, "it is recorded already (%s)", once_published(record).text);
 	strbuf_printf(notes, ". To boot %s again, use serial %" PRIu64 "\n", host->once_profile,
 		(uint64_t)record->serial + 1);
+	return SITE_SERIAL_UNUSED;
+}
+
+/* A cancelled boot of another profile was armed later by an operator, and has only kept the serial. */
+static bool was_withdrawn(const Pxe__Once *own, const struct site_object *host)
+{
+	return once_phase(own) == ONCE_PHASE(NOT_ARMED) ||
+	       (once_is_withdrawn(own) && strcmp(own->profile, host->once_profile) == 0);
 }
 
 enum site_serial_effect site_serials_judge(
@@ -121,19 +133,16 @@ enum site_serial_effect site_serials_judge(
 	const uint32_t own_serial = own != NULL ? own->serial : 0;
 
 	if (brought != NULL && brought->serial >= host->once_serial &&
-		brought->serial >= own_serial) {
-		note_unused(host, brought, true, notes);
+		brought->serial >= own_serial)
+		return unused(host, brought, true, notes);
+	if (own_serial < host->once_serial)
+		return serials->arms_all || !is_in_doubt(serials, message) ? SITE_SERIAL_ARMS
+									   : SITE_SERIAL_RECORDS;
+	if (own_serial == host->once_serial && serials->arms_all && once_has_only_serial(own))
+		return SITE_SERIAL_ARMS;
+	if (own == NULL || (own_serial == host->once_serial && !was_withdrawn(own, host)))
 		return SITE_SERIAL_NOTHING;
-	}
-	if (own != NULL && own_serial > host->once_serial) {
-		note_unused(host, own, false, notes);
-		return SITE_SERIAL_NOTHING;
-	}
-	if (own_serial == host->once_serial)
-		return once_has_only_serial(own) && serials->arms_all ? SITE_SERIAL_ARMS
-								      : SITE_SERIAL_NOTHING;
-	return serials->arms_all || !is_in_doubt(serials, message) ? SITE_SERIAL_ARMS
-								   : SITE_SERIAL_RECORDS;
+	return unused(host, own, false, notes);
 }
 
 /* ---- ending the doubt */

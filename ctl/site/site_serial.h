@@ -10,7 +10,12 @@
 #include "ctl/site/site_machine.h"
 #include "ctl/site/site_plan.h"
 
-enum site_serial_effect { SITE_SERIAL_NOTHING, SITE_SERIAL_RECORDS, SITE_SERIAL_ARMS };
+enum site_serial_effect {
+	SITE_SERIAL_NOTHING, /* it has armed this host before, and that boot was not stopped */
+	SITE_SERIAL_UNUSED,  /* it arms nothing for another reason */
+	SITE_SERIAL_RECORDS,
+	SITE_SERIAL_ARMS,
+};
 
 struct site_serials {
 	const struct site *site;
@@ -23,7 +28,7 @@ struct site_serials {
 /* These two are pure. */
 void site_serials_init(struct site_serials *serials, const struct site *site,
 	const struct site_have *have, const struct site_machines *machines, bool arms_all);
-/* For a host with `once`. Adds a line to `notes` if the serial unexpectedly does nothing. */
+/* For a host with `once`. Adds a line to `notes`, which may be NULL, if the serial is unused. */
 enum site_serial_effect site_serials_judge(
 	const struct site_serials *serials, const struct site_object *host, struct strbuf *notes);
 

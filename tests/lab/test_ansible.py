@@ -192,6 +192,30 @@ def test_a_host_boots_once_for_each_serial_or_until_it_has(lab, ansible):
     assert "o9" in ansible.task("boot_once", host="o9", profile="menu")["msg"]
 
 
+def test_a_task_fails_if_a_new_host_only_inherits_its_serial(lab, ansible):
+    node, mac = lab.nodes[0], "52:54:00:5d:00:22"
+    client = lab.client("heir", mac)
+    assert client.udhcpc() is not None
+    node.pxectl("host", "add", "o2", "--mac", mac)
+
+    def boot(**options):
+        done = ansible.task("boot_once", host="o2", profile="menu", serial=1, **options)
+        return done.get("failed", False), done["changed"], done["armed"]
+
+    assert boot() == (False, True, True)
+    client.run("curl", "-sf", f"http://{node.ip}/boot/{mac.replace(':', '-')}.ipxe")
+    wait_for("the boot to begin", lambda: node.json("boot", "show", "o2")["phase"] != "PHASE_ARMED")
+    client.run("curl", "-sf", f"http://{node.ip}/phone-home/{mac}?status=ok")
+    node.pxectl("boot", "show", "o2", "--wait")
+    assert boot() == (False, False, False), "the serial has run on this host"
+    node.pxectl("host", "remove", "o2", "--yes")
+    node.pxectl("host", "add", "o2", "--mac", mac)
+    assert "serial_is_new: true" in ansible.task("boot_once", host="o2", profile="menu", serial=1)["msg"]
+    assert boot(serial_is_new=False) == (False, False, False)
+    assert boot(serial_is_new=True) == (False, True, True)
+    assert boot(serial_is_new=True) == (False, False, True)
+
+
 # Passes requests on to a node, and loses its first answer to a change.
 LOSING = """
 import ssl, sys, urllib.error, urllib.request

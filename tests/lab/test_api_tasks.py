@@ -211,3 +211,29 @@ def test_boot_loaders_are_added_guarded_on_a_terminal_and_restored(callers, tmp_
     viewer.send("GET", "/image-versions/ipxe/files", expect=400)
     assert "warning: image ipxe holds boot loaders" in node.pxectl("image", "remove", "ipxe").stderr
     viewer.send("GET", "/images/ipxe", expect=404)
+
+
+def test_the_cancel_task_reaches_hosts_that_only_match_the_group(callers):
+    operator = callers[1]
+    node = operator.node
+    node.pxectl("group", "add", "by-rule", "--match", "mac=52:54:00:7a:01:*")
+    node.pxectl("host", "add", "only-matches", "--mac", "52:54:00:7a:01:01")
+    node.pxectl("boot", "once", "only-matches", "local")
+    [result] = operator.run("boot-cancel", hosts=["@by-rule"])["result"]["results"]
+    assert (result["name"], result["outcome"]) == ("only-matches", "done")
+    assert "PHASE_ARMED" not in node.pxectl("-o", "json", "boot", "show", "only-matches", check=False).stdout
+
+
+def test_a_request_that_arms_nothing_says_so(callers):
+    operator = callers[1]
+    operator.node.pxectl("host", "add", "serialed", "--mac", "52:54:00:7a:02:01")
+
+    def warnings(serial):
+        answer = operator.send("POST", "/boot-once", {"host": "serialed", "profile": "local", "serial": serial})
+        return [warning["kind"] for warning in answer.get("warning_details", [])]
+
+    assert (warnings(2), warnings(2), warnings(1)) == ([], [], ["serial"])
+    operator.send("POST", "/boot-cancel", {"host": "serialed"})
+    assert warnings(2) == ["serial"]
+    [once] = operator.send("GET", "/boot-once?name=serialed&consistent=true")["once"]
+    assert (once["phase"], once["stop"], once["state"]) == ("PHASE_CANCELLED", "ONCE_STOP_CANCEL", "ONCE_FAILED") and not once.get("last_try")

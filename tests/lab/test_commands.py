@@ -133,6 +133,8 @@ def test_boot_cancel_disarms_every_armed_host(node):
     node.pxectl("boot", "once", "c2", "c3", "local")
     assert "only match the group called-off: c3" in node.pxectl("boot", "cancel", "@called-off").stderr
     assert armed(node, *hosts) == ["c3"]
+    node.pxectl("boot", "cancel", "@called-off", "--matching")
+    assert armed(node, *hosts) == []
     for selection in ("c[1-4]", "c?"):
         node.pxectl("boot", "once", "c2", "c3", "local")
         node.pxectl("boot", "cancel", selection)

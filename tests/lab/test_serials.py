@@ -2,12 +2,16 @@
 
 import json
 import os
+import re
 import signal
 import tarfile
 
 import pytest
 from conftest import ROOT, finish, make_lab, remove
 from test_backup import restore_options
+from test_tables import typed
+
+from lab import wait_for
 
 pytestmark = pytest.mark.full
 
@@ -81,8 +85,52 @@ def test_swapped_names_keep_the_higher_serial_and_a_lower_one_is_noted(node, tmp
     done = node.pxectl("apply", "-f", site_file(path, a=(4, 3), b=(3, 1)))
     assert "boots install" not in done.stdout and "already had serial 3 as host b" in done.stderr, done
     done = node.pxectl("diff", "-f", path)
-    assert "host b: once serial 1 arms nothing, because it is lower than the recorded serial 3" in done.stderr and "host a" not in done.stderr
+    assert "host b: once serial 1 arms nothing, because it is lower than the recorded serial 3" in done.stderr
     assert armed(node, "a", "b") == []
+
+
+def test_a_new_host_is_not_installed_by_the_result_of_its_machine(node, lab, tmp_path):
+    client, path = lab.client("heir", mac(5)), site_file(tmp_path / "heir.yaml", heir=(5, 1))
+    assert client.udhcpc() is not None
+    node.pxectl("apply", "-f", path)
+    client.run("curl", "-sf", f"http://{node.ip}/boot/{mac(5)}.ipxe")
+    wait_for("the boot to begin", lambda: not armed(node, "heir"))
+    client.run("curl", "-sf", f"http://{node.ip}/phone-home/{mac(5)}?status=ok")
+    node.pxectl("boot", "show", "heir", "--wait")
+    again = node.json("apply", "-f", path)
+    assert (again["plan"]["total"], again["plan"]["not_armed"], again["notes"], again["warnings"]) == (0, 0, [], [])
+
+    node.pxectl("host", "remove", "heir", "--yes")
+    assert node.json("apply", "-f", path)["plan"]["not_armed"] == 1
+    assert "but 1 once serial arms nothing" in node.pxectl("apply", "-f", path).stdout
+    shown, waited = node.json("boot", "show", "heir"), node.pxectl("boot", "show", "heir", "--wait", check=False)
+    assert (shown["phase"], shown["state"], waited.returncode) == ("PHASE_NOT_ARMED", "ONCE_FAILED", 1) and "installed" not in waited.stdout
+    assert re.search(r"(?m)^phase +not_armed$", node.pxectl("boot", "show", "heir").stdout)
+
+
+# ---- erasure
+
+@pytest.mark.parametrize("number, profile, host, erases", [
+    (0x20, {"erases": True}, {}, "yes"),
+    (0x21, {"args": "inst.ks=http://10.0.0.1/ks"}, {}, "yes"),
+    (0x22, {"args": "{{vars.mode}}"}, {"vars": {"mode": "autoinstall"}}, "yes"),
+    (0x23, {}, {"args+": ["auto=true"]}, "yes"),
+    (0x24, {}, {}, "unknown"),
+    (0x25, {"erases": False}, {}, "no")])
+def test_a_file_that_arms_an_erasure_says_so_and_asks_on_a_terminal(node, tmp_path, number, profile, host, erases):
+    name, path = f"e{number}", tmp_path / "erases.yaml"
+    (tmp_path / "os").mkdir()
+    (tmp_path / "os" / "vmlinuz").write_text("a kernel")
+    node.pxectl("image", "push", "os", tmp_path / "os")
+    path.write_text(json.dumps({"version": 1, "profiles": [{"name": name, "image": "os", "kernel": "vmlinuz", **profile}],
+                                "hosts": [{"name": name, "mac": mac(number), "boot": "local", "once": {"profile": name, "serial": 1}, **host}]}))
+    diff = json.loads(node.pxectl("-o", "json", "diff", "-f", path, check=False).stdout)
+    assert diff["changes"][-1]["erases"] == erases
+    assert diff["plan"]["erasing"] == [warning["kind"] for warning in diff["warnings"]].count("arms_erasure") == (erases == "yes")
+    declined = typed(node, b"n\n", "apply", "-f", path)
+    assert (declined.returncode, armed(node, name)) == ((1, []) if erases == "yes" else (0, [name])), declined
+    assert ("erases a disk at the next" in node.pxectl("-q", "apply", "-f", path).stderr) == (erases == "yes")
+    assert armed(node, name) == [name]
 
 
 # ---- a restore
@@ -120,13 +168,13 @@ def test_after_a_restore_each_file_first_records_its_serials(alone, tmp_path):
     for words in (("diff",), ("apply", "--dry-run"), ("apply",)):
         done = alone.pxectl(*words, "-f", one, check=False)
         assert done.stdout.count("is not armed") == 2 and "boots install" not in done.stdout and OPTION in done.stderr, done
-    assert armed(alone, "kept", "lost") == [] and alone.pxectl("diff", "-f", one).stderr == ""
+    assert armed(alone, "kept", "lost") == [] and alone.json("diff", "-f", one)["plan"]["not_armed"] == 2
     assert "not armed" in alone.pxectl("boot", "show", "lost").stdout
     assert alone.pxectl("boot", "show", "lost", "--wait", check=False).returncode == 1
     assert OPTION in alone.pxectl("-q", "apply", "-f", two).stderr and armed(alone, "other") == [], "it only has the first file's name"
 
     done = alone.pxectl("apply", "-f", site_file(one, kept=(1, 3), lost=(3, 1), plain=(4, 1), added=(6, 1)))
-    assert armed(alone, "kept", "lost", "plain", "added") == ["kept", "plain", "added"] and done.stderr == "", done
+    assert armed(alone, "kept", "lost", "plain", "added") == ["kept", "plain", "added"] and "1 once serial arms nothing" in done.stdout, done
     assert "0 changes" in alone.pxectl("apply", "-f", same).stdout
     alone.pxectl("apply", "-f", site_file(same, equal=(2, 2)))
     assert armed(alone, "equal") == ["equal"]

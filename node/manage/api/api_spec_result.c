@@ -87,8 +87,10 @@ static json_t *plan(void)
 		{"removed", "integer", "objects", NULL},
 		{"armed", "integer", "one-time boots that are armed", NULL},
 		{"recorded", "integer", "once serials that are recorded without arming", NULL},
+		{"erasing", "integer", "of those that are armed: the ones that erase a disk", NULL},
+		{"not_armed", "integer", "once serials that arm nothing and have not run on their host", NULL},
 		{"images", "integer", "images to push", NULL},
-		{"total", "integer", "the sum of these", NULL},
+		{"total", "integer", "the number of changes", NULL},
 		{"steps", "integer", "only if the plan needs several commits: their number", NULL},
 		{"confirmed", "integer", "only with steps: the first so many changes are applied", NULL},
 		{"applied", "boolean", "the cluster has confirmed all changes", NULL});
@@ -111,6 +113,7 @@ static json_t *change(void)
 		{"fields", "array", "those that differ", field},
 		{"profile", "string", "of a one-time boot", NULL},
 		{"serial", "integer", "of a one-time boot", NULL},
+		{"erases", "string", "of a boot that is armed: yes, no or unknown", NULL},
 		{"outcome", "string", "only if applying the plan did not succeed", outcome});
 }
 

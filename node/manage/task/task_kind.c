@@ -66,7 +66,7 @@ static const struct task_kind kinds[] = {
 		OPTION("detach", TASK_FLAG, "detach", "start a rollout even without its other options"),
 		OPTION("dry_run", TASK_FLAG, "dry-run", "only check the hosts, and find the disk that each would lose"),
 		BATCH, BOOT_MODE}},
-	{"boot-cancel", "boot cancel", "cancel the one-time boots of several hosts", .members = {HOSTS}},
+	{"boot-cancel", "boot cancel --matching", "cancel the one-time boots of several hosts. @GROUP includes those that match its rules", .members = {HOSTS}},
 	{"power-on", "host power on", "power machines on", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},
 	{"power-off", "host power off", "power machines off immediately", .members = {HOSTS}},
 	{"power-cycle", "host power cycle", "power-cycle machines", .members = {HOSTS, PXE, BATCH, BOOT_MODE}},

@@ -124,7 +124,7 @@ def run(module: AnsibleModule, work: Any) -> None:
         outcome = work(cluster)
         for warning in cluster.warnings:
             module.warn(warning)
-        module.exit_json(**outcome)
+        (module.fail_json if outcome.get("failed") else module.exit_json)(**outcome)
     except Refused as error:
         module.fail_json(msg=str(error), **error.details)
     except Unreached as error:

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
-
-from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import CONNECTION, STATE, Cluster, result, run  # type: ignore
+from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import CONNECTION, STATE, Cluster, Object, result, run  # type: ignore
 from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 DOCUMENTATION = r"""
@@ -29,6 +27,14 @@ options:
       - Without a serial number, the task changes nothing while the boot is armed, and arms another once it has begun.
     type: int
     default: 0
+  serial_is_new:
+    description:
+      - The cluster does not arm a serial that may have run before a restore or recovery, or that the machine had under an earlier host.
+        The task then fails, unless this option decides.
+      - C(true) arms the boot. Set it for one run only, because it would repeat the boot after every restore.
+      - C(false) leaves the machine as it is, and lets the task succeed.
+    type: bool
+    version_added: 0.5.0
   tries:
     description: Maximum number of tries. 0 selects the cluster's default.
     type: int
@@ -53,43 +59,100 @@ object:
   description: The one-time boot after the change (predicted in check mode), without empty fields.
   type: dict
   returned: success
-  sample: {host: n07, profile: install, state: ONCE_ARMED, serial: 1, tries_max: 3}
+  sample: {host: n07, profile: install, phase: PHASE_ARMED, serial: 1, tries_max: 3}
+armed:
+  description: Whether the host is armed with the profile, or is booting it.
+  type: bool
+  returned: success
 """
 
 FIELDS = {
     "host": {"type": "str", "required": True},
     "profile": {"type": "str"},
     "serial": {"type": "int", "default": 0},
+    "serial_is_new": {"type": "bool"},
     "tries": {"type": "int", "default": 0},
     "state": STATE,
 }
+OPEN = ("PHASE_ARMED", "PHASE_LOADING", "PHASE_RUNNING", "PHASE_ERASING")
 
 
-def is_set(once: dict[str, Any], values: dict[str, Any]) -> bool:
-    """Is there nothing to do for it?"""
-    if values["serial"] > 0:
-        return once.get("serial", 0) >= values["serial"]
-    return once.get("state") == "ONCE_ARMED" and once["profile"] == values["profile"] and values["tries"] in (0, once["tries_max"])
+def read(cluster: Cluster, host: str) -> Object:
+    """The host's one-time boot; empty if it has none."""
+    once = cluster.find("/boot-once", "host", host) or {}
+    return {**once, "phase": earlier_phase(once)} if once and "phase" not in once else once
 
 
-def change(cluster: Cluster, values: dict[str, Any], check: bool) -> dict[str, Any]:
-    before = cluster.find("/boot-once", "host", values["host"]) or {}
-    planned: dict[str, Any]
-    if values["state"] == "absent":
-        if before.get("state") not in ("ONCE_ARMED", "ONCE_CLAIMED"):
-            return result(before, before)
-        path, fields = "/boot-cancel", ["host"]
-        planned = {**before, "state": "ONCE_DONE"} if before["serial"] else {}
-    else:
-        if is_set(before, values):
-            return result(before, before)
-        path, fields = "/boot-once", ["host", "profile", "serial", "tries"]
-        planned = {"host": values["host"], "profile": values["profile"], "state": "ONCE_ARMED",
-                   "serial": values["serial"] or before.get("serial"), "tries_max": values["tries"]}
+def earlier_phase(once: Object) -> str:
+    """Nodes before 0.5.0 publish no phase. This follows proto/msg/once_phase.c."""
+    if once["text"] == "cancelled" and once["state"] == "ONCE_DONE":
+        return "PHASE_CANCELLED"
+    if once.get("withdrawn"):
+        return "PHASE_CANCELLED" if once["text"].startswith("disarmed: ") else "PHASE_NOT_ARMED"
+    return {"ONCE_ARMED": "PHASE_ARMED", "ONCE_CLAIMED": "PHASE_RUNNING", "ONCE_DONE": "PHASE_SUCCEEDED"}.get(once["state"], "PHASE_FAILED")
+
+
+def is_armed(once: Object, values: Object) -> bool:
+    return once.get("phase") in OPEN and once["profile"] == values["profile"]
+
+
+def is_set(once: Object, values: Object) -> bool:
+    """Is there nothing to send?"""
+    if values["serial"] == 0:
+        return is_armed(once, values) and once["phase"] == "PHASE_ARMED" and values["tries"] in (0, once["tries_max"])
+    if once.get("serial") == values["serial"]:
+        return not (values["serial_is_new"] and once["phase"] == "PHASE_NOT_ARMED")
+    return once.get("serial", 0) > values["serial"]
+
+
+def lacks_boot(once: Object, values: Object) -> bool:
+    """Does the host have its serial without a boot for it? That includes a boot that was disarmed when its host or machine changed."""
+    return once.get("phase") == "PHASE_NOT_ARMED" or (
+        once.get("phase") == "PHASE_CANCELLED" and once.get("stop") == "ONCE_STOP_CHANGE" and once["profile"] == values["profile"])
+
+
+def refusal(once: Object, values: Object) -> str:
+    can_vouch = once["phase"] == "PHASE_NOT_ARMED" and once["serial"] == values["serial"] and not values["serial_is_new"]
+    return (f"serial {values['serial']} has armed nothing on host {values['host']} ({once['text'] or 'it has another one-time boot'}). "
+            f"To boot {values['profile']}, set {'serial_is_new: true, or ' if can_vouch else ''}serial: {once['serial'] + 1}. "
+            "To leave the machine as it is, set serial_is_new: false")
+
+
+def cancel(cluster: Cluster, before: Object, check: bool) -> Object:
+    if before.get("phase") not in OPEN:
+        return before
     if check:
-        return result(before, planned)
-    cluster.ask("POST", path, {name: values[name] for name in fields})
-    return result(before, cluster.find("/boot-once", "host", values["host"]))
+        return {**before, "state": "ONCE_FAILED", "phase": "PHASE_CANCELLED"} if before["serial"] or before["tries"] else {}
+    cluster.ask("POST", "/boot-cancel", {"host": before["host"]})
+    return read(cluster, before["host"])
+
+
+def arm(cluster: Cluster, before: Object, values: Object, check: bool) -> tuple[Object, bool]:
+    """The boot afterwards, and whether the cluster has declined to arm it."""
+    if is_set(before, values):
+        return before, False
+    if check:
+        return {"host": values["host"], "profile": values["profile"], "state": "ONCE_ARMED", "phase": "PHASE_ARMED",
+                "serial": values["serial"] or before.get("serial"), "tries_max": values["tries"]}, False
+    names = ["host", "profile", "serial", "tries"] + (["serial_is_new"] if values["serial_is_new"] else [])
+    answer, _ = cluster.ask("POST", "/boot-once", {name: values[name] for name in names})
+    return read(cluster, values["host"]), any(warning["kind"] == "serial" for warning in answer.get("warning_details", []))
+
+
+def change(cluster: Cluster, values: Object, check: bool) -> Object:
+    before = read(cluster, values["host"])
+    if values["state"] == "absent":
+        return {**result(before, cancel(cluster, before, check)), "armed": False}
+    after, is_declined = arm(cluster, before, values, check)
+    outcome = {**result(before, after), "armed": is_armed(after, values)}
+    if outcome["armed"] or not after or values["serial"] == 0:
+        return outcome
+    if (is_declined or lacks_boot(after, values)) and values["serial_is_new"] is not False:
+        return {**outcome, "failed": True, "msg": refusal(after, values)}
+    if after["phase"] in ("PHASE_FAILED", "PHASE_CANCELLED") and after["profile"] == values["profile"]:
+        cluster.warnings.append(f"serial {values['serial']} arms nothing, and the last boot of host {values['host']} did not succeed "
+                                f"({after['text']}). To boot {values['profile']} again, set serial: {after['serial'] + 1}")
+    return outcome
 
 
 def main() -> None:

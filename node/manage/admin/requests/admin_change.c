@@ -144,6 +144,34 @@ static void warn_of_removal(
 			group->name);
 }
 
+/* Every request that does not leave the host armed as it asks gets this warning. */
+static void warn_of_serial(
+	const struct model *model, const Pxe__BootOnce *once, const struct warning_check *check)
+{
+	const enum model_arming arming = model_arming_of(model, once);
+	const Pxe__Once *old = model_once(model, once->host);
+
+	if (arming == MODEL_ARMING_RECORDS)
+		warning_add(check, WARNING_SERIAL, "serial", 0,
+			"host %.63s is not armed: serial %u may have run before the cluster was "
+			"restored or recovered, so it was only recorded. " WARNING_REMEDY
+			"To arm it, repeat the request with \"serial_is_new\": true, or raise the serial",
+			once->host, once->serial);
+	if (arming != MODEL_ARMING_NOTHING || (once_is_open(old) && old->serial == once->serial &&
+						      strcmp(old->profile, once->profile) == 0))
+		return;
+	Pxe__BootOnce as_new = *once;
+
+	as_new.serial_is_new = true;
+	warning_add(check, WARNING_SERIAL, "serial", 0,
+		"serial %u arms nothing, because host %.63s has serial %u already (%.63s: %s). " WARNING_REMEDY
+		"To arm it, %suse a higher serial",
+		once->serial, once->host, old->serial, old->profile, once_text_word(old),
+		model_arming_of(model, &as_new) == MODEL_ARMING_ARMS
+			? "repeat the request with \"serial_is_new\": true, or "
+			: "");
+}
+
 static void warn_of_memory(
 	const struct admin *admin, const Pxe__BootOnce *once, const struct warning_check *check)
 {
@@ -209,13 +237,8 @@ static char *warnings_of(
 	struct admin_warnings warnings = admin_warnings_for(client);
 	struct warning_check check = admin_warn_into(&warnings);
 
-	if (only_records(admin, command))
-		warning_add(&check, WARNING_SERIAL, "serial", 0,
-			"host %.63s is not armed: serial %u may have run before the cluster was "
-			"restored or recovered, so it was only recorded. " WARNING_REMEDY
-			"To arm it, repeat the request with \"serial_is_new\": true, or raise the serial",
-			command->boot_once->host, command->boot_once->serial);
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
+		warn_of_serial(model, command->boot_once, &check);
 		warn_of_memory(admin, command->boot_once, &check);
 		warn_of_lock(admin, command->boot_once, &check);
 		warn_of_shared_uuid(admin, command->boot_once, &check);
