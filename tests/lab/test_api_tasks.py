@@ -235,5 +235,6 @@ def test_a_request_that_arms_nothing_says_so(callers):
     assert (warnings(2), warnings(2), warnings(1)) == ([], [], ["serial"])
     operator.send("POST", "/boot-cancel", {"host": "serialed"})
     assert warnings(2) == ["serial"]
+    wait_for("the log to say so", lambda: "repeated without arming" in operator.node.pxectl("boot", "log", "serialed").stdout)
     [once] = operator.send("GET", "/boot-once?name=serialed&consistent=true")["once"]
     assert (once["phase"], once["stop"], once["state"]) == ("PHASE_CANCELLED", "ONCE_STOP_CANCEL", "ONCE_FAILED") and not once.get("last_try")

@@ -89,10 +89,12 @@ void admin_describe(
 			command->host_rename->host, command->host_rename->name);
 		return;
 	} else if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
-		   model_arming_of(model, command->boot_once) == MODEL_ARMING_RECORDS) {
-		snprintf(ret_text, text_bytes,
-			"serial %" PRIu32 " of host %.63s recorded without arming",
-			command->boot_once->serial, command->boot_once->host);
+		   model_arming_of(model, command->boot_once) != MODEL_ARMING_ARMS) {
+		snprintf(ret_text, text_bytes, "serial %" PRIu32 " of host %.63s %s without arming",
+			command->boot_once->serial, command->boot_once->host,
+			model_arming_of(model, command->boot_once) == MODEL_ARMING_RECORDS
+				? "recorded"
+				: "repeated");
 		return;
 	} else if (command->op_case == PXE__COMMAND__OP_SERIALS_KNOWN) {
 		what = command->serials_known->all ? "all serials" : "the serials of a site file";
