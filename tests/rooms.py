@@ -17,7 +17,7 @@ MAY_INCLUDE = {"node/agent": ["proto"], "proto": [], "store": ["proto"], "node":
 LAYERS = {
     "proto": ["base", "wire yaml template download", "msg host", "cred rule", "value finding"],
     "store": ["raft model kv transport blob", "leader", "replica"],
-    "store/model": [".", "state", "lookup", "update", "apply"],
+    "store/model": [".", "state", "once", "lookup", "update", "apply"],
     "node": ["log boot", "link events keys", "files lease outbound failover", "tracking", "manage", "daemon", "."],
     "node/link": ["packet confine observed netlink"],
     "node/keys": ["cert vault"],

@@ -53,7 +53,7 @@ static void script_query(
 		strbuf_item(query, "&", "uuid=%s", text_uuid_format(client->uuid, uuid));
 	if (client->arch != UINT16_MAX)
 		strbuf_item(query, "&", "arch=%u", client->arch);
-	if (boot_once_is_open(choice->once) && client->boot[0] != '\0')
+	if (once_is_open(choice->once) && client->boot[0] != '\0')
 		strbuf_item(query, "&", "boot=%s", client->boot);
 	if (is_told_by_url(choice))
 		strbuf_item(query, "&", "profile=%s", choice->profile_name);

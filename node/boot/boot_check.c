@@ -385,7 +385,7 @@ static bool name_once(void *check, const void *object)
 {
 	const Pxe__Once *once = object;
 
-	if (boot_once_is_open(once))
+	if (once_is_open(once))
 		name_user(check, user_once, once->host, once->profile, NULL);
 	return lacks_name(check, user_once);
 }

@@ -48,29 +48,28 @@ static void choose_by_levels(const struct model_levels *levels, const struct boo
 	}
 }
 
-bool boot_once_is_open(const Pxe__Once *once)
-{
-	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-				       once->state == PXE__ONCE_STATE__ONCE_CLAIMED);
-}
-
 /* An installer that asks for no permit is stopped by the lack of its answers. */
 static bool withholds_answers(const Pxe__Once *once)
 {
-	return once->withdrawn && once->n_erasures == 0;
+	return once_is_withdrawn(once) && once->n_erasures == 0;
+}
+
+/* The profile of the boot, or the item of its menu that the machine has loaded. */
+static const char *loaded_profile(const Pxe__Once *once)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	return last.armed_ms == once->armed_ms ? last.profile : once->profile;
 }
 
 /* The system that asks is the one that the ended one-shot boot has started: an installer asks for
  * an address, which ends that boot, before it fetches its answers. */
 static bool once_goes_on_in_system(const Pxe__Once *once, const struct boot_client *client)
 {
-	if (!client->is_system || (once->state != PXE__ONCE_STATE__ONCE_DONE &&
-					  once->state != PXE__ONCE_STATE__ONCE_FAILED))
-		return false;
-	if (withholds_answers(once))
+	if (!client->is_system || once_is_open(once) || withholds_answers(once))
 		return false;
 	return client->last_boot_ms <= once->claimed_ms ||
-	       strcmp(client->last_profile, once->profile) == 0;
+	       strcmp(client->last_profile, loaded_profile(once)) == 0;
 }
 
 /* If the pinned profile of an open boot cannot be read, the current one must not take its place. */
@@ -80,7 +79,7 @@ static const Pxe__Profile *profile_of_once(const struct boot_source *source, con
 		const Pxe__Profile *pinned =
 			source->rollout_profile(source->records_ctx, once->rollout);
 
-		if (pinned != NULL || boot_once_is_open(once))
+		if (pinned != NULL || once_is_open(once))
 			return pinned;
 	}
 	return source->profile(source->ctx, once->profile);
@@ -96,6 +95,19 @@ static bool is_for_other_machine(const struct boot_source *source, const struct 
 	       boot_erases_is_offered(source, client, profile_of_once(source, choice->once));
 }
 
+/* The built-in menu requests the chosen item by name. Only a recorded try can tell later requests
+ * which item that was. */
+static const char *profile_of_boot(const struct boot_client *client, const Pxe__Once *once)
+{
+	if (client->goes_on)
+		return loaded_profile(once);
+	return once->last_try != NULL && strcmp(once->profile, "menu") == 0 &&
+			       boot_is_set(client->profile) &&
+			       once_is_of_boot(once, client->boot, client->now_ms)
+		       ? client->profile
+		       : once->profile;
+}
+
 /* The host's one-shot boot, if this boot gets it. */
 static void choose_once(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice)
@@ -106,16 +118,15 @@ static void choose_once(const struct boot_source *source, const struct boot_clie
 	if (choice->once == NULL || client->without_once ||
 		is_for_other_machine(source, client, choice))
 		return;
-	if ((client->goes_on && choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED) ||
+	if ((client->goes_on && once_is_under_way(choice->once)) ||
 		once_goes_on_in_system(choice->once, client)) {
 		choice->is_once = true;
 	} else {
-		choice->wants_claim =
-			model_once_wants_claim(choice->once, client->boot, client->now_ms);
-		choice->is_once = model_once_applies(choice->once, client->boot, client->now_ms);
+		choice->wants_claim = once_wants_claim(choice->once, client->boot, client->now_ms);
+		choice->is_once = once_applies(choice->once, client->boot, client->now_ms);
 	}
 	if (choice->is_once) {
-		choice->profile_name = choice->once->profile;
+		choice->profile_name = profile_of_boot(client, choice->once);
 		snprintf(choice->profile_from, sizeof choice->profile_from, "once");
 	}
 }
@@ -241,18 +252,22 @@ static void check_erasure(const struct boot_source *source, const struct boot_cl
 static void choose_once_image(struct boot_choice *choice)
 {
 	if (choice->is_once && !choice->wants_claim && boot_is_set(choice->once->image) &&
-		choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+		strcmp(choice->profile_name, loaded_profile(choice->once)) == 0 &&
+		once_is_under_way(choice->once))
 		choice->image = choice->once->image;
 }
 
 /* Is the machine's last profile an installer whose one-time boot was withdrawn, rather than a choice
- * from its menu? Such a choice would have cleared Once.may_run. */
+ * from its menu? Such a choice would have removed Once.last_try. */
 static bool recalls_withdrawn_boot(
 	const struct boot_source *source, const struct boot_client *client, const Pxe__Once *once)
 {
-	return once != NULL && once->may_run && withholds_answers(once) &&
-	       strcmp(client->last_profile, once->profile) == 0 &&
-	       boot_erases_is_offered(source, client, profile_of_once(source, once));
+	return once_may_run(once) && withholds_answers(once) &&
+	       strcmp(client->last_profile, loaded_profile(once)) == 0 &&
+	       boot_erases_is_offered(source, client,
+		       strcmp(client->last_profile, once->profile) == 0
+			       ? profile_of_once(source, once)
+			       : source->profile(source->ctx, client->last_profile));
 }
 
 static void choose_recalled(const struct boot_source *source, const struct boot_client *client,

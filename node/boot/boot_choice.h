@@ -10,6 +10,7 @@
 #include "node/boot/boot_levels.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/model.h"
+#include "store/model/once/once.h"
 #include "store/model/state/levels.h"
 
 #define BOOT_BARRED "not erased: " /* begins a problem that has boot_choice.bar */
@@ -110,9 +111,6 @@ const char *boot_arch_name(uint16_t arch, char buffer[32]);
 const char *boot_choice_kernel(const struct boot_choice *choice, uint16_t arch);
 /* Is this program iPXE again, by its name? Giving it to an iPXE would go round for ever. */
 bool boot_is_ipxe_file(const char *path);
-
-/* Armed or claimed. once: NULL is none. */
-bool boot_once_is_open(const Pxe__Once *once);
 
 /* Is the choice a one-time boot with secrets? */
 static inline bool boot_choice_has_secrets(const struct boot_choice *choice)

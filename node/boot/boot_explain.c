@@ -95,13 +95,13 @@ static void explain_once(Pxe__BootExplanation *explanation, const struct boot_ch
 	const Pxe__Once *once = choice->once;
 	char from[64] = "boot once";
 
-	if (once == NULL || (int)once->state < 1 || (int)once->state > 4)
+	if (once_phase(once) == ONCE_PHASE(NONE))
 		return;
 	if (once->serial != 0)
 		snprintf(from, sizeof from, "site file, serial %u", once->serial);
 	boot_explain_line(explanation, "next boot", from, "%s: %s, try %u of %u%s%s", once->profile,
 		once_text_word(once), once->tries, once->tries_max,
-		once->text[0] != '\0' ? ", " : "", once_text_reason(once));
+		once_text_reason(once)[0] != '\0' ? ", " : "", once_text_reason(once));
 }
 
 /* The profile that counts, and those of other levels that it stands in front of. */

@@ -2,6 +2,8 @@
 
 #include "proto/base/text.h"
 
+#include "proto/base/text.h"
+
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -49,6 +51,26 @@ bool boot_ticket_decode(const uint8_t key[BOOT_TICKET_KEY_BYTES], const char *ho
 
 /* The time has at least 11 digits, so a file such as "tkt.cfg" keeps its name. Whatever precedes the
  * prefix is irrelevant: a program may log the slash escaped. */
+void boot_ticket_encode_try(const Pxe__OnceTry *last, char ret_text[BOOT_TICKET_BYTES])
+{
+	snprintf(ret_text, BOOT_TICKET_BYTES, "try.%" PRIu64 ".%" PRIu32, last->armed_ms,
+		last->number);
+}
+
+bool boot_ticket_decode_try(const char *text, uint64_t *ret_armed_ms, uint32_t *ret_number)
+{
+	char armed[24], number[12], rest;
+	uint64_t armed_ms, value;
+
+	if (sscanf(text, "try.%20[0-9].%10[0-9]%c", armed, number, &rest) != 2 ||
+		text_u64_parse(armed, UINT64_MAX, &armed_ms) != 0 ||
+		text_u64_parse(number, UINT32_MAX, &value) != 0)
+		return false;
+	*ret_armed_ms = armed_ms;
+	*ret_number = (uint32_t)value;
+	return true;
+}
+
 void boot_ticket_redact(char *text)
 {
 	while ((text = strstr(text, PREFIX)) != NULL) {

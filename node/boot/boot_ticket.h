@@ -5,9 +5,15 @@
  * HASH is a keyed BLAKE2b of the host's name and the rest of the ticket. A ticket names its boot, so
  * any node can verify it, even one whose state lags, and nothing is stored. Whether that boot is
  * still in progress is decided by the log.
+ *
+ * In the URLs of any other one-time boot, a token stands in the ticket's place. It proves nothing:
+ *
+ *   try.ARMED_MS.NUMBER       in decimal
  */
 #ifndef NODE_BOOT_BOOT_TICKET_H
 #define NODE_BOOT_BOOT_TICKET_H
+
+#include "proto/msg/records.pb-c.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,6 +35,10 @@ void boot_ticket_encode(const uint8_t key[BOOT_TICKET_KEY_BYTES], const char *ho
  * comparison takes constant time. */
 bool boot_ticket_decode(const uint8_t key[BOOT_TICKET_KEY_BYTES], const char *host,
 	const char *text, struct boot_ticket *ret_ticket);
+
+void boot_ticket_encode_try(const Pxe__OnceTry *last, char ret_text[BOOT_TICKET_BYTES]);
+/* False, with the outputs untouched, unless the text is a token. */
+bool boot_ticket_decode_try(const char *text, uint64_t *ret_armed_ms, uint32_t *ret_number);
 
 /* Removes the tickets from the URLs and paths in a text, in place; "tkt." remains. */
 void boot_ticket_redact(char *text);

@@ -255,10 +255,17 @@ static void fill_network(
 
 /* ---- the nodes */
 
+/* A ticket names the try too. Nodes of earlier releases cannot read a token. */
 static void fill_urls(struct boot_vars *vars)
 {
 	const Pxe__Profile *profile = vars->choice->profile;
+	const Pxe__Once *once = vars->choice->once;
+	char token[BOOT_TICKET_BYTES];
 
+	snprintf(token, sizeof token, "%s", vars->ticket);
+	if (token[0] == '\0' && vars->choice->is_once && once_is_under_way(once) &&
+		once->last_try != NULL)
+		boot_ticket_encode_try(once->last_try, token);
 	if (vars->base_url[0] != '\0' && vars->image[0] != '\0') {
 		snprintf(vars->image_url, sizeof vars->image_url, "%s/%s", vars->base_url,
 			vars->image);
@@ -270,8 +277,7 @@ static void fill_urls(struct boot_vars *vars)
 	}
 	if (vars->base_url[0] != '\0' && vars->mac[0] != '\0') {
 		snprintf(vars->phone_home, sizeof vars->phone_home, "%s/phone-home/%s%s%s",
-			vars->base_url, vars->mac_dash, vars->ticket[0] != '\0' ? "/" : "",
-			vars->ticket);
+			vars->base_url, vars->mac_dash, token[0] != '\0' ? "/" : "", token);
 		snprintf(vars->permit_url, sizeof vars->permit_url,
 			"%s?status=permit&for=%.63s%s%s", vars->phone_home,
 			vars->choice->profile_name != NULL ? vars->choice->profile_name : "",
@@ -346,7 +352,7 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	if (choice->profile != NULL && boot_is_set(choice->profile->disk_image))
 		boot_image_refer(source, choice->profile->disk_image, vars->disk_image,
 			sizeof vars->disk_image);
-	if (choice->is_once && boot_once_is_open(choice->once))
+	if (choice->is_once && once_is_open(choice->once))
 		snprintf(vars->once, sizeof vars->once, "%" PRIu64, choice->once->armed_ms);
 	fill_hardware(vars, source, client);
 	fill_urls(vars);

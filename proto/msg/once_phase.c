@@ -70,13 +70,16 @@ Pxe__OnceTry once_last_try(const Pxe__Once *once)
 		return last;
 	last.profile = once->profile;
 	/* No arming has the time 1, so no token names the try of an unknown arming. */
-	last.armed_ms = once->tries > 0 && !once->inherits_installer ? once->armed_ms : 1;
-	last.superseded = last.armed_ms == 1 || once_phase(once) == ONCE_PHASE(NOT_ARMED);
-	if (once->inherits_installer) {
-		last.erases = PXE__ERASES__ERASES_YES;
+	if (once->tries == 0 || (once->inherits_installer && once->state != STATE(CLAIMED))) {
+		last.armed_ms = 1;
+		last.superseded = true;
+		last.erases = once->inherits_installer ? PXE__ERASES__ERASES_YES : last.erases;
 		return last;
 	}
+	last.armed_ms = once->armed_ms;
 	last.number = once->tries;
+	last.claimed_ms = once->claimed_ms;
+	last.superseded = once_is_withdrawn(once) && !was_cancelled(once);
 	last.has_permit = has_permit(once);
 	if (once->reported)
 		last.end = once->state == STATE(DONE) ? TRY_END(SUCCESS) : TRY_END(FAILURE);

@@ -66,8 +66,6 @@
 #define MODEL_CHANGED_VALUE_MAX     1000
 #define MODEL_CHANGES_BYTES_MAX     8192
 #define MODEL_CHANGE_OVERHEAD_BYTES 16
-/* A boot whose number is not known is the one that claimed so long ago at most. */
-#define MODEL_ONCE_SAME_MS 120000
 /* A BOOTP client never asks again (RFC 1534): 100 years. */
 #define MODEL_BOOTP_MS    UINT64_C(3155760000000)
 #define MODEL_MAX_SKEW_MS 2000 /* by how much members' clocks may differ [P1] */
@@ -216,21 +214,6 @@ const Pxe__Host *model_host_of_ip(const struct model *model, ipaddr ip);
 const Pxe__Profile *model_profile(const struct model *model, const char *name);
 /* The next boot of a host, armed, claimed or ended; NULL: never armed. */
 const Pxe__Once *model_once(const struct model *model, const char *host);
-/* Is the claim that of this boot? Without a number ("") of the boot, or of the claim: if it was
- * made a short while ago. */
-bool model_once_is_of(const Pxe__Once *once, const char *boot, uint64_t now_ms);
-/* Must the boot be claimed before anything is given to it: also one that will not get it any more,
- * for the claim is what makes the record say so. once: NULL is none. */
-bool model_once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms);
-/* Does the boot get it: armed, claimed by this boot, or another try? once: NULL is none. */
-bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms);
-/* Has an installation's newest try exceeded its time limit, or a boot with secrets lapsed? */
-bool model_once_is_overdue(const Pxe__Once *once, uint64_t now_ms);
-/* Is it an installation that has just reported success? A failure that the installer reports in its
- * last steps still overrides that. */
-bool model_once_may_still_fail(const Pxe__Once *once, uint64_t now_ms);
-/* Is it an inspection in progress? `once` may be NULL. */
-bool model_once_awaits_hardware(const Pxe__Once *once);
 /* What was seen of the machine with this hardware address. */
 const Pxe__Machine *model_machine_seen(
 	const struct model *model, const uint8_t *mac, size_t mac_bytes);

@@ -71,7 +71,7 @@ pxe_encode() (
 #   after the cluster has refused the permit, although the installer then runs its hook for errors.
 # - Progress is sent once, and always returns 0.
 report() (
-	path="phone-home/${pxe_phone_home#*/phone-home/}?status=$1&text=$(pxe_encode "${2-}")"
+	path="phone-home/${pxe_phone_home#*/phone-home/}?status=$1&text=$(pxe_encode "${2-}")&$pxe_boot"
 	case $1 in
 	ok)
 		until pxe_request 120 "$path" /dev/null; do

@@ -107,9 +107,9 @@ static bool begins_boot(const struct content_request *request, const struct cont
 	const struct content_boot *boot, Pxe__BootStage stage)
 {
 	const struct boot_choice *choice = &boot->choice;
-	bool is_armed = choice->is_once && choice->once->state == PXE__ONCE_STATE__ONCE_ARMED;
+	bool is_armed = choice->is_once && once_phase(choice->once) == ONCE_PHASE(ARMED);
 
-	if (!boot_once_is_open(choice->once) && !content_boot_erases(boot))
+	if (!once_is_open(choice->once) && !content_boot_erases(boot))
 		return false;
 	/* The script of an iPXE that reads the ISO has claimed the boot already. */
 	if (content_boot_is_iso(boot, path->image, path->file)) {

@@ -11,11 +11,11 @@
 
 #include <string.h>
 
-/* Once.may_run is cleared when the machine starts an installer as its usual profile or from a menu. */
+/* Once.last_try is removed when the machine starts an installer as its usual profile or from a menu. */
 static bool has_ended(const struct boot_choice *choice)
 {
-	return choice->is_once && choice->once->installation && choice->once->may_run &&
-	       !boot_once_is_open(choice->once);
+	return choice->is_once && once_is_installation(choice->once) &&
+	       once_may_run(choice->once) && !once_is_open(choice->once);
 }
 
 /* A guess withholds answers only from a barred machine: an installed system may read them again. */
@@ -51,10 +51,8 @@ static bool withhold_erasure(
 /* An installer that has its permit is not interrupted because a variable changes. */
 static bool has_begun_erasing(const struct boot_choice *choice)
 {
-	const Pxe__Once *once = choice->once;
-
-	return choice->is_once && once->n_erasures > 0 &&
-	       once->erasures[once->n_erasures - 1]->attempt == once->tries;
+	return choice->is_once && once_last_try(choice->once).has_permit &&
+	       once_phase(choice->once) != ONCE_PHASE(ARMED);
 }
 
 static bool withhold_value(
@@ -71,7 +69,7 @@ static bool withhold_value(
 		return false;
 	content_set_text(content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
 	content->kind = CONTENT_UNSOUND;
-	if (choice->is_once && choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED) {
+	if (choice->is_once && once_is_under_way(choice->once)) {
 		content->ticket = content_ticket_of(choice->once);
 		content_boot_fail(boot, error, content);
 	}

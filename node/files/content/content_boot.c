@@ -461,6 +461,8 @@ int content_boot_claim(struct content_boot *boot, struct content *content)
 	if (!choice->is_once && !choice->wants_claim)
 		snprintf(claim->usual_profile, sizeof claim->usual_profile, "%s",
 			choice->profile_name);
+	if (choice->is_once && strcmp(choice->profile_name, choice->once->profile) != 0)
+		snprintf(claim->item, sizeof claim->item, "%s", choice->profile_name);
 	if (choice->is_once &&
 		boot_image_find(&boot->source, choice->image, &image, problem, sizeof problem))
 		snprintf(claim->image, sizeof claim->image, "%s", image.reference);

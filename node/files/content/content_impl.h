@@ -109,8 +109,10 @@ struct content_boot {
 	struct boot_client client;
 	struct boot_choice choice; /* of content_boot_choose() */
 	unsigned retry;            /* how often its claim was tried already */
-	bool is_seen;              /* a record or a sighting has what its firmware sent */
-	bool embeds_items;         /* its loader starts the items of a menu without asking again */
+	uint64_t once_ms;          /* the token in the URL of a report; 0: it has none */
+	uint32_t attempt;
+	bool is_seen;      /* a record or a sighting has what its firmware sent */
+	bool embeds_items; /* its loader starts the items of a menu without asking again */
 };
 
 /* By the path, the query, or the address that asks; and what was seen of the machine. `path` may

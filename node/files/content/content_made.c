@@ -179,8 +179,8 @@ static bool needs_dhcp(struct content_source *source, const struct content_boot 
 		return subnet != NULL && mode != PXE__DHCP_MODE__DHCP_OFF;
 	(void)content_source_get_nodes(source, &nodes);
 	return mode != PXE__DHCP_MODE__DHCP_OFF &&
-	       (boot->client.mac_bytes == 0 || nodes.isolated ||
-		       boot_once_is_open(boot->choice.once) || model_matches_dhcp_options(model));
+	       (boot->client.mac_bytes == 0 || nodes.isolated || once_is_open(boot->choice.once) ||
+		       model_matches_dhcp_options(model));
 }
 
 /* Does an iPXE that may be able to use HTTPS ask in clear? The local disk is not worth the detour. */
@@ -404,16 +404,15 @@ static bool choose_by_name(struct content_boot *boot, const struct content_path 
 	}
 	/* Other boards may have this UUID, so a claim names the machine if it is known. Its firmware is
 	 * recorded under its MAC address. */
-	if (choice->host != NULL &&
-		((choice->host->n_mac == 0 && boot_once_is_open(choice->once)) ||
-			content_identify_lacks_firmware(boot))) {
+	if (choice->host != NULL && ((choice->host->n_mac == 0 && once_is_open(choice->once)) ||
+					    content_identify_lacks_firmware(boot))) {
 		content_boot_read_mac(boot, path);
 		content_boot_read_machine(boot);
 		content_boot_choose(boot);
 	}
 	return choice->host != NULL && choice->profile_name != NULL &&
 	       (choice->host->n_mac == 0 ||
-		       !(boot_once_is_open(choice->once) || content_boot_erases(boot)));
+		       !(once_is_open(choice->once) || content_boot_erases(boot)));
 }
 
 int content_open_config(struct content_source *source, struct content_kv *state,
@@ -469,13 +468,16 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 {
 	struct content_request report = *request;
 	struct content_boot boot;
-	char status[16];
+	char status[24];
 	int err;
 
 	content_boot_init(&boot, source, state, request, path);
 	report.query = boot.query;
 	content_choose_for_system(&boot);
 	content_boot_name(&boot, content);
+	content_report_value(boot.query, "once", status, sizeof status);
+	if (text_u64_parse(status, UINT64_MAX, &boot.once_ms) != 0)
+		boot.once_ms = 0;
 	err = content_ticket_guard_report(&boot, path->ticket, content);
 	if (err != 0 || content->kind == CONTENT_REFUSED)
 		return err;

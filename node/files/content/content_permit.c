@@ -79,7 +79,7 @@ static void read_request(
 	permit->mac = (ProtobufCBinaryData){content->mac_bytes, content->mac};
 	permit->boot_id = read_text(boot, "boot_id", ret_asked->boot_id);
 	permit->profile = read_text(boot, "for", ret_asked->profile);
-	permit->once_ms = read_number(boot, "once");
+	permit->once_ms = boot->once_ms;
 	permit->armed_ms = content->ticket.armed_ms;
 	permit->boot = content->ticket.boot;
 	read_macs(boot, ret_asked);

@@ -98,11 +98,11 @@ static bool has_started(const struct content_boot *boot, const char *template)
 
 	if (!choice->is_once)
 		return is_recorded;
-	if (choice->once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+	if (once_is_under_way(choice->once))
 		return is_recorded || choice->once->n_mac == 1;
 	/* A boot that does not end with a report is done when the installer requests an address. */
-	return is_recorded && choice->once->state == PXE__ONCE_STATE__ONCE_DONE &&
-	       !choice->once->installation;
+	return is_recorded && once_phase(choice->once) == ONCE_PHASE(SUCCEEDED) &&
+	       !once_is_installation(choice->once);
 }
 
 void content_port_follow(struct content_boot *boot, const struct content_path *path)

@@ -92,7 +92,7 @@ void content_report_read(const struct content_request *request, struct content *
 	content->interim = report.status == REPORT_INTERIM || report.status == REPORT_NONE;
 }
 
-static void propose_result(struct content *content)
+static void propose_result(const struct content_boot *boot, struct content *content)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootEnd end = PXE__BOOT_END__INIT;
@@ -109,6 +109,8 @@ static void propose_result(struct content *content)
 	end.text = text;
 	end.armed_ms = content->ticket.armed_ms;
 	end.boot = content->ticket.boot;
+	end.once_ms = end.armed_ms != 0 ? end.armed_ms : boot->once_ms;
+	end.attempt = boot->attempt;
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &end;
 	content_boot_propose(&command, content);
@@ -122,7 +124,7 @@ void content_report_answer(const struct content_boot *boot, struct content *cont
 	bool is_result = !content->interim && (content->failed || !request->by_tftp);
 
 	if (is_result && !request->claim_tried) {
-		propose_result(content);
+		propose_result(boot, content);
 	} else if (is_result &&
 		   (request->outcome == NULL || request->outcome->verdict != CONTENT_GRANTED)) {
 		content_set_text(content,

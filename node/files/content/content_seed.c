@@ -107,7 +107,7 @@ static bool is_given(const struct content_boot *boot, const struct boot_ticket *
 	const Pxe__Once *once = boot->choice.once;
 
 	return boot_choice_has_secrets(&boot->choice) && boot->choice.profile != NULL &&
-	       once->state == PXE__ONCE_STATE__ONCE_CLAIMED && once->armed_ms == ticket->armed_ms &&
+	       once_is_under_way(once) && once->armed_ms == ticket->armed_ms &&
 	       once->given_ms != 0 && msg_ip_get(once->given_ip) == boot->request->client_ip;
 }
 

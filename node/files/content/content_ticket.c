@@ -151,9 +151,9 @@ int content_ticket_guard_template(
 		return 0;
 	}
 	/* Perhaps this node lags. Without the ticket, {{phone_home}} would be useless. */
-	if (boot->choice.once->state == PXE__ONCE_STATE__ONCE_ARMED)
+	if (once_phase(boot->choice.once) == ONCE_PHASE(ARMED))
 		return -EIO;
-	return boot_once_is_open(boot->choice.once) ? encode(boot) : 0;
+	return once_is_open(boot->choice.once) ? encode(boot) : 0;
 }
 
 /* ---- reports */
@@ -171,7 +171,7 @@ int content_ticket_guard_report(
 {
 	const Pxe__Once *once = boot->choice.once;
 
-	if (ticket[0] != '\0') {
+	if (ticket[0] != '\0' && !boot_ticket_decode_try(ticket, &boot->once_ms, &boot->attempt)) {
 		int err = content_ticket_verify(boot, ticket, content);
 
 		if (err == 0 && content->kind != CONTENT_REFUSED && once != NULL &&
@@ -180,7 +180,7 @@ int content_ticket_guard_report(
 		return err;
 	}
 	if (once != NULL && once->secrets &&
-		(boot_once_is_open(once) || model_once_may_still_fail(once, boot->client.now_ms))) {
+		(once_is_open(once) || once_may_still_fail(once, boot->client.now_ms))) {
 		content_boot_refuse(boot,
 			"the report of a boot with secrets requires its ticket: use {{phone_home}}",
 			content);

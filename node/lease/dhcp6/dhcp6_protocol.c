@@ -57,7 +57,7 @@ static bool ends_boot(const struct dhcp_step *step)
 	const struct model *model = step->view->model;
 	const Pxe__Host *host = model_bound_host_of_mac(model, request->mac, request->mac_bytes);
 	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
-	if (once != NULL && model_once_awaits_system(once))
+	if (once != NULL && once_awaits_system(once))
 		return true;
 	const Pxe__Machine *machine = model_machine_seen(model, request->mac, request->mac_bytes);
 	return machine != NULL && step->view->now_ms < machine->boot_ms + BOOT_MAX_MS;

@@ -15,7 +15,7 @@ void machines_change_begin(
 	if (once != NULL) {
 		snprintf(change->profile, sizeof change->profile, "%s", once->profile);
 		change->before.profile = change->profile;
-		change->before.state = once->state;
+		change->before.phase = once_phase(once);
 		change->before.tries = once->tries;
 		change->before.armed_ms = once->armed_ms;
 	}
@@ -47,6 +47,7 @@ void machines_change_report(const struct machines_change *change,
 	if (after == NULL || !machines_end_text(change->existed ? &change->before : NULL, after,
 				     event.text, sizeof event.text))
 		return;
-	event.failed = after->state == PXE__ONCE_STATE__ONCE_FAILED;
+	event.failed = once_phase(after) >= ONCE_PHASE(FAILED) &&
+		       once_stop_cause(after) != ONCE_STOP(CANCEL);
 	machines_change_post(config, host, &event);
 }

@@ -311,14 +311,15 @@ static struct model_result judge_unrecorded(const struct task *task)
 {
 	const struct machines_claims *claims = task->claims;
 	struct model_result result = {.verdict = PXE__VERDICT__VERDICT_CONFLICT};
+	struct once_outcome outcome;
 
-	if (!has_permits(claims))
-		result.verdict = model_permit_is_granted(model_permit_judge(model_of(claims),
-					 task->claim.command->boot_permit,
-					 replica_now_ms(claims->config->replica), result.detail,
-					 sizeof result.detail))
-					 ? PXE__VERDICT__VERDICT_OK
-					 : PXE__VERDICT__VERDICT_DENIED;
+	if (has_permits(claims))
+		return result;
+	model_permit_judge(model_of(claims), task->claim.command->boot_permit,
+		replica_now_ms(claims->config->replica), &outcome);
+	pxe__once__free_unpacked(outcome.next, NULL);
+	result.verdict = outcome.verdict;
+	snprintf(result.detail, sizeof result.detail, "%s", outcome.reason);
 	return result;
 }
 
@@ -366,14 +367,14 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 {
 	const Pxe__Once *once = model_once(model_of(claims), claim->host);
 
-	if (!boot_once_is_open(once) || is_delivery(claim) ||
+	if (!once_is_open(once) || is_delivery(claim) ||
 		is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) ||
 		!model_once_may_erase(model_of(claims), once))
 		return false;
 	/* The machine may run another system by now, whose result would count for this try. */
 	if (claim->command == NULL && machines_results_may_predate(claims->results, once->armed_ms))
 		return true;
-	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
+	if (once_phase(once) == ONCE_PHASE(ARMED))
 		return must_defer_first_try(claims, claim->host);
 	if (machines_results_are_held(claims->results, claim->host, claim->command != NULL))
 		return true;
@@ -381,7 +382,7 @@ static bool may_overtake_result(struct machines_claims *claims, const struct con
 		return false;
 	/* Without a boot number, what looks like a repeated request may be a restart. */
 	bool is_repeated =
-		model_once_is_of(once, claim->boot, replica_now_ms(claims->config->replica));
+		once_is_of_boot(once, claim->boot, replica_now_ms(claims->config->replica));
 	return (!is_repeated || claim->boot[0] == '\0' || once->boot[0] == '\0') &&
 	       machines_results_may_be_unheard(claims->results, is_repeated);
 }
@@ -396,7 +397,7 @@ static bool is_foreign(const struct machines_claims *claims, const struct conten
 
 	if (claim->command != NULL)
 		return is_op(claim, PXE__COMMAND__OP_HARDWARE_REPORT) &&
-		       !model_once_awaits_hardware(once);
+		       !once_awaits_inventory(once);
 	return once != NULL && claim->usual_profile[0] == '\0' && once->secrets &&
 	       !is_delivery(claim) && !model_once_admits_ip(model, once, claim->ip, now_ms) &&
 	       !model_ip_is_of_host(model, model_host(model, claim->host), claim->ip, now_ms);
@@ -443,6 +444,8 @@ static void propose_claim(struct task *task)
 		claim.identify = sighting_identifiers(observed_sightings(claims->config->observed),
 			task->claim.mac, task->claim.mac_bytes, claim.requested_ms);
 	}
+	if (state_level_is(model_of(claims), STATE_LEVEL_PHASES))
+		claim.item = task->claim.item;
 	task->is_confirmation =
 		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
 	if (task->is_confirmation) {

@@ -8,11 +8,15 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool has_restarted(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
+static bool is_firmware(const struct event *event)
 {
 	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && event->arch != 0 &&
-	       !event->is_ipxe && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM &&
-	       now_ms >= once->claimed_ms + MACHINES_BACK_MS;
+	       !event->is_ipxe && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM;
+}
+
+static bool has_restarted(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
+{
+	return is_firmware(event) && now_ms >= once->claimed_ms + MACHINES_BACK_MS;
 }
 
 /* A machine whose usual boot is the disk may fetch nothing that would have to be claimed. */
@@ -24,11 +28,10 @@ static bool is_back(const Pxe__Once *once, const struct event *event, uint64_t n
 bool machines_end_begins_again(const Pxe__Once *once, const struct event *event, uint64_t now_ms)
 {
 	assert(event != NULL);
-	return once != NULL && once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
-	       once->tries < once->tries_max &&
+	return once_is_under_way(once) && once->tries < once->tries_max &&
 	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
 	       event->arch == 1u + DHCP4_ARCH_RPI && !event->is_ipxe &&
-	       now_ms >= once->claimed_ms + MODEL_ONCE_SAME_MS;
+	       now_ms >= once->claimed_ms + ONCE_SAME_BOOT_MS;
 }
 
 /* An installation ends only with a final report, or when the machine has used up its tries. */
@@ -40,7 +43,7 @@ static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct 
 	bool is_report = event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
 
 	if (is_back(once, event, now_ms))
-		return PXE__BOOT_END_KIND__BOOT_END_SILENT;
+		return PXE__BOOT_END_KIND__BOOT_END_RESTART;
 	if (is_report) {
 		snprintf(ret_text, text_bytes, "%s",
 			event->text + (strncmp(event->text, usual_status, usual_bytes) == 0
@@ -48,7 +51,8 @@ static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct 
 						      : 0));
 	} else if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && once->progress[0] == '\0') {
 		snprintf(ret_text, text_bytes, "the installer has started");
-	} else if (once->boot[0] == '\0' && !once->started && has_restarted(once, event, now_ms)) {
+	} else if (once->boot[0] == '\0' && once_phase(once) == ONCE_PHASE(LOADING) &&
+		   has_restarted(once, event, now_ms)) {
 		/* Its loader knows no boot number. After any progress, a request is a further try. */
 		snprintf(ret_text, text_bytes, "the machine has restarted");
 	}
@@ -67,7 +71,7 @@ static bool is_from_installer(const struct event *event)
 
 bool machines_end_knows(const Pxe__Once *once, const struct boot_ticket *ticket)
 {
-	return once != NULL && once->state != PXE__ONCE_STATE__ONCE_ARMED &&
+	return once != NULL && once_phase(once) != ONCE_PHASE(ARMED) &&
 	       once->armed_ms == ticket->armed_ms && strcmp(once->boot, ticket->boot) == 0;
 }
 
@@ -76,11 +80,16 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 {
 	assert(event != NULL && ret_text != NULL && text_bytes > 0);
 	ret_text[0] = '\0';
-	if (once != NULL && model_once_awaits_system(once) &&
-		event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && !is_from_installer(event))
+	if (once_awaits_system(once) && event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP &&
+		!is_from_installer(event))
 		return PXE__BOOT_END_KIND__BOOT_END_SYSTEM;
-	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_CLAIMED)
-		return PXE__BOOT_END_KIND__BOOT_END_NONE;
+	/* Whatever reports after a restart is no longer the installer of a stopped or replaced boot. */
+	if (!once_is_under_way(once))
+		return once != NULL && once->last_try != NULL &&
+				       once->last_try->end == TRY_END(NONE) &&
+				       once_expects_report(once, now_ms) && is_firmware(event)
+			       ? PXE__BOOT_END_KIND__BOOT_END_RESTART
+			       : PXE__BOOT_END_KIND__BOOT_END_NONE;
 	/* A report of success or failure was proposed before it was answered. */
 	if (event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME &&
 		(!event->interim || (once->secrets && event->ticket.armed_ms == 0)))
@@ -90,24 +99,24 @@ Pxe__BootEndKind machines_end_of(const Pxe__Once *once, const struct event *even
 		snprintf(ret_text, text_bytes, "%s", event->text);
 		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	}
-	if (once->installation)
+	if (once_is_installation(once))
 		return end_of_installation(once, event, now_ms, ret_text, text_bytes);
 	if (is_back(once, event, now_ms)) {
 		snprintf(ret_text, text_bytes,
 			"the machine restarted %u times without reporting a result", once->tries);
 		return PXE__BOOT_END_KIND__BOOT_END_FAILED;
 	}
-	if (once->inspection)
+	if (once_awaits_inventory(once))
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
 	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
 		snprintf(ret_text, text_bytes, "the system requested an address");
-		return PXE__BOOT_END_KIND__BOOT_END_OK;
+		return PXE__BOOT_END_KIND__BOOT_END_ADDRESS;
 	}
 	if (event->kind != PXE__EVENT_KIND__EVENT_PHONE_HOME)
 		return PXE__BOOT_END_KIND__BOOT_END_NONE;
 	snprintf(ret_text, text_bytes, "phone home: %.200s",
 		event->text[0] != '\0' ? event->text : "ok");
-	return PXE__BOOT_END_KIND__BOOT_END_OK;
+	return PXE__BOOT_END_KIND__BOOT_END_ADDRESS;
 }
 
 bool machines_end_text(
@@ -119,27 +128,21 @@ bool machines_end_text(
 			before != NULL ? before->profile : "");
 		return before != NULL;
 	}
-	if (before != NULL && before->state == after->state && before->tries == after->tries &&
-		before->armed_ms == after->armed_ms)
+	if (before != NULL && before->tries == after->tries &&
+		before->armed_ms == after->armed_ms &&
+		(once_phase(before) == once_phase(after) ||
+			(once_is_under_way(before) && once_is_under_way(after))))
 		return false;
-	switch (after->state) {
-	case PXE__ONCE_STATE__ONCE_ARMED:
+	if (once_phase(after) == ONCE_PHASE(ARMED))
 		snprintf(ret_text, text_bytes, "armed %.63s, %u tr%s", after->profile,
 			after->tries_max, after->tries_max == 1 ? "y" : "ies");
-		return true;
-	case PXE__ONCE_STATE__ONCE_CLAIMED:
+	else if (once_is_under_way(after))
 		snprintf(ret_text, text_bytes, "%s %.63s, try %u of %u",
-			after->installation ? once_text_state(after->state, true) : "claimed",
+			once_is_installation(after) ? once_text_word(after) : "claimed",
 			after->profile, after->tries, after->tries_max);
-		return true;
-	case PXE__ONCE_STATE__ONCE_DONE:
-	case PXE__ONCE_STATE__ONCE_FAILED:
-		snprintf(ret_text, text_bytes, "%s %.63s: %.160s",
-			once_text_state(after->state, after->installation), after->profile,
-			after->text);
-		return true;
-	case PXE__ONCE_STATE__ONCE_NONE:
-	case _PXE__ONCE_STATE_IS_INT_SIZE: break;
-	}
-	return false;
+	else
+		snprintf(ret_text, text_bytes, "%s %.63s%s%.160s", once_text_word(after),
+			after->profile, once_text_reason(after)[0] != '\0' ? ": " : "",
+			once_text_reason(after));
+	return once_phase(after) != ONCE_PHASE(NONE);
 }

@@ -5,6 +5,7 @@
 
 #include "node/events/events.h"
 #include "proto/msg/command.pb-c.h"
+#include "store/model/once/once.h"
 
 /* Firmware that asks so long after the claim has begun anew; sooner it may be a program that the
  * boot loaded. */

@@ -30,7 +30,9 @@ struct machines_result {
 	LIST_ENTRY(machines_result) link;
 	Pxe__BootEnd *end;
 	bool is_proposed, is_held;
-	bool lacks_mac; /* the proposal does, because this node's state was at an earlier level */
+	uint32_t level;   /* of this node's state when it was proposed */
+	uint64_t once_ms; /* the token of that proposal */
+	uint32_t attempt;
 	uint64_t deadline_ms; /* by the loop's clock */
 	uint64_t due_ms;      /* it is not proposed before, likewise */
 	uint64_t applied;     /* the log index when it arrived */
@@ -60,17 +62,114 @@ static bool has_permits(const struct machines_results *results)
 static bool is_result(Pxe__BootEndKind kind)
 {
 	return kind == PXE__BOOT_END_KIND__BOOT_END_OK ||
+	       kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS ||
 	       kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
 }
 
-static bool is_ending(
+static bool has_tokens(const struct machines_results *results)
+{
+	return state_level_is(model_of(results), STATE_LEVEL_PHASES);
+}
+
+static const Pxe__BootEnd *find_queued(
 	const struct machines_results *results, const char *host, Pxe__BootEndKind kind)
 {
 	for (const struct machines_result *entry = LIST_FIRST(&results->queue); entry != NULL;
 		entry = LIST_NEXT(entry, link))
 		if (entry->end->kind == kind && strcmp(entry->end->host, host) == 0)
-			return true;
-	return false;
+			return entry->end;
+	return NULL;
+}
+
+static bool is_ending(
+	const struct machines_results *results, const char *host, Pxe__BootEndKind kind)
+{
+	return find_queued(results, host, kind) != NULL;
+}
+
+/* ---- tokens */
+
+static const Pxe__Once *once_of(const struct machines_result *entry)
+{
+	const struct model *model = model_of(entry->results);
+	const Pxe__Host *host = model_once_host(model, entry->end->mac, entry->end->host);
+
+	return host != NULL ? model_once(model, host->name) : NULL;
+}
+
+/* Without a quorum, this node's estimate of the cluster time may have been ahead. The result would
+ * then seem to belong to a later try. */
+static uint64_t corrected_arrival_ms(const struct machines_result *entry)
+{
+	const struct machines_config *config = entry->results->config;
+	uint64_t now_ms = replica_now_ms(config->replica);
+	uint64_t age_ms = uv_now(config->loop) - entry->queued_ms;
+
+	if (entry->queued_ms == 0 || now_ms >= entry->end->arrived_ms + age_ms ||
+		entry->end->arrived_ms <= entry->stamp_ms)
+		return entry->end->arrived_ms;
+	return now_ms > entry->stamp_ms + age_ms ? now_ms - age_ms : entry->stamp_ms;
+}
+
+/* A URL without a token means the try that was current when the report arrived. So does a token with
+ * an earlier try of the same arming: answers may have come from a node that lagged, and a permit can
+ * begin a try. This node may learn of that try only later. */
+static Pxe__BootEnd with_token(const struct machines_result *entry)
+{
+	const Pxe__OnceTry last = once_last_try(once_of(entry));
+	Pxe__BootEnd end = *entry->end;
+
+	if (last.armed_ms != 0 && corrected_arrival_ms(entry) >= last.claimed_ms &&
+		(end.once_ms == 0 || (end.once_ms == last.armed_ms && end.attempt < last.number))) {
+		end.once_ms = last.armed_ms;
+		end.attempt = last.number;
+	}
+	end.arrived_ms = end.latest_ms = 0;
+	return end;
+}
+
+/* Below STATE_LEVEL_PHASES, the log matches a report by its time. */
+static Pxe__BootEnd without_token(const struct machines_result *entry)
+{
+	Pxe__BootEnd end = *entry->end;
+
+	end.once_ms = end.attempt = 0;
+	end.is_assumed = false;
+	end.arrived_ms = corrected_arrival_ms(entry);
+	if (end.kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS)
+		end.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
+	if (end.kind == PXE__BOOT_END_KIND__BOOT_END_RESTART)
+		end.kind = PXE__BOOT_END_KIND__BOOT_END_SILENT;
+	if (!has_permits(entry->results)) {
+		end.mac = (ProtobufCBinaryData){0, NULL};
+		end.latest_ms = 0;
+	}
+	return end;
+}
+
+/* Would the entry be proposed differently by now? */
+static bool is_outdated(const struct machines_result *entry)
+{
+	if (entry->level != model_state_level(model_of(entry->results)))
+		return true;
+	const Pxe__BootEnd end = with_token(entry);
+
+	return has_tokens(entry->results) &&
+	       (end.once_ms != entry->once_ms || end.attempt != entry->attempt);
+}
+
+/* Only a node that every quorum needs can be sure that the boot has not ended. */
+static bool is_assumed(const struct machines_results *results, const Pxe__BootEnd *end)
+{
+	const struct replica *replica = results->config->replica;
+	struct replica_view view;
+
+	replica_get_view(replica, &view);
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_OK && end->once_ms != 0)
+		return false;
+	return replica_others_suffice(&view) ||
+	       !once_expects_report(
+		       model_once(model_of(results), end->host), replica_now_ms(replica));
 }
 
 /* ---- the queue */
@@ -157,7 +256,8 @@ static void write_journal(struct machines_result *entry)
 
 	if (entry->has_key || !has_permits(results))
 		return;
-	ProtobufCBinaryData packed = msg_pack(&entry->end->base);
+	const Pxe__BootEnd end = has_tokens(results) ? *entry->end : without_token(entry);
+	ProtobufCBinaryData packed = msg_pack(&end.base);
 	entry->key[0] = 'r';
 	memcpy(entry->key + 1, parts, sizeof parts);
 	entry->has_key = true;
@@ -217,6 +317,16 @@ static bool follow_rename(struct machines_result *entry)
 	return true;
 }
 
+static void propose(struct machines_result *entry);
+
+/* A client that is told "ok" restarts. If the boot still waits for a result, it has to repeat its
+ * report instead, because this node's clock or its old state may have spoilt this one. */
+static bool may_acknowledge(const struct machines_result *entry, Pxe__Verdict verdict)
+{
+	return verdict != PXE__VERDICT__VERDICT_STALE ||
+	       (has_tokens(entry->results) && !once_is_under_way(once_of(entry)));
+}
+
 static void on_ended(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	struct machines_result *entry = ctx;
@@ -225,32 +335,18 @@ static void on_ended(void *ctx, enum replica_outcome outcome, const struct model
 	if (entry->results == NULL) {
 		free_entry(entry);
 	} else if (outcome != REPLICA_APPLIED ||
-		   result->verdict == PXE__VERDICT__VERDICT_DUPLICATE ||
-		   (result->verdict != PXE__VERDICT__VERDICT_OK && follow_rename(entry))) {
+		   result->verdict == PXE__VERDICT__VERDICT_DUPLICATE) {
 		keep(entry); /* the next tick retries it */
+	} else if (result->verdict != PXE__VERDICT__VERDICT_OK &&
+		   (follow_rename(entry) || is_outdated(entry))) {
+		propose(entry);
 	} else {
 		if (result->verdict == PXE__VERDICT__VERDICT_OK)
 			machines_change_report(
 				&entry->change, entry->results->config, entry->end->host);
-		/* If this node's clock or its old state has spoilt the report, the client's retry counts. */
-		answer(entry, result->verdict != PXE__VERDICT__VERDICT_STALE &&
-				      !(entry->lacks_mac && has_permits(entry->results)));
+		answer(entry, may_acknowledge(entry, result->verdict));
 		drop(entry);
 	}
-}
-
-/* Without a quorum, this node's estimate of the cluster time may have been ahead. The result would
- * then seem to belong to a later try. */
-static uint64_t corrected_arrival_ms(const struct machines_result *entry)
-{
-	const struct machines_config *config = entry->results->config;
-	uint64_t now_ms = replica_now_ms(config->replica);
-	uint64_t age_ms = uv_now(config->loop) - entry->queued_ms;
-
-	if (entry->queued_ms == 0 || now_ms >= entry->end->arrived_ms + age_ms ||
-		entry->end->arrived_ms <= entry->stamp_ms)
-		return entry->end->arrived_ms;
-	return now_ms > entry->stamp_ms + age_ms ? now_ms - age_ms : entry->stamp_ms;
 }
 
 /* May free the entry. */
@@ -258,21 +354,24 @@ static void propose(struct machines_result *entry)
 {
 	const struct machines_config *config = entry->results->config;
 	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__BootEnd end = *entry->end;
+	Pxe__BootEnd end = has_tokens(entry->results) ? with_token(entry) : without_token(entry);
 
-	end.arrived_ms = corrected_arrival_ms(entry);
-	entry->lacks_mac = !has_permits(entry->results);
-	if (entry->lacks_mac) {
-		end.mac = (ProtobufCBinaryData){0, NULL};
-		end.latest_ms = 0;
-	}
+	/* The installed system follows the success of its installer. */
+	if (end.kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM &&
+		is_ending(entry->results, end.host, PXE__BOOT_END_KIND__BOOT_END_OK))
+		return;
+	entry->level = model_state_level(model_of(entry->results));
+	entry->once_ms = end.once_ms;
+	entry->attempt = end.attempt;
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &end;
 	machines_change_begin(&entry->change, config, end.host);
 	entry->is_proposed = true;
 	if (replica_propose(config->replica, &command, MACHINES_CLAIM_MS, on_ended, entry) !=
-		REPLICA_APPLIED)
-		on_ended(entry, REPLICA_NO_QUORUM, NULL);
+		REPLICA_APPLIED) {
+		entry->is_proposed = false;
+		keep(entry);
+	}
 }
 
 /* ---- reports */
@@ -347,6 +446,8 @@ static struct machines_result *find_repeated(
 		entry = LIST_NEXT(entry, link))
 		if (entry->is_held && entry->applied == view.applied &&
 			entry->end->kind == end->kind && entry->end->armed_ms == end->armed_ms &&
+			entry->end->once_ms == end->once_ms &&
+			entry->end->attempt == end->attempt &&
 			strcmp(entry->end->host, end->host) == 0 &&
 			entry->end->mac.len == end->mac.len &&
 			(end->mac.len == 0 ||
@@ -373,6 +474,7 @@ void machines_results_report(struct machines_results *results, const struct cont
 	}
 	end.latest_ms = latest_arrival_ms(results);
 	end.arrived_ms = arrival_ms(results);
+	end.is_assumed = is_assumed(results, &end);
 	if (!is_repeated)
 		entry = add(results, &end);
 	answer(entry, false);
@@ -401,12 +503,17 @@ static void queue_end(struct machines_results *results, const Pxe__Once *once,
 	end.arrived_ms = arrival_ms(results);
 	if (kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM && follows_leap(results))
 		end.arrived_ms = results->leap_from_ms;
+	/* DHCP has no token, and the request may be the installer's if it has waited during a pause. */
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM && end.arrived_ms < once->ended_ms)
+		return;
+	end.once_ms = once_is_under_way(once) ? once->armed_ms : once_last_try(once).armed_ms;
 	/* A result was inferred from this record, so it must not end a later boot. */
 	if (once->secrets || (is_result(kind) && has_permits(results))) {
 		end.armed_ms = once->armed_ms;
 		end.boot = once->boot;
 	}
 	if (kind == PXE__BOOT_END_KIND__BOOT_END_SILENT ||
+				kind == PXE__BOOT_END_KIND__BOOT_END_RESTART ||
 				kind == PXE__BOOT_END_KIND__BOOT_END_SYSTEM || delay_ms > 0
 			? is_ending(results, once->host, kind)
 			: find_repeated(results, &end) != NULL)
@@ -443,13 +550,23 @@ void machines_results_on_event(
 	uint64_t delay_ms = 0;
 	char text[256];
 
-	/* This node may lag behind the boot that a ticket names, so the log decides. */
+	const Pxe__BootEnd *success =
+		find_queued(results, host->name, PXE__BOOT_END_KIND__BOOT_END_OK);
+
 	if (copy.ticket.armed_ms != 0 && !machines_end_knows(once, &copy.ticket)) {
+		/* This node may lag behind the boot that a ticket names, so the log decides. */
 		named.host = host->name;
-		named.state = PXE__ONCE_STATE__ONCE_CLAIMED;
-		named.installation = named.secrets = true;
+		named.phase = ONCE_PHASE(LOADING);
+		named.ends = PXE__ENDS__ENDS_REPORT;
+		named.secrets = true;
 		named.armed_ms = copy.ticket.armed_ms;
 		named.boot = copy.ticket.boot;
+		once = &named;
+	} else if (success != NULL && once_is_under_way(once) && has_tokens(results)) {
+		/* The success waits for the quorum, but the machine goes on. */
+		named = once_published(once);
+		named.phase = ONCE_PHASE(SUCCEEDED);
+		named.ended_ms = success->arrived_ms;
 		once = &named;
 	}
 	kind = machines_end_of(
@@ -467,7 +584,7 @@ void machines_results_on_event(
 			snprintf(text, sizeof text, MACHINES_UNPROVEN_SIGN);
 		}
 	}
-	if (kind == PXE__BOOT_END_KIND__BOOT_END_OK &&
+	if (kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS &&
 		event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP &&
 		model_once_may_erase(model_of(results), once))
 		snprintf(text, sizeof text,
@@ -483,8 +600,7 @@ static bool end_if_overdue(void *ctx, const void *once)
 	struct machines_results *results = ctx;
 	char text[] = "";
 
-	if (boot_once_is_open(once) &&
-		model_once_is_overdue(once, replica_now_ms(results->config->replica)))
+	if (once_is_overdue(once, replica_now_ms(results->config->replica)))
 		queue_end(results, once, PXE__BOOT_END_KIND__BOOT_END_SILENT, text,
 			(ProtobufCBinaryData){0, NULL}, 0);
 	return true;
@@ -539,6 +655,7 @@ bool machines_results_are_held(
 			return true;
 	}
 	return results->held > 0 || is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_OK) ||
+	       is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_ADDRESS) ||
 	       is_ending(results, host, PXE__BOOT_END_KIND__BOOT_END_FAILED);
 }
 

@@ -27,7 +27,7 @@
 #define JUST_SILENT_MS 250    /* two status messages are overdue */
 #define LONG_SILENT_MS 10000  /* the daemon has noted the gap by then */
 
-static_assert(TIMELINE_LATE_FAILURE_MS == MODEL_ONCE_SAME_MS, "history and boot show agree");
+static_assert(TIMELINE_LATE_FAILURE_MS == ONCE_SAME_BOOT_MS, "history and boot show agree");
 
 struct search {
 	STAILQ_ENTRY(search) link;

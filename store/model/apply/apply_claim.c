@@ -5,7 +5,6 @@
 #include "store/model/update/once.h"
 
 #include "proto/base/text.h"
-#include "proto/rule/profile_job.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_once.h"
@@ -22,87 +21,11 @@ static bool boot_is_number(const char *boot)
 	       strspn(boot, "0123456789abcdefghijklmnopqrstuvwxyz-") == strlen(boot);
 }
 
-bool model_once_is_of(const Pxe__Once *once, const char *boot, uint64_t now_ms)
-{
-	if (once->state != PXE__ONCE_STATE__ONCE_CLAIMED || once->started)
-		return false;
-	/* The boot that has the secrets cannot acquire a number afterwards: that is another boot. */
-	if (boot[0] != '\0' && (once->boot[0] != '\0' || once->given_ms != 0))
-		return strcmp(boot, once->boot) == 0;
-	return now_ms < internal_after(once->claimed_ms, MODEL_ONCE_SAME_MS);
-}
-
-bool model_once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms)
-{
-	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-				       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED &&
-					       !model_once_is_of(once, boot, now_ms)));
-}
-
-bool model_once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms)
-{
-	if (once == NULL || once_has_lapsed(once, now_ms))
-		return false;
-	return once->state == PXE__ONCE_STATE__ONCE_ARMED || model_once_is_of(once, boot, now_ms) ||
-	       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED && once->tries < once->tries_max &&
-		       !once_is_late(once, now_ms));
-}
-
-static void boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
-{
-	Pxe__Once draft = *once;
-	ProtobufCBinaryData mac = claim->mac;
-	/* A host without MAC addresses may match several machines. All tries go to the first. */
-	if (once_has_permits(a) && once->n_mac == 0 && mac.len > 0 && mac.len <= 16 &&
-		model_host(a->model, once->host)->n_mac == 0) {
-		draft.mac = &mac;
-		draft.n_mac = 1;
-	}
-	Pxe__Once *copy = msg_copy(&draft.base);
-	const Pxe__Profile *profile = model_once_profile(a->model, once);
-	copy->installation = once_installs(a->model, profile);
-	copy->inspection = profile_job_of(profile)->id == PROFILE_JOB_INSPECT &&
-			   state_level_is(a->model, STATE_LEVEL_HARDWARE);
-	copy->deadline_ms =
-		!copy->installation
-			? 0
-			: internal_after(a->now_ms,
-				  UINT64_C(1000) * (profile->time_limit_s != 0
-								   ? profile->time_limit_s
-								   : DEFAULT_TIME_LIMIT_H * 3600));
-	message_set_string(&copy->progress, "");
-	copy->state = PXE__ONCE_STATE__ONCE_CLAIMED;
-	copy->tries++;
-	copy->started = copy->inherits_installer = false;
-	copy->claimed_ms = a->now_ms;
-	copy->node = a->command->origin;
-	message_set_string(&copy->boot, claim->boot);
-	message_set_string(&copy->image, claim->image);
-	if (once->secrets)
-		message_set_data(&copy->claimed_ip, claim->ip.data, claim->ip.len);
-	mutate_put(a, RECORD_ONCE, &copy->base);
-}
-
-/* The boot that has the claim repeats it. It may state its number only now, after which no other
- * boot is taken for it. Its next loader may have another of the host's addresses. */
-static void boot_claim_again(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
-{
-	bool is_named = once->boot[0] == '\0' && claim->boot[0] != '\0';
-	bool has_moved = once->secrets && !internal_same_bytes(once->claimed_ip, claim->ip);
-	Pxe__Once draft = *once;
-	if (is_named)
-		draft.boot = claim->boot;
-	if (has_moved)
-		draft.claimed_ip = claim->ip;
-	if (is_named || has_moved)
-		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
-}
-
 static Pxe__Verdict boot_check_claimant(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
 {
 	ipaddr ip = internal_ip(a->model, claim->ip);
-	bool is_same_boot = model_once_is_of(once, claim->boot, a->now_ms);
+	bool is_same_boot = once_is_of_boot(once, claim->boot, a->now_ms);
 	if (is_same_boot ? model_once_admits_ip(a->model, once, ip, a->now_ms)
 			 : model_ip_is_of_host(
 				   a->model, model_host(a->model, once->host), ip, a->now_ms))
@@ -131,10 +54,9 @@ static bool boot_is_bound_as_claimed(const struct apply *a, const Pxe__BootClaim
 }
 
 /* `once` is the boot that is claimed, or NULL. */
-static Pxe__Verdict boot_check_bar(
-	struct apply *a, const Pxe__Host *host, const Pxe__Once *once, const Pxe__BootClaim *claim)
+static Pxe__Verdict boot_check_bar(struct apply *a, const Pxe__Host *host, const Pxe__Once *once,
+	const Pxe__BootClaim *claim, const char *profile)
 {
-	const char *profile = once != NULL ? once->profile : claim->usual_profile;
 	char reason[MODEL_BAR_BYTES];
 	if (!boot_is_bound_as_claimed(a, claim))
 		return internal_refuse(a, CONFLICT, "this machine is bound to another host by now");
@@ -153,27 +75,31 @@ static bool boot_has_own_host(const struct apply *a, const Pxe__Host *host, Prot
 
 /* The claiming node may have mistaken the machine for this host. A claim from just before the level
  * was raised names no machine. */
-static Pxe__Verdict boot_check_machine(
-	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+static Pxe__Verdict boot_check_machine(struct apply *a, const Pxe__Once *once,
+	const Pxe__BootClaim *claim, const Pxe__Profile *profile)
 {
 	const Pxe__Host *host = model_host(a->model, once->host);
-	if (!once_has_permits(a) || !model_once_may_erase(a->model, once))
+	if (!once_has_permits(a) || !model_may_erase(a->model, host, profile))
 		return OK;
 	if (claim->mac.len > 0 && (!model_once_admits_mac(once, host, claim->mac) ||
 					  boot_has_own_host(a, host, claim->mac)))
 		return internal_refuse(
 			a, CONFLICT, "host %s was armed for another machine", once->host);
-	return boot_check_bar(a, host, once, claim);
+	return boot_check_bar(a, host, once, claim, profile->name);
 }
 
 static void boot_forget_detached(struct apply *a, ProtobufCBinaryData mac)
 {
 	const Pxe__DetachedOnce *detached = model_detached_once(a->model, mac);
-	if (detached == NULL || !detached->once->may_run)
+	if (detached == NULL || !once_may_run(detached->once))
 		return;
-	Pxe__DetachedOnce *copy = msg_copy(&detached->base);
-	copy->once->may_run = false;
-	mutate_put(a, RECORD_DETACHED_ONCE, &copy->base);
+	const struct once_event event = model_once_event(a->model, detached->once, ONCE_ON_USUAL);
+	Pxe__DetachedOnce draft = *detached;
+	struct once_outcome outcome;
+	once_step(detached->once, &event, a->now_ms, &outcome);
+	draft.once = outcome.next != NULL ? outcome.next : detached->once;
+	mutate_put(a, RECORD_DETACHED_ONCE, msg_copy(&draft.base));
+	pxe__once__free_unpacked(outcome.next, NULL);
 }
 
 /* The machine has restarted, so no system of an earlier one-time boot runs on it any more. */
@@ -183,19 +109,17 @@ static Pxe__Verdict boot_claim_usual(struct apply *a, const Pxe__BootClaim *clai
 	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
 	if (!check_name(a, "profile", claim->usual_profile))
 		return INVALID;
-	Pxe__Verdict verdict = boot_check_bar(a, host, NULL, claim);
+	Pxe__Verdict verdict = boot_check_bar(a, host, NULL, claim, claim->usual_profile);
 	if (verdict != OK)
 		return verdict;
-	if (internal_once_is_open(once) && model_once_admits_mac(once, host, claim->mac))
+	if (once_is_open(once) && model_once_admits_mac(once, host, claim->mac))
 		return internal_refuse(a, CONFLICT, "host %s has a one-time boot", host->name);
 	boot_forget_detached(a, claim->mac);
-	if (once != NULL && once->may_run && !internal_once_is_open(once) &&
-		(host->n_mac == 0 || internal_has_bytes(host->mac, host->n_mac, claim->mac))) {
-		Pxe__Once *copy = msg_copy(&once->base);
-		copy->may_run = false;
-		mutate_put(a, RECORD_ONCE, &copy->base);
-	}
-	return OK;
+	if (!once_may_run(once) || once_is_open(once) ||
+		(host->n_mac > 0 && !internal_has_bytes(host->mac, host->n_mac, claim->mac)))
+		return OK;
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_USUAL);
+	return once_apply(a, once, &event);
 }
 
 /* A node without a quorum may pass a claim on after another node has answered the repeated request.
@@ -205,13 +129,42 @@ static bool boot_claim_is_late(
 {
 	uint64_t newest_ms = once->claimed_ms;
 
-	if (!once_has_permits(a) || claim->requested_ms == 0 ||
-		once->state != PXE__ONCE_STATE__ONCE_CLAIMED ||
-		model_once_is_of(once, claim->boot, a->now_ms))
+	if (!once_has_permits(a) || claim->requested_ms == 0 || !once_is_under_way(once) ||
+		once_is_of_boot(once, claim->boot, a->now_ms))
 		return false;
 	if (once->n_erasures > 0)
 		newest_ms = MAX(newest_ms, once->erasures[once->n_erasures - 1]->permitted_ms);
 	return claim->requested_ms < newest_ms;
+}
+
+static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	const Pxe__Host *host = model_host(a->model, once->host);
+	const Pxe__Profile *item =
+		rule_is_name(claim->item) && model_once_offers(a->model, once, claim->item)
+			? model_profile(a->model, claim->item)
+			: NULL;
+	const Pxe__Profile *profile =
+		item != NULL ? item : model_once_armed_profile(a->model, once);
+	Pxe__Verdict verdict = boot_check_machine(a, once, claim, profile);
+	if (verdict != OK)
+		return verdict;
+	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
+		return DENIED;
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_CLAIM);
+	event.claim = claim;
+	event.load =
+		model_once_load(a->model, host, item != NULL ? item->name : once->profile, profile);
+	event.node = a->command->origin;
+	/* A host without MAC addresses may match several machines. */
+	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&
+			 claim->mac.len > 0 && claim->mac.len <= 16;
+	verdict = once_apply(a, once, &event);
+	if (verdict == OK) {
+		boot_forget_detached(a, claim->mac);
+		once_machine_note_claim(a, claim->host);
+	}
+	return verdict;
 }
 
 Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
@@ -229,7 +182,7 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 		return internal_refuse(
 			a, INVALID, "a boot id may contain only letters, digits and '-'");
 	const Pxe__Once *once = model_once(a->model, claim->host);
-	if (!internal_once_is_open(once))
+	if (!once_is_open(once))
 		return internal_refuse(
 			a, CONFLICT, "host %s has no armed one-time boot", claim->host);
 	/* The machine may have given up on this claim long ago, and run another system by now. */
@@ -239,28 +192,5 @@ Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
 	if (boot_claim_is_late(a, once, claim))
 		return internal_refuse(a, CONFLICT,
 			"this request is older than the current try of host %s", claim->host);
-	Pxe__Verdict verdict = boot_check_machine(a, once, claim);
-	if (verdict != OK)
-		return verdict;
-	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
-		return DENIED;
-	if (model_once_applies(once, claim->boot, a->now_ms)) {
-		if (model_once_is_of(once, claim->boot, a->now_ms))
-			boot_claim_again(a, once, claim);
-		else
-			boot_claim(a, once, claim);
-		boot_forget_detached(a, claim->mac);
-		once_machine_note_claim(a, claim->host);
-		return OK;
-	}
-	bool has_lapsed = once_has_lapsed(once, a->now_ms);
-	once_end_silent(a, once);
-	if (has_lapsed)
-		return internal_refuse(a, CONFLICT,
-			"the one-time boot of host %s has lapsed: to retry, run pxectl boot once",
-			claim->host);
-	return internal_refuse(a, CONFLICT,
-		"host %s restarted with no tries left, so it boots its usual profile: to retry, "
-		"run pxectl boot once %s",
-		claim->host, claim->host);
+	return boot_claim(a, once, claim);
 }

@@ -6,15 +6,14 @@
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/update/check.h"
-#include "store/model/update/mutate.h"
+#include "store/model/update/once.h"
 
 #include <string.h>
 
 static Pxe__Verdict give_check_boot(
 	struct apply *a, const Pxe__Once *once, const Pxe__BootGive *give)
 {
-	if (once == NULL || !once->secrets || once->state != PXE__ONCE_STATE__ONCE_CLAIMED ||
-		model_once_is_overdue(once, a->now_ms))
+	if (!once_is_under_way(once) || !once->secrets || once_is_overdue(once, a->now_ms))
 		return internal_refuse(a, DENIED,
 			"host %s has no one-time boot with secrets in progress", give->host);
 	if (give->armed_ms != once->armed_ms || strcmp(give->boot, once->boot) != 0)
@@ -59,16 +58,7 @@ Pxe__Verdict apply_boot_give(struct apply *a, const Pxe__BootGive *give)
 		verdict = give_check_recipient(a, once, give);
 	if (verdict != OK)
 		return verdict;
-	Pxe__Once draft = *once;
-	if (once->given_ms == 0) {
-		draft.given_ms = a->now_ms;
-		draft.given_ip = give->ip;
-		draft.given_by = give->by;
-		/* Else an impostor could take the next try unnoticed. */
-		draft.tries_max = once->tries;
-	} else if (once->given_by == PXE__TRANSPORT__TRANSPORT_HTTPS) {
-		draft.given_by = give->by; /* the record must not hide a delivery in clear text */
-	}
-	mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
-	return OK;
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_GIVE);
+	event.give = give;
+	return once_apply(a, once, &event);
 }

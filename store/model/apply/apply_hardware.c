@@ -2,14 +2,9 @@
  *
  * Any machine can send one. It counts as requested only during an inspection that an operator armed,
  * and only another requested report replaces it then. */
-#include "store/model/update/mutate.h"
+#include "store/model/update/once.h"
 
 #include "proto/rule/hardware.h"
-
-bool model_once_awaits_hardware(const Pxe__Once *once)
-{
-	return once != NULL && once->inspection && once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
-}
 
 static void store(struct apply *a, const Pxe__Machine *machine, const Pxe__Hardware *hardware,
 	bool is_requested)
@@ -34,7 +29,7 @@ Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report)
 		model_machine_seen(a->model, report->mac.data, report->mac.len);
 	const Pxe__Once *once =
 		rule_is_name(report->host) ? model_once(a->model, report->host) : NULL;
-	bool is_requested = model_once_awaits_hardware(once);
+	bool is_requested = once_awaits_inventory(once);
 
 	if (machine == NULL)
 		return internal_refuse(
@@ -48,9 +43,10 @@ Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report)
 			"inspect hosts with pxectl boot once",
 			MACHINE_UNREQUESTED_MAX);
 	store(a, machine, report->hardware, is_requested);
-	if (is_requested)
-		apply_boot_on_inventory(a, once);
-	return OK;
+	if (!is_requested)
+		return OK;
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_INVENTORY);
+	return once_apply(a, once, &event);
 }
 
 void apply_hardware_on_host_removed(struct apply *a, const Pxe__Host *host)

@@ -73,7 +73,7 @@ Pxe__Verdict apply_rename(struct apply *a, const Pxe__HostRename *rename)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
 			"host %s exists: choose another name", rename->name);
 	const Pxe__Once *once = model_once(a->model, rename->host);
-	if (once != NULL && once->secrets && once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
+	if (once_is_under_way(once) && once->secrets)
 		return internal_refuse(a, INVALID,
 			"host %s is booting with secrets, and its ticket is tied to its name: rename "
 			"it when that boot has ended",

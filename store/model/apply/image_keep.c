@@ -75,10 +75,8 @@ const char *internal_image_user(const struct model *model, const Pxe__Image *ima
 	const bool has_boot = keep_has_open_boot(model, image, digest);
 	const Pxe__Once *once;
 	for (size_t i = 0; has_boot && (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
-		bool is_open = once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-			       once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
 		*ret_name = once->host;
-		if (is_open && keep_names(once->image, image, digest))
+		if (once_is_open(once) && keep_names(once->image, image, digest))
 			return "the boot of host";
 	}
 	const Pxe__Rollout *rollout = keep_rollout_of(model, image, digest, false);

@@ -27,6 +27,9 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 	/* A locked host may be armed with a profile that only now is known to erase. */
 	if (level < STATE_LEVEL_ERASES && raise->level >= STATE_LEVEL_ERASES)
 		once_machine_on_lock(a, NULL);
+	/* An open boot records now whether it was armed for an erasure. */
+	if (level < STATE_LEVEL_PHASES && raise->level >= STATE_LEVEL_PHASES)
+		once_machine_on_profile(a, NULL);
 	mutate_next_revision(a);
 	return OK;
 }

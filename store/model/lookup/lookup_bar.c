@@ -425,7 +425,7 @@ const Pxe__Host *model_bar_finding(
 {
 	const Pxe__Host *host = model_bound_host(model, machine);
 	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
-	const uint64_t armed_ms = internal_once_is_open(once) ? once->armed_ms : UINT64_MAX;
+	const uint64_t armed_ms = once_is_open(once) ? once->armed_ms : UINT64_MAX;
 
 	return host != NULL && bars(model, host, machine, armed_ms, ret_reason) ? host : NULL;
 }

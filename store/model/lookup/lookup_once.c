@@ -1,14 +1,22 @@
 /* store/model/lookup/lookup_once.c: the machine that a one-time boot belongs to, and locks. Pure. */
 #include "store/model/lookup/lookup_once.h"
 
+#include "proto/base/hash.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/rule/defaults.h"
+#include "proto/rule/profile_job.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
+#include "store/model/state_level.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
-const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once)
+/* ---- profiles */
+
+const Pxe__Profile *model_once_armed_profile(const struct model *model, const Pxe__Once *once)
 {
 	const Pxe__Profile *pinned =
 		once->rollout != 0 ? model_rollout_profile(model, once->rollout) : NULL;
@@ -16,10 +24,76 @@ const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Onc
 	return pinned != NULL ? pinned : model_profile(model, once->profile);
 }
 
+const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	if (last.armed_ms == once->armed_ms && strcmp(last.profile, once->profile) != 0)
+		return model_profile(model, last.profile);
+	return model_once_armed_profile(model, once);
+}
+
+bool model_once_offers(const struct model *model, const Pxe__Once *once, const char *item)
+{
+	const Pxe__Profile *armed = model_once_armed_profile(model, once);
+
+	for (size_t i = 0; armed != NULL && armed->menu != NULL && i < armed->menu->n_items; i++)
+		if (strcmp(armed->menu->items[i]->profile, item) == 0)
+			return true;
+	return strcmp(once->profile, "menu") == 0; /* The built-in menu offers every profile. */
+}
+
 bool model_once_may_erase(const struct model *model, const Pxe__Once *once)
 {
 	return model_may_erase(
 		model, model_host(model, once->host), model_once_profile(model, once));
+}
+
+static uint64_t hash_message(uint64_t hash, const ProtobufCMessage *message)
+{
+	ProtobufCBinaryData packed = msg_pack(message);
+
+	hash = hash_fnv64(hash, packed.data, packed.len);
+	free(packed.data);
+	return hash;
+}
+
+/* GRUB and PXELINUX start an item of a menu without another claim, so a menu may be any of them. */
+struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
+	const Pxe__Profile *profile)
+{
+	const struct profile_job *job = profile_job_of(profile);
+	const bool is_menu = profile != NULL ? profile->menu != NULL : strcmp(name, "menu") == 0;
+	const uint64_t limit_s = profile != NULL && profile->time_limit_s != 0
+					 ? profile->time_limit_s
+					 : DEFAULT_TIME_LIMIT_H * 3600;
+	struct once_load load = {name, .job = job->name, .time_limit_ms = 1000 * limit_s};
+
+	if (state_level_is(model, job->installs ? STATE_LEVEL_INSTALLATIONS : STATE_LEVEL_HARDWARE))
+		load.ends = job->ends;
+	if (!state_level_is(model, STATE_LEVEL_PHASES))
+		return load;
+	load.hash = hash_message(HASH_FNV64_START, &host->base);
+	load.erases = is_menu ? ERASES(YES) : ERASES(NO);
+	if (profile != NULL) {
+		load.hash = hash_message(load.hash, &profile->base);
+		load.erases =
+			model_erases(model, model_erases_context(model), host, profile).erases;
+	}
+	if (!is_menu)
+		load.asks_permit = profile != NULL && erasing_asks_permit(profile)
+					   ? PXE__TOGGLE__TOGGLE_YES
+					   : PXE__TOGGLE__TOGGLE_NO;
+	return load;
+}
+
+struct once_event model_once_event(
+	const struct model *model, const Pxe__Once *once, enum once_event_kind kind)
+{
+	return (struct once_event){kind, model_state_level(model),
+		.erases = once != NULL && once->phase == ONCE_PHASE(NONE) &&
+			  (once_is_open(once) || once_may_run(once)) &&
+			  model_once_may_erase(model, once)};
 }
 
 /* ---- locks */
@@ -126,14 +200,11 @@ const Pxe__DetachedOnce *model_detached_once(const struct model *model, Protobuf
 const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinaryData mac)
 {
 	const Pxe__DetachedOnce *note = model_detached_once(model, mac);
-	const Pxe__Once *once = note != NULL && note->once->state == PXE__ONCE_STATE__ONCE_NONE
+	const Pxe__Once *once = note != NULL && once_phase(note->once) == ONCE_PHASE(NONE)
 					? model_once(model, note->once->host)
 					: NULL;
 
-	return once != NULL && internal_has_bytes(once->mac, once->n_mac, mac) &&
-			       (once->may_run || once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
-		       ? once
-		       : NULL;
+	return once_may_run(once) && internal_has_bytes(once->mac, once->n_mac, mac) ? once : NULL;
 }
 
 const Pxe__Host *model_once_host(

@@ -1,20 +1,13 @@
-/* store/model/lookup/lookup_once.h: the rules that decide whether a disk may be erased [P10]. Pure.
- *
- *   BootOnce --> ARMED --BootClaim--> CLAIMED --BootPermit--> CLAIMED, with an Erasure --BootEnd
+/* store/model/lookup/lookup_once.h: what the state says about a one-time boot and its machine [P10].
+ * Pure. The boot's own phases are in store/model/once/once.h.
  *
  * The log decides each step, because any node's copy of the state may be out of date.
  *
- * - Each delivery of a script is claimed. A request is a further try unless it has the boot number of
- *   the newest try and that try has not started its system (Once.started).
- * - Each try erases under one kernel boot id. A permit for another one uses up a further try.
  * - A boot that may erase goes only to the MAC addresses that the host had when it was armed
  *   (Once.mac). A change that gives the host another machine disarms it.
- * - A machine that stops being a host keeps its serial and Once.may_run in a DetachedOnce, until it
+ * - A machine that stops being a host keeps its serial and its last try in a DetachedOnce, until it
  *   is a host again. A machine that claims the boot of a host without MAC addresses gets one at once,
- *   in state NONE, so that its permits and results find that boot by the MAC address alone.
- * - After a one-time boot has ended, Once.may_run makes the cluster refuse permits, because they may
- *   come from its installer. That lasts until the machine claims an erasing profile as its usual one
- *   or from a menu (BootClaim.usual_profile), which shows that it has restarted.
+ *   without a phase, so that its permits and results find that boot by the MAC address alone.
  * - A locked machine cannot be armed with an erasing profile, claim one, or get a permit.
  *   Neither can a machine whose identifiers contradict each other claim one or get a permit
  *   (lookup_bar.h).
@@ -24,21 +17,27 @@
 
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/model.h"
+#include "store/model/once/once.h"
 
-#define MODEL_ERASURES_MAX 64 /* of one arming: disks times tries */
 #define MODEL_OWN_MACS_MAX 64 /* in a request for a permit */
 #define MODEL_DETACHED_MAX MODEL_HOSTS_MAX
 #define MODEL_LOCK_BYTES   (MODEL_NAME_MAX + 8)
 
-/* What the boot loads: the profile that its rollout has pinned, else the named one. NULL: none. */
+/* What the host is armed with: the profile that its rollout has pinned, else the named one. NULL: a
+ * built-in profile, or a removed one. */
+const Pxe__Profile *model_once_armed_profile(const struct model *model, const Pxe__Once *once);
+/* That profile, or the item of its menu that the machine has loaded. */
 const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Once *once);
+/* Does the boot offer this profile as an item of a menu? */
+bool model_once_offers(const struct model *model, const Pxe__Once *once, const char *item);
+/* Does model_once_profile() erase a disk of the host? */
 bool model_once_may_erase(const struct model *model, const Pxe__Once *once);
-
-/* Has the installation succeeded, and does its rollout wait for the installed system? */
-static inline bool model_once_awaits_system(const Pxe__Once *once)
-{
-	return once->awaits_system && once->state == PXE__ONCE_STATE__ONCE_DONE && !once->withdrawn;
-}
+/* The facts of a profile for this host. `profile` is NULL for a built-in one. */
+struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
+	const Pxe__Profile *profile);
+/* An event of this kind, with what the state knows. `once` may be NULL. */
+struct once_event model_once_event(
+	const struct model *model, const Pxe__Once *once, enum once_event_kind kind);
 
 /* Is the machine locked, by its host or by a group? `host` may be NULL and `mac` may be empty.
  * ret_lock is "host NAME" or "group NAME". */
@@ -66,22 +65,8 @@ const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinar
 const Pxe__Host *model_once_host(
 	const struct model *model, ProtobufCBinaryData mac, const char *name);
 
-enum model_permit {
-	MODEL_PERMIT_REFUSED,
-	MODEL_PERMIT_NO_TRIES, /* refused, and the one-time boot has failed */
-	MODEL_PERMIT_USUAL,    /* granted outside a one-time boot */
-	MODEL_PERMIT_REPEATED, /* granted before */
-	MODEL_PERMIT_THIS_TRY,
-	MODEL_PERMIT_NEXT_TRY,
-};
-
-static inline bool model_permit_is_granted(enum model_permit permit)
-{
-	return permit != MODEL_PERMIT_REFUSED && permit != MODEL_PERMIT_NO_TRIES;
-}
-
-/* The answer to the request in this state. The reason for a refusal is in ret_reason. */
-enum model_permit model_permit_judge(const struct model *model, const Pxe__BootPermit *permit,
-	uint64_t now_ms, char *ret_reason, size_t reason_bytes);
+/* The answer to the request in this state. The caller frees ret_outcome->next, or stores it. */
+void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit, uint64_t now_ms,
+	struct once_outcome *ret_outcome);
 
 #endif

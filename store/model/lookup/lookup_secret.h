@@ -11,8 +11,8 @@
  *   MODEL_GIVE_AGAIN_MS, so that a download survives the loss of a node [P5].
  * - A BootEnd, unless SILENT, must carry Once.boot and Once.armed_ms. A success before the
  *   BootGive ends the boot as FAILED.
- * - A boot that has not received its secrets MODEL_GIVE_WITHIN_MS after it was armed or last
- *   claimed is overdue (model_once_is_overdue()).
+ * - A boot that has not received its secrets ONCE_GIVE_WITHIN_MS after it was armed or last
+ *   claimed is overdue (once_is_overdue()).
  *
  * A node proposes the command and follows the verdict. It must not refuse by its own copy of the
  * state, which may lack the newest lease.
@@ -22,8 +22,7 @@
 
 #include "store/model/model.h"
 
-#define MODEL_GIVE_AGAIN_MS  120000
-#define MODEL_GIVE_WITHIN_MS (UINT64_C(6) * 3600 * 1000)
+#define MODEL_GIVE_AGAIN_MS 120000
 
 #define MODEL_VAR_SECRET_PREFIX "var/"
 #define MODEL_VAR_SECRET_BYTES  (MODEL_SECRET_NAME_MAX + 1)

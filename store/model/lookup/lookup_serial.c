@@ -20,7 +20,8 @@ enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce
 	if (once->serial == 0)
 		return MODEL_ARMING_ARMS;
 	if (old != NULL && once->serial <= old->serial)
-		return once->serial == old->serial && old->serial_only && once->serial_is_new
+		return once->serial == old->serial && once_has_only_serial(old) &&
+				       once->serial_is_new
 			       ? MODEL_ARMING_ARMS
 			       : MODEL_ARMING_NOTHING;
 	return !once->serial_is_new && is_in_doubt(model, once->host) ? MODEL_ARMING_RECORDS

@@ -111,15 +111,20 @@ static void census_note_host(struct census *census, const Pxe__Host *host, bool 
 
 static void census_note_once(struct census *census, const Pxe__Once *once, bool is_added)
 {
-	if (internal_once_is_open(once)) {
+	if (once_is_open(once)) {
 		tally_note(&census->open_profiles, once->profile, is_added);
 		tally_note(&census->open_images, once->image, is_added);
 	}
-	if (once->installation && (unsigned)once->state <= PXE__ONCE_STATE__ONCE_FAILED) {
-		uint64_t *count = &census->installations[once->state];
+	const Pxe__OncePhase phase = once_phase(once);
+	const uint64_t change = is_added ? 1 : UINT64_MAX;
 
-		*count = is_added ? *count + 1 : *count - 1;
-	}
+	if (once_is_under_way(once) && strcmp(once_last_try(once).profile, once->profile) != 0)
+		tally_note(&census->open_profiles, once_last_try(once).profile, is_added);
+	if ((unsigned)phase < ONCE_PHASES)
+		census->phases[phase] += change;
+	if (once_is_installation(once) &&
+		!(phase == ONCE_PHASE(CANCELLED) && once_stop_cause(once) == ONCE_STOP(CANCEL)))
+		census->installations[once_state_of_phase(phase)] += change;
 	census->disarmed_revision =
 		internal_max(census->disarmed_revision, once->disarmed_revision);
 }

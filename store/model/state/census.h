@@ -6,6 +6,7 @@
 #ifndef STORE_MODEL_STATE_CENSUS_H
 #define STORE_MODEL_STATE_CENSUS_H
 
+#include "proto/msg/once_phase.h"
 #include "store/model/model.h"
 #include "store/model/state/record.h"
 #include "store/model/state/tally.h"
@@ -25,6 +26,7 @@ struct census {
 	struct tally suspect_profiles; /* those, and the ones that erase by their own texts */
 	size_t locked_hosts;           /* by their own setting */
 	uint64_t installations[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* by state */
+	uint64_t phases[ONCE_PHASES];                             /* all one-time boots */
 	uint64_t disarmed_revision; /* no one-time boot has a higher one */
 };
 

@@ -5,6 +5,7 @@
 
 #include "proto/base/hash_table.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/once_phase.h"
 #include "store/model/model.h"
 #include "store/model/state/census.h"
 #include "store/model/state/digest.h"
@@ -127,12 +128,6 @@ static inline bool internal_has_bytes(
 		if (internal_same_bytes(list[i], bytes))
 			return true;
 	return false;
-}
-
-static inline bool internal_once_is_open(const Pxe__Once *once)
-{
-	return once != NULL && (once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-				       once->state == PXE__ONCE_STATE__ONCE_CLAIMED);
 }
 
 /* The message of the record at this index of its kind, in key order; NULL after the last one. */
@@ -281,8 +276,6 @@ Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent);
 Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report);
 /* The inventories of its MAC addresses count as unrequested from now on, so a new report replaces them. */
 void apply_hardware_on_host_removed(struct apply *a, const Pxe__Host *host);
-/* Ends an inspection as done. */
-void apply_boot_on_inventory(struct apply *a, const Pxe__Once *once);
 Pxe__Verdict apply_place_move(struct apply *a, const Pxe__PlaceMove *move);
 Pxe__Verdict apply_place_taken(struct apply *a, const Pxe__PlaceTaken *taken);
 /* A record for each service address of the settings, and no other. Writes the clock. */

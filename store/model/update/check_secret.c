@@ -107,8 +107,8 @@ static bool check_open_boots(struct apply *a, const Pxe__Profile *profile)
 	if (!tally_has(&a->model->census.open_profiles, profile->name))
 		return true;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
-		if (once->secrets == uses_secrets || !internal_once_is_open(once) ||
-			once->rollout != 0 || strcmp(once->profile, profile->name) != 0)
+		if (once->secrets == uses_secrets || !once_is_open(once) || once->rollout != 0 ||
+			strcmp(once->profile, profile->name) != 0)
 			continue;
 		internal_refuse(a, INVALID,
 			"profile %s cannot %s using secrets while host %s is armed with it: wait, or "

@@ -76,8 +76,10 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 		return INVALID;
 	mutate_put(a, RECORD_PROFILE, msg_copy(&profile->base));
 	if (state_level_is(a->model, STATE_LEVEL_ERASES) &&
-		tally_has(&a->model->census.open_profiles, profile->name))
+		tally_has(&a->model->census.open_profiles, profile->name)) {
 		once_machine_on_lock(a, NULL);
+		once_machine_on_profile(a, profile->name);
+	}
 	return OK;
 }
 

@@ -10,11 +10,15 @@ static inline bool once_has_permits(const struct apply *a)
 	return state_level_is(a->model, STATE_LEVEL_PERMITS);
 }
 
-/* A boot that was claimed below STATE_LEVEL_PERMITS does not have the flag. */
-static inline bool once_may_run(const Pxe__Once *once)
-{
-	return once->may_run || once->state == PXE__ONCE_STATE__ONCE_CLAIMED;
-}
+/* ---- once_store.c */
+/* Stores the outcome for the host of `once`, which may be NULL unless the record is removed. Returns
+ * the verdict, and sets the reason of a refusal. */
+Pxe__Verdict once_store(struct apply *a, struct once_outcome *outcome, const Pxe__Once *once);
+/* Applies an event of model_once_event(). `once` is invalid afterwards if it is the stored record. */
+Pxe__Verdict once_apply(struct apply *a, const Pxe__Once *once, struct once_event *event);
+/* The one way to stop a boot. `text` says why, unless the cause says it all. Returns false if there
+ * was nothing to stop; no reason is set then. `once` may be NULL. */
+bool once_stop(struct apply *a, const Pxe__Once *once, Pxe__OnceStop cause, const char *text);
 
 /* ---- apply_boot.c */
 struct once_origin {
@@ -31,14 +35,6 @@ Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe
 /* The host exists. Refuses what once_check_arming() refuses. */
 Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin);
 bool once_installs(const struct model *model, const Pxe__Profile *profile);
-/* May the machine still run an installer that will ask for a permit? `once` may be NULL. */
-bool once_has_installer(const struct model *model, const Pxe__Once *once);
-bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
-bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);
-/* Stores a copy of `once` that has ended. `once` is invalid afterwards if it is the stored one. */
-void once_end(struct apply *a, const Pxe__Once *once, Pxe__OnceState state, const char *text);
-/* Fails a boot that will not report any more. */
-void once_end_silent(struct apply *a, const Pxe__Once *once);
 /* DENIED, with the remedy, if the machine is locked. `host` may be NULL and `mac` may be empty. */
 Pxe__Verdict once_check_lock(
 	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile);
@@ -50,7 +46,9 @@ void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 void once_machine_note_claim(struct apply *a, const char *host);
 /* After `host` was stored: it takes over what its machine has from an earlier host. */
 void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new);
-/* Disarms the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */
+/* Tells the open boots that their profile has changed; NULL: all of them. Does nothing below STATE_LEVEL_PHASES. */
+void once_machine_on_profile(struct apply *a, const char *profile);
+/* Stops the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */
 void once_machine_on_lock(struct apply *a, const Pxe__Host *host);
 
 #endif

@@ -7,22 +7,33 @@
 
 #include "proto/msg/msg_circuit.h"
 #include "proto/msg/msg_host.h"
-#include "proto/msg/once_text.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/rollout.h"
 
 #include <stdio.h>
 
-#define DISARMED_FOR_MACHINE ONCE_TEXT_DISARMED "the host was given another machine"
-#define DISARMED_FOR_HOST    ONCE_TEXT_DISARMED "the machine was given to another host"
+#define FOR_MACHINE "the host was given another machine"
+#define FOR_HOST    "the machine was given to another host"
 
-static void disarm(struct apply *a, const Pxe__Once *once, const char *text)
+/* The record after the event, on the heap. `once` need not be a stored one. */
+static Pxe__Once *after(
+	const struct apply *a, const Pxe__Once *once, const struct once_event *event)
 {
-	Pxe__Once draft = *once;
+	struct once_outcome outcome;
 
-	draft.withdrawn = true;
-	draft.disarmed_revision = a->model->revision + 1;
-	once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED, text);
+	once_step(once, event, a->now_ms, &outcome);
+	return outcome.next != NULL ? outcome.next : msg_copy(&once->base);
+}
+
+/* Stores `once` as stopped by a change of this revision. */
+static void put_stopped(struct apply *a, const Pxe__Once *once, const char *text, uint64_t revision)
+{
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_STOP);
+
+	event.cause = ONCE_STOP(CHANGE);
+	event.text = text;
+	event.revision = revision;
+	mutate_put(a, RECORD_ONCE, &after(a, once, &event)->base);
 }
 
 /* msg_host_id(), with the scope of a circuit. */
@@ -37,37 +48,38 @@ static ProtobufCBinaryData id_of(const struct apply *a, const Pxe__Host *host, s
 
 /* ---- leaving */
 
-static void detach(struct apply *a, const Pxe__Once *once, ProtobufCBinaryData id)
+/* `kind` is ONCE_ON_DETACH or ONCE_ON_NOTE. */
+static void detach(
+	struct apply *a, const Pxe__Once *once, ProtobufCBinaryData id, enum once_event_kind kind)
 {
 	const struct shelf *shelf = &a->model->shelf[RECORD_DETACHED_ONCE];
-	Pxe__DetachedOnce draft = PXE__DETACHED_ONCE__INIT;
+	const struct once_event event = model_once_event(a->model, once, kind);
 	const Pxe__DetachedOnce *old = model_detached_once(a->model, id);
-	Pxe__Once kept = *once;
+	const uint32_t serial =
+		(uint32_t)internal_max(once->serial, old != NULL ? old->once->serial : 0);
+	Pxe__DetachedOnce draft = PXE__DETACHED_ONCE__INIT;
 
-	kept.may_run = once_may_run(once);
-	if (old != NULL && old->once->serial > kept.serial)
-		kept.serial = old->once->serial;
-	if (id.len == 0 || (kept.serial == 0 && !kept.may_run && !internal_once_is_open(once)))
+	if (id.len == 0 || (serial == 0 && !once_may_run(once) && !once_is_open(once)))
 		return;
 	if (shelf->count >= MODEL_DETACHED_MAX && old == NULL)
 		mutate_remove_same(a, RECORD_DETACHED_ONCE, shelf->records[0]->message);
 	draft.id = id;
-	draft.once = &kept;
 	draft.revision = a->model->revision;
-	mutate_put(a, RECORD_DETACHED_ONCE, msg_copy(&draft.base));
+	Pxe__DetachedOnce *kept = msg_copy(&draft.base);
+
+	kept->once = after(a, once, &event);
+	kept->once->serial = serial;
+	mutate_put(a, RECORD_DETACHED_ONCE, &kept->base);
 }
 
 void once_machine_note_claim(struct apply *a, const char *host)
 {
 	const Pxe__Once *once = model_once(a->model, host);
 
-	if (!once_has_permits(a) || once == NULL || once->n_mac != 1 ||
-		model_host(a->model, host)->n_mac > 0 || !once_has_installer(a->model, once))
-		return;
-	Pxe__Once note = *once;
-	note.state = PXE__ONCE_STATE__ONCE_NONE;
-	note.may_run = true;
-	detach(a, &note, once->mac[0]);
+	if (once_has_permits(a) && once != NULL && once->n_mac == 1 &&
+		model_host(a->model, host)->n_mac == 0 &&
+		once_has_installer(once, model_once_event(a->model, once, ONCE_ON_NOTE).erases))
+		detach(a, once, once->mac[0], ONCE_ON_NOTE);
 }
 
 /* The boot remains armed for the network cards that stay, and for no new one. */
@@ -93,12 +105,10 @@ static void lose_machine(struct apply *a, const Pxe__Once *once)
 	Pxe__Once draft = *once;
 
 	apply_serial_move_host(a, once->host, NULL);
-	draft.withdrawn = true;
 	draft.n_mac = 0;
-	if (internal_once_is_open(once))
-		disarm(a, &draft, DISARMED_FOR_MACHINE);
-	else if (once->may_run || once->n_mac > 0)
-		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
+	if (once_is_open(once) || once_may_run(once) || once->n_mac > 0 ||
+		state_level_is(a->model, STATE_LEVEL_PHASES))
+		put_stopped(a, &draft, FOR_MACHINE, a->model->revision + 1);
 }
 
 /* A rollout would arm every network card that the host has at its turn, so a new one counts. */
@@ -125,12 +135,12 @@ void once_machine_leave(struct apply *a, const Pxe__Host *old, const Pxe__Host *
 	bool is_lost = next == NULL || model_once_loses_machine(a->model, once, old, next);
 	for (size_t i = 0; i < old->n_mac; i++)
 		if (next == NULL || !internal_has_bytes(next->mac, next->n_mac, old->mac[i]))
-			detach(a, once, old->mac[i]);
+			detach(a, once, old->mac[i], ONCE_ON_DETACH);
 	for (size_t i = 0; old->n_mac == 0 && is_lost && i < msg_host_id_count(old); i++)
-		detach(a, once, id_of(a, old, i, room));
+		detach(a, once, id_of(a, old, i, room), ONCE_ON_DETACH);
 	if (next != NULL && is_lost)
 		lose_machine(a, once);
-	else if (next != NULL && old->n_mac > 0 && internal_once_is_open(once))
+	else if (next != NULL && old->n_mac > 0 && once_is_open(once))
 		narrow(a, once, old, next);
 }
 
@@ -146,7 +156,7 @@ static bool is_renamed(const struct apply *a, const Pxe__DetachedOnce *detached,
 	for (size_t i = 0; i < once->n_mac; i++)
 		if (!internal_has_bytes(host->mac, host->n_mac, once->mac[i]))
 			return false;
-	return is_new && once->state != PXE__ONCE_STATE__ONCE_NONE && a->in_set &&
+	return is_new && once_phase(once) != ONCE_PHASE(NONE) && a->in_set &&
 	       detached->revision == a->model->revision && once->n_mac > 0 && !once->secrets &&
 	       once->rollout == 0 && model_host(a->model, once->host) == NULL;
 }
@@ -158,9 +168,9 @@ static void leave_claimed_host(struct apply *a, ProtobufCBinaryData mac)
 
 	if (once == NULL)
 		return;
-	detach(a, once, mac);
-	if (internal_once_is_open(once))
-		disarm(a, once, DISARMED_FOR_HOST);
+	detach(a, once, mac, ONCE_ON_DETACH);
+	if (once_is_open(once))
+		(void)once_stop(a, once, ONCE_STOP(CHANGE), FOR_HOST);
 }
 
 static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id, bool is_new)
@@ -171,26 +181,51 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 
 	if (detached == NULL)
 		return;
-	Pxe__Once draft = own != NULL ? *own : *detached->once;
-	draft.host = host->name;
-	draft.serial_only = draft.serial_only && draft.serial > detached->once->serial;
-	draft.serial = (uint32_t)internal_max(draft.serial, detached->once->serial);
-	draft.may_run = draft.may_run || detached->once->may_run;
-	if (own != NULL && once_has_installer(a->model, detached->once))
-		draft.inherits_installer = true;
+	const Pxe__Once *base = own != NULL ? own : detached->once;
+	struct once_event event = model_once_event(a->model, base, ONCE_ON_INHERIT);
+
+	event.other = detached->once;
+	event.other_erases = model_once_event(a->model, detached->once, ONCE_ON_INHERIT).erases;
+	Pxe__Once *next = after(a, base, &event);
+
+	message_set_string(&next->host, host->name);
 	if (own != NULL || is_renamed(a, detached, host, is_new)) {
-		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
-	} else if (internal_once_is_open(&draft) || draft.state == PXE__ONCE_STATE__ONCE_NONE) {
-		draft.withdrawn = true;
-		/* A host that still exists has its own record of the disarming. */
-		if (model_host(a->model, detached->once->host) == NULL)
-			draft.disarmed_revision = detached->revision + 1;
-		once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED, DISARMED_FOR_HOST);
+		mutate_put(a, RECORD_ONCE, &next->base);
 	} else {
-		draft.withdrawn = true;
-		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
+		/* A host that still exists has its own record of the disarming. */
+		put_stopped(a, next, FOR_HOST,
+			model_host(a->model, detached->once->host) == NULL ? detached->revision + 1
+									   : 0);
+		pxe__once__free_unpacked(next, NULL);
 	}
 	mutate_remove(a, RECORD_DETACHED_ONCE, id.data, id.len);
+}
+
+static void note_change(struct apply *a, const Pxe__Once *once)
+{
+	struct once_outcome outcome;
+
+	if (!once_is_open(once) || !state_level_is(a->model, STATE_LEVEL_PHASES))
+		return;
+	const Pxe__Profile *profile = model_once_profile(a->model, once);
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_CHANGE);
+
+	event.load = model_once_load(a->model, model_host(a->model, once->host),
+		profile != NULL ? profile->name : once->profile, profile);
+	event.revision = a->model->revision + 1;
+	once_step(once, &event, a->now_ms, &outcome);
+	outcome.verdict = OK; /* the change is accepted even if it disarms the boot */
+	(void)once_store(a, &outcome, once);
+}
+
+void once_machine_on_profile(struct apply *a, const char *profile)
+{
+	const Pxe__Once *once;
+
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
+		if (profile == NULL || strcmp(once->profile, profile) == 0 ||
+			strcmp(once_last_try(once).profile, profile) == 0)
+			note_change(a, once);
 }
 
 void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
@@ -208,29 +243,22 @@ void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
 			adopt(a, host, scoped, is_new);
 	}
 	once_machine_on_lock(a, host);
+	note_change(a, model_once(a->model, host->name));
 }
 
 /* ---- locks */
 
-/* An installation that has erased its disk may finish, but it gets no further try. */
-static void disarm_if_locked(struct apply *a, const Pxe__Once *once)
+static void stop_if_locked(struct apply *a, const Pxe__Once *once)
 {
 	char lock[MODEL_LOCK_BYTES], text[MODEL_LOCK_BYTES + 32];
 
-	if (!internal_once_is_open(once) ||
+	if (!(once_is_open(once) || once_may_erase_late(once, a->now_ms)) ||
 		!model_is_locked(a->model, model_host(a->model, once->host),
 			(ProtobufCBinaryData){0, NULL}, lock) ||
 		!model_once_may_erase(a->model, once))
 		return;
-	if (once->n_erasures > 0 && once->erasures[once->n_erasures - 1]->attempt == once->tries) {
-		Pxe__Once draft = *once;
-
-		draft.tries_max = once->tries;
-		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
-		return;
-	}
-	snprintf(text, sizeof text, ONCE_TEXT_DISARMED "%s was locked", lock);
-	disarm(a, once, text);
+	snprintf(text, sizeof text, "%s was locked", lock);
+	(void)once_stop(a, once, ONCE_STOP(LOCK), text);
 }
 
 void once_machine_on_lock(struct apply *a, const Pxe__Host *host)
@@ -241,9 +269,9 @@ void once_machine_on_lock(struct apply *a, const Pxe__Host *host)
 		return;
 	rollout_on_lock(a, host != NULL ? host->name : NULL);
 	if (host != NULL)
-		disarm_if_locked(a, model_once(a->model, host->name));
+		stop_if_locked(a, model_once(a->model, host->name));
 	if (host != NULL || a->model->census.open_profiles.entries.count == 0)
 		return;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
-		disarm_if_locked(a, once);
+		stop_if_locked(a, once);
 }

@@ -144,8 +144,7 @@ Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOption
 			return ROLLOUT_PROBLEM(ROLLOUT);
 	/* It would be erased even if the rollout stopped before its batch. */
 	const Pxe__Once *once = model_once(a->model, name);
-	if (once == NULL || once->state != PXE__ONCE_STATE__ONCE_ARMED ||
-		position < rollout_next_batch(options, 0))
+	if (once_phase(once) != ONCE_PHASE(ARMED) || position < rollout_next_batch(options, 0))
 		return ROLLOUT_PROBLEM(NONE);
 	internal_refuse(a, CONFLICT,
 		"%s is already armed to boot %s, and would not wait for its batch. First run: pxectl "

@@ -1,7 +1,6 @@
 /* store/model/update/rollout_follow.c: follows the one-time boots of a rollout's hosts, and stops it. Pure. */
 #include "store/model/update/rollout.h"
 
-#include "proto/msg/once_text.h"
 #include "store/model/update/once.h"
 
 #include <inttypes.h>
@@ -32,28 +31,27 @@ uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout)
 /* ---- stopping */
 
 /* Returns the host's boot afterwards; NULL if it has none. */
-static Pxe__Once *disarm(struct apply *a, const Pxe__RolloutHost *host, const char *why)
+static Pxe__Once *disarm(
+	struct apply *a, const Pxe__RolloutHost *host, Pxe__OnceStop cause, const char *why)
 {
-	const Pxe__Once *once = model_rollout_boot_of(a->model, host);
-	char text[256];
+	char text[ONCE_TEXT_BYTES];
 
-	if (internal_once_is_open(once)) {
-		Pxe__Once draft = *once;
-
-		snprintf(text, sizeof text, ONCE_TEXT_DISARMED "rollout %" PRIu64 ": %.200s",
-			host->number, why);
-		draft.withdrawn = true;
-		once_end(a, &draft, PXE__ONCE_STATE__ONCE_FAILED, text);
-	}
+	snprintf(text, sizeof text, "rollout %" PRIu64 ": %.200s", host->number, why);
+	(void)once_stop(a, model_rollout_boot_of(a->model, host), cause, text);
 	return (Pxe__Once *)(uintptr_t)model_rollout_boot_of(a->model, host); /* only read */
 }
 
 /* An installer that asks for no permit may be erasing as soon as it is loaded. */
 static bool is_untouched(const Pxe__Rollout *rollout, const Pxe__Once *once)
 {
-	return once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-	       (once->state == PXE__ONCE_STATE__ONCE_CLAIMED && rollout->asks_permit &&
-		       once->n_erasures == 0);
+	return once_phase(once) == ONCE_PHASE(ARMED) ||
+	       (once_is_under_way(once) && rollout->asks_permit && once->n_erasures == 0);
+}
+
+static bool is_final_stop(const Pxe__Rollout *rollout)
+{
+	return rollout->state == ROLLOUT_STATE(CANCELLED) ||
+	       rollout->stop == ROLLOUT_STOP(CANARY) || rollout->stop == ROLLOUT_STOP(FAILURES);
 }
 
 /* A machine that was restarted for the rollout would otherwise have to be restarted again. If the client
@@ -65,10 +63,9 @@ static bool is_disarmed_by(
 
 	if (once == NULL || !is_untouched(rollout, once))
 		return false;
-	if (rollout->state == ROLLOUT_STATE(CANCELLED) || stop == ROLLOUT_STOP(CANARY) ||
-		stop == ROLLOUT_STOP(FAILURES))
+	if (is_final_stop(rollout))
 		return true;
-	return once->state == PXE__ONCE_STATE__ONCE_ARMED &&
+	return once_phase(once) == ONCE_PHASE(ARMED) &&
 	       (host->power == ROLLOUT_POWER(DUE) ||
 		       (stop == ROLLOUT_STOP(OPERATOR) && !rollout->options->power_cycle));
 }
@@ -82,11 +79,18 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 	char changed[] = "disarmed, after the host was given another MAC address";
 
 	while (rollout->active > 0 && (old = model_rollout_next(&hosts)) != NULL) {
-		if (!rollout_host_is_active(old->state) ||
-			!is_disarmed_by(rollout, old, model_rollout_boot_of(a->model, old)))
+		if (!rollout_host_is_active(old->state))
 			continue;
+		const bool waits_again =
+			is_disarmed_by(rollout, old, model_rollout_boot_of(a->model, old));
 		Pxe__RolloutHost host = *old;
-		(void)disarm(a, old, rollout->reason);
+
+		/* A host that has been touched ends as its boot does, but gets no further try. */
+		if (waits_again ||
+			(is_final_stop(rollout) && state_level_is(a->model, STATE_LEVEL_PHASES)))
+			(void)disarm(a, old, ONCE_STOP(ROLLOUT), rollout->reason);
+		if (!waits_again || once_is_open(model_rollout_boot_of(a->model, old)))
+			continue;
 		host.state = ROLLOUT_HOST(WAITING);
 		host.cause = ROLLOUT_CAUSE(STOPPED);
 		host.text = host.attempts > 1 ? repeated : text;
@@ -172,7 +176,7 @@ void rollout_fail(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost
 	host.state = ROLLOUT_HOST(FAILED);
 	host.cause = cause;
 	host.text = (char *)(uintptr_t)text; /* only read */
-	host.boot = disarm(a, old, text);
+	host.boot = disarm(a, old, ONCE_STOP(GIVEN_UP), text);
 	put_failure(a, rollout, old, &host);
 }
 
@@ -180,15 +184,18 @@ void rollout_fail(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost
 
 static Pxe__RolloutHostState state_of(const Pxe__Once *once)
 {
-	if (once == NULL || once->withdrawn)
-		return ROLLOUT_HOST(WITHDRAWN);
-	if (once->state == PXE__ONCE_STATE__ONCE_ARMED)
-		return ROLLOUT_HOST(ARMED);
-	if (once->state == PXE__ONCE_STATE__ONCE_CLAIMED)
-		return ROLLOUT_HOST(RUNNING);
-	if (once->state != PXE__ONCE_STATE__ONCE_DONE)
+	const Pxe__OncePhase phase = once_phase(once);
+
+	/* It has lost its disk in an earlier try, so it is not merely taken out. */
+	if (phase == ONCE_PHASE(CANCELLED) && once_stop_cause(once) == ONCE_STOP(ROLLOUT))
 		return ROLLOUT_HOST(FAILED);
-	return once->awaits_system ? ROLLOUT_HOST(RESTARTING) : ROLLOUT_HOST(DONE);
+	if (once == NULL || once_is_withdrawn(once))
+		return ROLLOUT_HOST(WITHDRAWN);
+	if (once_is_open(once))
+		return phase == ONCE_PHASE(ARMED) ? ROLLOUT_HOST(ARMED) : ROLLOUT_HOST(RUNNING);
+	if (phase != ONCE_PHASE(SUCCEEDED))
+		return ROLLOUT_HOST(FAILED);
+	return once_awaits_system(once) ? ROLLOUT_HOST(RESTARTING) : ROLLOUT_HOST(DONE);
 }
 
 static void explain_withdrawal(const struct model *model, Pxe__RolloutHost *host)
@@ -203,9 +210,9 @@ static void explain_withdrawal(const struct model *model, Pxe__RolloutHost *host
 	} else if (current != NULL && current != host->boot) {
 		host->cause = ROLLOUT_CAUSE(REPLACED);
 		text = "was replaced by another one";
-	} else if (current != NULL && strcmp(current->text, ONCE_TEXT_CANCELLED) != 0) {
+	} else if (current != NULL && once_stop_cause(current) != ONCE_STOP(CANCEL)) {
 		host->cause = ROLLOUT_CAUSE(CHANGED);
-		text = current->state == PXE__ONCE_STATE__ONCE_FAILED
+		text = once_phase(current) == ONCE_PHASE(CANCELLED)
 			       ? current->text
 			       : "the host was given another machine";
 	}
@@ -239,10 +246,10 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 		rollout.failures--;
 	host.cause = host.state == ROLLOUT_HOST(FAILED) ? ROLLOUT_CAUSE(BOOT) : ROLLOUT_CAUSE(NONE);
 	host.text = no_text;
-	if (once != NULL && !internal_once_is_open(once))
+	if (once != NULL && !once_is_open(once))
 		host.boot = (Pxe__Once *)(uintptr_t)once; /* only read */
 	/* An installation has the time limit of its profile. */
-	if (host.state == ROLLOUT_HOST(RUNNING) && once->installation)
+	if (host.state == ROLLOUT_HOST(RUNNING) && once_is_installation(once))
 		host.deadline_ms = 0;
 	else
 		host.deadline_ms = internal_after(a->now_ms, rollout_time_limit_ms(&rollout));

@@ -106,7 +106,7 @@ static void test_a_claim_is_one_boots_alone(void **state)
 	struct kit *kit = *state;
 	kit_expect(kit, arm(kit, "n1", "install", 1, 0), V(OK), "");
 	expect_state(kit, ONCE(ARMED), "", 0);
-	assert_true(model_once_applies(model_once(kit->model, "n1"), "b1", kit->now_ms));
+	assert_true(once_applies(model_once(kit->model, "n1"), "b1", kit->now_ms));
 	kit_expect(kit, claim(kit, "n1", "b1"), V(OK), "");
 	expect_state(kit, ONCE(CLAIMED), "b1", 1);
 	assert_string_equal(model_once(kit->model, "n1")->image, "debian12@0123456789abcdef");
@@ -114,9 +114,9 @@ static void test_a_claim_is_one_boots_alone(void **state)
 	kit_expect(kit, claim(kit, "n1", "b1"), V(OK), "");
 	expect_state(kit, ONCE(CLAIMED), "b1", 1);
 	/* Another boot does not get it, and ends it: there was one try. */
-	assert_false(model_once_applies(model_once(kit->model, "n1"), "b2", kit->now_ms));
-	assert_true(model_once_wants_claim(model_once(kit->model, "n1"), "b2", kit->now_ms));
-	assert_false(model_once_wants_claim(model_once(kit->model, "n1"), "b1", kit->now_ms));
+	assert_false(once_applies(model_once(kit->model, "n1"), "b2", kit->now_ms));
+	assert_true(once_wants_claim(model_once(kit->model, "n1"), "b2", kit->now_ms));
+	assert_false(once_wants_claim(model_once(kit->model, "n1"), "b1", kit->now_ms));
 	kit_expect(kit, claim(kit, "n1", "b2"), V(CONFLICT), "no tries left");
 	expect_state(kit, ONCE(FAILED), "b1", 1);
 	assert_non_null(strstr(model_once(kit->model, "n1")->text, "restarted 1 times"));
@@ -171,10 +171,10 @@ static void test_without_a_number_the_time_tells(void **state)
 	kit_expect(kit, arm(kit, "n1", "install", 1, 0), V(OK), "");
 	kit_at(kit, 1000);
 	kit_expect(kit, claim(kit, "n1", ""), V(OK), "");
-	kit_at(kit, 1000 + MODEL_ONCE_SAME_MS - 1);
+	kit_at(kit, 1000 + ONCE_SAME_BOOT_MS - 1);
 	kit_expect(kit, claim(kit, "n1", ""), V(OK), "");
 	expect_state(kit, ONCE(CLAIMED), "", 1);
-	kit_at(kit, 1000 + MODEL_ONCE_SAME_MS);
+	kit_at(kit, 1000 + ONCE_SAME_BOOT_MS);
 	kit_expect(kit, claim(kit, "n1", ""), V(CONFLICT), "no tries left");
 	expect_state(kit, ONCE(FAILED), "", 1);
 }
@@ -351,11 +351,11 @@ static void check_once(const struct kit *kit, const struct grants *grants)
 	}
 	for (size_t i = 0; i < grants->count; i++) {
 		bool is_holder = once->state == ONCE(CLAIMED) && i + 1 == grants->count;
-		assert_int_equal(model_once_is_of(once, grants->boot[i], kit->now_ms), is_holder);
+		assert_int_equal(once_is_of_boot(once, grants->boot[i], kit->now_ms), is_holder);
 	}
 	if (once->state == ONCE(DONE) || once->state == ONCE(FAILED)) {
-		assert_false(model_once_applies(once, "", kit->now_ms));
-		assert_false(model_once_wants_claim(once, "b0", kit->now_ms));
+		assert_false(once_applies(once, "", kit->now_ms));
+		assert_false(once_wants_claim(once, "b0", kit->now_ms));
 	}
 }
 
@@ -439,7 +439,7 @@ static void test_each_try_of_an_installation_has_its_own_time_limit(void **state
 	kit_expect(kit, end(kit, "n1", END(SILENT), kit->now_ms), V(STALE), "time and tries left");
 	/* The disk may be in use by now, so the remaining try is not given. */
 	pass_time(kit, 100000);
-	assert_false(model_once_applies(model_once(kit->model, "n1"), "b3", kit->now_ms));
+	assert_false(once_applies(model_once(kit->model, "n1"), "b3", kit->now_ms));
 	kit_expect(kit, claim(kit, "n1", "b3"), V(CONFLICT), "");
 	expect_state(kit, ONCE(FAILED), "b2", 2);
 	assert_non_null(strstr(model_once(kit->model, "n1")->text, "time limit of 10m"));

@@ -14,6 +14,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/model.h"
+#include "store/model/once/once.h"
 #include "store/model/state/record.h"
 #include <errno.h>
 #include <sodium.h>

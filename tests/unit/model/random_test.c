@@ -159,7 +159,7 @@ static void check_census(const struct model *model)
 		assert_true(subnet == NULL || internal_has_reservation(model, subnet, ip, ip));
 	}
 	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++)
-		if (internal_once_is_open(once))
+		if (once_is_open(once))
 			tally_note(&boots, once->profile, true);
 	for (size_t i = 0; i < model->leases.count; i++) {
 		const struct lease_record *lease = lease_table_at(&model->leases, i);

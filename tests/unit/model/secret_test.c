@@ -444,7 +444,7 @@ static void test_there_is_no_try_after_a_give(void **state)
 {
 	struct kit *kit = *state;
 	arm_and_give(kit, "b1");
-	assert_false(model_once_applies(once_of(kit), "b2", kit->now_ms));
+	assert_false(once_applies(once_of(kit), "b2", kit->now_ms));
 	kit_expect(kit, claim(kit, "b2", FOREIGN), V(DENIED), "");
 	assert_int_equal(once_of(kit)->state, ONCE(CLAIMED));
 	kit_expect(kit, claim(kit, "b2", OWN), V(CONFLICT), "no tries left");
@@ -534,16 +534,16 @@ static void test_an_unclaimed_boot_lapses(void **state)
 	struct kit *kit = *state;
 	arm(kit, "install");
 	kit_at(kit, 6 * HOUR_MS - 1);
-	assert_false(model_once_is_overdue(once_of(kit), kit->now_ms));
+	assert_false(once_is_overdue(once_of(kit), kit->now_ms));
 	kit_expect(kit, end(kit, END(SILENT), ""), V(NOT_FOUND), "");
 	kit_at(kit, 6 * HOUR_MS);
-	assert_true(model_once_is_overdue(once_of(kit), kit->now_ms));
+	assert_true(once_is_overdue(once_of(kit), kit->now_ms));
 	kit_expect(kit, end(kit, END(SILENT), ""), V(OK), "");
 	expect_end(kit, ONCE(FAILED), "lapsed: the secrets were not fetched within 6h");
 	/* The claim notices it too, in case no node has. */
 	arm(kit, "install");
 	kit_at(kit, 12 * HOUR_MS);
-	assert_false(model_once_applies(once_of(kit), "b1", kit->now_ms));
+	assert_false(once_applies(once_of(kit), "b1", kit->now_ms));
 	kit_expect(kit, claim(kit, "b1", OWN), V(CONFLICT), "has lapsed");
 	expect_end(kit, ONCE(FAILED), "lapsed");
 }
@@ -557,7 +557,7 @@ static void test_a_claimed_boot_that_fetches_nothing_lapses(void **state)
 	arm(kit, "install");
 	kit_at(kit, 5 * HOUR_MS);
 	kit_expect(kit, claim(kit, "b1", OWN), V(OK), "");
-	assert_false(model_once_is_overdue(once_of(kit), KIT_START_MS + 11 * HOUR_MS - 1));
+	assert_false(once_is_overdue(once_of(kit), KIT_START_MS + 11 * HOUR_MS - 1));
 	kit_at(kit, 11 * HOUR_MS);
 	kit_expect(kit, give(kit, "b1", OWN), V(DENIED), "");
 	kit_expect(kit, end(kit, END(SILENT), ""), V(OK), "");

@@ -3,7 +3,6 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
-#include "proto/rule/erases.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state/census.h"
@@ -44,9 +43,7 @@ static void visit_removed(const struct model *model, const struct search *search
 
 	for (size_t i = 0; (detached = model_detached_once_at(model, i)) != NULL; i++)
 		if (detached->revision + 1 >= search->first && detached->revision < search->last &&
-			detached->once != NULL &&
-			(detached->once->state == PXE__ONCE_STATE__ONCE_ARMED ||
-				detached->once->state == PXE__ONCE_STATE__ONCE_CLAIMED) &&
+			detached->once != NULL && once_is_open(detached->once) &&
 			model_host(model, detached->once->host) == NULL)
 			ARRAY_PUSH(found, count, detached);
 	if (count > 1)
@@ -72,48 +69,12 @@ void admin_once_each_disarmed(const struct model *model, uint64_t first, uint64_
 
 /* ---- cancelled boots */
 
-static bool erases_unasked(
-	const struct model *model, const Pxe__Once *once, const Pxe__Profile *profile)
-{
-	const struct erases_context without_items = {.level = model_state_level(model)};
-
-	return profile != NULL && !erasing_asks_permit(profile) &&
-	       model_erases(model, without_items, model_host(model, once->host), profile).erases ==
-		       ERASES(YES);
-}
-
-static bool may_erase_unasked(const struct model *model, const Pxe__Once *once)
-{
-	const Pxe__Profile *profile = model_once_profile(model, once);
-
-	if (profile == NULL)
-		return true;
-	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++)
-		if (erases_unasked(
-			    model, once, model_profile(model, profile->menu->items[i]->profile)))
-			return true;
-	return erases_unasked(model, once, profile);
-}
-
 static Pxe__Cancelled judge(const struct model *model, const Pxe__Once *once)
 {
 	/* Earlier levels forget a cancelled boot, even if it had begun. */
 	if (!state_level_is(model, STATE_LEVEL_PERMITS))
 		return PXE__CANCELLED__CANCELLED_UNKNOWN;
-	if (once == NULL)
-		return PXE__CANCELLED__CANCELLED_NOT_LOADED;
-	if (once->state != PXE__ONCE_STATE__ONCE_DONE || !once->withdrawn)
-		return PXE__CANCELLED__CANCELLED_UNKNOWN;
-	if (once->n_erasures > 0)
-		return PXE__CANCELLED__CANCELLED_PERMITTED;
-	/* With may_run, it replaced a boot whose installer had been loaded. */
-	if (once->tries == 0)
-		return once->may_run ? PXE__CANCELLED__CANCELLED_MAY_ERASE
-				     : PXE__CANCELLED__CANCELLED_NOT_LOADED;
-	if (may_erase_unasked(model, once))
-		return PXE__CANCELLED__CANCELLED_MAY_ERASE;
-	return model_once_may_erase(model, once) ? PXE__CANCELLED__CANCELLED_NO_PERMIT
-						 : PXE__CANCELLED__CANCELLED_HARMLESS;
+	return once_judge_cancel(once, model_once_event(model, once, ONCE_ON_STOP).erases);
 }
 
 static void describe_permit(
@@ -151,6 +112,11 @@ Pxe__Cancelled admin_once_cancelled(
 		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
 			"nothing was loaded for this boot, but the installer of an earlier one has not "
 			"reported a result and may be erasing a disk");
+	else if (cancelled == PXE__CANCELLED__CANCELLED_MAY_ERASE &&
+		 once_last_try(once).asks_permit == PXE__TOGGLE__TOGGLE_UNSET)
+		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
+			"the cluster does not know whether the loaded installer asks for a permit, so it "
+			"may be erasing a disk");
 	else
 		snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES, "%s", words[cancelled]);
 	return cancelled;

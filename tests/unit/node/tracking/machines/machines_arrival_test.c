@@ -260,7 +260,7 @@ static void a_dhcp_request_read_after_a_pause_is_not_the_installed_system(void *
 	rig->skipped_ms += 10 * MACHINES_PACE_MS;
 	commit(rig, PXE__COMMAND__OP_BOOT_END, &end);
 	see_dhcp_request(rig);
-	assert_true(model_once_awaits_system(once_of(rig)));
+	assert_true(once_awaits_system(once_of(rig)));
 
 	/* The same request counts at a service that has seen no pause. */
 	machines_results_fini(&rig->results);

@@ -261,13 +261,13 @@ static void a_raspberry_pi_that_is_back_takes_the_next_try(void **state)
 	once.tries = 1;
 	once.tries_max = 2;
 	once.claimed_ms = 1000;
-	assert_true(machines_end_begins_again(&once, &event, 1000 + MODEL_ONCE_SAME_MS));
-	assert_false(machines_end_begins_again(&once, &event, 999 + MODEL_ONCE_SAME_MS));
+	assert_true(machines_end_begins_again(&once, &event, 1000 + ONCE_SAME_BOOT_MS));
+	assert_false(machines_end_begins_again(&once, &event, 999 + ONCE_SAME_BOOT_MS));
 	event.arch = 1; /* a BIOS: its script will be claimed */
-	assert_false(machines_end_begins_again(&once, &event, 1000 + MODEL_ONCE_SAME_MS));
+	assert_false(machines_end_begins_again(&once, &event, 1000 + ONCE_SAME_BOOT_MS));
 	event.arch = 1 + DHCP4_ARCH_RPI;
 	once.tries = 2; /* machines_end_of() sees to it */
-	assert_false(machines_end_begins_again(&once, &event, 1000 + MODEL_ONCE_SAME_MS));
+	assert_false(machines_end_begins_again(&once, &event, 1000 + ONCE_SAME_BOOT_MS));
 }
 
 static void each_change_of_a_boot_is_told_and_no_repeat(void **state)

@@ -1,0 +1,86 @@
+#include "store/model/once/once.h"
+
+#include "proto/msg/msg_copy.h"
+#include "store/model/once/once_level4.h"
+#include "store/model/once/once_table.h"
+#include "store/model/state_level.h"
+
+#include <assert.h>
+
+/* Gives a record of an earlier level the facts that it lacks. Whether its installer asks for a permit
+ * remains unknown. */
+static void convert(struct once_draft *d)
+{
+	const Pxe__Erases erases =
+		d->event->erases ? PXE__ERASES__ERASES_YES : PXE__ERASES__ERASES_UNKNOWN;
+
+	d->last = once_last_try(d->old);
+	if (d->old == NULL || d->old->phase != ONCE_PHASE(NONE) || d->old->last_try != NULL)
+		return;
+	d->once = once_published(d->old);
+	d->once.erases = erases;
+	if (d->last.erases == PXE__ERASES__ERASES_UNKNOWN)
+		d->last.erases = erases;
+}
+
+/* Released clients read the state and these flags. */
+static void derive(struct once_draft *d)
+{
+	Pxe__Once *once = &d->once;
+	const bool has_try = d->last.armed_ms != 0;
+	const bool is_own = has_try && d->last.armed_ms == once->armed_ms;
+
+	once->last_try = has_try ? &d->last : NULL;
+	once->state = once_state_of_phase(once->phase);
+	once->installation = once->ends == PXE__ENDS__ENDS_REPORT &&
+			     !(once_is_withdrawn(once) && once->stop == ONCE_STOP(CANCEL));
+	once->inspection = once->ends == PXE__ENDS__ENDS_INVENTORY && once->tries > 0;
+	if (once_is_open(once))
+		once->started = once->phase > ONCE_PHASE(LOADING);
+	if (has_try)
+		once->reported =
+			once->installation && !once_is_open(once) && !d->last.superseded &&
+			(d->last.end == TRY_END(SUCCESS) || d->last.end == TRY_END(FAILURE));
+	once->may_run = has_try && !once_is_under_way(once);
+	once->withdrawn = once_is_withdrawn(once);
+	once->serial_only = once_has_only_serial(once);
+	once->inherits_installer = has_try && !is_own && once_has_installer(once, false);
+}
+
+static bool step(struct once_draft *d)
+{
+	convert(d);
+	for (size_t i = 0; i < once_table_count; i++) {
+		const struct once_row *row = &once_table[i];
+		const Pxe__OncePhase phase = d->once.phase;
+
+		if (row->event != d->event->kind || (row->from & (1u << phase)) == 0 ||
+			(row->guard != NULL && !row->guard(d)))
+			continue;
+		if (row->act != NULL)
+			row->act(d);
+		d->once.phase = row->to == ONCE_SAME_PHASE ? phase : (Pxe__OncePhase)row->to;
+		derive(d);
+		return true;
+	}
+	once_draft_refuse(d, PXE__VERDICT__VERDICT_NOT_FOUND,
+		"host %s has no one-time boot in progress", d->once.host);
+	return false;
+}
+
+void once_step(const Pxe__Once *once, const struct once_event *event, uint64_t now_ms,
+	struct once_outcome *ret_outcome)
+{
+	struct once_draft d = {
+		once, event, now_ms, ret_outcome, PXE__ONCE__INIT, .last = PXE__ONCE_TRY__INIT};
+
+	assert(once != NULL || event->kind == ONCE_ON_ARM || event->kind == ONCE_ON_SERIAL);
+	*ret_outcome = (struct once_outcome){.verdict = PXE__VERDICT__VERDICT_OK};
+	if (once != NULL)
+		d.once = *once;
+	const bool is_drafted = event->level < STATE_LEVEL_PHASES ? once_level4_step(&d) : step(&d);
+
+	if (is_drafted && !ret_outcome->is_removed &&
+		(once == NULL || !msg_equal(&once->base, &d.once.base)))
+		ret_outcome->next = msg_copy(&d.once.base);
+}

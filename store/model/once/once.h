@@ -1,0 +1,126 @@
+/* store/model/once/once.h: the state machine of a one-time boot [P10]. Pure, but uses the heap.
+ *
+ * once_step() is the only way in which the record changes its phase. It is a function of the record,
+ * one event and the time, and once_table.c lists its transitions. The callers decide who may cause an
+ * event: they know the host, the machine and the locks, and this directory does not.
+ *
+ * - An arming records its job, whether it erases, the planned disk, and the number of tries.
+ * - A try records what was loaded, whether that asks for a permit, the permit, and its end. It stays
+ *   in the record until the machine loads something else that erases, because until then any request
+ *   for a permit may come from it.
+ * - A result names its try by a token, and counts only if that try is the newest.
+ * - Every stop is one event with a cause. It leaves no further try and no further permit.
+ */
+#ifndef STORE_MODEL_ONCE_ONCE_H
+#define STORE_MODEL_ONCE_ONCE_H
+
+#include "proto/msg/admin.pb-c.h"
+#include "proto/msg/command.pb-c.h"
+#include "proto/msg/once_phase.h"
+
+#include <stdint.h>
+
+/* Requests without a boot number belong to one try for this long after its claim. */
+#define ONCE_SAME_BOOT_MS 120000
+/* A failure overrides the success of an installation for this long. */
+#define ONCE_MAY_FAIL_MS 120000
+/* A boot with secrets lapses if they are not fetched this long after the arming or the claim. */
+#define ONCE_GIVE_WITHIN_MS (UINT64_C(6) * 3600 * 1000)
+#define ONCE_ERASURES_MAX   64 /* of one arming: disks times tries */
+#define ONCE_TEXT_BYTES     256
+#define ONCE_REASON_BYTES   240
+
+enum once_event_kind {
+	ONCE_ON_ARM,      /* `other` has the request's fields; `load` */
+	ONCE_ON_SERIAL,   /* only the serial of `other` is recorded */
+	ONCE_ON_CLAIM,    /* `claim`, `load`, `node`, `pins_mac` */
+	ONCE_ON_CHANGE,   /* the configuration has changed: `load`, `revision` */
+	ONCE_ON_GIVE,     /* `give`: the secrets are delivered */
+	ONCE_ON_PERMIT,   /* `permit` is requested */
+	ONCE_ON_PROGRESS, /* this and the next five have `end`, with the token of a try */
+	ONCE_ON_ADDRESS,
+	ONCE_ON_SUCCESS,
+	ONCE_ON_FAILURE,
+	ONCE_ON_RESTART,
+	ONCE_ON_SYSTEM,
+	ONCE_ON_INVENTORY,
+	ONCE_ON_STOP,   /* `cause`, `text`, `revision`; for the time limit also `end` */
+	ONCE_ON_USUAL,  /* the machine loads an erasing profile that is not a one-time boot */
+	ONCE_ON_DETACH, /* the result is the record that the machine keeps when it leaves the host */
+	ONCE_ON_NOTE,   /* the result tells which host's boot a machine has claimed */
+	ONCE_ON_INHERIT, /* the host gets a machine that has kept `other` */
+	ONCE_EVENTS
+};
+
+/* What a machine gets if it loads a profile now. */
+struct once_load {
+	const char *profile;
+	uint64_t hash; /* of the profile and the host */
+	const char *job;
+	Pxe__Ends ends;
+	Pxe__Erases erases;
+	Pxe__Toggle asks_permit;
+	uint64_t time_limit_ms;
+};
+
+struct once_event {
+	enum once_event_kind kind;
+	uint32_t level; /* the feature level of the state */
+	const Pxe__Once *other;
+	struct once_load load;
+	const Pxe__BootClaim *claim;
+	const Pxe__BootGive *give;
+	const Pxe__BootPermit *permit;
+	const Pxe__BootEnd *end;
+	uint64_t node;
+	bool pins_mac; /* all tries go to the machine that claims the first */
+	Pxe__OnceStop cause;
+	const char *text;
+	uint64_t revision; /* of the configuration that causes the event; 0: none does */
+	/* For records of earlier levels, which do not store it: do the profiles of the record and of
+	 * `other` erase now? */
+	bool erases, other_erases;
+	bool has_legacy_refusals; /* see legacy_text.h */
+};
+
+struct once_outcome {
+	Pxe__Verdict verdict;
+	char reason[ONCE_REASON_BYTES]; /* of a refusal, which may change the record too */
+	Pxe__Once *next;                /* on the heap; NULL: the record stays, or is removed */
+	bool is_removed;
+};
+
+/* `once` is NULL if the host has no record. */
+void once_step(const Pxe__Once *once, const struct once_event *event, uint64_t now_ms,
+	struct once_outcome *ret_outcome);
+
+/* ---- questions, for records of every level. `once` may be NULL. */
+
+/* Does a request with this boot number ("": it has none) belong to the try that is loading? */
+bool once_is_of_boot(const Pxe__Once *once, const char *boot, uint64_t now_ms);
+/* Must the boot be claimed before it gets anything? So must one that has no try left, because the
+ * claim ends the record. */
+bool once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms);
+/* Does the boot get the profile: as the first try, the current one, or a further one? */
+bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms);
+/* Has the try exceeded its time limit? */
+bool once_is_late(const Pxe__Once *once, uint64_t now_ms);
+/* Have its secrets waited too long? Whoever takes the host's MAC address could fetch them. */
+bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms);
+bool once_is_overdue(const Pxe__Once *once, uint64_t now_ms);
+/* Has an installation succeeded so recently that a failure in its last steps still counts? */
+bool once_may_still_fail(const Pxe__Once *once, uint64_t now_ms);
+/* Is a report that names no try taken to come from the last one? */
+bool once_expects_report(const Pxe__Once *once, uint64_t now_ms);
+/* Can its system still get a permit, although the boot has succeeded? A boot that needs no report
+ * succeeds as soon as its system is up. */
+bool once_may_erase_late(const Pxe__Once *once, uint64_t now_ms);
+bool once_awaits_inventory(const Pxe__Once *once);
+/* May the machine still run a system that a one-time boot has started? */
+bool once_may_run(const Pxe__Once *once);
+/* May that be an installer which has not reported a result? `erases` is as in once_event. */
+bool once_has_installer(const Pxe__Once *once, bool erases);
+/* Did the cancel that has ended this boot come in time? `erases` is as in once_event. */
+Pxe__Cancelled once_judge_cancel(const Pxe__Once *once, bool erases);
+
+#endif

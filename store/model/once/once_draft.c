@@ -1,0 +1,216 @@
+#include "store/model/once/once_draft.h"
+
+#include "proto/base/text.h"
+#include "proto/msg/event_text.h"
+#include "store/model/state/internal.h"
+#include "store/model/state/legacy_text.h"
+#include "store/model/state_level.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+void once_draft_refuse(struct once_draft *d, Pxe__Verdict verdict, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(d->outcome->reason, sizeof d->outcome->reason,
+		d->event->has_legacy_refusals ? legacy_text(format) : format, args);
+	va_end(args);
+	d->outcome->verdict = verdict;
+}
+
+/* ---- ends */
+
+void once_draft_end(struct once_draft *d, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(d->text, sizeof d->text,
+		d->event->level < STATE_LEVEL_PLAIN_TEXTS ? legacy_text(format) : format, args);
+	va_end(args);
+	d->once.text = d->text;
+	d->once.ended_ms = d->now_ms;
+}
+
+void once_draft_end_reported(struct once_draft *d)
+{
+	char text[ONCE_TEXT_BYTES];
+
+	event_text_clean(d->event->end->text, text, sizeof text);
+	once_draft_end(d, "%s", text);
+}
+
+void once_draft_end_silent(struct once_draft *d)
+{
+	const Pxe__Once *once = d->old;
+
+	if (once_is_late(once, d->now_ms))
+		once_draft_end(d, "no result within the time limit of %s",
+			TEXT_DURATION_SHORT(once->deadline_ms - once->claimed_ms));
+	else if (once_has_lapsed(once, d->now_ms))
+		once_draft_end(d, "lapsed: the secrets were not fetched within %s",
+			TEXT_DURATION_SHORT(ONCE_GIVE_WITHIN_MS));
+	else if (once->given_ms != 0)
+		once_draft_end(d,
+			"the machine restarted after the secrets were given to %s, so it gets no "
+			"further try",
+			TEXT_IP(msg_ip_get(once->given_ip)));
+	else if (once_is_installation(once))
+		once_draft_end(d, "the machine restarted during the last try (%u of %u)",
+			once->tries, once->tries_max);
+	else
+		once_draft_end(d, "the machine restarted %u times without reporting a result",
+			once->tries);
+}
+
+/* ---- claims */
+
+void once_draft_begin_try(struct once_draft *d)
+{
+	const Pxe__BootClaim *claim = d->event->claim;
+	Pxe__Once *once = &d->once;
+
+	if (d->event->pins_mac) {
+		d->mac = claim->mac;
+		once->mac = &d->mac;
+		once->n_mac = 1;
+	}
+	once->tries++;
+	once->claimed_ms = d->now_ms;
+	once->deadline_ms = d->event->load.ends == PXE__ENDS__ENDS_REPORT
+				    ? internal_after(d->now_ms, d->event->load.time_limit_ms)
+				    : 0;
+	once->progress = (char *)(uintptr_t)protobuf_c_empty_string;
+	once->node = d->event->node;
+	once->boot = claim->boot;
+	once->image = claim->image;
+	if (once->secrets)
+		once->claimed_ip = claim->ip;
+}
+
+/* The boot may state its number only now, after which no other boot is taken for it. Its next loader
+ * may have another of the host's addresses. */
+void once_draft_repeat_claim(struct once_draft *d)
+{
+	if (d->once.boot[0] == '\0')
+		d->once.boot = d->event->claim->boot;
+	if (d->once.secrets)
+		d->once.claimed_ip = d->event->claim->ip;
+}
+
+void once_draft_refuse_claim(struct once_draft *d)
+{
+	const char *host = d->old->host;
+
+	once_draft_end_silent(d);
+	if (once_has_lapsed(d->old, d->now_ms))
+		once_draft_refuse(d, CONFLICT,
+			"the one-time boot of host %s has lapsed: to retry, run pxectl boot once",
+			host);
+	else
+		once_draft_refuse(d, CONFLICT,
+			"host %s restarted with no tries left, so it boots its usual profile: to retry, "
+			"run pxectl boot once %s",
+			host, host);
+}
+
+void once_draft_give(struct once_draft *d)
+{
+	const Pxe__BootGive *give = d->event->give;
+	Pxe__Once *once = &d->once;
+
+	if (once->given_ms == 0) {
+		once->given_ms = d->now_ms;
+		once->given_ip = give->ip;
+		once->given_by = give->by;
+		/* Otherwise an impostor could take the next try unnoticed. */
+		once->tries_max = once->tries;
+	} else if (once->given_by == PXE__TRANSPORT__TRANSPORT_HTTPS) {
+		once->given_by = give->by; /* the record must not hide a delivery in clear text */
+	}
+}
+
+/* ---- permits */
+
+/* A request without a boot id cannot be recognised when it is repeated. */
+enum once_asker once_draft_asker(const struct once_draft *d)
+{
+	const Pxe__BootPermit *permit = d->event->permit;
+	enum once_asker asker = ONCE_ASKER_FIRST;
+
+	for (size_t i = 0; i < d->old->n_erasures; i++) {
+		const Pxe__Erasure *erasure = d->old->erasures[i];
+		const bool is_same = permit->boot_id[0] != '\0' &&
+				     strcmp(erasure->boot_id, permit->boot_id) == 0;
+
+		if (erasure->attempt != d->old->tries)
+			continue;
+		if (is_same && erasure->disk != NULL &&
+			strcmp(erasure->disk->name, permit->disk->name) == 0)
+			return ONCE_ASKER_REPEATS;
+		if (asker != ONCE_ASKER_SAME_SYSTEM)
+			asker = is_same ? ONCE_ASKER_SAME_SYSTEM : ONCE_ASKER_OTHER_SYSTEM;
+	}
+	return asker;
+}
+
+static char *clean(const char *text, char room[ONCE_DISK_TEXT_BYTES])
+{
+	event_text_clean(text, room, ONCE_DISK_TEXT_BYTES);
+	return room;
+}
+
+void once_draft_add_permit(struct once_draft *d, bool is_next_try)
+{
+	const Pxe__BootPermit *permit = d->event->permit;
+	Pxe__Once *once = &d->once;
+
+	if (is_next_try) {
+		once->tries++;
+		if (once->deadline_ms != 0)
+			once->deadline_ms += d->now_ms - once->claimed_ms;
+		once->claimed_ms = d->now_ms;
+	}
+	pxe__disk__init(&d->disk);
+	d->disk.bytes = permit->disk->bytes;
+	d->disk.name = clean(permit->disk->name, d->name);
+	d->disk.model = clean(permit->disk->model, d->model);
+	d->disk.serial = clean(permit->disk->serial, d->serial);
+	pxe__erasure__init(&d->erasure);
+	d->erasure.attempt = once->tries;
+	d->erasure.boot_id = clean(permit->boot_id, d->boot_id);
+	d->erasure.permitted_ms = d->now_ms;
+	d->erasure.disk = &d->disk;
+	for (size_t i = 0; i < once->n_erasures; i++)
+		d->erasures[i] = once->erasures[i];
+	d->erasures[once->n_erasures++] = &d->erasure;
+	once->erasures = d->erasures;
+}
+
+void once_draft_refuse_permit(struct once_draft *d)
+{
+	const Pxe__Once *once = d->old;
+	const Pxe__OnceStop cause = once_stop_cause(once);
+
+	if (once_phase(once) == ONCE_PHASE(ARMED))
+		once_draft_refuse(d, DENIED,
+			"host %s was armed after this installer had started: restart the machine",
+			once->host);
+	else if (once_is_overdue(once, d->now_ms))
+		once_draft_refuse(d, DENIED,
+			"the installation of host %s has exceeded its time limit", once->host);
+	else if (once_is_open(once) && once->n_erasures >= ONCE_ERASURES_MAX)
+		once_draft_refuse(d, DENIED, "host %s has already had %d permits", once->host,
+			ONCE_ERASURES_MAX);
+	else
+		once_draft_refuse(d, DENIED,
+			"the one-time boot of host %s %s: to install, run pxectl boot once and restart "
+			"the machine",
+			once->host,
+			cause == ONCE_STOP(CANCEL) ? "was cancelled"
+			: once_is_withdrawn(once)  ? "was disarmed"
+			: once_is_open(once)       ? "was stopped"
+						   : "has finished");
+}

@@ -1,0 +1,10 @@
+/* store/model/once/once_level4.h: the transitions below STATE_LEVEL_PHASES. Private to store/model/once. */
+#ifndef STORE_MODEL_ONCE_ONCE_LEVEL4_H
+#define STORE_MODEL_ONCE_ONCE_LEVEL4_H
+
+#include "store/model/once/once_draft.h"
+
+/* Returns whether d->once is to be stored. */
+bool once_level4_step(struct once_draft *d);
+
+#endif

@@ -1,0 +1,120 @@
+/* store/model/once/once_query.c: the questions of once.h. Pure. */
+#include "store/model/once/once.h"
+
+#include "proto/rule/defaults.h"
+#include "store/model/state/internal.h"
+
+#include <string.h>
+
+bool once_is_of_boot(const Pxe__Once *once, const char *boot, uint64_t now_ms)
+{
+	if (once_phase(once) != ONCE_PHASE(LOADING))
+		return false;
+	/* The boot that has the secrets cannot acquire a number afterwards: that is another boot. */
+	if (boot[0] != '\0' && (once->boot[0] != '\0' || once->given_ms != 0))
+		return strcmp(boot, once->boot) == 0;
+	return now_ms < internal_after(once->claimed_ms, ONCE_SAME_BOOT_MS);
+}
+
+bool once_wants_claim(const Pxe__Once *once, const char *boot, uint64_t now_ms)
+{
+	return once_is_open(once) && !once_is_of_boot(once, boot, now_ms);
+}
+
+bool once_applies(const Pxe__Once *once, const char *boot, uint64_t now_ms)
+{
+	if (!once_is_open(once) || once_has_lapsed(once, now_ms))
+		return false;
+	return !once_is_under_way(once) || once_is_of_boot(once, boot, now_ms) ||
+	       (once->tries < once->tries_max && !once_is_late(once, now_ms));
+}
+
+bool once_is_late(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_is_under_way(once) && once->deadline_ms != 0 && now_ms >= once->deadline_ms;
+}
+
+bool once_has_lapsed(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_is_open(once) && once->secrets && once->given_ms == 0 &&
+	       now_ms >= internal_after(internal_max(once->armed_ms, once->claimed_ms),
+				 ONCE_GIVE_WITHIN_MS);
+}
+
+bool once_is_overdue(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_is_late(once, now_ms) || once_has_lapsed(once, now_ms);
+}
+
+bool once_may_still_fail(const Pxe__Once *once, uint64_t now_ms)
+{
+	return once_is_installation(once) && once_phase(once) == ONCE_PHASE(SUCCEEDED) &&
+	       now_ms < internal_after(once->ended_ms, ONCE_MAY_FAIL_MS);
+}
+
+/* Without a permit, the machine of a boot that has ended may be back in its old system. */
+bool once_expects_report(const Pxe__Once *once, uint64_t now_ms)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	return once_may_still_fail(once, now_ms) ||
+	       (last.armed_ms != 0 && last.end == TRY_END(NONE) &&
+		       (once_is_open(once) ? !last.superseded || last.has_permit
+					   : last.has_permit && once_is_installation(once)));
+}
+
+bool once_may_erase_late(const Pxe__Once *once, uint64_t now_ms)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	return once_phase(once) == ONCE_PHASE(SUCCEEDED) && last.armed_ms != 0 &&
+	       last.end == TRY_END(NONE) && once_stop_cause(once) == ONCE_STOP(NONE) &&
+	       once_ends(once) == PXE__ENDS__ENDS_ADDRESS &&
+	       now_ms < internal_after(once->claimed_ms, UINT64_C(3600000) * DEFAULT_TIME_LIMIT_H);
+}
+
+bool once_awaits_inventory(const Pxe__Once *once)
+{
+	return once_is_under_way(once) && once_ends(once) == PXE__ENDS__ENDS_INVENTORY;
+}
+
+bool once_may_run(const Pxe__Once *once)
+{
+	return once_last_try(once).armed_ms != 0;
+}
+
+static bool may_erase(const Pxe__Once *once, bool erases)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	return last.erases == PXE__ERASES__ERASES_YES ||
+	       last.asks_permit == PXE__TOGGLE__TOGGLE_YES || (once->last_try == NULL && erases);
+}
+
+bool once_has_installer(const Pxe__Once *once, bool erases)
+{
+	const Pxe__OnceTryEnd end = once_last_try(once).end;
+
+	if (once_may_run(once) && once->inherits_installer && once->last_try == NULL)
+		return true;
+	return once_may_run(once) && (end == TRY_END(NONE) || end == TRY_END(RESTART)) &&
+	       may_erase(once, erases);
+}
+
+Pxe__Cancelled once_judge_cancel(const Pxe__Once *once, bool erases)
+{
+	if (once == NULL)
+		return PXE__CANCELLED__CANCELLED_NOT_LOADED;
+	if (once_phase(once) != ONCE_PHASE(CANCELLED) || once_stop_cause(once) != ONCE_STOP(CANCEL))
+		return PXE__CANCELLED__CANCELLED_UNKNOWN;
+	if (once->n_erasures > 0)
+		return PXE__CANCELLED__CANCELLED_PERMITTED;
+	if (once->tries == 0)
+		return once_has_installer(once, erases) ? PXE__CANCELLED__CANCELLED_MAY_ERASE
+							: PXE__CANCELLED__CANCELLED_NOT_LOADED;
+	if (!may_erase(once, erases))
+		return PXE__CANCELLED__CANCELLED_HARMLESS;
+	return once_last_try(once).asks_permit == PXE__TOGGLE__TOGGLE_YES
+		       ? PXE__CANCELLED__CANCELLED_NO_PERMIT
+		       : PXE__CANCELLED__CANCELLED_MAY_ERASE;
+}

@@ -1,0 +1,43 @@
+/* store/model/update/once_store.c: runs the state machine of a one-time boot, and stores the result. Pure. */
+#include "store/model/update/once.h"
+
+#include <stdio.h>
+
+Pxe__Verdict once_store(struct apply *a, struct once_outcome *outcome, const Pxe__Once *once)
+{
+	if (outcome->next != NULL)
+		mutate_put(a, RECORD_ONCE, &outcome->next->base);
+	else if (outcome->is_removed)
+		mutate_remove_same(a, RECORD_ONCE, &once->base);
+	if (outcome->verdict != OK)
+		snprintf(a->result->detail, sizeof a->result->detail, "%s", outcome->reason);
+	return outcome->verdict;
+}
+
+Pxe__Verdict once_apply(struct apply *a, const Pxe__Once *once, struct once_event *event)
+{
+	struct once_outcome outcome;
+
+	event->has_legacy_refusals = internal_stores_detail(a);
+	once_step(once, event, a->now_ms, &outcome);
+	return once_store(a, &outcome, once);
+}
+
+bool once_stop(struct apply *a, const Pxe__Once *once, Pxe__OnceStop cause, const char *text)
+{
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_STOP);
+	struct once_outcome outcome;
+
+	if (once == NULL)
+		return false;
+	event.cause = cause;
+	event.text = text;
+	if (cause == ONCE_STOP(LOCK) || cause == ONCE_STOP(CHANGE))
+		event.revision = a->model->revision + 1;
+	once_step(once, &event, a->now_ms, &outcome);
+	const bool is_stopped = outcome.verdict == OK;
+
+	outcome.verdict = OK;
+	(void)once_store(a, &outcome, once);
+	return is_stopped;
+}
