@@ -1,6 +1,7 @@
 /* boot once, cancel, show: one-time boots and installations. */
 #include "ctl/boot/cmd_once.h"
 #include "ctl/boot/once_arm.h"
+#include "ctl/boot/once_batches.h"
 #include "ctl/boot/once_cancel.h"
 #include "ctl/boot/once_wait.h"
 #include "ctl/boot/rollout_copy.h"
@@ -34,8 +35,7 @@ static int read_options(struct ctl *ctl, const struct invocation *in, struct onc
 	order->waits = command_flag(in, "wait");
 	order->switches_power = cycles || wakes;
 	order->power.action = cycles ? PXE__POWER_ACTION__POWER_CYCLE : PXE__POWER_ACTION__POWER_ON;
-	if (power_run_options(ctl, in, &order->power) != CTL_OK ||
-		command_number(ctl, in, "tries", 20, &order->tries) != CTL_OK)
+	if (power_run_options(ctl, in, &order->power) != CTL_OK)
 		return CTL_USAGE;
 	if (cycles && wakes)
 		return ctl_fail(ctl, CTL_USAGE,
@@ -53,9 +53,10 @@ static int read_limits(
 	const struct ctl *ctl, const struct invocation *in, Pxe__RolloutOptions *options)
 {
 	const char *until = command_text(in, "until"), *limit = command_text(in, "time-limit");
-	uint64_t canaries = 0, max_failures = 0, limit_ms = 0;
+	uint64_t canaries = 0, max_failures = 0, limit_ms = 0, tries = 0;
 
-	if (command_number(ctl, in, "canary", SELECT_MAX, &canaries) != CTL_OK ||
+	if (command_number(ctl, in, "tries", 20, &tries) != CTL_OK ||
+		command_number(ctl, in, "canary", SELECT_MAX, &canaries) != CTL_OK ||
 		command_number(ctl, in, "max-failures", SELECT_MAX, &max_failures) != CTL_OK)
 		return CTL_USAGE;
 	if (until != NULL && strcmp(until, "booted") != 0 && strcmp(until, "installed") != 0)
@@ -68,6 +69,7 @@ static int read_limits(
 			"--time-limit '%s': write a duration from %s to %s, such as 45m", limit,
 			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MIN_S),
 			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S));
+	options->tries = (uint32_t)tries;
 	options->canaries = (uint32_t)canaries;
 	options->max_failures = (uint32_t)max_failures;
 	options->until_booted = until != NULL && strcmp(until, "booted") == 0;
@@ -86,7 +88,7 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 		.is_together = cause == NULL,
 		.waits = order->waits};
 	options->profile = order->profile;
-	options->tries = (uint32_t)order->tries;
+	options->again = command_flag(in, "again");
 	options->batch = (uint32_t)order->power.batch;
 	options->power_cycle = command_flag(in, "power-cycle");
 	options->wake = command_flag(in, "wake");
@@ -101,11 +103,42 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 	return CTL_OK;
 }
 
+static int read_level(struct ctl *ctl, uint32_t *ret_level)
+{
+	const Pxe__ObjectList *list;
+	const int result = client_objects(ctl, KIND(SETTINGS), NULL, &list);
+
+	*ret_level = result == CTL_OK ? list->level : 0;
+	return result;
+}
+
+static int run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order,
+	struct rollout_start *start)
+{
+	const Pxe__RolloutOptions *options = &start->options;
+	const bool is_single = start->is_together && !start->is_dry_run && names->count == 1 &&
+			       !order->switches_power;
+	uint32_t level = 0;
+	const int result = is_single ? CTL_OK : read_level(ctl, &level);
+
+	if (result != CTL_OK)
+		return result;
+	start->options.together = start->is_together && level >= ROLLOUT_TOGETHER_LEVEL;
+	if (start->is_together && !start->is_dry_run)
+		return once_arm_run(ctl, names, order);
+	if (level < ROLLOUT_LEVEL && !start->is_dry_run && options->followed &&
+		!options->until_booted && options->time_limit_s == 0)
+		return once_batches_run(ctl, names, order);
+	return rollout_start_run(ctl, names, start);
+}
+
 static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 {
 	char profile[128];
-	struct once_arm order = {.profile = profile, .power = {.pxe = true, .once = profile}};
 	struct rollout_start start;
+	struct once_arm order = {.profile = profile,
+		.options = &start.options,
+		.power = {.pxe = true, .once = profile}};
 	struct select_names names;
 	int result;
 
@@ -117,8 +150,10 @@ static int cmd_boot_once(struct ctl *ctl, const struct invocation *in)
 	result = select_ask(ctl, in->args, in->arg_count - 1, &names);
 	if (result != CTL_OK)
 		return result;
-	result = start.is_together && !start.is_dry_run ? once_arm_run(ctl, &names, &order)
-							: rollout_start_run(ctl, &names, &start);
+	if (command_flag(in, "skip-locked"))
+		result = once_arm_skip_locked(ctl, &names, profile);
+	if (result == CTL_OK)
+		result = run(ctl, &names, &order, &start);
 	select_names_fini(&names);
 	return result;
 }
@@ -257,6 +292,10 @@ static const struct command_option boot_once_options[] = {
 	POWER_BOOT_MODE_OPTION,
 	POWER_BATCH_OPTION,
 	WAIT_FOR_BOOT_OPTION,
+	{"skip-locked", NULL, false,
+		"leave out the locked hosts, unless the profile erases no disk"},
+	{"again", NULL, false,
+		"also start the hosts that an unfinished rollout has finished or is installing"},
 	{"canary", "N", false,
 		"rollout: start the other hosts only after the first N have succeeded"},
 	{"max-failures", "N", false, "rollout: pause it once N hosts have failed"},

@@ -153,7 +153,7 @@ static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction
 	int result = read_number(ctl, in, &number);
 
 	if (result == CTL_OK)
-		result = rollout_report(ctl, rollout_change(ctl, number, action, false));
+		result = rollout_report(ctl, rollout_change(ctl, number, action, 0));
 	if (result == CTL_OK)
 		(void)show_effect(ctl, number);
 	return result;
@@ -218,6 +218,8 @@ static int confirm_retry(struct ctl *ctl, uint64_t number)
 static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 {
 	const bool retries = command_flag(in, "retry-failed");
+	const unsigned flags = (retries ? ROLLOUT_RETRY_FAILED : 0U) |
+			       (command_flag(in, "old-profile") ? ROLLOUT_OLD_PROFILE : 0U);
 	uint64_t number;
 	int result = read_number(ctl, in, &number);
 
@@ -225,7 +227,7 @@ static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 		result = confirm_retry(ctl, number);
 	if (result == CTL_OK)
 		result = rollout_report(
-			ctl, rollout_change(ctl, number, ROLLOUT_ACTION(RESUME), retries));
+			ctl, rollout_change(ctl, number, ROLLOUT_ACTION(RESUME), flags));
 	if (result != CTL_OK)
 		return result;
 	if (command_flag(in, "wait"))
@@ -248,13 +250,16 @@ static const struct command_option show_options[] = {WAIT_OPTION};
 static const struct command_option resume_options[] = {
 	{"retry-failed", NULL, false,
 		"also repeat the hosts that have failed, which erases their disks again; asks first"},
+	{"old-profile", NULL, false,
+		"continue although the profile or its image has changed since the rollout started"},
 	WAIT_OPTION,
 };
 
 const struct command rollout_commands[] = {
 	{"rollout", "list", "", 0, 0, "list rollouts",
 		"A rollout arms the one-time boots of many hosts in batches. To start one, run pxectl "
-		"boot once with --canary, --max-failures or --detach.",
+		"boot once with --canary, --max-failures or --detach. A boot once with --power-cycle or "
+		"--wake is always a rollout.",
 		NULL, NO_OPTIONS, cmd_rollout_list},
 	{"rollout", "show", "NUMBER", 1, 1,
 		"show a rollout, and each host's result and erased disk", NULL,
@@ -265,7 +270,8 @@ const struct command rollout_commands[] = {
 		NULL, NO_OPTIONS, cmd_rollout_pause},
 	{"rollout", "resume", "NUMBER", 1, 1, "continue with the hosts that are waiting",
 		"A host that has succeeded is never armed again. The rollout keeps the profile and the "
-		"images that it started with, and no longer depends on a running pxectl.",
+		"images that it started with, so it is not resumed after they have changed. It no longer "
+		"depends on a running pxectl.",
 		"  pxectl rollout resume 7 --retry-failed --wait", OPTIONS(resume_options),
 		cmd_rollout_resume},
 	{"rollout", "cancel", "NUMBER", 1, 1, "end a rollout permanently",

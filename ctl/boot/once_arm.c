@@ -2,13 +2,27 @@
 
 #include "ctl/boot/once_wait.h"
 #include "ctl/boot/rollout_start.h"
+#include "ctl/boot/rollout_together.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
 #include "ctl/object/objects.h"
 #include "proto/rule/erasing.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+void once_arm_print(const struct ctl *ctl, const struct once_arm *order, const char *host,
+	uint64_t revision, const char *detail)
+{
+	char what[160];
+
+	snprintf(what, sizeof what, "boots %.63s once, at its next boot", order->profile);
+	/* With --wait, the JSON output is the result of the boot. */
+	if (!order->waits || ctl->format != CTL_JSON)
+		(void)objects_print_done(ctl, "host", host, what, revision, detail);
+}
 
 static int arm(struct ctl *ctl, const char *host, const void *ctx)
 {
@@ -16,21 +30,18 @@ static int arm(struct ctl *ctl, const char *host, const void *ctx)
 	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
 	Pxe__Command command = client_command(&once.base);
 	struct client_done done;
-	char what[160];
 	int result;
 
 	once.host = (char *)(uintptr_t)host; /* only read */
 	once.profile = order->profile;
-	once.tries = (uint32_t)order->tries;
+	once.tries = order->options->tries;
 	result = client_change(ctl, &command, &done);
-	/* With --wait, the JSON output is the result of the boot. */
-	if (result != CTL_OK || (order->waits && ctl->format == CTL_JSON))
-		return result;
-	snprintf(what, sizeof what, "boots %.63s once, at its next boot", order->profile);
-	return objects_print_done(ctl, "host", host, what, done.revision, done.detail);
+	if (result == CTL_OK)
+		once_arm_print(ctl, order, host, done.revision, done.detail);
+	return result;
 }
 
-static int arm_all(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
+int once_arm_all(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
 	size_t armed;
 	const struct each_job job = {
@@ -42,8 +53,8 @@ static int arm_all(struct ctl *ctl, const struct select_names *names, const stru
 	return result;
 }
 
-/* Checks all controllers before arming: a host left armed might boot the profile weeks later. */
-static int check_power(
+/* This precedes the arming: a host left armed might boot the profile weeks later. */
+int once_arm_check_power(
 	struct ctl *ctl, const struct select_names *names, const struct power_order *power)
 {
 	const struct power_order check = {.action = power->action, .only_check = true};
@@ -94,6 +105,50 @@ static int confirm_uncovered(
 	return (int)ctl_confirm(ctl, question);
 }
 
+/* Prints no error for a missing host. *ret_erases_all: the profile is barred from every locked host. */
+static int read_locks(struct ctl *ctl, const struct select_names *names, const char *profile,
+	const Pxe__ObjectList **ret_hosts, bool *ret_erases_all)
+{
+	const int result = client_locks_for(
+		ctl, names->count == 1 ? names->name[0] : NULL, profile, ret_hosts);
+
+	*ret_erases_all = false;
+	if (result != CTL_OK)
+		return result == CTL_NOT_FOUND ? result : client_report(ctl, result);
+	return (*ret_hosts)->n_locks > 0 && (*ret_hosts)->level < ERASES_LEVEL
+		       ? erases_at_old_level(ctl, (*ret_hosts)->level, profile, ret_erases_all)
+		       : CTL_OK;
+}
+
+int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const char *profile)
+{
+	const Pxe__ObjectList *hosts;
+	size_t kept = 0;
+	bool erases_all;
+	const int result = read_locks(ctl, names, profile, &hosts, &erases_all);
+
+	if (result != CTL_OK) /* arming reports a missing host */
+		return result == CTL_NOT_FOUND ? CTL_OK : result;
+	for (size_t i = 0; i < names->count; i++) {
+		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
+
+		/* A lock means that the host is to be spared, also if the profile may be harmless. */
+		if (lock == NULL || (!erases_all && (hosts->level < ERASES_LEVEL ||
+							    lock->erases == ERASES(NO)))) {
+			names->name[kept++] = names->name[i];
+			continue;
+		}
+		ctl_note(ctl, "%s is left out, because %s is locked", lock->host, lock->by);
+		ctl_record_result(
+			ctl, lock->host, REPORT_SKIPPED, json_pack("{s:s}", "text", "is locked"));
+		free(names->name[i]);
+	}
+	names->count = kept;
+	return kept > 0 ? CTL_OK
+			: ctl_fail(ctl, CTL_CONFLICT,
+				  "all selected hosts are locked. No host was armed");
+}
+
 /* The cluster would refuse a locked host, but only after the hosts before it were armed. */
 static int check_locks(
 	struct ctl *ctl, const struct select_names *names, const char *profile, bool refuses)
@@ -101,15 +156,11 @@ static int check_locks(
 	const Pxe__ObjectList *hosts;
 	const Pxe__HostLock *uncovered = NULL;
 	size_t locked = 0, uncovered_count = 0;
-	bool erases_all = false;
-	int result =
-		client_locks_for(ctl, names->count == 1 ? names->name[0] : NULL, profile, &hosts);
+	bool erases_all;
+	const int result = read_locks(ctl, names, profile, &hosts, &erases_all);
 
 	if (result != CTL_OK) /* arming reports a missing host */
-		return result == CTL_NOT_FOUND ? CTL_OK : client_report(ctl, result);
-	if (hosts->n_locks > 0 && hosts->level < ERASES_LEVEL &&
-		(result = erases_at_old_level(ctl, hosts->level, profile, &erases_all)) != CTL_OK)
-		return result;
+		return result == CTL_NOT_FOUND ? CTL_OK : result;
 	for (size_t i = 0; i < names->count; i++) {
 		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
 
@@ -127,8 +178,9 @@ static int check_locks(
 	if (locked > 0)
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"profile %s erases a disk, and %zu of the %zu selected hosts %s locked. No host "
-			"was armed",
-			profile, locked, names->count, locked == 1 ? "is" : "are");
+			"was armed%s",
+			profile, locked, names->count, locked == 1 ? "is" : "are",
+			locked < names->count ? "\n" ONCE_ARM_SKIP_ADVICE : "");
 	return uncovered != NULL && isatty(STDIN_FILENO)
 		       ? confirm_uncovered(ctl, uncovered, uncovered_count, profile)
 		       : CTL_OK;
@@ -136,18 +188,20 @@ static int check_locks(
 
 int once_arm_run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
 {
+	const bool is_rollout = order->switches_power && order->options->together;
 	const bool has_steps = names->count > 1 || order->switches_power;
 	int result = CTL_OK;
 
 	if (has_steps || isatty(STDIN_FILENO))
 		result = check_locks(ctl, names, order->profile, has_steps);
-	if (result == CTL_OK && names->count > 1)
-		result = rollout_start_refuse_repeat(ctl, names, order->profile);
+	if (result == CTL_OK && names->count > 1 && !is_rollout && !order->options->again)
+		result = rollout_start_refuse_repeat(ctl, names, order->options);
 	if (result == CTL_OK && order->switches_power)
-		result = check_power(ctl, names, &order->power);
+		result = once_arm_check_power(ctl, names, &order->power);
 	if (result == CTL_OK)
-		result = arm_all(ctl, names, order);
-	if (result == CTL_OK && order->switches_power)
+		result = is_rollout ? rollout_together_run(ctl, names, order)
+				    : once_arm_all(ctl, names, order);
+	if (result == CTL_OK && order->switches_power && !is_rollout)
 		result = power_run(ctl, names, &order->power);
 	return result == CTL_OK && order->waits ? once_wait(ctl, names, order->profile) : result;
 }

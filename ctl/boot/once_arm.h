@@ -1,18 +1,34 @@
-/* ctl/boot/once_arm.h: `boot once` without a rollout: arms all hosts, powers them and waits. */
+/* ctl/boot/once_arm.h: `boot once` without an option of a rollout: arms all hosts, powers them and waits.
+ *
+ * From feature level 5 on, the cluster switches the power (rollout_together.h). Below it, pxectl does.
+ * Functions block, print progress and errors, and return an exit code.
+ */
 #ifndef CTL_BOOT_ONCE_ARM_H
 #define CTL_BOOT_ONCE_ARM_H
 
 #include "ctl/boot/power_run.h"
+#include "proto/msg/rollout_names.h"
 
 struct once_arm {
 	char *profile;
-	uint64_t tries; /* 0: the profile's default */
+	const Pxe__RolloutOptions *options; /* `together` is set if the cluster knows it */
 	bool waits;
 	bool switches_power;
 	struct power_order power;
 };
 
-/* Blocks, and prints progress and errors. Returns the command's exit code. */
 int once_arm_run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
+/* Removes the hosts from `names` whose locks bar the profile. Fails if none is left. */
+int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const char *profile);
+
+/* ---- the steps */
+/* Checks all controllers, and asks before a power cycle. */
+int once_arm_check_power(
+	struct ctl *ctl, const struct select_names *names, const struct power_order *power);
+int once_arm_all(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
+void once_arm_print(const struct ctl *ctl, const struct once_arm *order, const char *host,
+	uint64_t revision, const char *detail);
+
+#define ONCE_ARM_SKIP_ADVICE "  To leave the locked hosts out, add --skip-locked"
 
 #endif

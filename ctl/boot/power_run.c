@@ -11,6 +11,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/power_text.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -128,7 +129,7 @@ static const char *failure_outcome(const struct power_run *run, size_t index, en
 }
 
 /* One that was perhaps switched starts, perhaps: it takes its place in the batch. */
-static void fail(struct power_run *run, size_t index, enum ctl_exit code, const char *why)
+void power_run_fail(struct power_run *run, size_t index, enum ctl_exit code, const char *why)
 {
 	bool starts = run->order->batch > 0 && code == CTL_UNKNOWN;
 	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
@@ -138,6 +139,8 @@ static void fail(struct power_run *run, size_t index, enum ctl_exit code, const 
 	run->batch.machine[index].is_unsure = code == CTL_UNKNOWN;
 	report.host = (char *)(uintptr_t)run->batch.machine[index].name; /* only read */
 	report.error = text;
+	if (run->order->ret_failed != NULL)
+		run->order->ret_failed[index] = true;
 	run->reports[index] = msg_copy(&report.base);
 	if (run->exit_code == CTL_OK)
 		run->exit_code = (int)code;
@@ -178,18 +181,17 @@ static int post(struct power_run *run, size_t index)
 	return result;
 }
 
+static bool has_queue(const struct power_run *run)
+{
+	return run->order->batch != 0 && run->batch.count > run->order->batch;
+}
+
 /* Who starts is heard of in the events. Only if somebody has to wait for that. */
 static int watch(struct power_run *run)
 {
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
 
-	if (run->order->batch == 0 || run->batch.count <= run->order->batch)
-		return CTL_OK;
-	ctl_note(run->ctl,
-		"at most %zu start at a time (--batch); the next is powered on when one of them "
-		"sends a request",
-		run->order->batch);
-	return client_send(run->ctl, &query.base, &run->watch);
+	return has_queue(run) ? client_send(run->ctl, &query.base, &run->watch) : CTL_OK;
 }
 
 /* ---- what comes back */
@@ -216,7 +218,7 @@ static void on_event(struct power_run *run, const Pxe__Event *event)
 	power_batch_move(&run->batch, index, POWER_DONE, clock_now_ms());
 }
 
-static void on_report(struct power_run *run, size_t index, const Pxe__PowerReport *report)
+void power_run_report(struct power_run *run, size_t index, const Pxe__PowerReport *report)
 {
 	bool starts = run->order->batch > 0 && report->changed;
 
@@ -226,6 +228,24 @@ static void on_report(struct power_run *run, size_t index, const Pxe__PowerRepor
 	tell_notes(run, report);
 	run->batch.machine[index].switched_ms = report->at_ms;
 	power_batch_move(&run->batch, index, starts ? POWER_STARTS : POWER_DONE, clock_now_ms());
+}
+
+void power_run_skip(struct power_run *run, size_t index, char *why, bool is_disarmed)
+{
+	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
+
+	report.host = (char *)(uintptr_t)run->batch.machine[index].name; /* only read */
+	report.text = event_text_clean(why, why, strlen(why) + 1);
+	run->reports[index] = msg_copy(&report.base);
+	ctl_record_result(run->ctl, report.host, is_disarmed ? REPORT_FAILED : REPORT_DONE,
+		json_pack("{s:o}", "text", msg_json_text(why)));
+	if (run->ctl->format != CTL_JSON)
+		fprintf(run->ctl->out, "%s  %s\n", report.host, why);
+}
+
+bool power_run_has_result(const struct power_run *run, size_t index)
+{
+	return run->reports[index] != NULL;
 }
 
 /* CTL_OK, unless the connection is lost. */
@@ -249,14 +269,14 @@ static int on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 		return post(run, index);
 	}
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
-		fail(run, index, ctl_exit_of(reply->status), reply->message);
+		power_run_fail(run, index, ctl_exit_of(reply->status), reply->message);
 	} else if (reply->body_case == PXE__ADMIN_REPLY__BODY_POWER) {
-		on_report(run, index, reply->power);
+		power_run_report(run, index, reply->power);
 	} else { /* of a login that was removed */
 		Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
 		report.host = (char *)(uintptr_t)run->batch.machine[index].name; /* only read */
 		report.text = (char *)(uintptr_t) "login removed";
-		on_report(run, index, &report);
+		power_run_report(run, index, &report);
 	}
 	return CTL_OK;
 }
@@ -269,9 +289,7 @@ static void look_at_time(struct power_run *run)
 	while ((index = power_batch_overdue(&run->batch, ANSWER_MS, now_ms)) != POWER_BATCH_NONE) {
 		const char *name = run->batch.machine[index].name;
 		if (run->batch.machine[index].stage == POWER_ASKED) {
-			fail(run, index, CTL_UNKNOWN,
-				"the node did not report the result; see: pxectl host power "
-				"status");
+			power_run_fail(run, index, CTL_UNKNOWN, POWER_TEXT_LOST);
 			continue;
 		}
 		ctl_note(run->ctl, "no request from %s for 5m; continuing with the next one", name);
@@ -304,11 +322,11 @@ static void give_up(struct power_run *run)
 {
 	for (size_t i = 0; i < run->batch.count; i++)
 		if (run->batch.machine[i].stage == POWER_ASKED)
-			fail(run, i, CTL_UNKNOWN,
+			power_run_fail(run, i, CTL_UNKNOWN,
 				"the request was sent, but the node has not answered yet; see: "
 				"pxectl host power status");
 		else if (run->batch.machine[i].stage == POWER_WAITS)
-			fail(run, i, CTL_UNREACHABLE, "nothing was done");
+			power_run_fail(run, i, CTL_UNREACHABLE, "nothing was done");
 }
 
 /* "n07 n08 ... n40": those that failed. */
@@ -374,35 +392,58 @@ static void print(const struct power_run *run)
 	fflush(run->ctl->out);
 }
 
-int power_run(struct ctl *ctl, const struct select_names *names, const struct power_order *order)
+struct power_run *power_run_new(
+	struct ctl *ctl, const struct select_names *names, const struct power_order *order)
 {
-	struct power_run run = {.ctl = ctl,
+	struct power_run *run = mem_alloc(sizeof *run);
+
+	*run = (struct power_run){.ctl = ctl,
 		.order = order,
-		.batch = {.count = names->count,
+		.batch = {.machine = mem_calloc(names->count, sizeof *run->batch.machine),
+			.count = names->count,
 			.most = order->batch != 0 ? order->batch : SIZE_MAX,
 			.asked_most = ASKED_MOST,
 			.patience_ms = PATIENCE_MS},
+		.reports = mem_calloc(names->count, sizeof(Pxe__PowerReport *)),
 		.ready_ms = clock_now_ms() + (ctl->timeout_ms != 0 ? ctl->timeout_ms : READY_MS),
 		.exit_code = CTL_OK};
+	for (size_t i = 0; i < names->count; i++)
+		run->batch.machine[i].name = names->name[i];
+	ctl_record_results(ctl, (const char *const *)names->name, names->count,
+		order->once != NULL ? REPORT_RUNNING : REPORT_NOT_STARTED);
+	if (has_queue(run))
+		ctl_note(ctl,
+			"at most %zu start at a time (--batch); the next is powered on when one of them "
+			"sends a request",
+			order->batch);
+	return run;
+}
+
+int power_run_end(struct power_run *run, int result)
+{
+	const int exit_code = run->exit_code != CTL_OK ? run->exit_code : result;
+
+	print(run);
+	for (size_t i = 0; i < run->batch.count; i++)
+		pxe__power_report__free_unpacked(run->reports[i], NULL);
+	free(run->reports);
+	free(run->batch.machine);
+	free(run);
+	return exit_code;
+}
+
+int power_run(struct ctl *ctl, const struct select_names *names, const struct power_order *order)
+{
+	struct power_run *run = power_run_new(ctl, names, order);
 	sigset_t before;
 	int result;
 
-	run.batch.machine = mem_calloc(names->count, sizeof *run.batch.machine);
-	run.reports = mem_calloc(names->count, sizeof(Pxe__PowerReport *));
-	for (size_t i = 0; i < names->count; i++)
-		run.batch.machine[i].name = names->name[i];
-	ctl_record_results(ctl, (const char *const *)names->name, names->count,
-		order->once != NULL ? REPORT_RUNNING : REPORT_NOT_STARTED);
 	ctl_hold_signals(&before);
-	result = watch(&run);
-	while (result == CTL_OK && !power_batch_is_over(&run.batch) && !ctl_is_ending())
-		result = go_on(&run);
-	give_up(&run);
-	print(&run);
+	result = watch(run);
+	while (result == CTL_OK && !power_batch_is_over(&run->batch) && !ctl_is_ending())
+		result = go_on(run);
+	give_up(run);
+	result = power_run_end(run, result);
 	ctl_release_signals(ctl, &before);
-	for (size_t i = 0; i < names->count; i++)
-		pxe__power_report__free_unpacked(run.reports[i], NULL);
-	free(run.reports);
-	free(run.batch.machine);
-	return run.exit_code != CTL_OK ? run.exit_code : result;
+	return result;
 }

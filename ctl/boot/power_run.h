@@ -16,6 +16,7 @@ struct power_order {
 	const char *once; /* the profile that they are armed with (boot once); NULL: none */
 	/* Instead: a login that the nodes are to try and keep. Its user "": none any more. */
 	const Pxe__PowerLogin *login;
+	bool *ret_failed; /* optional: set for each machine that has failed */
 };
 
 #define POWER_BATCH_OPTION                                                                         \
@@ -37,5 +38,20 @@ int power_run_options(
 /* The connection has to be there (client_objects()). Ctrl-C ends it in order. CTL_OK, or the exit code of
  * the first that failed; each was told. */
 int power_run(struct ctl *ctl, const struct select_names *names, const struct power_order *order);
+
+/* ---- the same output for commands that a rollout sends. Every machine needs exactly one result. */
+
+struct power_run;
+
+/* The names and the order are borrowed. */
+struct power_run *power_run_new(
+	struct ctl *ctl, const struct select_names *names, const struct power_order *order);
+bool power_run_has_result(const struct power_run *run, size_t index);
+void power_run_report(struct power_run *run, size_t index, const Pxe__PowerReport *report);
+void power_run_fail(struct power_run *run, size_t index, enum ctl_exit code, const char *why);
+/* No command was sent, because the machine had begun its boot or was disarmed. */
+void power_run_skip(struct power_run *run, size_t index, char *why, bool is_disarmed);
+/* Prints the summary and frees the run. Returns the exit code of the first failure, or else `result`. */
+int power_run_end(struct power_run *run, int result);
 
 #endif

@@ -10,8 +10,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define ROLLOUT_LEVEL 4
-
 static int ask(struct ctl *ctl, Pxe__RolloutQuery *query, const Pxe__RolloutList **ret_list)
 {
 	const Pxe__AdminReply *reply;
@@ -30,7 +28,7 @@ int rollout_list(struct ctl *ctl, const Pxe__RolloutList **ret_list)
 	return ask(ctl, &query, ret_list);
 }
 
-int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, bool retry_failed)
+int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, unsigned flags)
 {
 	Pxe__RolloutChange change = PXE__ROLLOUT_CHANGE__INIT;
 	Pxe__Command command = client_command(&change.base);
@@ -38,7 +36,8 @@ int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, 
 
 	change.number = number;
 	change.action = action;
-	change.retry_failed = retry_failed;
+	change.retry_failed = (flags & ROLLOUT_RETRY_FAILED) != 0;
+	change.old_profile = (flags & ROLLOUT_OLD_PROFILE) != 0;
 	return client_try_change(ctl, &command, &done, NULL, 0);
 }
 
@@ -56,9 +55,7 @@ int rollout_report(struct ctl *ctl, int result)
 		result = ctl_fail(ctl, CTL_REFUSED,
 			"rollouts need feature level %d, and the cluster is at level %" PRIu32
 			". Nothing was changed.\n"
-			"  Install %s on all nodes, then run: pxectl cluster upgrade\n"
-			"  Until then, only pxectl 0.3.0 can run boot once with --canary or "
-			"--max-failures",
+			"  Install %s on all nodes, then run: pxectl cluster upgrade",
 			ROLLOUT_LEVEL, MAX(status->level, 1), rule_level_needs(ROLLOUT_LEVEL));
 	else
 		ctl_fail(ctl, (enum ctl_exit)result, "%s", error);
@@ -206,7 +203,7 @@ int rollout_pending_read(struct ctl *ctl, struct rollout_pending *ret_pending)
 			.on_host = add_pending,
 			.ctx = ret_pending};
 
-		if (rollout_is_open(list->rollouts[i]))
+		if (rollout_is_open(list->rollouts[i]) && list->rollouts[i]->waiting > 0)
 			result = rollout_copy_update(ctl, &copy);
 		rollout_copy_fini(&copy);
 	}

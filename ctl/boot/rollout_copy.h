@@ -10,6 +10,9 @@
 #include "ctl/cli/ctl.h"
 #include "proto/msg/rollout_names.h"
 
+#define ROLLOUT_LEVEL          4
+#define ROLLOUT_TOGETHER_LEVEL 5
+
 struct rollout_copy {
 	uint64_t number;
 	/* Called for each host of a reply, when all of them are stored. `old` is NULL the first time.
@@ -31,11 +34,13 @@ Pxe__RolloutList rollout_copy_message(const struct rollout_copy *copy);
 
 /* All rollouts, without their hosts. The client owns the list. */
 int rollout_list(struct ctl *ctl, const Pxe__RolloutList **ret_list);
-int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, bool retry_failed);
+enum { ROLLOUT_RETRY_FAILED = 1, ROLLOUT_OLD_PROFILE = 2 };
+/* `flags` are for a resume. */
+int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, unsigned flags);
 /* As client_report(), but explains a cluster that is too old for rollouts. */
 int rollout_report(struct ctl *ctl, int result);
 
-/* The hosts that a rollout has armed, or would still arm. */
+/* The hosts that a rollout would still arm, and the active hosts of such a rollout. */
 struct rollout_pending {
 	struct rollout_pending_host {
 		char *name;

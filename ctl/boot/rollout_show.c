@@ -78,6 +78,8 @@ char *rollout_show_line(const Pxe__RolloutHost *host, char ret_line[ROLLOUT_LINE
 		strbuf_printf(&line, "not started again; it had failed: %s", host->text);
 	} else if (rollout_show_awaits_power(host)) {
 		strbuf_add(&line, "armed: its power command has no result yet");
+	} else if (fate == ARMED && host->power == ROLLOUT_POWER(FAILED)) {
+		strbuf_printf(&line, "armed, but power control failed: %s", host->power_text);
 	} else if (fate == FAILED && host->cause != ROLLOUT_CAUSE(POWER)) {
 		strbuf_printf(&line, "failed: %s", host->text);
 	} else if (fate == FAILED || fate == WITHDRAWN || fate == DISARMED || host->boot == NULL) {
@@ -94,19 +96,29 @@ char *rollout_show_line(const Pxe__RolloutHost *host, char ret_line[ROLLOUT_LINE
 
 /* ---- tables */
 
-/* Only a permit names the disk, and a boot that was replaced has taken its permits along. */
+static void add_disks(struct strbuf *disks, Pxe__Erasure *const *erasures, size_t count)
+{
+	char disk[ONCE_TEXT_DISK_BYTES];
+
+	for (size_t i = 0; i < count; i++) {
+		const char *text =
+			erasures[i]->disk != NULL ? once_text_erased(erasures[i], disk) : "unknown";
+
+		if (disks->text == NULL || strstr(disks->text, text) == NULL)
+			strbuf_item(disks, ", ", "%s", text);
+	}
+}
+
+/* Only a permit names the disk. Below feature level 5, a boot that was replaced took its permits along. */
 static void add_erased(
 	struct table *table, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
 {
 	const Pxe__Once *boot = host->boot;
-	char disk[ONCE_TEXT_DISK_BYTES];
 	struct strbuf disks = {0};
 
-	for (size_t i = 0; boot != NULL && i < boot->n_erasures; i++) {
-		once_text_erased(boot->erasures[i], disk);
-		if (disks.text == NULL || strstr(disks.text, disk) == NULL)
-			strbuf_item(&disks, ", ", "%s", disk);
-	}
+	add_disks(&disks, host->erasures, host->n_erasures);
+	if (boot != NULL)
+		add_disks(&disks, boot->erasures, boot->n_erasures);
 	if (disks.text == NULL && rollout->erases && host->attempts > 0 &&
 		fate_of(host) != DISARMED &&
 		(boot != NULL ? boot->tries > 0 && !rollout->asks_permit
@@ -168,6 +180,8 @@ static void show_options(const struct ctl *ctl, const Pxe__RolloutOptions *optio
 		strbuf_add(&words, options->power_cycle ? " --power-cycle" : " --wake");
 	if (options->boot_mode[0] != '\0')
 		strbuf_printf(&words, " --boot-mode %s", options->boot_mode);
+	if (options->again)
+		strbuf_add(&words, " --again");
 	if (options->until_booted)
 		strbuf_add(&words, " --until booted");
 	if (options->time_limit_s != 0)

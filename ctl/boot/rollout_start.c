@@ -1,5 +1,6 @@
 #include "ctl/boot/rollout_start.h"
 
+#include "ctl/boot/once_arm.h"
 #include "ctl/boot/rollout_show.h"
 #include "ctl/boot/rollout_wait.h"
 #include "ctl/cli/ctl_report.h"
@@ -121,12 +122,14 @@ static enum ctl_exit exit_of(Pxe__RolloutProblem problem)
 static int fail_problems(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 {
 	enum ctl_exit code = CTL_OK;
+	size_t locked = 0;
 
 	for (size_t i = 0; i < plan->n_hosts; i++) {
 		const Pxe__RolloutCheck *check = plan->hosts[i];
 
 		if (check->problem == ROLLOUT_PROBLEM(NONE))
 			continue;
+		locked += check->problem == ROLLOUT_PROBLEM(LOCKED);
 		ctl_record_result(ctl, check->host, REPORT_FAILED, NULL);
 		ctl_record_subject(ctl, check->host);
 		ctl_fail(ctl, exit_of(check->problem), "%s", check->text);
@@ -135,8 +138,9 @@ static int fail_problems(const struct ctl *ctl, const Pxe__RolloutPlan *plan)
 			code = exit_of(check->problem);
 	}
 	return ctl_fail(ctl, code != CTL_OK ? code : CTL_REFUSED,
-		"%" PRIu32 " of the %zu selected hosts cannot start. No host was armed",
-		plan->problems, plan->n_hosts);
+		"%" PRIu32 " of the %zu selected hosts cannot start. No host was armed%s",
+		plan->problems, plan->n_hosts,
+		locked > 0 && locked < plan->n_hosts ? "\n" ONCE_ARM_SKIP_ADVICE : "");
 }
 
 /* Sets request->if_revision if an operator has read the plan. */
@@ -149,7 +153,8 @@ static int check(struct ctl *ctl, const struct select_names *names,
 
 	if (result != CTL_OK) {
 		result = rollout_report(ctl, result);
-		if (start->is_together && (result == CTL_USAGE || result == CTL_REFUSED))
+		if (start->is_together && !start->options.together &&
+			(result == CTL_USAGE || result == CTL_REFUSED))
 			ctl_note(ctl, "--dry-run checks the hosts as for a rollout");
 		return result;
 	}
@@ -182,14 +187,15 @@ static bool has_unfinished(const Pxe__RolloutList *list, const char *profile)
 
 		if (rollout->options != NULL && strcmp(rollout->options->profile, profile) == 0 &&
 			rollout->state != ROLLOUT_STATE(CANCELLED) &&
-			(rollout_is_open(rollout) || rollout->stop != ROLLOUT_STOP(NONE)))
+			(rollout_is_open(rollout) || rollout->retryable > 0 ||
+				rollout->stop != ROLLOUT_STOP(NONE)))
 			return true;
 	}
 	return false;
 }
 
 int rollout_start_refuse_repeat(
-	struct ctl *ctl, const struct select_names *names, const char *profile)
+	struct ctl *ctl, const struct select_names *names, const Pxe__RolloutOptions *given)
 {
 	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
 	Pxe__RolloutStart request = PXE__ROLLOUT_START__INIT;
@@ -197,12 +203,13 @@ int rollout_start_refuse_repeat(
 	Pxe__RolloutPlan *plan;
 	int result = rollout_list(ctl, &list);
 
-	options.profile = (char *)(uintptr_t)profile; /* only read */
+	options.profile = given->profile;
+	options.together = given->together;
 	request.hosts = names->name;
 	request.n_hosts = names->count;
 	request.options = &options;
 	request.dry_run = true;
-	if (result == CTL_OK && !has_unfinished(list, profile))
+	if (result == CTL_OK && !has_unfinished(list, given->profile))
 		return CTL_OK;
 	if (result == CTL_OK)
 		result = send_start(ctl, &request, &plan);
@@ -220,12 +227,13 @@ int rollout_start_refuse_repeat(
 
 /* ---- starting */
 
-static int begin(
-	struct ctl *ctl, const struct rollout_start *start, const Pxe__RolloutStart *request)
+static int send_real_start(
+	struct ctl *ctl, const Pxe__RolloutStart *request, const Pxe__RolloutPlan **ret_plan)
 {
 	Pxe__RolloutPlan *plan;
 	const int result = send_start(ctl, request, &plan);
 
+	*ret_plan = plan;
 	/* Another command would have another request id, and so could start a second rollout. */
 	if (result == CTL_UNKNOWN)
 		return ctl_fail(ctl, CTL_UNKNOWN,
@@ -233,8 +241,28 @@ static int begin(
 			"has started. Before you run the command again, see: pxectl rollout list");
 	if (result != CTL_OK)
 		return rollout_report(ctl, result);
-	if (plan->rollout == NULL)
-		return client_malformed(ctl);
+	return plan->rollout != NULL ? CTL_OK : client_malformed(ctl);
+}
+
+int rollout_start_send(struct ctl *ctl, const struct select_names *names,
+	Pxe__RolloutOptions *options, const Pxe__RolloutPlan **ret_plan)
+{
+	Pxe__RolloutStart request = PXE__ROLLOUT_START__INIT;
+
+	request.hosts = names->name;
+	request.n_hosts = names->count;
+	request.options = options;
+	return send_real_start(ctl, &request, ret_plan);
+}
+
+static int begin(
+	struct ctl *ctl, const struct rollout_start *start, const Pxe__RolloutStart *request)
+{
+	const Pxe__RolloutPlan *plan;
+	const int result = send_real_start(ctl, request, &plan);
+
+	if (result != CTL_OK)
+		return result;
 	const uint64_t number = plan->rollout->number;
 	rollout_show_record(ctl, plan->rollout);
 	if (start->waits) {

@@ -15,8 +15,11 @@ struct rollout_start {
 int rollout_start_run(
 	struct ctl *ctl, const struct select_names *names, const struct rollout_start *start);
 /* For a command that arms all its hosts at once: refuses it, as a rollout would be refused, if it repeats
- * a rollout that is running or was interrupted. */
+ * a rollout that is unfinished. */
 int rollout_start_refuse_repeat(
-	struct ctl *ctl, const struct select_names *names, const char *profile);
+	struct ctl *ctl, const struct select_names *names, const Pxe__RolloutOptions *options);
+/* Starts a rollout without a question. The client owns the plan, which has the rollout. */
+int rollout_start_send(struct ctl *ctl, const struct select_names *names,
+	Pxe__RolloutOptions *options, const Pxe__RolloutPlan **ret_plan);
 
 #endif

@@ -9,6 +9,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/once_phase.h"
 #include "proto/msg/power_text.h"
 
 #include <inttypes.h>
@@ -102,12 +103,13 @@ static void print_power(const struct waiter *waiter, const Pxe__RolloutHost *hos
 /* A boot that ended well is still a failure if the installed system did not start. */
 static void print_boot(const struct ctl *ctl, const Pxe__RolloutHost *host)
 {
-	Pxe__Once boot = *host->boot;
+	Pxe__Once boot = once_published(host->boot);
 
-	if (host->state == ROLLOUT_HOST(FAILED) && boot.state != PXE__ONCE_STATE__ONCE_FAILED) {
-		boot.state = PXE__ONCE_STATE__ONCE_FAILED;
+	if (host->state == ROLLOUT_HOST(FAILED) && once_phase(&boot) < ONCE_PHASE(FAILED)) {
+		boot.phase = ONCE_PHASE(FAILED);
 		boot.text = host->text;
 	}
+	boot = once_published(&boot);
 	(void)ctl_print_json(ctl, &boot.base);
 }
 
@@ -227,7 +229,7 @@ static void keep(struct waiter *waiter)
 	if (!waiter->keeps || (!is_awaited && clock_now_ms() < waiter->kept_ms + KEEP_MS))
 		return;
 	waiter->kept_ms = clock_now_ms();
-	(void)rollout_change(waiter->ctl, waiter->copy.number, ROLLOUT_ACTION(KEEP), false);
+	(void)rollout_change(waiter->ctl, waiter->copy.number, ROLLOUT_ACTION(KEEP), 0);
 }
 
 static int follow(struct waiter *waiter)
@@ -252,12 +254,12 @@ static int leave(struct waiter *waiter)
 
 	if (is_over(waiter)) {
 		if (waiter->copy.rollout->stop == ROLLOUT_STOP(CLIENT_LOST))
-			(void)rollout_change(ctl, number, ROLLOUT_ACTION(KEEP), false);
+			(void)rollout_change(ctl, number, ROLLOUT_ACTION(KEEP), 0);
 		return CTL_OK;
 	}
 	if (rollout_change(ctl, number,
 		    ctl_is_ending() ? ROLLOUT_ACTION(INTERRUPT) : ROLLOUT_ACTION(TIMEOUT),
-		    false) == CTL_OK)
+		    0) == CTL_OK)
 		return poll_cluster(waiter);
 	waiter->stop_error = mem_strndup(client_error(ctl), strcspn(client_error(ctl), "\n"));
 	return CTL_OK;

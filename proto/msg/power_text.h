@@ -7,4 +7,6 @@
 #define POWER_TEXT_WOKEN      "Wake-on-LAN sent"
 #define POWER_TEXT_NOT_NEEDED "not sent: no longer needed"
 
+#define POWER_TEXT_LOST "the node did not report the result; see: pxectl host power status"
+
 #endif

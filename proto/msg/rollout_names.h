@@ -21,6 +21,9 @@
 	250 /* a larger batch is lowered to this, so that one command stays short */
 #define ROLLOUT_TIME_LIMIT_S 1800
 #define ROLLOUT_CLIENT_MS    10000 /* without ROLLOUT_ACTION_KEEP, after which a client is lost */
+#define ROLLOUT_HOLD_MS      10000 /* for which a power command stays with a silent process */
+#define ROLLOUT_RESULT_MS    90000 /* after the reset; a process that is alive has reported by then */
+#define ROLLOUT_START_MS     300000 /* for a machine to start; servers test their memory for minutes */
 
 static inline uint32_t rollout_batch(const Pxe__RolloutOptions *options)
 {
@@ -32,7 +35,7 @@ static inline uint32_t rollout_batch(const Pxe__RolloutOptions *options)
 /* The size of the next batch, when `done` hosts have succeeded. */
 static inline uint32_t rollout_next_batch(const Pxe__RolloutOptions *options, uint32_t done)
 {
-	const uint32_t batch = rollout_batch(options);
+	const uint32_t batch = options->together ? ROLLOUT_BATCH_MAX : rollout_batch(options);
 
 	return done < options->canaries && options->canaries - done < batch
 		       ? options->canaries - done
@@ -58,6 +61,28 @@ static inline bool rollout_host_is_active(Pxe__RolloutHostState state)
 {
 	return state == ROLLOUT_HOST(ARMED) || state == ROLLOUT_HOST(RUNNING) ||
 	       state == ROLLOUT_HOST(RESTARTING);
+}
+
+/* Is it certain that the machine has not been switched yet? Below feature level 5, a command counts as
+ * sent as soon as it is assigned. */
+static inline bool rollout_power_is_unsent(const Pxe__RolloutHost *host)
+{
+	return host->power == ROLLOUT_POWER(DUE) ||
+	       (host->power == ROLLOUT_POWER(ASSIGNED) && host->held_until_ms != 0 &&
+		       host->sending_ms == 0);
+}
+
+/* May any process ask for the command? */
+static inline bool rollout_power_is_free(const Pxe__RolloutHost *host, uint64_t now_ms)
+{
+	return rollout_power_is_unsent(host) && now_ms >= host->held_until_ms;
+}
+
+/* Was the reset allowed, to a process that will not report its result any more? */
+static inline bool rollout_power_is_lost(const Pxe__RolloutHost *host, uint64_t now_ms)
+{
+	return host->power == ROLLOUT_POWER(ASSIGNED) && host->sending_ms != 0 &&
+	       now_ms >= host->sending_ms + ROLLOUT_RESULT_MS;
 }
 
 #endif

@@ -43,6 +43,8 @@ static const struct {
 	[WARNING_SERIAL] = {"serial", "warning"},
 	[WARNING_MEMORY_SHORT] = {"memory_short", "warning"},
 	[WARNING_LOCK_UNCOVERED] = {"lock_uncovered", "warning"},
+	[WARNING_ROLLOUT] = {"rollout", "warning"},
+	[WARNING_INSTALLING] = {"installing", "warning"},
 };
 
 const char *warning_kind_name(enum warning_kind kind)

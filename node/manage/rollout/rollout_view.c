@@ -65,8 +65,8 @@ struct rollout_view *rollout_view_new(
 	list->hosts = view->host_list;
 	list->now_ms = now_ms;
 	list->stamp_ms = model_stamp_ms(model);
-	for (size_t i = 0; i < MODEL_ROLLOUTS_MAX && (rollout = model_rollout_at(model, i)) != NULL;
-		i++)
+	for (size_t i = 0;
+		i < MODEL_ROLLOUTS_ALL_MAX && (rollout = model_rollout_at(model, i)) != NULL; i++)
 		if (rollout_is_listed(rollout) &&
 			(query->number == 0 || query->number == rollout->number))
 			view->rollouts[list->n_rollouts++] = borrowed(rollout);

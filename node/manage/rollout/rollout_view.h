@@ -8,7 +8,7 @@
 
 struct rollout_view {
 	Pxe__RolloutList list; /* borrows from the model and from this struct */
-	Pxe__Rollout *rollouts[MODEL_ROLLOUTS_MAX];
+	Pxe__Rollout *rollouts[MODEL_ROLLOUTS_ALL_MAX];
 	Pxe__RolloutHost hosts[ROLLOUT_VIEW_HOSTS], *host_list[ROLLOUT_VIEW_HOSTS];
 	Pxe__Once boots[ROLLOUT_VIEW_HOSTS];
 };

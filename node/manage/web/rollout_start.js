@@ -44,7 +44,7 @@ function rolloutOptions(values) {
 /** The remedies of the page, in place of the commands that the texts name.
  * @type {Record<string, string>} */
 const PROBLEM_REMEDIES = {
-	ROLLOUT_PROBLEM_LOCKED: "Clear Locked in the settings of the host or its group.",
+	ROLLOUT_PROBLEM_LOCKED: "Leave the host out, or clear Locked in the settings of the host or its group.",
 	ROLLOUT_PROBLEM_ARMED: "Open the host, and cancel its one-time boot.",
 	ROLLOUT_PROBLEM_ROLLOUT: "Resume or cancel that rollout under Installations.",
 	ROLLOUT_PROBLEM_DISK: "Set the variable disk in the settings of the host.",
@@ -75,7 +75,10 @@ async function rolloutQuestion(hosts, values) {
 	const plan = await ask("/rollouts", {method: "POST", body: {...request, dry_run: true}, answerMs: 120000, showsWarnings: true});
 	const body = drawRolloutPlan(plan), back = act("operator", "Change the settings", () => reinstallQuestion(hosts, values), ".apart");
 	if (plan.problems > 0) {
-		return {title: `${count(plan.problems, "host")} cannot start`, text: "Nothing was changed.", yes: "Check again", wide: true, body: () => body, buttons: back,
+		const locked = new Set(plan.hosts.filter((/** @type {Values} */ check) => check.problem === "ROLLOUT_PROBLEM_LOCKED").map((/** @type {Values} */ check) => check.host));
+		const others = hosts.filter((host) => !locked.has(host.name));
+		const skip = locked.size > 0 && others.length > 0 && act("operator", "Leave out the locked hosts", () => reinstallQuestion(others, values));
+		return {title: `${count(plan.problems, "host")} cannot start`, text: "Nothing was changed.", yes: "Check again", wide: true, body: () => body, buttons: [back, skip],
 			run: () => rolloutQuestion(hosts, values)};
 	}
 	const restart = values.cycle ? "Each batch is power-cycled; running systems are not shut down first." : "Restart the machines of each batch when it is armed.";

@@ -97,7 +97,7 @@ const rolloutChange = (rollout, action, more) => ({title: `${more.yes} rollout $
 /** @param {Values} rollout @param {boolean} retries @returns {Question} */
 function resumeQuestion(rollout, retries) {
 	const hosts = rollouts.hosts.filter((host) => host.state === "ROLLOUT_HOST_WAITING" || (retries && host.state === "ROLLOUT_HOST_FAILED" && !host.is_final));
-	return rolloutChange(rollout, retries ? "retry-failed" : "resume", {
+	return rolloutChange(rollout, (retries ? "retry-failed" : "resume") + (rollouts.isOutdated ? "?old_profile=true" : ""), {
 		title: `${retries ? "Repeat the failed hosts of" : "Resume"} rollout ${rollout.number}`, danger: true,
 		yes: hosts.length === 0 ? "Resume" : `${rollout.erases ? "Erase and install" : "Boot once:"} ${count(hosts.length, "host")}`,
 		text: "Hosts that have succeeded are not touched.",

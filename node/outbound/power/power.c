@@ -33,6 +33,7 @@ struct job {
 	uv_timer_t delay;             /* before the next request or run */
 	struct redfish_request waits; /* for the end of the delay */
 	bool is_other_key;
+	uint64_t held_ms;        /* since when it waits for power_proceed() */
 	uint64_t request;        /* under way; 0: none */
 	struct program *program; /* likewise */
 };
@@ -82,6 +83,14 @@ static unsigned time_left(const struct job *job)
 	uint64_t left = job->end_ms > now_ms ? job->end_ms - now_ms : 0;
 
 	return left < ASK_MS ? (unsigned)left : ASK_MS;
+}
+
+static void hold(uv_timer_t *timer)
+{
+	struct job *job = timer->data;
+
+	job->held_ms = uv_now(job->power->loop);
+	job->wish.on_ready(job->ctx);
 }
 
 /* ---- Redfish */
@@ -150,7 +159,10 @@ static void on_answer(void *ctx, const struct outward_answer *answer)
 	if (goes_on && redfish->step < REDFISH_LOGOUT && time_left(job) <= job->waits.delay_ms)
 		goes_on = redfish_stop(redfish, &job->waits);
 	if (goes_on) {
-		uv_timer_start(&job->delay, ask, job->waits.delay_ms, 0);
+		const bool holds = job->wish.on_ready != NULL && redfish->step == REDFISH_RESET &&
+				   !redfish->outcome.changed;
+
+		uv_timer_start(&job->delay, holds ? hold : ask, job->waits.delay_ms, 0);
 		return;
 	}
 	redfish->outcome.is_login_old |= job->is_other_key;
@@ -203,7 +215,10 @@ static void on_ipmitool(void *ctx, int exit_code, const char *text)
 
 	job->program = NULL;
 	if (goes_on && time_left(job) > ipmi->delay_ms + RUN_MIN_MS) {
-		uv_timer_start(&job->delay, run_ipmitool, ipmi->delay_ms, 0);
+		const bool holds = job->wish.on_ready != NULL && ipmi->step == IPMI_SWITCH &&
+				   !ipmi->outcome.changed;
+
+		uv_timer_start(&job->delay, holds ? hold : run_ipmitool, ipmi->delay_ms, 0);
 		return;
 	}
 	if (goes_on)
@@ -266,6 +281,29 @@ int power_start(
 	else
 		begin_redfish(job);
 	return 0;
+}
+
+void power_proceed(struct power *power, const void *ctx, bool is_allowed)
+{
+	static const char refusal[] = "the reset was withheld";
+	struct job *job = LIST_FIRST(&power->jobs);
+
+	while (job->ctx != ctx)
+		job = LIST_NEXT(job, link);
+	job->end_ms += uv_now(power->loop) - job->held_ms;
+	if (job->bmc.kind == BMC_IPMI) {
+		if (is_allowed)
+			run_ipmitool(&job->delay);
+		else
+			fail(job, refusal);
+		return;
+	}
+	if (!is_allowed)
+		power_outcome_fail(&job->redfish.outcome, "%s", refusal);
+	if (is_allowed || redfish_stop(&job->redfish, &job->waits))
+		ask(&job->delay);
+	else
+		finish(job, &job->redfish.outcome);
 }
 
 void power_close(struct power *power)

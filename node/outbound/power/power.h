@@ -26,6 +26,9 @@ struct power_wish {
 	/* The controller is new: its key is learnt first, whoever it is, and is in the result. */
 	bool learn;
 	struct power_login login;
+	/* Optional. Called before each request that would be the first to switch the machine. The job
+	 * then waits for power_proceed(), which must not be called from here. */
+	void (*on_ready)(void *ctx);
 };
 
 /* All is borrowed. `login` has the key that was learnt. */
@@ -37,6 +40,8 @@ struct power *power_open(uv_loop_t *loop);
  * many run; -EINVAL: login.bmc is no controller. Then there is none. */
 int power_start(
 	struct power *power, const struct power_wish *wish, power_done_cb *on_done, void *ctx);
+/* Continues the waiting job that has this `ctx`. If it is not allowed to, it logs out and fails. */
+void power_proceed(struct power *power, const void *ctx, bool is_allowed);
 /* What runs ends with its callback, now. The loop has to run once more. NULL: nothing. */
 void power_close(struct power *power);
 

@@ -24,9 +24,12 @@ static const Pxe__Rollout *create(struct apply *a, const Pxe__RolloutAdd *add)
 	rollout.who = who;
 	rollout.total = add->total;
 	rollout.erases = model_may_erase(a->model, NULL, pinned.profile);
-	rollout.asks_permit = pinned.profile->menu == NULL && erasing_asks_permit(pinned.profile);
-	rollout.image = pinned.profile->image;
-	rollout.disk_image = pinned.profile->disk_image;
+	if (pinned.profile != NULL) {
+		rollout.asks_permit =
+			pinned.profile->menu == NULL && erasing_asks_permit(pinned.profile);
+		rollout.image = pinned.profile->image;
+		rollout.disk_image = pinned.profile->disk_image;
+	}
 	rollout.request_id = add->request_id;
 	rollout_put(a, &rollout);
 	mutate_put(a, RECORD_ROLLOUT_PROFILE, msg_copy(&pinned.base));
@@ -67,7 +70,7 @@ static Pxe__Verdict check_hosts(
 			a, CONFLICT, "the rollout was not started in time: run the command again");
 	for (size_t i = 0; i < add->n_hosts; i++) {
 		if (rollout_check_host(a, add->options, profile, add->hosts[i],
-			    add->first + (uint32_t)i) != ROLLOUT_PROBLEM(NONE))
+			    add->first + (uint32_t)i, add->total) != ROLLOUT_PROBLEM(NONE))
 			return CONFLICT;
 		if (is_listed_before(a, draft, add, i))
 			return internal_refuse(
@@ -87,6 +90,11 @@ static void add_hosts(struct apply *a, const Pxe__Rollout *draft, const Pxe__Rol
 		host.host = add->hosts[i];
 		host.position = add->first + (uint32_t)i;
 		host.state = ROLLOUT_HOST(WAITING);
+		if (i < add->n_planned_disks && add->planned_disks[i]->name[0] != '\0') {
+			host.planned_disk = add->planned_disks[i];
+			host.planned_rule = rollout_disk_rule(a->model, host.host,
+				model_rollout_profile(a->model, rollout.number));
+		}
 		rollout_put_host(a, &rollout, NULL, &host);
 	}
 	if (added(&rollout) == rollout.total) {
@@ -94,6 +102,9 @@ static void add_hosts(struct apply *a, const Pxe__Rollout *draft, const Pxe__Rol
 		rollout.started_ms = a->now_ms;
 		if (rollout.options->followed)
 			rollout.followed_until_ms = internal_after(a->now_ms, ROLLOUT_CLIENT_MS);
+		/* Many such commands at once must not queue for the leader's steps. */
+		if (rollout.options->together)
+			rollout_arm_batch(a, &rollout);
 	}
 	rollout_put(a, &rollout);
 }
@@ -150,8 +161,9 @@ static void clear_stop(Pxe__Rollout *rollout)
 		rollout->state = ROLLOUT_STATE(RUNNING);
 }
 
-static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, bool retries)
+static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutChange *change)
 {
+	const bool retries = change->retry_failed;
 	const uint32_t again = retries ? rollout->retryable : 0;
 	const char *lost = rollout_lost_image(a->model, rollout);
 
@@ -167,6 +179,14 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, bool retries)
 			"boot once",
 			rollout->number, lost);
 	if (rollout->state == ROLLOUT_STATE(PAUSED) || again > 0) {
+		if (!change->old_profile && state_level_is(a->model, STATE_LEVEL_PHASES) &&
+			(rollout->waiting + again > 0 || rollout->options->together) &&
+			model_rollout_is_outdated(a->model, rollout))
+			return internal_refuse(a, CONFLICT,
+				"profile %s or its image has changed since rollout %" PRIu64
+				" started. To continue with the old one, add --old-profile. To use the new "
+				"one, run pxectl rollout cancel %" PRIu64 ", then pxectl boot once",
+				rollout->options->profile, rollout->number, rollout->number);
 		rollout->run++;
 		rollout->failures = 0;
 	}
@@ -209,7 +229,7 @@ static Pxe__Verdict change_state(
 	struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutChange *change)
 {
 	switch ((int)change->action) {
-	case ROLLOUT_ACTION(RESUME): return resume(a, rollout, change->retry_failed);
+	case ROLLOUT_ACTION(RESUME): return resume(a, rollout, change);
 	case ROLLOUT_ACTION(PAUSE): rollout_stop(a, rollout, ROLLOUT_STOP(OPERATOR)); return OK;
 	case ROLLOUT_ACTION(CANCEL):
 		if (rollout_may_continue(rollout))

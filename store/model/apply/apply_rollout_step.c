@@ -1,12 +1,11 @@
 /* store/model/apply/apply_rollout_step.c: the cluster advances a rollout. Pure.
  *
- * A command says only which rollout is meant, or which power command. The state decides what happens,
+ * A command says only which rollout is meant. The state decides what happens,
  * so a command from a former leader, or a repeated one, does no harm. */
 #include "store/model/update/rollout.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/event_text.h"
 #include "store/model/update/once.h"
 
 #include <inttypes.h>
@@ -26,6 +25,14 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	host.position = old->position;
 	host.host = request.host = old->host;
 	host.attempts = old->attempts;
+	host.erasures = old->erasures;
+	host.n_erasures = old->n_erasures;
+	/* An operator who has corrected the variable no longer wants the disk of the plan. */
+	if (old->planned_disk != NULL &&
+		old->planned_rule == rollout_disk_rule(a->model, old->host, origin.profile)) {
+		host.planned_disk = request.planned_disk = old->planned_disk;
+		host.planned_rule = old->planned_rule;
+	}
 	request.profile = options->profile;
 	request.tries = options->tries;
 	if (once_check_host(a, old->host) != OK || once_arm(a, &request, &origin) != OK) {
@@ -41,7 +48,7 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 		host.armed_ms = a->now_ms;
 		if (rollout_switches_power(options))
 			host.power = ROLLOUT_POWER(DUE);
-		if (options->power_cycle || options->time_limit_s != 0)
+		if ((options->power_cycle && !options->together) || options->time_limit_s != 0)
 			host.deadline_ms =
 				internal_after(a->now_ms, rollout_time_limit_ms(rollout));
 	}
@@ -49,12 +56,13 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	a->result->detail[0] = '\0';
 }
 
-static void arm_batch(struct apply *a, Pxe__Rollout *rollout)
+void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout)
 {
 	const Pxe__RolloutHost **waiting = mem_calloc(rollout->total, sizeof(Pxe__RolloutHost *));
 	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, rollout->number, NULL);
 	uint32_t room = rollout_next_batch(rollout->options, rollout->done);
 	char what[MODEL_ASKED_MAX + 1], first[MODEL_NAME_MAX + 1] = "";
+	const uint32_t before = rollout->active;
 	const Pxe__RolloutHost *host;
 
 	while ((host = model_rollout_next(&hosts)) != NULL)
@@ -64,19 +72,19 @@ static void arm_batch(struct apply *a, Pxe__Rollout *rollout)
 	for (uint32_t i = 0; i < rollout->total && room > 0; i++) {
 		if (waiting[i] == NULL)
 			continue;
-		if (rollout->active == 0)
+		if (rollout->active == before)
 			snprintf(first, sizeof first, "%s", waiting[i]->host);
 		arm(a, rollout, waiting[i]);
 		room--;
 	}
 	free(waiting);
-	if (rollout->active == 0)
+	if (rollout->active == before)
 		return;
 	rollout->batches++;
 	rollout->awaits_client = rollout->followed_until_ms != 0;
 	snprintf(what, sizeof what,
 		"armed %.63s for batch %" PRIu32 ": host %s and %" PRIu32 " more",
-		rollout->options->profile, rollout->batches, first, rollout->active - 1);
+		rollout->options->profile, rollout->batches, first, rollout->active - before - 1);
 	rollout_audit(a, rollout, what);
 }
 
@@ -119,6 +127,21 @@ static void check_deadlines(struct apply *a, Pxe__Rollout *rollout)
 	rollout->deadline_ms = next_ms;
 }
 
+/* The command that arms hosts together ends when the last of them has been switched. */
+static void lose_client(struct apply *a, Pxe__Rollout *rollout)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, rollout->number, NULL);
+	bool is_needed = !rollout->options->together || rollout->waiting > 0;
+	const Pxe__RolloutHost *host;
+
+	while (!is_needed && (host = model_rollout_next(&hosts)) != NULL)
+		is_needed = rollout_power_is_unsent(host);
+	if (is_needed)
+		rollout_stop(a, rollout, ROLLOUT_STOP(CLIENT_LOST));
+	else
+		rollout->followed_until_ms = 0;
+}
+
 /* ---- the history */
 
 /* A large rollout takes several steps. */
@@ -155,60 +178,11 @@ Pxe__Verdict apply_rollout_step(struct apply *a, const Pxe__RolloutStep *step)
 	if (rollout.deadline_ms != 0 && a->now_ms >= rollout.deadline_ms)
 		check_deadlines(a, &rollout);
 	else if (rollout_lost_client(&rollout, a->now_ms))
-		rollout_stop(a, &rollout, ROLLOUT_STOP(CLIENT_LOST));
+		lose_client(a, &rollout);
 	else if (rollout_lost_image(a->model, &rollout) != NULL)
 		rollout_stop(a, &rollout, ROLLOUT_STOP(IMAGE));
 	else
-		arm_batch(a, &rollout);
+		rollout_arm_batch(a, &rollout);
 	rollout_put(a, &rollout);
-	return OK;
-}
-
-/* ---- power */
-
-static bool is_result(Pxe__RolloutPower power)
-{
-	return power == ROLLOUT_POWER(DONE) || power == ROLLOUT_POWER(FAILED) ||
-	       power == ROLLOUT_POWER(UNKNOWN);
-}
-
-/* A host is DUE only while it is armed, so a machine that has begun its boot is not restarted. */
-static void switch_host(struct apply *a, const Pxe__RolloutSwitch__Item *item)
-{
-	const Pxe__Rollout *stored = model_rollout(a->model, item->number);
-	const Pxe__RolloutHost *old =
-		model_rollout_host(a->model, item->number, item->host, item->position);
-	char text[ROLLOUT_TEXT_BYTES], failure[ROLLOUT_TEXT_BYTES + 32];
-
-	if (stored == NULL || old == NULL || old->attempts != item->attempt)
-		return;
-	Pxe__Rollout rollout = *stored;
-	Pxe__RolloutHost host = *old;
-	if (item->power == ROLLOUT_POWER(ASSIGNED) && old->power == ROLLOUT_POWER(DUE)) {
-		host.power_node = a->command->origin;
-		host.power_incarnation = a->command->incarnation;
-		host.power_ms = a->now_ms;
-	} else if (is_result(item->power) && old->power == ROLLOUT_POWER(ASSIGNED) &&
-		   old->power_node == a->command->origin) {
-		event_text_clean(item->text, text, sizeof text);
-		host.power_text = text;
-	} else {
-		return;
-	}
-	host.power = item->power;
-	rollout_put_host(a, &rollout, old, &host);
-	if (host.power == ROLLOUT_POWER(FAILED) && host.state == ROLLOUT_HOST(ARMED)) {
-		snprintf(failure, sizeof failure, "power control failed: %s", text);
-		rollout_fail(a, &rollout,
-			model_rollout_host(a->model, item->number, item->host, item->position),
-			ROLLOUT_CAUSE(POWER), failure);
-	}
-	rollout_put(a, &rollout);
-}
-
-Pxe__Verdict apply_rollout_switch(struct apply *a, const Pxe__RolloutSwitch *command)
-{
-	for (size_t i = 0; i < command->n_items; i++)
-		switch_host(a, command->items[i]);
 	return OK;
 }

@@ -8,6 +8,7 @@
 #define KEPT_MAX       50
 #define KEPT_HOSTS_MAX 40000
 #define RECENT_MS      600000 /* in which a client may still be reading the result */
+#define READ_MS        120000 /* after which the command that started it has its result */
 #define KEPT_MS        (30 * ROLLOUT_DAY_MS)
 
 static const void *find_numbered(const struct model *model, enum record_kind kind, uint64_t number)
@@ -133,6 +134,8 @@ const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char
 
 bool rollout_may_arm(const Pxe__Rollout *rollout)
 {
+	if (rollout->options->together)
+		return rollout->state == ROLLOUT_STATE(RUNNING) && rollout->waiting > 0;
 	return rollout->state == ROLLOUT_STATE(RUNNING) && rollout->active == 0 &&
 	       !rollout->awaits_client;
 }
@@ -163,7 +166,7 @@ static const Pxe__Rollout *find_surplus(const struct model *model, uint64_t now_
 	size_t count = 0, hosts = 0;
 
 	for (size_t i = 0; (rollout = model_rollout_at(model, i)) != NULL; i++) {
-		if (!is_at_rest(rollout))
+		if (!is_at_rest(rollout) || rollout->options->together)
 			continue;
 		count++;
 		hosts += rollout->total;
@@ -179,9 +182,16 @@ bool rollout_has_expired(const struct model *model, const Pxe__Rollout *rollout,
 {
 	if (rollout->state == ROLLOUT_STATE(DRAFT))
 		return now_ms >= internal_after(rollout->changed_ms, DRAFT_MS);
-	return rollout->state == ROLLOUT_STATE(EXPIRED) ||
-	       (is_at_rest(rollout) && (now_ms >= internal_after(rollout->changed_ms, KEPT_MS) ||
-					       rollout == find_surplus(model, now_ms)));
+	if (!is_at_rest(rollout))
+		return rollout->state == ROLLOUT_STATE(EXPIRED);
+	/* These are many, and must not displace the others. */
+	if (rollout->options->together)
+		return now_ms >= internal_after(rollout->changed_ms,
+					 model_rollout_at(model, MODEL_ROLLOUTS_ALL_MAX / 8) != NULL
+						 ? READ_MS
+						 : ROLLOUT_DAY_MS);
+	return now_ms >= internal_after(rollout->changed_ms, KEPT_MS) ||
+	       rollout == find_surplus(model, now_ms);
 }
 
 bool model_rollout_is_due(const struct model *model, const Pxe__Rollout *rollout, uint64_t now_ms)

@@ -9,8 +9,12 @@
  *   yet. It is waiting again. The other pauses let the machines finish that have been started.
  * - A host is withdrawn if its boot is cancelled, if anything else arms it, or if it is removed,
  *   locked or given another machine. A rollout never arms a withdrawn or successful host again [P10].
- * - The log assigns each power command to one process, which sends it at most once. If its result is
- *   unknown, the host stays armed until it boots or its time limit ends.
+ * - A rollout with the option `together` is a plain `boot once` that switches power. It arms all hosts at
+ *   the start, and only spaces out their power commands.
+ * - The log assigns each power command to one process, which logs in to the BMC and then commits that it
+ *   is sending the reset. That commit requires an armed host. Before it, the command passes to another
+ *   process if the first falls silent; after it, never. If its result is unknown, the host stays armed
+ *   until it boots or its time limit ends.
  * - A restore or a recovery cancels every rollout, because the state may have lost its progress.
  */
 #ifndef STORE_MODEL_LOOKUP_LOOKUP_ROLLOUT_H
@@ -21,7 +25,8 @@
 
 #define ROLLOUT_DAY_MS (UINT64_C(24) * 3600 * 1000)
 
-#define MODEL_ROLLOUTS_MAX 64
+#define MODEL_ROLLOUTS_MAX     64   /* not counting those that arm their hosts together */
+#define MODEL_ROLLOUTS_ALL_MAX 4096 /* counting them */
 
 /* NULL if there is none. Drafts and expired rollouts are included. */
 const Pxe__Rollout *model_rollout(const struct model *model, uint64_t number);
@@ -66,7 +71,7 @@ bool model_rollout_is_outdated(const struct model *model, const Pxe__Rollout *ro
 bool model_rollout_admits(const struct model *model, const Pxe__RolloutOptions *options,
 	size_t total, struct model_result *ret_result);
 Pxe__RolloutProblem model_rollout_problem(const struct model *model,
-	const Pxe__RolloutOptions *options, const char *host, uint32_t position,
+	const Pxe__RolloutOptions *options, const char *host, uint32_t position, size_t total,
 	struct model_result *ret_result);
 
 #endif

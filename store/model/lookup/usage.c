@@ -37,6 +37,16 @@ size_t usage_derived_leases_max(const struct model *model)
 	return internal_leases_max(model) / 10 * 9;
 }
 
+static uint64_t count_rollouts(const struct model *model)
+{
+	const Pxe__Rollout *rollout;
+	uint64_t count = 0;
+
+	for (size_t i = 0; (rollout = model_rollout_at(model, i)) != NULL; i++)
+		count += !rollout->options->together;
+	return count;
+}
+
 static uint64_t count_rollout_hosts(const struct model *model)
 {
 	const Pxe__Rollout *rollout;
@@ -79,7 +89,7 @@ struct usage usage_of(const struct model *model, enum usage_kind kind)
 	case USAGE_TOKENS: return records(model, RECORD_TOKEN, MODEL_TOKENS_MAX);
 	case USAGE_SERVICE_ADDRESSES: return records(model, RECORD_PLACE, MODEL_SERVICE_MAX);
 	case USAGE_BLOCKS: return records(model, RECORD_BLOCK, USAGE_BLOCKS_MAX);
-	case USAGE_ROLLOUTS: return records(model, RECORD_ROLLOUT, MODEL_ROLLOUTS_MAX);
+	case USAGE_ROLLOUTS: return (struct usage){count_rollouts(model), MODEL_ROLLOUTS_MAX};
 	case USAGE_ROLLOUT_HOSTS:
 		return (struct usage){count_rollout_hosts(model), USAGE_ROLLOUT_HOSTS_MAX};
 	case USAGE_RECORD_BYTES: return (struct usage){model->record_bytes, USAGE_RECORD_BYTES_MAX};

@@ -10,10 +10,14 @@
 #define ROLLOUT_TEXT_BYTES 640
 
 /* ---- rollout_pin.c */
-/* A heap copy of the profile, with its images named by the digests that they have now. */
+/* A heap copy of the profile, with its images named by the digests that they have now. A built-in
+ * profile is NULL, and so is its copy. */
 Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile);
 /* A pinned image version that no longer exists; NULL: none. */
 const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout);
+/* A hash of the value that the variable `disk` has for the host and the pinned profile. */
+uint64_t rollout_disk_rule(
+	const struct model *model, const char *host, const Pxe__Profile *profile);
 
 /* ---- rollout_table.c */
 /* Stores a copy, and ends the rollout if no host is left. What *rollout borrows is invalid afterwards. */
@@ -34,7 +38,7 @@ void rollout_on_rename(struct apply *a, const char *host, const char *name);
 Pxe__Verdict rollout_check_options(
 	struct apply *a, const Pxe__RolloutOptions *options, size_t total);
 Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOptions *options,
-	const Pxe__Profile *profile, const char *name, uint32_t position);
+	const Pxe__Profile *profile, const char *name, uint32_t position, size_t total);
 
 /* ---- rollout_follow.c */
 /* Pauses the rollout if it is open, and disarms the hosts that this kind of stop disarms. */
@@ -48,6 +52,9 @@ uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout);
 /* After each command: updates the hosts whose one-time boots it has changed. */
 void rollout_follow(struct apply *a);
 void rollout_on_recover(struct apply *a);
+
+/* ---- apply_rollout_step.c */
+void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout);
 
 /* ---- the commands */
 Pxe__Verdict apply_rollout_add(struct apply *a, const Pxe__RolloutAdd *add);

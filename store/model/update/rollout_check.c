@@ -1,21 +1,23 @@
 /* store/model/update/rollout_check.c: what prevents a rollout from starting. Pure. It changes nothing. */
 #include "store/model/update/rollout.h"
 
+#include "proto/msg/once_phase.h"
 #include "store/model/lookup/usage.h"
 #include "store/model/update/check.h"
 #include "store/model/update/once.h"
 
 #include <inttypes.h>
 
-static Pxe__Verdict check_room(struct apply *a, size_t total)
+static Pxe__Verdict check_room(struct apply *a, bool is_together, size_t total)
 {
-	if (usage_of(a->model, USAGE_ROLLOUTS).used < MODEL_ROLLOUTS_MAX &&
+	if ((is_together || usage_of(a->model, USAGE_ROLLOUTS).used < MODEL_ROLLOUTS_MAX) &&
+		model_rollout_at(a->model, MODEL_ROLLOUTS_ALL_MAX - 1) == NULL &&
 		usage_of(a->model, USAGE_ROLLOUT_HOSTS).used + total <= USAGE_ROLLOUT_HOSTS_MAX)
 		return OK;
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
 		"the cluster keeps at most %d rollouts with %d hosts in all: wait for one to end, or "
 		"cancel one (see pxectl rollout list)",
-		MODEL_ROLLOUTS_MAX, USAGE_ROLLOUT_HOSTS_MAX);
+		is_together ? MODEL_ROLLOUTS_ALL_MAX : MODEL_ROLLOUTS_MAX, USAGE_ROLLOUT_HOSTS_MAX);
 }
 
 static Pxe__Verdict check_power(struct apply *a, const Pxe__RolloutOptions *options)
@@ -57,6 +59,17 @@ static Pxe__Verdict check_profile(struct apply *a, const Pxe__RolloutOptions *op
 	return once_check_request(a, profile->name, options->tries);
 }
 
+static Pxe__Verdict check_together(struct apply *a, const Pxe__RolloutOptions *options)
+{
+	if (options->canaries != 0 || options->max_failures != 0 || options->time_limit_s != 0 ||
+		options->until_booted)
+		return internal_refuse(a, INVALID,
+			"together excludes canaries, max_failures, time_limit_s and until_booted");
+	if (options->profile[0] == '\0')
+		return internal_refuse(a, INVALID, "a rollout needs options that name a profile");
+	return once_check_request(a, options->profile, options->tries);
+}
+
 Pxe__Verdict rollout_check_options(
 	struct apply *a, const Pxe__RolloutOptions *options, size_t total)
 {
@@ -71,8 +84,9 @@ Pxe__Verdict rollout_check_options(
 			RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
 	Pxe__Verdict verdict = check_power(a, options);
 	if (verdict == OK)
-		verdict = check_profile(a, options);
-	return verdict == OK ? check_room(a, total) : verdict;
+		verdict =
+			options->together ? check_together(a, options) : check_profile(a, options);
+	return verdict == OK ? check_room(a, options->together, total) : verdict;
 }
 
 /* ---- hosts */
@@ -100,51 +114,115 @@ static bool has_cancelled_host(const struct model *model, const Pxe__Rollout *ro
 	return false;
 }
 
-/* A command that is repeated must not erase the hosts that its first run has dealt with. */
-static bool check_repeat(
-	struct apply *a, const Pxe__Rollout *other, const char *profile, const char *name)
+/* May its operator have a reason to run the command again? */
+static bool is_unfinished(const struct apply *a, const Pxe__Rollout *rollout)
 {
-	const bool is_running = other->state == ROLLOUT_STATE(RUNNING);
-	const Pxe__RolloutHost *host;
+	const bool is_recent = a->now_ms < internal_after(rollout->changed_ms, ROLLOUT_DAY_MS);
 
-	if (!rollout_is_listed(other) || (!is_running && !is_interrupted(other, a->now_ms)))
-		return true;
-	const bool is_same = strcmp(other->options->profile, profile) == 0;
-	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, other->number, name);
-	while ((host = model_rollout_next(&hosts)) != NULL) {
-		const bool is_done = host->state == ROLLOUT_HOST(DONE);
+	if (!state_level_is(a->model, STATE_LEVEL_PHASES))
+		return rollout->state == ROLLOUT_STATE(RUNNING) ||
+		       is_interrupted(rollout, a->now_ms);
+	/* One host that never boots keeps such a rollout open. */
+	if (rollout->options->together)
+		return is_recent && rollout_may_continue(rollout);
+	return rollout_is_open(rollout) || is_interrupted(rollout, a->now_ms) ||
+	       (is_recent && rollout_may_continue(rollout));
+}
 
-		if (is_done ? !is_same || has_cancelled_host(a->model, other)
-			    : !rollout_host_is_active(host->state))
-			continue;
+static bool may_be_writing(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
+{
+	const Pxe__Once *once = model_rollout_boot_of(model, host);
+
+	return once_phase(once) == ONCE_PHASE(ERASING) ||
+	       (once_is_under_way(once) && rollout->erases && !rollout->asks_permit);
+}
+
+/* What `other` has done that a new rollout must not undo; NULL: nothing. Arming hosts together is also how
+ * an operator repeats a power command or reinstalls a single host, so it gives way to less. */
+static const char *find_progress(const struct apply *a, const Pxe__RolloutOptions *options,
+	size_t total, const Pxe__Rollout *other, const Pxe__RolloutHost *host)
+{
+	const bool has_phases = state_level_is(a->model, STATE_LEVEL_PHASES);
+	const bool is_same = strcmp(other->options->profile, options->profile) == 0;
+
+	if (has_phases && is_same && options->power_cycle && may_be_writing(a->model, other, host))
+		return "begun to install";
+	if (!is_unfinished(a, other) || (options->together && (total == 1 || !is_same)))
+		return NULL;
+	if (host->state == ROLLOUT_HOST(DONE))
+		return is_same && (has_phases ? other->erases || !other->options->together
+					      : !has_cancelled_host(a->model, other))
+			       ? "finished"
+			       : NULL;
+	return rollout_host_is_active(host->state) && !other->options->together ? "started" : NULL;
+}
+
+static void refuse_repeat(
+	struct apply *a, const Pxe__Rollout *other, const char *progress, const char *name)
+{
+	const uint64_t number = other->number;
+	const bool has_stopped =
+		other->state == ROLLOUT_STATE(PAUSED) || other->state == ROLLOUT_STATE(FAILED);
+
+	if (!state_level_is(a->model, STATE_LEVEL_PHASES))
 		internal_refuse(a, CONFLICT,
 			"rollout %" PRIu64
 			" %s, and has already %s host %s. To continue it: pxectl "
 			"rollout resume %" PRIu64
 			" --wait. To start again: pxectl rollout cancel %" PRIu64,
-			other->number, is_running ? "is running" : "was interrupted",
-			is_done ? "finished" : "started", name, other->number, other->number);
-		return false;
+			number,
+			other->state == ROLLOUT_STATE(RUNNING) ? "is running" : "was interrupted",
+			progress, name, number, number);
+	else
+		internal_refuse(a, CONFLICT,
+			"rollout %" PRIu64
+			" has already %s host %s. To %s it: pxectl rollout %s %" PRIu64
+			"%s --wait. To start the host again, add --again",
+			number, progress, name, has_stopped ? "continue" : "follow",
+			has_stopped ? "resume" : "show", number,
+			other->state == ROLLOUT_STATE(FAILED) ? " --retry-failed" : "");
+}
+
+/* A command that is repeated must not erase or reset the hosts that its first run has dealt with. */
+static bool check_repeat(
+	struct apply *a, const Pxe__RolloutOptions *options, size_t total, const char *name)
+{
+	const Pxe__Rollout *other;
+	const Pxe__RolloutHost *host;
+
+	for (size_t i = 0; !options->again && (other = model_rollout_at(a->model, i)) != NULL;
+		i++) {
+		if (!rollout_is_listed(other) || (other->active == 0 && !is_unfinished(a, other)))
+			continue;
+		struct model_rollout_hosts hosts =
+			model_rollout_hosts(a->model, other->number, name);
+		while ((host = model_rollout_next(&hosts)) != NULL) {
+			const char *progress = find_progress(a, options, total, other, host);
+
+			if (progress == NULL)
+				continue;
+			refuse_repeat(a, other, progress, name);
+			return false;
+		}
 	}
 	return true;
 }
 
 Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOptions *options,
-	const Pxe__Profile *profile, const char *name, uint32_t position)
+	const Pxe__Profile *profile, const char *name, uint32_t position, size_t total)
 {
-	const Pxe__Rollout *other;
-
 	if (once_check_host(a, name) != OK)
 		return ROLLOUT_PROBLEM(NO_HOST);
 	const Pxe__Verdict verdict = once_check_arming(a, model_host(a->model, name), profile);
 	if (verdict != OK)
 		return verdict == CONFLICT ? ROLLOUT_PROBLEM(LOCKED) : ROLLOUT_PROBLEM(BOOT);
-	for (size_t i = 0; (other = model_rollout_at(a->model, i)) != NULL; i++)
-		if (!check_repeat(a, other, options->profile, name))
-			return ROLLOUT_PROBLEM(ROLLOUT);
+	if (!check_repeat(a, options, total, name))
+		return ROLLOUT_PROBLEM(ROLLOUT);
 	/* It would be erased even if the rollout stopped before its batch. */
 	const Pxe__Once *once = model_once(a->model, name);
-	if (once_phase(once) != ONCE_PHASE(ARMED) || position < rollout_next_batch(options, 0))
+	if (once_phase(once) != ONCE_PHASE(ARMED) || options->together ||
+		position < rollout_next_batch(options, 0))
 		return ROLLOUT_PROBLEM(NONE);
 	internal_refuse(a, CONFLICT,
 		"%s is already armed to boot %s, and would not wait for its batch. First run: pxectl "
@@ -176,11 +254,11 @@ bool model_rollout_admits(const struct model *model, const Pxe__RolloutOptions *
 }
 
 Pxe__RolloutProblem model_rollout_problem(const struct model *model,
-	const Pxe__RolloutOptions *options, const char *host, uint32_t position,
+	const Pxe__RolloutOptions *options, const char *host, uint32_t position, size_t total,
 	struct model_result *ret_result)
 {
 	struct apply a = trial_of(model, ret_result);
 
 	return rollout_check_host(
-		&a, options, model_profile(model, options->profile), host, position);
+		&a, options, model_profile(model, options->profile), host, position, total);
 }

@@ -1,11 +1,14 @@
 /* store/model/update/rollout_follow.c: follows the one-time boots of a rollout's hosts, and stops it. Pure. */
 #include "store/model/update/rollout.h"
 
+#include "proto/base/array.h"
 #include "store/model/update/once.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#define ERASURES_MAX 64 /* of one host */
 
 static const char *const reasons[] = {
 	[ROLLOUT_STOP(NONE)] = "",
@@ -65,8 +68,10 @@ static bool is_disarmed_by(
 		return false;
 	if (is_final_stop(rollout))
 		return true;
+	if (rollout->options->together && stop != ROLLOUT_STOP(OPERATOR))
+		return false;
 	return once_phase(once) == ONCE_PHASE(ARMED) &&
-	       (host->power == ROLLOUT_POWER(DUE) ||
+	       (rollout_power_is_unsent(host) ||
 		       (stop == ROLLOUT_STOP(OPERATOR) && !rollout->options->power_cycle));
 }
 
@@ -249,7 +254,8 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 	if (once != NULL && !once_is_open(once))
 		host.boot = (Pxe__Once *)(uintptr_t)once; /* only read */
 	/* An installation has the time limit of its profile. */
-	if (host.state == ROLLOUT_HOST(RUNNING) && once_is_installation(once))
+	if (rollout.options->together ||
+		(host.state == ROLLOUT_HOST(RUNNING) && once_is_installation(once)))
 		host.deadline_ms = 0;
 	else
 		host.deadline_ms = internal_after(a->now_ms, rollout_time_limit_ms(&rollout));
@@ -262,6 +268,45 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 	rollout_put(a, &rollout);
 }
 
+static bool is_noted(const Pxe__RolloutHost *host, const Pxe__Disk *disk)
+{
+	for (size_t i = 0; i < host->n_erasures; i++) {
+		const Pxe__Disk *noted = host->erasures[i]->disk;
+
+		if (noted == NULL || disk == NULL
+				? noted == disk
+				: noted->bytes == disk->bytes &&
+					  strcmp(noted->name, disk->name) == 0 &&
+					  strcmp(noted->serial, disk->serial) == 0)
+			return true;
+	}
+	return host->n_erasures >= ERASURES_MAX;
+}
+
+/* The host's record outlives its one-time boots. Returns the record afterwards. */
+static const Pxe__RolloutHost *note_erasures(
+	struct apply *a, const Pxe__Rollout *rollout, const Pxe__RolloutHost *old)
+{
+	const Pxe__Once *once = model_rollout_boot_of(a->model, old);
+	Pxe__Erasure unasked = PXE__ERASURE__INIT;
+
+	if (once == NULL || !state_level_is(a->model, STATE_LEVEL_PHASES))
+		return old;
+	Pxe__RolloutHost *host = msg_copy(&old->base);
+	for (size_t i = 0; i < once->n_erasures; i++)
+		if (!is_noted(host, once->erasures[i]->disk))
+			ARRAY_PUSH(host->erasures, host->n_erasures,
+				msg_copy(&once->erasures[i]->base));
+	if (once->tries > 0 && rollout->erases && !rollout->asks_permit && !is_noted(host, NULL))
+		ARRAY_PUSH(host->erasures, host->n_erasures, msg_copy(&unasked.base));
+	if (host->n_erasures == old->n_erasures) {
+		pxe__rollout_host__free_unpacked(host, NULL);
+		return old;
+	}
+	mutate_put(a, RECORD_ROLLOUT_HOST, &host->base);
+	return model_rollout_host(a->model, rollout->number, once->host, once->rollout_position);
+}
+
 /* A stop changes further boots, so the list grows during the loop. */
 void rollout_follow(struct apply *a)
 {
@@ -272,7 +317,7 @@ void rollout_follow(struct apply *a)
 			a->model, changed.rollout, changed.host, changed.position);
 
 		if (rollout != NULL && host != NULL && rollout_is_listed(rollout))
-			follow(a, rollout, host);
+			follow(a, rollout, note_erasures(a, rollout, host));
 	}
 	free(a->changed_boots);
 }

@@ -1,7 +1,9 @@
-/* store/model/update/rollout_pin.c: the profile and the image versions that a rollout has pinned. Pure. */
+/* store/model/update/rollout_pin.c: the profile, the image versions and the disks that a rollout has pinned. Pure. */
 #include "store/model/update/rollout.h"
 
+#include "proto/base/hash.h"
 #include "proto/base/text.h"
+#include "store/model/state/levels.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +25,8 @@ static void pin_image(const struct model *model, char **reference)
 
 Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile)
 {
+	if (profile == NULL)
+		return NULL;
 	Pxe__Profile *pinned = msg_copy(&profile->base);
 
 	pin_image(model, &pinned->image);
@@ -47,7 +51,7 @@ bool model_rollout_is_outdated(const struct model *model, const Pxe__Rollout *ro
 	const Pxe__Profile *profile = model_profile(model, rollout->options->profile);
 
 	if (pinned == NULL || profile == NULL)
-		return true;
+		return pinned != profile;
 	Pxe__Profile *current = rollout_pin(model, profile);
 	const ProtobufCBinaryData before = msg_pack(&pinned->base), now = msg_pack(&current->base);
 	const bool is_outdated = !internal_same_bytes(before, now);
@@ -56,4 +60,29 @@ bool model_rollout_is_outdated(const struct model *model, const Pxe__Rollout *ro
 	free(now.data);
 	pxe__profile__free_unpacked(current, NULL);
 	return is_outdated;
+}
+
+/* A plan names a disk only if the variable does not depend on how the machine boots, so one card suffices. */
+uint64_t rollout_disk_rule(const struct model *model, const char *name, const Pxe__Profile *profile)
+{
+	const Pxe__Host *host = model_host(model, name);
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	const struct model_level *level;
+	struct model_levels levels;
+
+	if (host == NULL || host->n_mac == 0)
+		return 0;
+	const Pxe__Machine *machine =
+		model_machine_seen(model, host->mac[0].data, host->mac[0].len);
+	const Pxe__Subnet *subnet = host->ip.len > 0  ? model_subnet_of(model, msg_ip_get(host->ip))
+				    : machine != NULL ? model_subnet(model, machine->subnet)
+						      : NULL;
+	who.mac = host->mac[0];
+	who.uuid = machine != NULL && machine->uuid.len > 0 ? machine->uuid : host->uuid;
+	who.has_arch = machine != NULL && machine->has_arch;
+	who.arch = who.has_arch ? machine->arch : 0;
+	model_levels_of_machine(model, subnet, &who, machine, 0, &levels);
+	const char *value = model_var_of_levels(&levels, profile, "disk", &level);
+
+	return value != NULL ? hash_mixed(value, strlen(value), 0) : 0;
 }

@@ -75,7 +75,7 @@ void rollout_put_host(
 	if (host->deadline_ms != 0 &&
 		(rollout->deadline_ms == 0 || host->deadline_ms < rollout->deadline_ms))
 		rollout->deadline_ms = host->deadline_ms;
-	if (host->state != ROLLOUT_HOST(ARMED) && host->power == ROLLOUT_POWER(DUE))
+	if (host->state != ROLLOUT_HOST(ARMED) && rollout_power_is_unsent(host))
 		host->power = ROLLOUT_POWER(NONE);
 	host->changed_ms = a->now_ms;
 	mutate_put(a, RECORD_ROLLOUT_HOST, msg_copy(&host->base));

@@ -21,6 +21,13 @@ static struct sim_moment moment_of(const struct sim *sim, const struct model *mo
 	return (struct sim_moment){sim->now_us, model_stamp_ms(model)};
 }
 
+static bool has_phases(struct sim *sim)
+{
+	const struct sim_node *leader = sim_node_leader(sim);
+
+	return leader != NULL && state_level_is(replica_model(leader->replica), STATE_LEVEL_PHASES);
+}
+
 /* ---- answers */
 
 static void note_stop(struct sim_rollout *rollout, struct sim_moment at, bool disarms)
@@ -176,10 +183,11 @@ static void send_part(struct sim *sim, struct sim_rollout *rollout, unsigned fir
 	add.hosts = hosts;
 	command.op_case = PXE__COMMAND__OP_ROLLOUT_ADD;
 	command.rollout_add = &add;
-	snprintf(text, sizeof text, "edition %u: add %u-%u/%u, batch %u, canaries %u, limit %u%s%s",
-		rollout->edition, first + 1, end, rollout->total, options->batch, options->canaries,
+	snprintf(text, sizeof text,
+		"edition %u: add %u-%u/%u, batch %u, canaries %u, limit %u%s%s%s", rollout->edition,
+		first + 1, end, rollout->total, options->batch, options->canaries,
 		options->max_failures, options->until_booted ? ", booted" : "",
-		options->followed ? ", followed" : "");
+		options->followed ? ", followed" : "", options->together ? ", together" : "");
 	begin(sim, SIM_ORDER_ADD, rollout);
 	sim->erase->rollouts->part_end = end;
 	sim_site_send(sim, &command, text);
@@ -196,6 +204,7 @@ static void send_change(
 	change->number = rollout->number;
 	change->action = action;
 	change->retry_failed = retries;
+	change->old_profile = action == ROLLOUT_ACTION(RESUME) && has_phases(sim);
 	command.op_case = PXE__COMMAND__OP_ROLLOUT_CHANGE;
 	command.rollout_change = change;
 	snprintf(text, sizeof text, "edition %u: %s%s", rollout->edition,
@@ -229,6 +238,7 @@ static struct sim_rollout *new_draft(struct sim *sim, char *profile, unsigned ho
 	rollout->id[0] = sim_random64(sim);
 	rollout->id[1] = sim_random64(sim);
 	rollout->options.profile = profile;
+	rollout->has_phases = has_phases(sim);
 	rollouts->count++;
 	rollouts->draft = rollout;
 	return rollout;
@@ -253,6 +263,12 @@ static void draw_rollout(struct sim *sim)
 	options->followed = rollout->needs_client = rollout->has_client = sim_chance(sim, 350);
 	if (options->until_booted || sim_chance(sim, 600))
 		options->time_limit_s = sim_between(sim, 5, 12);
+	options->again = has_phases(sim) && sim_chance(sim, 500);
+	if (has_phases(sim) && rollout_switches_power(options) && sim_chance(sim, 300)) {
+		options->together = true;
+		options->canaries = options->max_failures = options->time_limit_s = 0;
+		options->until_booted = false;
+	}
 	rollout->is_unbootable = sim_chance(sim, options->until_booted ? 400 : 100);
 	sim->erase->is_calm = sim_chance(sim, 400);
 	sim->erase->stay_permille = options->power_cycle ? 800 : 0;
@@ -445,6 +461,22 @@ static void switch_off_removed(struct sim *sim, const struct model *model)
 			sim_node_destroy(&sim->node[i]);
 }
 
+/* No reset can have been allowed yet, so the rollout must not lose a host. */
+static void crash_during_login(struct sim *sim)
+{
+	struct sim_rollouts *rollouts = sim->erase->rollouts;
+	const uint64_t until_us = sim->now_us + SETTLE_US;
+
+	rollouts->logs_in = NULL;
+	while (rollouts->logs_in == NULL && sim->now_us < until_us) {
+		if (poll_and_check(sim, false) != NULL && rollouts->draft != NULL)
+			continue_draft(sim, rollouts->draft);
+		sim_run_until(sim, sim->now_us + 4 * (uint64_t)SIM_MS);
+	}
+	if (rollouts->logs_in != NULL && rollouts->logs_in->up)
+		sim_node_crash(rollouts->logs_in, false, SIM_S, "during a login to a BMC");
+}
+
 /* No machine restarts by itself, so each needs its power command. */
 static void install_all(struct sim *sim)
 {
@@ -458,6 +490,8 @@ static void install_all(struct sim *sim)
 	rollout->options.power_cycle = true;
 	sim->erase->stay_permille = 1000;
 	edit_profile(sim, last_profile, rollout->installer);
+	if (has_phases(sim) && sim_chance(sim, 500))
+		crash_during_login(sim);
 	const Pxe__Rollout *shown = sim_rollout_show(settle(sim), rollout);
 	if (shown == NULL || shown->state != ROLLOUT_STATE(DONE))
 		sim_fail(sim, SIM_STUCK,

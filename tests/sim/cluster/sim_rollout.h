@@ -11,7 +11,7 @@
 #ifndef TESTS_SIM_CLUSTER_SIM_ROLLOUT_H
 #define TESTS_SIM_CLUSTER_SIM_ROLLOUT_H
 
-#include "proto/msg/rollout_names.h"
+#include "node/manage/rollout/rollout_power.h"
 #include "tests/sim/cluster/sim_erase.h"
 
 #define SIM_ROLLOUTS_MAX 24
@@ -51,6 +51,7 @@ struct sim_rollout {
 	unsigned total, added;
 	uint64_t number;
 	bool is_started, is_cancelled;
+	bool has_phases; /* the cluster had feature level 5 before it started */
 	bool needs_client, has_client;
 	uint64_t kept_ms; /* of the client's newest command */
 	uint64_t lost_us; /* in a recovery or a restore; 0: it was not */
@@ -86,6 +87,8 @@ struct sim_rollouts {
 	struct sim_rollout *draft; /* whose parts are being sent; NULL: none */
 	unsigned busy_permille;
 	bool is_healed; /* controllers do not fail any more */
+	struct sim_attempt *dialogues[SIM_NODES_MAX][ROLLOUT_POWER_JOBS]; /* with controllers */
+	struct sim_node *logs_in; /* has begun the newest one */
 	/* The unanswered command. */
 	enum sim_order order;
 	struct sim_rollout *subject;

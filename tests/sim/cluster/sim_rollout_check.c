@@ -211,6 +211,8 @@ static void add_earlier(struct sim *sim, const struct sim_attempt *earlier,
 		progress->run++;
 		return;
 	}
+	if (rollout->options.together)
+		return;
 	require(sim,
 		attempt->first_script_us == 0 || earlier->last_grant_us < attempt->first_script_us,
 		earlier, "was still being installed after the next batch had begun");
@@ -238,7 +240,8 @@ static void check_turn(struct sim *sim, const struct sim_attempt *attempt)
 		if (other->armed_ms <= attempt->armed_ms && other->rollout == attempt->rollout)
 			add_earlier(sim, other, attempt, &progress);
 	}
-	require(sim, progress.batch <= options->batch, attempt, "is in too large a batch");
+	require(sim, progress.batch <= options->batch || options->together, attempt,
+		"is in too large a batch");
 	require(sim, progress.successes >= options->canaries || progress.run <= options->canaries,
 		attempt, "was armed before the canaries had succeeded");
 	require(sim, options->max_failures == 0 || progress.failures < options->max_failures,

@@ -2,6 +2,7 @@
  * machines [P10]. */
 #include "tests/sim/cluster/sim_rollout.h"
 
+#include "proto/msg/once_phase.h"
 #include "store/model/lookup/lookup_rollout.h"
 
 #include <string.h>
@@ -74,6 +75,19 @@ static void check_state(const struct row *row)
 		"has failed for its power command, which the controller accepted");
 }
 
+static void check_erased(const struct row *row)
+{
+	const struct sim_rollouts *rollouts = row->sim->erase->rollouts;
+
+	if (row->rollout->lost_us != 0 || !row->rollout->has_phases)
+		return;
+	for (unsigned i = 0; i < rollouts->attempt_count; i++)
+		require(row,
+			rollouts->attempts[i].host != row->host ||
+				!rollouts->attempts[i].has_written || row->shown->n_erasures > 0,
+			"was erased, but is shown without an erased disk");
+}
+
 /* A stop lets a machine finish that may have erased its disk, and a pause one that was restarted. */
 static void check_armed(const struct row *row, const struct model *model)
 {
@@ -83,19 +97,18 @@ static void check_armed(const struct row *row, const struct model *model)
 	const bool is_own = once != NULL && once->rollout == table->number;
 
 	require(row,
-		(is_own && once->state == PXE__ONCE_STATE__ONCE_ARMED) ==
-			(state == ROLLOUT_HOST(ARMED)),
+		(is_own && once_phase(once) == ONCE_PHASE(ARMED)) == (state == ROLLOUT_HOST(ARMED)),
 		"is armed, or shown as armed, but not both");
-	require(row,
-		(is_own && once->state == PXE__ONCE_STATE__ONCE_CLAIMED) ==
-			(state == ROLLOUT_HOST(RUNNING)),
+	require(row, (is_own && once_is_under_way(once)) == (state == ROLLOUT_HOST(RUNNING)),
 		"is being installed, or shown so, but not both");
 	if (state != ROLLOUT_HOST(ARMED) || table->state == ROLLOUT_STATE(RUNNING))
 		return;
 	require(row,
 		table->state == ROLLOUT_STATE(PAUSED) && table->stop != ROLLOUT_STOP(CANARY) &&
 			table->stop != ROLLOUT_STOP(FAILURES) &&
-			row->shown->power != ROLLOUT_POWER(DUE) &&
+			(!rollout_power_is_unsent(row->shown) ||
+				(table->options->together &&
+					table->stop != ROLLOUT_STOP(OPERATOR))) &&
 			(table->stop != ROLLOUT_STOP(OPERATOR) || table->options->power_cycle),
 		"stays armed after a stop");
 }
@@ -155,6 +168,7 @@ void sim_rollout_check_table(struct sim *sim, const struct model *model,
 		counts[state]++;
 		retryable += state == ROLLOUT_HOST(FAILED) && !row.shown->is_final;
 		check_state(&row);
+		check_erased(&row);
 		check_armed(&row, model);
 		if (is_final)
 			check_final(&row);

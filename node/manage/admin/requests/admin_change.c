@@ -230,6 +230,29 @@ static void warn_of_shared_uuid(
 			host->name, host->name);
 }
 
+static void warn_of_installation(
+	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
+{
+	const struct model *model = admin_model(admin);
+	const Pxe__Once *old = model_once(model, once->host);
+
+	if (once_is_under_way(old) && once_is_installation(old) &&
+		model_arming_of(model, once) == MODEL_ARMING_ARMS)
+		warning_add(check, WARNING_INSTALLING, "", 0,
+			"host %s is being installed with profile %s%s. A restart interrupts that installation",
+			old->host, old->profile,
+			once_phase(old) == ONCE_PHASE(ERASING) ? ", and has begun to erase its disk"
+							       : "");
+}
+
+void admin_change_warn_of_arming(
+	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
+{
+	warn_of_lock(admin, once, check);
+	warn_of_shared_uuid(admin, once, check);
+	warn_of_installation(admin, once, check);
+}
+
 static char *warnings_of(
 	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
@@ -240,9 +263,11 @@ static char *warnings_of(
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
 		warn_of_serial(model, command->boot_once, &check);
 		warn_of_memory(admin, command->boot_once, &check);
-		warn_of_lock(admin, command->boot_once, &check);
-		warn_of_shared_uuid(admin, command->boot_once, &check);
+		admin_change_warn_of_arming(admin, command->boot_once, &check);
 	}
+	if (command->op_case == PXE__COMMAND__OP_PUT &&
+		command->put->object_case == PXE__PUT__OBJECT_PROFILE)
+		admin_rollout_warn_of_profile(model, command->put->profile, &check);
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)
 		warn_of_removal(model, command->remove, &check);
 	/* pxectl runs the remaining checks itself, so that it can ask first, and for older nodes. */
@@ -299,10 +324,9 @@ static bool refuse_unbootable(
 	return true;
 }
 
-/* The model refuses the other erasing profiles, but cannot read the answer files in images. Returns
- * true if it has replied. */
-static bool refuse_locked(
-	struct admin *admin, const struct admin_client *client, const Pxe__BootOnce *once)
+/* The model refuses the other erasing profiles, but cannot read the answer files in images. */
+bool admin_change_is_locked(
+	const struct admin *admin, const Pxe__BootOnce *once, char ret_text[ADMIN_TEXT_BYTES])
 {
 	const struct model *model = admin_model(admin);
 	char lock[MODEL_LOCK_BYTES];
@@ -311,7 +335,7 @@ static bool refuse_locked(
 		model_may_erase(
 			model, model_host(model, once->host), model_profile(model, once->profile)))
 		return false;
-	admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+	snprintf(ret_text, ADMIN_TEXT_BYTES,
 		"profile %s erases a disk by an answer file in an image, and %s is locked: to unlock "
 		"it, run pxectl %.*s set%s --locked no",
 		once->profile, lock, (int)strcspn(lock, " "), lock, strchr(lock, ' '));
@@ -355,7 +379,9 @@ void admin_on_change(
 		return;
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE &&
 		(refuse_unbootable(admin, client, command->boot_once) ||
-			refuse_locked(admin, client, command->boot_once)))
+			admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_CONFLICT,
+				admin_change_is_locked(admin, command->boot_once, text) ? text
+											: NULL)))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_HOST_RENAME) {
 		admin_on_rename(admin, client, request);
@@ -384,6 +410,9 @@ void admin_on_change(
 		pending->member_removed = command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE;
 		snprintf(pending->boot_of, sizeof pending->boot_of, "%s", boot_of(command));
 		pending->cancels = cancels_a_boot(admin_model(admin), command);
+		if (command->op_case == PXE__COMMAND__OP_BOOT_CANCEL)
+			pending->left_rollout =
+				admin_rollout_of_host(admin_model(admin), pending->boot_of);
 		pending->may_disarm = may_disarm(command);
 		snprintf(pending->group_locked, sizeof pending->group_locked, "%s",
 			group_locked(admin_model(admin), command));

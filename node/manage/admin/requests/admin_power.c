@@ -302,7 +302,7 @@ static void start(struct admin_pending *pending)
 {
 	struct admin *admin = pending->admin;
 	const Pxe__Host *host = model_host(admin_model(admin), pending->text);
-	struct power_wish wish = {.goal = pending->power};
+	struct power_wish wish = {.goal = pending->power, .on_ready = pending->on_ready};
 	char text[ADMIN_TEXT_BYTES];
 	const char *refusal = host == NULL
 				      ? "the host was removed"
@@ -310,8 +310,11 @@ static void start(struct admin_pending *pending)
 	int rc;
 
 	if (refusal != NULL || host->bmc[0] == '\0') {
+		pending->awaits_wake = refusal == NULL && pending->on_ready != NULL;
 		if (refusal != NULL)
 			fail(pending, refusal);
+		else if (pending->awaits_wake)
+			pending->on_ready(pending);
 		else
 			wake(pending, host);
 		return;
@@ -338,6 +341,18 @@ void admin_power_switch(struct admin_pending *pending, const Pxe__PowerQuery *qu
 	snprintf(pending->text, sizeof pending->text, "%s", query->host);
 	(void)read_goal(query, &pending->power);
 	start(pending);
+}
+
+void admin_power_proceed(struct admin_pending *pending, bool is_allowed)
+{
+	const Pxe__Host *host = model_host(admin_model(pending->admin), pending->text);
+
+	if (!pending->awaits_wake)
+		power_proceed(pending->admin->config.power, pending, is_allowed);
+	else if (is_allowed && host != NULL)
+		wake(pending, host);
+	else
+		fail(pending, "Wake-on-LAN was withheld");
 }
 
 static void on_decided(void *ctx, enum replica_outcome outcome, const struct model_result *result)

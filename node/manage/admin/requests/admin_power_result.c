@@ -96,7 +96,7 @@ void admin_power_conclude(struct admin_pending *pending)
 	Pxe__PowerResult result = message_of(pending);
 
 	if (pending->on_switched != NULL)
-		pending->on_switched(pending);
+		pending->on_switched(pending, &result);
 	else
 		reply(pending, &result);
 	if (pending->has_request_id && keeps_results(pending->admin))

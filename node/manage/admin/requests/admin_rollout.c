@@ -3,10 +3,13 @@
 
 #include "node/manage/rollout/rollout_power.h"
 #include "node/manage/rollout/rollout_view.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 void admin_rollout_give(
 	struct admin *admin, const struct admin_client *client, const Pxe__RolloutQuery *query)
@@ -50,6 +53,64 @@ void admin_rollout_keep(
 	}
 }
 
+/* ---- what other changes mean for rollouts */
+
+void admin_rollout_warn_of_profile(
+	const struct model *model, const Pxe__Profile *next, const struct warning_check *check)
+{
+	const Pxe__Profile *before = model_profile(model, next->name);
+	const Pxe__Rollout *rollout, *newest = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; (rollout = model_rollout_at(model, i)) != NULL; i++) {
+		if (!rollout_is_listed(rollout) || !rollout_may_continue(rollout) ||
+			strcmp(rollout->options->profile, next->name) != 0)
+			continue;
+		newest = rollout;
+		count++;
+	}
+	if (newest != NULL && before != NULL && !msg_equal(&before->base, &next->base))
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"rollout %" PRIu64
+			"%s will not see this change, because a rollout keeps the "
+			"profile that it started with. " WARNING_REMEDY
+			"To use the change, run pxectl rollout cancel %" PRIu64
+			", then pxectl boot once for the hosts that have not succeeded",
+			newest->number, count > 1 ? " and others in pxectl rollout list" : "",
+			newest->number);
+}
+
+uint64_t admin_rollout_of_host(const struct model *model, const char *host)
+{
+	const Pxe__Rollout *awaiting = model_rollout_awaiting(model, host);
+	const Pxe__Once *once = model_once(model, host);
+
+	return awaiting != NULL ? awaiting->number : once_is_open(once) ? once->rollout : 0;
+}
+
+void admin_rollout_warn_of_cancel(
+	const struct model *model, uint64_t number, const struct warning_check *check)
+{
+	const Pxe__Rollout *rollout = model_rollout(model, number);
+
+	if (rollout == NULL || !rollout_is_open(rollout) || rollout->waiting == 0)
+		return;
+	if (rollout->state == ROLLOUT_STATE(PAUSED))
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"rollout %" PRIu64 " is paused, and starts its %" PRIu32
+			" waiting hosts only if it is resumed. " WARNING_REMEDY
+			"To end it, run pxectl rollout cancel %" PRIu64,
+			number, rollout->waiting, number);
+	else
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"rollout %" PRIu64 " continues with its %" PRIu32
+			" waiting hosts, and %s the next batch %s. " WARNING_REMEDY
+			"To stop it, run pxectl rollout cancel %" PRIu64,
+			number, rollout->waiting,
+			rollout->options->power_cycle ? "power-cycles" : "arms",
+			rollout->active == 0 ? "now" : "when its active hosts have ended", number);
+}
+
 /* ---- power */
 
 static bool can_switch(void *admin, const char *host)
@@ -57,22 +118,35 @@ static bool can_switch(void *admin, const char *host)
 	return admin_power_is_ready(admin, host);
 }
 
-static void on_switched(struct admin_pending *pending)
+static void on_switched(struct admin_pending *pending, const Pxe__PowerResult *result)
 {
-	const struct admin_power_result *result = &pending->power_result;
-	char text[sizeof result->text + sizeof result->note + 2];
-
-	snprintf(text, sizeof text, "%s%s%s", result->text, result->note[0] != '\0' ? "; " : "",
-		result->note);
 	rollout_power_done(pending->admin->rollout_power, (size_t)pending->number,
 		result->status == PXE__ADMIN_STATUS__ADMIN_OK ? ROLLOUT_POWER(DONE)
 		: result->status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME
 			? ROLLOUT_POWER(UNKNOWN)
 			: ROLLOUT_POWER(FAILED),
-		text);
+		result);
 }
 
-static void send_power(void *ctx, size_t job, const Pxe__Rollout *rollout, const char *host)
+static void on_ready(void *ctx)
+{
+	const struct admin_pending *pending = ctx;
+
+	if (pending->admin != NULL)
+		rollout_power_ask(pending->admin->rollout_power, (size_t)pending->number);
+}
+
+static void proceed(void *ctx, size_t job, bool is_allowed)
+{
+	struct admin *admin = ctx;
+	struct admin_pending *pending = LIST_FIRST(&admin->pending);
+
+	while (pending->on_ready == NULL || pending->number != job)
+		pending = LIST_NEXT(pending, link);
+	admin_power_proceed(pending, is_allowed);
+}
+
+static void begin_power(void *ctx, size_t job, const Pxe__Rollout *rollout, const char *host)
 {
 	struct admin *admin = ctx;
 	struct admin_pending *pending = admin_pending_own(admin, ADMIN_PENDING_POWER);
@@ -82,6 +156,7 @@ static void send_power(void *ctx, size_t job, const Pxe__Rollout *rollout, const
 		rollout->number);
 	pending->number = job;
 	pending->on_switched = on_switched;
+	pending->on_ready = on_ready;
 	query.host = (char *)(uintptr_t)host; /* only read */
 	query.action = rollout->options->power_cycle ? PXE__POWER_ACTION__POWER_CYCLE
 						     : PXE__POWER_ACTION__POWER_ON;
@@ -161,7 +236,7 @@ static void post_changes(struct admin *admin)
 void admin_rollout_open(struct admin *admin)
 {
 	admin->rollout_power = rollout_power_new(&(struct rollout_power_config){
-		admin->config.replica, admin, can_switch, send_power});
+		admin->config.replica, admin, can_switch, begin_power, proceed});
 	admin->rollouts_posted_ms = model_stamp_ms(admin_model(admin));
 }
 

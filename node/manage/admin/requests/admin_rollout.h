@@ -14,6 +14,21 @@ void admin_rollout_give(
 /* ROLLOUT_ACTION_KEEP comes every few seconds, so it is neither audited nor an event. */
 void admin_rollout_keep(
 	struct admin *admin, const struct admin_client *client, const Pxe__Command *command);
+/* Before `next` replaces the profile of that name. */
+void admin_rollout_warn_of_profile(
+	const struct model *model, const Pxe__Profile *next, const struct warning_check *check);
+/* The number of the rollout that has armed the host, or would arm it; 0: none. */
+uint64_t admin_rollout_of_host(const struct model *model, const char *host);
+/* After one of its hosts was cancelled: what the rollout will do next. */
+void admin_rollout_warn_of_cancel(
+	const struct model *model, uint64_t number, const struct warning_check *check);
+
+/* ---- admin_change.c: the checks of a single one-time boot that a rollout's hosts need too */
+/* Does a lock bar it, because an answer file in an image erases a disk? */
+bool admin_change_is_locked(
+	const struct admin *admin, const Pxe__BootOnce *once, char ret_text[ADMIN_TEXT_BYTES]);
+void admin_change_warn_of_arming(
+	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check);
 
 /* ---- admin_rollout_plan.c: the check of every host, which takes many turns of the loop */
 struct admin_plan {
@@ -24,7 +39,9 @@ struct admin_plan {
 	Pxe__RolloutCheck *first_problem; /* in `plan` */
 	size_t taken, repeated;           /* hosts that concern other rollouts */
 	uint64_t taken_from, repeated_of;
-	size_t small; /* hosts that have less memory than the profile needs */
+	size_t small;             /* hosts that have less memory than the profile needs */
+	size_t remarks;           /* warnings about single hosts, apart from their memory */
+	Pxe__RolloutAdd *planned; /* only its planned_disks, one for each host that was checked */
 };
 
 /* Copies the request, whose options model_rollout_admits() has accepted. */

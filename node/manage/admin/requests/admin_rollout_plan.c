@@ -7,6 +7,7 @@
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/once_phase.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/update/message.h"
@@ -15,6 +16,7 @@
 #include <stdio.h>
 
 #define SMALL_HOSTS_NAMED 5
+#define REMARKS_MAX       20
 #define SLICE_NS          3000000
 #define RECENT_MS         (UINT64_C(24) * 3600 * 1000)
 
@@ -22,16 +24,20 @@ void admin_plan_init(
 	struct admin_plan *plan, const struct admin *admin, const Pxe__RolloutStart *start)
 {
 	const struct model *model = admin_model(admin);
+	Pxe__RolloutAdd none = PXE__ROLLOUT_ADD__INIT;
 	Pxe__RolloutPlan empty = PXE__ROLLOUT_PLAN__INIT;
 
 	empty.erases = model_may_erase(model, NULL, model_profile(model, start->options->profile));
 	empty.revision = model_revision(model);
-	*plan = (struct admin_plan){.start = msg_copy(&start->base), .plan = msg_copy(&empty.base)};
+	*plan = (struct admin_plan){.start = msg_copy(&start->base),
+		.plan = msg_copy(&empty.base),
+		.planned = msg_copy(&none.base)};
 }
 
 void admin_plan_fini(struct admin_plan *plan)
 {
 	pxe__rollout_start__free_unpacked(plan->start, NULL);
+	pxe__rollout_add__free_unpacked(plan->planned, NULL);
 	pxe__rollout_plan__free_unpacked(plan->plan, NULL);
 }
 
@@ -51,6 +57,8 @@ static Pxe__RolloutProblem check_boot(const struct admin *admin, const Pxe__Roll
 	command.boot_once = &once;
 	if (admin_var_secret_refuse_lost(admin, &command, ret_text) != NULL)
 		return ROLLOUT_PROBLEM(BOOT);
+	if (admin_change_is_locked(admin, &once, ret_text))
+		return ROLLOUT_PROBLEM(LOCKED);
 	if (!boot_ready(admin_model(admin), admin->config.lists, host, options->profile, error))
 		snprintf(ret_text, ADMIN_TEXT_BYTES, "host %s cannot boot profile %.63s: %s", host,
 			options->profile, error);
@@ -81,12 +89,17 @@ static Pxe__RolloutProblem check_power(const struct admin *admin,
 	return ROLLOUT_PROBLEM(POWER);
 }
 
-static void check_disk(const struct model *model, const char *profile, const Pxe__Host *host,
-	Pxe__RolloutCheck *check)
+/* Hosts that are armed together get no plan, so only their variable is checked, as for a single one. */
+static void check_disk(const struct model *model, const Pxe__RolloutStart *start,
+	const Pxe__Host *host, Pxe__RolloutCheck *check)
 {
+	const Pxe__Profile *profile = model_profile(model, start->options->profile);
 	struct boot_disk disk;
 
-	boot_disk_predict(model, host, model_profile(model, profile), &disk);
+	if (start->dry_run || !start->options->together)
+		boot_disk_predict(model, host, profile, &disk);
+	else if (!boot_disk_is_malformed(model, host, profile, &disk))
+		return;
 	if (disk.verdict == BOOT_DISK_CHOSEN)
 		check->disk = msg_copy(&disk.disk->base);
 	if (disk.verdict != BOOT_DISK_NONE && disk.text[0] != '\0')
@@ -97,14 +110,16 @@ static void check_disk(const struct model *model, const char *profile, const Pxe
 	}
 }
 
-static void check_host(const struct admin *admin, const Pxe__RolloutOptions *options,
-	uint32_t position, Pxe__RolloutCheck *check)
+static void check_host(const struct admin *admin, const Pxe__RolloutStart *start, uint32_t position,
+	Pxe__RolloutCheck *check)
 {
+	const Pxe__RolloutOptions *options = start->options;
 	const struct model *model = admin_model(admin);
 	struct model_result result;
 	char text[ADMIN_TEXT_BYTES];
 
-	check->problem = model_rollout_problem(model, options, check->host, position, &result);
+	check->problem = model_rollout_problem(
+		model, options, check->host, position, start->n_hosts, &result);
 	snprintf(text, sizeof text, "%s", result.detail);
 	const Pxe__Host *host =
 		check->problem != ROLLOUT_PROBLEM(NO_HOST) ? model_host(model, check->host) : NULL;
@@ -115,7 +130,7 @@ static void check_host(const struct admin *admin, const Pxe__RolloutOptions *opt
 	if (check->problem != ROLLOUT_PROBLEM(NONE))
 		check->text = mem_strdup(text);
 	if (host != NULL)
-		check_disk(model, options->profile, host, check);
+		check_disk(model, start, host, check);
 }
 
 /* ---- the plan */
@@ -129,8 +144,8 @@ static void count_overlap(struct admin_plan *plan, const struct model *model, co
 		plan->taken++;
 		plan->taken_from = other->number;
 	}
-	if (once != NULL && once->rollout != 0 && once->installation &&
-		once->state == PXE__ONCE_STATE__ONCE_DONE &&
+	if (once != NULL && once->rollout != 0 && once_is_installation(once) &&
+		once_phase(once) == ONCE_PHASE(SUCCEEDED) &&
 		model_stamp_ms(model) < once->ended_ms + RECENT_MS) {
 		plan->repeated++;
 		plan->repeated_of = once->rollout;
@@ -150,6 +165,26 @@ static void warn_of_memory(struct admin_plan *plan, const struct admin *admin, c
 				profile, text));
 }
 
+static void add_remark(void *ctx, const struct warning *warning)
+{
+	struct admin_plan *plan = ctx;
+
+	if (plan->remarks++ < REMARKS_MAX)
+		ARRAY_PUSH(
+			plan->plan->warnings, plan->plan->n_warnings, mem_strdup(warning->message));
+}
+
+static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, char *host)
+{
+	struct warning_check check = {.report = add_remark, .ctx = plan};
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+
+	once.host = host;
+	once.profile = plan->start->options->profile;
+	warn_of_memory(plan, admin, host);
+	admin_change_warn_of_arming(admin, &once, &check);
+}
+
 static void add_warnings(const struct admin_plan *plan)
 {
 	Pxe__RolloutPlan *message = plan->plan;
@@ -158,6 +193,10 @@ static void add_warnings(const struct admin_plan *plan)
 		ARRAY_PUSH(message->warnings, message->n_warnings,
 			mem_printf("%zu hosts in all have too little memory for the profile",
 				plan->small));
+	if (plan->remarks > REMARKS_MAX)
+		ARRAY_PUSH(message->warnings, message->n_warnings,
+			mem_printf("%zu further warnings about single hosts are not shown",
+				plan->remarks - REMARKS_MAX));
 	if (plan->repeated > 0 && message->erases)
 		ARRAY_PUSH(message->warnings, message->n_warnings,
 			mem_printf(
@@ -179,6 +218,7 @@ static void add_host(struct admin_plan *plan, const struct admin *admin)
 {
 	const Pxe__RolloutOptions *options = plan->start->options;
 	Pxe__RolloutCheck *check = mem_alloc(sizeof *check);
+	const Pxe__Disk unplanned = PXE__DISK__INIT;
 	const uint32_t position = plan->started++;
 
 	if (position == plan->batch_end) {
@@ -187,11 +227,13 @@ static void add_host(struct admin_plan *plan, const struct admin *admin)
 	}
 	pxe__rollout_check__init(check);
 	check->host = mem_strndup(plan->start->hosts[position], MODEL_NAME_MAX + 1);
-	check->batch = plan->batch;
+	check->batch = options->together ? 1 : plan->batch;
 	check->canary = position < options->canaries;
-	check_host(admin, options, position, check);
+	check_host(admin, plan->start, position, check);
 	if (check->problem == ROLLOUT_PROBLEM(NONE))
-		warn_of_memory(plan, admin, check->host);
+		warn_of_arming(plan, admin, check->host);
+	ARRAY_PUSH(plan->planned->planned_disks, plan->planned->n_planned_disks,
+		msg_copy(check->disk != NULL ? &check->disk->base : &unplanned.base));
 	if (check->problem != ROLLOUT_PROBLEM(NO_HOST))
 		count_overlap(plan, admin_model(admin), check->host);
 	if (check->problem != ROLLOUT_PROBLEM(NONE) && plan->plan->problems++ == 0)

@@ -12,6 +12,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#define FEW_HOSTS 4 /* are checked at once, because only a few dozen requests can wait for a turn */
+
 struct start {
 	struct admin *admin;
 	struct admin_client client;
@@ -33,6 +35,7 @@ static void reply_started(struct admin *admin, const struct admin_client *client
 	Pxe__RolloutPlan plan, const Pxe__Rollout *rollout)
 {
 	plan.erases = rollout->erases;
+	plan.revision = plan.revision != 0 ? plan.revision : model_revision(admin_model(admin));
 	plan.rollout = (Pxe__Rollout *)(uintptr_t)rollout; /* only read while packing */
 	admin_reply_body(admin, client, &plan.base);
 }
@@ -66,6 +69,10 @@ static void propose_part(struct start *start)
 	add.first = start->added;
 	add.hosts = request->hosts + add.first;
 	add.n_hosts = MIN(ROLLOUT_BATCH_MAX, add.total - add.first);
+	if (state_level_is(admin_model(start->admin), STATE_LEVEL_PHASES)) {
+		add.planned_disks = start->plan.planned->planned_disks + add.first;
+		add.n_planned_disks = add.n_hosts;
+	}
 	start->added += (uint32_t)add.n_hosts;
 	if (start->added < add.total)
 		pxe__command__init(&command);
@@ -215,6 +222,7 @@ static bool admit(
 
 	command.op_case = PXE__COMMAND__OP_ROLLOUT_ADD;
 	command.rollout_add = &add;
+	add.options = request->options;
 	if (admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 		    admin_level_refuse(admin, &command, text, sizeof text)))
 		return false;
@@ -249,5 +257,11 @@ void admin_on_rollout_start(
 	else
 		randombytes_buf(start->request_id, sizeof start->request_id);
 	admin_plan_init(&start->plan, admin, request->rollout_start);
-	admin_long_continue(admin, client, &checker, start);
+	if (request->rollout_start->n_hosts > FEW_HOSTS) {
+		admin_long_continue(admin, client, &checker, start);
+		return;
+	}
+	while (check_some(start))
+		continue;
+	end_checks(start);
 }

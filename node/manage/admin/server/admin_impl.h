@@ -116,6 +116,7 @@ struct admin_pending {
 	bool has_request_id;
 	char boot_of[64];      /* CHANGE: it arms or cancels the next boot of this host; "": no */
 	bool cancels;          /* CHANGE: ... it cancels */
+	uint64_t left_rollout; /* CHANGE: ... a host of this rollout; 0: of none */
 	bool may_disarm;       /* CHANGE: it writes or removes a host or a group */
 	char group_locked[64]; /* CHANGE: it writes this host, which a group locks; "": no */
 	bool member_removed;   /* CHANGE: it takes a node out */
@@ -140,7 +141,10 @@ struct admin_pending {
 	struct power_goal power;
 	struct admin_power_result power_result;
 	/* POWER: gets the result instead of a client, unless it is NULL. */
-	void (*on_switched)(struct admin_pending *pending);
+	void (*on_switched)(struct admin_pending *pending, const Pxe__PowerResult *result);
+	/* POWER: with on_switched, called before the reset. admin_power_proceed() must follow. */
+	void (*on_ready)(void *pending);
+	bool awaits_wake;  /* ... and the reset is a Wake-on-LAN packet */
 	char pin[56];      /* POWER: of a login, the controller's key */
 	bool is_other_key; /* ... not the one that it had before */
 };
@@ -479,6 +483,7 @@ const char *admin_power_refuse(const struct admin *admin, const Pxe__Host *host,
 bool admin_power_is_ready(const struct admin *admin, const char *host);
 /* Sends a command that the log has already assigned to this node. Takes the record over. */
 void admin_power_switch(struct admin_pending *pending, const Pxe__PowerQuery *query);
+void admin_power_proceed(struct admin_pending *pending, bool is_allowed);
 /* admin_power_result.c */
 /* Sends pending->power_result, and stores it for retries if the request has an id. Takes the record
  * over. */

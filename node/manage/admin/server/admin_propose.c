@@ -8,6 +8,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/log/log.h"
+#include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/server/admin_once.h"
 #include "store/model/lookup/lookup_once.h"
 
@@ -85,6 +86,8 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 	if (pending->warnings != NULL)
 		strbuf_add(&warnings.lines, pending->warnings);
 	warn_if_unlocked(admin_model(admin), pending->group_locked, &warnings);
+	const struct warning_check check = admin_warn_into(&warnings);
+	admin_rollout_warn_of_cancel(admin_model(admin), pending->left_rollout, &check);
 	if (pending->may_disarm)
 		admin_report_disarmed(pending, revision, revision, &warnings);
 	if (warnings.lines.text != NULL)

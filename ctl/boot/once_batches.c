@@ -1,0 +1,173 @@
+#include "ctl/boot/once_batches.h"
+
+#include "ctl/boot/once_wait.h"
+#include "ctl/client/client.h"
+#include "proto/base/array.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/msg/once_phase.h"
+#include "proto/rule/kind.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+struct batches {
+	struct ctl *ctl;
+	const struct once_arm *order;
+	size_t started, failures;
+	uint64_t deadline_ms; /* of --timeout; 0: none */
+};
+
+static size_t next_size(const struct once_arm *order, size_t started, size_t count)
+{
+	const size_t canaries = order->options->canaries;
+
+	return MIN(
+		order->power.batch, (started < canaries ? MIN(canaries, count) : count) - started);
+}
+
+static const Pxe__Once *find_boot(const Pxe__ObjectList *boots, const char *host)
+{
+	return (const void *)kind_find(boots, KIND(ONCE), host);
+}
+
+/* Other one-time boots end when the system requests an address, which proves no success. */
+static int check_reports(struct ctl *ctl, const char *profile)
+{
+	const Pxe__ObjectList *list;
+	const int result = client_objects(ctl, KIND(PROFILE), profile, &list);
+
+	if (result != CTL_OK ||
+		(list->n_profiles == 1 && list->profiles[0]->ends != PXE__ENDS__ENDS_ADDRESS))
+		return result;
+	return ctl_fail(ctl, CTL_USAGE,
+		"--canary and --max-failures require a profile that reports its result. If %s does, "
+		"run: pxectl profile set %s --ends report",
+		profile, profile);
+}
+
+/* A host of a later batch that is already armed would be erased even if the command stopped. */
+static int check_unarmed(
+	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
+{
+	const Pxe__ObjectList *boots;
+	const int result = client_objects(ctl, KIND(ONCE), NULL, &boots);
+
+	for (size_t i = next_size(order, 0, names->count); result == CTL_OK && i < names->count;
+		i++) {
+		const Pxe__Once *once = find_boot(boots, names->name[i]);
+
+		if (once_phase(once) == ONCE_PHASE(ARMED))
+			return ctl_fail(ctl, CTL_NO,
+				"%s is already armed to boot %s, and would not wait for its batch. "
+				"Nothing was changed. First run: pxectl boot cancel %s",
+				once->host, once->profile, once->host);
+	}
+	return result;
+}
+
+/* A host whose power command has failed stays armed, and is not awaited. The names are borrowed. */
+static struct select_names switch_power(
+	const struct batches *batches, const struct select_names *batch)
+{
+	struct power_order power = batches->order->power;
+	struct select_names started = {0};
+
+	power.ret_failed = mem_calloc(batch->count, sizeof(bool));
+	if (batches->order->switches_power)
+		(void)power_run(batches->ctl, batch, &power);
+	for (size_t i = 0; i < batch->count; i++)
+		if (!power.ret_failed[i])
+			ARRAY_PUSH(started.name, started.count, batch->name[i]);
+	free(power.ret_failed);
+	return started;
+}
+
+static bool is_expired(const struct batches *batches)
+{
+	return batches->deadline_ms != 0 && clock_now_ms() >= batches->deadline_ms;
+}
+
+static int await(struct batches *batches, const struct select_names *hosts)
+{
+	struct ctl *ctl = batches->ctl;
+	const unsigned timeout_ms = ctl->timeout_ms;
+	const uint64_t now_ms = clock_now_ms();
+	const Pxe__ObjectList *boots;
+	size_t failures = 0;
+
+	if (batches->deadline_ms != 0)
+		ctl->timeout_ms = (unsigned)(MAX(batches->deadline_ms, now_ms + 1) - now_ms);
+	int result = once_wait(ctl, hosts, batches->order->profile);
+	ctl->timeout_ms = timeout_ms;
+	if (result != CTL_NO)
+		return result;
+	result = client_objects(ctl, KIND(ONCE), NULL, &boots);
+	for (size_t i = 0; result == CTL_OK && i < hosts->count; i++)
+		failures += once_phase(find_boot(boots, hosts->name[i])) != ONCE_PHASE(SUCCEEDED);
+	batches->failures += MAX(failures, 1);
+	return result;
+}
+
+/* Fails only if a request does. */
+static int run_batch(struct batches *batches, const struct select_names *batch)
+{
+	char text[SELECT_TEXT_BYTES];
+
+	ctl_note(batches->ctl, "starting %s: %s",
+		batches->started < batches->order->options->canaries ? "canaries" : "batch",
+		select_names_text(batch, text));
+	batches->started += batch->count;
+	int result = once_arm_all(batches->ctl, batch, batches->order);
+	if (result != CTL_OK)
+		return result;
+	struct select_names started = switch_power(batches, batch);
+	batches->failures += batch->count - started.count;
+	if (started.count > 0)
+		result = await(batches, &started);
+	free(started.name);
+	return result;
+}
+
+/* NULL if the next batch may start. */
+static const char *stop_reason(const struct batches *batches)
+{
+	const Pxe__RolloutOptions *options = batches->order->options;
+
+	if (batches->failures > 0 && batches->started <= options->canaries)
+		return "a canary failed";
+	if (options->max_failures > 0 && batches->failures >= options->max_failures)
+		return "--max-failures was reached";
+	return is_expired(batches) ? "--timeout has expired" : NULL;
+}
+
+int once_batches_run(
+	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
+{
+	struct batches batches = {.ctl = ctl, .order = order};
+	char text[SELECT_TEXT_BYTES];
+	const char *reason = NULL;
+	int result = check_reports(ctl, order->profile);
+
+	if (result == CTL_OK)
+		result = check_unarmed(ctl, names, order);
+	if (result == CTL_OK && order->switches_power)
+		result = once_arm_check_power(ctl, names, &order->power);
+	if (result != CTL_OK)
+		return result;
+	batches.deadline_ms = ctl->timeout_ms != 0 ? clock_now_ms() + ctl->timeout_ms : 0;
+	while (batches.started < names->count && reason == NULL) {
+		result = run_batch(
+			&batches, &(struct select_names){names->name + batches.started,
+					  next_size(order, batches.started, names->count)});
+		reason = result == CTL_OK ? stop_reason(&batches) : "a request failed";
+	}
+	if (result == CTL_OK && (batches.failures > 0 || batches.started < names->count))
+		result = CTL_NO;
+	if (batches.started == names->count)
+		return result;
+	const struct select_names rest = {
+		names->name + batches.started, names->count - batches.started};
+	return ctl_fail(ctl, (enum ctl_exit)result, "stopped because %s. Not started: %s", reason,
+		select_names_text(&rest, text));
+}

@@ -1,0 +1,219 @@
+#include "ctl/boot/rollout_together.h"
+
+#include "ctl/boot/rollout_copy.h"
+#include "ctl/boot/rollout_start.h"
+#include "ctl/cli/ctl_report.h"
+#include "ctl/client/client.h"
+#include "ctl/client/each.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/msg/power_text.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define POLL_MS    250
+#define KEEP_MS    2000
+#define REQUEST_MS 4000 /* a poll and a keep together take less than ROLLOUT_CLIENT_MS */
+
+struct together {
+	struct ctl *ctl;
+	const struct once_arm *order;
+	struct rollout_copy copy;
+	struct power_run *run;
+	uint64_t revision;
+	size_t dropped; /* hosts that were disarmed before their turn */
+};
+
+/* Is there nothing more to learn about its power command? */
+static bool is_settled(const Pxe__RolloutHost *host)
+{
+	if (host->state == ROLLOUT_HOST(WAITING))
+		return host->attempts > 0;
+	return host->power != ROLLOUT_POWER(DUE) && host->power != ROLLOUT_POWER(ASSIGNED);
+}
+
+static void tell_armed(const struct together *together, const Pxe__RolloutHost *host)
+{
+	const struct ctl *ctl = together->ctl;
+
+	ctl_record_subject(ctl, host->host);
+	once_arm_print(ctl, together->order, host->host, together->revision, "");
+	ctl_record_subject(ctl, NULL);
+}
+
+static void tell_unswitched(struct together *together, const Pxe__RolloutHost *host)
+{
+	const bool is_dropped =
+		host->state == ROLLOUT_HOST(WITHDRAWN) || host->state == ROLLOUT_HOST(WAITING);
+	char text[700] = POWER_TEXT_NOT_NEEDED;
+
+	if (is_dropped)
+		snprintf(text, sizeof text, "not switched, and no longer armed: %s", host->text);
+	power_run_skip(together->run, host->position, text, is_dropped);
+	together->dropped += is_dropped;
+}
+
+static void tell_result(struct together *together, const Pxe__RolloutHost *host)
+{
+	const Pxe__PowerResult *result = host->power_result;
+	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
+
+	if (host->power == ROLLOUT_POWER(UNKNOWN) || host->power == ROLLOUT_POWER(FAILED)) {
+		power_run_fail(together->run, host->position,
+			host->power == ROLLOUT_POWER(UNKNOWN) ? CTL_UNKNOWN : CTL_REFUSED,
+			host->power_text);
+	} else if (result == NULL) {
+		tell_unswitched(together, host);
+	} else {
+		report.host = host->host;
+		report.state = (Pxe__PowerState)result->state;
+		report.changed = result->changed;
+		report.text = result->text;
+		report.note = result->note;
+		report.at_ms = result->at_ms;
+		power_run_report(together->run, host->position, &report);
+	}
+}
+
+static void note_start(const struct together *together, const Pxe__RolloutHost *host)
+{
+	const Pxe__PowerResult *result = host->power_result;
+
+	if (together->copy.rollout->options->followed && result != NULL && result->changed &&
+		host->boot != NULL && host->boot->claimed_ms > result->at_ms)
+		ctl_note(together->ctl, "%s  booting: first request after %s", host->host,
+			TEXT_DURATION_SHORT(host->boot->claimed_ms - result->at_ms));
+}
+
+static void on_host(void *ctx, const Pxe__RolloutHost *old, const Pxe__RolloutHost *host)
+{
+	if (host->attempts > 0 && (old == NULL || old->attempts == 0))
+		tell_armed(ctx, host);
+	if (old != NULL && old->state == ROLLOUT_HOST(ARMED) && host->state != old->state)
+		note_start(ctx, host);
+}
+
+/* Returns the number of hosts that have no result yet. */
+static size_t tell_results(struct together *together)
+{
+	const struct rollout_copy *copy = &together->copy;
+	size_t open = 0;
+
+	for (uint32_t i = 0; i < copy->rollout->total; i++) {
+		const Pxe__RolloutHost *host = copy->hosts[i];
+
+		if (power_run_has_result(together->run, i))
+			continue;
+		if (is_settled(host))
+			tell_result(together, host);
+		else if (rollout_power_is_lost(host, copy->now_ms))
+			power_run_fail(together->run, i, CTL_UNKNOWN, POWER_TEXT_LOST);
+		else
+			open += copy->rollout->state == ROLLOUT_STATE(RUNNING) ||
+				copy->rollout->stop == ROLLOUT_STOP(CLIENT_LOST) ||
+				host->sending_ms != 0;
+	}
+	fflush(together->ctl->out);
+	return open;
+}
+
+/* Outlasts the loss of a node, and a short loss of the quorum. */
+static int follow(struct together *together, bool keeps)
+{
+	struct ctl *ctl = together->ctl;
+	uint64_t heard_ms = clock_now_ms(), kept_ms = heard_ms;
+
+	for (;; clock_sleep_ms(POLL_MS)) {
+		const int result = rollout_copy_update(ctl, &together->copy);
+
+		if (result == CTL_OK)
+			heard_ms = clock_now_ms();
+		if ((result == CTL_OK && tell_results(together) == 0) || ctl_is_ending())
+			return CTL_OK;
+		if (result == CTL_NOT_ALLOWED || result == CTL_NOT_FOUND ||
+			clock_now_ms() > heard_ms + ROLLOUT_RESULT_MS)
+			return client_report(ctl, result);
+		if (keeps && clock_now_ms() >= kept_ms + KEEP_MS) {
+			kept_ms = clock_now_ms();
+			(void)rollout_change(ctl, together->copy.number, ROLLOUT_ACTION(KEEP), 0);
+		}
+	}
+}
+
+/* Only a rollout that is known to have stopped will send no further reset. */
+static void give_up(struct together *together, size_t count)
+{
+	struct rollout_copy *copy = &together->copy;
+	bool is_stopped = false;
+	size_t left = 0;
+
+	for (size_t i = 0; i < count; i++)
+		left += !power_run_has_result(together->run, i);
+	if (left == 0)
+		return;
+	(void)rollout_change(together->ctl, copy->number, ROLLOUT_ACTION(INTERRUPT), 0);
+	if (rollout_copy_update(together->ctl, copy) == CTL_OK) {
+		(void)tell_results(together);
+		is_stopped = copy->rollout->state != ROLLOUT_STATE(RUNNING);
+	}
+	for (size_t i = 0; i < count; i++)
+		if (power_run_has_result(together->run, i))
+			continue;
+		else if (is_stopped && copy->hosts[i]->sending_ms == 0)
+			power_run_fail(together->run, i, CTL_UNREACHABLE, "nothing was done");
+		else
+			power_run_fail(together->run, i, CTL_UNKNOWN,
+				"the request was sent, but the node has not answered yet; see: "
+				"pxectl host power status");
+	if (is_stopped && copy->rollout->state == ROLLOUT_STATE(PAUSED))
+		ctl_note(together->ctl,
+			"To switch the remaining machines: pxectl rollout resume %" PRIu64,
+			copy->number);
+}
+
+static int switch_all(struct together *together, const struct select_names *names, bool keeps)
+{
+	struct ctl *ctl = together->ctl;
+	const unsigned timeout_ms = ctl->timeout_ms;
+
+	together->run = power_run_new(ctl, names, &together->order->power);
+	ctl->timeout_ms = REQUEST_MS;
+	const int result = follow(together, keeps);
+	give_up(together, names->count);
+	ctl->timeout_ms = timeout_ms;
+	rollout_copy_fini(&together->copy);
+	return power_run_end(together->run, result);
+}
+
+int rollout_together_run(
+	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
+{
+	struct together together = {
+		.ctl = ctl, .order = order, .copy = {.on_host = on_host, .ctx = &together}};
+	Pxe__RolloutOptions options = *order->options;
+	const Pxe__RolloutPlan *plan;
+	sigset_t before;
+
+	/* Machines that have to wait for others must not start after this command was killed. */
+	options.followed = names->count > rollout_batch(&options);
+	ctl_hold_signals(&before);
+	int result = rollout_start_send(ctl, names, &options, &plan);
+	if (result != CTL_OK) {
+		ctl_record_results(
+			ctl, (const char *const *)names->name, names->count, each_outcome(result));
+	} else {
+		together.copy.number = plan->rollout->number;
+		together.revision = plan->revision;
+		for (size_t i = 0; i < plan->n_warnings; i++)
+			ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
+		result = switch_all(&together, names, options.followed);
+	}
+	/* With --wait, the results of the boots say so. */
+	if (result == CTL_OK && together.dropped > 0 && !order->waits)
+		result = ctl_fail(ctl, CTL_NO, "%zu of %zu hosts were disarmed before their turn",
+			together.dropped, names->count);
+	ctl_release_signals(ctl, &before);
+	return result;
+}
