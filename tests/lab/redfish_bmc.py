@@ -8,16 +8,19 @@ Its list "quirks" selects behaviours of real controllers, as sushy, bmclib and t
 """
 
 import base64
+import contextlib
 import json
 import secrets
 import socket
 import ssl
 import sys
+import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 DIR = Path(sys.argv[1])
+LOCK = threading.Lock()
 ROOT = "/redfish/v1/"
 SESSIONS = ROOT + "SessionService/Sessions"
 ALL_TYPES = ["On", "ForceOff", "GracefulShutdown", "GracefulRestart", "ForceRestart", "Nmi", "ForceOn", "PushPowerButton", "PowerCycle"]
@@ -108,6 +111,11 @@ class Controller(BaseHTTPRequestHandler):
         self.wfile.write(data)
 
     def handle_request(self) -> None:
+        """Requests for different systems would overwrite each other's state."""
+        with LOCK if len(json.loads((DIR / "state.json").read_text())["systems"]) > 1 else contextlib.nullcontext():
+            self.serve()
+
+    def serve(self) -> None:
         self.state = json.loads((DIR / "state.json").read_text())
         length = int(self.headers.get("Content-Length") or 0)
         self.body = json.loads(self.rfile.read(length)) if length else {}
@@ -244,6 +252,7 @@ class Controller(BaseHTTPRequestHandler):
 
 if __name__ == "__main__":
     ThreadingHTTPServer.address_family = socket.AF_INET6 if ":" in sys.argv[2] else socket.AF_INET
+    ThreadingHTTPServer.request_queue_size = 256
     server = ThreadingHTTPServer((sys.argv[2], 443), Controller)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(DIR / "cert.pem", DIR / "key.pem")

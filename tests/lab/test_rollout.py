@@ -205,12 +205,14 @@ def test_an_interrupted_rollout_is_resumed_and_not_repeated(rack):
 
 
 @pytest.mark.full
-def test_repeating_a_rollout_that_failed_warns_of_its_finished_hosts(rack):
+def test_repeating_a_rollout_that_failed_needs_again(rack):
     rack.start("--canary", 2)
     rack.install("r1")
     rack.install("r2", "failed")
     assert rack.results(1)["r1"] == "installed"
-    assert "1 of the hosts would be erased again" in rack.node.pxectl("boot", "once", "r1", "r3", "install").stderr
+    refused = rack.node.pxectl("boot", "once", "r1", "r3", "install", check=False)
+    assert refused.returncode == 7 and "finished host r1" in refused.stderr and not rack.armed()
+    assert "1 of the hosts would be erased again" in rack.node.pxectl("boot", "once", "r1", "r3", "install", "--again", "--detach").stderr
 
 
 def test_cancelling_a_rack_includes_the_hosts_that_wait_in_a_rollout(rack):

@@ -221,7 +221,7 @@ static void a_repeated_command_is_refused_until_the_operator_has_decided(void **
 
 	options.followed = true;
 	start(kit, options);
-	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(CONFLICT), "rollout 1 is running");
+	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(CONFLICT), "started host n1");
 	change(kit, ROLLOUT_ACTION(INTERRUPT), false);
 	install(kit, 1, END(OK));
 	EXPECT(PAUSED, "D.....");
@@ -232,7 +232,7 @@ static void a_repeated_command_is_refused_until_the_operator_has_decided(void **
 	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(OK), "");
 }
 
-static void of_all_withdrawals_only_a_cancel_allows_the_repetition(void **state)
+static void only_again_allows_the_repetition(void **state)
 {
 	struct kit *kit = *state;
 	Pxe__RolloutOptions options = options_of(0, 1, 0);
@@ -245,6 +245,8 @@ static void of_all_withdrawals_only_a_cancel_allows_the_repetition(void **state)
 	EXPECT(PAUSED, "D....W");
 	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(CONFLICT), "finished host n1");
 	cancel(kit, "n2");
+	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(CONFLICT), "--again");
+	options.again = true;
 	kit_expect(kit, add(kit, 2, options, 0, HOSTS, HOSTS), V(OK), "");
 }
 
@@ -432,6 +434,8 @@ static void a_canary_whose_system_does_not_start_stops_it(void **state)
 	EXPECT(PAUSED, "DD....");
 }
 
+#define SENDS ROLLOUT_POWER(NONE)
+
 static void power(struct kit *kit, uint64_t node, unsigned machine, Pxe__RolloutPower value)
 {
 	Pxe__RolloutSwitch__Item item = PXE__ROLLOUT_SWITCH__ITEM__INIT, *items[] = {&item};
@@ -442,7 +446,9 @@ static void power(struct kit *kit, uint64_t node, unsigned machine, Pxe__Rollout
 	item.number = item.attempt = 1;
 	item.host = names[machine - 1];
 	item.position = machine - 1;
-	item.power = value;
+	item.power = value == SENDS ? ROLLOUT_POWER(ASSIGNED) : value;
+	item.sends = value == SENDS;
+	item.sending_ms = host_of(kit, machine)->sending_ms;
 	message.items = items;
 	message.n_items = 1;
 	command.origin = node;
@@ -466,6 +472,7 @@ static void a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one
 	power(kit, 2, 1, ROLLOUT_POWER(FAILED));
 	assert_int_equal(host_of(kit, 1)->power_node, 1);
 	assert_int_equal(host_of(kit, 4)->power, ROLLOUT_POWER(NONE));
+	power(kit, 1, 1, SENDS);
 	power(kit, 1, 2, ROLLOUT_POWER(UNKNOWN));
 	power(kit, 1, 3, ROLLOUT_POWER(FAILED));
 	change(kit, ROLLOUT_ACTION(PAUSE), false);
@@ -474,6 +481,51 @@ static void a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one
 	pass(kit, UINT64_C(1000) * ROLLOUT_TIME_LIMIT_S);
 	advance(kit);
 	EXPECT(PAUSED, "FDFr..");
+}
+
+static void a_power_command_passes_to_another_node_only_until_it_is_sent(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(0, 3, 0);
+
+	options.power_cycle = true;
+	start(kit, options);
+	for (unsigned machine = 1; machine <= 3; machine++)
+		power(kit, 1, machine, ROLLOUT_POWER(ASSIGNED));
+	power(kit, 1, 2, SENDS);
+	cancel(kit, "n3");
+	pass(kit, ROLLOUT_HOLD_MS);
+	power(kit, 2, 1, ROLLOUT_POWER(ASSIGNED));
+	power(kit, 2, 2, ROLLOUT_POWER(ASSIGNED));
+	power(kit, 2, 2, ROLLOUT_POWER(UNKNOWN));
+	power(kit, 1, 1, SENDS);
+	power(kit, 1, 3, SENDS);
+	assert_int_equal(host_of(kit, 1)->power_node, 2);
+	assert_int_equal(host_of(kit, 1)->sending_ms, 0);
+	assert_int_equal(host_of(kit, 2)->power_node, 1);
+	assert_int_equal(host_of(kit, 2)->power, ROLLOUT_POWER(ASSIGNED));
+	assert_int_equal(host_of(kit, 3)->sending_ms, 0);
+	pass(kit, ROLLOUT_RESULT_MS);
+	power(kit, 2, 2, ROLLOUT_POWER(UNKNOWN));
+	assert_int_equal(host_of(kit, 2)->power, ROLLOUT_POWER(UNKNOWN));
+}
+
+static void hosts_that_are_armed_together_stay_armed_without_a_limit(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(0, 1, 0);
+
+	options.profile = text("local");
+	options.together = options.power_cycle = true;
+	start(kit, options);
+	power(kit, 1, 1, ROLLOUT_POWER(ASSIGNED));
+	power(kit, 1, 1, ROLLOUT_POWER(FAILED));
+	pass(kit, 2 * ROLLOUT_DAY_MS);
+	advance(kit);
+	EXPECT(RUNNING, "aaaaaa");
+	for (uint8_t id = 2; id < 250; id++)
+		kit_expect(kit, add(kit, id, options, 0, 1, 1), V(OK), "");
+	kit_expect(kit, add(kit, 250, options_of(0, 1, 0), 0, 1, 1), V(OK), "");
 }
 
 /* ---- the pinned profile, and the history */
@@ -566,7 +618,7 @@ int main(void)
 		TEST(nothing_is_armed_before_the_last_part_and_a_retry_starts_nothing),
 		TEST(a_refused_host_leaves_only_a_draft_that_is_removed),
 		TEST(a_repeated_command_is_refused_until_the_operator_has_decided),
-		TEST(of_all_withdrawals_only_a_cancel_allows_the_repetition),
+		TEST(only_again_allows_the_repetition),
 		TEST(after_a_failed_canary_a_new_rollout_takes_the_hosts_over),
 		TEST(a_failed_canary_disarms_the_hosts_without_a_permit),
 		TEST(an_installer_that_asks_for_no_permit_is_left_to_finish),
@@ -579,6 +631,8 @@ int main(void)
 		TEST(a_renamed_host_keeps_its_place_and_its_old_name_does_not),
 		TEST(a_canary_whose_system_does_not_start_stops_it),
 		TEST(a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one),
+		TEST(a_power_command_passes_to_another_node_only_until_it_is_sent),
+		TEST(hosts_that_are_armed_together_stay_armed_without_a_limit),
 		TEST(later_changes_of_the_profile_and_its_image_do_not_reach_it),
 		TEST(a_full_history_keeps_the_rollout_that_has_just_ended),
 		TEST(the_history_forgets_ended_rollouts_before_paused_ones),

@@ -265,9 +265,6 @@ static char *warnings_of(
 		warn_of_memory(admin, command->boot_once, &check);
 		admin_change_warn_of_arming(admin, command->boot_once, &check);
 	}
-	if (command->op_case == PXE__COMMAND__OP_PUT &&
-		command->put->object_case == PXE__PUT__OBJECT_PROFILE)
-		admin_rollout_warn_of_profile(model, command->put->profile, &check);
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)
 		warn_of_removal(model, command->remove, &check);
 	/* pxectl runs the remaining checks itself, so that it can ask first, and for older nodes. */
@@ -413,6 +410,8 @@ void admin_on_change(
 		if (command->op_case == PXE__COMMAND__OP_BOOT_CANCEL)
 			pending->left_rollout =
 				admin_rollout_of_host(admin_model(admin), pending->boot_of);
+		snprintf(pending->profile, sizeof pending->profile, "%s",
+			admin_rollout_profile_of(command));
 		pending->may_disarm = may_disarm(command);
 		snprintf(pending->group_locked, sizeof pending->group_locked, "%s",
 			group_locked(admin_model(admin), command));

@@ -13,6 +13,7 @@
 #include "node/manage/admin/requests/admin_changes.h"
 
 #include "node/log/log.h"
+#include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "proto/base/mem.h"
@@ -227,6 +228,15 @@ static void report_uncovered(const struct admin_changes *all, struct admin_warni
 			admin_uncovered_warn, &check);
 }
 
+static void report_rollouts(const struct admin_changes *all, struct admin_warnings *warnings)
+{
+	const struct warning_check check = admin_warn_into(warnings);
+
+	for (size_t i = 0; all->refused == 0 && i < all->request->n_commands; i++)
+		admin_rollout_warn_of_profile(admin_model(all->pending->admin),
+			admin_rollout_profile_of(all->request->commands[i]), &check);
+}
+
 static void answer(struct admin_changes *all)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -250,6 +260,7 @@ static void answer(struct admin_changes *all)
 	}
 	report_disarmed(all, &warnings);
 	report_uncovered(all, &warnings);
+	report_rollouts(all, &warnings);
 	if (warnings.lines.text != NULL)
 		body.warnings = warnings.lines.text;
 	body.done = list;

@@ -3,7 +3,6 @@
 
 #include "node/manage/rollout/rollout_power.h"
 #include "node/manage/rollout/rollout_view.h"
-#include "proto/msg/msg_copy.h"
 #include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
@@ -55,21 +54,30 @@ void admin_rollout_keep(
 
 /* ---- what other changes mean for rollouts */
 
-void admin_rollout_warn_of_profile(
-	const struct model *model, const Pxe__Profile *next, const struct warning_check *check)
+const char *admin_rollout_profile_of(const Pxe__Command *command)
 {
-	const Pxe__Profile *before = model_profile(model, next->name);
+	return command->op_case == PXE__COMMAND__OP_PUT &&
+			       command->put->object_case == PXE__PUT__OBJECT_PROFILE
+		       ? command->put->profile->name
+		       : "";
+}
+
+void admin_rollout_warn_of_profile(
+	const struct model *model, const char *profile, const struct warning_check *check)
+{
 	const Pxe__Rollout *rollout, *newest = NULL;
 	size_t count = 0;
 
-	for (size_t i = 0; (rollout = model_rollout_at(model, i)) != NULL; i++) {
+	for (size_t i = 0; profile[0] != '\0' && (rollout = model_rollout_at(model, i)) != NULL;
+		i++) {
 		if (!rollout_is_listed(rollout) || !rollout_may_continue(rollout) ||
-			strcmp(rollout->options->profile, next->name) != 0)
+			strcmp(rollout->options->profile, profile) != 0 ||
+			!model_rollout_is_outdated(model, rollout))
 			continue;
 		newest = rollout;
 		count++;
 	}
-	if (newest != NULL && before != NULL && !msg_equal(&before->base, &next->base))
+	if (newest != NULL)
 		warning_add(check, WARNING_ROLLOUT, "", 0,
 			"rollout %" PRIu64
 			"%s will not see this change, because a rollout keeps the "

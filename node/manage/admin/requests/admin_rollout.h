@@ -14,9 +14,11 @@ void admin_rollout_give(
 /* ROLLOUT_ACTION_KEEP comes every few seconds, so it is neither audited nor an event. */
 void admin_rollout_keep(
 	struct admin *admin, const struct admin_client *client, const Pxe__Command *command);
-/* Before `next` replaces the profile of that name. */
+/* The name of the profile that the command writes; "": none. */
+const char *admin_rollout_profile_of(const Pxe__Command *command);
+/* After that profile was written. */
 void admin_rollout_warn_of_profile(
-	const struct model *model, const Pxe__Profile *next, const struct warning_check *check);
+	const struct model *model, const char *profile, const struct warning_check *check);
 /* The number of the rollout that has armed the host, or would arm it; 0: none. */
 uint64_t admin_rollout_of_host(const struct model *model, const char *host);
 /* After one of its hosts was cancelled: what the rollout will do next. */

@@ -117,6 +117,7 @@ struct admin_pending {
 	char boot_of[64];      /* CHANGE: it arms or cancels the next boot of this host; "": no */
 	bool cancels;          /* CHANGE: ... it cancels */
 	uint64_t left_rollout; /* CHANGE: ... a host of this rollout; 0: of none */
+	char profile[64];      /* CHANGE: it writes this profile; "": no */
 	bool may_disarm;       /* CHANGE: it writes or removes a host or a group */
 	char group_locked[64]; /* CHANGE: it writes this host, which a group locks; "": no */
 	bool member_removed;   /* CHANGE: it takes a node out */

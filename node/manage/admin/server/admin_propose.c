@@ -87,6 +87,7 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 		strbuf_add(&warnings.lines, pending->warnings);
 	warn_if_unlocked(admin_model(admin), pending->group_locked, &warnings);
 	const struct warning_check check = admin_warn_into(&warnings);
+	admin_rollout_warn_of_profile(admin_model(admin), pending->profile, &check);
 	admin_rollout_warn_of_cancel(admin_model(admin), pending->left_rollout, &check);
 	if (pending->may_disarm)
 		admin_report_disarmed(pending, revision, revision, &warnings);
