@@ -146,7 +146,8 @@ static const char *find_progress(const struct apply *a, const Pxe__RolloutOption
 	const bool has_phases = state_level_is(a->model, STATE_LEVEL_PHASES);
 	const bool is_same = strcmp(other->options->profile, options->profile) == 0;
 
-	if (has_phases && is_same && options->power_cycle && may_be_writing(a->model, other, host))
+	if (has_phases && is_same && rollout_switches_power(options) &&
+		may_be_writing(a->model, other, host))
 		return "begun to install";
 	if (!is_unfinished(a, other) || (options->together && (total == 1 || !is_same)))
 		return NULL;
