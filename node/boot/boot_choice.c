@@ -95,14 +95,12 @@ static bool is_for_other_machine(const struct boot_source *source, const struct 
 	       boot_erases_is_offered(source, client, profile_of_once(source, choice->once));
 }
 
-/* The built-in menu requests the chosen item by name. Only a recorded try can tell later requests
- * which item that was. */
+/* The built-in menu requests the chosen item by name. */
 static const char *profile_of_boot(const struct boot_client *client, const Pxe__Once *once)
 {
 	if (client->goes_on)
 		return loaded_profile(once);
-	return once->last_try != NULL && strcmp(once->profile, "menu") == 0 &&
-			       boot_is_set(client->profile) &&
+	return strcmp(once->profile, "menu") == 0 && boot_is_set(client->profile) &&
 			       once_is_of_boot(once, client->boot, client->now_ms)
 		       ? client->profile
 		       : once->profile;
@@ -216,6 +214,21 @@ static void check_once_profile(struct boot_choice *choice)
 	}
 }
 
+/* Earlier feature levels do not record the item of the built-in menu, so neither a lock nor a cancel
+ * would know that it erases. */
+static void check_unrecorded_item(const struct boot_source *source,
+	const struct boot_client *client, struct boot_choice *choice)
+{
+	if (choice->is_once && choice->once->last_try == NULL &&
+		strcmp(choice->profile_name, choice->once->profile) != 0 &&
+		boot_erases_is_offered(source, client, choice->profile)) {
+		snprintf(choice->problem, sizeof choice->problem,
+			"profile %.63s erases a disk, so a one-time menu cannot start it before "
+			"pxectl cluster upgrade: arm the host with that profile",
+			choice->profile_name);
+	}
+}
+
 /* A BIOS gets no boot file for a unified kernel image, so it does not use up a one-time boot. */
 static void check_uki(const struct boot_client *client, struct boot_choice *choice)
 {
@@ -270,11 +283,21 @@ static bool recalls_withdrawn_boot(
 			       : source->profile(source->ctx, client->last_profile));
 }
 
+/* Before STATE_LEVEL_PHASES, only the machine's record has the item of a one-time menu. */
+static bool follows_unrecorded_menu(const struct boot_source *source, const Pxe__Once *once)
+{
+	return once_phase(once) == ONCE_PHASE(SUCCEEDED) && once->last_try == NULL &&
+	       once_may_run(once) &&
+	       (strcmp(once->profile, "menu") == 0 ||
+		       boot_profile_has_menu(profile_of_once(source, once)));
+}
+
 static void choose_recalled(const struct boot_source *source, const struct boot_client *client,
 	struct boot_choice *choice)
 {
 	if (!client->recalls_menu || client->has_item || !boot_is_set(client->last_profile) ||
-		(choice->builtin != BOOT_BUILTIN_MENU && !boot_profile_has_menu(choice->profile)))
+		(choice->builtin != BOOT_BUILTIN_MENU && !boot_profile_has_menu(choice->profile) &&
+			!(choice->local && follows_unrecorded_menu(source, choice->once))))
 		return;
 	if (recalls_withdrawn_boot(source, client, choice->once))
 		return;
@@ -351,6 +374,7 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	}
 	choose_profile(source, ret_choice);
 	check_once_profile(ret_choice);
+	check_unrecorded_item(source, client, ret_choice);
 	choose_once_image(ret_choice);
 	choose_recalled(source, client, ret_choice);
 	check_uki(client, ret_choice);

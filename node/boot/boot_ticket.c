@@ -2,8 +2,6 @@
 
 #include "proto/base/text.h"
 
-#include "proto/base/text.h"
-
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -49,8 +47,6 @@ bool boot_ticket_decode(const uint8_t key[BOOT_TICKET_KEY_BYTES], const char *ho
 	return true;
 }
 
-/* The time has at least 11 digits, so a file such as "tkt.cfg" keeps its name. Whatever precedes the
- * prefix is irrelevant: a program may log the slash escaped. */
 void boot_ticket_encode_try(const Pxe__OnceTry *last, char ret_text[BOOT_TICKET_BYTES])
 {
 	snprintf(ret_text, BOOT_TICKET_BYTES, "try.%" PRIu64 ".%" PRIu32, last->armed_ms,
@@ -71,6 +67,8 @@ bool boot_ticket_decode_try(const char *text, uint64_t *ret_armed_ms, uint32_t *
 	return true;
 }
 
+/* The time has at least 11 digits, so a file such as "tkt.cfg" keeps its name. Whatever precedes the
+ * prefix is irrelevant: a program may log the slash escaped. */
 void boot_ticket_redact(char *text)
 {
 	while ((text = strstr(text, PREFIX)) != NULL) {
