@@ -1,0 +1,115 @@
+"""An installation that is running while its cluster is upgraded or recovered ends rightly (P10)."""
+
+import contextlib
+import os
+import signal
+from pathlib import Path
+
+import pytest
+from conftest import BUILD, finish, make_lab
+from test_erase import load_installer, permit, read_answers
+from test_install_states import Host
+from test_stops import add_menu, arm, cancel, choose, phase, succeed
+from test_upgrade import built
+
+from lab import remove, wait_for
+
+pytestmark = pytest.mark.full
+
+
+@contextlib.contextmanager
+def cluster(files, nodes, release=None):
+    """If a release has set it up, its nodes now run this version, and the upgrade is not finished."""
+    name = f"pxo{os.getpid()}"
+    try:
+        lab = make_lab(name, nodes)
+        for node in lab.nodes:
+            node.bin = built(release) if release else node.bin
+        lab.form()
+        for node in lab.nodes if release else []:
+            assert node.kill(signal.SIGTERM) == 0
+            node.bin = Path(BUILD)
+            node.start()
+        lab.wait_equal()
+        one = lab.nodes[0]
+        one.pxectl("subnet", "add", "lab", "10.77.0.0/24")
+        one.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
+        one.pxectl("image", "add-loaders", "ipxe")
+        one.pxectl("image", "push", "tiny", files)
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
+def add_host(lab, number, *options):
+    return Host(lab, lab.client(f"c{number}", f"52:54:00:79:01:{number:02x}"), *options)
+
+
+def add_installed_host(lab, number):
+    """Its installer's answers are the URL of the permit."""
+    machine = add_host(lab, number, "--ends", "report")
+    (machine.client.dir / "answers").write_text("{{permit_url}}")
+    machine.node.pxectl("profile", "set", machine.profile, "--template", f"answers={machine.client.dir / 'answers'}")
+    return machine
+
+
+@pytest.mark.needs("build/0.4.0")
+def test_installations_run_on_while_the_upgrade_is_finished(files):
+    with cluster(files, 1, "0.4.0") as lab:
+        machines = writing, loaded, restarted, cancelled, done = [add_installed_host(lab, number) for number in range(1, 6)]
+        for machine in machines:
+            arm(machine)
+            load_installer(machine)
+            assert machine is loaded or permit(machine)[0] == 200
+        assert succeed(done) == 200
+        lab.nodes[0].pxectl("cluster", "upgrade", "--yes")
+
+        assert phase(writing) == "ERASING" and permit(writing)[0] == 200 and permit(loaded)[0] == 200
+        restarted.boot_again()
+        read_answers(restarted)
+        assert permit(restarted, "k2")[0] == 200 and restarted.once()["tries"] == 2
+        for machine in (writing, loaded, restarted):
+            assert succeed(machine) == 200
+        assert "CANCELLED_PERMITTED" in str(cancel(cancelled))
+        for machine in machines:
+            assert phase(machine) == ("CANCELLED" if machine is cancelled else "SUCCEEDED")
+            assert not machine.boot() and permit(machine, "k3")[0] == 403
+
+
+@pytest.mark.needs("build/0.4.0")
+def test_in_an_unfinished_upgrade_a_one_time_menu_starts_its_items(files):
+    """The log does not record the item, so a cancel would call an installer from the built-in menu harmless."""
+    with cluster(files, 1, "0.4.0") as lab:
+        for number, is_built_in in ((1, True), (2, False)):
+            machine = add_host(lab, number)
+            assert "vmlinuz" in choose(machine, add_menu(machine, is_built_in), machine.profile)
+            machine.start_installer()
+            wait_for("the end of the boot", lambda machine=machine: phase(machine) == "SUCCEEDED")
+            assert machine.get(f"/t/{machine.client.mac}/answers") == f"answers of {machine.profile} for {machine.name}\n"
+        installed = add_installed_host(lab, 3)
+        script = choose(installed, "menu", installed.profile)
+        assert "vmlinuz" not in script and "cluster upgrade" in script
+
+
+def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recovery(files):
+    with cluster(files, 2) as lab:
+        one, two = lab.nodes
+        acknowledged, late = machines = [add_installed_host(lab, number) for number in (1, 2)]
+        for machine in machines:
+            arm(machine)
+            load_installer(machine)
+            assert permit(machine)[0] == 200
+        lab.wait_equal()
+        two.kill()
+        wait_for("the loss of the quorum", lambda: not one.own_status().get("has_quorum"))
+        assert succeed(acknowledged) == 200
+        assert one.kill(signal.SIGTERM) == 0
+        one.pxectl("cluster", "recover", "--yes", settle=False)
+        one.start()
+        lab.wait_serving()
+
+        wait_for("the acknowledged success", lambda: phase(acknowledged) == "SUCCEEDED")
+        assert (phase(late), late.once()["stop"]) == ("FAILED", "ONCE_STOP_RECOVERY")
+        assert succeed(late) == 200 and phase(late) == "SUCCEEDED"
+        assert "vmlinuz" not in acknowledged.script("2") + late.script("2")
