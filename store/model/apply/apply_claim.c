@@ -91,7 +91,7 @@ static Pxe__Verdict boot_check_machine(struct apply *a, const Pxe__Once *once,
 static void boot_forget_detached(struct apply *a, ProtobufCBinaryData mac)
 {
 	const Pxe__DetachedOnce *detached = model_detached_once(a->model, mac);
-	if (detached == NULL || !once_may_run(detached->once))
+	if (detached == NULL || !once_may_run_detached(detached->once))
 		return;
 	const struct once_event event = model_once_event(a->model, detached->once, ONCE_ON_USUAL);
 	Pxe__DetachedOnce draft = *detached;

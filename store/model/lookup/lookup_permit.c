@@ -144,7 +144,7 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 		refuse(&hearing, "%s", bar);
 	else if (!has_own_answers(&hearing))
 		refuse(&hearing, "this installer has the answers of another machine");
-	else if (detached != NULL && once_may_run(detached->once) &&
+	else if (detached != NULL && once_may_run_detached(detached->once) &&
 		 model_once_claimed_by(model, permit->mac) == NULL)
 		refuse(&hearing,
 			"the one-time boot was disarmed, because this machine is no longer host %s",

@@ -118,6 +118,8 @@ bool once_may_erase_late(const Pxe__Once *once, uint64_t now_ms);
 bool once_awaits_inventory(const Pxe__Once *once);
 /* May the machine still run a system that a one-time boot has started? */
 bool once_may_run(const Pxe__Once *once);
+/* The same for the result of ONCE_ON_DETACH or ONCE_ON_NOTE, whose phase no longer tells. */
+bool once_may_run_detached(const Pxe__Once *once);
 /* May that be an installer which has not reported a result? `erases` is as in once_event. */
 bool once_has_installer(const Pxe__Once *once, bool erases);
 /* Did the cancel that has ended this boot come in time? `erases` is as in once_event. */

@@ -83,6 +83,11 @@ bool once_may_run(const Pxe__Once *once)
 	return once_last_try(once).armed_ms != 0;
 }
 
+bool once_may_run_detached(const Pxe__Once *once)
+{
+	return once != NULL && (once->last_try != NULL || once->may_run);
+}
+
 static bool may_erase(const Pxe__Once *once, bool erases)
 {
 	const Pxe__OnceTry last = once_last_try(once);

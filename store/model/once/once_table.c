@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/defaults.h"
 #include "store/model/state/internal.h"
 
@@ -55,18 +56,19 @@ static void record_serial(struct once_draft *d)
 static void inherit(struct once_draft *d)
 {
 	const Pxe__Once *other = d->event->other;
-	const Pxe__OnceTry brought = once_last_try(other);
+	Pxe__OnceTry brought = once_last_try(other);
 
 	if (once_has_only_serial(&d->once) && other->serial >= d->once.serial)
 		d->once.stop = ONCE_STOP(CHANGE);
 	d->once.serial = (uint32_t)internal_max(d->once.serial, other->serial);
-	if (once_is_under_way(&d->once) || brought.armed_ms == d->last.armed_ms ||
+	if (other->last_try == NULL && d->event->other_erases)
+		brought.erases = ERASES_YES;
+	/* The hosts of a batch are armed at the same time, so the token does not identify a try. */
+	if (once_is_under_way(&d->once) || msg_equal(&brought.base, &d->last.base) ||
 		(d->last.armed_ms != 0 && !once_has_installer(other, d->event->other_erases)))
 		return;
 	d->last = brought;
 	d->last.superseded = true;
-	if (other->last_try == NULL && d->event->other_erases)
-		d->last.erases = ERASES_YES;
 }
 
 static void forget_try(struct once_draft *d)
@@ -98,9 +100,11 @@ static bool is_cancel(const struct once_draft *d)
 	return d->event->cause == ONCE_STOP(CANCEL);
 }
 
-static bool is_change(const struct once_draft *d)
+/* A boot that a change has disarmed has no result, and its text says why. */
+static bool is_first_change(const struct once_draft *d)
 {
-	return d->event->cause == ONCE_STOP(CHANGE);
+	return d->event->cause == ONCE_STOP(CHANGE) &&
+	       (d->once.phase != ONCE_PHASE(CANCELLED) || d->once.stop != ONCE_STOP(CHANGE));
 }
 
 static bool is_recovery(const struct once_draft *d)
@@ -154,6 +158,13 @@ static void disarm_for(struct once_draft *d, Pxe__OnceStop cause, const char *te
 static void disarm(struct once_draft *d)
 {
 	disarm_for(d, d->event->cause, d->event->text);
+}
+
+/* Only a machine that has left its host loads another profile while its boot is open. */
+static void disarm_detached(struct once_draft *d)
+{
+	disarm_for(d, ONCE_STOP(CHANGE), "the machine has left its host");
+	forget_try(d);
 }
 
 static void expire(struct once_draft *d)
@@ -564,10 +575,11 @@ const struct once_row once_table[] = {
 	{ONCE_ON_STOP, OPEN, is_cancel, TO(CANCELLED), cancel, "stop: boot cancel"},
 	{ONCE_ON_STOP, OPEN | IN(NONE), NULL, TO(CANCELLED), disarm, "stop: lock, rollout or change"},
 	{ONCE_ON_STOP, IN(SUCCEEDED), cancels_installer, TO(CANCELLED), cancel, "stop: boot cancel, if it can still get a permit"},
-	{ONCE_ON_STOP, ANY, is_change, TO(NOT_ARMED), void_result, "stop: another host or machine"},
+	{ONCE_ON_STOP, ANY, is_first_change, TO(NOT_ARMED), void_result, "stop: another host or machine"},
 	{ONCE_ON_STOP, ANY, NULL, SAME, refuse_nothing_to_stop, NULL},
 
-	{ONCE_ON_USUAL, ANY & ~OPEN, NULL, SAME, forget_try, NULL},
+	{ONCE_ON_USUAL, OPEN, NULL, TO(CANCELLED), disarm_detached, "stop: lock, rollout or change"},
+	{ONCE_ON_USUAL, ANY, NULL, SAME, forget_try, NULL},
 	{ONCE_ON_DETACH, ANY, NULL, SAME, NULL, NULL},
 	{ONCE_ON_NOTE, ANY, NULL, TO(NONE), NULL, NULL},
 	{ONCE_ON_INHERIT, ANY, NULL, SAME, inherit, NULL},
