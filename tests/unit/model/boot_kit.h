@@ -108,7 +108,7 @@ KIT Pxe__Verdict report(struct kit *kit, unsigned machine, Pxe__BootEndKind kind
 	end.mac = mac_of(machine);
 	end.kind = kind;
 	end.text = text("a report");
-	return apply(kit, PXE__COMMAND__OP_BOOT_END, &end);
+	return kit_boot_end(kit, end);
 }
 
 KIT void cancel(struct kit *kit, const char *host)

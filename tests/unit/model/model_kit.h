@@ -13,9 +13,11 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_once.h"
 #include "store/model/model.h"
 #include "store/model/once/once.h"
 #include "store/model/state/record.h"
+#include "store/model/state_level.h"
 #include <errno.h>
 #include <sodium.h>
 #include <stdbool.h>
@@ -519,6 +521,21 @@ KIT Pxe__Verdict kit_merge(struct kit *kit, uint64_t owner, unsigned n, ipaddr i
 	command.seq = ++kit->seq;
 	command.op_case = PXE__COMMAND__OP_MERGE;
 	command.merge = &merge;
+	return kit_apply(kit, &command);
+}
+
+/* From STATE_LEVEL_PHASES on, a report names the machine's newest try, as a node would make it. */
+KIT Pxe__Verdict kit_boot_end(struct kit *kit, Pxe__BootEnd end)
+{
+	const Pxe__Host *host = model_once_host(kit->model, end.mac, end.host);
+	const Pxe__Once *once = host != NULL ? model_once(kit->model, host->name) : NULL;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	if (model_state_level(kit->model) >= STATE_LEVEL_PHASES && end.once_ms == 0) {
+		end.once_ms = once_last_try(once).armed_ms;
+		end.attempt = once_last_try(once).number;
+	}
+	command.op_case = PXE__COMMAND__OP_BOOT_END;
+	command.boot_end = &end;
 	return kit_apply(kit, &command);
 }
 

@@ -115,7 +115,7 @@ static Pxe__Verdict report_now(struct kit *kit, unsigned machine, Pxe__BootEndKi
 	end.mac = mac_of(machine);
 	end.kind = kind;
 	end.arrived_ms = kit->now_ms;
-	return apply(kit, PXE__COMMAND__OP_BOOT_END, &end);
+	return kit_boot_end(kit, end);
 }
 
 static const Pxe__RolloutHost *host_of(const struct kit *kit, unsigned machine)
@@ -422,6 +422,7 @@ static void a_canary_whose_system_does_not_start_stops_it(void **state)
 	start(kit, options);
 	load(kit, 1);
 	assert_int_not_equal(report_now(kit, 1, END(SYSTEM)), V(OK));
+	kit_expect(kit, permit(kit, 1, "k"), V(OK), "");
 	kit_expect(kit, report(kit, 1, END(OK)), V(OK), "");
 	install(kit, 2, END(OK));
 	EXPECT(RUNNING, "bb....");

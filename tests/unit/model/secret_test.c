@@ -152,16 +152,13 @@ static Pxe__Verdict give(struct kit *kit, const char *boot, const char *ip)
 static Pxe__Verdict end_at(struct kit *kit, Pxe__BootEndKind kind, const char *boot,
 	uint64_t armed_ms, uint64_t arrived_ms)
 {
-	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootEnd message = PXE__BOOT_END__INIT;
 	message.host = TEXT("n1");
 	message.kind = kind;
 	message.boot = TEXT(boot);
 	message.armed_ms = armed_ms;
 	message.arrived_ms = arrived_ms;
-	command.op_case = PXE__COMMAND__OP_BOOT_END;
-	command.boot_end = &message;
-	return kit_apply(kit, &command);
+	return kit_boot_end(kit, message);
 }
 
 static Pxe__Verdict end(struct kit *kit, Pxe__BootEndKind kind, const char *boot)
@@ -226,12 +223,14 @@ static bool is_of(const struct kit *kit, const char *host, const char *ip)
 }
 
 /* Host n1, client 1, reserves an address of each family. Profile install uses the secret pw. */
-static int setup(void **state)
+static int setup_at(void **state, uint32_t level)
 {
 	struct kit *kit = *state = calloc(1, sizeof *kit);
 	uint8_t bytes[IP_BYTES_MAX];
 	assert_non_null(kit);
-	kit_init(kit);
+	kit_init_at(kit, level);
+	kit_expect(kit, kit_subnet(kit, "lab", "10.0.0.0", 24, "10.0.0.1"), V(OK), "");
+	kit_expect(kit, kit_pool(kit, "lab-1", "lab", "10.0.0.10", "10.0.0.19"), V(OK), "");
 	kit_expect(kit, kit_subnet(kit, "lab6", "2001:db8:20::", 64, NULL), V(OK), "");
 	kit_expect(kit, kit_host(kit, "n1", 1, 0, OWN), V(OK), "");
 	Pxe__Host host = *model_host(kit->model, "n1");
@@ -243,6 +242,16 @@ static int setup(void **state)
 	kit_expect(kit, put_secret(kit, "var/pw"), V(OK), "");
 	kit_expect(kit, put_profile(kit, "install", "{{secret.pw}}"), V(OK), "");
 	return 0;
+}
+
+static int setup(void **state)
+{
+	return setup_at(state, state_level_max());
+}
+
+static int setup_level4(void **state)
+{
+	return setup_at(state, STATE_LEVEL_PHASES - 1);
 }
 
 static int teardown(void **state)
@@ -523,8 +532,10 @@ static void test_a_boot_succeeds_only_after_the_give(void **state)
 	kit_expect(kit, claim(kit, "b2", OWN), V(OK), "");
 	kit_at(kit, 2000);
 	kit_expect(kit, give(kit, "b2", OWN), V(OK), "");
-	kit_expect(kit, end_at(kit, END(OK), "b2", once_of(kit)->armed_ms, kit->now_ms - 1),
-		V(STALE), "before host n1 received");
+	/* From STATE_LEVEL_PHASES on, the node does not give such a report the token of the try. */
+	if (model_state_level(kit->model) < STATE_LEVEL_PHASES)
+		kit_expect(kit, end_at(kit, END(OK), "b2", once_of(kit)->armed_ms, kit->now_ms - 1),
+			V(STALE), "before host n1 received");
 	kit_expect(kit, end(kit, END(OK), "b2"), V(OK), "");
 	assert_int_equal(once_of(kit)->state, ONCE(DONE));
 }
@@ -726,6 +737,8 @@ int main(void)
 		TEST(test_a_repeat_in_clear_text_is_recorded),
 		TEST(test_a_report_needs_the_ticket),
 		TEST(test_a_boot_succeeds_only_after_the_give),
+		cmocka_unit_test_setup_teardown(
+			test_a_boot_succeeds_only_after_the_give, setup_level4, teardown),
 		TEST(test_an_unclaimed_boot_lapses),
 		TEST(test_a_claimed_boot_that_fetches_nothing_lapses),
 		TEST(test_a_cancelled_boot_keeps_the_record_of_its_secrets),

@@ -385,9 +385,7 @@ static void test_the_version_of_a_boot_stays_to_its_end(void **state)
 	kit_expect(kit,
 		kit_delete(kit, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, "img@121212121212", true),
 		V(CONFLICT), "used by the boot of host n1");
-	command.op_case = PXE__COMMAND__OP_BOOT_END;
-	command.boot_end = &end;
-	kit_expect(kit, kit_apply(kit, &command), V(OK), "");
+	kit_expect(kit, kit_boot_end(kit, end), V(OK), "");
 	push(kit, "img", 5);
 	wait_and_sweep(kit);
 	assert_false(has_version(kit, "img", 2));

@@ -76,6 +76,7 @@ static void put_once(struct fixture *f, Pxe__OnceState state, const char *boot, 
 	once.boot = fixture_text(boot);
 	once.tries = tries;
 	once.tries_max = 2;
+	once.armed_ms = 998000;
 	once.claimed_ms = 999000;
 	fixture_put(f, RECORD_ONCE, "n02", 3, &once.base);
 	fixture_sync(f);

@@ -238,6 +238,7 @@ static void put_once(struct fixture *f, Pxe__OnceState state)
 	once.boot = fixture_text("0000beef");
 	once.tries = state == PXE__ONCE_STATE__ONCE_CLAIMED;
 	once.tries_max = 1;
+	once.armed_ms = 500;
 	once.claimed_ms = 1000;
 	fixture_put(f, RECORD_ONCE, "n02", 3, &once.base);
 	fixture_sync(f);

@@ -14,8 +14,6 @@
 
 #include <cmocka.h>
 
-#define LEVEL STATE_LEVEL_ROLLOUTS
-
 static char host_name[] = "n07", profile_name[] = "os";
 static uint8_t host_mac[6] = {2, 0, 0, 0, 0, 7};
 
@@ -61,7 +59,7 @@ static void declare_host_and_installer(struct rig *rig)
 
 	profile.name = profile.kernel = profile.image = profile_name;
 	profile.ends = PXE__ENDS__ENDS_REPORT;
-	put.level = LEVEL;
+	put.level = STATE_LEVEL_ROLLOUTS;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = &profile;
 	commit(rig, PXE__COMMAND__OP_PUT, &put);
@@ -73,12 +71,14 @@ static void declare_host_and_installer(struct rig *rig)
 	commit(rig, PXE__COMMAND__OP_PUT, &put);
 }
 
+/* The initial state points to the feature level. */
 static int setup(void **state)
 {
+	const uint32_t level = *(const uint32_t *)*state;
 	struct rig *rig = calloc(1, sizeof *rig);
 
 	assert_non_null(rig);
-	cluster_level_max = LEVEL;
+	cluster_level_max = level;
 	cluster_open(&rig->cluster);
 	cluster_level_max = 0;
 	rig->env = *replica_env_system();
@@ -91,7 +91,7 @@ static int setup(void **state)
 	cluster_restart(&rig->cluster, 0);
 	cluster_wait_leader(&rig->cluster);
 	declare_host_and_installer(rig);
-	assert_false(state_level_is(replica_model(rig->node->replica), LEVEL + 1));
+	assert_false(state_level_is(replica_model(rig->node->replica), level + 1));
 
 	const struct events_config events_config = {.loop = &rig->cluster.loop,
 		.node = rig->node->name,
@@ -244,7 +244,7 @@ static void see_dhcp_request(struct rig *rig)
 	memcpy(event.mac, host_mac, sizeof host_mac);
 	machines_results_on_event(
 		&rig->results, &event, model_host(replica_model(rig->node->replica), host_name));
-	settle(rig);
+	cluster_wait(&rig->cluster, queue_is_empty, &rig->results, "any report is applied");
 }
 
 /* The installer's request may have waited in a socket while another node recorded the result. */
@@ -258,6 +258,10 @@ static void a_dhcp_request_read_after_a_pause_is_not_the_installed_system(void *
 	commit(rig, PXE__COMMAND__OP_BOOT_CLAIM, &claim);
 	machines_results_tick(&rig->results);
 	rig->skipped_ms += 10 * MACHINES_PACE_MS;
+	if (once_of(rig)->last_try != NULL) {
+		end.once_ms = once_of(rig)->armed_ms;
+		end.attempt = 1;
+	}
 	commit(rig, PXE__COMMAND__OP_BOOT_END, &end);
 	see_dhcp_request(rig);
 	assert_true(once_awaits_system(once_of(rig)));
@@ -269,13 +273,16 @@ static void a_dhcp_request_read_after_a_pause_is_not_the_installed_system(void *
 	assert_int_not_equal(once_of(rig)->system_ms, 0);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST(name, level) cmocka_unit_test_prestate_setup_teardown(name, setup, teardown, level)
 
 int main(void)
 {
+	static uint32_t by_time = STATE_LEVEL_ROLLOUTS, by_token = STATE_LEVEL_PHASES;
 	const struct CMUnitTest tests[] = {
-		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing),
-		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system),
+		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing, &by_time),
+		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing, &by_token),
+		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system, &by_time),
+		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system, &by_token),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

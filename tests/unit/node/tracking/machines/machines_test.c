@@ -200,12 +200,12 @@ static void a_claimed_boot_ends_by_report_or_by_the_systems_first_request(void *
 	(void)state;
 	once.state = PXE__ONCE_STATE__ONCE_CLAIMED;
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
-		PXE__BOOT_END_KIND__BOOT_END_OK);
+		PXE__BOOT_END_KIND__BOOT_END_ADDRESS);
 	assert_string_equal(text, "the system requested an address");
 	event.kind = PXE__EVENT_KIND__EVENT_PHONE_HOME;
 	event.interim = true; /* it has no status */
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
-		PXE__BOOT_END_KIND__BOOT_END_OK);
+		PXE__BOOT_END_KIND__BOOT_END_ADDRESS);
 	assert_string_equal(text, "phone home: ok");
 	event.interim = false; /* it was proposed before its reply */
 	assert_int_equal(machines_end_of(&once, &event, 100000, text, sizeof text),
