@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Checks the layers of the source tree: a file includes only headers of its own directory or of a lower layer, and headers form no cycle.
+It also refuses reads of the stored flags of a one-time boot outside its state machine.
 
 usage: tests/rooms.py
 """
@@ -31,6 +32,11 @@ LAYERS = {
     "ctl": ["cli", "client", "object", "system", "image boot cluster access dns webhook", "doctor site backup top serve", "import", "lease", "."],
     "ctl/image": ["media", "transfer", "root efi", "windows profile", "."],
     "ctl/import": ["common", "source", "site", "dnsmasq dhcpd kea compare", "."]}
+
+
+# Only the state machine and the conversion read how a one-time boot is stored. All other code asks proto/msg/once_phase.h.
+ONCE_READERS = ("store/model/once/", "proto/msg/once_phase.")
+ONCE_FLAGS = "state|installation|inspection|reported|started|may_run|withdrawn|serial_only|inherits_installer|awaits_system"
 
 
 def part_of(path: PurePath) -> str:
@@ -69,10 +75,25 @@ def errors(includes: dict[PurePath, list[PurePath]]) -> Iterator[str]:
         yield "headers include each other: " + " <- ".join(map(str, cycle.args[1]))
 
 
+def once_flag_reads(path: PurePath, text: str) -> Iterator[str]:
+    """Finds the flags behind a variable or a function that gives a Once, and behind a rollout host's `boot`."""
+    line = 1
+    for function in [] if str(path).startswith(ONCE_READERS) else re.split(r"(?m)(?<=^}$)", text):
+        names = "|".join({"once", *re.findall(r"\bPxe__Once\s+\**(\w+)", function)})
+        holders = rf"\b(?:{names})(?:->|\.)|(?:->|\.)boot->|\bmodel_(?:once|rollout_boot_of)\([^;]*?\)->"
+        for found in re.finditer(rf"(?:{holders})({ONCE_FLAGS})\b(?! = )", function):
+            number = line + function.count("\n", 0, found.start())
+            if "phase ??=" not in text.splitlines()[number - 1]:  # the page's conversion of an older node's reply
+                yield f"{path}:{number} reads Once.{found[1]}; use its phase (proto/msg/once_phase.h)"
+        line += function.count("\n")
+
+
 def main() -> int:
     includes = {PurePath(path.relative_to(ROOT)): [PurePath(name) for name in re.findall(r'#include "(.+)"', path.read_text(encoding="utf-8"))]
                 for top in MAY_INCLUDE for path in sorted((ROOT / top).rglob("*.[ch]"))}
     found = list(errors(includes))
+    for source in [*includes, *(path.relative_to(ROOT) for path in ROOT.glob("node/manage/web/*.js"))]:
+        found += once_flag_reads(source, (ROOT / source).read_text(encoding="utf-8"))
     print("\n".join(found) or "the layers are in order")
     return 1 if found else 0
 

@@ -15,11 +15,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 TABLE = ROOT / "store/model/state/legacy_text.c"
-SOURCES = ("store/model/*/*.c", "proto/rule/*.c", "proto/template/template.c", "proto/msg/once_text.h")
+SOURCES = ("store/model/*/*.c", "proto/rule/*.c", "proto/template/template.c", "proto/msg/once_phase.h")
 STRING = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"/\*.*?\*/|#include[^\n]*|'(?:[^'\\\n]|\\.)'|({STRING}(?:\s*{STRING})*)|(\w*\(|[),])", re.S)
 # The functions that map a text, and which argument that is.
-MAPPERS = {("internal_refuse(", 2), ("internal_wording(", 1), ("boot_wording(", 1), ("rule_refuse(", 1), ("rule_wording(", 1)}
+MAPPERS = {("internal_refuse(", 2), ("internal_wording(", 1), ("once_draft_refuse(", 2), ("once_draft_end(", 1),
+           ("rule_refuse(", 1), ("rule_wording(", 1)}
 
 
 def literals(source: str) -> Iterator[tuple[str, bool]]:
@@ -51,8 +52,9 @@ def errors() -> Iterator[str]:
     produced: Counter[str] = Counter()
     for (text, is_mapped), count in found.items():
         produced[pairs.get(text, text) if is_mapped else text] += count
-    for stored in re.findall(rf"boot_wording\(\s*a,\s*((?:{STRING}\s*)+)", (ROOT / "store/model/apply/apply_boot.c").read_text()):
-        produced.update(text for text, _ in literals(stored))
+    for path in ROOT.glob("store/model/once/*.c"):
+        for stored in re.findall(rf"once_draft_end\(\s*d,\s*((?:{STRING}\s*)+)", path.read_text()):
+            produced.update(text for text, _ in literals(stored) if text in pairs)
     listed = re.findall(r'^(\d+) "(.*)"( verbatim)?$', Path(__file__).with_suffix(".txt").read_text(), re.M)
     frozen = {text: int(count) for count, text, _ in listed}
     for _, text, verbatim in listed:

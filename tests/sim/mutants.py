@@ -102,7 +102,7 @@ class Build:
         words = self.links[target]
         return words[words.index("-o") + 1]
 
-    def compile(self, file, source, output):
+    def compile(self, file, source, output, flags=()):
         """`source` in place of the file; its includes are those of the root."""
         line = self.compiles.get(str(self.root / file))
         if line is None:
@@ -113,7 +113,7 @@ class Build:
                 at = words.index(option)
                 del words[at:at + 2]
         words = [w for w in words if w != "-MD"]
-        code, text = run([*words, "-w", "-g0", "-o", output, "-c", source], cwd=self.dir)
+        code, text = run([*words, "-w", "-g0", *flags, "-o", output, "-c", source], cwd=self.dir)
         if code != 0:
             raise RuntimeError(f"does not compile:\n{text}")
 

@@ -2,7 +2,6 @@
 file(GLOB cluster_sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_executable(cluster_sim ${cluster_sim_sources})
 target_link_libraries(cluster_sim PRIVATE pxe_flags pxe_node)
-target_compile_definitions(cluster_sim PRIVATE SIM_KNOWN_FILE="${CMAKE_CURRENT_SOURCE_DIR}/known.txt")
 if(PXE_SANITIZE)
   target_compile_definitions(cluster_sim PRIVATE SIM_HEAP) # every block of its own, so that the sanitizer sees all
 endif()
@@ -26,15 +25,12 @@ foreach(mode rollout rollout6 rollouttwo rollouttwo6)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 11-30 --keep-going CONFIGURATIONS full)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
-foreach(mode identity stops)
+foreach(mode identity stops eraseupgrade rolloutupgrade)
   add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-5 --keep-going)
   set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 6-200 --keep-going CONFIGURATIONS full)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
-# Each seed of known.txt must still violate its rule, so that no rule is tolerated after its fault is repaired.
-add_test(NAME sim/cluster/known COMMAND cluster_sim --known)
-set_tests_properties(sim/cluster/known PROPERTIES TIMEOUT 3600 LABELS sim)
 
 # Each scenario is a test: what is done to a cluster, and what is to come of it, as text.
 file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.txt)

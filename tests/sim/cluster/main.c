@@ -20,8 +20,6 @@ struct arguments {
 	const char *log;             /* file for the log of the one seed; NULL: none */
 	const char *const *scenario; /* files; NULL: seeds of modes */
 	int scenario_count;
-	const char *strict; /* rules that begin with this are never tolerated; NULL: none */
-	bool runs_known;    /* only the seeds of the known violations */
 	bool seeded;        /* seeds were given */
 };
 
@@ -41,8 +39,7 @@ static void on_abort(int signal_number)
 static void usage(void)
 {
 	fputs("usage: cluster_sim [--mode NAME] [--seeds A-B | --seed N] [--seconds S] [--trace] "
-	      "[--keep-going] [--hashes] [--list FILE] [--strict[=RULE]]\n"
-	      "       cluster_sim --known\n"
+	      "[--keep-going] [--hashes] [--list FILE]\n"
 	      "       cluster_sim --mode NAME --seed N --log FILE\n"
 	      "       cluster_sim --scenario [--seeds A-B] [--trace] [--keep-going] FILE...\n"
 	      "modes: ",
@@ -73,8 +70,7 @@ static void parse(int argc, char **argv, struct arguments *ret)
 		{"seconds", required_argument, NULL, 't'}, {"trace", no_argument, NULL, 'v'},
 		{"keep-going", no_argument, NULL, 'k'}, {"hashes", no_argument, NULL, 'h'},
 		{"scenario", no_argument, NULL, 'f'}, {"list", required_argument, NULL, 'l'},
-		{"log", required_argument, NULL, 'o'}, {"strict", optional_argument, NULL, 'S'},
-		{"known", no_argument, NULL, 'K'}, {NULL, 0, NULL, 0}};
+		{"log", required_argument, NULL, 'o'}, {NULL, 0, NULL, 0}};
 	bool scenarios = false;
 	int option;
 
@@ -103,8 +99,6 @@ static void parse(int argc, char **argv, struct arguments *ret)
 		case 'f': scenarios = true; break;
 		case 'l': ret->list = optarg; break;
 		case 'o': ret->log = optarg; break;
-		case 'S': ret->strict = optarg != NULL ? optarg : ""; break;
-		case 'K': ret->runs_known = true; break;
 		default: usage();
 		}
 	}
@@ -302,13 +296,6 @@ int main(int argc, char **argv)
 		sim_free(sim);
 		return run_scenarios(&arguments) ? 0 : 1;
 	}
-	sim_rule_tolerate(sim, SIM_KNOWN_FILE, arguments.strict);
-	if (arguments.runs_known) {
-		bool is_good = sim_rule_run_known(sim, SIM_KNOWN_FILE);
-
-		sim_free(sim);
-		return is_good ? 0 : 1;
-	}
 	if (arguments.log != NULL)
 		sim_log_open(sim, arguments.log);
 	bool goes_on = arguments.list == NULL || run_list(sim, &arguments, &sums);
@@ -321,7 +308,6 @@ int main(int argc, char **argv)
 	if (arguments.log != NULL)
 		sim_log_close(sim);
 	print_sums(&sums, seconds_now() - begin, cpu_now());
-	sim_rule_print_counts(sim);
 	sim_free(sim);
 	return sums.failed > 0 ? 1 : 0;
 }

@@ -287,7 +287,6 @@ void sim_reset(struct sim *sim, const struct sim_options *options)
 	sim->lease_max_s = options->lease_s;
 	sim->log.index = 0;
 	sim->failure = SIM_OK;
-	memset(sim->rules.is_violated, 0, sizeof sim->rules.is_violated);
 	sim->message[0] = '\0';
 	sim_trace_reset(sim);
 	sim_address_reset(sim, options->seed);

@@ -15,6 +15,9 @@
 
 #include "tests/sim/cluster/sim_rule.h"
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #define LEDGER_MACHINES    6
 #define LEDGER_CARDS       (2 * LEDGER_MACHINES)
 #define LEDGER_ENTRIES     1024 /* of each kind */

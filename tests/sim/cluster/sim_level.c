@@ -23,10 +23,10 @@ void sim_level_change(struct sim *sim, struct sim_node *node)
 {
 	bool is_new = node->level_max == state_level_max();
 
-	if (!node->up || (is_new && (model_state_level(replica_model(node->replica)) > 1 ||
+	if (!node->up || (is_new && (model_state_level(replica_model(node->replica)) > sim->options.level ||
 					    sim_chance(sim, 700))))
 		return;
-	put_version(node, is_new ? 1 : state_level_max());
+	put_version(node, is_new ? sim->options.level : state_level_max());
 }
 
 /* An operator does not wait a day. */
@@ -52,7 +52,7 @@ void sim_level_raise(struct sim *sim)
 	/* An old program is put back just then: it meets the new level in the log. */
 	struct sim_node *node = &sim->node[sim_random(sim, sim->node_count)];
 	if (node->up && node != leader && sim_chance(sim, 300))
-		put_version(node, 1);
+		put_version(node, sim->options.level);
 }
 
 void sim_level_on_unfit(struct sim_node *node)

@@ -1,9 +1,6 @@
 #include "tests/sim/cluster/sim.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 
 static const char *const names[SIM_RULES] = {
 	[SIM_RULE_NONE] = "",
@@ -46,120 +43,13 @@ static const char *const names[SIM_RULES] = {
 void sim_rule_violate(
 	struct sim *sim, enum sim_rule rule, unsigned machine, const char *format, ...)
 {
-	struct sim_rule_count *count = &sim->rules.counts[rule];
 	char text[400];
 	va_list args;
 
 	sim_trace(sim, SIM_TRACE_ALARM, -1, (int)machine, 0, 0, names[rule]);
-	if (!sim->rules.is_tolerated[rule]) {
-		va_start(args, format);
-		vsnprintf(text, sizeof text, format, args);
-		va_end(args);
-		sim->failed_client = (int)machine;
-		sim_fail(sim, SIM_RULE, "%s: machine %u %s", names[rule], machine, text);
-	}
-	if (!sim->rules.is_violated[rule] && count->runs++ == 0) {
-		count->first_mode = sim->options.mode;
-		count->first_seed = sim->options.seed;
-	}
-	sim->rules.is_violated[rule] = true;
-}
-
-void sim_rule_print_counts(const struct sim *sim)
-{
-	for (unsigned rule = 0; rule < SIM_RULES; rule++) {
-		const struct sim_rule_count *count = &sim->rules.counts[rule];
-
-		if (count->runs > 0)
-			printf("known violation in %" PRIu64 " seeds, first: %s %s %" PRIu64 "\n",
-				count->runs, names[rule], sim_mode_name(count->first_mode),
-				count->first_seed);
-	}
-}
-
-/* ---- known.txt */
-
-struct known {
-	enum sim_rule rule;
-	unsigned mode;
-	uint64_t seed;
-};
-
-static FILE *open_known(const char *path)
-{
-	FILE *file = fopen(path, "r");
-
-	if (file == NULL) {
-		perror(path);
-		exit(66);
-	}
-	return file;
-}
-
-/* Returns false at the end of the file. */
-static bool read_known(FILE *file, const char *path, struct known *ret_known)
-{
-	char line[400], rule[48] = "", mode[32] = "";
-
-	do {
-		if (fgets(line, sizeof line, file) == NULL)
-			return false;
-	} while (line[0] == '#' || line[0] == '\n');
-	int count = sscanf(line, "%47s %31s %" SCNu64, rule, mode, &ret_known->seed);
-	ret_known->mode = sim_mode_named(mode);
-	ret_known->rule = SIM_RULE_NONE;
-	while (ret_known->rule < SIM_RULES && strcmp(names[ret_known->rule], rule) != 0)
-		ret_known->rule++;
-	if (count != 3 || ret_known->rule == SIM_RULES || ret_known->mode == sim_mode_count()) {
-		fprintf(stderr, "%s: expected a rule, a mode and a seed: %s", path, line);
-		exit(65);
-	}
-	return true;
-}
-
-static bool has_prefix(enum sim_rule rule, const char *prefix)
-{
-	return prefix != NULL && strncmp(names[rule], prefix, strlen(prefix)) == 0;
-}
-
-void sim_rule_tolerate(struct sim *sim, const char *path, const char *strict)
-{
-	FILE *file = open_known(path);
-	bool is_valid = strict == NULL;
-	struct known known;
-
-	while (read_known(file, path, &known))
-		sim->rules.is_tolerated[known.rule] = !has_prefix(known.rule, strict);
-	fclose(file);
-	for (unsigned rule = 0; rule < SIM_RULES; rule++)
-		is_valid = is_valid || has_prefix(rule, strict);
-	if (!is_valid) {
-		fprintf(stderr, "--strict: no rule begins with '%s': see checks.md\n", strict);
-		exit(64);
-	}
-}
-
-bool sim_rule_run_known(struct sim *sim, const char *path)
-{
-	FILE *file = open_known(path);
-	bool is_good = true;
-	struct known known;
-
-	while (read_known(file, path, &known)) {
-		enum sim_failure failure = sim_run(sim, known.mode, known.seed, false);
-
-		if (failure == SIM_OK && sim->rules.is_violated[known.rule])
-			continue;
-		is_good = false;
-		printf("FAIL mode %s seed %" PRIu64 ": ", sim_mode_name(known.mode), known.seed);
-		if (failure != SIM_OK)
-			printf("%s: %s\n", sim_failure_name(failure), sim->message);
-		else
-			printf("%s is not violated any more. Run 2000 seeds of the mode: if the summary "
-			       "lists the rule, use the seed that it names; otherwise move the line to "
-			       "seeds.txt\n",
-				names[known.rule]);
-	}
-	fclose(file);
-	return is_good;
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	sim->failed_client = (int)machine;
+	sim_fail(sim, SIM_RULE, "%s: machine %u %s", names[rule], machine, text);
 }

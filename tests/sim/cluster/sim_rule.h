@@ -1,13 +1,6 @@
-/* tests/sim/cluster/sim_rule.h: the named rules of the ledger, and the violations that are known.
- *
- * A rule that known.txt lists is counted when it is violated, and the run continues. Any other rule
- * fails the run. checks.md explains the rules. Their names are stable.
- */
+/* tests/sim/cluster/sim_rule.h: the named rules of the ledger, which checks.md explains. */
 #ifndef TESTS_SIM_CLUSTER_SIM_RULE_H
 #define TESTS_SIM_CLUSTER_SIM_RULE_H
-
-#include <stdbool.h>
-#include <stdint.h>
 
 struct sim;
 
@@ -52,25 +45,8 @@ enum sim_rule {
 	SIM_RULES,
 };
 
-/* It outlives the runs. */
-struct sim_rules {
-	bool is_tolerated[SIM_RULES];
-	bool is_violated[SIM_RULES]; /* in the current run */
-	struct sim_rule_count {
-		uint64_t runs, first_seed;
-		unsigned first_mode;
-	} counts[SIM_RULES];
-};
-
-/* Fails the run unless the rule is tolerated. */
+/* Fails the run. */
 void sim_rule_violate(struct sim *sim, enum sim_rule rule, unsigned machine, const char *format,
 	...) __attribute__((format(printf, 4, 5)));
-/* Tolerates the rules of the file, except those whose names begin with `strict` (NULL: none). A file
- * that cannot be read ends the process. */
-void sim_rule_tolerate(struct sim *sim, const char *path, const char *strict);
-/* Runs the seeds of the file. Returns whether each still violates its rule, and no unlisted one. */
-bool sim_rule_run_known(struct sim *sim, const char *path);
-/* One line for each tolerated rule that was violated, with its first seed. */
-void sim_rule_print_counts(const struct sim *sim);
 
 #endif
