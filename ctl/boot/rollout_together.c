@@ -81,8 +81,8 @@ static void note_start(const struct together *together, const Pxe__RolloutHost *
 {
 	const Pxe__PowerResult *result = host->power_result;
 
-	if (together->copy.rollout->options->followed && result != NULL && result->changed &&
-		host->boot != NULL && host->boot->claimed_ms > result->at_ms)
+	if (together->copy.rollout->total > together->order->power.batch && result != NULL &&
+		result->changed && host->boot != NULL && host->boot->claimed_ms > result->at_ms)
 		ctl_note(together->ctl, "%s  booting: first request after %s", host->host,
 			TEXT_DURATION_SHORT(host->boot->claimed_ms - result->at_ms));
 }
@@ -120,7 +120,7 @@ static size_t tell_results(struct together *together)
 }
 
 /* Outlasts the loss of a node, and a short loss of the quorum. */
-static int follow(struct together *together, bool keeps)
+static int follow(struct together *together)
 {
 	struct ctl *ctl = together->ctl;
 	uint64_t heard_ms = clock_now_ms(), kept_ms = heard_ms;
@@ -135,7 +135,7 @@ static int follow(struct together *together, bool keeps)
 		if (result == CTL_NOT_ALLOWED || result == CTL_NOT_FOUND ||
 			clock_now_ms() > heard_ms + ROLLOUT_RESULT_MS)
 			return client_report(ctl, result);
-		if (keeps && clock_now_ms() >= kept_ms + KEEP_MS) {
+		if (clock_now_ms() >= kept_ms + KEEP_MS) {
 			kept_ms = clock_now_ms();
 			(void)rollout_change(ctl, together->copy.number, ROLLOUT_ACTION(KEEP), 0);
 		}
@@ -173,14 +173,14 @@ static void give_up(struct together *together, size_t count)
 			copy->number);
 }
 
-static int switch_all(struct together *together, const struct select_names *names, bool keeps)
+static int switch_all(struct together *together, const struct select_names *names)
 {
 	struct ctl *ctl = together->ctl;
 	const unsigned timeout_ms = ctl->timeout_ms;
 
 	together->run = power_run_new(ctl, names, &together->order->power);
 	ctl->timeout_ms = REQUEST_MS;
-	const int result = follow(together, keeps);
+	const int result = follow(together);
 	give_up(together, names->count);
 	ctl->timeout_ms = timeout_ms;
 	rollout_copy_fini(&together->copy);
@@ -196,8 +196,6 @@ int rollout_together_run(
 	const Pxe__RolloutPlan *plan;
 	sigset_t before;
 
-	/* Machines that have to wait for others must not start after this command was killed. */
-	options.followed = names->count > rollout_batch(&options);
 	ctl_hold_signals(&before);
 	int result = rollout_start_send(ctl, names, &options, &plan);
 	if (result != CTL_OK) {
@@ -208,7 +206,7 @@ int rollout_together_run(
 		together.revision = plan->revision;
 		for (size_t i = 0; i < plan->n_warnings; i++)
 			ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
-		result = switch_all(&together, names, options.followed);
+		result = switch_all(&together, names);
 	}
 	/* With --wait, the results of the boots say so. */
 	if (result == CTL_OK && together.dropped > 0 && !order->waits)

@@ -7,8 +7,8 @@
 
 #include "ctl/boot/once_arm.h"
 
-/* Blocks until every power command has a result. Ctrl-C pauses the rollout, and leaves its hosts armed.
- * Returns an exit code, after printing any error. */
+/* Blocks until every power command has a result. Ctrl-C or the loss of this command pauses the
+ * rollout, and leaves its hosts armed. Returns an exit code, after printing any error. */
 int rollout_together_run(
 	struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
 

@@ -21,11 +21,12 @@ static bool assign(
 	const struct apply *a, const Pxe__Rollout *rollout, Pxe__RolloutHost *host, bool sends)
 {
 	const bool is_held = is_holder(a, host) && host->held_until_ms != 0;
+	const bool is_running = rollout->state == ROLLOUT_STATE(RUNNING) &&
+				!rollout_lost_client(rollout, a->now_ms);
 
 	if (host->state != ROLLOUT_HOST(ARMED))
 		return false;
-	if (sends && is_held &&
-		(rollout->state == ROLLOUT_STATE(RUNNING) || host->sending_ms != 0)) {
+	if (sends && is_held && (is_running || host->sending_ms != 0)) {
 		host->sending_ms = internal_max(a->now_ms, host->sending_ms + 1);
 		return true;
 	}
