@@ -476,7 +476,8 @@ static enum api_next command(struct api_call *call)
 	bool good = call->name[0] == '\0' || api_build_param(inner, call->route->field, call->name,
 						     call->now_ms, &call->answer);
 
-	if (good && call->route->asks != PXE__ADMIN_REQUEST__BODY_CHANGE)
+	if (good && (call->route->asks != PXE__ADMIN_REQUEST__BODY_CHANGE ||
+			    api_route_resumes(call->route)))
 		good = set_params(call, inner);
 	if (good && call->body != NULL && call->route->asks == PXE__ADMIN_REQUEST__BODY_SECRET_SET)
 		good = take_secret(call, request->secret_set);

@@ -42,7 +42,8 @@ static bool check_param(const struct api_route *route, const json_t *earlier, co
 	if ((route->local == API_UPLOAD_WRITE && strcmp(name, "offset") == 0) ||
 		(api_route_has_form(route) && strcmp(name, "view") == 0))
 		return true;
-	if (is_force || route->asks == PXE__ADMIN_REQUEST__BODY_POWER)
+	if (is_force || route->asks == PXE__ADMIN_REQUEST__BODY_POWER ||
+		(api_route_resumes(route) && strcmp(name, "old_profile") == 0))
 		return true;
 	/* A secret's value must never be in a URL, which proxies log. An empty host would mean all. */
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_SECRET_SET && !api_route_takes_body(route) &&

@@ -198,6 +198,12 @@ bool api_route_takes_body(const struct api_route *route)
 	       route->what == API_MODIFY || (route->what == API_COMMAND && route->field == NULL);
 }
 
+bool api_route_resumes(const struct api_route *route)
+{
+	return route->op == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
+	       strstr(route->fixed, "ROLLOUT_ACTION_RESUME") != NULL;
+}
+
 const struct task_member *api_route_members(const struct api_route *route)
 {
 	static const struct task_member upload[] = {

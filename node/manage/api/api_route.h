@@ -83,6 +83,8 @@ unsigned api_route_status(const struct api_route *route);
 bool api_route_has_form(const struct api_route *route);
 /* Whether its body is a JSON object. */
 bool api_route_takes_body(const struct api_route *route);
+/* Does it resume a rollout? */
+bool api_route_resumes(const struct api_route *route);
 /* The members of the body of a route that is API_LOCAL; NULL if it has no JSON body. */
 const struct task_member *api_route_members(const struct api_route *route);
 /* What admin_right_of() will say of the route's request, known before its body is read. */

@@ -327,6 +327,9 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->local == API_UPLOAD_LIST || route->local == API_TASK_LIST)
 		add_parameter(list, "query", "all", json_pack("{s:s}", "type", "boolean"),
 			"those of all keys; requires an admin");
+	if (api_route_resumes(route))
+		add_parameter(list, "query", "old_profile", json_pack("{s:s}", "type", "boolean"),
+			"even if the profile or its image has changed since the rollout started");
 	if (is_secret && !api_route_takes_body(route))
 		add_parameter(list, "query", "host", text_type(), NULL);
 	if (route->what == API_REMOVE) {
