@@ -79,6 +79,8 @@ class Host:
         wait_for(f"the history to say {boot}", lambda: self.history()[0]["state"] == boot)
         assert word in self.node.pxectl("boot", "history", self.name).stdout.splitlines()[1].lower()
         wait_for(f"the metric of {word}", lambda: self.metric(f'pxecluster_installations{{state="{word}"}}') == 1)
+        phase = self.once()["phase"].removeprefix("PHASE_").lower()
+        wait_for(f"the metric of the phase {phase}", lambda: self.metric(f'pxecluster_one_time_boots{{phase="{phase}"}}') >= 1)
 
     def arm_and_wait(self, *options, node=None):
         node = node or self.node

@@ -246,6 +246,12 @@ static void put_installations(FILE *out, const struct admin_installations *insta
 		fprintf(out, "pxecluster_installations{state=\"%s\"} %" PRIu64 "\n",
 			once_text_state((Pxe__OnceState)state, true), installations->count[state]);
 	}
+	put_head(out, "one_time_boots", "gauge",
+		"Hosts by the phase of their newest one-time boot; do not sum over nodes.");
+	for (unsigned phase = ONCE_PHASE(ARMED); phase < ONCE_PHASES; phase++)
+		put_sample(out, "one_time_boots",
+			LABELS("phase", once_text_phase((Pxe__OncePhase)phase)),
+			installations->phases[phase]);
 }
 
 /* ---- counters */
@@ -314,11 +320,13 @@ char *admin_metrics(struct admin *admin)
 	const struct timeline_counts *boots =
 		admin->config.timelines == NULL ? NULL
 						: timeline_service_counts(admin->config.timelines);
-	struct admin_installations installations = {{0}};
+	struct admin_installations installations = {0};
 	char *text;
 
 	memcpy(installations.count, model_census(admin_model(admin))->installations,
 		sizeof installations.count);
+	memcpy(installations.phases, model_census(admin_model(admin))->phases,
+		sizeof installations.phases);
 	if (status != NULL)
 		status->cluster_ms =
 			real_time_of(model_real_time(admin_model(admin)), status->cluster_ms);

@@ -7,10 +7,11 @@
 
 #include "node/tracking/timeline/timeline_count.h"
 #include "proto/msg/admin.pb-c.h"
+#include "proto/msg/once_phase.h"
 
-/* How many hosts have an installation in each state, indexed by Pxe__OnceState. */
 struct admin_installations {
-	uint64_t count[PXE__ONCE_STATE__ONCE_FAILED + 1];
+	uint64_t count[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* hosts with an installation, by state */
+	uint64_t phases[ONCE_PHASES]; /* hosts with any one-time boot, by phase */
 };
 
 /* Exposition format 0.0.4. ip6_leases: how many of status->leases are IPv6. boots, installations:
