@@ -122,7 +122,7 @@ static void census_note_once(struct census *census, const Pxe__Once *once, bool 
 		tally_note(&census->open_profiles, once_last_try(once).profile, is_added);
 	if ((unsigned)phase < ONCE_PHASES)
 		census->phases[phase] += change;
-	if (once_is_installation(once) &&
+	if (once_is_installation(once) && phase != ONCE_PHASE(NOT_ARMED) &&
 		!(phase == ONCE_PHASE(CANCELLED) && once_stop_cause(once) == ONCE_STOP(CANCEL)))
 		census->installations[once_state_of_phase(phase)] += change;
 	census->disarmed_revision =
