@@ -86,6 +86,8 @@ class Site:
                               stdin=subprocess.DEVNULL, start_new_session=True, umask=0o022, check=False, timeout=3 * PATIENCE, errors="replace")
         self.log[step.name] = f"{step.name} $ {step.command}\n{done.stdout}{done.stderr}[exit {done.returncode}]\n"
         output = done.stdout.replace(str(self.lab.dir), "$LAB").replace(str(self.release / "deploy"), "$RELEASE")
+        # The path of a one-time boot's reports and permits names its try. Steps use those URLs as they get them, and `report` uses the plain one.
+        output = re.sub(r"(/phone-home/[0-9a-f:-]+)/try\.[0-9]+\.[0-9]+", r"\1", output)
         return result_of(step, done.returncode, re.sub(r'"b007[0-9a-f]{4}"', '"$START"', output))  # see `ipxe` in functions.sh
 
     def directive(self, step: Step) -> None:
