@@ -359,7 +359,7 @@ static bool lacks_ticket(const struct once_draft *d)
 {
 	const Pxe__BootEnd *end = d->event->end;
 
-	return (end->armed_ms != 0 || d->once.secrets) && !d->last.superseded &&
+	return (end->armed_ms != 0 || d->once.secrets) &&
 	       (end->armed_ms != d->once.armed_ms || strcmp(end->boot, d->once.boot) != 0);
 }
 

@@ -20,7 +20,7 @@ struct arguments {
 	const char *log;             /* file for the log of the one seed; NULL: none */
 	const char *const *scenario; /* files; NULL: seeds of modes */
 	int scenario_count;
-	bool seeded;        /* seeds were given */
+	bool seeded; /* seeds were given */
 };
 
 /* For the line that a failed assertion leaves. */

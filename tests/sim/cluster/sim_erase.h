@@ -48,6 +48,7 @@ struct sim_span {
 	struct sim_interval time;
 	/* The rest is of armings. */
 	uint64_t armed_ms; /* as `boot show` said; 0: the operator got no answer */
+	enum sim_installer installer;
 	unsigned tries;
 	unsigned erasures_shown; /* when it was cancelled; UINT_MAX: it was not */
 	bool is_ended_by_lock;
@@ -90,7 +91,7 @@ struct sim_machine {
 	enum sim_stage stage;
 	uint32_t timer; /* number of the one that counts */
 	ipaddr ip;
-	char script_url[SIM_URL_BYTES], permit_url[SIM_URL_BYTES];
+	char script_url[SIM_URL_BYTES], permit_url[SIM_URL_BYTES], report_url[SIM_URL_BYTES];
 	unsigned retry; /* as in the URL of the script */
 	unsigned requests_left;
 	struct sim_request *request; /* that it waits for; NULL: none */

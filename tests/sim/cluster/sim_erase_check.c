@@ -171,10 +171,27 @@ static void check_start(struct sim *sim, const struct sim_start *start, struct t
 		tally->acknowledged_us = start->acknowledged_us;
 }
 
+/* The success of an installer that was running completes a repetition of its command. */
+static bool repeats_success(const struct sim_erase *erase, const struct sim_span *arming)
+{
+	const struct sim_start *newest = NULL;
+
+	for (unsigned i = 0; i < erase->start_count; i++) {
+		const struct sim_start *start = &erase->starts[i];
+
+		if ((arming->machines >> start->machine & 1) != 0 && start->has_written &&
+			start->armed_ms != 0 && start->armed_ms < arming->armed_ms)
+			newest = start;
+	}
+	return newest != NULL && newest->installer == arming->installer && newest->has_succeeded &&
+	       (newest->acknowledged_us == 0 || newest->acknowledged_us > arming->time.from_us);
+}
+
 static void check_installed(
 	struct sim *sim, const struct sim_span *arming, const struct tally *tally)
 {
-	if (!arming->is_shown_installed || tally->has_success)
+	if (!arming->is_shown_installed || tally->has_success ||
+		(tally->first == NULL && repeats_success(sim->erase, arming)))
 		return;
 	sim->failed_client = __builtin_ctz(arming->machines);
 	sim_fail(sim, SIM_ERASURE, "machine %d, armed at %.3f s, is shown as installed, but %s",

@@ -23,8 +23,9 @@ void sim_level_change(struct sim *sim, struct sim_node *node)
 {
 	bool is_new = node->level_max == state_level_max();
 
-	if (!node->up || (is_new && (model_state_level(replica_model(node->replica)) > sim->options.level ||
-					    sim_chance(sim, 700))))
+	if (!node->up ||
+		(is_new && (model_state_level(replica_model(node->replica)) > sim->options.level ||
+				   sim_chance(sim, 700))))
 		return;
 	put_version(node, is_new ? sim->options.level : state_level_max());
 }

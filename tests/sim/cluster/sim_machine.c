@@ -161,7 +161,7 @@ static void send_request(struct sim *sim, struct sim_machine *machine)
 		snprintf(url, sizeof url, "%s&boot_id=%td&macs=%s&disk=sda", machine->permit_url,
 			machine->start - sim->erase->starts, mac_of(machine, mac));
 	else
-		snprintf(url, sizeof url, "/phone-home/%s?status=%s", mac_of(machine, mac),
+		snprintf(url, sizeof url, "%s?status=%s", machine->report_url,
 			machine->start->has_succeeded ? "ok" : "failed");
 	machine->requests_left--;
 	sim_machine_get(sim, machine, url);
@@ -263,6 +263,7 @@ static void stall_node(struct sim *sim)
 static void start_installer(struct sim *sim, const struct sim_request *request, const char *line)
 {
 	struct sim_machine *machine = request->machine;
+	char mac[TEXT_HWADDR_BYTES];
 	const char *edition = strstr(line, " edition=");
 	struct sim_start start = {.machine = machine->client->at,
 		.armed_ms = strtoull(strchr(line, '=') + 1, NULL, 10),
@@ -279,6 +280,13 @@ static void start_installer(struct sim *sim, const struct sim_request *request, 
 	if (start.is_awaited && sim->chaotic && sim_chance(sim, 400))
 		stall_node(sim);
 	read_url(line, machine->permit_url);
+	/* The URL for reports has the token of the try, unless it is written by hand. */
+	if (sim_chance(sim, 500))
+		snprintf(machine->report_url, sizeof machine->report_url, "%.*s",
+			(int)strcspn(machine->permit_url, "?"), machine->permit_url);
+	else
+		snprintf(machine->report_url, sizeof machine->report_url, "/phone-home/%s",
+			mac_of(machine, mac));
 	if (fails(sim, CRASH_PERMILLE))
 		sim_machine_restart(sim, machine);
 	else if (start.installer != SIM_INSTALLER_SILENT && sim_chance(sim, 400))

@@ -340,11 +340,20 @@ static const struct mode modes[] = {
 	{"stops", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
 	{"eraseupgrade", 1, 3, 1, 4, 6, 0, 0, false, {ERASE, .version = 8, .raise = 4}},
 	{"rolloutupgrade", 1, 3, 1, 4, 6, 0, 0, false, {ERASE, .version = 8, .raise = 4}},
+	{"secretsupgrade", 1, 3, 1, 8, 16, 2000, 4000, false,
+		{.gap_ms = 700,
+			.crash = 3,
+			.partition = 2,
+			.heal = 6,
+			.version = 6,
+			.raise = 3,
+			CLIENTS,
+			LINKS}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  4
+#define LAST_MODES  5
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -375,6 +384,7 @@ static const struct script {
 	{"stops", sim_fleet_options, run_stops},
 	{"eraseupgrade", sim_erase_options, run_erase},
 	{"rolloutupgrade", sim_rollout_options, run_rollout},
+	{"secretsupgrade", sim_secret_options, run_secrets},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -479,7 +489,9 @@ void sim_mode_options(
 		.nodes = nodes,
 		.heal_us = HEAL_US,
 		.check_answers = m->check_answers,
-		.level = m->chaos.version == 0 ? 0 : mode < MODES ? STATE_LEVEL_FIRST : STATE_LEVEL_PERMITS,
+		.level = m->chaos.version == 0 ? 0
+			 : mode < MODES        ? STATE_LEVEL_FIRST
+					       : STATE_LEVEL_PERMITS,
 	};
 	ret_options->witnesses = m->witnesses_max > 0 && (nodes == 2 || sim_chance(sim, 200));
 	unsigned low = m->clients_min, high = m->clients_max;

@@ -1,15 +1,21 @@
 /* tests/sim/cluster/sim_secret.c: the mode `secrets`: one-time boots with secrets [P9].
  *
- * Operators arm hosts for three tries. Machines with a host's address boot again and again, each
+ * Operators arm hosts for up to three tries. Machines with a host's address boot again and again, each
  * time with a new number. A boot whose claim succeeds has a ticket, and from then on asks any node
  * for the secrets, however old the ticket is. Impostors ask too: from another address with a stolen
  * ticket, or from the host's address with the boot's number, which the segment can hear.
+ *
+ * The profile is an ordinary boot, an installation or an inspection, and may ask for permits. Reports
+ * and permits need the ticket too.
  *
  * A node sends the secrets when its BootGive is accepted, so each such verdict counts as a delivery.
  */
 #include "tests/sim/cluster/sim.h"
 
+#include "proto/base/array.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/once_phase.h"
+#include "store/model/state_level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +32,9 @@ struct boot {
 	char number[16];
 	ipaddr ip;
 	uint64_t armed_ms; /* with the number, its ticket; 0: it has none */
-	ipaddr given_ip;   /* 0: it has not received the secrets */
+	uint32_t attempt;
+	ipaddr given_ip; /* 0: it has not received the secrets */
+	bool has_sent_inventory;
 };
 
 enum asker { ASKER_MACHINE, ASKER_OTHER_ADDRESS, ASKER_NO_TICKET };
@@ -39,6 +47,7 @@ struct request {
 };
 
 struct sim_secrets {
+	Pxe__Ends ends;
 	struct boot boots[BOOTS_MAX];
 	unsigned boot_count;
 	struct request requests[REQUESTS_MAX];
@@ -93,8 +102,10 @@ static void on_claimed(void *ctx, enum replica_outcome outcome, const struct mod
 	check_asker(request, "the claim was granted to");
 	const Pxe__Once *once = once_at(request->node, request->boot->host);
 	if (request->boot->armed_ms == 0 && once != NULL &&
-		strcmp(once->boot, request->boot->number) == 0)
+		strcmp(once->boot, request->boot->number) == 0) {
 		request->boot->armed_ms = once->armed_ms;
+		request->boot->attempt = once->tries;
+	}
 }
 
 static void check_only_boot(struct sim *sim, const struct boot *boot, ipaddr ip)
@@ -134,6 +145,15 @@ static void on_given(void *ctx, enum replica_outcome outcome, const struct model
 			boot->host, boot->number);
 }
 
+static bool has_sent_inventory(const struct sim *sim, unsigned host)
+{
+	for (unsigned i = 0; i < sim->secrets->boot_count; i++)
+		if (sim->secrets->boots[i].host == host &&
+			sim->secrets->boots[i].has_sent_inventory)
+			return true;
+	return false;
+}
+
 static void on_reported(void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	const struct request *request = ctx;
@@ -142,9 +162,29 @@ static void on_reported(void *ctx, enum replica_outcome outcome, const struct mo
 		return;
 	check_asker(request, "a report was accepted from");
 	const Pxe__Once *once = once_at(request->node, request->boot->host);
-	if (once != NULL && once->state == PXE__ONCE_STATE__ONCE_DONE && once->given_ms == 0)
+	if (once_phase(once) != ONCE_PHASE(SUCCEEDED))
+		return;
+	if (request->node->sim->secrets->ends != PXE__ENDS__ENDS_INVENTORY && once->given_ms == 0)
 		sim_fail(request->node->sim, SIM_SECRET, "host%u succeeded without its secrets",
 			request->boot->host);
+	if (request->node->sim->secrets->ends == PXE__ENDS__ENDS_INVENTORY &&
+		!has_sent_inventory(request->node->sim, request->boot->host))
+		sim_fail(request->node->sim, SIM_SECRET, "host%u succeeded without an inventory",
+			request->boot->host);
+}
+
+/* Without a one-time boot, any machine may get a permit, but none that presents a ticket. */
+static void on_permit(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	if (is_accepted(outcome, result))
+		check_asker(ctx, "a permit went to");
+}
+
+static void on_inventory(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	(void)ctx;
+	(void)outcome;
+	(void)result;
 }
 
 /* ---- requests */
@@ -222,14 +262,23 @@ static void fetch(struct request *request)
 	message.boot = request->boot->number;
 	message.armed_ms = armed_ms_of(request);
 	message.ip = msg_ip_field(request->ip, ip);
-	message.by = PXE__TRANSPORT__TRANSPORT_HTTP;
+	message.by = sim_chance(request->node->sim, 300) ? PXE__TRANSPORT__TRANSPORT_HTTPS
+							 : PXE__TRANSPORT__TRANSPORT_HTTP;
 	command.op_case = PXE__COMMAND__OP_BOOT_GIVE;
 	command.boot_give = &message;
 	propose(request, &command, on_given);
 }
 
+static bool has_level(const struct request *request, enum state_level level)
+{
+	return state_level_is(replica_model(request->node->replica), level);
+}
+
 static void report(struct request *request)
 {
+	static const Pxe__BootEndKind kinds[] = {PXE__BOOT_END_KIND__BOOT_END_OK,
+		PXE__BOOT_END_KIND__BOOT_END_OK, PXE__BOOT_END_KIND__BOOT_END_ADDRESS,
+		PXE__BOOT_END_KIND__BOOT_END_PROGRESS, PXE__BOOT_END_KIND__BOOT_END_FAILED};
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootEnd message = PXE__BOOT_END__INIT;
 	char name[16];
@@ -237,15 +286,81 @@ static void report(struct request *request)
 	if (request == NULL)
 		return;
 	message.host = host_name(request->boot->host, name);
-	message.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
+	message.kind = kinds[sim_random(request->node->sim, ARRAY_COUNT(kinds))];
 	message.boot = request->boot->number;
+	if (has_level(request, STATE_LEVEL_PHASES)) {
+		message.once_ms = request->boot->armed_ms;
+		message.attempt = request->boot->attempt;
+	} else {
+		/* It may have waited at the node. */
+		message.arrived_ms = replica_now_ms(request->node->replica) -
+				     sim_random(request->node->sim, 1500);
+		if (message.kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS)
+			message.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
+	}
 	message.armed_ms = armed_ms_of(request);
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &message;
 	propose(request, &command, on_reported);
 }
 
+/* The installer has two disks, and may start again without a boot loader or have no boot id. */
+static void ask_permit(struct request *request)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootPermit message = PXE__BOOT_PERMIT__INIT;
+	Pxe__Disk disk = PXE__DISK__INIT;
+	char name[] = "sda", boot_id[24] = "";
+
+	if (request == NULL || !has_level(request, STATE_LEVEL_PERMITS))
+		return;
+	struct sim *sim = request->node->sim;
+	if (sim_chance(sim, 900))
+		snprintf(boot_id, sizeof boot_id, "%s-%d", request->boot->number,
+			sim_chance(sim, 150));
+	name[2] = sim_chance(sim, 500) ? 'a' : 'b';
+	disk.name = name;
+	message.disk = &disk;
+	message.mac = (ProtobufCBinaryData){6, sim->client[request->boot->host].mac};
+	message.boot_id = boot_id;
+	message.boot = request->boot->number;
+	message.armed_ms = armed_ms_of(request);
+	command.op_case = PXE__COMMAND__OP_BOOT_PERMIT;
+	command.boot_permit = &message;
+	propose(request, &command, on_permit);
+}
+
+static void send_inventory(struct request *request)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__HardwareReport message = PXE__HARDWARE_REPORT__INIT;
+	Pxe__Hardware hardware = PXE__HARDWARE__INIT;
+	char name[16];
+
+	if (request == NULL)
+		return;
+	request->boot->has_sent_inventory = true;
+	message.host = host_name(request->boot->host, name);
+	message.mac = (ProtobufCBinaryData){6, request->node->sim->client[request->boot->host].mac};
+	message.hardware = &hardware;
+	command.op_case = PXE__COMMAND__OP_HARDWARE_REPORT;
+	command.hardware_report = &message;
+	propose(request, &command, on_inventory);
+}
+
 /* ---- what happens */
+
+static void cancel(struct sim *sim, unsigned host)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootCancel message = PXE__BOOT_CANCEL__INIT;
+	char name[16];
+
+	message.host = host_name(host, name);
+	command.op_case = PXE__COMMAND__OP_BOOT_CANCEL;
+	command.boot_cancel = &message;
+	sim_operator_command(sim, &command, "boot cancel");
+}
 
 static void arm(struct sim *sim, unsigned host)
 {
@@ -255,7 +370,7 @@ static void arm(struct sim *sim, unsigned host)
 
 	once.host = host_name(host, name);
 	once.profile = profile_name;
-	once.tries = 3;
+	once.tries = sim_between(sim, 1, 3);
 	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
 	command.boot_once = &once;
 	sim_operator_command(sim, &command, "boot once");
@@ -281,7 +396,7 @@ static void continue_boot(struct sim *sim, struct boot *boot)
 		claim(new_request(sim, boot, ASKER_MACHINE));
 		return;
 	}
-	unsigned draw = sim_random(sim, 20);
+	unsigned draw = sim_random(sim, 32);
 	if (draw < 10)
 		fetch(new_request(sim, boot, ASKER_MACHINE));
 	else if (draw < 13)
@@ -290,8 +405,12 @@ static void continue_boot(struct sim *sim, struct boot *boot)
 		fetch(new_request(sim, boot, ASKER_NO_TICKET));
 	else if (draw < 17)
 		claim(new_request(sim, boot, ASKER_OTHER_ADDRESS));
-	else
+	else if (draw < 23)
 		report(new_request(sim, boot, draw < 19 ? ASKER_NO_TICKET : ASKER_MACHINE));
+	else if (draw < 31)
+		ask_permit(new_request(sim, boot, draw < 24 ? ASKER_NO_TICKET : ASKER_MACHINE));
+	else
+		send_inventory(new_request(sim, boot, ASKER_MACHINE));
 }
 
 void sim_secret_act(struct sim *sim)
@@ -300,9 +419,11 @@ void sim_secret_act(struct sim *sim)
 
 	if (sim_chance(sim, 300))
 		arm(sim, sim_random(sim, HOSTS));
+	if (sim_chance(sim, 60))
+		cancel(sim, sim_random(sim, HOSTS));
 	if (sim_chance(sim, 600))
 		begin_boot(sim, sim_random(sim, HOSTS));
-	for (unsigned i = 0; i < 4 && secrets->boot_count > 0; i++) {
+	for (unsigned i = 0; i < 6 && secrets->boot_count > 0; i++) {
 		unsigned recent = secrets->boot_count < 6 || i == 0 ? secrets->boot_count : 6;
 
 		continue_boot(
@@ -314,8 +435,9 @@ void sim_secret_act(struct sim *sim)
 
 void sim_secret_options(struct sim *sim, struct sim_options *options)
 {
-	(void)sim;
 	options->hosts = RESERVED_HOSTS;
+	if (options->level != 0 && sim_chance(sim, 400))
+		options->level = STATE_LEVEL_SECRETS;
 }
 
 static void put(struct sim *sim, Pxe__Put *object)
@@ -330,12 +452,16 @@ static void put(struct sim *sim, Pxe__Put *object)
 /* The secret is optional, so no vault is needed. */
 static void put_profile(struct sim *sim)
 {
-	char file[] = "answers", text[] = "{{#secret.token}}{{secret.token}}{{/secret.token}}";
+	static const char installs[] = "clearpart {{phone_home}}?status=permit";
+	char file[] = "answers", text[120];
 	char *seed[] = {file};
 	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
 	Pxe__Profile profile = PXE__PROFILE__INIT;
 	Pxe__Put object = PXE__PUT__INIT;
 
+	profile.ends = sim->secrets->ends;
+	snprintf(text, sizeof text, "{{#secret.token}}{{secret.token}}{{/secret.token}}\n%s",
+		profile.ends != PXE__ENDS__ENDS_INVENTORY && sim_chance(sim, 500) ? installs : "");
 	template.name = file;
 	template.text = text;
 	profile.name = profile.image = profile.kernel = profile_name;
@@ -347,12 +473,32 @@ static void put_profile(struct sim *sim)
 	put(sim, &object);
 }
 
+/* The cluster takes an inventory only from a machine that it has seen. */
+static void see_machines(struct sim *sim)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Seen seen = PXE__SEEN__INIT;
+	Pxe__Machine machines[HOSTS], *list[HOSTS];
+
+	for (unsigned i = 0; i < HOSTS; i++) {
+		pxe__machine__init(list[i] = &machines[i]);
+		machines[i].mac = (ProtobufCBinaryData){6, sim->client[i].mac};
+	}
+	seen.machines = list;
+	seen.n_machines = HOSTS;
+	command.op_case = PXE__COMMAND__OP_SEEN;
+	command.seen = &seen;
+	sim_must(sim, &sim->node[0], &command, NULL);
+}
+
 void sim_secret_setup(struct sim *sim)
 {
 	sim->secrets = calloc(1, sizeof *sim->secrets);
 	if (sim->secrets == NULL)
 		abort();
+	sim->secrets->ends = (Pxe__Ends)(sim_random(sim, 5) / 2);
 	put_profile(sim);
+	see_machines(sim);
 	for (unsigned i = RESERVED_HOSTS; i < HOSTS; i++) {
 		struct sim_host host;
 

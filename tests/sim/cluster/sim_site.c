@@ -394,6 +394,7 @@ static void send_once(struct sim_site *site, enum sim_installer installer, unsig
 	if (is_new) {
 		intent->arming = sim_span_open(site->sim, SIM_SPAN_ARMED,
 			(entry->identity == BY_UUID ? 3u : 1u) << intent->machine);
+		intent->arming->installer = installer;
 		intent->arming->tries = tries;
 		intent->disarms = 1u << intent->machine;
 	}
@@ -714,12 +715,12 @@ struct profile {
 	char file[8], answers[40], script[120];
 };
 
-/* "clearpart" makes a profile an erasing one even if it does not report. A rollout relies on a permit
- * if the profile has the URL for it, so an edition has that URL only if its installer uses it. */
+/* "clearpart" makes a profile an erasing one even if it does not report. The cluster relies on a permit
+ * if the profile has the URL for it. */
 static void fill_profile(struct sim *sim, const char *name, enum sim_installer installer,
 	unsigned edition, struct profile *ret)
 {
-	const char *url = edition == 0 || installer == SIM_INSTALLER_PERMIT ? "{{permit_url}}" : "";
+	const char *url = installer == SIM_INSTALLER_PERMIT ? "{{permit_url}}" : "";
 	char mark[24] = "";
 
 	*ret = (struct profile){.put = PXE__PUT__INIT,
@@ -731,7 +732,7 @@ static void fill_profile(struct sim *sim, const char *name, enum sim_installer i
 		snprintf(mark, sizeof mark, " edition=%u", edition);
 	snprintf(ret->script, sizeof ret->script,
 		"#!ipxe\ninstall %s once={{#once}}{{once}}{{/once}}%s %s\n",
-		sim_installer_names[installer], mark, url);
+		sim_installer_names[installer], mark, url[0] != '\0' ? url : "{{phone_home}}");
 	snprintf(ret->answers, sizeof ret->answers, "clearpart\n%s\n", url);
 	ret->template.name = ret->file;
 	ret->template.text = ret->answers;
