@@ -57,6 +57,7 @@ static bool step(struct once_draft *d)
 		if (row->event != d->event->kind || (row->from & (1u << phase)) == 0 ||
 			(row->guard != NULL && !row->guard(d)))
 			continue;
+		d->outcome->row = row;
 		if (row->act != NULL)
 			row->act(d);
 		d->once.phase = row->to == ONCE_SAME_PHASE ? phase : (Pxe__OncePhase)row->to;

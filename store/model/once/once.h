@@ -88,6 +88,8 @@ struct once_outcome {
 	char reason[ONCE_REASON_BYTES]; /* of a refusal, which may change the record too */
 	Pxe__Once *next;                /* on the heap; NULL: the record stays, or is removed */
 	bool is_removed;
+	const struct once_row
+		*row; /* of once_table.h; NULL: none fits, or the level has no table */
 };
 
 /* `once` is NULL if the host has no record. */
