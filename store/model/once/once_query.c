@@ -117,6 +117,9 @@ Pxe__Cancelled once_judge_cancel(const Pxe__Once *once, bool erases)
 	if (once->tries == 0)
 		return once_has_installer(once, erases) ? PXE__CANCELLED__CANCELLED_MAY_ERASE
 							: PXE__CANCELLED__CANCELLED_NOT_LOADED;
+	/* The record does not know which item of its menu an earlier try has loaded. */
+	if (once->tries > 1 && strcmp(once_last_try(once).profile, once->profile) != 0)
+		return PXE__CANCELLED__CANCELLED_MAY_ERASE;
 	if (!may_erase(once, erases))
 		return PXE__CANCELLED__CANCELLED_HARMLESS;
 	return once_last_try(once).asks_permit == PXE__TOGGLE__TOGGLE_YES

@@ -129,7 +129,7 @@ static bool is_early(const struct once_draft *d)
 
 static bool may_erase_late(const struct once_draft *d)
 {
-	return once_may_erase_late(d->old, d->now_ms);
+	return once_may_erase_late(d->old, d->now_ms) && !d->last.superseded;
 }
 
 static bool cancels_installer(const struct once_draft *d)

@@ -213,6 +213,7 @@ static void note_change(struct apply *a, const Pxe__Once *once)
 	event.load = model_once_load(a->model, model_host(a->model, once->host),
 		profile != NULL ? profile->name : once->profile, profile);
 	event.revision = a->model->revision + 1;
+	event.erases = event.load.erases == ERASES(YES); /* also for the built-in menu */
 	once_step(once, &event, a->now_ms, &outcome);
 	outcome.verdict = OK; /* the change is accepted even if it disarms the boot */
 	(void)once_store(a, &outcome, once);
@@ -270,8 +271,7 @@ void once_machine_on_lock(struct apply *a, const Pxe__Host *host)
 	rollout_on_lock(a, host != NULL ? host->name : NULL);
 	if (host != NULL)
 		stop_if_locked(a, model_once(a->model, host->name));
-	if (host != NULL || a->model->census.open_profiles.entries.count == 0)
-		return;
-	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
+	for (size_t i = 0; host == NULL && (once = internal_at(a->model, RECORD_ONCE, i)) != NULL;
+		i++)
 		stop_if_locked(a, once);
 }
