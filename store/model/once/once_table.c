@@ -542,7 +542,7 @@ const struct once_row once_table[] = {
 	REPORT_CHECKS(ONCE_ON_ADDRESS),
 	{ONCE_ON_ADDRESS, ANY, lacks_ticket, SAME, refuse_without_ticket, NULL},
 	{ONCE_ON_ADDRESS, ANY, needs_report, SAME, refuse_report, NULL},
-	{ONCE_ON_ADDRESS, UNDER_WAY, awaits_permit, TO(RUNNING), await_permit, "the installer starts"},
+	{ONCE_ON_ADDRESS, IN(LOADING) | IN(RUNNING), awaits_permit, TO(RUNNING), await_permit, "the installer starts"},
 	{ONCE_ON_ADDRESS, UNDER_WAY, lacks_secrets, TO(FAILED), fail_unproven, "success without the permit or the secrets"},
 	{ONCE_ON_ADDRESS, UNDER_WAY, NULL, TO(SUCCEEDED), once_draft_end_reported, "the system starts, if the profile needs no report"},
 
