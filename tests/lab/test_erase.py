@@ -156,6 +156,8 @@ def test_a_node_that_knows_nothing_of_the_boot_keeps_its_result_through_a_crash(
     isolate(healthy, lagging)
     host.node.pxectl("boot", "once", host.name, host.profile)
     assert host.client.udhcpc() and "vmlinuz" in host.script("1")
+    read_answers(host)
+    assert permit(host)[0] == 200
     assert result(host, lagging) == 503, "the others could start another try"
     lagging.kill(signal.SIGKILL)
     healthy.heal()
@@ -169,6 +171,7 @@ def test_the_survivor_of_two_voters_acknowledges_a_result_that_no_try_overtakes(
     one.pxectl("node", "demote", three.name)
     host.node.pxectl("boot", "once", host.name, host.profile)
     load_installer(host)
+    assert permit(host)[0] == 200
     healthy.wait_equal()
     two.kill(signal.SIGKILL)
     wait_for("the loss of the quorum", lambda: not one.own_status().get("has_quorum"))
