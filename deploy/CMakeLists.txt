@@ -49,8 +49,11 @@ install(CODE "
   fill(${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d/pxectl.fish @BASH@ \"\${CMAKE_INSTALL_PREFIX}/\${bash}\")
 ")
 
-# deploy/docs/reference.md, for tests/docs.py.
+# deploy/docs/reference.md and the diagram of deploy/docs/installation-life.md, for tests/docs.py.
 if(PXE_TESTS)
   add_executable(reference pages/reference.c)
   target_link_libraries(reference PRIVATE pxe_flags pxe_ctl pxe_node)
+  add_executable(once_diagram pages/once_diagram.c)
+  target_link_libraries(once_diagram PRIVATE pxe_flags pxe_model)
+  add_dependencies(reference once_diagram)
 endif()

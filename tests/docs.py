@@ -3,7 +3,8 @@
 current, the manual is not longer than WORDS_MAX, and neither the pages nor the product's messages use the phrases in DIALECT.
 
     tests/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
-    tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md and the tables of systems.md, support.md and modes.md
+    tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md, the tables of systems.md, support.md and modes.md,
+                                         and the diagram of installation-life.md
 """
 
 import json
@@ -21,7 +22,8 @@ REFERENCE = MANUAL / "reference.md"
 SYSTEMS = MANUAL / "systems.md"
 SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
-WORDS_MAX = 48000  # of the manual without the reference, as wc -w counts them
+LIFE = MANUAL / "installation-life.md"
+WORDS_MAX = 49000  # of the manual without the reference and the diagram, as wc -w counts them
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 FROZEN = ROOT / "store" / "model" / "state" / "legacy_text.c"  # texts that older releases stored, which must not change
 STATUS = {"whole": "tested", "start": "simulated", "answers": "simulated", "not": "untested"}  # by the key `tried` of a recipe
@@ -125,7 +127,7 @@ def unlisted_pages() -> Iterator[str]:
 
 
 def excess_words() -> Iterator[str]:
-    words = sum(len(page.read_text().split()) for page in MANUAL.glob("*.md") if page != REFERENCE)
+    words = sum(len(re.sub(r"(?s)```mermaid.*?```", "", page.read_text()).split()) for page in MANUAL.glob("*.md") if page != REFERENCE)
     if words > WORDS_MAX:
         yield f"the manual has {words} words besides the reference, and may have {WORDS_MAX}: remove repetition, or move internals to a README"
 
@@ -177,12 +179,20 @@ def modes_page() -> str:
             + "\n## Kinds of identity\n\n" + jobs_in(matrix["IDENTITIES"]))
 
 
+def life_page(build: Path) -> str:
+    """The page with the diagram of the state machine's table."""
+    diagram = subprocess.run([build / "deploy" / "once_diagram"], text=True, capture_output=True, check=True).stdout
+    before, start, rest = LIFE.read_text().partition("```mermaid\n")
+    return before + start + diagram + rest[rest.index("```"):]
+
+
 def main() -> int:
     build = Path(sys.argv[1]).resolve()
     reference = subprocess.run([build / "deploy" / "reference"], text=True, capture_output=True, check=True).stdout
     wrong = []
     recipes = shipped_recipes(build / "ctl" / "pxectl")
-    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page())):
+    for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page()),
+                       (LIFE, life_page(build))):
         if "--write" in sys.argv:
             page.write_text(text)
         if page.read_text() != text:
