@@ -42,6 +42,9 @@ FULL_MACHINES = [
     "test_install.test_a_machine_installs_once_and_then_boots_its_disk[on]",
     *(f"test_identity_boot.test_a_host_by_circuit_installs_once_and_not_when_locked[{firmware}]" for firmware in ("bios", "uefi")),
     "test_erase_boot.test_restarts_count_as_tries_and_a_stale_node_does_not_install_again",
+    *(f"test_stops_boot.test_after_{stop}" for stop in (
+        "a_cancelled_rollout", "boot_cancel", "a_lock_that_was_lifted_again", "a_failed_rollout", "the_host_was_removed_and_added_again",
+        "the_time_limit", "the_restore_of_a_backup_in_which_the_host_is_armed")),
     "test_install_debian.test_the_installer_reports_a_mirror_that_it_cannot_reach",
     "test_tutorial.test_the_tutorial_leads_to_an_ssh_login_and_through_a_node_failure",
     "test_agent_boot.test_an_ambiguous_rule_writes_nothing",
