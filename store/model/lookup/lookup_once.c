@@ -28,7 +28,8 @@ const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Onc
 {
 	const Pxe__OnceTry last = once_last_try(once);
 
-	if (last.armed_ms == once->armed_ms && strcmp(last.profile, once->profile) != 0)
+	if (last.armed_ms != 0 && last.armed_ms == once->armed_ms &&
+		strcmp(last.profile, once->profile) != 0)
 		return model_profile(model, last.profile);
 	return model_once_armed_profile(model, once);
 }
