@@ -111,16 +111,6 @@ static uint64_t corrected_arrival_ms(const struct machines_result *entry)
 	return now_ms > entry->stamp_ms + age_ms ? now_ms - age_ms : entry->stamp_ms;
 }
 
-/* A system that was up before the secrets were given has started without them [P9]. */
-static bool precedes_secrets(const struct machines_result *entry)
-{
-	const Pxe__Once *once = once_of(entry);
-
-	return is_result(entry->end->kind) &&
-	       entry->end->kind != PXE__BOOT_END_KIND__BOOT_END_FAILED &&
-	       corrected_arrival_ms(entry) < once->given_ms;
-}
-
 /* A URL without a token means the try that was current when the report arrived. So does a token with
  * an earlier try of the same arming: answers may have come from a node that lagged, and a permit can
  * begin a try. This node may learn of that try only later. */
@@ -130,12 +120,13 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 	Pxe__BootEnd end = *entry->end;
 
 	if (last.armed_ms != 0 && corrected_arrival_ms(entry) >= last.claimed_ms &&
-		!precedes_secrets(entry) &&
 		(end.once_ms == 0 || (end.once_ms == last.armed_ms && end.attempt < last.number))) {
 		end.once_ms = last.armed_ms;
 		end.attempt = last.number;
 	}
-	end.arrived_ms = end.latest_ms = 0;
+	/* The log needs the time only to tell whether the secrets had been given. */
+	end.arrived_ms = corrected_arrival_ms(entry);
+	end.latest_ms = 0;
 	return end;
 }
 

@@ -369,6 +369,18 @@ static void refuse_without_ticket(struct once_draft *d)
 		d->once.host);
 }
 
+/* A system that was up before the secrets were given has started without them [P9]. */
+static bool precedes_secrets(const struct once_draft *d)
+{
+	return d->event->end->arrived_ms != 0 && d->event->end->arrived_ms < d->once.given_ms;
+}
+
+static void refuse_before_secrets(struct once_draft *d)
+{
+	once_draft_refuse(d, PXE__VERDICT__VERDICT_STALE,
+		"the report is from before host %s received its secrets", d->once.host);
+}
+
 static bool is_unexpected(const struct once_draft *d)
 {
 	return d->event->end->is_assumed && !once_expects_report(d->old, d->now_ms);
@@ -541,6 +553,7 @@ const struct once_row once_table[] = {
 
 	REPORT_CHECKS(ONCE_ON_ADDRESS),
 	{ONCE_ON_ADDRESS, ANY, lacks_ticket, SAME, refuse_without_ticket, NULL},
+	{ONCE_ON_ADDRESS, ANY, precedes_secrets, SAME, refuse_before_secrets, NULL},
 	{ONCE_ON_ADDRESS, ANY, needs_report, SAME, refuse_report, NULL},
 	{ONCE_ON_ADDRESS, IN(LOADING) | IN(RUNNING), awaits_permit, TO(RUNNING), await_permit, "the installer starts"},
 	{ONCE_ON_ADDRESS, UNDER_WAY, lacks_secrets, TO(FAILED), fail_unproven, "success without the permit or the secrets"},
@@ -548,6 +561,7 @@ const struct once_row once_table[] = {
 
 	REPORT_CHECKS(ONCE_ON_SUCCESS),
 	{ONCE_ON_SUCCESS, ANY, lacks_ticket, SAME, refuse_without_ticket, NULL},
+	{ONCE_ON_SUCCESS, ANY, precedes_secrets, SAME, refuse_before_secrets, NULL},
 	{ONCE_ON_SUCCESS, UNDER_WAY, is_inspection, SAME, refuse_report, NULL},
 	{ONCE_ON_SUCCESS, UNDER_WAY, is_unproven, TO(FAILED), fail_unproven, "success without the permit or the secrets"},
 	{ONCE_ON_SUCCESS, UNDER_WAY, NULL, TO(SUCCEEDED), take_result, "success"},

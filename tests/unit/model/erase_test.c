@@ -213,6 +213,17 @@ static void swapped_names_disarm_and_both_machines_keep_the_serial(void **state)
 	kit_expect(kit, claim(kit, "n2", 1, "b"), V(CONFLICT), "no armed");
 }
 
+static void a_machine_brings_its_serial_to_a_host_with_a_lower_one(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "os", 0, 5);
+	kit_expect(kit, arm(kit, "n2", "live", 0, 1), V(OK), "");
+	change_two(kit, "n1", 2, "n2", 1);
+	kit_expect(kit, arm(kit, "n2", "os", 0, 5), V(OK), "");
+	kit_expect(kit, claim(kit, "n2", 1, "b"), V(CONFLICT), "no armed");
+}
+
 /* Machine 2 has finished an installation of its own, and its result was sent before the swap. */
 static void a_late_result_does_not_revive_a_disarmed_boot(void **state)
 {
@@ -608,6 +619,7 @@ int main(void)
 		BOTH(an_item_of_the_built_in_menu_gets_the_permit_of_a_one_time_menu),
 		BOTH(only_the_cards_that_were_armed_get_an_erasing_boot),
 		BOTH(swapped_names_disarm_and_both_machines_keep_the_serial),
+		BOTH(a_machine_brings_its_serial_to_a_host_with_a_lower_one),
 		LEVEL4(a_late_result_does_not_revive_a_disarmed_boot),
 		BOTH(a_delayed_claim_does_not_take_a_later_arming),
 		BOTH(a_claim_from_before_the_permit_is_not_a_restart),

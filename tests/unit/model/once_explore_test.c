@@ -520,6 +520,10 @@ static void probe_record(const struct world *w)
 		end.attempt += 2;
 		probe(w, kind, end, "a report of another try changes nothing");
 		end = report_of(w, boot);
+		end.arrived_ms = 1;
+		if (w->once->given_ms != 0 && (kind == ONCE_ON_ADDRESS || kind == ONCE_ON_SUCCESS))
+			probe(w, kind, end, "a success from before the secrets changes nothing");
+		end.arrived_ms = 0;
 		end.is_assumed = true;
 		if (!once_expects_report(w->once, w->now_ms))
 			probe(w, kind, end,

@@ -532,10 +532,8 @@ static void test_a_boot_succeeds_only_after_the_give(void **state)
 	kit_expect(kit, claim(kit, "b2", OWN), V(OK), "");
 	kit_at(kit, 2000);
 	kit_expect(kit, give(kit, "b2", OWN), V(OK), "");
-	/* From STATE_LEVEL_PHASES on, the node does not give such a report the token of the try. */
-	if (model_state_level(kit->model) < STATE_LEVEL_PHASES)
-		kit_expect(kit, end_at(kit, END(OK), "b2", once_of(kit)->armed_ms, kit->now_ms - 1),
-			V(STALE), "before host n1 received");
+	kit_expect(kit, end_at(kit, END(OK), "b2", once_of(kit)->armed_ms, kit->now_ms - 1),
+		V(STALE), "before host n1 received");
 	kit_expect(kit, end(kit, END(OK), "b2"), V(OK), "");
 	assert_int_equal(once_of(kit)->state, ONCE(DONE));
 }

@@ -209,6 +209,98 @@ static void a_result_that_arrives_before_the_claim_is_committed_ends_nothing(voi
 	assert_int_equal(once_of(rig)->state, PXE__ONCE_STATE__ONCE_DONE);
 }
 
+static void put_secret(struct rig *rig)
+{
+	static uint8_t key_box[80], box[MODEL_SECRET_SEAL_BYTES + 1];
+	Pxe__VaultCopy copy = PXE__VAULT_COPY__INIT, *copies[] = {&copy};
+	Pxe__VaultKey key = PXE__VAULT_KEY__INIT;
+	Pxe__SecretPut put = PXE__SECRET_PUT__INIT;
+	Pxe__Secret secret = PXE__SECRET__INIT;
+	Pxe__Vault vault = PXE__VAULT__INIT;
+	char name[] = "var/pw";
+
+	copy.public_key =
+		model_member(replica_model(rig->node->replica), rig->node->id)->public_key;
+	copy.box = (ProtobufCBinaryData){sizeof key_box, key_box};
+	vault.copies = copies;
+	vault.n_copies = 1;
+	vault.generation = secret.generation = 1;
+	key.vault = &vault;
+	commit(rig, PXE__COMMAND__OP_VAULT_KEY, &key);
+	secret.name = name;
+	secret.box = (ProtobufCBinaryData){sizeof box, box};
+	put.secret = &secret;
+	commit(rig, PXE__COMMAND__OP_SECRET_PUT, &put);
+}
+
+/* The host gets this address, and its profile ends with the system's request for it. */
+static void claim_boot_with_secrets(struct rig *rig, ProtobufCBinaryData ip)
+{
+	char name[] = "answers", text[] = "{{secret.pw}}", *seed[] = {name};
+	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
+	Pxe__Host host = *model_host(replica_model(rig->node->replica), host_name);
+	Pxe__BootOnce request = PXE__BOOT_ONCE__INIT;
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__BootClaim claim = claim_of_host();
+	Pxe__Put put = PXE__PUT__INIT;
+
+	host.ip = claim.ip = ip;
+	put.level = STATE_LEVEL_ROLLOUTS;
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	commit(rig, PXE__COMMAND__OP_PUT, &put);
+	put_secret(rig);
+	template.name = name;
+	template.text = text;
+	profile.name = profile.kernel = profile.image = profile_name;
+	profile.templates = templates;
+	profile.seed = seed;
+	profile.n_templates = profile.n_seed = 1;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	commit(rig, PXE__COMMAND__OP_PUT, &put);
+	request.host = host_name;
+	request.profile = profile_name;
+	commit(rig, PXE__COMMAND__OP_BOOT_ONCE, &request);
+	commit(rig, PXE__COMMAND__OP_BOOT_CLAIM, &claim);
+}
+
+static void see_dhcp_request(struct rig *rig)
+{
+	struct event event = {
+		.kind = PXE__EVENT_KIND__EVENT_SYSTEM_UP, .mac_bytes = sizeof host_mac};
+
+	memcpy(event.mac, host_mac, sizeof host_mac);
+	machines_results_on_event(
+		&rig->results, &event, model_host(replica_model(rig->node->replica), host_name));
+	rig->skipped_ms += 100; /* Commands get their time stamp in the loop's next turn. */
+	cluster_wait(&rig->cluster, queue_is_empty, &rig->results, "any report is applied");
+}
+
+static void a_system_that_is_up_before_the_secrets_are_given_is_no_success(void **state)
+{
+	struct rig *rig = *state;
+	uint8_t ip[4] = {10, 0, 0, 200};
+	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	give.ip = (ProtobufCBinaryData){sizeof ip, ip};
+	claim_boot_with_secrets(rig, give.ip);
+	give.host = host_name;
+	give.armed_ms = once_of(rig)->armed_ms;
+	give.by = PXE__TRANSPORT__TRANSPORT_HTTP;
+	command.op_case = PXE__COMMAND__OP_BOOT_GIVE;
+	command.boot_give = &give;
+	assert_int_equal(replica_propose(rig->node->replica, &command, CLUSTER_WAIT_MS,
+				 ignore_outcome, NULL),
+		REPLICA_APPLIED);
+	see_dhcp_request(rig);
+	assert_int_not_equal(once_of(rig)->given_ms, 0);
+	assert_true(once_is_under_way(once_of(rig)));
+	see_dhcp_request(rig);
+	assert_int_equal(once_phase(once_of(rig)), ONCE_PHASE(SUCCEEDED));
+}
+
 /* ---- the installed system of a rollout */
 
 static bool is_armed(struct cluster *cluster, void *ctx)
@@ -234,17 +326,6 @@ static void start_rollout_until_booted(struct rig *rig)
 	add.n_hosts = add.total = 1;
 	commit(rig, PXE__COMMAND__OP_ROLLOUT_ADD, &add);
 	cluster_wait(&rig->cluster, is_armed, NULL, "the rollout arms its host");
-}
-
-static void see_dhcp_request(struct rig *rig)
-{
-	struct event event = {
-		.kind = PXE__EVENT_KIND__EVENT_SYSTEM_UP, .mac_bytes = sizeof host_mac};
-
-	memcpy(event.mac, host_mac, sizeof host_mac);
-	machines_results_on_event(
-		&rig->results, &event, model_host(replica_model(rig->node->replica), host_name));
-	cluster_wait(&rig->cluster, queue_is_empty, &rig->results, "any report is applied");
 }
 
 /* The installer's request may have waited in a socket while another node recorded the result. */
@@ -283,6 +364,8 @@ int main(void)
 		TEST(a_result_that_arrives_before_the_claim_is_committed_ends_nothing, &by_token),
 		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system, &by_time),
 		TEST(a_dhcp_request_read_after_a_pause_is_not_the_installed_system, &by_token),
+		TEST(a_system_that_is_up_before_the_secrets_are_given_is_no_success, &by_time),
+		TEST(a_system_that_is_up_before_the_secrets_are_given_is_no_success, &by_token),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
