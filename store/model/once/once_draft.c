@@ -201,7 +201,7 @@ void once_draft_refuse_permit(struct once_draft *d)
 	else if (once_is_overdue(once, d->now_ms))
 		once_draft_refuse(d, DENIED,
 			"the installation of host %s has exceeded its time limit", once->host);
-	else if (once_is_open(once) && once->n_erasures >= ONCE_ERASURES_MAX)
+	else if (once->n_erasures >= ONCE_ERASURES_MAX)
 		once_draft_refuse(d, DENIED, "host %s has already had %d permits", once->host,
 			ONCE_ERASURES_MAX);
 	else

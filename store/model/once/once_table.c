@@ -80,8 +80,7 @@ static void forget_try(struct once_draft *d)
 
 static void leave_no_try(struct once_draft *d)
 {
-	if (d->once.stop == ONCE_STOP(NONE) || once_is_open(&d->once))
-		d->once.stop = d->event->cause;
+	d->once.stop = d->event->cause;
 	if (once_is_under_way(&d->once))
 		d->once.tries_max = d->once.tries;
 }

@@ -150,6 +150,9 @@ static const struct sim_machine *draw_identity(struct sim *sim, const struct sim
 
 static void send_request(struct sim *sim, struct sim_machine *machine)
 {
+	/* Between two starts, the disk may get another name or be replaced. */
+	static const char *const disks[] = {"disk=sda&serial=sda", "disk=sda&serial=sda",
+		"disk=sdb&serial=sda", "disk=sda&serial=new", "disk=sda&serial=new&bytes=1"};
 	char url[2 * SIM_URL_BYTES], mac[TEXT_HWADDR_BYTES];
 
 	if (machine->stage == SIM_STAGE_SCRIPT)
@@ -158,8 +161,9 @@ static void send_request(struct sim *sim, struct sim_machine *machine)
 		snprintf(
 			url, sizeof url, "/t/%s/answers", mac_of(draw_identity(sim, machine), mac));
 	else if (machine->stage == SIM_STAGE_PERMIT)
-		snprintf(url, sizeof url, "%s&boot_id=%td&macs=%s&disk=sda", machine->permit_url,
-			machine->start - sim->erase->starts, mac_of(machine, mac));
+		snprintf(url, sizeof url, "%s&boot_id=%td&macs=%s&%s", machine->permit_url,
+			machine->start - sim->erase->starts, mac_of(machine, mac),
+			disks[(size_t)(machine->start - sim->erase->starts) % ARRAY_COUNT(disks)]);
 	else
 		snprintf(url, sizeof url, "%s?status=%s", machine->report_url,
 			machine->start->has_succeeded ? "ok" : "failed");

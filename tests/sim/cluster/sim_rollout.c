@@ -170,6 +170,8 @@ static void send_part(struct sim *sim, struct sim_rollout *rollout, unsigned fir
 	const Pxe__RolloutOptions *options = &rollout->options;
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
+	Pxe__Disk disk = PXE__DISK__INIT, *disks[SIM_MACHINES_MAX];
+	char disk_name[] = "sda";
 
 	for (unsigned i = first; i < end; i++) {
 		(void)sim_site_name(sim, rollout->hosts[i].machine, names[i]);
@@ -181,6 +183,11 @@ static void send_part(struct sim *sim, struct sim_rollout *rollout, unsigned fir
 	add.total = rollout->total;
 	add.first = first;
 	add.hosts = hosts;
+	/* Every machine has the planned disk, and no inventory has another one. */
+	for (unsigned i = 0; rollout->has_phases && rollout->id[0] % 2 == 0 && i < add.n_hosts; i++)
+		disks[add.n_planned_disks++] = &disk;
+	add.planned_disks = disks;
+	disk.name = disk.serial = disk_name;
 	command.op_case = PXE__COMMAND__OP_ROLLOUT_ADD;
 	command.rollout_add = &add;
 	snprintf(text, sizeof text,
@@ -268,6 +275,8 @@ static void draw_rollout(struct sim *sim)
 		options->together = true;
 		options->canaries = options->max_failures = options->time_limit_s = 0;
 		options->until_booted = false;
+		options->followed = rollout->needs_client = rollout->has_client =
+			sim_chance(sim, 700);
 	}
 	rollout->is_unbootable = sim_chance(sim, options->until_booted ? 400 : 100);
 	sim->erase->is_calm = sim_chance(sim, 400);

@@ -15,6 +15,7 @@
 #include "proto/base/array.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
+#include "store/model/once/once.h"
 #include "store/model/state_level.h"
 
 #include <stdio.h>
@@ -180,7 +181,8 @@ static void on_permit(void *ctx, enum replica_outcome outcome, const struct mode
 		check_asker(ctx, "a permit went to");
 }
 
-static void on_inventory(void *ctx, enum replica_outcome outcome, const struct model_result *result)
+static void ignore_outcome(
+	void *ctx, enum replica_outcome outcome, const struct model_result *result)
 {
 	(void)ctx;
 	(void)outcome;
@@ -330,6 +332,25 @@ static void ask_permit(struct request *request)
 	propose(request, &command, on_permit);
 }
 
+/* As each node does when it finds that the time is up. */
+static void end_if_overdue(struct request *request)
+{
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__BootEnd message = PXE__BOOT_END__INIT;
+	char name[16];
+
+	if (request == NULL)
+		return;
+	const Pxe__Once *once = once_at(request->node, request->boot->host);
+	if (!once_is_overdue(once, replica_now_ms(request->node->replica)))
+		return;
+	message.host = host_name(request->boot->host, name);
+	message.kind = PXE__BOOT_END_KIND__BOOT_END_SILENT;
+	command.op_case = PXE__COMMAND__OP_BOOT_END;
+	command.boot_end = &message;
+	propose(request, &command, ignore_outcome);
+}
+
 static void send_inventory(struct request *request)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
@@ -345,7 +366,7 @@ static void send_inventory(struct request *request)
 	message.hardware = &hardware;
 	command.op_case = PXE__COMMAND__OP_HARDWARE_REPORT;
 	command.hardware_report = &message;
-	propose(request, &command, on_inventory);
+	propose(request, &command, ignore_outcome);
 }
 
 /* ---- what happens */
@@ -392,6 +413,8 @@ static void begin_boot(struct sim *sim, unsigned host)
 
 static void continue_boot(struct sim *sim, struct boot *boot)
 {
+	if (sim_chance(sim, 100))
+		end_if_overdue(new_request(sim, boot, ASKER_MACHINE));
 	if (boot->armed_ms == 0) {
 		claim(new_request(sim, boot, ASKER_MACHINE));
 		return;
@@ -413,7 +436,7 @@ static void continue_boot(struct sim *sim, struct boot *boot)
 		send_inventory(new_request(sim, boot, ASKER_MACHINE));
 }
 
-void sim_secret_act(struct sim *sim)
+static void act(struct sim *sim)
 {
 	struct sim_secrets *secrets = sim->secrets;
 
@@ -429,6 +452,33 @@ void sim_secret_act(struct sim *sim)
 		continue_boot(
 			sim, &secrets->boots[secrets->boot_count - 1 - sim_random(sim, recent)]);
 	}
+}
+
+/* The nodes are off for so long that boots lapse and installations exceed their time limits. */
+static void wait_for_hours(struct sim *sim)
+{
+	const uint64_t hours_us = (ONCE_GIVE_WITHIN_MS + 1000) * SIM_MS;
+
+	sim->chaotic = false;
+	for (unsigned i = 0; i < sim->client_count; i++)
+		sim_client_off(sim, &sim->client[i]);
+	for (unsigned i = 0; i < sim->node_count; i++)
+		sim_node_crash(&sim->node[i], true, hours_us, "power of all, for hours");
+	sim_run_until(sim, sim->now_us + hours_us);
+	for (unsigned i = 0; i < sim->client_count; i++)
+		sim_client_on(sim, &sim->client[i], 1 + sim_random(sim, SIM_S));
+	for (unsigned i = 0; i < 40; i++) {
+		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
+		act(sim);
+	}
+}
+
+void sim_secret_act(struct sim *sim)
+{
+	act(sim);
+	/* That takes half a second of processor time, so only the smaller mode does it. */
+	if (sim->options.level != 0 && sim->secrets->boot_count > 20 && sim_chance(sim, 5))
+		wait_for_hours(sim);
 }
 
 /* ---- setup */

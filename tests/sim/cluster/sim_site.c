@@ -544,6 +544,8 @@ void sim_site_draw(struct sim *sim)
 	static void (*const actions[])(struct sim_site * site, unsigned machine) = {arm, arm,
 		cancel, cancel, cancel, apply_again, rename_host, rename_in_file, swap, remove_host,
 		toggle_lock, toggle_usual};
+	static void (*const after_disaster[])(struct sim_site * site, unsigned machine) = {
+		apply_again, apply_again, apply_again, rename_in_file, swap};
 	struct sim_site *site = sim->erase->site;
 	unsigned machine = sim_random(sim, sim->client_count);
 
@@ -554,6 +556,8 @@ void sim_site_draw(struct sim *sim)
 			add(site, machine);
 	} else if (is_locked(&site->config, machine) && sim_chance(sim, 400)) {
 		toggle_lock(site, machine);
+	} else if (sim->erase->disaster_us != 0 && sim_chance(sim, 500)) {
+		after_disaster[sim_random(sim, ARRAY_COUNT(after_disaster))](site, machine);
 	} else if (sim_chance(sim, permille_to_arm(site->armings[machine]))) {
 		arm(site, machine);
 	} else {
