@@ -75,11 +75,21 @@ static void check_state(const struct row *row)
 		"has failed for its power command, which the controller accepted");
 }
 
-static void check_erased(const struct row *row)
+/* A follower may apply a permit, and grant it, before the leader has applied it. */
+static bool lags(const struct sim *sim, const struct model *model)
+{
+	for (unsigned i = 0; i < sim->node_count; i++)
+		if (sim->node[i].up &&
+			model_stamp_ms(replica_model(sim->node[i].replica)) > model_stamp_ms(model))
+			return true;
+	return false;
+}
+
+static void check_erased(const struct row *row, const struct model *model)
 {
 	const struct sim_rollouts *rollouts = row->sim->erase->rollouts;
 
-	if (row->rollout->lost_us != 0 || !row->rollout->has_phases)
+	if (row->rollout->lost_us != 0 || !row->rollout->has_phases || lags(row->sim, model))
 		return;
 	for (unsigned i = 0; i < rollouts->attempt_count; i++)
 		require(row,
@@ -168,7 +178,7 @@ void sim_rollout_check_table(struct sim *sim, const struct model *model,
 		counts[state]++;
 		retryable += state == ROLLOUT_HOST(FAILED) && !row.shown->is_final;
 		check_state(&row);
-		check_erased(&row);
+		check_erased(&row, model);
 		check_armed(&row, model);
 		if (is_final)
 			check_final(&row);
