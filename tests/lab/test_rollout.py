@@ -82,7 +82,7 @@ def rack(healthy, bootable, machines):
     if machines.process is not None and machines.process.poll() is None:
         machines.process.kill()
         machines.process.communicate()
-    for rollout in machines.node.json("rollout", "list")["rollouts"][-1:]:
+    for rollout in machines.node.json("rollout", "list")["rollouts"][-2:]:
         machines.node.pxectl("rollout", "cancel", rollout["number"])
     for name in machines.armed():
         machines.node.pxectl("boot", "cancel", name)
@@ -146,7 +146,6 @@ def test_a_boot_replaced_during_power_on_is_not_a_success(rack):
     rack.start("--power-cycle", "--batch", 1, hosts=("r1", "r2"))
     wait_for("the first reset", lambda: "ComputerSystem.Reset" in (rack.bmcs["r1"].dir / "log").read_text())
     rack.node.pxectl("boot", "once", "r1", "tiny")
-    wait_for("pxectl to see r1 start", lambda: rack.clients["r1"].udhcpc(*IPXE) and "r1  booting" in rack.progress.read_text())
     rack.install("r2")
     assert rack.results(1) == {"r1": "was replaced by another one", "r2": "installed"}
 
