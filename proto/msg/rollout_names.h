@@ -29,7 +29,8 @@ static inline uint32_t rollout_batch(const Pxe__RolloutOptions *options)
 {
 	if (options->batch == 0)
 		return ROLLOUT_BATCH_DEFAULT;
-	return options->batch < ROLLOUT_BATCH_MAX ? options->batch : ROLLOUT_BATCH_MAX;
+	return options->batch < ROLLOUT_BATCH_MAX || options->together ? options->batch
+								       : ROLLOUT_BATCH_MAX;
 }
 
 /* The size of the next batch, when `done` hosts have succeeded. */

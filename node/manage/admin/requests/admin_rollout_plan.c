@@ -208,7 +208,7 @@ static void add_warnings(const struct admin_plan *plan)
 			mem_printf("%zu of the hosts are also waiting in another rollout (%" PRIu64
 				   "); the first one to arm a host takes it out of the other",
 				plan->taken, plan->taken_from));
-	if (plan->start->options->batch > ROLLOUT_BATCH_MAX &&
+	if (plan->start->options->batch > rollout_batch(plan->start->options) &&
 		plan->start->n_hosts > ROLLOUT_BATCH_MAX)
 		ARRAY_PUSH(message->warnings, message->n_warnings,
 			mem_printf("a batch has at most %d hosts", ROLLOUT_BATCH_MAX));
