@@ -11,6 +11,7 @@
 #include "node/manage/admin/requests/admin_usual.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/server/admin_right.h"
+#include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/msg/once_text.h"
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"

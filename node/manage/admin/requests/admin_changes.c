@@ -13,9 +13,9 @@
 #include "node/manage/admin/requests/admin_changes.h"
 
 #include "node/log/log.h"
-#include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
+#include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/base/mem.h"
 
 #include <inttypes.h>

@@ -14,16 +14,6 @@ void admin_rollout_give(
 /* ROLLOUT_ACTION_KEEP comes every few seconds, so it is neither audited nor an event. */
 void admin_rollout_keep(
 	struct admin *admin, const struct admin_client *client, const Pxe__Command *command);
-/* The name of the profile that the command writes; "": none. */
-const char *admin_rollout_profile_of(const Pxe__Command *command);
-/* After that profile was written. */
-void admin_rollout_warn_of_profile(
-	const struct model *model, const char *profile, const struct warning_check *check);
-/* The number of the rollout that has armed the host, or would arm it; 0: none. */
-uint64_t admin_rollout_of_host(const struct model *model, const char *host);
-/* After one of its hosts was cancelled: what the rollout will do next. */
-void admin_rollout_warn_of_cancel(
-	const struct model *model, uint64_t number, const struct warning_check *check);
 
 /* ---- admin_change.c: the checks of a single one-time boot that a rollout's hosts need too */
 /* Does a lock bar it, because an answer file in an image erases a disk? */

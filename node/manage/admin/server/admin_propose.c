@@ -8,8 +8,8 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/log/log.h"
-#include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/server/admin_once.h"
+#include "node/manage/admin/server/admin_rollout_warn.h"
 #include "store/model/lookup/lookup_once.h"
 
 #include <inttypes.h>

@@ -1,0 +1,72 @@
+#include "node/manage/admin/server/admin_rollout_warn.h"
+
+#include "proto/msg/once_phase.h"
+#include "store/model/lookup/lookup_rollout.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+const char *admin_rollout_profile_of(const Pxe__Command *command)
+{
+	return command->op_case == PXE__COMMAND__OP_PUT &&
+			       command->put->object_case == PXE__PUT__OBJECT_PROFILE
+		       ? command->put->profile->name
+		       : "";
+}
+
+void admin_rollout_warn_of_profile(
+	const struct model *model, const char *profile, const struct warning_check *check)
+{
+	const Pxe__Rollout *rollout, *newest = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; profile[0] != '\0' && (rollout = model_rollout_at(model, i)) != NULL;
+		i++) {
+		if (!rollout_is_listed(rollout) || !rollout_may_continue(rollout) ||
+			strcmp(rollout->options->profile, profile) != 0 ||
+			!model_rollout_is_outdated(model, rollout))
+			continue;
+		newest = rollout;
+		count++;
+	}
+	if (newest != NULL)
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"rollout %" PRIu64
+			"%s will not see this change, because a rollout keeps the "
+			"profile that it started with. " WARNING_REMEDY
+			"To use the change, run pxectl rollout cancel %" PRIu64
+			", then pxectl boot once for the hosts that have not succeeded",
+			newest->number, count > 1 ? " and others in pxectl rollout list" : "",
+			newest->number);
+}
+
+uint64_t admin_rollout_of_host(const struct model *model, const char *host)
+{
+	const Pxe__Rollout *awaiting = model_rollout_awaiting(model, host);
+	const Pxe__Once *once = model_once(model, host);
+
+	return awaiting != NULL ? awaiting->number : once_is_open(once) ? once->rollout : 0;
+}
+
+void admin_rollout_warn_of_cancel(
+	const struct model *model, uint64_t number, const struct warning_check *check)
+{
+	const Pxe__Rollout *rollout = model_rollout(model, number);
+
+	if (rollout == NULL || !rollout_is_open(rollout) || rollout->waiting == 0)
+		return;
+	if (rollout->state == ROLLOUT_STATE(PAUSED))
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"rollout %" PRIu64 " is paused, and starts its %" PRIu32
+			" waiting hosts only if it is resumed. " WARNING_REMEDY
+			"To end it, run pxectl rollout cancel %" PRIu64,
+			number, rollout->waiting, number);
+	else
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"rollout %" PRIu64 " continues with its %" PRIu32
+			" waiting hosts, and %s the next batch %s. " WARNING_REMEDY
+			"To stop it, run pxectl rollout cancel %" PRIu64,
+			number, rollout->waiting,
+			rollout->options->power_cycle ? "power-cycles" : "arms",
+			rollout->active == 0 ? "now" : "when its active hosts have ended", number);
+}
