@@ -416,6 +416,8 @@ static int tell_refusal(const struct run *run, int result)
 		run->has_pushed ? "the images were pushed, but nothing else was" : "nothing was";
 
 	tell_cause(run, result);
+	if (outcome->made + outcome->unknown == 0 && total == 1)
+		return ctl_fail(run->ctl, (enum ctl_exit)result, "%s changed", nothing);
 	if (outcome->made + outcome->unknown == 0 && run->plan.together)
 		return ctl_fail(run->ctl, (enum ctl_exit)result,
 			"%s changed: the %zu changes are applied together or not at all", nothing,

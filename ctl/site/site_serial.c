@@ -117,6 +117,24 @@ static enum site_serial_effect unused(const struct site_object *host, const Pxe_
 	return SITE_SERIAL_UNUSED;
 }
 
+/* The record that a removed host leaves behind keeps its phase. */
+static bool is_still_armed(const struct site_serials *serials, const Pxe__Once *record)
+{
+	return once_is_open(record) &&
+	       kind_find(serials->have->list[KIND(HOST)], KIND(HOST), record->host) != NULL;
+}
+
+static enum site_serial_effect maybe_renamed(
+	const struct site_object *host, const Pxe__Once *record, struct strbuf *notes)
+{
+	if (notes != NULL)
+		strbuf_printf(notes,
+			"note: host %s: once serial %" PRIu32
+			" arms nothing new, but its machine is still armed as host %s, and a renamed host stays armed. To check it: pxectl boot show %s\n",
+			host->name, host->once_serial, record->host, host->name);
+	return SITE_SERIAL_UNUSED;
+}
+
 /* A cancelled boot of another profile was armed later by an operator, and has only kept the serial. */
 static bool was_withdrawn(const Pxe__Once *own, const struct site_object *host)
 {
@@ -134,7 +152,9 @@ enum site_serial_effect site_serials_judge(
 
 	if (brought != NULL && brought->serial >= host->once_serial &&
 		brought->serial >= own_serial)
-		return unused(host, brought, true, notes);
+		return own == NULL && is_still_armed(serials, brought)
+			       ? maybe_renamed(host, brought, notes)
+			       : unused(host, brought, true, notes);
 	if (own_serial < host->once_serial)
 		return serials->arms_all || !is_in_doubt(serials, message) ? SITE_SERIAL_ARMS
 									   : SITE_SERIAL_RECORDS;

@@ -68,6 +68,15 @@ def test_a_new_name_does_not_repeat_a_serial(node, tmp_path):
     assert "boots install" in node.pxectl("apply", "-f", site_file(path, new=(1, 5))).stdout and armed(node, "new") == ["new"]
 
 
+def test_a_renamed_host_is_said_to_stay_armed(node, tmp_path):
+    path = tmp_path / "open.yaml"
+    node.pxectl("apply", "-f", site_file(path, before=(40, 1)))
+    done = node.pxectl("apply", "-f", site_file(path, after=(40, 1)), "--prune", "--yes")
+    assert "still armed as host before" in done.stderr and "use serial" not in done.stderr, done
+    node.pxectl("apply", "-f", site_file(path, after=(40, 0)))
+    assert armed(node, "after") == ["after"]
+
+
 @pytest.mark.parametrize("name, identity", [("by-mac", f'mac: "{mac(2)}"'), ("by-id", 'client_id: "01:02:03:04"')])
 def test_a_removed_host_does_not_repeat_its_serial(node, tmp_path, name, identity):
     path = tmp_path / f"{name}.yaml"
