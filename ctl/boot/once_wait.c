@@ -53,6 +53,10 @@ void once_wait_describe(const Pxe__Once *once, char ret_line[ONCE_WAIT_LINE_BYTE
 		snprintf(ret_line, ONCE_WAIT_LINE_BYTES,
 			"%s, try %" PRIu32 " of %" PRIu32 "%s%.255s", state, once->tries,
 			once->tries_max, once->progress[0] != '\0' ? ": " : "", once->progress);
+	} else if (once_phase(once) == ONCE_PHASE(SUCCEEDED) && once->claimed_ms == 0 &&
+		   once_is_installation(once)) {
+		snprintf(ret_line, ONCE_WAIT_LINE_BYTES,
+			"%s by the installer that was already running", state);
 	} else if (once_phase(once) == ONCE_PHASE(SUCCEEDED) && once_is_installation(once)) {
 		snprintf(ret_line, ONCE_WAIT_LINE_BYTES, "%s after %.40s", state,
 			show_duration_s(MAX(1, (once->ended_ms - once->claimed_ms) / 1000), took));

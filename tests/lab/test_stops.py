@@ -104,6 +104,27 @@ def test_a_running_installation_completes_the_same_command_repeated(machine):
     assert not machine.boot()
 
 
+def test_a_repeated_command_says_what_becomes_of_the_running_installer(machine):
+    arm(machine)
+    load_installer(machine)
+    assert "will now get no permit" in arm(machine).stderr and permit(machine)[0] == 403
+    load_installer(machine)
+    assert permit(machine, "k2")[0] == 200
+    assert "has begun to erase its disk" in arm(machine).stderr and succeed(machine) == 200
+    waited = machine.node.pxectl("boot", "show", machine.name, "--wait")
+    assert f"{machine.name}: installed by the installer that was already running" in waited.stdout
+
+
+def test_a_stop_that_comes_too_late_says_how_to_stop_the_installer(machine):
+    arm(machine)
+    load_installer(machine)
+    assert permit(machine)[0] == 200
+    assert "switch the machine off" in machine.node.pxectl("host", "set", machine.name, "--locked", "yes").stderr
+    assert machine.node.pxectl("host", "set", machine.name, "--var", "a=b").stderr == ""
+    machine.node.pxectl("host", "set", machine.name, "--locked", "no")
+    assert "switch the machine off" in cancel(machine)["detail"]
+
+
 def test_a_success_without_the_permit_is_a_failure(machine):
     arm(machine)
     load_installer(machine)

@@ -80,6 +80,9 @@ static void forget_try(struct once_draft *d)
 
 static void leave_no_try(struct once_draft *d)
 {
+	if (d->event->cause == ONCE_STOP(LOCK) && d->once.stop != ONCE_STOP(LOCK) &&
+		once_is_under_way(&d->once))
+		d->once.disarmed_revision = d->event->revision;
 	d->once.stop = d->event->cause;
 	if (once_is_under_way(&d->once))
 		d->once.tries_max = d->once.tries;

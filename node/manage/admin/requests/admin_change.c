@@ -237,8 +237,16 @@ static void warn_of_installation(
 	const struct model *model = admin_model(admin);
 	const Pxe__Once *old = model_once(model, once->host);
 
-	if (once_is_under_way(old) && once_is_installation(old) &&
-		model_arming_of(model, once) == MODEL_ARMING_ARMS)
+	if (!once_is_under_way(old) || !once_is_installation(old) ||
+		model_arming_of(model, once) != MODEL_ARMING_ARMS)
+		return;
+	const Pxe__OnceTry last = once_last_try(old);
+
+	if (last.asks_permit == PXE__TOGGLE__TOGGLE_YES && !last.has_permit)
+		warning_add(check, WARNING_INSTALLING, "", 0,
+			"host %s is being installed with profile %s, but that installer will now get no permit to erase a disk. Restart the machine",
+			old->host, old->profile);
+	else
 		warning_add(check, WARNING_INSTALLING, "", 0,
 			"host %s is being installed with profile %s%s. A restart interrupts that installation",
 			old->host, old->profile,

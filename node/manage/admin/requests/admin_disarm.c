@@ -2,6 +2,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/manage/admin/server/admin_once.h"
+#include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,6 +16,19 @@ struct report {
 	size_t count;
 };
 
+static const char *describe_machine(const Pxe__Once *once)
+{
+	const Pxe__OnceTry last = once_last_try(once);
+
+	if (once->tries == 0)
+		return "";
+	if (last.has_permit)
+		return ". Its installer already has a permit to erase a disk. To stop it, switch the machine off";
+	if (last.erases == PXE__ERASES__ERASES_YES && last.asks_permit != PXE__TOGGLE__TOGGLE_YES)
+		return ". The machine had already loaded it, and may be erasing a disk. To stop it, switch the machine off";
+	return ". The machine had already loaded it";
+}
+
 static void add_boot(void *ctx, const Pxe__Once *once, uint64_t revision, const char *why)
 {
 	struct report *report = ctx;
@@ -23,8 +37,7 @@ static void add_boot(void *ctx, const Pxe__Once *once, uint64_t revision, const 
 	if (report->count++ < LISTED_MAX)
 		warning_add(&report->check, WARNING_DISARMED, "", 0,
 			"the one-time boot of host %s (%s) is disarmed: %s%s", once->host,
-			once->profile, why,
-			once->tries > 0 ? ". The machine had already loaded it" : "");
+			once->profile, why, describe_machine(once));
 	admin_name_machine(report->admin, once->host, &event);
 	snprintf(event.profile, sizeof event.profile, "%s", once->profile);
 	snprintf(event.text, sizeof event.text,

@@ -25,7 +25,8 @@ static bool visit_if_disarmed(void *ctx, const void *object)
 	const Pxe__Once *once = object;
 
 	if (once->disarmed_revision >= search->first && once->disarmed_revision <= search->last)
-		search->visit(search->ctx, once, once->disarmed_revision, once_text_reason(once));
+		search->visit(search->ctx, once, once->disarmed_revision,
+			once_is_under_way(once) ? "the host was locked" : once_text_reason(once));
 	return true;
 }
 
@@ -85,7 +86,7 @@ static void describe_permit(
 	char disk[ONCE_TEXT_DISK_BYTES];
 
 	snprintf(ret_text, ADMIN_ONCE_TEXT_BYTES,
-		"too late, a permit to erase %s was given %s ago%s",
+		"too late, a permit to erase %s was given %s ago%s. To stop the installer, switch the machine off",
 		once_text_erased(erasure, disk), TEXT_DURATION_SHORT((age_s + 1) * 1000),
 		once->n_erasures > 1 ? ", after others that pxectl boot show lists" : "");
 }
