@@ -299,7 +299,9 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
 		return false;
 	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
 		*ret_host = once->host;
-		if (once_is_open(once) && strcmp(once->profile, profile) == 0)
+		if ((once_is_open(once) && strcmp(once->profile, profile) == 0) ||
+			(once_is_under_way(once) &&
+				strcmp(once_last_try(once).profile, profile) == 0))
 			return true;
 	}
 	return false;

@@ -443,6 +443,18 @@ static void a_one_time_menu_becomes_the_job_of_its_item(void **state)
 	assert_string_equal(model_once_profile(kit->model, n1(kit))->name, "choice");
 }
 
+static void the_item_that_is_being_installed_cannot_be_removed(void **state)
+{
+	struct kit *kit = *state;
+
+	put_profile(kit, "other", PXE__ENDS__ENDS_REPORT, ASKS);
+	begin(kit, "menu");
+	MUST(choose(kit, "a", "other"));
+	NEVER(kit_delete(kit, PXE__OBJECT_KIND__OBJECT_PROFILE, "other", false));
+	cancel(kit, "n1");
+	MUST(kit_delete(kit, PXE__OBJECT_KIND__OBJECT_PROFILE, "other", false));
+}
+
 static void a_lock_stops_the_erasing_item_of_the_built_in_menu(void **state)
 {
 	struct kit *kit = *state;
@@ -628,6 +640,7 @@ int main(void)
 		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
 		TEST(a_profile_that_begins_to_erase_disarms_its_hosts),
 		TEST(a_one_time_menu_becomes_the_job_of_its_item),
+		TEST(the_item_that_is_being_installed_cannot_be_removed),
 		TEST(a_lock_stops_the_erasing_item_of_the_built_in_menu),
 		TEST(a_cancel_is_judged_by_what_was_loaded),
 		TEST(an_edit_after_the_claim_does_not_make_a_cancel_timely),
