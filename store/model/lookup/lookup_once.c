@@ -1,6 +1,7 @@
 /* store/model/lookup/lookup_once.c: the machine that a one-time boot belongs to, and locks. Pure. */
 #include "store/model/lookup/lookup_once.h"
 
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/defaults.h"
@@ -59,6 +60,31 @@ static uint64_t hash_message(uint64_t hash, const ProtobufCMessage *message)
 	return hash;
 }
 
+/* A rollout's copy of the profile names the versions of its images, and must have the same hash. */
+static uint64_t hash_profile(const struct model *model, uint64_t hash, const Pxe__Profile *profile)
+{
+	Pxe__Profile unpinned = *profile;
+	char **const references[] = {&unpinned.image, &unpinned.disk_image};
+
+	for (size_t i = 0; i < ARRAY_COUNT(references); i++) {
+		const Pxe__ImageVersion *version = internal_image_version_of(model, *references[i]);
+
+		if (version == NULL)
+			continue;
+		*references[i] = version->image;
+		hash = hash_fnv64(hash, version->digest.data, version->digest.len);
+	}
+	return hash_message(hash, &unpinned.base);
+}
+
+Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, const char *name,
+	const Pxe__Profile *profile)
+{
+	if (profile == NULL)
+		return strcmp(name, "menu") == 0 ? ERASES(YES) : ERASES(NO);
+	return model_erases(model, model_erases_context(model), host, profile).erases;
+}
+
 /* GRUB and PXELINUX start an item of a menu without another claim, so a menu may be any of them. */
 struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
 	const Pxe__Profile *profile)
@@ -75,12 +101,9 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 	if (!state_level_is(model, STATE_LEVEL_PHASES))
 		return load;
 	load.hash = hash_message(HASH_FNV64_START, &host->base);
-	load.erases = is_menu ? ERASES(YES) : ERASES(NO);
-	if (profile != NULL) {
-		load.hash = hash_message(load.hash, &profile->base);
-		load.erases =
-			model_erases(model, model_erases_context(model), host, profile).erases;
-	}
+	if (profile != NULL)
+		load.hash = hash_profile(model, load.hash, profile);
+	load.erases = model_once_erases(model, host, name, profile);
 	if (!is_menu)
 		load.asks_permit = profile != NULL && erasing_asks_permit(profile)
 					   ? PXE__TOGGLE__TOGGLE_YES

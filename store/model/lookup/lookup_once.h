@@ -35,6 +35,9 @@ bool model_once_may_erase(const struct model *model, const Pxe__Once *once);
 /* The facts of a profile for this host. `profile` is NULL for a built-in one. */
 struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
 	const Pxe__Profile *profile);
+/* Only their member `erases`, which is cheaper. */
+Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, const char *name,
+	const Pxe__Profile *profile);
 /* An event of this kind, with what the state knows. `once` may be NULL. */
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind);

@@ -208,10 +208,15 @@ static void note_change(struct apply *a, const Pxe__Once *once)
 	if (!once_is_open(once) || !state_level_is(a->model, STATE_LEVEL_PHASES))
 		return;
 	const Pxe__Profile *profile = model_once_profile(a->model, once);
-	struct once_event event = model_once_event(a->model, once, ONCE_ON_CHANGE);
+	const char *name = profile != NULL ? profile->name : once->profile;
+	const Pxe__Host *host = model_host(a->model, once->host);
+	struct once_event event = {ONCE_ON_CHANGE, .level = model_state_level(a->model)};
 
-	event.load = model_once_load(a->model, model_host(a->model, once->host),
-		profile != NULL ? profile->name : once->profile, profile);
+	/* All hosts may be armed. Only those with a try need the hash of the whole profile. */
+	if (once_may_run(once))
+		event.load = model_once_load(a->model, host, name, profile);
+	else
+		event.load.erases = model_once_erases(a->model, host, name, profile);
 	event.revision = a->model->revision + 1;
 	event.erases = event.load.erases == ERASES(YES); /* also for the built-in menu */
 	once_step(once, &event, a->now_ms, &outcome);

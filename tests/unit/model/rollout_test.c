@@ -548,6 +548,25 @@ static void push(struct kit *kit, uint8_t n)
 	kit_expect(kit, apply(kit, PXE__COMMAND__OP_IMAGE_HELD, &held), V(OK), "");
 }
 
+static void its_installer_completes_a_repeated_boot_once_of_the_same_image(void **state)
+{
+	struct kit *kit = *state;
+
+	push(kit, 1);
+	start(kit, options_of(0, 2, 0));
+	for (unsigned machine = 1; machine <= 2; machine++) {
+		load(kit, machine);
+		kit_expect(kit, permit(kit, machine, "k"), V(OK), "");
+		pass(kit, 1000);
+		if (machine == 2)
+			push(kit, 2);
+		kit_expect(kit, arm(kit, names[machine - 1], "os", 0, 0), V(OK), "");
+		(void)report(kit, machine, END(OK));
+		assert_int_equal(once_phase(model_once(kit->model, names[machine - 1])),
+			machine == 1 ? ONCE_PHASE(SUCCEEDED) : ONCE_PHASE(ARMED));
+	}
+}
+
 static void later_changes_of_the_profile_and_its_image_do_not_reach_it(void **state)
 {
 	struct kit *kit = *state;
@@ -634,6 +653,7 @@ int main(void)
 		TEST(a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one),
 		TEST(a_power_command_passes_to_another_node_only_until_it_is_sent),
 		TEST(hosts_that_are_armed_together_stay_armed_without_a_limit),
+		TEST(its_installer_completes_a_repeated_boot_once_of_the_same_image),
 		TEST(later_changes_of_the_profile_and_its_image_do_not_reach_it),
 		TEST(a_full_history_keeps_the_rollout_that_has_just_ended),
 		TEST(the_history_forgets_ended_rollouts_before_paused_ones),
