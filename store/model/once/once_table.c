@@ -431,7 +431,8 @@ static void fail_unproven(struct once_draft *d)
 	else
 		once_draft_end(d,
 			"a success was reported, but the installer has requested no permit "
-			"to erase a disk: the report probably came from the old system");
+			"to erase a disk: the report probably came from the old system, or from "
+			"an agent of 0.3.0 (run pxectl image add-agent)");
 }
 
 static bool awaits_permit(const struct once_draft *d)
