@@ -23,7 +23,8 @@ struct together {
 	struct rollout_copy copy;
 	struct power_run *run;
 	uint64_t revision;
-	size_t dropped; /* hosts that were disarmed before their turn */
+	size_t dropped;   /* hosts that were disarmed before their turn */
+	bool has_unarmed; /* one of them was never armed, so its record is that of an earlier boot */
 };
 
 /* Is there nothing more to learn about its power command? */
@@ -53,6 +54,7 @@ static void tell_unswitched(struct together *together, const Pxe__RolloutHost *h
 		snprintf(text, sizeof text, "not switched, and no longer armed: %s", host->text);
 	power_run_skip(together->run, host->position, text, is_dropped);
 	together->dropped += is_dropped;
+	together->has_unarmed = together->has_unarmed || host->attempts == 0;
 }
 
 static void tell_result(struct together *together, const Pxe__RolloutHost *host)
@@ -208,8 +210,8 @@ int rollout_together_run(
 			ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
 		result = switch_all(&together, names);
 	}
-	/* With --wait, the results of the boots say so. */
-	if (result == CTL_OK && together.dropped > 0 && !order->waits)
+	/* With --wait, the results of the boots say so, if every host has one. */
+	if (result == CTL_OK && together.dropped > 0 && (!order->waits || together.has_unarmed))
 		result = ctl_fail(ctl, CTL_NO, "%zu of %zu hosts were disarmed before their turn",
 			together.dropped, names->count);
 	ctl_release_signals(ctl, &before);
