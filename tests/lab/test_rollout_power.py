@@ -6,18 +6,19 @@ import subprocess
 import urllib.parse
 
 import pytest
+import test_api
+import test_rollout_cluster
 from controllers import SYSTEM, Redfish
 from disk_images import make_image, push_placeholder_agent
-from test_api import tools  # noqa: F401 (a fixture)
 from test_api_tasks import Caller
 from test_rollout import IPXE
-from test_rollout_cluster import control, machines, revive, servers  # noqa: F401 (fixtures)
+from test_rollout_cluster import control, revive
 
 from lab import PATIENCE, spawn, wait_for
 
-# ruff: noqa: F811 (the fixtures are parameters)
 pytestmark = [pytest.mark.full, pytest.mark.promise("P10")]
 
+machines, servers, tools = test_rollout_cluster.machines, test_rollout_cluster.servers, test_api.tools  # fixtures
 CYCLE = ("--power-cycle", "--yes")
 
 
