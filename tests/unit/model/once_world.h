@@ -33,15 +33,16 @@ static const struct profile {
 	bool erases, asks, secrets;
 	enum kind edited; /* what an edit makes of it */
 } profiles[] = {
-	[NOTHING] = {""},
+	[NOTHING] = {.name = ""},
 	[ASKS] = {"asks", PXE__ENDS__ENDS_REPORT, true, true, .edited = BLIND},
 	[BLIND] = {"blind", PXE__ENDS__ENDS_REPORT, true, .edited = ASKS},
-	[QUIET_ASKS] = {"quiet-asks", PXE__ENDS__ENDS_ADDRESS, true, true},
-	[QUIET_BLIND] = {"quiet-blind", PXE__ENDS__ENDS_ADDRESS, true},
+	[QUIET_ASKS] = {"quiet-asks", PXE__ENDS__ENDS_ADDRESS, .erases = true, .asks = true},
+	[QUIET_BLIND] = {"quiet-blind", PXE__ENDS__ENDS_ADDRESS, .erases = true},
 	[LIVE] = {"live", PXE__ENDS__ENDS_ADDRESS, .edited = QUIET_BLIND},
-	[INSPECT] = {"inspect", PXE__ENDS__ENDS_INVENTORY},
-	[MENU] = {"menu", PXE__ENDS__ENDS_ADDRESS, true},
-	[SECRET] = {"secret", PXE__ENDS__ENDS_REPORT, true, true, true},
+	[INSPECT] = {"inspect", .ends = PXE__ENDS__ENDS_INVENTORY},
+	[MENU] = {"menu", PXE__ENDS__ENDS_ADDRESS, .erases = true},
+	[SECRET] = {"secret", PXE__ENDS__ENDS_REPORT, .erases = true, .asks = true,
+		.secrets = true},
 	[SECRET_LIVE] = {"secret-live", PXE__ENDS__ENDS_ADDRESS, .secrets = true},
 };
 
