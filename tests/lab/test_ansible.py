@@ -192,7 +192,7 @@ def test_a_host_boots_once_for_each_serial_or_until_it_has(lab, ansible):
     assert "o9" in ansible.task("boot_once", host="o9", profile="menu")["msg"]
 
 
-def test_a_task_fails_if_a_new_host_only_inherits_its_serial(lab, ansible):
+def test_a_task_warns_if_a_new_host_only_inherits_its_serial(lab, ansible):
     node, mac = lab.nodes[0], "52:54:00:5d:00:22"
     client = lab.client("heir", mac)
     assert client.udhcpc() is not None
@@ -210,10 +210,9 @@ def test_a_task_fails_if_a_new_host_only_inherits_its_serial(lab, ansible):
     assert boot() == (False, False, False), "the serial has run on this host"
     node.pxectl("host", "remove", "o2", "--yes")
     node.pxectl("host", "add", "o2", "--mac", mac)
-    assert "serial_is_new: true" in ansible.task("boot_once", host="o2", profile="menu", serial=1)["msg"]
-    assert boot(serial_is_new=False) == (False, False, False)
-    assert boot(serial_is_new=True) == (False, True, True)
-    assert boot(serial_is_new=True) == (False, False, True)
+    assert "set serial: 2" in " ".join(ansible.task("boot_once", host="o2", profile="menu", serial=1)["warnings"])
+    assert boot() == (False, False, False)
+    assert boot(serial_is_new=True) == (False, False, False), "the serial is known to have run on this machine"
 
 
 # Passes requests on to a node, and loses its first answer to a change.

@@ -13,12 +13,6 @@ static bool is_in_doubt(const struct model *model, const char *host)
 	return model->serials_lost_ms != 0 && (known == NULL || !known->has_serial);
 }
 
-static bool is_unused(const struct model *model, const Pxe__Once *old)
-{
-	return state_level_is(model, STATE_LEVEL_PHASES) ? once_phase(old) == ONCE_PHASE(NOT_ARMED)
-							 : once_has_only_serial(old);
-}
-
 enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce *once)
 {
 	const Pxe__Once *old = model_once(model, once->host);
@@ -26,7 +20,8 @@ enum model_arming model_arming_of(const struct model *model, const Pxe__BootOnce
 	if (once->serial == 0)
 		return MODEL_ARMING_ARMS;
 	if (old != NULL && once->serial <= old->serial)
-		return once->serial == old->serial && once->serial_is_new && is_unused(model, old)
+		return once->serial == old->serial && once_has_only_serial(old) &&
+				       once->serial_is_new
 			       ? MODEL_ARMING_ARMS
 			       : MODEL_ARMING_NOTHING;
 	return !once->serial_is_new && is_in_doubt(model, once->host) ? MODEL_ARMING_RECORDS

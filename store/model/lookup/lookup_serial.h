@@ -3,8 +3,7 @@
  * A serial arms a boot if it is above the one that the host's record holds. After a restore or a
  * recovery, that record may be out of date or missing. A higher serial is then in doubt: it is
  * recorded without arming (Once.serial_only), unless the request says that it has not run
- * (BootOnce.serial_is_new). Such a request also arms a serial that was only recorded, and from
- * STATE_LEVEL_PHASES on one that the host has inherited from its machine.
+ * (BootOnce.serial_is_new). Such a request also arms a serial that was only recorded.
  *
  * The doubt ends for a host when its serial has been stated once (KnownHost.has_serial), until it is
  * given another machine. It ends for all hosts when an operator says so (SerialsKnown.all).

@@ -29,8 +29,7 @@ options:
     default: 0
   serial_is_new:
     description:
-      - The cluster does not arm a serial that may have run before a restore or recovery, or that the machine had under an earlier host.
-        The task then fails, unless this option decides.
+      - The cluster does not arm a serial that may have run before a restore or recovery. The task then fails, unless this option decides.
       - C(true) arms the boot. Set it for one run only, because it would repeat the boot after every restore.
       - C(false) leaves the machine as it is, and lets the task succeed.
     type: bool
@@ -80,7 +79,9 @@ OPEN = ("PHASE_ARMED", "PHASE_LOADING", "PHASE_RUNNING", "PHASE_ERASING")
 def read(cluster: Cluster, host: str) -> Object:
     """The host's one-time boot; empty if it has none."""
     once = cluster.find("/boot-once", "host", host) or {}
-    return {**once, "phase": earlier_phase(once)} if once and "phase" not in once else once
+    if not once or "phase" in once:
+        return once
+    return {**once, "phase": earlier_phase(once), "stop": "ONCE_STOP_RECOVERY" if once.get("serial_only") else None}
 
 
 def earlier_phase(once: Object) -> str:
@@ -96,23 +97,22 @@ def is_armed(once: Object, values: Object) -> bool:
     return once.get("phase") in OPEN and once["profile"] == values["profile"]
 
 
+def is_in_doubt(once: Object) -> bool:
+    """Was the serial only recorded, after a restore or a recovery?"""
+    return once["phase"] == "PHASE_NOT_ARMED" and once.get("stop") == "ONCE_STOP_RECOVERY"
+
+
 def is_set(once: Object, values: Object) -> bool:
     """Is there nothing to send?"""
     if values["serial"] == 0:
         return is_armed(once, values) and once["phase"] == "PHASE_ARMED" and values["tries"] in (0, once["tries_max"])
     if once.get("serial") == values["serial"]:
-        return not (values["serial_is_new"] and once["phase"] == "PHASE_NOT_ARMED")
+        return not (values["serial_is_new"] and is_in_doubt(once))
     return once.get("serial", 0) > values["serial"]
 
 
-def lacks_boot(once: Object, values: Object) -> bool:
-    """Does the host have its serial without a boot for it? That includes a boot that was disarmed when its host or machine changed."""
-    return once.get("phase") == "PHASE_NOT_ARMED" or (
-        once.get("phase") == "PHASE_CANCELLED" and once.get("stop") == "ONCE_STOP_CHANGE" and once["profile"] == values["profile"])
-
-
 def refusal(once: Object, values: Object) -> str:
-    can_vouch = once["phase"] == "PHASE_NOT_ARMED" and once["serial"] == values["serial"] and not values["serial_is_new"]
+    can_vouch = is_in_doubt(once) and once["serial"] == values["serial"]
     return (f"serial {values['serial']} has armed nothing on host {values['host']} ({once['text'] or 'it has another one-time boot'}). "
             f"To boot {values['profile']}, set {'serial_is_new: true, or ' if can_vouch else ''}serial: {once['serial'] + 1}. "
             "To leave the machine as it is, set serial_is_new: false")
@@ -147,10 +147,11 @@ def change(cluster: Cluster, values: Object, check: bool) -> Object:
     outcome = {**result(before, after), "armed": is_armed(after, values)}
     if outcome["armed"] or not after or values["serial"] == 0:
         return outcome
-    if (is_declined or lacks_boot(after, values)) and values["serial_is_new"] is not False:
+    if (is_declined or is_in_doubt(after)) and values["serial_is_new"] is not False:
         return {**outcome, "failed": True, "msg": refusal(after, values)}
-    if after["phase"] in ("PHASE_FAILED", "PHASE_CANCELLED") and after["profile"] == values["profile"]:
-        cluster.warnings.append(f"serial {values['serial']} arms nothing, and the last boot of host {values['host']} did not succeed "
+    # A replaced network card looks like a new machine, and must not fail every later run of the playbook.
+    if after["phase"] in ("PHASE_FAILED", "PHASE_CANCELLED", "PHASE_NOT_ARMED") and after["profile"] == values["profile"]:
+        cluster.warnings.append(f"serial {values['serial']} arms nothing, and host {values['host']} has no successful boot for it "
                                 f"({after['text']}). To boot {values['profile']} again, set serial: {after['serial'] + 1}")
     return outcome
 
