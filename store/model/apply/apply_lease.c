@@ -490,7 +490,7 @@ static Pxe__Verdict lease_bind_chosen(
 	return lease_bind(a, *asker, &chosen, ip, &is_renewed);
 }
 
-Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
+static Pxe__Verdict lease_bind_any(struct apply *a, const Pxe__Bind *bind)
 {
 	struct lease_asker asker;
 	bool is_renewed;
@@ -505,6 +505,21 @@ Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
 	if (!lease_check_ip(a, bind->ip, is6))
 		return INVALID;
 	return lease_bind(a, asker, bind, msg_ip_get(bind->ip), &is_renewed);
+}
+
+/* A node repeats its request for a released lease that it has acknowledged, and lets nothing settle,
+ * until the release is undone [R9]. If the client cannot have the address again, the promise stands. */
+Pxe__Verdict apply_lease_bind(struct apply *a, const Pxe__Bind *bind)
+{
+	Pxe__Verdict verdict = lease_bind_any(a, bind);
+	if (verdict == OK || verdict == INVALID || bind->create || bind->who == NULL ||
+		!state_level_is(a->model, STATE_LEVEL_PHASES))
+		return verdict;
+	struct lease_record *record = lease_table_find(&a->model->leases, msg_ip_get(bind->ip));
+	if (record != NULL && record->state == BOUND && record->released_ms != 0 &&
+		lease_is_client(record, bind->who->client))
+		lease_keep_promise(a, record);
+	return verdict;
 }
 
 /* ---- Release, Decline, Sweep ---- */
