@@ -49,6 +49,12 @@ static bool is_locked(const struct inquiry *inquiry, const Pxe__Host *host, Prot
 	return model_is_locked(inquiry->model, host, mac, lock);
 }
 
+static bool is_other_locked_host(const struct inquiry *inquiry, const Pxe__Host *host)
+{
+	return is_other_host(inquiry, host) &&
+	       is_locked(inquiry, host, (ProtobufCBinaryData){0, NULL});
+}
+
 bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine)
 {
 	const Pxe__Host *host = machine->host[0] != '\0' ? model_host(model, machine->host) : NULL;
@@ -78,11 +84,12 @@ static bool bars_by_declaration(const struct inquiry *inquiry)
 	}
 	if (!is_other_host(inquiry, other))
 		other = model_host_of_port(model, inquiry->binding.port6);
-	return is_other_host(inquiry, other) &&
-	       bar(inquiry,
-		       "%s %s of host %s. Correct the cabling or the hosts, or, if that is outdated, "
-		       "run pxectl machine remove %s",
-		       MAC_OF(inquiry->machine), what, other->name, MAC_OF(inquiry->machine));
+	if (!is_other_host(inquiry, other))
+		return false;
+	return bar(inquiry,
+		"%s %s of host %s. Correct the cabling or the hosts, or, if that is outdated, "
+		"run pxectl machine remove %s",
+		MAC_OF(inquiry->machine), what, other->name, MAC_OF(inquiry->machine));
 }
 
 /* A relay need not send a remote ID. Then its address has to tell the switches apart. */
@@ -136,12 +143,13 @@ static bool bars_by_client_id(const struct inquiry *inquiry)
 {
 	const Pxe__Machine *other;
 
-	return model_client_id_has_moved(
-		       inquiry->model, inquiry->machine->mac, &inquiry->binding, &other) &&
-	       bar(inquiry,
-		       "%s has sent this client identifier more recently than %s. Name the "
-		       "machine: pxectl host set %s --mac MAC",
-		       MAC_OF(other), MAC_OF(inquiry->machine), inquiry->host->name);
+	if (!model_client_id_has_moved(
+		    inquiry->model, inquiry->machine->mac, &inquiry->binding, &other))
+		return false;
+	return bar(inquiry,
+		"%s has sent this client identifier more recently than %s. Name the "
+		"machine: pxectl host set %s --mac MAC",
+		MAC_OF(other), MAC_OF(inquiry->machine), inquiry->host->name);
 }
 
 /* ---- UUID ---- */
@@ -192,12 +200,15 @@ static bool bars_by_sharer(
 		return false;
 	const Pxe__Host *owner = model_host_of_binding(inquiry->model, other->mac, binding);
 
-	if (owner == NULL && model_names_locked_host(inquiry->model, other))
+	/* A change of hosts or subnets may have given the locked machine's port to another host. */
+	if ((owner == NULL || !has_moved(other)) && model_names_locked_host(inquiry->model, other))
 		owner = model_host(inquiry->model, other->host);
-	if (is_other_host(inquiry, owner))
-		return (is_locked(inquiry, owner, other->mac) ||
-			       (inquiry->host != NULL && has_moved(inquiry->machine))) &&
-		       bar_for_uuid_of(inquiry, owner);
+	if (is_other_host(inquiry, owner)) {
+		if (is_locked(inquiry, owner, other->mac) ||
+			(inquiry->host != NULL && has_moved(inquiry->machine)))
+			return bar_for_uuid_of(inquiry, owner);
+		return false;
+	}
 	if (inquiry->host != NULL || !is_locked(inquiry, NULL, other->mac))
 		return false;
 	snprintf(text, sizeof text, "machine %s", MAC_OF(other));
@@ -264,12 +275,12 @@ static bool bars_by_locked_uuid(const struct inquiry *inquiry, const uint8_t uui
 {
 	const Pxe__Host *owner = model_host_of_uuid(inquiry->model, uuid);
 
-	return is_other_host(inquiry, owner) && owner->n_mac == 0 &&
-	       is_locked(inquiry, owner, (ProtobufCBinaryData){0, NULL}) &&
-	       bar(inquiry,
-		       "%s is in a machine with the UUID of the locked host %s. Move the card back, "
-		       "or, if the boards only share a UUID, give that host its --mac",
-		       MAC_OF(inquiry->machine), owner->name);
+	if (!is_other_locked_host(inquiry, owner) || owner->n_mac > 0)
+		return false;
+	return bar(inquiry,
+		"%s is in a machine with the UUID of the locked host %s. Move the card back, "
+		"or, if the boards only share a UUID, give that host its --mac",
+		MAC_OF(inquiry->machine), owner->name);
 }
 
 static bool bars_by_uuid(const struct inquiry *inquiry)
@@ -312,12 +323,12 @@ static bool bars_by_uuid(const struct inquiry *inquiry)
 
 static bool bar_for_history(const struct inquiry *inquiry, const Pxe__Host *former)
 {
-	return is_other_host(inquiry, former) &&
-	       is_locked(inquiry, former, (ProtobufCBinaryData){0, NULL}) &&
-	       bar(inquiry,
-		       "%s was seen as the locked host %s. If it no longer is that host, run pxectl "
-		       "machine remove %s",
-		       MAC_OF(inquiry->machine), former->name, MAC_OF(inquiry->machine));
+	if (!is_other_locked_host(inquiry, former))
+		return false;
+	return bar(inquiry,
+		"%s was seen as the locked host %s. If it no longer is that host, run pxectl "
+		"machine remove %s",
+		MAC_OF(inquiry->machine), former->name, MAC_OF(inquiry->machine));
 }
 
 static bool bars_by_history(const struct inquiry *inquiry)
@@ -396,13 +407,13 @@ bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Mac
 bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES])
 {
-	const Pxe__Machine *stored =
-		mac.len > 0 ? model_machine_seen(model, mac.data, mac.len) : NULL;
+	if (mac.len == 0)
+		return model_bars(model, host, NULL, once, ret_reason);
+	const Pxe__Machine *stored = model_machine_seen(model, mac.data, mac.len);
 	Pxe__Machine unseen = PXE__MACHINE__INIT;
 
 	unseen.mac = mac;
-	return model_bars(
-		model, host, stored != NULL || mac.len == 0 ? stored : &unseen, once, ret_reason);
+	return model_bars(model, host, stored != NULL ? stored : &unseen, once, ret_reason);
 }
 
 bool model_arming_lifts_bar(const struct model *model, const Pxe__Host *host)

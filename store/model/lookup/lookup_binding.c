@@ -125,16 +125,17 @@ const Pxe__Host *model_host_of_lessee(const struct model *model, const Pxe__Clie
 
 bool model_may_be_host_by_uuid(const Pxe__Machine *machine, const Pxe__Host *host)
 {
-	return host != NULL && host->uuid.len > 0 &&
-	       (machine == NULL || !msg_uuid_is_distinct(machine->uuid));
+	return host->uuid.len > 0 && (machine == NULL || !msg_uuid_is_distinct(machine->uuid));
 }
 
 /* ---- from a host to its machines ---- */
 
 static bool is_newer(const Pxe__Machine *machine, const Pxe__Machine *than)
 {
-	if (than == NULL || machine->last_ms != than->last_ms)
-		return than == NULL || machine->last_ms > than->last_ms;
+	if (than == NULL)
+		return true;
+	if (machine->last_ms != than->last_ms)
+		return machine->last_ms > than->last_ms;
 	return shelf_compare_keys(
 		       machine->mac.data, machine->mac.len, than->mac.data, than->mac.len) < 0;
 }

@@ -63,7 +63,7 @@ const Pxe__Host *model_host_of_request(const struct model *model, const Pxe__Sub
 	const Pxe__Machine *machine, const Pxe__Identify *sent);
 /* The host of a lease's client. */
 const Pxe__Host *model_host_of_lessee(const struct model *model, const Pxe__ClientInfo *who);
-/* Does the host declare a UUID, while DHCP has not seen one of this machine? Both may be NULL. */
+/* Does the host declare a UUID, while DHCP has not seen one of this machine, which may be NULL? */
 bool model_may_be_host_by_uuid(const Pxe__Machine *machine, const Pxe__Host *host);
 
 /* Of the machines that the host's UUID, client identifiers or circuits select, the one that was seen

@@ -87,6 +87,25 @@ void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__H
 	store(a, &changes);
 }
 
+void host_machines_on_link_change(struct apply *a)
+{
+	struct changes changes = {.model = a->model};
+	const Pxe__Machine *machine;
+	char lock[MODEL_LOCK_BYTES];
+
+	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS))
+		return;
+	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++) {
+		const Pxe__Host *host = changes.host = model_bound_host(a->model, machine);
+
+		if (host != NULL && host->n_circuit_id > 0 &&
+			!internal_has_bytes(host->mac, host->n_mac, machine->mac) &&
+			model_is_locked(a->model, host, (ProtobufCBinaryData){0, NULL}, lock))
+			name_host(&changes, machine);
+	}
+	store(a, &changes);
+}
+
 void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *name)
 {
 	struct changes changes = {.model = a->model, .host = old};

@@ -7,6 +7,8 @@
 
 /* A lock keeps covering the machines that the host's new identifiers no longer select [P10]. */
 void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__Host *next);
+/* The same before a subnet joins or leaves a link, which may give a locked port to another host. */
+void host_machines_on_link_change(struct apply *a);
 void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *name);
 /* The records may be evicted from now on. */
 void host_machines_on_remove(struct apply *a, const Pxe__Host *host);

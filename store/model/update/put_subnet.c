@@ -1,6 +1,7 @@
 /* store/model/update/put_subnet.c: subnets and their pools. Pure. */
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/model/update/host_machines.h"
 #include "store/model/update/put.h"
 #include <stdio.h>
 #include <string.h>
@@ -227,6 +228,8 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 		return internal_refuse(a, CONFLICT,
 			"the gateway of subnet %s is reserved for host %s: pxectl host show %s",
 			subnet->name, host->name, host->name);
+	if (strcmp(old != NULL ? old->shared_network : "", subnet->shared_network) != 0)
+		host_machines_on_link_change(a);
 	mutate_put(a, RECORD_SUBNET, msg_copy(&subnet->base));
 	return OK;
 }
