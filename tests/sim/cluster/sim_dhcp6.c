@@ -241,7 +241,7 @@ struct sim_client *sim_dhcp6_client_of(struct sim *sim, const struct dhcp_reply 
 	if (!ip_is_link_local(peer) && dhcp6_next_ia(&message.options, DHCP6_IA_NA, &ia))
 		return &sim->client[ia.iaid >> 8];
 	for (unsigned i = 0; i < sim->client_count; i++)
-		if (sim_is_ipv6(sim, sim->client[i].subnet) &&
+		if ((sim->options.has_fleet || sim_is_ipv6(sim, sim->client[i].subnet)) &&
 			link_local_of(&sim->client[i]) == peer)
 			return &sim->client[i];
 	return NULL;

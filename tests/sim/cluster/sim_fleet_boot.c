@@ -1,6 +1,7 @@
 /* tests/sim/cluster/sim_fleet_boot.c: a machine that boots from the network again and again.
  *
  *   OFF -> LOADER -> SCRIPT -> INSTALLER -> ANSWERS -> PERMIT -> WRITING -> REPORT -> OFF
+ *                      |            `-----> INVENTORY -> OFF
  *                      `-----> SYSTEM -> OLD_REPORT -> RUNNING -> RENEWAL -> OFF
  *
  * Each URL comes from a DHCP reply, a script or an answer file. An installer does what its answers
@@ -72,6 +73,23 @@ static void read_chained_url(struct fleet *fleet, struct fleet_machine *machine,
 		rest);
 }
 
+/* ---- the inventory */
+
+static void write_inventory(const struct fleet *fleet, unsigned at, struct strbuf out)
+{
+	const struct ledger_machine *hardware = &fleet->ledger.machines[at];
+
+	strbuf_add(&out, "{\"disks\":[");
+	for (unsigned i = 0; i < hardware->disk_count; i++)
+		strbuf_printf(&out, "%s{\"name\":\"sd%c\",\"serial\":\"%u\"}", i > 0 ? "," : "",
+			(char)('a' + i), 2 * at + i + 1);
+	strbuf_add(&out, "],\"nics\":[");
+	for (unsigned i = 0; i < hardware->port_count; i++)
+		strbuf_printf(&out, "%s{\"name\":\"eth%u\",\"mac\":\"02:00:00:00:00:%02x\"}",
+			i > 0 ? "," : "", i, hardware->cards[i]);
+	strbuf_add(&out, "]}");
+}
+
 /* ---- stages */
 
 static void end_start(struct fleet *fleet, struct fleet_machine *machine)
@@ -120,6 +138,7 @@ static void power_on(struct fleet *fleet, struct fleet_machine *machine)
 		ledger_site_on_request(&fleet->ledger, machine->at, port, fleet->sim->now_us);
 	machine->retries = machine->menus = 0;
 	machine->falls_back = false;
+	machine->ip6 = 0;
 	trace(fleet, machine, machine->evidence.card, "boots through this card");
 	enter(fleet, machine, FLEET_LOADER, 9, 1);
 }
@@ -137,6 +156,22 @@ static void run_system(struct fleet *fleet, struct fleet_machine *machine)
 {
 	machine->stage = FLEET_RUNNING;
 	set_timer(fleet, machine, 300, 2000);
+}
+
+static void start_system(struct fleet *fleet, struct fleet_machine *machine)
+{
+	if (machine->has_ip6)
+		fleet_dhcp6_solicit(fleet, machine);
+	if (machine->has_vlan)
+		fleet_dhcp_send_on_vlan(fleet, machine);
+	run_system(fleet, machine);
+}
+
+static void renew(struct fleet *fleet, struct fleet_machine *machine)
+{
+	if (machine->ip6 != 0)
+		fleet_dhcp6_renew(fleet, machine);
+	enter(fleet, machine, FLEET_RENEWAL, 2, 1);
 }
 
 static void begin_writing(struct fleet *fleet, struct fleet_machine *machine)
@@ -173,14 +208,18 @@ static void end_writing(struct fleet *fleet, struct fleet_machine *machine)
 	begin_report(fleet, machine);
 }
 
-/* Half of the installers list the machine's cards, as the agent does. */
+/* Half of the installers list the machine's cards, as the agent does. The name of the first disk may
+ * have passed to the second one. */
 static void begin_permit(struct fleet *fleet, struct fleet_machine *machine, const char *url)
 {
 	const struct ledger_machine *hardware = &fleet->ledger.machines[machine->at];
 	struct strbuf out = strbuf_over(machine->url, sizeof machine->url);
 	bool lists_cards = sim_chance(fleet->sim, 500);
 
-	strbuf_printf(&out, "%s&boot_id=%td&disk=sda", url, machine->start - fleet->ledger.starts);
+	machine->start->disk =
+		2 * machine->at + (hardware->disk_count == 2 && fails(fleet, 400) ? 2 : 1);
+	strbuf_printf(&out, "%s&boot_id=%td&disk=sda&serial=%u", url,
+		machine->start - fleet->ledger.starts, machine->start->disk);
 	for (unsigned port = 0; lists_cards && port < hardware->port_count; port++) {
 		strbuf_printf(&out, "%s02-00-00-00-00-%02x", port == 0 ? "&macs=" : ",",
 			hardware->cards[port]);
@@ -194,6 +233,8 @@ static void run_kernel(struct fleet *fleet, struct fleet_machine *machine)
 {
 	if (machine->start->profile == LEDGER_KICKSTART)
 		begin_writing(fleet, machine);
+	else if (machine->start->profile == LEDGER_INSPECT)
+		enter(fleet, machine, FLEET_INVENTORY, 4, 100);
 	else if (machine->url[0] != '\0')
 		enter(fleet, machine, FLEET_ANSWERS, 3, 500);
 	else
@@ -214,7 +255,7 @@ void fleet_boot_on_lease(struct fleet *fleet, struct fleet_machine *machine, con
 			"/phone-home/02-00-00-00-00-%02x?status=ok", machine->evidence.card);
 		enter(fleet, machine, FLEET_OLD_REPORT, 1, 200);
 	} else if (machine->stage == FLEET_SYSTEM) {
-		run_system(fleet, machine);
+		start_system(fleet, machine);
 	} else if (boot_file[0] != '\0') {
 		read_url(boot_file, "", machine->url);
 		enter(fleet, machine, FLEET_SCRIPT, 2 * RETRIES_MAX, 50);
@@ -249,7 +290,8 @@ static void load_kernel(struct fleet *fleet, struct fleet_machine *machine,
 					.has_number = strstr(request->url, "boot=") != NULL,
 					.script = {request->sent_us, fleet->sim->now_us}});
 	machine->report_url[0] = '\0';
-	read_url(request->text, " answers=", machine->url);
+	read_url(request->text,
+		profile == LEDGER_INSPECT ? " inventory=" : " answers=", machine->url);
 	/* The old system reports at each start. Only a missing permit shows that to the cluster. */
 	machine->falls_back = profile == LEDGER_PERMIT && machine->has_system && fails(fleet, 100);
 	if (machine->falls_back)
@@ -330,12 +372,17 @@ static bool on_permit(
 static bool on_report(
 	struct fleet *fleet, struct fleet_machine *machine, const struct sim_request *request)
 {
+	struct ledger_machine *hardware = &fleet->ledger.machines[machine->at];
+
 	if (machine->stage == FLEET_OLD_REPORT) {
 		run_system(fleet, machine);
 		return true;
 	}
 	if (request->status != 200)
 		return false;
+	if (machine->stage == FLEET_INVENTORY && hardware->inventoried_us == 0 &&
+		machine->evidence.card == hardware->cards[0])
+		hardware->inventoried_us = fleet->sim->now_us;
 	if (machine->start->is_complete)
 		ledger_on_success(&fleet->ledger, machine->start, fleet->sim->now_us);
 	fleet_boot_restart(fleet, machine);
@@ -367,17 +414,18 @@ static void on_reply(struct sim *sim, struct sim_request *request)
 static void send_request(struct fleet *fleet, struct fleet_machine *machine)
 {
 	struct sim *sim = fleet->sim;
+	struct sim_request request = {.client = &sim->client[machine->evidence.card],
+		.ip = machine->ip,
+		.awaited = &machine->request,
+		.on_reply = on_reply,
+		.fleet_machine = machine,
+		.trace_as = machine->at};
 
+	if (machine->stage == FLEET_INVENTORY)
+		write_inventory(fleet, machine->at, strbuf_over(request.body, sizeof request.body));
 	if (machine->stage == FLEET_PERMIT && machine->start->permit.from_us == 0)
 		machine->start->permit.from_us = sim->now_us;
-	machine->request = sim_http_get(sim,
-		&(struct sim_request){.client = &sim->client[machine->evidence.card],
-			.ip = machine->ip,
-			.awaited = &machine->request,
-			.on_reply = on_reply,
-			.fleet_machine = machine,
-			.trace_as = machine->at},
-		machine->url);
+	machine->request = sim_http_get(sim, &request, machine->url);
 	set_timer(fleet, machine, 1000, 4000);
 }
 
@@ -392,8 +440,8 @@ static void send_next(struct fleet *fleet, struct fleet_machine *machine)
 	} else {
 		if (machine->sends_left % 3 == 2)
 			machine->offered_ip = 0;
-		fleet_dhcp_send(fleet, machine);
 		set_timer(fleet, machine, 400, 900);
+		fleet_dhcp_send(fleet, machine);
 	}
 }
 
@@ -409,7 +457,7 @@ void sim_fleet_on_timer(struct sim *sim, const struct sim_event *event)
 	else if (machine->stage == FLEET_WRITING)
 		end_writing(fleet, machine);
 	else if (machine->stage == FLEET_RUNNING)
-		enter(fleet, machine, FLEET_RENEWAL, 2, 1);
+		renew(fleet, machine);
 	else if (machine->stage == FLEET_PERMIT && machine->url[0] == '\0')
 		begin_writing(fleet, machine);
 	else

@@ -2,15 +2,17 @@
  * sent and answered.
  *
  * There is one command at a time, and it is repeated with its request id until a node answers. The
- * operator reads only what `boot cancel`, `boot show` and `rollout show` publish.
+ * operator reads only what `boot once`, `boot cancel` and the `show` commands publish.
  */
 #include "tests/sim/cluster/sim_fleet.h"
 
+#include "node/boot/boot_disk.h"
 #include "node/manage/admin/server/admin_once.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/rollout_names.h"
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_rollout.h"
 
 #include <stdlib.h>
@@ -222,9 +224,12 @@ static void send_changes(struct fleet_operator *op, Pxe__BootOnce *once)
 {
 	const struct ledger_site *next = op->order.next;
 
-	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
-		if (next->hosts[i].id == 0 || next->hosts[i].declared_us == LEDGER_NEVER)
-			op->ledger->machines[i].seen_host = 0;
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
+		if (next->hosts[i].id != 0 && next->hosts[i].declared_us != LEDGER_NEVER)
+			continue;
+		op->ledger->machines[i].seen_host = 0;
+		ledger_forget_plans(op->ledger, i);
+	}
 	send_command(op, fleet_site_change(op->fleet, op->site, next, once));
 }
 
@@ -232,8 +237,13 @@ static void send_once(struct fleet_operator *op, const struct ledger_arming *req
 	uint32_t serial, bool is_new)
 {
 	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-	char name[FLEET_TEXT_BYTES];
+	Pxe__Disk disk = PXE__DISK__INIT;
+	char name[FLEET_TEXT_BYTES], disk_name[] = "sda", disk_serial[FLEET_TEXT_BYTES];
 
+	snprintf(disk_serial, sizeof disk_serial, "%u", request->planned_disk);
+	disk.name = disk_name;
+	disk.serial = disk_serial;
+	once.planned_disk = request->planned_disk != 0 ? &disk : NULL;
 	once.host = fleet_host_name(&op->order.next->hosts[request->machine], name);
 	once.profile = (char *)(uintptr_t)ledger_profile_name(request->profile);
 	once.tries = request->tries;
@@ -247,8 +257,9 @@ static const struct ledger_arming *send_arming(
 {
 	char text[60];
 
-	snprintf(text, sizeof text, "arm %s, %u tries, serial %u",
-		ledger_profile_name(request->profile), request->tries, serial);
+	snprintf(text, sizeof text, "arm %s, %u tries, serial %u, disk %u",
+		ledger_profile_name(request->profile), request->tries, serial,
+		request->planned_disk);
 	const struct ledger_arming *arming =
 		ledger_arm(op->ledger, begin(op, request->machine, text), request, now_us(op));
 	op->newest_request[request->machine] = *request;
@@ -258,31 +269,65 @@ static const struct ledger_arming *send_arming(
 
 /* ---- one-time boots */
 
+/* `boot once` names the first disk of the inventory, and warns of a shared UUID. */
+static void read_plan(struct fleet_operator *op, struct ledger_arming *request)
+{
+	const struct model *model = replica_model(sim_node_leader(op->fleet->sim)->replica);
+	const struct ledger_machine *machine = &op->ledger->machines[request->machine];
+	char name[FLEET_TEXT_BYTES];
+	const Pxe__Host *host =
+		model_host(model, fleet_host_name(&op->site->hosts[request->machine], name));
+	const Pxe__Hardware *shown = host != NULL ? boot_disk_inventory(model, host) : NULL;
+
+	if (host != NULL && model_arming_lifts_bar(model, host))
+		ledger_site_told_shared_uuid(op->ledger, op->site, request->machine);
+	if (shown == NULL)
+		return;
+	request->planned_disk = (unsigned)strtoul(shown->disks[0]->serial, NULL, 10);
+	if (shown->n_disks == 2 && !machine->has_exchanged_part)
+		request->spared_disk = (unsigned)strtoul(shown->disks[1]->serial, NULL, 10);
+}
+
 static void arm(struct fleet_operator *op, unsigned machine)
 {
 	static const enum ledger_profile profiles[] = {LEDGER_PERMIT, LEDGER_PERMIT, LEDGER_REPORT,
-		LEDGER_PLAIN, LEDGER_KICKSTART, LEDGER_RESCUE, LEDGER_MENU};
+		LEDGER_PLAIN, LEDGER_KICKSTART, LEDGER_RESCUE, LEDGER_INSPECT, LEDGER_MENU};
 	struct sim *sim = op->fleet->sim;
 	struct ledger_arming request = {.machine = machine};
 
 	request.profile = sim_chance(sim, 600) ? op->habit->profile
 					       : profiles[sim_random(sim, ARRAY_COUNT(profiles))];
 	request.tries = sim_between(sim, 1, 3);
-	send_arming(op, &request, sim_chance(sim, 400) ? ++op->newest_serial : 0);
+	read_plan(op, &request);
+	request.has_serial = sim_chance(sim, 400);
+	send_arming(op, &request, request.has_serial ? ++op->newest_serial : 0);
 	if (sim_chance(sim, 400))
 		fleet_boot_restart(op->fleet, &op->fleet->machines[machine]);
 }
 
 static void arm_again(struct fleet_operator *op, unsigned machine)
 {
-	if (op->newest_request[machine].tries != 0)
-		send_arming(op, &op->newest_request[machine], 0);
+	struct ledger_arming request = {.machine = machine,
+		.profile = op->newest_request[machine].profile,
+		.tries = op->newest_request[machine].tries};
+
+	if (request.tries == 0)
+		return;
+	read_plan(op, &request);
+	send_arming(op, &request, 0);
 }
 
 const struct ledger_arming *fleet_operator_install(struct fleet_operator *op, unsigned machine)
 {
 	return send_arming(op,
 		&(struct ledger_arming){.machine = machine, .profile = LEDGER_PERMIT, .tries = 3},
+		0);
+}
+
+void fleet_operator_inspect(struct fleet_operator *op, unsigned machine)
+{
+	send_arming(op,
+		&(struct ledger_arming){.machine = machine, .profile = LEDGER_INSPECT, .tries = 2},
 		0);
 }
 
@@ -442,6 +487,17 @@ static void edit_profile(struct fleet_operator *op, unsigned machine)
 	send_changes(op, NULL);
 }
 
+/* Two hosts may then have one circuit on one link. */
+static void toggle_shared_link(struct fleet_operator *op, unsigned machine)
+{
+	if (!op->ledger->may_share_link)
+		return;
+	begin(op, machine,
+		op->site->is_link_shared ? "separate the subnets" : "put the subnets on one link")
+		->is_link_shared ^= true;
+	send_changes(op, NULL);
+}
+
 void fleet_operator_apply(struct fleet_operator *op, const struct ledger_site *next)
 {
 	struct ledger_site *site = begin(op, 0, "apply the site file");
@@ -494,6 +550,7 @@ static void start_rollout(struct fleet_operator *op, unsigned machine)
 	options.tries = rollout->request.tries = sim_between(sim, 1, 4);
 	options.batch = sim_between(sim, 1, 3);
 	options.canaries = sim_random(sim, 2);
+	options.until_booted = sim_chance(sim, 400);
 	options.max_failures = sim_random(sim, 3);
 	add.request_id = (ProtobufCBinaryData){sizeof rollout->id, (uint8_t *)rollout->id};
 	add.options = &options;
@@ -565,6 +622,7 @@ static const struct habit habits[] = {
 	{arm, LEDGER_PLAIN, {toggle_lock, toggle_lock}},
 	{arm, LEDGER_KICKSTART, {cancel, toggle_lock}},
 	{arm_or_edit, LEDGER_RESCUE, {edit_profile, cancel}},
+	{arm, LEDGER_PERMIT, {toggle_shared_link, redeclare}},
 	{start_rollout, LEDGER_PERMIT, {steer_rollout, steer_rollout}},
 	{start_rollout, LEDGER_REPORT, {steer_rollout, cancel}},
 };
@@ -573,7 +631,7 @@ static action *draw_action(struct fleet_operator *op, unsigned machine)
 {
 	static action *const actions[] = {arm, arm_again, cancel, apply_serial, start_rollout,
 		steer_rollout, redeclare, remove_host, rename_host, rename_in_file, swap_names,
-		toggle_lock, toggle_lock, set_usual, edit_profile};
+		toggle_lock, toggle_lock, set_usual, edit_profile, toggle_shared_link};
 	struct sim *sim = op->fleet->sim;
 	const struct ledger_start *start = op->fleet->machines[machine].start;
 	bool is_meeting = start != NULL && start->profile < LEDGER_USUAL;
@@ -666,6 +724,8 @@ bool fleet_operator_poll(struct fleet_operator *op)
 
 		for (unsigned i = 0; i < LEDGER_MACHINES; i++)
 			next->hosts[i].declared_us = LEDGER_NEVER;
+		next->is_link_shared =
+			false; /* two hosts with one circuit could not be added otherwise */
 		send_command(op, fleet_site_apply(op->fleet, model, next));
 		return false;
 	}

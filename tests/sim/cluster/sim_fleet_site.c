@@ -9,7 +9,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define PARTS_MAX (2 * LEDGER_MACHINES + LEDGER_PROFILES + 2)
+#define PARTS_MAX (2 * LEDGER_MACHINES + LEDGER_PROFILES + 4)
 
 static char image_name[] = "os", kernel_name[] = "vmlinuz", initrd_name[] = "initrd.img";
 static char group_name[] = "odd";
@@ -106,11 +106,11 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 {
 	const struct ledger_identity *identity = &of->identity;
 	char name[FLEET_TEXT_BYTES], texts[3][FLEET_TEXT_BYTES], *groups[] = {group_name};
-	ProtobufCBinaryData client_id = data_of(fleet_client_id(identity->client_id, texts[0]));
+	ProtobufCBinaryData client_id = fleet_client_id(identity->client_id, texts[0]);
 	ProtobufCBinaryData circuit_id = data_of(fleet_circuit_id(identity->circuit, texts[1]));
 	ProtobufCBinaryData remote_id = data_of(fleet_remote_id(identity->relay, texts[2]));
-	ProtobufCBinaryData macs[LEDGER_CARDS];
-	uint8_t uuid[16], ip[IP_BYTES_MAX];
+	ProtobufCBinaryData macs[LEDGER_CARDS], more_ips[2];
+	uint8_t uuid[16], ips[3][IP_BYTES_MAX];
 	Pxe__Host host = PXE__HOST__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
 
@@ -128,7 +128,14 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 	host.remote_id = &remote_id;
 	host.n_remote_id = identity->relay != 0;
 	if (identity->has_reservation)
-		host.ip = msg_ip_field(fleet_reserved_ip(fleet, machine), ip);
+		host.ip = msg_ip_field(fleet_reserved_ip(fleet, machine), ips[0]);
+	host.more_ip = more_ips;
+	if (identity->has_second_reservation)
+		more_ips[host.n_more_ip++] =
+			msg_ip_field(sim_ip(fleet->sim, 0, SIM_FIXED_FIRST + machine), ips[1]);
+	if (identity->has_reservation6)
+		more_ips[host.n_more_ip++] = msg_ip_field(
+			fleet_ip6(identity->subnet, SIM_FIXED_FIRST + machine), ips[2]);
 	host.profile = profile_name(of->usual);
 	host.locked = of->is_locked;
 	host.groups = groups;
@@ -138,16 +145,49 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 	add_put(changes, &put);
 }
 
+/* It also matches the card that machine 1 has at first, so it may lock an undeclared machine. */
 static void add_group(struct changes *changes, bool is_locked)
 {
+	char mac[] = "02:00:00:00:00:02", *macs[] = {mac};
+	Pxe__Match match = PXE__MATCH__INIT;
 	Pxe__Group group = PXE__GROUP__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
 
+	match.mac = macs;
+	match.n_mac = 1;
+	group.match = &match;
 	group.name = group_name;
 	group.locked = is_locked;
 	put.object_case = PXE__PUT__OBJECT_GROUP;
 	put.group = &group;
 	add_put(changes, &put);
+}
+
+/* ---- subnets */
+
+static void add_relayed_subnets(const struct fleet *fleet, struct changes *changes, bool is_shared)
+{
+	struct sim_subnet subnet;
+
+	for (unsigned at = 1; at <= 2; at++) {
+		sim_subnet_fill(fleet->sim, at, is_shared, &subnet);
+		if (at == 2 && fleet->identifies_by_id)
+			subnet.subnet.identify = PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID;
+		add_put(changes, &subnet.put);
+	}
+}
+
+static void add_subnets6(const struct fleet *fleet, struct changes *changes)
+{
+	struct sim_subnet subnet;
+
+	for (unsigned at = 0; at < SIM_SUBNETS_MAX; at++) {
+		sim_subnet_fill(fleet->sim, at, false, &subnet);
+		snprintf(subnet.name, sizeof subnet.name, "six%u", at);
+		subnet.subnet.network_ip = msg_ip_field(fleet_ip6(at, 0), subnet.network);
+		subnet.subnet.prefix_len = 64;
+		add_put(changes, &subnet.put);
+	}
 }
 
 /* ---- profiles */
@@ -156,7 +196,8 @@ static void add_group(struct changes *changes, bool is_locked)
 static void add_profile(
 	struct changes *changes, const struct ledger_site *site, enum ledger_profile which)
 {
-	bool is_harmless = which == LEDGER_RESCUE && !site->is_rescue_erasing;
+	bool is_harmless =
+		which == LEDGER_INSPECT || (which == LEDGER_RESCUE && !site->is_rescue_erasing);
 	bool has_answers = which != LEDGER_KICKSTART && !is_harmless;
 	bool asks = which != LEDGER_REPORT || site->is_report_renewed;
 	bool reports = has_answers && which != LEDGER_PLAIN;
@@ -170,6 +211,8 @@ static void add_profile(
 	strbuf_printf(&out, "system=%s quiet", profile.name);
 	if (has_answers)
 		strbuf_printf(&out, " answers={{base_url}}/t/{{mac_dash}}/%s", template.name);
+	if (which == LEDGER_INSPECT)
+		strbuf_add(&out, " inventory={{base_url}}/@hardware/{{mac_dash}}");
 	if (which == LEDGER_KICKSTART)
 		strbuf_add(&out, " inst.ks=http://192.0.2.1/ks.cfg");
 	snprintf(answers, sizeof answers, "clearpart\n%s%s", asks ? "permit {{permit_url}}\n" : "",
@@ -183,6 +226,8 @@ static void add_profile(
 	profile.templates = templates;
 	profile.n_templates = has_answers;
 	profile.ends = reports ? PXE__ENDS__ENDS_REPORT : PXE__ENDS__ENDS_ADDRESS;
+	if (which == LEDGER_INSPECT)
+		profile.ends = PXE__ENDS__ENDS_INVENTORY;
 	profile.time_limit_s = which == LEDGER_REPORT ? 5 : 0;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = &profile;
@@ -202,13 +247,6 @@ static bool has_name(const struct ledger_site *site, const char *name)
 	return false;
 }
 
-/* A new identity has a new `declared_us`. */
-static bool is_same_host(const struct ledger_host *a, const struct ledger_host *b)
-{
-	return a->id == b->id && a->name == b->name && a->declared_us == b->declared_us &&
-	       a->is_locked == b->is_locked && a->usual == b->usual;
-}
-
 Pxe__Command *fleet_site_change(struct fleet *fleet, const struct ledger_site *was,
 	const struct ledger_site *next, Pxe__BootOnce *once)
 {
@@ -219,13 +257,16 @@ Pxe__Command *fleet_site_change(struct fleet *fleet, const struct ledger_site *w
 	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
 		if (was->hosts[i].id != 0 && !has_name(next, fleet_host_name(&was->hosts[i], name)))
 			add_removal(&changes, name);
-		if (next->hosts[i].id != 0 && !is_same_host(&was->hosts[i], &next->hosts[i]))
+		if (next->hosts[i].id != 0 &&
+			!ledger_site_is_same_host(&was->hosts[i], &next->hosts[i]))
 			add_host(fleet, &changes, i, &next->hosts[i]);
 	}
 	if (next->is_report_renewed != was->is_report_renewed)
 		add_profile(&changes, next, LEDGER_REPORT);
 	if (next->is_rescue_erasing != was->is_rescue_erasing)
 		add_profile(&changes, next, LEDGER_RESCUE);
+	if (next->is_link_shared != was->is_link_shared)
+		add_relayed_subnets(fleet, &changes, next->is_link_shared);
 	part.change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;
 	part.boot_once = once;
 	if (once != NULL)
@@ -261,6 +302,7 @@ Pxe__Command *fleet_site_apply(
 			add_host(fleet, &pruning.changes, i, &next->hosts[i]);
 	for (unsigned profile = 0; profile < LEDGER_MENU; profile++)
 		add_profile(&pruning.changes, next, profile);
+	add_relayed_subnets(fleet, &pruning.changes, next->is_link_shared);
 	add_group(&pruning.changes, next->is_group_locked);
 	return take_command(fleet, &pruning.changes);
 }
@@ -317,5 +359,6 @@ void fleet_site_setup(struct fleet *fleet, enum ledger_profile of_unknown)
 	put.object_case = PXE__PUT__OBJECT_SETTINGS;
 	put.settings = &settings;
 	add_put(&changes, &put);
+	add_subnets6(fleet, &changes);
 	must(sim, take_command(fleet, &changes));
 }

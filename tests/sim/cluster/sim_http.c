@@ -141,6 +141,7 @@ static int open_content(struct exchange *exchange, struct content *ret_content)
 		*query++ = '\0';
 	struct content_request request = {.path = url,
 		.query = query,
+		.body = exchange->request.body[0] != '\0' ? exchange->request.body : NULL,
 		.client_ip = exchange->request.ip,
 		.local_ip = sim_ip(node->sim, is6, SIM_SUBNET_IPS - 100 + node->at),
 		.claim_tried = exchange->claim_tried,

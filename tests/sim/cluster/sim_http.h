@@ -10,6 +10,7 @@ struct sim_request {
 	/* Set by the sender. */
 	const struct sim_client *client;
 	ipaddr ip;
+	char body[512];                     /* of a POST; empty: the request is a GET */
 	struct sim_request *const *awaited; /* it has given up unless this points to the request */
 	void (*on_reply)(struct sim *sim, struct sim_request *request);
 	union {
@@ -25,7 +26,7 @@ struct sim_request {
 	char text[2048];
 };
 
-/* Sends a GET to a node that the client reaches, if there is one. Returns a copy of `from`, which
+/* Sends the request to a node that the client reaches, if there is one. Returns a copy of `from`, which
  * belongs to the run. */
 struct sim_request *sim_http_get(struct sim *sim, const struct sim_request *from, const char *url);
 

@@ -12,7 +12,7 @@
 const char *ledger_profile_name(enum ledger_profile profile)
 {
 	static const char *const names[LEDGER_PROFILES] = {"permit", "report", "plain", "kickstart",
-		"rescue", "usual", "stranger", "item", "menu", "local"};
+		"rescue", "inspect", "usual", "stranger", "item", "menu", "local"};
 
 	return names[profile];
 }
@@ -51,18 +51,31 @@ static void stop(struct ledger_arming *arming, struct ledger_end end)
 	set_end(&arming->permits, end);
 }
 
+void ledger_forget_plans(struct ledger *ledger, unsigned machine)
+{
+	for (unsigned i = 0; i < ledger->arming_count; i++)
+		if (ledger->armings[i].machine == machine)
+			ledger->armings[i].spared_disk = 0;
+}
+
 struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site *site,
 	const struct ledger_arming *request, uint64_t now_us)
 {
 	assert(ledger->arming_count < LEDGER_ENTRIES);
+	ledger_forget_plans(
+		ledger, request->machine); /* a loaded installer may continue under this one */
 	struct ledger_arming *arming = &ledger->armings[ledger->arming_count++];
 
 	*arming = (struct ledger_arming){.machine = request->machine,
 		.host = site->hosts[request->machine],
 		.profile = request->profile,
 		.tries = request->tries,
+		.has_serial = request->has_serial,
 		.rollout = request->rollout,
-		.erases = request->profile != LEDGER_RESCUE || site->is_rescue_erasing,
+		.planned_disk = request->planned_disk,
+		.spared_disk = request->spared_disk,
+		.erases = request->profile == LEDGER_RESCUE ? site->is_rescue_erasing
+							    : request->profile != LEDGER_INSPECT,
 		.time = {now_us, LEDGER_NEVER},
 		.scripts.us = LEDGER_NEVER,
 		.permits.us = LEDGER_NEVER};
@@ -271,6 +284,8 @@ static enum sim_rule judge_arming(const struct ledger *ledger, const struct ledg
 		return arming->promise;
 	if (!has_tries(arming, start))
 		return SIM_RULE_TOO_MANY_TRIES;
+	if (start->disk != 0 && start->disk == arming->spared_disk)
+		return SIM_RULE_OTHER_DISK;
 	return ledger_site_judge_machine(ledger, arming, start);
 }
 
@@ -337,7 +352,8 @@ void ledger_on_write(struct ledger *ledger, struct ledger_start *start)
 	report_write(ledger, start, rule);
 }
 
-/* The success also ends a repetition of the same command that has met the running installer. */
+/* The success also ends a repetition of the same command that has met the running installer. A
+ * higher serial, or a change of the host or the profile, asks for another installation. */
 void ledger_on_success(struct ledger *ledger, const struct ledger_start *start, uint64_t now_us)
 {
 	struct ledger_arming *arming = start->arming;
@@ -346,10 +362,12 @@ void ledger_on_success(struct ledger *ledger, const struct ledger_start *start, 
 		return;
 	bool was_stopped = arming->permits.us != LEDGER_NEVER;
 	stop(arming, (struct ledger_end){now_us, SIM_RULE_AFTER_SUCCESS});
-	if (was_stopped || arming->rollout != 0)
+	if (was_stopped || arming->rollout != 0 ||
+		!ledger_site_is_unchanged(ledger, arming->machine,
+			(struct ledger_interval){start->script.from_us, now_us}))
 		return;
-	while ((arming = next_of_host(ledger, arming, arming->host.id)) != NULL)
-		if (arming->rollout == 0 && arming->profile == start->profile &&
-			arming->time.until_us <= start->reported_us)
+	while ((arming = next_of_host(ledger, arming, arming->host.id)) != NULL &&
+		!arming->has_serial && arming->rollout == 0 && arming->profile == start->profile)
+		if (arming->time.until_us <= start->reported_us)
 			stop(arming, (struct ledger_end){now_us, SIM_RULE_SUCCESS_DISCARDED});
 }

@@ -30,7 +30,8 @@ enum ledger_profile {
 	LEDGER_REPORT, /* only reports, until the operator renews it */
 	LEDGER_PLAIN,  /* asks for a permit, but its boot ends with its request for an address */
 	LEDGER_KICKSTART, /* has its answers on another server: only its arguments show that it erases */
-	LEDGER_RESCUE, /* erases nothing, until the operator makes it an installer */
+	LEDGER_RESCUE,  /* erases nothing, until the operator makes it an installer */
+	LEDGER_INSPECT, /* erases nothing, and reports the inventory */
 	/* Installers that need no arming. */
 	LEDGER_USUAL,   /* of some hosts */
 	LEDGER_UNKNOWN, /* of undeclared machines, in some sites */
@@ -48,10 +49,14 @@ struct ledger_interval {
 /* A physical machine. Identifiers are small numbers; 0 means none, except for cards and subnets. */
 struct ledger_machine {
 	unsigned uuid, client_id; /* only the first port sends the client identifier */
+	bool is_id_on_disk;       /* the firmware does not send the client identifier */
+	bool is_unseen; /* another server gives it its address, so the cluster sees no DHCP */
 	unsigned port_count, cards[2], circuits[2];
-	unsigned subnet, relay; /* relay: the switch, which adds option 82 */
+	unsigned disk_count;     /* machine N has the disks 2N + 1 and 2N + 2 */
+	uint64_t inventoried_us; /* when its inventory was first acknowledged; 0: never */
+	unsigned subnet, relay;  /* relay: the switch, which adds option 82 */
 	bool shares_uuid;
-	bool has_exchanged_card;
+	bool has_exchanged_part; /* a card or a disk */
 	/* The host as which a healthy cluster has seen its first port; 0 once either has changed. */
 	unsigned seen_host;
 	bool was_seen;
@@ -60,6 +65,9 @@ struct ledger_machine {
 /* What a boot loader's DHCP request shows, and the machine that really sent it. */
 struct ledger_evidence {
 	unsigned machine, card, uuid, client_id, subnet, relay, circuit;
+	uint32_t
+		earlier_ids; /* bits: the card has sent these client identifiers, possibly in this board */
+	bool is_unseen, may_share_link;
 	uint64_t sent_us;
 };
 
@@ -68,6 +76,8 @@ struct ledger_identity {
 	unsigned uuid, client_id, circuit, relay;
 	bool has_reservation;
 	unsigned subnet; /* of the reservation */
+	/* Only for circuits that no other switch has, so that their scope does not matter. */
+	bool has_reservation6, has_second_reservation;
 };
 
 struct ledger_host {
@@ -83,6 +93,7 @@ struct ledger_host {
 struct ledger_site {
 	struct ledger_host hosts[LEDGER_MACHINES];
 	bool is_group_locked; /* the group has the hosts of the odd machines */
+	bool is_link_shared;  /* by the subnets 1 and 2 */
 	bool is_report_renewed, is_rescue_erasing;
 	bool is_unknown;             /* after a recovery or a restore */
 	struct ledger_interval time; /* in which the cluster may have had it */
@@ -98,8 +109,10 @@ struct ledger_arming {
 	struct ledger_host host;
 	enum ledger_profile profile;
 	unsigned tries;
-	unsigned rollout;            /* from 1; 0: none */
-	bool erases;                 /* when it was armed */
+	bool has_serial;                    /* a higher one, from a site file */
+	unsigned rollout;                   /* from 1; 0: none */
+	unsigned planned_disk, spared_disk; /* the inventory had both; 0: none */
+	bool erases;                        /* when it was armed */
 	struct ledger_interval time; /* of the command; from LEDGER_NEVER if it was refused */
 	struct ledger_end scripts, permits;
 	enum sim_rule promise; /* a cancel was said to be in time: the rule that a write violates */
@@ -116,6 +129,7 @@ struct ledger_start {
 	struct ledger_interval script;
 	struct ledger_interval permit; /* from the first request to the grant; 0: it has none */
 	uint32_t stated_cards;         /* in the request for the permit */
+	unsigned disk;                 /* that the installer has chosen; 0: it asks for no permit */
 	bool has_written, is_complete;
 	uint64_t reported_us; /* the first attempt */
 	uint64_t ended_us;    /* LEDGER_NEVER: it is running */
@@ -127,6 +141,9 @@ struct ledger {
 	struct ledger_machine machines[LEDGER_MACHINES];
 	unsigned machine_count;
 	uint64_t uuid_sent_us[LEDGER_CARDS][LEDGER_MACHINES + 1]; /* first; 0: never */
+	uint32_t ids_sent[LEDGER_CARDS][LEDGER_MACHINES + 1];     /* bits, by the board's UUID */
+	unsigned crowd_uuid; /* dozens of other boards have it; 0: none */
+	bool may_share_link; /* the operator may declare the subnets 1 and 2 as one link */
 	struct ledger_site sites[LEDGER_ENTRIES];
 	struct ledger_arming armings[LEDGER_ENTRIES];
 	struct ledger_start starts[LEDGER_ENTRIES];
@@ -141,9 +158,17 @@ struct ledger_site *ledger_site_send(
 /* The cluster has this version, and no other. */
 void ledger_site_settle(struct ledger *ledger, struct ledger_site *site, uint64_t now_us);
 bool ledger_site_is_locked(const struct ledger_site *site, unsigned machine);
+/* A new identity has a new `declared_us`. */
+bool ledger_site_is_same_host(const struct ledger_host *a, const struct ledger_host *b);
+/* Did the machine's host and the profiles stay the same in this time? */
+bool ledger_site_is_unchanged(
+	const struct ledger *ledger, unsigned machine, struct ledger_interval time);
 /* Notes a boot loader's request, and returns what it shows. */
 struct ledger_evidence ledger_site_on_request(
 	struct ledger *ledger, unsigned machine, unsigned port, uint64_t now_us);
+/* The operator is warned that the machine's host has the UUID of another host. */
+void ledger_site_told_shared_uuid(
+	struct ledger *ledger, const struct ledger_site *site, unsigned machine);
 /* The reply to that request has the name "hostN". */
 void ledger_site_on_name(
 	struct ledger *ledger, const struct ledger_evidence *evidence, unsigned name);
@@ -167,6 +192,8 @@ void ledger_on_answer(struct ledger *ledger, bool is_accepted, uint64_t now_us);
 /* No further erasure may begin for the host, except by a try that has its permit. */
 void ledger_stop_host(struct ledger *ledger, unsigned host, struct ledger_end end);
 void ledger_stop_rollout(struct ledger *ledger, unsigned rollout, uint64_t now_us);
+/* The cluster may no longer have the machine's inventory, or not find it from the host. */
+void ledger_forget_plans(struct ledger *ledger, unsigned machine);
 void ledger_on_disaster(struct ledger *ledger, uint64_t now_us);
 /* A cancel was "in time", or its profile was called harmless. */
 void ledger_told_in_time(struct ledger *ledger, unsigned host, bool is_harmless);

@@ -47,6 +47,25 @@ static const struct ledger_site *next_site(
 	return NULL;
 }
 
+bool ledger_site_is_same_host(const struct ledger_host *a, const struct ledger_host *b)
+{
+	return a->id == b->id && a->name == b->name && a->declared_us == b->declared_us &&
+	       a->is_locked == b->is_locked && a->usual == b->usual;
+}
+
+bool ledger_site_is_unchanged(
+	const struct ledger *ledger, unsigned machine, struct ledger_interval time)
+{
+	const struct ledger_site *first = next_site(ledger, NULL, time), *site = first;
+
+	while ((site = next_site(ledger, site, time)) != NULL)
+		if (!ledger_site_is_same_host(&first->hosts[machine], &site->hosts[machine]) ||
+			site->is_report_renewed != first->is_report_renewed ||
+			site->is_rescue_erasing != first->is_rescue_erasing)
+			return false;
+	return true;
+}
+
 /* In this time, the cluster has decided which host the machine is. */
 static struct ledger_interval time_of_identity(const struct ledger_start *start)
 {
@@ -81,7 +100,8 @@ static bool has_port(const struct ledger_identity *identity, const struct ledger
 		return false;
 	if (identity->relay != 0)
 		return identity->relay == evidence->relay;
-	return !identity->has_reservation || identity->subnet == evidence->subnet;
+	return !identity->has_reservation || identity->subnet == evidence->subnet ||
+	       (evidence->may_share_link && identity->subnet != 0 && evidence->subnet != 0);
 }
 
 static bool matches(const struct ledger_identity *identity, const struct ledger_evidence *evidence)
@@ -89,6 +109,15 @@ static bool matches(const struct ledger_identity *identity, const struct ledger_
 	return has_card(identity, evidence) || has_uuid(identity, evidence) ||
 	       has_port(identity, evidence) ||
 	       (identity->client_id != 0 && identity->client_id == evidence->client_id);
+}
+
+/* A binding may keep a client identifier that the request lacks. */
+static bool may_match(
+	const struct ledger_identity *identity, const struct ledger_evidence *evidence)
+{
+	return matches(identity, evidence) ||
+	       (identity->client_id != 0 &&
+		       (evidence->earlier_ids >> identity->client_id & 1) != 0);
 }
 
 static bool is_of_other_host(const struct ledger_site *site, unsigned host,
@@ -106,9 +135,20 @@ static bool is_of_other_host(const struct ledger_site *site, unsigned host,
 static bool selects(const struct ledger_site *site, const struct ledger_host *host,
 	const struct ledger_evidence *evidence)
 {
-	return host->id != 0 && matches(&host->identity, evidence) &&
+	return host->id != 0 && may_match(&host->identity, evidence) &&
 	       (has_card(&host->identity, evidence) ||
 		       !is_of_other_host(site, host->id, evidence, has_card));
+}
+
+/* A placeholder does not show that the card is in another board. */
+static uint32_t earlier_ids(const struct ledger *ledger, unsigned card, unsigned uuid)
+{
+	uint32_t ids = 0;
+
+	for (unsigned other = 0; other <= LEDGER_MACHINES; other++)
+		if (other == uuid || ledger->uuid_sent_us[card][LEDGER_PLACEHOLDER] != 0)
+			ids |= ledger->ids_sent[card][other];
+	return ids;
 }
 
 struct ledger_evidence ledger_site_on_request(
@@ -122,11 +162,43 @@ struct ledger_evidence ledger_site_on_request(
 	return (struct ledger_evidence){.machine = machine,
 		.card = hardware->cards[port],
 		.uuid = hardware->uuid,
-		.client_id = port == 0 ? hardware->client_id : 0,
+		.client_id = port == 0 && !hardware->is_id_on_disk ? hardware->client_id : 0,
+		.earlier_ids = earlier_ids(ledger, hardware->cards[port], hardware->uuid),
+		.is_unseen = hardware->is_unseen,
+		.may_share_link = ledger->may_share_link,
 		.subnet = hardware->subnet,
 		.relay = hardware->relay,
 		.circuit = hardware->circuits[port],
 		.sent_us = now_us};
+}
+
+static bool is_uuid_of_other(const struct ledger *ledger, const struct ledger_site *site,
+	unsigned host, const struct ledger_evidence *evidence)
+{
+	for (unsigned card = 0; card < LEDGER_CARDS; card++)
+		if (card != evidence->card && ledger->uuid_sent_us[card][evidence->uuid] != 0)
+			return true;
+	return evidence->uuid == ledger->crowd_uuid ||
+	       is_of_other_host(site, host, evidence, has_uuid);
+}
+
+void ledger_site_told_shared_uuid(
+	struct ledger *ledger, const struct ledger_site *site, unsigned machine)
+{
+	const struct ledger_host *host = &site->hosts[machine];
+
+	for (unsigned card = 0; card < LEDGER_CARDS; card++) {
+		for (unsigned uuid = 1; uuid <= LEDGER_MACHINES; uuid++) {
+			const struct ledger_evidence sent = {.card = card, .uuid = uuid};
+
+			if (has_card(&host->identity, &sent) &&
+				ledger->uuid_sent_us[card][uuid] != 0 &&
+				is_uuid_of_other(ledger, site, host->id, &sent))
+				return;
+		}
+	}
+	sim_rule_violate(ledger->sim, SIM_RULE_FALSE_WARNING, machine,
+		"is said to have the UUID of another host, but none of its cards has sent one");
 }
 
 void ledger_site_on_name(
@@ -140,7 +212,7 @@ void ledger_site_on_name(
 
 		if (host->id == 0 || host->name != name)
 			continue;
-		if (matches(&host->identity, evidence))
+		if (may_match(&host->identity, evidence))
 			return;
 		is_other_switch = is_other_switch || has_circuit_id(&host->identity, evidence);
 	}
@@ -176,7 +248,7 @@ static bool is_uuid_excused(const struct ledger *ledger, const struct ledger_arm
 {
 	uint64_t armed_us = arming->rollout != 0 ? LEDGER_NEVER : arming->time.until_us;
 
-	return evidence->uuid == LEDGER_PLACEHOLDER ||
+	return evidence->uuid == LEDGER_PLACEHOLDER || evidence->uuid == ledger->crowd_uuid ||
 	       ledger->uuid_sent_us[evidence->card][evidence->uuid] <= armed_us;
 }
 
@@ -231,10 +303,11 @@ enum sim_rule ledger_site_judge_machine(const struct ledger *ledger,
 /* Could the node that answered the boot loader tell that the machine is its host? */
 static bool is_recognisable(const struct ledger_host *host, const struct ledger_evidence *evidence)
 {
-	return host->id != 0 && (has_card(&host->identity, evidence) ||
-					(host->declared_us < evidence->sent_us &&
-						evidence->sent_us - host->declared_us > STALE_US &&
-						matches(&host->identity, evidence)));
+	return host->id != 0 &&
+	       (has_card(&host->identity, evidence) ||
+		       (!evidence->is_unseen && host->declared_us < evidence->sent_us &&
+			       evidence->sent_us - host->declared_us > STALE_US &&
+			       matches(&host->identity, evidence)));
 }
 
 /* The rule by which this version protects the machine. */
@@ -244,8 +317,11 @@ static enum sim_rule protection(const struct ledger *ledger, const struct ledger
 	const struct ledger_machine *machine = &ledger->machines[evidence->machine];
 	const struct ledger_host *host = &site->hosts[evidence->machine];
 	bool is_declared = is_recognisable(host, evidence);
-	bool is_seen = machine->seen_host == host->id && evidence->uuid != LEDGER_PLACEHOLDER &&
-		       !machine->shares_uuid;
+	bool is_listed = machine->inventoried_us != 0 &&
+			 machine->inventoried_us < evidence->sent_us &&
+			 !machine->has_exchanged_part;
+	bool is_seen = machine->seen_host == host->id && !machine->shares_uuid &&
+		       (evidence->uuid != LEDGER_PLACEHOLDER || is_listed);
 
 	if (site->is_unknown || !ledger_site_is_locked(site, evidence->machine) ||
 		(!is_declared && !is_seen))

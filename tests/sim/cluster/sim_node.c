@@ -616,7 +616,9 @@ static void on_packet(struct sim_node *node, const struct sim_event *event)
 	if (bytes->queued && event->life != node->life)
 		return;
 	node->sim->counts.packets++;
-	if (sim_is_ipv6(node->sim, client->subnet))
+	if (node->sim->options.has_fleet && ip_is6(input.source_ip))
+		sim_fleet_deliver6(node, &input);
+	else if (sim_is_ipv6(node->sim, client->subnet))
 		sim_dhcp6_deliver(node, client, &input);
 	else
 		dhcp_service_on_packets(node->service, &input, 1);
