@@ -77,6 +77,8 @@ bool erases_is_answer_file(const Pxe__Profile *profile, const Pxe__Template *tem
 
 /* Does its installer ask for a permit before it erases, as far as its texts show? */
 bool erasing_asks_permit(const Pxe__Profile *profile);
+/* The same as a try records it, which is TOGGLE_UNSET if it is not certain. `profile` may be NULL. */
+Pxe__Toggle erasing_permit_forecast(const Pxe__Profile *profile);
 /* Does its answer file let one_disk of install.sh choose the disk? */
 bool erasing_calls_one_disk(const Pxe__Profile *profile);
 

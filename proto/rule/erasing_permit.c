@@ -1,5 +1,6 @@
 /* Whether a profile's installer asks for a permit [P10]. The templates are searched, not executed. */
 #include "proto/base/array.h"
+#include "proto/rule/agent.h"
 #include "proto/rule/erases.h"
 
 #include <string.h>
@@ -53,4 +54,17 @@ bool erasing_asks_permit(const Pxe__Profile *profile)
 	return profile->disk_image[0] != '\0' || is_in(profile, false, "permit_url") ||
 	       is_in(profile, false, "status=permit") ||
 	       (erasing_calls_one_disk(profile) && is_in(profile, true, "status=permit"));
+}
+
+/* The agent of 0.3.0 asks for no permit, and only a profile of 0.5.0 or later shows that the site has
+ * gone past that release. */
+Pxe__Toggle erasing_permit_forecast(const Pxe__Profile *profile)
+{
+	if (profile == NULL || !erasing_asks_permit(profile))
+		return PXE__TOGGLE__TOGGLE_NO;
+	for (size_t i = 0; profile->disk_image[0] != '\0' && i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->name, AGENT_JOB) == 0 &&
+			strstr(profile->templates[i]->text, "\"" AGENT_JOB_KEY "\":") == NULL)
+			return PXE__TOGGLE__TOGGLE_UNSET;
+	return PXE__TOGGLE__TOGGLE_YES;
 }

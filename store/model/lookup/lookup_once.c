@@ -105,9 +105,7 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 		load.hash = hash_profile(model, load.hash, profile);
 	load.erases = model_once_erases(model, host, name, profile);
 	if (!is_menu)
-		load.asks_permit = profile != NULL && erasing_asks_permit(profile)
-					   ? PXE__TOGGLE__TOGGLE_YES
-					   : PXE__TOGGLE__TOGGLE_NO;
+		load.asks_permit = erasing_permit_forecast(profile);
 	return load;
 }
 

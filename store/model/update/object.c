@@ -60,6 +60,30 @@ bool object_check_profile(struct apply *a, const Pxe__Profile *profile)
 	       check_secret_profile(a, profile);
 }
 
+static bool object_offers(const Pxe__Profile *profile, const char *name)
+{
+	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++)
+		if (strcmp(profile->menu->items[i]->profile, name) == 0)
+			return true;
+	return strcmp(profile->name, name) == 0;
+}
+
+/* The change concerns the open one-time boots of the profile, and of each menu that has it. */
+static void object_tell_boots(struct apply *a, const char *name)
+{
+	const struct tally *open = &a->model->census.open_profiles;
+	const Pxe__Profile *profile;
+
+	for (size_t i = 0; open->entries.count > 0 &&
+			   (profile = internal_at(a->model, RECORD_PROFILE, i)) != NULL;
+		i++) {
+		if (!object_offers(profile, name) || !tally_has(open, profile->name))
+			continue;
+		once_machine_on_lock(a, NULL);
+		once_machine_on_profile(a, profile->name);
+	}
+}
+
 static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 {
 	const Pxe__Profile *profile = put->profile;
@@ -75,11 +99,8 @@ static Pxe__Verdict object_put_profile(struct apply *a, const Pxe__Put *put)
 	if (!a->in_set && !object_check_profile(a, profile))
 		return INVALID;
 	mutate_put(a, RECORD_PROFILE, msg_copy(&profile->base));
-	if (state_level_is(a->model, STATE_LEVEL_ERASES) &&
-		tally_has(&a->model->census.open_profiles, profile->name)) {
-		once_machine_on_lock(a, NULL);
-		once_machine_on_profile(a, profile->name);
-	}
+	if (state_level_is(a->model, STATE_LEVEL_ERASES))
+		object_tell_boots(a, profile->name);
 	return OK;
 }
 

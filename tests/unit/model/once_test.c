@@ -305,6 +305,43 @@ static void a_success_without_the_permit_is_a_failure(void **state)
 	expect_stopped(kit);
 }
 
+static void put_disk_image_profile(struct kit *kit, const char *job)
+{
+	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	template.name = text("agent.json");
+	template.text = text(job);
+	profile.name = profile.disk_image = text("cloud");
+	profile.image = profile.kernel = text("agent");
+	profile.ends = PXE__ENDS__ENDS_REPORT;
+	profile.templates = templates;
+	profile.seed = &template.name;
+	profile.n_templates = profile.n_seed = 1;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	put.level = state_level_max();
+	MUST(kit_put(kit, &put));
+}
+
+static void the_agent_of_an_old_profile_may_write_without_a_permit(void **state)
+{
+	struct kit *kit = *state;
+
+	put_disk_image_profile(kit, "{\"mac\": \"{{mac}}\"}");
+	begin(kit, "cloud");
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(SUCCEEDED);
+	begin(kit, "cloud");
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+
+	put_disk_image_profile(kit, "{\"job\": \"write-image\"}");
+	begin(kit, "cloud");
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(FAILED);
+}
+
 static void a_failure_overrides_only_a_recent_success(void **state)
 {
 	struct kit *kit = *state;
@@ -420,6 +457,17 @@ static void a_profile_that_begins_to_erase_disarms_its_hosts(void **state)
 		NEVER(claim(kit, "n1", 1, "b"));
 	}
 	expect_stopped(kit);
+}
+
+static void a_menu_whose_item_begins_to_erase_disarms_its_hosts(void **state)
+{
+	struct kit *kit = *state;
+
+	put_profile(kit, "os", PXE__ENDS__ENDS_ADDRESS, "");
+	put_profile(kit, "blind", PXE__ENDS__ENDS_ADDRESS, "");
+	begin(kit, "choice");
+	put_profile(kit, "blind", PXE__ENDS__ENDS_ADDRESS, BLIND);
+	EXPECT(CANCELLED);
 }
 
 static void a_one_time_menu_becomes_the_job_of_its_item(void **state)
@@ -635,10 +683,12 @@ int main(void)
 		TEST(the_token_of_another_try_ends_nothing),
 		TEST(no_result_counts_after_a_usual_installer_has_started),
 		TEST(a_success_without_the_permit_is_a_failure),
+		TEST(the_agent_of_an_old_profile_may_write_without_a_permit),
 		TEST(a_failure_overrides_only_a_recent_success),
 		TEST(a_new_host_inherits_the_serial_but_no_result),
 		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
 		TEST(a_profile_that_begins_to_erase_disarms_its_hosts),
+		TEST(a_menu_whose_item_begins_to_erase_disarms_its_hosts),
 		TEST(a_one_time_menu_becomes_the_job_of_its_item),
 		TEST(the_item_that_is_being_installed_cannot_be_removed),
 		TEST(a_lock_stops_the_erasing_item_of_the_built_in_menu),
