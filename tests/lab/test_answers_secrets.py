@@ -170,8 +170,12 @@ def test_own_answers_may_use_any_secret(target, tmp_path):
     assert machine.shell.read("/token") == AWKWARD and machine.result()["state"] == "ONCE_DONE"
 
 
+# Needs the functions of install.sh. The tests that use it skip the choice of a disk, which would request the permit.
+PERMIT = 'pxe_request 120 "phone-home/${pxe_phone_home#*/phone-home/}?status=permit&$pxe_boot" /dev/null'
+
+
 @pytest.mark.parametrize("steps, state", [
-    ("cd /usr/lib/finish-install.d; ./94pxecluster; ./96pxecluster", "ONCE_DONE"),
+    (f"(. /lib/pxecluster/install.sh; {PERMIT}); cd /usr/lib/finish-install.d; ./94pxecluster; ./96pxecluster", "ONCE_DONE"),
     ("echo \"main-menu[9]: WARNING **: Menu item 'choose-mirror' failed.\" >>/var/log/syslog", "ONCE_FAILED")], ids=["ok", "watcher"])
 def test_the_programs_of_debians_installer_load_the_preseed_and_report(target, tmp_path, steps, state):
     value = AWKWARD.replace("\\", "")
@@ -205,7 +209,7 @@ INIT = """#!/bin/sh
 modprobe virtio_net
 for card in /sys/class/net/e*; do ip link set "${card##*/}" up; ip address add %s/24 dev "${card##*/}"; done
 wget -O /run/install.sh %s && . /run/install.sh
-if grep -qF '%s' /run/pxecluster/%s; then report ok; fi
+if grep -qF '%s' /run/pxecluster/%s; then %s; report ok; fi
 echo "the stand-in has finished"
 sleep 3600
 """
@@ -218,7 +222,7 @@ def check_the_seed_reaches_the_root(lab, medium, answers, args, make_disk):
     node.pxectl("image", "push", name, medium, timeout=600)
     node.pxectl("profile", "add-os", name, *SECRET, "--args", f"{args} console=ttyS0 no_timer_check")
     arm(node, name, mac, {"root_password_hash": HASH})
-    disk = make_disk(INIT % (node.json("host", "show", name)["ip"], f"http://{node.ip}/t/{mac}/install.sh", HASH, answers))
+    disk = make_disk(INIT % (node.json("host", "show", name)["ip"], f"http://{node.ip}/t/{mac}/install.sh", HASH, answers, PERMIT))
     machine = lab.machine(name, mac, "bios", memory=768, disk=disk)
     machine.start()
     try:
