@@ -60,6 +60,21 @@ static uint64_t hash_message(uint64_t hash, const ProtobufCMessage *message)
 	return hash;
 }
 
+/* Only what goes into the installed system counts, so a new usual profile asks for no second erasure. */
+static uint64_t hash_host(const Pxe__Host *host)
+{
+	Pxe__Host part = PXE__HOST__INIT;
+
+	part.hostname = host->hostname;
+	part.ip = host->ip;
+	part.more_args = host->more_args;
+	part.vars = host->vars;
+	part.n_vars = host->n_vars;
+	part.groups = host->groups;
+	part.n_groups = host->n_groups;
+	return hash_message(HASH_FNV64_START, &part.base);
+}
+
 /* A rollout's copy of the profile names the versions of its images, and must have the same hash. */
 static uint64_t hash_profile(const struct model *model, uint64_t hash, const Pxe__Profile *profile)
 {
@@ -100,7 +115,7 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 		load.ends = job->ends;
 	if (!state_level_is(model, STATE_LEVEL_PHASES))
 		return load;
-	load.hash = hash_message(HASH_FNV64_START, &host->base);
+	load.hash = hash_host(host);
 	if (profile != NULL)
 		load.hash = hash_profile(model, load.hash, profile);
 	load.erases = model_once_erases(model, host, name, profile);

@@ -220,6 +220,18 @@ static bool is_same_boot(const struct once_draft *d)
 	return once_is_of_boot(d->old, d->event->claim->boot, d->now_ms);
 }
 
+/* The try was allowed to finish, but its machine asks for the script again, so it has not begun. */
+static bool is_stopped_erasure(const struct once_draft *d)
+{
+	return d->once.stop != ONCE_STOP(NONE) && d->event->load.erases == ERASES_YES;
+}
+
+static void refuse_stopped_claim(struct once_draft *d)
+{
+	disarm_for(d, d->once.stop, "its rollout was stopped before the installer had started");
+	once_draft_refuse(d, CONFLICT, "the rollout of host %s was stopped", d->once.host);
+}
+
 static void refuse_claim(struct once_draft *d)
 {
 	d->last.end = TRY_END(RESTART);
@@ -536,6 +548,7 @@ const struct once_row once_table[] = {
 
 	{ONCE_ON_CLAIM, OPEN, has_no_try_left, TO(FAILED), refuse_claim, "restart with no try left"},
 	{ONCE_ON_CLAIM, OPEN, has_begun_to_erase, TO(CANCELLED), disarm_unarmed_erasure, "the profile has begun to erase"},
+	{ONCE_ON_CLAIM, IN(LOADING), is_stopped_erasure, TO(CANCELLED), refuse_stopped_claim, "stop: lock, rollout or change"},
 	{ONCE_ON_CLAIM, IN(LOADING), is_same_boot, SAME, repeat_claim, NULL},
 	{ONCE_ON_CLAIM, OPEN, NULL, TO(LOADING), begin_try, "the machine loads the profile"},
 	{ONCE_ON_CHANGE, OPEN, has_begun_to_erase, TO(CANCELLED), disarm_unarmed_erasure, "the profile has begun to erase"},

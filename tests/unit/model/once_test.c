@@ -261,6 +261,19 @@ static void only_the_same_installation_is_completed_by_the_running_installer(voi
 	}
 }
 
+static void a_new_usual_profile_does_not_repeat_the_running_installation(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "os");
+	MUST(permit(kit, 1, "k1"));
+	pass(kit, 1000);
+	MUST(arm(kit, "n1", "os", 3, 0));
+	MUST(kit_host(kit, "n1", 1, 0, "live"));
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(SUCCEEDED);
+}
+
 static void the_token_of_another_try_ends_nothing(void **state)
 {
 	struct kit *kit = *state;
@@ -680,6 +693,7 @@ int main(void)
 		TEST(a_group_lock_stops_a_boot_that_has_succeeded_but_can_get_a_permit),
 		TEST(the_success_of_the_newest_try_counts_after_a_stop),
 		TEST(only_the_same_installation_is_completed_by_the_running_installer),
+		TEST(a_new_usual_profile_does_not_repeat_the_running_installation),
 		TEST(the_token_of_another_try_ends_nothing),
 		TEST(no_result_counts_after_a_usual_installer_has_started),
 		TEST(a_success_without_the_permit_is_a_failure),
