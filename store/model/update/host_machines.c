@@ -87,21 +87,42 @@ void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__H
 	store(a, &changes);
 }
 
+static void name_locked_port(struct changes *changes, const Pxe__Machine *machine, const char *but)
+{
+	const Pxe__Host *host = changes->host = model_bound_host(changes->model, machine);
+	char lock[MODEL_LOCK_BYTES];
+
+	if (host != NULL && host->n_circuit_id > 0 && strcmp(host->name, but) != 0 &&
+		!internal_has_bytes(host->mac, host->n_mac, machine->mac) &&
+		model_is_locked(changes->model, host, (ProtobufCBinaryData){0, NULL}, lock))
+		name_host(changes, machine);
+}
+
 void host_machines_on_link_change(struct apply *a)
 {
 	struct changes changes = {.model = a->model};
 	const Pxe__Machine *machine;
-	char lock[MODEL_LOCK_BYTES];
 
 	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS))
 		return;
-	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++) {
-		const Pxe__Host *host = changes.host = model_bound_host(a->model, machine);
+	for (size_t i = 0; (machine = internal_at(a->model, RECORD_MACHINE, i)) != NULL; i++)
+		name_locked_port(&changes, machine, "");
+	store(a, &changes);
+}
 
-		if (host != NULL && host->n_circuit_id > 0 &&
-			!internal_has_bytes(host->mac, host->n_mac, machine->mac) &&
-			model_is_locked(a->model, host, (ProtobufCBinaryData){0, NULL}, lock))
-			name_host(&changes, machine);
+void host_machines_on_circuits(struct apply *a, const Pxe__Host *next)
+{
+	struct changes changes = {.model = a->model};
+	const Pxe__Machine *machine;
+
+	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS))
+		return;
+	for (size_t i = 0; i < next->n_circuit_id; i++) {
+		size_t cursor = 0;
+
+		while ((machine = machine_map_next_of_trait(
+				a->model, next->circuit_id[i], &cursor)) != NULL)
+			name_locked_port(&changes, machine, next->name);
 	}
 	store(a, &changes);
 }

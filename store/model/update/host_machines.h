@@ -9,6 +9,8 @@
 void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__Host *next);
 /* The same before a subnet joins or leaves a link, which may give a locked port to another host. */
 void host_machines_on_link_change(struct apply *a);
+/* The same before `next` is stored, whose circuits may have a narrower scope than a locked host's. */
+void host_machines_on_circuits(struct apply *a, const Pxe__Host *next);
 void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *name);
 /* The records may be evicted from now on. */
 void host_machines_on_remove(struct apply *a, const Pxe__Host *host);

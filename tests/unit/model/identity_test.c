@@ -486,6 +486,18 @@ static void a_lock_keeps_covering_a_machine_when_its_host_is_edited(void **state
 	kit_expect(kit, claim_as_unknown(kit, 1), V(OK), "");
 }
 
+static void a_lock_keeps_covering_a_port_that_a_narrower_host_takes(void **state)
+{
+	struct kit *kit = *state;
+
+	declare(kit, "db", IDS(.circuit = "p1", .locked = true));
+	request(kit, IDS(1, .circuit = "p1", .remote = "sw1"));
+	declare(kit, "web", IDS(.circuit = "p1", .remote = "sw1"));
+	assert_string_equal(host_of(kit, 1), "web");
+	arm_os(kit, "web");
+	kit_expect(kit, claim(kit, "web", 1, "a"), V(DENIED), "locked host db");
+}
+
 static void a_uuid_that_alone_declares_a_locked_host_is_not_taken_as_shared(void **state)
 {
 	struct kit *kit = *state;
@@ -622,6 +634,7 @@ int main(void)
 		TEST(the_ports_of_running_systems_count),
 		TEST(two_relays_without_remote_ids_are_two_switches),
 		TEST(a_lock_keeps_covering_a_machine_when_its_host_is_edited),
+		TEST(a_lock_keeps_covering_a_port_that_a_narrower_host_takes),
 		TEST(a_uuid_that_alone_declares_a_locked_host_is_not_taken_as_shared),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

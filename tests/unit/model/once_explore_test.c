@@ -277,6 +277,10 @@ static bool choose_item(struct world *w, unsigned argument)
 	if (w->system.kind != MENU || !w->system.is_running || !w->system.is_of_arming ||
 		once_phase(w->once) != ONCE_PHASE(LOADING) || (claims && !has_table(w)))
 		return false;
+	if (claims && !w->ledger.is_open && load_of(item, item).erases == PXE__ERASES__ERASES_YES) {
+		require(w, !claim(w, item, item), "a stopped menu starts no installer");
+		return true;
+	}
 	if (claims)
 		require(w, claim(w, item, item), "a one-time menu starts its items");
 	start_system(w, item, claims);

@@ -264,12 +264,18 @@ static void only_the_same_installation_is_completed_by_the_running_installer(voi
 static void a_new_usual_profile_does_not_repeat_the_running_installation(void **state)
 {
 	struct kit *kit = *state;
+	Pxe__Host host = *model_host(kit->model, "n1");
+	Pxe__Put put = PXE__PUT__INIT;
 
+	host.profile = text("live");
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	put.level = state_level_max();
 	begin(kit, "os");
 	MUST(permit(kit, 1, "k1"));
 	pass(kit, 1000);
 	MUST(arm(kit, "n1", "os", 3, 0));
-	MUST(kit_host(kit, "n1", 1, 0, "live"));
+	MUST(kit_put(kit, &put));
 	MUST(report(kit, 1, END(OK)));
 	EXPECT(SUCCEEDED);
 }
