@@ -85,7 +85,7 @@ bool once_may_run(const Pxe__Once *once)
 
 bool once_may_run_detached(const Pxe__Once *once)
 {
-	return once != NULL && (once->last_try != NULL || once->may_run);
+	return once->last_try != NULL || once->may_run;
 }
 
 static bool may_erase(const Pxe__Once *once, bool erases)

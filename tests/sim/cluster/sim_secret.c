@@ -287,20 +287,22 @@ static void report(struct request *request)
 
 	if (request == NULL)
 		return;
+	struct sim *sim = request->node->sim;
 	message.host = host_name(request->boot->host, name);
-	message.kind = kinds[sim_random(request->node->sim, ARRAY_COUNT(kinds))];
+	message.kind = kinds[sim_random(sim, ARRAY_COUNT(kinds))];
 	message.boot = request->boot->number;
+	message.armed_ms = armed_ms_of(request);
+	/* It may have waited at the node. */
+	message.arrived_ms = replica_now_ms(request->node->replica) - sim_random(sim, 1500);
+	if (request->asker == ASKER_NO_TICKET && sim_chance(sim, 300))
+		message.armed_ms = 0;
 	if (has_level(request, STATE_LEVEL_PHASES)) {
 		message.once_ms = request->boot->armed_ms;
 		message.attempt = request->boot->attempt;
-	} else {
-		/* It may have waited at the node. */
-		message.arrived_ms = replica_now_ms(request->node->replica) -
-				     sim_random(request->node->sim, 1500);
-		if (message.kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS)
-			message.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
+		message.is_assumed = message.kind == PXE__BOOT_END_KIND__BOOT_END_FAILED;
+	} else if (message.kind == PXE__BOOT_END_KIND__BOOT_END_ADDRESS) {
+		message.kind = PXE__BOOT_END_KIND__BOOT_END_OK;
 	}
-	message.armed_ms = armed_ms_of(request);
 	command.op_case = PXE__COMMAND__OP_BOOT_END;
 	command.boot_end = &message;
 	propose(request, &command, on_reported);
