@@ -119,6 +119,8 @@ def campaigns() -> Iterator[Job]:
     yield Job("sim", "100 000 seeds of the Raft core", [dev / "tests" / "sim" / "raft" / "raft_sim", "--mode", "all", "--seeds", "1-100000"],
               needs=[DEV], timeout_s=DAY)
     yield Job("sim", "100 000 seeds of clusters", ["tests/sim/run", "--seeds", "1-100000", "--keep-going"], size=CORES, needs=[DEV], timeout_s=DAY)
+    yield Job("sim", "50 000 seeds with the operator's ledger", ["tests/sim/run", "--mode", "stops", "--seeds", "10001-60000", "--keep-going"],
+              size=CORES, needs=[DEV], timeout_s=DAY)
     yield Job("sim", "planted bugs by tests and by simulation", ["tests/sim/mutants.py", "raft", "--build", dev, "--seeds", "600", "--search"],
               size=CORES, needs=[DEV], timeout_s=DAY)
     yield Job("lab", "an hour of faults", ["tests/chaos", "--minutes", "60", "--build", dev], lane="lab", needs=[DEV], timeout_s=DAY, real_time=True)
@@ -152,6 +154,7 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
         *fuzz_jobs(tier == Tier.LONG))
     yield from from_tier(Tier.RELEASE, Job("cmake", "cmake and ctest as an ordinary user", ["tests/as-contributor", "-DPXE_WERROR=ON"],
                                            size=CORES, real_time=True),
+                         Job("sim", "branch coverage of the simulator", ["tests/sim/coverage.py", "--build", ROOT / DEV], size=CORES, needs=[DEV]),
                          *debian13_jobs(), *package_jobs(lab, tier == Tier.LONG))
     yield from from_tier(Tier.LONG, *campaigns())
 

@@ -447,6 +447,17 @@ static void fail_unproven(struct once_draft *d)
 			"an agent of 0.3.0 (run pxectl image add-agent)");
 }
 
+/* After an interrupted installation from a menu, somebody may choose the local disk. */
+static bool abandons_erased_disk(const struct once_draft *d)
+{
+	return d->once.n_erasures > 0 && !d->last.has_permit;
+}
+
+static void fail_abandoned(struct once_draft *d)
+{
+	once_draft_end(d, "an earlier try erased a disk, and no installation was completed");
+}
+
 static bool awaits_permit(const struct once_draft *d)
 {
 	return needs_no_report(d) && lacks_permit(d) && !lacks_secrets(d);
@@ -573,6 +584,7 @@ const struct once_row once_table[] = {
 	{ONCE_ON_ADDRESS, ANY, needs_report, SAME, refuse_report, NULL},
 	{ONCE_ON_ADDRESS, IN(LOADING) | IN(RUNNING), awaits_permit, TO(RUNNING), await_permit, "the installer starts"},
 	{ONCE_ON_ADDRESS, UNDER_WAY, lacks_secrets, TO(FAILED), fail_unproven, "success without the permit or the secrets"},
+	{ONCE_ON_ADDRESS, UNDER_WAY, abandons_erased_disk, TO(FAILED), fail_abandoned, "success without the permit or the secrets"},
 	{ONCE_ON_ADDRESS, UNDER_WAY, NULL, TO(SUCCEEDED), once_draft_end_reported, "the system starts, if the profile needs no report"},
 
 	REPORT_CHECKS(ONCE_ON_SUCCESS),

@@ -225,6 +225,20 @@ static bool shows_host(const struct ledger_machine *machine, const struct ledger
 	return !machine->is_unseen && (host->identity.client_id == 0 || !machine->is_id_on_disk);
 }
 
+/* A host with the same circuit ID and a reservation in the machine's subnet has the narrower scope. */
+static bool is_shadowed(const struct fleet *fleet, unsigned machine)
+{
+	const struct ledger_host *hosts = fleet_operator_site(fleet->op)->hosts;
+	const struct ledger_identity *own = &hosts[machine].identity;
+
+	for (unsigned i = 0; own->cards == 0 && own->circuit != 0 && i < LEDGER_MACHINES; i++)
+		if (i != machine && hosts[i].id != 0 && hosts[i].identity.circuit == own->circuit &&
+			hosts[i].identity.has_reservation &&
+			hosts[i].identity.subnet == own->subnet)
+			return true;
+	return false;
+}
+
 static void commission(struct fleet *fleet)
 {
 	struct sim *sim = fleet->sim;
@@ -250,7 +264,10 @@ static void commission(struct fleet *fleet)
 		const struct ledger_host *host = &fleet_operator_site(fleet->op)->hosts[i];
 
 		machine->was_seen = fleet->machines[i].ip != 0 && !machine->is_unseen;
-		machine->seen_host = machine->was_seen && shows_host(machine, host) ? host->id : 0;
+		machine->seen_host =
+			machine->was_seen && shows_host(machine, host) && !is_shadowed(fleet, i)
+				? host->id
+				: 0;
 	}
 	sim_run_until(sim, sim->now_us + RECORD_US);
 }

@@ -489,6 +489,18 @@ static void a_menu_whose_item_begins_to_erase_disarms_its_hosts(void **state)
 	EXPECT(CANCELLED);
 }
 
+static void a_menu_fails_if_its_installation_is_abandoned(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "choice");
+	MUST(choose(kit, "a", "os"));
+	MUST(permit(kit, 1, "k1"));
+	MUST(claim(kit, "n1", 1, "b"));
+	MUST(report(kit, 1, END(ADDRESS)));
+	EXPECT(FAILED);
+}
+
 static void a_one_time_menu_becomes_the_job_of_its_item(void **state)
 {
 	struct kit *kit = *state;
@@ -709,6 +721,7 @@ int main(void)
 		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
 		TEST(a_profile_that_begins_to_erase_disarms_its_hosts),
 		TEST(a_menu_whose_item_begins_to_erase_disarms_its_hosts),
+		TEST(a_menu_fails_if_its_installation_is_abandoned),
 		TEST(a_one_time_menu_becomes_the_job_of_its_item),
 		TEST(the_item_that_is_being_installed_cannot_be_removed),
 		TEST(a_lock_stops_the_erasing_item_of_the_built_in_menu),
