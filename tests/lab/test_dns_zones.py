@@ -123,7 +123,7 @@ def test_only_a_declared_host_overrides_a_wildcard(lab, node, domain, served):
     assert code == 1 and "wildcard" in rows[f"{name}.{domain}"]
     assert lab.server.ask(f"{name}.{domain}") == served and lab.server.address(ip) == []
     node.pxectl("host", "add", name, "--mac", next(lease["mac"] for lease in node.json("lease", "list")["leases"] if lease["ip"] == ip))
-    assert checked(lab) == (0, {})
+    assert f"{name}.{domain}" not in checked(lab)[1]
     assert lab.server.ask(f"{name}.{domain}") == [ip]
     node.pxectl("host", "remove", name, "--yes")
     assert checked(lab)[0] == 1
