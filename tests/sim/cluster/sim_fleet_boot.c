@@ -383,6 +383,7 @@ static bool on_report(
 	if (machine->stage == FLEET_INVENTORY && hardware->inventoried_us == 0 &&
 		machine->evidence.card == hardware->cards[0])
 		hardware->inventoried_us = fleet->sim->now_us;
+	machine->start->is_acknowledged = true;
 	if (machine->start->is_complete)
 		ledger_on_success(&fleet->ledger, machine->start, fleet->sim->now_us);
 	fleet_boot_restart(fleet, machine);

@@ -243,6 +243,19 @@ void fleet_dhcp_send_of_crowd(struct fleet *fleet, unsigned uuid)
 
 /* ---- replies */
 
+/* A node that gave up after its join was committed cannot confirm that a hold may end. */
+static bool lacks_member(struct sim *sim)
+{
+	const struct sim_node *leader = sim_node_leader(sim);
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	size_t running = 0;
+
+	for (unsigned i = 0; i < sim->node_count; i++)
+		running += sim->node[i].up;
+	return leader != NULL &&
+	       model_members(replica_model(leader->replica), members, MODEL_MEMBERS_MAX) > running;
+}
+
 static void check_expected(struct fleet *fleet, const struct fleet_machine *machine,
 	const struct dhcp4_message *reply, const char *name)
 {
@@ -258,7 +271,7 @@ static void check_expected(struct fleet *fleet, const struct fleet_machine *mach
 		return;
 	/* The reservation may still be leased to the machine's other port, or to a board with its UUID. */
 	if (machine->expected->identity.has_reservation && hardware->port_count == 1 &&
-		!(hardware->shares_uuid && machine->expected->identity.uuid != 0) &&
+		!hardware->shares_uuid && !lacks_member(fleet->sim) &&
 		reply->header.yiaddr != fleet_reserved_ip(fleet, machine->at))
 		sim_rule_violate(fleet->sim, renews ? SIM_RULE_RENEWAL : SIM_RULE_RESERVATION_LOST,
 			machine->at, "gets %s for its %s, not its reserved address",

@@ -193,7 +193,8 @@ static bool is_overwritten(const struct ledger *ledger, const struct ledger_star
 	return false;
 }
 
-/* An installer that was running when the host was armed again counts. */
+/* An installer counts that was running, or whose success a node still held, when the host was armed
+ * again. */
 static enum sim_rule judge_installed(
 	const struct ledger *ledger, const struct ledger_arming *arming)
 {
@@ -202,7 +203,11 @@ static enum sim_rule judge_installed(
 	for (unsigned i = 0; i < ledger->start_count; i++) {
 		const struct ledger_start *start = &ledger->starts[i];
 
-		if (!start->has_written || start->ended_us < arming->time.from_us ||
+		bool is_pending = start->is_complete && start->reported_us != 0 &&
+				  !start->is_acknowledged && start->profile == arming->profile;
+
+		if (!start->has_written ||
+			(start->ended_us < arming->time.from_us && !is_pending) ||
 			!ledger_site_selects(ledger, arming, start))
 			continue;
 		if (start->is_complete && !is_overwritten(ledger, start))

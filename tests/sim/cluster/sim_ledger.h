@@ -130,7 +130,7 @@ struct ledger_start {
 	struct ledger_interval permit; /* from the first request to the grant; 0: it has none */
 	uint32_t stated_cards;         /* in the request for the permit */
 	unsigned disk;                 /* that the installer has chosen; 0: it asks for no permit */
-	bool has_written, is_complete;
+	bool has_written, is_complete, is_acknowledged;
 	uint64_t reported_us; /* the first attempt */
 	uint64_t ended_us;    /* LEDGER_NEVER: it is running */
 	struct ledger_arming *arming;
