@@ -199,6 +199,9 @@ def test_the_status_tells_who_has_each_address(spread):
     def told():
         return all(f"SERVICE {ip} on {holder(lab, ip).name} for " in node.pxectl("status").stdout for ip in ALL)
     wait_for("the status to tell it", told)
+    # An assignment is in the log before its node has announced that it holds the address.
+    wait_for("the holders' announcements", lambda: all(address["held_by"] == [address["holder"]] and address["taken"]
+                                                       for address in node.json("status")["service"]))
     status = node.json("status")
     assert [address["ip"] for address in status["service"]] == ALL and status["server_ip"] == FIRST
     for address in status["service"]:

@@ -261,7 +261,7 @@ def test_a_plan_has_its_changes_warnings_and_revision(healthy, tmp_path, files):
     assert diff == {**run(node, "apply", "--dry-run", "-f", table), "code": 1}
     revision = diff["plan"]["revision"]
     assert diff["plan"] == {"revision": revision, "added": 1, "changed": 1, "removed": 0, "armed": 0, "recorded": 0, "images": 0, "total": 2,
-                            "applied": False}
+                            "applied": False, "erasing": 0, "not_armed": 0}
     changes = {change["name"]: (change["action"], {one["field"]: (one["before"], one["after"]) for one in change["fields"]})
                for change in diff["changes"]}
     assert changes == {"p1": ("change", {"boot": ("", "install"), "vars.disk": ("sda", "")}),
