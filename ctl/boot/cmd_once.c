@@ -6,6 +6,7 @@
 #include "ctl/boot/once_wait.h"
 #include "ctl/boot/rollout_copy.h"
 #include "ctl/boot/rollout_start.h"
+#include "ctl/boot/rollout_together.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
@@ -16,6 +17,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The first option that only a rollout has; NULL: none is given. */
 static const char *rollout_option(const struct invocation *in)
@@ -112,6 +114,27 @@ static int read_level(struct ctl *ctl, uint32_t *ret_level)
 	return result;
 }
 
+static int arm_together(
+	struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
+{
+	const bool is_rollout = order->switches_power && order->options->together;
+	const bool has_steps = names->count > 1 || order->switches_power;
+	int result = CTL_OK;
+
+	if (has_steps || isatty(STDIN_FILENO))
+		result = once_arm_check_locks(ctl, names, order->profile, has_steps);
+	if (result == CTL_OK && names->count > 1 && !is_rollout && !order->options->again)
+		result = rollout_start_refuse_repeat(ctl, names, order->options);
+	if (result == CTL_OK && order->switches_power)
+		result = once_arm_check_power(ctl, names, &order->power);
+	if (result == CTL_OK)
+		result = is_rollout ? rollout_together_run(ctl, names, order)
+				    : once_arm_all(ctl, names, order);
+	if (result == CTL_OK && order->switches_power && !is_rollout)
+		result = power_run(ctl, names, &order->power);
+	return result == CTL_OK && order->waits ? once_wait(ctl, names, order->profile) : result;
+}
+
 static int run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order,
 	struct rollout_start *start)
 {
@@ -125,7 +148,7 @@ static int run(struct ctl *ctl, const struct select_names *names, const struct o
 		return result;
 	start->options.together = start->is_together && level >= ROLLOUT_TOGETHER_LEVEL;
 	if (start->is_together && !start->is_dry_run)
-		return once_arm_run(ctl, names, order);
+		return arm_together(ctl, names, order);
 	if (level < ROLLOUT_LEVEL && !start->is_dry_run && options->followed &&
 		!options->until_booted && options->time_limit_s == 0)
 		return once_batches_run(ctl, names, order);

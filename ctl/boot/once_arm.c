@@ -1,11 +1,9 @@
 #include "ctl/boot/once_arm.h"
 
-#include "ctl/boot/once_wait.h"
-#include "ctl/boot/rollout_start.h"
-#include "ctl/boot/rollout_together.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
+#include "ctl/client/select.h"
 #include "ctl/object/objects.h"
 #include "proto/rule/erasing.h"
 
@@ -150,7 +148,7 @@ int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const char
 }
 
 /* The cluster would refuse a locked host, but only after the hosts before it were armed. */
-static int check_locks(
+int once_arm_check_locks(
 	struct ctl *ctl, const struct select_names *names, const char *profile, bool refuses)
 {
 	const Pxe__ObjectList *hosts;
@@ -184,24 +182,4 @@ static int check_locks(
 	return uncovered != NULL && isatty(STDIN_FILENO)
 		       ? confirm_uncovered(ctl, uncovered, uncovered_count, profile)
 		       : CTL_OK;
-}
-
-int once_arm_run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order)
-{
-	const bool is_rollout = order->switches_power && order->options->together;
-	const bool has_steps = names->count > 1 || order->switches_power;
-	int result = CTL_OK;
-
-	if (has_steps || isatty(STDIN_FILENO))
-		result = check_locks(ctl, names, order->profile, has_steps);
-	if (result == CTL_OK && names->count > 1 && !is_rollout && !order->options->again)
-		result = rollout_start_refuse_repeat(ctl, names, order->options);
-	if (result == CTL_OK && order->switches_power)
-		result = once_arm_check_power(ctl, names, &order->power);
-	if (result == CTL_OK)
-		result = is_rollout ? rollout_together_run(ctl, names, order)
-				    : once_arm_all(ctl, names, order);
-	if (result == CTL_OK && order->switches_power && !is_rollout)
-		result = power_run(ctl, names, &order->power);
-	return result == CTL_OK && order->waits ? once_wait(ctl, names, order->profile) : result;
 }

@@ -1,4 +1,4 @@
-/* ctl/boot/once_arm.h: `boot once` without an option of a rollout: arms all hosts, powers them and waits.
+/* ctl/boot/once_arm.h: the steps of `boot once` without an option of a rollout.
  *
  * From feature level 5 on, the cluster switches the power (rollout_together.h). Below it, pxectl does.
  * Functions block, print progress and errors, and return an exit code.
@@ -17,11 +17,12 @@ struct once_arm {
 	struct power_order power;
 };
 
-int once_arm_run(struct ctl *ctl, const struct select_names *names, const struct once_arm *order);
 /* Removes the hosts from `names` whose locks bar the profile. Fails if none is left. */
 int once_arm_skip_locked(struct ctl *ctl, struct select_names *names, const char *profile);
 
-/* ---- the steps */
+/* With `refuses`, fails if the profile erases a locked host. A terminal is asked if that is unknown. */
+int once_arm_check_locks(
+	struct ctl *ctl, const struct select_names *names, const char *profile, bool refuses);
 /* Checks all controllers, and asks before a power cycle. */
 int once_arm_check_power(
 	struct ctl *ctl, const struct select_names *names, const struct power_order *power);

@@ -149,12 +149,6 @@ static void set_owner(ProtobufCMessage *object, const char *owner)
 		edit_set_text(field, owner);
 }
 
-const ProtobufCMessage *site_plan_find(
-	const struct site_have *have, Pxe__ObjectKind kind, const char *name)
-{
-	return kind_find(have->list[kind], kind, name);
-}
-
 /* ---- steps */
 
 static struct site_step *add_step(

@@ -66,8 +66,11 @@ struct site_plan {
 int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *ret_have);
 
 /* NULL: the cluster has no such object. */
-const ProtobufCMessage *site_plan_find(
-	const struct site_have *have, Pxe__ObjectKind kind, const char *name);
+static inline const ProtobufCMessage *site_plan_find(
+	const struct site_have *have, Pxe__ObjectKind kind, const char *name)
+{
+	return kind_find(have->list[kind], kind, name);
+}
 
 /* Do two versions of an object differ in a setting? */
 bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after);

@@ -19,6 +19,8 @@ MOMENT = {"now_ms", "as_of_ms", "stale", "silent_ms", "free_bytes", "unmerged"}
 
 def differences(old: object, new: object, at: str = "") -> list[str]:
     """What `old` says and `new` does not."""
+    if isinstance(old, dict) and (old.get("state"), old.get("text")) == ("ONCE_DONE", "cancelled"):
+        old = {**old, "state": "ONCE_FAILED"}  # a corrected result: only a success is ONCE_DONE
     if isinstance(old, dict) and isinstance(new, dict):
         return [text for key in old if key not in MOMENT for text in
                 (differences(old[key], new[key], f"{at}.{key}") if key in new else [f"{at}.{key} is gone (was {str(old[key])[:60]})"])]
