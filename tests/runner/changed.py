@@ -20,7 +20,7 @@ SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
 CLUSTER = [*SIM, *lab("nodes failover durable differ moved renumber time operator drain chaos golden upgrade")]
 BOOTS = lab("boot loaders personal retry install. install_states erase erasing_profiles erasing_upgrade ipxe_releases secrets secure_boot "
-            "https_urls proxy_machines identify identity. raspberry_pi uboot refused_boot matrix.")
+            "stops https_urls proxy_machines identify identity. raspberry_pi uboot refused_boot matrix.")
 RECIPES = lab("recipes recipe_values proxmox installer_errors answers install_scripts install_debian disks live_media memory memory_boot windows")
 AGENT = ["corpus/agent", *lab("agent disks old_disks install_scripts rollout_booted")]
 IMAGES = lab("image push damage refused")
@@ -39,7 +39,7 @@ TABLE = {
     "store/kv": ["unit/replica/", *lab("durable golden backup moved")],
     "store/leader": CLUSTER,
     "store/model": ["unit/node/", "unit/leader/", "golden/", "corpus/command", *CLUSTER, *LEASES,
-                    *lab("config site install_states erase rollout serials disarm scripts")],
+                    *lab("config site install_states erase stops rollout serials disarm scripts")],
     "store/raft": ["sim/raft", "unit/replica/", *CLUSTER],
     "store/replica": [*CLUSTER, *lab("backup served")],
     "store/transport": ["unit/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
@@ -63,7 +63,7 @@ TABLE = {
     "node/files/images": [*IMAGES, *lab("readers")],
     "node/manage/key_proxy": lab("keys"),
     "node/log": lab("seeing unit"),
-    "node/tracking/machines": [*SIM, *lab("install. install_states erase secrets seeing agent rollout identify refused_boot")],
+    "node/tracking/machines": [*SIM, *lab("install. install_states erase stops secrets seeing agent rollout identify refused_boot")],
     "node/files/nfs": ["corpus/nfs", *lab("nfs readers root_boot last_node_boot damage ipv6_content")],
     "node/link/observed": lab("proxy identify"),
     "node/link/packet": lab("dhcp watch service ipv6_service"),
@@ -82,7 +82,7 @@ TABLE = {
     "ctl": ["unit/ctl/", "lab/"],
     "ctl/access": lab("keys api."),
     "ctl/backup": ["corpus/backup", *lab("backup nodes golden")],
-    "ctl/boot": lab("rollout install_states seeing power agent. disarm scripts"),
+    "ctl/boot": lab("rollout install_states stops seeing power agent. disarm scripts"),
     "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors json scripts")],
     "ctl/client": lab("pxectl keys operator failover usual_profile"),
     "ctl/cluster": lab("init nodes operator health moved renumber drain readme tutorial"),
