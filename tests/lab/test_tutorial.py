@@ -100,8 +100,11 @@ def start_from_disk(machine, node):
 
 
 def follow(node, command, shown):
-    """Returns the output, except that of `status`, for which the reader waits a moment, too."""
-    if command.endswith(" status"):
+    """Returns the output, except that of `status` and `health`, for which the reader waits a moment, too.
+
+    `health --wait` does not wait for a warning to end, and the kernel announces a link up to a second after it was set up.
+    """
+    if command.endswith((" status", " health --wait")):
         wait_without("the status of the page", lambda: differences(typed(node, command), shown))
         return ""
     done = typed(node, command)

@@ -171,7 +171,7 @@ static void check_start(struct sim *sim, const struct sim_start *start, struct t
 		tally->acknowledged_us = start->acknowledged_us;
 }
 
-/* The success of an installer that was running completes a repetition of its command. */
+/* A success that the operator has not been shown yet completes a repetition of its command. */
 static bool repeats_success(const struct sim_erase *erase, const struct sim_span *arming)
 {
 	const struct sim_start *newest = NULL;
@@ -183,8 +183,11 @@ static bool repeats_success(const struct sim_erase *erase, const struct sim_span
 			start->armed_ms != 0 && start->armed_ms < arming->armed_ms)
 			newest = start;
 	}
-	return newest != NULL && newest->installer == arming->installer && newest->has_succeeded &&
-	       (newest->acknowledged_us == 0 || newest->acknowledged_us > arming->time.from_us);
+	if (newest == NULL || newest->installer != arming->installer || !newest->has_succeeded)
+		return false;
+	const struct sim_span *earlier = arming_of(erase, newest);
+
+	return earlier == NULL || !earlier->is_shown_installed;
 }
 
 static void check_installed(
