@@ -32,6 +32,26 @@ static bool journal_is_past(struct cluster *cluster, void *number)
 	return cluster->node[0].journal > *(uint64_t *)number;
 }
 
+static bool note_entry(void *is_empty, const uint8_t *key, size_t key_bytes, const uint8_t *value,
+	size_t value_bytes)
+{
+	(void)key;
+	(void)key_bytes;
+	(void)value;
+	(void)value_bytes;
+	*(bool *)is_empty = false;
+	return true;
+}
+
+static bool journal_is_empty(struct cluster *cluster, void *ctx)
+{
+	bool is_empty = true;
+
+	(void)ctx;
+	assert_int_equal(replica_journal_each(cluster->node[0].replica, note_entry, &is_empty), 0);
+	return is_empty;
+}
+
 /* The installer stops repeating a report that is acknowledged. If a power loss then took the result,
  * the machine's next boot would count as another try and erase the installed system. */
 static void test_a_result_is_acknowledged_only_when_its_journal_entry_is_durable(void **state)
@@ -79,6 +99,13 @@ static void test_a_result_is_acknowledged_only_when_its_journal_entry_is_durable
 	machines_on_journal(machines, node->journal);
 	assert_int_equal(replies, 1);
 	assert_int_equal(outcome.verdict, CONTENT_GRANTED);
+
+	/* After a restart of the service, the result is still proposed when the quorum returns. */
+	machines_close(machines);
+	assert_false(journal_is_empty(&cluster, NULL));
+	assert_int_equal(machines_open(&config, &machines), 0);
+	node_start(&cluster.node[1], &cluster.loop, NULL);
+	cluster_wait(&cluster, journal_is_empty, NULL, "the log has decided the result");
 
 	machines_close(machines);
 	events_close(events);
