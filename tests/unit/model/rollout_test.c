@@ -282,6 +282,18 @@ static void a_failed_canary_disarms_the_hosts_without_a_permit(void **state)
 	EXPECT(RUNNING, "FaDaa.");
 }
 
+static void a_stop_fails_a_host_that_an_earlier_try_has_erased(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, options_of(0, 1, 0));
+	load(kit, 1);
+	kit_expect(kit, permit(kit, 1, "k"), V(OK), "");
+	kit_expect(kit, claim(kit, "n1", 1, "second"), V(OK), "");
+	change(kit, ROLLOUT_ACTION(CANCEL), false);
+	EXPECT(CANCELLED, "F.....");
+}
+
 static void an_installer_that_asks_for_no_permit_is_left_to_finish(void **state)
 {
 	struct kit *kit = *state;
@@ -641,6 +653,7 @@ int main(void)
 		TEST(only_again_allows_the_repetition),
 		TEST(after_a_failed_canary_a_new_rollout_takes_the_hosts_over),
 		TEST(a_failed_canary_disarms_the_hosts_without_a_permit),
+		TEST(a_stop_fails_a_host_that_an_earlier_try_has_erased),
 		TEST(an_installer_that_asks_for_no_permit_is_left_to_finish),
 		TEST(failures_add_up_to_the_limit_and_a_resume_counts_anew),
 		TEST(a_canary_that_retracts_its_success_stops_the_next_batch),
