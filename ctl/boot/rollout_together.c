@@ -8,6 +8,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/msg/power_report.h"
 #include "proto/msg/power_text.h"
 
 #include <inttypes.h>
@@ -60,7 +61,6 @@ static void tell_unswitched(struct together *together, const Pxe__RolloutHost *h
 static void tell_result(struct together *together, const Pxe__RolloutHost *host)
 {
 	const Pxe__PowerResult *result = host->power_result;
-	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
 
 	if (host->power == ROLLOUT_POWER(UNKNOWN) || host->power == ROLLOUT_POWER(FAILED)) {
 		power_run_fail(together->run, host->position,
@@ -69,12 +69,8 @@ static void tell_result(struct together *together, const Pxe__RolloutHost *host)
 	} else if (result == NULL) {
 		tell_unswitched(together, host);
 	} else {
-		report.host = host->host;
-		report.state = (Pxe__PowerState)result->state;
-		report.changed = result->changed;
-		report.text = result->text;
-		report.note = result->note;
-		report.at_ms = result->at_ms;
+		const Pxe__PowerReport report = power_report_of(host->host, result);
+
 		power_run_report(together->run, host->position, &report);
 	}
 }

@@ -89,3 +89,11 @@ bool menu_fits(const Pxe__PxeMenu *menu)
 	dhcp4_sub_put_end(&builder);
 	return !builder.failed;
 }
+
+bool menu_has_profile(const Pxe__PxeMenu *menu, const char *name)
+{
+	for (size_t i = 0; menu != NULL && i < menu->n_items; i++)
+		if (strcmp(menu->items[i]->profile, name) == 0)
+			return true;
+	return false;
+}

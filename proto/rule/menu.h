@@ -35,4 +35,7 @@ void menu_fill(const Pxe__PxeMenu *menu, uint32_t hidden, const uint32_t *own_ip
  */
 bool menu_fits(const Pxe__PxeMenu *menu);
 
+/* Does an item start this profile? `menu` may be NULL. */
+bool menu_has_profile(const Pxe__PxeMenu *menu, const char *name);
+
 #endif

@@ -119,14 +119,14 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 	const Pxe__OnceTry last = once_last_try(once_of(entry));
 	Pxe__BootEnd end = *entry->end;
 
-	if (last.armed_ms != 0 && corrected_arrival_ms(entry) >= last.claimed_ms &&
+	/* The log needs the time only to tell whether the secrets had been given. */
+	end.arrived_ms = corrected_arrival_ms(entry);
+	end.latest_ms = 0;
+	if (last.armed_ms != 0 && end.arrived_ms >= last.claimed_ms &&
 		(end.once_ms == 0 || (end.once_ms == last.armed_ms && end.attempt < last.number))) {
 		end.once_ms = last.armed_ms;
 		end.attempt = last.number;
 	}
-	/* The log needs the time only to tell whether the secrets had been given. */
-	end.arrived_ms = corrected_arrival_ms(entry);
-	end.latest_ms = 0;
 	return end;
 }
 
@@ -321,8 +321,8 @@ static bool follow_rename(struct machines_result *entry)
 
 static void propose(struct machines_result *entry);
 
-/* A client that is told "ok" restarts. If the boot still waits for a result, it has to repeat its
- * report instead, because this node's clock or its old state may have spoilt this one. */
+/* An installer restarts its machine after an acknowledgement. While the boot waits for a result, a stale
+ * report is therefore not acknowledged: this node's clock or state may be the cause, and a retry may count. */
 static bool may_acknowledge(const struct machines_result *entry, Pxe__Verdict verdict)
 {
 	return verdict != PXE__VERDICT__VERDICT_STALE ||

@@ -5,6 +5,7 @@
 #include "proto/base/hash.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/defaults.h"
+#include "proto/rule/menu.h"
 #include "proto/rule/profile_job.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_rollout.h"
@@ -39,10 +40,9 @@ bool model_once_offers(const struct model *model, const Pxe__Once *once, const c
 {
 	const Pxe__Profile *armed = model_once_armed_profile(model, once);
 
-	for (size_t i = 0; armed != NULL && armed->menu != NULL && i < armed->menu->n_items; i++)
-		if (strcmp(armed->menu->items[i]->profile, item) == 0)
-			return true;
-	return strcmp(once->profile, "menu") == 0; /* The built-in menu offers every profile. */
+	/* The built-in menu offers every profile. */
+	return (armed != NULL && menu_has_profile(armed->menu, item)) ||
+	       strcmp(once->profile, "menu") == 0;
 }
 
 bool model_once_may_erase(const struct model *model, const Pxe__Once *once)

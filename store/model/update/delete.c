@@ -1,5 +1,6 @@
 /* store/model/update/delete.c: what prevents a removal, and what is removed with an object. Pure. */
 #include "proto/base/text.h"
+#include "proto/rule/menu.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/update/host_machines.h"
 #include "store/model/update/put.h"
@@ -84,12 +85,7 @@ Pxe__Verdict delete_subnet(struct apply *a, const Pxe__Delete *remove)
 /* Does an item of this profile's menu boot that one? Its own does not count. */
 static bool delete_menu_names(const Pxe__Profile *of, const char *profile)
 {
-	if (of->menu == NULL || strcmp(of->name, profile) == 0)
-		return false;
-	for (size_t i = 0; i < of->menu->n_items; i++)
-		if (strcmp(of->menu->items[i]->profile, profile) == 0)
-			return true;
-	return false;
+	return strcmp(of->name, profile) != 0 && menu_has_profile(of->menu, profile);
 }
 
 /* Is it the profile of a level, or one of its profiles by architecture? */

@@ -1,6 +1,7 @@
 #include "store/model/update/object.h"
 
 #include "proto/base/array.h"
+#include "proto/rule/menu.h"
 #include "store/model/state/levels.h"
 #include "store/model/update/check_secret.h"
 #include "store/model/update/once.h"
@@ -62,10 +63,7 @@ bool object_check_profile(struct apply *a, const Pxe__Profile *profile)
 
 static bool object_offers(const Pxe__Profile *profile, const char *name)
 {
-	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++)
-		if (strcmp(profile->menu->items[i]->profile, name) == 0)
-			return true;
-	return strcmp(profile->name, name) == 0;
+	return menu_has_profile(profile->menu, name) || strcmp(profile->name, name) == 0;
 }
 
 /* The change concerns the open one-time boots of the profile, and of each menu that has it. */

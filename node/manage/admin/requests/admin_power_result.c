@@ -7,6 +7,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/outbound/power/power.h"
+#include "proto/msg/power_report.h"
 
 #include <string.h>
 
@@ -40,19 +41,13 @@ static Pxe__PowerResult message_of(struct admin_pending *pending)
 
 static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 {
-	Pxe__PowerReport report = PXE__POWER_REPORT__INIT;
-
 	if (result->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		admin_reply_text(pending->admin, &pending->client, (Pxe__AdminStatus)result->status,
 			"%s", result->text);
 		return;
 	}
-	report.host = pending->text;
-	report.state = (Pxe__PowerState)result->state;
-	report.changed = result->changed;
-	report.text = result->text;
-	report.note = result->note;
-	report.at_ms = result->at_ms;
+	Pxe__PowerReport report = power_report_of(pending->text, result);
+
 	admin_reply_body(pending->admin, &pending->client, &report.base);
 }
 
