@@ -147,6 +147,7 @@ bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip)
 	if (!reserve_grant(view->reserve, &view->reserve_view, &step->who, step->subnet, ip,
 		    step->request->asked_s, &grant, &journal->write))
 		return false;
+	dhcp_wait_drop_other_extension(step, ip);
 	struct dhcp_held *held =
 		dhcp_hold_add(pending, step->input, step->request, DHCP_PURPOSE_JOURNAL, view);
 	assert(held != NULL);

@@ -213,6 +213,9 @@ bool dhcp_wait_for_follower(struct dhcp_step *step, ipaddr ip);
 /* An isolated node is about to extend a lease. true: the request is queued until DHCP_WAKE_MS after
  * its arrival, or until the quorum returns. */
 bool dhcp_wait_for_peers(struct dhcp_step *step, ipaddr ip);
+/* The client is granted `ip`. A queued extension of another address is dropped, because the client
+ * has given that address up [P6]. */
+void dhcp_wait_drop_other_extension(struct dhcp_step *step, ipaddr ip);
 /* The pools have no free address, and live nodes are about to return some of their reserves.
  * true: the DISCOVER is queued until then, so that the client need not retransmit [P3]. */
 bool dhcp_wait_for_returns(struct dhcp_step *step);

@@ -115,6 +115,14 @@ bool dhcp_wait_for_peers(struct dhcp_step *step, ipaddr ip)
 	return true;
 }
 
+void dhcp_wait_drop_other_extension(struct dhcp_step *step, ipaddr ip)
+{
+	struct dhcp_hold *waiting = &step->engine->waiting;
+	struct dhcp_held *held = dhcp_hold_find(waiting, step->request, DHCP_PURPOSE_PEERS);
+	if (held != NULL && held->wanted_ip != ip)
+		dhcp_hold_remove(waiting, held);
+}
+
 void dhcp_wait_for_quorum(struct dhcp_step *step)
 {
 	if (step->view->waiting)

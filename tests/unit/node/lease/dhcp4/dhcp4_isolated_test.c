@@ -816,6 +816,24 @@ static void a_new_exchange_restarts_the_wait(void **state)
 	expect_ack_in(node, DHCP_WAKE_MS, ask.xid);
 }
 
+static void a_fallback_lease_ends_the_wait_for_the_old_address(void **state)
+{
+	struct node *node = *state;
+	struct ask restart = {.client = 1, .xid = 51};
+	node_give(node, 1, 20);
+	struct ask old = renewal(node, 1);
+	struct lease lease;
+	assert_true(model_lease_of_ip(node->rig.view.model, old.ciaddr, &lease));
+	/* When the DISCOVER arrives, too little of the promise is left for an offer. */
+	pass(node, lease.promised_ms - node->rig.view.now_ms - RESERVE_LEASE_MIN_S * 1000 - 1500);
+	send_and_pass(node, &old, 2000);
+	uint32_t fallback = discover(node, &restart);
+	assert_int_not_equal(fallback, old.ciaddr);
+	take(node, &restart, fallback);
+	pass(node, DHCP_WAKE_MS);
+	assert_false(tick(node));
+}
+
 static void the_wait_ends_when_the_quorum_returns(void **state)
 {
 	struct node *node = *state;
@@ -934,6 +952,7 @@ int main(void)
 		TEST(every_extension_waits_for_the_peers),
 		TEST(a_retransmission_does_not_restart_the_wait),
 		TEST(a_new_exchange_restarts_the_wait),
+		TEST(a_fallback_lease_ends_the_wait_for_the_old_address),
 		TEST(the_wait_ends_when_the_quorum_returns),
 		TEST(a_full_queue_keeps_the_extensions_that_are_waiting),
 		TEST(an_unmerged_extension_is_renewed_only_from_confirmed_state),
