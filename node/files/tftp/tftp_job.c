@@ -203,6 +203,7 @@ static void job_finish(struct tftp_job *job, enum tftp_transfer_end end)
 		tftp_count_add(counts, TFTP_COUNT_PROBED, 1);
 		tftp_job_close(job);
 		break;
+	case TFTP_TRANSFER_UNKNOWN: tftp_job_close(job); break;
 	case TFTP_TRANSFER_CLIENT_ERROR:
 	case TFTP_TRANSFER_GONE:
 	case TFTP_TRANSFER_SILENT: tftp_job_fail(job, tftp_transfer_end_name(end)); break;

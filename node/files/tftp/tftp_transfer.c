@@ -122,10 +122,23 @@ static uint32_t double_rto(const struct tftp_transfer *transfer)
 
 /* ---- the sweep: to find a client that was taken over */
 
+/* The last block that a sweep may send without moving the client up to the next rollover. */
+static uint64_t sweep_limit(const struct tftp_transfer *transfer)
+{
+	uint64_t rollover = ((transfer->acked + 1) / 65536 + 1) * 65536;
+	return transfer->block_count < rollover ? transfer->block_count : rollover - 2;
+}
+
+/* A client that has answered has only what was sent to it, so its sweep can stop at the limit. */
 static uint64_t sweep_end(const struct tftp_transfer *transfer)
 {
 	return min_u64(transfer->acked + TFTP_TRANSFER_SWEEP_BLOCKS + transfer->windowsize,
-		transfer->block_count);
+		transfer->found ? sweep_limit(transfer) : transfer->block_count);
+}
+
+static uint64_t window_last(const struct tftp_transfer *transfer)
+{
+	return min_u64(transfer->acked + transfer->windowsize, transfer->block_count);
 }
 
 static uint64_t sweep_step_blocks(const struct tftp_transfer *transfer)
@@ -367,9 +380,10 @@ struct tftp_transfer_effects tftp_transfer_on_ack(
 /* What was sent last, once more. */
 static struct tftp_transfer_effects send_again(struct tftp_transfer *transfer, uint64_t now_us)
 {
-	/* The sweep has brought it further than we have heard, and its words were lost. */
-	if (!transfer->resuming &&
-		(transfer->found || transfer->sent > transfer->acked + transfer->windowsize)) {
+	/* A sweep may have moved the client further than its last ACK that arrived. No sweep passes
+	 * the limit, so a window that does is retransmitted as in any other transfer. */
+	if (!transfer->resuming && transfer->found &&
+		window_last(transfer) <= sweep_limit(transfer)) {
 		transfer->resuming = true;
 		transfer->sweeps = 0;
 		transfer->sweep = transfer->acked + 1;
@@ -403,32 +417,33 @@ struct tftp_transfer_effects tftp_transfer_on_error(struct tftp_transfer *transf
 	return finish(transfer, TFTP_TRANSFER_CLIENT_ERROR);
 }
 
-static bool may_have_all(const struct tftp_transfer *transfer)
+/* The result if nothing more comes from the client. `failure` is the result if it lacks blocks. */
+static enum tftp_transfer_end end_without_ack(
+	const struct tftp_transfer *transfer, enum tftp_transfer_end failure)
 {
-	return transfer->sent == transfer->block_count ||
-	       (transfer->resuming && sweep_end(transfer) == transfer->block_count);
+	if (transfer->state == TFTP_TRANSFER_OFFERED)
+		return TFTP_TRANSFER_PROBED;
+	/* Only the last ACK is missing. Blocks that a sweep sent beyond the window prove nothing. */
+	if (transfer->sent == transfer->block_count &&
+		window_last(transfer) == transfer->block_count)
+		return TFTP_TRANSFER_UNCONFIRMED;
+	if (transfer->resuming && !transfer->found && sweep_end(transfer) == transfer->block_count)
+		return TFTP_TRANSFER_UNKNOWN;
+	return failure;
 }
 
 struct tftp_transfer_effects tftp_transfer_on_gone(struct tftp_transfer *transfer)
 {
 	if (transfer->state == TFTP_TRANSFER_ENDED)
 		return nothing();
-	if (transfer->state == TFTP_TRANSFER_OFFERED)
-		return finish(transfer, TFTP_TRANSFER_PROBED);
-	/* A client may close its port as soon as it has the last block. */
-	if (may_have_all(transfer))
-		return finish(transfer, TFTP_TRANSFER_UNCONFIRMED);
-	return finish(transfer, TFTP_TRANSFER_GONE);
+	return finish(transfer, end_without_ack(transfer, TFTP_TRANSFER_GONE));
 }
 
 static struct tftp_transfer_effects give_up(struct tftp_transfer *transfer)
 {
-	if (transfer->state == TFTP_TRANSFER_OFFERED)
-		return finish(transfer, TFTP_TRANSFER_PROBED);
-	if (may_have_all(transfer))
-		return finish(transfer, TFTP_TRANSFER_UNCONFIRMED);
-	struct tftp_transfer_effects effects = finish(transfer, TFTP_TRANSFER_SILENT);
-	effects.send_error = true;
+	struct tftp_transfer_effects effects =
+		finish(transfer, end_without_ack(transfer, TFTP_TRANSFER_SILENT));
+	effects.send_error = effects.end == TFTP_TRANSFER_SILENT;
 	return effects;
 }
 
@@ -471,6 +486,7 @@ const char *tftp_transfer_end_name(enum tftp_transfer_end end)
 		[TFTP_TRANSFER_RUNNING] = "running",
 		[TFTP_TRANSFER_DONE] = "done",
 		[TFTP_TRANSFER_UNCONFIRMED] = "done, last acknowledgement missing",
+		[TFTP_TRANSFER_UNKNOWN] = "no response since the takeover",
 		[TFTP_TRANSFER_PROBED] = "size query only",
 		[TFTP_TRANSFER_CLIENT_ERROR] = "stopped by the client",
 		[TFTP_TRANSFER_GONE] = "the client closed its port",

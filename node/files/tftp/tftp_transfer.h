@@ -47,7 +47,8 @@
  * clients without windows pass over all but the next block, which they take, and the last one,
  * which they acknowledge once more. Until it says a word, that is. Where the 16-bit numbers may
  * have rolled over at the client, or are about to, a sweep could be misread: there its own word is
- * waited for, as all clients repeat their last one. */
+ * waited for, as all clients repeat their last one. Once it has answered, its sweeps stop before the
+ * rollover, and the blocks around it are retransmitted as usual. */
 #define TFTP_TRANSFER_RESUME_BLOCKS     0x8000u /* the client is less than so far ahead */
 #define TFTP_TRANSFER_SWEEP_BLOCKS      4096u   /* and most likely less than this */
 #define TFTP_TRANSFER_SWEEP_BYTES       40000u  /* in a step, at most */
@@ -67,6 +68,9 @@ enum tftp_transfer_end {
 	TFTP_TRANSFER_DONE, /* the last block was acknowledged */
 	/* All was sent, the last ACK never came: as good as done (FIELD 52). */
 	TFTP_TRANSFER_UNCONFIRMED,
+	/* It was taken over near its end, and the client never answered. The client may have finished
+	 * with the previous server, so this is neither a success nor a failure. */
+	TFTP_TRANSFER_UNKNOWN,
 	/* Ended by the client before any data: it asked the size (FIELD 47). */
 	TFTP_TRANSFER_PROBED,
 	TFTP_TRANSFER_CLIENT_ERROR, /* ended by the client's ERROR */

@@ -101,7 +101,8 @@ static void apply(struct world *w, struct tftp_transfer_effects effects)
 	for (uint64_t block = effects.first_block; block > 0 && block <= effects.last_block;
 		block++) {
 		w->data_sent++;
-		if (t->resuming) /* iPXE reads every number in the round that it is in itself */
+		/* iPXE reads every number in the round that it is in itself. */
+		if (t->resuming && !w->finished)
 			assert_true(block / 65536 == (w->received_blocks + 1) / 65536);
 		put(w, (struct flight){.kind = TO_CLIENT_DATA,
 			       .block = (uint16_t)block,
@@ -456,6 +457,54 @@ static void a_client_that_answered_and_died_is_not_sought_for_ever(void **state)
 	free(w);
 }
 
+/* The sweep reaches the last block, which says nothing about the client. */
+static void a_client_that_dies_near_the_end_is_not_done(void **state)
+{
+	(void)state;
+	struct world *w = resumed_world(1 << 20, 1024, 1, 60, 64);
+	w->patient = true;
+	w->lose_acks_from = 20;
+	w->lose_acks_to = 21;
+	w->pause_us = 1000 * 1000000ull;
+	run(w);
+	assert_false(w->finished);
+	assert_int_equal(w->end, TFTP_TRANSFER_SILENT);
+	free(w);
+
+	w = resumed_world(1 << 20, 1024, 1, 60, 64);
+	w->patient = true;
+	w->paused_until_us = NEVER;
+	run(w);
+	assert_int_equal(w->end, TFTP_TRANSFER_UNKNOWN);
+	assert_false(w->told_error);
+	free(w);
+}
+
+/* The client never repeats an ACK, so only the server can repair a loss. */
+static void a_loss_near_a_rollover_is_repaired_after_a_takeover(void **state)
+{
+	(void)state;
+	static const uint64_t lost[] = {100, 4000, 4020, 4028, 4032, 4033, 4034, 4035, 4036, 4040};
+	for (uint32_t windowsize = 1; windowsize <= 4; windowsize += 3) {
+		for (size_t i = 0; i < sizeof lost / sizeof lost[0]; i++) {
+			for (uint64_t blocks = 65534; blocks <= 65600; blocks += 66) {
+				struct world *w =
+					resumed_world(8 * blocks, 8, windowsize, 61500, 61500);
+				/* The client speaks first, and is patient from then on. */
+				w->patient = true;
+				client_ack(w);
+				w->lose_acks_from = lost[i] / windowsize;
+				w->lose_acks_to = w->lose_acks_from + 3;
+				run(w);
+				assert_true(w->finished);
+				assert_true(w->end == TFTP_TRANSFER_DONE ||
+					    w->end == TFTP_TRANSFER_UNCONFIRMED);
+				free(w);
+			}
+		}
+	}
+}
+
 /* A client misses a whole sweep and is then found in the middle of a window, so its ACKs do not fall
  * on the ends of our windows. What the sweep sent must not count as under way, or each window waits
  * for a time-out. */
@@ -616,7 +665,7 @@ static void what_may_have_ended_before_the_take_over_is_no_failure(void **state)
 	struct tftp_transfer t;
 	tftp_transfer_resume(&t, &agreed, 512 * 1000, &place);
 	tftp_transfer_start(&t, 1000);
-	assert_int_equal(tftp_transfer_on_gone(&t).end, TFTP_TRANSFER_UNCONFIRMED);
+	assert_int_equal(tftp_transfer_on_gone(&t).end, TFTP_TRANSFER_UNKNOWN);
 	tftp_transfer_resume(&t, &agreed, 512 * 10000, &place);
 	tftp_transfer_start(&t, 1000);
 	assert_int_equal(tftp_transfer_on_gone(&t).end, TFTP_TRANSFER_GONE);
@@ -790,6 +839,8 @@ int main(void)
 		cmocka_unit_test(a_client_that_the_sweep_moved_on_unheard_is_found_again),
 		cmocka_unit_test(a_client_that_pauses_after_lost_acks_is_found_again),
 		cmocka_unit_test(a_client_that_answered_and_died_is_not_sought_for_ever),
+		cmocka_unit_test(a_client_that_dies_near_the_end_is_not_done),
+		cmocka_unit_test(a_loss_near_a_rollover_is_repaired_after_a_takeover),
 		cmocka_unit_test(a_client_that_missed_a_sweep_continues_at_full_speed),
 		cmocka_unit_test(sweeps_are_bounded),
 		cmocka_unit_test(who_asked_for_single_blocks_is_sought_by_a_few_at_a_time),
