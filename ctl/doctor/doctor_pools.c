@@ -24,7 +24,7 @@ static const char *interface_of(const struct doctor *doctor, const Pxe__Pool *po
 		const char *name =
 			subnet->interface[0] != '\0' ? subnet->interface : doctor->conf->interface;
 
-		/* Clients that are told apart by their identifiers may share a MAC address. */
+		/* Clients that are distinguished by their identifiers may share a MAC address. */
 		if (strcmp(subnet->name, pool->subnet) == 0 &&
 			subnet->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_MAC &&
 			service_is_near(name, first))

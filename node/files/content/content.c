@@ -105,10 +105,9 @@ void content_source_set_time(struct content_source *source, uint64_t cluster_ms)
 void content_source_set_current(struct content_source *source, bool is_current)
 {
 	if (is_current)
-		atomic_store(&source->outdated_ms,
+		atomic_store(&source->current_until_ms,
 			content_config_now_ms(source->settings) + CONTENT_OUTDATED_MS);
-	else if (atomic_load(&source->outdated_ms) == 0)
-		atomic_store(&source->outdated_ms, 1);
+	atomic_store(&source->is_replica, true);
 }
 
 /* ---- files */

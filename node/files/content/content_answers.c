@@ -103,9 +103,9 @@ bool content_answers_withhold(
 bool content_answers_may_be_outdated(const struct content_boot *boot, const Pxe__Template *template)
 {
 	const struct boot_choice *choice = &boot->choice;
-	const uint64_t outdated_ms = atomic_load(&boot->owner->outdated_ms);
+	const bool may_lag = atomic_load(&boot->owner->is_replica) &&
+			     boot->client.now_ms >= atomic_load(&boot->owner->current_until_ms);
 
-	return outdated_ms != 0 && boot->client.now_ms >= outdated_ms && choice->is_once &&
-	       erases_partitions_disk(template) && erases_for_certain(choice->profile) &&
-	       !erasing_asks_permit(choice->profile);
+	return may_lag && choice->is_once && erases_partitions_disk(template) &&
+	       erases_for_certain(choice->profile) && !erasing_asks_permit(choice->profile);
 }

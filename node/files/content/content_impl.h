@@ -31,8 +31,8 @@ struct content_source {
 	pthread_mutex_t ticket_lock; /* of the next two */
 	uint8_t ticket_key[BOOT_TICKET_KEY_BYTES];
 	bool has_ticket_key;
-	atomic_uint_least64_t
-		outdated_ms; /* the cluster time from which this node may lag; 0: never */
+	atomic_bool is_replica; /* content_source_set_current() was called, so the state can lag */
+	atomic_uint_least64_t current_until_ms;   /* the cluster time from which it may lag */
 	atomic_uint_least64_t report_due_ms;      /* of content_identify_report() */
 	atomic_uint_least64_t port_report_due_ms; /* of content_port_report() */
 };
