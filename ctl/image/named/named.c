@@ -96,7 +96,7 @@ static int confirm_unprotected(const struct named *named)
 {
 	const Pxe__ImageOrigin *origin = named->list.origin;
 
-	if (strcmp(origin->verified_by, ORIGIN_BY_CHECKSUM) != 0 ||
+	if (origin->verified_by != VERIFIED_BY(CHECKSUM) ||
 		strncasecmp(origin->url, "http:", strlen("http:")) != 0)
 		return CTL_OK;
 	return (int)ctl_confirm(named->ctl,

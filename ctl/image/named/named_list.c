@@ -182,7 +182,7 @@ static int verify_signature(
 	free(detached.data);
 	if (result != CTL_OK)
 		return FAIL(result, "%s: %s", shown(lookup, path), reason);
-	edit_set_text(&origin->verified_by, ORIGIN_BY_SIGNATURE);
+	origin->verified_by = VERIFIED_BY(SIGNATURE);
 	edit_set_text(&origin->key, signer.key);
 	edit_set_text(&origin->signer, signer.name);
 	return CTL_OK;
@@ -308,8 +308,8 @@ static int read_verified_list(
 
 	if (lookup->download->keys.count > 0)
 		return result == CTL_OK ? verify_signature(lookup, path, ret_text) : result;
-	edit_set_text(&lookup->list->origin->verified_by,
-		is_https(lookup) ? ORIGIN_BY_HTTPS : ORIGIN_BY_CHECKSUM);
+	lookup->list->origin->verified_by =
+		is_https(lookup) ? VERIFIED_BY(HTTPS) : VERIFIED_BY(CHECKSUM);
 	return result;
 }
 

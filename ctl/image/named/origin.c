@@ -8,10 +8,10 @@ char *origin_verification(const Pxe__ImageOrigin *origin, char ret_text[ORIGIN_T
 {
 	char text[ORIGIN_TEXT_BYTES];
 
-	if (strcmp(origin->verified_by, ORIGIN_BY_SIGNATURE) == 0)
+	if (origin->verified_by == VERIFIED_BY(SIGNATURE))
 		snprintf(text, sizeof text, "verified by the signature of %s (key %s)",
 			origin->signer, origin->key);
-	else if (strcmp(origin->verified_by, ORIGIN_BY_HTTPS) == 0)
+	else if (origin->verified_by == VERIFIED_BY(HTTPS))
 		snprintf(text, sizeof text,
 			"verified only by HTTPS: the publisher does not sign its checksums");
 	else

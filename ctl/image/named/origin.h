@@ -6,10 +6,7 @@
 
 #define ORIGIN_TEXT_BYTES 400
 
-/* The values of ImageOrigin.verified_by. */
-#define ORIGIN_BY_SIGNATURE "signature"
-#define ORIGIN_BY_HTTPS     "https"
-#define ORIGIN_BY_CHECKSUM  "checksum"
+#define VERIFIED_BY(what) PXE__VERIFIED_BY__VERIFIED_BY_##what
 
 /* "verified by the signature of ...", without control characters. Returns ret_text. */
 char *origin_verification(const Pxe__ImageOrigin *origin, char ret_text[ORIGIN_TEXT_BYTES]);

@@ -58,8 +58,8 @@ function tagQuestion({image, digest}) {
 }
 
 /** @param {Values} origin */
-const originText = (origin) => `${origin.name}, verified ${origin.verified_by === "signature" ? `by the signature of ${origin.signer}`
-	: origin.verified_by === "https" ? "only by HTTPS" : "only by a mirror's unsigned checksums"}`;
+const originText = (origin) => `${origin.name}, verified ${origin.verified_by === "VERIFIED_BY_SIGNATURE" ? `by the signature of ${origin.signer}`
+	: origin.verified_by === "VERIFIED_BY_HTTPS" ? "only by HTTPS" : "only by a mirror's unsigned checksums"}`;
 
 /** @param {Values} image @param {Values} version @param {boolean} isShown */
 function drawVersion(image, version, isShown) {
