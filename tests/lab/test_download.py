@@ -477,3 +477,13 @@ def test_the_proxy_never_applies_to_nodes(add, node, proxy, tmp_path):
     by_name = add("http://boot.example.test/direct/linux",
                   before=(*with_file(tmp_path / "hosts", "/etc/hosts"), "env", "no_proxy=", "NO_PROXY=", f"http_proxy={proxy}"))
     assert by_name.stored == sha256(OLD), by_name
+
+
+@pytest.mark.parametrize("scheme", ["http:", ""])
+def test_a_redirect_to_the_name_of_a_node_avoids_the_proxy(add, node, proxy, serve, tmp_path, scheme):
+    (tmp_path / "linux").write_bytes(OLD)
+    node.pxectl("image", "push", "direct", tmp_path / "linux")
+    (tmp_path / "hosts").write_text(f"{node.ip} boot.example.test\n")
+    url = serve(reply(302, Location=f"{scheme}//boot.example.test/direct/linux"))
+    done = add(url, before=(*with_file(tmp_path / "hosts", "/etc/hosts"), "env", "no_proxy=", "NO_PROXY=", f"http_proxy={proxy}"))
+    assert done.stored == sha256(OLD), done

@@ -7,9 +7,13 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 
-#include <curl/curl.h>
 #include <netdb.h>
 #include <string.h>
+#include <strings.h>
+
+/* The addresses that were added to no_proxy, separated by commas; NULL: none. They belong to the
+ * process, as its environment does. */
+static char *node_addresses;
 
 /* The first of the variables that is not empty; NULL if there is none. */
 static const char *first_set(const char *const *names, size_t count)
@@ -62,17 +66,51 @@ static bool resolves_to(const char *name, const char *addresses)
 	return is_listed;
 }
 
-static void add_host_if_node(struct strbuf *hosts, const char *url, const char *addresses)
+/* `url` may be relative to `base`, which may be NULL. */
+static void exempt_host_if_node(const char *base, const char *url)
 {
 	CURLU *parsed = mem_check(curl_url());
+	const char *exempt = getenv("no_proxy");
 	char *name = NULL;
 
-	if (curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK &&
+	if (base != NULL)
+		(void)curl_url_set(parsed, CURLUPART_URL, base, 0);
+	if (curl_url_set(parsed, CURLUPART_URL, url, CURLU_ALLOW_SPACE) == CURLUE_OK &&
 		curl_url_get(parsed, CURLUPART_HOST, &name, 0) == CURLUE_OK &&
-		resolves_to(name, addresses))
-		strbuf_item(hosts, ",", "%s", name);
+		resolves_to(name, node_addresses)) {
+		char *hosts = mem_printf("%s,%s", exempt != NULL ? exempt : "", name);
+
+		setenv("no_proxy", hosts, 1);
+		free(hosts);
+	}
 	curl_free(name);
 	curl_url_cleanup(parsed);
+}
+
+/* libcurl reads no_proxy again before it follows the redirect. */
+static size_t on_header(char *line, size_t size, size_t count, void *curl)
+{
+	static const char field[] = "Location:";
+	const size_t bytes = size * count;
+	const char *base = NULL;
+
+	if (bytes < sizeof field || strncasecmp(line, field, strlen(field)) != 0)
+		return bytes;
+	char *value = mem_strndup(line + strlen(field), bytes - strlen(field));
+
+	value[strcspn(value, "\r\n")] = '\0';
+	curl_easy_getinfo(curl, CURLINFO_EFFECTIVE_URL, &base);
+	exempt_host_if_node(base, value + strspn(value, " \t"));
+	free(value);
+	return bytes;
+}
+
+void fetch_proxy_watch_redirects(CURL *curl)
+{
+	if (node_addresses == NULL)
+		return;
+	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header);
+	curl_easy_setopt(curl, CURLOPT_HEADERDATA, curl);
 }
 
 int fetch_proxy_exempt_nodes(struct ctl *ctl, const char *const *urls, size_t url_count)
@@ -100,10 +138,11 @@ int fetch_proxy_exempt_nodes(struct ctl *ctl, const char *const *urls, size_t ur
 		add_address(&addresses, cluster->settings->service_ip[i]);
 	strbuf_add(&hosts, exempt != NULL ? exempt : "");
 	strbuf_item(&hosts, ",", "%s", addresses.text);
-	for (size_t i = 0; i < url_count; i++)
-		add_host_if_node(&hosts, urls[i], addresses.text);
 	setenv("no_proxy", hosts.text, 1);
-	free(addresses.text);
 	free(hosts.text);
+	free(node_addresses);
+	node_addresses = addresses.text;
+	for (size_t i = 0; i < url_count; i++)
+		exempt_host_if_node(NULL, urls[i]);
 	return CTL_OK;
 }

@@ -2,6 +2,7 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/image/download/fetch_coding.h"
+#include "ctl/image/download/fetch_proxy.h"
 #include "proto/base/clock.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
@@ -98,6 +99,8 @@ static void set_options(CURL *curl, const struct fetch_url *fetch)
 	curl_easy_setopt(curl, CURLOPT_USERAGENT, "pxectl/" PXE_VERSION);
 	if (fetch->is_node)
 		curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+	else
+		fetch_proxy_watch_redirects(curl);
 }
 
 static bool is_bad_url(CURLcode code)
