@@ -78,6 +78,10 @@ def test_the_archive_is_in_both_formats_and_the_examples_name_it(lab):
         assert typed(host, "echo $IMAGE").stdout in (ROOT / "deploy" / "examples" / example).read_text()
 
 
+def test_the_image_can_convert_disk_images(lab):
+    assert "qemu-img version" in typed(lab.nodes[0], "sudo podman run --rm --network host $IMAGE qemu-img --version").stdout
+
+
 def test_missing_capabilities_are_named(lab):
     done = typed(lab.nodes[0], "sudo podman run --rm --network host $IMAGE", check=False)
     assert done.returncode == 1 and "--cap-add NET_ADMIN" in done.stderr, done

@@ -127,11 +127,12 @@ def test_an_installer_and_a_disk_image_are_verified_and_stored(site, key, name, 
     assert report["system"]["recipe"] == recipe and report["origin"] == version["origin"]
     assert ("image.iso" in [file["path"] for file in version["files"]]) == (recipe == "ubuntu")
     assert version["origin"]["checksum"] == f"sha256:{digest(site.mirror.path(name).read_bytes())}"
-    assert (version["origin"]["verified_by"], version["origin"]["key"]) == ("signature", key.fingerprint)
+    assert (version["origin"]["verified_by"], version["origin"]["key"]) == ("VERIFIED_BY_SIGNATURE", key.fingerprint)
     assert key.fingerprint in site.pxectl("image", "show", "installer").stdout
     site.pxectl("image", "add", "cloud", name, "--disk", "--mirror", site.mirror.root / site.mirror.base(name, "disk"))
     origin = site.version("cloud")["origin"]
-    assert (origin["name"], origin["disk"], origin["verified_by"]) == (name, True, "checksum" if recipe == "debian" else "signature")
+    assert (origin["name"], origin["disk"]) == (name, True)
+    assert origin["verified_by"] == ("VERIFIED_BY_CHECKSUM" if recipe == "debian" else "VERIFIED_BY_SIGNATURE")
     assert origin["checksum"].startswith("sha512:" if recipe == "debian" else "sha256:")
 
 
@@ -209,7 +210,7 @@ def test_a_key_must_be_known_and_valid(site, key):
 def test_an_unsigned_list_needs_https_or_a_confirmation(site, tmp_path):
     assert "does not sign" in site.refusal("debian:13", 2, "disk")
     site.add("plain", "debian:13", "--yes", kind="disk")
-    assert site.version("plain")["origin"]["verified_by"] == "checksum"
+    assert site.version("plain")["origin"]["verified_by"] == "VERIFIED_BY_CHECKSUM"
 
     host, certificate = site.lab.nodes[2], tmp_path / "certificate.pem"
     run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=mirror", "-days", "1",
@@ -228,7 +229,7 @@ def test_an_unsigned_list_needs_https_or_a_confirmation(site, tmp_path):
         assert "redirects to plain HTTP" in with_certificate().stderr and not site.requests() and "secure" not in site.names("image")
         redirect.unlink()
         assert "verified only by HTTPS" in with_certificate().stderr
-    assert site.version("secure")["origin"]["verified_by"] == "https"
+    assert site.version("secure")["origin"]["verified_by"] == "VERIFIED_BY_HTTPS"
 
 
 @pytest.mark.full
@@ -301,7 +302,7 @@ def test_a_qcow2_image_is_converted_or_names_the_missing_program(site, tmp_path)
     write(medium.parent, {"SHA512SUMS": gnu_list({medium.name: medium.read_bytes()}, algorithm="sha512")})
     words = ("image", "add", "cloud", "debian:12", "--disk", "--mirror", medium.parents[2])
     refused = site.node.exec("env", "PATH=/nonexistent", site.node.bin / "ctl/pxectl", "--dir", site.node.conf, *words, check=False)
-    assert refused.returncode == 9 and "qemu-utils" in refused.stderr and "container" in refused.stderr
+    assert refused.returncode == 9 and "qemu-utils" in refused.stderr
     site.pxectl(*words)
     site.pxectl("image", "push", "raw", raw, "--disk")
     assert site.version("cloud")["digest"] == site.version("raw")["digest"]
@@ -380,7 +381,7 @@ def test_a_copy_of_the_printed_urls_serves_a_site_without_internet_access(site, 
     for url in urls:
         site.node.exec("curl", "-sf", "--noproxy", "*", "--create-dirs", "-o", tmp_path / "a copy" / url.split("/debian/")[1], url)
     site.pxectl("image", "add", "debian-13", "debian:13", "--mirror", "a copy/")
-    assert site.version("debian-13")["origin"]["verified_by"] == "signature" and list(tmp_path.glob("a copy/**/netboot.tar.gz"))
+    assert site.version("debian-13")["origin"]["verified_by"] == "VERIFIED_BY_SIGNATURE" and list(tmp_path.glob("a copy/**/netboot.tar.gz"))
 
 
 @pytest.mark.full
@@ -429,7 +430,7 @@ def test_the_api_takes_names(site, tools):  # noqa: F811
     operator = Caller(tools["operator"], site.node)
     assert "rocky:10:arm64" in [system["name"] for system in operator.run("systems")["result"]["systems"]]
     task = operator.run("image-add", name="cloud", url="ubuntu:26.04", disk=True, mirror=site.url("ubuntu:26.04", "disk"))
-    assert task["result"]["origin"] == site.version("cloud")["origin"] and task["result"]["origin"]["verified_by"] == "signature"
+    assert task["result"]["origin"] == site.version("cloud")["origin"] and task["result"]["origin"]["verified_by"] == "VERIFIED_BY_SIGNATURE"
     operator.run("profile-add-os", name="install", image="rocky:10", mirror=site.url("rocky:10"))
     assert site.node.json("profile", "show", "install")["image"] == "rocky-10"
     site.mirror.path("fedora:45").write_text("changed")

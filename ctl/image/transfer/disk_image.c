@@ -166,8 +166,7 @@ static int check_qcow2_header(const struct disk *disk)
 	return code == 0
 		       ? CTL_OK
 		       : ctl_fail(disk->ctl, CTL_REFUSED,
-				 "reading qcow2 requires qemu-img: install the package qemu-utils. "
-				 "If this is a container, run the command on a host that has the package");
+				 "reading qcow2 requires qemu-img: install the package qemu-utils");
 }
 
 /* Replaces the input by its raw content. qemu-img reads a missing end as zeros unless it checks. */
