@@ -58,6 +58,9 @@ def guarded(lab):
     (SYSTEM, {**SYSTEM, "etc/machine-id": ""}, False),
     ({**WORKING, "vmlinuz": BINARY}, {**WORKING, "vmlinuz": POINTER}, True),
     ({**SYSTEM, "live/root.squashfs": BINARY}, {**SYSTEM, "live/root.squashfs": POINTER}, True),
+    ({**WORKING, "vmlinuz": BINARY}, {**WORKING, "vmlinuz": "#!ipxe\nexit\n"}, False),
+    ({**WORKING, "ks.cfg": BINARY, "extra": BINARY}, {**WORKING, "ks.cfg": "text", "extra": "text"}, False),
+    ({**SYSTEM, "usr/bin/tool": BINARY}, {**SYSTEM, "usr/bin/tool": "#!/bin/sh\n"}, False),
     ({**WORKING, "ks.cfg": "text\n" * 9000}, {**WORKING, "ks.cfg": "text"}, False),
     (WORKING, {**WORKING, "readme.html": PAGE, "marker": ""}, False),
     ({"boot/linux-1": "kernel", "id-1": ""}, {"boot/linux-2": "kernel", "id-2": "", "doc/a.html": PAGE}, False),
@@ -103,6 +106,15 @@ def test_a_downloaded_text_replaces_a_binary_file_only_after_a_confirmation(node
     node.pxectl("image", "add", "answered", url, "--yes")
     write(tmp_path, {name: "another text"})
     node.pxectl("image", "add", "answered", url)
+
+
+def test_a_kernel_is_known_by_its_profile_and_other_binary_files_get_a_warning(node, tmp_path):
+    node.pxectl("image", "push", "tester", write(tmp_path, {"memtest": BINARY}))
+    write(tmp_path, {"memtest": ERROR})
+    assert "memtest is plain text, and replaces" in node.pxectl("image", "add", "tester", f"file://{tmp_path}/memtest").stderr
+    node.pxectl("image", "push", "tester", write(tmp_path, {"memtest": BINARY}))
+    node.pxectl("profile", "add", "tester", "--image", "tester", "--kernel", "memtest")
+    assert node.pxectl("image", "push", "tester", write(tmp_path, {"memtest": ERROR}), check=False).returncode == 2
 
 
 def test_a_new_image_of_a_page_gets_a_warning(node, tmp_path):

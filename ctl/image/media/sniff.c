@@ -136,6 +136,14 @@ bool sniff_path_is_text(const char *path)
 	return bytes >= 0 && sniff_head_is_text(head, (size_t)bytes);
 }
 
+bool sniff_path_is_ipxe_script(const char *path)
+{
+	char head[SNIFF_BYTES];
+
+	return read_head(path, head) >= 6 &&
+	       (memcmp(head, "#!ipxe", 6) == 0 || memcmp(head, "#!gpxe", 6) == 0);
+}
+
 const char *sniff_name(enum sniff sniff)
 {
 	return sniff == SNIFF_EMPTY ? "empty" : "a web page";

@@ -22,6 +22,7 @@ enum sniff sniff_path(const char *path);
 bool sniff_head_is_text(const void *head, size_t bytes);
 /* False if it cannot be read. */
 bool sniff_path_is_text(const char *path);
+bool sniff_path_is_ipxe_script(const char *path);
 /* "empty" or "a web page". */
 const char *sniff_name(enum sniff sniff);
 /* If the file is empty, a web page, or in a format that pxectl cannot unpack: a text to follow its

@@ -75,6 +75,11 @@ enum image_booted image_booted_by_profile(
 		       : IMAGE_BOOTED;
 }
 
+bool image_booted_as_kernel(const Pxe__Profile *profile, const char *image, const char *path)
+{
+	return strcmp(profile->image, image) == 0 && is_path(profile->kernel, path);
+}
+
 enum image_booted image_booted_by_cluster(
 	const Pxe__Settings *settings, const char *image, const char *path)
 {

@@ -19,6 +19,7 @@ enum image_booted {
 
 enum image_booted image_booted_by_profile(
 	const Pxe__Profile *profile, const char *image, const char *path);
+bool image_booted_as_kernel(const Pxe__Profile *profile, const char *image, const char *path);
 /* By the loaders that the settings name, and by the built-in ones. `settings` may be NULL. */
 enum image_booted image_booted_by_cluster(
 	const Pxe__Settings *settings, const char *image, const char *path);

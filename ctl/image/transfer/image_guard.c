@@ -19,6 +19,9 @@
 /* A file that cannot be read is taken for binary if it has this size, and shrinks by this factor. */
 #define BINARY_BYTES_MIN (16u << 10)
 #define BINARY_SHRINK    16
+#define KERNEL_NAMES     "@(*vmlinu[xz]*|linux|linux[-0-9]*|kernel|kernel-*|*-kernel*|bzImage*|Image)"
+/* Files with these names are useless as text. */
+#define BINARY_NAMES "@(initrd*|initramfs*|*.@(img|iso|squashfs|wim|efi|?(k)pxe|cpio|gz|xz|zst))"
 
 struct guard {
 	struct ctl *ctl;
@@ -104,6 +107,37 @@ static enum image_booted how_booted(const struct guard *guard, const char *path)
 	return booted;
 }
 
+static bool has_name(const char *path, const char *pattern)
+{
+	const char *slash = strrchr(path, '/');
+
+	return fnmatch(pattern, slash != NULL ? slash + 1 : path, FNM_EXTMATCH) == 0;
+}
+
+/* Scripts name their kernels too, and a download may precede its profile, so the name also counts. */
+static bool is_kernel(const struct guard *guard, const char *path)
+{
+	const char *image = guard->next->image;
+
+	for (size_t i = 0; i < guard->profiles->n_profiles; i++)
+		if (image_booted_as_kernel(guard->profiles->profiles[i], image, path))
+			return true;
+	for (size_t i = 0; i < guard->planned.count; i++)
+		if (image_booted_as_kernel(guard->planned.profiles[i], image, path))
+			return true;
+	return has_name(path, KERNEL_NAMES);
+}
+
+/* An iPXE script may replace any file, even a kernel. Another text, such as a configuration file, may
+ * replace a binary file if it could work in that place. */
+static bool may_be_intended(const struct guard *guard, size_t index, const Pxe__ImageFile *old)
+{
+	return guard->sniffs[index] == SNIFF_CONTENT &&
+	       (sniff_path_is_ipxe_script(guard->sources[index]) ||
+		       !(is_kernel(guard, old->path) ||
+			       has_name(guard->next->files[index]->path, BINARY_NAMES)));
+}
+
 static void describe(struct guard *guard, size_t index, const char *old, uint64_t bytes, bool asks)
 {
 	char size[SHOW_BYTES];
@@ -125,14 +159,16 @@ static bool judge(struct guard *guard, size_t index, const Pxe__ImageFile *old, 
 {
 	const enum image_booted booted = how_booted(guard, old->path);
 	const bool is_guarded = guard->is_download[index] || booted == IMAGE_FILE_BOOTED;
+	const bool may_ask =
+		(is_guarded || booted == IMAGE_BOOTED) && !may_be_intended(guard, index, old);
 
 	/* One warning is enough, and reading a file costs a request. */
-	if (!is_guarded && booted == IMAGE_NOT_BOOTED && guard->text[0] != '\0')
+	if (!may_ask && guard->text[0] != '\0')
 		return false;
 	enum content content = content_of(guard, old);
 	if (content == CONTENT_UNKNOWN)
 		content = guess_content(guard, index, old);
-	const bool asks = is_guarded || (booted == IMAGE_BOOTED && content == CONTENT_BINARY);
+	const bool asks = may_ask && (is_guarded || content == CONTENT_BINARY);
 
 	if (content < least)
 		return false;
