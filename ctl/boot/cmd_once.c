@@ -15,6 +15,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/rule.h"
+#include "proto/rule/warning.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -133,13 +134,12 @@ static int confirm_missing_login(struct ctl *ctl, const struct select_names *nam
 	if (client_try_request(ctl, &request.base, PXE__ADMIN_REPLY__BODY_ROLLOUT_PLAN, &reply) !=
 		CTL_OK)
 		return CTL_OK;
-	/* The warnings of a plan have no kind. */
-	for (size_t i = 0; i < reply->rollout_plan->n_warnings; i++) {
-		const char *text = reply->rollout_plan->warnings[i];
+	const Pxe__RolloutPlan *plan = reply->rollout_plan;
 
-		if (strstr(text, "no SSH key and no password") == NULL)
+	for (size_t i = 0; i < plan->n_warnings && i < plan->n_warning_kinds; i++) {
+		if (strcmp(plan->warning_kinds[i], warning_kind_name(WARNING_SSH_KEY_MISSING)) != 0)
 			continue;
-		ctl_warn(ctl, NULL, "%s", text);
+		ctl_warn(ctl, plan->warning_kinds[i], "%s", plan->warnings[i]);
 		found++;
 	}
 	return found > 0 ? (int)ctl_confirm(

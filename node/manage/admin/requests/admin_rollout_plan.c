@@ -152,6 +152,14 @@ static void count_overlap(struct admin_plan *plan, const struct model *model, co
 	}
 }
 
+/* Takes ownership of `text`. */
+static void add_warning(Pxe__RolloutPlan *message, enum warning_kind kind, char *text)
+{
+	ARRAY_PUSH(message->warnings, message->n_warnings, text);
+	ARRAY_PUSH(message->warning_kinds, message->n_warning_kinds,
+		mem_strdup(warning_kind_name(kind)));
+}
+
 static void warn_of_memory(struct admin_plan *plan, const struct admin *admin, const char *host)
 {
 	const char *profile = plan->start->options->profile;
@@ -160,7 +168,7 @@ static void warn_of_memory(struct admin_plan *plan, const struct admin *admin, c
 	if (boot_memory_check(admin_model(admin), admin->config.lists, host, profile, text) ==
 			BOOT_MEMORY_DOUBTFUL &&
 		plan->small++ < SMALL_HOSTS_NAMED)
-		ARRAY_PUSH(plan->plan->warnings, plan->plan->n_warnings,
+		add_warning(plan->plan, WARNING_MEMORY_SHORT,
 			mem_printf("host %s will probably fail to boot profile %s: %s", host,
 				profile, text));
 }
@@ -169,9 +177,13 @@ static void add_remark(void *ctx, const struct warning *warning)
 {
 	struct admin_plan *plan = ctx;
 
-	if (plan->remarks++ < REMARKS_MAX)
-		ARRAY_PUSH(
-			plan->plan->warnings, plan->plan->n_warnings, mem_strdup(warning->message));
+	/* The first warning of a kind is never left out, because clients act on the kinds. */
+	if (plan->plan->n_warnings < REMARKS_MAX ||
+		(plan->remark_kinds & WARNING_BIT(warning->kind)) == 0)
+		add_warning(plan->plan, warning->kind, mem_strdup(warning->message));
+	else
+		plan->remarks_omitted++;
+	plan->remark_kinds |= WARNING_BIT(warning->kind);
 }
 
 static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, char *host)
@@ -190,27 +202,27 @@ static void add_warnings(const struct admin_plan *plan)
 	Pxe__RolloutPlan *message = plan->plan;
 
 	if (plan->small > SMALL_HOSTS_NAMED)
-		ARRAY_PUSH(message->warnings, message->n_warnings,
+		add_warning(message, WARNING_MEMORY_SHORT,
 			mem_printf("%zu hosts in all have too little memory for the profile",
 				plan->small));
-	if (plan->remarks > REMARKS_MAX)
-		ARRAY_PUSH(message->warnings, message->n_warnings,
+	if (plan->remarks_omitted > 0)
+		add_warning(message, WARNING_ROLLOUT,
 			mem_printf("%zu further warnings about single hosts are not shown",
-				plan->remarks - REMARKS_MAX));
+				plan->remarks_omitted));
 	if (plan->repeated > 0 && message->erases)
-		ARRAY_PUSH(message->warnings, message->n_warnings,
+		add_warning(message, WARNING_ROLLOUT,
 			mem_printf(
 				"%zu of the hosts would be erased again, after a rollout installed them "
 				"in the last 24 hours: see pxectl rollout show %" PRIu64,
 				plan->repeated, plan->repeated_of));
 	if (plan->taken > 0)
-		ARRAY_PUSH(message->warnings, message->n_warnings,
+		add_warning(message, WARNING_ROLLOUT,
 			mem_printf("%zu of the hosts are also waiting in another rollout (%" PRIu64
 				   "); the first one to arm a host takes it out of the other",
 				plan->taken, plan->taken_from));
 	if (plan->start->options->batch > rollout_batch(plan->start->options) &&
 		plan->start->n_hosts > ROLLOUT_BATCH_MAX)
-		ARRAY_PUSH(message->warnings, message->n_warnings,
+		add_warning(message, WARNING_ROLLOUT,
 			mem_printf("a batch has at most %d hosts", ROLLOUT_BATCH_MAX));
 }
 
