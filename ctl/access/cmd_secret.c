@@ -9,6 +9,8 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/rule/password_hash.h"
+#include "proto/rule/warning.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -136,6 +138,9 @@ static int cmd_secret_set(struct ctl *ctl, const struct invocation *in)
 	if (value == NULL)
 		return result;
 	recipe_warn_of_password(ctl, set.name, value);
+	if (password_hash_is_damaged(set.name, value))
+		ctl_warn(ctl, warning_kind_name(WARNING_PASSWORD_HASH_INVALID),
+			PASSWORD_HASH_PROBLEM ". " PASSWORD_HASH_REMEDY);
 	set.value = (ProtobufCBinaryData){strlen(value), (uint8_t *)value};
 	result = send_change(ctl, &set);
 	wipe(value);

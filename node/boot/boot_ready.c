@@ -189,8 +189,11 @@ static bool check_values(struct ready *ready, char *ret_error)
 	for (size_t i = 0; i < profile->n_accepts; i++)
 		if (!check_value(ready, profile->accepts[i], ret_error))
 			return false;
-	return boot_accept_check_texts(&ready->work.vars, ret_error, BOOT_READY_ERROR_BYTES) &&
-	       check_login(ready, ret_error) != LOGIN_UNUSABLE;
+	if (!boot_accept_check_texts(&ready->work.vars, ret_error, BOOT_READY_ERROR_BYTES))
+		return false;
+	const enum login_verdict login = check_login(ready, ret_error);
+
+	return login == LOGIN_POSSIBLE || login == LOGIN_UNSET;
 }
 
 static bool check_files(const struct boot_script_work *work, char *ret_error)

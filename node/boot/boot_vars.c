@@ -396,7 +396,7 @@ static const char *variable(const struct boot_vars *vars, const char *name, char
 
 	if (value != NULL && from != NULL)
 		from_level(vars, level, from);
-	if (value != NULL && strcmp(name, SSH_KEY_VARIABLE) == 0 && private_key_is_in_text(value))
+	if (value != NULL && private_key_refuse(name, value) != NULL)
 		return PRIVATE_KEY_HIDDEN;
 	return value;
 }

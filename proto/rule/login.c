@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/erases.h"
+#include "proto/rule/password_hash.h"
 #include "proto/rule/private_key.h"
 #include "proto/rule/ssh_key.h"
 #include "proto/template/template_names.h"
@@ -17,6 +18,7 @@ const char login_uncertain[] = "(uncertain)";
 struct search {
 	const struct template_values *values;
 	bool is_found;
+	bool has_damaged_hash;
 };
 
 static bool find_key(void *ctx, const char *name, struct template_place place, bool section)
@@ -32,28 +34,34 @@ static bool find_key(void *ctx, const char *name, struct template_place place, b
 static bool find_password(void *ctx, const char *name, struct template_place place, bool section)
 {
 	struct search *search = ctx;
+	const char *variable = template_name_variable(name);
 
 	(void)place;
 	if (section || strcasestr(name, "passw") == NULL)
 		return true;
 	if (template_name_secret(name) != NULL) {
 		search->is_found = true;
-	} else {
-		const char *value = search->values->value(search->values->ctx, name);
-
-		search->is_found = template_is_true(value) && strchr("*!", value[0]) == NULL;
+		return false;
 	}
+	const char *value = search->values->value(search->values->ctx, name);
+
+	if (!template_is_true(value) || strchr("*!", value[0]) != NULL)
+		return true;
+	if (variable != NULL && password_hash_is_damaged(variable, value))
+		search->has_damaged_hash = true;
+	else
+		search->is_found = true;
 	return !search->is_found;
 }
 
-static bool has_tag(const Pxe__Profile *profile, const struct template_values *values,
+static struct search search_tags(const Pxe__Profile *profile, const struct template_values *values,
 	bool (*find)(void *ctx, const char *name, struct template_place place, bool section))
 {
-	struct search search = {values, false};
+	struct search search = {.values = values};
 
 	for (size_t i = 0; i < profile->n_templates && !search.is_found; i++)
 		template_each_name(profile->templates[i]->text, find, &search);
-	return search.is_found;
+	return search;
 }
 
 /* Whether the operator has written a key or a password into a template. */
@@ -82,7 +90,7 @@ static bool is_judged(const Pxe__Profile *profile)
 	for (size_t i = 0; i < profile->n_accepts; i++)
 		if (strcmp(profile->accepts[i]->name, SSH_KEY_VARIABLE) == 0)
 			return false;
-	return has_tag(profile, NULL, find_key) && erases_for_certain(profile);
+	return search_tags(profile, NULL, find_key).is_found && erases_for_certain(profile);
 }
 
 static void explain(const char *host, const char *cause, char *ret_text, size_t text_bytes)
@@ -106,9 +114,22 @@ enum login_verdict login_check(const Pxe__Profile *profile, const struct templat
 	}
 	const struct ssh_key_summary keys = ssh_key_summarise(key != NULL ? key : "");
 
-	if (keys.usable_count > 0 || has_tag(profile, values, find_password) ||
-		has_literal_login(profile))
+	if (keys.usable_count > 0)
 		return LOGIN_POSSIBLE;
+	const struct search password = search_tags(profile, values, find_password);
+
+	if (password.is_found || has_literal_login(profile))
+		return LOGIN_POSSIBLE;
+	if (password.has_damaged_hash) {
+		snprintf(ret_text, text_bytes,
+			PASSWORD_HASH_PROBLEM
+			", and there is no usable SSH key. " PASSWORD_HASH_REMEDY);
+		return LOGIN_MISTAKEN;
+	}
+	if (key != NULL && key[0] == '\0') {
+		explain(host, "ssh_key is the only login, and is empty", ret_text, text_bytes);
+		return LOGIN_MISTAKEN;
+	}
 	if (!template_is_true(key)) {
 		explain(host, "the installed system will have no SSH key and no password", ret_text,
 			text_bytes);

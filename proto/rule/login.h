@@ -12,6 +12,9 @@
 enum login_verdict {
 	LOGIN_POSSIBLE, /* or not known */
 	LOGIN_UNSET,    /* there is neither a key nor a password, which may be intended */
+	/* The only login is an empty ssh_key or a damaged hash. That prevents arming, but does not
+	 * fail a boot that is already set up. */
+	LOGIN_MISTAKEN,
 	LOGIN_UNUSABLE, /* ssh_key is a private key, or is the only login and has no usable key */
 };
 

@@ -22,13 +22,31 @@ bool private_key_is_in_text(const char *text)
 	return false;
 }
 
-bool private_key_is_variable(const Pxe__Variable *variable)
+/* Returns NULL unless recipes serve the variable to machines as a public key. */
+static const char *refusal_for(const char *name)
 {
-	return strcmp(variable->name, SSH_KEY_VARIABLE) == 0 &&
-	       private_key_is_in_text(variable->value);
+	if (strcmp(name, SSH_KEY_VARIABLE) == 0)
+		return "ssh_key is a private key: give the content of its .pub file";
+	if (strcmp(name, "mirror_key") == 0)
+		return "mirror_key is a private key: give the output of gpg --export --armor";
+	return NULL;
 }
 
-static Pxe__Variable *find_ssh_key(const ProtobufCMessage *object)
+const char *private_key_refuse(const char *name, const char *value)
+{
+	const char *refusal = refusal_for(name);
+
+	return refusal != NULL && private_key_is_in_text(value) ? refusal : NULL;
+}
+
+bool private_key_was_in_variable(const Pxe__Variable *variable)
+{
+	return refusal_for(variable->name) != NULL &&
+	       (private_key_is_in_text(variable->value) ||
+		       strcmp(variable->value, PRIVATE_KEY_HIDDEN) == 0);
+}
+
+static Pxe__Variable **variables_of(const ProtobufCMessage *object, size_t *ret_count)
 {
 	size_t *count = NULL;
 
@@ -36,35 +54,45 @@ static Pxe__Variable *find_ssh_key(const ProtobufCMessage *object)
 		object = (const void *)((const Pxe__RolloutProfile *)object)->profile;
 	Pxe__Variable ***vars = object != NULL ? field_at(object, "vars", &count) : NULL;
 
-	for (size_t i = 0; count != NULL && i < *count; i++)
-		if (strcmp((*vars)[i]->name, SSH_KEY_VARIABLE) == 0)
-			return (*vars)[i];
+	*ret_count = count != NULL ? *count : 0;
+	return count != NULL ? *vars : NULL;
+}
+
+const char *private_key_refuse_object(const ProtobufCMessage *object)
+{
+	size_t count;
+	Pxe__Variable *const *vars = variables_of(object, &count);
+	const char *refusal = NULL;
+
+	for (size_t i = 0; i < count && refusal == NULL; i++)
+		refusal = private_key_refuse(vars[i]->name, vars[i]->value);
+	return refusal;
+}
+
+const char *private_key_find(const ProtobufCMessage *object)
+{
+	size_t count;
+	Pxe__Variable *const *vars = variables_of(object, &count);
+
+	for (size_t i = 0; i < count; i++)
+		if (private_key_was_in_variable(vars[i]))
+			return vars[i]->name;
 	return NULL;
-}
-
-bool private_key_is_in_object(const ProtobufCMessage *object)
-{
-	const Pxe__Variable *variable = find_ssh_key(object);
-
-	return variable != NULL && private_key_is_in_text(variable->value);
-}
-
-bool private_key_was_in_object(const ProtobufCMessage *object)
-{
-	const Pxe__Variable *variable = find_ssh_key(object);
-
-	return variable != NULL && (private_key_is_in_text(variable->value) ||
-					   strcmp(variable->value, PRIVATE_KEY_HIDDEN) == 0);
 }
 
 ProtobufCMessage *private_key_hide(const ProtobufCMessage *object)
 {
-	if (!private_key_is_in_object(object))
+	if (private_key_refuse_object(object) == NULL)
 		return NULL;
 	ProtobufCMessage *copy = msg_copy(object);
-	Pxe__Variable *variable = find_ssh_key(copy);
+	size_t count;
+	Pxe__Variable *const *vars = variables_of(copy, &count);
 
-	free(variable->value);
-	variable->value = mem_strdup(PRIVATE_KEY_HIDDEN);
+	for (size_t i = 0; i < count; i++) {
+		if (!private_key_was_in_variable(vars[i]))
+			continue;
+		free(vars[i]->value);
+		vars[i]->value = mem_strdup(PRIVATE_KEY_HIDDEN);
+	}
 	return copy;
 }

@@ -283,8 +283,10 @@ bool rule_vars(struct rule *rule, const char *what, Pxe__Variable *const *vars, 
 				"'_'",
 				i + 1, what);
 		/* The model, which always has a level, must keep accepting the stored ones. */
-		if (rule->level == 0 && private_key_is_variable(vars[i]))
-			return rule_refuse(rule, PRIVATE_KEY_REFUSAL);
+		const char *refusal =
+			rule->level == 0 ? private_key_refuse(vars[i]->name, vars[i]->value) : NULL;
+		if (refusal != NULL)
+			return rule_refuse(rule, "%s", refusal);
 		if (!rule_var_value(rule, vars[i]->value))
 			return false;
 		for (size_t j = 0; j < i; j++) {

@@ -14,6 +14,7 @@ static const struct {
 	[WARNING_SSH_KEY_PRIVATE] = {"ssh_key_private", "note"},
 	[WARNING_SSH_KEY_INVALID] = {"ssh_key_invalid", "note"},
 	[WARNING_SSH_KEY_MISSING] = {"ssh_key_missing", "warning"},
+	[WARNING_PASSWORD_HASH_INVALID] = {"password_hash_invalid", "warning"},
 	[WARNING_LETTER_CASE] = {"letter_case", "note"},
 	[WARNING_MAC_PATTERN] = {"mac_pattern", "note"},
 	[WARNING_GATEWAY_OUTSIDE] = {"gateway_outside", "note"},

@@ -3,6 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/rule/password_hash.h"
 #include "proto/rule/private_key.h"
 #include "proto/rule/ssh_key.h"
 
@@ -29,29 +30,41 @@ static void check_lease_times(const struct warning_check *check, const ProtobufC
 }
 
 /* A file name instead of a key would lock the operator out of the installed system. */
-static void check_ssh_key(const struct warning_check *check, const ProtobufCMessage *object)
+static void check_ssh_key(const struct warning_check *check, const char *value, size_t index)
+{
+	const struct ssh_key_summary keys = ssh_key_summarise(value);
+
+	if (keys.flaw != NULL && strstr(value, "AAAA") != NULL)
+		warning_add(check, WARNING_SSH_KEY_INVALID, "vars", index,
+			"line %u of ssh_key %s. " WARNING_REMEDY
+			"Give each key on one line, as in its .pub file",
+			keys.flawed_line, keys.flaw);
+	else if (keys.usable_count == 0)
+		warning_add(check, WARNING_SSH_KEY_INVALID, "vars", index,
+			"ssh_key is not a public key. " WARNING_REMEDY
+			"Give the key itself: --var ssh_key=\"$(cat key.pub)\"");
+}
+
+static void check_credentials(const struct warning_check *check, const ProtobufCMessage *object)
 {
 	size_t count;
 	Pxe__Variable *const *vars = warning_vars(object, &count);
 
 	for (size_t i = 0; i < count; i++) {
-		if (strcmp(vars[i]->name, SSH_KEY_VARIABLE) != 0 || vars[i]->value[0] == '\0')
-			continue;
-		const struct ssh_key_summary keys = ssh_key_summarise(vars[i]->value);
+		const char *name = vars[i]->name, *value = vars[i]->value;
+		const bool is_ssh_key = strcmp(name, SSH_KEY_VARIABLE) == 0;
 
-		if (private_key_was_in_object(object))
+		if (private_key_was_in_variable(vars[i]))
 			warning_add(check, WARNING_SSH_KEY_PRIVATE, "vars", i,
-				"ssh_key is a private key, which others may have read. " WARNING_REMEDY
-				"Replace the key pair, and give the content of its .pub file");
-		else if (keys.flaw != NULL && strstr(vars[i]->value, "AAAA") != NULL)
-			warning_add(check, WARNING_SSH_KEY_INVALID, "vars", i,
-				"line %u of ssh_key %s. " WARNING_REMEDY
-				"Give each key on one line, as in its .pub file",
-				keys.flawed_line, keys.flaw);
-		else if (keys.usable_count == 0)
-			warning_add(check, WARNING_SSH_KEY_INVALID, "vars", i,
-				"ssh_key is not a public key. " WARNING_REMEDY
-				"Give the key itself: --var ssh_key=\"$(cat key.pub)\"");
+				"%s is a private key, which others may have read. " WARNING_REMEDY
+				"Replace the key pair, and give %s",
+				name,
+				is_ssh_key ? "the content of its .pub file" : "its public key");
+		else if (is_ssh_key && value[0] != '\0')
+			check_ssh_key(check, value, i);
+		else if (password_hash_is_damaged(name, value))
+			warning_add(check, WARNING_PASSWORD_HASH_INVALID, "vars", i,
+				PASSWORD_HASH_PROBLEM ". " WARNING_REMEDY PASSWORD_HASH_REMEDY);
 	}
 }
 
@@ -188,7 +201,7 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 	const void *record = object;
 
 	check_lease_times(check, object);
-	check_ssh_key(check, object);
+	check_credentials(check, object);
 	check_literal_secrets(check, object);
 	if (warning_is_wanted(check, WARNING_LETTER_CASE)) {
 		check_variable_case(check, object);

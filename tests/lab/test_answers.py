@@ -20,7 +20,7 @@ from lab import LabError, run, wait_for
 pytestmark = pytest.mark.full
 
 KEYS = [KEY + " Kim's \"old\" key: #1 $(id) `id` \\n <a&b> ]]> %end", OTHER_KEY + " zoë@example.org"]
-HASH = "$6$rounds=5000$a/b.c$Xy0/z."
+HASH = "$6$rounds=5000$a/b.c$" + "Xy0/z." * 14 + "a1"
 AWKWARD = {"ssh_key": "\n".join(KEYS), "root_password_hash": HASH, "keyboard": "no", "timezone": "Etc/GMT+1"}
 YAST = {"": "http://www.suse.com/1.0/yast2ns"}
 

@@ -12,7 +12,7 @@ from installer_root import NETBOOT, RELEASE
 from lab import run, wait_for
 
 pytestmark = [pytest.mark.vm, pytest.mark.full]
-HASH = "$6$salt$Xy0/z."
+HASH = "$6$salt$" + "Xy0/z." * 14 + "a1"
 
 
 @pytest.fixture(scope="module")

@@ -29,7 +29,8 @@ def root(lab, key, tmp_path_factory):
         write(top / "netboot/debian-installer/amd64" / name, name)
     lab.nodes[0].pxectl("image", "push", "debian-12", top / "netboot")
     lab.nodes[0].pxectl("profile", "add-os", "debian-12", "install", "--args", "net.ifnames=0 console=ttyS0,115200", "--var", f"mirror={ADDRESS}",
-                        "--var", f"security_mirror={ADDRESS}", "--var", f"mirror_key={key.public}", "--var", "root_password_hash=$6$salt$hash")
+                        "--var", f"security_mirror={ADDRESS}", "--var", f"mirror_key={key.public}",
+                        "--var", "root_password_hash=$6$salt$" + "h" * 86)
     root = make_root(top / "root", "debian-installer")
     shutil.copytree(root / "usr/share/keyrings", top / "keyrings", symlinks=True)
     templates = b"\n\n".join(file.read_bytes() for file in root.glob("var/lib/dpkg/info/*.templates"))

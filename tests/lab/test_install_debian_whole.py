@@ -17,7 +17,7 @@ from installer_root import NETBOOT, write
 from lab import run, wait_for
 
 pytestmark = [pytest.mark.vm, pytest.mark.release]
-HASH = "$6$salt$Xy0/z."
+HASH = "$6$salt$" + "Xy0/z." * 14 + "a1"
 OLD_SYSTEM = "Old Linux"
 INSTALLATION = 2 * 3600  # seconds; the recipe's time limit
 # For the speed of the emulation, and because the lab has no name server.

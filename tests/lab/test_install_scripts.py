@@ -186,7 +186,7 @@ def debconf(tmp_path):
     return os.environ | {"DEBCONF_SYSTEMRC": str(config), "DEBIAN_FRONTEND": "noninteractive", "DEBCONF_DEBUG": "developer"}
 
 
-@pytest.mark.parametrize("variables", [[], ["root_password_hash=$6$salt$ha/sh.", "keyboard=no", "security_mirror=no", "packages=vim jq"]])
+@pytest.mark.parametrize("variables", [[], ["root_password_hash=$6$salt$ha/sh." + "a" * 80, "keyboard=no", "security_mirror=no", "packages=vim jq"]])
 def test_debians_user_setup_asks_nothing(site, client, debconf, tmp_path, variables):
     preseed = Installer(site, client, "install", *(word for variable in variables for word in ("--var", variable))).template("preseed.cfg")
     assert run("debconf-set-selections", "--checkonly", input=preseed, env=debconf | {"DEBCONF_DEBUG": ""}).stderr == ""

@@ -14,12 +14,12 @@ VALUES = {
     "proxmox-auto": {"disk": (["/dev/sda", "nvme10n1", "cciss/c0d0", "xvdaa"], ["/dev/disk/by-id/ata-X", "sda1", "nvme0n1p1", "a", "smallest"]),
                      "keyboard": (["no"], ["us"]), "timezone": (["America/Indiana/Knox"], ["Etc/GMT+1"])},
     "ubuntu": {"iso_url": (["http://a/b.iso", "no"], ["http://a/b.iso?x=1", "http://a/b c.iso", "b.iso"]), "user": (["admin7"], ["admin"]),
-               "root_password_hash": (["$6$a$b", "*"], ["swordfish"])},
+               "root_password_hash": (["$6$a$" + "b" * 86, "*"], ["swordfish"])},
     "ubuntu-netboot": {"iso_url": (["https://a/b.iso", "https://a/" + "b" * 2100 + ".iso"], ["no"])},
     "debian": {"mirror": (["cache:3142/deb.debian.org"], ["http://deb.debian.org"]), "proxy": (["http://a:3128/"], ["a:3128"])},
     "opensuse-net": {"mirror": (["nfs://a/b"], ["a/b"])},
     "rhel-netinst": {"mirror": (["nfs:a:/b"], ["a:80/b"])},
-    "esxi": {"root_password_hash": (["$6$a$b"], []), "disk": (["mpx.vmhba0:C0:T0:L0", "/vmfs/devices/disks/naa.5"], ["/dev/sda"])}}
+    "esxi": {"root_password_hash": (["$6$a$" + "b" * 86], []), "disk": (["mpx.vmhba0:C0:T0:L0", "/vmfs/devices/disks/naa.5"], ["/dev/sda"])}}
 
 
 @pytest.fixture

@@ -135,7 +135,7 @@ def test_a_shipped_recipe_recognises_and_boots_its_medium(node, tmp_path, name):
         return
     if name.startswith("windows"):
         return  # these need real WIM files: test_windows.py
-    values = {"ssh_key": KEY, "root_password_hash": "$6$salt$hash", "disk": "naa.5000" if name == "esxi" else "sda",
+    values = {"ssh_key": KEY, "root_password_hash": "$6$salt$" + "h" * 86, "disk": "naa.5000" if name == "esxi" else "sda",
               "mirror": "http://mirror.example/os", "iso_url": "http://mirror.example/a.iso"}
     given = [word for var in recipe["vars"] if var["required"] or var["name"] == "ssh_key"
              for word in ("--var", f"{var['name']}={values[var['name']]}")]

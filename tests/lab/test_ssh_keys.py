@@ -84,6 +84,30 @@ def test_a_host_is_not_armed_without_a_usable_key(node, client, keys, profile):
     assert "line 2 of ssh_key" in warning and done.returncode == 0
     _, done = arm(node, client, profile, "")
     assert done.returncode == 0 and "no SSH key and no password" in done.stderr
+    assert "ssh_key_missing" in node.json("boot", "once", client.name, profile, "--dry-run")["check"]["warning_kinds"]
+
+
+def test_an_empty_key_is_a_mistake(node, client, tmp_path):
+    (tmp_path / "site.yaml").write_text(f"version: 1\ngroups: [{json.dumps({'name': client.name, 'vars': {'ssh_key': ''}})}]\n")
+    node.pxectl("apply", tmp_path / "site.yaml")
+    node.pxectl("host", "set", client.name, "--group", client.name)
+    done = node.pxectl("boot", "once", client.name, "debian", check=False)
+    assert done.returncode == 2 and "ssh_key is the only login, and is empty" in done.stderr, done
+    node.pxectl("host", "set", client.name, "--var", f"root_password_hash={HASH}")
+    node.pxectl("boot", "once", client.name, "debian")
+
+
+def test_a_damaged_hash_is_reported_and_is_not_a_login(node, client, keys):
+    damaged = "root_password_hash is truncated or malformed"
+    for method in "-1", "-5", "-6":
+        whole = run("openssl", "passwd", method, "swordfish").stdout.strip()
+        warning, done = arm(node, client, "debian", "", "--var", f"root_password_hash={whole}")
+        assert (warning, done.returncode) == ("", 0), done
+        warning, done = arm(node, client, "debian", "", "--var", f"root_password_hash={whole[:-1]}")
+        assert damaged in warning and done.returncode == 2 and damaged in done.stderr and whole[:-1] not in warning + done.stderr, done
+    assert arm(node, client, "debian", (keys / "rsa.pub").read_text())[1].returncode == 0
+    assert damaged in node.pxectl("secret", "set", "root_password_hash", "-", input=whole[:-1]).stderr
+    assert node.pxectl("profile", "add-os", client.name, "--image", "debian", "--var", f"root_password_hash={whole}x").stderr.count(damaged) == 1
 
 
 def test_a_terminal_is_asked_if_there_is_no_login(node, client, keys):
@@ -150,11 +174,12 @@ def test_what_an_earlier_release_has_stored_is_checked(keys, tmp_path):
         lab.form()
         node.pxectl("image", "push", "debian", make_medium("debian", tmp_path / "medium"))
         (tmp_path / "preseed").write_text("d-i partman/confirm boolean true\nd-i pkgsel/include string {{vars.packages}}\n")
-        (tmp_path / "keys").write_text("{{vars.ssh_key}}")
+        (tmp_path / "keys").write_text("{{vars.ssh_key}}{{#vars.mirror_key}}{{vars.mirror_key}}{{/vars.mirror_key}}")
         node.pxectl("profile", "add", "old", "--image", "debian", "--kernel", "debian-installer/amd64/linux", "--var", "packages=vim",
                     "--template", f"preseed.cfg={tmp_path}/preseed", "--template", f"keys={tmp_path}/keys")
         node.pxectl("profile", "add", "live", "--image", "debian", "--kernel", "debian-installer/amd64/linux", "--template", f"keys={tmp_path}/keys")
-        node.pxectl("host", "add", "n1", "--mac", "52:54:00:79:00:01", "--profile", "live", "--var", f"ssh_key={private}")
+        node.pxectl("host", "add", "n1", "--mac", "52:54:00:79:00:01", "--profile", "live", "--var", f"ssh_key={private}",
+                    "--var", f"mirror_key={private}")
         assert node.kill(signal.SIGTERM) == 0
         node.bin = Path(BUILD)
         node.start()
@@ -172,6 +197,8 @@ def test_what_an_earlier_release_has_stored_is_checked(keys, tmp_path):
         node.pxectl("host", "set", "n1", "--var", "packages=vim\ngit")
         assert findings() == [finding]
         node.pxectl("host", "set", "n1", "--var", f"ssh_key={(keys / 'ed25519.pub').read_text()}")
+        assert ["mirror_key of host n1" in each for each in findings()] == [True]
+        node.pxectl("host", "set", "n1", "--var", "mirror_key=")
         assert findings() == [] and "several lines" in node.pxectl("boot", "once", "n1", "old", check=False).stderr
 
         # Until the upgrade is finished, a list is refused instead of joined.

@@ -189,8 +189,9 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 	if (writes_disk && profile->ends == PXE__ENDS__ENDS_INVENTORY)
 		return ctl_fail(
 			ctl, CTL_USAGE, "an inspection writes no disk image: add another profile");
-	if (writes_disk && private_key_is_in_object(&profile->base))
-		return ctl_fail(ctl, CTL_USAGE, PRIVATE_KEY_REFUSAL);
+	const char *refusal = writes_disk ? private_key_refuse_object(&profile->base) : NULL;
+	if (refusal != NULL)
+		return ctl_fail(ctl, CTL_USAGE, "%s", refusal);
 	if (writes_disk && recipe_profile_template(profile, "meta-data") == NULL) {
 		int result = add_host_name_rule(ctl, profile);
 

@@ -161,7 +161,7 @@ static void census_note(
 {
 	if (record == NULL)
 		return;
-	if (census_has_variables(kind) && private_key_was_in_object(record))
+	if (census_has_variables(kind) && private_key_find(record) != NULL)
 		census->private_keys =
 			is_added ? census->private_keys + 1 : census->private_keys - 1;
 	if (kind == RECORD_HOST)

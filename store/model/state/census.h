@@ -25,7 +25,7 @@ struct census {
 	struct tally erasing_profiles;           /* see erases_for_certain() */
 	struct tally suspect_profiles; /* those, and the ones that erase by their own texts */
 	size_t locked_hosts;           /* by their own setting */
-	size_t private_keys;           /* objects; see private_key_was_in_object() */
+	size_t private_keys;           /* objects; see private_key_find() */
 	uint64_t installations[PXE__ONCE_STATE__ONCE_FAILED + 1]; /* by state */
 	uint64_t phases[ONCE_PHASES];                             /* all one-time boots */
 	uint64_t disarmed_revision; /* no one-time boot has a higher one */

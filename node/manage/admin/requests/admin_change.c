@@ -14,7 +14,6 @@
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/msg/once_text.h"
 #include "proto/msg/rollout_names.h"
-#include "proto/rule/field.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/private_key.h"
 #include "store/model/lookup/lookup_bar.h"
@@ -25,18 +24,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-/* Debian's recipe serves this variable to its machines. */
-static bool has_private_mirror_key(const ProtobufCMessage *object)
-{
-	size_t *count = NULL;
-	Pxe__Variable ***vars = field_at(object, "vars", &count);
-
-	for (size_t i = 0; count != NULL && i < *count; i++)
-		if (strcmp((*vars)[i]->name, "mirror_key") == 0)
-			return private_key_is_in_text((*vars)[i]->value);
-	return false;
-}
 
 /* What an operator may not do by hand: NULL, or why. */
 static const char *refuse_put(const struct admin *admin, const Pxe__Put *put, uint64_t if_revision)
@@ -50,10 +37,10 @@ static const char *refuse_put(const struct admin *admin, const Pxe__Put *put, ui
 	}
 	if (put->object_case == PXE__PUT__OBJECT_TOKEN)
 		return "create tokens with: pxectl cluster token create";
-	if (kind_of_put(put) != NULL && private_key_is_in_object(kind_put_object(put)))
-		return PRIVATE_KEY_REFUSAL;
-	if (kind_of_put(put) != NULL && has_private_mirror_key(kind_put_object(put)))
-		return "mirror_key is a private key: give the output of gpg --export --armor";
+	const char *refusal =
+		kind_of_put(put) != NULL ? private_key_refuse_object(kind_put_object(put)) : NULL;
+	if (refusal != NULL)
+		return refusal;
 	if (put->object_case != PXE__PUT__OBJECT_SETTINGS)
 		return NULL;
 	/* The cluster may have replaced its key since these settings were read. The revision check

@@ -36,7 +36,7 @@ static void find_in_profiles(struct status *status)
 
 static bool find_private_key(void *ret_found, const void *object)
 {
-	if (!private_key_was_in_object(object))
+	if (private_key_find(object) == NULL)
 		return true;
 	*(const void **)ret_found = object;
 	return false;
@@ -63,11 +63,13 @@ static void find_in_keys(struct status *status)
 	}
 	if (count > 1)
 		snprintf(others, sizeof others, " and of %zu more", count - 1);
+	const char *name = found != NULL ? private_key_find(found) : "ssh_key";
+
 	admin_status_problem(status, "key",
-		"the variable ssh_key of %s%s was set to a private key, which machines and viewers "
-		"could read: replace the key pair wherever it is used, and set ssh_key to the new "
+		"the variable %s of %s%s was set to a private key, which machines and viewers "
+		"could read: replace the key pair wherever it is used, and set %s to the new "
 		"public key",
-		owner, others);
+		name, owner, others, name);
 }
 
 /* ---- disks */
