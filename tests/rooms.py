@@ -20,6 +20,7 @@ LAYERS = {
     "store": ["raft model kv transport blob", "leader", "replica"],
     "store/model": [".", "state", "once", "lookup", "update", "apply"],
     "node": ["log boot background", "link events keys", "files lease outbound failover", "tracking", "manage", "daemon", "."],
+    "node/boot": ["installed", "."],
     "node/link": ["packet confine observed netlink"],
     "node/keys": ["cert vault"],
     "node/files": ["images", "content", "http tftp nfs"],

@@ -33,10 +33,10 @@ static bool check_one_name(void *ctx, const char *name, struct template_place pl
 
 static const char *nearest_name(const char *name)
 {
-	const char *names[64];
+	const char *names[128];
 	size_t count = 0;
 
-	while (count < 64 && template_name_at(count) != NULL) {
+	while (count < 128 && template_name_at(count) != NULL) {
 		names[count] = template_name_at(count)->name;
 		count++;
 	}

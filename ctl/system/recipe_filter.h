@@ -2,8 +2,8 @@
 #ifndef CTL_SYSTEM_RECIPE_FILTER_H
 #define CTL_SYSTEM_RECIPE_FILTER_H
 
-/* The text for a cluster that lacks the filters for lists. Those that replace them refuse a list of
- * several lines instead of joining it. Heap. */
+/* The text for a cluster below feature level 5. It lacks the sections {{#installed.NAME}}, and the
+ * filters that replace those for lists refuse a list of several lines instead of joining it. Heap. */
 char *recipe_filter_downgrade(const char *text);
 
 /* The text with {{name}} for each {{name|filter}}. Heap. */

@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define BOOT_CODE_BYTES 440
@@ -39,6 +40,7 @@ static uint8_t *make_seed(const struct target *target)
 	static const char *const names[] = {AGENT_CLOUD_FILES};
 	uint8_t *seed = target_buffer(LAYOUT_SEED_BYTES);
 	char image[32], sectors[24], sector_bytes[16], path[PATH_MAX];
+	struct stat status;
 	int fd = memfd_create("seed", 0); /* mtools inherits it */
 
 	snprintf(image, sizeof image, "/proc/self/fd/%d", fd);
@@ -51,7 +53,8 @@ static uint8_t *make_seed(const struct target *target)
 			"-s", "32", "-v", NAMES_SEED_LABEL, "::")));
 	for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
 		snprintf(path, sizeof path, "%s/%s", target->job->directory, names[i]);
-		if (access(path, F_OK) == 0)
+		/* The generated vendor-data is empty if the system gets no files. */
+		if (stat(path, &status) == 0 && (status.st_size > 0 || i < 2))
 			free(job_run(target->job, PROCESS_WORDS("mcopy", "-i", image, path, "::")));
 		else if (i < 2)
 			job_fail(target->job,

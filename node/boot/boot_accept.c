@@ -1,5 +1,6 @@
 #include "node/boot/boot_accept.h"
 
+#include "node/boot/boot_installed.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/accept.h"
 #include "proto/rule/host_name.h"
@@ -143,5 +144,6 @@ bool boot_accept_check(const struct boot_vars *vars, const Pxe__Template *only, 
 	return check_variables(vars, part, ret_error, error_bytes) &&
 	       check_host_name(vars, part, ret_error, error_bytes) &&
 	       check_syntax(vars, part, ret_error, error_bytes) &&
-	       check_login(vars, ret_error, error_bytes);
+	       check_login(vars, ret_error, error_bytes) &&
+	       (only != NULL || boot_installed_check(vars, ret_error, error_bytes));
 }

@@ -2,8 +2,8 @@
  * Pure.
  *
  * These are a variable or a host name that the profile's `accepts` excludes, a value that a template
- * cannot hold, and an ssh_key that leaves the system without a login. Each function returns false
- * with the reason in ret_error.
+ * cannot hold, an ssh_key that leaves the system without a login, and network settings that the
+ * system would not get. Each function returns false with the reason in ret_error.
  */
 #ifndef NODE_BOOT_BOOT_ACCEPT_H
 #define NODE_BOOT_BOOT_ACCEPT_H

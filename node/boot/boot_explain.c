@@ -7,6 +7,7 @@
 #include "node/boot/boot_ip4.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_memory.h"
+#include "node/boot/boot_network.h"
 #include "node/boot/boot_nfs.h"
 #include "node/boot/boot_vars.h"
 #include "node/boot/boot_wimboot.h"
@@ -53,8 +54,17 @@ static const char *host_from(enum model_host_by by)
 					  : "client identifier or circuit ID";
 }
 
-static void explain_who(Pxe__BootExplanation *explanation, const struct boot_client *client,
-	const struct boot_choice *choice)
+/* A reservation under a VLAN tag is for the installed system, unless the machine boots there. */
+static bool is_for_system(
+	const struct boot_source *source, const struct boot_choice *choice, ipaddr ip)
+{
+	const Pxe__Subnet *subnet = boot_levels_subnet_of(source, &(struct boot_client){.ip = ip});
+
+	return subnet != NULL && subnet->vlan != 0 && subnet != choice->subnet;
+}
+
+static void explain_who(Pxe__BootExplanation *explanation, const struct boot_source *source,
+	const struct boot_client *client, const struct boot_choice *choice)
 {
 	if (client->mac_bytes > 0) {
 		boot_explain_line(explanation, "machine", "request", "%s",
@@ -80,7 +90,7 @@ static void explain_who(Pxe__BootExplanation *explanation, const struct boot_cli
 			"--ignore no");
 	}
 	ipaddr reserved = reserved_ip(choice->host, client);
-	if (reserved != 0)
+	if (reserved != 0 && !is_for_system(source, choice, reserved))
 		boot_explain_line(explanation, "address", "reservation", "%s", TEXT_IP(reserved));
 	else if (client->ip != 0)
 		boot_explain_line(explanation, "address", is_derived(client) ? "derived" : "lease",
@@ -413,6 +423,16 @@ static void explain_memory(const struct boot_source *source, Pxe__BootExplanatio
 			"the machine needs %s of memory: %s", MEMORY_SIZE(need.bytes), need.reason);
 }
 
+static void explain_network(Pxe__BootExplanation *explanation, const struct boot_source *source,
+	const struct boot_client *client, const struct boot_choice *choice)
+{
+	struct boot_vars *vars = mem_alloc(sizeof *vars);
+
+	boot_vars_init(vars, source, client, choice, NULL, 0);
+	boot_network_explain(vars, explanation);
+	free(vars);
+}
+
 Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	const struct boot_client *client, ipaddr server_ip, uint16_t http_port,
 	const char *const *base_urls, size_t base_url_count)
@@ -423,7 +443,8 @@ Pxe__BootExplanation *boot_explain(const struct boot_source *source,
 	assert(source != NULL && client != NULL);
 	pxe__boot_explanation__init(explanation);
 	boot_choose(source, client, &choice);
-	explain_who(explanation, client, &choice);
+	explain_who(explanation, source, client, &choice);
+	explain_network(explanation, source, client, &choice);
 	explain_once(explanation, &choice);
 	explain_profile(explanation, source, client, &choice);
 	if (choice.problem[0] != '\0') {
@@ -476,6 +497,13 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 		if (strcmp(file->name, name) == 0 &&
 			boot_vars_render_template(vars, file, &text, error, sizeof error) != 0)
 			text = mem_strdup(error);
+	}
+	if (text == NULL && template_name_is_of_system(name)) {
+		char *tag = mem_printf("{{%s}}", name);
+
+		if (boot_vars_render(vars, name, tag, &text, NULL, error, sizeof error) != 0)
+			text = mem_strdup(error);
+		free(tag);
 	}
 	free(vars);
 	return text;

@@ -1,5 +1,7 @@
 #include "node/boot/boot_levels.h"
 
+#include <string.h>
+
 const Pxe__Host *boot_levels_host_of_mac(
 	const struct boot_source *source, const struct boot_client *client)
 {
@@ -62,4 +64,22 @@ const struct model_levels *boot_levels(const struct boot_source *source,
 			boot_levels_subnet_of(source, client), host, room);
 	}
 	return room;
+}
+
+const Pxe__Option *boot_levels_option(
+	const struct model_levels *levels, bool is6, uint32_t code, bool subnet_says)
+{
+	Pxe__OptionSpace space =
+		is6 ? PXE__OPTION_SPACE__OPTION_DHCP6 : PXE__OPTION_SPACE__OPTION_DHCP;
+	const Pxe__Option *found = NULL;
+
+	for (size_t i = 0; i < levels->count; i++) {
+		const struct model_level *level = &levels->level[i];
+		if (subnet_says && strcmp(level->kind, "subnet") == 0)
+			found = NULL;
+		for (size_t k = 0; k < level->option_count; k++)
+			if (level->options[k]->code == code && level->options[k]->space == space)
+				found = level->options[k];
+	}
+	return found;
 }

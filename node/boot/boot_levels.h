@@ -15,4 +15,9 @@ const Pxe__Host *boot_levels_host_of_mac(
 const Pxe__Subnet *boot_levels_subnet_of(
 	const struct boot_source *source, const struct boot_client *client);
 
+/* An option as DHCP sends it, from the strongest scope that sets it; NULL: none. If a field of the subnet
+ * has the same meaning (`subnet_says`), the cluster's option does not count. */
+const Pxe__Option *boot_levels_option(
+	const struct model_levels *levels, bool is6, uint32_t code, bool subnet_says);
+
 #endif

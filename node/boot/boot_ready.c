@@ -4,6 +4,7 @@
 #include "node/boot/boot_memory.h"
 #include "node/boot/boot_menu.h"
 #include "node/boot/boot_nfs.h"
+#include "node/boot/boot_ready_network.h"
 #include "node/boot/boot_script.h"
 #include "node/boot/boot_variable.h"
 #include "node/boot/boot_wimboot.h"
@@ -70,6 +71,9 @@ static const char *guess(void *ctx, const char *name)
 	if (secret != NULL)
 		return model_var_secret(ready->model, secret, host->name) != NULL ? READY_UNKNOWN
 										  : NULL;
+	/* Whether the network can work depends on where the machine boots. */
+	if (template_name_is_of_system(name))
+		return READY_UNKNOWN;
 	for (size_t i = 0; i < ARRAY_COUNT(from_machine); i++)
 		if (strcmp(name, from_machine[i]) == 0)
 			return READY_UNKNOWN;
@@ -193,7 +197,9 @@ static bool check_values(struct ready *ready, char *ret_error)
 		return false;
 	const enum login_verdict login = check_login(ready, ret_error);
 
-	return login == LOGIN_POSSIBLE || login == LOGIN_UNSET;
+	return (login == LOGIN_POSSIBLE || login == LOGIN_UNSET) &&
+	       boot_ready_network(
+		       ready->model, &ready->work.vars, ret_error, BOOT_READY_ERROR_BYTES);
 }
 
 static bool check_files(const struct boot_script_work *work, char *ret_error)

@@ -1,5 +1,6 @@
 #include "node/boot/boot_vars.h"
 
+#include "node/boot/boot_installed.h"
 #include "node/boot/boot_ip4.h"
 #include "node/boot/boot_service.h"
 #include "proto/base/array.h"
@@ -115,30 +116,16 @@ static void fill_hardware(
 /* ---- the network */
 
 /* The one that {{ip}} is in. */
-struct network {
+struct boot_subnet {
 	const Pxe__Subnet *subnet; /* may be NULL */
 	const struct model_levels *levels;
 	bool is6;
 };
 
-/* An option as DHCP gives it: the strongest level that says it, but the subnet's own fields stand
- * before the cluster's options. */
-static const Pxe__Option *option_of(const struct network *network, uint32_t code, bool subnet_says)
+static const Pxe__Option *option_of(
+	const struct boot_subnet *network, uint32_t code, bool subnet_says)
 {
-	const struct model_levels *levels = network->levels;
-	Pxe__OptionSpace space =
-		network->is6 ? PXE__OPTION_SPACE__OPTION_DHCP6 : PXE__OPTION_SPACE__OPTION_DHCP;
-	const Pxe__Option *found = NULL;
-
-	for (size_t i = 0; i < levels->count; i++) {
-		const struct model_level *level = &levels->level[i];
-		if (subnet_says && strcmp(level->kind, "subnet") == 0)
-			found = NULL;
-		for (size_t k = 0; k < level->option_count; k++)
-			if (level->options[k]->code == code && level->options[k]->space == space)
-				found = level->options[k];
-	}
-	return found;
+	return boot_levels_option(network->levels, network->is6, code, subnet_says);
 }
 
 /* Adds an address to a list with blanks between. */
@@ -170,7 +157,7 @@ static void list_of_ips(
 }
 
 /* An IPv6 machine learns its router from router advertisements. */
-static void fill_gateway(struct boot_vars *vars, const struct network *network)
+static void fill_gateway(struct boot_vars *vars, const struct boot_subnet *network)
 {
 	ipaddr ip = network->subnet != NULL ? msg_ip_get(network->subnet->gateway_ip) : 0;
 	const Pxe__Option *option =
@@ -182,7 +169,7 @@ static void fill_gateway(struct boot_vars *vars, const struct network *network)
 		text_ip_format(ip, vars->gateway);
 }
 
-static void fill_dns(struct boot_vars *vars, const struct network *network)
+static void fill_dns(struct boot_vars *vars, const struct boot_subnet *network)
 {
 	const Pxe__Subnet *subnet = network->subnet;
 	const Pxe__Settings *settings = vars->choice->settings;
@@ -198,7 +185,7 @@ static void fill_dns(struct boot_vars *vars, const struct network *network)
 		list_of_ips(settings->dns_ip, settings->n_dns_ip, is6, vars->dns, sizeof vars->dns);
 }
 
-static void fill_domain(struct boot_vars *vars, const struct network *network)
+static void fill_domain(struct boot_vars *vars, const struct boot_subnet *network)
 {
 	const Pxe__Subnet *subnet = network->subnet;
 	const Pxe__Settings *settings = vars->choice->settings;
@@ -217,7 +204,7 @@ static void fill_domain(struct boot_vars *vars, const struct network *network)
 	}
 }
 
-static void fill_from(struct boot_vars *vars, const struct network *network)
+static void fill_from(struct boot_vars *vars, const struct boot_subnet *network)
 {
 	const Pxe__Subnet *subnet = network->subnet;
 
@@ -235,7 +222,7 @@ static void fill_from(struct boot_vars *vars, const struct network *network)
 static void fill_network(
 	struct boot_vars *vars, const struct boot_source *source, const struct boot_client *client)
 {
-	struct network network = {vars->choice->subnet, &vars->levels, vars->lacks_ip4};
+	struct boot_subnet network = {vars->choice->subnet, &vars->levels, vars->lacks_ip4};
 	struct model_levels *levels = NULL;
 
 	if (network.subnet != NULL)
@@ -339,6 +326,8 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 	assert(vars != NULL && source != NULL && client != NULL && choice != NULL);
 	assert(base_urls != NULL || base_url_count == 0);
 	memset(vars, 0, sizeof *vars);
+	vars->source = source;
+	vars->client = client;
 	vars->choice = choice;
 	if (client->levels != NULL)
 		vars->levels = *client->levels;
@@ -462,8 +451,31 @@ const char *boot_vars_value(
 
 struct rendering {
 	const struct boot_vars *vars;
-	char *ssh_key; /* converted when a text first needs it; heap */
+	char *ssh_key;      /* converted when a text first needs it; heap */
+	char *system_value; /* the last one from boot_installed_value() */
+	char problem[NETWORK_PROBLEM_BYTES];
 };
+
+static const char *fallback_value(const struct boot_vars *vars, const char *name)
+{
+	return vars->fallback != NULL ? vars->fallback->value(vars->fallback->ctx, name) : NULL;
+}
+
+/* A problem also fails a section, which would otherwise omit the system's files silently. */
+static const char *system_value(struct rendering *rendering, const char *name)
+{
+	char problem[NETWORK_PROBLEM_BYTES] = "";
+
+	free(rendering->system_value);
+	rendering->system_value = boot_installed_value(rendering->vars, name, problem);
+	if (problem[0] == '\0')
+		return rendering->system_value;
+	const char *guess = fallback_value(rendering->vars, name);
+
+	if (guess == NULL)
+		memcpy(rendering->problem, problem, sizeof problem);
+	return guess;
+}
 
 static const char *value_for_template(void *ctx, const char *name)
 {
@@ -472,8 +484,8 @@ static const char *value_for_template(void *ctx, const char *name)
 	const char *value = boot_vars_value(vars, name, NULL);
 
 	if (value == NULL)
-		return vars->fallback != NULL ? vars->fallback->value(vars->fallback->ctx, name)
-					      : NULL;
+		return template_name_is_of_system(name) ? system_value(rendering, name)
+							: fallback_value(vars, name);
 	if (strcmp(name, "vars." SSH_KEY_VARIABLE) != 0)
 		return value;
 	if (rendering->ssh_key == NULL)
@@ -519,7 +531,7 @@ void boot_vars_explain_error(const struct boot_vars *vars, const Pxe__Template *
 static int render(const struct boot_vars *vars, enum template_use use, const char *what,
 	const char *text, char **ret_text, size_t *ret_bytes, char *ret_error, size_t error_bytes)
 {
-	struct rendering rendering = {vars, NULL};
+	struct rendering rendering = {.vars = vars};
 	const struct template_values values = {&rendering, value_for_template};
 	struct template_place place = {1, 1};
 	char reason[256] = "";
@@ -531,6 +543,13 @@ static int render(const struct boot_vars *vars, enum template_use use, const cha
 	err = template_render_for(
 		use, text, &values, ret_text, &bytes, &place, reason, sizeof reason);
 	free(rendering.ssh_key);
+	free(rendering.system_value);
+	if (rendering.problem[0] != '\0') {
+		free(*ret_text);
+		*ret_text = NULL;
+		return error_set(
+			-EINVAL, ret_error, error_bytes, "%s: %s", what, rendering.problem);
+	}
 	if (err != 0) {
 		advise(vars, what, &place, reason, ret_error, error_bytes);
 		return err;

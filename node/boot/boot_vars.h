@@ -19,6 +19,8 @@
 #define BOOT_VARS_URL_MAX    160 /* of one node */
 
 struct boot_vars {
+	const struct boot_source *source;
+	const struct boot_client *client;
 	const struct boot_choice *choice;
 	struct model_levels levels;
 	/* Asked for the names that a text uses and that are not defined; may be NULL. */
@@ -73,7 +75,8 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 void boot_vars_for_ipxe(struct boot_vars *vars, bool rounds);
 
 /* The value of a name, and where it comes from ("host n07", "cluster", "built in", ...; ret_from
- * may be NULL). NULL: not defined. A private key in ssh_key is hidden (private_key.h). */
+ * may be NULL). NULL: not defined. A private key in ssh_key is hidden (private_key.h). The values of
+ * boot_installed.h exist only in a rendering. */
 const char *boot_vars_value(
 	const struct boot_vars *vars, const char *name, char ret_from[BOOT_VARS_FROM_BYTES]);
 

@@ -14,5 +14,19 @@
 #define AGENT_CLOUD_FILES "meta-data", "user-data", "vendor-data", "network-config"
 /* The user-data of a profile to which the operator gave none. */
 #define AGENT_EMPTY_USER_DATA "#cloud-config\n{}\n"
+/* The default network-config. By itself, cloud-init configures only IPv4, and may choose another card. Its renderers for networkd
+ * and ifupdown select the card by name. Only with set-name does it wait for the card's driver, and use
+ * a name that udev will not change. */
+#define AGENT_NETWORK_CONFIG                                                                       \
+	"version: 2\n"                                                                             \
+	"ethernets:\n"                                                                             \
+	"  boot:\n"                                                                                \
+	"    match: {macaddress: \"{{mac}}\"}\n"                                                   \
+	"    set-name: boot\n"                                                                     \
+	"    dhcp-identifier: mac\n"                                                               \
+	"    dhcp4: {{#ip4}}true{{/ip4}}{{^ip4}}false{{/ip4}}\n"                                   \
+	"{{^ip4}}\n"                                                                               \
+	"    dhcp6: true\n"                                                                        \
+	"{{/ip4}}\n"
 
 #endif

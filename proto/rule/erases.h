@@ -75,6 +75,8 @@ bool erases_is_answer_file(const Pxe__Profile *profile, const Pxe__Template *tem
 
 /* ---- erasing_permit.c */
 
+/* Does the text contain `command` outside its comment lines? */
+bool erasing_has_command(const char *text, const char *command);
 /* Does its installer ask for a permit before it erases, as far as its texts show? */
 bool erasing_asks_permit(const Pxe__Profile *profile);
 /* The same as a try records it, which is TOGGLE_UNSET if it is not certain. `profile` may be NULL. */

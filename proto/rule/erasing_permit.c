@@ -8,8 +8,7 @@
 /* The recipes' scripts that do nothing unless the answer file uses them. */
 static const char *const libraries[] = {"install.sh", "debian.sh", "agama-disk.sh"};
 
-/* Comment lines do not count. */
-static bool has_command(const char *text, const char *command)
+bool erasing_has_command(const char *text, const char *command)
 {
 	for (const char *line = text; *line != '\0'; line += strcspn(line, "\n")) {
 		line += strspn(line, " \t\r\n");
@@ -32,10 +31,10 @@ static bool is_in(const Pxe__Profile *profile, bool in_libraries, const char *co
 {
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (is_library(profile->templates[i]) == in_libraries &&
-			has_command(profile->templates[i]->text, command))
+			erasing_has_command(profile->templates[i]->text, command))
 			return true;
-	return !in_libraries &&
-	       (has_command(profile->args, command) || has_command(profile->script, command));
+	return !in_libraries && (erasing_has_command(profile->args, command) ||
+					erasing_has_command(profile->script, command));
 }
 
 bool erasing_calls_one_disk(const Pxe__Profile *profile)

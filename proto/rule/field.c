@@ -78,6 +78,15 @@ static const struct field fields[] = {
 		.level = 3,
 		.help = "IPv6 only: the nodes send router advertisements; auto (default): while no "
 			"router does"},
+	{OF(SUBNET), "vlan", "vlan", "vlan", FIELD_NUMBER, 1, 4094, "ID", .level = 5,
+		.help = "VLAN tag under which installed hosts reach it; none: untagged"},
+	{OF(SUBNET), "addressing", "addressing", "addressing", FIELD_WORD, .value = "dhcp|static",
+		.level = 5,
+		.help = "how installed hosts get their address: by dhcp (default), or their "
+			"reservation as a static address"},
+	{OF(SUBNET), "default_route", "default_route", "default-route", FIELD_BOOL, .level = 5,
+		.help = "installed hosts with a reservation here use its gateway, instead of that "
+			"of the subnet in which they boot"},
 
 	/* ---- pools */
 	{OF(POOL), "subnet", NULL, "subnet", FIELD_NAME, .help = "subnet that the pool belongs to"},
@@ -255,6 +264,10 @@ static const struct field fields[] = {
 		YES_NO_OR(DEFAULT_HTTPS_BOOT), .level = 3,
 		.help = "HTTP Boot firmware gets an https:// URL; it must trust the certificate "
 			"from: cluster ca --machines"},
+	{OF(GROUP) | OF(HOST), "bond", "bond", "bond", FIELD_WORD,
+		.value = "default|off|lacp|active-backup", .level = 5,
+		.help = "the installed system bonds the cards with the host's MAC addresses; "
+			"default: as its groups say, or else off"},
 	{OF(GROUP) | OF(HOST), "locked", "locked", "locked", FIELD_BOOL, .level = 4,
 		.help = "refuse every profile that erases a disk"},
 	{OF(HOST), "ignore", "ignore", "ignore", FIELD_BOOL,

@@ -36,6 +36,24 @@ static const struct template_name names[] = {
 	{"syslog", "address that receives syslog messages"},
 	{"once", "number of the one-time boot in progress; undefined in any other boot"},
 	{"disk_image", "version of the profile's disk image, NAME@DIGITS"},
+	{"installed.script",
+		"shell script that writes the files of the installed system below its argument; undefined if there are none"},
+	{"installed.ignition", "the same files as an Ignition config"},
+	{"installed.network", "yes, if these files configure the network"},
+	{"network.netplan", "the installed system's network, for netplan"},
+	{"network.keyfiles",
+		"the same as NetworkManager's key files, each after a comment with its path"},
+	{"network.networkd", "the same as files of systemd-networkd"},
+	{"network.bond", "lacp, active-backup, or empty"},
+	{"network.macs", "MAC addresses of the bond's cards, or of the card that booted"},
+	{"network.ip", "reservation in the IPv4 subnet with the default route, or empty"},
+	{"network.prefix", "prefix length of that subnet"},
+	{"network.gateway", "its gateway"},
+	{"network.vlan", "its VLAN tag, or empty"},
+	{"network.mtu", "MTU of its link"},
+	{"network.ip6", "reservation in the IPv6 subnet with the default route, or empty"},
+	{"network.prefix6", "prefix length of that subnet"},
+	{"network.dns", "DNS servers of all of the host's subnets"},
 	{"hw.vendor", "the machine's manufacturer; all hw. values come from its inspection"},
 	{"hw.model", "product name"},
 	{"hw.serial", "serial number"},
@@ -114,8 +132,16 @@ bool template_name_is_known(const char *name)
 	return template_name_variable(name) != NULL;
 }
 
+bool template_name_is_of_system(const char *name)
+{
+	return (name_after("installed.", name) != NULL || name_after("network.", name) != NULL) &&
+	       template_name_is_known(name);
+}
+
 uint32_t template_name_level(const char *name)
 {
+	if (template_name_is_of_system(name))
+		return TEMPLATE_SYSTEM_LEVEL;
 	for (size_t i = 0; i < ARRAY_COUNT(later); i++)
 		if (strcmp(later[i].name, name) == 0)
 			return later[i].level;

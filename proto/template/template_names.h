@@ -12,6 +12,8 @@
 
 #define TEMPLATE_SECRET_NAME_MAX 59 /* bytes; with a host's name it must fit a name of the vault */
 
+#define TEMPLATE_SYSTEM_LEVEL 5 /* the feature level of installed.NAME and network.NAME */
+
 struct template_name {
 	const char *name;
 	const char *help; /* one line */
@@ -23,6 +25,8 @@ const struct template_name *template_name_at(size_t index);
 bool template_name_is_known(const char *name);
 /* The level of the state that brought the name (proto/rule/rule_level.h). */
 uint32_t template_name_level(const char *name);
+/* Is it a known name of the form "installed.NAME" or "network.NAME"? */
+bool template_name_is_of_system(const char *name);
 /* FACT of "hw.FACT"; NULL for any other name. */
 const char *template_name_fact(const char *name);
 /* "disk" of "vars.disk"; NULL: not of that form. */

@@ -1,6 +1,7 @@
 """Runs parts of cloud-init, which must be on PYTHONPATH, and prints their results as JSON. It needs a network namespace and a /sys of its own.
 
 usage: cloud_init.py user-data FILE...           whether each file gives a configuration or a script that can be run; none is run
+       cloud_init.py hooks SEED                   the seed's dsmode, and the boot hooks of its vendor-data; none is run
        cloud_init.py network FILE MAC early|late  the card's name and each renderer's files, if its driver loads before or after cloud-init starts
 """
 
@@ -10,9 +11,11 @@ import sys
 import tempfile
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 from cloudinit import handlers, helpers, settings, user_data, util
 from cloudinit.distros.networking import LinuxNetworking
+from cloudinit.handlers.boot_hook import BootHookPartHandler
 from cloudinit.handlers.cloud_config import CloudConfigPartHandler
 from cloudinit.handlers.jinja_template import JinjaTemplatePartHandler
 from cloudinit.handlers.shell_script import ShellScriptPartHandler
@@ -37,6 +40,18 @@ def judge(*files):
         return [has_effect(file, tempfile.mkdtemp(dir=directory)) for file in files]
 
 
+def find_hooks(seed):
+    with tempfile.TemporaryDirectory() as directory:
+        paths = helpers.Paths({"cloud_dir": directory, "run_dir": directory}, SimpleNamespace(get_instance_id=lambda: "one"))
+        handler, known = BootHookPartHandler(paths, None), helpers.ContentHandlers()
+        known.register(handler)
+        with mock.patch("cloudinit.subp.subp"):
+            handlers.walk(user_data.UserDataProcessor(paths).process(Path(seed, "vendor-data").read_bytes()), handlers.walker_callback,
+                          {"handlers": known, "data": None, "frequency": settings.PER_INSTANCE, "excluded": []})
+        return {"hooks": [path.read_text() for path in Path(handler.boothook_dir).glob("*")],
+                "dsmode": util.load_yaml(Path(seed, "meta-data").read_text()).get("dsmode")}
+
+
 def render(file, mac, driver):
     """The steps of cloud-init's apply_network_config(). The driver has loaded at the latest when udev has settled."""
     def load_driver(**_):
@@ -58,4 +73,4 @@ def render(file, mac, driver):
     return result | {"card": get_interfaces_by_mac()[mac]}
 
 
-print(json.dumps({"user-data": judge, "network": render}[sys.argv[1]](*sys.argv[2:])))
+print(json.dumps({"user-data": judge, "hooks": find_hooks, "network": render}[sys.argv[1]](*sys.argv[2:])))

@@ -37,10 +37,11 @@ def required_options(node, recipe, tmp_path):
     return ["--var", f"mirror=http://{node.ip}/{SIBLINGS[recipe]}", "--var", "iso_url=http://mirror.example/a.iso"]
 
 
-def arm(node, name, mac, secrets):
+def arm(node, name, mac, secrets, before_arming=lambda: None):
     node.pxectl("host", "add", name, "--mac", mac, "--ip", "auto", "--profile", "local")
     for secret, value in secrets.items():
         node.pxectl("secret", "set", secret, "-", "--for", name, input=value)
+    before_arming()
     node.pxectl("boot", "once", name, name)
 
 
@@ -54,11 +55,11 @@ def ended(node, name, **kwargs):
 class SeededTarget(Target):
     """A machine in a one-time boot with secrets. It has its boot script; load() does the rest of the boot loader's work."""
 
-    def __init__(self, lab, client, tmp_path, recipe, secrets, *options, disks=("sda",)):
+    def __init__(self, lab, client, tmp_path, recipe, secrets, *options, disks=("sda",), before_arming=lambda node, client: None):
         self.node, self.client = lab.nodes[0], client
         push(self.node, recipe, tmp_path)
         self.node.pxectl("profile", "add-os", client.name, "--image", recipe, *options)
-        arm(self.node, client.name, client.mac, secrets)
+        arm(self.node, client.name, client.mac, secrets, lambda: before_arming(self.node, client))
         lab.wait_ticket_key()
         assert client.udhcpc()
         self.shell = InstallerShell(client, tmp_path / "root", disks)

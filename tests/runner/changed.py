@@ -22,7 +22,7 @@ CLUSTER = [*SIM, *lab("nodes failover faults_node faults_slow_disk durable diffe
 BOOTS = lab("boot loaders personal retry install. install_states erase erasing_profiles erasing_upgrade ipxe_releases secrets secure_boot "
             "stops https_urls proxy_machines identify identity. raspberry_pi uboot refused_boot matrix.")
 RECIPES = lab("names recipes recipe_values before_erasing ssh_keys proxmox installer_errors answers install_scripts install_debian "
-              "disks live_media memory memory_boot windows")
+              "disks live_media memory memory_boot windows installed_files installed_network")
 AGENT = ["corpus/agent", *lab("agent disks old_disks install_scripts rollout_booted")]
 IMAGES = lab("image push damage refused")
 
@@ -51,7 +51,7 @@ TABLE = {
     "node/lease/advert": lab("ipv6_adverts ipv6_boot ipv6_networkd"),
     "node/manage/api": ["corpus/api", *lab("api ansible page ipv6_operator secret_values warnings scripts")],
     "node/boot": ["corpus/grub", "unit/node/files/content/", *SIM, *BOOTS,
-                  *lab("before_erasing ssh_keys media_boot isos root config install_scripts rollout_booted")],
+                  *lab("before_erasing ssh_keys media_boot isos root config install_scripts rollout_booted installed_files installed_network")],
     "node/keys/cert": lab("https api_limits"),
     "node/link/confine": lab("networks interfaces"),
     "node/files/content": ["corpus/content", *SIM, *BOOTS, *lab("damage ipv6_content")],
@@ -92,7 +92,7 @@ TABLE = {
     "ctl/cluster": lab("init nodes operator health moved renumber drain readme tutorial"),
     "ctl/dns": lab("dns"),
     "ctl/doctor": lab("health watch recipes doctor_host"),
-    "ctl/image": ["corpus/pe_", *IMAGES, *lab("names download media isos root. signers windows profile_iso agent. cloud_init")],
+    "ctl/image": ["corpus/pe_", *IMAGES, *lab("names download media isos root. signers windows profile_iso agent. cloud_init installed_files")],
     "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files")],
     "ctl/lease": lab("lease_files import. dhcp unknown_outcome"),
     "ctl/object": lab("config commands errors profile_iso other_servers secret_values warnings"),

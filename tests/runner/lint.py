@@ -110,13 +110,21 @@ def clang_tidy(scope: str) -> bool:
     return all([tidy(units(product, "*.c", ":!tests"), *bound), tidy(units(tests, "tests/*.c"), *bound, only_new)])
 
 
+def shellcheck() -> bool:
+    """In a recipe's script, a template tag that is alone on its line counts as an empty command."""
+    scripts, tag = containing(r"^#!/bin/(ba)?sh\b"), r"^[{][{].*[}][}]$"
+    templates = sorted(set(containing(tag, "deploy/systems")).intersection(scripts))
+    return all([passes(["shellcheck"], [path for path in scripts if path not in templates]),
+                *(passes(["sh", "-c", f"sed 's/{tag}/:/' \"$0\" | shellcheck - || ! echo \"in $0\""], [path]) for path in templates)])
+
+
 def main() -> int:
     tools: dict[str, Callable[[], bool]] = {
         "clang-format": lambda: passes(["clang-format", "--dry-run", "--Werror"], files("*.c", "*.h")),
         "clang-tidy": lambda: clang_tidy(args.scope),
         "flake8": lambda: passes(["flake8", "--max-line-length=150"], python_files()),
         "mypy": mypy,
-        "shellcheck": lambda: passes(["shellcheck"], containing(r"^#!/bin/(ba)?sh\b")),
+        "shellcheck": shellcheck,
         "tsc": tsc}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tool", choices=tools)

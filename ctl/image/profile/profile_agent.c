@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
+#include "ctl/system/recipe_filter.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_rules.h"
 #include "proto/base/mem.h"
@@ -12,8 +13,10 @@
 #include "proto/rule/host_name.h"
 #include "proto/rule/private_key.h"
 #include "proto/rule/profile_job.h"
+#include "proto/template/template_names.h"
 #include "proto/wire/disk_map.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* The members of AGENT_JOB that only one job has. */
@@ -29,21 +32,23 @@ static const char meta_data[] = "instance-id: {{mac_dash}}-{{once}}\n"
 				"local-hostname: {{hostname|json}}\n"
 				"{{#vars.ssh_key}}\n"
 				"public-keys: {{vars.ssh_key|list}}\n"
-				"{{/vars.ssh_key}}\n";
+				"{{/vars.ssh_key}}\n"
+				"{{#installed.network}}\n"
+				"dsmode: local\n"
+				"{{/installed.network}}\n";
 
-/* By itself, cloud-init configures only IPv4, and may choose another card. Its renderers for networkd
- * and ifupdown select the card by name. Only with set-name does it wait for the card's driver, and use
- * a name that udev will not change. */
-static const char network_config[] = "version: 2\n"
-				     "ethernets:\n"
-				     "  boot:\n"
-				     "    match: {macaddress: \"{{mac}}\"}\n"
-				     "    set-name: boot\n"
-				     "    dhcp-identifier: mac\n"
-				     "    dhcp4: {{#ip4}}true{{/ip4}}{{^ip4}}false{{/ip4}}\n"
-				     "{{^ip4}}\n"
-				     "    dhcp6: true\n"
-				     "{{/ip4}}\n";
+/* With dsmode local, cloud-init runs this hook before the network starts. It does so in every boot. */
+static const char vendor_data[] =
+	"{{#installed.script}}\n"
+	"#cloud-boothook\n"
+	"#!/bin/sh\n"
+	"marker=/var/lib/pxecluster/written-$INSTANCE_ID\n"
+	"[ ! -e \"$marker\" ] || exit 0\n"
+	"write_system_files() (\n"
+	"{{installed.script}}"
+	")\n"
+	"write_system_files / && mkdir -p \"${marker%/*}\" && touch \"$marker\"\n"
+	"{{/installed.script}}\n";
 
 static bool has_file(const Pxe__ImageVersion *version, const char *path)
 {
@@ -145,13 +150,38 @@ static void remove_byte_order_mark(Pxe__Profile *profile)
 	}
 }
 
-static void add_disk_templates(Pxe__Profile *profile)
+/* Generates meta-data and vendor-data as far as the cluster's feature level allows. Those of an earlier
+ * release are replaced only if `renews`, so that an unrelated change leaves them alone. */
+static int add_cloud_data(struct ctl *ctl, bool renews, Pxe__Profile *profile)
+{
+	const Pxe__ObjectList *settings;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
+
+	if (result != CTL_OK)
+		return result;
+	char *older = recipe_filter_downgrade(meta_data);
+
+	renews = renews || recipe_profile_template(profile, "meta-data") == NULL;
+	add_template(profile, "meta-data", older);
+	if (renews && settings->level >= TEMPLATE_SYSTEM_LEVEL) {
+		for (size_t i = 0; i < profile->n_templates; i++)
+			if (strcmp(profile->templates[i]->text, older) == 0)
+				edit_set_text(&profile->templates[i]->text, meta_data);
+		add_template(profile, "vendor-data", vendor_data);
+	}
+	free(older);
+	return CTL_OK;
+}
+
+static int add_disk_templates(struct ctl *ctl, bool renews, Pxe__Profile *profile)
 {
 	add_job(profile);
 	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
-	add_template(profile, "meta-data", meta_data);
+	const int result = add_cloud_data(ctl, renews, profile);
+
 	add_template(profile, "user-data", AGENT_EMPTY_USER_DATA);
-	add_template(profile, "network-config", network_config);
+	add_template(profile, "network-config", AGENT_NETWORK_CONFIG);
+	return result;
 }
 
 /* A cluster that is still being upgraded cannot store it, and concludes the same from the job. */
@@ -201,7 +231,11 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 	if (writes_disk) {
 		profile->ends = PXE__ENDS__ENDS_REPORT;
 		remove_byte_order_mark(profile);
-		add_disk_templates(profile);
+		int result =
+			add_disk_templates(ctl, command_text(in, "disk-image") != NULL, profile);
+
+		if (result != CTL_OK)
+			return result;
 	} else {
 		add_job(profile);
 	}

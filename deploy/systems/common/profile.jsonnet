@@ -39,6 +39,12 @@ local keys = {{#vars.ssh_key}}{{vars.ssh_key|list}}{{/vars.ssh_key}}{{^vars.ssh_
       content: |||
         #!/bin/sh
         . /tmp/install.sh
+{{#installed.script}}
+        write_system_files() (
+      ||| + {{installed.script|json}} + |||
+        )
+        run_installer write_system_files /mnt || exit 1
+{{/installed.script}}
         umask 077
         if ! store_join_token /mnt; then
           report failed "cannot store the join token"

@@ -369,6 +369,12 @@ install_keys() (
 	mkdir -p /target/root/.ssh && cat $home/keys >>/target/root/.ssh/authorized_keys
 )
 
+{{#installed.script}}
+write_system_files() (
+{{installed.script}}
+)
+
+{{/installed.script}}
 # Runs while the new system is still mounted. The last step ignores errors of its own scripts.
 complete_target() {
 	broken=$(grep -E 'finish-install.*(user-setup|preseed|initramfs|netcfg-copy-config) returned error' $log)
@@ -383,6 +389,10 @@ complete_target() {
 		fail "cannot write root's SSH keys"
 	elif ! store_join_token /target; then
 		fail "cannot store the join token"
+{{#installed.script}}
+	elif ! error=$(write_system_files /target 2>&1); then
+		fail "${error##*Error: }"
+{{/installed.script}}
 	else
 		touch $home/complete
 	fi

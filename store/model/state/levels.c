@@ -2,6 +2,7 @@
 
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/derived_ip.h"
 #include "proto/rule/match.h"
 #include "proto/wire/dhcp4_names.h"
 #include "store/model/state/internal.h"
@@ -86,13 +87,33 @@ const Pxe__Host *model_host_of_lease(const struct model *model, ipaddr ip)
 	return record == NULL ? NULL : internal_machine_of_lease(model, record);
 }
 
+/* A bond has the MAC address of the host's first card, and cannot take over an IPv6 lease of another
+ * card. So the others get no reservation where a /64 provides them with a different address. */
+static bool levels_is_kept_for_bond(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Host *host)
+{
+	struct model_levels levels;
+	bool is_other_card = false;
+
+	for (size_t i = 1; i < host->n_mac; i++)
+		is_other_card |= host->mac[i].len == who->mac.len &&
+				 memcmp(host->mac[i].data, who->mac.data, who->mac.len) == 0;
+	if (!is_other_card || !msg_subnet_is6(subnet) || subnet->prefix_len != DERIVED_IP_PREFIX)
+		return false;
+	model_levels_of(model, subnet, who, 0, &levels);
+	const struct model_level *level = model_bond_of_levels(&levels);
+
+	return level != NULL && level->bond != PXE__BOND__BOND_OFF;
+}
+
 ipaddr model_reserved_ip(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who)
 {
 	const Pxe__Host *host = model_host_of(model, subnet, who, NULL);
 	ipaddr first, last;
 	internal_subnet_range(subnet, &first, &last);
-	return host == NULL ? 0 : internal_host_ip_in(host, first, last);
+	const ipaddr ip = host == NULL ? 0 : internal_host_ip_in(host, first, last);
+	return ip != 0 && levels_is_kept_for_bond(model, subnet, who, host) ? 0 : ip;
 }
 
 const char *internal_ignored_by(const struct model *model, const Pxe__Subnet *subnet,
@@ -196,7 +217,8 @@ static void levels_add_group(struct model_levels *levels, const Pxe__Group *grou
 				   LEVELS_DHCP(group),
 				   LEVELS_BOOT(group),
 				   .more_args = group->more_args,
-				   .https_boot = group->https_boot});
+				   .https_boot = group->https_boot,
+				   .bond = group->bond});
 }
 
 static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
@@ -210,7 +232,8 @@ static void levels_add_host(struct model_levels *levels, const Pxe__Host *host)
 				   LEVELS_DHCP(host),
 				   LEVELS_BOOT(host),
 				   .more_args = host->more_args,
-				   .https_boot = host->https_boot});
+				   .https_boot = host->https_boot,
+				   .bond = host->bond});
 }
 
 /* By `order`, then by name, which is how the shelf stands: few groups, a plain selection. */
@@ -257,6 +280,14 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 		levels_add_pool(levels, model_pool_for(model, subnet, who, ip));
 	levels_add_groups(levels, model, subnet, who, machine);
 	levels_add_host(levels, levels->host);
+}
+
+const struct model_level *model_bond_of_levels(const struct model_levels *levels)
+{
+	for (size_t i = levels->count; i-- > 0;)
+		if (levels->level[i].bond != PXE__BOND__BOND_UNSET)
+			return &levels->level[i];
+	return NULL;
 }
 
 /* ---- pools and links ---- */

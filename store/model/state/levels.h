@@ -29,6 +29,7 @@ struct model_level {
 	size_t var_count;
 	const char *more_args; /* kernel arguments besides the profile's; NULL or "": none */
 	Pxe__Toggle https_boot;
+	Pxe__Bond bond;
 };
 
 struct model_levels {
@@ -92,6 +93,9 @@ const char *model_profile_of_levels(
  * that is given. NULL: none. *ret_level: whose it is; NULL: the profile's. */
 const char *model_var_of_levels(const struct model_levels *levels, const Pxe__Profile *profile,
 	const char *name, const struct model_level **ret_level);
+
+/* The strongest level that sets `bond`; NULL: none does. */
+const struct model_level *model_bond_of_levels(const struct model_levels *levels);
 
 /* Are there groups, or hosts known by a circuit? If not, commands need not carry what they match
  * by.

@@ -2,6 +2,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/boot/boot.h"
+#include "node/boot/boot_network.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
 #include "node/lease/dhcp/dhcp_explain.h"
@@ -111,6 +112,25 @@ static const char *place_in_ip6(
 	return NULL;
 }
 
+/* Firmware boots untagged, unless the nodes' own segment or an additional interface has the tag. Returns
+ * the address with which the machine boots instead of `ip`; 0: one on the nodes' segment. */
+static ipaddr untagged_ip(const struct model *model, const Pxe__Member *self,
+	const struct boot_client *who, ipaddr ip)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, ip);
+	const Pxe__Subnet *own = model_subnet_of(model, msg_ip_get(self->serve_ip));
+	struct boot_source source;
+
+	if (subnet == NULL || subnet->vlan == 0)
+		return ip;
+	boot_source_of_model(model, &source);
+	const ipaddr reserved = boot_network_untagged_ip(&source, host_of(model, who));
+
+	return reserved != 0 || (own != NULL && own->vlan == 0 && subnet->interface[0] == '\0')
+		       ? reserved
+		       : ip;
+}
+
 /* Sets its address and subnet. The query's address may be "::", for any IPv6 subnet. Returns a
  * refusal, or NULL. */
 static const char *place(const struct model *model, const Pxe__Member *self,
@@ -120,7 +140,8 @@ static const char *place(const struct model *model, const Pxe__Member *self,
 
 	if (query->ip.len == IP_BYTES_MAX)
 		return place_in_ip6(model, self, beside, who);
-	who->ip = beside != 0 ? reserved_beside(model, who, beside) : known_ip(model, who);
+	who->ip = beside != 0 ? reserved_beside(model, who, beside)
+			      : untagged_ip(model, self, who, known_ip(model, who));
 	who->subnet_ip = beside != 0 ? beside : who->ip != 0 ? who->ip : msg_ip_get(self->serve_ip);
 	return ip_is6(who->subnet_ip) ? place_in_ip6(model, self, who->ip, who) : NULL;
 }
