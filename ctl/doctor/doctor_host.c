@@ -37,6 +37,7 @@ static void check_routes(struct doctor *doctor)
 		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
 
 		if (msg_subnet_is6(subnet) || subnet->interface[0] != '\0' ||
+			msg_subnet_needs_no_node(subnet) ||
 			subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF ||
 			doctor_has_route(msg_ip_get(subnet->network_ip) + 1))
 			continue;

@@ -5,6 +5,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
 
 #include <stdio.h>
@@ -95,7 +96,7 @@ void doctor_subnets(struct doctor *doctor)
 	for (size_t i = 0; i < reach.count; i++) {
 		const Pxe__Subnet *subnet = reach.open[i];
 		snprintf(what, sizeof what, "subnet %s", subnet->name);
-		if (!is_off(doctor->status, subnet))
+		if (!is_off(doctor->status, subnet) && !msg_subnet_needs_no_node(subnet))
 			finding_add(&doctor->list, FINDING_WARN, what,
 				"no node serves an interface in %s, and it has no clients that would show a "
 				"working relay. Configure a relay, or name the nodes' interface: pxectl subnet "

@@ -3,6 +3,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/object/objects.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/rule/derived_ip.h"
 
@@ -91,7 +92,8 @@ void show_derived_of_host(struct ctl *ctl, const Pxe__Host *host)
 		return;
 	for (size_t i = 0; i < list->n_subnets; i++) {
 		const Pxe__Subnet *subnet = list->subnets[i];
-		if (!msg_subnet_leases_ip6(subnet) || subnet->prefix_len != DERIVED_IP_PREFIX ||
+		if (!msg_subnet_leases_ip6(subnet) || msg_subnet_needs_no_node(subnet) ||
+			subnet->prefix_len != DERIVED_IP_PREFIX ||
 			subnet->identify != PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_MAC ||
 			has_reservation(host, subnet) || is_elsewhere(list, host, subnet) ||
 			!lacks_pool(ctl, subnet))

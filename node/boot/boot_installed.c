@@ -232,8 +232,8 @@ static const char *disk_image_flaw(const Pxe__Profile *profile)
 	if (has_cloud_network(profile))
 		return NULL;
 	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0)
-		return "it has its own network-config. Use {{network.netplan}} in that, or run "
-		       "pxectl profile set NAME --template network-config=none";
+		return "it has its own network-config. Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
+		       "=yes";
 	if (!uses(cloud_file(profile, "vendor-data"), "installed.script"))
 		return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
 		       "--disk-image IMAGE, with --template vendor-data=none if you wrote that file";

@@ -63,6 +63,13 @@ static inline bool msg_subnet_leases_ip6(const Pxe__Subnet *subnet)
 	       subnet->dhcp != PXE__SUBNET_DHCP__SUBNET_DHCP_OFF;
 }
 
+/* Is it only for the static addresses of installed systems, so that no node has to reach it? */
+static inline bool msg_subnet_needs_no_node(const Pxe__Subnet *subnet)
+{
+	return subnet->vlan != 0 && subnet->interface[0] == '\0' &&
+	       subnet->addressing == PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC;
+}
+
 /* Did an operator exclude the address from the pool? */
 static inline bool msg_pool_excludes(const Pxe__Pool *pool, ipaddr ip)
 {

@@ -94,6 +94,8 @@ void warning_check_subnet(const struct warning_check *check, const Pxe__Subnet *
 	}
 	for (size_t i = 0; pools != NULL && i < pools->n_pools; i++)
 		check_leased_gateways(check, "gateway_ip", subnet, pools->pools[i]);
+	if (msg_subnet_needs_no_node(subnet))
+		return;
 	if ((is_new || check->is_review) && msg_subnet_leases_ip6(subnet) &&
 		subnet->prefix_len != DERIVED_IP_PREFIX && lacks_pool(check, subnet))
 		warning_add(check, WARNING_POOL_MISSING, "network_ip", 0,

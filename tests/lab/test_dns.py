@@ -140,6 +140,21 @@ def test_names_follow_leases_and_hosts(lab, server):
     assert server.has("n01", f"{PREFIX}.50")
 
 
+@pytest.mark.full
+def test_a_static_address_keeps_its_name_when_the_installers_lease_ends(lab, server):
+    node, client = lab.living()[0], lab.client(f"s{server.kind}", MAC + {"bind": "51", "knot": "52"}[server.kind])
+    node.pxectl("subnet", "set", "lab", "--addressing", "static")
+    node.pxectl("host", "add", "static", "--mac", client.mac, "--ip", "auto", "--lease", "2s")
+    ip = client.udhcpc()["ip"]
+    wait_for("the lease to end", lambda: all(lease["ip"] != ip or lease["state"] != "LEASE_BOUND" for lease in node.json("lease", "list")["leases"]))
+    node.pxectl("lease", "release", ip, "--yes", check=False)  # unless it is gone already
+    wait_for("a complete check", lambda: status(lab)[0] == 0)
+    assert server.has("static", ip)
+    node.pxectl("host", "remove", "static", "--yes")
+    node.pxectl("subnet", "set", "lab", "--addressing", "dhcp")
+    wait_for("no name", lambda: server.lacks("static", ip))
+
+
 def test_what_people_wrote_stays(lab, server):
     node = lab.living()[0]
     server.human(f"update add printer.{ZONE} 3600 A 192.0.2.9")

@@ -67,6 +67,14 @@ def bond(node, client):
     node.pxectl("host", "set", client.name, "--mac", client.mac, "--mac", client.mac.replace(":79:", ":7a:"), "--bond", "lacp")
 
 
+def bonded_machine(lab, client, tmp_path, recipe, has_secrets=False):
+    if has_secrets:
+        return SeededTarget(lab, client, tmp_path, recipe, {"root_password_hash": HASH}, *SECRET, before_arming=bond).start()
+    machine = Target(lab, client, tmp_path, recipe, {})
+    bond(machine.node, client)
+    return machine
+
+
 def test_debians_last_step_writes_the_files_with_the_installers_own_programs(lab, tmp_path):
     node, root = lab.nodes[0], make_root(tmp_path / "root", "debian-installer")
     node.pxectl("image", "push", "debian", make_medium("debian", tmp_path / "medium"))
@@ -94,12 +102,7 @@ def test_debians_last_step_writes_the_files_with_the_installers_own_programs(lab
 @pytest.mark.parametrize("has_secrets", [False, True])
 @pytest.mark.parametrize("recipe", ROOTS)
 def test_an_installers_last_step_writes_the_files(lab, client, tmp_path, recipe, has_secrets):
-    if has_secrets:
-        machine = SeededTarget(lab, client, tmp_path, recipe, {"root_password_hash": HASH}, *SECRET, before_arming=bond)
-        machine.start()
-    else:
-        machine = Target(lab, client, tmp_path, recipe, {})
-        bond(machine.node, client)
+    machine = bonded_machine(lab, client, tmp_path, recipe, has_secrets)
     place, manager = ROOTS[recipe]
     make_system(machine.shell.path(place), manager)
     assert test_answers.CHOOSING[recipe](machine)
@@ -109,8 +112,7 @@ def test_an_installers_last_step_writes_the_files(lab, client, tmp_path, recipe,
 
 @pytest.mark.parametrize("recipe", ROOTS)
 def test_a_file_that_cannot_be_written_fails_the_installation(lab, client, tmp_path, recipe):
-    machine = Target(lab, client, tmp_path, recipe, {})
-    bond(machine.node, client)
+    machine = bonded_machine(lab, client, tmp_path, recipe)
     place, manager = ROOTS[recipe]
     make_system(machine.shell.path(place), manager)
     machine.shell.path(f"{place}/{WRITTEN[manager][0]}/in-the-way").mkdir(parents=True)
@@ -121,8 +123,7 @@ def test_a_file_that_cannot_be_written_fails_the_installation(lab, client, tmp_p
 
 @pytest.mark.parametrize("works", [True, False])
 def test_the_files_get_their_selinux_labels_now_or_at_the_first_boot(lab, client, tmp_path, works):
-    machine = Target(lab, client, tmp_path, "rhel", {})
-    bond(machine.node, client)
+    machine = bonded_machine(lab, client, tmp_path, "rhel")
     root, contexts = machine.shell.path("/mnt/sysimage"), "/etc/selinux/targeted/contexts/files/file_contexts"
     make_system(root, "NetworkManager")
     write(root / "etc/selinux/config", "SELINUX=enforcing\nSELINUXTYPE=targeted\n")
@@ -135,10 +136,10 @@ def test_the_files_get_their_selinux_labels_now_or_at_the_first_boot(lab, client
     assert (root / ".autorelabel").exists() != works
 
 
-@pytest.mark.parametrize("recipe, manager", [("fedora-coreos", "NetworkManager"), ("flatcar", "networkd")])
-def test_ignition_gets_the_files(lab, client, tmp_path, recipe, manager):
-    machine = Target(lab, client, tmp_path, recipe, {})
-    bond(machine.node, client)
+@pytest.mark.parametrize("recipe, manager, has_secrets", [
+    ("fedora-coreos", "NetworkManager", False), ("fedora-coreos", "NetworkManager", True), ("flatcar", "networkd", False)])
+def test_ignition_gets_the_files(lab, client, tmp_path, recipe, manager, has_secrets):
+    machine = bonded_machine(lab, client, tmp_path, recipe, has_secrets)
     assert test_answers.ignition(machine)
     config = machine.shell.read("/tmp/config.ign")
     merged = urllib.parse.unquote(json.loads(config)["ignition"]["config"]["merge"][0]["source"].removeprefix("data:,"))

@@ -6,13 +6,16 @@ import json
 import re
 import shutil
 
+import ipv6
 import pytest
 import yaml
 from conftest import ROOT
 from disk_images import make_image, push_placeholder_agent
 from installer_root import write
+from rollout_api import Rollouts
 from ssh_keys import KEY
 from test_answers import make_medium
+from test_ipv6_dhcp import dhclient
 from unpacked import unpacked
 
 from lab import run, spawn, wait_for
@@ -176,6 +179,39 @@ def test_networkd_configures_a_static_address_with_the_hosts_own_router(node, st
     assert link["mtu"] == 1400 and [(each["local"], each.get("dynamic")) for each in link["addr_info"]] == [(address, None)]
 
 
+# ---- the reservations of a bond
+
+def test_the_bond_gets_both_reservations_after_an_installation_from_the_second_card(lab, node, client):
+    node.pxectl("subnet", "add", "lab6", ipv6.SUBNET)
+    node.pxectl("cluster", "set", f"service={ipv6.SERVICE}")
+    wait_for("a node to own the service address", lambda: lab.holders(ipv6.SERVICE))
+    ip4, ip6 = add_host(node, client, ["10.77.0.", ipv6.PREFIX6], "--group", "bonded")
+    second = lab.client("second", second_mac(client))
+    for card, expected in ((second, ipv6.derived(second.mac)), (client, ip6), (second, ipv6.derived(second.mac))):
+        run("ip", "-n", card.ns, "link", "set", "eth0", "up")
+        assert (dhclient(card)[1], card.udhcpc()["ip"]) == (expected, ip4)
+        run("ip", "-n", card.ns, "link", "set", "eth0", "down")
+    node.pxectl("cluster", "set", "service=none")
+
+
+def test_no_node_has_to_reach_a_tagged_static_subnet(node):
+    added = node.pxectl("subnet", "add", "apart6", "2001:db8:20::/80", "--vlan", "20", "--addressing", "static")
+    node.pxectl("subnet", "add", "apart", "10.20.0.0/24", "--vlan", "20", "--addressing", "static")
+    # Each check names the first subnet that it finds, by name.
+    findings = wait_for("the routes to be checked",
+                        lambda: "no route to subnet backup6" in (text := node.pxectl("doctor", check=False).stdout) and text)
+    assert "no route to subnet backup " in findings and "apart" not in findings and "warning" not in added.stderr
+
+
+def test_a_table_sets_the_bond_and_an_export_keeps_the_settings(node, tmp_path):
+    (tmp_path / "rack.csv").write_text("name,mac,bond\nlisted,52:54:00:79:04:01 52:54:00:79:04:02,active-backup\n")
+    node.pxectl("apply", tmp_path / "rack.csv", "--yes")
+    site = yaml.safe_load(node.pxectl("export").stdout)
+    assert next(host for host in site["hosts"] if host["name"] == "listed")["bond"] == "active-backup"
+    prod = next(subnet for subnet in site["subnets"] if subnet["name"] == "prod")
+    assert prod.items() >= {"vlan": 30, "addressing": "static", "default_route": True}.items()
+
+
 # ---- hosts that are not armed
 
 def test_combinations_that_cannot_work(node, client):
@@ -203,7 +239,7 @@ def test_a_static_address_needs_a_reservation_that_no_other_machine_has_leased(l
     assert client.udhcpc()["ip"] == "10.77.0.19" and refusal(node, client) is None
 
 
-def test_a_profile_that_would_ignore_the_settings_is_refused_on_each_path(node, client, tmp_path):
+def test_a_profile_that_would_ignore_the_settings_is_refused_on_each_path(lab, node, client, tmp_path):
     add_host(node, client, ["10.77.0."], "--bond", "lacp")
     (tmp_path / "own").write_text("# debian.sh is not run\nd-i partman/confirm boolean true\n")
     node.pxectl("profile", "add-os", "own", "--image", "debian", "--var", f"ssh_key={KEY}", "--answers", tmp_path / "own")
@@ -214,6 +250,9 @@ def test_a_profile_that_would_ignore_the_settings_is_refused_on_each_path(node, 
     for words in (["boot", "once", client.name, "own"], ["boot", "once", client.name, "own", "--detach"], ["apply", tmp_path / "site.yaml", "--yes"]):
         done = node.pxectl(*words, check=False)
         assert done.returncode != 0 and IGNORES in done.stdout + done.stderr, done
+    api = Rollouts(lab)
+    assert IGNORES in json.dumps(api.request([client.name], "own"))
+    assert IGNORES in json.dumps(api.call("/../boot-once", "-d", json.dumps({"host": client.name, "profile": "own"})))
     (tmp_path / "own").write_text("d-i partman/confirm boolean true\nd-i preseed/late_command string configure {{network.macs}}\n")
     node.pxectl("profile", "add-os", "custom", "--image", "debian", "--var", f"ssh_key={KEY}", "--answers", tmp_path / "own")
     node.pxectl("profile", "add", "rescue", "--image", "debian", "--kernel", "debian-installer/amd64/linux")

@@ -2,6 +2,7 @@
 
 #include "node/log/log.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/lookup/lookup_interface.h"
 
@@ -61,7 +62,8 @@ static bool check_route(void *ctx, const void *object)
 	const Pxe__Subnet *subnet = object;
 	ipaddr network = msg_ip_get(subnet->network_ip);
 
-	if (!ip_is6(network) || strcmp(subnet->interface, ip6->additional) != 0 ||
+	if (!ip_is6(network) || msg_subnet_needs_no_node(subnet) ||
+		strcmp(subnet->interface, ip6->additional) != 0 ||
 		check->number++ < ip6->next_subnet)
 		return true;
 	if (ip6->next_subnet == check->end)

@@ -67,7 +67,7 @@ const valuesOf = (fields, draft) => Object.fromEntries(fields.map((field) => [fi
 
 /** @type {Record<string, string>} */
 const LABELS = {"args": "Kernel arguments", "args+": "More kernel arguments", "nbp": "Boot loaders", "vars": "Variables", "cidr": "Network", "options": "DHCP options",
-	"profiles": "Profile by architecture", "mac": "MAC addresses", "ip": "Reserved addresses", "dhcpv6": "DHCPv6", "own_ipxe": "Own iPXE"};
+	"profiles": "Profile by architecture", "mac": "MAC addresses", "ip": "Reserved addresses", "dhcpv6": "DHCPv6", "vlan": "VLAN", "own_ipxe": "Own iPXE"};
 
 /** @param {Field} field */
 const labelOf = (field) => field.label || LABELS[field.name] ||

@@ -17,6 +17,7 @@ const FORM_HELP = {
 	"vars": ["Values for scripts and answer files, which use them as {{vars.NAME}}.", ["disk", "/dev/sda"]],
 	"args+": ["They are added to the profile's kernel arguments.", "console=ttyS0"],
 	"https_boot": ["HTTP Boot firmware gets an HTTPS URL. It must trust the cluster's certificate for machines."],
+	"bond": ["The installed system bonds the cards with the host's MAC addresses."],
 	"locked": ["Every profile that erases a disk is refused."],
 	"ignore": ["Its machines get no response."],
 	"host:ignore": ["The machine gets no response."],
@@ -54,6 +55,9 @@ const FORM_HELP = {
 	"identify": ["How clients are identified. client-id is for containers that share a MAC address."],
 	"dhcpv6": ["For IPv6. With stateful, DHCPv6 assigns the addresses; with stateless, machines use SLAAC."],
 	"adverts": ["For IPv6. With auto, the nodes send router advertisements while no router does."],
+	"vlan": ["The tag under which installed hosts reach the subnet. If empty, it is untagged.", "30"],
+	"addressing": ["With static, a host's reservation is written into its installed system."],
+	"default_route": ["Installed hosts use this subnet's gateway, instead of that of the subnet in which they boot."],
 
 	"subnet": ["The subnet that contains the range. If empty, it is found by the range.", "lab"],
 	"range": ["The first and the last address.", "10.20.2.0-10.20.2.199"],

@@ -3,6 +3,7 @@
 
 #include "node/lease/advert/advert_link.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
@@ -76,7 +77,7 @@ static bool find_unreached(void *ctx, const void *object)
 	const struct model *model = admin_model(status->admin);
 	const Pxe__Subnet *subnet = object;
 
-	if (!advert_link_serves(subnet) ||
+	if (!advert_link_serves(subnet) || msg_subnet_needs_no_node(subnet) ||
 		find_segment(status, advert_link_main(model, subnet)) != NULL)
 		return true;
 	status->message.unreached_subnet6 = subnet->name;

@@ -74,6 +74,9 @@ subnets:
     dhcpv6: stateless
     adverts: off
     interface: eth1.7
+    vlan: 7
+    addressing: static
+    default_route: true
     pools: [{range: 2001:db8:7::1000-2001:db8:7::1fff, exclude: 2001:db8:7::1007}]
 images:
   - {name: debian12}
@@ -143,6 +146,7 @@ groups:
     quirks: {reply_delay_ms: 20}
     vars: {rack: "7"}
     https_boot: true
+    bond: active-backup
     args+: ["console=ttyS1", "rack={{vars.rack}}"]
   - {name: blocked, ignore: true, locked: true}
   - {name: unknown, boot: wait}
@@ -168,4 +172,5 @@ hosts:
     vars: {disk: "/dev/nvme0n1", quote: "a \"b\" \\ c: #d"}
     args+: quiet
     https_boot: false
+    bond: off
     ignore: true
