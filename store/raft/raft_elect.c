@@ -111,7 +111,7 @@ void raft_owe(struct raft *raft, uint64_t index)
 
 void raft_elect_tick(struct raft *raft)
 {
-	uint64_t longest_ms = 2 * ((uint64_t)raft->config.election_ms + raft->vote_ms);
+	uint64_t longest_ms = 2 * raft_role_vote_span_ms(raft);
 
 	/* The timer was set for disks that have become faster since. */
 	if (raft->deadline_ms > raft->now_ms + longest_ms)

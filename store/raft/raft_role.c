@@ -18,9 +18,14 @@ void raft_role_arm(struct raft *raft)
 			    raft_random(raft, raft->config.election_ms);
 }
 
+uint64_t raft_role_vote_span_ms(const struct raft *raft)
+{
+	return (uint64_t)raft->config.election_ms + raft->vote_ms;
+}
+
 void raft_role_arm_for_votes(struct raft *raft)
 {
-	uint64_t span_ms = (uint64_t)raft->config.election_ms + raft->vote_ms;
+	uint64_t span_ms = raft_role_vote_span_ms(raft);
 
 	raft->deadline_ms = raft->now_ms + span_ms + raft_random(raft, span_ms);
 }
