@@ -25,7 +25,7 @@ static enum hold_sender sender_of(
 			return HOLD_FROM_NODE;
 	}
 	return address_now_ms() - service->opened_ms < ADDRESS_YOUNG_MS ? HOLD_FROM_UNKNOWN
-									: HOLD_FROM_STRANGER;
+									: HOLD_FROM_FOREIGN_HOST;
 }
 
 /* Nodes of version 0.2.0 and older send no claim, and probe or hold only when they are entitled.
@@ -45,7 +45,7 @@ void address_conflict_on_claim(void *ctx, ipaddr ip, const uint8_t mac[ARP_MAC_B
 					  ? HOLD_FROM_NODE
 					  : sender_of(service, mac);
 	hold_on_arp(&service->hold, bytes, size, sender, address_now_ms());
-	if (sender != HOLD_FROM_STRANGER && service->hold.slot[slot].state == HOLD_HELD &&
+	if (sender != HOLD_FROM_FOREIGN_HOST && service->hold.slot[slot].state == HOLD_HELD &&
 		!state_level_is(replica_model(service->config.replica), STATE_LEVEL_ADDRESS_CLAIMS))
 		hold_on_probe(&service->hold, bytes, size, old_claim, address_now_ms());
 }
@@ -57,7 +57,8 @@ bool address_conflict_on_probe(struct address_service *service, ipaddr ip,
 	size_t size = ip_write(ip, bytes);
 	unsigned slot;
 	if (address_link_place_of(service, ip, &slot) == NULL ||
-		(claim == NULL && (ip_is6(ip) || sender_of(service, mac) == HOLD_FROM_STRANGER)))
+		(claim == NULL &&
+			(ip_is6(ip) || sender_of(service, mac) == HOLD_FROM_FOREIGN_HOST)))
 		return false;
 	/* No such old node is left. The probe comes from a tool on a node, such as pxectl doctor. */
 	if (claim == NULL &&

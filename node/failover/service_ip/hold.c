@@ -301,6 +301,7 @@ static void slot_step(struct hold *hold, unsigned number, const struct hold_inpu
 		set_address(slot, place->ip, place->ip_bytes);
 	if (slot->rival_ms == 0) /* earlier probes went unheard */
 		slot->rival_ms = now_ms;
+	slot->holder_would_probe = input->is_pair && input->holders_confirm && !place->served;
 	slot->rank = rank_of(input, place);
 	if (!is_entitled(slot) || slot->entitled_ms == 0)
 		slot->entitled_ms = is_entitled(slot) ? now_ms : 0;
@@ -413,14 +414,16 @@ bool hold_on_done(struct hold *hold, const struct hold_effect *effect, int statu
 /* Can a reply that names a node come from a node that still holds the address? */
 static bool may_have_holder(const struct hold_slot *slot, uint64_t now_ms)
 {
-	return is_entitled(slot) ? now_ms - slot->rival_ms < HOLD_WAIT_MS
-				 : slot->unconfirmed < HOLD_UNCONFIRMED;
+	bool has_rival = now_ms - slot->rival_ms < HOLD_WAIT_MS;
+	if (is_entitled(slot))
+		return has_rival;
+	return slot->unconfirmed < HOLD_UNCONFIRMED && (has_rival || !slot->holder_would_probe);
 }
 
 void hold_on_arp(struct hold *hold, const uint8_t *ip, size_t ip_bytes, enum hold_sender sender,
 	uint64_t now_ms)
 {
-	bool is_member = sender != HOLD_FROM_STRANGER;
+	bool is_member = sender != HOLD_FROM_FOREIGN_HOST;
 	for (unsigned i = 0; i < HOLD_SLOTS_MAX; i++) {
 		struct hold_slot *slot = &hold->slot[i];
 		if (!is_address(slot, ip, ip_bytes))

@@ -30,7 +30,8 @@
  * node or a virtual MAC address is therefore an objection only while a node may be behind it. For an
  * entitled node, that is HOLD_WAIT_MS after the last probe of another node. An isolated node relies
  * on the holder, which answers each probe with one of its own: it ignores such replies after
- * HOLD_UNCONFIRMED rounds without one.
+ * HOLD_UNCONFIRMED rounds without one. In a pair, the other node is isolated too and would probe with
+ * each renewal, so HOLD_WAIT_MS without a probe suffice there as well.
  *
  * Unanswered probes prove nothing on a port that does not forward. No node takes an address before
  * it has received a frame on the link, and an isolated node needs one within HOLD_BEHIND_MS.
@@ -88,7 +89,7 @@ struct hold_claim {
 
 /* Whose MAC address a reply or an announcement names. */
 enum hold_sender {
-	HOLD_FROM_STRANGER,
+	HOLD_FROM_FOREIGN_HOST,
 	HOLD_FROM_NODE,    /* a member's, or a virtual one */
 	HOLD_FROM_UNKNOWN, /* the members' are not known yet: it is an objection, but no conflict */
 };
@@ -114,6 +115,7 @@ struct hold_input {
 		fresh_age_ms; /* everything committed so long ago is applied; UINT64_MAX: unknown */
 	bool may_hold;        /* a full member, state sound, link up, interface may be changed */
 	bool holders_confirm; /* all nodes answer a probe for an address that they hold */
+	bool is_pair;         /* the members are two voters */
 	uint64_t
 		silent_ms; /* since the last frame on the link; UINT64_MAX: none since it came up */
 	uint32_t
@@ -165,6 +167,7 @@ struct hold_slot {
 	bool overruled;          /* a reply was ignored in the last round of probes */
 	uint64_t entitled_ms;    /* since then; 0: this node is not entitled */
 	uint64_t rival_ms;       /* the last probe of another node, or the first step */
+	bool holder_would_probe; /* unasked, if there were one */
 	unsigned unconfirmed;    /* rounds that were answered since a holder's last probe */
 	unsigned probes, announces;
 	bool answered;        /* by somebody else, since the last round of probes began */

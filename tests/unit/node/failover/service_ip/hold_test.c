@@ -159,26 +159,26 @@ static void a_stranger_is_told_once_and_not_fought(void **state)
 		conflicts += count_of(node, HOLD_CONFLICT);
 		probes += count_of(node, HOLD_PROBE);
 		if (count_of(node, HOLD_PROBE) > 0)
-			hold_on_arp(&node->hold, ip, 4, HOLD_FROM_STRANGER, node->input.now_ms);
+			hold_on_arp(&node->hold, ip, 4, HOLD_FROM_FOREIGN_HOST, node->input.now_ms);
 	}
 	assert_int_equal(conflicts, 1);
 	assert_in_range(probes, 5, 15); /* in 10 s */
 	steps_until(node, HOLD_ADD, 2000);
 	/* One that comes later is told, too, and the address stays. */
-	hold_on_arp(&node->hold, ip, 4, HOLD_FROM_STRANGER, node->input.now_ms);
+	hold_on_arp(&node->hold, ip, 4, HOLD_FROM_FOREIGN_HOST, node->input.now_ms);
 	step(node, 50);
 	assert_int_equal(count_of(node, HOLD_CONFLICT), 1);
 	assert_int_equal(count_of(node, HOLD_REMOVE), 0);
 	/* Not again while it goes on; but one that comes much later is news. */
 	for (unsigned i = 0; i < 5; i++) {
 		step(node, 1000);
-		hold_on_arp(&node->hold, ip, 4, HOLD_FROM_STRANGER, node->input.now_ms);
+		hold_on_arp(&node->hold, ip, 4, HOLD_FROM_FOREIGN_HOST, node->input.now_ms);
 		step(node, 50);
 		assert_int_equal(count_of(node, HOLD_CONFLICT), 0);
 	}
 	for (unsigned i = 0; i < HOLD_CALM_MS / 100 + 2; i++)
 		step(node, 100);
-	hold_on_arp(&node->hold, ip, 4, HOLD_FROM_STRANGER, node->input.now_ms);
+	hold_on_arp(&node->hold, ip, 4, HOLD_FROM_FOREIGN_HOST, node->input.now_ms);
 	step(node, 50);
 	assert_int_equal(count_of(node, HOLD_CONFLICT), 1);
 }
@@ -193,7 +193,7 @@ static void an_answer_is_of_one_address_alone(void **state)
 	}
 	for (unsigned i = 0; i < 20; i++) {
 		step(node, 50);
-		hold_on_arp(&node->hold, ip, 4, HOLD_FROM_STRANGER, node->input.now_ms);
+		hold_on_arp(&node->hold, ip, 4, HOLD_FROM_FOREIGN_HOST, node->input.now_ms);
 	}
 	assert_int_equal(hold_slots(&node->hold), 1);
 }
@@ -268,8 +268,8 @@ static void an_isolated_node_takes_only_what_is_not_answered(void **state)
 	assert_false(claim_of(node).holding);
 	for (unsigned i = 0; i < 200; i++) {
 		if (count_of(node, HOLD_PROBE) > 0)
-			hold_on_arp(
-				&node->hold, first_ip, 4, HOLD_FROM_STRANGER, node->input.now_ms);
+			hold_on_arp(&node->hold, first_ip, 4, HOLD_FROM_FOREIGN_HOST,
+				node->input.now_ms);
 		step(node, 50);
 		probes += count_of(node, HOLD_PROBE);
 		assert_int_equal(count_of(node, HOLD_ADD) + count_of(node, HOLD_CONFLICT), 0);
@@ -670,6 +670,27 @@ static void an_isolated_node_ignores_replies_only_if_holders_would_confirm(void 
 	assert_true(adds_despite(node, HOLD_FROM_NODE, 2000));
 }
 
+static void a_pair_waits_only_for_a_holder_that_probes(void **state)
+{
+	struct node *node = *state;
+	node->input.holders_confirm = node->input.is_pair = true;
+	lose_quorum(node);
+	for (unsigned i = 0; i < 20; i++) {
+		hear(node, HOLD_RANK_PLACED + 1, true);
+		assert_false(adds_despite(node, HOLD_FROM_NODE, HOLD_RENEW_MS));
+	}
+}
+
+static void a_cached_reply_does_not_delay_the_survivor_of_a_pair(void **state)
+{
+	struct node *node = *state;
+	node->input.holders_confirm = node->input.is_pair = true;
+	set_place(node, 0, 7, false);
+	step(node, 0);
+	node->input.fresh_age_ms = UINT64_MAX;
+	assert_true(adds_despite(node, HOLD_FROM_NODE, HOLD_BEHIND_MS + 250));
+}
+
 static void nothing_is_taken_on_a_silent_link(void **state)
 {
 	struct node *node = *state;
@@ -703,6 +724,8 @@ int main(void)
 		HOLD_TEST(a_cached_reply_does_not_delay_the_assigned_node),
 		HOLD_TEST(a_reply_from_an_unknown_mac_address_is_never_ignored),
 		HOLD_TEST(an_isolated_node_ignores_replies_only_if_holders_would_confirm),
+		HOLD_TEST(a_pair_waits_only_for_a_holder_that_probes),
+		HOLD_TEST(a_cached_reply_does_not_delay_the_survivor_of_a_pair),
 		HOLD_TEST(nothing_is_taken_on_a_silent_link),
 		HOLD_TEST(the_leader_gets_time_to_assign_an_address_to_its_stand_in),
 		HOLD_TEST(it_asks_again_while_a_member_answers),
