@@ -174,6 +174,7 @@ int daemon_run(struct daemon *daemon)
 	uv_timer_stop(&daemon->tick);
 	daemon_watch_stop(daemon);
 	daemon_stop_fini(daemon);
+	daemon_stop_watch_reads();
 	daemon_close(daemon);
 	log_flush();
 	return EXIT_SUCCESS;

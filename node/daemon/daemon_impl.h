@@ -213,6 +213,9 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 /* Signals that end the daemon. */
 void daemon_stop_init(struct daemon *daemon);
 void daemon_stop_fini(struct daemon *daemon);
+/* Closing waits for the threads that read files. From this call on, a read that hangs ends the process
+ * instead, which loses nothing that was acknowledged. */
+void daemon_stop_watch_reads(void);
 /* Any thread: the process ends at once. `text` says why and what to do; `and_now`, for the log, what
  * becomes of this node. */
 void daemon_end_init(struct daemon *daemon);

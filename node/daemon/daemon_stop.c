@@ -5,8 +5,13 @@
  * waiting. */
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
+#include "proto/base/clock.h"
+#include "store/blob/blob_watch.h"
 
+#include <pthread.h>
+#include <stdlib.h>
 #include <systemd/sd-daemon.h>
+#include <unistd.h>
 
 #define STOP_LEADER_MS  1000  /* for another leader */
 #define STOP_MOVE_MS    12000 /* for the service addresses: who leads lets them finish for 10 s */
@@ -53,6 +58,11 @@ static uint64_t running(struct daemon *daemon)
 	return http.active + tftp.active;
 }
 
+static bool do_reads_hang(void)
+{
+	return blob_watch_wait_ms() >= REPLICA_STALL_MS;
+}
+
 /* What there is to wait for; NULL: nothing. */
 static const char *waits_for(struct daemon *daemon)
 {
@@ -64,7 +74,9 @@ static const char *waits_for(struct daemon *daemon)
 		return "another leader";
 	if (view.member[0].status.held_slots != 0 && has_heir(daemon, &view) && ms < STOP_MOVE_MS)
 		return "another node to take over the service addresses";
-	return transfers > 0 && ms < STOP_FINISH_MS ? "running transfers to finish" : NULL;
+	return transfers > 0 && ms < STOP_FINISH_MS && !do_reads_hang()
+		       ? "running transfers to finish"
+		       : NULL;
 }
 
 static void on_look(uv_timer_t *timer)
@@ -108,6 +120,24 @@ void daemon_stop_init(struct daemon *daemon)
 	uv_signal_init(&daemon->loop, &daemon->interrupt);
 	daemon->interrupt.data = daemon;
 	uv_signal_start(&daemon->interrupt, on_signal, SIGINT);
+}
+
+static void *watch_reads(void *unused)
+{
+	(void)unused;
+	while (!do_reads_hang())
+		clock_sleep_ms(STOP_LOOK_MS);
+	log_warn("stopping without waiting for a read of an image file that hangs");
+	log_flush();
+	_exit(EXIT_SUCCESS);
+}
+
+void daemon_stop_watch_reads(void)
+{
+	pthread_t thread;
+
+	if (pthread_create(&thread, NULL, watch_reads, NULL) == 0)
+		pthread_detach(thread);
 }
 
 void daemon_stop_fini(struct daemon *daemon)
