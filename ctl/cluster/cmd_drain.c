@@ -39,7 +39,7 @@ struct drain {
 /* Who is missing already; is there a quorum without it? */
 static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *name)
 {
-	unsigned voters = 0, up = 0;
+	unsigned voters = 0, left = 0;
 	char down[256];
 	struct strbuf names = strbuf_over(down, sizeof down);
 
@@ -48,20 +48,26 @@ static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *
 		bool other = strcmp(node->name, name) != 0, is_down = !strcmp(node->state, "down");
 		bool votes = strcmp(node->raft_role, "learner") != 0;
 		voters += votes;
-		up += node_commits_without(node, name);
+		left += votes && other && !is_down;
 		if (other && !is_down && node->cause[0] != '\0')
 			ctl_note(ctl, "note: %s is %s: %s", node->name, node->state, node->cause);
 		if (other && is_down)
 			strbuf_item(&names, ", ", "%s", node->name);
 	}
 	const char *are = strchr(down, ',') != NULL ? " are down already" : " is down already";
-	if (up < voters / 2 + 1) {
+	if (strcmp(status->health, "no quorum") == 0)
+		return; /* the refusal of the change explains that */
+	if (left < voters / 2 + 1) {
 		ctl_note(ctl,
 			"note: %s%s%sonce %s stops, %u of %u voters are left, which is not a "
 			"quorum. Until it is back,\n"
 			"  nothing can be changed and each node leases from its fallback pool",
-			down, down[0] == '\0' ? "" : are, down[0] == '\0' ? "" : "; ", name, up,
+			down, down[0] == '\0' ? "" : are, down[0] == '\0' ? "" : "; ", name, left,
 			voters);
+	} else if (!node_others_commit(status, name)) {
+		ctl_note(ctl,
+			"note: once %s stops, too few sound voters are left to commit changes",
+			name);
 	} else if (down[0] != '\0') {
 		ctl_note(ctl, "note: %s%s", down, are);
 	}
