@@ -289,8 +289,15 @@ static void check_disk(struct doctor *doctor)
 	struct statvfs fs;
 	const char *directory = doctor->conf->data_dir;
 	char size[TEXT_SIZE_BYTES];
+	const Pxe__NodeStatus *own = own_node(doctor);
 	uint64_t room;
 
+	if (own != NULL && own->disk_stalled) { /* then statvfs() could hang, too */
+		finding_add(&doctor->list, FINDING_BAD, "disk",
+			"%s is stalled: %s; check that disk and the kernel's log", directory,
+			own->cause);
+		return;
+	}
 	if (statvfs(directory, &fs) != 0) {
 		finding_add(
 			&doctor->list, FINDING_BAD, "disk", "%s: %s", directory, strerror(errno));
@@ -463,5 +470,6 @@ void doctor_local(struct doctor *doctor)
 	check_clock(doctor);
 	check_segment(doctor);
 	check_service(doctor);
+	doctor_frames(doctor, query_interface(doctor->conf->interface, SIOCGIFMTU).ifr_mtu);
 	doctor_host(doctor, !is_witness(doctor));
 }

@@ -215,6 +215,9 @@ class Node:
         """The status from this node and no other; None if it does not answer."""
         return self.status("--node", self.name) if self.alive() else None
 
+    def reports_healthy(self) -> bool:
+        return bool((self.own_status() or {}).get("health") == "healthy")
+
     def counters(self):
         return {row["name"]: int(row["value"]) for row in self.json("--node", self.name, "status", check=False)["counters"]}
 
@@ -631,6 +634,10 @@ class Lab:
             return status and names == {n["name"] for n in status["nodes"] if n["state"] == "ok"}
         for node in self.living():
             wait_for(f"{node.name} to see {', '.join(sorted(names))} serve", lambda n=node: all_serve(n))
+
+    def wait_healthy(self) -> None:
+        for node in self.nodes:
+            wait_for(f"{node.name} to report a healthy cluster", node.reports_healthy)
 
     def leader(self):
         """The node that leads, by what a majority of the living nodes says."""

@@ -15,8 +15,8 @@
 	X(OK, "ok", true, true, true)                                                              \
 	X(STANDBY, "standby", true, true, true)                                                    \
 	X(DRAINING, "draining", true, true, true)                                                  \
-	X(JOINING, "joining", false, true, false)                                                  \
-	X(REMOVING, "removing", false, true, false)                                                \
+	X(JOINING, "joining", true, true, false)                                                   \
+	X(REMOVING, "removing", true, true, false)                                                 \
 	X(BEHIND, "behind", false, true, false)                                                    \
 	X(HALF_CONNECTED, "half connected", false, true, true)                                     \
 	X(ISOLATED, "isolated", false, true, false)                                                \
@@ -33,8 +33,8 @@ enum node_state { NODE_STATES(NODE_STATE_ENUM) };
 
 struct node_class {
 	const char *name;
-	bool is_healthy; /* it can store a change and serve machines, or rests on an operator's order */
-	bool serves;     /* it is at work, or may be */
+	bool is_healthy; /* it can store a change and serve machines, or an operator adds, drains or removes it */
+	bool serves;  /* it is at work, or may be */
 	bool commits; /* if it has a vote, it counts for a quorum, except over its bad links */
 };
 

@@ -6,29 +6,33 @@
 
 #include <string.h>
 
+static uint16_t closed_port(const Pxe__PeerStatus *status, enum firewall_service service)
+{
+	return firewall_port_in(
+		firewall_is6(service) ? status->firewall_ports6 : status->firewall_ports, service);
+}
+
 const char *reach_text_firewall(const Pxe__PeerStatus *status, char ret_text[REACH_TEXT_BYTES])
 {
-	static const char *const names[FIREWALL_SERVICES] = {"DHCP", "PXE", "TFTP", "HTTP"};
-	char ports[96];
+	static const char *const names[FIREWALL_SERVICES] = {"DHCP (UDP", "PXE (UDP", "TFTP (UDP",
+		"HTTP (TCP", "neighbour discovery (ICMPv6 type", "TFTP over IPv6 (UDP",
+		"HTTP over IPv6 (TCP"};
+	char ports[160];
 	struct strbuf list = strbuf_over(ports, sizeof ports);
 	struct strbuf text = strbuf_over(ret_text, REACH_TEXT_BYTES);
+	const uint16_t dhcp_port = closed_port(status, FIREWALL_DHCP);
 
 	for (unsigned i = 0; i < FIREWALL_SERVICES; i++)
-		if (firewall_port_in(status->firewall_ports, i) != 0)
-			strbuf_item(&list, ", ", "%s (%s %u)", names[i],
-				firewall_is_tcp(i) ? "TCP" : "UDP",
-				firewall_port_in(status->firewall_ports, i));
-	/* The test would pass with a rule for the machines' subnet, which no new machine matches. */
-	bool has_dhcp = firewall_port_in(status->firewall_ports, FIREWALL_DHCP) != 0;
-
+		if (closed_port(status, i) != 0)
+			strbuf_item(&list, ", ", "%s %u)", names[i], closed_port(status, i));
+	strbuf_printf(&text, "drops %s from machines", ports);
+	if (status->firewall_ports != firewall_ports_of(FIREWALL_DHCP, dhcp_port))
+		strbuf_printf(&text, " such as %s", TEXT_IP(status->firewall_source));
 	strbuf_printf(&text,
-		"drops %s from machines such as %s. Open %s in that firewall%s. If the rules are "
-		"intended, run: pxectl cluster set firewall-check=no",
-		ports, TEXT_IP(status->firewall_source),
-		strchr(ports, ',') != NULL ? "these ports" : "this port",
-		has_dhcp
-			? ", and admit DHCP from any address, because new machines send from 0.0.0.0"
-			: "");
+		". Admit %s in that firewall%s. If the rules are intended, run: pxectl cluster set "
+		"firewall-check=no",
+		strchr(ports, ',') != NULL ? "these" : "this",
+		dhcp_port != 0 ? "; new machines send DHCP from 0.0.0.0" : "");
 	return ret_text;
 }
 

@@ -7,7 +7,7 @@
 
 #define REACH_TEXT_BYTES 400
 
-/* Continues "the firewall of NODE". status->firewall_ports is not 0. */
+/* Continues "the firewall of NODE". status->firewall_ports or ->firewall_ports6 is not 0. */
 const char *reach_text_firewall(const Pxe__PeerStatus *status, char ret_text[REACH_TEXT_BYTES]);
 /* `status` is that of `node`, and `peer` is its lost_frame_peer. */
 const char *reach_text_frames(const Pxe__PeerStatus *status, const Pxe__Member *node,

@@ -188,6 +188,10 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.lost_frame_suspect = status->lost_frame_suspect;
 	r->status.firewall_ports = status->firewall_ports;
 	r->status.firewall_source = status->firewall_source;
+	r->status.firewall_ports6 = status->firewall_ports6;
+	r->status.unconnected_peer = status->unconnected_peer;
+	r->status.unconnected_is_deaf = status->unconnected_is_deaf;
+	r->status.beacons_unheard = status->beacons_unheard;
 	r->status.advert_state = status->advert_state;
 	r->status.advert_link = status->advert_link;
 	r->status.adverts_unheard = status->adverts_unheard;

@@ -9,8 +9,10 @@ import shutil
 from conftest import BUILD, finish, make_lab
 from matrix.site import Site
 
-from lab import PATIENCE, PREFIX, remove, run, wait_for
+from lab import PATIENCE, PREFIX, remove, run
 
+# The guarantee states these limits. Without them, a test would pass for a node that withdraws after firmware has given up.
+OUT_OF_SERVICE_S, REPORTED_S = 10, 15
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 
 
@@ -63,11 +65,6 @@ def cluster(nodes):
 def health(node, timeout="3s"):
     """The reasons why the cluster is not healthy, according to this node."""
     return json.loads(node.pxectl("-o", "json", "--timeout", timeout, "--node", node.name, "health", check=False).stdout)["reasons"]
-
-
-def wait_healthy(lab):
-    for node in lab.nodes:
-        wait_for(f"{node.name} to report a healthy cluster", lambda node=node: (node.own_status() or {}).get("health") == "healthy")
 
 
 @contextlib.contextmanager

@@ -11,7 +11,7 @@ import pytest
 import serving
 from conftest import GUEST, finish, make_lab
 from fabric import Cache, Prober, packed, rules
-from half_alive import wait_healthy
+from half_alive import REPORTED_S
 from matrix.machine import Machine
 from test_service import others, spread
 
@@ -68,12 +68,12 @@ def site(request, clusters):
     size = request.param
     lab = clusters[size] = clusters.get(size) or make_site(f"pxf{size}x{os.getpid()}", size)
     spread(lab, lab.service, again=True)
-    wait_healthy(lab)
+    lab.wait_healthy()
     yield lab
     for node in lab.nodes:
         if node.process is None:
             node.start()
-    wait_healthy(lab)
+    lab.wait_healthy()
 
 
 def new_host(lab):
@@ -90,7 +90,9 @@ def wait_reason(asked, pattern):
     began = time.monotonic()
     wait_for(f"the health of {asked.name} to say '{pattern}'", lambda: re.search(pattern, "\n".join(health(asked)["reasons"])), every=0.5)
     assert not health(asked)["healthy"]
-    return time.monotonic() - began
+    seconds = time.monotonic() - began
+    assert seconds <= REPORTED_S
+    return seconds
 
 
 def node_in(lab, role):
@@ -102,8 +104,8 @@ def probing(lab):
     return Prober(lab.watcher, lab.service, "os/small", "os/vmlinuz").running()
 
 
-def boots(lab):
-    assert Machine(new_host(lab), "4").boot().kernel == KERNEL
+def boots(lab, family="4"):
+    assert Machine(new_host(lab), family).boot().kernel == KERNEL
 
 
 def wait_given_up(lab, node):
@@ -111,11 +113,19 @@ def wait_given_up(lab, node):
         len(found := lab.holders(ip)) == 1 and node not in found for ip in lab.service))
 
 
-def doctor(node):
-    return [finding["text"] for finding in node.json("doctor", check=False)["findings"] if finding["level"] == "bad"]
+def doctor(node, level="bad"):
+    return [finding["text"] for finding in node.json("doctor", check=False)["findings"] if finding["level"] == level]
 
 
-@cells((2, "leader"), (3, "follower"), sizes=(2, 3))  # a single node has no peer with which to test its port
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_doctor_tests_the_port_of_a_single_node_with_the_gateway(site):
+    node = site.nodes[0]
+    assert not any("large frames" in text for text in doctor(node, "warn"))
+    with rules(site.sw, "bridge", "forward", f"oifname {node.port} meta length > 1200 drop"):
+        assert any("drops large frames" in text for text in doctor(node, "warn"))
+
+
+@cells((2, "leader"), (3, "follower"), sizes=(2, 3))
 def test_a_port_drops_large_frames(site, role):
     odd = node_in(site, role)
     cause = f"switch port of {odd.name} drops frames of 1500 bytes"
@@ -164,6 +174,26 @@ def test_an_isolated_node_neither_keeps_nor_takes_an_address_behind_a_cache(site
                 cache.probes_answered.clear()
                 wait_for("its next probes", lambda: len(cache.probes_answered) == len(site.service))
             assert "address acquired" not in cut.logged()
+
+
+@pytest.mark.parametrize("site", [2], indirect=True)
+def test_a_pair_behind_a_cache_keeps_its_addresses_apart_and_names_a_failed_connection(site):
+    first, second = site.nodes
+    with Cache(site.cache, site.service).running():
+        spread(site, site.service, again=True)
+        for node in site.nodes:
+            node.mark_log()
+        with rules(first.exec, "inet", "input", "tcp dport 7440 drop", "tcp sport 7440 drop"):
+            wait_reason(first, f"its pxed runs, but its connection to {first.name} fails")
+            assert "address acquired" not in first.logged() + second.logged()
+
+
+@pytest.mark.parametrize("site", [2], indirect=True)
+def test_a_switch_that_blocks_the_frames_of_the_nodes_causes_a_warning(site):
+    node = site.nodes[0]
+    with rules(site.sw, "bridge", "forward", "ether type 0x88b5 drop"):
+        wait_for("the warning", lambda: any("0x88B5" in text for text in node.own_status()["warnings"]))
+        assert any("0x88B5" in text for text in doctor(node, "warn")) and health(node)["healthy"]
 
 
 # Sends a spanning tree BPDU on a port, as a switch does while the port does not forward.
@@ -230,30 +260,55 @@ def test_a_node_restarts_every_20_s(site, role):
     print(f"at most {moves} moves of an address, interruption {prober.longest_gap():.1f} s")
 
 
-@pytest.mark.parametrize("service, match", [("DHCP", "udp dport 67 drop"), ("TFTP", "udp dport 69 drop"), ("HTTP", "tcp dport 80 reject")],
-                         ids=["dhcp", "tftp", "http"])
+STATEFUL = ("iif lo accept", "ct state established,related accept", "ct state invalid drop")
+FIREWALLS = {"dhcp": ("udp dport 67 drop", r"DHCP \(UDP 67\) from.* from 0.0.0.0"),
+             "subnet": (f"ip saddr != {PREFIX}.0/24 drop", r"DHCP \(UDP 67\) from.* from 0.0.0.0"),
+             "tftp": ("udp dport 69 drop", r"TFTP \(UDP 69\), TFTP over IPv6 \(UDP 69\) from"),
+             "http": ("tcp dport 80 reject", r"HTTP \(TCP 80\), HTTP over IPv6 \(TCP 80\) from"),
+             "ipv6": ("meta nfproto ipv6 drop", r"neighbour discovery .*, TFTP over IPv6 .*, HTTP over IPv6")}
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=[pytest.mark.release] if name in ("dhcp", "tftp") else []) for name in FIREWALLS])
 @cells((1, "leader"), (3, "follower"))
-def test_the_hosts_firewall_drops_a_service(site, role, service, match):
-    closed = node_in(site, role)
-    cause = rf"firewall of {closed.name} drops {service} \(\w+ \d+\) from"
-    with probing(site) as prober, rules(closed.exec, "inet", "input", "iif lo accept", "ct state established,related accept", match):
-        named_s = wait_reason((others(site, closed) or [closed])[0], cause + (".* from 0.0.0.0" if service == "DHCP" else ""))
+def test_the_hosts_firewall_drops_a_service(site, role, name):
+    closed, (rule, cause) = node_in(site, role), FIREWALLS[name]
+    with probing(site) as prober, rules(closed.exec, "inet", "input", *STATEFUL, rule):
+        named_s = wait_reason((others(site, closed) or [closed])[0], f"firewall of {closed.name} drops {cause}")
         if others(site, closed):
             wait_given_up(site, closed)
             prober.wait_served()
-            boots(site)
+            boots(site, "6" if name == "ipv6" else "4")
             print(f"named after {named_s:.1f} s, interruption {prober.longest_gap():.1f} s")
+
+
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_a_firewall_that_admits_just_what_machines_send_is_no_fault(site):
+    """It admits only the service addresses, and drops DHCPv6, which the node reads ahead of it. Loading it removes the node's tables."""
+    node, (ip4, ip6) = site.nodes[0], site.service
+    admitted = ["ip saddr 0.0.0.0 ip daddr 255.255.255.255 udp sport 68 udp dport 67",
+                "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 hoplimit 255",
+                *(f"{family} saddr {subnet} {family} daddr {ip} {port}" for port in ("udp dport { 69, 32768-60999 }", "tcp dport 80")
+                  for family, subnet, ip in (("ip", f"{PREFIX}.0/24", ip4), ("ip6", ipv6.SUBNET, ip6)))]
+
+    def probes_admitted():
+        return min(map(int, re.findall(r"packets (\d+)", node.exec("nft", "list", "table", "inet", "fault").stdout)))
+    node.exec("nft", "flush", "ruleset")
+    with rules(node.exec, "inet", "input", *STATEFUL, *(f"iifname eth0 {match} counter accept" for match in admitted), "drop"):
+        wait_for("three tests of each rule", lambda: probes_admitted() >= 3)
+        boots(site, "4")
+        boots(site, "6")
+        assert health(node)["healthy"] and "the firewall on" not in node.logged()
 
 
 @pytest.mark.parametrize("site", [1], indirect=True)
 def test_doctor_names_the_firewall_and_accepts_one_that_admits_only_machines(site):
     node = site.nodes[0]
     admitted = ["iifname eth0 udp dport 67 accept", f"iifname eth0 ip saddr {PREFIX}.100-{PREFIX}.199 tcp dport 80 ct state new accept"]
-    with rules(node.exec, "ip", "input", "iif lo accept", "ct state established,related accept", *admitted, "drop"):
+    with rules(node.exec, "ip", "input", *STATEFUL, *admitted, "drop"):
         wait_reason(node, r"drops TFTP \(UDP 69\) from")
         assert any("firewall of pxe1 drops TFTP" in text for text in doctor(node))
         node.pxectl("cluster", "set", "firewall-check=no")
-        wait_healthy(site)
+        site.wait_healthy()
     node.pxectl("cluster", "set", "firewall-check=default")
     assert not [name for name, count in node.counters().items() if count and re.search("malformed|strays", name)]
 

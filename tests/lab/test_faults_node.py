@@ -5,21 +5,20 @@ With pytest's option -s, each cell of the table prints its figures."""
 import contextlib
 import itertools
 import re
+import signal
 import time
 from typing import NamedTuple
 
 import half_alive
 import pytest
 from conftest import GUEST, faults
-from half_alive import frozen_disk, health, wait_healthy
+from half_alive import OUT_OF_SERVICE_S, REPORTED_S, frozen_disk, health
 from matrix import jobs
 from rawclient import RawClient
 from test_service import spread
 
 from lab import wait_for
 
-# The guarantee states these limits. Without them, the test would pass for a node that withdraws after firmware has given up.
-OUT_OF_SERVICE_S, REPORTED_S = 10, 15
 IDLE_S = 6
 STAGGER_S = 1  # between the returns of two disks; a node ends its fault 3 s after its disk has returned
 
@@ -39,13 +38,13 @@ FAULTS = {
     "held": Fault(half_alive.held_loop, "NODE is down.*its pxed is hung"),
     "descriptors": Fault(half_alive.no_descriptors, "NODE is stalled: pxed has run out of file descriptors"),
     "oneway": Fault(half_alive.one_way_link, "(NODE.*receives nothing|receives nothing from NODE)", 2, withdraws=False),
-    "broken": Fault(half_alive.broken_link, "(NODE.*receives nothing|receives nothing from NODE)", 3, withdraws=False),
+    "broken": Fault(half_alive.broken_link, "(NODE.*receives nothing|receives nothing from NODE)", 2, withdraws=False),
     "loss": Fault(half_alive.lossy_port, "NODE .*packets are lost", 2, withdraws=False),
 }
 # Where no third node can tell what it sees.
-CAUSES = {(1, "held"): "answer", (2, "oneway"): "NODE is down"}
+CAUSES = {(1, "held"): "answer", (2, "oneway"): "NODE is down", (2, "broken"): "NODE is down"}
 IN_FULL = {(3, "leader", "frozen"), (3, "follower", "reads"), (3, "follower", "held"), (3, "leader", "descriptors"), (3, "leader", "broken"),
-           (3, "follower", "loss"), (2, "leader", "slow"), (1, "leader", "slow")}
+           (3, "follower", "loss"), (2, "leader", "slow"), (2, "leader", "oneway"), (1, "leader", "slow")}
 CELLS = [pytest.param(nodes, role, name, id=f"{nodes}-{role}-{name}",
                       marks=pytest.mark.full if (nodes, role, name) in IN_FULL else pytest.mark.release)
          for nodes in (1, 2, 3) for role in ("leader", "follower")[:nodes] for name, fault in FAULTS.items() if nodes >= fault.min_nodes]
@@ -67,9 +66,9 @@ class Clusters(contextlib.ExitStack):
             jobs.add_kernel_profile(site, "system")
             site.workplace.pxectl("subnet", "set", "lab", "--profile", "system")
             site.raw = self.enter_context(contextlib.closing(RawClient(site.lab.client("raw", next(self.macs)))))
-        wait_healthy(site.lab)
+        site.lab.wait_healthy()
         yield site
-        wait_healthy(site.lab)
+        site.lab.wait_healthy()
         site.lab.wait_equal()
         assert not [text for node in site.lab.nodes for text in faults(node)]
         self.site = site
@@ -137,6 +136,9 @@ def test_diagnosing_a_stalled_node_of_a_pair_misleads_and_disturbs_nobody(cluste
             wait_for("the survivor's isolation", lambda: any(row["state"] == "isolated" for row in survivor.own_status()["nodes"]))
             survivor.mark_log()
             report = victim.pxectl("doctor", check=False).stdout
+            assert re.findall(r"^(\w+) +disk ", report, re.MULTILINE) == ["bad"], report
+            drain = survivor.pxectl("--timeout", "3s", "node", "drain", victim.name, check=False).stderr
+            assert f"{victim.name} stalled" in drain and "voters are left" not in drain, drain
             assert f"{victim.name} is stalled" in report and "check its network" not in report, report
             refusal = victim.pxectl("--node", victim.name, "cluster", "set", "mclt=5m", check=False).stderr
             assert f"no quorum at {victim.name}, which is stalled" in refusal and "serves in isolation" not in refusal, refusal
@@ -163,12 +165,14 @@ def test_machines_boot_and_health_names_the_cause(clusters, nodes, role, name):
     fault = FAULTS[name]
     with clusters.of(nodes) as site:
         spread(site.lab, site.services)
-        wait_healthy(site.lab)
+        site.lab.wait_healthy()
         victim, machine = pick(site.lab, role), site.machine()
         asked = half_alive.neighbour(victim) if nodes > 1 else victim
         cause = re.compile(CAUSES.get((nodes, name), fault.cause).replace("NODE", victim.name))
         can_serve, seconds = nodes > 1 or fault.serves_alone, {}
         conditions = {"health": lambda: any(map(cause.search, health(asked)))}
+        if (nodes, name) == (2, "oneway"):  # the node that receives nothing cannot tell that from a crash
+            conditions["cause"] = lambda: f"its pxed runs, but receives nothing from {victim.name}" in " ".join(health(victim))
         if fault.withdraws and nodes > 1:
             conditions["addresses"] = lambda: is_replaced(site, victim)
         with fault.make(victim):
@@ -178,7 +182,7 @@ def test_machines_boot_and_health_names_the_cause(clusters, nodes, role, name):
                 seconds["lease"] = time.monotonic() - began
             seconds |= seconds_until(began, conditions)
             print(f"\nFIGURES {nodes} nodes, {role}, {name}:", ", ".join(f"{what} {s:.1f} s" for what, s in seconds.items()), health(asked))
-            assert seconds["health"] <= REPORTED_S
+            assert max(seconds["health"], seconds.get("cause", 0)) <= REPORTED_S
             if "addresses" in conditions:
                 assert seconds["lease"] <= OUT_OF_SERVICE_S and seconds["addresses"] <= OUT_OF_SERVICE_S
                 wait_for("another leader, or none", lambda: asked.own_status().get("leader") != victim.name)
@@ -188,6 +192,23 @@ def test_machines_boot_and_health_names_the_cause(clusters, nodes, role, name):
                 print(f"FIGURES withdrawn after {time.monotonic() - began:.1f} s")
             if can_serve:
                 jobs.boot_kernel(site, machine, "system")
+
+
+@pytest.mark.release
+def test_a_single_node_leases_although_its_port_loses_packets(clusters):
+    """The node has no peer with which to measure the loss. Whether TCP stalls for longer than a loader waits is left to chance."""
+    with clusters.of(1) as site, half_alive.lossy_port(site.workplace):
+        clusters.lease(site)
+
+
+@pytest.mark.full
+def test_a_node_stops_although_a_read_hangs(clusters):
+    with clusters.of(1) as site:
+        node = site.workplace
+        with half_alive.hung_reads(node):
+            wait_for("the stall", lambda: "reads of image files hang" in " ".join(health(node)))
+            assert node.kill(signal.SIGTERM) == 0
+        node.start()
 
 
 @pytest.mark.full
@@ -200,7 +221,7 @@ def test_drain_counts_only_nodes_that_can_commit(clusters):
             wait_for("the stall to be known", lambda: f"{stalled.name} is stalled" in " ".join(health(leader)))
             refused = leader.pxectl("node", "remove", stalled.name, "--yes", check=False)
             assert refused.returncode == 9 and "switch it off" in refused.stderr, refused
-        wait_healthy(site.lab)
+        site.lab.wait_healthy()
         assert leader.json("node", "drain", other.name)["safe_to_stop"]
         leader.pxectl("node", "undrain", other.name)
 

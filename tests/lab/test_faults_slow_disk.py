@@ -52,7 +52,7 @@ def test_load_on_slow_disks_causes_no_election_and_no_alarm():
         def check_health(number):
             alarms.extend(f"{time.strftime('%T')} health: {reason}" for reason in half_alive.health(lab.nodes[number % 3], "60s"))
 
-        half_alive.wait_healthy(lab)
+        lab.wait_healthy()
         wait_for("each node to own an address", lambda: all(row["held_ip"] for row in node.status()["nodes"]))
         term = node.status()["term"]
         for one in lab.nodes:

@@ -10,7 +10,7 @@ import ipv6
 import pytest
 from conftest import GUEST
 from fabric import rules
-from vlans import Vlan, problems, wait_healthy, wait_problem
+from vlans import Vlan, problems, wait_problem
 
 from lab import spawn, wait_for, wait_machines
 
@@ -36,13 +36,13 @@ def dual_stack(lab):
 @pytest.fixture
 def vlan(lab, dual_stack):
     """It has a service address of each family. Addresses that have moved twice are not balanced, so they are configured again."""
-    wait_healthy(lab)
+    lab.wait_healthy()
     if dual_stack.owner() is dual_stack.owner(dual_stack.service6):
         lab.nodes[0].pxectl("cluster", "set", "service=10.77.0.5")
         wait_for("the addresses to be gone", lambda: not any(
             f" {ip}/" in node.exec("ip", "-o", "addr").stdout for node in lab.nodes for ip in (dual_stack.service, dual_stack.service6)))
         lab.nodes[0].pxectl("cluster", "set", f"service={dual_stack.service},10.77.0.5,{dual_stack.service6}")
-        wait_healthy(lab)
+        lab.wait_healthy()
     wait_for("the segment's two addresses to settle on different nodes", lambda: dual_stack.owner() is not dual_stack.owner(dual_stack.service6))
     return dual_stack
 
@@ -112,7 +112,7 @@ def test_an_interface_that_goes_and_returns_is_followed(lab, vlan):
         wait_for("its nftables tables to go", lambda: vlan.interface not in owner.exec("nft", "list", "tables").stdout)
     finally:
         vlan.plug(owner)
-    wait_healthy(lab)
+    lab.wait_healthy()
     lab.partition([client], [vlan.port(node) for node in lab.nodes if node is not owner])
     assert client.udhcpc() and "kernel" in script_of(client, vlan.ip(owner))
 
@@ -156,7 +156,7 @@ def test_addresses_of_nodes_and_of_other_devices_are_not_leased(lab, spare):
         spare.plug(node)
     spare.client().run("ip", "addr", "add", f"{spare.prefix}14/24", "dev", "eth0")
     spare.declare(pool=(11, 15))
-    wait_healthy(lab)
+    lab.wait_healthy()
     assert spare.client().udhcpc()["ip"] == f"{spare.prefix}15"
     spare.unplug(lab.nodes[2])
     assert spare.client().udhcpc() is None
@@ -287,7 +287,7 @@ def test_a_machine_boots_in_proxy_mode_beside_dnsmasq(lab, spare):
     server = spawn(host.isolated("dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping", "--leasefile-ro",
                                  f"--dhcp-range={spare.prefix}210,{spare.prefix}219,1h"), stderr=subprocess.DEVNULL)
     try:
-        wait_healthy(lab)
+        lab.wait_healthy()
         assert boot([spare.machine("uefi")])[0]["ip"].startswith(f"{spare.prefix}21")
         assert [(other["ip"], other["expected"]) for other in lab.nodes[0].status()["foreign"]] == [(f"{spare.prefix}2", True)]
     finally:

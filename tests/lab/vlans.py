@@ -58,8 +58,3 @@ def problems(node):
 
 def wait_problem(node, text):
     wait_for(f"the problem '{text}'", lambda: text in problems(node))
-
-
-def wait_healthy(lab):
-    for node in lab.nodes:
-        wait_for(f"{node.name} to see a healthy cluster", lambda n=node: (n.own_status() or {}).get("health") == "healthy")

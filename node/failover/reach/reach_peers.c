@@ -32,6 +32,13 @@ void reach_peers_set(struct reach_peers *peers, const uint64_t *ids, size_t coun
 	*peers = next;
 }
 
+const struct reach_peer *reach_peers_find(const struct reach_peers *peers, uint64_t id)
+{
+	size_t index = index_of(peers, id);
+
+	return index < peers->count ? &peers->peer[index] : NULL;
+}
+
 bool reach_peer_is_heard(const struct reach_peer *peer, uint64_t now_ms)
 {
 	return peer->heard_ms != 0 && now_ms - peer->heard_ms < REACH_SILENT_MS;

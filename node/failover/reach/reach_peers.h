@@ -42,6 +42,8 @@ struct reach_verdict {
 void reach_peers_set(struct reach_peers *peers, const uint64_t *ids, size_t count);
 void reach_peers_on_beacon(struct reach_peers *peers, const struct node_beacon *beacon,
 	const uint8_t mac[6], uint64_t now_ms);
+/* NULL if it is not one of them. */
+const struct reach_peer *reach_peers_find(const struct reach_peers *peers, uint64_t id);
 bool reach_peer_is_heard(const struct reach_peer *peer, uint64_t now_ms);
 /* Completes this round's beacon for a peer: sets `to`, `sent_bytes` and `missed`. */
 void reach_peer_address(const struct reach_peer *peer, uint64_t now_ms, struct node_beacon *beacon);

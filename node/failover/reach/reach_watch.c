@@ -3,7 +3,7 @@
 #include "node/events/events_printf.h"
 #include "node/failover/reach/reach_echo.h"
 #include "node/failover/reach/reach_firewall.h"
-#include "node/failover/reach/reach_peers.h"
+#include "node/failover/reach/reach_paths.h"
 #include "node/link/netlink/address_netlink.h"
 #include "node/link/packet/packet.h"
 #include "node/log/log.h"
@@ -32,7 +32,8 @@ struct reach_watch {
 	struct reach_echo echo;
 	struct reach_firewall firewall;
 	struct reach_verdict verdict;
-	uint64_t closed_ports;
+	struct reach_paths paths;
+	uint64_t closed_ports, closed_ports6;
 	bool stands_aside;
 };
 
@@ -44,7 +45,7 @@ struct round {
 	ipaddr own_ip, gateway_ip;
 };
 
-static struct round begin_round(struct reach_watch *watch)
+static struct round begin_round(struct reach_watch *watch, const struct replica_view *view)
 {
 	struct round round = {.model = replica_model(watch->config.replica),
 		.now_ms = uv_now(watch->config.loop)};
@@ -52,25 +53,23 @@ static struct round begin_round(struct reach_watch *watch)
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = model_members(round.model, members, MODEL_MEMBERS_MAX), peer_count = 0;
 	uint64_t peers[MODEL_MEMBERS_MAX];
-	struct replica_view view;
 	struct cursor_reader id;
 
-	replica_get_view(watch->config.replica, &view);
-	round.self = view.self;
+	round.self = view->self;
 	if (settings != NULL) {
 		cursor_reader_init(&id, settings->cluster_id.data, settings->cluster_id.len);
 		round.cluster = cursor_u64(&id);
 	}
 	for (size_t i = 0; i < count; i++)
-		if (members[i]->id == view.self)
+		if (members[i]->id == view->self)
 			round.own_ip =
 				model_main_ip_on(round.model, members[i], watch->config.additional);
 		else if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL)
 			peers[peer_count++] = members[i]->id;
 	round.can_serve =
-		!view.diverged && !view.left_behind && round.own_ip != 0 &&
-		view.member[0].status.fault == PXE__NODE_FAULT__NODE_FAULT_NONE &&
-		!replica_status_on(&view.member[0], watch->config.additional)->lacks_address;
+		!view->diverged && !view->left_behind && round.own_ip != 0 &&
+		view->member[0].status.fault == PXE__NODE_FAULT__NODE_FAULT_NONE &&
+		!replica_status_on(&view->member[0], watch->config.additional)->lacks_address;
 	reach_peers_set(&watch->peers, peers, peer_count);
 	const Pxe__Subnet *subnet =
 		round.own_ip == 0 ? NULL : model_subnet_of(round.model, round.own_ip);
@@ -116,7 +115,7 @@ static void receive_beacons(struct reach_watch *watch, const struct round *round
 
 static bool has_fault(const struct reach_watch *watch, const struct round *round)
 {
-	return watch->closed_ports != 0 ||
+	return (watch->closed_ports | watch->closed_ports6) != 0 ||
 	       (watch->verdict.suspect != 0 && watch->verdict.suspect == round->self);
 }
 
@@ -175,36 +174,41 @@ static bool test_frames(struct reach_watch *watch, const struct round *round)
 
 static bool test_firewall(struct reach_watch *watch, const struct round *round)
 {
-	const uint64_t last = watch->closed_ports;
+	const uint64_t last = watch->closed_ports, last6 = watch->closed_ports6;
 	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
-	struct reach_firewall_plan plan = {0};
+	struct reach_plan plan = {0};
 	char text[REACH_TEXT_BYTES];
 
 	if (watch->rounds % FIREWALL_ROUNDS != 0 &&
-		(last != 0 || !reach_firewall_is_waiting(&watch->firewall)))
+		((last | last6) != 0 || !reach_firewall_is_waiting(&watch->firewall)))
 		return false;
 	if (watch->link.is_up && watch->link.has_mac)
-		plan = reach_firewall_plan(round->model, watch->config.additional, round->own_ip,
-			watch->config.tftp_port, watch->config.http_port);
+		plan = reach_plan_of(round->model, model_member(round->model, round->self),
+			watch->config.additional, watch->config.tftp_port, watch->config.http_port);
 	reach_firewall_probe(&watch->firewall, &plan, watch->link.index);
-	watch->closed_ports = reach_firewall_closed(&watch->firewall);
+	watch->closed_ports = reach_firewall_closed(&watch->firewall, false);
+	watch->closed_ports6 = reach_firewall_closed(&watch->firewall, true);
 	reach_watch_fill_status(watch, &status);
-	if ((watch->closed_ports & ~last) != 0)
+	if ((watch->closed_ports & ~last) != 0 || (watch->closed_ports6 & ~last6) != 0)
 		events_printf(watch->config.events, PXE__EVENT_KIND__EVENT_ALARM, 0,
 			"the firewall on %s %s", watch->config.interface,
 			reach_text_firewall(&status, text));
-	return watch->closed_ports != last;
+	return watch->closed_ports != last || watch->closed_ports6 != last6;
 }
 
 static void on_timer(uv_timer_t *timer)
 {
 	struct reach_watch *watch = timer->data;
-	const struct round round = begin_round(watch);
+	struct replica_view view;
+
+	replica_get_view(watch->config.replica, &view);
+	const struct round round = begin_round(watch, &view);
 	const bool stood_aside = watch->stands_aside;
 
 	follow_link(watch);
 	bool has_changed = test_frames(watch, &round);
 
+	reach_paths_step(&watch->paths, &watch->peers, &view, round.now_ms);
 	has_changed = test_firewall(watch, &round) || has_changed;
 	watch->stands_aside = has_fault(watch, &round) && watch->verdict.has_substitute;
 	send_beacons(watch, &round);
@@ -227,7 +231,9 @@ void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *s
 	status->lost_frame_suspect = watch->verdict.suspect;
 	status->firewall_ports = watch->closed_ports;
 	status->firewall_source =
-		watch->closed_ports == 0 ? 0 : watch->firewall.plan.flow[FIREWALL_TFTP].source;
+		watch->closed_ports == 0 ? 0 : ip_v4(watch->firewall.plan.machine_ip);
+	status->firewall_ports6 = watch->closed_ports6;
+	reach_paths_fill_status(&watch->paths, status);
 }
 
 bool reach_watch_stands_aside(const struct reach_watch *watch)

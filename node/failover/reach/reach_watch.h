@@ -37,7 +37,7 @@ struct reach_watch_config {
 /* 0 or negative errno. */
 __attribute__((warn_unused_result)) int reach_watch_open(
 	const struct reach_watch_config *config, struct reach_watch **ret_watch);
-/* Fills lost_frame_* and firewall_*. */
+/* Fills lost_frame_*, firewall_*, and the fields of reach_paths.h. */
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
 /* Must the node leave the machines and the service addresses of this interface to other nodes? */
 bool reach_watch_stands_aside(const struct reach_watch *watch);

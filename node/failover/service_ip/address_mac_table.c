@@ -79,16 +79,7 @@ static void load_mac_of(struct nlmsghdr *message, bool is6, uint32_t ip_at)
 static void write_mac(
 	struct nlmsghdr *message, uint32_t base, uint32_t offset, uint32_t checksum_at)
 {
-	struct nft_step step = nft_step_begin(message, "payload");
-	nft_put_u32(message, NFTA_PAYLOAD_SREG, NFT_REG_2);
-	nft_put_u32(message, NFTA_PAYLOAD_BASE, base);
-	nft_put_u32(message, NFTA_PAYLOAD_OFFSET, offset);
-	nft_put_u32(message, NFTA_PAYLOAD_LEN, SERVICE_MAC_BYTES);
-	if (checksum_at != 0) {
-		nft_put_u32(message, NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET);
-		nft_put_u32(message, NFTA_PAYLOAD_CSUM_OFFSET, checksum_at);
-	}
-	nft_step_end(message, step);
+	nft_write_payload(message, NFT_REG_2, base, offset, SERVICE_MAC_BYTES, checksum_at);
 }
 
 /* ---- the table */

@@ -61,8 +61,8 @@ struct nlmsghdr *nft_add_set(struct nft_batch *batch, const char *name, uint32_t
 	return message;
 }
 
-void nft_add_chain(
-	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface)
+static void add_chain(struct nft_batch *batch, const char *name, uint32_t hook_number,
+	const char *interface, int32_t priority)
 {
 	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWCHAIN, NLM_F_CREATE, NFTA_CHAIN_TABLE);
 	mnl_attr_put_strz(message, NFTA_CHAIN_NAME, name);
@@ -70,10 +70,22 @@ void nft_add_chain(
 	nft_put_u32(message, NFTA_CHAIN_POLICY, NF_ACCEPT);
 	struct nlattr *hook = mnl_attr_nest_start(message, NFTA_CHAIN_HOOK);
 	nft_put_u32(message, NFTA_HOOK_HOOKNUM, hook_number);
-	nft_put_u32(message, NFTA_HOOK_PRIORITY, 0);
+	nft_put_u32(message, NFTA_HOOK_PRIORITY, (uint32_t)priority);
 	if (interface != NULL)
 		mnl_attr_put_strz(message, NFTA_HOOK_DEV, interface);
 	mnl_attr_nest_end(message, hook);
+}
+
+void nft_add_chain(
+	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface)
+{
+	add_chain(batch, name, hook_number, interface, 0);
+}
+
+void nft_add_first_chain(struct nft_batch *batch, const char *name, uint32_t hook_number)
+{
+	const int32_t before_raw = -1000; /* the earliest standard priority is -450 */
+	add_chain(batch, name, hook_number, NULL, before_raw);
 }
 
 /* ---- what a rule does, one step after the other */
@@ -156,6 +168,29 @@ void nft_demand_in_set(struct nlmsghdr *message, const char *set)
 	struct nft_step step = nft_step_begin(message, "lookup");
 	mnl_attr_put_strz(message, NFTA_LOOKUP_SET, set);
 	nft_put_u32(message, NFTA_LOOKUP_SREG, NFT_REG_1);
+	nft_step_end(message, step);
+}
+
+void nft_load_value(struct nlmsghdr *message, const void *value, size_t bytes)
+{
+	struct nft_step step = nft_step_begin(message, "immediate");
+	nft_put_u32(message, NFTA_IMMEDIATE_DREG, NFT_REG_1);
+	nft_put_value(message, NFTA_IMMEDIATE_DATA, value, bytes);
+	nft_step_end(message, step);
+}
+
+void nft_write_payload(struct nlmsghdr *message, uint32_t source_register, uint32_t base,
+	uint32_t offset, uint32_t bytes, uint32_t checksum_at)
+{
+	struct nft_step step = nft_step_begin(message, "payload");
+	nft_put_u32(message, NFTA_PAYLOAD_SREG, source_register);
+	nft_put_u32(message, NFTA_PAYLOAD_BASE, base);
+	nft_put_u32(message, NFTA_PAYLOAD_OFFSET, offset);
+	nft_put_u32(message, NFTA_PAYLOAD_LEN, bytes);
+	if (checksum_at != 0) {
+		nft_put_u32(message, NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET);
+		nft_put_u32(message, NFTA_PAYLOAD_CSUM_OFFSET, checksum_at);
+	}
 	nft_step_end(message, step);
 }
 

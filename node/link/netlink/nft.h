@@ -54,6 +54,8 @@ struct nlmsghdr *nft_add_set(struct nft_batch *batch, const char *name, uint32_t
 /* A filter chain that accepts by default. `interface` is NULL, except in the netdev family. */
 void nft_add_chain(
 	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface);
+/* The same, ahead of the chains of any firewall. */
+void nft_add_first_chain(struct nft_batch *batch, const char *name, uint32_t hook_number);
 
 /* ---- rules */
 
@@ -63,11 +65,15 @@ void nft_rule_end(struct nft_batch *batch);
 /* Into register 1. */
 void nft_load_meta(struct nlmsghdr *message, uint32_t key);
 void nft_load_payload(struct nlmsghdr *message, uint32_t base, uint32_t offset, uint32_t bytes);
+void nft_load_value(struct nlmsghdr *message, const void *value, size_t bytes);
 /* Of register 1. */
 void nft_demand(struct nlmsghdr *message, const void *value, size_t bytes);
 void nft_demand_byte(struct nlmsghdr *message, uint8_t value);
 void nft_mask_byte(struct nlmsghdr *message, uint8_t mask);
 void nft_demand_in_set(struct nlmsghdr *message, const char *set);
+/* Writes a register to the packet. checksum_at: of an Internet checksum that covers it; 0: none. */
+void nft_write_payload(struct nlmsghdr *message, uint32_t source_register, uint32_t base,
+	uint32_t offset, uint32_t bytes, uint32_t checksum_at);
 void nft_count(struct nlmsghdr *message);
 void nft_drop(struct nlmsghdr *message);
 

@@ -115,7 +115,7 @@ bool admin_segment_describe_reach(const struct model *model, const struct replic
 	const Pxe__PeerStatus *own = status_of(view, id, interface);
 	char text[REACH_TEXT_BYTES];
 
-	if (member != NULL && own != NULL && own->firewall_ports != 0) {
+	if (member != NULL && own != NULL && (own->firewall_ports | own->firewall_ports6) != 0) {
 		snprintf(ret_text, ADMIN_SEGMENT_BYTES, "the firewall of %.63s %s", member->name,
 			reach_text_firewall(own, text));
 		return true;
@@ -143,6 +143,23 @@ static enum admin_segment describe_silence(
 		"address. Spanning tree may block its switch port: make that an edge port, and check its VLAN",
 		member->name);
 	return ADMIN_SEGMENT_PROBLEM;
+}
+
+/* The nodes cannot know whether the switch suppresses ARP, so this is only a warning. */
+static enum admin_segment describe_beacons(const struct model *model, const Pxe__Member *member,
+	const Pxe__PeerStatus *status, char ret_text[ADMIN_SEGMENT_BYTES])
+{
+	const Pxe__Member *other = model_member(model, status->beacons_unheard);
+
+	if (other == NULL || status->segment_weight == 0 || status->segment_unheard != 0 ||
+		!has_service_addresses(model))
+		return ADMIN_SEGMENT_OK;
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES,
+		"%.63s receives no frames of EtherType 0x88B5 from %.63s. If the switch also suppresses ARP, "
+		"a node that is cut off can share a service address with another. Let that EtherType pass "
+		"between the nodes",
+		member->name, other->name);
+	return ADMIN_SEGMENT_WARNING;
 }
 
 enum admin_segment admin_segment_describe(const struct model *model,
@@ -173,9 +190,12 @@ enum admin_segment admin_segment_describe(const struct model *model,
 		return has_service ? ADMIN_SEGMENT_PROBLEM : ADMIN_SEGMENT_WARNING;
 	}
 	other = model_member(model, admin_segment_separated_from(view, id, "", status));
+	if (other == NULL && status->link_silent)
+		return describe_silence(member, ret_text);
 	if (other == NULL)
-		return status->link_silent ? describe_silence(member, ret_text)
-					   : describe_port6(member, status, ret_text);
+		return describe_port6(member, status, ret_text) != ADMIN_SEGMENT_OK
+			       ? ADMIN_SEGMENT_PROBLEM
+			       : describe_beacons(model, member, status, ret_text);
 	describe_split(model, member, other, status, ret_text);
 	if (has_service)
 		return ADMIN_SEGMENT_PROBLEM;

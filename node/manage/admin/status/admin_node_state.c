@@ -129,20 +129,36 @@ static const Pxe__Member *find_listener(const struct subject *subject)
 
 /* ---- states */
 
+static const Pxe__PeerStatus *own_status(const struct replica_view *view)
+{
+	unsigned i = 0;
+
+	while (i + 1 < view->member_count && view->member[i].id != view->self)
+		i++;
+	return &view->member[i].status;
+}
+
 static void explain_silence(struct subject *subject)
 {
 	const struct replica_member_view *seen = subject->seen;
 	const Pxe__Member *self = model_member(subject->model, subject->view->self);
 	const Pxe__Member *listener = find_listener(subject);
+	const Pxe__PeerStatus *own = own_status(subject->view);
+	bool was_heard = seen->heard_ms_ago != UINT64_MAX;
 
-	if (seen->heard_ms_ago < HUNG_MS || seen->heard_ms_ago == UINT64_MAX || self == NULL ||
-		subject->node->n_bad_links > 0)
+	if (seen->heard_ms_ago < HUNG_MS || self == NULL || subject->node->n_bad_links > 0)
 		return;
-	if (listener != NULL) {
+	if (was_heard && listener != NULL) {
 		strbuf_printf(&subject->cause, "%s receives nothing from it, but %s does",
 			self->name, listener->name);
 		set_remedy(subject, CHECK_NETWORK);
-	} else if (seen->is_connected) {
+	} else if (own->unconnected_peer == seen->id) {
+		strbuf_printf(&subject->cause,
+			own->unconnected_is_deaf ? "its pxed runs, but receives nothing from %s"
+						 : "its pxed runs, but its connection to %s fails",
+			self->name);
+		set_remedy(subject, CHECK_NETWORK);
+	} else if (was_heard && seen->is_connected) {
 		strbuf_printf(&subject->cause,
 			"its host accepts connections, but its pxed is hung or cannot reach %s",
 			self->name);
@@ -152,8 +168,11 @@ static void explain_silence(struct subject *subject)
 
 static enum node_state state_of_fault(struct subject *subject)
 {
-	struct admin_fault_text text = admin_fault_text(subject->seen->status.fault);
+	Pxe__NodeFault fault = subject->seen->status.fault;
+	struct admin_fault_text text = admin_fault_text(fault);
 
+	subject->node->disk_stalled = fault == PXE__NODE_FAULT__NODE_FAULT_WRITES ||
+				      fault == PXE__NODE_FAULT__NODE_FAULT_READS;
 	strbuf_add(&subject->cause, text.cause);
 	set_remedy(subject, text.remedy);
 	return NODE_STALLED;
@@ -165,7 +184,9 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 	const struct replica_member_view *seen = subject->seen;
 	const Pxe__PeerStatus *status = &seen->status;
 
-	if (member->removing)
+	/* An orderly removal needs the node, and the quorum counts on it until then. */
+	if (member->removing &&
+		(member->forced || !seen->voter || (seen->live && !replica_has_fault(seen))))
 		return NODE_REMOVING;
 	if (is_removed)
 		return NODE_REMOVED;
@@ -182,8 +203,6 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 		return NODE_ISOLATED;
 	if (subject->node->n_bad_links > 0)
 		return NODE_HALF_CONNECTED;
-	if (!seen->voter && !member->standby)
-		return NODE_JOINING;
 	if (status->differs || status->owed != 0)
 		return NODE_NOT_SERVING;
 	if (seen->lag_ms >= NODE_BEHIND_MS) {
@@ -192,6 +211,8 @@ static enum node_state state_of(struct subject *subject, const Pxe__Member *memb
 		set_remedy(subject, "Check its disk and network");
 		return NODE_BEHIND;
 	}
+	if (!seen->voter && !member->standby)
+		return NODE_JOINING;
 	if (member->draining)
 		return NODE_DRAINING;
 	if (member->standby && status->serving)

@@ -15,8 +15,9 @@ struct admin_node_texts {
 	char *bad_links[MODEL_MEMBERS_MAX];
 };
 
-/* Sets name, raft_role, state, cause, remedy, lag_ms and bad_links of `node`, whose `isolated` must
- * be set already. `seen` is one of view->member, and has a record in the model. `is_removed`: it is
+/* Sets name, raft_role, state, cause, remedy, lag_ms, bad_links and disk_stalled of `node`, whose
+ * `isolated` must be set already.
+ * `seen` is one of view->member, and has a record in the model. `is_removed`: it is
  * this node, and the others have removed it. */
 void admin_node_state_fill(const struct model *model, const struct replica_view *view,
 	const struct replica_member_view *seen, bool is_removed, struct admin_node_texts *texts,

@@ -1,0 +1,214 @@
+#include "node/failover/reach/reach_plan.h"
+
+#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/rule/defaults.h"
+#include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/nd.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/state/levels.h"
+#include "store/model/state_level.h"
+
+#include <netinet/in.h>
+#include <string.h>
+
+#define SOURCE_PORT 7439
+
+/* ---- where the machines are */
+
+struct search {
+	const struct model *model;
+	const char *additional;
+	bool is6;
+	const Pxe__Subnet *subnet;
+	ipaddr machine_ip;
+	bool has_pool;
+};
+
+static bool is_served(const struct search *search, const Pxe__Subnet *subnet)
+{
+	return subnet != NULL && msg_subnet_is6(subnet) == search->is6 &&
+	       strcmp(msg_subnet_interface(subnet), search->additional) == 0 &&
+	       model_dhcp_mode(search->model, subnet) != PXE__DHCP_MODE__DHCP_OFF;
+}
+
+static bool find_subnet(void *ctx, const void *object)
+{
+	struct search *search = ctx;
+
+	if (is_served(search, object))
+		search->subnet = object;
+	return search->subnet == NULL;
+}
+
+/* In `subnet` or, if that is NULL, in any subnet that the interface serves. */
+static bool find_pool(void *ctx, const void *object)
+{
+	struct search *search = ctx;
+	const Pxe__Pool *pool = object;
+	ipaddr last_ip = msg_ip_get(pool->last_ip);
+	const Pxe__Subnet *subnet = model_subnet_of(search->model, last_ip);
+
+	if (!is_served(search, subnet) || (search->subnet != NULL && search->subnet != subnet))
+		return true;
+	search->subnet = subnet;
+	search->machine_ip = last_ip;
+	search->has_pool = true;
+	return false;
+}
+
+/* A firewall may admit only the machines, and the nodes' own subnet may have none. A pool shows where
+ * they are. Without one, the middle of a subnet stands for a machine. */
+static void find_machine(struct search *search, const Pxe__Subnet *own)
+{
+	const struct model *model = search->model;
+
+	if (is_served(search, own)) {
+		search->subnet = own;
+		model_each(model, PXE__OBJECT_KIND__OBJECT_POOL, find_pool, search);
+		if (!search->has_pool && !model_subnet_derives(model, own) &&
+			model_dhcp_mode(model, own) != PXE__DHCP_MODE__DHCP_PROXY)
+			search->subnet = NULL;
+	}
+	if (search->subnet == NULL)
+		model_each(model, PXE__OBJECT_KIND__OBJECT_POOL, find_pool, search);
+	if (search->subnet == NULL && is_served(search, own))
+		search->subnet = own;
+	if (search->subnet == NULL)
+		model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_subnet, search);
+	if (search->subnet == NULL || search->has_pool)
+		return;
+	ipaddr network = msg_ip_get(search->subnet->network_ip);
+
+	search->machine_ip =
+		network + ((ipaddr)1 << (ip_bits(network) - search->subnet->prefix_len)) / 2;
+}
+
+/* ---- what they need */
+
+static bool note_any(void *ctx, const void *object)
+{
+	(void)object;
+	*(bool *)ctx = true;
+	return false;
+}
+
+static bool has_any(const struct model *model, Pxe__ObjectKind kind)
+{
+	bool is_found = false;
+
+	model_each(model, kind, note_any, &is_found);
+	return is_found;
+}
+
+static bool note_firmware(void *ctx, const void *object)
+{
+	const Pxe__Machine *machine = object;
+	bool *needs_tftp = ctx;
+
+	if (!machine->has_arch)
+		return true;
+	*needs_tftp = !dhcp4_arch_is_http((uint16_t)machine->arch);
+	return !*needs_tftp;
+}
+
+static bool needs_tftp(const struct model *model)
+{
+	bool is_needed = true; /* until a machine has shown its firmware */
+
+	model_each(model, PXE__OBJECT_KIND__OBJECT_MACHINE, note_firmware, &is_needed);
+	return is_needed;
+}
+
+/* During an upgrade the setting cannot be changed yet, so a finding could not be dismissed. */
+static bool is_enabled(const struct model *model)
+{
+	const Pxe__Settings *settings = model_settings(model);
+
+	return settings != NULL && state_level_is(model, STATE_LEVEL_ADDRESS_MOVES) &&
+	       toggle_is_on(settings->firewall_check, DEFAULT_FIREWALL_CHECK);
+}
+
+/* ---- the plan */
+
+/* The ports of the file servers; 0 if no machine needs one. */
+struct file_ports {
+	uint16_t tftp, http;
+};
+
+static void plan_unicast(struct reach_plan *plan, enum firewall_service service,
+	const struct search *search, ipaddr own_ip, uint16_t port)
+{
+	ipaddr service_ip = model_service_ip_on(search->model, search->additional, search->is6);
+
+	if (own_ip == 0 && service_ip == 0)
+		return;
+	plan->flow[service] =
+		(struct firewall_flow){search->machine_ip, own_ip != 0 ? own_ip : service_ip,
+			service == FIREWALL_PXE ? port : SOURCE_PORT, port};
+	plan->service_ip[service] = service_ip;
+}
+
+static void plan_ip4(struct reach_plan *plan, struct search search, const Pxe__Member *self,
+	struct file_ports ports)
+{
+	ipaddr own_ip = msg_member_ip_on(self, search.additional, false);
+
+	if (own_ip == 0)
+		return;
+	const Pxe__Subnet *own = model_subnet_of(search.model, own_ip);
+
+	find_machine(&search, own);
+	if (search.subnet == NULL)
+		return;
+	plan->machine_ip = search.machine_ip;
+	/* The address of a relay is not known, so only DHCP from the node's own subnet is tested. */
+	if (model_dhcp_mode(search.model, search.subnet) == PXE__DHCP_MODE__DHCP_PROXY)
+		plan_unicast(
+			plan, FIREWALL_PXE, &search, own_ip, ports.tftp != 0 ? DHCP4_PXE_PORT : 0);
+	else if (search.subnet == own &&
+		 (search.has_pool || has_any(search.model, PXE__OBJECT_KIND__OBJECT_HOST)))
+		plan->flow[FIREWALL_DHCP] = (struct firewall_flow){
+			search.machine_ip, INADDR_BROADCAST, DHCP4_CLIENT_PORT, DHCP4_SERVER_PORT};
+	plan_unicast(plan, FIREWALL_TFTP, &search, own_ip, ports.tftp);
+	plan_unicast(plan, FIREWALL_HTTP, &search, own_ip, ports.http);
+}
+
+static void plan_ip6(struct reach_plan *plan, struct search search, const Pxe__Member *self,
+	struct file_ports ports)
+{
+	const Pxe__Subnet *own = model_own_subnet6(search.model, self, search.additional);
+	ipaddr own_ip = msg_member_ip_on(self, search.additional, true);
+
+	search.is6 = true;
+	find_machine(&search, own);
+	if (search.subnet == NULL)
+		return;
+	plan_unicast(plan, FIREWALL_TFTP6, &search, own_ip, ports.tftp);
+	plan_unicast(plan, FIREWALL_HTTP6, &search, own_ip, ports.http);
+	ipaddr server_ip = plan->flow[FIREWALL_HTTP6].destination;
+
+	if (search.subnet == own && server_ip != 0)
+		plan->flow[FIREWALL_ND6] = (struct firewall_flow){
+			search.machine_ip, ip6_solicited_node(server_ip), 0, ND_NS};
+}
+
+struct reach_plan reach_plan_of(const struct model *model, const Pxe__Member *self,
+	const char *additional, uint16_t tftp_port, uint16_t http_port)
+{
+	const struct search search = {.model = model, .additional = additional};
+	struct file_ports ports = {0};
+	struct reach_plan plan = {0};
+
+	if (self == NULL || !is_enabled(model))
+		return plan;
+	if (has_any(model, PXE__OBJECT_KIND__OBJECT_PROFILE) ||
+		has_any(model, PXE__OBJECT_KIND__OBJECT_IMAGE))
+		ports = (struct file_ports){needs_tftp(model) ? tftp_port : 0, http_port};
+	plan_ip4(&plan, search, self, ports);
+	if (model_has_ip6(model) && ports.http != 0)
+		plan_ip6(&plan, search, self, ports);
+	return plan;
+}

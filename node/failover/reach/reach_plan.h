@@ -1,0 +1,26 @@
+/* node/failover/reach/reach_plan.h: which requests of machines must the host's firewall admit? Pure.
+ *
+ * A port that no machine needs may be closed: DHCP without an address to lease, TFTP and HTTP without
+ * anything to boot, and TFTP while the firmware of all machines that were seen boots by HTTP. DHCPv6
+ * and proxy DHCP are read from packet sockets, which the firewall does not filter.
+ */
+#ifndef NODE_FAILOVER_REACH_REACH_PLAN_H
+#define NODE_FAILOVER_REACH_REACH_PLAN_H
+
+#include "proto/wire/firewall_probe.h"
+#include "store/model/model.h"
+
+/* By enum firewall_service. */
+struct reach_plan {
+	struct firewall_flow flow[FIREWALL_SERVICES]; /* a destination port of 0 is not tested */
+	ipaddr service_ip
+		[FIREWALL_SERVICES]; /* the firewall may admit this destination instead; or 0 */
+	ipaddr machine_ip;           /* the source of the IPv4 flows */
+};
+
+/* For an additional interface of `self`, or for its boot interface (""). The machine is in a pool,
+ * preferably one of the node's own subnet. `self` may be NULL. */
+struct reach_plan reach_plan_of(const struct model *model, const Pxe__Member *self,
+	const char *additional, uint16_t tftp_port, uint16_t http_port);
+
+#endif

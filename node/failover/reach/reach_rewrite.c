@@ -1,0 +1,73 @@
+#include "node/failover/reach/reach_rewrite.h"
+
+#include "node/link/netlink/nft.h"
+#include "proto/wire/firewall_probe.h"
+
+#include <netinet/in.h>
+
+#include <linux/netfilter.h>
+
+#define REWRITE_TABLE "pxed_check"
+#define REWRITE_CHAIN "probes"
+#define REWRITE_PAUSE 30u
+
+#define IP4_CHECKSUM_AT    10
+#define IP4_SOURCE_AT      12
+#define IP6_DESTINATION_AT 24
+
+static struct nlmsghdr *begin_rule(struct nft_batch *batch, uint8_t family)
+{
+	const uint32_t priority = REACH_REWRITE_PRIORITY; /* in host order */
+	struct nlmsghdr *message = nft_rule_begin(batch, REWRITE_CHAIN);
+
+	nft_load_meta(message, NFT_META_PRIORITY);
+	nft_demand(message, &priority, sizeof priority);
+	nft_load_meta(message, NFT_META_NFPROTO);
+	nft_demand_byte(message, family);
+	return message;
+}
+
+static int make_table(void)
+{
+	const uint32_t no_address = 0;
+	struct nft_batch batch;
+
+	nft_begin(&batch, NFPROTO_INET, REWRITE_TABLE, false);
+	nft_add_first_chain(&batch, REWRITE_CHAIN, NF_INET_LOCAL_IN);
+	struct nlmsghdr *message = begin_rule(&batch, NFPROTO_IPV4);
+
+	nft_load_value(message, &no_address, sizeof no_address);
+	nft_write_payload(message, NFT_REG_1, NFT_PAYLOAD_NETWORK_HEADER, IP4_SOURCE_AT,
+		sizeof no_address, IP4_CHECKSUM_AT);
+	nft_rule_end(&batch);
+	message = begin_rule(&batch, NFPROTO_IPV6);
+	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, FIREWALL_PROBE_DESTINATION_AT,
+		IP6_ADDRESS_BYTES);
+	nft_write_payload(message, NFT_REG_1, NFT_PAYLOAD_NETWORK_HEADER, IP6_DESTINATION_AT,
+		IP6_ADDRESS_BYTES, 0);
+	nft_rule_end(&batch);
+	return nft_commit(&batch);
+}
+
+bool reach_rewrite_ensure(struct reach_rewrite *rewrite)
+{
+	if (rewrite->pause > 0) {
+		rewrite->pause--;
+		return false;
+	}
+	if (!rewrite->is_made || !nft_table_is_there(NFPROTO_INET, REWRITE_TABLE))
+		rewrite->is_made = make_table() == 0;
+	rewrite->pause = rewrite->is_made ? 0 : REWRITE_PAUSE;
+	return rewrite->is_made;
+}
+
+void reach_rewrite_remove(struct reach_rewrite *rewrite)
+{
+	struct nft_batch batch;
+
+	if (!rewrite->is_made)
+		return;
+	nft_begin(&batch, NFPROTO_INET, REWRITE_TABLE, true);
+	(void)nft_commit(&batch);
+	rewrite->is_made = false;
+}

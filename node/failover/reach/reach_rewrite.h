@@ -1,0 +1,27 @@
+/* node/failover/reach/reach_rewrite.h: gives a looped probe the addresses that Linux does not loop.
+ *
+ * Linux replaces the source address 0.0.0.0 of a raw packet, and loops IPv6 packets back only if they
+ * go to a multicast group. The table `inet pxed_check` corrects both at the input hook, ahead of the
+ * firewall. It recognises probes by their socket priority, which no received frame can set.
+ *
+ * Edge. All interfaces share the table.
+ */
+#ifndef NODE_FAILOVER_REACH_REACH_REWRITE_H
+#define NODE_FAILOVER_REACH_REACH_REWRITE_H
+
+#include <stdbool.h>
+
+#define REACH_REWRITE_PRIORITY 0x70786564 /* SO_PRIORITY of a probe that is to be rewritten */
+
+/* All zero at the start. */
+struct reach_rewrite {
+	bool is_made;
+	unsigned pause; /* calls until the next attempt, after the kernel has refused the table */
+};
+
+/* Makes the table unless it is there; a reload of the firewall may remove it. False: it is missing. */
+bool reach_rewrite_ensure(struct reach_rewrite *rewrite);
+/* Removes the table if this instance has made it. */
+void reach_rewrite_remove(struct reach_rewrite *rewrite);
+
+#endif
