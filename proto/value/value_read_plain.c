@@ -288,6 +288,20 @@ static struct yaml_node without_prefix(struct value_in *in, const struct yaml_no
 	return plain;
 }
 
+/* Address management tools write a host's address with a prefix length. That of the subnet applies. */
+static bool get_host_ip(struct value_in *in, const struct yaml_node *item, ipaddr *ret_ip)
+{
+	unsigned prefix;
+
+	if (item->kind != YAML_TEXT || strchr(item->text, '/') == NULL)
+		return get_ip(in, item, ret_ip);
+	if (text_cidr_parse(item->text, ret_ip, &prefix) == 0 && *ret_ip != 0 && *ret_ip != IP6_ANY)
+		return true;
+	value_wrong(in, item, "write an address, or an address and its prefix length, such as %s",
+		looks_like_ip6(item->text) ? "2001:db8:20::58/64" : "10.20.0.58/22");
+	return false;
+}
+
 static void add_reserved(struct value_in *in, const struct yaml_node *item)
 {
 	Pxe__Host *host = (Pxe__Host *)(void *)in->message;
@@ -298,7 +312,7 @@ static void add_reserved(struct value_in *in, const struct yaml_node *item)
 		value_bad(in, item, "auto cannot be combined with addresses");
 	else if (is_auto)
 		in->ip_auto = true;
-	else if (get_ip(in, item, &ip))
+	else if (get_host_ip(in, item, &ip))
 		edit_reserve_ip(host, ip);
 }
 

@@ -54,6 +54,26 @@ static void rewrite_values(json_t *object, const ProtobufCMessageDescriptor *typ
 	}
 }
 
+/* Anything else stays as it is, for the reader of the message to accept or refuse. */
+static void drop_prefix(json_t *value)
+{
+	unsigned prefix;
+	ipaddr ip;
+
+	if (json_is_string(value) && text_cidr_parse(json_string_value(value), &ip, &prefix) == 0 &&
+		ip != 0)
+		json_string_set(value, TEXT_IP(ip));
+}
+
+static void drop_prefixes(json_t *host)
+{
+	json_t *more = json_object_get(host, "more_ip");
+
+	drop_prefix(json_object_get(host, "ip"));
+	for (size_t i = 0; i < json_array_size(more); i++)
+		drop_prefix(json_array_get(more, i));
+}
+
 /* The members that a text stands for; NULL if it is malformed. */
 static json_t *split_cidr(const char *text)
 {
@@ -109,6 +129,8 @@ bool api_plain_rewrite(
 		if (type->fields[i].type == PROTOBUF_C_TYPE_MESSAGE)
 			rewrite_values(json_object_get(object, type->fields[i].name),
 				type->fields[i].descriptor);
+	if (type == &pxe__host__descriptor)
+		drop_prefixes(object);
 	if (type == &pxe__subnet__descriptor)
 		return rewrite_pair(object, "cidr", split_cidr, "10.20.0.0/22", answer);
 	if (type == &pxe__pool__descriptor)
