@@ -2,6 +2,7 @@
 
 #include "node/manage/api/api_build.h"
 #include "node/manage/api/api_form.h"
+#include "node/manage/api/api_hosts.h"
 #include "node/manage/api/api_input.h"
 #include "node/manage/api/api_plain.h"
 #include "proto/base/mem.h"
@@ -34,6 +35,7 @@ struct api_call {
 	json_t *params, *body; /* body NULL: there is none */
 	bool choose_ip;        /* the body said "ip": "auto" */
 	bool is_form;          /* view=form */
+	uint16_t target_port;  /* of API_TARGETS */
 	char if_match[API_NAME_BYTES], if_none_match[API_NAME_BYTES];
 	uint8_t seed[32];    /* of the ids of its changes */
 	bool is_retry_known; /* the client named it: it may have been decided before */
@@ -135,6 +137,13 @@ static enum api_next ask_plainly(struct api_call *call)
 	return ask(call, request, CALL_ASKED);
 }
 
+static enum api_next ask_targets(struct api_call *call)
+{
+	if (!api_hosts_take_port(call->params, &call->target_port, &call->answer))
+		return API_NEXT_ANSWER;
+	return ask_plainly(call);
+}
+
 /* ---- changes */
 
 /* Once, for the body of an object. "ip": "auto" of a host is for the cluster to choose. */
@@ -159,6 +168,16 @@ static bool take_form(struct api_call *call, ProtobufCMessage *object)
 		api_answer_flaws(&call->answer, flaws);
 	json_decref(flaws);
 	return good;
+}
+
+static enum api_next parse(struct api_call *call)
+{
+	ProtobufCMessage *object = msg_json_empty(call->kind->type);
+
+	if (take_form(call, object))
+		api_answer_object(&call->answer, object);
+	protobuf_c_message_free_unpacked(object, NULL);
+	return API_NEXT_ANSWER;
 }
 
 /* The body goes into the object, at each try. */
@@ -330,6 +349,9 @@ static enum api_next on_object(
 	case API_READ:
 	case API_HEALTH:
 	case API_LIST:
+	case API_RESOLVED:
+	case API_TARGETS:
+	case API_PARSE:
 	case API_CREATE:
 	case API_COMMAND:
 	case API_EVENTS:
@@ -399,6 +421,10 @@ enum api_next api_call_go_on(struct api_call *call, const struct api_replies *re
 		return on_read(call, replies);
 	if (last.status == PXE__ADMIN_STATUS__ADMIN_NOT_FOUND && call->stage == CALL_READ)
 		return refuse_missing(call, 0);
+	if (api_hosts_is_route(call->route) && last.status == PXE__ADMIN_STATUS__ADMIN_OK) {
+		api_hosts_answer(&call->answer, call->route, call->target_port, replies);
+		return API_NEXT_ANSWER;
+	}
 	/* A conflict may be that of the revision: then all is done again, with the next id. One that
 	 * the read found is of an earlier request with this key, and no try of this one. */
 	may_have_moved = last.status == PXE__ADMIN_STATUS__ADMIN_CONFLICT &&
@@ -517,7 +543,10 @@ static enum api_next begin(struct api_call *call)
 	switch (call->route->what) {
 	case API_READ:
 	case API_HEALTH:
-	case API_LIST: return ask_plainly(call);
+	case API_LIST:
+	case API_RESOLVED: return ask_plainly(call);
+	case API_TARGETS: return ask_targets(call);
+	case API_PARSE: return parse(call);
 	case API_SHOW:
 	case API_MODIFY:
 	case API_RELEASE:

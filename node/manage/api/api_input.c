@@ -1,5 +1,6 @@
 #include "node/manage/api/api_input.h"
 
+#include "node/manage/api/api_hosts.h"
 #include "proto/base/mem.h"
 
 #include <stdio.h>
@@ -32,11 +33,13 @@ static bool check_param(const struct api_route *route, const json_t *earlier, co
 {
 	bool is_force = route->what == API_REMOVE && strcmp(name, "force") == 0;
 
-	if (!api_route_is_change(route))
+	if (!api_route_is_change(route) && !api_hosts_is_route(route))
 		return true;
 	if (json_object_get(earlier, name) != NULL)
 		return api_answer_refuse(
 			answer, INVALID, "the parameter '%.60s' is given twice", name);
+	if (api_hosts_has_param(route, name))
+		return true;
 	if (is_force && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0)
 		return api_answer_refuse(answer, INVALID, "force: write true or false");
 	if ((route->local == API_UPLOAD_WRITE && strcmp(name, "offset") == 0) ||

@@ -15,6 +15,9 @@
 #define ROLLOUT(x, more)                                                                           \
 	OP(ROLLOUT_CHANGE), .field = "number",                                                     \
 			    .fixed = "{\"action\": \"ROLLOUT_ACTION_" x "\"" more "}"
+#define RESOLVED(more)                                                                             \
+	LIST, .kind = KIND(HOST),                                                                  \
+	      .fixed = "{\"host_view\": \"HOST_VIEW_RESOLVED\", \"consistent\": true" more "}"
 #define MODE(x) .fixed = "{\"mode\": \"MEMBER_MODE_" x "\"}", .field = "name"
 
 /* clang-format off */
@@ -52,6 +55,13 @@ static const struct api_route single_routes[] = {
 		.help = "power the machine off immediately"},
 	{"POST", "/hosts/{name}/power/cycle", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_CYCLE\"}",
 		.help = "power-cycle the machine, or power it on if it is off"},
+
+	{"GET", "/resolved-hosts", API_RESOLVED, RESOLVED(""),
+		.help = "hosts with all their groups, addresses, hardware and inherited variables"},
+	{"GET", "/prometheus/targets", API_TARGETS, RESOLVED(", \"brief\": true"),
+		.help = "hosts as targets for the HTTP service discovery of Prometheus"},
+	{"POST", "/parse/host", API_PARSE, LIST, .kind = KIND(HOST),
+		.help = "convert fields of a host from view=form to the form of responses; nothing is stored"},
 
 	{"GET", "/images", API_LIST, LIST, .kind = KIND(IMAGE), .help = "all images, by name"},
 	{"GET", "/images/{name}", API_SHOW, LIST, .kind = KIND(IMAGE), .help = "one image: the "
@@ -187,15 +197,17 @@ bool api_route_has_form(const struct api_route *route)
 {
 	const struct kind *kind = kind_of(route->kind);
 
-	return kind != NULL && kind->columns != NULL && route->what != API_REMOVE &&
-	       route->what != API_EXPLAIN;
+	return kind != NULL && kind->columns != NULL &&
+	       (route->what == API_LIST || route->what == API_SHOW ||
+		       route->op == PXE__COMMAND__OP_PUT);
 }
 
 bool api_route_takes_body(const struct api_route *route)
 {
 	return route->local == API_UPLOAD_CREATE || route->local == API_TASK_START ||
 	       route->what == API_CREATE || route->what == API_REPLACE ||
-	       route->what == API_MODIFY || (route->what == API_COMMAND && route->field == NULL);
+	       route->what == API_PARSE || route->what == API_MODIFY ||
+	       (route->what == API_COMMAND && route->field == NULL);
 }
 
 bool api_route_resumes(const struct api_route *route)

@@ -2,6 +2,7 @@
 
 #include "node/manage/admin/server/admin_right.h"
 #include "node/manage/api/api_build.h"
+#include "node/manage/api/api_hosts.h"
 #include "node/manage/api/api_route.h"
 #include "node/manage/api/api_spec_local.h"
 #include "proto/base/strbuf.h"
@@ -171,6 +172,24 @@ static json_t *read_schema(const struct api_route *route, json_t *schemas)
 	return named_list_schema(route->part, schema_of(field->descriptor, schemas));
 }
 
+static json_t *resolved_schema(json_t *schemas)
+{
+	json_t *schema =
+		named_list_schema("hosts", schema_of(&pxe__resolved_host__descriptor, schemas));
+
+	json_object_update_new(json_object_get(schema, "properties"),
+		json_pack("{s:{s:s}, s:{s:s}}", "revision", "type", "integer", "stale", "type",
+			"boolean"));
+	return schema;
+}
+
+static json_t *targets_schema(void)
+{
+	return list_schema(json_pack("{s:s, s:{s:o, s:{s:s, s:o}}}", "type", "object", "properties",
+		"targets", list_schema(text_schema("the host's address, with the port")), "labels",
+		"type", "object", "additionalProperties", text_schema("a label's value")));
+}
+
 static json_t *health_schema(void)
 {
 	return json_pack("{s:s, s:{s:{s:s}, s:{s:s}, s:o, s:o}}", "type", "object", "properties",
@@ -216,6 +235,9 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 	case API_EXPLAIN: return read_schema(route, schemas);
 	case API_HEALTH: return health_schema();
 	case API_LIST: return objects_schema(kind_of(route->kind), schemas);
+	case API_RESOLVED: return resolved_schema(schemas);
+	case API_TARGETS: return targets_schema();
+	case API_PARSE:
 	case API_SHOW: return schema_of(kind_of(route->kind)->type, schemas);
 	case API_CREATE:
 	case API_REPLACE:
@@ -314,6 +336,10 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 	if (route->what == API_READ || route->what == API_LIST || route->what == API_EXPLAIN ||
 		route->what == API_EVENTS || is_switch)
 		add_query(list, route, schemas);
+	for (const struct api_hosts_param *param = NULL;
+		(param = api_hosts_next_param(route, param)) != NULL;)
+		add_parameter(list, "query", param->name, json_pack("{s:s}", "type", param->type),
+			param->help);
 	if (api_route_has_form(route))
 		add_parameter(list, "query", "view",
 			json_pack("{s:s, s:[s]}", "type", "string", "enum", "form"),
@@ -357,6 +383,9 @@ static json_t *body_schema(const struct api_route *route, json_t *schemas)
 		return api_spec_local_body(route);
 	if (!api_route_takes_body(route))
 		return NULL;
+	if (route->what == API_PARSE)
+		return json_pack(
+			"{s:s, s:s}", "type", "object", "description", "fields that /fields lists");
 	if (route->what != API_COMMAND)
 		return schema_of(kind_of(route->kind)->type, schemas);
 	request = api_build_request(route, &inner);

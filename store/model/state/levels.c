@@ -259,6 +259,22 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 		levels_add_group(levels, mine[i]);
 }
 
+/* `levels->host` is set. */
+static void levels_fill(struct model_levels *levels, const struct model *model,
+	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine,
+	ipaddr ip)
+{
+	levels->count = 0;
+	levels->ignore = levels->locked = false;
+	levels->settings = model_settings(model);
+	levels_add_settings(levels, levels->settings);
+	levels_add_subnet(levels, subnet);
+	if (subnet != NULL && ip != 0)
+		levels_add_pool(levels, model_pool_for(model, subnet, who, ip));
+	levels_add_groups(levels, model, subnet, who, machine);
+	levels_add_host(levels, levels->host);
+}
+
 void model_levels_of(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, ipaddr ip, struct model_levels *ret_levels)
 {
@@ -269,17 +285,16 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 	const Pxe__ClientInfo *who, const Pxe__Machine *machine, ipaddr ip,
 	struct model_levels *ret_levels)
 {
-	struct model_levels *levels = ret_levels;
-	levels->count = 0;
-	levels->ignore = levels->locked = false;
-	levels->host = model_host_of(model, subnet, who, &levels->host_by);
-	levels->settings = model_settings(model);
-	levels_add_settings(levels, levels->settings);
-	levels_add_subnet(levels, subnet);
-	if (subnet != NULL && ip != 0)
-		levels_add_pool(levels, model_pool_for(model, subnet, who, ip));
-	levels_add_groups(levels, model, subnet, who, machine);
-	levels_add_host(levels, levels->host);
+	ret_levels->host = model_host_of(model, subnet, who, &ret_levels->host_by);
+	levels_fill(ret_levels, model, subnet, who, machine, ip);
+}
+
+void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Host *host, struct model_levels *ret_levels)
+{
+	ret_levels->host = host;
+	ret_levels->host_by = MODEL_HOST_BY_BINDING;
+	levels_fill(ret_levels, model, subnet, who, NULL, 0);
 }
 
 const struct model_level *model_bond_of_levels(const struct model_levels *levels)
@@ -477,6 +492,26 @@ static bool levels_is_kind(const struct model_level *level, const char *kind)
 	return strcmp(level->kind, kind) == 0;
 }
 
+static bool levels_overrides_profile(const struct model_level *level)
+{
+	return levels_is_kind(level, "group") || levels_is_kind(level, "host");
+}
+
+void model_each_var_of_levels(const struct model_levels *levels, const Pxe__Profile *profile,
+	void (*visit)(void *ctx, const Pxe__Variable *variable), void *ctx)
+{
+	size_t i = 0;
+
+	for (; i < levels->count && !levels_overrides_profile(&levels->level[i]); i++)
+		for (size_t k = 0; k < levels->level[i].var_count; k++)
+			visit(ctx, levels->level[i].vars[k]);
+	for (size_t k = 0; profile != NULL && k < profile->n_vars; k++)
+		visit(ctx, profile->vars[k]);
+	for (; i < levels->count; i++)
+		for (size_t k = 0; k < levels->level[i].var_count; k++)
+			visit(ctx, levels->level[i].vars[k]);
+}
+
 const char *model_var_of_levels(const struct model_levels *levels, const Pxe__Profile *profile,
 	const char *name, const struct model_level **ret_level)
 {
@@ -488,7 +523,7 @@ const char *model_var_of_levels(const struct model_levels *levels, const Pxe__Pr
 		if (value == NULL)
 			continue;
 		*ret_level = level;
-		if (levels_is_kind(level, "group") || levels_is_kind(level, "host"))
+		if (levels_overrides_profile(level))
 			return value;
 		weak = value;
 		break;

@@ -57,6 +57,10 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 	const Pxe__ClientInfo *who, const Pxe__Machine *machine, ipaddr ip,
 	struct model_levels *ret_levels);
 
+/* The same for a declared host, whatever `who` would select, and without a pool. */
+void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
+	const Pxe__ClientInfo *who, const Pxe__Host *host, struct model_levels *ret_levels);
+
 /* The pool that holds the address, if this machine may lease from it (its groups, exclusions);
  * NULL: none. */
 const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *subnet,
@@ -93,6 +97,9 @@ const char *model_profile_of_levels(
  * that is given. NULL: none. *ret_level: whose it is; NULL: the profile's. */
 const char *model_var_of_levels(const struct model_levels *levels, const Pxe__Profile *profile,
 	const char *name, const struct model_level **ret_level);
+/* Visits the variables of these scopes, weakest first. The last one of a name has that value. */
+void model_each_var_of_levels(const struct model_levels *levels, const Pxe__Profile *profile,
+	void (*visit)(void *ctx, const Pxe__Variable *variable), void *ctx);
 
 /* The strongest level that sets `bond`; NULL: none does. */
 const struct model_level *model_bond_of_levels(const struct model_levels *levels);

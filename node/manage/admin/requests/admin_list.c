@@ -1,11 +1,12 @@
 /* Lists: the model's objects, packed as they are visited and sent in parts of PART_BYTES, so that a
  * hundred thousand leases are neither held twice nor one message. Each part is an AdminReply whose
  * ObjectList holds some of the objects; the client joins them. A large list takes several turns
- * of the loop (admin_long.c): its objects are of one moment, but the hosts of leases and the locks of
- * hosts are looked up when each is packed. */
+ * of the loop (admin_long.c): its objects are of one moment, but the hosts of leases and the locks and
+ * scopes of hosts are looked up when each is packed. */
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/boot/boot_erases.h"
+#include "node/manage/admin/requests/admin_resolved.h"
 #include "node/manage/admin/server/admin_cursor.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -36,6 +37,9 @@
 #define KNOWN_HOSTS_FIELD  24      /* ObjectList.known_hosts */
 #define LOCKS_FIELD        26      /* ObjectList.locks */
 #define EFFECTS_FIELD      30      /* ObjectList.effects */
+#define RESOLVED_FIELD     31      /* ObjectList.resolved_hosts */
+#define RESOLVED_PAGE_BYTES                                                                        \
+	((size_t)4 << 20) /* every host repeats the variables that it inherits */
 
 struct list {
 	struct admin *admin;
@@ -53,6 +57,7 @@ struct list {
 	size_t mac_bytes;    /* 0: it is none */
 	uint8_t *data;
 	size_t bytes, capacity, count;
+	size_t sent_bytes;
 	struct admin_alone *alone; /* leases that this node gave alone; NULL: none */
 	size_t alone_at;           /* of those, the next to be looked at */
 	bool brief;                /* profiles without their texts */
@@ -138,6 +143,7 @@ static void send_part(struct list *list, bool more)
 	if (admin_send(list->admin, list->client, data, head_bytes + list->bytes) != 0)
 		list->failed = true;
 	free(data);
+	list->sent_bytes += list->bytes;
 	list->bytes = 0;
 }
 
@@ -304,10 +310,36 @@ static bool has_page(const Pxe__ListQuery *query)
 	return query->after[0] != '\0' || query->limit != 0 || query->group[0] != '\0';
 }
 
+static bool is_resolved(const Pxe__ListQuery *query)
+{
+	return query->kind == KIND(HOST) && query->host_view == PXE__HOST_VIEW__HOST_VIEW_RESOLVED;
+}
+
+/* False: the page is full, or has failed. */
+static bool append_resolved(struct list *list, const Pxe__Host *host)
+{
+	const Pxe__ListQuery *query = list->query;
+	struct admin_resolved resolved;
+
+	if (!matches(list, host->name))
+		return true;
+	admin_resolved_init(&resolved, list->admin, host, list->tail.now_ms, query->brief);
+	if (query->group[0] == '\0' || admin_resolved_is_in_group(&resolved, query->group))
+		append_field(list, RESOLVED_FIELD, &resolved.host.base);
+	admin_resolved_fini(&resolved);
+	if (list->bytes >= PART_BYTES)
+		send_part(list, true);
+	return !list->failed &&
+	       (query->limit == 0 ||
+		       (list->count < query->limit && list->sent_bytes < RESOLVED_PAGE_BYTES));
+}
+
 static bool on_object(void *ctx, const void *object)
 {
 	struct list *list = ctx;
 
+	if (is_resolved(list->query))
+		return append_resolved(list, object);
 	if (list->query->group[0] != '\0' && !msg_host_names_group(object, list->query->group))
 		return true;
 	if (list->kind == KIND(LEASE)) {
@@ -447,7 +479,8 @@ static void list_init(struct list *list, struct admin *admin, const struct admin
 		.client = client,
 		.query = query,
 		.kind = query->kind,
-		.field = kind_list_field(kind_of(query->kind))->id,
+		.field = is_resolved(query) ? RESOLVED_FIELD
+					    : kind_list_field(kind_of(query->kind))->id,
 		.pattern = query->name,
 		.tail = PXE__OBJECT_LIST__INIT,
 		.brief = query->brief,
@@ -530,7 +563,7 @@ static bool append_piece(struct list *list)
 	for (size_t i = 1; i <= ADMIN_PIECE_RECORDS; i++) {
 		if (!append_next(list))
 			return false;
-		if (i % 16 == 0 && uv_hrtime() > end_ns)
+		if ((i % 16 == 0 || is_resolved(list->query)) && uv_hrtime() > end_ns)
 			break;
 	}
 	return true;
@@ -621,7 +654,7 @@ static bool is_small(const struct admin *admin, const Pxe__ListQuery *query)
 	const struct model *model = admin_model(admin);
 	const struct still_part parts[] = {
 		part_of(admin, query), {.kind = RECORD_DETACHED_ONCE}, {.kind = RECORD_KNOWN_HOST}};
-	bool is_within = query->kind != KIND(LEASE);
+	bool is_within = query->kind != KIND(LEASE) && !is_resolved(query);
 
 	for (size_t i = 0; i < (query->serials ? ARRAY_COUNT(parts) : 1); i++)
 		is_within = is_within &&

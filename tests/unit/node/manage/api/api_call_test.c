@@ -486,7 +486,8 @@ static void test_every_change_refuses_what_it_does_not_know(void **state)
 		if (route->what == API_MODIFY)
 			next = answer_host(call, 42, "local", NULL);
 		assert_int_equal(next, API_NEXT_ANSWER);
-		expect_answer(call, 400, "'preview_only'");
+		expect_answer(
+			call, 400, route->what == API_PARSE ? "preview_only: " : "'preview_only'");
 	}
 }
 

@@ -1,0 +1,314 @@
+#include "node/manage/admin/requests/admin_resolved.h"
+
+#include "proto/base/array.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_address.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_member.h"
+#include "proto/rule/private_key.h"
+#include "store/model/lookup/lookup_binding.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- the machine */
+
+/* The records of the host's cards. */
+struct cards {
+	const Pxe__Machine *card[RULE_MACS_MAX];
+	size_t count;
+	const Pxe__Machine
+		*booted; /* the one that booted last, else the first; NULL: none was seen */
+};
+
+static void add_card(struct cards *cards, const Pxe__Machine *machine)
+{
+	if (machine == NULL || cards->count == RULE_MACS_MAX)
+		return;
+	cards->card[cards->count++] = machine;
+	if (cards->booted == NULL || machine->boot_ms > cards->booted->boot_ms)
+		cards->booted = machine;
+}
+
+static struct cards cards_of(const struct model *model, const Pxe__Host *host)
+{
+	struct cards cards = {.count = 0};
+
+	for (size_t i = 0; i < host->n_mac; i++)
+		add_card(&cards, model_machine_seen(model, host->mac[i].data, host->mac[i].len));
+	if (host->n_mac == 0)
+		add_card(&cards, model_machine_bound_to(model, host));
+	return cards;
+}
+
+/* An inspection that an operator armed takes precedence over one that a machine sent by itself. */
+static Pxe__Hardware *hardware_of(const struct cards *cards)
+{
+	Pxe__Hardware *best = NULL;
+
+	for (size_t i = 0; i < cards->count; i++) {
+		Pxe__Hardware *next = cards->card[i]->hardware;
+
+		if (next != NULL &&
+			(best == NULL || (next->requested != best->requested
+							 ? next->requested
+							 : next->reported_ms > best->reported_ms)))
+			best = next;
+	}
+	return best;
+}
+
+static Pxe__ClientInfo client_of(const Pxe__Host *host, const Pxe__Machine *machine)
+{
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+
+	who.uuid = host->uuid;
+	if (machine == NULL) {
+		who.mac = host->n_mac > 0 ? host->mac[0] : who.mac;
+		return who;
+	}
+	const Pxe__Binding binding = model_binding_of(machine);
+	const Pxe__RelayPort *port = binding.port != NULL ? binding.port : binding.port6;
+
+	who.mac = machine->mac;
+	who.uuid = machine->uuid.len > 0 ? machine->uuid : host->uuid;
+	who.has_arch = machine->has_arch;
+	who.arch = machine->arch;
+	who.vendor_class = (ProtobufCBinaryData){
+		strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
+	who.client_id = binding.client_id;
+	if (port != NULL) {
+		who.circuit_id = port->circuit_id;
+		who.remote_id = port->remote_id;
+	}
+	return who;
+}
+
+/* ---- addresses */
+
+static bool has_reservation_in(const Pxe__Host *host, const Pxe__Subnet *subnet)
+{
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
+		if (msg_subnet_has(subnet, msg_host_ip(host, i)))
+			return true;
+	return false;
+}
+
+/* Firmware does not tag its packets, so a subnet with a VLAN is only the last resort. NULL: unknown. */
+static const Pxe__Subnet *boot_subnet_of(
+	const struct admin *admin, const Pxe__Host *host, const Pxe__Machine *machine)
+{
+	const struct model *model = admin_model(admin);
+	const Pxe__Subnet *seen = machine != NULL ? model_subnet(model, machine->subnet) : NULL;
+	const Pxe__Member *self = admin_self(admin);
+
+	if (seen != NULL && seen->vlan == 0 && !msg_subnet_is6(seen) &&
+		has_reservation_in(host, seen))
+		return seen;
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++) {
+		const Pxe__Subnet *subnet = model_subnet_of(model, msg_host_ip(host, i));
+
+		if (subnet != NULL && subnet->vlan == 0 &&
+			(seen == NULL || msg_subnet_is6(seen) || !msg_subnet_is6(subnet)))
+			return subnet;
+	}
+	if (seen != NULL || self == NULL)
+		return seen;
+	return model_subnet_of(model, msg_member_ip(self, msg_member_ip(self, false) == 0));
+}
+
+static void add_address(struct admin_resolved *resolved, const struct model *model,
+	ProtobufCBinaryData ip, bool is_reserved)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, msg_ip_get(ip));
+	const size_t count = resolved->host.n_addresses;
+
+	if (ip.len == 0 || count == ADMIN_RESOLVED_IPS_MAX)
+		return;
+	for (size_t i = 0; i < count; i++)
+		if (msg_ip_get(resolved->addresses[i].ip) == msg_ip_get(ip))
+			return;
+	Pxe__HostAddress *address = &resolved->addresses[count];
+
+	pxe__host_address__init(address);
+	address->ip = ip;
+	address->reserved = is_reserved;
+	if (subnet != NULL) {
+		address->prefix_len = subnet->prefix_len;
+		address->subnet = subnet->name;
+		address->vlan = subnet->vlan;
+	}
+	resolved->address_list[resolved->host.n_addresses++] = address;
+}
+
+/* A machine's record keeps its newest address after that has gone to another machine. */
+static bool is_leased_to(const struct model *model, ProtobufCBinaryData ip, const Pxe__Host *host,
+	const Pxe__Machine *machine, uint64_t now_ms)
+{
+	struct lease lease;
+
+	if (ip.len == 0 || !model_lease_of_ip(model, msg_ip_get(ip), &lease) ||
+		lease_state_at(&lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND ||
+		lease.released_ms != 0)
+		return false;
+	return msg_host_has_mac(host, &(ProtobufCBinaryData){lease.mac_len, lease.mac}) ||
+	       (lease.mac_len == machine->mac.len &&
+		       memcmp(lease.mac, machine->mac.data, lease.mac_len) == 0);
+}
+
+static void add_addresses(struct admin_resolved *resolved, const struct model *model,
+	const Pxe__Host *host, const struct cards *cards, uint64_t now_ms)
+{
+	add_address(resolved, model, host->ip, true);
+	for (size_t i = 0; i < host->n_more_ip; i++)
+		add_address(resolved, model, host->more_ip[i], true);
+	for (size_t i = 0; i < cards->count; i++) {
+		const Pxe__Machine *card = cards->card[i];
+
+		if (is_leased_to(model, card->ip, host, card, now_ms))
+			add_address(resolved, model, card->ip, false);
+		if (is_leased_to(model, card->ip6, host, card, now_ms))
+			add_address(resolved, model, card->ip6, false);
+	}
+}
+
+/* The address beside the default route can be reached from other networks. Each criterion outweighs
+ * all that follow it. */
+static unsigned rank_of(
+	const struct model *model, const Pxe__HostAddress *address, const Pxe__Subnet *boot)
+{
+	const Pxe__Subnet *subnet = model_subnet_of(model, msg_ip_get(address->ip));
+	const bool is_attached =
+		subnet != NULL && (subnet == boot || (address->reserved && subnet->vlan != 0));
+	const bool criteria[] = {!ip_is6(msg_ip_get(address->ip)),
+		address->reserved && subnet != NULL && subnet->default_route,
+		is_attached && (subnet->gateway_ip.len > 0 || msg_subnet_is6(subnet)),
+		address->reserved, subnet == boot};
+	unsigned rank = 0;
+
+	for (size_t i = 0; i < ARRAY_COUNT(criteria); i++)
+		rank = 2 * rank + (criteria[i] ? 1u : 0u);
+	return rank;
+}
+
+static void choose_address(
+	struct admin_resolved *resolved, const struct model *model, const Pxe__Subnet *boot)
+{
+	const Pxe__Settings *settings = model_settings(model);
+	const Pxe__HostAddress *best = NULL;
+	const char *hostname = resolved->host.hostname,
+		   *domain = settings != NULL ? settings->domain : "";
+
+	for (size_t i = 0; i < resolved->host.n_addresses; i++)
+		if (best == NULL ||
+			rank_of(model, &resolved->addresses[i], boot) > rank_of(model, best, boot))
+			best = &resolved->addresses[i];
+	if (boot != NULL && boot->domain[0] != '\0')
+		domain = boot->domain;
+	if (best != NULL)
+		text_ip_format(msg_ip_get(best->ip), resolved->address);
+	else if (domain[0] == '\0' || strchr(hostname, '.') != NULL)
+		snprintf(resolved->address, sizeof resolved->address, "%s", hostname);
+	else
+		snprintf(resolved->address, sizeof resolved->address, "%s.%s", hostname, domain);
+}
+
+/* ---- variables */
+
+struct definitions {
+	struct definition {
+		const Pxe__Variable *variable;
+		size_t precedence;
+	} * list;
+	size_t count;
+};
+
+static void add_definition(void *ctx, const Pxe__Variable *variable)
+{
+	struct definitions *all = ctx;
+	const struct definition definition = {variable, all->count};
+
+	ARRAY_PUSH(all->list, all->count, definition);
+}
+
+/* By name, and the strongest of a name first. */
+static int compare_definitions(const void *a, const void *b)
+{
+	const struct definition *one = a, *other = b;
+	const int order = strcmp(one->variable->name, other->variable->name);
+
+	return order != 0 ? order
+			  : (one->precedence < other->precedence) -
+				    (one->precedence > other->precedence);
+}
+
+static void add_vars(
+	Pxe__ResolvedHost *host, const struct model_levels *levels, const Pxe__Profile *profile)
+{
+	struct definitions all = {0};
+
+	model_each_var_of_levels(levels, profile, add_definition, &all);
+	ARRAY_SORT(all.list, all.count, compare_definitions);
+	for (size_t i = 0; i < all.count; i++) {
+		Pxe__Variable *variable =
+			(Pxe__Variable *)(uintptr_t)all.list[i].variable; /* only read */
+
+		if ((i == 0 || strcmp(variable->name, all.list[i - 1].variable->name) != 0) &&
+			!private_key_was_in_variable(variable))
+			ARRAY_PUSH(host->vars, host->n_vars, variable);
+	}
+	free(all.list);
+}
+
+/* ---- the host */
+
+void admin_resolved_init(struct admin_resolved *resolved, const struct admin *admin,
+	const Pxe__Host *host, uint64_t now_ms, bool is_brief)
+{
+	const struct model *model = admin_model(admin);
+	const struct cards cards = cards_of(model, host);
+	const Pxe__Subnet *subnet = boot_subnet_of(admin, host, cards.booted);
+	const Pxe__ClientInfo who = client_of(host, cards.booted);
+	Pxe__ResolvedHost *out = &resolved->host;
+	const struct model_level *level;
+	struct model_levels levels;
+
+	model_levels_of_host(model, subnet, &who, host, &levels);
+	const char *profile = model_profile_of_levels(
+		&levels, who.has_arch ? (uint16_t)who.arch : UINT16_MAX, &level);
+
+	pxe__resolved_host__init(out);
+	out->name = host->name;
+	out->hostname = host->hostname[0] != '\0' ? host->hostname : host->name;
+	out->mac = host->mac;
+	out->n_mac = host->n_mac;
+	out->uuid = who.uuid;
+	out->profile = profile != NULL ? (char *)(uintptr_t)profile : out->profile;
+	out->bmc = host->bmc;
+	out->ignore = levels.ignore;
+	out->groups = resolved->groups;
+	out->addresses = resolved->address_list;
+	out->address = resolved->address;
+	for (size_t i = 0; i < levels.count; i++)
+		if (strcmp(levels.level[i].kind, "group") == 0)
+			out->groups[out->n_groups++] = (char *)(uintptr_t)levels.level[i].name;
+	add_addresses(resolved, model, host, &cards, now_ms);
+	choose_address(resolved, model, subnet);
+	if (is_brief)
+		return;
+	add_vars(out, &levels, model_profile(model, out->profile));
+	out->hardware = hardware_of(&cards);
+}
+
+void admin_resolved_fini(struct admin_resolved *resolved)
+{
+	free(resolved->host.vars);
+}
+
+bool admin_resolved_is_in_group(const struct admin_resolved *resolved, const char *group)
+{
+	for (size_t i = 0; i < resolved->host.n_groups; i++)
+		if (strcmp(resolved->groups[i], group) == 0)
+			return true;
+	return false;
+}
