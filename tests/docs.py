@@ -4,7 +4,7 @@ generated pages are current, the manual is not longer than WORDS_MAX, and neithe
 
     tests/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md, the tables of systems.md, support.md and modes.md,
-                                         and the diagram of installation-life.md
+                                         the diagram of installation-life.md, and the options of Ansible's host module
 """
 
 import fnmatch
@@ -16,6 +16,8 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+
+import ansible_fields
 
 ROOT = Path(__file__).resolve().parent.parent
 MANUAL = ROOT / "deploy" / "docs"
@@ -210,7 +212,7 @@ def main() -> int:
     wrong = []
     recipes = shipped_recipes(build / "ctl" / "pxectl")
     for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page()),
-                       (LIFE, life_page(build))):
+                       (LIFE, life_page(build)), (ansible_fields.FILE, ansible_fields.text(build))):
         if "--write" in sys.argv:
             page.write_text(text)
         if page.read_text() != text:

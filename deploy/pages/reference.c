@@ -1,7 +1,9 @@
 /* deploy/pages/reference.c: prints deploy/docs/reference.md from the product's own tables: settings,
- * node.yaml, commands, template variables and metrics. tests/docs.py checks that the page is current. */
+ * node.yaml, commands, template variables and metrics. tests/docs.py checks that the page is current.
+ * With the argument "fields", it prints the field table as GET /fields does. */
 #include "ctl/commands.h"
 #include "node/manage/admin/status/admin_metrics.h"
+#include "node/manage/api/api_form.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"
@@ -320,8 +322,10 @@ static void put_rest(void)
 	}
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
+	if (argc == 2 && strcmp(argv[1], "fields") == 0)
+		return json_dumpf(api_form_fields(), stdout, 0) == 0 && fflush(stdout) == 0 ? 0 : 1;
 	puts("# Reference\n\n"
 	     "This page is generated from the program's tables by `deploy/pages/reference.c`. "
 	     "`pxectl option list` shows the DHCP options.\n\n"

@@ -6,7 +6,7 @@ usage: sudo /usr/bin/python3 tests/bench/limits.py [--only PART,...] [--build DI
 site    One node takes the site of tests/lab/limits_site.py, and sees the machines of all its hosts. Each line gives the duration of an
         operation, and the CPU time of its longest iteration (tests/lab/loop_cpu.c). The DNS server refuses connections, so all names stay
         pending. A second node joins at the end. Building the site takes about two minutes. Instead of all its parts, name some:
-        idle, read, history, page, change, prune (with secrets), steps, crowd, serve, join (with isolation)
+        idle, read, tools, history, page, change, prune (with secrets), steps, crowd, serve, join (with isolation)
 groups  The CPU time that one node needs for a new lease without groups, and with 256 that match by MAC address, vendor class, subnet,
         circuit or architecture. The client belongs to one of them. Medians of alternating rounds.
 
@@ -41,7 +41,7 @@ LAST = LIMITS["hosts"] - 1
 METRICS_S = 16  # an idle node refreshes its metrics every 15 s
 PAGE_LISTS = ["/machines?", "/hosts?", "/groups?", "/boot-once?", *(f"/{kind}?view=form&" for kind in ("subnets", "pools", "groups", "profiles"))]
 ROUNDS, ROUND_CLIENTS = 5, 5000
-SITE_PARTS = ["idle", "read", "history", "page", "change", "prune", "steps", "crowd", "serve", "join"]
+SITE_PARTS = ["idle", "read", "tools", "history", "page", "change", "prune", "steps", "crowd", "serve", "join"]
 BOOTS, BOOT_STEPS = 8192, 18  # a full history
 SECRET_VALUES = 1000
 UNKNOWN = 400_000  # machines from this number on have no host and no lease
@@ -125,6 +125,25 @@ class Bench:
             self.node.pxectl("doctor", check=False, timeout=5 * PATIENCE)
         for path in ("/status", f"/hosts/{name_of(LAST)}", "/hosts?limit=100&after=n50000", "/hosts?group=rack007", "/leases"):
             self.api(path)
+
+    def tools(self) -> None:
+        """Prometheus's request, and the real ansible-inventory."""
+        with self.operation("GET /prometheus/targets"):
+            text = self.curl("/prometheus/targets")
+        self.api("/prometheus/targets?group=model007")
+        directory = self.lab.dir / "ansible"
+        (directory / "ansible_collections" / "pxecluster").mkdir(parents=True)
+        (directory / "ansible_collections" / "pxecluster" / "pxe").symlink_to(ROOT / "deploy" / "ansible")
+        (directory / "ca.pem").write_text(self.node.pxectl("cluster", "ca").stdout)
+        (directory / "pxe.yaml").write_text(json.dumps({"plugin": "pxecluster.pxe.hosts", "api_url": f"https://{self.node.ip}:7443",
+                                                        "token": self.token, "ca_path": str(directory / "ca.pem")}))
+        with self.operation("ansible-inventory --graph"):
+            done = self.node.exec("env", f"ANSIBLE_COLLECTIONS_PATH={directory}", f"HOME={directory}", "LC_ALL=C.UTF-8", "PYTHONDONTWRITEBYTECODE=1",
+                                  "ansible-inventory", "-i", directory / "pxe.yaml", "--graph", input="", timeout=10 * PATIENCE)
+        counts = {len(json.loads(text)), len(set(re.findall(r"--(\w+)$", done.stdout, re.M)))}
+        if counts != {LIMITS["hosts"]}:
+            raise LabError(f"the lists have {counts} hosts")
+        self.report_memory("after these lists", self.node)
 
     def history(self) -> None:
         for first in range(0, BOOTS, AT_ONCE):

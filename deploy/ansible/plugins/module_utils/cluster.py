@@ -9,13 +9,14 @@ import ssl
 import time
 import uuid
 from http.client import HTTPException
-from ipaddress import ip_address
+from ipaddress import ip_interface
 from typing import Any
 from urllib.error import HTTPError, URLError
 from urllib.parse import quote
 
 from ansible.module_utils.basic import AnsibleModule, env_fallback  # type: ignore
 from ansible.module_utils.urls import open_url  # type: ignore
+from ansible_collections.pxecluster.pxe.plugins.module_utils.form import as_form, spec_of  # type: ignore
 from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 Object = dict[str, Any]
@@ -70,6 +71,7 @@ class Cluster:
                 except Unreached as error:
                     why.append(f"{url}: {error}")
                     continue
+                self.urls.sort(key=lambda other: other != url)  # the next request does not wait for a dead node again
                 if method != "GET":
                     self.warnings += answer.get("warnings", [])
                 return answer, new_etag
@@ -150,7 +152,8 @@ def normal_mac(mac: str) -> str:
 
 def normal_ip(ip: str) -> str:
     try:
-        return str(ip_address(ip))
+        address = ip_interface(ip)
+        return ip if "%" in ip else str(address.ip)
     except ValueError:
         return ip  # the API says what is wrong with it
 
@@ -231,9 +234,31 @@ class Kind:
         return result(before, self.read(name)[0])
 
 
-def run_object(path: str, fields: Object) -> None:
-    """A module for one kind of objects. fields: its options that are fields of the object; those not given stay as they are."""
-    module = load({"name": {"type": "str", "required": True}, "state": STATE, "more": {"type": "dict", "default": {}}, **fields}, CONNECTION)
+def parse_form(cluster: Cluster, path: str, fields: Object, values: Object) -> Object:
+    """The options among `fields` that are given, as members of a response."""
+    given = {name: field for name, field in fields.items() if values[name] is not None}
+    if not given:
+        return {}
+    form = {field["key"]: as_form(values[name]) or None for name, field in given.items()}  # null clears a field
+    try:
+        parsed, _ = cluster.ask("POST", "/parse" + path.removesuffix("s"), form)
+    except Refused as error:
+        if error.status == 404:
+            raise Refused(404, {"error": f"{', '.join(given)}: this requires pxecluster 0.5.0; with older nodes, use the option `more`"}) from error
+        raise
+    return {field["member"]: parsed.get(field["member"]) for field in given.values()}
+
+
+def run_object(path: str, fields: Object, form_fields: Object | None = None) -> None:
+    """A module for one kind of objects. Its options are `fields` of the object and `form_fields` (form.py); those not given stay as they are."""
+    form = form_fields or {}
+    module = load({"name": {"type": "str", "required": True}, "state": STATE, "more": {"type": "dict", "default": {}}, **fields,
+                   **{name: spec_of(field) for name, field in form.items()}}, CONNECTION)
     values = module.params
     wanted = {**values["more"], **{name: as_told(name, values[name]) for name in fields if values[name] is not None}}
-    run(module, lambda cluster: Kind(cluster, path).change(values["name"], wanted if values["state"] == "present" else None, module.check_mode))
+
+    def work(cluster: Cluster) -> Object:
+        whole = {**wanted, **parse_form(cluster, path, form, values)} if values["state"] == "present" else None
+        return Kind(cluster, path).change(values["name"], whole, module.check_mode)
+
+    run(module, work)

@@ -1,22 +1,24 @@
 """The module pxecluster.pxe.host."""
 
 from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import run_object  # type: ignore
+from ansible_collections.pxecluster.pxe.plugins.module_utils.form import HOST_OPTIONS  # type: ignore
 
 DOCUMENTATION = r"""
 module: host
 short_description: Manage declared machines
 description:
   - Creates, changes or removes a pxecluster host through the HTTP API.
-  - Omitted options are left unchanged.
+  - Omitted options are left unchanged. Values are written as in a site file. A list or a dictionary replaces the old one, and an empty value
+    clears the setting.
 author: pxecluster
-extends_documentation_fragment: [pxecluster.pxe.api, pxecluster.pxe.object]
+extends_documentation_fragment: [pxecluster.pxe.api, pxecluster.pxe.object, pxecluster.pxe.host_settings]
 options:
   mac:
     description: MAC addresses. Quote them, because YAML reads one that has only digits as a number, which is refused.
     type: list
     elements: str
   ip:
-    description: Reserved address. C(auto) chooses a free address once. An empty string removes the reservation.
+    description: Reserved address; a prefix length is ignored. C(auto) chooses a free address once. An empty string removes the reservation.
     type: str
   more_ip:
     description: Further reserved addresses, one in each subnet. IPv4 addresses come first, so a dual-stack host has its IPv6 address here.
@@ -48,6 +50,8 @@ EXAMPLES = r"""
     mac: "52:54:00:aa:00:07"
     ip: auto
     groups: rack7
+    bmc: redfish://10.20.9.7
+    lease: 2h
 
 - name: Remove the host
   pxecluster.pxe.host:
@@ -75,4 +79,4 @@ FIELDS = {
 }
 
 if __name__ == "__main__":
-    run_object("/hosts", FIELDS)
+    run_object("/hosts", FIELDS, HOST_OPTIONS)
