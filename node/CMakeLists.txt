@@ -21,6 +21,14 @@ add_custom_command(OUTPUT ${page_header}
 target_sources(pxe_node PRIVATE ${page_header})
 target_include_directories(pxe_node PRIVATE ${PROJECT_BINARY_DIR}/gen)
 
+# The script of an installed system's first boot, as bytes: "node/boot/installed/first_boot_bytes.h".
+set(first_boot_script ${CMAKE_CURRENT_SOURCE_DIR}/boot/installed/first-boot.sh)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${first_boot_script})
+file(READ ${first_boot_script} first_boot HEX)
+string(REGEX REPLACE "(..)" "0x\\1," first_boot ${first_boot})
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/gen/node/boot/installed/first_boot_bytes.h
+  CONTENT "static const unsigned char first_boot_bytes[] = {${first_boot}0};\n")
+
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/pxed.c)
   add_executable(pxed pxed.c)
   target_link_libraries(pxed PRIVATE pxe_flags pxe_node)

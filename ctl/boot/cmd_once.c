@@ -12,6 +12,7 @@
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/rule.h"
@@ -243,6 +244,21 @@ static void show_erasure(
 	show_pair(ctl, "erased", text);
 }
 
+/* Each line of the output has a label, so that none can pass for another fact. */
+static void show_first_boot(const struct ctl *ctl, const Pxe__FirstBoot *report)
+{
+	char text[ONCE_TEXT_FIRST_BOOT_BYTES];
+
+	show_pair(ctl, "first boot", once_text_first_boot(report, text));
+	for (const char *at = report->output; *at != '\0'; at += strspn(at, "\n")) {
+		char *line = mem_strndup(at, strcspn(at, "\n"));
+
+		show_pair(ctl, "output", line);
+		at += strlen(line);
+		free(line);
+	}
+}
+
 static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now_ms)
 {
 	char text[SHOW_BYTES];
@@ -270,6 +286,8 @@ static void show_once(const struct ctl *ctl, const Pxe__Once *once, uint64_t now
 	if (once_is_installation(once) && once_is_under_way(once))
 		show_pair(ctl, "time limit", show_when(once->deadline_ms, now_ms, text));
 	show_pair(ctl, "ended", show_when(once->ended_ms, now_ms, text));
+	if (once->first_boot != NULL)
+		show_first_boot(ctl, once->first_boot);
 }
 
 static int fail_waiting(
@@ -363,7 +381,8 @@ static const struct command_option boot_once_options[] = {
 	{"max-failures", "N", false, "rollout: pause it once N hosts have failed"},
 	{"until", "WHAT", false,
 		"rollout: a host has succeeded when it is installed (the default), or booted: its "
-		"installed system has requested an address"},
+		"installed system has reported its first boot or, if it sends no report, has "
+		"requested an address"},
 	{"time-limit", "DURATION", false,
 		"rollout: for a machine to begin its boot, and again for the installed system to "
 		"start (default 30m; without --power-cycle, a machine may begin at any time)"},

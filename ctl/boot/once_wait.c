@@ -7,6 +7,7 @@
 #include "proto/base/array.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/once_text.h"
 
@@ -64,6 +65,11 @@ void once_wait_describe(const Pxe__Once *once, char ret_line[ONCE_WAIT_LINE_BYTE
 		snprintf(ret_line, ONCE_WAIT_LINE_BYTES, "%s: %.255s", state,
 			once_text_reason(once));
 	}
+	if (once_first_boot_failed(once)) {
+		struct strbuf line = strbuf_resume(ret_line, ONCE_WAIT_LINE_BYTES);
+
+		strbuf_printf(&line, ", but its first boot failed: %s", once->first_boot->text);
+	}
 	event_text_clean(ret_line, ret_line, ONCE_WAIT_LINE_BYTES);
 }
 
@@ -95,16 +101,18 @@ static void finish(struct once_wait *wait, struct watched *watched, const Pxe__O
 		fprintf(wait->ctl->out, "%s: %s\n", watched->host, watched->line);
 	fflush(wait->ctl->out);
 	watched->is_over = true;
-	watched->is_good = once_phase(once) == ONCE_PHASE(SUCCEEDED);
+	watched->is_good =
+		once_phase(once) == ONCE_PHASE(SUCCEEDED) && !once_first_boot_failed(once);
 	wait->over++;
 	wait->good += watched->is_good;
 	record(wait, watched);
 }
 
-/* An installer may report a failure after its success, while other hosts are still awaited. */
+/* An installer or its system may report a failure after the success, while other hosts are still awaited. */
 static void revise(struct once_wait *wait, struct watched *watched, const Pxe__Once *once)
 {
-	if (once->armed_ms != watched->armed_ms || once_phase(once) != ONCE_PHASE(FAILED))
+	if (once->armed_ms != watched->armed_ms ||
+		(once_phase(once) != ONCE_PHASE(FAILED) && !once_first_boot_failed(once)))
 		return;
 	wait->over--;
 	wait->good--;

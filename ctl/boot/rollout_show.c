@@ -82,6 +82,8 @@ char *rollout_show_line(const Pxe__RolloutHost *host, char ret_line[ROLLOUT_LINE
 		strbuf_printf(&line, "armed, but power control failed: %s", host->power_text);
 	} else if (fate == FAILED && host->cause != ROLLOUT_CAUSE(POWER)) {
 		strbuf_printf(&line, "failed: %s", host->text);
+		if (host->cause == ROLLOUT_CAUSE(FIRST_BOOT))
+			strbuf_printf(&line, "; see pxectl boot show %s", host->host);
 	} else if (fate == FAILED || fate == WITHDRAWN || fate == DISARMED || host->boot == NULL) {
 		strbuf_add(&line, host->text);
 	} else {

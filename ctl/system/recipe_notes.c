@@ -6,6 +6,7 @@
 #include "proto/base/suggest.h"
 #include "proto/rule/accept.h"
 #include "proto/rule/answer_report.h"
+#include "proto/rule/first_boot.h"
 #include "proto/rule/rule.h"
 
 #include <stdlib.h>
@@ -122,6 +123,16 @@ static void note_unusable(const struct recipe_job *job, const Pxe__Profile *prof
 	}
 }
 
+static bool is_for_first_boot(const Pxe__Profile *profile, const char *name)
+{
+	if (strcmp(name, FIRST_BOOT_SCRIPT) != 0 && strcmp(name, FIRST_BOOT_REPORT) != 0)
+		return false;
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strstr(profile->templates[i]->text, "{{installed.") != NULL)
+			return true;
+	return false;
+}
+
 /* A mistyped --var would otherwise go unnoticed until the machine is installed. */
 static void note_unused(const struct recipe_job *job, const Pxe__Profile *profile)
 {
@@ -135,7 +146,7 @@ static void note_unused(const struct recipe_job *job, const Pxe__Profile *profil
 		const char *name = profile->vars[i]->name;
 		const char *nearest = suggest_nearest(name, known, count);
 		if ((nearest != NULL && strcmp(nearest, name) == 0) ||
-			recipe_profile_uses(profile, name))
+			recipe_profile_uses(profile, name) || is_for_first_boot(profile, name))
 			continue;
 		ctl_note(job->ctl, "warning: the profile does not use the variable %s%s%s%s", name,
 			nearest != NULL ? "; did you mean " : "", nearest != NULL ? nearest : "",

@@ -1,5 +1,6 @@
 #include "node/boot/boot_installed.h"
 
+#include "node/boot/boot_first.h"
 #include "node/boot/installed/network_files.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -72,6 +73,7 @@ static void add_files(
 {
 	if (writes_network(vars))
 		add_network(network, files);
+	boot_first_add(vars, network, files);
 }
 
 /* ---- the values */
@@ -201,10 +203,14 @@ static bool takes_effect(const Pxe__Profile *profile, const Pxe__Template *templ
 	return false;
 }
 
+static bool uses_files(const char *text)
+{
+	return uses(text, "installed.script") || uses(text, "installed.ignition");
+}
+
 static bool uses_settings(const char *text)
 {
-	return uses(text, "installed.script") || uses(text, "installed.ignition") ||
-	       uses(text, "network.");
+	return uses_files(text) || uses(text, "network.");
 }
 
 static bool check_installer(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
@@ -260,6 +266,50 @@ static bool check_profile(const struct boot_vars *vars, char *ret_error, size_t 
 		       flaw);
 }
 
+/* ---- profiles that would ignore the unit of the first boot */
+
+/* Returns why the system would not get the files, and the remedy; NULL: it gets them. */
+static const char *unit_flaw(const Pxe__Profile *profile)
+{
+	if (boot_is_set(profile->disk_image)) {
+		if (!uses_files(cloud_file(profile, "vendor-data")))
+			return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
+			       "--disk-image IMAGE, with --template vendor-data=none if you wrote that "
+			       "file";
+		return erasing_has_command(cloud_file(profile, "user-data"), "vendor_data:")
+			       ? "its user-data can disable the vendor-data. Remove the key vendor_data"
+			       : NULL;
+	}
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (uses_files(profile->templates[i]->text) &&
+			takes_effect(profile, profile->templates[i]))
+			return NULL;
+	return "its answers lack {{installed.script}}. Add that to your own, or renew the recipe's "
+	       "with pxectl profile add-os --replace; not every recipe has it";
+}
+
+static bool check_first_boot(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+	const char *flaw = boot_first_is_set(vars) && installs(profile) ? unit_flaw(profile) : NULL;
+
+	return flaw == NULL ||
+	       error_set(false, ret_error, error_bytes,
+		       "the profile would ignore the variable " FIRST_BOOT_SCRIPT
+		       ", because %s. To install without the script, set " FIRST_BOOT_SCRIPT "=no",
+		       flaw);
+}
+
+bool boot_installed_reports(const struct boot_vars *vars)
+{
+	return boot_first_wants_report(vars) && unit_flaw(vars->choice->profile) == NULL;
+}
+
+bool boot_installed_shows_script(const struct boot_vars *vars, const Pxe__Template *template)
+{
+	return boot_first_script(vars) != NULL && uses_files(template->text);
+}
+
 bool boot_installed_applies(const struct boot_vars *vars)
 {
 	return boot_network_is_wanted(vars) && installs(vars->choice->profile);
@@ -267,6 +317,8 @@ bool boot_installed_applies(const struct boot_vars *vars)
 
 bool boot_installed_check(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
 {
+	if (!check_first_boot(vars, ret_error, error_bytes))
+		return false;
 	if (!boot_installed_applies(vars))
 		return true;
 	struct network *network = boot_network_new(vars);

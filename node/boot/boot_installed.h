@@ -18,7 +18,12 @@ char *boot_installed_value(
 /* Does the machine have network settings, and does its profile install a system? */
 bool boot_installed_applies(const struct boot_vars *vars);
 /* If so, returns false with the reason and the remedy if the settings cannot work, or if the profile
- * would ignore them. */
+ * would ignore them. It also returns false if the profile would ignore the variable first_boot. */
 bool boot_installed_check(const struct boot_vars *vars, char *ret_error, size_t error_bytes);
+
+/* Will the system that a try installs report its first boot? The try records this. */
+bool boot_installed_reports(const struct boot_vars *vars);
+/* Would the rendered template contain the script in the variable first_boot? */
+bool boot_installed_shows_script(const struct boot_vars *vars, const Pxe__Template *template);
 
 #endif

@@ -1,6 +1,8 @@
 #include "node/boot/boot_ready.h"
 
 #include "node/boot/boot_accept.h"
+#include "node/boot/boot_first.h"
+#include "node/boot/boot_installed.h"
 #include "node/boot/boot_memory.h"
 #include "node/boot/boot_menu.h"
 #include "node/boot/boot_nfs.h"
@@ -10,10 +12,12 @@
 #include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/accept.h"
 #include "proto/rule/args.h"
 #include "proto/rule/login.h"
+#include "proto/rule/profile_job.h"
 #include "proto/template/template_names.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_secret.h"
@@ -186,6 +190,44 @@ static bool check_has_login(struct ready *ready, char *ret_text)
 	return check_login(ready, ret_text) != LOGIN_UNSET;
 }
 
+/* The nodes send a script only to the host's own address, which they otherwise learn from DHCP. */
+static bool check_script_address(const struct ready *ready, char *ret_error)
+{
+	const Pxe__Host *host = ready->work.choice.host;
+
+	return model_dhcp_mode(ready->model, NULL) != PXE__DHCP_MODE__DHCP_OFF ||
+	       boot_first_script(&ready->work.vars) == NULL ||
+	       !profile_job_of(ready->work.choice.profile)->installs ||
+	       model_host_why_no_ip(ready->model, host) == NULL ||
+	       error_set(false, ret_error, BOOT_READY_ERROR_BYTES,
+		       "the script " FIRST_BOOT_SCRIPT
+		       " is sent only to the host's own address, which "
+		       "the cluster does not know. Run pxectl host set %s --ip ADDRESS",
+		       host->name);
+}
+
+/* A system with only static addresses sends no DHCP request. */
+static bool check_confirmable(struct ready *ready, char *ret_error)
+{
+	const struct boot_vars *vars = &ready->work.vars;
+
+	if (!boot_installed_applies(vars) || boot_installed_reports(vars))
+		return true;
+	struct network *network = boot_network_new(vars);
+	bool uses_dhcp = network->problem[0] != '\0';
+
+	for (size_t i = 0; i < network->subnet_count; i++)
+		uses_dhcp = uses_dhcp || network->subnets[i].method != NETWORK_STATIC;
+	free(network);
+	return uses_dhcp ||
+	       error_set(false, ret_error, BOOT_READY_ERROR_BYTES,
+		       "its system will neither use DHCP nor report its first boot. Wait only until it "
+		       "is installed, or %s",
+		       boot_first_wants_report(vars) ? "use {{installed.script}} in the profile"
+						     : "set the variable " FIRST_BOOT_REPORT
+						       "=yes");
+}
+
 static bool check_values(struct ready *ready, char *ret_error)
 {
 	const Pxe__Profile *profile = ready->work.choice.profile;
@@ -198,6 +240,7 @@ static bool check_values(struct ready *ready, char *ret_error)
 	const enum login_verdict login = check_login(ready, ret_error);
 
 	return (login == LOGIN_POSSIBLE || login == LOGIN_UNSET) &&
+	       check_script_address(ready, ret_error) &&
 	       boot_ready_network(
 		       ready->model, &ready->work.vars, ret_error, BOOT_READY_ERROR_BYTES);
 }
@@ -299,6 +342,12 @@ bool boot_ready_has_login(const struct model *model, struct boot_lists lists, co
 	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES])
 {
 	return run(check_has_login, model, lists, host, profile, ret_text);
+}
+
+bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
+{
+	return run(check_confirmable, model, lists, host, profile, ret_error);
 }
 
 /* ---- boots that do not start the disk */

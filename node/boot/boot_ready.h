@@ -21,6 +21,9 @@ bool boot_ready_values(const struct model *model, struct boot_lists lists, const
 /* Returns false with a warning in ret_text if neither a key nor a password is set (login.h). */
 bool boot_ready_has_login(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES]);
+/* Returns false with the reason if the cluster could not notice that the installed system has booted. */
+bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);
 
 /* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
 const char *boot_ready_netboot(const struct model *model, const char *host);

@@ -1,5 +1,6 @@
 #include "node/boot/boot_ready_network.h"
 
+#include "node/boot/boot_first.h"
 #include "node/boot/boot_installed.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -113,7 +114,8 @@ bool boot_ready_network(const struct model *model, const struct boot_vars *vars,
 {
 	struct search search = {.vars = vars, .error = ret_error, .error_bytes = error_bytes};
 
-	if (vars->choice->subnet != NULL && !boot_network_is_wanted(vars))
+	if (vars->choice->subnet != NULL && !boot_network_is_wanted(vars) &&
+		!boot_first_is_set(vars))
 		return true;
 	try_all(model, &search);
 	return search.has_passed &&

@@ -2,6 +2,8 @@
 
 #include "proto/msg/once_phase_level4.h"
 
+#include <stdint.h>
+
 #define STATE(name) PXE__ONCE_STATE__ONCE_##name
 
 static bool is_converted(const Pxe__Once *once)
@@ -45,8 +47,13 @@ Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase)
 
 Pxe__Once once_published(const Pxe__Once *once)
 {
+	static const Pxe__FirstBoot pending = PXE__FIRST_BOOT__INIT;
+	const Pxe__OnceTry last = once_last_try(once);
 	Pxe__Once copy = *once;
 
+	if (once->first_boot == NULL && once_phase(once) == ONCE_PHASE(SUCCEEDED) &&
+		last.reports_first_boot && !last.superseded)
+		copy.first_boot = (Pxe__FirstBoot *)(uintptr_t)&pending; /* only read */
 	copy.phase = once_phase(once);
 	copy.stop = once_stop_cause(once);
 	copy.ends = once_ends(once);

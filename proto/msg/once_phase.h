@@ -15,6 +15,7 @@
 #define ONCE_PHASE(name) PXE__ONCE_PHASE__PHASE_##name
 #define ONCE_STOP(name)  PXE__ONCE_STOP__ONCE_STOP_##name
 #define TRY_END(name)    PXE__ONCE_TRY_END__TRY_END_##name
+#define FIRST_BOOT(name) PXE__FIRST_BOOT_STATE__FIRST_BOOT_##name
 #define ONCE_PHASES      (ONCE_PHASE(NOT_ARMED) + 1)
 
 /* Once.text of a cancelled boot, and how it begins for one that was disarmed or not armed. */
@@ -66,11 +67,19 @@ static inline bool once_awaits_system(const Pxe__Once *once)
 	return once_phase(once) == ONCE_PHASE(SUCCEEDED) && once->awaits_system;
 }
 
+/* Has the installed system reported a failure? The installation itself has succeeded even then. */
+static inline bool once_first_boot_failed(const Pxe__Once *once)
+{
+	return once != NULL && once->first_boot != NULL &&
+	       once->first_boot->state == FIRST_BOOT(FAILED);
+}
+
 /* The value of Once.state in this phase. */
 Pxe__OnceState once_state_of_phase(Pxe__OncePhase phase);
 
 /* A shallow copy as replies show it: with `phase`, `stop` and `ends`, and with the state ONCE_DONE only
- * for a success. It has no `last_try`, which is not part of any interface. */
+ * for a success. It has no `last_try`, which is not part of any interface, but shows a pending first
+ * boot. */
 Pxe__Once once_published(const Pxe__Once *once);
 
 #endif

@@ -47,6 +47,18 @@ const char *once_text_reason(const Pxe__Once *once)
 	return text + strspn(text, ": ");
 }
 
+char *once_text_first_boot(const Pxe__FirstBoot *report, char buffer[ONCE_TEXT_FIRST_BOOT_BYTES])
+{
+	struct strbuf out = strbuf_over(buffer, ONCE_TEXT_FIRST_BOOT_BYTES);
+
+	if (report->state == FIRST_BOOT(FAILED))
+		strbuf_printf(&out, "failed: %s", report->text);
+	else
+		strbuf_add(&out,
+			report->state == FIRST_BOOT(SUCCEEDED) ? "succeeded" : "not reported yet");
+	return buffer;
+}
+
 char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES])
 {
 	char text[ONCE_TEXT_DISK_BYTES];

@@ -23,4 +23,8 @@ char *once_text_disk(const Pxe__Disk *disk, char buffer[ONCE_TEXT_DISK_BYTES]);
 /* once_text_disk() of a permit, which need not name a disk. */
 char *once_text_erased(const Pxe__Erasure *erasure, char buffer[ONCE_TEXT_DISK_BYTES]);
 
+#define ONCE_TEXT_FIRST_BOOT_BYTES 160
+/* "succeeded", "not reported yet", or "failed: " and the reason. Returns the buffer. */
+char *once_text_first_boot(const Pxe__FirstBoot *report, char buffer[ONCE_TEXT_FIRST_BOOT_BYTES]);
+
 #endif

@@ -7,7 +7,9 @@
 
 #include "node/boot/boot_accept.h"
 #include "node/boot/boot_erases.h"
+#include "node/boot/boot_installed.h"
 #include "proto/base/mem.h"
+#include "store/model/lookup/lookup_secret.h"
 
 #include <string.h>
 
@@ -92,10 +94,45 @@ bool content_answers_bar_permit(const struct content_boot *boot, struct content 
 	return finds_unusable_value(boot, NULL, content, ret_reason);
 }
 
+/* The path names a machine, but anyone can request it. */
+static bool is_from_machine(const struct content_boot *boot)
+{
+	const struct boot_client *client = &boot->client;
+	const Pxe__Host *host = boot->choice.host;
+	const ipaddr ip = boot->request->client_ip;
+	uint8_t mac[16];
+	const size_t bytes = content_boot_mac_of_ip(boot, ip, mac);
+
+	if (bytes == 0)
+		return model_ip_is_of_host(boot->state->model, host, ip, client->now_ms);
+	return (bytes == client->mac_bytes && memcmp(mac, client->mac, bytes) == 0) ||
+	       (host != NULL && model_host_of_mac(boot->state->model, mac, bytes) == host);
+}
+
+bool content_answers_withhold_script(
+	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
+{
+	struct boot_vars vars;
+
+	if (strstr(template->text, "installed.") == NULL || is_from_machine(boot))
+		return false;
+	boot_vars_init(&vars, &boot->source, &boot->client, &boot->choice, NULL, 0);
+	if (!boot_installed_shows_script(&vars, template))
+		return false;
+	content_boot_refuse(boot,
+		"only the host's own address may read answers with the script first_boot. If this is "
+		"the host, declare its address with pxectl host set --ip",
+		content);
+	return true;
+}
+
 bool content_answers_withhold(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
 {
-	return withhold_erasure(boot, template, content) || withhold_value(boot, template, content);
+	/* A boot with secrets has already checked the address, by its own rules. */
+	return (!boot_choice_has_secrets(&boot->choice) &&
+		       content_answers_withhold_script(boot, template, content)) ||
+	       withhold_erasure(boot, template, content) || withhold_value(boot, template, content);
 }
 
 /* The other nodes may have a newer profile that requests a permit. They would then call a cancel

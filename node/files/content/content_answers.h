@@ -19,5 +19,8 @@ bool content_answers_may_be_outdated(
  * such as its SSH keys, only after it has erased the disk. */
 bool content_answers_bar_permit(const struct content_boot *boot, struct content *content,
 	char ret_reason[CONTENT_ANSWERS_ERROR_BYTES]);
+/* The part of content_answers_withhold() that keeps the script first_boot from other machines. */
+bool content_answers_withhold_script(
+	const struct content_boot *boot, const Pxe__Template *template, struct content *content);
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/files/content/content_impl.h"
 
+#include "node/boot/boot_installed.h"
 #include "node/files/images/version_list.h"
 #include "node/link/observed/sighting.h"
 #include "proto/base/mem.h"
@@ -22,9 +23,18 @@
 
 /* ---- who asks */
 
+size_t content_boot_mac_of_ip(const struct content_boot *boot, ipaddr ip, uint8_t ret_mac[16])
+{
+	size_t bytes = observed_mac_of_ip(
+		boot->owner->config.observed, boot->state->model, ip, boot->client.now_ms, ret_mac);
+
+	if (bytes == 0)
+		bytes = content_kv_mac_of_ip(boot->state, ip, ret_mac);
+	return bytes != 0 ? bytes : content_identify_ip(boot, ip, ret_mac);
+}
+
 void content_boot_read_mac(struct content_boot *boot, const struct content_path *path)
 {
-	struct observed *observed = boot->owner->config.observed;
 	struct boot_client *client = &boot->client;
 	ipaddr ip = path->ip != 0 ? path->ip : boot->request->client_ip;
 	char value[64];
@@ -36,12 +46,7 @@ void content_boot_read_mac(struct content_boot *boot, const struct content_path 
 		text_hwaddr_parse(value, client->mac, &size) == 0)
 		client->mac_bytes = (uint8_t)size;
 	if (client->mac_bytes == 0)
-		client->mac_bytes = (uint8_t)observed_mac_of_ip(
-			observed, boot->state->model, ip, client->now_ms, client->mac);
-	if (client->mac_bytes == 0)
-		client->mac_bytes = (uint8_t)content_kv_mac_of_ip(boot->state, ip, client->mac);
-	if (client->mac_bytes == 0)
-		client->mac_bytes = (uint8_t)content_identify_ip(boot, ip, client->mac);
+		client->mac_bytes = (uint8_t)content_boot_mac_of_ip(boot, ip, client->mac);
 }
 
 /* The address of the other family. Only a running lease counts: a system may configure it statically. */
@@ -436,6 +441,14 @@ static bool wants_claim(const struct content_boot *boot)
 						   !has_verdict(boot->request, CONTENT_GRANTED));
 }
 
+static bool reports_first_boot(const struct content_boot *boot)
+{
+	struct boot_vars vars;
+
+	boot_vars_init(&vars, &boot->source, &boot->client, &boot->choice, NULL, 0);
+	return boot_installed_reports(&vars);
+}
+
 int content_boot_claim(struct content_boot *boot, struct content *content)
 {
 	const struct boot_choice *choice = &boot->choice;
@@ -466,6 +479,7 @@ int content_boot_claim(struct content_boot *boot, struct content *content)
 	if (choice->is_once &&
 		boot_image_find(&boot->source, choice->image, &image, problem, sizeof problem))
 		snprintf(claim->image, sizeof claim->image, "%s", image.reference);
+	claim->reports_first_boot = choice->is_once && reports_first_boot(boot);
 	return 0;
 }
 

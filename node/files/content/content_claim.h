@@ -53,8 +53,9 @@ struct content_claim {
 	Pxe__Transport by;
 	uint8_t mac[16]; /* of the machine; 0 bytes: not known */
 	uint8_t mac_bytes;
-	char usual_profile[64]; /* as BootClaim.usual_profile */
-	char item[64];          /* as BootClaim.item */
+	char usual_profile[64];  /* as BootClaim.usual_profile */
+	char item[64];           /* as BootClaim.item */
+	bool reports_first_boot; /* as in BootClaim */
 	/* Not "": the machine has chosen this profile from a menu. The request also waits until that is
 	 * recorded, because the record decides which templates the machine gets. */
 	char chosen_profile[64];

@@ -126,6 +126,8 @@ struct content_boot {
 void content_boot_init(struct content_boot *boot, struct content_source *source,
 	struct content_kv *state, const struct content_request *request,
 	const struct content_path *path);
+/* The length of the MAC address of the machine that has this address; 0: it is not known. */
+size_t content_boot_mac_of_ip(const struct content_boot *boot, ipaddr ip, uint8_t ret_mac[16]);
 /* By the path, the query or the address. content_boot_init() omits this for a path with a UUID. */
 void content_boot_read_mac(struct content_boot *boot, const struct content_path *path);
 void content_boot_read_machine(struct content_boot *boot);
@@ -245,6 +247,8 @@ void content_report_value(const char *form, const char *name, char *ret_value, s
 void content_report_read(const struct content_request *request, struct content *content);
 /* Answers a report that has been read. A result is a CONTENT_CLAIM first. */
 void content_report_answer(const struct content_boot *boot, struct content *content);
+/* Answers a request with status=first-boot, which is a CONTENT_CLAIM first. */
+void content_report_first_boot(const struct content_boot *boot, struct content *content);
 
 /* ---- content_permit.c: the same for a report with status=permit */
 void content_permit_open(const struct content_boot *boot, struct content *content);

@@ -483,9 +483,13 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 	err = content_ticket_guard_report(&boot, path->ticket, content);
 	if (err != 0 || content->kind == CONTENT_REFUSED)
 		return err;
+	content_report_value(boot.query, "status", status, sizeof status);
+	if (strcmp(status, "first-boot") == 0 && !request->by_tftp) {
+		content_report_first_boot(&boot, content);
+		return 0;
+	}
 	content->phone_home = true;
 	content_report_read(&report, content);
-	content_report_value(boot.query, "status", status, sizeof status);
 	if (strcmp(status, "permit") == 0 && !request->by_tftp)
 		content_permit_open(&boot, content);
 	else

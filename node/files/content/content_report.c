@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/report_status.h"
+#include "store/model/state_level.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -92,23 +93,13 @@ void content_report_read(const struct content_request *request, struct content *
 	content->interim = report.status == REPORT_INTERIM || report.status == REPORT_NONE;
 }
 
-static void propose_result(const struct content_boot *boot, struct content *content)
+/* Adds the machine and the token to the report. */
+static void propose(const struct content_boot *boot, Pxe__BootEnd end, struct content *content)
 {
 	Pxe__Command command = PXE__COMMAND__INIT;
-	Pxe__BootEnd end = PXE__BOOT_END__INIT;
-	char text[256], waiting[8];
 
-	content_report_value(boot->request->query, "waiting", waiting, sizeof waiting);
-	snprintf(text, sizeof text, "phone home: %.200s",
-		content->report[0] != '\0' ? content->report
-		: content->failed          ? "failed"
-					   : "ok");
 	end.host = content->host;
 	end.mac = (ProtobufCBinaryData){content->mac_bytes, content->mac};
-	end.kind = content->failed ? PXE__BOOT_END_KIND__BOOT_END_FAILED
-				   : PXE__BOOT_END_KIND__BOOT_END_OK;
-	end.is_waiting = content->failed && strcmp(waiting, "yes") == 0;
-	end.text = text;
 	end.armed_ms = content->ticket.armed_ms;
 	end.boot = content->ticket.boot;
 	end.once_ms = end.armed_ms != 0 ? end.armed_ms : boot->once_ms;
@@ -118,6 +109,36 @@ static void propose_result(const struct content_boot *boot, struct content *cont
 	content_boot_propose(&command, content);
 }
 
+static void propose_result(const struct content_boot *boot, struct content *content)
+{
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+	char text[256], waiting[8];
+
+	content_report_value(boot->request->query, "waiting", waiting, sizeof waiting);
+	snprintf(text, sizeof text, "phone home: %.200s",
+		content->report[0] != '\0' ? content->report
+		: content->failed          ? "failed"
+					   : "ok");
+	end.kind = content->failed ? PXE__BOOT_END_KIND__BOOT_END_FAILED
+				   : PXE__BOOT_END_KIND__BOOT_END_OK;
+	end.is_waiting = content->failed && strcmp(waiting, "yes") == 0;
+	end.text = text;
+	propose(boot, end, content);
+}
+
+static bool is_committed(const struct content_request *request)
+{
+	return request->outcome != NULL && request->outcome->verdict == CONTENT_GRANTED;
+}
+
+static void ask_to_repeat(struct content *content, Pxe__BootStage stage)
+{
+	content_set_text(content,
+		mem_strdup("the result is not committed yet: repeat it, or try another node\n"),
+		stage);
+	content->http_status = 503;
+}
+
 /* This node may not know of the boot, or even of its host, so the log judges every result [P10]. By
  * TFTP, only failures count. */
 void content_report_answer(const struct content_boot *boot, struct content *content)
@@ -125,16 +146,48 @@ void content_report_answer(const struct content_boot *boot, struct content *cont
 	const struct content_request *request = boot->request;
 	bool is_result = !content->interim && (content->failed || !request->by_tftp);
 
-	if (is_result && !request->claim_tried) {
+	if (is_result && !request->claim_tried)
 		propose_result(boot, content);
-	} else if (is_result &&
-		   (request->outcome == NULL || request->outcome->verdict != CONTENT_GRANTED)) {
-		content_set_text(content,
-			mem_strdup(
-				"the result is not committed yet: repeat it, or try another node\n"),
-			PXE__BOOT_STAGE__STAGE_NONE);
-		content->http_status = 503;
-	} else {
+	else if (is_result && !is_committed(request))
+		ask_to_repeat(content, PXE__BOOT_STAGE__STAGE_NONE);
+	else
 		content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
+}
+
+/* ---- the first boot of an installed system */
+
+static void propose_first_boot(const struct content_boot *boot, struct content *content)
+{
+	Pxe__FirstBoot report = PXE__FIRST_BOOT__INIT;
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+	char result[8], text[REPORT_VALUE_BYTES], output[REPORT_VALUE_BYTES];
+
+	content_report_value(boot->request->body, "result", result, sizeof result);
+	content_report_value(boot->request->body, "text", text, sizeof text);
+	content_report_value(boot->request->body, "output", output, sizeof output);
+	if (strcmp(result, "ok") != 0 && strcmp(result, "failed") != 0) {
+		content_set_text(content,
+			mem_strdup("send result=ok or result=failed as a form, by POST\n"),
+			PXE__BOOT_STAGE__STAGE_FILE);
+		content->http_status = 400;
+		return;
 	}
+	report.state = strcmp(result, "ok") == 0 ? FIRST_BOOT(SUCCEEDED) : FIRST_BOOT(FAILED);
+	report.text = text;
+	report.output = output;
+	end.kind = PXE__BOOT_END_KIND__BOOT_END_FIRST_BOOT;
+	end.first_boot = &report;
+	propose(boot, end, content);
+}
+
+/* To the events, this is a request for a file. As a report it would be taken for the progress of
+ * whichever try is under way. */
+void content_report_first_boot(const struct content_boot *boot, struct content *content)
+{
+	if (!boot->request->claim_tried && state_level_is(boot->state->model, STATE_LEVEL_PHASES))
+		propose_first_boot(boot, content);
+	else if (is_committed(boot->request))
+		content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_FILE);
+	else
+		ask_to_repeat(content, PXE__BOOT_STAGE__STAGE_FILE);
 }

@@ -5,6 +5,7 @@
  */
 #include "node/files/content/content_impl.h"
 
+#include "node/files/content/content_answers.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/initrd.h"
@@ -82,6 +83,17 @@ static int render(struct content_boot *boot, const char *name, struct content *c
 		free(files[i].text);
 	}
 	return 0;
+}
+
+static bool withholds_script(const struct content_boot *boot, struct content *content)
+{
+	const Pxe__Profile *profile = boot->choice.profile;
+
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (rule_profile_seeds(profile, profile->templates[i]->name) &&
+			content_answers_withhold_script(boot, profile->templates[i], content))
+			return true;
+	return false;
 }
 
 /* ---- with secrets */
@@ -163,7 +175,7 @@ int content_open_seed(struct content_source *source, struct content_kv *state,
 	if (boot.choice.profile == NULL)
 		return -ENOENT;
 	if (!rule_profile_uses_secrets(boot.choice.profile))
-		return render(&boot, path->file, content);
+		return withholds_script(&boot, content) ? 0 : render(&boot, path->file, content);
 	content_boot_refuse(&boot, "a seed with secrets requires the ticket of its boot", content);
 	return 0;
 }

@@ -24,11 +24,21 @@ const isPending = (once) => Boolean(PHASES[once?.phase]?.isPending);
 /** Has it ended without a result of its own?
  * @param {Values} once */
 const isWithdrawn = (once) => ["PHASE_CANCELLED", "PHASE_NOT_ARMED"].includes(once.phase);
+/** @param {Values | undefined} once */
+const firstBootFailed = (once) => once?.first_boot?.state === "FIRST_BOOT_FAILED";
+/** @param {Values} report @returns {string} */
+const firstBootWords = ({state, text}) => (state === "FIRST_BOOT_FAILED" ? `failed: ${text}` : state === "FIRST_BOOT_SUCCEEDED" ? "succeeded" : "not reported yet");
+/** The end of the output of a failed script.
+ * @param {Values | undefined} once */
+const drawFirstBootOutput = (once) => Boolean(once?.first_boot?.output) && h("pre", {"tabindex": "0", "aria-label": "output of first_boot"}, once?.first_boot.output);
+/** The entry of PHASES by which it is coloured and counted.
+ * @param {Values} once */
+const onceLook = (once) => PHASES[firstBootFailed(once) ? "PHASE_FAILED" : once.phase];
 /** @param {Values} once @returns {string} */
 const onceWord = (once) => (once.phase === "PHASE_CANCELLED" && once.stop === "ONCE_STOP_CANCEL" ? "cancelled"
 	: (once.ends === "ENDS_REPORT" && PHASES[once.phase].installation) || PHASES[once.phase].word);
 /** @param {Values} once */
-const drawOnceState = (once) => h(`span.pill.${PHASES[once.phase].level}`, {}, onceWord(once));
+const drawOnceState = (once) => h(`span.pill.${onceLook(once).level}`, {}, firstBootFailed(once) ? "failed" : onceWord(once));
 /** @param {Values} machine */
 const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
 
@@ -136,7 +146,8 @@ const ONCE_COLUMNS = [
 	{title: "Profile", value: (once) => once.profile},
 	{title: "Try", width: "60px", from: 900, value: (once) => (once.tries > 0 ? `${once.tries} of ${once.tries_max}` : "")},
 	{title: "Since", width: "100px", from: 641, value: onceSince, cell: (once) => h("span.soft", {}, ago(nowMs() - onceSince(once)))},
-	{title: "Latest report", width: "minmax(0, 2fr)", from: 641, isBrief: true, value: (once) => (once.phase === "PHASE_ARMED" ? "waiting for a network boot" : isPending(once) ? once.progress : once.text)},
+	{title: "Latest report", width: "minmax(0, 2fr)", from: 641, isBrief: true, value: (once) => (once.phase === "PHASE_ARMED" ? "waiting for a network boot" : isPending(once) ? once.progress
+		: once.first_boot ? `first boot ${firstBootWords(once.first_boot)}` : once.text)},
 ];
 
 function drawInstallations() {
@@ -145,7 +156,7 @@ function drawInstallations() {
 		.sort((a, b) => order.indexOf(a.phase) - order.indexOf(b.phase)));
 	const rows = memo("found once", [recent, seen.find, seen.hosts], () => recent.filter((once) => matches(once.host, once.profile, onceWord(once), ...macsOf(once.host))));
 	const shares = [...new Map(Object.values(PHASES).map(({share, level}) => [share, level]))]
-		.map(([word, level]) => ({level, word, many: rows.filter((once) => PHASES[once.phase].share === word).length}))
+		.map(([word, level]) => ({level, word, many: rows.filter((once) => onceLook(once).share === word).length}))
 		.filter((share) => share.many > 0);
 	return drawSection("Installations", shares.map((share) => h(`span.${share.level}`, {key: share.word}, `${share.many} ${share.word}`)), null,
 		rows.length === 0 ? drawEmpty(recent, "None in the last 24 hours. Select hosts under Machines, then choose Reinstall.") : [

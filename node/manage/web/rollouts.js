@@ -125,7 +125,8 @@ function rolloutActions(rollout) {
 function drawRolloutHost({host, position, state, canary, text, power, power_text: powerText, boot}) {
 	return h("tr", {key: position}, h("td", {}, h("a.link", {href: linkTo(host)}, host), canary && h("span.tag", {}, "canary")), h("td", {}, drawRolloutState(state)),
 		h("td", {}, text, power === "ROLLOUT_POWER_UNKNOWN" && h("div.warn", {}, powerText),
-			(boot?.erasures || []).map((/** @type {Values} */ erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`))));
+			(boot?.erasures || []).map((/** @type {Values} */ erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`)),
+			state === "ROLLOUT_HOST_DONE" && firstBootFailed(boot) && h("div.bad", {}, `first boot ${firstBootWords(boot.first_boot)}`), drawFirstBootOutput(boot)));
 }
 
 function drawRolloutHosts() {

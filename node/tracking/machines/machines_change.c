@@ -1,6 +1,7 @@
 #include "node/tracking/machines/machines_change.h"
 
 #include "node/tracking/machines/machines_end.h"
+#include "proto/msg/once_text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,6 +13,7 @@ void machines_change_begin(
 
 	pxe__once__init(&change->before);
 	change->existed = once != NULL;
+	change->had_first_boot = once != NULL && once->first_boot != NULL;
 	if (once != NULL) {
 		snprintf(change->profile, sizeof change->profile, "%s", once->profile);
 		change->before.profile = change->profile;
@@ -43,7 +45,16 @@ void machines_change_report(const struct machines_change *change,
 {
 	const Pxe__Once *after = model_once(replica_model(config->replica), host);
 	struct event event = {.text = ""};
+	char result[ONCE_TEXT_FIRST_BOOT_BYTES];
 
+	/* The output of its script may hold secrets, so it stays out of logs and webhooks. */
+	if (after != NULL && after->first_boot != NULL && !change->had_first_boot) {
+		snprintf(event.text, sizeof event.text, "first boot %s",
+			once_text_first_boot(after->first_boot, result));
+		event.failed = once_first_boot_failed(after);
+		machines_change_post(config, host, &event);
+		return;
+	}
 	if (after == NULL || !machines_end_text(change->existed ? &change->before : NULL, after,
 				     event.text, sizeof event.text))
 		return;

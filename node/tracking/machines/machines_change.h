@@ -7,7 +7,7 @@
 
 /* The one-time boot before the proposal. It must not be copied. */
 struct machines_change {
-	bool existed;
+	bool existed, had_first_boot;
 	Pxe__Once before; /* only the fields that machines_end_text() reads */
 	char profile[64];
 };

@@ -425,8 +425,10 @@ static void propose_claim(struct task *task)
 		claim.identify = sighting_identifiers(observed_sightings(claims->config->observed),
 			task->claim.mac, task->claim.mac_bytes, claim.requested_ms);
 	}
-	if (state_level_is(model_of(claims), STATE_LEVEL_PHASES))
+	if (state_level_is(model_of(claims), STATE_LEVEL_PHASES)) {
 		claim.item = task->claim.item;
+		claim.reports_first_boot = task->claim.reports_first_boot;
+	}
 	task->is_confirmation =
 		is_op(&task->claim, PXE__COMMAND__OP_BOOT_PERMIT) && !has_permits(claims);
 	if (task->is_confirmation) {

@@ -112,7 +112,10 @@ static uint64_t corrected_arrival_ms(const struct machines_result *entry)
  * - The survivor of a pair may have the claim in its log without knowing that it was committed. It would
  *   acknowledge a success for the previous try, which the log refuses, and the disk would be erased again.
  * - A paused node may apply a later claim before it reads the report from its socket. The success of the
- *   old installer would then complete the new try. */
+ *   old installer would then complete the new try.
+ *
+ * The system of an earlier try may still be on another disk, so a first boot must name its try itself.
+ * A ticket does, because no try follows the delivery of its secrets. */
 static Pxe__BootEnd with_token(const struct machines_result *entry)
 {
 	const Pxe__OnceTry last = once_last_try(once_of(entry));
@@ -121,6 +124,8 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 	/* The log needs the time only to tell whether the secrets had been given. */
 	end.arrived_ms = corrected_arrival_ms(entry);
 	end.latest_ms = 0;
+	if (end.kind == END(FIRST_BOOT) && end.armed_ms == 0)
+		return end;
 	if (last.armed_ms != 0 && end.arrived_ms >= last.claimed_ms &&
 		(end.once_ms == 0 || (end.once_ms == last.armed_ms && end.attempt < last.number))) {
 		end.once_ms = last.armed_ms;
@@ -268,7 +273,8 @@ static void keep(struct machines_result *entry)
 	if (entry->end->kind == END(SYSTEM))
 		return;
 	if (!is_result(entry->end->kind) || entry->end->host[0] == '\0') {
-		answer(entry, may_acknowledge_alone(entry->results));
+		answer(entry, entry->end->kind != END(FIRST_BOOT) &&
+				      may_acknowledge_alone(entry->results));
 		drop(entry);
 		return;
 	}
@@ -299,6 +305,9 @@ static bool may_acknowledge(const struct machines_result *entry, Pxe__Verdict ve
 	const Pxe__Once *once = once_of(entry);
 	const uint64_t now_ms = replica_now_ms(entry->results->config->replica);
 
+	/* The unit repeats its report until the log has taken it, or never will. */
+	if (entry->end->kind == END(FIRST_BOOT))
+		return verdict != PXE__VERDICT__VERDICT_CONFLICT;
 	/* A boot that was armed again during its try still waits for the result of that try. */
 	return verdict != PXE__VERDICT__VERDICT_STALE ||
 	       (has_tokens(entry->results) && !once_is_under_way(once) &&
@@ -434,8 +443,9 @@ void machines_results_report(struct machines_results *results, const struct cont
 	struct machines_result *entry = find_repeated(results, &end);
 	bool is_repeated = entry != NULL;
 
-	if (!is_repeated && results->count >= (end.host[0] != '\0' ? MACHINES_RESULTS_MAX
-								   : MACHINES_RESULTS_MAX / 2)) {
+	if (!is_repeated && results->count >= (end.host[0] != '\0' && is_result(end.kind)
+							      ? MACHINES_RESULTS_MAX
+							      : MACHINES_RESULTS_MAX / 2)) {
 		done(done_ctx);
 		return;
 	}

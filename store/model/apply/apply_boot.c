@@ -258,12 +258,15 @@ static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 		[PXE__BOOT_END_KIND__BOOT_END_SYSTEM] = {ONCE_ON_SYSTEM, STATE_LEVEL_ROLLOUTS},
 		[PXE__BOOT_END_KIND__BOOT_END_ADDRESS] = {ONCE_ON_ADDRESS, STATE_LEVEL_PHASES},
 		[PXE__BOOT_END_KIND__BOOT_END_RESTART] = {ONCE_ON_RESTART, STATE_LEVEL_PHASES},
+		[PXE__BOOT_END_KIND__BOOT_END_FIRST_BOOT] = {ONCE_ON_FIRST_BOOT,
+			STATE_LEVEL_PHASES},
 	};
 	if (!check_name(a, "host", end->host))
 		return INVALID;
 	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_NONE ||
 		(size_t)end->kind >= ARRAY_COUNT(kinds) ||
-		!state_level_is(a->model, kinds[end->kind].level))
+		!state_level_is(a->model, kinds[end->kind].level) ||
+		(kinds[end->kind].event == ONCE_ON_FIRST_BOOT && end->first_boot == NULL))
 		return internal_refuse(
 			a, INVALID, "the result of a boot must be success or failure");
 	const Pxe__Once *once = model_once(a->model, end->host);

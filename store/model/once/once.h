@@ -9,6 +9,7 @@
  *   in the record until the machine loads something else that erases, because until then any request
  *   for a permit may come from it.
  * - A result names its try by a token, and counts only if that try is the newest.
+ * - The report of the installed system's first boot is recorded once, and never changes the phase.
  * - Every stop is one event with a cause. It leaves no further try and no further permit.
  */
 #ifndef STORE_MODEL_ONCE_ONCE_H
@@ -29,6 +30,7 @@
 #define ONCE_ERASURES_MAX   64 /* of one arming: disks times tries */
 #define ONCE_TEXT_BYTES     256
 #define ONCE_REASON_BYTES   240
+#define ONCE_OUTPUT_MAX     1024 /* bytes of FirstBoot.output */
 
 enum once_event_kind {
 	ONCE_ON_ARM,      /* `other` has the request's fields; `load` */
@@ -37,12 +39,13 @@ enum once_event_kind {
 	ONCE_ON_CHANGE,   /* the configuration has changed: `load`, `revision` */
 	ONCE_ON_GIVE,     /* `give`: the secrets are delivered */
 	ONCE_ON_PERMIT,   /* `permit` is requested */
-	ONCE_ON_PROGRESS, /* this and the next five have `end`, with the token of a try */
+	ONCE_ON_PROGRESS, /* this and the next six have `end`, with the token of a try */
 	ONCE_ON_ADDRESS,
 	ONCE_ON_SUCCESS,
 	ONCE_ON_FAILURE,
 	ONCE_ON_RESTART,
 	ONCE_ON_SYSTEM,
+	ONCE_ON_FIRST_BOOT,
 	ONCE_ON_INVENTORY,
 	ONCE_ON_STOP,   /* `cause`, `text`, `revision`; for the time limit also `end` */
 	ONCE_ON_USUAL,  /* the machine loads an erasing profile that is not a one-time boot */

@@ -1,5 +1,6 @@
 #include "store/model/once/once_draft.h"
 
+#include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "store/model/state/internal.h"
@@ -63,6 +64,40 @@ void once_draft_end_silent(struct once_draft *d)
 	else
 		once_draft_end(d, "the machine restarted %u times without reporting a result",
 			once->tries);
+}
+
+/* Keeps the end of the output, and its line feeds. */
+static void clean_output(const char *output, char ret_clean[ONCE_OUTPUT_MAX + 1])
+{
+	const size_t bytes = strlen(output);
+	struct strbuf out = strbuf_over(ret_clean, ONCE_OUTPUT_MAX + 1);
+	char line[ONCE_OUTPUT_MAX + 1];
+
+	for (output += bytes - internal_min(bytes, ONCE_OUTPUT_MAX); *output != '\0';) {
+		const size_t length = strcspn(output, "\n");
+		const bool has_end = output[length] == '\n';
+
+		snprintf(line, sizeof line, "%.*s", (int)length, output);
+		strbuf_printf(&out, "%s%s", event_text_clean(line, line, sizeof line),
+			has_end ? "\n" : "");
+		output += length + has_end;
+	}
+}
+
+void once_draft_record_first_boot(struct once_draft *d)
+{
+	const Pxe__FirstBoot *report = d->event->end->first_boot;
+
+	pxe__first_boot__init(&d->first_boot);
+	d->first_boot.state = FIRST_BOOT(SUCCEEDED);
+	d->first_boot.reported_ms = d->now_ms;
+	d->once.first_boot = &d->first_boot;
+	if (report->state == FIRST_BOOT(SUCCEEDED))
+		return;
+	d->first_boot.state = FIRST_BOOT(FAILED);
+	d->first_boot.text = event_text_clean(report->text, d->text, ONCE_TEXT_BYTES / 2);
+	clean_output(report->output, d->output);
+	d->first_boot.output = d->output;
 }
 
 /* ---- claims */

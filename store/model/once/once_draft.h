@@ -21,6 +21,8 @@ struct once_draft {
 	Pxe__Disk disk;
 	char boot_id[ONCE_DISK_TEXT_BYTES], name[ONCE_DISK_TEXT_BYTES];
 	char model[ONCE_DISK_TEXT_BYTES], serial[ONCE_DISK_TEXT_BYTES];
+	Pxe__FirstBoot first_boot;
+	char output[ONCE_OUTPUT_MAX + 1];
 };
 
 void once_draft_refuse(struct once_draft *d, Pxe__Verdict verdict, const char *format, ...)
@@ -32,6 +34,8 @@ void once_draft_end(struct once_draft *d, const char *format, ...)
 void once_draft_end_reported(struct once_draft *d);
 /* Ends it with the reason why no result will come any more. */
 void once_draft_end_silent(struct once_draft *d);
+/* Sets Once.first_boot to the event's report, without its control characters. */
+void once_draft_record_first_boot(struct once_draft *d);
 
 /* These take the event's claim. */
 void once_draft_begin_try(struct once_draft *d);

@@ -274,6 +274,7 @@ bool once_level4_step(struct once_draft *d)
 		d->once.may_run = true;
 		return true;
 	case ONCE_ON_INHERIT: return inherit(d);
+	case ONCE_ON_FIRST_BOOT:
 	case ONCE_ON_CHANGE:
 	case ONCE_ON_ADDRESS:
 	case ONCE_ON_RESTART:

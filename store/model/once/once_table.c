@@ -196,6 +196,7 @@ static void void_result(struct once_draft *d)
 {
 	d->once.stop = ONCE_STOP(CHANGE);
 	d->last.superseded = true;
+	d->once.first_boot = NULL;
 	once_draft_end(d, ONCE_TEXT_NOT_ARMED "%s after its last one-time boot", d->event->text);
 }
 
@@ -256,6 +257,7 @@ static void load(struct once_draft *d)
 	d->last.profile_hash = load->hash;
 	d->last.erases = load->erases;
 	d->last.asks_permit = load->asks_permit;
+	d->last.reports_first_boot = d->event->claim->reports_first_boot;
 	d->once.job = (char *)(uintptr_t)load->job; /* only read */
 	d->once.ends = load->ends;
 }
@@ -537,9 +539,10 @@ static void end_restarted(struct once_draft *d)
 	once_draft_end_silent(d);
 }
 
-static bool awaits_system(const struct once_draft *d)
+/* An old system on another disk requests an address too, so that counts only if no report will come. */
+static bool awaits_address(const struct once_draft *d)
 {
-	return d->once.awaits_system;
+	return d->once.awaits_system && !d->last.reports_first_boot && d->once.first_boot == NULL;
 }
 
 static void see_system(struct once_draft *d)
@@ -551,6 +554,32 @@ static void see_system(struct once_draft *d)
 static void end_inspection(struct once_draft *d)
 {
 	once_draft_end(d, "the inventory is stored");
+}
+
+/* ---- the first boot */
+
+/* A node may still hold the installer's success, so the unit has to repeat its report. */
+static bool precedes_result(const struct once_draft *d)
+{
+	return has_no_result(d) && !d->last.superseded;
+}
+
+static void defer_first_boot(struct once_draft *d)
+{
+	once_draft_refuse(
+		d, CONFLICT, "the installer of host %s has not reported its result", d->once.host);
+}
+
+static bool is_first_report(const struct once_draft *d)
+{
+	return d->last.end == TRY_END(SUCCESS) && !d->last.superseded && d->once.first_boot == NULL;
+}
+
+static void take_first_boot(struct once_draft *d)
+{
+	once_draft_record_first_boot(d);
+	if (d->once.awaits_system && !once_first_boot_failed(&d->once))
+		see_system(d);
 }
 
 /* ---- the table */
@@ -626,7 +655,13 @@ const struct once_row once_table[] = {
 	{ONCE_ON_RESTART, ANY & ~(UNDER_WAY | IN(SUCCEEDED)), has_no_result, SAME, end_try, NULL},
 
 	REPORT_CHECKS(ONCE_ON_SYSTEM),
-	{ONCE_ON_SYSTEM, IN(SUCCEEDED), awaits_system, SAME, see_system, NULL},
+	{ONCE_ON_SYSTEM, IN(SUCCEEDED), awaits_address, SAME, see_system, NULL},
+
+	{ONCE_ON_FIRST_BOOT, ANY, is_of_other_try, SAME, refuse_other_try, NULL},
+	{ONCE_ON_FIRST_BOOT, ANY, lacks_ticket, SAME, refuse_without_ticket, NULL},
+	{ONCE_ON_FIRST_BOOT, IN(SUCCEEDED), is_first_report, SAME, take_first_boot, "the installed system reports its first boot"},
+	{ONCE_ON_FIRST_BOOT, ANY & ~IN(SUCCEEDED), precedes_result, SAME, defer_first_boot, NULL},
+
 	{ONCE_ON_INVENTORY, UNDER_WAY, is_inspection, TO(SUCCEEDED), end_inspection, "the inventory arrives"},
 
 	{ONCE_ON_STOP, ANY, is_early, SAME, refuse_report, NULL},

@@ -198,7 +198,8 @@ static Pxe__RolloutHostState state_of(const Pxe__Once *once)
 		return ROLLOUT_HOST(WITHDRAWN);
 	if (once_is_open(once))
 		return phase == ONCE_PHASE(ARMED) ? ROLLOUT_HOST(ARMED) : ROLLOUT_HOST(RUNNING);
-	if (phase != ONCE_PHASE(SUCCEEDED))
+	if (phase != ONCE_PHASE(SUCCEEDED) ||
+		(once_awaits_system(once) && once_first_boot_failed(once)))
 		return ROLLOUT_HOST(FAILED);
 	return once_awaits_system(once) ? ROLLOUT_HOST(RESTARTING) : ROLLOUT_HOST(DONE);
 }
@@ -237,22 +238,57 @@ static bool is_change(const Pxe__RolloutHost *old, Pxe__RolloutHostState state)
 		       (state == ROLLOUT_HOST(RESTARTING) && old->cause == ROLLOUT_CAUSE(BOOT)));
 }
 
+static void explain_first_boot(Pxe__RolloutHost *host, char ret_text[ROLLOUT_TEXT_BYTES])
+{
+	if (host->state != ROLLOUT_HOST(FAILED) || once_phase(host->boot) != ONCE_PHASE(SUCCEEDED))
+		return;
+	snprintf(ret_text, ROLLOUT_TEXT_BYTES, "installed, but its first boot failed: %.127s",
+		host->boot->first_boot->text);
+	host->cause = ROLLOUT_CAUSE(FIRST_BOOT);
+	host->text = ret_text;
+}
+
+/* The rollout no longer waits for this host, or never did. A host that is done stays so, because a
+ * retry would otherwise erase it [P10]. Further hosts would probably fail like a canary. */
+static void note_late_first_boot(struct apply *a, const Pxe__Rollout *stored,
+	const Pxe__RolloutHost *old, const Pxe__Once *once)
+{
+	Pxe__Rollout rollout = *stored;
+	Pxe__RolloutHost host = *old;
+	char text[ROLLOUT_TEXT_BYTES];
+
+	if (once == NULL || once->first_boot == NULL || old->boot == NULL ||
+		old->boot->first_boot != NULL)
+		return;
+	host.boot = (Pxe__Once *)(uintptr_t)once; /* only read */
+	explain_first_boot(&host, text);
+	rollout_put_host(a, &rollout, old, &host);
+	if (host.state == ROLLOUT_HOST(DONE) && host.canary && once_first_boot_failed(once))
+		rollout_stop(a, &rollout, ROLLOUT_STOP(CANARY));
+	rollout_put(a, &rollout);
+}
+
 static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__RolloutHost *old)
 {
 	const Pxe__Once *once = model_rollout_boot_of(a->model, old);
 	Pxe__Rollout rollout = *stored;
 	Pxe__RolloutHost host = *old;
-	char no_text[] = "";
+	char text[ROLLOUT_TEXT_BYTES] = "";
 
 	host.state = state_of(once);
-	if (!is_change(old, host.state))
+	if (!is_change(old, host.state)) {
+		if (host.state == old->state)
+			note_late_first_boot(a, stored, old, once);
 		return;
+	}
 	if (old->state == ROLLOUT_HOST(FAILED) && old->run == rollout.run && rollout.failures > 0)
 		rollout.failures--;
 	host.cause = host.state == ROLLOUT_HOST(FAILED) ? ROLLOUT_CAUSE(BOOT) : ROLLOUT_CAUSE(NONE);
-	host.text = no_text;
-	if (once != NULL && !once_is_open(once))
+	host.text = text;
+	if (once != NULL && !once_is_open(once)) {
 		host.boot = (Pxe__Once *)(uintptr_t)once; /* only read */
+		explain_first_boot(&host, text);
+	}
 	/* An installation has the time limit of its profile. */
 	if (rollout.options->together ||
 		(host.state == ROLLOUT_HOST(RUNNING) && once_is_installation(once)))

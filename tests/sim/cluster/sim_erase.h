@@ -70,6 +70,11 @@ struct sim_start {
 	bool is_awaited, is_unbootable, has_booted; /* the system that it installs */
 	const struct sim_span *attempt;             /* NULL: no rollout has armed it */
 	uint64_t acknowledged_us;                   /* its result; 0: it was not */
+	uint64_t reported_us;                       /* the first attempt */
+	/* The unit of that system. With it, `has_booted` means that it has reported a success. */
+	char first_boot_url[SIM_URL_BYTES]; /* empty: it has none */
+	bool fails_first_boot, is_silent, has_sent_failure;
+	uint64_t first_boot_us; /* when its report was first acknowledged; 0: it was not */
 };
 
 enum sim_stage {
@@ -97,6 +102,8 @@ struct sim_machine {
 	struct sim_request *request; /* that it waits for; NULL: none */
 	struct sim_start *start;     /* the newest; NULL: none */
 	struct sim_start *disk;      /* the newest that wrote; NULL: none */
+	struct sim_start *old_disk;  /* an earlier complete system, on another disk; NULL: none */
+	struct sim_start *system;    /* the one of these two that runs; NULL: none */
 };
 
 struct sim_erase {

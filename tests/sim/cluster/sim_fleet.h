@@ -38,9 +38,17 @@ enum fleet_stage {
 	FLEET_REPORT,
 	FLEET_INVENTORY,
 	FLEET_OLD_REPORT, /* of the system on the disk */
+	FLEET_FIRST_BOOT, /* of its unit */
 
 	FLEET_WRITING,
 	FLEET_RUNNING,
+};
+
+/* A complete installation with the unit that reports its first boot. */
+struct fleet_system {
+	struct ledger_start *start; /* NULL: there is none */
+	char report_url[SIM_URL_BYTES];
+	bool fails;
 };
 
 /* The running state of a ledger_machine. */
@@ -59,10 +67,12 @@ struct fleet_machine {
 	char url[2 * SIM_URL_BYTES]; /* of this stage */
 	char report_url[SIM_URL_BYTES];
 	unsigned retries, menus;
-	struct sim_request *request; /* that it waits for; NULL: none */
-	struct ledger_start *start;  /* that is running; NULL: none */
-	bool has_system;             /* its disk boots */
-	bool falls_back;             /* to that system, because its kernel did not start */
+	struct sim_request *request;    /* that it waits for; NULL: none */
+	struct ledger_start *start;     /* that is running; NULL: none */
+	bool has_system;                /* its disk boots */
+	bool falls_back;                /* to that system, because its kernel did not start */
+	struct fleet_system systems[2]; /* the newest, and an earlier one on another disk */
+	bool fails_first_boot;          /* the one that runs */
 	/* Each DHCP reply must be for this host; NULL: its identity may be ambiguous. */
 	const struct ledger_host *expected;
 	bool has_renewed;

@@ -167,6 +167,32 @@ static void start_system(struct fleet *fleet, struct fleet_machine *machine)
 	run_system(fleet, machine);
 }
 
+/* The unit reports at every start, as if its acknowledgements were lost. Returns false if it is silent. */
+static bool report_first_boot(struct fleet *fleet, struct fleet_machine *machine)
+{
+	if (!fleet->sim->options.has_first_boot || fails(fleet, 100))
+		return false;
+	const struct fleet_system *system = &machine->systems[fails(fleet, 300)];
+
+	if (system->start == NULL)
+		return false;
+	system->start->first_boot = system->fails ? LEDGER_FIRST_BOOT_FAILED : LEDGER_FIRST_BOOT_OK;
+	snprintf(machine->url, sizeof machine->url, "%s" SIM_FIRST_BOOT_QUERY, system->report_url);
+	machine->fails_first_boot = system->fails;
+	enter(fleet, machine, FLEET_FIRST_BOOT, 3, 200);
+	return true;
+}
+
+static void add_unit(struct fleet *fleet, struct fleet_machine *machine)
+{
+	struct fleet_system *system = &machine->systems[0];
+
+	if (!fleet->sim->options.has_first_boot || machine->report_url[0] == '\0')
+		return;
+	*system = (struct fleet_system){.start = machine->start, .fails = fails(fleet, 300)};
+	memcpy(system->report_url, machine->report_url, sizeof system->report_url);
+}
+
 static void renew(struct fleet *fleet, struct fleet_machine *machine)
 {
 	if (machine->ip6 != 0)
@@ -179,6 +205,9 @@ static void begin_writing(struct fleet *fleet, struct fleet_machine *machine)
 	trace(fleet, machine, 0, "ERASES ITS DISK");
 	fleet->sim->counts.erasures++;
 	machine->has_system = false;
+	if (machine->systems[0].start != NULL)
+		machine->systems[1] = machine->systems[0];
+	machine->systems[0].start = NULL;
 	machine->stage = FLEET_WRITING;
 	set_timer(fleet, machine, 200, 2500);
 	ledger_on_write(&fleet->ledger, machine->start);
@@ -205,6 +234,8 @@ static void end_writing(struct fleet *fleet, struct fleet_machine *machine)
 		return;
 	}
 	machine->has_system = machine->start->is_complete = !fails(fleet, 100);
+	if (machine->has_system)
+		add_unit(fleet, machine);
 	begin_report(fleet, machine);
 }
 
@@ -255,7 +286,8 @@ void fleet_boot_on_lease(struct fleet *fleet, struct fleet_machine *machine, con
 			"/phone-home/02-00-00-00-00-%02x?status=ok", machine->evidence.card);
 		enter(fleet, machine, FLEET_OLD_REPORT, 1, 200);
 	} else if (machine->stage == FLEET_SYSTEM) {
-		start_system(fleet, machine);
+		if (!report_first_boot(fleet, machine))
+			start_system(fleet, machine);
 	} else if (boot_file[0] != '\0') {
 		read_url(boot_file, "", machine->url);
 		enter(fleet, machine, FLEET_SCRIPT, 2 * RETRIES_MAX, 50);
@@ -380,6 +412,10 @@ static bool on_report(
 	}
 	if (request->status != 200)
 		return false;
+	if (machine->stage == FLEET_FIRST_BOOT) {
+		start_system(fleet, machine);
+		return true;
+	}
 	if (machine->stage == FLEET_INVENTORY && hardware->inventoried_us == 0 &&
 		machine->evidence.card == hardware->cards[0])
 		hardware->inventoried_us = fleet->sim->now_us;
@@ -426,6 +462,9 @@ static void send_request(struct fleet *fleet, struct fleet_machine *machine)
 
 	if (machine->stage == FLEET_INVENTORY)
 		write_inventory(fleet, machine->at, strbuf_over(request.body, sizeof request.body));
+	if (machine->stage == FLEET_FIRST_BOOT)
+		snprintf(request.body, sizeof request.body, "%s",
+			sim_http_first_boot_form(machine->fails_first_boot));
 	if (machine->stage == FLEET_PERMIT && machine->start->permit.from_us == 0)
 		machine->start->permit.from_us = sim->now_us;
 	machine->request = sim_http_get(sim, &request, machine->url);

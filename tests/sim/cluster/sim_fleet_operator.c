@@ -681,6 +681,18 @@ static unsigned rollout_of(const struct fleet_operator *op, uint64_t number)
 	return number == 0 ? 0 : ROLLOUTS_MAX + 1;
 }
 
+/* A rollout that takes the system for booted claims as much as a successful report does. */
+static enum ledger_first_boot first_boot_of(const struct fleet_operator *op, const Pxe__Once *shown)
+{
+	if (op->fleet->sim->options.has_first_boot && shown->system_ms != 0)
+		return LEDGER_FIRST_BOOT_OK;
+	if (shown->first_boot == NULL)
+		return LEDGER_FIRST_BOOT_NONE;
+	return shown->first_boot->state == PXE__FIRST_BOOT_STATE__FIRST_BOOT_FAILED
+		       ? LEDGER_FIRST_BOOT_FAILED
+		       : LEDGER_FIRST_BOOT_OK;
+}
+
 static void show_boot(struct fleet_operator *op, const struct model *model, unsigned machine)
 {
 	const struct ledger_host *host = &op->site->hosts[machine];
@@ -693,8 +705,8 @@ static void show_boot(struct fleet_operator *op, const struct model *model, unsi
 	if (shown->rollout == 0 && (is_done || shown->state == PXE__ONCE_STATE__ONCE_FAILED))
 		ledger_told_ended(op->ledger, host->id, !is_done, now_us(op));
 	if (is_done && shown->installation)
-		ledger_told_installed(
-			op->ledger, machine, host->id, rollout_of(op, shown->rollout));
+		ledger_told_installed(op->ledger, machine, host->id, rollout_of(op, shown->rollout),
+			first_boot_of(op, shown));
 }
 
 /* A failure stops a rollout by itself. */

@@ -193,8 +193,8 @@ static void add_subnets6(const struct fleet *fleet, struct changes *changes)
 /* ---- profiles */
 
 /* The arguments tell the machine which system it runs, and where its answers are. */
-static void add_profile(
-	struct changes *changes, const struct ledger_site *site, enum ledger_profile which)
+static void add_profile(const struct fleet *fleet, struct changes *changes,
+	const struct ledger_site *site, enum ledger_profile which)
 {
 	bool is_harmless =
 		which == LEDGER_INSPECT || (which == LEDGER_RESCUE && !site->is_rescue_erasing);
@@ -205,6 +205,7 @@ static void add_profile(
 	struct strbuf out = strbuf_over(args, sizeof args);
 	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
 	Pxe__Profile profile = PXE__PROFILE__INIT;
+	struct sim_first_boot first_boot;
 	Pxe__Put put = PXE__PUT__INIT;
 
 	profile.name = template.name = profile_name(which);
@@ -228,6 +229,8 @@ static void add_profile(
 	profile.ends = reports ? PXE__ENDS__ENDS_REPORT : PXE__ENDS__ENDS_ADDRESS;
 	if (which == LEDGER_INSPECT)
 		profile.ends = PXE__ENDS__ENDS_INVENTORY;
+	if (reports && fleet->sim->options.has_first_boot)
+		sim_http_add_first_boot(&profile, &first_boot);
 	profile.time_limit_s = which == LEDGER_REPORT ? 5 : 0;
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
 	put.profile = &profile;
@@ -262,9 +265,9 @@ Pxe__Command *fleet_site_change(struct fleet *fleet, const struct ledger_site *w
 			add_host(fleet, &changes, i, &next->hosts[i]);
 	}
 	if (next->is_report_renewed != was->is_report_renewed)
-		add_profile(&changes, next, LEDGER_REPORT);
+		add_profile(fleet, &changes, next, LEDGER_REPORT);
 	if (next->is_rescue_erasing != was->is_rescue_erasing)
-		add_profile(&changes, next, LEDGER_RESCUE);
+		add_profile(fleet, &changes, next, LEDGER_RESCUE);
 	if (next->is_link_shared != was->is_link_shared)
 		add_relayed_subnets(fleet, &changes, next->is_link_shared);
 	part.change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;
@@ -301,7 +304,7 @@ Pxe__Command *fleet_site_apply(
 		if (next->hosts[i].id != 0)
 			add_host(fleet, &pruning.changes, i, &next->hosts[i]);
 	for (unsigned profile = 0; profile < LEDGER_MENU; profile++)
-		add_profile(&pruning.changes, next, profile);
+		add_profile(fleet, &pruning.changes, next, profile);
 	add_relayed_subnets(fleet, &pruning.changes, next->is_link_shared);
 	add_group(&pruning.changes, next->is_group_locked);
 	return take_command(fleet, &pruning.changes);

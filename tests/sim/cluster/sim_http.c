@@ -7,6 +7,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -206,6 +207,24 @@ struct sim_request *sim_http_get(struct sim *sim, const struct sim_request *from
 	if (exchange->node != NULL)
 		sim_loop_call(exchange->node, draw_delay_us(sim), serve, exchange, 0);
 	return request;
+}
+
+void sim_http_add_first_boot(Pxe__Profile *profile, struct sim_first_boot *room)
+{
+	static char name[] = "unit", text[] = "{{installed.script}}";
+	static char variable[] = "first_boot", script[] = "./configure";
+
+	assert(profile->n_templates == 1);
+	*room = (struct sim_first_boot){PXE__TEMPLATE__INIT, {profile->templates[0], &room->files},
+		PXE__VARIABLE__INIT, {&room->variable}};
+	room->files.name = name;
+	room->files.text = text;
+	room->variable.name = variable;
+	room->variable.value = script;
+	profile->templates = room->templates;
+	profile->n_templates = 2;
+	profile->vars = room->vars;
+	profile->n_vars = 1;
 }
 
 /* Those of a failed run may still be referred to by what it left behind. */

@@ -30,6 +30,21 @@ struct sim_request {
  * belongs to the run. */
 struct sim_request *sim_http_get(struct sim *sim, const struct sim_request *from, const char *url);
 
+/* Gives the profile the variable and the template that make its system report its first boot. The
+ * profile borrows them from `room`. */
+struct sim_first_boot {
+	Pxe__Template files, *templates[2];
+	Pxe__Variable variable, *vars[1];
+};
+void sim_http_add_first_boot(Pxe__Profile *profile, struct sim_first_boot *room);
+
+/* The form that an installed system posts to SIM_FIRST_BOOT_QUERY. */
+#define SIM_FIRST_BOOT_QUERY "?status=first-boot"
+static inline const char *sim_http_first_boot_form(bool has_failed)
+{
+	return has_failed ? "result=failed&text=code+1&output=no+space%0a" : "result=ok";
+}
+
 /* Once a second, as in the daemon. */
 void sim_http_on_look(struct sim_node *node);
 

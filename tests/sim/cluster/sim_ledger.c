@@ -194,9 +194,9 @@ static bool is_overwritten(const struct ledger *ledger, const struct ledger_star
 }
 
 /* An installer counts that was running, or whose success a node still held, when the host was armed
- * again. */
-static enum sim_rule judge_installed(
-	const struct ledger *ledger, const struct ledger_arming *arming)
+ * again. If a first boot is shown, the system of that installer must have reported it. */
+static enum sim_rule judge_installed(const struct ledger *ledger,
+	const struct ledger_arming *arming, enum ledger_first_boot first_boot)
 {
 	enum sim_rule rule = SIM_RULE_INSTALLED_UNWRITTEN;
 
@@ -212,7 +212,8 @@ static enum sim_rule judge_installed(
 			(start->ended_us < arming->time.from_us && !is_pending) ||
 			!ledger_site_selects(ledger, arming, start))
 			continue;
-		if (start->is_complete && !is_overwritten(ledger, start))
+		if (start->is_complete && !is_overwritten(ledger, start) &&
+			(first_boot == LEDGER_FIRST_BOOT_NONE || start->first_boot == first_boot))
 			return SIM_RULE_NONE;
 		if (start->script.until_us >= arming->time.from_us)
 			rule = SIM_RULE_INSTALLED_INCOMPLETE;
@@ -220,7 +221,19 @@ static enum sim_rule judge_installed(
 	return rule;
 }
 
-void ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout)
+static void judge_first_boot(
+	struct ledger *ledger, struct ledger_arming *arming, enum ledger_first_boot first_boot)
+{
+	if (first_boot != arming->shown_first_boot &&
+		judge_installed(ledger, arming, first_boot) != SIM_RULE_NONE)
+		sim_rule_violate(ledger->sim, SIM_RULE_FALSE_FIRST_BOOT, arming->machine,
+			"is shown with a first boot that no system installed since %.3f s has reported",
+			seconds(arming->time.from_us));
+	arming->shown_first_boot = first_boot;
+}
+
+void ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout,
+	enum ledger_first_boot first_boot)
 {
 	struct ledger_arming *arming = NULL, *shown = NULL;
 
@@ -236,9 +249,11 @@ void ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned hos
 			"is shown as installed, but its host was never armed");
 		return;
 	}
+	if (first_boot != LEDGER_FIRST_BOOT_NONE)
+		judge_first_boot(ledger, shown, first_boot);
 	if (shown->is_shown_installed)
 		return;
-	enum sim_rule rule = judge_installed(ledger, shown);
+	enum sim_rule rule = judge_installed(ledger, shown, LEDGER_FIRST_BOOT_NONE);
 	shown->is_shown_installed = true;
 	shown->is_installed = rule == SIM_RULE_NONE;
 	if (rule != SIM_RULE_NONE)

@@ -104,6 +104,8 @@ struct ledger_end {
 	enum sim_rule rule; /* that a later erasure violates */
 };
 
+enum ledger_first_boot { LEDGER_FIRST_BOOT_NONE, LEDGER_FIRST_BOOT_OK, LEDGER_FIRST_BOOT_FAILED };
+
 struct ledger_arming {
 	unsigned machine;
 	struct ledger_host host;
@@ -119,6 +121,7 @@ struct ledger_arming {
 	const struct ledger_start *first_writer;
 	unsigned permitted_writes, numbered_writes;
 	bool is_shown_installed, is_installed; /* the operator was told so; and it was true */
+	enum ledger_first_boot shown_first_boot;
 };
 
 /* A machine has loaded a profile's kernel. */
@@ -131,6 +134,7 @@ struct ledger_start {
 	uint32_t stated_cards;         /* in the request for the permit */
 	unsigned disk;                 /* that the installer has chosen; 0: it asks for no permit */
 	bool has_written, is_complete;
+	enum ledger_first_boot first_boot; /* what the system that it installed has reported */
 	uint64_t
 		recorded_us; /* by then the cluster has committed its report; 0: not acknowledged */
 	uint64_t reported_us; /* the first attempt */
@@ -201,8 +205,9 @@ void ledger_on_disaster(struct ledger *ledger, uint64_t now_us);
 void ledger_told_in_time(struct ledger *ledger, unsigned host, bool is_harmless);
 /* `boot show` says that the host's own one-time boot is done, or has failed. */
 void ledger_told_ended(struct ledger *ledger, unsigned host, bool has_failed, uint64_t now_us);
-void ledger_told_installed(
-	struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout);
+/* `first_boot` is what is shown of the installed system. */
+void ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned host, unsigned rollout,
+	enum ledger_first_boot first_boot);
 
 /* The machines' side. */
 struct ledger_start *ledger_on_start(struct ledger *ledger, const struct ledger_start *start);

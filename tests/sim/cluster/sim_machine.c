@@ -73,11 +73,47 @@ static bool boot_disk(const struct sim *sim, struct sim_start *disk)
 	return disk->has_booted;
 }
 
+static void on_reply(struct sim *sim, struct sim_request *request);
+
+/* An acknowledgement may be lost, so the report may be repeated at any time. */
+static void report_first_boot(struct sim *sim, struct sim_machine *machine)
+{
+	struct sim_start *system = machine->system;
+	struct sim_request request = {.client = machine->client,
+		.ip = machine->ip,
+		.awaited = &machine->request,
+		.on_reply = on_reply,
+		.machine = machine,
+		.trace_as = machine->client->at};
+
+	if (system == NULL || system->first_boot_url[0] == '\0' || system->is_silent ||
+		(system->first_boot_us != 0 && !sim_chance(sim, 300)))
+		return;
+	system->has_booted = !system->fails_first_boot;
+	system->has_sent_failure = system->fails_first_boot;
+	snprintf(request.body, sizeof request.body, "%s",
+		sim_http_first_boot_form(system->fails_first_boot));
+	machine->request = sim_http_get(sim, &request, system->first_boot_url);
+}
+
+/* Returns whether the system uses DHCP. The firmware may prefer the disk of an old system. */
+static bool boot_system_with_unit(struct sim *sim, struct sim_machine *machine)
+{
+	struct sim_start *disk = machine->disk;
+	const bool is_bootable = disk == NULL || (disk->has_succeeded && !disk->is_unbootable);
+
+	machine->system = is_bootable && !fails(sim, 300) ? disk : machine->old_disk;
+	report_first_boot(sim, machine);
+	return sim_chance(sim, 600);
+}
+
 static void begin_dhcp(struct sim *sim, struct sim_machine *machine, enum sim_stage stage)
 {
 	machine->stage = stage;
 	machine->client->boots = stage == SIM_STAGE_LOADER_DHCP ? machine->has_ipxe : 2;
-	if (stage != SIM_STAGE_DISK || boot_disk(sim, machine->disk))
+	if (stage != SIM_STAGE_DISK ||
+		(sim->options.has_first_boot ? boot_system_with_unit(sim, machine)
+					     : boot_disk(sim, machine->disk)))
 		sim_client_discover(sim, machine->client);
 	if (stage == SIM_STAGE_DISK)
 		set_timer(sim, machine, 500, 4000);
@@ -103,6 +139,8 @@ static void begin_writing(struct sim *sim, struct sim_machine *machine)
 	trace(sim, machine, machine->start->armed_ms, "ERASES ITS DISK");
 	sim->counts.erasures++;
 	machine->start->has_written = true;
+	if (machine->disk != NULL && machine->disk->has_succeeded)
+		machine->old_disk = machine->disk;
 	machine->disk = machine->start;
 	machine->stage = SIM_STAGE_WRITING;
 	if (machine->start->is_awaited) /* see "Modelling assumptions" in checks.md */
@@ -191,6 +229,7 @@ static void begin_report(struct sim *sim, struct sim_machine *machine)
 	enum sim_installer installer = machine->start->installer;
 
 	machine->start->has_reported = true;
+	machine->start->reported_us = sim->now_us;
 	if (installer == SIM_INSTALLER_SILENT)
 		sim_machine_restart(sim, machine);
 	else
@@ -264,6 +303,16 @@ static void stall_node(struct sim *sim)
 		sim_node_pause(node, for_us);
 }
 
+static void add_unit(struct sim *sim, struct sim_machine *machine)
+{
+	struct sim_start *start = machine->start;
+
+	snprintf(start->first_boot_url, sizeof start->first_boot_url, "%.*s" SIM_FIRST_BOOT_QUERY,
+		(int)strcspn(machine->permit_url, "?"), machine->permit_url);
+	start->fails_first_boot = fails(sim, 300);
+	start->is_silent = fails(sim, 150);
+}
+
 static void start_installer(struct sim *sim, const struct sim_request *request, const char *line)
 {
 	struct sim_machine *machine = request->machine;
@@ -284,6 +333,8 @@ static void start_installer(struct sim *sim, const struct sim_request *request, 
 	if (start.is_awaited && sim->chaotic && sim_chance(sim, 400))
 		stall_node(sim);
 	read_url(line, machine->permit_url);
+	if (sim->options.has_first_boot && edition != NULL)
+		add_unit(sim, machine);
 	/* The URL for reports has the token of the try, unless it is written by hand. */
 	if (sim_chance(sim, 500))
 		snprintf(machine->report_url, sizeof machine->report_url, "%.*s",
@@ -388,6 +439,11 @@ static void on_reply(struct sim *sim, struct sim_request *request)
 		return;
 	machine->request = NULL;
 	trace_reply(sim, request);
+	if (machine->stage == SIM_STAGE_DISK) {
+		if (request->status == 200 && machine->system->first_boot_us == 0)
+			machine->system->first_boot_us = sim->now_us;
+		return;
+	}
 	bool is_done = machine->stage == SIM_STAGE_SCRIPT    ? on_script(sim, request)
 		       : machine->stage == SIM_STAGE_ANSWERS ? on_answers(sim, request)
 		       : machine->stage == SIM_STAGE_PERMIT  ? on_permit(sim, request)
@@ -463,10 +519,12 @@ void sim_machine_on_timer(struct sim *sim, struct sim_client *client, uint32_t t
 	case SIM_STAGE_LOADER_DHCP:
 	case SIM_STAGE_INSTALLER_DHCP: sim_machine_restart(sim, machine); break;
 	case SIM_STAGE_DISK:
-		if (sim_chance(sim, sim->erase->stay_permille))
+		if (sim_chance(sim, sim->erase->stay_permille)) {
 			set_timer(sim, machine, 500, 4000);
-		else
+			report_first_boot(sim, machine);
+		} else {
 			sim_machine_restart(sim, machine);
+		}
 		break;
 	case SIM_STAGE_WRITING: end_writing(sim, machine); break;
 	case SIM_STAGE_SCRIPT:

@@ -351,11 +351,13 @@ static const struct mode modes[] = {
 			LINKS}},
 	{"faults", 1, 5, 1, 2, 8, 0, 0, false, {LINKS}},
 	{"switches", 1, 5, 0, 2, 4, 3000, 5000, false, {LINKS}},
+	{"rolloutbooted", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
+	{"stopsbooted", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  7
+#define LAST_MODES  9
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -389,6 +391,8 @@ static const struct script {
 	{"secretsupgrade", sim_secret_options, run_secrets},
 	{"faults", sim_progress_options, sim_progress_run},
 	{"switches", sim_switch_options, sim_switch_run},
+	{"rolloutbooted", sim_rollout_options, run_rollout},
+	{"stopsbooted", sim_fleet_options, run_stops},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -493,6 +497,7 @@ void sim_mode_options(
 		.nodes = nodes,
 		.heal_us = HEAL_US,
 		.check_answers = m->check_answers,
+		.has_first_boot = strstr(m->name, "booted") != NULL,
 		.level = m->chaos.version == 0 ? 0
 			 : mode < MODES        ? STATE_LEVEL_FIRST
 					       : STATE_LEVEL_PERMITS,

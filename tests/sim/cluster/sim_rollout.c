@@ -278,7 +278,7 @@ static void draw_rollout(struct sim *sim)
 	options->max_failures = sim_random(sim, 3);
 	options->power_cycle = sim_chance(sim, 650);
 	options->wake = !options->power_cycle && sim_chance(sim, 200);
-	options->until_booted = sim_chance(sim, 350);
+	options->until_booted = sim_chance(sim, sim->options.has_first_boot ? 750 : 350);
 	options->followed = rollout->needs_client = rollout->has_client = sim_chance(sim, 350);
 	if (options->until_booted || sim_chance(sim, 600))
 		options->time_limit_s = sim_between(sim, 5, 12);
@@ -290,7 +290,8 @@ static void draw_rollout(struct sim *sim)
 		options->followed = rollout->needs_client = rollout->has_client =
 			sim_chance(sim, 700);
 	}
-	rollout->is_unbootable = sim_chance(sim, options->until_booted ? 400 : 100);
+	rollout->is_unbootable =
+		sim_chance(sim, options->until_booted && !sim->options.has_first_boot ? 400 : 100);
 	sim->erase->is_calm = sim_chance(sim, 400);
 	sim->erase->stay_permille = options->power_cycle ? 800 : 0;
 	edit_profile(sim, usual_profile, rollout->installer);

@@ -69,7 +69,8 @@ void sim_rollout_on_start(struct sim *sim, struct sim_start *start, unsigned edi
 	start->is_unbootable = attempt->rollout->is_unbootable;
 }
 
-static void add_start(struct sim_attempt *attempt, const struct sim_start *start)
+static void add_start(
+	const struct sim *sim, struct sim_attempt *attempt, const struct sim_start *start)
 {
 	if (attempt->first_script_us == 0)
 		attempt->first_script_us = start->script.until_us;
@@ -81,7 +82,15 @@ static void add_start(struct sim_attempt *attempt, const struct sim_start *start
 		attempt->last_grant_us = attempt->last_permit_us = start->permit.from_us;
 	attempt->has_written |= start->has_written;
 	attempt->has_installed |= start->has_succeeded;
+	/* The system of an earlier try proves nothing, but only a permit tells the tries apart. */
+	if (sim->options.has_first_boot && start->permit.from_us != 0)
+		attempt->has_booted = false;
 	attempt->has_booted |= start->has_booted;
+	attempt->has_failed_first_boot |= start->has_sent_failure;
+	attempt->is_boot_acknowledged =
+		start->has_booted && start->first_boot_us != 0 &&
+		start->first_boot_us < start->reported_us + attempt->rollout->options.time_limit_s *
+								    (uint64_t)SIM_S / 2;
 	attempt->has_reported_failure |= start->has_reported && !start->has_succeeded;
 	attempt->is_acknowledged =
 		start->has_succeeded && start->acknowledged_us != 0 &&
@@ -89,11 +98,13 @@ static void add_start(struct sim_attempt *attempt, const struct sim_start *start
 			attempt->first_script_us + SIM_EDITION_LIMIT_S / 3 * (uint64_t)SIM_S;
 }
 
-static void sum_up(const struct sim_erase *erase, struct sim_attempt *attempt)
+static void sum_up(const struct sim *sim, struct sim_attempt *attempt)
 {
+	const struct sim_erase *erase = sim->erase;
+
 	for (unsigned i = 0; i < erase->start_count; i++)
 		if (erase->starts[i].attempt == attempt->span)
-			add_start(attempt, &erase->starts[i]);
+			add_start(sim, attempt, &erase->starts[i]);
 }
 
 bool sim_attempt_has_succeeded(const struct sim_attempt *attempt)
@@ -108,7 +119,8 @@ bool sim_attempt_must_succeed(const struct sim_attempt *attempt)
 	const struct sim_rollout *rollout = attempt->rollout;
 
 	return attempt->is_acknowledged && !attempt->has_reported_failure &&
-	       rollout->installer == SIM_INSTALLER_PERMIT && !rollout->options.until_booted;
+	       rollout->installer == SIM_INSTALLER_PERMIT &&
+	       (!rollout->options.until_booted || attempt->is_boot_acknowledged);
 }
 
 /* ---- the operator's commands */
@@ -253,7 +265,7 @@ void sim_rollout_check(struct sim *sim)
 	struct sim_rollouts *rollouts = sim->erase->rollouts;
 
 	for (unsigned i = 0; i < rollouts->attempt_count; i++)
-		sum_up(sim->erase, &rollouts->attempts[i]);
+		sum_up(sim, &rollouts->attempts[i]);
 	for (unsigned i = 0; i < rollouts->attempt_count; i++) {
 		check_allowed(sim, &rollouts->attempts[i]);
 		check_turn(sim, &rollouts->attempts[i]);

@@ -69,6 +69,10 @@ static void check_state(const struct row *row)
 		return;
 	require(row, state != ROLLOUT_HOST(DONE) || sim_attempt_has_succeeded(attempt),
 		"is shown as done, but has not succeeded");
+	require(row,
+		row->shown->cause != ROLLOUT_CAUSE(FIRST_BOOT) ||
+			(attempt->has_failed_first_boot && row->rollout->options.until_booted),
+		"has failed for a first boot that did not fail, or was not awaited");
 	require(row, state != ROLLOUT_HOST(WAITING) || !attempt->has_written,
 		"is shown as untouched, but was erased");
 	require(row, row->shown->cause != ROLLOUT_CAUSE(POWER) || !attempt->is_switched,

@@ -38,6 +38,7 @@ static const char *const names[SIM_RULES] = {
 	[SIM_RULE_INSTALLED_INHERITED] = "state/installed-inherited",
 	[SIM_RULE_INSTALLED_UNWRITTEN] = "state/installed-unwritten",
 	[SIM_RULE_INSTALLED_INCOMPLETE] = "state/installed-incomplete",
+	[SIM_RULE_FALSE_FIRST_BOOT] = "state/false-first-boot",
 	[SIM_RULE_CANCELLED_IS_DONE] = "state/cancelled-is-done",
 	[SIM_RULE_MENU_LOOPS] = "state/menu-loops",
 };

@@ -717,6 +717,7 @@ struct profile {
 	Pxe__Profile profile;
 	Pxe__Template template, *templates[1];
 	char file[8], answers[40], script[120];
+	struct sim_first_boot first_boot;
 };
 
 /* "clearpart" makes a profile an erasing one even if it does not report. The cluster relies on a permit
@@ -751,6 +752,8 @@ static void fill_profile(struct sim *sim, const char *name, enum sim_installer i
 	}
 	if (edition != 0 && installer == SIM_INSTALLER_PERMIT)
 		ret->profile.time_limit_s = SIM_EDITION_LIMIT_S;
+	if (edition != 0 && sim->options.has_first_boot)
+		sim_http_add_first_boot(&ret->profile, &ret->first_boot);
 	ret->put.object_case = PXE__PUT__OBJECT_PROFILE;
 	ret->put.level = state_level_max();
 	ret->put.profile = &ret->profile;

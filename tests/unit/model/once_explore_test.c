@@ -201,6 +201,7 @@ static void start_system(struct world *w, enum kind kind, bool is_known)
 	const struct profile *profile = &profiles[kind];
 
 	w->system = (struct system){(uint8_t)kind, .is_running = true, .is_of_arming = true,
+		.has_unit = has_table(w) && profile->adds_unit && is_known,
 		.must_ask = profile->asks && is_known && has_table(w), .may_complete = true,
 		.must_complete = is_known && profile->ends == PXE__ENDS__ENDS_REPORT};
 	w->ledger.has_written = w->ledger.has_written || may_be_writing(&w->system);
@@ -214,6 +215,7 @@ static bool claim(struct world *w, enum kind name, enum kind kind)
 
 	message.boot = number(w->boot, boot);
 	message.item = text_of(name != w->ledger.armed ? profiles[name].name : "");
+	message.reports_first_boot = has_table(w) && profiles[kind].adds_unit;
 	event.claim = &message;
 	event.load = load_of(name, kind);
 	return once_is_open(w->once) && step(w, event);
@@ -363,7 +365,11 @@ static bool send_report(struct world *w, enum once_event_kind kind, Pxe__BootEnd
 		[ONCE_ON_FAILURE] = END(FAILED),
 		[ONCE_ON_STOP] = END(SILENT)};
 	struct once_event event = event_of(w, kind);
+	Pxe__FirstBoot success = PXE__FIRST_BOOT__INIT;
 
+	success.state = FIRST_BOOT(SUCCEEDED);
+	if (end.first_boot == NULL)
+		end.first_boot = &success;
 	if (!has_table(w)) {
 		event.kind = kind == ONCE_ON_ADDRESS   ? ONCE_ON_SUCCESS
 			     : kind == ONCE_ON_RESTART ? ONCE_ON_STOP
@@ -431,6 +437,47 @@ static bool report(struct world *w, unsigned kind)
 	if (is_result && is_taken && system->is_of_arming && has_table(w))
 		close_ledger(w);
 	return true;
+}
+
+/* Everything but the report itself, and the end of the wait for it. */
+static bool is_same_boot(const Pxe__Once *before, const Pxe__Once *after)
+{
+	Pxe__Once rest = *after;
+
+	rest.first_boot = before->first_boot;
+	rest.awaits_system = before->awaits_system;
+	rest.system_ms = before->system_ms;
+	return before->phase == ONCE_PHASE(NONE) ? once_phase(before) == once_phase(after)
+						 : msg_equal(&before->base, &rest.base);
+}
+
+/* Any system may send it at any time, because its unit does not know what the cluster has recorded. */
+static bool report_first_boot(struct world *w, unsigned state)
+{
+	const Pxe__Once *before = w->once;
+	const struct system *system = &w->system;
+	Pxe__FirstBoot result = PXE__FIRST_BOOT__INIT;
+	char boot[24];
+	Pxe__BootEnd end = report_of(w, boot);
+
+	if (!has_table(w) || before == NULL || system->kind == NOTHING)
+		return false;
+	result.state = state;
+	end.first_boot = &result;
+	const bool is_taken = send_report(w, ONCE_ON_FIRST_BOOT, end);
+
+	require(w, is_same_boot(before, w->once), "a first boot changes no phase, try or permit");
+	require(w,
+		!is_taken ||
+			(once_phase(before) == ONCE_PHASE(SUCCEEDED) && before->first_boot == NULL),
+		"only the first report after a success counts");
+	require(w, !is_taken || w->once->first_boot->state == state,
+		"it is recorded as it was sent");
+	if (system->has_unit && system->may_complete && is_installed(before))
+		require(w, w->once->first_boot != NULL,
+			"the installed system's report is recorded");
+	/* Any other system would only multiply the worlds. */
+	return system->has_unit;
 }
 
 /* The boot fails and permits nothing more, but its installer may still report a success. */
@@ -514,6 +561,7 @@ static const struct move moves[] = {MOVE(raise_level, 0), MOVE(arm, ASKS), MOVE(
 	MOVE(ask_permit, 2), MOVE(ask_permit, NEW_KERNEL), MOVE(report, ONCE_ON_PROGRESS),
 	MOVE(report, ONCE_ON_ADDRESS), MOVE(report, ONCE_ON_SUCCESS), MOVE(report, ONCE_ON_FAILURE),
 	MOVE(report, ONCE_ON_RESTART), MOVE(report, ONCE_ON_SYSTEM), MOVE(send_inventory, 0),
+	MOVE(report_first_boot, FIRST_BOOT(SUCCEEDED)), MOVE(report_first_boot, FIRST_BOOT(FAILED)),
 	MOVE(wait_long, 0), MOVE(check_time_limit, 0), MOVE(show_dialog, 0)};
 
 /* ---- what must change nothing */
@@ -541,7 +589,7 @@ static void probe_record(const struct world *w)
 		(published.state == PXE__ONCE_STATE__ONCE_DONE) ==
 			(published.phase == ONCE_PHASE(SUCCEEDED)),
 		"ONCE_DONE is shown only for a success");
-	for (enum once_event_kind kind = ONCE_ON_PROGRESS; kind <= ONCE_ON_SYSTEM; kind++) {
+	for (enum once_event_kind kind = ONCE_ON_PROGRESS; kind <= ONCE_ON_FIRST_BOOT; kind++) {
 		Pxe__BootEnd end = report_of(w, boot);
 
 		end.once_ms = w->now_ms + 1;
@@ -555,12 +603,13 @@ static void probe_record(const struct world *w)
 			probe(w, kind, end, "a success from before the secrets changes nothing");
 		end.arrived_ms = 0;
 		end.is_assumed = true;
-		if (!once_expects_report(w->once, w->now_ms))
+		if (!once_expects_report(w->once, w->now_ms) && kind != ONCE_ON_FIRST_BOOT)
 			probe(w, kind, end,
 				"a report that may be the old system's changes nothing");
 		end.armed_ms = 0;
 		end.is_assumed = false;
-		if (w->once->secrets && w->system.may_complete && kind <= ONCE_ON_FAILURE)
+		if (w->once->secrets && w->system.may_complete && kind != ONCE_ON_RESTART &&
+			kind != ONCE_ON_SYSTEM)
 			probe(w, kind, end, "a report without the ticket changes nothing");
 	}
 	noted.parent = w;
@@ -592,7 +641,8 @@ static uint64_t key_of_record(const struct world *w)
 		o->last_try == NULL && o->inherits_installer, once_is_overdue(o, w->now_ms),
 		once_may_still_fail(o, w->now_ms), erases_late, last.armed_ms != 0, is_own,
 		is_own && is_open ? last.profile_hash : 0, last.erases, last.asks_permit,
-		last.has_permit != 0, last.end};
+		last.has_permit != 0, last.end, is_own && last.reports_first_boot,
+		o->first_boot != NULL ? o->first_boot->state : 0};
 
 	return hash_mixed(facts, sizeof facts, 0);
 }

@@ -30,19 +30,19 @@ enum kind {
 static const struct profile {
 	const char *name;
 	Pxe__Ends ends;
-	bool erases, asks, secrets;
+	bool erases, asks, secrets, adds_unit;
 	enum kind edited; /* what an edit makes of it */
 } profiles[] = {
 	[NOTHING] = {.name = ""},
-	[ASKS] = {"asks", PXE__ENDS__ENDS_REPORT, true, true, .edited = BLIND},
+	[ASKS] = {"asks", PXE__ENDS__ENDS_REPORT, true, true, .adds_unit = true, .edited = BLIND},
 	[BLIND] = {"blind", PXE__ENDS__ENDS_REPORT, true, .edited = ASKS},
 	[QUIET_ASKS] = {"quiet-asks", PXE__ENDS__ENDS_ADDRESS, .erases = true, .asks = true},
 	[QUIET_BLIND] = {"quiet-blind", PXE__ENDS__ENDS_ADDRESS, .erases = true},
 	[LIVE] = {"live", PXE__ENDS__ENDS_ADDRESS, .edited = QUIET_BLIND},
 	[INSPECT] = {"inspect", .ends = PXE__ENDS__ENDS_INVENTORY},
 	[MENU] = {"menu", PXE__ENDS__ENDS_ADDRESS, .erases = true},
-	[SECRET] = {"secret", PXE__ENDS__ENDS_REPORT, .erases = true, .asks = true,
-		.secrets = true},
+	[SECRET] = {"secret", PXE__ENDS__ENDS_REPORT, .erases = true, .asks = true, .secrets = true,
+		.adds_unit = true},
 	[SECRET_LIVE] = {"secret-live", PXE__ENDS__ENDS_ADDRESS, .secrets = true},
 };
 
@@ -62,6 +62,7 @@ struct system {
 	uint8_t kind;
 	uint8_t permits; /* a bit for each disk */
 	bool is_running, is_of_arming, has_secrets, has_reported;
+	bool has_unit;      /* the system that it installs reports its first boot */
 	bool must_ask;      /* it is certain that it asks before it writes */
 	bool may_complete;  /* it does the job that is armed, on the host's machine */
 	bool must_complete; /* and the cluster has all that it needs to know that */
@@ -154,6 +155,7 @@ static bool is_installed(const Pxe__Once *once)
 static bool step(struct world *w, struct once_event event)
 {
 	const bool had_succeeded = once_phase(w->once) == ONCE_PHASE(SUCCEEDED);
+	const bool was_awaited = once_awaits_system(w->once);
 	struct once_outcome outcome;
 
 	if (w->once == NULL && event.kind != ONCE_ON_ARM && event.kind != ONCE_ON_SERIAL)
@@ -164,6 +166,12 @@ static bool step(struct world *w, struct once_event event)
 		is_reached[outcome.row - once_table] = true;
 	if (outcome.next != NULL || outcome.is_removed)
 		set_record(w, outcome.next);
+	if (was_awaited && !once_awaits_system(w->once) && is_installed(w->once))
+		require(w,
+			event.kind == ONCE_ON_FIRST_BOOT
+				? event.end->first_boot->state == FIRST_BOOT(SUCCEEDED)
+				: event.kind == ONCE_ON_SYSTEM && !w->system.has_unit,
+			"only its own success confirms a system that has the unit");
 	if (!had_succeeded && is_installed(w->once))
 		require(w, event.kind == ONCE_ON_SUCCESS,
 			"only a success completes an installation");

@@ -447,6 +447,93 @@ static void a_canary_whose_system_does_not_start_stops_it(void **state)
 	EXPECT(PAUSED, "DD....");
 }
 
+/* The machine loads an installer that adds the unit, and installs. */
+static void install_with_unit(struct kit *kit, unsigned machine, const char *boot)
+{
+	Pxe__BootClaim message = PXE__BOOT_CLAIM__INIT;
+
+	message.host = names[machine - 1];
+	message.mac = mac_of(machine);
+	message.boot = text(boot);
+	message.reports_first_boot = true;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &message), V(OK), "");
+	kit_expect(kit, permit(kit, machine, boot), V(OK), "");
+}
+
+/* `output` is NULL for a success. */
+static Pxe__Verdict first_boot(
+	struct kit *kit, unsigned machine, uint32_t attempt, const char *output)
+{
+	Pxe__FirstBoot result = PXE__FIRST_BOOT__INIT;
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	result.state = output == NULL ? FIRST_BOOT(SUCCEEDED) : FIRST_BOOT(FAILED);
+	result.text = text("code\n3");
+	result.output = text(output != NULL ? output : "");
+	end.mac = mac_of(machine);
+	end.kind = END(FIRST_BOOT);
+	end.once_ms = host_of(kit, machine)->armed_ms;
+	end.attempt = attempt;
+	end.first_boot = &result;
+	return apply(kit, PXE__COMMAND__OP_BOOT_END, &end);
+}
+
+static void only_the_report_of_the_newest_try_confirms_a_system_with_the_unit(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(1, 2, 0);
+
+	options.until_booted = true;
+	start(kit, options);
+	install_with_unit(kit, 1, "a");
+	install_with_unit(kit, 1, "b");
+	assert_int_equal(first_boot(kit, 1, 2, NULL), V(CONFLICT));
+	kit_expect(kit, report(kit, 1, END(OK)), V(OK), "");
+	assert_int_not_equal(report_now(kit, 1, END(SYSTEM)), V(OK));
+	assert_int_equal(first_boot(kit, 1, 1, NULL), V(STALE));
+	EXPECT(RUNNING, "b.....");
+	kit_expect(kit, first_boot(kit, 1, 2, NULL), V(OK), "");
+	assert_int_equal(first_boot(kit, 1, 2, "a second report"), V(NOT_FOUND));
+	EXPECT(RUNNING, "D.....");
+}
+
+static void a_failed_first_boot_fails_a_canary_and_keeps_the_end_of_its_output(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(1, 2, 0);
+	char output[2 * ONCE_OUTPUT_MAX];
+
+	snprintf(output, sizeof output, "%*s\n\033[2Jno\xff space\n", ONCE_OUTPUT_MAX, "");
+	options.until_booted = true;
+	start(kit, options);
+	install_with_unit(kit, 1, "a");
+	kit_expect(kit, report(kit, 1, END(OK)), V(OK), "");
+	kit_expect(kit, first_boot(kit, 1, 1, output), V(OK), "");
+	assert_int_not_equal(first_boot(kit, 1, 1, NULL), V(OK));
+	advance(kit);
+	EXPECT(PAUSED, "F.....");
+	assert_int_equal(host_of(kit, 1)->cause, ROLLOUT_CAUSE(FIRST_BOOT));
+	const Pxe__FirstBoot *shown = host_of(kit, 1)->boot->first_boot;
+
+	assert_string_equal(shown->text, "code?3");
+	assert_int_equal(strlen(shown->output), ONCE_OUTPUT_MAX);
+	assert_string_equal(strchr(shown->output, '\n'), "\n?[2Jno? space\n");
+}
+
+static void a_host_that_is_done_is_not_retried_because_of_its_first_boot(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, options_of(1, 2, 0));
+	install_with_unit(kit, 1, "a");
+	kit_expect(kit, report(kit, 1, END(OK)), V(OK), "");
+	advance(kit);
+	kit_expect(kit, first_boot(kit, 1, 1, "no space"), V(OK), "");
+	EXPECT(PAUSED, "D.....");
+	assert_int_equal(model_rollout(kit->model, 1)->retryable, 0);
+	assert_true(once_first_boot_failed(host_of(kit, 1)->boot));
+}
+
 #define SENDS ROLLOUT_POWER(NONE)
 
 static void power(struct kit *kit, uint64_t node, unsigned machine, Pxe__RolloutPower value)
@@ -663,6 +750,9 @@ int main(void)
 		TEST(a_mac_address_that_an_active_host_gains_is_never_armed),
 		TEST(a_renamed_host_keeps_its_place_and_its_old_name_does_not),
 		TEST(a_canary_whose_system_does_not_start_stops_it),
+		TEST(only_the_report_of_the_newest_try_confirms_a_system_with_the_unit),
+		TEST(a_failed_first_boot_fails_a_canary_and_keeps_the_end_of_its_output),
+		TEST(a_host_that_is_done_is_not_retried_because_of_its_first_boot),
 		TEST(a_power_command_is_assigned_once_and_the_boot_decides_an_unknown_one),
 		TEST(a_power_command_passes_to_another_node_only_until_it_is_sent),
 		TEST(hosts_that_are_armed_together_stay_armed_without_a_limit),

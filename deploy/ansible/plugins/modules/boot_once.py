@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
-from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import CONNECTION, STATE, Cluster, Object, result, run  # type: ignore
+import time
+from contextlib import suppress
+
+from ansible_collections.pxecluster.pxe.plugins.module_utils.cluster import (  # type: ignore
+    CONNECTION, STATE, Cluster, Object, Unreached, result, run)
 from ansible_collections.pxecluster.pxe.plugins.module_utils.values import load  # type: ignore
 
 DOCUMENTATION = r"""
@@ -38,6 +42,18 @@ options:
     description: Maximum number of tries. 0 selects the cluster's default.
     type: int
     default: 0
+  wait_until:
+    description:
+      - Waits for the boot, and fails unless it succeeds. To restart the machine first, arm it in an earlier task with the same I(serial).
+      - C(booted) also waits for the report of the installed system's first boot, and fails if that system sends none.
+    type: str
+    choices: [installed, booted]
+    version_added: 0.5.0
+  wait_timeout:
+    description: Seconds to wait. The boot stays in effect afterwards.
+    type: int
+    default: 7200
+    version_added: 0.5.0
   state:
     description: C(absent) cancels a boot that has not finished.
     type: str
@@ -51,6 +67,13 @@ EXAMPLES = r"""
     host: n07
     profile: install
     serial: 1
+
+- name: Wait until the new system has run its script first_boot
+  pxecluster.pxe.boot_once:
+    host: n07
+    profile: install
+    serial: 1
+    wait_until: booted
 """
 
 RETURN = r"""
@@ -71,9 +94,12 @@ FIELDS = {
     "serial": {"type": "int", "default": 0},
     "serial_is_new": {"type": "bool"},
     "tries": {"type": "int", "default": 0},
+    "wait_until": {"type": "str", "choices": ["installed", "booted"]},
+    "wait_timeout": {"type": "int", "default": 7200},
     "state": STATE,
 }
 OPEN = ("PHASE_ARMED", "PHASE_LOADING", "PHASE_RUNNING", "PHASE_ERASING")
+POLL_S = 2
 
 
 def read(cluster: Cluster, host: str) -> Object:
@@ -139,12 +165,48 @@ def arm(cluster: Cluster, before: Object, values: Object, check: bool) -> tuple[
     return read(cluster, values["host"]), any(warning["kind"] == "serial" for warning in answer.get("warning_details", []))
 
 
+def is_awaited(once: Object, goal: str) -> bool:
+    report = once.get("first_boot") or {}
+    return once["phase"] in OPEN or (goal == "booted" and report.get("state") == "FIRST_BOOT_PENDING")
+
+
+def failure_of(once: Object, goal: str) -> str:
+    """Why a boot that is no longer awaited has missed the goal; empty if it has reached it."""
+    report = once.get("first_boot") or {}
+    if once["phase"] != "PHASE_SUCCEEDED":
+        return f"did not succeed: {once['text']}"
+    if report.get("state") == "FIRST_BOOT_FAILED":
+        return f"has installed the system, but its first boot failed: {report['text']}\n{report['output']}".strip()
+    if goal == "booted" and not report:
+        return "has succeeded, but its system does not report its first boot. Set the variable first_boot, or use wait_until: installed"
+    return ""
+
+
+def wait(cluster: Cluster, once: Object, values: Object) -> tuple[Object, str]:
+    """The boot at the end of the wait, and what went wrong."""
+    deadline = time.monotonic() + values["wait_timeout"]
+    armed_ms = once.get("armed_ms")
+    while once and once["armed_ms"] == armed_ms and once["profile"] == values["profile"]:
+        if not is_awaited(once, values["wait_until"]):
+            return once, failure_of(once, values["wait_until"])
+        if time.monotonic() >= deadline:
+            return once, f"is not {values['wait_until']} after {values['wait_timeout']} s; it stays in effect"
+        time.sleep(POLL_S)
+        with suppress(Unreached):  # an installation outlasts an outage of the cluster
+            once = read(cluster, values["host"])
+    return once, "was cancelled or replaced by another one"
+
+
 def change(cluster: Cluster, values: Object, check: bool) -> Object:
     before = read(cluster, values["host"])
     if values["state"] == "absent":
         return {**result(before, cancel(cluster, before, check)), "armed": False}
     after, is_declined = arm(cluster, before, values, check)
     outcome = {**result(before, after), "armed": is_armed(after, values)}
+    if values["wait_until"] and not check and not is_declined:
+        after, problem = wait(cluster, after, values)
+        outcome.update(object=result(None, after)["object"], armed=is_armed(after, values))
+        return {**outcome, "failed": True, "msg": f"the one-time boot of host {values['host']} {problem}"} if problem else outcome
     if outcome["armed"] or not after or values["serial"] == 0:
         return outcome
     if (is_declined or is_in_doubt(after)) and values["serial_is_new"] is not False:

@@ -68,6 +68,11 @@ static Pxe__RolloutProblem check_boot(const struct admin *admin, const Pxe__Roll
 			"after its installation, host %s would boot profile %s instead of its disk: run "
 			"pxectl host set %s --profile local",
 			host, usual, host);
+	else if (options->until_booted &&
+		 !boot_ready_is_confirmable(
+			 admin_model(admin), admin->config.lists, host, options->profile, error))
+		snprintf(ret_text, ADMIN_TEXT_BYTES,
+			"the rollout cannot wait until host %s has booted: %s", host, error);
 	else
 		return ROLLOUT_PROBLEM(NONE);
 	return ROLLOUT_PROBLEM(BOOT);
