@@ -32,7 +32,7 @@ struct run {
 	struct site_have have;
 	struct site_plan plan;
 	struct site_images images; /* that differ */
-	bool prune, merge, arms_all, allows_empty;
+	bool prune, merge, arms_all;
 	struct site_agreed agreed;
 	uint64_t if_revision; /* 0: any */
 	size_t commits;       /* of the plan */
@@ -141,7 +141,6 @@ static int run_open(struct run *run, const struct invocation *in)
 		run->prune = command_flag(in, "prune");
 		run->merge = command_flag(in, "merge");
 		run->arms_all = command_flag(in, "arm-after-restore");
-		run->allows_empty = command_flag(in, "allow-empty");
 		run->site = site_open(file, NULL, false);
 		result = site_errors(run->site) > 0 ? report(run) : CTL_OK;
 	}
@@ -360,22 +359,12 @@ static bool shows_text(const struct ctl *ctl)
 	return !ctl->quiet && ctl->format != CTL_JSON;
 }
 
-static int check_empty(const struct run *run, bool is_preview)
-{
-	return run->allows_empty ? CTL_OK
-				 : site_confirm_empty(run->ctl, run->site, &run->plan, is_preview);
-}
-
 static int confirm(struct run *run)
 {
 	bool is_listed = shows_text(run->ctl) && run->plan.count <= SHOWN_STEPS;
 
 	record_plan(run, NULL);
 	note_steps(run);
-	const int result = check_empty(run, false);
-
-	if (result != CTL_OK)
-		return result;
 	return site_confirm(run->ctl, run->site, &run->plan, is_listed, &run->agreed);
 }
 
@@ -630,7 +619,6 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 		site_plan_show(&run.plan, false, ctl->out);
 		note_serials(&run);
 		note_steps(&run);
-		(void)check_empty(&run, true);
 		result = site_confirm_warn(ctl, &run.plan);
 	}
 	if (result == CTL_OK)
@@ -639,9 +627,8 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 		print_sum(&run, ctl->out);
 		if (changes_of(&run) > 0) {
 			fprintf(ctl->out,
-				"   apply with: pxectl apply -f %s%s%s%s%s --if-revision %" PRIu64,
+				"   apply with: pxectl apply -f %s%s%s%s --if-revision %" PRIu64,
 				file_of(ctl, in), run.prune ? " --prune" : "",
-				run.allows_empty ? " --allow-empty" : "",
 				run.merge ? " --merge" : "",
 				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
 			if (run.plan.unlocks)
@@ -682,7 +669,6 @@ static int apply(struct run *run, bool dry_run)
 	if (dry_run) {
 		note_serials(run);
 		note_steps(run);
-		(void)check_empty(run, true);
 		result = site_confirm_warn(run->ctl, &run->plan);
 		if (result == CTL_OK)
 			result = preview(run);
@@ -732,11 +718,6 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 	{                                                                                          \
 		"prune", NULL, false, "also remove what this file created and no longer contains"  \
 	}
-#define SITE_ALLOW_EMPTY                                                                           \
-	{                                                                                          \
-		"allow-empty", NULL, false,                                                        \
-			"with --prune: an empty list of hosts may remove all of them"              \
-	}
 #define SITE_MERGE                                                                                 \
 	{                                                                                          \
 		"merge", NULL, false, "hosts of a CSV table keep the settings that have no column" \
@@ -749,12 +730,11 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 static const struct command_option site_options[] = {SITE_FILE};
 
 static const struct command_option diff_options[] = {
-	SITE_FILE, SITE_PRUNE, SITE_ALLOW_EMPTY, SITE_MERGE, SITE_ARM_ALL};
+	SITE_FILE, SITE_PRUNE, SITE_MERGE, SITE_ARM_ALL};
 
 static const struct command_option apply_options[] = {
 	SITE_FILE,
 	SITE_PRUNE,
-	SITE_ALLOW_EMPTY,
 	SITE_MERGE,
 	SITE_ARM_ALL,
 	{"dry-run", NULL, false, "show what would change, change nothing"},

@@ -272,11 +272,6 @@ bool site_is_anonymous(const struct site *site)
 	return site->from_stdin && yaml_tree_get(site->root, "name") == NULL;
 }
 
-bool site_has_empty_host_list(const struct site *site)
-{
-	return site->has_host_list && site_count_of(site, KIND(HOST)) == 0;
-}
-
 size_t site_count(const struct site *site)
 {
 	return site->object_count;

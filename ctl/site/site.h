@@ -64,8 +64,6 @@ void site_close(struct site *site);
 const char *site_owner(const struct site *site);
 /* It came from standard input without a key `name`, so its owner is that of any such input. */
 bool site_is_anonymous(const struct site *site);
-/* Does it have a table or the key `hosts`, but no host? An export that has found nothing looks so. */
-bool site_has_empty_host_list(const struct site *site);
 size_t site_count(const struct site *site);
 size_t site_count_of(const struct site *site, Pxe__ObjectKind kind);
 const struct site_object *site_at(const struct site *site, size_t index);

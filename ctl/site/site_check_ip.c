@@ -193,6 +193,21 @@ static void warn_at_gateway(void *ctx, const struct warning *warning)
 		gateway->host->name, warning->message);
 }
 
+/* A host gets the prefix length of its subnet. A different one shows that one of the two is wrong. */
+static void warn_of_prefix(struct site_view *view, const struct yaml_node *node, ipaddr ip,
+	const struct site_object *subnet)
+{
+	ipaddr written;
+	unsigned prefix;
+
+	if (node->kind == YAML_TEXT && strchr(node->text, '/') != NULL &&
+		text_cidr_parse(node->text, &written, &prefix) == 0 && written == ip &&
+		prefix != subnet_in(subnet)->prefix_len)
+		site_warn(view->site, node,
+			"the host gets the prefix length /%u of subnet %s, and not /%u: correct the address or the subnet",
+			subnet_in(subnet)->prefix_len, subnet->name, prefix);
+}
+
 static void check_reservation(struct site_view *view, const struct site_object *object, ipaddr ip,
 	size_t index, bool knows)
 {
@@ -211,6 +226,8 @@ static void check_reservation(struct site_view *view, const struct site_object *
 			warning_check_gateway(&check, subnet_in(subnet), ip, index);
 		return;
 	}
+	if (subnet != NULL)
+		warn_of_prefix(view, node, ip, subnet);
 	if (subnet == NULL) {
 		if (knows && !object->broken)
 			site_miss(view, node, "address %s is in no subnet", text);

@@ -73,28 +73,6 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 	return (int)ctl_confirm(ctl, question);
 }
 
-int site_confirm_empty(const struct ctl *ctl, const struct site *site, const struct site_plan *plan,
-	bool is_preview)
-{
-	char text[400];
-	size_t hosts = 0;
-
-	for (size_t i = 0; i < plan->count; i++)
-		hosts += plan->steps[i].step == SITE_REMOVE && plan->steps[i].kind == KIND(HOST);
-	if (hosts == 0 || !site_has_empty_host_list(site))
-		return CTL_OK;
-	snprintf(text, sizeof text,
-		"the list of hosts is empty, so --prune would remove every host that '%s' created "
-		"(%zu). If it is an export, check its filter and its permissions",
-		site_owner(site), hosts);
-	if (!is_preview && (ctl->yes || !isatty(STDIN_FILENO)))
-		return ctl_fail(ctl, CTL_USAGE,
-			"%s. Nothing was changed. To remove the hosts, apply it with --allow-empty --yes",
-			text);
-	ctl_warn(ctl, "empty_list", "%s. A script needs --allow-empty to apply it", text);
-	return CTL_OK;
-}
-
 /* ---- erasing profiles */
 
 static int check_usual(struct ctl *ctl, const struct site_plan *plan, bool asks)

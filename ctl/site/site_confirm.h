@@ -16,10 +16,6 @@ void site_agreed_fini(struct site_agreed *agreed);
  * `is_listed`: the first plan was printed in full. Returns CTL_OK to continue, or an exit code. */
 int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
 	bool is_listed, struct site_agreed *agreed);
-/* Refuses a plan that removes all hosts because their list is empty, unless a person will be asked.
- * --yes does not count, because a script that prunes always has it. `is_preview`: only warns. */
-int site_confirm_empty(const struct ctl *ctl, const struct site *site, const struct site_plan *plan,
-	bool is_preview);
 /* Only the warnings. Fails if the cluster cannot be read. */
 int site_confirm_warn(struct ctl *ctl, const struct site_plan *plan);
 

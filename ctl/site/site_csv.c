@@ -314,7 +314,6 @@ void site_read_csv(struct site *site, const char *file, const char *text)
 	struct reader reader = {.site = site, .list = yaml_tree_add(site->tree, NULL, YAML_LIST)};
 	struct site_table *table;
 
-	site->has_host_list = true;
 	if (!find_header(text, &reader.csv)) {
 		site_error_at(site, file, 1, 1,
 			"no column is called name or hostname: add a header line above the hosts, "

@@ -34,7 +34,6 @@ struct site_before {
 struct site {
 	struct yaml_tree *tree; /* memory of all that is read */
 	bool no_files, from_stdin;
-	bool has_host_list;           /* a file has the key `hosts`, or is a table */
 	const char *path;             /* of the first file */
 	const struct yaml_node *root; /* of the first file; NULL: it is not sound */
 	struct site_file files[SITE_FILES_MAX];

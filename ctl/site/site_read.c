@@ -158,7 +158,6 @@ static void read_profile(struct site *site, const struct yaml_node *map)
 
 static void read_section(struct site *site, const struct yaml_node *list, Pxe__ObjectKind kind)
 {
-	site->has_host_list = site->has_host_list || kind == KIND(HOST);
 	if (yaml_tree_is_empty(list) || (list->kind == YAML_MAP && list->count == 0))
 		return;
 	if (list->kind != YAML_LIST) {

@@ -4,18 +4,21 @@ NetBox itself does not run. The objects have the attributes that the template re
 NetBox does that: in Jinja's sandbox, with default options."""
 
 import json
+import os
+import re
 from ipaddress import ip_interface
 from types import SimpleNamespace as Model
 
 import pytest
-from conftest import ROOT
+from conftest import ROOT, finish, make_lab
 from jinja2.sandbox import SandboxedEnvironment
 from test_api import tools  # noqa: F401 (a fixture)
 
-from lab import wait_for
+from lab import remove, wait_for
 
 TEMPLATE = ROOT / "deploy" / "examples" / "netbox-hosts.j2"
 PRUNE = ("apply", "-f", "-", "--prune", "--yes")
+NO_HOSTS = "{name: netbox, hosts: []}"
 
 
 class Eui:
@@ -52,10 +55,26 @@ def export(*devices):
     return SandboxedEnvironment().from_string(TEMPLATE.read_text()).render(queryset=devices)
 
 
+@pytest.fixture(scope="module")
+def lab():
+    """One node suffices, and starts faster than three."""
+    name = f"pxn{os.getpid()}"
+    try:
+        lab = make_lab(name, 1)
+        lab.form()
+        lab.nodes[0].pxectl("subnet", "add", "lab", "10.77.0.0/24")
+        lab.nodes[0].pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
+        lab.numbers = iter(range(1, 200))
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
 @pytest.fixture
 def node(healthy):
     yield healthy.nodes[0]
-    healthy.nodes[0].pxectl(*PRUNE, "--allow-empty", input=export())
+    healthy.nodes[0].pxectl(*PRUNE, input=NO_HOSTS)
 
 
 def hosts(node):
@@ -83,32 +102,40 @@ def test_devices_become_hosts(node):
     assert "0 changes" in node.pxectl(*PRUNE, input=text).stdout
 
 
+@pytest.mark.full
 def test_a_faulty_export_removes_no_host(node):
     one, two = device("one", [interface(1)]), device("two", [interface(2)])
     whole = export(one, two)
     node.pxectl(*PRUNE, input=whole)
-    for text in (export(), "name: netbox\nhosts:\n", whole[:whole.index('{name: "two"')], export(one, device("two", [])),
+    for text in (export(), whole[:whole.index('{name: "two"')], export(one, device("two", [])),
                  export(one, device(None, [interface(2)])), '{"detail": "Invalid token"}', ""):
         assert node.pxectl(*PRUNE, input=text, check=False).returncode == 2, text
         assert set(hosts(node)) == {"one", "two"}
-    assert "--allow-empty" in node.pxectl(*PRUNE, input=export(), check=False).stderr
-    planned = node.pxectl("diff", "-f", "-", "--prune", input=export(), check=False)
-    assert planned.returncode == 1 and "--allow-empty" in planned.stderr, planned
-    node.pxectl(*PRUNE, "--allow-empty", input=export())
-    assert not hosts(node)
-    assert "0 changes" in node.pxectl(*PRUNE, input=export()).stdout
-
-
-def test_a_table_without_rows_removes_no_host(node, tmp_path):
-    table = tmp_path / "netbox.csv"
-    table.write_text("name,mac\none,52:54:00:6b:00:01\n")
-    node.pxectl("apply", "-f", table)
-    table.write_text("name,mac\n")
-    assert node.pxectl("apply", "-f", table, "--prune", "--yes", check=False).returncode == 2 and hosts(node)
-    node.pxectl("apply", "-f", table, "--prune", "--yes", "--allow-empty")
+    assert "NetBox found no device" in node.pxectl(*PRUNE, input=export(), check=False).stderr
+    node.pxectl(*PRUNE, input=NO_HOSTS)
     assert not hosts(node)
 
 
+@pytest.mark.full
+def test_a_file_without_hosts_prunes_them_as_in_earlier_releases(node, tmp_path):
+    site, table = "hosts: [{name: one, mac: '52:54:00:6b:00:01'}]", "name,mac\none,52:54:00:6b:00:01\n"
+    for name, whole, empty in ("a.yaml", site, "hosts: []"), ("a.yaml", site, "hosts:"), ("a.yaml", site, ""), ("a.csv", table, "name,mac\n"):
+        (tmp_path / name).write_text(whole)
+        node.pxectl("apply", "-f", tmp_path / name)
+        (tmp_path / name).write_text(empty)
+        assert "1 removed" in node.pxectl("apply", "-f", tmp_path / name, "--prune", "--yes").stdout, empty
+
+
+@pytest.mark.full
+def test_a_prefix_length_that_is_not_that_of_the_subnet_gets_a_warning(node):
+    node.pxectl("subnet", "add", "third6", "2001:db8:32::/64")
+    for text in "hosts: [{{name: w, mac: '{}', ip: ['{}', '{}']}}]", "name,mac,ipv6,ipv4\nw,{},{},{}\n":
+        for six, four, warned in (64, 24, []), (64, 16, ["16"]), (48, 24, ["48"]):
+            filled = text.format("52:54:00:6b:00:31", f"2001:db8:32::5/{six}", f"10.77.0.57/{four}")
+            assert re.findall(r"and not /(\d+)", node.pxectl("apply", "-f", "-", "--dry-run", input=filled).stderr) == warned, filled
+
+
+@pytest.mark.full
 def test_an_address_may_have_a_prefix_length_wherever_it_is_given(healthy, client, tools):  # noqa: F811
     node, operator, mac = healthy.nodes[0], tools["operator"], "52:54:00:6b:00:21"
     node.pxectl("subnet", "add", "other6", "2001:db8:31::/64")
