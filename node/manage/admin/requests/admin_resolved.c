@@ -1,5 +1,6 @@
 #include "node/manage/admin/requests/admin_resolved.h"
 
+#include "node/boot/boot_network.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
@@ -9,6 +10,7 @@
 #include "store/model/lookup/lookup_binding.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- the machine */
@@ -94,14 +96,36 @@ static bool has_reservation_in(const Pxe__Host *host, const Pxe__Subnet *subnet)
 	return false;
 }
 
+/* A machine's record keeps its newest address after that has gone to another machine. */
+static bool is_leased_to(const struct model *model, ProtobufCBinaryData ip, const Pxe__Host *host,
+	const Pxe__Machine *machine, uint64_t now_ms)
+{
+	struct lease lease;
+
+	if (ip.len == 0 || !model_lease_of_ip(model, msg_ip_get(ip), &lease) ||
+		lease_state_at(&lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND ||
+		lease.released_ms != 0)
+		return false;
+	return msg_host_has_mac(host, &(ProtobufCBinaryData){lease.mac_len, lease.mac}) ||
+	       (lease.mac_len == machine->mac.len &&
+		       memcmp(lease.mac, machine->mac.data, lease.mac_len) == 0);
+}
+
 /* Firmware does not tag its packets, so a subnet with a VLAN is only the last resort. NULL: unknown. */
-static const Pxe__Subnet *boot_subnet_of(
-	const struct admin *admin, const Pxe__Host *host, const Pxe__Machine *machine)
+static const Pxe__Subnet *boot_subnet_of(const struct admin *admin, const Pxe__Host *host,
+	const Pxe__Machine *machine, uint64_t now_ms)
 {
 	const struct model *model = admin_model(admin);
 	const Pxe__Subnet *seen = machine != NULL ? model_subnet(model, machine->subnet) : NULL;
+	const Pxe__Subnet *leased =
+		machine != NULL && is_leased_to(model, machine->ip, host, machine, now_ms)
+			? model_subnet_of(model, msg_ip_get(machine->ip))
+			: NULL;
 	const Pxe__Member *self = admin_self(admin);
 
+	if (leased != NULL && leased->vlan == 0 &&
+		(seen == NULL || !has_reservation_in(host, seen)))
+		return leased;
 	if (seen != NULL && seen->vlan == 0 && !msg_subnet_is6(seen) &&
 		has_reservation_in(host, seen))
 		return seen;
@@ -141,67 +165,87 @@ static void add_address(struct admin_resolved *resolved, const struct model *mod
 	resolved->address_list[resolved->host.n_addresses++] = address;
 }
 
-/* A machine's record keeps its newest address after that has gone to another machine. */
-static bool is_leased_to(const struct model *model, ProtobufCBinaryData ip, const Pxe__Host *host,
-	const Pxe__Machine *machine, uint64_t now_ms)
+static void add_leases(struct admin_resolved *resolved, const struct model *model,
+	const Pxe__Host *host, const Pxe__Machine *card, uint64_t now_ms)
 {
-	struct lease lease;
-
-	if (ip.len == 0 || !model_lease_of_ip(model, msg_ip_get(ip), &lease) ||
-		lease_state_at(&lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND ||
-		lease.released_ms != 0)
-		return false;
-	return msg_host_has_mac(host, &(ProtobufCBinaryData){lease.mac_len, lease.mac}) ||
-	       (lease.mac_len == machine->mac.len &&
-		       memcmp(lease.mac, machine->mac.data, lease.mac_len) == 0);
+	if (card != NULL && is_leased_to(model, card->ip, host, card, now_ms))
+		add_address(resolved, model, card->ip, false);
+	if (card != NULL && is_leased_to(model, card->ip6, host, card, now_ms))
+		add_address(resolved, model, card->ip6, false);
 }
 
+/* Of the leases, those of the card that the installed system uses come first. */
 static void add_addresses(struct admin_resolved *resolved, const struct model *model,
-	const Pxe__Host *host, const struct cards *cards, uint64_t now_ms)
+	const Pxe__Host *host, const struct cards *cards, bool is_bonded, uint64_t now_ms)
 {
 	add_address(resolved, model, host->ip, true);
 	for (size_t i = 0; i < host->n_more_ip; i++)
 		add_address(resolved, model, host->more_ip[i], true);
-	for (size_t i = 0; i < cards->count; i++) {
-		const Pxe__Machine *card = cards->card[i];
-
-		if (is_leased_to(model, card->ip, host, card, now_ms))
-			add_address(resolved, model, card->ip, false);
-		if (is_leased_to(model, card->ip6, host, card, now_ms))
-			add_address(resolved, model, card->ip6, false);
-	}
+	if (!is_bonded)
+		add_leases(resolved, model, host, cards->booted, now_ms);
+	for (size_t i = 0; i < cards->count; i++)
+		add_leases(resolved, model, host, cards->card[i], now_ms);
 }
 
-/* The address beside the default route can be reached from other networks. Each criterion outweighs
- * all that follow it. */
-static unsigned rank_of(
-	const struct model *model, const Pxe__HostAddress *address, const Pxe__Subnet *boot)
+/* The network that an installation writes; release it with free(). NULL: the system has only DHCP
+ * in the subnet in which it boots. */
+static struct network *network_of(const struct model *model, const struct boot_choice *choice,
+	const struct model_levels *levels, const Pxe__ClientInfo *who)
 {
-	const Pxe__Subnet *subnet = model_subnet_of(model, msg_ip_get(address->ip));
-	const bool is_attached =
-		subnet != NULL && (subnet == boot || (address->reserved && subnet->vlan != 0));
-	const bool criteria[] = {!ip_is6(msg_ip_get(address->ip)),
-		address->reserved && subnet != NULL && subnet->default_route,
-		is_attached && (subnet->gateway_ip.len > 0 || msg_subnet_is6(subnet)),
-		address->reserved, subnet == boot};
+	struct boot_source source;
+	struct boot_client client = {.host = choice->host->name,
+		.arch = who->has_arch ? (uint16_t)who->arch : UINT16_MAX};
+	const struct boot_vars vars = {
+		.source = &source, .client = &client, .choice = choice, .levels = *levels};
+
+	boot_source_of_model(model, &source);
+	if (!boot_network_is_wanted(&vars))
+		return NULL;
+	if (who->mac.len > 0 && who->mac.len <= sizeof client.mac) {
+		memcpy(client.mac, who->mac.data, who->mac.len);
+		client.mac_bytes = (uint8_t)who->mac.len;
+	}
+	struct network *network = boot_network_new(&vars);
+
+	if (network->problem[0] == '\0')
+		return network;
+	free(network);
+	return NULL;
+}
+
+/* Only the address beside the default route can be reached from other networks. Each criterion outweighs
+ * all that follow it. `network` and `boot` may be NULL. */
+static unsigned rank_of(
+	const Pxe__HostAddress *address, const struct network *network, const Pxe__Subnet *boot)
+{
+	const ipaddr ip = msg_ip_get(address->ip);
+	const struct network_subnet *routed = network != NULL ? network->routed[ip_is6(ip)] : NULL;
+	const bool is_in_boot = boot != NULL && msg_subnet_has(boot, ip);
+	bool is_configured = !address->reserved || is_in_boot;
 	unsigned rank = 0;
+
+	for (size_t i = 0; network != NULL && i < network->subnet_count; i++)
+		is_configured = is_configured || network->subnets[i].ip == ip;
+	const bool criteria[] = {is_configured, !ip_is6(ip),
+		routed != NULL && strcmp(routed->record->name, address->subnet) == 0,
+		address->reserved, is_in_boot};
 
 	for (size_t i = 0; i < ARRAY_COUNT(criteria); i++)
 		rank = 2 * rank + (criteria[i] ? 1u : 0u);
 	return rank;
 }
 
-static void choose_address(
-	struct admin_resolved *resolved, const struct model *model, const Pxe__Subnet *boot)
+static void choose_address(struct admin_resolved *resolved, const struct boot_choice *choice,
+	const struct network *network)
 {
-	const Pxe__Settings *settings = model_settings(model);
+	const Pxe__Subnet *boot = choice->subnet;
 	const Pxe__HostAddress *best = NULL;
 	const char *hostname = resolved->host.hostname,
-		   *domain = settings != NULL ? settings->domain : "";
+		   *domain = choice->settings != NULL ? choice->settings->domain : "";
 
 	for (size_t i = 0; i < resolved->host.n_addresses; i++)
-		if (best == NULL ||
-			rank_of(model, &resolved->addresses[i], boot) > rank_of(model, best, boot))
+		if (best == NULL || rank_of(&resolved->addresses[i], network, boot) >
+					    rank_of(best, network, boot))
 			best = &resolved->addresses[i];
 	if (boot != NULL && boot->domain[0] != '\0')
 		domain = boot->domain;
@@ -267,7 +311,7 @@ void admin_resolved_init(struct admin_resolved *resolved, const struct admin *ad
 {
 	const struct model *model = admin_model(admin);
 	const struct cards cards = cards_of(model, host);
-	const Pxe__Subnet *subnet = boot_subnet_of(admin, host, cards.booted);
+	const Pxe__Subnet *subnet = boot_subnet_of(admin, host, cards.booted, now_ms);
 	const Pxe__ClientInfo who = client_of(host, cards.booted);
 	Pxe__ResolvedHost *out = &resolved->host;
 	const struct model_level *level;
@@ -292,11 +336,19 @@ void admin_resolved_init(struct admin_resolved *resolved, const struct admin *ad
 	for (size_t i = 0; i < levels.count; i++)
 		if (strcmp(levels.level[i].kind, "group") == 0)
 			out->groups[out->n_groups++] = (char *)(uintptr_t)levels.level[i].name;
-	add_addresses(resolved, model, host, &cards, now_ms);
-	choose_address(resolved, model, subnet);
+	const struct boot_choice choice = {.settings = model_settings(model),
+		.host = host,
+		.subnet = subnet,
+		.profile = model_profile(model, out->profile)};
+	struct network *network = network_of(model, &choice, &levels, &who);
+
+	add_addresses(resolved, model, host, &cards, network != NULL && network_is_bonded(network),
+		now_ms);
+	choose_address(resolved, &choice, network);
+	free(network);
 	if (is_brief)
 		return;
-	add_vars(out, &levels, model_profile(model, out->profile));
+	add_vars(out, &levels, choice.profile);
 	out->hardware = hardware_of(&cards);
 }
 
