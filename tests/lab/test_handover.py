@@ -103,11 +103,11 @@ def test_hosts_have_their_groups_hardware_and_the_variables_of_their_templates(s
     def set_by(scope):
         return dict.fromkeys(names[names.index(scope):], scope)
 
-    site.apply(subnets=[{"name": "far", "cidr": "10.30.0.0/24", "vars": set_by("subnet")}],
+    site.apply(subnets=[{"name": "far", "cidr": "10.29.0.0/24", "vars": set_by("subnet")}],
                profiles=[{"name": "p", "local": True, "vars": set_by("profile"), "templates": {"t": str(tmp_path / "t")}}],
                groups=[{"name": "101", "order": 2, "vars": set_by("named")}, {"name": "201"}, {"name": "all"}, {"name": "db"},
                        {"name": "dell-r6.5", "order": 1, "match": {"mac": ["52:54:00:6a:*"]}, "vars": set_by("matched"), "boot": "p"}],
-               hosts=[{"name": "db", "mac": mac(1), "ip": "10.30.0.7", "groups": ["101", "all"], "vars": {"host": "host"}},
+               hosts=[{"name": "db", "mac": mac(1), "ip": "10.29.0.7", "groups": ["101", "all"], "vars": {"host": "host"}},
                       {"name": "port", "circuit_id": "leaf1:7", "groups": ["201", "db"], "vars": {"ansible_connection": "local"}}])
     assert client.udhcpc() and send(site.node, client, vendor="Acme Inc.") == "ok\n"
     site.node.pxectl("host", "add", "seen", "--mac", client.mac)
@@ -119,7 +119,7 @@ def test_hosts_have_their_groups_hardware_and_the_variables_of_their_templates(s
         "_101": ["db"], "_201": ["port"], "_all": ["db"], "db": ["port"], "dell_r6_5": ["db"], "vendor_Acme_Inc_": ["seen"]}
     assert hosts["db"]["pxe_vars"] == {name: name for name in names} and hosts["db"]["role"] == "named"
     assert site.tool.get(site.node, "/hosts/db/explain?render=t")["rendered"].split() == names
-    assert hosts["db"]["pxe_addresses"] == [{"ip": "10.30.0.7", "prefix_len": 24, "subnet": "far", "vlan": 0, "reserved": True}]
+    assert hosts["db"]["pxe_addresses"] == [{"ip": "10.29.0.7", "prefix_len": 24, "subnet": "far", "vlan": 0, "reserved": True}]
     assert not {"ansible_connection", "role"} & set(hosts["port"]) and "hunter2" not in json.dumps(hosts)
 
 
@@ -147,6 +147,34 @@ def test_the_address_is_that_of_the_installed_system(site, client):
     assert site.targets()["leased"] == "10.40.0.64:9100", "the address may now go to another machine"
 
 
+def test_a_reservation_that_the_installed_system_lacks_is_not_its_address(site, client):
+    leased = client.udhcpc()["ip"]
+    subnets = [{"name": "far", "cidr": "10.20.0.0/24", "gateway": "10.20.0.1"},
+               {"name": "prod", "cidr": "10.30.0.0/24", "gateway": "10.30.0.1", "vlan": 30, "addressing": "static", "default_route": True}]
+    cases = [({"ip": "10.20.0.9"}, leased), ({"ip": "10.30.0.9"}, "10.30.0.9"), ({"ip": ["10.20.0.9", "10.30.0.9"]}, "10.30.0.9"),
+             ({"ip": "10.30.0.9", "vars": {"own_network": "yes"}}, leased), ({"ip": "10.77.0.69"}, "10.77.0.69")]
+    wait_for("the machine's record", lambda: site.node.pxectl("machine", "show", client.mac, check=False).returncode == 0)
+    for host, address in cases:
+        site.apply(subnets=subnets, hosts=[{"name": "h", "mac": client.mac, **host}])
+        assert site.targets()["h"] == f"{address}:9100", host
+
+
+def test_a_bond_has_the_lease_of_its_first_card(site, client):
+    second = site.lab.client("second", mac(0x7001))
+    leases = [card.udhcpc()["ip"] for card in (client, second)]
+    for order in 1, -1:
+        site.apply(hosts=[{"name": "h", "mac": [client.mac, second.mac][::order], "bond": "lacp"}])
+        wait_for("both leases", lambda: len(site.tool.get(site.node, "/resolved-hosts?name=h")["hosts"][0]["addresses"]) == 2)
+        assert site.targets()["h"] == f"{leases[::order][0]}:9100"
+
+
+def test_a_token_is_never_shown(site):
+    site.apply(hosts=[{"name": "x", "mac": mac(1)}])
+    assert "x" in site.inventory(token=site.token + "\r\n")["_meta"]["hostvars"]
+    error = site.failure(token=site.token + "\nsecond line")
+    assert "line break" in error and site.token not in error
+
+
 def test_a_wrong_query_is_refused(site):
     for query, status in {"group=nothing": 404, "port=0": 400, "port=65536": 400, "port=1&port=2": 400, "limit=1": 400, "grop=a": 400}.items():
         assert site.tool.curl(site.node, f"/prometheus/targets?{query}")[0] == status, query
@@ -158,6 +186,7 @@ def test_ansible_fails_instead_of_continuing_with_fewer_hosts(site):
     assert "group_names" in site.failure()
     names = {"a-b": "other"}
     assert "token" in site.failure(token="pxe1.AAAA")
+    assert "has no certificate" in site.failure(ca_path=str(site.file))
     assert "no option 'api_urls'" in site.failure(api_urls=[])
     assert "host x" in site.failure(group_names=names, strict=True, compose={"a": "missing"})
     site.lab.partition([site.node], [node for node in site.lab.nodes if node is not site.node])

@@ -19,8 +19,8 @@ description:
   - Reads all hosts through the HTTP API, for which a viewer's token suffices. Its configuration is a YAML file.
   - A host is in the groups that it names and in those whose rules it matches. In a group's name, C(-) and C(.) become C(_). A name
     that begins with a digit, and C(all), C(ungrouped) and C(localhost), get C(_) in front.
-  - C(ansible_host) is a reservation or a running lease. IPv4 is preferred, then a subnet with C(default_route), one with a gateway,
-    a reservation, and the subnet in which the host boots. Without any address it is the host's DNS name.
+  - C(ansible_host) is a reservation or a running lease. One that the installed system has is preferred, then IPv4, the subnet with its
+    default route, and a reservation. Without any address it is the host's DNS name.
   - C(pxe_vars) has the variables of the cluster, the subnet, the usual profile, the groups and the host, as the node resolves them.
     It never has the values of C(pxectl secret) or the login of a BMC.
   - The other variables are C(pxe_addresses), C(pxe_bmc), C(pxe_groups), C(pxe_hardware), C(pxe_hostname), C(pxe_ignore), C(pxe_mac),

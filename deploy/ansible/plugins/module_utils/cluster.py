@@ -49,13 +49,15 @@ class Cluster:
 
     def __init__(self, urls: list[str], token: str, ca_path: str | None, timeout: int) -> None:
         self.urls = [url.rstrip("/").removesuffix("/api/v1") + "/api/v1" for url in urls]
-        self.token = token
+        self.token = token.strip()  # one that was read from a file ends with a line break
         self.ca_path = ca_path
         self.timeout = timeout
         self.warnings: list[str] = []  # of the changes that were applied
 
     def ask(self, method: str, path: str, body: Object | None = None, etag: str = "") -> tuple[Object, str]:
         """The answer and its ETag. A change has one id at all nodes and in all tries, so it is made once."""
+        if not re.fullmatch(r"[ -~]*", self.token):  # Python's own error would quote the token
+            raise Refused(0, {"error": "the token has a line break or another invalid character; give only the line that `pxectl key add` printed"})
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
         if method != "GET":
             headers["Idempotency-Key"] = str(uuid.uuid4())
@@ -94,7 +96,9 @@ class Cluster:
             why = error.reason if isinstance(error, URLError) else error
             if isinstance(why, ssl.SSLCertVerificationError):
                 raise Refused(0, {"error": f"{url}: {why.verify_message}; set ca_path to the output of `pxectl cluster ca`"}) from error
-            raise Unreached(str(why)) from error
+            if isinstance(why, ssl.SSLError) and why.reason == "NO_CERTIFICATE_OR_CRL_FOUND":
+                raise Refused(0, {"error": f"ca_path: {self.ca_path} has no certificate; save the output of `pxectl cluster ca` there"}) from error
+            raise Unreached(str(why) + ("" if url.startswith("https://") else " (the URL must begin with https://)")) from error
 
     def find(self, path: str, key: str, name: str) -> Object | None:
         """One of a list, with all that was changed before."""

@@ -20,7 +20,7 @@ class Listing(Cluster):
             answer: tuple[Object, str] = super().ask_node(method, url, data, headers)
         except Refused as error:
             if error.status == 404:
-                raise Unreached("this is not a node of pxecluster 0.5.0 or later") from error
+                raise Unreached("the inventory requires pxecluster 0.5.0; upgrade this node, or name an upgraded one in api_url") from error
             raise
         return answer
 
