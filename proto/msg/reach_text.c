@@ -32,7 +32,7 @@ const char *reach_text_firewall(const Pxe__PeerStatus *status, char ret_text[REA
 		". Admit %s in that firewall%s. If the rules are intended, run: pxectl cluster set "
 		"firewall-check=no",
 		strchr(ports, ',') != NULL ? "these" : "this",
-		dhcp_port != 0 ? "; new machines send DHCP from 0.0.0.0" : "");
+		dhcp_port != 0 ? "; new machines send DHCP from 0.0.0.0 or through a relay" : "");
 	return ret_text;
 }
 

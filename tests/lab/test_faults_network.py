@@ -6,12 +6,13 @@ import os
 import re
 import time
 
+import firewalls
 import ipv6
 import pytest
 import serving
 from conftest import GUEST, finish, make_lab
 from fabric import Cache, Prober, packed, rules
-from half_alive import REPORTED_S
+from half_alive import REPORTED_S, broken_link, neighbour, one_way_link
 from matrix.machine import Machine
 from test_service import others, spread
 
@@ -139,6 +140,21 @@ def test_a_port_drops_large_frames(site, role):
     print(f"named after {named_s:.1f} s, interruption {prober.longest_gap():.1f} s")
 
 
+@pytest.mark.parametrize("fault", [one_way_link, broken_link])
+@cells(sizes=(2, 3))
+def test_the_service_addresses_stay_in_use_while_a_link_fails(site, role, fault):
+    odd = node_in(site, role)
+    with probing(site) as prober:
+        with fault(odd):
+            wait_reason(neighbour(odd), "receives nothing|is down")
+            boots(site)
+            time.sleep(REPORTED_S / 2)  # the duration is the fault
+            prober.wait_served()
+        site.wait_healthy()
+        prober.wait_served()
+    print(f"interruption {prober.longest_gap():.1f} s")
+
+
 @cells((1, "leader"), (2, "leader"), (3, "follower"))
 def test_the_switch_answers_from_its_cache(site, role):
     with Cache(site.cache, site.service).running() as cache:
@@ -260,6 +276,13 @@ def test_a_node_restarts_every_20_s(site, role):
     print(f"at most {moves} moves of an address, interruption {prober.longest_gap():.1f} s")
 
 
+def wait_probes(node):
+    """Until the node has tested its firewall often enough to report a closed port."""
+    node.exec("nft", "table ip seen { chain c { type filter hook prerouting priority -400; ip ttl 0 tcp dport 80 counter; }; }")
+    wait_for("four tests", lambda: int(re.search(r"packets (\d+)", node.exec("nft", "list table ip seen").stdout)[1]) >= 4)
+    node.exec("nft", "delete table ip seen")
+
+
 STATEFUL = ("iif lo accept", "ct state established,related accept", "ct state invalid drop")
 FIREWALLS = {"dhcp": ("udp dport 67 drop", r"DHCP \(UDP 67\) from.* from 0.0.0.0"),
              "subnet": (f"ip saddr != {PREFIX}.0/24 drop", r"DHCP \(UDP 67\) from.* from 0.0.0.0"),
@@ -298,6 +321,54 @@ def test_a_firewall_that_admits_just_what_machines_send_is_no_fault(site):
         boots(site, "4")
         boots(site, "6")
         assert health(node)["healthy"] and "the firewall on" not in node.logged()
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=[] if name == "firewalld" else [pytest.mark.release]) for name in firewalls.USUAL])
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_a_usual_firewall_with_the_ports_of_the_manual_is_no_fault(site, name):
+    node = site.nodes[0]
+    node.exec("nft", "-f", "-", input="flush ruleset\n" + firewalls.USUAL[name])
+    try:
+        wait_probes(node)
+        node.exec("nft", "flush table inet pxed_check")
+        wait_probes(node)
+        boots(site, "4")
+        boots(site, "6")
+        assert health(node)["healthy"] and "the firewall on" not in node.logged()
+    finally:
+        node.exec("nft", "delete table inet site")
+
+
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_a_site_with_only_relayed_machines_has_its_firewall_tested(site):
+    node = site.nodes[0]
+    node.pxectl("subnet", "set", "lab", "--dhcp", "off")
+    node.pxectl("subnet", "add", "relayed", "10.31.0.0/24", "--gateway", "10.31.0.1")
+    node.pxectl("pool", "add", "relayed", "--subnet", "relayed", "--range", "10.31.0.100-10.31.0.199")
+    with rules(node.exec, "inet", "input", "ip saddr != 10.31.0.1 udp dport 67 drop"):
+        wait_probes(node)
+        assert health(node)["healthy"] and "the firewall on" not in node.logged()
+    with rules(node.exec, "inet", "input", "udp dport 67 drop"):
+        wait_reason(node, r"drops DHCP \(UDP 67\) from.* through a relay")
+    node.pxectl("pool", "remove", "relayed")
+    node.pxectl("subnet", "remove", "relayed")
+    node.pxectl("subnet", "set", "lab", "--dhcp", "on")
+
+
+@pytest.mark.parametrize("site", [1], indirect=True)
+def test_the_table_of_a_killed_daemon_does_not_stay(site):
+    node = site.nodes[0]
+
+    def has_table():
+        return "pxed_check" in node.exec("nft", "list", "tables").stdout
+    wait_for("the table", has_table)
+    node.pxectl("cluster", "set", "firewall-check=no")
+    wait_for("the table's removal", lambda: not has_table())
+    node.kill()
+    node.exec("nft", "add table inet pxed_check")  # as if the node had died before that change
+    node.start()
+    wait_for("the old table's removal", lambda: not has_table())
+    node.pxectl("cluster", "set", "firewall-check=default")
 
 
 @pytest.mark.parametrize("site", [1], indirect=True)

@@ -49,9 +49,9 @@ static bool prepare_sending(int fd, bool is6, int interface_index)
 	       setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &interface, sizeof interface) == 0;
 }
 
-static bool is_rewritten(enum firewall_service service)
+static bool is_rewritten(const struct firewall_flow *flow, enum firewall_service service)
 {
-	return service == FIREWALL_DHCP || firewall_is6(service);
+	return flow->destination == INADDR_BROADCAST || firewall_is6(service);
 }
 
 /* Returns the socket on which the probe comes back, or -1 if it could not be sent. It is bound to the
@@ -72,7 +72,7 @@ static int send_probe(
 	bool is_ready = attach_filter(fd, packet, is6) &&
 			set_option(fd, SOL_SOCKET, SO_BINDTOIFINDEX, interface_index) &&
 			prepare_sending(fd, is6, interface_index) &&
-			(!is_rewritten(service) ||
+			(!is_rewritten(flow, service) ||
 				set_option(fd, SOL_SOCKET, SO_PRIORITY, REACH_REWRITE_PRIORITY));
 
 	while (is_ready && recv(fd, NULL, 0, MSG_TRUNC) >= 0)
@@ -97,7 +97,7 @@ static void end_probe(struct reach_firewall *firewall, unsigned service)
 
 /* ---- all services */
 
-/* After a miss, the other destination is tried. */
+/* After a miss, the other flow is tried. */
 static void probe_service(
 	struct reach_firewall *firewall, enum firewall_service service, int interface_index)
 {
@@ -107,10 +107,11 @@ static void probe_service(
 
 	if (*fd >= 0 && !was_late) {
 		firewall->missed[service] += firewall->missed[service] < MISSED_CLOSED;
-		firewall->tries_service_ip[service] = !firewall->tries_service_ip[service];
+		firewall->tries_alternative[service] = !firewall->tries_alternative[service];
 	}
-	if (firewall->tries_service_ip[service] && firewall->plan.service_ip[service] != 0)
-		flow.destination = firewall->plan.service_ip[service];
+	if (firewall->tries_alternative[service] && flow.destination_port != 0 &&
+		firewall->plan.alternative[service].destination != 0)
+		flow = firewall->plan.alternative[service];
 	end_probe(firewall, service);
 	if (!was_late && flow.destination_port != 0)
 		*fd = send_probe(&flow, service, interface_index);
@@ -126,8 +127,13 @@ static void prepare_rewriting(struct reach_firewall *firewall)
 	struct firewall_flow *flow = firewall->plan.flow;
 	bool is_needed = false;
 
-	for (unsigned i = 0; i < FIREWALL_SERVICES; i++)
-		is_needed |= is_rewritten(i) && flow[i].destination_port != 0;
+	for (unsigned i = 0; i < FIREWALL_SERVICES; i++) {
+		if (!is_rewritten(&flow[i], i) || flow[i].destination_port == 0)
+			continue;
+		is_needed = true;
+		if (firewall->missed[i] == 1) /* `nft flush table` leaves it without rules */
+			firewall->rewrite.is_made = false;
+	}
 	if (!is_needed)
 		reach_rewrite_remove(&firewall->rewrite);
 	else if (!reach_rewrite_ensure(&firewall->rewrite))

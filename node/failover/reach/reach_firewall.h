@@ -19,7 +19,7 @@ struct reach_firewall {
 	struct reach_rewrite rewrite;
 	int fd[FIREWALL_SERVICES]; /* of a probe that has not come back yet; else -1 */
 	unsigned missed[FIREWALL_SERVICES];
-	bool tries_service_ip[FIREWALL_SERVICES];
+	bool tries_alternative[FIREWALL_SERVICES];
 };
 
 void reach_firewall_init(struct reach_firewall *firewall);

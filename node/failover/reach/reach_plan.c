@@ -148,7 +148,21 @@ static void plan_unicast(struct reach_plan *plan, enum firewall_service service,
 	plan->flow[service] =
 		(struct firewall_flow){search->machine_ip, own_ip != 0 ? own_ip : service_ip,
 			service == FIREWALL_PXE ? port : SOURCE_PORT, port};
-	plan->service_ip[service] = service_ip;
+	plan->alternative[service] = plan->flow[service];
+	plan->alternative[service].destination = service_ip;
+}
+
+/* A relay usually sends from the subnet's gateway address, but may use any other. The port therefore
+ * counts as closed only if the firewall also drops renewals, which a machine sends itself. */
+static void plan_relayed(struct reach_plan *plan, const struct search *search, ipaddr own_ip)
+{
+	const ipaddr gateway_ip = msg_ip_get(search->subnet->gateway_ip);
+
+	plan->flow[FIREWALL_DHCP] = (struct firewall_flow){
+		search->machine_ip, own_ip, DHCP4_CLIENT_PORT, DHCP4_SERVER_PORT};
+	if (gateway_ip != 0)
+		plan->alternative[FIREWALL_DHCP] = (struct firewall_flow){
+			gateway_ip, own_ip, DHCP4_SERVER_PORT, DHCP4_SERVER_PORT};
 }
 
 static void plan_ip4(struct reach_plan *plan, struct search search, const Pxe__Member *self,
@@ -164,12 +178,14 @@ static void plan_ip4(struct reach_plan *plan, struct search search, const Pxe__M
 	if (search.subnet == NULL)
 		return;
 	plan->machine_ip = search.machine_ip;
-	/* The address of a relay is not known, so only DHCP from the node's own subnet is tested. */
+	const bool leases = search.has_pool || has_any(search.model, PXE__OBJECT_KIND__OBJECT_HOST);
+
 	if (model_dhcp_mode(search.model, search.subnet) == PXE__DHCP_MODE__DHCP_PROXY)
 		plan_unicast(
 			plan, FIREWALL_PXE, &search, own_ip, ports.tftp != 0 ? DHCP4_PXE_PORT : 0);
-	else if (search.subnet == own &&
-		 (search.has_pool || has_any(search.model, PXE__OBJECT_KIND__OBJECT_HOST)))
+	else if (leases && search.subnet != own)
+		plan_relayed(plan, &search, own_ip);
+	else if (leases)
 		plan->flow[FIREWALL_DHCP] = (struct firewall_flow){
 			search.machine_ip, INADDR_BROADCAST, DHCP4_CLIENT_PORT, DHCP4_SERVER_PORT};
 	plan_unicast(plan, FIREWALL_TFTP, &search, own_ip, ports.tftp);

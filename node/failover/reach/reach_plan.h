@@ -1,8 +1,9 @@
 /* node/failover/reach/reach_plan.h: which requests of machines must the host's firewall admit? Pure.
  *
  * A port that no machine needs may be closed: DHCP without an address to lease, TFTP and HTTP without
- * anything to boot, and TFTP while the firmware of all machines that were seen boots by HTTP. DHCPv6
- * and proxy DHCP are read from packet sockets, which the firewall does not filter.
+ * anything to boot, and TFTP while the firmware of all machines that were seen boots by HTTP. Proxy
+ * DHCP and the link's own DHCPv6 are read from packet sockets, which the firewall does not filter.
+ * Relayed DHCPv6 is not tested: a firewall may admit only the relays, whose addresses are not known.
  */
 #ifndef NODE_FAILOVER_REACH_REACH_PLAN_H
 #define NODE_FAILOVER_REACH_REACH_PLAN_H
@@ -13,9 +14,9 @@
 /* By enum firewall_service. */
 struct reach_plan {
 	struct firewall_flow flow[FIREWALL_SERVICES]; /* a destination port of 0 is not tested */
-	ipaddr service_ip
-		[FIREWALL_SERVICES]; /* the firewall may admit this destination instead; or 0 */
-	ipaddr machine_ip;           /* the source of the IPv4 flows */
+	/* The firewall may admit this flow instead. Its destination is 0 if there is none. */
+	struct firewall_flow alternative[FIREWALL_SERVICES];
+	ipaddr machine_ip; /* of the IPv4 flows */
 };
 
 /* For an additional interface of `self`, or for its boot interface (""). The machine is in a pool,

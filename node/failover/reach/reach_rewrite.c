@@ -51,6 +51,7 @@ static int make_table(void)
 
 bool reach_rewrite_ensure(struct reach_rewrite *rewrite)
 {
+	rewrite->is_removed = false;
 	if (rewrite->pause > 0) {
 		rewrite->pause--;
 		return false;
@@ -65,9 +66,9 @@ void reach_rewrite_remove(struct reach_rewrite *rewrite)
 {
 	struct nft_batch batch;
 
-	if (!rewrite->is_made)
-		return;
-	nft_begin(&batch, NFPROTO_INET, REWRITE_TABLE, true);
-	(void)nft_commit(&batch);
-	rewrite->is_made = false;
+	if (!rewrite->is_removed && nft_table_is_there(NFPROTO_INET, REWRITE_TABLE)) {
+		nft_begin(&batch, NFPROTO_INET, REWRITE_TABLE, true);
+		(void)nft_commit(&batch);
+	}
+	*rewrite = (struct reach_rewrite){.is_removed = true};
 }

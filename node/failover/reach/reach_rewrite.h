@@ -15,13 +15,13 @@
 
 /* All zero at the start. */
 struct reach_rewrite {
-	bool is_made;
+	bool is_made, is_removed; /* neither: the table may be left from an earlier process */
 	unsigned pause; /* calls until the next attempt, after the kernel has refused the table */
 };
 
 /* Makes the table unless it is there; a reload of the firewall may remove it. False: it is missing. */
 bool reach_rewrite_ensure(struct reach_rewrite *rewrite);
-/* Removes the table if this instance has made it. */
+/* Removes the table, once. Another instance that needs it makes it again before its next probe. */
 void reach_rewrite_remove(struct reach_rewrite *rewrite);
 
 #endif

@@ -261,6 +261,14 @@ int reach_watch_open(const struct reach_watch_config *config, struct reach_watch
 	return 0;
 }
 
+void reach_watch_stop(struct reach_watch *watch)
+{
+	if (watch == NULL)
+		return;
+	uv_timer_stop(&watch->timer);
+	reach_firewall_fini(&watch->firewall);
+}
+
 static void on_closed(uv_handle_t *handle)
 {
 	free(handle->data);
@@ -273,7 +281,7 @@ void reach_watch_close(struct reach_watch *watch)
 	if (watch->fd >= 0)
 		close(watch->fd);
 	reach_echo_fini(&watch->echo);
-	reach_firewall_fini(&watch->firewall);
+	reach_watch_stop(watch);
 	address_netlink_close(watch->netlink);
 	uv_close((uv_handle_t *)&watch->timer, on_closed);
 }

@@ -42,6 +42,8 @@ void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *s
 /* Must the node leave the machines and the service addresses of this interface to other nodes? */
 bool reach_watch_stands_aside(const struct reach_watch *watch);
 /* Memory goes when the loop has run once more. NULL is allowed. */
+/* Ends the tests and removes their table; the last results remain. NULL is allowed. */
+void reach_watch_stop(struct reach_watch *watch);
 void reach_watch_close(struct reach_watch *watch);
 
 #endif

@@ -63,7 +63,8 @@ static void the_machine_is_where_a_pool_is(void **state)
 
 	assert_int_equal(kit_pool(&kit, "far", "far", "10.9.0.10", "10.9.0.19"), V(OK));
 	assert_int_equal(plan_of(&kit).flow[FIREWALL_TFTP].source, kit_ip("10.9.0.19"));
-	assert_int_equal(plan_of(&kit).flow[FIREWALL_DHCP].destination_port, 0);
+	assert_int_equal(plan_of(&kit).flow[FIREWALL_DHCP].destination, kit_ip("10.0.0.2"));
+	assert_int_equal(plan_of(&kit).alternative[FIREWALL_DHCP].source, kit_ip("10.9.0.1"));
 
 	assert_int_equal(kit_pool(&kit, "near", "nodes", "10.0.0.10", "10.0.0.19"), V(OK));
 	assert_int_equal(plan_of(&kit).flow[FIREWALL_TFTP].source, kit_ip("10.0.0.19"));
