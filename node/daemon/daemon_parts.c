@@ -336,6 +336,13 @@ static void close_listeners(struct daemon *daemon)
 	daemon_interface_close_dhcp(&daemon->boot);
 }
 
+/* Ahead of the file servers: a read that hangs ends the process there, and would leave the test's table
+ * in the firewall. */
+static void stop_reach(struct daemon *daemon)
+{
+	reach_watch_stop(daemon->boot.reach);
+}
+
 static void close_segment(struct daemon *daemon)
 {
 	daemon_interface_close_segment(&daemon->boot);
@@ -377,7 +384,7 @@ static const struct part {
 	{NULL, ALL_NODES, open_https, 9, {close_https}},
 	{"the NFS server", FULL_NODES, open_nfs, 9, {close_nfs}},
 	{NULL, FULL_NODES, open_tftp, 7, {stop_relays, close_tftp}},
-	{NULL, FULL_NODES, open_dhcp, 5, {close_listeners, close_dhcp}},
+	{NULL, FULL_NODES, open_dhcp, 5, {close_listeners, close_dhcp, stop_reach}},
 	{NULL, FULL_NODES, daemon_interfaces_open, 4, {daemon_interfaces_close}},
 	{"DNS updates", ALL_NODES, daemon_dns_open, 6, {close_dns}},
 	{"webhooks", ALL_NODES, open_hooks, 3, {close_hooks}},

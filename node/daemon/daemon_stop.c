@@ -17,6 +17,7 @@
 #define STOP_MOVE_MS    12000 /* for the service addresses: who leads lets them finish for 10 s */
 #define STOP_FINISH_MS  10000 /* for transfers that get on */
 #define STOP_PROGRESS_S 1     /* a transfer that does not get on for so long is not waited for */
+#define STOP_CLOSE_MS   2000  /* for the parts that close ahead of a read that hangs */
 #define STOP_LOOK_MS    50
 
 static uint64_t waited_ms(const struct daemon *daemon)
@@ -125,6 +126,7 @@ void daemon_stop_init(struct daemon *daemon)
 static void *watch_reads(void *unused)
 {
 	(void)unused;
+	clock_sleep_ms(STOP_CLOSE_MS);
 	while (!do_reads_hang())
 		clock_sleep_ms(STOP_LOOK_MS);
 	log_warn("stopping without waiting for a read of an image file that hangs");

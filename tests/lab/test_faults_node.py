@@ -208,6 +208,7 @@ def test_a_node_stops_although_a_read_hangs(clusters):
         with half_alive.hung_reads(node):
             wait_for("the stall", lambda: "reads of image files hang" in " ".join(health(node)))
             assert node.kill(signal.SIGTERM) == 0
+        assert "pxed_check" not in node.exec("nft", "list", "tables").stdout
         node.start()
 
 
