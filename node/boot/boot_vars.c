@@ -449,12 +449,42 @@ const char *boot_vars_value(
 
 /* ---- texts */
 
-struct rendering {
-	const struct boot_vars *vars;
-	char *ssh_key;      /* converted when a text first needs it; heap */
-	char *system_value; /* the last one from boot_installed_value() */
+/* A result of boot_installed_value(), which matches all groups again for each of the host's subnets. */
+struct system_value {
+	char *name, *value; /* heap; the value may be NULL */
 	char problem[NETWORK_PROBLEM_BYTES];
 };
+
+struct rendering {
+	const struct boot_vars *vars;
+	char *ssh_key;                      /* converted when a text first needs it; heap */
+	struct system_value *system_values; /* each is computed once, however many tags name it */
+	size_t system_value_count;
+	char problem[NETWORK_PROBLEM_BYTES];
+};
+
+static void rendering_fini(struct rendering *rendering)
+{
+	for (size_t i = 0; i < rendering->system_value_count; i++) {
+		free(rendering->system_values[i].name);
+		free(rendering->system_values[i].value);
+	}
+	free(rendering->system_values);
+	free(rendering->ssh_key);
+}
+
+static const struct system_value *find_system_value(struct rendering *rendering, const char *name)
+{
+	for (size_t i = 0; i < rendering->system_value_count; i++)
+		if (strcmp(rendering->system_values[i].name, name) == 0)
+			return &rendering->system_values[i];
+	struct system_value *added =
+		ARRAY_APPEND(rendering->system_values, rendering->system_value_count);
+
+	added->name = mem_strdup(name);
+	added->value = boot_installed_value(rendering->vars, name, added->problem);
+	return added;
+}
 
 static const char *fallback_value(const struct boot_vars *vars, const char *name)
 {
@@ -464,16 +494,14 @@ static const char *fallback_value(const struct boot_vars *vars, const char *name
 /* A problem also fails a section, which would otherwise omit the system's files silently. */
 static const char *system_value(struct rendering *rendering, const char *name)
 {
-	char problem[NETWORK_PROBLEM_BYTES] = "";
+	const struct system_value *found = find_system_value(rendering, name);
 
-	free(rendering->system_value);
-	rendering->system_value = boot_installed_value(rendering->vars, name, problem);
-	if (problem[0] == '\0')
-		return rendering->system_value;
+	if (found->problem[0] == '\0')
+		return found->value;
 	const char *guess = fallback_value(rendering->vars, name);
 
 	if (guess == NULL)
-		memcpy(rendering->problem, problem, sizeof problem);
+		memcpy(rendering->problem, found->problem, sizeof found->problem);
 	return guess;
 }
 
@@ -542,8 +570,7 @@ static int render(const struct boot_vars *vars, enum template_use use, const cha
 	assert(ret_error != NULL && error_bytes > 0);
 	err = template_render_for(
 		use, text, &values, ret_text, &bytes, &place, reason, sizeof reason);
-	free(rendering.ssh_key);
-	free(rendering.system_value);
+	rendering_fini(&rendering);
 	if (rendering.problem[0] != '\0') {
 		free(*ret_text);
 		*ret_text = NULL;

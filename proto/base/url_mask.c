@@ -3,11 +3,11 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 
-#include <fnmatch.h>
 #include <string.h>
 #include <strings.h>
 
-#define MASK "***"
+#define MASK   "***"
+#define DIGITS "0123456789"
 
 static bool ends_with(const char *text, const char *end, const char *suffix)
 {
@@ -16,22 +16,47 @@ static bool ends_with(const char *text, const char *end, const char *suffix)
 	return (size_t)(end - text) >= bytes && strncasecmp(end - bytes, suffix, bytes) == 0;
 }
 
-/* "a:12/b@c/" is either a port and a path, or a password with a slash. It is taken for a port if `a` is
- * plainly a host, or if `c` is a version of an image or the name of the file. */
-static bool is_plainly_port(const char *authority)
-{
-	char *word = mem_dup(authority, strcspn(authority, " \t\r\n"));
-	const char *at = strrchr(word, '@');
-	const bool is_port = at == NULL || strchr(at, '/') == NULL ||
-			     fnmatch("@@(prev|?(sha256:)+([0-9a-f]))/*", at, FNM_EXTMATCH) == 0 ||
-			     fnmatch("@(localhost|+([0-9]).+([0-9.])):*", word, FNM_EXTMATCH) == 0;
+/* What a text has up to the next white space. A word may hold many URLs, and is searched only once. */
+struct word {
+	const char *end;
+	const char *last_at; /* its last '@'; NULL: none */
+	bool is_at_harmless; /* a version of an image or the name of a file follows it */
+};
 
-	free(word);
-	return is_port;
+static bool begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* "prev/", or hexadecimal digits and a slash after an optional "sha256:" */
+static bool is_version(const char *text)
+{
+	const char *digits = text + (begins_with(text, "sha256:") ? strlen("sha256:") : 0);
+	const size_t count = strspn(digits, DIGITS "abcdef");
+
+	return begins_with(text, "prev/") || (count > 0 && digits[count] == '/');
+}
+
+static struct word word_at(const char *text)
+{
+	const size_t bytes = strcspn(text, " \t\r\n");
+	const char *end = text + bytes, *at = memrchr(text, '@', bytes);
+
+	return (struct word){end, at,
+		at != NULL && (memchr(at, '/', (size_t)(end - at)) == NULL || is_version(at + 1))};
+}
+
+/* "localhost:", or an IPv4 address and a colon */
+static bool is_plainly_host(const char *authority)
+{
+	const char *dot = authority + strspn(authority, DIGITS);
+	const size_t rest = dot > authority && *dot == '.' ? strspn(dot + 1, DIGITS ".") : 0;
+
+	return begins_with(authority, "localhost:") || (rest > 0 && dot[1 + rest] == ':');
 }
 
 /* The '@' that ends the credentials at the start of `authority`; NULL if there are none. */
-static const char *find_credentials_end(const char *authority, bool is_web)
+static const char *find_credentials_end(const char *authority, const struct word *word, bool is_web)
 {
 	const size_t bytes = strcspn(authority, "/?# \t\r\n");
 	const char *at = memrchr(authority, '@', bytes), *colon = memchr(authority, ':', bytes);
@@ -40,21 +65,27 @@ static const char *find_credentials_end(const char *authority, bool is_web)
 		return is_web ? at : NULL;
 	if (at != NULL && at < colon)
 		return is_web ? at : NULL;
-	if (at == NULL && colon + 1 + strspn(colon + 1, "0123456789") == authority + bytes &&
-		colon[1] != '/' && colon[1] != '?' && colon[1] != '#' && is_plainly_port(authority))
+	/* "a:12/b@c/" is either a port and a path, or a password with a slash. */
+	if (at == NULL && colon + 1 + strspn(colon + 1, DIGITS) == authority + bytes &&
+		colon[1] != '/' && colon[1] != '?' && colon[1] != '#' &&
+		(word->is_at_harmless || is_plainly_host(authority)))
 		return NULL;
 	/* A password that was not percent-encoded may contain any of "/?#@". */
-	return memrchr(authority, '@', strcspn(authority, " \t\r\n"));
+	return word->last_at != NULL && word->last_at >= authority ? word->last_at : NULL;
 }
 
 char *url_mask_text(const char *text)
 {
 	struct strbuf out = {0};
+	struct word word = {.end = text};
 
 	for (const char *mark; (mark = strstr(text, "://")) != NULL;) {
 		const char *authority = mark + 3;
-		const char *end = find_credentials_end(
-			authority, ends_with(text, mark, "http") || ends_with(text, mark, "https"));
+
+		if (authority > word.end)
+			word = word_at(authority);
+		const char *end = find_credentials_end(authority, &word,
+			ends_with(text, mark, "http") || ends_with(text, mark, "https"));
 
 		strbuf_add_bytes(&out, text, (size_t)(authority - text));
 		if (end != NULL)

@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -37,10 +38,27 @@ static void a_port_before_a_path_with_an_at_sign_is_kept(void **state)
 		assert_masked(urls[i], urls[i]);
 }
 
+/* A request to the HTTP API may be this large. Searching the word again for each URL takes minutes. */
+static void a_long_word_is_searched_once(void **state)
+{
+	static char text[1 << 20];
+	static const char unit[] = "a://a:1/";
+
+	(void)state;
+	for (size_t at = 0; at + sizeof unit < sizeof text; at += strlen(unit))
+		memcpy(text + at, unit, sizeof unit);
+	assert_masked(text, text);
+	memset(text, '1', sizeof text - 1);
+	memcpy(text, "a://", 4);
+	strcpy(text + sizeof text - 20, ".1:80/a@b/c");
+	assert_masked(text, text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_password_that_begins_like_a_port_is_masked),
+		cmocka_unit_test(a_long_word_is_searched_once),
 		cmocka_unit_test(a_port_before_a_path_with_an_at_sign_is_kept),
 	};
 
