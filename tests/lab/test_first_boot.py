@@ -12,6 +12,8 @@ from rollout_api import Rollouts
 from ssh_keys import KEY
 from test_ansible import ansible  # noqa: F401 (fixture)
 from test_install_states import IPXE
+from test_page import MARKUP, browser, tokens  # noqa: F401 (fixtures)
+from test_page_jobs import node, user  # noqa: F401 (fixtures)
 
 from lab import PATIENCE, run, spawn, wait_for
 
@@ -70,8 +72,8 @@ class Host:
         assert "vmlinuz" in wait_for("a decision", lambda: "Trying again" not in (text := get(self.client, self.node, path)) and text)
         return get(self.client, self.node, f"t/{self.client.mac}/answers", "-f")
 
-    def install(self, reports=True):
-        answers = self.load()
+    def install(self, reports=True, answers=None):
+        answers = answers or self.load()
         steps = f'curl -fs "$permit&boot_id={os.urandom(4).hex()}&disk=sda"' + (' && curl -fs "$report?status=ok"' if reports else "")
         self.client.run("env", "no_proxy=*", "sh", "-c", f"{answers.splitlines()[1]}; {steps}")
         return System(self.client, answers)
@@ -155,7 +157,7 @@ def test_a_failed_script_fails_a_canary_and_shows_its_last_lines(host, rollouts)
     shown = host.node.pxectl("boot", "show", host.name).stdout
     assert "failed: first_boot exited with code 3" in shown and "output       line 499\n" in shown
     assert host.node.pxectl("boot", "show", host.name, "--wait", check=False).returncode == 1
-    assert "line 499" not in "".join(node.logged() for node in host.lab.nodes)
+    assert "line 499" not in "".join(one.logged() for one in host.lab.nodes)
 
 
 def test_a_script_may_end_by_restarting_the_machine(host):
@@ -172,8 +174,8 @@ def test_a_script_that_loses_its_power_has_failed_and_is_not_repeated(host):
 
 def test_the_report_outlasts_an_outage_of_the_cluster(host):
     system = installed(host, 'echo >>"$ROOT/runs"')
-    for node in host.lab.nodes[:2]:
-        node.kill()
+    for lost in host.lab.nodes[:2]:
+        lost.kill()
     unit = system.start()
     assert "trying again" in unit.stderr.readline()
     host.lab.nodes[1].start()
@@ -231,7 +233,7 @@ def test_a_profile_that_would_ignore_the_script_is_refused(host):
 
 
 def test_only_the_host_gets_its_script_from_a_recipe_or_a_disk_image(host):
-    node, mac = host.node, host.client.mac
+    node, mac = host.node, host.client.mac  # noqa: F811
     other = host.lab.client("fbother", "52:54:00:fb:00:02")
     assert other.udhcpc()
     node.pxectl("boot", "once", host.name, "install")
@@ -247,6 +249,29 @@ def test_only_the_host_gets_its_script_from_a_recipe_or_a_disk_image(host):
     text = get(other, node, f"boot/{mac}.ipxe")
     for path in (text[text.index("@seed/"):].split()[0], f"t/{mac}/vendor-data"):
         assert "own address" in get(other, node, path)
+
+
+def test_the_system_of_a_boot_with_secrets_reports_with_its_ticket(host):
+    (host.client.dir / "sealed").write_text(ANSWERS + "# {{secret.word}}\n")
+    host.node.pxectl("secret", "set", "word", "-", input="sesame")
+    host.node.pxectl("profile", "add", "sealed", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--ends", "report",
+                     "--template", f"answers={host.client.dir / 'sealed'}", "--seed", "answers")
+    host.lab.wait_ticket_key()
+    host.set(first_boot="true")
+    host.node.pxectl("boot", "once", host.name, "sealed")
+    assert host.client.udhcpc(*IPXE)
+    system = host.install(answers=(load_seed(host.client, host.node, host.client.mac) / "answers").read_text())
+    path = f"phone-home/{host.client.mac}/try.{host.once()['armed_ms']}.1?status=first-boot"
+    assert "requires its ticket" in get(host.client, host.node, path, "-d", "result=failed")
+    assert system.boot() == 0 and host.first_boot()["state"] == "FIRST_BOOT_SUCCEEDED"
+
+
+def test_the_page_shows_the_output_as_text(host, user):  # noqa: F811
+    assert installed(host, f"cat <<'END'\n{MARKUP}\nEND\nexit 3").boot() == 1
+    user.click("#installations")
+    user.sees(host.name, "first boot failed")
+    user.click(host.name)
+    user.sees("first_boot exited with code 3", MARKUP)
 
 
 def test_a_playbook_waits_for_the_first_boot(host, ansible):  # noqa: F811
