@@ -2,6 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor_load.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/msg_settings.h"
 
 #include <string.h>
@@ -62,7 +63,8 @@ bool doctor_has_subnet6(const struct doctor *doctor, bool dhcp)
 		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
 		bool is_off = subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_OFF ||
 			      subnet->dhcpv6 == PXE__SUBNET_DHCP6__SUBNET_DHCP6_OFF;
-		if (msg_subnet_is6(subnet) && subnet->interface[0] == '\0' && !(dhcp && is_off))
+		if (msg_subnet_is6(subnet) && subnet->interface[0] == '\0' &&
+			!msg_subnet_needs_no_node(subnet) && !(dhcp && is_off))
 			return true;
 	}
 	return false;

@@ -26,6 +26,8 @@ static const struct yaml_node *node_of(const struct lookups *lookups, const stru
 {
 	size_t *count;
 
+	if (warning->field[0] == '\0')
+		return lookups->object->node;
 	if (strcmp(warning->field, "vars") != 0 && strcmp(warning->field, "templates") != 0)
 		return site_field_node(lookups->object, warning->field, warning->index);
 	ProtobufCMessage ***items = field_at(lookups->message, warning->field, &count);

@@ -47,18 +47,7 @@ static const char *cloud_file(const Pxe__Profile *profile, const char *name)
 	return template != NULL && rule_profile_seeds(profile, name) ? template->text : "";
 }
 
-static bool has_cloud_network(const Pxe__Profile *profile)
-{
-	return profile != NULL && boot_is_set(profile->disk_image) &&
-	       uses(cloud_file(profile, "network-config"), "network.");
-}
-
 /* ---- the files */
-
-static bool writes_network(const struct boot_vars *vars)
-{
-	return boot_network_is_wanted(vars) && !has_cloud_network(vars->choice->profile);
-}
 
 static void add_network(const struct network *network, struct system_files *files)
 {
@@ -67,11 +56,11 @@ static void add_network(const struct network *network, struct system_files *file
 	network_networkd_add(network, files);
 }
 
-/* Every file of the installed system. The network may have a problem unless writes_network(). */
+/* Every file of the installed system. The network may have a problem unless it is wanted. */
 static void add_files(
 	const struct boot_vars *vars, const struct network *network, struct system_files *files)
 {
-	if (writes_network(vars))
+	if (boot_network_is_wanted(vars))
 		add_network(network, files);
 	boot_first_add(vars, network, files);
 }
@@ -85,7 +74,7 @@ static char *installed_value(
 	char *value = NULL;
 
 	if (strcmp(name, "network") == 0)
-		return writes_network(vars) ? mem_strdup("yes") : NULL;
+		return boot_network_is_wanted(vars) ? mem_strdup("yes") : NULL;
 	add_files(vars, network, &files);
 	if (files.count > 0)
 		value = strcmp(name, "script") == 0 ? system_files_script(&files)
@@ -165,7 +154,7 @@ char *boot_installed_value(
 	char *value = NULL;
 
 	name = strchr(name, '.') + 1;
-	if (network->problem[0] != '\0' && (is_of_network || writes_network(vars)))
+	if (network->problem[0] != '\0' && (is_of_network || boot_network_is_wanted(vars)))
 		memcpy(ret_problem, network->problem, sizeof network->problem);
 	else
 		value = is_of_network ? network_value(network, name)
@@ -223,10 +212,19 @@ static bool check_installer(const struct boot_vars *vars, char *ret_error, size_
 			return true;
 	return uses_settings(profile->args) || uses_settings(profile->script) ||
 	       error_set(false, ret_error, error_bytes,
-		       "the profile would ignore the host's bond, VLAN or static address. Renew it with "
-		       "pxectl profile add-os --replace, or use {{installed.script}} in your own answers. "
-		       "To install without these settings, set the variable " BOOT_NETWORK_OWN
-		       "=yes");
+		       "the profile would ignore the host's bond, VLAN or static address. To install without "
+		       "them, set the variable " BOOT_NETWORK_OWN
+		       "=yes. For Debian, Ubuntu, RHEL, CoreOS, "
+		       "Flatcar or Agama, run pxectl profile add-os --replace; own answers need "
+		       "{{installed.script}}");
+}
+
+/* cloud-init skips white space and ignores case. A part of a MIME message or an archive has a type. */
+static bool has_include(const char *user_data)
+{
+	return strncasecmp(user_data + strspn(user_data, " \t\r\n"), "#include",
+		       strlen("#include")) == 0 ||
+	       strcasestr(user_data, "text/x-include") != NULL;
 }
 
 /* Returns what is wrong with a profile that writes a disk image, and the remedy; NULL: nothing. */
@@ -235,21 +233,20 @@ static const char *disk_image_flaw(const Pxe__Profile *profile)
 	const char *config = cloud_file(profile, "network-config");
 	const char *user_data = cloud_file(profile, "user-data");
 
-	if (has_cloud_network(profile))
-		return NULL;
+	/* Even {{network.netplan}} is not safe there: without netplan, cloud-init drops bonds and VLANs. */
 	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0)
 		return "it has its own network-config. Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
 		       "=yes";
 	if (!uses(cloud_file(profile, "vendor-data"), "installed.script"))
 		return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
 		       "--disk-image IMAGE, with --template vendor-data=none if you wrote that file";
-	if (strstr(cloud_file(profile, "meta-data"), "\ndsmode: local") == NULL)
+	if (!erasing_has_command(cloud_file(profile, "meta-data"), "dsmode: local"))
 		return "its meta-data lacks the line dsmode: local. Add it, or run pxectl profile set "
 		       "NAME --template meta-data=none";
-	if (erasing_has_command(user_data, "vendor_data:"))
+	if (erasing_has_command(user_data, "vendor_data"))
 		return "its user-data can disable the vendor-data. Remove the key vendor_data";
-	if (strncmp(user_data, "#include", strlen("#include")) == 0)
-		return "its user-data is an #include, which would be read before the network is up. "
+	if (has_include(user_data))
+		return "its user-data has an #include, which would be read before the network is up. "
 		       "Put the included text there";
 	return NULL;
 }
@@ -276,7 +273,7 @@ static const char *unit_flaw(const Pxe__Profile *profile)
 			return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
 			       "--disk-image IMAGE, with --template vendor-data=none if you wrote that "
 			       "file";
-		return erasing_has_command(cloud_file(profile, "user-data"), "vendor_data:")
+		return erasing_has_command(cloud_file(profile, "user-data"), "vendor_data")
 			       ? "its user-data can disable the vendor-data. Remove the key vendor_data"
 			       : NULL;
 	}

@@ -258,6 +258,9 @@ void boot_network_explain(const struct boot_vars *vars, Pxe__BootExplanation *ex
 		explain_bond(vars, network, explanation);
 		for (size_t i = 0; i < network->subnet_count; i++)
 			explain_subnet(network, &network->subnets[i], explanation);
+		if (network->routed[false] == NULL && network->routed[true] == NULL)
+			boot_explain_line(explanation, "note", "",
+				"the system gets no default route, because none of its subnets has a gateway");
 	}
 	free(network);
 }

@@ -24,6 +24,8 @@ static const struct {
 	[WARNING_ADDRESS_IN_POOL] = {"address_in_pool", "note"},
 	[WARNING_ADDRESS_LEASED] = {"address_leased", "note"},
 	[WARNING_ADDRESS_DROPPED] = {"address_dropped", "note"},
+	[WARNING_ADDRESS_STATIC] = {"address_static", "warning"},
+	[WARNING_BOND_CARDS] = {"bond_cards", "warning"},
 	[WARNING_SERVICE_OUTSIDE] = {"service_outside", "note"},
 	[WARNING_SERVER_ID] = {"server_id", "note"},
 	[WARNING_IMAGE_MISSING] = {"image_missing", "note"},

@@ -36,6 +36,8 @@ enum warning_kind {
 	WARNING_ADDRESS_IN_POOL,
 	WARNING_ADDRESS_LEASED,
 	WARNING_ADDRESS_DROPPED,
+	WARNING_ADDRESS_STATIC,
+	WARNING_BOND_CARDS,
 	WARNING_SERVICE_OUTSIDE,
 	WARNING_SERVER_ID,
 	WARNING_IMAGE_MISSING,
@@ -131,6 +133,10 @@ void warning_check_kernel(const struct warning_check *check, const Pxe__Profile 
 /* warning_address.c: returns true if the reserved address is a gateway of the subnet. */
 bool warning_check_gateway(
 	const struct warning_check *check, const Pxe__Subnet *subnet, ipaddr ip, size_t index);
+/* Warns if the host, which loses its reservation `ip` in this subnet, may have it as a static address.
+ * `subnet` may be NULL. */
+void warning_check_static(const struct warning_check *check, const Pxe__Host *host,
+	const Pxe__Subnet *subnet, ipaddr ip);
 /* Returns true and fills *ret_lease if a machine may be using the leased address. */
 bool warning_lease_of(const Pxe__Lease *lease, uint64_t now_ms, struct warning_lease *ret_lease);
 

@@ -184,12 +184,60 @@ static void check_reservation(
 			lease.left_ms >= 1000 ? TEXT_DURATION_SHORT(lease.left_ms) : "");
 }
 
+void warning_check_static(const struct warning_check *check, const Pxe__Host *host,
+	const Pxe__Subnet *subnet, ipaddr ip)
+{
+	if (subnet != NULL &&
+		subnet->addressing == PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC)
+		warning_add(check, WARNING_ADDRESS_STATIC, "", 0,
+			"%s is no longer reserved for %s, but a system that was installed with this "
+			"static address keeps using it. " WARNING_REMEDY
+			"Reinstall it or switch it off before another machine gets the address",
+			TEXT_IP(ip), host->name);
+}
+
+/* Of the host's groups, only those that it names are known here. If they disagree, it counts as no. */
+static bool is_bonded(const struct warning_check *check, const Pxe__Host *host)
+{
+	bool is_set = false;
+
+	if (host->bond != PXE__BOND__BOND_UNSET || host->n_groups == 0)
+		return host->bond != PXE__BOND__BOND_UNSET && host->bond != PXE__BOND__BOND_OFF;
+	const Pxe__ObjectList *list = warning_list(check, KIND(GROUP));
+
+	for (size_t i = 0; list != NULL && i < list->n_groups; i++) {
+		const Pxe__Group *group = list->groups[i];
+
+		for (size_t k = 0; group->bond != PXE__BOND__BOND_UNSET && k < host->n_groups;
+			k++) {
+			if (strcmp(host->groups[k], group->name) != 0)
+				continue;
+			if (group->bond == PXE__BOND__BOND_OFF)
+				return false;
+			is_set = true;
+		}
+	}
+	return is_set;
+}
+
 void warning_check_host(const struct warning_check *check, const Pxe__Host *host)
 {
 	const Pxe__Host *before = (const void *)check->before;
 
 	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
 		check_reservation(check, host, i);
+	for (size_t i = 0; before != NULL && msg_host_ip(before, i) != 0; i++) {
+		const ipaddr ip = msg_host_ip(before, i);
+
+		if (!msg_host_has_ip(host, ip))
+			warning_check_static(
+				check, host, subnet_of(warning_list(check, KIND(SUBNET)), ip), ip);
+	}
+	if (host->n_mac < 2 && is_bonded(check, host))
+		warning_add(check, WARNING_BOND_CARDS, "", 0,
+			"host %s cannot be installed, because its bond needs two MAC addresses: " WARNING_REMEDY
+			"list the address of each card, or set its bond to off",
+			host->name);
 	for (size_t is6 = 0; is6 < 2 && before != NULL && host->ip.len > 0; is6++) {
 		const ipaddr old_ip = msg_host_family_ip(before, is6);
 

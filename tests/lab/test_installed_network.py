@@ -192,6 +192,7 @@ def test_the_bond_gets_both_reservations_after_an_installation_from_the_second_c
         assert (dhclient(card)[1], card.udhcpc()["ip"]) == (expected, ip4)
         run("ip", "-n", card.ns, "link", "set", "eth0", "down")
     node.pxectl("cluster", "set", "service=none")
+    node.pxectl("subnet", "remove", "lab6", "--yes")
 
 
 def test_no_node_has_to_reach_a_tagged_static_subnet(node):
@@ -212,6 +213,45 @@ def test_a_table_sets_the_bond_and_an_export_keeps_the_settings(node, tmp_path):
     assert prod.items() >= {"vlan": 30, "addressing": "static", "default_route": True}.items()
 
 
+# ---- warnings
+
+def test_each_way_to_drop_a_static_reservation_warns(node, client, tmp_path):
+    def warned(*words):
+        done = node.pxectl(*words)
+        return re.findall(r"warning: (\S+) is no longer reserved .* keeps using it", done.stdout + done.stderr)
+
+    prod, _, prod6 = add_host(node, client, ["10.30.0.", "10.40.0.", "2001:db8:30::"])
+    (tmp_path / "site.yaml").write_text(yaml.safe_dump({"version": 1, "hosts": [{"name": client.name, "mac": client.mac}]}))
+    assert warned("apply", tmp_path / "site.yaml", "--dry-run") == [prod, prod6]
+    assert warned("host", "set", client.name, "--ip", f"{prod6},{prod}") == []
+    assert warned("host", "set", client.name, "--ip", f"10.30.2.1,{prod6}") == [prod]
+    assert warned("host", "remove", client.name, "--yes") == ["10.30.2.1", prod6]
+
+
+def test_a_bond_with_one_card_is_reported_when_it_is_declared(node, client, tmp_path):
+    add_host(node, client, [], "--group", "bonded")
+    for words, warns in ((["--mac", client.mac], True), (["--bond", "off"], False), (["--bond", "active-backup"], True)):
+        assert ("its bond needs two" in node.pxectl("host", "set", client.name, *words).stderr) == warns
+    (tmp_path / "rack.csv").write_text("name,mac,groups\nsingle,52:54:00:79:05:01,bonded\n")
+    assert re.search(r"rack.csv:2:.*its bond needs two", node.pxectl("apply", tmp_path / "rack.csv", "--dry-run").stderr)
+
+
+def test_explain_says_that_no_subnet_has_a_gateway(node, client):
+    add_host(node, client, ["10.77.0.", "10.60.0."])
+    assert "no default route" not in node.pxectl("boot", "explain", client.name).stdout
+    node.pxectl("subnet", "set", "lab", "--gateway", "none")
+    text = node.pxectl("boot", "explain", client.name).stdout
+    node.pxectl("subnet", "set", "lab", "--gateway", "10.77.0.1")
+    assert "no default route" in text
+
+
+def test_doctor_expects_no_ipv6_boot_in_a_tagged_static_subnet(node):
+    for addressing in ("static", "dhcp"):
+        for name in ("backup6", "small6"):
+            node.pxectl("subnet", "set", name, "--addressing", addressing)
+        assert ("IPv6 boot" in node.pxectl("doctor", check=False).stdout) == (addressing == "dhcp")
+
+
 # ---- hosts that are not armed
 
 def test_combinations_that_cannot_work(node, client):
@@ -219,6 +259,7 @@ def test_combinations_that_cannot_work(node, client):
     node.pxectl("subnet", "add", "far", "10.70.0.0/24", "--addressing", "static")
     for settings, cause in ((["--mac", client.mac, "--bond", "lacp"], "a bond needs two"),
                             (["--bond", "default", "--ip", "10.30.0.9,10.50.0.9"], "both claim the default route"),
+                            (["--ip", "10.30.0.1"], "10.30.0.1 is the host's own gateway"),
                             (["--ip", "10.60.0.9,2001:db8:60::9"], "IPv6 needs 1280"), (["--ip", "10.77.0.9,10.70.0.9"], "subnet far is untagged")):
         node.pxectl("host", "set", client.name, *settings)
         assert cause in refusal(node, client)
@@ -274,19 +315,21 @@ def test_another_recipe_and_a_profile_of_an_earlier_release_are_refused(node, cl
     assert (refusal(node, client, client.name) is None) == (recipe == "debian")
 
 
-def test_a_disk_image_needs_the_generated_seed_or_a_network_config_with_the_settings(lab, node, client, tmp_path):
+def test_a_disk_image_needs_the_generated_seed_unless_the_network_is_the_operators_own(lab, node, client, tmp_path):
     add_host(node, client, ["10.77.0."], "--bond", "lacp")
     push_placeholder_agent(node, tmp_path / "agent")
     added = node.pxectl("profile", "add", "cloud", "--disk-image", make_image(tmp_path / "image.raw"), "--var", f"ssh_key={KEY}")
     assert "warning" not in added.stderr
     for name, text in (("network-config", "version: 2\n"), ("vendor-data", "#cloud-config\n{}\n"), ("meta-data", "instance-id: a\n"),
-                       ("user-data", "#include\nhttp://a/b\n"), ("user-data", "#cloud-config\nvendor_data: {enabled: false}\n")):
+                       ("network-config", "{{network.netplan}}"), ("user-data", '#cloud-config\n"vendor_data": {"enabled": false}\n'),
+                       ("user-data", "#cloud-config-archive\n- {type: text/x-include-url, content: 'http://a/b'}\n"),
+                       ("user-data", "\n#INCLUDE\nhttp://a/b\n"), ("user-data", "#cloud-config\nvendor_data: {enabled: false}\n")):
         (tmp_path / "own").write_text(text)
         node.pxectl("profile", "set", "cloud", "--template", f"{name}={tmp_path}/own")
         assert re.search(f"cannot apply .* its (own )?{name}", refusal(node, client, "cloud"))
         node.pxectl("profile", "set", "cloud", "--template", f"{name}=none", "--disk-image", "cloud-disk")
     (tmp_path / "own").write_text("{{network.netplan}}")
-    node.pxectl("profile", "set", "cloud", "--template", f"network-config={tmp_path}/own")
+    node.pxectl("profile", "set", "cloud", "--template", f"network-config={tmp_path}/own", "--var", "own_network=yes")
     assert refusal(node, client, "cloud") is None
     assert "802.3ad" in render(node, client, "network-config") and "802.3ad" not in render(node, client, "vendor-data")
 

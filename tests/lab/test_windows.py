@@ -151,6 +151,13 @@ def test_a_host_name_that_is_too_long_needs_a_computer_name(node, host):
     node.pxectl("boot", "once", host.name, "win")
 
 
+def test_a_bonded_host_is_installed_only_without_its_settings(node, host):
+    node.pxectl("host", "set", host.name, "--mac", host.mac, "--mac", host.mac.replace(":79:", ":7a:"), "--bond", "lacp")
+    assert "To install without them, set the variable own_network=yes" in node.pxectl("boot", "once", host.name, "win", check=False).stderr
+    node.pxectl("host", "set", host.name, "--var", "own_network=yes")
+    node.pxectl("boot", "once", host.name, "win")
+
+
 def test_a_product_key_may_be_a_secret(node, host, tmp_path):
     node.pxectl("secret", "set", "product_key", "-", "--for", host.name, input="AAAAA-BBBBB")
     node.pxectl("profile", "add-os", "keyed", "--image", "win-winpe", "--var", "edition=1", "--secret", "product_key")

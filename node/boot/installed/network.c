@@ -165,6 +165,13 @@ static bool choose_routes(struct network *network)
 		return false;
 	choose_usual_route(network, false);
 	choose_usual_route(network, true);
+	const struct network_subnet *routed = network->routed[false];
+
+	if (routed != NULL && routed->method == NETWORK_STATIC && routed->ip == routed->gateway)
+		return error_set(false, network->problem, sizeof network->problem,
+			"the static address %s is the host's own gateway in subnet %s. Reserve another "
+			"address: pxectl host set %s --ip ADDRESS,...",
+			TEXT_IP(routed->ip), routed->record->name, network->host);
 	return true;
 }
 

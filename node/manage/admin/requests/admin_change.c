@@ -12,6 +12,7 @@
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/server/admin_right.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
+#include "proto/msg/msg_address.h"
 #include "proto/msg/once_text.h"
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
@@ -143,6 +144,9 @@ static void warn_of_removal(
 			"host %s was locked%s%s, and its machine is no longer protected against erasure. " WARNING_REMEDY
 			"To protect it, add the host again with --locked yes",
 			host->name, host->locked ? "" : " by ", host->locked ? "" : lock);
+	for (size_t i = 0; host != NULL && msg_host_ip(host, i) != 0; i++)
+		warning_check_static(check, host, model_subnet_of(model, msg_host_ip(host, i)),
+			msg_host_ip(host, i));
 	if (group != NULL && group->locked)
 		warning_add(check, WARNING_UNLOCK, "", 0,
 			"group %s was locked, and no longer protects its machines against erasure. " WARNING_REMEDY
