@@ -182,4 +182,5 @@ def test_cloud_init_writes_the_files_of_a_disk_image_once_before_the_network_sta
     assert ["--no-block", "start", service] in shell.calls("systemctl")
     shell.write(WRITTEN[manager][0], "the operator's change")
     assert shell.run("env", "INSTANCE_ID=one", "/hook") and shell.read(WRITTEN[manager][0]) == "the operator's change"
-    assert run("shellcheck", "-", input=seen["hooks"][0], check=False).stdout == ""
+    # The hook quotes the text of other scripts.
+    assert run("shellcheck", "--exclude=SC2016", "-", input=seen["hooks"][0], check=False).stdout == ""
