@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Which tests stand for which quirk of real firmware and clients: lists every row and the tests that name it ("FIELD 29" in a comment
-or docstring, or "FIELD6 5" for IPv6), and fails when a row has none. deploy/docs/clients.md describes the rows.
+or docstring, or "FIELD6 5" for IPv6), and fails when a row has none. node/quirks.md describes the rows.
 
 usage: tests/field.py [ROW...]      such as 29, or 6:5 for FIELD6 5
 """
