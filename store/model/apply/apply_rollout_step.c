@@ -95,11 +95,14 @@ static void fail_overdue(struct apply *a, Pxe__Rollout *rollout, const Pxe__Roll
 	const char *limit = TEXT_DURATION_SHORT(rollout_time_limit_ms(rollout));
 	char text[ROLLOUT_TEXT_BYTES];
 
-	if (host->state == ROLLOUT_HOST(RESTARTING))
-		snprintf(text, sizeof text, "installed, but the installed system %s within %s",
-			once_last_try(model_rollout_boot_of(a->model, host)).reports_first_boot
-				? "did not report its first boot"
-				: "requested no address",
+	if (host->state == ROLLOUT_HOST(RESTARTING) &&
+		once_last_try(model_rollout_boot_of(a->model, host)).reports_first_boot)
+		snprintf(text, sizeof text,
+			"installed, but the installed system did not report its first boot within %s",
+			limit);
+	else if (host->state == ROLLOUT_HOST(RESTARTING))
+		snprintf(text, sizeof text,
+			"installed, but the installed system requested no address within %s",
 			limit);
 	else if (host->state == ROLLOUT_HOST(RUNNING))
 		snprintf(text, sizeof text, "no result within %s", limit);
