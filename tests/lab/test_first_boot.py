@@ -6,6 +6,7 @@ import shutil
 import signal
 import subprocess
 
+import ipv6
 import pytest
 from disk_images import get, load_seed, make_image, push_placeholder_agent
 from rollout_api import Rollouts
@@ -20,7 +21,7 @@ from lab import PATIENCE, run, spawn, wait_for
 pytestmark = pytest.mark.full
 
 UNIT = "pxecluster-first-boot.service"
-TOOLS = "cat ip mv od rm sed sleep tail timeout tr wc".split()
+TOOLS = "cat mv od rm sed sleep tail timeout tr wc".split()
 ANSWERS = "#!/bin/sh\npermit='{{permit_url}}' report='{{phone_home}}'\n{{#installed.script}}\n{{installed.script}}\n{{/installed.script}}\n"
 
 
@@ -35,22 +36,25 @@ class System:
         (self.root / "usr/lib/systemd/system").mkdir(parents=True)
         for name in ("systemd-networkd", "system/systemd-networkd.service", "system/systemd-networkd-wait-online.service"):
             (self.root / "usr/lib/systemd" / name).touch()
-        run("dash", "-c", script, "install", self.root)
-        self.home, self.log = self.root / "etc/pxecluster-first-boot", self.root / "log"
+        self.script, self.home, self.log = script, self.root / "etc/pxecluster-first-boot", self.root / "log"
+        assert self.write() == 0
 
-    def start(self, http="curl"):
+    def write(self):
+        return run("dash", "-c", self.script, "install", self.root, check=False).returncode
+
+    def start(self, http="curl", addresses="ip"):
         """As systemd does, on a system that has no other HTTP client."""
-        tools = self.root / f"bin-{http}"
+        tools = self.root / f"bin-{http}-{addresses}"
         if not tools.exists():
             tools.mkdir()
-            for name in (*TOOLS, http):
+            for name in (*TOOLS, http, addresses):
                 (tools / name).symlink_to(shutil.which(name))
             (tools / "sync").symlink_to(shutil.which("true"))  # it would flush the disk of the computer that runs the tests
         return spawn(["ip", "netns", "exec", self.client.ns, "env", "-i", f"PATH={tools}", f"ROOT={self.root}", "http_proxy=http://127.0.0.1:1",
                       shutil.which("dash"), self.home / "run", self.log], stderr=subprocess.PIPE, text=True)
 
-    def boot(self, http="curl"):
-        return self.start(http).wait(PATIENCE)
+    def boot(self, http="curl", addresses="ip"):
+        return self.start(http, addresses).wait(PATIENCE)
 
     def runs(self):
         return (self.root / "runs").read_text().count("\n") if (self.root / "runs").exists() else 0
@@ -115,6 +119,14 @@ def test_a_script_from_windows_runs_once_and_is_reported(host, http):
     assert [path.name for path in system.home.iterdir()] == ["run"] and system.log.stat().st_mode & 0o077 == 0
 
 
+def test_a_script_stays_text_and_its_output_may_be_long_and_binary(host):
+    text = "{{mac}} {{#a}} '\" \\n \\c %s $HOME `id` \u00e9\n%end\n\n\tEOF\\\n"
+    noise = r"od -v /dev/zero | sed 2000q | tr '0-7\n' '\370-\377\001'"
+    system = installed(host, f"cat >\"$ROOT/text\" <<'END'\n{text}END\n{noise}; echo end; exit 1")
+    assert system.boot() == 1 and (system.root / "text").read_text() == text
+    assert host.first_boot()["output"].endswith("?end\n")
+
+
 def test_systemd_accepts_the_unit_beside_cloud_init(host):
     system = installed(host, "yes")
     assert not (system.home / "script").exists()
@@ -160,6 +172,15 @@ def test_a_failed_script_fails_a_canary_and_shows_its_last_lines(host, rollouts)
     assert "line 499" not in "".join(one.logged() for one in host.lab.nodes)
 
 
+def test_a_script_that_never_ends_fails_its_host_at_the_time_limit(host, rollouts):
+    host.set(first_boot="while :; do sleep 60; done")
+    number = rollouts.start([host.name], "install", until_booted=True, time_limit_s=5)
+    unit = host.install().start()
+    done = host.node.pxectl("rollout", "show", str(number), "--wait", check=False)
+    os.killpg(unit.pid, signal.SIGKILL)
+    assert done.returncode == 1 and "did not report its first boot within" in done.stdout, done
+
+
 def test_a_script_may_end_by_restarting_the_machine(host):
     system = installed(host, 'echo >>"$ROOT/runs"; kill -TERM $PPID')
     assert system.boot() == 0 and host.first_boot()["state"] == "FIRST_BOOT_PENDING"
@@ -193,7 +214,7 @@ def static(host):
 def test_a_static_host_is_confirmed_only_with_its_address(static, rollouts):
     host = static
     number = rollouts.start([host.name], "install", until_booted=True)
-    assert host.install().boot() == 0 and rollouts.states(number) == ["DONE"]
+    assert host.install().boot(addresses="hostname") == 0 and rollouts.states(number) == ["DONE"]
 
     system = installed(host, 'echo >>"$ROOT/runs"')
     with open(system.home / "settings", "a", encoding="utf-8") as settings:
@@ -205,6 +226,42 @@ def test_a_static_host_is_confirmed_only_with_its_address(static, rollouts):
 
     host.set(first_boot_report="no")
     assert "first_boot_report" in json.dumps(rollouts.request([host.name], "install", until_booted=True))
+
+
+def test_a_system_that_could_not_be_configured_fails_and_does_not_repeat_its_script(static):
+    """A disk image writes its files in each boot until that succeeds."""
+    system = installed(static, 'echo >>"$ROOT/runs"')
+    manager = system.root / "usr/lib/systemd/systemd-networkd"
+    manager.unlink()
+    for _ in range(2):
+        assert system.write() == 1 and system.boot() == 1 and system.runs() == 0
+    assert static.first_boot()["state"] == "FIRST_BOOT_FAILED" and "none of netplan" in static.first_boot()["output"]
+    manager.touch()
+    assert system.write() == 0 and system.boot() == 0 and system.runs() == 1
+
+
+def test_without_dhcp_a_host_needs_its_address_and_may_report_over_ipv6(files):
+    with ipv6.segment(nodes=1, subnet=False, ipv4=False, name="pxf") as lab:
+        only, client = lab.nodes[0], lab.client("six", "52:54:00:fb:00:06")
+        address = ipv6.derived(client.mac)
+        ipv6.add_address(client.ns, address)
+        (client.dir / "answers").write_text(ANSWERS)
+        only.pxectl("-y", "cluster", "set", "dhcp=off")
+        only.pxectl("image", "push", "tiny", files)
+        only.pxectl("profile", "add", "install", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report",
+                    "--template", f"answers={client.dir / 'answers'}")
+        only.pxectl("host", "add", "six", "--mac", client.mac, "--profile", "local", "--var", "first_boot=exit 0")
+        assert "host set six --ip" in only.pxectl("boot", "once", "six", "install", check=False).stderr
+        only.pxectl("subnet", "add", "lab6", ipv6.SUBNET)
+        only.pxectl("host", "set", "six", "--ip", address)
+        for http in ("curl", "bash", "wget"):
+            only.pxectl("boot", "once", "six", "install")
+            base = f"curl -gfs --noproxy '*' http://[{only.ip6}]"
+            answers = client.run("sh", "-fc", f"{base}/boot/{client.mac}.ipxe?boot={os.urandom(4).hex()} >&2 && {base}/t/{client.mac}/answers").stdout
+            client.run("env", "no_proxy=*", "sh", "-c",
+                       f'{answers.splitlines()[1]}; curl -gfs "$permit&boot_id={http}&disk=sda" && curl -gfs "$report?status=ok"')
+            assert System(client, answers).boot(http, "hostname") == 0
+            assert only.json("boot", "show", "six")["first_boot"]["state"] == "FIRST_BOOT_SUCCEEDED"
 
 
 def test_a_host_that_opts_out_runs_its_script_and_is_confirmed_by_dhcp(host, rollouts):

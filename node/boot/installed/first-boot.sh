@@ -11,6 +11,7 @@
 # POSIX sh. It needs ip or hostname -I, and one of curl, bash and wget.
 
 directory=${0%/*}
+setup_error=${directory%/*}/pxecluster-setup-error # why the system's files are incomplete
 log=$1
 urls=              # at which to report; empty: no report is sent
 addresses=         # that must be up; empty: any address will do
@@ -156,7 +157,10 @@ run_script() {
 	[ -z "$is_stopping" ] || exit 0
 }
 
-if [ -e "$directory/script" ]; then
+if [ -e "$setup_error" ]; then
+	failure "the system could not be configured, so first_boot was not run" "$setup_error" >"$directory/draft"
+	commit_draft
+elif [ -e "$directory/script" ]; then
 	rm -f "$directory/result" # of the system from which a disk image was made
 	await_network
 	run_script

@@ -11,6 +11,7 @@
 
 /* - cloud-final.service follows multi-user.target. Unless this unit says that it does so too, that target
  *   waits for it, and the three form a cycle.
+ * - The timers of apt may fire in the first boot, and a script that installs packages would find it locked.
  * - With KillMode=mixed, a script that restarts the machine is not signalled, so its exit code counts.
  * - Without RemainAfterExit, systemd would kill the daemons that the script has started. */
 static const char service[] =
@@ -19,6 +20,7 @@ static const char service[] =
 	"ConditionPathExists=" DIRECTORY "/settings\n"
 	"Wants=network-online.target\n"
 	"After=network-online.target multi-user.target cloud-final.service\n"
+	"After=apt-daily.service apt-daily-upgrade.service\n"
 	"\n"
 	"[Service]\n"
 	"ExecStart=/bin/sh " DIRECTORY "/run /var/log/pxecluster-first-boot.log\n"

@@ -7,11 +7,15 @@
 
 #include <string.h>
 
+/* A disk image boots on after a failure, and runs the script again in its next boot. The file `error`
+ * keeps first-boot.sh from reporting a success, and from running first_boot in each of those boots. */
 static const char functions[] =
 	"root=${1%/} written='' units=''\n"
+	"error=$root/etc/pxecluster-setup-error\n"
 	"umask 022\n"
 	"give_up() {\n"
 	"\techo \"Error: $1\" >&2\n"
+	"\t[ ! -d \"$root/etc\" ] || echo \"$1\" >\"$error\"\n"
 	"\texit 1\n"
 	"}\n"
 	"has() {\n"
@@ -39,7 +43,8 @@ static const char functions[] =
 	"\tdone\n"
 	"\tgive_up \"cannot enable $1 in the new system\"\n"
 	"}\n"
-	"[ -d \"$root/etc\" ] || give_up \"no system is mounted at $1\"\n";
+	"[ -d \"$root/etc\" ] || give_up \"no system is mounted at $1\"\n"
+	"rm -f \"$error\"\n";
 
 /* The earlier configuration stays in place unless the system has a manager for the new one. */
 static const char network_begin[] =
