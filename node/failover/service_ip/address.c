@@ -81,8 +81,6 @@ static void take_input(struct address_service *service)
 	service->input.now_ms = before_ms;
 	service->input.barred_slots = service->barred_slots;
 	service->input.silent_ms = service->silent_ms;
-	service->input.is_pair =
-		view.member_count == 2 && view.member[0].voter && view.member[1].voter;
 	service->looked_serial = model_place_serial(replica_model(service->config.replica));
 }
 

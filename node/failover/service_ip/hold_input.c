@@ -90,6 +90,8 @@ void hold_input_of(
 	*ret_input = (struct hold_input){.fresh_age_ms = view->fresh_age_ms,
 		.self = view->self,
 		.holders_confirm = state_level_is(model, STATE_LEVEL_ADDRESS_MOVES),
+		.is_pair =
+			view->member_count == 2 && view->member[0].voter && view->member[1].voter,
 		.may_hold = self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_FULL &&
 			    !view->diverged};
 	for (size_t i = 0; i < count; i++)
