@@ -174,6 +174,20 @@ static int check_variables(const struct add_os *add, const Pxe__Profile *profile
 	return CTL_OK;
 }
 
+/* An empty value removes a variable, but a new profile has none to remove: the key's file was
+ * probably missing. Hosts are not armed while an empty key is their only login. */
+static void keep_empty_key(const struct add_os *add, Pxe__Profile *profile)
+{
+	size_t iterator = 0;
+	const char *text;
+
+	if (add->job.replaced != NULL || is_given_as_variable(add, "ssh_key"))
+		return;
+	while ((text = command_next(add->in, "var", &iterator)) != NULL)
+		if (strcmp(text, "ssh_key=") == 0)
+			recipe_profile_set_var(profile, "ssh_key", "");
+}
+
 static int choose_secrets(struct add_os *add)
 {
 	struct recipe_job *job = &add->job;
@@ -282,6 +296,8 @@ static int make_profile(struct add_os *add)
 		result = recipe_profile_make(job, profile);
 	if (result == CTL_OK)
 		result = edit_option(add->ctl, add->in, &profile->base, "vars");
+	if (result == CTL_OK)
+		keep_empty_key(add, profile);
 	if (result == CTL_OK)
 		result = check_variables(add, profile);
 	if (result == CTL_OK && job->cluster_knows_erases)

@@ -210,7 +210,7 @@ static int set_iso(const struct recipe_job *job, Pxe__Profile *profile)
 
 /* ---- variables */
 
-static void set_var(Pxe__Profile *profile, const char *name, const char *value)
+void recipe_profile_set_var(Pxe__Profile *profile, const char *name, const char *value)
 {
 	Pxe__Variable *variable = NULL;
 
@@ -257,16 +257,17 @@ static int set_vars(const struct recipe_job *job, Pxe__Profile *profile)
 		value = recipe_profile_expand(job, recipe->vars[i].fallback);
 		if (value == NULL)
 			return CTL_NOT_FOUND;
-		set_var(profile, recipe->vars[i].name, value);
+		recipe_profile_set_var(profile, recipe->vars[i].name, value);
 		free(value);
 	}
 	for (size_t i = 0; release != NULL && i < release->vars.count; i++)
-		set_var(profile, release->vars.pair[i].name, release->vars.pair[i].value);
+		recipe_profile_set_var(
+			profile, release->vars.pair[i].name, release->vars.pair[i].value);
 	for (size_t i = 0; job->replaced != NULL && i < job->replaced->n_vars; i++) {
 		const Pxe__Variable *kept = job->replaced->vars[i];
 		if ((release == NULL || !is_of_a_release(recipe, kept)) &&
 			!recipe_secret_replaces(job, kept->name))
-			set_var(profile, kept->name, kept->value);
+			recipe_profile_set_var(profile, kept->name, kept->value);
 	}
 	return CTL_OK;
 }

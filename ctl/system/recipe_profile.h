@@ -46,6 +46,9 @@ const char *recipe_profile_template(const Pxe__Profile *profile, const char *nam
 /* Do the arguments or a template of the profile use {{vars.NAME}}? */
 bool recipe_profile_uses(const Pxe__Profile *profile, const char *name);
 
+/* Adds the variable, or replaces its value. */
+void recipe_profile_set_var(Pxe__Profile *profile, const char *name, const char *value);
+
 /* Prints what the operator should know of a profile that was just stored (recipe_notes.c). */
 void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile);
 /* Warns if the value of this variable or secret must be a password hash, and is not one. */

@@ -97,6 +97,12 @@ def test_an_empty_key_is_a_mistake(node, client, tmp_path):
     node.pxectl("boot", "once", client.name, "debian")
 
 
+def test_a_key_file_that_was_missing_for_a_new_profile_prevents_arming(node, client):
+    node.pxectl("profile", "add-os", client.name, "--image", "debian", "--var", "ssh_key=")
+    done = node.pxectl("boot", "once", client.name, client.name, check=False)
+    assert done.returncode == 2 and "ssh_key is the only login, and is empty" in done.stderr, done
+
+
 def test_a_damaged_hash_is_reported_and_is_not_a_login(node, client, keys):
     damaged = "root_password_hash is truncated or malformed"
     for method in "-1", "-5", "-6":
