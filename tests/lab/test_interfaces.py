@@ -293,3 +293,11 @@ def test_a_machine_boots_in_proxy_mode_beside_dnsmasq(lab, spare):
     finally:
         server.kill()
         server.wait()
+
+
+def test_a_saved_ruleset_with_the_tables_of_a_node_loads_again(lab, vlan):
+    """An operator saves the firewall with "nft list ruleset". One rule that nft rejects would leave the host without any."""
+    node = vlan.owner(vlan.service6)
+    saved = wait_for("the filter", lambda: (text := node.exec("nft", "list", "ruleset").stdout) and "service6" in text and text)
+    (lab.dir / "saved.nft").write_text(f"flush ruleset\n{saved}")
+    node.exec("nft", "--check", "--file", lab.dir / "saved.nft")

@@ -57,36 +57,44 @@ static bool add_set(
 	return message != NULL;
 }
 
-/* A rule about packets of this protocol that have a service address at `offset` of the header
- * `base`. The caller ends it. */
-static struct nlmsghdr *add_rule(struct nft_batch *batch, const struct family *family,
-	uint8_t protocol, uint32_t base, uint32_t offset)
+/* A rule about packets of this protocol from a service address. The caller ends it. */
+static struct nlmsghdr *add_rule(
+	struct nft_batch *batch, const struct family *family, uint8_t protocol)
 {
 	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN);
 	nft_load_meta(message, NFT_META_NFPROTO);
 	nft_demand_byte(message, family->protocol);
-	nft_load_payload(message, base, offset, family->ip_bytes);
+	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, family->source_at, family->ip_bytes);
 	nft_demand_in_set(message, family->set);
 	nft_load_meta(message, NFT_META_L4PROTO);
 	nft_demand_byte(message, protocol);
 	return message;
 }
 
-/* Destination unreachable. For an IPv6 address that it has just lost, a kernel sends that from
- * another address, so the rule looks at the quoted packet. */
-static void add_icmp_rule(struct nft_batch *batch, const struct family *family)
+/* Ends the rule: ICMP messages of this type are dropped. */
+static void drop_icmp_type(struct nft_batch *batch, struct nlmsghdr *message, uint8_t type)
 {
-	bool is6 = family->protocol == NFPROTO_IPV6;
-	struct nlmsghdr *message =
-		is6 ? add_rule(batch, family, IPPROTO_ICMPV6, NFT_PAYLOAD_TRANSPORT_HEADER,
-			      ICMP6_QUOTED_DESTINATION_AT)
-		    : add_rule(batch, family, IPPROTO_ICMP, NFT_PAYLOAD_NETWORK_HEADER,
-			      family->source_at);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
-	nft_demand_byte(message, is6 ? ICMP6_DST_UNREACH : ICMP_DEST_UNREACH);
+	nft_demand_byte(message, type);
 	nft_count(message);
 	nft_drop(message);
 	nft_rule_end(batch);
+}
+
+/* For an IPv6 address that it has just lost, a kernel sends "destination unreachable" from another
+ * address, so the rule looks at the quoted packet. Each address has a rule, because nft(8) cannot
+ * load a saved ruleset that looks up raw bytes in a set of addresses. */
+static void add_icmp6_rule(struct nft_batch *batch, ipaddr address)
+{
+	uint8_t ip[IP_BYTES_MAX];
+	size_t bytes = ip_write(address, ip);
+	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN);
+	nft_load_meta(message, NFT_META_L4PROTO);
+	nft_demand_byte(message, IPPROTO_ICMPV6);
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, ICMP6_QUOTED_DESTINATION_AT,
+		(uint32_t)bytes);
+	nft_demand(message, ip, bytes);
+	drop_icmp_type(batch, message, ICMP6_DST_UNREACH);
 }
 
 /* A RST that answers a SYN has ACK and the sequence number 0; one that answers anything of a
@@ -95,8 +103,7 @@ static void add_reset_rule(struct nft_batch *batch, const struct family *family,
 {
 	const uint16_t port = htons(from_port);
 	const uint32_t sequence = 0;
-	struct nlmsghdr *message =
-		add_rule(batch, family, IPPROTO_TCP, NFT_PAYLOAD_NETWORK_HEADER, family->source_at);
+	struct nlmsghdr *message = add_rule(batch, family, IPPROTO_TCP);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, sizeof port);
 	nft_demand(message, &port, sizeof port);
 	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1);
@@ -121,7 +128,9 @@ int address_filter_set(
 		const struct family *family = &families[i];
 		if (!add_set(&batch, family, ips, count))
 			continue;
-		add_icmp_rule(&batch, family);
+		if (family->protocol == NFPROTO_IPV4)
+			drop_icmp_type(
+				&batch, add_rule(&batch, family, IPPROTO_ICMP), ICMP_DEST_UNREACH);
 		add_reset_rule(&batch, family, http_port);
 		if (https_port != 0)
 			add_reset_rule(&batch, family, https_port);
@@ -129,6 +138,9 @@ int address_filter_set(
 		add_reset_rule(&batch, family, NFS_PORTMAP_PORT);
 		add_reset_rule(&batch, family, SYSLOG_PORT);
 	}
+	for (size_t i = 0; i < count; i++)
+		if (ip_is6(ips[i]))
+			add_icmp6_rule(&batch, ips[i]);
 	return nft_commit(&batch);
 }
 

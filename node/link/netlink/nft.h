@@ -18,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define NFT_BUFFER_BYTES 16384
+#define NFT_BUFFER_BYTES 32768
 #define NFT_KEY_IPV4     7 /* key types, for nft(8) to list a set: ipv4_addr */
 #define NFT_KEY_IPV6     8 /* ipv6_addr */
 #define NFT_KEY_ETHER    9 /* ether_addr */
