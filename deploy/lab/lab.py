@@ -362,12 +362,18 @@ class Machine:
         self.process: Any = None  # a Popen while it is on
         self.started = 0.0
 
+    def connect(self):
+        self.lab.sw("ip", "tuntap", "add", self.tap, "mode", "tap", check=False)
+        self.lab.sw("ip", "link", "set", self.tap, "master", self.bridge, "up")
+
+    def disconnect(self):
+        self.lab.sw("ip", "link", "del", self.tap, check=False)
+
     def start(self):
         """Power on."""
         lab = self.lab
         self.serial.unlink(missing_ok=True)
-        lab.sw("ip", "tuntap", "add", self.tap, "mode", "tap", check=False)
-        lab.sw("ip", "link", "set", self.tap, "master", self.bridge, "up")
+        self.connect()
         uuid = f"77654321-0123-4567-89ab-{self.mac.replace(':', '')}"
         emulator = "qemu-system-aarch64" if self.firmware.endswith("-arm64") else "qemu-system-x86_64"
         words = [emulator, "-accel", "tcg,thread=multi", "-m", str(self.memory), "-display", "none",
@@ -453,7 +459,7 @@ class Machine:
             self.process.wait()
             self.process.stderr.close()
             self.process = None
-        self.lab.sw("ip", "link", "del", self.tap, check=False)
+        self.disconnect()
 
 
 def wait_machines(machines, timeout=600):

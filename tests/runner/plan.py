@@ -138,6 +138,7 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
     yield Job("build", GUEST, ["deploy/lab/guest", GUEST], lane="downloads")
     yield from from_tier(Tier.FULL, *upgrade_builds(), Job("build", "root file system", ["tests/root-tree", "bookworm"], lane="downloads"),
                          Job("build", "cloud image", ["tests/cloud-image"], lane="downloads"))
+    yield from from_tier(Tier.RELEASE, Job("build", "NetworkManager image", ["tests/network-manager-image"], lane="downloads"))
     yield from lab_jobs(lab, tier)
     yield build(ASAN, *SANITIZED, "-DPXE_SANITIZE=address,undefined", "-DPXE_FUZZ=OFF",
                 targets="lab_programs unit_programs fuzzers" if tier == Tier.SHORT else "all")
