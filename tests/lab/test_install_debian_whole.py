@@ -9,12 +9,14 @@ import shutil
 import socket
 
 import pytest
+from bonds import FIRST_BOOT, BondedServer, add_vlan, without_prefixes
 from debian_archive import SUITE, UPDATE_SUFFIX, UPDATED, installation_mirror
 from debian_mirror import ADDRESS, Mirror
 from disk_images import MIB
 from installer_root import NETBOOT, write
+from open_vswitch import BondedMachine, Switch
 
-from lab import run, wait_for
+from lab import PREFIX, run, wait_for
 
 pytestmark = [pytest.mark.vm, pytest.mark.release]
 HASH = "$6$salt$" + "Xy0/z." * 14 + "a1"
@@ -38,20 +40,22 @@ def write_old_system(disk, size):
 
 
 class Server:
-    """A host and its machine. Both of its disks have an old system; vdb is to be installed."""
+    """A host and its machine. Both of its disks have an old system; vdb is to be installed. On a switch, it has two cards."""
 
-    def __init__(self, lab, directory, firmware):
+    def __init__(self, lab, directory, firmware, switch):
         self.lab, self.directory, number = lab, directory, next(lab.numbers)
         self.name, self.other_disk, disk = f"n{number:02}", directory / "vda", directory / "vdb"
         write_old_system(self.other_disk, 48 * MIB)
         write_old_system(disk, 8192 * MIB)
         self.old_data = self.other_disk_digest()
-        self.machine = lab.machine(self.name, f"52:54:00:73:01:{number:02x}", firmware, memory=1024, screen=True, disk=disk,
-                                   other_disks=[self.other_disk], qemu=[
-                                       "-monitor", f"unix:{directory}/monitor,server,nowait", "-serial", f"unix:{directory}/shell,server,nowait"])
+        macs = [f"52:54:00:73:{card:02x}:{number:02x}" for card in ((1, 2) if switch else (1,))]
+        hardware = {"memory": 1024, "screen": True, "disk": disk, "other_disks": [self.other_disk],
+                    "qemu": ["-monitor", f"unix:{directory}/monitor,server,nowait", "-serial", f"unix:{directory}/shell,server,nowait"]}
+        self.machine = (BondedMachine(switch, self.name, macs, firmware, **hardware) if switch else
+                        lab.machine(self.name, macs[0], firmware, **hardware))
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "Kim's laptop", "-f", directory / "key")
-        self.node.pxectl("host", "add", self.name, "--mac", self.machine.mac, "--ip", "auto", "--profile", "local", "--var", "disk=vdb")
-        self.ip = self.node.json("host", "show", self.name)["ip"]
+        self.ip = f"{PREFIX}.{50 + number}"
+        self.node.pxectl("host", "add", self.name, *(f"--mac={mac}" for mac in macs), "--ip", self.ip, "--profile", "local", "--var", "disk=vdb")
 
     @property
     def node(self):
@@ -122,9 +126,14 @@ def mirror(lab):
 
 
 @pytest.fixture
-def server(healthy, site, mirror, tmp_path, firmware):
+def has_bond():
+    return False
+
+
+@pytest.fixture
+def server(healthy, site, mirror, tmp_path, firmware, has_bond):
     healthy.nodes[0].pxectl("cluster", "set", "syslog=yes", "domain=")
-    server = Server(healthy, tmp_path, firmware)
+    server = Server(healthy, tmp_path, firmware, Switch(healthy) if has_bond else None)
     yield server
     server.machine.stop()
     print(server.node.pxectl("boot", "log", server.name, check=False).stdout[-8000:], server.machine.console()[-2000:])
@@ -164,8 +173,14 @@ def test_an_installation_survives_its_node_and_a_dialog_that_is_answered(healthy
     assert server.ssh("grep ^127.0.1.1 /etc/hosts").split() == ["127.0.1.1", server.name]
 
 
-@pytest.mark.parametrize("firmware", ["uefi"])
-def test_an_installation_with_secrets_from_a_mirror_without_release_updates(server, mirror):
+@pytest.mark.parametrize("firmware, has_bond", [("uefi", True)], ids=["uefi"])
+def test_an_installation_with_secrets_and_a_bond_from_a_mirror_without_release_updates(server, mirror):
+    """The installed system has the files for systemd-networkd."""
+    addresses = {0: [f"{server.ip}/24"], 30: ["10.30.0.50/24", "fd00:30::50/64"], 40: ["10.40.0.50/24", "fd00:40::50/64"]}
+    add_vlan(server.machine.switch, 30, "dhcp")
+    add_vlan(server.machine.switch, 40, "static")
+    server.node.pxectl("host", "set", server.name, "--bond", "lacp", "--ip", without_prefixes(addresses), "--var", f"first_boot={FIRST_BOOT}")
+    bonded = BondedServer(server.machine, server.machine.mac, addresses, server.ssh)
     mirror.hidden.append(f"{SUITE}-updates")
     server.node.pxectl("cluster", "set", "domain=lab.example")
     for name, value in {"root_password_hash": HASH, "join_token": "token-0123456789"}.items():
@@ -174,6 +189,9 @@ def test_an_installation_with_secrets_from_a_mirror_without_release_updates(serv
     server.wait_for_phase("SUCCEEDED")
     server.wait_for_restart()
     server.boot()
+    wait_for("the report of the first boot", lambda: server.once()["first_boot"]["state"] != "FIRST_BOOT_PENDING", timeout=900, every=2)
+    assert server.once()["first_boot"]["state"] == "FIRST_BOOT_SUCCEEDED", server.once()
+    bonded.check_two_boots()
     check_system(server)
     assert server.ssh("hostname --fqdn") == f"{server.name}.lab.example"
     assert server.ssh("getent shadow root").split(":")[1] == HASH

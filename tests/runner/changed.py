@@ -107,7 +107,7 @@ TABLE = {
     "deploy/ansible": lab("ansible handover scripts"),
     "deploy/completion": lab("names. package"),
     "deploy/demo": ["deploy/demo"],
-    "deploy/docs": lab("readme tutorial"),
+    "deploy/docs": lab("readme tutorial bonds_boot"),
     "deploy/examples": lab("prometheus site ansible netbox"),
     "deploy/lab": ["lab/", "deploy/demo"],
     "deploy/systemd": lab("unit package"),
