@@ -17,8 +17,6 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-import ansible_fields
-
 ROOT = Path(__file__).resolve().parent.parent
 MANUAL = ROOT / "deploy" / "docs"
 REFERENCE = MANUAL / "reference.md"
@@ -199,6 +197,11 @@ def modes_page() -> str:
             + "\n## Kinds of identity\n\n" + jobs_in(matrix["IDENTITIES"]))
 
 
+def ansible_page(build: Path) -> tuple[Path, str]:
+    fields = runpy.run_path(str(ROOT / "tests" / "ansible_fields.py"))
+    return fields["FILE"], fields["text"](build)
+
+
 def life_page(build: Path) -> str:
     """The page with the diagram of the state machine's table."""
     diagram = subprocess.run([build / "deploy" / "once_diagram"], text=True, capture_output=True, check=True).stdout
@@ -212,7 +215,7 @@ def main() -> int:
     wrong = []
     recipes = shipped_recipes(build / "ctl" / "pxectl")
     for page, text in ((REFERENCE, reference), (SYSTEMS, systems_page(recipes)), (SUPPORT, support_page(recipes)), (MODES, modes_page()),
-                       (LIFE, life_page(build)), (ansible_fields.FILE, ansible_fields.text(build))):
+                       (LIFE, life_page(build)), ansible_page(build)):
         if "--write" in sys.argv:
             page.write_text(text)
         if page.read_text() != text:
