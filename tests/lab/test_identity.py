@@ -202,6 +202,21 @@ def test_a_moved_adapter_does_not_erase_the_machine_that_it_is_in(room):
 
 
 @full
+def test_a_moved_adapter_is_recognised_by_the_uuid_in_its_request_alone(room):
+    """Its DHCP request may have been answered by a node without quorum that has restarted since."""
+    adapter = room.host("client_id")
+    own_uuid = identities.by_uuid(adapter)["uuid"]
+    assert start(adapter) == f"live as {adapter.name}"
+    room.wait_seen(adapter)
+    room.arm(adapter.name)
+    armed = room.state(adapter.name)
+    url = f"http://{room.node.ip}/boot/{adapter.mac.replace(':', '-')}.ipxe?arch=7&uuid="
+    assert adapter.curl(url + "4c4c4544-0037-4410-8035-b4c04f39ffff").startswith(b"#!ipxe")
+    assert room.state(adapter.name) == armed
+    assert adapter.curl(url + own_uuid).startswith(b"#!ipxe")
+    assert room.state(adapter.name) != armed
+
+
 @pytest.mark.parametrize("uuid, is_placeholder", [("03000200-0400-0500-0006-000700080009", True), ("12345678-1234-5678-90ab-cddeefaabb01", False)])
 def test_boards_that_share_a_uuid_are_installed_by_mac_address(room, uuid, is_placeholder):
     locked, other = room.host("mac", locked="yes"), room.host("mac")

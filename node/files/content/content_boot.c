@@ -12,6 +12,7 @@
 #include "proto/rule/erases.h"
 #include "proto/rule/initrd.h"
 #include "proto/wire/dhcp4_names.h"
+#include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
@@ -76,6 +77,23 @@ static void locate_link_local(struct content_boot *boot, uint64_t self)
 		boot->client.subnet_ip = msg_ip_get(subnet->network_ip);
 }
 
+/* A request with another UUID than the record's comes from a card that was moved. The record is out
+ * of date if the node that answered its DHCP request had no quorum, and has restarted since [P10]. */
+static const Pxe__Machine *follow_uuid(struct content_boot *boot, const Pxe__Machine *machine)
+{
+	struct boot_client *client = &boot->client;
+	Pxe__Identify sent = PXE__IDENTIFY__INIT;
+
+	sent.uuid = (ProtobufCBinaryData){client->has_uuid ? sizeof client->uuid : 0, client->uuid};
+	if (machine == NULL || !model_uuids_differ(machine->uuid, sent.uuid) ||
+		!state_level_is(boot->state->model, STATE_LEVEL_BINDINGS))
+		return machine;
+	sent.mac = machine->mac;
+	sent.firmware = true;
+	sent.received_ms = UINT64_MAX; /* newer than the record, whatever the clocks say */
+	return content_kv_identify(boot->state, machine, (Pxe__Identify *)msg_copy(&sent.base));
+}
+
 /* What DHCP heard of the machine: groups go by it; and what it booted. */
 void content_boot_read_machine(struct content_boot *boot)
 {
@@ -87,6 +105,7 @@ void content_boot_read_machine(struct content_boot *boot)
 	machine = content_kv_identify(boot->state, machine,
 		sighting_identifiers(observed_sightings(boot->owner->config.observed), client->mac,
 			client->mac_bytes, client->now_ms));
+	machine = follow_uuid(boot, machine);
 	content_identify_firmware(boot, machine);
 	if (machine == NULL)
 		return;
@@ -474,6 +493,8 @@ int content_boot_claim(struct content_boot *boot, struct content *content)
 	if (!choice->is_once && !choice->wants_claim)
 		snprintf(claim->usual_profile, sizeof claim->usual_profile, "%s",
 			choice->profile_name);
+	else
+		claim->once_ms = choice->once->armed_ms;
 	if (choice->is_once && strcmp(choice->profile_name, choice->once->profile) != 0)
 		snprintf(claim->item, sizeof claim->item, "%s", choice->profile_name);
 	if (choice->is_once &&

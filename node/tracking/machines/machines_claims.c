@@ -421,6 +421,9 @@ static void propose_claim(struct task *task)
 		claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
 		claim.usual_profile = task->claim.usual_profile;
 		claim.armed_ms = once != NULL ? once->armed_ms : UINT64_MAX; /* matches none */
+		/* The host may have been armed again while the request waited. */
+		if (task->claim.once_ms != 0)
+			claim.armed_ms = task->claim.once_ms;
 		claim.requested_ms = replica_now_ms(claims->config->replica);
 		claim.identify = sighting_identifiers(observed_sightings(claims->config->observed),
 			task->claim.mac, task->claim.mac_bytes, claim.requested_ms);
