@@ -295,9 +295,9 @@ def test_a_machine_boots_in_proxy_mode_beside_dnsmasq(lab, spare):
         server.wait()
 
 
-def test_a_saved_ruleset_with_the_tables_of_a_node_loads_again(lab, vlan):
-    """An operator saves the firewall with "nft list ruleset". One rule that nft rejects would leave the host without any."""
+def test_a_saved_ruleset_with_the_filter_of_a_node_loads_again(lab, vlan):
+    """One rule that nft rejects would leave the host without a firewall. The tables for virtual MAC addresses cannot be saved."""
     node = vlan.owner(vlan.service6)
-    saved = wait_for("the filter", lambda: (text := node.exec("nft", "list", "ruleset").stdout) and "service6" in text and text)
+    saved = wait_for("the filter", lambda: "service6" in (text := node.exec("nft", "list", "ruleset", "inet").stdout) and text)
     (lab.dir / "saved.nft").write_text(f"flush ruleset\n{saved}")
     node.exec("nft", "--check", "--file", lab.dir / "saved.nft")
