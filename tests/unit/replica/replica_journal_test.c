@@ -249,7 +249,10 @@ static void test_a_lasting_proposal_survives_a_snapshot(void **state)
 	assert_int_equal(lasting[0].verdict, PXE__VERDICT__VERDICT_DUPLICATE);
 	assert_int_equal(lasting[1].told, 1);
 	assert_int_equal(lasting[1].outcome, REPLICA_APPLIED);
-	assert_int_equal(lasting[1].verdict, PXE__VERDICT__VERDICT_OK);
+	/* If it is sent again before the leader takes the snapshot, that contains it too. */
+	assert_in_range(
+		lasting[1].verdict, PXE__VERDICT__VERDICT_OK, PXE__VERDICT__VERDICT_DUPLICATE);
+	assert_true(view.leader == 0 || is_bound(&cluster, &(struct bound){away, 60002}));
 	load_fini(&load);
 	cluster_close(&cluster);
 }
