@@ -273,9 +273,7 @@ static void report_unknown(
 		"unknown column '%.80s'; did you mean '%s%s'? %sTo leave the column out, put # "
 		"before its name",
 		column->title, meant->key, field_is_map(meant) ? ".NAME" : "",
-		field_is_list(meant) && has_field(table, meant)
-			? "Several values go into one cell. "
-			: "");
+		field_is_list(meant) ? "Several values go into one cell. " : "");
 }
 
 /* ---- the header */
