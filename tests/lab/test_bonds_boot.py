@@ -74,6 +74,9 @@ def test_the_page_leads_from_a_spreadsheet_to_bonded_servers_that_ansible_reache
             install(machines, lambda *words: typed(node, shlex.join(["pxectl", *words])).stdout, lambda s=step: reader.follow(*s))
         else:
             reader.follow(*step)
+        if " boot explain " in step[1]:  # follow() ignores numbers
+            shown = [line.split() for line in page_text(PAGE).splitlines() if "MTU 9000" in line]
+            assert shown and all(line in map(str.split, reader.output.splitlines()) for line in shown), reader.output
     assert sorted(re.findall(r"^(\S+) \| SUCCESS", reader.output, re.M)) == ["r7-01", "r7-02"]
 
     def ssh(command, check=True):
