@@ -510,6 +510,8 @@ static void install_all(struct sim *sim)
 	rollout->options.tries = 5;
 	rollout->options.batch = rollout->total;
 	rollout->options.power_cycle = true;
+	/* A late success may reopen a rollout that has just ended. */
+	rollout->options.again = has_phases(sim);
 	sim->erase->stay_permille = 1000;
 	edit_profile(sim, last_profile, rollout->installer);
 	if (has_phases(sim) && sim_chance(sim, 500))
