@@ -1,4 +1,4 @@
-"""Runs the pxectl commands that a lab polls through tests/lab/lab_query.c, which avoids the cost of starting a program for each."""
+"""Runs the pxectl commands that a lab polls through tests/lab/programs/lab_query.c, which avoids the cost of starting a program for each."""
 
 import atexit
 import os

@@ -5,7 +5,7 @@
  * type=hdd|ssd|nvme, size=MIN..MAX, smallest. Only a name, a path or a serial number selects a removable disk.
  *
  * Installers cannot run the agent, so one_disk in deploy/systems/common/install.sh has the same rules.
- * tests/lab/disk_choices.py is the table that all three must pass. */
+ * tests/lab/recipes/support/disk_choices.py is the table that all three must pass. */
 #ifndef PROTO_RULE_DISK_RULE_H
 #define PROTO_RULE_DISK_RULE_H
 

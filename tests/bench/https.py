@@ -4,7 +4,7 @@
 usage: sudo /usr/bin/python3 tests/bench/https.py [--rounds 5] [--megabytes 2048] [--seconds 3] [--nodes 1] [--what throughput,flood] [--build DIR]
 
   throughput  One node and nginx take turns, with the same cipher and an RSA key of 3072 bits. The files are in the page cache. Clients pipeline
-              their requests and do not decrypt the replies (tests/lab/tls_load.py), so the servers are the limit. It prints the median MB/s, and
+              their requests and do not decrypt the replies (the lab's tls_load.py), so the servers are the limit. It prints the median MB/s, and
               the median CPU time per GB, which a busy computer distorts less.
   flood       The nodes lease addresses to 500 new clients a second (tests/storm/load.c): undisturbed, and with 200 handshakes always waiting at
               each node. The default is one node, which has the host to itself as in production. With --nodes 3, one node's handshakes compete with
@@ -30,7 +30,7 @@ from files import GETTER_IP, Times, start_rival  # noqa: E402
 from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
-LOAD = ["/usr/bin/python3", str(ROOT / "tests" / "lab" / "tls_load.py")]
+LOAD = ["/usr/bin/python3", str(ROOT / "tests/lab/network/support/tls_load.py")]
 SIZES = {"large": 16 << 20, "64K": 64 << 10}
 TLS12, TLS13 = "ECDHE-RSA-AES128-GCM-SHA256", "TLS_AES_128_GCM_SHA256"
 CASES = [("large", 1, TLS12), ("large", 64, TLS12), ("64K", 64, TLS12), ("large", 1, TLS13), ("large", 64, TLS13)]

@@ -3,8 +3,8 @@
 
 usage: sudo /usr/bin/python3 tests/bench/limits.py [--only PART,...] [--build DIR]
 
-site    One node takes the site of tests/lab/limits_site.py, and sees the machines of all its hosts. Each line gives the duration of an
-        operation, and the CPU time of its longest iteration (tests/lab/loop_cpu.c). The DNS server refuses connections, so all names stay
+site    One node takes the site of tests/lab/load/support/limits_site.py, and sees the machines of all its hosts. Each line gives the duration of an
+        operation, and the CPU time of its longest iteration (tests/lab/programs/loop_cpu.c). The DNS server refuses connections, so all names stay
         pending. A second node joins at the end. Building the site takes about two minutes. Instead of all its parts, name some:
         idle, read, tools, history, page, change, prune (with secrets), steps, crowd, serve, join (with isolation)
 groups  The CPU time that one node needs for a new lease without groups, and with 256 that match by MAC address, vendor class, subnet,
@@ -29,6 +29,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "bench"), str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
+import search_path  # noqa: E402, F401
 import rawclient  # noqa: E402
 from dhcp import Ours  # noqa: E402
 from lab import PATIENCE, Lab, LabError, Node, remove, wait_for  # noqa: E402

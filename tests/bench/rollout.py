@@ -8,7 +8,7 @@ Each host has a reserved address, a BMC and four disks. The profile is Debian's 
 They download no kernel, which the event loop does not serve. A follower polls the HTTP API of one node.
 Only the first 40 BMCs have a login, so the dry run lists a problem for each other host. Once the logins are stored, the BMCs refuse connections.
 
-For each phase it prints the duration, and the CPU time of the longest iteration of each node (tests/lab/loop_cpu.c), the leader first.
+For each phase it prints the duration, and the CPU time of the longest iteration of each node (tests/lab/programs/loop_cpu.c), the leader first.
 The exit code is 1 if an iteration took over 20 ms in a phase of a rollout. The phases in parentheses prepare or follow one.
 """
 
@@ -31,6 +31,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "bench"), str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
+import search_path  # noqa: E402, F401
 import scripted  # noqa: E402
 from controllers import Redfish  # noqa: E402
 from dhcp import Ours  # noqa: E402

@@ -27,6 +27,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
+import search_path  # noqa: E402, F401
 from conftest import configure_big_lab  # noqa: E402
 from crowd import Storm, add_crowd, push_files  # noqa: E402
 from lab import Lab, LabError, spawn, wait_for  # noqa: E402

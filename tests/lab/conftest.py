@@ -4,21 +4,18 @@ import contextlib
 import os
 import re
 import signal
-import sys
 from pathlib import Path
 
 import pytest
+import search_path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "deploy" / "lab"))
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-
-import modes  # noqa: E402
-import stalls  # noqa: E402
-from lab import PATIENCE, Lab, remove  # noqa: E402
+import modes
+import stalls
+from lab import PATIENCE, Lab, remove
 
 signal.signal(signal.SIGTERM, signal.default_int_handler)  # pytest ends in order, and labs are removed
 
+ROOT = search_path.HERE.parents[1]
 BUILD = os.environ.get("PXE_BUILD", str(ROOT / "build" / "dev"))
 GUEST = os.environ.get("PXE_GUEST", str(ROOT / "build" / "guest"))
 

@@ -6,7 +6,7 @@ import subprocess
 
 from lab import PATIENCE, run, url_host, wait_for
 
-HERE = os.path.dirname(__file__)
+PROGRAMS = os.path.join(os.path.dirname(__file__), "bmc")
 SYSTEM = "437XR1138R2"
 
 
@@ -41,7 +41,7 @@ class Redfish(Controller):
             "-keyout", self.dir / "key.pem", "-out", self.dir / "cert.pem")
 
     def start(self):
-        self.run("/usr/bin/python3", f"{HERE}/redfish_bmc.py", self.dir, self.ip)
+        self.run("/usr/bin/python3", f"{PROGRAMS}/redfish_bmc.py", self.dir, self.ip)
         wait_for("the controller to listen", lambda: ":443" in run("ip", "netns", "exec", self.ns, "ss", "-Hltn").stdout)
 
     def state(self):
@@ -63,7 +63,7 @@ class Redfish(Controller):
 
 def first_state():
     program = "import sys, json; sys.argv = ['', '.', '']; import redfish_bmc; print(json.dumps(redfish_bmc.first_state()))"
-    return json.loads(run("/usr/bin/python3", "-B", "-c", program, cwd=HERE).stdout)
+    return json.loads(run("/usr/bin/python3", "-B", "-c", program, cwd=PROGRAMS).stdout)
 
 
 LAN = """name "bmc"
@@ -139,7 +139,7 @@ class Pyghmi(Controller):
     def __init__(self, lab, name, number):
         super().__init__(lab, name, number)
         self.url = f"ipmi://{url_host(self.ip)}"
-        self.run("/usr/bin/python3", "-B", f"{HERE}/pyghmi_bmc.py", self.ip)
+        self.run("/usr/bin/python3", "-B", f"{PROGRAMS}/pyghmi_bmc.py", self.ip)
         wait_for("the controller to listen", lambda: ":623" in run("ip", "netns", "exec", self.ns, "ss", "-Hlun").stdout)
 
     def actions(self):

@@ -13,7 +13,7 @@ ARGS = "console=ttyS0 quiet phone={{phone_home}} booted={{profile}}/{{name}}"
 def make_image(directory, guest):
     root = directory / "root"
     dhclient = shutil.which("dhclient") or "/usr/sbin/dhclient"
-    files = {"bin/dhclient": dhclient, "scripts/dhcpv6": Path(__file__).parent / "guest-ipv6"}
+    files = {"bin/dhclient": dhclient, "scripts/dhcpv6": Path(__file__).parent / "guest/guest-ipv6"}
     files |= {library[1:]: library for library in re.findall(r"(/\S+) \(0x", run("ldd", dhclient).stdout)}
     for name, source in files.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)

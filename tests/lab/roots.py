@@ -23,7 +23,7 @@ def make_debian(top, archive):
     """The tree of tests/root-tree, with units that run root-guest."""
     units = top / "etc/systemd/system"
     run("tar", "-C", top, "-xf", archive, timeout=300)
-    shutil.copy(Path(__file__).with_name("root-guest"), top)
+    shutil.copy(Path(__file__).parent / "guest/root-guest", top)
     for name, text in UNITS.items():
         (units / f"{name}.service").write_text(f"{text}PassEnvironment=manager ending\n{CONSOLE}[Install]\nWantedBy=multi-user.target\n")
     run("systemctl", "--root", top, "enable", *UNITS)

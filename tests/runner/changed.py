@@ -8,6 +8,7 @@ from pathlib import PurePath
 from job import ROOT
 from lint import git
 
+LAB, MATRIX = PurePath("tests/lab"), PurePath("tests/lab/matrix")
 ALL = ["unit/", "sim/", "golden/", "corpus/", "lab/"]
 
 
@@ -119,7 +120,7 @@ TABLE = {
     "tests/import": lab("imported_site ipv6_import"),
     "tests/lab": ["lab/"],
     "tests/lab/matrix": lab("matrix identity"),
-    "tests/lab/stand_ins": lab("install_debian_whole"),
+    "tests/lab/recipes/support/stand_ins": lab("install_debian_whole"),
     "tests/scripts": lab("scripts"),
     "tests/sim": ["sim/"],
     "tests/storm": lab("storm load rack readers upgrade"),
@@ -138,8 +139,8 @@ def mirrored(path: PurePath) -> list[str]:
 @cache
 def lab_uses() -> dict[str, set[str]]:
     """The modules that each module of tests/lab imports or starts."""
-    texts = {path.stem: path.read_text(encoding="utf-8") for path in (ROOT / "tests" / "lab").glob("*.py")}
-    texts["matrix"] = "".join(path.read_text(encoding="utf-8") for path in (ROOT / "tests" / "lab" / "matrix").glob("*.py"))
+    texts = {path.stem: path.read_text(encoding="utf-8") for path in (ROOT / LAB).rglob("*.py") if path.parent != ROOT / MATRIX}
+    texts["matrix"] = "".join(path.read_text(encoding="utf-8") for path in (ROOT / MATRIX).glob("*.py"))
     return {name: {*re.findall(r"^ *(?:import|from) (\w+)", text, re.M), *re.findall(r'\b(\w+)\.py"', text)} for name, text in texts.items()}
 
 
@@ -160,7 +161,7 @@ def patterns_of(file: str) -> list[str]:
         return []
     if path.is_relative_to("tests/unit") and path.name.endswith("_test.c"):
         return [str(path.relative_to("tests").with_suffix(""))]
-    if path.parent == PurePath("tests/lab") and path.suffix == ".py":
+    if path.is_relative_to(LAB) and path.parent != MATRIX and path.suffix == ".py":
         users = lab_users(path.stem)
         if "conftest" not in users and (tests := [f"lab/{name}." for name in users if name.startswith("test_")]):
             return tests

@@ -46,7 +46,7 @@ def main(folder: str) -> int:
     plugin = Plugin()
     with contextlib.redirect_stdout(sys.stderr):
         code = pytest.main(["--collect-only", "-qq", "--strict-markers", "-p", "no:cacheprovider", folder], plugins=[plugin])
-    empty = sorted(set(map(str, Path(folder).resolve().glob("test_*.py"))) - {file for file, _, _ in plugin.found})
+    empty = sorted(set(map(str, Path(folder).resolve().rglob("test_*.py"))) - {file for file, _, _ in plugin.found})
     for file in empty:
         print(f"{file} yields no tests: it has none, cannot be imported, or skips itself as a whole", file=sys.stderr)
     print(json.dumps(plugin.found))

@@ -66,8 +66,10 @@ def mypy() -> bool:
     results = [passes(command, [path for path in python_files() if path.startswith("deploy/")])]
     new = [path for path in new_among(python_files()) if not is_python_test(path)]
     strict = [*command, "--disallow-untyped-defs", "--follow-imports=silent", "--scripts-are-modules"]
+    lab = sorted({str(Path(path).parent) for path in files("tests/lab/*.py") if not Path(path).with_name("__init__.py").exists()})
+    search_path = "MYPYPATH=" + ":".join(["deploy/lab", *lab])
     for folder in sorted({PurePath(path).parent for path in new}):
-        results.append(passes(["env", "MYPYPATH=deploy/lab:tests/lab", *strict], [path for path in new if PurePath(path).parent == folder]))
+        results.append(passes(["env", search_path, *strict], [path for path in new if PurePath(path).parent == folder]))
     return all(results)
 
 

@@ -51,7 +51,7 @@ def test_a_changed_source_selects_its_unit_tests_and_slow_lab_tests(lab):
 
 
 def test_a_changed_lab_module_selects_the_files_that_import_it(lab):
-    jobs = chosen(lab, changed.patterns_for(["tests/lab/redfish_bmc.py", "tests/lab/test_retry.py"]))
+    jobs = chosen(lab, changed.patterns_for(["tests/lab/bmc/redfish_bmc.py", "tests/lab/boot/test_retry.py"]))
     assert {"lab/test_power", "lab/test_retry", "lab/test_retry+vm"} <= set(jobs) and "lab/test_dhcp" not in jobs
 
 

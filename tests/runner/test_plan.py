@@ -71,7 +71,7 @@ def test_each_size_has_what_its_jobs_need(lab, tier):
 
 
 def test_no_lab_test_waits_for_less_than_the_default():
-    calls = [(path.name, call) for path in (ROOT / "tests" / "lab").glob("*.py") for call in ast.walk(ast.parse(path.read_text()))
+    calls = [(path.name, call) for path in (ROOT / "tests" / "lab").rglob("*.py") for call in ast.walk(ast.parse(path.read_text()))
              if isinstance(call, ast.Call) and ast.unparse(call.func) == "wait_for"]
     assert len(calls) > 100
     assert [f"{name}:{call.lineno}" for name, call in calls

@@ -1,4 +1,5 @@
-/* Response headers against the part that the client has. tests/lab/test_download.py uses real servers. */
+/* Response headers against the part that the client has. tests/lab/images/test_download.py uses
+ * real servers. */
 #include "proto/download/download_reply.h"
 
 #include "proto/base/array.h"

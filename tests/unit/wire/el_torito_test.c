@@ -1,4 +1,4 @@
-/* Boot catalogues in a small image that the test builds. lab/test_isos.py has real ISOs. */
+/* Boot catalogues in a small image that the test builds. lab/images/test_isos.py has real ISOs. */
 #include "proto/wire/dhcp4_names.h"
 #include "proto/wire/el_torito.h"
 

@@ -1,5 +1,5 @@
 /* Reading EFI programs, and the findings about them. The files are the fuzzer's corpus: minimal PE files
- * with signatures by test keys. tests/lab/test_signers.py uses Debian's real programs. */
+ * with signatures by test keys. tests/lab/images/test_signers.py uses Debian's real programs. */
 #include "ctl/image/efi/efi_report.h"
 #include "proto/base/array.h"
 #include "proto/base/file.h"

@@ -1,5 +1,6 @@
 /* What dnsmasq 2.90 answers, and what its configuration says once it is read: the same. Each answer
- * here was seen from dnsmasq itself (tests/lab/old_server.py), without what it tells everybody. */
+ * here was seen from dnsmasq itself (tests/lab/migration/support/old_server.py), without what it
+ * tells everybody. */
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "proto/base/text.h"
 
@@ -16,7 +17,7 @@ struct question {
 	const char *ask, *answer;
 };
 
-/* --- asking, in the words of tests/lab/ask.py --- */
+/* --- asking, in the words of tests/lab/migration/support/ask.py --- */
 
 static void send_firmware(struct old_asker *asker, bool is_uefi, bool is_ipxe)
 {

@@ -1,5 +1,5 @@
 /* What steps of a boot mean, by the cases that the web page's stages.js is held against, too
- * (tests/lab/test_stages.py). */
+ * (tests/lab/monitoring/test_stages.py). */
 #include "ctl/top/stages.h"
 #include "ctl/top/story.h"
 

@@ -1,4 +1,5 @@
-/* The disk that a host would lose. tests/lab/disk_choices.py has the table of rules and machines. */
+/* The disk that a host would lose. tests/lab/recipes/support/disk_choices.py has the table of rules
+ * and machines. */
 #include "node/boot/boot_disk.h"
 #include "tests/unit/model/model_kit.h"
 

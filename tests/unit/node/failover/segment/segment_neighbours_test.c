@@ -1,5 +1,5 @@
-/* A test cannot make the real table overflow: it belongs to the whole host. tests/lab/test_storm_reports.py
- * compares the sizes with those of the real kernel. */
+/* A test cannot make the real table overflow: it belongs to the whole host.
+ * tests/lab/load/test_storm_reports.py compares the sizes with those of the real kernel. */
 #include "node/failover/segment/segment_neighbours.h"
 
 #include <libmnl/libmnl.h>
