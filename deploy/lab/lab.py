@@ -56,6 +56,13 @@ def url_host(ip):
     return f"[{ip}]" if ":" in ip else ip
 
 
+def cpu_seconds(pid, thread=None):
+    """Returns the user and system time of a process, or of one of its threads."""
+    stat = Path(f"/proc/{pid}/task/{thread}/stat" if thread else f"/proc/{pid}/stat")
+    fields = stat.read_text(encoding="utf-8").rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 def wait_for(what, condition, timeout=PATIENCE, every=None):
     """Wait until condition() is true and return its value; LabError names what was waited for.
     Most conditions start a process, so without `every` the interval grows from 50 to 500 ms."""
@@ -552,6 +559,11 @@ class Lab:
 
     def sw(self, *args, **kwargs):
         return run("ip", "netns", "exec", self.switch, *args, **kwargs)
+
+    def limit_rate(self, device, rate, burst="32kb", latency="400ms", ns=None):
+        """Limits what the device sends, with the queueing discipline 1:. The device is a port of the switch, unless ns is given."""
+        run("tc", "-n", ns or self.switch, "qdisc", "replace", "dev", device, "root", "handle", "1:",
+            "tbf", "rate", rate, "burst", burst, "latency", latency)
 
     def add_host(self, ns, port, mac, address):
         """A namespace with eth0 on the bridge."""

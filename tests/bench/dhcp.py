@@ -39,7 +39,7 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
-from lab import PREFIX6, Lab, LabError, remove, wait_for  # noqa: E402
+from lab import PREFIX6, Lab, LabError, cpu_seconds, remove, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
 HOOKS = "/usr/lib/x86_64-linux-gnu/kea/hooks"
@@ -109,8 +109,7 @@ class Servers:
 
     def spent(self) -> list[float]:
         """Seconds of a processor that each server has used."""
-        ticks = [Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(") ", 1)[1].split() for pid in self.pids()]
-        return [(int(words[11]) + int(words[12])) / os.sysconf("SC_CLK_TCK") for words in ticks]
+        return [cpu_seconds(pid) for pid in self.pids()]
 
     def measure(self, what: str, seconds: int) -> dict[str, Any]:
         arguments, settings = WHAT[what]

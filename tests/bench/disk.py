@@ -85,7 +85,7 @@ def bench_rack(ours: dhcp.Ours, client: Client, count: int) -> None:
     lab.nodes[0].pxectl("profile", "add", "small", "--disk-image", make_image(lab.dir / "small.raw"))
     seeds = [arm(lab, client, number, "small") for number in range(count)]
     run("truncate", "-s", "32M", *(seed / "disk" for seed in seeds))
-    lab.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "250mbit", "burst", "256kb", "latency", "200ms")
+    lab.limit_rate(client.name, "250mbit", burst="256kb", latency="200ms")
     dhcp.WHAT["steady"] = (["--clients", "1000", "--within", "10000"], dhcp.UNLIMITED)
     agents_core, *other_cores = sorted(os.sched_getaffinity(0))
     for pid in [os.getpid(), *ours.pids()]:

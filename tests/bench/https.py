@@ -27,7 +27,7 @@ sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
 import dhcp  # noqa: E402
 from files import GETTER_IP, Times, start_rival  # noqa: E402
-from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
+from lab import Client, Lab, LabError, cpu_seconds, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
 LOAD = ["/usr/bin/python3", str(ROOT / "tests/lab/network/support/tls_load.py")]
@@ -70,11 +70,9 @@ def start_nginx(lab: Lab, root: Path) -> str:
     return start_rival(lab, "nginx", 1, command, ":443 ")
 
 
-def cpu_seconds(namespace: str) -> float:
+def namespace_cpu_seconds(namespace: str) -> float:
     """Of all processes in it."""
-    pids = run("ip", "netns", "pids", namespace).stdout.split()
-    stats = [Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rsplit(") ", 1)[1].split() for pid in pids]
-    return sum(int(words[11]) + int(words[12]) for words in stats) / os.sysconf("SC_CLK_TCK")
+    return sum(cpu_seconds(pid) for pid in run("ip", "netns", "pids", namespace).stdout.split())
 
 
 def bench_throughput(lab: Lab, rounds: int, megabytes: int) -> None:
@@ -93,12 +91,12 @@ def bench_throughput(lab: Lab, rounds: int, megabytes: int) -> None:
         for name, clients, cipher in CASES:
             what, requests = f"TLS {'1.3' if cipher == TLS13 else '1.2'}, {name} x {clients}", max((megabytes << 20) // SIZES[name] // clients, 1)
             for who, ip, namespace in servers:
-                before = cpu_seconds(namespace)
+                before = namespace_cpu_seconds(namespace)
                 row = json.loads(client.run(*LOAD, "download", ip, f"/served/{name}", clients, requests, cipher, timeout=600).stdout)
                 payload = SIZES[name] * clients * requests
                 if row["bytes"] < payload:
                     raise LabError(f"{who} sent {row['bytes']} of {payload} bytes")
-                costs.add(what, who, (cpu_seconds(namespace) - before) / payload * 1e9)
+                costs.add(what, who, (namespace_cpu_seconds(namespace) - before) / payload * 1e9)
                 rates.add(what, who, payload / row["seconds"] / 1e6)
     rates.show()
     costs.show()

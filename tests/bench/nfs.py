@@ -25,7 +25,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
 from dhcp import Ours  # noqa: E402
-from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
+from lab import Client, Lab, LabError, cpu_seconds, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
 FILE_BYTES = 256 << 20
@@ -50,8 +50,7 @@ class Server:
         self.costs: dict[str, list[float]] = {}   # processor seconds for each GB
 
     def processor_s(self) -> float:
-        fields = Path(f"/proc/{self.pid}/stat").read_text(encoding="ascii").rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return cpu_seconds(self.pid)
 
 
 def make_file(lab: Lab) -> None:

@@ -85,7 +85,7 @@ def lose_the_node_in_a_download(lab, machine, first_bytes, last_bytes):
     def received():
         return json.loads(lab.sw("ip", "-s", "-j", "link", "show", machine.tap).stdout)[0]["stats64"]["tx"]["bytes"]
     victim = lab.holders(SERVICE)[0]
-    lab.sw("tc", "qdisc", "add", "dev", machine.tap, "root", "tbf", "rate", "4mbit", "burst", "64kb", "latency", "400ms")
+    lab.limit_rate(machine.tap, "4mbit", burst="64kb")
     wait_for("the download", lambda: received() > first_bytes, timeout=BOOT_S)
     loss = Loss(lab, victim, "power")
     assert received() < last_bytes, "the download had finished"

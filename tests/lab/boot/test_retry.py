@@ -78,7 +78,7 @@ def test_a_boot_goes_on_when_the_node_dies_that_gives_it_its_files(healthy, imag
     images.wait_equal()
     images.sw("ip", "tuntap", "add", machine.tap, "mode", "tap")
     images.sw("ip", "link", "set", machine.tap, "master", "br0", "up")
-    images.sw("tc", "qdisc", "add", "dev", machine.tap, "root", "tbf", "rate", RATE, "burst", "64kb", "latency", "400ms")
+    images.limit_rate(machine.tap, RATE, burst="64kb")
     sniffer = Sniffer(images, machine.tap)
     try:
         machine.start()
@@ -123,7 +123,7 @@ def test_a_download_from_the_service_address_goes_on_when_its_holder_dies(health
     (tmp_path / "long" / "file").write_bytes(data)
     images.nodes[0].pxectl("image", "push", "long", tmp_path / "long", timeout=120)
     client.udhcpc()
-    images.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "40mbit", "burst", "64kb", "latency", "400ms")
+    images.limit_rate(client.name, "40mbit", burst="64kb")
     out, killed = client.dir / "resumed", []
 
     def killer():

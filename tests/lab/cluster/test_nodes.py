@@ -139,7 +139,7 @@ def test_a_drained_node_gives_up_lead_and_clients_and_waits_for_its_transfers(la
     (tmp_path / "slow" / "file").write_bytes(os.urandom(6 << 20))
     other.pxectl("image", "push", "slow", tmp_path / "slow", timeout=120)
     client.udhcpc()
-    lab.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "8mbit", "burst", "32kb", "latency", "400ms")
+    lab.limit_rate(client.name, "8mbit")
     transfer = subprocess.Popen(client.isolated("curl", "-sS", "-o", "/dev/null", f"http://{leader.ip}/slow/file"),
                                 stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     drain = None

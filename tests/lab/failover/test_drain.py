@@ -70,12 +70,8 @@ def machine(site, request):
     client = site.client(f"c{number}", f"52:54:00:79:03:{number:02x}")
     run("ip", "-n", client.ns, "addr", "add", f"{PREFIX}.{200 + number % 50}/24", "dev", "eth0")
     if getattr(request, "param", None) == "slow":
-        limit_rate(site, client, "8mbit")
+        site.limit_rate(client.name, "8mbit")
     return client
-
-
-def limit_rate(site, client, rate):
-    site.sw("tc", "qdisc", "replace", "dev", client.name, "root", "tbf", "rate", rate, "burst", "32kb", "latency", "400ms")
 
 
 def fetch(client, url, name):
@@ -144,13 +140,13 @@ def test_when_the_time_is_over_drain_says_what_it_waited_for(spread, machine):
     lab = spread
     old = holder(lab, FIRST)
     other = others(lab, old)[0]
-    limit_rate(lab, machine, "200kbit")  # The transfer must outlast the command, however late that starts.
+    lab.limit_rate(machine.name, "200kbit")  # The transfer must outlast the command, however late that starts.
     transfer, into = fetch(machine, f"http://{old.ip}/slow/large", "own")
     running(old, "http_active")
     done = other.pxectl("--timeout", "1s", "node", "drain", old.name, check=False)
     assert done.returncode == 1, done
     assert f"{old.name} is not safe to stop yet: " in done.stderr and "1 transfer is running" in done.stderr
-    limit_rate(lab, machine, "100mbit")
+    lab.limit_rate(machine.name, "100mbit")
     is_whole(lab, transfer, into, "large")
     done = other.pxectl("node", "drain", old.name, "--no-wait")
     assert f"{old.name} is draining" in done.stdout

@@ -115,7 +115,7 @@ def test_an_orderly_stop_in_the_middle_of_everything(healthy, client, tmp_path):
     healthy.nodes[0].pxectl("image", "push", "slow", tmp_path / "slow", timeout=120)
     client.udhcpc()
     # a slow link, so that transfers are still under way when the node stops
-    healthy.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "20mbit", "burst", "32kb", "latency", "400ms")
+    healthy.limit_rate(client.name, "20mbit")
     for node in healthy.nodes:
         pxectl = ["ip", "netns", "exec", node.ns, str(healthy.bin / "ctl" / "pxectl"), "--dir", str(node.conf)]
         words = [client.isolated("curl", "-sS", "-o", "/dev/null", f"http://{node.ip}/slow/file"),

@@ -457,7 +457,7 @@ def test_a_machine_boots_behind_a_cache_while_its_node_is_killed(site):
         site.sw("nft", "add", "rule", "bridge", "fault", "c", f"ether saddr {machine.mac} ip daddr {{ {own} }} drop")
         machine.start()
         stack.callback(machine.stop)
-        site.sw("tc", "qdisc", "add", "dev", machine.tap, "root", "tbf", "rate", "20mbit", "burst", "64k", "latency", "100ms")
+        site.limit_rate(machine.tap, "20mbit", burst="64kb", latency="100ms")
         wait_for("the kernel's download", lambda: "vmlinuz" in machine.console(), 300, every=0.05)
         site.holders(ip)[0].kill()
         assert machine.wait()[0]["payload"] == "ok", machine.last_words()

@@ -59,7 +59,7 @@ class Download:
         self.machine.run("ip", "addr", "add", f"{PREFIX}.{200 + number % 50}/24", "dev", "eth0")
         if mac:
             self.machine.run("ip", "neigh", "replace", SERVICE, "lladdr", mac, "nud", "permanent", "dev", "eth0")
-        lab.sw("tc", "qdisc", "add", "dev", port_of(self.machine), "root", "tbf", "rate", RATE, "burst", "32kb", "latency", "400ms")
+        lab.limit_rate(port_of(self.machine), RATE)
         self.watch = self.start([sys.executable, "-c", GAPS], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.client = self.start(CLIENTS[name], stderr=subprocess.STDOUT, stdout=open(self.directory / "said", "w"))
 

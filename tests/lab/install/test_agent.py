@@ -69,7 +69,7 @@ def check_written(disk, image):
 
 def start_slowly(lab, client, seed, disk):
     """Returns the agent in the middle of its write."""
-    lab.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "8mbit", "burst", "32kb", "latency", "400ms")
+    lab.limit_rate(client.name, "8mbit")
     agent = start_agent(client, seed, disk)
     with disk.open("rb", buffering=0) as file:
         wait_for("the second chunk", lambda: file.seek(4 * MIB - 8) and file.read(8) != OLD[:8])
@@ -252,7 +252,7 @@ def test_the_write_and_the_reboot_each_wait_for_the_quorum(healthy, node, client
     (seed / "agent.json").write_text(json.dumps(job | {"nodes": f"http://{node.ip}"}))  # a dead node would only cost time
     second.kill()
     third.kill()
-    healthy.sw("tc", "qdisc", "add", "dev", client.name, "root", "tbf", "rate", "8mbit", "burst", "32kb", "latency", "400ms")
+    healthy.limit_rate(client.name, "8mbit")
     agent = start_agent(client, seed, disk, "timeout", PATIENCE)
     read_until(agent, "retrying: HTTP 503")
     assert disk.read_bytes().count(OLD[0]) == len(OLD)

@@ -37,7 +37,7 @@ def crowd(lab):
     client = add_crowd(lab)
     for node in lab.nodes:
         # a card of that speed with the kernel's own queue, which sends what asks for low delay first
-        node.exec("tc", "qdisc", "add", "dev", "eth0", "root", "handle", "1:", "tbf", "rate", RATE, "burst", "256kb", "latency", "50ms")
+        lab.limit_rate("eth0", RATE, burst="256kb", latency="50ms", ns=node.ns)
         node.exec("tc", "qdisc", "add", "dev", "eth0", "parent", "1:1", "handle", "10:", "pfifo_fast")
     return client
 

@@ -15,7 +15,7 @@ import ipv6
 import pytest
 from test_service import holder, others
 
-from lab import PATIENCE, PREFIX, PREFIX6, run, spawn, url_host, wait_for
+from lab import PATIENCE, PREFIX, PREFIX6, cpu_seconds, run, spawn, url_host, wait_for
 
 pytestmark = pytest.mark.sanitized
 
@@ -188,25 +188,24 @@ def test_other_interfaces_are_refused_as_by_http(https):
     run("ip", "-n", node.ns, "link", "del", "eth1")
 
 
-def cpu_ticks(node):
+def cpu_times(node):
     """Of the event loop, and of the handshake threads."""
     loop = handshakes = 0
     for task in Path(f"/proc/{node.process.pid}/task").iterdir():
-        name, rest = (task / "stat").read_text().rsplit(") ", 1)
-        ticks = sum(map(int, rest.split()[11:13]))
-        loop += ticks * (task.name == str(node.process.pid))
-        handshakes += ticks * name.endswith("tls-handshake")
+        seconds = cpu_seconds(node.process.pid, task.name)
+        loop += seconds * (task.name == str(node.process.pid))
+        handshakes += seconds * (task / "comm").read_text().endswith("tls-handshake\n")
     return loop, handshakes
 
 
 @pytest.mark.full
 def test_a_flood_of_handshakes_spares_the_event_loop_and_other_clients(https, machine):
     node, other = https.nodes[0], https.client("other", "52:54:00:79:09:02")
-    before = cpu_ticks(node)
+    before = cpu_times(node)
     with subprocess.Popen(machine.isolated("/usr/bin/python3", Path(__file__).parent / "support/tls_load.py", "handshakes", 400, node.ip),
                           stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as flood:
-        wait_for("two seconds of handshakes", lambda: cpu_ticks(node)[1] > before[1] + 200)
-        loop, handshakes = (now - then for now, then in zip(cpu_ticks(node), before))
+        wait_for("two seconds of handshakes", lambda: cpu_times(node)[1] > before[1] + 2)
+        loop, handshakes = (now - then for now, then in zip(cpu_times(node), before))
         assert other.udhcpc()
         assert curl(other, node.ip).stdout == FILES["small"].decode()
         assert other.run("curl", "-sS", "--noproxy", "*", f"http://{node.ip}/os/small").stdout == FILES["small"].decode()
@@ -216,7 +215,7 @@ def test_a_flood_of_handshakes_spares_the_event_loop_and_other_clients(https, ma
 
 def start_slow_download(lab, machine):
     """Returns curl's process when the service address's owner is in the middle of the file."""
-    lab.sw("tc", "qdisc", "add", "dev", machine.name, "root", "tbf", "rate", "8mbit", "burst", "32kb", "latency", "400ms")
+    lab.limit_rate(machine.name, "8mbit")
     part = machine.dir / "part"
     process = spawn(machine.isolated("curl", "-s", "--noproxy", "*", "--cacert", lab.ca, "-o", part, f"https://{SERVICE}/os/large"))
     wait_for("the download to start", lambda: part.exists() and part.stat().st_size > 100_000, every=0.05)

@@ -223,7 +223,7 @@ def add_port(lab, port):
     """The port of a virtual machine that is not on yet."""
     lab.sw("ip", "tuntap", "add", port, "mode", "tap", check=False)
     lab.sw("ip", "link", "set", port, "master", "br0", "up")
-    lab.sw("tc", "qdisc", "add", "dev", port, "root", "tbf", "rate", RATE, "burst", "64kb", "latency", "400ms")
+    lab.limit_rate(port, RATE, burst="64kb")
 
 
 class Boot:
@@ -393,7 +393,7 @@ class Storm:
         self.fetcher.udhcpc()
         if self.ipv6:
             self.fetcher.run("ip", "addr", "add", f"{PREFIX6}99/64", "dev", "eth0", "nodad")
-        lab.sw("tc", "qdisc", "add", "dev", "fetch", "root", "tbf", "rate", FETCH_RATE, "burst", "64kb", "latency", "400ms")
+        lab.limit_rate("fetch", FETCH_RATE, burst="64kb")
         self.settle()
 
     def settle(self):
