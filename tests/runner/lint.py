@@ -42,6 +42,25 @@ def differing(commit: str, kinds: str) -> set[str]:
             *git("ls-files", "--others", "--exclude-standard")}
 
 
+def code_of(text: str) -> list[str]:
+    """The words of a C file without its includes and comments, except the comments that clang-tidy reads."""
+    def keep(found: re.Match[str]) -> str:
+        return found[0] if found[0][0] in "\"'" or "NOLINT" in found[0] else " "
+    return re.sub(r"""^#include[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'""", keep, text, flags=re.M | re.S).split()
+
+
+def changed_code(commit: str, paths: Sequence[str]) -> list[str]:
+    """Omits the files that were only moved, or in which only includes and comments changed."""
+    rows = [line.split("\t") for line in git("diff", "--name-status", "--find-renames", "-l0", "--diff-filter=MR", commit)]
+    earlier_name = {row[-1]: row[1] for row in rows}
+
+    def is_changed(path: str) -> bool:
+        if path not in earlier_name:
+            return True
+        return code_of("\n".join(git("show", f"{commit}:{earlier_name[path]}"))) != code_of(Path(path).read_text(encoding="utf-8"))
+    return sorted(filter(is_changed, differing(commit, "ACMR").intersection(paths)))
+
+
 def new_among(paths: Sequence[str]) -> list[str]:
     releases = dict(line.split() for line in Path("deploy/releases").read_text(encoding="utf-8").splitlines() if line[:1].isdigit())
     return sorted(differing(releases[NEW_AFTER], "A").intersection(paths))
@@ -100,8 +119,8 @@ def clang_tidy(scope: str) -> bool:
     product = [path for path in sources if not path.startswith("tests/")]
     tests = new_among([path for path in sources if path.startswith("tests/")])
     if scope == "recent":
-        changed = differing(git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1], "ACMR")
-        product, tests = sorted(changed.intersection(product)), sorted(changed.intersection(tests))
+        since = git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1]
+        product, tests = changed_code(since, product), changed_code(since, tests)
 
     def units(paths: Sequence[str], *within: str) -> list[str]:
         def includer(header: str) -> list[str]:

@@ -93,6 +93,18 @@ def test_the_full_scope_finds_what_is_not_recent_any_more():
     assert (lint("clang-tidy", "--scope", "recent").returncode, lint("clang-tidy", "--scope", "all").returncode) == (0, 1)
 
 
+def test_a_moved_file_is_recent_only_if_its_code_changed():
+    code = BAD_C + "".join(f"int value_{number};\n" for number in range(20))
+    write({"node/first.c": "/* node/first.c */\n" + code})
+    for _ in range(RECENT_COMMITS + 1):
+        commit()
+    git("mv", "node/first.c", "node/second.c")
+    write({"node/second.c": "/* node/second.c */\n#include <stddef.h>\n" + code})
+    assert lint("clang-tidy", "--scope", "recent").returncode == 0
+    write({"node/second.c": code + "int added;\n"})
+    assert lint("clang-tidy", "--scope", "recent").returncode == 1
+
+
 def test_a_clone_without_the_release_fails_and_says_what_to_do():
     write({"deploy/releases": f"{NEW_AFTER} {'1' * 40}\n"})
     done = lint("tsc")
