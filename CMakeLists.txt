@@ -69,12 +69,12 @@ if(PXE_SANITIZE)
   target_link_options(pxe_flags INTERFACE -fsanitize=${PXE_SANITIZE})
 endif()
 
-# pxe_library(NAME LIBS...): every .c file of the current folder and the folders named by DIRS.
+# pxe_library(NAME LIBS...): every .c file in and below the folders named by DIRS.
 function(pxe_library name)
   cmake_parse_arguments(arg "" "" "DIRS;LIBS" ${ARGN})
   set(sources)
   foreach(dir ${arg_DIRS})
-    file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/*.c)
+    file(GLOB_RECURSE found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/*.c)
     list(APPEND sources ${found})
   endforeach()
   if(sources)

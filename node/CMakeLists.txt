@@ -1,6 +1,6 @@
 # The daemon: pxed and every directory but that of the agent, which is a program of its own.
 file(GLOB_RECURSE dirs RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.c)
-list(TRANSFORM dirs REPLACE "/[^/]+$" "")
+list(TRANSFORM dirs REPLACE "/.*" "")
 list(REMOVE_DUPLICATES dirs)
 list(FILTER dirs EXCLUDE REGEX "^(agent|pxed[.]c)$")
 pxe_library(pxe_node DIRS ${dirs}

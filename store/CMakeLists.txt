@@ -1,6 +1,6 @@
 # What the cluster agrees on, and how it is kept. raft and model are pure; kv, transport and blob are edge files.
 pxe_library(pxe_raft DIRS raft LIBS pxe_base)
-pxe_library(pxe_model DIRS model/state model/once model/lookup model/update model/apply LIBS pxe_msg pxe_rule PkgConfig::SODIUM m)
+pxe_library(pxe_model DIRS model LIBS pxe_msg pxe_rule PkgConfig::SODIUM m)
 pxe_library(pxe_kv DIRS kv LIBS pxe_base pxe_pb PkgConfig::LMDB PkgConfig::UV Threads::Threads)
 pxe_library(pxe_transport DIRS transport LIBS pxe_base pxe_pb PkgConfig::ZMQ PkgConfig::UV PkgConfig::SODIUM)
 pxe_library(pxe_leader DIRS leader LIBS pxe_model pxe_raft)

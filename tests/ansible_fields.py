@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 FILE = Path(__file__).resolve().parents[1] / "deploy" / "ansible" / "plugins" / "module_utils" / "host_fields.py"
-HEAD = '''"""The settings of a host, by option. Generated from proto/rule/field.c by `tests/docs.py BUILD --write`; do not edit."""
+HEAD = '''"""The settings of a host, by option. Generated from proto/rule/field/field.c by `tests/docs.py BUILD --write`; do not edit."""
 # flake8: noqa
 
 HOST_FIELDS = '''

@@ -2,8 +2,8 @@
 #ifndef TESTS_CLIENT_PACKETS_H
 #define TESTS_CLIENT_PACKETS_H
 
-#include "proto/wire/arp.h"
-#include "proto/wire/dhcp6_build.h"
+#include "proto/wire/dhcp/dhcp6_build.h"
+#include "proto/wire/packet/arp.h"
 
 #include <string.h>
 

@@ -9,8 +9,8 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/password_hash.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/variable/password_hash.h"
+#include "proto/rule/warning/warning.h"
 
 #include <errno.h>
 #include <sodium.h>

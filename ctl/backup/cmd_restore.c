@@ -23,7 +23,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -11,7 +11,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdlib.h>
 #include <string.h>

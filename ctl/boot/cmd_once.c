@@ -15,8 +15,8 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
-#include "proto/rule/rule.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/warning/warning.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_uuid.h"
+#include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/rule.h"
 
 #include <string.h>
 

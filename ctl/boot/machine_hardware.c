@@ -6,7 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/rule/hardware.h"
+#include "proto/rule/machine/hardware.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 
 #include "ctl/object/objects.h"
 #include "proto/base/text.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <assert.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "ctl/client/each.h"
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erasing/erasing.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #include "ctl/client/client.h"
 #include "proto/base/mem.h"
 #include "proto/msg/power_text.h"
-#include "proto/rule/erases.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/profile/erases.h"
 #include "proto/rule/rule_level.h"
 
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 
 #include "ctl/cli/ctl.h"
 #include "proto/base/array.h"
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 
 #define COMMAND_ARGS_MAX  10004 /* the names of SELECT_MAX hosts, and a few more words */
 #define COMMAND_GIVEN_MAX 128

@@ -4,7 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/match.h"
+#include "proto/rule/machine/match.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,14 +1,14 @@
 /* ctl/client/usual.h: warns before a change makes an erasing profile a usual profile, or gives a
  * locked machine a usual profile that its lock does not cover.
  *
- * The check is that of proto/rule/erasing.h. The functions read the configuration from the cluster,
+ * The check is that of proto/rule/erasing/erasing.h. The functions read the configuration from the cluster,
  * so they block. They return CTL_OK, or an exit code after printing the error.
  */
 #ifndef CTL_CLIENT_USUAL_H
 #define CTL_CLIENT_USUAL_H
 
 #include "ctl/cli/ctl.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erasing/erasing.h"
 
 /* Prints the warnings for these commands, even with --quiet. If `asks` is set and standard input is a
  * terminal, it then asks for confirmation; a script continues. Warnings that were already confirmed

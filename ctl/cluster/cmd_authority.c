@@ -4,7 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/cluster/signature_list.h"
 #include "proto/base/clock.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <stdlib.h>
 #include <string.h>

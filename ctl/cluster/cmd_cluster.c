@@ -14,7 +14,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/msg/service_mac.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 
 #include <inttypes.h>
 #include <string.h>

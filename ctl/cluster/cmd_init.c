@@ -13,8 +13,8 @@
 #include "proto/base/text.h"
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/defaults.h"
-#include "proto/wire/dhcp4.h"
+#include "proto/rule/field/defaults.h"
+#include "proto/wire/dhcp/dhcp4.h"
 
 #include <netinet/in.h>
 #include <sodium.h>

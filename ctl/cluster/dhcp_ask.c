@@ -4,8 +4,8 @@
 #include "ctl/object/segment.h"
 #include "proto/base/clock.h"
 #include "proto/base/net.h"
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/udp4.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/packet/udp4.h"
 
 #include <errno.h>
 #include <net/ethernet.h>

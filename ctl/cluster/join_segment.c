@@ -3,7 +3,7 @@
 #include "ctl/object/neighbour_ask.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/wire/neighbour.h"
+#include "proto/wire/packet/neighbour.h"
 
 #include <string.h>
 

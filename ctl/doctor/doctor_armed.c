@@ -2,8 +2,8 @@
 #include "ctl/doctor/doctor.h"
 
 #include "proto/msg/once_phase.h"
-#include "proto/rule/erases.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/profile/erases.h"
 
 #include <stdlib.h>
 #include <string.h>

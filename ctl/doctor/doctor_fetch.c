@@ -11,9 +11,9 @@
 #include "proto/download/download.h"
 #include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/https.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/tftp.h"
+#include "proto/rule/field/https.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/service/tftp.h"
 
 #include <errno.h>
 #include <inttypes.h>

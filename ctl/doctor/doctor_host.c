@@ -6,7 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/host/process.h"
 #include "proto/msg/msg_address.h"
-#include "proto/wire/tftp.h"
+#include "proto/wire/service/tftp.h"
 
 #include <ifaddrs.h>
 #include <net/if.h>

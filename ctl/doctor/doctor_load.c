@@ -4,8 +4,8 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/rule.h"
-#include "proto/rule/storm.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/field/storm.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -11,10 +11,10 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/service_mac.h"
-#include "proto/rule/defaults.h"
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp6.h"
-#include "proto/wire/syslog.h"
+#include "proto/rule/field/defaults.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp6.h"
+#include "proto/wire/service/syslog.h"
 
 #include <errno.h>
 #include <ifaddrs.h>

@@ -1,7 +1,7 @@
 /* Erasing profiles whose installer asks for no permit, so that a cancel or a lock cannot stop it once
  * it has started [P10]. */
 #include "ctl/doctor/doctor.h"
-#include "proto/rule/erases.h"
+#include "proto/rule/profile/erases.h"
 
 #include <string.h>
 

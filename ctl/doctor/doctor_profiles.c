@@ -7,7 +7,7 @@
 #include "ctl/image/transfer/image_needs.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/answer_report.h"
+#include "proto/rule/profile/answer_report.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/efi/efi_report.h"
 #include "ctl/image/transfer/loaders.h"
-#include "proto/rule/nbp.h"
+#include "proto/rule/profile/nbp.h"
 
 #include <string.h>
 

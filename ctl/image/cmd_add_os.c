@@ -15,11 +15,11 @@
 #include "ctl/system/recipe_memory.h"
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
-#include "proto/rule/defaults.h"
-#include "proto/rule/erases.h"
-#include "proto/rule/field.h"
-#include "proto/rule/rule.h"
-#include "proto/rule/system_name.h"
+#include "proto/rule/field/defaults.h"
+#include "proto/rule/field/field.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/profile/system_name.h"
 #include "proto/template/template.h"
 
 #include <stdlib.h>

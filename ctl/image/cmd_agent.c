@@ -4,7 +4,7 @@
 #include "ctl/image/profile/profile_agent.h"
 #include "ctl/image/transfer/image_set.h"
 #include "proto/host/process.h"
-#include "proto/rule/profile_job.h"
+#include "proto/rule/profile/profile_job.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #include "ctl/image/transfer/image_source.h"
 #include "ctl/image/transfer/loaders.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/warning/warning.h"
 
 #include <glob.h>
 #include <string.h>

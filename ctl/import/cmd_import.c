@@ -7,8 +7,8 @@
 #include "ctl/import/dnsmasq/import_dnsmasq.h"
 #include "ctl/import/kea/import_kea.h"
 #include "ctl/import/source/old_load.h"
-#include "ctl/site/site.h"
-#include "ctl/site/site_json.h"
+#include "ctl/site/export/site_json.h"
+#include "ctl/site/read/site.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -7,7 +7,7 @@
 #include "ctl/lease/lease_send.h"
 
 #include "proto/base/array.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <stdlib.h>
 #include <string.h>

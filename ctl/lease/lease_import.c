@@ -5,7 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <ctype.h>
 #include <stdlib.h>

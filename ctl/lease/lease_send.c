@@ -8,7 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -19,7 +19,7 @@
 #include "proto/cred/node_conf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

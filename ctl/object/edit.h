@@ -9,7 +9,7 @@
 
 #include "ctl/cli/command.h"
 #include "ctl/object/edit_name.h"
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 #include "proto/value/edit_message.h"
 
 /* The options of add and set into an object, which must then have what its kind needs. */

@@ -1,7 +1,7 @@
 #include "ctl/object/edit_iso.h"
 
 #include "ctl/object/image_ref.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/warning/warning.h"
 #include "proto/value/edit_message.h"
 
 #include <stdio.h>

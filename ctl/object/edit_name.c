@@ -1,6 +1,6 @@
 #include "ctl/object/edit_name.h"
 
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 int edit_check_name(const struct ctl *ctl, const char *noun, const char *name)
 {

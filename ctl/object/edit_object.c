@@ -4,9 +4,9 @@
 #include "ctl/object/edit_iso.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/answer_report.h"
-#include "proto/rule/erases.h"
-#include "proto/rule/nbp.h"
+#include "proto/rule/profile/answer_report.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/profile/nbp.h"
 #include "proto/value/value.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 
 #include "ctl/client/client.h"
 #include "proto/base/text.h"
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include "ctl/object/segment.h"
 #include "proto/base/clock.h"
-#include "proto/wire/neighbour.h"
+#include "proto/wire/packet/neighbour.h"
 
 #include <assert.h>
 #include <poll.h>

@@ -1,5 +1,5 @@
 /* ctl/object/neighbour_ask.h: does a machine on the segment have an address? Asks by ARP or
- * neighbour discovery, with probes (proto/wire/neighbour.h). Needs CAP_NET_RAW. Edge file. */
+ * neighbour discovery, with probes (proto/wire/packet/neighbour.h). Needs CAP_NET_RAW. Edge file. */
 #ifndef CTL_OBJECT_NEIGHBOUR_ASK_H
 #define CTL_OBJECT_NEIGHBOUR_ASK_H
 

@@ -1,10 +1,10 @@
-/* ctl/object/object_notes.h: prints and records the warnings (proto/rule/warning.h) about an object
+/* ctl/object/object_notes.h: prints and records the warnings (proto/rule/warning/warning.h) about an object
  * that a command has stored. With -q they are only recorded. */
 #ifndef CTL_OBJECT_OBJECT_NOTES_H
 #define CTL_OBJECT_OBJECT_NOTES_H
 
 #include "ctl/cli/command.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/warning/warning.h"
 
 struct object_notes {
 	const ProtobufCMessage *before; /* as in struct warning_check */

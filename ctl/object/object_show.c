@@ -4,7 +4,7 @@
 #include "ctl/object/show_derived.h"
 #include "ctl/object/show_field.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/initrd.h"
+#include "proto/rule/profile/initrd.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -5,7 +5,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 
 #define HTYPE_ETHERNET 1
 #define MAC_BYTES      6

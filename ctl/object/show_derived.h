@@ -1,4 +1,4 @@
-/* ctl/object/show_derived.h: what `show` adds about derived addresses (proto/rule/derived_ip.h).
+/* ctl/object/show_derived.h: what `show` adds about derived addresses (proto/rule/machine/derived_ip.h).
  * Queries the cluster, and prints nothing if that fails. */
 #ifndef CTL_OBJECT_SHOW_DERIVED_H
 #define CTL_OBJECT_SHOW_DERIVED_H

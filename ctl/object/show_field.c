@@ -1,7 +1,7 @@
 #include "ctl/object/show_field.h"
 
 #include "proto/value/value_write.h"
-#include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
-/* ctl/object/show_field.h: how the fields of objects look to people, by the table of proto/rule/field.h.
+/* ctl/object/show_field.h: how the fields of objects look to people, by the table of proto/rule/field/field.h.
  * Pure but for ctl->out. */
 #ifndef CTL_OBJECT_SHOW_FIELD_H
 #define CTL_OBJECT_SHOW_FIELD_H
 
 #include "ctl/cli/show.h"
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 #include "proto/yaml/yaml_make.h"
 
 /* All that is said in a line: "10.0.0.1,10.0.0.2", "broadcast=yes reply-delay=500ms"; "": nothing

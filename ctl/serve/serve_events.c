@@ -9,9 +9,9 @@
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/field.h"
-#include "proto/rule/profile_job.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/field/field.h"
+#include "proto/rule/profile/profile_job.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 #include "ctl/client/client.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/msg/event_text.h"
-#include "proto/rule/menu_builtin.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/profile/menu_builtin.h"
 
 #include <string.h>
 

@@ -10,7 +10,7 @@
 #include "proto/host/port_holder.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/value/edit_message.h"
-#include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4.h"
 
 #include <errno.h>
 #include <ifaddrs.h>

@@ -5,7 +5,7 @@
 
 #include "ctl/cli/command.h"
 #include "ctl/system/recipe_set.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 struct serve_name {
 	char text[RULE_NAME_MAX + 1];

@@ -2,25 +2,25 @@
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
 #include "ctl/object/authority_note.h"
-#include "ctl/site/site_apply.h"
-#include "ctl/site/site_check.h"
-#include "ctl/site/site_commit.h"
-#include "ctl/site/site_confirm.h"
-#include "ctl/site/site_merge.h"
-#include "ctl/site/site_partial.h"
-#include "ctl/site/site_plan_json.h"
-#include "ctl/site/site_serial.h"
-#include "ctl/site/site_write.h"
+#include "ctl/site/apply/site_apply.h"
+#include "ctl/site/apply/site_confirm.h"
+#include "ctl/site/apply/site_partial.h"
+#include "ctl/site/apply/site_plan_json.h"
+#include "ctl/site/check/site_check.h"
+#include "ctl/site/export/site_write.h"
+#include "ctl/site/plan/site_commit.h"
+#include "ctl/site/plan/site_merge.h"
+#include "ctl/site/plan/site_serial.h"
 #include "proto/host/task_child.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/site/site_named.h"
+#include "ctl/site/apply/site_named.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 
 #define APPLY_TRIES 5
 #define SHOWN_STEPS 100 /* of a large site only removals and the sum are told */

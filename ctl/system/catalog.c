@@ -2,7 +2,7 @@
 #include "ctl/system/catalog.h"
 
 #include "proto/base/strbuf.h"
-#include "proto/rule/system_name.h"
+#include "proto/rule/profile/system_name.h"
 
 #include <string.h>
 #include <sys/stat.h>

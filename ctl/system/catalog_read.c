@@ -4,7 +4,7 @@
 #include "ctl/cli/text_file.h"
 #include "ctl/system/recipe_yaml.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/system_name.h"
+#include "proto/rule/profile/system_name.h"
 #include "proto/yaml/yaml_make.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "ctl/system/recipe_memory.h"
 
-#include "proto/rule/initrd.h"
-#include "proto/rule/memory_need.h"
+#include "proto/rule/profile/initrd.h"
+#include "proto/rule/profile/memory_need.h"
 
 #include <string.h>
 

@@ -4,10 +4,10 @@
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
-#include "proto/rule/accept.h"
-#include "proto/rule/answer_report.h"
-#include "proto/rule/first_boot.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/profile/answer_report.h"
+#include "proto/rule/variable/accept.h"
+#include "proto/rule/variable/first_boot.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #include "ctl/system/recipe_secret.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/rule/answer_report.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/profile/answer_report.h"
 #include "proto/value/edit_message.h"
 
 #include <limits.h>

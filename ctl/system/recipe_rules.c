@@ -2,7 +2,7 @@
 
 #include "ctl/system/recipe_filter.h"
 #include "proto/base/mem.h"
-#include "proto/rule/host_name.h"
+#include "proto/rule/variable/host_name.h"
 #include "proto/value/edit_message.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "ctl/system/recipe_secret.h"
 
 #include "proto/base/strbuf.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
 #include "proto/value/edit_message.h"

@@ -3,7 +3,7 @@
  * With the argument "fields", it prints the field table as GET /fields does. */
 #include "ctl/commands.h"
 #include "node/manage/admin/status/admin_metrics.h"
-#include "node/manage/api/api_form.h"
+#include "node/manage/api/route/api_form.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/cred/node_conf.h"

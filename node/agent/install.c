@@ -12,8 +12,8 @@
 #include "proto/base/text.h"
 #include "proto/host/process.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/agent.h"
-#include "proto/rule/disk_rule.h"
+#include "proto/rule/machine/disk_rule.h"
+#include "proto/rule/profile/agent.h"
 #include "proto/value/edit_message.h"
 
 #include <limits.h>

@@ -6,8 +6,8 @@
 #include "proto/base/strbuf.h"
 #include "proto/download/download.h"
 #include "proto/host/process.h"
-#include "proto/rule/agent.h"
-#include "proto/wire/disk_map.h"
+#include "proto/rule/profile/agent.h"
+#include "proto/wire/disk/disk_map.h"
 
 #include <errno.h>
 #include <inttypes.h>

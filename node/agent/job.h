@@ -4,7 +4,7 @@
 #ifndef NODE_AGENT_JOB_H
 #define NODE_AGENT_JOB_H
 
-#include "proto/rule/profile_job.h"
+#include "proto/rule/profile/profile_job.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,7 +20,7 @@ struct job {
 	const char *phone_home; /* path of reports */
 	const char *once;       /* number of the one-time boot */
 	const char *disk_image;
-	const char *disk; /* proto/rule/disk_rule.h */
+	const char *disk; /* proto/rule/machine/disk_rule.h */
 	const char *lldp_wait;
 	const char *nodes[JOB_NODES_MAX]; /* base URLs */
 	size_t node_count;

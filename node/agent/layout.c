@@ -4,7 +4,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/wire/disk_map.h"
+#include "proto/wire/disk/disk_map.h"
 
 #include <inttypes.h>
 #include <libfdisk.h>

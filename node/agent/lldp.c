@@ -1,7 +1,7 @@
 #include "node/agent/lldp.h"
 
 #include "proto/base/text.h"
-#include "proto/rule/hardware.h"
+#include "proto/rule/machine/hardware.h"
 #include "proto/value/edit_message.h"
 
 #include <stdio.h>

@@ -5,7 +5,7 @@
 
 #include "node/agent/target.h"
 #include "node/agent/volume.h"
-#include "proto/wire/disk_map.h"
+#include "proto/wire/disk/disk_map.h"
 
 /* The image must have the target's sector size. `map` must stay valid until preview_close(). */
 struct volume preview_open(const struct target *target, const struct disk_map *map);

@@ -5,7 +5,7 @@
 #define NODE_AGENT_STREAM_H
 
 #include "node/agent/target.h"
-#include "proto/wire/disk_map.h"
+#include "proto/wire/disk/disk_map.h"
 
 /* Returns one verified chunk in a target_buffer(). */
 uint8_t *stream_fetch(struct job *job, const struct disk_map *map, size_t index);

@@ -2,7 +2,7 @@
 #ifndef NODE_AGENT_SYSFS_H
 #define NODE_AGENT_SYSFS_H
 
-#include "proto/rule/hardware.h"
+#include "proto/rule/machine/hardware.h"
 
 /* The first line, without trailing spaces. */
 const char *sysfs_text(const char *directory, const char *name, char buffer[HARDWARE_TEXT_BYTES]);

@@ -2,7 +2,7 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
-#include "proto/wire/disk_map.h"
+#include "proto/wire/disk/disk_map.h"
 
 #include <errno.h>
 #include <fcntl.h>

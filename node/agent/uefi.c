@@ -5,8 +5,8 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/host/process.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/efi_fat.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/disk/efi_fat.h"
 
 #include <errno.h>
 #include <fcntl.h>

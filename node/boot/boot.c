@@ -8,9 +8,9 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/https.h"
-#include "proto/rule/nbp.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/field/https.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <assert.h>
 #include <stdio.h>

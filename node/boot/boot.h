@@ -11,7 +11,7 @@
  * (iPXE of the image "ipxe": bios undionly.kpxe, uefi-x64 snponly.efi ..., behind its shim if the
  * image has one: boot_secure.h). A client that is iPXE already gets the script's URL (loop break).
  * A client that is not PXE gets a file only from a profile with a loader for "any"
- * (proto/rule/nbp.h). The configuration is reached through struct boot_source, so that the DHCP
+ * (proto/rule/profile/nbp.h). The configuration is reached through struct boot_source, so that the DHCP
  * engine decides from the loop's model and the HTTP threads from the durable state, with the same
  * code.
  */

@@ -2,9 +2,9 @@
 
 #include "node/boot/boot_erases.h"
 #include "proto/base/array.h"
-#include "proto/rule/menu.h"
-#include "proto/rule/nbp.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/profile/menu.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/lookup/lookup_once.h"
 
 #include <assert.h>

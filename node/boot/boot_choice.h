@@ -134,4 +134,13 @@ bool boot_profile_has_script(const Pxe__Profile *profile);
  * a script or kernel whose chain has no other program for the architecture? */
 bool boot_choice_has_script(const struct boot_choice *choice, uint16_t arch);
 
+#define BOOT_WIMBOOT_FIRMWARE "chain wimboot starts Windows only on x64 UEFI machines"
+
+/* Does wimboot start the profile's kernel? The profile may be NULL. */
+static inline bool boot_wimboot_is_used(const Pxe__Profile *profile)
+{
+	return profile != NULL && profile->chain == PXE__CHAIN__CHAIN_WIMBOOT &&
+	       boot_is_set(profile->kernel) && profile->menu == NULL && !profile->local;
+}
+
 #endif

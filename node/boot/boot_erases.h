@@ -5,7 +5,7 @@
 #define NODE_BOOT_BOOT_ERASES_H
 
 #include "node/boot/boot_choice.h"
-#include "proto/rule/erases.h"
+#include "proto/rule/profile/erases.h"
 
 /* The answer for operators, which includes the items of a menu. `host` may be NULL. */
 struct erases_answer boot_erases_on_host(const struct model *model, struct boot_lists lists,

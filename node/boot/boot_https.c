@@ -5,7 +5,7 @@
 #include "node/boot/boot_tls.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "node/boot/boot_grub_info.h"
 #include "proto/msg/records.pb-c.h"
-#include "proto/wire/el_torito.h"
+#include "proto/wire/disk/el_torito.h"
 
 /* Any thread. Each function returns 1; 0 if the version has no such file; or a negative number if
  * this node cannot read it now. */

@@ -2,8 +2,8 @@
 
 #include "node/boot/boot_inspector.h"
 #include "proto/base/strbuf.h"
-#include "proto/wire/dhcp4_menu.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_menu.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #define ISO_PROBLEM_BYTES 256
 

@@ -7,7 +7,7 @@
 #define NODE_BOOT_BOOT_ISO_H
 
 #include "node/boot/boot_choice.h"
-#include "proto/wire/el_torito.h"
+#include "proto/wire/disk/el_torito.h"
 
 /* In the image that `pxectl image add-loaders pxelinux` creates. */
 #define BOOT_ISO_MEMDISK "memdisk"

@@ -1,11 +1,10 @@
 #include "node/boot/boot_choice.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_secure.h"
-#include "node/boot/boot_wimboot.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/nbp.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 #include "node/boot/boot_memory.h"
 
-#include "node/boot/boot_disk.h"
+#include "node/boot/predict/boot_disk.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>

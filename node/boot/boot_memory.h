@@ -1,11 +1,11 @@
-/* node/boot/boot_memory.h: the memory that a profile needs (proto/rule/memory_need.h), compared with a
+/* node/boot/boot_memory.h: the memory that a profile needs (proto/rule/profile/memory_need.h), compared with a
  * host's inventory, and as the cause of a failed boot. Pure, except through `lists`.
  */
 #ifndef NODE_BOOT_BOOT_MEMORY_H
 #define NODE_BOOT_BOOT_MEMORY_H
 
 #include "node/boot/boot_choice.h"
-#include "proto/rule/memory_need.h"
+#include "proto/rule/profile/memory_need.h"
 
 #define BOOT_MEMORY_TEXT_BYTES 400
 

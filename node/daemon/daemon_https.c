@@ -5,7 +5,7 @@
 #include "node/keys/cert/cert_machines.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
-#include "proto/rule/https.h"
+#include "proto/rule/field/https.h"
 #include "store/model/state/record.h"
 
 #include <errno.h>

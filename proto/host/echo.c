@@ -1,7 +1,7 @@
 #include "proto/host/echo.h"
 
 #include "proto/base/net.h"
-#include "proto/wire/ip_sum.h"
+#include "proto/wire/packet/ip_sum.h"
 
 #include <assert.h>
 #include <netinet/ip_icmp.h>

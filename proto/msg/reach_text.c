@@ -2,7 +2,7 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/wire/firewall_probe.h"
+#include "proto/wire/packet/firewall_probe.h"
 
 #include <string.h>
 

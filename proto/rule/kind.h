@@ -4,13 +4,13 @@
  * table. The fields of ObjectList and Put that carry a kind are found by its message type.
  *
  * A new kind needs its message in records.proto, its rows in field.c, its row in kind.c, and its
- * checks in store/model/update/object.c.
+ * checks in store/model/apply/object.c.
  */
 #ifndef PROTO_RULE_KIND_H
 #define PROTO_RULE_KIND_H
 
 #include "proto/msg/admin.pb-c.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 struct kind {
 	Pxe__ObjectKind id;

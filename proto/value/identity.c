@@ -1,6 +1,6 @@
 #include "proto/value/identity.h"
 
-#include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
 #include "proto/value/edit_message.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* proto/value/value.h: values of fields: one reader for each type of proto/rule/field.h.
+/* proto/value/value.h: values of fields: one reader for each type of proto/rule/field/field.h.
  *
  * Whatever people write - a key of a site file, a cell of a table, an option, KEY=VALUE - becomes
  * a node of YAML first and is read here; proto/value/value_write.h is the other direction.
@@ -7,7 +7,7 @@
 #ifndef PROTO_VALUE_VALUE_H
 #define PROTO_VALUE_VALUE_H
 
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 #include "proto/value/value_write.h"
 #include "proto/yaml/yaml_make.h"
 #include "proto/yaml/yaml_tree.h"

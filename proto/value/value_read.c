@@ -4,12 +4,12 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
-#include "proto/rule/nbp.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/profile/nbp.h"
 #include "proto/template/template_names.h"
 #include "proto/value/edit_message.h"
-#include "proto/wire/dhcp4_value.h"
-#include "proto/wire/dhcp6_names.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
+#include "proto/wire/dhcp/dhcp6_names.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -4,10 +4,10 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 #include "proto/value/edit_message.h"
 #include "proto/value/identity.h"
-#include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 #include "proto/value/identity.h"
-#include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* proto/value/value_write.h: fields of objects as text: one writer for each type of
- * proto/rule/field.h. Site files, `show`, lists and differences are made of it. Pure. */
+ * proto/rule/field/field.h. Site files, `show`, lists and differences are made of it. Pure. */
 #ifndef PROTO_VALUE_VALUE_WRITE_H
 #define PROTO_VALUE_VALUE_WRITE_H
 
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 #include "proto/yaml/yaml_make.h"
 
 /* Put the field into the map by its key, unless it has its default. `shown`: for people's eyes, by

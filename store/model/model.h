@@ -16,7 +16,7 @@
 #include "proto/base/ip.h"
 #include "proto/msg/command.pb-c.h"
 #include "proto/msg/records.pb-c.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 #include "store/model/state_level.h"
 #include <stdbool.h>
 #include <stddef.h>

@@ -137,7 +137,7 @@ enum state_level {
 	STATE_LEVEL_SUSPENDED_KEYS = 5,
 	/* A version of an image records the download that it was made of. */
 	STATE_LEVEL_ORIGINS = 5,
-	/* A profile declares whether it erases, or else the nodes guess (proto/rule/erases.h). */
+	/* A profile declares whether it erases, or else the nodes guess (proto/rule/profile/erases.h). */
 	STATE_LEVEL_ERASES = 5,
 	/* A one-time boot stores its phase and its last try, and results carry the try's token [P10]. */
 	STATE_LEVEL_PHASES = 5,

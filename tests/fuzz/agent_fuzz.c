@@ -1,10 +1,10 @@
 /* Any bytes as each input of the agent: an LLDP frame, the map of a disk image, and a disk rule. */
 #include "node/agent/lldp.h"
 #include "proto/base/mem.h"
-#include "proto/rule/disk_rule.h"
-#include "proto/rule/hardware.h"
+#include "proto/rule/machine/disk_rule.h"
+#include "proto/rule/machine/hardware.h"
 #include "proto/value/edit_message.h"
-#include "proto/wire/disk_map.h"
+#include "proto/wire/disk/disk_map.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Any JSON as the form of each kind of object: what is accepted can be written as a form again. */
-#include "node/manage/api/api_form.h"
+#include "node/manage/api/route/api_form.h"
 #include "proto/rule/kind.h"
 #include "proto/value/edit_message.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/arp.h"
+#include "proto/wire/packet/arp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,7 +7,7 @@
  * it comes to, what becomes of a proposal, and what a probe finds. A packet whose first byte
  * is 3 or more, and so no BOOTP operation, is DHCPv6 after that byte; its second bit means unicast,
  * and its upper bits choose the sender. A server identifier of 18 bytes becomes the cluster's. */
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 #include "tests/unit/node/lease/dhcp6/dhcp6_rig.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "proto/wire/dhcp4_value.h"
-#include "proto/wire/dhcp6_names.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
+#include "proto/wire/dhcp/dhcp6_names.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/dhcp6_build.h"
+#include "proto/wire/dhcp/dhcp6_build.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

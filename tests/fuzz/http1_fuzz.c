@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/http1.h"
+#include "proto/wire/service/http1.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

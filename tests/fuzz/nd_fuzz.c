@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/nd.h"
+#include "proto/wire/packet/nd.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

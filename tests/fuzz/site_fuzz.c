@@ -1,7 +1,7 @@
 /* Any text as a site file, and as a table of hosts: never a crash; every object is found by its
  * name and is no different from itself. */
-#include "ctl/site/site_check.h"
-#include "ctl/site/site_write.h"
+#include "ctl/site/check/site_check.h"
+#include "ctl/site/export/site_write.h"
 #include "proto/value/value_diff.h"
 
 #include <assert.h>

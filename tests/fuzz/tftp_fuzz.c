@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/tftp.h"
+#include "proto/wire/service/tftp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/wire/udp4.h"
+#include "proto/wire/packet/udp4.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -38,13 +38,13 @@ TABLE = {
     "proto/value": ["unit/ctl/", *lab("site config tables api. commands")],
     "store": ALL,
     "store/blob": IMAGES,
-    "store/kv": ["unit/replica/", *lab("durable golden backup moved")],
+    "store/kv": ["unit/store/replica/", *lab("durable golden backup moved")],
     "store/leader": CLUSTER,
-    "store/model": ["unit/node/", "unit/leader/", "golden/", "corpus/command", *CLUSTER, *LEASES,
+    "store/model": ["unit/node/", "unit/store/leader/", "golden/", "corpus/command", *CLUSTER, *LEASES,
                     *lab("config site install_states erase stops rollout serials disarm scripts")],
-    "store/raft": ["sim/raft", "unit/replica/", *CLUSTER],
+    "store/raft": ["sim/raft", "unit/store/replica/", *CLUSTER],
     "store/replica": [*CLUSTER, *lab("backup served")],
-    "store/transport": ["unit/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
+    "store/transport": ["unit/store/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
     "node": ALL,
     "node/agent": AGENT,
     "node/link/netlink": lab("matrix_failover service ipv6_service networks interfaces unit"),
@@ -129,11 +129,12 @@ TABLE = {
 
 
 def mirrored(path: PurePath) -> list[str]:
-    """The unit tests of a source file's folder."""
+    """The unit tests of a source file's component: the tests of one subfolder also run the code of the others."""
     if len(path.parts) < 3:
         return []
-    mirrors = [mirror for folder in path.parents[:-2] for mirror in (folder, PurePath(*folder.parts[1:]))]
-    return [f"unit/{mirror}/" for mirror in mirrors if (ROOT / "tests" / "unit" / mirror).is_dir()][:1]
+    mirrors = [folder for folder in path.parents[:-2] if (ROOT / "tests" / "unit" / folder).is_dir()]
+    with_tests = [folder for folder in mirrors if any((ROOT / "tests" / "unit" / folder).glob("*_test.c"))]
+    return [f"unit/{folder}/" for folder in with_tests[-1:] or mirrors[-1:]]
 
 
 @cache

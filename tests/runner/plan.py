@@ -24,10 +24,10 @@ STAGES = {"build": "gcc, and clang with ASan and UBSan; warnings are errors. Wit
           "debian13": "(--release) gcc and libraries of Debian 13 in a root tree; unit tests of what uses libraries",
           "packages": "(--release) packages for Debian 12 and 13, reproducible, installed and upgraded under systemd; the container image; arm64"}
 DEV, TSAN, FUZZ, DEBIAN13 = "build/dev", "build/tsan", "build/fuzz", "build/debian13"  # a build's job has the name of its folder
-DEV_TARGETS = ("pxed pxectl reference cluster_sim raft_sim golden_replay unit_model unit_raft unit_replica unit_finding unit_leader "
-               "unit_node_tracking_machines unit_node_failover_service_ip")
+DEV_TARGETS = ("pxed pxectl reference cluster_sim raft_sim golden_replay unit_store_model unit_store_raft unit_store_replica "
+               "unit_proto_finding unit_store_leader unit_node_tracking_machines unit_node_failover_service_ip")
 SANITIZED = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Sanitized"]
-LEFT_OUT_OF_13 = "^unit/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
+LEFT_OUT_OF_13 = "^unit/store/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
 
 
 def from_tier(tier: Tier, *jobs: Job) -> Iterator[Job]:

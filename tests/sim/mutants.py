@@ -167,8 +167,8 @@ class Raft:
 
     def __init__(self, args, build):
         self.args, self.build = args, build
-        self.tests = sorted(p.stem for p in (build.root / "tests/unit/raft").glob("*_test.c"))
-        self.unit, self.sim = "tests/unit_raft", "tests/sim/raft/raft_sim"
+        self.tests = sorted(p.stem for p in (build.root / "tests/unit/store/raft").glob("*_test.c"))
+        self.unit, self.sim = "tests/unit_store_raft", "tests/sim/raft/raft_sim"
         for target in (self.unit, self.sim):
             build.need(target)
 
@@ -223,8 +223,9 @@ class Cluster:
             if by[0] == "scenario":
                 yield " ".join(by), self.sim, ["--scenario", str(self.scenario(by[1]))]
             elif by[0] == "unit":
-                folder, _, file = by[1].rpartition("/")
-                target = f"tests/unit_{folder.replace('/', '_')}"
+                *folders, file = by[1].split("/")
+                programs = ("_".join(["unit", *folders[:depth]]) for depth in range(len(folders), 0, -1))
+                target = next(f"tests/{name}" for name in programs if (self.build.dir / f"tests/unit/{name}.c").exists())
                 self.build.need(target)
                 yield " ".join(by), target, [file]
             else:

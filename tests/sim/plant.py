@@ -108,7 +108,7 @@ def sources_in(build: Build, target: str) -> set[str]:
 
 
 def is_test_of(source: Path, file: str) -> bool:
-    """unit/raft/*_test.c of store/raft/*.c; unit/node/lease/reserve/*_test.c of node/lease/reserve/*.c."""
+    """unit/store/raft/*_test.c of store/raft/*.c; unit/node/lease/reserve/*_test.c of node/lease/reserve/*.c."""
     return source.parent.name in Path(file).parent.parts
 
 

@@ -11,9 +11,9 @@
  * it is killed.
  */
 #include "proto/base/text.h"
-#include "proto/wire/arp.h"
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/udp4.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/packet/arp.h"
+#include "proto/wire/packet/udp4.h"
 #include "tests/client_packets.h"
 
 #include <arpa/inet.h>

@@ -14,8 +14,8 @@
  * "MAC ADDRESS" for each client that got a lease.
  */
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/dhcp6_build.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp6_build.h"
 #include "tests/client_packets.h"
 #include "tests/storm/storm_dhcp.h"
 #include "tests/storm/storm_link.h"

@@ -1,7 +1,7 @@
 #include "tests/storm/storm_dhcp.h"
 
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 
 #include <assert.h>
 #include <stdio.h>

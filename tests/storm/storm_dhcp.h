@@ -6,7 +6,7 @@
 #ifndef TESTS_STORM_STORM_DHCP_H
 #define TESTS_STORM_STORM_DHCP_H
 
-#include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4.h"
 
 #define STORM_DHCP_BYTES 1024
 #define STORM_DHCP_TRIES 4 /* DISCOVERs, and REQUESTs: after 1, 2, 4 and 8 s it gives up */

@@ -1,6 +1,6 @@
 #include "tests/storm/storm_link.h"
 
-#include "proto/wire/udp4.h"
+#include "proto/wire/packet/udp4.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -7,8 +7,8 @@
 #ifndef TESTS_STORM_STORM_LINK_H
 #define TESTS_STORM_STORM_LINK_H
 
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp6.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp6.h"
 
 #include <uv.h>
 

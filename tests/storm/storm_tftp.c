@@ -1,6 +1,6 @@
 #include "tests/storm/storm_tftp.h"
 
-#include "proto/wire/tftp.h"
+#include "proto/wire/service/tftp.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

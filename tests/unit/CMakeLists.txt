@@ -1,4 +1,4 @@
-# Unit tests mirror the tree. Each *_test.c is one test of ctest. The files of a folder share a program:
+# Unit tests mirror the tree. Each *_test.c is one test of ctest. The files of a component share a program:
 # unit/node/outbound/dns/dns_link_test.c runs as `tests/unit_node_outbound_dns dns_link_test` in the build directory.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 set(tests_dir ${PROJECT_SOURCE_DIR}/tests)
@@ -8,20 +8,23 @@ set(environment "TSAN_OPTIONS=suppressions=${tests_dir}/tsan.supp" "PXE_TESTS=${
 add_compile_options(-O0)
 
 # What runs on several threads. A build with TSan has only these tests.
-set(threaded "^unit/(kv/kv_(test|crash|error|rate)|blob/|node/(.*/)?(api/api_server|events/|key_proxy/|http_client/|tftp/tftp_server|http/|nfs/nfs_server))")
+set(threaded "^unit/(store/(kv/kv_(test|crash|error|rate)|blob/)|node/(.*/)?(api_server|events/|key_proxy/|http_client/|tftp/tftp_server|http/|nfs/nfs_server))")
 add_custom_target(unit_programs)
+
+# A component is a folder such as store/model or node/files/http, with the folders below it.
+set(component "^(node/(failover|files|keys|lease|link|manage|outbound|tracking)/[^/]+|[^/]+/[^/]+|storm)/.*")
 
 # These files replace functions of the product or of a library, so each has a program of its own: unit_FOLDER_FILE.
 set(alone api_test blob_chunks_test blob_test outward_test replica_read_index_test replica_rollback_rules_test replica_served_test)
 
 # These files take long, so they run only in the configuration "full".
-set(slow "/(disc|kv_check|pieces|replica_(chaos|cluster|journal|soak)|tftp_takeover|version_list|wide|model/(load|seen))_test$")
+set(slow "/(disc|kv_check|pieces|replica_(chaos|cluster|journal|soak)|tftp_takeover|version_list|wide|model/(load|host/seen))_test$")
 
 # These files try many random histories. They get a tenth of their seeds, and all of them in the configuration "full".
-set(seeds_unit/model/isolated_test 150)
-set(seeds_unit/model/promise_test 300)
+set(seeds_unit/store/model/lease/isolated_test 150)
+set(seeds_unit/store/model/lease/promise_test 300)
 
-# unit_program(PROGRAM TESTS LIBRARY...): TESTS is a list of names such as unit/base/buf_test.
+# unit_program(PROGRAM TESTS LIBRARY...): TESTS is a list of names such as unit/proto/base/buf_test.
 function(unit_program program tests)
   set(sources)
   set(declarations)
@@ -60,18 +63,19 @@ function(unit_program program tests)
   endif()
 endfunction()
 
-# unit_folder(FOLDER LIBRARY...): the programs of one folder.
+# unit_folder(FOLDER LIBRARY...): the programs of one component.
 function(unit_folder folder)
-  file(GLOB tests RELATIVE ${tests_dir} CONFIGURE_DEPENDS ${folder}/*_test.c)
+  file(GLOB_RECURSE tests RELATIVE ${tests_dir} CONFIGURE_DEPENDS ${folder}/*_test.c)
   list(TRANSFORM tests REPLACE "[.]c$" "")
   if(PXE_SANITIZE STREQUAL "thread")
     list(FILTER tests INCLUDE REGEX "${threaded}")
   endif()
   string(REPLACE / _ program unit/${folder})
   foreach(file ${alone})
-    if(unit/${folder}/${file} IN_LIST tests)
-      list(REMOVE_ITEM tests unit/${folder}/${file})
-      unit_program(${program}_${file} unit/${folder}/${file} ${ARGN})
+    if("${tests};" MATCHES "([^;]*/${file});")
+      set(test ${CMAKE_MATCH_1})
+      list(REMOVE_ITEM tests ${test})
+      unit_program(${program}_${file} ${test} ${ARGN})
     endif()
   endforeach()
   unit_program(${program} "${tests}" ${ARGN})
@@ -82,24 +86,30 @@ function(unit_tests top)
   set(libraries ${ARGN})
   file(GLOB support CONFIGURE_DEPENDS ${top}/support/*.c)
   if(support)
-    add_library(unit_${top}_support STATIC ${support})
-    target_link_libraries(unit_${top}_support PRIVATE pxe_flags ${ARGN} PkgConfig::CMOCKA)
-    list(PREPEND libraries unit_${top}_support)
+    string(REPLACE / _ name ${top})
+    add_library(unit_${name}_support STATIC ${support})
+    target_link_libraries(unit_${name}_support PRIVATE pxe_flags ${ARGN} PkgConfig::CMOCKA)
+    list(PREPEND libraries unit_${name}_support)
   endif()
   file(GLOB_RECURSE folders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${top}/*_test.c)
-  list(TRANSFORM folders REPLACE "/[^/]*$" "")
+  list(TRANSFORM folders REPLACE "${component}" "\\1")
+  if(top STREQUAL "node")
+    list(REMOVE_ITEM folders node/agent) # a program of its own, with its own library
+  endif()
   list(REMOVE_DUPLICATES folders)
   foreach(folder ${folders})
     unit_folder(${folder} ${libraries})
   endforeach()
 endfunction()
 
-foreach(folder base wire template download msg rule cred finding host raft model leader kv transport replica blob node agent ctl)
-  unit_tests(${folder} pxe_${folder})
+foreach(folder proto/base proto/wire proto/template proto/download proto/msg proto/rule proto/cred proto/finding proto/host
+    store/raft store/model store/leader store/kv store/transport store/replica store/blob node node/agent ctl)
+  cmake_path(GET folder FILENAME library)
+  unit_tests(${folder} pxe_${library})
 endforeach()
 unit_tests(storm pxe_storm_machine)
 foreach(program unit_node_manage_admin unit_node_tracking_machines)
   if(TARGET ${program})
-    target_link_libraries(${program} PRIVATE unit_replica_support)
+    target_link_libraries(${program} PRIVATE unit_store_replica_support)
   endif()
 endforeach()

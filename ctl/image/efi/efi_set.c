@@ -5,7 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/warning/warning.h"
 
 #include <string.h>
 

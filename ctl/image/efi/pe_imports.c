@@ -1,7 +1,7 @@
 #include "ctl/image/efi/pe_imports.h"
 
 #include "proto/base/little_endian.h"
-#include "proto/rule/initrd.h"
+#include "proto/rule/profile/initrd.h"
 
 #include <string.h>
 

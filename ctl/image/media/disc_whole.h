@@ -4,7 +4,7 @@
 #define CTL_IMAGE_MEDIA_DISC_WHOLE_H
 
 #include "ctl/cli/ctl.h"
-#include "proto/wire/el_torito.h"
+#include "proto/wire/disk/el_torito.h"
 
 /* `is_iso` is false for a file that cannot be read. */
 struct el_torito disc_whole_catalogue(const char *path);

@@ -6,7 +6,7 @@
 #define CTL_IMAGE_NAMED_NAMED_H
 
 #include "ctl/image/named/named_list.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 /* The row of --mirror in a command's options. */
 #define NAMED_MIRROR_OPTION                                                                        \

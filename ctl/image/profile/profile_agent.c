@@ -7,14 +7,14 @@
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_rules.h"
 #include "proto/base/mem.h"
-#include "proto/rule/agent.h"
-#include "proto/rule/erases.h"
-#include "proto/rule/field.h"
-#include "proto/rule/host_name.h"
-#include "proto/rule/private_key.h"
-#include "proto/rule/profile_job.h"
+#include "proto/rule/field/field.h"
+#include "proto/rule/profile/agent.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/profile/profile_job.h"
+#include "proto/rule/variable/host_name.h"
+#include "proto/rule/variable/private_key.h"
 #include "proto/template/template_names.h"
-#include "proto/wire/disk_map.h"
+#include "proto/wire/disk/disk_map.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #include "ctl/client/client.h"
 #include "ctl/image/efi/efi_report.h"
 #include "ctl/image/transfer/image_fetch.h"
-#include "proto/rule/rule.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/warning/warning.h"
 
 #define UKI_MIN_BYTES 65536 /* the stub alone is larger */
 

@@ -8,7 +8,7 @@
 #include "ctl/object/edit.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 
 #include <string.h>
 

@@ -11,7 +11,7 @@
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
 #include "proto/host/process.h"
-#include "proto/wire/disk_map.h"
+#include "proto/wire/disk/disk_map.h"
 
 #include <endian.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* ctl/image/transfer/disk_image.h: pushing a disk image. It is converted once, here, so the agent reads a single
- * format (proto/wire/disk_map.h), and a damaged download is refused before any machine is erased. */
+ * format (proto/wire/disk/disk_map.h), and a damaged download is refused before any machine is erased. */
 #ifndef CTL_IMAGE_TRANSFER_DISK_IMAGE_H
 #define CTL_IMAGE_TRANSFER_DISK_IMAGE_H
 

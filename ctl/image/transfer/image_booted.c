@@ -1,8 +1,8 @@
 #include "ctl/image/transfer/image_booted.h"
 
 #include "ctl/image/transfer/loaders.h"
-#include "proto/rule/initrd.h"
-#include "proto/rule/nbp.h"
+#include "proto/rule/profile/initrd.h"
+#include "proto/rule/profile/nbp.h"
 #include "proto/template/template.h"
 
 #include <stdio.h>

@@ -6,9 +6,9 @@
 #include "ctl/image/transfer/loaders.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
-#include "proto/rule/nbp.h"
-#include "proto/rule/warning.h"
-#include "proto/wire/disk_map.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/rule/warning/warning.h"
+#include "proto/wire/disk/disk_map.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include "ctl/image/transfer/medium_image.h"
 #include "ctl/system/recipe_match.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <jansson.h>
 #include <stdlib.h>

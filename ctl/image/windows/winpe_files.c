@@ -9,7 +9,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/manifest.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 #include "proto/value/edit_message.h"
 
 #include <string.h>

@@ -2,9 +2,9 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/rule/field.h"
-#include "proto/wire/dhcp4_value.h"
-#include "proto/wire/dhcp6_names.h"
+#include "proto/rule/field/field.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
+#include "proto/wire/dhcp/dhcp6_names.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/rule.h"
-#include "proto/wire/dhcp4_build.h"
+#include "proto/rule/field/rule.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,9 +3,9 @@
 
 #include "ctl/import/common/import_boot.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 
 #include <string.h>
 

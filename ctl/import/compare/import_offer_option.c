@@ -4,9 +4,9 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp4_sub.h"
-#include "proto/wire/dhcp4_value.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <string.h>
 

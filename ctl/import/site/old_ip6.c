@@ -7,7 +7,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 
 #include <string.h>
 

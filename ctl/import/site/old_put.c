@@ -1,7 +1,7 @@
 /* One value of the old server as a setting of an object in the site file. */
 #include "ctl/import/site/old_site.h"
 
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 
 #include <arpa/inet.h>
 #include <string.h>

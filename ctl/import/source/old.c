@@ -2,7 +2,7 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <stdarg.h>
 #include <stdio.h>

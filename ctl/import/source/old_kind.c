@@ -2,7 +2,7 @@
 #include "ctl/import/source/old_client.h"
 
 #include "proto/base/array.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <stdlib.h>
 #include <string.h>

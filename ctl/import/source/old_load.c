@@ -1,8 +1,8 @@
 #include "ctl/import/source/old_load.h"
 
 #include "ctl/import/common/import_boot.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "ctl/import/common/import_boot.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <string.h>
 

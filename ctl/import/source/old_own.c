@@ -2,7 +2,7 @@
  * themselves. */
 #include "ctl/import/source/old.h"
 
-#include "proto/wire/dhcp6_names.h"
+#include "proto/wire/dhcp/dhcp6_names.h"
 
 #include <string.h>
 

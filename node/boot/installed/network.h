@@ -15,7 +15,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/records.pb-c.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #define NETWORK_SUBNETS_MAX   (RULE_IPS_MAX + 1)
 #define NETWORK_DNS_MAX       (2 * RULE_SERVERS_MAX)

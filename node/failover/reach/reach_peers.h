@@ -1,7 +1,7 @@
 /* node/failover/reach/reach_peers.h: do full-size frames pass between this node and the other serving
  * nodes, and if not, whose switch port drops them?
  *
- * Pure. The nodes exchange beacons (proto/wire/node_frame.h). A size is *lost* if its beacons are
+ * Pure. The nodes exchange beacons (proto/wire/packet/node_frame.h). A size is *lost* if its beacons are
  * missing in either direction for several rounds in which the small one arrived, so a dead peer or a
  * network that drops all beacons causes no finding. A size is *proven* for a node if it passes to any
  * peer or to the gateway. If only one of the two nodes has proven a lost size, the other is the suspect.
@@ -9,7 +9,7 @@
 #ifndef NODE_FAILOVER_REACH_REACH_PEERS_H
 #define NODE_FAILOVER_REACH_REACH_PEERS_H
 
-#include "proto/wire/node_frame.h"
+#include "proto/wire/packet/node_frame.h"
 #include "store/model/model.h"
 
 #define REACH_ROUND_MS  500u

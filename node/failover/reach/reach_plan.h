@@ -8,7 +8,7 @@
 #ifndef NODE_FAILOVER_REACH_REACH_PLAN_H
 #define NODE_FAILOVER_REACH_REACH_PLAN_H
 
-#include "proto/wire/firewall_probe.h"
+#include "proto/wire/packet/firewall_probe.h"
 #include "store/model/model.h"
 
 /* By enum firewall_service. */

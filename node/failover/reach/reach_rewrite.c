@@ -1,7 +1,7 @@
 #include "node/failover/reach/reach_rewrite.h"
 
 #include "node/link/netlink/nft.h"
-#include "proto/wire/firewall_probe.h"
+#include "proto/wire/packet/firewall_probe.h"
 
 #include <netinet/in.h>
 

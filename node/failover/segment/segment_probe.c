@@ -1,7 +1,7 @@
 #include "node/failover/segment/segment_probe.h"
 
 #include "proto/base/array.h"
-#include "proto/wire/ip6.h"
+#include "proto/wire/packet/ip6.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #include "node/failover/service_ip/hold.h"
 #include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
-#include "proto/wire/nfs.h"
-#include "proto/wire/syslog.h"
+#include "proto/wire/service/nfs.h"
+#include "proto/wire/service/syslog.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

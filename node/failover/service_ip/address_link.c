@@ -6,7 +6,7 @@
 #include "node/failover/service_ip/address_filter.h"
 #include "node/log/log.h"
 #include "proto/base/text.h"
-#include "proto/rule/https.h"
+#include "proto/rule/field/https.h"
 
 #include <string.h>
 

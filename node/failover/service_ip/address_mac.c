@@ -8,7 +8,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/neighbour.h"
+#include "proto/wire/packet/neighbour.h"
 #include "store/model/lookup/lookup_interface.h"
 
 #include <arpa/inet.h>

@@ -3,7 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
-#include "proto/wire/node_frame.h"
+#include "proto/wire/packet/node_frame.h"
 
 #include <assert.h>
 #include <errno.h>

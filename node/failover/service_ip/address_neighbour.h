@@ -1,9 +1,9 @@
 /* node/failover/service_ip/address_neighbour.h: probes for service addresses, announces them, and reports
  * other hosts that use them: by ARP (RFC 5227) or by neighbour discovery (RFC 4862 §5.4).
  *
- * A node's probe carries its claim (hold.h) in its tag (proto/wire/neighbour.h): the bytes 52 50,
+ * A node's probe carries its claim (hold.h) in its tag (proto/wire/packet/neighbour.h): the bytes 52 50,
  * then 1 if it holds the address and else 0, then its rank in three bytes, big endian. A switch
- * with an ARP cache may not pass a probe on, so a copy is broadcast as proto/wire/node_frame.h.
+ * with an ARP cache may not pass a probe on, so a copy is broadcast as proto/wire/packet/node_frame.h.
  *
  * Edge: sockets of the loop; nothing blocks.
  */

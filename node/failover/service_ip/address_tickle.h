@@ -3,7 +3,7 @@
  * A client that downloads sends nothing of its own: if its server is gone without a word, it waits
  * for ever, or as long as it cares to. So each node tells the others which connections it has on
  * service addresses (node/failover/service_ip/address_told.h), and who takes an address over makes those
- * clients speak (proto/wire/tcp_ack.h): the kernel, which knows no such connection, resets it, and the
+ * clients speak (proto/wire/packet/tcp_ack.h): the kernel, which knows no such connection, resets it, and the
  * client tries again. A machine that has its root file system by NFS waits as well: its server has
  * acknowledged the call, so its TCP has nothing to repeat.
  *
@@ -13,7 +13,7 @@
 #define NODE_FAILOVER_SERVICE_IP_ADDRESS_TICKLE_H
 
 #include "proto/base/ip.h"
-#include "proto/wire/tcp_ack.h"
+#include "proto/wire/packet/tcp_ack.h"
 #include "store/replica/replica.h"
 #include <stddef.h>
 #include <stdint.h>

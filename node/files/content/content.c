@@ -1,15 +1,15 @@
 #include "node/files/content/content.h"
 
 #include "node/boot/boot_secure.h"
-#include "node/files/content/content_cache.h"
+#include "node/files/content/cache/content_cache.h"
+#include "node/files/content/cache/content_inspector.h"
 #include "node/files/content/content_impl.h"
-#include "node/files/content/content_inspector.h"
 #include "node/files/content/content_path.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/tftp.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/service/tftp.h"
 #include "store/model/model.h"
 
 #include <assert.h>

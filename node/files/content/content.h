@@ -44,10 +44,10 @@
 
 #include "node/boot/boot_tls.h"
 #include "node/events/events.h"
+#include "node/files/content/cache/content_hot.h"
 #include "node/files/content/content_claim.h"
-#include "node/files/content/content_hot.h"
 #include "node/files/content/content_verify.h"
-#include "node/files/images/relay.h"
+#include "node/files/images/relay/relay.h"
 #include "node/link/observed/observed.h"
 #include "proto/msg/event.pb-c.h"
 #include "proto/msg/msg_interface.h"

@@ -5,9 +5,9 @@
  */
 #include "node/files/content/content_answers.h"
 
-#include "node/boot/boot_accept.h"
 #include "node/boot/boot_erases.h"
-#include "node/boot/boot_installed.h"
+#include "node/boot/vars/boot_accept.h"
+#include "node/boot/vars/boot_installed.h"
 #include "proto/base/mem.h"
 #include "store/model/lookup/lookup_secret.h"
 

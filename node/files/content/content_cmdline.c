@@ -9,8 +9,8 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/initrd.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/profile/initrd.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Files, and lists of files, that are published and not on this node. */
-#include "node/files/content/content_cache.h"
+#include "node/files/content/cache/content_cache.h"
 
 #include "node/boot/boot_url.h"
 #include "node/files/content/content_impl.h"
-#include "node/files/images/plan.h"
+#include "node/files/images/fetch/plan.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/base/url.h"

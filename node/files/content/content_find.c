@@ -1,7 +1,7 @@
 /* Looks a file up in the list of its version. */
 #include "node/files/content/content_impl.h"
 
-#include "node/files/content/content_cache.h"
+#include "node/files/content/cache/content_cache.h"
 
 #include <errno.h>
 

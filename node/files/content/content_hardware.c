@@ -3,9 +3,9 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/msg_json_read.h"
-#include "proto/rule/hardware.h"
-#include "proto/rule/match.h"
-#include "proto/rule/serial_number.h"
+#include "proto/rule/machine/hardware.h"
+#include "proto/rule/machine/match.h"
+#include "proto/rule/machine/serial_number.h"
 #include "proto/value/edit_message.h"
 
 #include <errno.h>

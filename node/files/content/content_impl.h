@@ -4,8 +4,8 @@
 
 #include "node/boot/boot.h"
 #include "node/boot/boot_choice.h"
+#include "node/files/content/cache/content_kv.h"
 #include "node/files/content/content.h"
-#include "node/files/content/content_kv.h"
 #include "node/files/content/content_path.h"
 #include "proto/base/ip.h"
 #include "proto/msg/msg_member.h"

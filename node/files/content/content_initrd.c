@@ -1,10 +1,10 @@
-/* The generated parts of an initramfs with named files; node/boot/boot_initrd.h explains how they
+/* The generated parts of an initramfs with named files; node/boot/script/boot_initrd.h explains how they
  * fit together. The format is cpio's "newc", as in Linux's "initramfs buffer format". */
 #include "node/files/content/content_impl.h"
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/initrd.h"
+#include "proto/rule/profile/initrd.h"
 
 #include <assert.h>
 #include <errno.h>

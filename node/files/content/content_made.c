@@ -2,10 +2,10 @@
  * report. */
 #include "node/boot/boot_service.h"
 
-#include "node/boot/boot_detour.h"
 #include "node/boot/boot_https.h"
 #include "node/boot/boot_url.h"
-#include "node/boot/boot_vars.h"
+#include "node/boot/script/boot_detour.h"
+#include "node/boot/vars/boot_vars.h"
 #include "node/files/content/content_answers.h"
 #include "node/files/content/content_impl.h"
 #include "proto/base/hash.h"
@@ -16,8 +16,8 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/initrd.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/profile/initrd.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/state/levels.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "node/files/content/content_path.h"
 
-#include "node/boot/boot_initrd.h"
-#include "node/boot/boot_seed.h"
+#include "node/boot/script/boot_initrd.h"
+#include "node/boot/script/boot_seed.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 

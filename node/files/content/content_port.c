@@ -14,7 +14,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/initrd.h"
+#include "proto/rule/profile/initrd.h"
 #include "store/model/lookup/lookup_once.h"
 
 #include <jansson.h>

@@ -1,4 +1,4 @@
-/* The seed: the templates that a machine receives as its last initrd (node/boot/boot_seed.h).
+/* The seed: the templates that a machine receives as its last initrd (node/boot/script/boot_seed.h).
  *
  * A seed with secrets is opened twice [P9]. The first time verifies the ticket and requests BootGive;
  * the second time has the log's verdict and the secrets. Nothing is kept between two requests.
@@ -8,8 +8,8 @@
 #include "node/files/content/content_answers.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/initrd.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/profile/initrd.h"
 #include "proto/template/template_names.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "node/files/content/content_version.h"
 
-#include "node/files/content/content_cache.h"
+#include "node/files/content/cache/content_cache.h"
 #include "node/files/content/content_impl.h"
 #include "proto/base/text.h"
 

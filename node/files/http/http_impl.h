@@ -21,7 +21,7 @@
 #include "node/files/http/http_handshakes.h"
 #include "node/files/http/http_reply.h"
 #include "node/files/http/http_tls.h"
-#include "proto/wire/http1.h"
+#include "proto/wire/service/http1.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

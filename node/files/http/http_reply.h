@@ -7,10 +7,10 @@
 #ifndef NODE_FILES_HTTP_HTTP_REPLY_H
 #define NODE_FILES_HTTP_HTTP_REPLY_H
 
-#include "node/files/content/content_hot.h"
+#include "node/files/content/cache/content_hot.h"
 #include "node/files/content/content_verify.h"
 #include "node/files/http/http_tls.h"
-#include "node/files/images/relay.h"
+#include "node/files/images/relay/relay.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,7 +4,7 @@
 #include "node/files/http/http_range.h"
 #include "node/link/confine/confine.h"
 #include "proto/base/text.h"
-#include "proto/rule/hardware.h"
+#include "proto/rule/machine/hardware.h"
 
 #include <errno.h>
 #include <stdio.h>

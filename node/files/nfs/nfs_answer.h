@@ -14,7 +14,7 @@
 #include "node/files/nfs/nfs_rpc.h"
 #include "node/files/nfs/nfs_tree.h"
 #include "proto/base/ip.h"
-#include "proto/wire/nfs.h"
+#include "proto/wire/service/nfs.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -15,7 +15,7 @@
 #include "proto/base/ip.h"
 #include "proto/msg/event.pb-c.h"
 #include "proto/msg/peer.pb-c.h"
-#include "proto/wire/tftp.h"
+#include "proto/wire/service/tftp.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -11,7 +11,7 @@
 #include "proto/base/text.h"
 #include "proto/host/packet_info.h"
 #include "proto/host/port_holder.h"
-#include "proto/wire/firewall_probe.h"
+#include "proto/wire/packet/firewall_probe.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

@@ -16,7 +16,7 @@
 #include "node/files/content/content.h"
 #include "proto/base/ip.h"
 #include "proto/msg/peer.pb-c.h"
-#include "proto/wire/tftp.h"
+#include "proto/wire/service/tftp.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -30,7 +30,7 @@
 #ifndef NODE_FILES_TFTP_TFTP_TRANSFER_H
 #define NODE_FILES_TFTP_TFTP_TRANSFER_H
 
-#include "proto/wire/tftp.h"
+#include "proto/wire/service/tftp.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 #include "node/keys/vault/ticket_key.h"
 
 #include "node/boot/boot_ticket.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "proto/base/hash.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/dhcp6.h"
+#include "proto/wire/dhcp/dhcp6.h"
 #include "store/model/lookup/lookup_ip6.h"
 
 #include <assert.h>

@@ -4,7 +4,7 @@
 #ifndef NODE_LEASE_ADVERT_ADVERT_LINK_H
 #define NODE_LEASE_ADVERT_ADVERT_LINK_H
 
-#include "proto/wire/nd.h"
+#include "proto/wire/packet/nd.h"
 #include "store/model/model.h"
 
 #define ADVERT_PREFIXES_MAX 16 /* of one link */

@@ -11,7 +11,7 @@
 #ifndef NODE_LEASE_DHCP_DHCP_PROBE_H
 #define NODE_LEASE_DHCP_DHCP_PROBE_H
 
-#include "proto/wire/neighbour.h"
+#include "proto/wire/packet/neighbour.h"
 #include <uv.h>
 
 #define DHCP_PROBE_SLOTS      4096 /* addresses asked for at a time */

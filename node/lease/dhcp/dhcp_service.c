@@ -1,10 +1,10 @@
 #include "node/lease/dhcp/dhcp_service.h"
 
-#include "node/lease/dhcp/dhcp_engine.h"
 #include "node/lease/dhcp/dhcp_sighting.h"
+#include "node/lease/dhcp/engine/dhcp_engine.h"
 #include "node/lease/reserve/reserve.h"
 #include "proto/base/mem.h"
-#include "proto/wire/dhcp6.h"
+#include "proto/wire/dhcp/dhcp6.h"
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -18,9 +18,9 @@
 #define NODE_LEASE_DHCP_DHCP_SERVICE_H
 
 #include "node/events/events.h"
-#include "node/lease/dhcp/dhcp_count.h"
-#include "node/lease/dhcp/dhcp_reply.h"
-#include "node/lease/dhcp/dhcp_view.h"
+#include "node/lease/dhcp/protocol/dhcp_count.h"
+#include "node/lease/dhcp/protocol/dhcp_reply.h"
+#include "node/lease/dhcp/protocol/dhcp_view.h"
 #include "node/link/observed/observed.h"
 #include "proto/base/ip.h"
 #include "store/replica/replica.h"

@@ -1,6 +1,6 @@
 #include "node/lease/dhcp/dhcp_sighting.h"
 
-#include "node/lease/dhcp/dhcp_request.h"
+#include "node/lease/dhcp/protocol/dhcp_request.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #ifndef NODE_LEASE_DHCP_DHCP_SIGHTING_H
 #define NODE_LEASE_DHCP_DHCP_SIGHTING_H
 
-#include "node/lease/dhcp/dhcp_engine.h"
+#include "node/lease/dhcp/engine/dhcp_engine.h"
 #include "node/link/observed/sighting.h"
 
 /* Call it before the reply is sent. `sightings` may be NULL. */

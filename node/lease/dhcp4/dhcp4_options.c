@@ -3,9 +3,9 @@
 #include "node/lease/dhcp4/dhcp4_request.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 #include <string.h>
 
 #define LIST_MAX 255

@@ -2,7 +2,7 @@
 #ifndef NODE_LEASE_DHCP4_DHCP4_OPTIONS_H
 #define NODE_LEASE_DHCP4_DHCP4_OPTIONS_H
 
-#include "node/lease/dhcp/dhcp_options.h"
+#include "node/lease/dhcp/protocol/dhcp_options.h"
 
 /* What the levels say, with the fields of the cluster (DNS, domain), of the subnet (routers, DNS,
  * domain, MTU, NTP, broadcast address) and the host's name as options of their levels; but for what

@@ -1,6 +1,6 @@
 #include "node/lease/dhcp4/dhcp4_preview.h"
 
-#include "node/lease/dhcp/dhcp_boot.h"
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp4/dhcp4_pxe.h"
 #include "node/lease/dhcp4/dhcp4_reply.h"
 #include "proto/base/array.h"

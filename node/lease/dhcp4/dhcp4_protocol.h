@@ -2,7 +2,7 @@
 #ifndef NODE_LEASE_DHCP4_DHCP4_PROTOCOL_H
 #define NODE_LEASE_DHCP4_DHCP4_PROTOCOL_H
 
-#include "node/lease/dhcp/dhcp_protocol.h"
+#include "node/lease/dhcp/protocol/dhcp_protocol.h"
 
 extern const struct dhcp_protocol dhcp4_protocol;
 

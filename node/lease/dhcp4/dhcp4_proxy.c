@@ -3,7 +3,7 @@
  * request from the other server tells their addresses, and that their system is up. */
 #include "node/lease/dhcp4/dhcp4_step.h"
 
-#include "node/lease/dhcp/dhcp_boot.h"
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp4/dhcp4_pxe.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"

@@ -4,9 +4,9 @@
 #include "node/lease/dhcp4/dhcp4_options.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/menu.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/rule/profile/menu.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 #include <assert.h>
 #include <string.h>
 

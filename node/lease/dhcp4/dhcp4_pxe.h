@@ -11,9 +11,9 @@
 #ifndef NODE_LEASE_DHCP4_DHCP4_PXE_H
 #define NODE_LEASE_DHCP4_DHCP4_PXE_H
 
-#include "node/lease/dhcp/dhcp_boot.h"
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp4/dhcp4_reply.h"
-#include "proto/wire/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
 
 /* siaddr, sname and file. Some clients read these fields, some the options (FIELD 4). */
 void dhcp4_pxe_header(const struct dhcp4_plan *plan, struct dhcp4_header *header);

@@ -7,7 +7,7 @@
 #include "node/lease/dhcp4/dhcp4_pxe.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

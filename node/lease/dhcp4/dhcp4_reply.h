@@ -6,8 +6,8 @@
 #define NODE_LEASE_DHCP4_DHCP4_REPLY_H
 
 #include "node/boot/boot.h"
-#include "node/lease/dhcp/dhcp_reply.h"
-#include "node/lease/dhcp/dhcp_terms.h"
+#include "node/lease/dhcp/protocol/dhcp_reply.h"
+#include "node/lease/dhcp/protocol/dhcp_terms.h"
 #include "node/lease/dhcp4/dhcp4_request.h"
 
 /* In which role we answer: see dhcp4_pxe.h. */

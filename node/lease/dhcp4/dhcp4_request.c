@@ -3,9 +3,9 @@
 #include "node/lease/dhcp4/dhcp4_pxe.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_domain.h"
-#include "proto/wire/dhcp4_names.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4_domain.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 #include <assert.h>
 #include <string.h>
 

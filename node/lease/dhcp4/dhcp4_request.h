@@ -6,10 +6,10 @@
 #ifndef NODE_LEASE_DHCP4_DHCP4_REQUEST_H
 #define NODE_LEASE_DHCP4_DHCP4_REQUEST_H
 
-#include "node/lease/dhcp/dhcp_count.h"
-#include "node/lease/dhcp/dhcp_request.h"
-#include "proto/wire/dhcp4.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "node/lease/dhcp/protocol/dhcp_count.h"
+#include "node/lease/dhcp/protocol/dhcp_request.h"
+#include "proto/wire/dhcp/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 
 #define DHCP4_HTYPE_ETHERNET   1
 #define DHCP4_SUBNET_SELECTION 118 /* RFC 3011 */

@@ -12,8 +12,8 @@
 #ifndef NODE_LEASE_DHCP4_DHCP4_SOCKET_H
 #define NODE_LEASE_DHCP4_DHCP4_SOCKET_H
 
-#include "node/lease/dhcp/dhcp_reply.h"
-#include "node/lease/dhcp/dhcp_view.h"
+#include "node/lease/dhcp/protocol/dhcp_reply.h"
+#include "node/lease/dhcp/protocol/dhcp_view.h"
 #include <stddef.h>
 
 #define DHCP4_SOCKET_BATCH  64  /* packets received by one call */

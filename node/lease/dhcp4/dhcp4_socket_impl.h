@@ -5,7 +5,7 @@
 
 #include "node/lease/dhcp4/dhcp4_socket.h"
 #include "proto/base/net.h"
-#include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4.h"
 #include <time.h>
 
 #define CONTROL_BYTES (CMSG_SPACE(sizeof(struct in_pktinfo)) + CMSG_SPACE(sizeof(struct timespec)))

@@ -4,8 +4,8 @@
 #include "node/lease/dhcp4/dhcp4_protocol.h"
 #include "node/link/packet/packet.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/wire/firewall_probe.h"
-#include "proto/wire/udp4.h"
+#include "proto/wire/packet/firewall_probe.h"
+#include "proto/wire/packet/udp4.h"
 #include <errno.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* Sends the queued replies in batches: by UDP, as raw IP or as Ethernet frames. */
 #include "node/lease/dhcp4/dhcp4_socket_impl.h"
 
-#include "proto/wire/udp4.h"
+#include "proto/wire/packet/udp4.h"
 #include <assert.h>
 #include <errno.h>
 #include <net/ethernet.h>

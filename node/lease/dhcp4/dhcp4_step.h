@@ -2,7 +2,7 @@
 #ifndef NODE_LEASE_DHCP4_DHCP4_STEP_H
 #define NODE_LEASE_DHCP4_DHCP4_STEP_H
 
-#include "node/lease/dhcp/dhcp_step.h"
+#include "node/lease/dhcp/engine/dhcp_step.h"
 #include "node/lease/dhcp4/dhcp4_reply.h"
 
 static inline const struct dhcp4_request *dhcp4_step_request(const struct dhcp_step *step)

@@ -9,7 +9,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/msg/service_mac.h"
-#include "proto/wire/dhcp4.h"
+#include "proto/wire/dhcp/dhcp4.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/levels.h"
 #include <assert.h>

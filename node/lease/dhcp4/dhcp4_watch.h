@@ -11,8 +11,8 @@
 #define NODE_LEASE_DHCP4_DHCP4_WATCH_H
 
 #include "node/events/events.h"
-#include "node/lease/dhcp/dhcp_view.h"
-#include "proto/wire/udp4.h"
+#include "node/lease/dhcp/protocol/dhcp_view.h"
+#include "proto/wire/packet/udp4.h"
 #include "store/replica/replica.h"
 #include <uv.h>
 

@@ -2,8 +2,8 @@
 #ifndef NODE_LEASE_DHCP6_DHCP6_OPTIONS_H
 #define NODE_LEASE_DHCP6_DHCP6_OPTIONS_H
 
-#include "node/lease/dhcp/dhcp_options.h"
-#include "proto/wire/dhcp6_build.h"
+#include "node/lease/dhcp/protocol/dhcp_options.h"
+#include "proto/wire/dhcp/dhcp6_build.h"
 
 /* The DHCP6 and VENDOR6 options of all scopes. The fields `dns`, `domain` and `ntp` are options 23,
  * 24, 31 and 56 of their scope. `subnet` is that of the address. boot_is_ours: leave out 16, 59 and

@@ -3,7 +3,7 @@
 #include "node/lease/dhcp6/dhcp6_reply.h"
 
 #include "node/boot/boot_url.h"
-#include "node/lease/dhcp/dhcp_boot.h"
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp6/dhcp6_options.h"
 #include <stdio.h>
 #include <string.h>

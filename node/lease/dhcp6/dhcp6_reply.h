@@ -5,7 +5,7 @@
 #ifndef NODE_LEASE_DHCP6_DHCP6_REPLY_H
 #define NODE_LEASE_DHCP6_DHCP6_REPLY_H
 
-#include "node/lease/dhcp/dhcp_step.h"
+#include "node/lease/dhcp/engine/dhcp_step.h"
 #include "node/lease/dhcp6/dhcp6_request.h"
 
 #define DHCP6_REPLY_MAX         1452 /* one Ethernet frame */

@@ -5,9 +5,9 @@
 #ifndef NODE_LEASE_DHCP6_DHCP6_REQUEST_H
 #define NODE_LEASE_DHCP6_DHCP6_REQUEST_H
 
-#include "node/lease/dhcp/dhcp_count.h"
-#include "node/lease/dhcp/dhcp_request.h"
-#include "proto/wire/dhcp6.h"
+#include "node/lease/dhcp/protocol/dhcp_count.h"
+#include "node/lease/dhcp/protocol/dhcp_request.h"
+#include "proto/wire/dhcp/dhcp6.h"
 
 #define DHCP6_CLIENT_ID_MAX  (5 + DHCP6_DUID_MAX)
 #define DHCP6_CLIENT_BY_DUID 0 /* the first byte of an identity without a MAC address */

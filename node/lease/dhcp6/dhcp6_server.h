@@ -7,7 +7,7 @@
 #define NODE_LEASE_DHCP6_DHCP6_SERVER_H
 
 #include "node/lease/dhcp/dhcp_server.h"
-#include "proto/wire/dhcp6.h"
+#include "proto/wire/dhcp/dhcp6.h"
 
 struct dhcp6_server;
 

@@ -5,7 +5,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
-#include "proto/wire/dhcp6.h"
+#include "proto/wire/dhcp/dhcp6.h"
 #include <errno.h>
 #include <net/if.h>
 #include <netpacket/packet.h>

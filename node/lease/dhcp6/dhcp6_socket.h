@@ -11,8 +11,8 @@
 #ifndef NODE_LEASE_DHCP6_DHCP6_SOCKET_H
 #define NODE_LEASE_DHCP6_DHCP6_SOCKET_H
 
-#include "node/lease/dhcp/dhcp_reply.h"
-#include "node/lease/dhcp/dhcp_view.h"
+#include "node/lease/dhcp/protocol/dhcp_reply.h"
+#include "node/lease/dhcp/protocol/dhcp_view.h"
 #include <uv.h>
 
 struct dhcp6_socket;

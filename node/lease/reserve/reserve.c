@@ -2,7 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/state/levels.h"

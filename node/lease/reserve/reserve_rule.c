@@ -4,7 +4,7 @@
 
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/reserve_map.h"

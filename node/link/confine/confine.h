@@ -12,7 +12,7 @@
 #define NODE_LINK_CONFINE_CONFINE_H
 
 #include "proto/msg/confine_text.h"
-#include "proto/wire/tcp_ack.h"
+#include "proto/wire/packet/tcp_ack.h"
 #include "store/model/model.h"
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
 #include "node/link/packet/packet.h"
 
-#include "proto/wire/dhcp6.h"
-#include "proto/wire/nd.h"
-#include "proto/wire/node_frame.h"
+#include "proto/wire/dhcp/dhcp6.h"
+#include "proto/wire/packet/nd.h"
+#include "proto/wire/packet/node_frame.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

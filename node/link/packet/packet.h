@@ -50,7 +50,7 @@ void packet_filter_arp_holders(struct packet_filter *ret_filter);
  * Linux bridge's port sends for itself. For a socket of ETHERTYPE_IP. Pure. */
 void packet_filter_forwarded(struct packet_filter *ret_filter);
 
-/* The nodes' own frames of one kind (proto/wire/node_frame.h). Pure. */
+/* The nodes' own frames of one kind (proto/wire/packet/node_frame.h). Pure. */
 void packet_filter_node_frames(uint8_t kind, struct packet_filter *ret_filter);
 
 /* A socket that receives, and may send, frames of the ethertype. Descriptor or negative errno. */

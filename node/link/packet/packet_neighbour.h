@@ -1,10 +1,10 @@
 /* node/link/packet/packet_neighbour.h: a packet socket for ARP, or for the neighbour discovery of IPv6,
- * on one Ethernet interface (proto/wire/neighbour.h). Nothing blocks. */
+ * on one Ethernet interface (proto/wire/packet/neighbour.h). Nothing blocks. */
 #ifndef NODE_LINK_PACKET_PACKET_NEIGHBOUR_H
 #define NODE_LINK_PACKET_PACKET_NEIGHBOUR_H
 
 #include "node/link/packet/packet.h"
-#include "proto/wire/neighbour.h"
+#include "proto/wire/packet/neighbour.h"
 
 struct packet_neighbour {
 	bool is6; /* set by the caller, before anything else */

@@ -1,7 +1,7 @@
 #include "node/manage/task/task_kind.h"
 
 #include "proto/base/array.h"
-#include "proto/rule/system_name.h"
+#include "proto/rule/profile/system_name.h"
 
 #include <assert.h>
 #include <string.h>

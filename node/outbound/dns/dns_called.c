@@ -3,7 +3,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 #include "store/model/state/census.h"
 
 #include <stdio.h>

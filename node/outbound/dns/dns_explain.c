@@ -1,6 +1,6 @@
 #include "node/outbound/dns/dns_explain.h"
 
-#include "proto/wire/dns.h"
+#include "proto/wire/service/dns.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
-#include "proto/wire/dns.h"
+#include "proto/wire/service/dns.h"
 
 #include <arpa/inet.h>
 #include <assert.h>

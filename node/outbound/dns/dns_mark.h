@@ -17,7 +17,7 @@
 #ifndef NODE_OUTBOUND_DNS_DNS_MARK_H
 #define NODE_OUTBOUND_DNS_DNS_MARK_H
 
-#include "proto/wire/dns.h"
+#include "proto/wire/service/dns.h"
 
 #define DNS_MARK_BYTES 35
 

@@ -25,7 +25,7 @@
 #include "node/outbound/dns/dns_order.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/ip.h"
-#include "proto/wire/dhcp4_domain.h"
+#include "proto/wire/dhcp/dhcp4_domain.h"
 
 #include <stdbool.h>
 #include <stddef.h>

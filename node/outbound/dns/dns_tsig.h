@@ -4,7 +4,7 @@
 #ifndef NODE_OUTBOUND_DNS_DNS_TSIG_H
 #define NODE_OUTBOUND_DNS_DNS_TSIG_H
 
-#include "proto/wire/dns.h"
+#include "proto/wire/service/dns.h"
 
 #define DNS_SECRET_MAX 128
 #define DNS_TSIG_BYTES 640 /* that a signature adds, at most */

@@ -22,7 +22,7 @@
 #define NODE_OUTBOUND_POWER_IPMI_H
 
 #include "node/outbound/power/power_goal.h"
-#include "proto/rule/bmc.h"
+#include "proto/rule/machine/bmc.h"
 
 #include <stddef.h>
 

@@ -7,7 +7,7 @@
 #ifndef NODE_OUTBOUND_POWER_POWER_LOGIN_H
 #define NODE_OUTBOUND_POWER_POWER_LOGIN_H
 
-#include "proto/rule/bmc.h"
+#include "proto/rule/machine/bmc.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,7 +7,7 @@
 #ifndef NODE_OUTBOUND_POWER_REDFISH_REPLY_H
 #define NODE_OUTBOUND_POWER_REDFISH_REPLY_H
 
-#include "proto/rule/bmc.h"
+#include "proto/rule/machine/bmc.h"
 
 #include <jansson.h>
 #include <stdbool.h>

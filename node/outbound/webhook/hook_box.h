@@ -16,8 +16,8 @@
 #define NODE_OUTBOUND_WEBHOOK_HOOK_BOX_H
 
 #include "proto/msg/event.pb-c.h"
-#include "proto/rule/rule.h"
-#include "proto/rule/storm.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/field/storm.h"
 
 #include <stdbool.h>
 #include <stddef.h>

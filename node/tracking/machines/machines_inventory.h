@@ -14,7 +14,7 @@
 #include "node/events/events.h"
 #include "proto/base/ip.h"
 #include "proto/msg/records.pb-c.h"
-#include "proto/rule/storm.h"
+#include "proto/rule/field/storm.h"
 
 #define MACHINES_SLOTS     8192
 #define MACHINES_NEW_PER_S 50 /* machines without a record that are taken up in a second */

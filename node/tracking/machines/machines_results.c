@@ -1,7 +1,7 @@
 #include "node/tracking/machines/machines_results.h"
 
 #include "node/boot/boot_choice.h"
-#include "node/boot/boot_ready.h"
+#include "node/boot/check/boot_ready.h"
 #include "node/log/log.h"
 #include "node/tracking/machines/machines_change.h"
 #include "node/tracking/machines/machines_end.h"

@@ -1,6 +1,6 @@
 #include "node/tracking/machines/machines_secrets.h"
 
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
 

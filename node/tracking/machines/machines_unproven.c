@@ -1,8 +1,8 @@
 #include "node/tracking/machines/machines_unproven.h"
 
 #include "node/boot/boot_choice.h"
-#include "proto/rule/hardware.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/machine/hardware.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/state_level.h"
 
 #include <string.h>

@@ -13,7 +13,7 @@
 #include "node/link/observed/observed.h"
 #include "node/tracking/syslog/syslog_tcp.h"
 #include "node/tracking/timeline/timeline_service.h"
-#include "proto/wire/syslog.h"
+#include "proto/wire/service/syslog.h"
 #include "store/replica/replica.h"
 #include <uv.h>
 

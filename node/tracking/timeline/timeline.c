@@ -486,7 +486,7 @@ static void follow_transfers(struct timeline_boot *boot, Pxe__EventKind kind)
 		boot->transfers--;
 }
 
-/* The same rules as for the one-time boot's record (store/model/apply/apply_boot.c). Returns false if
+/* The same rules as for the one-time boot's record (store/model/host/apply_boot.c). Returns false if
  * the event is an ordinary step of the boot. */
 static bool follow_installation(struct timeline_boot *boot, const Pxe__Event *event)
 {

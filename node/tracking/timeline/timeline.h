@@ -22,7 +22,7 @@
 #include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/event.pb-c.h"
-#include "proto/rule/storm.h"
+#include "proto/rule/field/storm.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -8,9 +8,9 @@
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/nbp.h"
-#include "proto/rule/profile_job.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/rule/profile/profile_job.h"
 
 #include <assert.h>
 #include <errno.h>

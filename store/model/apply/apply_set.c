@@ -13,9 +13,9 @@
  */
 #include "proto/base/mem.h"
 #include "proto/msg/msg_field.h"
-#include "store/model/update/object.h"
+#include "store/model/apply/object.h"
+#include "store/model/host/put_circuit.h"
 #include "store/model/update/put.h"
-#include "store/model/update/put_circuit.h"
 #include "store/model/update/undo.h"
 #include <stdint.h>
 #include <stdlib.h>

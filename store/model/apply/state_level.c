@@ -1,10 +1,10 @@
 /* store/model/apply/state_level.c: raising the state's level. Pure. */
 #include "store/model/state_level.h"
 
+#include "store/model/host/put_circuit.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/update/mutate.h"
 #include "store/model/update/once.h"
-#include "store/model/update/put_circuit.h"
 
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 {

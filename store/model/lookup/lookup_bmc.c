@@ -1,6 +1,6 @@
 #include "store/model/lookup/lookup_bmc.h"
 
-#include "proto/rule/bmc.h"
+#include "proto/rule/machine/bmc.h"
 #include "store/model/state/internal.h"
 
 #include <strings.h>

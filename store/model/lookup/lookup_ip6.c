@@ -2,7 +2,7 @@
 
 #include "proto/base/sha256.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/internal.h"
 

@@ -31,7 +31,7 @@ size_t model_client_of_duid(
 bool model_lease_of_client_id(const struct model *model, ipaddr ip, ProtobufCBinaryData client_id,
 	struct lease *ret_lease);
 
-/* Do the subnet's clients get derived addresses (proto/rule/derived_ip.h)? They do in an IPv6 /64
+/* Do the subnet's clients get derived addresses (proto/rule/machine/derived_ip.h)? They do in an IPv6 /64
  * without a pool. */
 bool model_subnet_derives(const struct model *model, const Pxe__Subnet *subnet);
 /* Is `ip` a derived address of the client in this subnet, and neither reserved nor the cluster's own?

@@ -4,7 +4,7 @@
 #include "store/model/lookup/lookup_once.h"
 
 #include "proto/msg/once_text.h"
-#include "proto/rule/hardware.h"
+#include "proto/rule/machine/hardware.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/state/internal.h"
 

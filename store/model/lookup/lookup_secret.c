@@ -1,7 +1,7 @@
 #include "store/model/lookup/lookup_secret.h"
 
 #include "proto/msg/msg_settings.h"
-#include "proto/wire/ip6.h"
+#include "proto/wire/packet/ip6.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"

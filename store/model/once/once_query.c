@@ -1,7 +1,7 @@
 /* store/model/once/once_query.c: the questions of once.h. Pure. */
 #include "store/model/once/once.h"
 
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 #include "store/model/state/internal.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/rule/defaults.h"
+#include "proto/rule/field/defaults.h"
 #include "store/model/state/internal.h"
 
 #define YES        PXE__TOGGLE__TOGGLE_YES

@@ -1,9 +1,9 @@
 #include "store/model/state/census.h"
 
 #include "proto/base/mem.h"
-#include "proto/rule/erases.h"
-#include "proto/rule/private_key.h"
-#include "proto/wire/dns_label.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/variable/private_key.h"
+#include "proto/wire/service/dns_label.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
 

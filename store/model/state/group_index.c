@@ -1,9 +1,9 @@
 #include "store/model/state/group_index.h"
 
 #include "proto/base/array.h"
-#include "proto/rule/hardware.h"
-#include "proto/rule/match.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/machine/hardware.h"
+#include "proto/rule/machine/match.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -2,9 +2,9 @@
 
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_settings.h"
-#include "proto/rule/derived_ip.h"
-#include "proto/rule/match.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/rule/machine/derived_ip.h"
+#include "proto/rule/machine/match.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/state/internal.h"
 #include <string.h>
 

@@ -1,6 +1,6 @@
 #include "store/model/state/machine_map.h"
 
-#include "proto/rule/hardware.h"
+#include "proto/rule/machine/hardware.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
 #include <assert.h>

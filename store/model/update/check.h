@@ -1,6 +1,6 @@
 /* store/model/update/check.h: is a value given by an operator or a node acceptable? Pure.
  *
- * What a value or an object may be by itself says proto/rule/rule.h, for pxectl too; here is what
+ * What a value or an object may be by itself says proto/rule/field/rule.h, for pxectl too; here is what
  * the rest of the configuration has to say. Each function answers true, or false with a detail for
  * a person in a->result: what is wrong, and what to do. `what` names the field in that text ("host
  * name"). Bytes are hostile: nothing is printed before it was found printable.
@@ -8,7 +8,7 @@
 #ifndef STORE_MODEL_UPDATE_CHECK_H
 #define STORE_MODEL_UPDATE_CHECK_H
 
-#include "proto/rule/rule.h"
+#include "proto/rule/field/rule.h"
 #include "store/model/state/internal.h"
 
 /* For the functions of rule.h: the first flaw that is told becomes the detail of a->result. */

@@ -1,7 +1,7 @@
 /* store/model/update/put.c: what all kinds of object share when one is created or replaced. Pure. */
 #include "store/model/update/put.h"
 
-#include "proto/rule/erases.h"
+#include "proto/rule/profile/erases.h"
 #include "store/model/update/state_level_fields.h"
 
 const ProtobufCMessage *put_old(const struct apply *a, const Pxe__Put *put)

@@ -6,7 +6,7 @@
  */
 #include "store/model/update/put.h"
 
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 #include <string.h>
 #include <strings.h>
 

@@ -2,7 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/msg/msg_field.h"
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 #include "proto/rule/kind.h"
 #include "store/model/state_level.h"
 #include "store/model/update/message.h"

@@ -2,7 +2,7 @@
  * follows from that for commands and objects. Pure.
  *
  * What a release adds to the messages that are replicated gets a line in the table, or its level in
- * the row that a field of an object or setting has in proto/rule/field.c. Then a command
+ * the row that a field of an object or setting has in proto/rule/field/field.c. Then a command
  * with it is refused until the state has that level, by nodes that know it and by those that do
  * not, with the same verdict; and an object that an older pxectl writes keeps it.
  */
@@ -28,7 +28,7 @@ struct state_level_item {
 struct state_level_table {
 	const struct state_level_item *items;
 	size_t count;
-	bool has_fields; /* and what the rows of proto/rule/field.h say of objects and settings */
+	bool has_fields; /* and what the rows of proto/rule/field/field.h say of objects and settings */
 };
 
 /* All that there is. */

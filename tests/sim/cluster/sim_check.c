@@ -7,7 +7,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/levels.h"
 #include <inttypes.h>

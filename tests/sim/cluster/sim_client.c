@@ -9,7 +9,7 @@
  * the newest counts. DHCPv6 clients have the same states (sim_dhcp6.c). Boot firmware has other rules up to its ACK: see sim_firmware.c.
  */
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
 #include "tests/sim/cluster/sim.h"
 
 #include <stdio.h>

@@ -6,8 +6,8 @@
 #include "tests/sim/cluster/sim_fleet.h"
 
 #include "proto/base/text.h"
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 
 #include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp6_build.h"
+#include "proto/wire/dhcp/dhcp6_build.h"
 #include "tests/client_packets.h"
 
 #include <string.h>

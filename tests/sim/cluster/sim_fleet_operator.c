@@ -6,7 +6,7 @@
  */
 #include "tests/sim/cluster/sim_fleet.h"
 
-#include "node/boot/boot_disk.h"
+#include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/server/admin_once.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"

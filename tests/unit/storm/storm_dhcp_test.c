@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "proto/wire/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
 #include "tests/storm/storm_dhcp.h"
 #include "tests/storm/storm_machine.h"
 

@@ -4,7 +4,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_wire.h"
-#include "proto/rule/field.h"
+#include "proto/rule/field/field.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,8 +5,8 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/rule.h"
 
 #include <stdio.h>
 

@@ -4,8 +4,8 @@
 #include "node/keys/vault/vault.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/rule/https.h"
-#include "proto/rule/rule.h"
+#include "proto/rule/field/https.h"
+#include "proto/rule/field/rule.h"
 #include "store/model/state_level.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
  * the last with more = false. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/files/images/puller.h"
+#include "node/files/images/puller/puller.h"
 
 #include <errno.h>
 

@@ -1,10 +1,10 @@
 /* An operator's request for one change: the checks before it is proposed. */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/boot/boot_disk.h"
 #include "node/boot/boot_erases.h"
 #include "node/boot/boot_memory.h"
-#include "node/boot/boot_ready.h"
+#include "node/boot/check/boot_ready.h"
+#include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
@@ -16,7 +16,7 @@
 #include "proto/msg/once_text.h"
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/private_key.h"
+#include "proto/rule/variable/private_key.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"

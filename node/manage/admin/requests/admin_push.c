@@ -7,7 +7,7 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/files/images/intake.h"
+#include "node/files/images/intake/intake.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_copy.h"

@@ -1,12 +1,12 @@
 #include "node/manage/admin/requests/admin_resolved.h"
 
-#include "node/boot/boot_network.h"
+#include "node/boot/vars/boot_network.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_member.h"
-#include "proto/rule/private_key.h"
+#include "proto/rule/variable/private_key.h"
 #include "store/model/lookup/lookup_binding.h"
 
 #include <stdio.h>

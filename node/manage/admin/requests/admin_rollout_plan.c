@@ -1,9 +1,9 @@
 /* Checks every host of a rollout before it starts, and finds the disk that each would lose. */
 #include "node/manage/admin/requests/admin_rollout.h"
 
-#include "node/boot/boot_disk.h"
 #include "node/boot/boot_memory.h"
-#include "node/boot/boot_ready.h"
+#include "node/boot/check/boot_ready.h"
+#include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"

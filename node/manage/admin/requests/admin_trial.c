@@ -1,6 +1,6 @@
 #include "node/manage/admin/requests/admin_trial.h"
 
-#include "node/boot/boot_ready.h"
+#include "node/boot/check/boot_ready.h"
 #include "node/manage/admin/requests/admin_changes.h"
 #include "proto/base/mem.h"
 #include "proto/msg/once_phase.h"

@@ -8,8 +8,8 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/profile_job.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/profile/profile_job.h"
+#include "proto/rule/warning/warning.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/state/census.h"
 

@@ -4,7 +4,7 @@
 #define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_UNCOVERED_H
 
 #include "node/boot/boot.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erasing/erasing.h"
 #include "store/model/model.h"
 
 struct admin_uncovered_cache;

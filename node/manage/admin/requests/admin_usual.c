@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MENU_DEPTH_MAX 8 /* as in proto/rule/erasing_use.c */
+#define MENU_DEPTH_MAX 8 /* as in proto/rule/erasing/erasing_use.c */
 
 struct objects {
 	const void **object;

@@ -1,10 +1,10 @@
 /* node/manage/admin/requests/admin_usual.h: the node's warnings about what machines usually boot: the check of
- * proto/rule/erasing.h on the model, and groups that select every machine. Pure. */
+ * proto/rule/erasing/erasing.h on the model, and groups that select every machine. Pure. */
 #ifndef NODE_MANAGE_ADMIN_REQUESTS_ADMIN_USUAL_H
 #define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_USUAL_H
 
-#include "proto/rule/erasing.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/erasing/erasing.h"
+#include "proto/rule/warning/warning.h"
 #include "store/model/model.h"
 
 /* The settings, subnets, groups and profiles, which it borrows from the model. */

@@ -7,7 +7,7 @@
 #ifndef NODE_MANAGE_ADMIN_SERVER_ADMIN_IMPL_H
 #define NODE_MANAGE_ADMIN_SERVER_ADMIN_IMPL_H
 
-#include "node/boot/boot_check.h"
+#include "node/boot/check/boot_check.h"
 #include "node/manage/admin/server/admin.h"
 #include "node/manage/admin/server/admin_requests.h"
 #include "node/manage/admin/server/admin_unread.h"

@@ -2,7 +2,7 @@
 #ifndef NODE_MANAGE_ADMIN_SERVER_ADMIN_ROLLOUT_WARN_H
 #define NODE_MANAGE_ADMIN_SERVER_ADMIN_ROLLOUT_WARN_H
 
-#include "proto/rule/warning.h"
+#include "proto/rule/warning/warning.h"
 #include "store/model/model.h"
 
 /* The name of the profile that the command writes; "": none. */

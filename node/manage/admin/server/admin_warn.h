@@ -8,7 +8,7 @@
 
 #include "node/boot/boot.h"
 #include "proto/base/strbuf.h"
-#include "proto/rule/warning.h"
+#include "proto/rule/warning/warning.h"
 #include "store/model/model.h"
 
 /* In the message of a refusal for the HTTP API, this may follow the text, and precedes the name of

@@ -3,7 +3,7 @@
 #include "node/manage/admin/status/admin_status_impl.h"
 
 #include "node/keys/cert/cert_machines.h"
-#include "proto/rule/https.h"
+#include "proto/rule/field/https.h"
 
 #define DAY_S        86400u
 #define WARNING_DAYS 30

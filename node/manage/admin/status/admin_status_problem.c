@@ -6,7 +6,7 @@
 #include "proto/base/hash_table.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/kind.h"
-#include "proto/rule/private_key.h"
+#include "proto/rule/variable/private_key.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/state/census.h"
 #include "store/model/state/levels.h"

@@ -3,7 +3,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_json_read.h"
-#include "proto/rule/erasing.h"
+#include "proto/rule/erasing/erasing.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

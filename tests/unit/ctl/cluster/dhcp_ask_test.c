@@ -1,8 +1,8 @@
 /* What counts as another server's OFFER. */
 #include "ctl/cluster/dhcp_ask.h"
 
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/udp4.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/packet/udp4.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
  * nodes and for people, and what is written reads back. */
 #include "ctl/object/edit.h"
 #include "ctl/object/show_field.h"
-#include "ctl/site/site.h"
-#include "proto/rule/rule.h"
+#include "ctl/site/read/site.h"
+#include "proto/rule/field/rule.h"
 #include "proto/value/value.h"
 
 #include <setjmp.h>

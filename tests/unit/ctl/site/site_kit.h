@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_CTL_SITE_SITE_KIT_H
 #define TESTS_UNIT_CTL_SITE_SITE_KIT_H
 
-#include "ctl/site/site_check.h"
+#include "ctl/site/check/site_check.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

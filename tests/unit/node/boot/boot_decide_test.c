@@ -2,7 +2,7 @@
 #include "node/boot/boot.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* What is there in an image whose record does not list its files. */
 #include "node/boot/boot_choice.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -3,7 +3,7 @@
 #include "node/boot/boot_inspector.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,8 +7,8 @@
 #define TESTS_UNIT_NODE_SUPPORT_IMAGE_PAIR_H
 
 #include "node/files/http/http.h"
-#include "node/files/images/intake.h"
-#include "node/files/images/puller.h"
+#include "node/files/images/intake/intake.h"
+#include "node/files/images/puller/puller.h"
 #include "store/model/model.h"
 #include "tests/unit/node/files/content/content_fixture.h"
 

@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_NODE_SUPPORT_TFTP_CLIENT_H
 #define TESTS_UNIT_NODE_SUPPORT_TFTP_CLIENT_H
 
-#include "proto/wire/tftp.h"
+#include "proto/wire/service/tftp.h"
 
 #include <netinet/in.h>
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 /* Which machine's requests a node passes through its firewall. */
 #include "node/failover/reach/reach_plan.h"
-#include "tests/unit/model/boot_kit.h"
+#include "tests/unit/store/model/boot_kit.h"
 
 static struct reach_plan plan_of(const struct kit *kit)
 {

@@ -1,7 +1,7 @@
 /* What HTTP and TFTP give a machine by its levels, its one-shot boot and its templates, over a real
  * disk. */
-#include "node/files/content/content_config.h"
-#include "node/files/content/content_kv.h"
+#include "node/files/content/cache/content_config.h"
+#include "node/files/content/cache/content_kv.h"
 #include "node/files/tftp/tftp_claim.h"
 #include "proto/base/text.h"
 #include "tests/unit/node/files/content/content_fixture.h"

@@ -1,5 +1,5 @@
 /* What a path means, hostile paths included, and what of the state may be seen [P7]. */
-#include "node/files/content/content_cache.h"
+#include "node/files/content/cache/content_cache.h"
 #include "node/files/content/content_path.h"
 #include "proto/msg/manifest.h"
 #include "tests/unit/node/files/content/content_fixture.h"

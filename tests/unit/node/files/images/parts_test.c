@@ -1,9 +1,9 @@
 /* The parts of image replication alone: what is planned, what is guarded, and one blob fetched from
  * real servers. */
 #include "node/files/http/http.h"
-#include "node/files/images/fetch_many.h"
+#include "node/files/images/fetch/fetch_many.h"
+#include "node/files/images/fetch/plan.h"
 #include "node/files/images/guard.h"
-#include "node/files/images/plan.h"
 #include "proto/base/backoff.h"
 #include "store/blob/blob_sums.h"
 #include "tests/unit/node/files/content/content_fixture.h"

@@ -4,7 +4,7 @@
 #define TESTS_UNIT_NODE_FILES_IMAGES_RELAY_RIG_H
 
 #include "node/files/http/http.h"
-#include "node/files/images/relay.h"
+#include "node/files/images/relay/relay.h"
 #include "node/files/tftp/tftp_content.h"
 #include "node/files/tftp/tftp_server.h"
 #include "tests/unit/node/files/content/content_fixture.h"

@@ -1,7 +1,7 @@
 /* Nodes share secrets: who is a member opens them, who was removed opens nothing new. */
 #include "node/keys/vault/vault.h"
 
-#include "tests/unit/model/model_kit.h"
+#include "tests/unit/store/model/model_kit.h"
 
 struct nodes {
 	struct kit kit;

@@ -1,5 +1,5 @@
 /* Router advertisements: three nodes, a router and clients on a simulated segment. */
-#include "tests/unit/model/model_kit.h"
+#include "tests/unit/store/model/model_kit.h"
 
 #include "node/lease/advert/advert.h"
 #include "store/model/state_level.h"

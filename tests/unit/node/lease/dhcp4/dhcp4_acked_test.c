@@ -2,7 +2,7 @@
  * is bound again, and nothing settles before [R9]. */
 #include "tests/unit/node/lease/dhcp4/dhcp4_fresh_rig.h"
 
-#include "node/lease/dhcp/dhcp_acked.h"
+#include "node/lease/dhcp/tables/dhcp_acked.h"
 
 static const uint8_t CLIENT[] = {1, 2, 0, 0, 0, 0, 1};
 

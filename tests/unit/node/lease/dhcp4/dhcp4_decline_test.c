@@ -1,5 +1,5 @@
 /* A DECLINE ends the lease that its client means, and none that it has been given since [P2]. */
-#include "node/lease/dhcp/dhcp_acked.h"
+#include "node/lease/dhcp/tables/dhcp_acked.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 
 struct site {

@@ -1,5 +1,5 @@
 /* Firmware that is recognised by what it says: the features of an iPXE, and option 97 of a Raspberry Pi. */
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_pxe_kit.h"
 
 #define UNDIONLY "tftp://10.0.0.11/ipxe/undionly.kpxe"

@@ -1,5 +1,5 @@
 /* First OFFERs: each is committed before it leaves, and its address was probed in advance. */
-#include "node/lease/dhcp/dhcp_preprobe.h"
+#include "node/lease/dhcp/tables/dhcp_preprobe.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 
 #define NODES      3

@@ -1,6 +1,6 @@
 /* Bytes from outside: every packet is answered, or dropped and counted; tables stay within their
  * bounds. */
-#include "node/lease/dhcp/dhcp_hold.h"
+#include "node/lease/dhcp/tables/dhcp_hold.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_fresh_rig.h"
 
 static void expect_dropped_as(

@@ -1,5 +1,5 @@
 /* UEFI HTTP Boot (UEFI 2.10 §24.7) and iPXE: URLs, and what goes before them. */
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_pxe_kit.h"
 
 #define BIOS "PXEClient:Arch:00000:UNDI:002001"

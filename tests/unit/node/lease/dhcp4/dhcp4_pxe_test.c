@@ -1,6 +1,6 @@
 /* Answers to machines that boot from the network, field by field: ROMs, UEFI, iPXE, HTTP Boot, and
  * others. */
-#include "node/lease/dhcp/dhcp_boot.h"
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_pxe_kit.h"
 
 static void bios_rom_gets_the_first_program(void **state)

@@ -1,6 +1,6 @@
 /* Boot files on other servers and for clients that are not PXE, and iPXE's settings in option 175. */
-#include "node/boot/boot_check.h"
-#include "proto/wire/dhcp4_names.h"
+#include "node/boot/check/boot_check.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_pxe_kit.h"
 
 #define ROM     "PXEClient:Arch:00000:UNDI:002001"

@@ -6,12 +6,12 @@
 #ifndef TESTS_UNIT_NODE_LEASE_DHCP4_DHCP4_RIG_H
 #define TESTS_UNIT_NODE_LEASE_DHCP4_DHCP4_RIG_H
 
-#include "node/lease/dhcp/dhcp_step.h"
+#include "node/lease/dhcp/engine/dhcp_step.h"
 #include "node/lease/dhcp4/dhcp4_protocol.h"
 #include "node/lease/dhcp4/dhcp4_reply.h"
 #include "proto/msg/msg_ip.h"
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/dhcp4_sub.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,8 @@
 #include "node/lease/dhcp/dhcp_probe.h"
 #include "node/lease/dhcp4/dhcp4_server.h"
 #include "node/lease/dhcp4/dhcp4_socket.h"
-#include "proto/wire/dhcp4_build.h"
-#include "proto/wire/udp4.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/packet/udp4.h"
 #include "tests/client_packets.h"
 
 #include <arpa/inet.h>

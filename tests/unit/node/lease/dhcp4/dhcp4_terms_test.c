@@ -1,7 +1,7 @@
 /* Options and manners by level: cluster, subnet, pool, groups, host. */
 #include "tests/unit/node/lease/dhcp4/dhcp4_fresh_rig.h"
 
-#include "node/lease/dhcp/dhcp_explain.h"
+#include "node/lease/dhcp/protocol/dhcp_explain.h"
 #include "node/lease/dhcp4/dhcp4_options.h"
 
 /* ---- configuration */

@@ -1,5 +1,5 @@
 /* Which node answers: three engines over one model hear every broadcast. */
-#include "node/lease/dhcp/dhcp_answer.h"
+#include "node/lease/dhcp/protocol/dhcp_answer.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 
 #define NODES 3

@@ -2,7 +2,7 @@
 #include "node/lease/dhcp/dhcp_probe.h"
 #include "node/lease/dhcp4/dhcp4_watch.h"
 #include "node/link/packet/packet.h"
-#include "proto/wire/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_build.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The numbers that a node gives to boots. */
-#include "node/lease/dhcp/dhcp_number.h"
+#include "node/lease/dhcp/tables/dhcp_number.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

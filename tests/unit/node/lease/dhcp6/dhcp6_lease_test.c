@@ -1,5 +1,5 @@
 /* What each DHCPv6 message gets, with and without the quorum. */
-#include "node/lease/dhcp/dhcp_answer.h"
+#include "node/lease/dhcp/protocol/dhcp_answer.h"
 #include "tests/unit/node/lease/dhcp6/dhcp6_rig.h"
 #include "tests/unit/node/lease/reserve/reserve_rig.h"
 

@@ -1,5 +1,5 @@
 /* The mode of a link with several subnets, and one client on several paths [P6]. */
-#include "node/lease/dhcp/dhcp_copies.h"
+#include "node/lease/dhcp/tables/dhcp_copies.h"
 #include "tests/client_packets.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_pxe_kit.h"
 #include "tests/unit/node/lease/dhcp6/dhcp6_rig.h"

@@ -1,5 +1,5 @@
 /* DHCPv6 identity, relays, options, booting, events and malformed messages. */
-#include "node/lease/dhcp/dhcp_explain.h"
+#include "node/lease/dhcp/protocol/dhcp_explain.h"
 #include "tests/client_packets.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_pxe_kit.h"
 #include "tests/unit/node/lease/dhcp6/dhcp6_rig.h"

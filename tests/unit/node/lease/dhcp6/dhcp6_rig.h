@@ -4,7 +4,7 @@
 
 #include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "proto/base/text.h"
-#include "proto/wire/dhcp6_build.h"
+#include "proto/wire/dhcp/dhcp6_build.h"
 #include "tests/client_packets.h"
 #include "tests/unit/node/lease/dhcp4/dhcp4_rig.h"
 

@@ -3,7 +3,7 @@
 #include "tests/unit/node/lease/reserve/reserve_rig.h"
 
 #include "proto/base/text.h"
-#include "proto/rule/derived_ip.h"
+#include "proto/rule/machine/derived_ip.h"
 
 #include <errno.h>
 

@@ -2,7 +2,7 @@
 #include "node/manage/key_proxy/gate.h"
 
 #include "tests/unit/free_port.h"
-#include "tests/unit/model/model_kit.h"
+#include "tests/unit/store/model/model_kit.h"
 
 #include "node/manage/key_proxy/gate_hello.h"
 #include "node/manage/key_proxy/gate_seats.h"

@@ -1,5 +1,5 @@
 /* The web page is whole, and its policy lets run what is in it, and nothing else. */
-#include "node/manage/api/api_browser.h"
+#include "node/manage/api/server/api_browser.h"
 #include "node/manage/web/page.h"
 
 #include <setjmp.h>

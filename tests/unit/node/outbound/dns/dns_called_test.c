@@ -1,6 +1,6 @@
 /* What addresses are called in DNS: by their hosts, else by what machines say, as far as that can be a
  * name and is nobody's. */
-#include "tests/unit/model/model_kit.h"
+#include "tests/unit/store/model/model_kit.h"
 
 #include "node/outbound/dns/dns_called.h"
 #include "node/outbound/dns/dns_plan.h"

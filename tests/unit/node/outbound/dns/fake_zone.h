@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_NODE_OUTBOUND_DNS_FAKE_ZONE_H
 #define TESTS_UNIT_NODE_OUTBOUND_DNS_FAKE_ZONE_H
 
-#include "proto/wire/dns.h"
+#include "proto/wire/service/dns.h"
 
 #include <assert.h>
 #include <stdio.h>

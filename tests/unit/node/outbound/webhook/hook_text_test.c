@@ -1,7 +1,7 @@
 /* What a receiver gets is signed as Standard Webhooks says; a webhook is kept whole, and sealed. */
 #include "node/outbound/webhook/hook_text.h"
 
-#include "tests/unit/model/model_kit.h"
+#include "tests/unit/store/model/model_kit.h"
 
 #include <errno.h>
 #include <gnutls/crypto.h>

@@ -4,7 +4,7 @@
 #include "node/tracking/machines/machines_results.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/state_level.h"
-#include "tests/unit/replica/support/cluster.h"
+#include "tests/unit/store/replica/support/cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

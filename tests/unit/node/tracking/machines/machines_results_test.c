@@ -1,6 +1,6 @@
 /* Results of one-time boots that reach the survivor of a real two-node cluster [P10]. */
 #include "node/tracking/machines/machines.h"
-#include "tests/unit/replica/support/cluster.h"
+#include "tests/unit/store/replica/support/cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

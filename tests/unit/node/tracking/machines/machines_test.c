@@ -2,7 +2,7 @@
  */
 #include "node/tracking/machines/machines_end.h"
 #include "node/tracking/machines/machines_inventory.h"
-#include "proto/wire/dhcp4_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/model.h"
 
 #include <setjmp.h>

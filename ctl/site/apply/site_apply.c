@@ -1,0 +1,121 @@
+#include "ctl/site/apply/site_apply.h"
+
+#include "ctl/cli/ctl_report.h"
+#include "ctl/cli/show.h"
+#include "ctl/image/transfer/image_guard.h"
+#include "ctl/image/transfer/image_needs.h"
+#include "ctl/image/transfer/image_push.h"
+#include "ctl/image/transfer/image_source.h"
+#include "ctl/site/apply/site_named.h"
+#include "ctl/site/read/site_impl.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool begins_with(const ProtobufCBinaryData *digest, const char *digits)
+{
+	char text[2 * 32 + 1] = "";
+
+	text_hex_format(digest->data, digest->len, text, sizeof text);
+	return strncmp(text, digits, strlen(digits)) == 0;
+}
+
+static json_t *push_json(
+	const char *name, const Pxe__Image *image, const ProtobufCBinaryData *digest)
+{
+	char before[2 * 32 + 1] = "", after[sizeof before] = "";
+
+	if (image != NULL)
+		text_hex_format(image->current_digest.data, image->current_digest.len, before,
+			sizeof before);
+	text_hex_format(digest->data, digest->len, after, sizeof after);
+	return json_pack("{s:s, s:s, s:o, s:[{s:s, s:s, s:s}]}", "action", "push", "kind", "image",
+		"name", msg_json_text(name), "fields", "field", "digest", "before", before, "after",
+		after);
+}
+
+static int preview_push(
+	struct ctl *ctl, struct site *site, const struct image_files *files, bool *ret_is_suspect)
+{
+	struct image_planned planned = {
+		.profiles = mem_calloc(site_count(site), sizeof(Pxe__Profile *))};
+
+	for (size_t i = 0; i < site_count(site); i++)
+		if (site_at(site, i)->kind == KIND(PROFILE))
+			planned.profiles[planned.count++] = (const void *)site_at(site, i)->message;
+	const int result = image_guard_warn(ctl, files, planned, ret_is_suspect);
+
+	free(planned.profiles);
+	return result;
+}
+
+static int do_image(struct ctl *ctl, struct site *site, const struct site_object *object,
+	const Pxe__Image *image, bool push, FILE *out, struct site_images *images)
+{
+	struct image_source source;
+	struct image_files files;
+	char was[SHOW_BYTES], is[SHOW_BYTES], bytes[SHOW_BYTES];
+	int result = image_source_open(ctl, object->from, IMAGE_UNPACK_BY_NAME, &source);
+
+	if (result != CTL_OK)
+		return result;
+	result = image_files_read(ctl, object->name, source.path, &files);
+	if (result == CTL_OK) {
+		const ProtobufCBinaryData *digest = &files.version->digest;
+		if (object->digest != NULL && !begins_with(digest, object->digest)) {
+			site_error(site, site_key_node(object, "digest"),
+				"the files in %s are sha256:%s", object->from,
+				show_digest(digest, is));
+		} else if (image == NULL || image->current_digest.len != digest->len ||
+			   memcmp(image->current_digest.data, digest->data, digest->len) != 0) {
+			bool is_suspect = false;
+
+			fprintf(out, "%c image %-13s files: %s%s -> sha256:%s (%zu file%s, %s)\n",
+				image == NULL ? '+' : '~', object->name,
+				image == NULL ? "(none)" : "sha256:",
+				image == NULL ? "" : show_digest(&image->current_digest, was),
+				show_digest(digest, is), files.version->n_files,
+				files.version->n_files == 1 ? "" : "s",
+				show_size(files.version->bytes, bytes));
+			result = push ? image_push(ctl, &files)
+				      : preview_push(ctl, site, &files, &is_suspect);
+			json_array_append_new(
+				images->changes, push_json(object->name, image, digest));
+			images->count++;
+			images->has_suspect = images->has_suspect || is_suspect;
+		}
+		image_files_fini(&files);
+	}
+	image_source_close(&source);
+	return result;
+}
+
+int site_apply_images(struct ctl *ctl, struct site *site, const struct site_have *have, bool push,
+	FILE *out, struct site_images *ret_images)
+{
+	int result = CTL_OK;
+
+	*ret_images = (struct site_images){.changes = json_array()};
+	for (size_t i = 0; i < site_count(site) && result == CTL_OK; i++) {
+		const struct site_object *object = site_at(site, i);
+		if (object->is_named) {
+			result = site_named_image(ctl, object, push, out, ret_images);
+		} else if (object->kind == KIND(IMAGE) && object->from != NULL) {
+			result = do_image(ctl, site, object,
+				(const void *)site_plan_find(have, KIND(IMAGE), object->name), push,
+				out, ret_images);
+		}
+	}
+	return result;
+}
+
+void site_apply_check_images(struct ctl *ctl, struct site *site)
+{
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+		if (object->kind == KIND(IMAGE) && object->from != NULL)
+			image_needs_warn(ctl, object->name);
+	}
+}

@@ -1,0 +1,227 @@
+#include "ctl/site/apply/site_confirm.h"
+
+#include "ctl/client/select.h"
+#include "ctl/client/usual.h"
+#include "ctl/site/plan/site_merge.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+void site_agreed_fini(struct site_agreed *agreed)
+{
+	free(agreed->removals);
+	free(agreed->erasures);
+	free(agreed->risks);
+	free(agreed->armings);
+}
+
+/* ---- removals */
+
+/* "\nhost a\npool b\n", on the heap. */
+static char *removals_of(const struct site_plan *plan)
+{
+	struct strbuf text = {0};
+
+	strbuf_add_char(&text, '\n');
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->steps[i].step == SITE_REMOVE)
+			strbuf_printf(&text, "%s %s\n", kind_noun(plan->steps[i].kind),
+				plan->steps[i].name);
+	return strbuf_take(&text);
+}
+
+static bool is_agreed(const struct site_plan *plan, const char *removals)
+{
+	char line[96], *now = removals_of(plan);
+	const bool is_same = removals != NULL && strcmp(now, removals) == 0;
+
+	free(now);
+	for (size_t i = 0; i < plan->count && !is_same; i++) {
+		const struct site_step *step = &plan->steps[i];
+		snprintf(line, sizeof line, "\n%s %s\n", kind_noun(step->kind), step->name);
+		if (step->step == SITE_REMOVE &&
+			(removals == NULL || strstr(removals, line) == NULL))
+			return false;
+	}
+	return true;
+}
+
+static int confirm_removals(const struct ctl *ctl, const struct site *site,
+	const struct site_plan *plan, struct site_agreed *agreed)
+{
+	char question[400];
+
+	if (is_agreed(plan, agreed->removals))
+		return CTL_OK;
+	if (agreed->removals != NULL) {
+		fputs("The configuration has changed meanwhile:\n", ctl->err);
+		site_plan_show(plan, true, ctl->err);
+	}
+	free(agreed->removals);
+	agreed->removals = removals_of(plan);
+	snprintf(question, sizeof question,
+		"%zu object%s that the file '%s' created %s no longer in it and will be removed%s",
+		plan->removed, plan->removed == 1 ? "" : "s", site_owner(site),
+		plan->removed == 1 ? "is" : "are",
+		strstr(agreed->removals, "\nhost ") != NULL
+			? ". A host loses its power login and its secrets; to keep them under a new name, first run pxectl host rename"
+			: "");
+	return (int)ctl_confirm(ctl, question);
+}
+
+/* ---- erasing profiles */
+
+static int check_usual(struct ctl *ctl, const struct site_plan *plan, bool asks)
+{
+	struct site_command *storage = mem_calloc(plan->count + 1, sizeof *storage);
+	const Pxe__Command **commands = mem_calloc(plan->count + 1, sizeof(Pxe__Command *));
+	size_t count = 0;
+	int result;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		if (plan->steps[i].step == SITE_MAKE_WAY)
+			continue;
+		site_plan_command(&plan->steps[i], &storage[i]);
+		commands[count++] = &storage[i].command;
+	}
+	result = usual_check(ctl, commands, count, asks);
+	free(commands);
+	free(storage);
+	return result;
+}
+
+/* ---- locks and serials */
+
+static void print_risks(const struct ctl *ctl, const struct site_plan *plan)
+{
+	ctl_warn_lines(ctl, "unlock", plan->risks.text);
+}
+
+static int confirm_risks(
+	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
+{
+	if (plan->risks.text == NULL ||
+		(agreed->risks != NULL && strcmp(agreed->risks, plan->risks.text) == 0))
+		return CTL_OK;
+	free(agreed->risks);
+	agreed->risks = mem_strdup(plan->risks.text);
+	print_risks(ctl, plan);
+	return plan->unlocks || isatty(STDIN_FILENO)
+		       ? (int)ctl_confirm(
+				 ctl, "This may allow the disks of these machines to be erased.")
+		       : CTL_OK;
+}
+
+/* ---- one-time boots that erase */
+
+/* Returns all their hosts and profiles as one text, on the heap. */
+static char *armings_of(const struct site_plan *plan, char ret_hosts[SELECT_TEXT_BYTES])
+{
+	struct select_names hosts = {0}; /* the names are borrowed */
+	struct strbuf all = {0};
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+
+		if (step->step != SITE_ARM || step->erases != ERASES(YES))
+			continue;
+		ARRAY_PUSH(hosts.name, hosts.count, (char *)(uintptr_t)step->name);
+		strbuf_printf(&all, "%s %s\n", step->name, step->object->once_profile);
+	}
+	select_names_text(&hosts, ret_hosts);
+	free(hosts.name);
+	return strbuf_take(&all);
+}
+
+/* `agreed` NULL: only the warning. */
+static int confirm_armings(
+	const struct ctl *ctl, const struct site_plan *plan, struct site_agreed *agreed)
+{
+	char hosts[SELECT_TEXT_BYTES];
+
+	if (plan->erasing == 0)
+		return CTL_OK;
+	char *all = armings_of(plan, hosts);
+	const bool is_new =
+		agreed == NULL || agreed->armings == NULL || strcmp(agreed->armings, all) != 0;
+
+	if (is_new)
+		ctl_warn(ctl, "arms_erasure",
+			"the file arms %zu host%s with a profile that erases a disk at the next network boot: %s",
+			plan->erasing, plan->erasing == 1 ? "" : "s", hosts);
+	if (agreed == NULL) {
+		free(all);
+		return CTL_OK;
+	}
+	free(agreed->armings);
+	agreed->armings = all;
+	return is_new && isatty(STDIN_FILENO)
+		       ? (int)ctl_confirm(ctl, "A disk of each of these hosts will be erased.")
+		       : CTL_OK;
+}
+
+/* ---- settings without a column */
+
+/* Also with --quiet: values are lost. */
+static void warn(const struct ctl *ctl, const struct site_erasure *erasure)
+{
+	ctl_warn(ctl, "erases_settings",
+		"applying the table erases settings that it has no column for: %s. "
+		"--merge keeps them",
+		erasure->summary);
+}
+
+int site_confirm_warn(struct ctl *ctl, const struct site_plan *plan)
+{
+	struct site_erasure erasure;
+
+	site_erasure_init(&erasure, plan);
+	if (erasure.lines[0] != '\0')
+		warn(ctl, &erasure);
+	site_erasure_fini(&erasure);
+	print_risks(ctl, plan);
+	(void)confirm_armings(ctl, plan, NULL);
+	return check_usual(ctl, plan, false);
+}
+
+static int confirm_erasures(const struct ctl *ctl, const struct site_plan *plan, bool is_listed,
+	struct site_agreed *agreed)
+{
+	bool is_first = agreed->erasures == NULL;
+	struct site_erasure erasure;
+	int result = CTL_OK;
+
+	site_erasure_init(&erasure, plan);
+	if (erasure.lines[0] != '\0' &&
+		(is_first || strcmp(erasure.lines, agreed->erasures) != 0)) {
+		if (!is_first || !is_listed)
+			fputs(erasure.lines,
+				ctl->quiet || ctl->format == CTL_JSON ? ctl->err : ctl->out);
+		warn(ctl, &erasure);
+		if (isatty(STDIN_FILENO))
+			result = (int)ctl_confirm(ctl, "These settings will be erased.");
+	}
+	free(agreed->erasures);
+	agreed->erasures = erasure.lines;
+	erasure.lines = NULL;
+	site_erasure_fini(&erasure);
+	return result;
+}
+
+int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
+	bool is_listed, struct site_agreed *agreed)
+{
+	int result = confirm_erasures(ctl, plan, is_listed, agreed);
+
+	if (result == CTL_OK)
+		result = confirm_risks(ctl, plan, agreed);
+	if (result == CTL_OK)
+		result = confirm_armings(ctl, plan, agreed);
+	if (result == CTL_OK)
+		result = check_usual(ctl, plan, true);
+	return result == CTL_OK ? confirm_removals(ctl, site, plan, agreed) : result;
+}

@@ -1,0 +1,22 @@
+/* ctl/site/apply/site_confirm.h: the questions before a plan loses something: removed objects, settings that
+ * a table has no column for, locks, and disks (site_erases.h, ctl/client/usual.h). */
+#ifndef CTL_SITE_SITE_CONFIRM_H
+#define CTL_SITE_SITE_CONFIRM_H
+
+#include "ctl/site/plan/site_plan.h"
+
+/* What the operator has seen, so that a new plan asks again only if it loses something else. All
+ * zero at first. */
+struct site_agreed {
+	char *removals, *erasures, *risks, *armings;
+};
+void site_agreed_fini(struct site_agreed *agreed);
+
+/* Removals need a yes. The other warnings are always printed, but only a person at a terminal is asked.
+ * `is_listed`: the first plan was printed in full. Returns CTL_OK to continue, or an exit code. */
+int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
+	bool is_listed, struct site_agreed *agreed);
+/* Only the warnings. Fails if the cluster cannot be read. */
+int site_confirm_warn(struct ctl *ctl, const struct site_plan *plan);
+
+#endif

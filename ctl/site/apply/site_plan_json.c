@@ -1,0 +1,75 @@
+#include "ctl/site/apply/site_plan_json.h"
+
+#include "ctl/cli/ctl_report.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/value/value_diff.h"
+
+static void add_field(void *fields, const char *key, const char *before, const char *after)
+{
+	json_array_append_new(
+		fields, json_pack("{s:o, s:o, s:o}", "field", msg_json_text(key), "before",
+				msg_json_text(before), "after", msg_json_text(after)));
+}
+
+static const char *erasure_of(const struct site_step *step)
+{
+	return step->erases == ERASES(YES) ? "yes" : step->erases == ERASES(NO) ? "no" : "unknown";
+}
+
+static json_t *step_json(const struct site_step *step)
+{
+	static const char *const actions[] = {[SITE_ADD] = "add",
+		[SITE_CHANGE] = "change",
+		[SITE_REMOVE] = "remove",
+		[SITE_ARM] = "arm"};
+	json_t *fields = json_array();
+	json_t *json = json_pack("{s:s, s:s, s:o, s:o}", "action", actions[step->step], "kind",
+		kind_noun(step->kind), "name", msg_json_text(step->name), "fields", fields);
+	struct site_command command;
+
+	if (step->step == SITE_ADD || step->step == SITE_CHANGE) {
+		value_diff(step->step == SITE_ADD ? NULL : step->before, step->after, add_field,
+			fields);
+		site_plan_command(step, &command);
+		if (command.put.choose_ip)
+			add_field(fields, "ip", "", "auto");
+	} else if (step->step == SITE_ARM) {
+		json_object_set_new(json, "profile", msg_json_text(step->object->once_profile));
+		json_object_set_new(json, "serial", json_integer(step->object->once_serial));
+		if (step->only_records)
+			json_object_set_new(json, "action", json_string("record"));
+		else
+			json_object_set_new(json, "erases", json_string(erasure_of(step)));
+	}
+	return json;
+}
+
+static const char *outcome_of(
+	const struct site_plan *plan, size_t index, const struct site_outcome *failure)
+{
+	if (index < failure->made)
+		return REPORT_DONE;
+	if (index < failure->made + failure->unknown)
+		return REPORT_UNKNOWN;
+	return &plan->steps[index] == failure->refused ? REPORT_FAILED : REPORT_NOT_STARTED;
+}
+
+bool site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
+	size_t max_bytes, json_t *changes)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < plan->count && bytes <= max_bytes; i++) {
+		json_t *json;
+
+		if (plan->steps[i].step == SITE_MAKE_WAY)
+			continue;
+		json = step_json(&plan->steps[i]);
+		if (failure != NULL)
+			json_object_set_new(
+				json, "outcome", json_string(outcome_of(plan, i, failure)));
+		bytes += json_dumpb(json, NULL, 0, JSON_COMPACT);
+		json_array_append_new(changes, json);
+	}
+	return bytes <= max_bytes;
+}

@@ -1,0 +1,196 @@
+#include "ctl/site/apply/site_send.h"
+
+#include "ctl/client/client.h"
+#include "ctl/site/plan/site_commit.h"
+#include "proto/base/clock.h"
+#include "proto/base/mem.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define IDLE_MS        20000
+#define TOTAL_MS       90000
+#define TRIAL_RETRY_MS 500
+#define TRIAL_LEVEL    4 /* from this level on, every node knows trials */
+
+/* The changes from `first` to `end` as a request, and what the reply says about them. */
+struct commit {
+	size_t first, end;
+	Pxe__Changes changes;
+	struct site_command *commands;
+	uint8_t (*ids)[16];
+	size_t done, refused; /* as in ChangesDone */
+	uint64_t revision;
+};
+
+static void commit_init(struct commit *commit, const struct site_plan *plan, size_t first)
+{
+	const size_t end = site_commit_end(plan, first), count = end - first;
+
+	*commit = (struct commit){.first = first,
+		.end = end,
+		.changes = PXE__CHANGES__INIT,
+		.commands = mem_calloc(count, sizeof *commit->commands),
+		.ids = mem_calloc(count, sizeof *commit->ids)};
+	commit->changes.commands = mem_calloc(count, sizeof(Pxe__Command *));
+	commit->changes.n_commands = count;
+	commit->changes.together = plan->level >= SITE_LEVEL_SETS;
+	randombytes_buf(commit->ids, count * sizeof *commit->ids);
+	for (size_t i = 0; i < count; i++) {
+		site_plan_command(&plan->steps[first + i], &commit->commands[i]);
+		commit->changes.commands[i] = &commit->commands[i].command;
+		commit->changes.commands[i]->request_id = (ProtobufCBinaryData){16, commit->ids[i]};
+	}
+}
+
+static void commit_fini(struct commit *commit)
+{
+	free(commit->changes.commands);
+	free(commit->commands);
+	free(commit->ids);
+}
+
+static void on_refused(void *ctx, const Pxe__AdminReply *reply)
+{
+	struct commit *commit = ctx;
+
+	if (reply->body_case != PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
+		return;
+	const Pxe__ChangesDone *done = reply->changes_done;
+	commit->done = done->n_done;
+	commit->refused = done->refused <= commit->end - commit->first ? done->refused : 0;
+	for (size_t i = 0; i < done->n_done; i++)
+		if (done->done[i]->revision > commit->revision)
+			commit->revision = done->done[i]->revision;
+}
+
+static bool on_reply(void *ctx, const Pxe__AdminReply *reply)
+{
+	on_refused(ctx, reply);
+	return true;
+}
+
+static unsigned total_ms(const struct ctl *ctl)
+{
+	return ctl->timeout_ms != 0 ? ctl->timeout_ms : TOTAL_MS;
+}
+
+/* `is_sticky`: only the node that replied last can answer. */
+static int ask(struct ctl *ctl, const ProtobufCMessage *body, bool is_sticky, struct commit *commit)
+{
+	const struct client_call call = {.idle_ms = IDLE_MS,
+		.total_ms = total_ms(ctl),
+		.sticky = is_sticky,
+		.on_reply = on_reply,
+		.on_refused = on_refused,
+		.ctx = commit};
+
+	return client_try_stream(ctl, body, &call);
+}
+
+static void note_failure(const struct ctl *ctl, const struct site_plan *plan,
+	const struct commit *commit, struct site_outcome *outcome)
+{
+	outcome->refused =
+		commit->refused > 0 ? &plan->steps[commit->first + commit->refused - 1] : NULL;
+	snprintf(outcome->text, sizeof outcome->text, "%s", client_error(ctl));
+}
+
+/* ---- the trial */
+
+/* CTL_NO: it has to begin again. */
+static int try_commits(struct ctl *ctl, const struct site_plan *plan, Pxe__TrialQuery query,
+	struct site_outcome *outcome)
+{
+	struct commit commit = {.end = 0};
+	int result = CTL_OK;
+
+	while (commit.end < plan->count && result == CTL_OK) {
+		commit_init(&commit, plan, commit.end);
+		query.changes = &commit.changes;
+		result = ask(ctl, &query.base, true, &commit);
+		note_failure(ctl, plan, &commit, outcome);
+		commit_fini(&commit);
+	}
+	if (result == CTL_UNREACHABLE || (result == CTL_NO && outcome->refused == NULL))
+		return CTL_NO;
+	outcome->is_judged = outcome->refused != NULL || result == CTL_USAGE ||
+			     result == CTL_CONFLICT || result == CTL_REFUSED;
+	query.changes = NULL;
+	(void)ask(ctl, &query.base, true, &commit); /* or else the node discards its copy later */
+	return result;
+}
+
+int site_send_trial(struct ctl *ctl, const struct site_plan *plan, uint64_t revision,
+	struct site_outcome *ret_outcome, bool *ret_is_tried)
+{
+	const uint64_t end_ms = clock_now_ms() + total_ms(ctl);
+	Pxe__TrialQuery query = PXE__TRIAL_QUERY__INIT;
+	uint8_t id[16];
+
+	*ret_outcome = (struct site_outcome){.made = 0};
+	query.id = (ProtobufCBinaryData){sizeof id, id};
+	for (;; clock_sleep_ms(TRIAL_RETRY_MS)) {
+		struct commit none = {.end = 0};
+
+		randombytes_buf(id, sizeof id);
+		query.revision = revision;
+		int result = ask(ctl, &query.base, false, &none);
+		note_failure(ctl, plan, &none, ret_outcome);
+		/* An older node refuses an unknown request, and to all but an admin as not allowed. */
+		*ret_is_tried = plan->level >= TRIAL_LEVEL ||
+				(result != CTL_USAGE && result != CTL_NOT_ALLOWED);
+		if (!*ret_is_tried)
+			return CTL_OK;
+		query.revision = 0;
+		if (result == CTL_OK)
+			result = try_commits(ctl, plan, query, ret_outcome);
+		if (result != CTL_NO || ret_outcome->refused != NULL)
+			return result;
+		if (clock_now_ms() >= end_ms)
+			return CTL_REFUSED;
+	}
+}
+
+/* ---- applying */
+
+/* One at a time, changes after a refused one may have been applied, too. */
+static void count_changes(const struct commit *commit, int result, struct site_outcome *outcome)
+{
+	const size_t count = commit->end - commit->first;
+	const size_t before =
+		commit->changes.together || commit->refused == 0 ? 0 : commit->refused - 1;
+	const size_t made = result == CTL_OK ? count : commit->done >= before ? before : 0;
+
+	outcome->made += made;
+	outcome->unknown = result == CTL_UNKNOWN || commit->done > made ? count - made : 0;
+	if (commit->revision > outcome->revision)
+		outcome->revision = commit->revision;
+}
+
+int site_send(struct ctl *ctl, const struct site_plan *plan, uint64_t revision,
+	void (*on_commit)(void *ctx), void *ctx, struct site_outcome *ret_outcome)
+{
+	struct commit commit = {.end = 0};
+	int result = CTL_OK;
+
+	*ret_outcome = (struct site_outcome){.made = 0};
+	while (commit.end < plan->count && result == CTL_OK) {
+		if (ctl_is_ending()) {
+			snprintf(ret_outcome->text, sizeof ret_outcome->text, "interrupted");
+			return CTL_REFUSED;
+		}
+		commit_init(&commit, plan, commit.end);
+		/* What others change after the first commit counts as changed after the plan. */
+		commit.changes.if_revision = commit.first == 0 ? revision : 0;
+		result = ask(ctl, &commit.changes.base, false, &commit);
+		if (result == CTL_OK && commit.done != commit.end - commit.first)
+			result = client_set_error(ctl, CTL_UNKNOWN, CLIENT_MALFORMED);
+		note_failure(ctl, plan, &commit, ret_outcome);
+		count_changes(&commit, result, ret_outcome);
+		commit_fini(&commit);
+		on_commit(ctx);
+	}
+	return result;
+}

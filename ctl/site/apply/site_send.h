@@ -1,0 +1,31 @@
+/* ctl/site/apply/site_send.h: sends the commits of a plan (site_commit.h), for a trial or to apply them.
+ *
+ * Both functions return an exit code and print no error. `revision` is the one that the plan is based
+ * on: if the configuration has another one by then, the result is CTL_CONFLICT without a refused
+ * change, and nothing is applied.
+ */
+#ifndef CTL_SITE_SITE_SEND_H
+#define CTL_SITE_SITE_SEND_H
+
+#include "ctl/site/plan/site_plan.h"
+
+struct site_outcome {
+	size_t made;       /* the first so many changes of the plan were applied */
+	size_t unknown;    /* so many after those may have been applied; the rest was not */
+	uint64_t revision; /* after the changes that were applied; 0: there are none */
+	const struct site_step *refused; /* NULL: the failure is not due to one change */
+	bool is_judged;  /* of a trial: the cluster has refused the changes, not the trial itself */
+	char text[1024]; /* why, if the result is not CTL_OK */
+};
+
+/* A node applies the plan to a copy of its state. Nodes before 0.4.0 cannot: then the result is CTL_OK
+ * and *ret_is_tried is false. */
+int site_send_trial(struct ctl *ctl, const struct site_plan *plan, uint64_t revision,
+	struct site_outcome *ret_outcome, bool *ret_is_tried);
+
+/* Calls on_commit() after each commit, with *ret_outcome up to date. Stops between two commits if
+ * ctl_is_ending(). */
+int site_send(struct ctl *ctl, const struct site_plan *plan, uint64_t revision,
+	void (*on_commit)(void *ctx), void *ctx, struct site_outcome *ret_outcome);
+
+#endif

@@ -1,0 +1,138 @@
+/* The file and the cluster as the checks see them: objects, their places, and unique values. */
+#include "ctl/site/check/site_check.h"
+
+#include "proto/wire/dhcp/dhcp4_value.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the file and the cluster */
+
+static int by_kind_and_name(const void *a, const void *b)
+{
+	const struct site_object *one = a, *other = b;
+
+	return one->kind != other->kind ? (kind_of(one->kind) < kind_of(other->kind) ? -1 : 1)
+					: strcmp(one->name, other->name);
+}
+
+const struct site_object *site_view_find(
+	const struct site_view *view, Pxe__ObjectKind kind, const char *name)
+{
+	const struct site_object *found = site_find(view->site, kind, name);
+	const struct site_object wanted = {.kind = kind, .name = name};
+
+	if (found == NULL && view->rest != NULL && view->rest->count > 0) {
+		found = bsearch(&wanted, view->rest->objects, view->rest->count, sizeof wanted,
+			by_kind_and_name);
+	}
+	return found;
+}
+
+const char *site_place(const struct yaml_node *node, char ret_text[SITE_PLACE_BYTES])
+{
+	if (node == NULL)
+		snprintf(ret_text, SITE_PLACE_BYTES, " (in the cluster)");
+	else
+		snprintf(ret_text, SITE_PLACE_BYTES, " (%s:%u)", node->file, node->line);
+	return ret_text;
+}
+
+/* By its number, as some of the map stand in other fields. */
+static const struct yaml_node *option_node(
+	const struct site_object *object, const struct yaml_node *map, size_t index)
+{
+	size_t *count;
+	Pxe__Option *const *options =
+		*(Pxe__Option ***)field_at(object->message, "options", &count);
+	struct dhcp4_value_option named;
+
+	for (const struct yaml_node *item = map->first; item != NULL && index < *count;
+		item = item->next)
+		if (dhcp4_value_parse_name(item->key->text, &named, NULL, 0) == 0 &&
+			named.code == options[index]->code &&
+			(int)named.space == (int)options[index]->space &&
+			named.enterprise == options[index]->enterprise)
+			return item;
+	return map;
+}
+
+/* A host's record has its IPv4 addresses first, whatever their order in the file. */
+static const struct yaml_node *reserved_node(const struct yaml_node *list, size_t index)
+{
+	for (int is6 = 0; is6 <= 1; is6++) {
+		for (const struct yaml_node *item = list->first; item != NULL; item = item->next) {
+			bool has_colon = item->kind == YAML_TEXT && strchr(item->text, ':') != NULL;
+			if (has_colon == is6 && index-- == 0)
+				return item;
+		}
+	}
+	return list;
+}
+
+const struct yaml_node *site_item_node(
+	const struct site_object *object, const char *key, size_t index)
+{
+	const struct yaml_node *node = object->node == NULL ? NULL : site_key_node(object, key);
+	const struct yaml_node *item;
+
+	if (node == object->node || node->kind == YAML_TEXT ||
+		(node->kind == YAML_MAP && strcmp(key, "boot") == 0))
+		return node;
+	if (node->kind == YAML_MAP && strcmp(key, "options") == 0)
+		return option_node(object, node, index);
+	if (node->kind == YAML_LIST && object->kind == KIND(HOST) && strcmp(key, "ip") == 0)
+		return reserved_node(node, index);
+	item = node->first;
+	for (size_t i = 0; i < index && item != NULL; i++)
+		item = item->next;
+	return item != NULL ? item : node;
+}
+
+void site_miss(struct site_view *view, const struct yaml_node *node, const char *format, ...)
+{
+	char text[400];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	if (view->rest != NULL)
+		site_error(view->site, node, "%s", text);
+	else
+		site_warn(view->site, node, "%s in this file: the cluster must provide it", text);
+}
+
+/* ---- what may stand once only */
+
+const struct site_seen *site_seen(const struct site_view *view, const char *what)
+{
+	const uint32_t hash = hash_string(what);
+	const struct site_seen *seen;
+	size_t cursor = 0;
+
+	while ((seen = hash_table_next(&view->seen, hash, &cursor)) != NULL)
+		if (strcmp(seen->what, what) == 0)
+			return seen;
+	return NULL;
+}
+
+void site_see(struct site_view *view, const struct site_object *object,
+	const struct yaml_node *node, const char *what)
+{
+	const struct site_seen *other = site_seen(view, what);
+	struct site_seen *seen;
+	char place[SITE_PLACE_BYTES];
+
+	if (other == NULL) {
+		seen = yaml_tree_alloc(view->site->tree, sizeof *seen);
+		*seen = (struct site_seen){
+			yaml_tree_copy(view->site->tree, what, strlen(what)), node, object};
+		hash_table_put(&view->seen, hash_string(what), seen);
+	} else if (node != NULL && other->object != object) {
+		site_error(view->site, node, "%s is used twice: %s %s also has it%s", what,
+			kind_noun(other->object->kind), other->object->name,
+			site_place(other->node, place));
+	}
+}

@@ -1,0 +1,82 @@
+#include "ctl/site/plan/site_commit.h"
+
+#include "proto/rule/field/rule.h"
+
+/* What the nodes accept in one commit (store/model/apply/apply_set.c). */
+#define COMMIT_CHANGES_MAX 2048
+#define COMMIT_BYTES_MAX   (900u << 10)
+#define COMMIT_PART_BYTES  24 /* the overhead of each change */
+#define COMMIT_WIDE_MAX    64
+#define COMMIT_LEVEL_WIDE  4 /* from this level on, COMMIT_WIDE_MAX does not apply */
+/* A node checks a changed subnet against all subnets and pools. This many pairs take about 15 ms. */
+#define COMMIT_PAIRS_MAX ((size_t)COMMIT_WIDE_MAX * (RULE_SUBNETS_MAX + RULE_POOLS_MAX))
+/* One of several commits. */
+#define SMALL_CHANGES_MAX 64
+#define SMALL_RANGE_COST  4 /* a subnet or pool counts as so many changes */
+#define SMALL_BYTES_MAX   (256u << 10)
+
+_Static_assert(SMALL_CHANGES_MAX <= COMMIT_WIDE_MAX, "any level accepts a small commit");
+
+static size_t bytes_of(const struct site_step *step)
+{
+	struct site_command command;
+
+	site_plan_command(step, &command);
+	return pxe__command__get_packed_size(&command.command) + COMMIT_PART_BYTES;
+}
+
+static bool is_wide(const struct site_step *step)
+{
+	return step->kind == KIND(SUBNET) ||
+	       (step->step == SITE_REMOVE &&
+		       (step->kind == KIND(GROUP) || step->kind == KIND(PROFILE)));
+}
+
+bool site_commit_fits(const struct site_have *have, const struct site_plan *plan)
+{
+	size_t bytes = 0, wide = 0, subnets = 0;
+	size_t ranges = have->list[KIND(SUBNET)]->n_subnets + have->list[KIND(POOL)]->n_pools;
+
+	if (have->level < SITE_LEVEL_SETS || plan->count > COMMIT_CHANGES_MAX)
+		return false;
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+
+		bytes += bytes_of(step);
+		wide += is_wide(step);
+		subnets += step->kind == KIND(SUBNET);
+		ranges += step->kind == KIND(SUBNET) && step->step == SITE_ADD;
+	}
+	return bytes <= COMMIT_BYTES_MAX && subnets * ranges <= COMMIT_PAIRS_MAX &&
+	       (have->level >= COMMIT_LEVEL_WIDE || wide <= COMMIT_WIDE_MAX);
+}
+
+static size_t cost_of(const struct site_step *step)
+{
+	return step->kind == KIND(SUBNET) || step->kind == KIND(POOL) ? SMALL_RANGE_COST : 1;
+}
+
+size_t site_commit_end(const struct site_plan *plan, size_t first)
+{
+	const bool makes_way = plan->steps[first].step == SITE_MAKE_WAY;
+	size_t end = first + 1, cost = cost_of(&plan->steps[first]), bytes;
+
+	if (plan->together)
+		return plan->count;
+	bytes = bytes_of(&plan->steps[first]);
+	/* An object that makes way is changed again later, and a commit may have it only once. */
+	while (end < plan->count && (cost += cost_of(&plan->steps[end])) <= SMALL_CHANGES_MAX &&
+		(plan->steps[end].step == SITE_MAKE_WAY) == makes_way &&
+		(bytes += bytes_of(&plan->steps[end])) <= SMALL_BYTES_MAX)
+		end++;
+	return end;
+}
+
+size_t site_commit_count(const struct site_plan *plan)
+{
+	size_t count = 0;
+
+	for (size_t first = 0; first < plan->count; first = site_commit_end(plan, first))
+		count++;
+	return count;
+}

@@ -1,0 +1,120 @@
+#include "ctl/site/plan/site_lock.h"
+
+#include "proto/base/mem.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_host.h"
+#include "proto/rule/field/field.h"
+#include "proto/rule/profile/erases.h"
+
+#include <stdlib.h>
+
+static bool is_locked(const ProtobufCMessage *object)
+{
+	const protobuf_c_boolean *locked = object != NULL ? field_at(object, "locked", NULL) : NULL;
+
+	return locked != NULL && *locked;
+}
+
+void site_lock_keep(const struct site_object *object, const struct site_machines *machines,
+	const ProtobufCMessage *before, ProtobufCMessage *after)
+{
+	protobuf_c_boolean *locked = field_at(after, "locked", NULL);
+	const struct site_machine *machine;
+	size_t cursor = 0;
+
+	if (object->kind == KIND(PROFILE) && before != NULL &&
+		yaml_tree_get(object->node, "erases") == NULL)
+		((Pxe__Profile *)(void *)after)->erases =
+			erases_carried_over((const void *)before, (const void *)after);
+	if (locked == NULL || yaml_tree_get(object->node, "locked") != NULL)
+		return;
+	*locked = is_locked(before);
+	while (object->kind == KIND(HOST) &&
+		(machine = site_machines_next(machines, (const void *)after, &cursor)) != NULL)
+		*locked = *locked || (machine->host != NULL && machine->host->locked);
+}
+
+/* ---- warnings */
+
+/* A locked group that `old` names and `next` (NULL: none) does not; NULL: there is none. */
+static const char *group_left(
+	const struct site_have *have, const Pxe__Host *old, const Pxe__Host *next)
+{
+	for (size_t i = 0; i < old->n_groups; i++)
+		if ((next == NULL || !msg_host_names_group(next, old->groups[i])) &&
+			is_locked(kind_find(have->list[KIND(GROUP)], KIND(GROUP), old->groups[i])))
+			return old->groups[i];
+	return NULL;
+}
+
+/* `old` had the name or the machine of `next`. Returns true if it has added a warning. */
+static bool warn_of_host(const struct site_have *have, const Pxe__Host *old, const Pxe__Host *next,
+	struct strbuf *risks)
+{
+	const char *group = old != NULL && !next->locked ? group_left(have, old, next) : NULL;
+
+	if (old != NULL && old->locked && !next->locked)
+		strbuf_printf(risks, "warning: host %s will be unlocked\n", next->name);
+	else if (group != NULL)
+		strbuf_printf(risks, "warning: host %s will leave the locked group %s\n",
+			next->name, group);
+	else
+		return false;
+	return true;
+}
+
+static void warn_of_group(const Pxe__Group *old, const Pxe__Group *next, struct strbuf *risks)
+{
+	if (next == NULL || !next->locked)
+		strbuf_printf(risks, "warning: group %s will be %s\n", old->name,
+			next == NULL ? "removed, and its lock with it" : "unlocked");
+	else if (old->match != NULL &&
+		 (next->match == NULL || !msg_equal(&old->match->base, &next->match->base)))
+		strbuf_printf(risks,
+			"warning: the match of the locked group %s will change, which unlocks the "
+			"machines that it no longer selects\n",
+			old->name);
+}
+
+void site_lock_warn(const struct site_have *have, struct site_plan *plan)
+{
+	const struct site_machines *machines = &plan->machines;
+	bool *is_taken = mem_calloc(machines->count + 1, sizeof *is_taken);
+	const size_t other_risks = plan->risks.bytes;
+	const struct site_machine *machine;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+		const Pxe__Host *next = site_step_host(step);
+		bool has_warned = next != NULL && warn_of_host(have, (const void *)step->before,
+							  next, &plan->risks);
+		size_t cursor = 0;
+
+		while (next != NULL &&
+			(machine = site_machines_next(machines, next, &cursor)) != NULL) {
+			is_taken[machine - machines->list] = true;
+			has_warned =
+				has_warned || warn_of_host(have, machine->host, next, &plan->risks);
+		}
+		if (step->kind == KIND(GROUP) && is_locked(step->before))
+			warn_of_group((const void *)step->before, (const void *)step->after,
+				&plan->risks);
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		const Pxe__Host *old = (const void *)plan->steps[i].before;
+		size_t cursor = 0;
+
+		if (plan->steps[i].kind != KIND(HOST) || plan->steps[i].step != SITE_REMOVE ||
+			(!old->locked && group_left(have, old, NULL) == NULL))
+			continue;
+		Pxe__Host nameless = *old;
+		nameless.name = (char *)(uintptr_t) ""; /* so that its own machine is found */
+		machine = site_machines_next(machines, &nameless, &cursor);
+		if (machine == NULL || !is_taken[machine - machines->list])
+			strbuf_printf(&plan->risks,
+				"warning: host %s will be removed, and its lock with it\n",
+				old->name);
+	}
+	plan->unlocks = plan->risks.bytes > other_risks;
+	free(is_taken);
+}

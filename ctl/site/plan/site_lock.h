@@ -1,0 +1,17 @@
+/* ctl/site/plan/site_lock.h: a site file removes no lock unnoticed [P10]. Pure.
+ *
+ * `locked` and a profile's `erases` are the keys whose absence does not mean their default. */
+#ifndef CTL_SITE_SITE_LOCK_H
+#define CTL_SITE_SITE_LOCK_H
+
+#include "ctl/site/plan/site_machine.h"
+#include "ctl/site/plan/site_plan.h"
+
+/* Unless the file sets `locked` for the object, `after` keeps the lock of `before` (NULL: it is new),
+ * and a host gets that of the host that had its machine. A profile keeps its declaration likewise. */
+void site_lock_keep(const struct site_object *object, const struct site_machines *machines,
+	const ProtobufCMessage *before, ProtobufCMessage *after);
+/* Adds a line to plan->risks for each lock that the plan removes or narrows. */
+void site_lock_warn(const struct site_have *have, struct site_plan *plan);
+
+#endif

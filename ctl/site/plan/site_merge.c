@@ -1,0 +1,343 @@
+#include "ctl/site/plan/site_merge.h"
+
+#include "ctl/object/objects.h"
+#include "ctl/site/read/site_impl.h"
+#include "ctl/site/read/site_table.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_field.h"
+#include "proto/value/edit_message.h"
+#include "proto/value/value.h"
+#include "proto/value/value_diff.h"
+#include "proto/wire/dhcp/dhcp4_value.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define SUMMARY_KEYS_MAX 16
+#define KEY_BYTES        96
+
+bool site_has_tables(const struct site *site)
+{
+	return site->tables != NULL;
+}
+
+/* ---- the spelling of variables */
+
+struct spelling {
+	struct site *site;
+	const char *written, *found;
+};
+
+/* The column's own spelling wins. */
+static void see_name(struct spelling *spelling, const char *name)
+{
+	size_t length = strlen(spelling->written);
+
+	if (strncasecmp(name, spelling->written, length) != 0 ||
+		isalnum((unsigned char)name[length]) || name[length] == '_')
+		return;
+	if (spelling->found == NULL || strncmp(name, spelling->written, length) == 0)
+		spelling->found = yaml_tree_copy(spelling->site->tree, name, length);
+}
+
+static void see_uses(void *ctx, const char *key, const char *before, const char *text)
+{
+	(void)key;
+	(void)before;
+	for (const char *at = text; (at = strstr(at, "vars.")) != NULL; at++)
+		see_name(ctx, at + strlen("vars."));
+}
+
+static void see_object(struct spelling *spelling, const ProtobufCMessage *object)
+{
+	size_t *count;
+	Pxe__Variable ***vars = field_at(object, "vars", &count);
+
+	for (size_t i = 0; vars != NULL && i < *count; i++)
+		see_name(spelling, (*vars)[i]->name);
+	if (vars != NULL && object->descriptor != &pxe__host__descriptor)
+		(void)value_diff(NULL, object, see_uses, spelling);
+}
+
+static const char *find_spelling(
+	struct site *site, const struct site_have *have, const char *written)
+{
+	struct spelling spelling = {site, written, NULL};
+
+	for (size_t i = 0; i < site->object_count; i++)
+		if (site->objects[i]->table == NULL)
+			see_object(&spelling, site->objects[i]->message);
+	for (const struct kind *kind = NULL;
+		have != NULL && (kind = site_next_kind(kind)) != NULL;) {
+		size_t count;
+		ProtobufCMessage *const *objects =
+			kind_objects(have->list[kind->id], kind->id, &count);
+		for (size_t j = 0; j < count; j++)
+			see_object(&spelling, objects[j]);
+	}
+	if (have != NULL)
+		see_object(&spelling, &have->list[KIND(SETTINGS)]->settings->base);
+	return spelling.found;
+}
+
+static void respell(struct site *site, const struct site_table *table, struct site_column *column,
+	const char *name)
+{
+	for (size_t i = 0; i < site->object_count; i++) {
+		Pxe__Host *host = (Pxe__Host *)(void *)site->objects[i]->message;
+		for (size_t j = 0; site->objects[i]->table == table && j < host->n_vars; j++)
+			if (strcmp(host->vars[j]->name, column->entry.text) == 0)
+				edit_set_text(&host->vars[j]->name, name);
+	}
+	column->entry.text = name;
+}
+
+void site_merge_spellings(struct site *site, const struct site_have *have)
+{
+	for (size_t at = 0; at < site->table_count; at++) {
+		struct site_table *table = site->tables[at];
+		for (size_t i = 0; i < table->count; i++) {
+			struct site_column *column = &table->columns[i];
+			const char *name = column->recased == NULL
+						   ? NULL
+						   : find_spelling(site, have, column->recased);
+			if (name != NULL)
+				respell(site, table, column, name);
+		}
+	}
+}
+
+/* ---- merging */
+
+/* `entry`: a variable or an option of a host, or the row of a quirk. */
+static bool is_entry(const struct site_column *column, const void *entry)
+{
+	const Pxe__Option *option = entry;
+	const struct field *quirk;
+	struct dhcp4_value_option named;
+
+	switch ((int)column->field->type) {
+	case FIELD_VARS:
+		return strcmp(column->entry.text, ((const Pxe__Variable *)entry)->name) == 0;
+	case FIELD_OPTIONS:
+		return dhcp4_value_parse_name(column->entry.text, &named, NULL, 0) == 0 &&
+		       named.code == option->code && (int)named.space == (int)option->space &&
+		       named.enterprise == option->enterprise;
+	default:
+		quirk = field_by_key(OF_QUIRKS, column->entry.text);
+		return quirk != NULL &&
+		       strcmp(quirk->json, ((const struct field *)entry)->json) == 0;
+	}
+}
+
+/* `entry` NULL: for the field as a whole. */
+static bool has_column(const struct site_table *table, const struct field *field, const void *entry)
+{
+	for (size_t i = 0; i < table->count; i++) {
+		const struct site_column *column = &table->columns[i];
+		if (column->field == field &&
+			(column->entry.text == NULL || (entry != NULL && is_entry(column, entry))))
+			return true;
+	}
+	return false;
+}
+
+static void swap_bytes(void *a, void *b, size_t bytes)
+{
+	uint8_t held[sizeof(ProtobufCBinaryData)];
+
+	assert(bytes <= sizeof held);
+	memcpy(held, a, bytes);
+	memcpy(a, b, bytes);
+	memcpy(b, held, bytes);
+}
+
+static void swap_field(ProtobufCMessage *a, ProtobufCMessage *b, const char *json)
+{
+	const ProtobufCFieldDescriptor *type =
+		protobuf_c_message_descriptor_get_field_by_name(a->descriptor, json);
+	size_t *a_count, *b_count;
+	void *in_a = field_at(a, json, &a_count), *in_b = field_at(b, json, &b_count);
+
+	swap_bytes(in_a, in_b, a_count != NULL ? sizeof(void *) : msg_field_bytes(type));
+	if (a_count != NULL)
+		swap_bytes(a_count, b_count, sizeof *a_count);
+}
+
+/* The row keeps the entries that have a column, and takes the others from `old`. */
+static void merge_entries(const struct site_table *table, const struct field *field,
+	ProtobufCMessage *row, ProtobufCMessage *old)
+{
+	size_t *count, *old_count, kept = 0;
+	ProtobufCMessage ***list = field_at(row, field->json, &count);
+	ProtobufCMessage **old_list = *(ProtobufCMessage ***)field_at(old, field->json, &old_count);
+
+	for (size_t i = 0; i < *count; i++)
+		if (has_column(table, field, (*list)[i]))
+			(*list)[kept++] = (*list)[i];
+		else
+			protobuf_c_message_free_unpacked((*list)[i], NULL);
+	*count = kept;
+	kept = 0;
+	for (size_t i = 0; i < *old_count; i++)
+		if (has_column(table, field, old_list[i]))
+			old_list[kept++] = old_list[i];
+		else
+			ARRAY_PUSH(*list, *count, old_list[i]);
+	*old_count = kept;
+}
+
+static void merge_quirks(
+	const struct site_table *table, const struct field *field, Pxe__Host *row, Pxe__Host *old)
+{
+	const struct field *quirk = NULL;
+
+	row->quirks = row->quirks != NULL ? row->quirks : edit_new(&pxe__quirks__descriptor);
+	old->quirks = old->quirks != NULL ? old->quirks : edit_new(&pxe__quirks__descriptor);
+	while ((quirk = field_next(OF_QUIRKS, quirk)) != NULL)
+		if (!quirk->other_way && !has_column(table, field, quirk))
+			swap_field(&row->quirks->base, &old->quirks->base, quirk->json);
+	if (pxe__quirks__get_packed_size(row->quirks) == 0)
+		value_clear(&row->base, field);
+}
+
+static bool has_family(const struct site_table *table, const struct field *field, ipaddr ip)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (table->columns[i].field == field &&
+			table->columns[i].family != (ip_is6(ip) ? SITE_IP4 : SITE_IP6))
+			return true;
+	return false;
+}
+
+/* The row keeps the addresses whose family has a column, and takes the others from `old`. */
+static void merge_reserved(const struct site_table *table, const struct field *field,
+	Pxe__Host *row, const Pxe__Host *old)
+{
+	Pxe__Host *merged = edit_new(&pxe__host__descriptor);
+	ipaddr ip;
+
+	for (size_t i = 0; (ip = msg_host_ip(row, i)) != 0; i++)
+		if (has_family(table, field, ip))
+			edit_reserve_ip(merged, ip);
+	for (size_t i = 0; (ip = msg_host_ip(old, i)) != 0; i++)
+		if (!has_family(table, field, ip))
+			edit_reserve_ip(merged, ip);
+	swap_field(&row->base, &merged->base, "ip");
+	swap_field(&row->base, &merged->base, "more_ip");
+	pxe__host__free_unpacked(merged, NULL);
+}
+
+/* `before` NULL: the host is new. */
+static void merge_host(
+	const struct site_table *table, ProtobufCMessage *row, const ProtobufCMessage *before)
+{
+	ProtobufCMessage *old = before != NULL ? msg_copy(before) : edit_new(row->descriptor);
+	const struct field *field = NULL;
+
+	while ((field = field_next(OF(HOST), field)) != NULL) {
+		if (field->type == FIELD_RESERVED)
+			merge_reserved(
+				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
+		if (field->type == FIELD_RESERVED || field->type == FIELD_ELSEWHERE ||
+			has_column(table, field, NULL))
+			continue;
+		if (field->type == FIELD_VARS || field->type == FIELD_OPTIONS)
+			merge_entries(table, field, row, old);
+		else if (field->type == FIELD_RECORD)
+			merge_quirks(
+				table, field, (Pxe__Host *)(void *)row, (Pxe__Host *)(void *)old);
+		else
+			swap_field(row, old, field->json);
+	}
+	protobuf_c_message_free_unpacked(old, NULL);
+}
+
+void site_merge(struct site *site, const struct site_have *have)
+{
+	for (size_t i = 0; i < site->object_count; i++) {
+		struct site_object *object = site->objects[i];
+		if (object->table != NULL)
+			merge_host(object->table, object->message,
+				site_plan_find(have, KIND(HOST), object->name));
+	}
+}
+
+/* ---- what is erased without merging */
+
+struct tally {
+	const struct site_step *step;
+	FILE *lines;
+	struct {
+		char key[KEY_BYTES];
+		size_t hosts;
+	} keys[SUMMARY_KEYS_MAX];
+	size_t key_count, others;
+};
+
+static void count_erased(void *ctx, const char *key, const char *kept, const char *planned)
+{
+	struct tally *tally = ctx;
+	const Pxe__Host *after = (const Pxe__Host *)(const void *)tally->step->after;
+	size_t at = 0;
+
+	/* Beside profiles by architecture, `boot` is written as boot.default. */
+	if (kept[0] == '\0' || (strcmp(key, "boot.default") == 0 && after->profile[0] != '\0'))
+		return;
+	site_plan_show_change(tally->step, key, kept, planned, tally->lines);
+	while (at < tally->key_count && strcmp(tally->keys[at].key, key) != 0)
+		at++;
+	if (at == SUMMARY_KEYS_MAX) {
+		tally->others++;
+		return;
+	}
+	if (at == tally->key_count)
+		snprintf(tally->keys[tally->key_count++].key, KEY_BYTES, "%s", key);
+	tally->keys[at].hosts++;
+}
+
+static char *summary_of(const struct tally *tally)
+{
+	struct strbuf text = {0};
+
+	for (size_t i = 0; i < tally->key_count; i++)
+		strbuf_item(&text, ", ", "%s of %zu host%s", tally->keys[i].key,
+			tally->keys[i].hosts, tally->keys[i].hosts == 1 ? "" : "s");
+	if (tally->others > 0)
+		strbuf_printf(&text, ", and %zu more", tally->others);
+	return strbuf_take(&text);
+}
+
+void site_erasure_init(struct site_erasure *erasure, const struct site_plan *plan)
+{
+	size_t bytes;
+	struct tally tally = {.lines = mem_check(open_memstream(&erasure->lines, &bytes))};
+
+	for (size_t i = 0; i < plan->count; i++) {
+		tally.step = &plan->steps[i];
+		if (tally.step->step != SITE_CHANGE || tally.step->object->table == NULL)
+			continue;
+		ProtobufCMessage *merged = msg_copy(tally.step->after);
+		merge_host(tally.step->object->table, merged, tally.step->before);
+		/* The plan keeps a lock that has no column (site_lock.h). */
+		((Pxe__Host *)(void *)merged)->locked = site_step_host(tally.step)->locked;
+		(void)value_diff(merged, tally.step->after, count_erased, &tally);
+		protobuf_c_message_free_unpacked(merged, NULL);
+	}
+	if (fclose(tally.lines) != 0)
+		abort();
+	erasure->summary = summary_of(&tally);
+}
+
+void site_erasure_fini(struct site_erasure *erasure)
+{
+	free(erasure->lines);
+	free(erasure->summary);
+	*erasure = (struct site_erasure){0};
+}

@@ -1,0 +1,501 @@
+/* The file against the cluster. */
+#include "ctl/site/plan/site_plan.h"
+
+#include "ctl/client/client.h"
+#include "ctl/object/objects.h"
+#include "ctl/site/plan/site_auto.h"
+#include "ctl/site/plan/site_commit.h"
+#include "ctl/site/plan/site_erases.h"
+#include "ctl/site/plan/site_lock.h"
+#include "ctl/site/plan/site_serial.h"
+#include "ctl/site/plan/site_way.h"
+#include "ctl/site/read/site_impl.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_settings.h"
+#include "proto/rule/field/field.h"
+#include "proto/rule/field/rule.h"
+#include "proto/value/edit_message.h"
+#include "proto/value/value_diff.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define FETCH_TRIES 5
+#define NOTED_MAX   100 /* serials that arm nothing */
+
+/* ---- what the cluster has */
+
+/* Is an address to be chosen, or does a host get a reservation that it does not have yet? */
+static bool assigns_ip(const struct site *site, const struct site_have *have)
+{
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+
+		if (object->ip_auto)
+			return true;
+		if (object->kind != KIND(HOST))
+			continue;
+		const Pxe__Host *host = (const void *)object->message;
+		const Pxe__Host *before =
+			(const void *)site_plan_find(have, KIND(HOST), object->name);
+		for (size_t k = 0; msg_host_ip(host, k) != 0; k++)
+			if (before == NULL || !msg_host_has_ip(before, msg_host_ip(host, k)))
+				return true;
+	}
+	return false;
+}
+
+static bool has_once(const struct site *site)
+{
+	for (size_t i = 0; i < site_count(site); i++)
+		if (site_at(site, i)->once_profile != NULL)
+			return true;
+	return false;
+}
+
+/* Does a subnet get other addresses? */
+static bool moves_subnet(const struct site *site, const struct site_have *have)
+{
+	for (size_t i = 0; i < have->list[KIND(SUBNET)]->n_subnets; i++) {
+		const Pxe__Subnet *before = have->list[KIND(SUBNET)]->subnets[i];
+		const struct site_object *object = site_find(site, KIND(SUBNET), before->name);
+		const Pxe__Subnet *after =
+			object == NULL ? before
+				       : (const Pxe__Subnet *)(const void *)object->message;
+		if (after->prefix_len != before->prefix_len ||
+			msg_ip_get(after->network_ip) != msg_ip_get(before->network_ip))
+			return true;
+	}
+	return false;
+}
+
+/* A node of an earlier version would refuse the subnet as malformed. */
+static void check_level(struct site *site, const struct site_have *have)
+{
+	for (size_t i = 0; have->level < RULE_LEVEL_IP6 && i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+		if (object->kind == KIND(SUBNET) &&
+			msg_subnet_is6((const Pxe__Subnet *)(const void *)object->message))
+			site_error(site, site_key_node(object, "cidr"), "%s",
+				OBJECTS_IP6_NEEDS_UPGRADE);
+	}
+}
+
+/* All lists; *ret_moved: somebody changed something meanwhile. */
+static int fetch_once(
+	struct ctl *ctl, const struct site *site, struct site_have *have, bool *ret_moved)
+{
+	int result = client_objects(ctl, KIND(SETTINGS), "", &have->list[KIND(SETTINGS)]);
+
+	*ret_moved = false;
+	if (result != CTL_OK)
+		return result;
+	have->revision = have->list[KIND(SETTINGS)]->revision;
+	have->level = have->list[KIND(SETTINGS)]->level;
+	for (const struct kind *kind = NULL;
+		result == CTL_OK && (kind = site_next_kind(kind)) != NULL;) {
+		result = client_objects(ctl, kind->id, "", &have->list[kind->id]);
+		if (result == CTL_OK && have->list[kind->id]->revision != have->revision)
+			*ret_moved = true;
+	}
+	if (result == CTL_OK && site != NULL && site_count_of(site, KIND(HOST)) > 0)
+		result = client_objects_with(ctl, KIND(ONCE), "", CLIENT_SERIALS, &have->once);
+	if (result == CTL_OK && site != NULL && has_once(site))
+		result =
+			client_objects_with(ctl, KIND(PROFILE), "", CLIENT_EFFECTS, &have->effects);
+	if (result == CTL_OK && site != NULL &&
+		(assigns_ip(site, have) || moves_subnet(site, have)))
+		result = client_objects(ctl, KIND(LEASE), "", &have->leases);
+	if (result == CTL_OK && site != NULL)
+		result = client_objects(ctl, KIND(MEMBER), "", &have->members);
+	if (result == CTL_OK && have->list[KIND(SETTINGS)]->settings == NULL)
+		result = ctl_fail(ctl, CTL_REFUSED, "the node has not received the settings yet");
+	return result;
+}
+
+int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *ret_have)
+{
+	size_t mark = client_mark(ctl);
+	bool moved = true;
+	int result = CTL_OK;
+
+	for (unsigned tries = 0; tries < FETCH_TRIES && moved && result == CTL_OK; tries++) {
+		client_release(ctl, mark);
+		memset(ret_have, 0, sizeof *ret_have);
+		result = fetch_once(ctl, site, ret_have, &moved);
+	}
+	if (result == CTL_OK && moved) {
+		result = ctl_fail(ctl, CTL_CONFLICT,
+			"the configuration keeps changing; try again in a moment");
+	}
+	return result;
+}
+
+static const char *owner_of(const ProtobufCMessage *object)
+{
+	char **owner = field_at(object, "owner", NULL);
+
+	return owner == NULL ? "" : *owner;
+}
+
+static void set_owner(ProtobufCMessage *object, const char *owner)
+{
+	char **field = field_at(object, "owner", NULL);
+
+	if (field != NULL)
+		edit_set_text(field, owner);
+}
+
+/* ---- steps */
+
+static struct site_step *add_step(
+	struct site_plan *plan, enum site_step_kind step, Pxe__ObjectKind kind, const char *name)
+{
+	ARRAY_PUSH(plan->steps, plan->count,
+		(struct site_step){.step = step, .kind = kind, .name = name});
+	plan->added += step == SITE_ADD;
+	plan->changed += step == SITE_CHANGE;
+	plan->removed += step == SITE_REMOVE;
+	plan->armed += step == SITE_ARM;
+	return &plan->steps[plan->count - 1];
+}
+
+static void ignore(void *ctx, const char *key, const char *before, const char *after)
+{
+	(void)ctx;
+	(void)key;
+	(void)before;
+	(void)after;
+}
+
+bool site_plan_is_same(const struct site_have *before, const struct site_have *now)
+{
+	bool same = true;
+
+	for (const struct kind *kind = NULL; same && (kind = kind_next(kind)) != NULL;) {
+		if (kind->section == NULL || kind->id == KIND(IMAGE))
+			continue;
+		size_t was_count, count;
+		ProtobufCMessage *const *was =
+			kind_objects(before->list[kind->id], kind->id, &was_count);
+		ProtobufCMessage *const *is = kind_objects(now->list[kind->id], kind->id, &count);
+		same = was_count == count;
+		for (size_t i = 0; i < count && same; i++)
+			same = msg_equal(was[i], is[i]);
+	}
+	return same;
+}
+
+bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after)
+{
+	return !msg_equal(before, after) && value_diff(before, after, ignore, NULL) > 0;
+}
+
+static void plan_object(struct site *site, const struct site_have *have,
+	const struct site_object *object, struct site_plan *plan)
+{
+	const ProtobufCMessage *before = site_plan_find(have, object->kind, object->name);
+	ProtobufCMessage *after = msg_copy(object->message);
+	struct site_step *step;
+
+	set_owner(after, before != NULL ? owner_of(before) : site_owner(site));
+	site_lock_keep(object, &plan->machines, before, after);
+	if (object->ip_auto && before != NULL)
+		site_auto_keep((const Pxe__Host *)(const void *)before, (Pxe__Host *)(void *)after);
+	if (before != NULL && !site_plan_differs(before, after) &&
+		!(object->ip_auto && ((const Pxe__Host *)(const void *)before)->ip.len == 0)) {
+		protobuf_c_message_free_unpacked(after, NULL);
+		return;
+	}
+	step = add_step(plan, before != NULL ? SITE_CHANGE : SITE_ADD, object->kind, object->name);
+	step->object = object;
+	step->before = before;
+	step->after = after;
+}
+
+/* Menus name profiles, so those without one come first. */
+static bool has_menu(const struct site_object *object)
+{
+	return object->kind == KIND(PROFILE) &&
+	       ((const Pxe__Profile *)(const void *)object->message)->menu != NULL;
+}
+
+/* Does its menu name a profile with a menu that is neither in the cluster nor planned yet? */
+static bool waits_for_menu(const struct site *site, const struct site_have *have,
+	const struct site_object *object, const bool *planned)
+{
+	const Pxe__PxeMenu *menu = ((const Pxe__Profile *)(const void *)object->message)->menu;
+
+	for (size_t i = 0; i < menu->n_items; i++) {
+		const char *name = menu->items[i]->profile;
+		const struct site_object *other = site_find(site, KIND(PROFILE), name);
+		size_t at = 0;
+		if (other == NULL || other == object || !has_menu(other) ||
+			site_plan_find(have, KIND(PROFILE), name) != NULL)
+			continue;
+		while (site_at(site, at) != other)
+			at++;
+		if (!planned[at])
+			return true;
+	}
+	return false;
+}
+
+/* Those that name each other in a circle come last: the cluster says what is wrong with them. */
+static void plan_menus(struct site *site, const struct site_have *have, struct site_plan *plan)
+{
+	bool *planned = mem_calloc(site_count(site) + 1, sizeof *planned);
+	bool more = true, is_circle = false;
+
+	while (more || !is_circle) {
+		is_circle = !more;
+		more = false;
+		for (size_t i = 0; i < site_count(site); i++) {
+			const struct site_object *object = site_at(site, i);
+			if (has_menu(object) && !planned[i] &&
+				(is_circle || !waits_for_menu(site, have, object, planned))) {
+				plan_object(site, have, object, plan);
+				planned[i] = more = true;
+			}
+		}
+	}
+	free(planned);
+}
+
+static void plan_kind(struct site *site, const struct site_have *have, Pxe__ObjectKind kind,
+	struct site_plan *plan)
+{
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+		if (object->kind == kind && !has_menu(object))
+			plan_object(site, have, object, plan);
+	}
+}
+
+static void plan_settings(struct site *site, const struct site_have *have, struct site_plan *plan)
+{
+	const struct site_object *object = site_find(site, KIND(SETTINGS), "");
+	const Pxe__Settings *before = have->list[KIND(SETTINGS)]->settings;
+	Pxe__Settings *after;
+	struct site_step *step;
+
+	if (object == NULL)
+		return;
+	after = msg_copy(&before->base);
+	site_put_settings(site, after);
+	if (strcmp(after->cluster, before->cluster) != 0) {
+		site_error(site, site_key_node(object, "name"),
+			"this cluster is %s, not %s: is it the right file, and the right cluster?",
+			before->cluster, after->cluster);
+	}
+	if (!site_plan_differs(&before->base, &after->base)) {
+		pxe__settings__free_unpacked(after, NULL);
+		return;
+	}
+	step = add_step(plan, SITE_CHANGE, KIND(SETTINGS), "of the cluster");
+	step->object = object;
+	step->before = &before->base;
+	step->after = &after->base;
+}
+
+/* An image is not put: it is pushed, or is there. */
+static void check_image(
+	struct site *site, const struct site_have *have, const struct site_object *object)
+{
+	const Pxe__Image *image =
+		(const Pxe__Image *)(const void *)site_plan_find(have, KIND(IMAGE), object->name);
+	char digits[2 * 32 + 1] = "";
+
+	if (object->from != NULL)
+		return;
+	if (image != NULL && image->current_digest.len == 32)
+		text_hex_format(image->current_digest.data, 32, digits, sizeof digits);
+	if (image == NULL) {
+		site_error(site, object->node,
+			"the cluster has no image %s; push it, or give the location of its files "
+			"with 'from: DIR'",
+			object->name);
+	} else if (object->digest != NULL &&
+		   strncmp(digits, object->digest, strlen(object->digest)) != 0) {
+		site_error(site, site_key_node(object, "digest"),
+			"image %s is sha256:%.12s in the cluster", object->name, digits);
+	}
+}
+
+/* ---- removals */
+
+/* It was made by this file, and is not in it any more. */
+static bool is_left(const struct site *site, Pxe__ObjectKind kind, const ProtobufCMessage *object)
+{
+	return strcmp(owner_of(object), site_owner(site)) == 0 &&
+	       site_find(site, kind, kind_object_name(object)) == NULL;
+}
+
+static void plan_removals(struct site *site, const struct site_have *have, Pxe__ObjectKind kind,
+	struct site_plan *plan)
+{
+	size_t count;
+	ProtobufCMessage *const *objects = kind_objects(have->list[kind], kind, &count);
+
+	for (size_t i = 0; i < count; i++)
+		if (is_left(site, kind, objects[i]))
+			add_step(plan, SITE_REMOVE, kind, kind_object_name(objects[i]))->before =
+				objects[i];
+}
+
+/* ---- what stays besides the file */
+
+/* Subnets are removed last: until then their addresses are theirs. */
+static bool stays(
+	const struct site *site, Pxe__ObjectKind kind, const ProtobufCMessage *object, bool prune)
+{
+	bool goes = prune && kind != KIND(SUBNET) && kind != KIND(IMAGE);
+
+	return site_find(site, kind, kind_object_name(object)) == NULL &&
+	       !(goes && is_left(site, kind, object));
+}
+
+void site_plan_rest(const struct site *site, const struct site_have *have, bool prune,
+	struct site_rest *ret_rest)
+{
+	const Pxe__Settings *now = have->list[KIND(SETTINGS)]->settings;
+	Pxe__Settings *settings = msg_copy(&now->base);
+	struct site_object *rest = NULL;
+	size_t rest_count = 0, count;
+
+	site_put_settings(site, settings);
+	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;) {
+		ProtobufCMessage *const *list =
+			kind_objects(have->list[kind->id], kind->id, &count);
+		for (size_t i = 0; i < count; i++)
+			if (stays(site, kind->id, list[i], prune))
+				ARRAY_PUSH(rest, rest_count,
+					(struct site_object){.kind = kind->id,
+						.name = kind_object_name(list[i]),
+						.message = list[i]});
+	}
+	*ret_rest = (struct site_rest){.objects = rest,
+		.count = rest_count,
+		.have = have,
+		.now = now,
+		.settings = settings,
+		.members = have->members->members,
+		.member_count = have->members->n_members};
+}
+
+void site_plan_rest_fini(struct site_rest *rest)
+{
+	pxe__settings__free_unpacked((Pxe__Settings *)(uintptr_t)rest->settings, NULL);
+	free((void *)(uintptr_t)rest->objects);
+	memset(rest, 0, sizeof *rest);
+}
+
+/* ---- once */
+
+/* Below that level, the cluster cannot record a serial without arming it. Nodes of 0.3.0 do not say
+ * when they were restored. */
+static void check_old_level(
+	struct site *site, const struct site_serials *serials, struct site_plan *plan)
+{
+	const struct site_have *have = serials->have;
+
+	if (plan->armed == 0 || have->level >= SITE_LEVEL_MACHINES || serials->arms_all)
+		return;
+	if (have->once != NULL && have->once->serials_lost_ms != 0)
+		site_error(site, NULL,
+			"the cluster was restored or recovered, so the once serials of this file may have "
+			"run already. To record them without arming, first run: pxectl cluster upgrade. To "
+			"arm them, add --arm-after-restore");
+	else if (have->list[KIND(SETTINGS)]->settings->epoch > 1)
+		strbuf_add(&plan->risks,
+			"warning: if this cluster was restored or recovered recently, serials that ran in "
+			"the time that it has lost are armed again. To prevent that, upgrade it first\n");
+}
+
+static void plan_once(const struct site_serials *serials, struct site_plan *plan)
+{
+	const struct site_have *have = serials->have;
+
+	for (size_t i = 0; i < site_count(serials->site); i++) {
+		const struct site_object *object = site_at(serials->site, i);
+		const enum site_serial_effect effect =
+			object->once_profile != NULL
+				? site_serials_judge(serials, object,
+					  plan->unused < NOTED_MAX ? &plan->notes : NULL)
+				: SITE_SERIAL_NOTHING;
+		plan->unused += effect == SITE_SERIAL_UNUSED;
+		if (effect == SITE_SERIAL_NOTHING || effect == SITE_SERIAL_UNUSED)
+			continue;
+		struct site_step *step = add_step(plan, SITE_ARM, KIND(HOST), object->name);
+		step->object = object;
+		step->only_records = effect == SITE_SERIAL_RECORDS;
+		step->serial_is_new = !step->only_records && have->level >= SITE_LEVEL_MACHINES;
+		plan->recorded += step->only_records;
+	}
+	if (plan->unused > NOTED_MAX)
+		strbuf_printf(&plan->notes, "note: %zu more once serials arm nothing\n",
+			plan->unused - NOTED_MAX);
+}
+
+/* ---- the whole */
+
+void site_plan_make(
+	struct site *site, const struct site_have *have, unsigned flags, struct site_plan *ret_plan)
+{
+	const bool prune = (flags & SITE_PRUNES) != 0;
+	struct site_serials serials;
+	const struct kind *kinds[KIND_MAX]; /* that are put, in the order of the table */
+	size_t count = 0;
+
+	memset(ret_plan, 0, sizeof *ret_plan);
+	site_machines_init(
+		&ret_plan->machines, have->list[KIND(HOST)], have->list[KIND(SUBNET)], have->once);
+	for (size_t i = 0; i < site_count(site); i++)
+		if (site_at(site, i)->kind == KIND(IMAGE))
+			check_image(site, have, site_at(site, i));
+	/* Nothing names hosts and pools, and others may take what they had. */
+	if (prune) {
+		plan_removals(site, have, KIND(HOST), ret_plan);
+		plan_removals(site, have, KIND(POOL), ret_plan);
+	}
+	for (const struct kind *kind = NULL; (kind = site_next_kind(kind)) != NULL;) {
+		if (kind->id == KIND(IMAGE))
+			continue;
+		kinds[count++] = kind;
+		plan_kind(site, have, kind->id, ret_plan);
+		if (kind->id == KIND(PROFILE))
+			plan_menus(site, have, ret_plan);
+	}
+	plan_settings(site, have, ret_plan);
+	site_serials_init(
+		&serials, site, have, &ret_plan->machines, (flags & SITE_ARMS_AFTER_RESTORE) != 0);
+	plan_once(&serials, ret_plan);
+	site_erases_mark(site, have, ret_plan);
+	check_old_level(site, &serials, ret_plan);
+	while (prune && count-- > 0)
+		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
+			plan_removals(site, have, kinds[count]->id, ret_plan);
+	site_lock_warn(have, ret_plan);
+	check_level(site, have);
+	ret_plan->level = have->level;
+	ret_plan->together = site_commit_fits(have, ret_plan);
+	if (!ret_plan->together) {
+		site_auto_choose(site, have, ret_plan);
+		site_way_check(site, have, ret_plan);
+		site_way_make(ret_plan);
+	}
+}
+
+void site_plan_fini(struct site_plan *plan)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		protobuf_c_message_free_unpacked(plan->steps[i].after, NULL);
+	free(plan->steps);
+	free(plan->notes.text);
+	free(plan->risks.text);
+	site_machines_fini(&plan->machines);
+	memset(plan, 0, sizeof *plan);
+}

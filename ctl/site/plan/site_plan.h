@@ -1,0 +1,111 @@
+/* ctl/site/plan/site_plan.h: what makes the cluster as a site file says: changes, in the order in which they
+ * can be made.
+ *
+ * Of an object that the cluster has, what the file says replaces all of it; who made it stays. An
+ * object that is not in the file stays, unless this file made it and that is to be pruned. Pure,
+ * but for site_plan_fetch().
+ */
+#ifndef CTL_SITE_SITE_PLAN_H
+#define CTL_SITE_SITE_PLAN_H
+
+#include "ctl/site/plan/site_machine.h"
+#include "ctl/site/read/site.h"
+#include "proto/base/strbuf.h"
+
+#define SITE_LEVEL_MACHINES                                                                        \
+	4 /* from it on, serials follow machines and a restore puts them in doubt */
+
+/* What the cluster has, as of one revision. */
+struct site_have {
+	const Pxe__ObjectList *list[KIND_MAX]; /* for the kinds of a site file */
+	const Pxe__ObjectList *once;           /* NULL unless the file has hosts */
+	const Pxe__ObjectList *effects; /* of the profiles; NULL unless the file has a `once` */
+	const Pxe__ObjectList *members;
+	const Pxe__ObjectList *leases; /* NULL unless a host gets a new address or a subnet moves */
+	uint64_t revision;
+	uint32_t level; /* of the cluster's state */
+};
+
+/* May the cluster have lost serials in a restore or a recovery? */
+static inline bool site_have_doubts(const struct site_have *have)
+{
+	return have->level >= SITE_LEVEL_MACHINES && have->once != NULL &&
+	       have->once->serials_lost_ms != 0;
+}
+
+enum site_step_kind { SITE_ADD, SITE_CHANGE, SITE_REMOVE, SITE_ARM, SITE_MAKE_WAY };
+
+struct site_step {
+	enum site_step_kind step;
+	Pxe__ObjectKind kind;
+	const char *name;
+	const struct site_object *object; /* in the file; NULL: removed */
+	const ProtobufCMessage *before;   /* of the cluster; NULL: added */
+	ProtobufCMessage *after;          /* ours; NULL: removed, or armed */
+	bool only_records;                /* ARM: the serial may have run before a restore */
+	bool serial_is_new;               /* ARM: as in BootOnce */
+	Pxe__Erases erases;               /* ARM: see site_erases.h */
+};
+
+struct site_plan {
+	struct site_step *steps; /* in order; SITE_MAKE_WAY is not shown */
+	size_t count;
+	size_t added, changed, removed, armed;
+	size_t recorded; /* of `armed`: those that only record a serial */
+	size_t erasing;  /* of `armed`: those whose boot erases a disk */
+	size_t unused;   /* other serials that arm nothing, although their host has not run them */
+	struct strbuf notes; /* lines about serials that arm nothing */
+	struct strbuf risks; /* lines of warnings that a person at a terminal must confirm */
+	bool unlocks;        /* one of them is about a lock, which a script must confirm too */
+	struct site_machines machines; /* of the cluster */
+	uint32_t level;                /* of the cluster's state */
+	bool together; /* one change of the cluster: all of it is made, or nothing */
+};
+
+/* The client owns the lists. Returns CTL_OK, or an exit code after printing the error. */
+int site_plan_fetch(struct ctl *ctl, const struct site *site, struct site_have *ret_have);
+
+/* NULL: the cluster has no such object. */
+static inline const ProtobufCMessage *site_plan_find(
+	const struct site_have *have, Pxe__ObjectKind kind, const char *name)
+{
+	return kind_find(have->list[kind], kind, name);
+}
+
+/* Do two versions of an object differ in a setting? */
+bool site_plan_differs(const ProtobufCMessage *before, const ProtobufCMessage *after);
+/* Did nobody change an object or the settings between the two? Images do not count. */
+bool site_plan_is_same(const struct site_have *before, const struct site_have *now);
+/* The host that a step adds or changes; NULL for other steps. */
+static inline Pxe__Host *site_step_host(const struct site_step *step)
+{
+	return step->kind == KIND(HOST) && (step->step == SITE_ADD || step->step == SITE_CHANGE)
+		       ? (Pxe__Host *)(void *)step->after
+		       : NULL;
+}
+/* For site_check(): what stays besides the file. It borrows from `have`; free its memory by
+ * site_plan_rest_fini(). */
+void site_plan_rest(const struct site *site, const struct site_have *have, bool prune,
+	struct site_rest *ret_rest);
+void site_plan_rest_fini(struct site_rest *rest);
+
+enum site_plan_flags { SITE_PRUNES = 1, SITE_ARMS_AFTER_RESTORE = 2 };
+/* Errors that only the cluster shows are told as site_error(). */
+void site_plan_make(struct site *site, const struct site_have *have, unsigned flags,
+	struct site_plan *ret_plan);
+void site_plan_fini(struct site_plan *plan);
+/* "~ host n07  ip: a -> b", "+ host n19  ...", "- host n3". */
+void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out);
+/* One such line of a change. */
+void site_plan_show_change(const struct site_step *step, const char *key, const char *before,
+	const char *after, FILE *out);
+/* The command of a step; what it points to lives as long as the plan. */
+struct site_command {
+	Pxe__Command command;
+	Pxe__Put put;
+	Pxe__Delete remove;
+	Pxe__BootOnce once;
+};
+void site_plan_command(const struct site_step *step, struct site_command *ret_command);
+
+#endif

@@ -1,0 +1,30 @@
+/* A change of a plan as a command for the cluster. */
+#include "ctl/site/plan/site_plan.h"
+
+void site_plan_command(const struct site_step *step, struct site_command *ret_command)
+{
+	pxe__command__init(&ret_command->command);
+	pxe__put__init(&ret_command->put);
+	pxe__delete__init(&ret_command->remove);
+	pxe__boot_once__init(&ret_command->once);
+	if (step->step == SITE_ARM) {
+		ret_command->once.host = (char *)(uintptr_t)step->name;
+		ret_command->once.profile = (char *)(uintptr_t)step->object->once_profile;
+		ret_command->once.serial = step->object->once_serial;
+		ret_command->once.serial_is_new = step->serial_is_new;
+		ret_command->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+		ret_command->command.boot_once = &ret_command->once;
+	} else if (step->after == NULL) {
+		ret_command->remove.kind = step->kind;
+		ret_command->remove.name = (char *)(uintptr_t)step->name;
+		ret_command->command.op_case = PXE__COMMAND__OP_REMOVE;
+		ret_command->command.remove = &ret_command->remove;
+	} else {
+		kind_put_set(&ret_command->put, step->after);
+		ret_command->put.choose_ip =
+			step->kind == KIND(HOST) && step->object != NULL && step->object->ip_auto &&
+			((const Pxe__Host *)(const void *)step->after)->ip.len == 0;
+		ret_command->command.op_case = PXE__COMMAND__OP_PUT;
+		ret_command->command.put = &ret_command->put;
+	}
+}

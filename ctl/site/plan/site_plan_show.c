@@ -1,0 +1,142 @@
+/* A plan as diff and apply print it. */
+#include "ctl/site/plan/site_plan.h"
+
+#include "proto/rule/profile/erases.h"
+#include "proto/value/value_diff.h"
+
+#include <string.h>
+
+#define SHOWN_BYTES 70
+
+struct shown {
+	const struct site_step *step;
+	FILE *out;
+	size_t fields;
+};
+
+/* A long or multi-line text is shown by its beginning and its size. */
+static void print_value(FILE *out, const char *text)
+{
+	size_t length = strcspn(text, "\n");
+
+	if (text[0] == '\0') {
+		fputs("(none)", out);
+	} else if (text[length] == '\0' && length <= SHOWN_BYTES) {
+		fputs(text, out);
+	} else {
+		fprintf(out, "%.*s... (%zu bytes)", (int)(length < 40 ? length : 40), text,
+			strlen(text));
+	}
+}
+
+static unsigned first_other_line(const char *a, const char *b)
+{
+	unsigned line = 1;
+
+	for (; *a != '\0' && *a == *b; a++, b++)
+		line += *a == '\n' ? 1 : 0;
+	return line;
+}
+
+static void print_name(const struct shown *shown, char sign)
+{
+	char name[96];
+
+	snprintf(name, sizeof name, "%s %s", kind_noun(shown->step->kind), shown->step->name);
+	fprintf(shown->out, "%c %-19s ", sign, name);
+}
+
+static void print_change(void *ctx, const char *key, const char *before, const char *after)
+{
+	struct shown *shown = ctx;
+
+	print_name(shown, '~');
+	fprintf(shown->out, "%s: ", key);
+	if (strchr(before, '\n') != NULL && strchr(after, '\n') != NULL) {
+		fprintf(shown->out, "text differs from line %u (%zu -> %zu bytes)",
+			first_other_line(before, after), strlen(before), strlen(after));
+	} else {
+		print_value(shown->out, before);
+		fputs(" -> ", shown->out);
+		print_value(shown->out, after);
+	}
+	fputc('\n', shown->out);
+}
+
+void site_plan_show_change(const struct site_step *step, const char *key, const char *before,
+	const char *after, FILE *out)
+{
+	print_change(&(struct shown){step, out, 0}, key, before, after);
+}
+
+static void print_field(void *ctx, const char *key, const char *before, const char *after)
+{
+	struct shown *shown = ctx;
+
+	(void)before;
+	fprintf(shown->out, "%s%s ", shown->fields++ > 0 ? ", " : "", key);
+	print_value(shown->out, after);
+}
+
+/* The cluster chooses the address when the change is made. */
+static bool chooses_ip(const struct site_step *step)
+{
+	struct site_command command;
+
+	site_plan_command(step, &command);
+	return command.put.choose_ip;
+}
+
+static void print_auto(struct shown *shown)
+{
+	if (chooses_ip(shown->step))
+		print_field(shown, "ip", "", "auto");
+}
+
+static const char *erasure_of(const struct site_step *step)
+{
+	return step->erases == ERASES(YES)  ? ", which erases a disk"
+	       : step->erases == ERASES(NO) ? ""
+					    : "; it is not known whether that erases a disk";
+}
+
+static void show_step(const struct site_step *step, FILE *out)
+{
+	struct shown shown = {step, out, 0};
+
+	switch (step->step) {
+	case SITE_ADD:
+		print_name(&shown, '+');
+		value_diff(NULL, step->after, print_field, &shown);
+		print_auto(&shown);
+		fputc('\n', out);
+		break;
+	case SITE_CHANGE:
+		value_diff(step->before, step->after, print_change, &shown);
+		if (chooses_ip(step))
+			print_change(&shown, "ip", "", "auto");
+		break;
+	case SITE_REMOVE:
+		print_name(&shown, '-');
+		fputc('\n', out);
+		break;
+	case SITE_ARM:
+		print_name(&shown, '~');
+		if (step->only_records)
+			fprintf(out, "once: serial %u is recorded, but %s is not armed\n",
+				step->object->once_serial, step->object->once_profile);
+		else
+			fprintf(out, "once: boots %s the next time (serial %u)%s\n",
+				step->object->once_profile, step->object->once_serial,
+				erasure_of(step));
+		break;
+	case SITE_MAKE_WAY: break;
+	}
+}
+
+void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		if (!removals_only || plan->steps[i].step == SITE_REMOVE)
+			show_step(&plan->steps[i], out);
+}

@@ -1,0 +1,45 @@
+/* ctl/site/read/site_table.h: the header of a table of hosts: which setting each column holds. Pure.
+ *
+ * A column is named by a host's key, by its option or by a common spelling ("MAC Address"), in any
+ * letter case. Other columns are left out with a warning, unless they look like a mistyped
+ * setting: that is an error, because the hosts would lose the setting. IPv6 addresses may have a
+ * column of their own.
+ */
+#ifndef CTL_SITE_SITE_TABLE_H
+#define CTL_SITE_SITE_TABLE_H
+
+#include "ctl/site/read/csv.h"
+#include "ctl/site/read/site.h"
+#include "proto/rule/field/field.h"
+
+#define SITE_COLUMNS_MAX 256
+
+enum site_family { SITE_ANY_FAMILY, SITE_IP4, SITE_IP6 };
+
+struct site_column {
+	const char *title;         /* as it is written; "": none */
+	const struct field *field; /* NULL: the column is left out */
+	struct yaml_node key;      /* the field's key, at the title's place */
+	struct yaml_node entry;    /* of a map: "slot" of "vars.slot"; else its text is NULL */
+	/* "SLOT" of "VARS.SLOT", where the letter case says nothing about the variable's name;
+	 * `entry` is then in lower case until site_merge_spellings(). Else NULL. */
+	const char *recased;
+	enum site_family family; /* of the addresses in a column such as "IPv6 Address" */
+};
+
+struct site_table {
+	const char *file;
+	struct site_column columns[SITE_COLUMNS_MAX];
+	size_t count;
+};
+
+/* How many settings the row at `row` names; 0 if none of its cells can be the hosts' name. */
+size_t site_table_score(struct csv row);
+/* Read the header at `csv`, and move past it. NULL after reporting an error. */
+struct site_table *site_table_read(struct site *site, const char *file, struct csv *csv);
+/* The place of a cell, for a message. */
+struct yaml_node site_table_place(const char *file, const struct csv_cell *cell);
+/* Report wrong quotes or a spreadsheet's error value in any cell. Returns true if there is none. */
+bool site_table_check_cell(struct site *site, const char *file, const struct csv_cell *cell);
+
+#endif

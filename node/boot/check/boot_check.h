@@ -1,0 +1,38 @@
+/* node/boot/check/boot_check.h: finds the profiles that machines are configured to boot and cannot.
+ *
+ * A profile is checked if the cluster, a subnet, a group, a host or a pending one-shot boot names
+ * it, or if the menu of such a profile does. The checks are those that a real boot makes. A profile
+ * that is named for one architecture must boot on that one. Any other must boot on at least one,
+ * because a site needs boot loaders only for the machines that it has.
+ *
+ * No clock and no I/O, except through `lists`. The cost is a few lookups for each profile in
+ * use. The hosts are searched only to name the user of a profile that cannot boot.
+ */
+#ifndef NODE_BOOT_BOOT_CHECK_H
+#define NODE_BOOT_BOOT_CHECK_H
+
+#include "node/boot/boot.h"
+
+#define BOOT_CHECK_FAULTS_MAX  4
+#define BOOT_CHECK_CAUSE_BYTES 400
+#define BOOT_CHECK_PIECE_USES  1024 /* pairs of a profile and an architecture */
+
+struct boot_fault {
+	char profile[64];                   /* the first profile with this cause */
+	char user[96];                      /* what names it: "host n07", "the cluster" */
+	char cause[BOOT_CHECK_CAUSE_BYTES]; /* what is wrong, and what to do */
+};
+
+struct boot_report {
+	struct boot_fault fault[BOOT_CHECK_FAULTS_MAX]; /* each has a different cause */
+	size_t fault_count;
+	bool has_more;   /* there are further causes */
+	size_t next_use; /* where the next piece begins; 0: the report is complete */
+};
+
+/* Checks the next BOOT_CHECK_PIECE_USES, and adds to the report, which is all zero at first. If the
+ * configuration changes between pieces, some may be left out. A file whose presence `lists` cannot
+ * tell is assumed to exist. */
+void boot_check(const struct model *model, struct boot_lists lists, struct boot_report *report);
+
+#endif

@@ -1,0 +1,402 @@
+#include "node/boot/check/boot_ready.h"
+
+#include "node/boot/boot_memory.h"
+#include "node/boot/check/boot_nfs.h"
+#include "node/boot/check/boot_ready_network.h"
+#include "node/boot/predict/boot_variable.h"
+#include "node/boot/script/boot_menu.h"
+#include "node/boot/script/boot_script.h"
+#include "node/boot/script/boot_wimboot.h"
+#include "node/boot/vars/boot_accept.h"
+#include "node/boot/vars/boot_first.h"
+#include "node/boot/vars/boot_installed.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/rule/profile/args.h"
+#include "proto/rule/profile/profile_job.h"
+#include "proto/rule/variable/accept.h"
+#include "proto/rule/variable/login.h"
+#include "proto/template/template_names.h"
+#include "store/model/lookup/lookup_interface.h"
+#include "store/model/lookup/lookup_secret.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Stands for any value that is known only at boot time. */
+#define READY_UNKNOWN "unknown"
+
+struct ready {
+	const struct model *model;
+	struct boot_source source;
+	struct boot_client client;
+	struct boot_script_work work;
+	struct template_values guesses;
+};
+
+struct search {
+	const char *name;
+	bool is_found;
+};
+
+static bool search_vars(struct search *search, Pxe__Variable *const *vars, size_t count)
+{
+	for (size_t i = 0; i < count && !search->is_found; i++)
+		search->is_found = strcmp(vars[i]->name, search->name) == 0;
+	return !search->is_found;
+}
+
+static bool search_subnet(void *search, const void *object)
+{
+	const Pxe__Subnet *subnet = object;
+
+	return search_vars(search, subnet->vars, subnet->n_vars);
+}
+
+static bool search_group(void *search, const void *object)
+{
+	const Pxe__Group *group = object;
+
+	return group->match == NULL || search_vars(search, group->vars, group->n_vars);
+}
+
+/* The value of a name that is undefined now but may be defined when the machine boots. */
+static const char *guess(void *ctx, const char *name)
+{
+	static const char *const from_machine[] = {
+		"mac", "mac_dash", "ip", "ip4", "ip6", "uuid", "phone_home", "permit_url", "once"};
+	const struct ready *ready = ctx;
+	const Pxe__Host *host = ready->work.choice.host;
+	struct search search = {template_name_variable(name), false};
+	const char *secret = template_name_secret(name);
+
+	if (secret != NULL)
+		return model_var_secret(ready->model, secret, host->name) != NULL ? READY_UNKNOWN
+										  : NULL;
+	/* Whether the network can work depends on where the machine boots. */
+	if (template_name_is_of_system(name))
+		return READY_UNKNOWN;
+	for (size_t i = 0; i < ARRAY_COUNT(from_machine); i++)
+		if (strcmp(name, from_machine[i]) == 0)
+			return READY_UNKNOWN;
+	/* The inventory belongs to the card that boots, which is not known yet. */
+	if (template_name_fact(name) != NULL && host->n_mac != 1)
+		return READY_UNKNOWN;
+	/* The machine may boot on an additional interface that has a service address. */
+	if (strcmp(name, "root_server") == 0 && (host->ip.len == 0 || host->n_more_ip > 0) &&
+		model_settings(ready->model)->n_service_ip > 0 &&
+		model_slots_on(ready->model, "") == 0)
+		return READY_UNKNOWN;
+	if (search.name == NULL)
+		return NULL;
+	model_each(ready->model, PXE__OBJECT_KIND__OBJECT_GROUP, search_group, &search);
+	if (!search.is_found && (host->ip.len == 0 || host->n_more_ip > 0))
+		model_each(ready->model, PXE__OBJECT_KIND__OBJECT_SUBNET, search_subnet, &search);
+	return search.is_found ? READY_UNKNOWN : NULL;
+}
+
+static void client_of(const Pxe__Host *host, const char *profile, struct boot_client *ret_client)
+{
+	*ret_client =
+		(struct boot_client){.arch = UINT16_MAX, .is_pxe = true, .without_once = true};
+	if (host->n_mac > 0 && host->mac[0].len <= sizeof ret_client->mac) {
+		ret_client->mac_bytes = (uint8_t)host->mac[0].len;
+		memcpy(ret_client->mac, host->mac[0].data, host->mac[0].len);
+	}
+	if (host->uuid.len == sizeof ret_client->uuid) {
+		ret_client->has_uuid = true;
+		memcpy(ret_client->uuid, host->uuid.data, sizeof ret_client->uuid);
+	}
+	if (host->n_client_id > 0)
+		ret_client->client_id = host->client_id[0];
+	if (host->n_circuit_id > 0)
+		ret_client->circuit_id = host->circuit_id[0];
+	ret_client->host = host->name;
+	ret_client->ip = ret_client->subnet_ip = msg_ip_get(host->ip);
+	snprintf(ret_client->profile, sizeof ret_client->profile, "%s", profile);
+}
+
+static bool check_text(
+	const struct boot_vars *vars, const char *what, const char *text, char *ret_error)
+{
+	char *rendered = NULL;
+	int err = boot_vars_render(
+		vars, what, text, &rendered, NULL, ret_error, BOOT_READY_ERROR_BYTES);
+
+	free(rendered);
+	return err == 0;
+}
+
+static bool check_texts(const struct boot_vars *vars, char *ret_error)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+	char what[96];
+	bool is_good = check_text(vars, "script", profile->script, ret_error) &&
+		       check_text(vars, "grub script", profile->grub_script, ret_error) &&
+		       check_text(vars, "pxelinux script", profile->pxelinux_script, ret_error);
+
+	for (size_t i = 0; is_good && i < profile->n_templates; i++) {
+		snprintf(what, sizeof what, "template %.80s", profile->templates[i]->name);
+		is_good = check_text(vars, what, profile->templates[i]->text, ret_error);
+	}
+	return is_good;
+}
+
+/* The value that "vars.NAME" will have: NULL if it is not set, or login_uncertain. */
+static const char *predict(void *ctx, const char *name)
+{
+	const struct ready *ready = ctx;
+	const struct boot_choice *choice = &ready->work.choice;
+	const char *variable = template_name_variable(name);
+	char from[BOOT_VARS_FROM_BYTES];
+	const char *value = boot_vars_value(&ready->work.vars, name, from);
+
+	/* Without a MAC address, only the host's own variables are certain to apply. */
+	if (variable == NULL ||
+		(choice->host->n_mac == 0 ? value == NULL || strncmp(from, "host ", 5) != 0
+					  : !boot_variable_predict(ready->model, choice->host,
+						    choice->profile, variable, &value)))
+		return login_uncertain;
+	return value;
+}
+
+static bool check_value(struct ready *ready, const Pxe__Variable *rule, char *ret_error)
+{
+	const struct boot_choice *choice = &ready->work.choice;
+	char name[128];
+
+	snprintf(name, sizeof name, "vars.%s", rule->name);
+	const char *value = predict(ready, name);
+
+	if (value == NULL || value == login_uncertain ||
+		!accept_refuses(choice->profile, rule, value))
+		return true;
+	accept_explain(rule, value, choice->host->name, ret_error, BOOT_READY_ERROR_BYTES);
+	return false;
+}
+
+static enum login_verdict check_login(struct ready *ready, char *ret_text)
+{
+	const struct boot_choice *choice = &ready->work.choice;
+
+	return login_check(choice->profile, &(struct template_values){ready, predict},
+		choice->host->name, ret_text, BOOT_READY_ERROR_BYTES);
+}
+
+static bool check_has_login(struct ready *ready, char *ret_text)
+{
+	return check_login(ready, ret_text) != LOGIN_UNSET;
+}
+
+/* The nodes send a script only to the host's own address, which they otherwise learn from DHCP. */
+static bool check_script_address(const struct ready *ready, char *ret_error)
+{
+	const Pxe__Host *host = ready->work.choice.host;
+
+	return model_dhcp_mode(ready->model, NULL) != PXE__DHCP_MODE__DHCP_OFF ||
+	       boot_first_script(&ready->work.vars) == NULL ||
+	       !profile_job_of(ready->work.choice.profile)->installs ||
+	       model_host_why_no_ip(ready->model, host) == NULL ||
+	       error_set(false, ret_error, BOOT_READY_ERROR_BYTES,
+		       "the script " FIRST_BOOT_SCRIPT
+		       " is sent only to the host's own address, which "
+		       "the cluster does not know. Run pxectl host set %s --ip ADDRESS",
+		       host->name);
+}
+
+/* A system with only static addresses sends no DHCP request. */
+static bool check_confirmable(struct ready *ready, char *ret_error)
+{
+	const struct boot_vars *vars = &ready->work.vars;
+
+	if (!boot_installed_applies(vars) || boot_installed_reports(vars))
+		return true;
+	struct network *network = boot_network_new(vars);
+	bool uses_dhcp = network->problem[0] != '\0';
+
+	for (size_t i = 0; i < network->subnet_count; i++)
+		uses_dhcp = uses_dhcp || network->subnets[i].method != NETWORK_STATIC;
+	free(network);
+	return uses_dhcp ||
+	       error_set(false, ret_error, BOOT_READY_ERROR_BYTES,
+		       "its system will neither use DHCP nor report its first boot. Wait only until it "
+		       "is installed, or %s",
+		       boot_first_wants_report(vars) ? "use {{installed.script}} in the profile"
+						     : "set the variable " FIRST_BOOT_REPORT
+						       "=yes");
+}
+
+static bool check_values(struct ready *ready, char *ret_error)
+{
+	const Pxe__Profile *profile = ready->work.choice.profile;
+
+	for (size_t i = 0; i < profile->n_accepts; i++)
+		if (!check_value(ready, profile->accepts[i], ret_error))
+			return false;
+	if (!boot_accept_check_texts(&ready->work.vars, ret_error, BOOT_READY_ERROR_BYTES))
+		return false;
+	const enum login_verdict login = check_login(ready, ret_error);
+
+	return (login == LOGIN_POSSIBLE || login == LOGIN_UNSET) &&
+	       check_script_address(ready, ret_error) &&
+	       boot_ready_network(
+		       ready->model, &ready->work.vars, ret_error, BOOT_READY_ERROR_BYTES);
+}
+
+static bool check_files(const struct boot_script_work *work, char *ret_error)
+{
+	const size_t bytes = BOOT_READY_ERROR_BYTES;
+	struct boot_image image;
+
+	return boot_image_open(work->source, work->choice.image, &image, ret_error, bytes) &&
+	       boot_script_files_check(work, &image, ret_error, bytes);
+}
+
+static bool check_kernel(const struct boot_script_work *work, char *ret_error)
+{
+	const size_t bytes = BOOT_READY_ERROR_BYTES;
+	enum args_program program = args_program_of(work->choice.profile->chain);
+	char *args = NULL;
+	bool is_good;
+
+	if (boot_wimboot_is_used(work->choice.profile))
+		return boot_wimboot_check(work, ret_error, bytes);
+	is_good = check_files(work, ret_error) &&
+		  (program != ARGS_IPXE ||
+			  boot_vars_check_args(&work->vars, ret_error, bytes) == 0) &&
+		  boot_vars_check_ip4(&work->vars, ret_error, bytes) == 0 &&
+		  boot_vars_render_args(&work->vars, &args, ret_error, bytes) == 0 &&
+		  args_check(program, args, ret_error, bytes);
+	free(args);
+	return is_good;
+}
+
+static bool check_all(struct ready *ready, char *ret_error)
+{
+	const struct boot_script_work *work = &ready->work;
+
+	return check_values(ready, ret_error) &&
+	       (work->choice.profile->kernel[0] == '\0' || check_kernel(work, ret_error)) &&
+	       (!boot_profile_boots_iso(work->choice.profile) || check_files(work, ret_error)) &&
+	       check_texts(&work->vars, ret_error);
+}
+
+/* Returns false if the host would not boot a profile that can be checked. */
+static bool prepare(struct ready *ready, const Pxe__Host *host)
+{
+	static const char *const base_urls[] = {"http://" READY_UNKNOWN};
+	struct boot_script_work *work = &ready->work;
+
+	work->source = &ready->source;
+	work->client = &ready->client;
+	boot_choose(work->source, work->client, &work->choice);
+	if (work->choice.host != host || work->choice.profile == NULL || work->choice.local)
+		return false;
+	boot_vars_init(&work->vars, work->source, work->client, &work->choice, base_urls, 1);
+	snprintf(work->vars.node, sizeof work->vars.node, READY_UNKNOWN);
+	ready->guesses = (struct template_values){ready, guess};
+	work->vars.fallback = &ready->guesses;
+	return true;
+}
+
+static bool run(bool (*check)(struct ready *ready, char *ret_error), const struct model *model,
+	struct boot_lists lists, const char *host, const char *profile, char *ret_error)
+{
+	const Pxe__Host *record = model_host(model, host);
+
+	if (record == NULL || model_profile(model, profile) == NULL)
+		return true;
+	struct ready *ready = mem_calloc(1, sizeof *ready);
+
+	ready->model = model;
+	boot_source_of_model(model, &ready->source);
+	ready->source.lists = lists;
+	client_of(record, profile, &ready->client);
+	const bool is_good = !prepare(ready, record) || check(ready, ret_error);
+
+	free(ready);
+	return is_good;
+}
+
+bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
+{
+	if (model_host(model, host) == NULL || model_profile(model, profile) == NULL)
+		return true;
+	return boot_memory_check(model, lists, host, profile, ret_error) !=
+		       BOOT_MEMORY_IMPOSSIBLE &&
+	       boot_nfs_check(model_settings(model), model_profile(model, profile), ret_error,
+		       BOOT_READY_ERROR_BYTES) &&
+	       run(check_all, model, lists, host, profile, ret_error);
+}
+
+bool boot_ready_values(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
+{
+	return run(check_values, model, lists, host, profile, ret_error);
+}
+
+bool boot_ready_has_login(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES])
+{
+	return run(check_has_login, model, lists, host, profile, ret_text);
+}
+
+bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
+{
+	return run(check_confirmable, model, lists, host, profile, ret_error);
+}
+
+/* ---- boots that do not start the disk */
+
+/* The profile that `name` leads to without a key press, unless that is the disk. What a script or
+ * another server starts is not known, so they count as network boots. */
+static const char *netboot_of(const struct boot_source *source, const char *name)
+{
+	const Pxe__Profile *profile = source->profile(source->ctx, name);
+
+	if (profile != NULL && profile->menu != NULL && profile->menu->n_items > 0) {
+		name = profile->menu->items[0]->profile;
+		if (!boot_is_set(name))
+			return profile->name;
+		profile = source->profile(source->ctx, name);
+	}
+	if (profile == NULL && strcmp(name, "menu") == 0)
+		profile = source->profile(source->ctx,
+			boot_menu_of(source, source->settings(source->ctx)).preselected);
+	return profile != NULL && !profile->local ? profile->name : NULL;
+}
+
+const char *boot_ready_netboot(const struct model *model, const char *host)
+{
+	const Pxe__Host *record = model_host(model, host);
+	struct boot_source source;
+	struct boot_client client;
+	struct boot_choice choice;
+
+	if (record == NULL)
+		return NULL;
+	boot_source_of_model(model, &source);
+	client_of(record, "", &client);
+	client.machine = record->n_mac > 0 ? model_machine_seen(model, client.mac, client.mac_bytes)
+					   : model_machine_bound_to(model, record);
+	if (client.machine != NULL && client.machine->has_arch)
+		client.arch = (uint16_t)client.machine->arch;
+	boot_choose(&source, &client, &choice);
+	return choice.profile_name != NULL ? netboot_of(&source, choice.profile_name) : NULL;
+}
+
+const char *boot_ready_netbooted(
+	const struct model *model, const Pxe__Once *once, const Pxe__Machine *machine)
+{
+	struct boot_source source;
+
+	boot_source_of_model(model, &source);
+	const char *served = machine != NULL && machine->boot_ms > once->ended_ms
+				     ? netboot_of(&source, machine->profile)
+				     : NULL;
+	return served != NULL ? served : boot_ready_netboot(model, once->host);
+}

@@ -1,0 +1,35 @@
+/* The lines of an explanation. */
+#include "node/boot/explain/boot_explain.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, const char *from,
+	const char *format, ...)
+{
+	Pxe__Explained *line;
+	char result[1024];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(result, sizeof result, format, args);
+	va_end(args);
+	line = mem_alloc(sizeof *line);
+	pxe__explained__init(line);
+	line->value = mem_strdup(value);
+	line->result = mem_strdup(result);
+	line->from = mem_strdup(from);
+	ARRAY_PUSH(explanation->lines, explanation->n_lines, line);
+}
+
+bool boot_explain_has(const Pxe__BootExplanation *explanation, const char *value)
+{
+	for (size_t i = 0; i < explanation->n_lines; i++)
+		if (strcmp(explanation->lines[i]->value, value) == 0)
+			return true;
+	return false;
+}

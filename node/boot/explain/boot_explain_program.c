@@ -1,0 +1,156 @@
+/* The lines of an explanation that say what DHCP replies name: the boot file and its server. */
+#include "node/boot/explain/boot_explain.h"
+
+#include "node/boot/boot_https.h"
+#include "proto/base/text.h"
+#include "proto/rule/field/https.h"
+#include "proto/rule/profile/nbp.h"
+
+#include <stdio.h>
+
+/* Where a decision sends the client, if that is not the cluster; each line once. */
+static void explain_servers(
+	Pxe__BootExplanation *explanation, const char *from, const struct boot_decision *decision)
+{
+	if (decision->next_server_ip != 0 && !boot_explain_has(explanation, "next server")) {
+		boot_explain_line(
+			explanation, "next server", from, "%s", TEXT_IP(decision->next_server_ip));
+	}
+	if (decision->server_name[0] != '\0' && !boot_explain_has(explanation, "server name"))
+		boot_explain_line(explanation, "server name", from, "%s", decision->server_name);
+}
+
+void boot_explain_plain(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, ipaddr server_ip)
+{
+	struct boot_client plain = *client;
+	struct boot_decision decision;
+	char from[96];
+
+	plain.arch = UINT16_MAX;
+	boot_decide_plain(source, &plain, server_ip, &decision);
+	snprintf(from, sizeof from, "profile %.63s", decision.profile);
+	if (decision.kind == BOOT_LOADER && nbp_is_url(decision.file)) {
+		boot_explain_line(explanation, "without PXE", from, "%s", decision.file);
+	} else if (decision.kind == BOOT_LOADER) {
+		boot_explain_line(explanation, "without PXE", from, "%s from %s", decision.file,
+			TEXT_IP(decision.remote ? decision.next_server_ip : server_ip));
+	} else if (decision.why[0] != '\0') {
+		boot_explain_line(explanation, "problem", "without PXE", "%s", decision.why);
+	}
+}
+
+static void explain_ipxe(Pxe__BootExplanation *explanation, const struct boot_choice *choice,
+	const struct boot_decision *decision)
+{
+	bool has_file = nbp_find(choice->profile, NBP_IPXE) != NULL;
+
+	if (decision->kind == BOOT_SCRIPT || (has_file && decision->kind == BOOT_LOADER))
+		boot_explain_line(explanation, "script", "iPXE", "%s", decision->file);
+	else if (has_file && decision->kind == BOOT_NONE)
+		boot_explain_line(explanation, "problem", "iPXE", "%s", decision->why);
+}
+
+/* What another DHCPv6 server must send to boot the machine from this cluster. */
+static void explain_url6(
+	Pxe__BootExplanation *explanation, const char *to, const struct boot_decision *decision)
+{
+	if (ip_is6(decision->server_ip) && decision->kind != BOOT_NONE && decision->file[0] != '\0')
+		boot_explain_line(explanation, "option 59", to, "%s", decision->file);
+}
+
+static void explain_https_boot(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, const struct boot_choice *choice, ipaddr server_ip)
+{
+	char from[96];
+
+	if (!boot_https_is_enrolled(source, client, from))
+		return;
+	if (https_port_of(choice->settings) == 0) {
+		boot_explain_line(explanation, "note", from,
+			"https-boot has no effect while HTTPS is off: pxectl cluster set https=on");
+	} else if (!client->is_http) {
+		boot_explain_line(explanation, "note", from,
+			"https-boot applies only to UEFI HTTP Boot; to see it, add --arch uefi-x64-http");
+	} else if (boot_https_server(source, server_ip) != 0) {
+		boot_explain_line(explanation, "HTTPS Boot", from,
+			"the firmware must trust the certificate from: pxectl cluster ca --machines");
+	}
+}
+
+/* `ipxe` is the decision for iPXE. */
+static void explain_https(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, const struct boot_choice *choice,
+	const struct boot_decision *ipxe)
+{
+	ipaddr ip = boot_https_server(source, ipxe->server_ip);
+	char url[BOOT_URL_BASE_BYTES];
+
+	explain_https_boot(source, explanation, client, choice, ipxe->server_ip);
+	if (https_port_of(choice->settings) == 0)
+		return;
+	if (ip == 0) {
+		boot_explain_line(explanation, "note", "cluster",
+			"HTTPS is on, but no node serves it, so the machine gets HTTP; see: pxectl doctor");
+	} else if (ipxe->kind == BOOT_SCRIPT && boot_choice_has_script(choice, client->arch)) {
+		boot_https_base(source, ip, url);
+		boot_explain_line(explanation, "HTTPS", "cluster",
+			"iPXE loads from %s if it supports HTTPS and %s; otherwise by HTTP", url,
+			client->is_http || boot_client_is6(client)
+				? "the firmware has the machine authority enrolled"
+				: "finds the machine authority in the firmware or its lease");
+	}
+}
+
+void boot_explain_programs(const struct boot_source *source, Pxe__BootExplanation *explanation,
+	const struct boot_client *client, const struct boot_choice *choice, ipaddr server_ip,
+	uint16_t http_port)
+{
+	struct boot_client stage = *client;
+	struct boot_decision decision;
+	struct boot_loader loader;
+	char buffer[32], problem[256], from[96];
+
+	if (choice->profile != NULL && choice->profile->chain != PXE__CHAIN__CHAIN_DEFAULT) {
+		static const char *const chains[] = {
+			"", "iPXE", "GRUB", "shim, GRUB", "PXELINUX", "iPXE, wimboot"};
+		boot_explain_line(explanation, "chain", choice->profile_from, "%s",
+			chains[choice->profile->chain]);
+	}
+	boot_explain_line(explanation, "architecture",
+		client->arch == UINT16_MAX  ? "assumed"
+		: client->arch_from != NULL ? client->arch_from
+					    : "request",
+		"%s", boot_arch_name(client->arch, buffer));
+	if (choice->local) {
+		boot_explain_line(explanation, "program", choice->profile_from, "the local disk");
+		return;
+	}
+	stage.is_ipxe = false;
+	stage.is_pxe = true;
+	boot_decide(source, &stage, server_ip, http_port, &decision);
+	if (decision.kind == BOOT_MENU) {
+		boot_explain_line(explanation, "program", choice->profile_from,
+			"none, the ROM shows a menu of %zu items", decision.menu->n_items);
+	} else if (decision.kind == BOOT_LOCAL) {
+		boot_explain_line(explanation, "program", choice->profile_from, "the local disk");
+	} else if (decision.kind != BOOT_NONE) {
+		/* Of a menu with nothing to choose the first item is booted. */
+		if (!boot_loader_find(
+			    source, choice, client->arch, &loader, problem, sizeof problem))
+			snprintf(
+				loader.from, sizeof loader.from, "profile %.63s", decision.profile);
+		boot_explain_line(explanation, "program", loader.from, "%s", decision.file);
+	} else {
+		boot_explain_line(explanation, "problem", "program", "%s", decision.why);
+	}
+	snprintf(from, sizeof from, "profile %.63s", decision.profile);
+	explain_servers(explanation, from, &decision);
+	explain_url6(explanation, "for firmware", &decision);
+	stage.is_ipxe = true;
+	boot_decide(source, &stage, server_ip, http_port, &decision);
+	explain_ipxe(explanation, choice, &decision);
+	explain_https(source, explanation, client, choice, &decision);
+	explain_url6(explanation, "for iPXE", &decision);
+	explain_servers(explanation, from, &decision);
+}

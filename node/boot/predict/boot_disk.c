@@ -1,0 +1,121 @@
+#include "node/boot/predict/boot_disk.h"
+
+#include "node/boot/predict/boot_variable.h"
+#include "proto/rule/machine/hardware.h"
+#include "proto/rule/profile/agent.h"
+#include "store/model/lookup/lookup_erases.h"
+
+#include <string.h>
+
+/* ---- the installer. It is recognised by the lines that use the variable, so that an edited copy
+ * counts as long as it has them. */
+
+static const char *template_text(const Pxe__Profile *profile, const char *name)
+{
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->name, name) == 0)
+			return profile->templates[i]->text;
+	return "";
+}
+
+static bool has_text(const Pxe__Profile *profile, const char *name, const char *text)
+{
+	return strstr(template_text(profile, name), text) != NULL;
+}
+
+/* An answer file can replace the rule by assigning to the shell's variable. */
+static bool uses_one_disk(const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->name, "install.sh") != 0 &&
+			strstr(profile->templates[i]->text, "pxe_disk=") != NULL)
+			return false;
+	return has_text(profile, "install.sh",
+		       "\npxe_disk={{#vars.disk}}{{vars.disk|sh}}{{/vars.disk}}\n") &&
+	       has_text(profile, "install.sh", "pxe_choose_disk \"$pxe_disk\"") &&
+	       erasing_calls_one_disk(profile);
+}
+
+/* Returns false for custom answers, and for the install.sh of releases that had no disk rules. */
+static bool find_installer(const Pxe__Profile *profile, enum boot_disk_installer *ret_installer)
+{
+	if (profile->disk_image[0] != '\0') {
+		*ret_installer = BOOT_DISK_AGENT;
+		return has_text(profile, AGENT_JOB, AGENT_JOB_DISK);
+	}
+	if (has_text(profile, "answer.toml", "\ndisk-list = [{{vars.disk|json}}]"))
+		*ret_installer = BOOT_DISK_PROXMOX;
+	else if (has_text(profile, "ks.cfg", "\ninstall --disk={{vars.disk|sh}} "))
+		*ret_installer = BOOT_DISK_ESXI;
+	else if (has_text(profile, "install.ini",
+			 "\ndisk={{#vars.disk}}{{vars.disk}}{{/vars.disk}}") &&
+		 has_text(profile, "install.cmd",
+			 "if defined removable if not defined disk exit /b"))
+		*ret_installer = BOOT_DISK_WINDOWS;
+	else if (uses_one_disk(profile))
+		*ret_installer = BOOT_DISK_ONE_DISK;
+	else
+		return false;
+	return true;
+}
+
+/* ---- the host */
+
+/* An inventory that no operator requested may come from any machine, so it is not used. */
+const Pxe__Hardware *boot_disk_inventory(const struct model *model, const Pxe__Host *host)
+{
+	const Pxe__Hardware *newest = NULL;
+
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Hardware *hardware = hardware_trusted(
+			model_machine_seen(model, host->mac[i].data, host->mac[i].len), true);
+
+		if (hardware != NULL &&
+			(newest == NULL || hardware->reported_ms > newest->reported_ms))
+			newest = hardware;
+	}
+	return newest;
+}
+
+static void predict(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile,
+	const Pxe__Hardware *hardware, struct boot_disk *ret)
+{
+	struct boot_disk_machine machine = {.host = host->name, .hardware = hardware};
+	enum boot_disk_installer installer;
+
+	if (profile == NULL || profile->local || !model_may_erase(model, host, profile))
+		*ret = (struct boot_disk){.verdict = BOOT_DISK_NONE};
+	else if (profile->menu != NULL && profile->menu->n_items > 0)
+		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
+			"profile %s is a menu with an item that erases a disk. To see which disk, "
+			"use that item's profile",
+			profile->name);
+	else if (!find_installer(profile, &installer))
+		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
+			"profile %s has custom answers or those of an earlier release. Read them to "
+			"see which disk they erase: pxectl profile show %s",
+			profile->name, profile->name);
+	else if (host->n_mac == 0)
+		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
+			"inventories are stored by MAC address, and the host has none: pxectl host "
+			"set HOST --mac MAC");
+	else if (!boot_variable_predict(model, host, profile, "disk", &machine.rule))
+		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
+			"the variable disk may depend on the network card, subnet or DHCP options with "
+			"which the machine boots. Run pxectl host set HOST --var disk=VALUE");
+	else
+		boot_disk_choose(installer, &machine, ret);
+}
+
+void boot_disk_predict(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, struct boot_disk *ret)
+{
+	predict(model, host, profile, boot_disk_inventory(model, host), ret);
+}
+
+bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, struct boot_disk *ret)
+{
+	predict(model, host, profile, NULL, ret);
+	return ret->verdict == BOOT_DISK_REFUSED;
+}

@@ -1,0 +1,42 @@
+/* node/boot/predict/boot_disk_choice.h: what each kind of installer makes of the variable `disk` and an
+ * inventory. Pure, but uses the heap. */
+#ifndef NODE_BOOT_BOOT_DISK_CHOICE_H
+#define NODE_BOOT_BOOT_DISK_CHOICE_H
+
+#include "proto/msg/records.pb-c.h"
+
+enum boot_disk_verdict {
+	BOOT_DISK_NONE,    /* the profile erases nothing */
+	BOOT_DISK_UNKNOWN, /* not inspected, custom answers, or the inventory lacks a fact */
+	BOOT_DISK_CHOSEN,
+	BOOT_DISK_REFUSED, /* the installer is certain to refuse, given this inventory */
+};
+
+struct boot_disk {
+	enum boot_disk_verdict verdict;
+	const Pxe__Disk *disk; /* CHOSEN; borrowed from the inventory */
+	char text[400];        /* UNKNOWN, REFUSED: why, and what to do; CHOSEN: a caveat or "" */
+};
+
+enum boot_disk_installer {
+	BOOT_DISK_AGENT,
+	BOOT_DISK_ONE_DISK, /* the Linux recipes, through install.sh */
+	BOOT_DISK_PROXMOX,
+	BOOT_DISK_ESXI,
+	BOOT_DISK_WINDOWS,
+};
+
+struct boot_disk_machine {
+	const char *host;              /* its name, for the remedies */
+	const char *rule;              /* the variable `disk`; NULL if it is not set */
+	const Pxe__Hardware *hardware; /* NULL if no inspection was requested */
+};
+
+void boot_disk_choose(enum boot_disk_installer installer, const struct boot_disk_machine *machine,
+	struct boot_disk *ret);
+
+/* Sets a verdict without a disk. */
+void boot_disk_set(struct boot_disk *ret, enum boot_disk_verdict verdict, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+#endif

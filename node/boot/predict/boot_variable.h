@@ -1,0 +1,17 @@
+/* node/boot/predict/boot_variable.h: the value that a variable will have when a host boots. Pure.
+ *
+ * It is not known beforehand which card boots, in which subnet if the host has no reservation, and
+ * which DHCP options the machine sends. The value is certain if none of these can change it. The
+ * architecture and the UUID come from the machine's record, as they do for an answer file.
+ */
+#ifndef NODE_BOOT_BOOT_VARIABLE_H
+#define NODE_BOOT_BOOT_VARIABLE_H
+
+#include "store/model/model.h"
+
+/* The host has a MAC address. Returns false if the value is not certain. *ret_value is borrowed, or
+ * NULL if the variable is not set. */
+bool boot_variable_predict(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const char *name, const char **ret_value);
+
+#endif

@@ -1,0 +1,141 @@
+#include "node/boot/vars/boot_first.h"
+
+#include "node/boot/boot_ticket.h"
+#include "node/boot/installed/first_boot.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/once_phase.h"
+#include "proto/rule/profile/profile_job.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* ---- the variables */
+
+static const char *variable(const struct boot_vars *vars, const char *name)
+{
+	const struct model_level *level;
+
+	return model_var_of_levels(&vars->levels, vars->choice->profile, name, &level);
+}
+
+static bool is_one_of(const char *value, const char *word, const char *other)
+{
+	return value != NULL && (strcasecmp(value, word) == 0 || strcasecmp(value, other) == 0);
+}
+
+static bool find_script(void *is_found, const char *name, struct template_place place, bool section)
+{
+	(void)place;
+	(void)section;
+	*(bool *)is_found |= strcmp(name, "vars." FIRST_BOOT_SCRIPT) == 0;
+	return !*(bool *)is_found;
+}
+
+/* Sites may have given the name to a variable of their own before it had a meaning. */
+static bool is_used_by(const Pxe__Profile *profile)
+{
+	bool is_found = false;
+
+	template_each_name(profile->args, find_script, &is_found);
+	template_each_name(profile->script, find_script, &is_found);
+	template_each_name(profile->grub_script, find_script, &is_found);
+	template_each_name(profile->pxelinux_script, find_script, &is_found);
+	for (size_t i = 0; i < profile->n_templates; i++)
+		template_each_name(profile->templates[i]->text, find_script, &is_found);
+	return is_found;
+}
+
+bool boot_first_is_set(const struct boot_vars *vars)
+{
+	const char *value = variable(vars, FIRST_BOOT_SCRIPT);
+
+	return boot_is_set(value) && !is_one_of(value, "no", "false") &&
+	       vars->choice->profile != NULL && !is_used_by(vars->choice->profile);
+}
+
+const char *boot_first_script(const struct boot_vars *vars)
+{
+	const char *value = variable(vars, FIRST_BOOT_SCRIPT);
+
+	return boot_first_is_set(vars) && !is_one_of(value, "yes", "true") ? value : NULL;
+}
+
+bool boot_first_wants_report(const struct boot_vars *vars)
+{
+	return profile_job_of(vars->choice->profile)->installs &&
+	       !is_one_of(variable(vars, FIRST_BOOT_REPORT), "no", "false") &&
+	       (boot_first_is_set(vars) || boot_network_is_wanted(vars));
+}
+
+/* ---- the unit */
+
+/* A rollout waits for what the try has recorded, even if the configuration has changed since. */
+static bool reports(const struct boot_vars *vars)
+{
+	const struct boot_choice *choice = vars->choice;
+
+	return choice->is_once && (boot_first_wants_report(vars) ||
+					  (once_phase(choice->once) != ONCE_PHASE(ARMED) &&
+						  once_last_try(choice->once).reports_first_boot));
+}
+
+/* A node that has not yet applied the claim assumes the first try. An installer may also fetch its
+ * answers after a stop, and still succeed. {{phone_home}} has no token in these cases. */
+static void write_token(const struct boot_vars *vars, char ret_token[BOOT_TICKET_BYTES])
+{
+	const Pxe__Once *once = vars->choice->once;
+	Pxe__OnceTry last = once_last_try(once);
+
+	if (once_phase(once) == ONCE_PHASE(ARMED)) {
+		last.armed_ms = once->armed_ms;
+		last.number = 1;
+	}
+	if (vars->ticket[0] != '\0')
+		memcpy(ret_token, vars->ticket, BOOT_TICKET_BYTES);
+	else
+		boot_ticket_encode_try(&last, ret_token);
+}
+
+static char *list_urls(const struct boot_vars *vars)
+{
+	char token[BOOT_TICKET_BYTES];
+	struct strbuf urls = {0};
+
+	write_token(vars, token);
+	for (const char *base = vars->base_urls; *base != '\0'; base += strspn(base, " ")) {
+		const int bytes = (int)strcspn(base, " ");
+
+		strbuf_item(
+			&urls, " ", "%.*s/phone-home/%s/%s", bytes, base, vars->mac_dash, token);
+		base += bytes;
+	}
+	return strbuf_take(&urls);
+}
+
+static char *list_addresses(const struct boot_vars *vars, const struct network *network)
+{
+	struct network_address addresses[NETWORK_SUBNETS_MAX];
+	const size_t count = boot_network_is_wanted(vars) && network->problem[0] == '\0'
+				     ? network_expected_addresses(network, addresses)
+				     : 0;
+	struct strbuf list = {0};
+
+	for (size_t i = 0; i < count; i++)
+		strbuf_item(&list, " ", "%s", TEXT_IP(addresses[i].ip));
+	return strbuf_take(&list);
+}
+
+void boot_first_add(
+	const struct boot_vars *vars, const struct network *network, struct system_files *files)
+{
+	const char *script = boot_first_script(vars);
+	char *urls = reports(vars) ? list_urls(vars) : NULL;
+	char *addresses = list_addresses(vars, network);
+
+	if (script != NULL || urls != NULL)
+		first_boot_add(
+			&(struct first_boot){script, urls != NULL ? urls : "", addresses}, files);
+	free(addresses);
+	free(urls);
+}

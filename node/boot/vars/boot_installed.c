@@ -1,0 +1,327 @@
+#include "node/boot/vars/boot_installed.h"
+
+#include "node/boot/installed/network_files.h"
+#include "node/boot/vars/boot_first.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/rule/field/field.h"
+#include "proto/rule/profile/agent.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/profile/initrd.h"
+#include "proto/rule/profile/profile_job.h"
+#include "proto/template/template_names.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- what a profile uses */
+
+struct search {
+	const char *prefix;
+	bool is_found;
+};
+
+static bool find_name(void *ctx, const char *name, struct template_place place, bool section)
+{
+	struct search *search = ctx;
+
+	(void)place;
+	search->is_found = !section && strncmp(name, search->prefix, strlen(search->prefix)) == 0;
+	return !search->is_found;
+}
+
+/* Does the text fill in a value whose name begins so? */
+static bool uses(const char *text, const char *prefix)
+{
+	struct search search = {prefix, false};
+
+	template_each_name(text, find_name, &search);
+	return search.is_found;
+}
+
+/* "" unless the agent passes such a template to cloud-init. */
+static const char *cloud_file(const Pxe__Profile *profile, const char *name)
+{
+	const Pxe__Template *template = initrd_template(profile, name);
+
+	return template != NULL && rule_profile_seeds(profile, name) ? template->text : "";
+}
+
+/* ---- the files */
+
+static void add_network(const struct network *network, struct system_files *files)
+{
+	network_netplan_add(network, files);
+	network_keyfiles_add(network, files);
+	network_networkd_add(network, files);
+}
+
+/* Every file of the installed system. The network may have a problem unless it is wanted. */
+static void add_files(
+	const struct boot_vars *vars, const struct network *network, struct system_files *files)
+{
+	if (boot_network_is_wanted(vars))
+		add_network(network, files);
+	boot_first_add(vars, network, files);
+}
+
+/* ---- the values */
+
+static char *installed_value(
+	const struct boot_vars *vars, const struct network *network, const char *name)
+{
+	struct system_files files = {0};
+	char *value = NULL;
+
+	if (strcmp(name, "network") == 0)
+		return boot_network_is_wanted(vars) ? mem_strdup("yes") : NULL;
+	add_files(vars, network, &files);
+	if (files.count > 0)
+		value = strcmp(name, "script") == 0 ? system_files_script(&files)
+						    : system_files_ignition(&files);
+	system_files_fini(&files);
+	return value;
+}
+
+static char *show_files(const struct network *network, enum system_use use)
+{
+	struct system_files files = {0};
+
+	add_network(network, &files);
+	char *text = system_files_show(&files, use);
+
+	system_files_fini(&files);
+	return text;
+}
+
+/* The subnet with the default route, else the first of the family; NULL: none. */
+static const struct network_subnet *main_subnet(const struct network *network, bool is6)
+{
+	for (size_t i = 0; network->routed[is6] == NULL && i < network->subnet_count; i++)
+		if (network->subnets[i].is6 == is6)
+			return &network->subnets[i];
+	return network->routed[is6];
+}
+
+/* A value that does not apply is empty. */
+static void add_plain_value(const struct network *network, const char *name, struct strbuf *out)
+{
+	const struct network_subnet *subnet = main_subnet(network, strchr(name, '6') != NULL);
+	const struct network_link *link =
+		network_link_of(network, subnet != NULL ? subnet : &network->subnets[0]);
+	char word[FIELD_WORD_BYTES];
+
+	if (strcmp(name, "bond") == 0 && network_is_bonded(network))
+		strbuf_add(
+			out, field_word(field_by_json(OF(HOST), name), (int)network->bond, word));
+	for (size_t i = 0; strcmp(name, "macs") == 0 && i < network->mac_count; i++)
+		strbuf_item(out, " ", "%s", network->macs[i]);
+	for (size_t i = 0; strcmp(name, "dns") == 0 && i < network->resolver.server_count; i++)
+		strbuf_item(out, " ", "%s", TEXT_IP(network->resolver.servers[i]));
+	if (strcmp(name, "vlan") == 0 && link->vlan != 0)
+		strbuf_printf(out, "%u", link->vlan);
+	if (strcmp(name, "mtu") == 0)
+		strbuf_printf(out, "%u", link->mtu != 0 ? link->mtu : NETWORK_USUAL_MTU);
+	if (subnet == NULL)
+		return;
+	if (strncmp(name, "ip", strlen("ip")) == 0 && subnet->ip != 0)
+		strbuf_add(out, TEXT_IP(subnet->ip));
+	if (strncmp(name, "prefix", strlen("prefix")) == 0 && subnet->record->prefix_len != 0)
+		strbuf_printf(out, "%u", subnet->record->prefix_len);
+	if (strcmp(name, "gateway") == 0 && subnet->gateway != 0)
+		strbuf_add(out, TEXT_IP(subnet->gateway));
+}
+
+static char *network_value(const struct network *network, const char *name)
+{
+	struct strbuf out = {0};
+
+	if (strcmp(name, "netplan") == 0)
+		return network_netplan_text(network);
+	if (strcmp(name, "keyfiles") == 0)
+		return show_files(network, SYSTEM_NETWORK_MANAGER);
+	if (strcmp(name, "networkd") == 0)
+		return show_files(network, SYSTEM_NETWORKD);
+	add_plain_value(network, name, &out);
+	return strbuf_take(&out);
+}
+
+char *boot_installed_value(
+	const struct boot_vars *vars, const char *name, char ret_problem[NETWORK_PROBLEM_BYTES])
+{
+	const bool is_of_network = strncmp(name, "network.", strlen("network.")) == 0;
+	struct network *network = boot_network_new(vars);
+	char *value = NULL;
+
+	name = strchr(name, '.') + 1;
+	if (network->problem[0] != '\0' && (is_of_network || boot_network_is_wanted(vars)))
+		memcpy(ret_problem, network->problem, sizeof network->problem);
+	else
+		value = is_of_network ? network_value(network, name)
+				      : installed_value(vars, network, name);
+	free(network);
+	return value;
+}
+
+/* ---- profiles that would ignore the settings */
+
+static bool installs(const Pxe__Profile *profile)
+{
+	return !profile->local && profile->erases != ERASES(NO) &&
+	       (profile_job_of(profile)->installs ||
+		       erases_guess(profile, &(struct erases_context){0}) != NULL);
+}
+
+static bool is_shell_script(const Pxe__Template *template)
+{
+	const char *dot = strrchr(template->name, '.');
+
+	return dot != NULL && strcmp(dot, ".sh") == 0;
+}
+
+/* A recipe's script does nothing unless the arguments or an answer file name it. */
+static bool takes_effect(const Pxe__Profile *profile, const Pxe__Template *template)
+{
+	if (!is_shell_script(template) || strstr(profile->args, template->name) != NULL ||
+		strstr(profile->script, template->name) != NULL)
+		return true;
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (!is_shell_script(profile->templates[i]) &&
+			erasing_has_command(profile->templates[i]->text, template->name))
+			return true;
+	return false;
+}
+
+static bool uses_files(const char *text)
+{
+	return uses(text, "installed.script") || uses(text, "installed.ignition");
+}
+
+static bool uses_settings(const char *text)
+{
+	return uses_files(text) || uses(text, "network.");
+}
+
+static bool check_installer(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (uses_settings(profile->templates[i]->text) &&
+			takes_effect(profile, profile->templates[i]))
+			return true;
+	return uses_settings(profile->args) || uses_settings(profile->script) ||
+	       error_set(false, ret_error, error_bytes,
+		       "the profile would ignore the host's bond, VLAN or static address. To install without "
+		       "them, set the variable " BOOT_NETWORK_OWN
+		       "=yes. For Debian, Ubuntu, RHEL, CoreOS, "
+		       "Flatcar or Agama, run pxectl profile add-os --replace; own answers need "
+		       "{{installed.script}}");
+}
+
+/* cloud-init skips white space and ignores case. A part of a MIME message or an archive has a type. */
+static bool has_include(const char *user_data)
+{
+	return strncasecmp(user_data + strspn(user_data, " \t\r\n"), "#include",
+		       strlen("#include")) == 0 ||
+	       strcasestr(user_data, "text/x-include") != NULL;
+}
+
+/* Returns what is wrong with a profile that writes a disk image, and the remedy; NULL: nothing. */
+static const char *disk_image_flaw(const Pxe__Profile *profile)
+{
+	const char *config = cloud_file(profile, "network-config");
+	const char *user_data = cloud_file(profile, "user-data");
+
+	/* Even {{network.netplan}} is not safe there: without netplan, cloud-init drops bonds and VLANs. */
+	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0)
+		return "it has its own network-config. Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
+		       "=yes";
+	if (!uses(cloud_file(profile, "vendor-data"), "installed.script"))
+		return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
+		       "--disk-image IMAGE, with --template vendor-data=none if you wrote that file";
+	if (!erasing_has_command(cloud_file(profile, "meta-data"), "dsmode: local"))
+		return "its meta-data lacks the line dsmode: local. Add it, or run pxectl profile set "
+		       "NAME --template meta-data=none";
+	if (erasing_has_command(user_data, "vendor_data"))
+		return "its user-data can disable the vendor-data. Remove the key vendor_data";
+	if (has_include(user_data))
+		return "its user-data has an #include, which would be read before the network is up. "
+		       "Put the included text there";
+	return NULL;
+}
+
+static bool check_profile(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
+{
+	if (!boot_is_set(vars->choice->profile->disk_image))
+		return check_installer(vars, ret_error, error_bytes);
+	const char *flaw = disk_image_flaw(vars->choice->profile);
+
+	return flaw == NULL ||
+	       error_set(false, ret_error, error_bytes,
+		       "the profile cannot apply the host's bond, VLAN or static address, because %s",
+		       flaw);
+}
+
+/* ---- profiles that would ignore the unit of the first boot */
+
+/* Returns why the system would not get the files, and the remedy; NULL: it gets them. */
+static const char *unit_flaw(const Pxe__Profile *profile)
+{
+	if (boot_is_set(profile->disk_image)) {
+		if (!uses_files(cloud_file(profile, "vendor-data")))
+			return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
+			       "--disk-image IMAGE, with --template vendor-data=none if you wrote that "
+			       "file";
+		return erasing_has_command(cloud_file(profile, "user-data"), "vendor_data")
+			       ? "its user-data can disable the vendor-data. Remove the key vendor_data"
+			       : NULL;
+	}
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (uses_files(profile->templates[i]->text) &&
+			takes_effect(profile, profile->templates[i]))
+			return NULL;
+	return "its answers lack {{installed.script}}. Add that to your own, or renew the recipe's "
+	       "with pxectl profile add-os --replace; not every recipe has it";
+}
+
+static bool check_first_boot(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+	const char *flaw = boot_first_is_set(vars) && installs(profile) ? unit_flaw(profile) : NULL;
+
+	return flaw == NULL ||
+	       error_set(false, ret_error, error_bytes,
+		       "the profile would ignore the variable " FIRST_BOOT_SCRIPT
+		       ", because %s. To install without the script, set " FIRST_BOOT_SCRIPT "=no",
+		       flaw);
+}
+
+bool boot_installed_reports(const struct boot_vars *vars)
+{
+	return boot_first_wants_report(vars) && unit_flaw(vars->choice->profile) == NULL;
+}
+
+bool boot_installed_shows_script(const struct boot_vars *vars, const Pxe__Template *template)
+{
+	return boot_first_script(vars) != NULL && uses_files(template->text);
+}
+
+bool boot_installed_applies(const struct boot_vars *vars)
+{
+	return boot_network_is_wanted(vars) && installs(vars->choice->profile);
+}
+
+bool boot_installed_check(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
+{
+	if (!check_first_boot(vars, ret_error, error_bytes))
+		return false;
+	if (!boot_installed_applies(vars))
+		return true;
+	struct network *network = boot_network_new(vars);
+	const bool is_possible = network->problem[0] == '\0' ||
+				 error_set(false, ret_error, error_bytes, "%s", network->problem);
+
+	free(network);
+	return is_possible && check_profile(vars, ret_error, error_bytes);
+}

@@ -1,0 +1,254 @@
+#include "node/files/content/cache/content_kv.h"
+
+#include "node/link/observed/observed.h"
+#include "proto/base/array.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_binding.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+int content_kv_init(struct content_kv *state, struct kv *kv, struct content_config *config)
+{
+	int err;
+
+	assert(state != NULL && kv != NULL && config != NULL);
+	err = content_config_acquire(config, &state->snapshot);
+	if (err != 0)
+		return err;
+	state->kv = kv;
+	state->config = config;
+	state->model = content_snapshot_model(state->snapshot);
+	state->objects = NULL;
+	state->object_count = 0;
+	return 0;
+}
+
+void content_kv_fini(struct content_kv *state)
+{
+	while (state->object_count > 0)
+		protobuf_c_message_free_unpacked(state->objects[--state->object_count], NULL);
+	free(state->objects);
+	content_config_release(state->config, state->snapshot);
+}
+
+static ProtobufCMessage *get_key(struct content_kv *state, const ProtobufCMessageDescriptor *type,
+	const uint8_t *key, size_t key_bytes)
+{
+	ProtobufCMessage *object;
+	uint8_t *value;
+	size_t bytes;
+
+	if (kv_state_get(state->kv, key, key_bytes, &value, &bytes) != 0)
+		return NULL;
+	object = protobuf_c_message_unpack(type, NULL, bytes, value);
+	if (object != NULL)
+		ARRAY_PUSH(state->objects, state->object_count, object);
+	free(value);
+	return object;
+}
+
+static ProtobufCMessage *get(struct content_kv *state, const ProtobufCMessageDescriptor *type,
+	enum record_kind kind, const void *name, size_t name_bytes)
+{
+	uint8_t key[RECORD_KEY_MAX];
+
+	if (name_bytes == 0 || name_bytes > MODEL_NAME_MAX)
+		return NULL;
+	return get_key(state, type, key, record_key(kind, name, name_bytes, key));
+}
+
+const Pxe__ImageVersion *content_kv_version(
+	struct content_kv *state, const char *image, const uint8_t digest[32])
+{
+	uint8_t key[RECORD_KEY_MAX];
+
+	if (strlen(image) > MODEL_NAME_MAX)
+		return NULL;
+	/* Versions are large, and a script may name one many times. */
+	for (size_t i = 0; i < state->object_count; i++) {
+		if (state->objects[i]->descriptor != &pxe__image_version__descriptor)
+			continue;
+		const Pxe__ImageVersion *read = (const Pxe__ImageVersion *)state->objects[i];
+		if (strcmp(read->image, image) == 0 && read->digest.len == 32 &&
+			memcmp(read->digest.data, digest, 32) == 0)
+			return read;
+	}
+	return (const Pxe__ImageVersion *)get_key(state, &pxe__image_version__descriptor, key,
+		record_key_version(image, digest, key));
+}
+
+const Pxe__Machine *content_kv_machine(
+	struct content_kv *state, const uint8_t *mac, size_t mac_bytes)
+{
+	return (const Pxe__Machine *)get(
+		state, &pxe__machine__descriptor, RECORD_MACHINE, mac, mac_bytes);
+}
+
+const Pxe__Machine *content_kv_identify(
+	struct content_kv *state, const Pxe__Machine *stored, Pxe__Identify *sent)
+{
+	struct binding_draft draft;
+
+	if (sent == NULL)
+		return stored;
+	model_binding_draft(state->model, stored, sent, &draft);
+	ProtobufCMessage *copy = draft.is_changed ? msg_copy(&draft.machine.base) : NULL;
+
+	pxe__identify__free_unpacked(sent, NULL);
+	if (copy == NULL)
+		return stored;
+	ARRAY_PUSH(state->objects, state->object_count, copy);
+	return (const Pxe__Machine *)copy;
+}
+
+const Pxe__Lease *content_kv_lease(struct content_kv *state, ipaddr ip)
+{
+	uint8_t bytes[IP_BYTES_MAX];
+
+	return (const Pxe__Lease *)get(
+		state, &pxe__lease__descriptor, RECORD_LEASE, bytes, ip_write(ip, bytes));
+}
+
+size_t content_kv_mac_of_ip(struct content_kv *state, ipaddr ip, uint8_t ret_mac[16])
+{
+	const Pxe__Lease *lease;
+	const Pxe__Host *host;
+	const ProtobufCBinaryData *mac = NULL;
+
+	if (ip == 0)
+		return 0;
+	/* The lease knows which of a host's ports it is. */
+	lease = content_kv_lease(state, ip);
+	if (lease != NULL && (lease->state == PXE__LEASE_STATE__LEASE_BOUND ||
+				     lease->state == PXE__LEASE_STATE__LEASE_OFFERED)) {
+		mac = &lease->mac;
+	} else {
+		host = model_host_of_ip(state->model, ip);
+		mac = host != NULL && host->n_mac > 0 ? &host->mac[0] : NULL;
+	}
+	if (mac == NULL && observed_mac_in_ip(ip, ret_mac) &&
+		(model_host_of_mac(state->model, ret_mac, 6) != NULL ||
+			content_kv_machine(state, ret_mac, 6) != NULL))
+		return 6;
+	if (mac == NULL || mac->len == 0 || mac->len > 16)
+		return 0;
+	memcpy(ret_mac, mac->data, mac->len);
+	return mac->len;
+}
+
+struct pin_visit {
+	const char *digits;
+	uint8_t digest[32];
+	unsigned matches;
+};
+
+static bool visit_version(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	struct pin_visit *visit = ctx;
+	char digits[65];
+	Pxe__ImageVersion *version;
+
+	if (key_bytes < 32)
+		return true;
+	text_hex_format(key + key_bytes - 32, 32, digits, sizeof digits);
+	if (strncmp(digits, visit->digits, strlen(visit->digits)) != 0)
+		return true;
+	version = pxe__image_version__unpack(NULL, value_bytes, value);
+	if (version != NULL && version->published) {
+		visit->matches++;
+		memcpy(visit->digest, key + key_bytes - 32, 32);
+	}
+	if (version != NULL)
+		pxe__image_version__free_unpacked(version, NULL);
+	return true;
+}
+
+static bool digest_begins(const ProtobufCBinaryData *digest, const char *digits)
+{
+	char text[65];
+
+	return digest->len == 32 && strncmp(text_hex_format(digest->data, 32, text, sizeof text),
+					    digits, strlen(digits)) == 0;
+}
+
+int content_kv_digest(
+	struct content_kv *state, const char *name, const char *pin, uint8_t ret_digest[32])
+{
+	struct pin_visit visit = {pin, {0}, 0};
+	uint8_t prefix[RECORD_KEY_MAX];
+	const Pxe__Image *image;
+
+	image = model_image(state->model, name);
+	if (image == NULL)
+		return -ENOENT;
+	if (pin[0] == '\0' && image->current_digest.len != 32)
+		return -ENOENT;
+	/* The current version needs no search, also when the pin has all its digits. */
+	if (pin[0] == '\0' || (strlen(pin) == 64 && digest_begins(&image->current_digest, pin))) {
+		memcpy(ret_digest, image->current_digest.data, 32);
+		return 0;
+	}
+	(void)kv_state_each_prefix(state->kv, prefix,
+		record_key(RECORD_IMAGE_VERSION, name, strlen(name) + 1, prefix), visit_version,
+		&visit);
+	if (visit.matches != 1)
+		return -ENOENT;
+	memcpy(ret_digest, visit.digest, 32);
+	return 0;
+}
+
+/* ---- boot_source */
+
+static const Pxe__ImageVersion *source_pinned(void *state, const char *image, const char *digits)
+{
+	uint8_t digest[32];
+
+	return content_kv_digest(state, image, digits, digest) == 0
+		       ? content_kv_version(state, image, digest)
+		       : NULL;
+}
+
+static const Pxe__ImageVersion *source_version(
+	void *ctx, const char *image, const uint8_t digest[32])
+{
+	return content_kv_version(ctx, image, digest);
+}
+
+/* As it is now: who holds an address changes without the configuration. */
+static const Pxe__Place *source_place(void *ctx, const uint8_t *ip, size_t ip_bytes)
+{
+	return (const Pxe__Place *)get(ctx, &pxe__place__descriptor, RECORD_PLACE, ip, ip_bytes);
+}
+
+static const Pxe__Once *source_once(void *ctx, const char *host)
+{
+	return (const Pxe__Once *)get(ctx, &pxe__once__descriptor, RECORD_ONCE, host, strlen(host));
+}
+
+static const Pxe__Profile *source_rollout_profile(void *ctx, uint64_t number)
+{
+	uint8_t key[RECORD_KEY_MAX];
+	const Pxe__RolloutProfile *pinned =
+		(const Pxe__RolloutProfile *)get_key(ctx, &pxe__rollout_profile__descriptor, key,
+			record_key_u64(RECORD_ROLLOUT_PROFILE, number, key));
+
+	return pinned != NULL ? pinned->profile : NULL;
+}
+
+void content_kv_boot_source(struct content_kv *state, uint64_t self, struct boot_source *ret_source)
+{
+	boot_source_of_model(state->model, ret_source);
+	ret_source->records_ctx = state;
+	ret_source->version = source_version;
+	ret_source->pinned = source_pinned;
+	ret_source->once = source_once;
+	ret_source->rollout_profile = source_rollout_profile;
+	ret_source->place = source_place;
+	ret_source->self = self;
+}

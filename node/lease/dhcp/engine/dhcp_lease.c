@@ -1,0 +1,478 @@
+/* What each state of a client gets (RFC 2131 §4.3): an answer, a proposal, or silence. */
+#include "node/lease/dhcp/engine/dhcp_step.h"
+
+#include "proto/base/text.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include "store/model/lookup/lookup_link.h"
+#include <stdio.h>
+#include <string.h>
+
+/* So long it may take until each node knows of a new lease. */
+#define DHCP_LEASE_NEWS_MS 500
+
+/* Would the configuration, as it is now, still give this address to the client? */
+bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct model *model = step->view->model;
+	ipaddr reserved = model_reserved_ip(model, step->subnet, &step->who);
+	if (reserved != 0)
+		return reserved == ip;
+	if (model_host_of_ip(model, ip) != NULL)
+		return false;
+	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
+	if (subnet == NULL || !model_subnet_assigns(model, subnet, &step->who))
+		return false;
+	return (step->is6 && model_is_derived_for(model, subnet, &step->who, ip)) ||
+	       model_pool_for(model, subnet, &step->who, ip) != NULL;
+}
+
+/* The binding that may be offered without the log [R9]. Since a recovery another may have been given
+ * what was only offered. */
+static bool find_known_binding(const struct dhcp_step *step, struct lease *ret_lease)
+{
+	uint64_t now_ms = step->view->now_ms;
+	struct lease lease;
+	if (!step->view->fresh || !dhcp_step_lease(step, &lease) ||
+		dhcp_declined_is(step, lease.ip))
+		return false;
+	Pxe__LeaseState state = lease_state_at(&lease, now_ms);
+	bool holds =
+		state == PXE__LEASE_STATE__LEASE_BOUND ||
+		(state == PXE__LEASE_STATE__LEASE_OFFERED && !dhcp_step_is_unknown_time(step) &&
+			lease.expires_ms >= now_ms + DHCP_OFFER_LEFT_MS);
+	if (!holds || !dhcp_lease_is_still_given(step, lease.ip))
+		return false;
+	*ret_lease = lease;
+	return true;
+}
+
+/* Does the machine call itself otherwise than before, where names go to DNS? */
+static bool has_new_name(const struct dhcp_step *step, const struct lease *lease)
+{
+	const Pxe__Settings *settings = model_settings(step->view->model);
+	const char *name = step->request->hostname;
+	return settings != NULL && settings->dns_update_ip.len > 0 && rule_is_name(name) &&
+	       strcmp(name, lease->hostname) != 0;
+}
+
+/* What the state has for the client, and needs no log [R9]: a REQUEST repeats within the first
+ * quarter of its lease, as a netboot asks three times in a minute. BOOTP and DHCP may take turns:
+ * neither gets the time of the other. */
+static bool is_known_lease(const struct dhcp_step *step, ipaddr ip, struct lease *ret_lease)
+{
+	uint64_t now_ms = step->view->now_ms;
+	if (!step->view->fresh || !model_lease_of_ip(step->view->model, ip, ret_lease) ||
+		!dhcp_step_is_clients(step, ret_lease) || dhcp_declined_is(step, ip) ||
+		lease_state_at(ret_lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND)
+		return false;
+	if (step->request->stage == DHCP_STAGE_BOOTP)
+		return dhcp_step_is_for_good(ret_lease, now_ms);
+	/* A DHCPv6 reply can move the client to its new address. */
+	if (has_new_name(step, ret_lease) || (step->is6 && !dhcp_lease_is_still_given(step, ip)))
+		return false;
+	uint64_t granted_ms = ret_lease->expires_ms - ret_lease->started_ms;
+	return granted_ms != MODEL_BOOTP_MS && now_ms < ret_lease->started_ms + granted_ms / 4;
+}
+
+/* The address that a REQUEST is for. One that names none means the address that was offered, else the
+ * client's last one (FIELD 13); 0: none is known. */
+static ipaddr requested_address(const struct dhcp_step *step)
+{
+	struct lease lease;
+	if (step->request->wanted_ip != 0)
+		return step->request->wanted_ip;
+	if (step->is6) /* FIELD6 15 */
+		return model_address_without_offer(
+			step->view->model, step->subnet, &step->who, step->view->now_ms);
+	ipaddr from_reserve = dhcp_reserve_offered(step);
+	if (from_reserve != 0 && (step->view->isolated || dhcp_reserve_leases(step)))
+		return from_reserve;
+	ipaddr ip =
+		model_offered_ip(step->view->model, step->subnet, &step->who, step->view->now_ms);
+	if (ip != 0 || from_reserve != 0)
+		return ip != 0 ? ip : from_reserve;
+	return dhcp_step_lease(step, &lease) ? lease.ip : 0;
+}
+
+/* An address that nobody holds and that is nobody's, asked for by a client to whom nothing else is
+ * reserved: another server may know better, so RFC 2131 §4.3.2 wants silence. */
+bool dhcp_lease_is_unknown(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct model *model = step->view->model;
+	struct lease lease;
+	return !model_lease_of_ip(model, ip, &lease) && model_host_of_ip(model, ip) == NULL &&
+	       model_reserved_ip(model, step->subnet, &step->who) == 0;
+}
+
+/* Is the client wrong about its address: it starts anew with one that it remembers, and the cluster
+ * knows that it has another (RFC 2131 §4.3.2)? What a node may have leased to it while it was alone
+ * is its own until that is merged; and whether a lease of its own is over is for the log to say,
+ * whose time may be behind ours [P4]. */
+bool dhcp_lease_is_mistaken(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct model *model = step->view->model;
+	uint64_t now_ms = step->view->now_ms;
+	struct lease own, asked;
+	if (step->request->stage != DHCP_STAGE_INIT_REBOOT || !step->view->has_quorum ||
+		dhcp_step_is_unknown_time(step) || !dhcp_step_lease(step, &own) || own.ip == ip ||
+		own.since_ms == 0 || lease_state_at(&own, now_ms) == PXE__LEASE_STATE__LEASE_FREE)
+		return false;
+	return model_reserved_ip(model, step->subnet, &step->who) != ip &&
+	       (!model_lease_of_ip(model, ip, &asked) ||
+		       (!dhcp_step_is_clients(step, &asked) &&
+			       lease_state_at(&asked, now_ms) == PXE__LEASE_STATE__LEASE_FREE)) &&
+	       model_block_of(model, ip) == NULL && !model_is_on_hold(model, ip) &&
+	       !dhcp_reserve_knows(step, ip);
+}
+
+/* A lease that was granted a moment ago may not be known to all: then the leader answers, too, and
+ * so does another node that cannot tell. The leader is not fresh each time that it has yet to apply
+ * what was committed: who waits for it then waits for nobody else. */
+bool dhcp_lease_is_for_log(const struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+	bool leads = step->view->self == step->view->leader;
+	struct lease lease;
+	if (step->subnet == NULL || step->is_leaseless || (!step->view->fresh && !leads) ||
+		(request->stage != DHCP_STAGE_SELECTING &&
+			request->stage != DHCP_STAGE_INIT_REBOOT &&
+			request->stage != DHCP_STAGE_REBINDING &&
+			!(step->is6 && request->stage == DHCP_STAGE_RENEWING)))
+		return false;
+	ipaddr ip = requested_address(step);
+	return !is_known_lease(step, ip, &lease) ||
+	       (leads && step->view->now_ms < lease.started_ms + DHCP_LEASE_NEWS_MS);
+}
+
+/* Could the other nodes have given the address to another client, if this node's clocks have stood
+ * still? That is so for a lease that the cluster knows or may have merged. A reserved address does
+ * not move without this node [R5]. */
+static bool may_have_expired(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct dhcp_view *view = step->view;
+	struct lease lease;
+	if (!view->others_suffice || model_reserved_ip(view->model, step->subnet, &step->who) == ip)
+		return false;
+	return (model_lease_of_ip(view->model, ip, &lease) && dhcp_step_is_clients(step, &lease)) ||
+	       dhcp_reserve_is_merging(step, ip);
+}
+
+/* An isolated node extends a lease by its own clock [R3], and no other node can confirm that. Its
+ * virtual machine may have resumed from a long pause just before any request. So each request first
+ * leaves the connections time to return, and then the address is probed, unless it is derived.
+ * true: the request waits. */
+static bool defer_extension(struct dhcp_step *step, ipaddr ip)
+{
+	return dhcp_wait_for_peers(step, ip) ||
+	       (!dhcp_step_is_derived(step, ip) && dhcp_ask_before_extending(step, ip));
+}
+
+/* Without quorum, and until the cluster has merged a lease, the node's own journal records it.
+ * true: the request was granted, waits, or exceeded the rate limit. */
+static bool bind_in_journal(struct dhcp_step *step, ipaddr ip)
+{
+	bool isolated = step->view->isolated;
+	if (!isolated && !dhcp_reserve_knows(step, ip))
+		return false;
+	if (step->is6 && !dhcp_reserve_knows(step, ip) && !dhcp_step_is_known(step) &&
+		!dhcp_pace_admit_bind(step))
+		return true;
+	if (may_have_expired(step, ip)) {
+		if (isolated && defer_extension(step, ip))
+			return true;
+		if (!isolated && !dhcp_step_is_confirmed(step))
+			return dhcp_wait_for_word(step);
+	}
+	return dhcp_reserve_request(step, ip);
+}
+
+/* Bind the client to `ip` and acknowledge it: from the state [R9], by our reserve, or by the log.
+ * create: as in Pxe__Bind. */
+static void bind_lease(struct dhcp_step *step, ipaddr ip, bool create)
+{
+	const struct dhcp_request *request = step->request;
+	struct lease lease;
+	if (dhcp_ask_whose(step, ip))
+		return;
+	bool is_known = is_known_lease(step, ip, &lease);
+	bool is_sure = dhcp_step_is_confirmed(step);
+	if (is_known && !is_sure && dhcp_wait_for_word(step))
+		return;
+	if (is_known && is_sure &&
+		dhcp_acked_add(&step->engine->acked, step->view, ip, request->client,
+			request->client_bytes)) {
+		dhcp_step_count(step, DHCP_COUNT_FROM_STATE);
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
+		dhcp_send_ack(step, &lease);
+		return;
+	}
+	if (bind_in_journal(step, ip))
+		return;
+	if (step->view->isolated)
+		dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
+	else if (!create && !step->is6 && step->view->fresh && dhcp_lease_is_unknown(step, ip))
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+	else
+		dhcp_propose_bind(step, ip, create);
+}
+
+/* The DISCOVER is to be acknowledged at once (RFC 4039). */
+static bool is_rapid(const struct dhcp_step *step)
+{
+	return step->terms.rapid_commit && step->view->has_quorum &&
+	       step->request->stage == DHCP_STAGE_DISCOVER && step->request->rapid_commit;
+}
+
+void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip)
+{
+	if (is_rapid(step)) {
+		bind_lease(step, ip, true);
+		return;
+	}
+	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
+	uint32_t lease_s = model_lease_time_s(step->view->model,
+		subnet != NULL ? subnet : step->subnet, &step->who, ip, step->request->asked_s);
+	dhcp_send_reply(step, DHCP_PLAN_OFFER, ip, lease_s);
+}
+
+/* To a client for whom our state holds nothing that may be offered as it is. */
+static void offer_new(struct dhcp_step *step)
+{
+	if (!step->view->isolated)
+		dhcp_propose_offer(step);
+	else if ((dhcp_step_is_known(step) || dhcp_pace_admit(step)) && !dhcp_reserve_offer(step))
+		dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
+}
+
+/* With quorum, an IPv6 address that no other client can get is advertised even from a state that
+ * lags: the REQUEST is what counts, and it is never refused for naming the wrong address.
+ * false: it requires an Offer. */
+static bool offer_without_log(struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	if (!step->is6 || !view->has_quorum)
+		return false;
+	ipaddr ip =
+		model_address_without_offer(view->model, step->subnet, &step->who, view->now_ms);
+	if (ip == 0 || dhcp_declined_is(step, ip))
+		return false;
+	if (dhcp_step_is_known(step) || dhcp_pace_admit(step)) {
+		dhcp_step_count(step, DHCP_COUNT_FROM_STATE);
+		dhcp_step_event(
+			step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, step->request->wanted_ip, "");
+		dhcp_lease_offer(step, ip);
+	}
+	return true;
+}
+
+/* A virtual machine that has just resumed would offer what is another client's by now, and the NAK
+ * that follows ends a UEFI boot [P4]. true: the DISCOVER waits for a confirmation, or for the log. */
+static bool defer_offer(struct dhcp_step *step)
+{
+	if (dhcp_step_is_confirmed(step) || step->was_proposed)
+		return false;
+	if (!dhcp_wait_for_word(step))
+		offer_new(step);
+	return true;
+}
+
+/* Has this node extended a committed lease of the client, and not merged that yet? */
+static bool has_unmerged_extension(const struct dhcp_step *step)
+{
+	struct lease lease;
+	return step->view->has_quorum && dhcp_step_lease(step, &lease) &&
+	       dhcp_reserve_knows(step, lease.ip) && may_have_expired(step, lease.ip);
+}
+
+static void answer_discover(struct dhcp_step *step)
+{
+	struct lease lease;
+	if (dhcp_pace_delay(step))
+		return;
+	if (has_unmerged_extension(step) && defer_offer(step))
+		return;
+	/* What we gave alone we offer again until the cluster has taken it over, whatever that has
+	 * for the client [P6]. */
+	if (dhcp_reserve_leases(step) && dhcp_reserve_offer(step))
+		return;
+	if (offer_without_log(step))
+		return;
+	if (!find_known_binding(step, &lease)) {
+		offer_new(step);
+		return;
+	}
+	if (defer_offer(step))
+		return;
+	dhcp_step_count(step, DHCP_COUNT_FROM_STATE);
+	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, step->request->wanted_ip, "");
+	if (!dhcp_ask_first(step, &lease))
+		dhcp_lease_offer(step, lease.ip);
+}
+
+/* May the log bind the client to a pool address that it knows nothing of? Who starts anew from what
+ * it remembers has to have a lease; and since a recovery an OFFER from before may have been passed
+ * on by those who are gone. */
+static bool may_create(const struct dhcp_step *step)
+{
+	enum dhcp_stage stage = step->request->stage;
+	if (stage == DHCP_STAGE_SELECTING)
+		return !dhcp_step_is_unknown_time(step);
+	return stage != DHCP_STAGE_INIT_REBOOT;
+}
+
+/* Why our state refuses the address to the client; NULL: it does not. */
+static const char *local_refusal(const struct dhcp_step *step, ipaddr ip)
+{
+	if (!step->view->fresh)
+		return NULL;
+	if (step->request->stage != DHCP_STAGE_RENEWING && step->view->has_quorum &&
+		dhcp_step_subnet_of(step, ip) == NULL)
+		return "wrong network";
+	return dhcp_lease_is_mistaken(step, ip) ? "this client has another address" : NULL;
+}
+
+static void answer_request(struct dhcp_step *step)
+{
+	/* Another node may have made an offer that our state does not have yet. */
+	if (step->request->wanted_ip == 0 && step->view->has_quorum &&
+		!dhcp_step_is_confirmed(step) && dhcp_wait_for_word(step))
+		return;
+	ipaddr ip = requested_address(step);
+	if (ip == 0) {
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+		return;
+	}
+	const char *why = local_refusal(step, ip);
+	if (why != NULL && dhcp_step_is_confirmed(step)) {
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
+		dhcp_send_nak(step, ip, why);
+	} else if (why == NULL || !dhcp_wait_for_word(step)) {
+		bind_lease(step, ip, may_create(step));
+	}
+}
+
+/* A pool address that the cluster has no lease of, as after a restore. The client that renews it
+ * keeps it, as in IPv4. */
+static bool is_unrecorded(const struct dhcp_step *step, ipaddr ip)
+{
+	struct lease lease;
+	return !dhcp_step_is_derived(step, ip) && dhcp_lease_is_still_given(step, ip) &&
+	       model_host_of_ip(step->view->model, ip) == NULL &&
+	       (!model_lease_of_ip(step->view->model, ip, &lease) ||
+		       lease_state_at(&lease, step->view->now_ms) == PXE__LEASE_STATE__LEASE_FREE);
+}
+
+/* DHCPv6 has no NAK: the requested address is a hint, and the reply holds what the client may have.
+ * An address of a fallback pool is left to the pool's node, which may have offered or leased it;
+ * a REQUEST gets another one only if that node has not answered. */
+static void answer_request6(struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+	bool selects = request->stage == DHCP_STAGE_SELECTING;
+	bool takes_any =
+		selects && (request->wanted_ip == 0 || step->is_repeat || request->waited_s > 0);
+	ipaddr ip = 0;
+	if (takes_any && (step->view->isolated || dhcp_reserve_leases(step)))
+		ip = dhcp_reserve_choose(step);
+	if (ip == 0)
+		ip = requested_address(step);
+	bool is_left = !takes_any && model_block_of(step->view->model, ip) != NULL;
+	bind_lease(step, ip, !is_left && (selects ? may_create(step) : is_unrecorded(step, ip)));
+}
+
+/* ---- clients that get no OFFER: those that have an address already, and those of before DHCP */
+
+/* Configuration only (RFC 2131 §4.3.5): no lease, no times, no address. */
+static void answer_inform(struct dhcp_step *step)
+{
+	if (dhcp_pace_admit_options(step))
+		dhcp_send_reply(step, DHCP_PLAN_ACK, 0, 0);
+}
+
+/* RFC 1534: only a machine for which an operator reserved an address, since it keeps that for ever
+ * and never says so. */
+static void answer_bootp(struct dhcp_step *step)
+{
+	ipaddr ip = model_reserved_ip(step->view->model, step->subnet, &step->who);
+	if (ip == 0)
+		dhcp_step_drop(step, DHCP_COUNT_DROP_BOOTP);
+	else
+		bind_lease(step, ip, true);
+}
+
+/* ---- what is given up */
+
+/* RELEASE and DECLINE of what is not the client's own are not worth a log entry, if we know that
+ * for sure. */
+static bool is_foreign_to_fresh_state(const struct dhcp_step *step)
+{
+	struct lease lease;
+	if (!step->view->fresh)
+		return false;
+	return !model_lease_of_ip(step->view->model, step->request->wanted_ip, &lease) ||
+	       !dhcp_step_is_clients(step, &lease) ||
+	       lease.state == PXE__LEASE_STATE__LEASE_DECLINED;
+}
+
+/* Without the quorum a released address stays its client's: the others would not know. One that the
+ * client found in use is not given out again here. */
+static void answer_giving_up(struct dhcp_step *step)
+{
+	bool releases = step->request->stage == DHCP_STAGE_RELEASE;
+	if (!releases && dhcp_reserve_decline(step))
+		return;
+	if (is_foreign_to_fresh_state(step))
+		dhcp_step_drop(step, DHCP_COUNT_DROP_UNKNOWN);
+	else if (step->view->isolated)
+		dhcp_step_drop(step,
+			releases ? DHCP_COUNT_DROP_ISOLATED_RELEASE : DHCP_COUNT_DROP_ISOLATED);
+	else if (releases)
+		dhcp_propose_release(step);
+	else
+		dhcp_propose_decline(step);
+}
+
+static void refuse_no_subnet(struct dhcp_step *step)
+{
+	const struct dhcp_request *request = step->request;
+	char text[sizeof step->effects->event[0].text];
+	if (request->link_ip != IP6_ANY)
+		snprintf(text, sizeof text,
+			"no subnet for %s%s; to add one: pxectl subnet add NAME NETWORK/PREFIX",
+			request->is_relayed ? "relay " : "", TEXT_IP(request->link_ip));
+	else if (request->is_relayed)
+		snprintf(text, sizeof text,
+			"relay %s sends no link address; give it a global IPv6 address on the client's link",
+			TEXT_IP(step->input->source_ip));
+	else
+		snprintf(text, sizeof text, "%s",
+			"no IPv6 subnet is known to be on the nodes' segment; add a service address of "
+			"that subnet, or put it into one shared network with the nodes' IPv4 subnet");
+	dhcp_step_drop(step, DHCP_COUNT_DROP_NO_SUBNET);
+	dhcp_step_refused(step, PXE__VERDICT__VERDICT_NO_SUBNET, text);
+}
+
+void dhcp_lease_answer(struct dhcp_step *step)
+{
+	if (dhcp_propose_identify(step))
+		return;
+	if (step->is_leaseless) {
+		step->input->protocol->answer_leaseless(step);
+		return;
+	}
+	enum dhcp_stage stage = step->request->stage;
+	if (stage == DHCP_STAGE_RELEASE || stage == DHCP_STAGE_DECLINE)
+		answer_giving_up(step);
+	else if (step->subnet == NULL)
+		refuse_no_subnet(step);
+	else if (stage == DHCP_STAGE_DISCOVER)
+		answer_discover(step);
+	else if (stage == DHCP_STAGE_INFORM)
+		answer_inform(step);
+	else if (stage == DHCP_STAGE_BOOTP)
+		answer_bootp(step);
+	else if (step->is6)
+		answer_request6(step);
+	else
+		answer_request(step);
+}

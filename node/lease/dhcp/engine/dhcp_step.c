@@ -1,0 +1,289 @@
+/* Who asks and from where, what the cluster has for the machine, and what is counted and told of a
+ * request. All files that answer use this one; it uses none of them. */
+#include "node/lease/dhcp/engine/dhcp_step.h"
+
+#include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_ip6.h"
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+void dhcp_step_count_in(struct dhcp_engine *engine, bool is6, enum dhcp_count count)
+{
+	assert(count > DHCP_COUNT_NONE && count < DHCP_COUNT_COUNT);
+	engine->counter[is6][count]++;
+}
+
+void dhcp_step_count(struct dhcp_step *step, enum dhcp_count count)
+{
+	dhcp_step_count_in(step->engine, step->is6, count);
+}
+
+void dhcp_step_clear_effects(struct dhcp_effects *effects)
+{
+	effects->has_reply = false;
+	effects->has_proposal = false;
+	effects->has_journal = false;
+	effects->has_probe = false;
+	effects->wants_word = false;
+	effects->event_count = 0;
+	effects->observed.ip = 0;
+	effects->received = NULL;
+	effects->identifiers = NULL;
+}
+
+void dhcp_step_drop(struct dhcp_step *step, enum dhcp_count count)
+{
+	dhcp_step_count(step, count);
+}
+
+/* ---- who asks */
+
+enum dhcp_count dhcp_step_gate(const struct dhcp_view *view)
+{
+	const Pxe__Settings *settings = model_settings(view->model);
+	if (settings == NULL || view->is_held)
+		return DHCP_COUNT_DROP_OFF;
+	if (view->diverged)
+		return DHCP_COUNT_DROP_DIVERGED;
+	const Pxe__Member *self = model_member(view->model, view->self);
+	if (view->removed ||
+		(self != NULL && (self->role != PXE__MEMBER_ROLE__MEMBER_FULL || self->removing)))
+		return DHCP_COUNT_DROP_NOT_SERVING;
+	return DHCP_COUNT_NONE;
+}
+
+/* Who is it, where is it, and is it to be answered by this cluster? */
+enum dhcp_count dhcp_step_resolve(struct dhcp_step *step)
+{
+	const struct model *model = step->view->model;
+	const struct dhcp_request *request = step->request;
+	enum dhcp_count shut = dhcp_step_gate(step->view);
+	if (shut == DHCP_COUNT_NONE)
+		shut = step->input->protocol->locate(step);
+	if (shut != DHCP_COUNT_NONE)
+		return shut;
+	if (step->mode == PXE__DHCP_MODE__DHCP_OFF)
+		return DHCP_COUNT_DROP_OFF;
+	struct model_levels *levels = &step->engine->levels;
+	dhcp_request_client_info(request, &step->who);
+	if (model_has_matches(model))
+		dhcp_request_attributes(request, &step->who);
+	if (step->is6 && request->arch != UINT16_MAX) { /* for model_subnet_assigns() */
+		step->who.has_arch = true;
+		step->who.arch = request->arch;
+	}
+	dhcp_binding_resolve(step);
+	model_levels_of(model, step->subnet, &step->who, 0, levels);
+	step->host = levels->host;
+	if (levels->ignore)
+		return DHCP_COUNT_DROP_IGNORED;
+	dhcp_terms_of(levels, &step->terms);
+	return step->is_for_other ? DHCP_COUNT_DROP_OTHER_SERVER : DHCP_COUNT_NONE;
+}
+
+enum dhcp_count dhcp_step_read(struct dhcp_step *step, const struct dhcp_input *input)
+{
+	step->input = input;
+	step->is6 = input->protocol->is6;
+	step->request = step->engine->request;
+	struct dhcp_request *request = step->engine->request;
+	enum dhcp_count count = input->protocol->parse(step->view, input, request);
+	const Pxe__Subnet *link = count == DHCP_COUNT_NONE
+					  ? model_subnet_of(step->view->model, request->link_ip)
+					  : NULL;
+	request->network_ip = link != NULL ? msg_ip_get(link->network_ip) : 0;
+	return count;
+}
+
+bool dhcp_step_resume(struct dhcp_step *step, const struct dhcp_held *held)
+{
+	step->engine->input = held->input; /* its place may soon be another's; the packet stays */
+	step->arrival_ms = held->arrival_ms;
+	step->give_up_ms = held->give_up_ms;
+	enum dhcp_count count = dhcp_step_read(step, &step->engine->input);
+	assert(count == DHCP_COUNT_NONE);
+	count = dhcp_step_resolve(step);
+	if (count != DHCP_COUNT_NONE)
+		dhcp_step_drop(step, count);
+	return count == DHCP_COUNT_NONE;
+}
+
+/* ---- what it has */
+
+bool dhcp_step_is_clients(const struct dhcp_step *step, const struct lease *lease)
+{
+	const struct dhcp_request *request = step->request;
+	return lease->client_len == request->client_bytes &&
+	       memcmp(lease->client, request->client, request->client_bytes) == 0;
+}
+
+const Pxe__Subnet *dhcp_step_subnet_of(const struct dhcp_step *step, ipaddr ip)
+{
+	return model_subnet_on_link(step->view->model, step->subnet, ip);
+}
+
+/* What it uses comes before an offer that a node made meanwhile which did not know of that [P6]. */
+static bool find_lease(const struct dhcp_step *step, const char *subnet, struct lease *ret_lease)
+{
+	const struct dhcp_request *request = step->request;
+	const struct model *model = step->view->model;
+	return model_binding_of_client(model, subnet, request->client, request->client_bytes,
+		       step->view->now_ms, ret_lease) ||
+	       model_lease_of_client(
+		       model, subnet, request->client, request->client_bytes, ret_lease);
+}
+
+/* Of leases in several subnets of the link: the one that runs, else the newer one. */
+static bool is_better(
+	const struct dhcp_step *step, const struct lease *lease, const struct lease *than)
+{
+	uint64_t now_ms = step->view->now_ms;
+	bool runs = lease_state_at(lease, now_ms) == PXE__LEASE_STATE__LEASE_BOUND;
+	bool other_runs = lease_state_at(than, now_ms) == PXE__LEASE_STATE__LEASE_BOUND;
+	return runs != other_runs ? runs : lease->started_ms > than->started_ms;
+}
+
+bool dhcp_step_lease(const struct dhcp_step *step, struct lease *ret_lease)
+{
+	const Pxe__Subnet *subnet[MODEL_LINK_SUBNETS_MAX];
+	size_t count = model_link_subnets(step->view->model, step->subnet, subnet);
+	struct lease lease;
+	bool found = false;
+	for (size_t i = 0; i < count; i++) {
+		if (!find_lease(step, subnet[i]->name, &lease) ||
+			(found && !is_better(step, &lease, ret_lease)))
+			continue;
+		*ret_lease = lease;
+		found = true;
+	}
+	return found;
+}
+
+bool dhcp_step_is_known(const struct dhcp_step *step)
+{
+	struct lease lease;
+	return step->host != NULL || dhcp_step_lease(step, &lease);
+}
+
+bool dhcp_step_is_confirmed(const struct dhcp_step *step)
+{
+	return step->is_confirmed || step->view->word_ms == UINT64_MAX;
+}
+
+bool dhcp_step_is_derived(const struct dhcp_step *step, ipaddr ip)
+{
+	const Pxe__Subnet *subnet = ip_is6(ip) ? dhcp_step_subnet_of(step, ip) : NULL;
+	return subnet != NULL && model_is_derived_for(step->view->model, subnet, &step->who, ip);
+}
+
+bool dhcp_step_is_unknown_time(const struct dhcp_step *step)
+{
+	return step->view->now_ms < model_unknown_until_ms(step->view->model);
+}
+
+bool dhcp_step_is_for_good(const struct lease *lease, uint64_t now_ms)
+{
+	return lease->state == PXE__LEASE_STATE__LEASE_BOUND && lease->released_ms == 0 &&
+	       lease->promised_ms >= now_ms + MODEL_BOOTP_MS / 2;
+}
+
+/* ---- what is told */
+
+/* What the machine tells of itself, for the inventory and the timelines. */
+static void describe(const struct dhcp_request *request, struct event *event)
+{
+	size_t bytes = request->vendor_class.len < sizeof event->vendor_class
+			       ? request->vendor_class.len
+			       : sizeof event->vendor_class - 1;
+	event->stage =
+		request->is_system ? PXE__BOOT_STAGE__STAGE_SYSTEM : PXE__BOOT_STAGE__STAGE_NONE;
+	event->arch = request->arch == UINT16_MAX ? 0 : 1 + (uint32_t)request->arch;
+	event->has_uuid = request->has_uuid;
+	memcpy(event->uuid, request->uuid, sizeof event->uuid);
+	for (size_t i = 0; i < bytes; i++) {
+		uint8_t c = request->vendor_class.data[i];
+		event->vendor_class[i] = c < ' ' || c >= 0x7f ? '?' : (char)c;
+	}
+	event->vendor_class[bytes] = '\0';
+	snprintf(event->hostname, sizeof event->hostname, "%s", request->hostname);
+	event->profile[0] = '\0';
+	event->is_ipxe = request->is_ipxe;
+	event->failed = false;
+}
+
+/* The steps of an exchange that is no part of a boot would show as one. Problems are reported. */
+static bool is_left_out(const struct dhcp_step *step, Pxe__EventKind kind)
+{
+	return step->request->is_quiet && (kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_REQUEST ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
+						  kind == PXE__EVENT_KIND__EVENT_DHCP_INFORM);
+}
+
+void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text)
+{
+	struct dhcp_effects *effects = step->effects;
+	if (is_left_out(step, kind))
+		return;
+	assert(effects->event_count < DHCP_EVENTS_MAX);
+	struct event *event = &effects->event[effects->event_count++];
+	const struct dhcp_request *request = step->request;
+	event->kind = kind;
+	memcpy(event->mac, request->mac, sizeof event->mac);
+	event->mac_bytes = request->mac_bytes;
+	event->ip = ip == 0 && step->is6 ? IP6_ANY : ip; /* it shows the family */
+	event->bytes = 0;
+	event->took_ms = 0;
+	if (step->view->now_ms > step->arrival_ms)
+		event->took_ms = (uint32_t)(step->view->now_ms - step->arrival_ms);
+	/* An unknown machine is no host, whatever it calls itself. */
+	snprintf(event->host, sizeof event->host, "%s", step->host != NULL ? step->host->name : "");
+	/* Firmware that begins again and the iPXE that it has loaded are told apart by this. */
+	if (kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && request->is_ipxe)
+		text = "iPXE";
+	snprintf(event->text, sizeof event->text, "%s", text);
+	describe(request, event);
+}
+
+void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text,
+	const char *profile)
+{
+	enum dhcp_stage stage = step->request->stage;
+	if (is_left_out(step, kind))
+		return;
+	dhcp_step_event(step, kind, ip, text);
+	struct event *event = &step->effects->event[step->effects->event_count - 1];
+	snprintf(event->profile, sizeof event->profile, "%s", profile);
+	/* Once when it comes up, and not when it renews what it has. */
+	bool starts = kind == PXE__EVENT_KIND__EVENT_DHCP_ACK &&
+		      (stage == DHCP_STAGE_DISCOVER || stage == DHCP_STAGE_SELECTING ||
+			      stage == DHCP_STAGE_INIT_REBOOT);
+	if (step->request->is_system && (starts || step->ends_boot))
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_SYSTEM_UP, ip, "");
+}
+
+/* A flood of made-up clients is not to flood the log. */
+static bool may_tell(struct dhcp_engine *engine, uint64_t boot_ms)
+{
+	uint64_t period = boot_ms / DHCP_REFUSED_MS;
+	if (engine->told_period != period) {
+		engine->told_period = period;
+		engine->told_count = 0;
+	}
+	return engine->told_count++ < DHCP_REFUSED_BURST;
+}
+
+void dhcp_step_refused(struct dhcp_step *step, unsigned verdict, const char *text)
+{
+	const struct dhcp_request *request = step->request;
+	uint64_t hash = dhcp_request_key(request, 0xdead0000u + verdict) | 1;
+	struct dhcp_told *told = &step->engine->told[hash >> 1 & (DHCP_REFUSED_SLOTS - 1)];
+	if (told->hash == hash && step->view->boot_ms - told->at_ms < DHCP_REFUSED_MS)
+		return;
+	if (!may_tell(step->engine, step->view->boot_ms))
+		return;
+	*told = (struct dhcp_told){hash, step->view->boot_ms};
+	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, request->wanted_ip, text);
+}

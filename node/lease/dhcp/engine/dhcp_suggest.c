@@ -1,0 +1,64 @@
+/* Which address a node suggests when it proposes an OFFER.
+ *
+ * The state machine is the only chooser of pool addresses, and an OFFER leaves after its commit. So
+ * no node offers or leases the address to another client while the offer stands [P4]. A suggestion
+ * that is taken by then costs the client one ARP probe, and nothing else. */
+#include "node/lease/dhcp/engine/dhcp_step.h"
+
+/* It is free, or its last lease is long enough over. */
+static bool is_available(const struct dhcp_step *step, ipaddr ip)
+{
+	struct lease lease;
+	return model_is_free(step->view->model, ip) ||
+	       (model_lease_of_ip(step->view->model, ip, &lease) &&
+		       lease_state_at(&lease, step->view->now_ms) == PXE__LEASE_STATE__LEASE_FREE);
+}
+
+static bool has_address(const struct dhcp_step *step)
+{
+	struct lease lease;
+	return dhcp_step_lease(step, &lease) ||
+	       model_reserved_ip(step->view->model, step->subnet, &step->who) != 0;
+}
+
+ipaddr dhcp_suggest_address(struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	ipaddr ip = step->request->wanted_ip;
+	if (step->is6) /* listed IPv6 pools are rare: no stripes, and no probes in advance */
+		return ip;
+	bool is_new = !has_address(step);
+	if (ip != 0 && (!is_new || is_available(step, ip)))
+		return ip;
+	bool is_on_our_link = step->subnet == model_subnet_of(view->model, view->serve_ip);
+	ip = is_new && is_on_our_link ? dhcp_preprobe_take(&step->engine->preprobe, view) : 0;
+	return ip != 0 ? ip : dhcp_stripe_next(&step->engine->stripes, view, step->subnet);
+}
+
+uint64_t dhcp_suggest_responder(const struct dhcp_step *step)
+{
+	const struct model *model = step->view->model;
+	ipaddr ip = step->request->wanted_ip;
+	if (step->request->stage != DHCP_STAGE_DISCOVER || ip == 0 ||
+		model_state_level(model) != STATE_LEVEL_FIRST_OFFERS || !model_is_free(model, ip))
+		return 0;
+	return dhcp_stripe_owner(step->view, ip_v4(ip));
+}
+
+bool dhcp_engine_preprobe(
+	struct dhcp_engine *engine, const struct dhcp_view *view, struct dhcp_effects *ret_effects)
+{
+	const struct model *model = view->model;
+	dhcp_step_clear_effects(ret_effects);
+	if (dhcp_step_gate(view) != DHCP_COUNT_NONE || model_server_ip(model) == 0 ||
+		!toggle_is_on(model_settings(model)->probe, DEFAULT_PROBE) || !view->has_quorum ||
+		view->last || view->now_ms < model_unknown_until_ms(model) ||
+		model_dhcp_mode(model, model_subnet_of(model, view->serve_ip)) !=
+			PXE__DHCP_MODE__DHCP_ON)
+		return false;
+	ipaddr ip = dhcp_preprobe_next(&engine->preprobe, &engine->stripes, view);
+	ret_effects->has_probe = ip != 0;
+	ret_effects->probe_ip = ip;
+	ret_effects->probe_ticket = DHCP_PREPROBE_TICKET | ip_v4(ip);
+	return ip != 0;
+}

@@ -1,0 +1,216 @@
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
+
+#include "node/boot/boot_service.h"
+#include "node/lease/dhcp/protocol/dhcp_answer.h"
+#include "proto/base/text.h"
+#include "proto/msg/msg_settings.h"
+#include <stdio.h>
+#include <string.h>
+
+bool dhcp_boot_has_file(const struct boot_decision *decision)
+{
+	return decision->kind != BOOT_NONE && decision->file[0] != '\0';
+}
+
+bool dhcp_boot_image_of(const char *file, char ret_image[MODEL_NAME_MAX + 1], char ret_digest[65])
+{
+	const char *scheme = strstr(file, "://");
+	if (scheme != NULL) {
+		const char *path = strchr(scheme + 3, '/');
+		if (path == NULL)
+			return false;
+		file = path;
+	}
+	file += strspn(file, "/");
+	size_t size = strcspn(file, "/");
+	if (file[size] != '/')
+		return false;
+	size_t name_bytes = strcspn(file, "/@");
+	size_t digest_bytes = name_bytes < size ? size - name_bytes - 1 : 0;
+	if (name_bytes == 0 || name_bytes > MODEL_NAME_MAX || digest_bytes > 64)
+		return false;
+	memcpy(ret_image, file, name_bytes);
+	ret_image[name_bytes] = '\0';
+	memcpy(ret_digest, file + name_bytes + (digest_bytes > 0 ? 1 : 0), digest_bytes);
+	ret_digest[digest_bytes] = '\0';
+	return true;
+}
+
+struct version_search {
+	const char *image;
+	const char *digest_prefix;
+	const Pxe__ImageVersion *found;
+};
+
+static bool match_version(void *ctx, const void *object)
+{
+	struct version_search *search = ctx;
+	const Pxe__ImageVersion *version = object;
+	char hex[65];
+	if (strcmp(version->image, search->image) != 0 || version->digest.len != 32)
+		return true;
+	text_hex_format(version->digest.data, version->digest.len, hex, sizeof hex);
+	if (strncmp(hex, search->digest_prefix, strlen(search->digest_prefix)) != 0)
+		return true;
+	search->found = version;
+	return false;
+}
+
+static const Pxe__ImageVersion *find_version(
+	const struct model *model, const char *image_name, const char *digest_prefix)
+{
+	if (digest_prefix[0] != '\0') {
+		struct version_search search = {image_name, digest_prefix, NULL};
+		model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, match_version, &search);
+		return search.found;
+	}
+	const Pxe__Image *image = model_image(model, image_name);
+	if (image == NULL || image->current_digest.len != 32)
+		return NULL;
+	return model_image_version(model, image_name, image->current_digest.data);
+}
+
+static bool is_live(const struct dhcp_view *view, uint64_t member, const char *interface)
+{
+	for (size_t i = 0; i < view->live_count; i++)
+		if (view->live[i] == member)
+			return dhcp_answer_reaches(view, i, interface, false);
+	return false;
+}
+
+/* The live member that holds the version and comes first for this client; NULL: we do, or nobody
+ * does. Clients spread over the holders as they do over the nodes that answer. */
+static const Pxe__Member *choose_holder(const struct dhcp_view *view,
+	const struct dhcp_request *request, const char *interface, const Pxe__ImageVersion *version)
+{
+	const Pxe__Member *best = NULL;
+	uint64_t best_score = 0;
+	for (size_t i = 0; i < version->n_holders; i++) {
+		uint64_t id = version->holders[i];
+		if (id == view->self)
+			return NULL;
+		const Pxe__Member *member =
+			is_live(view, id, interface) ? model_member(view->model, id) : NULL;
+		if (msg_member_ip_on(member, interface, request->is6) == 0)
+			continue;
+		uint64_t score = dhcp_request_hash(request->client, request->client_bytes, id);
+		if (best == NULL || score > best_score) {
+			best = member;
+			best_score = score;
+		}
+	}
+	return best;
+}
+
+static void fill_client(
+	const struct dhcp_request *request, ipaddr ip, struct boot_client *ret_client)
+{
+	*ret_client = (struct boot_client){
+		.mac_bytes = request->mac_bytes,
+		.has_uuid = request->has_uuid,
+		.arch = request->arch,
+		.is_pxe = request->is_pxe,
+		.is_http = request->is_http,
+		.is_ipxe = request->is_ipxe,
+		.is_limited = request->is_limited,
+		.no_menu = request->no_menu,
+		.no_http = request->no_http,
+		.no_https = request->no_https,
+		.is_chainloaded = request->is_chainloaded,
+		.ip = ip,
+		.subnet_ip = request->link_ip,
+	};
+	memcpy(ret_client->mac, request->mac, request->mac_bytes);
+	memcpy(ret_client->uuid, request->uuid, sizeof request->uuid);
+}
+
+bool dhcp_boot_names_responder(const struct dhcp_view *view, const struct dhcp_request *request)
+{
+	struct boot_source source;
+	struct boot_client client;
+	struct boot_service service;
+	if (!request->is_pxe && !request->is_http)
+		return false;
+	boot_source_of_model(view->model, &source);
+	fill_client(request, 0, &client);
+	client.now_ms = view->now_ms;
+	return !boot_service_of(&source, &client, &service);
+}
+
+static ipaddr own_address(const struct dhcp_view *view, const char *interface, bool is6)
+{
+	if (!is6 && interface[0] == '\0')
+		return view->serve_ip;
+	return msg_member_ip_on(model_member(view->model, view->self), interface, is6);
+}
+
+static void decide_no_server(const struct dhcp_request *request, struct boot_decision *ret_decision)
+{
+	*ret_decision = (struct boot_decision){.kind = BOOT_NONE};
+	if (request->is_pxe || request->is_http)
+		snprintf(ret_decision->why, sizeof ret_decision->why, "%s",
+			!request->is6
+				? "no address to boot from: this node has none on the subnet's interface; see: pxectl status"
+				: "no IPv6 address to boot from: there is no IPv6 service address, and this "
+				  "node has no IPv6 address. To add one: pxectl cluster set service=ADDRESS,...");
+}
+
+void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
+	struct dhcp_boot_machine machine, ipaddr ip, const char *number,
+	struct boot_decision *ret_decision)
+{
+	struct boot_source source;
+	struct boot_client client;
+	boot_source_of_model(view->model, &source);
+	source.tls = view->tls;
+	source.lists.inspector = view->inspector;
+	fill_client(request, ip, &client);
+	client.now_ms = view->now_ms;
+	struct boot_service service;
+	const char *interface = boot_client_interface(&source, &client);
+	ipaddr own_ip = own_address(view, interface, request->is6);
+	/* An isolated node does not know who owns a service address, so it prefers its own address.
+	 * It need not have one in IPv6; it takes over the service addresses that lose their owner. */
+	bool has_service =
+		(!view->isolated || own_ip == 0) && boot_service_of(&source, &client, &service);
+	client.levels = machine.levels;
+	client.machine = machine.record;
+	/* Firmware gives up after a reply without a file, but retries an address that a node is about
+	 * to take, as in the first moments of a restored cluster. */
+	if (!has_service && own_ip == 0) {
+		service =
+			(struct boot_service){boot_service_any(&source, &client), view->http_port};
+		has_service = service.ip != 0;
+	}
+	if (!has_service && own_ip == 0) {
+		decide_no_server(request, ret_decision);
+		return;
+	}
+	if (!request->is_pxe && !request->is_http) {
+		boot_decide_plain(
+			&source, &client, has_service ? service.ip : own_ip, ret_decision);
+		return;
+	}
+	client.has_item = request->has_item;
+	client.item = request->item;
+	snprintf(client.boot, sizeof client.boot, "%s", number);
+	if (has_service) {
+		boot_decide(&source, &client, service.ip, service.http_port, ret_decision);
+		return;
+	}
+	boot_decide(&source, &client, own_ip, view->http_port, ret_decision);
+	if (ret_decision->remote ||
+		(ret_decision->kind != BOOT_LOADER && ret_decision->kind != BOOT_HTTP))
+		return;
+
+	char image[MODEL_NAME_MAX + 1], digest[65];
+	if (!dhcp_boot_image_of(ret_decision->file, image, digest))
+		return;
+	const Pxe__ImageVersion *version = find_version(view->model, image, digest);
+	const Pxe__Member *holder =
+		version != NULL ? choose_holder(view, request, interface, version) : NULL;
+	if (holder == NULL)
+		return;
+	boot_decide(&source, &client, msg_member_ip_on(holder, interface, request->is6),
+		(uint16_t)holder->http_port, ret_decision);
+}

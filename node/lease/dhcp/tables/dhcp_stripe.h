@@ -1,0 +1,28 @@
+/* node/lease/dhcp/tables/dhcp_stripe.h: which free addresses a node suggests for new clients. Pure.
+ *
+ * Pools are cut into stripes of neighbouring addresses, and each stripe belongs to one full member
+ * by rendezvous hash. So nodes rarely probe or suggest the same address, and consecutive leases
+ * share a page on disk. This is only an optimisation: the state machine chooses every address.
+ *
+ * Nodes of 0.2.0 offer addresses of their stripes without a commit, so the hash must stay as it is
+ * while they can be members.
+ */
+#ifndef NODE_LEASE_DHCP_DHCP_STRIPE_H
+#define NODE_LEASE_DHCP_DHCP_STRIPE_H
+
+#include "node/lease/dhcp/protocol/dhcp_view.h"
+
+#define DHCP_STRIPE_CURSORS 2048 /* twice the subnets that a cluster may have; a power of two */
+
+/* Where the search continues, by a hash of the subnet's name. Zero-initialise it. */
+struct dhcp_stripes {
+	uint32_t cursor[DHCP_STRIPE_CURSORS];
+};
+
+/* The member whose stripe contains the address, whether it is alive or not. */
+uint64_t dhcp_stripe_owner(const struct dhcp_view *view, uint32_t ip);
+/* The next free address of this node's stripes, cyclically; 0: a bounded search found none. */
+uint32_t dhcp_stripe_next(
+	struct dhcp_stripes *stripes, const struct dhcp_view *view, const Pxe__Subnet *subnet);
+
+#endif

@@ -1,0 +1,141 @@
+#include "node/manage/api/openapi/api_spec_result.h"
+
+#include "proto/msg/report.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct member {
+	const char *name; /* NULL ends a list */
+	const char *type; /* "array": of objects */
+	const char *help;
+	json_t *(*inner)(void); /* the schema of the object or its items; NULL: not described */
+};
+
+static json_t *object_of(const struct member *members)
+{
+	json_t *properties = json_object();
+
+	for (const struct member *member = members; member->name != NULL; member++) {
+		const bool is_array = member->type[0] == 'a';
+		json_t *schema =
+			member->inner != NULL
+				? member->inner()
+				: json_pack("{s:s}", "type", is_array ? "object" : member->type);
+
+		if (is_array)
+			schema = json_pack("{s:s, s:o}", "type", "array", "items", schema);
+		json_object_set_new(schema, "description", json_string(member->help));
+		json_object_set_new(properties, member->name, schema);
+	}
+	return json_pack("{s:s, s:o}", "type", "object", "properties", properties);
+}
+
+#define OBJECT_OF(...) object_of((const struct member[]){__VA_ARGS__, {0}})
+
+static json_t *outcome(void)
+{
+	return json_pack("{s:s, s:[s,s,s,s,s,s]}", "type", "string", "enum", REPORT_DONE,
+		REPORT_SKIPPED, REPORT_FAILED, REPORT_UNKNOWN, REPORT_NOT_STARTED, REPORT_RUNNING);
+}
+
+/* clang-format off */
+static json_t *remark(void)
+{
+	return OBJECT_OF(
+		{"kind", "string", "a stable word for what it is about, or other", NULL},
+		{"text", "string", "for people; its wording may change", NULL},
+		{"name", "string", "the host or other object that it is about", NULL},
+		{"field", "string", "the member of the request, or the column of a table", NULL},
+		{"remedy", "string", "what to do about it", NULL},
+		{"file", "string", "the uploaded file", NULL},
+		{"line", "integer", "in that file, from 1", NULL},
+		{"column", "integer", "the character in that line, from 1", NULL});
+}
+
+static json_t *progress(void)
+{
+	return OBJECT_OF(
+		{"phase", "string", "such as download, hash or upload", NULL},
+		{"done", "integer", "so far", NULL},
+		{"total", "integer", "0 if it is not known", NULL},
+		{"unit", "string", "bytes or items", NULL});
+}
+
+static json_t *confirmation(void)
+{
+	return OBJECT_OF({"text", "string", "what would happen", NULL});
+}
+
+static json_t *host_result(void)
+{
+	return OBJECT_OF(
+		{"name", "string", "the host", NULL},
+		{"outcome", "string", "running only while the task runs", outcome},
+		{"text", "string", "what was done, or why it failed", NULL},
+		{"revision", "integer", "of the configuration after this change", NULL},
+		{"cancelled", "string", "how far a cancelled one-time boot was", NULL},
+		{"state", "string", "of its power: on or off", NULL});
+}
+
+static json_t *plan(void)
+{
+	return OBJECT_OF(
+		{"revision", "integer", "that the plan is based on; pass it as if_revision", NULL},
+		{"added", "integer", "objects", NULL},
+		{"changed", "integer", "objects", NULL},
+		{"removed", "integer", "objects", NULL},
+		{"armed", "integer", "one-time boots that are armed", NULL},
+		{"recorded", "integer", "once serials that are recorded without arming", NULL},
+		{"erasing", "integer", "of those that are armed: the ones that erase a disk", NULL},
+		{"not_armed", "integer", "once serials that arm nothing and have not run on their host", NULL},
+		{"images", "integer", "images to push", NULL},
+		{"total", "integer", "the number of changes", NULL},
+		{"steps", "integer", "only if the plan needs several commits: their number", NULL},
+		{"confirmed", "integer", "only with steps: the first so many changes are applied", NULL},
+		{"applied", "boolean", "the cluster has confirmed all changes", NULL});
+}
+
+static json_t *field(void)
+{
+	return OBJECT_OF(
+		{"field", "string", "its key in a site file, such as ip or vars.disk", NULL},
+		{"before", "string", "empty if it is not set", NULL},
+		{"after", "string", "empty if it is not set", NULL});
+}
+
+static json_t *change(void)
+{
+	return OBJECT_OF(
+		{"action", "string", "add, change, remove, arm, record or push", NULL},
+		{"kind", "string", "such as host", NULL},
+		{"name", "string", "of the object", NULL},
+		{"fields", "array", "those that differ", field},
+		{"profile", "string", "of a one-time boot", NULL},
+		{"serial", "integer", "of a one-time boot", NULL},
+		{"erases", "string", "of a boot that is armed: yes, no or unknown", NULL},
+		{"outcome", "string", "only if applying the plan did not succeed", outcome});
+}
+
+json_t *api_spec_result(void)
+{
+	json_t *schema = OBJECT_OF(
+		{"warnings", "array", "always present", remark},
+		{"notes", "array", "always present", remark},
+		{"errors", "array", "always present", remark},
+		{"progress", "object", "the newest", progress},
+		{"confirmation", "object", "the task failed because it needs the member yes", confirmation},
+		{"results", "array", "one for each selected host", host_result},
+		{"plan", "object", "of host-import", plan},
+		{"changes", "array", "of that plan", change},
+		{"revision", "integer", "of the configuration after the last change", NULL},
+		{"token", "string", "of key-add", NULL},
+		{"recipes", "array", "of recipes", NULL},
+		{"truncated", "boolean", "the result is too large, and lacks members or items", NULL});
+
+	json_object_set_new(schema, "additionalProperties", json_true());
+	json_object_set_new(schema, "description", json_string(
+		"the command's results as data; it may have further members of pxectl -o json"));
+	return schema;
+}
+/* clang-format on */

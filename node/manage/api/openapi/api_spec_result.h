@@ -1,0 +1,9 @@
+/* node/manage/api/openapi/api_spec_result.h: the schema of a task's `result`, for openapi.json. Pure. */
+#ifndef NODE_MANAGE_API_API_SPEC_RESULT_H
+#define NODE_MANAGE_API_API_SPEC_RESULT_H
+
+#include <jansson.h>
+
+json_t *api_spec_result(void);
+
+#endif

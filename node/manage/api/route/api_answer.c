@@ -1,0 +1,376 @@
+#include "node/manage/api/route/api_answer.h"
+
+#include "node/manage/admin/server/admin_warn.h"
+#include "node/manage/api/route/api_form.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/base/text.h"
+#include "proto/finding/health.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_field.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_json.h"
+#include "proto/msg/msg_json_text.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ERROR_BYTES 1024
+
+void api_answer_fini(struct api_answer *answer)
+{
+	free(answer->body);
+	*answer = (struct api_answer){0};
+}
+
+/* Appends the members of the JSON object `members` to the body, and releases the object. */
+static void add_members(struct api_answer *answer, json_t *members)
+{
+	char *text = json_dumps(members, JSON_ENSURE_ASCII), *body = answer->body;
+
+	if (text != NULL && body != NULL) {
+		answer->body = mem_printf("%.*s, %s", (int)strlen(body) - 1, body, text + 1);
+		free(body);
+	}
+	free(text);
+	json_decref(members);
+}
+
+/* ---- refusals */
+
+static unsigned http_status_of(Pxe__AdminStatus status)
+{
+	switch (status) {
+	case PXE__ADMIN_STATUS__ADMIN_OK: return 200;
+	case PXE__ADMIN_STATUS__ADMIN_NO: return 409;
+	case PXE__ADMIN_STATUS__ADMIN_INVALID: return 400;
+	case PXE__ADMIN_STATUS__ADMIN_NO_QUORUM: return 503;
+	case PXE__ADMIN_STATUS__ADMIN_NOT_ALLOWED: return 403;
+	case PXE__ADMIN_STATUS__ADMIN_NOT_FOUND: return 404;
+	case PXE__ADMIN_STATUS__ADMIN_CONFLICT: return 409;
+	case PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME: return 504;
+	case PXE__ADMIN_STATUS__ADMIN_REFUSED: return 422;
+	case _PXE__ADMIN_STATUS_IS_INT_SIZE: break;
+	}
+	return 500;
+}
+
+bool api_answer_refuse(struct api_answer *answer, Pxe__AdminStatus status, const char *format, ...)
+{
+	char text[ERROR_BYTES];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	char *quoted = msg_json_string(text), *body = NULL;
+	api_answer_fini(answer);
+	answer->status = http_status_of(status);
+	if (quoted != NULL &&
+		asprintf(&body, "{\"error\": %s, \"code\": %d}", quoted, (int)status) > 0)
+		answer->body = body;
+	free(quoted);
+	return false;
+}
+
+void api_answer_flaws(struct api_answer *answer, json_t *flaws)
+{
+	const json_t *first = json_array_get(flaws, 0);
+	const char *error = json_string_value(json_object_get(first, "error"));
+	const char *field = json_string_value(json_object_get(first, "field"));
+
+	api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s",
+		error != NULL ? error : "this object is not valid");
+	add_members(
+		answer, json_pack("{s:s*, s:O}", "field",
+				field != NULL && field[0] != '\0' ? field : NULL, "flaws", flaws));
+}
+
+bool api_answer_name_field(struct api_answer *answer, const char *field)
+{
+	if (field[0] != '\0')
+		add_members(answer, json_pack("{s:o}", "field", msg_json_text(field)));
+	return false;
+}
+
+/* Terminals get its second line indented. */
+void api_answer_refused(struct api_answer *answer, const struct api_part *part)
+{
+	char text[ERROR_BYTES];
+	size_t used = 0;
+
+	for (size_t i = 0; i < part->message_bytes && used + 1 < sizeof text; i++) {
+		char c = (char)part->message[i];
+		if (c == '\n')
+			c = ' ';
+		if (c != ' ' || used == 0 || text[used - 1] != ' ')
+			text[used++] = c;
+	}
+	text[used] = '\0';
+	char *field = strchr(text, ADMIN_WARN_FIELD);
+	if (field != NULL)
+		*field++ = '\0';
+	api_answer_refuse(answer, part->status, "%s", text);
+	api_answer_name_field(answer, field != NULL ? field : "");
+}
+
+/* ---- ETags */
+
+void api_etag(const ProtobufCMessage *object, char ret_etag[API_ETAG_BYTES])
+{
+	ProtobufCBinaryData packed = msg_pack(object);
+	uint8_t hash[16];
+	char hex[17];
+
+	crypto_generichash(hash, sizeof hash, packed.data, packed.len, NULL, 0);
+	free(packed.data);
+	snprintf(ret_etag, API_ETAG_BYTES, "\"%s\"", text_hex_format(hash, 8, hex, sizeof hex));
+}
+
+bool api_etag_fits(const char *header, const char *etag)
+{
+	const char *at = strstr(header, etag);
+
+	return strcmp(header, "*") == 0 || (etag[0] != '\0' && at != NULL);
+}
+
+/* ---- answers */
+
+void api_answer_object(struct api_answer *answer, const ProtobufCMessage *object)
+{
+	api_answer_fini(answer);
+	answer->status = 200;
+	answer->body = msg_json(object, false);
+	api_etag(object, answer->etag);
+}
+
+void api_answer_add_host_ip(struct api_answer *answer, const struct api_replies *replies)
+{
+	Pxe__ObjectList *list =
+		(Pxe__ObjectList *)(void *)api_replies_join(replies, &pxe__object_list__descriptor);
+	char *body = answer->body;
+
+	if (body != NULL && list != NULL && list->n_hosts == 1 && list->hosts[0]->ip.len > 0) {
+		answer->body = mem_printf("%.*s, \"ip\": \"%s\"}", (int)strlen(body) - 1, body,
+			TEXT_IP(msg_ip_get(list->hosts[0]->ip)));
+		free(body);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
+}
+
+/* {"NAME": [...]} */
+static char *named_list(const char *name, ProtobufCMessage *const *messages, size_t count)
+{
+	char *list = msg_json_list((const ProtobufCMessage *const *)messages, count, false);
+	char *body = NULL;
+
+	if (list != NULL && asprintf(&body, "{\"%s\": %s}", name, list) < 0)
+		body = NULL;
+	free(list);
+	return body;
+}
+
+static void put_changes(FILE *out, const Pxe__ObjectList *list)
+{
+	fprintf(out, ", \"cursor\": \"%s\", \"changes_only\": %s, \"removed\": [", list->cursor,
+		list->changes_only ? "true" : "false");
+	for (size_t i = 0; i < list->n_removed; i++) {
+		char *name = mem_check(msg_json_string(list->removed[i]));
+
+		fprintf(out, "%s%s", i > 0 ? ", " : "", name);
+		free(name);
+	}
+	fputc(']', out);
+}
+
+static void add_effects(struct strbuf *effects, const Pxe__ObjectList *list)
+{
+	for (size_t i = 0; i < list->n_effects; i++) {
+		char *text = mem_check(msg_json(&list->effects[i]->base, false));
+
+		strbuf_item(effects, ", ", "%s", text);
+		free(text);
+	}
+}
+
+/* The objects of one part, and of the last one what stands behind them. False: it is malformed. */
+static bool put_part(FILE *out, const struct api_part *part, const struct kind *kind, bool is_form,
+	size_t *put, struct strbuf *effects)
+{
+	Pxe__ObjectList *list = pxe__object_list__unpack(NULL, part->body_bytes, part->body);
+	ProtobufCMessage *const *objects;
+	size_t count;
+
+	if (list == NULL)
+		return false;
+	objects = kind_objects(list, kind->id, &count);
+	for (size_t i = 0; i < count; i++) {
+		fputs((*put)++ > 0 ? ", " : "", out);
+		if (is_form) {
+			char *text = api_form_text(objects[i]);
+			fputs(text, out);
+			free(text);
+		} else {
+			msg_json_put(out, objects[i]);
+		}
+	}
+	add_effects(effects, list);
+	if (!part->more) {
+		fprintf(out,
+			"], \"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
+			", \"now_ms\": %" PRIu64,
+			list->revision, list->stale ? "true" : "false", list->as_of_ms,
+			list->now_ms);
+		if (list->cursor[0] != '\0')
+			put_changes(out, list);
+		if (kind->id == KIND(PROFILE))
+			fprintf(out, ", \"effects\": [%s]",
+				effects->text != NULL ? effects->text : "");
+		fputc('}', out);
+	}
+	pxe__object_list__free_unpacked(list, NULL);
+	return true;
+}
+
+/* As `pxectl ... list -o json`. Part by part: unpacked all at once, a hundred thousand leases would
+ * take more memory than the node has otherwise. */
+static char *list_json(const struct api_replies *replies, const struct kind *kind, bool is_form)
+{
+	char *body = NULL;
+	size_t bytes, at = 0, put = 0;
+	FILE *out = open_memstream(&body, &bytes);
+	struct api_part part;
+	struct strbuf effects = {0};
+	bool is_whole = true;
+
+	if (out == NULL)
+		return NULL;
+	fprintf(out, "{\"%s\": [", kind_plural(kind));
+	while (is_whole && api_replies_next(replies, &at, &part))
+		is_whole = put_part(out, &part, kind, is_form, &put, &effects) && ferror(out) == 0;
+	free(effects.text);
+	if (fclose(out) == 0 && is_whole)
+		return body;
+	free(body);
+	return NULL;
+}
+
+/* Each event is a message of its own. */
+static char *events_json(const struct api_replies *replies)
+{
+	struct api_part part;
+	size_t at = 0, count = 0;
+	ProtobufCMessage **events = NULL;
+	char *body;
+
+	while (api_replies_next(replies, &at, &part)) {
+		Pxe__Event *event = part.body_case != PXE__ADMIN_REPLY__BODY_EVENT
+					    ? NULL
+					    : pxe__event__unpack(NULL, part.body_bytes, part.body);
+		if (event != NULL)
+			ARRAY_PUSH(events, count, &event->base);
+	}
+	body = named_list("events", events, count);
+	for (size_t i = 0; i < count; i++)
+		protobuf_c_message_free_unpacked(events[i], NULL);
+	free(events);
+	return body;
+}
+
+static char *part_json(const ProtobufCMessage *message, const char *name)
+{
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(message->descriptor, name);
+
+	assert(field != NULL && field->label == PROTOBUF_C_LABEL_REPEATED);
+	return named_list(name, *(ProtobufCMessage *const **)msg_field_at(message, field->offset),
+		*(const size_t *)msg_field_at(message, field->quantifier_offset));
+}
+
+static char *status_health_json(const Pxe__Status *status)
+{
+	struct findings reasons = {.count = 0}, warnings = {.count = 0};
+	bool is_ready = health_of(status, &reasons);
+	char *body;
+
+	health_warnings(status, &warnings);
+	body = health_json(is_ready, &reasons, &warnings, false);
+	finding_clear(&reasons);
+	finding_clear(&warnings);
+	return body;
+}
+
+static char *message_json(const struct api_route *route, bool is_form, const struct api_part *last,
+	const struct api_replies *replies)
+{
+	const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field(
+		&pxe__admin_reply__descriptor, (unsigned)last->body_case);
+	ProtobufCMessage *message;
+	char *body;
+
+	if (field == NULL || field->type != PROTOBUF_C_TYPE_MESSAGE)
+		return NULL;
+	if (route->what == API_LIST && last->body_case == PXE__ADMIN_REPLY__BODY_OBJECTS)
+		return list_json(replies, kind_of(route->kind), is_form);
+	message = api_replies_join(replies, field->descriptor);
+	if (message == NULL)
+		return NULL;
+	if (route->what == API_HEALTH && message->descriptor == &pxe__status__descriptor)
+		body = status_health_json((const Pxe__Status *)(const void *)message);
+	else
+		body = route->part != NULL ? part_json(message, route->part)
+					   : msg_json(message, false);
+	protobuf_c_message_free_unpacked(message, NULL);
+	return body;
+}
+
+/* The message of a successful change has one warning on each line (node/manage/admin/server/admin_warn.h). */
+static void add_warnings(struct api_answer *answer, const struct api_part *done)
+{
+	char *lines = mem_strndup((const char *)done->message, done->message_bytes), *rest = lines;
+	json_t *messages = json_array(), *details = json_array();
+
+	while (rest != NULL) {
+		json_t *warning = json_loads(strsep(&rest, "\n"), 0, NULL);
+
+		json_array_append(messages, json_object_get(warning, "message"));
+		json_object_del(warning, "message");
+		json_array_append_new(details, warning);
+	}
+	add_members(
+		answer, json_pack("{s:o, s:o}", "warnings", messages, "warning_details", details));
+	free(lines);
+}
+
+void api_answer_read(struct api_answer *answer, const struct api_route *route, bool is_form,
+	const struct api_replies *replies)
+{
+	struct api_part last;
+
+	if (!api_replies_last(replies, &last)) {
+		api_answer_refuse(
+			answer, PXE__ADMIN_STATUS__ADMIN_REFUSED, "the node's reply is malformed");
+		return;
+	}
+	if (last.status != PXE__ADMIN_STATUS__ADMIN_OK) {
+		api_answer_refused(answer, &last);
+		return;
+	}
+	api_answer_fini(answer);
+	answer->status = api_route_status(route);
+	answer->body = route->asks == PXE__ADMIN_REQUEST__BODY_BOOT_LOG
+			       ? events_json(replies)
+			       : message_json(route, is_form, &last, replies);
+	if (answer->body == NULL) {
+		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"this node has too little memory for the response; request less data");
+	} else if (last.body_case == PXE__ADMIN_REPLY__BODY_DONE && last.message_bytes > 0) {
+		add_warnings(answer, &last);
+	}
+}

@@ -1,0 +1,174 @@
+#include "node/manage/api/route/api_input.h"
+
+#include "node/manage/api/route/api_hosts.h"
+#include "proto/base/mem.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define INVALID PXE__ADMIN_STATUS__ADMIN_INVALID
+
+/* An empty object, the most expensive value, takes about 320 bytes in Jansson and protobuf-c. */
+#define VALUE_COST_BYTES 512
+/* Text is copied into the parser's buffer, the JSON tree, the message and the packed message. */
+#define TEXT_COPIES 5
+
+/* ---- the query */
+
+static bool is_true(const char *text)
+{
+	return strcmp(text, "true") == 0 || strcmp(text, "1") == 0;
+}
+
+bool api_input_is_forced(const json_t *params)
+{
+	const char *force = json_string_value(json_object_get(params, "force"));
+
+	return force != NULL && is_true(force);
+}
+
+static bool check_param(const struct api_route *route, const json_t *earlier, const char *name,
+	const char *value, struct api_answer *answer)
+{
+	bool is_force = route->what == API_REMOVE && strcmp(name, "force") == 0;
+
+	if (!api_route_is_change(route) && !api_hosts_is_route(route))
+		return true;
+	if (json_object_get(earlier, name) != NULL)
+		return api_answer_refuse(
+			answer, INVALID, "the parameter '%.60s' is given twice", name);
+	if (api_hosts_has_param(route, name))
+		return true;
+	if (is_force && !is_true(value) && strcmp(value, "false") != 0 && strcmp(value, "0") != 0)
+		return api_answer_refuse(answer, INVALID, "force: write true or false");
+	if ((route->local == API_UPLOAD_WRITE && strcmp(name, "offset") == 0) ||
+		(api_route_has_form(route) && strcmp(name, "view") == 0))
+		return true;
+	if (is_force || route->asks == PXE__ADMIN_REQUEST__BODY_POWER ||
+		(api_route_resumes(route) && strcmp(name, "old_profile") == 0))
+		return true;
+	/* A secret's value must never be in a URL, which proxies log. An empty host would mean all. */
+	if (route->asks == PXE__ADMIN_REQUEST__BODY_SECRET_SET && !api_route_takes_body(route) &&
+		strcmp(name, "host") == 0)
+		return value[0] != '\0' ||
+		       api_answer_refuse(answer, INVALID, "host: write its name");
+	return api_answer_refuse(answer, INVALID,
+		"there is no parameter '%.60s' here; see " API_ROOT "/openapi.json", name);
+}
+
+/* `pair` is "name=value" or "name", and is decoded in place. */
+static bool add_param(
+	const struct api_route *route, json_t *params, char *pair, struct api_answer *answer)
+{
+	char *equals = strchr(pair, '=');
+	const char *value = equals != NULL ? equals + 1 : "true";
+	bool is_decoded;
+
+	if (equals != NULL)
+		*equals = '\0';
+	is_decoded = api_unescape(pair, '+') && (equals == NULL || api_unescape(equals + 1, '+'));
+	if (is_decoded && !check_param(route, params, pair, value, answer))
+		return false;
+	if (is_decoded && json_object_set_new(params, pair, json_string(value)) == 0)
+		return true;
+	return api_answer_refuse(answer, INVALID, "the query parameters are malformed");
+}
+
+json_t *api_input_params(
+	const struct api_route *route, const char *query, struct api_answer *answer)
+{
+	json_t *params = mem_check(json_object());
+	char *copy = mem_strdup(query), *rest = copy, *pair;
+	bool good = true;
+
+	while (good && (pair = strsep(&rest, "&")) != NULL)
+		good = pair[0] == '\0' || add_param(route, params, pair, answer);
+	free(copy);
+	if (good)
+		return params;
+	json_decref(params);
+	return NULL;
+}
+
+/* ---- the body */
+
+/* An upper bound, without parsing: each value but the outermost follows one of these characters. */
+static size_t count_values(const char *body, size_t body_bytes)
+{
+	size_t count = 1;
+	bool in_string = false;
+
+	for (size_t i = 0; i < body_bytes; i++)
+		if (in_string && body[i] == '\\')
+			i++;
+		else if (body[i] == '"')
+			in_string = !in_string;
+		else if (!in_string && (body[i] == '{' || body[i] == '[' || body[i] == ','))
+			count++;
+	return count;
+}
+
+size_t api_input_cost(const char *body, size_t body_bytes)
+{
+	size_t values = count_values(body, body_bytes);
+
+	if (body_bytes == 0 || values > API_VALUES_MAX)
+		return 0; /* it is not parsed */
+	return values * VALUE_COST_BYTES + body_bytes * TEXT_COPIES;
+}
+
+/* Jansson's errors end with the text that it could not parse, which may be a secret. */
+static json_t *parse_object(
+	const char *body, size_t body_bytes, bool may_quote, struct api_answer *answer)
+{
+	json_error_t error;
+	json_t *json;
+
+	if (count_values(body, body_bytes) > API_VALUES_MAX) {
+		api_answer_refuse(
+			answer, INVALID, "a body has at most %d JSON values", API_VALUES_MAX);
+		answer->status = 413;
+		return NULL;
+	}
+	json = json_loadb(body_bytes > 0 ? body : "", body_bytes, JSON_REJECT_DUPLICATES, &error);
+	if (json_is_object(json))
+		return json;
+	if (json == NULL && !may_quote)
+		snprintf(error.text, sizeof error.text, "error in line %d, column %d", error.line,
+			error.column);
+	api_answer_refuse(answer, INVALID, "the body must be a JSON object: %s%s",
+		json != NULL ? "it is another JSON value" : error.text,
+		body_bytes == 0 ? " (it is empty)" : "");
+	json_decref(json);
+	return NULL;
+}
+
+/* Some clients cannot send a POST without a body, so "{}" counts as none. */
+static bool check_empty(const char *body, size_t body_bytes, struct api_answer *answer)
+{
+	json_t *json = parse_object(body, body_bytes, true, answer);
+	bool is_empty = json != NULL && json_object_size(json) == 0;
+
+	if (json != NULL && !is_empty) {
+		api_answer_refuse(answer, INVALID,
+			"this path accepts no body, but the body has '%.60s'; for its query "
+			"parameters "
+			"see " API_ROOT "/openapi.json",
+			json_object_iter_key(json_object_iter(json)));
+	}
+	json_decref(json);
+	return is_empty;
+}
+
+bool api_input_body(const struct api_route *route, const char *body, size_t body_bytes,
+	json_t **ret_body, struct api_answer *answer)
+{
+	*ret_body = NULL;
+	if (!api_route_takes_body(route))
+		return body_bytes == 0 || !api_route_is_change(route) ||
+		       check_empty(body, body_bytes, answer);
+	*ret_body = parse_object(
+		body, body_bytes, route->asks != PXE__ADMIN_REQUEST__BODY_SECRET_SET, answer);
+	return *ret_body != NULL;
+}

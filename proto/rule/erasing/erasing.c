@@ -1,0 +1,402 @@
+/* Compares the erasing profiles of scopes before and after a change, and words the warnings. */
+#include "proto/rule/erasing/erasing_impl.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/rule/kind.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SCOPES_BYTES 280 /* of one warning; further scopes are only counted */
+
+/* The widest first, so that a warning never omits it. */
+static const Pxe__ObjectKind scope_kinds[] = {
+	KIND(SETTINGS), KIND(SUBNET), KIND(GROUP), KIND(HOST)};
+
+/* ---- warnings */
+
+struct warning {
+	const Pxe__Profile *profile;
+	struct strbuf scopes;
+	size_t omitted;
+};
+
+struct report {
+	struct warning *warning;
+	size_t count;
+};
+
+static void add_scope(struct strbuf *text, const ProtobufCMessage *scope)
+{
+	if (scope->descriptor == &pxe__settings__descriptor)
+		strbuf_add(text, "the cluster");
+	else
+		strbuf_printf(text, "%s %.63s", kind_of_type(scope->descriptor)->noun,
+			kind_object_name(scope));
+}
+
+static struct warning *warning_of(struct report *report, const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < report->count; i++)
+		if (report->warning[i].profile == profile)
+			return &report->warning[i];
+	ARRAY_PUSH(report->warning, report->count, (struct warning){.profile = profile});
+	return &report->warning[report->count - 1];
+}
+
+static void report_use(struct report *report, const ProtobufCMessage *scope, bool is_removed,
+	const struct erasing_use *use)
+{
+	struct warning *warning = warning_of(report, use->entry->profile);
+	char buffer[SCOPES_BYTES];
+	struct strbuf text = strbuf_over(buffer, sizeof buffer);
+
+	if (warning->omitted > 0) {
+		warning->omitted++;
+		return;
+	}
+	strbuf_add(&text, is_removed ? "machines that leave " : "");
+	add_scope(&text, scope);
+	if (use->arch[0] != '\0')
+		strbuf_printf(&text, " for %.20s", use->arch);
+	if (use->owner != NULL) {
+		strbuf_add(&text, " (inherited from ");
+		add_scope(&text, use->owner);
+		strbuf_add(&text, ")");
+	}
+	if (strcmp(use->entry->name, use->entry->profile->name) != 0)
+		strbuf_printf(&text, " (as the default of menu %.63s)", use->entry->name);
+	if (warning->scopes.bytes + text.bytes < SCOPES_BYTES)
+		strbuf_item(&warning->scopes, ", ", "%s", buffer);
+	else
+		warning->omitted++;
+}
+
+/* `verb`: "is" or "becomes". Frees the report. */
+static void report_finish(struct report *report, const char *verb, erasing_warn *warn, void *ctx)
+{
+	for (size_t i = 0; i < report->count; i++) {
+		struct warning *warning = &report->warning[i];
+		const Pxe__Profile *profile = warning->profile;
+		char *text;
+
+		if (warning->omitted > 0)
+			strbuf_printf(&warning->scopes, " and %zu more", warning->omitted);
+		text = mem_printf(
+			"profile %.63s %s the usual profile of %s. %s. To install once, use "
+			"the profile local, and run: pxectl boot once HOST %.63s",
+			profile->name, verb, warning->scopes.text,
+			profile->disk_image[0] != '\0'
+				? "It erases a disk, and does not start as a usual profile"
+				: "It ERASES A DISK at every network boot",
+			profile->name);
+		warn(ctx, text);
+		free(text);
+		free(warning->scopes.text);
+	}
+	free(report->warning);
+}
+
+/* ---- the present */
+
+void erasing_list(const Pxe__ObjectList *config, erasing_warn *warn, void *ctx)
+{
+	struct erasing_view view = erasing_view_of(config);
+	struct erasing_uses uses = {0};
+	struct report report = {0};
+
+	for (size_t k = 0; k < ARRAY_COUNT(scope_kinds) && view.entry_count > 0; k++) {
+		size_t count;
+		ProtobufCMessage *const *scopes = kind_objects(config, scope_kinds[k], &count);
+
+		for (size_t i = 0; i < count; i++) {
+			uses.count = 0;
+			erasing_add_own(&view, scopes[i], &uses);
+			for (size_t u = 0; u < uses.count; u++)
+				report_use(&report, scopes[i], false, &uses.use[u]);
+		}
+	}
+	report_finish(&report, "is", warn, ctx);
+	free(uses.use);
+	free(view.entry);
+}
+
+/* ---- the configuration after the commands */
+
+struct change {
+	Pxe__ObjectKind kind; /* OBJECT_NONE: the command writes and removes no object */
+	const char *name;
+	ProtobufCMessage *after; /* NULL: removed */
+};
+
+struct check {
+	struct change *change;
+	size_t change_count;
+	bool writes_profile;
+	struct erasing_view before, after;
+	struct report report;
+};
+
+static struct change change_of(const Pxe__Command *command)
+{
+	if (command->op_case == PXE__COMMAND__OP_REMOVE)
+		return (struct change){command->remove->kind, command->remove->name, NULL};
+	if (command->op_case != PXE__COMMAND__OP_PUT || kind_of_put(command->put) == NULL)
+		return (struct change){.kind = KIND(NONE)};
+	ProtobufCMessage *object = kind_put_object(command->put);
+	return (struct change){kind_of_put(command->put)->id, kind_object_name(object), object};
+}
+
+bool erasing_concerns(const Pxe__Command *command)
+{
+	const struct change change = change_of(command);
+	const Pxe__Profile *profile = (const void *)change.after;
+
+	if (change.kind == KIND(HOST) || change.kind == KIND(GROUP))
+		return true;
+	if (change.after == NULL)
+		return false;
+	if (change.kind == KIND(PROFILE))
+		return profile->menu != NULL || erases_of(profile, NULL).erases == ERASES(YES);
+	return change.kind == KIND(SUBNET) || change.kind == KIND(SETTINGS);
+}
+
+static bool is_changed(const struct check *check, Pxe__ObjectKind kind, const char *name)
+{
+	for (size_t i = 0; i < check->change_count; i++)
+		if (check->change[i].kind == kind && strcmp(check->change[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* The caller frees the array, which borrows the objects. */
+static void *objects_after(const struct check *check, Pxe__ObjectKind kind, size_t *ret_count)
+{
+	size_t count, kept = 0;
+	ProtobufCMessage *const *before = kind_objects(check->before.config, kind, &count);
+	ProtobufCMessage **after = NULL;
+
+	for (size_t i = 0; i < count; i++)
+		if (!is_changed(check, kind, kind_object_name(before[i])))
+			ARRAY_PUSH(after, kept, before[i]);
+	for (size_t i = 0; i < check->change_count; i++)
+		if (check->change[i].kind == kind && check->change[i].after != NULL)
+			ARRAY_PUSH(after, kept, check->change[i].after);
+	*ret_count = kept;
+	return after;
+}
+
+/* It has no hosts, because no scope inherits from a host. */
+static Pxe__ObjectList config_after(const struct check *check)
+{
+	Pxe__ObjectList config = PXE__OBJECT_LIST__INIT;
+
+	config.settings = check->before.config->settings;
+	for (size_t i = 0; i < check->change_count; i++)
+		if (check->change[i].kind == KIND(SETTINGS) && check->change[i].after != NULL)
+			config.settings = (void *)check->change[i].after;
+	config.subnets = objects_after(check, KIND(SUBNET), &config.n_subnets);
+	config.groups = objects_after(check, KIND(GROUP), &config.n_groups);
+	config.profiles = objects_after(check, KIND(PROFILE), &config.n_profiles);
+	return config;
+}
+
+Pxe__ObjectList erasing_config_after(
+	const Pxe__ObjectList *config, const Pxe__Command *const *commands, size_t count)
+{
+	struct check check = {.before = {.config = config}};
+
+	for (size_t i = 0; i < count; i++)
+		ARRAY_PUSH(check.change, check.change_count, change_of(commands[i]));
+	const Pxe__ObjectList after = config_after(&check);
+
+	free(check.change);
+	return after;
+}
+
+void erasing_config_fini(Pxe__ObjectList *after)
+{
+	free(after->subnets);
+	free(after->groups);
+	free(after->profiles);
+}
+
+/* ---- comparing */
+
+static bool is_same_owner(const ProtobufCMessage *a, const ProtobufCMessage *b)
+{
+	return a == b || (a != NULL && b != NULL && a->descriptor == b->descriptor &&
+				 strcmp(kind_object_name(a), kind_object_name(b)) == 0);
+}
+
+static bool has_use(const struct erasing_uses *uses, const struct erasing_use *use)
+{
+	for (size_t i = 0; i < uses->count; i++) {
+		const struct erasing_use *old = &uses->use[i];
+		if (strcmp(old->entry->profile->name, use->entry->profile->name) == 0 &&
+			strcmp(old->arch, use->arch) == 0 && is_same_owner(old->owner, use->owner))
+			return true;
+	}
+	return false;
+}
+
+/* Reports the uses that only `after` has, and empties both lists. */
+static void report_new(struct check *check, const ProtobufCMessage *scope, bool is_removed,
+	struct erasing_uses *before, struct erasing_uses *after)
+{
+	for (size_t i = 0; i < after->count; i++)
+		if (!has_use(before, &after->use[i]))
+			report_use(&check->report, scope, is_removed, &after->use[i]);
+	free(before->use);
+	free(after->use);
+	*before = *after = (struct erasing_uses){0};
+}
+
+static int compare_name(const void *name, const void *object)
+{
+	return strcmp(name, kind_object_name(*(ProtobufCMessage *const *)object));
+}
+
+static const ProtobufCMessage *find_before(const struct check *check, const struct change *change)
+{
+	size_t count;
+	ProtobufCMessage *const *objects = kind_objects(check->before.config, change->kind, &count);
+	ProtobufCMessage *const *found = count > 0
+						 ? bsearch(change->name, objects, count,
+							   sizeof(ProtobufCMessage *), compare_name)
+						 : NULL;
+
+	return found != NULL ? *found : NULL;
+}
+
+static bool has_mac(const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	for (size_t i = 0; i < host->n_mac; i++)
+		if (host->mac[i].len == mac.len &&
+			memcmp(host->mac[i].data, mac.data, mac.len) == 0)
+			return true;
+	return false;
+}
+
+/* `next` NULL: the host is removed. */
+static bool keeps_machine(const Pxe__Host *old, const Pxe__Host *next)
+{
+	for (size_t i = 0; next != NULL && i < old->n_mac; i++)
+		if (!has_mac(next, old->mac[i]))
+			return false;
+	return next != NULL;
+}
+
+/* Does the group apply to the same machines, and override the same groups? */
+static bool selects_same(const Pxe__Group *a, const Pxe__Group *b)
+{
+	if (a->order != b->order || a->match == NULL || b->match == NULL)
+		return a->order == b->order && a->match == b->match;
+
+	const size_t bytes = pxe__match__get_packed_size(a->match);
+	uint8_t *packed = mem_alloc(bytes + pxe__match__get_packed_size(b->match) + 1);
+	bool is_same =
+		pxe__match__pack(a->match, packed) == pxe__match__pack(b->match, packed + bytes) &&
+		memcmp(packed, packed + bytes, bytes) == 0;
+
+	free(packed);
+	return is_same;
+}
+
+/* Machines lose the profile of a host or group that no longer applies to them. */
+static void compare_leaving(struct check *check, const ProtobufCMessage *scope)
+{
+	struct erasing_uses before = {0}, after = {0};
+
+	erasing_add_inherited(&check->before, scope, false, &before);
+	erasing_add_inherited(&check->after, scope, true, &after);
+	report_new(check, scope, true, &before, &after);
+}
+
+/* A new group takes no profile from any machine, so what it inherits is no news. */
+static void compare_group(struct check *check, const Pxe__Group *old, const Pxe__Group *next)
+{
+	const bool is_same = old != NULL && next != NULL && selects_same(old, next);
+	struct erasing_uses before = {0}, after = {0};
+
+	if (next != NULL)
+		erasing_add_own(&check->after, &next->base, &after);
+	if (is_same)
+		erasing_add_own(&check->before, &old->base, &before);
+	if (old != NULL && next != NULL) {
+		erasing_add_inherited(&check->before, &old->base, false, &before);
+		erasing_add_inherited(&check->after, &next->base, false, &after);
+	}
+	report_new(check, next != NULL ? &next->base : NULL, false, &before, &after);
+	/* A group that a host names cannot be removed. */
+	if (old != NULL && !is_same && (next != NULL || old->match != NULL))
+		compare_leaving(check, &old->base);
+}
+
+static void compare_change(struct check *check, const struct change *change)
+{
+	const ProtobufCMessage *old = find_before(check, change), *next = change->after;
+	struct erasing_uses before = {0}, after = {0};
+
+	if (change->kind == KIND(GROUP)) {
+		compare_group(check, (const void *)old, (const void *)next);
+		return;
+	}
+	if (old != NULL) {
+		erasing_add_own(&check->before, old, &before);
+		erasing_add_inherited(&check->before, old, false, &before);
+	}
+	if (next != NULL) {
+		erasing_add_own(&check->after, next, &after);
+		erasing_add_inherited(&check->after, next, false, &after);
+	}
+	report_new(check, next, false, &before, &after);
+	if (change->kind == KIND(HOST) && old != NULL &&
+		!keeps_machine((const void *)old, (const void *)next))
+		compare_leaving(check, old);
+}
+
+/* A scope that stays as it is may name a profile that begins to erase. */
+static void compare_unchanged(struct check *check, Pxe__ObjectKind kind)
+{
+	size_t count;
+	ProtobufCMessage *const *scopes = kind_objects(check->before.config, kind, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		struct erasing_uses before = {0}, after = {0};
+
+		erasing_add_own(&check->before, scopes[i], &before);
+		erasing_add_own(&check->after, scopes[i], &after);
+		if (after.count > 0 && is_changed(check, kind, kind_object_name(scopes[i])))
+			after.count = 0;
+		report_new(check, scopes[i], false, &before, &after);
+	}
+}
+
+void erasing_check(const Pxe__ObjectList *config, const Pxe__Command *const *commands, size_t count,
+	erasing_warn *warn, void *ctx)
+{
+	struct check check = {.before = erasing_view_of(config)};
+	Pxe__ObjectList after;
+
+	for (size_t i = 0; i < count; i++) {
+		ARRAY_PUSH(check.change, check.change_count, change_of(commands[i]));
+		check.writes_profile |= check.change[i].kind == KIND(PROFILE);
+	}
+	after = config_after(&check);
+	check.after = erasing_view_of(&after);
+	for (size_t k = 0; k < ARRAY_COUNT(scope_kinds) && check.after.entry_count > 0; k++) {
+		for (size_t i = 0; i < count; i++)
+			if (check.change[i].kind == scope_kinds[k])
+				compare_change(&check, &check.change[i]);
+		if (check.writes_profile)
+			compare_unchanged(&check, scope_kinds[k]);
+	}
+	report_finish(&check.report, "becomes", warn, ctx);
+	erasing_config_fini(&after);
+	free(check.after.entry);
+	free(check.before.entry);
+	free(check.change);
+}

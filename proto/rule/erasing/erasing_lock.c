@@ -1,0 +1,186 @@
+/* Finds the usual profiles of locked hosts and groups about which it is not known whether they erase. */
+#include "proto/rule/erasing/erasing_impl.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/rule/kind.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct erasing_locks {
+	struct erasing_view view; /* of all profiles */
+	bool *is_judged;          /* for each entry of the view: it needs no further report */
+};
+
+void erasing_lock_text(
+	const char *lock, const char *profile, char ret_text[ERASING_LOCK_TEXT_BYTES])
+{
+	snprintf(ret_text, ERASING_LOCK_TEXT_BYTES,
+		"the lock of %.70s does not cover profile %.63s, because the cluster cannot tell "
+		"whether it erases a disk. Declare that: pxectl profile set %.63s --erases yes|no",
+		lock, profile, profile);
+}
+
+static const Pxe__Profile *find_profile(const Pxe__ObjectList *list, const char *name)
+{
+	for (size_t i = 0; i < list->n_profiles; i++)
+		if (strcmp(list->profiles[i]->name, name) == 0)
+			return list->profiles[i];
+	return NULL;
+}
+
+/* The profile itself, or else the first such item of its menu; NULL: there is none. A locked machine
+ * gets the menu even if other items erase. */
+static const Pxe__Profile *find_unknown(const Pxe__ObjectList *config, const Pxe__Profile *profile)
+{
+	if (profile->erases != ERASES(UNKNOWN))
+		return NULL;
+	if (erases_of(profile, NULL).erases == ERASES(UNKNOWN))
+		return profile;
+	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
+		const Pxe__Profile *item = find_profile(config, profile->menu->items[i]->profile);
+
+		if (item != NULL && erases_of(item, NULL).erases == ERASES(UNKNOWN))
+			return item;
+	}
+	return NULL;
+}
+
+/* By itself, or by a group that the host names. `scope` is a host, a group or NULL. */
+static bool is_locked(const Pxe__ObjectList *config, const ProtobufCMessage *scope)
+{
+	const Pxe__Host *host = (const void *)scope;
+
+	if (scope == NULL)
+		return false;
+	if (scope->descriptor == &pxe__group__descriptor)
+		return ((const Pxe__Group *)(const void *)scope)->locked;
+	if (host->locked)
+		return true;
+	for (size_t g = 0; host->n_groups > 0 && g < config->n_groups; g++)
+		for (size_t i = 0; config->groups[g]->locked && i < host->n_groups; i++)
+			if (strcmp(host->groups[i], config->groups[g]->name) == 0)
+				return true;
+	return false;
+}
+
+static struct erasing_uses uses_of(const struct erasing_view *view, const ProtobufCMessage *scope)
+{
+	struct erasing_uses uses = {0};
+
+	if (is_locked(view->config, scope)) {
+		erasing_add_own(view, scope, &uses);
+		erasing_add_inherited(view, scope, false, &uses);
+	}
+	return uses;
+}
+
+static bool has_profile(const struct erasing_uses *uses, const char *name)
+{
+	for (size_t i = 0; i < uses->count; i++)
+		if (strcmp(uses->use[i].entry->name, name) == 0)
+			return true;
+	return false;
+}
+
+struct erasing_locks *erasing_locks_new(const Pxe__ObjectList *config)
+{
+	struct erasing_locks *locks = mem_calloc(1, sizeof *locks);
+
+	locks->view = erasing_view_of_all(config);
+	locks->is_judged = mem_calloc(locks->view.entry_count + 1, sizeof *locks->is_judged);
+	return locks;
+}
+
+void erasing_locks_free(struct erasing_locks *locks)
+{
+	free(locks->view.entry);
+	free(locks->is_judged);
+	free(locks);
+}
+
+/* Reports each profile once, with the first scope that has it. `known` are not reported. */
+static void report_scope(struct erasing_locks *locks, const ProtobufCMessage *scope,
+	const struct erasing_uses *known, erasing_uncovered *report, void *ctx)
+{
+	struct erasing_uses uses = uses_of(&locks->view, scope);
+
+	for (size_t i = 0; i < uses.count; i++) {
+		const struct erasing_entry *entry = uses.use[i].entry;
+		bool *is_judged = &locks->is_judged[entry - locks->view.entry];
+
+		if (*is_judged || has_profile(known, entry->name))
+			continue;
+		const Pxe__Profile *unknown = find_unknown(locks->view.config, entry->profile);
+
+		*is_judged = unknown == NULL || report(ctx, scope, unknown);
+	}
+	free(uses.use);
+}
+
+void erasing_locks_add(struct erasing_locks *locks, const ProtobufCMessage *scope,
+	erasing_uncovered *report, void *ctx)
+{
+	report_scope(locks, scope, &(struct erasing_uses){0}, report, ctx);
+}
+
+/* ---- changes */
+
+struct warner {
+	erasing_warn *warn;
+	void *ctx;
+};
+
+static bool on_uncovered(void *ctx, const ProtobufCMessage *scope, const Pxe__Profile *profile)
+{
+	const struct warner *warner = ctx;
+	char lock[80], text[ERASING_LOCK_TEXT_BYTES];
+
+	snprintf(lock, sizeof lock, "%s %.63s", kind_of_type(scope->descriptor)->noun,
+		kind_object_name(scope));
+	erasing_lock_text(lock, profile->name, text);
+	warner->warn(warner->ctx, text);
+	return true;
+}
+
+const ProtobufCMessage *erasing_lock_scope(const Pxe__Command *command)
+{
+	if (command->op_case != PXE__COMMAND__OP_PUT)
+		return NULL;
+	const Pxe__Put *put = command->put;
+
+	if (put->object_case == PXE__PUT__OBJECT_HOST)
+		return put->host->locked || put->host->n_groups > 0 ? &put->host->base : NULL;
+	return put->object_case == PXE__PUT__OBJECT_GROUP && put->group->locked ? &put->group->base
+										: NULL;
+}
+
+void erasing_lock_check(const Pxe__ObjectList *config, const Pxe__Command *const *commands,
+	size_t count, erasing_warn *warn, void *ctx)
+{
+	Pxe__ObjectList after = erasing_config_after(config, commands, count);
+	struct erasing_locks *locks = NULL;
+	struct erasing_view before = {0};
+
+	for (size_t i = 0; i < count; i++) {
+		const ProtobufCMessage *scope = erasing_lock_scope(commands[i]);
+
+		if (!is_locked(&after, scope))
+			continue;
+		if (locks == NULL) {
+			locks = erasing_locks_new(&after);
+			before = erasing_view_of_all(config);
+		}
+		struct erasing_uses known =
+			uses_of(&before, kind_find(config, kind_of_type(scope->descriptor)->id,
+						 kind_object_name(scope)));
+
+		report_scope(locks, scope, &known, on_uncovered, &(struct warner){warn, ctx});
+		free(known.use);
+	}
+	if (locks != NULL)
+		erasing_locks_free(locks);
+	free(before.entry);
+	erasing_config_fini(&after);
+}

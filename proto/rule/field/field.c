@@ -1,0 +1,535 @@
+#include "proto/rule/field/field.h"
+
+#include "proto/base/array.h"
+#include "proto/base/text.h"
+#include "proto/rule/field/rule.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#define DAY_S  86400u
+#define YEAR_S RULE_LEASE_MAX_S
+
+#define OF_OBJECTS (OF(SUBNET) | OF(POOL) | OF(GROUP) | OF(HOST))
+#define OF_NAMED   ((OF_QUIRKS - 1) & ~OF(SETTINGS)) /* every kind but the settings */
+#define OF_LEVELS  (OF(SETTINGS) | OF(SUBNET) | OF(GROUP) | OF(HOST)) /* that say what is booted */
+
+#define YES_NO           .min = PXE__TOGGLE__TOGGLE_NO, .max = PXE__TOGGLE__TOGGLE_YES
+#define YES_NO_OR(on)    YES_NO, .preset = (on) ? PXE__TOGGLE__TOGGLE_YES : PXE__TOGGLE__TOGGLE_NO
+#define QUOTE(number)    #number
+#define DIGITS(constant) QUOTE(constant)
+#define LEASE_MIN_HELP   "shortest lease, for machines that request less; or default"
+#define LEASE_MAX_HELP   "longest lease, for machines that request more; or default"
+
+/* In the order in which site files are written. */
+static const struct field fields[] = {
+	{OF_NAMED, "name", "name", NULL, .type = FIELD_ELSEWHERE},
+
+	/* ---- the cluster */
+	{OF(SETTINGS), "cluster", "name", NULL, .type = FIELD_NAME},
+	{OF(SETTINGS), "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "off|on|proxy", .needed = true,
+		.help = "proxy: another server assigns the addresses, and the cluster supplies "
+			"boot information"},
+	{OF(SETTINGS), "server_ip", "server_id", "server-id", FIELD_IP, .needed = true,
+		.help = "DHCP server identifier while there is no service address"},
+	{OF(SETTINGS), "domain", "domain", "domain", FIELD_TEXT, .value = "NAME",
+		.help = "domain name for subnets that do not set one; or none"},
+	{OF(SETTINGS), "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX,
+		.help = "DNS servers for subnets that do not set any; or none"},
+	{OF(SETTINGS), "dns_update_ip", "dns_update", "dns-update", FIELD_IP, .level = 2,
+		.help = "DNS server that receives updates for hosts and leases; or none"},
+
+	/* ---- subnets */
+	{OF(SUBNET), "network_ip", "cidr", "cidr", FIELD_CIDR, .min = 8, .max = 30, .needed = true,
+		.help = "the network"},
+	{OF(SUBNET), "gateway_ip", "gateway", "gateway", FIELD_IP, .dhcp = 3,
+		.help = "default gateway of machines, or none"},
+	{OF(SUBNET), "more_gateway_ip", "more_gateways", "more-gateways", FIELD_IPS,
+		.max = RULE_SERVERS_MAX, .level = 3,
+		.help = "further routers, listed after the gateway; or none"},
+	{OF(SUBNET), "dns_ip", "dns", "dns", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 6,
+		.help = "DNS servers, replacing the current list; or none"},
+	{OF(SUBNET), "domain", "domain", "domain", FIELD_TEXT, .value = "NAME", .dhcp = 15,
+		.help = "domain name, or none"},
+	{OF(SUBNET), "ntp_ip", "ntp", "ntp", FIELD_IPS, .max = RULE_SERVERS_MAX, .dhcp = 42,
+		.help = "NTP servers, replacing the current list; or none"},
+	{OF(SUBNET), "mtu", "mtu", "mtu", FIELD_NUMBER, 576, 65535, "BYTES", .dhcp = 26,
+		.help = "interface MTU of machines, or none"},
+	{OF(SUBNET), "shared_network", "shared_network", "shared-network", FIELD_NAME,
+		.help = "subnets that name the same network share one link; or none"},
+	{OF(SUBNET), "interface", "interface", "interface", FIELD_TEXT, .value = "NAME", .level = 3,
+		.help = "the nodes' additional interface on this subnet, such as eth1.30; or none"},
+	{OF(SUBNET), "dhcp", "dhcp", "dhcp", FIELD_WORD, .value = "default|on|proxy|off",
+		.help = "proxy: another server assigns the addresses; default: the cluster's mode"},
+	{OF(SUBNET), "renew_s", "renew", "renew", FIELD_SECONDS, 5, YEAR_S, .level = 2,
+		.help = "when machines renew their lease (T1, option 58); or default"},
+	{OF(SUBNET), "rebind_s", "rebind", "rebind", FIELD_SECONDS, 5, YEAR_S, .level = 2,
+		.help = "when machines try to renew with any server (T2, option 59); or default"},
+	{OF(SUBNET), "identify", "identify", "identify", FIELD_WORD, .value = "mac|client-id",
+		.level = 2,
+		.help = "how clients are identified; client-id: for containers that share a MAC "
+			"address"},
+	{OF(SUBNET), "dhcpv6", "dhcpv6", "dhcpv6", FIELD_WORD, .value = "stateful|stateless|off",
+		.level = 3,
+		.help = "IPv6 only; stateful (default): addresses by DHCPv6; stateless: addresses "
+			"by SLAAC, options by DHCPv6"},
+	{OF(SUBNET), "adverts", "adverts", "adverts", FIELD_WORD, .value = "auto|on|off",
+		.level = 3,
+		.help = "IPv6 only: the nodes send router advertisements; auto (default): while no "
+			"router does"},
+	{OF(SUBNET), "vlan", "vlan", "vlan", FIELD_NUMBER, 1, 4094, "ID", .level = 5,
+		.help = "VLAN tag under which installed hosts reach it; none: untagged"},
+	{OF(SUBNET), "addressing", "addressing", "addressing", FIELD_WORD, .value = "dhcp|static",
+		.level = 5,
+		.help = "how installed hosts get their address: by dhcp (default), or their "
+			"reservation as a static address"},
+	{OF(SUBNET), "default_route", "default_route", "default-route", FIELD_BOOL, .level = 5,
+		.help = "installed hosts with a reservation here use its gateway, instead of that "
+			"of the subnet in which they boot"},
+
+	/* ---- pools */
+	{OF(POOL), "subnet", NULL, "subnet", FIELD_NAME, .help = "subnet that the pool belongs to"},
+	{OF(POOL), "first_ip", "range", "range", FIELD_RANGE, .needed = true,
+		.help = "first and last address"},
+	{OF(POOL), "exclude", "exclude", "exclude", FIELD_RANGES,
+		.help = "addresses (FIRST-LAST, or one) that are never leased, replacing the "
+			"current list; or none"},
+	{OF(POOL), "only", "only", "only", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
+		.value = "GROUP,GROUP",
+		.help = "only for machines of these groups; known and unknown are groups, too; or "
+			"none"},
+	{OF(POOL), "except", "except", "except", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
+		.value = "GROUP,GROUP", .help = "not for machines of these groups; or none"},
+
+	/* ---- groups */
+	{OF(GROUP), "order", "order", "order", FIELD_NUMBER, 0, UINT32_MAX,
+		.help = "groups with a higher number override those with a lower one (default 0)"},
+	{OF(GROUP), "match", "match", "match", FIELD_RECORD, .value = "KEY=VALUE",
+		.usual = "only the hosts that name it",
+		.help = "machines that belong to it: known=yes|no, or a pattern for mac, arch, "
+			"uuid, "
+			"vendor-class, user-class, client-id, subnet, circuit, remote; "
+			"hardware=FACT=PATTERN for a fact of the inventory; KEY=none "
+			"removes one key, none removes all"},
+	{OF(GROUP), "ignore", "ignore", "ignore", FIELD_BOOL,
+		.help = "never respond to its machines"},
+
+	/* ---- profiles */
+	{OF(PROFILE), "title", "title", "title", FIELD_TEXT, .value = "TEXT", .level = 4,
+		.help = "text of its item in the built-in menu; none: its name"},
+	{OF(PROFILE), "image", "image", "image", FIELD_TEXT, .value = "NAME",
+		.help = "image that holds the files: NAME or NAME@DIGEST"},
+	{OF(PROFILE), "kernel", "kernel", "kernel", FIELD_TEXT, .value = "PATH",
+		.help = "kernel, in the image"},
+	{OF(PROFILE), "initrd", "initrd", "initrd", FIELD_TEXTS, .max = RULE_INITRDS_MAX,
+		.value = "PATH",
+		.help = "initial RAM disk, in the image; PATH=NAME adds the image's file PATH, or "
+			"the template PATH, to the initramfs as /NAME"},
+	{OF(PROFILE), "iso", "iso", "iso", FIELD_TEXT, .value = "IMAGE/FILE", .level = 3,
+		.help = "ISO file: IMAGE/FILE, an IMAGE that contains one, or FILE with --image; "
+			"booted directly unless there is a kernel or script; {{iso_url}} is its "
+			"URL; or none"},
+	{OF(PROFILE), "disk_image", "disk_image", "disk-image", FIELD_TEXT, .value = "IMAGE|SYSTEM",
+		.level = 3,
+		.help = "disk image that the agent writes to the machine's disk: an image pushed "
+			"with --disk; in commands also a name such as debian:13, and for profile add a raw or qcow2 file"},
+	{OF(PROFILE), "args", "args", "args", FIELD_ARGS,
+		.help = "kernel command line; {{mac}}, {{ip}}, "
+			"{{name}}, {{base_url}} and others are filled in"},
+	{OF(PROFILE), "loaders", "nbp", "loader", FIELD_LOADERS,
+		.help = "boot file for an architecture, for ipxe (clients that run iPXE) or for "
+			"any "
+			"(all others, PXE or not): a path in the image or on the next server, or "
+			"a URL"},
+	{OF(PROFILE), "next_server_ip", "next_server", "next-server", FIELD_IP, .level = 3,
+		.help = "another TFTP server, which has the files of --loader; or none"},
+	{OF(PROFILE), "server_name", "server_name", "server-name", FIELD_TEXT, .value = "NAME",
+		.level = 3, .help = "server host name in DHCP replies (the sname field); or none"},
+	{OF(PROFILE), "chain", "chain", "chain", FIELD_WORD,
+		.value = "default|ipxe|grub|shim|pxelinux|wimboot",
+		.help = "boot loader that starts the kernel: ipxe (default), grub, shim (Secure "
+			"Boot), pxelinux, wimboot (the kernel is a Windows PE image)"},
+	{OF(PROFILE), "shim", "shim", "shim", FIELD_TEXT, .value = "PATH", .level = 3,
+		.help = "shim of the kernel's distribution, in the image, which verifies the kernel "
+			"under Secure Boot; or none"},
+	{OF(PROFILE), "uki", "uki", "uki", FIELD_BOOL, .level = 3,
+		.help = "the kernel is a unified kernel image, which takes no arguments, initrd or "
+			"seed"},
+	{OF(PROFILE), "ends", "ends", "ends", FIELD_WORD, .value = "address|report|inventory",
+		.level = 3,
+		.help = "what ends a one-time boot: the system's first DHCP request (default), "
+			"the report of an installer, or the agent's inventory"},
+	{OF(PROFILE), "erases", "erases", "erases", FIELD_WORD, .value = "unknown|no|yes",
+		.level = 5,
+		.help = "whether it erases a disk without asking, so that locked hosts must not get "
+			"it; unknown (default): the cluster guesses"},
+	{OF(PROFILE), "time_limit_s", "time_limit", "time-limit", FIELD_SECONDS,
+		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S, .level = 3,
+		.preset = DEFAULT_TIME_LIMIT_H * 3600,
+		.help = "with --ends report: an installation fails if a try takes longer; "
+			"default " DIGITS(DEFAULT_TIME_LIMIT_H) "h"},
+	{OF(PROFILE), "memory_mib", "memory_mib", "memory-mib", FIELD_NUMBER, 1, 16777216, "MIB",
+		.level = 4,
+		.help = "least memory that the system needs; large files that it loads into memory "
+			"raise the need; or none"},
+	{OF(PROFILE), "accepts", "accepts", "accepts", FIELD_VARS, .value = "NAME=RULE", .level = 4,
+		.help = "values of a variable that the system can use: a shell pattern, then a "
+			"description; NAME= removes it"},
+	{OF(PROFILE), "script", "script", "script", FIELD_SCRIPT,
+		.help = "a complete iPXE script instead of kernel and initrd; or none"},
+	{OF(PROFILE), "grub_script", "grub_script", "grub-script", FIELD_SCRIPT,
+		.help = "a complete grub.cfg instead of the generated one; or none"},
+	{OF(PROFILE), "pxelinux_script", "pxelinux_script", "pxelinux-script", FIELD_SCRIPT,
+		.help = "a complete PXELINUX configuration instead of the generated one; or none"},
+	{OF(PROFILE), "local", "local", NULL, .type = FIELD_BOOL},
+	{OF(PROFILE), "own_ipxe", "own_ipxe", "own-ipxe", FIELD_BOOL,
+		.help = "BIOS machines load undionly.kpxe first, even if their ROM has iPXE"},
+	{OF(PROFILE), "menu", "menu", NULL, .type = FIELD_RECORD},
+	{OF(PROFILE), "templates", "templates", "template", FIELD_TEMPLATES,
+		.help = "file generated for each machine, at http://NODE/t/MAC/NAME; "
+			"NAME=none removes it"},
+	{OF(PROFILE), "seed", "seed", "seed", FIELD_NAMES, .max = RULE_SEED_MAX,
+		.value = "NAME,NAME", .level = 3,
+		.help = "templates that the machine receives as files in its last initrd; only "
+			"these may use {{secret.NAME}}; or none"},
+	{OF(PROFILE), "secrets_by", "secrets_by", "secrets-by", FIELD_WORD, .value = "any|https",
+		.level = 3,
+		.help = "transport by which secrets may be delivered: any (default), or only https"},
+
+	/* ---- hosts */
+	{OF(HOST), "mac", "mac", "mac", FIELD_MACS, .max = RULE_MACS_MAX,
+		.help = "MAC address; may be given several times for one machine"},
+	{OF(HOST), "uuid", "uuid", "uuid", FIELD_UUID,
+		.help = "SMBIOS UUID, as dmidecode shows it"},
+	{OF(HOST), "client_id", "client_id", "client-id", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
+		.help = "client identifier (option 61), for a machine that is not identified by "
+			"its MAC address; or none"},
+	{OF(HOST), "circuit_id", "circuit_id", "circuit", FIELD_IDENTITIES, .max = RULE_MACS_MAX,
+		.help = "match any machine on this relay port (option 82), but only in the subnets "
+			"of the host's reserved addresses, if it has any; or none"},
+	{OF(HOST), "remote_id", "remote_id", "remote-id", FIELD_IDENTITIES,
+		.max = RULE_REMOTE_IDS_MAX, .level = 5,
+		.help = "the switch that has this circuit, by its remote ID (option 82); the circuit "
+			"then matches in any subnet; or none"},
+	{OF(HOST), "ip", "ip", "ip", FIELD_RESERVED, .max = RULE_IPS_MAX, .usual = "from the pool",
+		.help = "reserved address, one in each subnet; auto: its current lease, or a free "
+			"one; or none"},
+	{OF(HOST), "hostname", "hostname", "hostname", FIELD_NAME,
+		.help = "host name sent to the machine (default: the host's name)"},
+	{OF(HOST), "groups", "groups", "group", FIELD_NAMES, .max = RULE_GROUPS_OF_MAX,
+		.value = "GROUP,GROUP",
+		.help = "groups that it belongs to besides those that match it; or none"},
+	{OF(HOST), "bmc", "bmc", "bmc", FIELD_TEXT, .value = "URL", .level = 2,
+		.help = "BMC that powers it on and off: redfish://ADDRESS or "
+			"ipmi://ADDRESS; or none"},
+
+	/* ---- what several levels say; later ones win: cluster, subnet, pool, groups, host */
+	{OF(HOST), "profile", "boot", "profile", FIELD_BOOT, .usual = "the subnet's",
+		.help = "profile that it boots; none: that of its groups or subnet"},
+	{OF(SETTINGS) | OF(SUBNET) | OF(GROUP), "profile", "boot", "profile", FIELD_BOOT,
+		.help = "what machines boot unless a later scope overrides it: a profile, or built "
+			"in: local (the disk), menu (of all profiles), wait (until the machine is "
+			"declared as a host); or none"},
+	{OF_LEVELS, "profiles", NULL, "boot", FIELD_ARCHS,
+		.help = "what machines of this architecture boot instead; ARCH=none removes it"},
+	{OF(HOST), NULL, "once", NULL, .type = FIELD_ELSEWHERE},
+	/* Below 10 s there is a warning (proto/rule/warning/warning.h); for all of the cluster it is refused. */
+	{OF(SETTINGS), "lease_s", "lease", "lease", FIELD_SECONDS, 10, YEAR_S, .needed = true,
+		.preset = DEFAULT_LEASE_S, .help = "lease time for subnets that do not set one"},
+	{OF(SETTINGS), "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 10, YEAR_S,
+		.preset = DEFAULT_LEASE_MIN_S, .usual = "default", .help = LEASE_MIN_HELP},
+	{OF(SETTINGS), "lease_max_s", "lease_max", "lease-max", FIELD_SECONDS, 10, YEAR_S,
+		.usual = "default", .help = LEASE_MAX_HELP},
+	{OF(SUBNET), "lease_s", "lease", "lease", FIELD_SECONDS, 1, YEAR_S,
+		.usual = "cluster's default", .help = "lease time, or default"},
+	{OF(POOL) | OF(GROUP) | OF(HOST), "lease_s", "lease", "lease", FIELD_SECONDS, 1, YEAR_S,
+		.help = "lease time, or default"},
+	{OF_OBJECTS, "lease_min_s", "lease_min", "lease-min", FIELD_SECONDS, 1, YEAR_S,
+		.help = LEASE_MIN_HELP},
+	{OF_OBJECTS, "lease_max_s", "lease_max", "lease-max", FIELD_SECONDS, 1, YEAR_S,
+		.help = LEASE_MAX_HELP},
+	{OF(SETTINGS) | OF_OBJECTS, "options", "options", "option", FIELD_OPTIONS,
+		.help = "DHCP option, by name or number (see: option list); NAME=none removes it; "
+			"!NAME=VALUE is sent even if not requested"},
+	{OF_LEVELS, "quirks", "quirks", "quirk", FIELD_RECORD, .usual = "default",
+		.help = "workarounds for non-standard clients: overload, broadcast, "
+			"echo-client-id, rapid-commit, "
+			"tell-name (each yes, no or default); reply-delay=TIME"},
+	{OF_LEVELS | OF(PROFILE), "vars", "vars", "var", FIELD_VARS,
+		.help = "variable for scripts and templates: {{vars.NAME}}; NAME= removes it"},
+	{OF(SUBNET) | OF(GROUP) | OF(HOST), "more_args", "args+", "more-args", FIELD_ARGS,
+		.help = "kernel arguments added to the profile's; or none"},
+	{OF(GROUP) | OF(HOST), "https_boot", "https_boot", "https-boot", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_HTTPS_BOOT), .level = 3,
+		.help = "HTTP Boot firmware gets an https:// URL; it must trust the certificate "
+			"from: cluster ca --machines"},
+	{OF(GROUP) | OF(HOST), "bond", "bond", "bond", FIELD_WORD,
+		.value = "default|off|lacp|active-backup", .level = 5,
+		.help = "the installed system bonds the cards with the host's MAC addresses; "
+			"default: as its groups say, or else off"},
+	{OF(GROUP) | OF(HOST), "locked", "locked", "locked", FIELD_BOOL, .level = 4,
+		.help = "refuse every profile that erases a disk"},
+	{OF(HOST), "ignore", "ignore", "ignore", FIELD_BOOL,
+		.help = "never respond to this machine"},
+	{OF(SUBNET), NULL, "pools", NULL, .type = FIELD_ELSEWHERE},
+	{OF(IMAGE), NULL, "from", NULL, .type = FIELD_ELSEWHERE},
+	{OF(IMAGE), NULL, "disk", NULL, .type = FIELD_ELSEWHERE},
+	{OF(IMAGE), NULL, "mirror", NULL, .type = FIELD_ELSEWHERE},
+	{OF(IMAGE), NULL, "digest", NULL, .type = FIELD_ELSEWHERE},
+
+	/* ---- the rest of the cluster's settings */
+	{OF(SETTINGS), "mclt_s", "mclt", "mclt", FIELD_SECONDS, 10, DAY_S, .needed = true,
+		.preset = DEFAULT_MCLT_S,
+		.help = "maximum client lead time: longest lease that a node grants without "
+			"quorum"},
+	{OF(SETTINGS), "offer_s", "offer", "offer", FIELD_SECONDS, 5, 3600, .needed = true,
+		.preset = DEFAULT_OFFER_S, .help = "how long an offered address is held"},
+	{OF(SETTINGS), "decline_s", "decline", "decline", FIELD_SECONDS, 1, 7 * DAY_S,
+		.needed = true, .preset = DEFAULT_DECLINE_S,
+		.help = "how long an address is not offered after a machine found it in use"},
+	{OF(SETTINGS), "reserve_percent", "reserve", "reserve", FIELD_PERCENT, 1, RULE_PERCENT_MAX,
+		.preset = DEFAULT_RESERVE_PERCENT,
+		.usual = "at most " DIGITS(DEFAULT_RESERVE_PERCENT) " %",
+		.help = "share of the free addresses that nodes keep as fallback pools for use "
+			"without quorum; default " DIGITS(DEFAULT_RESERVE_PERCENT) " %, and with 3 or more voters at most " DIGITS(
+				DEFAULT_RESERVE_MEMBER_PERCENT) " % per node"},
+	{OF(SETTINGS), "probe", "probe", "probe", FIELD_TOGGLE, YES_NO_OR(DEFAULT_PROBE),
+		.help = "send an ARP probe before an address is first offered"},
+	{OF(SETTINGS), "known_percent", "known_percent", "known-percent", FIELD_PERCENT, 1,
+		RULE_PERCENT_MAX, .preset = DEFAULT_KNOWN_PERCENT,
+		.help = "share of a subnet's pool addresses that is kept for hosts without a "
+			"reservation"},
+	{OF(SETTINGS), "unknown_per_s", "unknown_per_s", "unknown-per-s", FIELD_NUMBER, 1, 1000000,
+		.preset = DEFAULT_UNKNOWN_PER_S,
+		.help = "first offers per second that a node makes to unknown clients; "
+			"default " DIGITS(DEFAULT_UNKNOWN_PER_S)},
+	{OF(SETTINGS), "menu_timeout_s", "menu_timeout", "menu-timeout", FIELD_SECONDS, 1,
+		RULE_MENU_TIMEOUT_MAX_S, .level = 4, .usual = "none",
+		.help = "the built-in menu starts its default after this time; none: it waits for "
+			"a choice"},
+	{OF(SETTINGS), "menu_default", "menu_default", "menu-default", FIELD_NAME,
+		.value = "PROFILE", .level = 4, .usual = "local",
+		.help = "item that the built-in menu preselects: local (the disk), or a profile "
+			"that erases no disk"},
+	{OF(SETTINGS), "syslog", "syslog", "syslog", FIELD_TOGGLE, YES_NO_OR(DEFAULT_SYSLOG),
+		.help = "receive log lines from machines on UDP and TCP port 514"},
+	{OF(SETTINGS), "nfs", "nfs", "nfs", FIELD_TOGGLE, YES_NO_OR(DEFAULT_NFS), .level = 2,
+		.help = "images can be mounted from the nodes by NFS"},
+	{OF(SETTINGS), "boot_interface_only", "boot_interface_only", "boot-interface-only",
+		FIELD_TOGGLE, YES_NO_OR(DEFAULT_BOOT_INTERFACE_ONLY), .level = 3,
+		.help = "HTTP, TFTP and NFS serve boot content only on each node's boot interface; "
+			"new clusters start with yes"},
+	{OF(SETTINGS), "firewall_check", "firewall_check", "firewall-check", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_FIREWALL_CHECK), .level = 5,
+		.help = "a node whose firewall drops DHCP, TFTP or HTTP reports it, and leaves "
+			"machines to other nodes"},
+	{OF(SETTINGS), "tftp_blksize", "tftp_blksize", "tftp-blksize", FIELD_NUMBER, 512, 65464,
+		"BYTES", .level = 5, .usual = "none",
+		.help = "largest TFTP block; none: whatever fits the MTU of the route and the subnet"},
+	{OF(SETTINGS), "https", "https", "https", FIELD_TOGGLE, YES_NO_OR(DEFAULT_HTTPS),
+		.level = 3,
+		.help = "boot content is also served by HTTPS, and clients that support it use it"},
+	{OF(SETTINGS), "https_port", "https_port", "https-port", FIELD_NUMBER, 1, 65535, "PORT",
+		.preset = DEFAULT_HTTPS_PORT, .level = 3,
+		.help = "port for boot content by HTTPS; or default"},
+	{OF(SETTINGS), "api", "api", "api", FIELD_TOGGLE, YES_NO_OR(DEFAULT_API), .level = 2,
+		.help = "the nodes serve the HTTP API, for other tools"},
+	{OF(SETTINGS), "api_port", "api_port", "api-port", FIELD_NUMBER, 1, 65535, "PORT",
+		.preset = DEFAULT_API_PORT, .level = 2, .help = "port of the HTTP API; or default"},
+	{OF(SETTINGS), "loaders", "loaders", NULL, .type = FIELD_LOADERS},
+	{OF(SETTINGS), "service_ip", "service_ip", "service", FIELD_SERVICE,
+		.max = RULE_SERVICE_MAX,
+		.help = "unused addresses that machines load from: the nodes share them and take "
+			"over those of a failed node; the first is the DHCP server identifier; or "
+			"none"},
+	{OF(SETTINGS), "service_mac", "service_mac", "service-mac", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_SERVICE_MAC), .level = 2,
+		.help = "each service address has a MAC address that moves with it, for machines "
+			"that send only one ARP request; switches must allow several MAC "
+			"addresses per port"},
+	{OF(SETTINGS), "hold_level", "hold_upgrade", "hold-upgrade", FIELD_BOOL, .level = 2,
+		.early = true,
+		.help = "do not finish upgrades automatically, so that nodes can still be rolled "
+			"back to the previous version"},
+
+	/* ---- messages inside */
+	{OF_QUIRKS, "overload", "overload", "overload", FIELD_TOGGLE, YES_NO_OR(DEFAULT_OVERLOAD),
+		.help = "options that do not fit are put into the file and sname fields (option "
+			"52); "
+			"default no"},
+	{OF_QUIRKS, "broadcast", "broadcast", "broadcast", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_BROADCAST),
+		.help = "replies are broadcast, regardless of the client's broadcast flag; "
+			"default no"},
+	{OF_QUIRKS, "echo_client_id", "echo_client_id", "echo-client-id", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_ECHO_CLIENT_ID),
+		.help = "replies echo the client identifier (RFC 6842); default yes"},
+	{OF_QUIRKS, "rapid_commit", "rapid_commit", "rapid-commit", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_RAPID_COMMIT),
+		.help = "a client that requests it gets a lease in two messages (RFC 4039); "
+			"default no"},
+	{OF_QUIRKS, "tell_name", "tell_name", "tell-name", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_TELL_NAME), .level = 2,
+		.help = "a host without a hostname is sent its name as the host name; default yes"},
+	{OF_QUIRKS, "reply_delay_ms", "reply_delay", "reply-delay", FIELD_MS, .min = 1,
+		.max = RULE_DELAY_MAX_MS,
+		.help = "delay before the reply to a DISCOVER; default none"},
+	{OF_QUIRKS, "reply_delay_ms", "reply_delay_ms", NULL, FIELD_NUMBER, 1, RULE_DELAY_MAX_MS,
+		.other_way = true},
+
+	{OF_MATCH, "known", "known", "known", FIELD_TOGGLE, .min = PXE__KNOWN__KNOWN_NO,
+		.max = PXE__KNOWN__KNOWN_YES},
+	{OF_MATCH, "mac", "mac", "mac", .type = FIELD_HEX_GLOBS},
+	{OF_MATCH, "arch", "arch", "arch", .type = FIELD_ARCH_GLOBS},
+	{OF_MATCH, "uuid", "uuid", "uuid", .type = FIELD_UUIDS},
+	{OF_MATCH, "vendor_class", "vendor_class", "vendor-class", .type = FIELD_GLOBS},
+	{OF_MATCH, "user_class", "user_class", "user-class", .type = FIELD_GLOBS},
+	{OF_MATCH, "client_id", "client_id", "client-id", .type = FIELD_HEX_GLOBS},
+	{OF_MATCH, "subnet", "subnet", "subnet", .type = FIELD_NAMES},
+	{OF_MATCH, "circuit_id", "circuit_id", "circuit", .type = FIELD_GLOBS},
+	{OF_MATCH, "remote_id", "remote_id", "remote", .type = FIELD_GLOBS},
+	{OF_MATCH, "hardware", "hardware", "hardware", .type = FIELD_GLOBS, .level = 3},
+
+	{OF_MENU, "prompt", "prompt", "menu-prompt", FIELD_TEXT, .value = "TEXT",
+		.help = "text shown before the menu, which F8 opens; none: show the menu "
+			"immediately"},
+	{OF_MENU, "timeout_s", "timeout", "menu-timeout", FIELD_WAIT, 0, 255,
+		.help = "time until the first item starts; 0: immediately; none: never"},
+	{OF_MENU, "broadcast_discovery", "broadcast", "menu-broadcast", FIELD_BOOL,
+		.help = "machines may look for boot servers by broadcast"},
+	{OF_MENU, "multicast_ip", "multicast", "menu-multicast", FIELD_IP,
+		.help = "machines may look for boot servers by multicast to this address; or none"},
+	{OF_MENU, "items", "items", "menu-item", FIELD_ITEMS,
+		.help = "a line of the menu that PXE firmware shows; local: the disk; "
+			"PROFILE,type=N,server=IP for other boot servers"},
+
+	{OF_ITEM, "text", "text", "text", .type = FIELD_TEXT},
+	{OF_ITEM, "profile", "profile", "profile", .type = FIELD_NAME},
+	{OF_ITEM, "type", "type", "type", FIELD_NUMBER, .min = 1, .max = 65535},
+	{OF_ITEM, "server_ip", "server", "server", .type = FIELD_IPS},
+	{OF_ITEM, "server_ip", "server_ip", NULL, FIELD_IPS, .other_way = true},
+};
+#define FIELDS (ARRAY_COUNT(fields))
+
+/* ---- rows */
+
+const struct field *field_next(unsigned of, const struct field *before)
+{
+	for (const struct field *field = before == NULL ? fields : before + 1;
+		field < fields + FIELDS; field++)
+		if ((field->of & of) != 0)
+			return field;
+	return NULL;
+}
+
+/* '_' for '-' in the name of an option, too. */
+static bool is_same(const char *name, const char *wanted)
+{
+	for (; *name != '\0' && (*name == *wanted || (*name == '-' && *wanted == '_')); name++)
+		wanted++;
+	return *name == *wanted;
+}
+
+/* By one of the names that a row has; `member`: its offset. */
+static const struct field *field_by_name(unsigned of, size_t member, const char *wanted)
+{
+	const struct field *field = NULL;
+
+	while ((field = field_next(of, field)) != NULL) {
+		const char *name =
+			*(const char *const *)(const void *)((const char *)field + member);
+		if (name != NULL && is_same(name, wanted))
+			return field;
+	}
+	return NULL;
+}
+
+const struct field *field_by_json(unsigned of, const char *json)
+{
+	return field_by_name(of, offsetof(struct field, json), json);
+}
+
+const struct field *field_by_key(unsigned of, const char *key)
+{
+	return field_by_name(of, offsetof(struct field, key), key);
+}
+
+const struct field *field_by_option(unsigned of, const char *option)
+{
+	return field_by_name(of, offsetof(struct field, option), option);
+}
+
+const struct field *field_by_dhcp(unsigned of, unsigned code)
+{
+	const struct field *field = NULL;
+
+	while ((field = field_next(of, field)) != NULL)
+		if (field->dhcp != 0 && field->dhcp == code)
+			return field;
+	return NULL;
+}
+
+/* ---- messages */
+
+const ProtobufCMessageDescriptor *field_inner_type(
+	const ProtobufCMessage *message, const struct field *field)
+{
+	return protobuf_c_message_descriptor_get_field_by_name(message->descriptor, field->json)
+		->descriptor;
+}
+
+void *field_at(const ProtobufCMessage *message, const char *json, size_t **ret_count)
+{
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(message->descriptor, json);
+	char *base = (char *)(uintptr_t)message;
+
+	if (ret_count != NULL) {
+		*ret_count = field != NULL && field->label == PROTOBUF_C_LABEL_REPEATED
+				     ? (size_t *)(void *)(base + field->quantifier_offset)
+				     : NULL;
+	}
+	return field == NULL ? NULL : base + field->offset;
+}
+
+/* ---- values */
+
+const char *field_default(const struct field *field, char buffer[FIELD_DEFAULT_BYTES])
+{
+	if (field->preset == 0)
+		return NULL;
+	if (field->type == FIELD_TOGGLE)
+		return field->preset == field->max ? "yes" : "no";
+	if (field->type == FIELD_SECONDS)
+		return text_duration_format((uint64_t)field->preset * 1000, buffer);
+	snprintf(buffer, FIELD_DEFAULT_BYTES, "%u%s", field->preset,
+		field->type == FIELD_PERCENT ? " %" : "");
+	return buffer;
+}
+
+char *field_word(const struct field *field, int number, char ret_word[FIELD_WORD_BYTES])
+{
+	const char *word = field->value;
+
+	assert(field->type == FIELD_WORD);
+	for (; number > 0 && *word != '\0'; number--) {
+		word += strcspn(word, "|");
+		word += *word == '|';
+	}
+	snprintf(
+		ret_word, FIELD_WORD_BYTES, "%.*s", number < 0 ? 0 : (int)strcspn(word, "|"), word);
+	return ret_word;
+}
+
+int field_word_number(const struct field *field, const char *word)
+{
+	char known[FIELD_WORD_BYTES];
+
+	/* Programs that rewrite YAML turn yes and no into these. */
+	word = strcmp(word, "true") == 0 ? "yes" : strcmp(word, "false") == 0 ? "no" : word;
+	for (int i = 0; field_word(field, i, known)[0] != '\0'; i++)
+		if (strcmp(known, word) == 0)
+			return i;
+	return -1;
+}

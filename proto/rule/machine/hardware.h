@@ -1,0 +1,29 @@
+/* proto/rule/machine/hardware.h: a machine's inventory: its limits, and the facts that templates ({{hw.NAME}})
+ * and groups refer to by name. Pure; the nodes use it when they apply the log. */
+#ifndef PROTO_RULE_HARDWARE_H
+#define PROTO_RULE_HARDWARE_H
+
+#include "proto/msg/records.pb-c.h"
+
+#include <stdbool.h>
+
+#define HARDWARE_TEXT_BYTES 128   /* of one text, with its NUL */
+#define HARDWARE_PARTS_MAX  128   /* disks, and network cards */
+#define HARDWARE_BYTES_MAX  16384 /* of the encoded message */
+#define HARDWARE_JSON_MAX   32768 /* of a report as the agent sends it */
+
+/* Shortens a text, and replaces by '_' every character that could end a quotation or a command. */
+void hardware_clean_text(char *text);
+/* The same for all texts of an unpacked message. */
+void hardware_clean(Pxe__Hardware *hardware);
+bool hardware_is_within_limits(const Pxe__Hardware *hardware);
+
+/* The inventory that may influence a boot: for a declared host, only a requested one. `machine` and the
+ * result may be NULL. */
+const Pxe__Hardware *hardware_trusted(const Pxe__Machine *machine, bool is_declared);
+
+/* The value of a fact, which may be in `buffer`. NULL if it is unknown, or `hardware` is NULL. */
+const char *hardware_fact(
+	const Pxe__Hardware *hardware, const char *name, char buffer[HARDWARE_TEXT_BYTES]);
+
+#endif

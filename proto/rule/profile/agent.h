@@ -1,0 +1,32 @@
+/* proto/rule/profile/agent.h: the templates by which a profile instructs the agent (node/agent). */
+#ifndef PROTO_RULE_AGENT_H
+#define PROTO_RULE_AGENT_H
+
+/* In the seed: a JSON object of strings. Keys are only ever added. */
+#define AGENT_JOB "agent.json"
+/* Its key that names the job (profile_job.h). Profiles from before 0.5.0 lack it. */
+#define AGENT_JOB_KEY "job"
+/* The line of that template which passes the disk rule. */
+#define AGENT_JOB_DISK " {{#vars.disk}}\"disk\": {{vars.disk|json}},{{/vars.disk}}\n"
+/* Fetched from a node: {{once}} while the one-time boot is in progress. */
+#define AGENT_ONCE "agent.once"
+/* In the seed: the files that are passed on to cloud-init. */
+#define AGENT_CLOUD_FILES "meta-data", "user-data", "vendor-data", "network-config"
+/* The user-data of a profile to which the operator gave none. */
+#define AGENT_EMPTY_USER_DATA "#cloud-config\n{}\n"
+/* The default network-config. By itself, cloud-init configures only IPv4, and may choose another card. Its renderers for networkd
+ * and ifupdown select the card by name. Only with set-name does it wait for the card's driver, and use
+ * a name that udev will not change. */
+#define AGENT_NETWORK_CONFIG                                                                       \
+	"version: 2\n"                                                                             \
+	"ethernets:\n"                                                                             \
+	"  boot:\n"                                                                                \
+	"    match: {macaddress: \"{{mac}}\"}\n"                                                   \
+	"    set-name: boot\n"                                                                     \
+	"    dhcp-identifier: mac\n"                                                               \
+	"    dhcp4: {{#ip4}}true{{/ip4}}{{^ip4}}false{{/ip4}}\n"                                   \
+	"{{^ip4}}\n"                                                                               \
+	"    dhcp6: true\n"                                                                        \
+	"{{/ip4}}\n"
+
+#endif

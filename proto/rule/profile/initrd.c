@@ -1,0 +1,42 @@
+#include "proto/rule/profile/initrd.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* These characters need no quoting in any boot loader's configuration. */
+bool initrd_is_name(const char *name)
+{
+	if (strlen(name) >= INITRD_PATH_BYTES)
+		return false;
+	for (;; name++) {
+		size_t bytes = strspn(
+			name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+-");
+		if (strspn(name, ".") == bytes)
+			return false;
+		name += bytes;
+		if (*name != '/')
+			return *name == '\0';
+	}
+}
+
+bool initrd_split(const char *text, struct initrd_entry *ret_entry)
+{
+	const char *sign = strrchr(text, '='), *name;
+
+	if (sign == NULL || sign == text || strlen(text) >= INITRD_PATH_BYTES)
+		return false;
+	name = sign + (sign[1] == '/' ? 2 : 1);
+	if (!initrd_is_name(name))
+		return false;
+	snprintf(ret_entry->path, sizeof ret_entry->path, "%.*s", (int)(sign - text), text);
+	snprintf(ret_entry->name, sizeof ret_entry->name, "%s", name);
+	return true;
+}
+
+const Pxe__Template *initrd_template(const Pxe__Profile *profile, const char *path)
+{
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->name, path) == 0)
+			return profile->templates[i];
+	return NULL;
+}

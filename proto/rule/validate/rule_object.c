@@ -1,0 +1,40 @@
+#include "proto/rule/validate/rule_object.h"
+
+#include <string.h>
+
+bool rule_is_same(ProtobufCBinaryData a, ProtobufCBinaryData b)
+{
+	return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
+}
+
+void rule_level(struct rule *rule, const struct rule_level *level)
+{
+	rule_lease_times(rule_at(rule, "lease_s", 0), level->what, level->lease_s,
+		level->lease_min_s, level->lease_max_s);
+	rule_options(rule_at(rule, "options", 0), level->what, level->options, level->option_count);
+	rule_quirks(rule_at(rule, "quirks", 0), level->what, level->quirks);
+	rule_boot(rule, level->what, level->profile, level->profiles, level->profile_count);
+	rule_vars(rule_at(rule, "vars", 0), level->what, level->vars, level->var_count);
+}
+
+/* At the first level nodes of 0.1.0 carry fields along that they do not know, whatever they say. */
+bool rule_reads_later_fields(const struct rule *rule)
+{
+	return rule->level != 1;
+}
+
+bool rule_knows_ip6(const struct rule *rule)
+{
+	return rule->level == 0 || rule->level >= RULE_LEVEL_IP6;
+}
+
+/* What came after the first level, whose refusals are stored with words of their own. Fields above
+ * the state's level are not checked: older nodes do not read them, and all must reach one verdict. */
+void rule_later_fields(
+	struct rule *rule, const char *what, unsigned of, const ProtobufCMessage *message)
+{
+	const struct field *field = NULL;
+	while (rule_reads_later_fields(rule) && (field = field_next(of, field)) != NULL)
+		if (field->level > 1 && (rule->level == 0 || field->level <= rule->level))
+			rule_field(rule, what, message, field);
+}

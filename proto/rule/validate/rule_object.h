@@ -1,0 +1,41 @@
+/* proto/rule/validate/rule_object.h: the checks that subnets, groups, hosts and settings share. */
+#ifndef PROTO_RULE_OBJECT_H
+#define PROTO_RULE_OBJECT_H
+
+#include "proto/rule/field/rule.h"
+
+#define RULE_WHAT_BYTES (RULE_NAME_MAX + 8)
+
+/* What groups, hosts, subnets, pools and the cluster say alike. A field that a kind has not is 0.
+ */
+struct rule_level {
+	const char *what;
+	uint32_t lease_s, lease_min_s, lease_max_s;
+	Pxe__Option *const *options;
+	size_t option_count;
+	const Pxe__Quirks *quirks;
+	const char *profile;
+	Pxe__ArchProfile *const *profiles;
+	size_t profile_count;
+	Pxe__Variable *const *vars;
+	size_t var_count;
+};
+
+#define RULE_LEVEL(object, whose)                                                                  \
+	{                                                                                          \
+		.what = (whose), .lease_s = (object)->lease_s,                                     \
+		.lease_min_s = (object)->lease_min_s, .lease_max_s = (object)->lease_max_s,        \
+		.options = (object)->options, .option_count = (object)->n_options,                 \
+		.quirks = (object)->quirks, .profile = (object)->profile,                          \
+		.profiles = (object)->profiles, .profile_count = (object)->n_profiles,             \
+		.vars = (object)->vars, .var_count = (object)->n_vars                              \
+	}
+
+bool rule_is_same(ProtobufCBinaryData a, ProtobufCBinaryData b);
+void rule_level(struct rule *rule, const struct rule_level *level);
+bool rule_reads_later_fields(const struct rule *rule);
+bool rule_knows_ip6(const struct rule *rule);
+void rule_later_fields(
+	struct rule *rule, const char *what, unsigned of, const ProtobufCMessage *message);
+
+#endif

@@ -1,0 +1,331 @@
+/* Profiles: files of an image, scripts, templates. */
+#include "proto/rule/field/rule.h"
+
+#include "proto/rule/field/field.h"
+#include "proto/rule/profile/agent.h"
+#include "proto/rule/profile/args.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/template/template.h"
+#include "proto/template/template_names.h"
+#include "proto/wire/dhcp/dhcp4.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define RULE_TEMPLATES_MAX   64
+#define RULE_TEXTS_BYTES_MAX (256 * 1024) /* of all texts of a profile */
+#define RULE_ARGS_MAX        4096         /* bytes */
+
+struct rule_names {
+	struct rule *rule;
+	const char *what;
+	bool is_seed; /* the text may use secrets */
+	bool is_good;
+};
+
+static bool rule_is_printable_name(const char *name)
+{
+	size_t bytes = strlen(name);
+	return bytes <= RULE_NAME_MAX &&
+	       strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") ==
+		       bytes;
+}
+
+static bool rule_template_name(
+	void *ctx, const char *name, struct template_place place, bool section)
+{
+	struct rule_names *names = ctx;
+	char tag[sizeof names->rule->newer];
+	(void)section;
+	snprintf(tag, sizeof tag, "{{%.40s}}", name);
+	if (template_name_is_known(name) &&
+		rule_has_level(names->rule, template_name_level(name), tag))
+		return true;
+	bool is_secret = template_name_secret(name) != NULL &&
+			 rule_has_level(names->rule, RULE_LEVEL_TRUST, tag);
+	if (is_secret && names->is_seed)
+		return true;
+	names->is_good = false;
+	if (is_secret)
+		return rule_refuse(names->rule,
+			"%s, line %u: {{%s}} is allowed only in a template that the profile lists "
+			"in its seed (--seed), because anyone can fetch other texts",
+			names->what, place.line, name);
+	rule_refuse(names->rule,
+		"%s, line %u: there is no {{%s}}; write your own variables as {{vars.NAME}}",
+		names->what, place.line, rule_is_printable_name(name) ? name : "...");
+	return false;
+}
+
+static bool rule_template(struct rule *rule, const char *what, const char *text, bool is_seed)
+{
+	char error[120];
+	struct template_place place;
+	struct rule_names names = {.rule = rule, .what = what, .is_seed = is_seed, .is_good = true};
+	int err = template_check(text, &place, error, sizeof(error));
+	if (rule->level != 0 && rule->level < RULE_LEVEL_QUOTING) {
+		bool is_valid_later = err == 0;
+		err = template_check_without_filters(text, &place, error, sizeof(error));
+		if (err != 0 && is_valid_later)
+			rule_has_level(rule, RULE_LEVEL_QUOTING, "a template filter");
+	}
+	if (err != 0)
+		return rule_refuse(rule, "%s, line %u: %s", what, place.line, error);
+	if (template_has_list_filter(text) &&
+		!rule_has_level(rule, TEMPLATE_LIST_FILTER_LEVEL, "a template filter for lists"))
+		return rule_refuse(rule,
+			"%s uses the filter spaces, commas or sh_list: finish the upgrade first",
+			what);
+	template_each_name(text, rule_template_name, &names);
+	return names.is_good;
+}
+
+bool rule_args(struct rule *rule, const char *args)
+{
+	static const char what[] = "kernel arguments";
+	return rule_text(rule, what, args, RULE_ARGS_MAX, false) &&
+	       rule_template(rule, what, args, false);
+}
+
+/* Text without its tags; each leaves a letter in its place. */
+static void rule_without_tags(const char *text, char *ret_text, size_t text_bytes)
+{
+	size_t used = 0;
+	while (*text != '\0' && used + 1 < text_bytes) {
+		const char *end = strncmp(text, "{{", 2) == 0 ? strstr(text, "}}") : NULL;
+		ret_text[used++] = end != NULL ? 'x' : *text;
+		text = end != NULL ? end + 2 : text + 1;
+	}
+	ret_text[used] = '\0';
+}
+
+bool rule_profile_args(struct rule *rule, const Pxe__Profile *profile)
+{
+	char plain[RULE_ARGS_MAX + 1], error[RULE_TEXT_BYTES / 2];
+	if (profile->kernel[0] == '\0' || strstr(profile->args, "{{=") != NULL)
+		return true;
+	rule_without_tags(profile->args, plain, sizeof(plain));
+	return args_check(args_program_of(profile->chain), plain, error, sizeof(error)) ||
+	       rule_refuse(rule_at(rule, "args", 0), "profile %s: %s", profile->name, error);
+}
+
+static bool rule_is_file_name(const char *name)
+{
+	size_t bytes = strlen(name);
+	return rule_is_name(name) && strspn(name, ".") < bytes;
+}
+
+static bool rule_one_template(struct rule *rule, const Pxe__Profile *profile, size_t index)
+{
+	char what[RULE_NAME_MAX + 16];
+	const Pxe__Template *template = profile->templates[index];
+	rule_at(rule, "templates", index);
+	if (!rule_is_file_name(template->name))
+		return rule_refuse(rule,
+			"template %zu of profile %s has an invalid name: use letters, digits, "
+			"'-', '_' and '.'",
+			index + 1, profile->name);
+	for (size_t i = 0; i < index; i++) {
+		if (strcmp(profile->templates[i]->name, template->name) != 0)
+			continue;
+		return rule_refuse(rule, "template %s of profile %s is given twice: keep one",
+			template->name, profile->name);
+	}
+	snprintf(what, sizeof(what), "template %s", template->name);
+	return rule_text(rule, what, template->text, TEMPLATE_BYTES_MAX, true) &&
+	       rule_template(
+		       rule, what, template->text, rule_profile_seeds(profile, template->name));
+}
+
+/* Texts that are filled in for each machine. */
+static size_t rule_profile_scripts(struct rule *rule, const Pxe__Profile *profile)
+{
+	const struct {
+		const char *field, *what, *text;
+	} texts[] = {
+		{"script", "script", profile->script},
+		{"grub_script", "grub script", profile->grub_script},
+		{"pxelinux_script", "pxelinux script", profile->pxelinux_script},
+	};
+	size_t sum = strlen(profile->args);
+	rule_args(rule_at(rule, "args", 0), profile->args);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		rule_at(rule, texts[i].field, 0);
+		sum += strlen(texts[i].text);
+		if (rule_text(rule, texts[i].what, texts[i].text, TEMPLATE_BYTES_MAX, true))
+			rule_template(rule, texts[i].what, texts[i].text, false);
+	}
+	return sum;
+}
+
+static void rule_profile_texts(struct rule *rule, const Pxe__Profile *profile)
+{
+	size_t sum = rule_profile_scripts(rule, profile);
+	rule_at(rule, "templates", 0);
+	if (profile->n_templates > RULE_TEMPLATES_MAX) {
+		rule_refuse(rule, "profile %s has %zu templates: use at most %d", profile->name,
+			profile->n_templates, RULE_TEMPLATES_MAX);
+		return;
+	}
+	for (size_t i = 0; i < profile->n_templates; i++) {
+		sum += strlen(profile->templates[i]->text);
+		rule_one_template(rule, profile, i);
+	}
+	if (sum > RULE_TEXTS_BYTES_MAX)
+		rule_refuse(rule_at(rule, NULL, 0),
+			"scripts and templates of profile %s have %zu bytes together: use at most "
+			"%d",
+			profile->name, sum, RULE_TEXTS_BYTES_MAX);
+}
+
+static void rule_profile_files(struct rule *rule, const Pxe__Profile *profile)
+{
+	if (profile->image[0] != '\0')
+		rule_image_ref(rule_at(rule, "image", 0), "image of the profile", profile->image);
+	if (profile->kernel[0] != '\0')
+		rule_path(rule_at(rule, "kernel", 0), "kernel", profile->kernel);
+	if (profile->n_initrd > RULE_INITRDS_MAX)
+		rule_refuse(rule_at(rule, "initrd", 0), "%zu initrds: use at most %d",
+			profile->n_initrd, RULE_INITRDS_MAX);
+	for (size_t i = 0; i < profile->n_initrd && i < RULE_INITRDS_MAX; i++)
+		rule_path(rule_at(rule, "initrd", i), "initrd", profile->initrd[i]);
+	if (profile->iso[0] != '\0')
+		rule_path(rule_at(rule, "iso", 0), "iso", profile->iso);
+	rule_loaders(rule_at(rule, "loaders", 0), profile, profile->loaders, profile->n_loaders);
+}
+
+/* Older nodes do not read the fields about other servers, and all must reach the same verdict. */
+static bool rule_reads_servers(const struct rule *rule)
+{
+	return rule->level == 0 || rule->level >= RULE_LEVEL_OTHER_SERVERS;
+}
+
+static void rule_profile_servers(struct rule *rule, const Pxe__Profile *profile)
+{
+	if (!rule_reads_servers(rule))
+		return;
+	if (profile->next_server_ip.len > 0)
+		rule_ip4(
+			rule_at(rule, "next_server_ip", 0), "next server", profile->next_server_ip);
+	rule_text(rule_at(rule, "server_name", 0), "server name", profile->server_name,
+		DHCP4_SNAME_BYTES - 1, false);
+}
+
+static const char *rule_profile_flaw(const struct rule *rule, const Pxe__Profile *profile)
+{
+	bool has_loaders =
+		rule_reads_servers(rule) ? nbp_has_local(profile) : profile->n_loaders > 0;
+	bool has_server =
+		rule_reads_servers(rule) && (nbp_has_remote(profile) || nbp_names_server(profile));
+	bool has_kernel = profile->kernel[0] != '\0', has_script = profile->script[0] != '\0';
+	bool has_other = profile->grub_script[0] != '\0' || profile->pxelinux_script[0] != '\0';
+	bool has_files = has_kernel || has_loaders || profile->iso[0] != '\0';
+	if (has_kernel && has_script)
+		return "has a kernel and a script: the script replaces the kernel, keep one";
+	if (profile->n_initrd > 0 && !has_kernel && !has_script && !has_other)
+		return "has an initrd but no kernel: add the kernel";
+	if (has_files && profile->image[0] == '\0')
+		return "names files but no image that holds them: add the image";
+	if (!has_files && !has_script && !has_other && profile->ends == PXE__ENDS__ENDS_INVENTORY &&
+		!has_server && !profile->local && profile->menu == NULL &&
+		(rule->level == 0 || rule->level > RULE_LEVEL_TRUST))
+		return "is an inspection without the agent's kernel: pxectl image add-agent creates "
+		       "the agent and the profile inspect";
+	if (!has_files && !has_server && !has_script && !has_other && !profile->local &&
+		profile->menu == NULL)
+		return "boots nothing: give it a kernel, a script, loaders, a menu, or local";
+	return NULL;
+}
+
+static void rule_profile_disk(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	bool has_job = false;
+
+	rule_image_ref(rule_at(rule, "disk_image", 0), "disk image", profile->disk_image);
+	for (size_t i = 0; i < profile->n_seed; i++)
+		has_job = has_job || strcmp(profile->seed[i], AGENT_JOB) == 0;
+	if (!has_job || profile->ends != PXE__ENDS__ENDS_REPORT)
+		rule_refuse(rule,
+			"%s has a disk image, so it needs 'ends: report' and " AGENT_JOB
+			" in its seed: create it with pxectl profile add --disk-image",
+			what);
+}
+
+static void rule_profile_end(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	/* Older nodes do not read these fields, and all must reach the same verdict. */
+	if (rule->level != 0 && rule->level < field_by_json(OF(PROFILE), "ends")->level)
+		return;
+	if ((unsigned)profile->ends > PXE__ENDS__ENDS_INVENTORY)
+		rule_refuse(rule_at(rule, "ends", 0),
+			"%s has an unknown value for 'ends': use address, report or inventory",
+			what);
+	if (profile->ends != PXE__ENDS__ENDS_ADDRESS && (profile->local || profile->menu != NULL))
+		rule_refuse(rule_at(rule, "ends", 0),
+			"%s is a menu or boots the local disk, so it cannot report: set 'ends' on "
+			"the installer's profile",
+			what);
+	if (profile->disk_image[0] != '\0')
+		rule_profile_disk(rule, profile, what);
+	rule_seconds(rule_at(rule, "time_limit_s", 0), "time limit", profile->time_limit_s,
+		RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
+}
+
+static void rule_profile_erases(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	if (rule->level != 0 && rule->level < ERASES_LEVEL)
+		return;
+	if ((unsigned)profile->erases > ERASES(YES))
+		rule_refuse(rule_at(rule, "erases", 0),
+			"%s has an unknown value for 'erases': use yes, no or unknown", what);
+	if (profile->erases == ERASES(NO) && erasing_asks_permit(profile))
+		rule_refuse(rule_at(rule, "erases", 0),
+			"%s %s, so 'erases' cannot be no. To erase a locked host, unlock it", what,
+			profile->disk_image[0] != '\0' ? "writes a disk image"
+						       : "asks for a permit to erase a disk");
+}
+
+static void rule_profile_chain(struct rule *rule, const Pxe__Profile *profile, const char *what)
+{
+	if (profile->chain >= PXE__CHAIN__CHAIN_DEFAULT &&
+		profile->chain <= PXE__CHAIN__CHAIN_PXELINUX)
+		return;
+	if (profile->chain == PXE__CHAIN__CHAIN_WIMBOOT &&
+		rule_has_level(rule, RULE_LEVEL_TRUST, "chain wimboot"))
+		return;
+	rule_refuse(rule_at(rule, "chain", 0),
+		"chain %d of %s is not known: use ipxe, grub, shim, pxelinux or default",
+		(int)profile->chain, what);
+}
+
+bool rule_profile(struct rule *rule, const void *object)
+{
+	const Pxe__Profile *profile = object;
+	size_t before = rule->flaws;
+	const char *flaw = rule_profile_flaw(rule, profile);
+	char what[RULE_NAME_MAX + 16];
+	if (!rule_name(rule_at(rule, "name", 0), "profile name", profile->name))
+		return false;
+	snprintf(what, sizeof(what), "profile %s", profile->name);
+	if (rule_is_builtin_profile(profile->name))
+		rule_refuse(rule, "profile %s is built in: choose another name", profile->name);
+	rule_profile_files(rule, profile);
+	rule_profile_servers(rule, profile);
+	rule_profile_texts(rule, profile);
+	rule_profile_chain(rule, profile, what);
+	rule_profile_trust(rule, profile);
+	rule_profile_end(rule, profile, what);
+	rule_profile_erases(rule, profile, what);
+	if (rule->level == 0 || rule->level >= RULE_LEVEL_MENU)
+		rule_text(
+			rule_at(rule, "title", 0), "title", profile->title, RULE_TITLE_MAX, false);
+	rule_vars(rule_at(rule, "vars", 0), what, profile->vars, profile->n_vars);
+	if (rule->level == 0 || rule->level >= field_by_json(OF(PROFILE), "accepts")->level)
+		rule_vars(rule_at(rule, "accepts", 0), what, profile->accepts, profile->n_accepts);
+	rule_owner(rule_at(rule, "owner", 0), profile->owner);
+	rule_menu(rule_at(rule, "menu", 0), profile);
+	if (flaw != NULL)
+		rule_refuse(rule_at(rule, NULL, 0), "%s %s", what, flaw);
+	return rule->flaws == before;
+}

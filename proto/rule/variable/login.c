@@ -1,0 +1,145 @@
+#include "proto/rule/variable/login.h"
+
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/variable/password_hash.h"
+#include "proto/rule/variable/private_key.h"
+#include "proto/rule/variable/ssh_key.h"
+#include "proto/template/template_names.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define KEY_NAME "vars." SSH_KEY_VARIABLE
+
+const char login_uncertain[] = "(uncertain)";
+
+struct search {
+	const struct template_values *values;
+	bool is_found;
+	bool has_damaged_hash;
+};
+
+static bool find_key(void *ctx, const char *name, struct template_place place, bool section)
+{
+	struct search *search = ctx;
+
+	(void)place;
+	search->is_found = !section && strcmp(name, KEY_NAME) == 0;
+	return !search->is_found;
+}
+
+/* A hash that begins with '*' or '!' locks the account. */
+static bool find_password(void *ctx, const char *name, struct template_place place, bool section)
+{
+	struct search *search = ctx;
+	const char *variable = template_name_variable(name);
+
+	(void)place;
+	if (section || strcasestr(name, "passw") == NULL)
+		return true;
+	if (template_name_secret(name) != NULL) {
+		search->is_found = true;
+		return false;
+	}
+	const char *value = search->values->value(search->values->ctx, name);
+
+	if (!template_is_true(value) || strchr("*!", value[0]) != NULL)
+		return true;
+	if (variable != NULL && password_hash_is_damaged(variable, value))
+		search->has_damaged_hash = true;
+	else
+		search->is_found = true;
+	return !search->is_found;
+}
+
+static struct search search_tags(const Pxe__Profile *profile, const struct template_values *values,
+	bool (*find)(void *ctx, const char *name, struct template_place place, bool section))
+{
+	struct search search = {.values = values};
+
+	for (size_t i = 0; i < profile->n_templates && !search.is_found; i++)
+		template_each_name(profile->templates[i]->text, find, &search);
+	return search;
+}
+
+/* Whether the operator has written a key or a password into a template. */
+static bool has_literal_login(const Pxe__Profile *profile)
+{
+	static const char *const signs[] = {"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-",
+		"ssh_import_id", "$5$", "$6$", "$y$", "$2b$", "$2y$", "--plaintext",
+		"password password ", "chpasswd"};
+
+	for (size_t i = 0; i < profile->n_templates; i++) {
+		const char *text = profile->templates[i]->text;
+
+		for (size_t k = 0; k < ARRAY_COUNT(signs); k++)
+			if (strstr(text, signs[k]) != NULL)
+				return true;
+		/* The generated files for cloud-init mention neither. */
+		if (profile->disk_image[0] != '\0' &&
+			(strstr(text, "passw") != NULL || strstr(text, "authorized_keys") != NULL))
+			return true;
+	}
+	return false;
+}
+
+static bool is_judged(const Pxe__Profile *profile)
+{
+	for (size_t i = 0; i < profile->n_accepts; i++)
+		if (strcmp(profile->accepts[i]->name, SSH_KEY_VARIABLE) == 0)
+			return false;
+	return search_tags(profile, NULL, find_key).is_found && erases_for_certain(profile);
+}
+
+static void explain(const char *host, const char *cause, char *ret_text, size_t text_bytes)
+{
+	snprintf(ret_text, text_bytes,
+		"%s. Run pxectl host set %.63s --var ssh_key=\"$(cat key.pub)\"", cause, host);
+}
+
+enum login_verdict login_check(const Pxe__Profile *profile, const struct template_values *values,
+	const char *host, char *ret_text, size_t text_bytes)
+{
+	const char *key =
+		is_judged(profile) ? values->value(values->ctx, KEY_NAME) : login_uncertain;
+	char cause[160];
+
+	if (key == login_uncertain)
+		return LOGIN_POSSIBLE;
+	if (key != NULL && (private_key_is_in_text(key) || strcmp(key, PRIVATE_KEY_HIDDEN) == 0)) {
+		explain(host, "ssh_key is a private key", ret_text, text_bytes);
+		return LOGIN_UNUSABLE;
+	}
+	const struct ssh_key_summary keys = ssh_key_summarise(key != NULL ? key : "");
+
+	if (keys.usable_count > 0)
+		return LOGIN_POSSIBLE;
+	const struct search password = search_tags(profile, values, find_password);
+
+	if (password.is_found || has_literal_login(profile))
+		return LOGIN_POSSIBLE;
+	if (password.has_damaged_hash) {
+		snprintf(ret_text, text_bytes,
+			PASSWORD_HASH_PROBLEM
+			", and there is no usable SSH key. " PASSWORD_HASH_REMEDY);
+		return LOGIN_MISTAKEN;
+	}
+	if (key != NULL && key[0] == '\0') {
+		explain(host, "ssh_key is the only login, and is empty", ret_text, text_bytes);
+		return LOGIN_MISTAKEN;
+	}
+	if (!template_is_true(key)) {
+		explain(host, "the installed system will have no SSH key and no password", ret_text,
+			text_bytes);
+		return LOGIN_UNSET;
+	}
+	struct strbuf text = strbuf_over(cause, sizeof cause);
+
+	strbuf_add(&text, "ssh_key is the only login, and has no usable key");
+	if (keys.flaw != NULL)
+		strbuf_printf(&text, ": line %u %s", keys.flawed_line, keys.flaw);
+	explain(host, cause, ret_text, text_bytes);
+	return LOGIN_UNUSABLE;
+}

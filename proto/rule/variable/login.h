@@ -1,0 +1,28 @@
+/* proto/rule/variable/login.h: whether anyone could log in to the system that a profile installs. Pure.
+ *
+ * Only a profile that erases a disk and passes on the variable ssh_key is judged. A rule for ssh_key
+ * in its `accepts` replaces this judgement, for templates that give the variable another meaning.
+ */
+#ifndef PROTO_RULE_LOGIN_H
+#define PROTO_RULE_LOGIN_H
+
+#include "proto/msg/records.pb-c.h"
+#include "proto/template/template.h"
+
+enum login_verdict {
+	LOGIN_POSSIBLE, /* or not known */
+	LOGIN_UNSET,    /* there is neither a key nor a password, which may be intended */
+	/* The only login is an empty ssh_key or a damaged hash. That prevents arming, but does not
+	 * fail a boot that is already set up. */
+	LOGIN_MISTAKEN,
+	LOGIN_UNUSABLE, /* ssh_key is a private key, or is the only login and has no usable key */
+};
+
+/* What `values` returns, by this address, for a variable whose value is not known yet. */
+extern const char login_uncertain[];
+
+/* `values` gives "vars.NAME". Unless a login is possible, ret_text gets the cause and the remedy. */
+enum login_verdict login_check(const Pxe__Profile *profile, const struct template_values *values,
+	const char *host, char *ret_text, size_t text_bytes);
+
+#endif

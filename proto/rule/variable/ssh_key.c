@@ -1,0 +1,279 @@
+#include "proto/rule/variable/ssh_key.h"
+
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
+#include "proto/rule/variable/ssh_key_blob.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define BLANKS      " \t"
+#define LINE_ENDS   "\r\n"
+#define BOM         "\xef\xbb\xbf"
+#define BLOCK_BEGIN "---- BEGIN SSH2 PUBLIC KEY ----"
+#define BLOCK_END   "---- END SSH2 PUBLIC KEY ----"
+
+static const char no_key[] = "is not a public key";
+
+static bool begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool is_word(const char *text, size_t bytes, const char *word)
+{
+	return strlen(word) == bytes && strncasecmp(text, word, bytes) == 0;
+}
+
+/* ---- one line of authorized_keys. The checks return NULL, or a phrase that follows "line N". */
+
+/* "TYPE BASE64 COMMENT" */
+static const char *check_key(const char *text)
+{
+	const size_t type_bytes = strcspn(text, BLANKS);
+	const char *base64 = text + type_bytes + strspn(text + type_bytes, BLANKS);
+	const char *type;
+
+	/* Every key begins with the length of its type's name. */
+	if (!begins_with(base64, "AAAA"))
+		return no_key;
+	const char *flaw = ssh_key_blob_check(base64, strcspn(base64, BLANKS), &type);
+
+	if (flaw != NULL || (strlen(type) == type_bytes && begins_with(text, type)))
+		return flaw;
+	if (strcmp(type, "ssh-rsa") == 0 && type_bytes == strlen("rsa-sha2-256") &&
+		(begins_with(text, "rsa-sha2-256") || begins_with(text, "rsa-sha2-512")))
+		return NULL;
+	return "does not name the type of its key correctly";
+}
+
+static bool is_flag(const char *text, size_t bytes)
+{
+	static const char *const negatable[] = {"agent-forwarding", "port-forwarding", "pty",
+		"touch-required", "user-rc", "verify-required", "x11-forwarding"};
+	const size_t skip = strncasecmp(text, "no-", 3) == 0 ? 3 : 0;
+
+	for (size_t i = 0; i < ARRAY_COUNT(negatable); i++)
+		if (is_word(text + skip, bytes - skip, negatable[i]))
+			return true;
+	return is_word(text, bytes, "restrict") || is_word(text, bytes, "cert-authority");
+}
+
+static bool takes_value(const char *text, size_t bytes)
+{
+	static const char *const names[] = {"command", "environment", "expiry-time", "from",
+		"permitlisten", "permitopen", "principals", "tunnel"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		if (is_word(text, bytes, names[i]))
+			return true;
+	return false;
+}
+
+/* Returns what follows the option, which may be empty, or NULL if sshd does not know it. Values are
+ * not examined. */
+static const char *skip_option(const char *text)
+{
+	const size_t bytes = strcspn(text, "=," BLANKS);
+
+	if (*text == ',' || is_flag(text, bytes))
+		return text + bytes;
+	if (!takes_value(text, bytes) || !begins_with(text + bytes, "=\""))
+		return NULL;
+	for (text += bytes + 2; *text != '"'; text += begins_with(text, "\\\"") ? 2 : 1)
+		if (*text == '\0')
+			return NULL;
+	return text + 1;
+}
+
+static const char *check_line(const char *line)
+{
+	const char *at = line + strspn(line, BLANKS);
+	const char *rest = skip_option(at);
+
+	if (rest == NULL) {
+		const char *flaw = check_key(at);
+
+		return flaw == no_key && strstr(at, " AAAA") != NULL
+			       ? "has text before its key that is not an option of sshd"
+			       : flaw;
+	}
+	while (rest != NULL && *rest == ',')
+		rest = strspn(rest + 1, BLANKS) > 0 ? rest + 1 : skip_option(rest + 1);
+	if (rest == NULL || strspn(rest, BLANKS) == 0)
+		return "has an option that sshd does not accept";
+	return check_key(rest + strspn(rest, BLANKS));
+}
+
+/* ---- quotes. Mail programs and word processors replace them with typographic ones. */
+
+static const char *const quotes[] = {"\"", "'", "\u201c", "\u201d", "\u201e", "\u2018", "\u2019"};
+
+static bool remove_opening_quote(char *line)
+{
+	const char *at = line + strspn(line, BLANKS);
+
+	for (size_t i = 0; i < ARRAY_COUNT(quotes); i++) {
+		if (begins_with(at, quotes[i])) {
+			at += strlen(quotes[i]);
+			memmove(line, at, strlen(at) + 1);
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool remove_closing_quote(char *line)
+{
+	size_t bytes = strlen(line);
+
+	while (bytes > 0 && strchr(BLANKS, line[bytes - 1]) != NULL)
+		bytes--;
+	for (size_t i = 0; i < ARRAY_COUNT(quotes); i++) {
+		const size_t quote_bytes = strlen(quotes[i]);
+
+		if (bytes >= quote_bytes && begins_with(line + bytes - quote_bytes, quotes[i])) {
+			line[bytes - quote_bytes] = '\0';
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- RFC 4716 */
+
+static size_t line_end_bytes(const char *at)
+{
+	return begins_with(at, "\r\n") ? 2 : *at != '\0';
+}
+
+/* Reads the header at `at` with its continuation lines, and returns what follows it. A form field of
+ * one line drops the line ends, so a header also ends with its closing quote before the key. */
+static const char *read_header(const char *at, const char *end, struct strbuf *comment)
+{
+	const bool is_comment = strncasecmp(at, "Comment:", strlen("Comment:")) == 0;
+
+	at = strchr(at, ':') + 1;
+	for (at += strspn(at, BLANKS); at < end && strchr(LINE_ENDS, *at) == NULL; at++)
+		if (*at == '\\' && strchr(LINE_ENDS, at[1]) != NULL)
+			at += line_end_bytes(at + 1);
+		else if (begins_with(at, "\"AAAA") || begins_with(at, "\" AAAA"))
+			return at + 1;
+		else if (is_comment && *at != '"')
+			strbuf_add_char(comment, *at);
+	return at;
+}
+
+/* The text between the markers as a line of authorized_keys. Heap. */
+static char *line_of_block(const char *at, const char *end)
+{
+	struct strbuf comment = {0}, base64 = {0}, line = {0};
+	const char *type = "ssh-unknown";
+
+	while ((at += strspn(at, BLANKS LINE_ENDS)) < end) {
+		size_t bytes = strcspn(at, ":" BLANKS LINE_ENDS);
+
+		bytes = at + bytes < end ? bytes : (size_t)(end - at);
+		if (at[bytes] == ':') {
+			at = read_header(at, end, &comment);
+		} else {
+			strbuf_add_bytes(&base64, at, bytes);
+			at += bytes;
+		}
+	}
+	char *key = strbuf_take(&base64);
+
+	(void)ssh_key_blob_check(key, strlen(key), &type);
+	strbuf_printf(&line, "%s %s", type, key);
+	if (comment.bytes > 0)
+		strbuf_printf(&line, " %s", comment.text);
+	free(key);
+	free(comment.text);
+	return strbuf_take(&line);
+}
+
+/* ---- the whole text */
+
+struct reader {
+	const char *at;
+	unsigned line; /* of `at` */
+	bool is_in_quotes;
+};
+
+/* The next line without its end, or the next block as one line. Heap. */
+static char *read_line(struct reader *reader)
+{
+	const char *at = reader->at + (begins_with(reader->at, BOM) ? strlen(BOM) : 0);
+	const char *end = at + strcspn(at, LINE_ENDS);
+	const char *block = memmem(at, (size_t)(end - at), BLOCK_BEGIN, strlen(BLOCK_BEGIN));
+	const char *block_end = block != NULL && at[strspn(at, BLANKS)] != '#'
+					? strstr(block + strlen(BLOCK_BEGIN), BLOCK_END)
+					: NULL;
+	char *line;
+
+	if (block_end != NULL) {
+		line = line_of_block(block + strlen(BLOCK_BEGIN), block_end);
+		end = block_end + strcspn(block_end, LINE_ENDS);
+	} else {
+		line = mem_strndup(at, (size_t)(end - at));
+		if (remove_opening_quote(line) || reader->is_in_quotes)
+			reader->is_in_quotes = !remove_closing_quote(line);
+	}
+	for (reader->at = end + line_end_bytes(end); at < reader->at; at++)
+		reader->line += *at == '\n' || (*at == '\r' && at[1] != '\n');
+	return line;
+}
+
+static bool has_line(const struct strbuf *text, const char *line)
+{
+	const size_t bytes = strlen(line);
+
+	for (const char *at = text->text; at != NULL && *at != '\0'; at = strchr(at, '\n') + 1)
+		if (strncmp(at, line, bytes) == 0 && at[bytes] == '\n')
+			return true;
+	return false;
+}
+
+char *ssh_key_convert(const char *text, struct ssh_key_summary *ret_summary)
+{
+	struct reader reader = {.at = text, .line = 1};
+	struct ssh_key_summary summary = {0};
+	struct strbuf out = {0};
+
+	while (*reader.at != '\0') {
+		const unsigned number = reader.line;
+		char *line = read_line(&reader);
+		const bool is_key = strchr("#", line[strspn(line, BLANKS)]) == NULL;
+		const char *flaw = is_key ? check_line(line) : NULL;
+
+		if (flaw != NULL && summary.flaw == NULL) {
+			summary.flawed_line = number;
+			summary.flaw = flaw;
+		}
+		/* Ignition rejects a configuration that has a key twice. */
+		if (!is_key || !has_line(&out, line)) {
+			summary.usable_count += is_key && flaw == NULL;
+			strbuf_printf(&out, "%s\n", line);
+		}
+		free(line);
+	}
+	if (ret_summary != NULL)
+		*ret_summary = summary;
+	if (summary.usable_count == 0) {
+		free(out.text);
+		return mem_strdup(text);
+	}
+	if (reader.at[-1] != '\n')
+		out.text[--out.bytes] = '\0';
+	return strbuf_take(&out);
+}
+
+struct ssh_key_summary ssh_key_summarise(const char *text)
+{
+	struct ssh_key_summary summary;
+
+	free(ssh_key_convert(text, &summary));
+	return summary;
+}

@@ -1,0 +1,40 @@
+/* proto/rule/warning/warning_impl.h: the parts of warning_check(). */
+#ifndef PROTO_RULE_WARNING_IMPL_H
+#define PROTO_RULE_WARNING_IMPL_H
+
+#include "proto/rule/kind.h"
+#include "proto/rule/warning/warning.h"
+
+static inline bool warning_is_wanted(const struct warning_check *check, enum warning_kind kind)
+{
+	return (check->ignored & WARNING_BIT(kind)) == 0;
+}
+
+/* NULL: the objects are not known. */
+static inline const Pxe__ObjectList *warning_list(
+	const struct warning_check *check, Pxe__ObjectKind kind)
+{
+	return check->list != NULL ? check->list(check->ctx, kind) : NULL;
+}
+
+/* The variables of any object. `object` may be NULL. */
+static inline Pxe__Variable *const *warning_vars(const ProtobufCMessage *object, size_t *ret_count)
+{
+	size_t *count = NULL;
+	Pxe__Variable ***vars = object != NULL ? field_at(object, "vars", &count) : NULL;
+
+	*ret_count = vars != NULL ? *count : 0;
+	return vars != NULL ? *vars : NULL;
+}
+
+/* warning_address.c */
+void warning_check_subnet(const struct warning_check *check, const Pxe__Subnet *subnet);
+void warning_check_pool(const struct warning_check *check, const Pxe__Pool *pool);
+void warning_check_host(const struct warning_check *check, const Pxe__Host *host);
+void warning_check_settings(const struct warning_check *check, const Pxe__Settings *settings);
+/* warning_profile.c */
+void warning_check_profile(const struct warning_check *check, const Pxe__Profile *profile);
+/* warning_vars.c: the templates of the profile use only variables that some scope sets. */
+void warning_check_unset(const struct warning_check *check, const Pxe__Profile *profile);
+
+#endif

@@ -1,0 +1,319 @@
+/* store/model/host/apply_boot.c: checks the commands that arm, cancel and end the one-time boot of a
+ * host, and passes them to its state machine (store/model/once/once.h). Pure. */
+#include "store/model/update/once.h"
+
+#include "proto/base/array.h"
+#include "proto/base/text.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/rule/profile/profile_job.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_serial.h"
+#include "store/model/update/check.h"
+#include "store/model/update/check_secret.h"
+#include "store/model/update/rollout.h"
+#include <stdio.h>
+#include <string.h>
+
+#define BOOT_TRIES     3 /* unless it is said otherwise */
+#define BOOT_TRIES_MAX 20
+
+/* ---- arming ---- */
+
+bool once_installs(const struct model *model, const Pxe__Profile *profile)
+{
+	return profile_job_of(profile)->installs &&
+	       state_level_is(model, STATE_LEVEL_INSTALLATIONS);
+}
+
+/* How often to try when nobody said: the disk, a program of its own and a kernel without an initrd,
+ * such as memtest, never tell that they run, so a second boot with them would be one too many. */
+static uint32_t boot_tries(
+	const struct model *model, const Pxe__BootOnce *once, const Pxe__Profile *profile)
+{
+	if (once->tries != 0)
+		return once->tries;
+	if (profile == NULL)
+		return 1;
+	if (once_installs(model, profile))
+		return BOOT_TRIES;
+	return (profile->kernel[0] != '\0' && (profile->n_initrd > 0 || profile->uki)) ||
+			       profile->script[0] != '\0' || profile->grub_script[0] != '\0' ||
+			       profile->pxelinux_script[0] != '\0'
+		       ? BOOT_TRIES
+		       : 1;
+}
+
+Pxe__Verdict once_check_host(struct apply *a, const char *name)
+{
+	if (!check_name(a, "host", name))
+		return INVALID;
+	if (model_host(a->model, name) != NULL)
+		return OK;
+	return internal_refuse(
+		a, NOT_FOUND, "there is no host %s: pxectl host add, or pxectl host list", name);
+}
+
+/* The profile itself or one in its menu, if that cannot be booted once; else NULL. */
+static const Pxe__Profile *boot_find_unseen(const struct model *model, const Pxe__Profile *profile)
+{
+	if (!nbp_allows_once(profile))
+		return profile;
+	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
+		const Pxe__Profile *item = model_profile(model, profile->menu->items[i]->profile);
+		if (item != NULL && !nbp_allows_once(item))
+			return item;
+	}
+	return NULL;
+}
+
+static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
+{
+	if (!check_profile_ref(a, "profile to boot once", name))
+		return INVALID;
+	const Pxe__Profile *profile = model_profile(a->model, name);
+	if (profile == NULL || !state_level_is(a->model, STATE_LEVEL_OTHER_SERVERS))
+		return OK;
+	const Pxe__Profile *unseen = boot_find_unseen(a->model, profile);
+	if (unseen == NULL)
+		return OK;
+	return internal_refuse(a, INVALID,
+		"profile %s%s cannot be booted once: the cluster does not see a boot from another "
+		"server or with a loader for 'ipxe'; use a script that chains to the file",
+		unseen->name, unseen != profile ? ", an item of the menu," : "");
+}
+
+Pxe__Verdict once_check_lock(
+	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile)
+{
+	char lock[MODEL_LOCK_BYTES];
+	if (!model_is_locked(a->model, host, mac, lock))
+		return OK;
+	return internal_refuse(a, DENIED,
+		"profile %s erases a disk, and %s is locked: to unlock it, run pxectl %.*s set %s "
+		"--locked no",
+		profile, lock, (int)strcspn(lock, " "), lock, strchr(lock, ' ') + 1);
+}
+
+/* Keeps the two machines with the lowest hardware addresses, in order. */
+static void boot_keep_lowest(void *ctx, const Pxe__Machine *machine)
+{
+	const Pxe__Machine **lowest = ctx;
+	for (size_t i = 0; i < 2 && machine != NULL; i++) {
+		const Pxe__Machine *kept = lowest[i];
+		if (kept == NULL || shelf_compare_keys(machine->mac.data, machine->mac.len,
+					    kept->mac.data, kept->mac.len) < 0) {
+			lowest[i] = machine;
+			machine = kept;
+		}
+	}
+}
+
+/* Whichever board started first would be erased. */
+static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
+{
+	const Pxe__Machine *pair[2] = {NULL, NULL};
+	if (host->n_mac > 0 || host->uuid.len != 16)
+		return OK;
+	machine_map_each_of_uuid(a->model, host->uuid.data, boot_keep_lowest, pair);
+	if (pair[1] == NULL)
+		return OK;
+	return internal_refuse(a, INVALID,
+		"both %s and %s have the UUID of host %s, so the wrong machine could be "
+		"erased: run pxectl host set %s --mac MAC",
+		TEXT_HWADDR(pair[0]->mac.data, pair[0]->mac.len),
+		TEXT_HWADDR(pair[1]->mac.data, pair[1]->mac.len), host->name, host->name);
+}
+
+static Pxe__Verdict boot_check_erasure(
+	struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	if (!once_has_permits(a) || !model_may_erase(a->model, host, profile))
+		return OK;
+	if (once_check_lock(a, host, (ProtobufCBinaryData){0, NULL}, profile->name) != OK)
+		return CONFLICT;
+	return boot_check_uuid(a, host);
+}
+
+Pxe__Verdict once_check_arming(struct apply *a, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	Pxe__Verdict verdict = boot_check_erasure(a, host, profile);
+	if (verdict == OK && check_secret_is_used(a->model, profile) &&
+		!check_secret_boot(a, profile, host))
+		return INVALID;
+	return verdict;
+}
+
+Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t tries)
+{
+	Pxe__Verdict verdict = boot_check_profile(a, profile);
+	if (verdict == OK && tries > BOOT_TRIES_MAX)
+		return internal_refuse(
+			a, INVALID, "%u tries: use at most %d", tries, BOOT_TRIES_MAX);
+	return verdict;
+}
+
+Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct once_origin *origin)
+{
+	const Pxe__Once *old = model_once(a->model, once->host);
+	const Pxe__Host *host = model_host(a->model, once->host);
+	const Pxe__Profile *profile = origin->profile;
+	Pxe__Verdict verdict = once_check_arming(a, host, profile);
+	if (verdict != OK)
+		return verdict;
+	rollout_withdraw(a, once->host, origin->rollout, ROLLOUT_CAUSE(REPLACED),
+		"another one-time boot was armed before its turn");
+	Pxe__Once draft = PXE__ONCE__INIT;
+	draft.secrets = check_secret_is_used(a->model, profile);
+	draft.rollout = origin->rollout;
+	draft.rollout_position = origin->position;
+	draft.awaits_system = origin->awaits_system;
+	draft.host = once->host;
+	draft.profile = once->profile;
+	draft.planned_disk = once->planned_disk;
+	draft.serial = once->serial != 0 ? once->serial : old != NULL ? old->serial : 0;
+	draft.tries_max = boot_tries(a->model, once, profile);
+	draft.armed_ms = a->now_ms;
+	if (once_has_permits(a)) {
+		draft.mac = host->mac;
+		draft.n_mac = host->n_mac;
+	}
+	struct once_event event = model_once_event(a->model, old, ONCE_ON_ARM);
+	event.other = &draft;
+	event.load = model_once_load(a->model, host, once->profile, profile);
+	return once_apply(a, old, &event);
+}
+
+/* A boot that an operator has armed since the loss is left as it is, and takes the serial. */
+static void boot_record_serial(struct apply *a, const Pxe__BootOnce *once)
+{
+	const Pxe__Once *old = model_once(a->model, once->host);
+	Pxe__Once draft = PXE__ONCE__INIT;
+	if (old != NULL && (once_is_open(old) || old->armed_ms >= a->model->serials_lost_ms)) {
+		draft = *old;
+		draft.serial = once->serial;
+		mutate_put(a, RECORD_ONCE, msg_copy(&draft.base));
+		return;
+	}
+	draft.host = once->host;
+	draft.profile = once->profile;
+	draft.serial = once->serial;
+	struct once_event event = model_once_event(a->model, old, ONCE_ON_SERIAL);
+	event.other = &draft;
+	event.text = "the serial may have run before the restore or recovery";
+	(void)once_apply(a, old, &event);
+}
+
+Pxe__Verdict apply_boot_once(struct apply *a, const Pxe__BootOnce *once)
+{
+	Pxe__Verdict verdict = once_check_host(a, once->host);
+	if (verdict != OK)
+		return verdict;
+	if (once->profile[0] == '\0')
+		return internal_refuse(a, INVALID,
+			"the one-time boot of host %s requires a profile: see pxectl profile list",
+			once->host);
+	verdict = once_check_request(a, once->profile, once->tries);
+	if (verdict != OK)
+		return verdict;
+	const struct once_origin origin = {.profile = model_profile(a->model, once->profile)};
+	const enum model_arming arming = model_arming_of(a->model, once);
+	if (arming == MODEL_ARMING_ARMS)
+		verdict = once_arm(a, once, &origin);
+	else if (arming == MODEL_ARMING_RECORDS)
+		boot_record_serial(a, once);
+	if (verdict == OK && once->serial != 0 &&
+		once->serial == model_once(a->model, once->host)->serial)
+		apply_serial_on_stated(a, once->host);
+	return verdict;
+}
+
+/* ---- ends ---- */
+
+Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
+{
+	if (!check_name(a, "host", cancel->host))
+		return INVALID;
+	bool is_waiting = model_rollout_awaiting(a->model, cancel->host) != NULL;
+	if (is_waiting)
+		rollout_withdraw(a, cancel->host, 0, ROLLOUT_CAUSE(CANCELLED),
+			"was cancelled before its turn");
+	if (once_stop(a, model_once(a->model, cancel->host), ONCE_STOP(CANCEL), NULL) || is_waiting)
+		return OK;
+	return internal_refuse(a, NOT_FOUND,
+		"host %s has no armed one-time boot: see pxectl boot show %s", cancel->host,
+		cancel->host);
+}
+
+static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
+{
+	static const struct {
+		enum once_event_kind event;
+		enum state_level level;
+	} kinds[] = {
+		[PXE__BOOT_END_KIND__BOOT_END_OK] = {ONCE_ON_SUCCESS, STATE_LEVEL_FIRST},
+		[PXE__BOOT_END_KIND__BOOT_END_FAILED] = {ONCE_ON_FAILURE, STATE_LEVEL_FIRST},
+		[PXE__BOOT_END_KIND__BOOT_END_PROGRESS] = {ONCE_ON_PROGRESS,
+			STATE_LEVEL_INSTALLATIONS},
+		[PXE__BOOT_END_KIND__BOOT_END_SILENT] = {ONCE_ON_STOP, STATE_LEVEL_INSTALLATIONS},
+		[PXE__BOOT_END_KIND__BOOT_END_SYSTEM] = {ONCE_ON_SYSTEM, STATE_LEVEL_ROLLOUTS},
+		[PXE__BOOT_END_KIND__BOOT_END_ADDRESS] = {ONCE_ON_ADDRESS, STATE_LEVEL_PHASES},
+		[PXE__BOOT_END_KIND__BOOT_END_RESTART] = {ONCE_ON_RESTART, STATE_LEVEL_PHASES},
+		[PXE__BOOT_END_KIND__BOOT_END_FIRST_BOOT] = {ONCE_ON_FIRST_BOOT,
+			STATE_LEVEL_PHASES},
+	};
+	if (!check_name(a, "host", end->host))
+		return INVALID;
+	if (end->kind == PXE__BOOT_END_KIND__BOOT_END_NONE ||
+		(size_t)end->kind >= ARRAY_COUNT(kinds) ||
+		!state_level_is(a->model, kinds[end->kind].level) ||
+		(kinds[end->kind].event == ONCE_ON_FIRST_BOOT && end->first_boot == NULL))
+		return internal_refuse(
+			a, INVALID, "the result of a boot must be success or failure");
+	const Pxe__Once *once = model_once(a->model, end->host);
+	if (once == NULL)
+		return internal_refuse(
+			a, NOT_FOUND, "host %s has no one-time boot in progress", end->host);
+	struct once_event event = model_once_event(a->model, once, kinds[end->kind].event);
+	event.end = end;
+	event.cause = ONCE_STOP(TIME_LIMIT);
+	return once_apply(a, once, &event);
+}
+
+/* The node that received the report may not know which host the machine is. */
+Pxe__Verdict apply_boot_end(struct apply *a, const Pxe__BootEnd *end)
+{
+	if (end->mac.len == 0 || !once_has_permits(a))
+		return boot_end_named(a, end);
+	const Pxe__Host *host = model_once_host(a->model, end->mac, end->host);
+	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
+	if (once == NULL || (!model_once_admits_mac(once, host, end->mac) &&
+				    model_once_may_erase(a->model, once)))
+		return internal_refuse(
+			a, NOT_FOUND, "this machine has no one-time boot in progress");
+	Pxe__BootEnd named = *end;
+	named.host = host->name;
+	return boot_end_named(a, &named);
+}
+
+bool apply_boot_uses(const struct model *model, const char *profile, const char **ret_host)
+{
+	const Pxe__Once *once;
+	if (!tally_has(&model->census.open_profiles, profile))
+		return false;
+	for (size_t i = 0; (once = internal_at(model, RECORD_ONCE, i)) != NULL; i++) {
+		*ret_host = once->host;
+		if ((once_is_open(once) && strcmp(once->profile, profile) == 0) ||
+			(once_is_under_way(once) &&
+				strcmp(once_last_try(once).profile, profile) == 0))
+			return true;
+	}
+	return false;
+}
+
+void apply_boot_on_recover(struct apply *a)
+{
+	const Pxe__Once *once;
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
+		if (once_is_open(once) || once_may_erase_late(once, a->now_ms))
+			(void)once_stop(a, once, ONCE_STOP(RECOVERY), NULL);
+}

@@ -1,0 +1,194 @@
+/* store/model/host/apply_claim.c: a boot claims the one-time boot of its host. Pure.
+ *
+ * The claim goes through the log, so of two boots, or two nodes that answer one boot, only one can
+ * have it. See also lookup_once.h, and for boots with secrets lookup_secret.h. */
+#include "store/model/update/once.h"
+
+#include "proto/base/text.h"
+#include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_binding.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_secret.h"
+#include "store/model/update/check.h"
+#include <string.h>
+#include <sys/param.h>
+
+#define BOOT_NUMBER_MAX 23
+
+static bool boot_is_number(const char *boot)
+{
+	return strlen(boot) <= BOOT_NUMBER_MAX &&
+	       strspn(boot, "0123456789abcdefghijklmnopqrstuvwxyz-") == strlen(boot);
+}
+
+static Pxe__Verdict boot_check_claimant(
+	struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	ipaddr ip = internal_ip(a->model, claim->ip);
+	bool is_same_boot = once_is_of_boot(once, claim->boot, a->now_ms);
+	if (is_same_boot ? model_once_admits_ip(a->model, once, ip, a->now_ms)
+			 : model_ip_is_of_host(
+				   a->model, model_host(a->model, once->host), ip, a->now_ms))
+		return OK;
+	if (is_same_boot && once->given_ms != 0)
+		return internal_refuse(a, DENIED,
+			"the secrets of host %s were already given to another address", once->host);
+	return internal_refuse(a, DENIED,
+		"the one-time boot of host %s has secrets, and %s is neither leased to that host nor "
+		"declared for it",
+		once->host, TEXT_IP(ip));
+}
+
+/* The claiming node may not have the machine's binding yet. It then repeats its choice. */
+static bool boot_is_bound_as_claimed(const struct apply *a, const Pxe__BootClaim *claim)
+{
+	if (!state_level_is(a->model, STATE_LEVEL_BINDINGS) || claim->mac.len == 0 ||
+		model_host_of_mac(a->model, claim->mac.data, claim->mac.len) != NULL)
+		return true;
+	const Pxe__Machine *machine = model_machine_seen(a->model, claim->mac.data, claim->mac.len);
+	const Pxe__Host *bound = model_bound_host(a->model, machine);
+	const Pxe__Host *host =
+		rule_is_name(claim->host) ? model_host(a->model, claim->host) : NULL;
+	/* Where the cluster sees no DHCP, only the request for the script has a UUID. */
+	return bound == host || (bound == NULL && model_may_be_host_by_uuid(machine, host));
+}
+
+/* `once` is the boot that is claimed, or NULL. */
+static Pxe__Verdict boot_check_bar(struct apply *a, const Pxe__Host *host, const Pxe__Once *once,
+	const Pxe__BootClaim *claim, const char *profile)
+{
+	char reason[MODEL_BAR_BYTES];
+	if (!boot_is_bound_as_claimed(a, claim))
+		return internal_refuse(a, CONFLICT, "this machine is bound to another host by now");
+	if (once_check_lock(a, host, claim->mac, profile) != OK)
+		return DENIED;
+	if (!model_bars_mac(a->model, host, claim->mac, once, reason))
+		return OK;
+	return internal_refuse(a, DENIED, "%s", reason);
+}
+
+static bool boot_has_own_host(const struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	const Pxe__Host *own = model_host_of_mac(a->model, mac.data, mac.len);
+	return own != NULL && own != host && state_level_is(a->model, STATE_LEVEL_BINDINGS);
+}
+
+/* The claiming node may have mistaken the machine for this host. A claim from just before the level
+ * was raised names no machine. */
+static Pxe__Verdict boot_check_machine(struct apply *a, const Pxe__Once *once,
+	const Pxe__BootClaim *claim, const Pxe__Profile *profile)
+{
+	const Pxe__Host *host = model_host(a->model, once->host);
+	if (!once_has_permits(a) || !model_may_erase(a->model, host, profile))
+		return OK;
+	if (claim->mac.len > 0 && (!model_once_admits_mac(once, host, claim->mac) ||
+					  boot_has_own_host(a, host, claim->mac)))
+		return internal_refuse(
+			a, CONFLICT, "host %s was armed for another machine", once->host);
+	return boot_check_bar(a, host, once, claim, profile->name);
+}
+
+static void boot_forget_detached(struct apply *a, ProtobufCBinaryData mac)
+{
+	const Pxe__DetachedOnce *detached = model_detached_once(a->model, mac);
+	if (detached == NULL || !once_may_run_detached(detached->once))
+		return;
+	const struct once_event event = model_once_event(a->model, detached->once, ONCE_ON_USUAL);
+	Pxe__DetachedOnce draft = *detached;
+	draft.once = once_after(a, detached->once, &event);
+	mutate_put(a, RECORD_DETACHED_ONCE, msg_copy(&draft.base));
+	pxe__once__free_unpacked(draft.once, NULL);
+}
+
+/* The machine has restarted, so no system of an earlier one-time boot runs on it any more. */
+static Pxe__Verdict boot_claim_usual(struct apply *a, const Pxe__BootClaim *claim)
+{
+	const Pxe__Host *host = model_once_host(a->model, claim->mac, claim->host);
+	const Pxe__Once *once = host != NULL ? model_once(a->model, host->name) : NULL;
+	if (!check_name(a, "profile", claim->usual_profile))
+		return INVALID;
+	Pxe__Verdict verdict = boot_check_bar(a, host, NULL, claim, claim->usual_profile);
+	if (verdict != OK)
+		return verdict;
+	if (once_is_open(once) && model_once_admits_mac(once, host, claim->mac))
+		return internal_refuse(a, CONFLICT, "host %s has a one-time boot", host->name);
+	boot_forget_detached(a, claim->mac);
+	if (!once_may_run(once) || once_is_open(once) ||
+		(host->n_mac > 0 && !internal_has_bytes(host->mac, host->n_mac, claim->mac)))
+		return OK;
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_USUAL);
+	return once_apply(a, once, &event);
+}
+
+/* A node without a quorum may pass a claim on after another node has answered the repeated request.
+ * If it only seems late because of that node's clock, the machine's next request is accepted. */
+static bool boot_claim_is_late(
+	const struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	uint64_t newest_ms = once->claimed_ms;
+
+	if (!once_has_permits(a) || claim->requested_ms == 0 || !once_is_under_way(once) ||
+		once_is_of_boot(once, claim->boot, a->now_ms))
+		return false;
+	if (once->n_erasures > 0)
+		newest_ms = MAX(newest_ms, once->erasures[once->n_erasures - 1]->permitted_ms);
+	return claim->requested_ms < newest_ms;
+}
+
+static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe__BootClaim *claim)
+{
+	const Pxe__Host *host = model_host(a->model, once->host);
+	const Pxe__Profile *item =
+		rule_is_name(claim->item) && model_once_offers(a->model, once, claim->item)
+			? model_profile(a->model, claim->item)
+			: NULL;
+	const Pxe__Profile *profile =
+		item != NULL ? item : model_once_armed_profile(a->model, once);
+	Pxe__Verdict verdict = boot_check_machine(a, once, claim, profile);
+	if (verdict != OK)
+		return verdict;
+	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
+		return DENIED;
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_CLAIM);
+	event.claim = claim;
+	event.load =
+		model_once_load(a->model, host, item != NULL ? item->name : once->profile, profile);
+	event.node = a->command->origin;
+	/* A host without MAC addresses may match several machines. */
+	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&
+			 claim->mac.len > 0 && claim->mac.len <= 16;
+	verdict = once_apply(a, once, &event);
+	if (verdict == OK) {
+		boot_forget_detached(a, claim->mac);
+		once_machine_note_claim(a, claim->host);
+	}
+	return verdict;
+}
+
+Pxe__Verdict apply_boot_claim(struct apply *a, const Pxe__BootClaim *claim)
+{
+	struct rule rule = check_rule(a);
+	if (claim->identify != NULL && state_level_is(a->model, STATE_LEVEL_BINDINGS))
+		(void)apply_seen_identify(a, claim->identify);
+	if (claim->usual_profile[0] != '\0' && once_has_permits(a))
+		return boot_claim_usual(a, claim);
+	if (!check_name(a, "host", claim->host) ||
+		(claim->image[0] != '\0' &&
+			!rule_image_ref(&rule, "image of the boot", claim->image)))
+		return INVALID;
+	if (!boot_is_number(claim->boot))
+		return internal_refuse(
+			a, INVALID, "a boot id may contain only letters, digits and '-'");
+	const Pxe__Once *once = model_once(a->model, claim->host);
+	if (!once_is_open(once))
+		return internal_refuse(
+			a, CONFLICT, "host %s has no armed one-time boot", claim->host);
+	/* The machine may have given up on this claim long ago, and run another system by now. */
+	if (once_has_permits(a) && claim->armed_ms != 0 && claim->armed_ms != once->armed_ms)
+		return internal_refuse(
+			a, CONFLICT, "host %s was armed again after this request", claim->host);
+	if (boot_claim_is_late(a, once, claim))
+		return internal_refuse(a, CONFLICT,
+			"this request is older than the current try of host %s", claim->host);
+	return boot_claim(a, once, claim);
+}

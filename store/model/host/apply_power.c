@@ -1,0 +1,73 @@
+/* store/model/host/apply_power.c: who had which machine switched on and off. Pure.
+ *
+ * A node does it, when this was decided. Here it changes nothing but what is remembered of requests
+ * (dedup.c): who asked for it, and that it was asked for, so that the same request never switches a
+ * machine twice. The outcome's id is the node that is to do it. That node adds the result later, so
+ * that every node can answer a retry. */
+#include "proto/base/mem.h"
+#include "proto/msg/event_text.h"
+#include "store/model/state/secret_map.h"
+#include "store/model/update/check.h"
+#include "store/model/update/mutate.h"
+#include <stdio.h>
+
+#define RESULT_TEXT_BYTES 640
+
+void model_power_secret_name(const char *host, char ret_name[MODEL_POWER_SECRET_BYTES])
+{
+	snprintf(ret_name, MODEL_POWER_SECRET_BYTES, MODEL_POWER_SECRET_PREFIX "%s", host);
+}
+
+static char *result_text(const char *text)
+{
+	char clean[RESULT_TEXT_BYTES];
+
+	event_text_clean(text, clean, sizeof clean);
+	return mem_strdup(clean);
+}
+
+/* The first result stands. */
+static Pxe__Verdict apply_result(struct apply *a, const Pxe__HostPower *power)
+{
+	const Pxe__RequestOutcome *known =
+		power->ended_request_id.len == 16
+			? model_request(a->model, power->ended_request_id.data)
+			: NULL;
+	Pxe__RequestOutcome *outcome;
+	Pxe__PowerResult *result;
+
+	if (known == NULL || known->verdict != OK || known->id != a->command->origin)
+		return internal_refuse(
+			a, NOT_FOUND, "no such power request was assigned to this node");
+	if (known->power != NULL)
+		return OK;
+	result = mem_alloc(sizeof *result);
+	pxe__power_result__init(result);
+	result->status = power->result->status;
+	result->state = power->result->state;
+	result->changed = power->result->changed;
+	result->at_ms = power->result->at_ms;
+	result->text = result_text(power->result->text);
+	result->note = result_text(power->result->note);
+	outcome = msg_copy(&known->base);
+	outcome->power = result;
+	mutate_put(a, RECORD_REQUEST, &outcome->base);
+	return OK;
+}
+
+Pxe__Verdict apply_host_power(struct apply *a, const Pxe__HostPower *power)
+{
+	if (power->result != NULL && state_level_is(a->model, STATE_LEVEL_POWER_RESULTS))
+		return apply_result(a, power);
+	if (!check_name(a, "host", power->host))
+		return INVALID;
+	if (power->action != PXE__POWER_ACTION__POWER_ON &&
+		power->action != PXE__POWER_ACTION__POWER_OFF &&
+		power->action != PXE__POWER_ACTION__POWER_CYCLE)
+		return internal_refuse(a, INVALID, "the power action must be on, off or cycle");
+	if (model_host(a->model, power->host) == NULL)
+		return internal_refuse(
+			a, NOT_FOUND, "there is no host %s: pxectl host list", power->host);
+	a->result->id = a->command->origin;
+	return OK;
+}

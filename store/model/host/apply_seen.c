@@ -1,0 +1,195 @@
+/* store/model/host/apply_seen.c: the machines that were seen on the segment, the newest of them. Pure.
+ *
+ * Any client can invent machines, so the number of unknown ones is bounded: those that were not seen
+ * for longest are forgotten. */
+#include "proto/base/array.h"
+#include "proto/rule/machine/hardware.h"
+#include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_binding.h"
+#include "store/model/update/mutate.h"
+
+#include <string.h>
+
+#define SEEN_MACHINES_MAX 256 /* in one command */
+#define SEEN_TEXT_MAX     63
+
+static bool seen_is_plain(const char *text)
+{
+	size_t bytes = strlen(text);
+	for (size_t i = 0; i < bytes; i++)
+		if ((unsigned char)text[i] < ' ' || (unsigned char)text[i] > '~')
+			return false;
+	return bytes > 0 && bytes <= SEEN_TEXT_MAX;
+}
+
+/* ---- room ---- */
+
+/* Below STATE_LEVEL_ROOM_FOR_HOSTS, declared machines count against the limit too. If all are
+ * declared, only another declared one finds room. */
+static bool seen_make_shared_room(struct apply *a, const Pxe__Machine *newcomer)
+{
+	if (a->model->shelf[RECORD_MACHINE].count < MODEL_MACHINES_MAX)
+		return true;
+	const Pxe__Machine *oldest = machine_map_oldest(a->model);
+	if (oldest == NULL && internal_machine_is_declared(a->model, newcomer))
+		oldest = machine_map_oldest_declared(a->model);
+	/* A requested inventory may decide what a host boots. */
+	if (oldest == NULL || hardware_trusted(oldest, true) != NULL)
+		return false;
+	mutate_remove_same(a, RECORD_MACHINE, &oldest->base);
+	return true;
+}
+
+/* Any number of machines can claim the UUID of a host, so the total is bounded too. */
+static bool seen_is_full(const struct model *model)
+{
+	static const enum record_kind identities[] = {
+		RECORD_HOST_MAC, RECORD_HOST_UUID, RECORD_HOST_CLIENT_ID, RECORD_HOST_CIRCUIT};
+	size_t total = MODEL_MACHINES_MAX;
+	for (size_t i = 0; i < ARRAY_COUNT(identities); i++)
+		total += model->shelf[identities[i]].count;
+	return model->shelf[RECORD_MACHINE].count >= total;
+}
+
+/* Is there room for a machine without a record? Removed hosts can leave more unknown machines than
+ * the limit, so a newcomer displaces up to two. */
+static bool seen_make_room(struct apply *a, const Pxe__Machine *newcomer)
+{
+	if (!state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS))
+		return seen_make_shared_room(a, newcomer);
+	if (model_host_of_mac(a->model, newcomer->mac.data, newcomer->mac.len) != NULL)
+		return true;
+	bool is_unknown = !internal_machine_is_declared(a->model, newcomer);
+	for (unsigned displaced = 0; displaced < 2; displaced++) {
+		const Pxe__Machine *oldest = machine_map_oldest(a->model);
+		if (!seen_is_full(a->model) &&
+			!(is_unknown && machine_map_unknown_count(a->model) >= MODEL_MACHINES_MAX))
+			return true;
+		if (oldest == NULL)
+			return displaced > 0;
+		mutate_remove_same(a, RECORD_MACHINE, &oldest->base);
+	}
+	return true;
+}
+
+/* ---- one machine ---- */
+
+static void seen_merge_text(char **field, const char *text, bool is_good)
+{
+	if (is_good)
+		message_set_string(field, text);
+}
+
+/* A report may be delayed, so only an Identify replaces a UUID. */
+static void seen_merge_identity(
+	const struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
+{
+	bool has_bindings = state_level_is(a->model, STATE_LEVEL_BINDINGS);
+
+	if (news->uuid.len == 16 && (!has_bindings || machine->uuid.len == 0)) {
+		message_set_data(&machine->uuid, news->uuid.data, 16);
+		machine->uuid_ms = has_bindings ? a->now_ms : 0;
+	}
+	if (news->has_arch && news->arch <= UINT16_MAX) {
+		machine->has_arch = true;
+		machine->arch = news->arch;
+	}
+	seen_merge_text(
+		&machine->vendor_class, news->vendor_class, seen_is_plain(news->vendor_class));
+	seen_merge_text(&machine->hostname, news->hostname, rule_is_name(news->hostname));
+}
+
+static void seen_merge(struct apply *a, Pxe__Machine *machine, const Pxe__Machine *news)
+{
+	uint64_t last_ms = internal_min(news->last_ms, a->now_ms);
+	seen_merge_identity(a, machine, news);
+	if (news->ip.len == 4)
+		message_set_data(&machine->ip, news->ip.data, 4);
+	if (ip_is6(internal_ip(a->model, news->ip6)))
+		message_set_data(&machine->ip6, news->ip6.data, news->ip6.len);
+	/* Each IPv4 address comes with the host that DHCP has recognised, or with none. */
+	if (state_level_is(a->model, STATE_LEVEL_ROOM_FOR_HOSTS) &&
+		(news->ip.len == 4 || news->host[0] != '\0') &&
+		!(state_level_is(a->model, STATE_LEVEL_BINDINGS) &&
+			model_names_locked_host(a->model, machine)))
+		message_set_string(&machine->host, rule_is_name(news->host) ? news->host : "");
+	seen_merge_text(&machine->subnet, news->subnet, rule_is_name(news->subnet));
+	machine->last_ms = internal_max(machine->last_ms, last_ms != 0 ? last_ms : a->now_ms);
+	if (machine->first_ms == 0)
+		machine->first_ms = machine->last_ms;
+	if (news->boot_ms != 0 && news->boot_ms >= machine->boot_ms) {
+		machine->boot_ms = internal_min(news->boot_ms, a->now_ms);
+		seen_merge_text(&machine->profile, news->profile, rule_is_name(news->profile));
+		seen_merge_text(&machine->node, news->node, rule_is_name(news->node));
+	}
+}
+
+static void seen_keep(struct apply *a, const Pxe__Machine *news)
+{
+	const Pxe__Machine *old = model_machine_seen(a->model, news->mac.data, news->mac.len);
+	Pxe__Machine *machine;
+	if (old == NULL) {
+		Pxe__Machine fresh = PXE__MACHINE__INIT;
+		if (!seen_make_room(a, news))
+			return;
+		fresh.mac = news->mac;
+		machine = msg_copy(&fresh.base);
+	} else {
+		machine = msg_copy(&old->base);
+	}
+	seen_merge(a, machine, news);
+	mutate_put(a, RECORD_MACHINE, &machine->base);
+}
+
+Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen)
+{
+	if (seen->n_machines > SEEN_MACHINES_MAX)
+		return internal_refuse(a, INVALID, "%zu machines in one report: use at most %d",
+			seen->n_machines, SEEN_MACHINES_MAX);
+	for (size_t i = 0; i < seen->n_machines; i++) {
+		if (seen->machines[i]->mac.len == 0 || seen->machines[i]->mac.len > 16)
+			return internal_refuse(a, INVALID,
+				"machine %zu of the report has no hardware address", i + 1);
+	}
+	for (size_t i = 0; i < seen->n_machines; i++)
+		seen_keep(a, seen->machines[i]);
+	if (state_level_is(a->model, STATE_LEVEL_READ))
+		for (size_t i = 0; i < seen->n_read; i++)
+			internal_image_was_read(a, seen->read[i]);
+	return OK;
+}
+
+/* ---- bindings ---- */
+
+static bool seen_is_sound(const Pxe__Identify *sent)
+{
+	const Pxe__RelayPort *port = sent->port;
+
+	return sent->mac.len > 0 && sent->mac.len <= 16 &&
+	       (sent->uuid.len == 0 || sent->uuid.len == 16) && sent->client_id.len <= UINT8_MAX &&
+	       (port == NULL ||
+		       (port->circuit_id.len <= UINT8_MAX && port->remote_id.len <= UINT8_MAX &&
+			       record_is_ip(port->link_ip) &&
+			       (port->relay_ip.len == 0 || record_is_ip(port->relay_ip))));
+}
+
+Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent)
+{
+	struct binding_draft draft;
+
+	if (!seen_is_sound(sent))
+		return internal_refuse(a, INVALID, "the identifiers of the request are malformed");
+	const Pxe__Machine *old = model_machine_seen(a->model, sent->mac.data, sent->mac.len);
+	Pxe__Identify dated = *sent;
+
+	dated.received_ms = internal_min(sent->received_ms, a->now_ms);
+	model_bar_identify(a->model, old, &dated, &draft);
+	if (!draft.is_changed)
+		return OK;
+	if (old == NULL && !seen_make_room(a, &draft.machine))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
+			"there is no room for the record of another machine: see pxectl machine list");
+	draft.machine.last_ms = internal_max(draft.machine.last_ms, dated.received_ms);
+	mutate_put(a, RECORD_MACHINE, msg_copy(&draft.machine.base));
+	return OK;
+}

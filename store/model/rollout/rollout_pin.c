@@ -1,0 +1,88 @@
+/* store/model/rollout/rollout_pin.c: the profile, the image versions and the disks that a rollout has pinned. Pure. */
+#include "store/model/update/rollout.h"
+
+#include "proto/base/hash.h"
+#include "proto/base/text.h"
+#include "store/model/state/levels.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* As many as the URLs of other boots have. DHCP has only 128 bytes for the name of a boot file. */
+#define PIN_DIGITS 16
+
+static void pin_image(const struct model *model, char **reference)
+{
+	const Pxe__ImageVersion *version = internal_image_version_of(model, *reference);
+	char digits[65], text[MODEL_NAME_MAX + 1 + sizeof digits];
+
+	if (version == NULL)
+		return;
+	snprintf(text, sizeof text, "%s@%.*s", version->image, PIN_DIGITS,
+		text_hex_format(version->digest.data, version->digest.len, digits, sizeof digits));
+	message_set_string(reference, text);
+}
+
+Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile)
+{
+	if (profile == NULL)
+		return NULL;
+	Pxe__Profile *pinned = msg_copy(&profile->base);
+
+	pin_image(model, &pinned->image);
+	pin_image(model, &pinned->disk_image);
+	return pinned;
+}
+
+const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout)
+{
+	const char *const references[] = {rollout->image, rollout->disk_image};
+
+	for (size_t i = 0; i < 2; i++)
+		if (strchr(references[i], '@') != NULL &&
+			internal_image_version_of(model, references[i]) == NULL)
+			return references[i];
+	return NULL;
+}
+
+bool model_rollout_is_outdated(const struct model *model, const Pxe__Rollout *rollout)
+{
+	const Pxe__Profile *pinned = model_rollout_profile(model, rollout->number);
+	const Pxe__Profile *profile = model_profile(model, rollout->options->profile);
+
+	if (pinned == NULL || profile == NULL)
+		return pinned != profile;
+	Pxe__Profile *current = rollout_pin(model, profile);
+	const ProtobufCBinaryData before = msg_pack(&pinned->base), now = msg_pack(&current->base);
+	const bool is_outdated = !internal_same_bytes(before, now);
+
+	free(before.data);
+	free(now.data);
+	pxe__profile__free_unpacked(current, NULL);
+	return is_outdated;
+}
+
+/* A plan names a disk only if the variable does not depend on how the machine boots, so one card suffices. */
+uint64_t rollout_disk_rule(const struct model *model, const char *name, const Pxe__Profile *profile)
+{
+	const Pxe__Host *host = model_host(model, name);
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	const struct model_level *level;
+	struct model_levels levels;
+
+	if (host == NULL || host->n_mac == 0)
+		return 0;
+	const Pxe__Machine *machine =
+		model_machine_seen(model, host->mac[0].data, host->mac[0].len);
+	const Pxe__Subnet *subnet = host->ip.len > 0  ? model_subnet_of(model, msg_ip_get(host->ip))
+				    : machine != NULL ? model_subnet(model, machine->subnet)
+						      : NULL;
+	who.mac = host->mac[0];
+	who.uuid = machine != NULL && machine->uuid.len > 0 ? machine->uuid : host->uuid;
+	who.has_arch = machine != NULL && machine->has_arch;
+	who.arch = who.has_arch ? machine->arch : 0;
+	model_levels_of_machine(model, subnet, &who, machine, 0, &levels);
+	const char *value = model_var_of_levels(&levels, profile, "disk", &level);
+
+	return value != NULL ? hash_mixed(value, strlen(value), 0) : 0;
+}

@@ -1,0 +1,788 @@
+/* What the phases of a one-time boot promise [P10]: every stop stops, and every success is true. */
+#include "proto/msg/msg_copy.h"
+#include "tests/unit/store/model/boot_kit.h"
+
+#define ASKS      "wget '{{permit_url}}&disk=sda'"
+#define BLIND     "clearpart --all"
+#define HOUR_MS   UINT64_C(3600000)
+#define TOLD(how) PXE__CANCELLED__CANCELLED_##how
+
+static void put_menu(struct kit *kit)
+{
+	const char *names[] = {"os", "blind", "live"};
+	Pxe__PxeItem item[3], *items[] = {&item[0], &item[1], &item[2]};
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__PxeMenu menu = PXE__PXE_MENU__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	for (size_t i = 0; i < 3; i++) {
+		pxe__pxe_item__init(&item[i]);
+		item[i].text = item[i].profile = text(names[i]);
+	}
+	menu.items = items;
+	menu.n_items = 3;
+	profile.name = text("choice");
+	profile.menu = &menu;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	put.level = state_level_max();
+	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+}
+
+/* Host n1 is machine 1. */
+static void init_at(struct kit *kit, uint32_t level)
+{
+	kit_init_at(kit, level);
+	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, ASKS);
+	put_profile(kit, "blind", PXE__ENDS__ENDS_REPORT, BLIND);
+	put_profile(kit, "quiet", PXE__ENDS__ENDS_ADDRESS, ASKS);
+	put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
+	put_menu(kit);
+	kit_expect(kit, kit_host(kit, "n1", 1, 0, NULL), V(OK), "");
+}
+
+static int setup(void **state)
+{
+	*state = calloc(1, sizeof(struct kit));
+	assert_non_null(*state);
+	init_at(*state, state_level_max());
+	return 0;
+}
+
+static void start_over(struct kit *kit, uint32_t level)
+{
+	kit_fini(kit);
+	init_at(kit, level);
+}
+
+static void pass(struct kit *kit, uint64_t ms)
+{
+	kit_at(kit, kit->now_ms - KIT_START_MS + ms);
+}
+
+static const Pxe__Once *n1(const struct kit *kit)
+{
+	return model_once(kit->model, "n1");
+}
+
+#define EXPECT(phase)  assert_int_equal(once_phase(n1(kit)), ONCE_PHASE(phase))
+#define MUST(verdict)  kit_expect(kit, verdict, V(OK), "")
+#define NEVER(verdict) assert_int_not_equal(verdict, V(OK))
+
+static void begin(struct kit *kit, const char *profile)
+{
+	pass(kit, 1000);
+	MUST(arm(kit, "n1", profile, 3, 0));
+	MUST(claim(kit, "n1", 1, "a"));
+}
+
+static Pxe__Verdict choose(struct kit *kit, const char *boot, const char *item)
+{
+	Pxe__BootClaim message = PXE__BOOT_CLAIM__INIT;
+
+	message.host = text("n1");
+	message.mac = mac_of(1);
+	message.boot = text(boot);
+	message.item = text(item);
+	return apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &message);
+}
+
+static Pxe__Verdict succeed_as(struct kit *kit, uint64_t armed_ms, uint32_t attempt)
+{
+	Pxe__BootEnd end = PXE__BOOT_END__INIT;
+
+	end.mac = mac_of(1);
+	end.kind = END(OK);
+	end.once_ms = armed_ms;
+	end.attempt = attempt;
+	return kit_boot_end(kit, end);
+}
+
+static Pxe__Cancelled cancel_n1(struct kit *kit)
+{
+	cancel(kit, "n1");
+	return once_judge_cancel(
+		n1(kit), model_once_event(kit->model, n1(kit), ONCE_ON_STOP).erases);
+}
+
+/* ---- stops */
+
+static void by_cancel(struct kit *kit)
+{
+	cancel(kit, "n1");
+}
+
+/* The stop outlasts the lock. */
+static void by_lock(struct kit *kit)
+{
+	ProtobufCBinaryData mac = mac_of(1);
+	Pxe__Host host = PXE__HOST__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	lock_host(kit, "n1");
+	host.name = text("n1");
+	host.mac = &mac;
+	host.n_mac = 1;
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	put.level = state_level_max();
+	MUST(kit_put(kit, &put));
+	assert_false(model_host(kit->model, "n1")->locked);
+}
+
+static void by_recovery(struct kit *kit)
+{
+	MUST(kit_recover(kit, 1, model_epoch(kit->model) + 1, true, 0));
+}
+
+static void by_time_limit(struct kit *kit)
+{
+	pass(kit, DEFAULT_TIME_LIMIT_H * HOUR_MS);
+	(void)report(kit, 1, END(SILENT));
+}
+
+static void by_removal(struct kit *kit)
+{
+	MUST(kit_delete(kit, PXE__OBJECT_KIND__OBJECT_HOST, "n1", false));
+	MUST(kit_host(kit, "n1", 1, 0, NULL));
+}
+
+/* The stops of rollouts are in rollout_test.c. */
+static void (*const stops[])(struct kit *) = {
+	by_cancel, by_lock, by_recovery, by_time_limit, by_removal};
+#define STOP_COUNT (sizeof stops / sizeof *stops)
+
+static void expect_stopped(struct kit *kit)
+{
+	Pxe__BootPermit other_disk = request_of(1, "k1", "sdb");
+
+	NEVER(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &other_disk));
+	NEVER(permit(kit, 1, "k2"));
+	NEVER(claim(kit, "n1", 1, "b"));
+	NEVER(permit(kit, 1, "k3"));
+}
+
+static void each_stop_leaves_no_try_and_no_permit(void **state)
+{
+	struct kit *kit = *state;
+
+	for (size_t i = 0; i < STOP_COUNT; i++)
+		for (unsigned steps = 0; steps < 3; steps++) {
+			start_over(kit, state_level_max());
+			begin(kit, "os");
+			if (steps >= 1)
+				MUST(report(kit, 1, END(PROGRESS)));
+			if (steps >= 2)
+				MUST(permit(kit, 1, "k1"));
+			stops[i](kit);
+			expect_stopped(kit);
+			assert_int_equal(n1(kit)->state, ONCE(FAILED));
+		}
+}
+
+static void a_boot_that_has_succeeded_but_can_get_a_permit_can_be_stopped(void **state)
+{
+	struct kit *kit = *state;
+
+	for (size_t i = 0; i < STOP_COUNT; i++) {
+		start_over(kit, state_level_max());
+		begin(kit, "quiet");
+		MUST(report(kit, 1, END(ADDRESS)));
+		EXPECT(RUNNING);
+		MUST(permit(kit, 1, "k1"));
+		EXPECT(SUCCEEDED);
+		stops[i](kit);
+		expect_stopped(kit);
+	}
+}
+
+static void a_group_lock_stops_a_boot_that_has_succeeded_but_can_get_a_permit(void **state)
+{
+	struct kit *kit = *state;
+	char *patterns[] = {text("*:01")};
+	Pxe__Match match = PXE__MATCH__INIT;
+	Pxe__Group group = PXE__GROUP__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	begin(kit, "quiet");
+	MUST(report(kit, 1, END(ADDRESS)));
+	MUST(permit(kit, 1, "k1"));
+	match.mac = patterns;
+	match.n_mac = 1;
+	group.name = text("db");
+	group.match = &match;
+	group.locked = true;
+	put.object_case = PXE__PUT__OBJECT_GROUP;
+	put.group = &group;
+	put.level = state_level_max();
+	MUST(kit_put(kit, &put));
+	group.locked = false;
+	MUST(kit_put(kit, &put));
+	expect_stopped(kit);
+}
+
+/* ---- results */
+
+static void the_success_of_the_newest_try_counts_after_a_stop(void **state)
+{
+	struct kit *kit = *state;
+
+	for (size_t i = 0; i < STOP_COUNT; i++) {
+		start_over(kit, state_level_max());
+		begin(kit, "os");
+		MUST(permit(kit, 1, "k1"));
+		stops[i](kit);
+		(void)report(kit, 1, END(OK));
+		assert_int_equal(once_phase(n1(kit)),
+			stops[i] == by_removal ? ONCE_PHASE(CANCELLED) : ONCE_PHASE(SUCCEEDED));
+		expect_stopped(kit);
+	}
+}
+
+static void only_the_same_installation_is_completed_by_the_running_installer(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "os");
+	MUST(permit(kit, 1, "k1"));
+	pass(kit, 1000);
+	MUST(arm(kit, "n1", "os", 0, 0));
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(SUCCEEDED);
+	expect_stopped(kit);
+	for (unsigned change = 0; change < 3; change++) {
+		begin(kit, "os");
+		MUST(permit(kit, 1, "k1"));
+		pass(kit, 1000);
+		if (change == 2)
+			put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, ASKS " --quiet");
+		MUST(arm(kit, "n1", change == 0 ? "blind" : "os", 0, change == 1 ? 7 : 0));
+		(void)report(kit, 1, END(OK));
+		EXPECT(ARMED);
+	}
+}
+
+static void a_new_usual_profile_does_not_repeat_the_running_installation(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__Host host = *model_host(kit->model, "n1");
+	Pxe__Put put = PXE__PUT__INIT;
+
+	host.profile = text("live");
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	put.level = state_level_max();
+	begin(kit, "os");
+	MUST(permit(kit, 1, "k1"));
+	pass(kit, 1000);
+	MUST(arm(kit, "n1", "os", 3, 0));
+	MUST(kit_put(kit, &put));
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(SUCCEEDED);
+}
+
+static void the_token_of_another_try_ends_nothing(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "blind");
+	const uint64_t first_ms = n1(kit)->armed_ms;
+
+	begin(kit, "blind");
+	kit_expect(kit, succeed_as(kit, first_ms, 1), V(STALE), "not from the newest try");
+	MUST(claim(kit, "n1", 1, "b"));
+	kit_expect(kit, succeed_as(kit, n1(kit)->armed_ms, 1), V(STALE), "not from the newest try");
+	EXPECT(LOADING);
+	MUST(succeed_as(kit, n1(kit)->armed_ms, 2));
+	EXPECT(SUCCEEDED);
+}
+
+static void no_result_counts_after_a_usual_installer_has_started(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootClaim usual = PXE__BOOT_CLAIM__INIT;
+
+	begin(kit, "blind");
+	by_time_limit(kit);
+	usual.mac = mac_of(1);
+	usual.usual_profile = text("os");
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_CLAIM, &usual));
+	NEVER(succeed_as(kit, n1(kit)->armed_ms, 1));
+	EXPECT(FAILED);
+}
+
+static void a_success_without_the_permit_is_a_failure(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "os");
+	MUST(permit(kit, 1, "k1"));
+	MUST(claim(kit, "n1", 1, "b")); /* The permit of an earlier try does not count. */
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(FAILED);
+	assert_non_null(strstr(n1(kit)->text, "no permit"));
+	NEVER(report(kit, 1, END(OK)));
+	expect_stopped(kit);
+}
+
+static void put_disk_image_profile(struct kit *kit, const char *job)
+{
+	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	template.name = text("agent.json");
+	template.text = text(job);
+	profile.name = profile.disk_image = text("cloud");
+	profile.image = profile.kernel = text("agent");
+	profile.ends = PXE__ENDS__ENDS_REPORT;
+	profile.templates = templates;
+	profile.seed = &template.name;
+	profile.n_templates = profile.n_seed = 1;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	put.level = state_level_max();
+	MUST(kit_put(kit, &put));
+}
+
+static void the_agent_of_an_old_profile_may_write_without_a_permit(void **state)
+{
+	struct kit *kit = *state;
+
+	put_disk_image_profile(kit, "{\"mac\": \"{{mac}}\"}");
+	begin(kit, "cloud");
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(SUCCEEDED);
+	begin(kit, "cloud");
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+
+	put_disk_image_profile(kit, "{\"job\": \"write-image\"}");
+	begin(kit, "cloud");
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(FAILED);
+}
+
+static void a_failure_overrides_only_a_recent_success(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootEnd failure = PXE__BOOT_END__INIT;
+
+	failure.mac = mac_of(1);
+	failure.kind = END(FAILED);
+	failure.is_assumed = true;
+	begin(kit, "blind");
+	MUST(report(kit, 1, END(OK)));
+	pass(kit, ONCE_MAY_FAIL_MS);
+	NEVER(kit_boot_end(kit, failure));
+	EXPECT(SUCCEEDED);
+	begin(kit, "blind");
+	MUST(report(kit, 1, END(OK)));
+	pass(kit, ONCE_MAY_FAIL_MS - 1);
+	MUST(kit_boot_end(kit, failure));
+	NEVER(report(kit, 1, END(OK)));
+	EXPECT(FAILED);
+}
+
+static void a_new_host_inherits_the_serial_but_no_result(void **state)
+{
+	struct kit *kit = *state;
+
+	MUST(arm(kit, "n1", "blind", 0, 4));
+	MUST(claim(kit, "n1", 1, "a"));
+	MUST(report(kit, 1, END(OK)));
+	by_removal(kit);
+	MUST(arm(kit, "n1", "blind", 0, 4));
+	EXPECT(NOT_ARMED);
+	assert_int_equal(n1(kit)->state, ONCE(FAILED));
+	NEVER(report(kit, 1, END(OK)));
+	MUST(arm(kit, "n1", "blind", 0, 5));
+	MUST(claim(kit, "n1", 1, "b"));
+	MUST(report(kit, 1, END(OK)));
+	MUST(kit_host(kit, "n1", 2, 0, NULL));
+	EXPECT(NOT_ARMED);
+}
+
+/* ---- what was armed */
+
+static void inspect(struct kit *kit, Pxe__Disk **disks, size_t disk_count)
+{
+	Pxe__Machine machine = PXE__MACHINE__INIT, *machines[] = {&machine};
+	Pxe__HardwareReport message = PXE__HARDWARE_REPORT__INIT;
+	Pxe__Hardware hardware = PXE__HARDWARE__INIT;
+	Pxe__Seen seen = PXE__SEEN__INIT;
+
+	machine.mac = message.mac = mac_of(1);
+	seen.machines = machines;
+	seen.n_machines = 1;
+	MUST(apply(kit, PXE__COMMAND__OP_SEEN, &seen));
+	put_profile(kit, "look", PXE__ENDS__ENDS_INVENTORY, "");
+	begin(kit, "look");
+	hardware.disks = disks;
+	hardware.n_disks = disk_count;
+	message.host = text("n1");
+	message.hardware = &hardware;
+	MUST(apply(kit, PXE__COMMAND__OP_HARDWARE_REPORT, &message));
+	EXPECT(SUCCEEDED);
+}
+
+static void only_the_planned_disk_or_a_replacement_gets_a_permit(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__Disk disk[] = {PXE__DISK__INIT, PXE__DISK__INIT, PXE__DISK__INIT};
+	Pxe__Disk *inventory[] = {&disk[0], &disk[1]};
+	Pxe__BootPermit request = request_of(1, "k1", "sda");
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	const char *names[] = {"sda", "sdb", "sdc"}, *serials[] = {"SYSTEM", "DATA", "NEW"};
+
+	for (size_t i = 0; i < 3; i++) {
+		disk[i].name = text(names[i]);
+		disk[i].serial = text(serials[i]);
+		disk[i].type = text("ssd");
+		disk[i].bytes = request.disk->bytes;
+	}
+	inspect(kit, inventory, 2);
+	once.host = text("n1");
+	once.profile = text("os");
+	once.planned_disk = &disk[0];
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
+	MUST(claim(kit, "n1", 1, "b"));
+	/* The kernel has named the disks in another order. */
+	disk[0].name = text("sdb");
+	disk[1].name = text("sda");
+	request.disk = &disk[1];
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED),
+		"the plan named another disk");
+	assert_int_equal(n1(kit)->n_erasures, 0);
+	request.disk = &disk[0];
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
+	request.disk = &disk[2];
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
+}
+
+static void a_profile_that_begins_to_erase_disarms_its_hosts(void **state)
+{
+	struct kit *kit = *state;
+
+	for (unsigned is_loaded = 0; is_loaded < 2; is_loaded++) {
+		put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
+		MUST(arm(kit, "n1", "live", 3, 0));
+		if (is_loaded)
+			MUST(claim(kit, "n1", 1, "a"));
+		put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "still harmless");
+		assert_true(once_is_open(n1(kit)));
+		put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, ASKS);
+		EXPECT(CANCELLED);
+		assert_non_null(strstr(n1(kit)->text, "erases a disk now"));
+		assert_int_equal(n1(kit)->disarmed_revision, model_revision(kit->model));
+		NEVER(claim(kit, "n1", 1, "b"));
+	}
+	expect_stopped(kit);
+}
+
+static void a_menu_whose_item_begins_to_erase_disarms_its_hosts(void **state)
+{
+	struct kit *kit = *state;
+
+	put_profile(kit, "os", PXE__ENDS__ENDS_ADDRESS, "");
+	put_profile(kit, "blind", PXE__ENDS__ENDS_ADDRESS, "");
+	begin(kit, "choice");
+	put_profile(kit, "blind", PXE__ENDS__ENDS_ADDRESS, BLIND);
+	EXPECT(CANCELLED);
+}
+
+static void a_menu_fails_if_its_installation_is_abandoned(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "choice");
+	MUST(choose(kit, "a", "os"));
+	MUST(permit(kit, 1, "k1"));
+	MUST(claim(kit, "n1", 1, "b"));
+	MUST(report(kit, 1, END(ADDRESS)));
+	EXPECT(FAILED);
+}
+
+static void a_one_time_menu_becomes_the_job_of_its_item(void **state)
+{
+	struct kit *kit = *state;
+	const char *menus[] = {"choice", "menu"};
+
+	for (size_t i = 0; i < 2; i++) {
+		begin(kit, menus[i]);
+		MUST(choose(kit, "a", "os"));
+		assert_int_equal(n1(kit)->tries, 1);
+		assert_string_equal(model_once_profile(kit->model, n1(kit))->name, "os");
+		NEVER(report(kit, 1, END(ADDRESS)));
+		MUST(permit(kit, 1, "k1"));
+		MUST(report(kit, 1, END(OK)));
+		EXPECT(SUCCEEDED);
+		assert_true(once_is_installation(n1(kit)));
+	}
+	begin(kit, "choice");
+	(void)choose(kit, "a", "quiet"); /* It is no item of this menu. */
+	assert_string_equal(model_once_profile(kit->model, n1(kit))->name, "choice");
+}
+
+static void the_item_that_is_being_installed_cannot_be_removed(void **state)
+{
+	struct kit *kit = *state;
+
+	put_profile(kit, "other", PXE__ENDS__ENDS_REPORT, ASKS);
+	begin(kit, "menu");
+	MUST(choose(kit, "a", "other"));
+	NEVER(kit_delete(kit, PXE__OBJECT_KIND__OBJECT_PROFILE, "other", false));
+	cancel(kit, "n1");
+	MUST(kit_delete(kit, PXE__OBJECT_KIND__OBJECT_PROFILE, "other", false));
+}
+
+static void a_lock_stops_the_erasing_item_of_the_built_in_menu(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "menu");
+	MUST(choose(kit, "a", "os"));
+	by_lock(kit);
+	expect_stopped(kit);
+	lock_host(kit, "n1");
+	begin(kit, "menu");
+	kit_expect(kit, choose(kit, "a", "blind"), V(DENIED), "is locked");
+	MUST(choose(kit, "a", "live"));
+}
+
+/* ---- "in time" */
+
+static void a_cancel_is_judged_by_what_was_loaded(void **state)
+{
+	struct kit *kit = *state;
+
+	MUST(arm(kit, "n1", "blind", 0, 0));
+	assert_int_equal(cancel_n1(kit), TOLD(NOT_LOADED));
+	begin(kit, "local");
+	assert_int_equal(cancel_n1(kit), TOLD(HARMLESS));
+	begin(kit, "live");
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+	begin(kit, "os");
+	assert_int_equal(cancel_n1(kit), TOLD(NO_PERMIT));
+	begin(kit, "os");
+	MUST(permit(kit, 1, "k1"));
+	MUST(claim(kit, "n1", 1, "b"));
+	assert_int_equal(cancel_n1(kit), TOLD(PERMITTED));
+	begin(kit, "blind");
+	MUST(arm(kit, "n1", "live", 0, 0));
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+}
+
+static void declare_live(struct kit *kit, Pxe__Erases erases)
+{
+	Pxe__Profile *profile = msg_copy(&model_profile(kit->model, "live")->base);
+	Pxe__Put put = PXE__PUT__INIT;
+
+	profile->erases = erases;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = profile;
+	put.level = state_level_max();
+	MUST(kit_put(kit, &put));
+	pxe__profile__free_unpacked(profile, NULL);
+}
+
+static void a_cancel_is_harmless_only_if_all_that_was_loaded_is_known_to_be(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "live");
+	declare_live(kit, PXE__ERASES__ERASES_NO);
+	MUST(claim(kit, "n1", 1, "b"));
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+	begin(kit, "live");
+	assert_int_equal(cancel_n1(kit), TOLD(HARMLESS));
+	begin(kit, "live");
+	declare_live(kit, PXE__ERASES__ERASES_UNKNOWN);
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+}
+
+static void a_new_arming_shows_the_disks_of_an_unfinished_installation(void **state)
+{
+	static const char *const profiles[] = {"os", "live", "os"};
+	struct kit *kit = *state;
+
+	begin(kit, "os");
+	MUST(permit(kit, 1, "k1"));
+	for (size_t i = 0; i < 3; i++) {
+		MUST(arm(kit, "n1", profiles[i], 0, 0));
+		assert_int_equal(n1(kit)->n_erasures, 0);
+		assert_int_equal(n1(kit)->n_earlier_erasures, 1);
+	}
+	MUST(claim(kit, "n1", 1, "b"));
+	MUST(permit(kit, 1, "k2"));
+	MUST(report(kit, 1, END(OK)));
+	MUST(arm(kit, "n1", "os", 0, 0));
+	assert_int_equal(n1(kit)->n_earlier_erasures, 0);
+}
+
+static void an_edit_after_the_claim_does_not_make_a_cancel_timely(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "blind");
+	put_profile(kit, "blind", PXE__ENDS__ENDS_REPORT, ASKS);
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+	begin(kit, "os");
+	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, BLIND);
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+	begin(kit, "os");
+	put_profile(kit, "os", PXE__ENDS__ENDS_ADDRESS, "");
+	MUST(claim(kit, "n1", 1, "b"));
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+}
+
+static void a_menu_is_cancelled_in_time_only_if_all_its_choices_are_known(void **state)
+{
+	struct kit *kit = *state;
+
+	begin(kit, "choice");
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+	begin(kit, "choice");
+	MUST(choose(kit, "a", "os"));
+	assert_int_equal(cancel_n1(kit), TOLD(NO_PERMIT));
+	begin(kit, "choice");
+	MUST(choose(kit, "a", "blind"));
+	MUST(claim(kit, "n1", 1, "b"));
+	MUST(choose(kit, "b", "live"));
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+}
+
+/* ---- records of level 4 */
+
+static void raise_level(struct kit *kit)
+{
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+
+	raise.level = STATE_LEVEL_PHASES;
+	MUST(apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise));
+}
+
+/* a: arm, c: claim, r: running, p: permit, s: success, f: failure, and the stops in capitals. */
+static void play(struct kit *kit, const char *profile, const char *letters)
+{
+	start_over(kit, STATE_LEVEL_PHASES - 1);
+	for (const char *at = letters; *at != '\0'; at++) {
+		const char *const stop_letters = "CLRTH", *stop = strchr(stop_letters, *at);
+
+		pass(kit, 1000);
+		if (stop != NULL)
+			stops[stop - stop_letters](kit);
+		else
+			MUST(*at == 'a'      ? arm(kit, "n1", profile, 3, 0)
+				: *at == 'c' ? claim(kit, "n1", 1, "a")
+				: *at == 'p' ? permit(kit, 1, "k1")
+				: *at == 'r' ? report(kit, 1, END(PROGRESS))
+					     : report(kit, 1, *at == 's' ? END(OK) : END(FAILED)));
+	}
+}
+
+static void every_record_keeps_its_meaning_when_the_level_is_raised(void **state)
+{
+	static const struct {
+		const char *profile, *letters;
+		Pxe__OncePhase phase;
+	} cases[] = {
+		{"os", "a", ONCE_PHASE(ARMED)},
+		{"live", "a", ONCE_PHASE(ARMED)},
+		{"menu", "a", ONCE_PHASE(ARMED)},
+		{"choice", "a", ONCE_PHASE(ARMED)},
+		{"os", "acpa", ONCE_PHASE(ARMED)},
+		{"os", "ac", ONCE_PHASE(LOADING)},
+		{"menu", "ac", ONCE_PHASE(LOADING)},
+		{"os", "acr", ONCE_PHASE(RUNNING)},
+		{"os", "acp", ONCE_PHASE(ERASING)},
+		{"os", "acps", ONCE_PHASE(SUCCEEDED)},
+		{"os", "acpf", ONCE_PHASE(FAILED)},
+		{"os", "acT", ONCE_PHASE(FAILED)},
+		{"os", "acR", ONCE_PHASE(FAILED)},
+		{"os", "acC", ONCE_PHASE(CANCELLED)},
+		{"os", "acL", ONCE_PHASE(CANCELLED)},
+		{"os", "acH", ONCE_PHASE(CANCELLED)},
+		{"os", "acpsH", ONCE_PHASE(NOT_ARMED)},
+	};
+	struct kit *kit = *state;
+
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		play(kit, cases[i].profile, cases[i].letters);
+		assert_int_equal(n1(kit)->phase, ONCE_PHASE(NONE));
+		assert_int_equal(once_phase(n1(kit)), cases[i].phase);
+		raise_level(kit);
+		assert_int_equal(once_phase(n1(kit)), cases[i].phase);
+		if (once_is_open(n1(kit)))
+			MUST(claim(kit, "n1", 1, "b"));
+		else
+			expect_stopped(kit);
+		assert_int_equal(once_published(n1(kit)).state == ONCE(DONE),
+			cases[i].phase == ONCE_PHASE(SUCCEEDED));
+	}
+}
+
+static void an_installation_that_runs_during_the_upgrade_ends_rightly(void **state)
+{
+	struct kit *kit = *state;
+
+	play(kit, "os", "acr");
+	raise_level(kit);
+	MUST(permit(kit, 1, "k1"));
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(SUCCEEDED);
+	expect_stopped(kit);
+
+	play(kit, "os", "acp");
+	raise_level(kit);
+	MUST(permit(kit, 1, "k1"));
+	assert_int_equal(n1(kit)->n_erasures, 1);
+	MUST(report(kit, 1, END(FAILED)));
+	EXPECT(FAILED);
+
+	play(kit, "os", "acpT");
+	raise_level(kit);
+	MUST(report(kit, 1, END(OK)));
+	EXPECT(SUCCEEDED);
+
+	/* The record does not know whether its installer asks for a permit. */
+	play(kit, "os", "acr");
+	raise_level(kit);
+	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
+	expect_stopped(kit);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(each_stop_leaves_no_try_and_no_permit),
+		TEST(a_boot_that_has_succeeded_but_can_get_a_permit_can_be_stopped),
+		TEST(a_group_lock_stops_a_boot_that_has_succeeded_but_can_get_a_permit),
+		TEST(the_success_of_the_newest_try_counts_after_a_stop),
+		TEST(only_the_same_installation_is_completed_by_the_running_installer),
+		TEST(a_new_usual_profile_does_not_repeat_the_running_installation),
+		TEST(the_token_of_another_try_ends_nothing),
+		TEST(no_result_counts_after_a_usual_installer_has_started),
+		TEST(a_success_without_the_permit_is_a_failure),
+		TEST(the_agent_of_an_old_profile_may_write_without_a_permit),
+		TEST(a_failure_overrides_only_a_recent_success),
+		TEST(a_new_host_inherits_the_serial_but_no_result),
+		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
+		TEST(a_profile_that_begins_to_erase_disarms_its_hosts),
+		TEST(a_menu_whose_item_begins_to_erase_disarms_its_hosts),
+		TEST(a_menu_fails_if_its_installation_is_abandoned),
+		TEST(a_one_time_menu_becomes_the_job_of_its_item),
+		TEST(the_item_that_is_being_installed_cannot_be_removed),
+		TEST(a_lock_stops_the_erasing_item_of_the_built_in_menu),
+		TEST(a_cancel_is_judged_by_what_was_loaded),
+		TEST(a_cancel_is_harmless_only_if_all_that_was_loaded_is_known_to_be),
+		TEST(a_new_arming_shows_the_disks_of_an_unfinished_installation),
+		TEST(an_edit_after_the_claim_does_not_make_a_cancel_timely),
+		TEST(a_menu_is_cancelled_in_time_only_if_all_its_choices_are_known),
+		TEST(every_record_keeps_its_meaning_when_the_level_is_raised),
+		TEST(an_installation_that_runs_during_the_upgrade_ends_rightly),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
