@@ -1,6 +1,8 @@
 /* The generated iPXE scripts, word by word. */
 #include "tests/unit/node/boot/boot_site.h"
 
+static uint8_t reserved[4] = {10, 0, 0, 77};
+
 static void expect_script(const char *client_text, size_t node_count, const char *expected)
 {
 	struct boot_client client;

@@ -203,7 +203,7 @@ static void an_ipv6_reservation_needs_a_host_with_one_port(void **state)
 	expect_offer(node, 2, RESERVE_DERIVED, DERIVED(0, 2));
 }
 
-#define TESTS_UNIT_RESERVE_CASES_H
+#define TEST(name) cmocka_unit_test_setup_teardown(name, node_setup, node_teardown)
 
 int main(void)
 {

@@ -557,7 +557,7 @@ static void a_node_that_leaves_or_was_removed_leases_nothing(void **state) /* [R
 	assert_int_equal(node_journal(node, NULL), 0);
 }
 
-#define TESTS_UNIT_RESERVE_CASES_H
+#define TEST(name) cmocka_unit_test_setup_teardown(name, node_setup, node_teardown)
 
 int main(void)
 {
