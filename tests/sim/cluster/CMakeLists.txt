@@ -1,5 +1,5 @@
 # cluster_sim: whole clusters of real nodes, and their clients, under chaos, from a seed. README.md tells how to read it.
-file(GLOB cluster_sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
+file(GLOB_RECURSE cluster_sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 add_executable(cluster_sim ${cluster_sim_sources})
 target_link_libraries(cluster_sim PRIVATE pxe_flags pxe_node)
 if(PXE_SANITIZE)

@@ -1,0 +1,802 @@
+/* sim_check.c: what must never happen, told in true time.
+ *
+ * Two records for each address: who holds it, by the ACKs that clients received and counted from
+ * their requests; and what was told about it last, by the ACKs that left a node.
+ */
+#include "tests/sim/cluster/sim.h"
+
+#include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/rule/machine/derived_ip.h"
+#include "store/model/lookup/lookup_binding.h"
+#include "store/model/state/levels.h"
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define CHECK_US   (500 * SIM_MS)
+#define SLACK_MS   (MODEL_MAX_SKEW_MS + 1000) /* cluster time is not true time */
+#define ROUNDED_MS 500                        /* leases are told in seconds */
+#define REFUSED_MS 500
+#define FRESH_US   (1200 * SIM_MS) /* fresh state may be older by a second [R9] */
+/* On its way to a node, and to the log; then acknowledged from a state that has it not yet [R9]. */
+#define DECLINE_US (FRESH_US + (MODEL_RELEASE_MS + 500) * SIM_MS)
+#define ANSWER_US  (7 * (uint64_t)SIM_S)
+#define LEFT_US    (3 * (uint64_t)SIM_S) /* of a lease that is offered once more */
+#define OFFER_MS   4000                  /* firmware collects offers for so long */
+
+void sim_check_reset(struct sim *sim)
+{
+	memset(sim->address, 0, SIM_ADDRESSES * sizeof *sim->address);
+	memset(sim->derived_touched, 0, sizeof sim->derived_touched);
+	sim->derived_count = 0;
+}
+
+__attribute__((format(printf, 5, 6))) _Noreturn static void fail(struct sim *sim,
+	enum sim_failure failure, const struct sim_client *client, ipaddr ip, const char *format,
+	...)
+{
+	char text[400];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	sim->failed_ip = ip;
+	sim->failed_client = client == NULL ? -1 : (int)client->at;
+	sim_fail(sim, failure, "%s: %s", TEXT_IP(ip), text);
+}
+
+/* ---- who holds it [P1] */
+
+static bool same_machine(const struct sim *sim, const struct sim_client *client, unsigned other)
+{
+	return sim->client[other].machine == client->machine;
+}
+
+/* Who is off, asks anew or has another address by now does not answer for a lease that the cluster
+ * lost; it asks before it uses the address again. */
+static bool is_given_up(const struct sim *sim, const struct sim_holding *holding, ipaddr ip)
+{
+	const struct sim_client *client =
+		holding->client == 0 ? NULL : &sim->client[holding->client - 1];
+
+	return sim->forgets && client != NULL &&
+	       (client->state < SIM_CLIENT_BOUND || client->ip != ip);
+}
+
+void sim_check_held(struct sim *sim, struct sim_client *client, ipaddr ip, uint64_t until_us)
+{
+	struct sim_address *address = sim_address(sim, ip);
+	struct sim_holding *mine = NULL;
+
+	sim_trace(sim, SIM_TRACE_BOUND, -1, (int)client->at, ip,
+		until_us > sim->now_us ? (until_us - sim->now_us) / SIM_MS : 0, "ms");
+	if (until_us <= sim->now_us)
+		return;
+	for (unsigned i = 0; i < SIM_HOLDERS; i++) {
+		struct sim_holding *holding = &address->holding[i];
+
+		if (holding->client == client->at + 1)
+			mine = holding;
+	}
+	for (unsigned i = 0; i < SIM_HOLDERS; i++) {
+		struct sim_holding *holding = &address->holding[i];
+
+		if (is_given_up(sim, holding, ip))
+			holding->client = 0;
+		if (holding->client == 0 || holding->until_us <= sim->now_us) {
+			if (mine == NULL)
+				mine = holding;
+		} else if (holding->client != client->at + 1 &&
+			   !same_machine(sim, client, holding->client - 1u)) {
+			fail(sim, SIM_DUPLICATE, client, ip,
+				"client %u holds it for %" PRIu64 " ms, and client %u for %" PRIu64
+				" ms more",
+				client->at, (until_us - sim->now_us) / SIM_MS, holding->client - 1u,
+				(holding->until_us - sim->now_us) / SIM_MS);
+		}
+	}
+	/* What it was promised for good stands, whatever it leases besides. */
+	if (mine != NULL && (mine->client != client->at + 1 || mine->until_us != UINT64_MAX))
+		*mine = (struct sim_holding){
+			.client = (uint16_t)(client->at + 1), .until_us = until_us};
+}
+
+void sim_check_given_up(struct sim *sim, struct sim_client *client, ipaddr ip)
+{
+	struct sim_address *address = sim_address(sim, ip);
+
+	if (address == NULL)
+		return;
+	for (unsigned i = 0; i < SIM_HOLDERS; i++)
+		if (address->holding[i].client == client->at + 1)
+			address->holding[i].client = 0;
+	if (address->told.client != 0 && same_machine(sim, client, address->told.client - 1u))
+		address->told.client = 0;
+}
+
+/* Who selects its new reservation gives its other leases back with that. */
+void sim_check_moved(struct sim *sim, const struct sim_client *client, ipaddr ip)
+{
+	struct sim_address *own = sim_address(sim, ip);
+	/* The reservation may be over when the client hears of it. */
+	bool is_reserved = own != NULL && own->reserved_for == client->at + 1;
+
+	for (unsigned i = 0; i < sim->node_count && !is_reserved; i++)
+		is_reserved = sim->node[i].up &&
+			      model_host_of_ip(replica_model(sim->node[i].replica), ip) != NULL;
+	if (own != NULL)
+		own->reserved_for = 0;
+	for (unsigned i = 0; is_reserved && i < SIM_ADDRESSES; i++) {
+		struct sim_address *address = &sim->address[i];
+
+		for (unsigned k = 0; k < SIM_HOLDERS && address != own; k++)
+			if (address->holding[k].client == client->at + 1 &&
+				address->holding[k].until_us != UINT64_MAX)
+				address->holding[k].client = 0;
+	}
+}
+
+/* At the first level nobody knows when a DECLINE came: it may end any later lease. */
+void sim_check_declined(struct sim *sim, ipaddr ip)
+{
+	struct sim_address *address = sim_address(sim, ip);
+
+	address->declined_us = sim->now_us + DECLINE_US;
+	address->touched = address->touched || sim->options.level == STATE_LEVEL_FIRST;
+}
+
+/* May its client be refused it, although it was told that it has it? */
+static bool is_excused(const struct sim_address *address)
+{
+	return address->touched || address->told.at_us < address->declined_us;
+}
+
+bool sim_check_holds(const struct sim *sim, const struct sim_client *client, ipaddr ip)
+{
+	const struct sim_address *address = sim_address((struct sim *)(uintptr_t)sim, ip);
+
+	for (unsigned i = 0; address != NULL && i < SIM_HOLDERS; i++)
+		if (address->holding[i].client == client->at + 1 &&
+			address->holding[i].until_us > sim->now_us)
+			return true;
+	return false;
+}
+
+/* ---- what was told */
+
+static bool is_of_client(const struct lease *lease, const struct sim_client *client)
+{
+	return lease->client_len == SIM_CLIENT_IDENTITY_BYTES &&
+	       memcmp(lease->client + 1, client->mac, sizeof client->mac) == 0;
+}
+
+/* Does the lease of this or another port of the client's machine hold the address? */
+static bool is_of_machine(
+	const struct sim *sim, const struct lease *lease, const struct sim_client *client)
+{
+	for (unsigned i = 0; i < sim->client_count; i++)
+		if (sim->client[i].machine == client->machine &&
+			is_of_client(lease, &sim->client[i]))
+			return true;
+	return false;
+}
+
+static bool is_isolated(const struct sim_node *node)
+{
+	struct replica_view view;
+
+	replica_get_view(node->replica, &view);
+	return !view.has_quorum;
+}
+
+/* Addresses pass on by the leader's stamps. A node that ran ahead of them, after a restart without
+ * clocks that agree, waits for them; without a leader the newest one is all that is known. */
+static uint64_t log_time_ms(const struct sim *sim, const struct sim_node *node)
+{
+	uint64_t now_ms = replica_now_ms(node->replica);
+	struct replica_view view;
+
+	replica_get_view(node->replica, &view);
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		const struct sim_node *leader = &sim->node[i];
+
+		if (leader->id != view.leader || !leader->up)
+			continue;
+		uint64_t leader_ms = replica_now_ms(leader->replica);
+		return leader_ms < now_ms ? leader_ms : now_ms;
+	}
+	return model_stamp_ms(replica_model(node->replica));
+}
+
+/* As far as the state of this node goes, is the lease still promised for so long? */
+static bool state_promises(const struct sim *sim, const struct sim_node *node,
+	const struct sim_client *client, ipaddr ip, uint64_t left_ms, struct lease *ret_lease)
+{
+	const struct model *model = replica_model(node->replica);
+
+	if (!model_lease_of_ip(model, ip, ret_lease) || !is_of_machine(sim, ret_lease, client))
+		return false;
+	/* After a recovery cluster time may have jumped past what the process did not see; nobody
+	 * else gets an address then before all that may be unknown is over. */
+	uint64_t until_ms = ret_lease->promised_ms;
+	if (until_ms < model_unknown_until_ms(model))
+		until_ms = model_unknown_until_ms(model);
+	return until_ms + SLACK_MS >= log_time_ms(sim, node) + left_ms;
+}
+
+/* Is what the node tells the lease that its state has, or one that goes into its journal? */
+static bool state_holds(const struct sim *sim, const struct sim_node *node,
+	const struct sim_client *client, ipaddr ip, uint64_t left_ms)
+{
+	bool alone = is_isolated(node);
+	uint64_t slack_ms = alone ? ROUNDED_MS : SLACK_MS;
+	uint64_t now_ms = alone ? replica_now_ms(node->replica) : log_time_ms(sim, node);
+	struct replica_view view;
+	struct lease lease;
+
+	/* A node that does not know the time extends no binding. */
+	replica_get_view(node->replica, &view);
+	if ((alone && !view.time_known) ||
+		!model_lease_of_ip(replica_model(node->replica), ip, &lease) ||
+		lease.state != PXE__LEASE_STATE__LEASE_BOUND || !is_of_machine(sim, &lease, client))
+		return false;
+	return lease.expires_ms + slack_ms >= now_ms + left_ms;
+}
+
+void sim_check_told(struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip,
+	uint32_t lease_s, bool awaited)
+{
+	struct sim_address *address = sim_address(sim, ip);
+	struct replica_view view;
+
+	replica_get_view(node->replica, &view);
+	if (address == NULL)
+		fail(sim, SIM_CONTRACT, client, ip, "no such address was configured");
+	if (model_host_of_ip(replica_model(node->replica), ip) != NULL)
+		address->reserved_for = (uint16_t)(client->at + 1);
+	bool known = state_holds(sim, node, client, ip, lease_s * (uint64_t)1000);
+	sim_trace(sim, SIM_TRACE_ACK, (int)node->at, (int)client->at, ip, lease_s,
+		known ? (view.has_quorum ? "quorum" : "known, no quorum") : "isolated");
+	sim->counts.acks++;
+	client->promised_ip = 0;
+	sim->counts.isolated_acks += !known;
+	if (!awaited)
+		return;
+	uint64_t until_us = client->asked_us + lease_s * (uint64_t)SIM_S;
+	if (address->told.client == client->at + 1 && address->told.until_us >= until_us &&
+		address->told.quorum)
+		return;
+	address->told = (struct sim_told){.client = (uint16_t)(client->at + 1),
+		.node = (uint8_t)node->at,
+		.quorum = known,
+		.at_us = sim->now_us,
+		.until_us = until_us};
+}
+
+void sim_check_forget_told(struct sim *sim)
+{
+	for (unsigned i = 0; i < SIM_ADDRESSES; i++)
+		sim->address[i].told.client = 0;
+}
+
+/* A reservation moves its machine: it is refused what it had before. */
+static bool has_another_fixed(
+	const struct sim_node *node, const struct sim_client *client, ipaddr ip)
+{
+	const struct model *model = replica_model(node->replica);
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	uint8_t mac[sizeof client->mac], id[SIM_CLIENT_IDENTITY_BYTES], uuid[16];
+
+	memcpy(mac, client->mac, sizeof mac);
+	memcpy(id + 1, client->mac, sizeof client->mac);
+	id[0] = (uint8_t)client->boots;
+	who.mac = (ProtobufCBinaryData){.data = mac, .len = sizeof mac};
+	who.client_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
+	sim_client_uuid(client->at, uuid);
+	who.uuid = (ProtobufCBinaryData){.data = uuid, .len = sizeof uuid};
+	const Pxe__Host *host = model_host_of(model, NULL, &who, NULL);
+	if (host == NULL) /* an earlier request may have had the host's client identifier */
+		host = model_bound_host_of_mac(model, mac, sizeof mac);
+	if (host == NULL || (host->ip.len == 0 && host->n_more_ip == 0) ||
+		msg_ip_get(host->ip) == ip)
+		return false;
+	for (size_t i = 0; i < host->n_more_ip; i++)
+		if (msg_ip_get(host->more_ip[i]) == ip)
+			return false;
+	return true;
+}
+
+/* Does this node know best which address the client has: from its own journal, or as it was taken
+ * over from there? What it extends alone of the cluster's bindings ends with their promise [R3];
+ * and a client that has two addresses, of the cluster or of this node alone, may be offered either.
+ */
+static bool knows_best(const struct sim_node *node, const struct sim_client *client, ipaddr other)
+{
+	const struct model *model = replica_model(node->replica);
+	struct lease lease;
+
+	if (model_lease_of_ip(model, other, &lease) && is_of_client(&lease, client) &&
+		lease.state == PXE__LEASE_STATE__LEASE_BOUND)
+		return false;
+	const struct sim_address *second = sim_address(node->sim, other);
+	if (second != NULL && second->told.client == client->at + 1 &&
+		second->told.node == node->at && second->told.until_us > node->sim->now_us)
+		return false;
+	/* What an earlier process may have told the cluster of is the cluster's to extend; it may
+	 * take that over at the very moment of the offer. */
+	const struct sim_told *told = &sim_address(node->sim, client->ip)->told;
+	bool is_settled = told->at_us >= node->up_since_us ||
+			  node->sim->now_us - node->up_since_us > (uint64_t)SIM_S;
+	if (model_lease_of_ip(model, client->ip, &lease))
+		return lease.state == PXE__LEASE_STATE__LEASE_BOUND && !is_isolated(node) &&
+		       is_settled;
+	return model_block_of(model, client->ip) != NULL && told->at_us >= node->up_since_us;
+}
+
+/* An OFFER that is made with the quorum is a promise [P4], unless it repeats one that is about to
+ * end. What comes from a node's reserve is in that node's memory only. */
+static void note_promise(
+	struct sim *sim, const struct sim_node *node, struct sim_client *client, ipaddr ip)
+{
+	const struct model *model = replica_model(node->replica);
+	struct lease lease;
+	bool is_ending = model_lease_of_ip(model, ip, &lease) &&
+			 lease.expires_ms < log_time_ms(sim, node) + OFFER_MS + SLACK_MS;
+
+	client->promised_ip =
+		is_isolated(node) || is_ending || model_block_of(model, ip) != NULL ? 0 : ip;
+	client->promised_us = sim->now_us;
+}
+
+static bool is_promised(const struct sim *sim, const struct sim_client *client, ipaddr ip)
+{
+	const struct sim_address *address = sim_address((struct sim *)(uintptr_t)sim, ip);
+
+	return address != NULL && client->promised_ip == ip && !sim->forgets && !address->touched &&
+	       client->promised_us >= address->declined_us &&
+	       sim->now_us < client->promised_us + OFFER_MS * (uint64_t)SIM_MS;
+}
+
+/* A machine keeps its address from one stage of its boot to the next [P6], as far as this node
+ * knows of it: what it leased alone stands until the cluster has taken it over, and then too. */
+void sim_check_offered(struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip)
+{
+	const struct sim_address *address = sim_address(sim, client->ip);
+
+	note_promise(sim, node, client, ip);
+	client->offered_alone = client->offered_alone || is_isolated(node);
+	/* The client may have selected that offer already, so the node repeats it with the quorum. */
+	if (ip == client->alone_ip && sim->now_us < client->alone_us + SIM_S)
+		return;
+	if (is_isolated(node)) {
+		client->alone_ip = ip;
+		client->alone_us = sim->now_us;
+	}
+	if (address == NULL || client->ip == ip || address->told.client != client->at + 1 ||
+		address->told.node != node->at || address->told.quorum ||
+		address->told.until_us < sim->now_us + LEFT_US || is_excused(address) ||
+		has_another_fixed(node, client, client->ip) || !knows_best(node, client, ip))
+		return;
+	fail(sim, SIM_OTHER_ADDRESS, client, client->ip,
+		"node %u leased it to client %u, and offers it %s", node->at + 1, client->at,
+		TEXT_IP(ip));
+}
+
+/* Outside of pools and reservations, an address is derived from the machine's MAC address, whatever
+ * its DUID and IAID [P6]. A node that knows of a quarantine respects it. */
+void sim_check_assigned(
+	struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip)
+{
+	uint8_t identity[SIM_CLIENT_IDENTITY_BYTES] = {1};
+	struct lease lease;
+
+	memcpy(identity + 1, client->mac, sizeof client->mac);
+	if ((uint64_t)ip >= SIM_SUBNET_IPS && !derived_ip_is_of(ip, identity, sizeof identity))
+		fail(sim, SIM_OTHER_ADDRESS, client, ip,
+			"it is not derived from the MAC address of client %u", client->at);
+	if (model_lease_of_ip(replica_model(node->replica), ip, &lease) && lease.client_len > 0 &&
+		lease.client[0] != identity[0])
+		fail(sim, SIM_OTHER_ADDRESS, client, ip,
+			"node %u gives client %u a second lease, under its DUID", node->at + 1,
+			client->at);
+	if (!is_isolated(node) && model_lease_of_ip(replica_model(node->replica), ip, &lease) &&
+		lease.state == PXE__LEASE_STATE__LEASE_DECLINED &&
+		client->state == SIM_CLIENT_DISCOVER &&
+		sim->now_us > sim_address(sim, ip)->declined_us &&
+		lease.expires_ms > replica_now_ms(node->replica) + SLACK_MS)
+		fail(sim, SIM_CONTRACT, client, ip,
+			"node %u assigns it although it is in quarantine", node->at + 1);
+}
+
+void sim_check_moved_away(struct sim *sim, struct sim_node *node, struct sim_client *client)
+{
+	const struct sim_address *address = sim_address(sim, client->ip);
+
+	/* A survivor may know only another lease of the client, which it granted in isolation. */
+	if (!sim->recovered && !is_excused(address) && sim_check_holds(sim, client, client->ip) &&
+		!has_another_fixed(node, client, client->ip))
+		fail(sim, SIM_OTHER_ADDRESS, client, client->ip,
+			"node %u moves client %u away from it", node->at + 1, client->at);
+}
+
+void sim_check_nak(struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip)
+{
+	const struct sim_address *address = sim_address(sim, ip);
+	struct replica_view view;
+
+	sim_trace(sim, SIM_TRACE_NAK, (int)node->at, (int)client->at, ip, 0, "");
+	sim->counts.naks++;
+	replica_get_view(node->replica, &view);
+	/* What the log refused is told when it is applied, though the quorum may be gone by then; a
+	 * process that stood still applies late what came meanwhile. */
+	bool awoke = sim->now_us - node->paused_until_us < REFUSED_MS * (uint64_t)1000;
+	if (!view.has_quorum && view.no_quorum_ms > REFUSED_MS && !awoke)
+		fail(sim, SIM_BAD_NAK, client, ip, "node %u refuses client %u without the quorum",
+			node->at + 1, client->at);
+	if (address != NULL && !is_excused(address) && sim_check_holds(sim, client, ip) &&
+		!has_another_fixed(node, client, ip))
+		fail(sim, SIM_BAD_NAK, client, ip, "node %u refuses client %u what it holds",
+			node->at + 1, client->at);
+	if (is_promised(sim, client, ip) && !has_another_fixed(node, client, ip))
+		fail(sim, SIM_BAD_NAK, client, ip, "node %u refuses client %u what it was offered",
+			node->at + 1, client->at);
+}
+
+/* ---- alarms */
+
+void sim_check_alarm(struct sim *sim, struct sim_node *node, const char *text)
+{
+	static const char *const bad[] = {"state differs", "conflict"};
+
+	sim_trace(sim, SIM_TRACE_ALARM, (int)node->at, -1, 0, 0, text);
+	if (sim->counts.differences > 0 && strstr(text, "conflict") == NULL)
+		return; /* it was made to */
+	for (unsigned i = 0; i < sizeof bad / sizeof bad[0]; i++)
+		if (strstr(text, bad[i]) != NULL)
+			sim_fail(sim, SIM_ALARM, "node %u: %s", node->at + 1, text);
+}
+
+/* ---- now and then */
+
+/* What a node promised alone dies with it when it is given up, also if it comes back: the cluster
+ * goes on without. And it does not hear of what that one promises then, before it falls silent. */
+static bool is_untold(const struct sim *sim, const struct sim_told *told)
+{
+	const struct sim_node *node = &sim->node[told->node];
+
+	if (!told->quorum)
+		return node->gone || node->former;
+	return node->former && told->at_us >= node->returned_us;
+}
+
+/* The cluster has acknowledged a reserved address to that client since. The ACK may be lost, and the
+ * reservation gone again. */
+static bool was_moved(const struct sim *sim, const struct sim_told *told)
+{
+	for (size_t i = 0; i < SIM_ADDRESSES; i++) {
+		const struct sim_address *other = &sim->address[i];
+		if (other->touched && other->told.quorum && other->told.client == told->client &&
+			other->told.at_us > told->at_us)
+			return true;
+	}
+	return false;
+}
+
+/* [P2] what was acknowledged with the quorum is known wherever the state is as new as the leader's.
+ */
+static void check_told_at(struct sim *sim, const struct sim_node *node, bool isolated_too)
+{
+	for (unsigned i = 0; i < sim->client_count; i++) {
+		const struct sim_client *client = &sim->client[i];
+		const struct sim_address *address = sim_address(sim, client->ip);
+		struct lease lease = {.ip = 0};
+
+		if (address == NULL || address->told.client != i + 1 || is_excused(address) ||
+			address->told.until_us <= sim->now_us ||
+			has_another_fixed(node, client, client->ip) ||
+			sim->now_us - address->told.at_us < FRESH_US ||
+			(!address->told.quorum && !isolated_too) || is_untold(sim, &address->told))
+			continue;
+		uint64_t left_ms = (address->told.until_us - sim->now_us) / SIM_MS;
+		if (state_promises(sim, node, client, client->ip, left_ms, &lease) ||
+			was_moved(sim, &address->told))
+			continue;
+		/* It declined the address, or gave it back, before it was told so by a node that
+		 * was alone, or did not know yet: kept for it until that is merged, or over. */
+		if ((!isolated_too || address->told.quorum) &&
+			lease.state == PXE__LEASE_STATE__LEASE_DECLINED &&
+			(lease.released_ms != 0 ||
+				lease.promised_ms >= log_time_ms(sim, node) + left_ms))
+			continue;
+		if (lease.ip == 0 || !is_of_machine(sim, &lease, client))
+			fail(sim, SIM_LOST_LEASE, client, client->ip,
+				"node %u does not know the lease of client %u (%s), "
+				"which has %" PRIu64
+				" ms left; its state: %d, of ..%02x%02x, promised for %" PRId64
+				" ms",
+				node->at + 1, i, address->told.quorum ? "quorum" : "isolated",
+				left_ms, lease.ip == 0 ? 0 : (int)lease.state, lease.client[5],
+				lease.client[6],
+				(int64_t)(lease.promised_ms - log_time_ms(sim, node)));
+		fail(sim, SIM_SHORTENED, client, client->ip,
+			"at node %u the promise to client %u ends %" PRId64
+			" ms from now, and it was told %" PRIu64 " ms",
+			node->at + 1, i, (int64_t)(lease.promised_ms - log_time_ms(sim, node)),
+			left_ms);
+	}
+}
+
+static bool is_fresh(const struct sim_node *node)
+{
+	struct replica_view view;
+
+	if (!sim_node_runs(node) || node->former)
+		return false;
+	/* After its clocks stood still a node looks fresh to itself, and answers only when confirmed. */
+	if (node->thaw_us != 0 && node->sim->now_us < node->thaw_us + SIM_S)
+		return false;
+	replica_get_view(node->replica, &view);
+	return view.has_quorum && view.fresh && !view.left_behind;
+}
+
+/* [P3] could this node answer a new client of the subnet by itself, or with the quorum? */
+static bool can_answer(const struct sim_node *node)
+{
+	struct dhcp_isolation isolation;
+	struct replica_view view;
+
+	if (!sim_node_runs(node) || node->service == NULL || node->leaving || node->disk_short)
+		return false;
+	replica_get_view(node->replica, &view);
+	if (view.has_quorum)
+		return true;
+	dhcp_service_get_isolation(node->service, &isolation);
+	return isolation.isolated && isolation.reserve_free > node->sim->options.clients;
+}
+
+static void note_answerable(struct sim *sim)
+{
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		struct sim_node *node = &sim->node[i];
+
+		if (!can_answer(node))
+			node->answerable_us = 0;
+		else if (node->answerable_us == 0)
+			node->answerable_us = sim->now_us;
+	}
+}
+
+/* An isolated node renews only the port that the lease names: the other one has to ask anew. */
+static bool may_be_silence(const struct sim *sim, const struct sim_client *client)
+{
+	if (client->state != SIM_CLIENT_RENEW && client->state != SIM_CLIENT_REBIND &&
+		client->state != SIM_CLIENT_REBOOT)
+		return false;
+	for (unsigned i = 0; i < sim->client_count; i++)
+		if (i != client->at && sim->client[i].machine == client->machine)
+			return true;
+	return false;
+}
+
+/* A lease that a cut-off node never learned of is nothing that it could renew, and no reason for a
+ * NAK [P4]: the client asks anew when it has run out. So with an address that the cluster offered:
+ * an OFFER is no binding unless it is firm [R10], and the client asks anew soon [R3]. */
+static bool can_serve(
+	const struct sim *sim, const struct sim_node *node, const struct sim_client *client)
+{
+	const struct model *model = replica_model(node->replica);
+	bool selects = client->state == SIM_CLIENT_REQUEST;
+	ipaddr ip = selects ? client->offered_ip : client->ip;
+	struct replica_view view;
+	struct lease lease;
+
+	if (!selects && client->state != SIM_CLIENT_RENEW && client->state != SIM_CLIENT_REBIND &&
+		client->state != SIM_CLIENT_REBOOT)
+		return true;
+	replica_get_view(node->replica, &view);
+	if (view.has_quorum)
+		return true;
+	if (!model_lease_of_ip(model, ip, &lease))
+		return selects && model_block_of(model, ip) != NULL;
+	if (selects && lease.state == PXE__LEASE_STATE__LEASE_OFFERED)
+		return model_offers_are_firm(model) && is_of_client(&lease, client) &&
+		       model_stamp_ms(model) < lease.expires_ms;
+	return lease.state == PXE__LEASE_STATE__LEASE_BOUND && is_of_machine(sim, &lease, client);
+}
+
+/* A client that asks is answered, if the same nodes could have answered it all the time. */
+static void check_answers(struct sim *sim)
+{
+	for (unsigned c = 0; c < sim->client_count; c++) {
+		struct sim_client *client = &sim->client[c];
+		uint32_t heard = 0;
+
+		for (unsigned i = 0; i < sim->node_count; i++)
+			if (sim->node[i].answerable_us != 0 &&
+				sim_net_hears(sim, client, &sim->node[i]) &&
+				can_serve(sim, &sim->node[i], client))
+				heard |= UINT32_C(1) << i;
+		client->heard_by &= heard;
+		if (client->began_us == 0 || heard == 0 || may_be_silence(sim, client)) {
+			client->heard_us = 0;
+		} else if (client->heard_us == 0 || client->heard_by == 0) {
+			client->heard_us = sim->now_us;
+			client->heard_by = heard;
+		} else if (sim->now_us - client->heard_us > ANSWER_US) {
+			fail(sim, SIM_NO_ANSWER, client, client->ip,
+				"client %u has asked for %" PRIu64 " ms", c,
+				(sim->now_us - client->began_us) / SIM_MS);
+		}
+	}
+}
+
+void sim_check_now(struct sim *sim)
+{
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		struct sim_node *node = &sim->node[i];
+
+		if (!node->up)
+			continue;
+		if (model_merge_conflicts(replica_model(node->replica)) > 0)
+			sim_fail(sim, SIM_CONFLICT, "node %u counts %" PRIu64 " merge conflicts",
+				i + 1, model_merge_conflicts(replica_model(node->replica)));
+		if (is_fresh(node) && !sim_differ_is_odd(node))
+			check_told_at(sim, node, false);
+	}
+	sim_takeover_check(sim);
+	if (sim->options.check_answers) {
+		note_answerable(sim);
+		check_answers(sim);
+	}
+	sim_post(sim, CHECK_US, &(struct sim_event){.kind = SIM_EVENT_CHECK});
+}
+
+/* ---- after the chaos */
+
+/* What is still to be waited for; NULL: all is well. */
+static const char *missing(struct sim *sim, char *text, size_t text_bytes)
+{
+	struct sim_node *leader = sim_node_leader(sim);
+	struct replica_view first, view;
+	uint8_t digest[32], other[32];
+
+	if (leader == NULL)
+		return "there is no leader";
+	replica_get_view(leader->replica, &first);
+	model_digest(replica_model(leader->replica), digest);
+	if (first.applied != first.last)
+		return "the leader has not applied all";
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		struct sim_node *node = &sim->node[i];
+		struct dhcp_isolation isolation = {.journal = 0};
+
+		if (node->gone || node->former ||
+			model_member(replica_model(leader->replica), node->id) == NULL)
+			continue;
+		snprintf(text, text_bytes, "node %u is down", i + 1);
+		if (!node->up)
+			return text;
+		replica_get_view(node->replica, &view);
+		snprintf(text, text_bytes, "node %u has applied %" PRIu64 " of %" PRIu64, i + 1,
+			view.applied, first.last);
+		if (view.applied != first.applied)
+			return text;
+		model_digest(replica_model(node->replica), other);
+		snprintf(text, text_bytes, "node %u has not taken the others' state", i + 1);
+		bool is_same = memcmp(digest, other, sizeof digest) == 0;
+		if (!is_same && (sim_differ_is_odd(node) || sim_differ_is_odd(leader)))
+			return text;
+		if (!is_same)
+			sim_fail(sim, SIM_DIFFERENCE,
+				"node %u's state is not node %u's at %" PRIu64, i + 1,
+				leader->at + 1, view.applied);
+		if (node->service != NULL)
+			dhcp_service_get_isolation(node->service, &isolation);
+		snprintf(text, text_bytes, "node %u still has a journal of %u entries", i + 1,
+			isolation.journal);
+		if (isolation.journal > 0)
+			return text;
+	}
+	return sim_address_missing(sim, replica_model(leader->replica), text, text_bytes);
+}
+
+/* Clients that wait although their subnet has room for all. */
+static unsigned count_waiting(struct sim *sim)
+{
+	unsigned waiting = 0;
+
+	for (unsigned i = 0; i < sim->client_count; i++)
+		waiting += sim->client[i].state != SIM_CLIENT_OFF &&
+			   !sim_client_is_bound(sim, &sim->client[i]);
+	return waiting;
+}
+
+static bool room_for_all(const struct sim *sim)
+{
+	return !sim->pools_changed &&
+	       sim->options.pool_size >= 2 * sim->client_count / sim->options.subnets + 10;
+}
+
+struct healing {
+	char text[100];
+	const char *missing;
+	unsigned waiting;
+};
+
+static bool is_healing(struct sim *sim, void *ctx)
+{
+	struct healing *healing = ctx;
+
+	healing->missing = missing(sim, healing->text, sizeof healing->text);
+	if (healing->missing == NULL && sim->chaos.clocks_wrong > 0)
+		healing->missing = sim_time_missing(sim, healing->text, sizeof healing->text);
+	if (healing->missing != NULL)
+		return true;
+	healing->waiting = room_for_all(sim) ? count_waiting(sim) : 0;
+	return healing->waiting > 0;
+}
+
+static bool count_block(void *ctx, const Pxe__Block *block)
+{
+	unsigned *count = ctx;
+
+	*count += (unsigned)__builtin_popcountll(block->mask);
+	return true;
+}
+
+/* What the leader knows of the others, for who reads the failure. */
+static void trace_members(struct sim *sim)
+{
+	struct sim_node *leader = sim_node_leader(sim);
+	struct replica_view view;
+	char text[120];
+
+	if (leader == NULL)
+		return;
+	const struct model *model = replica_model(leader->replica);
+	replica_get_view(leader->replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++) {
+		const struct replica_member_view *seen = &view.member[i];
+		const Pxe__Member *member = model_member(model, seen->id);
+		unsigned held = 0;
+
+		model_each_block(model, seen->id, count_block, &held);
+		snprintf(text, sizeof text,
+			"leader n%u: member %u%s%s%s%s%s, %u addresses, journal %u, match %u",
+			leader->at + 1, (unsigned)seen->id, seen->voter ? " voter" : "",
+			seen->learner ? " learner" : "", seen->live ? " live" : "",
+			member == NULL     ? " no record"
+			: member->removing ? " removing"
+					   : "",
+			member != NULL && member->standby ? " standby" : "", held,
+			seen->status.journal, (unsigned)seen->match);
+		sim_trace(sim, SIM_TRACE_PHASE, -1, -1, 0, view.last, text);
+	}
+}
+
+void sim_check_healed(struct sim *sim)
+{
+	struct healing healing = {.missing = NULL};
+
+	if (!sim_run_while(sim, sim->healed_us + sim->options.heal_us, is_healing, &healing)) {
+		trace_members(sim);
+		if (healing.missing != NULL)
+			sim_fail(sim, SIM_STUCK, "%" PRIu64 " ms after the chaos: %s",
+				(sim->now_us - sim->healed_us) / SIM_MS, healing.missing);
+		sim_fail(sim, SIM_NO_ANSWER, "%" PRIu64 " ms after the chaos %u clients wait",
+			(sim->now_us - sim->healed_us) / SIM_MS, healing.waiting);
+	}
+	uint64_t took_us = sim->now_us - sim->healed_us;
+	sim->counts.heal_us_sum += took_us;
+	if (took_us > sim->counts.heal_us_max)
+		sim->counts.heal_us_max = took_us;
+	/* What the leader knows all members know: their digests are equal. */
+	struct sim_node *leader = sim_node_leader(sim);
+	if (leader != NULL && is_fresh(leader))
+		check_told_at(sim, leader, true);
+	/* And after that, what was promised is still kept. */
+	sim_run_until(sim, sim->now_us + 3 * (uint64_t)SIM_S);
+}

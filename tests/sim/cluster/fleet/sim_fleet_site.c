@@ -1,0 +1,367 @@
+/* sim_fleet_site.c: the ledger's hosts and profiles as the product's objects. */
+#include "tests/sim/cluster/fleet/sim_fleet.h"
+
+#include "proto/base/array.h"
+#include "proto/base/strbuf.h"
+#include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_ip.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define PARTS_MAX (2 * LEDGER_MACHINES + LEDGER_PROFILES + 4)
+
+static char image_name[] = "os", kernel_name[] = "vmlinuz", initrd_name[] = "initrd.img";
+static char group_name[] = "odd";
+
+char *fleet_host_name(const struct ledger_host *host, char ret_name[FLEET_TEXT_BYTES])
+{
+	snprintf(ret_name, FLEET_TEXT_BYTES, "host%u", host->name);
+	return ret_name;
+}
+
+ipaddr fleet_reserved_ip(const struct fleet *fleet, unsigned machine)
+{
+	return sim_ip(
+		fleet->sim, fleet->ledger.machines[machine].subnet, SIM_FIXED_FIRST + machine);
+}
+
+static char *profile_name(enum ledger_profile profile)
+{
+	return (char *)(uintptr_t)ledger_profile_name(profile); /* only read */
+}
+
+/* ---- a set of changes, which owns copies of its parts */
+
+struct changes {
+	Pxe__ChangeSet__Part *parts[PARTS_MAX];
+	size_t count;
+};
+
+static void add_part(struct changes *changes, const Pxe__ChangeSet__Part *part)
+{
+	assert(changes->count < PARTS_MAX);
+	changes->parts[changes->count++] = msg_copy(&part->base);
+}
+
+static void add_put(struct changes *changes, Pxe__Put *put)
+{
+	Pxe__ChangeSet__Part part = PXE__CHANGE_SET__PART__INIT;
+
+	put->level = state_level_max();
+	part.change_case = PXE__CHANGE_SET__PART__CHANGE_PUT;
+	part.put = put;
+	add_part(changes, &part);
+}
+
+static void add_removal(struct changes *changes, char *host)
+{
+	Pxe__ChangeSet__Part part = PXE__CHANGE_SET__PART__INIT;
+	Pxe__Delete removal = PXE__DELETE__INIT;
+
+	removal.kind = PXE__OBJECT_KIND__OBJECT_HOST;
+	removal.name = host;
+	part.change_case = PXE__CHANGE_SET__PART__CHANGE_REMOVE;
+	part.remove = &removal;
+	add_part(changes, &part);
+}
+
+/* A single change is mostly a command of its own, and otherwise comes from a site file. */
+static Pxe__Command *take_command(struct fleet *fleet, struct changes *changes)
+{
+	const Pxe__ChangeSet__Part *first = changes->parts[0];
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__ChangeSet set = PXE__CHANGE_SET__INIT;
+
+	if (changes->count != 1 || sim_chance(fleet->sim, 300)) {
+		set.parts = changes->parts;
+		set.n_parts = changes->count;
+		command.op_case = PXE__COMMAND__OP_CHANGE_SET;
+		command.change_set = &set;
+	} else if (first->change_case == PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE) {
+		command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+		command.boot_once = first->boot_once;
+	} else if (first->change_case == PXE__CHANGE_SET__PART__CHANGE_PUT) {
+		command.op_case = PXE__COMMAND__OP_PUT;
+		command.put = first->put;
+	} else {
+		command.op_case = PXE__COMMAND__OP_REMOVE;
+		command.remove = first->remove;
+	}
+	Pxe__Command *copy = msg_copy(&command.base);
+	for (size_t i = 0; i < changes->count; i++)
+		protobuf_c_message_free_unpacked(&changes->parts[i]->base, NULL);
+	return copy;
+}
+
+/* ---- hosts */
+
+static ProtobufCBinaryData data_of(char *text)
+{
+	return (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
+}
+
+static void add_host(struct fleet *fleet, struct changes *changes, unsigned machine,
+	const struct ledger_host *of)
+{
+	const struct ledger_identity *identity = &of->identity;
+	char name[FLEET_TEXT_BYTES], texts[3][FLEET_TEXT_BYTES], *groups[] = {group_name};
+	ProtobufCBinaryData client_id = fleet_client_id(identity->client_id, texts[0]);
+	ProtobufCBinaryData circuit_id = data_of(fleet_circuit_id(identity->circuit, texts[1]));
+	ProtobufCBinaryData remote_id = data_of(fleet_remote_id(identity->relay, texts[2]));
+	ProtobufCBinaryData macs[LEDGER_CARDS], more_ips[2];
+	uint8_t uuid[16], ips[3][IP_BYTES_MAX];
+	Pxe__Host host = PXE__HOST__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	host.name = fleet_host_name(of, name);
+	host.mac = macs;
+	for (unsigned card = 0; card < LEDGER_CARDS; card++)
+		if ((identity->cards >> card & 1) != 0)
+			macs[host.n_mac++] = (ProtobufCBinaryData){6, fleet->sim->client[card].mac};
+	fleet_uuid(identity->uuid, uuid);
+	host.uuid = (ProtobufCBinaryData){identity->uuid != 0 ? sizeof uuid : 0, uuid};
+	host.client_id = &client_id;
+	host.n_client_id = identity->client_id != 0;
+	host.circuit_id = &circuit_id;
+	host.n_circuit_id = identity->circuit != 0;
+	host.remote_id = &remote_id;
+	host.n_remote_id = identity->relay != 0;
+	if (identity->has_reservation)
+		host.ip = msg_ip_field(fleet_reserved_ip(fleet, machine), ips[0]);
+	host.more_ip = more_ips;
+	if (identity->has_second_reservation)
+		more_ips[host.n_more_ip++] =
+			msg_ip_field(sim_ip(fleet->sim, 0, SIM_FIXED_FIRST + machine), ips[1]);
+	if (identity->has_reservation6)
+		more_ips[host.n_more_ip++] = msg_ip_field(
+			fleet_ip6(identity->subnet, SIM_FIXED_FIRST + machine), ips[2]);
+	host.profile = profile_name(of->usual);
+	host.locked = of->is_locked;
+	host.groups = groups;
+	host.n_groups = machine % 2;
+	put.object_case = PXE__PUT__OBJECT_HOST;
+	put.host = &host;
+	add_put(changes, &put);
+}
+
+/* It also matches the card that machine 1 has at first, so it may lock an undeclared machine. */
+static void add_group(struct changes *changes, bool is_locked)
+{
+	char mac[] = "02:00:00:00:00:02", *macs[] = {mac};
+	Pxe__Match match = PXE__MATCH__INIT;
+	Pxe__Group group = PXE__GROUP__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	match.mac = macs;
+	match.n_mac = 1;
+	group.match = &match;
+	group.name = group_name;
+	group.locked = is_locked;
+	put.object_case = PXE__PUT__OBJECT_GROUP;
+	put.group = &group;
+	add_put(changes, &put);
+}
+
+/* ---- subnets */
+
+static void add_relayed_subnets(const struct fleet *fleet, struct changes *changes, bool is_shared)
+{
+	struct sim_subnet subnet;
+
+	for (unsigned at = 1; at <= 2; at++) {
+		sim_subnet_fill(fleet->sim, at, is_shared, &subnet);
+		if (at == 2 && fleet->identifies_by_id)
+			subnet.subnet.identify = PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID;
+		add_put(changes, &subnet.put);
+	}
+}
+
+static void add_subnets6(const struct fleet *fleet, struct changes *changes)
+{
+	struct sim_subnet subnet;
+
+	for (unsigned at = 0; at < SIM_SUBNETS_MAX; at++) {
+		sim_subnet_fill(fleet->sim, at, false, &subnet);
+		snprintf(subnet.name, sizeof subnet.name, "six%u", at);
+		subnet.subnet.network_ip = msg_ip_field(fleet_ip6(at, 0), subnet.network);
+		subnet.subnet.prefix_len = 64;
+		add_put(changes, &subnet.put);
+	}
+}
+
+/* ---- profiles */
+
+/* The arguments tell the machine which system it runs, and where its answers are. */
+static void add_profile(const struct fleet *fleet, struct changes *changes,
+	const struct ledger_site *site, enum ledger_profile which)
+{
+	bool is_harmless =
+		which == LEDGER_INSPECT || (which == LEDGER_RESCUE && !site->is_rescue_erasing);
+	bool has_answers = which != LEDGER_KICKSTART && !is_harmless;
+	bool asks = which != LEDGER_REPORT || site->is_report_renewed;
+	bool reports = has_answers && which != LEDGER_PLAIN;
+	char args[200], answers[100], *initrds[] = {initrd_name};
+	struct strbuf out = strbuf_over(args, sizeof args);
+	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	struct sim_first_boot first_boot;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	profile.name = template.name = profile_name(which);
+	strbuf_printf(&out, "system=%s quiet", profile.name);
+	if (has_answers)
+		strbuf_printf(&out, " answers={{base_url}}/t/{{mac_dash}}/%s", template.name);
+	if (which == LEDGER_INSPECT)
+		strbuf_add(&out, " inventory={{base_url}}/@hardware/{{mac_dash}}");
+	if (which == LEDGER_KICKSTART)
+		strbuf_add(&out, " inst.ks=http://192.0.2.1/ks.cfg");
+	snprintf(answers, sizeof answers, "clearpart\n%s%s", asks ? "permit {{permit_url}}\n" : "",
+		reports ? "report {{phone_home}}\n" : "");
+	template.text = answers;
+	profile.image = image_name;
+	profile.kernel = kernel_name;
+	profile.initrd = initrds;
+	profile.n_initrd = 1;
+	profile.args = args;
+	profile.templates = templates;
+	profile.n_templates = has_answers;
+	profile.ends = reports ? PXE__ENDS__ENDS_REPORT : PXE__ENDS__ENDS_ADDRESS;
+	if (which == LEDGER_INSPECT)
+		profile.ends = PXE__ENDS__ENDS_INVENTORY;
+	if (reports && fleet->sim->options.has_first_boot)
+		sim_http_add_first_boot(&profile, &first_boot);
+	profile.time_limit_s = which == LEDGER_REPORT ? 5 : 0;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	add_put(changes, &put);
+}
+
+/* ---- commands */
+
+static bool has_name(const struct ledger_site *site, const char *name)
+{
+	char own[FLEET_TEXT_BYTES];
+
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
+		if (site->hosts[i].id != 0 &&
+			strcmp(fleet_host_name(&site->hosts[i], own), name) == 0)
+			return true;
+	return false;
+}
+
+Pxe__Command *fleet_site_change(struct fleet *fleet, const struct ledger_site *was,
+	const struct ledger_site *next, Pxe__BootOnce *once)
+{
+	Pxe__ChangeSet__Part part = PXE__CHANGE_SET__PART__INIT;
+	struct changes changes = {.count = 0};
+	char name[FLEET_TEXT_BYTES];
+
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
+		if (was->hosts[i].id != 0 && !has_name(next, fleet_host_name(&was->hosts[i], name)))
+			add_removal(&changes, name);
+		if (next->hosts[i].id != 0 &&
+			!ledger_site_is_same_host(&was->hosts[i], &next->hosts[i]))
+			add_host(fleet, &changes, i, &next->hosts[i]);
+	}
+	if (next->is_report_renewed != was->is_report_renewed)
+		add_profile(fleet, &changes, next, LEDGER_REPORT);
+	if (next->is_rescue_erasing != was->is_rescue_erasing)
+		add_profile(fleet, &changes, next, LEDGER_RESCUE);
+	if (next->is_link_shared != was->is_link_shared)
+		add_relayed_subnets(fleet, &changes, next->is_link_shared);
+	part.change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;
+	part.boot_once = once;
+	if (once != NULL)
+		add_part(&changes, &part);
+	if (next->is_group_locked != was->is_group_locked || changes.count == 0)
+		add_group(&changes, next->is_group_locked);
+	return take_command(fleet, &changes);
+}
+
+struct pruning {
+	struct changes changes;
+	const struct ledger_site *next;
+};
+
+static bool prune(void *ctx, const void *object)
+{
+	struct pruning *pruning = ctx;
+	const Pxe__Host *host = object;
+
+	if (!has_name(pruning->next, host->name))
+		add_removal(&pruning->changes, host->name);
+	return true;
+}
+
+Pxe__Command *fleet_site_apply(
+	struct fleet *fleet, const struct model *model, const struct ledger_site *next)
+{
+	struct pruning pruning = {.next = next};
+
+	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, prune, &pruning);
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
+		if (next->hosts[i].id != 0)
+			add_host(fleet, &pruning.changes, i, &next->hosts[i]);
+	for (unsigned profile = 0; profile < LEDGER_MENU; profile++)
+		add_profile(fleet, &pruning.changes, next, profile);
+	add_relayed_subnets(fleet, &pruning.changes, next->is_link_shared);
+	add_group(&pruning.changes, next->is_group_locked);
+	return take_command(fleet, &pruning.changes);
+}
+
+/* ---- before the machines start */
+
+/* Machines do not download the files, so no node needs their content. */
+static void publish_image(struct sim *sim)
+{
+	uint8_t digest[32] = {1};
+	Pxe__ImageFile kernel = PXE__IMAGE_FILE__INIT, initrd, *files[] = {&kernel, &initrd};
+	Pxe__ImageVersion version = PXE__IMAGE_VERSION__INIT;
+	Pxe__ImageStage stage = PXE__IMAGE_STAGE__INIT;
+	Pxe__ImageHeld held = PXE__IMAGE_HELD__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+
+	kernel.bytes = 1;
+	kernel.sha256 = version.digest = held.digest = (ProtobufCBinaryData){sizeof digest, digest};
+	initrd = kernel;
+	kernel.path = kernel_name;
+	initrd.path = initrd_name;
+	version.image = held.image = image_name;
+	version.files = files;
+	version.n_files = ARRAY_COUNT(files);
+	stage.version = &version;
+	command.op_case = PXE__COMMAND__OP_IMAGE_STAGE;
+	command.image_stage = &stage;
+	sim_must(sim, &sim->node[0], &command, NULL);
+	command.op_case = PXE__COMMAND__OP_IMAGE_HELD;
+	command.image_held = &held;
+	for (unsigned i = 0; i < sim->options.nodes; i++) {
+		held.member = sim->node[i].id;
+		sim_must(sim, &sim->node[i], &command, NULL);
+	}
+}
+
+static void must(struct sim *sim, Pxe__Command *command)
+{
+	sim_must(sim, &sim->node[0], command, NULL);
+	pxe__command__free_unpacked(command, NULL);
+}
+
+void fleet_site_setup(struct fleet *fleet, enum ledger_profile of_unknown)
+{
+	struct sim *sim = fleet->sim;
+	struct changes changes = {.count = 0};
+	Pxe__Put put = PXE__PUT__INIT;
+
+	publish_image(sim);
+	must(sim, fleet_site_apply(fleet, replica_model(sim->node[0].replica),
+			  &(struct ledger_site){.is_unknown = false}));
+	Pxe__Settings settings = *model_settings(replica_model(sim->node[0].replica));
+	settings.profile = profile_name(of_unknown);
+	put.object_case = PXE__PUT__OBJECT_SETTINGS;
+	put.settings = &settings;
+	add_put(&changes, &put);
+	add_subnets6(fleet, &changes);
+	must(sim, take_command(fleet, &changes));
+}
