@@ -1,5 +1,7 @@
 /* tests/sim/cluster/main.c: runs seeds of the simulation and says which fail. */
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <getopt.h>
 #include <inttypes.h>

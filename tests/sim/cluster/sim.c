@@ -1,5 +1,10 @@
 /* tests/sim/cluster/sim.c: one run: memory, chance, the queue of events, failures. */
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "store/blob/blob.h"
 

@@ -1,5 +1,7 @@
 /* tests/sim/cluster/sim_setup.c: a cluster comes to be, as operators make one: bootstrap, tokens,
  * joins, objects. */
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/sim.h"
 
 #include "proto/msg/msg_ip.h"

@@ -1,5 +1,6 @@
 /* tests/sim/cluster/sim_trace.c: what happened: a hash of all of it, and the newest events to be
  * read. */
+#include "tests/sim/cluster/sim_trace.h"
 #include "proto/base/text.h"
 #include "tests/sim/cluster/sim.h"
 

@@ -8,6 +8,7 @@
  * nothing happens to any node or link for QUIET_US, then each is on exactly one entitled node by
  * then. And while a node runs without quorum, no address is without a holder for QUIET_US.
  */
+#include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/sim.h"
 
 #define QUIET_US    (5 * (uint64_t)SIM_S)

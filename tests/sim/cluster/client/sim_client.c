@@ -10,7 +10,14 @@
  */
 #include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4_build.h"
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -11,6 +11,7 @@
  *   has_private_ip      its link-local address does not contain the MAC address (RFC 7217)
  */
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_setup.h"
 
 #include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "proto/base/hash.h"

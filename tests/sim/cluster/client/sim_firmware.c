@@ -14,6 +14,8 @@
  * one (sim_client.c) until it is switched on again or starts its next boot stage, which is iPXE.
  */
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #define PROXY_WAIT_US (2 * (uint64_t)SIM_S) /* iPXE waits so long for proxy offers */
 #define TRIES_MAX     6

@@ -3,6 +3,9 @@
  * accepted command even if the node has died meanwhile.
  */
 #include "tests/sim/cluster/erase/sim_rollout.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "node/manage/rollout/rollout_power.h"
 #include "store/model/lookup/lookup_rollout.h"

@@ -1,5 +1,7 @@
 /* sim_erase.c: a run of the modes `erase` and `erasetwo` [P10]. */
 #include "tests/sim/cluster/erase/sim_erase.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
 
 #include "proto/base/mem.h"
 

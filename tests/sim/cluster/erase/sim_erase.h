@@ -4,6 +4,7 @@
  *   sim_http.c         a node's real node/files/content and node/tracking/machines, and requests to them
  *   sim_machine.c      machines: boot loader, installer and disk
  *   sim_site.c         the operator
+ *   sim_site_profile.c the installers' profiles
  *   sim_erase_check.c  what the operator allowed, what the machines did, and the verdict
  *   sim_erase.c        a run
  */
@@ -128,8 +129,8 @@ void sim_machine_retire(struct sim *sim, struct sim_machine *machine);
 
 /* ---- sim_site.c */
 void sim_site_setup(struct sim *sim);
-/* The part of that which adds the installers and makes the disk the default. */
-void sim_site_put_profiles(struct sim *sim);
+/* Commits the object, during the setup. */
+void sim_site_put(struct sim *sim, Pxe__Put *object);
 /* Repeats an unanswered command, and reads the one-time boots. true: a command may follow. */
 bool sim_site_poll(struct sim *sim);
 void sim_site_draw(struct sim *sim);
@@ -141,13 +142,18 @@ void sim_site_on_disaster(struct sim *sim);
 void sim_site_free(struct sim_site *site);
 /* The rest is for rollouts. One draw of the commands that meet a host in a rollout. */
 void sim_site_interfere(struct sim *sim);
-/* These two are answered by sim_rollout_on_answer(). The script states the edition. */
+/* The command is answered by sim_rollout_on_answer(). */
 void sim_site_send(struct sim *sim, Pxe__Command *command, const char *text);
-void sim_site_send_profile(
-	struct sim *sim, const char *name, enum sim_installer installer, unsigned edition);
 /* false: the machine is not declared, and no host has the name. */
 bool sim_site_name(const struct sim *sim, unsigned machine, char ret_name[16]);
 bool sim_site_is_locked(const struct sim *sim, unsigned machine);
+
+/* ---- sim_site_profile.c */
+/* The part of sim_site_setup() that adds the installers and makes the disk the default. */
+void sim_site_put_profiles(struct sim *sim);
+/* As sim_site_send(). The script states the edition. */
+void sim_site_send_profile(
+	struct sim *sim, const char *name, enum sim_installer installer, unsigned edition);
 
 /* ---- the files of sim_rollout.h. `model` is that of the node that has answered. */
 void sim_rollout_on_answer(struct sim *sim, const struct model *model, bool is_ok);

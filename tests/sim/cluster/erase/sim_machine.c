@@ -7,6 +7,9 @@
  * say, and records each start of an installer for sim_erase_check.c.
  */
 #include "tests/sim/cluster/erase/sim_erase.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "node/boot/boot.h"
 #include "proto/base/array.h"

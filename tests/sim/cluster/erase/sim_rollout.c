@@ -3,6 +3,9 @@
  * until it is answered.
  */
 #include "tests/sim/cluster/erase/sim_rollout.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "proto/base/mem.h"
 

@@ -6,7 +6,9 @@
  * if it took its state from a leader that is struck meanwhile.
  */
 #include "store/replica/replica_impl.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <assert.h>
 #include <string.h>

@@ -10,7 +10,12 @@
  * node that nobody can tell knows of nothing, which is why it is to be wiped. From then on it may
  * be killed and started as any other, and answers nobody.
  */
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
 
 #define HUSH_US   (2 * (uint64_t)SIM_S)
 #define TOLD_US   (1500 * SIM_MS) /* it is told within that, before it serves by itself */

@@ -1,6 +1,12 @@
 /* sim_fault.c: the chaos: one draw after another, by the weights of struct
  * sim_chaos; and its end. */
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <stddef.h>
 

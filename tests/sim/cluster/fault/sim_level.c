@@ -1,6 +1,8 @@
 /* sim_level.c: clusters of two versions: nodes go from one to the other and back
  * while others do not, until the state's level is raised for all. */
+#include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <string.h>
 

@@ -1,7 +1,10 @@
 /* sim_offline.c: what is done to the disk of a node that is off: recovery, and a
  * backup that is restored. The code is the daemon's. */
 #include "store/replica/replica_offline.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -5,7 +5,10 @@
  * the others stay as they are. From then on anything may happen.
  */
 #include "store/replica/replica_impl.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,6 @@
 /* sim_time.c: clocks that are wrong by hours or years, on any number of nodes, and
  * the check that real time follows them once they are right (store/model/state/real_time.h). */
+#include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/sim.h"
 
 #include <inttypes.h>

@@ -4,7 +4,11 @@
  * Half of the seeds are varied. The others draw no random number here, so changes to this file do
  * not alter them.
  */
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
 
 #define SALT         UINT64_C(132409) /* keeps the older seeds of seeds.txt unvaried */
 #define PAUSE_MAX_MS 16000

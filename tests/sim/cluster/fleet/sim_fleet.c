@@ -4,6 +4,10 @@
  * After the faults, machines whose identity is not ambiguous must get their installation.
  */
 #include "tests/sim/cluster/fleet/sim_fleet.h"
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "proto/base/mem.h"
 

@@ -8,6 +8,9 @@
  * say, whatever has become of the profile since.
  */
 #include "tests/sim/cluster/fleet/sim_fleet.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "proto/base/strbuf.h"
 

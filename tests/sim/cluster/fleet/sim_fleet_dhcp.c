@@ -4,6 +4,11 @@
  * unless the machine has a fixed one. A renewal is a unicast, so no relay adds option 82 to it.
  */
 #include "tests/sim/cluster/fleet/sim_fleet.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4_build.h"

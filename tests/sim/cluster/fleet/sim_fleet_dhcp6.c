@@ -4,6 +4,9 @@
  * switch port as option 82 does, and also names ports for which no switch adds that option.
  */
 #include "tests/sim/cluster/fleet/sim_fleet.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
+#include "tests/sim/cluster/sim_event.h"
 
 #include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "proto/base/text.h"

@@ -5,6 +5,8 @@
  * operator reads only what `boot once`, `boot cancel` and the `show` commands publish.
  */
 #include "tests/sim/cluster/fleet/sim_fleet.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/server/admin_once.h"

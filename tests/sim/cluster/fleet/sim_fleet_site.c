@@ -1,5 +1,6 @@
 /* sim_fleet_site.c: the ledger's hosts and profiles as the product's objects. */
 #include "tests/sim/cluster/fleet/sim_fleet.h"
+#include "tests/sim/cluster/sim_setup.h"
 
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"

@@ -1,4 +1,5 @@
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <stdarg.h>
 

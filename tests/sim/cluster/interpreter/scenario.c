@@ -1,5 +1,8 @@
 /* scenario.c: runs a scenario: a cluster, then line after line in its time. */
 #include "tests/sim/cluster/interpreter/scenario.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <assert.h>
 #include <stdarg.h>

@@ -14,6 +14,7 @@
 #define TESTS_SIM_CLUSTER_INTERPRETER_SCENARIO_H
 
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_setup.h"
 
 #define SCENARIO_LINES_MAX  256
 #define SCENARIO_WORDS_MAX  48

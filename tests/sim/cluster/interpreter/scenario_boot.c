@@ -1,6 +1,8 @@
 /* scenario_boot.c: the clients of a scenario request their boot scripts. They do
  * not run them, so a request keeps its reply until the client makes another one. */
 #include "tests/sim/cluster/interpreter/scenario.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/sim_setup.h"
 
 #include "proto/base/mem.h"
 #include "tests/sim/cluster/erase/sim_erase.h"

@@ -1,7 +1,12 @@
 /* scenario_do.c: what the lines of a scenario do to clients, nodes and links, and
  * what operators do. */
 #include "store/replica/replica_offline.h"
+#include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/interpreter/scenario.h"
+#include "tests/sim/cluster/node/sim_net.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <assert.h>
 #include <stdio.h>

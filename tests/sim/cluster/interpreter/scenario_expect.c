@@ -1,5 +1,6 @@
 /* scenario_expect.c: what is to come of the lines of a scenario. */
 #include "proto/base/text.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/interpreter/scenario.h"
 
 #include <inttypes.h>

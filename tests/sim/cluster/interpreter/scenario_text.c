@@ -5,6 +5,7 @@
  */
 #include "proto/base/text.h"
 #include "tests/sim/cluster/interpreter/scenario_words.h"
+#include "tests/sim/cluster/sim_setup.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -4,7 +4,9 @@
  * its own and asks one node, often a second one too, which does not know of the first. However the
  * nodes die and part, no arming is granted to two boots.
  */
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <assert.h>
 #include <stdio.h>

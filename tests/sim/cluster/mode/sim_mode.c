@@ -1,5 +1,11 @@
 /* sim_mode.c: the modes: what a run is made of, and which chaos it meets. */
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <string.h>
 

@@ -3,7 +3,12 @@
  * Each command has a request id and is proposed at one node or, as by somebody who did not see the
  * answer, at two: both outcomes must be the same, for it is applied once.
  */
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "proto/msg/msg_ip.h"
 

@@ -4,7 +4,13 @@
  * transitions. The others last until the faults must be known, and then check that a faulty node is
  * out of service, that health reports it, and that a node may be stopped if health or drain say so.
  */
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "node/manage/admin/status/admin_node_state.h"
 

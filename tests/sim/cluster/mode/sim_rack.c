@@ -7,7 +7,10 @@
  * pool for further machines, but must acknowledge every offer [P4]. The client segment loses nothing
  * here, because four lost packets end a boot whatever the servers do.
  */
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #define BOOT_US (60 * (uint64_t)SIM_S) /* UEFI gives up after that */
 

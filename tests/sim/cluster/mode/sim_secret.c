@@ -10,7 +10,10 @@
  *
  * A node sends the secrets when its BootGive is accepted, so each such verdict counts as a delivery.
  */
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "proto/base/array.h"
 #include "proto/msg/msg_ip.h"

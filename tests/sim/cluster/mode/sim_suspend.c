@@ -6,6 +6,9 @@
  * former addresses, and the node's links to its peers return only after a further delay. In half of
  * the runs the node is cut off before its pause, and may have rejoined just before it.
  */
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
 
 #define SHORT_PAUSE_MS 20000

@@ -4,6 +4,8 @@
  * Besides the checks of sim_address.c and sim_takeover.c, no node may take an address while its port is
  * blocked, and neither a flapping node nor a rolling restart may move one five times in 180 s.
  */
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
 
 #include <string.h>

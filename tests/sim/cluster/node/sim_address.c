@@ -13,7 +13,12 @@
  * nothing of the time that has passed (sim_node_freeze()), and a kernel that lingers. After the chaos: each address is on
  * exactly one.
  */
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"

@@ -6,7 +6,10 @@
  * not: that a machine does not answer at all is as with one that is off, and nobody promises
  * anything then. In most modes nobody can be asked.
  */
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "node/lease/dhcp/dhcp_probe.h"
 

@@ -5,6 +5,7 @@
  * one forgets our key; each new one is refused by who does not know it (transport.h). What that
  * means is decided by the daemon's own code, node/daemon/daemon_removal.c.
  */
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
 
 #define REST_MS       100 /* as store/transport/transport_dial.c: doubled with each refusal */

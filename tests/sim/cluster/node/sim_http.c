@@ -2,6 +2,11 @@
  * with them: open the content, have its claim made, open it again, and post the event.
  */
 #include "tests/sim/cluster/node/sim_http.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
+#include "tests/sim/cluster/node/sim_net.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "node/tracking/machines/machines.h"
 #include "proto/base/array.h"

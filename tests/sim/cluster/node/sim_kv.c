@@ -9,6 +9,7 @@
  * between two events: on_fatal, which must not return, is not called.
  */
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
 
 #include <assert.h>
 #include <errno.h>

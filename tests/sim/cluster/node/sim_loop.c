@@ -4,7 +4,9 @@
  * uv_loop_t.data is the struct sim_node, and so is a struct events. Handles are closed only when the
  * process ends, and the events of an ended process are dropped, so no event refers to a freed handle.
  */
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
 
 #include "node/tracking/machines/machines.h"
 #include "proto/base/clock.h"

@@ -5,7 +5,11 @@
  * be lost, repeated, late or out of order; links are cut in one direction or both, those between
  * nodes and those of the clients apart. transport_config.ctx is the struct sim_node.
  */
+#include "tests/sim/cluster/node/sim_net.h"
+#include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include <assert.h>
 #include <errno.h>

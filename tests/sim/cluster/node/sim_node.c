@@ -4,8 +4,15 @@
  * Whatever reaches it begins a turn, which ends a little later with replica_turn_end(), so that
  * several things may happen in one turn.
  */
+#include "tests/sim/cluster/check/sim_check.h"
+#include "tests/sim/cluster/fault/sim_fault.h"
+#include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/node/sim_http.h"
+#include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
+#include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_setup.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #include "node/tracking/machines/machines.h"
 #include "proto/msg/msg_ip.h"
