@@ -63,7 +63,9 @@ def changed_code(commit: str, paths: Sequence[str]) -> list[str]:
 
 def new_among(paths: Sequence[str]) -> list[str]:
     releases = dict(line.split() for line in Path("deploy/releases").read_text(encoding="utf-8").splitlines() if line[:1].isdigit())
-    return sorted(differing(releases[NEW_AFTER], "A").intersection(paths))
+    # Git reports a file that was moved and much edited as deleted and added. Its name identifies it.
+    moved = {PurePath(path).name for path in git("diff", "--name-only", "--find-renames", "-l0", "--diff-filter=D", releases[NEW_AFTER])}
+    return sorted(path for path in differing(releases[NEW_AFTER], "A").intersection(paths) if PurePath(path).name not in moved)
 
 
 def python_files() -> list[str]:

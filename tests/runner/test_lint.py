@@ -93,6 +93,13 @@ def test_the_full_scope_finds_what_is_not_recent_any_more():
     assert (lint("clang-tidy", "--scope", "recent").returncode, lint("clang-tidy", "--scope", "all").returncode) == (0, 1)
 
 
+def test_an_old_file_stays_old_when_it_is_moved_and_mostly_rewritten():
+    Path("tests/unit/old_test.c").unlink()
+    write({"tests/unit/store/old_test.c": BAD_C + "".join(f"int value_{number};\n" for number in range(50))})
+    commit()
+    assert lint("clang-tidy").returncode == 0
+
+
 def test_a_moved_file_is_recent_only_if_its_code_changed():
     code = BAD_C + "".join(f"int value_{number};\n" for number in range(20))
     write({"node/first.c": "/* node/first.c */\n" + code})
