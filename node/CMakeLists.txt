@@ -7,16 +7,12 @@ pxe_library(pxe_node DIRS ${dirs}
   LIBS pxe_replica pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
   PkgConfig::MNL)
 
-# The web page, as bytes: "node/manage/web/page_bytes.h". The scripts in the order in which they are read.
-set(page_scripts draw stages words talk lists view table form question choices help causes objects work remarks
-  versions loaders recipe images import bulk machines graphs audit act story rollout_start rollouts main)
+# The web page, as bytes: "node/manage/web/page_bytes.h".
 set(web ${CMAKE_CURRENT_SOURCE_DIR}/manage/web)
 set(page_header ${PROJECT_BINARY_DIR}/gen/node/manage/web/page_bytes.h)
-file(GLOB page_parts CONFIGURE_DEPENDS ${web}/*.html ${web}/*.css ${web}/*.js ${web}/*.cmake)
-list(JOIN page_scripts " " page_order)
+file(GLOB_RECURSE page_parts CONFIGURE_DEPENDS ${web}/*.html ${web}/*.css ${web}/*.js ${web}/*.cmake)
 add_custom_command(OUTPUT ${page_header}
-  COMMAND ${CMAKE_COMMAND} -DFROM=${web} -DTO=${page_header} "-DSCRIPTS=${page_order}"
-    -P ${web}/embed.cmake
+  COMMAND ${CMAKE_COMMAND} -DFROM=${web} -DTO=${page_header} -P ${web}/embed.cmake
   DEPENDS ${page_parts} VERBATIM)
 target_sources(pxe_node PRIVATE ${page_header})
 target_include_directories(pxe_node PRIVATE ${PROJECT_BINARY_DIR}/gen)

@@ -100,7 +100,7 @@ def main() -> int:
     includes = {PurePath(path.relative_to(ROOT)): [PurePath(name) for name in re.findall(r'#include "(.+)"', path.read_text(encoding="utf-8"))]
                 for top in MAY_INCLUDE for path in sorted((ROOT / top).rglob("*.[ch]"))}
     found = list(errors(includes))
-    for source in [*includes, *(path.relative_to(ROOT) for path in ROOT.glob("node/manage/web/*.js"))]:
+    for source in [*includes, *(path.relative_to(ROOT) for path in ROOT.glob("node/manage/web/**/*.js"))]:
         found += once_flag_reads(source, (ROOT / source).read_text(encoding="utf-8"))
     print("\n".join(found) or "the layers are in order")
     return 1 if found else 0

@@ -1,5 +1,5 @@
 /* ctl/top/stages.h: what a boot's steps mean: its stages, who served them, where one node took over from
- * another, how it ended. Pure. The web page reads boots in the same way (node/manage/web/stages.js): tests hold
+ * another, how it ended. Pure. The web page reads boots in the same way (node/manage/web/boots/stages.js): tests hold
  * both against tests/unit/ctl/top/boots.json.
  */
 #ifndef CTL_TOP_STAGES_H

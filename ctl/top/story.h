@@ -1,5 +1,5 @@
 /* ctl/top/story.h: the steps of a boot for a person. Pure. The web page tells them in the same way
- * (joinSteps() in node/manage/web/stages.js).
+ * (joinSteps() in node/manage/web/boots/stages.js).
  */
 #ifndef CTL_TOP_STORY_H
 #define CTL_TOP_STORY_H

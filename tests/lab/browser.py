@@ -11,6 +11,14 @@ from typing import Any, Callable, Optional
 
 from lab import spawn
 
+# Tests inspect these exports of the page's modules as if they were globals.
+EXPORTS = """addEventListener("load", async () => {
+    const modules = await Promise.all([...document.querySelectorAll("link[rel=modulepreload]")].map((link) => import(link.href)));
+    const all = Object.assign({}, ...modules);
+    for (const name of ["seen", "talk", "ask", "soon", "nowMs", "errorText", "TABS"])
+        window[name] = all[name];
+})"""
+
 
 class BrowserError(Exception):
     """The browser, or what runs in it, did not do what was asked."""
@@ -37,6 +45,7 @@ class Browser:
         self.session = self.call("Target.attachToTarget", targetId=target["targetId"], flatten=True)["sessionId"]
         for part in ("Page", "Runtime", "Log"):
             self.call(f"{part}.enable")
+        self.call("Page.addScriptToEvaluateOnNewDocument", source=EXPORTS)
 
     def __enter__(self) -> "Browser":
         return self

@@ -1,10 +1,16 @@
 /* The audit log: who changed what, when and from where. It is read only while its tab is open. */
 
+import {h} from "./base/draw.js";
+import {drawEmpty, drawSection, memo, redrawing} from "./base/table.js";
+import {count, dateAndTime} from "./base/words.js";
+import {ask} from "./session/talk.js";
+import {draw, matches, seen} from "./view.js";
+
 const AUDIT_PAGE = 100;
 /** @type {{entries: Values[] | null, error: string, shown: number}} */
 const audit = {entries: null, error: "", shown: AUDIT_PAGE};
 
-async function readAudit() {
+export async function readAudit() {
 	if (seen.tab !== "audit")
 		return;
 	try {
@@ -25,9 +31,9 @@ function drawAuditEntry(entry) {
 }
 
 /** @param {string} name @param {string} before @param {string} after */
-const drawValueChange = (name, before, after) => `${name}: ${before || "not set"} → ${after || "not set"}`;
+export const drawValueChange = (name, before, after) => `${name}: ${before || "not set"} → ${after || "not set"}`;
 
-function drawAudit() {
+export function drawAudit() {
 	/** @type {Values[]} */
 	const rows = memo("found audit", [audit.entries, seen.find], () => (audit.entries || []).filter((entry) =>
 		matches(entry.who, entry.from, entry.what, ...entry.changes.flatMap((/** @type {Values} */ one) => [one.object, one.key, one.before, one.after]))));

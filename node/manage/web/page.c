@@ -1,6 +1,7 @@
 #include "node/manage/web/page.h"
 
 #include "node/manage/web/page_bytes.h"
+#include "proto/base/array.h"
 #include "proto/base/sha256.h"
 
 #include <assert.h>
@@ -14,6 +15,14 @@ const char *page_text(size_t *ret_bytes)
 {
 	*ret_bytes = sizeof page_bytes - 1; /* a NUL follows */
 	return (const char *)page_bytes;
+}
+
+const struct page_script *page_script_find(const char *path)
+{
+	for (size_t i = 0; i < ARRAY_COUNT(page_scripts); i++)
+		if (strcmp(page_scripts[i].path, path) == 0)
+			return &page_scripts[i];
+	return NULL;
 }
 
 /* Of what stands between the one <tag> and its end: browsers compare it with what they find there. */
@@ -36,14 +45,13 @@ static void hash_of(const char *tag, char ret_text[HASH_TEXT_BYTES])
 
 void page_policy(const char *nodes, char ret_policy[PAGE_POLICY_BYTES])
 {
-	char script[HASH_TEXT_BYTES], style[HASH_TEXT_BYTES];
+	char style[HASH_TEXT_BYTES];
 
 	assert(strlen(nodes) <= PAGE_POLICY_BYTES / 2);
-	hash_of("script", script);
 	hash_of("style", style);
 	snprintf(ret_policy, PAGE_POLICY_BYTES,
-		"default-src 'none'; script-src 'sha256-%s'; style-src 'sha256-%s'; "
+		"default-src 'none'; script-src 'self'; style-src 'sha256-%s'; "
 		"img-src data:; connect-src 'self' %s; base-uri 'none'; form-action 'none'; "
 		"frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-		script, style, nodes);
+		style, nodes);
 }

@@ -1,6 +1,23 @@
 /* The page's frame, and the overview: health, nodes and boots. Drawn from `seen`; asks nobody. */
 
-const seen = {
+import {drawAudit} from "./audit.js";
+import {h, patch, rowsInView} from "./base/draw.js";
+import {canonical, capitalised, clock, count, duration, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
+import {drawGraphs} from "./boots/graphs.js";
+import {isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
+import {drawPanel, panelOf} from "./boots/story.js";
+import {drawObjects} from "./forms/objects.js";
+import {drawQuestion, questionDialog, whyNot} from "./forms/question.js";
+import {drawInstallations, drawMachines, isPending} from "./hosts/machines.js";
+import {drawRollouts} from "./hosts/rollouts.js";
+import {drawImages, imageLink, imageState} from "./images/images.js";
+import {addLoadersButton, lacksIpxe, loaderImages, systemImages} from "./images/loaders.js";
+import {versionOf} from "./images/versions.js";
+import {drawDoor, leave} from "./session/sign_in.js";
+import {talk} from "./session/talk.js";
+import {drawWorks} from "./tasks/work.js";
+
+export const seen = {
 	me: null, /* {name, role} of the token */
 	status: null, statusAt: 0, ahead: 0, /* of the cluster's clock before this one's, ms */
 	boots: new Map(), /* "MAC started" -> boot */
@@ -13,21 +30,21 @@ const seen = {
 	find: "", findIp: "", findMacs: [], bootsOf: "all", machinesOf: "all", allBoots: false,
 };
 const BOOTS_FIRST = 12, RECENT_MS = 900000;
-const ASKING = "Loading…";
+export const ASKING = "Loading…";
 /** On a phone, innerWidth grows with content that overflows, so it would keep a wide layout after the screen is turned.
  * @param {number} pixels */
-const hasWidth = (pixels) => matchMedia(`(min-width: ${pixels}px)`).matches;
-const isNarrow = () => !hasWidth(641);
-const nowMs = () => Date.now() + seen.ahead;
+export const hasWidth = (pixels) => matchMedia(`(min-width: ${pixels}px)`).matches;
+export const isNarrow = () => !hasWidth(641);
+export const nowMs = () => Date.now() + seen.ahead;
 
 const bootName = (boot) => boot.host || (seen.byMac.get(boot.mac) || {}).name || boot.mac;
-const linkTo = (mac) => `#machine/${encodeURIComponent(mac)}`;
-const matches = (...texts) => !seen.find || texts.some((text) => text && (text.toLowerCase().includes(seen.find) || text === seen.findIp ||
+export const linkTo = (mac) => `#machine/${encodeURIComponent(mac)}`;
+export const matches = (...texts) => !seen.find || texts.some((text) => text && (text.toLowerCase().includes(seen.find) || text === seen.findIp ||
 	(text.includes(":") && seen.findMacs.some((digits) => text.replaceAll(":", "").includes(digits)))));
 
 /* ---- the head */
 
-const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", () => [drawRollouts(), drawInstallations()]], ["groups", () => drawObjects("groups")],
+export const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", () => [drawRollouts(), drawInstallations()]], ["groups", () => drawObjects("groups")],
 	["subnets", () => ["subnets", "pools"].map(drawObjects)], ["profiles", () => drawObjects("profiles")], ["images", drawImages], ["audit", drawAudit]]);
 
 function drawTabs() {
@@ -105,9 +122,9 @@ function drawVerdict(status) {
 
 /* ---- nodes, pools, images */
 
-const nodeLevel = (node) => (node.state === "ok" ? "good" : OUT_OF_SERVICE.includes(node.state) || node.differs ? "bad" : "warn");
+export const nodeLevel = (node) => (node.state === "ok" ? "good" : OUT_OF_SERVICE.includes(node.state) || node.differs ? "bad" : "warn");
 
-function nodeState(node) {
+export function nodeState(node) {
 	if (node.state === "down")
 		return `down for ${duration(node.silent_ms)}`;
 	return node.state === "ok" ? "serving" : node.state === "isolated" && node.isolated_ms ? `isolated for ${duration(node.isolated_ms)}` : node.state;
@@ -145,7 +162,7 @@ function drawPool(pool) {
 		h("i", {style: {width: `${percent}%`}}), h("i.held", {style: {width: `${pool.size ? (100 * pool.reserve) / pool.size : 0}%`}})));
 }
 
-function imageWhere(version, status) {
+export function imageWhere(version, status) {
 	const serving = status.nodes.filter((node) => !node.witness);
 	const lacking = serving.filter((node) => !version.holders.includes(node.id)).map((node) => node.name);
 	return lacking.length === 0 ? h("span.soft", {}, "on all nodes") : lacking.length === serving.length ? h("span.bad", {}, "on no node")
@@ -172,7 +189,7 @@ function drawStores(status) {
 
 const END_WORDS = {running: "", up: "up after ", failed: "failed after ", stalled: "stalled after ", replaced: "restarted after ", disk: "local disk after ",
 	installing: "installing for ", installed: "installed after "};
-const END_LEVEL = {running: "soft", up: "good", failed: "bad", stalled: "warn", replaced: "soft", disk: "good", installing: "soft", installed: "good"};
+export const END_LEVEL = {running: "soft", up: "good", failed: "bad", stalled: "warn", replaced: "soft", disk: "good", installing: "soft", installed: "good"};
 
 /* Who served, and where another node took over, written below the bar; what would overlap is joined. */
 function servedBy(read, place) {
@@ -188,7 +205,7 @@ function servedBy(read, place) {
 }
 
 /* reason: why it failed, written behind its end where there is room. */
-function drawTrack(read, seconds, reason) {
+export function drawTrack(read, seconds, reason) {
 	const place = (at) => Math.min(100, Math.max(0, (at - read.from) / seconds / 10));
 	return h(`div.track.${read.end}`, {key: `track${read.end}`, "aria-hidden": "true"},
 		read.parts.map((part, i) => h(`div.part.s${part.stage}`, {key: `part${i}${part.stage}`,
@@ -200,7 +217,7 @@ function drawTrack(read, seconds, reason) {
 		servedBy(read, place));
 }
 
-function bootWords(boot, read) {
+export function bootWords(boot, read) {
 	const took = duration(read.to - read.from), stage = STAGES[read.parts.length > 0 ? read.parts[read.parts.length - 1].stage : 0];
 	return read.end === "running" ? `${stage}, ${took}` : `${END_WORDS[read.end]}${took}`;
 }
@@ -220,7 +237,7 @@ function drawBoot({boot, read}, seconds) {
 const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["wrong", "failed or stalled"]];
 const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : end === "disk" || end === "installed" ? "up" : isUnderWay(end) ? "running" : end);
 
-function chips(rows, kinds, chosen, choose) {
+export function chips(rows, kinds, chosen, choose) {
 	return h("div.chips", {role: "group", "aria-label": "show"}, kinds.map(([kind, words]) => {
 		const many = kind === "all" ? rows.length : rows.filter((row) => row.kind === kind).length;
 		return (many > 0 || kind === chosen || kind === "all") && h("button", {key: kind, "aria-pressed": String(kind === chosen), onclick: () => {
@@ -278,7 +295,7 @@ function drawAll() {
 }
 
 let drawing = false;
-function draw() {
+export function draw() {
 	if (drawing)
 		return;
 	drawing = true;

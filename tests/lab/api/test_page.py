@@ -1,6 +1,7 @@
 """The nodes' web page in a real browser: what it shows, what it does when its node dies, and that nothing from the wire runs in it."""
 
 import json
+import re
 import signal
 
 import pytest
@@ -59,6 +60,9 @@ def test_a_stranger_gets_a_page_that_tells_nothing(healthy, client, tokens, brow
     browser.wait("the question for a token", "document.querySelector('input[name=token]') !== null")
     page = client.run("curl", "-s", "-k", f"https://{node.ip}:7443/").stdout
     assert not any(word in page for word in ("pxe1", "pxe2", "10.77.")), "the page names nodes"
+    scripts = [f"https://{node.ip}:7443/{path}" for path in re.findall(r'modulepreload" href="([^"]+)', page)]
+    fetched = client.run("curl", "-sk", "-w", "%{stderr}%{http_code} %{num_connects} %header{cache-control}\n", *scripts).stderr.splitlines()
+    assert fetched == [f"200 {int(n == 0)} max-age=31536000, immutable" for n in range(len(scripts))], "one connection serves all scripts"
     browser.js("document.querySelector('input[name=token]').value = 'wrong'; document.querySelector('form').requestSubmit()")
     browser.wait("the refusal in the API's words", "document.querySelector('[role=alert]')?.innerText.includes('token')")
     browser.complaints.clear()

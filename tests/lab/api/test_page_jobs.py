@@ -97,10 +97,10 @@ def test_a_refused_retry_does_not_hide_an_unanswered_attempt(user):
     def error_after(*replies):
         """The text for a change whose attempts get these statuses and codes. The last reply is repeated."""
         user.browser.js(f"""(() => {{
-            const real = request, replies = {json.dumps(replies)};
-            request = async (base, path, ...rest) => {{
-                if (path !== "/played")
-                    return real(base, path, ...rest);
+            const real = fetch, replies = {json.dumps(replies)};
+            fetch = async (url, options) => {{
+                if (!url.endsWith("/played"))
+                    return real(url, options);
                 const [status, code] = replies.length > 1 ? replies.shift() : replies[0];
                 return new Response(JSON.stringify({{error: `refused with ${{status}}`, code}}), {{status}});
             }};

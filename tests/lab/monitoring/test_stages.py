@@ -19,7 +19,7 @@ READ = """((boot, now) => {
 def browser(tmp_path_factory):
     """On no network, and with nothing of the page but this script."""
     with Browser(lambda *words: ["unshare", "--net", *words], tmp_path_factory.mktemp("browser")) as browser:
-        browser.js((ROOT / "node/manage/web/stages.js").read_text())
+        browser.js((ROOT / "node/manage/web/boots/stages.js").read_text().replace("export ", ""))
         yield browser
 
 

@@ -48,6 +48,28 @@ static struct MHD_Response *page(struct api_browser *browser)
 	return response;
 }
 
+static struct MHD_Response *script_response(const struct page_script *script)
+{
+	struct MHD_Response *response = MHD_create_response_from_buffer(
+		script->bytes, (void *)(uintptr_t)script->text, MHD_RESPMEM_PERSISTENT);
+
+	if (response == NULL)
+		return NULL;
+	(void)MHD_add_response_header(response, "Content-Type", "text/javascript; charset=utf-8");
+	(void)MHD_add_response_header(response, "Cache-Control", "max-age=31536000, immutable");
+	return response;
+}
+
+static bool is_read(const char *method, const char *uri)
+{
+	return uri != NULL && (strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0);
+}
+
+bool api_browser_is_script(const char *method, const char *uri)
+{
+	return is_read(method, uri) && page_script_find(uri) != NULL;
+}
+
 struct MHD_Response *api_browser_answer(
 	struct api_browser *browser, const char *method, const char *uri, unsigned *ret_status)
 {
@@ -56,11 +78,10 @@ struct MHD_Response *api_browser_answer(
 		return MHD_create_response_from_buffer(
 			0, (void *)(uintptr_t) "", MHD_RESPMEM_PERSISTENT);
 	}
-	if (uri == NULL || strcmp(uri, "/") != 0 ||
-		(strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0))
-		return NULL;
 	*ret_status = MHD_HTTP_OK;
-	return page(browser);
+	if (api_browser_is_script(method, uri))
+		return script_response(page_script_find(uri));
+	return is_read(method, uri) && strcmp(uri, "/") == 0 ? page(browser) : NULL;
 }
 
 bool api_browser_is_node(const char *origin, uint16_t port)

@@ -25,6 +25,8 @@ void api_browser_fini(struct api_browser *browser);
 /* Where the page may go; see page_policy(). */
 void api_browser_set_nodes(struct api_browser *browser, const char nodes[API_BROWSER_NODES_BYTES]);
 
+/* Returns true if the request is for one of the page's scripts. uri may be NULL. Pure. */
+bool api_browser_is_script(const char *method, const char *uri);
 /* The answer to a request that needs no token, to be queued with *ret_status. NULL: it needs one.
  * uri may be NULL. */
 struct MHD_Response *api_browser_answer(

@@ -69,7 +69,8 @@ static enum MHD_Result queue(
 
 	if (response == NULL)
 		return MHD_NO;
-	add_header(response, "Cache-Control", "no-store");
+	if (MHD_get_response_header(response, "Cache-Control") == NULL)
+		add_header(response, "Cache-Control", "no-store");
 	add_header(response, "X-Content-Type-Options", "nosniff");
 	if (MHD_get_response_header(response, "Content-Security-Policy") == NULL) {
 		add_header(response, "Content-Security-Policy",
@@ -520,6 +521,13 @@ enum MHD_Result api_request_on_access(void *cls, struct MHD_Connection *connecti
 	(void)version;
 	if (request == NULL)
 		return MHD_NO; /* no memory when the request began */
+	/* An earlier response would close the connection, and cost a TLS handshake for each script. */
+	if (request->state == API_REQUEST_NEW && api_browser_is_script(method, request->uri)) {
+		request->state = API_REQUEST_SCRIPT;
+		return MHD_YES;
+	}
+	if (request->state == API_REQUEST_SCRIPT)
+		return *upload_data_size == 0 ? on_head(request, method) : MHD_NO;
 	if (request->state == API_REQUEST_NEW || request->state == API_REQUEST_WRONG)
 		return on_head(request, method);
 	if (request->state == API_REQUEST_ASKED)

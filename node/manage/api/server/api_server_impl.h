@@ -53,10 +53,11 @@ struct api_server {
 
 enum api_request_state {
 	API_REQUEST_NEW,
-	API_REQUEST_BODY,  /* comes */
-	API_REQUEST_WRONG, /* its token or role is; it waits */
-	API_REQUEST_ASKED, /* the node */
-	API_REQUEST_CLAIM, /* its task waits for the cluster's permission */
+	API_REQUEST_SCRIPT, /* of the page; it is sent when the request is complete */
+	API_REQUEST_BODY,   /* comes */
+	API_REQUEST_WRONG,  /* its token or role is; it waits */
+	API_REQUEST_ASKED,  /* the node */
+	API_REQUEST_CLAIM,  /* its task waits for the cluster's permission */
 };
 
 /* One request, from its first line to its last byte. */

@@ -6,10 +6,10 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
-#include <sodium.h>
 
 /* How often `word` stands in the page; *ret_end: behind the last one. */
 static unsigned count(const char *text, const char *word, const char **ret_end)
@@ -21,40 +21,39 @@ static unsigned count(const char *text, const char *word, const char **ret_end)
 	return found;
 }
 
-static void test_the_page_is_one_file_that_loads_nothing(void **state)
+static void test_every_script_that_the_page_names_is_served(void **state)
 {
 	size_t bytes;
 	const char *text = page_text(&bytes), *end = text;
+	char path[128] = "/";
 
 	(void)state;
 	assert_int_equal(strlen(text), bytes);
-	assert_int_equal(count(text, "<script>", &end), 1);
-	assert_int_equal(count(text, "</script>", &end), 1);
-	assert_int_equal(count(text, "<style>", &end), 1);
-	assert_int_equal(count(text, "@STYLE@", &end) + count(text, "@SCRIPT@", &end), 0);
-	assert_int_equal(count(text, " src=", &end) + count(text, "@import", &end), 0);
-	assert_int_equal(count(text, "innerHTML", &end) + count(text, "http://", &end), 0);
-	assert_int_equal(count(text, "</html>\n", &end), 1);
-	assert_ptr_equal(end, text + bytes);
+	assert_int_equal(count(text, "<script", &end), 1);
+	assert_int_equal(count(text, "@STYLE@", &end) + count(text, "@SCRIPTS@", &end), 0);
+	assert_true(count(text, "\"page/", &end) > 20);
+	for (const char *at = text; (at = strstr(at, "\"page/")) != NULL; at++) {
+		const char *script;
+
+		assert_int_equal(sscanf(at, "\"%126[^\"]", path + 1), 1);
+		assert_true(api_browser_is_script("GET", path));
+		script = (const char *)page_script_find(path)->text;
+		assert_int_equal(strlen(script), page_script_find(path)->bytes);
+		assert_int_equal(
+			count(script, "innerHTML", &end) + count(script, "http://", &end), 0);
+	}
+	assert_false(api_browser_is_script("POST", path));
+	assert_null(page_script_find("/page/0123456789abcdef/main.js")); /* of another version */
 }
 
-static void test_the_policy_has_the_hash_of_the_script(void **state)
+static void test_the_policy_permits_only_the_nodes_scripts(void **state)
 {
-	char policy[PAGE_POLICY_BYTES], hash[64], wanted[96];
-	size_t bytes;
-	const char *text = page_text(&bytes);
-	const char *begin = strstr(text, "<script>") + strlen("<script>");
-	uint8_t sum[32];
+	char policy[PAGE_POLICY_BYTES];
 
 	(void)state;
-	crypto_hash_sha256(
-		sum, (const uint8_t *)begin, (size_t)(strstr(begin, "</script>") - begin));
-	sodium_bin2base64(hash, sizeof hash, sum, sizeof sum, sodium_base64_VARIANT_ORIGINAL);
-	strcpy(wanted, "script-src 'sha256-");
-	strcat(strcat(wanted, hash), "';");
 	page_policy("https://10.20.0.11:7443", policy);
 	assert_ptr_equal(strstr(policy, "default-src 'none';"), policy);
-	assert_non_null(strstr(policy, wanted));
+	assert_non_null(strstr(policy, "script-src 'self';"));
 	assert_non_null(strstr(policy, "connect-src 'self' https://10.20.0.11:7443;"));
 	assert_null(strstr(policy, "unsafe"));
 }
@@ -79,8 +78,8 @@ static void test_only_pages_at_the_nodes_port_may_read_answers(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_the_page_is_one_file_that_loads_nothing),
-		cmocka_unit_test(test_the_policy_has_the_hash_of_the_script),
+		cmocka_unit_test(test_every_script_that_the_page_names_is_served),
+		cmocka_unit_test(test_the_policy_permits_only_the_nodes_scripts),
 		cmocka_unit_test(test_only_pages_at_the_nodes_port_may_read_answers),
 	};
 

@@ -1,5 +1,18 @@
 /* Making a profile of an image: by the recipe that recognises it, from a plain ISO, or from files that the user chooses. */
 
+import {h} from "../base/draw.js";
+import {capitalised, list} from "../base/words.js";
+import {editOffer, explained} from "../forms/causes.js";
+import {drawFields, LABELS} from "../forms/form.js";
+import {addObject, addQuestion, kindOf, nameField} from "../forms/objects.js";
+import {act, offer, question} from "../forms/question.js";
+import {namesOf} from "../hosts/bulk.js";
+import {readImages} from "../session/reading.js";
+import {ask, CODE_NOT_FOUND, Refusal} from "../session/talk.js";
+import {addWork, runTask} from "../tasks/work.js";
+import {imageQuestion, imageSources} from "./images.js";
+import {isoFiles, searchFiles, versionNamed} from "./versions.js";
+
 /** @type {Record<string, string>} */
 const ANSWER_EXAMPLES = {ssh_key: "ssh-ed25519 AAAAC3Nz… alice@laptop", root_password_hash: "$6$…"};
 
@@ -73,7 +86,7 @@ function filesQuestion(image, reason) {
 }
 
 /** @param {string} image @returns {Promise<Question>} */
-async function profileQuestion(image) {
+export async function profileQuestion(image) {
 	const [found] = await Promise.all([runTask("recipes", {image}).catch((error) => {
 		if (error.code !== CODE_NOT_FOUND)
 			throw error;

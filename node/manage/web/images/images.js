@@ -1,8 +1,22 @@
 /* Images: their tables, and adding one from a file, a URL or the name of a system. */
 
+import {h} from "../base/draw.js";
+import {drawEmpty, drawSection, drawTable} from "../base/table.js";
+import {size} from "../base/words.js";
+import {objectsOf} from "../forms/choices.js";
+import {drawFields} from "../forms/form.js";
+import {objectPath, removeQuestion} from "../forms/objects.js";
+import {act, flawed} from "../forms/question.js";
+import {namesOf} from "../hosts/bulk.js";
+import {dismiss, inBackground, runTask, sendFile} from "../tasks/work.js";
+import {imageWhere, matches, seen} from "../view.js";
+import {addLoadersButton, drawImageUse, imageUse, lacksIpxe, loaderImages, loaderPurpose, systemImages} from "./loaders.js";
+import {profileQuestion} from "./recipe.js";
+import {versionOf} from "./versions.js";
+
 /** The form values that each image was added with in this tab, so that it can be added again. Passwords are not kept.
  * @type {Map<string, Values>} */
-const imageSources = new Map();
+export const imageSources = new Map();
 
 /** @param {string} [url] */
 const withoutCredentials = (url) => url?.replace(/(https?:\/\/)[^/\s]*@/i, "$1");
@@ -44,7 +58,7 @@ const imageFlaws = ({url, sha256, loaders}, name) => [
 	loaderPurpose(name) && !loaders && {field: "loaders", error: "Choose another name, or tick this box."}].filter(Boolean);
 
 /** @param {boolean} byUrl @param {Values} values @returns {Question} */
-function imageQuestion(byUrl, values = {}) {
+export function imageQuestion(byUrl, values = {}) {
 	const nameOf = (/** @type {Values} */ draft) => draft.name.trim() || imageNameOf(draft.url || draft.file?.name || "");
 	const exists = (/** @type {Values} */ draft) => namesOf(objectsOf("images")).includes(nameOf(draft));
 	/** @type {Field[]} */
@@ -121,11 +135,11 @@ function removeImageQuestion(name) {
 /** @param {string} image */
 const profileButton = (image) => act("operator", "Make a profile…", () => profileQuestion(image), ".plain");
 /** @param {string} image @param {string} style */
-const removeImageButton = (image, style) => act("operator", "Remove…", () => removeImageQuestion(image), style);
+export const removeImageButton = (image, style) => act("operator", "Remove…", () => removeImageQuestion(image), style);
 /** @param {Values} image */
-const imageState = (image) => versionOf(image) && (image.current_digest ? imageWhere(versionOf(image), seen.status) : h("span.warn", {}, "not published yet"));
+export const imageState = (image) => versionOf(image) && (image.current_digest ? imageWhere(versionOf(image), seen.status) : h("span.warn", {}, "not published yet"));
 /** @param {string} name */
-const imageLink = (name) => h("a.name", {href: `#image/${encodeURIComponent(name)}`, title: name}, name);
+export const imageLink = (name) => h("a.name", {href: `#image/${encodeURIComponent(name)}`, title: name}, name);
 
 /** @param {boolean} ofLoaders @returns {Column[]} */
 const imageColumns = (ofLoaders) => [
@@ -137,7 +151,7 @@ const imageColumns = (ofLoaders) => [
 		: {title: "Actions", head: h("span", {}), value: () => "", width: "260px", from: 641, cell: ({name}) => [profileButton(name), removeImageButton(name, ".plain")]},
 ];
 
-function drawImages() {
+export function drawImages() {
 	const drawRows = (/** @type {string} */ id, /** @type {Values[]} */ all, /** @type {string} */ hint) => {
 		const rows = all.filter((image) => matches(image.name, loaderPurpose(image.name)));
 		return rows.length > 0 ? drawTable(id, imageColumns(id === "loader-rows"), rows, (image) => image.name) : drawEmpty(seen.images && all, hint);

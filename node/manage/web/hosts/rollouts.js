@@ -1,16 +1,26 @@
 /* Rollouts that have started: their list, the panel that follows one, and the actions on it. */
 
+import {h} from "../base/draw.js";
+import {drawSection, memo, redrawing} from "../base/table.js";
+import {capitalised, count, dateAndTime} from "../base/words.js";
+import {closePanel, erasureWords, pairs, panelOf} from "../boots/story.js";
+import {act, whyNot} from "../forms/question.js";
+import {ask} from "../session/talk.js";
+import {ASKING, draw, linkTo, matches, seen} from "../view.js";
+import {drawFirstBootOutput, firstBootFailed, firstBootWords} from "./machines.js";
+import {ROLLOUTS_LEVEL} from "./rollout_start.js";
+
 const ROLLOUT_ROWS = 200, ROLLOUTS_SHOWN = 5;
 /** `of` is the number of the rollout in the panel. Its hosts are by position, and only their changes are read again.
  * @type {{all: Values[], showsAll: boolean, of: string, hosts: Values[], stampMs: number, isOutdated: boolean, error: string, shown: number}} */
-const rollouts = {all: [], showsAll: false, of: "", hosts: [], stampMs: 0, isOutdated: false, error: "", shown: ROLLOUT_ROWS};
+export const rollouts = {all: [], showsAll: false, of: "", hosts: [], stampMs: 0, isOutdated: false, error: "", shown: ROLLOUT_ROWS};
 
 /** @param {Values} rollout */
-const linkToRollout = (rollout) => `#rollout/${rollout.number}`;
+export const linkToRollout = (rollout) => `#rollout/${rollout.number}`;
 /** @param {Values} rollout */
 const isOpenRollout = (rollout) => ["ROLLOUT_RUNNING", "ROLLOUT_PAUSED"].includes(rollout.state);
 /** @param {Values} rollout */
-const isMoving = (rollout) => rollout.state === "ROLLOUT_RUNNING" || rollout.active > 0;
+export const isMoving = (rollout) => rollout.state === "ROLLOUT_RUNNING" || rollout.active > 0;
 
 /** @param {string} number @param {number} sinceMs */
 async function readRolloutPages(number, sinceMs) {
@@ -22,7 +32,7 @@ async function readRolloutPages(number, sinceMs) {
 }
 
 /** @returns {Promise<Map<string, number>>} the hosts that a rollout is installing or has yet to arm, with its number */
-async function readUnfinishedHosts() {
+export async function readUnfinishedHosts() {
 	const found = new Map(), {rollouts: all} = seen.status.level >= ROLLOUTS_LEVEL ? await ask("/rollouts") : {rollouts: []};
 	for (const {number} of all.filter(isOpenRollout))
 		for (const {host, state} of (await readRolloutPages(number, 0)).flatMap((page) => page.hosts))
@@ -40,7 +50,7 @@ async function readRolloutHosts(number) {
 		shown: isKnown ? rollouts.shown : ROLLOUT_ROWS});
 }
 
-async function readRollouts() {
+export async function readRollouts() {
 	const panel = panelOf();
 	if (!(seen.status?.level >= ROLLOUTS_LEVEL))
 		return;
@@ -138,7 +148,7 @@ function drawRolloutHosts() {
 }
 
 /** @param {string} number */
-function drawRolloutPanel(number) {
+export function drawRolloutPanel(number) {
 	const rollout = rollouts.of === number && rollouts.all.find((one) => String(one.number) === number);
 	return [h("div.head", {}, h("h2", {id: "panel-title"}, `Rollout ${number}`), h("button", {onclick: closePanel}, "Close")),
 		rollouts.error && h("p.bad", {key: "error", role: "alert"}, capitalised(rollouts.error)),
@@ -156,7 +166,7 @@ const drawRollout = (rollout) => h("div", {key: rollout.number},
 	h("div.soft", {}, rolloutCounts(rollout), stopReason(rollout) && `; ${rollout.reason}`),
 	h("div.meter.shares", {"aria-hidden": "true"}, rolloutShares(rollout).map(([level, word, many]) => h(`i.${level}`, {key: word, style: {flex: many}}))));
 
-function drawRollouts() {
+export function drawRollouts() {
 	const found = rollouts.all.filter((rollout) => matches(rollout.options.profile, rollout.who, `rollout ${rollout.number}`));
 	const shown = found.filter((rollout, i) => rollouts.showsAll || i < ROLLOUTS_SHOWN || isOpenRollout(rollout));
 	return found.length > 0 && drawSection("Rollouts", null, null, h("div.gauges", {key: "list"}, shown.map(drawRollout)),

@@ -1,9 +1,14 @@
 /* How the page talks to the cluster: with one node as long as that answers, then with the next. */
 
-const ANSWER_MS = 5000, SILENT_MS = 15000, AGAIN_MS = 1000;
+import {isIp6} from "../base/words.js";
+import {warningsOf} from "../tasks/remarks.js";
+import {addWork} from "../tasks/work.js";
+import {draw} from "../view.js";
+
+export const ANSWER_MS = 5000, SILENT_MS = 15000, AGAIN_MS = 1000;
 const TOKEN_PLACE = "pxecluster-token";
 
-const talk = {
+export const talk = {
 	token: "",
 	refusal: "", /* why the last token was not accepted */
 	base: "", /* of the node that we talk to: "" is where the page came from */
@@ -13,7 +18,7 @@ const talk = {
 	moved: null, /* {from, to, at} */
 };
 
-class Refusal extends Error {
+export class Refusal extends Error {
 	constructor(status, answer) {
 		super(answer && answer.error ? answer.error : `the node returned HTTP ${status} without a message`);
 		this.status = status;
@@ -26,7 +31,7 @@ class Refusal extends Error {
 class Unreachable extends Error {}
 
 /* A token in the address is taken out of it at once: it is not to stay in the history, nor in a copied link. True: there was one. */
-function takeToken() {
+export function takeToken() {
 	const given = /^#token=(.+)$/.exec(location.hash);
 	if (given) {
 		history.replaceState(null, "", location.pathname);
@@ -36,7 +41,7 @@ function takeToken() {
 	return given !== null;
 }
 
-function setToken(token) {
+export function setToken(token) {
 	talk.token = token;
 	if (token)
 		sessionStorage.setItem(TOKEN_PLACE, token);
@@ -44,7 +49,7 @@ function setToken(token) {
 		sessionStorage.removeItem(TOKEN_PLACE);
 }
 
-const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
+export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 
 function request(base, path, options, answerMs) {
 	const headers = {Authorization: `Bearer ${talk.token}`, ...options.headers};
@@ -101,7 +106,7 @@ function moveOn(from) {
 /** One request to one node. The body is JSON, or a Blob.
  * @param {string} base @param {string} path
  * @param {{method?: string, body?: any, headers?: object, answerMs?: number, onHeaders?: (headers: Headers) => void}} options */
-async function askNode(base, path, {method = "GET", body, headers, answerMs = method === "GET" ? ANSWER_MS : 20000, onHeaders}) {
+export async function askNode(base, path, {method = "GET", body, headers, answerMs = method === "GET" ? ANSWER_MS : 20000, onHeaders}) {
 	const isJson = body !== undefined && !(body instanceof Blob);
 	const token = talk.token;
 	const answer = await request(base, path, {method, headers: {...headers, ...(isJson && {"Content-Type": "application/json"})}, body: isJson ? JSON.stringify(body) : body}, answerMs);
@@ -118,13 +123,13 @@ async function askNode(base, path, {method = "GET", body, headers, answerMs = me
 }
 
 /* pxectl's exit codes, which refusals and tasks have too. */
-const CODE_INVALID = 2, CODE_NOT_FOUND = 6, CODE_CONFLICT = 7, CODE_UNKNOWN = 8;
+export const CODE_INVALID = 2, CODE_NOT_FOUND = 6, CODE_CONFLICT = 7, CODE_UNKNOWN = 8;
 /** These statuses judge the change itself, so they hold for every attempt. The others describe one node at one moment. */
 const VERDICTS = [400, 404, 409, 412];
 
 /* Ask the cluster. A change has an id of its own, so that the next node does not make it twice. If it succeeds with warnings, they
  * are listed, with the button that options.remedy() returns, unless the caller shows them (options.showsWarnings). */
-async function ask(path, options = {}) {
+export async function ask(path, options = {}) {
 	const headers = {...options.headers, ...(options.method && {"Idempotency-Key": crypto.randomUUID()})};
 	let mayBeApplied = false;
 	for (let tries = 0; ; tries++) {
@@ -149,7 +154,7 @@ async function ask(path, options = {}) {
 }
 
 /* Learn the nodes' addresses. The port is the one that this page came from. */
-function learnNodes(status) {
+export function learnNodes(status) {
 	nowWith(status.node);
 	for (const node of status.nodes) {
 		const origin = `${location.protocol}//${isIp6(node.address) ? `[${node.address}]` : node.address}${location.port ? `:${location.port}` : ""}`;
@@ -164,7 +169,7 @@ function learnNodes(status) {
 
 /* Would the others answer this browser? A node that the cluster calls well but that the browser does not get to has, most
  * likely, a certificate that the browser does not trust: better known before it is needed. */
-async function tryNodes(status) {
+export async function tryNodes(status) {
 	if (hasOneWay())
 		return;
 	for (const node of status.nodes) {
@@ -181,7 +186,7 @@ async function tryNodes(status) {
 }
 
 /* Events as they come, for ever; from where they were when a node is lost. on(kind, event). */
-async function listen(on) {
+export async function listen(on) {
 	let lastId = "";
 	for (;;) {
 		while (!talk.token)

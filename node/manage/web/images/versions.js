@@ -1,5 +1,18 @@
 /* The versions of an image and their files, and the panel that shows them. */
 
+import {h} from "../base/draw.js";
+import {redrawing} from "../base/table.js";
+import {count, dateAndTime, size} from "../base/words.js";
+import {closePanel, pairs} from "../boots/story.js";
+import {objectsOf} from "../forms/choices.js";
+import {act, whyNot} from "../forms/question.js";
+import {ANSWER_MS, ask} from "../session/talk.js";
+import {inBackground, runTask} from "../tasks/work.js";
+import {ASKING, draw, imageWhere, seen} from "../view.js";
+import {imageQuestion, removeImageButton} from "./images.js";
+import {drawImageUse, imageUse, LOADER_IMAGES, loaderPurpose, loadersQuestion} from "./loaders.js";
+import {profileQuestion} from "./recipe.js";
+
 /** @typedef {{files: {path: string, bytes: number}[], matches: number, note?: string}} FoundFiles */
 
 const FILES_SHOWN = 200, FILE_SEARCHES_KEPT = 100;
@@ -10,18 +23,18 @@ let isSearchingFiles = false;
 const filesView = {image: "", digest: "", text: ""};
 
 /** @param {Values} image */
-const versionOf = (image) => seen.versions.find((one) => one.image === image.name && one.digest === (image.current_digest || image.staged_digest));
+export const versionOf = (image) => seen.versions.find((one) => one.image === image.name && one.digest === (image.current_digest || image.staged_digest));
 /** @param {Values} version */
-const fileCount = (version) => version.list_files || version.files.length;
+export const fileCount = (version) => version.list_files || version.files.length;
 
 /** @param {string} reference NAME or NAME@DIGEST @returns {Values | undefined} */
-function versionNamed(reference) {
+export function versionNamed(reference) {
 	const [name, digits] = reference.trim().replace("@sha256:", "@").split("@"), image = objectsOf("images").find((one) => one.name === name);
 	return image && (digits ? seen.versions.find((one) => one.image === name && one.digest.startsWith(digits)) : versionOf(image));
 }
 
 /** @param {string} digest @param {string} text */
-async function searchFiles(digest, text) {
+export async function searchFiles(digest, text) {
 	isSearchingFiles = true;
 	const key = `${digest} ${text}`, found = await ask(`/image-versions/${digest}/files?contains=${encodeURIComponent(text)}`, {answerMs: 20000}).catch((error) => {
 		setTimeout(() => fileSearches.delete(key), ANSWER_MS);
@@ -36,7 +49,7 @@ async function searchFiles(digest, text) {
 
 /** The first files whose path contains the text. The node searches a large image; the page is drawn again when it has responded.
  * @param {Values} version @param {string} text @returns {FoundFiles} */
-function findFiles(version, text) {
+export function findFiles(version, text) {
 	if (!version.list_files) {
 		const wanted = text.toLowerCase(), files = version.files.filter((/** @type {Values} */ file) => file.path.toLowerCase().includes(wanted));
 		return {files: files.slice(0, FILES_SHOWN), matches: files.length};
@@ -48,7 +61,7 @@ function findFiles(version, text) {
 }
 
 /** @param {Values | undefined} version */
-const isoFiles = (version) => (version ? findFiles(version, ".iso").files.map((file) => file.path).filter((path) => path.toLowerCase().endsWith(".iso")) : []);
+export const isoFiles = (version) => (version ? findFiles(version, ".iso").files.map((file) => file.path).filter((path) => path.toLowerCase().endsWith(".iso")) : []);
 
 /** @param {Values} version @returns {Question} */
 function tagQuestion({image, digest}) {
@@ -83,7 +96,7 @@ function drawFiles(version) {
 }
 
 /** @param {string} name */
-function drawImagePanel(name) {
+export function drawImagePanel(name) {
 	const image = objectsOf("images").find((one) => one.name === name);
 	const head = h("div.head", {}, h("h2", {id: "panel-title"}, `Image ${name}`), h("button", {onclick: closePanel}, "Close"));
 	if (!image || !seen.status)

@@ -1,7 +1,17 @@
 /* Images of boot loaders. The nodes look for them by name, so they are in use although no profile names them. */
 
+import {h} from "../base/draw.js";
+import {usersOf} from "../forms/causes.js";
+import {objectsOf} from "../forms/choices.js";
+import {drawFields} from "../forms/form.js";
+import {act} from "../forms/question.js";
+import {namesOf} from "../hosts/bulk.js";
+import {talk} from "../session/talk.js";
+import {inBackground, runTask} from "../tasks/work.js";
+import {seen} from "../view.js";
+
 /** @type {Map<string, {purpose: string, users: string, isPackaged?: boolean}>} */
-const LOADER_IMAGES = new Map([
+export const LOADER_IMAGES = new Map([
 	["ipxe", {purpose: "iPXE, the default boot loader", users: "all profiles without another loader", isPackaged: true}],
 	["grub", {purpose: "GRUB for UEFI", users: "profiles that chain GRUB or PXELINUX", isPackaged: true}],
 	["shim", {purpose: "shim and GRUB, for Secure Boot", users: "profiles that chain shim", isPackaged: true}],
@@ -17,22 +27,22 @@ const archesLoading = (name) => (seen.settings?.loaders || []).filter((/** @type
 
 /** Empty for the image of a system.
  * @param {string} name */
-const loaderPurpose = (name) => LOADER_IMAGES.get(name)?.purpose || (archesLoading(name).length > 0 ? "named in the cluster's settings" : "");
+export const loaderPurpose = (name) => LOADER_IMAGES.get(name)?.purpose || (archesLoading(name).length > 0 ? "named in the cluster's settings" : "");
 
-const loaderImages = () => objectsOf("images").filter((image) => loaderPurpose(image.name));
-const systemImages = () => objectsOf("images").filter((image) => !loaderPurpose(image.name));
+export const loaderImages = () => objectsOf("images").filter((image) => loaderPurpose(image.name));
+export const systemImages = () => objectsOf("images").filter((image) => !loaderPurpose(image.name));
 
 /** @param {string} name */
-const imageUse = (name) => [LOADER_IMAGES.get(name)?.users, ...archesLoading(name).map((arch) => `${arch} machines`), ...usersOf("image", name).map((user) => user.text)]
+export const imageUse = (name) => [LOADER_IMAGES.get(name)?.users, ...archesLoading(name).map((arch) => `${arch} machines`), ...usersOf("image", name).map((user) => user.text)]
 	.filter(Boolean).join("; ");
 
 /** @param {string} name */
-const drawImageUse = (name) => (loaderPurpose(name)
+export const drawImageUse = (name) => (loaderPurpose(name)
 	? h("p.caution", {}, `The image ${name} is for boot loaders (${loaderPurpose(name)}). It is used by ${imageUse(name)}. Without its files, these cannot boot.`)
 	: imageUse(name) && h("p.caution", {}, `The image ${name} is used by ${imageUse(name)}.`));
 
 /** @param {string} name that is chosen at first @returns {Question} */
-function loadersQuestion(name) {
+export function loadersQuestion(name) {
 	const exists = (/** @type {Values} */ draft) => namesOf(objectsOf("images")).includes(draft.name);
 	/** @type {Field[]} */
 	const fields = [{name: "name", label: "Boot loader", shape: "text", required: true,
@@ -46,5 +56,5 @@ function loadersQuestion(name) {
 	};
 }
 
-const lacksIpxe = () => seen.images && !namesOf(seen.images).includes("ipxe");
-const addLoadersButton = (style = "") => act("operator", "Add boot loaders…", () => loadersQuestion(lacksIpxe() ? "ipxe" : ""), style);
+export const lacksIpxe = () => seen.images && !namesOf(seen.images).includes("ipxe");
+export const addLoadersButton = (style = "") => act("operator", "Add boot loaders…", () => loadersQuestion(lacksIpxe() ? "ipxe" : ""), style);

@@ -1,5 +1,16 @@
 /* Importing hosts from a table: its errors beside their rows, where they can be corrected, and the preview of its changes. */
 
+import {drawValueChange} from "../audit.js";
+import {h} from "../base/draw.js";
+import {redrawing} from "../base/table.js";
+import {count} from "../base/words.js";
+import {addOffer} from "../forms/causes.js";
+import {drawFields} from "../forms/form.js";
+import {act, flawed} from "../forms/question.js";
+import {ask, CODE_CONFLICT, Refusal, talk} from "../session/talk.js";
+import {drawRemarks, remarksOf} from "../tasks/remarks.js";
+import {addWork, discardUpload, runTask, sendFile} from "../tasks/work.js";
+
 const PLAN_CHANGES_SHOWN = 1000;
 
 /** The lines of a table, in the encodings that spreadsheets write.
@@ -70,7 +81,7 @@ const drawFaultyRows = (table) => [h("p.caution", {}, "Correct these lines here,
 	h("div.links", {}, ["groups", "profiles", "subnets"].map((plural) => addOffer(plural)))];
 
 /** @returns {Question} */
-function importQuestion() {
+export function importQuestion() {
 	/** @type {Field[]} */
 	const fields = [{name: "file", shape: "file", syntax: ".csv,.tsv", required: true, help: "A CSV table with a header, and a row for each host.",
 		example: "name,mac,ip,groups\nn01,52:54:00:aa:00:01,auto,rack7"}];

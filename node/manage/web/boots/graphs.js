@@ -1,8 +1,13 @@
 /* Small graphs of the last hour, with one bar for each minute. */
 
+import {h} from "../base/draw.js";
+import {size} from "../base/words.js";
+import {ask} from "../session/talk.js";
+import {draw, seen} from "../view.js";
+
 const GRAPHS = [["acks", "DHCP requests granted"], ["kernels", "Kernels loaded"], ["bytes", "Sent by HTTP and TFTP"], ["errors", "Boot errors"]];
 
-async function readActivity() {
+export async function readActivity() {
 	seen.minutes = (await ask("/activity")).minutes;
 	draw();
 }
@@ -18,4 +23,4 @@ function drawGraph([name, title]) {
 			h("i", {title: `${text(value)}, ${values.length - 1 - i} min ago`, style: {height: value > 0 ? `${Math.max(8, (100 * value) / most)}%` : "1px"}}))));
 }
 
-const drawGraphs = () => h("div.graphs", {}, seen.minutes.length > 0 && GRAPHS.map(drawGraph));
+export const drawGraphs = () => h("div.graphs", {}, seen.minutes.length > 0 && GRAPHS.map(drawGraph));

@@ -1,6 +1,17 @@
 /* Finds the fields at fault when the cluster refuses an object because of another one. Such a refusal is only a sentence, so the causes are
  * looked up in the cluster's data. The cluster alone decides what is refused. */
 
+import {canonical, isIp6, macSpellings} from "../base/words.js";
+import {namesOf} from "../hosts/bulk.js";
+import {isPending} from "../hosts/machines.js";
+import {imageQuestion} from "../images/images.js";
+import {readImages, readMachines, readOnce} from "../session/reading.js";
+import {CODE_CONFLICT, CODE_INVALID, CODE_NOT_FOUND, Refusal} from "../session/talk.js";
+import {seen} from "../view.js";
+import {objectsOf} from "./choices.js";
+import {addQuestion, editQuestion, kindOf, readObjects} from "./objects.js";
+import {flawed, offer} from "./question.js";
+
 /** @param {string} text an address of either family @returns {bigint | null} IPv6 addresses lie above all IPv4 addresses */
 function ipNumber(text) {
 	if (/^\d{1,3}(\.\d{1,3}){3}$/.test(text))
@@ -28,10 +39,10 @@ function overlaps(a, b) {
 const itemsOf = (value) => Object.values(typeof value === "string" ? [value] : value || []).flatMap((item) => item.split(",")).map((item) => item.trim()).filter(Boolean);
 
 /** @param {string} plural @param {string} name */
-const editOffer = (plural, name, role = "viewer") => offer(role, `Open ${kindOf(plural).noun} ${name}…`, () => editQuestion(kindOf(plural), name));
+export const editOffer = (plural, name, role = "viewer") => offer(role, `Open ${kindOf(plural).noun} ${name}…`, () => editQuestion(kindOf(plural), name));
 
 /** @param {string} plural @param {string} name */
-const addOffer = (plural, name = "") => (plural === "images" ? offer("operator", `Upload image ${name}…`, () => imageQuestion(false, {name}))
+export const addOffer = (plural, name = "") => (plural === "images" ? offer("operator", `Upload image ${name}…`, () => imageQuestion(false, {name}))
 	: offer("operator", `Add ${name ? "" : "a "}${kindOf(plural).noun}${name && ` ${name}`}…`, () => addQuestion(kindOf(plural), {name})));
 
 /** @param {Field[]} fields @param {Values} values @returns {Flaw[]} */
@@ -73,11 +84,11 @@ const CONFLICTS = {
 };
 
 /* The cause of a refusal may be newer than what the page has read. */
-const readReferences = () => Promise.allSettled([readObjects(), readImages(), readMachines(), readOnce()]);
+export const readReferences = () => Promise.allSettled([readObjects(), readImages(), readMachines(), readOnce()]);
 
 /** Returns the error with the flaws that explain it, if any are found.
  * @param {any} error @param {string} plural @param {Field[]} fields @param {Values} values @param {string} [edited] the name of the object, unless it is new */
-async function explained(error, plural, fields, values, edited) {
+export async function explained(error, plural, fields, values, edited) {
 	if (!(error instanceof Refusal) || ![CODE_INVALID, CODE_NOT_FOUND, CODE_CONFLICT].includes(error.code))
 		return error;
 	await readReferences();
@@ -93,7 +104,7 @@ async function explained(error, plural, fields, values, edited) {
 
 /** What refers to an object, and so keeps it from being removed. Without `plural`, a user cannot be opened.
  * @param {string} noun @param {string} name @returns {{text: string, plural?: string, name?: string}[]} */
-function usersOf(noun, name) {
+export function usersOf(noun, name) {
 	const where = (/** @type {string} */ plural, /** @type {(object: Values) => any} */ uses) =>
 		objectsOf(plural).filter(uses).map((one) => ({text: `${plural.slice(0, -1)} ${one.name}`, plural, name: one.name}));
 	const boots = (/** @type {Values} */ one) => one?.profile === name || Object.values(one?.profiles || []).some((item) => (item.profile ?? item) === name);

@@ -1,13 +1,25 @@
 /* Starts a rollout. The cluster checks every host first, and the confirmation names the disk that each would lose. */
 
-const ROLLOUTS_LEVEL = 4;
+import {h} from "../base/draw.js";
+import {capitalised, count} from "../base/words.js";
+import {diskWords} from "../boots/story.js";
+import {drawFields} from "../forms/form.js";
+import {editQuestion, kindOf} from "../forms/objects.js";
+import {act, flawed, offer} from "../forms/question.js";
+import {ask} from "../session/talk.js";
+import {drawRemarks} from "../tasks/remarks.js";
+import {seen} from "../view.js";
+import {hostWords, namesOf, reinstallQuestion} from "./bulk.js";
+import {linkToRollout} from "./rollouts.js";
+
+export const ROLLOUTS_LEVEL = 4;
 
 /** Only a profile that reports its result can tell a canary's success from its failure.
  * @param {string} name */
-const canRollOut = (name) => seen.status.level >= ROLLOUTS_LEVEL && seen.profiles.some((profile) => profile.name === name && ["report", "inventory"].includes(profile.ends));
+export const canRollOut = (name) => seen.status.level >= ROLLOUTS_LEVEL && seen.profiles.some((profile) => profile.name === name && ["report", "inventory"].includes(profile.ends));
 
 /** @type {Field[]} */
-const ROLLOUT_FIELDS = [
+export const ROLLOUT_FIELDS = [
 	{name: "canaries", shape: "text", help: "The other hosts start only after this many have succeeded. Enter 0 for none.", example: "2"},
 	{name: "batch", label: "Hosts in a batch", shape: "text", default: "10", help: "The next batch starts when all of these have ended.", example: "20"},
 	{name: "max_failures", label: "Failure limit", shape: "text", default: "none", help: "The rollout pauses when this many hosts have failed.", example: "3"},
@@ -15,7 +27,7 @@ const ROLLOUT_FIELDS = [
 		help: "A host then succeeds only when its new system requests an address by DHCP."}];
 
 /** @type {Field[]} */
-const MORE_ROLLOUT_FIELDS = [
+export const MORE_ROLLOUT_FIELDS = [
 	{name: "tries", shape: "text", default: "3", help: "How often a machine may start the installer.", example: "1"},
 	{name: "minutes", label: "Time limit in minutes", shape: "text", default: "30", example: "15",
 		help: "For a restarted machine to boot from the network, and for the installed system to boot. The installation itself has the time limit of its profile."},
@@ -23,7 +35,7 @@ const MORE_ROLLOUT_FIELDS = [
 	{name: "boot_mode", shape: "text", options: [["", "that of each machine"], ["uefi", "UEFI"], ["bios", "BIOS"]], help: "For machines that the cluster powers on or restarts."}];
 
 /** @param {Values} draft */
-const drawRolloutFields = (draft) => [drawFields(ROLLOUT_FIELDS, draft), h("details", {key: "more"}, h("summary", {}, "More settings"), drawFields(MORE_ROLLOUT_FIELDS, draft))];
+export const drawRolloutFields = (draft) => [drawFields(ROLLOUT_FIELDS, draft), h("details", {key: "more"}, h("summary", {}, "More settings"), drawFields(MORE_ROLLOUT_FIELDS, draft))];
 
 /** @param {Values} values of the form @returns {Values} RolloutOptions */
 function rolloutOptions(values) {
@@ -70,7 +82,7 @@ function drawRolloutPlan(plan) {
 }
 
 /** @param {Values[]} hosts @param {Values} values of the form @returns {Promise<Question>} */
-async function rolloutQuestion(hosts, values) {
+export async function rolloutQuestion(hosts, values) {
 	const request = {hosts: namesOf(hosts), options: rolloutOptions(values)};
 	const plan = await ask("/rollouts", {method: "POST", body: {...request, dry_run: true}, answerMs: 120000, showsWarnings: true});
 	const body = drawRolloutPlan(plan), back = act("operator", "Change the settings", () => reinstallQuestion(hosts, values), ".apart");

@@ -1,8 +1,18 @@
 /* The table of seen and declared machines with its selection, and the progress of one-time boots. */
 
+import {h} from "../base/draw.js";
+import {collator, drawEmpty, drawSection, drawTable, memo, redrawing} from "../base/table.js";
+import {ago, count, size} from "../base/words.js";
+import {pairs} from "../boots/story.js";
+import {addQuestion, kindOf} from "../forms/objects.js";
+import {act} from "../forms/question.js";
+import {chips, linkTo, matches, nowMs, seen} from "../view.js";
+import {bulkActions} from "./bulk.js";
+import {importQuestion} from "./import.js";
+
 /** Names of hosts.
  * @type {Set<string>} */
-const selected = new Set();
+export const selected = new Set();
 /** In the order of the list. `share` is its word in the sum, and `installation` replaces `word` for an installation.
  * @type {Record<string, {level: string, share: string, word: string, installation?: string, isPending?: boolean}>} */
 const PHASES = {
@@ -18,40 +28,40 @@ const PHASES = {
 const INSTALLATIONS_SHOWN_MS = 86400000;
 
 /** @param {string} host @returns {Values | undefined} */
-const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filter((once) => once.phase in PHASES).map((once) => [once.host, once]))).get(host);
+export const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filter((once) => once.phase in PHASES).map((once) => [once.host, once]))).get(host);
 /** @param {Values | undefined} once */
-const isPending = (once) => Boolean(PHASES[once?.phase]?.isPending);
+export const isPending = (once) => Boolean(PHASES[once?.phase]?.isPending);
 /** Has it ended without a result of its own?
  * @param {Values} once */
-const isWithdrawn = (once) => ["PHASE_CANCELLED", "PHASE_NOT_ARMED"].includes(once.phase);
+export const isWithdrawn = (once) => ["PHASE_CANCELLED", "PHASE_NOT_ARMED"].includes(once.phase);
 /** @param {Values | undefined} once */
-const firstBootFailed = (once) => once?.first_boot?.state === "FIRST_BOOT_FAILED";
+export const firstBootFailed = (once) => once?.first_boot?.state === "FIRST_BOOT_FAILED";
 /** @param {Values} report @returns {string} */
-const firstBootWords = ({state, text}) => (state === "FIRST_BOOT_FAILED" ? `failed: ${text}` : state === "FIRST_BOOT_SUCCEEDED" ? "succeeded" : "not reported yet");
+export const firstBootWords = ({state, text}) => (state === "FIRST_BOOT_FAILED" ? `failed: ${text}` : state === "FIRST_BOOT_SUCCEEDED" ? "succeeded" : "not reported yet");
 /** The end of the output of a failed script.
  * @param {Values | undefined} once */
-const drawFirstBootOutput = (once) => Boolean(once?.first_boot?.output) && h("pre", {"tabindex": "0", "aria-label": "output of first_boot"}, once?.first_boot.output);
+export const drawFirstBootOutput = (once) => Boolean(once?.first_boot?.output) && h("pre", {"tabindex": "0", "aria-label": "output of first_boot"}, once?.first_boot.output);
 /** The entry of PHASES by which it is coloured and counted.
  * @param {Values} once */
 const onceLook = (once) => PHASES[firstBootFailed(once) ? "PHASE_FAILED" : once.phase];
 /** @param {Values} once @returns {string} */
-const onceWord = (once) => (once.phase === "PHASE_CANCELLED" && once.stop === "ONCE_STOP_CANCEL" ? "cancelled"
+export const onceWord = (once) => (once.phase === "PHASE_CANCELLED" && once.stop === "ONCE_STOP_CANCEL" ? "cancelled"
 	: (once.ends === "ENDS_REPORT" && PHASES[once.phase].installation) || PHASES[once.phase].word);
 /** @param {Values} once */
 const drawOnceState = (once) => h(`span.pill.${onceLook(once).level}`, {}, firstBootFailed(once) ? "failed" : onceWord(once));
 /** @param {Values} machine */
-const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
+export const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
 
 /** Of a group, only the hosts that name it are known here; a machine's boot settings show every lock.
  * @param {Values} host @returns {string} */
-function lockOf(host) {
+export function lockOf(host) {
 	const group = host.groups.find((/** @type {string} */ name) => seen.lockedGroups.includes(name));
 	return host.locked ? "yes" : group ? `by group ${group}` : "";
 }
 
 /** The cluster records it once an hour; boots are more exact.
  * @param {Values} machine */
-const lastSeen = (machine) => Math.max(machine.last_ms, seen.heard.get(machine.mac) || 0);
+export const lastSeen = (machine) => Math.max(machine.last_ms, seen.heard.get(machine.mac) || 0);
 
 /** @param {string[]} names @param {string} label */
 function drawSelector(names, label) {
@@ -83,7 +93,7 @@ function machineColumns(rows) {
 }
 
 /** @param {Values} hardware */
-function drawHardware(hardware) {
+export function drawHardware(hardware) {
 	/** @param {...unknown} parts */
 	const list = (...parts) => parts.filter(Boolean).join(", ");
 	return [h("h3", {}, "Hardware"), pairs([
@@ -116,7 +126,7 @@ function drawSelection(rows) {
 		bulkActions(hosts), h("button.plain", {key: "clear", onclick: redrawing(() => selected.clear())}, "Clear"));
 }
 
-function drawMachines() {
+export function drawMachines() {
 	const found = memo("found machines", [seen.machines, seen.once, seen.find, seen.group], () => (seen.machines || []).filter((/** @type {Values} */ one) =>
 		(!seen.group || one.host?.groups.includes(seen.group)) &&
 		matches(one.name, one.mac, ...(one.host?.mac || []), ...(one.hardware?.nics || []).map((/** @type {Values} */ nic) => nic.mac), one.ip, one.ip6, one.profile, one.vendor, one.hardware?.model, one.hardware?.serial, one.host?.profile,
@@ -150,7 +160,7 @@ const ONCE_COLUMNS = [
 		: once.first_boot ? `first boot ${firstBootWords(once.first_boot)}` : once.text)},
 ];
 
-function drawInstallations() {
+export function drawInstallations() {
 	const order = Object.keys(PHASES);
 	const recent = memo("recent", [seen.once], () => seen.once.filter((once) => isPending(once) || (once.phase in PHASES && nowMs() - once.ended_ms < INSTALLATIONS_SHOWN_MS))
 		.sort((a, b) => order.indexOf(a.phase) - order.indexOf(b.phase)));

@@ -1,5 +1,20 @@
 /* Actions on many hosts: reinstalling, power, changes and removal. A question acts on exactly the hosts that it lists. */
 
+import {h} from "../base/draw.js";
+import {count, list} from "../base/words.js";
+import {explained} from "../forms/causes.js";
+import {CHOICES} from "../forms/choices.js";
+import {drawFields, LABELS} from "../forms/form.js";
+import {readEffects, readObjects} from "../forms/objects.js";
+import {act} from "../forms/question.js";
+import {ask} from "../session/talk.js";
+import {addWork, inBackground, runTask} from "../tasks/work.js";
+import {seen} from "../view.js";
+import {profileOptions} from "./act.js";
+import {isPending, lockOf, onceOf} from "./machines.js";
+import {canRollOut, drawRolloutFields, MORE_ROLLOUT_FIELDS, ROLLOUT_FIELDS, rolloutQuestion} from "./rollout_start.js";
+import {readUnfinishedHosts} from "./rollouts.js";
+
 /** The node's answer. It is undefined for a built-in profile.
  * @param {string} name @returns {string | undefined} */
 const erasesOf = (name) => seen.effects.find((effect) => effect.profile === name)?.erases;
@@ -8,13 +23,13 @@ const mayErase = (name) => erasesOf(name) === "ERASES_YES";
 
 /** For profiles that are booted every time.
  * @param {string[]} profiles */
-const drawUsualWarning = (...profiles) => [...new Set(profiles)].filter(mayErase).map((profile) =>
+export const drawUsualWarning = (...profiles) => [...new Set(profiles)].filter(mayErase).map((profile) =>
 	h("p.caution", {}, `${profile} may erase a disk at every network boot. To install once, use Reinstall instead.`));
 
 /** @param {Values[]} hosts */
-const namesOf = (hosts) => hosts.map((host) => host.name);
+export const namesOf = (hosts) => hosts.map((host) => host.name);
 /** @param {Values[]} hosts */
-const hostWords = (hosts) => (hosts.length === 1 ? hosts[0].name : count(hosts.length, "host"));
+export const hostWords = (hosts) => (hosts.length === 1 ? hosts[0].name : count(hosts.length, "host"));
 
 /** @param {Values[]} hosts @param {(host: Values) => string} remark */
 function drawTargets(hosts, remark = () => "") {
@@ -47,7 +62,7 @@ function drawErasure(hosts, profile, settings) {
 
 /** A profile that reports its result is booted by a rollout, and any other on all hosts at once.
  * @param {Values[]} hosts @param {Values} values at first @returns {Promise<Question>} */
-async function reinstallQuestion(hosts, values = {canaries: hosts.length > 1 ? "1" : ""}) {
+export async function reinstallQuestion(hosts, values = {canaries: hosts.length > 1 ? "1" : ""}) {
 	const [settings] = await Promise.all([ask("/settings"), readObjects(), readEffects()]);
 	const manual = hosts.filter((host) => !host.bmc);
 	/** @type {Field[]} */
@@ -114,10 +129,10 @@ async function cancelBootsQuestion(hosts) {
 }
 
 /** @param {Values[]} hosts */
-const hostActions = (hosts) => [act("operator", "Reinstall…", () => reinstallQuestion(hosts)), act("operator", "Power…", () => powerQuestion(hosts)),
+export const hostActions = (hosts) => [act("operator", "Reinstall…", () => reinstallQuestion(hosts)), act("operator", "Power…", () => powerQuestion(hosts)),
 	hosts.some((host) => isPending(onceOf(host.name))) && act("operator", "Cancel one-time boot…", () => cancelBootsQuestion(hosts))];
 
 /** @param {Values[]} hosts */
-const bulkActions = (hosts) => [hostActions(hosts), act("operator", "Change…", () => changeQuestion(hosts)),
+export const bulkActions = (hosts) => [hostActions(hosts), act("operator", "Change…", () => changeQuestion(hosts)),
 	act("operator", "Remove…", () => hostsQuestion("host-remove", `Remove ${hostWords(hosts)}`,
 		"Their names, reservations and settings are lost, even if the machines are running. They then boot like unknown machines.", hosts))];

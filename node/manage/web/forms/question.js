@@ -1,5 +1,15 @@
 /* The dialog in which every change is described, filled in and confirmed. */
 
+import {h, patch} from "../base/draw.js";
+import {readStory} from "../boots/story.js";
+import {readAll} from "../session/reading.js";
+import {drawDoor} from "../session/sign_in.js";
+import {Refusal, talk} from "../session/talk.js";
+import {addWork, notify} from "../tasks/work.js";
+import {ASKING, draw, seen} from "../view.js";
+import {draftOf, drawFields, valuesOf} from "./form.js";
+import {isSame} from "./objects.js";
+
 /**
  * @typedef {object} Question
  * @property {string} title
@@ -18,17 +28,17 @@
 
 /** `back` is the question that returns when this one ends.
  * @type {Question & {serial: number, draft: Values, error: string, flaws: Flaw[], busy: boolean, back: any}} */
-let question = null;
+export let question = null;
 let questionCount = 0;
-const questionDialog = () => /** @type {HTMLDialogElement} */ (document.getElementById("question"));
+export const questionDialog = () => /** @type {HTMLDialogElement} */ (document.getElementById("question"));
 
 const RANKS = {viewer: 0, operator: 1, admin: 2};
 /** @param {string} role */
-const lacks = (role) => !seen.me || RANKS[seen.me.role] < RANKS[role];
+export const lacks = (role) => !seen.me || RANKS[seen.me.role] < RANKS[role];
 
 /** For screen readers.
  * @param {string} text */
-function say(text) {
+export function say(text) {
 	document.getElementById("spoken").textContent = text;
 }
 
@@ -56,7 +66,7 @@ function closeQuestion() {
 
 /** Escape also closes a list of suggestions, so the first one does not discard a filled-in form.
  * @param {Event} event */
-function guardDraft(event) {
+export function guardDraft(event) {
 	if (!talk.token) {
 		event.preventDefault();
 	} else if (question.wide && !isSame(question.draft, draftOf(question.fields, question.values))) {
@@ -71,10 +81,10 @@ function guardDraft(event) {
 
 /** A refusal that the page has found or explained itself.
  * @param {...Flaw} flaws */
-const flawed = (...flaws) => new Refusal(400, {error: flaws[0].error, flaws});
+export const flawed = (...flaws) => new Refusal(400, {error: flaws[0].error, flaws});
 
 /** @param {any} error @param {Flaw[]} marked flaws that are shown beside their fields */
-function errorText(error, marked = []) {
+export function errorText(error, marked = []) {
 	if (!(error instanceof Refusal))
 		return "No node responded. The change may or may not have been applied: check, then try again.";
 	if (error.status === 401)
@@ -122,7 +132,7 @@ async function answerQuestion(event) {
 	draw();
 }
 
-function drawQuestion() {
+export function drawQuestion() {
 	const {serial, title, text, yes, danger, wide, fields, body, buttons, draft, error, busy, back} = question;
 	patch(questionDialog(), [!talk.token && drawDoor("form.sheet.door", true), h(wide ? "form.sheet.roomy" : "form.sheet", {key: serial, hidden: !talk.token, onsubmit: answerQuestion},
 		h("h2", {id: "question-title"}, title), h("p", {}, text), h("div", {}, body ? body(draft) : drawFields(fields, draft)),
@@ -152,13 +162,13 @@ async function loadQuestion(load, back = pendingQuestion()) {
 
 /** A button that opens a question, if the token has the role.
  * @param {string} role @param {string} text @param {() => Question | Promise<Question>} load */
-const act = (role, text, load, style = "") => h(`button${style}`, {key: text, type: "button", disabled: lacks(role), onclick: () => loadQuestion(load)}, text);
+export const act = (role, text, load, style = "") => h(`button${style}`, {key: text, type: "button", disabled: lacks(role), onclick: () => loadQuestion(load)}, text);
 
 /** As act(), for a remedy. If it is in a form, that form returns afterwards with its input.
  * @param {string} role @param {string} text @param {() => Question | Promise<Question>} load */
-const offer = (role, text, load) => h("button.plain", {key: text, type: "button", disabled: lacks(role),
+export const offer = (role, text, load) => h("button.plain", {key: text, type: "button", disabled: lacks(role),
 	onclick: () => loadQuestion(load, questionDialog().open ? question : null)}, text);
 
 /** @param {string} role */
-const whyNot = (role) => seen.me && lacks(role) &&
+export const whyNot = (role) => seen.me && lacks(role) &&
 	h("p.soft", {}, `Your token has the ${seen.me.role} role. The disabled actions require the ${role} role: pxectl key add NAME --role ${role}`);

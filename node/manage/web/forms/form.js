@@ -3,6 +3,12 @@
  * The controls edit a draft: lists are text with an item on each line, and maps are arrays of pairs.
  */
 
+import {h} from "../base/draw.js";
+import {redrawing} from "../base/table.js";
+import {size} from "../base/words.js";
+import {CHOICES_MAX} from "./choices.js";
+import {drawQuestion, flawed, question} from "./question.js";
+
 /**
  * @typedef {object} Field
  * @property {string} name
@@ -25,7 +31,7 @@
 /** @typedef {Record<string, any>} Values */
 
 /** @param {Field[]} fields @param {Values} values @returns {Values} */
-function draftOf(fields, values = {}) {
+export function draftOf(fields, values = {}) {
 	return Object.fromEntries(fields.map(({name, shape, fields: inner}) => {
 		const value = values[name];
 		switch (shape) {
@@ -63,14 +69,14 @@ function mapOfPairs(field, rows) {
 
 /** The fields that are set.
  * @param {Field[]} fields @param {Values} draft @returns {Values} */
-const valuesOf = (fields, draft) => Object.fromEntries(fields.map((field) => [field.name, valueOfDraft(field, draft[field.name])]).filter(([, value]) => value !== null));
+export const valuesOf = (fields, draft) => Object.fromEntries(fields.map((field) => [field.name, valueOfDraft(field, draft[field.name])]).filter(([, value]) => value !== null));
 
 /** @type {Record<string, string>} */
-const LABELS = {"args": "Kernel arguments", "args+": "More kernel arguments", "nbp": "Boot loaders", "vars": "Variables", "cidr": "Network", "options": "DHCP options",
+export const LABELS = {"args": "Kernel arguments", "args+": "More kernel arguments", "nbp": "Boot loaders", "vars": "Variables", "cidr": "Network", "options": "DHCP options",
 	"profiles": "Profile by architecture", "mac": "MAC addresses", "ip": "Reserved addresses", "dhcpv6": "DHCPv6", "vlan": "VLAN", "own_ipxe": "Own iPXE"};
 
 /** @param {Field} field */
-const labelOf = (field) => field.label || LABELS[field.name] ||
+export const labelOf = (field) => field.label || LABELS[field.name] ||
 	field.name.replaceAll("_", " ").replace(/\b(bmc|dhcp|dns|grub|https|id|iso|mtu|ntp|pxelinux|uki|uuid)\b|^./g, (text) => text.toUpperCase());
 
 /** @param {Field} field @returns {string[][] | undefined} */
@@ -143,7 +149,7 @@ function drawFieldNotes({help, example, offer: button}, flaws) {
 }
 
 /** @param {Field[]} fields @param {Values} draft @param {string} prefix of the controls' names @returns {VNode[]} */
-function drawFields(fields, draft, prefix = "") {
+export function drawFields(fields, draft, prefix = "") {
 	return fields.map((field) => {
 		const path = prefix + field.name, flaws = question.flaws.filter((flaw) => [path, prefix + field.member].includes(flaw.field));
 		const note = drawFieldNotes(field, flaws);

@@ -1,10 +1,10 @@
 /* What a boot's steps mean: its stages, who served them, where one node took over from another, how it ended. Pure. */
 
-const STAGES = ["DHCP", "loader", "kernel", "initrd", "system"];
+export const STAGES = ["DHCP", "loader", "kernel", "initrd", "system"];
 const [DHCP, LOADER, KERNEL, INITRD, SYSTEM] = STAGES.keys();
 const ENDS = {BOOT_UP: "up", BOOT_REPORTED: "up", BOOT_FAILED: "failed", BOOT_STALLED: "stalled", BOOT_REPLACED: "replaced", BOOT_TO_DISK: "disk",
 	BOOT_INSTALLING: "installing", BOOT_INSTALLED: "installed"};
-const isUnderWay = (end) => end === "running" || end === "installing";
+export const isUnderWay = (end) => end === "running" || end === "installing";
 
 const isFile = (step) => /^EVENT_(TFTP|HTTP)_/.test(step.kind);
 const isOver = (step) => step.kind === "EVENT_SYSTEM_UP" || step.kind === "EVENT_PHONE_HOME";
@@ -25,7 +25,7 @@ function stageOf(step, before, loaded) {
 }
 
 /* {parts: [{stage, from, to, nodes}], moves: [{at, node, first}], slips: [{at, text}], end, from, to}; times in ms. */
-function readBoot(boot, now) {
+export function readBoot(boot, now) {
 	const from = boot.started_ms, end = ENDS[boot.state] || "running";
 	const over = boot.steps.find(isOver);
 	const to = Math.max(from, isUnderWay(end) ? now : end === "up" && over ? over.at_ms : boot.newest_ms);
@@ -59,14 +59,14 @@ function readBoot(boot, now) {
 }
 
 /* A round number of seconds that the usual boots fit in. One that takes over four times the median is cut off. */
-function scaleOf(tookMs) {
+export function scaleOf(tookMs) {
 	const sorted = [...tookMs].sort((a, b) => a - b);
 	const median = sorted[(sorted.length - 1) >> 1], most = (sorted.findLast((ms) => ms <= Math.max(4 * median, 30000)) || 0) / 1000;
 	return [10, 20, 30, 60, 120, 180, 300, 600, 1200, 1800].find((seconds) => seconds >= most) || 3600;
 }
 
 /* The steps for a person: what all nodes heard alike is one line with their names, a file's start and its end are one, too. */
-function joinSteps(steps) {
+export function joinSteps(steps) {
 	const lines = [];
 	for (const step of steps) {
 		const start = isFile(step) && lines.findLast((line) => line.text === step.text && line.node === step.node && line.kind.endsWith("_START"));

@@ -1,5 +1,8 @@
 /* Sortable tables of any length, of which only the rows in view are drawn. */
 
+import {ASKING, draw, hasWidth, isNarrow} from "../view.js";
+import {h, rowsInView} from "./draw.js";
+
 /** @typedef {{tag: string, props: object, kids: any[]}} VNode */
 /**
  * @typedef {object} Column
@@ -16,11 +19,11 @@
 const tableOrder = new Map();
 /** @type {Map<string, {inputs: any[], result: any}>} */
 const memos = new Map();
-const collator = new Intl.Collator("en", {numeric: true});
+export const collator = new Intl.Collator("en", {numeric: true});
 
 /** Computes again only if one of the inputs has changed.
  * @template T @param {string} id @param {any[]} inputs @param {() => T} compute @returns {T} */
-function memo(id, inputs, compute) {
+export function memo(id, inputs, compute) {
 	if (!memos.get(id)?.inputs.every((input, i) => input === inputs[i]))
 		memos.set(id, {inputs, result: compute()});
 	return memos.get(id).result;
@@ -28,7 +31,7 @@ function memo(id, inputs, compute) {
 
 /** An event handler that redraws afterwards.
  * @param {(event: any) => any} change */
-const redrawing = (change) => (/** @type {Event} */ event) => {
+export const redrawing = (change) => (/** @type {Event} */ event) => {
 	change(event);
 	draw();
 };
@@ -51,7 +54,7 @@ function drawHeading(id, {title, head}) {
 }
 
 /** @param {string} id @param {Column[]} columns @param {any[]} rows @param {(row: any) => string} keyOf */
-function drawTable(id, columns, rows, keyOf) {
+export function drawTable(id, columns, rows, keyOf) {
 	const shown = columns.filter((column) => hasWidth(column.from || 0));
 	const style = {"grid-template-columns": shown.map((column) => column.width || "minmax(0, 1fr)").join(" ")};
 	const drawCell = (/** @type {Column} */ column, /** @type {any} */ row) =>
@@ -66,8 +69,8 @@ function drawTable(id, columns, rows, keyOf) {
 
 /** What stands in place of a table without rows.
  * @param {any[] | null} all @param {string} hint */
-const drawEmpty = (all, hint) => h("p.empty", {}, !all ? ASKING : all.length > 0 ? "Nothing matches the search or filter." : hint);
+export const drawEmpty = (all, hint) => h("p.empty", {}, !all ? ASKING : all.length > 0 ? "Nothing matches the search or filter." : hint);
 
 /** @param {string} title @param {any} filters @param {any} buttons @param {any[]} content */
-const drawSection = (title, filters, buttons, ...content) =>
+export const drawSection = (title, filters, buttons, ...content) =>
 	h("section.listing", {key: title, "aria-label": title}, h("div.head", {}, h("h2", {}, title), filters, h("div.acts", {}, buttons)), content);

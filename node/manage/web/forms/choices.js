@@ -1,13 +1,18 @@
 /* What the fields of forms can refer to: other objects, and the files of an image. */
 
+import {namesOf} from "../hosts/bulk.js";
+import {loaderImages, systemImages} from "../images/loaders.js";
+import {fileCount, findFiles, isoFiles, versionNamed} from "../images/versions.js";
+import {seen} from "../view.js";
+
 /** @typedef {(typed: string, draft: Values) => string[]} Choices what to offer for a control's text; `draft` is that of the whole form */
 
-const CHOICES_MAX = 200;
+export const CHOICES_MAX = 200;
 const BUILTIN_PROFILES = ["local", "menu", "wait"], BUILTIN_GROUPS = ["known", "unknown"];
 const ARCH_NAMES = ["bios", "uefi-x64", "uefi-x86", "uefi-arm64", "uefi-riscv64", "uefi-x64-http", "uefi-arm64-http"];
 
 /** @param {string} plural @returns {Values[]} */
-const objectsOf = (plural) => (plural === "images" ? seen.images : plural === "hosts" ? seen.hosts : seen.objects[plural]) || [];
+export const objectsOf = (plural) => (plural === "images" ? seen.images : plural === "hosts" ? seen.hosts : seen.objects[plural]) || [];
 
 /** @param {string} plural @param {string[]} builtin @returns {{choices: Choices, refers: string, builtin: string[]}} */
 const referenceTo = (plural, builtin = []) => ({refers: plural, builtin, choices: () => [...new Set([...namesOf(objectsOf(plural)), ...builtin])]});
@@ -20,7 +25,7 @@ const fileLike = (hint) => ({choices: (typed, draft) => {
 }});
 
 /** @type {Record<string, Partial<Field>>} by the path of a field; for a map, `choices` are its values and `nameChoices` its names */
-const CHOICES = {
+export const CHOICES = {
 	"profile": referenceTo("profiles", BUILTIN_PROFILES),
 	"profiles": {...referenceTo("profiles", BUILTIN_PROFILES), nameChoices: () => ARCH_NAMES},
 	"menu.items.profile": referenceTo("profiles", ["local"]),

@@ -1,5 +1,9 @@
 /* The warnings, errors and results for each host that tasks and changes return. */
 
+import {h} from "../base/draw.js";
+import {Refusal} from "../session/talk.js";
+import {linkTo} from "../view.js";
+
 /** @typedef {{text: string, kind?: string, field?: string, remedy?: string, line?: number, isNote?: boolean}} Remark */
 
 const OUTCOME_LEVEL = {failed: "bad", unknown: "bad", not_started: "warn", running: "busy", skipped: "soft", done: "good"};
@@ -21,14 +25,14 @@ const PAGE_REMEDIES = {
 };
 
 /** @param {Values} result of a task @returns {Remark[]} */
-const remarksOf = (result) => [...result.warnings, ...result.notes.map((/** @type {Remark} */ note) => ({...note, isNote: note.kind === "other"}))];
+export const remarksOf = (result) => [...result.warnings, ...result.notes.map((/** @type {Remark} */ note) => ({...note, isNote: note.kind === "other"}))];
 
 /** The warnings of a successful change. A node before 0.4.0 sends only their texts.
  * @param {Values} response @returns {Remark[]} */
-const warningsOf = (response) => response.warning_details || response.warnings.map((/** @type {string} */ text) => ({text}));
+export const warningsOf = (response) => response.warning_details || response.warnings.map((/** @type {string} */ text) => ({text}));
 
 /** @param {number} code @param {Values} result of a failed task @param {string} log */
-function taskRefusal(code, result, log) {
+export function taskRefusal(code, result, log) {
 	/** @type {Remark[]} */
 	const remarks = result.errors;
 	const error = result.confirmation ? `${result.confirmation.text}\nNothing was changed.` : remarks[0]?.text || log;
@@ -36,13 +40,13 @@ function taskRefusal(code, result, log) {
 }
 
 /** @param {Remark[]} warnings */
-const drawRemarks = (warnings) => warnings.length > 0 && h("ul.remarks", {"key": "warnings", "aria-label": "Warnings", "tabindex": "0"},
+export const drawRemarks = (warnings) => warnings.length > 0 && h("ul.remarks", {"key": "warnings", "aria-label": "Warnings", "tabindex": "0"},
 	warnings.map(({kind, text, remedy, line, isNote}) => h(isNote ? "li.soft" : "li", {}, !isNote && h("b.warn", {}, line ? `Line ${line}: ` : "Warning: "), text,
 		h("div.soft", {}, PAGE_REMEDIES[kind] || remedy))));
 
 /** Hosts that need attention come first, and then the list is open.
  * @param {Values[]} results */
-function drawHostResults(results) {
+export function drawHostResults(results) {
 	const groups = Object.keys(OUTCOME_LEVEL).map((outcome) => results.filter((one) => one.outcome === outcome)).filter((group) => group.length > 0);
 	const word = (/** @type {Values} */ one) => one.outcome.replace("_", " ");
 	return groups.length > 0 && h("details", {key: "results", open: ["failed", "unknown"].includes(groups[0][0].outcome)},

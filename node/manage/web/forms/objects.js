@@ -1,5 +1,17 @@
 /* Tables and editors for the kinds of object that /fields describes. */
 
+import {h} from "../base/draw.js";
+import {drawEmpty, drawSection, drawTable, memo} from "../base/table.js";
+import {capitalised} from "../base/words.js";
+import {drawUsualWarning} from "../hosts/bulk.js";
+import {readList} from "../session/lists.js";
+import {ask, Refusal} from "../session/talk.js";
+import {draw, isNarrow, matches, seen} from "../view.js";
+import {editOffer, explained, readReferences, usersOf} from "./causes.js";
+import {draftOf, drawFields, labelOf} from "./form.js";
+import {describedFields} from "./help.js";
+import {act, flawed, lacks, offer} from "./question.js";
+
 /** @typedef {{noun: string, plural: string, fields: Field[]}} Kind */
 
 /* Shown first in a form, even if they are not set. Other fields are under "More settings". */
@@ -7,14 +19,14 @@ const COMMON_FIELDS = new Set(["name", "mac", "ip", "groups", "bmc", "profile", 
 /** @type {Record<string, string>} */
 const NAME_EXAMPLES = {host: "n01", group: "rack7", subnet: "lab", pool: "lab-dynamic", profile: "debian12"};
 /** @param {string} noun @returns {Field} */
-const nameField = (noun) => ({name: "name", shape: "text", required: true, help: "Letters, digits, '-', '_' and '.'.", example: NAME_EXAMPLES[noun]});
+export const nameField = (noun) => ({name: "name", shape: "text", required: true, help: "Letters, digits, '-', '_' and '.'.", example: NAME_EXAMPLES[noun]});
 
 /** @param {string} plural @returns {Kind} */
-const kindOf = (plural) => seen.kinds.find((kind) => kind.plural === plural);
+export const kindOf = (plural) => seen.kinds.find((kind) => kind.plural === plural);
 /** @param {string} plural @param {string} name */
-const objectPath = (plural, name) => `/${plural}/${encodeURIComponent(name)}`;
+export const objectPath = (plural, name) => `/${plural}/${encodeURIComponent(name)}`;
 /** @param {any} a @param {any} b */
-const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b);
+export const isSame = (a, b) => JSON.stringify(a) === JSON.stringify(b);
 
 /** A value of any shape on one line.
  * @param {any} value @returns {string} */
@@ -25,11 +37,11 @@ function valueText(value) {
 }
 
 /** A menu's answer depends on its items, so all answers are read together. */
-async function readEffects() {
+export async function readEffects() {
 	seen.effects = (await ask("/profiles?brief=true")).effects || [];
 }
 
-async function readObjects() {
+export async function readObjects() {
 	if (seen.kinds.length === 0)
 		seen.kinds = (await ask("/fields")).kinds.map((/** @type {Kind} */ kind) => ({...kind, fields: describedFields(kind.noun, kind.fields)}));
 	for (const {plural} of seen.kinds.filter((kind) => kind.plural !== "hosts"))
@@ -53,7 +65,7 @@ function objectForm(fields, values) {
 }
 
 /** @param {Kind} kind @param {Values} body */
-async function addObject(kind, body) {
+export async function addObject(kind, body) {
 	const {ip} = await ask(`/${kind.plural}?view=form`, {method: "POST", body, remedy: () => editOffer(kind.plural, body.name)}).catch(async (error) => {
 		throw await explained(error, kind.plural, kind.fields, body);
 	});
@@ -61,7 +73,7 @@ async function addObject(kind, body) {
 }
 
 /** @param {Kind} kind @param {Values} values @returns {Question} */
-function addQuestion(kind, values = {}) {
+export function addQuestion(kind, values = {}) {
 	const fields = [nameField(kind.noun), ...kind.fields];
 	return {title: `Add a ${kind.noun}`, yes: "Add", wide: true, fields, values, body: objectForm(fields, values), run: (body) => addObject(kind, body)};
 }
@@ -91,7 +103,7 @@ function merged(label, before, mine, theirs, notes) {
 
 /** Only edited fields are sent, and only if the object is still as it was read.
  * @param {Kind} kind @param {string} name @returns {Promise<Question>} */
-async function editQuestion(kind, name) {
+export async function editQuestion(kind, name) {
 	const path = objectPath(kind.plural, name), {fields} = kind;
 	let version = await readVersion(path);
 	const run = async (/** @type {Values} */ values, /** @type {Values} */ draft) => {
@@ -124,7 +136,7 @@ const drawUsers = (users) => users.length > 0 && h("div.caution", {key: "users"}
 	users.length > USERS_SHOWN && h("li", {}, `and ${users.length - USERS_SHOWN} more`)));
 
 /** @param {string} noun @param {string} path @param {string} name @returns {Question} */
-function removeQuestion(noun, path, name, headers = {}) {
+export function removeQuestion(noun, path, name, headers = {}) {
 	/** @type {Field[]} */
 	const fields = [{name: "force", shape: "flag", label: "Force: remove it even if it is in use"}];
 	const users = () => memo("users", [path, seen.hosts, seen.profiles, seen.once], () => usersOf(noun, name));
@@ -155,7 +167,7 @@ function objectColumns(kind, objects) {
 }
 
 /** @param {string} plural */
-function drawObjects(plural) {
+export function drawObjects(plural) {
 	const kind = kindOf(plural), all = seen.objects[plural];
 	const rows = memo(`found ${plural}`, [all, seen.find], () => (all || []).filter((/** @type {Values} */ object) => matches(...Object.values(object).map(valueText))));
 	return drawSection(capitalised(plural), all && h("span.soft", {}, rows.length), kind && act("operator", `Add a ${kind.noun}`, () => addQuestion(kind), ".main"),

@@ -1,6 +1,6 @@
 /* Times, sizes and states as a person reads them. Pure. */
 
-function duration(ms) {
+export function duration(ms) {
 	const s = Math.max(0, ms) / 1000;
 	if (s < 9.95)
 		return `${s.toFixed(1)} s`;
@@ -11,9 +11,9 @@ function duration(ms) {
 	return s < 172800 ? `${Math.round(s / 3600)} h` : `${Math.round(s / 86400)} days`;
 }
 
-const ago = (ms) => (ms < 1500 ? "now" : `${duration(Math.max(1000, Math.floor(ms / 1000) * 1000)).replace(".0", "")} ago`);
+export const ago = (ms) => (ms < 1500 ? "now" : `${duration(Math.max(1000, Math.floor(ms / 1000) * 1000)).replace(".0", "")} ago`);
 
-function size(bytes) {
+export function size(bytes) {
 	const units = ["B", "kB", "MB", "GB", "TB", "PB"];
 	let value = bytes, unit = 0;
 	while (value >= 1000 && unit < units.length - 1) {
@@ -23,18 +23,18 @@ function size(bytes) {
 	return `${value >= 10 || unit === 0 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
 }
 
-const count = (number, one, many) => `${number.toLocaleString("en").replace(/,/g, " ")} ${number === 1 ? one : many || `${one}s`}`;
+export const count = (number, one, many) => `${number.toLocaleString("en").replace(/,/g, " ")} ${number === 1 ? one : many || `${one}s`}`;
 
-function clock(ms) {
+export function clock(ms) {
 	const date = new Date(ms), two = (number) => String(number).padStart(2, "0");
 	return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
 }
 
-const dateAndTime = (ms) => `${new Date(ms).toLocaleDateString("sv")} ${clock(ms)}`; /* Swedish dates are those of ISO 8601 */
+export const dateAndTime = (ms) => `${new Date(ms).toLocaleDateString("sv")} ${clock(ms)}`; /* Swedish dates are those of ISO 8601 */
 
 /* The hexadecimal digits that a MAC address, or a part of one, may stand for: with any separator or none, without leading zeros, or
  * after the hardware type 01 as in PXELINUX's file names. Empty for other text, such as an IPv4 address. */
-function macSpellings(text) {
+export function macSpellings(text) {
 	const groups = text.toLowerCase().split(/[\s:._-]+/).filter(Boolean), joined = groups.join("");
 	if (!/^[0-9a-f]{4,}$/.test(joined) || (/^\d{1,3}(\.\d{0,3}){1,3}$/.test(text)))
 		return [];
@@ -42,10 +42,10 @@ function macSpellings(text) {
 	return [joined, padded, ...(padded.length === 14 && padded.startsWith("01") ? [padded.slice(2)] : [])];
 }
 
-const isIp6 = (text) => text.includes(":");
+export const isIp6 = (text) => text.includes(":");
 
 /* An IPv6 address in the spelling of the API (RFC 5952); any other text as it is. */
-function canonical(text) {
+export function canonical(text) {
 	try {
 		return new URL(`https://[${text}]`).hostname.slice(1, -1);
 	} catch {
@@ -53,9 +53,9 @@ function canonical(text) {
 	}
 }
 
-const capitalised = (text) => text[0].toUpperCase() + text.slice(1);
+export const capitalised = (text) => text[0].toUpperCase() + text.slice(1);
 
-function list(words) {
+export function list(words) {
 	return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words[words.length - 1]}`;
 }
 
@@ -63,24 +63,24 @@ function list(words) {
 const KIND_WORDS = {EVENT_SYSLOG: "log", EVENT_SYSTEM_UP: "system is up", EVENT_PHONE_HOME: "system report", EVENT_SCRIPT: "boot script",
 	EVENT_MACHINE_NEW: "first seen", EVENT_DHCP_PROXY: "PXE offer", EVENT_DHCP_OBSERVED: "address",
 	EVENT_TFTP_DONE: "TFTP", EVENT_HTTP_DONE: "HTTP"};
-function kindWords(kind) {
+export function kindWords(kind) {
 	const [first, ...rest] = kind.replace("EVENT_", "").split("_");
 	const isName = ["DHCP", "TFTP", "HTTP"].includes(first);
 	return KIND_WORDS[kind] || [isName ? first : first.toLowerCase(), ...rest.map((word) => word.toLowerCase())].join(" ");
 }
 
 const ARCHES = {0: "BIOS", 6: "UEFI 32-bit", 7: "UEFI", 9: "UEFI", 10: "UEFI ARM 32-bit", 11: "UEFI ARM", 16: "UEFI HTTP", 19: "UEFI ARM HTTP"};
-const archWords = (arch) => ARCHES[arch] || `architecture ${arch}`;
+export const archWords = (arch) => ARCHES[arch] || `architecture ${arch}`;
 
 /* Short forms; the warnings have the details. */
 const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", recovery: "new machines get no address yet", disks: "the disks are full",
 	subnet: "a subnet is not served", limit: "a limit is reached", key: "a private SSH key was stored"};
 
 /* The states of proto/finding/node_state.h in which a node does not serve. */
-const OUT_OF_SERVICE = ["down", "not serving", "stalled", "removed"];
+export const OUT_OF_SERVICE = ["down", "not serving", "stalled", "removed"];
 
 /* How the cluster is: {level: good, warn or bad; text}. */
-function judge(status) {
+export function judge(status) {
 	const down = status.nodes.filter((node) => node.state === "down").map((node) => node.name);
 	const lost = status.service.filter((address) => address.holder_id === 0 || address.problem);
 	const serving = status.nodes.filter((node) => !node.witness);

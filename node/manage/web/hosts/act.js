@@ -1,10 +1,19 @@
 /* Questions about one machine, lease or node. */
 
-const profileOptions = (first) => [...(first ? [["", first]] : []), ...[...new Set([...seen.profiles.map((profile) => profile.name), "local", "menu"])].map((name) => [name, name])];
+import {count} from "../base/words.js";
+import {explained} from "../forms/causes.js";
+import {drawFields} from "../forms/form.js";
+import {nameField} from "../forms/objects.js";
+import {question} from "../forms/question.js";
+import {ask} from "../session/talk.js";
+import {seen} from "../view.js";
+import {drawUsualWarning} from "./bulk.js";
+
+export const profileOptions = (first) => [...(first ? [["", first]] : []), ...[...new Set([...seen.profiles.map((profile) => profile.name), "local", "menu"])].map((name) => [name, name])];
 
 /* ---- of machines */
 
-const adoptQuestion = (machine) => ({
+export const adoptQuestion = (machine) => ({
 	title: "Declare it as a host", yes: "Declare it",
 	text: `This gives ${machine.mac} a name and lets you choose what it boots.`,
 	fields: [nameField("host"), {name: "profile", shape: "text", help: "What it boots every time.", options: profileOptions("inherit from its subnet and groups")},
@@ -19,7 +28,7 @@ const adoptQuestion = (machine) => ({
 	},
 });
 
-const releaseQuestion = (lease) => ({
+export const releaseQuestion = (lease) => ({
 	title: `Release ${lease.ip}`, yes: "Release it", danger: true,
 	text: "The address may then be leased to another machine. Its current user is not notified: do this only if that machine is off or removed, or two machines will use one address.",
 	run: async () => {
@@ -28,7 +37,7 @@ const releaseQuestion = (lease) => ({
 	},
 });
 
-const syslogQuestion = () => ({
+export const syslogQuestion = () => ({
 	title: "Collect the logs of installers", yes: "Collect them", text: "The nodes then receive log lines from machines on UDP and TCP port 514.",
 	run: async () => {
 		await ask("/settings", {method: "PATCH", body: {syslog: "TOGGLE_YES"}});
@@ -38,7 +47,7 @@ const syslogQuestion = () => ({
 
 /* ---- of nodes */
 
-function drainQuestion(node) {
+export function drainQuestion(node) {
 	const others = seen.status.nodes.filter((one) => one.name !== node.name && one.state === "ok" && !one.witness).length;
 	return {
 		title: `Drain ${node.name}`, yes: `Drain ${node.name}`, danger: true,
@@ -51,7 +60,7 @@ function drainQuestion(node) {
 	};
 }
 
-const undrainQuestion = (node) => ({
+export const undrainQuestion = (node) => ({
 	title: `Undrain ${node.name}`, yes: "Undrain", text: "The node serves machines and owns service addresses again.",
 	run: async () => {
 		await ask(`/nodes/${encodeURIComponent(node.name)}/undrain`, {method: "POST"});

@@ -4,6 +4,8 @@
  * The example of a map is a name and a value.
  */
 
+import {CHOICES} from "./choices.js";
+
 /** @type {Record<string, [string, (string | string[])?]>} */
 const FORM_HELP = {
 	"profile": ["What its machines boot, unless their host has its own profile. local is the disk, and menu offers all profiles.", "local"],
@@ -120,7 +122,7 @@ const FORM_HELP = {
 
 /** The fields with this help, and with their choices.
  * @param {string} noun @param {Field[]} fields @param {string} prefix @returns {Field[]} */
-function describedFields(noun, fields, prefix = "") {
+export function describedFields(noun, fields, prefix = "") {
 	return fields.map((field) => {
 		const path = prefix + field.name, [help, example] = FORM_HELP[`${noun}:${path}`] || FORM_HELP[path] || [""];
 		return {...field, help, example, ...CHOICES[path], ...(field.fields && {fields: describedFields(noun, field.fields, `${path}.`)})};

@@ -1,5 +1,7 @@
 /* The lists of objects that the page keeps. After the first read of each, it fetches only the changes. */
 
+import {ask} from "./talk.js";
+
 /** @typedef {Record<string, any>} Listed */
 
 const LIST_ANSWER_MS = 60000;
@@ -17,7 +19,7 @@ function withChanges(objects, changed, removed, key) {
 
 /** Returns the same array as before if nothing has changed.
  * @param {string} path @param {string} member of the reply, with the objects @param {string} key @returns {Promise<any[]>} */
-async function readList(path, member, key = "name") {
+export async function readList(path, member, key = "name") {
 	const kept = keptLists.get(path) || {cursor: "0", objects: []}, options = {answerMs: LIST_ANSWER_MS};
 	const reply = await ask(`${path}${path.includes("?") ? "&" : "?"}cursor=${kept.cursor}`, options).catch((error) => {
 		if (error.status === 400) /* a node before 0.4.0 has no cursors */

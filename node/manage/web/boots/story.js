@@ -1,13 +1,27 @@
 /* The panel: one machine's story, one node, one image or one rollout. Its address is in the URL's fragment, so "back" closes it. */
 
+import {h, patch} from "../base/draw.js";
+import {ago, clock, duration, isIp6, kindWords, size} from "../base/words.js";
+import {editQuestion, kindOf} from "../forms/objects.js";
+import {act, lacks, whyNot} from "../forms/question.js";
+import {adoptQuestion, drainQuestion, releaseQuestion, syslogQuestion, undrainQuestion} from "../hosts/act.js";
+import {hostActions} from "../hosts/bulk.js";
+import {drawFirstBootOutput, drawHardware, firstBootWords, isPending, isWithdrawn, lastSeen, lockOf, onceOfMachine, onceWord} from "../hosts/machines.js";
+import {drawRolloutPanel} from "../hosts/rollouts.js";
+import {drawImagePanel} from "../images/versions.js";
+import {ask, Refusal, talk} from "../session/talk.js";
+import {drawWorks} from "../tasks/work.js";
+import {ASKING, bootWords, draw, drawTrack, END_LEVEL, nodeLevel, nodeState, nowMs, seen} from "../view.js";
+import {joinSteps, readBoot} from "./stages.js";
+
 const story = {of: "", data: null, error: "", reads: 0};
 
-function panelOf() {
+export function panelOf() {
 	const found = /^#(machine|node|image|rollout)\/(.+)$/.exec(location.hash);
 	return found && {kind: found[1], name: decodeURIComponent(found[2])};
 }
 
-function closePanel() {
+export function closePanel() {
 	history.replaceState(null, "", `#${seen.tab}`);
 	draw();
 }
@@ -19,7 +33,7 @@ const quietly = (promise) => promise.catch((error) => {
 });
 
 /* What the cluster knows of the machine; what it does not know is left out. */
-async function readStory() {
+export async function readStory() {
 	const panel = panelOf();
 	if (!panel || panel.kind !== "machine")
 		return;
@@ -37,7 +51,7 @@ async function readStory() {
 	draw();
 }
 
-const pairs = (rows) => h("dl.pairs", {}, rows.filter(([, value]) => value || value === 0).map(([name, value]) => [h("dt", {}, name), h("dd", {}, value)]));
+export const pairs = (rows) => h("dl.pairs", {}, rows.filter(([, value]) => value || value === 0).map(([name, value]) => [h("dt", {}, name), h("dd", {}, value)]));
 
 function drawSteps(boot) {
 	return h("table.steps", {}, h("tbody", {}, joinSteps(boot.steps).map((step, i) => h("tr", {key: i},
@@ -65,13 +79,13 @@ function drawWhy(why) {
 }
 
 /** @param {Values} [disk] */
-function diskWords(disk) {
+export function diskWords(disk) {
 	const facts = [disk?.bytes > 0 && size(disk.bytes), disk?.model, disk?.serial && `serial ${disk.serial}`].filter(Boolean).join(", ");
 	return `${disk?.name || "an unnamed disk"}${facts && ` (${facts})`}`;
 }
 
 /** @param {Values} erasure */
-const erasureWords = ({disk, attempt, permitted_ms: ms}) => `${diskWords(disk)}, in try ${attempt}, ${ago(nowMs() - ms)}`;
+export const erasureWords = ({disk, attempt, permitted_ms: ms}) => `${diskWords(disk)}, in try ${attempt}, ${ago(nowMs() - ms)}`;
 
 function installationWords(once) {
 	if (isWithdrawn(once))
@@ -127,7 +141,7 @@ function drawNodePanel(name) {
 		h("div.acts", {}, node.draining ? act("admin", "Undrain…", () => undrainQuestion(node)) : act("admin", "Drain…", () => drainQuestion(node))), whyNot("admin")];
 }
 
-function drawPanel() {
+export function drawPanel() {
 	const dialog = /** @type {HTMLDialogElement} */ (document.getElementById("panel")), panel = talk.token && panelOf();
 	if (!panel) {
 		if (dialog.open)

@@ -4,7 +4,7 @@
 const SPECIAL = ["key", "style", "kids"];
 
 /* h("div.class", {title: "..."}, "text", h(...), ...); null and false among the kids are left out. */
-function h(tag, props, ...kids) {
+export function h(tag, props, ...kids) {
 	const flat = kids.flat(9).filter((kid) => kid !== null && kid !== undefined && kid !== false && kid !== "");
 	return {tag, props: props || {}, kids: flat.map((kid) => (typeof kid === "object" ? kid : String(kid)))};
 }
@@ -42,7 +42,7 @@ function update(node, kid) {
 	patch(node, kid.kids);
 }
 
-function patch(parent, kids) {
+export function patch(parent, kids) {
 	const wanted = new Set(kids.map((kid) => kid.props && kid.props.key));
 	const known = new Map();
 	for (const node of [...parent.childNodes]) {
@@ -86,7 +86,7 @@ function patch(parent, kids) {
 }
 
 /* A list of which only the rows in view are drawn. row(item) gives a node with a key. */
-function rowsInView(id, items, height, row) {
+export function rowsInView(id, items, height, row) {
 	const there = document.getElementById(id);
 	const top = there ? there.getBoundingClientRect().top : 0;
 	const first = Math.max(0, Math.floor(-top / height) - 8);

@@ -1,5 +1,14 @@
 /* Uploads and tasks, and the list of their progress. Both exist on one node only, so their requests never fail over. */
 
+import {h} from "../base/draw.js";
+import {redrawing} from "../base/table.js";
+import {capitalised, size} from "../base/words.js";
+import {act, errorText, say} from "../forms/question.js";
+import {failed, readAll} from "../session/reading.js";
+import {AGAIN_MS, ask, askNode, Refusal, sleep, talk} from "../session/talk.js";
+import {draw} from "../view.js";
+import {drawHostResults, drawRemarks, remarksOf, taskRefusal} from "./remarks.js";
+
 /**
  * @typedef {object} Work
  * @property {string} title
@@ -27,7 +36,7 @@ let workCount = 0;
 const BACKGROUND_TASKS = /^(image-|boot-|power-|host-remove)/;
 
 /** @param {Work} work */
-function addWork(work) {
+export function addWork(work) {
 	works.add(Object.assign(work, {serial: ++workCount}));
 	draw();
 	return work;
@@ -35,7 +44,7 @@ function addWork(work) {
 
 /** A success that needs no further step.
  * @param {string} title */
-function notify(title) {
+export function notify(title) {
 	if (!title)
 		return;
 	const work = addWork({title, state: "done"});
@@ -67,7 +76,7 @@ async function uploadKey(file) {
 
 /** Returns the upload's id.
  * @param {Work} work @param {File} file @returns {Promise<string>} */
-async function sendFile(work, file) {
+export async function sendFile(work, file) {
 	const confirmLeaving = (/** @type {Event} */ event) => event.preventDefault();
 	addEventListener("beforeunload", confirmLeaving);
 	try {
@@ -90,7 +99,7 @@ async function sendFile(work, file) {
 }
 
 /** @param {string} base @param {string} id */
-const discardUpload = (base, id) => askNode(base, `/uploads/${id}`, {method: "DELETE"}).catch(failed);
+export const discardUpload = (base, id) => askNode(base, `/uploads/${id}`, {method: "DELETE"}).catch(failed);
 
 /** Until the task has ended; throws if it failed.
  * @param {Work} work */
@@ -115,14 +124,14 @@ async function followTask(work) {
 
 /** It is sent to one node only, which has its upload and its result.
  * @param {string} kind @param {Values} body @param {Work} work */
-async function runTask(kind, body, work = {title: "", base: talk.base}) {
+export async function runTask(kind, body, work = {title: "", base: talk.base}) {
 	work.id = (await askNode(work.base, `/run/${kind}`, {method: "POST", body, headers: {"Idempotency-Key": crypto.randomUUID()}})).id;
 	return followTask(work);
 }
 
 /** Lists the work while it runs, and until its result is dismissed. Returns no message, for Question.run.
  * @param {Work} work @param {(work: Work) => Promise<any>} run */
-function inBackground(work, run) {
+export function inBackground(work, run) {
 	addWork(Object.assign(work, {state: "running", base: talk.base}));
 	run(work).then(() => ({state: "done"}), (error) => ({state: "failed", error: errorText(error)})).then((result) => {
 		Object.assign(work, result);
@@ -134,7 +143,7 @@ function inBackground(work, run) {
 }
 
 /* After the page was loaded again. */
-async function resumeTasks() {
+export async function resumeTasks() {
 	for (const task of (await ask("/tasks")).tasks)
 		if (task.state !== "done" && BACKGROUND_TASKS.test(task.kind))
 			inBackground({title: `${task.kind} ${task.subject}`, id: task.id}, followTask);
@@ -150,7 +159,7 @@ const stopQuestion = (work) => ({
 });
 
 /** @param {Work} work */
-function dismiss(work) {
+export function dismiss(work) {
 	works.delete(work);
 	if (work.upload && work.hasEnded && work.state === "failed")
 		discardUpload(work.base, work.upload);
@@ -170,4 +179,4 @@ function drawWork(work) {
 		work.log && h("details", {key: "log"}, h("summary", {}, "Log"), h("pre", {tabindex: "0"}, work.log)));
 }
 
-const drawWorks = () => h("ul.works", {key: "works", "aria-label": "Tasks"}, [...works].map(drawWork));
+export const drawWorks = () => h("ul.works", {key: "works", "aria-label": "Tasks"}, [...works].map(drawWork));

@@ -1,0 +1,31 @@
+/* Signing in with a token, and signing out. */
+
+import {h} from "../base/draw.js";
+import {questionDialog} from "../forms/question.js";
+import {seen} from "../view.js";
+import {begin} from "./reading.js";
+import {setToken, talk} from "./talk.js";
+
+export function leave() {
+	setToken("");
+	location.replace(location.pathname);
+}
+
+function enterToken(event) {
+	event.preventDefault();
+	setToken(event.target.elements.token.value.trim());
+	talk.refusal = "";
+	begin();
+}
+
+/* keepsInput: it stands in the dialog, in place of a form that returns afterwards. */
+export function drawDoor(tag, keepsInput = false) {
+	return h(tag, {key: "door", onsubmit: enterToken},
+		h(keepsInput ? "h2" : "h1", {}, seen.me ? "Your session has ended: sign in again" : "Sign in with a token"),
+		keepsInput && h("p", {}, "Your input is kept, and returns when you have signed in."),
+		h("p.soft", {}, "An admin can create a token on a node: ", h("code", {}, `pxectl key add NAME --role ${seen.me?.role || "viewer"}`)),
+		h("label", {}, h("span", {}, "Token"), h("input", {type: "password", name: "token", required: true, autocomplete: "off", autofocus: true})),
+		talk.refusal && h("p.bad", {role: "alert"}, talk.refusal),
+		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in"),
+			keepsInput && h("button", {type: "button", onclick: () => questionDialog().close()}, "Discard the input")));
+}
