@@ -93,11 +93,18 @@ void canvas_cell(
 	}
 }
 
+void canvas_mark_cut(struct canvas *canvas, unsigned row)
+{
+	canvas_cell(canvas, row, canvas->cols - 1, LOOK_SOFT, "~");
+}
+
 unsigned canvas_put(struct canvas *canvas, unsigned row, unsigned col, unsigned width,
 	enum canvas_look look, const char *text)
 {
 	unsigned end = col + width;
 
+	if (col >= canvas->cols && width > 0 && text[strspn(text, " ")] != '\0')
+		canvas_mark_cut(canvas, row);
 	end = end > canvas->cols ? canvas->cols : end;
 	while (*text != '\0' && col < end) {
 		size_t bytes = text_utf8_bytes(text);
@@ -164,6 +171,9 @@ unsigned canvas_wrap(struct canvas *canvas, unsigned row, unsigned col, unsigned
 		text += strspn(text, " \n");
 		used++;
 	}
+	if (*text != '\0' && used > 0)
+		canvas_cell(canvas, row + used - 1,
+			(col + width < canvas->cols ? col + width : canvas->cols) - 1, look, "~");
 	return used;
 }
 

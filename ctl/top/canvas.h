@@ -3,7 +3,7 @@
  *
  * Pure but for the heap. A cell holds one character that is one column wide: controls, and what is
  * wider, narrower or changes the direction of writing, become '?', so that no text can move the
- * cursor. What goes beyond the edge is left out.
+ * cursor. A row whose text goes beyond the edge ends in "~".
  */
 #ifndef CTL_TOP_CANVAS_H
 #define CTL_TOP_CANVAS_H
@@ -46,7 +46,9 @@ void canvas_fini(struct canvas *canvas);
  * column behind it. */
 unsigned canvas_put(struct canvas *canvas, unsigned row, unsigned col, unsigned width,
 	enum canvas_look look, const char *text);
-/* The same, printed. Cut at 1 KiB. */
+/* Ends the row with "~", for a caller that leaves something out. */
+void canvas_mark_cut(struct canvas *canvas, unsigned row);
+/* As canvas_put(), with a format. Cut at 1 KiB. */
 unsigned canvas_putf(struct canvas *canvas, unsigned row, unsigned col, unsigned width,
 	enum canvas_look look, const char *format, ...) __attribute__((format(printf, 6, 7)));
 /* So that it ends before column `end`. */

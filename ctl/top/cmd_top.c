@@ -191,7 +191,6 @@ static void tell_why(struct top *top, const ProtobufCBinaryData *mac, FILE *out)
 {
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
 	const Pxe__AdminReply *reply;
-	char clean[3][512];
 
 	query.mac = *mac;
 	fputs("\nBoot settings and their sources\n", out);
@@ -202,10 +201,10 @@ static void tell_why(struct top *top, const ProtobufCBinaryData *mac, FILE *out)
 	}
 	for (size_t i = 0; i < reply->explanation->n_lines; i++) {
 		const Pxe__Explained *line = reply->explanation->lines[i];
-		fprintf(out, "%-12s  %s (%s)\n",
-			event_text_clean(line->value, clean[0], sizeof clean[0]),
-			event_text_clean(line->result, clean[1], sizeof clean[1]),
-			event_text_clean(line->from, clean[2], sizeof clean[2]));
+		char *text = mem_printf("%-12s  %s (%s)", line->value, line->result, line->from);
+
+		fprintf(out, "%s\n", event_text_clean(text, text, strlen(text) + 1));
+		free(text);
 	}
 }
 

@@ -1,6 +1,7 @@
 #include "ctl/top/draw_impl.h"
 
 #include "ctl/cli/show.h"
+#include "proto/base/mem.h"
 
 #include <assert.h>
 #include <string.h>
@@ -35,6 +36,7 @@ static void draw_help(struct canvas *canvas)
 		"Pools      used addresses; the pale part is the nodes' fallback pools\n"
 		"Served by  the node that sent the files; an arrow marks a failover\n"
 		"Unknown    machines that are not declared as hosts: pxectl host adopt\n"
+		"~          the window is too narrow for the rest\n"
 		"\n"
 		"For scripts: pxectl -o json status, boot history\n";
 	const char *line = text;
@@ -92,8 +94,10 @@ static void draw_story(
 		line += strcspn(line, "\n") + (strchr(line, '\n') != NULL);
 	while (*line != '\0' && row + 1 < canvas->rows) {
 		size_t bytes = strcspn(line, "\n");
-		snprintf(text, sizeof text, "%.*s", (int)bytes, line);
-		row = draw_line(text, row, canvas);
+		char *whole = mem_printf("%.*s", (int)bytes, line);
+
+		row = draw_line(whole, row, canvas);
+		free(whole);
 		line += bytes + (line[bytes] == '\n');
 	}
 }

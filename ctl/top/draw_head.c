@@ -90,8 +90,10 @@ static void draw_facts(const Pxe__Status *status, unsigned row, struct canvas *c
 		char piece[2 * SHOW_BYTES];
 		snprintf(piece, sizeof piece, "%s%s %s", between, show_ip(&address->ip, ip),
 			finding_service_state(status, address, text, sizeof text));
-		if (col + canvas_width(piece) > canvas->cols)
+		if (col + canvas_width(piece) > canvas->cols) {
+			canvas_mark_cut(canvas, row);
 			break;
+		}
 		col = canvas_put(canvas, row, col, canvas->cols,
 			address->taken && address->problem[0] == '\0' ? LOOK_SOFT : LOOK_WARN,
 			piece);

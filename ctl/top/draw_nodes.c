@@ -84,6 +84,8 @@ static void measure(struct nodes *nodes, unsigned cols)
 		used -= nodes->width[c] + 2;
 		nodes->width[c] = 0;
 	}
+	/* If columns are left out, the end of the row stays free for the mark. */
+	used += nodes->width[COL_COUNT - 1] == 0 ? 2 : 0;
 	if (used < cols + 2)
 		nodes->width[COL_SERVICE] += cols + 2 - used;
 }
@@ -124,6 +126,8 @@ unsigned draw_nodes(const struct known *known, unsigned row, struct canvas *canv
 				canvas_put(canvas, row, col, width, here, nodes.cell[r][c]);
 			col += width + 2;
 		}
+		if (r == 0 && nodes.width[COL_COUNT - 1] == 0)
+			canvas_mark_cut(canvas, row);
 	}
 	return row;
 }
