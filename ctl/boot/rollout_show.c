@@ -207,7 +207,6 @@ static void show_counts(const struct ctl *ctl, const struct rollout_copy *copy)
 	show_pair(ctl, "hosts", text);
 }
 
-/* The table is not cut to the terminal's width, because its last column has the failure texts. */
 void rollout_show(const struct ctl *ctl, const struct rollout_copy *copy)
 {
 	const Pxe__Rollout *rollout = copy->rollout;
@@ -228,8 +227,7 @@ void rollout_show(const struct ctl *ctl, const struct rollout_copy *copy)
 	show_pair(ctl, "started", text);
 	show_pair(ctl, "ended", show_when(rollout->ended_ms, copy->now_ms, when));
 	fputc('\n', ctl->out);
-	table_print(table, ctl->out, true, ctl->no_header, 0);
-	table_free(table);
+	show_table(ctl, table);
 	fflush(ctl->out);
 }
 

@@ -84,12 +84,13 @@ static void print_plan(const struct ctl *ctl, const Pxe__RolloutPlan *plan, FILE
 		{.title = "READY"}, {.title = "WOULD ERASE"}};
 	struct table *table = table_new(columns, ARRAY_COUNT(columns));
 	struct footnotes notes = {0};
+	struct ctl to_out = *ctl;
 	char text[ROLLOUT_LINE_BYTES];
 
 	for (size_t i = 0; i < plan->n_hosts; i++)
 		add_row(table, plan->hosts[i], &notes);
-	table_print(table, out, true, ctl->no_header, 0);
-	table_free(table);
+	to_out.out = out;
+	show_table(&to_out, table);
 	for (size_t i = 0; i < notes.count; i++)
 		fprintf(out, "%s[%zu] %s\n", i == 0 ? "\n" : "", i + 1,
 			event_text_clean(notes.text[i], text, sizeof text));

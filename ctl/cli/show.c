@@ -1,5 +1,6 @@
 #include "ctl/cli/show.h"
 
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
@@ -134,10 +135,12 @@ int show_table(const struct ctl *ctl, struct table *table)
 
 void show_pair(const struct ctl *ctl, const char *key, const char *value)
 {
-	char clean[8192];
+	if (value == NULL || value[0] == '\0')
+		return;
+	char *clean = mem_strdup(value);
 
-	if (value != NULL && value[0] != '\0')
-		fprintf(ctl->out, "%-12s %s\n", key, event_text_clean(value, clean, sizeof clean));
+	fprintf(ctl->out, "%-12s %s\n", key, event_text_clean(clean, clean, strlen(clean) + 1));
+	free(clean);
 }
 
 void show_count(const struct ctl *ctl, const char *key, uint64_t count)

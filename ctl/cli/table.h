@@ -1,8 +1,8 @@
 /* ctl/cli/table.h: rows in columns, as people read them: capital header, no borders, columns as wide as
  * they need. Pure but for the stream that it is printed to.
  *
- * On a terminal the last column is cut to the terminal's width; piped output is never cut. Cells
- * are cleaned of control bytes. */
+ * Nothing is cut. On a terminal, long cells wrap within their columns, and the columns that still do
+ * not fit go below each row. In a pipe, each row is one line. Cells are cleaned of control bytes. */
 #ifndef CTL_CLI_TABLE_H
 #define CTL_CLI_TABLE_H
 
@@ -28,10 +28,7 @@ void table_cell(struct table *table, const char *text);
 void table_cellf(struct table *table, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 size_t table_rows(const struct table *table);
-/* width 0: not cut. */
+/* `width` is that of the terminal; with 0, each row is one line. */
 void table_print(const struct table *table, FILE *out, bool wide, bool no_header, unsigned width);
-
-/* Characters of UTF-8 text as a terminal counts them, roughly: code points. */
-size_t table_text_width(const char *text);
 
 #endif

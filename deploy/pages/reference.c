@@ -283,6 +283,8 @@ static void put_commands(void)
 	puts("\n## Global options\n\n| option | description |\n|---|---|");
 	for (size_t i = 0; i < command_global_count; i++)
 		put_option(&command_globals[i]);
+	puts("\nOn a terminal, tables wrap long cells, and columns that do not fit go below their "
+	     "row. In a pipe or with `-o wide`, each row is one line.");
 }
 
 /* ---- the rest */

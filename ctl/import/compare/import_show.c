@@ -1,5 +1,6 @@
 #include "ctl/import/compare/import_show.h"
 
+#include "ctl/cli/wrap.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
@@ -18,37 +19,14 @@ bool import_told_differs(const struct import_told *told)
 
 /* ---- lines */
 
-/* Bytes of the part of the text that fits: up to a blank, or behind a slash, if there is one. */
-static size_t fitting(const char *text, size_t room)
-{
-	size_t bytes = 0, blank = 0, slash = 0, columns = 0;
-
-	for (; text[bytes] != '\0'; bytes++) {
-		columns += ((unsigned char)text[bytes] & 0xc0) != 0x80;
-		if (columns > room)
-			return blank > 0 ? blank : slash > 0 ? slash : bytes;
-		blank = text[bytes] == ' ' ? bytes : blank;
-		slash = text[bytes] == '/' ? bytes + 1 : slash;
-	}
-	return bytes;
-}
-
 /* The text from column `indent` on, where the line is; what does not fit stands below. */
 static void put_text(FILE *out, const char *text, unsigned indent, unsigned width)
 {
 	size_t bytes = 4 * strlen(text) + 1;
 	char *clean = mem_alloc(bytes);
-	const char *at = clean;
-	size_t room = width == 0                    ? SIZE_MAX
-		      : width < indent + TEXT_LEAST ? TEXT_LEAST
-						    : width - indent;
+	size_t room = width < indent + TEXT_LEAST ? indent + TEXT_LEAST : width;
 
-	event_text_clean(text, clean, bytes);
-	for (size_t used = fitting(at, room); at[used] != '\0'; used = fitting(at, room)) {
-		fprintf(out, "%.*s\n%*s", (int)used, at, (int)indent, "");
-		at += used + strspn(at + used, " ");
-	}
-	fprintf(out, "%s\n", at);
+	wrap_print(out, event_text_clean(text, clean, bytes), indent, width == 0 ? SIZE_MAX : room);
 	free(clean);
 }
 

@@ -2,6 +2,8 @@
 #include "ctl/cli/progress.h"
 #include "ctl/cli/show.h"
 #include "ctl/cli/table.h"
+#include "ctl/cli/wrap.h"
+#include "proto/base/strbuf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -56,11 +58,90 @@ static void test_columns_are_as_wide_as_needed(void **state)
 	table_free(table);
 }
 
-static void test_lines_are_cut_at_the_terminal(void **state)
+static struct table *row_of(const char *name, const char *state)
+{
+	struct table *table = table_new(columns, 4);
+
+	table_cell(table, name);
+	table_cell(table, "7");
+	table_cell(table, NULL);
+	table_cell(table, state);
+	return table;
+}
+
+static void test_long_cells_wrap_in_their_columns(void **state)
+{
+	(void)state;
+	struct table *table =
+		row_of("n1", "failed: there are several disks; set the variable disk");
+	prints(table, false, false, 40,
+		"NAME  SIZE  STATE\n"
+		"n1       7  failed: there are several\n"
+		"            disks; set the variable disk\n");
+	table_free(table);
+	table = row_of("n1", "http://192.0.2.1/images/0123456789012345678901234567890123456789");
+	prints(table, false, true, 31,
+		"n1  7  http://192.0.2.1/images/\n"
+		"       012345678901234567890123\n"
+		"       4567890123456789\n");
+	table_free(table);
+}
+
+static void test_columns_that_do_not_fit_go_below(void **state)
 {
 	(void)state;
 	struct table *table = sample();
-	prints(table, false, false, 16, "NAME          SI\nn1\nmuch-longer  123\n");
+	prints(table, false, false, 18,
+		"NAME          SIZE\n  STATE\nn1               7\n  STATE: ok\nmuch-longer  12345\n");
+	table_free(table);
+}
+
+#define WIDE      "\u78c1\u76d8"
+#define COMBINING "e\u0301"
+
+static void test_only_a_terminal_aligns_by_the_width_of_characters(void **state)
+{
+	(void)state;
+	struct table *table = row_of(WIDE WIDE COMBINING, "ok");
+	prints(table, false, false, 80,
+		"NAME       SIZE  STATE\n" WIDE WIDE COMBINING "     7  ok\n");
+	prints(table, false, false, 0, "NAME    SIZE  STATE\n" WIDE WIDE COMBINING "     7  ok\n");
+	table_free(table);
+}
+
+static size_t occurrences(const char *text, const char *part)
+{
+	size_t count = 0;
+
+	for (; (text = strstr(text, part)) != NULL; text++)
+		count++;
+	return count;
+}
+
+static void test_no_width_loses_text_or_overflows(void **state)
+{
+	char cell[4000];
+	struct strbuf long_text = strbuf_over(cell, sizeof cell);
+
+	(void)state;
+	for (int i = 0; i < 200; i++)
+		strbuf_printf(&long_text, WIDE COMBINING "x%s", i > 100 && i % 3 == 0 ? " " : "");
+	struct table *table = row_of(cell, cell);
+
+	for (unsigned width = 2; width <= 130; width++) {
+		char *text = NULL;
+		size_t bytes;
+		FILE *out = open_memstream(&text, &bytes);
+
+		table_print(table, out, false, false, width);
+		fclose(out);
+		assert_int_equal(occurrences(text, "\u78c1"), 400);
+		assert_int_equal(occurrences(text, COMBINING), 400);
+		assert_int_equal(occurrences(text, "x"), 400);
+		for (const char *line = text; *line != '\0'; line = strchr(line, '\n') + 1)
+			assert_in_range(wrap_width(line, strcspn(line, "\n")), 1, width);
+		free(text);
+	}
 	table_free(table);
 }
 
@@ -82,14 +163,6 @@ static void test_control_bytes_do_not_reach_the_terminal(void **state)
 	table_cell(table, "a\x1b[31mb\nc\td\x7f");
 	prints(table, false, true, 0, "a?[31mb?c?d?\n");
 	table_free(table);
-}
-
-static void test_width_counts_characters(void **state)
-{
-	(void)state;
-	assert_int_equal(table_text_width(""), 0);
-	assert_int_equal(table_text_width("abc"), 3);
-	assert_int_equal(table_text_width("caf\xc3\xa9"), 4);
 }
 
 static void test_progress_lines(void **state)
@@ -129,10 +202,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_columns_are_as_wide_as_needed),
-		cmocka_unit_test(test_lines_are_cut_at_the_terminal),
+		cmocka_unit_test(test_long_cells_wrap_in_their_columns),
+		cmocka_unit_test(test_columns_that_do_not_fit_go_below),
+		cmocka_unit_test(test_only_a_terminal_aligns_by_the_width_of_characters),
+		cmocka_unit_test(test_no_width_loses_text_or_overflows),
 		cmocka_unit_test(test_an_empty_table_is_its_header),
 		cmocka_unit_test(test_control_bytes_do_not_reach_the_terminal),
-		cmocka_unit_test(test_width_counts_characters),
 		cmocka_unit_test(test_progress_lines),
 		cmocka_unit_test(test_values),
 	};

@@ -1,0 +1,77 @@
+#include "ctl/cli/wrap.h"
+
+#include "proto/base/text.h"
+
+#include <locale.h>
+#include <pthread.h>
+#include <string.h>
+#include <wchar.h>
+
+/* Texts are UTF-8 in any locale, and sudo or ssh often drop the user's. */
+static locale_t utf8_locale;
+
+static void load_locale(void)
+{
+	utf8_locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+}
+
+/* A character of unknown width counts as wide, so that its line cannot overflow. */
+static size_t measure_character(const char *text, size_t *ret_bytes)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	const size_t bytes = text_utf8_bytes(text);
+	wchar_t code;
+
+	*ret_bytes = bytes > 0 ? bytes : 1;
+	if (bytes <= 1)
+		return 1;
+	pthread_once(&once, load_locale);
+	if (utf8_locale == (locale_t)0)
+		return 2;
+	locale_t before = uselocale(utf8_locale);
+	const int width =
+		mbrtowc(&code, text, bytes, &(mbstate_t){0}) == bytes ? wcwidth(code) : -1;
+
+	uselocale(before);
+	return width >= 0 ? (size_t)width : 2;
+}
+
+size_t wrap_width(const char *text, size_t bytes)
+{
+	size_t width = 0;
+
+	for (size_t at = 0, step; at < bytes; at += step)
+		width += measure_character(text + at, &step);
+	return width;
+}
+
+size_t wrap_line(const char *text, size_t width)
+{
+	size_t at = 0, used = 0, blank = 0, separator = 0;
+
+	for (size_t step; text[at] != '\0'; at += step) {
+		const size_t columns = measure_character(text + at, &step);
+
+		if (text[at] == ' ' && at > 0 && text[at - 1] != ' ')
+			blank = at;
+		used += columns;
+		if (used > width && columns > 0 && at > 0)
+			return blank > 0 ? blank : separator > 0 ? separator : at;
+		if (text[at] == '/' || text[at] == ',')
+			separator = at + 1;
+	}
+	return at;
+}
+
+void wrap_print(FILE *out, const char *text, size_t indent, size_t width)
+{
+	for (;;) {
+		const size_t bytes = wrap_line(text, width > indent ? width - indent : 1);
+
+		fprintf(out, "%.*s\n", (int)bytes, text);
+		text += bytes + strspn(text + bytes, " ");
+		if (*text == '\0')
+			return;
+		fprintf(out, "%*s", (int)indent, "");
+	}
+}
