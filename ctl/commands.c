@@ -119,6 +119,57 @@ static const struct command_topic topics[] = {
 	{"option, version, help", "DHCP options by name; version and help"},
 };
 
+#define SUBNET  "subnet add, subnet set"
+#define GROUP   "group add, group set"
+#define HOST    "host add, host set"
+#define PROFILE "profile add, profile set"
+
+static const struct command_section sections[] = {
+	{COMMAND_HELP_OPTIONS, "output", "output, report, quiet, no-header, color"},
+	{COMMAND_HELP_OPTIONS, "connection",
+		"node, dir, socket, context, endpoint, key, server-key, timeout"},
+	{"serve", "network", "interface, range, gateway, dns, http-port"},
+	{"serve", "boot", "args, no-menu, unattended, var, mirror"},
+	{"cluster init", "cluster", "name, dhcp, server-id, service"},
+	{"cluster init", "node",
+		"interface, address, node-name, name-node, data, http-port, tftp-port"},
+	{"cluster set", "DHCP", "dhcp, server-id, option, quirk, probe, unknown-per-s"},
+	{"cluster set", "lease", "lease, lease-min, lease-max, offer, decline"},
+	{"cluster set", "DNS", "domain, dns, dns-update"},
+	{"cluster set", "boot", "profile, boot, var, menu-timeout, menu-default"},
+	{"cluster set", "failover", "service, service-mac, mclt, reserve, known-percent"},
+	{"cluster set", "server",
+		"syslog, nfs, boot-interface-only, firewall-check, tftp-blksize, https, https-port, "
+		"api, api-port"},
+	{SUBNET, "network",
+		"cidr, gateway, more-gateways, dns, domain, ntp, mtu, shared-network, interface"},
+	{GROUP, "membership", "match, order"},
+	{HOST, "identity", "mac, uuid, client-id, circuit, remote-id"},
+	{HOST, "host", "ip, hostname, group, bmc"},
+	{SUBNET ", " GROUP ", " HOST, "boot", "profile, boot, var, more-args, https-boot"},
+	{SUBNET ", " GROUP ", " HOST, "installation",
+		"vlan, addressing, default-route, bond, locked"},
+	{SUBNET ", " GROUP ", " HOST, "DHCP",
+		"dhcp, identify, lease, lease-min, lease-max, renew, rebind, option, quirk, ignore"},
+	{SUBNET, "IPv6", "dhcpv6, adverts"},
+	{PROFILE, "system",
+		"title, image, kernel, initrd, args, iso, disk-image, mirror, local, uki, memory-mib"},
+	{PROFILE, "diskless", "root, in-memory, by"},
+	{PROFILE, "installation", "ends, erases, time-limit"},
+	{PROFILE, "template", "template, seed, var, accepts, secrets-by"},
+	{PROFILE, "loader",
+		"loader, next-server, server-name, chain, shim, own-ipxe, script, grub-script, "
+		"pxelinux-script"},
+	{PROFILE, "menu",
+		"menu, menu-prompt, menu-timeout, menu-broadcast, menu-multicast, menu-item"},
+	{"profile add-os", "system", "image, recipe, mirror, list"},
+	{"profile add-os", "answer", "ask, answers, preseed, var, secret"},
+	{"profile add-os", "boot", "args, chain, by, drivers"},
+	{"boot once", "power", "power-cycle, wake, boot-mode"},
+	{"boot once", "rollout", "batch, canary, max-failures, skip-locked, again"},
+	{"boot once", "result", "tries, time-limit, until, wait, detach"},
+};
+
 /* The commands that print something other than one report with -o json. NULL matches any word. */
 static const struct {
 	const char *noun, *verb;
@@ -199,8 +250,10 @@ static int compare(const void *a, const void *b)
 const struct command_table *commands_table(void)
 {
 	static struct command_topic all_topics[ARRAY_COUNT(topics) + KIND_MAX];
-	static struct command_table table = {
-		.topics = all_topics, .topic_count = ARRAY_COUNT(topics)};
+	static struct command_table table = {.topics = all_topics,
+		.topic_count = ARRAY_COUNT(topics),
+		.sections = sections,
+		.section_count = ARRAY_COUNT(sections)};
 
 	if (table.count > 0)
 		return &table;

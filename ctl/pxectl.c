@@ -39,7 +39,6 @@ static char **take_arguments(struct arena *arena, int argc, char **argv)
 int main(int argc, char **argv)
 {
 	static struct arena arguments; /* they live as long as the process */
-	static char version[] = "version";
 	struct ctl ctl = {.directory = getenv_given("PXECTL_DIR"),
 		.context = getenv_given("PXECTL_CONTEXT"),
 		.out = stdout,
@@ -52,8 +51,6 @@ int main(int argc, char **argv)
 	if (task_child_confine() != 0)
 		return ctl_fail(&ctl, CTL_REFUSED, "cannot limit the memory of this task");
 	argv = take_arguments(&arguments, argc, argv);
-	if (argc == 2 && strcmp(argv[1], "--version") == 0)
-		argv[1] = version;
 	if (ctl.directory == NULL)
 		ctl.directory = NODE_CONF_DIRECTORY;
 	ctl.color =

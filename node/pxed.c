@@ -20,17 +20,20 @@
 #define PXED_LARGE_BLOCK_BYTES (8 << 20)
 
 static const char usage[] =
-	"usage: pxed [--dir DIR] [--check | --offline-info | --recover | --restore FILE | "
-	"--restore-files]\n"
-	"            [--hold-dhcp] [--version]\n"
-	"  --dir DIR   the directory of node.yaml and keys/ (default " NODE_CONF_DIRECTORY ")\n"
-	"  --check     check the configuration and exit\n"
-	"  --hold-dhcp answer no DHCP message until SIGUSR1 arrives; used by 'pxectl serve'\n"
-	"Offline modes, used by 'pxectl cluster recover' and 'pxectl backup restore' while pxed "
-	"is stopped:\n"
+	"usage: pxed [--dir DIR] [--hold-dhcp | --check | OFFLINE MODE]\n"
+	"\n"
+	"  --dir DIR        holds node.yaml and keys/ (default " NODE_CONF_DIRECTORY ")\n"
+	"  --check          check the configuration and exit\n"
+	"  --hold-dhcp      answer no DHCP message until SIGUSR1; used by 'pxectl serve'\n"
+	"  --version        print the version and exit\n"
+	"\n"
+	"Offline modes, used by 'pxectl cluster recover' and 'pxectl backup restore'\n"
+	"while pxed is stopped:\n"
 	"  --offline-info   summarize this node's copy of the cluster state\n"
-	"  --recover        make this node the only member; all others must be off permanently\n"
-	"  --restore FILE   create the state from a backup (-: stdin), as start.yaml specifies\n"
+	"  --recover        make this node the only member; all others must be off\n"
+	"                   permanently\n"
+	"  --restore FILE   create the state from a backup (-: stdin), as start.yaml\n"
+	"                   specifies\n"
 	"  --restore-files  before --restore: read the backup's image files from stdin\n";
 
 enum mode { MODE_RUN, MODE_CHECK, MODE_INFO, MODE_RECOVER, MODE_RESTORE, MODE_FILES };

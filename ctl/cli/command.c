@@ -162,6 +162,8 @@ static int set_global(struct ctl *ctl, const char *name, const char *value, stru
 		ctl->no_header = true;
 	else if (strcmp(name, "help") == 0)
 		in->help = true;
+	else if (strcmp(name, "version") == 0)
+		in->version = true;
 	return CTL_OK;
 }
 
@@ -338,6 +340,11 @@ int command_parse(struct ctl *ctl, const struct command_table *table, int argc, 
 		result = take_word(&parse, &only_words);
 	if (result != CTL_OK)
 		return result;
+	if (ret_in->version) {
+		ret_in->help = false;
+		ret_in->command = find(table, COMMAND_WORDS("version"), 1, &used);
+		return CTL_OK;
+	}
 	if (ret_in->help) {
 		size_t noun = parse.word_count > 0 && strcmp(parse.words[0], "help") == 0 ? 1 : 0;
 		ret_in->args[0] = parse.word_count > noun ? parse.words[noun] : NULL;
@@ -363,7 +370,7 @@ int command_call(struct ctl *ctl, const struct invocation *caller, const char *c
 		ARRAY_PUSH(argv, argc, arena_copy(&arena, *words, strlen(*words)));
 	result = command_parse(ctl, caller->table, (int)argc, argv, &in);
 	if (result == CTL_OK)
-		result = in.help ? CTL_USAGE : in.command->run(ctl, &in);
+		result = in.help || in.version ? CTL_USAGE : in.command->run(ctl, &in);
 	free(argv);
 	arena_fini(&arena);
 	return result;

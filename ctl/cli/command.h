@@ -66,6 +66,13 @@ struct command_topic {
 	const char *help;
 };
 
+/* A heading in the help of commands with many options. Unlisted options come last, as "other". */
+struct command_section {
+	const char *commands; /* "host add, host set", or COMMAND_HELP_OPTIONS */
+	const char *title;    /* one word */
+	const char *options;  /* "mac, uuid" */
+};
+
 /* A parsed command line. Texts are those of argv. */
 struct invocation {
 	const struct command_table *table;
@@ -78,6 +85,7 @@ struct invocation {
 	} given[COMMAND_GIVEN_MAX];
 	size_t given_count;
 	bool help;
+	bool version; /* --version was given, so `command` is `version` */
 };
 
 struct command_table {
@@ -85,6 +93,8 @@ struct command_table {
 	size_t count;
 	const struct command_topic *topics;
 	size_t topic_count;
+	const struct command_section *sections;
+	size_t section_count;
 };
 
 /* --force, for the commands that remove objects. */

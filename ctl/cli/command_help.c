@@ -1,37 +1,27 @@
 /* What `pxectl help` prints, for lines of 80 columns. */
 #include "ctl/cli/command.h"
 
+#include "ctl/cli/wrap.h"
+#include "proto/base/mem.h"
+
 #include <string.h>
 
 #define COLUMNS        80
 #define OPTION_COLUMNS 29
 #define VERB_COLUMNS   34
 
-/* A text in lines of COLUMNS, beginning where the cursor is, at `indent`; so do further lines.
- * Between paragraphs is an empty line. */
+/* Each line of the text is a paragraph. The cursor must be in column `indent`. */
 static void print_filled(FILE *out, const char *text, size_t indent)
 {
-	size_t column = indent;
+	char *copy = mem_strdup(text), *next = NULL;
 
-	while (*text != '\0') {
-		size_t length = strcspn(text, " \n");
-		if (column > indent && column + 1 + length > COLUMNS) {
+	for (const char *at = strtok_r(copy, "\n", &next); at != NULL;
+		at = strtok_r(NULL, "\n", &next)) {
+		if (at != copy)
 			fprintf(out, "\n%*s", (int)indent, "");
-			column = indent;
-		} else if (column > indent) {
-			fputc(' ', out);
-			column++;
-		}
-		fwrite(text, 1, length, out);
-		column += length;
-		text += length;
-		if (*text == '\n') {
-			fprintf(out, "\n\n%*s", (int)indent, "");
-			column = indent;
-		}
-		text += strspn(text, " \n");
+		wrap_print(out, at + strspn(at, " "), indent, COLUMNS);
 	}
-	fputc('\n', out);
+	free(copy);
 }
 
 /* A name, and at `indent` what it is: on the next line when the name is too long. */
@@ -44,60 +34,132 @@ static void print_row(FILE *out, const char *name, const char *help, size_t inde
 	print_filled(out, help, indent);
 }
 
-static void print_options(FILE *out, const struct command *command)
+/* ---- options, and the keys of `cluster set` */
+
+struct row {
+	const char *name, *help;
+	char usage[64]; /* "-o, --output FORMAT", "mclt=TIME" */
+	bool is_printed;
+};
+
+struct rows {
+	const char *noun; /* "options" */
+	struct row *row;
+	size_t count;
+};
+
+static void add_options(struct rows *rows, const struct command *command)
 {
 	struct command_option option;
 
 	for (size_t i = 0; command_option_at(command, i, &option); i++) {
-		char left[64];
+		struct row row = {.name = option.name, .help = option.help};
 		const char *letter = strcmp(option.name, "output") == 0  ? "-o, "
 				     : strcmp(option.name, "quiet") == 0 ? "-q, "
 				     : strcmp(option.name, "yes") == 0   ? "-y, "
 				     : strcmp(option.name, "help") == 0  ? "-h, "
 									 : "";
-		snprintf(left, sizeof left, "%s--%s%s%s%s", letter, option.name,
+		snprintf(row.usage, sizeof row.usage, "%s--%s%s%s%s", letter, option.name,
 			option.value == NULL ? "" : " ", option.value == NULL ? "" : option.value,
 			option.many ? " ..." : "");
-		print_row(out, left, option.help, OPTION_COLUMNS);
+		ARRAY_PUSH(rows->row, rows->count, row);
 	}
 }
 
-/* "option.NAME=VALUE", "mclt=TIME" */
-static void print_keys(FILE *out, unsigned fields)
+static void add_keys(struct rows *rows, unsigned fields)
 {
-	const struct field *field = NULL;
+	for (const struct field *field = NULL; (field = field_next(fields, field)) != NULL;) {
+		struct row row = {.name = field->option, .help = field->help};
 
-	fprintf(out, "\nkeys:\n");
-	while ((field = field_next(fields, field)) != NULL) {
-		char left[64];
-		snprintf(left, sizeof left, "%s%s%s", field->option == NULL ? "" : field->option,
+		if (field->option == NULL)
+			continue;
+		snprintf(row.usage, sizeof row.usage, "%s%s%s", field->option,
 			field_is_map(field) ? "." : "=", command_value(field));
-		if (field->option != NULL)
-			print_row(out, left, field->help, OPTION_COLUMNS);
+		ARRAY_PUSH(rows->row, rows->count, row);
 	}
 }
 
-static void print_command(FILE *out, const struct command *command)
+static bool lists(const char *list, const char *item)
 {
-	struct command_option option;
-	bool has_options = command_option_at(command, 0, &option);
+	for (size_t bytes; *list != '\0'; list += bytes + strspn(list + bytes, ", ")) {
+		bytes = strcspn(list, ",");
+		if (bytes == strlen(item) && strncmp(list, item, bytes) == 0)
+			return true;
+	}
+	return false;
+}
 
-	fprintf(out, "%s\n\nusage: pxectl %s%s%s%s%s%s\n", command->help, command->noun,
-		command->verb == NULL ? "" : " ", command->verb == NULL ? "" : command->verb,
-		command->args[0] == '\0' ? "" : " ", command->args,
-		has_options ? " [options]" : "");
+/* Prints the rows that `names` lists, or all remaining ones for NULL. Returns false if there are none. */
+static bool print_section(FILE *out, struct rows *rows, const char *title, const char *names)
+{
+	bool has_rows = false;
+
+	for (struct row *row = rows->row; row < rows->row + rows->count; row++) {
+		if (row->is_printed || (names != NULL && !lists(names, row->name)))
+			continue;
+		if (!has_rows)
+			fprintf(out, "\n%s%s%s:\n", title, title[0] != '\0' ? " " : "", rows->noun);
+		print_row(out, row->usage, row->help, OPTION_COLUMNS);
+		row->is_printed = has_rows = true;
+	}
+	return has_rows;
+}
+
+/* Prints and frees the rows of the command with this name. */
+static void print_sections(
+	FILE *out, const struct command_table *table, const char *name, struct rows *rows)
+{
+	bool has_sections = false;
+
+	if (rows->count == 0)
+		return;
+	for (size_t i = 0; i < table->section_count; i++) {
+		const struct command_section *section = &table->sections[i];
+
+		if (lists(section->commands, name))
+			has_sections |= print_section(out, rows, section->title, section->options);
+	}
+	print_section(out, rows, has_sections ? "other" : "", NULL);
+	free(rows->row);
+}
+
+/* ---- pages */
+
+static void print_command(
+	FILE *out, const struct command_table *table, const struct command *command)
+{
+	struct rows options = {.noun = "options"}, keys = {.noun = "keys"};
+	char *name = mem_printf("%s%s%s", command->noun, command->verb == NULL ? "" : " ",
+		command->verb == NULL ? "" : command->verb);
+
+	add_options(&options, command);
+	if (command->fields == OF(SETTINGS))
+		add_keys(&keys, command->fields);
+	char *usage = mem_printf("pxectl %s%s%s%s", name, command->args[0] == '\0' ? "" : " ",
+		command->args, options.count > 0 ? " [options]" : "");
+
+	print_filled(out, command->help, 0);
+	fputs("\nusage: ", out);
+	print_filled(out, usage, strlen("usage: "));
 	if (command->more != NULL) {
 		fputc('\n', out);
 		print_filled(out, command->more, 0);
 	}
-	if (has_options) {
-		fprintf(out, "\noptions:\n");
-		print_options(out, command);
-	}
-	if (command->fields == OF(SETTINGS))
-		print_keys(out, command->fields);
+	print_sections(out, table, name, &options);
+	print_sections(out, table, name, &keys);
 	if (command->example != NULL)
 		fprintf(out, "\nexample:\n%s\n", command->example);
+	free(usage);
+	free(name);
+}
+
+static void print_globals(FILE *out, const struct command_table *table)
+{
+	struct rows options = {.noun = "options"};
+
+	add_options(&options, NULL);
+	fputs("All commands accept these options.\n", out);
+	print_sections(out, table, COMMAND_HELP_OPTIONS, &options);
 }
 
 static void print_verbs(FILE *out, const struct command_table *table, const char *noun)
@@ -127,14 +189,12 @@ static void print_topics(FILE *out, const struct command_table *table)
 void command_help(FILE *out, const struct command_table *table, const char *noun,
 	const struct command *command)
 {
-	if (command != NULL) {
-		print_command(out, command);
-	} else if (noun == NULL) {
+	if (command != NULL)
+		print_command(out, table, command);
+	else if (noun == NULL)
 		print_topics(out, table);
-	} else if (strcmp(noun, COMMAND_HELP_OPTIONS) == 0) {
-		fprintf(out, "options of all commands:\n");
-		print_options(out, NULL);
-	} else {
+	else if (strcmp(noun, COMMAND_HELP_OPTIONS) == 0)
+		print_globals(out, table);
+	else
 		print_verbs(out, table, noun);
-	}
 }

@@ -25,6 +25,7 @@ const struct command_option command_globals[] = {
 	{"no-header", NULL, false, "print tables without a header line"},
 	{"color", "WHEN", false, "auto, always or never (NO_COLOR is honoured)"},
 	{"help", NULL, false, "show help for the command"},
+	{"version", NULL, false, "print the version, and run no command"},
 };
 const size_t command_global_count = ARRAY_COUNT(command_globals);
 

@@ -12,20 +12,20 @@ static const struct command_option profile_show_options[] = {
 const struct command object_commands[] = {
 	{"subnet", "add", "NAME CIDR", 2, 2, "add a subnet",
 		"In an IPv6 /64 without a pool, each machine gets an address that is derived from its MAC address.",
-		"  pxectl subnet add lab 10.20.0.0/22 --gateway 10.20.0.1 "
-		"--dns 10.20.0.2 --lease 1h\n"
+		"  pxectl subnet add lab 10.20.0.0/22 --gateway 10.20.0.1 \\\n"
+		"      --dns 10.20.0.2 --lease 1h\n"
 		"  pxectl subnet add lab6 2001:db8:20::/64 --dns 2001:db8:20::2",
 		FIELDS(OF(SUBNET)), objects_add},
 	{"subnet", "set", "NAME", 1, 1, "change the given settings, keep all others", NULL,
-		"  pxectl subnet set lab --lease 2h --option root-path=/srv/nfs --quirk "
-		"broadcast=yes",
+		"  pxectl subnet set lab --lease 2h --option root-path=/srv/nfs \\\n"
+		"      --quirk broadcast=yes",
 		FIELDS(OF(SUBNET)), objects_set},
 	{"pool", "add", "NAME", 1, 1, "add a range of addresses for machines without a reservation",
 		NULL,
-		"  pxectl pool add lab --subnet lab --range 10.20.2.0-10.20.3.199 "
-		"--exclude 10.20.2.7\n"
-		"  pxectl pool add guests --subnet lab "
-		"--range 10.20.3.200-10.20.3.254 --only unknown",
+		"  pxectl pool add lab --subnet lab --range 10.20.2.0-10.20.3.199 \\\n"
+		"      --exclude 10.20.2.7\n"
+		"  pxectl pool add guests --subnet lab \\\n"
+		"      --range 10.20.3.200-10.20.3.254 --only unknown",
 		FIELDS(OF(POOL)), objects_add},
 	{"group", "add", "NAME", 1, 1, "add a group of machines that share settings",
 		"A machine belongs to the group if it matches every KEY of --match; if a KEY has "
@@ -35,10 +35,10 @@ const struct command object_commands[] = {
 		"name the groups 'known' and 'unknown' even if you have not added them. To give "
 		"their machines settings, add these groups with --match known=yes or known=no.",
 		"  pxectl group add unknown --match known=no --profile discover --lease 5m\n"
-		"  pxectl group add dell --match 'mac=d4:be:d9:*' --match arch=uefi-x64 "
-		"--option mtu=9000\n"
-		"  pxectl group add phones --match 'vendor-class=Cisco*' "
-		"--option 150=ip:10.20.0.11",
+		"  pxectl group add dell --match 'mac=d4:be:d9:*' --match arch=uefi-x64 \\\n"
+		"      --option mtu=9000\n"
+		"  pxectl group add phones --match 'vendor-class=Cisco*' \\\n"
+		"      --option 150=ip:10.20.0.11",
 		FIELDS(OF(GROUP)), objects_add},
 	{"group", "set", "NAME", 1, 1, "change the given settings, keep all others",
 		"New values of a KEY replace its old ones; other keys stay.",

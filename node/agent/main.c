@@ -50,10 +50,13 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	if (argc == 3 && strcmp(argv[1], "choose") == 0)
 		return print_choice(argv[2]);
+	if (argc == 2 && strcmp(argv[1], "--version") == 0)
+		return puts("pxe-agent " PXE_VERSION) < 0;
 	if (!boots && (argc != 4 || strcmp(argv[1], "write") != 0)) {
 		fputs("usage: pxe-agent boot                  in the initrd of pxectl image add-agent\n"
 		      "       pxe-agent choose RULE           print the disk that the rule selects\n"
-		      "       pxe-agent write SEED_DIR DISK   write the job's image to a device or file\n",
+		      "       pxe-agent write SEED_DIR DISK   write the job's image to a device or file\n"
+		      "       pxe-agent --version             print the version\n",
 			stderr);
 		return EXIT_USAGE;
 	}

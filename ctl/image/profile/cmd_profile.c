@@ -167,8 +167,8 @@ static const struct command_profile profile_of_images = {
 
 const struct command profile_commands[] = {
 	{"profile", "add", "NAME", 1, 1, "add a profile, which defines what machines boot", NULL,
-		"  pxectl profile add debian12 --image debian12 --kernel vmlinuz --initrd "
-		"initrd.img \\\n"
+		"  pxectl profile add debian12 --image debian12 --kernel vmlinuz \\\n"
+		"      --initrd initrd.img \\\n"
 		"      --args 'console=ttyS0 url={{base_url}}/t/{{mac}}/preseed.cfg'",
 		PROFILE_OPTIONS, cmd_profile_add},
 	{"profile", "set", "NAME", 1, 1, "change the given settings, keep all others",

@@ -238,6 +238,47 @@ static void test_help_of_nouns_and_options_is_no_wider_than_a_terminal(void **st
 	}
 }
 
+static void test_help_of_commands_fits_and_groups_many_options(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < commands_table()->count; i++) {
+		const struct command *command = &commands_table()->commands[i];
+		struct command_option option;
+		struct line line;
+		char text[64];
+
+		snprintf(text, sizeof text, "pxectl help %s %s", command->noun,
+			command->verb != NULL ? command->verb : "");
+		parse(&line, text);
+		assert_true(lines_of(line.help) > 2);
+		if (command_option_at(command, 12, &option) &&
+			strstr(line.help, "\noptions:\n") != NULL)
+			fail_msg("%s: group its options in `sections` of ctl/commands.c", text);
+		for (size_t o = 0; command_option_at(command, o, &option); o++) {
+			snprintf(text, sizeof text, "\n  --%s", option.name);
+			assert_non_null(strstr(line.help, text));
+		}
+		done(&line);
+	}
+}
+
+static void test_the_option_version_replaces_any_command(void **state)
+{
+	static const char *const cases[] = {"pxectl --version", "pxectl --dir /x --version -o json",
+		"pxectl host --version", "pxectl host remove n1 --version"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		struct line line;
+
+		parse(&line, cases[i]);
+		assert_int_equal(line.result, CTL_OK);
+		assert_false(line.in.help);
+		assert_string_equal(line.in.command->noun, "version");
+		done(&line);
+	}
+}
+
 static void test_every_entry_of_the_table_is_whole(void **state)
 {
 	(void)state;
@@ -289,6 +330,8 @@ int main(void)
 		cmocka_unit_test(test_help_of_everything_a_noun_and_a_command),
 		cmocka_unit_test(test_the_first_help_is_a_screen_with_every_noun),
 		cmocka_unit_test(test_help_of_nouns_and_options_is_no_wider_than_a_terminal),
+		cmocka_unit_test(test_help_of_commands_fits_and_groups_many_options),
+		cmocka_unit_test(test_the_option_version_replaces_any_command),
 		cmocka_unit_test(test_every_entry_of_the_table_is_whole),
 		cmocka_unit_test(test_exit_codes_of_answers),
 	};
