@@ -16,6 +16,7 @@
 #include "proto/base/ip.h"
 #include "proto/msg/command.pb-c.h"
 #include "proto/msg/records.pb-c.h"
+#include "proto/msg/refusal.pb-c.h"
 #include "proto/rule/field/rule.h"
 #include "store/model/state_level.h"
 #include <stdbool.h>
@@ -112,6 +113,15 @@ struct model_sink {
 	void (*remove)(void *ctx, const uint8_t *key, size_t key_bytes);
 };
 
+/* What is known of a refusal besides its text (refusal.proto). It is not part of the state. */
+struct model_refusal {
+	Pxe__RefusalCause cause;
+	Pxe__ObjectKind kind;
+	char name[RULE_NAME_MAX + 1];
+	const char *field; /* a literal; NULL: none is known */
+	size_t remedy_at;  /* in the text; 0: it has no remedy */
+};
+
 struct model_result {
 	Pxe__Verdict verdict;
 	struct lease lease; /* OFFER, BIND: the lease as it is now, on VERDICT_OK */
@@ -125,7 +135,7 @@ struct model_result {
 	char detail[240];   /* for a person: what was wrong and what to do; "" on success, but for
 			     * OFFER and BIND that gave less than was due (reservation taken by
 			     * another, lease not renewed) */
-	const char *field;  /* a refused PUT: the field at fault, a literal; NULL: none is known */
+	struct model_refusal refusal;
 };
 
 struct model *model_new(void);

@@ -26,7 +26,7 @@ MAPPERS = {("internal_refuse(", 2), ("internal_wording(", 1), ("once_draft_refus
 def literals(source: str) -> Iterator[tuple[str, bool]]:
     """Each string literal, and whether it is passed to a function that maps it."""
     calls = [("", 0)]
-    for string, mark in TOKEN.findall(source):
+    for string, mark in TOKEN.findall(re.sub(r"\bREMEDY\b", "", source)):
         if string:
             yield "".join(part[1:-1] for part in re.findall(STRING, string)), calls[-1] in MAPPERS
         elif mark == ",":

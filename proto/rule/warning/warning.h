@@ -9,6 +9,7 @@
 #define PROTO_RULE_WARNING_H
 
 #include "proto/base/ip.h"
+#include "proto/base/remedy.h"
 #include "proto/msg/records.pb-c.h"
 
 #include <jansson.h>
@@ -17,7 +18,7 @@
 
 #define WARNING_BYTES 800 /* of a message */
 /* In the format of a message, this separates the problem from its remedy. */
-#define WARNING_REMEDY    "\x1f"
+#define WARNING_REMEDY    REMEDY
 #define WARNING_BIT(kind) (UINT64_C(1) << (kind))
 
 /* Their names in warning.c are part of the API. */

@@ -48,21 +48,24 @@ Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet)
 	const Pxe__Pool *pool = delete_pool_of(a->model, subnet->name);
 	size_t leases = delete_count_leases(a, subnet->name);
 	if (leases > 0)
-		return internal_refuse(a, CONFLICT,
-			"subnet %s has %zu leases: wait until they expire, "
-			"or remove it with --force",
-			subnet->name, leases);
+		return check_cause(a, REFUSAL(IN_USE), KIND(NONE), "",
+			internal_refuse(a, CONFLICT,
+				"subnet %s has %zu leases: " REMEDY
+				"wait until they expire, or remove it with --force",
+				subnet->name, leases));
 	if (pool != NULL)
-		return internal_refuse(a, CONFLICT,
-			"subnet %s has the pool %s: remove the pool first, "
-			"or remove it with --force",
-			subnet->name, pool->name);
+		return check_cause(a, REFUSAL(IN_USE), KIND(POOL), pool->name,
+			internal_refuse(a, CONFLICT,
+				"subnet %s has the pool %s: " REMEDY
+				"remove the pool first, or remove it with --force",
+				subnet->name, pool->name));
 	const Pxe__Host *host = delete_host_in(a->model, subnet);
 	if (host != NULL)
-		return internal_refuse(a, CONFLICT,
-			"host %s has a reserved address in subnet %s: change the host first, "
-			"or remove it with --force",
-			host->name, subnet->name);
+		return check_cause(a, REFUSAL(IN_USE), KIND(HOST), host->name,
+			internal_refuse(a, CONFLICT,
+				"host %s has a reserved address in subnet %s: " REMEDY
+				"change the host first, or remove it with --force",
+				host->name, subnet->name));
 	return put_subnet_keeps_service(a, subnet, NULL);
 }
 
@@ -98,79 +101,67 @@ static bool delete_boots(
 	return strcmp(own, profile) == 0;
 }
 
-static const char *delete_scope_user(
-	const struct model *model, const char *profile, const char **ret_name)
+static struct put_user delete_scope_user(const struct model *model, const char *profile)
 {
 	const bool has_host = tally_has(&model->census.host_profiles, profile);
 	const Pxe__Host *host;
-	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
-		*ret_name = host->name;
+	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
 		if (delete_boots(host->profile, host->profiles, host->n_profiles, profile))
-			return "host";
-	}
+			return (struct put_user){"host", KIND(HOST), host->name};
 	const Pxe__Subnet *subnet;
-	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++) {
-		*ret_name = subnet->name;
+	for (size_t i = 0; (subnet = internal_at(model, RECORD_SUBNET, i)) != NULL; i++)
 		if (delete_boots(subnet->profile, subnet->profiles, subnet->n_profiles, profile))
-			return "subnet";
-	}
+			return (struct put_user){"subnet", KIND(SUBNET), subnet->name};
 	const Pxe__Group *group;
-	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
-		*ret_name = group->name;
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
 		if (delete_boots(group->profile, group->profiles, group->n_profiles, profile))
-			return "group";
-	}
+			return (struct put_user){"group", KIND(GROUP), group->name};
 	const Pxe__Profile *other;
-	for (size_t i = 0; (other = internal_at(model, RECORD_PROFILE, i)) != NULL; i++) {
-		*ret_name = other->name;
+	for (size_t i = 0; (other = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
 		if (delete_menu_names(other, profile))
-			return "the menu of profile";
-	}
-	return NULL;
+			return (struct put_user){"the menu of profile", KIND(PROFILE), other->name};
+	return (struct put_user){0};
 }
 
-static const char *delete_cluster_user(
-	const struct model *model, const char *profile, const char **ret_name)
+static struct put_user delete_cluster_user(const struct model *model, const char *profile)
 {
 	const Pxe__Settings *settings = model_settings(model);
 	if (settings != NULL && state_level_is(model, STATE_LEVEL_MENU_DEFAULT) &&
-		strcmp(settings->menu_default, profile) == 0) {
-		*ret_name = "menu-default";
-		return "the cluster's";
-	}
-	*ret_name = "default";
-	return settings != NULL && delete_boots(settings->profile, settings->profiles,
-					   settings->n_profiles, profile)
-		       ? "the cluster's"
-		       : NULL;
+		strcmp(settings->menu_default, profile) == 0)
+		return (struct put_user){"the cluster's", KIND(SETTINGS), "menu-default"};
+	if (settings != NULL &&
+		delete_boots(settings->profile, settings->profiles, settings->n_profiles, profile))
+		return (struct put_user){"the cluster's", KIND(SETTINGS), "default"};
+	return (struct put_user){0};
 }
 
-const char *put_profile_user(const struct model *model, const char *profile, const char **ret_name)
+struct put_user put_profile_user(const struct model *model, const char *profile)
 {
-	const char *user = delete_scope_user(model, profile, ret_name);
-	return user != NULL ? user : delete_cluster_user(model, profile, ret_name);
+	const struct put_user user = delete_scope_user(model, profile);
+	return user.phrase != NULL ? user : delete_cluster_user(model, profile);
 }
 
 /* As put_profile_user(), but one-time boots count. The order decides a stored text. */
-static const char *delete_profile_user(
-	const struct model *model, const char *profile, const char **ret_name)
+static struct put_user delete_profile_user(const struct model *model, const char *profile)
 {
-	const char *user = delete_scope_user(model, profile, ret_name);
-	if (user == NULL && apply_boot_uses(model, profile, ret_name))
-		return "the next boot of host";
-	return user != NULL ? user : delete_cluster_user(model, profile, ret_name);
+	const struct put_user user = delete_scope_user(model, profile);
+	const char *host;
+	if (user.phrase == NULL && apply_boot_uses(model, profile, &host))
+		return (struct put_user){"the next boot of host", KIND(ONCE), host};
+	return user.phrase != NULL ? user : delete_cluster_user(model, profile);
 }
 
 Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove)
 {
-	const char *user_name;
-	const char *user = remove->even_if_used
-				   ? NULL
-				   : delete_profile_user(a->model, remove->name, &user_name);
-	if (user != NULL)
-		return internal_refuse(a, CONFLICT,
-			"profile %s is used by %s %s: change that first, or remove with --force",
-			remove->name, user, user_name);
+	if (remove->even_if_used)
+		return OK;
+	const struct put_user user = delete_profile_user(a->model, remove->name);
+	if (user.phrase != NULL)
+		return check_cause(a, REFUSAL(IN_USE), user.kind, user.name,
+			internal_refuse(a, CONFLICT,
+				"profile %s is used by %s %s: " REMEDY
+				"change that first, or remove with --force",
+				remove->name, user.phrase, user.name));
 	return OK;
 }
 
@@ -184,37 +175,33 @@ static bool delete_names(char *const *names, size_t count, const char *name)
 	return false;
 }
 
-/* Who names this group: "pool p1"; NULL: nobody. */
-static const char *delete_group_user(
-	const struct model *model, const char *group, const char **ret_name)
+static struct put_user delete_group_user(const struct model *model, const char *group)
 {
 	const Pxe__Pool *pool;
-	for (size_t i = 0; (pool = internal_at(model, RECORD_POOL, i)) != NULL; i++) {
-		*ret_name = pool->name;
+	for (size_t i = 0; (pool = internal_at(model, RECORD_POOL, i)) != NULL; i++)
 		if (delete_names(pool->only, pool->n_only, group) ||
 			delete_names(pool->except, pool->n_except, group))
-			return "pool";
-	}
+			return (struct put_user){"pool", KIND(POOL), pool->name};
 	const bool has_host = tally_has(&model->census.host_groups, group);
 	const Pxe__Host *host;
-	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++) {
-		*ret_name = host->name;
+	for (size_t i = 0; has_host && (host = internal_at(model, RECORD_HOST, i)) != NULL; i++)
 		if (delete_names(host->groups, host->n_groups, group))
-			return "host";
-	}
-	return NULL;
+			return (struct put_user){"host", KIND(HOST), host->name};
+	return (struct put_user){0};
 }
 
 /* A name that remains somewhere is nobody's group: such a pool admits nobody by it. */
 Pxe__Verdict delete_group(struct apply *a, const Pxe__Delete *remove)
 {
-	const char *user_name;
-	const char *user =
-		remove->even_if_used ? NULL : delete_group_user(a->model, remove->name, &user_name);
-	if (user != NULL)
-		return internal_refuse(a, CONFLICT,
-			"group %s is used by %s %s: change that first, or remove with --force",
-			remove->name, user, user_name);
+	if (remove->even_if_used)
+		return OK;
+	const struct put_user user = delete_group_user(a->model, remove->name);
+	if (user.phrase != NULL)
+		return check_cause(a, REFUSAL(IN_USE), user.kind, user.name,
+			internal_refuse(a, CONFLICT,
+				"group %s is used by %s %s: " REMEDY
+				"change that first, or remove with --force",
+				remove->name, user.phrase, user.name));
 	return OK;
 }
 
@@ -252,20 +239,22 @@ Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove)
 {
 	const Pxe__Profile *user = delete_image_user(a->model, remove->name);
 	if (user != NULL && !remove->even_if_used)
-		return internal_refuse(a, CONFLICT,
-			"image %s is used by profile %s: change the profile first, "
-			"or remove with --force",
-			remove->name, user->name);
+		return check_cause(a, REFUSAL(IN_USE), KIND(PROFILE), user->name,
+			internal_refuse(a, CONFLICT,
+				"image %s is used by profile %s: " REMEDY
+				"change the profile first, or remove with --force",
+				remove->name, user->name));
 	const Pxe__Rollout *rollout;
 	for (size_t i = 0;
 		!remove->even_if_used && (rollout = model_rollout_at(a->model, i)) != NULL; i++)
 		if ((rollout->state == ROLLOUT_STATE(RUNNING) || rollout->active > 0) &&
 			(delete_refers_to(rollout->image, remove->name) ||
 				delete_refers_to(rollout->disk_image, remove->name)))
-			return internal_refuse(a, CONFLICT,
-				"image %s is used by a rollout: wait until it has ended (see pxectl "
-				"rollout list), or remove with --force",
-				remove->name);
+			return check_cause(a, REFUSAL(IN_USE), KIND(NONE), "",
+				internal_refuse(a, CONFLICT,
+					"image %s is used by a rollout: " REMEDY
+					"wait until it has ended (see pxectl rollout list), or remove with --force",
+					remove->name));
 	const Pxe__ImageVersion *version;
 	while ((version = delete_any_version(a->model, remove->name)) != NULL)
 		mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
@@ -307,17 +296,19 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 	const Pxe__ImageVersion *version = delete_find_version(a->model, image_name, at + 1);
 	if (image == NULL || version == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"the digest matches no version, or more than one: see pxectl image show");
+			"the digest matches no version, or more than one: " REMEDY
+			"see pxectl image show");
 	if (internal_same_bytes(version->digest, image->current_digest))
 		return internal_refuse(a, CONFLICT,
-			"this is the current version of image %s: push another version first",
+			"this is the current version of image %s: " REMEDY
+			"push another version first",
 			image_name);
 	const char *user_name;
 	const char *user = internal_image_user(a->model, image, version->digest, &user_name);
 	if (user != NULL)
 		return internal_refuse(a, CONFLICT,
-			"this version of image %s is used by %s %s: change that first", image_name,
-			user, user_name);
+			"this version of image %s is used by %s %s: " REMEDY "change that first",
+			image_name, user, user_name);
 	Pxe__Image *copy = msg_copy(&image->base);
 	if (internal_same_bytes(version->digest, copy->previous_digest))
 		message_set_data(&copy->previous_digest, NULL, 0);
@@ -348,7 +339,7 @@ static Pxe__Verdict delete_token(struct apply *a, const char *name)
 	if (text_hex_parse(name, id, sizeof(id), &bytes) != 0 || bytes != sizeof(id) ||
 		internal_find(a->model, RECORD_TOKEN, id, sizeof(id)) == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"there is no such token; it may have been used or have expired: "
+			"there is no such token; it may have been used or have expired: " REMEDY
 			"see pxectl cluster token list");
 	mutate_remove(a, RECORD_TOKEN, id, sizeof(id));
 	return OK;
@@ -362,7 +353,8 @@ static Pxe__Verdict delete_machine(struct apply *a, const char *name)
 	if (text_hwaddr_parse(name, mac, &bytes) != 0 || bytes == 0 ||
 		model_machine_seen(a->model, mac, bytes) == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"no machine with this MAC address was seen: see pxectl machine list");
+			"no machine with this MAC address was seen: " REMEDY
+			"see pxectl machine list");
 	mutate_remove(a, RECORD_MACHINE, mac, bytes);
 	return OK;
 }

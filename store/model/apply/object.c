@@ -42,16 +42,15 @@ static bool object_check_menu(struct apply *a, const Pxe__Profile *profile)
 
 static bool object_check_users(struct apply *a, const Pxe__Profile *profile)
 {
-	const char *user_name,
-		*user = check_secret_is_used(a->model, profile)
-				? put_profile_user(a->model, profile->name, &user_name)
-				: NULL;
-	if (user == NULL)
+	if (!check_secret_is_used(a->model, profile))
+		return true;
+	const struct put_user user = put_profile_user(a->model, profile->name);
+	if (user.phrase == NULL)
 		return true;
 	internal_refuse(a, INVALID,
-		"profile %s cannot use secrets, which only a one-time boot receives, while it is "
-		"used by %s %s: change that first",
-		profile->name, user, user_name);
+		"profile %s cannot use secrets, which only a one-time boot receives, while it is used by %s %s: " REMEDY
+		"change that first",
+		profile->name, user.phrase, user.name);
 	return false;
 }
 
@@ -181,10 +180,10 @@ Pxe__Verdict apply_put(struct apply *a, const Pxe__Put *put)
 static Pxe__Verdict object_not_found(struct apply *a, const char *what, const char *name)
 {
 	if (!rule_is_name(name))
-		return internal_refuse(
-			a, NOT_FOUND, "the %s name is not valid: see pxectl %s list", what, what);
-	return internal_refuse(
-		a, NOT_FOUND, "%s %s does not exist: see pxectl %s list", what, name, what);
+		return internal_refuse(a, NOT_FOUND,
+			"the %s name is not valid: " REMEDY "see pxectl %s list", what, what);
+	return internal_refuse(a, NOT_FOUND, "%s %s does not exist: " REMEDY "see pxectl %s list",
+		what, name, what);
 }
 
 Pxe__Verdict object_delete(struct apply *a, const Pxe__Delete *remove)

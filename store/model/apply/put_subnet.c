@@ -16,9 +16,10 @@ static Pxe__Verdict put_check_overlap(
 		if (strcmp(other->name, subnet->name) == 0 || other_last < first ||
 			other_first > last)
 			continue;
-		return internal_refuse(a, CONFLICT, "subnet %s (%s) overlaps subnet %s (%s)",
-			subnet->name, TEXT_CIDR(first, subnet->prefix_len), other->name,
-			TEXT_CIDR(other_first, other->prefix_len));
+		return check_cause(a, REFUSAL(CLASH), KIND(SUBNET), other->name,
+			internal_refuse(a, CONFLICT, "subnet %s (%s) overlaps subnet %s (%s)",
+				subnet->name, TEXT_CIDR(first, subnet->prefix_len), other->name,
+				TEXT_CIDR(other_first, other->prefix_len)));
 	}
 	return OK;
 }
@@ -31,9 +32,12 @@ static Pxe__Verdict put_check_pools_stay(
 		if (strcmp(pool->subnet, subnet->name) != 0 ||
 			(msg_ip_get(pool->first_ip) >= first && msg_ip_get(pool->last_ip) <= last))
 			continue;
-		return internal_refuse(a, CONFLICT,
-			"pool %s would lie outside of subnet %s: change the pool first", pool->name,
-			subnet->name);
+		return check_field(a, "network_ip",
+			check_cause(a, REFUSAL(CLASH), KIND(POOL), pool->name,
+				internal_refuse(a, CONFLICT,
+					"pool %s would lie outside of subnet %s: " REMEDY
+					"change the pool first",
+					pool->name, subnet->name)));
 	}
 	return OK;
 }
@@ -54,10 +58,12 @@ static Pxe__Verdict put_check_hosts_stay(struct apply *a, const Pxe__Subnet *old
 		if (ip == 0 || (ip >= first && ip <= last) ||
 			internal_is_elsewhere(a->model, ip, subnet))
 			continue;
-		return internal_refuse(a, CONFLICT,
-			"the reserved address %s of host %s would lie outside of "
-			"subnet %s: change it first",
-			TEXT_IP(ip), host->name, subnet->name);
+		return check_field(a, "network_ip",
+			check_cause(a, REFUSAL(CLASH), KIND(HOST), host->name,
+				internal_refuse(a, CONFLICT,
+					"the reserved address %s of host %s would lie outside of subnet %s: " REMEDY
+					"change it first",
+					TEXT_IP(ip), host->name, subnet->name)));
 	}
 	return OK;
 }
@@ -82,10 +88,11 @@ static Pxe__Verdict put_check_leases_stay(
 	}
 	if (count == 0)
 		return OK;
-	return internal_refuse(a, CONFLICT,
-		"%zu leases of subnet %s would lie outside of it (%s is one): remove the addresses "
-		"from its pools and wait until the leases expire, or release them",
-		count, subnet->name, TEXT_IP(lowest));
+	return check_field(a, "network_ip",
+		internal_refuse(a, CONFLICT,
+			"%zu leases of subnet %s would lie outside of it (%s is one): " REMEDY
+			"remove the addresses from its pools and wait until the leases expire, or release them",
+			count, subnet->name, TEXT_IP(lowest)));
 }
 
 static bool put_is_on_interface(const Pxe__Subnet *subnet, ipaddr ip)
@@ -105,8 +112,8 @@ Pxe__Verdict put_subnet_keeps_service(
 		if (put_is_on_interface(old, ip) &&
 			!put_is_on_interface(now == old ? subnet : now, ip))
 			return internal_refuse(a, CONFLICT,
-				"service address %s of subnet %s would move to the boot segment: remove it "
-				"first (pxectl cluster set service=...)",
+				"service address %s of subnet %s would move to the boot segment: " REMEDY
+				"remove it first (pxectl cluster set service=...)",
 				TEXT_IP(ip), old->name);
 	}
 	return OK;
@@ -139,8 +146,8 @@ static Pxe__Verdict put_check_service(
 			!internal_is_gateway(a->model, subnet, ip))
 			continue;
 		return internal_refuse(a, CONFLICT,
-			"%s is a service address, and would be the %s address of subnet %s: remove "
-			"it from the service addresses first (pxectl cluster set service=...)",
+			"%s is a service address, and would be the %s address of subnet %s: " REMEDY
+			"remove it from the service addresses first (pxectl cluster set service=...)",
 			TEXT_IP(ip),
 			ip == first  ? "network"
 			: ip == last ? "broadcast"
@@ -175,21 +182,22 @@ static Pxe__Verdict put_check_interface(
 		ipaddr ip = msg_member_ip(member, ip_is6(first));
 		if (member->role == PXE__MEMBER_ROLE__MEMBER_FULL && ip >= first && ip <= last)
 			return internal_refuse(a, CONFLICT,
-				"subnet %s is on the boot interface of node %s (%s): omit the interface, "
-				"which is only for subnets on additional ones",
+				"subnet %s is on the boot interface of node %s (%s): " REMEDY
+				"omit the interface, which is only for subnets on additional ones",
 				subnet->name, member->name, TEXT_IP(ip));
 	}
 	/* A node has one IPv4 address there, which the clients of a second subnet could not reach. */
 	const Pxe__Subnet *other = model_subnet_on(a->model, subnet->interface, false);
 	if (!ip_is6(first) && other != NULL && strcmp(other->name, subnet->name) != 0)
-		return internal_refuse(a, CONFLICT,
-			"interface %s already has the IPv4 subnet %s, and can have only one: enlarge "
-			"that subnet, or serve both through a relay",
-			subnet->interface, other->name);
+		return check_cause(a, REFUSAL(CLASH), KIND(SUBNET), other->name,
+			internal_refuse(a, CONFLICT,
+				"interface %s already has the IPv4 subnet %s, and can have only one: " REMEDY
+				"enlarge that subnet, or serve both through a relay",
+				subnet->interface, other->name));
 	if (put_count_interfaces(a->model, subnet) > MSG_INTERFACES_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"the cluster has reached its limit of %d additional interfaces: serve subnet %s "
-			"through a relay",
+			"the cluster has reached its limit of %d additional interfaces: " REMEDY
+			"serve subnet %s through a relay",
 			MSG_INTERFACES_MAX, subnet->name);
 	return OK;
 }
@@ -225,9 +233,12 @@ Pxe__Verdict put_subnet(struct apply *a, const Pxe__Put *put)
 	const Pxe__Host *host = model_host_of_ip(a->model, msg_ip_get(subnet->gateway_ip));
 	if (subnet->gateway_ip.len != 0 && host != NULL &&
 		!state_level_is(a->model, STATE_LEVEL_GATEWAYS))
-		return internal_refuse(a, CONFLICT,
-			"the gateway of subnet %s is reserved for host %s: pxectl host show %s",
-			subnet->name, host->name, host->name);
+		return check_field(a, "gateway_ip",
+			check_cause(a, REFUSAL(CLASH), KIND(HOST), host->name,
+				internal_refuse(a, CONFLICT,
+					"the gateway of subnet %s is reserved for host %s: " REMEDY
+					"pxectl host show %s",
+					subnet->name, host->name, host->name)));
 	if (strcmp(old != NULL ? old->shared_network : "", subnet->shared_network) != 0)
 		host_machines_on_link_change(a);
 	mutate_put(a, RECORD_SUBNET, msg_copy(&subnet->base));
@@ -246,17 +257,18 @@ static Pxe__Verdict put_check_pool_range(struct apply *a, const Pxe__Pool *pool)
 	ipaddr subnet_first, subnet_last;
 	internal_subnet_range(subnet, &subnet_first, &subnet_last);
 	if (first < subnet_first || last > subnet_last)
-		return internal_refuse(a, INVALID, "pool %s (%s-%s) is not inside subnet %s (%s)",
-			pool->name, first_text, last_text, subnet->name,
-			TEXT_CIDR(subnet_first, subnet->prefix_len));
+		return check_cause(a, REFUSAL(CLASH), KIND(SUBNET), subnet->name,
+			internal_refuse(a, INVALID, "pool %s (%s-%s) is not inside subnet %s (%s)",
+				pool->name, first_text, last_text, subnet->name,
+				TEXT_CIDR(subnet_first, subnet->prefix_len)));
 	if (last - first >= MODEL_POOL_ADDRESSES_MAX && ip_is6(first))
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"pool %s has more than %u addresses: use a smaller range, or no pool in a /64 "
-			"to get derived addresses",
+			"pool %s has more than %u addresses: " REMEDY
+			"use a smaller range, or no pool in a /64 to get derived addresses",
 			pool->name, MODEL_POOL_ADDRESSES_MAX);
 	if (last - first >= MODEL_POOL_ADDRESSES_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"pool %s has %llu addresses: use at most %u", pool->name,
+			"pool %s has %llu addresses: " REMEDY "use at most %u", pool->name,
 			(unsigned long long)(last - first) + 1, MODEL_POOL_ADDRESSES_MAX);
 	return OK;
 }
@@ -275,13 +287,15 @@ static Pxe__Verdict put_check_pool_fits(
 		}
 		if (span->last < first || span->first > last)
 			continue;
-		return internal_refuse(a, CONFLICT, "pool %s overlaps pool %s (%s-%s) of subnet %s",
-			pool->name, span->pool->name, TEXT_IP(span->first), TEXT_IP(span->last),
-			span->pool->subnet);
+		return check_cause(a, REFUSAL(CLASH), KIND(POOL), span->pool->name,
+			internal_refuse(a, CONFLICT,
+				"pool %s overlaps pool %s (%s-%s) of subnet %s", pool->name,
+				span->pool->name, TEXT_IP(span->first), TEXT_IP(span->last),
+				span->pool->subnet));
 	}
 	if (total > MODEL_POOLS_ADDRESSES_MAX)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"all pools together would have %llu addresses: use at most %u",
+			"all pools together would have %llu addresses: " REMEDY "use at most %u",
 			(unsigned long long)total, MODEL_POOLS_ADDRESSES_MAX);
 	return OK;
 }
@@ -299,10 +313,11 @@ Pxe__Verdict put_pool(struct apply *a, const Pxe__Put *put)
 		return verdict;
 	if (model_subnet(a->model, pool->subnet) == NULL)
 		return check_field(a, "subnet",
-			internal_refuse(a, INVALID,
-				"pool %s: subnet %s does not exist: add it first, or see: "
-				"pxectl subnet list",
-				pool->name, pool->subnet));
+			check_cause(a, REFUSAL(MISSING), KIND(SUBNET), pool->subnet,
+				internal_refuse(a, INVALID,
+					"pool %s: subnet %s does not exist: " REMEDY
+					"add it first, or see: pxectl subnet list",
+					pool->name, pool->subnet)));
 	verdict = put_check_pool_range(a, pool);
 	if (verdict == OK)
 		verdict = put_check_pool_fits(a, pool, old);

@@ -147,8 +147,9 @@ Pxe__Verdict once_check_request(struct apply *a, const char *profile, uint32_t t
 {
 	Pxe__Verdict verdict = boot_check_profile(a, profile);
 	if (verdict == OK && tries > BOOT_TRIES_MAX)
-		return internal_refuse(
-			a, INVALID, "%u tries: use at most %d", tries, BOOT_TRIES_MAX);
+		return check_field(a, "tries",
+			internal_refuse(
+				a, INVALID, "%u tries: use at most %d", tries, BOOT_TRIES_MAX));
 	return verdict;
 }
 

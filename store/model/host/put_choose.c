@@ -155,9 +155,11 @@ Pxe__Verdict put_host_choose(struct apply *a, const Pxe__Put *put)
 		ipaddr ip = choose_address(a, host);
 		message_set_data(&host->ip, bytes, ip_write(ip, bytes));
 		if (ip == 0)
-			verdict = internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
-				"no pool has a free address for host %s: see pxectl status",
-				host->name);
+			verdict = check_field(a, "ip",
+				internal_refuse(a, PXE__VERDICT__VERDICT_POOL_FULL,
+					"no pool has a free address for host %s: " REMEDY
+					"see pxectl status",
+					host->name));
 	}
 	Pxe__Put chosen = *put;
 	chosen.host = host;

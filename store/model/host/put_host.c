@@ -26,16 +26,17 @@ static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host)
 		return OK;
 	if (is_circuit && state_level_is(a->model, STATE_LEVEL_BINDINGS))
 		return check_field(a, "circuit_id",
-			internal_refuse(a, CONFLICT,
-				"a circuit of host %s belongs to host %s: if they are on different "
-				"switches, give each its --remote-id, or reserve addresses in "
-				"different subnets",
-				host->name, other->name));
+			check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
+				internal_refuse(a, CONFLICT,
+					"a circuit of host %s belongs to host %s: " REMEDY
+					"if they are on different switches, give each its --remote-id, or reserve addresses in different subnets",
+					host->name, other->name)));
 	return check_field(a, is_circuit ? "circuit_id" : "client_id",
-		internal_refuse(a, CONFLICT,
-			"a %s of host %s belongs to host %s: pxectl host show %s",
-			is_circuit ? "circuit" : "client id", host->name, other->name,
-			other->name));
+		check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
+			internal_refuse(a, CONFLICT,
+				"a %s of host %s belongs to host %s: " REMEDY "pxectl host show %s",
+				is_circuit ? "circuit" : "client id", host->name, other->name,
+				other->name)));
 }
 
 static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
@@ -46,10 +47,12 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 			model_host_of_mac(a->model, host->mac[i].data, host->mac[i].len);
 		if (other != NULL && strcmp(other->name, host->name) != 0)
 			return check_field(a, "mac",
-				internal_refuse(a, CONFLICT,
-					"mac %s belongs to host %s: pxectl host show %s",
-					TEXT_HWADDR(host->mac[i].data, host->mac[i].len),
-					other->name, other->name));
+				check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
+					internal_refuse(a, CONFLICT,
+						"mac %s belongs to host %s: " REMEDY
+						"pxectl host show %s",
+						TEXT_HWADDR(host->mac[i].data, host->mac[i].len),
+						other->name, other->name)));
 	}
 	Pxe__Verdict verdict = put_check_ids(a, host);
 	if (verdict != OK || host->uuid.len == 0)
@@ -57,9 +60,11 @@ static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 	const Pxe__Host *other = internal_host_by(a->model, RECORD_HOST_UUID, host->uuid);
 	if (other != NULL && strcmp(other->name, host->name) != 0)
 		return check_field(a, "uuid",
-			internal_refuse(a, CONFLICT,
-				"uuid %s belongs to host %s: pxectl host show %s",
-				text_uuid_format(host->uuid.data, text), other->name, other->name));
+			check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
+				internal_refuse(a, CONFLICT,
+					"uuid %s belongs to host %s: " REMEDY "pxectl host show %s",
+					text_uuid_format(host->uuid.data, text), other->name,
+					other->name)));
 	return OK;
 }
 
@@ -100,7 +105,7 @@ static Pxe__Verdict put_check_not_derived(
 		put_has_ip(model_host(a->model, host->name), ip))
 		return OK;
 	return internal_refuse(a, CONFLICT,
-		"address %s is the derived address of MAC address %s, which host %s does not have: "
+		"address %s is the derived address of MAC address %s, which host %s does not have: " REMEDY
 		"choose an address below %s",
 		TEXT_IP(msg_ip_get(ip)), TEXT_MAC(mac), host->name,
 		TEXT_IP(msg_ip_get(subnet->network_ip) + DERIVED_IP_LOWEST));
@@ -116,19 +121,22 @@ static Pxe__Verdict put_check_reserved_ip(struct apply *a, const Pxe__Host *host
 	text_ip_format(ip, text);
 	const Pxe__Host *other = model_host_of_ip(a->model, ip);
 	if (other != NULL && strcmp(other->name, host->name) != 0)
-		return internal_refuse(a, CONFLICT,
-			"address %s is reserved for host %s: pxectl host show %s", text,
-			other->name, other->name);
+		return check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
+			internal_refuse(a, CONFLICT,
+				"address %s is reserved for host %s: " REMEDY "pxectl host show %s",
+				text, other->name, other->name));
 	const Pxe__Subnet *subnet = model_subnet_of(a->model, ip);
 	if (subnet == NULL)
-		return internal_refuse(a, INVALID,
-			"reserved address %s of host %s is in no subnet: add the subnet first, or "
-			"see: pxectl subnet list",
-			text, host->name);
+		return check_cause(a, REFUSAL(MISSING), KIND(SUBNET), "",
+			internal_refuse(a, INVALID,
+				"reserved address %s of host %s is in no subnet: " REMEDY
+				"add the subnet first, or see: pxectl subnet list",
+				text, host->name));
 	const char *whose = internal_why_not_reserved(a->model, subnet, ip);
 	if (whose != NULL)
-		return internal_refuse(a, INVALID, "address %s of host %s is %s: choose another",
-			text, host->name, whose);
+		return internal_refuse(a, INVALID,
+			"address %s of host %s is %s: " REMEDY "choose another", text, host->name,
+			whose);
 	Pxe__Verdict verdict = put_check_not_derived(a, host, bytes, subnet);
 	return verdict != OK ? verdict : put_check_only_one(a, host, index, subnet);
 }

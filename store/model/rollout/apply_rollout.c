@@ -66,8 +66,8 @@ static Pxe__Verdict check_hosts(
 
 	if (add->first != added(draft) || add->n_hosts == 0 || add->n_hosts > ROLLOUT_BATCH_MAX ||
 		add->n_hosts > add->total - add->first)
-		return internal_refuse(
-			a, CONFLICT, "the rollout was not started in time: run the command again");
+		return internal_refuse(a, CONFLICT,
+			"the rollout was not started in time: " REMEDY "run the command again");
 	for (size_t i = 0; i < add->n_hosts; i++) {
 		if (rollout_check_host(a, add->options, profile, add->hosts[i],
 			    add->first + (uint32_t)i, add->total) != ROLLOUT_PROBLEM(NONE))
@@ -125,7 +125,8 @@ static Pxe__Verdict check_retry(
 					  add->first + (uint32_t)i) != NULL;
 	return is_same ? OK
 		       : internal_refuse(a, CONFLICT,
-				 "this request id was used for another rollout: send a new one");
+				 "this request id was used for another rollout: " REMEDY
+				 "send a new one");
 }
 
 Pxe__Verdict apply_rollout_add(struct apply *a, const Pxe__RolloutAdd *add)
@@ -169,14 +170,13 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 
 	if (rollout->state == ROLLOUT_STATE(CANCELLED))
 		return internal_refuse(a, CONFLICT,
-			"rollout %" PRIu64
-			" was cancelled (%s): start a new one with pxectl boot once",
+			"rollout %" PRIu64 " was cancelled (%s): " REMEDY
+			"start a new one with pxectl boot once",
 			rollout->number, rollout->reason);
 	if (lost != NULL && rollout->waiting + again > 0)
 		return internal_refuse(a, CONFLICT,
-			"rollout %" PRIu64
-			" uses %s, which was removed: start a new one with pxectl "
-			"boot once",
+			"rollout %" PRIu64 " uses %s, which was removed: " REMEDY
+			"start a new one with pxectl boot once",
 			rollout->number, lost);
 	if (rollout->state == ROLLOUT_STATE(PAUSED) || again > 0) {
 		if (!change->old_profile && state_level_is(a->model, STATE_LEVEL_PHASES) &&
@@ -184,8 +184,9 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 			model_rollout_is_outdated(a->model, rollout))
 			return internal_refuse(a, CONFLICT,
 				"profile %s or its image has changed since rollout %" PRIu64
-				" started. To continue with the old one, add --old-profile. To use the new "
-				"one, run pxectl rollout cancel %" PRIu64 ", then pxectl boot once",
+				" started. " REMEDY
+				"To continue with the old one, add --old-profile. To use the new one, run pxectl rollout cancel %" PRIu64
+				", then pxectl boot once",
 				rollout->options->profile, rollout->number, rollout->number);
 		rollout->run++;
 		rollout->failures = 0;
@@ -253,7 +254,8 @@ Pxe__Verdict apply_rollout_change(struct apply *a, const Pxe__RolloutChange *cha
 
 	if (stored == NULL || !rollout_is_listed(stored))
 		return internal_refuse(a, NOT_FOUND,
-			"there is no rollout %" PRIu64 ": see pxectl rollout list", change->number);
+			"there is no rollout %" PRIu64 ": " REMEDY "see pxectl rollout list",
+			change->number);
 	Pxe__Rollout rollout = *stored;
 	const Pxe__Verdict verdict = change_state(a, &rollout, change);
 

@@ -15,23 +15,28 @@ static Pxe__Verdict check_room(struct apply *a, bool is_together, size_t total)
 		usage_of(a->model, USAGE_ROLLOUT_HOSTS).used + total <= USAGE_ROLLOUT_HOSTS_MAX)
 		return OK;
 	return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-		"the cluster keeps at most %d rollouts with %d hosts in all: wait for one to end, or "
-		"cancel one (see pxectl rollout list)",
+		"the cluster keeps at most %d rollouts with %d hosts in all: " REMEDY
+		"wait for one to end, or cancel one (see pxectl rollout list)",
 		is_together ? MODEL_ROLLOUTS_ALL_MAX : MODEL_ROLLOUTS_MAX, USAGE_ROLLOUT_HOSTS_MAX);
 }
 
 static Pxe__Verdict check_power(struct apply *a, const Pxe__RolloutOptions *options)
 {
 	if (options->power_cycle && options->wake)
-		return internal_refuse(a, INVALID,
-			"power_cycle restarts running machines and wake does not: choose one");
+		return check_field(a, "wake",
+			internal_refuse(a, INVALID,
+				"power_cycle restarts running machines and wake does not: " REMEDY
+				"choose one"));
 	if (options->boot_mode[0] == '\0')
 		return OK;
 	if (strcmp(options->boot_mode, "uefi") != 0 && strcmp(options->boot_mode, "bios") != 0)
-		return internal_refuse(a, INVALID, "boot_mode must be uefi or bios");
+		return check_field(a, "boot_mode",
+			internal_refuse(a, INVALID, "boot_mode must be uefi or bios"));
 	return rollout_switches_power(options)
 		       ? OK
-		       : internal_refuse(a, INVALID, "boot_mode needs power_cycle or wake");
+		       : check_field(a, "boot_mode",
+				 internal_refuse(
+					 a, INVALID, "boot_mode needs power_cycle or wake"));
 }
 
 /* Other one-time boots end when the system requests an address, which proves no success. */
@@ -46,16 +51,18 @@ static Pxe__Verdict check_profile(struct apply *a, const Pxe__RolloutOptions *op
 			options->profile);
 	if (profile == NULL)
 		return internal_refuse(a, NOT_FOUND,
-			"there is no profile %s: see pxectl profile list", options->profile);
+			"there is no profile %s: " REMEDY "see pxectl profile list",
+			options->profile);
 	if (profile->ends == PXE__ENDS__ENDS_ADDRESS)
 		return internal_refuse(a, INVALID,
-			"a rollout requires a profile that reports its result. If %s does, run: pxectl "
-			"profile set %s --ends report",
+			"a rollout requires a profile that reports its result. " REMEDY
+			"If %s does, run: pxectl profile set %s --ends report",
 			profile->name, profile->name);
 	if (options->until_booted && !once_installs(a->model, profile))
-		return internal_refuse(a, INVALID,
-			"profile %s installs no system, so the rollout cannot wait for one to boot",
-			profile->name);
+		return check_field(a, "until_booted",
+			internal_refuse(a, INVALID,
+				"profile %s installs no system, so the rollout cannot wait for one to boot",
+				profile->name));
 	return once_check_request(a, profile->name, options->tries);
 }
 
@@ -80,8 +87,9 @@ Pxe__Verdict rollout_check_options(
 			ROLLOUT_HOSTS_MAX, total);
 	if (options->time_limit_s != 0 && (options->time_limit_s < RULE_TIME_LIMIT_MIN_S ||
 						  options->time_limit_s > RULE_TIME_LIMIT_MAX_S))
-		return internal_refuse(a, INVALID, "the time limit must be from %u to %u seconds",
-			RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S);
+		return check_field(a, "time_limit_s",
+			internal_refuse(a, INVALID, "the time limit must be from %u to %u seconds",
+				RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S));
 	Pxe__Verdict verdict = check_power(a, options);
 	if (verdict == OK)
 		verdict =
@@ -136,7 +144,8 @@ static void refuse_repeat(
 		other->state == ROLLOUT_STATE(PAUSED) || other->state == ROLLOUT_STATE(FAILED);
 
 	internal_refuse(a, CONFLICT,
-		"rollout %" PRIu64 " has already %s host %s. To %s it: pxectl rollout %s %" PRIu64
+		"rollout %" PRIu64 " has already %s host %s. " REMEDY
+		"To %s it: pxectl rollout %s %" PRIu64
 		"%s --wait. To start the host again, add --again",
 		number, progress, name, has_stopped ? "continue" : "follow",
 		has_stopped ? "resume" : "show", number,
@@ -186,8 +195,8 @@ Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOption
 		position < rollout_next_batch(options, 0))
 		return ROLLOUT_PROBLEM(NONE);
 	internal_refuse(a, CONFLICT,
-		"%s is already armed to boot %s, and would not wait for its batch. First run: pxectl "
-		"boot cancel %s",
+		"%s is already armed to boot %s, and would not wait for its batch. " REMEDY
+		"First run: pxectl boot cancel %s",
 		name, once->profile, name);
 	return ROLLOUT_PROBLEM(ARMED);
 }

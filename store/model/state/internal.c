@@ -1,6 +1,7 @@
 #include "store/model/state/internal.h"
 
 #include "store/model/state/legacy_text.h"
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,11 +19,22 @@ const char *internal_wording(const struct apply *a, const char *text)
 
 Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *format, ...)
 {
+	char unmarked[400], text[sizeof a->result->detail + sizeof REMEDY];
 	va_list arguments;
+
+	/* Frozen texts are found by their wording without the mark. */
+	if (internal_stores_detail(a) && strstr(format, REMEDY) != NULL) {
+		assert(strlen(format) < sizeof unmarked);
+		remedy_unmark(strcpy(unmarked, format));
+		format = unmarked;
+	}
 	va_start(arguments, format);
-	vsnprintf(a->result->detail, sizeof(a->result->detail), internal_wording(a, format),
-		arguments);
+	vsnprintf(text, sizeof text, internal_wording(a, format), arguments);
 	va_end(arguments);
+	a->result->refusal = (struct model_refusal){
+		.remedy_at = strstr(format, REMEDY) != NULL ? remedy_unmark(text) : 0};
+	snprintf(a->result->detail, sizeof a->result->detail, "%.*s",
+		(int)sizeof a->result->detail - 1, text);
 	return verdict;
 }
 

@@ -4,8 +4,10 @@
 #define STORE_MODEL_STATE_INTERNAL_H
 
 #include "proto/base/hash_table.h"
+#include "proto/base/remedy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
+#include "proto/msg/refusal.h"
 #include "store/model/model.h"
 #include "store/model/state/census.h"
 #include "store/model/state/digest.h"
@@ -96,7 +98,7 @@ bool internal_stores_detail(const struct apply *a);
 const char *internal_wording(const struct apply *a, const char *text)
 	__attribute__((format_arg(2)));
 /* Write result->detail and return the verdict. Text from outside may be printed only after it was
- * checked. */
+ * checked. The format may mark its REMEDY. */
 Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 

@@ -4,6 +4,7 @@
 #include "store/model/state/legacy_text.h"
 #include "store/model/state/levels.h"
 #include "store/model/update/check_secret.h"
+#include <stdio.h>
 #include <string.h>
 
 /* The first flaw is the one that is told. */
@@ -25,7 +26,18 @@ struct rule check_rule(struct apply *a)
 Pxe__Verdict check_field(struct apply *a, const char *field, Pxe__Verdict verdict)
 {
 	if (verdict != OK)
-		a->result->field = field;
+		a->result->refusal.field = field;
+	return verdict;
+}
+
+Pxe__Verdict check_cause(struct apply *a, Pxe__RefusalCause cause, Pxe__ObjectKind kind,
+	const char *name, Pxe__Verdict verdict)
+{
+	struct model_refusal *refusal = &a->result->refusal;
+
+	refusal->cause = cause;
+	refusal->kind = kind;
+	snprintf(refusal->name, sizeof refusal->name, "%s", name);
 	return verdict;
 }
 
@@ -78,9 +90,11 @@ bool check_profile_ref(struct apply *a, const char *what, const char *profile)
 		return false;
 	if (rule_is_builtin_profile(profile) || model_profile(a->model, profile) != NULL)
 		return true;
-	internal_refuse(a, INVALID,
-		"%s ('%s') does not exist: add it first, or see: pxectl profile list", what,
-		profile);
+	check_cause(a, REFUSAL(MISSING), KIND(PROFILE), profile,
+		internal_refuse(a, INVALID,
+			"%s ('%s') does not exist: " REMEDY
+			"add it first, or see: pxectl profile list",
+			what, profile));
 	return false;
 }
 
@@ -101,10 +115,11 @@ bool check_group_refs(struct apply *a, const char *what, char *const *names, siz
 	for (size_t i = 0; i < count; i++) {
 		if (model_group(a->model, names[i]) != NULL || rule_is_builtin_group(names[i]))
 			continue;
-		internal_refuse(a, INVALID,
-			"group %s, named by %s, does not exist: add it first, or see: "
-			"pxectl group list",
-			names[i], what);
+		check_cause(a, REFUSAL(MISSING), KIND(GROUP), names[i],
+			internal_refuse(a, INVALID,
+				"group %s, named by %s, does not exist: " REMEDY
+				"add it first, or see: pxectl group list",
+				names[i], what));
 		return false;
 	}
 	return true;
@@ -115,7 +130,8 @@ bool check_revision(struct apply *a, uint64_t if_revision)
 	if (if_revision == 0 || if_revision == a->model->revision)
 		return true;
 	internal_refuse(a, CONFLICT,
-		"the configuration is at revision %llu, not %llu: review the changes, then retry",
+		"the configuration is at revision %llu, not %llu: " REMEDY
+		"review the changes, then retry",
 		(unsigned long long)a->model->revision, (unsigned long long)if_revision);
 	return false;
 }

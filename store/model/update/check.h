@@ -13,6 +13,9 @@
 
 /* For the functions of rule.h: the first flaw that is told becomes the detail of a->result. */
 struct rule check_rule(struct apply *a);
+/* Adds its cause to the refusal that internal_refuse() has just written, and returns `verdict`. */
+Pxe__Verdict check_cause(struct apply *a, Pxe__RefusalCause cause, Pxe__ObjectKind kind,
+	const char *name, Pxe__Verdict verdict);
 /* As rule_name(), rule_path(), rule_ip(). */
 bool check_name(struct apply *a, const char *what, const char *name);
 bool check_path(struct apply *a, const char *what, const char *path);

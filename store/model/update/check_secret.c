@@ -20,8 +20,8 @@ bool check_secret_absent(struct apply *a, const char *profile)
 	if (!check_secret_is_used(a->model, model_profile(a->model, profile)))
 		return true;
 	internal_refuse(a, INVALID,
-		"profile %s uses secrets, which only a one-time boot receives, so it cannot be a "
-		"usual profile or a menu item: use pxectl boot once",
+		"profile %s uses secrets, which only a one-time boot receives, so it cannot be a usual profile or a menu item: " REMEDY
+		"use pxectl boot once",
 		profile);
 	return false;
 }
@@ -72,8 +72,8 @@ static bool check_values(struct apply *a, const Pxe__Profile *profile, const cha
 			!trial_fails(&trial, template->text, ""))
 			continue;
 		internal_refuse(a, INVALID,
-			"secret %s is not set for host %s, and profile %s needs it: see pxectl secret "
-			"set",
+			"secret %s is not set for host %s, and profile %s needs it: " REMEDY
+			"see pxectl secret set",
 			trial.missing, host, profile->name);
 		return false;
 	}
@@ -86,8 +86,8 @@ bool check_secret_boot(struct apply *a, const Pxe__Profile *profile, const Pxe__
 	if (why == NULL)
 		return check_values(a, profile, host->name);
 	internal_refuse(a, INVALID,
-		"secrets go only to the address of host %s, which is not known: %s. Declare it: "
-		"pxectl host set NAME --ip ADDRESS",
+		"secrets go only to the address of host %s, which is not known: %s. " REMEDY
+		"Declare it: pxectl host set NAME --ip ADDRESS",
 		host->name, why);
 	return false;
 }
@@ -111,8 +111,8 @@ static bool check_open_boots(struct apply *a, const Pxe__Profile *profile)
 			strcmp(once->profile, profile->name) != 0)
 			continue;
 		internal_refuse(a, INVALID,
-			"profile %s cannot %s using secrets while host %s is armed with it: wait, or "
-			"run pxectl boot cancel",
+			"profile %s cannot %s using secrets while host %s is armed with it: " REMEDY
+			"wait, or run pxectl boot cancel",
 			profile->name, uses_secrets ? "start" : "stop", once->host);
 		return false;
 	}
@@ -126,8 +126,8 @@ bool check_secret_profile(struct apply *a, const Pxe__Profile *profile)
 	if (profile->secrets_by == PXE__SECRETS_BY__SECRETS_BY_HTTPS &&
 		!has_https(model_settings(a->model))) {
 		internal_refuse(a, INVALID,
-			"profile %s has secrets-by https, but the cluster does not serve HTTPS: run "
-			"pxectl cluster set https=on first",
+			"profile %s has secrets-by https, but the cluster does not serve HTTPS: " REMEDY
+			"run pxectl cluster set https=on first",
 			profile->name);
 		return false;
 	}
@@ -142,8 +142,8 @@ static bool check_https_port(struct apply *a, const Pxe__Settings *settings)
 		if (member->http_port != port)
 			continue;
 		internal_refuse(a, INVALID,
-			"https-port %u is the HTTP port of node %s: choose another port", port,
-			member->name);
+			"https-port %u is the HTTP port of node %s: " REMEDY "choose another port",
+			port, member->name);
 		return false;
 	}
 	return true;
@@ -160,8 +160,8 @@ bool check_secret_settings(struct apply *a, const Pxe__Settings *settings)
 		if (profile->secrets_by != PXE__SECRETS_BY__SECRETS_BY_HTTPS)
 			continue;
 		internal_refuse(a, INVALID,
-			"https must stay on, because profile %s has secrets-by https: change the "
-			"profile first",
+			"https must stay on, because profile %s has secrets-by https: " REMEDY
+			"change the profile first",
 			profile->name);
 		return false;
 	}

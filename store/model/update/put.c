@@ -1,6 +1,7 @@
 /* store/model/update/put.c: what all kinds of object share when one is created or replaced. Pure. */
 #include "store/model/update/put.h"
 
+#include "proto/rule/kind.h"
 #include "proto/rule/profile/erases.h"
 #include "store/model/update/state_level_fields.h"
 
@@ -16,16 +17,18 @@ Pxe__Verdict put_admit(
 	bool exists = put_old(a, put) != NULL;
 	if (put->precondition == PXE__PRECONDITION__PUT_CREATE && exists)
 		return check_field(a, "name",
-			internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
-				"%s %s exists: change it with set, or choose another name", what,
-				name));
+			check_cause(a, REFUSAL(EXISTS), kind_of_put(put)->id, name,
+				internal_refuse(a, PXE__VERDICT__VERDICT_EXISTS,
+					"%s %s exists: " REMEDY
+					"change it with set, or choose another name",
+					what, name)));
 	if (put->precondition == PXE__PRECONDITION__PUT_UPDATE && !exists)
-		return internal_refuse(
-			a, NOT_FOUND, "%s %s does not exist: see pxectl %s list", what, name, what);
+		return internal_refuse(a, NOT_FOUND,
+			"%s %s does not exist: " REMEDY "see pxectl %s list", what, name, what);
 	if (!exists && a->model->shelf[record_kind_of_message(put_message(put))].count >= max)
 		return internal_refuse(a, PXE__VERDICT__VERDICT_LIMIT,
-			"the cluster has reached its limit of %zu %ss: remove one first", max,
-			what);
+			"the cluster has reached its limit of %zu %ss: " REMEDY "remove one first",
+			max, what);
 	return OK;
 }
 

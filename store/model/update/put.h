@@ -48,8 +48,15 @@ Pxe__Verdict delete_profile(struct apply *a, const Pxe__Delete *remove);
 Pxe__Verdict delete_image(struct apply *a, const Pxe__Delete *remove);
 /* The whole removal for kinds whose key is not a name, or that cannot be removed. */
 Pxe__Verdict delete_other(struct apply *a, const Pxe__Delete *remove);
-/* What has the profile as its usual one or in its menu: "host", and its name; NULL: nothing. */
-const char *put_profile_user(const struct model *model, const char *profile, const char **ret_name);
+/* An object that refers to another one. A refusal names it as "PHRASE NAME". */
+struct put_user {
+	const char *phrase; /* NULL: there is none */
+	Pxe__ObjectKind kind;
+	const char *name;
+};
+
+/* What has the profile as its usual one or in its menu. */
+struct put_user put_profile_user(const struct model *model, const char *profile);
 /* Does anything need the subnet? It may be off its shelf already. */
 Pxe__Verdict delete_check_subnet(struct apply *a, const Pxe__Subnet *subnet);
 

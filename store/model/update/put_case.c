@@ -21,10 +21,12 @@ Pxe__Verdict put_check_host_case(struct apply *a, const char *name, const Pxe__H
 			twin = host;
 	if (twin == NULL)
 		return OK;
-	return internal_refuse(a, CONFLICT,
-		"host %s exists, and %s differs from it only in letter case: use that spelling, or "
-		"choose another name",
-		twin->name, name);
+	return check_field(a, "name",
+		check_cause(a, REFUSAL(EXISTS), KIND(HOST), twin->name,
+			internal_refuse(a, CONFLICT,
+				"host %s exists, and %s differs from it only in letter case: " REMEDY
+				"use that spelling, or choose another name",
+				twin->name, name)));
 }
 
 static bool case_has_variable(const ProtobufCMessage *object, const char *name)
@@ -49,10 +51,11 @@ static Pxe__Verdict case_check_variables(
 			if (strcasecmp(first, second) == 0 && strcmp(first, second) != 0 &&
 				rule_is_variable_name(first) &&
 				!(case_has_variable(old, first) && case_has_variable(old, second)))
-				return internal_refuse(a, INVALID,
-					"the variables %s and %s differ only in letter case: use "
-					"one spelling, or rename one",
-					first, second);
+				return check_field(a, "vars",
+					internal_refuse(a, INVALID,
+						"the variables %s and %s differ only in letter case: " REMEDY
+						"use one spelling, or rename one",
+						first, second));
 		}
 	}
 	return OK;

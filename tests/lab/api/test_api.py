@@ -120,6 +120,26 @@ def test_each_answer_has_the_shape_that_is_described(healthy, client, tools):
     assert listed["hosts"] == node.json("host", "list")["hosts"]
 
 
+def test_a_refusal_names_its_field_and_the_object_in_the_way(healthy, tools):
+    node, operator = healthy.nodes[1], tools["operator"]
+    described = operator.get(node, "/openapi.json")["components"]["schemas"]["Error"]
+    node.pxectl("group", "add", "used")
+    node.pxectl("host", "add", "first", "--mac", "52:54:00:5b:00:01", "--group", "used")
+    other = {"name": "second", "mac": ["52:54:00:5b:00:02"]}
+    for method, path, body, expected in [
+        ("POST", "/hosts", {**other, "name": "first"}, ("name", "exists", "host", "first")),
+        ("POST", "/hosts", {**other, "mac": ["52:54:00:5b:00:01"]}, ("mac", "clash", "host", "first")),
+        ("POST", "/hosts", {**other, "ip": "192.0.2.7"}, ("ip", "missing", "subnet", "")),
+        ("PATCH", "/hosts/first", {"groups": ["absent"]}, ("groups", "missing", "group", "absent")),
+        ("DELETE", "/groups/used", {}, (None, "in_use", "host", "first")),
+    ]:
+        refusal = operator.curl(node, path, "-X", method, data=json.dumps(body))[2]
+        assert (refusal.get("field"), refusal["cause"], refusal["object"]["kind"], refusal["object"]["name"]) == expected
+        assert refusal["error"] == f"{refusal['text']}: {refusal['remedy']}" and not flaws(refusal, described, {})
+    node.pxectl("host", "remove", "first")
+    node.pxectl("group", "remove", "used")
+
+
 def test_changes_are_those_of_pxectl_with_its_rights_and_audit(healthy, client, tools):
     first, second, _ = healthy.nodes
     operator = tools["operator"]

@@ -30,6 +30,7 @@ struct change {
 	enum change_state state;
 	uint64_t revision, id;
 	char detail[256];
+	struct model_refusal refusal;
 };
 
 struct admin_changes {
@@ -109,6 +110,7 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 
 	all->under_way--;
 	if (admin != NULL && outcome == REPLICA_APPLIED) {
+		change->refusal = result->refusal;
 		if (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE || !settle_known(all, index))
 			settle(all, index, result->verdict, result->detail, result->revision,
 				result->id);
@@ -272,7 +274,10 @@ static void answer(struct admin_changes *all)
 	reply.body_case = PXE__ADMIN_REPLY__BODY_CHANGES_DONE;
 	reply.changes_done = &body;
 	tell(all, body.n_done, revision);
-	admin_reply(all->pending->admin, &all->pending->client, &reply);
+	admin_reply_refusal(all->pending->admin, &all->pending->client, reply,
+		all->refused > 0 && all->refused <= all->count
+			? &all->change[all->refused - 1].refusal
+			: &(struct model_refusal){0});
 	free(warnings.lines.text);
 	free(list);
 	free(done);

@@ -34,7 +34,7 @@ static const char *refuse(
 	if (!state_level_is(admin_model(admin), STATE_LEVEL_VAULT))
 		return vault_error(-EOPNOTSUPP);
 	if (login->user[0] != '\0' && host->bmc[0] == '\0')
-		return "the host has no BMC; to set one: pxectl host set NAME --bmc "
+		return "the host has no BMC; " REMEDY "to set one: pxectl host set NAME --bmc "
 		       "redfish://ADDRESS";
 	if (login->user[0] == '-' || !is_text(login->user, sizeof((struct power_login *)0)->user))
 		return "the user name must have at most 127 bytes, no control characters and no leading '-'";
@@ -169,7 +169,7 @@ void admin_on_power_login(
 
 	if (host == NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
-			"there is no such host; see pxectl host list");
+			"there is no such host; " REMEDY "see pxectl host list");
 	else if (refusal != NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
 	else if (login->user[0] == '\0')

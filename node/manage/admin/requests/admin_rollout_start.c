@@ -227,8 +227,7 @@ static bool admit(
 		    admin_level_refuse(admin, &command, text, sizeof text)))
 		return false;
 	if (!model_rollout_admits(model, request->options, request->n_hosts, &result))
-		admin_reply_text(admin, client, admin_status_of_verdict(result.verdict), "%s",
-			result.detail);
+		admin_reply_verdict(admin, client, &result);
 	else if ((repeated = find_repeated(request)) != NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
 			"host %.63s is listed twice", repeated);

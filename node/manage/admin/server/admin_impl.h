@@ -16,6 +16,7 @@
 #include "node/manage/key_proxy/gate.h"
 #include "node/outbound/power/power_goal.h"
 #include "proto/base/ip.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/finding/finding.h"
 #include "proto/msg/admin.pb-c.h"
@@ -122,7 +123,6 @@ struct admin_pending {
 	char group_locked[64]; /* CHANGE: it writes this host, which a group locks; "": no */
 	bool member_removed;   /* CHANGE: it takes a node out */
 	bool imported;         /* CHANGE: a lease of another server */
-	const char *field;     /* CHANGE: as in its model_result */
 	char *warnings;        /* CHANGE: lines for the message of a success; freed with this */
 	struct admin_asked asked;    /* JOIN, PUSH */
 	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
@@ -278,6 +278,13 @@ bool admin_refuse(struct admin *admin, const struct admin_client *client, Pxe__A
 /* A last reply that is only a status and a line. */
 void admin_reply_text(struct admin *admin, const struct admin_client *client,
 	Pxe__AdminStatus status, const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Sends the reply. If it is a refusal, it also gets its message as data. admin_reply_text() does that
+ * too, for a format that marks its REMEDY. */
+void admin_reply_refusal(struct admin *admin, const struct admin_client *client,
+	Pxe__AdminReply reply, const struct model_refusal *known);
+/* The reply to a command that the model has refused. */
+void admin_reply_verdict(
+	struct admin *admin, const struct admin_client *client, const struct model_result *result);
 /* The same of an error of vault_seal(). In a cluster's first second it has no key for secrets: then
  * pxectl is told to ask again. */
 void admin_reply_unsealed(

@@ -39,6 +39,17 @@ const char *admin_verdict_text(Pxe__Verdict verdict, const char *detail)
 	return value == NULL ? "refused by the cluster" : value->name;
 }
 
+void admin_reply_verdict(
+	struct admin *admin, const struct admin_client *client, const struct model_result *result)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+
+	reply.status = admin_status_of_verdict(result->verdict);
+	reply.message = (char *)(uintptr_t)admin_verdict_text(
+		result->verdict, result->detail); /* only read while packing */
+	admin_reply_refusal(admin, client, reply, &result->refusal);
+}
+
 void admin_reply_unproposed(
 	struct admin *admin, const struct admin_client *client, enum replica_outcome outcome)
 {
@@ -92,8 +103,7 @@ bool admin_is_applied(const struct admin_pending *pending, enum replica_outcome 
 	}
 	if (admin_status_of_verdict(result->verdict) == PXE__ADMIN_STATUS__ADMIN_OK)
 		return true;
-	admin_reply_text(admin, &pending->client, admin_status_of_verdict(result->verdict), "%s",
-		admin_verdict_text(result->verdict, result->detail));
+	admin_reply_verdict(admin, &pending->client, result);
 	return false;
 }
 

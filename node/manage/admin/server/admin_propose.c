@@ -130,22 +130,16 @@ static void tell(struct admin *admin, const struct admin_pending *pending, Pxe__
 	events_post(admin->config.events, &event);
 }
 
-static void answer(struct admin *admin, const struct admin_pending *pending, Pxe__Verdict verdict,
-	const char *detail, uint64_t revision, uint64_t id)
+static void answer(
+	struct admin *admin, const struct admin_pending *pending, const struct model_result *result)
 {
-	const bool is_done = admin_status_of_verdict(verdict) == PXE__ADMIN_STATUS__ADMIN_OK;
-
-	if (is_done && pending->kind == ADMIN_PENDING_TOKEN)
+	if (admin_status_of_verdict(result->verdict) != PXE__ADMIN_STATUS__ADMIN_OK)
+		admin_reply_verdict(admin, &pending->client, result);
+	else if (pending->kind == ADMIN_PENDING_TOKEN)
 		reply_token(admin, pending);
-	else if (is_done)
-		reply_changed(admin, pending, detail, revision, id);
-	else if (pending->field != NULL && pending->client.door->kind == ADMIN_DOOR_WEB)
-		admin_reply_text(admin, &pending->client, admin_status_of_verdict(verdict),
-			"%s%c%s", admin_verdict_text(verdict, detail), ADMIN_WARN_FIELD,
-			pending->field);
 	else
-		reply_done(admin, &pending->client, verdict, detail, revision, id);
-	tell(admin, pending, verdict, detail, revision);
+		reply_changed(admin, pending, result->detail, result->revision, result->id);
+	tell(admin, pending, result->verdict, result->detail, result->revision);
 }
 
 /* If the request was decided before, replies with that outcome and returns true. */
@@ -155,10 +149,14 @@ static bool answer_again(struct admin *admin, const struct admin_pending *pendin
 		pending->has_request_id ? model_request(admin_model(admin), pending->request_id)
 					: NULL;
 
-	if (known != NULL)
-		answer(admin, pending, (Pxe__Verdict)known->verdict, known->detail, known->revision,
-			0);
-	return known != NULL;
+	if (known == NULL)
+		return false;
+	struct model_result result = {
+		.verdict = (Pxe__Verdict)known->verdict, .revision = known->revision};
+
+	snprintf(result.detail, sizeof result.detail, "%s", known->detail);
+	answer(admin, pending, &result);
+	return true;
 }
 
 static void on_applied(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -166,13 +164,11 @@ static void on_applied(void *ctx, enum replica_outcome outcome, const struct mod
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
 
-	pending->field = outcome == REPLICA_APPLIED ? result->field : NULL;
 	if (admin != NULL && outcome != REPLICA_APPLIED)
 		admin_reply_unproposed(admin, &pending->client, REPLICA_UNKNOWN);
 	else if (admin != NULL && (result->verdict != PXE__VERDICT__VERDICT_DUPLICATE ||
 					  !answer_again(admin, pending)))
-		answer(admin, pending, result->verdict, result->detail, result->revision,
-			result->id);
+		answer(admin, pending, result);
 	admin_pending_free(pending);
 }
 

@@ -95,6 +95,25 @@ void admin_reply_body(
 	(void)admin_reply_part(admin, client, body, false);
 }
 
+void admin_reply_refusal(struct admin *admin, const struct admin_client *client,
+	Pxe__AdminReply reply, const struct model_refusal *known)
+{
+	const size_t fact_bytes = remedy_fact_bytes(reply.message, known->remedy_at);
+	Pxe__Refusal refusal = PXE__REFUSAL__INIT;
+
+	refusal.cause = known->cause;
+	refusal.kind = known->kind;
+	refusal.name = (char *)(uintptr_t)known->name; /* only read while packing */
+	if (known->field != NULL)
+		refusal.field = (char *)(uintptr_t)known->field;
+	refusal.fact = mem_strndup(reply.message, fact_bytes);
+	if (reply.message[fact_bytes] != '\0')
+		refusal.remedy = reply.message + known->remedy_at;
+	reply.refusal = reply.status != PXE__ADMIN_STATUS__ADMIN_OK ? &refusal : NULL;
+	admin_reply(admin, client, &reply);
+	free(refusal.fact);
+}
+
 void admin_reply_text(struct admin *admin, const struct admin_client *client,
 	Pxe__AdminStatus status, const char *format, ...)
 {
@@ -107,7 +126,8 @@ void admin_reply_text(struct admin *admin, const struct admin_client *client,
 	va_end(args);
 	reply.status = status;
 	reply.message = text;
-	admin_reply(admin, client, &reply);
+	admin_reply_refusal(
+		admin, client, reply, &(struct model_refusal){.remedy_at = remedy_unmark(text)});
 }
 
 bool admin_refuse(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,

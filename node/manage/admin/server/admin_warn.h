@@ -11,10 +11,6 @@
 #include "proto/rule/warning/warning.h"
 #include "store/model/model.h"
 
-/* In the message of a refusal for the HTTP API, this may follow the text, and precedes the name of
- * the field at fault. */
-#define ADMIN_WARN_FIELD '\x1f'
-
 struct admin_warnings {
 	struct strbuf lines; /* the owner frees the text */
 	bool is_for_web;

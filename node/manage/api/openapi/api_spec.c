@@ -2,6 +2,7 @@
 
 #include "node/manage/admin/server/admin_right.h"
 #include "node/manage/api/openapi/api_spec_local.h"
+#include "node/manage/api/openapi/api_spec_result.h"
 #include "node/manage/api/route/api_build.h"
 #include "node/manage/api/route/api_hosts.h"
 #include "node/manage/api/route/api_route.h"
@@ -435,10 +436,7 @@ static json_t *operation(const struct api_route *route, json_t *schemas)
 
 char *api_spec(void)
 {
-	json_t *schemas = json_pack("{s:{s:s, s:{s:{s:s}, s:{s:s}, s:{s:s}, s:{s:s, s:{s:s}}}}}",
-		"Error", "type", "object", "properties", "error", "type", "string", "code", "type",
-		"integer", "field", "type", "string", "flaws", "type", "array", "items", "type",
-		"object");
+	json_t *schemas = json_pack("{s:o}", "Error", api_spec_error());
 	json_t *paths = json_object(), *spec;
 	char *text;
 

@@ -40,6 +40,39 @@ static json_t *outcome(void)
 }
 
 /* clang-format off */
+static json_t *cause(void)
+{
+	return json_pack("{s:s, s:[s,s,s,s,s]}", "type", "string", "enum", "exists", "missing", "clash", "in_use", "locked");
+}
+
+static json_t *named_object(void)
+{
+	return OBJECT_OF(
+		{"kind", "string", "such as host", NULL},
+		{"name", "string", "empty if it is no particular one", NULL});
+}
+
+static json_t *flaw(void)
+{
+	return OBJECT_OF(
+		{"field", "string", "the member of the request; empty for the whole object", NULL},
+		{"index", "integer", "in a list", NULL},
+		{"error", "string", "what is wrong with it", NULL});
+}
+
+json_t *api_spec_error(void)
+{
+	return OBJECT_OF(
+		{"error", "string", "the whole message", NULL},
+		{"code", "integer", "pxectl's exit code", NULL},
+		{"text", "string", "the message without its remedy", NULL},
+		{"remedy", "string", "what to do, in terms of pxectl", NULL},
+		{"field", "string", "the member of the request that is at fault", NULL},
+		{"cause", "string", "how the object stands in the way", cause},
+		{"object", "object", "that the cause is about", named_object},
+		{"flaws", "array", "the invalid values", flaw});
+}
+
 static json_t *remark(void)
 {
 	return OBJECT_OF(

@@ -5,5 +5,7 @@
 #include <jansson.h>
 
 json_t *api_spec_result(void);
+/* That of a refusal. */
+json_t *api_spec_error(void);
 
 #endif

@@ -1,6 +1,5 @@
 #include "node/manage/api/route/api_answer.h"
 
-#include "node/manage/admin/server/admin_warn.h"
 #include "node/manage/api/route/api_form.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -12,6 +11,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_json.h"
 #include "proto/msg/msg_json_text.h"
+#include "proto/msg/refusal.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -113,11 +113,14 @@ void api_answer_refused(struct api_answer *answer, const struct api_part *part)
 			text[used++] = c;
 	}
 	text[used] = '\0';
-	char *field = strchr(text, ADMIN_WARN_FIELD);
-	if (field != NULL)
-		*field++ = '\0';
 	api_answer_refuse(answer, part->status, "%s", text);
-	api_answer_name_field(answer, field != NULL ? field : "");
+	Pxe__Refusal *refusal = part->refusal != NULL ? pxe__refusal__unpack(NULL,
+								part->refusal_bytes, part->refusal)
+						      : NULL;
+
+	if (refusal != NULL)
+		add_members(answer, refusal_json(refusal));
+	pxe__refusal__free_unpacked(refusal, NULL);
 }
 
 /* ---- ETags */

@@ -2,6 +2,7 @@
  *
  * The JSON is that of `pxectl -o json`. A refusal is {"error": TEXT, "code": N}: the text that
  * pxectl shows, which says what to do, and its exit code; one table makes HTTP's status of that.
+ * A refusal by the node also has the members of refusal_json().
  */
 #ifndef NODE_MANAGE_API_API_ANSWER_H
 #define NODE_MANAGE_API_API_ANSWER_H

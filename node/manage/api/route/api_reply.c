@@ -21,6 +21,9 @@ bool api_part_read(const uint8_t *data, size_t bytes, struct api_part *ret_part)
 			ret_part->message_bytes = field.bytes;
 		} else if (field.number == 4) {
 			ret_part->more = field.value != 0;
+		} else if (field.number == 90) {
+			ret_part->refusal = field.data;
+			ret_part->refusal_bytes = field.bytes;
 		} else if (field.number >= PXE__ADMIN_REPLY__BODY_STATE) {
 			ret_part->body_case = (Pxe__AdminReply__BodyCase)field.number;
 			ret_part->body = field.data;

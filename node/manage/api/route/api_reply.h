@@ -15,6 +15,8 @@ struct api_part {
 	Pxe__AdminStatus status;
 	const uint8_t *message; /* a text, not ended; NULL: none */
 	size_t message_bytes;
+	const uint8_t *refusal; /* a packed Refusal; NULL: none */
+	size_t refusal_bytes;
 	bool more; /* another one follows */
 	Pxe__AdminReply__BodyCase body_case;
 	const uint8_t *body;
