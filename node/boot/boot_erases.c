@@ -68,6 +68,31 @@ bool boot_erases_is_offered(const struct boot_source *source, const struct boot_
 		       (struct erases_context){.items = {source->ctx, source->profile}});
 }
 
+struct search {
+	const struct boot_source *source;
+	const struct boot_client *client;
+	bool is_found;
+};
+
+static bool find_erasing(void *ctx, const void *profile)
+{
+	struct search *search = ctx;
+
+	search->is_found = boot_erases_is_offered(search->source, search->client, profile);
+	return !search->is_found;
+}
+
+bool boot_erases_is_within_reach(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_choice *choice)
+{
+	struct search search = {source, client, false};
+
+	if (choice->builtin != BOOT_BUILTIN_MENU || source->each_profile == NULL)
+		return boot_erases_is_offered(source, client, choice->profile);
+	source->each_profile(source->ctx, find_erasing, &search);
+	return search.is_found;
+}
+
 bool boot_erases_is_barred(const struct boot_source *source, const struct boot_client *client,
 	const struct boot_choice *choice, const Pxe__Profile *profile)
 {

@@ -77,8 +77,8 @@ static void locate_link_local(struct content_boot *boot, uint64_t self)
 		boot->client.subnet_ip = msg_ip_get(subnet->network_ip);
 }
 
-/* A request with another UUID than the record's comes from a card that was moved. The record is out
- * of date if the node that answered its DHCP request had no quorum, and has restarted since [P10]. */
+/* A request with another UUID than the record's comes from a card that was moved [P10]. The record is
+ * out of date if another server answered its DHCP request, or an isolated node that lacks this record. */
 static const Pxe__Machine *follow_uuid(struct content_boot *boot, const Pxe__Machine *machine)
 {
 	struct boot_client *client = &boot->client;

@@ -11,6 +11,7 @@ import serving
 from conftest import faults
 from matrix import identities
 from matrix.cells import sites  # noqa: F401 (a fixture)
+from matrix.leases import OPTIONS4
 from matrix.table import Refused
 from modes import OTHER_SERVER
 from rawclient import RawClient
@@ -203,7 +204,7 @@ def test_a_moved_adapter_does_not_erase_the_machine_that_it_is_in(room):
 
 @full
 def test_a_moved_adapter_is_recognised_by_the_uuid_in_its_request_alone(room):
-    """Its DHCP request may have been answered by a node without quorum that has restarted since."""
+    """Its DHCP request may have been answered by another server, or by an isolated node that has never seen the adapter."""
     adapter = room.host("client_id")
     own_uuid = identities.by_uuid(adapter)["uuid"]
     assert start(adapter) == f"live as {adapter.name}"
@@ -338,6 +339,7 @@ def test_an_isolated_node_identifies_new_machines_and_erases_none(room):
     locked = [room.host(kind, switch, locked="yes") for kind in ("mac", "client_id", "uuid", "circuit")]
     armed = room.host("circuit", switch)
     room.arm(armed.name)
+    room.add("group", f"without-installer-{armed.name}", match=[f"mac={machine.mac}" for machine in (*locked, armed)], profile="live")
     room.lab.wait_equal()
     isolate(room.lab, alone)
     for machine in (*locked, armed):
@@ -351,6 +353,32 @@ def test_an_isolated_node_identifies_new_machines_and_erases_none(room):
     room.lab.heal()
     room.lab.wait_serving()
     assert start(armed) == f"install as {armed.name}"
+
+
+@full
+def test_an_isolated_node_boots_no_machine_that_the_others_would_erase_by_mistake(room):
+    """The other nodes would take the new host for an unknown machine, and the moved adapter for its former host."""
+    alone = room.lab.nodes[2]
+    switch = room.switch(alone)
+    new, moved, unchanged = room.host("circuit", switch, locked="yes"), room.host("uuid", switch), room.host("circuit", switch)
+    for machine in (moved, unchanged):
+        assert start(machine) == f"live as {machine.name}"
+    room.lab.wait_equal()
+    isolate(room.lab, alone)
+    identities.by_uuid(moved, "4c4c4544-0037-4410-8035-b4c04f39fffe")
+
+    def offer(machine, stage, tries):
+        with contextlib.closing(RawClient(machine.client)) as raw:
+            return raw.discover(tries, options=OPTIONS4[stage] | machine.options[stage], broadcast=True)
+    assert offer(unchanged, "firmware", 30)
+    for machine in (new, moved):
+        assert offer(machine, "system", 30)
+        assert not offer(machine, "firmware", 4)
+    assert "no quorum to store" in alone.pxectl("boot", "log", new.mac).stdout
+
+    room.lab.heal()
+    room.lab.wait_serving()
+    assert start(new) == f"live as {new.name}"
 
 
 @full

@@ -15,6 +15,7 @@ struct sim_options {
 	bool poolless[SIM_SUBNETS_MAX]; /* at first, so that its addresses are derived */
 	bool shared_link;               /* all subnets are on one link */
 	bool has_fleet;                 /* the clients are the network cards of sim_fleet.h */
+	bool has_sightings;             /* nodes run node/link/observed, as they do with a fleet */
 	bool has_first_boot;            /* installed systems report their first boot */
 	uint32_t level;     /* of the state, and that the first nodes know; 0: the highest */
 	unsigned pool_size; /* addresses of each subnet's pool */

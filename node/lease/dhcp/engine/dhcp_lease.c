@@ -454,7 +454,7 @@ static void refuse_no_subnet(struct dhcp_step *step)
 
 void dhcp_lease_answer(struct dhcp_step *step)
 {
-	if (dhcp_propose_identify(step))
+	if (dhcp_propose_identify(step) || dhcp_wait_for_binding(step))
 		return;
 	if (step->is_leaseless) {
 		step->input->protocol->answer_leaseless(step);

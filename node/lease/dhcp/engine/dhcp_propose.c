@@ -99,9 +99,9 @@ static uint64_t enter(struct dhcp_step *step, enum dhcp_purpose purpose, ipaddr 
 	return dhcp_hold_ticket(&engine->pending, held);
 }
 
-/* Without a quorum the request is answered at once [P3]. The machine then boots from this node, which
- * keeps its identifiers (node/link/observed/sighting.h). A request that has waited for something else
- * has already been here. */
+/* Without a quorum the request is answered at once [P3], unless dhcp_wait_for_binding() forbids
+ * that. The machine then boots from this node, which keeps its identifiers
+ * (node/link/observed/sighting.h). A request that has waited for something else has already been here. */
 bool dhcp_propose_identify(struct dhcp_step *step)
 {
 	if (step->identity == NULL || !step->identity->draft.is_changed ||

@@ -204,6 +204,9 @@ void dhcp_send_no_offer(struct dhcp_step *step);
 /* ---- dhcp_wait.c */
 /* The log is out of reach: held, or, if that is not to be, counted. */
 void dhcp_wait_for_quorum(struct dhcp_step *step);
+/* For a request whose binding is not being committed. true: it must not be answered without that
+ * commit, and was queued or dropped. */
+bool dhcp_wait_for_binding(struct dhcp_step *step);
 void dhcp_wait_hold(struct dhcp_step *step, uint64_t due_ms); /* in any case */
 /* An ACK or NAK from our state waits for somebody to say that it is the newest. false: ask the log. */
 bool dhcp_wait_for_word(struct dhcp_step *step);

@@ -9,6 +9,8 @@
  * And DISCOVERs that find the pools empty while nodes return addresses of their reserves. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
+
 #include <assert.h>
 
 void dhcp_wait_hold(struct dhcp_step *step, uint64_t due_ms)
@@ -129,6 +131,33 @@ void dhcp_wait_for_quorum(struct dhcp_step *step)
 		dhcp_wait_hold(step, step->view->boot_ms);
 	else
 		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_QUORUM);
+}
+
+/* The machine may request its script from any node, and this one may restart or never return. Neither
+ * its memory nor its journal can therefore keep the outdated binding from erasing a disk. Without a
+ * reply, the firmware loads nothing until it has sent its identifiers again: [P10] outranks [P3]. */
+bool dhcp_wait_for_binding(struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	const struct dhcp_binding *identity = step->identity;
+
+	if (identity == NULL || !identity->draft.is_changed || !identity->sent.firmware ||
+		step->is_identified)
+		return false;
+	const Pxe__Machine *stored =
+		model_machine_seen(view->model, step->who.mac.data, step->who.mac.len);
+
+	if (!dhcp_boot_risks_erasure(view, step->request, stored, &identity->draft.machine))
+		return false;
+	if (view->has_quorum)
+		dhcp_step_drop(step, DHCP_COUNT_DROP_BUSY);
+	else
+		dhcp_wait_for_quorum(step);
+	if (view->isolated)
+		dhcp_step_refused(step, PXE__VERDICT__VERDICT_DENIED,
+			"no quorum to store this machine's new UUID, client identifier or switch port, "
+			"without which its disk could be erased by mistake. Restore the quorum: pxectl status");
+	return true;
 }
 
 /* No subnet of the link has a free address, and a live node holds more than it is to. */

@@ -1,5 +1,6 @@
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 
+#include "node/boot/boot_erases.h"
 #include "node/boot/boot_service.h"
 #include "node/lease/dhcp/protocol/dhcp_answer.h"
 #include "proto/base/text.h"
@@ -135,6 +136,42 @@ bool dhcp_boot_names_responder(const struct dhcp_view *view, const struct dhcp_r
 	fill_client(request, 0, &client);
 	client.now_ms = view->now_ms;
 	return !boot_service_of(&source, &client, &service);
+}
+
+/* A request for a boot script may have nothing but the MAC address and the record. */
+static void choose_by_record(const struct boot_source *source, const Pxe__Machine *record,
+	struct boot_client *client, struct boot_choice *ret_choice)
+{
+	client->machine = record;
+	client->has_uuid = record != NULL && record->uuid.len == sizeof client->uuid;
+	if (client->has_uuid)
+		memcpy(client->uuid, record->uuid.data, sizeof client->uuid);
+	boot_choose(source, client, ret_choice);
+}
+
+bool dhcp_boot_risks_erasure(const struct dhcp_view *view, const struct dhcp_request *request,
+	const Pxe__Machine *stored, const Pxe__Machine *changed)
+{
+	struct boot_source source;
+	struct boot_client client;
+	struct boot_choice old, now;
+
+	/* The other nodes may have declared or armed a host since this node last heard from them. A
+	 * moved card, and a machine that must not be erased as its stored host, therefore always count. */
+	if (stored != NULL && model_uuids_differ(stored->uuid, changed->uuid))
+		return true;
+	boot_source_of_model(view->model, &source);
+	source.lists.inspector = view->inspector;
+	fill_client(request, 0, &client);
+	client.now_ms = view->now_ms;
+	choose_by_record(&source, changed, &client, &now);
+	choose_by_record(&source, stored, &client, &old);
+	const bool is_newly_barred = now.bar[0] != '\0' && old.bar[0] == '\0';
+
+	if (old.host == now.host && !is_newly_barred && (old.is_locked || !now.is_locked))
+		return false;
+	return old.host != NULL ||
+	       (!old.bars_erasure && boot_erases_is_within_reach(&source, &client, &old));
 }
 
 static ipaddr own_address(const struct dhcp_view *view, const char *interface, bool is6)

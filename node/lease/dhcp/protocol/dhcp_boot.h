@@ -27,6 +27,11 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 /* Will the client load its files from the node that answers it, for lack of a service address? */
 bool dhcp_boot_names_responder(const struct dhcp_view *view, const struct dhcp_request *request);
 
+/* The request changes its machine's record from `stored`, which may be NULL, to `changed`. Could a node
+ * that knows only the former let this machine erase a disk that the latter protects [P10]? */
+bool dhcp_boot_risks_erasure(const struct dhcp_view *view, const struct dhcp_request *request,
+	const Pxe__Machine *stored, const Pxe__Machine *changed);
+
 /* Does the decision name anything to load? */
 bool dhcp_boot_has_file(const struct boot_decision *decision);
 

@@ -102,6 +102,8 @@ static size_t build_dhcp4(struct sim *sim, const struct sim_client *client,
 	memcpy(id + 1, client->mac, sizeof client->mac);
 	dhcp4_build_option(&builder, DHCP4_CLIENT_ID, id, sizeof id);
 	sim_client_uuid(client->at, uuid + 1);
+	if (packet->uuid != NULL)
+		memcpy(uuid + 1, packet->uuid, sizeof uuid - 1);
 	dhcp4_build_option(&builder, DHCP4_CLIENT_UUID, uuid, sizeof uuid);
 	if (packet->vendor_class != NULL) {
 		uint8_t architecture[2] = {0, (uint8_t)packet->architecture};

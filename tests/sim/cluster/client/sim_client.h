@@ -84,6 +84,7 @@ struct sim_saying {
 	const char *vendor_class; /* NULL: it is not a PXE client */
 	uint16_t architecture;
 	bool is_ipxe;
+	const uint8_t *uuid; /* only DHCPv4; NULL: that of sim_client_uuid() */
 };
 void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim_saying *saying);
 /* A node sends it an answer. */

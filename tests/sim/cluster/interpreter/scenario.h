@@ -76,6 +76,7 @@ enum scenario_verb {
 enum scenario_command {
 	SCENARIO_PUT_HOST,
 	SCENARIO_DELETE_HOST,
+	SCENARIO_ARM,
 	SCENARIO_REMOVE,
 	SCENARIO_RELEASE,
 	SCENARIO_MODE,
@@ -170,6 +171,8 @@ struct scenario_line {
 	unsigned hearer_count; /* 0: all */
 	struct scenario_ip ip;
 	bool once;
+	bool has_uuid; /* a machine is named: its firmware sends the message, or it is the host */
+	uint8_t uuid[16];
 	/* PARTITION: the group of each node */
 	uint8_t group[SIM_NODES_MAX];
 	struct scenario_node grouped[SIM_NODES_MAX];
@@ -189,7 +192,8 @@ struct scenario_line {
 
 /* What a client's message led to. */
 struct scenario_client {
-	const struct scenario_line *line; /* of its last message; NULL: none */
+	const struct scenario_line *line;   /* of its last message; NULL: none */
+	const struct scenario_line *script; /* the request that follows its ACK; NULL: none */
 	bool answered;
 	struct sim_saying saying;
 	uint64_t until_us;          /* it repeats itself no longer */
@@ -259,7 +263,8 @@ void scenario_retry(struct scenario *scenario);
 /* ---- scenario_boot.c */
 /* The nodes serve scripts from now on, and the default profile boots the disk. */
 void scenario_boot_setup(struct sim *sim);
-void scenario_boot_make_erasing(struct sim_host *host);
+/* The name of a profile that erases. */
+char *scenario_boot_installer(void);
 void scenario_boot_request(struct scenario *scenario, const struct scenario_line *line);
 bool scenario_boot_is_met(const struct scenario *scenario, const struct scenario_line *line,
 	char *ret_why, size_t why_bytes);

@@ -4,6 +4,7 @@
 #include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim_setup.h"
 
+#include "node/boot/boot_choice.h"
 #include "proto/base/mem.h"
 #include "tests/sim/cluster/erase/sim_erase.h"
 
@@ -17,9 +18,9 @@ void scenario_boot_setup(struct sim *sim)
 	sim_site_put_profiles(sim);
 }
 
-void scenario_boot_make_erasing(struct sim_host *host)
+char *scenario_boot_installer(void)
 {
-	host->host.profile = (char *)(uintptr_t)sim_installer_names[SIM_INSTALLER_REPORT];
+	return (char *)(uintptr_t)sim_installer_names[SIM_INSTALLER_REPORT];
 }
 
 void scenario_boot_request(struct scenario *scenario, const struct scenario_line *line)
@@ -44,10 +45,17 @@ void scenario_boot_request(struct scenario *scenario, const struct scenario_line
 bool scenario_boot_is_met(const struct scenario *scenario, const struct scenario_line *line,
 	char *ret_why, size_t why_bytes)
 {
+	const struct scenario_client *own = &scenario->client[line->client];
+
+	if (!own->answered) {
+		snprintf(ret_why, why_bytes, "its firmware got no lease");
+		return false;
+	}
 	const struct sim_request *request = scenario->sim->erase->machines[line->client].request;
 	bool installs = strstr(request->text, "\ninstall ") != NULL;
 	bool boots_disk = !installs && strstr(request->text, "Trying again") == NULL &&
-			  strstr(request->text, "from the local disk") != NULL;
+			  (strstr(request->text, "from the local disk") != NULL ||
+				  strstr(request->text, BOOT_BARRED) != NULL);
 
 	if (request->status == 0)
 		snprintf(ret_why, why_bytes, "no reply came");

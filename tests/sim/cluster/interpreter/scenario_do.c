@@ -74,6 +74,11 @@ static void fill(struct scenario *scenario, const struct scenario_line *line, un
 	ipaddr server = sim_ip(sim, 0, 1);
 
 	*saying = (struct sim_saying){.type = type_of(message), .only = -1};
+	if (line->has_uuid) {
+		saying->vendor_class = "PXEClient:Arch:00007:UNDI:003001";
+		saying->architecture = 7;
+		saying->uuid = line->uuid;
+	}
 	switch (message) {
 	case SCENARIO_DISCOVER:
 	case SCENARIO_LEASE:
@@ -120,6 +125,7 @@ static void begin_to_say(struct scenario *scenario, const struct scenario_line *
 	bool gives_up = message == SCENARIO_CLIENT_RELEASE || message == SCENARIO_DECLINE;
 
 	own->line = line;
+	own->script = NULL;
 	own->answered = gives_up;
 	own->until_us = line->expect.kind == SCENARIO_EXPECT_NOTHING
 				? sim->now_us
@@ -201,6 +207,8 @@ void scenario_on_reply(struct sim *sim, struct sim_client *client, struct sim_no
 	scenario_expect_reply(scenario, client->at, message->type, node);
 	if (ip != 0)
 		own->ip = ip;
+	if (own->script != NULL && message->type == DHCP4_ACK)
+		scenario_boot_request(scenario, own->script);
 }
 
 static void do_say(struct scenario *scenario, const struct scenario_line *line)
@@ -209,6 +217,22 @@ static void do_say(struct scenario *scenario, const struct scenario_line *line)
 		begin_to_say(scenario, line, i, line->message);
 		scenario_expect(scenario, line, i, NULL);
 	}
+}
+
+/* A boot loader runs only once its firmware has a lease. */
+static void do_script(struct scenario *scenario, const struct scenario_line *line)
+{
+	struct sim *sim = scenario->sim;
+	struct scenario_client *own = &scenario->client[line->client];
+
+	sim->client[line->client].deaf_nodes = deaf_nodes(scenario, line);
+	if (own->line == NULL || own->answered) {
+		scenario_boot_request(scenario, line);
+		return;
+	}
+	own->script = line;
+	own->until_us = sim->now_us + line->expect.within_us;
+	say(scenario, line->client);
 }
 
 /* ---- nodes and links */
@@ -397,6 +421,7 @@ struct parts {
 	Pxe__MemberSet set;
 	Pxe__Release release;
 	Pxe__Put put;
+	Pxe__BootOnce once;
 	Pxe__Settings settings;
 	struct sim_services services;
 	uint8_t ip[4];
@@ -410,8 +435,12 @@ static void make_host(
 	uint32_t ip = scenario_ip(scenario, &line->ip);
 
 	sim_host_fill(sim, line->target.at, line->owner, line->owner_count, ip, &parts->host);
+	if (line->has_uuid) {
+		memcpy(parts->host.uuid, line->uuid, sizeof line->uuid);
+		parts->host.host.uuid = (ProtobufCBinaryData){sizeof line->uuid, parts->host.uuid};
+	}
 	if (line->erases)
-		scenario_boot_make_erasing(&parts->host);
+		parts->host.host.profile = scenario_boot_installer();
 	for (unsigned i = 1; i < line->owner_count; i++)
 		sim->client[line->owner[i]].machine = sim->client[line->owner[0]].machine;
 	struct sim_address *address = sim_address(sim, ip);
@@ -457,6 +486,13 @@ static void make_command(
 		parts->remove_object.even_if_used = true;
 		parts->command.op_case = PXE__COMMAND__OP_REMOVE;
 		parts->command.remove = &parts->remove_object;
+		break;
+	case SCENARIO_ARM:
+		pxe__boot_once__init(&parts->once);
+		parts->once.host = parts->name;
+		parts->once.profile = scenario_boot_installer();
+		parts->command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+		parts->command.boot_once = &parts->once;
 		break;
 	case SCENARIO_REMOVE:
 		parts->remove.name = parts->name;
@@ -531,10 +567,7 @@ void scenario_do(struct scenario *scenario, const struct scenario_line *line)
 	switch (line->verb) {
 	case SCENARIO_NOTHING: break;
 	case SCENARIO_SAY: do_say(scenario, line); return;
-	case SCENARIO_SCRIPT:
-		scenario->sim->client[line->client].deaf_nodes = deaf_nodes(scenario, line);
-		scenario_boot_request(scenario, line);
-		break;
+	case SCENARIO_SCRIPT: do_script(scenario, line); break;
 	case SCENARIO_PROPOSE: do_propose(scenario, line); return;
 	case SCENARIO_PARTITION: do_partition(scenario, line); break;
 	case SCENARIO_HEAL: sim_heal_links(scenario->sim); break;

@@ -339,7 +339,25 @@ static bool read_message(struct words *words, struct scenario_line *line)
 	return false;
 }
 
-/* c1[-c9] -> all|NODE... MESSAGE [ADDRESS] [once] */
+/* [in m1] */
+static void read_machine(struct words *words, struct scenario_line *line)
+{
+	const char *end = "";
+	unsigned at = 0;
+
+	line->has_uuid = words_take(words, "in");
+	if (!line->has_uuid)
+		return;
+	const char *word = words_next(words);
+
+	if (!words_numbered(word, 'm', 99, &at, &end) || *end != '\0')
+		words_complain(words, "a machine such as m1 was expected, not '%s'", word);
+	line->uuid[14] = 'm'; /* the first eight bytes would have a byte order */
+	line->uuid[15] = (uint8_t)at;
+	words->scenario->options.has_sightings = true;
+}
+
+/* c1[-c9] -> all|NODE... MESSAGE [ADDRESS] [in m1] [once] */
 static void read_say(struct words *words, struct scenario_line *line)
 {
 	const char *word = words_next(words), *end = "";
@@ -371,6 +389,7 @@ static void read_say(struct words *words, struct scenario_line *line)
 	if (words->at < words->count &&
 		words_read_ip(words->scenario, words_peek(words), &line->ip))
 		words->at++;
+	read_machine(words, line);
 	line->once = words_take(words, "once");
 }
 
@@ -484,14 +503,16 @@ static void read_put_host(struct words *words, struct scenario_line *line)
 		}
 		line->owner[line->owner_count++] = words_client(words);
 	}
+	read_machine(words, line);
 	line->erases = words_take(words, "erasing");
 	words->scenario->has_boots |= line->erases;
 	if (words->at < words->count && strcmp(words_peek(words), "expect") != 0)
 		line->ip = words_ip(words);
 }
 
-/* NODE put host h1 c1 [c2] [erasing] [ADDRESS] | delete host h1 | remove NODE [force] |
- * release ADDRESS | service N | promote|demote|drain|undrain NODE: proposed at the first node. */
+/* NODE put host h1 [c1] [c2] [in m1] [erasing] [ADDRESS] | delete host h1 | arm h1 |
+ * remove NODE [force] | release ADDRESS | service N | promote|demote|drain|undrain NODE: proposed at
+ * the first node. */
 static void read_propose(struct words *words, struct scenario_line *line)
 {
 	static const char *const modes[] = {"", "promote", "demote", "drain", "undrain"};
@@ -504,6 +525,12 @@ static void read_propose(struct words *words, struct scenario_line *line)
 	}
 	if (words_take_two(words, "delete", "host")) {
 		line->command = SCENARIO_DELETE_HOST;
+		read_name(words, line);
+		return;
+	}
+	if (words_take(words, "arm")) {
+		line->command = SCENARIO_ARM;
+		words->scenario->has_boots = true;
 		read_name(words, line);
 		return;
 	}

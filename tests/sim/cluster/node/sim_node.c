@@ -345,7 +345,9 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 	transport.epoch = replica_epoch(node->replica);
 	if (transport_open(&transport, &node->transport, error, sizeof error) != 0)
 		abort();
-	node->observed = sim->options.has_fleet && !node->witness ? observed_new() : NULL;
+	node->observed = (sim->options.has_fleet || sim->options.has_sightings) && !node->witness
+				 ? observed_new()
+				 : NULL;
 	open_service(node);
 	sim_http_start(node);
 	sim_bmc_start(node);
