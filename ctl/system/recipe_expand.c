@@ -179,28 +179,14 @@ char *recipe_profile_add_args(const char *args, const char *more)
 
 /* ---- variables */
 
-struct use {
-	const char *name;
-	bool is_found;
-};
-
-static bool find_use(void *ctx, const char *name, struct template_place place, bool section)
-{
-	const char *variable = template_name_variable(name);
-	struct use *use = ctx;
-
-	(void)place;
-	(void)section;
-	use->is_found = use->is_found || (variable != NULL && strcmp(variable, use->name) == 0);
-	return !use->is_found;
-}
-
 bool recipe_profile_uses(const Pxe__Profile *profile, const char *name)
 {
-	struct use use = {.name = name};
+	char *tag = mem_printf("vars.%s", name);
+	bool is_found = template_has_name(profile->args, tag, true);
 
-	template_each_name(profile->args, find_use, &use);
-	for (size_t i = 0; i < profile->n_templates && !use.is_found; i++)
-		template_each_name(profile->templates[i]->text, find_use, &use);
-	return use.is_found;
+	for (size_t i = 0; i < profile->n_templates && !is_found; i++)
+		is_found = template_has_name(profile->templates[i]->text, tag, true);
+	is_found = is_found && template_name_variable(tag) != NULL;
+	free(tag);
+	return is_found;
 }

@@ -366,6 +366,32 @@ void template_each_name(const char *text,
 			more = visit(ctx, token.name, token.place, true);
 }
 
+struct name_search {
+	const char *name;
+	size_t bytes; /* that are compared */
+	bool or_section, is_found;
+};
+
+static bool find_name(void *ctx, const char *name, struct template_place place, bool section)
+{
+	struct name_search *search = ctx;
+
+	(void)place;
+	search->is_found =
+		(!section || search->or_section) && strncmp(name, search->name, search->bytes) == 0;
+	return !search->is_found;
+}
+
+bool template_has_name(const char *text, const char *name, bool or_section)
+{
+	const size_t bytes = strlen(name);
+	const bool is_prefix = bytes > 0 && name[bytes - 1] == '.';
+	struct name_search search = {name, is_prefix ? bytes : bytes + 1, or_section, false};
+
+	template_each_name(text, find_name, &search);
+	return search.is_found;
+}
+
 bool template_has_list_filter(const char *text)
 {
 	char error[128];

@@ -45,6 +45,10 @@ void template_each_name(const char *text,
 	bool (*visit)(void *ctx, const char *name, struct template_place place, bool section),
 	void *ctx);
 
+/* Whether the text fills in a value of this name, or with `or_section` also has a section of it. A name
+ * that ends with a dot stands for all that begin with it. The text must be sound. */
+bool template_has_name(const char *text, const char *name, bool or_section);
+
 /* Calls `visit`, with values->ctx, for each value that a rendering would fill in. Nothing is rendered,
  * so `values` only decides the sections. */
 void template_each_shown(const char *text, const struct template_values *values,

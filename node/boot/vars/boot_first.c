@@ -24,26 +24,19 @@ static bool is_one_of(const char *value, const char *word, const char *other)
 	return value != NULL && (strcasecmp(value, word) == 0 || strcasecmp(value, other) == 0);
 }
 
-static bool find_script(void *is_found, const char *name, struct template_place place, bool section)
+static bool names_script(const char *text)
 {
-	(void)place;
-	(void)section;
-	*(bool *)is_found |= strcmp(name, "vars." FIRST_BOOT_SCRIPT) == 0;
-	return !*(bool *)is_found;
+	return template_has_name(text, "vars." FIRST_BOOT_SCRIPT, true);
 }
 
 /* Sites may have given the name to a variable of their own before it had a meaning. */
 static bool is_used_by(const Pxe__Profile *profile)
 {
-	bool is_found = false;
-
-	template_each_name(profile->args, find_script, &is_found);
-	template_each_name(profile->script, find_script, &is_found);
-	template_each_name(profile->grub_script, find_script, &is_found);
-	template_each_name(profile->pxelinux_script, find_script, &is_found);
 	for (size_t i = 0; i < profile->n_templates; i++)
-		template_each_name(profile->templates[i]->text, find_script, &is_found);
-	return is_found;
+		if (names_script(profile->templates[i]->text))
+			return true;
+	return names_script(profile->args) || names_script(profile->script) ||
+	       names_script(profile->grub_script) || names_script(profile->pxelinux_script);
 }
 
 bool boot_first_is_set(const struct boot_vars *vars)

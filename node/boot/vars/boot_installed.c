@@ -9,35 +9,12 @@
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/initrd.h"
 #include "proto/rule/profile/profile_job.h"
-#include "proto/template/template_names.h"
+#include "proto/template/template.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* ---- what a profile uses */
-
-struct search {
-	const char *prefix;
-	bool is_found;
-};
-
-static bool find_name(void *ctx, const char *name, struct template_place place, bool section)
-{
-	struct search *search = ctx;
-
-	(void)place;
-	search->is_found = !section && strncmp(name, search->prefix, strlen(search->prefix)) == 0;
-	return !search->is_found;
-}
-
-/* Does the text fill in a value whose name begins so? */
-static bool uses(const char *text, const char *prefix)
-{
-	struct search search = {prefix, false};
-
-	template_each_name(text, find_name, &search);
-	return search.is_found;
-}
 
 /* "" unless the agent passes such a template to cloud-init. */
 static const char *cloud_file(const Pxe__Profile *profile, const char *name)
@@ -194,12 +171,13 @@ static bool takes_effect(const Pxe__Profile *profile, const Pxe__Template *templ
 
 static bool uses_files(const char *text)
 {
-	return uses(text, "installed.script") || uses(text, "installed.ignition");
+	return template_has_name(text, "installed.script", false) ||
+	       template_has_name(text, "installed.ignition", false);
 }
 
 static bool uses_settings(const char *text)
 {
-	return uses_files(text) || uses(text, "network.");
+	return uses_files(text) || template_has_name(text, "network.", false);
 }
 
 static bool check_installer(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
@@ -237,7 +215,7 @@ static const char *disk_image_flaw(const Pxe__Profile *profile)
 	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0)
 		return "it has its own network-config. Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
 		       "=yes";
-	if (!uses(cloud_file(profile, "vendor-data"), "installed.script"))
+	if (!template_has_name(cloud_file(profile, "vendor-data"), "installed.script", false))
 		return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
 		       "--disk-image IMAGE, with --template vendor-data=none if you wrote that file";
 	if (!erasing_has_command(cloud_file(profile, "meta-data"), "dsmode: local"))

@@ -275,6 +275,20 @@ static void only_values_in_shown_sections_are_visited(void **state)
 	assert_string_equal(text, "a b d");
 }
 
+static void a_name_is_found_whole_or_by_its_family(void **state)
+{
+	static const char text[] = "{{#vars.a}}{{vars.disk|sh}}{{/vars.a}}{{network.mtu}}{{mac}}";
+
+	(void)state;
+	assert_true(template_has_name(text, "vars.disk", false));
+	assert_false(template_has_name(text, "vars.dis", true));
+	assert_false(template_has_name(text, "vars.disks", true));
+	assert_false(template_has_name(text, "vars.a", false));
+	assert_true(template_has_name(text, "vars.a", true));
+	assert_true(template_has_name(text, "network.", false));
+	assert_false(template_has_name(text, "installed.", true));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -289,6 +303,7 @@ int main(void)
 		cmocka_unit_test(test_depth_and_size_are_bounded),
 		cmocka_unit_test(values_that_a_filter_drops_are_bounded_too),
 		cmocka_unit_test(only_values_in_shown_sections_are_visited),
+		cmocka_unit_test(a_name_is_found_whole_or_by_its_family),
 		cmocka_unit_test(test_every_name_is_told),
 		cmocka_unit_test(test_known_names),
 	};
