@@ -205,25 +205,33 @@ static bool has_include(const char *user_data)
 	       strcasestr(user_data, "text/x-include") != NULL;
 }
 
+/* Returns why cloud-init might not run the script of a disk image, and the remedy; NULL: it runs it. */
+static const char *vendor_data_flaw(const Pxe__Profile *profile)
+{
+	if (!template_has_name(cloud_file(profile, "vendor-data"), "installed.script", false))
+		return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
+		       "--disk-image IMAGE, with --template vendor-data=none if you wrote that file";
+	if (erasing_has_command(cloud_file(profile, "user-data"), "vendor_data"))
+		return "its user-data can disable the vendor-data. Remove the key vendor_data";
+	return NULL;
+}
+
 /* Returns what is wrong with a profile that writes a disk image, and the remedy; NULL: nothing. */
 static const char *disk_image_flaw(const Pxe__Profile *profile)
 {
 	const char *config = cloud_file(profile, "network-config");
-	const char *user_data = cloud_file(profile, "user-data");
+	const char *flaw = vendor_data_flaw(profile);
 
 	/* Even {{network.netplan}} is not safe there: without netplan, cloud-init drops bonds and VLANs. */
 	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0)
 		return "it has its own network-config. Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
 		       "=yes";
-	if (!template_has_name(cloud_file(profile, "vendor-data"), "installed.script", false))
-		return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
-		       "--disk-image IMAGE, with --template vendor-data=none if you wrote that file";
+	if (flaw != NULL)
+		return flaw;
 	if (!erasing_has_command(cloud_file(profile, "meta-data"), "dsmode: local"))
 		return "its meta-data lacks the line dsmode: local. Add it, or run pxectl profile set "
 		       "NAME --template meta-data=none";
-	if (erasing_has_command(user_data, "vendor_data"))
-		return "its user-data can disable the vendor-data. Remove the key vendor_data";
-	if (has_include(user_data))
+	if (has_include(cloud_file(profile, "user-data")))
 		return "its user-data has an #include, which would be read before the network is up. "
 		       "Put the included text there";
 	return NULL;
@@ -246,15 +254,8 @@ static bool check_profile(const struct boot_vars *vars, char *ret_error, size_t 
 /* Returns why the system would not get the files, and the remedy; NULL: it gets them. */
 static const char *unit_flaw(const Pxe__Profile *profile)
 {
-	if (boot_is_set(profile->disk_image)) {
-		if (!uses_files(cloud_file(profile, "vendor-data")))
-			return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
-			       "--disk-image IMAGE, with --template vendor-data=none if you wrote that "
-			       "file";
-		return erasing_has_command(cloud_file(profile, "user-data"), "vendor_data")
-			       ? "its user-data can disable the vendor-data. Remove the key vendor_data"
-			       : NULL;
-	}
+	if (boot_is_set(profile->disk_image))
+		return vendor_data_flaw(profile);
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (uses_files(profile->templates[i]->text) &&
 			takes_effect(profile, profile->templates[i]))
