@@ -20,6 +20,7 @@
 #include "proto/rule/field/rule.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/system_name.h"
+#include "proto/rule/variable/ssh_key.h"
 #include "proto/template/template.h"
 
 #include <stdlib.h>
@@ -175,17 +176,22 @@ static int check_variables(const struct add_os *add, const Pxe__Profile *profile
 }
 
 /* An empty value removes a variable, but a new profile has none to remove: the key's file was
- * probably missing. Hosts are not armed while an empty key is their only login. */
+ * probably missing. Hosts are not armed while an empty key is their only login. Nothing would refuse
+ * another empty login, and it would hide the value of the subnet or the cluster. */
 static void keep_empty_key(const struct add_os *add, Pxe__Profile *profile)
 {
+	const struct recipe_texts *logins = &add->job.match.recipe->needs_one_of;
+	bool is_login = false;
 	size_t iterator = 0;
 	const char *text;
 
-	if (add->job.replaced != NULL || is_given_as_variable(add, "ssh_key"))
+	for (size_t i = 0; i < logins->count; i++)
+		is_login = is_login || strcmp(logins->text[i], SSH_KEY_VARIABLE) == 0;
+	if (!is_login || add->job.replaced != NULL || is_given_as_variable(add, SSH_KEY_VARIABLE))
 		return;
 	while ((text = command_next(add->in, "var", &iterator)) != NULL)
-		if (strcmp(text, "ssh_key=") == 0)
-			recipe_profile_set_var(profile, "ssh_key", "");
+		if (strcmp(text, SSH_KEY_VARIABLE "=") == 0)
+			recipe_profile_set_var(profile, SSH_KEY_VARIABLE, "");
 }
 
 static int choose_secrets(struct add_os *add)
