@@ -170,10 +170,11 @@ static void nobody_waits(void *ctx)
 
 static void claim_again(struct machines *machines, const struct event *event, const Pxe__Host *host)
 {
+	const Pxe__Once *once = model_once(model_of(machines), host->name);
 	struct content_claim claim = {.boot = ""};
 
-	if (machines_end_begins_again(model_once(model_of(machines), host->name), event,
-		    replica_now_ms(machines->config.replica))) {
+	if (machines_end_begins_again(once, event, replica_now_ms(machines->config.replica))) {
+		claim.once_ms = once->armed_ms;
 		snprintf(claim.host, sizeof claim.host, "%s", host->name);
 		memcpy(claim.mac, event->mac, sizeof claim.mac);
 		claim.mac_bytes = event->mac_bytes;

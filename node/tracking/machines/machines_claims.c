@@ -403,7 +403,6 @@ static bool exceeds_foreign_limit(struct machines_claims *claims, const struct c
 static void propose_claim(struct task *task)
 {
 	struct machines_claims *claims = task->claims;
-	const Pxe__Once *once = model_once(model_of(claims), task->claim.host);
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__BootClaim claim = PXE__BOOT_CLAIM__INIT;
 	Pxe__BootGive give = PXE__BOOT_GIVE__INIT;
@@ -420,10 +419,7 @@ static void propose_claim(struct task *task)
 	if (has_permits(claims)) {
 		claim.mac = (ProtobufCBinaryData){task->claim.mac_bytes, task->claim.mac};
 		claim.usual_profile = task->claim.usual_profile;
-		claim.armed_ms = once != NULL ? once->armed_ms : UINT64_MAX; /* matches none */
-		/* The host may have been armed again while the request waited. */
-		if (task->claim.once_ms != 0)
-			claim.armed_ms = task->claim.once_ms;
+		claim.armed_ms = task->claim.once_ms;
 		claim.requested_ms = replica_now_ms(claims->config->replica);
 		claim.identify = sighting_identifiers(observed_sightings(claims->config->observed),
 			task->claim.mac, task->claim.mac_bytes, claim.requested_ms);
