@@ -7,8 +7,9 @@ budget; one that survives, or whose source is no longer there, is a failure.
   raft      tests/sim/raft/mutants.txt: by the simulation of the Raft core, or by its directed tests
   cluster   tests/sim/cluster/mutants.txt: by the scenarios, modes and unit tests that its `by` lines name
 
-usage: tests/sim/mutants.py SUITE --build DIR [--seeds N] [--jobs N] [--only TEXT] [--search]
+usage: tests/sim/mutants.py SUITE --build DIR [--seeds N] [--jobs N] [--only TEXT] [--search | --check]
 
+--check: plants nothing, and only checks that the source of each bug occurs once and that its `by` lines name tests that exist.
 --search: every way, until each has found it or not: the tests and the simulation; whatever the `by` lines say, all scenarios and N seeds
 of every mode.
 """
@@ -82,6 +83,9 @@ class Build:
         cache = (self.dir / "CMakeCache.txt").read_text(encoding="utf-8")
         self.root = Path(re.findall(r"^CMAKE_HOME_DIRECTORY:\w+=(.*)$", cache, re.MULTILINE)[0])
         self.links, self.compiles = {}, {}
+        tests = (self.dir / "tests/unit/CTestTestfile.cmake").read_text(encoding="utf-8")
+        # "store/model/once/once_test": the target that has this unit test.
+        self.units = {name: f"tests/{Path(program).name}" for name, program in re.findall(r'add_test\(\S*?unit/([\w/]+_test)[]="]* "([^"]+)"', tests)}
 
     def need(self, target):
         """Read the commands of a target that is built."""
@@ -204,7 +208,7 @@ class Cluster:
         self.sim = "tests/sim/cluster/cluster_sim"
         build.need(self.sim)
         self.skipped = set()  # ways by which the source as it is fails, too
-        self.scenarios = sorted((build.root / "tests/sim/cluster/scenarios").glob("*.txt"))
+        self.scenarios = {path.stem: path for path in sorted((build.root / "tests/sim/cluster/scenarios").glob("*.txt"))}
         code, text = run([str(build.dir / self.sim), "--help"])
         modes = re.search(r"^modes: (.*)$", text, re.MULTILINE)
         if code == 0 or modes is None:
@@ -215,24 +219,22 @@ class Cluster:
         """(label, target, words) of each try: `by scenario NAME`, `by unit FOLDER/FILE`, or `by MODE SEEDS`, e.g. 1-40."""
         listed = mutant.by if mutant is not None else []
         if mutant is None or self.args.search:
-            listed = [*(["scenario", scenario.stem] for scenario in self.scenarios), *([mode, f"1-{self.args.seeds}"] for mode in self.modes),
+            listed = [*(["scenario", name] for name in self.scenarios), *([mode, f"1-{self.args.seeds}"] for mode in self.modes),
                       *(by for by in listed if by[0] == "unit")]
         for by in listed:
-            if len(by) != 2 or by[0] not in ("scenario", "unit", *self.modes):
-                raise RuntimeError(f"no such way: by {' '.join(by)}")
+            self.check_way(by)
             if by[0] == "scenario":
-                yield " ".join(by), self.sim, ["--scenario", str(self.scenario(by[1]))]
+                yield " ".join(by), self.sim, ["--scenario", str(self.scenarios[by[1]])]
             elif by[0] == "unit":
-                *folders, file = by[1].split("/")
-                programs = ("_".join(["unit", *folders[:depth]]) for depth in range(len(folders), 0, -1))
-                target = next(f"tests/{name}" for name in programs if (self.build.dir / f"tests/unit/{name}.c").exists())
-                self.build.need(target)
-                yield " ".join(by), target, [file]
+                self.build.need(self.build.units[by[1]])
+                yield " ".join(by), self.build.units[by[1]], [Path(by[1]).name]
             else:
                 yield " ".join(by), self.sim, ["--mode", by[0], "--seeds", by[1]]
 
-    def scenario(self, name):
-        return next(path for path in self.scenarios if path.stem == name)
+    def check_way(self, by):
+        names = {"scenario": self.scenarios, "unit": self.build.units}
+        if len(by) != 2 or not (by[1] in names[by[0]] if by[0] in names else by[0] in self.modes and re.fullmatch(r"\d+(-\d+)?", by[1])):
+            raise RuntimeError(f"no such way: by {' '.join(by)}")
 
     def find(self, mutant, program_of):
         found = []
@@ -258,14 +260,37 @@ class Cluster:
         return found
 
 
-def try_mutant(suite, build, mutant, directory):
+def changed_source(suite, build, mutant):
     file = suite.prefix + mutant.file
+    if not (build.root / file).is_file():
+        raise RuntimeError(f"there is no file {file}")
     text = (build.root / file).read_text(encoding="utf-8")
     before, after = "\n".join(mutant.before), "\n".join(mutant.after)
     if text.count(before) != 1:
         raise RuntimeError(f"its source occurs {text.count(before)} times in {file}")
+    return text.replace(before, after)
+
+
+def try_mutant(suite, build, mutant, directory):
+    text = changed_source(suite, build, mutant)
     with tempfile.TemporaryDirectory(dir=directory) as scratch:
-        return suite.find(mutant, Planted(build, file, text.replace(before, after), scratch).program_of)
+        return suite.find(mutant, Planted(build, suite.prefix + mutant.file, text, scratch).program_of)
+
+
+def check_list(suite, build, mutants):
+    """Prints the entries that are out of date, and returns the exit code."""
+    outdated = 0
+    for mutant in mutants:
+        try:
+            changed_source(suite, build, mutant)
+            if isinstance(suite, Cluster):
+                for by in mutant.by or [[]]:
+                    suite.check_way(by)
+        except RuntimeError as error:
+            print(f"{mutant.name}: {error}")
+            outdated += 1
+    print(f"{len(mutants)} planted bugs, {outdated} out of date")
+    return 1 if outdated or not mutants else 0
 
 
 def check_unchanged(suite, build, mutants):
@@ -289,10 +314,13 @@ def main():
     parser.add_argument("--jobs", type=int, default=2)
     parser.add_argument("--only", default="")
     parser.add_argument("--search", action="store_true")
+    parser.add_argument("--check", action="store_true")
     args = parser.parse_args()
     build = Build(args.build)
     suite = (Raft if args.suite == "raft" else Cluster)(args, build)
     mutants = [m for m in read_mutants(HERE / args.suite / "mutants.txt") if args.only in m.name]
+    if args.check:
+        return check_list(suite, build, mutants)
     began, survivors = time.monotonic(), []
     broken = check_unchanged(suite, build, mutants)
     if broken:

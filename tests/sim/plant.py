@@ -3,7 +3,7 @@
 
 A comparison is swapped or off by one, && stands for ||, + for -, max for min; a condition is negated or constant; a statement is
 dropped; another constant is returned. What compiles to the same code costs nothing. All others must be noticed by a unit test
-of the file's folder, by a scenario, or by some seeds of a simulation: the fastest judges are asked first. What survives is of no
+of the file's component, by a scenario, or by some seeds of a simulation: the fastest judges are asked first. What survives is of no
 consequence, or nothing demands what it breaks: then a test is missing.
 
 usage: tests/sim/plant.py FILE... --build DIR [--seed N] [--count N] [--seeds N] [--jobs N] [--slowest S] [--judges REGEX]
@@ -107,17 +107,16 @@ def sources_in(build: Build, target: str) -> set[str]:
     return set(re.findall(r" a (\S+\.c)$", run(["nm", "-a", str(build.dir / build.program(target))])[1], re.MULTILINE))
 
 
-def is_test_of(source: Path, file: str) -> bool:
-    """unit/store/raft/*_test.c of store/raft/*.c; unit/node/lease/reserve/*_test.c of node/lease/reserve/*.c."""
-    return source.parent.name in Path(file).parent.parts
+def is_test_of(test: str, file: str) -> bool:
+    """Are both in one component, such as node/lease? The tests of node/lease/dhcp4 also judge the engine in node/lease/dhcp."""
+    return Path(test).parts[:2] == Path(file).parts[:2]
 
 
 def judges_of(build: Build, files: list[str], seeds: int) -> Iterator[Judge]:
     tests = build.root / "tests"
-    for source in sorted((tests / "unit").rglob("*_test.c")):
-        if any(is_test_of(source, file) for file in files):
-            name = source.relative_to(tests).with_suffix("")
-            yield Judge(str(name), f"tests/{'_'.join(name.parts)}", [])
+    for test, target in sorted(build.units.items()):
+        if any(is_test_of(test, file) for file in files):
+            yield Judge(f"unit/{test}", target, [Path(test).name])
     cluster = "tests/sim/cluster/cluster_sim"
     yield Judge("scenarios", cluster, ["--scenario", *map(str, sorted((tests / "sim/cluster/scenarios").glob("*.txt")))])
     for mode in RAFT_MODES:
