@@ -97,6 +97,28 @@ static void decide_none(struct boot_decision *decision, const char *why)
 	snprintf(decision->why, sizeof decision->why, "%s", why);
 }
 
+/* iPXE, U-Boot and a Raspberry Pi leave by themselves if their lease names no file. A request for
+ * an item of a menu cannot be answered with another menu. */
+static void decide_disk(const struct boot_client *client, struct boot_decision *decision)
+{
+	bool is_bios = client->arch == UINT16_MAX || client->arch == DHCP4_ARCH_BIOS;
+
+	decision->kind = BOOT_LOCAL;
+	decision->cancels =
+		!client->is_ipxe && !client->has_item &&
+		(dhcp4_arch_is_uefi(client->arch) || (is_bios && !ip_is6(decision->server_ip)));
+}
+
+static void decide_problem(const struct boot_choice *choice, const struct boot_client *client,
+	struct boot_decision *decision)
+{
+	decide_none(decision, choice->problem);
+	if (choice->expects_disk) {
+		decide_disk(client, decision);
+		snprintf(decision->profile, sizeof decision->profile, "local");
+	}
+}
+
 static void decide_loader(struct boot_decision *decision, const struct boot_loader *loader)
 {
 	decision->kind = BOOT_LOADER;
@@ -241,7 +263,7 @@ static void decide_rom(const struct boot_source *source, const struct boot_choic
 	char problem[256];
 
 	if (choice->local) {
-		decision->kind = BOOT_LOCAL;
+		decide_disk(client, decision);
 		return;
 	}
 	if (!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem)) {
@@ -350,7 +372,7 @@ void boot_decide(const struct boot_source *source, const struct boot_client *cli
 	base_url(server_ip, http_port, base, sizeof base);
 	boot_choose_of_menu(source, client, &choice);
 	if (choice.problem[0] != '\0') {
-		decide_none(ret_decision, choice.problem);
+		decide_problem(&choice, client, ret_decision);
 		return;
 	}
 	snprintf(ret_decision->profile, sizeof ret_decision->profile, "%s", choice.profile_name);

@@ -168,7 +168,7 @@ enum boot_kind {
 	BOOT_LOADER, /* file: TFTP path of the first program; for IPv6 its URL */
 	BOOT_SCRIPT, /* file: URL of the iPXE script */
 	BOOT_HTTP,   /* file: URL of the EFI program (UEFI HTTP Boot) */
-	/* Continue with the local disk: iPXE gets a script that exits; ROMs get nothing. */
+	/* Continue with the local disk. iPXE gets a script that exits; for firmware, see `cancels`. */
 	BOOT_LOCAL,
 	BOOT_MENU, /* `menu` is shown by the ROM, which then asks for an item */
 };
@@ -184,8 +184,13 @@ struct boot_decision {
 	char host[64];            /* name of the known machine, "" unknown */
 	const Pxe__PxeMenu *menu; /* for BOOT_MENU: borrowed from the source; else NULL */
 	uint32_t hidden_items;    /* of `menu`, as menu_fill() takes them */
-	char why[256];            /* for BOOT_NONE: what is missing and what to do */
-	bool ignore;              /* the host is set to be ignored */
+	/* For BOOT_NONE: what is missing and what to do. For BOOT_LOCAL: "", or why the machine boots
+	 * from its disk although that is not its profile. */
+	char why[256];
+	/* For BOOT_LOCAL: the reply makes the firmware cancel its network boot, without a file to load.
+	 * Firmware ignores an offer that merely lacks a file, and retransmits for a minute. */
+	bool cancels;
+	bool ignore; /* the host is set to be ignored */
 };
 
 /* server_ip, http_port: what URLs name. A script of a service address is fetched by TFTP, which

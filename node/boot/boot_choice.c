@@ -182,6 +182,8 @@ static void choose_profile(const struct boot_source *source, struct boot_choice 
 
 static void tell_no_profile(struct boot_choice *choice)
 {
+	/* Any other machine may be waiting for its operator, or for another boot server. */
+	choice->expects_disk = choice->is_locked || choice->once != NULL;
 	if (choice->host != NULL) {
 		snprintf(choice->problem, sizeof choice->problem,
 			"host %.63s has no boot profile, and neither has its subnet or the "
@@ -246,6 +248,7 @@ static void check_erasure(const struct boot_source *source, const struct boot_cl
 		snprintf(choice->problem, sizeof choice->problem, BOOT_BARRED "%s", choice->bar);
 		return;
 	}
+	choice->expects_disk = choice->is_locked;
 	snprintf(choice->problem, sizeof choice->problem,
 		"profile %.63s erases a disk, but %s, so the machine boots from its local disk",
 		choice->profile_name,

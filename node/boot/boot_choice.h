@@ -46,6 +46,7 @@ struct boot_choice {
 	bool bars_erasure;         /* the machine gets no erasing profile now */
 	char bar[MODEL_BAR_BYTES]; /* "" or how its identifiers bar erasure */
 	char problem[256];         /* "" or why nothing can be booted and what to do */
+	bool expects_disk;         /* with a problem: the machine is meant to boot from its disk */
 };
 
 void boot_choose(const struct boot_source *source, const struct boot_client *client,

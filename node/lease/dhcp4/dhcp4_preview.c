@@ -138,7 +138,7 @@ static const char *build_offer(struct work *work, bool is_proxy)
 	dhcp_boot_choose(&work->view, &work->request.common,
 		(struct dhcp_boot_machine){&work->levels, NULL}, work->ip, "", &work->boot);
 	describe_boot(work);
-	if (is_proxy && !dhcp_boot_has_file(&work->boot) && work->boot.kind != BOOT_MENU)
+	if (is_proxy && !dhcp_boot_directs(&work->boot))
 		return work->boot.why;
 	bool is_built = dhcp4_reply_build(&plan, &work->reply);
 	if (dhcp4_reply_lacks_boot(

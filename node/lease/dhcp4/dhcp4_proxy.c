@@ -112,12 +112,15 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 		.manner = manner,
 	};
 	dhcp_send_choose_boot(step, step->request->wanted_ip);
-	if (!dhcp_boot_has_file(boot) && boot->kind != BOOT_MENU) {
+	if (boot->why[0] != '\0')
+		dhcp_step_refused(step, PXE__VERDICT__VERDICT_NOT_FOUND, boot->why);
+	const char *text = boot->kind == BOOT_MENU    ? "boot menu"
+			   : dhcp_boot_has_file(boot) ? boot->file
+						      : EVENT_TEXT_NO_OFFER;
+	if (!dhcp_boot_directs(boot)) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_BOOT);
-		if (boot->kind == BOOT_NONE)
-			dhcp_step_refused(step, PXE__VERDICT__VERDICT_NOT_FOUND, boot->why);
 		dhcp_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(request),
-			EVENT_TEXT_NO_OFFER, boot->profile);
+			text, boot->profile);
 		return;
 	}
 	/* Some firmware loads from whoever the identifier names (FIELD 45b), and asks port 4011
@@ -130,8 +133,8 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 	if (!dhcp4_send_plan(step, &plan))
 		return;
 	dhcp_step_count(step, DHCP_COUNT_PROXY);
-	dhcp_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(request),
-		boot->kind == BOOT_MENU ? "boot menu" : boot->file, boot->profile);
+	dhcp_step_answered(
+		step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(request), text, boot->profile);
 }
 
 void dhcp4_proxy_answer(struct dhcp_step *step)

@@ -136,6 +136,22 @@ static void put_menu(const struct dhcp4_plan *plan, struct dhcp4_builder *builde
 		dhcp4_build_option(builder, DHCP4_VENDOR_INFO, vendor.data, vendor.size);
 }
 
+/* A menu whose only item is the local disk, chosen at once (FIELD 64). Without a prompt, a BIOS would
+ * wait for a key. */
+static void put_cancel(struct dhcp4_builder *builder)
+{
+	static const struct dhcp4_menu menu = {.has_prompt = true,
+		.timeout_s = 0,
+		.prompt = "Booting from the local disk",
+		.item_count = 1,
+		.item = {{.type = DHCP4_MENU_LOCAL, .text = "Local disk"}}};
+	struct dhcp4_sub_builder vendor = {.size = 0};
+	dhcp4_menu_put(&menu, &vendor);
+	dhcp4_sub_put_end(&vendor);
+	assert(!vendor.failed);
+	dhcp4_build_option(builder, DHCP4_VENDOR_INFO, vendor.data, vendor.size);
+}
+
 /* 60 and 43 go together or not at all: with 60 alone UEFI asks port 4011 (FIELD 29). */
 static void put_use_file(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
@@ -197,6 +213,10 @@ static void put_rom(const struct dhcp4_plan *plan, struct dhcp4_builder *builder
 	dhcp4_build_text(builder, DHCP4_VENDOR_CLASS, "PXEClient");
 	if (dhcp4_pxe_is_bare_offer(plan))
 		return;
+	if (plan->boot->cancels) {
+		put_cancel(builder);
+		return;
+	}
 	if (menu != NULL) {
 		put_menu(plan, builder);
 		return;
@@ -261,7 +281,7 @@ static void put_rom_trust(const struct dhcp4_plan *plan, struct dhcp4_builder *b
 {
 	ProtobufCBinaryData site = dhcp4_options_given(plan->levels, DHCP4_IPXE);
 	struct dhcp4_sub_builder own = {.size = 0};
-	if (!takes_trust(plan) || dhcp4_pxe_is_bare_offer(plan))
+	if (!takes_trust(plan) || dhcp4_pxe_is_bare_offer(plan) || plan->boot->cancels)
 		return;
 	put_trust(plan, site, &own);
 	put_ipxe_settings(&own, site, builder);
@@ -270,13 +290,16 @@ static void put_rom_trust(const struct dhcp4_plan *plan, struct dhcp4_builder *b
 void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder)
 {
 	const struct dhcp4_request *request = plan->request;
-	if (plan->boot == NULL || (!dhcp_boot_has_file(plan->boot) && menu_of(plan) == NULL))
+	char url[DHCP_BOOT_CANCEL_URL_BYTES];
+	if (plan->boot == NULL || !dhcp_boot_directs(plan->boot))
 		return;
 	if (request->common.is_ipxe) {
 		put_ipxe(plan, builder);
 	} else if (request->common.is_http) {
 		dhcp4_build_text(builder, DHCP4_VENDOR_CLASS, "HTTPClient"); /* FIELD 41 */
-		dhcp4_build_cstring(builder, DHCP4_BOOT_FILE, plan->boot->file);
+		dhcp4_build_cstring(builder, DHCP4_BOOT_FILE,
+			plan->boot->cancels ? dhcp_boot_cancel_url(plan->boot, url)
+					    : plan->boot->file);
 	} else if (request->common.is_pxe) {
 		put_rom(plan, builder);
 		put_rom_trust(plan, builder);

@@ -17,7 +17,7 @@
 
 /* siaddr, sname and file. Some clients read these fields, some the options (FIELD 4). */
 void dhcp4_pxe_header(const struct dhcp4_plan *plan, struct dhcp4_header *header);
-/* The options. Nothing if there is nothing to boot. */
+/* The options. Nothing unless dhcp_boot_directs(). */
 void dhcp4_pxe_put(const struct dhcp4_plan *plan, struct dhcp4_builder *builder);
 
 /* The server that the client is to load from: the cluster, or the profile's next server. */

@@ -121,7 +121,9 @@ static void put_configured(const struct dhcp4_plan *plan, struct dhcp4_builder *
 	size_t list_bytes = 0;
 	dhcp4_options_collect(plan->levels, plan->subnet, plan->terms.tell_name,
 		dhcp4_string_has_nul(asked, DHCP4_HOST_NAME),
-		has_boot_file(plan) && dhcp4_pxe_is_boot_client(plan->request), &options);
+		(has_boot_file(plan) || (plan->boot != NULL && plan->boot->cancels)) &&
+			dhcp4_pxe_is_boot_client(plan->request),
+		&options);
 	bool has_list = dhcp4_option(asked, DHCP4_PARAMETER_LIST, &list, &list_bytes);
 	bool wants_routes = dhcp4_wants(asked, DHCP4_CLASSLESS_ROUTES);
 	for (size_t i = 0; i < list_bytes; i++)

@@ -198,16 +198,21 @@ static void put_unbound_ias(
 
 /* ---- options */
 
-/* Returns whether the reply names a boot file. PXEClient is never echoed: firmware would then ask
- * port 4011 (FIELD6 6). HTTP Boot requires its class (FIELD6 7). */
+/* Returns whether the reply names a boot file. HTTP Boot requires its class (FIELD6 7). PXEClient
+ * sends firmware to port 4011 of the URL's server (FIELD6 6), so it is echoed only to cancel the boot:
+ * the firmware then rejects the URL before it configures its address and waits for a route. */
 static bool put_boot(const struct dhcp6_request *request, const struct boot_decision *boot,
 	struct dhcp6_builder *builder)
 {
-	if (!dhcp_boot_has_file(boot) || !dhcp6_wants(request->message.options, DHCP6_BOOT_URL))
+	char url[DHCP_BOOT_CANCEL_URL_BYTES];
+	if (!dhcp_boot_directs(boot) || !dhcp6_wants(request->message.options, DHCP6_BOOT_URL))
 		return false;
-	dhcp6_build_text(builder, DHCP6_BOOT_URL, boot->file);
+	dhcp6_build_text(builder, DHCP6_BOOT_URL,
+		boot->cancels ? dhcp_boot_cancel_url(boot, url) : boot->file);
 	if (request->common.is_http)
 		dhcp6_build_vendor_class(builder, DHCP6_ENTERPRISE_UEFI, "HTTPClient");
+	else if (boot->cancels)
+		dhcp6_build_vendor_class(builder, DHCP6_ENTERPRISE_UEFI, "PXEClient");
 	return true;
 }
 

@@ -38,6 +38,11 @@ void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip)
 		chainloaded.is_chainloaded = true;
 		dhcp_boot_choose(step->view, &chainloaded, machine, ip, number, &engine->boot);
 	}
+	/* A node that is not up to date may have missed that the host was armed. Firmware ignores its
+	 * offer then, and keeps waiting for the other nodes. A client that has selected an offer has
+	 * stopped waiting. */
+	if (!step->view->fresh && step->request->stage != DHCP_STAGE_SELECTING)
+		engine->boot.cancels = false;
 }
 
 /* OFFER and ACK of `ip`. A machine that wants to boot and gets nothing to boot is worth a word. */
@@ -50,10 +55,11 @@ void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip
 	dhcp_send_choose_boot(step, at_ip);
 	if (!step->input->protocol->send(step, &plan))
 		return;
+	/* An ACK without a text records that the machine was sent to its disk. */
 	const char *text = "";
 	if (dhcp_boot_has_file(boot))
 		text = boot->file;
-	else if (boot->kind == BOOT_NONE)
+	else if (boot->kind == BOOT_NONE || kind == DHCP_PLAN_OFFER)
 		text = boot->why;
 	dhcp_step_answered(step, event_of(step, kind), at_ip, text, boot->profile);
 }

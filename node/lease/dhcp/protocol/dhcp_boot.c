@@ -13,6 +13,19 @@ bool dhcp_boot_has_file(const struct boot_decision *decision)
 	return decision->kind != BOOT_NONE && decision->file[0] != '\0';
 }
 
+bool dhcp_boot_directs(const struct boot_decision *decision)
+{
+	return dhcp_boot_has_file(decision) || decision->kind == BOOT_MENU || decision->cancels;
+}
+
+const char *dhcp_boot_cancel_url(
+	const struct boot_decision *decision, char ret_url[DHCP_BOOT_CANCEL_URL_BYTES])
+{
+	snprintf(ret_url, DHCP_BOOT_CANCEL_URL_BYTES, "local://%s/boot-from-disk",
+		TEXT_IP_HOST(decision->server_ip));
+	return ret_url;
+}
+
 bool dhcp_boot_image_of(const char *file, char ret_image[MODEL_NAME_MAX + 1], char ret_digest[65])
 {
 	const char *scheme = strstr(file, "://");

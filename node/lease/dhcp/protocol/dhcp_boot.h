@@ -35,6 +35,16 @@ bool dhcp_boot_risks_erasure(const struct dhcp_view *view, const struct dhcp_req
 /* Does the decision name anything to load? */
 bool dhcp_boot_has_file(const struct boot_decision *decision);
 
+/* Does the reply direct the firmware at all: to a file, to a menu or to its next boot device? */
+bool dhcp_boot_directs(const struct boot_decision *decision);
+
+#define DHCP_BOOT_CANCEL_URL_BYTES 80
+/* The boot file that cancels UEFI HTTP Boot and PXE over IPv6, which have no menu. Firmware selects
+ * the offer because its URL has an IP address, and then rejects the scheme without sending a request
+ * (FIELD 65). Returns ret_url. */
+const char *dhcp_boot_cancel_url(
+	const struct boot_decision *decision, char ret_url[DHCP_BOOT_CANCEL_URL_BYTES]);
+
 /* IMAGE or IMAGE@DIGEST of a path or URL "http://host/IMAGE/PATH": copied to ret_image (the name)
  * and ret_digest (a hex prefix, "" for the current version). false: no image is named. */
 bool dhcp_boot_image_of(const char *file, char ret_image[MODEL_NAME_MAX + 1], char ret_digest[65]);

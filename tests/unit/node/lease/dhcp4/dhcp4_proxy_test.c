@@ -241,10 +241,6 @@ static void what_boots_nothing_is_left_to_the_other_server(void **state)
 	assert_int_equal(rig_count(rig, DHCP_COUNT_DROP_NO_BOOT), 1);
 	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
 	assert_non_null(strstr(text, "profile"));
-	/* The local disk: it goes there by itself. */
-	rig_subnet(rig, "lab", IP(10, 0, 0, 0), "local");
-	rig_send(rig, &ask);
-	rig_expect_silence(rig);
 }
 
 /* Nothing of it needs the log. */
@@ -400,7 +396,7 @@ static void a_routed_request_to_port_4011_belongs_to_the_subnet_of_its_sender(vo
 	ask.server = NODE;
 	ask.ciaddr = ask.from = IP(10, 9, 0, 7);
 	rig_send(rig, &ask);
-	rig_expect_silence(rig);
+	rig_expect_reply(rig, DHCP4_ACK);
 	assert_string_equal(rig->effects.event[0].profile, "local");
 	assert_int_equal(rig->effects.observed.ip, IP(10, 9, 0, 7));
 }

@@ -155,6 +155,22 @@ static void http_boot_gets_its_class_back(void **state) /* FIELD6 7 */
 	expect_option(rig, DHCP6_VENDOR_CLASS, "\0\0\x01\x57\0\x0aHTTPClient", 16);
 }
 
+static void the_local_disk_is_a_url_that_firmware_rejects(void **state) /* FIELD 65, FIELD6 6 */
+{
+	static const char url[] = "local://[2001:db8:20::11]/boot-from-disk";
+	struct rig *rig = *state;
+	rig_subnet6(rig, "lab6", LAB6(0), "local");
+	rig_lease6(rig, pxe);
+	expect_option(rig, DHCP6_BOOT_URL, url, strlen(url));
+	expect_option(rig, DHCP6_VENDOR_CLASS, "\0\0\x01\x57\0\x09PXEClient", 15);
+	assert_false(rig->effects.reply.wants_route);
+	rig_lease6(rig, http);
+	expect_option(rig, DHCP6_BOOT_URL, url, strlen(url));
+	expect_option(rig, DHCP6_VENDOR_CLASS, "\0\0\x01\x57\0\x0aHTTPClient", 16);
+	rig_lease6(rig, ipxe);
+	expect_url(rig, "http://[2001:db8:20::11]:8081/boot");
+}
+
 static void add_arm(struct dhcp6_builder *builder)
 {
 	dhcp6_build_u16(builder, DHCP6_CLIENT_ARCH, 11);
@@ -590,6 +606,7 @@ int main(void)
 		TEST(only_the_system_counts_as_up),
 		TEST(pxe_gets_a_url_and_no_vendor_class),
 		TEST(http_boot_gets_its_class_back),
+		TEST(the_local_disk_is_a_url_that_firmware_rejects),
 		TEST(an_architecture_alone_asks_for_a_boot_file),
 		TEST(a_service_address_without_an_owner_is_named_rather_than_no_file),
 		TEST(without_an_ipv6_address_the_event_says_why_nothing_boots),
