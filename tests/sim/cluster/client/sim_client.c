@@ -10,6 +10,7 @@
  */
 #include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4_build.h"
+#include "proto/wire/dhcp/dhcp4_sub.h"
 #include "tests/sim/cluster/check/sim_check.h"
 #include "tests/sim/cluster/fault/sim_fault.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
@@ -458,7 +459,7 @@ static void on_ack(struct sim *sim, struct sim_client *client, const struct sim_
 		sim_check_held(sim, client, answer->deprecated_ip,
 			client->asked_us + answer->deprecated_s * (uint64_t)SIM_S);
 	if (client->booting != NULL) {
-		sim_machine_on_ack(sim, client, answer->boot_file);
+		sim_machine_on_ack(sim, client, answer);
 		return;
 	}
 	if (is_new && ip_is6(ip) && sim_chance(sim, 300))
@@ -523,6 +524,13 @@ static struct sim_answer read_answer(
 	dhcp4_u32(&message, DHCP4_LEASE_SECONDS, &answer.lease_s);
 	if (!dhcp4_string(&message, DHCP4_BOOT_FILE, answer.boot_file, sizeof answer.boot_file))
 		snprintf(answer.boot_file, sizeof answer.boot_file, "%s", message.header.file);
+	const uint8_t *info, *menu;
+	size_t info_bytes, menu_bytes;
+	answer.cancels = dhcp4_option(&message, DHCP4_VENDOR_INFO, &info, &info_bytes) &&
+			 dhcp4_sub_find(DHCP4_SUB_VENDOR, info, info_bytes, DHCP4_PXE_BOOT_MENU,
+				 &menu, &menu_bytes) &&
+			 menu_bytes >= 2 && menu[0] == 0 &&
+			 menu[1] == 0; /* the first item's type */
 	return answer;
 }
 

@@ -102,6 +102,7 @@ struct sim_answer {
 	ipaddr deprecated_ip; /* DHCPv6: the former address, which is still valid; 0: none */
 	uint32_t deprecated_s;
 	char boot_file[256];
+	bool cancels; /* UEFI PXE takes the lease, and then continues with its next boot device */
 };
 
 /* ---- sim_dhcp6.c */

@@ -263,6 +263,8 @@ struct sim_answer sim_dhcp6_read(
 	if (dhcp6_find(message.options, DHCP6_BOOT_URL, &url))
 		snprintf(answer.boot_file, sizeof answer.boot_file, "%.*s", (int)url.size,
 			(const char *)url.data);
+	answer.cancels =
+		answer.boot_file[0] != '\0' && strncmp(answer.boot_file, "tftp://", 7) != 0;
 	ipaddr withdrawn = 0;
 	(void)dhcp6_next_ia(&message.options, DHCP6_IA_NA, &ia);
 	while (dhcp6_next_address(&ia.options, &address)) {

@@ -467,7 +467,7 @@ void sim_machine_get(struct sim *sim, struct sim_machine *machine, const char *u
 		url);
 }
 
-void sim_machine_on_ack(struct sim *sim, struct sim_client *client, const char *boot_file)
+void sim_machine_on_ack(struct sim *sim, struct sim_client *client, const struct sim_answer *answer)
 {
 	struct sim_machine *machine = client->booting;
 
@@ -477,9 +477,9 @@ void sim_machine_on_ack(struct sim *sim, struct sim_client *client, const char *
 		run_installer(sim, machine);
 	if (machine->stage != SIM_STAGE_LOADER_DHCP)
 		return;
-	read_url(boot_file, machine->script_url);
+	read_url(answer->boot_file, machine->script_url);
 	machine->retry = 0;
-	if (machine->has_ipxe && machine->script_url[0] == '\0')
+	if (machine->has_ipxe ? machine->script_url[0] == '\0' : answer->cancels)
 		begin_dhcp(sim, machine, SIM_STAGE_DISK);
 	else
 		begin_requests(sim, machine, SIM_STAGE_SCRIPT, BOOT_CLAIM_RETRIES);

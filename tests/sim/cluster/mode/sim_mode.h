@@ -76,9 +76,11 @@ void sim_http_reset(struct sim *sim);
 void sim_loop_call(struct sim_node *node, uint64_t after_us,
 	void (*run)(struct sim_node *node, void *ctx, uint64_t number), void *ctx, uint64_t number);
 void sim_loop_on_event(struct sim_node *node, const struct sim_event *event); /* SIM_EVENT_CALL */
+struct sim_answer;
 /* For a client that is `booting`. */
 void sim_machine_fill_saying(struct sim_client *client, struct sim_saying *saying);
-void sim_machine_on_ack(struct sim *sim, struct sim_client *client, const char *boot_file);
+void sim_machine_on_ack(
+	struct sim *sim, struct sim_client *client, const struct sim_answer *answer);
 void sim_machine_on_timer(struct sim *sim, struct sim_client *client, uint32_t timer);
 
 /* ---- the files of sim_rollout.h, in the same way */
