@@ -26,6 +26,7 @@ FULL_MACHINES = [
     "test_loaders.test_shim_and_grub_boot_with_and_without_secure_boot[on]",
     "test_loaders.test_pxelinux_finds_its_configuration_by_hardware_address[on]",
     "test_ipxe_releases.test_each_machine_boots_its_own_profile[trixie-on]",
+    "test_local_boot.test_secure_boot_leaves_pxe_and_http_boot_in_both_families",
     "test_proxy_boot.test_bios_and_uefi_boot_beside_another_server[proxy]",
     "test_ipv6_boot.test_a_subnet_and_a_service_address_are_enough_for_uefi_pxe",
     "test_https_boot.test_https_boot_survives_the_loss_of_its_node_in_the_loaders_download",

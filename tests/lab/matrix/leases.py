@@ -120,4 +120,5 @@ def lease6(client, stage):
         reply = exchange(3, 7)
     ip = socket.inet_ntop(socket.AF_INET6, read_options6(reply[3][12:])[5][:16])
     run("ip", "-n", client.ns, "addr", "replace", f"{ip}/64", "dev", "eth0", "nodad")
-    return Lease(ip, reply.get(59, b"").decode())
+    url = reply.get(59, b"").decode()
+    return Lease(ip, "" if url.startswith("local://") else url)  # firmware rejects that scheme
