@@ -61,6 +61,7 @@ ROWS = {
     "45b": "one address for identifier, siaddr and TFTP",
     "45c": "addresses that end in .0",
     "46": "GRUB finds its server in the ACK",
+    "46b": "firmware with a vendor class of its own",
     "47": "tsize probes",
     "48": "tsize of empty files",
     "49": "blocks that fit the link",

@@ -102,8 +102,8 @@ struct boot_client {
 	bool has_uuid;
 	uint8_t uuid[16];
 	uint16_t arch; /* option 93; UINT16_MAX: none given (BIOS assumed for a PXE client) */
-	bool is_pxe;   /* option 60 begins with "PXEClient" (or it is iPXE) */
-	bool is_http;  /* option 60 begins with "HTTPClient": UEFI HTTP Boot */
+	bool is_pxe;   /* PXE firmware or iPXE */
+	bool is_http;  /* UEFI HTTP Boot */
 	bool is_ipxe;  /* user class "iPXE" */
 	/* An iPXE that another network boot program has started, and not the ROM itself. */
 	bool is_chainloaded;

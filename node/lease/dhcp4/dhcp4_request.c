@@ -131,10 +131,19 @@ static bool asks_like_firmware(const struct dhcp4_message *message)
 	       !dhcp4_has(message, DHCP4_HOST_NAME) && !dhcp4_has(message, DHCP4_VENDOR_CLASS);
 }
 
+/* Only firmware names its network interface (RFC 4578 §2.2) and requests a boot file, whatever its
+ * vendor class is (FIELD 46b). U-Boot does so too, but it cannot run a PXE boot loader. */
+static bool has_firmware_options(const struct dhcp4_message *message)
+{
+	return dhcp4_has(message, DHCP4_CLIENT_NDI) && dhcp4_wants(message, DHCP4_BOOT_FILE) &&
+	       !dhcp4_vendor_class_begins(message, "U-Boot");
+}
+
 static void parse_boot(struct dhcp4_request *request)
 {
 	const struct dhcp4_message *message = &request->message;
 	uint16_t archs[ARCHS_MAX], layer;
+	size_t arch_count = dhcp4_archs(message, archs, ARCHS_MAX);
 	/* iPXE says its name in either encoding of option 77 (FIELD 11), and has options of its
 	 * own. */
 	request->common.is_ipxe =
@@ -145,10 +154,12 @@ static void parse_boot(struct dhcp4_request *request)
 	request->common.is_pxe = request->common.is_ipxe ||
 				 request->common.stage == DHCP_STAGE_BOOTP ||
 				 dhcp4_vendor_class_begins(message, "PXEClient");
+	if (arch_count > 0 && has_firmware_options(message))
+		dhcp_request_set_firmware(&request->common, archs[0]);
 	request->common.has_uuid = dhcp4_uuid(message, request->common.uuid);
 	/* Known as people and dmidecode write it; firmware sends it as SMBIOS stores it. */
 	text_uuid_swap(request->common.uuid, request->common.uuid);
-	dhcp_request_set_arch(&request->common, archs, dhcp4_archs(message, archs, ARCHS_MAX));
+	dhcp_request_set_arch(&request->common, archs, arch_count);
 	/* U-Boot may send no option 93. */
 	request->common.is_system = !request->common.is_pxe && !request->common.is_http &&
 				    request->common.arch == UINT16_MAX &&

@@ -156,16 +156,17 @@ static void parse_boot(struct dhcp6_request *request)
 	bool is_uboot = begins(common->vendor_class, "U-Boot");
 	common->is_ipxe = dhcp6_has_user_class(options, "iPXE");
 	common->is_http = begins(common->vendor_class, "HTTPClient");
-	/* A Raspberry Pi sends its architecture alone (FIELD6 15). */
-	common->is_pxe = common->is_ipxe || begins(common->vendor_class, "PXEClient") ||
-			 (arch_count > 0 && !common->is_http && !is_uboot &&
-				 dhcp6_wants(options, DHCP6_BOOT_URL));
+	common->is_pxe = common->is_ipxe || begins(common->vendor_class, "PXEClient");
+	/* A Raspberry Pi sends no vendor class (FIELD6 15), and some UEFI its own (FIELD 46b). */
+	if (arch_count > 0 && !is_uboot && dhcp6_wants(options, DHCP6_BOOT_URL))
+		dhcp_request_set_firmware(common, archs[0]);
 	dhcp_request_set_arch(common, archs, arch_count);
 	bool boots = common->is_pxe || common->is_http || is_uboot || arch_count > 0;
 	common->is_quiet = !boots && asks_like_firmware(&request->message);
 	common->is_system = !boots && !common->is_quiet;
-	request->is_uefi = enterprise == DHCP6_ENTERPRISE_UEFI && !common->is_ipxe &&
-			   (common->is_pxe || common->is_http);
+	request->is_uefi = !common->is_ipxe && (common->is_pxe || common->is_http) &&
+			   (enterprise == DHCP6_ENTERPRISE_UEFI ||
+				   dhcp6_find(options, DHCP6_CLIENT_NII, NULL));
 	/* The UUID in a system's DUID need not be the machine's. Firmware sends it as SMBIOS stores
 	 * it, iPXE as people write it (FIELD6 1). */
 	common->has_uuid =

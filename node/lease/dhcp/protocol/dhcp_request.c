@@ -17,6 +17,14 @@ void dhcp_request_set_hostname(struct dhcp_request *request, const char *name)
 	request->hostname[size] = '\0';
 }
 
+void dhcp_request_set_firmware(struct dhcp_request *request, uint16_t arch)
+{
+	if (request->is_pxe || request->is_http)
+		return;
+	request->is_http = dhcp4_arch_is_http(arch);
+	request->is_pxe = !request->is_http;
+}
+
 /* All entries of the list count (FIELD 24): the first that has a name and suits the way of booting.
  * Both protocols use the same registry of architectures. */
 static uint16_t choose_arch(const struct dhcp_request *request, const uint16_t *archs, size_t count)

@@ -73,6 +73,10 @@ static inline bool dhcp_request_renews(const struct dhcp_request *request)
  * printable ASCII. */
 void dhcp_request_set_hostname(struct dhcp_request *request, const char *name);
 
+/* The client's options show that it is boot firmware. Unless its vendor class has already set is_pxe
+ * or is_http, its architecture decides between them. */
+void dhcp_request_set_firmware(struct dhcp_request *request, uint16_t arch);
+
 /* Sets `arch` from the client's list, once is_pxe, is_http, is_ipxe, mac and uuid are set. */
 void dhcp_request_set_arch(struct dhcp_request *request, const uint16_t *archs, size_t count);
 

@@ -173,6 +173,49 @@ static void a_raspberry_pi_is_recognised_by_option_97(void **state) /* FIELD 25 
 	}
 }
 
+static struct ask ask_with_interface(const char *vendor_class, uint16_t arch)
+{
+	struct ask ask;
+
+	pxe_ask_rom(&ask, vendor_class, arch);
+	ask_option(&ask, DHCP4_CLIENT_NDI, "\1\3\x10", 3);
+	return ask;
+}
+
+static void firmware_with_its_own_vendor_class_boots(void **state) /* FIELD 46b */
+{
+	struct rig *rig = *state;
+	struct ask ask = ask_with_interface("NVIDIA/BF/PXE", 11);
+
+	assert_true(rig_ask(rig, &ask));
+	pxe_expect_text(rig, DHCP4_VENDOR_CLASS, "PXEClient", false);
+	pxe_ask_boot_server(&ask, DHCP4_REQUEST, rig->view.serve_ip, 0, 0);
+	expect(rig, ask, "ipxe/snponly-arm64.efi");
+
+	ask = ask_with_interface("NVIDIA/BF/PXE", 19);
+	ask.giaddr = IP(10, 0, 0, 1);
+	expect(rig, ask, "http://10.0.0.11:8081/ipxe");
+	pxe_expect_text(rig, DHCP4_VENDOR_CLASS, "HTTPClient", false);
+}
+
+static void other_clients_with_an_architecture_get_no_boot_file(void **state) /* FIELD 46b */
+{
+	struct rig *rig = *state;
+	struct ask asks[4] = {ask_with_interface("U-Boot.armv8", 22)};
+
+	pxe_ask_rom(&asks[1], "NVIDIA/BF/OOB", 11);
+	asks[2] = asks[3] = (struct ask){.type = DHCP4_DISCOVER};
+	ask_option(&asks[2], DHCP4_CLIENT_NDI, "\1\3\x10", 3);
+	ask_option(&asks[3], DHCP4_CLIENT_NDI, "\1\3\x10", 3);
+	pxe_ask_arch(&asks[3], 7, -1);
+	ask_option(&asks[3], DHCP4_PARAMETER_LIST, "\1\3\6\x0c", 4);
+	for (unsigned i = 0; i < 4; i++) {
+		asks[i].client = i + 1;
+		assert_true(rig_ask(rig, &asks[i]));
+		pxe_expect_no_boot(rig);
+	}
+}
+
 #define WHOLE(name) cmocka_unit_test_setup_teardown(name, pxe_setup, pxe_teardown)
 #define PROXY(name)                                                                                \
 	{                                                                                          \
@@ -188,6 +231,9 @@ int main(void)
 		WHOLE(a_limited_loader_does_not_get_itself_for_ever),
 		PROXY(a_limited_loader_does_not_get_itself_for_ever),
 		WHOLE(a_loop_ends_although_the_transaction_id_repeats),
+		WHOLE(firmware_with_its_own_vendor_class_boots),
+		PROXY(firmware_with_its_own_vendor_class_boots),
+		WHOLE(other_clients_with_an_architecture_get_no_boot_file),
 		WHOLE(quick_restarts_are_not_a_loop),
 		WHOLE(a_rom_without_http_and_without_a_loader_is_reported),
 		WHOLE(a_raspberry_pi_is_recognised_by_option_97),

@@ -171,6 +171,24 @@ static void the_local_disk_is_a_url_that_firmware_rejects(void **state) /* FIELD
 	expect_url(rig, "http://[2001:db8:20::11]:8081/boot");
 }
 
+static void add_own_class(struct dhcp6_builder *builder)
+{
+	dhcp6_build_u16(builder, DHCP6_CLIENT_ARCH, 19);
+	dhcp6_build_option(builder, DHCP6_CLIENT_NII, "\1\3\x10", 3);
+	dhcp6_build_vendor_class(builder, 33049, "NVIDIA/BF/PXE");
+}
+
+static void http_boot_with_its_own_vendor_class_gets_a_url(void **state) /* FIELD 46b */
+{
+	struct rig *rig = *state;
+	struct ask6 ask = http;
+	ask.more = add_own_class;
+	rig_lease6(rig, ask);
+	expect_url(rig, "http://[2001:db8:20::11]:8081/ipxe");
+	expect_option(rig, DHCP6_VENDOR_CLASS, "\0\0\x01\x57\0\x0aHTTPClient", 16);
+	assert_true(rig->effects.reply.wants_route);
+}
+
 static void add_arm(struct dhcp6_builder *builder)
 {
 	dhcp6_build_u16(builder, DHCP6_CLIENT_ARCH, 11);
@@ -607,6 +625,7 @@ int main(void)
 		TEST(pxe_gets_a_url_and_no_vendor_class),
 		TEST(http_boot_gets_its_class_back),
 		TEST(the_local_disk_is_a_url_that_firmware_rejects),
+		TEST(http_boot_with_its_own_vendor_class_gets_a_url),
 		TEST(an_architecture_alone_asks_for_a_boot_file),
 		TEST(a_service_address_without_an_owner_is_named_rather_than_no_file),
 		TEST(without_an_ipv6_address_the_event_says_why_nothing_boots),
