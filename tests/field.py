@@ -101,6 +101,7 @@ ROWS = {
     "6:18": "a request for a prefix gets NoPrefixAvail",
     "6:19": "relays that do not send option 79",
     "6:20": "many clients with one MAC address",
+    "6:21": "unicast is accepted only for messages that name a server",
 }
 
 LEFT_OUT = {

@@ -52,6 +52,10 @@ static enum dhcp_count validate(const struct dhcp_input *input, const struct dhc
 	bool informs = message->type == DHCP6_INFORMATION_REQUEST;
 	if (!ip_is6(input->source_ip) || ip_is_multicast(input->source_ip))
 		return DHCP_COUNT_MALFORMED_ADDRESS;
+	/* RFC 8415 §16: messages that need not name a server are for all of them (FIELD6 21). */
+	if (kind->server_id != SERVER_ID_REQUIRED && message->relay_count == 0 &&
+		!ip_is_multicast(input->destination_ip))
+		return DHCP_COUNT_DROP_UNICAST;
 	if (message->client_id.size == 0 && !informs)
 		return DHCP_COUNT_MALFORMED_IDENTITY;
 	if (kind->server_id == (message->server_id.size > 0 ? SERVER_ID_NONE : SERVER_ID_REQUIRED))

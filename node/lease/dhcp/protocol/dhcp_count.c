@@ -124,6 +124,7 @@ static const char *const names6[DHCP_COUNT_COUNT] = {
 	[DHCP_COUNT_DROP_TAKEN] = "dhcp6_dropped_taken",
 	[DHCP_COUNT_DROP_INFORM_RATE] = "dhcp6_dropped_inform_rate",
 	[DHCP_COUNT_DROP_COPY] = "dhcp6_dropped_copy",
+	[DHCP_COUNT_DROP_UNICAST] = "dhcp6_dropped_unicast",
 	[DHCP_COUNT_RELAYED] = "dhcp6_relayed",
 	[DHCP_COUNT_DEFERRED] = "dhcp6_deferred",
 	[DHCP_COUNT_TAKEN_OVER] = "dhcp6_taken_over",

@@ -75,6 +75,7 @@ enum dhcp_count {
 	DHCP_COUNT_DROP_TAKEN,       /* one address after the other was found in use by a probe */
 	DHCP_COUNT_DROP_INFORM_RATE, /* too many requests for options from beyond the link */
 	DHCP_COUNT_DROP_COPY,        /* DHCPv6: a relay's copy of a client's message */
+	DHCP_COUNT_DROP_UNICAST,     /* DHCPv6: a message for all servers, sent to one */
 
 	DHCP_COUNT_RELAYED, /* DHCPv6: received through a router's relay */
 	DHCP_COUNT_DEFERRED,

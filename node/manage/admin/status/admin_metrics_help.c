@@ -137,6 +137,8 @@ static const struct {
 		"DHCPv6, not answered: rate limit for relayed requests that need no lease."},
 	{"dhcp6_dropped_copy",
 		"DHCPv6, not answered: a relay's copy of a message, without the MAC address."},
+	{"dhcp6_dropped_unicast",
+		"DHCPv6, not answered: a unicast message that must be multicast."},
 	{"dhcp6_relayed", "DHCPv6: messages received through a relay."},
 	{"dhcp6_deferred", "DHCPv6: requests deferred so that another node can answer first."},
 	{"dhcp6_taken_over", "DHCPv6: deferred requests answered because the other node was down."},

@@ -17,7 +17,6 @@
 
 #define PACKET_BYTES 576
 #define RELAY_HOST   1
-#define NODE_HOST    2
 #define PLAIN_PORTS  100 /* circuits above this are those of the switch without option 82 */
 
 ipaddr fleet_ip6(unsigned subnet, unsigned host)
@@ -99,7 +98,7 @@ void sim_fleet_deliver6(struct sim_node *node, struct dhcp_input *input)
 	input->link_ip = 0;
 	input->unicast = true;
 	input->source_port = is_relayed ? DHCP6_SERVER_PORT : DHCP6_CLIENT_PORT;
-	input->destination_ip = is_relayed ? DHCP6_ALL_SERVERS : fleet_ip6(0, NODE_HOST);
+	input->destination_ip = is_relayed ? DHCP6_ALL_SERVERS : DHCP6_ALL_AGENTS;
 	dhcp_service_on_packets(node->service, input, 1);
 }
 

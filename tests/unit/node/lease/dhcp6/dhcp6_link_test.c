@@ -153,6 +153,24 @@ static void a_unicast_renewal_on_the_link_goes_by_its_frame(void **state)
 	assert_int_equal(rig->effects.reply.where, DHCP_TO_HARDWARE);
 }
 
+static void messages_for_all_servers_are_discarded_if_unicast(void **state) /* FIELD6 21 */
+{
+	static const enum dhcp6_type types[] = {
+		DHCP6_SOLICIT, DHCP6_CONFIRM, DHCP6_REBIND, DHCP6_INFORMATION_REQUEST};
+	struct rig *rig = *state;
+	rig_lease6(rig, (struct ask6){.client = 1});
+	for (unsigned i = 0; i < 4; i++) {
+		const struct ask6 ask = {.type = types[i], .client = 1, .ip = {DERIVED(1)}};
+		send_unicast(rig, &ask, NODE_LINK_LOCAL);
+		rig_expect_silence(rig);
+		send_unicast(rig, &ask, RIG_NODE6);
+		rig_expect_silence(rig);
+		assert_int_equal(rig_count6(rig, DHCP_COUNT_DROP_UNICAST), 2 * (i + 1));
+		send_relayed(rig, ask, LAB6(1), 0);
+		assert_true(rig->effects.has_reply);
+	}
+}
+
 static void a_unicast_renewal_without_a_frame_goes_by_its_lease(void **state)
 {
 	struct rig *rig = *state;
@@ -284,6 +302,7 @@ int main(void)
 		TEST(systems_leave_a_subnet_that_is_no_longer_stateful),
 		TEST(a_unicast_renewal_on_the_link_goes_by_its_frame),
 		TEST(a_unicast_renewal_without_a_frame_goes_by_its_lease),
+		TEST(messages_for_all_servers_are_discarded_if_unicast),
 		TEST(a_duid_takes_no_address_of_another_machine),
 		TEST(a_relays_copy_is_dropped_in_either_order),
 		TEST(a_client_on_an_isolated_port_is_served_through_the_relay),
