@@ -409,6 +409,30 @@ static size_t find_https_nodes(const struct boot_source *source, const char *con
 	return count;
 }
 
+/* iPXE runs autoexec.ipxe before it has opened a card. Any other script came through an open one.
+ * Scripts know the card that was opened last as "netX", so only the card that booted is opened if it
+ * can be found. In IPv4 it has inherited the firmware's address; in IPv6 it has yet to get one. */
+static void put_open_card(const struct boot_client *client, struct strbuf *out)
+{
+	const bool is6 = boot_client_is6(client);
+	const char *open = is6 ? "ifconf --configurator ipv6" : "ifopen";
+	char mac[TEXT_HWADDR_BYTES];
+
+	if (!client->is_autoexec)
+		return;
+	strbuf_add(out, "set pxe_card:int32 0\n:pxe_card\n"
+			"isset ${net${pxe_card}/mac} || goto pxe_any_card\n");
+	if (is6 && client->mac_bytes > 0)
+		strbuf_printf(
+			out, "iseq ${net${pxe_card}/mac:hexhyp} %s", boot_url_mac(client, mac));
+	else
+		strbuf_add(out, "isset ${net${pxe_card}/ip}");
+	strbuf_printf(out,
+		" && %s net${pxe_card} && goto pxe_opened ||\n"
+		"inc pxe_card\ngoto pxe_card\n:pxe_any_card\n%s ||\n:pxe_opened\n",
+		open, open);
+}
+
 /* Frees the work. */
 static char *write_script(struct boot_script_work *script,
 	void (*put)(const struct boot_script_work *script, struct strbuf *out))
@@ -429,10 +453,7 @@ static char *write_script(struct boot_script_work *script,
 	boot_vars_for_ipxe(&script->vars, false);
 	strbuf_add(&out, "#!ipxe\n");
 	boot_config_head(script, boot_script_plain, &out);
-	/* Debian 13's iPXE sends nothing for a script before its interfaces are open. */
-	strbuf_add(&out, "ifopen ||\n");
-	if (script->client->is_autoexec && boot_client_is6(script->client))
-		strbuf_add(&out, "ifconf --configurator ipv6 ||\n");
+	put_open_card(script->client, &out);
 	if (script->client->by_https)
 		strbuf_add(&out, "clear crosscert ||\n"); /* which the first script has set */
 	put(script, &out);
@@ -481,7 +502,6 @@ char *boot_script_guard(const struct boot_source *source, const struct boot_clie
 	return NULL;
 }
 
-/* "netX" is the card that was opened last, so it is read before "ifopen". */
 char *boot_script_identify(const struct boot_source *source, const struct boot_client *client,
 	const char *const *base_urls, size_t base_url_count, bool tries_https)
 {
@@ -491,11 +511,11 @@ char *boot_script_identify(const struct boot_source *source, const struct boot_c
 	char mac[TEXT_HWADDR_BYTES];
 
 	script->by_https = client->by_https;
-	strbuf_printf(&out, "#!ipxe\nset pxe_mac %s ||\n",
+	strbuf_add(&out, "#!ipxe\n");
+	put_open_card(client, &out);
+	strbuf_printf(&out, "set pxe_mac %s ||\n",
 		client->mac_bytes > 0 ? boot_url_mac(client, mac) : "${netX/mac:hexhyp}");
-	strbuf_add(&out, "ifopen ||\nisset ${pxe_mac} || set pxe_mac ${mac:hexhyp} ||\n");
-	if (client->is_autoexec && boot_client_is6(client))
-		strbuf_add(&out, "ifconf --configurator ipv6 ||\n");
+	strbuf_add(&out, "isset ${pxe_mac} || set pxe_mac ${mac:hexhyp} ||\n");
 	strbuf_add(&out, "set pxe_arch unknown\n"
 			 "iseq ${buildarch} i386 && set pxe_arch uefi-x86 ||\n"
 			 "iseq ${buildarch} x86_64 && set pxe_arch uefi-x64 ||\n"

@@ -1,9 +1,11 @@
 """The iPXE of Debian 12 and 13, in both DHCP modes. Under UEFI the newer one runs autoexec.ipxe, which names no machine, instead of using DHCP."""
 
+import re
+
 import pytest
 from conftest import GUEST
 from modes import addresses_of, both_modes
-from packaged import push_ipxe
+from packaged import package, push_ipxe
 
 from lab import wait_for, wait_machines
 
@@ -62,3 +64,26 @@ def test_a_group_that_matches_a_dhcp_option_applies_although_ipxe_asks_for_autoe
     push_ipxe(site, "trixie")
     site.nodes[0].pxectl("group", "add", "by-class", "--match", "user-class=iPXE", "--profile", "matched")
     boot(site, {declare(site, "uefi"): "matched"})
+
+
+@pytest.mark.parametrize("position", ["first", "second"])
+@pytest.mark.parametrize("firmware", ["bios", "uefi"])
+def test_netx_is_the_card_that_booted(healthy, site, tmp_path, firmware, position):
+    """The BIOS machine's ROM is iPXE. The UEFI machine loads the build that drives all cards, which runs autoexec.ipxe."""
+    node, script = site.nodes[0], tmp_path / "card.ipxe"
+    if firmware == "uefi":
+        (tmp_path / "ipxe").mkdir()
+        (tmp_path / "ipxe/snponly.efi").write_bytes((package("trixie", "ipxe") / "usr/lib/ipxe/ipxe.efi").read_bytes())
+        node.pxectl("image", "push", "ipxe", tmp_path / "ipxe")
+    script.write_text("#!ipxe\necho CARD ${netX/mac} ${netX/ip} OF ${net0/mac} ${net1/mac} END\nsleep 600\n")
+    profile = f"card{next(site.numbers)}"
+    node.pxectl("profile", "add", profile, "--script", script)
+    machine, other = declare(site, firmware, "--profile", profile), "52:54:00:7d:01:01"
+    machine.qemu = ["-device", f"virtio-net-pci,romfile=,mac={other}" + (",addr=0x10" if position == "first" else "")]
+    try:
+        machine.start()
+        seen = wait_for("the script to run", lambda: re.search(r"CARD (\S*) (\S*) OF (\S*) (\S*) END", machine.console()))
+    finally:
+        machine.stop()
+    assert seen[1] == machine.mac and seen[2] in addresses_of(site, machine.mac), seen[0]
+    assert [seen[3], seen[4]] == ([machine.mac, other] if position == "first" else [other, machine.mac])

@@ -65,9 +65,6 @@ class Ipxe:
     def download(self, options, url):
         return self.fetch(url, int(options.get("--timeout", 0)) // 1000)
 
-    def do_ifopen(self, options):
-        pass
-
     def do_set(self, options, name, *value):
         self.settings[name.partition(":")[0]] = " ".join(value)
 

@@ -32,7 +32,6 @@ static void test_script_tries_every_node(void **state)
 	expect_script("01 bios ipxe", 2,
 		"#!ipxe\n"
 		"# host n01, profile debian12 from host n01\n"
-		"ifopen ||\n"
 		"echo Booting debian12 (debian12@9f86d081884c7d65)\n"
 		"set round:int32 0\n"
 		"set node0 http://10.0.0.1:8080\n"
@@ -113,7 +112,6 @@ static void test_script_carries_nothing_hostile(void **state)
 	expect_script("0e bios ipxe", 1,
 		"#!ipxe\n"
 		"# host n?14, profile twins from host n?14\n"
-		"ifopen ||\n"
 		"echo Booting twins (debian12@9f86d081884c7d65)\n"
 		"set round:int32 0\n"
 		"set node0 http://10.0.0.1:8080\n"
@@ -183,7 +181,6 @@ static void test_own_script_has_its_variables(void **state)
 	expect_script("03 bios ipxe", 2,
 		"#!ipxe\n"
 		"# host n03, profile discover from host n03\n"
-		"ifopen ||\n"
 		"\necho n03 52:54:00:aa:00:03 10.0.0.77\n"
 		"chain http://10.0.0.1:8080/x ${net0/mac}\n\n");
 }
