@@ -143,6 +143,8 @@ enum state_level {
 	STATE_LEVEL_PHASES = 5,
 	/* A service address records its last moves, and its owner answers the probes of other nodes. */
 	STATE_LEVEL_ADDRESS_MOVES = 5,
+	/* A client gets no address that a relay uses (ClientInfo.relay_ip). */
+	STATE_LEVEL_RELAY_ADDRESSES = 5,
 };
 
 /* The highest level that this program knows. */

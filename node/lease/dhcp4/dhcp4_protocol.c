@@ -17,6 +17,12 @@ static enum dhcp_count parse(const struct dhcp_view *view, const struct dhcp_inp
 					    : NULL;
 	if (subnet != NULL && subnet->identify == PXE__SUBNET_IDENTIFY__SUBNET_IDENTIFY_CLIENT_ID)
 		dhcp4_request_by_client_id(request);
+	if (subnet != NULL && ret_request->is_relayed) {
+		ipaddr giaddr = request->message.header.giaddr;
+		ret_request->relay_ip = model_subnet_on_link(view->model, subnet, giaddr) != NULL
+						? giaddr
+						: request->relay.link_selection;
+	}
 	return count;
 }
 

@@ -172,6 +172,8 @@ void dhcp6_identity_find(
 	request->sender_ip = relay != NULL ? relay->peer : input->source_ip;
 	request->common.is_relayed = !is_clients_frame(input, message);
 	request->common.link_ip = find_link(view, input, message);
+	if (request->common.is_relayed)
+		request->common.relay_ip = request->common.link_ip;
 	make_client_id(request);
 	identify(view->model, choose_subnet(view->model, &request->common), input, request);
 }

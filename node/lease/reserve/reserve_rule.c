@@ -49,6 +49,8 @@ uint64_t reserve_rule_over_ms(const struct reserve *reserve, const struct reserv
 /* Does our own memory stand against the client? */
 static bool is_taken(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
+	if (ask->who != NULL && model_is_relay_address(ask->who, ip))
+		return true;
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
 	if (entry == NULL || entry->is_removing)
 		return false;

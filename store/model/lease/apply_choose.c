@@ -37,6 +37,12 @@ static bool choose_guard_admits(void *ctx, const Pxe__Pool *pool)
 		guarded->model, guarded->asker->subnet, guarded->asker->who, pool);
 }
 
+static bool choose_guard_skips(void *ctx, ipaddr ip)
+{
+	const struct choose_guarded *guarded = ctx;
+	return model_is_relay_address(guarded->asker->who, ip);
+}
+
 /* A flood of strangers must leave something for declared machines. Looked at when the pools are
  * nearly full only. */
 static bool choose_for_known_only(const struct apply *a, const struct lease_asker *asker)
@@ -91,7 +97,7 @@ static ipaddr choose_dynamic(struct apply *a, const struct lease_asker *asker, i
 	if (choose_is_available(a, asker, wanted))
 		return wanted;
 	struct choose_guarded guarded = {a->model, asker};
-	struct pool_guard guard = {&guarded, choose_guard_admits};
+	struct pool_guard guard = {&guarded, choose_guard_admits, choose_guard_skips};
 	uint64_t hash = hash_mixed(asker->who->client.data, asker->who->client.len, 0);
 	ipaddr ip = pool_map_pick(&a->model->pools, asker->first, asker->last, hash, &guard);
 	while (ip == 0 && choose_reclaim(a, asker))

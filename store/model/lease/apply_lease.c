@@ -423,6 +423,9 @@ static Pxe__Verdict lease_bind(struct apply *a, struct lease_asker asker, const 
 		return internal_refuse(a, NOT_FOUND,
 			"BOOTP clients keep their address permanently, "
 			"so they get only reserved addresses");
+	if (model_is_relay_address(asker.who, ip))
+		return internal_refuse(a, PXE__VERDICT__VERDICT_IN_USE,
+			"address %s is in use by a relay: exclude it from its pool", TEXT_IP(ip));
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
 	/* After a recovery an old offer says nothing: those who are gone may have passed it on. */
 	if (lease_asker_is_taken(a, &asker, record) && lease_is_passed_on(a, record))

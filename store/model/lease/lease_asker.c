@@ -96,6 +96,8 @@ bool lease_is_live(const struct apply *a, const struct lease_record *record, uin
 
 bool lease_asker_is_kept(const struct apply *a, const struct lease_asker *asker, ipaddr ip)
 {
+	if (model_is_relay_address(asker->who, ip))
+		return true;
 	if (model_block_of(a->model, ip) != NULL)
 		return true;
 	const struct lease_record *record = lease_table_find(&a->model->leases, ip);

@@ -337,6 +337,14 @@ bool internal_pool_excludes(const Pxe__Pool *pool, ipaddr ip)
 	return false;
 }
 
+bool model_is_relay_address(const Pxe__ClientInfo *who, ipaddr ip)
+{
+	for (size_t i = 0; i < who->n_relay_ip; i++)
+		if (msg_ip_get(who->relay_ip[i]) == ip)
+			return true;
+	return false;
+}
+
 const Pxe__Pool *model_pool_for(
 	const struct model *model, const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, ipaddr ip)
 {

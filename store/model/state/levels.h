@@ -61,6 +61,9 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, struct model_levels *ret_levels);
 
+/* Has the node that received the request found that a relay uses the address? */
+bool model_is_relay_address(const Pxe__ClientInfo *who, ipaddr ip);
+
 /* The pool that holds the address, if this machine may lease from it (its groups, exclusions);
  * NULL: none. */
 const Pxe__Pool *model_pool_for(const struct model *model, const Pxe__Subnet *subnet,

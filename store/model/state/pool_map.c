@@ -147,9 +147,15 @@ ipaddr pool_map_next_free(const struct pool_span *span, ipaddr from)
 		span, from > span->first ? (size_t)(from - span->first) : 0, pool_span_size(span));
 }
 
-static bool pool_span_admits(const struct pool_span *span, const struct pool_guard *guard)
+static ipaddr pool_span_pick_guarded(
+	const struct pool_span *span, size_t from, size_t to, const struct pool_guard *guard)
 {
-	return guard == NULL || guard->admits(guard->ctx, span->pool);
+	if (guard != NULL && !guard->admits(guard->ctx, span->pool))
+		return 0;
+	ipaddr ip = pool_span_pick(span, from, to);
+	while (ip != 0 && guard != NULL && guard->skips(guard->ctx, ip))
+		ip = pool_span_pick(span, (size_t)(ip - span->first) + 1, to);
+	return ip;
 }
 
 ipaddr pool_map_pick(const struct pool_map *map, ipaddr first, ipaddr last, uint64_t hash,
@@ -171,9 +177,8 @@ ipaddr pool_map_pick(const struct pool_map *map, ipaddr first, ipaddr last, uint
 		const struct pool_span *span =
 			&map->spans[begin + (at - begin + step) % (end - begin)];
 		bool is_last = step == end - begin; /* back where it began */
-		if (pool_span_admits(span, guard))
-			ip = pool_span_pick(span, step == 0 ? offset : 0,
-				is_last ? offset : pool_span_size(span));
+		ip = pool_span_pick_guarded(span, step == 0 ? offset : 0,
+			is_last ? offset : pool_span_size(span), guard);
 	}
 	return ip;
 }

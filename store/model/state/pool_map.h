@@ -45,10 +45,11 @@ struct pool_subnet {
 	struct pool_waiting waiting;
 };
 
-/* Whether a pool may be used for whom an address is looked for. */
+/* Whether a pool, and a free address of it, may be used for whom an address is looked for. */
 struct pool_guard {
 	void *ctx;
 	bool (*admits)(void *ctx, const Pxe__Pool *pool);
+	bool (*skips)(void *ctx, ipaddr ip);
 };
 
 /* All zero is an empty map. */

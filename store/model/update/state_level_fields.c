@@ -106,6 +106,7 @@ static const struct state_level_item items[] = {
 	{&pxe__command__descriptor, "identify", 5, false, NULL},
 	{&pxe__operator__descriptor, "suspended", 5, false, NULL},
 	{&pxe__client_info__descriptor, "host", 5, false, NULL},
+	{&pxe__client_info__descriptor, "relay_ip", 5, false, NULL},
 	{&pxe__boot_claim__descriptor, "identify", 5, false, NULL},
 	{&pxe__rollout_options__descriptor, "together", 5, false,
 		"a rollout that arms its hosts together"},

@@ -171,3 +171,16 @@ def test_malformed_agent_options_hurt_nobody(healthy, relay, raw, agent):
     ask(raw, healthy.nodes[0], "discover", agent, mac=mac, wait=0.2)
     offer = ask(raw, healthy.nodes[0], "discover", CIRCUIT, mac=mac)
     assert offer["type"] == "offer" and offer["options"]["82"] == CIRCUIT
+
+
+@pytest.mark.full
+def test_the_address_of_the_relay_is_not_leased(healthy, relay):
+    """As with VRRP, the router relays from an address of its own, which is not the gateway."""
+    node, machine = healthy.nodes[0], add_machine(healthy, relay, "vrrp", "52:54:00:79:01:09", "eth9", "10.78.9.2")
+    for each in healthy.nodes:
+        each.exec("ip", "route", "add", "10.78.9.0/24", "via", RELAY)
+    node.pxectl("subnet", "add", "vrrp", "10.78.9.0/24", "--gateway", "10.78.9.1")
+    node.pxectl("pool", "add", "vrrp", "--subnet", "vrrp", "--range", "10.78.9.2-10.78.9.3")
+    with relaying(healthy, relay, "-id", "eth9", "-iu", "eth0"):
+        assert machine.udhcpc("-r", "10.78.9.2")["ip"] == "10.78.9.3"
+    node.wait_logged("pool vrrp contains 10.78.9.2")

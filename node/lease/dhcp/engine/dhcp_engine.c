@@ -5,8 +5,10 @@
 #include "node/lease/dhcp/engine/dhcp_step.h"
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "proto/base/mem.h"
+#include "proto/base/text.h"
 #include "store/model/state_level.h"
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 struct dhcp_engine *dhcp_engine_new(void)
@@ -108,6 +110,20 @@ static void defer(struct dhcp_step *step, uint64_t first, unsigned rank)
 	dhcp_step_count(step, DHCP_COUNT_DEFERRED);
 }
 
+/* A node forgets the relays when it restarts, so the operator should exclude them. */
+static void note_relay(struct dhcp_step *step)
+{
+	const Pxe__Pool *pool = dhcp_relay_note(step);
+	char text[sizeof step->effects->event[0].text];
+	if (pool == NULL)
+		return;
+	snprintf(text, sizeof text,
+		"pool %s contains %s, the address of a relay, which is not leased. Add it to the pool's "
+		"--exclude",
+		pool->name, TEXT_IP(step->request->relay_ip));
+	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_ALARM, step->request->relay_ip, text);
+}
+
 void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *view,
 	const struct dhcp_input *input, struct dhcp_effects *ret_effects)
 {
@@ -121,8 +137,10 @@ void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *v
 	if (count != DHCP_COUNT_NONE)
 		return;
 	count = dhcp_step_resolve(&step);
-	if (count == DHCP_COUNT_NONE)
+	if (count == DHCP_COUNT_NONE) {
 		ret_effects->received = step.request;
+		note_relay(&step);
+	}
 	if (count == DHCP_COUNT_NONE && step.identity != NULL &&
 		(step.identity->sent.firmware || step.identity->draft.is_changed))
 		ret_effects->identifiers = &step.identity->sent;

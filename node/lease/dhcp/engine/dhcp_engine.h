@@ -57,7 +57,7 @@
 #define DHCP_WAKE_MS       2500 /* from a request until an isolated node extends its lease */
 #define DHCP_WORD_MS       150  /* a word that takes longer is not waited for: the log is asked */
 #define DHCP_RETRY_MS      40   /* what the log did not take is tried again after this */
-#define DHCP_EVENTS_MAX    4
+#define DHCP_EVENTS_MAX    5
 #define DHCP_DELAYED_MAX   1024 /* clients whose DISCOVER is answered later */
 /* Clients whose OFFER waits for a probe; more are offered without. */
 #define DHCP_PROBING_MAX  2048

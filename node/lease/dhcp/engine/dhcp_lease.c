@@ -17,7 +17,7 @@ bool dhcp_lease_is_still_given(const struct dhcp_step *step, ipaddr ip)
 	ipaddr reserved = model_reserved_ip(model, step->subnet, &step->who);
 	if (reserved != 0)
 		return reserved == ip;
-	if (model_host_of_ip(model, ip) != NULL)
+	if (model_host_of_ip(model, ip) != NULL || model_is_relay_address(&step->who, ip))
 		return false;
 	const Pxe__Subnet *subnet = dhcp_step_subnet_of(step, ip);
 	if (subnet == NULL || !model_subnet_assigns(model, subnet, &step->who))
@@ -63,6 +63,7 @@ static bool is_known_lease(const struct dhcp_step *step, ipaddr ip, struct lease
 	uint64_t now_ms = step->view->now_ms;
 	if (!step->view->fresh || !model_lease_of_ip(step->view->model, ip, ret_lease) ||
 		!dhcp_step_is_clients(step, ret_lease) || dhcp_declined_is(step, ip) ||
+		model_is_relay_address(&step->who, ip) ||
 		lease_state_at(ret_lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND)
 		return false;
 	if (step->request->stage == DHCP_STAGE_BOOTP)
@@ -225,6 +226,12 @@ static bool is_rapid(const struct dhcp_step *step)
 
 void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip)
 {
+	/* A second relay's copy of the request has arrived since the address was chosen. The client's
+	 * retransmission gets another one. */
+	if (model_is_relay_address(&step->who, ip)) {
+		dhcp_step_drop(step, DHCP_COUNT_DROP_TAKEN);
+		return;
+	}
 	if (is_rapid(step)) {
 		bind_lease(step, ip, true);
 		return;

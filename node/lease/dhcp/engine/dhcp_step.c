@@ -74,6 +74,7 @@ enum dhcp_count dhcp_step_resolve(struct dhcp_step *step)
 		step->who.arch = request->arch;
 	}
 	dhcp_binding_resolve(step);
+	dhcp_relay_resolve(step);
 	model_levels_of(model, step->subnet, &step->who, 0, levels);
 	step->host = levels->host;
 	if (levels->ignore)

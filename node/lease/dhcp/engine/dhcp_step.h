@@ -5,6 +5,7 @@
  * those above it:
  *
  *   dhcp_binding.c    what a request adds to the binding of its machine
+ *   dhcp_relay.c      pool addresses that relays use
  *   dhcp_step.c       who asks, what the cluster has for it, what is counted and told
  *   dhcp_declined.c   addresses that their clients found in use
  *   dhcp_send.c       OFFER, ACK and NAK
@@ -77,6 +78,22 @@ struct dhcp_binding {
 	struct binding_draft draft;
 };
 
+#define DHCP_RELAYS_MAX      1024
+#define DHCP_LINK_RELAYS_MAX 16
+
+/* The pool addresses from which relays have forwarded requests. */
+struct dhcp_relays {
+	struct dhcp_relay {
+		ipaddr ip;
+		uint64_t seen_ms; /* CLOCK_BOOTTIME */
+	} seen[DHCP_RELAYS_MAX];
+	size_t count;
+	uint64_t alarm_ms; /* no alarm is raised before this time */
+	/* The storage of the current request's who.relay_ip. */
+	ProtobufCBinaryData field[DHCP_LINK_RELAYS_MAX];
+	uint8_t bytes[DHCP_LINK_RELAYS_MAX][IP_BYTES_MAX];
+};
+
 struct dhcp_engine {
 	struct dhcp_hold pending;
 	struct dhcp_hold deferred;
@@ -88,6 +105,7 @@ struct dhcp_engine {
 	uint64_t sweep_ticket; /* tick: the deferred request to look at next; 0: from the oldest */
 	struct dhcp_repeats repeats;
 	struct dhcp_copies copies;
+	struct dhcp_relays relays;
 	struct dhcp_acked acked;
 	struct dhcp_told told[DHCP_REFUSED_SLOTS];
 	uint64_t told_period; /* of DHCP_REFUSED_MS, and how many were told in it */
@@ -143,6 +161,13 @@ struct dhcp_step {
 
 /* ---- dhcp_binding.c. Sets step->identity, and step->who.host if the request needs it. */
 void dhcp_binding_resolve(struct dhcp_step *step);
+
+/* ---- dhcp_relay.c */
+/* Sets step->who.relay_ip. */
+void dhcp_relay_resolve(struct dhcp_step *step);
+/* Remembers the relay of a request that has just arrived. Returns the pool that contains the relay's
+ * address if an alarm about it is due, otherwise NULL. */
+const Pxe__Pool *dhcp_relay_note(struct dhcp_step *step);
 
 /* ---- dhcp_step.c */
 void dhcp_step_clear_effects(struct dhcp_effects *effects);

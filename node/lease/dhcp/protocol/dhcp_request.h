@@ -40,6 +40,7 @@ struct dhcp_request {
 	ipaddr wanted_ip;                  /* the address that the message is about; 0: none */
 	ipaddr link_ip;                    /* an address of the client's link: selects the subnet */
 	ipaddr network_ip;                 /* of that subnet; 0: there is none */
+	ipaddr relay_ip;                   /* the relay's own address on that link; 0: none */
 	uint32_t asked_s;                  /* lease time; 0: none */
 	bool unicast;                      /* the other nodes may not have received it */
 	bool is_relayed;

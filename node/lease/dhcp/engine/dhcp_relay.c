@@ -1,0 +1,126 @@
+/* Pool addresses that relays use. Nothing behind a relay can be probed, but a relay names its address
+ * in each request, and the client must not get that address. Redundant routers each relay from an
+ * address of their own, so the node also remembers the other relays of the link.
+ *
+ * Any client can claim to be a relay. Nothing is therefore stored in the cluster or quarantined, a
+ * claim never affects the lease of another client, and only a few addresses of a pool are withheld. */
+#include "node/lease/dhcp/engine/dhcp_step.h"
+
+#include "proto/msg/msg_address.h"
+#include "proto/msg/msg_ip.h"
+#include "store/model/state_level.h"
+#include <string.h>
+
+#define POOL_RELAYS_MAX 4 /* remembered in one pool, and never more than half of its addresses */
+#define POOL_SCAN_MAX   1024
+#define FORGET_MS       (UINT64_C(24) * 60 * 60 * 1000)
+#define ALARM_MS        (UINT64_C(10) * 60 * 1000)
+
+/* Returns the pool of the client's link that could lease the address, or NULL. */
+static const Pxe__Pool *pool_of(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct model *model = step->view->model;
+	const Pxe__Subnet *subnet = model_subnet_on_link(model, step->subnet, ip);
+	if (subnet == NULL || msg_subnet_has_gateway(subnet, ip) ||
+		model_host_of_ip(model, ip) != NULL)
+		return NULL;
+	return model_pool_for(model, subnet, &step->who, ip);
+}
+
+static void withhold(struct dhcp_step *step, ipaddr ip)
+{
+	struct dhcp_relays *relays = &step->engine->relays;
+	size_t count = step->who.n_relay_ip;
+	if (count == DHCP_LINK_RELAYS_MAX || model_is_relay_address(&step->who, ip) ||
+		pool_of(step, ip) == NULL)
+		return;
+	relays->field[count] = msg_ip_field(ip, relays->bytes[count]);
+	step->who.relay_ip = relays->field;
+	step->who.n_relay_ip++;
+}
+
+/* A renewal may be routed past the relays. Other clients on the nodes' segment get probed addresses. */
+void dhcp_relay_resolve(struct dhcp_step *step)
+{
+	const struct dhcp_relays *relays = &step->engine->relays;
+	const struct dhcp_request *request = step->request;
+	if (step->subnet == NULL || step->is_leaseless ||
+		(!request->is_relayed && !dhcp_request_renews(request)) ||
+		!state_level_is(step->view->model, STATE_LEVEL_RELAY_ADDRESSES))
+		return;
+	if (request->relay_ip != 0)
+		withhold(step, request->relay_ip);
+	for (size_t i = 0; i < relays->count; i++) {
+		const struct dhcp_relay *relay = &relays->seen[i];
+		if (step->view->boot_ms - relay->seen_ms < FORGET_MS &&
+			(msg_subnet_is_shared(step->subnet) ||
+				msg_subnet_has(step->subnet, relay->ip)))
+			withhold(step, relay->ip);
+	}
+}
+
+static bool is_leased_to_another(const struct dhcp_step *step, ipaddr ip)
+{
+	const struct dhcp_request *request = step->request;
+	struct lease lease;
+	return model_lease_of_ip(step->view->model, ip, &lease) && lease.client_len > 0 &&
+	       step->view->now_ms < lease.expires_ms &&
+	       (lease.client_len != request->client_bytes ||
+		       memcmp(lease.client, request->client, lease.client_len) != 0);
+}
+
+/* How many addresses of the pool may be remembered. */
+static size_t limit_of(const struct dhcp_step *step, const Pxe__Pool *pool)
+{
+	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
+	size_t usable = 0;
+	for (ipaddr ip = first;
+		ip <= last && ip - first < POOL_SCAN_MAX && usable < 2 * POOL_RELAYS_MAX; ip++)
+		usable += pool_of(step, ip) != NULL;
+	return usable / 2;
+}
+
+/* Returns the entry for another relay in the pool, or NULL. The relay that has been silent longest is
+ * evicted; a real one returns with the next request that it forwards. */
+static struct dhcp_relay *claim_entry(const struct dhcp_step *step, const Pxe__Pool *pool)
+{
+	struct dhcp_relays *relays = &step->engine->relays;
+	struct dhcp_relay *oldest = NULL, *oldest_in_pool = NULL;
+	ipaddr first = msg_ip_get(pool->first_ip), last = msg_ip_get(pool->last_ip);
+	size_t in_pool = 0;
+	for (size_t i = 0; i < relays->count; i++) {
+		struct dhcp_relay *relay = &relays->seen[i];
+		if (oldest == NULL || relay->seen_ms < oldest->seen_ms)
+			oldest = relay;
+		if (relay->ip < first || relay->ip > last)
+			continue;
+		if (in_pool++ == 0 || relay->seen_ms < oldest_in_pool->seen_ms)
+			oldest_in_pool = relay;
+	}
+	if (in_pool >= limit_of(step, pool))
+		return oldest_in_pool;
+	return relays->count < DHCP_RELAYS_MAX ? &relays->seen[relays->count++] : oldest;
+}
+
+const Pxe__Pool *dhcp_relay_note(struct dhcp_step *step)
+{
+	struct dhcp_relays *relays = &step->engine->relays;
+	const ipaddr ip = step->request->relay_ip;
+	const uint64_t boot_ms = step->view->boot_ms;
+	if (!model_is_relay_address(&step->who, ip) || is_leased_to_another(step, ip))
+		return NULL;
+	for (size_t i = 0; i < relays->count; i++) {
+		if (relays->seen[i].ip == ip) {
+			relays->seen[i].seen_ms = boot_ms;
+			return NULL;
+		}
+	}
+	const Pxe__Pool *pool = pool_of(step, ip);
+	struct dhcp_relay *entry = claim_entry(step, pool);
+	if (entry != NULL)
+		*entry = (struct dhcp_relay){ip, boot_ms};
+	if (boot_ms < relays->alarm_ms)
+		return NULL;
+	relays->alarm_ms = boot_ms + ALARM_MS;
+	return pool;
+}
