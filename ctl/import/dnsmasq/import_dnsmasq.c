@@ -356,6 +356,7 @@ struct old *dnsmasq_old(
 	static const struct old_rules rules = {.of_options = {0, 0, 1, 2, 3, 0, 4},
 		.conditions_win = true,
 		.client_id_wins = true,
+		.links_are_implicit = true,
 		.name_option_wins = true};
 	const struct import_at start = {count > 0 ? sources[0].path : "", 0};
 	struct dnsmasq dn = {

@@ -150,6 +150,10 @@ static bool read_word(
 	} else if (strcmp(word, "ignore") == 0) {
 		host->is_ignored = true;
 	} else if (text_ip4_parse(word, &ip4) == 0) {
+		if (host->ip_count > 0)
+			dnsmasq_left_out(dn, line,
+				"%s: dnsmasq used only the last IPv4 address of a line",
+				TEXT_IP(host->ip[0]));
 		host->ip[0] = ip4;
 		host->ip_count = ip4 != 0 ? 1 : 0;
 	} else if (strchr(word, '.') != NULL && strspn(word, "0123456789.") == strlen(word)) {

@@ -271,25 +271,6 @@ static void drop_strange_addresses(struct old_site *site, struct old_scope *host
 	}
 }
 
-/* The cluster reserves one address of a subnet for a host. */
-static void put_addresses(struct old_site *site, const struct old_scope *host)
-{
-	for (const struct old_range *at = host->range; at != NULL; at = at->next) {
-		const char *key = import_text(site->im, "%s %u", yaml_get(host->node, "name"),
-			old_subnet_of(site->old, at->first)->order);
-		ipaddr *reserved = import_get(site->im, "old ip6 reserved", key, sizeof *reserved);
-
-		if (*reserved != 0 && *reserved != at->first) {
-			import_remark(site->im, IMPORT_LEFT_OUT, host->at, NULL,
-				"%s: a host has one address in a subnet, and this one has %s",
-				TEXT_IP(at->first), TEXT_IP(*reserved));
-			continue;
-		}
-		*reserved = at->first;
-		old_node_identity(site, host->node, "ip", TEXT_IP(at->first), host->at);
-	}
-}
-
 void old_ip6_host(struct old_site *site, struct old_scope *host)
 {
 	const char *mac = first_mac(site, host);
@@ -316,7 +297,7 @@ void old_ip6_host(struct old_site *site, struct old_scope *host)
 		import_remember(site->im, "old ip6 name", yaml_get(host->node, "name"), host->node);
 	import_remember(site->im, "old ip6 host", yaml_get(host->node, "name"), host->node);
 	put_identifiers(site, host);
-	put_addresses(site, host);
+	old_node_addresses(site, host);
 	old_client_each_of_host(site->old, host, put_values, &visit);
 	old_put_todos(site, host, host->node);
 }

@@ -91,3 +91,57 @@ void old_node_identity(struct old_site *site, struct yaml_node *host, const char
 			text, yaml_get(other, "name"));
 	yaml_add(site->tree, host, key, text);
 }
+
+/* Returns the subnet's shared network, or NULL. */
+static const struct old_scope *network_of(const struct old_scope *scope)
+{
+	while (scope != NULL && scope->level != OLD_NETWORK)
+		scope = scope->inside;
+	return scope;
+}
+
+/* The cluster reserves one address of a subnet for a host, and leases one address on a link. Returns
+ * false if `ip` cannot be reserved beside the host's address `other`. */
+static bool check_second_address(
+	struct old_site *site, const struct old_scope *host, ipaddr ip, ipaddr other)
+{
+	const struct old_scope *subnet = old_subnet_of(site->old, ip);
+	const struct old_scope *others = old_subnet_of(site->old, other);
+
+	if (subnet == NULL || others == NULL || ip == other)
+		return true;
+	if (subnet == others) {
+		import_remark(site->im, IMPORT_LEFT_OUT, host->at, NULL,
+			"%s: a host has one address in a subnet, and this one has %s", TEXT_IP(ip),
+			TEXT_IP(other));
+		return false;
+	}
+	if (network_of(subnet) != NULL && network_of(subnet) == network_of(others))
+		import_remark(site->im, IMPORT_TODO, host->at, host->node,
+			"%s and %s are in one shared network, where the cluster leases only one address "
+			"to a machine. Remove the one that it does not need",
+			TEXT_IP(other), TEXT_IP(ip));
+	else if (ip_is6(ip) && site->old->rules.links_are_implicit)
+		import_remark(site->im, IMPORT_TODO, host->at, host->node,
+			"if %s and %s are on one link, %s leased both, but the cluster leases only one. "
+			"In that case, remove the one that the machine does not need",
+			TEXT_IP(other), TEXT_IP(ip), site->old->server);
+	return true;
+}
+
+void old_node_addresses(struct old_site *site, const struct old_scope *host)
+{
+	struct old_scope *reserved = import_get(
+		site->old->im, "old reserved", yaml_get(host->node, "name"), sizeof *reserved);
+
+	for (const struct old_range *at = host->range; at != NULL; at = at->next) {
+		const struct old_range *other = reserved->range;
+
+		while (other != NULL && check_second_address(site, host, at->first, other->first))
+			other = other->next;
+		if (other != NULL)
+			continue;
+		old_add_range(site->old, reserved, at->first, at->first);
+		old_node_identity(site, host->node, "ip", TEXT_IP(at->first), host->at);
+	}
+}

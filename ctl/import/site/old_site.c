@@ -167,7 +167,6 @@ static void write_host(struct old_site *site, struct old_scope *host)
 {
 	const struct old_cond *at = NULL;
 	const char *key, *text;
-	char ip[TEXT_IP_BYTES];
 
 	if (host->when == NULL) {
 		import_remark(site->im, IMPORT_LEFT_OUT, host->at, NULL,
@@ -181,9 +180,7 @@ static void write_host(struct old_site *site, struct old_scope *host)
 		if (text != NULL)
 			old_node_identity(site, host->node, key, text, host->at);
 	}
-	for (const struct old_range *range = host->range; range != NULL; range = range->next)
-		old_node_identity(
-			site, host->node, "ip", text_ip_format(range->first, ip), host->at);
+	old_node_addresses(site, host);
 	if (host->hostname != NULL &&
 		(site->has_nameless || strcmp(host->hostname, yaml_get(host->node, "name")) != 0))
 		yaml_set(site->tree, host->node, "hostname", host->hostname);

@@ -67,6 +67,8 @@ struct yaml_node *old_node_host(
 /* Adds a "mac", "client_id" or "ip" to the host, and reports it if another host has the same. */
 void old_node_identity(struct old_site *site, struct yaml_node *host, const char *key,
 	const char *text, struct import_at at);
+/* Reserves the host's addresses in host->node, and reports those that its machine may not get. */
+void old_node_addresses(struct old_site *site, const struct old_scope *host);
 
 /* One value into an object of the site file; not what is booted, and not old_is_derived(). */
 void old_put(struct old_site *site, struct yaml_node *object, const struct old_value *value);

@@ -198,7 +198,8 @@ struct old_rules {
 	bool conditions_win;
 	bool caps_lease;     /* the longest lease also limits the default one */
 	bool client_id_wins; /* a host is looked up by client identifier before hardware address */
-	bool name_option_wins; /* option 12 of any scope overrides the name of a host */
+	bool name_option_wins;   /* option 12 of any scope overrides the name of a host */
+	bool links_are_implicit; /* the configuration need not say which subnets share a link */
 };
 
 #define OLD_ARCHS_MAX 32

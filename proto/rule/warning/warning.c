@@ -25,6 +25,7 @@ static const struct {
 	[WARNING_ADDRESS_LEASED] = {"address_leased", "note"},
 	[WARNING_ADDRESS_DROPPED] = {"address_dropped", "note"},
 	[WARNING_ADDRESS_STATIC] = {"address_static", "warning"},
+	[WARNING_ADDRESS_SAME_LINK] = {"address_same_link", "note"},
 	[WARNING_BOND_CARDS] = {"bond_cards", "warning"},
 	[WARNING_SERVICE_OUTSIDE] = {"service_outside", "note"},
 	[WARNING_SERVER_ID] = {"server_id", "note"},

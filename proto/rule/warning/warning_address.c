@@ -3,6 +3,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_address.h"
+#include "proto/msg/msg_interface.h"
 #include "proto/rule/machine/derived_ip.h"
 
 #include <string.h>
@@ -163,6 +164,28 @@ bool warning_lease_of(const Pxe__Lease *lease, uint64_t now_ms, struct warning_l
 	return true;
 }
 
+static void check_same_link(const struct warning_check *check, const Pxe__Host *host, size_t index)
+{
+	const ipaddr ip = msg_host_ip(host, index);
+
+	for (size_t i = 0; i < index; i++) {
+		const ipaddr other_ip = msg_host_ip(host, i);
+
+		if (!ip_same_family(ip, other_ip))
+			continue;
+		const Pxe__ObjectList *list = warning_list(check, KIND(SUBNET));
+		const Pxe__Subnet *subnet = subnet_of(list, ip), *other = subnet_of(list, other_ip);
+
+		if (subnet != NULL && other != NULL && subnet != other &&
+			msg_subnets_share_link(subnet, other))
+			warning_add(check, WARNING_ADDRESS_SAME_LINK, HOST_IP_FIELD(index),
+				"%s and %s are in the shared network %s, where DHCP gives a machine only one "
+				"of them: " WARNING_REMEDY
+				"configure the other one on the machine, or remove it",
+				TEXT_IP(other_ip), TEXT_IP(ip), subnet->shared_network);
+	}
+}
+
 static void check_reservation(
 	const struct warning_check *check, const Pxe__Host *host, size_t index)
 {
@@ -224,8 +247,10 @@ void warning_check_host(const struct warning_check *check, const Pxe__Host *host
 {
 	const Pxe__Host *before = (const void *)check->before;
 
-	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++) {
 		check_reservation(check, host, i);
+		check_same_link(check, host, i);
+	}
 	for (size_t i = 0; before != NULL && msg_host_ip(before, i) != 0; i++) {
 		const ipaddr ip = msg_host_ip(before, i);
 

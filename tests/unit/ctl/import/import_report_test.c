@@ -398,6 +398,50 @@ static void one_tftp_server_is_replaced_and_others_are_kept(void **state)
 	check(examples, sizeof examples / sizeof examples[0]);
 }
 
+#define TWO6     "subnet6 2001:db8::/64 { } subnet6 fd00::/64 { } "
+#define BOTH6    HOST "fixed-address6 2001:db8::5, fd00::5; }"
+#define RANGES6  "port=0\ndhcp-range=2001:db8::10,2001:db8::99\ndhcp-range=fd00::10,fd00::99\n"
+#define HOST_MAC "dhcp-host=02:00:00:00:00:01,"
+#define KEA6_HOST(more)                                                                            \
+	"{\"Dhcp6\": {\"reservations-global\": true, \"shared-networks\": [{\"name\": \"n\", "     \
+	"\"subnet6\": [{\"id\": 1, \"subnet\": \"2001:db8::/64\"}, "                               \
+	"{\"id\": 2, \"subnet\": \"fd00::/64\"}]}], \"reservations\": [{" KEA_MAC ", " more "}]}}"
+
+static void a_second_address_of_a_host_is_not_lost_silently(void **state)
+{
+	static const struct example examples[] = {
+		{import_dnsmasq, RANGES6 HOST_MAC "[2001:db8::5],[fd00::5]\n",
+			.report = "leased both"},
+		{import_dnsmasq, RANGES6 HOST_MAC "[2001:db8::5]\n" HOST_MAC "[fd00::5]\n",
+			.report = "leased both"},
+		{import_dnsmasq, RANGES6 HOST_MAC "[::5]\n", .report = "leased both"},
+		{import_dnsmasq, RANGES6 HOST_MAC "[fd00::5],[fd00::6]\n",
+			.report = "fd00::6: a host has one"},
+		{import_dnsmasq, RANGES6 HOST_MAC "[fd00::4/126]\n", .report = "only the first"},
+		{import_dnsmasq, DNSMASQ HOST_MAC "10.0.0.5,10.0.0.6\n",
+			.report = "10.0.0.5: dnsmasq used only"},
+		{import_dhcpd, "shared-network n { " TWO6 "}" BOTH6,
+			.report = "one shared network"},
+		{import_dhcpd, TWO6 BOTH6, MODE, .absent = "only one"},
+		{import_dhcpd, TWO6 HOST "fixed-address6 fd00::5, fd00::6; }",
+			.report = "fd00::6: a host has one"},
+		{import_dhcpd, TWO6 HOST "fixed-prefix6 fd01::/56; }", .report = "delegate"},
+		{import_dhcpd, DHCPD HOST "fixed-address 10.0.0.5, 10.0.0.6; }",
+			.report = "10.0.0.6: a host has one", .absent = "10.0.0.6"},
+		{import_dhcpd,
+			"shared-network n { " DHCPD
+			"subnet 10.0.1.0 netmask 255.255.255.0 { } }" HOST
+			"fixed-address 10.0.1.5, 10.0.0.5; }",
+			.report = "one shared network"},
+		{import_kea, KEA6_HOST("\"ip-addresses\": [\"2001:db8::5\", \"fd00::5\"]"),
+			.report = "one shared network"},
+		{import_kea, KEA6_HOST("\"prefixes\": [\"fd01::/56\"]"), .report = "delegate"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -408,6 +452,7 @@ int main(void)
 		cmocka_unit_test(another_host_name_than_before_is_reported),
 		cmocka_unit_test(ipv6_hosts_get_no_invented_name_and_lose_none_silently),
 		cmocka_unit_test(ipv6_loses_nothing_silently),
+		cmocka_unit_test(a_second_address_of_a_host_is_not_lost_silently),
 		cmocka_unit_test(one_tftp_server_is_replaced_and_others_are_kept),
 	};
 

@@ -135,6 +135,21 @@ static void addresses_are_judged_by_their_subnets_and_pools(void **state)
 		"                                              ^~~~~~~~~\n");
 }
 
+static void two_addresses_in_one_shared_network_get_a_warning(void **state)
+{
+	(void)state;
+	check_report(
+		"subnets: [{name: a, cidr: 10.0.0.0/24, shared_network: n},\n"
+		"  {name: b, cidr: 10.0.1.0/24, shared_network: n}, {name: c, cidr: 10.0.2.0/24}]\n"
+		"hosts:\n"
+		"- {name: a, mac: \"52:54:00:00:00:01\", ip: [10.0.0.5, 10.0.2.5,\n"
+		"  10.0.1.5]}\n",
+		"x.yaml:5:3: warning: 10.0.0.5 and 10.0.1.5 are in the shared network n, where DHCP gives a "
+		"machine only one of them: configure the other one on the machine, or remove it\n"
+		"      10.0.1.5]}\n"
+		"      ^~~~~~~~\n");
+}
+
 static void a_variable_that_no_level_gives_is_told_for_the_machine(void **state)
 {
 	static const char text[] = "profiles:\n"
@@ -321,6 +336,7 @@ int main(void)
 		cmocka_unit_test(values_are_judged),
 		cmocka_unit_test(what_stands_twice_names_the_other_place),
 		cmocka_unit_test(addresses_are_judged_by_their_subnets_and_pools),
+		cmocka_unit_test(two_addresses_in_one_shared_network_get_a_warning),
 		cmocka_unit_test(a_variable_that_no_level_gives_is_told_for_the_machine),
 		cmocka_unit_test(the_profile_that_a_host_really_gets_is_judged),
 		cmocka_unit_test(arguments_of_a_level_are_judged_where_they_stand),
