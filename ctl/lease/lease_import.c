@@ -528,6 +528,7 @@ static void dhcpd_begin_lease(struct dhcpd_reader *reader, ipaddr ip)
 static void dhcpd_open(struct dhcpd_reader *reader, const char *statement)
 {
 	static const char *const unsupported[] = {"ia-ta ", "ia-pd ", NULL};
+	static const char *const of_omapi[] = {"host ", "group ", NULL};
 	char text[TEXT_IP_BYTES];
 	bool is_understood = true;
 	ipaddr ip;
@@ -549,6 +550,12 @@ static void dhcpd_open(struct dhcpd_reader *reader, const char *statement)
 		reader->list->unsupported++;
 	} else if (strncmp(statement, "ia-na ", 6) == 0) {
 		is_understood = dhcpd_client6(reader, statement);
+	} else if (begins_with_any(statement, of_omapi)) {
+		if (import_is_first(reader->im, (struct import_at){reader->at.file, 0}, "omapi"))
+			import_remark(reader->im, IMPORT_LEFT_OUT, reader->at, NULL,
+				"hosts and groups that were added by OMAPI are not leases. If the site file "
+				"lacks them, run: pxectl import dhcpd dhcpd.conf %s",
+				reader->at.file);
 	} else {
 		is_understood = strncmp(statement, "failover ", 9) == 0;
 	}

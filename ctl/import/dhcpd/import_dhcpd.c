@@ -104,10 +104,14 @@ static void open_pool(struct dhcpd *dd)
 
 static void open_group(struct dhcpd *dd)
 {
-	struct old_scope *group = new_scope(dd, OLD_GROUP, DHCPD_GROUP);
+	struct old_scope *group =
+		dd->is_in_lease_file ? dhcpd_omapi_group(dd, dhcpd_word(dd, 1)) : NULL;
 
-	if (group->name[0] != '\0')
-		import_remember(dd->im, "dhcpd group", group->name, group);
+	if (group == NULL) {
+		group = new_scope(dd, OLD_GROUP, DHCPD_GROUP);
+		if (group->name[0] != '\0')
+			import_remember(dd->im, "dhcpd group", group->name, group);
+	}
 	open_block(dd, DHCPD_GROUP, group);
 }
 
@@ -238,7 +242,7 @@ static void on_open(struct dhcpd *dd, struct old_cond *rest)
 		skip_block(dd, "blocks are nested too deeply");
 		return;
 	}
-	if (dd->block->kind == DHCPD_SKIP || dhcpd_skip_family(dd)) {
+	if (dd->block->kind == DHCPD_SKIP || dhcpd_omapi_skips(dd) || dhcpd_skip_family(dd)) {
 		open_block(dd, DHCPD_SKIP, NULL);
 		return;
 	}
@@ -401,12 +405,35 @@ static void read_all(struct dhcpd *dd)
 	}
 }
 
+/* As in dhcpd, the lease file follows the configuration, whose groups and options it may name. */
+static void read_sources(struct dhcpd *dd, const struct import_source *sources, size_t count,
+	const unsigned *families)
+{
+	const unsigned family = dd->old->is_ip6 ? DHCPD_IP6 : DHCPD_IP4;
+	bool *is_lease_file = import_alloc(dd->im, count + 1);
+
+	for (size_t i = 0; i < count; i++) {
+		is_lease_file[i] =
+			(families[i] & family) != 0 && dhcpd_omapi_survey(dd, &sources[i]);
+		dd->has_lease_file |= is_lease_file[i];
+	}
+	for (unsigned pass = 0; pass < 2; pass++) {
+		dd->is_in_lease_file = pass == 1;
+		for (size_t i = 0; i < count; i++) {
+			if ((families[i] & family) == 0 || is_lease_file[i] != dd->is_in_lease_file)
+				continue;
+			dhcpd_push(
+				dd, sources[i].path, sources[i].text, (struct import_at){NULL, 0});
+			read_all(dd);
+		}
+	}
+}
+
 /* Reads the sources that are for the family of `old`. False: one is no configuration of dhcpd. */
 static bool read_family(struct old *old, const struct import_source *sources, size_t count,
 	const unsigned *families, bool has_ip6)
 {
 	const unsigned family = old->is_ip6 ? DHCPD_IP6 : DHCPD_IP4;
-	const struct import_at nowhere = {NULL, 0};
 	struct import_at first = {"dhcpd.conf", 0};
 	struct dhcpd *dd = import_alloc(old->im, sizeof *dd);
 
@@ -420,12 +447,7 @@ static bool read_family(struct old *old, const struct import_source *sources, si
 	old_say_number(old, old->global, first, NULL, OLD_LEASE, 43200);
 	if (!old->is_ip6)
 		old_say_number(old, old->global, first, NULL, OLD_LEASE_MAX, 86400);
-	for (size_t i = 0; i < count; i++) {
-		if ((families[i] & family) == 0)
-			continue;
-		dhcpd_push(dd, sources[i].path, sources[i].text, nowhere);
-		read_all(dd);
-	}
+	read_sources(dd, sources, count, families);
 	close_classes(dd);
 	for (struct old_scope *at = old->first[OLD_HOST]; at != NULL; at = at->next) {
 		if (at->hostname == undecided)

@@ -3,6 +3,7 @@
  *   import_dhcpd_token.c   files into statements of words
  *   import_dhcpd_family.c  which files are for IPv4, and which for IPv6
  *   import_dhcpd.c         blocks, and who is meant by them
+ *   import_dhcpd_omapi.c   hosts and groups that OMAPI wrote into the lease file
  *   import_dhcpd_say.c     statements: what machines are told
  *   import_dhcpd_option.c  options: their definitions and values
  *   import_dhcpd_space.c   where the options of a space are sent
@@ -93,6 +94,7 @@ struct dhcpd {
 	struct dhcpd_file *top;
 	size_t files, depth;
 	bool failed;
+	bool has_lease_file, is_in_lease_file;
 	bool has_ip6; /* some file of the import is for dhcpd -6 */
 	struct dhcpd_statement statement;
 	struct dhcpd_block *block; /* the innermost */
@@ -116,6 +118,23 @@ unsigned dhcpd_families(struct import *im, const struct import_source *sources, 
 unsigned dhcpd_family_of(const struct dhcpd *dd);
 /* True: the current statement is for the other family, and is counted or reported. */
 bool dhcpd_skip_family(struct dhcpd *dd);
+
+/* Returns true if the source is a lease file. Its hosts and groups then replace those of the same
+ * names in all files, so this is called before any of them is read. */
+bool dhcpd_omapi_survey(struct dhcpd *dd, const struct import_source *source);
+/* Returns true if the block that the current statement opens is a lease, or a host or group that the
+ * lease file deletes or replaces. */
+bool dhcpd_omapi_skips(struct dhcpd *dd);
+/* Returns the group of this name as the lease file leaves it, or NULL if that file has none or deletes it. */
+struct old_scope *dhcpd_omapi_group(struct dhcpd *dd, const char *name);
+/* Handles "group NAME;" in a host of the lease file. Returns false if that file has no such group. */
+bool dhcpd_omapi_join_group(struct dhcpd *dd);
+/* Reads the constant from word `from` on, which the lease file has as bytes whatever the option's type.
+ * Returns NULL, or why it cannot be read. */
+const char *dhcpd_omapi_value(struct dhcpd *dd, size_t from, struct import_bytes *ret_bytes);
+/* Rewrites the current statement from the lease file's "supersede server.NAME = BYTES" to dhcpd.conf's
+ * form. Returns false if nothing is left to import, which it reports if necessary. */
+bool dhcpd_omapi_translate(struct dhcpd *dd);
 
 /* Opens a file above the one that is being read; text NULL: it is read from there. */
 void dhcpd_push(struct dhcpd *dd, const char *path, const char *text, struct import_at at);

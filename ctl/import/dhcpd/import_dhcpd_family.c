@@ -10,7 +10,7 @@ static const char statements4[] =
 	" min-lease-time abandon-lease-time always-broadcast echo-client-id use-host-decl-names"
 	" ping-check ignore-client-uids vendor-option-space site-option-space ";
 static const char statements6[] =
-	" subnet6 pool6 range6 prefix6 fixed-address6 fixed-prefix6 preferred-lifetime ";
+	" subnet6 pool6 range6 prefix6 fixed-address6 fixed-prefix6 preferred-lifetime ia-na ";
 
 static bool is_among(const char *word, const char *list)
 {

@@ -110,6 +110,8 @@ static const char *encode(
 	const struct dhcpd_statement *statement = &dd->statement;
 	const char *why = NULL;
 
+	if (dd->is_in_lease_file && dhcpd_is(dd, from, "="))
+		return dhcpd_omapi_value(dd, from + 1, bytes);
 	/* "option x = VALUE" may be an expression; a constant is one, too. */
 	from += dhcpd_is(dd, from, "=") ? 1 : 0;
 	if (from >= statement->count)

@@ -147,6 +147,8 @@ static void on_group(struct dhcpd *dd)
 {
 	struct old_scope *group = import_recall(dd->im, "dhcpd group", dhcpd_word(dd, 1));
 
+	if (dhcpd_omapi_join_group(dd))
+		return;
 	if (group == NULL || dd->block->kind != DHCPD_HOST)
 		dhcpd_left_out(dd, "unknown group '%s'", dhcpd_word(dd, 1));
 	else
@@ -284,6 +286,16 @@ static void on_process(struct dhcpd *dd)
 	import_ignore(dd->im, "statements ignored because they do not affect replies");
 }
 
+static void on_omapi_port(struct dhcpd *dd)
+{
+	if (dd->has_lease_file || dd->old->is_ip6)
+		on_process(dd);
+	else
+		import_remark(dd->im, IMPORT_TODO, dd->statement.at, import_cluster(dd->im),
+			"omapi-port: hosts that were added by OMAPI are in dhcpd's lease file. Import "
+			"again, and also name that file, such as /var/lib/dhcp/dhcpd.leases");
+}
+
 static void on_own_address(struct dhcpd *dd)
 {
 	old_add_name(dd->old, &dd->old->own, dhcpd_word(dd, 1));
@@ -347,7 +359,8 @@ static const struct {
 	{"vendor-option-space", dhcpd_on_space}, {"ddns-update-style", on_update_style},
 	{"get-lease-hostnames", on_harmless_if_off}, {"range6", on_range6},
 	{"fixed-address6", on_fixed_address}, {"prefix6", on_prefix6},
-	{"fixed-prefix6", on_prefix6}, {"preferred-lifetime", on_preferred}};
+	{"fixed-prefix6", on_prefix6}, {"preferred-lifetime", on_preferred},
+	{"omapi-port", on_omapi_port}};
 
 /* About dhcpd's process, files and probes, and the details of DNS updates. */
 static const char *const harmless[] = {"db-time-format", "ddns-domainname",
@@ -356,14 +369,16 @@ static const char *const harmless[] = {"db-time-format", "ddns-domainname",
 	"ddns-rev-domainname", "ddns-ttl", "ddns-updates", "delayed-ack", "dhcp-cache-threshold",
 	"dhcpv6-lease-file-name", "dhcpv6-pid-file-name", "do-forward-updates",
 	"do-reverse-updates", "lease-file-name", "lease-id-format", "log", "log-facility",
-	"log-threshold-high", "log-threshold-low", "max-ack-delay", "omapi-key", "omapi-port",
-	"pid-file-name", "ping-cltt-secs", "ping-timeout", "ping-timeout-ms", "server-duid", "set",
+	"log-threshold-high", "log-threshold-low", "max-ack-delay", "omapi-key", "pid-file-name",
+	"ping-cltt-secs", "ping-timeout", "ping-timeout-ms", "server-duid", "set",
 	"update-conflict-detection", "update-optimization", "update-static-leases", NULL};
 
 void dhcpd_on_statement(struct dhcpd *dd)
 {
 	struct dhcpd_statement *statement = &dd->statement;
 
+	if (dd->is_in_lease_file && !dhcpd_omapi_translate(dd))
+		return;
 	/* "ping-check = 1": a constant as an expression. */
 	if (statement->count == 3 && dhcpd_is(dd, 1, "="))
 		statement->word[1] = statement->word[--statement->count];
