@@ -239,9 +239,9 @@ static void learn(struct request *request, const Pxe__AdminReply *reply)
 	endpoints_keep(&client->endpoints, reply->members, reply->n_members);
 }
 
-/* A node without the quorum may be cut off alone, or a leader is just being chosen: ask the others,
- * then all again, for a while. */
-static bool ask_elsewhere(struct request *request, int i, const char *text)
+/* Returns true if the request is to be retried. The node may be isolated, or a leader is being elected,
+ * so go_on() tries the other nodes and then all of them again, for a while. */
+static bool note_no_quorum(struct request *request, int i, const char *text)
 {
 	uint64_t now = clock_now_ms();
 
@@ -249,7 +249,8 @@ static bool ask_elsewhere(struct request *request, int i, const char *text)
 	request->no_quorum[i] = true;
 	if (request->election_ms == 0)
 		request->election_ms = now;
-	return !request->call->sticky && now - request->election_ms < CLIENT_ELECTION_MS;
+	return (!request->call->sticky || request->call->awaits_election) &&
+	       now - request->election_ms < CLIENT_ELECTION_MS;
 }
 
 static unsigned total_ms(const struct request *request)
@@ -264,8 +265,6 @@ static bool is_worth_asking_again(const struct request *request, const Pxe__Admi
 {
 	uint64_t spent_ms = clock_now_ms() - request->start_ms;
 
-	if (reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM)
-		return request->call->awaits_election && spent_ms < CLIENT_ELECTION_MS;
 	return reply->again && spent_ms < CLIENT_AGAIN_MS && spent_ms < total_ms(request) / 2;
 }
 
@@ -334,8 +333,9 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 		return false;
 	}
 	if (reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM &&
-		ask_elsewhere(request, i, reply->message))
+		note_no_quorum(request, i, reply->message))
 		return false;
+	request->election_ms = 0; /* a stream that has begun has no deadline of an election */
 	request->bound = reply->more ? i : -1;
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
 		warn(request->ctl, reply->changes_done->warnings);
@@ -379,40 +379,44 @@ static bool lost_connection(const struct request *request)
 	return request->asked >= 0 && request->client->links[request->asked].state != LINK_UP;
 }
 
+/* Returns false if no further node can be asked or dialled now. */
+static bool try_next_node(struct request *request, uint64_t now)
+{
+	const int next = choose(request);
+
+	if (next < 0)
+		return (!is_trying(request) || now - request->dialled_ms >= CLIENT_STAGGER_MS) &&
+		       dial_next(request);
+	ask(request, next);
+	return true;
+}
+
 /* Decide whom to ask or dial next. False: nobody is left. */
 static bool go_on(struct request *request)
 {
 	uint64_t now = clock_now_ms();
 	unsigned idle_ms = request->call->idle_ms != 0 ? request->call->idle_ms : CLIENT_IDLE_MS;
-	bool waiting = request->asked >= 0 && !lost_connection(request) &&
-		       !request->no_quorum[request->asked] && now - request->heard_ms < idle_ms;
-	int next;
+	const bool lacks_quorum = request->asked >= 0 && request->no_quorum[request->asked];
+	const bool may_switch = !request->call->sticky || request->asked < 0;
 
-	if (waiting)
+	if (request->asked >= 0 && !lost_connection(request) && !lacks_quorum &&
+		now - request->heard_ms < idle_ms)
 		return true;
 	if (request->bound >= 0 && request->bound == request->asked) {
 		request->bound = -1;
 		if (request->call->on_restart != NULL)
 			request->call->on_restart(request->call->ctx);
 	}
-	if (request->call->sticky && request->asked >= 0)
-		return false;
-	next = choose(request);
-	if (next >= 0) {
-		ask(request, next);
+	if (may_switch && try_next_node(request, now))
 		return true;
-	}
-	if ((!is_trying(request) || now - request->dialled_ms >= CLIENT_STAGGER_MS) &&
-		dial_next(request))
-		return true;
-	if (request->election_ms != 0 && request->asked >= 0 &&
-		request->no_quorum[request->asked]) {
+	if (lacks_quorum) {
 		ask_again(request);
 		return true;
 	}
 	/* All were dialled. Those that were asked may still answer; those that try may still come
 	 * up. */
-	return is_trying(request) || (request->any_sent && !lost_connection(request));
+	return may_switch &&
+	       (is_trying(request) || (request->any_sent && !lost_connection(request)));
 }
 
 /* A stream continues when a node is back, unless the key was revoked. */
@@ -461,7 +465,8 @@ static void run(struct request *request)
 						     : fail_unanswered(request);
 			return;
 		}
-		if ((request->election_ms != 0 &&
+		/* A sticky request has one node, whose silence idle_ms limits. */
+		if ((request->election_ms != 0 && !request->call->sticky &&
 			    now - request->election_ms >= 2 * CLIENT_ELECTION_MS) ||
 			!keep_trying(request)) {
 			request->exit_code = fail_unanswered(request);
