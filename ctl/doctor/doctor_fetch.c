@@ -188,6 +188,7 @@ static void explain(struct doctor *doctor, const char *arch, struct answer *ret_
 	static uint8_t nobody[6] = {0x02, 0, 0, 0, 0, 0x01};
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
 	const Pxe__AdminReply *reply;
+	size_t profiles = 0; /* the first one applies, and overrides the others */
 
 	*ret_answer = (struct answer){.has_profile = true};
 	query.mac = (ProtobufCBinaryData){sizeof nobody, nobody};
@@ -205,9 +206,8 @@ static void explain(struct doctor *doctor, const char *arch, struct answer *ret_
 		else if (strcmp(line->value, "problem") == 0 && ret_answer->problem[0] == '\0')
 			snprintf(ret_answer->problem, sizeof ret_answer->problem, "%s",
 				line->result);
-		else if (strcmp(line->value, "profile") == 0 && strcmp(line->result, "none") == 0 &&
-			 strstr(line->from, "(not used)") == NULL)
-			ret_answer->has_profile = false;
+		else if (strcmp(line->value, "profile") == 0 && profiles++ == 0)
+			ret_answer->has_profile = strcmp(line->result, "none") != 0;
 	}
 }
 

@@ -160,26 +160,26 @@ static void check_daemon(struct doctor *doctor)
 /* ---- ports */
 
 /* Only root learns which process holds a port. */
-static bool is_named(const char *holder)
+static bool is_named(const struct port_holder *holder)
 {
-	return strstr(holder, " (pid ") != NULL;
+	return holder->process[0] != '\0';
 }
 
 /* Without the process's name, its user must be the one who owns the socket of the running pxed. */
-static bool is_pxed(const struct doctor *doctor, int protocol, uint16_t port, const char *holder)
+static bool is_pxed(const struct doctor *doctor, const struct port_holder *holder)
 {
 	struct stat info;
 
 	if (is_named(holder))
-		return strncmp(holder, "pxed ", 5) == 0;
+		return strcmp(holder->process, "pxed") == 0;
 	return !doctor->is_idle && stat(doctor->conf->socket_path, &info) == 0 &&
-	       port_holder_is_user(protocol, port, info.st_uid);
+	       holder->user == info.st_uid;
 }
 
 static void tell_own_port(
-	struct doctor *doctor, const char *name, const char *what, const char *holder)
+	struct doctor *doctor, const char *name, const char *what, const struct port_holder *holder)
 {
-	finding_add(&doctor->list, FINDING_OK, name, "%s: %s%s", what, holder,
+	finding_add(&doctor->list, FINDING_OK, name, "%s: %s%s", what, holder->text,
 		is_named(holder) ? "" : ", the user of pxed");
 }
 
@@ -187,13 +187,13 @@ static void tell_own_port(
 static void check_port(
 	struct doctor *doctor, int protocol, uint16_t port, const char *what, bool shared)
 {
-	char holder[128], name[48];
+	struct port_holder holder;
+	char name[48];
 
 	snprintf(name, sizeof name, "port %u", (unsigned)port);
 	/* The DHCP server of another interface, such as libvirt's, does not conflict with the node. */
-	if ((port == DHCP4_SERVER_PORT ? port_holder_on(doctor->conf->interface, 0, protocol, port,
-						 holder, sizeof holder)
-				       : port_holder(protocol, port, holder, sizeof holder)) < 0) {
+	if (!port_holder_find(port == DHCP4_SERVER_PORT ? doctor->conf->interface : NULL, 0,
+		    protocol, port, &holder)) {
 		bool missing = !doctor->is_idle && !shared;
 		finding_add(&doctor->list, missing ? FINDING_BAD : FINDING_OK, name,
 			missing ? "%s: nothing is listening, although pxed is running; see its log: "
@@ -201,18 +201,18 @@ static void check_port(
 			: doctor->is_idle ? "%s: free"
 					  : "%s: left to another server",
 			what);
-	} else if (is_pxed(doctor, protocol, port, holder)) {
-		tell_own_port(doctor, name, what, holder);
+	} else if (is_pxed(doctor, &holder)) {
+		tell_own_port(doctor, name, what, &holder);
 	} else if (shared) {
 		finding_add(&doctor->list, FINDING_OK, name, "%s: %s, alongside this node", what,
-			holder);
-	} else if (!is_named(holder)) {
+			holder.text);
+	} else if (!is_named(&holder)) {
 		finding_add(&doctor->list, FINDING_WARN, name,
 			"%s: in use by %s; run doctor as root to identify the process", what,
-			holder);
+			holder.text);
 	} else {
 		finding_add(&doctor->list, FINDING_BAD, name, "%s: in use by %s: stop it", what,
-			holder);
+			holder.text);
 	}
 }
 
@@ -240,24 +240,25 @@ static void check_ports(struct doctor *doctor)
 static void check_optional_port(
 	struct doctor *doctor, int protocol, uint16_t port, const char *what, const char *effect)
 {
-	char holder[128], name[48];
+	struct port_holder holder;
+	char name[48];
 
 	snprintf(name, sizeof name, "port %u", (unsigned)port);
-	if (port_holder(protocol, port, holder, sizeof holder) < 0)
+	if (!port_holder_find(NULL, 0, protocol, port, &holder))
 		return;
-	if (is_pxed(doctor, protocol, port, holder)) {
-		tell_own_port(doctor, name, what, holder);
-	} else if (port == LOCAL_MAP_PORT && !is_named(holder)) {
+	if (is_pxed(doctor, &holder)) {
+		tell_own_port(doctor, name, what, &holder);
+	} else if (port == LOCAL_MAP_PORT && !is_named(&holder)) {
 		finding_add(&doctor->list, FINDING_NOTE, name,
 			"%s: in use by %s, which is fine if it is rpcbind; run doctor as root to check",
-			what, holder);
-	} else if (port == LOCAL_MAP_PORT &&
-		   (strncmp(holder, "rpcbind ", 8) == 0 || strncmp(holder, "systemd ", 8) == 0)) {
+			what, holder.text);
+	} else if (port == LOCAL_MAP_PORT && (strcmp(holder.process, "rpcbind") == 0 ||
+						     strcmp(holder.process, "systemd") == 0)) {
 		/* rpcbind tells clients our port; systemd has it open for rpcbind. */
-		finding_add(&doctor->list, FINDING_OK, name, "%s: %s", what, holder);
+		finding_add(&doctor->list, FINDING_OK, name, "%s: %s", what, holder.text);
 	} else {
 		finding_add(&doctor->list, FINDING_WARN, name, "%s: in use by %s, so %s", what,
-			holder, effect);
+			holder.text, effect);
 	}
 }
 

@@ -38,22 +38,21 @@ int serve_ports_claim(const struct ctl *ctl, const struct serve_network *network
 {
 	const char *interface = network->interface;
 	pid_t other = claim_interface(interface);
-	char holder[128];
+	struct port_holder holder;
 
 	if (other != 0)
 		return ctl_fail(ctl, CTL_REFUSED,
 			"pxectl serve is already running on %s (pid %d). Stop it, and name all files in one command",
 			interface, (int)other);
-	if (port_holder_on(interface, network->ip, IPPROTO_UDP, TFTP_PORT, holder, sizeof holder) !=
-			0 &&
-		port_holder_on(interface, network->ip, IPPROTO_TCP, NODE_CONF_PEER_PORT, holder,
-			sizeof holder) != 0)
+	if (!port_holder_find(interface, network->ip, IPPROTO_UDP, TFTP_PORT, &holder) &&
+		!port_holder_find(
+			interface, network->ip, IPPROTO_TCP, NODE_CONF_PEER_PORT, &holder))
 		return CTL_OK;
-	if (strncmp(holder, "pxed ", strlen("pxed ")) == 0)
+	if (strcmp(holder.process, "pxed") == 0)
 		return ctl_fail(ctl, CTL_REFUSED,
 			"a boot server is already running on %s: %s. If it is the service, stop it: systemctl stop pxecluster",
-			interface, holder);
+			interface, holder.text);
 	return ctl_fail(ctl, CTL_REFUSED,
 		"%s holds a port that serve needs on %s (UDP %d for TFTP, or TCP %d). Stop it, or choose another --interface",
-		holder, interface, TFTP_PORT, NODE_CONF_PEER_PORT);
+		holder.text, interface, TFTP_PORT, NODE_CONF_PEER_PORT);
 }

@@ -33,11 +33,11 @@ static void base_url(ipaddr ip, uint16_t port, char *url, size_t url_bytes)
  * a host by the relay's circuit, and the menu's item was chosen before. */
 static bool is_told_by_url(const struct boot_choice *choice)
 {
-	return choice->profile != NULL && (strncmp(choice->profile_from, "group ", 6) == 0 ||
-						  strncmp(choice->profile_from, "menu", 4) == 0 ||
-						  (strncmp(choice->profile_from, "host ", 5) == 0 &&
-							  choice->host_by != MODEL_HOST_BY_MAC &&
-							  choice->host_by != MODEL_HOST_BY_UUID));
+	return choice->profile != NULL &&
+	       (choice->origin == BOOT_ORIGIN_GROUP || choice->origin == BOOT_ORIGIN_MENU ||
+		       (choice->origin == BOOT_ORIGIN_HOST &&
+			       choice->host_by != MODEL_HOST_BY_MAC &&
+			       choice->host_by != MODEL_HOST_BY_UUID));
 }
 
 /* The script's URL names the machine by hardware address, and by UUID if only that tells who it is.

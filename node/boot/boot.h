@@ -141,11 +141,11 @@ struct boot_client {
 	bool without_erasure; /* no erasing profile either, for the same reason */
 	/* Not by the levels: an item of a menu, or what the answer of DHCP knew; "": by these. */
 	char profile[64];
-	char profile_from[80]; /* "menu"; if `profile` is set */
-	bool has_item;         /* the client names an item of its profile's menu */
-	uint16_t item;         /* its type */
-	const char *groups;    /* that it belongs to, for boot_explain() alone; NULL or "": none */
-	bool ignored; /* its host or a group says: never answer; for boot_explain() alone */
+	bool profile_is_chosen; /* by the machine's menu or group, not by a check of the configuration */
+	bool has_item;          /* the client names an item of its profile's menu */
+	uint16_t item;          /* its type */
+	const char *groups; /* that it belongs to, for boot_explain() alone; NULL or "": none */
+	bool ignored;       /* its host or a group says: never answer; for boot_explain() alone */
 	const char *arch_from; /* who says so; for boot_explain() alone; NULL: who asks */
 	/* Options 61 and 82.1, where nobody gives the levels; borrowed; empty: not known. */
 	ProtobufCBinaryData client_id, circuit_id;

@@ -45,6 +45,9 @@ static void choose_by_levels(const struct model_levels *levels, const struct boo
 	if (level != NULL) {
 		snprintf(choice->profile_from, sizeof choice->profile_from, "%s%s%.63s",
 			level->kind, level->name[0] != '\0' ? " " : "", level->name);
+		choice->origin = strcmp(level->kind, "host") == 0    ? BOOT_ORIGIN_HOST
+				 : strcmp(level->kind, "group") == 0 ? BOOT_ORIGIN_GROUP
+								     : BOOT_ORIGIN_OTHER;
 	}
 }
 
@@ -298,6 +301,7 @@ static void choose_recalled(const struct boot_source *source, const struct boot_
 		return;
 	choice->profile_name = client->last_profile;
 	snprintf(choice->profile_from, sizeof choice->profile_from, "menu");
+	choice->origin = BOOT_ORIGIN_MENU;
 	choose_profile(source, choice);
 }
 
@@ -359,7 +363,9 @@ void boot_choose(const struct boot_source *source, const struct boot_client *cli
 	if (!ret_choice->is_once && boot_is_set(client->profile)) {
 		ret_choice->profile_name = client->profile;
 		snprintf(ret_choice->profile_from, sizeof ret_choice->profile_from, "%s",
-			client->profile_from);
+			client->profile_is_chosen ? "menu or group" : "configuration");
+		ret_choice->origin =
+			client->profile_is_chosen ? BOOT_ORIGIN_MENU : BOOT_ORIGIN_OTHER;
 	} else if (!ret_choice->is_once) {
 		choose_by_levels(levels, client, ret_choice);
 	}
@@ -387,6 +393,7 @@ static void choose_item(const struct boot_source *source, const struct boot_clie
 	choice->profile_name = item->profile;
 	snprintf(
 		choice->profile_from, sizeof choice->profile_from, "menu item '%.64s'", item->text);
+	choice->origin = BOOT_ORIGIN_MENU;
 	choose_profile(source, choice);
 	check_once_profile(choice);
 	check_uki(client, choice);

@@ -26,13 +26,17 @@ static inline bool boot_is_set(const char *text)
 
 enum boot_builtin { BOOT_BUILTIN_NOT, BOOT_BUILTIN_LOCAL, BOOT_BUILTIN_MENU, BOOT_BUILTIN_WAIT };
 
+/* What chose the profile, as far as a decision depends on it. */
+enum boot_origin { BOOT_ORIGIN_OTHER, BOOT_ORIGIN_HOST, BOOT_ORIGIN_GROUP, BOOT_ORIGIN_MENU };
+
 struct boot_choice {
 	const Pxe__Settings *settings; /* may be NULL: no state yet */
 	const Pxe__Host *host;         /* NULL: unknown machine */
 	enum model_host_by host_by;
-	const Pxe__Subnet *subnet;   /* NULL: the link is not configured */
-	const char *profile_name;    /* NULL: none chosen */
-	char profile_from[96];       /* "once", "host n02", "group dell", "subnet lab", "cluster" */
+	const Pxe__Subnet *subnet; /* NULL: the link is not configured */
+	const char *profile_name;  /* NULL: none chosen */
+	char profile_from[96];     /* "once", "host n02", "group dell", "subnet lab", "cluster" */
+	enum boot_origin origin;
 	const Pxe__Profile *profile; /* NULL: none chosen, or not defined, or built in */
 	enum boot_builtin builtin;   /* of a name that is built in, but for "none" */
 	bool local;                  /* the built-in "local", or a profile that says so */
@@ -89,8 +93,9 @@ struct boot_loader {
 	char path[BOOT_FILE_MAX]; /* IMAGE/PATH, unless it is remote */
 	bool remote;              /* a URL, or a name on the profile's next server */
 	char from[96];            /* "profile debian12", "cluster", "built in" */
-	bool own;                 /* the profile's own */
-	bool chain;               /* it starts the profile's kernel by itself, without iPXE */
+	bool is_built_in;
+	bool own;   /* the profile's own */
+	bool chain; /* it starts the profile's kernel by itself, without iPXE */
 };
 /* False, with a line in ret_problem, if there is none or its image lacks it. */
 bool boot_loader_find(const struct boot_source *source, const struct boot_choice *choice,

@@ -298,6 +298,7 @@ static const char *loader_of_cluster(const struct boot_source *source,
 			signed_ipxe = boot_secure_ipxe(source, arch);
 			path = signed_ipxe != NULL ? signed_ipxe->shim : loader_builtin[i].path;
 			snprintf(loader->from, sizeof loader->from, "built in");
+			loader->is_built_in = true;
 		}
 	}
 	return path;

@@ -104,47 +104,27 @@ static unsigned long find_socket(int protocol, uint16_t port, unsigned *ret_uid)
 				    tcp, ret_uid);
 }
 
-bool port_holder_is_user(int protocol, uint16_t port, uid_t user)
+static void name_holder(unsigned long inode, unsigned uid, struct port_holder *holder)
 {
-	unsigned uid = 0;
-
-	return find_socket(protocol, port, &uid) != 0 && uid == user;
-}
-
-static int name_holder(unsigned long inode, unsigned uid, char *ret_text, size_t text_bytes)
-{
-	char socket_name[64], name[64];
+	char socket_name[64];
 	DIR *proc;
 
-	assert(ret_text != NULL && text_bytes > 0);
-	ret_text[0] = '\0';
-	if (inode == 0)
-		return -ENOENT;
-	user_name(uid, ret_text, text_bytes);
+	holder->user = uid;
+	user_name(uid, holder->text, sizeof holder->text);
 	snprintf(socket_name, sizeof socket_name, "socket:[%lu]", inode);
 	proc = opendir("/proc");
 	if (proc == NULL)
-		return 0;
+		return;
 	for (struct dirent *entry = readdir(proc); entry != NULL; entry = readdir(proc)) {
 		if (isdigit((unsigned char)entry->d_name[0]) &&
 			process_has_socket(entry->d_name, socket_name)) {
-			process_name(entry->d_name, name);
-			snprintf(ret_text, text_bytes, "%s (pid %.16s)", name, entry->d_name);
+			process_name(entry->d_name, holder->process);
+			snprintf(holder->text, sizeof holder->text, "%.63s (pid %.16s)",
+				holder->process, entry->d_name);
 			break;
 		}
 	}
 	closedir(proc);
-	return 0;
-}
-
-int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
-{
-	unsigned uid = 0;
-
-	assert(protocol == IPPROTO_TCP || protocol == IPPROTO_UDP);
-	unsigned long inode = find_socket(protocol, port, &uid);
-
-	return name_holder(inode, uid, ret_text, text_bytes);
 }
 
 /* ---- by interface, which only sock_diag(7) reports */
@@ -191,8 +171,9 @@ static bool read_sockets(int fd, struct search *search)
 	return false;
 }
 
-int port_holder_on(const char *interface, ipaddr ip, int protocol, uint16_t port, char *ret_text,
-	size_t text_bytes)
+/* Returns false if the kernel cannot list sockets. */
+static bool find_socket_on(const char *interface, ipaddr ip, int protocol, uint16_t port,
+	struct inet_diag_msg *ret_found)
 {
 	const struct {
 		struct nlmsghdr header;
@@ -214,7 +195,38 @@ int port_holder_on(const char *interface, ipaddr ip, int protocol, uint16_t port
 
 	if (fd >= 0)
 		close(fd);
-	return is_listed ? name_holder(search.found.idiag_inode, search.found.idiag_uid, ret_text,
-				   text_bytes)
-			 : port_holder(protocol, port, ret_text, text_bytes);
+	*ret_found = search.found;
+	return is_listed;
+}
+
+bool port_holder_find(const char *interface, ipaddr ip, int protocol, uint16_t port,
+	struct port_holder *ret_holder)
+{
+	struct inet_diag_msg found = {0};
+
+	assert(protocol == IPPROTO_TCP || protocol == IPPROTO_UDP);
+	const unsigned long inode =
+		interface != NULL && find_socket_on(interface, ip, protocol, port, &found)
+			? found.idiag_inode
+			: find_socket(protocol, port, &found.idiag_uid);
+
+	*ret_holder = (struct port_holder){0};
+	if (inode != 0)
+		name_holder(inode, found.idiag_uid, ret_holder);
+	return inode != 0;
+}
+
+int port_holder_on(const char *interface, ipaddr ip, int protocol, uint16_t port, char *ret_text,
+	size_t text_bytes)
+{
+	struct port_holder holder;
+	const bool is_held = port_holder_find(interface, ip, protocol, port, &holder);
+
+	snprintf(ret_text, text_bytes, "%s", holder.text);
+	return is_held ? 0 : -ENOENT;
+}
+
+int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes)
+{
+	return port_holder_on(NULL, 0, protocol, port, ret_text, text_bytes);
 }

@@ -12,6 +12,12 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+struct port_holder {
+	char text[128];   /* as port_holder() writes it */
+	char process[64]; /* "dnsmasq"; "" if /proc does not show it to this user */
+	uid_t user;
+};
+
 /* protocol: IPPROTO_TCP or IPPROTO_UDP. Writes "dnsmasq (pid 812)", or "a process of user dnsmasq"
  * when /proc does not tell (no permission to look), and returns 0; -ENOENT with "" when nothing is
  * bound there. IPv4 and IPv6 sockets count. */
@@ -20,7 +26,8 @@ int port_holder(int protocol, uint16_t port, char *ret_text, size_t text_bytes);
  * address or 0 for any. If the kernel cannot list sockets (sock_diag), every socket counts. */
 int port_holder_on(const char *interface, ipaddr ip, int protocol, uint16_t port, char *ret_text,
 	size_t text_bytes);
-/* Does a socket of this user hold the port? Any user may learn that. */
-bool port_holder_is_user(int protocol, uint16_t port, uid_t user);
+/* As port_holder_on(), or as port_holder() if `interface` is NULL. Returns false if the port is free. */
+bool port_holder_find(const char *interface, ipaddr ip, int protocol, uint16_t port,
+	struct port_holder *ret_holder);
 
 #endif

@@ -50,6 +50,14 @@ static bool is_agreed(const struct site_plan *plan, const char *removals)
 	return true;
 }
 
+static bool removes_host(const struct site_plan *plan)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->steps[i].step == SITE_REMOVE && plan->steps[i].kind == KIND(HOST))
+			return true;
+	return false;
+}
+
 static int confirm_removals(const struct ctl *ctl, const struct site *site,
 	const struct site_plan *plan, struct site_agreed *agreed)
 {
@@ -67,7 +75,7 @@ static int confirm_removals(const struct ctl *ctl, const struct site *site,
 		"%zu object%s that the file '%s' created %s no longer in it and will be removed%s",
 		plan->removed, plan->removed == 1 ? "" : "s", site_owner(site),
 		plan->removed == 1 ? "is" : "are",
-		strstr(agreed->removals, "\nhost ") != NULL
+		removes_host(plan)
 			? ". A host loses its power login and its secrets; to keep them under a new name, first run pxectl host rename"
 			: "");
 	return (int)ctl_confirm(ctl, question);

@@ -399,7 +399,6 @@ static void report_use(struct check *check, const struct use *use)
 	char cause[BOOT_CHECK_CAUSE_BYTES];
 
 	snprintf(client.profile, sizeof client.profile, "%s", use->profile);
-	snprintf(client.profile_from, sizeof client.profile_from, "configuration");
 	boot_choose(&check->source, &client, &work.choice);
 	if (choice->local || (choice->profile == NULL && strcmp(use->profile, "none") == 0))
 		return;

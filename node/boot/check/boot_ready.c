@@ -150,12 +150,11 @@ static const char *predict(void *ctx, const char *name)
 	const struct ready *ready = ctx;
 	const struct boot_choice *choice = &ready->work.choice;
 	const char *variable = template_name_variable(name);
-	char from[BOOT_VARS_FROM_BYTES];
-	const char *value = boot_vars_value(&ready->work.vars, name, from);
+	const char *value = boot_vars_value(&ready->work.vars, name, NULL);
 
 	/* Without a MAC address, only the host's own variables are certain to apply. */
 	if (variable == NULL ||
-		(choice->host->n_mac == 0 ? value == NULL || strncmp(from, "host ", 5) != 0
+		(choice->host->n_mac == 0 ? !boot_vars_is_hosts(&ready->work.vars, variable)
 					  : !boot_variable_predict(ready->model, choice->host,
 						    choice->profile, variable, &value)))
 		return login_uncertain;

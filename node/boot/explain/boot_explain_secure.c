@@ -46,7 +46,7 @@ static void explain_ipxe(const struct boot_source *source, Pxe__BootExplanation 
 	if (has_shim)
 		explain_shim_file(source, explanation, choice);
 	if (signed_ipxe == NULL || strcmp(loader->path, signed_ipxe->shim) != 0) {
-		if (has_shim && strcmp(loader->from, "built in") == 0)
+		if (has_shim && loader->is_built_in)
 			boot_explain_line(explanation, "note", SECURE,
 				"image ipxe has no shim, so Secure Boot refuses iPXE unless the firmware "
 				"trusts it: pxectl image add-loaders ipxe --from ipxeboot.tar.gz");

@@ -390,6 +390,14 @@ static const char *variable(const struct boot_vars *vars, const char *name, char
 	return value;
 }
 
+bool boot_vars_is_hosts(const struct boot_vars *vars, const char *name)
+{
+	const struct model_level *level;
+
+	return model_var_of_levels(&vars->levels, vars->choice->profile, name, &level) != NULL &&
+	       level != NULL && strcmp(level->kind, "host") == 0;
+}
+
 const char *boot_vars_value(
 	const struct boot_vars *vars, const char *name, char ret_from[BOOT_VARS_FROM_BYTES])
 {

@@ -79,6 +79,8 @@ void boot_vars_for_ipxe(struct boot_vars *vars, bool rounds);
  * boot_installed.h exist only in a rendering. */
 const char *boot_vars_value(
 	const struct boot_vars *vars, const char *name, char ret_from[BOOT_VARS_FROM_BYTES]);
+/* Returns true if the host itself sets the variable. `name` has no "vars.". */
+bool boot_vars_is_hosts(const struct boot_vars *vars, const char *name);
 
 /* Fill in arguments or a loader's script; `what` names it in errors ("args"). 0 and heap text, or
  * an error of template_render() with all that an operator needs in ret_error: template, line and

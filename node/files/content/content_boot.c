@@ -146,7 +146,7 @@ static void read_query(struct content_boot *boot)
 		client->without_once = number == 0;
 	}
 	if (content_query(query, "profile", client->profile, sizeof client->profile) == 0)
-		snprintf(client->profile_from, sizeof client->profile_from, "menu or group");
+		client->profile_is_chosen = true;
 	if (content_query(query, "boot", value, sizeof value) == 0 &&
 		strlen(value) < sizeof client->boot &&
 		strspn(value, "0123456789abcdef") == strlen(value))
@@ -216,7 +216,7 @@ static bool recall_group(void *ctx, const void *object)
 	if (!is_its || !model_group_matches_dhcp_options(group))
 		return true;
 	snprintf(client->profile, sizeof client->profile, "%s", client->last_profile);
-	snprintf(client->profile_from, sizeof client->profile_from, "menu or group");
+	client->profile_is_chosen = true;
 	return false;
 }
 
@@ -231,7 +231,7 @@ void content_choose_for_system(struct content_boot *boot)
 	boot->client.recalls_menu = !nodes.isolated;
 	content_boot_choose(boot);
 	if (boot->client.last_profile[0] == '\0' || boot->client.profile[0] != '\0' ||
-		strncmp(boot->choice.profile_from, "host", 4) == 0)
+		boot->choice.origin == BOOT_ORIGIN_HOST)
 		return;
 	model_each(boot->state->model, PXE__OBJECT_KIND__OBJECT_GROUP, recall_group, &boot->client);
 	if (boot->client.profile[0] != '\0')
