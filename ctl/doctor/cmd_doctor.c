@@ -49,16 +49,25 @@ static bool is_bad(const struct doctor *doctor)
 	return false;
 }
 
+static const char *why_no_answer(const struct doctor *doctor)
+{
+	switch (doctor->conf_error) {
+	case 0: return "no node answers; check this one: systemctl status pxecluster";
+	case -ENOENT:
+		return "no node answers, and this host is not a node; name a node with --endpoint, "
+		       "or run doctor on one";
+	case -EACCES:
+		return "not checked, because this user cannot read node.yaml; run: sudo pxectl doctor";
+	default: return "not checked; correct node.yaml first";
+	}
+}
+
 static void check_cluster(struct doctor *doctor)
 {
 	char text[FINDING_TEXT_BYTES];
 
 	if (doctor->status == NULL) {
-		finding_add(&doctor->list, FINDING_BAD, "cluster",
-			doctor->conf != NULL
-				? "no node answers; check this one: systemctl status pxecluster"
-				: "no node answers, and this host is not a node; name a node with "
-				  "--endpoint, or run doctor on one");
+		finding_add(&doctor->list, FINDING_BAD, "cluster", "%s", why_no_answer(doctor));
 		return;
 	}
 	finding_list(doctor->status, FOR_DOCTOR, NULL, &doctor->list);
@@ -72,6 +81,7 @@ static void load_conf(struct doctor *doctor, struct node_conf *conf)
 	char error[NODE_CONF_ERROR_BYTES];
 	int result = node_conf_load(doctor->ctl->directory, conf, error, sizeof error);
 
+	doctor->conf_error = result;
 	if (result == 0)
 		doctor->conf = conf;
 	else if (result != -ENOENT)

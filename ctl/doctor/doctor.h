@@ -28,7 +28,8 @@
 
 struct doctor {
 	struct ctl *ctl;
-	const struct node_conf *conf;   /* NULL: this machine is no node */
+	const struct node_conf *conf;   /* NULL: this host is not a node, or see conf_error */
+	int conf_error;                 /* of node_conf_load() */
 	const Pxe__Status *status;      /* NULL: no node answers */
 	const Pxe__ObjectList *subnets; /* NULL: not known */
 	bool is_idle;                   /* this machine is a node, and no pxed runs here */

@@ -14,6 +14,7 @@
 #include "proto/value/value.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
 #include "proto/cred/node_conf.h"
@@ -35,17 +36,19 @@ static int unknown_key(const struct ctl *ctl, const char *key)
 	const char *names[SET_KEYS_MAX], *nearest;
 	const struct field *field = NULL;
 	char text[VALUE_TOLD_BYTES];
+	struct strbuf all = strbuf_over(text, sizeof text);
 	size_t count = 0;
 
 	while ((field = field_next(OF(SETTINGS), field)) != NULL && count < SET_KEYS_MAX)
 		if (field->option != NULL)
 			names[count++] = field->option;
 	nearest = suggest_nearest(key, names, count);
-	return nearest != NULL
-		       ? ctl_fail(ctl, CTL_USAGE, "there is no setting '%s'; did you mean '%s'?",
-				 key, nearest)
-		       : ctl_fail(ctl, CTL_USAGE, "there is no setting '%s': %s", key,
-				 value_unknown_key(key, names, count, text));
+	if (nearest != NULL)
+		return ctl_fail(ctl, CTL_USAGE, "there is no setting '%s'; did you mean '%s'?", key,
+			nearest);
+	for (size_t i = 0; i < count; i++)
+		strbuf_item(&all, ", ", "%s", names[i]);
+	return ctl_fail(ctl, CTL_USAGE, "there is no setting '%s'; there are: %s", key, text);
 }
 
 /* "mclt=5m" -> its field and its value; "option.mtu=9000" -> that, and "mtu=9000". */
@@ -61,8 +64,13 @@ static const struct field *split(const struct ctl *ctl, const char *word, const 
 	}
 	snprintf(key, sizeof key, "%.*s", (int)(length < 31 ? length : 31), word);
 	field = field_by_option(OF(SETTINGS), key);
-	if (field == NULL || field_is_map(field) != (word[length] == '.')) {
+	if (field == NULL) {
 		unknown_key(ctl, key);
+		return NULL;
+	}
+	if (field_is_map(field) != (word[length] == '.')) {
+		ctl_fail(ctl, CTL_USAGE, "'%s': write %s%s%s", word, field->option,
+			field_is_map(field) ? "." : "=", command_value(field));
 		return NULL;
 	}
 	*ret_value = word + length + 1;

@@ -130,6 +130,19 @@ static const ProtobufCMessage *before_of(const struct lookups *lookups)
 		       : kind_find(lookups->have->list[object->kind], object->kind, object->name);
 }
 
+/* An address that the cluster has reserved already, perhaps by `--ip auto`, costs its pool nothing more. */
+static bool has_no_new_address(const struct lookups *lookups, const ProtobufCMessage *before)
+{
+	const Pxe__Host *host = (const void *)lookups->message;
+
+	if (lookups->object->kind != KIND(HOST) || lookups->have == NULL || before == NULL)
+		return false;
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
+		if (!msg_host_has_ip((const void *)before, msg_host_ip(host, i)))
+			return false;
+	return true;
+}
+
 void site_check_warnings(struct site_view *view)
 {
 	struct lookups lookups = {
@@ -152,6 +165,8 @@ void site_check_warnings(struct site_view *view)
 					  : object->message;
 		check.before = before_of(&lookups);
 		check.ignored = IGNORED;
+		if (has_no_new_address(&lookups, check.before))
+			check.ignored |= WARNING_BIT(WARNING_ADDRESS_IN_POOL);
 		/* site_check_vars() covers the profiles that machines can get. Of the others, only new
 		 * and changed ones are worth a warning. */
 		if (object->kind == KIND(PROFILE) &&

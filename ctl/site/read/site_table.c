@@ -259,6 +259,17 @@ static const struct field *near_miss(const struct site_table *table, const char 
 	return field != NULL ? field : field_among_words(table, title);
 }
 
+/* A column may have the name of the key or of the option: `boot` or `profile`. */
+static const char *nearest_title(const char *title, const struct field *field)
+{
+	char word[WORD_BYTES];
+
+	return matches(word_of(title, word), field->option, true) &&
+			       !matches(word, field->key, true)
+		       ? field->option
+		       : field->key;
+}
+
 static void report_unknown(
 	struct site *site, const struct site_table *table, const struct site_column *column)
 {
@@ -272,7 +283,8 @@ static void report_unknown(
 	site_error(site, &column->key,
 		"unknown column '%.80s'; did you mean '%s%s'? %sTo leave the column out, put # "
 		"before its name",
-		column->title, meant->key, field_is_map(meant) ? ".NAME" : "",
+		column->title, nearest_title(column->title, meant),
+		field_is_map(meant) ? ".NAME" : "",
 		field_is_list(meant) ? "Several values go into one cell. " : "");
 }
 

@@ -232,6 +232,13 @@ def test_doctor_of_a_group_member_does_not_warn_about_pxed(node):
     node.pxectl("cluster", "set", "service=none")
 
 
+def test_doctor_tells_another_user_to_use_sudo(node):
+    uid, gid = user_of("nobody")
+    pxectl = shutil.copy(node.bin / "ctl" / "pxectl", node.dir)
+    done = node.exec("setpriv", "--reuid", uid, "--regid", gid, "--clear-groups", pxectl, "--dir", node.conf, "doctor", check=False)
+    assert done.returncode == 1 and "sudo pxectl doctor" in done.stdout and "not a node" not in done.stdout + done.stderr, done
+
+
 def test_backup_create_makes_its_directory(node, tmp_path):
     for words, pattern in (([tmp_path / "a/b/lab.pxb"], "a/b/lab.pxb"), ([f"{tmp_path}/c/d/"], "c/d/lab-*.pxb"),
                            (["--keep", "2", tmp_path / "e/f"], "e/f/lab-*.pxb"), ([tmp_path / "g/h"], "g/h/lab-*.pxb")):

@@ -154,12 +154,12 @@ static void test_wrong_words_are_named(void **state)
 		{"server-id=none", "IPv4"}, {"server-id=0.0.0.0", "IPv4"}, {"server-id=", "IPv4"},
 		{"profile=", "cannot be the name"}, {"lease-min=", "write a time"},
 		{"profile=a b", "cannot be the name"}, {"mlct=5m", "did you mean 'mclt'"},
-		{"epoch=3", "there is no setting"}, {"mclt=default", "10s"},
+		{"epoch=3", "no setting 'epoch'; there are: dhcp, "}, {"mclt=default", "10s"},
 		{"probe=maybe", "yes, no or default"}, {"known-percent=91", "1 to 90"},
 		{"unknown-per-s=0", "1 to 1000000"}, {"lease-max=1s", "10s"},
 		{"option.ruoters=10.0.0.1", "did you mean 'routers'"},
-		{"option=x", "there is no setting"}, {"quirk.x=yes", "overload"},
-		{"option.mtu=x", "mtu"}};
+		{"option=x", "write option.NAME=VALUE"}, {"mclt.x=1", "write mclt=TIME"},
+		{"quirk.x=yes", "overload"}, {"option.mtu=x", "mtu"}};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

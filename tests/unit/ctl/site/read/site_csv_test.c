@@ -175,6 +175,8 @@ static void other_columns_are_left_out_but_near_misses_are_errors(void **state)
 			"t.csv:1:10: error: unknown column");
 	expect("name,mac,BMC MAC,bmc\nn1," MAC1 "," MAC2 ",\n",
 		"t.csv:1:10: warning: column 'BMC MAC'");
+	expect("name,mac,profil\n",
+		"t.csv:1:10: error: unknown column 'profil'; did you mean 'profile'?");
 	expect("name,mac1\n",
 		"t.csv:1:6: error: unknown column 'mac1'; did you mean 'mac'? Several values");
 	expect("name,mac,MAC Address\n", "t.csv:1:10: error: column MAC Address appears twice");
