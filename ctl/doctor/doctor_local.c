@@ -216,10 +216,22 @@ static void check_port(
 	}
 }
 
+/* The node binds port 67 by the mode of its own subnet, which overrides that of the cluster. */
+static bool assigns_addresses(const struct doctor *doctor)
+{
+	for (size_t i = 0; doctor->subnets != NULL && i < doctor->subnets->n_subnets; i++) {
+		const Pxe__Subnet *subnet = doctor->subnets->subnets[i];
+
+		if (msg_subnet_has(subnet, doctor->conf->serve_ip) && subnet->dhcp != 0)
+			return subnet->dhcp == PXE__SUBNET_DHCP__SUBNET_DHCP_ON;
+	}
+	return strcmp(doctor->status->dhcp, "on") == 0;
+}
+
 static void check_ports(struct doctor *doctor)
 {
 	const struct node_conf *conf = doctor->conf;
-	bool beside = doctor->status != NULL && strcmp(doctor->status->dhcp, "on") != 0;
+	bool beside = doctor->status != NULL && !assigns_addresses(doctor);
 
 	if (!is_witness(doctor) && !ip_is6(conf->serve_ip)) {
 		check_port(doctor, IPPROTO_UDP, DHCP4_SERVER_PORT, "DHCP", beside);

@@ -104,6 +104,21 @@ def test_doctor_finds_a_sound_node_sound(lab):
     assert {f["what"]: f["level"] for f in found}["port 67"] == "ok"
 
 
+@pytest.mark.full
+@pytest.mark.parametrize("cluster, subnet, holder", [("on", "proxy", "another server"), ("proxy", "on", "pxed")])
+def test_doctor_judges_port_67_by_the_mode_of_the_nodes_subnet(lab, cluster, subnet, holder):
+    node = lab.nodes[0]
+    try:
+        node.pxectl("cluster", "set", f"dhcp={cluster}")
+        node.pxectl("subnet", "set", "lab", "--dhcp", subnet)
+        wait_for("the port to follow the mode", lambda: (":67 " in node.exec("ss", "-lun").stdout) == (subnet == "on"))
+        found, = [one for one in node.json("doctor", check=False)["findings"] if one["what"] == "port 67"]
+        assert found["level"] == "ok" and holder in found["text"], found
+    finally:
+        node.pxectl("subnet", "set", "lab", "--dhcp", "default")
+        node.pxectl("cluster", "set", "dhcp=on")
+
+
 def test_doctor_names_who_holds_a_port_and_what_to_do(lab):
     node = lab.nodes[0]
     node.kill(15)
