@@ -56,17 +56,18 @@ static bool has_once(const struct site *site)
 	return false;
 }
 
-/* Does a subnet get other addresses? */
+/* Does a subnet get other addresses, or may a new one replace it? */
 static bool moves_subnet(const struct site *site, const struct site_have *have)
 {
 	for (size_t i = 0; i < have->list[KIND(SUBNET)]->n_subnets; i++) {
 		const Pxe__Subnet *before = have->list[KIND(SUBNET)]->subnets[i];
 		const struct site_object *object = site_find(site, KIND(SUBNET), before->name);
-		const Pxe__Subnet *after =
-			object == NULL ? before
-				       : (const Pxe__Subnet *)(const void *)object->message;
-		if (after->prefix_len != before->prefix_len ||
-			msg_ip_get(after->network_ip) != msg_ip_get(before->network_ip))
+		const Pxe__Subnet *after = object != NULL ? (const void *)object->message : NULL;
+
+		if (after == NULL ? site_way_find_overlap(site, before) != NULL
+				  : after->prefix_len != before->prefix_len ||
+					    msg_ip_get(after->network_ip) !=
+						    msg_ip_get(before->network_ip))
 			return true;
 	}
 	return false;
@@ -348,11 +349,10 @@ static void plan_removals(struct site *site, const struct site_have *have, Pxe__
 
 /* ---- what stays besides the file */
 
-/* Subnets are removed last: until then their addresses are theirs. */
 static bool stays(
 	const struct site *site, Pxe__ObjectKind kind, const ProtobufCMessage *object, bool prune)
 {
-	bool goes = prune && kind != KIND(SUBNET) && kind != KIND(IMAGE);
+	bool goes = prune && kind != KIND(IMAGE);
 
 	return site_find(site, kind, kind_object_name(object)) == NULL &&
 	       !(goes && is_left(site, kind, object));
@@ -479,6 +479,7 @@ void site_plan_make(
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
 			plan_removals(site, have, kinds[count]->id, ret_plan);
 	site_lock_warn(have, ret_plan);
+	site_way_check_replaced(site, have, ret_plan);
 	check_level(site, have);
 	ret_plan->level = have->level;
 	ret_plan->together = site_commit_fits(have, ret_plan);

@@ -279,15 +279,61 @@ static void check_leases(struct site *site, const struct site_have *have,
 	}
 }
 
+static bool overlap(const Pxe__Subnet *one, const Pxe__Subnet *other)
+{
+	return msg_subnet_has(one, msg_ip_get(other->network_ip)) ||
+	       msg_subnet_has(other, msg_ip_get(one->network_ip));
+}
+
+const struct site_object *site_way_find_overlap(const struct site *site, const Pxe__Subnet *subnet)
+{
+	for (size_t i = 0; i < site_count(site); i++) {
+		const struct site_object *object = site_at(site, i);
+
+		if (object->kind == KIND(SUBNET) && overlap(subnet, (const void *)object->message))
+			return object;
+	}
+	return NULL;
+}
+
+static size_t count_leases(const Pxe__ObjectList *leases, const char *subnet)
+{
+	const uint64_t now_ms = client_list_now_ms(leases);
+	size_t count = 0;
+
+	for (size_t i = 0; i < leases->n_leases; i++)
+		count += leases->leases[i]->promised_ms > now_ms &&
+			 strcmp(leases->leases[i]->subnet, subnet) == 0;
+	return count;
+}
+
+void site_way_check_replaced(
+	struct site *site, const struct site_have *have, const struct site_plan *plan)
+{
+	for (size_t i = 0; have->leases != NULL && i < plan->count; i++) {
+		const struct site_step *step = &plan->steps[i];
+		const struct site_object *next =
+			step->kind == KIND(SUBNET) && step->step == SITE_REMOVE
+				? site_way_find_overlap(site, (const void *)step->before)
+				: NULL;
+		const size_t count = next != NULL ? count_leases(have->leases, step->name) : 0;
+
+		if (count > 0)
+			site_error(site, site_key_node(next, "cidr"),
+				"subnet %s would replace subnet %s, which has %zu lease%s. To keep them, "
+				"keep the name %s; or first run: pxectl subnet remove %s --force",
+				next->name, step->name, count, count == 1 ? "" : "s", step->name,
+				step->name);
+	}
+}
+
 /* The cluster judges each change on its own, and subnets cannot give way. */
 static void check_others(struct site *site, const struct site_have *have,
 	const struct site_step *step, const Pxe__Subnet *after)
 {
 	for (size_t i = 0; i < have->list[KIND(SUBNET)]->n_subnets; i++) {
 		const Pxe__Subnet *other = have->list[KIND(SUBNET)]->subnets[i];
-		if (strcmp(other->name, after->name) != 0 &&
-			(msg_subnet_has(other, msg_ip_get(after->network_ip)) ||
-				msg_subnet_has(after, msg_ip_get(other->network_ip)))) {
+		if (strcmp(other->name, after->name) != 0 && overlap(other, after)) {
 			site_error(site, site_key_node(step->object, "cidr"),
 				"subnet %s has these addresses until this file is applied: apply "
 				"it first without subnet %s, then with it",

@@ -10,5 +10,10 @@
 void site_way_make(struct site_plan *plan);
 /* Subnets that cannot change so, told as site_error(). have->leases may be NULL. */
 void site_way_check(struct site *site, const struct site_have *have, const struct site_plan *plan);
+/* Returns a subnet of the file that overlaps `subnet`, or NULL. */
+const struct site_object *site_way_find_overlap(const struct site *site, const Pxe__Subnet *subnet);
+/* Reports a subnet that cannot replace a pruned one, because that one still has leases. */
+void site_way_check_replaced(
+	struct site *site, const struct site_have *have, const struct site_plan *plan);
 
 #endif

@@ -1,6 +1,7 @@
 """A plan that is too large for one commit is validated as a whole, and reports exactly how far it came."""
 
 import fcntl
+import ipaddress
 import json
 import os
 import re
@@ -39,6 +40,41 @@ def names(node):
 def node(healthy, tmp_path):
     yield healthy.nodes[1]
     healthy.nodes[1].pxectl("apply", "-f", write(tmp_path / "empty.yaml"), "--prune", "--yes")
+
+
+def test_prune_replaces_a_subnet_by_one_that_overlaps_it(node, tmp_path):
+    def site(name, cidr):
+        return write(tmp_path / "site.yaml", subnets=[{"name": name, "cidr": cidr, "pools": [{"range": "10.91.0.10-10.91.0.20"}]}],
+                     hosts=[{"name": "stays", "mac": mac(1), "ip": "10.91.0.50"}])
+
+    def subnets():
+        return {one["name"] for one in node.json("subnet", "list")["subnets"]} - {"lab"}
+
+    node.pxectl("apply", "-f", site("old", "10.91.0.0/24"))
+    assert node.pxectl("apply", "-f", site("new", "10.91.0.0/23"), check=False).returncode == 2 and subnets() == {"old"}
+    node.pxectl("apply", "-f", site("new", "10.91.0.0/23"), "--prune", "--yes")
+    assert subnets() == {"new"} and node.json("host", "show", "stays")["ip"] == "10.91.0.50"
+    # A lease belongs to its subnet, so it keeps that subnet from being replaced.
+    (tmp_path / "leases").write_text("0 52:54:00:9a:00:04 10.91.0.10 busy *\n")
+    node.pxectl("lease", "import", tmp_path / "leases", "--from", "dnsmasq")
+    refused = node.pxectl("apply", "-f", site("third", "10.91.0.0/24"), "--prune", "--yes", check=False)
+    assert refused.returncode != 0 and "keep the name new" in refused.stderr and subnets() == {"new"}, refused
+    node.pxectl("subnet", "remove", "new", "--force")
+    node.pxectl("apply", "-f", site("third", "10.91.0.0/24"), "--prune", "--yes")
+    assert subnets() == {"third"}
+    node.pxectl("subnet", "remove", "third", "--force")
+
+
+def test_an_address_that_was_chosen_from_a_pool_is_not_mentioned_again(node, tmp_path):
+    def kinds(ip):
+        site = write(tmp_path / "site.yaml", hosts=[{"name": "chosen", "mac": mac(2), "ip": ip}])
+        return [one["kind"] for one in node.json("diff", "-f", site, check=False)["warnings"]]
+
+    node.pxectl("host", "add", "chosen", "--mac", mac(2), "--ip", "auto")
+    ip = node.json("host", "show", "chosen")["ip"]
+    same, other = kinds(ip), kinds(str(ipaddress.ip_address(ip) - 1))
+    node.pxectl("host", "remove", "chosen")
+    assert (same, other) == ([], ["address_in_pool"])
 
 
 def test_a_refused_plan_changes_nothing_at_any_size(node, tmp_path):
