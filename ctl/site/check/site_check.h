@@ -67,6 +67,8 @@ const struct yaml_node *site_field_node(
 	const struct site_object *object, const char *field, size_t index);
 /* site_check_warn.c, after all other checks: the warnings that commands and the API also give. */
 void site_check_warnings(struct site_view *view);
+/* A part of it, in site_check_static.c. */
+void site_check_static(struct site_view *view, const struct site_have *have);
 /* site_check_case.c: names and variables that differ only in letter case. */
 void site_check_case(struct site_view *view);
 /* site_check_ip.c. The first fills view->subnets and view->pools. */

@@ -10,8 +10,10 @@
 
 #include <stdlib.h>
 
-/* Other files of this directory find the first in the whole site, and the plan shows the second. */
-#define IGNORED (WARNING_BIT(WARNING_LETTER_CASE) | WARNING_BIT(WARNING_ADDRESS_DROPPED))
+/* Other files of this directory find the first two in the whole site, and the plan shows the third. */
+#define IGNORED                                                                                    \
+	(WARNING_BIT(WARNING_LETTER_CASE) | WARNING_BIT(WARNING_ADDRESS_STATIC) |                  \
+		WARNING_BIT(WARNING_ADDRESS_DROPPED))
 
 struct lookups {
 	struct site_view *view;
@@ -177,4 +179,6 @@ void site_check_warnings(struct site_view *view)
 		warning_check(&check, lookups.message);
 	}
 	config_fini(&lookups.config);
+	if (lookups.have != NULL)
+		site_check_static(view, lookups.have);
 }

@@ -228,6 +228,25 @@ def test_each_way_to_drop_a_static_reservation_warns(node, client, tmp_path):
     assert warned("host", "remove", client.name, "--yes") == ["10.30.2.1", prod6]
 
 
+def test_pruning_and_removing_a_static_subnet_warn(node, tmp_path):
+    def static_warnings(*words):
+        return [one["text"] for one in node.json(*words, "--yes")["warnings"] if one["kind"] == "address_static"]
+
+    def apply(subnets, *hosts):
+        (tmp_path / "site.yaml").write_text(yaml.safe_dump({"version": 1, "name": "static", "subnets": subnets, "hosts": list(hosts)}))
+        return [text.split()[0] for text in static_warnings("apply", tmp_path / "site.yaml", "--prune")]
+
+    static = [{"name": "fixed", "cidr": "10.92.0.0/24", "addressing": "static"}]
+    first, second = ({"name": f"s{n}", "mac": f"52:54:00:79:06:0{n}", "ip": f"10.92.0.{n}"} for n in (1, 2))
+    assert apply(static, first, second) == []
+    assert apply(static, first | {"name": "renamed"}, second | {"ip": "auto"}) == []
+    assert apply(static, second) == ["10.92.0.1"]
+    assert apply([], {"name": second["name"], "mac": second["mac"]}) == ["10.92.0.2"]
+    assert apply(static, second) == []
+    assert "such as s2" in node.pxectl("subnet", "remove", "fixed", "--force").stderr
+    apply([])
+
+
 def test_a_bond_with_one_card_is_reported_when_it_is_declared(node, client, tmp_path):
     add_host(node, client, [], "--group", "bonded")
     for words, warns in ((["--mac", client.mac], True), (["--bond", "off"], False), (["--bond", "active-backup"], True)):

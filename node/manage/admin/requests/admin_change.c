@@ -130,6 +130,39 @@ static bool loses_lock(
 	return !stays && model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, ret_lock);
 }
 
+struct static_hosts {
+	const Pxe__Subnet *subnet;
+	const char *example;
+	size_t count;
+};
+
+static bool count_static_host(void *ctx, const void *object)
+{
+	struct static_hosts *found = ctx;
+	const Pxe__Host *host = object;
+
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
+		if (msg_subnet_has(found->subnet, msg_host_ip(host, i)) && found->count++ == 0)
+			found->example = host->name;
+	return true;
+}
+
+static void warn_of_static_subnet(
+	const struct model *model, const Pxe__Subnet *subnet, const struct warning_check *check)
+{
+	struct static_hosts found = {.subnet = subnet};
+
+	if (subnet != NULL &&
+		subnet->addressing == PXE__SUBNET_ADDRESSING__SUBNET_ADDRESSING_STATIC)
+		model_each(model, KIND(HOST), count_static_host, &found);
+	if (found.count > 0)
+		warning_add(check, WARNING_ADDRESS_STATIC, "", 0,
+			"subnet %s had the static address of %zu host%s, such as %s. Installed systems "
+			"keep using these addresses, but a new installation will not get them. " WARNING_REMEDY
+			"Add the subnet again, or give the hosts other addresses and reinstall them",
+			subnet->name, found.count, found.count == 1 ? "" : "s", found.example);
+}
+
 static void warn_of_removal(
 	const struct model *model, const Pxe__Delete *removal, const struct warning_check *check)
 {
@@ -147,6 +180,8 @@ static void warn_of_removal(
 	for (size_t i = 0; host != NULL && msg_host_ip(host, i) != 0; i++)
 		warning_check_static(check, host, model_subnet_of(model, msg_host_ip(host, i)),
 			msg_host_ip(host, i));
+	if (removal->kind == KIND(SUBNET))
+		warn_of_static_subnet(model, model_subnet(model, removal->name), check);
 	if (group != NULL && group->locked)
 		warning_add(check, WARNING_UNLOCK, "", 0,
 			"group %s was locked, and no longer protects its machines against erasure. " WARNING_REMEDY
