@@ -4,6 +4,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
+#include "ctl/client/old_reply.h"
 #include "ctl/client/select.h"
 #include "ctl/object/objects.h"
 #include "proto/rule/erasing/erasing.h"
@@ -142,10 +143,12 @@ int once_arm_check_locks(
 		const Pxe__HostLock *lock = client_list_find_lock(hosts, names->name[i]);
 
 		if (lock != NULL && refuses && lock->erases == ERASES(YES)) {
+			Pxe__ObjectKind kind;
+			const char *name = old_reply_locked_object(lock, &kind);
+
 			fprintf(ctl->err,
-				"%s is locked: to unlock it, run pxectl %.*s set%s --locked no\n",
-				lock->host, (int)strcspn(lock->by, " "), lock->by,
-				lock->by + strcspn(lock->by, " "));
+				"%s is locked: to unlock it, run pxectl %s set %s --locked no\n",
+				lock->host, kind == KIND(GROUP) ? "group" : "host", name);
 			locked++;
 		} else if (lock != NULL && lock->erases == ERASES(UNKNOWN) &&
 			   uncovered_count++ == 0) {

@@ -4,6 +4,7 @@
 #include "ctl/cli/progress.h"
 #include "ctl/client/client.h"
 
+#include "ctl/client/old_reply.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -153,20 +154,13 @@ static bool is_fatal(Pxe__AdminStatus status)
 	       status == PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME;
 }
 
-/* Nodes of all versions end so what they refuse for the moment; of the leases nothing was done. */
-static bool is_busy(const Pxe__AdminReply *reply)
-{
-	return reply->status == PXE__ADMIN_STATUS__ADMIN_REFUSED &&
-	       strstr(reply->message, "run it again in a moment") != NULL;
-}
-
 static int on_answer(
 	struct sender *sender, const struct flight *flight, const Pxe__AdminReply *reply)
 {
 	struct parcel *parcels = &sender->parcels[flight->first];
 	size_t refused_before = sender->sent->refused, known = 0;
 
-	if (is_busy(reply)) {
+	if (old_reply_is_busy(reply)) {
 		sender->hindrance = HINDRANCE_BUSY;
 		snprintf(sender->busy, sizeof sender->busy, "%s", reply->message);
 		return CTL_OK;

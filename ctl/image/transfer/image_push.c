@@ -8,6 +8,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/client/old_reply.h"
 #include "ctl/image/transfer/image_guard.h"
 #include "ctl/image/transfer/image_list.h"
 #include "ctl/image/transfer/image_needs.h"
@@ -63,7 +64,7 @@ static void tell_old_node(void *ctx, const Pxe__AdminReply *reply)
 {
 	const struct push *push = ctx;
 
-	if (push->list != NULL && strcmp(reply->message, "the image has no files") == 0) {
+	if (push->list != NULL && old_reply_lacks_lists(reply)) {
 		ctl_note(push->ctl,
 			"the node runs version 0.1.0, which accepts at most %d files; upgrade it",
 			MANIFEST_FILES_MAX);

@@ -4,6 +4,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/rule/profile/profile_job.h"
 #include "store/model/lookup/lookup_once.h"
@@ -85,13 +86,14 @@ static Pxe__Verdict boot_check_profile(struct apply *a, const char *name)
 Pxe__Verdict once_check_lock(
 	struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac, const char *profile)
 {
-	char lock[MODEL_LOCK_BYTES];
-	if (!model_is_locked(a->model, host, mac, lock))
+	struct model_lock lock;
+	if (!model_find_lock(a->model, host, mac, &lock))
 		return OK;
 	return internal_refuse(a, DENIED,
 		"profile %s erases a disk, and %s is locked: to unlock it, run pxectl %.*s set %s "
 		"--locked no",
-		profile, lock, (int)strcspn(lock, " "), lock, strchr(lock, ' ') + 1);
+		profile, lock.text, (int)strlen(kind_noun(lock.kind)), kind_noun(lock.kind),
+		lock.name);
 }
 
 /* Keeps the two machines with the lowest hardware addresses, in order. */

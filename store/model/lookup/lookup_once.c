@@ -5,6 +5,7 @@
 #include "proto/base/hash.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/field/defaults.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/profile/menu.h"
 #include "proto/rule/profile/profile_job.h"
 #include "store/model/lookup/lookup_binding.h"
@@ -160,13 +161,20 @@ static bool is_in_group(const struct model *model, const Pxe__Group *group, cons
 	return model_in_group(model, subnet, &who, host, group->name);
 }
 
-bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
-	char ret_lock[MODEL_LOCK_BYTES])
+static void set_lock(struct model_lock *lock, Pxe__ObjectKind kind, const char *name)
+{
+	lock->kind = kind;
+	lock->name = name;
+	snprintf(lock->text, sizeof lock->text, "%s %s", kind_noun(kind), name);
+}
+
+bool model_find_lock(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
+	struct model_lock *ret_lock)
 {
 	const Pxe__Group *group;
 
 	if (host != NULL && host->locked) {
-		snprintf(ret_lock, MODEL_LOCK_BYTES, "host %s", host->name);
+		set_lock(ret_lock, KIND(HOST), host->name);
 		return true;
 	}
 	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
@@ -175,11 +183,22 @@ bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufC
 		for (size_t k = 0; group->locked && host != NULL && k < host->n_mac; k++)
 			is_member = is_member || is_in_group(model, group, host, host->mac[k]);
 		if (is_member) {
-			snprintf(ret_lock, MODEL_LOCK_BYTES, "group %s", group->name);
+			set_lock(ret_lock, KIND(GROUP), group->name);
 			return true;
 		}
 	}
 	return false;
+}
+
+bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
+	char ret_lock[MODEL_LOCK_BYTES])
+{
+	struct model_lock lock;
+
+	if (!model_find_lock(model, host, mac, &lock))
+		return false;
+	snprintf(ret_lock, MODEL_LOCK_BYTES, "%s", lock.text);
+	return true;
 }
 
 /* ---- identity */

@@ -42,8 +42,16 @@ Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, 
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind);
 
-/* Is the machine locked, by its host or by a group? `host` may be NULL and `mac` may be empty.
- * ret_lock is "host NAME" or "group NAME". */
+struct model_lock {
+	Pxe__ObjectKind kind;        /* a host or a group */
+	const char *name;            /* belongs to the model */
+	char text[MODEL_LOCK_BYTES]; /* "host NAME" or "group NAME" */
+};
+
+/* Is the machine locked, by its host or by a group? `host` may be NULL and `mac` may be empty. */
+bool model_find_lock(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
+	struct model_lock *ret_lock);
+/* The same, for a caller that needs only the lock's text. */
 bool model_is_locked(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	char ret_lock[MODEL_LOCK_BYTES]);
 

@@ -4,6 +4,7 @@
 #include "store/model/lookup/lookup_once.h"
 
 #include "proto/msg/once_text.h"
+#include "proto/rule/kind.h"
 #include "proto/rule/machine/hardware.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/state/internal.h"
@@ -34,7 +35,7 @@ __attribute__((format(printf, 2, 3))) static void refuse(
 }
 
 /* A machine may have booted through a network card that its host does not list. */
-static bool is_locked(const struct hearing *hearing, char ret_lock[MODEL_LOCK_BYTES])
+static bool is_locked(const struct hearing *hearing, struct model_lock *ret_lock)
 {
 	const Pxe__BootPermit *permit = hearing->permit;
 
@@ -42,10 +43,10 @@ static bool is_locked(const struct hearing *hearing, char ret_lock[MODEL_LOCK_BY
 		const Pxe__Host *owner = model_once_host(hearing->model, permit->own_mac[i], "");
 
 		if (owner != NULL &&
-			model_is_locked(hearing->model, owner, permit->own_mac[i], ret_lock))
+			model_find_lock(hearing->model, owner, permit->own_mac[i], ret_lock))
 			return true;
 	}
-	return model_is_locked(hearing->model, hearing->host, permit->mac, ret_lock);
+	return model_find_lock(hearing->model, hearing->host, permit->mac, ret_lock);
 }
 
 /* An installer may have fetched the answers of another machine, whose address it has taken over. */
@@ -131,15 +132,16 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 	const Pxe__DetachedOnce *detached = model_detached_once(model, permit->mac);
 	const struct hearing hearing = {model, permit, host,
 		once_is_open(once) || once_may_run(once) ? once : NULL, now_ms, ret_outcome};
-	char lock[MODEL_LOCK_BYTES], bar[MODEL_BAR_BYTES];
+	struct model_lock lock;
+	char bar[MODEL_BAR_BYTES];
 
 	*ret_outcome = (struct once_outcome){.verdict = OK};
 	if (permit->disk == NULL || permit->mac.len == 0 || permit->mac.len > 16 ||
 		permit->n_own_mac > MODEL_OWN_MACS_MAX)
 		refuse(&hearing, "the request is malformed");
-	else if (is_locked(&hearing, lock))
-		refuse(&hearing, "%s is locked: to unlock it, run pxectl %.*s set %s --locked no",
-			lock, (int)strcspn(lock, " "), lock, strchr(lock, ' ') + 1);
+	else if (is_locked(&hearing, &lock))
+		refuse(&hearing, "%s is locked: to unlock it, run pxectl %s set %s --locked no",
+			lock.text, kind_noun(lock.kind), lock.name);
 	else if (model_bars_mac(model, host, permit->mac, hearing.once, bar))
 		refuse(&hearing, "%s", bar);
 	else if (!has_own_answers(&hearing))

@@ -233,7 +233,7 @@ static void warn_of_memory(
 
 /* What the boot would do to a locked host. It is "no" if the host is not locked. */
 static Pxe__Erases erases_locked(
-	const struct admin *admin, const Pxe__BootOnce *once, char ret_lock[MODEL_LOCK_BYTES])
+	const struct admin *admin, const Pxe__BootOnce *once, struct model_lock *ret_lock)
 {
 	const struct model *model = admin_model(admin);
 	const Pxe__Host *host = model_host(model, once->host);
@@ -241,7 +241,7 @@ static Pxe__Erases erases_locked(
 
 	if (host == NULL || profile == NULL || !state_level_is(model, STATE_LEVEL_ERASES) ||
 		model_arming_of(model, once) != MODEL_ARMING_ARMS ||
-		!model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, ret_lock))
+		!model_find_lock(model, host, (ProtobufCBinaryData){0, NULL}, ret_lock))
 		return ERASES(NO);
 	return boot_erases_on_host(model, admin->config.lists, host, profile).erases;
 }
@@ -249,11 +249,12 @@ static Pxe__Erases erases_locked(
 static void warn_of_lock(
 	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
 {
-	char lock[MODEL_LOCK_BYTES], text[ERASING_LOCK_TEXT_BYTES];
+	struct model_lock lock;
+	char text[ERASING_LOCK_TEXT_BYTES];
 
-	if (erases_locked(admin, once, lock) != ERASES(UNKNOWN))
+	if (erases_locked(admin, once, &lock) != ERASES(UNKNOWN))
 		return;
-	erasing_lock_text(lock, once->profile, text);
+	erasing_lock_text(lock.text, once->profile, text);
 	admin_uncovered_warn(check, text);
 }
 
@@ -392,16 +393,16 @@ bool admin_change_is_locked(
 	const struct admin *admin, const Pxe__BootOnce *once, char ret_text[ADMIN_TEXT_BYTES])
 {
 	const struct model *model = admin_model(admin);
-	char lock[MODEL_LOCK_BYTES];
+	struct model_lock lock;
 
-	if (erases_locked(admin, once, lock) != ERASES(YES) ||
+	if (erases_locked(admin, once, &lock) != ERASES(YES) ||
 		model_may_erase(
 			model, model_host(model, once->host), model_profile(model, once->profile)))
 		return false;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
 		"profile %s erases a disk by an answer file in an image, and %s is locked: to unlock "
-		"it, run pxectl %.*s set%s --locked no",
-		once->profile, lock, (int)strcspn(lock, " "), lock, strchr(lock, ' '));
+		"it, run pxectl %s set %s --locked no",
+		once->profile, lock.text, kind_noun(lock.kind), lock.name);
 	return true;
 }
 

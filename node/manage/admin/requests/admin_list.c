@@ -278,12 +278,14 @@ static void append_lock(struct list *list, const Pxe__Host *host)
 	Pxe__HostLock lock = PXE__HOST_LOCK__INIT;
 	const struct model *model = admin_model(list->admin);
 	const Pxe__Profile *profile = model_profile(model, list->query->locks_profile);
-	char by[MODEL_LOCK_BYTES];
+	struct model_lock by;
 
-	if (!model_is_locked(model, host, (ProtobufCBinaryData){0, NULL}, by))
+	if (!model_find_lock(model, host, (ProtobufCBinaryData){0, NULL}, &by))
 		return;
 	lock.host = host->name;
-	lock.by = by;
+	lock.by = by.text;
+	lock.by_kind = by.kind;
+	lock.by_name = (char *)(uintptr_t)by.name; /* only read while packing */
 	if (profile != NULL)
 		lock.erases =
 			boot_erases_on_host(model, list->admin->config.lists, host, profile).erases;

@@ -282,6 +282,8 @@ void admin_reply_text(struct admin *admin, const struct admin_client *client,
  * too, for a format that marks its REMEDY. */
 void admin_reply_refusal(struct admin *admin, const struct admin_client *client,
 	Pxe__AdminReply reply, const struct model_refusal *known);
+/* Refuses a request that may succeed in a moment. */
+void admin_reply_busy(struct admin *admin, const struct admin_client *client, const char *fact);
 /* The reply to a command that the model has refused. */
 void admin_reply_verdict(
 	struct admin *admin, const struct admin_client *client, const struct model_result *result);

@@ -8,7 +8,7 @@
 #include <assert.h>
 
 #define LONG_WAITING_MAX 64 /* in a lane: half of ADMIN_PENDING_MAX stays for changes */
-#define LONG_BUSY        "this node is busy with other long lists or backups; run it again in a moment"
+#define LONG_BUSY        "this node is busy with other long lists or backups"
 
 static uv_timer_t *lane_of(struct admin *admin, const struct admin_client *client)
 {
@@ -38,8 +38,7 @@ static bool begin(struct admin_pending *pending)
 	struct admin *admin = pending->admin;
 
 	if (uv_now(admin->config.loop) > pending->since_ms + ADMIN_PROPOSE_MS)
-		admin_reply_text(
-			admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED, LONG_BUSY);
+		admin_reply_busy(admin, &pending->client, LONG_BUSY);
 	else if (admin_is_reading(admin, &pending->client))
 		pending->work = pending->maker->begin(pending);
 	return pending->work != NULL;
@@ -84,7 +83,7 @@ static void enqueue(struct admin *admin, const struct admin_client *client,
 	size_t before = look_at(lane, &oldest);
 
 	if (before >= LONG_WAITING_MAX)
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, LONG_BUSY);
+		admin_reply_busy(admin, client, LONG_BUSY);
 	else
 		pending = admin_pending_new(admin, client, ADMIN_PENDING_LONG);
 	if (pending == NULL) {

@@ -61,9 +61,8 @@ void admin_reply_unproposed(
 			"free space on them ('pxectl status' lists them; objects can still be "
 			"removed), then run it again");
 	} else if (outcome == REPLICA_BUSY) {
-		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-			"this node is busy with other changes, nothing was done; "
-			"run it again in a moment");
+		admin_reply_busy(
+			admin, client, "this node is busy with other changes, nothing was done");
 	} else {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
 			"a majority did not respond within %d s, so the change may or may not "

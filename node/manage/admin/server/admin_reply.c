@@ -130,6 +130,20 @@ void admin_reply_text(struct admin *admin, const struct admin_client *client,
 		admin, client, reply, &(struct model_refusal){.remedy_at = remedy_unmark(text)});
 }
 
+void admin_reply_busy(struct admin *admin, const struct admin_client *client, const char *fact)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+	char text[ADMIN_TEXT_BYTES];
+
+	/* pxectl before 0.5.0 recognises this refusal by the wording of its remedy. */
+	snprintf(text, sizeof text, "%s; " REMEDY "run it again in a moment", fact);
+	reply.status = PXE__ADMIN_STATUS__ADMIN_REFUSED;
+	reply.message = text;
+	admin_reply_refusal(admin, client, reply,
+		&(struct model_refusal){.cause = PXE__REFUSAL_CAUSE__REFUSAL_BUSY,
+			.remedy_at = remedy_unmark(text)});
+}
+
 bool admin_refuse(struct admin *admin, const struct admin_client *client, Pxe__AdminStatus status,
 	const char *refusal)
 {
@@ -184,9 +198,11 @@ struct admin_pending *admin_pending_new(
 {
 	if (admin->pending_count >= ADMIN_PENDING_MAX) {
 		if (client->door->kind != ADMIN_DOOR_JOIN) {
-			admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-				"this node already has %zu pending requests; run it again in a moment",
+			char fact[64];
+
+			snprintf(fact, sizeof fact, "this node already has %zu pending requests",
 				admin->pending_count);
+			admin_reply_busy(admin, client, fact);
 		}
 		return NULL;
 	}

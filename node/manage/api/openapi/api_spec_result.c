@@ -42,7 +42,7 @@ static json_t *outcome(void)
 /* clang-format off */
 static json_t *cause(void)
 {
-	return json_pack("{s:s, s:[s,s,s,s,s]}", "type", "string", "enum", "exists", "missing", "clash", "in_use", "locked");
+	return json_pack("{s:s, s:[s,s,s,s,s,s]}", "type", "string", "enum", "exists", "missing", "clash", "in_use", "locked", "busy");
 }
 
 static json_t *named_object(void)
