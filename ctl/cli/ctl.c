@@ -31,12 +31,19 @@ const char *ctl_exit_name(enum ctl_exit code)
 }
 
 /* The text of a message, without the passwords of URLs; the caller frees it. */
-__attribute__((format(printf, 1, 0))) static char *format_message(const char *format, va_list args)
+__attribute__((format(printf, 2, 0))) static char *format_message(
+	const struct ctl *ctl, const char *format, va_list args)
 {
 	struct strbuf buffer = {0};
 
 	strbuf_vprintf(&buffer, format, args);
-	char *plain = strbuf_take(&buffer), *text = url_mask_text(plain);
+	char *plain = strbuf_take(&buffer);
+	const size_t remedy_at = remedy_unmark(plain);
+
+	if (ctl->omits_remedies)
+		plain[remedy_fact_bytes(plain, remedy_at)] = '\0';
+	char *text = url_mask_text(plain);
+
 	free(plain);
 	return text;
 }
@@ -44,13 +51,10 @@ __attribute__((format(printf, 1, 0))) static char *format_message(const char *fo
 __attribute__((format(printf, 4, 0))) static void fail(const struct ctl *ctl, const char *field,
 	enum ctl_exit code, const char *format, va_list args)
 {
-	char text[2048], *original = format_message(format, args);
+	char text[2048], *original = format_message(ctl, format, args);
 	struct strbuf out = strbuf_over(text, sizeof text);
 
-	if (ctl->adapt_error != NULL)
-		ctl->adapt_error(original, &out);
-	else
-		strbuf_add(&out, original);
+	strbuf_add(&out, original);
 	free(original);
 	for (char *c = text; *c != '\0'; c++)
 		if (((unsigned char)*c < ' ' && *c != '\n' && *c != '\t') || *c == 0x7f)
@@ -115,7 +119,7 @@ void ctl_note(const struct ctl *ctl, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	char *text = format_message(format, args);
+	char *text = format_message(ctl, format, args);
 	va_end(args);
 	if (!ctl->quiet)
 		fprintf(ctl->err, "%s\n", text);
@@ -128,7 +132,8 @@ void ctl_warn(const struct ctl *ctl, const char *kind, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	char *message = format_message(format, args), *text = mem_printf("warning: %s", message);
+	char *message = format_message(ctl, format, args),
+	     *text = mem_printf("warning: %s", message);
 	va_end(args);
 	fflush(ctl->out);
 	fprintf(ctl->err, "%s\n", text);

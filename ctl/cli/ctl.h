@@ -7,6 +7,7 @@
 #ifndef CTL_CLI_CTL_H
 #define CTL_CLI_CTL_H
 
+#include "proto/base/remedy.h"
 #include "proto/msg/admin.pb-c.h"
 #include <signal.h>
 #include <stdbool.h>
@@ -35,7 +36,6 @@ enum ctl_format { CTL_TABLE, CTL_WIDE, CTL_JSON, CTL_NAME };
 
 struct client;
 struct ctl_report;
-struct strbuf;
 
 struct ctl {
 	enum ctl_format format;
@@ -59,14 +59,16 @@ struct ctl {
 	 * nothing else is to be done meanwhile. */
 	bool (*on_wait)(void *ctx);
 	void *wait_ctx;
-	/* Rewrites the text of an error, for a command that reuses others; NULL: it stays. */
-	void (*adapt_error)(const char *text, struct strbuf *out);
+	/* Messages lose what follows their REMEDY. `serve` sets it, because its user cannot follow advice
+	 * about the commands that it runs. */
+	bool omits_remedies;
 	struct client *client;     /* opened at the first request */
 	const char *report_path;   /* --report; NULL: not given */
 	struct ctl_report *report; /* see ctl_report.h; NULL: nothing is recorded */
 };
 
-/* "pxectl: ..." on err; returns code. Errors, notes and warnings mask the passwords of URLs. */
+/* "pxectl: ..." on err; returns code. Errors, notes and warnings mask the passwords of URLs. If
+ * `serve` may print one, REMEDY marks where its advice about pxectl commands or options begins. */
 int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* The same, for an error in the value of one option or setting. */

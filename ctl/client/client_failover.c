@@ -294,9 +294,12 @@ static int fail_refused(struct request *request, const Pxe__AdminReply *reply)
 			request, reply->status == PXE__ADMIN_STATUS__ADMIN_NO_QUORUM
 					 ? "an attempt is unanswered, and a retry found no quorum"
 					 : "an attempt is unanswered, and a retry did not succeed");
+	const char *text = request->ctl->omits_remedies && reply->refusal != NULL
+				   ? reply->refusal->fact
+				   : reply->message;
+
 	snprintf(request->client->text, sizeof request->client->text, "%s",
-		reply->message[0] != '\0' ? reply->message
-					  : "the node refused the request without a reason");
+		text[0] != '\0' ? text : "the node refused the request without a reason");
 	if (request->call->on_refused != NULL)
 		request->call->on_refused(request->call->ctx, reply);
 	return (int)ctl_exit_of(reply->status);

@@ -134,8 +134,8 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 	}
 	/* The nodes refuse it, too; nobody is to be asked in vain. */
 	if (strcmp(status->health, "no quorum") == 0) {
-		return ctl_fail(
-			ctl, CTL_NO_QUORUM, "no quorum: nothing was changed; see: pxectl status");
+		return ctl_fail(ctl, CTL_NO_QUORUM,
+			"no quorum: nothing was changed; " REMEDY "see: pxectl status");
 	}
 	if (nodes_that_hold(status, held, sizeof held)[0] != '\0') {
 		return ctl_fail(ctl, CTL_REFUSED,

@@ -168,7 +168,8 @@ static int check_variables(const struct add_os *add, const Pxe__Profile *profile
 		if (is_given_as_variable(add, name) && recipe_secret_is_used(profile, name) &&
 			!recipe_profile_uses(profile, name)) {
 			return ctl_fail(add->ctl, CTL_USAGE,
-				"%s is a secret, not a variable: remove this --var, and run pxectl secret set %s",
+				"%s is a secret, not a variable: remove this --var, " REMEDY
+				"and run pxectl secret set %s",
 				name, name);
 		}
 	}
@@ -424,7 +425,8 @@ static int cmd_profile_add_os(struct ctl *ctl, const struct invocation *in)
 	result = recipe_set_load(ctl, command_text(in, "recipe"), &add.recipes);
 	if (result == CTL_OK && add.recipes.count == 0) {
 		result = ctl_fail(ctl, CTL_REFUSED,
-			"no recipes were found in /usr/share/pxecluster/systems. Reinstall pxectl, or "
+			"no recipes were found in /usr/share/pxecluster/systems. " REMEDY
+			"Reinstall pxectl, or "
 			"use --recipe DIR");
 	}
 	if (result == CTL_OK && !lists)

@@ -29,7 +29,8 @@ void authority_note(struct ctl *ctl)
 	if (authority != NULL && authority->n_not_permitted > 0) {
 		ctl_note(ctl,
 			"warning: the HTTP API's certificate authority cannot certify %s, so "
-			"HTTPS clients cannot verify a node there; to replace it: pxectl cluster "
+			"HTTPS clients cannot verify a node there; " REMEDY
+			"to replace it: pxectl cluster "
 			"ca --new",
 			authority_not_permitted(authority, names));
 	}

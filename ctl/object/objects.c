@@ -174,7 +174,7 @@ static int choose_here(struct ctl *ctl, const Pxe__ObjectList *settings, Pxe__Ho
 	free_ip_close(free_ip);
 	if (ip == 0)
 		return ctl_fail(ctl, CTL_CONFLICT,
-			"--ip auto: no pool has a free address; see: pxectl status");
+			"--ip auto: no pool has a free address; " REMEDY "see: pxectl status");
 	edit_set_ip(&host->ip, ip);
 	return CTL_OK;
 }

@@ -99,10 +99,8 @@ static int add_systems(const struct serve *serve, struct strbuf *summary)
 			serve->ctl, serve->in, COMMAND_WORDS("image", "add-loaders", "ipxe"));
 	if (result == CTL_OK && serve->node.is_kept)
 		result = serve_system_complete_kept(&systems);
-	serve->ctl->adapt_error = serve_message_adapt;
 	if (result == CTL_OK)
 		result = serve_sources_add(&systems);
-	serve->ctl->adapt_error = NULL;
 	if (result == CTL_OK)
 		result = offer(serve, &systems, summary);
 	recipe_set_fini(&systems.recipes);
@@ -230,6 +228,7 @@ static int cmd_serve(struct ctl *ctl, const struct invocation *in)
 	struct temp_tree tree;
 	int result = check_usage(ctl, in);
 
+	ctl->omits_remedies = true;
 	if (result == CTL_OK)
 		result = data != NULL ? directory_make(ctl, data, 0755, 0755)
 				      : temp_tree_open(ctl, &tree);

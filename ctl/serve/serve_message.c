@@ -45,7 +45,7 @@ static const char *find_foreign(const char *sentence)
 /* Such a sentence says nothing without its end. */
 static bool introduces_remedy(const char *sentence)
 {
-	static const char *const starts[] = {"For ", "To ", "With ", "If ", "Set it ", "Set one "};
+	static const char *const starts[] = {"For ", "To ", "With ", "If "};
 
 	for (size_t i = 0; i < ARRAY_COUNT(starts); i++)
 		if (begins_with(sentence + strspn(sentence, " "), starts[i]))
@@ -86,7 +86,7 @@ void serve_message_adapt(const char *text, struct strbuf *out)
 
 	for (char *line; (line = strsep(&rest, "\n")) != NULL;) {
 		/* The first sentence of an error or a warning is never lost. */
-		bool is_required = line == copy && line[0] != ' ' && !begins_with(line, "note:");
+		bool is_required = line == copy && line[0] != ' ';
 		const bool is_first = line == copy;
 		struct strbuf kept = {0};
 

@@ -1,6 +1,7 @@
-/* ctl/serve/serve_message.h: adapts the messages of other commands for `pxectl serve`.
+/* ctl/serve/serve_message.h: adapts free text for `pxectl serve`: the node's events and problems, and
+ * the refusals in recipes. The messages of commands mark their remedies instead (ctl.omits_remedies).
  *
- * Such a message states a fact and then a remedy. If the remedy is another pxectl command or an option
+ * Such a text states a fact and then a remedy. If the remedy is another pxectl command or an option
  * that `serve` lacks, it is left out; a missing variable becomes an option of `serve` instead. */
 #ifndef CTL_SERVE_SERVE_MESSAGE_H
 #define CTL_SERVE_SERVE_MESSAGE_H

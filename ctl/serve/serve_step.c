@@ -3,7 +3,6 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/image/transfer/image_push.h"
-#include "ctl/serve/serve_message.h"
 #include "proto/base/mem.h"
 
 #include <stdlib.h>
@@ -38,9 +37,9 @@ static int step_end(struct step *step, struct ctl *ctl, int result)
 	fclose(step->ctl.out);
 	rest = step->text;
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;)
-		if (result != CTL_OK || begins_with(line, "warning:") ||
+		if ((result != CTL_OK && line[0] != '\0') || begins_with(line, "warning:") ||
 			(begins_with(line, "note:") && step->shows_notes))
-			serve_message_print(ctl, line);
+			fprintf(ctl->err, "%s\n", line);
 	free(step->text);
 	ctl->client = step->ctl.client;
 	return result;

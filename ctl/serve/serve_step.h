@@ -7,7 +7,7 @@
 #include "proto/rule/kind.h"
 
 /* Runs a command, and returns its exit code. If it succeeds, only its notes and warnings are printed.
- * Advice that does not apply to `serve` is left out; see serve_message.h. */
+ * They lack their remedies; see ctl.omits_remedies. */
 int serve_step(struct ctl *ctl, const struct invocation *in, const char *const *words);
 /* The same, but it prints only warnings. */
 int serve_step_without_notes(

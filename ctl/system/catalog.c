@@ -82,7 +82,8 @@ void catalog_explain_unknown(
 			strbuf_item(&systems, ", ", "%s", download->system);
 	}
 	snprintf(ret_error, RECIPE_ERROR_BYTES,
-		"no system has the name '%.100s'. The known %s are: %s. For all names: pxectl system list",
+		"no system has the name '%.100s'. The known %s are: %s. " REMEDY
+		"For all names: pxectl system list",
 		word, names.bytes > 0 ? "releases" : "systems",
 		names.bytes > 0 ? name_text : system_text);
 }

@@ -103,7 +103,7 @@ struct recipe {
 	struct recipe_var *vars;
 	size_t var_count;
 
-	const char *note, *obtain, *memory, *tried_text;
+	const char *note, *remedy, *obtain, *memory, *tried_text;
 	uint32_t memory_mib; /* `memory` as a number; 0 if it is absent or not a size */
 	enum recipe_tried tried;
 	bool is_harmless; /* erases: no */

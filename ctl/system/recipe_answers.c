@@ -162,7 +162,8 @@ static int confirm_replacement(
 	}
 	char *question = mem_printf(
 		"%s of profile %s differs from %s, which will replace it and may erase a whole "
-		"disk. If the profile has your own answer file, pass that with --answers FILE",
+		"disk. " REMEDY
+		"If the profile has your own answer file, pass that with --answers FILE",
 		source->name, job->replaced->name, source->path);
 	int result = (int)ctl_confirm(job->ctl, question);
 
@@ -184,7 +185,8 @@ int recipe_answers_keep(struct recipe_job *job, const struct recipe_set *recipes
 	if (!recipe_set_is_shipped(source->path))
 		return confirm_replacement(job, source, stored);
 	ctl_note(job->ctl,
-		"note: %s of profile %s is your own file, and is kept. To use the recipe's, which "
+		"note: %s of profile %s is your own file, and is kept. " REMEDY
+		"To use the recipe's, which "
 		"erases a whole disk, add --answers %s",
 		source->name, job->replaced->name, source->path);
 	job->answers = stored;

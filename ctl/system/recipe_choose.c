@@ -174,7 +174,8 @@ int recipe_choose(
 		return refuse_no_match(job, set, word, image);
 	if (match->tied != NULL) {
 		return ctl_fail(job->ctl, CTL_CONFLICT,
-			"the recipes %s and %s match image %s equally well. Name one of them: pxectl "
+			"the recipes %s and %s match image %s equally well. " REMEDY
+			"Name one of them: pxectl "
 			"profile add-os %s NAME --image %s",
 			match->recipe->name, match->tied->name, image, match->recipe->name, image);
 	}

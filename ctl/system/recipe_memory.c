@@ -84,5 +84,5 @@ void recipe_memory_note(const struct recipe_job *job, const Pxe__Profile *profil
 	else if (job->replaced != NULL && memory_need_relies_on_nfs(job->replaced))
 		ctl_note(job->ctl, "note: the machine now loads its system by HTTP instead of NFS");
 	if (job->could_use_nfs)
-		ctl_note(job->ctl, "note: it needs less memory by NFS: add --by nfs");
+		ctl_note(job->ctl, "note: it needs less memory by NFS: " REMEDY "add --by nfs");
 }

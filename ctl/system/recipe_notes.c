@@ -2,6 +2,7 @@
 #include "ctl/system/recipe_memory.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_secret.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/rule/field/rule.h"
@@ -54,6 +55,19 @@ static void note_tried(const struct recipe_job *job)
 
 /* ---- variables */
 
+/* `lead` introduces the command that sets the variable. `serve` has an option for that instead.
+ * Frees `fact`. */
+static void warn_of_variable(const struct recipe_job *job, const Pxe__Profile *profile,
+	const char *name, const char *lead, char *fact)
+{
+	if (job->ctl->omits_remedies)
+		ctl_note(job->ctl, "warning: %s. Add --var %s=VALUE", fact, name);
+	else
+		ctl_note(job->ctl, "warning: %s. %s pxectl profile set %s --var %s=VALUE", fact,
+			lead, profile->name, name);
+	free(fact);
+}
+
 static void note_required(const struct recipe_job *job, const Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
@@ -63,11 +77,10 @@ static void note_required(const struct recipe_job *job, const Pxe__Profile *prof
 		if (!var->is_required || is_set(profile, var->name) ||
 			!recipe_profile_uses(profile, var->name))
 			continue;
-		ctl_note(job->ctl,
-			"warning: the variable %s is required (%s). Set it for the host, a group or "
-			"the profile: pxectl profile set %s --var %s=VALUE",
-			var->name, var->help != NULL ? var->help : "see the recipe", profile->name,
-			var->name);
+		warn_of_variable(job, profile, var->name,
+			"Set it for the host, a group or the profile:",
+			mem_printf("the variable %s is required (%s)", var->name,
+				var->help != NULL ? var->help : "see the recipe"));
 	}
 }
 
@@ -86,10 +99,10 @@ static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *pro
 		strbuf_item(&out, " or ", "%s", names->text[i]);
 	}
 	if (job->is_unattended && is_used) {
-		ctl_note(job->ctl,
-			"warning: the installed system needs %s, and the profile sets none. Set one "
-			"for the host, a group or the profile: pxectl profile set %s --var %s=VALUE",
-			list, profile->name, names->text[0]);
+		warn_of_variable(job, profile, names->text[0],
+			"Set one for the host, a group or the profile:",
+			mem_printf(
+				"the installed system needs %s, and the profile sets none", list));
 	}
 }
 
@@ -115,11 +128,10 @@ static void note_unusable(const struct recipe_job *job, const Pxe__Profile *prof
 		for (size_t k = 0; k < profile->n_vars; k++)
 			if (strcmp(profile->vars[k]->name, rule->name) == 0 &&
 				accept_refuses(profile, rule, profile->vars[k]->value))
-				ctl_note(job->ctl,
-					"warning: the system cannot use the value of the variable %s. "
-					"Expected: %s. Run pxectl profile set %s --var %s=VALUE",
-					rule->name, accept_description(rule), profile->name,
-					rule->name);
+				warn_of_variable(job, profile, rule->name, "Run",
+					mem_printf(
+						"the system cannot use the value of the variable %s. Expected: %s",
+						rule->name, accept_description(rule)));
 	}
 }
 
@@ -166,7 +178,8 @@ static void note_exposed(const struct recipe_job *job, const Pxe__Profile *profi
 			continue;
 		if (is_set(profile, name) && recipe_profile_uses(profile, name)) {
 			ctl_note(job->ctl,
-				"note: %s is a variable, which %s can read. To protect it, run 'pxectl "
+				"note: %s is a variable, which %s can read. " REMEDY
+				"To protect it, run 'pxectl "
 				"secret set %s' and use --secret %s instead of --var",
 				name,
 				profile->n_seed > 0 ? "any viewer of the cluster"
@@ -209,7 +222,8 @@ static void note_files(const struct recipe_job *job, const Pxe__Profile *profile
 
 	if (recipe->needs_iso && profile->iso[0] == '\0' && !is_set(profile, "iso_url")) {
 		ctl_note(job->ctl,
-			"warning: the installer loads its whole ISO, which the image lacks. Push the ISO "
+			"warning: the installer loads its whole ISO, which the image lacks. " REMEDY
+			"Push the ISO "
 			"(pxectl image push %.*s FILE.iso) and repeat this command with --replace, or "
 			"name its URL: pxectl profile set %s --var iso_url=URL",
 			(int)strcspn(profile->image, "@"), profile->image, profile->name);
@@ -239,14 +253,16 @@ static void note_replaced(const struct recipe_job *job, const Pxe__Profile *prof
 	}
 	if (job->replaced->shim[0] != '\0' && strcmp(job->replaced->shim, profile->shim) != 0) {
 		ctl_note(job->ctl,
-			"warning: the profile no longer uses the shim %s. If Secure Boot needs it: pxectl "
+			"warning: the profile no longer uses the shim %s. " REMEDY
+			"If Secure Boot needs it: pxectl "
 			"profile set %s --shim %s",
 			job->replaced->shim, profile->name, job->replaced->shim);
 	}
 	if (job->answers != NULL && job->replaced->ends == PXE__ENDS__ENDS_ADDRESS &&
 		profile->ends == PXE__ENDS__ENDS_REPORT) {
 		ctl_note(job->ctl,
-			"warning: a one-time boot now ends with the report of status=ok. If only the "
+			"warning: a one-time boot now ends with the report of status=ok. " REMEDY
+			"If only the "
 			"installed system sends it, a restart repeats the installation; then run: pxectl "
 			"profile set %s --ends address",
 			profile->name);
@@ -289,7 +305,7 @@ static void note_erasing(const struct recipe_job *job, const Pxe__Profile *profi
 			profile->name,
 			profile->chain == PXE__CHAIN__CHAIN_WIMBOOT
 				? ""
-				: ". For an interactive installer, use --ask");
+				: ". " REMEDY "For an interactive installer, use --ask");
 	}
 }
 
@@ -302,7 +318,9 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 	note_system(job);
 	recipe_memory_note(job, profile);
 	note_tried(job);
-	if (note != NULL)
+	if (note != NULL && recipe->remedy != NULL)
+		ctl_note(job->ctl, "note: %s " REMEDY "%s", note, recipe->remedy);
+	else if (note != NULL)
 		ctl_note(job->ctl, "note: %s", note);
 	free(note);
 	note_files(job, profile);

@@ -89,7 +89,8 @@ static int refuse_missing(const struct recipe_job *job, const char *image, const
 static int refuse_without_iso(const struct recipe_job *job, const char *image)
 {
 	return ctl_fail(job->ctl, CTL_NOT_FOUND,
-		"recipe %s needs the ISO itself, and image %s contains only its files. Push the "
+		"recipe %s needs the ISO itself, and image %s contains only its files. " REMEDY
+		"Push the "
 		"ISO: pxectl image push %.*s FILE.iso --keep-iso",
 		job->match.recipe->name, image, (int)strcspn(image, "@"), image);
 }

@@ -332,6 +332,7 @@ static void read_boot(struct reader *reader, const struct yaml_node *root)
 	recipe->is_harmless = recipe_yaml_choice(yaml, root, "erases", WORDS("unknown", "no")) == 1;
 	recipe->tried = (enum recipe_tried)recipe_yaml_choice(
 		yaml, root, "tried", WORDS("not", "answers", "start", "whole"));
+	recipe->remedy = recipe_yaml_text(yaml, root, "remedy");
 	recipe->tried_text = recipe_yaml_text(yaml, root, "tried_text");
 }
 
@@ -344,8 +345,8 @@ static void read_root(struct reader *reader, const struct yaml_node *root)
 		WORDS("title", "names", "match", "release", "releases", "refuse", "kernel",
 			"initrd", "loaders", "chain", "secure_boot", "shim", "iso", "files",
 			"values", "args", "nfs_args", "templates", "seed", "unattended", "secrets",
-			"vars", "note", "obtain", "memory", "erases", "tried", "tried_text",
-			"sources"));
+			"vars", "note", "remedy", "obtain", "memory", "erases", "tried",
+			"tried_text", "sources"));
 	recipe->title = recipe_yaml_need(yaml, root, "title");
 	recipe->names = recipe_yaml_texts(yaml, root, "names");
 	recipe->sources = recipe_yaml_texts(yaml, root, "sources");

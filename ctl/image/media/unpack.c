@@ -41,7 +41,7 @@ int unpack_refuse_source(const struct unpack *unpack, const char *path, const ch
 	bool has_path = path != NULL && path[0] != '\0';
 
 	return ctl_fail(unpack->ctl, CTL_USAGE,
-		"%s is not a complete archive: %s%s%s%s; nothing was pushed. Download it again, "
+		"%s is not a complete archive: %s%s%s%s; nothing was pushed. Download it again, " REMEDY
 		"or push it as one file with --as-file",
 		unpack->source, why != NULL ? why : "it cannot be read",
 		has_path ? " (entry '" : "", has_path ? printable(path, name) : "",

@@ -47,7 +47,7 @@ static int refuse(const struct reader *reader, const char *path)
 	if (is_of_stream ? state->is_unsupported : unpack_stream_is_unsupported(why)) {
 		return ctl_fail(reader->unpack->ctl, CTL_USAGE,
 			"%s cannot be unpacked: %s; nothing was pushed. Unpack it yourself and push the "
-			"result, or store it unchanged with --as-file",
+			"result, " REMEDY "or store it unchanged with --as-file",
 			reader->unpack->source, why);
 	}
 	return unpack_refuse_source(reader->unpack, path, why);

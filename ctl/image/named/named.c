@@ -244,7 +244,8 @@ static int refuse_other_origin(const struct named *named, const char *image)
 	const struct catalog_download *download = named->download;
 
 	return ctl_fail(named->ctl, CTL_CONFLICT,
-		"image %s exists, and is not known to be a download of %s. To use it as it is, write "
+		"image %s exists, and is not known to be a download of %s. " REMEDY
+		"To use it as it is, write "
 		"%s %s in place of the name. To replace it: pxectl image add %s %s%s",
 		image, download->name, download->kind == CATALOG_DISK ? "--disk-image" : "--image",
 		image, image, download->name, download->kind == CATALOG_DISK ? " --disk" : "");
@@ -266,7 +267,8 @@ int named_provide(struct named *named, const char *image, bool updates)
 		return refuse_other_origin(named, image);
 	if (current != NULL && !updates) {
 		ctl_note(ctl,
-			"note: image %s is used as it is. To update it: pxectl image add %s %s%s",
+			"note: image %s is used as it is. " REMEDY
+			"To update it: pxectl image add %s %s%s",
 			image, image, download->name,
 			download->kind == CATALOG_DISK ? " --disk" : "");
 		return CTL_OK;

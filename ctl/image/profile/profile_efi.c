@@ -41,7 +41,8 @@ static void allow_given_arguments(
 	profile->uki = false;
 	ctl_warn(ctl, NULL,
 		"%s is a unified kernel image, which contains its own arguments and initrd. Yours "
-		"may replace them, or be ignored under Secure Boot. To boot it as it is, use --args "
+		"may replace them, or be ignored under Secure Boot. " REMEDY
+		"To boot it as it is, use --args "
 		"none --initrd none --uki yes",
 		profile->kernel);
 }
@@ -63,14 +64,16 @@ static int detect_uki(
 	} else {
 		if (option == NULL) {
 			ctl_note(image->ctl,
-				"note: %s. If it is a unified kernel image, add: --uki yes", error);
+				"note: %s. " REMEDY
+				"If it is a unified kernel image, add: --uki yes",
+				error);
 		}
 		return CTL_OK;
 	}
 	allow_given_arguments(image->ctl, in, profile);
 	if (profile->uki && option != NULL) {
 		return ctl_fail(image->ctl, CTL_USAGE,
-			"%s is a unified kernel image, which contains its own arguments and initrd: "
+			"%s is a unified kernel image, which contains its own arguments and initrd: " REMEDY
 			"use --%s none. To pass them anyway, which may work without Secure Boot, add "
 			"--uki no",
 			profile->kernel, option);

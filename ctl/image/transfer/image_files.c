@@ -50,7 +50,7 @@ static int check_inside(const struct search *search, const char *source)
 	} else if (strncmp(real, search->root, bytes) != 0 || (bytes > 1 && real[bytes] != '/')) {
 		result = ctl_fail(search->ctl, CTL_USAGE,
 			"%s links to %s, which is outside the directory; copy the file into the "
-			"directory, or exclude it with --only",
+			"directory, " REMEDY "or exclude it with --only",
 			source, real);
 	}
 	free(real);
@@ -72,7 +72,8 @@ static int add_file(struct search *search, const char *path, const char *source,
 		return CTL_USAGE;
 	if (search->count == MANIFEST_MANY_MAX) {
 		return ctl_fail(search->ctl, CTL_USAGE,
-			"more than %d files; select fewer with --only, or pack them into an "
+			"more than %d files; " REMEDY
+			"select fewer with --only, or pack them into an "
 			"archive",
 			MANIFEST_MANY_MAX);
 	}

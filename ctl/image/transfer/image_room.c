@@ -79,7 +79,7 @@ static int judge(const struct ctl *ctl, const Pxe__Status *status, uint64_t need
 	}
 	return ctl_fail(ctl, CTL_REFUSED,
 		"%s does not have enough disk space for the image: at least %s needed, %s free. "
-		"Free some space (pxectl image gc)%s%s",
+		"Free some space " REMEDY "(pxectl image gc)%s%s",
 		self->name, show_size(needed, need), show_size(self->free_bytes, room),
 		other != NULL ? ", or push to a node that has enough: --node " : "",
 		other != NULL ? other->name : "");

@@ -70,7 +70,8 @@ int image_set_keep_iso(const struct ctl *ctl, struct image_set *set)
 			return CTL_OK;
 		return ctl_fail(ctl, CTL_USAGE,
 			"cannot keep %s whole: the image already has a file named " IMAGE_SET_ISO
-			". Leave that file out with --only, or push the ISO as a second image with "
+			". " REMEDY
+			"Leave that file out with --only, or push the ISO as a second image with "
 			"--as-file",
 			iso);
 	}

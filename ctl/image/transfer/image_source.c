@@ -19,7 +19,7 @@ static bool is_unpacked(const struct ctl *ctl, const char *path, enum image_unpa
 	if (unpack == IMAGE_UNPACK_BY_NAME) {
 		ctl_note(ctl,
 			"%s is an archive, but its name has no archive suffix, so it is stored as "
-			"one file. To unpack it, rename it or run: pxectl image add NAME "
+			"one file. " REMEDY "To unpack it, rename it or run: pxectl image add NAME "
 			"file:///PATH",
 			path);
 	}

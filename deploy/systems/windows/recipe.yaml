@@ -24,9 +24,10 @@ vars:
   locale: {default: "@{language}", help: "formats of dates and numbers, such as en-GB", pattern: "*([![:cntrl:]])"}
   keyboard: {default: "@{language}", help: "keyboard layout, such as de-DE", pattern: "*([![:cntrl:]])"}
   timezone: {default: UTC, help: "time zone by its Windows name, such as W. Europe Standard Time", pattern: "*([![:cntrl:]])"}
-note: >-
-  The profile needs wimboot: pxectl image add-loaders wimboot --from FILE. The answer file accepts
-  Microsoft's license terms. With --ask, Windows Setup starts but finds no install.wim.
+note: The profile needs wimboot. The answer file accepts Microsoft's license terms.
+remedy: >-
+  To add wimboot: pxectl image add-loaders wimboot --from FILE.
+  With --ask, Windows Setup starts but finds no install.wim.
 obtain: "Download the x64 ISO from Microsoft, then: pxectl image push windows FILE.iso"
 memory: 4G
 tried: not

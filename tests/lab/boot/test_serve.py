@@ -91,6 +91,7 @@ def test_an_unattended_installation_is_a_separate_item(host, router, client, tmp
         assert menu(client, host) == ["Local disk", f"ubuntu.iso - {TITLE}", f"ERASES A DISK: ubuntu.iso - {TITLE}"]
         assert "autoinstall" not in script(client, host, "ubuntu") and "autoinstall" in script(client, host, "ubuntu-unattended")
         assert "ERASES A DISK" in server.messages() and "Add --var ssh_key=VALUE" in server.messages()
+        assert not re.search(r"pxectl [a-z]|--ask|--replace", server.messages()), server.messages()
         assert not FOREIGN.search(server.messages().split("  commands:")[0]), server.messages()
         wait_for("the answers of the chosen item", lambda: "admin7" in get(client, host, f"/t/{client.mac}/user-data"))
     with serving(host, *words):

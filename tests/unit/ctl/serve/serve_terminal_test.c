@@ -15,27 +15,18 @@
 #define S(name) PXE__BOOT_STAGE__STAGE_##name
 #define MAC     "52:54:00:00:00:01  "
 
-static void test_advice_for_other_commands_is_left_out(void **state)
+static void test_advice_in_free_text_is_left_out(void **state)
 {
 	static const char *const cases[][2] = {
-		{"note: the machine needs 1G of memory", "note: the machine needs 1G of memory"},
-		{"note: pass your own with --args. They were: x",
-			"note: pass your own with --args. They were: x"},
-		{"warning: it ERASES A DISK. For an interactive installer, use --ask",
-			"warning: it ERASES A DISK"},
-		{"warning: a is required. Set it for the host: pxectl profile set p --var a=VALUE",
-			"warning: a is required. Add --var a=VALUE"},
-		{"pxectl: no file x; push it: pxectl image push x DIR",
-			"pxectl: no file x; push it"},
-		{"pxectl: --lease is too short", "pxectl: --lease is too short"},
-		{"note: use --in-memory", ""},
+		{"the pool is full", "the pool is full"},
+		{"{{vars.a}} is not defined. Run pxectl host set n1 --var a=VALUE",
+			"{{vars.a}} is not defined. Add --var a=VALUE"},
+		{"no file x; push it: pxectl image push x DIR", "no file x; push it"},
 		{"no room. Free some space (pxectl image gc)", "no room. Free some space"},
 		{"its window (--long) is too large", "its window (--long) is too large"},
-		{"note: It needs wimboot: pxectl image add-loaders. It accepts the terms. With --ask, it stops",
-			"note: It needs wimboot. It accepts the terms"},
-		{"a.iso contains BSD\n  It needs links. Use mfsBSD: push it with --keep-iso",
-			"a.iso contains BSD\n  It needs links. Use mfsBSD"},
-		{"  To list them: pxectl profile list", ""},
+		{"It needs links. Use mfsBSD: push it with --keep-iso",
+			"It needs links. Use mfsBSD"},
+		{"no profile. To list them: pxectl profile list", "no profile"},
 	};
 
 	(void)state;
@@ -45,6 +36,25 @@ static void test_advice_for_other_commands_is_left_out(void **state)
 
 		serve_message_adapt(cases[i][0], &out);
 		assert_string_equal(text, cases[i][1]);
+	}
+}
+
+static void test_a_marked_remedy_is_printed_unless_it_is_omitted(void **state)
+{
+	(void)state;
+	for (int omits = 0; omits < 2; omits++) {
+		struct ctl ctl = {.omits_remedies = omits};
+		char *text = NULL;
+		size_t bytes;
+
+		ctl.err = open_memstream(&text, &bytes);
+		ctl_fail(
+			&ctl, CTL_USAGE, "%s is too large. " REMEDY "Use --only", "pxectl --x.iso");
+		fclose(ctl.err);
+		assert_string_equal(
+			text, omits ? "pxectl: pxectl --x.iso is too large\n"
+				    : "pxectl: pxectl --x.iso is too large. Use --only\n");
+		free(text);
 	}
 }
 
@@ -126,7 +136,8 @@ static void test_other_devices_and_the_node_are_shown_only_for_a_fault(void **st
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_advice_for_other_commands_is_left_out),
+		cmocka_unit_test(test_a_marked_remedy_is_printed_unless_it_is_omitted),
+		cmocka_unit_test(test_advice_in_free_text_is_left_out),
 		cmocka_unit_test(test_each_step_of_a_boot_is_one_line),
 		cmocka_unit_test(test_other_devices_and_the_node_are_shown_only_for_a_fault),
 	};
