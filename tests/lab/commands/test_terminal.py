@@ -20,7 +20,7 @@ from lab import remove
 
 WIDTHS = 80, 120
 LONGEST_WORD = 43  # a table may break a longer one
-HEADER = re.compile(r"[A-Z][A-Z0-9/s]*( +[A-Z][A-Z0-9/s]*)+")
+HEADER = re.compile(r" *[A-Z][A-Z0-9/s]*( +[A-Z][A-Z0-9/s]*)+")
 LONG_NAME = "a-host-in-the-third-rack-of-the-second-row-of-the-northern-hall"
 SENTENCE = "the 磁盘 of the cafe\u0301 " * 30 + "x" * 200 + " finally"
 # These commands run before a step of the tour, so that its table has long values.
