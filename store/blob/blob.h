@@ -74,9 +74,9 @@ int blob_writer_append(struct blob_writer *writer, const void *data, size_t byte
  * (the disk did not take it). What was written is gone then: it is to be fetched anew. Frees the
  * writer always. */
 int blob_writer_commit(struct blob_writer *writer);
-/* The same for several, which share the disk's work. */
-void blob_writer_commit_many(
-	struct blob_store *store, struct blob_writer **writers, size_t count, int *ret_errors);
+/* The same for several, which share the disk's work. They are of one store, and in the order in
+ * which they were opened. */
+void blob_writer_commit_many(struct blob_writer **writers, size_t count, int *ret_errors);
 /* keep: leave what is there for a later resume. Frees the writer. */
 void blob_writer_abort(struct blob_writer *writer, bool keep);
 

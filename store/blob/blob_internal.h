@@ -46,6 +46,9 @@ bool blob_name_parse(const char *digits, uint8_t ret_sha256[32]);
 DIR *blob_open_directory(const struct blob_store *store, const char *name);
 /* Sync a directory below the store ("." for itself). */
 int blob_sync_directory(const struct blob_store *store, const char *name);
+/* syncfs(). Fails if any write to the file system has failed since the writer was opened: Linux
+ * reports an error once for each open file, so a descriptor that threads share would hide it. */
+int blob_writer_sync_file_system(const struct blob_writer *writer);
 /* The two halves of a commit, without any sync. Hash and size are right: 0, or -EBADMSG (what was
  * written is gone). */
 int blob_writer_prove(struct blob_writer *writer);

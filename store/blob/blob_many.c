@@ -6,33 +6,30 @@
 #include "store/blob/blob_internal.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <unistd.h>
 
 /* What no writer has failed at so far. */
-static void sync_all(const struct blob_store *store, size_t count, int *errors)
+static void sync_all(const struct blob_writer *oldest, size_t count, int *errors)
 {
-	int err = syncfs(store->fd) == 0 ? 0 : -errno;
+	int err = blob_writer_sync_file_system(oldest);
 
 	for (size_t i = 0; i < count; i++)
 		errors[i] = errors[i] == 0 ? err : errors[i];
 }
 
-void blob_writer_commit_many(
-	struct blob_store *store, struct blob_writer **writers, size_t count, int *ret_errors)
+void blob_writer_commit_many(struct blob_writer **writers, size_t count, int *ret_errors)
 {
 	bool made;
 
-	assert(store != NULL && ((writers != NULL && ret_errors != NULL) || count == 0));
+	assert((writers != NULL && ret_errors != NULL) || count == 0);
 	for (size_t i = 0; i < count; i++)
 		ret_errors[i] = blob_writer_prove(writers[i]);
 	if (count > 0)
-		sync_all(store, count, ret_errors);
+		sync_all(writers[0], count, ret_errors);
 	for (size_t i = 0; i < count; i++)
 		if (ret_errors[i] == 0)
 			ret_errors[i] = blob_writer_name(writers[i], &made);
 	if (count > 0)
-		sync_all(store, count, ret_errors);
+		sync_all(writers[0], count, ret_errors);
 	/* Of a file that is sound only memory and lock; any other goes, whatever its name. */
 	for (size_t i = 0; i < count; i++)
 		blob_writer_abort(writers[i], ret_errors[i] == 0);
@@ -70,7 +67,7 @@ void blob_write_many(struct blob_store *store, struct blob_small *files, size_t 
 		from[open] = i;
 		open += writers[open] != NULL;
 	}
-	blob_writer_commit_many(store, writers, open, errors);
+	blob_writer_commit_many(writers, open, errors);
 	for (size_t i = 0; i < open; i++)
 		files[from[i]].error = errors[i];
 }

@@ -254,6 +254,11 @@ int blob_writer_append(struct blob_writer *writer, const void *data, size_t byte
 	return 0;
 }
 
+int blob_writer_sync_file_system(const struct blob_writer *writer)
+{
+	return syncfs(writer->fd) == 0 ? 0 : -errno;
+}
+
 int blob_writer_prove(struct blob_writer *writer)
 {
 	uint8_t actual[32];

@@ -72,7 +72,7 @@ uint64_t fetch_many(struct blob_store *blobs, const char *base_url, struct blob_
 	for (size_t i = 0; i < count; i++)
 		files[i].error = -EHOSTUNREACH;
 	came = get_all(blobs, base_url, files, count, stop, writers, from);
-	blob_writer_commit_many(blobs, writers, came, errors);
+	blob_writer_commit_many(writers, came, errors);
 	for (size_t i = 0; i < came; i++) {
 		files[from[i]].error = errors[i];
 		received += files[from[i]].bytes;
