@@ -70,6 +70,11 @@ int blob_writer_open_unkept(struct blob_store *store, const uint8_t sha256[32],
 int blob_writer_reader(const struct blob_writer *writer);
 /* 0; -EBADMSG: more than expected_bytes (nothing is written); -ENOSPC, -EIO. */
 int blob_writer_append(struct blob_writer *writer, const void *data, size_t bytes);
+/* The same for small pieces, which cost the file system much more than large ones: up to 256 KiB stay
+ * in memory, unseen by readers, until blob_writer_flush() or the blob's last byte. After an error of
+ * the disk, both functions return that error. A writer either gathers or appends. */
+int blob_writer_gather(struct blob_writer *writer, const void *data, size_t bytes);
+int blob_writer_flush(struct blob_writer *writer);
 /* Verifies hash and size, syncs, renames: 0, or -EBADMSG (not what was promised), -EIO, -ENOSPC
  * (the disk did not take it). What was written is gone then: it is to be fetched anew. Frees the
  * writer always. */

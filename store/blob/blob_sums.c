@@ -65,6 +65,11 @@ void blob_sums_update(struct blob_sums *sums, const uint8_t *data, size_t bytes)
 		data += take;
 		bytes -= take;
 	}
+	/* Hundreds of complete writers may wait for a shared sync. */
+	if (sums->seen_bytes == sums->bytes) {
+		free(sums->partial);
+		sums->partial = NULL;
+	}
 }
 
 int blob_hash_file(int fd, struct sha256 *hash, struct blob_sums *sums, uint64_t *ret_bytes)
@@ -95,8 +100,6 @@ int blob_sums_compute(struct blob_sums *sums, int fd)
 	int err = blob_hash_file(fd, hash, sums, &bytes);
 
 	sha256_finish(hash, actual);
-	free(sums->partial);
-	sums->partial = NULL;
 	if (err != 0)
 		return err;
 	return bytes == sums->bytes && memcmp(actual, sums->sha256, 32) == 0 ? 0 : -EBADMSG;

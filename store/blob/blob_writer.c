@@ -16,6 +16,8 @@
 
 #define BLOB_RESERVE_MIN (UINT64_C(1) << 30)
 #define BLOB_AHEAD_BYTES (UINT64_C(8) << 20) /* written before the disk is to begin with them */
+#define BLOB_TAIL_BYTES                                                                            \
+	(UINT64_C(64) << 10) /* the same at a blob's end; less is left to the sync */
 
 /* incoming/HASH.part is locked for as long as its writer lives, so that two writers of one blob
  * never meet. Resuming reads what is there into the hash again: after a power loss it may be
@@ -27,6 +29,9 @@ struct blob_writer {
 	uint64_t begun_bytes; /* that the disk was told to write */
 	struct sha256 *hash;
 	struct blob_sums sums;
+	uint8_t *gathered; /* the bytes after written_bytes, within one chunk */
+	size_t gathered_bytes;
+	int flush_error;
 	int fd;
 	bool is_unkept; /* in memory, without a name */
 	bool is_named;  /* as the blob; until then it is the part file */
@@ -127,6 +132,7 @@ static void writer_free(struct blob_writer *writer)
 {
 	sha256_finish(writer->hash, NULL);
 	blob_sums_fini(&writer->sums);
+	free(writer->gathered);
 	if (writer->fd >= 0)
 		close(writer->fd); /* and with it the lock */
 	free(writer);
@@ -218,12 +224,14 @@ int blob_writer_reader(const struct blob_writer *writer)
 	return fd >= 0 ? fd : -errno;
 }
 
-/* The disk begins while more comes: else all of a large file would wait in memory for its sync. */
+/* The disk begins while more comes: else all of a large file, or all files of a batch, would wait in
+ * memory for the sync. */
 static void write_behind(struct blob_writer *writer)
 {
 	uint64_t bytes = writer->written_bytes - writer->begun_bytes;
+	bool is_complete = writer->written_bytes == writer->expected_bytes;
 
-	if (writer->is_unkept || bytes < BLOB_AHEAD_BYTES)
+	if (writer->is_unkept || bytes < (is_complete ? BLOB_TAIL_BYTES : BLOB_AHEAD_BYTES))
 		return;
 	(void)sync_file_range(
 		writer->fd, (off_t)writer->begun_bytes, (off_t)bytes, SYNC_FILE_RANGE_WRITE);
@@ -252,6 +260,44 @@ int blob_writer_append(struct blob_writer *writer, const void *data, size_t byte
 	}
 	write_behind(writer);
 	return 0;
+}
+
+int blob_writer_flush(struct blob_writer *writer)
+{
+	if (writer->gathered_bytes > 0) {
+		writer->flush_error =
+			blob_writer_append(writer, writer->gathered, writer->gathered_bytes);
+		writer->gathered_bytes = 0;
+	}
+	if (writer->written_bytes ==
+		writer->expected_bytes) { /* it may wait long for a shared sync */
+		free(writer->gathered);
+		writer->gathered = NULL;
+	}
+	return writer->flush_error;
+}
+
+int blob_writer_gather(struct blob_writer *writer, const void *data, size_t bytes)
+{
+	const uint8_t *at = data;
+
+	assert(writer != NULL && (data != NULL || bytes == 0));
+	if (bytes > writer->expected_bytes - writer->written_bytes - writer->gathered_bytes)
+		return -EBADMSG;
+	while (bytes > 0 && writer->flush_error == 0) {
+		uint64_t have = writer->written_bytes + writer->gathered_bytes;
+		size_t room = BLOB_CHUNK_BYTES - (size_t)(have % BLOB_CHUNK_BYTES);
+		size_t take = bytes < room ? bytes : room;
+		if (writer->gathered == NULL)
+			writer->gathered = mem_alloc(BLOB_CHUNK_BYTES);
+		memcpy(writer->gathered + writer->gathered_bytes, at, take);
+		writer->gathered_bytes += take;
+		at += take;
+		bytes -= take;
+		if (take == room || have + take == writer->expected_bytes)
+			(void)blob_writer_flush(writer);
+	}
+	return writer->flush_error;
 }
 
 int blob_writer_sync_file_system(const struct blob_writer *writer)

@@ -14,7 +14,7 @@ struct transfer {
 	const struct fetch *fetch;
 	CURL *curl;
 	struct blob_writer *writer;
-	uint64_t have;     /* in the file when the request was made */
+	uint64_t have;     /* given to the writer */
 	uint64_t received; /* by the request */
 	bool is_last;      /* of the sources */
 };
@@ -30,14 +30,22 @@ static void tell_bytes(const struct transfer *transfer)
 static int put(void *ctx, const void *data, size_t bytes)
 {
 	struct transfer *transfer = ctx;
-	int err = blob_writer_append(transfer->writer, data, bytes);
+	int err = blob_writer_gather(transfer->writer, data, bytes);
 
 	transfer->received += bytes;
-	if (err != 0)
-		return err;
-	transfer->have += bytes;
-	tell_bytes(transfer);
-	return 0;
+	if (err == 0)
+		transfer->have += bytes;
+	return err;
+}
+
+/* Readers get what has arrived before curl waits for more. */
+static int flush(const struct transfer *transfer)
+{
+	int err = blob_writer_flush(transfer->writer);
+
+	if (err == 0)
+		tell_bytes(transfer);
+	return err;
 }
 
 static int on_progress(
@@ -49,6 +57,7 @@ static int on_progress(
 	(void)now;
 	(void)upload_total;
 	(void)upload_now;
+	(void)flush(transfer); /* the next write repeats its error */
 	return transfer->fetch->stop != NULL && atomic_load(transfer->fetch->stop);
 }
 
@@ -125,18 +134,18 @@ static int perform(struct transfer *transfer, const char *base_url, uint64_t *re
 		fetch->on_ask(fetch->ctx, base_url);
 	bool is_complete = download_run(&download) == DOWNLOAD_COMPLETE;
 	bool is_stopping = download.code == CURLE_ABORTED_BY_CALLBACK;
+	int disk_error = download.sink_error != 0 ? download.sink_error : flush(transfer);
 	*received += transfer->received;
 	if (fetch->on_source != NULL) {
 		fetch->on_source(fetch->ctx, base_url, transfer->received,
 			(clock_now_us() - start_us) / 1000, !is_complete && !is_stopping);
 	}
+	if (disk_error != 0)
+		return error_set(disk_error, ret_error, error_bytes, "%s", strerror(-disk_error));
 	if (is_complete)
 		return 1;
 	if (is_stopping)
 		return error_set(-ECANCELED, ret_error, error_bytes, "the node is stopping");
-	if (download.sink_error != 0)
-		return error_set(download.sink_error, ret_error, error_bytes, "%s",
-			strerror(-download.sink_error));
 	return error_set(0, ret_error, error_bytes, "%s: %s", base_url, download.error);
 }
 

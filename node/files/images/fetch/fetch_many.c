@@ -8,7 +8,7 @@
 
 static int put(void *writer, const void *data, size_t bytes)
 {
-	return blob_writer_append(writer, data, bytes);
+	return blob_writer_gather(writer, data, bytes);
 }
 
 /* 0, -EHOSTUNREACH, or the error of the disk. */

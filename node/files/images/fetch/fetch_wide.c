@@ -48,15 +48,22 @@ struct wide {
 
 static int write_next(struct wide *wide, const void *data, size_t bytes)
 {
-	const struct fetch *fetch = wide->fetch;
-	int err = blob_writer_append(wide->writer, data, bytes);
+	int err = blob_writer_gather(wide->writer, data, bytes);
 
-	if (err != 0)
-		return err;
-	pieces_wrote(&wide->pieces, bytes, clock_now_ms());
-	if (fetch->on_bytes != NULL)
+	if (err == 0)
+		pieces_wrote(&wide->pieces, bytes, clock_now_ms());
+	return err;
+}
+
+/* Readers get what has arrived before curl waits for more. */
+static void flush(struct wide *wide)
+{
+	const struct fetch *fetch = wide->fetch;
+
+	if (wide->disk_error == 0)
+		wide->disk_error = blob_writer_flush(wide->writer);
+	if (wide->disk_error == 0 && fetch->on_bytes != NULL)
 		fetch->on_bytes(fetch->ctx, wide->pieces.written);
-	return 0;
 }
 
 static int take(struct wide *wide, uint64_t at, const char *data, size_t bytes)
@@ -185,6 +192,7 @@ static int run(struct wide *wide)
 			return 0;
 		curl_multi_poll(wide->multi, NULL, 0, WIDE_POLL_MS, NULL);
 		curl_multi_perform(wide->multi, &unused);
+		flush(wide);
 		end_those_done(wide);
 		if (wide->disk_error != 0)
 			return error_set(wide->disk_error, wide->error, wide->error_bytes, "%s",

@@ -2,12 +2,14 @@
 #include "proto/base/clock.h"
 #include "proto/base/sha256.h"
 #include "store/blob/blob.h"
+#include "store/blob/blob_chunks.h"
 #include "store/blob/blob_watch.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <malloc.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -16,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -45,8 +48,19 @@ int fsync(int fd)
 	return sync_or_fail(SYS_fsync, fd);
 }
 
+/* A write has failed in the background. As Linux does, syncfs() reports it once for each open file. */
+static bool has_write_failed;
+static ino_t last_notified;
+
 int syncfs(int fd)
 {
+	struct stat st;
+
+	if (has_write_failed && fstat(fd, &st) == 0 && st.st_ino != last_notified) {
+		last_notified = st.st_ino;
+		errno = EIO;
+		return -1;
+	}
 	return sync_or_fail(SYS_syncfs, fd);
 }
 
@@ -394,6 +408,133 @@ static void test_what_a_sync_refused_of_many_is_written_anew(void **state)
 	assert_int_equal(blob_verify(f->store, file.sha256), 0);
 }
 
+static struct blob_writer *open_writer(struct fixture *f, const uint8_t *data, size_t bytes)
+{
+	struct blob_writer *writer;
+	uint8_t sha256[32];
+
+	sha(data, bytes, sha256);
+	assert_int_equal(blob_writer_open(f->store, sha256, bytes, true, &writer, NULL), 0);
+	return writer;
+}
+
+/* In pieces that do not end where chunks do. */
+static int gather(struct blob_writer *writer, const uint8_t *data, size_t from, size_t to)
+{
+	int err = 0;
+
+	for (size_t at = from; at < to && err == 0; at += 10007)
+		err = blob_writer_gather(writer, data + at, to - at < 10007 ? to - at : 10007);
+	return err;
+}
+
+static off_t readable_bytes(const struct blob_writer *writer)
+{
+	int fd = blob_writer_reader(writer);
+	off_t bytes = lseek(fd, 0, SEEK_END);
+
+	close(fd);
+	return bytes;
+}
+
+static void test_a_failed_write_fails_every_batch_that_was_open(void **state)
+{
+	struct blob_writer *writers[2];
+	const uint8_t data[] = "ab";
+	int errors[2];
+
+	for (size_t i = 0; i < 2; i++) {
+		writers[i] = open_writer(*state, data + i, 1);
+		assert_int_equal(blob_writer_append(writers[i], data + i, 1), 0);
+	}
+	has_write_failed = true;
+	for (size_t i = 0; i < 2; i++)
+		blob_writer_commit_many(&writers[i], 1, &errors[i]);
+	has_write_failed = false;
+	assert_int_equal(errors[0], -EIO);
+	assert_int_equal(errors[1], -EIO);
+}
+
+static void test_gathered_bytes_are_written_by_chunk_and_resumed(void **state)
+{
+	struct fixture *f = *state;
+	uint8_t *data = pattern(700001), sha256[32];
+	struct blob_writer *writer = open_writer(f, data, 700001);
+
+	assert_int_equal(gather(writer, data, 0, 300000), 0);
+	assert_int_equal(readable_bytes(writer), BLOB_CHUNK_BYTES);
+	assert_int_equal(blob_writer_flush(writer), 0);
+	assert_int_equal(gather(writer, data, 300000, 400000), 0);
+	blob_writer_abort(writer, true);
+	writer = open_writer(f, data, 700001);
+	assert_int_equal(readable_bytes(writer), 300000);
+	assert_int_equal(gather(writer, data, 300000, 700000), 0);
+	assert_int_equal(blob_writer_gather(writer, "xx", 2), -EBADMSG);
+	assert_int_equal(gather(writer, data, 700000, 700001), 0);
+	assert_int_equal(blob_writer_commit(writer), 0);
+	sha(data, 700001, sha256);
+	assert_int_equal(blob_verify(f->store, sha256), 0);
+	free(data);
+}
+
+static void test_damaged_gathered_bytes_are_refused(void **state)
+{
+	uint8_t *data = pattern(300000);
+	struct blob_writer *writer = open_writer(*state, data, 300000);
+
+	data[299999] ^= 1;
+	assert_int_equal(gather(writer, data, 0, 300000), 0);
+	assert_int_equal(blob_writer_commit(writer), -EBADMSG);
+	free(data);
+}
+
+static void test_a_failed_flush_fails_all_later_writes(void **state)
+{
+	uint8_t *data = pattern(5000);
+	struct blob_writer *writer = open_writer(*state, data, 5000);
+	struct rlimit usual;
+
+	assert_int_equal(gather(writer, data, 0, 2000), 0);
+	signal(SIGXFSZ, SIG_IGN);
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1000, usual.rlim_max}), 0);
+	int err = blob_writer_flush(writer);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+	assert_int_equal(err, -EFBIG);
+	assert_int_equal(gather(writer, data, 2000, 5000), -EFBIG);
+	assert_int_equal(blob_writer_flush(writer), -EFBIG);
+	assert_int_equal(readable_bytes(writer), 1000);
+	blob_writer_abort(writer, false);
+	free(data);
+}
+
+static size_t heap_bytes(void)
+{
+	struct mallinfo2 info = mallinfo2();
+
+	return info.uordblks + info.hblkhd;
+}
+
+static void test_complete_writers_keep_no_buffers(void **state)
+{
+	uint8_t *data = pattern(200008);
+	struct blob_writer *writers[8];
+	size_t before = heap_bytes();
+	int errors[8];
+
+	for (size_t i = 0; i < 8; i++) {
+		writers[i] = open_writer(*state, data + i, 200000);
+		assert_int_equal(gather(writers[i], data + i, 0, 1000), 0);
+		assert_int_equal(blob_writer_flush(writers[i]), 0);
+		assert_int_equal(gather(writers[i], data + i, 1000, 200000), 0);
+	}
+	assert_true(heap_bytes() < before + 200000);
+	blob_writer_commit_many(writers, 8, errors);
+	for (size_t i = 0; i < 8; i++)
+		assert_int_equal(errors[i], 0);
+	free(data);
+}
+
 /* A child writes until it is shot, again and again: never is an incomplete blob visible, and the
  * last try completes. */
 static void test_kill_during_a_write_shows_nothing_incomplete(void **state)
@@ -593,6 +734,16 @@ int main(void)
 			test_what_a_sync_refused_is_written_anew, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_what_a_sync_refused_of_many_is_written_anew, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_failed_write_fails_every_batch_that_was_open, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_gathered_bytes_are_written_by_chunk_and_resumed, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_damaged_gathered_bytes_are_refused, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_failed_flush_fails_all_later_writes, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_complete_writers_keep_no_buffers, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

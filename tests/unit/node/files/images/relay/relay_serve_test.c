@@ -24,6 +24,19 @@ static void test_http_gives_a_file_while_it_arrives(void **state)
 	assert_int_equal(requests_in_all(n), 1);
 }
 
+static void test_a_part_of_a_chunk_is_served_while_the_source_pauses(void **state)
+{
+	struct node *n = *state;
+	struct client c;
+
+	client_start(&c, n, NULL);
+	open_gates(n, HALF + 1000);
+	client_await(&c, HALF + 1000);
+	assert_int_equal(requests_in_all(n), 1);
+	open_gates(n, BYTES);
+	expect_whole(&c);
+}
+
 static void test_many_clients_share_one_fetch(void **state)
 {
 	struct node *n = *state;
@@ -210,6 +223,9 @@ int main(void)
 			node_teardown),
 		cmocka_unit_test_setup_teardown(
 			test_more_relays_than_threads_are_refused, node_setup, node_teardown),
+		cmocka_unit_test_setup_teardown(
+			test_a_part_of_a_chunk_is_served_while_the_source_pauses, node_setup,
+			node_teardown),
 	};
 	int failed;
 
