@@ -12,6 +12,7 @@
 
 #define INTAKE_PIN_MS    (60 * 60 * 1000)
 #define INTAKE_QUEUE_MAX 64 /* chunks of one blob that wait */
+#define INTAKE_CHAIN_MAX 8  /* ... that go to a worker together; the client refills meanwhile */
 
 enum intake_kind { INTAKE_BEGIN, INTAKE_LIST, INTAKE_DATA, INTAKE_FILES, INTAKE_COMMIT };
 
@@ -19,7 +20,7 @@ struct intake_op {
 	uv_work_t work;
 	struct image_intake *intake;
 	enum intake_kind kind;
-	STAILQ_ENTRY(intake_op) link; /* in its blob's queue; of a batch */
+	STAILQ_ENTRY(intake_op) link; /* in its blob's queue; of a chain or batch */
 	void *ctx;
 	union {
 		image_intake_begin_cb *begin;

@@ -1,6 +1,6 @@
 /* The life of an op on the loop. Everything that touches the disk is an op that goes to a worker and
  * comes back through after_op(), where its callback is called. The chunks of one blob wait in that
- * blob's queue and go to a worker one at a time, so its writer is never shared. */
+ * blob's queue and go to one worker at a time, so its writer is never shared. */
 #include "node/files/images/intake/intake_impl.h"
 
 #include "proto/base/clock.h"
@@ -162,7 +162,19 @@ static struct intake_op *blob_take(struct intake_blob *blob)
 	return op;
 }
 
-/* The blob's next op, or, once it is complete, its end. */
+/* Chains further queued chunks to `first`, so that the worker does not wait for the loop after each. */
+static void chain_chunks(struct intake_blob *blob, struct intake_op *first)
+{
+	struct intake_op *last = first;
+
+	for (unsigned count = 1; count < INTAKE_CHAIN_MAX && blob->queued > 0; count++) {
+		STAILQ_NEXT(last, link) = blob_take(blob);
+		last = STAILQ_NEXT(last, link);
+	}
+	STAILQ_NEXT(last, link) = NULL;
+}
+
+/* The blob's next ops, or, once it is complete, its end. */
 static void blob_next(struct image_intake *intake, struct intake_blob *blob)
 {
 	struct intake_op *op = blob_take(blob);
@@ -174,19 +186,26 @@ static void blob_next(struct image_intake *intake, struct intake_blob *blob)
 		op_finish(op);
 		op = blob_take(blob);
 	}
-	if (op != NULL)
+	if (op != NULL) {
+		chain_chunks(blob, op);
 		intake_op_start(op);
-	else if (blob->complete)
+	} else if (blob->complete) {
 		intake_blob_forget(intake, blob);
+	}
 }
 
-static void after_data(struct intake_op *op)
+static void after_data(struct intake_op *first)
 {
-	struct image_intake *intake = op->intake;
-	struct intake_blob *blob = op->blob;
+	struct image_intake *intake = first->intake;
+	struct intake_blob *blob = first->blob;
+	struct intake_op *next;
 
-	intake->references++; /* the callback may be the last that holds it */
-	op_finish(op);
+	intake->references++; /* the callbacks may be the last that hold it */
+	for (struct intake_op *op = first; op != NULL; op = next) {
+		next = STAILQ_NEXT(op, link);
+		cancel_if_closing(op);
+		op_finish(op);
+	}
 	if (blob != NULL)
 		blob_next(intake, blob);
 	intake_unreference(intake);
@@ -194,10 +213,13 @@ static void after_data(struct intake_op *op)
 
 /* ---- batches
  *
- * Files that arrive whole go to a worker together with all that arrived while others were written.
+ * Files that arrive whole go to a worker together with those that arrived while others were written.
  * They share the disk's syncs, which cost more than small files themselves. */
 
-#define INTAKE_BATCHES 2 /* while one waits for the disk, the next is written */
+#define INTAKE_BATCHES 3 /* while one waits for the disk, the next is written */
+/* A third of the requests that pxectl has under way. A batch that took them all would leave nothing
+ * to write during its syncs. */
+#define INTAKE_BATCH_REQUESTS 10
 
 static void finish_files(struct intake_op *op)
 {
@@ -222,13 +244,14 @@ static void start_batches(struct image_intake *intake)
 {
 	while (intake->batches < INTAKE_BATCHES && !STAILQ_EMPTY(&intake->whole)) {
 		struct intake_op *first = STAILQ_FIRST(&intake->whole), *last, *next = first;
-		size_t files = 0;
+		size_t files = 0, requests = 0;
 		do {
 			last = next;
 			files += last->file_count;
 			STAILQ_REMOVE_HEAD(&intake->whole, link);
 			next = STAILQ_FIRST(&intake->whole);
-		} while (next != NULL && files + next->file_count <= INTAKE_FILES_MAX);
+		} while (next != NULL && ++requests < INTAKE_BATCH_REQUESTS &&
+			 files + next->file_count <= INTAKE_FILES_MAX);
 		STAILQ_NEXT(last, link) = NULL; /* the ops of the batch stay chained */
 		intake->batches++;
 		intake_op_start(first);

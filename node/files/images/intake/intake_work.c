@@ -174,6 +174,12 @@ static void run_data(struct intake_op *op)
 	op->received = blob->have;
 }
 
+static void run_chain(struct intake_op *first)
+{
+	for (struct intake_op *op = first; op != NULL; op = STAILQ_NEXT(op, link))
+		run_data(op);
+}
+
 /* Not declared any more, but here: a repeated request. */
 static void files_settle(struct intake_op *op, struct blob_small *file)
 {
@@ -231,7 +237,7 @@ void intake_work_run(uv_work_t *request)
 		else if (op->blob == NULL)
 			run_undeclared(op);
 		else
-			run_data(op);
+			run_chain(op);
 		break;
 	case INTAKE_FILES: run_files(op); break;
 	case INTAKE_COMMIT: run_commit(op); break;

@@ -188,6 +188,63 @@ static void test_chunks_without_waiting_are_all_answered(void **state)
 	push_fini(&p);
 }
 
+#define QUEUED_CHUNKS 30
+#define QUEUED_BYTES  10000
+
+struct replies {
+	unsigned count;
+	int error[QUEUED_CHUNKS];
+	uint64_t received[QUEUED_CHUNKS];
+};
+
+static void on_reply(void *ctx, int error, const char *message, uint64_t received)
+{
+	struct replies *replies = ctx;
+
+	(void)message;
+	replies->error[replies->count] = error;
+	replies->received[replies->count++] = received;
+}
+
+static bool has_all_replies(void *ctx)
+{
+	return ((struct replies *)ctx)->count == QUEUED_CHUNKS;
+}
+
+/* Sends all of the second file without waiting, and checks every reply but the last. */
+static int send_queued(struct push *p)
+{
+	struct replies replies = {.count = 0};
+
+	for (uint64_t i = 0; i < QUEUED_CHUNKS; i++) {
+		image_intake_data(p->node->intake, p->sha256[1], i * QUEUED_BYTES,
+			p->data[1] + i * QUEUED_BYTES, QUEUED_BYTES, i + 1 == QUEUED_CHUNKS,
+			on_reply, &replies);
+	}
+	run_until(p->cluster, has_all_replies, &replies);
+	for (uint64_t i = 0; i + 1 < QUEUED_CHUNKS; i++) {
+		assert_int_equal(replies.error[i], 0);
+		assert_int_equal(replies.received[i], (i + 1) * QUEUED_BYTES);
+	}
+	return replies.error[QUEUED_CHUNKS - 1];
+}
+
+static void test_queued_chunks_are_written_in_order_and_verified(void **state)
+{
+	struct cluster *c = *state;
+	struct push p;
+
+	push_make(&p, c, &c->node[0], "debian12", 1);
+	assert_int_equal(push_begin(&p), 0);
+	p.data[1][55555] ^= 1;
+	assert_int_equal(send_queued(&p), -EBADMSG);
+	assert_false(blob_exists(c->node[0].f->blobs, p.sha256[1], NULL));
+	p.data[1][55555] ^= 1;
+	assert_int_equal(send_queued(&p), 0);
+	assert_int_equal(blob_verify(c->node[0].f->blobs, p.sha256[1]), 0);
+	push_fini(&p);
+}
+
 static void on_files(void *ctx, int error, const char *message)
 {
 	push_on_data(ctx, error, message, 0);
@@ -406,6 +463,9 @@ int main(void)
 			test_closing_in_the_middle_answers_all, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(
 			test_the_store_outlives_its_opener, pair_setup, pair_teardown),
+		cmocka_unit_test_setup_teardown(
+			test_queued_chunks_are_written_in_order_and_verified, pair_setup,
+			pair_teardown),
 	};
 	int failed;
 
