@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -419,6 +420,14 @@ static uint64_t choose_items(struct upload *upload, const Pxe__PushMissing *miss
 	return total;
 }
 
+/* Each request is allocated and freed. By default, glibc returns that memory to the kernel whenever
+ * the window drains, and the next requests fault it in again. */
+static void keep_window_memory(void)
+{
+	(void)mallopt(M_MMAP_THRESHOLD, 2 * IMAGE_UPLOAD_CHUNK_BYTES);
+	(void)mallopt(M_TRIM_THRESHOLD, 2 * UPLOAD_WINDOW * IMAGE_UPLOAD_CHUNK_BYTES);
+}
+
 int image_upload(struct ctl *ctl, const struct image_files *files, const Pxe__PushMissing *missing,
 	const struct image_upload_io *io)
 {
@@ -427,6 +436,7 @@ int image_upload(struct ctl *ctl, const struct image_files *files, const Pxe__Pu
 	int result;
 
 	assert(files != NULL && files->version != NULL && missing != NULL && io != NULL);
+	keep_window_memory();
 	upload.items = mem_calloc(files->version->n_files, sizeof *upload.items);
 	upload.buffer = mem_alloc(IMAGE_UPLOAD_CHUNK_BYTES);
 	total = choose_items(&upload, missing);
