@@ -1,16 +1,16 @@
 #include "ctl/image/media/image_crew.h"
 
-#include "proto/base/clock.h"
-
 #include <assert.h>
 #include <pthread.h>
+#include <time.h>
 #include <unistd.h>
 
-#define CREW_TELL_MS 100
+#define CREW_TELL_NS 100000000L
+#define NS_PER_S     1000000000L
 
 struct running {
 	struct image_crew *crew;
-	atomic_size_t next, ended;
+	atomic_size_t next;
 	atomic_uint workers;
 	atomic_bool failed;
 	pthread_mutex_t lock; /* of the next two */
@@ -42,7 +42,6 @@ static void *on_thread(void *ctx)
 		if (error != 0)
 			on_error(running, item, error);
 	}
-	atomic_fetch_add(&running->ended, 1);
 	return NULL;
 }
 
@@ -52,6 +51,18 @@ static void tell(const struct image_crew *crew, struct progress *progress)
 
 	if (bytes > progress->done)
 		progress_add(progress, bytes - progress->done);
+}
+
+/* Returns false if the thread is still running when the next progress report is due. */
+static bool join_briefly(pthread_t thread)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_REALTIME, &until);
+	until.tv_nsec += CREW_TELL_NS;
+	until.tv_sec += until.tv_nsec / NS_PER_S;
+	until.tv_nsec %= NS_PER_S;
+	return pthread_timedjoin_np(thread, NULL, &until) == 0;
 }
 
 unsigned image_crew_size(unsigned least)
@@ -76,13 +87,9 @@ int image_crew_run(struct image_crew *crew, struct progress *progress, size_t *r
 		started++;
 	if (started == 0)
 		on_thread(&running);
-	for (unsigned pause_ms = 1; atomic_load(&running.ended) < (started > 0 ? started : 1);) {
-		clock_sleep_ms(pause_ms);
-		pause_ms = pause_ms < CREW_TELL_MS ? 2 * pause_ms : pause_ms;
-		tell(crew, progress);
-	}
 	for (size_t i = 0; i < started; i++)
-		pthread_join(threads[i], NULL);
+		while (!join_briefly(threads[i]))
+			tell(crew, progress);
 	tell(crew, progress);
 	*ret_item = running.failed_item;
 	return running.error;

@@ -232,11 +232,18 @@ static void on_keys_changed(uv_timer_t *timer)
 	on_tick(timer);
 }
 
-/* The tick ends what a revoked key has open. */
+static void on_image_changed(uv_timer_t *timer)
+{
+	admin_push_tick(timer->data, uv_now(timer->loop));
+}
+
+/* The tick ends what a revoked key has open. A push ends as soon as its last copy is recorded. */
 void admin_on_record(struct admin *admin, const uint8_t *key, size_t key_bytes)
 {
 	if (key_bytes == 0 || key[0] == RECORD_API_KEYS || key[0] == RECORD_OPERATOR)
 		uv_timer_start(&admin->timer, on_keys_changed, 0, 0);
+	else if (key[0] == RECORD_IMAGE_VERSION)
+		uv_timer_start(&admin->pushes, on_image_changed, 0, 0);
 }
 
 static bool given(const char *text)
@@ -287,10 +294,12 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 	admin->doors[ADMIN_DOOR_WEB] = (struct admin_door){.admin = admin, .kind = ADMIN_DOOR_WEB};
 	uv_timer_init(config->loop, &admin->timer);
 	uv_timer_init(config->loop, &admin->newest);
+	uv_timer_init(config->loop, &admin->pushes);
 	uv_timer_init(config->loop, &admin->lane);
 	uv_timer_init(config->loop, &admin->web_lane);
 	admin->timer.data = admin->newest.data = admin->lane.data = admin->web_lane.data = admin;
-	admin->handles = 4;
+	admin->pushes.data = admin;
+	admin->handles = 5;
 	admin_rollout_open(admin);
 	result = open_doors(admin, config, ret_error, error_bytes);
 	if (result == 0) {
@@ -360,6 +369,7 @@ void admin_close(struct admin *admin)
 	admin_uncovered_cache_fini(&admin->uncovered_cache);
 	uv_close((uv_handle_t *)&admin->timer, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->newest, on_timer_closed);
+	uv_close((uv_handle_t *)&admin->pushes, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->lane, on_timer_closed);
 	uv_close((uv_handle_t *)&admin->web_lane, on_timer_closed);
 }

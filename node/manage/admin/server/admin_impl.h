@@ -203,6 +203,7 @@ struct admin {
 	char socket_path[108];
 	uv_timer_t timer;  /* 200 ms: progress of pushes; keep-alive of watchers */
 	uv_timer_t newest; /* runs while more LIST wait for their answer than one turn gives */
+	uv_timer_t pushes; /* runs once after an image version has changed */
 	uv_timer_t lane, web_lane;          /* each runs while a LONG is in it */
 	unsigned handles;                   /* that are open */
 	LIST_HEAD(, admin_pending) pending; /* newest first */
