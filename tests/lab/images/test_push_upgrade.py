@@ -1,0 +1,39 @@
+"""Pushes between this version and 0.4.0, with each pxectl to each version of the node."""
+
+import os
+from pathlib import Path
+
+import pytest
+from conftest import BUILD, finish, make_lab
+from test_push import digest
+from test_push_power import TREES, write_tree
+from test_upgrade import built
+
+from lab import remove
+
+pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
+
+
+@pytest.fixture(scope="module")
+def lab():
+    """Two nodes of 0.4.0, and a third one of this tree."""
+    name = f"pxv{os.getpid()}"
+    try:
+        lab = make_lab(name, 3)
+        for node in lab.nodes[:2]:
+            node.bin = built("0.4.0")
+        lab.form()
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
+@pytest.mark.parametrize("receiver", [0, 2], ids=["old node", "new node"])
+@pytest.mark.parametrize("is_old", [True, False], ids=["old pxectl", "new pxectl"])
+def test_a_push_reaches_all_nodes(lab, tmp_path, receiver, is_old):
+    digests = write_tree(tmp_path, [size for sizes in TREES.values() for size in sizes[:80]])
+    node, build = lab.nodes[receiver], built("0.4.0") if is_old else Path(BUILD)
+    node.exec(build / "ctl" / "pxectl", "--dir", node.conf, "image", "push", "mixed", tmp_path)
+    for node in lab.nodes:
+        assert all(digest(node.dir / "data" / "blobs" / name[:2] / name) == name for name in digests), node.name
