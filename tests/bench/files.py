@@ -7,6 +7,7 @@ Three pxed nodes on a virtual segment; they, their rivals, the clients and the k
 of their rounds the middle one counts.
 
   push   1 GiB that no node has, as one file and as 4 096, until all three nodes have it on their disks; beside three copies by cp, and a sync
+  dhcp   (only if named) DHCP's latency at 500 new clients a second, undisturbed and while 256 MiB are pushed again and again
   many   (only if named) a push of 1 GiB in 200 000 files, and the peak memory of pxectl and of the nodes. Each round has a new cluster
   pull   8 000 files, 1 GiB, from the nodes into a directory; beside one copy by cp. Both end with a sync
   http   files in the page cache, fetched over connections that stay open (tests/storm/getters.c), beside nginx, with sendfile and without
@@ -18,6 +19,7 @@ Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build. `deploy/in
 import argparse
 import json
 import os
+import resource
 import shutil
 import signal
 import statistics
@@ -26,6 +28,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -33,11 +36,13 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "deploy" / "lab"))
 
+import dhcp  # noqa: E402
 from lab import Client, Lab, LabError, remove, run, wait_for  # noqa: E402
 from spread import spread  # noqa: E402
 
 GIB = 1 << 30
 PULLED = 8000
+CLIENTS_PER_S = 500
 PUSHED_MANY = 200_000
 SERVED = {"large": 64 << 20, "64K": 64 << 10, "4K": 4 << 10, "tftp": 8 << 20}
 MANY = 4096  # files of 16K, as in an installer's repository
@@ -84,12 +89,12 @@ def seconds_of(work: Callable[[], Any]) -> float:
     return time.monotonic() - start
 
 
-def make_tree(folder: Path, count: int) -> None:
-    """1 GiB in `count` files that cannot be compressed."""
+def make_tree(folder: Path, count: int, size: int = GIB) -> None:
+    """`size` bytes in `count` files that cannot be compressed."""
     folder.mkdir()
     for number in range(count):
         with open(folder / f"{number:05}", "wb") as file:
-            left = GIB // count
+            left = size // count
             while left > 0:
                 left -= file.write(os.urandom(min(left, 16 << 20)))
 
@@ -107,8 +112,20 @@ def copy(source: Path, targets: list[Path]) -> None:
     os.sync()
 
 
-def bench_push(lab: Lab, rounds: int) -> Times:
+def cpu_so_far(lab: Lab) -> dict[str, float]:
+    """The CPU seconds of the commands that have ended, and of each node."""
+    commands = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return {"command": commands.ru_utime + commands.ru_stime} | {node.name: node.cpu_seconds() for node in lab.nodes}
+
+
+def bench_push(lab: Lab, rounds: int) -> None:
     times = Times("s")
+    costs: dict[str, list[dict[str, float]]] = {}
+
+    def measure(what: str, who: str, work: Callable[[], Any]) -> None:
+        before = cpu_so_far(lab)
+        times.add(what, who, seconds_of(work))
+        costs.setdefault(f"{what}, {who}", []).append({name: now - before[name] for name, now in cpu_so_far(lab).items()})
     targets = [node.dir / "copy" for node in lab.nodes]
     for number in range(rounds):
         for count in (1, 4096):
@@ -117,11 +134,34 @@ def bench_push(lab: Lab, rounds: int) -> Times:
                 make_tree(source, count)
             renew(source)
             what = f"push, {count} files" if count > 1 else "push, one file"
-            times.add(what, "pxecluster", seconds_of(partial(lab.nodes[0].pxectl, "image", "push", "bench", source, timeout=600)))
-            times.add(what, "three copies", seconds_of(partial(copy, source, targets)))
+            measure(what, "pxecluster", partial(lab.nodes[0].pxectl, "image", "push", "bench", source, timeout=600))
+            measure(what, "three copies", partial(copy, source, targets))
             for target in targets:
                 shutil.rmtree(target)
-    return times
+    times.show()
+    for what, rows in costs.items():
+        print(f"{what:<32} CPU s ", ", ".join(f"{name} {spread((row[name] for row in rows), 2)}" for name in rows[0]))
+    print("peak memory in MB:", ", ".join(f"{node.name} {node.memory_bytes('VmHWM') / 1e6:.0f}" for node in lab.nodes), flush=True)
+
+
+def bench_dhcp(ours: dhcp.Ours, rounds: int, seconds: int) -> None:
+    dhcp.WHAT["steady"] = (["--clients", str(CLIENTS_PER_S * seconds), "--within", str(1000 * seconds)], dhcp.UNLIMITED)
+    found: dict[str, list[dict[str, Any]]] = {}
+    for count in (1, 1024):
+        make_tree(ours.lab.dir / f"push{count}", count, GIB // 4)
+    for _ in range(rounds):
+        for what, count in (("no push", 0), ("one file", 1), ("1024 files", 1024)):
+            source = ours.lab.dir / f"push{count}"
+            os.sync()
+            with ThreadPoolExecutor(1) as pool:
+                load = pool.submit(ours.measure, "steady", seconds + 30)
+                while count > 0 and not load.done():
+                    renew(source)
+                    ours.lab.nodes[0].pxectl("image", "push", "bench", source, timeout=600)
+                found.setdefault(what, []).append(load.result())
+    for what, rows in found.items():
+        columns = ("p50_ms", "p99_ms", "worst_ms", "repeated", "failed")
+        print(f"DHCP, {what:<12}", ", ".join(f"{column} {spread((row[column] for row in rows), 1)}" for column in columns), flush=True)
 
 
 def bench_many(build: str | None, rounds: int) -> None:
@@ -240,7 +280,7 @@ def bench(lab: Lab, what: list[str], rounds: int, seconds: int) -> None:
     lab.up()
     lab.form()
     if "push" in what:
-        bench_push(lab, rounds).show()
+        bench_push(lab, rounds)
     if "pull" in what:
         bench_pull(lab, rounds).show()
     if "http" not in what and "tftp" not in what:
@@ -268,7 +308,9 @@ def main() -> int:
         what = options.what.split(",")
         if "many" in what:
             bench_many(options.build, options.rounds)
-        if what != ["many"]:
+        if "dhcp" in what:
+            bench_dhcp(dhcp.Ours(options.build, lab.name), options.rounds, options.seconds)
+        if set(what) - {"many", "dhcp"}:
             bench(lab, what, options.rounds, options.seconds)
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
