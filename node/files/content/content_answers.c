@@ -20,6 +20,18 @@ static bool has_ended(const struct boot_choice *choice)
 	       once_may_run(choice->once) && !once_is_open(choice->once);
 }
 
+/* Has the host been armed again while an installer of an earlier arming may wait for its permit? A
+ * cancel may have promised that this installer erases nothing, and no try would count its erasure. */
+static bool has_earlier_installer(const struct boot_choice *choice)
+{
+	const Pxe__OnceTry last = once_last_try(choice->once);
+
+	return choice->is_once && once_phase(choice->once) == ONCE_PHASE(ARMED) &&
+	       last.number > 0 && last.erases == ERASES(YES) &&
+	       last.asks_permit != PXE__TOGGLE__TOGGLE_NO && !last.has_permit &&
+	       last.end == TRY_END(NONE);
+}
+
 /* A guess withholds answers only from a barred machine: an installed system may read them again. */
 static bool is_barred(const struct content_boot *boot, const Pxe__Template *template)
 {
@@ -29,8 +41,8 @@ static bool is_barred(const struct content_boot *boot, const Pxe__Template *temp
 		state_level_is(boot->state->model, STATE_LEVEL_ERASES))
 		return erases_is_answer_file(choice->profile, template) &&
 		       boot_erases_is_barred(&boot->source, &boot->client, choice, choice->profile);
-	return (choice->is_locked || has_ended(choice)) && erases_partitions_disk(template) &&
-	       erases_for_certain(choice->profile);
+	return (choice->is_locked || has_ended(choice) || has_earlier_installer(choice)) &&
+	       erases_partitions_disk(template) && erases_for_certain(choice->profile);
 }
 
 static bool withhold_erasure(
@@ -44,6 +56,9 @@ static bool withhold_erasure(
 		choice->bar[0] != '\0' ? choice->bar
 		: choice->is_locked
 			? "these answers erase a disk, and the host or one of its groups is locked"
+		: has_earlier_installer(choice)
+			? "these answers erase a disk, and the host was armed again after this "
+			  "installer started. Restart the machine"
 			: "these answers erase a disk, and the installation has ended. To repeat "
 			  "it, run pxectl boot once",
 		content);

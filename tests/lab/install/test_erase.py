@@ -56,6 +56,19 @@ def decided_script(host, number):
     return wait_for("a decision", lambda: "Trying again" not in (text := host.script(number)) and text, every=0.05)
 
 
+@pytest.mark.full
+def test_an_installer_that_was_cancelled_in_time_gets_no_answers_of_a_later_arming(host):
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    assert host.client.udhcpc(*IPXE) and "vmlinuz" in decided_script(host, "1")
+    assert "in time" in host.node.pxectl("boot", "cancel", host.name).stdout
+    (host.client.dir / "answers").write_text("clearpart --all\n")
+    host.node.pxectl("profile", "set", host.profile, "--template", f"answers={host.client.dir / 'answers'}")
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    wait_for("the refusal", lambda: reply(host, f"/t/{host.client.mac}/answers")[0] == 403)
+    assert "vmlinuz" in decided_script(host, "2")
+    assert reply(host, f"/t/{host.client.mac}/answers")[0] == 200
+
+
 @pytest.mark.promise("P10")
 def test_a_stale_node_gives_neither_script_nor_permit_after_a_cancel(host, healthy):
     stale = healthy.nodes[2]
