@@ -404,6 +404,14 @@ static bool on_permit(
 	return true;
 }
 
+/* A node of a pair, or the only node until it has elected itself, may acknowledge a report from its
+ * journal, and commit it at its next attempt. */
+static bool may_answer_from_journal(const struct sim *sim)
+{
+	return sim->node_count == 2 ||
+	       (sim->node_count == 1 && sim->now_us < sim->node[0].up_since_us + SIM_S);
+}
+
 static bool on_report(
 	struct fleet *fleet, struct fleet_machine *machine, const struct sim_request *request)
 {
@@ -422,9 +430,8 @@ static bool on_report(
 	if (machine->stage == FLEET_INVENTORY && hardware->inventoried_us == 0 &&
 		machine->evidence.card == hardware->cards[0])
 		hardware->inventoried_us = fleet->sim->now_us;
-	/* A node of a pair may acknowledge from its journal, and commit at its next attempt. */
 	machine->start->recorded_us =
-		fleet->sim->now_us + (fleet->sim->node_count == 2 ? 3 * SIM_S : 0);
+		fleet->sim->now_us + (may_answer_from_journal(fleet->sim) ? 3 * SIM_S : 0);
 	if (machine->start->is_complete)
 		ledger_on_success(&fleet->ledger, machine->start, fleet->sim->now_us);
 	fleet_boot_restart(fleet, machine);
