@@ -93,6 +93,7 @@ static void script_url(const struct boot_choice *choice, const struct boot_clien
 static void decide_none(struct boot_decision *decision, const char *why)
 {
 	decision->kind = BOOT_NONE;
+	decision->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_NO_LOADER;
 	decision->file[0] = '\0';
 	snprintf(decision->why, sizeof decision->why, "%s", why);
 }
@@ -113,6 +114,7 @@ static void decide_problem(const struct boot_choice *choice, const struct boot_c
 	struct boot_decision *decision)
 {
 	decide_none(decision, choice->problem);
+	decision->cause = choice->cause;
 	if (choice->expects_disk) {
 		decide_disk(client, decision);
 		snprintf(decision->profile, sizeof decision->profile, "local");

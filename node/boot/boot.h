@@ -187,6 +187,7 @@ struct boot_decision {
 	/* For BOOT_NONE: what is missing and what to do. For BOOT_LOCAL: "", or why the machine boots
 	 * from its disk although that is not its profile. */
 	char why[256];
+	Pxe__BootCause cause; /* for BOOT_NONE: the code for `why`; 0: it has none of its own */
 	/* For BOOT_LOCAL: the reply makes the firmware cancel its network boot, without a file to load.
 	 * Firmware ignores an offer that merely lacks a file, and retransmits for a minute. */
 	bool cancels;

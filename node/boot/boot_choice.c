@@ -150,6 +150,7 @@ static void choose_builtin(struct boot_choice *choice)
 		}
 	}
 	if (strcmp(choice->profile_name, "none") == 0) {
+		choice->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_IGNORED;
 		snprintf(choice->problem, sizeof choice->problem,
 			"profile 'none' (from %.90s) disables network boot", choice->profile_from);
 	} else {
@@ -187,6 +188,7 @@ static void tell_no_profile(struct boot_choice *choice)
 {
 	/* Any other machine may be waiting for its operator, or for another boot server. */
 	choice->expects_disk = choice->is_locked || choice->once != NULL;
+	choice->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_NO_PROFILE;
 	if (choice->host != NULL) {
 		snprintf(choice->problem, sizeof choice->problem,
 			"host %.63s has no boot profile, and neither has its subnet or the "
@@ -247,6 +249,7 @@ static void check_erasure(const struct boot_source *source, const struct boot_cl
 	choice->erases = choice->profile != NULL && erases_for_certain(choice->profile);
 	if (client->goes_on || !boot_erases_is_barred(source, client, choice, choice->profile))
 		return;
+	choice->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_ERASURE_BARRED;
 	if (!choice->is_locked && choice->bar[0] != '\0') {
 		snprintf(choice->problem, sizeof choice->problem, BOOT_BARRED "%s", choice->bar);
 		return;
@@ -334,6 +337,7 @@ static void choose_bar(const struct boot_source *source, const struct boot_clien
 		!boot_erases_is_offered(source, client, profile_of_once(source, once)))
 		return;
 	choice->is_once = choice->wants_claim = false;
+	choice->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_ERASURE_BARRED;
 	snprintf(choice->problem, sizeof choice->problem, BOOT_BARRED "%s", choice->bar);
 }
 
@@ -386,6 +390,7 @@ static void choose_item(const struct boot_source *source, const struct boot_clie
 	struct boot_choice *choice, const Pxe__PxeItem *item)
 {
 	if (!boot_is_set(item->profile)) {
+		choice->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_HANDED_OVER;
 		snprintf(choice->problem, sizeof choice->problem,
 			"menu item '%.64s' belongs to another boot server", item->text);
 		return;

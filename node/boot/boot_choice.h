@@ -51,6 +51,7 @@ struct boot_choice {
 	char bar[MODEL_BAR_BYTES]; /* "" or how its identifiers bar erasure */
 	char problem[256];         /* "" or why nothing can be booted and what to do */
 	bool expects_disk;         /* with a problem: the machine is meant to boot from its disk */
+	Pxe__BootCause cause;      /* the code for `problem`; 0: it has none of its own */
 };
 
 void boot_choose(const struct boot_source *source, const struct boot_client *client,

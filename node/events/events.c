@@ -93,6 +93,8 @@ static enum log_level level_of(Pxe__EventKind kind)
 		kind == PXE__EVENT_KIND__EVENT_DHCP_FOREIGN || /* the server has said it louder */
 		kind == PXE__EVENT_KIND__EVENT_MACHINE_NEW ||  /* anybody can make machines up */
 		kind == PXE__EVENT_KIND__EVENT_SYSLOG ||       /* in the history of its machine */
+		kind == PXE__EVENT_KIND__EVENT_DHCP_IGNORED ||
+		kind == PXE__EVENT_KIND__EVENT_FILE_MISSING || /* boot loaders probe for many */
 		kind == PXE__EVENT_KIND__EVENT_TFTP_START ||
 		kind == PXE__EVENT_KIND__EVENT_HTTP_START)
 		return LOG_LEVEL_DEBUG;
@@ -178,6 +180,7 @@ static void fill_message(struct events *events, struct event *from, uint64_t now
 	message->bytes = from->bytes;
 	message->took_ms = from->took_ms;
 	message->stage = from->stage;
+	message->cause = from->cause;
 	message->profile = from->profile;
 	message->arch = from->arch;
 	message->failed = from->failed;

@@ -28,6 +28,7 @@ struct event {
 	uint32_t took_ms;
 	bool at_once; /* HTTP_DONE of a file that left in one go: HTTP_START is told with it */
 	Pxe__BootStage stage;
+	Pxe__BootCause cause;
 	char profile[64]; /* that the machine boots; "" not known */
 	/* What a DHCP message tells of its machine, for the inventory; not told to other nodes. */
 	uint32_t arch; /* 1 + option 93; 0: none */

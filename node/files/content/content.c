@@ -97,6 +97,14 @@ struct event content_event(const struct content *content, Pxe__EventKind kind, i
 	return event;
 }
 
+struct event content_missing_event(const char *path, ipaddr client_ip)
+{
+	struct event event = {.kind = PXE__EVENT_KIND__EVENT_FILE_MISSING, .ip = client_ip};
+
+	snprintf(event.text, sizeof event.text, "%s", path);
+	return event;
+}
+
 void content_source_set_time(struct content_source *source, uint64_t cluster_ms)
 {
 	content_config_set_time(source->settings, cluster_ms);

@@ -151,6 +151,8 @@ int content_open(struct content_source *source, const struct content_request *re
 void content_fini(struct content *content);
 /* An event about the machine that requested the content. For CONTENT_UNSOUND its text is the error. */
 struct event content_event(const struct content *content, Pxe__EventKind kind, ipaddr client_ip);
+/* The event of a request for a path that does not exist. */
+struct event content_missing_event(const char *path, ipaddr client_ip);
 /* A CONTENT_FILE could not be sent to its end: it is read soon, and fetched anew if it is damaged.
  * Any thread. */
 void content_suspect(struct content_source *source, const uint8_t sha256[32]);

@@ -366,7 +366,7 @@ static void post_failure(const struct content_boot *boot, struct event *event)
 void content_boot_refuse(
 	const struct content_boot *boot, const char *reason, struct content *content)
 {
-	struct event event = {.host = ""};
+	struct event event = {.cause = PXE__BOOT_CAUSE__BOOT_CAUSE_REQUEST_REFUSED};
 	char path[CONTENT_PATH_MAX];
 
 	content->kind = CONTENT_REFUSED;
@@ -412,8 +412,10 @@ void content_boot_post_problem(struct content_boot *boot, const struct content *
 void content_boot_fail(
 	const struct content_boot *boot, const char *reason, const struct content *content)
 {
-	struct event event = {
-		.failed = true, .ticket = content->ticket, .mac_bytes = boot->client.mac_bytes};
+	struct event event = {.cause = PXE__BOOT_CAUSE__BOOT_CAUSE_REQUEST_REFUSED,
+		.failed = true,
+		.ticket = content->ticket,
+		.mac_bytes = boot->client.mac_bytes};
 
 	memcpy(event.mac, boot->client.mac, sizeof event.mac);
 	snprintf(event.host, sizeof event.host, "%s", boot->choice.host->name);

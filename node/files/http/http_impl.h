@@ -190,6 +190,7 @@ void http_watch_begin(struct http_conn *conn, const struct content *content,
 void http_watch_lasts(struct http_conn *conn);
 /* It was sent to its end, or broken off. */
 void http_watch_end(struct http_conn *conn, enum http_sent how);
+void http_watch_missing(struct http_server *server, const struct content_request *asked);
 /* One that was made for the machine. */
 void http_watch_text(struct http_server *server, const struct content *content,
 	const struct content_request *asked);

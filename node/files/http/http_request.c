@@ -260,6 +260,8 @@ static void answer_content(struct http_conn *conn, struct content_request *asked
 	struct content content;
 	int err = open_content(conn, asked, &content);
 
+	if (err == -ENOENT)
+		http_watch_missing(conn->server, asked);
 	if (err != 0) {
 		answer_error(conn, err);
 		return;

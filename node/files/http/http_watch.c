@@ -67,6 +67,14 @@ void http_watch_end(struct http_conn *conn, enum http_sent how)
 	conn->server->on_event(conn->server->ctx, event);
 }
 
+void http_watch_missing(struct http_server *server, const struct content_request *asked)
+{
+	const struct event event = content_missing_event(asked->path, asked->client_ip);
+
+	if (server->on_event != NULL)
+		server->on_event(server->ctx, &event);
+}
+
 void http_watch_text(struct http_server *server, const struct content *content,
 	const struct content_request *asked)
 {

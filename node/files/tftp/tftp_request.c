@@ -201,7 +201,10 @@ static void on_read_request(struct tftp_server *server, const struct tftp_arriva
 		struct content nothing = {.kind = CONTENT_TEXT};
 		serve_content(server, arrival, name, packet, &nothing);
 	} else if (status == -ENOENT) {
+		const struct event event = content_missing_event(name, arrival->client_ip);
 		count(server, TFTP_COUNT_NOT_FOUND);
+		if (server->jobs.on_event != NULL)
+			server->jobs.on_event(server->jobs.ctx, &event);
 		reply_error(arrival, TFTP_ENOTFOUND, NULL);
 	} else if (status == -EINVAL) {
 		count(server, TFTP_COUNT_REFUSED);

@@ -113,14 +113,14 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 	};
 	dhcp_send_choose_boot(step, step->request->wanted_ip);
 	if (boot->why[0] != '\0')
-		dhcp_step_refused(step, PXE__VERDICT__VERDICT_NOT_FOUND, boot->why);
+		dhcp_step_no_boot_file(step, boot);
 	const char *text = boot->kind == BOOT_MENU    ? "boot menu"
 			   : dhcp_boot_has_file(boot) ? boot->file
 						      : EVENT_TEXT_NO_OFFER;
 	if (!dhcp_boot_directs(boot)) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_BOOT);
-		dhcp_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(request),
-			text, boot->profile);
+		dhcp_step_answered(
+			step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(request), text, boot);
 		return;
 	}
 	/* Some firmware loads from whoever the identifier names (FIELD 45b), and asks port 4011
@@ -134,7 +134,7 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 		return;
 	dhcp_step_count(step, DHCP_COUNT_PROXY);
 	dhcp_step_answered(
-		step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(request), text, boot->profile);
+		step, PXE__EVENT_KIND__EVENT_DHCP_PROXY, address_of(request), text, boot);
 }
 
 void dhcp4_proxy_answer(struct dhcp_step *step)

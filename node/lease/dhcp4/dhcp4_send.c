@@ -37,7 +37,7 @@ bool dhcp4_send_plan(struct dhcp_step *step, const struct dhcp4_plan *plan)
 	if (dhcp4_reply_lacks_boot(plan, reply, is_built, boot->why, sizeof boot->why)) {
 		assert(plan->boot == boot);
 		boot->kind = BOOT_NONE; /* the event of the reply then shows the reason */
-		dhcp_step_refused(step, PXE__VERDICT__VERDICT_INVALID, boot->why);
+		dhcp_step_no_boot_file(step, boot);
 	}
 	if (!is_built) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_REPLY_LONG);

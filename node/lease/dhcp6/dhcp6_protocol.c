@@ -184,7 +184,7 @@ static void confirm(struct dhcp_step *step)
 		!dhcp_step_is_clients(step, &lease))
 		ip = 0;
 	if (dhcp6_reply_status(step, DHCP6_SUCCESS, ""))
-		dhcp_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_ACK, ip, "", "");
+		dhcp_step_answered(step, PXE__EVENT_KIND__EVENT_DHCP_ACK, ip, "", NULL);
 }
 
 /* RFC 9915 §18.3.3. NotOnLink takes the client's address away, so it requires the newest state [P4]. */

@@ -148,6 +148,7 @@ void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *v
 		return;
 	if (count != DHCP_COUNT_NONE) {
 		dhcp_step_drop(&step, count);
+		dhcp_step_report_ignored(&step, count);
 		return;
 	}
 	dhcp_declined_note(&step);

@@ -61,7 +61,7 @@ void dhcp_send_reply(struct dhcp_step *step, enum dhcp_plan_kind kind, ipaddr ip
 		text = boot->file;
 	else if (boot->kind == BOOT_NONE || kind == DHCP_PLAN_OFFER)
 		text = boot->why;
-	dhcp_step_answered(step, event_of(step, kind), at_ip, text, boot->profile);
+	dhcp_step_answered(step, event_of(step, kind), at_ip, text, boot);
 }
 
 /* The client counts from when it sent the request, so the time told reaches from the request's

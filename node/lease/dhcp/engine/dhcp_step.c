@@ -237,6 +237,7 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 	event->ip = ip == 0 && step->is6 ? IP6_ANY : ip; /* it shows the family */
 	event->bytes = 0;
 	event->took_ms = 0;
+	event->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_NONE;
 	if (step->view->now_ms > step->arrival_ms)
 		event->took_ms = (uint32_t)(step->view->now_ms - step->arrival_ms);
 	/* An unknown machine is no host, whatever it calls itself. */
@@ -248,15 +249,27 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 	describe(request, event);
 }
 
+static Pxe__BootCause cause_of_decision(const struct boot_decision *boot)
+{
+	if (boot->kind != BOOT_NONE || boot->why[0] == '\0')
+		return PXE__BOOT_CAUSE__BOOT_CAUSE_NONE;
+	return boot->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_NONE
+		       ? boot->cause
+		       : PXE__BOOT_CAUSE__BOOT_CAUSE_NO_BOOT_FILE;
+}
+
 void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text,
-	const char *profile)
+	const struct boot_decision *boot)
 {
 	enum dhcp_stage stage = step->request->stage;
 	if (is_left_out(step, kind))
 		return;
 	dhcp_step_event(step, kind, ip, text);
 	struct event *event = &step->effects->event[step->effects->event_count - 1];
-	snprintf(event->profile, sizeof event->profile, "%s", profile);
+	if (boot != NULL) {
+		snprintf(event->profile, sizeof event->profile, "%s", boot->profile);
+		event->cause = cause_of_decision(boot);
+	}
 	/* Once when it comes up, and not when it renews what it has. */
 	bool starts = kind == PXE__EVENT_KIND__EVENT_DHCP_ACK &&
 		      (stage == DHCP_STAGE_DISCOVER || stage == DHCP_STAGE_SELECTING ||
@@ -276,15 +289,60 @@ static bool may_tell(struct dhcp_engine *engine, uint64_t boot_ms)
 	return engine->told_count++ < DHCP_REFUSED_BURST;
 }
 
-void dhcp_step_refused(struct dhcp_step *step, unsigned verdict, const char *text)
+/* Returns false if the same problem of this client was reported a moment ago. */
+static bool is_news(struct dhcp_step *step, unsigned problem)
 {
-	const struct dhcp_request *request = step->request;
-	uint64_t hash = dhcp_request_key(request, 0xdead0000u + verdict) | 1;
+	uint64_t hash = dhcp_request_key(step->request, 0xdead0000u + problem) | 1;
 	struct dhcp_told *told = &step->engine->told[hash >> 1 & (DHCP_REFUSED_SLOTS - 1)];
 	if (told->hash == hash && step->view->boot_ms - told->at_ms < DHCP_REFUSED_MS)
-		return;
+		return false;
 	if (!may_tell(step->engine, step->view->boot_ms))
-		return;
+		return false;
 	*told = (struct dhcp_told){hash, step->view->boot_ms};
-	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, request->wanted_ip, text);
+	return true;
+}
+
+static void report_problem(
+	struct dhcp_step *step, Pxe__EventKind kind, Pxe__BootCause cause, const char *text)
+{
+	dhcp_step_event(step, kind, step->request->wanted_ip, text);
+	step->effects->event[step->effects->event_count - 1].cause = cause;
+}
+
+static Pxe__BootCause cause_of_verdict(unsigned verdict)
+{
+	switch (verdict) {
+	case PXE__VERDICT__VERDICT_NO_SUBNET: return PXE__BOOT_CAUSE__BOOT_CAUSE_NO_SUBNET;
+	case PXE__VERDICT__VERDICT_POOL_FULL: return PXE__BOOT_CAUSE__BOOT_CAUSE_NO_ADDRESS;
+	case PXE__VERDICT__VERDICT_IGNORED: return PXE__BOOT_CAUSE__BOOT_CAUSE_IGNORED;
+	default: return PXE__BOOT_CAUSE__BOOT_CAUSE_DHCP_REFUSED;
+	}
+}
+
+void dhcp_step_refused(struct dhcp_step *step, unsigned verdict, const char *text)
+{
+	if (is_news(step, verdict))
+		report_problem(
+			step, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, cause_of_verdict(verdict), text);
+}
+
+void dhcp_step_no_boot_file(struct dhcp_step *step, const struct boot_decision *boot)
+{
+	if (is_news(step, PXE__VERDICT__VERDICT_NOT_FOUND))
+		report_problem(step, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, cause_of_decision(boot),
+			boot->why);
+}
+
+void dhcp_step_report_ignored(struct dhcp_step *step, enum dhcp_count count)
+{
+	const struct dhcp_request *request = step->request;
+	const bool is_off =
+		count == DHCP_COUNT_DROP_OFF && dhcp_step_gate(step->view) == DHCP_COUNT_NONE;
+	if (request->stage != DHCP_STAGE_DISCOVER || (!request->is_pxe && !request->is_http) ||
+		(!is_off && count != DHCP_COUNT_DROP_IGNORED) ||
+		!is_news(step, PXE__VERDICT__VERDICT_IGNORED))
+		return;
+	report_problem(step, PXE__EVENT_KIND__EVENT_DHCP_IGNORED,
+		is_off ? PXE__BOOT_CAUSE__BOOT_CAUSE_DHCP_OFF : PXE__BOOT_CAUSE__BOOT_CAUSE_IGNORED,
+		is_off ? "DHCP is off" : "its host or one of its groups is set to be ignored");
 }

@@ -203,11 +203,17 @@ bool dhcp_step_is_unknown_time(const struct dhcp_step *step);
  * be shorter, if the same machine asked by DHCP since. */
 bool dhcp_step_is_for_good(const struct lease *lease, uint64_t now_ms);
 void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text);
-/* What the machine was answered, and what it boots; and that a system is up, if one asked. */
+/* What the machine was answered, and what it boots; and that a system is up, if one asked.
+ * `boot` may be NULL. */
 void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text,
-	const char *profile);
+	const struct boot_decision *boot);
 /* An EVENT_DHCP_REFUSED, once in a while for each client and verdict. */
 void dhcp_step_refused(struct dhcp_step *step, unsigned verdict, const char *text);
+/* The same, for a decision that has a `why`. */
+void dhcp_step_no_boot_file(struct dhcp_step *step, const struct boot_decision *boot);
+/* Reports a boot client whose request is dropped because of the configuration. `count` is the result
+ * of dhcp_step_resolve(). */
+void dhcp_step_report_ignored(struct dhcp_step *step, enum dhcp_count count);
 
 /* ---- dhcp_declined.c: of every DECLINE that is heard; has this client given up the address since
  * it got its lease? */
