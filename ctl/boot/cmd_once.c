@@ -1,5 +1,6 @@
 /* boot once, cancel, show: one-time boots and installations. */
 #include "ctl/boot/cmd_once.h"
+#include "ctl/boot/machine_word.h"
 #include "ctl/boot/once_arm.h"
 #include "ctl/boot/once_cancel.h"
 #include "ctl/boot/once_level4_loop.h"
@@ -335,23 +336,32 @@ static int show_boots(struct ctl *ctl, const struct invocation *in, const Pxe__O
 	return CTL_OK;
 }
 
-int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
+static int show_host(struct ctl *ctl, const struct invocation *in, const char *host)
 {
 	struct rollout_pending pending;
 	const Pxe__ObjectList *list;
 	int result = rollout_pending_read(ctl, &pending);
-	const uint64_t number = rollout_pending_waits(&pending, in->args[0]);
+	const uint64_t number = rollout_pending_waits(&pending, host);
 
 	if (result == CTL_OK)
-		result = client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, in->args[0], &list);
+		result = client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_ONCE, host, &list);
 	if (result == CTL_OK)
 		result = show_boots(ctl, in, list, &pending);
 	else if (result == CTL_NOT_FOUND && number != 0)
-		result = fail_waiting(ctl, CTL_NOT_FOUND, in->args[0], number);
+		result = fail_waiting(ctl, CTL_NOT_FOUND, host, number);
 	else
 		result = client_report(ctl, result);
 	rollout_pending_fini(&pending);
 	return result;
+}
+
+int cmd_boot_show(struct ctl *ctl, const struct invocation *in)
+{
+	char buffer[MACHINE_WORD_BYTES];
+	const char *host = in->args[0];
+	int result = machine_word_resolve_host(ctl, &host, buffer);
+
+	return result == CTL_OK ? show_host(ctl, in, host) : result;
 }
 
 #define WAIT_FOR_BOOT_OPTION                                                                                                  \
@@ -422,7 +432,7 @@ const struct command once_commands[] = {
 		"says for each host whether its installer was loaded, and whether it may have erased a "
 		"disk. The exit code is 6 if no host was armed, or if a host that is given by name was not.",
 		"  pxectl boot cancel @rack7", OPTIONS(boot_cancel_options), once_cancel},
-	{"boot", "show", "HOST", 1, 1, "show a host's one-time boot and its result", NULL, NULL,
-		OPTIONS(boot_show_options), cmd_boot_show},
+	{"boot", "show", "HOST|MAC|IP", 1, 1, "show a host's one-time boot and its result", NULL,
+		NULL, OPTIONS(boot_show_options), cmd_boot_show},
 	{0},
 };

@@ -4,7 +4,9 @@
 #include "proto/value/edit_message.h"
 
 #include "ctl/object/objects.h"
+#include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 
 #include <assert.h>
@@ -27,6 +29,130 @@ static int find(struct ctl *ctl, const char *word, const Pxe__ObjectList **ret_h
 			      "machine list");
 	return result;
 }
+
+/* ---- IP addresses */
+
+/* Returns 0 for any other word. A MAC address of eight bytes looks like an IPv6 address. */
+static ipaddr parse_ip(const char *word)
+{
+	uint8_t mac[16];
+	size_t mac_bytes;
+	ipaddr ip;
+
+	return edit_mac(word, mac, &mac_bytes) != 0 && text_ip_parse(word, &ip) == 0 ? ip : 0;
+}
+
+static bool take_mac(const ProtobufCBinaryData *mac, char ret_word[MACHINE_WORD_BYTES])
+{
+	if (mac->len == 0 || mac->len > 16)
+		return false;
+	text_hwaddr_format(mac->data, mac->len, ret_word);
+	return true;
+}
+
+static bool find_in_leases(
+	const Pxe__ObjectList *list, ipaddr ip, char ret_word[MACHINE_WORD_BYTES])
+{
+	for (size_t i = 0; i < list->n_leases; i++)
+		if (msg_ip_get(list->leases[i]->ip) == ip &&
+			list->leases[i]->state == PXE__LEASE_STATE__LEASE_BOUND)
+			return take_mac(&list->leases[i]->mac, ret_word);
+	return false;
+}
+
+static bool find_in_hosts(const Pxe__ObjectList *list, ipaddr ip, char ret_word[MACHINE_WORD_BYTES])
+{
+	for (size_t i = 0; i < list->n_hosts; i++) {
+		const Pxe__Host *host = list->hosts[i];
+		bool is_reserved = msg_ip_get(host->ip) == ip;
+
+		for (size_t k = 0; k < host->n_more_ip; k++)
+			is_reserved = is_reserved || msg_ip_get(host->more_ip[k]) == ip;
+		if (is_reserved) {
+			snprintf(ret_word, MACHINE_WORD_BYTES, "%s", host->name);
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool find_in_machines(
+	const Pxe__ObjectList *list, ipaddr ip, char ret_word[MACHINE_WORD_BYTES])
+{
+	const Pxe__Machine *newest = NULL;
+
+	for (size_t i = 0; i < list->n_machines; i++) {
+		const Pxe__Machine *machine = list->machines[i];
+
+		if ((msg_ip_get(machine->ip) == ip || msg_ip_get(machine->ip6) == ip) &&
+			(newest == NULL || machine->last_ms > newest->last_ms))
+			newest = machine;
+	}
+	return newest != NULL && take_mac(&newest->mac, ret_word);
+}
+
+int machine_word_resolve(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES])
+{
+	static const struct {
+		Pxe__ObjectKind kind;
+		bool (*find)(
+			const Pxe__ObjectList *list, ipaddr ip, char ret_word[MACHINE_WORD_BYTES]);
+	} sources[] = {{PXE__OBJECT_KIND__OBJECT_LEASE, find_in_leases},
+		{PXE__OBJECT_KIND__OBJECT_HOST, find_in_hosts},
+		{PXE__OBJECT_KIND__OBJECT_MACHINE, find_in_machines}};
+	const ipaddr ip = parse_ip(*word);
+
+	if (ip == 0)
+		return CTL_OK;
+	for (size_t i = 0; i < ARRAY_COUNT(sources); i++) {
+		const Pxe__ObjectList *list;
+		const char *name =
+			sources[i].kind == PXE__OBJECT_KIND__OBJECT_HOST ? "" : TEXT_IP(ip);
+		int result = client_try_objects(ctl, sources[i].kind, name, &list);
+
+		if (result != CTL_OK && result != CTL_NOT_FOUND)
+			return client_report(ctl, result);
+		if (result == CTL_OK && sources[i].find(list, ip, buffer)) {
+			*word = buffer;
+			return CTL_OK;
+		}
+	}
+	return ctl_fail(ctl, CTL_NOT_FOUND,
+		"no lease, reservation or known machine has the address %s; see: pxectl machine list",
+		*word);
+}
+
+int machine_word_resolve_host(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES])
+{
+	const char *given = *word;
+	const Pxe__ObjectList *list;
+	uint8_t bytes[16];
+	ProtobufCBinaryData mac = {0, bytes};
+	int result = machine_word_resolve(ctl, word, buffer);
+
+	if (result != CTL_OK || edit_mac(*word, bytes, &mac.len) != 0)
+		return result;
+
+	const char *name = "";
+	if (client_try_objects(ctl, PXE__OBJECT_KIND__OBJECT_MACHINE, TEXT_HWADDR(bytes, mac.len),
+		    &list) == CTL_OK &&
+		list->n_machines == 1)
+		name = list->machines[0]->host;
+	if (name[0] == '\0')
+		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_HOST, "", &list);
+	for (size_t i = 0; result == CTL_OK && name[0] == '\0' && i < list->n_hosts; i++)
+		if (msg_host_has_mac(list->hosts[i], &mac))
+			name = list->hosts[i]->name;
+	if (result == CTL_OK && name[0] == '\0')
+		return ctl_fail(ctl, CTL_NOT_FOUND,
+			"%s is not a declared host, so it has no one-time boot; for its boots, see: pxectl boot history %s",
+			given, given);
+	snprintf(buffer, MACHINE_WORD_BYTES, "%s", name);
+	*word = buffer;
+	return result;
+}
+
+/* ---- names and MAC addresses */
 
 void machine_word_filter(const char *word, char ret_filter[MACHINE_WORD_BYTES])
 {

@@ -8,6 +8,12 @@
 
 #define MACHINE_WORD_BYTES 64
 
+/* If *word is an IP address, points it to `buffer` with the MAC address or host name of the machine
+ * that has leased the address, has it reserved, or was last seen with it. Returns an exit code and
+ * prints the error. */
+int machine_word_resolve(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES]);
+/* The same, but an IP or MAC address always becomes a host name. */
+int machine_word_resolve_host(struct ctl *ctl, const char **word, char buffer[MACHINE_WORD_BYTES]);
 /* As nodes take it for a filter: a hardware address in the form that they know. Pure. */
 void machine_word_filter(const char *word, char ret_filter[MACHINE_WORD_BYTES]);
 /* Can the word mean anybody? CTL_OK for a hardware address, seen or not, for a host's name, and for
