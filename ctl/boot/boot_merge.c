@@ -16,7 +16,8 @@ static bool is_replaced_by(const Pxe__Boot *first, const Pxe__Boot *next)
 	bool starts_anew =
 		next->n_steps > 0 && next->steps[0]->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER;
 
-	return (first->state == PXE__BOOT_STATE__BOOT_REPLACED || (came_up && starts_anew)) &&
+	return (first->ended || first->state == PXE__BOOT_STATE__BOOT_REPLACED ||
+		       (came_up && starts_anew)) &&
 	       first->newest_ms < next->started_ms;
 }
 
@@ -85,13 +86,20 @@ static void join(Pxe__Boot *into, Pxe__Boot *from)
 		from->started_ms < into->started_ms ? from->started_ms : into->started_ms;
 }
 
+/* Orders the states that two nodes derive from the same newest step. */
+static int knowledge_of(const Pxe__Boot *boot)
+{
+	return boot->cause == PXE__BOOT_CAUSE__BOOT_CAUSE_EVENTS_MISSED ? 0 : (int)boot->state;
+}
+
 /* The one that heard the newest step knows how it stands. */
 static void swap_if_newer(Pxe__Boot **into, Pxe__Boot **from)
 {
 	Pxe__Boot *newer = *from;
 
 	if (newer->newest_ms > (*into)->newest_ms ||
-		(newer->newest_ms == (*into)->newest_ms && newer->state > (*into)->state)) {
+		(newer->newest_ms == (*into)->newest_ms &&
+			knowledge_of(newer) > knowledge_of(*into))) {
 		*from = *into;
 		*into = newer;
 	}

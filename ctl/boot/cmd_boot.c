@@ -22,12 +22,18 @@
 #define HISTORY_LIMIT     100
 #define HISTORY_LIMIT_MAX 8192 /* as many boots as a node keeps */
 #define LOG_LIMIT         1000
-#define LOG_LIMIT_MAX     1900
+#define LOG_PAGE          1900 /* the most lines that a node returns at a time */
+/* A node's socket learns only after each 1000 replies that they were read, and queues 2000. */
+#define LOG_NEXT_PAGE 900
+#define ADVICE_MAX    5
 
 /* ---- asking all nodes */
 
+/* Sends requests to one node. Returns an exit code, without printing the error. */
+typedef int query_cb(struct ctl *ctl, void *ctx);
+
 /* Query each node that serves machines; at least one must respond. */
-static int query_all(struct ctl *ctl, const ProtobufCMessage *query, const struct client_call *call)
+static int query_all(struct ctl *ctl, query_cb *query, void *ctx)
 {
 	const Pxe__ObjectList *members;
 	char text[256];
@@ -44,14 +50,14 @@ static int query_all(struct ctl *ctl, const ProtobufCMessage *query, const struc
 		one.node = members->members[i]->name;
 		one.client = NULL;
 		one.timeout_ms = ctl->timeout_ms != 0 ? ctl->timeout_ms : ASK_NODE_MS;
-		if (client_try_stream(&one, query, call) == CTL_OK)
+		if (query(&one, ctx) == CTL_OK)
 			answered++;
 		else
 			strbuf_item(&missing, ", ", "%.40s", one.node);
 		client_close(one.client);
 	}
 	if (answered == 0) /* --node is given, or only the current connection works */
-		return client_stream(ctl, query, call);
+		return client_report(ctl, query(ctl, ctx));
 	if (missing.bytes > 0)
 		ctl_note(
 			ctl, "%s did not respond; events that no other node saw are missing", text);
@@ -69,6 +75,19 @@ static bool take_boots(void *ctx, const Pxe__AdminReply *reply)
 	return true;
 }
 
+struct history {
+	Pxe__BootHistoryQuery query;
+	Pxe__BootHistory *all;
+};
+
+static int query_history(struct ctl *ctl, void *ctx)
+{
+	struct history *history = ctx;
+
+	return client_try_stream(ctl, &history->query.base,
+		&(struct client_call){.on_reply = take_boots, .ctx = history->all});
+}
+
 static const char *boot_state(Pxe__BootState state)
 {
 	switch (state) {
@@ -81,6 +100,9 @@ static const char *boot_state(Pxe__BootState state)
 	case PXE__BOOT_STATE__BOOT_TO_DISK: return "to its disk";
 	case PXE__BOOT_STATE__BOOT_INSTALLING: return "installing";
 	case PXE__BOOT_STATE__BOOT_INSTALLED: return "installed";
+	case PXE__BOOT_STATE__BOOT_NOTHING: return "nothing to boot";
+	case PXE__BOOT_STATE__BOOT_HANDED_OVER: return "handed over";
+	case PXE__BOOT_STATE__BOOT_UNKNOWN: return "unknown";
 	case PXE__BOOT_STATE__BOOT_STATE_NONE:
 	case _PXE__BOOT_STATE_IS_INT_SIZE: break;
 	}
@@ -117,35 +139,68 @@ static void history_row(struct table *table, const Pxe__Boot *boot)
 	table_cell(table, boot->text);
 }
 
+/* The first row of a machine is its newest boot. Machines with the same cause share one line. */
+static bool needs_advice(const Pxe__BootHistory *all, size_t index)
+{
+	const Pxe__Boot *boot = all->boots[index];
+
+	for (size_t i = 0; i < index && boot->advice[0] != '\0'; i++)
+		if (all->boots[i]->cause == boot->cause ||
+			(all->boots[i]->mac.len == boot->mac.len &&
+				memcmp(all->boots[i]->mac.data, boot->mac.data, boot->mac.len) ==
+					0))
+			return false;
+	return boot->advice[0] != '\0';
+}
+
+static int print_history(struct ctl *ctl, const Pxe__BootHistory *all, size_t limit)
+{
+	struct table *table = table_new(history_columns, ARRAY_COUNT(history_columns));
+	const size_t count = all->n_boots < limit ? all->n_boots : limit;
+	char mac[SHOW_BYTES], clean[512];
+
+	for (size_t i = 0; i < count; i++)
+		history_row(table, all->boots[i]);
+
+	const int result = show_table(ctl, table);
+	fflush(ctl->out);
+	for (size_t i = 0, advised = 0; i < count && advised < ADVICE_MAX; i++) {
+		const Pxe__Boot *boot = all->boots[i];
+
+		if (!needs_advice(all, i))
+			continue;
+		advised++;
+		ctl_note(ctl, "next step for %s: %s",
+			boot->host[0] != '\0' ? boot->host : show_mac(&boot->mac, mac),
+			event_text_clean(boot->advice, clean, sizeof clean));
+	}
+	if (count == 0)
+		ctl_note(ctl, "no boot was seen");
+	return result;
+}
+
 static int cmd_boot_history(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__BootHistoryQuery query = PXE__BOOT_HISTORY_QUERY__INIT;
-	struct client_call call = {.on_reply = take_boots};
+	struct history history = {.query = PXE__BOOT_HISTORY_QUERY__INIT};
+	const char *word = in->arg_count > 0 ? in->args[0] : "";
+	char buffer[MACHINE_WORD_BYTES], filter[MACHINE_WORD_BYTES];
 	uint64_t limit = HISTORY_LIMIT;
-	Pxe__BootHistory *all;
-	struct table *table;
-	char filter[64];
 	int result = command_number(ctl, in, "limit", HISTORY_LIMIT_MAX, &limit);
 
+	if (result == CTL_OK)
+		result = machine_word_resolve(ctl, &word, buffer);
 	if (result != CTL_OK)
 		return result;
-	call.ctx = all = mem_alloc(sizeof *all);
-	pxe__boot_history__init(all);
-	query.limit = (uint32_t)limit;
-	snprintf(filter, sizeof filter, "%s", in->arg_count > 0 ? in->args[0] : "");
-	query.filter = filter;
-	result = query_all(ctl, &query.base, &call);
-	if (result == CTL_OK && ctl->format == CTL_JSON) {
-		result = ctl_print_json(ctl, &all->base);
-	} else if (result == CTL_OK) {
-		table = table_new(history_columns, ARRAY_COUNT(history_columns));
-		for (size_t i = 0; i < all->n_boots && i < query.limit; i++)
-			history_row(table, all->boots[i]);
-		result = show_table(ctl, table);
-		if (all->n_boots == 0)
-			ctl_note(ctl, "no boot was seen");
-	}
-	pxe__boot_history__free_unpacked(all, NULL);
+	history.all = mem_alloc(sizeof *history.all);
+	pxe__boot_history__init(history.all);
+	history.query.limit = (uint32_t)limit;
+	snprintf(filter, sizeof filter, "%s", word);
+	history.query.filter = filter;
+	result = query_all(ctl, query_history, &history);
+	if (result == CTL_OK)
+		result = ctl->format == CTL_JSON ? ctl_print_json(ctl, &history.all->base)
+						 : print_history(ctl, history.all, limit);
+	pxe__boot_history__free_unpacked(history.all, NULL);
 	return result;
 }
 
@@ -171,11 +226,66 @@ static void print_event(const struct ctl *ctl, const Pxe__Event *event, bool is_
 		event_text_line(event, line));
 }
 
-static bool take_event(void *ctx, const Pxe__AdminReply *reply)
+struct log {
+	char *filter;
+	uint64_t limit;
+	struct boot_merge_events all;
+	uint64_t stored; /* the most lines that one node has */
+	bool is_cut;     /* an older node may have more lines than it can return */
+	/* The reply that is being read. */
+	uint64_t page_lines, earlier;
+	bool has_rest;
+};
+
+static bool take_line(void *ctx, const Pxe__AdminReply *reply)
 {
-	if (reply->body_case == PXE__ADMIN_REPLY__BODY_EVENT)
-		boot_merge_add(ctx, msg_copy(&reply->event->base));
+	struct log *log = ctx;
+
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_EVENT) {
+		boot_merge_add(&log->all, msg_copy(&reply->event->base));
+		log->page_lines++;
+	} else if (reply->body_case == PXE__ADMIN_REPLY__BODY_BOOT_LOG_REST) {
+		log->earlier = reply->boot_log_rest->earlier;
+		log->has_rest = true;
+	}
 	return true;
+}
+
+/* Reads backwards, page by page. */
+static int query_log(struct ctl *ctl, void *ctx)
+{
+	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
+	struct log *log = ctx;
+	uint64_t left = log->limit;
+
+	query.filter = log->filter;
+	do {
+		const uint32_t page = query.before == 0 ? LOG_PAGE : LOG_NEXT_PAGE;
+
+		query.limit = left < page ? (uint32_t)left : page;
+		log->page_lines = log->earlier = 0;
+		log->has_rest = false;
+
+		int result = client_try_stream(
+			ctl, &query.base, &(struct client_call){.on_reply = take_line, .ctx = log});
+		if (result != CTL_OK)
+			return result;
+		if (log->earlier + log->page_lines > log->stored)
+			log->stored = log->earlier + log->page_lines;
+		log->is_cut = log->is_cut || (!log->has_rest && log->page_lines >= query.limit);
+		left -= query.limit;
+		query.before = log->earlier;
+	} while (left > 0 && query.before > 0);
+	return CTL_OK;
+}
+
+static void note_omitted(const struct ctl *ctl, uint64_t lines)
+{
+	fflush(ctl->out);
+	if (lines > 0)
+		ctl_note(ctl,
+			"note: %" PRIu64 " earlier line%s not shown; use --all or a larger --limit",
+			lines, lines == 1 ? " is" : "s are");
 }
 
 static bool print_reply(const struct ctl *ctl, const Pxe__AdminReply *reply, bool is_brief)
@@ -190,43 +300,79 @@ static bool print_reply(const struct ctl *ctl, const Pxe__AdminReply *reply, boo
 
 static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
 {
-	return print_reply(ctx, reply, false);
+	const struct ctl *ctl = ctx;
+
+	if (reply->body_case == PXE__ADMIN_REPLY__BODY_BOOT_LOG_REST &&
+		reply->boot_log_rest->earlier > 0)
+		ctl_note(ctl, "note: earlier lines are not shown; use --all without --follow");
+	return print_reply(ctl, reply, false);
+}
+
+static int follow_log(struct ctl *ctl, const char *word, const struct log *log)
+{
+	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
+
+	if (log->limit > LOG_PAGE)
+		return ctl_fail(ctl, CTL_USAGE,
+			"--follow begins with at most %d lines; read earlier ones without it",
+			LOG_PAGE);
+
+	const int result = machine_word_check(ctl, word);
+	if (result != CTL_OK)
+		return result;
+	query.filter = log->filter;
+	query.limit = (uint32_t)log->limit;
+	query.follow = true;
+	return client_watch(
+		ctl, &query.base, (struct client_call){.on_reply = follow_event, .ctx = ctl});
+}
+
+static int print_log(struct ctl *ctl, const char *word, struct log *log)
+{
+	/* Of a host that was removed there may be lines; without any its name may be a mistake. */
+	if (log->all.count == 0) {
+		const int result = machine_word_check(ctl, word);
+
+		if (result == CTL_OK)
+			ctl_note(ctl, "no events were recorded for %s", log->filter);
+		return result;
+	}
+	boot_merge_sort(&log->all);
+
+	const size_t count = log->all.count, shown = count < log->limit ? count : log->limit;
+	for (size_t i = count - shown; i < count; i++)
+		print_event(ctl, log->all.event[i], false);
+	if (shown == log->limit)
+		note_omitted(ctl, (log->stored > count ? log->stored : count) - shown);
+	if (log->is_cut)
+		ctl_note(ctl,
+			"note: earlier lines may be missing: a node before 0.5.0 returns at most %d, "
+			"and does not say how many it has",
+			LOG_PAGE);
+	return CTL_OK;
 }
 
 static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 {
-	Pxe__BootLogQuery query = PXE__BOOT_LOG_QUERY__INIT;
-	struct boot_merge_events all = {0};
-	struct client_call call = {.on_reply = take_event, .ctx = &all};
-	char filter[MACHINE_WORD_BYTES];
-	size_t first;
-	uint64_t limit = LOG_LIMIT;
-	int result = command_number(ctl, in, "limit", LOG_LIMIT_MAX, &limit);
+	char buffer[MACHINE_WORD_BYTES], filter[MACHINE_WORD_BYTES];
+	struct log log = {
+		.filter = filter, .limit = command_flag(in, "all") ? UINT64_MAX : LOG_LIMIT};
+	const char *word = in->args[0];
+	int result = command_number(ctl, in, "limit", UINT32_MAX, &log.limit);
 
+	if (result == CTL_OK && command_flag(in, "all") && command_text(in, "limit") != NULL)
+		result = ctl_fail(ctl, CTL_USAGE, "give either --all or --limit");
+	if (result == CTL_OK)
+		result = machine_word_resolve(ctl, &word, buffer);
 	if (result != CTL_OK)
 		return result;
-	query.limit = (uint32_t)limit;
-	machine_word_filter(in->args[0], filter);
-	query.filter = filter;
-	if (command_flag(in, "follow")) {
-		result = machine_word_check(ctl, in->args[0]);
-		if (result != CTL_OK)
-			return result;
-		query.follow = true;
-		return client_watch(ctl, &query.base,
-			(struct client_call){.on_reply = follow_event, .ctx = ctl});
-	}
-	result = query_all(ctl, &query.base, &call);
-	boot_merge_sort(&all);
-	first = all.count > query.limit ? all.count - query.limit : 0;
-	for (size_t i = first; i < all.count && result == CTL_OK; i++)
-		print_event(ctl, all.event[i], false);
-	/* Of a host that was removed there may be lines; without any its name may be a mistake. */
-	if (result == CTL_OK && all.count == 0)
-		result = machine_word_check(ctl, in->args[0]);
-	if (result == CTL_OK && all.count == 0)
-		ctl_note(ctl, "no events were recorded for %s", filter);
-	boot_merge_events_fini(&all);
+	machine_word_filter(word, filter);
+	if (command_flag(in, "follow"))
+		return follow_log(ctl, word, &log);
+	result = query_all(ctl, query_log, &log);
+	if (result == CTL_OK)
+		result = print_log(ctl, word, &log);
+	boot_merge_events_fini(&log.all);
 	return result;
 }
 
@@ -251,16 +397,19 @@ static int cmd_watch(struct ctl *ctl, const struct invocation *in)
 {
 	Pxe__WatchQuery query = PXE__WATCH_QUERY__INIT;
 	struct client_call call = {.on_reply = watch_event, .on_restart = say_restart, .ctx = ctl};
-	char filter[MACHINE_WORD_BYTES];
+	char buffer[MACHINE_WORD_BYTES], filter[MACHINE_WORD_BYTES];
+	const char *word = in->args[0];
 	int result;
 
 	if (in->arg_count > 0) {
 		if (strlen(in->args[0]) >= sizeof filter)
 			return ctl_fail(ctl, CTL_USAGE, "'%s' is too long for a name", in->args[0]);
-		result = machine_word_check(ctl, in->args[0]);
+		result = machine_word_resolve(ctl, &word, buffer);
+		if (result == CTL_OK)
+			result = machine_word_check(ctl, word);
 		if (result != CTL_OK)
 			return result;
-		machine_word_filter(in->args[0], filter);
+		machine_word_filter(word, filter);
 		query.filter = filter;
 	}
 	return client_watch(ctl, &query.base, call);
@@ -271,7 +420,8 @@ static const struct command_option boot_history_options[] = {
 };
 
 static const struct command_option boot_log_options[] = {
-	{"limit", "N", false, "show the newest N lines (default 1000, at most 1900)"},
+	{"limit", "N", false, "show the newest N lines (default 1000)"},
+	{"all", NULL, false, "show every stored line"},
 	{"follow", NULL, false, "keep showing new lines until Ctrl-C; queries only one node"},
 };
 
@@ -318,7 +468,8 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	Pxe__BootExplainQuery query = PXE__BOOT_EXPLAIN_QUERY__INIT;
 	const Pxe__AdminReply *reply;
 	uint8_t mac[16], uuid[16], any_ip6[IP_BYTES_MAX] = {0};
-	char arch[64], text[3][256], told[VALUE_TOLD_BYTES];
+	char arch[64], text[3][256], told[VALUE_TOLD_BYTES], buffer[MACHINE_WORD_BYTES];
+	const char *word = in->args[0];
 	int result;
 
 	query.mac.data = mac;
@@ -341,7 +492,9 @@ static int cmd_boot_explain(struct ctl *ctl, const struct invocation *in)
 	explain_text(in, "class", text[0], &query.vendor_class);
 	explain_text(in, "user-class", text[1], &query.user_class);
 	explain_text(in, "render", text[2], &query.render);
-	result = machine_word_mac(ctl, in->args[0], mac, &query.mac.len);
+	result = machine_word_resolve(ctl, &word, buffer);
+	if (result == CTL_OK)
+		result = machine_word_mac(ctl, word, mac, &query.mac.len);
 	if (result != CTL_OK)
 		return result;
 	result = client_request(ctl, &query.base, PXE__ADMIN_REPLY__BODY_EXPLANATION, &reply);
@@ -363,19 +516,20 @@ static const struct command_option explain_options[] = {
 };
 
 const struct command boot_commands[] = {
-	{"boot", "history", "[HOST|MAC]", 0, 1, "list past boots, newest first",
+	{"boot", "history", "[HOST|MAC|IP]", 0, 1,
+		"list past boots and why they failed, newest first",
 		"Queries all nodes. -o json shows every step of each boot.",
 		"  pxectl boot history 'n0*' --limit 20", OPTIONS(boot_history_options),
 		cmd_boot_history},
-	{"boot", "log", "HOST|MAC", 1, 1,
+	{"boot", "log", "HOST|MAC|IP", 1, 1,
 		"show the steps of a machine's boots, and what its system logged",
 		"Log lines are received only while syslog is enabled: pxectl cluster set "
 		"syslog=yes",
 		"  pxectl boot log n07 --follow", OPTIONS(boot_log_options), cmd_boot_log},
-	{"watch", NULL, "[HOST|MAC]", 0, 1, "show boots on all nodes as they happen",
+	{"watch", NULL, "[HOST|MAC|IP]", 0, 1, "show boots on all nodes as they happen",
 		"One line per event. A pattern such as 'n0*' selects hosts. Ends with Ctrl-C.",
 		"  pxectl watch 52:54:00:aa:00:02", NO_OPTIONS, cmd_watch},
-	{"boot", "explain", "MAC|HOST", 1, 1, "show what a machine would boot, and why",
+	{"boot", "explain", "HOST|MAC|IP", 1, 1, "show what a machine would boot, and why",
 		"Each value comes from the last scope that sets it: cluster, subnet, pool, "
 		"groups in their order, host.\n\n"
 		"Architectures: bios, uefi-x86, uefi-x64, uefi-arm32, uefi-arm64, uefi-riscv64, "

@@ -163,8 +163,7 @@ static void describe_step(const struct serve_events *events, struct serve_events
 		boot->ip = ip;
 		strbuf_printf(out, "has the address %s", TEXT_IP(ip));
 	} else if (event->kind == EVENT(DHCP_OFFER) && event->stage != STAGE(SYSTEM) &&
-		   strchr(event->text, ' ') != NULL) {
-		/* The text is the boot file, or else a sentence that says why there is none. */
+		   event->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_NONE) {
 		strbuf_add(out, "gets no boot file: ");
 		serve_message_adapt(event->text, out);
 	} else if (event->kind == EVENT(SYSTEM_UP)) {

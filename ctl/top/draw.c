@@ -66,6 +66,23 @@ static unsigned draw_line(const char *text, unsigned row, struct canvas *canvas)
 	return row;
 }
 
+/* Returns the number of rows. A node before 0.5.0 has only the text. */
+static unsigned draw_cause(const Pxe__Boot *boot, unsigned row, struct canvas *canvas)
+{
+	const bool has_stopped = boot->state == PXE__BOOT_STATE__BOOT_FAILED ||
+				 boot->state == PXE__BOOT_STATE__BOOT_STALLED;
+	const char *why = boot->why[0] != '\0' ? boot->why : boot->text;
+	char advice[512];
+	unsigned rows = 0;
+
+	if (has_stopped || boot->advice[0] != '\0')
+		rows = canvas_wrap(canvas, row, 2, canvas->cols - 2, 4, LOOK_WARN, why);
+	if (boot->advice[0] == '\0')
+		return rows;
+	snprintf(advice, sizeof advice, "Next step: %s", boot->advice);
+	return rows + canvas_wrap(canvas, row + rows, 2, canvas->cols - 2, 3, LOOK_PLAIN, advice);
+}
+
 /* Its boots stay on top, the rest is read line by line. */
 static void draw_story(
 	const struct known *known, const struct view *view, uint64_t now_ms, struct canvas *canvas)
@@ -84,10 +101,7 @@ static void draw_story(
 			boot->host[0] != '\0' ? show_mac(&boot->mac, text)
 					      : "not declared as a host",
 			show_ip_pair(&boot->ip, &boot->ip6, ip));
-		if (boot->state == PXE__BOOT_STATE__BOOT_FAILED ||
-			boot->state == PXE__BOOT_STATE__BOOT_STALLED)
-			row += canvas_wrap(
-				canvas, row, 2, canvas->cols - 2, 2, LOOK_WARN, boot->text);
+		row += draw_cause(boot, row, canvas);
 		row = draw_boots_of(known, view, now_ms, row + 1, STORY_BOOTS, canvas);
 	}
 	for (; skip > 0 && *line != '\0'; skip--)

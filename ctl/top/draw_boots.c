@@ -144,11 +144,14 @@ static enum canvas_look end_look(enum stages_end end)
 	switch (end) {
 	case END_UP:
 	case END_INSTALLED:
+	case END_HANDED_OVER:
 	case END_DISK: return LOOK_GOOD;
 	case END_FAILED: return LOOK_BAD;
+	case END_NOTHING:
 	case END_STALLED: return LOOK_WARN;
 	case END_INSTALLING:
 	case END_RUNNING: return LOOK_PLAIN;
+	case END_UNKNOWN:
 	case END_REPLACED: break;
 	}
 	return LOOK_SOFT;

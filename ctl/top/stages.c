@@ -1,9 +1,7 @@
 #include "ctl/top/stages.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 const char *stages_name(enum stage stage)
 {
@@ -27,60 +25,6 @@ char *stages_took(uint64_t ms, char *ret_text, size_t bytes)
 	return ret_text;
 }
 
-/* ---- steps */
-
-bool stages_is_start(const Pxe__BootStep *step)
-{
-	return step->kind == PXE__EVENT_KIND__EVENT_TFTP_START ||
-	       step->kind == PXE__EVENT_KIND__EVENT_HTTP_START;
-}
-
-static bool is_done(const Pxe__BootStep *step)
-{
-	return step->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE ||
-	       step->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE;
-}
-
-bool stages_is_file(const Pxe__BootStep *step)
-{
-	return stages_is_start(step) || is_done(step) ||
-	       step->kind == PXE__EVENT_KIND__EVENT_TFTP_FAILED ||
-	       step->kind == PXE__EVENT_KIND__EVENT_HTTP_FAILED;
-}
-
-static bool is_over(const Pxe__BootStep *step)
-{
-	return step->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP ||
-	       step->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
-}
-
-/* Of small files only the end is told. */
-static uint64_t began_ms(const Pxe__BootStep *step)
-{
-	return stages_is_file(step) && !stages_is_start(step) && step->at_ms > step->took_ms
-		       ? step->at_ms - step->took_ms
-		       : step->at_ms;
-}
-
-/* loaded: kernel or initrd are there; what an installer fetches then is the system's. */
-static enum stage stage_of(const Pxe__BootStep *step, enum stage before, bool loaded)
-{
-	if (is_over(step) || step->stage == PXE__BOOT_STAGE__STAGE_SYSTEM)
-		return STAGE_SYSTEM;
-	if (step->stage == PXE__BOOT_STAGE__STAGE_KERNEL)
-		return STAGE_KERNEL;
-	if (step->stage == PXE__BOOT_STAGE__STAGE_INITRD)
-		return STAGE_INITRD;
-	if (loaded)
-		return STAGE_SYSTEM;
-	if (before < STAGE_LOADER &&
-		(stages_is_file(step) || step->kind == PXE__EVENT_KIND__EVENT_SCRIPT))
-		return STAGE_LOADER;
-	return before;
-}
-
-/* ---- the whole */
-
 static enum stages_end end_of(Pxe__BootState state)
 {
 	switch (state) {
@@ -92,6 +36,9 @@ static enum stages_end end_of(Pxe__BootState state)
 	case PXE__BOOT_STATE__BOOT_TO_DISK: return END_DISK;
 	case PXE__BOOT_STATE__BOOT_INSTALLING: return END_INSTALLING;
 	case PXE__BOOT_STATE__BOOT_INSTALLED: return END_INSTALLED;
+	case PXE__BOOT_STATE__BOOT_NOTHING: return END_NOTHING;
+	case PXE__BOOT_STATE__BOOT_HANDED_OVER: return END_HANDED_OVER;
+	case PXE__BOOT_STATE__BOOT_UNKNOWN: return END_UNKNOWN;
 	case PXE__BOOT_STATE__BOOT_RUNNING:
 	case PXE__BOOT_STATE__BOOT_STATE_NONE:
 	case _PXE__BOOT_STATE_IS_INT_SIZE: break;
@@ -99,79 +46,28 @@ static enum stages_end end_of(Pxe__BootState state)
 	return END_RUNNING;
 }
 
-static uint64_t ended_ms(const Pxe__Boot *boot, enum stages_end end, uint64_t now_ms)
-{
-	uint64_t at_ms = end == END_RUNNING || end == END_INSTALLING ? now_ms : boot->newest_ms;
-
-	for (size_t i = 0; end == END_UP && i < boot->n_steps; i++) {
-		if (is_over(boot->steps[i])) {
-			at_ms = boot->steps[i]->at_ms;
-			break;
-		}
-	}
-	return at_ms > boot->started_ms ? at_ms : boot->started_ms;
-}
-
-static void enter(struct stages *stages, enum stage stage, uint64_t at_ms)
-{
-	size_t last = stages->part_count - 1;
-
-	at_ms = at_ms > stages->to_ms ? stages->to_ms : at_ms;
-	if (at_ms <= stages->part[last].from_ms) { /* the one before took no time */
-		stages->part[last].stage = stage;
-		return;
-	}
-	if (stages->part_count == STAGES_PARTS)
-		return;
-	stages->part[last].to_ms = at_ms;
-	stages->part[last + 1].stage = stage;
-	stages->part[last + 1].from_ms = at_ms;
-	stages->part[last + 1].to_ms = stages->to_ms;
-	stages->part_count++;
-}
-
-static void note_node(struct stages *stages, const char *node)
-{
-	size_t count = stages->node_count;
-
-	if (count > 0 && strcmp(stages->node[count - 1], node) == 0)
-		return;
-	if (count == STAGES_MOVES) /* the first one and the newest are worth most */
-		memmove(stages->node + 1, stages->node + 2, (--count - 1) * sizeof *stages->node);
-	stages->node[count] = node;
-	stages->node_count = count + 1;
-}
-
 void stages_read(const Pxe__Boot *boot, uint64_t now_ms, struct stages *ret_stages)
 {
 	struct stages *stages = ret_stages;
-	uint64_t loaded_ms = 0;
+	struct boot_stages memory;
+	Pxe__Boot shown = *boot;
 
-	assert(boot != NULL && ret_stages != NULL);
-	memset(stages, 0, sizeof *stages);
-	stages->end = end_of(boot->state);
-	stages->from_ms = boot->started_ms;
-	stages->to_ms = ended_ms(boot, stages->end, now_ms);
-	stages->part[0].from_ms = stages->from_ms;
-	stages->part[0].to_ms = stages->to_ms;
-	stages->part_count = 1;
-	for (size_t i = 0; i < boot->n_steps && boot->steps[i]->at_ms <= stages->to_ms; i++) {
-		const Pxe__BootStep *step = boot->steps[i];
-		enum stage before = stages->part[stages->part_count - 1].stage;
-		enum stage stage = stage_of(step, before, loaded_ms > 0);
-		if (stage != before) {
-			enter(stages, stage,
-				stage == STAGE_SYSTEM && loaded_ms > 0 ? loaded_ms
-								       : began_ms(step));
-		}
-		if (!stages_is_file(step))
-			continue;
-		note_node(stages, step->node);
-		if (stage == STAGE_KERNEL || stage == STAGE_INITRD)
-			loaded_ms = is_done(step) ? step->at_ms : 0;
+	if (shown.n_stages == 0) /* the node is older than 0.5.0 */
+		boot_stages_derive(&shown, &memory);
+	*stages = (struct stages){.end = end_of(boot->state), .from_ms = boot->started_ms};
+	for (size_t i = 0; i < shown.n_stages && i < BOOT_STAGES_SPANS; i++) {
+		const Pxe__BootSpan *span = shown.stages[i];
+		const uint64_t to_ms = span->to_ms != 0 ? span->to_ms : now_ms;
+
+		stages->to_ms = to_ms > span->from_ms ? to_ms : span->from_ms;
+		stages->part[i].stage =
+			(unsigned)span->part < STAGE_COUNT ? (enum stage)span->part : STAGE_SYSTEM;
+		stages->part[i].from_ms = span->from_ms;
+		stages->part[i].to_ms = stages->to_ms;
+		stages->part_count++;
 	}
-	if (loaded_ms > 0 && stages->part[stages->part_count - 1].stage == STAGE_INITRD)
-		enter(stages, STAGE_SYSTEM, loaded_ms);
+	for (size_t i = 0; i < shown.n_served_by && i < BOOT_STAGES_SERVERS; i++)
+		stages->node[stages->node_count++] = shown.served_by[i]->node;
 }
 
 enum stage stages_at(const struct stages *stages, uint64_t at_ms)
@@ -184,7 +80,8 @@ enum stage stages_at(const struct stages *stages, uint64_t at_ms)
 
 bool stages_is_wrong(const struct stages *stages)
 {
-	return stages->end == END_FAILED || stages->end == END_STALLED;
+	return stages->end == END_FAILED || stages->end == END_STALLED ||
+	       stages->end == END_NOTHING || stages->end == END_UNKNOWN;
 }
 
 char *stages_words(const struct stages *stages, char *ret_text, size_t bytes)
@@ -196,7 +93,10 @@ char *stages_words(const struct stages *stages, char *ret_text, size_t bytes)
 		[END_REPLACED] = "restarted",
 		[END_DISK] = "local disk",
 		[END_INSTALLING] = "installing",
-		[END_INSTALLED] = "installed"};
+		[END_INSTALLED] = "installed",
+		[END_NOTHING] = "nothing to boot",
+		[END_HANDED_OVER] = "handed over",
+		[END_UNKNOWN] = "unknown"};
 	char took[32];
 
 	stages_took(stages->to_ms - stages->from_ms, took, sizeof took);

@@ -1,15 +1,13 @@
-/* ctl/top/stages.h: what a boot's steps mean: its stages, who served them, where one node took over from
- * another, how it ended. Pure. The web page reads boots in the same way (node/manage/web/boots/stages.js): tests hold
- * both against tests/unit/ctl/top/boots.json.
- */
+/* ctl/top/stages.h: the stages and the state that a node has returned for a boot, ready to be drawn. Pure. */
 #ifndef CTL_TOP_STAGES_H
 #define CTL_TOP_STAGES_H
 
-#include "proto/msg/admin.pb-c.h"
+#include "proto/msg/boot_stages.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+/* As Pxe__BootPart. */
 enum stage { STAGE_DHCP, STAGE_LOADER, STAGE_KERNEL, STAGE_INITRD, STAGE_SYSTEM, STAGE_COUNT };
 
 enum stages_end {
@@ -20,20 +18,20 @@ enum stages_end {
 	END_REPLACED,
 	END_DISK,
 	END_INSTALLING,
-	END_INSTALLED
+	END_INSTALLED,
+	END_NOTHING,
+	END_HANDED_OVER,
+	END_UNKNOWN
 };
-
-#define STAGES_PARTS 32 /* what is more is left out */
-#define STAGES_MOVES 8
 
 struct stages {
 	struct {
 		enum stage stage;
 		uint64_t from_ms, to_ms;
-	} part[STAGES_PARTS]; /* one after the other, without gaps */
+	} part[BOOT_STAGES_SPANS]; /* one after the other, without gaps */
 	size_t part_count;
 	const char *node
-		[STAGES_MOVES]; /* that served its files, each time another went on; of the boot */
+		[BOOT_STAGES_SERVERS]; /* that served its files, each time another went on; of the boot */
 	size_t node_count;
 	enum stages_end end;
 	uint64_t from_ms, to_ms; /* it ended then, or now */
@@ -47,12 +45,8 @@ void stages_read(const Pxe__Boot *boot, uint64_t now_ms, struct stages *ret_stag
 enum stage stages_at(const struct stages *stages, uint64_t at_ms);
 /* "up after 24 s", "kernel, 9.5 s". */
 char *stages_words(const struct stages *stages, char *ret_text, size_t bytes);
-/* Heard of the machine's system, or nothing for too long: it did not boot. */
+/* The boot has stopped without success, and its text says why. */
 bool stages_is_wrong(const struct stages *stages);
-
-/* Of a file: that it was asked for, had, or could not be. */
-bool stages_is_file(const Pxe__BootStep *step);
-bool stages_is_start(const Pxe__BootStep *step);
 
 /* "9.5 s", "24 s", "12 min". */
 char *stages_took(uint64_t ms, char *ret_text, size_t bytes);

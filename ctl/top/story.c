@@ -22,7 +22,7 @@ static struct story_line *find_start(
 	struct story_line *lines, size_t count, const Pxe__BootStep *end)
 {
 	while (count-- > 0)
-		if (stages_is_start(lines[count].step) &&
+		if (boot_stages_is_start(lines[count].step) &&
 			strcmp(lines[count].step->text, end->text) == 0 &&
 			has_node(&lines[count], end->node))
 			return &lines[count];
@@ -49,7 +49,8 @@ size_t story_read(const Pxe__Boot *boot, struct story_line **ret_lines)
 
 	for (size_t i = 0; i < boot->n_steps; i++) {
 		const Pxe__BootStep *step = boot->steps[i];
-		bool is_file = stages_is_file(step), is_end = is_file && !stages_is_start(step);
+		bool is_file = boot_stages_is_file(step),
+		     is_end = is_file && !boot_stages_is_start(step);
 		line = is_end     ? find_start(lines, count, step)
 		       : !is_file ? find_alike(lines, count, step)
 				  : NULL;

@@ -81,7 +81,7 @@ TABLE = {
     "node/tracking/syslog": ["corpus/syslog", *lab("seeing ipv6_content syslog")],
     "node/manage/task": lab("api_tasks page_jobs power"),
     "node/files/tftp": lab("takeover personal damage drain hostile ipv6_content faults_network"),
-    "node/tracking/timeline": lab("seeing stages top storm_reports"),
+    "node/tracking/timeline": lab("seeing causes stages top storm_reports"),
     "node/keys/vault": lab("secret power https_server"),
     "node/manage/web": lab("page stages"),
     "node/outbound/webhook": lab("webhook"),

@@ -4,7 +4,7 @@ import {drawAudit} from "./audit.js";
 import {h, patch, rowsInView} from "./base/draw.js";
 import {canonical, capitalised, clock, count, duration, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
 import {drawGraphs} from "./boots/graphs.js";
-import {isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
+import {hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
 import {drawPanel, panelOf} from "./boots/story.js";
 import {drawObjects} from "./forms/objects.js";
 import {drawQuestion, questionDialog, whyNot} from "./forms/question.js";
@@ -188,8 +188,9 @@ function drawStores(status) {
 /* ---- boots */
 
 const END_WORDS = {running: "", up: "up after ", failed: "failed after ", stalled: "stalled after ", replaced: "restarted after ", disk: "local disk after ",
-	installing: "installing for ", installed: "installed after "};
-export const END_LEVEL = {running: "soft", up: "good", failed: "bad", stalled: "warn", replaced: "soft", disk: "good", installing: "soft", installed: "good"};
+	installing: "installing for ", installed: "installed after ", nothing: "nothing to boot after ", handed: "handed over after ", unknown: "unknown after "};
+export const END_LEVEL = {running: "soft", up: "good", failed: "bad", stalled: "warn", replaced: "soft", disk: "good", installing: "soft", installed: "good",
+	nothing: "warn", handed: "good", unknown: "soft"};
 
 /* Who served, and where another node took over, written below the bar; what would overlap is joined. */
 function servedBy(read, place) {
@@ -209,7 +210,7 @@ export function drawTrack(read, seconds, reason) {
 	const place = (at) => Math.min(100, Math.max(0, (at - read.from) / seconds / 10));
 	return h(`div.track.${read.end}`, {key: `track${read.end}`, "aria-hidden": "true"},
 		read.parts.map((part, i) => h(`div.part.s${part.stage}`, {key: `part${i}${part.stage}`,
-			title: `${STAGES[part.stage]} ${duration(part.to - part.from)}${part.nodes.length > 0 ? `, from ${list(part.nodes)}` : ""}`,
+			title: `${STAGES[part.stage]} ${duration(part.to - part.from)}`,
 			style: {left: `${place(part.from)}%`, width: `${place(part.to) - place(part.from)}%`}})),
 		read.slips.map((slip, i) => h("div.slip", {key: `slip${i}`, title: slip.text, style: {left: `${place(slip.at)}%`}})),
 		!isUnderWay(read.end) && read.end !== "replaced" && h(`div.end.${END_LEVEL[read.end]}`, {key: `end${read.end}`, style: {left: `calc(${place(read.to)}% - 1px)`}}),
@@ -218,12 +219,12 @@ export function drawTrack(read, seconds, reason) {
 }
 
 export function bootWords(boot, read) {
-	const took = duration(read.to - read.from), stage = STAGES[read.parts.length > 0 ? read.parts[read.parts.length - 1].stage : 0];
+	const took = duration(read.to - read.from), stage = read.parts.length > 0 ? STAGES[read.parts.at(-1).stage] : "booting";
 	return read.end === "running" ? `${stage}, ${took}` : `${END_WORDS[read.end]}${took}`;
 }
 
 function drawBoot({boot, read}, seconds) {
-	const isWrong = read.end === "failed" || read.end === "stalled", words = bootWords(boot, read);
+	const isWrong = hasStopped(read.end), words = bootWords(boot, read);
 	const hasRoom = (read.to - read.from) / seconds < 600;
 	return h("a.row.boot", {key: `${boot.mac} ${boot.started_ms}`, href: linkTo(boot.mac),
 		"aria-label": `${bootName(boot)}, ${clock(boot.started_ms)}: ${words}${isWrong ? `, ${boot.text}` : ""}`},
@@ -234,8 +235,8 @@ function drawBoot({boot, read}, seconds) {
 	h(`span.two.${END_LEVEL[read.end]}`, {key: `end${read.end}`}, h("span", {}, words), isWrong && !hasRoom && h("small.cut", {title: boot.text}, boot.text)));
 }
 
-const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["wrong", "failed or stalled"]];
-const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : end === "disk" || end === "installed" ? "up" : isUnderWay(end) ? "running" : end);
+const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["wrong", "failed or stalled"], ["nothing", "nothing to boot"]];
+const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : ["disk", "installed", "handed"].includes(end) ? "up" : isUnderWay(end) ? "running" : end);
 
 export function chips(rows, kinds, chosen, choose) {
 	return h("div.chips", {role: "group", "aria-label": "show"}, kinds.map(([kind, words]) => {

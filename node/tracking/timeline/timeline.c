@@ -2,7 +2,6 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
-#include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip.h"
 
@@ -14,19 +13,7 @@
 #define HASHES     4096
 #define STEPS_KEPT 8 /* of a boot's steps, for how it ends */
 
-/* How far a boot came. */
-enum rank {
-	RANK_ADDRESS,
-	RANK_LOADER,
-	RANK_SCRIPT,
-	RANK_KERNEL,
-	RANK_INITRD,
-	RANK_SYSTEM,
-	RANK_REPORT,
-};
-
 static_assert(TIMELINE_BOOTS >= STORM_MACHINES, "no boot of a storm is forgotten");
-static_assert(RANK_REPORT + 1 == TIMELINE_RANKS, "each rank has a name");
 
 struct timeline {
 	struct timeline_boot boot[TIMELINE_BOOTS]; /* a ring: `newest` was begun last */
@@ -190,7 +177,8 @@ static void forget_mac(struct timeline *timeline, const struct timeline_boot *bo
 
 static bool is_in_progress(const struct timeline_boot *boot)
 {
-	return boot->state == PXE__BOOT_STATE__BOOT_RUNNING && !boot->settled;
+	return boot->verdict.state == BOOT_STATE(RUNNING) &&
+	       boot->verdict.cause == BOOT_CAUSE(NONE);
 }
 
 uint64_t timeline_forgotten(const struct timeline *timeline)
@@ -250,7 +238,7 @@ static struct timeline_boot *begin(struct timeline *timeline, const Pxe__Event *
 	boot->mac_bytes = (uint8_t)event->mac.len;
 	memcpy(boot->mac, event->mac.data, event->mac.len);
 	boot->started_ms = boot->newest_ms = event->at_ms;
-	boot->state = PXE__BOOT_STATE__BOOT_RUNNING;
+	timeline_verdict_init(&boot->verdict);
 	boot->gaps = timeline->gaps;
 	boot->mac_next = *head;
 	*head = index_of(timeline, boot);
@@ -278,12 +266,6 @@ const char *timeline_node_name(const struct timeline *timeline, unsigned node)
 	return node < timeline->node_count ? timeline->node[node] : "";
 }
 
-static bool is_end(Pxe__EventKind kind)
-{
-	return kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP ||
-	       kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
-}
-
 /* Where in order of time it goes: 1 + index of the step before it; 0: it comes first. */
 static uint32_t place_of(
 	const struct timeline *timeline, const struct timeline_boot *boot, uint64_t at_ms)
@@ -300,7 +282,8 @@ static uint32_t place_of(
 
 static void add_step(struct timeline *timeline, struct timeline_boot *boot, const Pxe__Event *event)
 {
-	unsigned most = is_end(event->kind) ? TIMELINE_STEPS : TIMELINE_STEPS - STEPS_KEPT;
+	unsigned most = timeline_event_is_system(event->kind) ? TIMELINE_STEPS
+							      : TIMELINE_STEPS - STEPS_KEPT;
 	uint32_t at = boot->step_count < most ? take_step(timeline, boot) : 0, before;
 	struct timeline_step *step;
 
@@ -323,6 +306,8 @@ static void add_step(struct timeline *timeline, struct timeline_boot *boot, cons
 	if (step->next == 0)
 		boot->last = at;
 	boot->step_count++;
+	if (event->at_ms < boot->started_ms)
+		boot->started_ms = event->at_ms;
 }
 
 const struct timeline_step *timeline_first(
@@ -337,67 +322,16 @@ const struct timeline_step *timeline_next(
 	return step->next == 0 ? NULL : &timeline->step[step->next - 1];
 }
 
-/* ---- what a boot makes of an event */
+/* ---- which boot an event belongs to */
 
-static bool is_transfer(Pxe__EventKind kind)
-{
-	return kind == PXE__EVENT_KIND__EVENT_TFTP_START ||
-	       kind == PXE__EVENT_KIND__EVENT_TFTP_DONE ||
-	       kind == PXE__EVENT_KIND__EVENT_HTTP_START ||
-	       kind == PXE__EVENT_KIND__EVENT_HTTP_DONE;
-}
-
-static bool is_failure(Pxe__EventKind kind)
-{
-	return kind == PXE__EVENT_KIND__EVENT_TFTP_FAILED ||
-	       kind == PXE__EVENT_KIND__EVENT_HTTP_FAILED ||
-	       kind == PXE__EVENT_KIND__EVENT_TEMPLATE_FAILED;
-}
-
-static bool is_dhcp(Pxe__EventKind kind)
-{
-	return (kind >= PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
-		       kind <= PXE__EVENT_KIND__EVENT_DHCP_REFUSED) ||
-	       kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
-	       kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED;
-}
-
-/* Part of a boot at all, if the machine has one under way. A system that renews its lease is not.
- */
+/* A system that renews its lease is not part of a boot. */
 static bool concerns_boots(const Pxe__Event *event)
 {
-	if (is_dhcp(event->kind))
-		return event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM;
-	return is_transfer(event->kind) || is_failure(event->kind) || is_end(event->kind) ||
-	       event->kind == PXE__EVENT_KIND__EVENT_SCRIPT ||
-	       event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE;
-}
-
-static enum rank rank_of_stage(const Pxe__Event *event)
-{
-	switch (event->stage) {
-	case PXE__BOOT_STAGE__STAGE_SCRIPT: return RANK_SCRIPT;
-	case PXE__BOOT_STAGE__STAGE_KERNEL: return RANK_KERNEL;
-	case PXE__BOOT_STAGE__STAGE_INITRD: return RANK_INITRD;
-	case PXE__BOOT_STAGE__STAGE_NONE:
-	case PXE__BOOT_STAGE__STAGE_LOADER:
-	case PXE__BOOT_STAGE__STAGE_TEMPLATE:
-	case PXE__BOOT_STAGE__STAGE_FILE:
-	case PXE__BOOT_STAGE__STAGE_SYSTEM:
-	case _PXE__BOOT_STAGE_IS_INT_SIZE: break;
-	}
-	return is_transfer(event->kind) ? RANK_LOADER : RANK_ADDRESS;
-}
-
-static enum rank rank_of(const Pxe__Event *event)
-{
-	if (event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME)
-		return RANK_REPORT;
-	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP)
-		return RANK_SYSTEM;
-	if (event->kind == PXE__EVENT_KIND__EVENT_SCRIPT)
-		return RANK_SCRIPT;
-	return is_failure(event->kind) ? RANK_ADDRESS : rank_of_stage(event);
+	if (timeline_event_is_dhcp(event->kind))
+		return event->stage != EVENT_STAGE(SYSTEM);
+	return timeline_event_is_start(event->kind) || timeline_event_is_done(event->kind) ||
+	       timeline_event_is_failure(event->kind) || timeline_event_is_system(event->kind) ||
+	       event->kind == EVENT_KIND(FILE_MISSING) || event->kind == EVENT_KIND(BOOT_ONCE);
 }
 
 static bool is_by_ip6(const Pxe__Event *event)
@@ -405,22 +339,16 @@ static bool is_by_ip6(const Pxe__Event *event)
 	return event->ip.len == IP_BYTES_MAX;
 }
 
-/* The text of a DHCP event or step names the client's program. */
-static bool names_ipxe(const char *text)
-{
-	return strcmp(text, "iPXE") == 0;
-}
-
 static bool is_firmware_start(const Pxe__Event *event)
 {
 	return event->kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && event->arch != 0 &&
-	       !names_ipxe(event->text);
+	       !timeline_event_names_ipxe(event->text);
 }
 
 /* UEFI tries PXEv6 when PXEv4 has failed or its boot loader has exited, or the other way round. */
 static bool tries_other_family(const struct timeline_boot *boot, const Pxe__Event *event)
 {
-	return is_firmware_start(event) && boot->rank < RANK_KERNEL &&
+	return is_firmware_start(event) && boot->rank < TIMELINE_RANK_KERNEL &&
 	       boot->firmware_tried[!is_by_ip6(event)] && !boot->firmware_tried[is_by_ip6(event)];
 }
 
@@ -434,221 +362,74 @@ static bool was_overtaken(const struct timeline *timeline, const struct timeline
 	if (discover->at_ms > boot->newest_ms + TIMELINE_SKEW_MS)
 		return false;
 	for (; step != NULL; last = step, step = timeline_next(timeline, step))
-		if (step->kind == discover->kind && names_ipxe(step->text) == is_ipxe)
+		if (step->kind == discover->kind &&
+			timeline_event_names_ipxe(step->text) == is_ipxe)
 			return false;
 	return last != NULL &&
 	       strcmp(timeline_node_name(timeline, last->node), discover->node) != 0;
 }
 
-/* Does firmware, or an iPXE that it has loaded, begin here? */
-static bool begins(
-	const struct timeline *timeline, const struct timeline_boot *boot, const Pxe__Event *event)
+/* Does firmware, or an iPXE in the card's ROM, begin here? */
+static bool restarts(const struct timeline *timeline, const struct timeline_boot *boot,
+	const Pxe__Event *discover)
 {
-	bool is_ipxe = names_ipxe(event->text);
+	const bool is_ipxe = timeline_event_names_ipxe(discover->text);
+	/* An iPXE that firmware has loaded may configure the network from its script. */
+	const unsigned ipxe_rank = boot->firmware_tried[0] || boot->firmware_tried[1]
+					   ? TIMELINE_RANK_SCRIPT
+					   : TIMELINE_RANK_LOADER;
 
-	if (event->kind != PXE__EVENT_KIND__EVENT_DHCP_DISCOVER) {
-		/* Of a machine whose beginning nobody has told us. */
-		return boot == NULL && !is_end(event->kind) && !is_failure(event->kind) &&
-		       event->kind != PXE__EVENT_KIND__EVENT_BOOT_ONCE &&
-		       event->kind != PXE__EVENT_KIND__EVENT_DHCP_OBSERVED;
-	}
-	if (boot == NULL || event->at_ms > boot->newest_ms + TIMELINE_AGAIN_MS)
-		return true;
 	/* UEFI's own IPv6 driver may solicit an address at any moment (FIELD6 4). */
-	if (tries_other_family(boot, event) || (is_by_ip6(event) && event->arch == 0 && !is_ipxe))
+	if (tries_other_family(boot, discover) ||
+		(is_by_ip6(discover) && discover->arch == 0 && !is_ipxe))
 		return false;
-	return event->at_ms >= boot->newest_ms &&
-	       boot->rank > (is_ipxe ? (unsigned)RANK_LOADER : (unsigned)RANK_ADDRESS) &&
-	       !was_overtaken(timeline, boot, event, is_ipxe);
+	return discover->at_ms >= boot->newest_ms &&
+	       boot->rank > (is_ipxe && !boot->verdict.ended ? ipxe_rank
+				    : is_ipxe                ? (unsigned)TIMELINE_RANK_LOADER
+							     : (unsigned)TIMELINE_RANK_ADDRESS) &&
+	       !was_overtaken(timeline, boot, discover, is_ipxe);
 }
 
-/* A transfer's path without the reason behind it. */
-static void describe(const Pxe__Event *event, char text[160])
+/* No further request of firmware or a boot loader belongs to this boot. */
+static bool is_over(const struct timeline_boot *boot)
 {
-	const char *stage = event_text_stage(event->stage);
-
-	if (is_failure(event->kind)) {
-		snprintf(text, 160, "%s %.120s", event_text_word(event->kind), event->text);
-	} else if (is_transfer(event->kind)) {
-		snprintf(text, 160, "after %s%s%.120s", stage, stage[0] != '\0' ? " " : "",
-			event->text);
-	} else {
-		snprintf(text, 160, "after %s", event_text_word(event->kind));
-	}
-	event_text_clean(text, text, 160);
+	return boot->verdict.ended || timeline_verdict_is_up(&boot->verdict);
 }
 
-static void follow_transfers(struct timeline_boot *boot, Pxe__EventKind kind)
+/* The DISCOVER may be missing: it looked like a retransmission, or another server answered it. */
+static bool begins_without_discover(
+	const struct timeline_boot *boot, const Pxe__Event *event, unsigned traits)
 {
-	if (kind == PXE__EVENT_KIND__EVENT_TFTP_START || kind == PXE__EVENT_KIND__EVENT_HTTP_START)
-		boot->transfers++;
-	else if ((is_transfer(kind) || is_failure(kind)) && boot->transfers > 0)
-		boot->transfers--;
-}
+	const bool is_up = timeline_verdict_is_up(&boot->verdict);
+	const bool is_soon = event->at_ms <= boot->newest_ms + TIMELINE_AGAIN_MS;
 
-/* The same rules as for the one-time boot's record (store/model/host/apply_boot.c). Returns false if
- * the event is an ordinary step of the boot. */
-static bool follow_installation(struct timeline_boot *boot, const Pxe__Event *event)
-{
-	bool is_report = event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
-	bool is_given_up = event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE && event->failed;
-
-	if (boot->has_result &&
-		!(is_report && event->failed && boot->state == PXE__BOOT_STATE__BOOT_INSTALLED &&
-			event->at_ms < boot->newest_ms + TIMELINE_LATE_FAILURE_MS))
+	if (timeline_event_is_refusal(event->kind) && !is_soon)
 		return true;
-	if (!is_end(event->kind) && !is_given_up)
+	if (!is_over(boot) ||
+		timeline_event_began_ms(event) <= boot->newest_ms + (is_up ? TIMELINE_GRACE_MS : 0))
 		return false;
-	boot->has_result = is_given_up || (is_report && !event->interim);
-	boot->state = !boot->has_result ? PXE__BOOT_STATE__BOOT_INSTALLING
-		      : event->failed   ? PXE__BOOT_STATE__BOOT_FAILED
-					: PXE__BOOT_STATE__BOOT_INSTALLED;
-	event_text_clean(
-		is_report || is_given_up ? event->text : "", boot->text, sizeof boot->text);
-	return true;
-}
-
-static void follow_state(struct timeline_boot *boot, const Pxe__Event *event)
-{
-	if (boot->installs && follow_installation(boot, event))
-		return;
-	if (event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME) {
-		boot->state = event->failed ? PXE__BOOT_STATE__BOOT_FAILED
-					    : PXE__BOOT_STATE__BOOT_REPORTED;
-		event_text_clean(event->text, boot->text, sizeof boot->text);
-	} else if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP) {
-		if (boot->state != PXE__BOOT_STATE__BOOT_REPORTED) {
-			boot->state = PXE__BOOT_STATE__BOOT_UP;
-			boot->text[0] = '\0';
-		}
-	} else if (boot->rank < RANK_SYSTEM) {
-		boot->state = PXE__BOOT_STATE__BOOT_RUNNING;
-		describe(event, boot->text);
-	}
-}
-
-/* What a system fetches and reports is told with the profile that its next boot would get: a
- * one-shot boot may be over by then. */
-static bool names_profile(const struct timeline_boot *boot, const Pxe__Event *event)
-{
-	if (event->profile[0] == '\0' || event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE ||
-		event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM)
+	if (timeline_event_is_reply(event->kind) || timeline_event_is_refusal(event->kind))
+		return !is_soon || is_up ||
+		       timeline_finding_is_superseded(&boot->verdict.finding, event, traits);
+	if (is_soon && boot->verdict.state == BOOT_STATE(TO_DISK) && (traits & TIMELINE_LOCAL) != 0)
 		return false;
-	return boot->profile[0] == '\0' || event->kind == PXE__EVENT_KIND__EVENT_SCRIPT ||
-	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
-	       event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
-	       event->stage == PXE__BOOT_STAGE__STAGE_LOADER ||
-	       event->stage == PXE__BOOT_STAGE__STAGE_SCRIPT ||
-	       (event->stage == PXE__BOOT_STAGE__STAGE_KERNEL && !boot->has_script);
+	return event->stage == EVENT_STAGE(LOADER) || event->stage == EVENT_STAGE(SCRIPT) ||
+	       (event->stage == EVENT_STAGE(KERNEL) && boot->verdict.cause == BOOT_CAUSE(MENU));
 }
 
-/* If its script could only print an error, and no kernel followed, the boot has failed for that
- * reason. A system that comes up afterwards is the one on the disk. */
-static bool fail_if_unbootable(const struct timeline *timeline, struct timeline_boot *boot)
+static bool begins(const struct timeline *timeline, const struct timeline_boot *boot,
+	const Pxe__Event *event, unsigned traits)
 {
-	const struct timeline_step *step = timeline_first(timeline, boot), *cause = NULL;
-
-	for (; step != NULL; step = timeline_next(timeline, step))
-		if (is_failure(step->kind) && strncmp(step->text, EVENT_TEXT_UNBOOTABLE,
-						      strlen(EVENT_TEXT_UNBOOTABLE)) == 0)
-			cause = step;
-		else if (step->stage == PXE__BOOT_STAGE__STAGE_KERNEL)
-			cause = NULL;
-	if (cause == NULL)
-		return false;
-	boot->state = PXE__BOOT_STATE__BOOT_FAILED;
-	event_text_clean(
-		cause->text + strlen(EVENT_TEXT_UNBOOTABLE), boot->text, sizeof boot->text);
-	return true;
-}
-
-static void tell_of_state(struct timeline *timeline, struct timeline_boot *boot)
-{
-	if (boot->state == PXE__BOOT_STATE__BOOT_UP ||
-		boot->state == PXE__BOOT_STATE__BOOT_REPORTED ||
-		boot->state == PXE__BOOT_STATE__BOOT_INSTALLED ||
-		boot->state == PXE__BOOT_STATE__BOOT_TO_DISK)
-		tell(timeline, boot, TIMELINE_FINISHED);
-	else if (boot->state == PXE__BOOT_STATE__BOOT_FAILED)
-		tell(timeline, boot, TIMELINE_FAILED);
-	else if (boot->profile[0] != '\0')
-		tell(timeline, boot, TIMELINE_BEGUN);
-}
-
-/* What a person has chosen in the menu may wait for that person, such as an interactive installer. */
-static bool runs_attended(const struct timeline_boot *boot, const Pxe__Event *event)
-{
-	return boot->has_menu && !boot->installs && boot->rank >= RANK_KERNEL &&
-	       boot->transfers == 0 && !is_failure(event->kind);
-}
-
-static void follow(struct timeline *timeline, struct timeline_boot *boot, const Pxe__Event *event,
-	enum timeline_ahead ahead)
-{
-	bool late = event->at_ms < boot->newest_ms;
-
-	if (!late && tries_other_family(boot, event))
-		boot->rank = RANK_ADDRESS;
-	if (is_firmware_start(event))
-		boot->firmware_tried[is_by_ip6(event)] = true;
-	follow_transfers(boot, event->kind);
-	boot->has_script = boot->has_script || rank_of(event) == RANK_SCRIPT;
-	boot->has_menu = boot->has_menu ||
-			 (rank_of(event) == RANK_SCRIPT && strcmp(event->profile, "menu") == 0);
-	boot->by_proxy = boot->by_proxy || event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY;
-	if (!late && (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
-			     event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY))
-		boot->by_https = strncmp(event->text, "https://", 8) == 0;
-	if (rank_of(event) > boot->rank)
-		boot->rank = rank_of(event);
-	if (names_profile(boot, event))
-		boot->installs = ahead == TIMELINE_INSTALLS;
-	if (!late || is_end(event->kind) || (boot->installs && event->failed)) {
-		follow_state(boot, event);
-		if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP)
-			(void)fail_if_unbootable(timeline, boot);
-		boot->settled = ahead == TIMELINE_SETTLED || ahead == TIMELINE_TO_DISK ||
-				runs_attended(boot, event);
-		if (ahead == TIMELINE_TO_DISK && boot->state == PXE__BOOT_STATE__BOOT_RUNNING) {
-			boot->state = PXE__BOOT_STATE__BOOT_TO_DISK;
-			boot->text[0] = '\0';
-		}
-	}
-	boot->newest_ms = late ? boot->newest_ms : event->at_ms;
-	boot->started_ms = event->at_ms < boot->started_ms ? event->at_ms : boot->started_ms;
-	if (event->host[0] != '\0')
-		event_text_clean(event->host, boot->host, sizeof boot->host);
-	if (names_profile(boot, event))
-		event_text_clean(event->profile, boot->profile, sizeof boot->profile);
-	if (event->arch != 0 && (boot->arch == 0 || !names_ipxe(event->text)))
-		boot->arch = event->arch;
-	/* What a DISCOVER or REQUEST asks for is a wish. */
-	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
-		event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
-		event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY || !is_dhcp(event->kind))
-		learn_ip(timeline, boot, msg_ip_get(event->ip));
-	tell_of_state(timeline, boot);
-}
-
-void timeline_set_gaps(struct timeline *timeline, uint64_t gaps)
-{
-	timeline->gaps = gaps;
-}
-
-static bool may_lack_steps(const struct timeline *timeline, const struct timeline_boot *boot)
-{
-	return boot->gaps != timeline->gaps;
-}
-
-static void replace(struct timeline *timeline, struct timeline_boot *boot)
-{
-	bool is_installing = boot->state == PXE__BOOT_STATE__BOOT_INSTALLING;
-
-	if ((is_installing || is_in_progress(boot)) && !may_lack_steps(timeline, boot))
-		tell(timeline, boot, TIMELINE_FAILED);
-	if (is_installing || boot->state == PXE__BOOT_STATE__BOOT_RUNNING ||
-		boot->state == PXE__BOOT_STATE__BOOT_STALLED)
-		boot->state = PXE__BOOT_STATE__BOOT_REPLACED;
+	if (event->kind == EVENT_KIND(DHCP_DISCOVER))
+		return boot == NULL || event->at_ms > boot->newest_ms + TIMELINE_AGAIN_MS ||
+		       restarts(timeline, boot, event);
+	if (boot != NULL)
+		return begins_without_discover(boot, event, traits);
+	if (timeline_event_is_dhcp(event->kind))
+		return event->kind != EVENT_KIND(DHCP_OBSERVED);
+	return timeline_event_rank(event) > TIMELINE_RANK_ADDRESS
+		       ? !timeline_event_is_system(event->kind)
+		       : event->stage == EVENT_STAGE(SCRIPT);
 }
 
 /* Told before: by another node's history, or twice. */
@@ -689,8 +470,118 @@ static struct timeline_boot *boot_of_event(struct timeline *timeline, const Pxe_
 				  : boot_of_ip(timeline, msg_ip_get(event->ip));
 }
 
+/* ---- what a boot makes of an event */
+
+/* What a system fetches and reports is told with the profile that its next boot would get: a
+ * one-shot boot may be over by then. */
+static bool names_profile(const struct timeline_boot *boot, const Pxe__Event *event)
+{
+	if (event->profile[0] == '\0' || event->kind == EVENT_KIND(BOOT_ONCE) ||
+		event->stage == EVENT_STAGE(SYSTEM))
+		return false;
+	return boot->profile[0] == '\0' || event->kind == EVENT_KIND(SCRIPT) ||
+	       event->kind == EVENT_KIND(DHCP_ACK) || event->kind == EVENT_KIND(DHCP_PROXY) ||
+	       event->stage == EVENT_STAGE(LOADER) || event->stage == EVENT_STAGE(SCRIPT) ||
+	       (event->stage == EVENT_STAGE(KERNEL) && !boot->has_script);
+}
+
+void timeline_set_gaps(struct timeline *timeline, uint64_t gaps)
+{
+	timeline->gaps = gaps;
+}
+
+static bool has_gap(const struct timeline *timeline, const struct timeline_boot *boot)
+{
+	return boot->gaps != timeline->gaps;
+}
+
+/* Notifies the watcher. `before` is the boot's state before the change. */
+static void report_state(
+	struct timeline *timeline, struct timeline_boot *boot, Pxe__BootState before)
+{
+	const struct timeline_verdict *verdict = &boot->verdict;
+
+	if (timeline_verdict_is_up(verdict) || verdict->state == BOOT_STATE(TO_DISK)) {
+		tell(timeline, boot, TIMELINE_FINISHED);
+	} else if (verdict->state == BOOT_STATE(FAILED) || verdict->state == BOOT_STATE(STALLED) ||
+		   (verdict->state == BOOT_STATE(REPLACED) &&
+			   verdict->cause != BOOT_CAUSE(EVENTS_MISSED))) {
+		tell(timeline, boot, TIMELINE_FAILED);
+		/* A report is an event of its own, and so is the start of the next boot. */
+		if (verdict->state != before && timeline->news != NULL && !verdict->has_result &&
+			verdict->cause != BOOT_CAUSE(RESTARTED))
+			boot->is_unannounced = true;
+	} else if (boot->profile[0] != '\0') {
+		tell(timeline, boot, TIMELINE_BEGUN);
+	}
+}
+
+static void follow(struct timeline *timeline, struct timeline_boot *boot, const Pxe__Event *event,
+	unsigned traits)
+{
+	const enum timeline_rank rank = timeline_event_rank(event);
+	const Pxe__BootState before = boot->verdict.state;
+
+	if (event->at_ms >= boot->newest_ms) {
+		boot->newest_ms = event->at_ms;
+		if (tries_other_family(boot, event))
+			boot->rank = TIMELINE_RANK_ADDRESS;
+	}
+	if (is_firmware_start(event))
+		boot->firmware_tried[is_by_ip6(event)] = true;
+	boot->has_script = boot->has_script || rank == TIMELINE_RANK_SCRIPT;
+	if (rank > boot->rank)
+		boot->rank = rank;
+	if (event->host[0] != '\0')
+		event_text_clean(event->host, boot->host, sizeof boot->host);
+	if (names_profile(boot, event)) {
+		event_text_clean(event->profile, boot->profile, sizeof boot->profile);
+		boot->verdict.traits = traits;
+	}
+	if (event->arch != 0 && (boot->arch == 0 || !timeline_event_names_ipxe(event->text)))
+		boot->arch = event->arch;
+	/* What a DISCOVER or REQUEST asks for is a wish. */
+	if (timeline_event_is_reply(event->kind) || event->kind == EVENT_KIND(DHCP_OBSERVED) ||
+		!timeline_event_is_dhcp(event->kind))
+		learn_ip(timeline, boot, msg_ip_get(event->ip));
+	timeline_verdict_take(&boot->verdict, event, traits, has_gap(timeline, boot));
+	report_state(timeline, boot, before);
+}
+
+static void end(struct timeline *timeline, struct timeline_boot *boot)
+{
+	const Pxe__BootState before = boot->verdict.state;
+
+	timeline_verdict_end(&boot->verdict, has_gap(timeline, boot));
+	report_state(timeline, boot, before);
+}
+
+/* Later DHCP of a system is not part of its boot, but its first address of the other family is. */
+static bool adds_family(struct timeline_boot *boot, const Pxe__Event *event)
+{
+	return *ip_of(boot, is_by_ip6(event)) == 0 && *ip_of(boot, !is_by_ip6(event)) != 0;
+}
+
+/* Once a boot is over, only its system's reports and earlier events that arrive late are steps. */
+static void take(struct timeline *timeline, struct timeline_boot *boot, const Pxe__Event *event,
+	unsigned traits)
+{
+	const bool is_open = !boot->verdict.ended;
+
+	if (event->kind == EVENT_KIND(SYSTEM_UP) && boot->verdict.system_ms != 0) {
+		if (!is_open || !adds_family(boot, event))
+			return;
+		learn_ip(timeline, boot, msg_ip_get(event->ip));
+	} else if (!is_over(boot) || (is_open && timeline_event_is_system(event->kind))) {
+		follow(timeline, boot, event, traits);
+	} else if (event->at_ms > boot->newest_ms + (is_open ? TIMELINE_SKEW_MS : 0)) {
+		return;
+	}
+	add_step(timeline, boot, event);
+}
+
 const struct timeline_boot *timeline_step(
-	struct timeline *timeline, const Pxe__Event *event, enum timeline_ahead ahead)
+	struct timeline *timeline, const Pxe__Event *event, unsigned traits)
 {
 	struct timeline_boot *boot = NULL;
 
@@ -698,88 +589,56 @@ const struct timeline_boot *timeline_step(
 	if (!concerns_boots(event) || event->mac.len > sizeof boot->mac)
 		return NULL;
 	boot = boot_of_event(timeline, event);
-	if (event->mac.len > 0 && begins(timeline, boot, event)) {
+	if (event->mac.len > 0 && begins(timeline, boot, event, traits)) {
 		if (boot != NULL)
-			replace(timeline, boot);
+			end(timeline, boot);
 		boot = begin(timeline, event);
 	}
 	if (boot == NULL || is_known(timeline, boot, event))
 		return NULL;
-	/* Later DHCP of a system that is up for long is not of its boot; its first address of the other
-	 * family is. */
-	if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && boot->rank >= RANK_SYSTEM &&
-		(*ip_of(boot, is_by_ip6(event)) != 0 || *ip_of(boot, !is_by_ip6(event)) == 0))
-		return NULL;
-	/* The other server's address does not change what the proxy has decided, nor does a
- * system's second address change its state. */
-	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OBSERVED ||
-		(event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && boot->rank >= RANK_SYSTEM))
-		learn_ip(timeline, boot, msg_ip_get(event->ip));
-	else
-		follow(timeline, boot, event, ahead);
-	add_step(timeline, boot, event);
+	take(timeline, boot, event, traits);
 	return boot;
 }
 
-/* ---- silence */
+/* ---- time */
 
-static const char *expected_after(const struct timeline_boot *boot)
+static bool advance(struct timeline *timeline, struct timeline_boot *boot, uint64_t now_ms)
 {
-	if (boot->by_proxy && boot->rank == RANK_LOADER && strstr(boot->text, "grub") != NULL)
-		return "GRUB ignores proxy offers: name the cluster as next-server on the DHCP server";
-	if (boot->by_https && boot->rank == RANK_ADDRESS)
-		return "no boot file was requested by HTTPS; does the firmware trust the authority "
-		       "(pxectl cluster ca --machines)?";
-	switch ((enum rank)boot->rank) {
-	case RANK_ADDRESS: return "no boot file was requested";
-	case RANK_LOADER: return "no script or configuration was requested";
-	case RANK_SCRIPT: return "no kernel was requested";
-	case RANK_KERNEL: return "no initrd or address was requested (normal for memtest)";
-	case RANK_INITRD: return "the system has not requested an address";
-	case RANK_SYSTEM:
-	case RANK_REPORT: break;
-	}
-	return "no further request";
+	const Pxe__BootState before = boot->verdict.state;
+
+	if (!timeline_verdict_advance(&boot->verdict, now_ms, has_gap(timeline, boot)))
+		return false;
+	report_state(timeline, boot, before);
+	return true;
 }
 
-static void stall(struct timeline *timeline, struct timeline_boot *boot,
-	void (*told)(void *ctx, const struct timeline_boot *boot, const char *node), void *ctx)
+void timeline_advance(struct timeline *timeline, const ProtobufCBinaryData *mac, uint64_t now_ms)
 {
-	const struct timeline_step *last = boot->last == 0 ? NULL : &timeline->step[boot->last - 1];
-	struct strbuf text = strbuf_resume(boot->text, sizeof boot->text);
-	bool is_unbootable = fail_if_unbootable(timeline, boot);
+	struct timeline_boot *boot =
+		mac->len > 0 ? boot_of_mac(timeline, mac->data, mac->len) : NULL;
 
-	if (!is_unbootable && may_lack_steps(timeline, boot)) {
-		strbuf_add(&text, ": nothing more is known; this node may have missed events");
-		boot->settled = true;
-		return;
-	}
-	if (is_unbootable || (last != NULL && is_failure(last->kind))) {
-		boot->state = PXE__BOOT_STATE__BOOT_FAILED;
-	} else {
-		boot->state = PXE__BOOT_STATE__BOOT_STALLED;
-		strbuf_printf(&text, ": %s",
-			boot->transfers > 0 ? "the transfer has not finished"
-					    : expected_after(boot));
-	}
-	tell(timeline, boot, TIMELINE_FAILED);
-	if (told != NULL)
-		told(ctx, boot, last != NULL ? timeline_node_name(timeline, last->node) : "");
+	if (boot != NULL)
+		(void)advance(timeline, boot, now_ms);
 }
 
-void timeline_tick(struct timeline *timeline, uint64_t now_ms,
-	void (*told)(void *ctx, const struct timeline_boot *boot, const char *node), void *ctx)
+void timeline_tick(struct timeline *timeline, uint64_t now_ms, const struct timeline_ticker *ticker)
 {
-	assert(timeline != NULL);
+	assert(timeline != NULL && ticker != NULL);
 	for (size_t i = 0; i < timeline->count; i++) {
 		struct timeline_boot *boot =
 			&timeline->boot[(timeline->oldest + i) % TIMELINE_BOOTS];
-		uint64_t patience = boot->rank >= RANK_KERNEL || boot->transfers > 0
-					    ? TIMELINE_LATE_MS
-					    : TIMELINE_EARLY_MS;
-		if (is_in_progress(boot) && now_ms > boot->newest_ms + patience)
-			stall(timeline, boot, told, ctx);
+		if (advance(timeline, boot, now_ms) && ticker->on_changed != NULL)
+			ticker->on_changed(ticker->ctx, boot, now_ms);
+		if (boot->is_unannounced && ticker->on_stopped != NULL)
+			ticker->on_stopped(ticker->ctx, boot);
+		boot->is_unannounced = false;
 	}
+}
+
+const struct timeline_step *timeline_last(
+	const struct timeline *timeline, const struct timeline_boot *boot)
+{
+	return boot->last == 0 ? NULL : &timeline->step[boot->last - 1];
 }
 
 void timeline_each(const struct timeline *timeline,

@@ -2,14 +2,8 @@
  *
  * Pure; one allocation, stated limits: the oldest boots make room. Times are cluster time.
  *
- *   DISCOVER of firmware --begins--> RUNNING --the system asks--> UP --it reports--> REPORTED
- *                                      |  ^                        \--a failure----> FAILED
- *                    nothing for long: |  | anything else of it
- *                                      v  |
- *                         STALLED (or FAILED, if its last transfer failed)
- *   RUNNING --told to boot from its disk--> TO_DISK --the system asks--> UP
- *   an installation is INSTALLING instead of UP, until it is INSTALLED or FAILED
- *   a new boot of the machine makes what was RUNNING, STALLED or INSTALLING REPLACED
+ * timeline_verdict.h has the states of a boot. The result depends only on the sequence of calls, so a
+ * node that repeats them from its files after a restart arrives at the same boots.
  *
  * A DISCOVER begins a boot when the machine was silent for TIMELINE_AGAIN_MS, or had got further
  * than its firmware goes: past the address for the firmware itself, past the loader for an iPXE
@@ -19,6 +13,7 @@
 #ifndef NODE_TRACKING_TIMELINE_TIMELINE_H
 #define NODE_TRACKING_TIMELINE_TIMELINE_H
 
+#include "node/tracking/timeline/timeline_verdict.h"
 #include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/event.pb-c.h"
@@ -32,13 +27,7 @@
 #define TIMELINE_POOL       (32 * STORM_MACHINES) /* steps of all boots; one has about 20 */
 #define TIMELINE_NODES      32                    /* names of nodes; of more, steps say none */
 #define TIMELINE_TEXT_BYTES 112
-#define TIMELINE_RANKS      7  /* how far a boot may come: timeline_rank_name() */
-#define TIMELINE_SKEW_MS    20 /* by which the cluster time of two nodes is assumed to differ */
 #define TIMELINE_AGAIN_MS   60000
-#define TIMELINE_EARLY_MS   30000  /* silence before the kernel was fetched: stalled */
-#define TIMELINE_LATE_MS    600000 /* after it, and while a transfer runs */
-/* For this long after an installer reported success, its report of a failure overrides that. */
-#define TIMELINE_LATE_FAILURE_MS 120000
 
 struct timeline;
 
@@ -61,21 +50,14 @@ struct timeline_boot {
 	ipaddr ip, ip6;    /* `ip` is IPv4; 0: not known */
 	uint32_t arch;     /* 1 + option 93; 0: not known */
 	uint64_t started_ms, newest_ms;
-	Pxe__BootState state;
+	struct timeline_verdict verdict;
 	char profile[64];
-	char text[160];         /* where it stands, why it stalled */
 	uint32_t nodes;         /* bit i: node i took part */
-	unsigned rank;          /* how far it came: enum in timeline.c */
+	unsigned rank;          /* enum timeline_rank, in the address family that it tried last */
 	unsigned told;          /* bit of each enum timeline_news */
-	unsigned transfers;     /* that run */
-	bool settled;           /* nothing more is to be fetched: the local disk, a menu ... */
-	bool installs;          /* its profile is an installation */
-	bool has_result;        /* of that installation */
+	bool is_unannounced;    /* timeline_ticker.on_stopped is due */
 	bool has_script;        /* a script has named its profile */
-	bool has_menu;          /* it was shown the built-in menu */
 	bool firmware_tried[2]; /* IPv4, IPv6 */
-	bool by_proxy;          /* another DHCP server gave it its address */
-	bool by_https;          /* the newest DHCP reply named an https:// URL */
 	uint32_t first, last;   /* steps, 1 + place in the pool */
 	unsigned step_count;
 	uint64_t gaps;                 /* timeline_set_gaps() when it began */
@@ -95,18 +77,11 @@ void timeline_free(struct timeline *timeline);
  * timeline. */
 void timeline_watch(struct timeline *timeline, timeline_news_cb *news, void *ctx);
 
-/* What follows for the machine by what an event tells. */
-enum timeline_ahead {
-	TIMELINE_GOES_ON,
-	TIMELINE_INSTALLS, /* it goes on, and ends with an installer's report */
-	TIMELINE_SETTLED, /* nothing (more) is to be fetched: its profile is the disk, a menu, none */
-	TIMELINE_TO_DISK, /* ... and now it was told to boot from its disk */
-};
-
-/* Take up an event of any node. Returns the boot that it is a step of; NULL: of
- * none. The pointer is good until the next call. */
+/* Takes an event of any node, with its timeline_event_traits(). Returns the machine's newest boot, also
+ * if that is over and the event is none of its steps; NULL if the event has no effect on any boot or is
+ * a duplicate. The pointer is valid until the next call. */
 const struct timeline_boot *timeline_step(
-	struct timeline *timeline, const Pxe__Event *event, enum timeline_ahead ahead);
+	struct timeline *timeline, const Pxe__Event *event, unsigned traits);
 
 /* The number of occasions on which events were lost so far. Silence proves nothing about a boot that
  * was in progress on such an occasion: it neither stalls, nor fails when the machine begins again. */
@@ -114,10 +89,19 @@ void timeline_set_gaps(struct timeline *timeline, uint64_t gaps);
 /* Boots that were dropped for lack of room while they were in progress. */
 uint64_t timeline_forgotten(const struct timeline *timeline);
 
-/* Once in a while: boots that have stalled since. `told` gets each one once, with the name of the
- * node that served its last step; it may be NULL. */
-void timeline_tick(struct timeline *timeline, uint64_t now_ms,
-	void (*told)(void *ctx, const struct timeline_boot *boot, const char *node), void *ctx);
+/* Either function may be NULL. They must not change the timeline. */
+struct timeline_ticker {
+	/* The time has changed the boot. timeline_advance() with the same time repeats that change. */
+	void (*on_changed)(void *ctx, const struct timeline_boot *boot, uint64_t now_ms);
+	/* The boot has stalled or failed since the last tick, and no other event says so. */
+	void (*on_stopped)(void *ctx, const struct timeline_boot *boot);
+	void *ctx;
+};
+/* Applies the time to all boots. Call it about once a second. */
+void timeline_tick(
+	struct timeline *timeline, uint64_t now_ms, const struct timeline_ticker *ticker);
+/* Applies the time to the newest boot of one machine. */
+void timeline_advance(struct timeline *timeline, const ProtobufCBinaryData *mac, uint64_t now_ms);
 
 /* Newest first; false stops. */
 void timeline_each(const struct timeline *timeline,
@@ -127,6 +111,8 @@ const struct timeline_step *timeline_first(
 	const struct timeline *timeline, const struct timeline_boot *boot);
 const struct timeline_step *timeline_next(
 	const struct timeline *timeline, const struct timeline_step *step);
+const struct timeline_step *timeline_last(
+	const struct timeline *timeline, const struct timeline_boot *boot);
 /* "address", "loader", "script", "kernel", "initrd", "system", "report". */
 const char *timeline_rank_name(unsigned rank);
 /* "" for a node that is not known any more. */

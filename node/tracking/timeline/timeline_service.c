@@ -1,16 +1,14 @@
 #include "node/tracking/timeline/timeline_service.h"
 
-#include "node/boot/boot_choice.h"
 #include "node/log/log.h"
 #include "node/tracking/machines/machines_who.h"
 #include "node/tracking/timeline/timeline_history.h"
 #include "proto/base/mem.h"
-#include "proto/msg/event_text.h"
+#include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
-#include "proto/rule/profile/nbp.h"
-#include "proto/rule/profile/profile_job.h"
+#include "store/model/once/once.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -33,6 +31,7 @@ struct search {
 	STAILQ_ENTRY(search) link;
 	struct timeline_filter filter;
 	size_t limit;
+	uint64_t before, fitting; /* `fitting` counts the lines so far, up to `before` */
 	timeline_log_cb *done;
 	void *ctx;
 	Pxe__Event **found; /* a ring of `limit` once it is full */
@@ -55,7 +54,8 @@ struct timeline_service {
 	struct search *running;
 	size_t search_count;
 	uint64_t lost;
-	uint64_t loaded_ms; /* of the newest event that the files had at the start */
+	uint64_t loaded_ms;   /* of the newest event in the files that has no context */
+	uint64_t loaded_gaps; /* the last count in the files, which that of this run continues */
 	struct timeline_counts counts;
 };
 
@@ -84,81 +84,31 @@ static bool is_kept(const Pxe__Event *event)
 	       event->kind == PXE__EVENT_KIND__EVENT_POWER;
 }
 
-/* It got its script, or an address and no program to load. */
-static bool is_told(const Pxe__Event *event)
+static unsigned traits_of(const struct timeline_service *service, const Pxe__Event *event)
 {
-	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK)
-		return event->text[0] == '\0' && event->stage != PXE__BOOT_STAGE__STAGE_SYSTEM;
-	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY)
-		return strcmp(event->text, EVENT_TEXT_NO_OFFER) == 0;
-	return event->kind == PXE__EVENT_KIND__EVENT_SCRIPT ||
-	       (event->stage == PXE__BOOT_STAGE__STAGE_SCRIPT &&
-		       (event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE ||
-			       event->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE));
+	return timeline_event_traits(
+		event, model_profile(replica_model(service->config.replica), event->profile));
 }
 
-/* Has the machine got all that it will ask the cluster for? It was sent to another server, or has
- * fetched a file that is for any client, such as the configuration of a switch. */
-static bool leaves_cluster(const Pxe__Profile *profile, const Pxe__Event *event, bool is_answer)
+/* Passes the number of gaps to the timeline, and returns it. */
+static uint64_t update_gaps(struct timeline_service *service)
 {
-	size_t bytes = strlen(event->text); /* a long name is cut off */
+	const uint64_t gaps = service->loaded_gaps + events_gaps(service->config.events);
 
-	if (!is_answer)
-		return event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE &&
-		       nbp_find(profile, NBP_ANY) != NULL && !boot_profile_has_script(profile);
-	for (size_t i = 0; i < profile->n_loaders; i++)
-		if (nbp_is_remote(profile, profile->loaders[i]->path) &&
-			strncmp(profile->loaders[i]->path, event->text, bytes) == 0)
-			return true;
-	return profile->n_loaders == 0 && nbp_names_server(profile) &&
-	       !boot_profile_has_script(profile);
+	timeline_set_gaps(service->timeline, gaps);
+	return gaps;
 }
 
-/* Has the machine fetched a kernel that needs nothing else, such as a memory test, or begun to read a
- * plain ISO? Such a program need not use the network. */
-static bool is_self_contained(const Pxe__Profile *profile, const Pxe__Event *event)
+static void keep(struct timeline_service *service, Pxe__Event event, unsigned traits)
 {
-	return event->stage == PXE__BOOT_STAGE__STAGE_KERNEL &&
-	       (event->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE ||
-		       event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE) &&
-	       profile->n_initrd == 0 && profile->n_seed == 0 && !profile->uki &&
-	       profile->chain != PXE__CHAIN__CHAIN_WIMBOOT;
-}
+	Pxe__EventContext context = PXE__EVENT_CONTEXT__INIT;
 
-static enum timeline_ahead ahead_of(const struct timeline_service *service, const Pxe__Event *event)
-{
-	bool answer = event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
-		      event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK ||
-		      event->kind == PXE__EVENT_KIND__EVENT_DHCP_PROXY ||
-		      event->kind == PXE__EVENT_KIND__EVENT_DHCP_REFUSED;
-	const Pxe__Profile *profile;
-
-	if (event->profile[0] == '\0')
-		return answer ? TIMELINE_SETTLED : TIMELINE_GOES_ON;
-	profile = model_profile(replica_model(service->config.replica), event->profile);
-	if (profile != NULL ? profile->local : strcmp(event->profile, "local") == 0)
-		return is_told(event) ? TIMELINE_TO_DISK : TIMELINE_SETTLED;
-	if (profile_job_of(profile)->installs)
-		return TIMELINE_INSTALLS;
-	if (profile != NULL &&
-		(leaves_cluster(profile, event, answer) || is_self_contained(profile, event)))
-		return TIMELINE_SETTLED;
-	/* A machine waits at the built-in menu only when it has received it. */
-	if (strcmp(event->profile, "menu") == 0 && !is_told(event) &&
-		(event->stage == PXE__BOOT_STAGE__STAGE_LOADER ||
-			(answer && event->text[0] != '\0' &&
-				event->kind != PXE__EVENT_KIND__EVENT_DHCP_REFUSED)))
-		return TIMELINE_GOES_ON;
-	return rule_is_builtin_profile(event->profile) || (profile != NULL && profile->menu != NULL)
-		       ? TIMELINE_SETTLED
-		       : TIMELINE_GOES_ON;
-}
-
-static void keep(struct timeline_service *service, const Pxe__Event *event)
-{
 	if (service->history == NULL)
 		return;
-	if (service->unsaved.bytes > UNSAVED_MAX || !event_bytes_add(&service->unsaved, event))
+	context.traits = traits;
+	context.gaps = update_gaps(service);
+	event.context = &context;
+	if (service->unsaved.bytes > UNSAVED_MAX || !event_bytes_add(&service->unsaved, &event))
 		service->lost++;
 }
 
@@ -175,40 +125,68 @@ static void suspect_silent_members(const struct timeline_service *service)
 			events_note_gap(service->config.events);
 }
 
+bool timeline_service_mac_of_ip(const struct timeline_service *service, ipaddr ip,
+	uint8_t ret_mac[16], uint8_t *ret_mac_bytes)
+{
+	const struct timeline_boot *boot = timeline_boot_of_ip(service->timeline, ip);
+	struct replica *replica = service->config.replica;
+
+	/* The address of an old boot may belong to another machine by now. */
+	if ((boot == NULL || boot->verdict.ended) &&
+		machines_mac_of_ip(replica_model(replica), service->config.observed, ip,
+			replica_now_ms(replica), ret_mac, ret_mac_bytes))
+		return true;
+	if (boot == NULL)
+		return false;
+	memcpy(ret_mac, boot->mac, sizeof boot->mac);
+	*ret_mac_bytes = boot->mac_bytes;
+	return true;
+}
+
 static void on_event(void *ctx, const Pxe__Event *event)
 {
 	struct timeline_service *service = ctx;
-	const struct timeline_boot *boot;
+	const unsigned traits = traits_of(service, event);
+	const ipaddr ip = msg_ip_get(event->ip);
 	Pxe__Event known = *event;
 	uint8_t mac[16], mac_bytes;
-	ipaddr ip = msg_ip_get(event->ip);
 
-	if (known.mac.len == 0 && ip != 0) {
-		boot = timeline_boot_of_ip(service->timeline, ip);
-		if (boot != NULL) {
-			memcpy(mac, boot->mac, sizeof mac);
-			known.mac = (ProtobufCBinaryData){boot->mac_bytes, mac};
-		} else if (machines_mac_of_ip(replica_model(service->config.replica),
-				   service->config.observed, ip, event->at_ms, mac, &mac_bytes)) {
-			known.mac = (ProtobufCBinaryData){mac_bytes, mac};
-		}
-	}
+	if (known.mac.len == 0 && ip != 0 &&
+		timeline_service_mac_of_ip(service, ip, mac, &mac_bytes))
+		known.mac = (ProtobufCBinaryData){mac_bytes, mac};
 	if (known.kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER &&
 		known.stage != PXE__BOOT_STAGE__STAGE_SYSTEM)
 		suspect_silent_members(service);
-	timeline_set_gaps(service->timeline, events_gaps(service->config.events));
-	boot = timeline_step(service->timeline, &known, ahead_of(service, &known));
-	if (boot != NULL || (known.mac.len > 0 && is_kept(&known)))
-		keep(service, &known);
+	(void)update_gaps(service);
+	if (timeline_step(service->timeline, &known, traits) != NULL ||
+		(known.mac.len > 0 && is_kept(&known)))
+		keep(service, known, traits);
 }
 
-/* At start; what was settled then is not known any more, and tells nobody. */
+/* An event without a kind records that the time has changed the machine's boot. */
+static void on_changed(void *ctx, const struct timeline_boot *boot, uint64_t now_ms)
+{
+	Pxe__Event mark = PXE__EVENT__INIT;
+
+	mark.at_ms = now_ms;
+	mark.mac = (ProtobufCBinaryData){boot->mac_bytes, (uint8_t *)(uintptr_t)boot->mac};
+	keep(ctx, mark, 0);
+}
+
+/* Repeats what the node did before its restart. Versions before 0.5.0 stored neither a context nor
+ * the effects of time. */
 static bool on_kept(void *ctx, const Pxe__Event *event)
 {
 	struct timeline_service *service = ctx;
+	const Pxe__EventContext *context = event->context;
 
-	(void)timeline_step(service->timeline, event, ahead_of(service, event));
-	if (event->at_ms > service->loaded_ms)
+	if (context != NULL)
+		timeline_set_gaps(service->timeline, service->loaded_gaps = context->gaps);
+	if (context == NULL || event->kind == EVENT_KIND(NONE))
+		timeline_advance(service->timeline, &event->mac, event->at_ms);
+	(void)timeline_step(service->timeline, event,
+		context != NULL ? context->traits : traits_of(service, event));
+	if (context == NULL && event->at_ms > service->loaded_ms)
 		service->loaded_ms = event->at_ms;
 	return true;
 }
@@ -223,21 +201,39 @@ static void on_news(void *ctx, const struct timeline_boot *boot, enum timeline_n
 	timeline_counts_add(&service->counts, exists ? boot->profile : "none", news, boot->rank);
 }
 
-static void on_stalled(void *ctx, const struct timeline_boot *boot, const char *node)
+/* The sentence, and the next step if both fit. */
+static void describe(const struct timeline_boot *boot, struct event *event)
+{
+	struct strbuf text = strbuf_over(event->text, sizeof event->text);
+
+	timeline_verdict_why(&boot->verdict, &text);
+	const size_t why_bytes = text.bytes;
+	strbuf_add(&text, "; ");
+	timeline_verdict_advice(&boot->verdict,
+		boot->host[0] != '\0' ? boot->host : TEXT_HWADDR(boot->mac, boot->mac_bytes),
+		&text);
+	if (text.overflowed)
+		event->text[why_bytes] = '\0';
+}
+
+static void on_stopped(void *ctx, const struct timeline_boot *boot)
 {
 	struct timeline_service *service = ctx;
-	struct event event = {.kind = PXE__EVENT_KIND__EVENT_BOOT_STALLED};
+	const struct timeline_step *last = timeline_last(service->timeline, boot);
+	struct event event = {.kind = EVENT_KIND(BOOT_STALLED), .cause = boot->verdict.cause};
 	uint64_t now_ms = replica_now_ms(service->config.replica);
 
-	/* One node tells it: the one that served the last step. */
-	if (strcmp(node, service->node) != 0 ||
-		now_ms > boot->newest_ms + TIMELINE_LATE_MS + TELL_MS)
+	/* One node posts it: the one that served the last step. The boot may have gone on since. */
+	if (last == NULL ||
+		strcmp(timeline_node_name(service->timeline, last->node), service->node) != 0 ||
+		now_ms > boot->newest_ms + TIMELINE_LATE_MS + TELL_MS ||
+		(boot->verdict.state != BOOT_STATE(STALLED) && !boot->verdict.ended))
 		return;
 	event.mac_bytes = boot->mac_bytes;
 	memcpy(event.mac, boot->mac, sizeof event.mac);
 	event.ip = boot->ip != 0 ? boot->ip : boot->ip6;
 	snprintf(event.host, sizeof event.host, "%s", boot->host);
-	snprintf(event.text, sizeof event.text, "%s", boot->text);
+	describe(boot, &event);
 	snprintf(event.profile, sizeof event.profile, "%s", boot->profile);
 	events_post(service->config.events, &event);
 }
@@ -266,11 +262,14 @@ static void free_service(struct timeline_service *service)
 static bool on_found(void *ctx, const Pxe__Event *event)
 {
 	struct search *search = ctx;
-	Pxe__Event *copy;
+	Pxe__Event line = *event, *copy;
 
-	if (!timeline_filter_takes(&search->filter, event))
+	if (event->kind == EVENT_KIND(NONE) || search->fitting == search->before ||
+		!timeline_filter_takes(&search->filter, event))
 		return true;
-	copy = msg_copy(&event->base);
+	search->fitting++;
+	line.context = NULL;
+	copy = msg_copy(&line.base);
 	if (search->count < search->limit) {
 		search->found[search->count++] = copy;
 	} else {
@@ -303,7 +302,7 @@ static void end_search(struct timeline_service *service, struct search *search)
 	row = mem_calloc(search->count, sizeof *row);
 	for (size_t i = 0; i < search->count; i++)
 		row[i] = search->found[(search->at + i) % search->count];
-	search->done(search->ctx, row, search->count);
+	search->done(search->ctx, row, search->count, search->fitting - search->count);
 	free(row);
 	free_search(search);
 	service->search_count--;
@@ -392,17 +391,17 @@ static void kick(struct timeline_service *service)
 static void on_tick(uv_timer_t *timer)
 {
 	struct timeline_service *service = timer->data;
+	const struct timeline_ticker ticker = {on_changed, on_stopped, service};
 
-	timeline_set_gaps(service->timeline, events_gaps(service->config.events));
-	timeline_tick(
-		service->timeline, replica_now_ms(service->config.replica), on_stalled, service);
+	(void)update_gaps(service);
+	timeline_tick(service->timeline, replica_now_ms(service->config.replica), &ticker);
 	if (!service->busy && service->history != NULL && service->unsaved.bytes > 0)
 		begin_write(service);
 	kick(service);
 }
 
 int timeline_service_log(struct timeline_service *service, const struct timeline_filter *filter,
-	size_t limit, timeline_log_cb *done, void *ctx)
+	size_t limit, uint64_t before, timeline_log_cb *done, void *ctx)
 {
 	struct search *search;
 
@@ -413,6 +412,7 @@ int timeline_service_log(struct timeline_service *service, const struct timeline
 	search->found = mem_calloc(limit, sizeof *search->found);
 	search->filter = *filter;
 	search->limit = limit;
+	search->before = before != 0 ? before : UINT64_MAX;
 	search->done = done;
 	search->ctx = ctx;
 	STAILQ_INSERT_TAIL(&service->searches, search, link);
@@ -437,7 +437,8 @@ int timeline_service_open(
 	snprintf(service->node, sizeof service->node, "%s", config->node);
 	if (timeline_history_open(config->directory, &service->history, text, sizeof text) == 0) {
 		(void)timeline_history_each(service->history, on_kept, service);
-		timeline_tick(service->timeline, service->loaded_ms, NULL, NULL);
+		timeline_tick(service->timeline, service->loaded_ms,
+			&(struct timeline_ticker){.on_changed = on_changed, .ctx = service});
 		events_note_gap(config->events); /* while this node was not running */
 	} else {
 		log_warn("%s; boots from before this start are not shown", text);

@@ -50,12 +50,17 @@ const struct timeline_counts *timeline_service_counts(const struct timeline_serv
 /* Events that were not kept, as the disk was slow or failed. */
 uint64_t timeline_service_lost(const struct timeline_service *service);
 
-/* The newest `limit` events that fit, oldest first. done is called once, later; not any more after
- * timeline_service_close(). What happens after done has begun is for watchers. -EBUSY: too many
- * ask. */
-typedef void timeline_log_cb(void *ctx, Pxe__Event *const *events, size_t count);
+/* The machine that has the address, or had it in its last boot. Returns false if none is known. */
+bool timeline_service_mac_of_ip(const struct timeline_service *service, ipaddr ip,
+	uint8_t ret_mac[16], uint8_t *ret_mac_bytes);
+
+/* Finds the newest `limit` of the oldest `before` events that fit (0: of all), oldest first. `earlier`
+ * is the number of those that precede them. done is called once, later, but not after
+ * timeline_service_close(). What happens after done has begun is for watchers. Returns -EBUSY if too
+ * many searches are waiting. */
+typedef void timeline_log_cb(void *ctx, Pxe__Event *const *events, size_t count, uint64_t earlier);
 int timeline_service_log(struct timeline_service *service, const struct timeline_filter *filter,
-	size_t limit, timeline_log_cb *done, void *ctx);
+	size_t limit, uint64_t before, timeline_log_cb *done, void *ctx);
 
 /* Writes what is left. */
 void timeline_service_close(struct timeline_service *service);

@@ -157,7 +157,7 @@ def test_firmware_without_the_authority_fails_and_the_history_says_why(site, sui
         wait_for("the firmware to give up", lambda: "failed to load" in machine.console().partition("URI: https://")[2], timeout=BOOT_S)
     finally:
         machine.stop()
-    wait_for("the hint", lambda: any("does the firmware trust the authority" in text for text in texts()))
+    wait_for("the hint", lambda: any("no boot file was requested by HTTPS" in text for text in texts()))
     assert "iPXE" not in machine.console()
 
 

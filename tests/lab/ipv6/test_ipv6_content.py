@@ -136,6 +136,7 @@ def test_a_dual_stack_machine_has_one_record_and_one_boot(lab):
     node.pxectl("boot", "once", "b", "os")
     ipv6.link_local(client.ns)
     assert "profile os from once" in curl(client.ns, f"http://[{link_local_of(lab, node)}%25eth0]/boot.ipxe").stdout
+    curl(client.ns, f"http://[{link_local_of(lab, node)}%25eth0]/os/kernel", "-o", "/dev/null")
     ip6, ip = lease6(client), client.udhcpc()["ip"]
     ipv6.add_address(client.ns, ip6)  # udhcpc has flushed the interface
 

@@ -1,4 +1,4 @@
-"""What steps of a boot mean, by the cases that pxectl top is held against, too (tests/unit/ctl/top/stages_test.c)."""
+"""The web page displays the stages that a node returns. tests/unit/ctl/top/stages_test.c checks their derivation with the same cases."""
 
 import json
 
@@ -25,9 +25,16 @@ def browser(tmp_path_factory):
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["what"])
 def test_the_web_page_reads_boots_as_pxectl_top(browser, case):
-    boot = case["boot"]
+    start = case["boot"]["started_ms"]
+    stages = [{"part": f"PART_{name.upper()}", "from_ms": start + begin, "to_ms": 0 if end == LATER_MS else start + end} for name, begin, end in case["stages"]]
+    boot = case["boot"] | {"stages": stages, "served_by": [{"node": node, "from_ms": start} for node in case["nodes"]]}
     found = browser.js(f"{READ}({json.dumps(boot)}, {boot['started_ms'] + LATER_MS})")
     assert found == {key: case[key] for key in ("end", "stages", "nodes", "lines")}
+
+
+def test_a_boot_from_an_older_node_has_its_state_and_duration(browser):
+    read = browser.js(f"readBoot({json.dumps(CASES[0]['boot'])}, 0)")
+    assert (read["end"], read["to"] - read["from"], read["parts"]) == ("up", 20000, [])
 
 
 def test_one_hung_boot_does_not_set_the_scale(browser):

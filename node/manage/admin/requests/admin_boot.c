@@ -2,10 +2,10 @@
  * that a worker reads. */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/tracking/timeline/timeline_message.h"
 #include "node/tracking/timeline/timeline_service.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
-#include "proto/msg/msg_ip.h"
 #include "store/model/state_level.h"
 
 #include <fnmatch.h>
@@ -18,15 +18,7 @@
 #define BOOTS_PER_PART 16
 #define PIECE_RECORDS  ((size_t)2 * ADMIN_PIECE_RECORDS) /* boots and steps, which are small */
 #define LINES_DEFAULT  1000
-
-/* A boot as a message; borrows from the timeline. */
-struct boot_message {
-	Pxe__Boot boot;
-	Pxe__BootStep step[TIMELINE_STEPS];
-	Pxe__BootStep *steps[TIMELINE_STEPS];
-	char *nodes[TIMELINE_NODES];
-	uint8_t ip[IP_BYTES_MAX], ip6[IP_BYTES_MAX];
-};
+#define CAUSES_LEVEL   5u /* a client that knows this feature level knows all states of a boot */
 
 /* The reply to one query, of which each event-loop iteration sends a piece. */
 struct boot_part {
@@ -40,39 +32,15 @@ struct boot_part {
 	size_t piece_records; /* boots and steps in this iteration */
 	size_t count;
 	bool failed;
-	struct boot_message message[BOOTS_PER_PART];
+	struct timeline_message message[BOOTS_PER_PART];
 	Pxe__Boot *boots[BOOTS_PER_PART];
 };
 
-static char *borrowed(const char *text)
-{
-	return (char *)(uintptr_t)text; /* only read while packing */
-}
-
-static void fill_steps(const struct timeline *timeline, const struct timeline_boot *boot,
-	struct boot_message *message)
-{
-	const struct timeline_step *from = timeline_first(timeline, boot);
-
-	for (size_t i = 0; from != NULL && i < TIMELINE_STEPS;
-		i++, from = timeline_next(timeline, from)) {
-		Pxe__BootStep *step = &message->step[i];
-		pxe__boot_step__init(step);
-		step->at_ms = from->at_ms;
-		step->node = borrowed(timeline_node_name(timeline, from->node));
-		step->kind = from->kind;
-		step->stage = from->stage;
-		step->text = borrowed(from->text);
-		step->bytes = from->bytes;
-		step->took_ms = from->took_ms;
-		step->number = from->number;
-		message->steps[message->boot.n_steps++] = step;
-	}
-	message->boot.steps = message->steps;
-}
-
 Pxe__BootState admin_boot_state(Pxe__BootState state, uint32_t level)
 {
+	if (state >= PXE__BOOT_STATE__BOOT_NOTHING && level < CAUSES_LEVEL)
+		return state == PXE__BOOT_STATE__BOOT_NOTHING ? PXE__BOOT_STATE__BOOT_STALLED
+							      : PXE__BOOT_STATE__BOOT_RUNNING;
 	if (state == PXE__BOOT_STATE__BOOT_INSTALLING && level < STATE_LEVEL_INSTALLATIONS)
 		return PXE__BOOT_STATE__BOOT_RUNNING;
 	if (state == PXE__BOOT_STATE__BOOT_INSTALLED && level < STATE_LEVEL_INSTALLATIONS)
@@ -95,30 +63,11 @@ static const Pxe__Host *host_of(const struct boot_part *part, const struct timel
 
 static void fill(struct boot_part *part, const struct timeline_boot *boot)
 {
-	struct boot_message *message = &part->message[part->count];
+	struct timeline_message *message = &part->message[part->count];
 	const Pxe__Host *host = host_of(part, boot);
 
-	pxe__boot__init(&message->boot);
-	message->boot.mac = (ProtobufCBinaryData){boot->mac_bytes, (uint8_t *)(uintptr_t)boot->mac};
-	message->boot.host = borrowed(host != NULL ? host->name : "");
-	message->boot.started_ms = boot->started_ms;
-	message->boot.newest_ms = boot->newest_ms;
-	message->boot.state = admin_boot_state(boot->state, part->client.level);
-	message->boot.profile = borrowed(boot->profile);
-	message->boot.text = borrowed(boot->text);
-	message->boot.arch = boot->arch;
-	if (boot->ip != 0)
-		message->boot.ip = msg_ip_field(boot->ip, message->ip);
-	if (boot->ip6 != 0)
-		message->boot.ip6 = msg_ip_field(boot->ip6, message->ip6);
-	for (unsigned i = 0; i < TIMELINE_NODES; i++) {
-		if ((boot->nodes & 1u << i) != 0) {
-			message->nodes[message->boot.n_nodes++] =
-				borrowed(timeline_node_name(part->timeline, i));
-		}
-	}
-	message->boot.nodes = message->nodes;
-	fill_steps(part->timeline, boot, message);
+	timeline_message_fill(message, part->timeline, boot, host != NULL ? host->name : "");
+	message->boot.state = admin_boot_state(message->boot.state, part->client.level);
 	part->boots[part->count++] = &message->boot;
 	part->piece_records += 1 + message->boot.n_steps;
 }
@@ -195,12 +144,26 @@ static bool has_timelines(struct admin *admin, const struct admin_client *client
 	return admin->config.timelines != NULL;
 }
 
+/* Returns the filter, or the MAC address of the machine whose IP address it is. */
+static const char *resolve_ip(
+	const struct admin *admin, const char *filter, char buffer[TEXT_HWADDR_BYTES])
+{
+	uint8_t mac[16], mac_bytes;
+	ipaddr ip;
+
+	if (text_ip_parse(filter, &ip) != 0 ||
+		!timeline_service_mac_of_ip(admin->config.timelines, ip, mac, &mac_bytes))
+		return filter;
+	return text_hwaddr_format(mac, mac_bytes, buffer);
+}
+
 void admin_on_boot_history(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
 	static const struct admin_maker maker = {.next = send_piece, .free = free_part};
 	const Pxe__BootHistoryQuery *query = request->boot_history;
 	struct boot_part *part;
+	char mac[TEXT_HWADDR_BYTES];
 
 	if (!has_timelines(admin, client))
 		return;
@@ -212,7 +175,7 @@ void admin_on_boot_history(
 	part->admin = admin;
 	part->client = *client;
 	part->timeline = timeline_service_timeline(admin->config.timelines);
-	part->filter = mem_strdup(query->filter);
+	part->filter = mem_strdup(resolve_ip(admin, query->filter, mac));
 	part->since_ms = query->since_ms;
 	part->before = UINT64_MAX;
 	part->left = query->limit == 0          ? BOOTS_DEFAULT
@@ -265,20 +228,24 @@ static void make_filter(
 		model_each(admin_model(admin), PXE__OBJECT_KIND__OBJECT_HOST, add_host, ret_filter);
 }
 
-static void on_log(void *ctx, Pxe__Event *const *events, size_t count)
+static void on_log(void *ctx, Pxe__Event *const *events, size_t count, uint64_t earlier)
 {
 	struct admin_pending *pending = ctx;
 	struct admin *admin = pending->admin;
+	const bool follows = pending->number != 0;
+	Pxe__BootLogRest rest = PXE__BOOT_LOG_REST__INIT;
+	bool is_sent = admin != NULL;
 
-	for (size_t i = 0; admin != NULL && i < count; i++)
-		if (admin_reply_part(admin, &pending->client, &events[i]->base, true) != 0)
-			break;
-	if (admin != NULL && pending->number != 0) {
+	for (size_t i = 0; is_sent && i < count; i++)
+		is_sent = admin_reply_part(admin, &pending->client, &events[i]->base, true) == 0;
+	rest.earlier = earlier;
+	if (is_sent)
+		(void)admin_reply_part(admin, &pending->client, &rest.base, follows);
+	else if (admin != NULL)
+		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"the lines were not read quickly enough; request fewer at a time");
+	if (is_sent && follows)
 		admin_watch_start(admin, &pending->client, pending->text);
-	} else if (admin != NULL) {
-		Pxe__AdminReply end = PXE__ADMIN_REPLY__INIT;
-		admin_reply(admin, &pending->client, &end);
-	}
 	admin_pending_free(pending);
 }
 
@@ -288,22 +255,27 @@ void admin_on_boot_log(
 	const Pxe__BootLogQuery *query = request->boot_log;
 	struct admin_pending *pending;
 	struct timeline_filter filter;
+	char mac[TEXT_HWADDR_BYTES];
 	size_t limit = query->limit == 0 ? LINES_DEFAULT : query->limit;
 
 	if (!has_timelines(admin, client))
 		return;
 	if (limit > ADMIN_LOG_LINES_MAX) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,
-			"at most %d lines can be requested", ADMIN_LOG_LINES_MAX);
+			"at most %d lines can be requested at a time; for the preceding ones, set `before` to "
+			"the reply's `earlier`",
+			ADMIN_LOG_LINES_MAX);
 		return;
 	}
 	pending = admin_pending_new(admin, client, ADMIN_PENDING_LOG);
 	if (pending == NULL)
 		return;
-	make_filter(admin, query->filter, &filter);
-	snprintf(pending->text, sizeof pending->text, "%.63s", query->filter);
+	snprintf(pending->text, sizeof pending->text, "%.63s",
+		resolve_ip(admin, query->filter, mac));
+	make_filter(admin, pending->text, &filter);
 	pending->number = query->follow ? 1 : 0;
-	if (timeline_service_log(admin->config.timelines, &filter, limit, on_log, pending) != 0) {
+	if (timeline_service_log(
+		    admin->config.timelines, &filter, limit, query->before, on_log, pending) != 0) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node is busy with other searches; run it again in a moment");
 		admin_pending_free(pending);

@@ -148,12 +148,22 @@ static json_t *objects_schema(const struct kind *kind, json_t *schemas)
 	return schema;
 }
 
+static json_t *log_schema(json_t *schemas)
+{
+	json_t *schema = named_list_schema("events", schema_of(&pxe__event__descriptor, schemas));
+
+	json_object_set_new(json_object_get(schema, "properties"), "earlier",
+		json_pack("{s:s, s:s}", "type", "integer", "description",
+			"the number of stored lines before these; to get them, pass it as `before`"));
+	return schema;
+}
+
 static json_t *read_schema(const struct api_route *route, json_t *schemas)
 {
 	const ProtobufCFieldDescriptor *field;
 
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_BOOT_LOG)
-		return named_list_schema("events", schema_of(&pxe__event__descriptor, schemas));
+		return log_schema(schemas);
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY)
 		return schema_of(&pxe__boot_history__descriptor, schemas);
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_AUDIT)

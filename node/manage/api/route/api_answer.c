@@ -286,6 +286,15 @@ static char *events_json(const struct api_replies *replies)
 	return body;
 }
 
+static void add_earlier(struct api_answer *answer, const struct api_part *last)
+{
+	Pxe__BootLogRest *rest = pxe__boot_log_rest__unpack(NULL, last->body_bytes, last->body);
+
+	if (rest != NULL)
+		add_members(answer, json_pack("{s:I}", "earlier", (json_int_t)rest->earlier));
+	pxe__boot_log_rest__free_unpacked(rest, NULL);
+}
+
 static char *part_json(const ProtobufCMessage *message, const char *name)
 {
 	const ProtobufCFieldDescriptor *field =
@@ -370,6 +379,8 @@ void api_answer_read(struct api_answer *answer, const struct api_route *route, b
 	answer->body = route->asks == PXE__ADMIN_REQUEST__BODY_BOOT_LOG
 			       ? events_json(replies)
 			       : message_json(route, is_form, &last, replies);
+	if (last.body_case == PXE__ADMIN_REPLY__BODY_BOOT_LOG_REST)
+		add_earlier(answer, &last);
 	if (answer->body == NULL) {
 		api_answer_refuse(answer, PXE__ADMIN_STATUS__ADMIN_REFUSED,
 			"this node has too little memory for the response; request less data");

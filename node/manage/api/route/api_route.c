@@ -32,7 +32,7 @@ static const struct api_route single_routes[] = {
 	{"GET", "/boots", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY,
 		.help = "boots of machines, newest first, each with its steps"},
 	{"GET", "/boots/{mac}", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_HISTORY, .field = "filter",
-		.help = "boots of one machine, by MAC address or host name"},
+		.help = "boots of one machine, by MAC address, IP address or host name"},
 	{"GET", "/boots/{mac}/log", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_BOOT_LOG, .field = "filter",
 		.help = "events and log lines of one machine, oldest first"},
 	{"GET", "/audit", API_READ, .asks = PXE__ADMIN_REQUEST__BODY_AUDIT,

@@ -1,61 +1,24 @@
-/* What a boot's steps mean: its stages, who served them, where one node took over from another, how it ended. Pure. */
+/* The stages and the state that a node has returned for a boot, ready to be drawn. Pure. */
 
 export const STAGES = ["DHCP", "loader", "kernel", "initrd", "system"];
-const [DHCP, LOADER, KERNEL, INITRD, SYSTEM] = STAGES.keys();
-const ENDS = {BOOT_UP: "up", BOOT_REPORTED: "up", BOOT_FAILED: "failed", BOOT_STALLED: "stalled", BOOT_REPLACED: "replaced", BOOT_TO_DISK: "disk",
-	BOOT_INSTALLING: "installing", BOOT_INSTALLED: "installed"};
+const PARTS = ["PART_DHCP", "PART_LOADER", "PART_KERNEL", "PART_INITRD", "PART_SYSTEM"];
+const ENDS = {BOOT_RUNNING: "running", BOOT_UP: "up", BOOT_REPORTED: "up", BOOT_FAILED: "failed", BOOT_STALLED: "stalled", BOOT_REPLACED: "replaced",
+	BOOT_TO_DISK: "disk", BOOT_INSTALLING: "installing", BOOT_INSTALLED: "installed", BOOT_NOTHING: "nothing", BOOT_HANDED_OVER: "handed"};
 export const isUnderWay = (end) => end === "running" || end === "installing";
+/* The boot has stopped without success, and its text says why. */
+export const hasStopped = (end) => ["failed", "stalled", "nothing", "unknown"].includes(end);
 
 const isFile = (step) => /^EVENT_(TFTP|HTTP)_/.test(step.kind);
-const isOver = (step) => step.kind === "EVENT_SYSTEM_UP" || step.kind === "EVENT_PHONE_HOME";
 
-/* Of small files only the end is told. */
-const beganAt = (step) => (isFile(step) && !step.kind.endsWith("_START") ? step.at_ms - step.took_ms : step.at_ms);
-
-function stageOf(step, before, loaded) {
-	if (isOver(step) || step.stage === "STAGE_SYSTEM")
-		return SYSTEM;
-	if (step.stage === "STAGE_KERNEL")
-		return KERNEL;
-	if (step.stage === "STAGE_INITRD")
-		return INITRD;
-	if (loaded)
-		return SYSTEM; /* an installer fetches its files */
-	return isFile(step) || step.kind === "EVENT_SCRIPT" ? Math.max(before, LOADER) : before;
-}
-
-/* {parts: [{stage, from, to, nodes}], moves: [{at, node, first}], slips: [{at, text}], end, from, to}; times in ms. */
+/* {parts: [{stage, from, to}], moves: [{at, node, first}], slips: [{at, text}], end, from, to}; times in ms.
+ * A node before 0.5.0 returns no stages, so its boots have no bar. */
 export function readBoot(boot, now) {
-	const from = boot.started_ms, end = ENDS[boot.state] || "running";
-	const over = boot.steps.find(isOver);
-	const to = Math.max(from, isUnderWay(end) ? now : end === "up" && over ? over.at_ms : boot.newest_ms);
-	const parts = [{stage: DHCP, from, to, nodes: []}], moves = [], slips = [];
-	let loadedAt = 0, part = parts[0];
-	const enter = (stage, at) => {
-		part.to = Math.max(part.from, Math.min(at, to));
-		part = {stage, from: part.to, to, nodes: []};
-		parts.push(part);
-	};
-	for (const step of boot.steps) {
-		if (step.at_ms > to)
-			break;
-		const stage = stageOf(step, part.stage, loadedAt > 0);
-		if (stage !== part.stage)
-			enter(stage, stage === SYSTEM && loadedAt > 0 ? loadedAt : beganAt(step));
-		if (!isFile(step))
-			continue;
-		if (!part.nodes.includes(step.node))
-			part.nodes.push(step.node);
-		if (moves.length === 0 || moves[moves.length - 1].node !== step.node)
-			moves.push({at: beganAt(step), node: step.node, first: moves.length === 0});
-		if (step.kind.endsWith("_FAILED"))
-			slips.push({at: step.at_ms, text: step.text});
-		const isSystem = stage === KERNEL || stage === INITRD;
-		loadedAt = isSystem && step.kind.endsWith("_DONE") ? step.at_ms : isSystem ? 0 : loadedAt;
-	}
-	if (loadedAt > 0 && part.stage === INITRD)
-		enter(SYSTEM, loadedAt);
-	return {parts: parts.filter((one) => one.to > one.from), moves, slips, end, from, to};
+	const from = boot.started_ms, end = ENDS[boot.state] || "unknown";
+	const parts = (boot.stages ?? []).map((span) => ({stage: PARTS.indexOf(span.part), from: span.from_ms, to: span.to_ms || now}));
+	const to = Math.max(from, parts.at(-1)?.to ?? (isUnderWay(end) ? now : boot.newest_ms));
+	const moves = (boot.served_by ?? []).map((server, i) => ({at: server.from_ms, node: server.node, first: i === 0}));
+	const slips = boot.steps.filter((step) => isFile(step) && step.kind.endsWith("_FAILED")).map((step) => ({at: step.at_ms, text: step.text}));
+	return {parts: parts.filter((part) => part.to > part.from), moves, slips, end, from, to};
 }
 
 /* A round number of seconds that the usual boots fit in. One that takes over four times the median is cut off. */

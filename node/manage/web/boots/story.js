@@ -12,7 +12,7 @@ import {drawImagePanel} from "../images/versions.js";
 import {ask, Refusal, talk} from "../session/talk.js";
 import {drawWorks} from "../tasks/work.js";
 import {ASKING, bootWords, draw, drawTrack, END_LEVEL, nodeLevel, nodeState, nowMs, seen} from "../view.js";
-import {joinSteps, readBoot} from "./stages.js";
+import {hasStopped, joinSteps, readBoot} from "./stages.js";
 
 const story = {of: "", data: null, error: "", reads: 0};
 
@@ -64,7 +64,7 @@ function drawStoryBoot(boot, isNewest) {
 	const seconds = Math.max(1, (read.to - read.from) / 1000) * 1.04;
 	return h("div.told", {key: boot.started_ms},
 		h("p", {}, h("span.soft", {}, `${clock(boot.started_ms)}  `), h(`span.${END_LEVEL[read.end]}`, {key: read.end}, bootWords(boot, read)), boot.profile && ` · ${boot.profile}`),
-		(read.end === "failed" || read.end === "stalled") && h(`p.${END_LEVEL[read.end]}`, {}, boot.text),
+		(boot.why || hasStopped(read.end)) && h(`p.${END_LEVEL[read.end]}`, {}, boot.why || boot.text),
 		drawTrack(read, seconds),
 		h("details", {open: isNewest}, h("summary", {}, "Steps"), drawSteps(boot)));
 }
@@ -103,7 +103,8 @@ function drawMachineStory(name) {
 	const lease = leases.find((one) => !isIp6(one.ip)), lease6 = leases.find((one) => isIp6(one.ip));
 	return [
 		h("div.head", {}, h("h2", {id: "panel-title"}, machine.name || machine.mac), h("button", {onclick: closePanel}, "Close")),
-		["BOOT_FAILED", "BOOT_STALLED"].includes(lastBoot?.state) && h("p.caution", {key: "cause"}, `The last boot did not finish: ${lastBoot.text}`),
+		["BOOT_FAILED", "BOOT_STALLED", "BOOT_NOTHING"].includes(lastBoot?.state) && h("p.caution", {key: "cause"}, `The last boot did not finish: ${lastBoot.text}`),
+		lastBoot?.advice && h("p", {key: "advice"}, `Next step: ${lastBoot.advice}`),
 		pairs([["host", isHost ? "" : "not declared"], ["MAC address", machine.mac], ["address", lease ? lease.ip : machine.ip], ["IPv6 address", lease6 ? lease6.ip : machine.ip6],
 			["next boot", once && `${once.profile}, once`], ["installation", newest && (newest.ends === "ENDS_REPORT" || isWithdrawn(newest)) && installationWords(newest)],
 			["first boot", newest?.first_boot && firstBootWords(newest.first_boot)],

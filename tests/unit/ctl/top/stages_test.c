@@ -1,4 +1,4 @@
-/* What steps of a boot mean, by the cases that the web page's stages.js is held against, too
+/* What steps of a boot mean, as proto/msg/boot_stages.c derives it. The web page displays the same cases
  * (tests/lab/monitoring/test_stages.py). */
 #include "ctl/top/stages.h"
 #include "ctl/top/story.h"

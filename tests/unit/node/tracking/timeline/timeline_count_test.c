@@ -20,7 +20,7 @@ static void count(void *ctx, const struct timeline_boot *boot, enum timeline_new
 }
 
 static void tell(struct timeline *timeline, uint64_t at_ms, Pxe__EventKind kind,
-	Pxe__BootStage stage, bool settled)
+	Pxe__BootStage stage, bool hands_over)
 {
 	static uint8_t mac[6] = {0x52, 0x54, 0, 0, 0, 1};
 	char node[] = "pxe1", profile[] = "debian12";
@@ -32,15 +32,10 @@ static void tell(struct timeline *timeline, uint64_t at_ms, Pxe__EventKind kind,
 	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	if (kind != K(DHCP_DISCOVER))
 		event.profile = profile;
-	(void)timeline_step(timeline, &event, settled ? TIMELINE_SETTLED : TIMELINE_GOES_ON);
+	(void)timeline_step(timeline, &event, hands_over ? TIMELINE_HANDS_OVER : 0);
 }
 
-static void nobody(void *ctx, const struct timeline_boot *boot, const char *node)
-{
-	(void)ctx;
-	(void)boot;
-	(void)node;
-}
+static const struct timeline_ticker nobody;
 
 static uint64_t failed_at(const struct timeline_count *row, const char *stage)
 {
@@ -98,10 +93,10 @@ static void a_boot_that_stands_still_counts_where_it_stopped(void **state)
 	tell(timeline, 1001, K(DHCP_ACK), S(NONE), false);
 	tell(timeline, 2000, K(TFTP_START), S(LOADER), false);
 	tell(timeline, 2100, K(TFTP_DONE), S(LOADER), false);
-	timeline_tick(timeline, 2200, nobody, NULL);
+	timeline_tick(timeline, 2200, &nobody);
 	assert_int_equal(failures(&counts.row[0]), 0);
-	timeline_tick(timeline, 2200 + TIMELINE_LATE_MS, nobody, NULL);
-	timeline_tick(timeline, 2300 + TIMELINE_LATE_MS, nobody, NULL);
+	timeline_tick(timeline, 2200 + TIMELINE_LATE_MS, &nobody);
+	timeline_tick(timeline, 2300 + TIMELINE_LATE_MS, &nobody);
 	assert_int_equal(failed_at(&counts.row[0], "loader"), 1);
 	assert_int_equal(failures(&counts.row[0]), 1);
 	timeline_free(timeline);
@@ -132,7 +127,7 @@ static void silence_after_lost_events_is_no_failure(void **state)
 	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), false);
 	tell(timeline, 2000, K(TFTP_DONE), S(LOADER), false);
 	timeline_set_gaps(timeline, 1);
-	timeline_tick(timeline, 3000 + TIMELINE_EARLY_MS, nobody, NULL);
+	timeline_tick(timeline, 3000 + TIMELINE_EARLY_MS, &nobody);
 	tell(timeline, 40000, K(DHCP_DISCOVER), S(NONE), false);
 	tell(timeline, 41000, K(TFTP_DONE), S(LOADER), false);
 	timeline_set_gaps(timeline, 2);
@@ -141,7 +136,7 @@ static void silence_after_lost_events_is_no_failure(void **state)
 	assert_int_equal(counts.row[0].begun, 3);
 	assert_int_equal(failures(&counts.row[0]), 0);
 	/* The third boot began after the last gap. */
-	timeline_tick(timeline, 44000 + TIMELINE_EARLY_MS, nobody, NULL);
+	timeline_tick(timeline, 44000 + TIMELINE_EARLY_MS, &nobody);
 	assert_int_equal(failures(&counts.row[0]), 1);
 	timeline_free(timeline);
 }

@@ -48,7 +48,7 @@ static const struct timeline_boot *tell_of(struct timeline *timeline, unsigned c
 	}
 	if (kind == K(HTTP_START) || kind == K(HTTP_DONE))
 		event.mac.len = 0; /* only the address is known */
-	return timeline_step(timeline, &event, TIMELINE_GOES_ON);
+	return timeline_step(timeline, &event, 0);
 }
 
 static const struct timeline_boot *tell(struct timeline *timeline, uint64_t at_ms,
@@ -128,37 +128,6 @@ static void a_discover_that_another_nodes_step_overtook_is_no_restart(void **sta
 	assert_int_equal(boots_after_discover("pxe1", 2000, true), 2);
 }
 
-static Pxe__BootState state_after_silence(const char *first_script, Pxe__EventKind last)
-{
-	struct timeline *timeline = timeline_new();
-	Pxe__Event event = PXE__EVENT__INIT;
-	uint8_t mac[6] = {0x52, 0x54, 0, 0, 0, 1};
-	const struct timeline_boot *boot;
-	Pxe__BootState state;
-
-	event.at_ms = 1000;
-	event.kind = K(SCRIPT);
-	event.stage = S(SCRIPT);
-	event.profile = (char *)(uintptr_t)first_script;
-	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
-	timeline_step(timeline, &event, TIMELINE_SETTLED);
-	tell(timeline, 2000, K(SCRIPT), S(SCRIPT), "boot.ipxe");
-	tell(timeline, 3000, K(HTTP_DONE), S(KERNEL), "debian12/vmlinuz");
-	boot = tell(timeline, 4000, last, S(INITRD), "debian12/initrd.img");
-	timeline_tick(timeline, 5000 + TIMELINE_LATE_MS, NULL, NULL);
-	state = boot->state;
-	timeline_free(timeline);
-	return state;
-}
-
-static void a_system_that_was_chosen_in_the_menu_may_wait_for_its_user(void **state)
-{
-	(void)state;
-	assert_int_equal(state_after_silence("menu", K(HTTP_DONE)), PXE__BOOT_STATE__BOOT_RUNNING);
-	assert_int_equal(state_after_silence("menu", K(HTTP_FAILED)), PXE__BOOT_STATE__BOOT_FAILED);
-	assert_int_equal(state_after_silence("wait", K(HTTP_DONE)), PXE__BOOT_STATE__BOOT_STALLED);
-}
-
 static void a_boot_goes_from_discover_to_the_systems_report(void **state)
 {
 	struct timeline *timeline = timeline_new();
@@ -167,10 +136,10 @@ static void a_boot_goes_from_discover_to_the_systems_report(void **state)
 	boot_all(timeline, 1000);
 	boot = tell(timeline, 20000, K(SYSTEM_UP), S(SYSTEM), "");
 	assert_non_null(boot);
-	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_UP);
+	assert_int_equal(boot->verdict.state, PXE__BOOT_STATE__BOOT_UP);
 	boot = tell(timeline, 30000, K(PHONE_HOME), S(NONE), "ok");
 	assert_non_null(boot);
-	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_REPORTED);
+	assert_int_equal(boot->verdict.state, PXE__BOOT_STATE__BOOT_REPORTED);
 	assert_int_equal(boot->started_ms, 1000);
 	assert_int_equal(boot->newest_ms, 30000);
 	assert_string_equal(boot->profile, "debian12");
@@ -200,7 +169,7 @@ static void what_the_system_does_leaves_the_profile_that_was_booted(void **state
 		event.stage = stages[i];
 		event.at_ms = 20000 + i;
 		event.number = ++number;
-		changed = timeline_step(timeline, &event, TIMELINE_GOES_ON);
+		changed = timeline_step(timeline, &event, 0);
 		boot = changed != NULL ? changed : boot;
 		assert_non_null(boot);
 		assert_string_equal(boot->profile, "debian12");
@@ -210,7 +179,7 @@ static void what_the_system_does_leaves_the_profile_that_was_booted(void **state
 	event.stage = S(SCRIPT);
 	event.at_ms = 91000;
 	event.number = ++number;
-	changed = timeline_step(timeline, &event, TIMELINE_GOES_ON);
+	changed = timeline_step(timeline, &event, 0);
 	assert_non_null(changed);
 	assert_string_equal(changed->profile, "local");
 	timeline_free(timeline);
@@ -228,8 +197,8 @@ static void firmware_that_begins_again_replaces_what_ran(void **state)
 	tell(timeline, 6000, K(TFTP_DONE), S(LOADER), "ipxe/undionly.kpxe");
 	again = tell(timeline, 9000, K(DHCP_DISCOVER), S(NONE), "");
 	assert_ptr_not_equal(boot, again);
-	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_REPLACED);
-	assert_int_equal(again->state, PXE__BOOT_STATE__BOOT_RUNNING);
+	assert_int_equal(boot->verdict.state, PXE__BOOT_STATE__BOOT_REPLACED);
+	assert_int_equal(again->verdict.state, PXE__BOOT_STATE__BOOT_RUNNING);
 	/* Long silence begins a boot, too. */
 	assert_ptr_not_equal(
 		again, tell(timeline, 9001 + TIMELINE_AGAIN_MS, K(DHCP_DISCOVER), S(NONE), ""));
@@ -256,7 +225,7 @@ static void steps_of_other_nodes_join_in_order_of_time_and_once(void **state)
 	twice.number = number;
 	twice.kind = K(TFTP_FAILED);
 	twice.mac = (ProtobufCBinaryData){6, mac};
-	assert_null(timeline_step(timeline, &twice, TIMELINE_GOES_ON));
+	assert_null(timeline_step(timeline, &twice, 0));
 	assert_int_equal(steps_of(timeline, boot), 13);
 	timeline_free(timeline);
 }
@@ -270,87 +239,8 @@ static void a_system_that_renews_is_no_boot(void **state)
 	assert_null(tell(timeline, 1000, K(SYSTEM_UP), S(SYSTEM), ""));
 	boot_all(timeline, 2000);
 	assert_non_null(tell(timeline, 20000, K(SYSTEM_UP), S(SYSTEM), ""));
-	assert_null(tell(timeline, 90000, K(SYSTEM_UP), S(SYSTEM), ""));
+	assert_int_equal(tell(timeline, 90000, K(SYSTEM_UP), S(SYSTEM), "")->newest_ms, 20000);
 	assert_int_equal(boots_of(timeline), 1);
-	timeline_free(timeline);
-}
-
-struct told {
-	unsigned count;
-	char text[160], node[64];
-	Pxe__BootState state;
-};
-
-static void on_told(void *ctx, const struct timeline_boot *boot, const char *node)
-{
-	struct told *told = ctx;
-	told->count++;
-	told->state = boot->state;
-	snprintf(told->text, sizeof told->text, "%s", boot->text);
-	snprintf(told->node, sizeof told->node, "%s", node);
-}
-
-static void a_script_that_only_prints_an_error_is_the_cause_of_the_failure(void **state)
-{
-	(void)state;
-	for (int loads_kernel = 0; loads_kernel <= 1; loads_kernel++) {
-		struct timeline *timeline = timeline_new();
-		struct told told = {0};
-		tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
-		tell(timeline, 1001, K(HTTP_FAILED), S(SCRIPT), "cannot boot: no file");
-		tell(timeline, 1002, K(SCRIPT), S(SCRIPT), "boot.ipxe");
-		timeline_tick(timeline, 1003 + TIMELINE_EARLY_MS, on_told, &told);
-		assert_string_equal(told.text, "no file");
-		if (loads_kernel)
-			tell(timeline, 80000, K(HTTP_DONE), S(KERNEL), "debian12/vmlinuz");
-		assert_int_equal(tell(timeline, 90000, K(SYSTEM_UP), S(SYSTEM), "")->state,
-			loads_kernel ? PXE__BOOT_STATE__BOOT_UP : PXE__BOOT_STATE__BOOT_FAILED);
-		timeline_free(timeline);
-	}
-}
-
-static void a_boot_that_stands_still_is_told_once_with_where_it_stands(void **state)
-{
-	struct timeline *timeline = timeline_new();
-	struct told told = {0};
-	(void)state;
-	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
-	tell(timeline, 1001, K(SCRIPT), S(SCRIPT), "boot.ipxe");
-	timeline_tick(timeline, 1001 + TIMELINE_EARLY_MS, on_told, &told);
-	assert_int_equal(told.count, 0);
-	timeline_tick(timeline, 1002 + TIMELINE_EARLY_MS, on_told, &told);
-	timeline_tick(timeline, 9002 + TIMELINE_EARLY_MS, on_told, &told);
-	assert_int_equal(told.count, 1);
-	assert_int_equal(told.state, PXE__BOOT_STATE__BOOT_STALLED);
-	assert_string_equal(told.text, "after boot script: no kernel was requested");
-	assert_string_equal(told.node, "pxe1");
-	/* It goes on after all. */
-	assert_int_equal(tell(timeline, 90000, K(HTTP_DONE), S(KERNEL), "debian12/vmlinuz")->state,
-		PXE__BOOT_STATE__BOOT_RUNNING);
-	timeline_tick(timeline, 90001 + TIMELINE_EARLY_MS, on_told, &told);
-	assert_int_equal(told.count, 1); /* a kernel takes longer */
-	timeline_tick(timeline, 90001 + TIMELINE_LATE_MS, on_told, &told);
-	assert_int_equal(told.count, 2);
-	assert_string_equal(told.text,
-		"after kernel debian12/vmlinuz: no initrd or address was requested (normal for "
-		"memtest)");
-	timeline_free(timeline);
-}
-
-static void a_transfer_that_failed_and_nothing_after_it_is_a_failed_boot(void **state)
-{
-	struct timeline *timeline = timeline_new();
-	struct told told = {0};
-	(void)state;
-	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
-	tell(timeline, 1001, K(TFTP_START), S(LOADER), "ipxe/undionly.kpxe");
-	timeline_tick(timeline, 1002 + TIMELINE_EARLY_MS, on_told, &told);
-	assert_int_equal(told.count, 0); /* it runs */
-	tell(timeline, 50000, K(TFTP_FAILED), S(LOADER), "ipxe/undionly.kpxe: stopped at 41 %");
-	timeline_tick(timeline, 50001 + TIMELINE_EARLY_MS, on_told, &told);
-	assert_int_equal(told.count, 1);
-	assert_int_equal(told.state, PXE__BOOT_STATE__BOOT_FAILED);
-	assert_string_equal(told.text, "TFTP failed ipxe/undionly.kpxe: stopped at 41 %");
 	timeline_free(timeline);
 }
 
@@ -493,48 +383,6 @@ static void filters_take_machines_and_names(void **state)
 	assert_true(timeline_filter_takes(&filter, &event));
 }
 
-/* Until its system is heard, if it ever is. */
-static void a_boot_has_ended_when_the_machine_was_sent_to_its_disk(void **state)
-{
-	struct timeline *timeline = timeline_new();
-	const struct timeline_boot *boot;
-	struct told told = {0};
-	Pxe__Event event = PXE__EVENT__INIT;
-	uint8_t mac[6] = {0x52, 0x54, 0, 0, 0, 1};
-	char node[] = "pxe1", profile[] = "local";
-	(void)state;
-	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
-	event.node = node;
-	event.profile = profile;
-	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
-	event.kind = K(TFTP_DONE);
-	event.stage = S(SCRIPT);
-	event.at_ms = 2000;
-	event.number = ++number;
-	boot = timeline_step(timeline, &event, TIMELINE_TO_DISK);
-	assert_non_null(boot);
-	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_TO_DISK);
-	timeline_tick(timeline, 10 * TIMELINE_LATE_MS, on_told, &told);
-	assert_int_equal(told.count, 0);
-	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_TO_DISK);
-	tell(timeline, 30000, K(SYSTEM_UP), S(SYSTEM), "");
-	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_UP);
-	timeline_free(timeline);
-}
-
-static void a_grub_that_stalls_in_proxy_mode_names_the_cause(void **state) /* FIELD 46 */
-{
-	struct timeline *timeline = timeline_new();
-	struct told told = {0};
-	(void)state;
-	tell(timeline, 1000, K(DHCP_DISCOVER), S(NONE), "");
-	tell(timeline, 1001, K(DHCP_PROXY), S(NONE), "grub/grubx64.efi");
-	tell(timeline, 1002, K(TFTP_DONE), S(LOADER), "grub/grubx64.efi");
-	timeline_tick(timeline, 1003 + TIMELINE_EARLY_MS, on_told, &told);
-	assert_non_null(strstr(told.text, "next-server on the DHCP server"));
-	timeline_free(timeline);
-}
-
 #define IP4_OF_ONE 0x0a000001
 #define IP6_OF_ONE IP6(0x20010db800000000, 1)
 
@@ -550,7 +398,7 @@ static const struct timeline_boot *tell_by(struct timeline *timeline, ipaddr ip,
 	event.text = (char *)(uintptr_t)text;
 	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
 	event.ip = msg_ip_field(ip, bytes);
-	return timeline_step(timeline, &event, TIMELINE_GOES_ON);
+	return timeline_step(timeline, &event, 0);
 }
 
 static void a_boot_by_both_families_is_one_boot(void **state)
@@ -585,24 +433,10 @@ static void a_system_adds_its_address_of_the_other_family_once(void **state)
 	tell(timeline, 20100, K(PHONE_HOME), S(NONE), "ok");
 	assert_ptr_equal(tell_by(timeline, IP6_OF_ONE, 21000, K(SYSTEM_UP), 0, ""), boot);
 	assert_true(boot->ip == IP4_OF_ONE && boot->ip6 == IP6_OF_ONE);
-	assert_int_equal(boot->state, PXE__BOOT_STATE__BOOT_REPORTED);
-	assert_null(tell_by(timeline, IP6_OF_ONE, 22000, K(SYSTEM_UP), 0, ""));
-	timeline_free(timeline);
-}
-
-static void firmware_that_fetches_nothing_from_an_https_url_gets_a_hint(void **state)
-{
-	struct timeline *timeline = timeline_new();
-	const struct timeline_boot *secure, *plain;
-	(void)state;
-	tell_of(timeline, 1, "pxe1", 1000, K(DHCP_DISCOVER), S(NONE), "");
-	secure = tell_of(timeline, 1, "pxe1", 1001, K(DHCP_ACK), S(NONE), "https://10.0.0.1/a.efi");
-	tell_of(timeline, 2, "pxe1", 1000, K(DHCP_DISCOVER), S(NONE), "");
-	plain = tell_of(timeline, 2, "pxe1", 1001, K(DHCP_ACK), S(NONE), "http://10.0.0.1/a.efi");
-	timeline_tick(timeline, 1002 + TIMELINE_EARLY_MS, NULL, NULL);
-	assert_string_equal(secure->text,
-		"after ACK: no boot file was requested by HTTPS; does the firmware trust the authority (pxectl cluster ca --machines)?");
-	assert_string_equal(plain->text, "after ACK: no boot file was requested");
+	assert_int_equal(boot->verdict.state, PXE__BOOT_STATE__BOOT_REPORTED);
+	const unsigned steps = boot->step_count;
+	assert_int_equal(
+		tell_by(timeline, IP6_OF_ONE, 22000, K(SYSTEM_UP), 0, "")->step_count, steps);
 	timeline_free(timeline);
 }
 
@@ -611,19 +445,12 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_the_system_does_leaves_the_profile_that_was_booted),
 		cmocka_unit_test(a_discover_that_another_nodes_step_overtook_is_no_restart),
-		cmocka_unit_test(a_system_that_was_chosen_in_the_menu_may_wait_for_its_user),
 		cmocka_unit_test(a_boot_goes_from_discover_to_the_systems_report),
 		cmocka_unit_test(firmware_that_begins_again_replaces_what_ran),
 		cmocka_unit_test(steps_of_other_nodes_join_in_order_of_time_and_once),
 		cmocka_unit_test(a_system_that_renews_is_no_boot),
-		cmocka_unit_test(a_script_that_only_prints_an_error_is_the_cause_of_the_failure),
-		cmocka_unit_test(a_boot_that_stands_still_is_told_once_with_where_it_stands),
-		cmocka_unit_test(a_transfer_that_failed_and_nothing_after_it_is_a_failed_boot),
 		cmocka_unit_test(old_boots_make_room_and_one_boot_takes_no_more_than_its_steps),
 		cmocka_unit_test(history_is_there_after_a_restart_and_a_torn_tail_is_cut_off),
-		cmocka_unit_test(a_boot_has_ended_when_the_machine_was_sent_to_its_disk),
-		cmocka_unit_test(a_grub_that_stalls_in_proxy_mode_names_the_cause),
-		cmocka_unit_test(firmware_that_fetches_nothing_from_an_https_url_gets_a_hint),
 		cmocka_unit_test(files_are_bounded),
 		cmocka_unit_test(filters_take_machines_and_names),
 		cmocka_unit_test(a_boot_by_both_families_is_one_boot),

@@ -336,6 +336,8 @@ static void test_an_older_pxectl_is_told_of_boots_in_its_own_words(void **state)
 	assert_int_equal(
 		admin_boot_state(PXE__BOOT_STATE__BOOT_TO_DISK, 2), PXE__BOOT_STATE__BOOT_TO_DISK);
 	assert_int_equal(
+		admin_boot_state(PXE__BOOT_STATE__BOOT_NOTHING, 4), PXE__BOOT_STATE__BOOT_STALLED);
+	assert_int_equal(
 		admin_boot_state(PXE__BOOT_STATE__BOOT_FAILED, 0), PXE__BOOT_STATE__BOOT_FAILED);
 }
 

@@ -1,0 +1,141 @@
+#include "node/tracking/timeline/timeline_event.h"
+
+#include "node/boot/boot_choice.h"
+#include "proto/rule/profile/nbp.h"
+#include "proto/rule/profile/profile_job.h"
+
+#include <string.h>
+
+bool timeline_event_is_reply(Pxe__EventKind kind)
+{
+	return kind == EVENT_KIND(DHCP_OFFER) || kind == EVENT_KIND(DHCP_ACK) ||
+	       kind == EVENT_KIND(DHCP_PROXY);
+}
+
+bool timeline_event_is_refusal(Pxe__EventKind kind)
+{
+	return kind == EVENT_KIND(DHCP_REFUSED) || kind == EVENT_KIND(DHCP_IGNORED);
+}
+
+bool timeline_event_is_dhcp(Pxe__EventKind kind)
+{
+	return (kind >= EVENT_KIND(DHCP_DISCOVER) && kind <= EVENT_KIND(DHCP_REFUSED)) ||
+	       kind == EVENT_KIND(DHCP_PROXY) || kind == EVENT_KIND(DHCP_OBSERVED) ||
+	       kind == EVENT_KIND(DHCP_IGNORED);
+}
+
+bool timeline_event_is_start(Pxe__EventKind kind)
+{
+	return kind == EVENT_KIND(TFTP_START) || kind == EVENT_KIND(HTTP_START);
+}
+
+bool timeline_event_is_done(Pxe__EventKind kind)
+{
+	return kind == EVENT_KIND(TFTP_DONE) || kind == EVENT_KIND(HTTP_DONE) ||
+	       kind == EVENT_KIND(SCRIPT);
+}
+
+bool timeline_event_is_failure(Pxe__EventKind kind)
+{
+	return kind == EVENT_KIND(TFTP_FAILED) || kind == EVENT_KIND(HTTP_FAILED) ||
+	       kind == EVENT_KIND(TEMPLATE_FAILED);
+}
+
+bool timeline_event_is_system(Pxe__EventKind kind)
+{
+	return kind == EVENT_KIND(SYSTEM_UP) || kind == EVENT_KIND(PHONE_HOME);
+}
+
+bool timeline_event_names_ipxe(const char *text)
+{
+	return strcmp(text, "iPXE") == 0;
+}
+
+uint64_t timeline_event_began_ms(const Pxe__Event *event)
+{
+	return event->at_ms > event->took_ms ? event->at_ms - event->took_ms : 0;
+}
+
+enum timeline_rank timeline_event_rank(const Pxe__Event *event)
+{
+	if (event->kind == EVENT_KIND(PHONE_HOME))
+		return TIMELINE_RANK_REPORT;
+	if (event->kind == EVENT_KIND(SYSTEM_UP))
+		return TIMELINE_RANK_SYSTEM;
+	if (!timeline_event_is_start(event->kind) && !timeline_event_is_done(event->kind))
+		return TIMELINE_RANK_ADDRESS;
+	if (event->kind == EVENT_KIND(SCRIPT) || event->stage == EVENT_STAGE(SCRIPT))
+		return TIMELINE_RANK_SCRIPT;
+	if (event->stage == EVENT_STAGE(KERNEL))
+		return TIMELINE_RANK_KERNEL;
+	return event->stage == EVENT_STAGE(INITRD) ? TIMELINE_RANK_INITRD : TIMELINE_RANK_LOADER;
+}
+
+/* ---- traits */
+
+static bool names_other_server(const Pxe__Profile *profile, const Pxe__Event *reply)
+{
+	size_t bytes = strlen(reply->text); /* a long name is cut off */
+
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (nbp_is_remote(profile, profile->loaders[i]->path) &&
+			strncmp(profile->loaders[i]->path, reply->text, bytes) == 0)
+			return true;
+	return profile->n_loaders == 0 && nbp_names_server(profile) &&
+	       !boot_profile_has_script(profile);
+}
+
+static bool has_own_script(const Pxe__Profile *profile)
+{
+	return boot_is_set(profile->script) || boot_is_set(profile->grub_script) ||
+	       boot_is_set(profile->pxelinux_script);
+}
+
+static bool hands_over(const Pxe__Profile *profile, const Pxe__Event *event)
+{
+	if (timeline_event_is_reply(event->kind))
+		return names_other_server(profile, event);
+	if (!timeline_event_is_done(event->kind))
+		return false;
+	/* A memory test or a plain ISO need not use the network. */
+	if (event->stage == EVENT_STAGE(KERNEL))
+		return profile->n_initrd == 0 && profile->n_seed == 0 && !profile->uki &&
+		       profile->chain != PXE__CHAIN__CHAIN_WIMBOOT;
+	if (event->stage == EVENT_STAGE(SCRIPT))
+		return has_own_script(profile) && !boot_is_set(profile->image);
+	/* A file for any client is, for example, the configuration of a switch. */
+	return event->kind == EVENT_KIND(TFTP_DONE) && nbp_find(profile, NBP_ANY) != NULL &&
+	       !boot_profile_has_script(profile);
+}
+
+static unsigned traits_of_builtin(const char *name)
+{
+	if (strcmp(name, "local") == 0)
+		return TIMELINE_LOCAL;
+	if (strcmp(name, "menu") == 0)
+		return TIMELINE_MENU;
+	return strcmp(name, "wait") == 0 ? TIMELINE_WAITS : TIMELINE_CUSTOM;
+}
+
+unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *profile)
+{
+	unsigned traits = 0;
+
+	if (profile == NULL)
+		return traits_of_builtin(event->profile);
+	if (profile->local)
+		return TIMELINE_LOCAL;
+	if (profile_job_of(profile)->installs)
+		traits |= TIMELINE_INSTALLS;
+	else if (hands_over(profile, event))
+		traits |= TIMELINE_HANDS_OVER;
+	if (profile->menu != NULL)
+		traits |= TIMELINE_MENU;
+	if (has_own_script(profile) || profile->n_loaders > 0 ||
+		!boot_profile_has_script(profile) || nbp_is_url(profile->kernel))
+		traits |= TIMELINE_CUSTOM;
+	else if (profile->n_initrd > 0 && !profile->uki &&
+		 profile->chain != PXE__CHAIN__CHAIN_WIMBOOT)
+		traits |= TIMELINE_NEEDS_INITRD;
+	return traits;
+}

@@ -1,0 +1,56 @@
+/* node/tracking/timeline/timeline_event.h: what a single event says about a boot. Pure. */
+#ifndef NODE_TRACKING_TIMELINE_TIMELINE_EVENT_H
+#define NODE_TRACKING_TIMELINE_TIMELINE_EVENT_H
+
+#include "proto/msg/event.pb-c.h"
+#include "proto/msg/records.pb-c.h"
+
+#include <stdbool.h>
+
+#define EVENT_KIND(name)  PXE__EVENT_KIND__EVENT_##name
+#define EVENT_STAGE(name) PXE__BOOT_STAGE__STAGE_##name
+
+/* How far a boot came. */
+enum timeline_rank {
+	TIMELINE_RANK_ADDRESS,
+	TIMELINE_RANK_LOADER,
+	TIMELINE_RANK_SCRIPT,
+	TIMELINE_RANK_KERNEL,
+	TIMELINE_RANK_INITRD,
+	TIMELINE_RANK_SYSTEM,
+	TIMELINE_RANK_REPORT,
+	TIMELINE_RANKS
+};
+
+/* What the configuration says about the profile that an event names. The history files store these
+ * bits, so their values must not change. */
+enum timeline_trait {
+	TIMELINE_INSTALLS = 1, /* the boot ends with an installer's report */
+	TIMELINE_LOCAL = 2,    /* the machine is to start from its disk */
+	TIMELINE_MENU = 4,     /* the built-in menu, or one of the profile */
+	TIMELINE_WAITS = 8,    /* the profile `wait` */
+	TIMELINE_CUSTOM = 16,  /* the node does not know which files the machine will request */
+	TIMELINE_NEEDS_INITRD = 32, /* an initrd must follow the kernel */
+	TIMELINE_HANDS_OVER = 64, /* after this event, the machine needs nothing from the cluster */
+};
+
+/* `profile` is the one that the event names, or NULL if that is built in or does not exist. */
+unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *profile);
+enum timeline_rank timeline_event_rank(const Pxe__Event *event);
+
+bool timeline_event_is_dhcp(Pxe__EventKind kind);
+/* An OFFER or ACK, also of the proxy. */
+bool timeline_event_is_reply(Pxe__EventKind kind);
+bool timeline_event_is_refusal(Pxe__EventKind kind);
+bool timeline_event_is_start(Pxe__EventKind kind);
+/* A file or script was delivered. */
+bool timeline_event_is_done(Pxe__EventKind kind);
+bool timeline_event_is_failure(Pxe__EventKind kind);
+/* The booted system has requested an address, or sent a report. */
+bool timeline_event_is_system(Pxe__EventKind kind);
+/* The text of a DISCOVER names the client's program. */
+bool timeline_event_names_ipxe(const char *text);
+/* The time of the request; the event of a transfer has that of its end. */
+uint64_t timeline_event_began_ms(const Pxe__Event *event);
+
+#endif

@@ -1,0 +1,259 @@
+#include "node/tracking/timeline/timeline_verdict.h"
+
+#include "proto/msg/event_text.h"
+
+void timeline_verdict_init(struct timeline_verdict *verdict)
+{
+	*verdict =
+		(struct timeline_verdict){.state = BOOT_STATE(RUNNING), .traits = TIMELINE_CUSTOM};
+}
+
+bool timeline_verdict_is_up(const struct timeline_verdict *verdict)
+{
+	return verdict->state == BOOT_STATE(UP) || verdict->state == BOOT_STATE(REPORTED) ||
+	       verdict->state == BOOT_STATE(INSTALLED);
+}
+
+static bool has_system(const struct timeline_verdict *verdict)
+{
+	return timeline_verdict_is_up(verdict) || verdict->state == BOOT_STATE(INSTALLING);
+}
+
+static bool installs(const struct timeline_verdict *verdict)
+{
+	return (verdict->traits & TIMELINE_INSTALLS) != 0;
+}
+
+static void conclude(struct timeline_verdict *verdict, Pxe__BootCause cause)
+{
+	const Pxe__BootState state = timeline_cause_of(cause)->state;
+
+	verdict->cause = cause;
+	verdict->state = state;
+	verdict->ended = state == BOOT_STATE(FAILED) || state == BOOT_STATE(NOTHING) ||
+			 state == BOOT_STATE(TO_DISK) || state == BOOT_STATE(REPLACED);
+}
+
+/* ---- a boot without a system */
+
+static Pxe__BootCause cause_of_silence(const struct timeline_verdict *verdict)
+{
+	return verdict->finding.transfers > 0 ? BOOT_CAUSE(TRANSFER_UNFINISHED)
+					      : verdict->finding.cause;
+}
+
+/* These follow from the configuration, so no missed event could contradict them. */
+static bool is_certain(Pxe__BootCause cause)
+{
+	return cause == BOOT_CAUSE(LOCAL_DISK) || cause == BOOT_CAUSE(NO_PROFILE) ||
+	       cause == BOOT_CAUSE(IGNORED) || cause == BOOT_CAUSE(SCRIPT_ERROR) ||
+	       cause == BOOT_CAUSE(NO_LOADER) || cause == BOOT_CAUSE(HANDED_OVER);
+}
+
+static void conclude_silence(struct timeline_verdict *verdict, bool has_gap)
+{
+	const Pxe__BootCause cause = cause_of_silence(verdict);
+
+	if (cause == BOOT_CAUSE(NONE) || (has_gap && !is_certain(cause)))
+		conclude(verdict, BOOT_CAUSE(EVENTS_MISSED));
+	else
+		conclude(verdict, cause);
+}
+
+/* ---- the system */
+
+/* A machine whose network boot has failed starts the system on its disk, which also requests an
+ * address. Returns BOOT_CAUSE(NONE) if the system cannot be that of the profile. */
+static Pxe__BootCause cause_of_system(const struct timeline_verdict *verdict, bool has_gap)
+{
+	const struct timeline_finding *finding = &verdict->finding;
+	const Pxe__BootCause cause = cause_of_silence(verdict);
+
+	if (cause == BOOT_CAUSE(SYSTEM_SILENT) || cause == BOOT_CAUSE(HANDED_OVER) ||
+		cause == BOOT_CAUSE(TRANSFER_UNFINISHED) || (has_gap && !is_certain(cause)))
+		return BOOT_CAUSE(SYSTEM_UP);
+	/* The system itself may have requested the template that failed. */
+	if (finding->rank == TIMELINE_RANK_INITRD && cause == BOOT_CAUSE(SCRIPT_ERROR))
+		return BOOT_CAUSE(SYSTEM_UP);
+	if ((verdict->traits & TIMELINE_CUSTOM) != 0 && finding->rank > TIMELINE_RANK_ADDRESS &&
+		cause != BOOT_CAUSE(FILE_MISSING) &&
+		timeline_cause_of(cause)->state == BOOT_STATE(STALLED))
+		return BOOT_CAUSE(SYSTEM_UNPROVEN);
+	return BOOT_CAUSE(NONE);
+}
+
+static void start_system(struct timeline_verdict *verdict, Pxe__BootCause cause, const char *text)
+{
+	conclude(verdict, cause);
+	event_text_clean(text, verdict->finding.detail, sizeof verdict->finding.detail);
+	if (installs(verdict) && !verdict->has_result) {
+		verdict->state = BOOT_STATE(INSTALLING);
+		verdict->cause = BOOT_CAUSE(NONE);
+	}
+}
+
+/* Returns true if the system that has requested an address counts as that of the profile. */
+static bool accept_system(struct timeline_verdict *verdict, bool has_gap)
+{
+	const Pxe__BootCause cause = cause_of_system(verdict, has_gap);
+
+	if (cause == BOOT_CAUSE(NONE))
+		return false;
+	start_system(verdict, cause, "");
+	verdict->finding.since_ms = verdict->system_ms;
+	return true;
+}
+
+static bool has_doubtful_system(const struct timeline_verdict *verdict)
+{
+	return !verdict->ended && verdict->system_ms != 0 && !has_system(verdict);
+}
+
+static void conclude_other_system(struct timeline_verdict *verdict)
+{
+	const Pxe__BootCause cause = verdict->finding.cause;
+
+	if (cause == BOOT_CAUSE(MENU))
+		conclude(verdict, BOOT_CAUSE(MENU_LEFT));
+	else if (verdict->state == BOOT_STATE(RUNNING))
+		conclude_silence(verdict, false);
+	/* A custom script may have gone on without the file. */
+	if (cause == BOOT_CAUSE(FILE_MISSING) && (verdict->traits & TIMELINE_CUSTOM) != 0)
+		verdict->state = BOOT_STATE(UNKNOWN);
+	verdict->ended = true;
+}
+
+/* The same rules as for the one-time boot's record (store/model/host/apply_boot.c). */
+static void take_report(struct timeline_verdict *verdict, const Pxe__Event *event)
+{
+	if (verdict->has_result && !event->failed)
+		return;
+	verdict->has_result = event->failed || !event->interim;
+	start_system(verdict,
+		event->failed       ? BOOT_CAUSE(FAILURE_REPORTED)
+		: installs(verdict) ? BOOT_CAUSE(INSTALLED)
+				    : BOOT_CAUSE(REPORTED),
+		event->text);
+	if (event->at_ms > verdict->finding.since_ms)
+		verdict->finding.since_ms = event->at_ms;
+}
+
+static void take_request(struct timeline_verdict *verdict, const Pxe__Event *event, unsigned traits)
+{
+	/* What a system fetches does not show that the machine has booted its profile. */
+	if (verdict->system_ms != 0 && event->at_ms > verdict->system_ms &&
+		(event->stage == EVENT_STAGE(FILE) || event->stage == EVENT_STAGE(TEMPLATE)))
+		return;
+	if (!timeline_finding_take(&verdict->finding, event, traits))
+		return;
+
+	const Pxe__BootCause cause = verdict->finding.cause;
+	verdict->state = BOOT_STATE(RUNNING);
+	verdict->cause = cause == BOOT_CAUSE(MENU) || cause == BOOT_CAUSE(WAITING)
+				 ? cause
+				 : BOOT_CAUSE(NONE);
+	/* After an OFFER, the rest of the exchange may follow. */
+	if (cause == BOOT_CAUSE(LOCAL_DISK) && event->kind != EVENT_KIND(DHCP_OFFER))
+		conclude(verdict, cause);
+}
+
+void timeline_verdict_take(
+	struct timeline_verdict *verdict, const Pxe__Event *event, unsigned traits, bool has_gap)
+{
+	if (verdict->ended)
+		return;
+	if (event->kind == EVENT_KIND(PHONE_HOME)) {
+		take_report(verdict, event);
+	} else if (event->kind == EVENT_KIND(BOOT_ONCE)) {
+		if (event->failed && installs(verdict) && !verdict->has_result) {
+			verdict->has_result = true;
+			start_system(verdict, BOOT_CAUSE(ONCE_FAILED), event->text);
+		}
+	} else if (event->kind == EVENT_KIND(SYSTEM_UP)) {
+		verdict->system_ms = verdict->system_ms != 0 ? verdict->system_ms : event->at_ms;
+	} else if (!has_system(verdict)) {
+		take_request(verdict, event, traits);
+	}
+	if (has_doubtful_system(verdict))
+		(void)accept_system(verdict, has_gap);
+}
+
+/* ---- time */
+
+/* How long after its last progress a boot may still go on. */
+static uint64_t open_for_ms(const struct timeline_verdict *verdict)
+{
+	const bool has_loaded = has_system(verdict) ||
+				verdict->finding.rank >= TIMELINE_RANK_KERNEL ||
+				verdict->cause == BOOT_CAUSE(HANDED_OVER) ||
+				verdict->cause == BOOT_CAUSE(SYSTEM_SILENT) ||
+				verdict->cause == BOOT_CAUSE(TRANSFER_UNFINISHED) ||
+				verdict->cause == BOOT_CAUSE(EVENTS_MISSED);
+
+	if (verdict->has_result)
+		return TIMELINE_LATE_FAILURE_MS;
+	if (!has_loaded)
+		return TIMELINE_LATE_MS;
+	return installs(verdict) ? TIMELINE_INSTALL_MS : TIMELINE_SYSTEM_MS;
+}
+
+bool timeline_verdict_advance(struct timeline_verdict *verdict, uint64_t now_ms, bool has_gap)
+{
+	const Pxe__BootState before = verdict->state;
+
+	if (verdict->ended)
+		return false;
+	if (has_doubtful_system(verdict) && !accept_system(verdict, has_gap)) {
+		if (now_ms > verdict->system_ms + TIMELINE_GRACE_MS)
+			conclude_other_system(verdict);
+		return verdict->ended;
+	}
+	const uint64_t since_ms = verdict->finding.since_ms;
+	if (verdict->state == BOOT_STATE(RUNNING) &&
+		now_ms > since_ms + timeline_cause_of(cause_of_silence(verdict))->patience_ms)
+		conclude_silence(verdict, has_gap);
+	if (verdict->state != BOOT_STATE(RUNNING) && now_ms > since_ms + open_for_ms(verdict)) {
+		if (verdict->state == BOOT_STATE(INSTALLING))
+			conclude(verdict, BOOT_CAUSE(NO_RESULT));
+		verdict->ended = true;
+	}
+	return verdict->ended || verdict->state != before;
+}
+
+/* Firmware tries its next boot option at once after these, so a restart is no sign of a reset. */
+static bool explains_restart(Pxe__BootCause cause)
+{
+	return cause == BOOT_CAUSE(SECURE_BOOT) || cause == BOOT_CAUSE(SHIM_STOPPED) ||
+	       cause == BOOT_CAUSE(FILE_MISSING) || cause == BOOT_CAUSE(GRUB_PROXY) ||
+	       cause == BOOT_CAUSE(HTTPS_NOT_REQUESTED);
+}
+
+void timeline_verdict_end(struct timeline_verdict *verdict, bool has_gap)
+{
+	if (verdict->ended)
+		return;
+	if (has_doubtful_system(verdict) && !accept_system(verdict, has_gap)) {
+		conclude_other_system(verdict);
+	} else if (verdict->state == BOOT_STATE(INSTALLING)) {
+		conclude(verdict, has_gap ? BOOT_CAUSE(EVENTS_MISSED) : BOOT_CAUSE(RESTARTED));
+		verdict->state = BOOT_STATE(REPLACED);
+	} else if (verdict->state == BOOT_STATE(RUNNING)) {
+		conclude_silence(verdict, has_gap);
+		if (verdict->state == BOOT_STATE(STALLED) && !explains_restart(verdict->cause))
+			verdict->cause = BOOT_CAUSE(RESTARTED);
+		if (verdict->state == BOOT_STATE(STALLED) || verdict->state == BOOT_STATE(UNKNOWN))
+			verdict->state = BOOT_STATE(REPLACED);
+	}
+	verdict->ended = true;
+}
+
+void timeline_verdict_why(const struct timeline_verdict *verdict, struct strbuf *out)
+{
+	timeline_cause_put(out, timeline_cause_of(verdict->cause)->why, verdict->finding.detail);
+}
+
+void timeline_verdict_advice(
+	const struct timeline_verdict *verdict, const char *machine, struct strbuf *out)
+{
+	timeline_cause_put(out, timeline_cause_of(verdict->cause)->advice, machine);
+}

@@ -1,0 +1,409 @@
+/* The state and cause that a sequence of events leads to, and the properties of all sequences. */
+#include "node/tracking/timeline/timeline_message.h"
+#include "proto/base/array.h"
+#include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_json.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define START_MS 1000000
+#define UEFI     8
+#define BIOS     1
+
+/* One character of a story. */
+struct move {
+	char key;
+	Pxe__EventKind kind;
+	Pxe__BootStage stage;
+	const char *text, *profile;
+	unsigned traits;
+	uint32_t arch, took_ms;
+	Pxe__BootCause cause;
+	bool failed, interim, by_ip6;
+};
+
+#define MOVE(key_, kind_, stage_, text_, ...)                                                      \
+	{                                                                                          \
+		.key = key_, .kind = EVENT_KIND(kind_), .stage = EVENT_STAGE(stage_),              \
+		.text = text_, __VA_ARGS__                                                         \
+	}
+#define OS .profile = "os"
+
+/* clang-format off */
+static const struct move moves[] = {
+	MOVE('U', DHCP_DISCOVER, NONE, "", .arch = UEFI),
+	MOVE('B', DHCP_DISCOVER, NONE, "", .arch = BIOS),
+	MOVE('6', DHCP_DISCOVER, NONE, "", .arch = UEFI, .by_ip6 = true),
+	MOVE('i', DHCP_DISCOVER, NONE, "iPXE", .arch = 0),
+	MOVE('r', DHCP_REFUSED, NONE, "full", .cause = BOOT_CAUSE(NO_ADDRESS)),
+	MOVE('n', DHCP_OFFER, NONE, "no profile", .cause = BOOT_CAUSE(NO_PROFILE)),
+	MOVE('N', DHCP_OFFER, NONE, "an old node's reason", .arch = 0),
+	MOVE('d', DHCP_OFFER, NONE, "", .profile = "local", .traits = TIMELINE_LOCAL),
+	MOVE('o', DHCP_OFFER, NONE, "ipxe/a.efi", OS),
+	MOVE('a', DHCP_ACK, NONE, "ipxe/a.efi", OS),
+	MOVE('h', DHCP_ACK, NONE, "https://10.0.0.1/a.efi", OS),
+	MOVE('p', DHCP_PROXY, NONE, "ipxe/a.efi", OS),
+	MOVE('l', TFTP_DONE, LOADER, "ipxe/a.efi", OS),
+	MOVE('L', TFTP_DONE, LOADER, "ipxe/a.efi", OS, .took_ms = 9000),
+	MOVE('z', TFTP_DONE, LOADER, "shim/shimx64.efi", OS),
+	MOVE('g', TFTP_DONE, LOADER, "grub/grubx64.efi", OS),
+	MOVE('e', HTTP_FAILED, SCRIPT, "cannot boot: no file", .arch = 0),
+	MOVE('s', SCRIPT, SCRIPT, "boot.ipxe", OS),
+	MOVE('m', SCRIPT, SCRIPT, "boot.ipxe", .profile = "menu", .traits = TIMELINE_MENU),
+	MOVE('D', SCRIPT, SCRIPT, "boot.ipxe", .profile = "local", .traits = TIMELINE_LOCAL),
+	MOVE('(', HTTP_START, KERNEL, "os/kernel", OS),
+	MOVE('k', HTTP_DONE, KERNEL, "os/kernel", OS),
+	MOVE('K', HTTP_DONE, KERNEL, "os/memtest", OS, .traits = TIMELINE_HANDS_OVER),
+	MOVE('x', HTTP_FAILED, KERNEL, "os/kernel", OS),
+	MOVE('X', TFTP_FAILED, KERNEL, "os/kernel", OS, .took_ms = 9000),
+	MOVE('I', HTTP_DONE, INITRD, "os/initrd", OS),
+	MOVE('f', HTTP_DONE, FILE, "os/file", OS),
+	MOVE('?', FILE_MISSING, NONE, "os/typo", .arch = 0),
+	MOVE('A', FILE_MISSING, NONE, "ipxe/autoexec.ipxe", .arch = 0),
+	MOVE('S', SYSTEM_UP, SYSTEM, "", .arch = 0),
+	MOVE('+', PHONE_HOME, NONE, "ok", .arch = 0),
+	MOVE('~', PHONE_HOME, NONE, "busy", .interim = true),
+	MOVE('-', PHONE_HOME, NONE, "no disk", .failed = true),
+	MOVE('O', BOOT_ONCE, NONE, "failed os", .failed = true),
+};
+/* clang-format on */
+
+/* Further characters: silence, a gap in the events, and an event that is stamped before the last. */
+static const char pauses[] = ".,;!#<";
+
+struct run {
+	struct timeline *timeline;
+	uint64_t now_ms, number, gaps;
+	unsigned traits, stopped;
+	bool is_late;
+	struct timeline *replay; /* gets only what a node stores; may be NULL */
+};
+
+static uint8_t mac[6] = {0x52, 0x54, 0, 0, 0, 1};
+
+static void on_news(void *ctx, const struct timeline_boot *boot, enum timeline_news news)
+{
+	(void)ctx, (void)boot, (void)news;
+}
+
+static void on_changed(void *ctx, const struct timeline_boot *boot, uint64_t now_ms)
+{
+	struct run *run = ctx;
+
+	(void)boot;
+	if (run->replay == NULL)
+		return;
+	timeline_set_gaps(run->replay, run->gaps);
+	timeline_advance(run->replay, &(ProtobufCBinaryData){sizeof mac, mac}, now_ms);
+}
+
+static void on_stopped(void *ctx, const struct timeline_boot *boot)
+{
+	(void)boot;
+	((struct run *)ctx)->stopped++;
+}
+
+static void wait_for(struct run *run, uint64_t ms)
+{
+	run->now_ms += ms;
+	timeline_tick(
+		run->timeline, run->now_ms, &(struct timeline_ticker){on_changed, on_stopped, run});
+}
+
+static void post(struct run *run, const struct move *move)
+{
+	Pxe__Event event = PXE__EVENT__INIT;
+	uint8_t ip[IP_BYTES_MAX];
+	const unsigned traits = move->traits | (move->profile != NULL ? run->traits : 0);
+
+	wait_for(run, 200);
+	event.at_ms = run->now_ms - (run->is_late ? 300 : 0);
+	event.number = ++run->number;
+	event.mac = (ProtobufCBinaryData){sizeof mac, mac};
+	event.ip = msg_ip_field(move->by_ip6 ? IP6_ANY : 0x0a000001, ip);
+	event.kind = move->kind;
+	event.stage = move->stage;
+	event.text = (char *)(uintptr_t)move->text;
+	event.profile = (char *)(uintptr_t)(move->profile != NULL ? move->profile : "");
+	event.arch = move->arch;
+	event.took_ms = move->took_ms;
+	event.cause = move->cause;
+	event.failed = move->failed;
+	event.interim = move->interim;
+	run->is_late = false;
+	if (timeline_step(run->timeline, &event, traits) == NULL || run->replay == NULL)
+		return;
+	timeline_set_gaps(run->replay, run->gaps);
+	assert_non_null(timeline_step(run->replay, &event, traits));
+}
+
+static void play(struct run *run, char key)
+{
+	static const uint64_t pause_ms[] = {TIMELINE_GRACE_MS + 1, TIMELINE_EARLY_MS + 1,
+		TIMELINE_LATE_MS + 1, TIMELINE_INSTALL_MS + 1};
+
+	if (key == '#')
+		timeline_set_gaps(run->timeline, ++run->gaps);
+	else if (key == '<')
+		run->is_late = true;
+	else if (strchr(pauses, key) != NULL)
+		wait_for(run, pause_ms[strchr(pauses, key) - pauses]);
+	for (size_t i = 0; i < ARRAY_COUNT(moves); i++)
+		if (moves[i].key == key)
+			post(run, &moves[i]);
+}
+
+static struct run run_new(unsigned traits)
+{
+	struct run run = {.timeline = timeline_new(), .now_ms = START_MS, .traits = traits};
+
+	timeline_watch(run.timeline, on_news, NULL);
+	return run;
+}
+
+struct boots {
+	const struct timeline_boot *boot[64]; /* newest first */
+	size_t count;
+};
+
+static bool add_boot(void *ctx, const struct timeline_boot *boot)
+{
+	struct boots *boots = ctx;
+
+	boots->boot[boots->count++] = boot;
+	return boots->count < ARRAY_COUNT(boots->boot);
+}
+
+static struct boots boots_of(const struct timeline *timeline)
+{
+	struct boots boots = {.count = 0};
+
+	timeline_each(timeline, add_boot, &boots);
+	return boots;
+}
+
+/* ---- stories */
+
+#define PLAIN   TIMELINE_NEEDS_INITRD
+#define CUSTOM  TIMELINE_CUSTOM
+#define INSTALL (TIMELINE_INSTALLS | TIMELINE_NEEDS_INITRD)
+#define STORY(moves, traits, boots, state, cause, stopped)                                         \
+	{                                                                                          \
+		moves, traits, boots, BOOT_STATE(state), BOOT_CAUSE(cause), stopped                \
+	}
+
+/* The state and cause are those of the first boot. `stopped` counts the announcements. */
+static const struct story {
+	const char *moves;
+	unsigned traits, boots;
+	Pxe__BootState state;
+	Pxe__BootCause cause;
+	unsigned stopped;
+} stories[] = {
+	/* Boots that work, with the detours that real ones take. */
+	STORY("UoalioaskIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoalioaskIS+!", PLAIN, 1, REPORTED, REPORTED, 0),
+	STORY("Ur.UoalioaskIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("Un6oalioaskIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoalioanskIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoalsioaskIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("Uoal,ioaskIS", PLAIN, 1, UP, SYSTEM_UP, 1),
+	STORY("Uoas(x(kIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("Uoas((X,kIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoaskIX,S", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoaskI?,S", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoaskS<I.", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("Uoa#S.", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoaS#.", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("Uoasf,S", CUSTOM, 1, UP, SYSTEM_UP, 0),
+	STORY("UoasS", CUSTOM, 1, UP, SYSTEM_UNPROVEN, 0),
+	STORY("UoaskIS~;+!", INSTALL, 1, INSTALLED, INSTALLED, 0),
+	STORY("UoaskI;;;+", INSTALL, 1, INSTALLED, INSTALLED, 1),
+	STORY("UoasK,", 0, 1, HANDED_OVER, HANDED_OVER, 0),
+	STORY("Uoam,,skI;", PLAIN, 1, HANDED_OVER, HANDED_OVER, 0),
+	STORY("Ud.UdUdS.", 0, 1, TO_DISK, LOCAL_DISK, 0),
+	STORY("Ud.UoaskIS", PLAIN, 2, TO_DISK, LOCAL_DISK, 0),
+	STORY("UoalioaD6rS.", 0, 1, TO_DISK, LOCAL_DISK, 0),
+	STORY("UoamS.", PLAIN, 1, TO_DISK, MENU_LEFT, 0),
+	/* Boots that do not. The system that follows them is the one on the disk. */
+	STORY("U,", 0, 1, STALLED, NO_OFFER, 1),
+	STORY("Un.UnS.", 0, 1, NOTHING, NO_PROFILE, 0),
+	STORY("UN.", 0, 1, NOTHING, NO_PROFILE, 0),
+	STORY("Ur.Ur.Ur.Ur.", 0, 1, FAILED, NO_ADDRESS, 1),
+	STORY("Uo,", PLAIN, 1, STALLED, OFFER_IGNORED, 1),
+	STORY("Upr,", PLAIN, 1, STALLED, PROXY_IGNORED, 1),
+	STORY("Uoa,", PLAIN, 1, STALLED, LOADER_NOT_REQUESTED, 1),
+	STORY("Uoh,", PLAIN, 1, STALLED, HTTPS_NOT_REQUESTED, 1),
+	STORY("Uoal,U", PLAIN, 2, STALLED, SECURE_BOOT, 1),
+	STORY("Uoal6r,", PLAIN, 1, STALLED, SECURE_BOOT, 1),
+	STORY("UoalS.", PLAIN, 1, STALLED, SECURE_BOOT, 1),
+	STORY("UoalU.", PLAIN, 2, REPLACED, SECURE_BOOT, 1),
+	STORY("UoalA,", PLAIN, 1, STALLED, LOADER_STOPPED, 1),
+	STORY("Boal,", PLAIN, 1, STALLED, LOADER_STOPPED, 1),
+	STORY("Uoaz,", PLAIN, 1, STALLED, SHIM_STOPPED, 1),
+	STORY("Upg,", PLAIN, 1, STALLED, GRUB_PROXY, 1), /* FIELD 46 */
+	STORY("Boalililil.il.il.il.", PLAIN, 1, FAILED, LOADER_LOOP, 1),
+	STORY("UoalioaL,", PLAIN, 1, STALLED, SCRIPT_NOT_REQUESTED, 1),
+	STORY("UoaesS.", PLAIN, 1, FAILED, SCRIPT_ERROR, 1),
+	STORY("UoasSf.", PLAIN, 1, STALLED, KERNEL_NOT_REQUESTED, 1),
+	STORY("Uoas?,", CUSTOM, 1, STALLED, FILE_MISSING, 1),
+	STORY("Uoas?S.", CUSTOM, 1, UNKNOWN, FILE_MISSING, 0),
+	STORY("Uoas(xS.", PLAIN, 1, FAILED, TRANSFER_FAILED, 1),
+	STORY("Uoas(,", PLAIN, 1, RUNNING, NONE, 0),
+	STORY("Uoas(;", PLAIN, 1, STALLED, TRANSFER_UNFINISHED, 1),
+	STORY("UoaskS.", PLAIN, 1, STALLED, INITRD_NOT_REQUESTED, 1),
+	STORY("UoaskI,", PLAIN, 1, RUNNING, NONE, 0),
+	STORY("UoaskI;", PLAIN, 1, STALLED, SYSTEM_SILENT, 1),
+	STORY("UoaskIU.", PLAIN, 2, REPLACED, RESTARTED, 0),
+	STORY("Uoa#,", PLAIN, 1, UNKNOWN, EVENTS_MISSED, 0),
+	STORY("Uoam,", PLAIN, 1, RUNNING, MENU, 0),
+	STORY("Uoam;", PLAIN, 1, NOTHING, MENU, 0),
+	STORY("UoaskIS-+", PLAIN, 1, FAILED, FAILURE_REPORTED, 0),
+	STORY("UoaskIS+-", INSTALL, 1, FAILED, FAILURE_REPORTED, 0),
+	STORY("UoaskIS+;-", INSTALL, 1, INSTALLED, INSTALLED, 0),
+	STORY("UoaskISO", INSTALL, 1, FAILED, ONCE_FAILED, 0),
+	STORY("UoaskIS!", INSTALL, 1, UNKNOWN, NO_RESULT, 0),
+	/* Without DHCP, a script begins the next boot. */
+	STORY("skIS,es,", PLAIN, 2, UP, SYSTEM_UP, 1),
+};
+
+static void each_story_has_its_state_and_cause(void **state)
+{
+	unsigned wrong = 0;
+
+	(void)state;
+	for (const struct story *story = stories; story < stories + ARRAY_COUNT(stories); story++) {
+		struct run run = run_new(story->traits);
+
+		for (const char *key = story->moves; *key != '\0'; key++)
+			play(&run, *key);
+
+		const struct boots boots = boots_of(run.timeline);
+		const struct timeline_verdict *first = &boots.boot[boots.count - 1]->verdict;
+		if (boots.count != story->boots || first->state != story->state ||
+			first->cause != story->cause || run.stopped != story->stopped) {
+			print_error("%s: %zu boots, state %d, cause %d, %u announced\n",
+				story->moves, boots.count, first->state, first->cause, run.stopped);
+			wrong++;
+		}
+		timeline_free(run.timeline);
+	}
+	assert_int_equal(wrong, 0);
+}
+
+/* ---- properties */
+
+#define SEQUENCES      500
+#define SEQUENCE_MOVES 20
+
+static char *json_of(const struct timeline *timeline, const struct timeline_boot *boot)
+{
+	static struct timeline_message message;
+
+	timeline_message_fill(&message, timeline, boot, "");
+	return msg_json(&message.boot.base, false);
+}
+
+/* Takes `other`. */
+static void expect_boot(const char *story, const char *json, char *other)
+{
+	if (strcmp(json, other) != 0)
+		fail_msg("after %s:\n%s\n%s", story, json, other);
+	free(other);
+}
+
+static char random_key(unsigned *seed)
+{
+	const size_t at = (size_t)rand_r(seed) % (ARRAY_COUNT(moves) + 10);
+
+	if (at < ARRAY_COUNT(moves))
+		return moves[at].key;
+	return pauses[at % (sizeof pauses - 2)]; /* not '<': a late event is no later event */
+}
+
+static void check_sequence(struct run *run, unsigned seed)
+{
+	char story[SEQUENCE_MOVES + 2] = "", *ended[SEQUENCE_MOVES] = {NULL};
+	const uint64_t from_ms = run->now_ms;
+
+	for (size_t i = 0; i <= SEQUENCE_MOVES; i++) {
+		story[i] = (char)(i < SEQUENCE_MOVES ? random_key(&seed) : '!');
+		play(run, story[i]);
+
+		struct boots boots = boots_of(run->timeline);
+		const struct boots replayed = boots_of(run->replay);
+		assert_int_equal(boots.count, replayed.count);
+		while (boots.count > 0 && boots.boot[boots.count - 1]->started_ms <= from_ms)
+			boots.count--;
+		for (size_t k = 0; k < boots.count; k++) {
+			const struct timeline_verdict *verdict = &boots.boot[k]->verdict;
+			char **before = &ended[boots.count - 1 - k];
+
+			assert_true(verdict->ended || (k == 0 && i < SEQUENCE_MOVES));
+			if (!verdict->ended || (*before != NULL && k > 1))
+				continue;
+			assert_true(verdict->state != BOOT_STATE(RUNNING) &&
+				    verdict->state != BOOT_STATE(INSTALLING));
+			assert_int_not_equal(verdict->cause, BOOT_CAUSE(NONE));
+			if (*before == NULL)
+				*before = json_of(run->timeline, boots.boot[k]);
+			expect_boot(story, *before, json_of(run->timeline, boots.boot[k]));
+			expect_boot(story, *before, json_of(run->replay, replayed.boot[k]));
+		}
+	}
+	for (size_t i = 0; i < SEQUENCE_MOVES; i++)
+		free(ended[i]);
+}
+
+static void every_boot_ends_and_then_survives_later_events_and_a_restart(void **state)
+{
+	static const unsigned traits[] = {PLAIN, CUSTOM, INSTALL};
+
+	(void)state;
+	for (unsigned first = 0; first < SEQUENCES; first += 50) {
+		struct run run = run_new(0);
+
+		run.replay = timeline_new();
+		for (unsigned seed = first; seed < first + 50; seed++) {
+			run.traits = traits[seed % ARRAY_COUNT(traits)];
+			check_sequence(&run, seed);
+		}
+		timeline_free(run.timeline);
+		timeline_free(run.replay);
+	}
+}
+
+static void every_cause_has_a_sentence_and_a_problem_has_a_next_step(void **state)
+{
+	(void)state;
+	for (unsigned i = 1; i < pxe__boot_cause__descriptor.n_values; i++) {
+		const struct timeline_cause *cause = timeline_cause_of(
+			(Pxe__BootCause)pxe__boot_cause__descriptor.values[i].value);
+		const bool has_worked = cause->state == BOOT_STATE(UP) ||
+					cause->state == BOOT_STATE(REPORTED) ||
+					cause->state == BOOT_STATE(INSTALLED) ||
+					cause->state == BOOT_STATE(TO_DISK) ||
+					cause->state == BOOT_STATE(HANDED_OVER);
+
+		assert_string_not_equal(cause->why, "");
+		assert_int_equal(cause->advice[0] == '\0', has_worked);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_story_has_its_state_and_cause),
+		cmocka_unit_test(every_boot_ends_and_then_survives_later_events_and_a_restart),
+		cmocka_unit_test(every_cause_has_a_sentence_and_a_problem_has_a_next_step),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
