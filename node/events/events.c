@@ -1,7 +1,7 @@
 /* Events come from the loop and from the TFTP and HTTP threads. They are copied into a ring under a
  * lock; an async wakes the loop, which stamps, numbers and delivers them:
  *
- *   events_post() -> ring (bounded; full: counted) -> uv_async, or a timer
+ *   events_post() -> events_downloads.c -> ring (bounded; full: counted) -> uv_async, or a timer
  *                 -> deliver: watchers, log, other nodes
  *
  * The first event after a pause wakes the loop at once; those that follow it closely are gathered for
@@ -14,6 +14,7 @@
  */
 #include "node/events/events.h"
 
+#include "node/events/events_downloads.h"
 #include "node/events/events_limit.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
@@ -53,13 +54,15 @@ struct events {
 	struct events_config config;
 	char node[64];
 	uv_async_t wake;
-	uv_timer_t gathered;
+	uv_timer_t gathered, period;
 	unsigned open_handles;
-	pthread_mutex_t lock; /* of the next six; the first `count` from `head` on are the loop's */
+	pthread_mutex_t lock; /* of the next eight; `count` events from `head` on are the loop's */
+	struct events_downloads downloads;
 	struct event ring[EVENTS_RING];
 	uint32_t dropped_after[EVENTS_RING];
 	size_t head, count;
-	bool gathers; /* the timer runs */
+	bool gathers;    /* the timer runs */
+	bool needs_wake; /* as soon as the lock is released */
 	uint64_t dropped;
 	uint64_t number, next_handle, gaps;
 	struct watcher watchers[EVENTS_WATCHERS];
@@ -295,6 +298,45 @@ static void on_gathered(uv_timer_t *timer)
 	turn(timer->data);
 }
 
+/* Under the lock. */
+static void enqueue(void *ctx, const struct event *event)
+{
+	struct events *events = ctx;
+	struct event *slot = &events->ring[(events->head + events->count) % EVENTS_RING];
+
+	if (events->count == EVENTS_RING) {
+		events->dropped++;
+		events->dropped_after[(events->head + EVENTS_RING - 1) % EVENTS_RING]++;
+		return;
+	}
+	*slot = *event;
+	slot->host[sizeof slot->host - 1] = '\0';
+	slot->text[sizeof slot->text - 1] = '\0';
+	slot->profile[sizeof slot->profile - 1] = '\0';
+	boot_ticket_redact(slot->text);
+	if (++events->count == (events->gathers ? EVENTS_PER_TURN : 1))
+		events->needs_wake = true;
+}
+
+static void unlock_and_wake(struct events *events)
+{
+	bool needs_wake = events->needs_wake;
+
+	events->needs_wake = false;
+	pthread_mutex_unlock(&events->lock);
+	if (needs_wake)
+		uv_async_send(&events->wake);
+}
+
+static void on_period(uv_timer_t *timer)
+{
+	struct events *events = timer->data;
+
+	pthread_mutex_lock(&events->lock);
+	events_downloads_end_period(&events->downloads);
+	unlock_and_wake(events);
+}
+
 int events_open(const struct events_config *config, struct events **ret_events)
 {
 	struct events *events;
@@ -312,36 +354,25 @@ int events_open(const struct events_config *config, struct events **ret_events)
 	}
 	pthread_mutex_init(&events->lock, NULL);
 	uv_timer_init(config->loop, &events->gathered);
-	events->open_handles = 2;
+	uv_timer_init(config->loop, &events->period);
+	events->open_handles = 3;
 	uv_unref((uv_handle_t *)&events->gathered);
-	events->wake.data = events->gathered.data = events;
+	uv_unref((uv_handle_t *)&events->period);
+	events->wake.data = events->gathered.data = events->period.data = events;
+	events->downloads.report = enqueue;
+	events->downloads.ctx = events;
+	uv_timer_start(
+		&events->period, on_period, EVENTS_DOWNLOADS_PERIOD_MS, EVENTS_DOWNLOADS_PERIOD_MS);
 	*ret_events = events;
 	return 0;
 }
 
 void events_post(struct events *events, const struct event *event)
 {
-	struct event *slot;
-	bool wake = false;
-
 	assert(events != NULL && event != NULL && event->mac_bytes <= sizeof event->mac);
 	pthread_mutex_lock(&events->lock);
-	if (events->count == EVENTS_RING) {
-		events->dropped++;
-		events->dropped_after[(events->head + EVENTS_RING - 1) % EVENTS_RING]++;
-	} else {
-		slot = &events->ring[(events->head + events->count) % EVENTS_RING];
-		*slot = *event;
-		slot->host[sizeof slot->host - 1] = '\0';
-		slot->text[sizeof slot->text - 1] = '\0';
-		slot->profile[sizeof slot->profile - 1] = '\0';
-		boot_ticket_redact(slot->text);
-		events->count++;
-		wake = events->count == (events->gathers ? EVENTS_PER_TURN : 1);
-	}
-	pthread_mutex_unlock(&events->lock);
-	if (wake)
-		uv_async_send(&events->wake);
+	events_downloads_add(&events->downloads, event);
+	unlock_and_wake(events);
 }
 
 void events_deliver_foreign(struct events *events, const Pxe__Event *event)
@@ -414,4 +445,5 @@ void events_close(struct events *events)
 		return;
 	uv_close((uv_handle_t *)&events->wake, on_closed);
 	uv_close((uv_handle_t *)&events->gathered, on_closed);
+	uv_close((uv_handle_t *)&events->period, on_closed);
 }

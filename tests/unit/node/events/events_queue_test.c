@@ -1,5 +1,6 @@
 /* Events: in order, from several threads, bounded, to watchers and other nodes. */
 #include "node/events/events.h"
+#include "node/events/events_downloads.h"
 #include "node/events/events_limit.h"
 
 #include <pthread.h>
@@ -178,6 +179,41 @@ static void test_a_file_that_left_at_once_is_begun_and_done(void **state)
 	}
 }
 
+struct downloaded {
+	unsigned starts, ends;
+	uint64_t bytes;
+};
+
+static void on_download(void *ctx, const Pxe__Event *event)
+{
+	struct downloaded *downloaded = ctx;
+
+	if (event->kind == PXE__EVENT_KIND__EVENT_HTTP_START) {
+		downloaded->starts++;
+	} else {
+		downloaded->ends++;
+		downloaded->bytes += event->bytes;
+	}
+}
+
+static void test_combined_downloads_are_delivered_without_a_further_event(void **state)
+{
+	struct rig *r = *state;
+	const struct event done = {.kind = PXE__EVENT_KIND__EVENT_HTTP_DONE,
+		.ip = 0x0a000001,
+		.bytes = 1,
+		.at_once = true};
+	struct downloaded downloaded = {0};
+	events_watch(r->events, on_download, &downloaded);
+	for (unsigned i = 0; i < 2 * EVENTS_QUEUED_MAX; i++)
+		events_post(r->events, &done);
+	assert_int_equal(events_dropped(r->events), 0);
+	while (downloaded.bytes < 2 * EVENTS_QUEUED_MAX)
+		uv_run(&r->loop, UV_RUN_ONCE);
+	assert_int_equal(downloaded.ends, EVENTS_DOWNLOADS_SINGLE + 1);
+	assert_int_equal(downloaded.starts, downloaded.ends);
+}
+
 /* The loop sleeps until there is something to do: nothing stays in the queue for lack of a call. */
 static void test_events_behind_others_are_delivered_without_a_new_reason(void **state)
 {
@@ -228,6 +264,7 @@ int main(void)
 		TEST(test_threads_post_and_watchers_see_all_in_order),
 		TEST(test_a_full_queue_counts_what_it_drops),
 		TEST(test_a_file_that_left_at_once_is_begun_and_done),
+		TEST(test_combined_downloads_are_delivered_without_a_further_event),
 		TEST(test_events_behind_others_are_delivered_without_a_new_reason),
 		TEST(test_a_turn_of_the_loop_delivers_only_some),
 		TEST(test_foreign_events_go_to_watchers_only),
