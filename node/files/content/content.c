@@ -89,8 +89,9 @@ struct event content_event(const struct content *content, Pxe__EventKind kind, i
 		.ticket = content->ticket};
 
 	memcpy(event.mac, content->mac, sizeof event.mac);
-	snprintf(event.host, sizeof event.host, "%s", content->host);
-	snprintf(event.profile, sizeof event.profile, "%s", content->profile);
+	memcpy(event.host, content->host, strnlen(content->host, sizeof event.host - 1));
+	memcpy(event.profile, content->profile,
+		strnlen(content->profile, sizeof event.profile - 1));
 	if (content->kind == CONTENT_UNSOUND)
 		snprintf(event.text, sizeof event.text, "%.*s", (int)strcspn(content->text, "\n"),
 			content->text);

@@ -2,8 +2,10 @@
 #include "node/files/http/http_impl.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/strbuf.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* Of an answer that was broken off: what came of it, its few headers among that. A small one leaves
  * at once or not at all. */
@@ -21,8 +23,10 @@ static uint64_t sent_of(const struct http_conn *conn)
 
 static void name_path(const struct content_request *asked, struct event *event)
 {
-	snprintf(event->text, sizeof event->text, "%.240s%s", asked->path,
-		asked->by_https ? " by HTTPS" : "");
+	struct strbuf text = strbuf_over(event->text, sizeof event->text);
+
+	strbuf_add_bytes(&text, asked->path, strnlen(asked->path, 240));
+	strbuf_add(&text, asked->by_https ? " by HTTPS" : "");
 }
 
 void http_watch_begin(struct http_conn *conn, const struct content *content,

@@ -8,6 +8,7 @@
 #include "proto/host/tcp_ends.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -225,12 +226,21 @@ static bool is_stopped(struct http_worker *worker)
 	return stop;
 }
 
+/* A thread that preempts whatever runs when a request arrives serves about two requests per context
+ * switch, and interrupts the event loop. With this policy it has the same share of the processors, and
+ * starts at once on an idle one, but otherwise finds many requests waiting. */
+static void avoid_preempting(void)
+{
+	(void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+}
+
 static void *run(void *ctx)
 {
 	struct http_worker *worker = ctx;
 	struct epoll_event events[EVENTS_MAX];
 	uint64_t scanned_ms = clock_now_ms();
 
+	avoid_preempting();
 	while (!is_stopped(worker)) {
 		int count = epoll_wait(
 			worker->epoll, events, EVENTS_MAX, LIST_EMPTY(&worker->due) ? SCAN_MS : 0);
