@@ -67,7 +67,7 @@ static void declare(struct image_intake *intake, const uint8_t sha256[32], uint6
 		LIST_INSERT_HEAD(&intake->blobs, blob, link);
 		hash_table_put(&intake->by_hash, hash_of(sha256), blob);
 	}
-	if (blob->writer == NULL && !blob->working)
+	if (!blob->working && blob->writer == NULL)
 		blob->bytes = bytes;
 	blob->heard_ms = clock_now_ms();
 }
