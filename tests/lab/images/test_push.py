@@ -63,6 +63,15 @@ def test_an_image_pushed_on_one_node_is_served_by_every_other(healthy, versions,
             assert fetched(client, node, f"big/{path}") == digest(versions[0] / path)
 
 
+@pytest.mark.promise("P7")
+def test_every_node_serves_the_new_version_as_soon_as_the_push_returns(healthy, client, tmp_path):
+    client.udhcpc()
+    for node in healthy.nodes:
+        (tmp_path / "name").write_text(node.name)
+        node.pxectl("image", "push", "prompt", tmp_path)
+        assert client.run("curl", "-sSf", *[f"http://{each.ip}/prompt/name" for each in healthy.nodes]).stdout == node.name * len(healthy.nodes)
+
+
 def test_the_node_pushed_to_dies_in_the_middle(healthy, versions, client):
     client.udhcpc()
     node = healthy.nodes[1]

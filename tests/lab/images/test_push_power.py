@@ -1,9 +1,10 @@
-"""The disks that store images lose power. A push that has succeeded is on all of them, and no file is ever visible in part."""
+"""The disks that store images lose power or fail. A push that has succeeded is on all of them, and no file is ever visible in part."""
 
 import fcntl
 import hashlib
 import os
 import struct
+from contextlib import ExitStack
 
 import pytest
 from test_push import digest, push
@@ -20,8 +21,8 @@ TREES = {"large": [(17 << 20) + 5], "medium": [200_000] * 200, "small": [3000] *
 class Disk:
     """An ext4 file system for a node's images."""
 
-    def __init__(self, node):
-        self.node, self.blobs, self.image = node, node.dir / "data" / "blobs", node.dir / "blobs.img"
+    def __init__(self, node, folder):
+        self.node, self.blobs, self.image = node, node.dir / "data" / "blobs", folder / "blobs.img"
         node.kill()
         run("truncate", "-s", "256M", self.image)
         owner = self.blobs.stat()
@@ -55,7 +56,7 @@ def disks(lab):
     made = []
     try:
         for node in lab.nodes:
-            made.append(Disk(node))
+            made.append(Disk(node, node.dir))
             node.start()
         lab.wait_serving()
         yield made
@@ -98,3 +99,26 @@ def test_a_node_that_loses_power_during_a_push_keeps_only_whole_files_and_catche
     assert pushing.returncode == 0, output
     wait_for("all files on all nodes", lambda: all(digests <= each.names() for each in disks))
     assert not any(each.damaged() for each in disks)
+
+
+@pytest.mark.parametrize("sizes", [[200_000] * 60, [12 << 20]], ids=["medium", "large"])
+def test_a_push_fails_if_the_disk_fails_to_write_in_the_background(healthy, tmp_path, sizes):
+    """The file system has room and accepts every write(), but the device below it does not."""
+    node, device, tree = healthy.nodes[0], tmp_path / "device", tmp_path / "tree"
+    device.mkdir()
+    tree.mkdir()
+    digests = write_tree(tree, sizes)
+    with ExitStack() as undo:
+        run("mount", "-t", "tmpfs", "tmpfs", device)
+        undo.callback(run, "umount", "--lazy", device)
+        disk = Disk(node, device)
+        undo.callback(run, "umount", disk.blobs)
+        undo.callback(node.kill)
+        node.start()
+        healthy.wait_serving()
+        run("mount", "-o", f"remount,size={disk.image.stat().st_blocks * 512 + (6 << 20)}", device)
+        assert node.pxectl("image", "push", "unwritten", tree, check=False).returncode != 0
+        assert node.pxectl("image", "show", "unwritten", check=False).returncode != 0
+        run("mount", "-o", "remount,size=600m", device)
+        disk.cut_power()
+        assert not digests <= disk.names() and not disk.damaged()
