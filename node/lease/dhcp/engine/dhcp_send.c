@@ -43,6 +43,8 @@ void dhcp_send_choose_boot(struct dhcp_step *step, ipaddr ip)
 	 * stopped waiting. */
 	if (!step->view->fresh && step->request->stage != DHCP_STAGE_SELECTING)
 		engine->boot.cancels = false;
+	if (step->request->stage == DHCP_STAGE_BOOTP) /* its reply has no PXE options */
+		engine->boot.cancels = false;
 }
 
 /* OFFER and ACK of `ip`. A machine that wants to boot and gets nothing to boot is worth a word. */

@@ -65,14 +65,20 @@ static void expect_last_event(const struct rig *rig, Pxe__EventKind kind, const 
 
 static void put_host(struct rig *rig, bool locked)
 {
-	uint8_t mac[6];
+	uint8_t mac[6], ip[] = {10, 0, 0, 150}, file[] = "own.cfg";
+	Pxe__Option option = PXE__OPTION__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
 	Pxe__Host host = PXE__HOST__INIT;
 	rig_mac(1, mac);
 	host.name = pxe_text("n01");
 	host.n_mac = 1;
 	host.mac = &(ProtobufCBinaryData){sizeof mac, mac};
+	host.ip = (ProtobufCBinaryData){sizeof ip, ip};
 	host.locked = locked;
+	option.code = DHCP4_BOOT_FILE;
+	option.data = (ProtobufCBinaryData){sizeof file - 1, file};
+	host.n_options = 1;
+	host.options = &(Pxe__Option *){&option};
 	put.object_case = PXE__PUT__OBJECT_HOST;
 	put.host = &host;
 	put.level = state_level_max();
@@ -110,6 +116,17 @@ static void u_boot_and_a_raspberry_pi_get_only_an_address(void **state)
 	pxe_expect_no_boot(rig);
 	discover(rig, BIOS, DHCP4_ARCH_RPI);
 	pxe_expect_no_boot(rig);
+}
+
+static void bootp_keeps_the_boot_options_of_its_host(void **state)
+{
+	struct rig *rig = *state;
+	struct ask ask = {.type = DHCP4_BOOTP, .client = 1};
+	const uint8_t filler[200] = {0}; /* the reply is no longer than the request */
+	ask_option(&ask, 224, filler, sizeof filler);
+	put_host(rig, false);
+	assert_true(rig_ask(rig, &ask));
+	pxe_expect_text(rig, DHCP4_BOOT_FILE, "own.cfg", false);
 }
 
 static void in_proxy_mode_uefi_gets_the_menu_from_port_4011(void **state) /* FIELD 30 */
@@ -170,7 +187,7 @@ static void a_host_without_a_profile_leaves_if_it_is_locked(void **state)
 	rig_subnet(rig, "lab", IP(10, 0, 0, 0), "");
 	put_host(rig, false);
 	discover(rig, UEFI, DHCP4_ARCH_UEFI_X64);
-	pxe_expect_no_boot(rig);
+	assert_false(dhcp4_has(&rig->reply, DHCP4_VENDOR_INFO));
 	put_host(rig, true);
 	discover(rig, UEFI, DHCP4_ARCH_UEFI_X64);
 	expect_disk_menu(rig);
@@ -208,6 +225,7 @@ int main(void)
 		TEST(pxe_gets_a_menu_with_only_the_disk),
 		TEST(http_boot_gets_a_url_that_it_rejects),
 		TEST(u_boot_and_a_raspberry_pi_get_only_an_address),
+		TEST(bootp_keeps_the_boot_options_of_its_host),
 		TEST(in_proxy_mode_uefi_gets_the_menu_from_port_4011),
 		TEST(a_node_that_may_have_missed_an_arming_does_not_cancel),
 		TEST(a_locked_host_leaves_instead_of_its_installer),
