@@ -339,6 +339,32 @@ static void put_loader(const struct boot_script_work *script, struct strbuf *out
 	boot_script_rounds_end(script, out);
 }
 
+/* Is a setting of a numbered card an argument, as in "set net1/ip" or "set net${n}/ip"? */
+static bool configures_card(const char *body)
+{
+	for (const char *at = strstr(body, "net"); at != NULL; at = strstr(at + 3, "net"))
+		if (at > body && (at[-1] == ' ' || at[-1] == '\t') &&
+			strspn(at + 3, "0123456789$") > 0 && at[strcspn(at, "/ \t\n")] == '/')
+			return true;
+	return false;
+}
+
+/* Up to release 0.4.0, every script began by opening all cards. Commands such as "dhcp" open their own
+ * card, but a script that sets an address itself may depend on that. Only closing and opening the card
+ * that booted makes it "netX" again. That resets the link of real cards, so other scripts are spared. */
+static void put_open_all_cards(const char *body, struct strbuf *out)
+{
+	if (strstr(body, "netX") == NULL) {
+		strbuf_add(out, "ifopen ||\n");
+		return;
+	}
+	strbuf_add(out, "set pxe_booted ${netX/ifname} ||\n"
+			"ifopen ||\n"
+			"iseq ${netX/ifname} ${pxe_booted} || ifclose ${pxe_booted} ||\n"
+			"ifopen ${pxe_booted} ||\n"
+			"iflinkwait --timeout 15000 ${pxe_booted} ||\n");
+}
+
 /* The profile's own script, from its own first line on; ours stands above it as comments. */
 static bool put_own(const struct boot_script_work *script, struct strbuf *out, char *ret_error,
 	size_t error_bytes)
@@ -348,6 +374,8 @@ static bool put_own(const struct boot_script_work *script, struct strbuf *out, c
 	if (boot_vars_render(&script->vars, "script", script->choice.profile->script, &body, NULL,
 		    ret_error, error_bytes) != 0)
 		return false;
+	if (configures_card(body))
+		put_open_all_cards(body, out);
 	strbuf_add(out, strncmp(body, "#!ipxe", 6) == 0 ? body + strcspn(body, "\n") : body);
 	strbuf_add_char(out, '\n');
 	free(body);

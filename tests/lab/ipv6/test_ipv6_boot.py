@@ -1,13 +1,14 @@
 """Real firmware boots to Linux over IPv6, on dual-stack and IPv6-only segments, with and without a router."""
 
 import contextlib
+import re
 
 import guest6
 import ipv6
 import pytest
 from conftest import GUEST
 from guest6 import without_ipv4
-from packaged import push_ipxe
+from packaged import package, push_ipxe
 
 from lab import wait_for, wait_machines
 
@@ -90,6 +91,26 @@ def test_one_node_alone_boots_a_new_machine(healthy):
     finally:
         machine.stop()
     assert (marker["payload"], marker["ip6"]) == ("ok", ipv6.derived(machine.mac))
+
+
+@pytest.mark.full
+def test_netx_is_the_second_card_if_that_one_booted(healthy, tmp_path):
+    """The build of iPXE that drives all cards is loaded, and the first card has no link."""
+    node, script, other = healthy.nodes[0], tmp_path / "card.ipxe", "52:54:00:76:07:01"
+    (tmp_path / "ipxe").mkdir()
+    (tmp_path / "ipxe/snponly.efi").write_bytes((package("trixie", "ipxe") / "usr/lib/ipxe/ipxe.efi").read_bytes())
+    script.write_text("#!ipxe\necho CARD ${netX/mac} AFTER ${net0/mac} END\nsleep 600\n")
+    node.pxectl("profile", "add", "card", "--script", script)
+    machine = declare(healthy, "uefi", "card")
+    machine.qemu = ["-device", f"virtio-net-pci,romfile=,mac={other}"]
+    node.pxectl("image", "push", "ipxe", tmp_path / "ipxe")
+    try:
+        with without_ipv4(healthy):
+            machine.start()
+            seen = wait_for("the script to run", lambda: re.search(r"CARD (\S*) AFTER (\S*) END", machine.console()))
+    finally:
+        machine.stop()
+    assert seen.groups() == (machine.mac, other)
 
 
 @pytest.mark.full

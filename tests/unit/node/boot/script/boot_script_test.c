@@ -185,6 +185,33 @@ static void test_own_script_has_its_variables(void **state)
 		"chain http://10.0.0.1:8080/x ${net0/mac}\n\n");
 }
 
+static void test_only_a_script_that_configures_a_card_gets_all_cards_opened(void **state)
+{
+	static const struct {
+		const char *body;
+		bool opens, reopens;
+	} examples[] = {
+		{"set net1/ip 192.0.2.9", true, false},
+		{"set\tnet${n}/ip 192.0.2.9", true, false},
+		{"set net1/ip ${netX/ip}", true, true},
+		{"echo ${netX/mac} ${net0/mac}", false, false},
+		{"dhcp net1\nchain net/x", false, false},
+		{"set netX/ip 192.0.2.9", false, false},
+	};
+	struct boot_client client;
+
+	(void)state;
+	client_parse("03 bios ipxe", &client);
+	for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
+		profiles[2].script = text(examples[i].body);
+		char *script = boot_script(&site, &client, nodes, 2);
+
+		assert_int_equal(strstr(script, "\nifopen ||\n") != NULL, examples[i].opens);
+		assert_int_equal(strstr(script, "ifclose") != NULL, examples[i].reopens);
+		free(script);
+	}
+}
+
 static void expect_problem(const char *client_text, const char *profile_name, const char *part)
 {
 	struct boot_client client;
@@ -274,6 +301,8 @@ int main(void)
 		cmocka_unit_test_setup(test_script_carries_nothing_hostile, site_make),
 		cmocka_unit_test_setup(test_texts_of_a_menu_end_no_script, site_make),
 		cmocka_unit_test_setup(test_own_script_has_its_variables, site_make),
+		cmocka_unit_test_setup(
+			test_only_a_script_that_configures_a_card_gets_all_cards_opened, site_make),
 		cmocka_unit_test_setup(test_scripts_that_cannot_be_made_say_why, site_make),
 		cmocka_unit_test_setup(test_a_missing_kernel_is_named, site_make),
 		cmocka_unit_test_setup(test_own_program_is_chained, site_make),
