@@ -6,10 +6,10 @@
  * claim never affects the lease of another client, and only a few addresses of a pool are withheld. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "proto/base/hash.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/state_level.h"
-#include <string.h>
 
 #define POOL_RELAYS_MAX 4 /* remembered in one pool, and never more than half of its addresses */
 #define POOL_SCAN_MAX   1024
@@ -39,34 +39,49 @@ static void withhold(struct dhcp_step *step, ipaddr ip)
 	step->who.n_relay_ip++;
 }
 
-/* A renewal may be routed past the relays. Other clients on the nodes' segment get probed addresses. */
+static uint64_t hash_client(const struct dhcp_request *request)
+{
+	return hash_mixed(request->client, request->client_bytes, 0);
+}
+
+/* Only the client's own request can show that its lease is a relay's address [P6]. */
+static bool keeps_lease(const struct dhcp_step *step, const struct dhcp_relay *relay)
+{
+	struct lease lease;
+	return model_lease_of_ip(step->view->model, relay->ip, &lease) &&
+	       dhcp_step_is_clients(step, &lease) &&
+	       lease_state_at(&lease, step->view->now_ms) == PXE__LEASE_STATE__LEASE_BOUND &&
+	       relay->client_hash != hash_client(step->request);
+}
+
+/* Nodes remember different relays, so their memory affects only what is offered, and never causes a
+ * NAK [P4]. Clients on the nodes' segment get probed addresses. */
 void dhcp_relay_resolve(struct dhcp_step *step)
 {
 	const struct dhcp_relays *relays = &step->engine->relays;
 	const struct dhcp_request *request = step->request;
-	if (step->subnet == NULL || step->is_leaseless ||
-		(!request->is_relayed && !dhcp_request_renews(request)) ||
+	if (step->subnet == NULL || step->is_leaseless || !request->is_relayed ||
 		!state_level_is(step->view->model, STATE_LEVEL_RELAY_ADDRESSES))
 		return;
 	if (request->relay_ip != 0)
 		withhold(step, request->relay_ip);
+	if (request->stage != DHCP_STAGE_DISCOVER)
+		return;
 	for (size_t i = 0; i < relays->count; i++) {
 		const struct dhcp_relay *relay = &relays->seen[i];
 		if (step->view->boot_ms - relay->seen_ms < FORGET_MS &&
 			(msg_subnet_is_shared(step->subnet) ||
-				msg_subnet_has(step->subnet, relay->ip)))
+				msg_subnet_has(step->subnet, relay->ip)) &&
+			!keeps_lease(step, relay))
 			withhold(step, relay->ip);
 	}
 }
 
 static bool is_leased_to_another(const struct dhcp_step *step, ipaddr ip)
 {
-	const struct dhcp_request *request = step->request;
 	struct lease lease;
 	return model_lease_of_ip(step->view->model, ip, &lease) && lease.client_len > 0 &&
-	       step->view->now_ms < lease.expires_ms &&
-	       (lease.client_len != request->client_bytes ||
-		       memcmp(lease.client, request->client, lease.client_len) != 0);
+	       step->view->now_ms < lease.expires_ms && !dhcp_step_is_clients(step, &lease);
 }
 
 /* How many addresses of the pool may be remembered. */
@@ -109,17 +124,19 @@ const Pxe__Pool *dhcp_relay_note(struct dhcp_step *step)
 	const uint64_t boot_ms = step->view->boot_ms;
 	if (!model_is_relay_address(&step->who, ip) || is_leased_to_another(step, ip))
 		return NULL;
-	for (size_t i = 0; i < relays->count; i++) {
-		if (relays->seen[i].ip == ip) {
-			relays->seen[i].seen_ms = boot_ms;
-			return NULL;
-		}
-	}
 	const Pxe__Pool *pool = pool_of(step, ip);
-	struct dhcp_relay *entry = claim_entry(step, pool);
+	struct dhcp_relay *entry = NULL;
+	for (size_t i = 0; i < relays->count && entry == NULL; i++)
+		if (relays->seen[i].ip == ip)
+			entry = &relays->seen[i];
+	if (entry == NULL)
+		entry = claim_entry(step, pool);
+	const bool was_reported = entry != NULL && entry->ip == ip && entry->is_reported;
+	const bool reports = !was_reported && boot_ms >= relays->alarm_ms;
 	if (entry != NULL)
-		*entry = (struct dhcp_relay){ip, boot_ms};
-	if (boot_ms < relays->alarm_ms)
+		*entry = (struct dhcp_relay){
+			ip, boot_ms, hash_client(step->request), was_reported || reports};
+	if (!reports)
 		return NULL;
 	relays->alarm_ms = boot_ms + ALARM_MS;
 	return pool;

@@ -85,7 +85,9 @@ struct dhcp_binding {
 struct dhcp_relays {
 	struct dhcp_relay {
 		ipaddr ip;
-		uint64_t seen_ms; /* CLOCK_BOOTTIME */
+		uint64_t seen_ms;     /* CLOCK_BOOTTIME */
+		uint64_t client_hash; /* of the last client whose request it forwarded */
+		bool is_reported;
 	} seen[DHCP_RELAYS_MAX];
 	size_t count;
 	uint64_t alarm_ms; /* no alarm is raised before this time */

@@ -93,11 +93,40 @@ static void a_client_that_has_the_address_is_moved(void **state)
 {
 	struct rig *rig = far_pool(state, 9);
 	assert_int_equal(lease_by(rig, 1, 1, FAR(3)), FAR(3));
-	for (unsigned relay = 3; relay >= 2; relay--) {
-		(void)ask_by(rig, relayed(DHCP4_REQUEST, 1, relay, FAR(3)));
-		rig_expect_reply(rig, DHCP4_NAK);
-	}
+	(void)ask_by(rig, relayed(DHCP4_REQUEST, 1, 3, FAR(3)));
+	rig_expect_reply(rig, DHCP4_NAK);
 	assert_in_range(lease_by(rig, 1, 2, FAR(3)), FAR(4), FAR(9));
+}
+
+static void a_lease_from_a_node_that_missed_a_claim_stands(void **state)
+{
+	struct rig *rig = far_pool(state, 9);
+	struct dhcp_engine *informed = rig->engine;
+	show_relay(rig, 3);
+	rig->engine = dhcp_engine_new();
+	assert_int_equal(ask_by(rig, relayed(DHCP4_DISCOVER, 1, 1, FAR(3))), FAR(3));
+	dhcp_engine_free(rig->engine);
+	rig->engine = informed;
+	assert_int_equal(ask_by(rig, relayed(DHCP4_REQUEST, 1, 1, FAR(3))), FAR(3));
+	struct ask renewal = {
+		.type = DHCP4_REQUEST, .client = 1, .ciaddr = FAR(3), .unicast = true};
+	assert_int_equal(ask_by(rig, renewal), FAR(3));
+	assert_int_equal(lease_by(rig, 1, 1, 0), FAR(3));
+}
+
+static void each_relay_is_reported_once_although_alarms_are_limited(void **state)
+{
+	struct rig *rig = far_pool(state, 9);
+	const char *text;
+	show_relay(rig, 2);
+	show_relay(rig, 3);
+	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_ALARM, &text));
+	rig_pass(rig, 10 * 60 * 1000);
+	show_relay(rig, 2);
+	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_ALARM, &text));
+	show_relay(rig, 3);
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_ALARM, &text));
+	assert_non_null(strstr(text, "10.30.0.3"));
 }
 
 static void a_reservation_of_the_address_stands(void **state)
@@ -161,6 +190,8 @@ int main(void)
 		TEST(the_other_router_of_a_pair_is_remembered_and_reported),
 		TEST(the_second_routers_copy_stops_the_offer_of_its_address),
 		TEST(a_client_that_has_the_address_is_moved),
+		TEST(a_lease_from_a_node_that_missed_a_claim_stands),
+		TEST(each_relay_is_reported_once_although_alarms_are_limited),
 		TEST(a_reservation_of_the_address_stands),
 		TEST(false_relays_withhold_only_a_few_addresses),
 		TEST(false_relays_leave_half_of_a_small_pool),
