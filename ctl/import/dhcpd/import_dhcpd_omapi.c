@@ -49,13 +49,14 @@ static struct dhcpd *open_scratch(const struct import_source *source)
 
 static bool is_lease_file(const struct import_source *source)
 {
+	static const char header[] =
+		"# The format of this file is documented in the dhcpd.leases(5)";
 	struct dhcpd *scratch = open_scratch(source);
-	bool found = false;
+	/* The file may have no entry yet. */
+	bool found = strncmp(source->text, header, sizeof header - 1) == 0;
 
 	while (!found && dhcpd_next(scratch) && !is_one_of(scratch, " subnet subnet6 "))
-		found = opens_lease(scratch) || is_one_of(scratch, " dynamic deleted ") ||
-			(dhcpd_is(scratch, 0, "authoring-byte-order") &&
-				strstr(source->text, "dhcpd.leases(5)") != NULL);
+		found = opens_lease(scratch) || is_one_of(scratch, " dynamic deleted ");
 	import_free(scratch->im);
 	return found;
 }
@@ -68,6 +69,10 @@ bool dhcpd_omapi_survey(struct dhcpd *dd, const struct import_source *source)
 	const struct dhcpd_statement *statement = &scratch->statement;
 	struct entry *entry = NULL;
 
+	if (dd->has_lease_file)
+		import_remark(dd->im, IMPORT_TODO, (struct import_at){source->path, 0}, NULL,
+			"this is a second lease file, and its hosts replace those of the first. An older "
+			"copy, such as dhcpd.leases~, restores deleted hosts; name only the current file");
 	while (dhcpd_next(scratch)) {
 		if (statement->end == '{' && kind_of(scratch) != NULL) {
 			entry = import_get(

@@ -453,6 +453,27 @@ static void a_second_address_of_a_host_is_not_lost_silently(void **state)
 	check(examples, sizeof examples / sizeof examples[0]);
 }
 
+static void exactly_one_lease_file_satisfies_omapi_port(void **state)
+{
+	static const char conf[] = DHCPD "omapi-port 7911;";
+	static const char leases[] =
+		"# The format of this file is documented in the dhcpd.leases(5) manual page.\n"
+		"server-duid \"x\";\n";
+	const struct import_source sources[] = {{"dhcpd.conf", conf, sizeof conf - 1},
+		{"dhcpd.leases", leases, sizeof leases - 1},
+		{"dhcpd.leases~", leases, sizeof leases - 1}};
+
+	(void)state;
+	for (size_t count = 1; count <= 3; count++) {
+		struct import *im = import_new();
+
+		import_no_files(im);
+		assert_int_equal(import_dhcpd(im, sources, count), 0);
+		assert_int_equal(has_remark(im, false, "lease file"), count != 2);
+		import_free(im);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -464,6 +485,7 @@ int main(void)
 		cmocka_unit_test(ipv6_hosts_get_no_invented_name_and_lose_none_silently),
 		cmocka_unit_test(ipv6_loses_nothing_silently),
 		cmocka_unit_test(a_second_address_of_a_host_is_not_lost_silently),
+		cmocka_unit_test(exactly_one_lease_file_satisfies_omapi_port),
 		cmocka_unit_test(one_tftp_server_is_replaced_and_others_are_kept),
 	};
 
