@@ -92,7 +92,6 @@
 #define REPLICA_COMPACT_RUNS       512
 #define REPLICA_CONFS_MAX          64
 #define REPLICA_BEHIND_MS          20 /* so long may the state on disk be behind what is applied */
-#define REPLICA_BEHIND_JOIN_MS     15 /* after this long, it is written with the next log entry */
 #define REPLICA_BEHIND_BYTES       (1u << 20)
 #define REPLICA_SERVED_MS          1000 /* a node that takes longer to serve a change is lagging */
 #define REPLICA_DIGEST_EVERY       256
@@ -646,8 +645,6 @@ void replica_write_behind_remove(struct replica *r, const uint8_t *key, size_t k
 void replica_write_behind_applied(struct replica *r); /* all entries up to r->applied.index */
 void replica_write_behind_flush(struct replica *r);   /* queue it now: the next ticket covers it */
 void replica_write_behind_drop(struct replica *r);    /* the state on disk is to be replaced */
-/* Before queued log entries are submitted: a state that is nearly due shares their transaction. */
-void replica_write_behind_join_log(struct replica *r);
 void replica_write_behind_turn_end(struct replica *r);
 void replica_write_behind_fini(struct replica *r);
 

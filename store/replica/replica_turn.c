@@ -126,7 +126,6 @@ void replica_turn_end(struct replica *r)
 		raft_announce_commit(&r->raft);
 		replica_raft_drain(r);
 	}
-	replica_write_behind_join_log(r);
 	replica_disk_flush(r);
 	bool more = replica_apply(r);
 	more = replica_install_turn_end(r) || more;

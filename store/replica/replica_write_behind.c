@@ -88,13 +88,6 @@ void replica_write_behind_flush(struct replica *r)
 	r->tickets.urgent = true; /* threads that read the state have waited long enough */
 }
 
-/* A transaction of its own would cost two more syncs, and the next entry would wait behind it. */
-void replica_write_behind_join_log(struct replica *r)
-{
-	if (r->tickets.log_queued != 0 && r->now_ms - r->behind.since_ms >= REPLICA_BEHIND_JOIN_MS)
-		replica_write_behind_flush(r);
-}
-
 void replica_write_behind_turn_end(struct replica *r)
 {
 	if (r->behind.waits && (r->now_ms - r->behind.since_ms >= REPLICA_BEHIND_MS ||
