@@ -56,17 +56,19 @@ void events_downloads_add(struct events_downloads *downloads, const struct event
 	struct events_downloads_sum *sum = &downloads->sum[slot];
 
 	if (event->ip != 0 && downloads->ip[slot] == event->ip) {
-		if (may_be_combined(event) && is_same_boot(&sum->event, event)) {
+		if (!may_be_combined(event) || !is_same_boot(&sum->event, event)) {
+			report_sum(downloads, sum);
+			free_slot(downloads, slot);
+		} else if (++sum->in_a_row > EVENTS_DOWNLOADS_IN_A_ROW) {
 			add_to_sum(sum, event);
 			return;
 		}
-		report_sum(downloads, sum);
-		free_slot(downloads, slot);
 	}
 	if (may_be_combined(event) && ++downloads->single >= EVENTS_DOWNLOADS_SINGLE &&
 		downloads->ip[slot] == 0) {
 		downloads->ip[slot] = event->ip;
 		downloads->client_count++;
+		sum->in_a_row = 1;
 		sum->event = *event;
 	}
 	downloads->report(downloads->ctx, event);

@@ -11,6 +11,8 @@
 
 #define CLIENT_IP 0x0a000001u
 #define OTHER_IP  0x0a000002u
+/* The downloads of a lone client that are reported before any is combined. */
+#define UNCOMBINED (EVENTS_DOWNLOADS_SINGLE - 1 + EVENTS_DOWNLOADS_IN_A_ROW)
 
 struct rig {
 	struct events_downloads downloads;
@@ -82,27 +84,33 @@ static void a_busy_client_causes_one_event_per_period(void **state)
 {
 	struct rig *rig = *state;
 
-	download(rig, CLIENT_IP, EVENTS_DOWNLOADS_SINGLE);
+	download(rig, CLIENT_IP, UNCOMBINED);
 	for (unsigned period = 1; period <= 3; period++) {
 		download(rig, CLIENT_IP, 1000);
 		events_downloads_end_period(&rig->downloads);
-		assert_int_equal(rig->reported, EVENTS_DOWNLOADS_SINGLE + period);
+		assert_int_equal(rig->reported, UNCOMBINED + period);
 		assert_string_equal(rig->last.text, "/debian/a.deb and 999 more files");
 		assert_int_equal(rig->last.bytes, 10 * 1000);
 		assert_true(rig->last.at_once);
 	}
 	events_downloads_end_period(&rig->downloads);
 	download(rig, CLIENT_IP, 2);
-	assert_int_equal(rig->reported, EVENTS_DOWNLOADS_SINGLE + 3 + 2);
+	assert_int_equal(rig->reported, UNCOMBINED + 3 + 2);
 }
 
-static void the_first_download_of_a_client_is_not_delayed(void **state)
+/* Otherwise they would follow the machine's next DISCOVER, and count as steps of its next boot. */
+static void the_files_of_a_boot_loader_are_not_delayed_by_other_clients(void **state)
 {
 	struct rig *rig = *state;
 
-	download(rig, CLIENT_IP, 1000);
-	download(rig, OTHER_IP, 1);
-	assert_true(rig->last.ip == OTHER_IP);
+	for (unsigned period = 1; period <= 3; period++) {
+		download(rig, CLIENT_IP + period + 1, 1000);
+		const unsigned before = rig->reported;
+
+		download(rig, OTHER_IP, 10);
+		assert_int_equal(rig->reported, before + 10);
+		events_downloads_end_period(&rig->downloads);
+	}
 }
 
 static void other_events_follow_the_sum_of_their_client_at_once(void **state)
@@ -136,11 +144,11 @@ static void no_byte_is_lost_with_more_clients_than_slots(void **state)
 {
 	struct rig *rig = *state;
 
-	for (unsigned round = 0; round < 3; round++)
+	for (unsigned round = 0; round < 40; round++)
 		for (unsigned i = 0; i < 3 * EVENTS_DOWNLOADS_SLOTS; i++)
 			download(rig, CLIENT_IP + i, 1);
 	events_downloads_end_period(&rig->downloads);
-	assert_int_equal(rig->bytes, 10 * 3 * 3 * EVENTS_DOWNLOADS_SLOTS);
+	assert_int_equal(rig->bytes, 10 * 40 * 3 * EVENTS_DOWNLOADS_SLOTS);
 }
 
 static void a_long_path_leaves_room_for_the_number(void **state)
@@ -149,7 +157,7 @@ static void a_long_path_leaves_room_for_the_number(void **state)
 	struct event event = package(CLIENT_IP);
 
 	memset(event.text, 'a', sizeof event.text - 1);
-	for (unsigned i = 0; i < EVENTS_DOWNLOADS_SINGLE + 2; i++)
+	for (unsigned i = 0; i < UNCOMBINED + 2; i++)
 		events_downloads_add(&rig->downloads, &event);
 	events_downloads_end_period(&rig->downloads);
 	assert_string_equal(strchr(rig->last.text, ' '), " and 1 more file");
@@ -162,7 +170,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(without_load_each_download_is_reported),
 		TEST(a_busy_client_causes_one_event_per_period),
-		TEST(the_first_download_of_a_client_is_not_delayed),
+		TEST(the_files_of_a_boot_loader_are_not_delayed_by_other_clients),
 		TEST(other_events_follow_the_sum_of_their_client_at_once),
 		TEST(no_byte_is_lost_with_more_clients_than_slots),
 		TEST(a_long_path_leaves_room_for_the_number),

@@ -210,7 +210,7 @@ static void test_combined_downloads_are_delivered_without_a_further_event(void *
 	assert_int_equal(events_dropped(r->events), 0);
 	while (downloaded.bytes < 2 * EVENTS_QUEUED_MAX)
 		uv_run(&r->loop, UV_RUN_ONCE);
-	assert_int_equal(downloaded.ends, EVENTS_DOWNLOADS_SINGLE + 1);
+	assert_int_equal(downloaded.ends, EVENTS_DOWNLOADS_SINGLE + EVENTS_DOWNLOADS_IN_A_ROW);
 	assert_int_equal(downloaded.starts, downloaded.ends);
 }
 
