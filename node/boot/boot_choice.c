@@ -186,8 +186,6 @@ static void choose_profile(const struct boot_source *source, struct boot_choice 
 
 static void tell_no_profile(struct boot_choice *choice)
 {
-	/* Any other machine may be waiting for its operator, or for another boot server. */
-	choice->expects_disk = choice->is_locked || choice->once != NULL;
 	choice->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_NO_PROFILE;
 	if (choice->host != NULL) {
 		snprintf(choice->problem, sizeof choice->problem,

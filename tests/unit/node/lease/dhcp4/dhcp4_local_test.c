@@ -181,19 +181,31 @@ static void a_locked_host_leaves_instead_of_its_installer(void **state)
 	expect_last_event(rig, PXE__EVENT_KIND__EVENT_DHCP_ACK, "");
 }
 
-static void a_host_without_a_profile_leaves_if_it_is_locked(void **state)
+/* The host's own options, or another server, may name its boot file. */
+static void expect_no_cancel(struct rig *rig)
+{
+	struct ask ask;
+	const uint8_t wanted[] = {DHCP4_BOOT_FILE};
+	pxe_ask_rom(&ask, UEFI, DHCP4_ARCH_UEFI_X64);
+	ask_option(&ask, DHCP4_PARAMETER_LIST, wanted, sizeof wanted);
+	rig_pass(rig, 3000);
+	assert_true(rig_ask(rig, &ask));
+	assert_false(dhcp4_has(&rig->reply, DHCP4_VENDOR_INFO));
+	assert_true(dhcp4_has(&rig->reply, DHCP4_BOOT_FILE));
+	rig_mode(rig, PXE__DHCP_MODE__DHCP_PROXY);
+	discover(rig, UEFI, DHCP4_ARCH_UEFI_X64);
+	rig_expect_silence(rig);
+}
+
+static void a_lock_does_not_cancel_the_boot_of_a_host_without_a_profile(void **state)
 {
 	struct rig *rig = *state;
 	rig_subnet(rig, "lab", IP(10, 0, 0, 0), "");
-	put_host(rig, false);
-	discover(rig, UEFI, DHCP4_ARCH_UEFI_X64);
-	assert_false(dhcp4_has(&rig->reply, DHCP4_VENDOR_INFO));
 	put_host(rig, true);
-	discover(rig, UEFI, DHCP4_ARCH_UEFI_X64);
-	expect_disk_menu(rig);
+	expect_no_cancel(rig);
 }
 
-static void a_host_without_a_profile_leaves_after_its_one_time_boot(void **state)
+static void a_host_without_a_profile_boots_as_before_its_one_time_boot(void **state)
 {
 	struct rig *rig = *state;
 	struct model_result result;
@@ -213,8 +225,7 @@ static void a_host_without_a_profile_leaves_after_its_one_time_boot(void **state
 	command.op_case = PXE__COMMAND__OP_BOOT_CANCEL;
 	command.boot_cancel = &cancel;
 	assert_int_equal(rig_apply(rig, &command, &result), PXE__VERDICT__VERDICT_OK);
-	discover(rig, UEFI, DHCP4_ARCH_UEFI_X64);
-	expect_disk_menu(rig);
+	expect_no_cancel(rig);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, pxe_teardown)
@@ -229,8 +240,8 @@ int main(void)
 		TEST(in_proxy_mode_uefi_gets_the_menu_from_port_4011),
 		TEST(a_node_that_may_have_missed_an_arming_does_not_cancel),
 		TEST(a_locked_host_leaves_instead_of_its_installer),
-		TEST(a_host_without_a_profile_leaves_if_it_is_locked),
-		TEST(a_host_without_a_profile_leaves_after_its_one_time_boot),
+		TEST(a_lock_does_not_cancel_the_boot_of_a_host_without_a_profile),
+		TEST(a_host_without_a_profile_boots_as_before_its_one_time_boot),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
