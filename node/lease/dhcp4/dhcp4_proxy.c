@@ -7,6 +7,7 @@
 #include "node/lease/dhcp4/dhcp4_pxe.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
+#include "store/model/state_level.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -97,6 +98,20 @@ static void tell_if_ignored(struct dhcp_step *step)
 			"dhcp=on");
 }
 
+/* As with dhcp=on, a machine that is sent to its disk has no text, or the reason. Nodes of 0.4.0
+ * would report that boot as stalled, so this requires a feature level that they lack. */
+static const char *event_text_of(const struct dhcp_step *step, const struct boot_decision *boot)
+{
+	if (boot->kind == BOOT_MENU)
+		return "boot menu";
+	if (dhcp_boot_has_file(boot))
+		return boot->file;
+	if (boot->kind == BOOT_LOCAL && (boot->cancels || boot->why[0] != '\0') &&
+		state_level_is(step->view->model, STATE_LEVEL_PHASES))
+		return boot->why;
+	return EVENT_TEXT_NO_OFFER;
+}
+
 static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_manner manner)
 {
 	const struct dhcp4_request *request = dhcp4_step_request(step);
@@ -112,11 +127,9 @@ static void answer(struct dhcp_step *step, enum dhcp4_type type, enum dhcp4_mann
 		.manner = manner,
 	};
 	dhcp_send_choose_boot(step, step->request->wanted_ip);
-	if (boot->why[0] != '\0')
+	const char *text = event_text_of(step, boot);
+	if (boot->why[0] != '\0' && text != boot->why)
 		dhcp_step_no_boot_file(step, boot);
-	const char *text = boot->kind == BOOT_MENU    ? "boot menu"
-			   : dhcp_boot_has_file(boot) ? boot->file
-						      : EVENT_TEXT_NO_OFFER;
 	if (!dhcp_boot_directs(boot)) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_NO_BOOT);
 		dhcp_step_answered(

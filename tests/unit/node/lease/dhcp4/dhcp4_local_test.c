@@ -142,7 +142,7 @@ static void in_proxy_mode_uefi_gets_the_menu_from_port_4011(void **state) /* FIE
 	expect_disk_menu(rig);
 	assert_int_equal(
 		rig->reply.header.yiaddr, 0); /* or EDK II discards a reply without a file */
-	expect_last_event(rig, PXE__EVENT_KIND__EVENT_DHCP_PROXY, "none");
+	expect_last_event(rig, PXE__EVENT_KIND__EVENT_DHCP_PROXY, "");
 }
 
 static void a_node_that_may_have_missed_an_arming_does_not_cancel(void **state)
@@ -179,6 +179,12 @@ static void a_locked_host_leaves_instead_of_its_installer(void **state)
 	assert_non_null(strstr(text, "is locked"));
 	select_offer(rig, UEFI, DHCP4_ARCH_UEFI_X64);
 	expect_last_event(rig, PXE__EVENT_KIND__EVENT_DHCP_ACK, "");
+	rig_mode(rig, PXE__DHCP_MODE__DHCP_PROXY);
+	discover(rig, BIOS, DHCP4_ARCH_BIOS);
+	expect_disk_menu(rig);
+	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_PROXY, &text));
+	assert_non_null(strstr(text, "is locked"));
 }
 
 /* The host's own options, or another server, may name its boot file. */
