@@ -113,7 +113,8 @@ void erasing_list(const Pxe__ObjectList *config, erasing_warn *warn, void *ctx)
 
 		for (size_t i = 0; i < count; i++) {
 			uses.count = 0;
-			erasing_add_own(&view, scopes[i], &uses);
+			if (!erasing_is_locked(config, scopes[i]))
+				erasing_add_own(&view, scopes[i], &uses);
 			for (size_t u = 0; u < uses.count; u++)
 				report_use(&report, scopes[i], false, &uses.use[u]);
 		}
@@ -242,11 +243,13 @@ static bool has_use(const struct erasing_uses *uses, const struct erasing_use *u
 	return false;
 }
 
-/* Reports the uses that only `after` has, and empties both lists. */
+/* Reports the uses that only `after` has, and empties both lists. A scope's own lock defers the
+ * warning until it is unlocked. The lock of a host's group does not, because a change of that group
+ * is checked without its hosts. */
 static void report_new(struct check *check, const ProtobufCMessage *scope, bool is_removed,
 	struct erasing_uses *before, struct erasing_uses *after)
 {
-	for (size_t i = 0; i < after->count; i++)
+	for (size_t i = 0; i < after->count && (is_removed || !erasing_has_lock(scope)); i++)
 		if (!has_use(before, &after->use[i]))
 			report_use(&check->report, scope, is_removed, &after->use[i]);
 	free(before->use);
@@ -310,7 +313,8 @@ static void compare_leaving(struct check *check, const ProtobufCMessage *scope)
 {
 	struct erasing_uses before = {0}, after = {0};
 
-	erasing_add_inherited(&check->before, scope, false, &before);
+	if (!erasing_has_lock(scope))
+		erasing_add_inherited(&check->before, scope, false, &before);
 	erasing_add_inherited(&check->after, scope, true, &after);
 	report_new(check, scope, true, &before, &after);
 }
@@ -329,6 +333,8 @@ static void compare_group(struct check *check, const Pxe__Group *old, const Pxe_
 		erasing_add_inherited(&check->before, &old->base, false, &before);
 		erasing_add_inherited(&check->after, &next->base, false, &after);
 	}
+	if (old != NULL && old->locked)
+		before.count = 0;
 	report_new(check, next != NULL ? &next->base : NULL, false, &before, &after);
 	/* A group that a host names cannot be removed. */
 	if (old != NULL && !is_same && (next != NULL || old->match != NULL))
@@ -344,7 +350,7 @@ static void compare_change(struct check *check, const struct change *change)
 		compare_group(check, (const void *)old, (const void *)next);
 		return;
 	}
-	if (old != NULL) {
+	if (old != NULL && !erasing_has_lock(old)) {
 		erasing_add_own(&check->before, old, &before);
 		erasing_add_inherited(&check->before, old, false, &before);
 	}

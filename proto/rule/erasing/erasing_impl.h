@@ -44,4 +44,9 @@ void erasing_add_own(
 void erasing_add_inherited(const struct erasing_view *view, const ProtobufCMessage *scope,
 	bool is_removed, struct erasing_uses *uses);
 
+/* Is the scope a host or group with a lock of its own? `scope` may be NULL. */
+bool erasing_has_lock(const ProtobufCMessage *scope);
+/* The same, or a host that names a locked group. */
+bool erasing_is_locked(const Pxe__ObjectList *config, const ProtobufCMessage *scope);
+
 #endif

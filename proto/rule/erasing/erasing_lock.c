@@ -47,29 +47,11 @@ static const Pxe__Profile *find_unknown(const Pxe__ObjectList *config, const Pxe
 	return NULL;
 }
 
-/* By itself, or by a group that the host names. `scope` is a host, a group or NULL. */
-static bool is_locked(const Pxe__ObjectList *config, const ProtobufCMessage *scope)
-{
-	const Pxe__Host *host = (const void *)scope;
-
-	if (scope == NULL)
-		return false;
-	if (scope->descriptor == &pxe__group__descriptor)
-		return ((const Pxe__Group *)(const void *)scope)->locked;
-	if (host->locked)
-		return true;
-	for (size_t g = 0; host->n_groups > 0 && g < config->n_groups; g++)
-		for (size_t i = 0; config->groups[g]->locked && i < host->n_groups; i++)
-			if (strcmp(host->groups[i], config->groups[g]->name) == 0)
-				return true;
-	return false;
-}
-
 static struct erasing_uses uses_of(const struct erasing_view *view, const ProtobufCMessage *scope)
 {
 	struct erasing_uses uses = {0};
 
-	if (is_locked(view->config, scope)) {
+	if (erasing_is_locked(view->config, scope)) {
 		erasing_add_own(view, scope, &uses);
 		erasing_add_inherited(view, scope, false, &uses);
 	}
@@ -166,7 +148,7 @@ void erasing_lock_check(const Pxe__ObjectList *config, const Pxe__Command *const
 	for (size_t i = 0; i < count; i++) {
 		const ProtobufCMessage *scope = erasing_lock_scope(commands[i]);
 
-		if (!is_locked(&after, scope))
+		if (!erasing_is_locked(&after, scope))
 			continue;
 		if (locks == NULL) {
 			locks = erasing_locks_new(&after);

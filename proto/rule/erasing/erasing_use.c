@@ -253,3 +253,28 @@ void erasing_add_inherited(const struct erasing_view *view, const ProtobufCMessa
 	if (settings != NULL)
 		add_named(view, &settings->base, &settings->base, uses);
 }
+
+/* ---- locks */
+
+bool erasing_has_lock(const ProtobufCMessage *scope)
+{
+	if (scope != NULL && scope->descriptor == &pxe__group__descriptor)
+		return ((const Pxe__Group *)(const void *)scope)->locked;
+	return scope != NULL && scope->descriptor == &pxe__host__descriptor &&
+	       ((const Pxe__Host *)(const void *)scope)->locked;
+}
+
+bool erasing_is_locked(const Pxe__ObjectList *config, const ProtobufCMessage *scope)
+{
+	const Pxe__Host *host = (const void *)scope;
+
+	if (erasing_has_lock(scope))
+		return true;
+	if (scope == NULL || scope->descriptor != &pxe__host__descriptor)
+		return false;
+	for (size_t g = 0; host->n_groups > 0 && g < config->n_groups; g++)
+		for (size_t i = 0; config->groups[g]->locked && i < host->n_groups; i++)
+			if (strcmp(host->groups[i], config->groups[g]->name) == 0)
+				return true;
+	return false;
+}

@@ -66,6 +66,13 @@ def test_the_answers_of_an_earlier_release_erase_too(node, answers):
     assert len(listed(node)) == 1
 
 
+def test_a_locked_host_is_reported_only_when_it_is_unlocked(node):
+    assert WARNING not in node.pxectl("host", "set", "n1", "--profile", "install", "--locked", "yes").stderr
+    assert listed(node) == []
+    assert WARNING in node.pxectl("host", "set", "n1", "--locked", "no").stderr
+    assert len(listed(node)) == 1
+
+
 def test_a_preview_warns_without_asking(node):
     for words, code in ((("diff",), 1), (("apply", "--dry-run"), 0)):
         done = typed(node, b"n\n", *words, "-f", node.lab.dir / "site.yaml")

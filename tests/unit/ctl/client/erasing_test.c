@@ -19,6 +19,7 @@
 #define N1(rest)   "{'name': 'n1', " MAC rest "}"
 #define LOCAL      ", 'profile': 'local'"
 #define INSTALL    ", 'profile': 'install'"
+#define LOCKED     ", 'locked': true"
 #define LAB(rest)  "{'name': 'lab', 'network_ip': '10.0.0.0', 'prefix_len': 24" rest "}"
 #define RACK(rest) "{'name': 'rack'" rest "}"
 #define UNKNOWN    "{'name': 'unknown', 'match': {'known': 'KNOWN_NO'}" INSTALL "}"
@@ -47,6 +48,15 @@ static const struct {
 	{"'hosts': [" N1(INSTALL) "]", PUT("host", N1(INSTALL ", 'lease_s': 60")), ""},
 	{"'hosts': []", PUT("host", N1(INSTALL ", 'ignore': true")), ""},
 	{"'hosts': [" N1(INSTALL ", 'ignore': true") "]", PUT("host", N1(INSTALL)), "host n1"},
+
+	/* A lock defers the warning. */
+	{CLUSTER ", 'hosts': [" N1(LOCKED) "]", REMOVE("HOST", "n1"),
+		"machines that leave host n1 (inherited from the cluster)"},
+	{"'hosts': []", PUT("host", N1(INSTALL LOCKED)) "," PUT("group", RACK(INSTALL LOCKED)), ""},
+	{"'hosts': [" N1(INSTALL LOCKED) "]", PUT("host", N1(INSTALL)), "host n1"},
+	{"'groups': [" RACK(INSTALL LOCKED) "]", PUT("group", RACK(INSTALL)), "group rack"},
+	{"'groups': [" RACK(LOCKED) "]", PUT("host", N1(INSTALL ", 'groups': ['rack']")),
+		"host n1"},
 
 	/* A profile that is in use changes. */
 	{"'hosts': [" N1(", 'profile': 'live'") "]",
@@ -181,11 +191,28 @@ static void test_a_long_list_keeps_the_widest_scope_and_counts_the_rest(void **s
 	free(hosts.text);
 }
 
+static void test_the_list_omits_locked_hosts_and_groups(void **state)
+{
+	(void)state;
+	struct strbuf scopes = {0};
+	Pxe__ObjectList *config = parse(&pxe__object_list__descriptor,
+		mem_printf(
+			"{'groups': [%s], 'hosts': [%s, {'name': 'n2', 'groups': ['rack']" INSTALL
+			"}, {'name': 'n3'" INSTALL "}], " PROFILES "}",
+			RACK(INSTALL LOCKED), N1(INSTALL LOCKED)));
+
+	erasing_list(config, add_scopes, &scopes);
+	assert_string_equal(scopes.text, "host n3");
+	pxe__object_list__free_unpacked(config, NULL);
+	free(scopes.text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_change_warns_of_exactly_the_scopes_that_it_endangers),
 		cmocka_unit_test(test_a_long_list_keeps_the_widest_scope_and_counts_the_rest),
+		cmocka_unit_test(test_the_list_omits_locked_hosts_and_groups),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
