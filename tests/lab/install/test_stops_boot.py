@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.full, pytest.mark.vm]
 
 BOOT_S = 1200
 WRITE_BYTES_PER_S = 16384  # The agent cannot finish before the test stops it.
-USUAL = "This is the usual profile"  # With the profile `local`, OVMF would wait a minute for a boot file.
+USUAL = "This is the usual profile"
 
 
 def make_uefi_image(path):
