@@ -264,7 +264,7 @@ static bool take_missing(struct timeline_finding *finding, const Pxe__Event *eve
 	if (finding->rank >= TIMELINE_RANK_KERNEL || is_idle(finding->cause) ||
 		finding->cause == BOOT_CAUSE(SCRIPT_ERROR) || event->at_ms < finding->since_ms)
 		return false;
-	if (!is_optional(event->text)) {
+	if (!is_optional(event->text) && !finding->is_rpi) {
 		find(finding, BOOT_CAUSE(FILE_MISSING), path_of(event));
 		finding->exchange = EXCHANGE(OVER);
 	} else if (finding->cause == BOOT_CAUSE(SECURE_BOOT)) {
@@ -310,8 +310,10 @@ bool timeline_finding_take(
 {
 	bool is_progress = false;
 
-	if (event->arch != 0)
+	if (event->arch != 0) {
 		finding->is_uefi = dhcp4_arch_is_uefi((uint16_t)(event->arch - 1));
+		finding->is_rpi = event->arch == 1u + DHCP4_ARCH_RPI;
+	}
 	if (timeline_event_is_dhcp(event->kind))
 		is_progress = take_dhcp(finding, event, traits);
 	else if (timeline_event_is_start(event->kind) || timeline_event_is_done(event->kind))

@@ -75,8 +75,8 @@ static Pxe__BootCause cause_of_system(const struct timeline_verdict *verdict, bo
 	/* The system itself may have requested the template that failed. */
 	if (finding->rank == TIMELINE_RANK_INITRD && cause == BOOT_CAUSE(SCRIPT_ERROR))
 		return BOOT_CAUSE(SYSTEM_UP);
-	if ((verdict->traits & TIMELINE_CUSTOM) != 0 && finding->rank > TIMELINE_RANK_ADDRESS &&
-		cause != BOOT_CAUSE(FILE_MISSING) &&
+	if (((verdict->traits & TIMELINE_CUSTOM) != 0 || finding->is_rpi) &&
+		finding->rank > TIMELINE_RANK_ADDRESS && cause != BOOT_CAUSE(FILE_MISSING) &&
 		timeline_cause_of(cause)->state == BOOT_STATE(STALLED))
 		return BOOT_CAUSE(SYSTEM_UNPROVEN);
 	return BOOT_CAUSE(NONE);
@@ -240,8 +240,8 @@ void timeline_verdict_end(struct timeline_verdict *verdict, bool has_gap)
 	} else if (verdict->state == BOOT_STATE(RUNNING)) {
 		conclude_silence(verdict, has_gap);
 		if (verdict->state == BOOT_STATE(STALLED) && !explains_restart(verdict->cause))
-			verdict->cause = BOOT_CAUSE(RESTARTED);
-		if (verdict->state == BOOT_STATE(STALLED) || verdict->state == BOOT_STATE(UNKNOWN))
+			conclude(verdict, BOOT_CAUSE(RESTARTED));
+		else if (verdict->state == BOOT_STATE(UNKNOWN))
 			verdict->state = BOOT_STATE(REPLACED);
 	}
 	verdict->ended = true;

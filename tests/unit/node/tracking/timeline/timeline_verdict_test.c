@@ -16,6 +16,7 @@
 #define START_MS 1000000
 #define UEFI     8
 #define BIOS     1
+#define RPI      42
 
 /* One character of a story. */
 struct move {
@@ -40,6 +41,7 @@ struct move {
 static const struct move moves[] = {
 	MOVE('U', DHCP_DISCOVER, NONE, "", .arch = UEFI),
 	MOVE('B', DHCP_DISCOVER, NONE, "", .arch = BIOS),
+	MOVE('R', DHCP_DISCOVER, NONE, "", .arch = RPI),
 	MOVE('6', DHCP_DISCOVER, NONE, "", .arch = UEFI, .by_ip6 = true),
 	MOVE('i', DHCP_DISCOVER, NONE, "iPXE", .arch = 0),
 	MOVE('r', DHCP_REFUSED, NONE, "full", .cause = BOOT_CAUSE(NO_ADDRESS)),
@@ -223,6 +225,7 @@ static const struct story {
 	STORY("Uoa#S.", PLAIN, 1, UP, SYSTEM_UP, 0),
 	STORY("UoaS#.", PLAIN, 1, UP, SYSTEM_UP, 0),
 	STORY("Uoasf,S", CUSTOM, 1, UP, SYSTEM_UP, 0),
+	STORY("Roalf?f?,S", PLAIN, 1, UP, SYSTEM_UNPROVEN, 1),
 	STORY("UoasS", CUSTOM, 1, UP, SYSTEM_UNPROVEN, 0),
 	STORY("UoaskIS~;+!", INSTALL, 1, INSTALLED, INSTALLED, 0),
 	STORY("UoaskI;;;+", INSTALL, 1, INSTALLED, INSTALLED, 1),
@@ -244,7 +247,7 @@ static const struct story {
 	STORY("Uoal,U", PLAIN, 2, STALLED, SECURE_BOOT, 1),
 	STORY("Uoal6r,", PLAIN, 1, STALLED, SECURE_BOOT, 1),
 	STORY("UoalS.", PLAIN, 1, STALLED, SECURE_BOOT, 1),
-	STORY("UoalU.", PLAIN, 2, REPLACED, SECURE_BOOT, 1),
+	STORY("UoalU.", PLAIN, 2, STALLED, SECURE_BOOT, 1),
 	STORY("UoalA,", PLAIN, 1, STALLED, LOADER_STOPPED, 1),
 	STORY("Boal,", PLAIN, 1, STALLED, LOADER_STOPPED, 1),
 	STORY("Uoaz,", PLAIN, 1, STALLED, SHIM_STOPPED, 1),
