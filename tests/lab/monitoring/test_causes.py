@@ -4,6 +4,7 @@ The scripted machines all start together, because most causes are concluded from
 
 import dataclasses
 import json
+import os
 import signal
 from collections.abc import Callable
 
@@ -11,10 +12,11 @@ import ask
 import modes
 import pytest
 import signing
-from conftest import GUEST, ROOT
+from conftest import GUEST, ROOT, make_lab
 from rawclient import RawClient
+from test_upgrade import built
 
-from lab import make_disk, wait_for
+from lab import make_disk, remove, wait_for
 
 BIOS = ("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000")
 UEFI = ("-V", "PXEClient:Arch:00007:UNDI:003016", "-x", "93:0007")
@@ -37,6 +39,12 @@ class Scripted:
         self.mac, self.bound = self.client.mac, {}
         if host is not None:
             self.node.pxectl("host", "add", name, "--mac", self.mac, *host)
+
+    def declare(self, fields):
+        """For what only a site file can say."""
+        (file := self.client.dir / "site.yaml").write_text(f"version: 1\nhosts:\n  - {{name: {self.client.name}, mac: '{self.mac}', {fields}}}\n")
+        self.node.pxectl("apply", "-f", file)
+        return self
 
     def dhcp(self, *options):
         self.bound = self.client.udhcpc(*options)
@@ -96,7 +104,7 @@ OS = profile("os")
 CASES = {
     "dhcp-off": Case("DHCP_OFF", "NOTHING", "DHCP is off", None, lambda m: m.discover("10.91.0.1")),
     "ignored": Case("IGNORED", "NOTHING", "set to be ignored", ("--ignore", "yes"), lambda m: m.discover()),
-    "none": Case("IGNORED", "NOTHING", "profile 'none'", ("--boot", "uefi-x64=none"), lambda m: m.dhcp(*UEFI)),
+    "none": Case("IGNORED", "NOTHING", "profile 'none'", None, lambda m: m.declare("boot: none").dhcp(*UEFI)),
     "no-subnet": Case("NO_SUBNET", "FAILED", "relay 10.99.0.1", None, lambda m: m.discover("10.99.0.1")),
     "no-pool": Case("NO_ADDRESS", "FAILED", "no address", None, lambda m: m.discover("10.92.0.1")),
     "other-server": Case("OFFER_IGNORED", "STALLED", "likely chose another DHCP server", OS, lambda m: m.discover()),
@@ -150,8 +158,8 @@ def boots(node, *words):
     return node.json("--node", node.name, "boot", "history", *words)["boots"][::-1]
 
 
-def first_result(node, mac, timeout=120):
-    return wait_for(f"the result of {mac}", lambda: (found := boots(node, mac)) and found[0]["state"] != "BOOT_RUNNING" and found[0], timeout, every=1)
+def first_result(node, mac):
+    return wait_for(f"the result of {mac}", lambda: (found := boots(node, mac)) and found[0]["state"] != "BOOT_RUNNING" and found[0], every=1)
 
 
 def check(boot, cause, state, words):
@@ -254,6 +262,30 @@ def test_every_stored_line_can_be_read(node, client):
     for options, shown in (((), 1000), (("--limit", "4000"), 4000)):
         lines, note = read(*options)
         assert lines == list(range(count - shown + 1, count + 1)) and "earlier lines are not shown" in note
+
+
+@pytest.mark.full
+@pytest.mark.needs("build/0.4.0")
+def test_release_0_4_0_and_this_version_show_each_others_boots():
+    name = f"pxo{os.getpid()}"
+    try:
+        lab = make_lab(name, 1)
+        node, old = lab.nodes[0], built("0.4.0")
+        node.bin = old
+        lab.form()
+        node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
+        node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
+        machine = Scripted(lab, "", 1, None).dhcp(*UEFI)
+        node.bin = lab.bin
+        wait_for("the old node's boot", lambda: "after ACK" in node.pxectl("boot", "history", machine.bound["ip"]).stdout)
+        assert "may be missing" in node.pxectl("boot", "log", machine.bound["ip"], "--limit", "1").stderr
+        node.kill(signal.SIGTERM)
+        node.start()
+        check(first_result(node, machine.mac), "NO_PROFILE", "NOTHING", "no boot profile")
+        node.bin = old
+        assert "no boot profile" in node.pxectl("boot", "history").stdout and "ACK" in node.pxectl("boot", "log", machine.mac).stdout
+    finally:
+        remove(name)
 
 
 # ---- real firmware

@@ -26,7 +26,8 @@ def browser(tmp_path_factory):
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["what"])
 def test_the_web_page_reads_boots_as_pxectl_top(browser, case):
     start = case["boot"]["started_ms"]
-    stages = [{"part": f"PART_{name.upper()}", "from_ms": start + begin, "to_ms": 0 if end == LATER_MS else start + end} for name, begin, end in case["stages"]]
+    stages = [{"part": f"PART_{name.upper()}", "from_ms": start + begin, "to_ms": 0 if end == LATER_MS else start + end}
+              for name, begin, end in case["stages"]]
     boot = case["boot"] | {"stages": stages, "served_by": [{"node": node, "from_ms": start} for node in case["nodes"]]}
     found = browser.js(f"{READ}({json.dumps(boot)}, {boot['started_ms'] + LATER_MS})")
     assert found == {key: case[key] for key in ("end", "stages", "nodes", "lines")}
