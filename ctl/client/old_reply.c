@@ -2,6 +2,7 @@
 
 #include "proto/rule/field/field.h"
 
+#include <stdio.h>
 #include <string.h>
 
 bool old_reply_is_busy(const Pxe__AdminReply *reply)
@@ -27,4 +28,14 @@ const char *old_reply_locked_object(const Pxe__HostLock *lock, Pxe__ObjectKind *
 	}
 	*ret_kind = strncmp(lock->by, group, strlen(group)) == 0 ? KIND(GROUP) : KIND(HOST);
 	return *ret_kind == KIND(GROUP) ? lock->by + strlen(group) : lock->host;
+}
+
+bool old_reply_is_about_profile(const Pxe__Problem *problem, const char *profile)
+{
+	char start[128];
+
+	if (problem->profile[0] != '\0')
+		return strcmp(problem->profile, profile) == 0;
+	snprintf(start, sizeof start, "profile %s, used by ", profile);
+	return strncmp(problem->text, start, strlen(start)) == 0;
 }

@@ -16,5 +16,7 @@ bool old_reply_is_busy(const Pxe__AdminReply *reply);
 bool old_reply_lacks_lists(const Pxe__AdminReply *reply);
 /* Returns the name of the host or group that is locked, which belongs to `lock`. */
 const char *old_reply_locked_object(const Pxe__HostLock *lock, Pxe__ObjectKind *ret_kind);
+/* Returns true if the problem is that this profile cannot boot. */
+bool old_reply_is_about_profile(const Pxe__Problem *problem, const char *profile);
 
 #endif

@@ -2,6 +2,7 @@
  * does not change profiles, and those files choose the disks to erase without asking. */
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/client/old_reply.h"
 #include "ctl/client/usual.h"
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/transfer/image_needs.h"
@@ -73,18 +74,14 @@ static void check_report(struct doctor *doctor, const Pxe__Profile *profile)
 			bare->name, profile->name, profile->name);
 }
 
-/* The nodes report profiles that are in use as problems, which are printed already. */
-static void on_missing_file(void *ctx, const char *user, const char *text)
+/* A profile that is in use and cannot boot is one of the node's problems, which are printed already. */
+static void on_missing_file(void *ctx, const char *user, const char *profile, const char *text)
 {
 	struct doctor *doctor = ctx;
-	size_t bytes = strlen(user);
 
-	for (size_t i = 0; i < doctor->status->n_problems; i++) {
-		const char *problem = doctor->status->problems[i]->text;
-		if (strncmp(problem, user, bytes) == 0 && problem[bytes] == ',' &&
-			strstr(problem, "has no file") != NULL)
+	for (size_t i = 0; profile != NULL && i < doctor->status->n_problems; i++)
+		if (old_reply_is_about_profile(doctor->status->problems[i], profile))
 			return;
-	}
 	finding_add(&doctor->list, FINDING_WARN, "images", "%s: %s", user, text);
 }
 

@@ -7,13 +7,13 @@
 #include "ctl/image/named/named.h"
 #include "ctl/serve/serve_events.h"
 #include "ctl/serve/serve_menu.h"
-#include "ctl/serve/serve_message.h"
 #include "ctl/serve/serve_node.h"
 #include "ctl/serve/serve_ports.h"
 #include "ctl/serve/serve_sources.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 
 #include <fcntl.h>
@@ -122,10 +122,10 @@ static int announce(const struct serve *serve, const char *summary)
 	result = serve_network_print(ctl, &serve->network);
 	ctl_note(ctl, "  commands:  sudo pxectl --dir %s status", serve->node.directory);
 	for (size_t i = 0; i < status->n_problems; i++) {
-		char *warning = mem_printf("warning: %s", status->problems[i]->text);
+		const Pxe__Problem *problem = status->problems[i];
 
-		serve_message_print(ctl, warning);
-		free(warning);
+		ctl_warn(ctl, NULL, "%.*s",
+			(int)remedy_bytes_before(problem->text, problem->remedy), problem->text);
 	}
 	ctl_note(ctl, "Start a machine from the network. Ctrl-C stops the server%s.\n",
 		command_text(serve->in, "data") != NULL ? "" : " and removes its files");

@@ -2,10 +2,10 @@
 
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
-#include "ctl/serve/serve_message.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "proto/msg/msg_ip.h"
@@ -146,6 +146,12 @@ static void describe_report(
 		strbuf_printf(out, ": %s", event->text);
 }
 
+/* Leaves out the advice about pxectl commands, which would address the host's own cluster. */
+static void add_fact(const Pxe__Event *event, struct strbuf *out)
+{
+	strbuf_add_bytes(out, event->text, remedy_bytes_before(event->text, event->remedy));
+}
+
 static void describe_step(const struct serve_events *events, struct serve_events_boot *boot,
 	const Pxe__Event *event, struct strbuf *out)
 {
@@ -165,7 +171,7 @@ static void describe_step(const struct serve_events *events, struct serve_events
 	} else if (event->kind == EVENT(DHCP_OFFER) && event->stage != STAGE(SYSTEM) &&
 		   event->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_NONE) {
 		strbuf_add(out, "gets no boot file: ");
-		serve_message_adapt(event->text, out);
+		add_fact(event, out);
 	} else if (event->kind == EVENT(SYSTEM_UP)) {
 		strbuf_add(out, boot->installs ? "the installer has started" : "system is up");
 	} else if (event->kind == EVENT(PHONE_HOME)) {
@@ -190,15 +196,12 @@ static bool needs_attention(const Pxe__Event *event)
 
 static void describe_fault(const Pxe__Event *event, struct strbuf *out)
 {
-	const char *word = event_text_word(event->kind);
-	char *line =
-		event->kind == EVENT(DHCP_FOREIGN) || event->kind == EVENT(ADDRESS_TAKEN) ||
-				event->kind == EVENT(DHCP_DECLINE)
-			? mem_printf("%s %s: %s", word, TEXT_IP(msg_ip_get(event->ip)), event->text)
-			: mem_printf("%s: %s", word, event->text);
-
-	serve_message_adapt(line, out);
-	free(line);
+	strbuf_add(out, event_text_word(event->kind));
+	if (event->kind == EVENT(DHCP_FOREIGN) || event->kind == EVENT(ADDRESS_TAKEN) ||
+		event->kind == EVENT(DHCP_DECLINE))
+		strbuf_printf(out, " %s", TEXT_IP(msg_ip_get(event->ip)));
+	strbuf_add(out, ": ");
+	add_fact(event, out);
 }
 
 void serve_events_step(struct serve_events *events, const Pxe__Event *event, struct strbuf *out)

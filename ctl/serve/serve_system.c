@@ -9,7 +9,6 @@
 #include "ctl/object/object_notes.h"
 #include "ctl/serve/serve_file.h"
 #include "ctl/serve/serve_menu.h"
-#include "ctl/serve/serve_message.h"
 #include "ctl/serve/serve_step.h"
 #include "ctl/system/recipe_match.h"
 #include "proto/base/mem.h"
@@ -170,16 +169,6 @@ static void describe(const struct recipe_match *match, char *ret_text, size_t te
 		strbuf_printf(&out, " (release %s)", match->release);
 }
 
-static int refuse(const struct system *system, const char *title, const char *reason)
-{
-	char text[1024];
-	struct strbuf adapted = strbuf_over(text, sizeof text);
-
-	serve_message_adapt(reason, &adapted);
-	return ctl_fail(
-		system->all->ctl, CTL_USAGE, "%s contains %s\n  %s", system->path, title, text);
-}
-
 static int add_recognised(struct system *system, const struct recipe_match *match)
 {
 	const struct ctl *ctl = system->all->ctl;
@@ -189,7 +178,8 @@ static int add_recognised(struct system *system, const struct recipe_match *matc
 
 	recipe_match_text(match, title);
 	if (recipe->refuse != NULL)
-		return refuse(system, title, recipe->refuse);
+		return ctl_fail(ctl, CTL_USAGE, "%s contains %s\n  %.*s", system->path, title,
+			(int)recipe->refuse_fact_bytes, recipe->refuse);
 	if (match->folder[0] != '\0' && serve_file_is_directory(system->path)) {
 		return ctl_fail(ctl, CTL_USAGE,
 			"%s/%s contains %s. Name that directory, so that the other files are not published",

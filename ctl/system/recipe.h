@@ -85,6 +85,7 @@ struct recipe {
 	struct recipe_release *releases;
 	size_t release_count;
 	const char *refuse;
+	size_t refuse_fact_bytes; /* the part of it that precedes the key `remedy` */
 
 	const char *kernel, *secure_boot, *shim;
 	bool uses_wimboot;

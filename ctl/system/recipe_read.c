@@ -358,10 +358,20 @@ static void read_root(struct reader *reader, const struct yaml_node *root)
 		read_boot(reader, root);
 		return;
 	}
+	const char *remedy = recipe_yaml_text(yaml, root, "remedy");
+
+	recipe->refuse_fact_bytes = strlen(recipe->refuse);
+	if (remedy != NULL) {
+		const size_t bytes = recipe->refuse_fact_bytes + strlen(remedy) + sizeof " ";
+		char *whole = yaml_tree_alloc(yaml->tree, bytes);
+
+		snprintf(whole, bytes, "%s %s", recipe->refuse, remedy);
+		recipe->refuse = whole;
+	}
 	for (const struct yaml_node *at = root->first; at != NULL; at = at->next) {
 		char word[32];
 		snprintf(word, sizeof word, " %s ", at->key->text);
-		if (strstr(" title names match release refuse sources ", word) == NULL) {
+		if (strstr(" title names match release refuse remedy sources ", word) == NULL) {
 			recipe_yaml_fail(yaml, at->key,
 				"a recipe with 'refuse' boots nothing: remove '%s'", at->key->text);
 		}

@@ -4,6 +4,7 @@
 #include "node/boot/boot_https.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_url.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -213,7 +214,7 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 			strncmp(decision->file, "http", 4) == 0)
 			decide_none(decision,
 				"the machine's iPXE was built without HTTP, and the cluster has no iPXE to "
-				"give it: pxectl image add-loaders ipxe");
+				"give it: " REMEDY "pxectl image add-loaders ipxe");
 		return;
 	}
 	if (!boot_loader_find(source, choice, client->arch, &loader, problem, sizeof problem))
@@ -230,7 +231,8 @@ static void decide_http(
 	if (loader->remote && !nbp_is_url(loader->path)) {
 		decide_none(decision,
 			"UEFI HTTP Boot requires a URL, but the profile's boot loader is on a "
-			"TFTP server: pxectl profile set NAME --loader uefi-x64-http=URL");
+			"TFTP server: " REMEDY
+			"pxectl profile set NAME --loader uefi-x64-http=URL");
 		return;
 	}
 	decide_loader(decision, loader);
@@ -295,7 +297,8 @@ static void decide_url6(const struct boot_client *client, struct boot_decision *
 	if (!ip_is6(server_ip)) {
 		decide_none(decision,
 			"the profile's boot loader is on an IPv4 server, which an IPv6 client cannot "
-			"reach: pxectl profile set NAME --loader ARCH=tftp://[ADDRESS]/PATH");
+			"reach: " REMEDY
+			"pxectl profile set NAME --loader ARCH=tftp://[ADDRESS]/PATH");
 		return;
 	}
 	if (is_url)

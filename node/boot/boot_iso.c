@@ -1,6 +1,7 @@
 #include "node/boot/boot_iso.h"
 
 #include "node/boot/boot_inspector.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/wire/dhcp/dhcp4_menu.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -58,7 +59,7 @@ bool boot_iso_fits_arch(const struct boot_source *source, const struct boot_choi
 		!boot_iso_memdisk(source, &memdisk))
 		return error_set(false, ret_problem, problem_bytes,
 			"profile %.63s cannot boot on bios: its ISO emulates a disk, which requires "
-			"MEMDISK: pxectl image add-loaders pxelinux",
+			"MEMDISK: " REMEDY "pxectl image add-loaders pxelinux",
 			choice->profile->name);
 	return true;
 }

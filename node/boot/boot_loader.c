@@ -2,6 +2,7 @@
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_secure.h"
 #include "proto/base/array.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -349,13 +350,15 @@ bool boot_loader_find(const struct boot_source *source, const struct boot_choice
 	if (choice->profile != NULL && !choice->local && !by_ipxe &&
 		!boot_choice_has_script(choice, known))
 		return error_set(false, ret_problem, problem_bytes,
-			"profile %.63s has no boot loader for %s: pxectl profile set %.63s "
+			"profile %.63s has no boot loader for %s: " REMEDY
+			"pxectl profile set %.63s "
 			"--loader %s=PATH",
 			choice->profile_name, name, choice->profile_name, name);
 	path = loader_of_cluster(source, choice, known, name, ret_loader);
 	if (path == NULL || strlen(path) >= sizeof ret_loader->path)
 		return error_set(false, ret_problem, problem_bytes,
-			"there is no built-in boot loader for %s: add one with pxectl profile set "
+			"there is no built-in boot loader for %s: " REMEDY
+			"add one with pxectl profile set "
 			"NAME --loader %s=PATH",
 			name, name);
 	if (by_ipxe) { /* which asks by DHCP, and is told the chain's program */

@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_inspector.h"
 #include "proto/base/array.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
@@ -107,6 +108,7 @@ bool boot_secure_grub_has_http(const struct boot_source *source, const struct bo
 		snprintf(which, sizeof which, "this one is %u.%02u", grub.major, grub.minor);
 	return error_set(false, ret_problem, problem_bytes,
 		"shim's GRUB has no network after UEFI HTTP Boot before version %u.%u, and %s: boot "
-		"by PXE, or use signed iPXE and run pxectl profile set %.63s --chain ipxe",
+		"by PXE, " REMEDY
+		"or use signed iPXE and run pxectl profile set %.63s --chain ipxe",
 		SECURE_HTTP_MAJOR, SECURE_HTTP_MINOR, which, choice->profile_name);
 }

@@ -18,6 +18,7 @@
 #include "node/events/events_limit.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
@@ -167,6 +168,13 @@ static void tell_watchers(struct events *events, const Pxe__Event *event)
 			events->watchers[i].on_event(events->watchers[i].ctx, event);
 }
 
+void event_split_remedy(struct event *event)
+{
+	const size_t at = remedy_unmark(event->text);
+
+	event->remedy_bytes = (uint8_t)(at > 0 ? strlen(event->text + at) : 0);
+}
+
 /* The message borrows from `from` and `ip`. */
 static void fill_message(struct events *events, struct event *from, uint64_t now_ms,
 	uint8_t ip[IP_BYTES_MAX], Pxe__Event *message)
@@ -180,6 +188,8 @@ static void fill_message(struct events *events, struct event *from, uint64_t now
 		message->ip = msg_ip_field(from->ip, ip);
 	message->host = from->host;
 	message->text = from->text;
+	if (from->remedy_bytes > 0 && from->remedy_bytes < strlen(from->text))
+		message->remedy = from->text + strlen(from->text) - from->remedy_bytes;
 	message->bytes = from->bytes;
 	message->took_ms = from->took_ms;
 	message->stage = from->stage;

@@ -24,6 +24,7 @@ struct event {
 	ipaddr ip;
 	char host[64];
 	char text[256];
+	uint8_t remedy_bytes; /* at the end of `text`; see event_split_remedy() */
 	uint64_t bytes;
 	uint32_t took_ms;
 	bool at_once; /* HTTP_DONE of a file that left in one go: HTTP_START is told with it */
@@ -41,6 +42,9 @@ struct event {
 	 * to other nodes. */
 	struct boot_ticket ticket;
 };
+
+/* Removes the mark REMEDY from a text that the node has written, and records where it was. */
+void event_split_remedy(struct event *event);
 
 /* A script, or a loader's configuration, is given to a machine: it boots what we say. */
 static inline bool event_is_script(const struct event *event)

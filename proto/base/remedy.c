@@ -22,3 +22,10 @@ size_t remedy_fact_bytes(const char *message, size_t remedy_at)
 		bytes--;
 	return bytes;
 }
+
+size_t remedy_bytes_before(const char *message, const char *remedy)
+{
+	const size_t bytes = strlen(message), remedy_bytes = strlen(remedy);
+
+	return remedy_fact_bytes(message, remedy_bytes < bytes ? bytes - remedy_bytes : 0);
+}

@@ -14,5 +14,7 @@
 size_t remedy_unmark(char *message);
 /* Returns the length of the fact, without the punctuation that leads to the remedy. */
 size_t remedy_fact_bytes(const char *message, size_t remedy_at);
+/* The same, for a message that arrives together with `remedy`, a copy of its end. */
+size_t remedy_bytes_before(const char *message, const char *remedy);
 
 #endif

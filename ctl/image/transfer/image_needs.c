@@ -24,6 +24,7 @@ struct needs {
 	const char *image;
 	const Pxe__ImageVersion *current, *previous;
 	char user[80];
+	const char *profile;      /* NULL if the user is not a profile */
 	char last[WARNING_BYTES]; /* the last text reported for this user */
 	size_t count;
 };
@@ -36,13 +37,14 @@ static void on_missing(void *ctx, const struct warning *warning)
 	if (strcmp(needs->last, text) == 0)
 		return;
 	snprintf(needs->last, sizeof needs->last, "%s", text);
-	needs->report(needs->ctx, needs->user, text);
+	needs->report(needs->ctx, needs->user, needs->profile, text);
 	needs->count++;
 }
 
 static void begin_user(struct needs *needs, const char *kind, const char *name)
 {
 	snprintf(needs->user, sizeof needs->user, "%s %.63s", kind, name);
+	needs->profile = NULL;
 	needs->last[0] = '\0';
 }
 
@@ -98,6 +100,7 @@ static void check_profile(struct needs *needs, const Pxe__Profile *profile)
 	char by_name[96];
 
 	begin_user(needs, "profile", profile->name);
+	needs->profile = profile->name;
 	snprintf(by_name, sizeof by_name, "{{base_url}}/%.63s/", needs->image);
 	check_texts(needs, profile, by_name);
 	if (strcmp(profile->disk_image, needs->image) == 0)
@@ -170,11 +173,12 @@ void image_needs_check(struct ctl *ctl, image_needs_report *report, void *ctx)
 			check_image(&needs, needs.lists.images->images[i]->name);
 }
 
-static void print_warning(void *ctx, const char *user, const char *text)
+static void print_warning(void *ctx, const char *user, const char *profile, const char *text)
 {
 	const struct ctl *ctl = ctx;
 	char clean[WARNING_BYTES];
 
+	(void)profile;
 	ctl_warn(ctl, NULL, "%s: %s", user, event_text_clean(text, clean, sizeof clean));
 }
 

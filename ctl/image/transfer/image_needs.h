@@ -10,7 +10,8 @@
 #include "ctl/cli/ctl.h"
 
 /* `user`: "profile debian12" or "the cluster". `text` names the image and the file. */
-typedef void image_needs_report(void *ctx, const char *user, const char *text);
+/* `profile` is the name of `user` if that is a profile, and otherwise NULL. */
+typedef void image_needs_report(void *ctx, const char *user, const char *profile, const char *text);
 
 /* Checks all images. */
 void image_needs_check(struct ctl *ctl, image_needs_report *report, void *ctx);

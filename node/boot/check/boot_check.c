@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -156,12 +157,14 @@ static bool check_image(const struct check *check, const char *reference,
 		return false;
 	if (ret_image->version == NULL)
 		return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES,
-			"version %s does not exist: push it again, or choose a version from "
+			"version %s does not exist: " REMEDY
+			"push it again, or choose a version from "
 			"pxectl image show %s",
 			ret_image->reference, ret_image->name);
 	if (ret_image->version->n_holders == 0)
 		return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES,
-			"no node has the files of image %s: add it again with pxectl image push or "
+			"no node has the files of image %s: " REMEDY
+			"add it again with pxectl image push or "
 			"pxectl image add-loaders",
 			ret_image->name);
 	return true;
@@ -318,7 +321,8 @@ static bool check_files(const struct check *check, const struct boot_script_work
 	if (!has_files || boot_script_files_check(work, &image, text, sizeof text))
 		return true;
 	return error_set(false, ret_cause, BOOT_CHECK_CAUSE_BYTES,
-		"%s: push the image with that file, or correct the path with pxectl profile set",
+		"%s: " REMEDY
+		"push the image with that file, or correct the path with pxectl profile set",
 		text);
 }
 

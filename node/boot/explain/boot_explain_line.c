@@ -3,6 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,6 +19,7 @@ void boot_explain_line(Pxe__BootExplanation *explanation, const char *value, con
 	va_start(args, format);
 	vsnprintf(result, sizeof result, format, args);
 	va_end(args);
+	(void)remedy_unmark(result);
 	line = mem_alloc(sizeof *line);
 	pxe__explained__init(line);
 	line->value = mem_strdup(value);

@@ -2,6 +2,8 @@
 #include "node/boot/script/boot_script.h"
 
 #include "node/boot/boot_https.h"
+#include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
@@ -46,11 +48,15 @@ const char *boot_script_fatal(const struct boot_script_work *work, const char *t
 
 void boot_script_problem(struct strbuf *out, const char *text)
 {
+	char *whole = mem_strdup(text);
+
+	(void)remedy_unmark(whole);
 	strbuf_add(out, "# error: ");
-	boot_script_plain(out, text);
+	boot_script_plain(out, whole);
 	strbuf_add(out, "\necho Network boot: ");
-	boot_script_plain(out, text);
+	boot_script_plain(out, whole);
 	strbuf_add(out, "\nsleep 5\n" BOOT_SCRIPT_EXIT "\n");
+	free(whole);
 }
 
 void boot_script_node_url(

@@ -398,6 +398,7 @@ void content_boot_post_problem(struct content_boot *boot, const struct content *
 		memcpy(event.mac, content->mac, sizeof event.mac);
 		snprintf(event.host, sizeof event.host, "%s", content->host);
 		snprintf(event.text, sizeof event.text, EVENT_TEXT_UNBOOTABLE "%.230s", problem);
+		event_split_remedy(&event);
 		/* Otherwise the DHCP request of the system on the disk would count as its success. */
 		if (boot->choice.is_once && has_verdict(boot->request, CONTENT_GRANTED)) {
 			event.failed = true;

@@ -5,6 +5,7 @@
 #include "node/lease/dhcp4/dhcp4_reply.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/state/levels.h"
@@ -201,6 +202,7 @@ Pxe__BootExplanation *dhcp4_previews(
 		pxe__dhcp_preview__init(work->preview);
 		work->preview->problem =
 			mem_strdup(preview_of(work, query->discovers[i], msg_ip4_get(query->ip)));
+		(void)remedy_unmark(work->preview->problem);
 	}
 	free(work);
 	return explanation;

@@ -5,6 +5,7 @@
 
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp4/dhcp4_pxe.h"
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "store/model/state_level.h"
@@ -94,7 +95,8 @@ static void tell_if_ignored(struct dhcp_step *step)
 		dhcp_step_refused(step, PXE__VERDICT__VERDICT_NOT_AVAILABLE,
 			"the client keeps retransmitting after the proxy offer. Check that "
 			"another DHCP server assigns addresses. Some firmware accepts only one "
-			"server: set the cluster as next-server there, or run: pxectl cluster set "
+			"server: set the cluster as next-server there, " REMEDY
+			"or run: pxectl cluster set "
 			"dhcp=on");
 }
 

@@ -5,6 +5,7 @@
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
@@ -174,9 +175,11 @@ static void report(const struct dhcp4_watch_config *config, const struct dhcp4_f
 			 "the addresses: pxectl cluster set dhcp=proxy",
 			config->interface, ip, at, mac, offering, offered);
 		snprintf(event.text, sizeof event.text,
-			"another DHCP server answers%s%s%s%s. Stop it, or let it assign the "
+			"another DHCP server answers%s%s%s%s. Stop it, " REMEDY
+			"or let it assign the "
 			"addresses: pxectl cluster set dhcp=proxy",
 			server->has_mac ? " from " : "", mac, offering, offered);
+		event_split_remedy(&event);
 		events_post(config->events, &event);
 	}
 }

@@ -84,6 +84,24 @@ def test_an_installer_is_interactive_addresses_are_the_routers_and_nothing_remai
 
 
 @pytest.mark.full
+def test_the_terminal_omits_the_remedies_that_the_node_reports(host, router, client, tmp_path):
+    with serving(host, make_iso(tmp_path / "ubuntu.iso", UBUNTU)) as server:
+        server.pxectl("profile", "add", "broken", "--image", "ubuntu", "--kernel", "absent")
+        server.pxectl("host", "add", "n1", "--mac", "52:54:00:00:00:77", "--profile", "broken")
+        (problem,) = json.loads(server.pxectl("-o", "json", "status"))["problems"]
+        assert problem["profile"] == "broken" and "pxectl profile set" in problem["remedy"] and problem["text"].endswith(problem["remedy"])
+        server.pxectl("profile", "set", "broken", "--kernel", "none", "--loader", "uefi-x64=absent")
+        client.udhcpc()
+        # The profile has nothing for BIOS firmware.
+        server.pxectl("host", "set", "n1", "--mac", client.mac)
+        explained = server.pxectl("-o", "json", "boot", "explain", "n1", "--arch", "bios")
+        assert "--loader bios=PATH" in explained and "\\u001" not in explained.lower()
+        client.udhcpc("-V", "PXEClient:Arch:00000", "-x", "93:0000")
+        wait_for("the cause", lambda: "has no boot loader for bios\n" in server.events())
+        assert "--loader bios=PATH" in server.pxectl("boot", "log", "n1")
+
+
+@pytest.mark.full
 def test_an_unattended_installation_is_a_separate_item(host, router, client, tmp_path):
     words = (make_iso(tmp_path / "ubuntu.iso", UBUNTU), "--data", host.lab.dir / "kept")
     with serving(host, *words, "--unattended", "--var", "user=admin7") as server:

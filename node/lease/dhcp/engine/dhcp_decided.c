@@ -1,6 +1,8 @@
 /* The log's verdict on what was proposed, and what the client hears of it. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "proto/base/remedy.h"
+
 #include <assert.h>
 #include <stdio.h>
 
@@ -89,13 +91,14 @@ static const char *refusal_text(
 		return result->detail;
 	switch ((unsigned)result->verdict) {
 	case PXE__VERDICT__VERDICT_POOL_FULL:
-		snprintf(text, 240, "no free address in subnet %s; to add a pool: pxectl pool add",
+		snprintf(text, 240,
+			"no free address in subnet %s; " REMEDY "to add a pool: pxectl pool add",
 			step->subnet->name);
 		return text;
 	case PXE__VERDICT__VERDICT_IN_USE: return "address in use";
 	case PXE__VERDICT__VERDICT_NOT_AVAILABLE: return "address not available";
 	case PXE__VERDICT__VERDICT_NO_SUBNET:
-		return "no subnet for this link; to add one: pxectl subnet add";
+		return "no subnet for this link; " REMEDY "to add one: pxectl subnet add";
 	case PXE__VERDICT__VERDICT_IGNORED: return "the host is set to be ignored";
 	default: return "refused";
 	}
@@ -163,7 +166,11 @@ static void refuse_decision(struct dhcp_step *step, enum dhcp_purpose purpose, i
 	char buffer[240];
 	const char *text = refusal_text(step, result, buffer);
 	if (purpose == DHCP_PURPOSE_BIND && calls_for_nak(step, wanted_ip, result)) {
-		dhcp_send_nak(step, wanted_ip, text);
+		char whole[sizeof buffer + sizeof result->detail];
+
+		snprintf(whole, sizeof whole, "%s", text);
+		(void)remedy_unmark(whole);
+		dhcp_send_nak(step, wanted_ip, whole);
 		return;
 	}
 	if (is_met_from_reserve(step, purpose, wanted_ip, result))

@@ -1,6 +1,7 @@
 /* What each state of a client gets (RFC 2131 §4.3): an answer, a proposal, or silence. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
@@ -445,7 +446,8 @@ static void refuse_no_subnet(struct dhcp_step *step)
 	char text[sizeof step->effects->event[0].text];
 	if (request->link_ip != IP6_ANY)
 		snprintf(text, sizeof text,
-			"no subnet for %s%s; to add one: pxectl subnet add NAME NETWORK/PREFIX",
+			"no subnet for %s%s; " REMEDY
+			"to add one: pxectl subnet add NAME NETWORK/PREFIX",
 			request->is_relayed ? "relay " : "", TEXT_IP(request->link_ip));
 	else if (request->is_relayed)
 		snprintf(text, sizeof text,

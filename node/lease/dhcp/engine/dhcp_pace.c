@@ -2,6 +2,8 @@
  * and floods of machines that nobody declared. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "proto/base/remedy.h"
+
 #include <stdio.h>
 
 #define IDENTIFY_PER_S 200
@@ -57,7 +59,7 @@ static void tell(struct dhcp_step *step, struct dhcp_strangers *strangers, uint6
 		return;
 	snprintf(text, sizeof text,
 		"more than %llu new unknown clients per second; %llu not answered. Declare them "
-		"as hosts, or run: pxectl cluster set unknown_per_s=N",
+		"as hosts, " REMEDY "or run: pxectl cluster set unknown_per_s=N",
 		(unsigned long long)per_s, (unsigned long long)strangers->refused);
 	strangers->told_ms = step->view->boot_ms;
 	strangers->refused = 0;

@@ -246,6 +246,7 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 	if (kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && request->is_ipxe)
 		text = "iPXE";
 	snprintf(event->text, sizeof event->text, "%s", text);
+	event_split_remedy(event);
 	describe(request, event);
 }
 

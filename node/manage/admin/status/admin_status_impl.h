@@ -56,7 +56,8 @@ void admin_status_warn(struct status *status, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Adds a problem and its warning; beyond STATUS_PROBLEMS_MAX they are only counted. `kind` is a string
  * literal. */
-void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
+/* The format may contain REMEDY. Returns NULL if the list is full. */
+Pxe__Problem *admin_status_problem(struct status *status, const char *kind, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Call it last: it adds a line that counts the warnings and problems that found no room. */
 void admin_status_note_omitted(struct status *status);

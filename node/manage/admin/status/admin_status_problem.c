@@ -23,8 +23,12 @@ static void find_in_profiles(struct status *status)
 
 	for (size_t i = 0; i < report->fault_count; i++) {
 		const struct boot_fault *fault = &report->fault[i];
-		admin_status_problem(status, "boot", "profile %s, used by %s, cannot boot: %s",
-			fault->profile, fault->user, fault->cause);
+		Pxe__Problem *problem = admin_status_problem(status, "boot",
+			"profile %s, used by %s, cannot boot: %s", fault->profile, fault->user,
+			fault->cause);
+
+		if (problem != NULL)
+			problem->profile = (char *)(uintptr_t)fault->profile;
 	}
 	if (report->has_more) {
 		admin_status_problem(status, "boot",

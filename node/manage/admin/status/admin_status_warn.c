@@ -8,6 +8,7 @@
 #include "node/keys/cert/cert.h"
 #include "node/keys/vault/vault.h"
 #include "node/outbound/webhook/hook_service.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_rollout.h"
@@ -42,22 +43,27 @@ void admin_status_warn(struct status *status, const char *format, ...)
 	va_end(args);
 }
 
-void admin_status_problem(struct status *status, const char *kind, const char *format, ...)
+Pxe__Problem *admin_status_problem(struct status *status, const char *kind, const char *format, ...)
 {
-	size_t i = status->message.n_problems;
 	va_list args;
 
-	if (i == STATUS_PROBLEMS_MAX) {
+	if (status->message.n_problems == STATUS_PROBLEMS_MAX) {
 		status->omitted_problems++;
-		return;
+		return NULL;
 	}
-	pxe__problem__init(&status->problems[i]);
-	status->problems[i].kind = (char *)(uintptr_t)kind;
+	Pxe__Problem *problem = &status->problems[status->message.n_problems];
+
+	pxe__problem__init(problem);
+	problem->kind = (char *)(uintptr_t)kind;
 	va_start(args, format);
-	status->problems[i].text = add_line(status, format, args);
+	problem->text = add_line(status, format, args);
 	va_end(args);
-	status->problem_list[i] = &status->problems[i];
-	status->message.n_problems++;
+	const size_t remedy_at = remedy_unmark(problem->text);
+
+	if (remedy_at > 0)
+		problem->remedy = problem->text + remedy_at;
+	status->problem_list[status->message.n_problems++] = problem;
+	return problem;
 }
 
 void admin_status_note_omitted(struct status *status)

@@ -47,9 +47,26 @@ static void test_a_lock_without_a_kind_is_read_from_its_text(void **state)
 	assert_int_equal(kind, KIND(GROUP));
 }
 
+static void test_a_problem_names_its_profile_in_a_field_or_in_the_text_of_a_release(void **state)
+{
+	static char old[] = "profile web, used by host n1, cannot boot: image a has no file b",
+		    name[] = "db";
+	Pxe__Problem problem = PXE__PROBLEM__INIT;
+
+	(void)state;
+	problem.text = old;
+	assert_true(old_reply_is_about_profile(&problem, "web"));
+	assert_false(old_reply_is_about_profile(&problem, "we"));
+	problem.profile = name;
+	assert_true(old_reply_is_about_profile(&problem, "db"));
+	assert_false(old_reply_is_about_profile(&problem, "web"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			test_a_problem_names_its_profile_in_a_field_or_in_the_text_of_a_release),
 		cmocka_unit_test(test_the_cause_of_a_refusal_overrides_its_text),
 		cmocka_unit_test(test_a_lock_without_a_kind_is_read_from_its_text),
 	};

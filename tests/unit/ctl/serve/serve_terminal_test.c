@@ -1,6 +1,5 @@
 /* What `pxectl serve` prints of other commands' messages, and of the node's events. */
 #include "ctl/serve/serve_events.h"
-#include "ctl/serve/serve_message.h"
 #include "proto/base/array.h"
 
 #include <setjmp.h>
@@ -8,36 +7,13 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #define K(name) PXE__EVENT_KIND__EVENT_##name
 #define S(name) PXE__BOOT_STAGE__STAGE_##name
 #define MAC     "52:54:00:00:00:01  "
-
-static void test_advice_in_free_text_is_left_out(void **state)
-{
-	static const char *const cases[][2] = {
-		{"the pool is full", "the pool is full"},
-		{"{{vars.a}} is not defined. Run pxectl host set n1 --var a=VALUE",
-			"{{vars.a}} is not defined. Add --var a=VALUE"},
-		{"no file x; push it: pxectl image push x DIR", "no file x; push it"},
-		{"no room. Free some space (pxectl image gc)", "no room. Free some space"},
-		{"its window (--long) is too large", "its window (--long) is too large"},
-		{"It needs links. Use mfsBSD: push it with --keep-iso",
-			"It needs links. Use mfsBSD"},
-		{"no profile. To list them: pxectl profile list", "no profile"},
-	};
-
-	(void)state;
-	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
-		char text[200];
-		struct strbuf out = strbuf_over(text, sizeof text);
-
-		serve_message_adapt(cases[i][0], &out);
-		assert_string_equal(text, cases[i][1]);
-	}
-}
 
 static void test_a_marked_remedy_is_printed_unless_it_is_omitted(void **state)
 {
@@ -125,7 +101,7 @@ static void test_other_devices_and_the_node_are_shown_only_for_a_fault(void **st
 		{K(DHCP_ACK), S(SYSTEM), "menu", "", ""},
 		{K(SYSTEM_UP), S(SYSTEM), "menu", "", ""},
 		{K(NODE_LEADER), S(NONE), "", "", ""},
-		{K(DHCP_REFUSED), S(SYSTEM), "", "the pool is full: see pxectl pool list",
+		{K(DHCP_REFUSED), S(SYSTEM), "", "the pool is full",
 			MAC "DHCP refused: the pool is full"},
 	};
 
@@ -133,11 +109,36 @@ static void test_other_devices_and_the_node_are_shown_only_for_a_fault(void **st
 	expect_lines(rows, ARRAY_COUNT(rows));
 }
 
+static void test_only_the_remedy_of_an_event_is_left_out(void **state)
+{
+	static char text[] = "no file 'a --b. pxectl c'; push it", none[] = "", end[] = "push it",
+		    too_long[] = "a remedy that is longer than the whole text";
+	const struct {
+		char *remedy;
+		const char *shown;
+	} cases[] = {{none, text}, {end, "no file 'a --b. pxectl c'"}, {too_long, text}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		struct serve_events *events = calloc(1, sizeof *events);
+		Pxe__Event event = PXE__EVENT__INIT;
+		char line[200];
+		struct strbuf out = strbuf_over(line, sizeof line);
+
+		event.kind = K(ALARM);
+		event.text = text;
+		event.remedy = cases[i].remedy;
+		serve_events_step(events, &event, &out);
+		assert_string_equal(strstr(line, "no file"), cases[i].shown);
+		free(events);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_marked_remedy_is_printed_unless_it_is_omitted),
-		cmocka_unit_test(test_advice_in_free_text_is_left_out),
+		cmocka_unit_test(test_only_the_remedy_of_an_event_is_left_out),
 		cmocka_unit_test(test_each_step_of_a_boot_is_one_line),
 		cmocka_unit_test(test_other_devices_and_the_node_are_shown_only_for_a_fault),
 	};

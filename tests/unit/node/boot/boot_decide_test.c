@@ -1,6 +1,8 @@
 /* Boot decisions as a table of text (client -> answer), and their explanations. */
 #include "tests/unit/node/boot/boot_site.h"
 
+#include "proto/base/remedy.h"
+
 static const char *const kind_names[] = {"none", "loader", "script", "http", "local"};
 
 static void test_decisions(void **state)
@@ -121,7 +123,8 @@ static void test_uefi_http_boot_does_not_end_at_grubs_prompt(void **state)
 	p->chain = PXE__CHAIN__CHAIN_SHIM;
 	expect_decision("01 uefi-x64-http http",
 		"none shim's GRUB has no network after UEFI HTTP Boot before version 2.12, and its "
-		"version is unknown on this node: boot by PXE, or use signed iPXE and run pxectl "
+		"version is unknown on this node: boot by PXE, " REMEDY
+		"or use signed iPXE and run pxectl "
 		"profile set chained --chain ipxe");
 	p->loaders = vendor_loaders; /* the operator knows better */
 	p->n_loaders = 3;
