@@ -9,7 +9,6 @@
 #include "proto/base/text.h"
 #include "proto/base/url.h"
 #include "proto/download/download.h"
-#include "proto/msg/confine_text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/https.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -71,14 +70,15 @@ static void tftp_send(const struct tftp_fetch *fetch)
 		net_address_bytes(&fetch->server));
 }
 
-/* 1: the last block; 0: go on; -1: ended by the server. */
+/* 1: the last block; 0: go on; -EACCES or -1: ended by the server. */
 static int tftp_take(struct tftp_fetch *fetch, const struct tftp_packet *packet, char *ret_error,
 	size_t error_bytes)
 {
 	bool last = false;
 
 	if (packet->opcode == TFTP_ERROR) {
-		return error_set(-1, ret_error, error_bytes, "%s",
+		return error_set(packet->error_code == TFTP_EACCESS ? -EACCES : -1, ret_error,
+			error_bytes, "%s",
 			packet->error_text[0] != '\0' ? packet->error_text
 						      : tftp_error_text(packet->error_code));
 	}
@@ -98,7 +98,8 @@ static int tftp_take(struct tftp_fetch *fetch, const struct tftp_packet *packet,
 	return last;
 }
 
-/* Reads the whole file (RFC 1350, 2348) and returns its size, or -1 with the reason in ret_error. */
+/* Reads the whole file (RFC 1350, 2348) and returns its size, or a negative number with the reason in
+ * ret_error: -EACCES if the server denies access. */
 static int64_t fetch_tftp(
 	ipaddr ip, uint16_t port, const char *path, char *ret_error, size_t error_bytes)
 {
@@ -126,7 +127,7 @@ static int64_t fetch_tftp(
 	close(fetch.fd);
 	if (result == 0)
 		return error_set(-1, ret_error, error_bytes, "%s", "no response");
-	return result < 0 ? -1 : fetch.total;
+	return result < 0 ? result : fetch.total;
 }
 
 /* ---- HTTP */
@@ -308,7 +309,7 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 	const struct node_conf *conf = doctor->conf;
 	uint16_t tftp_port = conf != NULL ? conf->tftp_port : TFTP_PORT;
 	uint16_t http_port = conf != NULL ? conf->http_port : FETCH_HTTP_PORT;
-	char what[48], error[200] = "";
+	char what[48], error[200] = "", ignored[200];
 	int64_t tftp, http;
 
 	snprintf(what, sizeof what, "files of %.36s", name);
@@ -318,7 +319,8 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 		return;
 	}
 	tftp = fetch_tftp(ip, tftp_port, path, error, sizeof error);
-	if (tftp < 0 && strcmp(error, CONFINE_REFUSAL) == 0) {
+	/* A node that serves only its boot interface refuses both protocols. */
+	if (tftp == -EACCES && fetch_http(ip, http_port, NULL, path, ignored, sizeof ignored) < 0) {
 		finding_add(
 			&doctor->list, FINDING_NOTE, what, "not checked from this host: %s", error);
 		return;

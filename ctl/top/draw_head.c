@@ -44,7 +44,6 @@ static enum canvas_look judge_well(const Pxe__Status *status, struct strbuf *tex
 /* In one sentence: how the cluster is. */
 static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
 {
-	static const char lost[] = "no quorum: ";
 	bool is_degraded = strcmp(status->health, "degraded") == 0,
 	     is_bad = status->no_space || status->n_problems > 0;
 	struct findings health = {.count = 0};
@@ -55,11 +54,9 @@ static enum canvas_look judge(const Pxe__Status *status, struct strbuf *text)
 		return judge_well(status, text);
 	strbuf_printf(text, "%s %s %s", status->cluster,
 		strcmp(status->health, "no quorum") == 0 ? "has" : "is", status->health);
-	for (size_t i = 0; i < health.count; i++) {
-		const char *reason = health.item[i].text;
-		reason += strncmp(reason, lost, strlen(lost)) == 0 ? strlen(lost) : 0;
-		strbuf_printf(text, "%s%s", i == 0 ? ": " : "; ", reason);
-	}
+	for (size_t i = 0; i < health.count; i++)
+		strbuf_printf(text, "%s%s", i == 0 ? ": " : "; ",
+			health.item[i].text + health.item[i].heading_bytes);
 	finding_clear(&health);
 	if (strcmp(status->health, "no quorum") == 0)
 		strbuf_printf(text, ". Nothing can be changed now.");

@@ -38,6 +38,8 @@ struct event {
 	char vendor_class[64], hostname[64]; /* control bytes as '?' */
 	bool is_ipxe;                        /* an iPXE sent it, not the firmware itself */
 	bool failed, interim;                /* as in event.proto */
+	/* PHONE_HOME: where `text` continues after a status that only repeats the boot's state; or 0. */
+	uint8_t progress_at;
 	/* The boot whose ticket the request presented. With `failed`, the event ends that boot. Not sent
 	 * to other nodes. */
 	struct boot_ticket ticket;

@@ -33,6 +33,7 @@ static bool is_stalled_itself(const Pxe__Status *status)
 /* The node itself warns of being removed, fenced or without a quorum, ahead of all other warnings. */
 static void check_quorum(struct check *check)
 {
+	static const char heading[] = "no quorum: ";
 	const Pxe__Status *status = check->status;
 	uint32_t voters = status->voters;
 
@@ -43,10 +44,11 @@ static void check_quorum(struct check *check)
 	if (!check->has_quorum && is_stalled_itself(status))
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD,
 			"no quorum at %s, which is stalled", status->node);
-	else if (!check->has_quorum)
-		check_add(check, status->left_behind ? FOR_HEALTH : FOR_HEALTH | FOR_DOCTOR,
-			FINDING_BAD, "no quorum: %" PRIu32 " of %" PRIu32 " voters are up%s",
-			status->voters_up, voters, check_remedy(check, quorum_remedy(status)));
+	else if (!check->has_quorum &&
+		 check_add(check, status->left_behind ? FOR_HEALTH : FOR_HEALTH | FOR_DOCTOR,
+			 FINDING_BAD, "%s%" PRIu32 " of %" PRIu32 " voters are up%s", heading,
+			 status->voters_up, voters, check_remedy(check, quorum_remedy(status))))
+		check->list->item[check->list->count - 1].heading_bytes = strlen(heading);
 	if (finding_is_out(status) || !check->has_quorum)
 		return;
 	if (voters == 1)

@@ -15,7 +15,6 @@
 #include <string.h>
 
 #define TEMPLATE_DELIMITER_MAX 8
-#define TEMPLATE_NAME_MAX      80
 /* Of all values in one rendering. A filter may drop most of a value, so the result is no measure. */
 #define TEMPLATE_INPUT_MAX (2 * TEMPLATE_OUTPUT_MAX)
 

@@ -16,6 +16,7 @@
 
 #define TEMPLATE_BYTES_MAX  65536 /* of one text */
 #define TEMPLATE_OUTPUT_MAX (1u << 20)
+#define TEMPLATE_NAME_MAX   80
 #define TEMPLATE_DEPTH_MAX  16 /* sections in sections */
 /* The feature level of the filters spaces, commas and sh_list. */
 #define TEMPLATE_LIST_FILTER_LEVEL 5

@@ -86,8 +86,8 @@ static bool check_syntax(
 
 		free(text);
 		if (err == -EDOM) {
-			boot_vars_explain_error(
-				vars, part->templates[i], &place, reason, ret_error, error_bytes);
+			boot_vars_explain_error(vars, part->templates[i], err, &place, reason,
+				ret_error, error_bytes);
 			return false;
 		}
 	}

@@ -529,39 +529,64 @@ static const char *value_for_template(void *ctx, const char *name)
 	return rendering->ssh_key;
 }
 
-/* What to do about a name that has no value. */
-static void advise(const struct boot_vars *vars, const char *what,
-	const struct template_place *place, const char *reason, char *ret_error, size_t error_bytes)
-{
-	const char *name = strstr(reason, "{{vars.");
-	size_t bytes = name != NULL ? strcspn(name + 7, "}") : 0;
+struct name_search {
+	struct template_place place;
+	char name[TEMPLATE_NAME_MAX + 1];
+};
 
-	if (strncmp(reason, "{{secret.", 9) == 0) {
-		snprintf(ret_error, error_bytes, "%s, line %u: %s: pxectl secret set %.*s", what,
-			place->line, reason, (int)strcspn(reason + 9, "}"), reason + 9);
-	} else if (strncmp(reason, "{{hw.", 5) == 0 && vars->fact_count == 0) {
-		snprintf(ret_error, error_bytes, "%s, line %u: %s: pxectl boot once %s inspect",
-			what, place->line, reason,
-			vars->choice->host != NULL ? vars->name : "HOST");
-	} else if (name == NULL) {
-		snprintf(ret_error, error_bytes, "%s, line %u: %s", what, place->line, reason);
-	} else if (vars->choice->host != NULL) {
-		snprintf(ret_error, error_bytes,
-			"%s, line %u: %s: pxectl host set %s --var %.*s=VALUE", what, place->line,
-			reason, vars->name, (int)bytes, name + 7);
-	} else {
-		snprintf(ret_error, error_bytes, "%s, line %u: %s for unknown machines", what,
-			place->line, reason);
-	}
+static bool find_name_at(void *ctx, const char *name, struct template_place place, bool section)
+{
+	struct name_search *search = ctx;
+
+	(void)section;
+	if (place.line != search->place.line || place.column != search->place.column)
+		return true;
+	snprintf(search->name, sizeof search->name, "%s", name);
+	return false;
 }
 
-void boot_vars_explain_error(const struct boot_vars *vars, const Pxe__Template *template,
+/* Returns the rest of a name in the namespace `prefix`, or NULL. */
+static const char *name_within(const char *name, const char *prefix)
+{
+	return strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : NULL;
+}
+
+/* Appends what to do about the value of `name`, which is undefined or unsuitable. */
+static void advise(const struct boot_vars *vars, const char *name, struct strbuf *out)
+{
+	const char *secret = name_within(name, "secret."), *variable = name_within(name, "vars.");
+	const bool is_host = vars->choice->host != NULL;
+
+	if (secret != NULL)
+		strbuf_printf(out, ": pxectl secret set %s", secret);
+	else if (name_within(name, "hw.") != NULL && vars->fact_count == 0)
+		strbuf_printf(out, ": pxectl boot once %s inspect", is_host ? vars->name : "HOST");
+	else if (variable != NULL && is_host)
+		strbuf_printf(out, ": pxectl host set %s --var %s=VALUE", vars->name, variable);
+	else if (variable != NULL)
+		strbuf_add(out, " for unknown machines");
+}
+
+static void explain_error(const struct boot_vars *vars, const char *what, const char *text, int err,
+	const struct template_place *place, const char *reason, struct strbuf *out)
+{
+	struct name_search search = {.place = *place};
+
+	strbuf_printf(out, "%s, line %u: %s", what, place->line, reason);
+	if (err != -ENOENT && err != -EDOM)
+		return;
+	template_each_name(text, find_name_at, &search);
+	advise(vars, search.name, out);
+}
+
+void boot_vars_explain_error(const struct boot_vars *vars, const Pxe__Template *template, int err,
 	const struct template_place *place, const char *reason, char *ret_error, size_t error_bytes)
 {
+	struct strbuf out = strbuf_over(ret_error, error_bytes);
 	char what[96];
 
 	snprintf(what, sizeof what, "template %.80s", template->name);
-	advise(vars, what, place, reason, ret_error, error_bytes);
+	explain_error(vars, what, template->text, err, place, reason, &out);
 }
 
 static int render(const struct boot_vars *vars, enum template_use use, const char *what,
@@ -586,7 +611,9 @@ static int render(const struct boot_vars *vars, enum template_use use, const cha
 			-EINVAL, ret_error, error_bytes, "%s: %s", what, rendering.problem);
 	}
 	if (err != 0) {
-		advise(vars, what, &place, reason, ret_error, error_bytes);
+		struct strbuf out = strbuf_over(ret_error, error_bytes);
+
+		explain_error(vars, what, text, err, &place, reason, &out);
 		return err;
 	}
 	if (ret_bytes != NULL)

@@ -93,7 +93,7 @@ int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template 
 	char **ret_text, char *ret_error, size_t error_bytes);
 
 /* Words an error that template_render() has returned for the template, as the functions above do. */
-void boot_vars_explain_error(const struct boot_vars *vars, const Pxe__Template *template,
+void boot_vars_explain_error(const struct boot_vars *vars, const Pxe__Template *template, int err,
 	const struct template_place *place, const char *reason, char *ret_error,
 	size_t error_bytes);
 

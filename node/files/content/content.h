@@ -128,11 +128,12 @@ struct content {
 	bool has_sha256;  /* TEXT: sha256 is that of the text, which is the same when asked again */
 	unsigned http_status; /* TEXT: 0 is 200 */
 	bool script, phone_home;
-	char report[200]; /* phone_home: what the system says, printable */
-	bool failed;      /* phone_home: it says that it failed */
-	bool interim;     /* phone_home: its status is neither success nor failure */
-	bool blob;        /* asked for by hash: a node's fetch, not a machine's boot */
-	bool service;     /* it was a service address that was asked */
+	char report[200];    /* phone_home: what the system says, printable */
+	uint8_t progress_at; /* phone_home: as in struct event */
+	bool failed;         /* phone_home: it says that it failed */
+	bool interim;        /* phone_home: its status is neither success nor failure */
+	bool blob;           /* asked for by hash: a node's fetch, not a machine's boot */
+	bool service;        /* it was a service address that was asked */
 	bool is_disk; /* the ISO that the machine boots, which iPXE reads in many small ranges */
 	uint32_t blksize_max; /* by_tftp: the largest block that the configuration allows; 0: any */
 	bool damaged; /* here, though of the right size: a relay would take it from the disk */

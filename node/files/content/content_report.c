@@ -12,10 +12,13 @@
 #include <string.h>
 
 #define REPORT_VALUE_BYTES (CONTENT_BODY_MAX + 1)
+#define USUAL_STATUS       "installing"
+#define SEPARATOR          ", "
 
 struct report {
 	struct content *content;
 	enum report_status status;
+	bool has_usual_status; /* it is the first item of the text */
 };
 
 static void add_status(struct report *report, enum report_status status)
@@ -30,7 +33,7 @@ static void add_text(struct report *report, const char *text)
 	char *all = report->content->report;
 	struct strbuf buf = strbuf_resume(all, sizeof report->content->report);
 
-	strbuf_item(&buf, ", ", "%.150s", text);
+	strbuf_item(&buf, SEPARATOR, "%.150s", text);
 	for (char *c = all; *c != '\0'; c++)
 		*c = *c < ' ' || *c >= 0x7f ? '?' : *c;
 }
@@ -61,6 +64,8 @@ static void read_form(struct report *report, const char *form)
 			continue;
 		if (i == 0)
 			add_status(report, report_status_of(value));
+		if (i == 0 && report->content->report[0] == '\0')
+			report->has_usual_status = strcmp(value, USUAL_STATUS) == 0;
 		add_text(report, value);
 	}
 }
@@ -77,7 +82,7 @@ static void read_json_status(struct report *report, const char *body)
 
 void content_report_read(const struct content_request *request, struct content *content)
 {
-	struct report report = {content, REPORT_NONE};
+	struct report report = {content, REPORT_NONE, false};
 	const char *body = request->body != NULL ? request->body : "";
 
 	body += strspn(body, " \t\r\n");
@@ -88,6 +93,8 @@ void content_report_read(const struct content_request *request, struct content *
 		read_form(&report, body);
 	else if (body[0] != '\0')
 		add_text(&report, body);
+	if (report.has_usual_status && strlen(content->report) >= strlen(USUAL_STATUS SEPARATOR))
+		content->progress_at = strlen(USUAL_STATUS SEPARATOR);
 	content->failed = report.status == REPORT_FAILED;
 	/* A report without a readable status may be a failure, so it is no success. */
 	content->interim = report.status == REPORT_INTERIM || report.status == REPORT_NONE;

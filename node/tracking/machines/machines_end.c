@@ -38,17 +38,12 @@ bool machines_end_begins_again(const Pxe__Once *once, const struct event *event,
 static Pxe__BootEndKind end_of_installation(const Pxe__Once *once, const struct event *event,
 	uint64_t now_ms, char *ret_text, size_t text_bytes)
 {
-	static const char usual_status[] = "installing, ";
-	const size_t usual_bytes = sizeof usual_status - 1;
 	bool is_report = event->kind == PXE__EVENT_KIND__EVENT_PHONE_HOME;
 
 	if (is_back(once, event, now_ms))
 		return PXE__BOOT_END_KIND__BOOT_END_RESTART;
 	if (is_report) {
-		snprintf(ret_text, text_bytes, "%s",
-			event->text + (strncmp(event->text, usual_status, usual_bytes) == 0
-						      ? usual_bytes
-						      : 0));
+		snprintf(ret_text, text_bytes, "%s", event->text + event->progress_at);
 	} else if (event->kind == PXE__EVENT_KIND__EVENT_SYSTEM_UP && once->progress[0] == '\0') {
 		snprintf(ret_text, text_bytes, "the installer has started");
 	} else if (once->boot[0] == '\0' && once_phase(once) == ONCE_PHASE(LOADING) &&

@@ -2,6 +2,7 @@
 between the nodes. Service addresses stay where machines reach them, and boot content stays on the boot interface."""
 
 import contextlib
+import json
 import os
 import signal
 
@@ -150,6 +151,10 @@ def test_pxectl_on_the_management_network_says_why_it_gets_no_files(lab, tmp_pat
     for words in (("image", "pull", "os", tmp_path / "os"), ("backup", "create", "--images", tmp_path / "backup")):
         done = pxectl("--node", first.name, *words)
         assert done.returncode != 0 and "boot-interface-only=yes" in done.stderr, done
+    first.pxectl("cluster", "set", "profile=os")
+    found = json.loads(pxectl("--node", first.name, "doctor", "-o", "json").stdout)["findings"]
+    first.pxectl("cluster", "set", "profile=none")
+    assert [one["level"] for one in found if one["what"] == f"files of {first.name}"] == ["note"], found
 
 
 def findings(node, what):
