@@ -144,7 +144,7 @@ static void greet(struct ctl *ctl, const char *name)
 
 	ctl->context = name;
 	if (client_try_request(ctl, &query.base, CLIENT_ANY_REPLY, NULL) != CTL_OK)
-		ctl_note(ctl, "note: %s", client_error(ctl));
+		ctl_hint(ctl, "%s", client_error(ctl));
 }
 
 static int cmd_context_add(struct ctl *ctl, const struct invocation *in)

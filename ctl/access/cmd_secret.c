@@ -155,8 +155,8 @@ static void warn_of_users(const struct ctl *ctl, const Pxe__SecretList *list, co
 		if (strcmp(secret->name, name) != 0 || secret->host[0] != '\0')
 			continue;
 		for (size_t k = 0; k < secret->n_profiles; k++)
-			ctl_note(ctl,
-				"warning: profile %s uses this secret. A host that needs it cannot be "
+			ctl_caution(ctl,
+				"profile %s uses this secret. A host that needs it cannot be "
 				"armed, and fails its boot if it is armed already",
 				secret->profiles[k]);
 	}

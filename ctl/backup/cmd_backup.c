@@ -458,8 +458,8 @@ static int cmd_backup_create(struct ctl *ctl, const struct invocation *in)
 		result = create_file(&creating, path);
 		if (result == CTL_OK && path != NULL && creating.part[0] != '\0' &&
 			!has_extension(path)) {
-			ctl_note(ctl,
-				"note: %s is a file, and the next backup to this path replaces it. For a "
+			ctl_hint(ctl,
+				"%s is a file, and the next backup to this path replaces it. For a "
 				"directory of backups, end a new path with /",
 				path);
 		}

@@ -283,8 +283,7 @@ static void note_omitted(const struct ctl *ctl, uint64_t lines)
 {
 	fflush(ctl->out);
 	if (lines > 0)
-		ctl_note(ctl,
-			"note: %" PRIu64 " earlier line%s not shown; use --all or a larger --limit",
+		ctl_hint(ctl, "%" PRIu64 " earlier line%s not shown; use --all or a larger --limit",
 			lines, lines == 1 ? " is" : "s are");
 }
 
@@ -304,7 +303,7 @@ static bool follow_event(void *ctx, const Pxe__AdminReply *reply)
 
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_BOOT_LOG_REST &&
 		reply->boot_log_rest->earlier > 0)
-		ctl_note(ctl, "note: earlier lines are not shown; use --all without --follow");
+		ctl_hint(ctl, "earlier lines are not shown; use --all without --follow");
 	return print_reply(ctl, reply, false);
 }
 
@@ -345,8 +344,8 @@ static int print_log(struct ctl *ctl, const char *word, struct log *log)
 	if (shown == log->limit)
 		note_omitted(ctl, (log->stored > count ? log->stored : count) - shown);
 	if (log->is_cut)
-		ctl_note(ctl,
-			"note: earlier lines may be missing: a node before 0.5.0 returns at most %d, "
+		ctl_hint(ctl,
+			"earlier lines may be missing: a node before 0.5.0 returns at most %d, "
 			"and does not say how many it has",
 			LOG_PAGE);
 	return CTL_OK;

@@ -185,8 +185,8 @@ static int confirm_failed(const struct ctl *ctl, const struct rollout_copy *copy
 		copy->profile_changed ? ", as it was when the rollout started" : "",
 		rollout->erases ? ", which erases a disk" : "");
 	if (copy->profile_changed && failed.count > 0)
-		ctl_note(ctl,
-			"note: profile %s or its image has changed, but the rollout keeps the old one",
+		ctl_hint(ctl,
+			"profile %s or its image has changed, but the rollout keeps the old one",
 			rollout->options->profile);
 	if (failed.count > 0 && rollout->state != ROLLOUT_STATE(CANCELLED))
 		result = select_confirm(ctl, &failed, what);

@@ -249,8 +249,8 @@ int machine_adopt(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = declare(ctl, in, &adoption, &ids);
 	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)
-		ctl_note(ctl,
-			"note: to use its inventory in groups and templates, run: pxectl boot once %s inspect",
+		ctl_hint(ctl,
+			"to use its inventory in groups and templates, run: pxectl boot once %s inspect",
 			in->args[0]);
 	return result;
 }

@@ -178,7 +178,7 @@ int machine_word_check(struct ctl *ctl, const char *word)
 		return CTL_OK;
 	result = find(ctl, word, &hosts);
 	if (result == CTL_OK && hosts->n_hosts == 0)
-		ctl_note(ctl, "note: no host matches '%s' yet; see: pxectl host list", word);
+		ctl_hint(ctl, "no host matches '%s' yet; see: pxectl host list", word);
 	return result;
 }
 
@@ -229,7 +229,7 @@ int machine_word_mac(struct ctl *ctl, const char *word, uint8_t ret_mac[16], siz
 		memcpy(ret_mac, host->mac[0].data, host->mac[0].len);
 		*ret_mac_bytes = host->mac[0].len;
 		if (host->n_mac > 1) {
-			ctl_note(ctl, "note: host %s has %zu MAC addresses; using %s", host->name,
+			ctl_hint(ctl, "host %s has %zu MAC addresses; using %s", host->name,
 				host->n_mac, TEXT_HWADDR(ret_mac, *ret_mac_bytes));
 		}
 	}

@@ -95,23 +95,49 @@ int ctl_fail_read(const struct ctl *ctl, const char *path, int error)
 		"cannot read %s: %s", path, strerror(error));
 }
 
-static bool skip_label(const char **text, const char *label)
+static void print_remark(FILE *out, enum ctl_label label, const char *text)
 {
-	const bool has_label = strncmp(*text, label, strlen(label)) == 0;
+	static const char *const labels[] = {
+		[CTL_PLAIN] = "", [CTL_HINT] = "note: ", [CTL_WARNING] = "warning: "};
 
-	*text += has_label ? strlen(label) : 0;
-	return has_label;
+	fprintf(out, "%s%s\n", labels[label], text);
 }
 
-static void record_labelled(const struct ctl *ctl, const char *kind, const char *text)
+static void record_remark(
+	const struct ctl *ctl, enum ctl_label label, const char *kind, const char *text)
 {
-	const bool is_warning = skip_label(&text, "warning: ");
-
-	(void)skip_label(&text, "note: ");
 	text += strspn(text, " \n");
 	if (text[0] != '\0')
-		ctl_record_remark(ctl, is_warning ? "warnings" : "notes",
+		ctl_record_remark(ctl, label == CTL_WARNING ? "warnings" : "notes",
 			&(struct ctl_remark){.kind = kind, .text = text});
+}
+
+void ctl_show_remark(const struct ctl *ctl, enum ctl_label label, const char *text)
+{
+	const struct ctl_excerpt *excerpt = ctl->excerpt;
+
+	print_remark(ctl->err, label, text);
+	if (excerpt != NULL && excerpt->source == ctl->err && label >= excerpt->least)
+		print_remark(excerpt->copy, label, text);
+}
+
+void ctl_print_remark(
+	const struct ctl *ctl, enum ctl_label label, const char *kind, const char *text)
+{
+	ctl_show_remark(ctl, label, text);
+	record_remark(ctl, label, kind, text);
+}
+
+__attribute__((format(printf, 3, 0))) static void note(
+	const struct ctl *ctl, enum ctl_label label, const char *format, va_list args)
+{
+	char *text = format_message(ctl, format, args);
+
+	if (ctl->quiet)
+		record_remark(ctl, label, NULL, text);
+	else
+		ctl_print_remark(ctl, label, NULL, text);
+	free(text);
 }
 
 void ctl_note(const struct ctl *ctl, const char *format, ...)
@@ -119,12 +145,26 @@ void ctl_note(const struct ctl *ctl, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	char *text = format_message(ctl, format, args);
+	note(ctl, CTL_PLAIN, format, args);
 	va_end(args);
-	if (!ctl->quiet)
-		fprintf(ctl->err, "%s\n", text);
-	record_labelled(ctl, NULL, text);
-	free(text);
+}
+
+void ctl_hint(const struct ctl *ctl, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	note(ctl, CTL_HINT, format, args);
+	va_end(args);
+}
+
+void ctl_caution(const struct ctl *ctl, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	note(ctl, CTL_WARNING, format, args);
+	va_end(args);
 }
 
 void ctl_warn(const struct ctl *ctl, const char *kind, const char *format, ...)
@@ -132,30 +172,22 @@ void ctl_warn(const struct ctl *ctl, const char *kind, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	char *message = format_message(ctl, format, args),
-	     *text = mem_printf("warning: %s", message);
+	char *text = format_message(ctl, format, args);
 	va_end(args);
 	fflush(ctl->out);
-	fprintf(ctl->err, "%s\n", text);
-	record_labelled(ctl, kind, text);
-	free(message);
+	ctl_print_remark(ctl, CTL_WARNING, kind, text);
 	free(text);
 }
 
-void ctl_warn_lines(const struct ctl *ctl, const char *kind, const char *lines)
+void ctl_print_remarks(
+	const struct ctl *ctl, enum ctl_label label, const char *kind, const char *lines)
 {
 	fflush(ctl->out);
-	if (lines == NULL)
-		return;
-	fputs(lines, ctl->err);
-	while (*lines != '\0') {
-		size_t bytes = strcspn(lines, "\n");
-		char *text;
+	while (lines != NULL && *lines != '\0') {
+		const size_t bytes = strcspn(lines, "\n");
+		char *text = mem_printf("%.*s", (int)bytes, lines);
 
-		while (lines[bytes] == '\n' && lines[bytes + 1] == ' ')
-			bytes += 1 + strcspn(lines + bytes + 1, "\n");
-		text = mem_printf("%.*s", (int)bytes, lines);
-		record_labelled(ctl, kind, text);
+		ctl_print_remark(ctl, label, kind, text);
 		free(text);
 		lines += bytes + (lines[bytes] != '\0');
 	}

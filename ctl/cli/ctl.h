@@ -34,6 +34,16 @@ enum ctl_exit {
 
 enum ctl_format { CTL_TABLE, CTL_WIDE, CTL_JSON, CTL_NAME };
 
+/* What precedes a remark, in order of weight: nothing, "note: " or "warning: ". */
+enum ctl_label { CTL_PLAIN, CTL_HINT, CTL_WARNING };
+
+/* Collects the weightier remarks of a step whose other output is hidden. */
+struct ctl_excerpt {
+	FILE *source; /* the step's ctl.err */
+	FILE *copy;
+	enum ctl_label least;
+};
+
 struct client;
 struct ctl_report;
 
@@ -62,9 +72,10 @@ struct ctl {
 	/* Messages lose what follows their REMEDY. `serve` sets it, because its user cannot follow advice
 	 * about the commands that it runs. */
 	bool omits_remedies;
-	struct client *client;     /* opened at the first request */
-	const char *report_path;   /* --report; NULL: not given */
-	struct ctl_report *report; /* see ctl_report.h; NULL: nothing is recorded */
+	const struct ctl_excerpt *excerpt; /* may be NULL */
+	struct client *client;             /* opened at the first request */
+	const char *report_path;           /* --report; NULL: not given */
+	struct ctl_report *report;         /* see ctl_report.h; NULL: nothing is recorded */
 };
 
 /* "pxectl: ..." on err; returns code. Errors, notes and warnings mask the passwords of URLs. If
@@ -76,14 +87,22 @@ int ctl_fail_field(const struct ctl *ctl, const char *field, enum ctl_exit code,
 	...) __attribute__((format(printf, 4, 5)));
 /* "cannot read PATH: ..." for an errno; returns CTL_NOT_FOUND, CTL_NOT_ALLOWED or CTL_REFUSED. */
 int ctl_fail_read(const struct ctl *ctl, const char *path, int error);
-/* Printed on err unless -q is given. It is recorded as a warning if it begins with "warning: ". */
+/* These three print on err unless -q is given: without a label, after "note: " and after "warning: ". */
 void ctl_note(const struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void ctl_hint(const struct ctl *ctl, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void ctl_caution(const struct ctl *ctl, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 /* "warning: ..." on err, even with -q. `kind` is for the report, and may be NULL. */
 void ctl_warn(const struct ctl *ctl, const char *kind, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* The same for complete lines that begin with "warning: " or "note: "; an indented line continues the
- * one before it. `lines` may be NULL. */
-void ctl_warn_lines(const struct ctl *ctl, const char *kind, const char *lines);
+/* Prints a finished text on err, even with -q. The caller records it. */
+void ctl_show_remark(const struct ctl *ctl, enum ctl_label label, const char *text);
+/* The same, but it also records the text. */
+void ctl_print_remark(
+	const struct ctl *ctl, enum ctl_label label, const char *kind, const char *text);
+/* The same for each line of `lines`, which may be NULL. */
+void ctl_print_remarks(
+	const struct ctl *ctl, enum ctl_label label, const char *kind, const char *lines);
 /* The `kind` of an error in the report: "not_found". */
 const char *ctl_exit_name(enum ctl_exit code);
 /* The exit code of a node's answer. */

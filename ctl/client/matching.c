@@ -109,8 +109,8 @@ void matching_note_limits(const struct ctl *ctl, const struct matching *matching
 
 	if (match->n_user_class + match->n_client_id + match->n_circuit_id + match->n_remote_id >
 		0) {
-		ctl_note(ctl,
-			"note: more machines may match. The cluster does not store the user "
+		ctl_hint(ctl,
+			"more machines may match. The cluster does not store the user "
 			"classes, client identifiers and relay information that machines send");
 	}
 }

@@ -93,7 +93,7 @@ static const char *needed_host(const Pxe__Command *const *commands, size_t count
 
 static void add_warning(void *warnings, const char *text)
 {
-	strbuf_printf(warnings, "warning: %s\n", text);
+	strbuf_printf(warnings, "%s\n", text);
 }
 
 struct warnings {
@@ -139,8 +139,8 @@ int usual_check(struct ctl *ctl, const Pxe__Command *const *commands, size_t cou
 		"%s%s", erasing != NULL ? erasing : "", uncovered != NULL ? uncovered : "");
 
 	if (ctl->client->confirmed == NULL || strcmp(ctl->client->confirmed, all) != 0) {
-		ctl_warn_lines(ctl, "erasing_profile", erasing);
-		ctl_warn_lines(ctl, "lock_uncovered", uncovered);
+		ctl_print_remarks(ctl, CTL_WARNING, "erasing_profile", erasing);
+		ctl_print_remarks(ctl, CTL_WARNING, "lock_uncovered", uncovered);
 		if (asks && isatty(STDIN_FILENO))
 			result = (int)ctl_confirm(ctl,
 				erasing != NULL

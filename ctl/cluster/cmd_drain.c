@@ -50,7 +50,7 @@ static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *
 		voters += votes;
 		left += votes && other && !is_down;
 		if (other && !is_down && node->cause[0] != '\0')
-			ctl_note(ctl, "note: %s is %s: %s", node->name, node->state, node->cause);
+			ctl_hint(ctl, "%s is %s: %s", node->name, node->state, node->cause);
 		if (other && is_down)
 			strbuf_item(&names, ", ", "%s", node->name);
 	}
@@ -58,18 +58,17 @@ static void note_quorum(struct ctl *ctl, const Pxe__Status *status, const char *
 	if (strcmp(status->health, "no quorum") == 0)
 		return; /* the refusal of the change explains that */
 	if (left < voters / 2 + 1) {
-		ctl_note(ctl,
-			"note: %s%s%sonce %s stops, %u of %u voters are left, which is not a "
+		ctl_hint(ctl,
+			"%s%s%sonce %s stops, %u of %u voters are left, which is not a "
 			"quorum. Until it is back,\n"
 			"  nothing can be changed and each node leases from its fallback pool",
 			down, down[0] == '\0' ? "" : are, down[0] == '\0' ? "" : "; ", name, left,
 			voters);
 	} else if (!node_others_commit(status, name)) {
-		ctl_note(ctl,
-			"note: once %s stops, too few sound voters are left to commit changes",
+		ctl_hint(ctl, "once %s stops, too few sound voters are left to commit changes",
 			name);
 	} else if (down[0] != '\0') {
-		ctl_note(ctl, "note: %s%s", down, are);
+		ctl_hint(ctl, "%s%s", down, are);
 	}
 }
 
@@ -106,7 +105,7 @@ static int begin(struct drain *drain)
 	note_quorum(ctl, status, drain->name);
 	remember(drain, status);
 	if (drain_breaks_with(status, drain->name, drain->with)) {
-		ctl_note(ctl, "note: %s %s already draining: do not stop %s at the same time",
+		ctl_hint(ctl, "%s %s already draining: do not stop %s at the same time",
 			drain->with, strchr(drain->with, ',') != NULL ? "are" : "is",
 			strchr(drain->with, ',') != NULL ? "all of them" : "both");
 	}

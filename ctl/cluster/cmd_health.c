@@ -56,7 +56,7 @@ static void print(const struct ctl *ctl, const struct health *health)
 	for (size_t i = 0; ctl->format != CTL_JSON && i < health->reasons.count; i++)
 		fprintf(ctl->out, "%s\n", health->reasons.item[i].text);
 	for (size_t i = 0; ctl->format != CTL_JSON && i < health->warnings.count; i++)
-		ctl_note(ctl, "warning: %s", health->warnings.item[i].text);
+		ctl_caution(ctl, "%s", health->warnings.item[i].text);
 }
 
 static int cmd_health(struct ctl *ctl, const struct invocation *in)

@@ -74,8 +74,8 @@ static int read_name(const struct ctl *ctl, const struct invocation *in, const c
 	}
 	*ret_name = name != NULL ? name : same;
 	if (*ret_name == NULL && ctl->node != NULL) {
-		ctl_note(ctl,
-			"note: --node %s selects the node to send requests to; to name this "
+		ctl_hint(ctl,
+			"--node %s selects the node to send requests to; to name this "
 			"node, use --name",
 			ctl->node);
 	}
@@ -321,7 +321,7 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 	int result = check_reply(join, reply);
 
 	if (result == CTL_OK && reply->message[0] != '\0')
-		ctl_note(join->ctl, "warning: %s", reply->message);
+		ctl_caution(join->ctl, "%s", reply->message);
 	if (result == CTL_OK)
 		result = write_files(join, reply);
 	if (result == CTL_OK)
@@ -333,8 +333,8 @@ static int finish(struct join *join, const struct invocation *in, const Pxe__Joi
 		json_pack("{s:o, s:o}", "cluster", msg_json_text(reply->settings->cluster), "node",
 			msg_json_text(join->conf.name)));
 	if (reply->n_members == 2) {
-		ctl_note(join->ctl,
-			"note: 2 voters: losing one stops changes (leases already granted keep "
+		ctl_hint(join->ctl,
+			"2 voters: losing one stops changes (leases already granted keep "
 			"working). Add a third; a witness is enough.");
 	}
 	return CTL_OK;

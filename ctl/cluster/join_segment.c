@@ -43,7 +43,7 @@ int join_segment_check(const struct ctl *ctl, const char *interface, const Pxe__
 	if (found == 0)
 		found = find_neighbour(interface, survey, SEGMENT_THOROUGH_MS);
 	if (found < 0) {
-		ctl_note(ctl, "note: cannot check that %s is on the segment of the other nodes: %s",
+		ctl_hint(ctl, "cannot check that %s is on the segment of the other nodes: %s",
 			interface, strerror(-found));
 	}
 	if (found != 0)

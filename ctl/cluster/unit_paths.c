@@ -108,7 +108,7 @@ void unit_paths_write(const struct ctl *ctl, const char *root, const char *data_
 	if (!unit_paths_has_unit(root) || unit_paths_text(data_dir, text)[0] == '\0')
 		return;
 	if (hidden_of(data_dir) != NULL) {
-		ctl_note(ctl, "note: " HIDDEN, data_dir, hidden_of(data_dir));
+		ctl_hint(ctl, HIDDEN, data_dir, hidden_of(data_dir));
 		return;
 	}
 	snprintf(directory, sizeof directory, "%s" DROP_IN_DIRECTORY, root);
@@ -117,8 +117,8 @@ void unit_paths_write(const struct ctl *ctl, const char *root, const char *data_
 	if (result == 0) {
 		ctl_note(ctl, "  %s lets the unit write to %s", path, data_dir);
 	} else {
-		ctl_note(ctl,
-			"note: cannot write %s (%s). The unit needs it to write to %s; create it "
+		ctl_hint(ctl,
+			"cannot write %s (%s). The unit needs it to write to %s; create it "
 			"with these lines, then run: systemctl daemon-reload\n"
 			"%s",
 			path, strerror(-result), data_dir, text);

@@ -268,15 +268,15 @@ static int make_profile(struct add_os *add)
 
 	job->is_unattended = job->match.recipe->has_unattended && !command_flag(add->in, "ask");
 	if (job->is_unattended && asks_by_name(add)) {
-		ctl_note(add->ctl,
-			"note: this installer is interactive. For an unattended installation, "
+		ctl_hint(add->ctl,
+			"this installer is interactive. For an unattended installation, "
 			"omit the word '%s' and use --image",
 			add->word);
 		job->is_unattended = false;
 	}
 	if (job->is_unattended && keeps_asking(job)) {
-		ctl_note(add->ctl,
-			"note: profile %s has no answer file and stays interactive. For an "
+		ctl_hint(add->ctl,
+			"profile %s has no answer file and stays interactive. For an "
 			"unattended installation, add a profile with another name",
 			add->name);
 		job->is_unattended = false;

@@ -57,8 +57,8 @@ static int check_names(struct ctl *ctl, const char *image, const char *name, boo
 			continue;
 		*ret_has_profile = true;
 		if (job->id != PROFILE_JOB_INSPECT)
-			ctl_note(ctl,
-				"note: your profile %s is kept. For inspections: pxectl profile add NAME --image %s --ends inventory",
+			ctl_hint(ctl,
+				"your profile %s is kept. For inspections: pxectl profile add NAME --image %s --ends inventory",
 				name, image);
 	}
 	return result;

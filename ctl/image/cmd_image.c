@@ -239,9 +239,9 @@ static void fetch_loaders(const struct ctl *ctl, const Pxe__Image *image,
 	if (current.version != NULL)
 		efi_set_fetch_all(set, &current);
 	if (set->error[0] != '\0')
-		ctl_note(ctl, "note: signers are not shown: %s", set->error);
+		ctl_hint(ctl, "signers are not shown: %s", set->error);
 	else if (set->skipped > 0)
-		ctl_note(ctl, "note: signers are shown for only the first %d of %zu EFI programs",
+		ctl_hint(ctl, "signers are shown for only the first %d of %zu EFI programs",
 			EFI_LOADERS_MAX, EFI_LOADERS_MAX + set->skipped);
 }
 

@@ -36,11 +36,11 @@ static void note_firmware(const struct ctl *ctl, const struct image_file_at *fil
 	char supported[EL_TORITO_TEXT_BYTES];
 
 	if (el_torito_text(&disc, supported)[0] != '\0')
-		ctl_note(ctl, "note: %s boots on: %s", file->path, supported);
+		ctl_hint(ctl, "%s boots on: %s", file->path, supported);
 	else if (disc.is_iso)
-		ctl_note(ctl, "note: %s is not a bootable disc", file->path);
+		ctl_hint(ctl, "%s is not a bootable disc", file->path);
 	if (disc.bios == EL_TORITO_BIOS_EMULATED)
-		ctl_note(ctl, "note: on bios it requires MEMDISK, which is in the image pxelinux: "
+		ctl_hint(ctl, "on bios it requires MEMDISK, which is in the image pxelinux: "
 			      "pxectl image add-loaders pxelinux");
 }
 
@@ -63,7 +63,7 @@ static int push_set(struct ctl *ctl, const struct invocation *in, struct image_s
 		result = image_push_list(
 			ctl, in->args[0], set->files, set->file_count, system.json, NULL);
 	if (result == CTL_OK && !ctl->quiet) {
-		ctl_warn_lines(ctl, NULL, system.notes);
+		image_system_print(ctl, &system);
 		if (set->file_count == 1)
 			note_firmware(ctl, set->files);
 	}

@@ -193,7 +193,7 @@ static int put_build(const struct from *from, const struct signed_arch *arch, co
 			shim->info.second_stage);
 	}
 	put(from, shim->info.second_stage, ipxe.source);
-	ctl_note(from->ctl, "note: %s is not iPXE's shim and loads %s, so iPXE also gets that name",
+	ctl_hint(from->ctl, "%s is not iPXE's shim and loads %s, so iPXE also gets that name",
 		shim->shown, shim->info.second_stage);
 	return CTL_OK;
 }

@@ -91,8 +91,8 @@ static void report(const struct ctl *ctl, const struct lease_list *list, uint64_
 	fputc('\n', ctl->out);
 	fflush(ctl->out); /* what held the signals may end the program next */
 	if (without_mac > 0)
-		ctl_note(ctl,
-			"note: the MAC address of %zu DHCPv6 %s is not certain. Such a client may"
+		ctl_hint(ctl,
+			"the MAC address of %zu DHCPv6 %s is not certain. Such a client may"
 			" get a new address when it renews; its old one is not reused before the "
 			"lease ends",
 			without_mac, without_mac == 1 ? "client" : "clients");
@@ -162,7 +162,7 @@ static int read_files(struct ctl *ctl, struct import *im, size_t server, const c
 
 	servers[server].find(im, path, &files);
 	if (files.note != NULL)
-		ctl_note(ctl, "%s", files.note);
+		ctl_hint(ctl, "%s", files.note);
 	*ret_list = (struct lease_list){.count = 0};
 	for (size_t i = 0; i < files.count; i++) {
 		struct lease_list part;
@@ -197,8 +197,8 @@ static void note_left_out(const struct ctl *ctl, struct import *im, size_t serve
 		ctl_note(ctl, "and %zu more that cannot be read",
 			import_remark_count(im) - LEASE_TOLD_MAX);
 	if (list->unsupported > 0)
-		ctl_note(ctl,
-			"note: %zu DHCPv6 %s left out: the cluster assigns no temporary addresses and delegates no prefixes",
+		ctl_hint(ctl,
+			"%zu DHCPv6 %s left out: the cluster assigns no temporary addresses and delegates no prefixes",
 			list->unsupported, list->unsupported == 1 ? "entry is" : "entries are");
 	if (list->count == 0 && import_remark_count(im) > 0)
 		ctl_note(ctl, "%s contains no %s leases; is it from a different server?", path,

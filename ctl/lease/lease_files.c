@@ -55,7 +55,7 @@ static const char *kea_note(struct import *im, const char *current, const struct
 
 	if (files->count == 1 && files->path[0] == current)
 		return import_text(im,
-			"note: only %s is read. Kea's cleanup moves older leases to files that end in "
+			"only %s is read. Kea's cleanup moves older leases to files that end in "
 			".2, .1 or .completed: if the old server has any, copy them beside it and run "
 			"this again",
 			current);
@@ -63,8 +63,8 @@ static const char *kea_note(struct import *im, const char *current, const struct
 		text = import_text(im, "%s, then %s", text, files->path[i]);
 	if (!exists(current))
 		return import_text(im,
-			"note: only %s is read. Kea's newest leases are in %s, which is missing",
-			text, current);
+			"only %s is read. Kea's newest leases are in %s, which is missing", text,
+			current);
 	return import_text(im, "reading %s", text);
 }
 
@@ -94,12 +94,12 @@ void lease_files_of_dhcpd(struct import *im, const char *path, struct lease_file
 	*ret_files = (struct lease_files){.path = {path}, .count = 1};
 	if (ends_with(path, "~"))
 		ret_files->note = import_text(im,
-			"note: %s is dhcpd's backup and lacks the newest leases; they are in the file "
+			"%s is dhcpd's backup and lacks the newest leases; they are in the file "
 			"without the ~",
 			path);
 	else if (!has_content(path) && has_content(backup))
 		ret_files->note = import_text(im,
-			"note: if dhcpd was stopped while it rewrote its file, the leases are in %s",
+			"if dhcpd was stopped while it rewrote its file, the leases are in %s",
 			backup);
 }
 

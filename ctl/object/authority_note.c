@@ -27,8 +27,8 @@ void authority_note(struct ctl *ctl)
 	char names[AUTHORITY_NAMES_BYTES];
 
 	if (authority != NULL && authority->n_not_permitted > 0) {
-		ctl_note(ctl,
-			"warning: the HTTP API's certificate authority cannot certify %s, so "
+		ctl_caution(ctl,
+			"the HTTP API's certificate authority cannot certify %s, so "
 			"HTTPS clients cannot verify a node there; " REMEDY
 			"to replace it: pxectl cluster "
 			"ca --new",

@@ -72,14 +72,14 @@ static void note_old_name(struct ctl *ctl, const Pxe__HostRename *rename)
 		return;
 	host = list->n_hosts == 1 ? list->hosts[0] : NULL;
 	if (host != NULL && host->hostname[0] != '\0' && strcmp(host->hostname, host->name) != 0) {
-		ctl_note(ctl,
-			"note: the machine keeps the host name %s in DHCP and DNS. To use the new "
+		ctl_hint(ctl,
+			"the machine keeps the host name %s in DHCP and DNS. To use the new "
 			"name there: pxectl host set %s --hostname none",
 			host->hostname, host->name);
 	}
 	if (host != NULL && host->owner[0] != '\0') {
-		ctl_note(ctl,
-			"note: the host comes from a site file. Rename %s to %s there, too, before "
+		ctl_hint(ctl,
+			"the host comes from a site file. Rename %s to %s there, too, before "
 			"you apply it again",
 			rename->host, rename->name);
 	}

@@ -64,8 +64,7 @@ static void end_without_result(const struct ctl *ctl, Pxe__Profile *profile)
 	if (bare == NULL)
 		return;
 	profile->ends = PXE__ENDS__ENDS_ADDRESS;
-	ctl_note(ctl,
-		"note: %s " ANSWER_BARE_NOTE ". To wait for a result anyway, add --ends report",
+	ctl_hint(ctl, "%s " ANSWER_BARE_NOTE ". To wait for a result anyway, add --ends report",
 		bare->name);
 }
 
@@ -74,8 +73,8 @@ static void carry_declaration(const struct ctl *ctl, const Pxe__Profile *old, Px
 	if (profile->erases != ERASES(NO) || erases_carried_over(old, profile) == ERASES(NO))
 		return;
 	profile->erases = ERASES(UNKNOWN);
-	ctl_note(ctl,
-		"note: profile %s now counts as erasing (%s), so locked hosts do not get it. If it "
+	ctl_hint(ctl,
+		"profile %s now counts as erasing (%s), so locked hosts do not get it. If it "
 		"still erases no disk, add --erases no",
 		profile->name, erases_of(profile, NULL).reason);
 }

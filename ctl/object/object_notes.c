@@ -34,7 +34,8 @@ static void print_warning(void *ctx, const struct warning *warning)
 		(lookups->notes.probed >> warning->index & 1u) != 0)
 		return;
 	if (!ctl->quiet)
-		fprintf(ctl->err, "%s: %s\n", warning_kind_label(warning->kind), warning->message);
+		ctl_show_remark(ctl, warning_kind_is_note(warning->kind) ? CTL_HINT : CTL_WARNING,
+			warning->message);
 	ctl_record_remark(ctl, "warnings",
 		&(struct ctl_remark){.kind = warning_kind_name(warning->kind),
 			.field = option_of(lookups->object, warning->field),
@@ -104,5 +105,5 @@ void object_notes_of_refused_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)
 	if (msg_subnet_is6(subnet) &&
 		client_try_objects(ctl, KIND(SETTINGS), "", &list) == CTL_OK &&
 		list->level < RULE_LEVEL_IP6)
-		ctl_note(ctl, "note: %s", OBJECTS_IP6_NEEDS_UPGRADE);
+		ctl_hint(ctl, "%s", OBJECTS_IP6_NEEDS_UPGRADE);
 }

@@ -53,8 +53,8 @@ void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ip
 		return;
 	for (size_t i = 0; i < count; i++) {
 		if (!service_is_near(interface, ips[i])) {
-			ctl_note(ctl,
-				"note: %s is in no network of %s: machines there reach it only if "
+			ctl_hint(ctl,
+				"%s is in no network of %s: machines there reach it only if "
 				"their router has a route to it; otherwise choose an address on "
 				"that segment",
 				TEXT_IP(ips[i]), interface);
@@ -62,8 +62,8 @@ void service_note(const struct ctl *ctl, const char *interface, const ipaddr *ip
 	}
 	answered = neighbour_ask(interface, ips, count, NEIGHBOUR_ASK_WAIT_MS, answers);
 	for (int i = 0; i < answered; i++) {
-		ctl_note(ctl,
-			"note: %s is in use by %s: no node takes it while that device responds; "
+		ctl_hint(ctl,
+			"%s is in use by %s: no node takes it while that device responds; "
 			"change the device's address, or choose another service address",
 			TEXT_IP(answers[i].ip), TEXT_MAC(answers[i].mac));
 	}

@@ -25,8 +25,8 @@ static int raise_level(struct ctl *ctl, const struct invocation *in, bool is_hel
 			"version's format. Add --yes to convert it; older versions cannot use it afterwards");
 	result = serve_step(ctl, in, COMMAND_WORDS("cluster", "upgrade", "--yes"));
 	if (result == CTL_OK)
-		ctl_note(ctl,
-			"note: the --data directory was converted; older versions can no longer use it");
+		ctl_hint(ctl,
+			"the --data directory was converted; older versions can no longer use it");
 	return result;
 }
 

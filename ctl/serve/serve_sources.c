@@ -199,8 +199,8 @@ static int add_tree(struct serve_systems *systems, const char *path, const char 
 	const struct serve_isos *isos)
 {
 	for (size_t i = 0; i < isos->count; i++)
-		ctl_note(systems->ctl,
-			"note: %s gets no menu item, because %s is a system itself; to serve that ISO, name it as an argument",
+		ctl_hint(systems->ctl,
+			"%s gets no menu item, because %s is a system itself; to serve that ISO, name it as an argument",
 			isos->paths[i] + strlen(directory) + 1, basename(path));
 	return serve_system_add_tree(systems, path, directory);
 }

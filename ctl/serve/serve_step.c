@@ -15,32 +15,32 @@ struct step {
 	struct ctl ctl;
 	char *text;
 	size_t bytes;
-	bool shows_notes;
+	struct ctl_excerpt excerpt;
+	char *remarks;
+	size_t remark_bytes;
 };
 
-static void step_begin(struct step *step, const struct ctl *ctl)
+static void step_begin(struct step *step, const struct ctl *ctl, enum ctl_label least)
 {
 	*step = (struct step){.ctl = *ctl};
 	step->ctl.format = CTL_TABLE;
 	step->ctl.out = step->ctl.err = mem_check(open_memstream(&step->text, &step->bytes));
-}
-
-static bool begins_with(const char *text, const char *start)
-{
-	return strncmp(text, start, strlen(start)) == 0;
+	step->excerpt = (struct ctl_excerpt){step->ctl.err,
+		mem_check(open_memstream(&step->remarks, &step->remark_bytes)), least};
+	step->ctl.excerpt = &step->excerpt;
 }
 
 static int step_end(struct step *step, struct ctl *ctl, int result)
 {
-	char *rest;
-
 	fclose(step->ctl.out);
-	rest = step->text;
+	fclose(step->excerpt.copy);
+	char *rest = result == CTL_OK ? step->remarks : step->text;
+
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;)
-		if ((result != CTL_OK && line[0] != '\0') || begins_with(line, "warning:") ||
-			(begins_with(line, "note:") && step->shows_notes))
+		if (line[0] != '\0')
 			fprintf(ctl->err, "%s\n", line);
 	free(step->text);
+	free(step->remarks);
 	ctl->client = step->ctl.client;
 	return result;
 }
@@ -49,8 +49,7 @@ int serve_step(struct ctl *ctl, const struct invocation *in, const char *const *
 {
 	struct step step;
 
-	step_begin(&step, ctl);
-	step.shows_notes = true;
+	step_begin(&step, ctl, CTL_HINT);
 	return step_end(&step, ctl, command_call(&step.ctl, in, words));
 }
 
@@ -58,7 +57,7 @@ int serve_step_without_notes(struct ctl *ctl, const struct invocation *in, const
 {
 	struct step step;
 
-	step_begin(&step, ctl);
+	step_begin(&step, ctl, CTL_WARNING);
 	return step_end(&step, ctl, command_call(&step.ctl, in, words));
 }
 
@@ -73,7 +72,7 @@ int serve_step_push(struct ctl *ctl, const char *image, struct image_file_at *fi
 		bytes += files[i].bytes;
 	if (bytes >= SLOW_COPY_BYTES)
 		ctl_note(ctl, "copying %s", show_size(bytes, size));
-	step_begin(&step, ctl);
+	step_begin(&step, ctl, CTL_WARNING);
 	step.ctl.quiet = true;
 	return step_end(&step, ctl, image_push_list(&step.ctl, image, files, count, NULL, origin));
 }

@@ -325,7 +325,7 @@ static void note_serials(const struct run *run)
 {
 	const size_t count = run->plan.recorded;
 
-	ctl_warn_lines(run->ctl, "serial", run->plan.notes.text);
+	ctl_print_remarks(run->ctl, CTL_HINT, "serial", run->plan.notes.text);
 	if (count > 0)
 		ctl_warn(run->ctl, "serial",
 			"%zu once serial%s recorded without arming, because %s may have run "

@@ -184,8 +184,8 @@ int recipe_answers_keep(struct recipe_job *job, const struct recipe_set *recipes
 		return CTL_OK;
 	if (!recipe_set_is_shipped(source->path))
 		return confirm_replacement(job, source, stored);
-	ctl_note(job->ctl,
-		"note: %s of profile %s is your own file, and is kept. " REMEDY
+	ctl_hint(job->ctl,
+		"%s of profile %s is your own file, and is kept. " REMEDY
 		"To use the recipe's, which "
 		"erases a whole disk, add --answers %s",
 		source->name, job->replaced->name, source->path);

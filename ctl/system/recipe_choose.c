@@ -168,7 +168,7 @@ int recipe_choose(
 		return ctl_fail(job->ctl, CTL_UNREACHABLE, "%s", job->medium->error);
 	/* An operator's machine may reach the API, but not the nodes' HTTP port. */
 	if (job->medium->error[0] != '\0')
-		ctl_note(job->ctl, "warning: the release was not checked: %s", job->medium->error);
+		ctl_caution(job->ctl, "the release was not checked: %s", job->medium->error);
 	job->medium->error[0] = '\0';
 	if (match->recipe == NULL)
 		return refuse_no_match(job, set, word, image);

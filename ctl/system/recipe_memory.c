@@ -73,16 +73,16 @@ void recipe_memory_note(const struct recipe_job *job, const Pxe__Profile *profil
 	const struct memory_need need = memory_need_of(&complete, file_bytes, job);
 
 	if (need.bytes > 0)
-		ctl_note(job->ctl, "note: the machine needs %s of memory%s%s",
-			MEMORY_SIZE(need.bytes), need.reason[0] != '\0' ? ": " : "", need.reason);
+		ctl_hint(job->ctl, "the machine needs %s of memory%s%s", MEMORY_SIZE(need.bytes),
+			need.reason[0] != '\0' ? ": " : "", need.reason);
 	if (recipe->memory != NULL && recipe->memory_mib == 0)
-		ctl_note(job->ctl, "note: the system needs %s of memory", recipe->memory);
+		ctl_hint(job->ctl, "the system needs %s of memory", recipe->memory);
 	if (job->by_nfs)
-		ctl_note(job->ctl,
-			"note: the machine copies its system by NFS (ports 111 and 2049). If it cannot, "
+		ctl_hint(job->ctl,
+			"the machine copies its system by NFS (ports 111 and 2049). If it cannot, "
 			"add --replace --by http, which needs more memory");
 	else if (job->replaced != NULL && memory_need_relies_on_nfs(job->replaced))
-		ctl_note(job->ctl, "note: the machine now loads its system by HTTP instead of NFS");
+		ctl_hint(job->ctl, "the machine now loads its system by HTTP instead of NFS");
 	if (job->could_use_nfs)
-		ctl_note(job->ctl, "note: it needs less memory by NFS: " REMEDY "add --by nfs");
+		ctl_hint(job->ctl, "it needs less memory by NFS: " REMEDY "add --by nfs");
 }

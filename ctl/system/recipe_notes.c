@@ -30,8 +30,8 @@ static void note_system(const struct recipe_job *job)
 
 	ctl_note(job->ctl, "system: %s", recipe_match_text(match, system));
 	if (match->other_folder != NULL) {
-		ctl_note(job->ctl,
-			"note: the image contains this system in %s and in %s; the profile uses "
+		ctl_hint(job->ctl,
+			"the image contains this system in %s and in %s; the profile uses "
 			"%s. To use another directory, push only that one",
 			match->folder, match->other_folder, match->folder);
 	}
@@ -47,7 +47,7 @@ static void note_tried(const struct recipe_job *job)
 		[RECIPE_TRIED_WHOLE] = "this recipe was tested from start to end"};
 	const struct recipe *recipe = job->match.recipe;
 
-	ctl_note(job->ctl, "note: %s%s", texts[recipe->tried],
+	ctl_hint(job->ctl, "%s%s", texts[recipe->tried],
 		recipe->tried != RECIPE_TRIED_WHOLE ? ". Try it on one machine first" : "");
 	if (recipe->tried_text != NULL)
 		ctl_note(job->ctl, "      %s", recipe->tried_text);
@@ -61,10 +61,10 @@ static void warn_of_variable(const struct recipe_job *job, const Pxe__Profile *p
 	const char *name, const char *lead, char *fact)
 {
 	if (job->ctl->omits_remedies)
-		ctl_note(job->ctl, "warning: %s. Add --var %s=VALUE", fact, name);
+		ctl_caution(job->ctl, "%s. Add --var %s=VALUE", fact, name);
 	else
-		ctl_note(job->ctl, "warning: %s. %s pxectl profile set %s --var %s=VALUE", fact,
-			lead, profile->name, name);
+		ctl_caution(job->ctl, "%s. %s pxectl profile set %s --var %s=VALUE", fact, lead,
+			profile->name, name);
 	free(fact);
 }
 
@@ -110,8 +110,8 @@ static void note_needs_one(const struct recipe_job *job, const Pxe__Profile *pro
 void recipe_warn_of_password(const struct ctl *ctl, const char *name, const char *value)
 {
 	if (strcmp(name, "root_password_hash") == 0 && strchr("$*!", value[0]) == NULL)
-		ctl_note(ctl,
-			"warning: root_password_hash is not a hash. Give the output of 'mkpasswd -m sha-512', in single quotes");
+		ctl_caution(ctl,
+			"root_password_hash is not a hash. Give the output of 'mkpasswd -m sha-512', in single quotes");
 }
 
 static void note_logins(const struct recipe_job *job, const Pxe__Profile *profile)
@@ -160,7 +160,7 @@ static void note_unused(const struct recipe_job *job, const Pxe__Profile *profil
 		if ((nearest != NULL && strcmp(nearest, name) == 0) ||
 			recipe_profile_uses(profile, name) || is_for_first_boot(profile, name))
 			continue;
-		ctl_note(job->ctl, "warning: the profile does not use the variable %s%s%s%s", name,
+		ctl_caution(job->ctl, "the profile does not use the variable %s%s%s%s", name,
 			nearest != NULL ? "; did you mean " : "", nearest != NULL ? nearest : "",
 			nearest != NULL ? "?" : "");
 	}
@@ -177,8 +177,8 @@ static void note_exposed(const struct recipe_job *job, const Pxe__Profile *profi
 		if (!recipe->vars[i].may_be_secret)
 			continue;
 		if (is_set(profile, name) && recipe_profile_uses(profile, name)) {
-			ctl_note(job->ctl,
-				"note: %s is a variable, which %s can read. " REMEDY
+			ctl_hint(job->ctl,
+				"%s is a variable, which %s can read. " REMEDY
 				"To protect it, run 'pxectl "
 				"secret set %s' and use --secret %s instead of --var",
 				name,
@@ -187,8 +187,8 @@ static void note_exposed(const struct recipe_job *job, const Pxe__Profile *profi
 				name, name);
 		} else if (job->replaced != NULL && is_set(job->replaced, name) &&
 			   recipe_secret_replaces(job, name)) {
-			ctl_note(job->ctl,
-				"note: the variable %s was removed. Its value was not protected, so "
+			ctl_hint(job->ctl,
+				"the variable %s was removed. Its value was not protected, so "
 				"give the secret a new one",
 				name);
 		}
@@ -221,8 +221,8 @@ static void note_files(const struct recipe_job *job, const Pxe__Profile *profile
 	const struct recipe *recipe = job->match.recipe;
 
 	if (recipe->needs_iso && profile->iso[0] == '\0' && !is_set(profile, "iso_url")) {
-		ctl_note(job->ctl,
-			"warning: the installer loads its whole ISO, which the image lacks. " REMEDY
+		ctl_caution(job->ctl,
+			"the installer loads its whole ISO, which the image lacks. " REMEDY
 			"Push the ISO "
 			"(pxectl image push %.*s FILE.iso) and repeat this command with --replace, or "
 			"name its URL: pxectl profile set %s --var iso_url=URL",
@@ -230,8 +230,8 @@ static void note_files(const struct recipe_job *job, const Pxe__Profile *profile
 	}
 	if (profile->chain == PXE__CHAIN__CHAIN_SHIM && profile->n_loaders == 0 &&
 		profile->shim[0] == '\0') {
-		ctl_note(job->ctl,
-			"note: the profile uses the shim of image 'shim', not one from the medium. With "
+		ctl_hint(job->ctl,
+			"the profile uses the shim of image 'shim', not one from the medium. With "
 			"Secure Boot on, a shim starts only kernels signed by its own distribution");
 	}
 }
@@ -242,26 +242,26 @@ static void note_replaced(const struct recipe_job *job, const Pxe__Profile *prof
 		const Pxe__Template *old = job->replaced->templates[i];
 		const char *text = recipe_profile_template(profile, old->name);
 		if (text == NULL || strcmp(text, old->text) != 0)
-			ctl_note(job->ctl, "note: template %s was %s", old->name,
+			ctl_hint(job->ctl, "template %s was %s", old->name,
 				text == NULL ? "removed" : "replaced");
 	}
 	if (strcmp(job->replaced->args, profile->args) != 0) {
-		ctl_note(job->ctl,
-			"note: the kernel arguments were replaced; pass your own again with --args. They "
+		ctl_hint(job->ctl,
+			"the kernel arguments were replaced; pass your own again with --args. They "
 			"were: %s",
 			job->replaced->args);
 	}
 	if (job->replaced->shim[0] != '\0' && strcmp(job->replaced->shim, profile->shim) != 0) {
-		ctl_note(job->ctl,
-			"warning: the profile no longer uses the shim %s. " REMEDY
+		ctl_caution(job->ctl,
+			"the profile no longer uses the shim %s. " REMEDY
 			"If Secure Boot needs it: pxectl "
 			"profile set %s --shim %s",
 			job->replaced->shim, profile->name, job->replaced->shim);
 	}
 	if (job->answers != NULL && job->replaced->ends == PXE__ENDS__ENDS_ADDRESS &&
 		profile->ends == PXE__ENDS__ENDS_REPORT) {
-		ctl_note(job->ctl,
-			"warning: a one-time boot now ends with the report of status=ok. " REMEDY
+		ctl_caution(job->ctl,
+			"a one-time boot now ends with the report of status=ok. " REMEDY
 			"If only the "
 			"installed system sends it, a restart repeats the installation; then run: pxectl "
 			"profile set %s --ends address",
@@ -275,14 +275,14 @@ static void note_end(const struct recipe_job *job, const Pxe__Profile *profile)
 		answer_report_of(job->answers, profile->templates, profile->n_templates);
 
 	if (profile->ends != PXE__ENDS__ENDS_REPORT && report == ANSWER_BARE) {
-		ctl_note(job->ctl, "note: your answer file " ANSWER_BARE_NOTE);
+		ctl_hint(job->ctl, "your answer file " ANSWER_BARE_NOTE);
 	} else if (profile->ends != PXE__ENDS__ENDS_REPORT) {
-		ctl_note(job->ctl,
-			"note: your answer file does not report to {{phone_home}}, so a one-time boot "
+		ctl_hint(job->ctl,
+			"your answer file does not report to {{phone_home}}, so a one-time boot "
 			"counts as done when the installer starts, whatever its result");
 	} else if (report == ANSWER_UNCLEAR && !job->match.recipe->uses_wimboot) {
-		ctl_note(job->ctl,
-			"warning: no status=ok was found in your answer file. " ANSWER_REPEAT_NOTE,
+		ctl_caution(job->ctl,
+			"no status=ok was found in your answer file. " ANSWER_REPEAT_NOTE,
 			profile->name);
 	}
 }
@@ -294,13 +294,13 @@ static void note_erasing(const struct recipe_job *job, const Pxe__Profile *profi
 	if (job->answers != NULL && job->match.recipe->ends_with_report)
 		note_end(job, profile);
 	if (job->answers != NULL) {
-		ctl_note(job->ctl,
-			"warning: profile %s installs unattended; your answer file decides which disks "
+		ctl_caution(job->ctl,
+			"profile %s installs unattended; your answer file decides which disks "
 			"it erases",
 			profile->name);
 	} else {
-		ctl_note(job->ctl,
-			"warning: profile %s installs unattended and ERASES A DISK of each "
+		ctl_caution(job->ctl,
+			"profile %s installs unattended and ERASES A DISK of each "
 			"machine that boots it%s",
 			profile->name,
 			profile->chain == PXE__CHAIN__CHAIN_WIMBOOT
@@ -319,9 +319,9 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 	recipe_memory_note(job, profile);
 	note_tried(job);
 	if (note != NULL && recipe->remedy != NULL)
-		ctl_note(job->ctl, "note: %s " REMEDY "%s", note, recipe->remedy);
+		ctl_hint(job->ctl, "%s " REMEDY "%s", note, recipe->remedy);
 	else if (note != NULL)
-		ctl_note(job->ctl, "note: %s", note);
+		ctl_hint(job->ctl, "%s", note);
 	free(note);
 	note_files(job, profile);
 	if (job->replaced != NULL)

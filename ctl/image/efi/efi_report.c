@@ -290,9 +290,10 @@ void efi_report_print(const struct ctl *ctl, const struct findings *list)
 		const struct finding *finding = &list->item[i];
 		if (finding->level == FINDING_WARN)
 			ctl_warn(ctl, NULL, "%s", finding->text);
+		else if (finding->level == FINDING_NOTE)
+			ctl_hint(ctl, "%s", finding->text);
 		else
-			ctl_note(ctl, "%s%s", finding->level == FINDING_NOTE ? "note: " : "",
-				finding->text);
+			ctl_note(ctl, "%s", finding->text);
 	}
 }
 

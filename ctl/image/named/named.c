@@ -175,7 +175,7 @@ static int push_installer(const struct named *named, const char *image, bool is_
 		result = image_push_list(
 			ctl, image, set.files, set.file_count, system.json, named->list.origin);
 	if (result == CTL_OK && !is_step && !ctl->quiet)
-		ctl_warn_lines(ctl, NULL, system.notes);
+		image_system_print(ctl, &system);
 	image_system_fini(&system);
 	image_set_fini(&set);
 	return result;
@@ -266,8 +266,8 @@ int named_provide(struct named *named, const char *image, bool updates)
 	if (current != NULL && !origin_is_of(current->origin, download))
 		return refuse_other_origin(named, image);
 	if (current != NULL && !updates) {
-		ctl_note(ctl,
-			"note: image %s is used as it is. " REMEDY
+		ctl_hint(ctl,
+			"image %s is used as it is. " REMEDY
 			"To update it: pxectl image add %s %s%s",
 			image, image, download->name,
 			download->kind == CATALOG_DISK ? " --disk" : "");

@@ -63,9 +63,8 @@ static int detect_uki(
 		profile->uki = pe_info_is_uki(head, sizeof head);
 	} else {
 		if (option == NULL) {
-			ctl_note(image->ctl,
-				"note: %s. " REMEDY
-				"If it is a unified kernel image, add: --uki yes",
+			ctl_hint(image->ctl,
+				"%s. " REMEDY "If it is a unified kernel image, add: --uki yes",
 				error);
 		}
 		return CTL_OK;
@@ -79,7 +78,7 @@ static int detect_uki(
 			profile->kernel, option);
 	}
 	if (profile->uki)
-		ctl_note(image->ctl, "note: %s is a unified kernel image", profile->kernel);
+		ctl_hint(image->ctl, "%s is a unified kernel image", profile->kernel);
 	return CTL_OK;
 }
 
@@ -110,8 +109,7 @@ static int check_shim(struct efi_image *image, const Pxe__Profile *profile)
 	int result = CTL_OK;
 
 	if (image->version->list_files != 0) {
-		ctl_note(image->ctl,
-			"note: the shim was not checked: no node sent the list of files");
+		ctl_hint(image->ctl, "the shim was not checked: no node sent the list of files");
 		return CTL_OK;
 	}
 	if (warning_find_file(image->version, profile->shim) == NULL) {
@@ -132,7 +130,7 @@ static int check_shim(struct efi_image *image, const Pxe__Profile *profile)
 			shim->path);
 	}
 	if (set.error[0] != '\0')
-		ctl_note(image->ctl, "note: signers were not checked: %s", set.error);
+		ctl_hint(image->ctl, "signers were not checked: %s", set.error);
 	efi_set_fini(&set);
 	return result;
 }
@@ -166,8 +164,7 @@ int profile_efi_inspect(struct ctl *ctl, const struct invocation *in, Pxe__Profi
 		return result;
 	if (!efi_image_find(ctl, &lists, profile->image, &image)) {
 		if (checks_shim)
-			ctl_note(ctl, "note: the shim was not checked: push image %s",
-				profile->image);
+			ctl_hint(ctl, "the shim was not checked: push image %s", profile->image);
 		return CTL_OK;
 	}
 	if (detects)

@@ -296,8 +296,7 @@ int profile_root_write(const struct ctl *ctl, const struct invocation *in, enum 
 			way == ROOT_BY_HTTP ? "HTTP" : "NFS");
 	}
 	if (!lines[line].tried) {
-		ctl_note(ctl,
-			"note: %s has not been tested in this mode; try it on one machine first",
+		ctl_hint(ctl, "%s has not been tested in this mode; try it on one machine first",
 			root_system_name(system));
 	}
 	more = more == NULL ? before.more : edit_is_none(more) ? "" : more;
@@ -332,6 +331,6 @@ int profile_root_edit(struct ctl *ctl, const struct invocation *in, const char *
 	if (result == CTL_OK)
 		result = profile_root_write(ctl, in, facts.system, args_before, profile);
 	if (result == CTL_OK && facts.is_outdated && profile_root_needs_nfs(profile))
-		ctl_note(ctl, "note: image %s: " ROOT_FACTS_OUTDATED, profile->image);
+		ctl_hint(ctl, "image %s: " ROOT_FACTS_OUTDATED, profile->image);
 	return result;
 }

@@ -159,8 +159,8 @@ static int check_secrets(const struct making *making)
 	char question[IMAGE_PATH_BYTES + 400];
 
 	if (making->survey.has_machine_id) {
-		ctl_note(making->ctl,
-			"note: %s contains a machine ID, which all machines would share. Before "
+		ctl_hint(making->ctl,
+			"%s contains a machine ID, which all machines would share. Before "
 			"packing it, run: truncate -s 0 etc/machine-id",
 			making->name);
 	}
@@ -177,8 +177,8 @@ static int check_secrets(const struct making *making)
 static void note_network(const struct making *making)
 {
 	if (making->survey.drops_network && !making->survey.keeps_network) {
-		ctl_note(making->ctl,
-			"note: %s has ifupdown or systemd-networkd, so machines that read it by NFS "
+		ctl_hint(making->ctl,
+			"%s has ifupdown or systemd-networkd, so machines that read it by NFS "
 			"may hang at reboot and poweroff. Use --in-memory in their profile, or unpack "
 			"it and push the directory: unsquashfs -d DIR FILE",
 			making->name);

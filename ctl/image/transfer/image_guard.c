@@ -306,15 +306,13 @@ static int check(struct ctl *ctl, const struct image_files *files, struct image_
 		result = load_configuration(&guard);
 	*ret_needs_yes = result == CTL_OK && guard.current != NULL &&
 			 (judge_overwritten(&guard) || judge_displaced(&guard));
-	if (*ret_needs_yes && asks && !ctl->yes) {
+	if (*ret_needs_yes && asks && !ctl->yes)
 		result = (int)ctl_confirm(ctl, guard.text);
-	} else if (*ret_needs_yes || (asks && guard.text[0] != '\0')) {
+	else if (*ret_needs_yes || (asks && guard.text[0] != '\0'))
 		ctl_warn(ctl, NULL, "%s", guard.text);
-	} else if (result == CTL_OK && asks && guard.suspect_count > 0 &&
-		   guard.suspect_count == next->n_files) {
-		ctl_note(ctl, "warning: %s is %s", next->files[0]->path,
-			sniff_name(guard.sniffs[0]));
-	}
+	else if (result == CTL_OK && asks && guard.suspect_count > 0 &&
+		 guard.suspect_count == next->n_files)
+		ctl_caution(ctl, "%s is %s", next->files[0]->path, sniff_name(guard.sniffs[0]));
 	free(guard.sniffs);
 	return result;
 }
@@ -358,7 +356,7 @@ int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersi
 		name, image->help, lost, name);
 	if (can_ask(ctl))
 		return (int)ctl_confirm(ctl, text);
-	ctl_note(ctl, "warning: %s", text);
+	ctl_caution(ctl, "%s", text);
 	return CTL_OK;
 }
 

@@ -196,7 +196,7 @@ void image_needs_warn(struct ctl *ctl, const char *image)
 			"  Machines that need these files cannot boot. To return to the previous "
 			"version: pxectl image tag %s@prev\n",
 			image);
-		ctl_warn_lines(ctl, NULL, line);
+		ctl_print_remarks(ctl, CTL_PLAIN, NULL, line);
 		free(line);
 	}
 }

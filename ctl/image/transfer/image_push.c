@@ -270,9 +270,8 @@ static int attach_origin(
 	if (result == CTL_OK && settings->level >= PUSH_ORIGIN_LEVEL)
 		version->origin = msg_copy(&origin->base);
 	else if (result == CTL_OK)
-		ctl_note(ctl,
-			"note: the cluster stores how an image was verified only from feature "
-			"level 5; finish the upgrade first");
+		ctl_hint(ctl, "the cluster stores how an image was verified only from feature "
+			      "level 5; finish the upgrade first");
 	return result;
 }
 

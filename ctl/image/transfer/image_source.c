@@ -32,8 +32,8 @@ static void note_compressed_iso(const struct ctl *ctl, const char *path)
 	const char *program = disc_compressed_program(path);
 
 	if (program != NULL)
-		ctl_note(ctl,
-			"note: %s is a compressed ISO, which machines cannot boot. Decompress it, and "
+		ctl_hint(ctl,
+			"%s is a compressed ISO, which machines cannot boot. Decompress it, and "
 			"push the result: %s -dc FILE > NEW.iso",
 			basename(path), program);
 }

@@ -2,7 +2,8 @@
 
 #include "ctl/image/transfer/medium_image.h"
 #include "ctl/system/recipe_match.h"
-#include "proto/base/strbuf.h"
+#include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/rule/field/rule.h"
 
 #include <jansson.h>
@@ -41,51 +42,63 @@ static char *system_json(const struct recipe_match *match, const char *next)
 	return text;
 }
 
-static void note_recognised(struct strbuf *out, const struct recipe_match *match, const char *next)
+/* Takes over `text`. */
+static void add_note(struct image_system *system, enum ctl_label label, char *text)
+{
+	ARRAY_PUSH(system->notes, system->note_count, (struct image_system_note){label, text});
+}
+
+static void note_recognised(
+	struct image_system *out, const struct recipe_match *match, const char *next)
 {
 	const struct recipe *recipe = match->recipe;
 	char system[RECIPE_MATCH_TEXT_BYTES];
 
-	strbuf_printf(out, "recognised: %s\n", recipe_match_text(match, system));
+	add_note(out, CTL_PLAIN, mem_printf("recognised: %s", recipe_match_text(match, system)));
 	if (match->tied != NULL) {
-		strbuf_printf(out,
-			"warning: the recipes %s and %s match equally well; name the right one\n",
-			recipe->name, match->tied->name);
+		add_note(out, CTL_WARNING,
+			mem_printf("the recipes %s and %s match equally well; name the right one",
+				recipe->name, match->tied->name));
 	}
 	if (recipe->refuse != NULL) {
-		strbuf_printf(out, "warning: %s\n", recipe->refuse);
+		add_note(out, CTL_WARNING, mem_strdup(recipe->refuse));
 		return;
 	}
 	if (recipe->value_count > 0 || recipe->files.count > 0) {
-		strbuf_add(out,
-			"note: a profile for this system contains values from the medium. Update "
-			"any profile created for an earlier version of the image: pxectl profile "
-			"add-os NAME --replace\n");
+		add_note(out, CTL_HINT,
+			mem_strdup(
+				"a profile for this system contains values from the medium. Update "
+				"any profile created for an earlier version of the image: pxectl profile "
+				"add-os NAME --replace"));
 	}
 	if (recipe->var_count > 0)
-		strbuf_printf(out, "variables: pxectl profile add-os --list %s\n", recipe->name);
-	strbuf_printf(out, "next: %s\n", next);
+		add_note(out, CTL_PLAIN,
+			mem_printf("variables: pxectl profile add-os --list %s", recipe->name));
+	add_note(out, CTL_PLAIN, mem_printf("next: %s", next));
 }
 
-static void note_unrecognised(struct strbuf *out, const char *image, const struct image_set *set,
-	struct medium *medium, bool keeps_iso)
+static void note_unrecognised(struct image_system *out, const char *image,
+	const struct image_set *set, struct medium *medium, bool keeps_iso)
 {
 	const struct medium_file *file =
 		medium->count == 1 ? medium_find(medium, "", "*.iso") : NULL;
 	const char *iso = image_set_iso(set);
 
 	if (iso != NULL) {
-		strbuf_add(out,
-			"no recipe recognises this ISO. A small, self-contained ISO can boot as it is\n");
-		if (!keeps_iso)
-			strbuf_add(out, "next: repeat this command with --keep-iso, then\n");
-		strbuf_printf(out, "%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO "\n",
-			keeps_iso ? "next:" : "     ", image, image);
+		add_note(out, CTL_PLAIN,
+			mem_strdup(
+				"no recipe recognises this ISO. A small, self-contained ISO can boot as it is"));
+		add_note(out, CTL_PLAIN,
+			mem_printf("next:%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO,
+				keeps_iso ? ""
+					  : " repeat this command with --keep-iso, then\n     ",
+				image, image));
 	} else if (file != NULL) {
-		strbuf_printf(out,
-			"note: the ISO was not unpacked, so its system was not recognised. To boot it "
-			"as it is: pxectl profile add %s --image %s --iso '%s'\n",
-			image, image, file->path);
+		add_note(out, CTL_HINT,
+			mem_printf(
+				"the ISO was not unpacked, so its system was not recognised. To boot it "
+				"as it is: pxectl profile add %s --image %s --iso '%s'",
+				image, image, file->path));
 	}
 }
 
@@ -97,30 +110,38 @@ struct image_system image_system_of(
 	struct recipe_set recipes;
 	struct recipe_match match;
 	struct medium medium;
-	struct strbuf notes = {0};
 
 	(void)recipe_set_load(ctl, NULL, &recipes);
 	medium_image_local(set->files, set->file_count, &medium);
 	match = recipe_match(&recipes, &medium, NULL);
 	if (medium.error[0] != '\0') {
-		strbuf_printf(&notes, "warning: the system was not recognised: %s\n", medium.error);
+		add_note(&system, CTL_WARNING,
+			mem_printf("the system was not recognised: %s", medium.error));
 	} else if (match.recipe != NULL) {
 		next_command(&match, image, next);
-		note_recognised(&notes, &match, next);
+		note_recognised(&system, &match, next);
 		system.json = system_json(&match, next);
 		system.needs_iso =
 			match.recipe->needs_iso || (match.tied != NULL && match.tied->needs_iso);
 	} else {
-		note_unrecognised(&notes, image, set, &medium, keeps_iso);
+		note_unrecognised(&system, image, set, &medium, keeps_iso);
 	}
-	system.notes = strbuf_take(&notes);
 	medium_fini(&medium);
 	recipe_set_fini(&recipes);
 	return system;
 }
 
+void image_system_print(const struct ctl *ctl, const struct image_system *system)
+{
+	fflush(ctl->out);
+	for (size_t i = 0; i < system->note_count; i++)
+		ctl_print_remark(ctl, system->notes[i].label, NULL, system->notes[i].text);
+}
+
 void image_system_fini(struct image_system *system)
 {
+	for (size_t i = 0; i < system->note_count; i++)
+		free(system->notes[i].text);
 	free(system->notes);
 	free(system->json);
 }

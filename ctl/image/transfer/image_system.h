@@ -5,16 +5,23 @@
 
 #include "ctl/image/transfer/image_set.h"
 
+struct image_system_note {
+	enum ctl_label label;
+	char *text;
+};
+
 /* Texts are heap memory, or NULL. */
 struct image_system {
-	bool needs_iso; /* the installer loads the whole ISO */
-	char *notes;    /* lines to print after the push */
-	char *json;     /* the member "system" of -o json; NULL: not recognised */
+	bool needs_iso;                  /* the installer loads the whole ISO */
+	struct image_system_note *notes; /* to print after the push */
+	size_t note_count;
+	char *json; /* the member "system" of -o json; NULL: not recognised */
 };
 
 /* `keeps_iso`: --keep-iso was given. */
 struct image_system image_system_of(
 	const struct ctl *ctl, const char *image, const struct image_set *set, bool keeps_iso);
+void image_system_print(const struct ctl *ctl, const struct image_system *system);
 void image_system_fini(struct image_system *system);
 
 #endif

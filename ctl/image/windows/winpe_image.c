@@ -143,8 +143,8 @@ int winpe_image_prepare(struct ctl *ctl, struct winpe_image *image,
 						 "--drivers is only for unattended installations "
 						 "of Windows");
 	if (drivers == NULL && medium_find(job->medium, "", WINPE_FILES_MEDIUM) != NULL) {
-		ctl_note(job->ctl,
-			"note: image %s was generated earlier and stays as it is. To use a newer medium, name it with --image",
+		ctl_hint(job->ctl,
+			"image %s was generated earlier and stays as it is. To use a newer medium, name it with --image",
 			profile->image);
 		return CTL_OK;
 	}
@@ -267,8 +267,7 @@ int winpe_image_finish(struct ctl *ctl, struct winpe_image *image, const struct 
 	}
 	result = check_edition(job, profile);
 	if (result == CTL_OK && has_drivers(job->replaced) && !has_drivers(profile))
-		ctl_note(ctl,
-			"warning: the drivers were removed. To keep them, give --drivers again");
+		ctl_caution(ctl, "the drivers were removed. To keep them, give --drivers again");
 	if (result != CTL_OK || image->file_count == 0)
 		return result;
 	/* The push changes what a stored profile boots, so a conflict must be found before it. */

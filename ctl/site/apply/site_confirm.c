@@ -106,7 +106,7 @@ static int check_usual(struct ctl *ctl, const struct site_plan *plan, bool asks)
 
 static void print_risks(const struct ctl *ctl, const struct site_plan *plan)
 {
-	ctl_warn_lines(ctl, "unlock", plan->risks.text);
+	ctl_print_remarks(ctl, CTL_WARNING, "unlock", plan->risks.text);
 }
 
 static int confirm_risks(

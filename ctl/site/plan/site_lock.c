@@ -54,10 +54,9 @@ static bool warn_of_host(const struct site_have *have, const Pxe__Host *old, con
 	const char *group = old != NULL && !next->locked ? group_left(have, old, next) : NULL;
 
 	if (old != NULL && old->locked && !next->locked)
-		strbuf_printf(risks, "warning: host %s will be unlocked\n", next->name);
+		strbuf_printf(risks, "host %s will be unlocked\n", next->name);
 	else if (group != NULL)
-		strbuf_printf(risks, "warning: host %s will leave the locked group %s\n",
-			next->name, group);
+		strbuf_printf(risks, "host %s will leave the locked group %s\n", next->name, group);
 	else
 		return false;
 	return true;
@@ -66,12 +65,12 @@ static bool warn_of_host(const struct site_have *have, const Pxe__Host *old, con
 static void warn_of_group(const Pxe__Group *old, const Pxe__Group *next, struct strbuf *risks)
 {
 	if (next == NULL || !next->locked)
-		strbuf_printf(risks, "warning: group %s will be %s\n", old->name,
+		strbuf_printf(risks, "group %s will be %s\n", old->name,
 			next == NULL ? "removed, and its lock with it" : "unlocked");
 	else if (old->match != NULL &&
 		 (next->match == NULL || !msg_equal(&old->match->base, &next->match->base)))
 		strbuf_printf(risks,
-			"warning: the match of the locked group %s will change, which unlocks the "
+			"the match of the locked group %s will change, which unlocks the "
 			"machines that it no longer selects\n",
 			old->name);
 }
@@ -112,8 +111,7 @@ void site_lock_warn(const struct site_have *have, struct site_plan *plan)
 		machine = site_machines_next(machines, &nameless, &cursor);
 		if (machine == NULL || !is_taken[machine - machines->list])
 			strbuf_printf(&plan->risks,
-				"warning: host %s will be removed, and its lock with it\n",
-				old->name);
+				"host %s will be removed, and its lock with it\n", old->name);
 	}
 	plan->unlocks = plan->risks.bytes > other_risks;
 	free(is_taken);

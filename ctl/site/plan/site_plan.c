@@ -411,7 +411,7 @@ static void check_old_level(
 			"arm them, add --arm-after-restore");
 	else if (have->list[KIND(SETTINGS)]->settings->epoch > 1)
 		strbuf_add(&plan->risks,
-			"warning: if this cluster was restored or recovered recently, serials that ran in "
+			"if this cluster was restored or recovered recently, serials that ran in "
 			"the time that it has lost are armed again. To prevent that, upgrade it first\n");
 }
 
@@ -436,7 +436,7 @@ static void plan_once(const struct site_serials *serials, struct site_plan *plan
 		plan->recorded += step->only_records;
 	}
 	if (plan->unused > NOTED_MAX)
-		strbuf_printf(&plan->notes, "note: %zu more once serials arm nothing\n",
+		strbuf_printf(&plan->notes, "%zu more once serials arm nothing\n",
 			plan->unused - NOTED_MAX);
 }
 

@@ -102,8 +102,8 @@ static enum site_serial_effect unused(const struct site_object *host, const Pxe_
 {
 	if (notes == NULL)
 		return SITE_SERIAL_UNUSED;
-	strbuf_printf(notes, "note: host %s: once serial %" PRIu32 " arms nothing, because ",
-		host->name, host->once_serial);
+	strbuf_printf(notes, "host %s: once serial %" PRIu32 " arms nothing, because ", host->name,
+		host->once_serial);
 	if (is_brought)
 		strbuf_printf(notes, "its machine has already had serial %" PRIu32 " as host %s",
 			record->serial, record->host);
@@ -129,7 +129,7 @@ static enum site_serial_effect maybe_renamed(
 {
 	if (notes != NULL)
 		strbuf_printf(notes,
-			"note: host %s: once serial %" PRIu32
+			"host %s: once serial %" PRIu32
 			" arms nothing new, but its machine is still armed as host %s, and a renamed host stays armed. To check it: pxectl boot show %s\n",
 			host->name, host->once_serial, record->host, host->name);
 	return SITE_SERIAL_UNUSED;

@@ -8,47 +8,48 @@
 #include <string.h>
 
 static const struct {
-	const char *name, *label;
+	const char *name;
+	enum { NOTE, WARNING } label;
 } kinds[WARNING_KINDS] = {
-	[WARNING_LEASE_SHORT] = {"lease_short", "note"},
-	[WARNING_SSH_KEY_PRIVATE] = {"ssh_key_private", "note"},
-	[WARNING_SSH_KEY_INVALID] = {"ssh_key_invalid", "note"},
-	[WARNING_SSH_KEY_MISSING] = {"ssh_key_missing", "warning"},
-	[WARNING_PASSWORD_HASH_INVALID] = {"password_hash_invalid", "warning"},
-	[WARNING_LETTER_CASE] = {"letter_case", "note"},
-	[WARNING_MAC_PATTERN] = {"mac_pattern", "note"},
-	[WARNING_GATEWAY_OUTSIDE] = {"gateway_outside", "note"},
-	[WARNING_POOL_MISSING] = {"pool_missing", "note"},
-	[WARNING_IP6_SERVICE_MISSING] = {"ip6_service_missing", "note"},
-	[WARNING_ADDRESS_IS_GATEWAY] = {"address_is_gateway", "warning"},
-	[WARNING_ADDRESS_IN_POOL] = {"address_in_pool", "note"},
-	[WARNING_ADDRESS_LEASED] = {"address_leased", "note"},
-	[WARNING_ADDRESS_DROPPED] = {"address_dropped", "note"},
-	[WARNING_ADDRESS_STATIC] = {"address_static", "warning"},
-	[WARNING_ADDRESS_SAME_LINK] = {"address_same_link", "note"},
-	[WARNING_BOND_CARDS] = {"bond_cards", "warning"},
-	[WARNING_SERVICE_OUTSIDE] = {"service_outside", "note"},
-	[WARNING_SERVER_ID] = {"server_id", "note"},
-	[WARNING_IMAGE_MISSING] = {"image_missing", "note"},
-	[WARNING_FILE_MISSING] = {"file_missing", "note"},
-	[WARNING_INITRD_INVALID] = {"initrd_invalid", "note"},
-	[WARNING_KERNEL_IS_ISO] = {"kernel_is_iso", "note"},
-	[WARNING_ISO_LIMITS] = {"iso_limits", "note"},
-	[WARNING_VARIABLE_UNSET] = {"variable_unset", "note"},
-	[WARNING_CLOUD_INIT] = {"cloud_init", "warning"},
-	[WARNING_REPORT_MISSING] = {"report_missing", "warning"},
-	[WARNING_MEMORY_NEED] = {"memory_need", "note"},
-	[WARNING_SEED_INCOMPLETE] = {"seed_incomplete", "warning"},
-	[WARNING_SHIM_UNUSED] = {"shim_unused", "note"},
-	[WARNING_ERASING_PROFILE] = {"erasing_profile", "warning"},
-	[WARNING_MATCH_EMPTY] = {"match_empty", "warning"},
-	[WARNING_UNLOCK] = {"unlock", "warning"},
-	[WARNING_DISARMED] = {"disarmed", "warning"},
-	[WARNING_SERIAL] = {"serial", "warning"},
-	[WARNING_MEMORY_SHORT] = {"memory_short", "warning"},
-	[WARNING_LOCK_UNCOVERED] = {"lock_uncovered", "warning"},
-	[WARNING_ROLLOUT] = {"rollout", "warning"},
-	[WARNING_INSTALLING] = {"installing", "warning"},
+	[WARNING_LEASE_SHORT] = {"lease_short", NOTE},
+	[WARNING_SSH_KEY_PRIVATE] = {"ssh_key_private", NOTE},
+	[WARNING_SSH_KEY_INVALID] = {"ssh_key_invalid", NOTE},
+	[WARNING_SSH_KEY_MISSING] = {"ssh_key_missing", WARNING},
+	[WARNING_PASSWORD_HASH_INVALID] = {"password_hash_invalid", WARNING},
+	[WARNING_LETTER_CASE] = {"letter_case", NOTE},
+	[WARNING_MAC_PATTERN] = {"mac_pattern", NOTE},
+	[WARNING_GATEWAY_OUTSIDE] = {"gateway_outside", NOTE},
+	[WARNING_POOL_MISSING] = {"pool_missing", NOTE},
+	[WARNING_IP6_SERVICE_MISSING] = {"ip6_service_missing", NOTE},
+	[WARNING_ADDRESS_IS_GATEWAY] = {"address_is_gateway", WARNING},
+	[WARNING_ADDRESS_IN_POOL] = {"address_in_pool", NOTE},
+	[WARNING_ADDRESS_LEASED] = {"address_leased", NOTE},
+	[WARNING_ADDRESS_DROPPED] = {"address_dropped", NOTE},
+	[WARNING_ADDRESS_STATIC] = {"address_static", WARNING},
+	[WARNING_ADDRESS_SAME_LINK] = {"address_same_link", NOTE},
+	[WARNING_BOND_CARDS] = {"bond_cards", WARNING},
+	[WARNING_SERVICE_OUTSIDE] = {"service_outside", NOTE},
+	[WARNING_SERVER_ID] = {"server_id", NOTE},
+	[WARNING_IMAGE_MISSING] = {"image_missing", NOTE},
+	[WARNING_FILE_MISSING] = {"file_missing", NOTE},
+	[WARNING_INITRD_INVALID] = {"initrd_invalid", NOTE},
+	[WARNING_KERNEL_IS_ISO] = {"kernel_is_iso", NOTE},
+	[WARNING_ISO_LIMITS] = {"iso_limits", NOTE},
+	[WARNING_VARIABLE_UNSET] = {"variable_unset", NOTE},
+	[WARNING_CLOUD_INIT] = {"cloud_init", WARNING},
+	[WARNING_REPORT_MISSING] = {"report_missing", WARNING},
+	[WARNING_MEMORY_NEED] = {"memory_need", NOTE},
+	[WARNING_SEED_INCOMPLETE] = {"seed_incomplete", WARNING},
+	[WARNING_SHIM_UNUSED] = {"shim_unused", NOTE},
+	[WARNING_ERASING_PROFILE] = {"erasing_profile", WARNING},
+	[WARNING_MATCH_EMPTY] = {"match_empty", WARNING},
+	[WARNING_UNLOCK] = {"unlock", WARNING},
+	[WARNING_DISARMED] = {"disarmed", WARNING},
+	[WARNING_SERIAL] = {"serial", WARNING},
+	[WARNING_MEMORY_SHORT] = {"memory_short", WARNING},
+	[WARNING_LOCK_UNCOVERED] = {"lock_uncovered", WARNING},
+	[WARNING_ROLLOUT] = {"rollout", WARNING},
+	[WARNING_INSTALLING] = {"installing", WARNING},
 };
 
 const char *warning_kind_name(enum warning_kind kind)
@@ -56,9 +57,9 @@ const char *warning_kind_name(enum warning_kind kind)
 	return kinds[kind].name;
 }
 
-const char *warning_kind_label(enum warning_kind kind)
+bool warning_kind_is_note(enum warning_kind kind)
 {
-	return kinds[kind].label;
+	return kinds[kind].label == NOTE;
 }
 
 void warning_add(const struct warning_check *check, enum warning_kind kind, const char *field,

@@ -112,8 +112,8 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 void warning_add(const struct warning_check *check, enum warning_kind kind, const char *field,
 	size_t index, const char *format, ...) __attribute__((format(printf, 5, 6)));
 const char *warning_kind_name(enum warning_kind kind);
-/* "warning" or "note", as commands label it. */
-const char *warning_kind_label(enum warning_kind kind);
+/* Returns true if commands label it as a note instead of a warning. */
+bool warning_kind_is_note(enum warning_kind kind);
 /* {"kind", "field", "index", "text", "remedy"}; a new reference. */
 json_t *warning_json(const struct warning *warning);
 
