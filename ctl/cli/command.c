@@ -340,6 +340,11 @@ int command_parse(struct ctl *ctl, const struct command_table *table, int argc, 
 		result = take_word(&parse, &only_words);
 	if (result != CTL_OK)
 		return result;
+	/* `image tag NAME --version 3` must not seem to have succeeded. */
+	if (ret_in->version && !ret_in->help && parse.word_count > used)
+		return ctl_fail(ctl, CTL_USAGE,
+			"--version prints the version of pxectl and runs no command, so it cannot be combined with '%s'",
+			parse.words[used]);
 	if (ret_in->version) {
 		ret_in->help = false;
 		ret_in->command = find(table, COMMAND_WORDS("version"), 1, &used);

@@ -265,7 +265,7 @@ static void test_help_of_commands_fits_and_groups_many_options(void **state)
 static void test_the_option_version_replaces_any_command(void **state)
 {
 	static const char *const cases[] = {"pxectl --version", "pxectl --dir /x --version -o json",
-		"pxectl host --version", "pxectl host remove n1 --version"};
+		"pxectl host --version", "pxectl host remove --version"};
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
@@ -275,6 +275,21 @@ static void test_the_option_version_replaces_any_command(void **state)
 		assert_int_equal(line.result, CTL_OK);
 		assert_false(line.in.help);
 		assert_string_equal(line.in.command->noun, "version");
+		done(&line);
+	}
+}
+
+static void test_the_option_version_is_refused_beside_arguments(void **state)
+{
+	static const char *const cases[] = {
+		"pxectl host remove n1 --version", "pxectl cluster upgrade --version 5"};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+		struct line line;
+
+		parse(&line, cases[i]);
+		assert_int_equal(line.result, CTL_USAGE);
 		done(&line);
 	}
 }
@@ -332,6 +347,7 @@ int main(void)
 		cmocka_unit_test(test_help_of_nouns_and_options_is_no_wider_than_a_terminal),
 		cmocka_unit_test(test_help_of_commands_fits_and_groups_many_options),
 		cmocka_unit_test(test_the_option_version_replaces_any_command),
+		cmocka_unit_test(test_the_option_version_is_refused_beside_arguments),
 		cmocka_unit_test(test_every_entry_of_the_table_is_whole),
 		cmocka_unit_test(test_exit_codes_of_answers),
 	};
