@@ -48,9 +48,8 @@ static int cmd_cluster_token_create(struct ctl *ctl, const struct invocation *in
 	result = client_request(ctl, &create.base, PXE__ADMIN_REPLY__BODY_TOKEN, &reply);
 	if (result != CTL_OK)
 		return result;
-	if (ctl->format == CTL_JSON) {
-		ctl_record(ctl, ctl_message_json(&reply->token->base));
-	} else {
+	ctl_record(ctl, ctl_message_json(&reply->token->base));
+	if (ctl->format != CTL_JSON) {
 		fprintf(ctl->out, "%s\n", reply->token->token);
 		ctl_note(ctl,
 			"(single use, valid %s%s%s%s; on the new node: sudo pxectl cluster join "

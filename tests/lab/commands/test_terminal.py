@@ -96,7 +96,7 @@ def test_a_terminal_shows_all_that_a_pipe_gets(tmp_path, files):
             for part in map(json.loads, report.read_text().splitlines()):
                 values.update({key: part[key] for key in ("token", "file") if key in part})
             if step[0].startswith("cluster token create"):
-                values["token"] = before.split()[0]
+                assert values.get("token") == before.split()[0]
             # Narrow output cannot be cut, so most changes need not be repeated.
             if all(columns_of(line) <= min(WIDTHS) for line in before.splitlines()):
                 continue
