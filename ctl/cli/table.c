@@ -204,6 +204,15 @@ static bool print_line(const struct layout *layout, const char **rest, FILE *out
 	return has_more;
 }
 
+/* Returns true for a row that only continues the cells below the previous one. */
+static bool is_only_below(const struct layout *layout, const char *const *cells)
+{
+	for (size_t c = 0; c < layout->beside; c++)
+		if (cells[c][strspn(cells[c], " ")] != '\0')
+			return false;
+	return layout->beside < layout->count;
+}
+
 /* The cells that found no room beside the others follow as "TITLE: text", except for empty ones. */
 static void print_below(const struct layout *layout, size_t row, FILE *out)
 {
@@ -243,8 +252,8 @@ void table_print(const struct table *table, FILE *out, bool wide, bool no_header
 
 		for (size_t c = 0; c < layout.beside; c++)
 			rest[c] = cell_at(&layout, row, &layout.columns[c]);
-		while (print_line(&layout, rest, out))
-			continue;
+		for (bool has_more = !is_only_below(&layout, rest); has_more;)
+			has_more = print_line(&layout, rest, out);
 		print_below(&layout, row, out);
 	}
 }

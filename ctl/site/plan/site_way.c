@@ -320,7 +320,7 @@ void site_way_check_replaced(
 
 		if (count > 0)
 			site_error(site, site_key_node(next, "cidr"),
-				"subnet %s would replace subnet %s, which has %zu lease%s. To keep them, "
+				"subnet %s would replace subnet %s, which has %zu lease%s. To lose no lease, "
 				"keep the name %s; or first run: pxectl subnet remove %s --force",
 				next->name, step->name, count, count == 1 ? "" : "s", step->name,
 				step->name);

@@ -96,6 +96,17 @@ static void test_columns_that_do_not_fit_go_below(void **state)
 	table_free(table);
 }
 
+static void test_a_row_that_continues_below_has_no_blank_line(void **state)
+{
+	(void)state;
+	struct table *table = row_of("much-longer", "ok");
+	for (int i = 0; i < 3; i++)
+		table_cell(table, " ");
+	table_cell(table, "more");
+	prints(table, false, true, 15, "much-longer  7\n  STATE: ok\n  STATE: more\n");
+	table_free(table);
+}
+
 #define WIDE      "\u78c1\u76d8"
 #define COMBINING "e\u0301"
 
@@ -204,6 +215,7 @@ int main(void)
 		cmocka_unit_test(test_columns_are_as_wide_as_needed),
 		cmocka_unit_test(test_long_cells_wrap_in_their_columns),
 		cmocka_unit_test(test_columns_that_do_not_fit_go_below),
+		cmocka_unit_test(test_a_row_that_continues_below_has_no_blank_line),
 		cmocka_unit_test(test_only_a_terminal_aligns_by_the_width_of_characters),
 		cmocka_unit_test(test_no_width_loses_text_or_overflows),
 		cmocka_unit_test(test_an_empty_table_is_its_header),
