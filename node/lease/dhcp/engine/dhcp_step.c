@@ -112,13 +112,6 @@ bool dhcp_step_resume(struct dhcp_step *step, const struct dhcp_held *held)
 
 /* ---- what it has */
 
-bool dhcp_step_is_clients(const struct dhcp_step *step, const struct lease *lease)
-{
-	const struct dhcp_request *request = step->request;
-	return lease->client_len == request->client_bytes &&
-	       memcmp(lease->client, request->client, request->client_bytes) == 0;
-}
-
 const Pxe__Subnet *dhcp_step_subnet_of(const struct dhcp_step *step, ipaddr ip)
 {
 	return model_subnet_on_link(step->view->model, step->subnet, ip);

@@ -35,6 +35,7 @@
 #include "node/lease/dhcp/tables/dhcp_preprobe.h"
 #include "proto/base/ip.h"
 #include "store/model/lookup/lookup_binding.h"
+#include <string.h>
 
 struct dhcp_told {
 	uint64_t hash; /* of client and kind of refusal; 0: empty */
@@ -186,7 +187,14 @@ enum dhcp_count dhcp_step_resolve(struct dhcp_step *step);
  * cluster thinks of it may have changed since. false: nothing is to be done any more. `held` may be
  * removed afterwards. */
 bool dhcp_step_resume(struct dhcp_step *step, const struct dhcp_held *held);
-bool dhcp_step_is_clients(const struct dhcp_step *step, const struct lease *lease);
+
+static inline bool dhcp_step_is_clients(const struct dhcp_step *step, const struct lease *lease)
+{
+	const struct dhcp_request *request = step->request;
+	return lease->client_len == request->client_bytes &&
+	       memcmp(lease->client, request->client, request->client_bytes) == 0;
+}
+
 /* The subnet of an address on the client's link; NULL: it is on no subnet of that link. */
 const Pxe__Subnet *dhcp_step_subnet_of(const struct dhcp_step *step, ipaddr ip);
 /* The client's lease on its link, in any stored state. */
