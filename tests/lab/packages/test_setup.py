@@ -16,14 +16,15 @@ from lab import run
 @pytest.mark.release
 def test_the_first_two_commands_serve_an_iso(host, router, client, tmp_path):  # noqa: F811
     setup, serve = re.findall(r"^    sudo (.*?)(?: +#.*)?$", (ROOT / "README.md").read_text(), re.M)[:2]
-    run(ROOT / setup, env={**os.environ, "DESTDIR": str(tmp_path), "TMPDIR": "/does/not/exist"}, timeout=3000)
+    done = run(ROOT / setup, env={**os.environ, "DESTDIR": str(tmp_path), "TMPDIR": "/does/not/exist"}, timeout=3000)
+    assert done.stdout.rstrip().endswith(serve), "the script suggests another command than the README"
     (tmp_path / "ctl").mkdir()
     (tmp_path / "ctl" / "pxectl").symlink_to(tmp_path / "usr" / "bin" / "pxectl")
     host.bin = tmp_path
     assert serve.startswith("pxectl serve ")
     with serving(host, *serve.split()[2:]):
         client.udhcpc()
-        assert "sanboot" in script(client, host, "ipxe-2")
+        assert "sanboot" in script(client, host, "memtest86-x64")
 
 
 def failure(tmp_path, tools, *words, **environment):
