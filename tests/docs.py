@@ -192,8 +192,9 @@ def modes_page() -> str:
 
     def jobs_in(modes: dict[str, str]) -> str:
         return table(["job", *modes.values()], [[title, *(cell(job, mode) for mode in modes)] for job, title in matrix["JOBS"].items()])
-    has_refusal = any(mode in matrix["IDENTITIES"] for _, mode in matrix["REFUSED"])
-    identities = jobs_in(matrix["IDENTITIES"]) if has_refusal else f"Every job works with each of these: {'; '.join(matrix['IDENTITIES'].values())}.\n"
+    kinds = matrix["IDENTITIES"]
+    has_refusal = any(mode in kinds for _, mode in matrix["REFUSED"])
+    identities = jobs_in(kinds) if has_refusal else f"Every job works with each of these: {'; '.join(kinds.values())}.\n"
     return (MODES.read_text().partition("-->")[0] + "-->\n\n" + jobs_in(matrix["MODES"]) + "\n"
             + "".join(f"{number}. {reason}\n" for number, reason in enumerate(reasons, 1))
             + "\n## Kinds of identity\n\n" + identities)
