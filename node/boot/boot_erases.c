@@ -82,14 +82,12 @@ static bool find_erasing(void *ctx, const void *profile)
 	return !search->is_found;
 }
 
-bool boot_erases_is_within_reach(const struct boot_source *source, const struct boot_client *client,
-	const struct boot_choice *choice)
+bool boot_erases_is_possible(const struct boot_source *source, const struct boot_client *client)
 {
 	struct search search = {source, client, false};
 
-	if (choice->builtin != BOOT_BUILTIN_MENU || source->each_profile == NULL)
-		return boot_erases_is_offered(source, client, choice->profile);
-	source->each_profile(source->ctx, find_erasing, &search);
+	if (source->each_profile != NULL)
+		source->each_profile(source->ctx, find_erasing, &search);
 	return search.is_found;
 }
 

@@ -14,9 +14,8 @@ struct erases_answer boot_erases_on_host(const struct model *model, struct boot_
 /* Does the profile, or an item of its menu, erase a disk of this machine? `profile` may be NULL. */
 bool boot_erases_is_offered(const struct boot_source *source, const struct boot_client *client,
 	const Pxe__Profile *profile);
-/* The same for the chosen profile, which may also be the built-in menu of all profiles. */
-bool boot_erases_is_within_reach(const struct boot_source *source, const struct boot_client *client,
-	const struct boot_choice *choice);
+/* The same for any profile of the cluster. */
+bool boot_erases_is_possible(const struct boot_source *source, const struct boot_client *client);
 
 /* Must the machine be denied this profile, which may be NULL? A menu is not denied for its items. */
 bool boot_erases_is_barred(const struct boot_source *source, const struct boot_client *client,

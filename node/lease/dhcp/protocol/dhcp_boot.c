@@ -169,22 +169,26 @@ bool dhcp_boot_risks_erasure(const struct dhcp_view *view, const struct dhcp_req
 	struct boot_client client;
 	struct boot_choice old, now;
 
-	/* The other nodes may have declared or armed a host since this node last heard from them. A
-	 * moved card, and a machine that must not be erased as its stored host, therefore always count. */
-	if (stored != NULL && model_uuids_differ(stored->uuid, changed->uuid))
-		return true;
 	boot_source_of_model(view->model, &source);
 	source.lists.inspector = view->inspector;
 	fill_client(request, 0, &client);
 	client.now_ms = view->now_ms;
 	choose_by_record(&source, changed, &client, &now);
 	choose_by_record(&source, stored, &client, &old);
+	const bool has_moved = stored != NULL && model_uuids_differ(stored->uuid, changed->uuid);
 	const bool is_newly_barred = now.bar[0] != '\0' && old.bar[0] == '\0';
 
-	if (old.host == now.host && !is_newly_barred && (old.is_locked || !now.is_locked))
+	if (!has_moved && old.host == now.host && !is_newly_barred &&
+		(old.is_locked || !now.is_locked))
 		return false;
-	return old.host != NULL ||
-	       (!old.bars_erasure && boot_erases_is_within_reach(&source, &client, &old));
+	/* The other nodes may have armed the stored host since this node last heard from them. */
+	if (old.host != NULL)
+		return once_is_open(old.once) || boot_erases_is_possible(&source, &client);
+	if (old.bars_erasure)
+		return false;
+	return old.builtin == BOOT_BUILTIN_MENU
+		       ? boot_erases_is_possible(&source, &client)
+		       : boot_erases_is_offered(&source, &client, old.profile);
 }
 
 static ipaddr own_address(const struct dhcp_view *view, const char *interface, bool is6)
