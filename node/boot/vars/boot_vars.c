@@ -244,6 +244,26 @@ static void fill_network(
 
 /* ---- the nodes */
 
+/* Are these the answers of a one-time boot? They remain so after its end, or their permit would pass for
+ * that of a usual installer, which another card of the host may have started [P10]. */
+static bool is_of_once(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_choice *choice)
+{
+	if (!choice->is_once || once_is_open(choice->once))
+		return choice->is_once;
+	if (source->state_level < STATE_LEVEL_PHASES)
+		return false;
+	if (once_may_run(choice->once))
+		return true;
+	struct boot_client without_once = *client;
+	struct boot_choice usual;
+
+	without_once.without_once = true;
+	boot_choose(source, &without_once, &usual);
+	boot_choose_of_menu(source, &without_once, &usual);
+	return usual.profile_name == NULL || strcmp(usual.profile_name, choice->profile_name) != 0;
+}
+
 /* A ticket names the try too. Nodes of earlier releases cannot read a token. */
 static void fill_urls(struct boot_vars *vars)
 {
@@ -267,10 +287,12 @@ static void fill_urls(struct boot_vars *vars)
 	if (vars->base_url[0] != '\0' && vars->mac[0] != '\0') {
 		snprintf(vars->phone_home, sizeof vars->phone_home, "%s/phone-home/%s%s%s",
 			vars->base_url, vars->mac_dash, token[0] != '\0' ? "/" : "", token);
-		snprintf(vars->permit_url, sizeof vars->permit_url,
-			"%s?status=permit&for=%.63s%s%s", vars->phone_home,
-			vars->choice->profile_name != NULL ? vars->choice->profile_name : "",
-			vars->once[0] != '\0' ? "&once=" : "", vars->once);
+		struct strbuf url = strbuf_over(vars->permit_url, sizeof vars->permit_url);
+
+		strbuf_printf(&url, "%s?status=permit&for=%.63s", vars->phone_home,
+			vars->choice->profile_name != NULL ? vars->choice->profile_name : "");
+		if (vars->permit_names_arming)
+			strbuf_printf(&url, "&once=%" PRIu64, once->armed_ms);
 	}
 }
 
@@ -345,6 +367,7 @@ void boot_vars_init(struct boot_vars *vars, const struct boot_source *source,
 			sizeof vars->disk_image);
 	if (choice->is_once && once_is_open(choice->once))
 		snprintf(vars->once, sizeof vars->once, "%" PRIu64, choice->once->armed_ms);
+	vars->permit_names_arming = is_of_once(source, client, choice);
 	fill_hardware(vars, source, client);
 	fill_urls(vars);
 }

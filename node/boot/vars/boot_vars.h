@@ -49,6 +49,7 @@ struct boot_vars {
 	char image[BOOT_REFERENCE_BYTES]; /* NAME@DIGITS */
 	char disk_image[BOOT_REFERENCE_BYTES];
 	char once[24];
+	bool permit_names_arming; /* also after the end of the boot, when `once` is empty */
 	struct boot_fact {
 		const char *name;
 		char value[HARDWARE_TEXT_BYTES];

@@ -151,6 +151,22 @@ def test_a_usual_profile_that_only_asks_for_a_permit_gets_it_after_a_one_time_bo
 
 
 @pytest.mark.full
+def test_a_usual_installer_on_another_card_gives_no_permit_to_the_installer_of_an_ended_boot(host):
+    other, usual = "02:00:00:00:71:01", f"usual-{host.name}"
+    host.node.pxectl("profile", "add", usual, "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
+    host.node.pxectl("host", "set", host.name, "--mac", host.client.mac, "--mac", other, "--profile", usual)
+    host.node.pxectl("boot", "once", host.name, host.profile)
+    assert host.boot()
+    wait_for("the machine's record", lambda: host.node.json("machine", "list", host.client.mac)["machines"][0].get("profile") == host.profile)
+    assert reply(host, f"/phone-home/{host.client.mac}?status=failed")[0] == 200
+    read_answers(host)
+    wait_for("the usual profile", lambda: "vmlinuz" in host.get(f"/boot/{other}.ipxe?arch=0"))
+    assert permit(host)[0] == 403
+    read_answers(host)
+    assert permit(host)[0] == 403
+
+
+@pytest.mark.full
 def test_a_cancel_withholds_the_answers_from_a_machine_whose_usual_profile_is_the_menu(host):
     answers = f"/t/{host.client.mac}/answers"
     host.node.pxectl("host", "set", host.name, "--profile", "menu")
