@@ -10,6 +10,7 @@
  */
 #include "proto/base/text.h"
 #include "proto/rule/machine/derived_ip.h"
+#include "store/model/state/host_of.h"
 #include "store/model/update/mutate.h"
 
 #define MERGE_MAX 1024 /* entries of one command */
@@ -208,6 +209,33 @@ static bool merge_may_run(const struct apply *a, const struct merge_entry *entry
 	return false;
 }
 
+static bool merge_is_removed_port(
+	const struct apply *a, const Pxe__Hold *hold, const Pxe__ClientInfo *who)
+{
+	return model_machine_of(a->model, who) == NULL &&
+	       (internal_has_bytes(hold->mac, hold->n_mac, who->mac) ||
+		       internal_has_bytes(hold->client_id, hold->n_client_id, who->client_id));
+}
+
+/* The ports of a host share its reservation. If the host was removed before the merge, only the hold on
+ * that address still shows that they are one machine. */
+static bool merge_is_same_machine(const struct apply *a, const struct merge_entry *entry)
+{
+	if (internal_lease_is_of(a->model, entry->record, entry->told->who))
+		return true;
+	if (ip_is6(entry->ip) || !state_level_is(a->model, STATE_LEVEL_BINDINGS))
+		return false;
+	const Pxe__ClientInfo lessee = internal_client_of_lease(entry->record);
+	const Pxe__Hold *hold;
+	size_t cursor = 0;
+
+	while ((hold = reserve_map_next_hold(&a->model->reserves, entry->ip, &cursor)) != NULL)
+		if (merge_is_removed_port(a, hold, entry->told->who) &&
+			merge_is_removed_port(a, hold, &lessee))
+			return true;
+	return false;
+}
+
 /* A binding that was extended [R3], an address that was fixed to the machine [R5], or a derived one. */
 static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry)
 {
@@ -218,8 +246,7 @@ static enum merge_outcome merge_known(struct apply *a, struct merge_entry *entry
 			merge_over_quarantine(a, entry);
 		return MERGE_DONE;
 	}
-	if (entry->record != NULL &&
-		!internal_lease_is_of(a->model, entry->record, entry->told->who))
+	if (entry->record != NULL && !merge_is_same_machine(a, entry))
 		return merge_conflict(a, entry);
 	if (entry->record == NULL && !merge_may_run(a, entry))
 		return MERGE_STALE;
