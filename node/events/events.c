@@ -18,7 +18,6 @@
 #include "node/events/events_limit.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
-#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
@@ -166,13 +165,6 @@ static void tell_watchers(struct events *events, const Pxe__Event *event)
 	for (size_t i = 0; i < EVENTS_WATCHERS && i < events->next_handle; i++)
 		if (events->watchers[i].handle != 0)
 			events->watchers[i].on_event(events->watchers[i].ctx, event);
-}
-
-void event_split_remedy(struct event *event)
-{
-	const size_t at = remedy_unmark(event->text);
-
-	event->remedy_bytes = (uint8_t)(at > 0 ? strlen(event->text + at) : 0);
 }
 
 /* The message borrows from `from` and `ip`. */
