@@ -86,6 +86,8 @@ struct field {
 	bool early;        /* level 1 takes it, too (store/model/update/state_level_fields.h) */
 	bool needed;       /* it always has a value */
 	bool other_way;    /* to say what another row says: read, never written */
+	const char *about; /* `help` without the syntax of its option, for forms; NULL: the same */
+	const char *example; /* of a value; for a map NAME=VALUE */
 };
 
 /* All rows of something in their order: the first for NULL, then each next; NULL: no more. */

@@ -57,12 +57,14 @@ static json_t *describe(const ProtobufCMessageDescriptor *type)
 		bool is_nested = row.type == FIELD_RECORD || row.type == FIELD_ITEMS;
 		char preset[FIELD_DEFAULT_BYTES];
 
-		json_array_append_new(rows,
-			json_pack("{s:s, s:s, s:s, s:b, s:s*, s:s*, s:s*, s:o*}", "name", row.key,
-				"member", row.json, "shape", shape_of(&row), "required", row.needed,
-				"help", row.help, "syntax", row.value, "default",
-				row.usual != NULL ? row.usual : field_default(&row, preset),
-				"fields", is_nested ? describe(member->descriptor) : NULL));
+		json_array_append_new(
+			rows, json_pack("{s:s, s:s, s:s, s:b, s:s*, s:s*, s:s*, s:s*, s:s*, s:o*}",
+				      "name", row.key, "member", row.json, "shape", shape_of(&row),
+				      "required", row.needed, "help", row.help, "about",
+				      row.about != NULL ? row.about : row.help, "example",
+				      row.example, "syntax", row.value, "default",
+				      row.usual != NULL ? row.usual : field_default(&row, preset),
+				      "fields", is_nested ? describe(member->descriptor) : NULL));
 	}
 	return rows;
 }
