@@ -1,5 +1,6 @@
 /* profile add-os: a profile that boots or installs the operating system in an image. */
 #include "ctl/cli/command.h"
+#include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/usual.h"
 #include "ctl/image/named/named.h"
@@ -374,6 +375,9 @@ static int list_recipes(struct add_os *add)
 	result = open_image(add);
 	if (result == CTL_OK)
 		result = recipe_choose(&add->job, &add->recipes, add->word, image_of(add));
+	/* This distinguishes an unknown system from an image that is missing or cannot be read. */
+	if (add->job.match.is_certain && add->job.match.recipe == NULL)
+		ctl_record(add->ctl, json_pack("{s:[]}", "recipes"));
 	if (result != CTL_OK)
 		return result;
 	return recipe_list(add->ctl,

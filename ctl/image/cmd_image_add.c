@@ -82,7 +82,8 @@ static int add_urls(struct ctl *ctl, const struct invocation *in)
 
 static int add_named(struct ctl *ctl, const struct invocation *in)
 {
-	static const char *const of_urls[] = {"checksum", "sha256", "only", "as-file", "keep-iso"};
+	static const char *const of_urls[] = {
+		"checksum", "sha256", "only", "as-file", "keep-iso", "detect"};
 	struct named named;
 
 	for (size_t i = 0; i < ARRAY_COUNT(of_urls); i++)
@@ -124,6 +125,8 @@ static const struct command_option image_add_options[] = {
 	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
 	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
 	{"disk", NULL, false, "a raw or qcow2 disk image, for pxectl profile add --disk-image"},
+	{"detect", NULL, false,
+		"imply --disk for a disk image, and --keep-iso for an ISO that no recipe recognises"},
 	NAMED_MIRROR_OPTION,
 };
 

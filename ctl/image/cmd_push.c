@@ -26,6 +26,10 @@ int cmd_push_check(const struct ctl *ctl, const struct invocation *in)
 			command_text(in, "only") != NULL))
 		return ctl_fail(ctl, CTL_USAGE,
 			"--disk takes exactly one file, and no --only, --as-file or --keep-iso");
+	if (command_flag(in, "detect") &&
+		(command_flag(in, "as-file") || command_text(in, "only") != NULL))
+		return ctl_fail_field(ctl, "detect", CTL_USAGE,
+			"--detect cannot be used with --as-file or --only, which choose the files themselves");
 	return edit_check_name(ctl, "image", in->args[0]);
 }
 
@@ -48,9 +52,12 @@ static void note_firmware(const struct ctl *ctl, const struct image_file_at *fil
 static int push_set(struct ctl *ctl, const struct invocation *in, struct image_set *set)
 {
 	bool keeps_iso = command_flag(in, "keep-iso");
-	struct image_system system = image_system_of(ctl, in->args[0], set, keeps_iso);
+	const bool detects = command_flag(in, "detect");
+	struct image_system system = image_system_of(ctl, in->args[0], set, keeps_iso || detects);
 	int result = CTL_OK;
 
+	if (detects && system.json == NULL && image_set_iso(set) != NULL)
+		keeps_iso = true;
 	if (!keeps_iso && system.needs_iso && image_set_iso(set) != NULL &&
 		command_text(in, "only") == NULL) {
 		ctl_note(
@@ -71,10 +78,18 @@ static int push_set(struct ctl *ctl, const struct invocation *in, struct image_s
 	return result;
 }
 
+/* An archive has been unpacked, so this also finds a disk image that is its only file. */
+static bool is_disk_image(const struct image_set *set)
+{
+	return set->file_count == 1 && image_set_iso(set) == NULL &&
+	       disk_image_is(set->files[0].source);
+}
+
 int cmd_push_paths(
 	struct ctl *ctl, const struct invocation *in, const char *const *paths, bool are_downloads)
 {
-	const bool by_content = are_downloads || command_flag(in, "keep-iso");
+	const bool by_content =
+		are_downloads || command_flag(in, "keep-iso") || command_flag(in, "detect");
 	enum image_unpack unpack = by_content ? IMAGE_UNPACK_BY_CONTENT : IMAGE_UNPACK_BY_NAME;
 	const char *patterns[COMMAND_GIVEN_MAX], *pattern;
 	size_t pattern_count = 0, iterator = 0;
@@ -89,7 +104,9 @@ int cmd_push_paths(
 		patterns[pattern_count++] = pattern;
 	for (size_t i = 0; i + 1 < in->arg_count && result == CTL_OK; i++)
 		result = image_set_add(ctl, &set, paths[i], unpack, patterns, pattern_count);
-	if (result == CTL_OK)
+	if (result == CTL_OK && command_flag(in, "detect") && is_disk_image(&set))
+		result = disk_image_push(ctl, in->args[0], set.files[0].source, NULL);
+	else if (result == CTL_OK)
 		result = push_set(ctl, in, &set);
 	image_set_fini(&set);
 	return result;
@@ -196,6 +213,8 @@ static const struct command_option push_options[] = {
 	{"as-file", NULL, false, "keep an ISO image or archive as one file, do not unpack it"},
 	{"keep-iso", NULL, false, "also store the whole ISO, as image.iso beside its files"},
 	{"disk", NULL, false, "a raw or qcow2 disk image, for pxectl profile add --disk-image"},
+	{"detect", NULL, false,
+		"imply --disk for a disk image, and --keep-iso for an ISO that no recipe recognises"},
 	{"root", NULL, false, "a root file system for diskless machines, packed into one file"},
 	{"kernel", "PATH", false,
 		"with --root: use this kernel from the file system, not the newest"},

@@ -20,6 +20,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zstd.h>
@@ -27,6 +28,8 @@
 #define QCOW2_MAGIC           "QFI\xfb"
 #define QCOW2_SIZE_AT         24
 #define QCOW2_CRYPT_AT        32
+#define ISO_MAGIC_AT          32769
+#define KERNEL_MAGIC_AT       514
 #define QEMU_IMG_LEAKS        3 /* exit code of "check": unused clusters, which are harmless */
 #define TOO_LARGE             "is larger than 1 TiB: shrink it, and let cloud-init grow its root partition"
 #define TEMP_PATH(disk, name) temp_path((disk), (name), (char[300]){0})
@@ -308,6 +311,29 @@ static int convert(struct disk *disk)
 	unlink(TEMP_PATH(disk, "raw"));
 	image_set_fini(&source);
 	return result;
+}
+
+bool disk_image_is(const char *path)
+{
+	uint8_t head[ISO_MAGIC_AT + 5] = {0};
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	struct unpack_stream *stream = unpack_stream_new(fd);
+	const void *block;
+	ssize_t bytes;
+
+	for (size_t at = 0; at < sizeof head && (bytes = unpack_stream_read(stream, &block)) > 0;
+		at += (size_t)bytes)
+		memcpy(head + at, block, MIN((size_t)bytes, sizeof head - at));
+	unpack_stream_free(stream);
+	close(fd);
+	if (memcmp(head, QCOW2_MAGIC, 4) == 0)
+		return true;
+	return disk_map_geometry(head, &(uint64_t){0}) != 0 &&
+	       memcmp(head + ISO_MAGIC_AT, "CD001", 5) != 0 &&
+	       memcmp(head + KERNEL_MAGIC_AT, "HdrS", 4) != 0;
 }
 
 int disk_image_push(

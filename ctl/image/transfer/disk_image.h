@@ -5,6 +5,9 @@
 
 #include "ctl/cli/ctl.h"
 
+/* Returns true if the file, which may be compressed, begins like a qcow2 image or a partitioned disk.
+ * A hybrid ISO or a kernel is none. Prints nothing. */
+bool disk_image_is(const char *path);
 /* `path` is raw or qcow2: plain, compressed, or the only file of an archive. Returns an exit code, and
  * prints the result or the error. */
 int disk_image_push(
