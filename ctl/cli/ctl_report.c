@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/msg_json.h"
+#include "proto/msg/refusal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,8 +23,10 @@ struct ctl_report {
 	FILE *text, *err; /* ctl->out and ctl->err of the command itself */
 	FILE *file;       /* of --report, or NULL */
 	bool is_open;
-	bool is_due;         /* the report has yet to be printed */
-	json_t *done;        /* of a sequence: the newest object, which is not printed yet */
+	bool is_due;     /* the report has yet to be printed */
+	json_t *done;    /* of a sequence: the newest object, which is not printed yet */
+	json_t *refusal; /* the newest one of a node; or NULL */
+	char *refusal_message;
 	const char *subject; /* borrowed; or NULL */
 };
 
@@ -162,6 +165,32 @@ static json_t *optional_number(unsigned number)
 	return number != 0 ? json_integer(number) : NULL;
 }
 
+void ctl_record_refusal(const struct ctl *ctl, const Pxe__AdminReply *reply)
+{
+	struct ctl_report *report = ctl->report;
+
+	if (!ctl_is_recording(ctl) || reply->refusal == NULL || reply->message[0] == '\0')
+		return;
+	json_t *refusal = refusal_json(reply->refusal);
+
+	json_object_set(refusal, "fact", json_object_get(refusal, "text"));
+	pthread_mutex_lock(&report->lock);
+	json_decref(report->refusal);
+	free(report->refusal_message);
+	report->refusal = refusal;
+	report->refusal_message = mem_strdup(reply->message);
+	pthread_mutex_unlock(&report->lock);
+}
+
+/* Commands put a host's name or a consequence around the node's message. */
+static void add_refusal(struct ctl_report *report, const char *text, json_t *error)
+{
+	pthread_mutex_lock(&report->lock);
+	if (report->refusal != NULL && strstr(text, report->refusal_message) != NULL)
+		json_object_update_missing(error, report->refusal);
+	pthread_mutex_unlock(&report->lock);
+}
+
 void ctl_record_remark(const struct ctl *ctl, const char *list, const struct ctl_remark *remark)
 {
 	struct ctl_report *report = ctl->report;
@@ -176,13 +205,15 @@ void ctl_record_remark(const struct ctl *ctl, const char *list, const struct ctl
 	pthread_mutex_unlock(&report->lock);
 	if (is_full)
 		return;
-	merge(report,
-		json_pack("{s:[{s:s, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}]}", list, "kind",
-			remark->kind != NULL ? remark->kind : "other", "text",
-			msg_json_text(remark->text), "name", optional_text(report->subject),
-			"field", optional_text(remark->field), "remedy",
-			optional_text(remark->remedy), "file", optional_text(remark->file), "line",
-			optional_number(remark->line), "column", optional_number(remark->column)));
+	json_t *item = json_pack("{s:s, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "kind",
+		remark->kind != NULL ? remark->kind : "other", "text", msg_json_text(remark->text),
+		"name", optional_text(report->subject), "field", optional_text(remark->field),
+		"remedy", optional_text(remark->remedy), "file", optional_text(remark->file),
+		"line", optional_number(remark->line), "column", optional_number(remark->column));
+
+	if (strcmp(list, "errors") == 0)
+		add_refusal(report, remark->text, item);
+	merge(report, json_pack("{s:[o]}", list, item));
 	if (report->subject != NULL && strcmp(list, "errors") == 0)
 		ctl_record_result(ctl, report->subject, NULL,
 			json_pack("{s:o}", "text", msg_json_text(remark->text)));
@@ -288,6 +319,8 @@ int ctl_report_close(struct ctl *ctl, int code)
 	ctl->out = report->out;
 	ctl->report = NULL;
 	json_decref(report->done);
+	json_decref(report->refusal);
+	free(report->refusal_message);
 	report_fini(&report->report);
 	pthread_mutex_destroy(&report->lock);
 	free(report);

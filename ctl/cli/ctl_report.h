@@ -58,6 +58,9 @@ json_t *ctl_message_json(const ProtobufCMessage *message);
 
 /* `list` is "warnings", "notes" or "errors". Prints nothing. */
 void ctl_record_remark(const struct ctl *ctl, const char *list, const struct ctl_remark *remark);
+/* Keeps a node's refusal, whose parts the error that reports it gets as the members "fact", "remedy",
+ * "field", "cause" and "object". A command may also handle the refusal, and report no error. */
+void ctl_record_refusal(const struct ctl *ctl, const Pxe__AdminReply *reply);
 /* The outcome (REPORT_DONE, ...) for one host or other object. `members` may be NULL. */
 void ctl_record_result(
 	const struct ctl *ctl, const char *name, const char *outcome, json_t *members);

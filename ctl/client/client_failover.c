@@ -1,6 +1,7 @@
 /* One request in flight: which node to connect to and send it to next, and when to give up. */
 #include "ctl/client/client_impl.h"
 
+#include "ctl/cli/ctl_report.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 
@@ -300,6 +301,7 @@ static int fail_refused(struct request *request, const Pxe__AdminReply *reply)
 
 	snprintf(request->client->text, sizeof request->client->text, "%s",
 		text[0] != '\0' ? text : "the node refused the request without a reason");
+	ctl_record_refusal(request->ctl, reply);
 	if (request->call->on_refused != NULL)
 		request->call->on_refused(request->call->ctx, reply);
 	return (int)ctl_exit_of(reply->status);
