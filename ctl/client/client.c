@@ -4,6 +4,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/host/task_child.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/rule_level.h"
 
@@ -202,6 +203,8 @@ static uint8_t *pack(struct client *client, Pxe__AdminRequest request, size_t *r
 	randombytes_buf(request_id, sizeof request_id);
 	request.request_id = (ProtobufCBinaryData){sizeof request_id, request_id};
 	request.user = (char *)(uintptr_t)login_name(); /* only read */
+	if (getenv(TASK_CHILD_ORIGIN) != NULL)
+		request.origin = getenv(TASK_CHILD_ORIGIN);
 	request.sequence = ++client->sequence;
 	data = mem_alloc(pxe__admin_request__get_packed_size(&request));
 	*ret_bytes = pxe__admin_request__pack(&request, data);

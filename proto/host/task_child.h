@@ -7,6 +7,8 @@
 
 /* In the environment of a task: its memory limit in MiB. */
 #define TASK_CHILD_VARIABLE "PXE_TASK_MEMORY_MIB"
+/* Likewise: the value of AdminRequest.origin. */
+#define TASK_CHILD_ORIGIN "PXE_TASK_ORIGIN"
 /* Of its report, pxed leaves out the parts beyond this many bytes. */
 #define TASK_CHILD_REPORT_MAX (4u << 20)
 

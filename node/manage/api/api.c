@@ -233,10 +233,11 @@ static void set_task_endpoint(struct api *api)
 	const struct model *model = replica_model(api->config.replica);
 	const Pxe__Member *self = model_member(model, api->config.self);
 	const Pxe__Settings *settings = model_settings(model);
+	const uint8_t *secret = admin_origin_secret(api->config.admin);
 
-	if (self != NULL && settings->api_public_key.len == KEYFILE_KEY_BYTES)
-		tasks_set_endpoint(
-			api->local->tasks, self->api_address, settings->api_public_key.data);
+	if (self != NULL && secret != NULL && settings->api_public_key.len == KEYFILE_KEY_BYTES)
+		tasks_set_endpoint(api->local->tasks, self->api_address,
+			settings->api_public_key.data, secret);
 }
 
 /* Only if the cluster knows the node by an IPv6 address: other sites may have no IPv6 firewall. */

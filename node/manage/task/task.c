@@ -58,7 +58,7 @@ int task_launch(struct task *task, char ret_error[TASK_ERROR_BYTES])
 	int err = file_make_directories(task->scratch, 0700, 0700);
 
 	if (err == 0)
-		err = task_process_start(task->words.word, &task->key,
+		err = task_process_start(task->words.word, &task->key, task->origin,
 			task->upload[0] != '\0' ? task->upload : task->scratch, task->scratch,
 			&task->process);
 	drop_command(task);

@@ -9,11 +9,13 @@
 #include "node/manage/task/task_claim.h"
 #include "node/manage/task/task_process.h"
 #include "node/manage/task/task_words.h"
+#include "proto/cred/task_origin.h"
 
 struct task {
 	char id[TASK_ID_BYTES];
 	struct keyfile key; /* of its owner; the secret half is wiped when the process starts */
 	char key_name[MODEL_NAME_MAX + 1];
+	char origin[TASK_ORIGIN_BYTES];
 	const struct task_kind *kind;
 	struct task_claim claim;
 	struct task_words words; /* until the process starts */

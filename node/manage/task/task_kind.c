@@ -20,6 +20,7 @@
 	OPTION("sha256", TASK_TEXT, "sha256", "the same as checksum"), \
 	OPTION("as_file", TASK_FLAG, "as-file", "do not unpack it"), \
 	OPTION("keep_iso", TASK_FLAG, "keep-iso", "also store the whole ISO"), \
+	OPTION("detect", TASK_FLAG, "detect", "recognise a disk image or a plain ISO by its content"), \
 	OPTION("yes", TASK_FLAG, "yes", "confirms that a web page, a text or an empty file replaces the image's content")
 
 static const struct task_kind kinds[] = {
@@ -32,9 +33,12 @@ static const struct task_kind kinds[] = {
 	{"image-push", "image add", "create an image from an upload", .uses_disk = true, .members = {
 		ARGUMENT("name", TASK_TEXT, "the image"),
 		ARGUMENT("upload", TASK_IMAGE, "the id of a complete upload"),
+		OPTION("disk", TASK_FLAG, "disk", "a disk image"),
 		IMAGE_OPTIONS}},
 	{"image-add-loaders", "image add-loaders", "create an image of boot loaders from the node's packages", .uses_disk = true, .members = {
 		ARGUMENT("name", TASK_TEXT, "ipxe, grub, shim, pxelinux or memtest")}},
+	{"image-add-agent", "image add-agent", "build the agent from the node's package sources, and add the profile inspect", .uses_disk = true, .members = {
+		OPTION("arch", TASK_TEXT, "arch", "that of the node: amd64, which is the default, or arm64")}},
 	{"image-tag", "image tag", "make another version of an image the current one", .members = {
 		ARGUMENT("name", TASK_TEXT, "IMAGE@DIGEST or IMAGE@prev")}},
 	{"recipes", "profile add-os --list --output=json", "list recipes and their variables, as JSON", .members = {
@@ -49,6 +53,16 @@ static const struct task_kind kinds[] = {
 		OPTION("secrets", TASK_LIST, "secret", "variables to take from the secrets of the same names"),
 		OPTION("args", TASK_TEXT, "args", "additional kernel arguments"),
 		OPTION("replace", TASK_FLAG, "replace", "replace the profile if it exists")}},
+	{"profile-add-disk", "profile add", "add a profile that writes a disk image", .uses_disk = true, .members = {
+		ARGUMENT("name", TASK_TEXT, "the profile"),
+		{"disk_image", TASK_NAME, "disk-image", "the image, or the name of a system to download, such as debian:13", true},
+		MIRROR,
+		OPTION("image", TASK_TEXT, "image", "the image of the agent"),
+		OPTION("chain", TASK_TEXT, "chain", "the boot loader; shim for Secure Boot"),
+		OPTION("vars", TASK_MAP, "var", "variables, such as ssh_key and disk"),
+		OPTION("args", TASK_TEXT, "args", "kernel arguments of the agent")}},
+	{"service-set", "cluster set", "set the service addresses, and probe whether the new ones are unused", .needs_admin = true, .members = {
+		ARGUMENT("service", TASK_SETTING, "the addresses, separated by commas; or none")}},
 	{"host-import", "apply --merge", "add and change hosts from a table", .members = {
 		ARGUMENT("upload", TASK_TABLE, "the id of a complete upload of a .csv or .tsv file"),
 		OPTION("preview", TASK_FLAG, "dry-run", "only list the changes"),
@@ -58,6 +72,7 @@ static const struct task_kind kinds[] = {
 		OPTION("profile", TASK_TEXT, "profile", "their profile, or none"),
 		OPTION("groups", TASK_LIST, "group", "replaces their groups; or none"),
 		OPTION("vars", TASK_MAP, "var", "variables to set; an empty value removes one"),
+		OPTION("locked", TASK_TEXT, "locked", "yes or no"),
 		OPTION("more_args", TASK_TEXT, "more-args", "additional kernel arguments, or none")}},
 	{"host-remove", "host remove --force", "remove hosts, even if they are in use", .members = {HOSTS}},
 	{"boot-once", "boot once", "arm a one-time boot of several hosts or a group", .members = {
@@ -148,6 +163,12 @@ static bool is_web_url(const char *text)
 	       (strncasecmp(text, "http://", 7) == 0 || strncasecmp(text, "https://", 8) == 0);
 }
 
+/* A task that takes a name runs in an empty directory, where only "." and ".." exist. */
+static bool is_name(const char *text)
+{
+	return text != NULL && text[strspn(text, ".")] != '\0' && strchr(text, '/') == NULL;
+}
+
 /* What the value should be; NULL if it is that. */
 static const char *expected(const struct task_member *member, json_t *value)
 {
@@ -166,14 +187,16 @@ static const char *expected(const struct task_member *member, json_t *value)
 				       system_name_is(json_string_value(value))
 			       ? NULL
 			       : "an http or https URL, or a system's name";
+	case TASK_NAME: return is_name(json_string_value(value)) ? NULL : "a name, not a path";
 	case TASK_TEXT:
+	case TASK_SETTING:
 	case TASK_IMAGE:
 	case TASK_TABLE: break;
 	}
 	return json_is_string(value) ? NULL : "a string";
 }
 
-bool task_members_check(
+const char *task_members_check(
 	const struct task_member *members, json_t *body, char ret_error[TASK_ERROR_BYTES])
 {
 	const struct task_member *member;
@@ -187,7 +210,7 @@ bool task_members_check(
 		if (member->name == NULL) {
 			snprintf(ret_error, TASK_ERROR_BYTES,
 				"there is no member '%.60s' here; see /api/v1/openapi.json", name);
-			return false;
+			return name;
 		}
 	}
 	for (member = members; member->name != NULL; member++) {
@@ -197,8 +220,8 @@ bool task_members_check(
 		if (type != NULL) {
 			snprintf(ret_error, TASK_ERROR_BYTES, "%s: expected %s (%s)", member->name,
 				type, member->help);
-			return false;
+			return member->name;
 		}
 	}
-	return true;
+	return NULL;
 }

@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define TASK_KINDS       16
+#define TASK_KINDS       19
 #define TASK_MEMBERS_MAX 16
 #define TASK_LIST_MAX    4096
 
@@ -19,12 +19,14 @@ enum task_type {
 	TASK_TEXT,
 	TASK_NUMBER,
 	TASK_FLAG,
-	TASK_LIST,   /* of strings */
-	TASK_MAP,    /* of strings, passed as NAME=VALUE */
-	TASK_URL,    /* http or https */
-	TASK_SOURCE, /* such a URL, or the name of a system */
-	TASK_IMAGE,  /* the id of an upload, passed as a file: URL */
-	TASK_TABLE,  /* the id of an upload of CSV, passed by its name */
+	TASK_LIST,    /* of strings */
+	TASK_MAP,     /* of strings, passed as NAME=VALUE */
+	TASK_URL,     /* http or https */
+	TASK_SOURCE,  /* such a URL, or the name of a system */
+	TASK_NAME,    /* of an object or a system, where pxectl would also accept a path */
+	TASK_SETTING, /* a text, passed as the argument MEMBER=TEXT */
+	TASK_IMAGE,   /* the id of an upload, passed as a file: URL */
+	TASK_TABLE,   /* the id of an upload of CSV, passed by its name */
 };
 
 struct task_member {
@@ -53,8 +55,9 @@ bool task_kind_is_confirmed(const struct task_kind *kind);
 bool task_kind_only_reads(const struct task_kind *kind, const json_t *body);
 /* Whether it needs --detach: a rollout must depend on neither the task nor its node. */
 bool task_kind_starts_rollout(const json_t *body);
-/* Checks the names and types of the body's members. Their values are for pxectl to check. */
-bool task_members_check(
+/* Checks the names and types of the body's members, and returns the name of the first that is wrong,
+ * or NULL. Their values are for pxectl to check. */
+const char *task_members_check(
 	const struct task_member *members, json_t *body, char ret_error[TASK_ERROR_BYTES]);
 
 #endif

@@ -40,7 +40,7 @@ static char *find_program(void)
 	return mem_strdup("pxectl");
 }
 
-static struct task_words environment_of(const char *scratch)
+static struct task_words environment_of(const char *scratch, const char *origin)
 {
 	static const char *const inherited[] = {"PATH", "http_proxy", "https_proxy", "HTTPS_PROXY",
 		"all_proxy", "ALL_PROXY", "no_proxy", "NO_PROXY", "ASAN_OPTIONS"};
@@ -49,6 +49,7 @@ static struct task_words environment_of(const char *scratch)
 	task_words_add(&words, mem_printf("TMPDIR=%s", scratch));
 	task_words_add(&words, mem_printf("XDG_CACHE_HOME=%s", scratch));
 	task_words_add(&words, mem_printf(TASK_CHILD_VARIABLE "=%d", TASK_MEMORY_MIB));
+	task_words_add(&words, mem_printf(TASK_CHILD_ORIGIN "=%s", origin));
 	for (size_t i = 0; i < ARRAY_COUNT(inherited); i++) {
 		const char *value = getenv(inherited[i]);
 		if (value != NULL)
@@ -57,10 +58,10 @@ static struct task_words environment_of(const char *scratch)
 	return words;
 }
 
+/* Frees the environment. */
 static int spawn(struct task_process *process, char *const *args, int key_fd, const char *directory,
-	const char *scratch)
+	struct task_words environment)
 {
-	struct task_words environment = environment_of(scratch);
 	char *program = find_program();
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
@@ -109,8 +110,8 @@ static int create_report(void)
 	return -1;
 }
 
-int task_process_start(char *const *args, const struct keyfile *key, const char *directory,
-	const char *scratch, struct task_process *ret_process)
+int task_process_start(char *const *args, const struct keyfile *key, const char *origin,
+	const char *directory, const char *scratch, struct task_process *ret_process)
 {
 	struct task_process process = {.output = memfd_create("output", MFD_CLOEXEC),
 		.messages = memfd_create("messages", MFD_CLOEXEC),
@@ -121,7 +122,7 @@ int task_process_start(char *const *args, const struct keyfile *key, const char 
 			  : write_key(key_fd, key);
 
 	if (err == 0)
-		err = spawn(&process, args, key_fd, directory, scratch);
+		err = spawn(&process, args, key_fd, directory, environment_of(scratch, origin));
 	if (key_fd >= 0)
 		close(key_fd);
 	if (err == 0)

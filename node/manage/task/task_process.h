@@ -24,8 +24,8 @@ struct task_process {
 };
 
 /* `scratch` is its directory for downloads and temporary files. Returns 0 or a negative errno. */
-int task_process_start(char *const *args, const struct keyfile *key, const char *directory,
-	const char *scratch, struct task_process *ret_process);
+int task_process_start(char *const *args, const struct keyfile *key, const char *origin,
+	const char *directory, const char *scratch, struct task_process *ret_process);
 /* Reaps the process if it has ended. */
 void task_process_poll(struct task_process *process);
 /* `why` is added to the messages. It still has to be reaped. */

@@ -49,7 +49,11 @@ static void add_member(struct task_words *words, const struct task_member *membe
 	case TASK_TEXT:
 	case TASK_URL:
 	case TASK_SOURCE:
+	case TASK_NAME:
 		task_words_add(words, mem_printf("%s%s", prefix, json_string_value(value)));
+		break;
+	case TASK_SETTING:
+		task_words_add(words, mem_printf("%s=%s", member->name, json_string_value(value)));
 		break;
 	case TASK_NUMBER:
 		task_words_add(words,

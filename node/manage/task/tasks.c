@@ -29,6 +29,7 @@ struct tasks {
 	pthread_mutex_t lock; /* of the rest */
 	bool is_clean;        /* the files of an earlier process were removed */
 	char endpoint[64], server_key[2 * KEYFILE_KEY_BYTES + 1];
+	uint8_t origin_secret[KEYFILE_KEY_BYTES];
 	uint64_t abandon_at_ms;
 	struct task *list[TASKS_KEPT_MAX]; /* oldest first */
 	size_t count;
@@ -44,13 +45,14 @@ struct tasks *tasks_new(const char *directory, const char *data_dir)
 	return tasks;
 }
 
-void tasks_set_endpoint(
-	struct tasks *tasks, const char *address, const uint8_t server_key[KEYFILE_KEY_BYTES])
+void tasks_set_endpoint(struct tasks *tasks, const char *address,
+	const uint8_t server_key[KEYFILE_KEY_BYTES], const uint8_t origin_secret[KEYFILE_KEY_BYTES])
 {
 	if (pthread_mutex_trylock(&tasks->lock) != 0)
 		return;
 	snprintf(tasks->endpoint, sizeof tasks->endpoint, "%s", address);
 	text_hex_format(server_key, KEYFILE_KEY_BYTES, tasks->server_key, sizeof tasks->server_key);
+	memcpy(tasks->origin_secret, origin_secret, sizeof tasks->origin_secret);
 	pthread_mutex_unlock(&tasks->lock);
 }
 
@@ -66,6 +68,7 @@ void tasks_free(struct tasks *tasks)
 	pthread_mutex_destroy(&tasks->lock);
 	free(tasks->directory);
 	free(tasks->scratch);
+	sodium_memzero(tasks->origin_secret, sizeof tasks->origin_secret);
 	free(tasks);
 }
 
@@ -322,6 +325,8 @@ static struct task *new_task(const struct tasks *tasks, const struct task_order 
 	task->kind = order->kind;
 	task->claim.body_hash = hash_body(order->body);
 	task->started_wall_ms = clock_wall_ms();
+	task_origin_sign(
+		tasks->origin_secret, order->key->public_key, order->address, task->origin);
 	set_subject(task, order);
 	if (order->upload != NULL)
 		memcpy(task->upload, order->upload->directory, sizeof task->upload);

@@ -28,7 +28,8 @@ struct task_order {
 	const struct upload *upload; /* that the body names; NULL if it does not exist */
 	const struct keyfile *key;
 	const char *key_name;
-	bool is_keyed; /* the id follows from an Idempotency-Key */
+	const char *address; /* of the client, for the audit log */
+	bool is_keyed;       /* the id follows from an Idempotency-Key */
 };
 
 struct task_caller {
@@ -43,8 +44,9 @@ typedef const char *tasks_check_cb(void *ctx, const uint8_t *key, const struct t
 /* These five do not block, and are for the event loop. The directories are the node's. */
 struct tasks *tasks_new(const char *directory, const char *data_dir);
 /* Call it periodically: it does nothing while another thread holds the lock. */
-void tasks_set_endpoint(
-	struct tasks *tasks, const char *address, const uint8_t server_key[KEYFILE_KEY_BYTES]);
+void tasks_set_endpoint(struct tasks *tasks, const char *address,
+	const uint8_t server_key[KEYFILE_KEY_BYTES],
+	const uint8_t origin_secret[KEYFILE_KEY_BYTES]);
 /* Before other threads use the tasks. They call `wake` when tasks_sync() has work to do. */
 void tasks_set_wake(struct tasks *tasks, void (*wake)(void *ctx), void *ctx);
 /* Advances the claims. Returns true if it should be called again soon. Sets *ret_has_changed if

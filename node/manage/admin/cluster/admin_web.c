@@ -15,6 +15,11 @@ void admin_set_web(struct admin *admin, admin_web_cb *on_reply, void *ctx)
 	admin->web_ctx = ctx;
 }
 
+const uint8_t *admin_origin_secret(const struct admin *admin)
+{
+	return admin->key_count > 0 ? admin->keys[0].secret_key : NULL;
+}
+
 void admin_ask_web(struct admin *admin, const struct admin_web *request)
 {
 	struct admin_client client = {

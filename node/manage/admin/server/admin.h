@@ -110,6 +110,8 @@ int admin_open(const struct admin_config *config, struct admin **ret_admin, char
 void admin_on_record(struct admin *admin, const uint8_t *key, size_t key_bytes);
 /* From replica_config.on_word. */
 void admin_on_word(struct admin *admin);
+/* The secret with which the origins of tasks are signed (task_origin.h); NULL if the node has none yet. */
+const uint8_t *admin_origin_secret(const struct admin *admin);
 /* Replies to admin_ask_web() go there, some before it returns. NULL: to nobody. */
 void admin_set_web(struct admin *admin, admin_web_cb *on_reply, void *ctx);
 void admin_ask_web(struct admin *admin, const struct admin_web *request);

@@ -4,6 +4,8 @@
 #include "node/manage/admin/server/admin_right.h"
 #include "node/manage/admin/server/admin_time.h"
 #include "proto/base/array.h"
+#include "proto/cred/keyfile.h"
+#include "proto/cred/task_origin.h"
 #include "proto/msg/budget.h"
 
 #include <sodium.h>
@@ -65,6 +67,18 @@ static bool is_pattern_too_long(const Pxe__AdminRequest *request)
 	return stars > ADMIN_PATTERN_STARS || strlen(pattern) > ADMIN_PATTERN_MAX;
 }
 
+/* The node that runs the task may have signed with an earlier key of the API. */
+static void take_origin(const struct admin *admin, struct admin_client *client, const char *origin)
+{
+	uint8_t key[32];
+
+	if (origin[0] == '\0' || keyfile_z85_decode(client->key, key) != 0)
+		return;
+	for (size_t i = 0; i < admin->key_count; i++)
+		if (task_origin_verify(admin->keys[i].secret_key, key, origin, client->address))
+			return;
+}
+
 void admin_on_request(
 	struct admin *admin, struct admin_client *client, const uint8_t *data, size_t bytes)
 {
@@ -82,6 +96,7 @@ void admin_on_request(
 	client->sequence = request->sequence;
 	client->level = request->level;
 	snprintf(client->login, sizeof client->login, "%s", request->user);
+	take_origin(admin, client, request->origin);
 	if (request->request_id.len != 0 && request->request_id.len != 16) {
 		admin->stats.malformed++;
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID,

@@ -239,6 +239,8 @@ static json_t *answer_schema(const struct api_route *route, json_t *schemas)
 {
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_POWER)
 		return read_schema(route, schemas);
+	if (route->asks == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN && api_route_takes_body(route))
+		return schema_of(&pxe__power_report__descriptor, schemas);
 	if (route->asks == PXE__ADMIN_REQUEST__BODY_ROLLOUT_START)
 		return schema_of(&pxe__rollout_plan__descriptor, schemas);
 	switch (route->what) {

@@ -50,6 +50,8 @@ static json_t *type_schema(enum task_type type)
 	case TASK_TEXT:
 	case TASK_URL:
 	case TASK_SOURCE:
+	case TASK_NAME:
+	case TASK_SETTING:
 	case TASK_IMAGE:
 	case TASK_TABLE: break;
 	}
@@ -113,7 +115,7 @@ json_t *api_spec_local_body(const struct api_route *route)
 json_t *api_spec_local_response(const struct api_route *route)
 {
 	switch (route->local) {
-	case API_FIELDS: return list_in_object("kinds", json_pack("{s:s}", "type", "object"));
+	case API_FIELDS: return list_in_object("kinds", api_spec_kind());
 	case API_ACTIVITY: return list_in_object("minutes", object_schema(minute_members));
 	case API_IMAGE_FILES: return files_schema();
 	case API_UPLOAD_LIST: return list_in_object("uploads", object_schema(upload_members));

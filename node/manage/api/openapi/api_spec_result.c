@@ -81,6 +81,9 @@ static json_t *remark(void)
 		{"name", "string", "the host or other object that it is about", NULL},
 		{"field", "string", "the member of the request, or the column of a table", NULL},
 		{"remedy", "string", "what to do about it", NULL},
+		{"fact", "string", "of a refusal: its message without the remedy", NULL},
+		{"cause", "string", "of a refusal: how the object stands in the way", cause},
+		{"object", "object", "that the cause is about", named_object},
 		{"file", "string", "the uploaded file", NULL},
 		{"line", "integer", "in that file, from 1", NULL},
 		{"column", "integer", "the character in that line, from 1", NULL});
@@ -150,6 +153,85 @@ static json_t *change(void)
 		{"outcome", "string", "only if applying the plan did not succeed", outcome});
 }
 
+static json_t *text(void)
+{
+	return json_pack("{s:s}", "type", "string");
+}
+
+static json_t *nullable_text(void)
+{
+	return json_pack("{s:s, s:b}", "type", "string", "nullable", 1);
+}
+
+static json_t *open_object(json_t *schema)
+{
+	json_object_set_new(schema, "additionalProperties", json_true());
+	return schema;
+}
+
+static json_t *recipe_variable(void)
+{
+	return OBJECT_OF(
+		{"name", "string", "of the variable", NULL},
+		{"help", "string", "what it means", NULL},
+		{"default", "string", "null if it has none", nullable_text},
+		{"required", "boolean", "the profile or each host must set it", NULL},
+		{"secret", "boolean", "it may be taken from a secret", NULL});
+}
+
+static json_t *recipe(void)
+{
+	return open_object(OBJECT_OF(
+		{"name", "string", "of the recipe", NULL},
+		{"title", "string", "of its system", NULL},
+		{"kind", "string", "unattended, boots or refused", NULL},
+		{"needs_one_of", "array", "the variables that permit a login", text},
+		{"vars", "array", "its variables", recipe_variable}));
+}
+
+static json_t *download(void)
+{
+	return open_object(OBJECT_OF(
+		{"image", "string", "the usual name of its image", NULL},
+		{"signed", "boolean", "the publisher signs its checksums", NULL}));
+}
+
+static json_t *named_system(void)
+{
+	return open_object(OBJECT_OF(
+		{"name", "string", "such as debian:13", NULL},
+		{"installer", "object", "if it has one", download},
+		{"disk", "object", "its disk image, if it has one", download}));
+}
+
+static json_t *recognised_system(void)
+{
+	return open_object(OBJECT_OF({"title", "string", "of the system", NULL}));
+}
+
+static json_t *form_field(void)
+{
+	return OBJECT_OF(
+		{"name", "string", "with view=form", NULL},
+		{"member", "string", "its name in other replies and in errors", NULL},
+		{"shape", "string", "text, word, flag, toggle, list, map, script, scripts, record or records", NULL},
+		{"required", "boolean", "it always has a value", NULL},
+		{"help", "string", "of its option in pxectl", NULL},
+		{"about", "string", "what it means", NULL},
+		{"example", "string", "of a value; for a map NAME=VALUE", NULL},
+		{"syntax", "string", "for a word, the choices separated by |", NULL},
+		{"default", "string", "what applies if it is not set", NULL},
+		{"fields", "array", "of a record, described in the same way", NULL});
+}
+
+json_t *api_spec_kind(void)
+{
+	return OBJECT_OF(
+		{"noun", "string", "such as host", NULL},
+		{"plural", "string", "as in paths", NULL},
+		{"fields", "array", "all but the name", form_field});
+}
+
 json_t *api_spec_result(void)
 {
 	json_t *schema = OBJECT_OF(
@@ -163,12 +245,14 @@ json_t *api_spec_result(void)
 		{"changes", "array", "of that plan", change},
 		{"revision", "integer", "of the configuration after the last change", NULL},
 		{"token", "string", "of key-add", NULL},
-		{"recipes", "array", "of recipes", NULL},
+		{"recipes", "array", "of recipes; empty if none recognises the image", recipe},
+		{"systems", "array", "of systems", named_system},
+		{"system", "object", "that a recipe has recognised in a new image", recognised_system},
+		{"error_count", "integer", "of a table, including the errors that are not listed", NULL},
 		{"truncated", "boolean", "the result is too large, and lacks members or items", NULL});
 
-	json_object_set_new(schema, "additionalProperties", json_true());
 	json_object_set_new(schema, "description", json_string(
 		"the command's results as data; it may have further members of pxectl -o json"));
-	return schema;
+	return open_object(schema);
 }
 /* clang-format on */

@@ -7,5 +7,7 @@
 json_t *api_spec_result(void);
 /* That of a refusal. */
 json_t *api_spec_error(void);
+/* That of an item of /fields. */
+json_t *api_spec_kind(void);
 
 #endif

@@ -81,6 +81,7 @@ static enum api_next ask(struct api_call *call, Pxe__AdminRequest *request, enum
 	set_id(call);
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_CHANGE ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER ||
+		request->body_case == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_ROLLOUT_START ||
 		request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET)
 		request->request_id = copy_bytes((ProtobufCBinaryData){CALL_ID_BYTES, call->id});
@@ -492,7 +493,20 @@ static void free_request(Pxe__AdminRequest *request)
 	if (request->body_case == PXE__ADMIN_REQUEST__BODY_SECRET_SET &&
 		request->secret_set->value.len > 0)
 		sodium_memzero(request->secret_set->value.data, request->secret_set->value.len);
+	if (request->body_case == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN)
+		sodium_memzero(
+			request->power_login->password, strlen(request->power_login->password));
 	pxe__admin_request__free_unpacked(request, NULL);
+}
+
+/* To the node, a login without a user means its removal, which must not follow from an omission. */
+static bool check_login(struct api_call *call, const Pxe__PowerLogin *login)
+{
+	if (login->user[0] != '\0')
+		return true;
+	api_answer_refuse(&call->answer, PXE__ADMIN_STATUS__ADMIN_INVALID,
+		"the login needs a user; to remove a login, send DELETE /bmc-logins/HOST");
+	return api_answer_name_field(&call->answer, "user");
 }
 
 static enum api_next command(struct api_call *call)
@@ -509,6 +523,8 @@ static enum api_next command(struct api_call *call)
 		good = take_secret(call, request->secret_set);
 	if (good && call->body != NULL)
 		good = api_build_body(inner, call->body, &call->answer);
+	if (good && call->body != NULL && call->route->asks == PXE__ADMIN_REQUEST__BODY_POWER_LOGIN)
+		good = check_login(call, request->power_login);
 	if (good)
 		return ask(call, request, CALL_CHANGE);
 	free_request(request);
@@ -519,10 +535,13 @@ static enum api_next local(struct api_call *call)
 {
 	const struct task_member *members = api_route_members(call->route);
 	char error[TASK_ERROR_BYTES];
+	const char *field = members != NULL ? task_members_check(members, call->body, error) : NULL;
 
-	if (members != NULL && !task_members_check(members, call->body, error))
-		return refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID, error);
-	return API_NEXT_LOCAL;
+	if (field == NULL)
+		return API_NEXT_LOCAL;
+	refuse(call, PXE__ADMIN_STATUS__ADMIN_INVALID, error);
+	api_answer_name_field(&call->answer, field);
+	return API_NEXT_ANSWER;
 }
 
 /* Moves "view" out of the parameters. */

@@ -168,7 +168,9 @@ bool api_input_body(const struct api_route *route, const char *body, size_t body
 	if (!api_route_takes_body(route))
 		return body_bytes == 0 || !api_route_is_change(route) ||
 		       check_empty(body, body_bytes, answer);
-	*ret_body = parse_object(
-		body, body_bytes, route->asks != PXE__ADMIN_REQUEST__BODY_SECRET_SET, answer);
+	*ret_body = parse_object(body, body_bytes,
+		route->asks != PXE__ADMIN_REQUEST__BODY_SECRET_SET &&
+			route->asks != PXE__ADMIN_REQUEST__BODY_POWER_LOGIN,
+		answer);
 	return *ret_body != NULL;
 }

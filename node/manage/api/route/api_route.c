@@ -55,6 +55,10 @@ static const struct api_route single_routes[] = {
 		.help = "power the machine off immediately"},
 	{"POST", "/hosts/{name}/power/cycle", API_COMMAND, POWER, .fixed = "{\"action\": \"POWER_CYCLE\"}",
 		.help = "power-cycle the machine, or power it on if it is off"},
+	{"POST", "/bmc-logins", API_COMMAND, .asks = PXE__ADMIN_REQUEST__BODY_POWER_LOGIN,
+		.help = "log in to a host's BMC, and store the login if that succeeds"},
+	{"DELETE", "/bmc-logins/{host}", API_COMMAND, .asks = PXE__ADMIN_REQUEST__BODY_POWER_LOGIN, .field = "host",
+		.help = "remove the login of a host's BMC"},
 
 	{"GET", "/resolved-hosts", API_RESOLVED, RESOLVED(""),
 		.help = "hosts with all their groups, addresses, hardware and inherited variables"},

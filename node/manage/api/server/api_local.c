@@ -22,6 +22,7 @@ struct local_request {
 	struct api_local_input in;
 	struct keyfile key;
 	struct task_caller caller; /* sees_all: it is an admin */
+	const char *address;       /* of the client */
 	char new_id[TASK_ID_BYTES];
 	json_t *result;
 	char error[TASK_ERROR_BYTES];
@@ -275,6 +276,7 @@ static int start_task(struct local_request *request)
 		.body = request->in.body,
 		.key = &request->key,
 		.key_name = request->caller.name,
+		.address = request->address,
 		.is_keyed = request->in.is_keyed};
 	struct upload upload;
 	int err;
@@ -330,10 +332,11 @@ static int handle(struct local_request *request)
 }
 
 bool api_local_answer(struct api_local *local, struct api_call *call, const char *authorization,
-	const struct known_key *caller)
+	const struct known_key *caller, const char *address)
 {
 	struct local_request request = {.local = local,
 		.in = api_call_local(call),
+		.address = address,
 		.caller = {caller->key, caller->name,
 			admin_right_has(caller->role, ADMIN_RIGHT_ADMIN)}};
 	int err;

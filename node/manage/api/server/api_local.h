@@ -36,7 +36,7 @@ void api_local_stop(struct api_local *local);
 /* Sets the answer of a call that came to API_NEXT_LOCAL. `authorization` is the valid header,
  * and `caller` its key. False: there is no answer yet; call it again after api_local_turn(). */
 bool api_local_answer(struct api_local *local, struct api_call *call, const char *authorization,
-	const struct known_key *caller);
+	const struct known_key *caller, const char *address);
 /* Instead, for API_UPLOAD_WRITE, before its body arrives. NULL: the call's answer is a refusal. */
 struct upload_writer *api_local_upload_begin(
 	const struct api_local *local, struct api_call *call, const uint8_t key[KEYFILE_KEY_BYTES]);

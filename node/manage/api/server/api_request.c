@@ -296,7 +296,8 @@ static enum MHD_Result send_self(struct api_request *request)
 static enum MHD_Result send_local(struct api_request *request)
 {
 	if (api_local_answer(request->server->config.local, request->call,
-		    header_of(request->connection, MHD_HTTP_HEADER_AUTHORIZATION), &request->owner))
+		    header_of(request->connection, MHD_HTTP_HEADER_AUTHORIZATION), &request->owner,
+		    request->address))
 		return send_answer(request, api_call_answer(request->call));
 	request->state = API_REQUEST_CLAIM;
 	if (api_server_delay(request->server, request, 0))
