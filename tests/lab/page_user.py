@@ -25,7 +25,8 @@ class User:
         """Waits until the control is enabled and nothing covers it."""
         x, y = self.browser.wait(f"the control '{label}'", f"""(() => {{
             const label = {json.dumps(label)}, found = [...{TOP}.querySelectorAll('button, a, summary, input')].findLast((one) =>
-                [one.textContent, one.ariaLabel, one.name, one.getAttribute('href')].includes(label) && !one.disabled);
+                [one.textContent, one.ariaLabel, one.name, one.getAttribute('href')].includes(label) && !one.disabled &&
+                !one.closest('dialog:not([open])'));
             found?.scrollIntoView({{block: 'center'}});
             const box = found?.getClientRects()[0], at = box && [box.x + box.width / 2, box.y + box.height / 2];
             return at && found.contains(document.elementFromPoint(...at)) && at;
@@ -84,10 +85,10 @@ class User:
         self.browser.js("document.getElementById('find').focus(); document.getElementById('find').select()")
         self.type(text)
 
-    def finished(self, title, state="done"):
+    def finished(self, title, state="done", timeout=120):
         """Waits for a notice or a task to end, dismisses it, and returns its text."""
         found = f"[...document.querySelectorAll('.works > li:not(.running)')].find((one) => one.textContent.includes({json.dumps(title)}))"
-        ended, text = self.browser.wait(title, f"{found} && [{found}.className, {found}.textContent]")
+        ended, text = self.browser.wait(title, f"{found} && [{found}.className, {found}.innerText]", timeout)
         assert ended == state, text
         self.browser.js(f"{found}?.querySelector('.top > button:last-child').click()")
         self.settle()

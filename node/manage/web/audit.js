@@ -7,7 +7,7 @@ import {ask} from "./session/talk.js";
 import {draw, matches, seen} from "./view.js";
 
 const AUDIT_PAGE = 100;
-/** @type {{entries: Values[] | null, error: string, shown: number}} */
+/** @type {{entries: Api.AuditEntry[] | null, error: string, shown: number}} */
 const audit = {entries: null, error: "", shown: AUDIT_PAGE};
 
 export async function readAudit() {
@@ -21,9 +21,9 @@ export async function readAudit() {
 	draw();
 }
 
-/** @param {Values} entry */
+/** @param {Api.AuditEntry} entry */
 function drawAuditEntry(entry) {
-	const changes = entry.changes.map((/** @type {Values} */ one) => h("li", {}, h("span.soft", {}, `${one.object} `), drawValueChange(one.key, one.before, one.after)));
+	const changes = entry.changes.map((one) => h("li", {}, h("span.soft", {}, `${one.object} `), drawValueChange(one.key, one.before, one.after)));
 	return h("li", {key: `${entry.at_ms} ${entry.revision} ${entry.what}`},
 		h("span.soft", {}, dateAndTime(entry.at_ms)), h("span", {}, h("b", {}, entry.who), entry.from && h("span.soft", {}, ` from ${entry.from}`)),
 		h("div.what", {}, entry.what, h("span.tag", {}, `revision ${entry.revision}`),
@@ -34,9 +34,8 @@ function drawAuditEntry(entry) {
 export const drawValueChange = (name, before, after) => `${name}: ${before || "not set"} → ${after || "not set"}`;
 
 export function drawAudit() {
-	/** @type {Values[]} */
 	const rows = memo("found audit", [audit.entries, seen.find], () => (audit.entries || []).filter((entry) =>
-		matches(entry.who, entry.from, entry.what, ...entry.changes.flatMap((/** @type {Values} */ one) => [one.object, one.key, one.before, one.after]))));
+		matches(entry.who, entry.from, entry.what, ...entry.changes.flatMap((one) => [one.object, one.key, one.before, one.after]))));
 	return drawSection("Audit log", audit.entries && h("span.soft", {}, `${count(rows.length, "change")}, newest first`), null,
 		audit.error && h("p.caution", {key: "error", role: "alert"}, audit.error),
 		rows.length > 0 ? h("ul.audit.grid", {key: "entries"}, rows.slice(0, audit.shown).map(drawAuditEntry)) : drawEmpty(audit.entries, "Nothing has been changed yet."),

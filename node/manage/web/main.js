@@ -31,7 +31,7 @@ addEventListener("hashchange", () => {
 	soon.rollouts();
 });
 addEventListener("keydown", (event) => {
-	if (event.key === "/" && !/INPUT|SELECT|TEXTAREA/.test(event.target.tagName)) {
+	if (event.key === "/" && !/INPUT|SELECT|TEXTAREA/.test(document.activeElement.tagName)) {
 		event.preventDefault();
 		document.getElementById("find").focus();
 	}

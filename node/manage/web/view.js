@@ -8,6 +8,7 @@ import {hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.
 import {drawPanel, panelOf} from "./boots/story.js";
 import {drawObjects} from "./forms/objects.js";
 import {drawQuestion, questionDialog, whyNot} from "./forms/question.js";
+import {drawService} from "./forms/service.js";
 import {drawInstallations, drawMachines, isPending} from "./hosts/machines.js";
 import {drawRollouts} from "./hosts/rollouts.js";
 import {drawImages, imageLink, imageState} from "./images/images.js";
@@ -17,6 +18,8 @@ import {drawDoor, leave} from "./session/sign_in.js";
 import {talk} from "./session/talk.js";
 import {drawWorks} from "./tasks/work.js";
 
+/** @type {Values & {status: Api.Status, boots: Map<string, Api.Boot>, images: Api.Image[], versions: Api.ImageVersion[],
+ *   once: Api.Once[], effects: Api.ProfileEffect[], hosts: Api.Host[], machines: MachineRow[], settings: Api.Settings, kinds: Kind[]}} */
 export const seen = {
 	me: null, /* {name, role} of the token */
 	status: null, statusAt: 0, ahead: 0, /* of the cluster's clock before this one's, ms */
@@ -37,6 +40,7 @@ export const hasWidth = (pixels) => matchMedia(`(min-width: ${pixels}px)`).match
 export const isNarrow = () => !hasWidth(641);
 export const nowMs = () => Date.now() + seen.ahead;
 
+/** @param {Api.Boot} boot */
 const bootName = (boot) => boot.host || (seen.byMac.get(boot.mac) || {}).name || boot.mac;
 export const linkTo = (mac) => `#machine/${encodeURIComponent(mac)}`;
 export const matches = (...texts) => !seen.find || texts.some((text) => text && (text.toLowerCase().includes(seen.find) || text === seen.findIp ||
@@ -45,7 +49,7 @@ export const matches = (...texts) => !seen.find || texts.some((text) => text && 
 /* ---- the head */
 
 export const TABS = new Map([["overview", drawOverview], ["machines", drawMachines], ["installations", () => [drawRollouts(), drawInstallations()]], ["groups", () => drawObjects("groups")],
-	["subnets", () => ["subnets", "pools"].map(drawObjects)], ["profiles", () => drawObjects("profiles")], ["images", drawImages], ["audit", drawAudit]]);
+	["subnets", () => [...["subnets", "pools"].map(drawObjects), drawService()]], ["profiles", () => drawObjects("profiles")], ["images", drawImages], ["audit", drawAudit]]);
 
 function drawTabs() {
 	const level = talk.lostAt ? "bad" : seen.status && judge(seen.status).level, pending = seen.once.filter(isPending).length;
@@ -71,6 +75,7 @@ function drawBar() {
 		h("button", {key: "leave", onclick: leave, title: "Forget the token in this tab"}, "Sign out"));
 }
 
+/** @param {Api.Status} status */
 function serviceWords(status) {
 	return status.service.map((address) => [" · ", h("b", {}, address.ip), address.holder_id === 0 ? " without an owner"
 		: address.taken ? ` on ${address.holder}` : ` moving to ${address.holder}`]);
@@ -92,8 +97,10 @@ function problemRemedy(kind) {
 	return kind === "boot" ? [lacksIpxe() && addLoadersButton(".plain"), tab("profiles"), tab("images")] : ["pool", "subnet"].includes(kind) && tab("subnets");
 }
 
-/* What stands in the way, each with its remedy: in the cluster's own words, and what only a browser can know. */
+/** What stands in the way, each with its remedy: in the cluster's own words, and what only a browser can know.
+ * @param {Api.Status} status */
 function notes(status) {
+	/** @type {{level: string, text: string, remedy?: any, links?: Api.Boot[]}[]} */
 	const found = status.warnings.map((text) => ({level: "warn", text, remedy: problemRemedy(status.problems?.find((problem) => problem.text === text)?.kind)}));
 	const stuck = stuckBoots();
 	if (stuck.length > 0)
@@ -109,6 +116,7 @@ function notes(status) {
 	return found;
 }
 
+/** @param {Api.Status} status */
 function drawVerdict(status) {
 	const verdict = talk.lostAt ? {level: "bad", text: `No node has responded since ${clock(talk.lostAt)}. The data shown is from then.`} : judge(status);
 	const found = notes(status);
@@ -122,14 +130,17 @@ function drawVerdict(status) {
 
 /* ---- nodes, pools, images */
 
+/** @param {Api.NodeStatus} node */
 export const nodeLevel = (node) => (node.state === "ok" ? "good" : OUT_OF_SERVICE.includes(node.state) || node.differs ? "bad" : "warn");
 
+/** @param {Api.NodeStatus} node */
 export function nodeState(node) {
 	if (node.state === "down")
 		return `down for ${duration(node.silent_ms)}`;
 	return node.state === "ok" ? "serving" : node.state === "isolated" && node.isolated_ms ? `isolated for ${duration(node.isolated_ms)}` : node.state;
 }
 
+/** @param {Api.NodeStatus} node */
 function drawNode(node) {
 	const dead = node.state === "down", value = (text) => (dead ? "–" : text);
 	return h("tr", {key: node.name},
@@ -145,6 +156,7 @@ function drawNode(node) {
 		h("td.n.wide", {}, value(size(node.free_bytes))));
 }
 
+/** @param {Api.Status} status */
 function drawNodes(status) {
 	const heads = [["Node"], ["State"], ["Service addresses", "less"], ["Behind", "n"], ["DHCP", "n"], ["Transfers", "n.less"], ["Images", "n.less"], ["Disk free", "n.wide"]];
 	return h("section", {"aria-labelledby": "nodes-title"}, h("div.head", {}, h("h2", {id: "nodes-title"}, "Nodes")),
@@ -152,6 +164,7 @@ function drawNodes(status) {
 			h("tbody", {}, status.nodes.map(drawNode))));
 }
 
+/** @param {Api.PoolStatus} pool */
 function drawPool(pool) {
 	const percent = pool.size === 0 ? 100 : (100 * pool.used) / pool.size, free = Math.max(0, pool.size - pool.used - pool.reserve);
 	const level = percent >= 95 ? "bad" : percent >= 80 ? "warn" : "soft";
@@ -162,6 +175,7 @@ function drawPool(pool) {
 		h("i", {style: {width: `${percent}%`}}), h("i.held", {style: {width: `${pool.size ? (100 * pool.reserve) / pool.size : 0}%`}})));
 }
 
+/** @param {Api.ImageVersion} version @param {Api.Status} status */
 export function imageWhere(version, status) {
 	const serving = status.nodes.filter((node) => !node.witness);
 	const lacking = serving.filter((node) => !version.holders.includes(node.id)).map((node) => node.name);
@@ -169,11 +183,13 @@ export function imageWhere(version, status) {
 		: h("span.warn", {}, `not on ${list(lacking)}`);
 }
 
+/** @param {Api.Image} image */
 function drawImage(image) {
 	const version = versionOf(image);
 	return h("div.top", {key: image.name}, h("span.cut", {}, imageLink(image.name), version && h("span.tag", {}, size(version.bytes))), imageState(image));
 }
 
+/** @param {Api.Status} status */
 function drawStores(status) {
 	return h("div", {},
 		h("section", {"aria-labelledby": "pools-title"}, h("div.head", {}, h("h2", {id: "pools-title"}, "Address pools")),
@@ -218,6 +234,7 @@ export function drawTrack(read, seconds, reason) {
 		servedBy(read, place));
 }
 
+/** @param {Api.Boot} boot */
 export function bootWords(boot, read) {
 	const took = duration(read.to - read.from), stage = read.parts.length > 0 ? STAGES[read.parts.at(-1).stage] : "booting";
 	return read.end === "running" ? `${stage}, ${took}` : `${END_WORDS[read.end]}${took}`;
@@ -250,6 +267,7 @@ export function chips(rows, kinds, chosen, choose) {
 
 /* What is over is read once. */
 const readings = new WeakMap();
+/** @param {Api.Boot} boot */
 function reading(boot, now) {
 	const read = readings.get(boot) || readBoot(boot, now);
 	if (!isUnderWay(read.end))

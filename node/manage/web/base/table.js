@@ -2,13 +2,15 @@
 
 import {ASKING, draw, hasWidth, isNarrow} from "../view.js";
 import {h, rowsInView} from "./draw.js";
+import {collator} from "./words.js";
 
 /** @typedef {{tag: string, props: object, kids: any[]}} VNode */
 /**
+ * @template Row
  * @typedef {object} Column
  * @property {string} title
- * @property {(row: any) => string | number} value what it is sorted by
- * @property {(row: any) => any} [cell] what it shows, if not the value
+ * @property {(row: Row) => string | number} value what it is sorted by
+ * @property {(row: Row) => any} [cell] what it shows, if not the value
  * @property {string} [width] a grid track
  * @property {number} [from] the narrowest window that has it, in pixels
  * @property {boolean} [isBrief] on a phone that lacks the column, its value is in the row's second line
@@ -19,7 +21,6 @@ import {h, rowsInView} from "./draw.js";
 const tableOrder = new Map();
 /** @type {Map<string, {inputs: any[], result: any}>} */
 const memos = new Map();
-export const collator = new Intl.Collator("en", {numeric: true});
 
 /** Computes again only if one of the inputs has changed.
  * @template T @param {string} id @param {any[]} inputs @param {() => T} compute @returns {T} */
@@ -37,7 +38,7 @@ export const redrawing = (change) => (/** @type {Event} */ event) => {
 };
 
 /** Empty values come last in both directions.
- * @param {string} id @param {Column[]} columns @param {any[]} rows */
+ * @param {string} id @param {Column<any>[]} columns @param {any[]} rows */
 function sortedRows(id, columns, rows) {
 	const order = tableOrder.get(id), column = columns.find((one) => one.title === order?.title);
 	if (!column)
@@ -46,18 +47,18 @@ function sortedRows(id, columns, rows) {
 		.sort((a, b) => Number(!a.text) - Number(!b.text) || order.direction * collator.compare(a.text, b.text)).map(({row}) => row));
 }
 
-/** @param {string} id @param {Column} column */
+/** @param {string} id @param {Column<any>} column */
 function drawHeading(id, {title, head}) {
 	const direction = tableOrder.get(id)?.title === title ? tableOrder.get(id).direction : 0;
 	return h("span.cell", {key: title}, head || h("button.sort", {"aria-label": `sort by ${title}${["; now descending", "", "; now ascending"][direction + 1]}`,
 		onclick: redrawing(() => tableOrder.set(id, {title, direction: -direction || 1}))}, title, [" ↓", "", " ↑"][direction + 1]));
 }
 
-/** @param {string} id @param {Column[]} columns @param {any[]} rows @param {(row: any) => string} keyOf */
+/** @param {string} id @param {Column<any>[]} columns @param {any[]} rows @param {(row: any) => string} keyOf */
 export function drawTable(id, columns, rows, keyOf) {
 	const shown = columns.filter((column) => hasWidth(column.from || 0));
 	const style = {"grid-template-columns": shown.map((column) => column.width || "minmax(0, 1fr)").join(" ")};
-	const drawCell = (/** @type {Column} */ column, /** @type {any} */ row) =>
+	const drawCell = (/** @type {Column<any>} */ column, /** @type {any} */ row) =>
 		h("span.cell", {key: column.title, title: !column.cell && column.value(row)}, (column.cell || column.value)(row));
 	const brief = isNarrow() ? columns.filter((column) => column.isBrief && !shown.includes(column)) : [];
 	const drawBrief = (/** @type {any} */ row) => brief.length > 0 && h("small.cell.brief", {key: "brief"},

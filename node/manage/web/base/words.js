@@ -53,6 +53,8 @@ export function canonical(text) {
 	}
 }
 
+export const collator = new Intl.Collator("en", {numeric: true});
+
 export const capitalised = (text) => text[0].toUpperCase() + text.slice(1);
 
 export function list(words) {
@@ -79,7 +81,8 @@ const PROBLEMS = {boot: "some machines cannot boot", pool: "a pool is full", rec
 /* The states of proto/finding/node_state.h in which a node does not serve. */
 export const OUT_OF_SERVICE = ["down", "not serving", "stalled", "removed"];
 
-/* How the cluster is: {level: good, warn or bad; text}. */
+/** How the cluster is: {level: good, warn or bad; text}.
+ * @param {Api.Status} status */
 export function judge(status) {
 	const down = status.nodes.filter((node) => node.state === "down").map((node) => node.name);
 	const lost = status.service.filter((address) => address.holder_id === 0 || address.problem);

@@ -12,6 +12,7 @@ const isFile = (step) => /^EVENT_(TFTP|HTTP)_/.test(step.kind);
 
 /* {parts: [{stage, from, to}], moves: [{at, node, first}], slips: [{at, text}], end, from, to}; times in ms.
  * A node before 0.5.0 returns no stages, so its boots have no bar. */
+/** @param {Api.Boot} boot */
 export function readBoot(boot, now) {
 	const from = boot.started_ms, end = ENDS[boot.state] || "unknown";
 	const parts = (boot.stages ?? []).map((span) => ({stage: PARTS.indexOf(span.part), from: span.from_ms, to: span.to_ms || now}));

@@ -53,12 +53,14 @@ export async function readStory() {
 
 export const pairs = (rows) => h("dl.pairs", {}, rows.filter(([, value]) => value || value === 0).map(([name, value]) => [h("dt", {}, name), h("dd", {}, value)]));
 
+/** @param {Api.Boot} boot */
 function drawSteps(boot) {
 	return h("table.steps", {}, h("tbody", {}, joinSteps(boot.steps).map((step, i) => h("tr", {key: i},
 		h("td.n.soft", {}, `+${duration(step.at_ms - boot.started_ms)}`), h("td", {}, kindWords(step.kind)),
 		h(step.kind.endsWith("_FAILED") ? "td.bad" : "td", {}, step.text, step.bytes > 0 && h("span.tag", {}, size(step.bytes), step.lasted_ms !== undefined && ` in ${duration(step.lasted_ms)}`)), h("td.soft", {}, step.nodes.join(" "))))));
 }
 
+/** @param {Api.Boot} boot */
 function drawStoryBoot(boot, isNewest) {
 	const read = readBoot(boot, nowMs());
 	const seconds = Math.max(1, (read.to - read.from) / 1000) * 1.04;
@@ -71,6 +73,7 @@ function drawStoryBoot(boot, isNewest) {
 
 const WHY_WORDS = {args: "kernel arguments", program: "boot loader"};
 
+/** @param {Api.BootExplanation} why */
 function drawWhy(why) {
 	return [h("h3", {}, "Boot settings and their sources"),
 		h("table.steps", {}, h("thead.unseen", {}, h("tr", {}, ["setting", "value", "source"].map((text) => h("th", {}, text)))),
@@ -78,15 +81,16 @@ function drawWhy(why) {
 		why.script && h("details", {}, h("summary", {}, "Boot script"), h("pre", {}, why.script))];
 }
 
-/** @param {Values} [disk] */
+/** @param {Api.Hardware["disks"][number]} [disk] */
 export function diskWords(disk) {
 	const facts = [disk?.bytes > 0 && size(disk.bytes), disk?.model, disk?.serial && `serial ${disk.serial}`].filter(Boolean).join(", ");
 	return `${disk?.name || "an unnamed disk"}${facts && ` (${facts})`}`;
 }
 
-/** @param {Values} erasure */
+/** @param {Api.Once["erasures"][number]} erasure */
 export const erasureWords = ({disk, attempt, permitted_ms: ms}) => `${diskWords(disk)}, in try ${attempt}, ${ago(nowMs() - ms)}`;
 
+/** @param {Api.Once} once */
 function installationWords(once) {
 	if (isWithdrawn(once))
 		return `${once.profile}, ${once.text}`;
@@ -95,7 +99,7 @@ function installationWords(once) {
 }
 
 function drawMachineStory(name) {
-	const machine = (seen.machines || []).find((one) => one.mac === name || one.name === name) || {mac: name, kind: "unknown", name: "", last_ms: 0};
+	const machine = (seen.machines || []).find((one) => one.mac === name || one.name === name) || /** @type {MachineRow} */ ({mac: name, kind: "unknown", name: "", last_ms: 0});
 	const lastMs = lastSeen(machine);
 	const data = story.of === name ? story.data : null;
 	const newest = onceOfMachine(machine), once = isPending(newest) && newest, lastBoot = data?.boots[0];
@@ -122,6 +126,7 @@ function drawMachineStory(name) {
 			data.why && drawWhy(data.why), drawLog(data.log)]];
 }
 
+/** @param {Api.Event[]} events */
 function drawLog(events) {
 	const lines = events.filter((event) => ["EVENT_SYSLOG", "EVENT_PHONE_HOME", "EVENT_BOOT_ONCE", "EVENT_DHCP_REFUSED", "EVENT_TEMPLATE_FAILED"].includes(event.kind));
 	return [h("h3", {}, "Log"), lines.length === 0 ? h("p.soft", {}, "No entries. ",

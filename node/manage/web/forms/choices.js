@@ -1,8 +1,9 @@
 /* What the fields of forms can refer to: other objects, and the files of an image. */
 
 import {namesOf} from "../hosts/bulk.js";
+import {contentOf} from "../images/content.js";
 import {loaderImages, systemImages} from "../images/loaders.js";
-import {fileCount, findFiles, isoFiles, versionNamed} from "../images/versions.js";
+import {fileCount, findFiles, isoFiles, versionNamed, versionOf} from "../images/versions.js";
 import {seen} from "../view.js";
 
 /** @typedef {(typed: string, draft: Values) => string[]} Choices what to offer for a control's text; `draft` is that of the whole form */
@@ -11,11 +12,11 @@ export const CHOICES_MAX = 200;
 const BUILTIN_PROFILES = ["local", "menu", "wait"], BUILTIN_GROUPS = ["known", "unknown"];
 const ARCH_NAMES = ["bios", "uefi-x64", "uefi-x86", "uefi-arm64", "uefi-riscv64", "uefi-x64-http", "uefi-arm64-http"];
 
-/** @param {string} plural @returns {Values[]} */
+/** @param {string} plural @returns {any[]} */
 export const objectsOf = (plural) => (plural === "images" ? seen.images : plural === "hosts" ? seen.hosts : seen.objects[plural]) || [];
 
-/** @param {string} plural @param {string[]} builtin @returns {{choices: Choices, refers: string, builtin: string[]}} */
-const referenceTo = (plural, builtin = []) => ({refers: plural, builtin, choices: () => [...new Set([...namesOf(objectsOf(plural)), ...builtin])]});
+/** @param {string} plural @param {string[]} builtin @returns {{choices: Choices}} */
+const referenceTo = (plural, builtin = []) => ({choices: () => [...new Set([...namesOf(objectsOf(plural)), ...builtin])]});
 
 /** In an image with too many files to offer, those that contain `hint` or the typed text.
  * @param {string} hint @returns {{choices: Choices}} */
@@ -35,8 +36,8 @@ export const CHOICES = {
 	"subnet": referenceTo("subnets"),
 	"match.subnet": referenceTo("subnets"),
 	"match.arch": {choices: () => ARCH_NAMES},
-	"image": {...referenceTo("images"), choices: () => [...namesOf(systemImages()), ...namesOf(loaderImages())]},
-	"disk_image": {...referenceTo("images"), choices: () => namesOf(systemImages())},
+	"image": {choices: () => [...namesOf(systemImages()), ...namesOf(loaderImages())]},
+	"disk_image": {choices: () => namesOf(systemImages().filter((image) => contentOf(versionOf(image)) === "disk image"))},
 	"kernel": fileLike("linu"),
 	"initrd": fileLike("init"),
 	"shim": fileLike(".efi"),

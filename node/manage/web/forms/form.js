@@ -7,6 +7,7 @@ import {h} from "../base/draw.js";
 import {redrawing} from "../base/table.js";
 import {size} from "../base/words.js";
 import {CHOICES_MAX} from "./choices.js";
+import {causeOffer} from "./offers.js";
 import {drawQuestion, flawed, question} from "./question.js";
 
 /**
@@ -19,8 +20,6 @@ import {drawQuestion, flawed, question} from "./question.js";
  * @property {string | string[]} [example] of a map, a name and a value
  * @property {Choices} [choices]
  * @property {Choices} [nameChoices] of a map
- * @property {string} [refers] the plural of the objects that it names
- * @property {string[]} [builtin] further names that it may have
  * @property {VNode} [offer] a button below it
  * @property {string} [syntax]
  * @property {string} [default]
@@ -28,7 +27,6 @@ import {drawQuestion, flawed, question} from "./question.js";
  * @property {string[][]} [options] values and their labels
  * @property {Field[]} [fields]
  */
-/** @typedef {Record<string, any>} Values */
 
 /** @param {Field[]} fields @param {Values} values @returns {Values} */
 export function draftOf(fields, values = {}) {
@@ -119,7 +117,7 @@ function drawControl(field, draft, path, more) {
 	const choices = [...new Set([...all.filter((choice) => choice.includes(typed)), ...all])].slice(0, CHOICES_MAX);
 	const control = field.shape === "text" ? h("input", {placeholder: field.default, ...props, value, list: choices.length > 0 && `${path}-names`})
 		: h(field.shape === "script" ? "textarea.mono" : "textarea", {placeholder: field.shape === "list" ? "one per line" : field.default, ...props, value,
-			rows: Math.min(14, Math.max(field.shape === "script" ? 3 : 1, value.split("\n").length))});
+			rows: Math.min(14, Math.max(field.shape === "script" ? 3 : field.shape === "lines" ? Math.ceil(value.length / 40) || 1 : 1, value.split("\n").length))});
 	return h("div.control", {}, control, choices.length > 0 && [drawChooser(field, draft, path, choices),
 		field.shape === "text" && h("datalist", {id: `${path}-names`}, choices.map((choice) => h("option", {value: choice})))]);
 }
@@ -144,7 +142,7 @@ function drawEntries(field, rows, path) {
  * @param {Field} field @param {Flaw[]} flaws */
 function drawFieldNotes({help, example, offer: button}, flaws) {
 	const sample = Array.isArray(example) ? ["name ", h("code", {}, example[0]), ", value ", h("code", {}, example[1])] : h("code", {}, example);
-	return h("div", {key: "notes"}, flaws.map((flaw) => [h("small.bad.flaw", {}, flaw.error), flaw.offer]),
+	return h("div", {key: "notes"}, flaws.map((flaw) => [h("small.bad.flaw", {}, flaw.error), causeOffer(flaw)]),
 		h("small.soft", {}, help, example && [" Example: ", sample]), button);
 }
 

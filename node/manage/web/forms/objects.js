@@ -7,10 +7,11 @@ import {drawUsualWarning} from "../hosts/bulk.js";
 import {readList} from "../session/lists.js";
 import {ask, Refusal} from "../session/talk.js";
 import {draw, isNarrow, matches, seen} from "../view.js";
-import {editOffer, explained, readReferences, usersOf} from "./causes.js";
+import {CHOICES} from "./choices.js";
+import {formFields} from "./fields.js";
 import {draftOf, drawFields, labelOf} from "./form.js";
-import {describedFields} from "./help.js";
-import {act, flawed, lacks, offer} from "./question.js";
+import {editOffer} from "./offers.js";
+import {act, lacks} from "./question.js";
 
 /** @typedef {{noun: string, plural: string, fields: Field[]}} Kind */
 
@@ -43,7 +44,7 @@ export async function readEffects() {
 
 export async function readObjects() {
 	if (seen.kinds.length === 0)
-		seen.kinds = (await ask("/fields")).kinds.map((/** @type {Kind} */ kind) => ({...kind, fields: describedFields(kind.noun, kind.fields)}));
+		seen.kinds = (await ask("/fields")).kinds.map((kind) => ({...kind, fields: formFields(kind.fields, CHOICES)}));
 	for (const {plural} of seen.kinds.filter((kind) => kind.plural !== "hosts"))
 		seen.objects[plural] = await readList(`/${plural}?view=form`, plural);
 	seen.settings = await ask("/settings");
@@ -66,9 +67,8 @@ function objectForm(fields, values) {
 
 /** @param {Kind} kind @param {Values} body */
 export async function addObject(kind, body) {
-	const {ip} = await ask(`/${kind.plural}?view=form`, {method: "POST", body, remedy: () => editOffer(kind.plural, body.name)}).catch(async (error) => {
-		throw await explained(error, kind.plural, kind.fields, body);
-	});
+	const subject = objectPath(kind.plural, body.name);
+	const {ip} = await ask(`/${kind.plural}?view=form`, {method: "POST", body, subject, remedy: () => editOffer(kind.plural, body.name)});
 	return `Added ${kind.noun} ${body.name}${ip ? ` with the address ${ip}` : ""}.`;
 }
 
@@ -112,11 +112,11 @@ export async function editQuestion(kind, name) {
 		if (Object.keys(body).length === 0)
 			return "Nothing was changed.";
 		try {
-			await ask(`${path}?view=form`, {method: "PATCH", body, headers: {"If-Match": version.etag}, remedy: () => editOffer(kind.plural, name)});
+			await ask(`${path}?view=form`, {method: "PATCH", body, headers: {"If-Match": version.etag}, subject: path, remedy: () => editOffer(kind.plural, name)});
 			return `Saved ${kind.noun} ${name}.`;
 		} catch (error) {
 			if (error.status !== 412)
-				throw await explained(error, kind.plural, fields, values, name);
+				throw error;
 			version = await readVersion(path);
 			const notes = [`Not saved: someone else has changed this ${kind.noun}. Review the form, then save again.`];
 			Object.assign(draft, draftOf(fields, Object.fromEntries(fields.map((field) =>
@@ -128,26 +128,14 @@ export async function editQuestion(kind, name) {
 		buttons: act("operator", "Remove…", () => removeQuestion(kind.noun, path, name, {"If-Match": version.etag}), ".apart")};
 }
 
-const USERS_SHOWN = 8;
-
-/** @param {ReturnType<typeof usersOf>} users */
-const drawUsers = (users) => users.length > 0 && h("div.caution", {key: "users"}, "It is used by:", h("ul.values", {},
-	users.slice(0, USERS_SHOWN).map((user) => h("li", {key: user.text}, user.plural ? offer("viewer", user.text, () => editQuestion(kindOf(user.plural), user.name)) : user.text)),
-	users.length > USERS_SHOWN && h("li", {}, `and ${users.length - USERS_SHOWN} more`)));
-
 /** @param {string} noun @param {string} path @param {string} name @returns {Question} */
 export function removeQuestion(noun, path, name, headers = {}) {
 	/** @type {Field[]} */
 	const fields = [{name: "force", shape: "flag", label: "Force: remove it even if it is in use"}];
-	const users = () => memo("users", [path, seen.hosts, seen.profiles, seen.once], () => usersOf(noun, name));
 	return {
-		title: `Remove ${noun} ${name}`, text: "This cannot be undone.", yes: "Remove", danger: true, fields, body: (draft) => [drawUsers(users()), drawFields(fields, draft)],
+		title: `Remove ${noun} ${name}`, text: "This cannot be undone.", yes: "Remove", danger: true, fields,
 		run: async ({force}) => {
-			await ask(force ? `${path}?force=true` : path, {method: "DELETE", headers}).catch(async (error) => {
-				if (error.status === 409 && !force) {
-					await readReferences();
-					throw flawed({field: "force", error: users().length > 0 ? `This ${noun} is in use. Change what uses it first, or tick this box.` : error.message});
-				}
+			await ask(force ? `${path}?force=true` : path, {method: "DELETE", headers, subject: path}).catch((error) => {
 				throw error.status === 412 ? new Refusal(412, {error: `Not removed: someone else has changed or removed this ${noun}. Open it again.`}) : error;
 			});
 			return `Removed ${noun} ${name}.`;
@@ -158,7 +146,7 @@ export function removeQuestion(noun, path, name, headers = {}) {
 /* ---- tables */
 
 /** The name, and the first fields that any of the objects sets.
- * @param {Kind} kind @param {Values[]} objects @returns {Column[]} */
+ * @param {Kind} kind @param {Values[]} objects @returns {Column<Values>[]} */
 function objectColumns(kind, objects) {
 	const used = kind.fields.filter((field) => !field.shape.startsWith("script") && objects.some((object) => field.name in object)).slice(0, 5);
 	return [{title: "Name", value: (object) => object.name, cell: (object) => act("viewer", object.name, () => editQuestion(kind, object.name), ".plain.name")},

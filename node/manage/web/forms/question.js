@@ -1,7 +1,6 @@
 /* The dialog in which every change is described, filled in and confirmed. */
 
 import {h, patch} from "../base/draw.js";
-import {readStory} from "../boots/story.js";
 import {readAll} from "../session/reading.js";
 import {drawDoor} from "../session/sign_in.js";
 import {Refusal, talk} from "../session/talk.js";
@@ -9,6 +8,7 @@ import {addWork, notify} from "../tasks/work.js";
 import {ASKING, draw, seen} from "../view.js";
 import {draftOf, drawFields, valuesOf} from "./form.js";
 import {isSame} from "./objects.js";
+import {causeOffer} from "./offers.js";
 
 /**
  * @typedef {object} Question
@@ -19,15 +19,16 @@ import {isSame} from "./objects.js";
  * @property {boolean} [wide]
  * @property {Field[]} [fields]
  * @property {Values} [values] at first
+ * @property {any} [refused] the error of an earlier attempt, which is shown at first
  * @property {(draft: Values) => any} [body] replaces the plain list of fields
  * @property {any} [buttons] further ones
  * @property {(values: Values, draft: Values) => Promise<string | Question>} [run] returns a message, or the next question
  */
 
-/** @typedef {{field: string, error: string, offer?: VNode}} Flaw what is wrong with a field, and a button that helps to correct it */
+/** @typedef {{field?: string, error: string} & Partial<Pick<Api.Error, "cause" | "object">>} Flaw what is wrong, with which field, and the object in the way */
 
 /** `back` is the question that returns when this one ends.
- * @type {Question & {serial: number, draft: Values, error: string, flaws: Flaw[], busy: boolean, back: any}} */
+ * @type {Question & {serial: number, draft: Values, error: string, flaws: Flaw[], unmarked: Flaw[], busy: boolean, back: any}} */
 export let question = null;
 let questionCount = 0;
 export const questionDialog = () => /** @type {HTMLDialogElement} */ (document.getElementById("question"));
@@ -44,7 +45,7 @@ export function say(text) {
 
 /** @param {typeof question} next */
 function showQuestion(next) {
-	question = {...next, serial: ++questionCount, error: "", flaws: [], busy: false};
+	question = {...next, serial: ++questionCount, error: "", flaws: [], unmarked: [], busy: false};
 	questionDialog().close();
 	drawQuestion();
 	questionDialog().showModal();
@@ -55,6 +56,8 @@ const pendingQuestion = () => (questionDialog().open ? question.back : null);
 /** @param {Question} next */
 function openQuestion(next, back = pendingQuestion()) {
 	showQuestion(/** @type {typeof question} */ ({fields: [], ...next, draft: draftOf(next.fields || [], next.values), back}));
+	if (next.refused)
+		showFlaws(next.refused);
 }
 
 function closeQuestion() {
@@ -79,7 +82,7 @@ export function guardDraft(event) {
 	}
 }
 
-/** A refusal that the page has found or explained itself.
+/** A refusal that the page has found itself.
  * @param {...Flaw} flaws */
 export const flawed = (...flaws) => new Refusal(400, {error: flaws[0].error, flaws});
 
@@ -97,9 +100,11 @@ export function errorText(error, marked = []) {
 /** Draws the flaws beside their fields, and moves to the first. The others are listed below the form.
  * @param {any} error */
 function showFlaws(error) {
+	question.flaws = error.flaws || [];
 	drawQuestion();
 	const notes = [...questionDialog().querySelectorAll(".flaw")], first = notes[0]?.closest("label, fieldset");
-	question.error = errorText(error, question.flaws.filter((flaw) => notes.some((note) => note.textContent === flaw.error)));
+	const marked = question.flaws.filter((flaw) => notes.some((note) => note.textContent === flaw.error));
+	Object.assign(question, {error: errorText(error, marked), unmarked: question.flaws.filter((flaw) => !marked.includes(flaw))});
 	notes.forEach((note) => note.closest("details")?.setAttribute("open", ""));
 	/** @type {HTMLElement} */ (first?.querySelector("input, textarea, select"))?.focus({preventScroll: true});
 	notes[0]?.scrollIntoView({block: "center"});
@@ -109,7 +114,7 @@ function showFlaws(error) {
 async function answerQuestion(event) {
 	event.preventDefault();
 	const asked = question, isShown = () => question === asked && questionDialog().open;
-	Object.assign(asked, {busy: true, error: "", flaws: []});
+	Object.assign(asked, {busy: true, error: "", flaws: [], unmarked: []});
 	drawQuestion();
 	try {
 		const result = await asked.run(valuesOf(asked.fields, asked.draft), asked.draft);
@@ -120,23 +125,22 @@ async function answerQuestion(event) {
 		} else if (isShown()) {
 			openQuestion(result);
 		}
-		readAll();
-		readStory();
+		readAll(true);
 	} catch (error) {
-		Object.assign(asked, {busy: false, flaws: error.field && error.flaws.length === 0 ? [{field: error.field, error: error.message}] : error.flaws || []});
+		asked.busy = false;
 		if (isShown())
 			showFlaws(error);
 		else
-			addWork({title: asked.title, state: "failed", error: errorText(error)});
+			addWork({title: asked.title, state: "failed", error});
 	}
 	draw();
 }
 
 export function drawQuestion() {
-	const {serial, title, text, yes, danger, wide, fields, body, buttons, draft, error, busy, back} = question;
+	const {serial, title, text, yes, danger, wide, fields, body, buttons, draft, error, unmarked, busy, back} = question;
 	patch(questionDialog(), [!talk.token && drawDoor("form.sheet.door", true), h(wide ? "form.sheet.roomy" : "form.sheet", {key: serial, hidden: !talk.token, onsubmit: answerQuestion},
 		h("h2", {id: "question-title"}, title), h("p", {}, text), h("div", {}, body ? body(draft) : drawFields(fields, draft)),
-		h("footer", {}, error && h("p.bad", {key: "error", role: "alert"}, error), h("div.acts", {key: "buttons"},
+		h("footer", {}, error && h("p.bad", {key: "error", role: "alert"}, error), unmarked.map(causeOffer), h("div.acts", {key: "buttons"},
 			yes && h(danger ? "button.danger" : "button.main", {type: "submit", disabled: busy}, busy ? "Working…" : typeof yes === "string" ? yes : yes(draft)),
 			h("button", {type: "button", autofocus: danger && fields.length === 0, onclick: closeQuestion}, back ? "Back" : "Close"), buttons)))].filter(Boolean));
 	const door = questionDialog().querySelector(".door");

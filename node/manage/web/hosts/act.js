@@ -1,7 +1,6 @@
 /* Questions about one machine, lease or node. */
 
 import {count} from "../base/words.js";
-import {explained} from "../forms/causes.js";
 import {drawFields} from "../forms/form.js";
 import {nameField} from "../forms/objects.js";
 import {question} from "../forms/question.js";
@@ -21,9 +20,7 @@ export const adoptQuestion = (machine) => ({
 	body: (draft) => [drawFields(question.fields, draft), drawUsualWarning(draft.profile)],
 	values: {name: /^[a-z0-9-]{1,63}$/i.test(machine.name) ? machine.name : "", fixed: "true"},
 	run: async ({name, profile, fixed}) => {
-		await ask("/hosts", {method: "POST", body: {name, mac: [machine.mac], ...(profile && {profile}), ...(fixed && {ip: "auto"})}}).catch(async (error) => {
-			throw await explained(error, "hosts", [], {name});
-		});
+		await ask("/hosts", {method: "POST", body: {name, mac: [machine.mac], ...(profile && {profile}), ...(fixed && {ip: "auto"})}});
 		return `${name} is declared.`;
 	},
 });

@@ -2,7 +2,6 @@
 
 import {h} from "../base/draw.js";
 import {count, list} from "../base/words.js";
-import {explained} from "../forms/causes.js";
 import {CHOICES} from "../forms/choices.js";
 import {drawFields, LABELS} from "../forms/form.js";
 import {readEffects, readObjects} from "../forms/objects.js";
@@ -11,6 +10,7 @@ import {ask} from "../session/talk.js";
 import {addWork, inBackground, runTask} from "../tasks/work.js";
 import {seen} from "../view.js";
 import {profileOptions} from "./act.js";
+import {loginQuestion} from "./bmc.js";
 import {isPending, lockOf, onceOf} from "./machines.js";
 import {canRollOut, drawRolloutFields, MORE_ROLLOUT_FIELDS, ROLLOUT_FIELDS, rolloutQuestion} from "./rollout_start.js";
 import {readUnfinishedHosts} from "./rollouts.js";
@@ -26,30 +26,30 @@ const mayErase = (name) => erasesOf(name) === "ERASES_YES";
 export const drawUsualWarning = (...profiles) => [...new Set(profiles)].filter(mayErase).map((profile) =>
 	h("p.caution", {}, `${profile} may erase a disk at every network boot. To install once, use Reinstall instead.`));
 
-/** @param {Values[]} hosts */
+/** @param {{name: string}[]} hosts or other objects */
 export const namesOf = (hosts) => hosts.map((host) => host.name);
-/** @param {Values[]} hosts */
+/** @param {Api.Host[]} hosts */
 export const hostWords = (hosts) => (hosts.length === 1 ? hosts[0].name : count(hosts.length, "host"));
 
-/** @param {Values[]} hosts @param {(host: Values) => string} remark */
-function drawTargets(hosts, remark = () => "") {
+/** @param {Api.Host[]} hosts @param {(host: Api.Host) => string} remark */
+export function drawTargets(hosts, remark = () => "") {
 	const width = Math.max(...hosts.map((host) => host.name.length));
 	return h("pre.targets", {tabindex: "0"}, hosts.map((host) => `${host.name.padEnd(width)}  ${host.mac[0] || ""}  ${remark(host)}`).join("\n"));
 }
 
-/** @param {Values} host */
-const diskOf = (host) => host.vars.find((/** @type {Values} */ one) => one.name === "disk")?.value;
+/** @param {Api.Host | Api.Settings} host */
+const diskOf = (host) => host.vars.find((one) => one.name === "disk")?.value;
 
 /** Which groups and subnet apply is known only when a machine boots, so all that name a disk are listed.
- * @param {string} profile @param {Values} settings */
+ * @param {string} profile @param {Api.Settings} settings */
 function drawInheritedDisks(profile, settings) {
 	const scopes = ["group", "subnet", "profile"].flatMap((noun) => seen.objects[`${noun}s`]
-		.filter((/** @type {Values} */ one) => one.vars?.disk && (noun !== "profile" || one.name === profile))
-		.map((/** @type {Values} */ one) => `${one.vars.disk} for ${noun} ${one.name}`)).concat(diskOf(settings) ? [`${diskOf(settings)} for the cluster`] : []);
+		.filter((one) => one.vars?.disk && (noun !== "profile" || one.name === profile))
+		.map((one) => `${one.vars.disk} for ${noun} ${one.name}`)).concat(diskOf(settings) ? [`${diskOf(settings)} for the cluster`] : []);
 	return h("p", {}, scopes.length > 0 ? `The inherited disk is ${list(scopes)}.` : "Neither a group, a subnet, this profile nor the cluster names a disk.");
 }
 
-/** @param {Values[]} hosts @param {string} profile @param {Values} settings */
+/** @param {Api.Host[]} hosts @param {string} profile @param {Api.Settings} settings */
 function drawErasure(hosts, profile, settings) {
 	const isUnknown = erasesOf(profile) === "ERASES_UNKNOWN", locked = hosts.filter(lockOf);
 	if (!mayErase(profile)) {
@@ -61,7 +61,7 @@ function drawErasure(hosts, profile, settings) {
 }
 
 /** A profile that reports its result is booted by a rollout, and any other on all hosts at once.
- * @param {Values[]} hosts @param {Values} values at first @returns {Promise<Question>} */
+ * @param {Api.Host[]} hosts @param {Values} values at first @returns {Promise<Question>} */
 export async function reinstallQuestion(hosts, values = {canaries: hosts.length > 1 ? "1" : ""}) {
 	const [settings] = await Promise.all([ask("/settings"), readObjects(), readEffects()]);
 	const manual = hosts.filter((host) => !host.bmc);
@@ -79,11 +79,11 @@ export async function reinstallQuestion(hosts, values = {canaries: hosts.length 
 	};
 }
 
-/** @param {Values[]} hosts @returns {Question} */
+/** @param {Api.Host[]} hosts @returns {Question} */
 function powerQuestion(hosts) {
 	/** @type {Field[]} */
 	const fields = [{name: "action", shape: "text", required: true, options: [["", "choose…"], ["on", "power on"], ["off", "power off"], ["cycle", "power cycle"]]}];
-	const remark = (/** @type {Values} */ host) => [!host.bmc && "no BMC", isPending(onceOf(host.name)) && `armed for ${onceOf(host.name).profile}`].filter(Boolean).join(", ");
+	const remark = (/** @type {Api.Host} */ host) => [!host.bmc && "no BMC", isPending(onceOf(host.name)) && `armed for ${onceOf(host.name).profile}`].filter(Boolean).join(", ");
 	return {
 		title: `Power of ${hostWords(hosts)}`, text: "Running systems are not shut down first. A machine without a BMC can only be powered on, by Wake-on-LAN.",
 		danger: true, fields, yes: ({action}) => `Power ${action} ${hostWords(hosts)}`, body: (draft) => [drawFields(fields, draft), drawTargets(hosts, remark)],
@@ -91,7 +91,7 @@ function powerQuestion(hosts) {
 	};
 }
 
-/** @param {Values[]} hosts @returns {Question} */
+/** @param {Api.Host[]} hosts @returns {Question} */
 function changeQuestion(hosts) {
 	/** @type {Field[]} */
 	const fields = [{name: "profile", shape: "text", options: [...profileOptions("keep"), ["none", "inherit from groups and subnet"]]},
@@ -104,21 +104,33 @@ function changeQuestion(hosts) {
 		run: async (values) => {
 			if (Object.keys(values).length === 0)
 				return "Nothing was changed.";
-			const work = await runTask("host-set", {hosts: namesOf(hosts), ...values}).catch(async (error) => {
-				throw await explained(error, "hosts", fields, values);
-			});
+			const work = await runTask("host-set", {hosts: namesOf(hosts), ...values});
 			addWork({...work, title: `Change ${hostWords(hosts)}`, state: "done"});
 			return "";
 		},
 	};
 }
 
-/** @param {string} kind of task @param {string} title @param {string} text @param {Values[]} hosts @returns {Question} */
+/** @param {Api.Host[]} hosts @param {boolean} locks @returns {Question} */
+function lockQuestion(hosts, locks) {
+	const title = `${locks ? "Lock" : "Unlock"} ${hostWords(hosts)}`;
+	return {
+		title, yes: title, danger: !locks, body: () => drawTargets(hosts),
+		text: locks ? "The cluster then refuses every profile that erases a disk of these machines, and disarms such one-time boots."
+			: "Their disks can then be erased again, unless one of their groups is locked.",
+		run: async () => {
+			addWork({...await runTask("host-set", {hosts: namesOf(hosts), locked: locks ? "yes" : "no"}), title, state: "done"});
+			return "";
+		},
+	};
+}
+
+/** @param {string} kind of task @param {string} title @param {string} text @param {Api.Host[]} hosts @returns {Question} */
 const hostsQuestion = (kind, title, text, hosts) => ({title, text, yes: title, danger: true, body: () => drawTargets(hosts),
-	run: async () => inBackground({title}, (work) => runTask(kind, {hosts: namesOf(hosts)}, work))});
+	run: async () => inBackground({title, isKept: kind === "boot-cancel"}, (work) => runTask(kind, {hosts: namesOf(hosts)}, work))});
 
 /** Cancelling only the armed hosts of a rollout would start its next batch.
- * @param {Values[]} hosts @returns {Promise<Question>} */
+ * @param {Api.Host[]} hosts @returns {Promise<Question>} */
 async function cancelBootsQuestion(hosts) {
 	const unfinished = await readUnfinishedHosts(), targets = hosts.filter((host) => unfinished.has(host.name) || isPending(onceOf(host.name)));
 	if (targets.length === 0)
@@ -128,11 +140,14 @@ async function cancelBootsQuestion(hosts) {
 	body: () => drawTargets(targets, (host) => (unfinished.has(host.name) ? `leaves rollout ${unfinished.get(host.name)}` : ""))};
 }
 
-/** @param {Values[]} hosts */
+/** @param {Api.Host[]} hosts */
 export const hostActions = (hosts) => [act("operator", "Reinstall…", () => reinstallQuestion(hosts)), act("operator", "Power…", () => powerQuestion(hosts)),
+	act("operator", "BMC login…", () => loginQuestion(hosts)),
+	hosts.some((host) => !host.locked) && act("operator", "Lock…", () => lockQuestion(hosts, true)),
+	hosts.some((host) => host.locked) && act("operator", "Unlock…", () => lockQuestion(hosts, false)),
 	hosts.some((host) => isPending(onceOf(host.name))) && act("operator", "Cancel one-time boot…", () => cancelBootsQuestion(hosts))];
 
-/** @param {Values[]} hosts */
+/** @param {Api.Host[]} hosts */
 export const bulkActions = (hosts) => [hostActions(hosts), act("operator", "Change…", () => changeQuestion(hosts)),
 	act("operator", "Remove…", () => hostsQuestion("host-remove", `Remove ${hostWords(hosts)}`,
 		"Their names, reservations and settings are lost, even if the machines are running. They then boot like unknown machines.", hosts))];

@@ -2,10 +2,11 @@
 
 import {drawValueChange} from "../audit.js";
 import {h} from "../base/draw.js";
+import {groupRemarks, lineWords, refusalText} from "../base/messages.js";
 import {redrawing} from "../base/table.js";
 import {count} from "../base/words.js";
-import {addOffer} from "../forms/causes.js";
 import {drawFields} from "../forms/form.js";
+import {addOffer} from "../forms/offers.js";
 import {act, flawed} from "../forms/question.js";
 import {ask, CODE_CONFLICT, Refusal, talk} from "../session/talk.js";
 import {drawRemarks, remarksOf} from "../tasks/remarks.js";
@@ -25,7 +26,7 @@ async function readLines(file) {
 	}
 }
 
-/** @param {Values[]} changes of a plan */
+/** @param {Api.Result["changes"]} changes of a plan */
 function drawChanges(changes) {
 	const line = (/** @type {Values} */ {action, kind, name, fields = []}) => `${action} ${kind} ${name}  ${fields.map((/** @type {Values} */ one) =>
 		(action === "add" ? `${one.field}: ${one.after}` : drawValueChange(one.field, one.before, one.after))).join("; ")}`;
@@ -37,7 +38,7 @@ function drawChanges(changes) {
 }
 
 /** A node keeps only a few uploads, so the table is removed from it afterwards.
- * @param {File} file @param {Values} options @returns {Promise<Values>} the task's result */
+ * @param {File} file @param {Values} options @returns {Promise<Api.Result>} the task's result */
 async function runImport(file, options) {
 	const work = {title: "", base: talk.base}, upload = await sendFile(work, file);
 	return (await runTask("host-import", {upload, ...options}, work).finally(() => discardUpload(work.base, upload))).result;
@@ -67,18 +68,25 @@ async function previewQuestion(table) {
 
 /** @typedef {{file: File, lines: string[], errors: Remark[]}} FaultyTable */
 
-/** @param {FaultyTable} table @param {number} number of a line */
-function drawFaultyRow({lines, errors}, number) {
+/** @param {string[]} lines @param {number} number of a line @param {Remark[]} errors that no other line has */
+function drawFaultyRow(lines, number, errors) {
 	return h("label", {key: `line ${number}`}, h("span", {}, `Line ${number}`),
 		h("input.mono", {"name": `line.${number}`, "value": lines[number - 1], "aria-invalid": "true", "spellcheck": "false", "autocomplete": "off", "autocapitalize": "off",
 			"oninput": redrawing(({target}) => (lines[number - 1] = target.value))}),
-		errors.filter((error) => error.line === number).map((error) => h("small.bad", {}, error.text)));
+		errors.map((error) => h("small.bad", {}, refusalText(error))));
 }
 
-/** @param {FaultyTable} table */
-const drawFaultyRows = (table) => [h("p.caution", {}, "Correct these lines here, or empty a line to leave it out, then preview again. Your file is not changed."),
-	[...new Set(table.errors.map((error) => error.line))].map((number) => drawFaultyRow(table, number)),
-	h("div.links", {}, ["groups", "profiles", "subnets"].map((plural) => addOffer(plural)))];
+/** An error of several lines is shown once, and those lines only on request: it usually has one remedy.
+ * @param {FaultyTable} table */
+function drawFaultyRows({lines, errors}) {
+	const groups = groupRemarks(errors), single = groups.filter((group) => group.lines.length === 1), own = new Set(single.map((error) => error.line));
+	const drawRow = (/** @type {number} */ number) => drawFaultyRow(lines, number, single.filter((error) => error.line === number));
+	const shared = [...new Set(errors.map((error) => error.line))].filter((number) => !own.has(number));
+	return [groups.filter((group) => group.lines.length > 1).map((group) => h("p.caution", {}, h("b", {}, `${lineWords(group.lines)}: `), refusalText(group))),
+		h("div.links", {}, ["groups", "profiles", "subnets"].map((plural) => addOffer(plural))),
+		h("p.soft", {}, "You can correct lines here, or empty a line to leave it out, then preview again. Your file is not changed."),
+		[...own].map(drawRow), shared.length > 0 && h("details", {key: "shared"}, h("summary", {}, `Edit the lines that share an error`), shared.map(drawRow))];
+}
 
 /** @returns {Question} */
 export function importQuestion() {
@@ -102,7 +110,8 @@ export function importQuestion() {
 					throw error;
 				const lines = corrected || await readLines(table), errors = (error.result?.errors || []).filter((/** @type {Remark} */ one) => one.line <= lines.length && one.line > 0);
 				faulty = errors.length > 0 || corrected ? {file, lines, errors} : null;
-				throw errors.length > 0 ? new Refusal(400, {error: `Nothing was imported: the table has ${count(error.result.error_count || errors.length, "error")}.`}) : error;
+				throw errors.length > 0 ? new Refusal(400, {error: `Nothing was imported: the table has ${count(error.result.error_count || errors.length, "error")}.` +
+					(error.result.error_count > errors.length ? ` The first ${errors.length} are shown.` : "")}) : error;
 			}
 		},
 	};

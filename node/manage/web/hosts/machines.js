@@ -1,8 +1,8 @@
 /* The table of seen and declared machines with its selection, and the progress of one-time boots. */
 
 import {h} from "../base/draw.js";
-import {collator, drawEmpty, drawSection, drawTable, memo, redrawing} from "../base/table.js";
-import {ago, count, size} from "../base/words.js";
+import {drawEmpty, drawSection, drawTable, memo, redrawing} from "../base/table.js";
+import {ago, collator, count, size} from "../base/words.js";
 import {pairs} from "../boots/story.js";
 import {addQuestion, kindOf} from "../forms/objects.js";
 import {act} from "../forms/question.js";
@@ -27,40 +27,40 @@ const PHASES = {
 };
 const INSTALLATIONS_SHOWN_MS = 86400000;
 
-/** @param {string} host @returns {Values | undefined} */
+/** @param {string} host @returns {Api.Once | undefined} */
 export const onceOf = (host) => memo("once", [seen.once], () => new Map(seen.once.filter((once) => once.phase in PHASES).map((once) => [once.host, once]))).get(host);
-/** @param {Values | undefined} once */
+/** @param {Api.Once | undefined} once */
 export const isPending = (once) => Boolean(PHASES[once?.phase]?.isPending);
 /** Has it ended without a result of its own?
- * @param {Values} once */
+ * @param {Api.Once} once */
 export const isWithdrawn = (once) => ["PHASE_CANCELLED", "PHASE_NOT_ARMED"].includes(once.phase);
-/** @param {Values | undefined} once */
+/** @param {Api.Once | undefined} once */
 export const firstBootFailed = (once) => once?.first_boot?.state === "FIRST_BOOT_FAILED";
-/** @param {Values} report @returns {string} */
+/** @param {Api.Once["first_boot"]} report @returns {string} */
 export const firstBootWords = ({state, text}) => (state === "FIRST_BOOT_FAILED" ? `failed: ${text}` : state === "FIRST_BOOT_SUCCEEDED" ? "succeeded" : "not reported yet");
 /** The end of the output of a failed script.
- * @param {Values | undefined} once */
+ * @param {Api.Once | undefined} once */
 export const drawFirstBootOutput = (once) => Boolean(once?.first_boot?.output) && h("pre", {"tabindex": "0", "aria-label": "output of first_boot"}, once?.first_boot.output);
 /** The entry of PHASES by which it is coloured and counted.
- * @param {Values} once */
+ * @param {Api.Once} once */
 const onceLook = (once) => PHASES[firstBootFailed(once) ? "PHASE_FAILED" : once.phase];
-/** @param {Values} once @returns {string} */
+/** @param {Api.Once} once @returns {string} */
 export const onceWord = (once) => (once.phase === "PHASE_CANCELLED" && once.stop === "ONCE_STOP_CANCEL" ? "cancelled"
 	: (once.ends === "ENDS_REPORT" && PHASES[once.phase].installation) || PHASES[once.phase].word);
-/** @param {Values} once */
+/** @param {Api.Once} once */
 const drawOnceState = (once) => h(`span.pill.${onceLook(once).level}`, {}, firstBootFailed(once) ? "failed" : onceWord(once));
-/** @param {Values} machine */
+/** @param {MachineRow} machine */
 export const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
 
 /** Of a group, only the hosts that name it are known here; a machine's boot settings show every lock.
- * @param {Values} host @returns {string} */
+ * @param {Api.Host} host @returns {string} */
 export function lockOf(host) {
 	const group = host.groups.find((/** @type {string} */ name) => seen.lockedGroups.includes(name));
 	return host.locked ? "yes" : group ? `by group ${group}` : "";
 }
 
 /** The cluster records it once an hour; boots are more exact.
- * @param {Values} machine */
+ * @param {MachineRow} machine */
 export const lastSeen = (machine) => Math.max(machine.last_ms, seen.heard.get(machine.mac) || 0);
 
 /** @param {string[]} names @param {string} label */
@@ -70,11 +70,11 @@ function drawSelector(names, label) {
 		"onchange": redrawing(({target}) => names.forEach((name) => (target.checked ? selected.add(name) : selected.delete(name))))});
 }
 
-/** @param {Values[]} rows @returns {Column[]} */
+/** @param {MachineRow[]} rows @returns {Column<MachineRow>[]} */
 function machineColumns(rows) {
 	const names = memo("names", [rows], () => rows.filter((row) => row.host).map((row) => row.name));
-	const hasIp6 = memo("ip6", [seen.machines], () => seen.machines.some((/** @type {Values} */ one) => one.ip6)), more = hasIp6 ? 300 : 0;
-	/** @type {Column[]} */
+	const hasIp6 = memo("ip6", [seen.machines], () => seen.machines.some((one) => one.ip6)), more = hasIp6 ? 300 : 0;
+	/** @type {Column<MachineRow>[]} */
 	const columns = [
 		{title: "Select", width: "26px", value: () => "", head: drawSelector(names, "select all listed hosts"), cell: (row) => row.host && drawSelector([row.name], `select ${row.name}`)},
 		{title: "Machine", width: "minmax(0, 1.3fr)", value: (row) => row.name, cell: (row) => h("a", {href: linkTo(row.mac || row.name), title: row.name},
@@ -92,7 +92,7 @@ function machineColumns(rows) {
 	return columns.filter(Boolean);
 }
 
-/** @param {Values} hardware */
+/** @param {Api.Hardware} hardware */
 export function drawHardware(hardware) {
 	/** @param {...unknown} parts */
 	const list = (...parts) => parts.filter(Boolean).join(", ");
@@ -101,9 +101,9 @@ export function drawHardware(hardware) {
 		["model", list(hardware.vendor, hardware.model)], ["serial number", hardware.serial],
 		["processors", `${hardware.cpu_sockets} × ${hardware.cpu}, ${count(hardware.cpu_threads, "thread")}`],
 		["memory", `${(hardware.memory_bytes / 2 ** 30).toFixed(1)} GiB`], ["firmware mode", hardware.firmware], ["BMC", hardware.bmc_ip],
-		...hardware.disks.map((/** @type {Values} */ disk, /** @type {number} */ i) =>
+		...hardware.disks.map((disk, /** @type {number} */ i) =>
 			[`disk ${i + 1}`, list(disk.name, `${size(disk.bytes)} ${disk.type}`, disk.model, disk.serial && `serial ${disk.serial}`, disk.path)]),
-		...hardware.nics.map((/** @type {Values} */ nic, /** @type {number} */ i) =>
+		...hardware.nics.map((nic, /** @type {number} */ i) =>
 			[`network card ${i + 1}`, list(nic.mac, nic.link ? "link up" : "link down", nic.speed_mbps && `${nic.speed_mbps} Mbit/s`,
 				nic.switch_port && `port ${nic.switch_name}:${nic.switch_port}`)])])];
 }
@@ -116,7 +116,7 @@ function drawGroupFilter() {
 	})}, ["", ...groups].map((name) => h("option", {key: name, value: name, selected: name === seen.group}, name || "all groups")));
 }
 
-/** @param {Values[]} rows that are listed */
+/** @param {MachineRow[]} rows that are listed */
 function drawSelection(rows) {
 	const hosts = selected.size > 0 ? seen.hosts.filter((host) => selected.has(host.name)) : [];
 	if (hosts.length === 0)
@@ -127,11 +127,11 @@ function drawSelection(rows) {
 }
 
 export function drawMachines() {
-	const found = memo("found machines", [seen.machines, seen.once, seen.find, seen.group], () => (seen.machines || []).filter((/** @type {Values} */ one) =>
+	const found = memo("found machines", [seen.machines, seen.once, seen.find, seen.group], () => (seen.machines || []).filter((one) =>
 		(!seen.group || one.host?.groups.includes(seen.group)) &&
-		matches(one.name, one.mac, ...(one.host?.mac || []), ...(one.hardware?.nics || []).map((/** @type {Values} */ nic) => nic.mac), one.ip, one.ip6, one.profile, one.vendor, one.hardware?.model, one.hardware?.serial, one.host?.profile,
+		matches(one.name, one.mac, ...(one.host?.mac || []), ...(one.hardware?.nics || []).map((nic) => nic.mac), one.ip, one.ip6, one.profile, one.vendor, one.hardware?.model, one.hardware?.serial, one.host?.profile,
 			onceOfMachine(one) && onceWord(onceOfMachine(one)), ...(one.host?.groups || []))));
-	const rows = memo("machines of kind", [found, seen.machinesOf], () => found.filter((/** @type {Values} */ one) => ["all", one.kind].includes(seen.machinesOf)));
+	const rows = memo("machines of kind", [found, seen.machinesOf], () => found.filter((one) => ["all", one.kind].includes(seen.machinesOf)));
 	const kinds = chips(found, [["all", "all"], ["unknown", "unknown"], ["host", "declared"]], seen.machinesOf, (/** @type {string} */ kind) => {
 		seen.machinesOf = kind;
 	});
@@ -146,10 +146,10 @@ export function drawMachines() {
 /** @param {string} host @returns {string[]} */
 const macsOf = (host) => memo("macs", [seen.hosts], () => new Map(seen.hosts.map((one) => [one.name, one.mac]))).get(host) || [];
 
-/** @param {Values} once */
+/** @param {Api.Once} once */
 const onceSince = (once) => Math.max(once.armed_ms, once.claimed_ms, once.ended_ms);
 
-/** @type {Column[]} */
+/** @type {Column<Api.Once>[]} */
 const ONCE_COLUMNS = [
 	{title: "Host", value: (once) => once.host, cell: (once) => h("a.name", {href: linkTo(once.host)}, once.host)},
 	{title: "State", width: "100px", value: onceWord, cell: drawOnceState},

@@ -29,7 +29,7 @@ export const ROLLOUT_FIELDS = [
 /** @type {Field[]} */
 export const MORE_ROLLOUT_FIELDS = [
 	{name: "tries", shape: "text", default: "3", help: "How often a machine may start the installer.", example: "1"},
-	{name: "minutes", label: "Time limit in minutes", shape: "text", default: "30", example: "15",
+	{name: "minutes", member: "time_limit_s", label: "Time limit in minutes", shape: "text", default: "30", example: "15",
 		help: "For a restarted machine to boot from the network, and for the installed system to boot. The installation itself has the time limit of its profile."},
 	{name: "wake", label: "Power on the machines that are off", shape: "flag", help: "Running machines are not restarted."},
 	{name: "boot_mode", shape: "text", options: [["", "that of each machine"], ["uefi", "UEFI"], ["bios", "BIOS"]], help: "For machines that the cluster powers on or restarts."}];
@@ -39,30 +39,26 @@ export const drawRolloutFields = (draft) => [drawFields(ROLLOUT_FIELDS, draft), 
 
 /** @param {Values} values of the form @returns {Values} RolloutOptions */
 function rolloutOptions(values) {
-	const number = (/** @type {string} */ field, /** @type {number} */ least, /** @type {number} */ most) => {
-		if (field in values && !(/^\d+$/.test(values[field]) && Number(values[field]) >= least && Number(values[field]) <= most))
-			throw flawed({field, error: `Enter a whole number from ${least} to ${most}.`});
+	const number = (/** @type {string} */ field) => {
+		if (field in values && !/^\d{1,7}$/.test(values[field]))
+			throw flawed({field, error: "Enter a whole number."});
 		return Number(values[field] || 0);
 	};
-	if (values.cycle && values.wake)
-		throw flawed({field: "wake", error: "A power cycle also powers on the machines that are off. Tick only one of the two."});
-	if (values.boot_mode && !values.cycle && !values.wake)
-		throw flawed({field: "boot_mode", error: "A boot mode applies only if the cluster powers on or restarts the machines."});
-	return {profile: values.profile, canaries: number("canaries", 0, 10000), batch: number("batch", 1, 250), max_failures: number("max_failures", 1, 10000),
-		tries: number("tries", 1, 20), time_limit_s: 60 * number("minutes", 1, 10080), until_booted: Boolean(values.until_booted),
+	return {profile: values.profile, canaries: number("canaries"), batch: number("batch"), max_failures: number("max_failures"),
+		tries: number("tries"), time_limit_s: 60 * number("minutes"), until_booted: Boolean(values.until_booted),
 		power_cycle: Boolean(values.cycle), wake: Boolean(values.wake), boot_mode: values.boot_mode || ""};
 }
 
 /** The remedies of the page, in place of the commands that the texts name.
  * @type {Record<string, string>} */
 const PROBLEM_REMEDIES = {
-	ROLLOUT_PROBLEM_LOCKED: "Leave the host out, or clear Locked in the settings of the host or its group.",
+	ROLLOUT_PROBLEM_LOCKED: "Leave the host out, or choose Unlock for it under Machines. A group is unlocked in its settings.",
 	ROLLOUT_PROBLEM_ARMED: "Open the host, and cancel its one-time boot.",
 	ROLLOUT_PROBLEM_ROLLOUT: "Resume or cancel that rollout under Installations.",
 	ROLLOUT_PROBLEM_DISK: "Set the variable disk in the settings of the host.",
 };
 
-/** @param {Values} check @param {string[]} notes the footnotes */
+/** @param {Api.RolloutPlan["hosts"][number]} check @param {string[]} notes the footnotes */
 function drawCheck({host, batch, canary, problem, text, disk, disk_note: note}, notes) {
 	const mark = notes.includes(note) && h("sup", {}, notes.indexOf(note) + 1);
 	return h("tr", {key: host}, h("td", {}, host), h("td.soft", {}, canary ? "canary" : `batch ${batch}`),
@@ -71,9 +67,8 @@ function drawCheck({host, batch, canary, problem, text, disk, disk_note: note}, 
 			: h("td", {}, disk ? diskWords(disk) : note ? "disk not known" : "no disk is erased", mark));
 }
 
-/** @param {Values} plan */
+/** @param {Api.RolloutPlan} plan */
 function drawRolloutPlan(plan) {
-	/** @type {Values[]} */
 	const checks = [...plan.hosts].sort((a, b) => Number(!a.text) - Number(!b.text));
 	const notes = [...new Set(checks.filter((check) => !check.text && check.disk_note).map((check) => check.disk_note))];
 	return [drawRemarks(plan.warnings.map((/** @type {string} */ text) => ({text}))),
@@ -81,13 +76,13 @@ function drawRolloutPlan(plan) {
 		h("ol.footnotes.soft", {key: "notes"}, notes.map((note) => h("li", {}, capitalised(note))))];
 }
 
-/** @param {Values[]} hosts @param {Values} values of the form @returns {Promise<Question>} */
+/** @param {Api.Host[]} hosts @param {Values} values of the form @returns {Promise<Question>} */
 export async function rolloutQuestion(hosts, values) {
 	const request = {hosts: namesOf(hosts), options: rolloutOptions(values)};
 	const plan = await ask("/rollouts", {method: "POST", body: {...request, dry_run: true}, answerMs: 120000, showsWarnings: true});
 	const body = drawRolloutPlan(plan), back = act("operator", "Change the settings", () => reinstallQuestion(hosts, values), ".apart");
 	if (plan.problems > 0) {
-		const locked = new Set(plan.hosts.filter((/** @type {Values} */ check) => check.problem === "ROLLOUT_PROBLEM_LOCKED").map((/** @type {Values} */ check) => check.host));
+		const locked = new Set(plan.hosts.filter((check) => check.problem === "ROLLOUT_PROBLEM_LOCKED").map((check) => check.host));
 		const others = hosts.filter((host) => !locked.has(host.name));
 		const skip = locked.size > 0 && others.length > 0 && act("operator", "Leave out the locked hosts", () => reinstallQuestion(others, values));
 		return {title: `${count(plan.problems, "host")} cannot start`, text: "Nothing was changed.", yes: "Check again", wide: true, body: () => body, buttons: [back, skip],

@@ -12,14 +12,14 @@ import {ROLLOUTS_LEVEL} from "./rollout_start.js";
 
 const ROLLOUT_ROWS = 200, ROLLOUTS_SHOWN = 5;
 /** `of` is the number of the rollout in the panel. Its hosts are by position, and only their changes are read again.
- * @type {{all: Values[], showsAll: boolean, of: string, hosts: Values[], stampMs: number, isOutdated: boolean, error: string, shown: number}} */
+ * @type {{all: Api.Rollout[], showsAll: boolean, of: string, hosts: Api.Reply<"GET", "/rollouts">["hosts"], stampMs: number, isOutdated: boolean, error: string, shown: number}} */
 export const rollouts = {all: [], showsAll: false, of: "", hosts: [], stampMs: 0, isOutdated: false, error: "", shown: ROLLOUT_ROWS};
 
-/** @param {Values} rollout */
+/** @param {Api.Rollout} rollout */
 export const linkToRollout = (rollout) => `#rollout/${rollout.number}`;
-/** @param {Values} rollout */
+/** @param {Api.Rollout} rollout */
 const isOpenRollout = (rollout) => ["ROLLOUT_RUNNING", "ROLLOUT_PAUSED"].includes(rollout.state);
-/** @param {Values} rollout */
+/** @param {Api.Rollout} rollout */
 export const isMoving = (rollout) => rollout.state === "ROLLOUT_RUNNING" || rollout.active > 0;
 
 /** @param {string} number @param {number} sinceMs */
@@ -80,31 +80,31 @@ const ROLLOUT_WORDS = {
 /** @param {string} state */
 const drawRolloutState = (state) => h(`span.${ROLLOUT_WORDS[state][0]}`, {key: state}, ROLLOUT_WORDS[state][1]);
 
-/** @param {Values} rollout */
+/** @param {Api.Rollout} rollout */
 const rolloutShares = ({done, failed, withdrawn, active, waiting}) => [["good", "succeeded", done], ["bad", "failed", failed], ["warn", "withdrawn", withdrawn],
 	["busy", "in progress", active], ["soft", "not started", waiting]].filter(([, , many]) => many > 0);
 
-/** @param {Values} rollout */
+/** @param {Api.Rollout} rollout */
 const rolloutCounts = (rollout) => rolloutShares(rollout).map(([, word, many]) => `${many} ${word}`).join(", ");
 
 /** A rollout that was paused in its last batch may still have finished.
- * @param {Values} rollout */
+ * @param {Api.Rollout} rollout */
 const stopReason = (rollout) => rollout.state !== "ROLLOUT_DONE" && rollout.reason;
 
-/** @param {Values} options */
+/** @param {Api.RolloutOptions} options */
 const rolloutSettings = (options) => [options.canaries > 0 && count(options.canaries, "canary", "canaries"), `batches of ${options.batch || 10}`,
 	options.max_failures > 0 && `pauses after ${count(options.max_failures, "failure")}`, options.power_cycle && "power cycle", options.wake && "power on",
 	options.until_booted && "waits for the installed system"].filter(Boolean).join(", ");
 
 /* ---- actions */
 
-/** @param {Values} rollout @param {string} action @param {Partial<Question> & {yes: string}} more @returns {Question} */
+/** @param {Api.Rollout} rollout @param {string} action @param {Partial<Question> & {yes: string}} more @returns {Question} */
 const rolloutChange = (rollout, action, more) => ({title: `${more.yes} rollout ${rollout.number}`, ...more, run: async () => {
 	await ask(`/rollouts/${rollout.number}/${action}`, {method: "POST"});
 	return "";
 }});
 
-/** @param {Values} rollout @param {boolean} retries @returns {Question} */
+/** @param {Api.Rollout} rollout @param {boolean} retries @returns {Question} */
 function resumeQuestion(rollout, retries) {
 	const hosts = rollouts.hosts.filter((host) => host.state === "ROLLOUT_HOST_WAITING" || (retries && host.state === "ROLLOUT_HOST_FAILED" && !host.is_final));
 	return rolloutChange(rollout, (retries ? "retry-failed" : "resume") + (rollouts.isOutdated ? "?old_profile=true" : ""), {
@@ -117,7 +117,7 @@ function resumeQuestion(rollout, retries) {
 	});
 }
 
-/** @param {Values} rollout */
+/** @param {Api.Rollout} rollout */
 function rolloutActions(rollout) {
 	const canRetry = rollout.retryable > 0 && rollout.state !== "ROLLOUT_CANCELLED";
 	return [rollout.state === "ROLLOUT_RUNNING" && act("operator", "Pause…", () => rolloutChange(rollout, "pause", {yes: "Pause",
@@ -131,11 +131,11 @@ function rolloutActions(rollout) {
 
 /* ---- drawing */
 
-/** @param {Values} host */
+/** @param {Api.Reply<"GET", "/rollouts">["hosts"][number]} host */
 function drawRolloutHost({host, position, state, canary, text, power, power_text: powerText, boot}) {
 	return h("tr", {key: position}, h("td", {}, h("a.link", {href: linkTo(host)}, host), canary && h("span.tag", {}, "canary")), h("td", {}, drawRolloutState(state)),
 		h("td", {}, text, power === "ROLLOUT_POWER_UNKNOWN" && h("div.warn", {}, powerText),
-			(boot?.erasures || []).map((/** @type {Values} */ erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`)),
+			(boot?.erasures || []).map((erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`)),
 			state === "ROLLOUT_HOST_DONE" && firstBootFailed(boot) && h("div.bad", {}, `first boot ${firstBootWords(boot.first_boot)}`), drawFirstBootOutput(boot)));
 }
 
@@ -160,7 +160,7 @@ export function drawRolloutPanel(number) {
 			h("div.acts", {key: "actions"}, rolloutActions(rollout)), whyNot("operator"), drawRolloutHosts()]];
 }
 
-/** @param {Values} rollout */
+/** @param {Api.Rollout} rollout */
 const drawRollout = (rollout) => h("div", {key: rollout.number},
 	h("div.top", {}, h("a.name", {href: linkToRollout(rollout)}, `Rollout ${rollout.number}: ${rollout.options.profile}`), drawRolloutState(rollout.state)),
 	h("div.soft", {}, rolloutCounts(rollout), stopReason(rollout) && `; ${rollout.reason}`),

@@ -1,7 +1,6 @@
 /* Images of boot loaders. The nodes look for them by name, so they are in use although no profile names them. */
 
 import {h} from "../base/draw.js";
-import {usersOf} from "../forms/causes.js";
 import {objectsOf} from "../forms/choices.js";
 import {drawFields} from "../forms/form.js";
 import {act} from "../forms/question.js";
@@ -22,8 +21,8 @@ export const LOADER_IMAGES = new Map([
 
 /** The architectures whose first loader the cluster's settings take from the image.
  * @param {string} name @returns {string[]} */
-const archesLoading = (name) => (seen.settings?.loaders || []).filter((/** @type {Values} */ one) => one.path.split("/")[0].split("@")[0] === name)
-	.map((/** @type {Values} */ one) => one.arch);
+const archesLoading = (name) => (seen.settings?.loaders || []).filter((one) => one.path.split("/")[0].split("@")[0] === name)
+	.map((one) => one.arch);
 
 /** Empty for the image of a system.
  * @param {string} name */
@@ -33,7 +32,8 @@ export const loaderImages = () => objectsOf("images").filter((image) => loaderPu
 export const systemImages = () => objectsOf("images").filter((image) => !loaderPurpose(image.name));
 
 /** @param {string} name */
-export const imageUse = (name) => [LOADER_IMAGES.get(name)?.users, ...archesLoading(name).map((arch) => `${arch} machines`), ...usersOf("image", name).map((user) => user.text)]
+export const imageUse = (name) => [LOADER_IMAGES.get(name)?.users, ...archesLoading(name).map((arch) => `${arch} machines`),
+	...seen.profiles.filter((profile) => [profile.image, profile.disk_image].some((image) => image?.split("@")[0] === name)).map((profile) => `profile ${profile.name}`)]
 	.filter(Boolean).join("; ");
 
 /** @param {string} name */
@@ -43,7 +43,7 @@ export const drawImageUse = (name) => (loaderPurpose(name)
 
 /** @param {string} name that is chosen at first @returns {Question} */
 export function loadersQuestion(name) {
-	const exists = (/** @type {Values} */ draft) => namesOf(objectsOf("images")).includes(draft.name);
+	const exists = (draft) => namesOf(objectsOf("images")).includes(draft.name);
 	/** @type {Field[]} */
 	const fields = [{name: "name", label: "Boot loader", shape: "text", required: true,
 		options: [["", "choose…"], ...[...LOADER_IMAGES].filter(([, one]) => one.isPackaged).map(([value, one]) => [value, `${value}: ${one.purpose}`])]}];

@@ -9,9 +9,8 @@ import {act, whyNot} from "../forms/question.js";
 import {ANSWER_MS, ask} from "../session/talk.js";
 import {inBackground, runTask} from "../tasks/work.js";
 import {ASKING, draw, imageWhere, seen} from "../view.js";
-import {imageQuestion, removeImageButton} from "./images.js";
+import {imageQuestion, profileButton, removeImageButton} from "./images.js";
 import {drawImageUse, imageUse, LOADER_IMAGES, loaderPurpose, loadersQuestion} from "./loaders.js";
-import {profileQuestion} from "./recipe.js";
 
 /** @typedef {{files: {path: string, bytes: number}[], matches: number, note?: string}} FoundFiles */
 
@@ -22,12 +21,12 @@ let isSearchingFiles = false;
 /** What the panel of `image` shows: the files of this version that contain this text. */
 const filesView = {image: "", digest: "", text: ""};
 
-/** @param {Values} image */
+/** @param {Api.Image} image */
 export const versionOf = (image) => seen.versions.find((one) => one.image === image.name && one.digest === (image.current_digest || image.staged_digest));
-/** @param {Values} version */
+/** @param {Api.ImageVersion} version */
 export const fileCount = (version) => version.list_files || version.files.length;
 
-/** @param {string} reference NAME or NAME@DIGEST @returns {Values | undefined} */
+/** @param {string} reference NAME or NAME@DIGEST @returns {Api.ImageVersion | undefined} */
 export function versionNamed(reference) {
 	const [name, digits] = reference.trim().replace("@sha256:", "@").split("@"), image = objectsOf("images").find((one) => one.name === name);
 	return image && (digits ? seen.versions.find((one) => one.image === name && one.digest.startsWith(digits)) : versionOf(image));
@@ -48,10 +47,10 @@ export async function searchFiles(digest, text) {
 }
 
 /** The first files whose path contains the text. The node searches a large image; the page is drawn again when it has responded.
- * @param {Values} version @param {string} text @returns {FoundFiles} */
+ * @param {Api.ImageVersion} version @param {string} text @returns {FoundFiles} */
 export function findFiles(version, text) {
 	if (!version.list_files) {
-		const wanted = text.toLowerCase(), files = version.files.filter((/** @type {Values} */ file) => file.path.toLowerCase().includes(wanted));
+		const wanted = text.toLowerCase(), files = version.files.filter((file) => file.path.toLowerCase().includes(wanted));
 		return {files: files.slice(0, FILES_SHOWN), matches: files.length};
 	}
 	const found = fileSearches.get(`${version.digest} ${text}`);
@@ -60,21 +59,21 @@ export function findFiles(version, text) {
 	return found || {files: [], matches: 0, note: ASKING};
 }
 
-/** @param {Values | undefined} version */
+/** @param {Api.ImageVersion | undefined} version */
 export const isoFiles = (version) => (version ? findFiles(version, ".iso").files.map((file) => file.path).filter((path) => path.toLowerCase().endsWith(".iso")) : []);
 
-/** @param {Values} version @returns {Question} */
+/** @param {Api.ImageVersion} version @returns {Question} */
 function tagQuestion({image, digest}) {
 	const title = `Make ${digest.slice(0, 12)} the current version of ${image}`;
 	return {title, text: "Machines get its files from their next boot on. The current version is kept as the previous one.", yes: "Use this version", danger: true,
 		body: () => drawImageUse(image), run: async () => inBackground({title}, (work) => runTask("image-tag", {name: `${image}@${digest}`}, work))};
 }
 
-/** @param {Values} origin */
+/** @param {Api.ImageOrigin} origin */
 const originText = (origin) => `${origin.name}, verified ${origin.verified_by === "VERIFIED_BY_SIGNATURE" ? `by the signature of ${origin.signer}`
 	: origin.verified_by === "VERIFIED_BY_HTTPS" ? "only by HTTPS" : "only by a mirror's unsigned checksums"}`;
 
-/** @param {Values} image @param {Values} version @param {boolean} isShown */
+/** @param {Api.Image} image @param {Api.ImageVersion} version @param {boolean} isShown */
 function drawVersion(image, version, isShown) {
 	const role = {[image.previous_digest]: "previous", [image.staged_digest]: "not published yet", [image.current_digest]: "current"}[version.digest] || "older";
 	return h("li", {key: version.digest},
@@ -85,7 +84,7 @@ function drawVersion(image, version, isShown) {
 			version.published && role !== "current" && act("operator", "Use this version…", () => tagQuestion(version), ".plain")));
 }
 
-/** @param {Values} version */
+/** @param {Api.ImageVersion} version */
 function drawFiles(version) {
 	const {files, matches: many, note} = findFiles(version, filesView.text.trim());
 	return [h("h3", {}, `Files of ${version.digest.slice(0, 12)}`),
@@ -106,7 +105,7 @@ export function drawImagePanel(name) {
 	const versions = seen.versions.filter((one) => one.image === name).sort((a, b) => b.created_ms - a.created_ms);
 	const shown = versions.find((one) => one.digest === filesView.digest) || versionOf(image);
 	return [head, pairs([["boot loaders", loaderPurpose(name)], ["used by", imageUse(name) || "no profile"]]),
-		h("div.acts", {}, !loaderPurpose(name) && act("operator", "Make a profile…", () => profileQuestion(name)),
+		h("div.acts", {}, profileButton(name, ""),
 			act("operator", "Replace…", () => (LOADER_IMAGES.get(name)?.isPackaged ? loadersQuestion(name) : imageQuestion(false, {name}))), removeImageButton(name, "")),
 		whyNot("operator"), h("h3", {}, "Versions"), h("ul.versions", {}, versions.map((version) => drawVersion(image, version, version === shown))), shown && drawFiles(shown)];
 }

@@ -18,9 +18,11 @@ function withChanges(objects, changed, removed, key) {
 }
 
 /** Returns the same array as before if nothing has changed.
- * @param {string} path @param {string} member of the reply, with the objects @param {string} key @returns {Promise<any[]>} */
+ * @template {string} P @template {keyof Api.Reply<"GET", P> & string} M
+ * @param {P} path @param {M} member of the reply, with the objects @param {string} key @returns {Promise<Api.Reply<"GET", P>[M]>} */
 export async function readList(path, member, key = "name") {
 	const kept = keptLists.get(path) || {cursor: "0", objects: []}, options = {answerMs: LIST_ANSWER_MS};
+	/** @type {any} */
 	const reply = await ask(`${path}${path.includes("?") ? "&" : "?"}cursor=${kept.cursor}`, options).catch((error) => {
 		if (error.status === 400) /* a node before 0.4.0 has no cursors */
 			return ask(path, options);

@@ -3,6 +3,7 @@
 import {h} from "../base/draw.js";
 import {questionDialog} from "../forms/question.js";
 import {seen} from "../view.js";
+
 import {begin} from "./reading.js";
 import {setToken, talk} from "./talk.js";
 
@@ -11,6 +12,7 @@ export function leave() {
 	location.replace(location.pathname);
 }
 
+/** @param {Event & {target: {elements: {token: HTMLInputElement}}}} event */
 function enterToken(event) {
 	event.preventDefault();
 	setToken(event.target.elements.token.value.trim());
@@ -18,14 +20,20 @@ function enterToken(event) {
 	begin();
 }
 
-/* keepsInput: it stands in the dialog, in place of a form that returns afterwards. */
+/** With keepsInput it stands in the dialog, in place of a form that returns afterwards.
+ * @param {string} tag */
 export function drawDoor(tag, keepsInput = false) {
-	return h(tag, {key: "door", onsubmit: enterToken},
-		h(keepsInput ? "h2" : "h1", {}, seen.me ? "Your session has ended: sign in again" : "Sign in with a token"),
+	const title = seen.me ? "Your session has ended: sign in again" : "Sign in with a token";
+	const command = h("code", {}, `pxectl key add NAME --role ${seen.me?.role || "viewer"}`);
+	const input =
+		h("input", {type: "password", name: "token", required: true, autocomplete: "off", autofocus: true});
+	const discard = h("button", {type: "button", onclick: () => questionDialog().close()}, "Discard the input");
+	return h(tag, {key: "door", onsubmit: enterToken}, [
+		h(keepsInput ? "h2" : "h1", {}, title),
 		keepsInput && h("p", {}, "Your input is kept, and returns when you have signed in."),
-		h("p.soft", {}, "An admin can create a token on a node: ", h("code", {}, `pxectl key add NAME --role ${seen.me?.role || "viewer"}`)),
-		h("label", {}, h("span", {}, "Token"), h("input", {type: "password", name: "token", required: true, autocomplete: "off", autofocus: true})),
+		h("p.soft", {}, "An admin can create a token on a node: ", command),
+		h("label", {}, h("span", {}, "Token"), input),
 		talk.refusal && h("p.bad", {role: "alert"}, talk.refusal),
-		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in"),
-			keepsInput && h("button", {type: "button", onclick: () => questionDialog().close()}, "Discard the input")));
+		h("div.acts", {}, h("button.main", {type: "submit"}, "Sign in"), keepsInput && discard),
+	]);
 }

@@ -1,8 +1,9 @@
 /* How the page talks to the cluster: with one node as long as that answers, then with the next. */
 
+import {refusalText} from "../base/messages.js";
 import {isIp6} from "../base/words.js";
 import {warningsOf} from "../tasks/remarks.js";
-import {addWork} from "../tasks/work.js";
+import {addWork, forgetWorks} from "../tasks/work.js";
 import {draw} from "../view.js";
 
 export const ANSWER_MS = 5000, SILENT_MS = 15000, AGAIN_MS = 1000;
@@ -19,12 +20,13 @@ export const talk = {
 };
 
 export class Refusal extends Error {
+	/** @param {number} status @param {Partial<Omit<Api.Error, "flaws">> & {flaws?: Flaw[], result?: Api.Result}} answer */
 	constructor(status, answer) {
-		super(answer && answer.error ? answer.error : `the node returned HTTP ${status} without a message`);
+		super(refusalText({...answer, flaws: []}) || `the node returned HTTP ${status} without a message`);
 		this.status = status;
 		this.code = answer?.code;
-		this.flaws = (answer && answer.flaws) || [];
-		this.field = answer?.field; /* at fault, if the node knows it */
+		/** @type {Flaw[]} */
+		this.flaws = answer?.flaws?.length > 0 ? answer.flaws : [{field: answer?.field, error: this.message, cause: answer?.cause, object: answer?.object}];
 		this.result = answer?.result; /* of a failed task */
 	}
 }
@@ -54,7 +56,7 @@ export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 function request(base, path, options, answerMs) {
 	const headers = {Authorization: `Bearer ${talk.token}`, ...options.headers};
 	return fetch(`${base}/api/v1${path}`, {...options, headers, cache: "no-store", credentials: "omit", referrerPolicy: "no-referrer",
-		signal: options.signal || AbortSignal.timeout(answerMs)});
+		signal: options.signal || /** @type {any} */ (AbortSignal).timeout(answerMs)});
 }
 
 /* Through a tunnel or a relay on this machine there is one way only, and whoever made it decides where it leads. */
@@ -123,12 +125,14 @@ export async function askNode(base, path, {method = "GET", body, headers, answer
 }
 
 /* pxectl's exit codes, which refusals and tasks have too. */
-export const CODE_INVALID = 2, CODE_NOT_FOUND = 6, CODE_CONFLICT = 7, CODE_UNKNOWN = 8;
+export const CODE_CONFLICT = 7, CODE_UNKNOWN = 8;
 /** These statuses judge the change itself, so they hold for every attempt. The others describe one node at one moment. */
 const VERDICTS = [400, 404, 409, 412];
 
-/* Ask the cluster. A change has an id of its own, so that the next node does not make it twice. If it succeeds with warnings, they
- * are listed, with the button that options.remedy() returns, unless the caller shows them (options.showsWarnings). */
+/** Ask the cluster. A change has an id of its own, so that the next node does not make it twice. If it succeeds with warnings, they
+ * are listed, with the button that options.remedy() returns, unless the caller shows them (options.showsWarnings). They replace the earlier ones of
+ * options.subject.
+ * @template {string} P @template {string} [M="GET"] @param {P} path @param {Values & {method?: M}} options @returns {Promise<Api.Reply<M, P>>} */
 export async function ask(path, options = {}) {
 	const headers = {...options.headers, ...(options.method && {"Idempotency-Key": crypto.randomUUID()})};
 	let mayBeApplied = false;
@@ -137,8 +141,10 @@ export async function ask(path, options = {}) {
 		try {
 			const read = await askNode(base, path, {...options, headers});
 			talk.lostAt = 0;
+			if (options.subject)
+				forgetWorks(options.subject);
 			if (options.method && read?.warnings && !options.showsWarnings)
-				addWork({title: "Saved with a warning", state: "done", remarks: warningsOf(read), next: options.remedy});
+				addWork({title: "Saved with a warning", subject: options.subject || path, state: "done", remarks: warningsOf(read), next: options.remedy});
 			return read;
 		} catch (error) {
 			const isRefusal = error instanceof Refusal;

@@ -12,16 +12,21 @@ import {drawHostResults, drawRemarks, remarksOf, taskRefusal} from "./remarks.js
 /**
  * @typedef {object} Work
  * @property {string} title
+ * @property {string} [subject] it replaces the ended work with the same subject; if not set, its title
  * @property {string} [state] running, done or failed
  * @property {string} [base] of its node
  * @property {string} [id] of its task, once that has started
  * @property {string} [upload] the id of its upload, which is discarded when its failure is dismissed
  * @property {string} [phase]
  * @property {number} [fraction]
- * @property {Values} [result] of its task
+ * @property {Api.Result} [result] of its task
+ * @property {any[]} [results] for each host, if it has no task
  * @property {string} [log] what its task has printed
  * @property {Remark[]} [remarks] warnings, if it has no result
- * @property {string} [error] why it failed
+ * @property {boolean} [showsLog] the log explains a failure
+ * @property {any} [error] why it failed
+ * @property {string} [hint] what to do after its success
+ * @property {boolean} [isKept] its success is listed until it is dismissed
  * @property {boolean} [isStopped] by the user
  * @property {boolean} [hasEnded] its node has said so
  * @property {() => any} [next] a button for the step that follows its success
@@ -29,15 +34,42 @@ import {drawHostResults, drawRemarks, remarksOf, taskRefusal} from "./remarks.js
  * @property {number} [serial]
  */
 
-const PART_BYTES = 4 << 20, PART_MS = 120000, PATIENCE_MS = 60000, NOTICE_MS = 6000;
+const PART_BYTES = 4 << 20, PART_MS = 120000, PATIENCE_MS = 60000, NOTICE_MS = 6000, NEXT_STEP_MS = 15000;
 /** @type {Set<Work>} */
 const works = new Set();
 let workCount = 0;
 const BACKGROUND_TASKS = /^(image-|boot-|power-|host-remove)/;
 
+/** @param {Work} work @returns {Remark[]} */
+const remarksOfWork = (work) => (work.result ? remarksOf(work.result) : work.remarks || []);
+
+/** A success goes away by itself, unless it has a warning, or the user is reading or using it.
+ * @param {Work} work that has ended */
+function expire(work) {
+	if (work.state !== "done" || work.isKept || remarksOfWork(work).some((remark) => !remark.isNote))
+		return;
+	setTimeout(() => {
+		if (document.querySelector(".works :is(:focus-visible, summary:hover, details[open] > pre)"))
+			expire(work);
+		else if (works.has(work))
+			dismiss(work);
+		draw();
+	}, work.next || work.hint ? NEXT_STEP_MS : NOTICE_MS);
+}
+
+/** Removes the notices that a new attempt makes obsolete. Their uploads are kept for that attempt.
+ * @param {string} subject */
+export function forgetWorks(subject) {
+	for (const work of works)
+		if (work.state !== "running" && (work.subject || work.title) === subject)
+			dismiss(Object.assign(work, {upload: ""}));
+}
+
 /** @param {Work} work */
 export function addWork(work) {
+	forgetWorks(work.subject || work.title);
 	works.add(Object.assign(work, {serial: ++workCount}));
+	expire(work);
 	draw();
 	return work;
 }
@@ -47,10 +79,20 @@ export function addWork(work) {
 export function notify(title) {
 	if (!title)
 		return;
-	const work = addWork({title, state: "done"});
+	addWork({title, state: "done"});
 	say(title);
-	setTimeout(redrawing(() => works.delete(work)), NOTICE_MS);
 }
+
+/** Opens the form of failed work again, with its error. The new attempt replaces that work.
+ * @param {Work} work @param {() => Question | Promise<Question>} load */
+export const retryButton = (work, load) => act("operator", "Try again…", async () => {
+	const form = await load();
+	return {...form, refused: work.error, run: async (values, draft) => {
+		const message = await form.run(values, draft);
+		forgetWorks(work.subject || work.title);
+		return message;
+	}};
+}, ".plain");
 
 /** Repeats an idempotent request while the node is unreachable, or until the user has signed in again.
  * @param {Work} work @param {string} path @param {object} options */
@@ -107,6 +149,7 @@ async function followTask(work) {
 	for (let waitMs = 200; ; waitMs = Math.min(AGAIN_MS, 1.5 * waitMs)) {
 		await sleep(waitMs);
 		/* DELETE returns the task too, even if it has just ended. */
+		/** @type {Api.Task} */
 		const task = await askPatiently(work, `/tasks/${work.id}`, {method: work.isStopped ? "DELETE" : "GET"}).catch((error) => {
 			throw new Refusal(0, {error: `The outcome is unknown, so check what was changed before you repeat this. ${capitalised(error.message)}.`});
 		});
@@ -133,10 +176,10 @@ export async function runTask(kind, body, work = {title: "", base: talk.base}) {
  * @param {Work} work @param {(work: Work) => Promise<any>} run */
 export function inBackground(work, run) {
 	addWork(Object.assign(work, {state: "running", base: talk.base}));
-	run(work).then(() => ({state: "done"}), (error) => ({state: "failed", error: errorText(error)})).then((result) => {
-		Object.assign(work, result);
+	run(work).then(() => ({state: "done"}), (error) => ({state: "failed", error})).then((result) => {
+		expire(Object.assign(work, result));
 		say(`${work.title}: ${work.state}`);
-		readAll();
+		readAll(true);
 		draw();
 	});
 	return "";
@@ -146,7 +189,7 @@ export function inBackground(work, run) {
 export async function resumeTasks() {
 	for (const task of (await ask("/tasks")).tasks)
 		if (task.state !== "done" && BACKGROUND_TASKS.test(task.kind))
-			inBackground({title: `${task.kind} ${task.subject}`, id: task.id}, followTask);
+			inBackground({title: `${task.kind} ${task.subject}`.trim(), id: task.id}, followTask);
 }
 
 /** @param {Work} work @returns {Question} */
@@ -175,8 +218,9 @@ function drawWork(work) {
 			work.state === "done" && work.next?.(), work.state === "failed" && work.remedy?.(),
 			isRunning ? act("operator", "Stop…", () => stopQuestion(work), ".plain") : h("button.plain", {onclick: redrawing(() => dismiss(work))}, "Dismiss")),
 		isRunning && h("progress", {key: String(work.fraction === undefined), "aria-label": work.title, ...(work.fraction !== undefined && {value: work.fraction})}),
-		work.error && h("p.bad.lines", {key: "error"}, work.error), drawRemarks(work.result ? remarksOf(work.result) : work.remarks || []), drawHostResults(work.result?.results || []),
-		work.log && h("details", {key: "log"}, h("summary", {}, "Log"), h("pre", {tabindex: "0"}, work.log)));
+		work.error && h("p.bad.lines", {key: "error"}, errorText(work.error)), work.state === "done" && work.hint && h("p", {key: "hint"}, work.hint),
+		drawRemarks(remarksOfWork(work).filter((remark) => !isRunning || !remark.isNote)), drawHostResults(work.results || work.result?.results || []),
+		work.log && h("details", {key: "log", open: work.state === "failed" && work.showsLog}, h("summary", {}, "Log"), h("pre", {tabindex: "0"}, work.log)));
 }
 
 export const drawWorks = () => h("ul.works", {key: "works", "aria-label": "Tasks"}, [...works].map(drawWork));
