@@ -21,6 +21,9 @@ target_link_libraries(lab_differ PRIVATE pxe_flags pxe_replica)
 # Predicts a disk from the inventory that the agent would report.
 add_executable(lab_predict lab/programs/lab_predict.c)
 target_link_libraries(lab_predict PRIVATE pxe_flags pxe_agent pxe_node)
+# For the check of the web page's scripts.
+add_executable(print_openapi lab/programs/print_openapi.c)
+target_link_libraries(print_openapi PRIVATE pxe_flags pxe_node)
 # Runs the pxectl commands that the lab polls. It is beside pxectl, which finds its recipes by its own path.
 add_executable(lab_query lab/programs/lab_query.c ../ctl/pxectl.c)
 set_source_files_properties(../ctl/pxectl.c PROPERTIES COMPILE_DEFINITIONS main=pxectl_main COMPILE_OPTIONS -Wno-missing-prototypes)

@@ -14,7 +14,15 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path, PurePath
 
+from api_types import declarations
+
 NEW_AFTER = "0.2.0"
+STRICT_AFTER = "0.4.0"  # of JavaScript: later scripts are also formatted, and checked with TSC_STRICT
+TSC_STRICT = ["--strict", "--noUnusedLocals", "--noUnusedParameters", "--noImplicitReturns", "--noFallthroughCasesInSwitch",
+              "--allowUnreachableCode", "false", "--skipLibCheck"]
+# A module, export, name, member or enumerated value that does not exist. These findings count in every script.
+TSC_MISSING = re.compile(r"error TS(2304|2305|2307|2339|2367|2459|2551|2552|2678|2724):")
+API_TYPES = Path("build/api.d.ts")
 RECENT_COMMITS = 20
 COMPILE_COMMANDS = "build/asan"
 # Most of the analyzer's time goes into the paths beyond this bound; the scope "deep" follows them.
@@ -61,11 +69,11 @@ def changed_code(commit: str, paths: Sequence[str]) -> list[str]:
     return sorted(filter(is_changed, differing(commit, "ACMR").intersection(paths)))
 
 
-def new_among(paths: Sequence[str]) -> list[str]:
+def new_among(paths: Sequence[str], release: str = NEW_AFTER) -> list[str]:
     releases = dict(line.split() for line in Path("deploy/releases").read_text(encoding="utf-8").splitlines() if line[:1].isdigit())
     # Git reports a file that was moved and much edited as deleted and added. Its name identifies it.
-    moved = {PurePath(path).name for path in git("diff", "--name-only", "--find-renames", "-l0", "--diff-filter=D", releases[NEW_AFTER])}
-    return sorted(path for path in differing(releases[NEW_AFTER], "A").intersection(paths) if PurePath(path).name not in moved)
+    moved = {PurePath(path).name for path in git("diff", "--name-only", "--find-renames", "-l0", "--diff-filter=D", releases[release])}
+    return sorted(path for path in differing(releases[release], "A").intersection(paths) if PurePath(path).name not in moved)
 
 
 def python_files() -> list[str]:
@@ -94,17 +102,25 @@ def mypy() -> bool:
     return all(results)
 
 
-def tsc() -> bool:
-    """The scripts of a folder share their globals, so tsc reads all of them; only its findings in new files count."""
+def tsc_findings(options: Sequence[str], scripts: Sequence[str]) -> list[tuple[str, str]]:
+    """Each with its file. tsc also reads and checks the modules that the scripts import."""
+    done = subprocess.run(["tsc", "--allowJs", "--checkJs", "--noEmit", "--skipDefaultLibCheck", "--target", "es2022", "--module", "es2022",
+                           "--pretty", "false", *options, API_TYPES, *files("*.d.ts"), *scripts],
+                          text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    return [(text.partition("(")[0], text) for text in re.split(r"\n(?=\S)", done.stdout.strip())] if done.returncode else []
+
+
+def tsc(openapi: str) -> bool:
+    """The replies of the API have the types of the OpenAPI document, which the program `openapi` prints."""
+    API_TYPES.parent.mkdir(exist_ok=True)
+    API_TYPES.write_text(declarations(json.loads(subprocess.run([openapi], stdout=subprocess.PIPE, check=True).stdout)), encoding="utf-8")
     scripts = files("*.js")
-    new, findings = new_among(scripts), []
-    for folder in sorted({PurePath(path).parent for path in new}):
-        together = [path for path in scripts if PurePath(path).parent == folder]
-        done = subprocess.run(["tsc", "--allowJs", "--checkJs", "--noEmit", "--target", "es2022", "--pretty", "false", *together],
-                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        said = re.split(r"\n(?=\S)", done.stdout.strip()) if done.returncode else []
-        findings += [text for text in said if text.partition("(")[0] not in set(together).difference(new)]
-    print(*findings, sep="\n")
+    strict = new_among(scripts, STRICT_AFTER)
+    oldest, older = set(scripts).difference(new_among(scripts)), set(scripts).difference(strict)
+    findings = {text for path, text in tsc_findings([], scripts) if path not in oldest or TSC_MISSING.search(text)}
+    if strict:
+        findings.update(text for path, text in tsc_findings(TSC_STRICT, strict) if path not in older)
+    print(*sorted(findings), sep="\n")
     return not findings
 
 
@@ -143,16 +159,18 @@ def shellcheck() -> bool:
 
 def main() -> int:
     tools: dict[str, Callable[[], bool]] = {
-        "clang-format": lambda: passes(["clang-format", "--dry-run", "--Werror"], files("*.c", "*.h")),
+        "clang-format": lambda: passes(["clang-format", "--dry-run", "--Werror"],
+                                       [*files("*.c", "*.h", "*.mjs"), *new_among(files("*.js"), STRICT_AFTER)]),
         "clang-tidy": lambda: clang_tidy(args.scope),
         "flake8": lambda: passes(["flake8", "--max-line-length=150"], python_files()),
         "mypy": mypy,
         "shellcheck": shellcheck,
-        "tsc": tsc}
+        "tsc": lambda: tsc(args.openapi)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tool", choices=tools)
     parser.add_argument("--scope", choices=["recent", "all", "deep"], default="all",
                         help=f"of clang-tidy: files changed in the last {RECENT_COMMITS} commits or since; all; all, with an unbounded analyzer")
+    parser.add_argument("--openapi", default="build/dev/tests/print_openapi", help="of tsc: the program that prints the OpenAPI document")
     args = parser.parse_args()
     return 0 if tools[args.tool]() else 1
 

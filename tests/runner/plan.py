@@ -24,7 +24,7 @@ STAGES = {"build": "gcc, and clang with ASan and UBSan; warnings are errors. Wit
           "debian13": "(--release) gcc and libraries of Debian 13 in a root tree; unit tests of what uses libraries",
           "packages": "(--release) packages for Debian 12 and 13, reproducible, installed and upgraded under systemd; the container image; arm64"}
 DEV, TSAN, FUZZ, DEBIAN13 = "build/dev", "build/tsan", "build/fuzz", "build/debian13"  # a build's job has the name of its folder
-DEV_TARGETS = ("pxed pxectl reference cluster_sim raft_sim golden_replay unit_store_model unit_store_raft unit_store_replica "
+DEV_TARGETS = ("pxed pxectl reference print_openapi cluster_sim raft_sim golden_replay unit_store_model unit_store_raft unit_store_replica "
                "unit_proto_finding unit_store_leader unit_node_tracking_machines unit_node_failover_service_ip")
 SANITIZED = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Sanitized"]
 LEFT_OUT_OF_13 = "^unit/store/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
@@ -77,8 +77,10 @@ def style_jobs(tier: Tier) -> Iterator[Job]:
     scope = {Tier.LONG: "deep", Tier.RELEASE: "all"}.get(tier, "recent")
     yield Job("style", "clang-tidy", [*lint, "clang-tidy", "--scope", scope], size=CORES, needs=[ASAN],
               tier=Tier.SHORT if scope == "recent" else tier)
-    for tool in ("clang-format", "flake8", "mypy", "shellcheck", "tsc"):
+    for tool in ("clang-format", "flake8", "mypy", "shellcheck"):
         yield Job("style", tool, [*lint, tool])
+    yield Job("style", "tsc", [*lint, "tsc"], needs=[DEV])
+    yield Job("style", "functions of the web page", ["node", "--test", *sorted(ROOT.glob("tests/unit/node/manage/web/*_test.mjs"))])
     yield Job("style", "a test for each quirk of the field", [PYTHON, "tests/field.py"])
     yield Job("style", "files of releases are as they were", ["sha256sum", "--check", "--quiet", "tests/released.sha256"])
     yield Job("style", "what users of releases rely on is there", ["tests/surface/surface", DEV, "check"], needs=[DEV])

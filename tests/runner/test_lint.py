@@ -8,14 +8,19 @@ from pathlib import Path
 
 import pytest
 from job import ROOT
-from lint import NEW_AFTER, RECENT_COMMITS
+from lint import NEW_AFTER, RECENT_COMMITS, STRICT_AFTER
 
 pytestmark = pytest.mark.full
 UNTYPED = "def twice(number):\n    return 2 * number\n"
 TYPED = "def twice(number: int) -> int:\n    return 2 * number\n"
 BAD_C = "static inline int same(int a)\n{\n\tif (a > 0)\n\t\treturn 1;\n\telse\n\t\treturn 1;\n}\n"
+OLD_SCRIPT = """export function shared(a) { return a; }
+Math.abs("text");
+/** @param {Api.Reply<"GET", `/hosts/${string}?view=x`>} host */
+export const bmcOf = (host) => host.bmc;
+"""
 OLD = {"deploy/old.py": UNTYPED, "tests/unit/old_test.c": BAD_C, "tests/unit/old.h": "/* old */\n" + BAD_C,
-       "node/manage/web/old.js": "function shared(a) { return a; }\nmisspelt();\n", ".gitignore": "/build/\n"}
+       "node/manage/web/old.js": OLD_SCRIPT, ".gitignore": "/build/\n"}
 
 
 def git(*words):
@@ -34,6 +39,15 @@ def commit():
     git("commit", "--allow-empty", "--message", "step")
 
 
+def describe_api(member):
+    """Writes the program that prints the OpenAPI document. A host has this one member."""
+    reply = {"content": {"application/json": {"schema": {"$ref": "#/components/schemas/Host"}}}}
+    document = {"paths": {"/hosts/{name}": {"get": {"responses": {"200": reply}}}},
+                "components": {"schemas": {"Host": {"type": "object", "properties": {member: {"type": "string"}}}}}}
+    write({"build/dev/tests/print_openapi": f"#!/bin/sh\necho '{json.dumps(document)}'\n"})
+    Path("build/dev/tests/print_openapi").chmod(0o755)
+
+
 def lint(*words):
     units = [{"directory": str(Path.cwd()), "file": str(path), "command": f"cc -I{Path.cwd()} -c {path}"} for path in Path.cwd().rglob("*.c")]
     write({"build/asan/compile_commands.json": json.dumps(units)})
@@ -48,12 +62,13 @@ def released(tmp_path, monkeypatch):
     write(OLD)
     shutil.copy(ROOT / ".clang-tidy", tmp_path)
     commit()
-    write({"deploy/releases": f"# versions\n{NEW_AFTER} {git('rev-parse', 'HEAD')}\n"})
+    write({"deploy/releases": "# versions\n" + "".join(f"{release} {git('rev-parse', 'HEAD')}\n" for release in (NEW_AFTER, STRICT_AFTER))})
+    describe_api("bmc")
     commit()
 
 
 GOOD = {"mypy": {"deploy/new.py": TYPED, "tests/tool/new.py": TYPED, "tests/tool/test_new.py": UNTYPED, "tests/lab/helper.py": UNTYPED},
-        "tsc": {"node/manage/web/new.js": "shared(1);\n"},
+        "tsc": {"node/manage/web/new.js": 'import {shared} from "./old.js";\nshared(1);\n'},
         "clang-tidy": {"tests/unit/new_test.c": '#include "tests/unit/old.h"\nint main(void) { return same(1); }\n'}}
 
 
@@ -71,13 +86,19 @@ def test_good_new_files_pass_beside_old_ones_that_were_edited_or_moved(tool):
 @pytest.mark.parametrize(("tool", "name", "text", "finding"), [
     ("mypy", "deploy/new.py", UNTYPED + "# new\n" * 20, "missing a type annotation"),
     ("mypy", "tests/tool/new", "#!/usr/bin/python3\n" + UNTYPED, "missing a type annotation"),
-    ("tsc", "node/manage/web/new.js", "'text'.noSuchMethod();\n", "noSuchMethod"),
+    ("tsc", "node/manage/web/new.js", "export const twice = (number) => 2 * number;\n", "implicitly has an 'any' type"),
     ("clang-tidy", "tests/unit/new_test.c", BAD_C, "bugprone-branch-clone"),
     ("clang-tidy", "node/new.c", BAD_C, "bugprone-branch-clone")], ids=lambda value: value if "/" in value[:12] else "")
 def test_a_bad_new_file_fails_before_it_is_committed(tool, name, text, finding):
     write({name: text})
     done = lint(tool, "--scope", "recent")
     assert done.returncode == 1 and finding in done.stdout and name in done.stdout, done
+
+
+def test_a_renamed_member_of_the_api_fails_even_in_an_old_script():
+    describe_api("controller")
+    done = lint("tsc")
+    assert done.returncode == 1 and "old.js" in done.stdout and "'bmc' does not exist" in done.stdout, done
 
 
 def test_a_new_header_is_checked_through_an_old_test():
