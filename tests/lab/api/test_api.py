@@ -136,6 +136,11 @@ def test_a_refusal_names_its_field_and_the_object_in_the_way(healthy, tools):
         refusal = operator.curl(node, path, "-X", method, data=json.dumps(body))[2]
         assert (refusal.get("field"), refusal["cause"], refusal["object"]["kind"], refusal["object"]["name"]) == expected
         assert refusal["error"] == f"{refusal['text']}: {refusal['remedy']}" and not flaws(refusal, described, {})
+    for path, body, field in [("/run/profile-add-disk", {"name": "p", "disk_image": "../disk.raw"}, "disk_image"),
+                              ("/run/profile-add-disk", {"name": "p", "disk_image": ".."}, "disk_image"),
+                              ("/bmc-logins", {"host": "first", "password": "x"}, "user")]:
+        status, _, refusal = operator.curl(node, path, data=json.dumps(body))
+        assert (status, refusal["field"]) == (400, field)
     node.pxectl("host", "remove", "first")
     node.pxectl("group", "remove", "used")
 

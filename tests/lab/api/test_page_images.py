@@ -1,5 +1,7 @@
 """The web page recognises uploads by their content, and acts on several hosts. Its notices and its entries in the audit log."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 from controllers import Redfish
 from disk_images import make_image, push_placeholder_agent
@@ -52,6 +54,20 @@ def test_a_disk_image_in_any_format_becomes_a_profile(healthy, node, client, use
     assert "pxectl" not in user.finished("Add profile install-cloud")
     node.pxectl("profile", "add", "typed", "--disk-image", "cloud", "--var", f"ssh_key={KEY}", "--var", "disk=smallest")
     assert node.json("profile", "show", "install-cloud") == {**node.json("profile", "show", "typed"), "name": "install-cloud"}
+
+
+def test_an_image_that_is_still_being_copied_offers_no_profile(node, client, user):  # noqa: F811
+    (client.dir / "slow").write_bytes(b"kernel" * 1000)
+    user.browser.js("location.hash = 'image/slow'")
+    node.exec("nft", f"table ip slow {{ chain in {{ type filter hook input priority 0; ip saddr != {node.ip} tcp dport 80 drop; }}; }}")
+    with ThreadPoolExecutor() as pool:
+        push = pool.submit(node.pxectl, "image", "push", "slow", client.dir / "slow", timeout=120)
+        try:
+            assert "Make a profile" not in user.sees("not published yet")
+        finally:
+            node.exec("nft", "delete table ip slow")
+        push.result()
+    user.sees("Make a profile…")
 
 
 def test_hosts_are_locked_and_get_a_login_through_a_follower(healthy, client, user):  # noqa: F811
