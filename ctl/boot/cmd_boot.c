@@ -23,9 +23,7 @@
 #define HISTORY_LIMIT_MAX 8192 /* as many boots as a node keeps */
 #define LOG_LIMIT         1000
 #define LOG_PAGE          1900 /* the most lines that a node returns at a time */
-/* A node's socket learns only after each 1000 replies that they were read, and queues 2000. */
-#define LOG_NEXT_PAGE 900
-#define ADVICE_MAX    5
+#define ADVICE_MAX        5
 
 /* ---- asking all nodes */
 
@@ -260,9 +258,7 @@ static int query_log(struct ctl *ctl, void *ctx)
 
 	query.filter = log->filter;
 	do {
-		const uint32_t page = query.before == 0 ? LOG_PAGE : LOG_NEXT_PAGE;
-
-		query.limit = left < page ? (uint32_t)left : page;
+		query.limit = left < LOG_PAGE ? (uint32_t)left : LOG_PAGE;
 		log->page_lines = log->earlier = 0;
 		log->has_rest = false;
 

@@ -21,10 +21,13 @@
 #include <unistd.h>
 
 #define ADMIN_TICK_MS          200
-#define ADMIN_REPLY_HWM        2000  /* messages for one connection */
+#define ADMIN_REPLY_HWM        4000  /* messages for one connection */
 #define ADMIN_REQUEST_HWM      8     /* requests of one connection that wait for us */
 #define ADMIN_HANDSHAKE_MS     3000  /* a connection that does not say who it is ends */
 #define ADMIN_JOIN_REQUEST_MAX 16384 /* bytes; anybody with a token's public part may send one */
+
+/* ZeroMQ frees room in a queue only after half of it was read, so only the other half is certain. */
+static_assert(ADMIN_LOG_LINES_MAX < ADMIN_REPLY_HWM / 2, "a page of the boot log fits the queue");
 
 /* Frames: identity, body. */
 static void on_message(void *ctx, const zmq_msg_t *frames, size_t frame_count, const char *user_id)

@@ -16,6 +16,11 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 	if (admin != NULL && verified == NULL) {
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_OK,
 			"there are no images to verify");
+	} else if (admin != NULL && pending->number > 0) {
+		if (!more)
+			admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+				"some results could not be sent; " REMEDY
+				"verify one image at a time");
 	} else if (admin != NULL) {
 		self = admin_self(admin);
 		body.node = self != NULL ? self->name : body.node;
@@ -27,7 +32,7 @@ static void on_verified(void *ctx, const struct image_puller_verified *verified,
 		body.n_missing = verified->missing_count;
 		body.damaged = verified->damaged;
 		body.n_damaged = verified->damaged_count;
-		(void)admin_reply_part(admin, &pending->client, &body.base, more);
+		pending->number += admin_reply_part(admin, &pending->client, &body.base, more) != 0;
 	}
 	if (!more)
 		admin_pending_free(pending);

@@ -128,8 +128,8 @@ struct admin_pending {
 	struct admin_values *values; /* PUSH: what `asked` borrows; freed with this */
 	char text[256];              /* CHANGE: what is done; TOKEN: the token; COMMIT: the image */
 	uint8_t key[32];             /* JOIN: the joiner's public key; PUSH, COMMIT: SHA-256 */
-	uint64_t number;             /* TOKEN: expiry in ms; COMMIT: revision */
-	size_t holders;              /* COMMIT: as last told */
+	uint64_t number; /* TOKEN: expiry in ms; COMMIT: revision; VERIFY: lost replies */
+	size_t holders;  /* COMMIT: as last told */
 	bool published;
 	uint64_t told_ms;
 	size_t without_room;             /* COMMIT: nodes, when it began at since_ms */
