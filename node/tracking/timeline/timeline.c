@@ -562,12 +562,21 @@ static bool adds_family(struct timeline_boot *boot, const Pxe__Event *event)
 	return *ip_of(boot, is_by_ip6(event)) == 0 && *ip_of(boot, !is_by_ip6(event)) != 0;
 }
 
+/* After such a silence, the machine may have been reset, and have started the system on its disk. */
+static bool is_unrelated_system(const struct timeline_boot *boot, const Pxe__Event *event)
+{
+	return event->kind == EVENT_KIND(SYSTEM_UP) &&
+	       event->at_ms > boot->verdict.finding.since_ms + TIMELINE_LATE_MS;
+}
+
 /* Once a boot is over, only its system's reports and earlier events that arrive late are steps. */
 static void take(struct timeline *timeline, struct timeline_boot *boot, const Pxe__Event *event,
 	unsigned traits)
 {
 	const bool is_open = !boot->verdict.ended;
 
+	if (is_unrelated_system(boot, event))
+		return;
 	if (event->kind == EVENT_KIND(SYSTEM_UP) && boot->verdict.system_ms != 0) {
 		if (!is_open || !adds_family(boot, event))
 			return;
