@@ -1,5 +1,6 @@
 #include "node/tracking/timeline/timeline_finding.h"
 
+#include "node/boot/boot_choice.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/msg/event_text.h"
@@ -20,15 +21,21 @@ static void advance(struct timeline_finding *finding, const Pxe__Event *event)
 		finding->since_ms = event->at_ms;
 }
 
-static void find(struct timeline_finding *finding, Pxe__BootCause cause, const char *detail)
-{
-	finding->cause = cause;
-	event_text_clean(detail, finding->detail, sizeof finding->detail);
-}
-
 static bool starts_with(const char *text, const char *start)
 {
 	return strncmp(text, start, strlen(start)) == 0;
+}
+
+/* An event's text may begin with words that the sentence of its cause already has. */
+static void find(struct timeline_finding *finding, Pxe__BootCause cause, const char *detail)
+{
+	const char *repeated = cause == BOOT_CAUSE(ERASURE_BARRED)    ? BOOT_BARRED
+			       : cause == BOOT_CAUSE(REQUEST_REFUSED) ? "refused "
+								      : "";
+
+	finding->cause = cause;
+	event_text_clean(detail + (starts_with(detail, repeated) ? strlen(repeated) : 0),
+		finding->detail, sizeof finding->detail);
 }
 
 /* The cause of a machine that is not expected to request anything now. */
