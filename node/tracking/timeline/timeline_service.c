@@ -216,16 +216,34 @@ static void describe(const struct timeline_boot *boot, struct event *event)
 		event->text[why_bytes] = '\0';
 }
 
+/* The node that served the last step; "" if there is none. All nodes must choose the same one, but
+ * each keeps only the first of several EVENT_SYSTEM_UP, and simultaneous steps in any order. */
+static const char *announcer_of(const struct timeline *timeline, const struct timeline_boot *boot)
+{
+	const char *announcer = "";
+	uint64_t at_ms = 0;
+
+	for (const struct timeline_step *step = timeline_first(timeline, boot); step != NULL;
+		step = timeline_next(timeline, step)) {
+		const char *node = timeline_node_name(timeline, step->node);
+
+		if (step->kind != EVENT_KIND(SYSTEM_UP) &&
+			(step->at_ms > at_ms || strcmp(node, announcer) > 0)) {
+			announcer = node;
+			at_ms = step->at_ms;
+		}
+	}
+	return announcer;
+}
+
 static void on_stopped(void *ctx, const struct timeline_boot *boot)
 {
 	struct timeline_service *service = ctx;
-	const struct timeline_step *last = timeline_last(service->timeline, boot);
 	struct event event = {.kind = EVENT_KIND(BOOT_STALLED), .cause = boot->verdict.cause};
 	uint64_t now_ms = replica_now_ms(service->config.replica);
 
-	/* One node posts it: the one that served the last step. The boot may have gone on since. */
-	if (last == NULL ||
-		strcmp(timeline_node_name(service->timeline, last->node), service->node) != 0 ||
+	/* Only one node posts it. The boot may have gone on since. */
+	if (strcmp(announcer_of(service->timeline, boot), service->node) != 0 ||
 		now_ms > boot->newest_ms + TIMELINE_LATE_MS + TELL_MS ||
 		(boot->verdict.state != BOOT_STATE(STALLED) && !boot->verdict.ended))
 		return;
