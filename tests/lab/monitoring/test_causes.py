@@ -101,6 +101,8 @@ def loop(machine):
 
 
 OS = profile("os")
+UUID = "6f1c2a34-9b7d-4e58-8a21-3c5d7e9f0b12"
+OTHER_UUID = ("-x", "97:00" + "5a17c3e9d2b84f6a9c013e7b4d8f2a60")
 CASES = {
     "dhcp-off": Case("DHCP_OFF", "NOTHING", "DHCP is off", None, lambda m: m.discover("10.91.0.1")),
     "ignored": Case("IGNORED", "NOTHING", "set to be ignored", ("--ignore", "yes"), lambda m: m.discover()),
@@ -111,6 +113,7 @@ CASES = {
     "proxy": Case("PROXY_IGNORED", "STALLED", "proxy offer", OS, lambda m: m.discover("10.93.0.1")),
     "no-profile": Case("NO_PROFILE", "NOTHING", "no boot profile", None, lambda m: m.dhcp(*UEFI).dhcp()),
     "locked": Case("LOCAL_DISK", "TO_DISK", "locked", profile("erase", "--locked", "yes"), lambda m: m.dhcp(*UEFI)),
+    "other-board": Case("ERASURE_BARRED", "NOTHING", "UUID", profile("erase", "--uuid", UUID), lambda m: m.dhcp(*UEFI, *OTHER_UUID)),
     "architecture": Case("NO_LOADER", "FAILED", "riscv64", OS, lambda m: m.dhcp(*RISCV)),
     "uki-on-bios": Case("NO_BOOT_FILE", "FAILED", "requires UEFI", profile("uki"), lambda m: m.dhcp(*BIOS)),
     "tftp-blocked": Case("LOADER_NOT_REQUESTED", "STALLED", "firewall", OS, lambda m: m.dhcp(*UEFI)),
@@ -123,6 +126,7 @@ CASES = {
     "http-blocked": Case("SCRIPT_NOT_REQUESTED", "STALLED", "iPXE got an address", OS, lambda m: m.loader(BIOS).dhcp(*IPXE)),
     "no-kernel": Case("SCRIPT_ERROR", "FAILED", "has no file vmlinux", profile("typo"), lambda m: m.script().dhcp()),
     "script-typo": Case("FILE_MISSING", "STALLED", "os/absent", profile("custom"), lambda m: m.script().get("os/absent")),
+    "no-ticket": Case("REQUEST_REFUSED", "FAILED", "requires the ticket", OS, lambda m: m.script().get(f"@seed/secret/{m.mac}/-")),
     "script-stops": Case("KERNEL_NOT_REQUESTED", "STALLED", "no kernel", OS, lambda m: m.script()),
     "exec-format": Case("INITRD_NOT_REQUESTED", "STALLED", "another architecture", OS, lambda m: m.script().get("os/vmlinuz")),
     "crash": Case("RESTARTED", "REPLACED", "likely reset", OS, lambda m: m.kernel().dhcp(*BIOS)),
@@ -139,12 +143,15 @@ def node(lab):
     files.mkdir()
     for name in ("vmlinuz", "initrd.img"):
         (files / name).write_text(name * 500)
+    (lab.dir / "answers").write_text("{{secret.password}}\n")
+    node.pxectl("secret", "set", "password", "-", input="s3cret")
     (lab.dir / "script").write_text("#!ipxe\nkernel {{image_url}}/absent\nboot\n")
     node.pxectl("image", "add-loaders", "ipxe", "shim")
     node.pxectl("image", "push", "os", files)
     linux = ("--kernel", "vmlinuz", "--initrd", "initrd.img")
     for name, options in {"os": linux, "shim": (*linux, "--chain", "shim"), "erase": (*linux, "--erases", "yes"), "typo": ("--kernel", "vmlinux"),
-                          "memtest": linux[:2], "uki": (*linux[:2], "--uki", "yes"), "custom": ("--script", lab.dir / "script")}.items():
+                          "memtest": linux[:2], "uki": (*linux[:2], "--uki", "yes"), "custom": ("--script", lab.dir / "script"),
+                          "secret": (*linux, "--seed", "answers", "--template", f"answers={lab.dir / 'answers'}")}.items():
         node.pxectl("profile", "add", name, "--image", "os", *options)
     for number, mode in ((91, "off"), (92, "on"), (93, "proxy")):
         node.pxectl("subnet", "add", f"net{number}", f"10.{number}.0.0/24", "--dhcp", mode)
@@ -190,6 +197,32 @@ def test_the_table_has_the_sentence_and_the_next_step(node, machines):
     done = node.pxectl("boot", "history", "secure-boot")
     assert boot["why"] in done.stdout and boot["advice"] in done.stderr
     wait_for("the event", lambda: f"boot STALLED {boot['ip']}  {boot['why']}" in node.pxectl("boot", "log", "secure-boot").stdout)
+
+
+@pytest.mark.full
+def test_the_command_of_each_next_step_exists(node, machines):
+    found = {boot["cause"]: boot["advice"] for boot in (first_result(node, machine.mac) for machine in machines.values())}
+    for command in {advice.partition(": pxectl ")[2] for advice in found.values()} - {""}:
+        done = node.pxectl(*command.split(), check=False)
+        assert done.returncode in (0, 1) and done.stdout, (command, done.stderr)
+
+
+@pytest.mark.full
+def test_a_stall_is_announced_once(node, machines):
+    """Several nodes may acknowledge the system on the disk."""
+    first_result(node, machines["script-stops"].mac)  # it stalls 20 s after these
+    for name in ("then-its-disk", "no-kernel"):
+        assert node.pxectl("boot", "log", name).stdout.count("boot STALLED") == 1
+
+
+@pytest.mark.full
+def test_a_waiting_machine_is_running_with_a_cause(lab, node):
+    machine = Scripted(lab, "waits", 200, profile("wait")).script()
+    boot = wait_for("the cause", lambda: next((boot for boot in boots(node, machine.mac) if boot["why"]), None))
+    assert (boot["state"], boot["cause"], boot["ended"]) == ("BOOT_RUNNING", "BOOT_CAUSE_WAITING", False) and boot["advice"]
+    node.pxectl("host", "set", "waits", *OS)
+    machine.get(f"boot/{machine.mac}.ipxe?arch=0", "os/vmlinuz", "os/initrd.img").dhcp()
+    check(first_result(node, machine.mac), "SYSTEM_UP", "UP", "could be the one on the disk")
 
 
 @pytest.mark.full
@@ -247,7 +280,7 @@ def test_an_ip_address_names_its_machine(node, client):
 
 @pytest.mark.full
 def test_every_stored_line_can_be_read(node, client):
-    count = 4500
+    count = 6000
     node.pxectl("cluster", "set", "syslog=yes")
     assert client.udhcpc()
     wait_for("the listener", lambda: ":514" in node.exec("ss", "-Hltn").stdout)
@@ -262,6 +295,21 @@ def test_every_stored_line_can_be_read(node, client):
     for options, shown in (((), 1000), (("--limit", "4000"), 4000)):
         lines, note = read(*options)
         assert lines == list(range(count - shown + 1, count + 1)) and "earlier lines are not shown" in note
+    assert node.counters()["admin_replies_dropped"] == 0
+
+    node.pxectl("cluster", "set", "api=on")
+    token = node.pxectl("key", "add", "reader", "--role", "operator").stdout.split()[0]
+
+    def page(query):
+        return node.exec("curl", "-skf", "--noproxy", "*", "-H", f"Authorization: Bearer {token}",
+                         f"https://{node.ip}:7443/api/v1/boots/{client.mac}/log?{query}", check=False).stdout
+
+    pages = [json.loads(wait_for("the API", lambda: page("limit=1900")))]
+    while pages[0]["earlier"] > 0 and len(pages) < 10:
+        pages.insert(0, json.loads(page(f"limit=1900&before={pages[0]['earlier']}")))
+    texts = [event["text"] for each in pages for event in each["events"]]
+    assert [int(text.split()[-1]) for text in texts if "installer: line" in text] == list(range(1, count + 1))
+    assert page("limit=1901") == page("before=x") == ""
 
 
 @pytest.mark.full
