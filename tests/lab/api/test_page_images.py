@@ -10,7 +10,7 @@ from test_image import files_of
 from test_page import browser, tokens  # noqa: F401 (fixtures)
 from test_page_jobs import node, user  # noqa: F401 (fixtures)
 
-from lab import run
+from lab import run, wait_for
 
 pytestmark = pytest.mark.full
 
@@ -56,17 +56,23 @@ def test_a_disk_image_in_any_format_becomes_a_profile(healthy, node, client, use
     assert node.json("profile", "show", "install-cloud") == {**node.json("profile", "show", "typed"), "name": "install-cloud"}
 
 
-def test_an_image_that_is_still_being_copied_offers_no_profile(node, client, user):  # noqa: F811
-    (client.dir / "slow").write_bytes(b"kernel" * 1000)
-    user.browser.js("location.hash = 'image/slow'")
-    node.exec("nft", f"table ip slow {{ chain in {{ type filter hook input priority 0; ip saddr != {node.ip} tcp dport 80 drop; }}; }}")
+def test_an_image_that_is_still_being_copied_offers_no_profile(healthy, node, client, user):  # noqa: F811
+    (client.dir / "slow").write_bytes(b"no node has this yet\0" * 1000)
+    for one in healthy.nodes:
+        one.exec("nft", "table ip slow { chain in { type filter hook input priority 0; iif != lo tcp dport 80 drop; }; }")
     with ThreadPoolExecutor() as pool:
         push = pool.submit(node.pxectl, "image", "push", "slow", client.dir / "slow", timeout=120)
         try:
-            assert "Make a profile" not in user.sees("not published yet")
+            wait_for("the staged image", lambda: "slow" in node.pxectl("image", "list", "-o", "name").stdout.split())
+            user.sign_in(node, user.tokens["operator"])
+            user.browser.js("location.hash = 'image/slow'")
+            assert "Make a profile" not in user.browser.wait("the image", "document.querySelector('#panel .versions') && panel.innerText")
+            user.sees("not published yet")
         finally:
-            node.exec("nft", "delete table ip slow")
+            for one in healthy.nodes:
+                one.exec("nft", "delete table ip slow")
         push.result()
+    user.browser.js("soon.images(true)")
     user.sees("Make a profile…")
 
 
