@@ -221,7 +221,7 @@ static void make_filter(
 		ret_filter->mac_count = 1;
 		return;
 	}
-	snprintf(ret_filter->pattern, sizeof ret_filter->pattern, "%s", text);
+	snprintf(ret_filter->pattern, sizeof ret_filter->pattern, "%.63s", text);
 	if (host != NULL)
 		(void)add_host(ret_filter, host);
 	else if (strpbrk(text, "*?[\\") != NULL)
