@@ -84,6 +84,9 @@ static struct answer answer_of(
 
 	if (event->kind == EVENT_KIND(DHCP_DISCOVER))
 		return (struct answer){EXCHANGE(REQUESTED), BOOT_CAUSE(NO_OFFER)};
+	/* The machine has accepted the offer, and may get another one. */
+	if (event->kind == EVENT_KIND(DHCP_NAK) && finding->exchange == EXCHANGE(OFFERED))
+		return (struct answer){EXCHANGE(OFFERED), BOOT_CAUSE(DHCP_REFUSED)};
 	if (timeline_event_is_refusal(event->kind))
 		return (struct answer){EXCHANGE(REFUSED),
 			event->cause != BOOT_CAUSE(NONE) ? event->cause : BOOT_CAUSE(DHCP_REFUSED)};

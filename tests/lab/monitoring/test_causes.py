@@ -61,6 +61,15 @@ class Scripted:
         finally:
             raw.close()
 
+    def request(self, ip):
+        """Answers the offer with a request for another address."""
+        raw, fields = RawClient(self.client), ask.message(f"rom-x64 mac={self.mac}")
+        try:
+            offer = raw.repeat("discover", 3, type="discover", **fields)
+            assert raw.repeat("discover", 3, type="request", requested=ip, server=offer["server"], **fields)
+        finally:
+            raw.close()
+
     def get(self, *paths, scheme="http"):
         for path in paths:
             self.client.run("curl", "-s", "-o", "/dev/null", "--noproxy", "*", f"{scheme}://{self.node.ip}/{path}")
@@ -109,6 +118,7 @@ CASES = {
     "none": Case("IGNORED", "NOTHING", "profile 'none'", None, lambda m: m.declare("boot: none").dhcp(*UEFI)),
     "no-subnet": Case("NO_SUBNET", "FAILED", "relay 10.99.0.1", None, lambda m: m.discover("10.99.0.1")),
     "no-pool": Case("NO_ADDRESS", "FAILED", "no address", None, lambda m: m.discover("10.92.0.1")),
+    "nak": Case("DHCP_REFUSED", "FAILED", "refused the DHCP request: ", OS, lambda m: m.request("10.77.0.250")),
     "other-server": Case("OFFER_IGNORED", "STALLED", "likely chose another DHCP server", OS, lambda m: m.discover()),
     "proxy": Case("PROXY_IGNORED", "STALLED", "proxy offer", OS, lambda m: m.discover("10.93.0.1")),
     "no-profile": Case("NO_PROFILE", "NOTHING", "no boot profile", None, lambda m: m.dhcp(*UEFI).dhcp()),
