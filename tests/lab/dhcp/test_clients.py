@@ -269,8 +269,12 @@ def test_each_has_its_address_again_after_a_crash(healthy, systems):
     dhclient = systems["dhclient"]
     dhclient.end(signal.SIGKILL)
     dhclient.host.forget_address()
+    log = dhclient.host.dir / "log"
+    bindings = log.read_text().count("bound to")
     dhclient.start()
-    wait_for("dhclient to store the longer lease", lambda: re.search(r"dhcp-lease-time \d{3};[^}]*}\s*$", (dhclient.state / "leases").read_text()))
+    # It rewrites the file when it starts, and logs "bound to" after it has stored the lease.
+    wait_for("dhclient to store its first lease", lambda: log.read_text().count("bound to") > bindings)
+    assert re.search(r"dhcp-lease-time \d{3};[^}]*}\s*$", (dhclient.state / "leases").read_text())
     for system in systems.values():
         system.end(signal.SIGKILL)
         system.host.forget_address()
