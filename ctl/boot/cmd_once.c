@@ -295,8 +295,8 @@ static int fail_waiting(
 	const struct ctl *ctl, enum ctl_exit code, const char *host, uint64_t number)
 {
 	return ctl_fail(ctl, code,
-		"host %s is not armed yet: it is waiting in rollout %" PRIu64
-		". See: pxectl rollout show %" PRIu64,
+		"host %s is not armed yet: it is waiting in rollout %" PRIu64 ". " REMEDY
+		"See: pxectl rollout show %" PRIu64,
 		host, number, number);
 }
 

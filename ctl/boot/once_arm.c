@@ -49,7 +49,7 @@ int once_arm_all(struct ctl *ctl, const struct select_names *names, const struct
 	int result = each_run(ctl, (const char *const *)names->name, names->count, &job);
 
 	if (result != CTL_OK && (armed > 0 || result == CTL_UNKNOWN))
-		ctl_note(ctl, "  To disarm hosts: pxectl boot cancel HOST ...");
+		ctl_note(ctl, "  " REMEDY "To disarm hosts: pxectl boot cancel HOST ...");
 	return result;
 }
 
@@ -160,7 +160,7 @@ int once_arm_check_locks(
 			"profile %s erases a disk, and %zu of the %zu selected hosts %s locked. No host "
 			"was armed%s",
 			profile, locked, names->count, locked == 1 ? "is" : "are",
-			locked < names->count ? "\n" ONCE_ARM_SKIP_ADVICE : "");
+			locked < names->count ? "\n" REMEDY ONCE_ARM_SKIP_ADVICE : "");
 	return uncovered != NULL && isatty(STDIN_FILENO)
 		       ? confirm_uncovered(ctl, uncovered, uncovered_count, profile)
 		       : CTL_OK;

@@ -213,7 +213,8 @@ static int verdict(const struct once_wait *wait)
 		if (!wait->hosts[i].is_over) {
 			return ctl_fail(wait->ctl, CTL_NO,
 				"%s, but %zu of %zu one-time boots have not "
-				"ended; they stay in effect. To keep waiting: pxectl boot show "
+				"ended; they stay in effect. " REMEDY
+				"To keep waiting: pxectl boot show "
 				"%s --wait",
 				ctl_is_ending() ? "interrupted" : "--timeout has expired",
 				wait->count - wait->over, wait->count, wait->hosts[i].host);
@@ -222,7 +223,8 @@ static int verdict(const struct once_wait *wait)
 	if (wait->good == wait->count)
 		return CTL_OK;
 	return ctl_fail(wait->ctl, CTL_NO,
-		"%zu of %zu one-time boots did not succeed. For details: pxectl boot log %s",
+		"%zu of %zu one-time boots did not succeed. " REMEDY
+		"For details: pxectl boot log %s",
 		wait->count - wait->good, wait->count,
 		wait->count == 1 ? wait->hosts[0].host : "HOST");
 }

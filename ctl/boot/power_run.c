@@ -105,7 +105,8 @@ static void tell_notes(const struct power_run *run, const Pxe__PowerReport *repo
 			event_text_clean(report->note, text, sizeof text));
 	if (order->pxe && order->once == NULL && !report->changed)
 		ctl_note(run->ctl,
-			"%s: it was not restarted; to boot it from the network now: pxectl host "
+			"%s: it was not restarted; " REMEDY
+			"to boot it from the network now: pxectl host "
 			"power cycle %s --pxe",
 			report->host, report->host);
 }
@@ -272,6 +273,7 @@ static int on_reply(struct power_run *run, const Pxe__AdminReply *reply)
 		return post(run, index);
 	}
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
+		ctl_record_refusal(run->ctl, reply);
 		power_run_fail(run, index, ctl_exit_of(reply->status), reply->message);
 	} else if (reply->body_case == PXE__ADMIN_REPLY__BODY_POWER) {
 		power_run_report(run, index, reply->power);
@@ -366,7 +368,7 @@ static void tell_failed(const struct power_run *run)
 
 	if (list_failed(run, true, names) > 0 && run->order->once != NULL)
 		ctl_note(run->ctl,
-			"these hosts are still set to boot %s at their next start: %s\n"
+			"these hosts are still set to boot %s at their next start: %s\n" REMEDY
 			"  To undo that: pxectl boot cancel HOST ...",
 			run->order->once, names);
 	count = list_failed(run, false, names);

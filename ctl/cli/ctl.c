@@ -30,7 +30,7 @@ const char *ctl_exit_name(enum ctl_exit code)
 	return (size_t)code < ARRAY_COUNT(names) ? names[code] : NULL;
 }
 
-/* The text of a message, without the passwords of URLs; the caller frees it. */
+/* The text of a message, with its REMEDY mark and without the passwords of URLs; the caller frees it. */
 __attribute__((format(printf, 2, 0))) static char *format_message(
 	const struct ctl *ctl, const char *format, va_list args)
 {
@@ -38,10 +38,9 @@ __attribute__((format(printf, 2, 0))) static char *format_message(
 
 	strbuf_vprintf(&buffer, format, args);
 	char *plain = strbuf_take(&buffer);
-	const size_t remedy_at = remedy_unmark(plain);
 
 	if (ctl->omits_remedies)
-		plain[remedy_fact_bytes(plain, remedy_at)] = '\0';
+		plain[remedy_fact_bytes(plain, remedy_unmark(plain))] = '\0';
 	char *text = url_mask_text(plain);
 
 	free(plain);
@@ -56,13 +55,17 @@ __attribute__((format(printf, 4, 0))) static void fail(const struct ctl *ctl, co
 
 	strbuf_add(&out, original);
 	free(original);
+	const char *mark = strchr(text, REMEDY[0]);
+
 	for (char *c = text; *c != '\0'; c++)
-		if (((unsigned char)*c < ' ' && *c != '\n' && *c != '\t') || *c == 0x7f)
+		if (((unsigned char)*c < ' ' && *c != '\n' && *c != '\t' && c != mark) ||
+			*c == 0x7f)
 			*c = '?'; /* texts of nodes may quote what a stranger sent */
-	fprintf(ctl->err, "%spxectl:%s %s\n", ctl->color ? "\033[31m" : "",
-		ctl->color ? "\033[0m" : "", text);
 	ctl_record_remark(ctl, "errors",
 		&(struct ctl_remark){.kind = ctl_exit_name(code), .field = field, .text = text});
+	(void)remedy_unmark(text);
+	fprintf(ctl->err, "%spxectl:%s %s\n", ctl->color ? "\033[31m" : "",
+		ctl->color ? "\033[0m" : "", text);
 }
 
 int ctl_fail(const struct ctl *ctl, enum ctl_exit code, const char *format, ...)
@@ -100,7 +103,11 @@ static void print_remark(FILE *out, enum ctl_label label, const char *text)
 	static const char *const labels[] = {
 		[CTL_PLAIN] = "", [CTL_HINT] = "note: ", [CTL_WARNING] = "warning: "};
 
-	fprintf(out, "%s%s\n", labels[label], text);
+	char *whole = mem_strdup(text);
+
+	(void)remedy_unmark(whole);
+	fprintf(out, "%s%s\n", labels[label], whole);
+	free(whole);
 }
 
 static void record_remark(
@@ -231,11 +238,11 @@ enum ctl_exit ctl_confirm(const struct ctl *ctl, const char *question)
 		ctl_fail(ctl, CTL_USAGE,
 			"%s\n  This requires confirmation: run it in a terminal, or with --yes",
 			question);
-		ctl_record(ctl,
-			json_pack("{s:{s:o}}", "confirmation", "text", msg_json_text(question)));
+		ctl_record(ctl, json_pack("{s:o}", "confirmation", ctl_text_members(question)));
 		return CTL_USAGE;
 	}
-	fprintf(ctl->err, "%s\nContinue? [y/N] ", question);
+	print_remark(ctl->err, CTL_PLAIN, question);
+	fputs("Continue? [y/N] ", ctl->err);
 	fflush(ctl->err);
 	if (wait_for_input() && fgets(answer, sizeof answer, stdin) != NULL &&
 		(strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0))

@@ -165,6 +165,20 @@ static json_t *optional_number(unsigned number)
 	return number != 0 ? json_integer(number) : NULL;
 }
 
+json_t *ctl_text_members(const char *message)
+{
+	const bool is_marked = strchr(message, REMEDY[0]) != NULL;
+	char *text = mem_strdup(message);
+	const size_t remedy_at = remedy_unmark(text);
+	json_t *members = mem_check(json_pack("{s:o}", "text", msg_json_text(text)));
+
+	text[remedy_at > 0 ? remedy_fact_bytes(text, remedy_at) : 0] = '\0';
+	if (is_marked)
+		json_object_set_new(members, "fact", msg_json_text(text));
+	free(text);
+	return members;
+}
+
 void ctl_record_refusal(const struct ctl *ctl, const Pxe__AdminReply *reply)
 {
 	struct ctl_report *report = ctl->report;
@@ -205,18 +219,26 @@ void ctl_record_remark(const struct ctl *ctl, const char *list, const struct ctl
 	pthread_mutex_unlock(&report->lock);
 	if (is_full)
 		return;
-	json_t *item = json_pack("{s:s, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "kind",
-		remark->kind != NULL ? remark->kind : "other", "text", msg_json_text(remark->text),
-		"name", optional_text(report->subject), "field", optional_text(remark->field),
-		"remedy", optional_text(remark->remedy), "file", optional_text(remark->file),
-		"line", optional_number(remark->line), "column", optional_number(remark->column));
+	json_t *item = json_pack("{s:s}", "kind", remark->kind != NULL ? remark->kind : "other");
+
+	json_object_update_new(item, ctl_text_members(remark->text));
+	json_object_update_new(
+		item, json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "name",
+			      optional_text(report->subject), "field", optional_text(remark->field),
+			      "remedy", optional_text(remark->remedy), "file",
+			      optional_text(remark->file), "line", optional_number(remark->line),
+			      "column", optional_number(remark->column)));
 
 	if (strcmp(list, "errors") == 0)
 		add_refusal(report, remark->text, item);
+	json_t *result =
+		json_pack("{s:s, s:s*}", "text", json_string_value(json_object_get(item, "text")),
+			"fact", json_string_value(json_object_get(item, "fact")));
+
 	merge(report, json_pack("{s:[o]}", list, item));
 	if (report->subject != NULL && strcmp(list, "errors") == 0)
-		ctl_record_result(ctl, report->subject, NULL,
-			json_pack("{s:o}", "text", msg_json_text(remark->text)));
+		ctl_record_result(ctl, report->subject, NULL, json_incref(result));
+	json_decref(result);
 }
 
 /* ---- documents of a command's own */

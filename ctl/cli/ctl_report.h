@@ -55,6 +55,9 @@ void ctl_record(const struct ctl *ctl, json_t *part);
 void ctl_record_done(const struct ctl *ctl, json_t *part);
 /* A message as an object, for the two functions above. */
 json_t *ctl_message_json(const ProtobufCMessage *message);
+/* An object with the member "text". If the message has a REMEDY mark, "fact" is what precedes it, which
+ * is empty for a message that only advises a command. */
+json_t *ctl_text_members(const char *message);
 
 /* `list` is "warnings", "notes" or "errors". Prints nothing. */
 void ctl_record_remark(const struct ctl *ctl, const char *list, const struct ctl_remark *remark);

@@ -68,8 +68,9 @@ static int add_matching(const struct ctl *ctl, const Pxe__ObjectList *hosts, con
 	}
 	if (result == CTL_OK && !any) {
 		return ctl_fail(ctl, CTL_NOT_FOUND,
-			word[0] == '@' ? "no host names the group '%s'; see: pxectl host list"
-				       : "no host matches '%s'; see: pxectl host list",
+			word[0] == '@' ? "no host names the group '%s'; " REMEDY
+					 "see: pxectl host list"
+				       : "no host matches '%s'; " REMEDY "see: pxectl host list",
 			word[0] == '@' ? word + 1 : word);
 	}
 	return result;
@@ -221,7 +222,8 @@ static int add_members(
 	free(is_member);
 	if (result == CTL_OK && !any) {
 		return ctl_fail(ctl, CTL_NOT_FOUND,
-			"no host belongs to a group '%s'; see: pxectl group list", word + 1);
+			"no host belongs to a group '%s'; " REMEDY "see: pxectl group list",
+			word + 1);
 	}
 	return result;
 }
@@ -270,7 +272,7 @@ static void warn_left_out(struct ctl *ctl, const Pxe__ObjectList *hosts, const c
 	}
 	if (left.count > 0) {
 		ctl_warn(ctl, "left_out",
-			"this command leaves out hosts that only match the group %s: %s\n"
+			"this command leaves out hosts that only match the group %s: %s\n" REMEDY
 			"  To include them (%zu host%s): $(pxectl -o name host list @%s)",
 			group, select_names_text(&left, text), left.count,
 			left.count == 1 ? "" : "s", group);

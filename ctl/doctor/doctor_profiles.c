@@ -7,9 +7,11 @@
 #include "ctl/doctor/doctor.h"
 #include "ctl/image/transfer/image_needs.h"
 #include "proto/base/array.h"
+#include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/answer_report.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* The faulty lines themselves, so that an edited copy is found as long as it has them. */
@@ -129,8 +131,11 @@ static void check_grub(struct doctor *doctor, const Pxe__ObjectList *list)
 static void on_usual(void *ctx, const char *text)
 {
 	struct doctor *doctor = ctx;
+	char *whole = mem_strdup(text);
 
-	finding_add(&doctor->list, FINDING_WARN, "erasure", "%s", text);
+	(void)remedy_unmark(whole);
+	finding_add(&doctor->list, FINDING_WARN, "erasure", "%s", whole);
+	free(whole);
 }
 
 void doctor_profiles(struct doctor *doctor)

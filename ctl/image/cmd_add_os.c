@@ -329,7 +329,8 @@ static int put_profile(struct add_os *add)
 	put.profile = add->profile;
 	result = client_change(add->ctl, &command, &done);
 	if (result == CTL_CONFLICT && is_new)
-		ctl_note(add->ctl, "  To replace it and keep its variables, add --replace");
+		ctl_note(add->ctl,
+			"  " REMEDY "To replace it and keep its variables, add --replace");
 	if (result != CTL_OK)
 		return result;
 	objects_print_done(add->ctl, "profile", add->name, is_new ? "added" : "replaced",

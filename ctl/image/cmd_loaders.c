@@ -183,7 +183,8 @@ static int add_installed(struct ctl *ctl)
 			continue;
 		if (is_from_release(ctl, &lists, image)) {
 			ctl_note(ctl,
-				"kept: %s, which is a signed release; to replace it with the "
+				"kept: %s, which is a signed release; " REMEDY
+				"to replace it with the "
 				"package's unsigned files: pxectl image add-loaders %s",
 				image->name, image->name);
 			made++;
@@ -238,7 +239,8 @@ static int check_usage(const struct ctl *ctl, const struct invocation *in)
 		}
 		if (!is_packaged(image) && !has_from) {
 			return ctl_fail(ctl, CTL_USAGE,
-				"Debian has no package of %s; download it, then run: pxectl image "
+				"Debian has no package of %s; " REMEDY
+				"download it, then run: pxectl image "
 				"add-loaders %s --from FILE",
 				image->name, image->name);
 		}

@@ -44,7 +44,7 @@ static void note_firmware(const struct ctl *ctl, const struct image_file_at *fil
 	else if (disc.is_iso)
 		ctl_hint(ctl, "%s is not a bootable disc", file->path);
 	if (disc.bios == EL_TORITO_BIOS_EMULATED)
-		ctl_hint(ctl, "on bios it requires MEMDISK, which is in the image pxelinux: "
+		ctl_hint(ctl, "on bios it requires MEMDISK, which is in the image pxelinux: " REMEDY
 			      "pxectl image add-loaders pxelinux");
 }
 

@@ -202,7 +202,7 @@ static int run_plan(struct run *run, bool is_first)
 		run->if_revision != run->have.revision) {
 		result = ctl_fail(run->ctl, CTL_CONFLICT,
 			"the configuration is at revision %" PRIu64 ", not %" PRIu64
-			": it has changed; review the differences again: pxectl diff",
+			": it has changed; " REMEDY "review the differences again: pxectl diff",
 			run->have.revision, run->if_revision);
 	}
 	if (result == CTL_OK && is_first)
@@ -379,7 +379,8 @@ static int plan_after_push(struct run *run)
 	if (result == CTL_OK && run->if_revision != 0 && !site_plan_is_same(&before, &run->have)) {
 		result = ctl_fail(run->ctl, CTL_CONFLICT,
 			"the configuration changed while images were pushed: the images were "
-			"pushed, but nothing else was applied; review the differences again: "
+			"pushed, but nothing else was applied; " REMEDY
+			"review the differences again: "
 			"pxectl diff");
 	}
 	return result == CTL_OK ? confirm(run) : result;
@@ -430,12 +431,14 @@ static int tell_refusal(const struct run *run, int result)
 			"%s changed: none of the %zu changes was applied", nothing, total);
 	if (result == CTL_UNKNOWN)
 		ctl_fail(run->ctl, CTL_UNKNOWN,
-			"%zu of %zu changes are confirmed, and more may have been applied. To list "
+			"%zu of %zu changes are confirmed, and more may have been applied. " REMEDY
+			"To list "
 			"those that remain: pxectl diff",
 			made, total);
 	else
 		ctl_fail(run->ctl, (enum ctl_exit)result,
-			"only %zu of %zu changes were applied. To list those that remain: pxectl diff. "
+			"only %zu of %zu changes were applied. " REMEDY
+			"To list those that remain: pxectl diff. "
 			"It is safe to run it again: a change is never applied twice",
 			made, total);
 	if (!run->plan.together)

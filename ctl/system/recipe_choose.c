@@ -41,7 +41,8 @@ static int refuse_word(const struct ctl *ctl, const struct recipe_set *set, cons
 	for (size_t i = 0; i < count; i++)
 		strbuf_printf(&out, "%s%s", i == 0 ? "\n  Known systems: " : ", ", names[i]);
 	return ctl_fail(ctl, CTL_USAGE,
-		"%s\n  Their releases and variables: pxectl profile add-os --list\n  Omit the "
+		"%s\n  " REMEDY
+		"Their releases and variables: pxectl profile add-os --list\n  Omit the "
 		"system to detect it from the image, or use pxectl profile add",
 		text);
 }
@@ -89,7 +90,8 @@ int recipe_choose_refuse_no_image(
 				&out, recipe->obtain, release != NULL ? release->name : "RELEASE");
 	}
 	return ctl_fail(ctl, CTL_NOT_FOUND,
-		"%s\n  Push the installer first, or name its image with --image%s", error, text);
+		"%s\n  " REMEDY "Push the installer first, or name its image with --image%s", error,
+		text);
 }
 
 static void append_conditions(struct strbuf *out, const struct recipe *recipe)
@@ -127,11 +129,12 @@ static int refuse_no_match(const struct recipe_job *job, const struct recipe_set
 	}
 	if (other.recipe != NULL) {
 		strbuf_printf(&out,
-			"\n  To use it as that system: pxectl profile add-os %s NAME --image %s",
+			"\n  " REMEDY
+			"To use it as that system: pxectl profile add-os %s NAME --image %s",
 			other.recipe->name, image);
 	} else {
 		strbuf_printf(&out,
-			"\n  See its files: pxectl image show %s"
+			"\n  " REMEDY "See its files: pxectl image show %s"
 			"\n  See the recipes: pxectl profile add-os --list",
 			image);
 	}
@@ -152,7 +155,8 @@ static int check_release(struct recipe_job *job, const char *word, const char *i
 	if (recipe_release_of(match->recipe, match->release) == named)
 		return CTL_OK;
 	return ctl_fail(job->ctl, CTL_NOT_FOUND,
-		"image %s is not %s: it contains %s\n  Push release %s, or use the image as it "
+		"image %s is not %s: it contains %s\n  " REMEDY
+		"Push release %s, or use the image as it "
 		"is: pxectl profile add-os NAME --image %s",
 		image, word, recipe_match_text(match, system), named->name, image);
 }

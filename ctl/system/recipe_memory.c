@@ -19,7 +19,7 @@ static const char *nfs_obstacle(const struct recipe_job *job, bool cluster_has_n
 	if (job->match.recipe->nfs_args == NULL)
 		return "this system's recipe has no arguments for NFS; remove the option";
 	if (!cluster_has_nfs)
-		return "NFS is off; enable it with pxectl cluster set nfs=yes";
+		return "NFS is off; " REMEDY "enable it with pxectl cluster set nfs=yes";
 	if (!can_be_mounted(job))
 		return "the name of the system's directory has special characters; push only that "
 		       "directory";
@@ -79,7 +79,8 @@ void recipe_memory_note(const struct recipe_job *job, const Pxe__Profile *profil
 		ctl_hint(job->ctl, "the system needs %s of memory", recipe->memory);
 	if (job->by_nfs)
 		ctl_hint(job->ctl,
-			"the machine copies its system by NFS (ports 111 and 2049). If it cannot, "
+			"the machine copies its system by NFS (ports 111 and 2049). " REMEDY
+			"If it cannot, "
 			"add --replace --by http, which needs more memory");
 	else if (job->replaced != NULL && memory_need_relies_on_nfs(job->replaced))
 		ctl_hint(job->ctl, "the machine now loads its system by HTTP instead of NFS");

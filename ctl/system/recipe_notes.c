@@ -63,8 +63,8 @@ static void warn_of_variable(const struct recipe_job *job, const Pxe__Profile *p
 	if (job->ctl->omits_remedies)
 		ctl_caution(job->ctl, "%s. Add --var %s=VALUE", fact, name);
 	else
-		ctl_caution(job->ctl, "%s. %s pxectl profile set %s --var %s=VALUE", fact, lead,
-			profile->name, name);
+		ctl_caution(job->ctl, "%s. " REMEDY "%s pxectl profile set %s --var %s=VALUE", fact,
+			lead, profile->name, name);
 	free(fact);
 }
 
@@ -209,7 +209,7 @@ static bool note_secret(void *ctx, const char *name)
 	for (size_t i = 0; i < named->count; i++)
 		if (strcmp(named->name[i], name) == 0)
 			return true;
-	ctl_note(named->ctl, "next: pxectl secret set %s   (unless it is set)", name);
+	ctl_note(named->ctl, REMEDY "next: pxectl secret set %s   (unless it is set)", name);
 	named->name[named->count++] = arena_copy(named->arena, name, strlen(name));
 	return named->count < NOTES_VARS_MAX;
 }
@@ -335,5 +335,5 @@ void recipe_notes(const struct recipe_job *job, const Pxe__Profile *profile)
 	note_erasing(job, profile);
 	rule_profile_each_secret(profile, note_secret,
 		&(struct named_secrets){.ctl = job->ctl, .arena = &job->medium->arena});
-	ctl_note(job->ctl, "next: pxectl boot once HOST %s --wait", profile->name);
+	ctl_note(job->ctl, REMEDY "next: pxectl boot once HOST %s --wait", profile->name);
 }

@@ -124,7 +124,8 @@ static int check_name(const struct recipe_job *job, const char *name)
 		strbuf_item(&list, ", ", "%s", recipe->vars[i].name);
 	}
 	return ctl_fail_field(job->ctl, "secret", CTL_USAGE,
-		"--secret %s: the variables that recipe %s can take from secrets are: %s. For other "
+		"--secret %s: the variables that recipe %s can take from secrets are: %s. " REMEDY
+		"For other "
 		"secrets, write {{secret.NAME}} in your own answer file (--answers)",
 		name, recipe->name, names[0] != '\0' ? names : "none");
 }

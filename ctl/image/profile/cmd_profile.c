@@ -42,7 +42,8 @@ static int check_unused(struct ctl *ctl, const char *name, const char *image)
 
 		if (strcmp(profile->name, name) == 0)
 			result = ctl_fail(ctl, CTL_CONFLICT,
-				"profile %s already exists. To give it another disk image: pxectl image push %s FILE --disk",
+				"profile %s already exists. " REMEDY
+				"To give it another disk image: pxectl image push %s FILE --disk",
 				name, image);
 		else if (strcmp(profile->disk_image, image) == 0 ||
 			 strcmp(profile->image, image) == 0)
@@ -78,7 +79,8 @@ static int check_existence(struct ctl *ctl, const char *name, const char *system
 	if (result != CTL_OK || exists != is_new)
 		return result;
 	return is_new ? ctl_fail(ctl, CTL_CONFLICT,
-				"profile %s already exists. To update its disk image: pxectl profile set %s --disk-image %s",
+				"profile %s already exists. " REMEDY
+				"To update its disk image: pxectl profile set %s --disk-image %s",
 				name, name, system)
 		      : ctl_fail(ctl, CTL_NOT_FOUND, "there is no profile '%s'", name);
 }

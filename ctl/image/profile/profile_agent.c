@@ -70,7 +70,7 @@ static const Pxe__ImageVersion *find_image(const struct ctl *ctl, const struct i
 		version = image_lists_find(lists, &ref, error, sizeof error);
 	if (version != NULL && has_file(version, file))
 		return version;
-	ctl_fail(ctl, CTL_NOT_FOUND, "image %s %s: %s", name,
+	ctl_fail(ctl, CTL_NOT_FOUND, "image %s %s: " REMEDY "%s", name,
 		version == NULL ? "does not exist" : mismatch, remedy);
 	return NULL;
 }

@@ -287,8 +287,8 @@ static int convert(struct disk *disk)
 	struct image_set source = {0};
 
 	if (image_archive_kind(disk->name) == IMAGE_ARCHIVE_DISC)
-		return refuse(disk,
-			"is an ISO, not a disk image: push it without --disk, then run pxectl profile add-os");
+		return refuse(disk, "is an ISO, not a disk image: " REMEDY
+				    "push it without --disk, then run pxectl profile add-os");
 	if (is_stated_too_large(disk->name))
 		return refuse(disk, TOO_LARGE);
 	int result =

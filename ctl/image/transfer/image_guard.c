@@ -352,7 +352,7 @@ int image_guard_loaders(struct ctl *ctl, const char *name, const Pxe__ImageVersi
 		return result;
 	snprintf(text, sizeof text,
 		"image %s holds boot loaders (%s). Without its file %s, machines that need it "
-		"cannot boot; to restore it: pxectl image add-loaders %s",
+		"cannot boot; " REMEDY "to restore it: pxectl image add-loaders %s",
 		name, image->help, lost, name);
 	if (can_ask(ctl))
 		return (int)ctl_confirm(ctl, text);

@@ -192,9 +192,9 @@ void image_needs_warn(struct ctl *ctl, const char *image)
 		check_builtin_loaders(&needs);
 	}
 	if (needs.count > 0 && needs.previous != NULL) {
-		char *line = mem_printf(
-			"  Machines that need these files cannot boot. To return to the previous "
-			"version: pxectl image tag %s@prev\n",
+		char *line = mem_printf("  Machines that need these files cannot boot. " REMEDY
+					"To return to the previous "
+					"version: pxectl image tag %s@prev\n",
 			image);
 		ctl_print_remarks(ctl, CTL_PLAIN, NULL, line);
 		free(line);

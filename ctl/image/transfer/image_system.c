@@ -68,13 +68,15 @@ static void note_recognised(
 		add_note(out, CTL_HINT,
 			mem_strdup(
 				"a profile for this system contains values from the medium. Update "
-				"any profile created for an earlier version of the image: pxectl profile "
+				"any profile created for an earlier version of the image: " REMEDY
+				"pxectl profile "
 				"add-os NAME --replace"));
 	}
 	if (recipe->var_count > 0)
 		add_note(out, CTL_PLAIN,
-			mem_printf("variables: pxectl profile add-os --list %s", recipe->name));
-	add_note(out, CTL_PLAIN, mem_printf("next: %s", next));
+			mem_printf(
+				REMEDY "variables: pxectl profile add-os --list %s", recipe->name));
+	add_note(out, CTL_PLAIN, mem_printf(REMEDY "next: %s", next));
 }
 
 static void note_unrecognised(struct image_system *out, const char *image,
@@ -89,14 +91,16 @@ static void note_unrecognised(struct image_system *out, const char *image,
 			mem_strdup(
 				"no recipe recognises this ISO. A small, self-contained ISO can boot as it is"));
 		add_note(out, CTL_PLAIN,
-			mem_printf("next:%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO,
+			mem_printf(REMEDY
+				"next:%s pxectl profile add %s --image %s --iso " IMAGE_SET_ISO,
 				keeps_iso ? ""
 					  : " repeat this command with --keep-iso, then\n     ",
 				image, image));
 	} else if (file != NULL) {
 		add_note(out, CTL_HINT,
 			mem_printf(
-				"the ISO was not unpacked, so its system was not recognised. To boot it "
+				"the ISO was not unpacked, so its system was not recognised. " REMEDY
+				"To boot it "
 				"as it is: pxectl profile add %s --image %s --iso '%s'",
 				image, image, file->path));
 	}

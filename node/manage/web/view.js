@@ -2,6 +2,7 @@
 
 import {drawAudit} from "./audit.js";
 import {h, patch, rowsInView} from "./base/draw.js";
+import {withoutRemedy} from "./base/messages.js";
 import {canonical, capitalised, clock, count, duration, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
 import {drawGraphs} from "./boots/graphs.js";
 import {hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
@@ -19,12 +20,13 @@ import {talk} from "./session/talk.js";
 import {drawWorks} from "./tasks/work.js";
 
 /** @type {Values & {status: Api.Status, boots: Map<string, Api.Boot>, images: Api.Image[], versions: Api.ImageVersion[],
- *   once: Api.Once[], effects: Api.ProfileEffect[], hosts: Api.Host[], machines: MachineRow[], settings: Api.Settings, kinds: Kind[]}} */
+ *   once: Api.Once[], effects: Api.ProfileEffect[], hosts: Api.Host[], locks: Map<string, Api.HostLock>,
+ *   machines: MachineRow[], settings: Api.Settings, kinds: Kind[]}} */
 export const seen = {
 	me: null, /* {name, role} of the token */
 	status: null, statusAt: 0, ahead: 0, /* of the cluster's clock before this one's, ms */
 	boots: new Map(), /* "MAC started" -> boot */
-	machines: null, images: null, versions: [], profiles: [], once: [], lockedGroups: [], byMac: new Map(), heard: new Map(), /* MAC -> newest event of a boot */
+	machines: null, images: null, versions: [], profiles: [], once: [], locks: new Map(), byMac: new Map(), heard: new Map(), /* MAC -> newest event of a boot */
 	effects: [], /* what each profile does, as the node concludes */
 	bootsRead: false, hosts: [], minutes: [],
 	kinds: [], objects: {}, /* plural -> objects as forms have them; all kinds but hosts */
@@ -97,11 +99,17 @@ function problemRemedy(kind) {
 	return kind === "boot" ? [lacksIpxe() && addLoadersButton(".plain"), tab("profiles"), tab("images")] : ["pool", "subnet"].includes(kind) && tab("subnets");
 }
 
+/** The remedy of a problem is about pxectl commands, so it is shown only on request.
+ * @param {string} text of a warning @param {Api.Problem | undefined} problem that has this text */
+function warningNote(text, problem) {
+	return {level: "warn", text: withoutRemedy({text, remedy: problem?.remedy}), advice: problem?.remedy, remedy: problemRemedy(problem?.kind)};
+}
+
 /** What stands in the way, each with its remedy: in the cluster's own words, and what only a browser can know.
  * @param {Api.Status} status */
 function notes(status) {
-	/** @type {{level: string, text: string, remedy?: any, links?: Api.Boot[]}[]} */
-	const found = status.warnings.map((text) => ({level: "warn", text, remedy: problemRemedy(status.problems?.find((problem) => problem.text === text)?.kind)}));
+	/** @type {{level: string, text: string, advice?: string, remedy?: any, links?: Api.Boot[]}[]} */
+	const found = status.warnings.map((text) => warningNote(text, status.problems?.find((problem) => problem.text === text)));
 	const stuck = stuckBoots();
 	if (stuck.length > 0)
 		found.push({level: "warn", text: `${count(stuck.length, "machine")} did not boot in the last 15 minutes: `, links: stuck});
@@ -125,7 +133,7 @@ function drawVerdict(status) {
 			` · DHCP ${status.dhcp || "off"} · ${count(status.leases, "lease")}`),
 		found.length > 0 && h("ul.notes", {}, found.map((note) => h(`li.${note.level}`, {key: note.level + note.text}, h("span", {}, note.text,
 			(note.links || []).slice(0, 8).map((boot, i) => [i > 0 && ", ", h("a.link", {key: boot.mac, href: linkTo(boot.mac)}, bootName(boot))]), note.links && note.links.length > 8 && " …"),
-			note.remedy && h("div.links", {}, note.remedy)))));
+			note.remedy && h("div.links", {}, note.remedy), note.advice && h("details", {}, h("summary", {}, "On the command line"), h("span", {}, note.advice))))));
 }
 
 /* ---- nodes, pools, images */

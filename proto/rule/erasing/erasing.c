@@ -3,6 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/kind.h"
 
@@ -84,9 +85,9 @@ static void report_finish(struct report *report, const char *verb, erasing_warn 
 
 		if (warning->omitted > 0)
 			strbuf_printf(&warning->scopes, " and %zu more", warning->omitted);
-		text = mem_printf(
-			"profile %.63s %s the usual profile of %s. %s. To install once, use "
-			"the profile local, and run: pxectl boot once HOST %.63s",
+		text = mem_printf("profile %.63s %s the usual profile of %s. %s. " REMEDY
+				  "To install once, use "
+				  "the profile local, and run: pxectl boot once HOST %.63s",
 			profile->name, verb, warning->scopes.text,
 			profile->disk_image[0] != '\0'
 				? "It erases a disk, and does not start as a usual profile"

@@ -3,6 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/rule/kind.h"
 
 #include <stdio.h>
@@ -18,7 +19,8 @@ void erasing_lock_text(
 {
 	snprintf(ret_text, ERASING_LOCK_TEXT_BYTES,
 		"the lock of %.70s does not cover profile %.63s, because the cluster cannot tell "
-		"whether it erases a disk. Declare that: pxectl profile set %.63s --erases yes|no",
+		"whether it erases a disk. " REMEDY
+		"Declare that: pxectl profile set %.63s --erases yes|no",
 		lock, profile, profile);
 }
 

@@ -145,6 +145,35 @@ def test_a_refusal_names_its_field_and_the_object_in_the_way(healthy, tools):
     node.pxectl("group", "remove", "used")
 
 
+def test_the_locks_of_hosts_include_those_of_groups_that_match(healthy, tools):
+    node, viewer = healthy.nodes[1], tools["viewer"]
+    node.pxectl("group", "add", "kept", "--match", "mac=52:54:00:5c:*", "--locked", "yes")
+    node.pxectl("host", "add", "matched", "--mac", "52:54:00:5c:00:01")
+    assert [(lock["host"], lock["by_name"]) for lock in viewer.get(node, "/hosts?locks=true")["locks"]] == [("matched", "kept")]
+    node.pxectl("-y", "host", "remove", "matched")
+    node.pxectl("-y", "group", "remove", "kept")
+
+
+def test_a_viewer_sets_no_login_and_only_an_admin_sets_service_addresses(healthy, tools):
+    for role, method, path, body in [("viewer", "POST", "/bmc-logins", {"host": "n", "user": "u", "password": "p"}),
+                                     ("viewer", "DELETE", "/bmc-logins/n", {}),
+                                     ("viewer", "POST", "/run/image-add-agent", {}),
+                                     ("viewer", "POST", "/run/profile-add-disk", {"name": "p", "disk_image": "i"}),
+                                     ("viewer", "POST", "/run/service-set", {"service": "none"}),
+                                     ("operator", "POST", "/run/service-set", {"service": "none"})]:
+        assert tools[role].curl(healthy.nodes[1], path, "-X", method, data=json.dumps(body))[0] == 403, (role, path)
+
+
+def test_a_report_has_the_fact_of_a_message_apart_from_its_advice(healthy):
+    done = healthy.nodes[1].pxectl("-o", "json", "host", "set", "absent*", "--locked", "yes", check=False)
+    error = json.loads(done.stdout)["errors"][0]
+    assert error["text"] == f"{error['fact']}; see: pxectl host list" and error["text"] in done.stderr
+    healthy.nodes[1].pxectl("host", "add", "unwired", "--mac", "52:54:00:5d:00:01")
+    report = json.loads(healthy.nodes[1].pxectl("-y", "-o", "json", "host", "power", "off", "unwired", check=False).stdout)
+    healthy.nodes[1].pxectl("-y", "host", "remove", "unwired")
+    assert (report["errors"][0]["field"], report["results"][0]["fact"]) == ("bmc", "the host has no BMC")
+
+
 def test_changes_are_those_of_pxectl_with_its_rights_and_audit(healthy, client, tools):
     first, second, _ = healthy.nodes
     operator = tools["operator"]

@@ -271,7 +271,7 @@ static void warn_of_shared_uuid(
 			ERASES(YES))
 		warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0,
 			"host %s has the UUID of another host, and counts as another board with the "
-			"same UUID. If it is the same machine, that host's lock does not protect it: "
+			"same UUID. If it is the same machine, that host's lock does not protect it: " REMEDY
 			"run pxectl boot cancel %s",
 			host->name, host->name);
 }

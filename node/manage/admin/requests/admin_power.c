@@ -62,7 +62,8 @@ static int open_login(const struct admin *admin, const Pxe__Host *host,
 	}
 	if (rc == -ENOENT)
 		snprintf(ret_text, ADMIN_TEXT_BYTES,
-			"no login is stored for %s; to set one: pxectl host power login %s",
+			"no login is stored for %s; " REMEDY
+			"to set one: pxectl host power login %s",
 			host->bmc, host->name);
 	else if (rc != 0)
 		snprintf(ret_text, ADMIN_TEXT_BYTES,
@@ -88,13 +89,14 @@ static const char *refuse_twin(
 	if (twin == NULL)
 		return NULL;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
-		"%s is also the BMC of host %s, so the wrong machine might be switched. Correct one of them: "
+		"%s is also the BMC of host %s, so the wrong machine might be switched. " REMEDY
+		"Correct one of them: "
 		"pxectl host set NAME --bmc redfish://ADDRESS",
 		host->bmc, twin->name);
 	return ret_text;
 }
 
-/* NULL, or what is missing, in ret_text. */
+/* NULL, or what is missing. A text in ret_text may have a REMEDY mark. */
 const char *admin_power_refuse(const struct admin *admin, const Pxe__Host *host,
 	Pxe__PowerAction action, char ret_text[ADMIN_TEXT_BYTES])
 {
@@ -115,7 +117,8 @@ const char *admin_power_refuse(const struct admin *admin, const Pxe__Host *host,
 	if (action == ON && can_wake(host))
 		return NULL;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
-		"the host has no BMC; to set one: pxectl host set %s --bmc redfish://ADDRESS%s",
+		"the host has no BMC; " REMEDY
+		"to set one: pxectl host set %s --bmc redfish://ADDRESS%s",
 		host->name,
 		can_wake(host) ? " (without one it can only be switched on, by Wake-on-LAN)" : "");
 	return ret_text;
@@ -309,6 +312,8 @@ static void start(struct admin_pending *pending)
 				      : admin_power_refuse(admin, host, wish.goal.action, text);
 	int rc;
 
+	if (refusal == text)
+		(void)remedy_unmark(text);
 	if (refusal != NULL || host->bmc[0] == '\0') {
 		pending->awaits_wake = refusal == NULL && pending->on_ready != NULL;
 		if (refusal != NULL)
@@ -399,6 +404,16 @@ static void propose(struct admin_pending *pending, const Pxe__AdminRequest *requ
 	admin_submit(pending, command, what, on_decided);
 }
 
+static void refuse_bmc(struct admin *admin, const struct admin_client *client, char *text)
+{
+	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
+
+	reply.status = PXE__ADMIN_STATUS__ADMIN_INVALID;
+	reply.message = text;
+	admin_reply_refusal(admin, client, reply,
+		&(struct model_refusal){.field = "bmc", .remedy_at = remedy_unmark(text)});
+}
+
 /* False: the request was refused, and the client has its reply. */
 static bool admit(
 	struct admin *admin, const struct admin_client *client, const Pxe__PowerQuery *query)
@@ -413,6 +428,8 @@ static bool admit(
 			"there is no such host; see pxectl host list");
 	else if (refusal != NULL && lacks_data_key(admin, host))
 		admin_reply_unsealed(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED, -EAGAIN);
+	else if (refusal == text)
+		refuse_bmc(admin, client, text);
 	else if (refusal != NULL)
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, "%s", refusal);
 	return host != NULL && refusal == NULL;

@@ -91,6 +91,7 @@ static Pxe__RolloutProblem check_power(const struct admin *admin,
 	if (refusal == NULL)
 		return ROLLOUT_PROBLEM(NONE);
 	snprintf(ret_text, ADMIN_TEXT_BYTES, "%.63s: %.560s", host->name, refusal);
+	(void)remedy_unmark(ret_text);
 	return ROLLOUT_PROBLEM(POWER);
 }
 

@@ -133,7 +133,8 @@ static void check_service_ip(struct status *status, const Pxe__Segment6 *segment
 	if (segment->n_routers == 0 && segment->advertising > 0)
 		admin_status_problem(status, "subnet",
 			"service address %s is outside subnet %s, which has no router, so machines "
-			"that are sent to it cannot boot; replace it with an address in that subnet: "
+			"that are sent to it cannot boot; " REMEDY
+			"replace it with an address in that subnet: "
 			"pxectl cluster set service=...",
 			TEXT_IP(ip), segment->subnet);
 	else

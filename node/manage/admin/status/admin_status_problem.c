@@ -159,13 +159,15 @@ static void find_in_families(struct status *status)
 	if (!has_ip4) {
 		admin_status_problem(status, "subnet",
 			"subnet %s is IPv4, but the nodes have only IPv6 addresses, so its clients get "
-			"no answer; move the nodes to IPv4 addresses (pxectl node set), or run: pxectl "
+			"no answer; " REMEDY
+			"move the nodes to IPv4 addresses (pxectl node set), or run: pxectl "
 			"subnet set %s --dhcp off",
 			search.found->name, search.found->name);
 	} else if (model_server_ip(search.model) == 0) {
 		admin_status_problem(status, "subnet",
 			"subnet %s is IPv4, but the cluster has no DHCP server identifier, so its "
-			"clients get no answer; to set one: pxectl cluster set server-id=IP",
+			"clients get no answer; " REMEDY
+			"to set one: pxectl cluster set server-id=IP",
 			search.found->name);
 	} else if (without != NULL) {
 		admin_status_warn(status,
@@ -249,7 +251,8 @@ static void find_in_recovery(struct status *status)
 	if (leases && !has_fallback) {
 		admin_status_problem(status, "recovery",
 			"new machines wait for an address for %s more, because leases from before "
-			"the restore or recovery may be unknown; if all machines are off: pxectl "
+			"the restore or recovery may be unknown; " REMEDY
+			"if all machines are off: pxectl "
 			"cluster known",
 			left);
 	} else if (leases ||

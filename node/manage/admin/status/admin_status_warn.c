@@ -39,7 +39,7 @@ void admin_status_warn(struct status *status, const char *format, ...)
 		return;
 	}
 	va_start(args, format);
-	add_line(status, format, args);
+	(void)remedy_unmark(add_line(status, format, args));
 	va_end(args);
 }
 

@@ -81,7 +81,7 @@ static json_t *remark(void)
 		{"name", "string", "the host or other object that it is about", NULL},
 		{"field", "string", "the member of the request, or the column of a table", NULL},
 		{"remedy", "string", "what to do about it", NULL},
-		{"fact", "string", "of a refusal: its message without the remedy", NULL},
+		{"fact", "string", "the text without its remedy, if that is marked; empty if it is only advice", NULL},
 		{"cause", "string", "of a refusal: how the object stands in the way", cause},
 		{"object", "object", "that the cause is about", named_object},
 		{"file", "string", "the uploaded file", NULL},
@@ -100,7 +100,9 @@ static json_t *progress(void)
 
 static json_t *confirmation(void)
 {
-	return OBJECT_OF({"text", "string", "what would happen", NULL});
+	return OBJECT_OF(
+		{"text", "string", "what would happen", NULL},
+		{"fact", "string", "the text without its remedy, if that is marked", NULL});
 }
 
 static json_t *host_result(void)
@@ -109,6 +111,7 @@ static json_t *host_result(void)
 		{"name", "string", "the host", NULL},
 		{"outcome", "string", "running only while the task runs", outcome},
 		{"text", "string", "what was done, or why it failed", NULL},
+		{"fact", "string", "of a failure: the text without its remedy, if that is marked", NULL},
 		{"revision", "integer", "of the configuration after this change", NULL},
 		{"cancelled", "string", "how far a cancelled one-time boot was", NULL},
 		{"state", "string", "of its power: on or off", NULL});

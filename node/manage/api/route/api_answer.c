@@ -192,19 +192,26 @@ static void put_changes(FILE *out, const Pxe__ObjectList *list)
 	fputc(']', out);
 }
 
-static void add_effects(struct strbuf *effects, const Pxe__ObjectList *list)
+static void add_item(struct strbuf *items, const ProtobufCMessage *message)
 {
-	for (size_t i = 0; i < list->n_effects; i++) {
-		char *text = mem_check(msg_json(&list->effects[i]->base, false));
+	char *text = mem_check(msg_json(message, false));
 
-		strbuf_item(effects, ", ", "%s", text);
-		free(text);
-	}
+	strbuf_item(items, ", ", "%s", text);
+	free(text);
+}
+
+/* What the node concludes about the listed objects: the effects of profiles, or the locks of hosts. */
+static void add_derived(struct strbuf *derived, const Pxe__ObjectList *list)
+{
+	for (size_t i = 0; i < list->n_effects; i++)
+		add_item(derived, &list->effects[i]->base);
+	for (size_t i = 0; i < list->n_locks; i++)
+		add_item(derived, &list->locks[i]->base);
 }
 
 /* The objects of one part, and of the last one what stands behind them. False: it is malformed. */
 static bool put_part(FILE *out, const struct api_part *part, const struct kind *kind, bool is_form,
-	size_t *put, struct strbuf *effects)
+	size_t *put, struct strbuf *derived)
 {
 	Pxe__ObjectList *list = pxe__object_list__unpack(NULL, part->body_bytes, part->body);
 	ProtobufCMessage *const *objects;
@@ -223,7 +230,7 @@ static bool put_part(FILE *out, const struct api_part *part, const struct kind *
 			msg_json_put(out, objects[i]);
 		}
 	}
-	add_effects(effects, list);
+	add_derived(derived, list);
 	if (!part->more) {
 		fprintf(out,
 			"], \"revision\": %" PRIu64 ", \"stale\": %s, \"as_of_ms\": %" PRIu64
@@ -234,7 +241,9 @@ static bool put_part(FILE *out, const struct api_part *part, const struct kind *
 			put_changes(out, list);
 		if (kind->id == KIND(PROFILE))
 			fprintf(out, ", \"effects\": [%s]",
-				effects->text != NULL ? effects->text : "");
+				derived->text != NULL ? derived->text : "");
+		else if (derived->text != NULL)
+			fprintf(out, ", \"locks\": [%s]", derived->text);
 		fputc('}', out);
 	}
 	pxe__object_list__free_unpacked(list, NULL);
@@ -249,15 +258,15 @@ static char *list_json(const struct api_replies *replies, const struct kind *kin
 	size_t bytes, at = 0, put = 0;
 	FILE *out = open_memstream(&body, &bytes);
 	struct api_part part;
-	struct strbuf effects = {0};
+	struct strbuf derived = {0};
 	bool is_whole = true;
 
 	if (out == NULL)
 		return NULL;
 	fprintf(out, "{\"%s\": [", kind_plural(kind));
 	while (is_whole && api_replies_next(replies, &at, &part))
-		is_whole = put_part(out, &part, kind, is_form, &put, &effects) && ferror(out) == 0;
-	free(effects.text);
+		is_whole = put_part(out, &part, kind, is_form, &put, &derived) && ferror(out) == 0;
+	free(derived.text);
 	if (fclose(out) == 0 && is_whole)
 		return body;
 	free(body);

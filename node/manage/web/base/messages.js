@@ -8,6 +8,7 @@ const CAUSE_REMEDIES = {
 	clash: "Correct this value, or change the other object.",
 	in_use: "Change that first, or tick Force.",
 	locked: "Select it under Machines and choose Unlock, or clear Locked in its settings.",
+	busy: "Try again in a moment.",
 };
 
 /** The same for the kinds of warning whose own remedy is a command.
@@ -18,44 +19,46 @@ const KIND_REMEDIES = {
 	lock_uncovered: "Open the profile, and set Erases to yes or no.",
 	file_missing: "Open the profile, and choose one of the image's files.",
 	image_missing: "Add the image under Images, or choose another one in the profile.",
+	ip6_service_missing:
+		"Unless the nodes have IPv6 addresses of their own, set an IPv6 service address under Subnets.",
 	iso_limits:
 		"For a distribution's installer or live system, upload its ISO under Images and choose Make a profile.",
 	kernel_is_iso: "Open the profile, and move the path from Kernel to ISO.",
 	pool_missing: "Add a pool under Subnets.",
+	rollout: "Rollouts are paused, resumed and cancelled under Installations.",
 	ssh_key_invalid: "Paste the key itself, which is the line in its .pub file.",
 	ssh_key_missing: "Add the variable ssh_key to the profile or its hosts, with the line in your key's .pub file.",
 	unlock: "To protect a machine, select its host under Machines and choose Lock.",
 	variable_unset: "Add it under Variables of the profile, or of a host, group or subnet.",
 };
 
-/** Returns true for advice that can be followed only on a terminal.
- * @param {string} advice */
-export function isForTerminal(advice) {
-	return /\bpxectl\b|(^|\s)--[a-z]/.test(advice);
+const BMC_REMEDY = "Select the host under Machines, and set its BMC with BMC login.";
+
+/** A message without its remedy, if its author has marked one. It is empty for advice alone, such as the next command.
+ * @param {{text?: string, fact?: string}} message */
+export function factOf({text = "", fact}) {
+	return fact ?? text;
 }
 
-/** Many messages of tasks do not mark their remedy. This removes the clauses after the first one that
- * advise a command; the task's log has the whole message.
- * @param {string} text */
-export function withoutCommands(text) {
-	const [first, ...rest] = text.split(/(?=[.;] |\n)/);
-	const fact = first.replace(/: (see:? |run:? |use )?pxectl .*| \((see:? )?pxectl [^)]*\)/, "");
-	return [fact, ...rest.filter((clause) => !isForTerminal(clause))].join("");
+/** The same for a problem or an event, whose `remedy` is a copy of the end of its text.
+ * @param {{text: string, remedy?: string}} message */
+export function withoutRemedy({text, remedy}) {
+	return remedy && text.endsWith(remedy) ? text.slice(0, -remedy.length).replace(/[ .,:;]+$/, "") : text;
 }
 
-/** What to do on the page about a refusal or a warning. It is empty if nothing is known.
- * @param {{cause?: string, kind?: string, remedy?: string}} message @returns {string} */
-export function remedyOf({cause = "", kind = "", remedy = ""}) {
-	const own = CAUSE_REMEDIES[cause] || KIND_REMEDIES[kind];
-	if (own || !remedy || isForTerminal(remedy))
-		return own || "";
+/** What to do about a refusal or a warning: the page's own way, or else the cluster's remedy.
+ * @param {{cause?: string, kind?: string, field?: string, remedy?: string}} message @returns {string} */
+export function remedyOf({cause = "", kind = "", field = "", remedy = ""}) {
+	const own = CAUSE_REMEDIES[cause] || KIND_REMEDIES[kind] || (remedy && field === "bmc" ? BMC_REMEDY : "");
+	if (own || !remedy)
+		return own;
 	return `${remedy[0].toUpperCase()}${remedy.slice(1).replace(/\.$/, "")}.`;
 }
 
 /** The fact and its remedy. A node before 0.5.0 sends only the whole message.
  * @param {Partial<Api.Error> & {fact?: string}} refusal @returns {string} */
 export function refusalText(refusal) {
-	const fact = refusal.fact || withoutCommands(refusal.text || "") || refusal.error || "";
+	const fact = factOf(refusal) || refusal.error || "";
 	const remedy = remedyOf(refusal);
 	return remedy ? `${fact.replace(/\.$/, "")}. ${remedy}` : fact;
 }

@@ -6,7 +6,7 @@ import {CHOICES} from "../forms/choices.js";
 import {drawFields, LABELS} from "../forms/form.js";
 import {readEffects, readObjects} from "../forms/objects.js";
 import {act} from "../forms/question.js";
-import {ask} from "../session/talk.js";
+import {ask, talk} from "../session/talk.js";
 import {addWork, inBackground, runTask} from "../tasks/work.js";
 import {seen} from "../view.js";
 import {profileOptions} from "./act.js";
@@ -64,6 +64,9 @@ function drawErasure(hosts, profile, settings) {
  * @param {Api.Host[]} hosts @param {Values} values at first @returns {Promise<Question>} */
 export async function reinstallQuestion(hosts, values = {canaries: hosts.length > 1 ? "1" : ""}) {
 	const [settings] = await Promise.all([ask("/settings"), readObjects(), readEffects()]);
+	/* After a failover to a node before 0.5.0, the page could not warn that a profile erases a disk. */
+	if (seen.profiles.length > 0 && seen.effects.length === 0)
+		return {title: "Reload the page", text: `${talk.name} runs an older version, which does not tell this page what a profile does.`};
 	const manual = hosts.filter((host) => !host.bmc);
 	/** @type {Field[]} */
 	const fields = [{name: "profile", shape: "text", required: true, options: profileOptions("choose…")},

@@ -52,11 +52,10 @@ const drawOnceState = (once) => h(`span.pill.${onceLook(once).level}`, {}, first
 /** @param {MachineRow} machine */
 export const onceOfMachine = (machine) => machine.host && onceOf(machine.name);
 
-/** Of a group, only the hosts that name it are known here; a machine's boot settings show every lock.
- * @param {Api.Host} host @returns {string} */
+/** @param {Api.Host} host @returns {string} */
 export function lockOf(host) {
-	const group = host.groups.find((/** @type {string} */ name) => seen.lockedGroups.includes(name));
-	return host.locked ? "yes" : group ? `by group ${group}` : "";
+	const lock = seen.locks.get(host.name);
+	return host.locked ? "yes" : lock?.by_kind === "OBJECT_GROUP" ? `by group ${lock.by_name}` : "";
 }
 
 /** The cluster records it once an hour; boots are more exact.

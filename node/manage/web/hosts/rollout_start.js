@@ -14,9 +14,9 @@ import {linkToRollout} from "./rollouts.js";
 
 export const ROLLOUTS_LEVEL = 4;
 
-/** Only a profile that reports its result can tell a canary's success from its failure.
+/** Every job but a plain boot ends with a result, which a rollout needs.
  * @param {string} name */
-export const canRollOut = (name) => seen.status.level >= ROLLOUTS_LEVEL && seen.profiles.some((profile) => profile.name === name && ["report", "inventory"].includes(profile.ends));
+export const canRollOut = (name) => seen.status.level >= ROLLOUTS_LEVEL && seen.effects.some((effect) => effect.profile === name && effect.job !== "boot");
 
 /** @type {Field[]} */
 export const ROLLOUT_FIELDS = [

@@ -1,6 +1,7 @@
 /* Images: their tables, and adding one from a file, a URL or the name of a system. */
 
 import {h} from "../base/draw.js";
+import {factOf} from "../base/messages.js";
 import {drawEmpty, drawSection, drawTable} from "../base/table.js";
 import {size} from "../base/words.js";
 import {objectsOf} from "../forms/choices.js";
@@ -42,7 +43,7 @@ function addImage(kind, body, file) {
 	const work = {title: `Add image ${body.name}`, next: () => [drawRecognised(body.name, work.result), profileButton(body.name, ".plain"),
 		work.result.warnings.length > 0 && h("a.link", {key: "versions", href: `#image/${encodeURIComponent(body.name)}`}, "Its versions")]};
 	const verb = source.system ? "Add" : "Replace"; /* for a system, the question is about an unprotected mirror */
-	const confirmationQuestion = () => ({title: `${verb} image ${body.name}`, text: work.result.confirmation.text, yes: verb, danger: true,
+	const confirmationQuestion = () => ({title: `${verb} image ${body.name}`, text: factOf(work.result.confirmation), yes: verb, danger: true,
 		run: async () => addImage(kind, {...body, yes: true})});
 	work.remedy = () => (work.result?.confirmation ? act("operator", `${verb} anyway…`, confirmationQuestion, ".plain")
 		: retryButton(work, () => (source.system ? systemQuestion(source) : imageQuestion(Boolean(source.url), source))));

@@ -84,6 +84,13 @@ const shownLists = {
 	groups: null
 };
 
+/** Only a node knows which hosts match a locked group. The reply has every host, so it is large. */
+async function readLocks() {
+	/** @type {Api.HostLock[]} */
+	const locks = (await ask("/hosts?locks=true", {answerMs: 60000})).locks ?? [];
+	return new Map(locks.map((lock) => [lock.host, lock]));
+}
+
 async function readMachines() {
 	const [machines, hosts, groups] = await Promise.all([
 		readList("/machines", "machines", "mac"),
@@ -92,10 +99,10 @@ async function readMachines() {
 	]);
 	if (shownLists.machines === machines && shownLists.hosts === hosts && shownLists.groups === groups)
 		return;
+	const locks = groups.some((group) => group.locked) ? await readLocks() : new Map();
 	Object.assign(shownLists, {machines, hosts, groups});
 	const rows = machineRows(machines, hosts);
-	const lockedGroups = namesOf(groups.filter((group) => group.locked));
-	Object.assign(seen, {machines: rows, byMac: new Map(rows.map((row) => [row.mac, row])), hosts, lockedGroups});
+	Object.assign(seen, {machines: rows, byMac: new Map(rows.map((row) => [row.mac, row])), hosts, locks});
 	const names = new Set(namesOf(hosts));
 	for (const name of selected)
 		if (!names.has(name))

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
-import {groupRemarks, lineWords, refusalText, remedyOf, withoutCommands} from "../../../../../node/manage/web/base/messages.js";
+import {factOf, groupRemarks, lineWords, refusalText, remedyOf, withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
 
 test("a known cause or kind replaces the command in a remedy", () => {
 	const refusal = {text: "host a exists", remedy: "change it with set", cause: "exists"};
@@ -9,11 +9,9 @@ test("a known cause or kind replaces the command in a remedy", () => {
 	assert.equal(remedyOf({kind: "pool_missing", remedy: "pxectl pool add"}), "Add a pool under Subnets.");
 });
 
-test("another remedy is kept unless it needs a terminal", () => {
+test("another remedy is kept", () => {
 	assert.equal(
 		remedyOf({cause: "of_a_later_version", remedy: "use a well-known port"}), "Use a well-known port.");
-	assert.equal(refusalText({text: "no pool", remedy: "see pxectl status"}), "no pool");
-	assert.equal(remedyOf({remedy: "add --force"}), "");
 });
 
 test("the refusal of an older node is shown whole",
@@ -31,10 +29,10 @@ test("consecutive lines are written as a range", () => {
 	assert.equal(lineWords([2, 3, 4, 9, 11, 12]), "Lines 2–4, 9, 11–12");
 });
 
-test("a message loses the clauses that advise a command, and keeps its facts", () => {
-	assert.equal(withoutCommands("no lock on 10.0.0.1. Declare it: pxectl profile set a"), "no lock on 10.0.0.1");
-	assert.equal(
-		withoutCommands("a is full; see pxectl status\n  Nothing changed"), "a is full\n  Nothing changed");
-	assert.equal(withoutCommands("image a does not exist: run pxectl image add"), "image a does not exist");
-	assert.equal(withoutCommands("--ip 1.2.3: this is not an address"), "--ip 1.2.3: this is not an address");
+test("a message loses only what its author has marked", () => {
+	assert.equal(factOf({text: "a is full; see pxectl status", fact: "a is full"}), "a is full");
+	assert.equal(factOf({text: "next: pxectl boot once", fact: ""}), "");
+	assert.equal(factOf({text: "a is new. It needs --x"}), "a is new. It needs --x");
+	assert.equal(withoutRemedy({text: "a is full; see pxectl status", remedy: "see pxectl status"}), "a is full");
+	assert.equal(withoutRemedy({text: "a is full.", remedy: ""}), "a is full.");
 });
