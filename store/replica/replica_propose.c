@@ -39,6 +39,9 @@ enum replica_outcome replica_propose(struct replica *r, Pxe__Command *command, u
 	uint64_t now_ms = replica_see_time(r);
 	if (r->closing || r->raft.leader == 0)
 		return REPLICA_NO_QUORUM;
+	/* A follower whose writes hang starts no election, so it remembers a leader that is gone. */
+	if (r->progress.is_withdrawn && !replica_fresh_has_quorum(r))
+		return REPLICA_NO_QUORUM;
 	if (replica_room_refuses(r, command))
 		return REPLICA_NO_SPACE;
 	bool forever = timeout_ms == REPLICA_FOREVER;

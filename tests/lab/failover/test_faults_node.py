@@ -128,9 +128,11 @@ def test_a_pair_survives_a_frozen_disk(clusters):
 
 
 @pytest.mark.full
-def test_diagnosing_a_stalled_node_of_a_pair_misleads_and_disturbs_nobody(clusters):
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_diagnosing_a_stalled_node_of_a_pair_misleads_and_disturbs_nobody(clusters, role):
     with clusters.of(2) as site:
-        victim, survivor = site.lab.nodes
+        victim = pick(site.lab, role)
+        [survivor] = [node for node in site.lab.nodes if node is not victim]
         with frozen_disk(victim):
             wait_for("the survivor to own all addresses", lambda: is_replaced(site, victim))
             wait_for("the survivor's isolation", lambda: any(row["state"] == "isolated" for row in survivor.own_status()["nodes"]))
