@@ -40,8 +40,9 @@ struct request {
 	uint64_t sequence;
 	uint64_t start_ms, heard_ms, dialled_ms, election_ms;
 	bool sent[ENDPOINTS_MAX], no_quorum[ENDPOINTS_MAX];
-	int asked; /* the link asked last, -1 none */
-	int bound; /* the link whose parts are being taken, -1 none */
+	int asked;     /* the link asked last, -1 none */
+	int bound;     /* the link whose parts are being taken, -1 none */
+	int explainer; /* the first link in the list that has reported no quorum, -1 none */
 	bool any_sent, change, answered;
 	bool was_streaming;  /* a stream that had begun: it outlasts its connection */
 	unsigned unanswered; /* attempts without a final reply: their nodes may still act on them */
@@ -241,17 +242,23 @@ static void learn(struct request *request, const Pxe__AdminReply *reply)
 }
 
 /* Returns true if the request is to be retried. The node may be isolated, or a leader is being elected,
- * so go_on() tries the other nodes and then all of them again, for a while. */
+ * so go_on() tries the other nodes and then all of them again, for a while. Each node explains the lack
+ * of a quorum in its own way, so the request ends with the reply of the first one in the list, which
+ * is the local node if there is one. */
 static bool note_no_quorum(struct request *request, int i, const char *text)
 {
 	uint64_t now = clock_now_ms();
 
-	snprintf(request->quorum_text, sizeof request->quorum_text, "%s", text);
+	if (request->explainer < 0 || i < request->explainer ||
+		request->client->links[request->explainer].state != LINK_UP)
+		request->explainer = i;
+	if (i == request->explainer)
+		snprintf(request->quorum_text, sizeof request->quorum_text, "%s", text);
 	request->no_quorum[i] = true;
 	if (request->election_ms == 0)
 		request->election_ms = now;
 	return (!request->call->sticky || request->call->awaits_election) &&
-	       now - request->election_ms < CLIENT_ELECTION_MS;
+	       (now - request->election_ms < CLIENT_ELECTION_MS || i != request->explainer);
 }
 
 static unsigned total_ms(const struct request *request)
@@ -503,6 +510,7 @@ int client_failover_run(struct ctl *ctl, const struct client_call *call, const u
 		.heard_ms = now_ms,
 		.asked = -1,
 		.bound = -1,
+		.explainer = -1,
 		.change = is_change};
 
 	run(&request);
