@@ -147,6 +147,19 @@ static void follow_state(struct dns_service *service)
 		scan(service, left);
 }
 
+/* A Settle can remove the mark of a release before the next tick. The lease then resembles one that
+ * ran out, which keeps its name, so a released lease is looked at immediately. */
+static void note_address(struct dns_service *service, ipaddr ip)
+{
+	struct lease lease;
+
+	if (model_lease_of_ip(model_of(service), ip, &lease) && lease.since_ms != 0 &&
+		lease.released_ms != 0)
+		look(service, ip);
+	else
+		note(service, ip);
+}
+
 void dns_service_on_record(struct dns_service *service, const uint8_t *key, size_t key_bytes)
 {
 	if (service->server_ip == 0)
@@ -155,7 +168,7 @@ void dns_service_on_record(struct dns_service *service, const uint8_t *key, size
 		service->list_due = true;
 	else if ((key[0] == RECORD_LEASE || key[0] == RECORD_HOST_IP) &&
 		 ip_read(key + 1, key_bytes - 1) != 0)
-		note(service, ip_read(key + 1, key_bytes - 1));
+		note_address(service, ip_read(key + 1, key_bytes - 1));
 	else if (key[0] == RECORD_SECRET || key[0] == RECORD_VAULT)
 		service->key_due = true;
 	else if (key[0] == RECORD_HOST || key[0] == RECORD_SUBNET || key[0] == RECORD_SETTINGS ||
