@@ -111,7 +111,10 @@ class Api:
     def add(self, kind, name, **fields):
         if "templates" in fields:
             fields["templates"] = {key: path.read_text() for key, path in fields["templates"].items()}
-        self.call(f"{kind}s/{name}?view=form", fields, "-X", "PUT")
+        if "disk_image" in fields:
+            self.task("profile-add-disk", name=name, **fields)
+        else:
+            self.call(f"{kind}s/{name}?view=form", fields, "-X", "PUT")
 
     def push(self, name, path, *flags):
         if path.is_dir():

@@ -19,9 +19,8 @@ PXECTL_FILES = "Site files and backups require `pxectl`."
 REFUSED = {
     ("kickstart", "ipv6"): NEEDS_IP4,
     ("diskless", "ipv6"): NEEDS_IP4,
-    ("disk", "api"): ("no member 'disk'", PXECTL_IMAGE),
     ("diskless", "api"): ("no member 'root'", PXECTL_IMAGE),
-    ("inspect", "api"): ("pxectl image add-agent", "Only `pxectl` can build the agent. The API can then boot the profile `inspect`."),
+    ("inspect", "api"): ("pxectl image add-agent", "The task `image-add-agent` adds the profile `inspect`. Other such profiles require `pxectl`."),
     ("apply", "api"): ("no such path", PXECTL_FILES),
     ("backup", "api"): ("no such path", PXECTL_FILES),
 }
