@@ -80,6 +80,8 @@ def flaws(value, schema, schemas, path="answer"):
     if "$ref" in schema:
         schema = schemas[schema["$ref"].rsplit("/", 1)[1]]
     kinds = {"object": dict, "array": list, "string": str, "integer": int, "boolean": bool, "number": float}
+    if value is None and schema.get("nullable"):
+        return []
     if not isinstance(value, kinds[schema["type"]]):
         return [f"{path} is {value!r}, not {schema['type']}"]
     if value not in schema.get("enum", [value]):

@@ -153,7 +153,8 @@ def test_a_reservation_that_the_installed_system_lacks_is_not_its_address(site, 
                {"name": "prod", "cidr": "10.30.0.0/24", "gateway": "10.30.0.1", "vlan": 30, "addressing": "static", "default_route": True}]
     cases = [({"ip": "10.20.0.9"}, leased), ({"ip": "10.30.0.9"}, "10.30.0.9"), ({"ip": ["10.20.0.9", "10.30.0.9"]}, "10.30.0.9"),
              ({"ip": "10.30.0.9", "vars": {"own_network": "yes"}}, leased), ({"ip": "10.77.0.69"}, "10.77.0.69")]
-    wait_for("the machine's record", lambda: site.node.pxectl("machine", "show", client.mac, check=False).returncode == 0)
+    wait_for("the lease in the machine's record", lambda: (client.mac, leased) in [
+        (machine["mac"], machine.get("ip")) for machine in site.node.json("machine", "list").get("machines", [])])
     for host, address in cases:
         site.apply(subnets=subnets, hosts=[{"name": "h", "mac": client.mac, **host}])
         assert site.targets()["h"] == f"{address}:9100", host

@@ -184,7 +184,7 @@ def test_it_fetches_only_the_hosts_that_have_changed(healthy, tokens, browser):
     node.pxectl("host", "rename", "many100", "many")
     names = ["many", *(f"many{n:03}" for n in range(200) if n != 100)]
     browser.wait("the changes", f"{hosts}.map((host) => host.name).join() === '{','.join(names)}' && {hosts}[8].profile === 'local'")
-    sizes = "performance.getEntriesByType('resource').filter((one) => one.name.includes('/hosts')).map((one) => one.decodedBodySize)"
+    sizes = "performance.getEntriesByType('resource').filter((one) => one.name.includes('/v1/hosts')).map((one) => one.decodedBodySize)"
     first, *later = browser.js(sizes)
     assert later and max(later) < first / 20
     node.pxectl("host", "remove", *names, "--force")
