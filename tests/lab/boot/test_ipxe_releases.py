@@ -92,7 +92,8 @@ def test_netx_is_the_card_that_booted(healthy, site, tmp_path, firmware, positio
 def test_a_script_that_configures_another_card_finds_it_open(healthy, site, tmp_path):
     """Release 0.4.0 opened all cards. The card that booted is still netX, and still has its address and its link."""
     node, script, profile = site.nodes[0], tmp_path / "card.ipxe", f"card{next(site.numbers)}"
-    script.write_text("#!ipxe\nset net1/ip 192.0.2.9\nifstat net1\nimgfetch {{base_url}}/tiny/vmlinuz && set got yes ||\necho CARD ${netX/mac} ${got} END\nsleep 600\n")
+    script.write_text("#!ipxe\nset net1/ip 192.0.2.9\nifstat net1\nimgfetch {{base_url}}/tiny/vmlinuz && set got yes ||\n"
+                      "echo CARD ${netX/mac} ${got} END\nsleep 600\n")
     node.pxectl("profile", "add", profile, "--script", script)
     machine = declare(site, "bios", "--profile", profile)
     machine.qemu = ["-device", "virtio-net-pci,romfile=,mac=52:54:00:7d:01:01,addr=0x10"]
