@@ -5,7 +5,7 @@ import {h, patch, rowsInView} from "./base/draw.js";
 import {withoutRemedy} from "./base/messages.js";
 import {canonical, capitalised, clock, count, duration, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
 import {drawGraphs} from "./boots/graphs.js";
-import {hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
+import {BOOT_KINDS, bootKind, hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
 import {drawPanel, panelOf} from "./boots/story.js";
 import {drawObjects} from "./forms/objects.js";
 import {drawQuestion, questionDialog, whyNot} from "./forms/question.js";
@@ -259,9 +259,6 @@ function drawBoot({boot, read}, seconds) {
 	drawTrack(read, seconds, isWrong && hasRoom && boot.text),
 	h(`span.two.${END_LEVEL[read.end]}`, {key: `end${read.end}`}, h("span", {}, words), isWrong && !hasRoom && h("small.cut", {title: boot.text}, boot.text)));
 }
-
-const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["wrong", "failed or stalled"], ["nothing", "nothing to boot"]];
-const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : ["disk", "installed", "handed"].includes(end) ? "up" : isUnderWay(end) ? "running" : end);
 
 export function chips(rows, kinds, chosen, choose) {
 	return h("div.chips", {role: "group", "aria-label": "show"}, kinds.map(([kind, words]) => {

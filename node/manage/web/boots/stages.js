@@ -8,6 +8,11 @@ export const isUnderWay = (end) => end === "running" || end === "installing";
 /* The boot has stopped without success, and its text says why. */
 export const hasStopped = (end) => ["failed", "stalled", "nothing", "unknown"].includes(end);
 
+/* The filters of the list of boots, and the one that an end belongs to. */
+export const BOOT_KINDS = [["all", "all"], ["running", "booting"], ["up", "up"], ["installed", "installed"], ["handed", "handed over"], ["disk", "local disk"],
+	["wrong", "failed or stalled"], ["nothing", "nothing to boot"]];
+export const bootKind = (end) => (end === "failed" || end === "stalled" ? "wrong" : isUnderWay(end) ? "running" : end);
+
 const isFile = (step) => /^EVENT_(TFTP|HTTP)_/.test(step.kind);
 
 /* {parts: [{stage, from, to}], moves: [{at, node, first}], slips: [{at, text}], end, from, to}; times in ms.
