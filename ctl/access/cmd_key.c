@@ -219,8 +219,15 @@ static void tell_token(struct ctl *ctl, const struct token *token, const char *n
 
 	fprintf(ctl->out, "%s\n", token_format(token, text));
 	ctl_record(ctl, json_pack("{s:s, s:b}", "token", text, "secret", is_secret));
-	ctl_note(ctl, "(%s %s, who pastes it into: pxectl context add %s -)",
-		is_secret ? "secret: give it only to" : "not secret; for", name, cluster);
+	/* The web page cannot use a token that lacks the secret key. */
+	if (is_secret)
+		ctl_note(ctl,
+			"(secret: give it only to %s. Paste it into the web page, send it to the "
+			"HTTP API, or paste it into: pxectl context add %s -)",
+			name, cluster);
+	else
+		ctl_note(ctl, "(not secret; for %s, who pastes it into: pxectl context add %s -)",
+			name, cluster);
 	sodium_memzero(text, sizeof text);
 }
 
@@ -411,8 +418,8 @@ const struct command key_commands[] = {
 	{"key", "list", "[PATTERN]", 0, 1, "list the keys for remote access, and their roles", NULL,
 		NULL, NO_OPTIONS, cmd_key_list},
 	{"key", "show", "NAME", 1, 1, "show one key", NULL, NULL, NO_OPTIONS, cmd_key_show},
-	{"key", "add", "NAME", 1, 1, "create a key for remote access with pxectl or the HTTP API",
-		"Prints a token for 'pxectl context add', or for a tool that uses the HTTP API. "
+	{"key", "add", "NAME", 1, 1, "create a key for pxectl, the web page or the HTTP API",
+		"Prints a token for 'pxectl context add', the web page or the HTTP API. "
 		"The token contains the secret key, unless you give --public-key.",
 		"  pxectl key add alice --role operator --expires 90d", OPTIONS(key_options),
 		cmd_key_add},

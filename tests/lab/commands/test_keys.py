@@ -28,6 +28,15 @@ def new_token(node, *words):
     return node.pxectl("key", "add", *words).stdout.split()[0]
 
 
+@pytest.mark.full
+def test_only_a_token_with_its_secret_is_recommended_for_the_web_page(lab, client):
+    public = Person(lab, client, "pia").pxectl("context", "key").stdout.strip()
+    for name, options in (("browser", ()), ("pia", ("--public-key", public))):
+        note = lab.nodes[0].pxectl("key", "add", name, "--role", "viewer", *options).stderr
+        lab.nodes[0].pxectl("key", "revoke", name)
+        assert "pxectl context add" in note and ("web page" in note) == (name == "browser"), note
+
+
 @pytest.mark.promise("P8")
 def test_a_key_opens_what_its_role_says_until_it_is_revoked(healthy, client):
     node = healthy.nodes[0]
