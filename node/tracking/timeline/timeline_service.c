@@ -76,6 +76,7 @@ bool timeline_filter_takes(const struct timeline_filter *filter, const Pxe__Even
 static bool is_kept(const Pxe__Event *event)
 {
 	return event->kind == PXE__EVENT_KIND__EVENT_SYSLOG ||
+	       (event->kind == EVENT_KIND(DHCP_REFUSED) && event->stage == EVENT_STAGE(SYSTEM)) ||
 	       event->kind == PXE__EVENT_KIND__EVENT_MACHINE_NEW ||
 	       event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE ||
 	       event->kind == PXE__EVENT_KIND__EVENT_BOOT_STALLED ||

@@ -174,6 +174,24 @@ def test_malformed_agent_options_hurt_nobody(healthy, relay, raw, agent):
 
 
 @pytest.mark.full
+def test_a_reservation_of_the_relays_address_is_withheld(healthy, relay, raw):
+    """A node raises one alarm about relays in ten minutes, so the next test watches another node."""
+    node, mac, reserved = healthy.nodes[2], "52:54:00:79:02:0a", "10.78.0.2"
+    run("ip", "-n", relay.ns, "addr", "add", f"{reserved}/24", "dev", "eth1")
+    node.pxectl("host", "add", "clash", "--mac", mac, "--ip", reserved)
+    node.wait_applied()
+    for kind, more in (("discover", {}), ("request", {"requested": reserved})):
+        assert healthy.unanswered(lambda k=kind, m=more: ask(raw, node, k, CIRCUIT, giaddr=reserved, mac=mac, wait=1.5, **m), f"dhcp_{kind}", [node])
+    cause = f"host clash reserves {reserved}, the address of its relay"
+    wait_for("the cause", lambda: cause in node.pxectl("boot", "log", "clash").stdout)
+    wait_for("the alarm", lambda: any("ALARM" in line and cause in line for line in node.logged().splitlines()))
+
+    # Had those requests been forged, the host would keep its address behind its real relay.
+    offer = ask(raw, node, "discover", CIRCUIT, mac=mac)
+    assert ask(raw, node, "request", CIRCUIT, mac=mac, requested=offer["ip"], server=offer["server"])["ip"] == reserved
+
+
+@pytest.mark.full
 def test_the_address_of_the_relay_is_not_leased(healthy, relay):
     """As with VRRP, the router relays from an address of its own, which is not the gateway."""
     node, machine = healthy.nodes[0], add_machine(healthy, relay, "vrrp", "52:54:00:79:01:09", "eth9", "10.78.9.2")

@@ -461,6 +461,22 @@ static void refuse_no_subnet(struct dhcp_step *step)
 	dhcp_step_refused(step, PXE__VERDICT__VERDICT_NO_SUBNET, text);
 }
 
+/* The client gets no NAK and no lease is changed, so a forged request affects only itself. */
+static void refuse_relay_address(struct dhcp_step *step)
+{
+	const ipaddr ip = step->request->relay_ip;
+	const char *host = step->host != NULL ? step->host->name : "NAME";
+	char text[sizeof step->effects->event[0].text];
+	snprintf(text, sizeof text,
+		"host %.63s reserves %s, the address of its relay, which is not leased. "
+		"Change the host's --ip",
+		host, TEXT_IP(ip));
+	dhcp_step_drop(step, DHCP_COUNT_DROP_TAKEN);
+	dhcp_step_refused(step, PXE__VERDICT__VERDICT_IN_USE, text);
+	if (dhcp_relay_take_alarm(step))
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_ALARM, ip, text);
+}
+
 void dhcp_lease_answer(struct dhcp_step *step)
 {
 	if (dhcp_propose_identify(step) || dhcp_wait_for_binding(step))
@@ -474,10 +490,12 @@ void dhcp_lease_answer(struct dhcp_step *step)
 		answer_giving_up(step);
 	else if (step->subnet == NULL)
 		refuse_no_subnet(step);
-	else if (stage == DHCP_STAGE_DISCOVER)
-		answer_discover(step);
 	else if (stage == DHCP_STAGE_INFORM)
 		answer_inform(step);
+	else if (dhcp_relay_is_reserved(step))
+		refuse_relay_address(step);
+	else if (stage == DHCP_STAGE_DISCOVER)
+		answer_discover(step);
 	else if (stage == DHCP_STAGE_BOOTP)
 		answer_bootp(step);
 	else if (step->is6)

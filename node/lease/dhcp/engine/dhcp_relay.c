@@ -117,6 +117,22 @@ static struct dhcp_relay *claim_entry(const struct dhcp_step *step, const Pxe__P
 	return relays->count < DHCP_RELAYS_MAX ? &relays->seen[relays->count++] : oldest;
 }
 
+/* Other relays are not considered: a forged request could then take a host's reservation away. */
+bool dhcp_relay_is_reserved(const struct dhcp_step *step)
+{
+	const ipaddr ip = step->request->relay_ip;
+	return ip != 0 && model_reserved_ip(step->view->model, step->subnet, &step->who) == ip;
+}
+
+bool dhcp_relay_take_alarm(struct dhcp_step *step)
+{
+	struct dhcp_relays *relays = &step->engine->relays;
+	if (step->view->boot_ms < relays->alarm_ms)
+		return false;
+	relays->alarm_ms = step->view->boot_ms + ALARM_MS;
+	return true;
+}
+
 const Pxe__Pool *dhcp_relay_note(struct dhcp_step *step)
 {
 	struct dhcp_relays *relays = &step->engine->relays;
@@ -132,12 +148,9 @@ const Pxe__Pool *dhcp_relay_note(struct dhcp_step *step)
 	if (entry == NULL)
 		entry = claim_entry(step, pool);
 	const bool was_reported = entry != NULL && entry->ip == ip && entry->is_reported;
-	const bool reports = !was_reported && boot_ms >= relays->alarm_ms;
+	const bool reports = !was_reported && dhcp_relay_take_alarm(step);
 	if (entry != NULL)
 		*entry = (struct dhcp_relay){
 			ip, boot_ms, hash_client(step->request), was_reported || reports};
-	if (!reports)
-		return NULL;
-	relays->alarm_ms = boot_ms + ALARM_MS;
-	return pool;
+	return reports ? pool : NULL;
 }

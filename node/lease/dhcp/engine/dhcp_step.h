@@ -171,6 +171,10 @@ void dhcp_relay_resolve(struct dhcp_step *step);
 /* Remembers the relay of a request that has just arrived. Returns the pool that contains the relay's
  * address if an alarm about it is due, otherwise NULL. */
 const Pxe__Pool *dhcp_relay_note(struct dhcp_step *step);
+/* Is the address of the relay that has forwarded this request reserved for the client? */
+bool dhcp_relay_is_reserved(const struct dhcp_step *step);
+/* Returns true if an alarm about a relay may be raised now. The next one then has to wait. */
+bool dhcp_relay_take_alarm(struct dhcp_step *step);
 
 /* ---- dhcp_step.c */
 void dhcp_step_clear_effects(struct dhcp_effects *effects);

@@ -129,12 +129,22 @@ static void each_relay_is_reported_once_although_alarms_are_limited(void **state
 	assert_non_null(strstr(text, "10.30.0.3"));
 }
 
-static void a_reservation_of_the_address_stands(void **state)
+static void a_reservation_is_withheld_only_from_requests_of_that_relay(void **state)
 {
 	struct rig *rig = far_pool(state, 9);
-	rig_host(rig, "router", 1, FAR(2), false);
+	const char *text;
+	rig_host(rig, "n1", 1, FAR(2), false);
 	rig_settle(rig);
-	assert_int_equal(lease_by(rig, 1, 2, 0), FAR(2));
+	assert_int_equal(ask_by(rig, relayed(DHCP4_DISCOVER, 1, 2, 0)), 0);
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_ALARM, &text));
+	assert_true(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
+	assert_non_null(strstr(text, "host n1 reserves 10.30.0.2"));
+	assert_int_equal(lease_by(rig, 1, 1, 0), FAR(2));
+	/* A forged request gets no NAK, and leaves the lease alone. */
+	(void)ask_by(rig, relayed(DHCP4_REQUEST, 1, 2, FAR(2)));
+	assert_false(rig->effects.has_reply || rig->effects.has_proposal);
+	assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_ALARM, &text));
+	assert_int_equal(ask_by(rig, relayed(DHCP4_REQUEST, 1, 1, FAR(2))), FAR(2));
 }
 
 static void false_relays_withhold_only_a_few_addresses(void **state)
@@ -192,7 +202,7 @@ int main(void)
 		TEST(a_client_that_has_the_address_is_moved),
 		TEST(a_lease_from_a_node_that_missed_a_claim_stands),
 		TEST(each_relay_is_reported_once_although_alarms_are_limited),
-		TEST(a_reservation_of_the_address_stands),
+		TEST(a_reservation_is_withheld_only_from_requests_of_that_relay),
 		TEST(false_relays_withhold_only_a_few_addresses),
 		TEST(false_relays_leave_half_of_a_small_pool),
 		TEST(a_fallback_pool_skips_the_relay),
