@@ -12,7 +12,7 @@ from packaged import package
 
 GRUBS = "usr/lib/grub/x86_64-efi-signed"
 ARGS = "console=ttyS0 booted={{profile}}"
-UKI_ARGS = "console=ttyS0 booted=uki"
+UKI_ARGS = "console=ttyS0 no_timer_check booted=uki"
 
 
 class SecureSite:
