@@ -158,6 +158,13 @@ static void put_args(struct strbuf *out, const char *args)
 	strbuf_add(out, in_word ? "'" : "");
 }
 
+/* Leaves in $node the node that has sent the kernel. The loop over the initrds does the same. */
+static void put_sender(const struct boot_script_work *work, size_t index, struct strbuf *out)
+{
+	if (boot_script_reports_usual(work))
+		strbuf_printf(out, "    set node=\"$node%zu\"\n", index);
+}
+
 /* A bad signature ends the rounds. After HTTP Boot a failed download looks like an empty file, whose
  * signature is bad too, so the other nodes are tried first. */
 static void put_if_refused(bool is_last_node, struct strbuf *out)
@@ -187,7 +194,9 @@ static int put_linux(const struct boot_script_work *work, const struct boot_imag
 				boot_choice_kernel(&work->choice, work->client->arch));
 			put_args(out, args);
 			strbuf_printf(out, "; then\n    set pxe_from=%zu\n", i);
+			put_sender(work, i, out);
 			put_if_refused(i + 1 == work->base_url_count, out);
+			put_sender(work, i, out);
 		}
 		free(args);
 	}
@@ -250,6 +259,20 @@ static void put_report(const struct boot_script_work *work, const char *why, str
 		why, path);
 }
 
+/* GRUB has no timeout for a request, so a usual boot does not try any other node. */
+static void put_not_started(const struct boot_script_work *work,
+	const struct boot_failure_texts *texts, struct strbuf *out)
+{
+	put_say(out, texts->console);
+	if (!boot_script_reports_usual(work)) {
+		put_report(work, texts->report, out);
+		return;
+	}
+	strbuf_add(out, "  cat \"$node\"/'");
+	boot_script_usual_path(work, texts->report, out);
+	strbuf_add(out, "'\n");
+}
+
 /* What follows the rounds, which end only if the kernel has not started. */
 static void put_failure(const struct boot_script_work *work, const char *cause, struct strbuf *out)
 {
@@ -258,14 +281,12 @@ static void put_failure(const struct boot_script_work *work, const char *cause, 
 	/* GRUB sets `lockdown` under Secure Boot. */
 	if (cause[0] != '\0') {
 		strbuf_add(out, "if [ \"$pxe_from\" = refused -a \"$lockdown\" = y ]; then\n  ");
-		put_say(out, texts.console);
-		put_report(work, texts.report, out);
+		put_not_started(work, &texts, out);
 		strbuf_add(out, "el");
 	}
 	texts = boot_script_failure(work, BOOT_FAILURE_NOT_STARTED, cause);
 	strbuf_add(out, "if [ \"$pxe_from\" = refused ]; then\n  ");
-	put_say(out, texts.console);
-	put_report(work, texts.report, out);
+	put_not_started(work, &texts, out);
 	texts = boot_script_failure(work, BOOT_FAILURE_NOT_LOADED, cause);
 	strbuf_add(out, "else\n  ");
 	put_say(out, cause[0] != '\0'

@@ -137,12 +137,12 @@ static void put_refused(
 
 	strbuf_printf(out, ":refused\n%secho %s\n",
 		asks ? BOOT_SCRIPT_IS_SECURE " && goto secure ||\n" : "", texts.console);
-	boot_script_fail(script, texts.report, out);
+	boot_script_not_started(script, texts.report, out);
 	if (!asks)
 		return;
 	texts = boot_script_failure(script, BOOT_FAILURE_SECURE, cause);
 	strbuf_printf(out, ":secure\necho %s\n", texts.console);
-	boot_script_fail(script, texts.report, out);
+	boot_script_not_started(script, texts.report, out);
 }
 
 /* The profile's image, with all its files. False: the problem was written instead. */

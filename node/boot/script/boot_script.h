@@ -69,6 +69,14 @@ void boot_script_rounds_end_with(
 const char *boot_script_report_path(const struct boot_script_work *script);
 /* Reports the failure of a one-time boot to the first node that answers; continues at ":giveup". */
 void boot_script_fail(const struct boot_script_work *script, const char *why, struct strbuf *out);
+/* Any other boot reports only a kernel that did not start, and only to the node that has just sent
+ * it. It uses "@failed/MAC/WHY", because a report to /phone-home could end a one-time boot. */
+bool boot_script_reports_usual(const struct boot_script_work *script);
+void boot_script_usual_path(
+	const struct boot_script_work *script, const char *why, struct strbuf *out);
+/* The kernel did not start: reports that in either kind of boot, and leaves for the next device. */
+void boot_script_not_started(
+	const struct boot_script_work *script, const char *why, struct strbuf *out);
 /* What to say if the files could not be loaded, or the kernel has not started. `cause` is the text of
  * boot_memory_cause(). Unless that is empty, only BOOT_FAILURE_SECURE names Secure Boot: it is for a
  * script that has found it to be on. */

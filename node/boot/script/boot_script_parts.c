@@ -5,12 +5,14 @@
 #include "proto/base/mem.h"
 #include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/text.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <string.h>
 
 #define SCRIPT_ROUNDS  11
 #define SCRIPT_PAUSE_S 5
+#define GIVE_UP_S      5
 
 /* Would iPXE end the command at the word that begins here, or fill something in? */
 static bool is_code(const char *text, bool begins_word)
@@ -128,6 +130,35 @@ void boot_script_fail(const struct boot_script_work *script, const char *why, st
 	strbuf_add(out, "goto giveup\n");
 }
 
+bool boot_script_reports_usual(const struct boot_script_work *script)
+{
+	return !script->choice.is_once && script->client->mac_bytes > 0;
+}
+
+void boot_script_usual_path(
+	const struct boot_script_work *script, const char *why, struct strbuf *out)
+{
+	char mac[TEXT_HWADDR_BYTES];
+
+	strbuf_printf(out, "@failed/%s/%s", boot_url_mac(script->client, mac), why);
+}
+
+/* The time spent waiting for a silent node is taken from the pause before the next boot device. */
+void boot_script_not_started(
+	const struct boot_script_work *script, const char *why, struct strbuf *out)
+{
+	if (!boot_script_reports_usual(script)) {
+		boot_script_fail(script, why, out);
+		return;
+	}
+	strbuf_printf(out, "imgfetch --timeout %d ", BOOT_SCRIPT_STALL_MS);
+	boot_script_fetch_url(script, 0, out);
+	strbuf_add_char(out, '/');
+	boot_script_usual_path(script, why, out);
+	strbuf_printf(out, " && goto giveup ||\nsleep %d\n" BOOT_SCRIPT_EXIT "\n",
+		GIVE_UP_S - BOOT_SCRIPT_STALL_MS / 1000);
+}
+
 void boot_script_rounds_end(const struct boot_script_work *script, struct strbuf *out)
 {
 	boot_script_rounds_end_with(script, "", out);
@@ -158,9 +189,10 @@ void boot_script_rounds_end_with(
 
 void boot_script_giveup(struct strbuf *out)
 {
-	strbuf_add(out,
-		":giveup\necho Giving up: trying the next boot device\nsleep 5\n" BOOT_SCRIPT_EXIT
-		"\n");
+	strbuf_printf(out,
+		":giveup\necho Giving up: trying the next boot device\nsleep %d\n" BOOT_SCRIPT_EXIT
+		"\n",
+		GIVE_UP_S);
 }
 
 void boot_script_try(const struct boot_script_work *script, size_t index, const char *command,

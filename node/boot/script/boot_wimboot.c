@@ -230,7 +230,11 @@ static void put_node(const struct plan *plan, size_t node, struct strbuf *out)
 		else
 			boot_script_next(plan->work, node, out);
 	}
-	strbuf_add(out, "boot ||\necho wimboot did not start\ngoto giveup\n");
+	strbuf_add(out, "boot ||\necho wimboot did not start\n");
+	if (boot_script_reports_usual(plan->work))
+		boot_script_not_started(plan->work, "wimboot+did+not+start", out);
+	else
+		strbuf_add(out, "goto giveup\n");
 }
 
 /* The script checks the firmware itself, because its URL need not name the architecture. */

@@ -348,6 +348,7 @@ static int open_named(struct content_source *source, struct content_kv *state,
 		return content_open_hardware(source, state, request, path, content);
 	case CONTENT_NAME_PHONE_HOME:
 		return content_open_phone_home(source, state, request, path, content);
+	case CONTENT_NAME_FAILED: return content_open_failed(source, state, request, path, content);
 	case CONTENT_NAME_TEMPLATE:
 		return content_open_template(source, state, request, path, content);
 	case CONTENT_NAME_INITRD: return content_open_initrd(source, state, request, path, content);

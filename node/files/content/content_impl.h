@@ -239,8 +239,14 @@ int content_open_hardware(struct content_source *source, struct content_kv *stat
 int content_open_phone_home(struct content_source *source, struct content_kv *state,
 	const struct content_request *request, const struct content_path *path,
 	struct content *content);
+int content_open_failed(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content);
 
 /* ---- content_report.c */
+/* Reads and answers "@failed/MAC/WHY". */
+void content_report_failed(
+	const struct content_boot *boot, const char *why, struct content *content);
 /* The value of `name` in a query or form, where '+' is a space; "" if it has none. */
 void content_report_value(const char *form, const char *name, char *ret_value, size_t value_bytes);
 /* Sets content->report, failed and interim. */

@@ -496,3 +496,16 @@ int content_open_phone_home(struct content_source *source, struct content_kv *st
 		content_report_answer(&boot, content);
 	return 0;
 }
+
+int content_open_failed(struct content_source *source, struct content_kv *state,
+	const struct content_request *request, const struct content_path *path,
+	struct content *content)
+{
+	struct content_boot boot;
+
+	content_boot_init(&boot, source, state, request, path);
+	content_choose_for_system(&boot);
+	content_boot_name(&boot, content);
+	content_report_failed(&boot, path->file, content);
+	return 0;
+}

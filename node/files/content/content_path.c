@@ -116,6 +116,21 @@ static bool parse_phone_home(const char *text, struct content_path *path)
 	       take_component(&text, path->ticket, sizeof path->ticket) && text[0] == '\0';
 }
 
+/* "@failed/MAC/WHY" */
+static bool parse_failed(const char *text, struct content_path *path)
+{
+	char mac[64];
+
+	path->kind = CONTENT_NAME_FAILED;
+	if (strncmp(text, "@failed/", 8) != 0)
+		return false;
+	text += 8;
+	if (!take_component(&text, mac, sizeof mac) || !parse_mac(mac, strlen(mac), path))
+		return false;
+	strcpy(path->file, text);
+	return true;
+}
+
 /* "@hardware/MAC" */
 static bool parse_hardware(const char *text, struct content_path *path)
 {
@@ -259,7 +274,7 @@ int content_path_parse(const char *path, struct content_path *ret_path)
 {
 	bool (*const parsers[])(const char *text, struct content_path *path) = {parse_script,
 		parse_phone_home, parse_template, parse_blob, parse_initrd, parse_seed,
-		parse_hardware, parse_file};
+		parse_hardware, parse_failed, parse_file};
 	char text[CONTENT_PATH_MAX];
 	int err = content_path_normalise(path, text);
 

@@ -17,6 +17,7 @@ enum content_name {
 	CONTENT_NAME_SCRIPT,
 	CONTENT_NAME_BLOB,
 	CONTENT_NAME_PHONE_HOME,
+	CONTENT_NAME_FAILED, /* `file` is the reason */
 	CONTENT_NAME_HARDWARE,
 	CONTENT_NAME_TEMPLATE,
 	CONTENT_NAME_SEED,     /* `file` is one of its templates, or "" */

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/msg/once_phase.h"
 #include "proto/msg/report_status.h"
 #include "store/model/state_level.h"
 
@@ -159,6 +160,26 @@ void content_report_answer(const struct content_boot *boot, struct content *cont
 		ask_to_repeat(content, PXE__BOOT_STAGE__STAGE_NONE);
 	else
 		content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
+}
+
+/* ---- a usual boot whose kernel did not start */
+
+/* Only the boot history learns of it, so the machine does not wait for a quorum. It has no ticket,
+ * and is therefore only a request for a file while a one-time boot is under way. */
+void content_report_failed(
+	const struct content_boot *boot, const char *why, struct content *content)
+{
+	struct report report = {content, REPORT_FAILED, false};
+
+	if (once_is_under_way(boot->choice.once)) {
+		content_set_text(content, mem_strdup("ignored\n"), PXE__BOOT_STAGE__STAGE_FILE);
+		return;
+	}
+	add_text(&report, why);
+	for (char *at = content->report; (at = strchr(at, '+')) != NULL;)
+		*at = ' ';
+	content->phone_home = content->failed = true;
+	content_set_text(content, mem_strdup("ok\n"), PXE__BOOT_STAGE__STAGE_NONE);
 }
 
 /* ---- the first boot of an installed system */

@@ -55,6 +55,41 @@ def test_ipxe_reports_a_program_that_has_not_started(node, client, profile):
     assert shown["state"] == "ONCE_FAILED" and shown["tries"] == 1 and "Secure Boot" in shown["text"], shown
 
 
+def usual_report(node, client, path="boot/{}.ipxe?arch=7"):
+    """Loads the files of a usual boot, and returns the path at which its script reports a refused kernel."""
+    node.pxectl("profile", "add", client.name, "--image", "own", "--kernel", "own.efi", "--initrd", "own.cfg")
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", client.name)
+    assert client.udhcpc(*UEFI)
+    script = fetch(client, node, path.format(client.mac.replace(":", "-")))
+    for name in ("own.efi", "own.cfg"):
+        fetch(client, node, f"own/{name}")
+    return re.search(r"@failed/[^' ]+", script)[0]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("scheme, path", [("http", "boot/{}.ipxe?arch=7"), ("tftp", "grub/grub.cfg-01-{}")])
+def test_a_refused_kernel_fails_a_usual_boot_although_the_disks_system_starts(node, client, scheme, path):
+    client.run("curl", "-sSf", "--noproxy", "*", f"{scheme}://{node.ip}/{usual_report(node, client, path)}")
+    assert client.udhcpc()
+    for each in node.lab.nodes:
+        boot, = wait_for("the result", lambda n=each: [
+            found for found in n.json("--node", n.name, "boot", "history", client.mac)["boots"] if found["state"] != "BOOT_RUNNING"])
+        assert boot["state"] == "BOOT_FAILED" and "the kernel did not start" in boot["why"], boot
+
+
+@pytest.mark.full
+def test_the_report_of_a_usual_boot_does_not_affect_a_one_time_boot(node, client):
+    report = usual_report(node, client)
+    node.pxectl("boot", "once", client.name, client.name)
+    fetch(client, node, report)
+    assert client.udhcpc(*UEFI) and once(node, client)["state"] == "ONCE_ARMED"
+    assert "@failed" not in fetch(client, node, f"boot/{client.mac}.ipxe?arch=7&boot=1a")
+    for path in ("own/own.efi", "own/own.cfg", report):
+        fetch(client, node, path)
+    assert client.udhcpc() and ending(node, client)["state"] == "ONCE_DONE"
+    wait_for("the boot to be up", lambda: node.json("boot", "history", client.mac)["boots"][0]["state"] == "BOOT_UP")
+
+
 @pytest.mark.parametrize("sign", ["file", "report", pytest.param("none", marks=pytest.mark.full)])
 def test_a_loader_that_the_firmware_has_fetched_needs_a_sign_of_life(node, client, sign):
     arm(node, client, "loader")

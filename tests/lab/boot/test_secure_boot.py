@@ -109,6 +109,22 @@ def test_a_refused_kernel_fails_the_boot_although_the_disks_system_starts(site, 
     assert once["state"] == "ONCE_FAILED" and "refused by Secure Boot" in once["text"], once
 
 
+@pytest.mark.release
+@pytest.mark.parametrize("kernel, options", [("vmlinuz", ()), ("unsigned", ("--chain", "shim", "--shim", "old/shimx64.efi"))], ids=["ipxe", "grub"])
+def test_a_refused_kernel_fails_a_usual_boot_too(site, old_system, kernel, options):
+    number = next(site.lab.numbers)
+    machine = site.lab.machine(f"m{number}", f"52:54:00:75:00:{number:02x}", "uefi-secure", variables=site.variables, disk=old_system)
+    site.node.pxectl("host", "add", machine.name, "--mac", machine.mac, "--profile", site.profile(kernel, *options))
+    try:
+        machine.start()
+        assert "ip" in wait_linux(machine) and UKI_ARGS in machine.console()
+    finally:
+        machine.stop()
+    boots = site.node.json("boot", "history", machine.name)["boots"]
+    assert "BOOT_UP" not in [boot["state"] for boot in boots], boots
+    assert boots[-1]["state"] == "BOOT_FAILED" and "the kernel did not start: refused by Secure Boot" in boots[-1]["why"], boots
+
+
 def test_the_profiles_shim_stops_at_an_unsigned_kernel(site, old_system):
     """It shows a dialog and waits for a key, so neither iPXE nor the disk's system runs."""
     with booting_once(site, site.profile("unsigned", "--shim", "old/shimx64.efi"), disk=old_system) as machine:

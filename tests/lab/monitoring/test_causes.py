@@ -5,6 +5,7 @@ The scripted machines all start together, because most causes are concluded from
 import dataclasses
 import json
 import os
+import re
 import signal
 from collections.abc import Callable
 
@@ -346,13 +347,38 @@ def test_release_0_4_0_and_this_version_show_each_others_boots():
         remove(name)
 
 
+@pytest.mark.full
+@pytest.mark.needs("build/0.4.0")
+def test_release_0_4_0_ignores_the_report_of_a_usual_boot(tmp_path):
+    name = f"pxf{os.getpid()}"
+    try:
+        lab = make_lab(name, 1)
+        node = lab.nodes[0]
+        node.bin = built("0.4.0")
+        lab.form()
+        node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
+        (tmp_path / "vmlinuz").write_text("kernel")
+        node.pxectl("image", "push", "os", tmp_path)
+        node.pxectl("profile", "add", "os", "--image", "os", "--kernel", "vmlinuz")
+        machine = Scripted(lab, "old", 1, (*OS, "--ip", "10.77.0.90")).dhcp(*IPXE)
+        node.pxectl("boot", "once", "old", "os")
+        for state in ("ONCE_ARMED", "ONCE_CLAIMED"):
+            for scheme, not_found in (("http", 22), ("tftp", 68)):
+                url = f"{scheme}://{node.ip}/@failed/{machine.mac.replace(':', '-')}/the+kernel+did+not+start:+not+bootable"
+                assert machine.client.run("curl", "-sf", "--noproxy", "*", url, check=False).returncode == not_found
+            assert node.json("boot", "show", "old")["state"] == state
+            machine.get(f"boot/{machine.mac}.ipxe?arch=0&boot=1a")
+    finally:
+        remove(name)
+
+
 # ---- real firmware
 
 @dataclasses.dataclass
 class Real:
     firmware: str
     profile: str | None
-    console: str  # the machine is switched off once it has printed this
+    console: str  # a pattern; the machine is switched off once it has printed this
     result: tuple
 
 
@@ -361,7 +387,7 @@ REAL = {
     "uefi-no-profile": Real("uefi", None, "PXE-E", ("NO_PROFILE", "NOTHING", "no boot profile")),
     "uefi-local": Real("uefi", "local", "BdsDxe: failed to load", ("LOCAL_DISK", "TO_DISK", "its disk")),
     "unsigned-ipxe": Real("uefi-secure", "os", "Access Denied", ("SECURE_BOOT", "STALLED", "Secure Boot has likely")),
-    "unsigned-kernel": Real("uefi-secure", "unsigned", "bad shim signature", ("INITRD_NOT_REQUESTED", "STALLED", "Secure Boot")),
+    "unsigned-kernel": Real("uefi-secure", "unsigned", r"not bootable\s+ok", ("FAILURE_REPORTED", "FAILED", "Secure Boot")),
     "no-kernel": Real("bios", "typo", "Network boot:", ("SCRIPT_ERROR", "FAILED", "has no file vmlinux")),
     "script-typo": Real("bios", "custom", "No such file", ("FILE_MISSING", "STALLED", "absent")),
     "bios-works": Real("bios", "guest", "PXECLUSTER-BOOTED", ("SYSTEM_UP", "UP", "has started")),
@@ -383,7 +409,7 @@ def guest(lab, node):
 def run_until(machine, text):
     machine.start()
     try:
-        wait_for(f"'{text}' on the console", lambda: text in machine.console(), timeout=600)
+        wait_for(f"'{text}' on the console", lambda: re.search(text, machine.console()), timeout=600)
     finally:
         machine.stop()
 

@@ -116,7 +116,8 @@ def check_boots(node, name, files):
     urls = {templates + each["name"] for each in stored["templates"]}
     for url in re.findall(rf"http://{node.ip}/[^\s;'\"|]*", script):
         below = re.fullmatch(r"http://[^/]*/[^/]*@[0-9a-f]+/?(.*)", url)
-        if url != templates and not (below and str(Path(below[1])) in folders):  # a folder is a base for the installer's requests
+        is_folder = below and str(Path(below[1])) in folders  # a base for the installer's requests
+        if url != templates and not is_folder and "/@failed/" not in url:
             urls.add(url)
     assert any(url.endswith(stored["kernel"]) for url in urls), script
     assert {url: status for url, status in fetch(node, sorted(urls)).items() if status != "200"} == {}

@@ -291,12 +291,16 @@ static void test_a_unified_kernel_image_gets_no_arguments(void **state)
 	expect_in(explained(DHCP4_ARCH_BIOS), "which requires UEFI", true);
 }
 
-static void test_only_a_one_time_boot_reports_that_its_kernel_did_not_start(void **state)
+static void test_only_a_one_time_boot_reports_to_phone_home(void **state)
 {
 	(void)state;
 	expect_in(script(X64), "phone-home", false);
 	expect_in(grub_config(), "phone-home", false);
+	expect_in(script(X64), "bootable\nimgfetch --timeout 4000 ${base}/@failed/", true);
+	expect_in(grub_config(), "bootable'\n  cat \"$node\"/'@failed/", true);
 	once.state = PXE__ONCE_STATE__ONCE_CLAIMED;
+	expect_in(script(X64), "@failed", false);
+	expect_in(grub_config(), "@failed", false);
 	expect_in(script(X64),
 		"bootable\nimgfetch --timeout 4000 http://10.0.0.1" REPORT
 		"?status=failed&text=the+kernel+",
@@ -324,8 +328,7 @@ int main(void)
 			test_the_chain_uses_the_profiles_shim_only_with_a_network_grub, site_make),
 		cmocka_unit_test_setup(test_http_boot_gets_shim_from_grub_2_12_on, site_make),
 		cmocka_unit_test_setup(test_a_unified_kernel_image_gets_no_arguments, site_make),
-		cmocka_unit_test_setup(
-			test_only_a_one_time_boot_reports_that_its_kernel_did_not_start, site_make),
+		cmocka_unit_test_setup(test_only_a_one_time_boot_reports_to_phone_home, site_make),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
