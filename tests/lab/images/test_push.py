@@ -70,6 +70,7 @@ def test_every_node_serves_the_new_version_as_soon_as_the_push_returns(healthy, 
         (tmp_path / "name").write_text(node.name)
         node.pxectl("image", "push", "prompt", tmp_path)
         assert client.run("curl", "-sSf", *[f"http://{each.ip}/prompt/name" for each in healthy.nodes]).stdout == node.name * len(healthy.nodes)
+    healthy.nodes[0].pxectl("image", "remove", "prompt", "--yes")
 
 
 def test_the_node_pushed_to_dies_in_the_middle(healthy, versions, client):
