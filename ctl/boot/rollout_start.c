@@ -7,6 +7,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
+#include "ctl/client/node_warning.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/event_text.h"
@@ -165,8 +166,7 @@ static int check(struct ctl *ctl, const struct select_names *names,
 	} else if (!ctl->quiet && plan->problems == 0 && names_a_disk(plan)) {
 		print_plan(ctl, plan, ctl->err);
 	}
-	for (size_t i = 0; i < plan->n_warnings; i++)
-		ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
+	node_warning_print_plan(ctl, plan);
 	if (plan->problems > 0)
 		return fail_problems(ctl, plan);
 	/* Scripts do not expect a question without --power-cycle. */
@@ -215,8 +215,8 @@ int rollout_start_refuse_repeat(
 		if (plan->hosts[i]->problem == ROLLOUT_PROBLEM(ROLLOUT))
 			return ctl_fail(
 				ctl, CTL_CONFLICT, "%s. No host was armed", plan->hosts[i]->text);
-	for (size_t i = 0; plan->erases && i < plan->n_warnings; i++)
-		ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
+	if (plan->erases)
+		node_warning_print_plan(ctl, plan);
 	return CTL_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/client/client.h"
 #include "ctl/client/each.h"
+#include "ctl/client/node_warning.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
@@ -198,8 +199,7 @@ int rollout_together_run(
 		together.copy.number = plan->rollout->number;
 		together.copy.kept_ms = clock_now_ms();
 		together.revision = plan->revision;
-		for (size_t i = 0; i < plan->n_warnings; i++)
-			ctl_warn(ctl, NULL, "%s", plan->warnings[i]);
+		node_warning_print_plan(ctl, plan);
 		result = switch_all(&together, names);
 	}
 	/* With --wait, the results of the boots say so, if every host has one. */

@@ -2,6 +2,7 @@
 #include "ctl/client/client_impl.h"
 
 #include "ctl/cli/ctl_report.h"
+#include "ctl/client/node_warning.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
 
@@ -314,17 +315,6 @@ static int fail_refused(struct request *request, const Pxe__AdminReply *reply)
 	return (int)ctl_exit_of(reply->status);
 }
 
-/* A node's warnings about a change are printed even with --quiet. */
-static void warn(const struct ctl *ctl, const char *lines)
-{
-	while (*lines != '\0') {
-		const size_t bytes = strcspn(lines, "\n");
-
-		ctl_warn(ctl, NULL, "%.*s", (int)bytes, lines);
-		lines += bytes + (lines[bytes] != '\0');
-	}
-}
-
 /* True: the request is finished. */
 static bool on_reply(struct request *request, int i, const Pxe__AdminReply *reply)
 {
@@ -350,9 +340,9 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 	request->election_ms = 0; /* a stream that has begun has no deadline of an election */
 	request->bound = reply->more ? i : -1;
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_CHANGES_DONE)
-		warn(request->ctl, reply->changes_done->warnings);
+		node_warning_print_change(request->ctl, reply, reply->changes_done->warnings);
 	if (reply->body_case == PXE__ADMIN_REPLY__BODY_DONE)
-		warn(request->ctl, reply->message);
+		node_warning_print_change(request->ctl, reply, reply->message);
 	if (reply->status != PXE__ADMIN_STATUS__ADMIN_OK) {
 		request->exit_code = fail_refused(request, reply);
 		return true;

@@ -2,6 +2,7 @@
 #include "node/boot/boot_choice.h"
 
 #include "proto/base/array.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
@@ -63,7 +64,7 @@ static bool refer_to_image(const struct boot_source *source, const char *text,
 	memset(ret_image, 0, sizeof *ret_image);
 	if (!boot_is_set(text))
 		return error_set(false, ret_problem, problem_bytes,
-			"the profile has no image: pxectl profile set --image NAME");
+			"the profile has no image: " REMEDY "pxectl profile set --image NAME");
 	if (!split_reference(text, ret_image, &pin))
 		return error_set(false, ret_problem, problem_bytes,
 			"'%.80s' is not a valid image reference: use NAME, NAME@prev or "
@@ -75,7 +76,7 @@ static bool refer_to_image(const struct boot_source *source, const char *text,
 		digest = digest_of(image, pin);
 	if (image == NULL || (by_name && digest == NULL))
 		return error_set(false, ret_problem, problem_bytes,
-			"image %s %s: pxectl image %s %s%s", ret_image->name,
+			"image %s %s: " REMEDY "pxectl image %s %s%s", ret_image->name,
 			image == NULL ? "does not exist"
 			: pin == NULL ? "has no published version yet"
 				      : "has no previous version",

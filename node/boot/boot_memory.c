@@ -1,6 +1,7 @@
 #include "node/boot/boot_memory.h"
 
 #include "node/boot/predict/boot_disk.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -85,7 +86,8 @@ enum boot_memory_fit boot_memory_check(const struct model *model, struct boot_li
 	/* Without SMBIOS, the inventory lacks what the firmware and the kernel have reserved. */
 	if (bytes < need.bytes - need.bytes / 17) {
 		snprintf(ret_text, BOOT_MEMORY_TEXT_BYTES,
-			"it has %.8s of memory, and the profile needs %.8s%s%s. If it has more now, "
+			"it has %.8s of memory, and the profile needs %.8s%s%s. " REMEDY
+			"If it has more now, "
 			"inspect it again: pxectl boot once HOST inspect",
 			MEMORY_SIZE(bytes), MEMORY_SIZE(need.bytes),
 			need.reason[0] != '\0' ? ": " : "", need.reason);

@@ -12,6 +12,13 @@ size_t remedy_unmark(char *message)
 	return (size_t)(mark - message);
 }
 
+char *remedy_split(char *message)
+{
+	const size_t at = remedy_unmark(message);
+
+	return message + (at > 0 ? at : strlen(message));
+}
+
 size_t remedy_fact_bytes(const char *message, size_t remedy_at)
 {
 	size_t bytes = strlen(message);

@@ -12,6 +12,8 @@
 
 /* Removes the mark from `message`. Returns the offset of the remedy, or 0 if there was no mark. */
 size_t remedy_unmark(char *message);
+/* The same, but returns the remedy: the end of `message`, which is empty if there was no mark. */
+char *remedy_split(char *message);
 /* Returns the length of the fact, without the punctuation that leads to the remedy. */
 size_t remedy_fact_bytes(const char *message, size_t remedy_at);
 /* The same, for a message that arrives together with `remedy`, a copy of its end. */

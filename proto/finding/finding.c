@@ -2,6 +2,7 @@
 #include "proto/finding/finding_impl.h"
 
 #include "proto/base/array.h"
+#include "proto/base/remedy.h"
 #include "proto/msg/event_text.h"
 
 #include <stdarg.h>
@@ -15,6 +16,7 @@ __attribute__((format(printf, 4, 0))) static void append(struct findings *list,
 	finding->level = level;
 	snprintf(finding->what, sizeof finding->what, "%s", what);
 	vsnprintf(text, sizeof text, format, args);
+	finding->remedy_bytes = strlen(remedy_split(text));
 	event_text_clean(text, finding->text, sizeof finding->text);
 }
 

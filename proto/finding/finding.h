@@ -36,6 +36,8 @@ enum finding_report { FOR_STATUS = 1, FOR_HEALTH = 2, FOR_DOCTOR = 4 };
 struct finding {
 	enum finding_level level;
 	const char *problem_kind;      /* FOR_STATUS: it is also a Problem of this kind; or NULL */
+	const char *warning_kind;      /* FOR_STATUS: for Status.warning_kinds; or NULL */
+	size_t remedy_bytes;           /* the end of `text` that follows a REMEDY mark */
 	size_t heading_bytes;          /* the start of `text` that only repeats Status.health */
 	char what[48];                 /* the subject: "pool lab" */
 	char text[FINDING_TEXT_BYTES]; /* the diagnosis, then the remedy; one printable line */

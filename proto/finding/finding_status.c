@@ -1,6 +1,7 @@
 /* Findings about the cluster as a whole, in the order in which they are shown. */
 #include "proto/finding/finding_impl.h"
 
+#include "proto/base/remedy.h"
 #include "proto/msg/msg_ip.h"
 
 #define POOL_NEARLY_FULL 90u /* per cent */
@@ -119,7 +120,7 @@ static void check_pool(struct check *check, const Pxe__PoolStatus *pool, bool is
 	const char *remedy =
 		pool->mostly_quarantined
 			? "most are in quarantine because other devices use them; to find a device that answers for all, run pxectl doctor as root on a node"
-			: "shorten the lease time, or add a pool: pxectl pool add";
+			: REMEDY "shorten the lease time, or add a pool: pxectl pool add";
 
 	check_about(check, "pool", pool->name);
 	if (!is_nearly_full(pool))
@@ -129,9 +130,10 @@ static void check_pool(struct check *check, const Pxe__PoolStatus *pool, bool is
 			 is_full ? FINDING_BAD : FINDING_WARN,
 			 "pool %s is %s: %" PRIu64 " of %" PRIu64 " used%s; %s", pool->name,
 			 is_full ? "full" : "nearly full", pool->used, pool->size,
-			 is_problem ? ", so new machines get no address" : "", remedy) &&
-		 is_problem)
-		check->list->item[check->list->count - 1].problem_kind = "pool";
+			 is_problem ? ", so new machines get no address" : "", remedy)) {
+		check->list->item[check->list->count - 1].problem_kind = is_problem ? "pool" : NULL;
+		check->list->item[check->list->count - 1].warning_kind = "pool_full";
+	}
 }
 
 /* A status names only a few pools, so that they do not displace its other findings. */
@@ -198,13 +200,14 @@ static void check_no_pool(struct check *check)
 	check_about(check, "pools", "");
 	if (status->n_pools > 0 || strcmp(status->dhcp, "on") != 0)
 		return;
-	if (status->derived_subnet[0] == '\0')
-		check_add(check, FOR_PEOPLE, FINDING_NOTE,
-			"no pool: unknown machines get no address; to add one: pxectl subnet add, pxectl pool add");
-	else
+	if (status->derived_subnet[0] != '\0')
 		check_add(check, FOR_DOCTOR, FINDING_NOTE,
 			"no pool: unknown machines get only derived IPv6 addresses, as in subnet %s",
 			status->derived_subnet);
+	else if (check_add(check, FOR_PEOPLE, FINDING_NOTE,
+			 "no pool: unknown machines get no address; " REMEDY
+			 "to add one: pxectl subnet add, pxectl pool add"))
+		check->list->item[check->list->count - 1].warning_kind = "pool_missing";
 }
 
 static void check_dhcp(struct check *check)

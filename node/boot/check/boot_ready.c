@@ -12,6 +12,7 @@
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/profile/args.h"
@@ -19,6 +20,7 @@
 #include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/login.h"
 #include "proto/template/template_names.h"
+#include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/lookup/lookup_secret.h"
 
@@ -201,7 +203,7 @@ static bool check_script_address(const struct ready *ready, char *ret_error)
 	       error_set(false, ret_error, BOOT_READY_ERROR_BYTES,
 		       "the script " FIRST_BOOT_SCRIPT
 		       " is sent only to the host's own address, which "
-		       "the cluster does not know. Run pxectl host set %s --ip ADDRESS",
+		       "the cluster does not know. " REMEDY "Run pxectl host set %s --ip ADDRESS",
 		       host->name);
 }
 
@@ -282,6 +284,31 @@ static bool check_all(struct ready *ready, char *ret_error)
 	       check_texts(&work->vars, ret_error);
 }
 
+static const Pxe__Machine *machine_of(const struct model *model, const Pxe__Host *host)
+{
+	return host->n_mac > 0 ? model_machine_seen(model, host->mac[0].data, host->mac[0].len)
+			       : model_machine_bound_to(model, host);
+}
+
+/* If the machine has never booted, a loader for any common firmware is enough. */
+static bool check_loader(struct ready *ready, char *ret_text)
+{
+	static const uint16_t archs[] = {
+		DHCP4_ARCH_UEFI_ARM64, DHCP4_ARCH_BIOS, DHCP4_ARCH_UEFI_X64};
+	const struct boot_choice *choice = &ready->work.choice;
+	const Pxe__Machine *machine = machine_of(ready->model, choice->host);
+	struct boot_loader loader;
+
+	if (machine != NULL && machine->has_arch)
+		return boot_loader_find(&ready->source, choice, (uint16_t)machine->arch, &loader,
+			ret_text, BOOT_READY_ERROR_BYTES);
+	for (size_t i = 0; i < ARRAY_COUNT(archs); i++)
+		if (boot_loader_find(&ready->source, choice, archs[i], &loader, ret_text,
+			    BOOT_READY_ERROR_BYTES))
+			return true;
+	return false;
+}
+
 /* Returns false if the host would not boot a profile that can be checked. */
 static bool prepare(struct ready *ready, const Pxe__Host *host)
 {
@@ -349,6 +376,12 @@ bool boot_ready_is_confirmable(const struct model *model, struct boot_lists list
 	return run(check_confirmable, model, lists, host, profile, ret_error);
 }
 
+bool boot_ready_has_loader(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES])
+{
+	return run(check_loader, model, lists, host, profile, ret_text);
+}
+
 /* ---- boots that do not start the disk */
 
 /* The profile that `name` leads to without a key press, unless that is the disk. What a script or
@@ -380,8 +413,7 @@ const char *boot_ready_netboot(const struct model *model, const char *host)
 		return NULL;
 	boot_source_of_model(model, &source);
 	client_of(record, "", &client);
-	client.machine = record->n_mac > 0 ? model_machine_seen(model, client.mac, client.mac_bytes)
-					   : model_machine_bound_to(model, record);
+	client.machine = machine_of(model, record);
 	if (client.machine != NULL && client.machine->has_arch)
 		client.arch = (uint16_t)client.machine->arch;
 	boot_choose(&source, &client, &choice);

@@ -32,4 +32,9 @@ const char *boot_ready_netboot(const struct model *model, const char *host);
 const char *boot_ready_netbooted(
 	const struct model *model, const Pxe__Once *once, const Pxe__Machine *machine);
 
+/* Returns false with the reason, which may have a REMEDY mark, if the cluster has no boot loader for
+ * the host. A machine whose firmware is iPXE needs none. */
+bool boot_ready_has_loader(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES]);
+
 #endif

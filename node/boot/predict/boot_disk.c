@@ -1,6 +1,7 @@
 #include "node/boot/predict/boot_disk.h"
 
 #include "node/boot/predict/boot_variable.h"
+#include "proto/base/remedy.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/rule/profile/agent.h"
 #include "store/model/lookup/lookup_erases.h"
@@ -93,16 +94,17 @@ static void predict(const struct model *model, const Pxe__Host *host, const Pxe_
 	else if (!find_installer(profile, &installer))
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"profile %s has custom answers or those of an earlier release. Read them to "
-			"see which disk they erase: pxectl profile show %s",
+			"see which disk they erase: " REMEDY "pxectl profile show %s",
 			profile->name, profile->name);
 	else if (host->n_mac == 0)
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
-			"inventories are stored by MAC address, and the host has none: pxectl host "
-			"set HOST --mac MAC");
+			"inventories are stored by MAC address, and the host has none: " REMEDY
+			"pxectl host set HOST --mac MAC");
 	else if (!boot_variable_predict(model, host, profile, "disk", &machine.rule))
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"the variable disk may depend on the network card, subnet or DHCP options with "
-			"which the machine boots. Run pxectl host set HOST --var disk=VALUE");
+			"which the machine boots. " REMEDY
+			"Run pxectl host set HOST --var disk=VALUE");
 	else
 		boot_disk_choose(installer, &machine, ret);
 }

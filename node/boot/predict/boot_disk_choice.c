@@ -1,6 +1,7 @@
 #include "node/boot/predict/boot_disk_choice.h"
 
 #include "proto/base/array.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/machine/disk_rule.h"
 #include "proto/template/template.h"
@@ -37,7 +38,7 @@ static void advise(struct boot_disk *ret, enum boot_disk_verdict verdict, const 
 
 	if (verdict != BOOT_DISK_REFUSED)
 		host = "HOST";
-	strbuf_printf(&remedy, ". Run pxectl host set %.63s --var disk=%s", host, value);
+	strbuf_printf(&remedy, ". " REMEDY "Run pxectl host set %.63s --var disk=%s", host, value);
 	if (may_be_stale)
 		strbuf_printf(&remedy,
 			", or, if the disks have changed, pxectl boot once %.63s inspect", host);
@@ -50,7 +51,7 @@ static void advise(struct boot_disk *ret, enum boot_disk_verdict verdict, const 
 static void set_not_inspected(struct boot_disk *ret)
 {
 	boot_disk_set(ret, BOOT_DISK_UNKNOWN,
-		"the host has not been inspected: pxectl boot once HOST inspect");
+		"the host has not been inspected: " REMEDY "pxectl boot once HOST inspect");
 }
 
 static void set_chosen(struct boot_disk *ret, const Pxe__Disk *disk, const char *caveat)
@@ -166,8 +167,8 @@ static void choose_by_rule(
 		set_chosen(ret, choice.disk, caveat_of(&choice, hardware));
 	else if (hardware->n_disks == 0 && !is_agent)
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
-			"the inspection found no disk, but the installer has other drivers. If "
-			"disks were added, run pxectl boot once HOST inspect");
+			"the inspection found no disk, but the installer has other drivers. " REMEDY
+			"If disks were added, run pxectl boot once HOST inspect");
 	else if (!doubt_path(machine, &choice, ret))
 		advise(ret, BOOT_DISK_REFUSED, choice.error, machine->host, "RULE",
 			!choice.is_malformed);

@@ -12,6 +12,7 @@
 #include "node/boot/script/boot_detour.h"
 #include "node/boot/script/boot_menu.h"
 
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/args.h"
 
@@ -83,6 +84,7 @@ static void put_problem(struct strbuf *out, const char *text)
 	char line[BOOT_CONFIG_ERROR_BYTES + 32];
 
 	snprintf(line, sizeof line, "Network boot: %s", text);
+	(void)remedy_unmark(line);
 	put_say(out, line);
 	strbuf_printf(out, "sleep %d\n", GRUB_PROBLEM_S);
 	put_local(out);

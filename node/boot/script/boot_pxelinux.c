@@ -7,6 +7,7 @@
 #include "node/boot/script/boot_config.h"
 #include "node/boot/script/boot_menu.h"
 
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/args.h"
 
@@ -65,6 +66,7 @@ static void put_problem(const struct writer *writer, const char *text)
 	char line[BOOT_CONFIG_ERROR_BYTES + 32];
 
 	snprintf(line, sizeof line, "Network boot: %s", boot_script_fatal(writer->work, text));
+	(void)remedy_unmark(line);
 	put_say(writer, line);
 	put_default(writer, "local", PXELINUX_PROBLEM_S);
 	put_local(writer);
@@ -256,6 +258,7 @@ static void put_entry(
 	if (!kernel_init(&kernel, &writer, error, sizeof error)) {
 		snprintf(line, sizeof line, "%.63s cannot be started: %.400s",
 			item->choice.profile_name, error);
+		(void)remedy_unmark(line);
 		put_choice(&writer, "", line);
 	} else {
 		put_choice(&writer, item->choice.profile_name, title);

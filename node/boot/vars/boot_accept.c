@@ -1,6 +1,7 @@
 #include "node/boot/vars/boot_accept.h"
 
 #include "node/boot/vars/boot_installed.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/host_name.h"
@@ -118,9 +119,11 @@ static bool check_login(const struct boot_vars *vars, char *ret_error, size_t er
 	const struct template_values values = {&(struct trial){.vars = vars}, trial_value};
 	char text[320];
 
-	return login_check(vars->choice->profile, &values, host_of(vars), text, sizeof text) !=
-		       LOGIN_UNUSABLE ||
-	       error_set(false, ret_error, error_bytes, "%s", text);
+	if (login_check(vars->choice->profile, &values, host_of(vars), text, sizeof text) !=
+		LOGIN_UNUSABLE)
+		return true;
+	(void)remedy_unmark(text); /* the machine gets this text */
+	return error_set(false, ret_error, error_bytes, "%s", text);
 }
 
 bool boot_accept_check_texts(const struct boot_vars *vars, char *ret_error, size_t error_bytes)

@@ -2,7 +2,7 @@
 
 import {drawAudit} from "./audit.js";
 import {h, patch, rowsInView} from "./base/draw.js";
-import {withoutRemedy} from "./base/messages.js";
+import {ownRemedy, splitWarnings} from "./base/messages.js";
 import {canonical, capitalised, clock, count, duration, judge, list, macSpellings, OUT_OF_SERVICE, size} from "./base/words.js";
 import {drawGraphs} from "./boots/graphs.js";
 import {BOOT_KINDS, bootKind, hasStopped, isUnderWay, readBoot, scaleOf, STAGES} from "./boots/stages.js";
@@ -96,20 +96,21 @@ function stuckBoots() {
 /* Where the page can repair a problem of this kind. */
 function problemRemedy(kind) {
 	const tab = (name) => h("a.link", {key: name, href: `#${name}`}, `Open ${capitalised(name)}`);
-	return kind === "boot" ? [lacksIpxe() && addLoadersButton(".plain"), tab("profiles"), tab("images")] : ["pool", "subnet"].includes(kind) && tab("subnets");
+	return kind === "boot" ? [lacksIpxe() && addLoadersButton(".plain"), tab("profiles"), tab("images")] : ["pool", "pool_full", "pool_missing", "subnet"].includes(kind) && tab("subnets");
 }
 
-/** The remedy of a problem is about pxectl commands, so it is shown only on request.
- * @param {string} text of a warning @param {Api.Problem | undefined} problem that has this text */
-function warningNote(text, problem) {
-	return {level: "warn", text: withoutRemedy({text, remedy: problem?.remedy}), advice: problem?.remedy, remedy: problemRemedy(problem?.kind)};
+/** The remedy of a warning is about pxectl commands, so it is shown only on request.
+ * @param {ReturnType<typeof splitWarnings>[number]} warning @param {Api.Problem | undefined} problem that has its text */
+function warningNote(warning, problem) {
+	const own = ownRemedy(warning);
+	return {level: "warn", text: own ? `${warning.fact}. ${own}` : warning.fact, advice: warning.remedy, remedy: problemRemedy(warning.kind || problem?.kind)};
 }
 
 /** What stands in the way, each with its remedy: in the cluster's own words, and what only a browser can know.
  * @param {Api.Status} status */
 function notes(status) {
 	/** @type {{level: string, text: string, advice?: string, remedy?: any, links?: Api.Boot[]}[]} */
-	const found = status.warnings.map((text) => warningNote(text, status.problems?.find((problem) => problem.text === text)));
+	const found = splitWarnings(status).map((one) => warningNote(one, status.problems?.find((problem) => problem.text === one.text)));
 	const stuck = stuckBoots();
 	if (stuck.length > 0)
 		found.push({level: "warn", text: `${count(stuck.length, "machine")} did not boot in the last 15 minutes: `, links: stuck});

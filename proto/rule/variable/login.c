@@ -1,6 +1,7 @@
 #include "proto/rule/variable/login.h"
 
 #include "proto/base/array.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/variable/password_hash.h"
@@ -96,7 +97,8 @@ static bool is_judged(const Pxe__Profile *profile)
 static void explain(const char *host, const char *cause, char *ret_text, size_t text_bytes)
 {
 	snprintf(ret_text, text_bytes,
-		"%s. Run pxectl host set %.63s --var ssh_key=\"$(cat key.pub)\"", cause, host);
+		"%s. " REMEDY "Run pxectl host set %.63s --var ssh_key=\"$(cat key.pub)\"", cause,
+		host);
 }
 
 enum login_verdict login_check(const Pxe__Profile *profile, const struct template_values *values,

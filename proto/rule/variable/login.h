@@ -21,7 +21,8 @@ enum login_verdict {
 /* What `values` returns, by this address, for a variable whose value is not known yet. */
 extern const char login_uncertain[];
 
-/* `values` gives "vars.NAME". Unless a login is possible, ret_text gets the cause and the remedy. */
+/* `values` gives "vars.NAME". Unless a login is possible, ret_text gets the cause and the remedy,
+ * which may have a REMEDY mark. */
 enum login_verdict login_check(const Pxe__Profile *profile, const struct template_values *values,
 	const char *host, char *ret_text, size_t text_bytes);
 

@@ -50,6 +50,8 @@ static const struct {
 	[WARNING_LOCK_UNCOVERED] = {"lock_uncovered", WARNING},
 	[WARNING_ROLLOUT] = {"rollout", WARNING},
 	[WARNING_INSTALLING] = {"installing", WARNING},
+	[WARNING_LOADER_MISSING] = {"loader_missing", WARNING},
+	[WARNING_UUID_SHARED] = {"uuid_shared", WARNING},
 };
 
 const char *warning_kind_name(enum warning_kind kind)

@@ -90,8 +90,8 @@ Pxe__Verdict once_check_lock(
 	if (!model_find_lock(a->model, host, mac, &lock))
 		return OK;
 	return internal_refuse(a, DENIED,
-		"profile %s erases a disk, and %s is locked: to unlock it, run pxectl %.*s set %s "
-		"--locked no",
+		"profile %s erases a disk, and %s is locked: " REMEDY
+		"to unlock it, run pxectl %.*s set %s --locked no",
 		profile, lock.text, (int)strlen(kind_noun(lock.kind)), kind_noun(lock.kind),
 		lock.name);
 }

@@ -80,6 +80,7 @@ def test_the_tutorial_on_the_page_leads_to_an_ssh_login(lab, user):
     user.click("Reinstall…")
     user.fill({"profile": "debian"})
     user.click("Check n01")
+    assert "pxectl" not in user.sees("has not been inspected")
     user.click("Erase and install n01")
     user.sees("1 in progress")
     user.browser.open("about:blank")  # the cluster continues alone, and the machine needs the processor

@@ -269,7 +269,7 @@ static void warn_of_shared_uuid(
 		model_arming_lifts_bar(model, host) &&
 		boot_erases_on_host(model, admin->config.lists, host, profile).erases ==
 			ERASES(YES))
-		warning_add(check, WARNING_LOCK_UNCOVERED, "profile", 0,
+		warning_add(check, WARNING_UUID_SHARED, "profile", 0,
 			"host %s has the UUID of another host, and counts as another board with the "
 			"same UUID. If it is the same machine, that host's lock does not protect it: " REMEDY
 			"run pxectl boot cancel %s",
@@ -400,8 +400,8 @@ bool admin_change_is_locked(
 			model, model_host(model, once->host), model_profile(model, once->profile)))
 		return false;
 	snprintf(ret_text, ADMIN_TEXT_BYTES,
-		"profile %s erases a disk by an answer file in an image, and %s is locked: to unlock "
-		"it, run pxectl %s set %s --locked no",
+		"profile %s erases a disk by an answer file in an image, and %s is locked: " REMEDY
+		"to unlock it, run pxectl %s set %s --locked no",
 		once->profile, lock.text, kind_noun(lock.kind), lock.name);
 	return true;
 }

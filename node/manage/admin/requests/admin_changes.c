@@ -263,8 +263,7 @@ static void answer(struct admin_changes *all)
 	report_disarmed(all, &warnings);
 	report_uncovered(all, &warnings);
 	report_rollouts(all, &warnings);
-	if (warnings.lines.text != NULL)
-		body.warnings = warnings.lines.text;
+	body.warnings = admin_warnings_finish(&warnings, &reply);
 	body.done = list;
 	/* Of a set the model says which one it was. */
 	body.refused = (uint32_t)(all->set != NULL && all->refused != 0 ? all->change[0].id
@@ -278,7 +277,7 @@ static void answer(struct admin_changes *all)
 		all->refused > 0 && all->refused <= all->count
 			? &all->change[all->refused - 1].refusal
 			: &(struct model_refusal){0});
-	free(warnings.lines.text);
+	admin_warnings_fini(&warnings);
 	free(list);
 	free(done);
 }

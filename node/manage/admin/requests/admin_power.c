@@ -170,17 +170,23 @@ static void tell(const struct admin_pending *pending, const char *what)
 	admin_name_machine(admin, pending->text, &event);
 	snprintf(event.text, sizeof event.text, "%.160s, %s", what,
 		admin_asker(admin, &pending->client, who, sizeof who));
+	(void)remedy_unmark(event.text);
 	events_post(admin->config.events, &event);
 }
 
-/* These three take the record over. */
+/* These three take the record over. A REMEDY mark in their text is about the BMC's settings. */
 static void conclude(struct admin_pending *pending, Pxe__AdminStatus status, const char *text)
 {
 	struct admin_power_result *result = &pending->power_result;
+	char whole[2 * ADMIN_TEXT_BYTES];
+
+	snprintf(whole, sizeof whole, "%s", text);
+	const size_t remedy_at = remedy_unmark(whole);
 
 	result->status = status;
 	result->at_ms = replica_now_ms(pending->admin->config.replica);
-	event_text_clean(text, result->text, sizeof result->text);
+	event_text_clean(whole, result->text, sizeof result->text);
+	result->remedy_at = strlen(result->text) == strlen(whole) ? remedy_at : 0;
 	admin_power_conclude(pending);
 }
 
@@ -207,6 +213,7 @@ static void fail_unsure(struct admin_pending *pending, const char *why)
 	snprintf(text, sizeof text,
 		"%.480s; the machine may have been %s anyway: see pxectl host power status %s", why,
 		done, pending->text);
+	(void)remedy_unmark(text);
 	conclude(pending, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME, text);
 }
 
@@ -232,7 +239,9 @@ static void on_done(void *ctx, const struct power_outcome *outcome, const struct
 	char text[2 * ADMIN_TEXT_BYTES];
 
 	snprintf(text, sizeof text, "%s: %s%s%s", login->bmc, outcome->error,
-		outcome->is_login_old ? "; if the login has changed: pxectl host power login " : "",
+		outcome->is_login_old ? "; " REMEDY
+					"if the login has changed: pxectl host power login "
+				      : "",
 		outcome->is_login_old ? pending->text : "");
 	if (pending->admin == NULL)
 		admin_pending_free(pending);
@@ -312,8 +321,6 @@ static void start(struct admin_pending *pending)
 				      : admin_power_refuse(admin, host, wish.goal.action, text);
 	int rc;
 
-	if (refusal == text)
-		(void)remedy_unmark(text);
 	if (refusal != NULL || host->bmc[0] == '\0') {
 		pending->awaits_wake = refusal == NULL && pending->on_ready != NULL;
 		if (refusal != NULL)

@@ -42,8 +42,14 @@ static Pxe__PowerResult message_of(struct admin_pending *pending)
 static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 {
 	if (result->status != PXE__ADMIN_STATUS__ADMIN_OK) {
-		admin_reply_text(pending->admin, &pending->client, (Pxe__AdminStatus)result->status,
-			"%s", result->text);
+		const size_t remedy_at = pending->power_result.remedy_at; /* 0 for a retry */
+		Pxe__AdminReply refusal = PXE__ADMIN_REPLY__INIT;
+
+		refusal.status = (Pxe__AdminStatus)result->status;
+		refusal.message = result->text;
+		admin_reply_refusal(pending->admin, &pending->client, refusal,
+			&(struct model_refusal){
+				.field = remedy_at > 0 ? "bmc" : NULL, .remedy_at = remedy_at});
 		return;
 	}
 	Pxe__PowerReport report = power_report_of(pending->text, result);

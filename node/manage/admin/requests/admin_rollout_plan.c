@@ -14,6 +14,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define SMALL_HOSTS_NAMED 5
 #define REMARKS_MAX       20
@@ -43,6 +44,12 @@ void admin_plan_fini(struct admin_plan *plan)
 
 /* ---- one host */
 
+/* Removes the mark from `text`. The caller frees the result. */
+static char *take_remedy(char *text)
+{
+	return mem_strdup(remedy_split(text));
+}
+
 static Pxe__RolloutProblem check_boot(const struct admin *admin, const Pxe__RolloutOptions *options,
 	char *host, char ret_text[ADMIN_TEXT_BYTES])
 {
@@ -65,8 +72,8 @@ static Pxe__RolloutProblem check_boot(const struct admin *admin, const Pxe__Roll
 	else if (options->until_booted &&
 		 (usual = boot_ready_netboot(admin_model(admin), host)) != NULL)
 		snprintf(ret_text, ADMIN_TEXT_BYTES,
-			"after its installation, host %s would boot profile %s instead of its disk: run "
-			"pxectl host set %s --profile local",
+			"after its installation, host %s would boot profile %s instead of its disk: " REMEDY
+			"run pxectl host set %s --profile local",
 			host, usual, host);
 	else if (options->until_booted &&
 		 !boot_ready_is_confirmable(
@@ -91,7 +98,6 @@ static Pxe__RolloutProblem check_power(const struct admin *admin,
 	if (refusal == NULL)
 		return ROLLOUT_PROBLEM(NONE);
 	snprintf(ret_text, ADMIN_TEXT_BYTES, "%.63s: %.560s", host->name, refusal);
-	(void)remedy_unmark(ret_text);
 	return ROLLOUT_PROBLEM(POWER);
 }
 
@@ -108,8 +114,10 @@ static void check_disk(const struct model *model, const Pxe__RolloutStart *start
 		return;
 	if (disk.verdict == BOOT_DISK_CHOSEN)
 		check->disk = msg_copy(&disk.disk->base);
-	if (disk.verdict != BOOT_DISK_NONE && disk.text[0] != '\0')
+	if (disk.verdict != BOOT_DISK_NONE && disk.text[0] != '\0') {
 		check->disk_note = mem_strdup(disk.text);
+		check->disk_remedy = take_remedy(check->disk_note);
+	}
 	if (disk.verdict == BOOT_DISK_REFUSED && check->problem == ROLLOUT_PROBLEM(NONE)) {
 		check->problem = ROLLOUT_PROBLEM(DISK);
 		check->text = mem_printf("%s: %s", host->name, disk.text);
@@ -126,7 +134,13 @@ static void check_host(const struct admin *admin, const Pxe__RolloutStart *start
 
 	check->problem = model_rollout_problem(
 		model, options, check->host, position, start->n_hosts, &result);
-	snprintf(text, sizeof text, "%s", result.detail);
+	const size_t at = check->problem != ROLLOUT_PROBLEM(NONE) ? result.refusal.remedy_at : 0;
+
+	if (at > 0 && at < strlen(result.detail))
+		snprintf(text, sizeof text, "%.*s" REMEDY "%s", (int)at, result.detail,
+			result.detail + at);
+	else
+		snprintf(text, sizeof text, "%s", result.detail);
 	const Pxe__Host *host =
 		check->problem != ROLLOUT_PROBLEM(NO_HOST) ? model_host(model, check->host) : NULL;
 	if (check->problem == ROLLOUT_PROBLEM(NONE))
@@ -137,6 +151,8 @@ static void check_host(const struct admin *admin, const Pxe__RolloutStart *start
 		check->text = mem_strdup(text);
 	if (host != NULL)
 		check_disk(model, start, host, check);
+	if (check->problem != ROLLOUT_PROBLEM(NONE))
+		check->remedy = take_remedy(check->text);
 }
 
 /* ---- the plan */
@@ -158,9 +174,12 @@ static void count_overlap(struct admin_plan *plan, const struct model *model, co
 	}
 }
 
-/* Takes ownership of `text`. */
+/* Takes ownership of `text`, which may have a REMEDY mark. */
 static void add_warning(Pxe__RolloutPlan *message, enum warning_kind kind, char *text)
 {
+	char *remedy = take_remedy(text);
+
+	ARRAY_PUSH(message->warning_remedies, message->n_warning_remedies, remedy);
 	ARRAY_PUSH(message->warnings, message->n_warnings, text);
 	ARRAY_PUSH(message->warning_kinds, message->n_warning_kinds,
 		mem_strdup(warning_kind_name(kind)));
@@ -179,14 +198,31 @@ static void warn_of_memory(struct admin_plan *plan, const struct admin *admin, c
 				profile, text));
 }
 
+/* This is not a refusal, because the firmware may be iPXE, and the loader may be added in time. */
+static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, const char *host)
+{
+	const char *profile = plan->start->options->profile;
+	char text[BOOT_READY_ERROR_BYTES];
+
+	if (!boot_ready_has_loader(admin_model(admin), admin->config.lists, host, profile, text) &&
+		plan->without_loader++ == 0)
+		add_warning(plan->plan, WARNING_LOADER_MISSING,
+			mem_printf("host %s gets no boot loader, so it cannot boot profile %s "
+				   "unless its firmware is iPXE: %s",
+				host, profile, text));
+}
+
 static void add_remark(void *ctx, const struct warning *warning)
 {
 	struct admin_plan *plan = ctx;
+	const int remedy_at = (int)(strlen(warning->message) - strlen(warning->remedy));
 
 	/* The first warning of a kind is never left out, because clients act on the kinds. */
 	if (plan->plan->n_warnings < REMARKS_MAX ||
 		(plan->remark_kinds & WARNING_BIT(warning->kind)) == 0)
-		add_warning(plan->plan, warning->kind, mem_strdup(warning->message));
+		add_warning(plan->plan, warning->kind,
+			mem_printf(
+				"%.*s" REMEDY "%s", remedy_at, warning->message, warning->remedy));
 	else
 		plan->remarks_omitted++;
 	plan->remark_kinds |= WARNING_BIT(warning->kind);
@@ -199,6 +235,7 @@ static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, c
 
 	once.host = host;
 	once.profile = plan->start->options->profile;
+	warn_of_loader(plan, admin, host);
 	warn_of_memory(plan, admin, host);
 	admin_change_warn_of_arming(admin, &once, &check);
 }
@@ -207,6 +244,9 @@ static void add_warnings(const struct admin_plan *plan)
 {
 	Pxe__RolloutPlan *message = plan->plan;
 
+	if (plan->without_loader > 1)
+		add_warning(message, WARNING_LOADER_MISSING,
+			mem_printf("%zu hosts in all get no boot loader", plan->without_loader));
 	if (plan->small > SMALL_HOSTS_NAMED)
 		add_warning(message, WARNING_MEMORY_SHORT,
 			mem_printf("%zu hosts in all have too little memory for the profile",
@@ -219,7 +259,7 @@ static void add_warnings(const struct admin_plan *plan)
 		add_warning(message, WARNING_ROLLOUT,
 			mem_printf(
 				"%zu of the hosts would be erased again, after a rollout installed them "
-				"in the last 24 hours: see pxectl rollout show %" PRIu64,
+				"in the last 24 hours: " REMEDY "see pxectl rollout show %" PRIu64,
 				plan->repeated, plan->repeated_of));
 	if (plan->taken > 0)
 		add_warning(message, WARNING_ROLLOUT,

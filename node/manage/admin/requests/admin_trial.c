@@ -181,6 +181,7 @@ static bool refuse_unbootable(
 			continue;
 		snprintf(text, sizeof text, "it cannot boot profile %.63s: %s", once->profile,
 			error);
+		(void)remedy_unmark(text);
 		reply_with(trial->admin, client, PXE__ADMIN_STATUS__ADMIN_INVALID, text, i + 1);
 		return true;
 	}

@@ -93,6 +93,7 @@ struct admin_power_result {
 	bool changed;
 	uint64_t at_ms;
 	char text[ADMIN_TEXT_BYTES], note[POWER_NOTE_BYTES];
+	size_t remedy_at; /* in `text`, if that is about the BMC's settings; it is not stored */
 };
 
 struct admin_pending;

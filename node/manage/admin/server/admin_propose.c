@@ -91,12 +91,11 @@ static void reply_changed(struct admin *admin, const struct admin_pending *pendi
 	admin_rollout_warn_of_cancel(admin_model(admin), pending->left_rollout, &check);
 	if (pending->may_disarm)
 		admin_report_disarmed(pending, revision, revision, &warnings);
-	if (warnings.lines.text != NULL)
-		reply.message = warnings.lines.text;
+	reply.message = admin_warnings_finish(&warnings, &reply);
 	reply.body_case = PXE__ADMIN_REPLY__BODY_DONE;
 	reply.done = &done;
 	admin_reply(admin, &pending->client, &reply);
-	free(warnings.lines.text);
+	admin_warnings_fini(&warnings);
 }
 
 /* A change is an event, on every node; a refusal is told here only. */

@@ -10,17 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The checks of one object stop here, so that the reply remains small. */
+/* The checks of one object stop here, and so do the kinds and remedies of a reply,
+ * so that the reply remains small. */
 #define OBJECT_LINES_BYTES (32u << 10)
 
 static void add_line(void *ctx, const struct warning *warning)
 {
 	struct admin_warnings *warnings = ctx;
-
-	if (!warnings->is_for_web) {
-		strbuf_item(&warnings->lines, "\n", "%s", warning->message);
-		return;
-	}
 	json_t *json = warning_json(warning);
 	json_object_set_new(json, "message", msg_json_text(warning->message));
 	char *line = mem_check(json_dumps(json, JSON_COMPACT));
@@ -32,6 +28,58 @@ static void add_line(void *ctx, const struct warning *warning)
 struct warning_check admin_warn_into(struct admin_warnings *warnings)
 {
 	return (struct warning_check){.report = add_line, .ctx = warnings};
+}
+
+static const char *member_of(const json_t *warning, const char *name)
+{
+	const char *text = json_string_value(json_object_get(warning, name));
+
+	return text != NULL ? text : "";
+}
+
+/* Replaces the JSON of each line by its message. */
+static void split_lines(struct admin_warnings *warnings)
+{
+	char *all = warnings->lines.text, *rest = all;
+	size_t kind_count = 0;
+
+	warnings->lines = (struct strbuf){0};
+	while (rest != NULL) {
+		json_t *warning = json_loads(strsep(&rest, "\n"), 0, NULL);
+
+		strbuf_item(&warnings->lines, "\n", "%s", member_of(warning, "message"));
+		if (warnings->lines.bytes < OBJECT_LINES_BYTES) {
+			ARRAY_PUSH(warnings->kinds, kind_count,
+				mem_strdup(member_of(warning, "kind")));
+			ARRAY_PUSH(warnings->remedies, warnings->count,
+				mem_strdup(member_of(warning, "remedy")));
+		}
+		json_decref(warning);
+	}
+	free(all);
+}
+
+char *admin_warnings_finish(struct admin_warnings *warnings, Pxe__AdminReply *reply)
+{
+	static char none[] = "";
+
+	if (!warnings->is_for_web)
+		split_lines(warnings);
+	reply->warning_kinds = warnings->kinds;
+	reply->warning_remedies = warnings->remedies;
+	reply->n_warning_kinds = reply->n_warning_remedies = warnings->count;
+	return warnings->lines.text != NULL ? warnings->lines.text : none;
+}
+
+void admin_warnings_fini(struct admin_warnings *warnings)
+{
+	for (size_t i = 0; i < warnings->count; i++) {
+		free(warnings->kinds[i]);
+		free(warnings->remedies[i]);
+	}
+	free(warnings->kinds);
+	free(warnings->remedies);
+	free(warnings->lines.text);
 }
 
 /* ---- the model as the checks see it */

@@ -8,13 +8,21 @@
 
 #include "node/boot/boot.h"
 #include "proto/base/strbuf.h"
+#include "proto/msg/admin.pb-c.h"
 #include "proto/rule/warning/warning.h"
 #include "store/model/model.h"
 
 struct admin_warnings {
-	struct strbuf lines; /* the owner frees the text */
+	char **kinds, **remedies; /* set by admin_warnings_finish() */
+	size_t count;
+	struct strbuf lines; /* as for the HTTP API, until admin_warnings_finish() */
 	bool is_for_web;
 };
+
+/* Returns the lines for the reply, and gives `reply` their kinds and remedies. All of these belong to
+ * `warnings`, to which nothing more may be added. */
+char *admin_warnings_finish(struct admin_warnings *warnings, Pxe__AdminReply *reply);
+void admin_warnings_fini(struct admin_warnings *warnings);
 
 /* A check that appends to `warnings`, for warning_add(). */
 struct warning_check admin_warn_into(struct admin_warnings *warnings);

@@ -66,12 +66,14 @@ static void warn_of_room(struct status *status, unsigned i, const char *name)
 static void warn_of_lost_images(struct status *status)
 {
 	if (status->lost == 1) {
-		admin_status_warn(status,
-			"image %s is not on any node; push it again: pxectl image push %s DIRECTORY",
+		admin_status_advise(status, "image_lost",
+			"image %s is not on any node; " REMEDY
+			"push it again: pxectl image push %s DIRECTORY",
 			status->lost_image, status->lost_image);
 	} else if (status->lost > 1) {
-		admin_status_warn(status,
-			"%u images, including %s, are not on any node; push them again. To see which: pxectl image list",
+		admin_status_advise(status, "image_lost",
+			"%u images, including %s, are not on any node; " REMEDY
+			"push them again. To see which: pxectl image list",
 			status->lost, status->lost_image);
 	}
 }
@@ -436,6 +438,8 @@ static void fill(struct status *status)
 	status->message.pools = status->pool_list;
 	status->message.counters = status->counter_list;
 	status->message.warnings = status->warning_list;
+	status->message.warning_kinds = status->warning_kinds;
+	status->message.warning_remedies = status->warning_remedies;
 	status->message.problems = status->problem_list;
 	fill_head(status);
 	add_pools(status);

@@ -138,10 +138,10 @@ static void check_service_ip(struct status *status, const Pxe__Segment6 *segment
 			"pxectl cluster set service=...",
 			TEXT_IP(ip), segment->subnet);
 	else
-		admin_status_warn(status,
+		admin_status_advise(status, "service_outside",
 			"service address %s is outside subnet %s, so machines that are sent to it "
-			"boot only if their router has a route to it; to replace it: pxectl cluster "
-			"set service=...",
+			"boot only if their router has a route to it; " REMEDY
+			"to replace it: pxectl cluster set service=...",
 			TEXT_IP(ip), segment->subnet);
 }
 
@@ -165,9 +165,10 @@ static void check_node_ips(struct status *status, const Pxe__Subnet *subnet)
 		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL ||
 			msg_member_ip_on(members[i], subnet->interface, true) != 0)
 			continue;
-		admin_status_warn(status,
+		admin_status_advise(status, "ip6_service_missing",
 			"there is no IPv6 service address and %s has no IPv6 address of its own, so "
-			"it cannot boot machines over IPv6; add a service address in subnet %s: "
+			"it cannot boot machines over IPv6; " REMEDY
+			"add a service address in subnet %s: "
 			"pxectl cluster set service=...",
 			members[i]->name, subnet->name);
 		return;

@@ -31,6 +31,7 @@ struct status {
 	Pxe__Counter counters[ADMIN_COUNTERS_MAX], *counter_list[ADMIN_COUNTERS_MAX];
 	char counter_names[ADMIN_COUNTERS_MAX][48];
 	char warnings[STATUS_LINES_MAX][640], *warning_list[STATUS_LINES_MAX];
+	char *warning_kinds[STATUS_LINES_MAX], *warning_remedies[STATUS_LINES_MAX];
 	Pxe__Problem problems[STATUS_PROBLEMS_MAX], *problem_list[STATUS_PROBLEMS_MAX];
 	size_t omitted_warnings, omitted_problems;
 	struct admin_limit limits[ADMIN_LIMITS_MAX];
@@ -54,6 +55,10 @@ struct status {
 /* One more line for the operator; beyond STATUS_WARNINGS_MAX they are only counted. */
 void admin_status_warn(struct status *status, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* The same for a warning that the web page has its own remedy for, by `kind`, a string that outlives
+ * the status. The format may contain REMEDY. */
+void admin_status_advise(struct status *status, const char *kind, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 /* Adds a problem and its warning; beyond STATUS_PROBLEMS_MAX they are only counted. `kind` is a string
  * literal. */
 /* The format may contain REMEDY. Returns NULL if the list is full. */

@@ -321,11 +321,17 @@ void admin_status_add_findings(struct status *status)
 	for (size_t i = 0; i < status->message.n_foreign; i++)
 		impostor[i] = status->heard[i].in_our_name;
 	finding_list(&status->message, FOR_STATUS, &facts, &list);
-	for (size_t i = 0; i < list.count; i++)
-		if (list.item[i].problem_kind != NULL)
-			admin_status_problem(
-				status, list.item[i].problem_kind, "%s", list.item[i].text);
+	for (size_t i = 0; i < list.count; i++) {
+		const struct finding *one = &list.item[i];
+		const int at = (int)(strlen(one->text) - one->remedy_bytes);
+
+		if (one->problem_kind != NULL)
+			admin_status_problem(status, one->problem_kind, "%.*s" REMEDY "%s", at,
+				one->text, one->text + at);
 		else
-			admin_status_warn(status, "%s", list.item[i].text);
+			admin_status_advise(status,
+				one->warning_kind != NULL ? one->warning_kind : "",
+				"%.*s" REMEDY "%s", at, one->text, one->text + at);
+	}
 	finding_clear(&list);
 }

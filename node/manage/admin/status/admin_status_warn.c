@@ -20,26 +20,50 @@
 
 #define USUAL_WARNINGS_MAX 4 /* so that they do not displace other warnings */
 
-__attribute__((format(printf, 2, 0))) static char *add_line(
-	struct status *status, const char *format, va_list args)
+/* Lists the next line of status->warnings, which has been written. Returns its index. */
+static size_t list_line(struct status *status, const char *kind)
 {
-	size_t i = status->message.n_warnings++;
+	const size_t i = status->message.n_warnings++;
 
-	vsnprintf(status->warnings[i], sizeof status->warnings[i], format, args);
 	status->warning_list[i] = status->warnings[i];
-	return status->warnings[i];
+	status->warning_kinds[i] = (char *)(uintptr_t)kind;
+	status->warning_remedies[i] = remedy_split(status->warnings[i]);
+	status->message.n_warning_kinds = status->message.n_warning_remedies = i + 1;
+	return i;
+}
+
+__attribute__((format(printf, 3, 0))) static size_t add_line(
+	struct status *status, const char *kind, const char *format, va_list args)
+{
+	vsnprintf(status->warnings[status->message.n_warnings], sizeof status->warnings[0], format,
+		args);
+	return list_line(status, kind);
+}
+
+__attribute__((format(printf, 3, 0))) static void add_warning(
+	struct status *status, const char *kind, const char *format, va_list args)
+{
+	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX)
+		status->omitted_warnings++;
+	else
+		(void)add_line(status, kind, format, args);
 }
 
 void admin_status_warn(struct status *status, const char *format, ...)
 {
 	va_list args;
 
-	if (status->message.n_warnings - status->message.n_problems == STATUS_WARNINGS_MAX) {
-		status->omitted_warnings++;
-		return;
-	}
 	va_start(args, format);
-	(void)remedy_unmark(add_line(status, format, args));
+	add_warning(status, "", format, args);
+	va_end(args);
+}
+
+void admin_status_advise(struct status *status, const char *kind, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	add_warning(status, kind, format, args);
 	va_end(args);
 }
 
@@ -56,12 +80,10 @@ Pxe__Problem *admin_status_problem(struct status *status, const char *kind, cons
 	pxe__problem__init(problem);
 	problem->kind = (char *)(uintptr_t)kind;
 	va_start(args, format);
-	problem->text = add_line(status, format, args);
+	const size_t line = add_line(status, kind, format, args);
 	va_end(args);
-	const size_t remedy_at = remedy_unmark(problem->text);
-
-	if (remedy_at > 0)
-		problem->remedy = problem->text + remedy_at;
+	problem->text = status->warnings[line];
+	problem->remedy = status->warning_remedies[line];
 	status->problem_list[status->message.n_problems++] = problem;
 	return problem;
 }
@@ -75,7 +97,7 @@ void admin_status_note_omitted(struct status *status)
 	snprintf(status->warnings[i], sizeof status->warnings[i],
 		"not shown: %zu more problems and %zu more warnings; they appear when those above are resolved",
 		status->omitted_problems, status->omitted_warnings);
-	status->warning_list[status->message.n_warnings++] = status->warnings[i];
+	(void)list_line(status, "");
 }
 
 /* Disks that went back in time. */
@@ -161,6 +183,7 @@ static void warn_of_suspended_keys(struct status *status)
 
 struct usual_warnings {
 	struct status *status;
+	enum warning_kind kind;
 	size_t count;
 };
 
@@ -169,12 +192,13 @@ static void on_usual(void *ctx, const char *text)
 	struct usual_warnings *warnings = ctx;
 
 	if (++warnings->count <= USUAL_WARNINGS_MAX)
-		admin_status_warn(warnings->status, "%s", text);
+		admin_status_advise(
+			warnings->status, warning_kind_name(warnings->kind), "%s", text);
 }
 
 static void warn_of_usual_profiles(struct status *status)
 {
-	struct usual_warnings warnings = {status, 0};
+	struct usual_warnings warnings = {status, WARNING_ERASING_PROFILE, 0};
 
 	admin_usual_list(admin_model(status->admin), on_usual, &warnings);
 	if (warnings.count > USUAL_WARNINGS_MAX)
@@ -185,7 +209,7 @@ static void warn_of_usual_profiles(struct status *status)
 
 static void warn_of_uncovered_profiles(struct status *status)
 {
-	struct usual_warnings warnings = {status, 0};
+	struct usual_warnings warnings = {status, WARNING_LOCK_UNCOVERED, 0};
 
 	admin_uncovered_list(admin_model(status->admin), status->admin->config.lists,
 		&status->admin->uncovered_cache, on_usual, &warnings);
@@ -205,9 +229,9 @@ static void warn_of_rollouts(struct status *status)
 			rollout->stop != ROLLOUT_STOP(OPERATOR) &&
 			(rollout->stop == ROLLOUT_STOP(CLIENT_LOST) ||
 				!rollout->options->followed || rollout->run > 0))
-			admin_status_warn(status,
-				"rollout %" PRIu64
-				" of %s is paused, because %s: see pxectl rollout show %" PRIu64,
+			admin_status_advise(status, warning_kind_name(WARNING_ROLLOUT),
+				"rollout %" PRIu64 " of %s is paused, because %s: " REMEDY
+				"see pxectl rollout show %" PRIu64,
 				rollout->number, rollout->options->profile, rollout->reason,
 				rollout->number);
 }

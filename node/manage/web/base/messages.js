@@ -11,6 +11,8 @@ const CAUSE_REMEDIES = {
 	busy: "Try again in a moment.",
 };
 
+const POOL_REMEDY = "Under Subnets, shorten the lease time or choose Add a pool.";
+
 /** The same for the kinds of warning whose own remedy is a command.
  * @type {Record<string, string>} */
 const KIND_REMEDIES = {
@@ -18,17 +20,24 @@ const KIND_REMEDIES = {
 		"To install once, set the profile to local, then select the hosts under Machines and choose Reinstall.",
 	lock_uncovered: "Open the profile, and set Erases to yes or no.",
 	file_missing: "Open the profile, and choose one of the image's files.",
+	image_lost: "Under Images, choose Upload an image, and upload it again with the same name.",
 	image_missing: "Add the image under Images, or choose another one in the profile.",
 	ip6_service_missing:
 		"Unless the nodes have IPv6 addresses of their own, set an IPv6 service address under Subnets.",
 	iso_limits:
 		"For a distribution's installer or live system, upload its ISO under Images and choose Make a profile.",
 	kernel_is_iso: "Open the profile, and move the path from Kernel to ISO.",
+	loader_missing: "Choose Add boot loaders under Images, or correct the boot loaders of the profile.",
+	memory_short: "If it has more memory now, choose Reinstall with the profile inspect first.",
+	pool: POOL_REMEDY,
+	pool_full: POOL_REMEDY,
 	pool_missing: "Add a pool under Subnets.",
 	rollout: "Rollouts are paused, resumed and cancelled under Installations.",
+	service_outside: "Choose Set service addresses under Subnets.",
 	ssh_key_invalid: "Paste the key itself, which is the line in its .pub file.",
 	ssh_key_missing: "Add the variable ssh_key to the profile or its hosts, with the line in your key's .pub file.",
 	unlock: "To protect a machine, select its host under Machines and choose Lock.",
+	uuid_shared: "If so, do not install it. To disarm it, select it under Machines and choose Cancel one-time boot.",
 	variable_unset: "Add it under Variables of the profile, or of a host, group or subnet.",
 };
 
@@ -44,6 +53,18 @@ export function factOf({text = "", fact}) {
  * @param {{text: string, remedy?: string}} message */
 export function withoutRemedy({text, remedy}) {
 	return remedy && text.endsWith(remedy) ? text.slice(0, -remedy.length).replace(/[ .,:;]+$/, "") : text;
+}
+
+/** The page's own remedy in place of a marked one. It is empty if the message has none, or the page has none.
+ * @param {{kind?: string, remedy?: string}} message */
+export function ownRemedy({kind = "", remedy}) {
+	return (remedy && KIND_REMEDIES[kind]) || "";
+}
+
+/** The warnings of a status or of a rollout's check. A node before 0.5.0 sends only their texts.
+ * @param {{warnings: string[], warning_kinds?: string[], warning_remedies?: string[]}} reply */
+export function splitWarnings({warnings, warning_kinds: kinds = [], warning_remedies: remedies = []}) {
+	return warnings.map((text, i) => ({text, fact: withoutRemedy({text, remedy: remedies[i]}), kind: kinds[i], remedy: remedies[i]}));
 }
 
 /** What to do about a refusal or a warning: the page's own way, or else the cluster's remedy.

@@ -1,6 +1,7 @@
 /* Starts a rollout. The cluster checks every host first, and the confirmation names the disk that each would lose. */
 
 import {h} from "../base/draw.js";
+import {splitWarnings, withoutRemedy} from "../base/messages.js";
 import {capitalised, count} from "../base/words.js";
 import {diskWords} from "../boots/story.js";
 import {drawFields} from "../forms/form.js";
@@ -58,11 +59,26 @@ const PROBLEM_REMEDIES = {
 	ROLLOUT_PROBLEM_DISK: "Set the variable disk in the settings of the host.",
 };
 
+/** These problems have many causes, so the page's remedy replaces only one that the node has marked.
+ * @type {Record<string, string>} */
+const MARKED_REMEDIES = {
+	ROLLOUT_PROBLEM_BOOT: "Correct the settings of the host or the profile, or add the image under Images.",
+	ROLLOUT_PROBLEM_POWER: "Open the host and choose BMC login, or restart the machines yourself.",
+};
+
+const DISK_LEGEND = "To inspect a machine, choose Reinstall with the profile inspect. MAC addresses and the variable disk are in the settings of a host, " +
+	"and answers in those of a profile.";
+
+/** @param {Api.RolloutPlan["hosts"][number]} check */
+const noteOf = (check) => withoutRemedy({text: check.disk_note, remedy: check.disk_remedy});
+
 /** @param {Api.RolloutPlan["hosts"][number]} check @param {string[]} notes the footnotes */
-function drawCheck({host, batch, canary, problem, text, disk, disk_note: note}, notes) {
+function drawCheck(check, notes) {
+	const {host, batch, canary, problem, text, remedy, disk} = check, note = noteOf(check);
 	const mark = notes.includes(note) && h("sup", {}, notes.indexOf(note) + 1);
 	return h("tr", {key: host}, h("td", {}, host), h("td.soft", {}, canary ? "canary" : `batch ${batch}`),
-		text ? h("td", {}, h("span.bad", {}, text), h("div.soft", {}, PROBLEM_REMEDIES[problem]),
+		text ? h("td", {}, h("span.bad", {}, withoutRemedy(check)), h("div.soft", {}, PROBLEM_REMEDIES[problem] || (remedy && MARKED_REMEDIES[problem])),
+			remedy && h("details", {}, h("summary", {}, "On the command line"), h("span", {}, remedy)),
 			problem !== "ROLLOUT_PROBLEM_NO_HOST" && offer("viewer", `Settings of ${host}…`, () => editQuestion(kindOf("hosts"), host)))
 			: h("td", {}, disk ? diskWords(disk) : note ? "disk not known" : "no disk is erased", mark));
 }
@@ -70,10 +86,11 @@ function drawCheck({host, batch, canary, problem, text, disk, disk_note: note}, 
 /** @param {Api.RolloutPlan} plan */
 function drawRolloutPlan(plan) {
 	const checks = [...plan.hosts].sort((a, b) => Number(!a.text) - Number(!b.text));
-	const notes = [...new Set(checks.filter((check) => !check.text && check.disk_note).map((check) => check.disk_note))];
-	return [drawRemarks(plan.warnings.map((/** @type {string} */ text) => ({text}))),
+	const notes = [...new Set(checks.filter((check) => !check.text && check.disk_note).map(noteOf))];
+	return [drawRemarks(splitWarnings(plan).map((one) => (one.remedy ? one : {text: one.text}))),
 		h("div.results.tall", {key: "hosts", tabindex: "0"}, h("table", {}, h("tbody", {}, checks.map((check) => drawCheck(check, notes))))),
-		h("ol.footnotes.soft", {key: "notes"}, notes.map((note) => h("li", {}, capitalised(note))))];
+		h("ol.footnotes.soft", {key: "notes"}, notes.map((note) => h("li", {}, capitalised(note)))),
+		checks.some((check) => !check.text && check.disk_remedy) && h("p.soft", {key: "legend"}, DISK_LEGEND)];
 }
 
 /** @param {Api.Host[]} hosts @param {Values} values of the form @returns {Promise<Question>} */

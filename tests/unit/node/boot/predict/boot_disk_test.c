@@ -5,6 +5,7 @@
 
 #include "proto/base/file.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/rule/profile/agent.h"
 #include "proto/value/edit_message.h"
 #include "tests/unit/beside.h"
@@ -208,6 +209,7 @@ static void expect(const char *pattern)
 	snprintf(line, sizeof line, "%s%s%s: %s.", verdicts[result.verdict],
 		result.disk != NULL ? " " : "", result.disk != NULL ? result.disk->name : "",
 		result.text);
+	(void)remedy_unmark(line);
 	if (strstr(line, pattern) == NULL)
 		fail_msg("\"%s\" lacks \"%s\"", line, pattern);
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
-import {factOf, groupRemarks, lineWords, refusalText, remedyOf, withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
+import {factOf, groupRemarks, lineWords, ownRemedy, refusalText, remedyOf, splitWarnings, withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
 
 test("a known cause or kind replaces the command in a remedy", () => {
 	const refusal = {text: "host a exists", remedy: "change it with set", cause: "exists"};
@@ -35,4 +35,13 @@ test("a message loses only what its author has marked", () => {
 	assert.equal(factOf({text: "a is new. It needs --x"}), "a is new. It needs --x");
 	assert.equal(withoutRemedy({text: "a is full; see pxectl status", remedy: "see pxectl status"}), "a is full");
 	assert.equal(withoutRemedy({text: "a is full.", remedy: ""}), "a is full.");
+});
+
+test("warnings are paired with their kinds and remedies", () => {
+	const warnings = ["no pool; pxectl pool add", "DHCP is off: pxectl cluster set"];
+	const split = splitWarnings(
+		{warnings, warning_kinds: ["pool_missing", "pool"], warning_remedies: ["pxectl pool add", ""]});
+	assert.deepEqual(split.map(factOf), ["no pool", warnings[1]]);
+	assert.deepEqual(split.map(ownRemedy), ["Add a pool under Subnets.", ""]);
+	assert.deepEqual(splitWarnings({warnings}).map(factOf), warnings);
 });

@@ -1,0 +1,65 @@
+"""Messages keep their whole text, and carry their remedies beside it for the web page."""
+
+import json
+
+import pytest
+from controllers import Redfish
+from disk_images import make_image, push_placeholder_agent
+
+pytestmark = pytest.mark.full
+
+MAC = "52:54:00:7b:03:01"
+
+
+def warnings(reply):
+    """Maps each kind to its text and its remedy."""
+    assert len(reply["warnings"]) == len(reply["warning_kinds"]) == len(reply["warning_remedies"]), reply
+    assert all(text.endswith(remedy) and text.isprintable() for text, remedy in zip(reply["warnings"], reply["warning_remedies"])), reply
+    return dict(zip(reply["warning_kinds"], zip(reply["warnings"], reply["warning_remedies"])))
+
+
+def test_an_installation_without_a_loader_or_a_key_is_warned_of(healthy):
+    node = healthy.nodes[0]
+    push_placeholder_agent(node, healthy.dir / "agent")
+    node.pxectl("profile", "add", "cloud", "--disk-image", make_image(healthy.dir / "cloud.raw"))
+    node.pxectl("host", "add", "n1", "--mac", MAC, "--profile", "local")
+
+    check = node.json("boot", "once", "n1", "cloud", "--dry-run")["check"]
+    assert check["problems"] == 0
+    assert warnings(check)["loader_missing"][1] == "pxectl image add-loaders ipxe"
+    assert warnings(check)["ssh_key_missing"][1].startswith("Run pxectl host set n1")
+    assert check["hosts"][0]["disk_note"] == "the host has not been inspected: " + check["hosts"][0]["disk_remedy"]
+
+    armed = node.pxectl("-o", "json", "boot", "once", "n1", "cloud")
+    warning, = (one for one in json.loads(armed.stdout)["warnings"] if one["kind"] == "ssh_key_missing")
+    assert warning["text"] == f"{warning['fact']}. {warning['remedy']}" and f"warning: {warning['text']}\n" in armed.stderr
+    assert warnings(node.json("status"))["boot"][1] == "pxectl image add-loaders ipxe"
+
+    node.pxectl("boot", "cancel", "n1")
+    node.pxectl("image", "add-loaders", "ipxe", timeout=120)
+    assert "loader_missing" not in warnings(node.json("boot", "once", "n1", "cloud", "--dry-run")["check"])
+    node.pxectl("host", "set", "n1", "--profile", "cloud")
+    assert "pxectl boot once" in warnings(node.json("status"))["erasing_profile"][1]
+
+
+def test_a_missing_image_is_reported_whole_to_every_boot_loader(healthy, client):
+    node = healthy.nodes[0]
+    node.pxectl("profile", "add", "lost", "--image", "absent", "--kernel", "vmlinuz")
+    node.pxectl("host", "add", "n2", "--mac", client.mac, "--profile", "lost")
+    assert client.udhcpc()
+    dashed = client.mac.replace(":", "-")
+    for path in (f"grub/grub.cfg-01-{dashed}", f"pxelinux.cfg/01-{dashed}", f"boot/{client.mac}.ipxe"):
+        assert "image absent does not exist: pxectl image push" in client.run("curl", "-sf", f"http://{node.ip}/{path}").stdout
+
+
+def test_a_rejected_bmc_login_names_its_field(healthy):
+    node, bmc = healthy.nodes[0], Redfish(healthy, "rf", 20)
+    try:
+        node.pxectl("host", "add", "n3", "--mac", "52:54:00:7b:03:03", "--bmc", bmc.url)
+        node.pxectl("host", "power", "login", "n3", "--user", "admin", "--password-file", "-", input="s3cret\n")
+        bmc.moods(password="another")
+        error, = json.loads(node.pxectl("-o", "json", "host", "power", "on", "n3", check=False).stdout)["errors"]
+    finally:
+        bmc.stop()
+    assert error["field"] == "bmc" and "pxectl host power login n3" in error["remedy"]
+    assert error["text"].endswith(f"; {error['remedy']}") and "pxectl" not in error["fact"]
