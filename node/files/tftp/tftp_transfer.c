@@ -162,6 +162,14 @@ static bool sweep_may_be_misread(const struct tftp_transfer *transfer)
 	return (transfer->acked + 1) / 65536 != awaited / 65536;
 }
 
+/* Some clients, such as atftp, ignore blocks that they do not expect, but restart their timer for each.
+ * The longest pause therefore exceeds the client's time-out, so that it repeats its ACK. */
+static uint32_t sweep_pause_us(const struct tftp_transfer *transfer)
+{
+	return transfer->rto_us < transfer->rto_max_us ? transfer->rto_us
+						       : transfer->rto_max_us / 2 * 3;
+}
+
 /* A window first: it is all that the client lacks if it has not got any further. What could be
  * misread stays here: the client speaks first, or is silent for good. */
 static struct tftp_transfer_effects sweep_step(struct tftp_transfer *transfer, uint64_t now_us)
@@ -177,7 +185,7 @@ static struct tftp_transfer_effects sweep_step(struct tftp_transfer *transfer, u
 		transfer->sweep = transfer->acked + 1;
 		transfer->sweeps++;
 		transfer->rto_us = double_rto(transfer);
-		transfer->deadline_us = now_us + transfer->rto_us;
+		transfer->deadline_us = now_us + sweep_pause_us(transfer);
 		return nothing();
 	}
 	uint64_t last = min_u64(

@@ -185,6 +185,29 @@ static void a_client_that_missed_a_sweep_continues_at_full_speed(void **state)
 	}
 }
 
+/* Each block restarts atftp's timer of 5 s, even if it ignores the block. If its ACKs for the sweeps
+ * were lost, it repeats one only during a longer pause. */
+static void a_client_that_ignores_old_blocks_has_time_to_repeat_its_ack(void **state)
+{
+	(void)state;
+	struct tftp_transfer t;
+	struct tftp_options agreed = {TFTP_HAS_BLKSIZE | TFTP_HAS_WINDOWSIZE, 1428, 0, 0, 8};
+	struct tftp_transfer_place place = {.acked = 700, .share = 1};
+	uint64_t sent_us = 1000;
+	tftp_transfer_resume(&t, &agreed, 10000003, &place);
+	struct tftp_transfer_effects effects = tftp_transfer_start(&t, sent_us);
+	assert_int_equal(effects.first_block, 701);
+	while (t.deadline_us < sent_us + 6000000) {
+		uint64_t now_us = t.deadline_us;
+		effects = tftp_transfer_on_timer(&t, now_us);
+		assert_int_equal(effects.end, TFTP_TRANSFER_RUNNING);
+		if (effects.first_block > 0)
+			sent_us = now_us;
+	}
+	effects = tftp_transfer_on_ack(&t, 930, sent_us + 6000000);
+	assert_int_equal(effects.first_block, 931);
+}
+
 /* Hundreds at once share what one may send. */
 static void sweeps_are_bounded(void **state)
 {
@@ -339,6 +362,7 @@ int main(void)
 		cmocka_unit_test(a_client_that_dies_near_the_end_is_not_done),
 		cmocka_unit_test(a_loss_near_a_rollover_is_repaired_after_a_takeover),
 		cmocka_unit_test(a_client_that_missed_a_sweep_continues_at_full_speed),
+		cmocka_unit_test(a_client_that_ignores_old_blocks_has_time_to_repeat_its_ack),
 		cmocka_unit_test(sweeps_are_bounded),
 		cmocka_unit_test(who_asked_for_single_blocks_is_sought_by_a_few_at_a_time),
 		cmocka_unit_test(no_sweep_meets_a_client_behind_the_end_of_the_numbers),
