@@ -21,7 +21,7 @@ SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
 LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp ipv6_clients")]
 CLUSTER = [*SIM, *lab("nodes failover faults_node faults_slow_disk durable differ moved renumber time operator drain chaos golden upgrade")]
 BOOTS = lab("boot loaders personal retry install. install_states erase erasing_profiles erasing_upgrade ipxe_releases secrets secure_boot "
-            "stops https_urls proxy_machines identify identity. raspberry_pi uboot refused_boot matrix.")
+            "stops https_urls proxy_machines identify identity. raspberry_pi uboot refused_boot local_boot matrix.")
 RECIPES = lab("names recipes recipe_values before_erasing ssh_keys proxmox installer_errors answers install_scripts install_debian "
               "disks live_media memory memory_boot windows installed_files installed_network")
 AGENT = ["corpus/agent", *lab("agent disks old_disks install_scripts rollout_booted")]
@@ -83,19 +83,19 @@ TABLE = {
     "node/files/tftp": lab("takeover personal damage drain hostile ipv6_content faults_network"),
     "node/tracking/timeline": lab("seeing causes stages top storm_reports"),
     "node/keys/vault": lab("secret power https_server"),
-    "node/manage/web": lab("page stages"),
+    "node/manage/web": lab("page stages remedies"),
     "node/outbound/webhook": lab("webhook"),
     "ctl": ["unit/ctl/", "lab/"],
     "ctl/access": lab("keys api. losses"),
     "ctl/backup": ["corpus/backup", *lab("backup nodes golden losses")],
     "ctl/boot": lab("rollout install_states stops seeing power agent. disarm scripts"),
-    "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors json scripts")],
+    "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors json scripts terminal")],
     "ctl/client": lab("pxectl keys operator failover usual_profile"),
     "ctl/cluster": lab("init nodes operator health moved renumber drain readme tutorial"),
     "ctl/dns": lab("dns"),
     "ctl/doctor": lab("health watch recipes doctor_host"),
     "ctl/image": ["corpus/pe_", *IMAGES, *lab("names download media isos root. signers windows profile_iso agent. cloud_init installed_files")],
-    "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files")],
+    "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files omapi")],
     "ctl/lease": lab("lease_files import. dhcp unknown_outcome"),
     "ctl/object": lab("config commands errors profile_iso other_servers secret_values warnings"),
     "ctl/serve": lab("serve isos"),

@@ -134,6 +134,6 @@ def test_a_moved_file_is_recent_only_if_its_code_changed():
 
 
 def test_a_clone_without_the_release_fails_and_says_what_to_do():
-    write({"deploy/releases": f"{NEW_AFTER} {'1' * 40}\n"})
+    write({"deploy/releases": "".join(f"{release} {'1' * 40}\n" for release in (NEW_AFTER, STRICT_AFTER))})
     done = lint("tsc")
     assert done.returncode == 1 and "git fetch --unshallow" in done.stderr, done
