@@ -37,7 +37,8 @@ const KIND_REMEDIES = {
 	ssh_key_invalid: "Paste the key itself, which is the line in its .pub file.",
 	ssh_key_missing: "Add the variable ssh_key to the profile or its hosts, with the line in your key's .pub file.",
 	unlock: "To protect a machine, select its host under Machines and choose Lock.",
-	uuid_shared: "If so, do not install it. To disarm it, select it under Machines and choose Cancel one-time boot.",
+	uuid_shared:
+		"If so, do not install it. To disarm it, select it under Machines and choose Cancel one-time boot.",
 	variable_unset: "Add it under Variables of the profile, or of a host, group or subnet.",
 };
 
@@ -64,7 +65,9 @@ export function ownRemedy({kind = "", remedy}) {
 /** The warnings of a status or of a rollout's check. A node before 0.5.0 sends only their texts.
  * @param {{warnings: string[], warning_kinds?: string[], warning_remedies?: string[]}} reply */
 export function splitWarnings({warnings, warning_kinds: kinds = [], warning_remedies: remedies = []}) {
-	return warnings.map((text, i) => ({text, fact: withoutRemedy({text, remedy: remedies[i]}), kind: kinds[i], remedy: remedies[i]}));
+	return warnings.map(
+		(text, i) => (
+			{text, fact: withoutRemedy({text, remedy: remedies[i]}), kind: kinds[i], remedy: remedies[i]}));
 }
 
 /** What to do about a refusal or a warning: the page's own way, or else the cluster's remedy.

@@ -77,7 +77,8 @@ static void test_only_the_chosen_one_of_several_is_shown(void **state)
 		"\"members\": [], \"members_revision\": 0, \"level\": 0, \"api_public_key\": \"\", "
 		"\"again\": false, "
 		"\"done\": {\"revision\": 7, \"detail\": \"\", \"id\": 0, \"refused\": [], \"known\": 0, "
-		"\"cancelled\": \"CANCELLED_UNKNOWN\"}}");
+		"\"cancelled\": \"CANCELLED_UNKNOWN\"}, "
+		"\"warning_kinds\": [], \"warning_remedies\": []}");
 	free(text);
 }
 

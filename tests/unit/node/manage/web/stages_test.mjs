@@ -9,8 +9,20 @@ function filterOf(state) {
 }
 
 test("a filter claims no more than the state that the node returns", () => {
-	const filters = {UP: "up", REPORTED: "up", INSTALLED: "installed", HANDED_OVER: "handed over", TO_DISK: "local disk", RUNNING: "booting",
-		INSTALLING: "booting", FAILED: "failed or stalled", STALLED: "failed or stalled", NOTHING: "nothing to boot", REPLACED: undefined, UNKNOWN: undefined};
+	const filters = {
+		UP: "up",
+		REPORTED: "up",
+		INSTALLED: "installed",
+		HANDED_OVER: "handed over",
+		TO_DISK: "local disk",
+		RUNNING: "booting",
+		INSTALLING: "booting",
+		FAILED: "failed or stalled",
+		STALLED: "failed or stalled",
+		NOTHING: "nothing to boot",
+		REPLACED: undefined,
+		UNKNOWN: undefined
+	};
 	for (const [state, filter] of Object.entries(filters))
 		assert.equal(filterOf(state), filter, state);
 });
