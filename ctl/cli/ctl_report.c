@@ -228,6 +228,8 @@ void ctl_record_remark(const struct ctl *ctl, const char *list, const struct ctl
 			      "remedy", optional_text(remark->remedy), "file",
 			      optional_text(remark->file), "line", optional_number(remark->line),
 			      "column", optional_number(remark->column)));
+	if (remark->node_kind != NULL)
+		json_object_set_new(item, "node_kind", optional_text(remark->node_kind));
 
 	if (strcmp(list, "errors") == 0)
 		add_refusal(report, remark->text, item);

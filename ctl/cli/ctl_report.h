@@ -29,6 +29,7 @@ struct ctl_remark {
 	const char *field; /* an option without its dashes, a key of a site file, or a column */
 	const char *text;  /* without a label such as "warning: " */
 	const char *remedy;
+	const char *node_kind; /* the kind that a node gave its warning */
 	const char *file;
 	unsigned line, column;
 };

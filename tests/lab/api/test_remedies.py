@@ -31,7 +31,8 @@ def test_an_installation_without_a_loader_or_a_key_is_warned_of(healthy):
     assert check["hosts"][0]["disk_note"] == "the host has not been inspected: " + check["hosts"][0]["disk_remedy"]
 
     armed = node.pxectl("-o", "json", "boot", "once", "n1", "cloud")
-    warning, = (one for one in json.loads(armed.stdout)["warnings"] if one["kind"] == "ssh_key_missing")
+    warning, = (one for one in json.loads(armed.stdout)["warnings"] if one.get("node_kind") == "ssh_key_missing")
+    assert warning["kind"] == "other"  # as in 0.4.0
     assert warning["text"] == f"{warning['fact']}. {warning['remedy']}" and f"warning: {warning['text']}\n" in armed.stderr
     assert warnings(node.json("status"))["boot"][1] == "pxectl image add-loaders ipxe"
 

@@ -77,6 +77,7 @@ static json_t *remark(void)
 {
 	return OBJECT_OF(
 		{"kind", "string", "a stable word for what it is about, or other", NULL},
+		{"node_kind", "string", "of a node's warning: its kind in warning_details", NULL},
 		{"text", "string", "for people; its wording may change", NULL},
 		{"name", "string", "the host or other object that it is about", NULL},
 		{"field", "string", "the member of the request, or the column of a table", NULL},

@@ -11,7 +11,7 @@ const OUTCOME_LEVEL = {failed: "bad", unknown: "bad", not_started: "warn", runni
 
 /** Notes that only say which command to run next are left to the log.
  * @param {Api.Result} result of a task @returns {Remark[]} */
-export const remarksOf = (result) => [...result.warnings,
+export const remarksOf = (result) => [...result.warnings.map((one) => ({...one, kind: one.node_kind || one.kind})),
 	...result.notes.map((note) => ({...note, isNote: note.kind === "other"})).filter(factOf)];
 
 /** The warnings of a successful change. A node before 0.4.0 sends only their texts.
