@@ -152,6 +152,14 @@ static void add_fact(const Pxe__Event *event, struct strbuf *out)
 	strbuf_add_bytes(out, event->text, remedy_bytes_before(event->text, event->remedy));
 }
 
+/* The local disk and the firmware's menu need no boot file. */
+static bool lacks_boot_file(const Pxe__Event *offer)
+{
+	return offer->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_NONE &&
+	       offer->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_LOCAL_DISK &&
+	       offer->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_MENU;
+}
+
 static void describe_step(const struct serve_events *events, struct serve_events_boot *boot,
 	const Pxe__Event *event, struct strbuf *out)
 {
@@ -169,7 +177,7 @@ static void describe_step(const struct serve_events *events, struct serve_events
 		boot->ip = ip;
 		strbuf_printf(out, "has the address %s", TEXT_IP(ip));
 	} else if (event->kind == EVENT(DHCP_OFFER) && event->stage != STAGE(SYSTEM) &&
-		   event->cause != PXE__BOOT_CAUSE__BOOT_CAUSE_NONE) {
+		   lacks_boot_file(event)) {
 		strbuf_add(out, "gets no boot file: ");
 		add_fact(event, out);
 	} else if (event->kind == EVENT(SYSTEM_UP)) {

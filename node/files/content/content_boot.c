@@ -391,7 +391,9 @@ struct boot_ticket content_ticket_of(const Pxe__Once *once)
 void content_boot_post_problem(struct content_boot *boot, const struct content *content)
 {
 	char *problem = boot->source.problem->text;
-	struct event event = {.stage = content->stage, .mac_bytes = content->mac_bytes};
+	struct event event = {.cause = PXE__BOOT_CAUSE__BOOT_CAUSE_SCRIPT_ERROR,
+		.stage = content->stage,
+		.mac_bytes = content->mac_bytes};
 
 	/* A machine without a profile is not meant to boot from the network. */
 	if (problem != NULL && boot->choice.profile != NULL) {

@@ -1,5 +1,6 @@
 #include "node/tracking/timeline/timeline.h"
 
+#include "node/tracking/timeline/timeline_old_event.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
@@ -597,15 +598,18 @@ const struct timeline_boot *timeline_step(
 	assert(timeline != NULL && event != NULL);
 	if (!concerns_boots(event) || event->mac.len > sizeof boot->mac)
 		return NULL;
-	boot = boot_of_event(timeline, event);
-	if (event->mac.len > 0 && begins(timeline, boot, event, traits)) {
+
+	Pxe__Event current = *event;
+	current.cause = timeline_old_event_cause(event, traits);
+	boot = boot_of_event(timeline, &current);
+	if (current.mac.len > 0 && begins(timeline, boot, &current, traits)) {
 		if (boot != NULL)
 			end(timeline, boot);
-		boot = begin(timeline, event);
+		boot = begin(timeline, &current);
 	}
-	if (boot == NULL || is_known(timeline, boot, event))
+	if (boot == NULL || is_known(timeline, boot, &current))
 		return NULL;
-	take(timeline, boot, event, traits);
+	take(timeline, boot, &current, traits);
 	return boot;
 }
 

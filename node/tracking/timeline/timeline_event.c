@@ -1,6 +1,8 @@
 #include "node/tracking/timeline/timeline_event.h"
 
 #include "node/boot/boot_choice.h"
+#include "node/tracking/timeline/timeline_cause.h"
+#include "proto/msg/event_text.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/rule/profile/profile_job.h"
 
@@ -71,7 +73,35 @@ enum timeline_rank timeline_event_rank(const Pxe__Event *event)
 	return event->stage == EVENT_STAGE(INITRD) ? TIMELINE_RANK_INITRD : TIMELINE_RANK_LOADER;
 }
 
+/* The words with which a sender may introduce the detail in the log. */
+static const char *label_of(Pxe__BootCause cause)
+{
+	if (cause == BOOT_CAUSE(ERASURE_BARRED))
+		return BOOT_BARRED;
+	if (cause == BOOT_CAUSE(REQUEST_REFUSED))
+		return "refused ";
+	return cause == BOOT_CAUSE(SCRIPT_ERROR) ? EVENT_TEXT_UNBOOTABLE : "";
+}
+
+const char *timeline_event_detail(const Pxe__Event *event)
+{
+	const char *label = label_of(event->cause);
+
+	if (strcmp(event->text, EVENT_TEXT_NO_OFFER) == 0)
+		return "";
+	return event->text + (strncmp(event->text, label, strlen(label)) == 0 ? strlen(label) : 0);
+}
+
 /* ---- traits */
+
+Pxe__BootCause timeline_event_cause_of_traits(unsigned traits)
+{
+	if ((traits & TIMELINE_LOCAL) != 0)
+		return BOOT_CAUSE(LOCAL_DISK);
+	if ((traits & TIMELINE_MENU) != 0)
+		return BOOT_CAUSE(MENU);
+	return (traits & TIMELINE_HANDS_OVER) != 0 ? BOOT_CAUSE(HANDED_OVER) : BOOT_CAUSE(NONE);
+}
 
 static bool names_other_server(const Pxe__Profile *profile, const Pxe__Event *reply)
 {

@@ -37,6 +37,10 @@ enum timeline_trait {
 /* `profile` is the one that the event names, or NULL if that is built in or does not exist. */
 unsigned timeline_event_traits(const Pxe__Event *event, const Pxe__Profile *profile);
 enum timeline_rank timeline_event_rank(const Pxe__Event *event);
+/* The cause of a reply without a boot file if its profile intends that, or else 0. */
+Pxe__BootCause timeline_event_cause_of_traits(unsigned traits);
+/* The part of the event's text that completes the sentence of its cause. It is only displayed. */
+const char *timeline_event_detail(const Pxe__Event *event);
 
 bool timeline_event_is_dhcp(Pxe__EventKind kind);
 /* An OFFER or ACK, also of the proxy. */
@@ -48,7 +52,7 @@ bool timeline_event_is_done(Pxe__EventKind kind);
 bool timeline_event_is_failure(Pxe__EventKind kind);
 /* The booted system has requested an address, or sent a report. */
 bool timeline_event_is_system(Pxe__EventKind kind);
-/* The text of a DISCOVER names the client's program. */
+/* The text of a DISCOVER is the client's user class if that is iPXE's, and is otherwise empty. */
 bool timeline_event_names_ipxe(const char *text);
 /* The time of the request; the event of a transfer has that of its end. */
 uint64_t timeline_event_began_ms(const Pxe__Event *event);

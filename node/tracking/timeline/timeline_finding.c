@@ -1,6 +1,5 @@
 #include "node/tracking/timeline/timeline_finding.h"
 
-#include "node/boot/boot_choice.h"
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/msg/event_text.h"
@@ -21,21 +20,10 @@ static void advance(struct timeline_finding *finding, const Pxe__Event *event)
 		finding->since_ms = event->at_ms;
 }
 
-static bool starts_with(const char *text, const char *start)
-{
-	return strncmp(text, start, strlen(start)) == 0;
-}
-
-/* An event's text may begin with words that the sentence of its cause already has. */
 static void find(struct timeline_finding *finding, Pxe__BootCause cause, const char *detail)
 {
-	const char *repeated = cause == BOOT_CAUSE(ERASURE_BARRED)    ? BOOT_BARRED
-			       : cause == BOOT_CAUSE(REQUEST_REFUSED) ? "refused "
-								      : "";
-
 	finding->cause = cause;
-	event_text_clean(detail + (starts_with(detail, repeated) ? strlen(repeated) : 0),
-		finding->detail, sizeof finding->detail);
+	event_text_clean(detail, finding->detail, sizeof finding->detail);
 }
 
 /* The cause of a machine that is not expected to request anything now. */
@@ -52,26 +40,20 @@ struct answer {
 	Pxe__BootCause cause;
 };
 
-static struct answer answer_without_file(const Pxe__Event *event, unsigned traits)
-{
-	Pxe__BootCause cause = event->cause;
-
-	if (cause == BOOT_CAUSE(NONE))
-		cause = (traits & TIMELINE_LOCAL) != 0        ? BOOT_CAUSE(LOCAL_DISK)
-			: (traits & TIMELINE_MENU) != 0       ? BOOT_CAUSE(MENU)
-			: (traits & TIMELINE_HANDS_OVER) != 0 ? BOOT_CAUSE(HANDED_OVER)
-			: event->text[0] == '\0'              ? BOOT_CAUSE(NONE)
-			: event->profile[0] == '\0'           ? BOOT_CAUSE(NO_PROFILE)
-							      : BOOT_CAUSE(NO_BOOT_FILE);
-	return (struct answer){
-		cause == BOOT_CAUSE(NONE) ? EXCHANGE(NONE) : EXCHANGE(NO_FILE), cause};
-}
-
-/* Nodes before 0.5.0 send no cause. Their text is then a sentence instead of a file's name. */
+/* The text of a reply is the name of its boot file, unless a cause says why it has none. */
 static bool names_file(const Pxe__Event *reply)
 {
-	return reply->cause == BOOT_CAUSE(NONE) && reply->text[0] != '\0' &&
-	       strchr(reply->text, ' ') == NULL && strcmp(reply->text, EVENT_TEXT_NO_OFFER) != 0;
+	return reply->cause == BOOT_CAUSE(NONE) && reply->text[0] != '\0';
+}
+
+static struct answer answer_without_file(const Pxe__Event *event, unsigned traits)
+{
+	const Pxe__BootCause cause = event->cause != BOOT_CAUSE(NONE)
+					     ? event->cause
+					     : timeline_event_cause_of_traits(traits);
+
+	return (struct answer){
+		cause == BOOT_CAUSE(NONE) ? EXCHANGE(NONE) : EXCHANGE(NO_FILE), cause};
 }
 
 static struct answer answer_of(
@@ -98,7 +80,7 @@ static struct answer answer_of(
 		answer.cause = BOOT_CAUSE(OFFER_IGNORED);
 	else if ((traits & TIMELINE_HANDS_OVER) != 0)
 		answer.cause = BOOT_CAUSE(HANDED_OVER);
-	else if (starts_with(event->text, "https://"))
+	else if (strncmp(event->text, "https://", strlen("https://")) == 0)
 		answer.cause = BOOT_CAUSE(HTTPS_NOT_REQUESTED);
 	else if (!is_ack)
 		answer.cause = BOOT_CAUSE(PROXY_IGNORED);
@@ -141,8 +123,7 @@ static bool take_dhcp(struct timeline_finding *finding, const Pxe__Event *event,
 	finding->exchange = answer.exchange;
 	/* The proxy's event has no reason, but the refusal before it has. */
 	if (!is_repeated)
-		find(finding, answer.cause,
-			strcmp(event->text, EVENT_TEXT_NO_OFFER) == 0 ? "" : event->text);
+		find(finding, answer.cause, timeline_event_detail(event));
 	return true;
 }
 
@@ -298,13 +279,11 @@ static bool is_abandoned(const struct timeline_finding *finding, const Pxe__Even
 
 static bool take_failure(struct timeline_finding *finding, const Pxe__Event *event)
 {
-	if (starts_with(event->text, EVENT_TEXT_UNBOOTABLE)) {
-		find(finding, BOOT_CAUSE(SCRIPT_ERROR),
-			event->text + strlen(EVENT_TEXT_UNBOOTABLE));
-	} else if (event->kind == EVENT_KIND(TEMPLATE_FAILED)) {
+	if (event->kind == EVENT_KIND(TEMPLATE_FAILED)) {
 		find(finding, BOOT_CAUSE(SCRIPT_ERROR), event->text);
-	} else if (event->cause == BOOT_CAUSE(REQUEST_REFUSED)) {
-		find(finding, event->cause, event->text);
+	} else if (event->cause == BOOT_CAUSE(SCRIPT_ERROR) ||
+		   event->cause == BOOT_CAUSE(REQUEST_REFUSED)) {
+		find(finding, event->cause, timeline_event_detail(event));
 	} else {
 		finding->transfers -= finding->transfers > 0;
 		if (is_abandoned(finding, event))

@@ -203,6 +203,15 @@ def test_each_node_names_the_cause(lab, machines, name):
 
 
 @pytest.mark.full
+@pytest.mark.parametrize("name", ["no-kernel", "no-ticket", "other-board", "locked", "disk"])
+def test_the_event_of_the_request_has_the_cause(node, machines, name):
+    """Otherwise the history would depend on the event's wording."""
+    cause = first_result(node, machines[name].mac)["cause"]
+    events = [json.loads(line) for line in node.pxectl("-o", "json", "boot", "log", machines[name].mac).stdout.splitlines()]
+    assert cause in {event.get("cause") for event in events if event["kind"] != "EVENT_BOOT_STALLED"}, events
+
+
+@pytest.mark.full
 def test_the_table_has_the_sentence_and_the_next_step(node, machines):
     boot = first_result(node, machines["secure-boot"].mac)
     done = node.pxectl("boot", "history", "secure-boot")

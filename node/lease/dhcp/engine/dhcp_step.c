@@ -2,6 +2,7 @@
  * request. All files that answer use this one; it uses none of them. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
+#include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include <assert.h>
@@ -252,6 +253,16 @@ static Pxe__BootCause cause_of_decision(const struct boot_decision *boot)
 		       : PXE__BOOT_CAUSE__BOOT_CAUSE_NO_BOOT_FILE;
 }
 
+/* Why the reply has no boot file. A reply that has one has no cause. */
+static Pxe__BootCause cause_of_reply(const struct boot_decision *boot)
+{
+	if (dhcp_boot_has_file(boot))
+		return PXE__BOOT_CAUSE__BOOT_CAUSE_NONE;
+	if (boot->kind == BOOT_LOCAL)
+		return PXE__BOOT_CAUSE__BOOT_CAUSE_LOCAL_DISK;
+	return boot->kind == BOOT_MENU ? PXE__BOOT_CAUSE__BOOT_CAUSE_MENU : cause_of_decision(boot);
+}
+
 void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text,
 	const struct boot_decision *boot)
 {
@@ -262,7 +273,7 @@ void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, 
 	struct event *event = &step->effects->event[step->effects->event_count - 1];
 	if (boot != NULL) {
 		snprintf(event->profile, sizeof event->profile, "%s", boot->profile);
-		event->cause = cause_of_decision(boot);
+		event->cause = cause_of_reply(boot);
 	}
 	/* Once when it comes up, and not when it renews what it has. */
 	bool starts = kind == PXE__EVENT_KIND__EVENT_DHCP_ACK &&

@@ -49,6 +49,10 @@ static const struct move moves[] = {
 	MOVE('n', DHCP_OFFER, NONE, "no profile", .cause = BOOT_CAUSE(NO_PROFILE)),
 	MOVE('N', DHCP_OFFER, NONE, "an old node's reason", .arch = 0),
 	MOVE('d', DHCP_OFFER, NONE, "", .profile = "local", .traits = TIMELINE_LOCAL),
+	MOVE('c', DHCP_PROXY, NONE, "locked", .cause = BOOT_CAUSE(LOCAL_DISK)),
+	MOVE('C', DHCP_PROXY, NONE, "none", .profile = "local", .traits = TIMELINE_LOCAL),
+	MOVE('P', DHCP_PROXY, NONE, "none", OS),
+	MOVE('M', DHCP_PROXY, NONE, "boot menu", OS, .traits = TIMELINE_MENU),
 	MOVE('o', DHCP_OFFER, NONE, "ipxe/a.efi", OS),
 	MOVE('a', DHCP_ACK, NONE, "ipxe/a.efi", OS),
 	MOVE('h', DHCP_ACK, NONE, "https://10.0.0.1/a.efi", OS),
@@ -57,7 +61,8 @@ static const struct move moves[] = {
 	MOVE('L', TFTP_DONE, LOADER, "ipxe/a.efi", OS, .took_ms = 9000),
 	MOVE('z', TFTP_DONE, LOADER, "shim/shimx64.efi", OS),
 	MOVE('g', TFTP_DONE, LOADER, "grub/grubx64.efi", OS),
-	MOVE('e', HTTP_FAILED, SCRIPT, "cannot boot: no file", .arch = 0),
+	MOVE('e', HTTP_FAILED, SCRIPT, "no file", .cause = BOOT_CAUSE(SCRIPT_ERROR)),
+	MOVE('E', HTTP_FAILED, SCRIPT, "cannot boot: an old node's reason", .arch = 0),
 	MOVE('s', SCRIPT, SCRIPT, "boot.ipxe", OS),
 	MOVE('m', SCRIPT, SCRIPT, "boot.ipxe", .profile = "menu", .traits = TIMELINE_MENU),
 	MOVE('w', SCRIPT, SCRIPT, "boot.ipxe", .profile = "wait", .traits = TIMELINE_WAITS),
@@ -281,6 +286,12 @@ static const struct story {
 	STORY("UoaskIS+;-", INSTALL, 1, INSTALLED, INSTALLED, 0),
 	STORY("UoaskISO", INSTALL, 1, FAILED, ONCE_FAILED, 0),
 	STORY("UoaskIS!", INSTALL, 1, UNKNOWN, NO_RESULT, 0),
+	/* The cause decides, whatever the text. Only the events of old nodes have none. */
+	STORY("Uc.", 0, 1, TO_DISK, LOCAL_DISK, 0),
+	STORY("UC.", 0, 1, TO_DISK, LOCAL_DISK, 0),
+	STORY("UP,", 0, 1, FAILED, NO_BOOT_FILE, 1),
+	STORY("BM,", 0, 1, RUNNING, MENU, 0),
+	STORY("UoaEsS.", PLAIN, 1, FAILED, SCRIPT_ERROR, 1),
 	/* Without DHCP, a script begins the next boot. */
 	STORY("skIS,es,", PLAIN, 2, UP, SYSTEM_UP, 1),
 };
