@@ -16,6 +16,9 @@ struct boot_inspector {
 	/* *ret_sign is erases_sign_in() of the file. May be NULL. */
 	int (*read_sign)(void *ctx, const Pxe__ImageVersion *version, const char *path,
 		const char **ret_sign);
+	/* Tells whether the file is an iPXE script. May be NULL. */
+	int (*read_script)(
+		void *ctx, const Pxe__ImageVersion *version, const char *path, bool *ret_is_script);
 	void *ctx;
 };
 

@@ -9,6 +9,7 @@
 #include "node/boot/script/boot_script.h"
 
 #include "node/boot/boot_https.h"
+#include "node/boot/boot_inspector.h"
 #include "node/boot/boot_iso.h"
 #include "node/boot/boot_memory.h"
 #include "node/boot/boot_service.h"
@@ -30,6 +31,8 @@
 
 #define SCRIPT_ERROR_BYTES 320
 #define SCRIPT_NODES_MAX   (MODEL_MEMBERS_MAX + 2)
+/* Spanning tree blocks a switch port for 30 to 50 s after its link has come up. */
+#define SCRIPT_LINK_WAIT_S 60
 
 /* What a system is told stands for as long as it runs: the service address if there is one, else
  * the node that the kernel came from. */
@@ -171,6 +174,44 @@ static void put_rounds_begin(
 	boot_script_rounds_begin(script, out);
 }
 
+/* Precedes whatever may be a script of the user's. Such a script may rely on all cards being open, and
+ * on "netX" being the card that booted. That name belongs to the card that was opened last, so the card
+ * is reopened if it has lost the name. It keeps its addresses, but its link may be reset, and the script
+ * may have no retries. We therefore wait until a node serves "/", which is no event of a boot.
+ * "iflinkwait" would not notice a blocked port, and closes the card when it fails. */
+static void put_open_all_cards(const struct boot_script_work *script, struct strbuf *out)
+{
+	const size_t round_s = script->base_url_count * (BOOT_SCRIPT_STALL_MS / 1000) + 1;
+
+	strbuf_add(out, "set pxe_booted ${netX/ifname} ||\n"
+			"ifopen ||\n"
+			"iseq ${netX/ifname} ${pxe_booted} && goto pxe_ready ||\n"
+			"ifclose ${pxe_booted} ||\n"
+			"set pxe_round:int32 0\n"
+			":pxe_wait\n"
+			"ifopen ${pxe_booted} ||\n");
+	for (size_t i = 0; i < script->base_url_count; i++) {
+		strbuf_printf(out, "imgfetch --timeout %d --name pxe_probe ", BOOT_SCRIPT_STALL_MS);
+		boot_script_node_url(script, i, script->by_https, out);
+		strbuf_add(out, "/ && imgfree pxe_probe && goto pxe_ready ||\n");
+	}
+	strbuf_printf(out,
+		"sleep 1 ||\ninc pxe_round\niseq ${pxe_round} %zu || goto pxe_wait\n:pxe_ready\n",
+		(SCRIPT_LINK_WAIT_S + round_s - 1) / round_s);
+}
+
+static bool kernel_is_script(const struct boot_script_work *script, const struct boot_image *image)
+{
+	const struct boot_inspector *inspector = image->lists.inspector;
+	bool is_script = false;
+
+	return inspector != NULL && inspector->read_script != NULL && image->version != NULL &&
+	       inspector->read_script(inspector->ctx, image->version,
+		       boot_choice_kernel(&script->choice, script->client->arch),
+		       &is_script) == 1 &&
+	       is_script;
+}
+
 static void put_kernel(const struct boot_script_work *script, struct strbuf *out)
 {
 	bool is_bios = script->client->arch == DHCP4_ARCH_BIOS;
@@ -185,6 +226,8 @@ static void put_kernel(const struct boot_script_work *script, struct strbuf *out
 	if (initrds == NULL || !args_expand(script, &args, error, sizeof error)) {
 		boot_script_problem(out, boot_script_fatal(script, error));
 	} else {
+		if (kernel_is_script(script, &image))
+			put_open_all_cards(script, out);
 		if (script->choice.profile->uki)
 			put_uki_name(out);
 		put_rounds_begin(script, &image, out);
@@ -318,6 +361,7 @@ static void put_loader(const struct boot_script_work *script, struct strbuf *out
 		boot_script_problem(out, boot_script_fatal(script, error));
 		return;
 	}
+	put_open_all_cards(script, out);
 	if (loader.remote) {
 		put_remote(script->choice.profile, loader.path, out);
 		return;
@@ -339,32 +383,6 @@ static void put_loader(const struct boot_script_work *script, struct strbuf *out
 	boot_script_rounds_end(script, out);
 }
 
-/* Is a setting of a numbered card an argument, as in "set net1/ip" or "set net${n}/ip"? */
-static bool configures_card(const char *body)
-{
-	for (const char *at = strstr(body, "net"); at != NULL; at = strstr(at + 3, "net"))
-		if (at > body && (at[-1] == ' ' || at[-1] == '\t') &&
-			strspn(at + 3, "0123456789$") > 0 && at[strcspn(at, "/ \t\n")] == '/')
-			return true;
-	return false;
-}
-
-/* Up to release 0.4.0, every script began by opening all cards. Commands such as "dhcp" open their own
- * card, but a script that sets an address itself may depend on that. Only closing and opening the card
- * that booted makes it "netX" again. That resets the link of real cards, so other scripts are spared. */
-static void put_open_all_cards(const char *body, struct strbuf *out)
-{
-	if (strstr(body, "netX") == NULL) {
-		strbuf_add(out, "ifopen ||\n");
-		return;
-	}
-	strbuf_add(out, "set pxe_booted ${netX/ifname} ||\n"
-			"ifopen ||\n"
-			"iseq ${netX/ifname} ${pxe_booted} || ifclose ${pxe_booted} ||\n"
-			"ifopen ${pxe_booted} ||\n"
-			"iflinkwait --timeout 15000 ${pxe_booted} ||\n");
-}
-
 /* The profile's own script, from its own first line on; ours stands above it as comments. */
 static bool put_own(const struct boot_script_work *script, struct strbuf *out, char *ret_error,
 	size_t error_bytes)
@@ -374,8 +392,7 @@ static bool put_own(const struct boot_script_work *script, struct strbuf *out, c
 	if (boot_vars_render(&script->vars, "script", script->choice.profile->script, &body, NULL,
 		    ret_error, error_bytes) != 0)
 		return false;
-	if (configures_card(body))
-		put_open_all_cards(body, out);
+	put_open_all_cards(script, out);
 	strbuf_add(out, strncmp(body, "#!ipxe", 6) == 0 ? body + strcspn(body, "\n") : body);
 	strbuf_add_char(out, '\n');
 	free(body);

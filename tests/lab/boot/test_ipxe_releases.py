@@ -66,15 +66,19 @@ def test_a_group_that_matches_a_dhcp_option_applies_although_ipxe_asks_for_autoe
     boot(site, {declare(site, "uefi"): "matched"})
 
 
+def push_ipxe_for_all_cards(node, directory):
+    (directory / "ipxe").mkdir()
+    (directory / "ipxe/snponly.efi").write_bytes((package("trixie", "ipxe") / "usr/lib/ipxe/ipxe.efi").read_bytes())
+    node.pxectl("image", "push", "ipxe", directory / "ipxe")
+
+
 @pytest.mark.parametrize("position", ["first", "second"])
 @pytest.mark.parametrize("firmware", ["bios", "uefi"])
 def test_netx_is_the_card_that_booted(healthy, site, tmp_path, firmware, position):
     """The BIOS machine's ROM is iPXE. The UEFI machine loads the build that drives all cards, which runs autoexec.ipxe."""
     node, script = site.nodes[0], tmp_path / "card.ipxe"
     if firmware == "uefi":
-        (tmp_path / "ipxe").mkdir()
-        (tmp_path / "ipxe/snponly.efi").write_bytes((package("trixie", "ipxe") / "usr/lib/ipxe/ipxe.efi").read_bytes())
-        node.pxectl("image", "push", "ipxe", tmp_path / "ipxe")
+        push_ipxe_for_all_cards(node, tmp_path)
     script.write_text("#!ipxe\necho CARD ${netX/mac} ${netX/ip} OF ${net0/mac} ${net1/mac} END\nsleep 600\n")
     profile = f"card{next(site.numbers)}"
     node.pxectl("profile", "add", profile, "--script", script)
@@ -89,18 +93,71 @@ def test_netx_is_the_card_that_booted(healthy, site, tmp_path, firmware, positio
     assert [seen[3], seen[4]] == ([machine.mac, other] if position == "first" else [other, machine.mac])
 
 
-def test_a_script_that_configures_another_card_finds_it_open(healthy, site, tmp_path):
-    """Release 0.4.0 opened all cards. The card that booted is still netX, and still has its address and its link."""
-    node, script, profile = site.nodes[0], tmp_path / "card.ipxe", f"card{next(site.numbers)}"
-    script.write_text("#!ipxe\nset net1/ip 192.0.2.9\nifstat net1\nimgfetch {{base_url}}/tiny/vmlinuz && set got yes ||\n"
-                      "echo CARD ${netX/mac} ${got} END\nsleep 600\n")
-    node.pxectl("profile", "add", profile, "--script", script)
-    machine = declare(site, "bios", "--profile", profile)
-    machine.qemu = ["-device", "virtio-net-pci,romfile=,mac=52:54:00:7d:01:01,addr=0x10"]
-    try:
-        machine.start()
-        seen = wait_for("the script to run", lambda: re.search(r"CARD (\S*) (\S*) END", machine.console()))
-    finally:
-        machine.stop()
-    assert seen.groups() == (machine.mac, "yes"), machine.console()
-    assert re.search(r"net1: .*\bopen\b", machine.console()), machine.console()
+class TwoCards:
+    """The second card has a network of its own inside QEMU, with a TFTP server. The image has a script that loads a file through each card."""
+
+    def __init__(self, lab, directory, firmware):
+        self.node, self.directory, self.name = lab.nodes[0], directory, f"cards{next(lab.numbers)}"
+        files = directory / "files"
+        files.mkdir()
+        (files / "file").write_text("content")
+        (files / "both.ipxe").write_text(
+            "#!ipxe\nset net1/ip 192.0.2.9\nset net1/netmask 255.255.255.0\nimgstat\n"
+            f"imgfetch --timeout 4000 http://{self.node.ip}/{self.name}/file && set first yes ||\n"
+            "imgfetch --timeout 4000 tftp://192.0.2.2/file && set second yes ||\n"
+            "echo CARD ${netX/mac} ${first} ${second} END\nsleep 600\n")
+        self.node.pxectl("image", "push", self.name, files)
+        self.machine = declare(lab, firmware)
+        self.machine.qemu = ["-netdev", f"user,id=n1,restrict=on,net=192.0.2.0/24,tftp={files}",
+                             "-device", "virtio-net-pci,romfile=,netdev=n1,mac=52:54:00:7d:01:01,addr=0x10"]
+
+    def start(self, script):
+        (self.directory / "own.ipxe").write_text("#!ipxe\n" + script)
+        self.node.pxectl("profile", "add", self.name, "--image", self.name, "--script", self.directory / "own.ipxe")
+        self.node.pxectl("host", "set", self.machine.name, "--profile", self.name)
+        self.machine.start()
+
+    def add_profile(self, *options):
+        """Returns the URL of its script."""
+        self.node.pxectl("profile", "add", f"{self.name}-next", "--image", self.name, *options)
+        return "{{base_url}}/boot/{{mac_dash}}.ipxe?arch=0&profile=" + f"{self.name}-next"
+
+    def check(self):
+        seen = wait_for("the script to run", lambda: re.search(r"CARD (\S*) (\S*) (\S*) END", self.machine.console()))
+        assert seen.groups() == (self.machine.mac, "yes", "yes"), self.machine.console()
+        assert "pxe_probe" not in self.machine.console()  # it would become a part of the initramfs
+
+
+@pytest.fixture
+def cards(healthy, site, tmp_path, request):
+    firmware = getattr(request, "param", "bios")
+    if firmware == "uefi":
+        push_ipxe_for_all_cards(site.nodes[0], tmp_path)
+    made = TwoCards(site, tmp_path, firmware)
+    yield made
+    made.machine.stop()
+
+
+@pytest.mark.parametrize("cards", ["bios", "uefi"], indirect=True)
+def test_a_chained_script_finds_all_cards_open_and_netx_right(cards):
+    cards.start("chain {{image_url}}/both.ipxe\n")
+    cards.check()
+
+
+def test_a_loader_that_is_a_script_finds_all_cards_open(cards):
+    cards.start(f"ifclose net1\nchain {cards.add_profile('--loader', 'ipxe=both.ipxe')}\n")
+    cards.check()
+
+
+def test_a_kernel_that_is_a_script_waits_for_a_blocked_port(cards):
+    """The port is blocked after the profile's script was fetched, and stays so until that script has tried every node."""
+    machine = cards.machine
+    cards.start(f"imgfetch --name next {cards.add_profile('--kernel', 'both.ipxe')}\nifclose net1\necho FETCHED\n"
+                ":open\nimgfetch --timeout 1000 --name test {{base_url}}/ && imgfree test && sleep 1 && goto open ||\necho BLOCKED\nimgexec next\n")
+    wait_for("the script to be fetched", lambda: "FETCHED" in machine.console())
+    machine.lab.sw("ip", "link", "set", machine.tap, "nomaster")
+    wait_for("a round without a reply",
+             lambda: len(re.findall(r"http://[\d.:]+/\.\.\.", machine.console().partition("BLOCKED")[2])) > len(machine.lab.nodes))
+    assert "Booting" not in machine.console().partition("BLOCKED")[2]
+    machine.connect()
+    cards.check()

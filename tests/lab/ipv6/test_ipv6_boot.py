@@ -95,11 +95,11 @@ def test_one_node_alone_boots_a_new_machine(healthy):
 
 @pytest.mark.full
 def test_netx_is_the_second_card_if_that_one_booted(healthy, tmp_path):
-    """The build of iPXE that drives all cards is loaded, and the first card has no link."""
+    """The build of iPXE that drives all cards is loaded, and the first card has no link. The second keeps its address when it is reopened."""
     node, script, other = healthy.nodes[0], tmp_path / "card.ipxe", "52:54:00:76:07:01"
     (tmp_path / "ipxe").mkdir()
     (tmp_path / "ipxe/snponly.efi").write_bytes((package("trixie", "ipxe") / "usr/lib/ipxe/ipxe.efi").read_bytes())
-    script.write_text("#!ipxe\necho CARD ${netX/mac} AFTER ${net0/mac} END\nsleep 600\n")
+    script.write_text("#!ipxe\nimgfetch --timeout 4000 {{base_url}}/\necho CARD ${netX/mac} AFTER ${net0/mac} END\nsleep 600\n")
     node.pxectl("profile", "add", "card", "--script", script)
     machine = declare(healthy, "uefi", "card")
     machine.qemu = ["-device", f"virtio-net-pci,romfile=,mac={other}"]

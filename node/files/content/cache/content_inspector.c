@@ -17,15 +17,17 @@
 #define INSPECTOR_STALL_MS 2000
 #define INSPECTOR_PROGRAM_MAX                                                                      \
 	(16 << 20) /* signed builds have 1 to 4 MB; a larger file is not read */
+#define INSPECTOR_SCRIPT_MAX (1 << 20)
 /* An ISO is too large to verify here. A result from a corrupt copy must not outlast its repair. */
 #define INSPECTOR_ISO_MS (10u * 60 * 1000)
 
-enum inspector_kind { INSPECTOR_GRUB, INSPECTOR_ISO, INSPECTOR_SIGN };
+enum inspector_kind { INSPECTOR_GRUB, INSPECTOR_ISO, INSPECTOR_SIGN, INSPECTOR_SCRIPT };
 
 union inspector_info {
 	struct boot_grub_info grub;
 	struct el_torito disc;
 	const char *sign;
+	bool is_script;
 };
 
 struct inspector_entry {
@@ -146,6 +148,23 @@ static int read_answers(
 	return err == 0 ? 1 : err;
 }
 
+/* 1, or a negative errno. */
+static int read_magic(
+	struct blob_store *blobs, const struct manifest_file *file, bool *ret_is_script)
+{
+	char *text = NULL;
+
+	*ret_is_script = false;
+	if (file->bytes == 0 || file->bytes > INSPECTOR_SCRIPT_MAX)
+		return 1;
+	const int err = read_whole(blobs, file, &text);
+
+	if (text != NULL)
+		*ret_is_script = strncmp(text, "#!ipxe", 6) == 0 || strncmp(text, "#!gpxe", 6) == 0;
+	free(text);
+	return err == 0 ? 1 : err;
+}
+
 struct iso_file {
 	int fd;
 	uint64_t bytes;
@@ -194,6 +213,8 @@ static int inspect(struct content_inspector *inspector, const Pxe__ImageVersion 
 				? read_program(inspector->blobs, &file, &ret_info->grub)
 			: kind == INSPECTOR_SIGN
 				? read_answers(inspector->blobs, &file, &ret_info->sign)
+			: kind == INSPECTOR_SCRIPT
+				? read_magic(inspector->blobs, &file, &ret_info->is_script)
 				: read_catalogue(inspector->blobs, &file, &ret_info->disc);
 	if (found >= 0)
 		cache_add(inspector, version->digest.data, path, kind, found, *ret_info);
@@ -233,11 +254,23 @@ static int read_sign(
 	return found;
 }
 
+static int read_script(
+	void *ctx, const Pxe__ImageVersion *version, const char *path, bool *ret_is_script)
+{
+	union inspector_info info;
+	int found = inspect(ctx, version, path, INSPECTOR_SCRIPT, &info);
+
+	if (found == 1)
+		*ret_is_script = info.is_script;
+	return found;
+}
+
 struct boot_inspector *content_inspector_new(struct blob_store *blobs)
 {
 	struct content_inspector *inspector = mem_calloc(1, sizeof *inspector);
 
-	inspector->reader = (struct boot_inspector){read_grub, read_iso, read_sign, inspector};
+	inspector->reader =
+		(struct boot_inspector){read_grub, read_iso, read_sign, read_script, inspector};
 	inspector->blobs = blobs;
 	pthread_mutex_init(&inspector->lock, NULL);
 	return &inspector->reader;

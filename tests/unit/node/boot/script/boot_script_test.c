@@ -187,35 +187,32 @@ static void test_own_script_has_its_variables(void **state)
 	expect_script("03 bios ipxe", 2,
 		"#!ipxe\n"
 		"# host n03, profile discover from host n03\n"
+		"set pxe_booted ${netX/ifname} ||\n"
+		"ifopen ||\n"
+		"iseq ${netX/ifname} ${pxe_booted} && goto pxe_ready ||\n"
+		"ifclose ${pxe_booted} ||\n"
+		"set pxe_round:int32 0\n"
+		":pxe_wait\n"
+		"ifopen ${pxe_booted} ||\n"
+		"imgfetch --timeout 4000 --name pxe_probe http://10.0.0.1:8080/ "
+		"&& imgfree pxe_probe && goto pxe_ready ||\n"
+		"imgfetch --timeout 4000 --name pxe_probe http://10.0.0.2:8080/ "
+		"&& imgfree pxe_probe && goto pxe_ready ||\n"
+		"sleep 1 ||\n"
+		"inc pxe_round\n"
+		"iseq ${pxe_round} 7 || goto pxe_wait\n"
+		":pxe_ready\n"
 		"\necho n03 52:54:00:aa:00:03 10.0.0.77\n"
 		"chain http://10.0.0.1:8080/x ${net0/mac}\n\n");
 }
 
-static void test_only_a_script_that_configures_a_card_gets_all_cards_opened(void **state)
+/* The loader may be a script. */
+static void test_all_cards_are_opened_for_an_own_loader(void **state)
 {
-	static const struct {
-		const char *body;
-		bool opens, reopens;
-	} examples[] = {
-		{"set net1/ip 192.0.2.9", true, false},
-		{"set\tnet${n}/ip 192.0.2.9", true, false},
-		{"set net1/ip ${netX/ip}", true, true},
-		{"echo ${netX/mac} ${net0/mac}", false, false},
-		{"dhcp net1\nchain net/x", false, false},
-		{"set netX/ip 192.0.2.9", false, false},
-	};
-	struct boot_client client;
-
 	(void)state;
-	client_parse("03 bios ipxe", &client);
-	for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
-		profiles[2].script = text(examples[i].body);
-		char *script = boot_script(&site, &client, nodes, 2);
-
-		assert_int_equal(strstr(script, "\nifopen ||\n") != NULL, examples[i].opens);
-		assert_int_equal(strstr(script, "ifclose") != NULL, examples[i].reopens);
-		free(script);
-	}
+	expect_script_part("02 bios ipxe", "\nifopen ||\n");
+	own_bios.path = text("http://192.0.2.1/menu");
+	expect_script_part("02 bios ipxe", "\n:pxe_ready\nchain http://192.0.2.1/menu ||\n");
 }
 
 static void expect_problem(const char *client_text, const char *profile_name, const char *part)
@@ -307,8 +304,7 @@ int main(void)
 		cmocka_unit_test_setup(test_script_carries_nothing_hostile, site_make),
 		cmocka_unit_test_setup(test_texts_of_a_menu_end_no_script, site_make),
 		cmocka_unit_test_setup(test_own_script_has_its_variables, site_make),
-		cmocka_unit_test_setup(
-			test_only_a_script_that_configures_a_card_gets_all_cards_opened, site_make),
+		cmocka_unit_test_setup(test_all_cards_are_opened_for_an_own_loader, site_make),
 		cmocka_unit_test_setup(test_scripts_that_cannot_be_made_say_why, site_make),
 		cmocka_unit_test_setup(test_a_missing_kernel_is_named, site_make),
 		cmocka_unit_test_setup(test_own_program_is_chained, site_make),
