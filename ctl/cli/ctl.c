@@ -31,17 +31,25 @@ const char *ctl_exit_name(enum ctl_exit code)
 }
 
 /* The text of a message, with its REMEDY mark and without the passwords of URLs; the caller frees it. */
+static char *prepare_message(const struct ctl *ctl, const char *message)
+{
+	char *plain = mem_strdup(message);
+
+	if (ctl->omits_remedies)
+		plain[remedy_fact_bytes(plain, remedy_unmark(plain))] = '\0';
+	char *text = url_mask_text(plain);
+
+	free(plain);
+	return text;
+}
+
 __attribute__((format(printf, 2, 0))) static char *format_message(
 	const struct ctl *ctl, const char *format, va_list args)
 {
 	struct strbuf buffer = {0};
 
 	strbuf_vprintf(&buffer, format, args);
-	char *plain = strbuf_take(&buffer);
-
-	if (ctl->omits_remedies)
-		plain[remedy_fact_bytes(plain, remedy_unmark(plain))] = '\0';
-	char *text = url_mask_text(plain);
+	char *plain = strbuf_take(&buffer), *text = prepare_message(ctl, plain);
 
 	free(plain);
 	return text;
@@ -110,13 +118,11 @@ static void print_remark(FILE *out, enum ctl_label label, const char *text)
 	free(whole);
 }
 
-static void record_remark(
-	const struct ctl *ctl, enum ctl_label label, const char *kind, const char *text)
+static void record_remark(const struct ctl *ctl, enum ctl_label label, struct ctl_remark remark)
 {
-	text += strspn(text, " \n");
-	if (text[0] != '\0')
-		ctl_record_remark(ctl, label == CTL_WARNING ? "warnings" : "notes",
-			&(struct ctl_remark){.kind = kind, .text = text});
+	remark.text += strspn(remark.text, " \n");
+	if (remark.text[0] != '\0')
+		ctl_record_remark(ctl, label == CTL_WARNING ? "warnings" : "notes", &remark);
 }
 
 void ctl_show_remark(const struct ctl *ctl, enum ctl_label label, const char *text)
@@ -132,7 +138,7 @@ void ctl_print_remark(
 	const struct ctl *ctl, enum ctl_label label, const char *kind, const char *text)
 {
 	ctl_show_remark(ctl, label, text);
-	record_remark(ctl, label, kind, text);
+	record_remark(ctl, label, (struct ctl_remark){.kind = kind, .text = text});
 }
 
 __attribute__((format(printf, 3, 0))) static void note(
@@ -141,7 +147,7 @@ __attribute__((format(printf, 3, 0))) static void note(
 	char *text = format_message(ctl, format, args);
 
 	if (ctl->quiet)
-		record_remark(ctl, label, NULL, text);
+		record_remark(ctl, label, (struct ctl_remark){.text = text});
 	else
 		ctl_print_remark(ctl, label, NULL, text);
 	free(text);
@@ -174,15 +180,32 @@ void ctl_caution(const struct ctl *ctl, const char *format, ...)
 	va_end(args);
 }
 
+void ctl_warn_remark(const struct ctl *ctl, const struct ctl_remark *warning)
+{
+	struct ctl_remark shown = *warning;
+	char *text = prepare_message(ctl, warning->text);
+	char *remedy = warning->remedy != NULL ? url_mask_text(warning->remedy) : NULL;
+
+	shown.text = text;
+	shown.remedy = remedy;
+	fflush(ctl->out);
+	ctl_show_remark(ctl, CTL_WARNING, text);
+	record_remark(ctl, CTL_WARNING, shown);
+	free(remedy);
+	free(text);
+}
+
 void ctl_warn(const struct ctl *ctl, const char *kind, const char *format, ...)
 {
+	struct strbuf buffer = {0};
 	va_list args;
 
 	va_start(args, format);
-	char *text = format_message(ctl, format, args);
+	strbuf_vprintf(&buffer, format, args);
 	va_end(args);
-	fflush(ctl->out);
-	ctl_print_remark(ctl, CTL_WARNING, kind, text);
+	char *text = strbuf_take(&buffer);
+
+	ctl_warn_remark(ctl, &(struct ctl_remark){.kind = kind, .text = text});
 	free(text);
 }
 

@@ -62,6 +62,8 @@ json_t *ctl_text_members(const char *message);
 
 /* `list` is "warnings", "notes" or "errors". Prints nothing. */
 void ctl_record_remark(const struct ctl *ctl, const char *list, const struct ctl_remark *remark);
+/* As ctl_warn(), with further members for the report. It is defined in ctl.c. */
+void ctl_warn_remark(const struct ctl *ctl, const struct ctl_remark *warning);
 /* Keeps a node's refusal, whose parts the error that reports it gets as the members "fact", "remedy",
  * "field", "cause" and "object". A command may also handle the refusal, and report no error. */
 void ctl_record_refusal(const struct ctl *ctl, const Pxe__AdminReply *reply);

@@ -2,7 +2,7 @@
 
 #include "ctl/cli/ctl_report.h"
 #include "proto/base/mem.h"
-#include "proto/base/url_mask.h"
+#include "proto/base/remedy_mark.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,21 +16,11 @@ static const char *item_at(char *const *list, size_t count, size_t index)
 /* Since 0.4.0, these warnings have the kind "other" in the report, and scripts may select them by it. */
 static void print_one(const struct ctl *ctl, const char *text, const char *kind, const char *remedy)
 {
-	const size_t bytes = strlen(text), remedy_bytes = remedy != NULL ? strlen(remedy) : bytes;
-	const bool has_remedy =
-		remedy_bytes < bytes && strcmp(text + bytes - remedy_bytes, remedy) == 0;
-	char *marked = has_remedy ? mem_printf("%.*s" REMEDY "%s", (int)(bytes - remedy_bytes),
-					    text, remedy)
-				  : mem_strndup(text, bytes);
-	char *masked = url_mask_text(marked);
-	char *masked_remedy = has_remedy ? url_mask_text(remedy) : NULL;
+	char *marked = remedy_mark(text, remedy);
 
-	fflush(ctl->out);
-	ctl_show_remark(ctl, CTL_WARNING, masked);
-	ctl_record_remark(ctl, "warnings",
-		&(struct ctl_remark){.node_kind = kind, .text = masked, .remedy = masked_remedy});
-	free(masked_remedy);
-	free(masked);
+	ctl_warn_remark(ctl, &(struct ctl_remark){.node_kind = kind,
+				     .text = marked,
+				     .remedy = strcmp(marked, text) != 0 ? remedy : NULL});
 	free(marked);
 }
 

@@ -7,6 +7,7 @@
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy_mark.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
@@ -14,6 +15,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define SMALL_HOSTS_NAMED 5
@@ -135,12 +137,10 @@ static void check_host(const struct admin *admin, const Pxe__RolloutStart *start
 	check->problem = model_rollout_problem(
 		model, options, check->host, position, start->n_hosts, &result);
 	const size_t at = check->problem != ROLLOUT_PROBLEM(NONE) ? result.refusal.remedy_at : 0;
+	char *detail = remedy_mark(result.detail, result.detail + strnlen(result.detail, at));
 
-	if (at > 0 && at < strlen(result.detail))
-		snprintf(text, sizeof text, "%.*s" REMEDY "%s", (int)at, result.detail,
-			result.detail + at);
-	else
-		snprintf(text, sizeof text, "%s", result.detail);
+	snprintf(text, sizeof text, "%s", detail);
+	free(detail);
 	const Pxe__Host *host =
 		check->problem != ROLLOUT_PROBLEM(NO_HOST) ? model_host(model, check->host) : NULL;
 	if (check->problem == ROLLOUT_PROBLEM(NONE))
@@ -215,14 +215,12 @@ static void warn_of_loader(struct admin_plan *plan, const struct admin *admin, c
 static void add_remark(void *ctx, const struct warning *warning)
 {
 	struct admin_plan *plan = ctx;
-	const int remedy_at = (int)(strlen(warning->message) - strlen(warning->remedy));
 
 	/* The first warning of a kind is never left out, because clients act on the kinds. */
 	if (plan->plan->n_warnings < REMARKS_MAX ||
 		(plan->remark_kinds & WARNING_BIT(warning->kind)) == 0)
-		add_warning(plan->plan, warning->kind,
-			mem_printf(
-				"%.*s" REMEDY "%s", remedy_at, warning->message, warning->remedy));
+		add_warning(
+			plan->plan, warning->kind, remedy_mark(warning->message, warning->remedy));
 	else
 		plan->remarks_omitted++;
 	plan->remark_kinds |= WARNING_BIT(warning->kind);

@@ -4,6 +4,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/hash_table.h"
+#include "proto/base/remedy_mark.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/variable/private_key.h"
@@ -13,6 +14,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- profiles */
@@ -323,15 +325,15 @@ void admin_status_add_findings(struct status *status)
 	finding_list(&status->message, FOR_STATUS, &facts, &list);
 	for (size_t i = 0; i < list.count; i++) {
 		const struct finding *one = &list.item[i];
-		const int at = (int)(strlen(one->text) - one->remedy_bytes);
+		char *text =
+			remedy_mark(one->text, one->text + strlen(one->text) - one->remedy_bytes);
 
 		if (one->problem_kind != NULL)
-			admin_status_problem(status, one->problem_kind, "%.*s" REMEDY "%s", at,
-				one->text, one->text + at);
+			admin_status_problem(status, one->problem_kind, "%s", text);
 		else
 			admin_status_advise(status,
-				one->warning_kind != NULL ? one->warning_kind : "",
-				"%.*s" REMEDY "%s", at, one->text, one->text + at);
+				one->warning_kind != NULL ? one->warning_kind : "", "%s", text);
+		free(text);
 	}
 	finding_clear(&list);
 }

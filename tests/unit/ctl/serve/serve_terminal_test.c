@@ -1,4 +1,5 @@
 /* What `pxectl serve` prints of other commands' messages, and of the node's events. */
+#include "ctl/client/node_warning.h"
 #include "ctl/serve/serve_events.h"
 #include "proto/base/array.h"
 
@@ -30,6 +31,32 @@ static void test_a_marked_remedy_is_printed_unless_it_is_omitted(void **state)
 		assert_string_equal(
 			text, omits ? "pxectl: pxectl --x.iso is too large\n"
 				    : "pxectl: pxectl --x.iso is too large. Use --only\n");
+		free(text);
+	}
+}
+
+static void test_the_warning_of_a_node_loses_its_remedy_too(void **state)
+{
+	char pool[] = "no pool; pxectl pool add", remedy[] = "pxectl pool add",
+	     key[] = "there is no key at all";
+	char *warnings[] = {pool, key}, *remedies[] = {remedy, remedy};
+	Pxe__RolloutPlan plan = PXE__ROLLOUT_PLAN__INIT;
+
+	(void)state;
+	plan.warnings = warnings;
+	plan.warning_remedies = remedies;
+	plan.n_warnings = plan.n_warning_remedies = ARRAY_COUNT(warnings);
+	for (int omits = 0; omits < 2; omits++) {
+		struct ctl ctl = {.out = stdout, .omits_remedies = omits};
+		char *text = NULL;
+		size_t bytes;
+
+		ctl.err = open_memstream(&text, &bytes);
+		node_warning_print_plan(&ctl, &plan);
+		fclose(ctl.err);
+		assert_string_equal(text,
+			omits ? "warning: no pool\nwarning: there is no key at all\n"
+			      : "warning: no pool; pxectl pool add\nwarning: there is no key at all\n");
 		free(text);
 	}
 }
@@ -138,6 +165,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_marked_remedy_is_printed_unless_it_is_omitted),
+		cmocka_unit_test(test_the_warning_of_a_node_loses_its_remedy_too),
 		cmocka_unit_test(test_only_the_remedy_of_an_event_is_left_out),
 		cmocka_unit_test(test_each_step_of_a_boot_is_one_line),
 		cmocka_unit_test(test_other_devices_and_the_node_are_shown_only_for_a_fault),
