@@ -1,31 +1,21 @@
 """The Ansible collection of this tree with a node of 0.4.0: the modules work, and what needs a newer node says so."""
 
-import os
-
 import pytest
-from conftest import finish, make_lab
 from test_ansible import ansible, changed  # noqa: F401 (a fixture)
-from test_upgrade import built
+from test_upgrade import cluster_of
 
-from lab import PREFIX, remove
+from lab import PREFIX
 
 pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
 
 
 @pytest.fixture(scope="module")
 def lab():
-    name = f"pxw{os.getpid()}"
-    try:
-        lab = make_lab(name, 1)
+    with cluster_of("0.4.0") as lab:
         node = lab.nodes[0]
-        node.bin = built("0.4.0")
-        lab.form()
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24")
         node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
         yield lab
-        finish(lab)
-    finally:
-        remove(name)
 
 
 def test_the_host_module_works_with_its_earlier_options(lab, ansible):  # noqa: F811

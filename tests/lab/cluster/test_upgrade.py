@@ -43,6 +43,21 @@ def built(name):
     return folder
 
 
+@contextlib.contextmanager
+def cluster_of(release, old_nodes=1, new_nodes=0):
+    """A cluster whose first nodes run the release, and whose other nodes run this tree."""
+    name = f"pxv{os.getpid()}"
+    try:
+        lab = make_lab(name, old_nodes + new_nodes)
+        for node in lab.nodes[:old_nodes]:
+            node.bin = built(release)
+        lab.form()
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
 def version(name):
     size = [pytest.mark.release] if name in RELEASES[:-1] else []
     return pytest.param(name, marks=[pytest.mark.needs(f"build/{name}"), *size])

@@ -198,6 +198,40 @@ def write_inputs(directory):
         (directory / name).chmod(0o600)
 
 
+class Tour:
+    def __init__(self, lab, values):
+        self.lab, self.values = lab, values
+
+    def commands(self):
+        """Runs the functions of TOUR, and yields each other step with its node and its words."""
+        for step in TOUR:
+            if callable(step):
+                step(self.lab)
+                continue
+            node = self.lab.nodes[int(step[0][0]) - 1 if step[0][0].isdigit() else 0]
+            yield step, node, shlex.split(step[0].lstrip("23 ").format(data=node.dir / "data", run=node.dir / "run", **self.values))
+
+    def remember(self, result):
+        """Keeps the members of a result that later steps use."""
+        self.values.update({key: result[key] for key in ("token", "file") if key in result})
+
+
+@pytest.fixture
+def tour(tmp_path, files):
+    """Three nodes without a cluster, a BMC, and the files that TOUR reads."""
+    name = f"pxj{os.getpid()}"
+    bmc = None
+    try:
+        lab = make_lab(name, 3)
+        bmc = Redfish(lab, "rf", 20)
+        write_inputs(tmp_path)
+        yield Tour(lab, {"dir": tmp_path, "files": files, "url": f"http://{lab.nodes[0].ip}", "ip": lab.nodes[0].ip, "bmc": bmc.url})
+    finally:
+        if bmc:
+            bmc.stop()
+        remove(name)
+
+
 def flaws_of(done, members, code=0):
     try:
         printed = documents(done.stdout)
@@ -217,30 +251,15 @@ def flaws_of(done, members, code=0):
 
 
 @pytest.mark.full
-def test_every_command_prints_only_json(tmp_path, files):
-    name, flaws = f"pxj{os.getpid()}", []
-    lab = make_lab(name, 3)
-    bmc = None
-    try:
-        bmc = Redfish(lab, "rf", 20)
-        write_inputs(tmp_path)
-        values = {"dir": tmp_path, "files": files, "url": f"http://{lab.nodes[0].ip}", "ip": lab.nodes[0].ip, "bmc": bmc.url}
-        for step in TOUR:
-            if callable(step):
-                step(lab)
-                continue
-            node = lab.nodes[int(step[0][0]) - 1 if step[0][0].isdigit() else 0]
-            words = shlex.split(step[0].lstrip("23 ").format(data=node.dir / "data", run=node.dir / "run", **values))
-            done = node.pxectl("-o", "json", "--yes", *words, check=False, input="", env={**os.environ, "XDG_CONFIG_HOME": str(tmp_path)})
-            if flaw := flaws_of(done, *step[1:]):
-                flaws.append(f"{step[0]}: {flaw}")
-            elif done.stdout:
-                values.update({key: value for key, value in documents(done.stdout)[-1].items() if key in ("token", "file")})
-        assert not flaws, "\n".join(flaws)
-    finally:
-        if bmc:
-            bmc.stop()
-        remove(name)
+def test_every_command_prints_only_json(tmp_path, tour):
+    flaws = []
+    for step, node, words in tour.commands():
+        done = node.pxectl("-o", "json", "--yes", *words, check=False, input="", env={**os.environ, "XDG_CONFIG_HOME": str(tmp_path)})
+        if flaw := flaws_of(done, *step[1:]):
+            flaws.append(f"{step[0]}: {flaw}")
+        elif done.stdout:
+            tour.remember(documents(done.stdout)[-1])
+    assert not flaws, "\n".join(flaws)
 
 
 def run(node, *words, code=0, **options):

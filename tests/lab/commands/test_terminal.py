@@ -5,18 +5,13 @@ import json
 import os
 import pty
 import re
-import shlex
 import struct
 import subprocess
 import termios
 import unicodedata
 
 import pytest
-from conftest import make_lab
-from controllers import Redfish
-from test_json import TOUR, write_inputs
-
-from lab import remove
+from test_json import tour  # noqa: F401 (a fixture)
 
 WIDTHS = 80, 120
 LONGEST_WORD = 43  # a table may break a longer one
@@ -74,42 +69,28 @@ def flaws_of(before, screens, after):
 
 
 @pytest.mark.full
-def test_a_terminal_shows_all_that_a_pipe_gets(tmp_path, files):
-    name, flaws, wrapped = f"pxw{os.getpid()}", [], {}
+def test_a_terminal_shows_all_that_a_pipe_gets(tmp_path, tour):  # noqa: F811
+    flaws, wrapped = [], {}
     environment = {**os.environ, "XDG_CONFIG_HOME": str(tmp_path), "LC_ALL": "C"}
     report = tmp_path / "report"
-    lab = make_lab(name, 3)
-    bmc = None
-    try:
-        bmc = Redfish(lab, "rf", 20)
-        write_inputs(tmp_path)
-        values = {"dir": tmp_path, "files": files, "url": f"http://{lab.nodes[0].ip}", "ip": lab.nodes[0].ip, "bmc": bmc.url}
-        for step in TOUR:
-            if callable(step):
-                step(lab)
-                continue
-            node = lab.nodes[int(step[0][0]) - 1 if step[0][0].isdigit() else 0]
-            for words in POPULATE.get(step[0], []):
-                node.pxectl("--yes", *words)
-            words = ["--yes", *shlex.split(step[0].lstrip("23 ").format(data=node.dir / "data", run=node.dir / "run", **values))]
-            before = node.pxectl("--report", report, *words, check=False, input="", env=environment).stdout
-            for part in map(json.loads, report.read_text().splitlines()):
-                values.update({key: part[key] for key in ("token", "file") if key in part})
-            if step[0].startswith("cluster token create"):
-                assert values.get("token") == before.split()[0]
-            # Narrow output cannot be cut, so most changes need not be repeated.
-            if all(columns_of(line) <= min(WIDTHS) for line in before.splitlines()):
-                continue
-            command = ["ip", "netns", "exec", node.ns, node.bin / "ctl" / "pxectl", "--dir", node.conf, *words]
-            screens = {columns: on_terminal(command, columns, environment) for columns in WIDTHS}
-            after = node.pxectl(*words, check=False, input="", env=environment).stdout
-            flaws += [f"{step[0]}: {flaw}" for flaw in flaws_of(before, screens, after)]
-            if any(table_lines(screens[80])):
-                wrapped[step[0]] = screens[80]
-    finally:
-        if bmc:
-            bmc.stop()
-        remove(name)
+    for step, node, command_words in tour.commands():
+        for words in POPULATE.get(step[0], []):
+            node.pxectl("--yes", *words)
+        words = ["--yes", *command_words]
+        before = node.pxectl("--report", report, *words, check=False, input="", env=environment).stdout
+        for part in map(json.loads, report.read_text().splitlines()):
+            tour.remember(part)
+        if step[0].startswith("cluster token create"):
+            assert tour.values.get("token") == before.split()[0]
+        # Narrow output cannot be cut, so most changes need not be repeated.
+        if all(columns_of(line) <= min(WIDTHS) for line in before.splitlines()):
+            continue
+        command = ["ip", "netns", "exec", node.ns, node.bin / "ctl" / "pxectl", "--dir", node.conf, *words]
+        screens = {columns: on_terminal(command, columns, environment) for columns in WIDTHS}
+        after = node.pxectl(*words, check=False, input="", env=environment).stdout
+        flaws += [f"{step[0]}: {flaw}" for flaw in flaws_of(before, screens, after)]
+        if any(table_lines(screens[80])):
+            wrapped[step[0]] = screens[80]
     print(*wrapped.values(), sep="\n")
     assert not flaws, "\n".join(flaws)
     assert {"host list", "boot explain n1", "audit list", "option list"} <= set(wrapped)

@@ -1,15 +1,12 @@
 """Pushes between this version and 0.4.0, with each pxectl to each version of the node."""
 
-import os
 from pathlib import Path
 
 import pytest
-from conftest import BUILD, finish, make_lab
+from conftest import BUILD
 from test_push import digest
 from test_push_power import TREES, write_tree
-from test_upgrade import built
-
-from lab import remove
+from test_upgrade import built, cluster_of
 
 pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
 
@@ -17,16 +14,8 @@ pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
 @pytest.fixture(scope="module")
 def lab():
     """Two nodes of 0.4.0, and a third one of this tree."""
-    name = f"pxv{os.getpid()}"
-    try:
-        lab = make_lab(name, 3)
-        for node in lab.nodes[:2]:
-            node.bin = built("0.4.0")
-        lab.form()
+    with cluster_of("0.4.0", old_nodes=2, new_nodes=1) as lab:
         yield lab
-        finish(lab)
-    finally:
-        remove(name)
 
 
 @pytest.mark.parametrize("receiver", [0, 2], ids=["old node", "new node"])

@@ -1,15 +1,12 @@
 """Profiles of 0.4.0, and those that add-os makes during an upgrade, come under the locks when the upgrade is finished."""
 
-import os
 import signal
 from pathlib import Path
 
 import pytest
-from conftest import BUILD, finish, make_lab
+from conftest import BUILD
 from test_erasing_profiles import KERNEL, KICKSTART, image, machine  # noqa: F401 (fixtures)
-from test_upgrade import built
-
-from lab import remove
+from test_upgrade import cluster_of
 
 pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
 
@@ -17,12 +14,8 @@ pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
 @pytest.fixture(scope="module")
 def lab():
     """One node that 0.4.0 has set up, and that now runs this version."""
-    name = f"pxe{os.getpid()}"
-    try:
-        lab = make_lab(name, 1)
+    with cluster_of("0.4.0") as lab:
         node = lab.nodes[0]
-        node.bin = built("0.4.0")
-        lab.form()
         lab.numbers = iter(range(1, 200))
         node.pxectl("subnet", "add", "lab", "10.77.0.0/24")
         node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
@@ -31,9 +24,6 @@ def lab():
         node.start()
         lab.wait_equal()
         yield lab
-        finish(lab)
-    finally:
-        remove(name)
 
 
 def test_the_guess_and_declarations_begin_with_the_new_level(machine):  # noqa: F811

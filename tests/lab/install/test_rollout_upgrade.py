@@ -1,15 +1,14 @@
 """During an unfinished upgrade, pxectl switches the power itself. It too resets only hosts that are still armed."""
 
-import os
 from pathlib import Path
 
 import pytest
 import test_rollout_cluster
 import test_rollout_power
-from conftest import BUILD, finish, make_lab
-from test_upgrade import built
+from conftest import BUILD
+from test_upgrade import cluster_of
 
-from lab import PREFIX, remove
+from lab import PREFIX
 
 pytestmark = [pytest.mark.full, pytest.mark.needs("build/0.4.0")]
 
@@ -19,19 +18,12 @@ machines, servers = test_rollout_cluster.machines, test_rollout_cluster.servers 
 @pytest.fixture(scope="module")
 def lab():
     """A node of 0.4.0, and the pxectl of this tree."""
-    name = f"pxv{os.getpid()}"
-    try:
-        lab = make_lab(name, 1)
+    with cluster_of("0.4.0") as lab:
         node = lab.nodes[0]
-        node.bin = built("0.4.0")
-        lab.form()
         node.bin = Path(BUILD)
         node.pxectl("subnet", "add", "lab", f"{PREFIX}.0/24", "--lease", "10m")
         node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"{PREFIX}.100-{PREFIX}.199")
         yield lab
-        finish(lab)
-    finally:
-        remove(name)
 
 
 def test_a_host_that_was_locked_or_cancelled_or_has_started_is_not_reset(healthy, servers):
