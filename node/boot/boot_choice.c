@@ -2,6 +2,7 @@
 
 #include "node/boot/boot_erases.h"
 #include "proto/base/array.h"
+#include "proto/base/remedy.h"
 #include "proto/rule/profile/menu.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -155,7 +156,8 @@ static void choose_builtin(struct boot_choice *choice)
 			"profile 'none' (from %.90s) disables network boot", choice->profile_from);
 	} else {
 		snprintf(choice->problem, sizeof choice->problem,
-			"profile %.63s (from %.90s) does not exist: create it with pxectl profile "
+			"profile %.63s (from %.90s) does not exist: " REMEDY
+			"create it with pxectl profile "
 			"add",
 			choice->profile_name, choice->profile_from);
 	}
@@ -178,7 +180,8 @@ static void choose_profile(const struct boot_source *source, struct boot_choice 
 	choice->image = choice->profile->image;
 	if (profile_is_empty(choice->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
-			"profile %.63s has no kernel, script or boot loader: add one with pxectl "
+			"profile %.63s has no kernel, script or boot loader: " REMEDY
+			"add one with pxectl "
 			"profile set %.63s --kernel PATH",
 			choice->profile_name, choice->profile_name);
 	}
@@ -190,12 +193,12 @@ static void tell_no_profile(struct boot_choice *choice)
 	if (choice->host != NULL) {
 		snprintf(choice->problem, sizeof choice->problem,
 			"host %.63s has no boot profile, and neither has its subnet or the "
-			"cluster: pxectl host set %.63s --profile PROFILE",
+			"cluster: " REMEDY "pxectl host set %.63s --profile PROFILE",
 			choice->host->name, choice->host->name);
 	} else {
 		snprintf(choice->problem, sizeof choice->problem,
 			"unknown machine, and neither its subnet nor the cluster has a boot "
-			"profile: pxectl host add");
+			"profile: " REMEDY "pxectl host add");
 	}
 }
 

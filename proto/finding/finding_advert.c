@@ -1,6 +1,7 @@
 /* Findings about router advertisements on the nodes' IPv6 segments. */
 #include "proto/finding/finding_impl.h"
 
+#include "proto/base/remedy.h"
 #include "proto/msg/msg_ip.h"
 
 #define ROUTER_IP(router) TEXT_IP(msg_ip_get((router)->ip))
@@ -10,7 +11,8 @@ static void check_stateful(struct check *check, const char *subnet, const Pxe__R
 	if (!router->managed)
 		check_add(check, FOR_PEOPLE, FINDING_BAD,
 			"router %s advertises without the managed flag, so iPXE and most operating "
-			"systems request no address in subnet %s; set the flag on the router, or run: "
+			"systems request no address in subnet %s; set the flag on the router, " REMEDY
+			"or run: "
 			"pxectl subnet set %s --dhcpv6 stateless",
 			ROUTER_IP(router), subnet, subnet);
 	else if (router->autonomous)
@@ -27,7 +29,7 @@ static void check_stateless(struct check *check, const char *subnet, const Pxe__
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"router %s advertises the managed flag, but subnet %s is stateless, so "
 			"operating systems request addresses and get none; clear the flag on the "
-			"router, or run: pxectl subnet set %s --dhcpv6 stateful",
+			"router, " REMEDY "or run: pxectl subnet set %s --dhcpv6 stateful",
 			ROUTER_IP(router), subnet, subnet);
 	else if (!router->other)
 		check_add(check, FOR_PEOPLE, FINDING_BAD,
@@ -58,7 +60,7 @@ static void check_routers(struct check *check, const Pxe__Segment6 *segment)
 	if (segment->n_routers > 0 && segment->advertising == 0 &&
 		!(segment->stateful ? has_prefix : has_slaac))
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
-			"router %s does not advertise the prefix of subnet %s%s; add it on the router, "
+			"router %s does not advertise the prefix of subnet %s%s; add it on the router, " REMEDY
 			"or run, for each IPv6 subnet of that link: pxectl subnet set %s --adverts on",
 			ROUTER_IP(routers[0]), segment->subnet,
 			segment->stateful ? ", so machines may not reach the nodes"
@@ -84,7 +86,7 @@ static void check_nodes(struct check *check, const Pxe__Segment6 *segment)
 		check_add(check, FOR_PEOPLE, FINDING_BAD,
 			"no router advertises in subnet %s and the nodes' advertisements are off, so "
 			"iPXE and most operating systems do not use DHCPv6; enable them on the "
-			"router, or run: pxectl subnet set %s --adverts auto",
+			"router, " REMEDY "or run: pxectl subnet set %s --adverts auto",
 			segment->subnet, segment->subnet);
 }
 

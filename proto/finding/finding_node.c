@@ -1,5 +1,6 @@
 /* Findings about one node. They are checked from the most to the least serious, and doctor shows
  * only the first. */
+#include "proto/base/remedy.h"
 #include "proto/finding/finding_impl.h"
 #include "proto/finding/node_state.h"
 
@@ -51,7 +52,8 @@ static void check_down(struct check *check, const Pxe__NodeStatus *node, const c
 		check_add(check, FOR_STATUS, FINDING_WARN,
 			"%s is down and holds %" PRIu32
 			" addresses in its fallback pool, which other nodes cannot lease. To free "
-			"them, start it, or if it is permanently off: pxectl node remove %s --force",
+			"them, start it, " REMEDY
+			"or if it is permanently off: pxectl node remove %s --force",
 			node->name, node->reserve_held, node->name);
 }
 
@@ -91,7 +93,8 @@ static void check_divergence(struct check *check, const Pxe__NodeStatus *node)
 	if (node->differs && is_recent)
 		check_add(check, reports, FINDING_BAD,
 			"the state of %s differs again, %s after it was repaired, so the node serves "
-			"nothing. Its memory or disk may be faulty: run pxectl node remove %s --force, check "
+			"nothing. Its memory or disk may be faulty: " REMEDY
+			"run pxectl node remove %s --force, check "
 			"the hardware and join the node again",
 			node->name, age, node->name);
 	else if (node->differs)
@@ -168,8 +171,8 @@ static void check_leaving(struct check *check, const Pxe__NodeStatus *node)
 			node->name, node->reserve_held, node->journal);
 	else if (node->draining)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
-			"%s is draining; to undo that: pxectl node undrain %s", node->name,
-			node->name);
+			"%s is draining; " REMEDY "to undo that: pxectl node undrain %s",
+			node->name, node->name);
 }
 
 void check_node(struct check *check, size_t index)

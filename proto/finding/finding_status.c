@@ -58,12 +58,13 @@ static void check_quorum(struct check *check)
 	else if (voters == 2)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"2 voters: losing one stops changes (leases already granted keep working); "
-			"add a third, a witness is enough: pxectl cluster token create --witness");
+			"add a third, a witness is enough: " REMEDY
+			"pxectl cluster token create --witness");
 	else if (voters % 2 == 0)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
 			"%" PRIu32 " voters survive as many failures as %" PRIu32
 			"; remove one, or add a "
-			"witness: pxectl cluster token create --witness",
+			"witness: " REMEDY "pxectl cluster token create --witness",
 			voters, voters - 1);
 	else
 		check_add(check, FOR_DOCTOR, FINDING_OK, "%" PRIu32 " of %" PRIu32 " voters",
@@ -119,7 +120,8 @@ static void check_pool(struct check *check, const Pxe__PoolStatus *pool, bool is
 	bool is_full = pool->used >= pool->size;
 	const char *remedy =
 		pool->mostly_quarantined
-			? "most are in quarantine because other devices use them; to find a device that answers for all, run pxectl doctor as root on a node"
+			? "most are in quarantine because other devices use them; " REMEDY
+			  "to find a device that answers for all, run pxectl doctor as root on a node"
 			: REMEDY "shorten the lease time, or add a pool: pxectl pool add";
 
 	check_about(check, "pool", pool->name);
@@ -152,12 +154,14 @@ static void check_pools(struct check *check)
 	check_about(check, "pools", "");
 	if (problems > POOLS_NAMED &&
 		check_add(check, FOR_STATUS, FINDING_BAD,
-			"%zu pools are full, so new machines get no address; to list them all: pxectl doctor",
+			"%zu pools are full, so new machines get no address; " REMEDY
+			"to list them all: pxectl doctor",
 			problems))
 		check->list->item[check->list->count - 1].problem_kind = "pool";
 	if (warnings > POOLS_NAMED)
 		check_add(check, FOR_STATUS, FINDING_WARN,
-			"%zu pools are at least %u %% used; to list them all: pxectl doctor",
+			"%zu pools are at least %u %% used; " REMEDY
+			"to list them all: pxectl doctor",
 			warnings, POOL_NEARLY_FULL);
 }
 
@@ -187,7 +191,7 @@ static void check_foreign(struct check *check, size_t index)
 	else
 		check_add(check, FOR_PEOPLE, is_on ? FINDING_BAD : FINDING_WARN,
 			"another DHCP server answers on this segment: %s%s%s%s%s, %s ago; stop it%s, or let "
-			"it assign the addresses: pxectl cluster set dhcp=proxy",
+			"it assign the addresses: " REMEDY "pxectl cluster set dhcp=proxy",
 			ip, mac[0] == '\0' ? "" : " at ", mac,
 			offered[0] == '\0' ? "" : ", which offered ", offered, age,
 			is_off ? " and run pxectl cluster set dhcp=on" : "");
@@ -217,13 +221,14 @@ static void check_dhcp(struct check *check)
 	check_about(check, "DHCP", "");
 	if (strcmp(status->dhcp, "off") == 0 && status->served_subnet[0] != '\0')
 		check_add(check, FOR_PEOPLE, FINDING_NOTE,
-			"DHCP is off, except in subnets that are IPv6 or have their own setting, such as %s; "
+			"DHCP is off, except in subnets that are IPv6 or have their own setting, such as %s; " REMEDY
 			"to turn it on for the others: pxectl cluster set dhcp=on, or dhcp=proxy alongside "
 			"another DHCP server",
 			status->served_subnet);
 	else if (strcmp(status->dhcp, "off") == 0)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
-			"DHCP is off, so machines get no reply; to turn it on: pxectl cluster set dhcp=on, "
+			"DHCP is off, so machines get no reply; " REMEDY
+			"to turn it on: pxectl cluster set dhcp=on, "
 			"or dhcp=proxy alongside another DHCP server");
 	else
 		check_add(check, FOR_DOCTOR, FINDING_OK, "%s", status->dhcp);
@@ -256,7 +261,8 @@ static void check_other_services(struct check *check)
 	check_about(check, "DNS", "");
 	if (status->dns_trouble)
 		check_add(check, FOR_PEOPLE, FINDING_WARN,
-			"some machine names are missing from DNS; for details: pxectl dns status");
+			"some machine names are missing from DNS; " REMEDY
+			"for details: pxectl dns status");
 }
 
 /* Limits from which machines suffer are among the problems. */

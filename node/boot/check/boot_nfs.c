@@ -1,5 +1,6 @@
 #include "node/boot/check/boot_nfs.h"
 
+#include "proto/base/remedy.h"
 #include "proto/rule/field/defaults.h"
 #include "proto/rule/profile/memory_need.h"
 
@@ -20,14 +21,16 @@ bool boot_nfs_check(const Pxe__Settings *settings, const Pxe__Profile *profile, 
 		return true;
 	if (memory_need_relies_on_nfs(profile)) {
 		snprintf(ret_error, error_bytes,
-			"it copies its system by NFS, which is off. Run pxectl cluster set nfs=yes, or "
+			"it copies its system by NFS, which is off. " REMEDY
+			"Run pxectl cluster set nfs=yes, or "
 			"pxectl profile add-os %.63s --replace --by http",
 			profile->name);
 		return false;
 	}
 	if (mounts_root(profile)) {
 		snprintf(ret_error, error_bytes,
-			"it mounts its root by NFS, which is off. Run pxectl cluster set nfs=yes, or "
+			"it mounts its root by NFS, which is off. " REMEDY
+			"Run pxectl cluster set nfs=yes, or "
 			"pxectl profile set %.63s --root %.80s --by http",
 			profile->name, profile->image);
 		return false;

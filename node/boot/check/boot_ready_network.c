@@ -3,6 +3,7 @@
 #include "node/boot/vars/boot_first.h"
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_address.h"
 
@@ -102,7 +103,8 @@ static bool check_leases(
 				PXE__LEASE_STATE__LEASE_BOUND &&
 			model_host_of_lease(model, ip) != host)
 			return error_set(false, ret_error, error_bytes,
-				"its static address %s is still leased to %s. Reserve another address, or "
+				"its static address %s is still leased to %s. " REMEDY
+				"Reserve another address, or "
 				"wait until that lease ends: pxectl lease show %s",
 				TEXT_IP(ip), TEXT_HWADDR(lease.mac, lease.mac_len), TEXT_IP(ip));
 	}

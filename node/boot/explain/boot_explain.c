@@ -13,6 +13,7 @@
 #include "node/boot/vars/boot_vars.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
@@ -472,6 +473,12 @@ static const char *hide_secret(void *ctx, const char *name)
 	return template_name_secret(name) != NULL ? "(secret)" : NULL;
 }
 
+static char *copy_error(char *error)
+{
+	(void)remedy_unmark(error);
+	return mem_strdup(error);
+}
+
 char *boot_explain_render(const struct boot_source *source, const struct boot_client *client,
 	const char *name, const char *const *base_urls, size_t base_url_count)
 {
@@ -496,13 +503,13 @@ char *boot_explain_render(const struct boot_source *source, const struct boot_cl
 		const Pxe__Template *file = choice.profile->templates[i];
 		if (strcmp(file->name, name) == 0 &&
 			boot_vars_render_template(vars, file, &text, error, sizeof error) != 0)
-			text = mem_strdup(error);
+			text = copy_error(error);
 	}
 	if (text == NULL && template_name_is_of_system(name)) {
 		char *tag = mem_printf("{{%s}}", name);
 
 		if (boot_vars_render(vars, name, tag, &text, NULL, error, sizeof error) != 0)
-			text = mem_strdup(error);
+			text = copy_error(error);
 		free(tag);
 	}
 	free(vars);

@@ -1,5 +1,6 @@
 #include "node/boot/installed/network.h"
 
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
@@ -76,7 +77,8 @@ static bool select_subnets(struct network *network)
 				is_used = false;
 			else
 				return error_set(false, network->problem, sizeof network->problem,
-					"subnet %s is untagged, but the host's untagged link is in %s. Run "
+					"subnet %s is untagged, but the host's untagged link is in %s. " REMEDY
+					"Run "
 					"pxectl subnet set %s --vlan ID, or give both the same "
 					"--shared-network",
 					record->name,
@@ -95,7 +97,8 @@ static bool check_host(struct network *network)
 {
 	if (network_is_bonded(network) && network->mac_count < 2)
 		return error_set(false, network->problem, sizeof network->problem,
-			"a bond needs two Ethernet MAC addresses, and the host has %zu. Run pxectl host "
+			"a bond needs two Ethernet MAC addresses, and the host has %zu. " REMEDY
+			"Run pxectl host "
 			"set %s with --mac for each card, or with --bond off",
 			network->mac_count, network->host);
 	if (network->mac_count == 0)
@@ -106,7 +109,7 @@ static bool check_host(struct network *network)
 		if (network->subnets[i].method == NETWORK_STATIC && network->subnets[i].ip == 0)
 			return error_set(false, network->problem, sizeof network->problem,
 				"subnet %s has static addressing, and the host has no reservation in "
-				"it. Add one: pxectl host set %s --ip ADDRESS,...",
+				"it. " REMEDY "Add one: pxectl host set %s --ip ADDRESS,...",
 				network->subnets[i].record->name, network->host);
 	return true;
 }
@@ -128,12 +131,14 @@ static bool choose_declared_route(struct network *network, bool is6)
 			continue;
 		if (network->routed[is6] != NULL)
 			return error_set(false, network->problem, sizeof network->problem,
-				"subnets %s and %s both claim the default route. Run pxectl subnet set "
+				"subnets %s and %s both claim the default route. " REMEDY
+				"Run pxectl subnet set "
 				"NAME --default-route no for one of them",
 				network->routed[is6]->record->name, subnet->record->name);
 		if (!may_have_router(subnet))
 			return error_set(false, network->problem, sizeof network->problem,
-				"subnet %s has the default route, but no gateway. Run pxectl subnet set "
+				"subnet %s has the default route, but no gateway. " REMEDY
+				"Run pxectl subnet set "
 				"%s --gateway ADDRESS",
 				subnet->record->name, subnet->record->name);
 		network->routed[is6] = subnet;
@@ -169,7 +174,8 @@ static bool choose_routes(struct network *network)
 
 	if (routed != NULL && routed->method == NETWORK_STATIC && routed->ip == routed->gateway)
 		return error_set(false, network->problem, sizeof network->problem,
-			"the static address %s is the host's own gateway in subnet %s. Reserve another "
+			"the static address %s is the host's own gateway in subnet %s. " REMEDY
+			"Reserve another "
 			"address: pxectl host set %s --ip ADDRESS,...",
 			TEXT_IP(routed->ip), routed->record->name, network->host);
 	return true;
@@ -250,7 +256,8 @@ static bool set_mtus(struct network *network)
 
 		if (subnet->is6 && mtu < IP6_MTU_MIN)
 			return error_set(false, network->problem, sizeof network->problem,
-				"the link of subnet %s has an MTU of %u, and IPv6 needs %d. Raise it with "
+				"the link of subnet %s has an MTU of %u, and IPv6 needs %d. " REMEDY
+				"Raise it with "
 				"pxectl subnet set NAME --mtu BYTES",
 				subnet->record->name, mtu, IP6_MTU_MIN);
 	}

@@ -5,6 +5,7 @@
 #include "node/boot/script/boot_seed.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -127,7 +128,8 @@ static bool add_files(struct plan *plan)
 
 	if (!is_wim(profile->kernel))
 		return error_set(false, plan->error, sizeof plan->error,
-			"chain wimboot needs a WIM file as the kernel: pxectl profile set %.63s "
+			"chain wimboot needs a WIM file as the kernel: " REMEDY
+			"pxectl profile set %.63s "
 			"--kernel sources/boot.wim",
 			profile->name);
 	if (!add_of_image(plan, profile->kernel, "boot.wim"))
@@ -186,7 +188,8 @@ static bool open_images(struct plan *plan)
 		    work->source, WIMBOOT_IMAGE, &plan->loader, plan->error, sizeof plan->error) ||
 		!boot_image_has(&plan->loader, WIMBOOT_FILE))
 		return error_set(false, plan->error, sizeof plan->error,
-			"profile %.63s needs wimboot: pxectl image add-loaders wimboot --from FILE",
+			"profile %.63s needs wimboot: " REMEDY
+			"pxectl image add-loaders wimboot --from FILE",
 			work->choice.profile_name);
 	return boot_image_open(work->source, work->choice.image, &plan->image, plan->error,
 		       sizeof plan->error) &&

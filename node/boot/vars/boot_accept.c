@@ -68,7 +68,8 @@ static bool check_host_name(
 		!shows_host_name(vars, part))
 		return true;
 	return error_set(false, ret_error, error_bytes,
-		"the system cannot use the host name %s. Expected: %.150s. Run pxectl host set %.63s "
+		"the system cannot use the host name %s. Expected: %.150s. " REMEDY
+		"Run pxectl host set %.63s "
 		"--hostname NAME",
 		vars->hostname, accept_description(rule), host_of(vars));
 }
@@ -122,7 +123,6 @@ static bool check_login(const struct boot_vars *vars, char *ret_error, size_t er
 	if (login_check(vars->choice->profile, &values, host_of(vars), text, sizeof text) !=
 		LOGIN_UNUSABLE)
 		return true;
-	(void)remedy_unmark(text); /* the machine gets this text */
 	return error_set(false, ret_error, error_bytes, "%s", text);
 }
 

@@ -4,6 +4,7 @@
 #include "node/boot/vars/boot_first.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/rule/field/field.h"
 #include "proto/rule/profile/agent.h"
 #include "proto/rule/profile/erases.h"
@@ -191,8 +192,8 @@ static bool check_installer(const struct boot_vars *vars, char *ret_error, size_
 	return uses_settings(profile->args) || uses_settings(profile->script) ||
 	       error_set(false, ret_error, error_bytes,
 		       "the profile would ignore the host's bond, VLAN or static address. To install without "
-		       "them, set the variable " BOOT_NETWORK_OWN
-		       "=yes. For Debian, Ubuntu, RHEL, CoreOS, "
+		       "them, set the variable " BOOT_NETWORK_OWN "=yes. " REMEDY
+		       "For Debian, Ubuntu, RHEL, CoreOS, "
 		       "Flatcar or Agama, run pxectl profile add-os --replace; own answers need "
 		       "{{installed.script}}");
 }
@@ -209,7 +210,8 @@ static bool has_include(const char *user_data)
 static const char *vendor_data_flaw(const Pxe__Profile *profile)
 {
 	if (!template_has_name(cloud_file(profile, "vendor-data"), "installed.script", false))
-		return "its vendor-data lacks {{installed.script}}. Run pxectl profile set NAME "
+		return "its vendor-data lacks {{installed.script}}. " REMEDY
+		       "Run pxectl profile set NAME "
 		       "--disk-image IMAGE, with --template vendor-data=none if you wrote that file";
 	if (erasing_has_command(cloud_file(profile, "user-data"), "vendor_data"))
 		return "its user-data can disable the vendor-data. Remove the key vendor_data";
@@ -224,12 +226,14 @@ static const char *disk_image_flaw(const Pxe__Profile *profile)
 
 	/* Even {{network.netplan}} is not safe there: without netplan, cloud-init drops bonds and VLANs. */
 	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0)
-		return "it has its own network-config. Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
+		return "it has its own network-config. " REMEDY
+		       "Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
 		       "=yes";
 	if (flaw != NULL)
 		return flaw;
 	if (!erasing_has_command(cloud_file(profile, "meta-data"), "dsmode: local"))
-		return "its meta-data lacks the line dsmode: local. Add it, or run pxectl profile set "
+		return "its meta-data lacks the line dsmode: local. Add it, " REMEDY
+		       "or run pxectl profile set "
 		       "NAME --template meta-data=none";
 	if (has_include(cloud_file(profile, "user-data")))
 		return "its user-data has an #include, which would be read before the network is up. "
@@ -260,7 +264,8 @@ static const char *unit_flaw(const Pxe__Profile *profile)
 		if (uses_files(profile->templates[i]->text) &&
 			takes_effect(profile, profile->templates[i]))
 			return NULL;
-	return "its answers lack {{installed.script}}. Add that to your own, or renew the recipe's "
+	return "its answers lack {{installed.script}}. Add that to your own, " REMEDY
+	       "or renew the recipe's "
 	       "with pxectl profile add-os --replace; not every recipe has it";
 }
 

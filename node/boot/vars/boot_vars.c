@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
@@ -581,11 +582,13 @@ static void advise(const struct boot_vars *vars, const char *name, struct strbuf
 	const bool is_host = vars->choice->host != NULL;
 
 	if (secret != NULL)
-		strbuf_printf(out, ": pxectl secret set %s", secret);
+		strbuf_printf(out, ": " REMEDY "pxectl secret set %s", secret);
 	else if (name_within(name, "hw.") != NULL && vars->fact_count == 0)
-		strbuf_printf(out, ": pxectl boot once %s inspect", is_host ? vars->name : "HOST");
+		strbuf_printf(out, ": " REMEDY "pxectl boot once %s inspect",
+			is_host ? vars->name : "HOST");
 	else if (variable != NULL && is_host)
-		strbuf_printf(out, ": pxectl host set %s --var %s=VALUE", vars->name, variable);
+		strbuf_printf(
+			out, ": " REMEDY "pxectl host set %s --var %s=VALUE", vars->name, variable);
 	else if (variable != NULL)
 		strbuf_add(out, " for unknown machines");
 }

@@ -9,6 +9,7 @@
 #include "node/boot/vars/boot_accept.h"
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "store/model/lookup/lookup_secret.h"
 
 #include <string.h>
@@ -88,6 +89,7 @@ static bool finds_unusable_value(const struct content_boot *boot, const Pxe__Tem
 		content->ticket = content_ticket_of(choice->once);
 		content_boot_fail(boot, ret_error, content);
 	}
+	(void)remedy_unmark(ret_error); /* the machine gets this text */
 	return true;
 }
 
@@ -98,8 +100,7 @@ static bool withhold_value(
 
 	if (!finds_unusable_value(boot, template, content, error))
 		return false;
-	content_set_text(content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
-	content->kind = CONTENT_UNSOUND;
+	content_set_unsound(content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
 	return true;
 }
 

@@ -4,6 +4,7 @@
 #include "node/files/images/version_list.h"
 #include "node/link/observed/sighting.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
@@ -346,6 +347,13 @@ void content_set_text(struct content *content, char *text, Pxe__BootStage stage)
 	content->stage = stage;
 }
 
+void content_set_unsound(struct content *content, char *error, Pxe__BootStage stage)
+{
+	(void)remedy_unmark(error);
+	content_set_text(content, error, stage);
+	content->kind = CONTENT_UNSOUND;
+}
+
 /* ---- refusals */
 
 static bool has_verdict(const struct content_request *request, enum content_verdict verdict)
@@ -423,6 +431,7 @@ void content_boot_fail(
 	memcpy(event.mac, boot->client.mac, sizeof event.mac);
 	snprintf(event.host, sizeof event.host, "%s", boot->choice.host->name);
 	snprintf(event.text, sizeof event.text, "%.250s", reason);
+	event_split_remedy(&event);
 	post_failure(boot, &event);
 }
 

@@ -72,8 +72,7 @@ static bool is_generated(const struct content_boot *boot, const struct content_p
  * system comes up would count as its success. */
 static void set_failure(struct content_boot *boot, const char *reason, struct content *content)
 {
-	content_set_text(content, mem_printf(CMDLINE_NAME ": %s\n", reason), content->stage);
-	content->kind = CONTENT_UNSOUND;
+	content_set_unsound(content, mem_printf(CMDLINE_NAME ": %s\n", reason), content->stage);
 	if (boot->choice.is_once) {
 		boot->source.problem = &(struct strbuf){0};
 		strbuf_printf(boot->source.problem, CMDLINE_NAME ": %s", reason);

@@ -168,6 +168,8 @@ void content_boot_without_once(struct content_boot *boot);
 
 /* `text` becomes the content's own. */
 void content_set_text(struct content *content, char *text, Pxe__BootStage stage);
+/* The same for CONTENT_UNSOUND. `error` may have a REMEDY mark, which the machine does not get. */
+void content_set_unsound(struct content *content, char *error, Pxe__BootStage stage);
 /* Makes the content CONTENT_REFUSED, and posts an event with the reason. */
 void content_boot_refuse(
 	const struct content_boot *boot, const char *reason, struct content *content);
@@ -175,7 +177,7 @@ void content_boot_refuse(
 struct boot_ticket content_ticket_of(const Pxe__Once *once);
 /* Posts what boot->source.problem has received, if anything, and frees that text. */
 void content_boot_post_problem(struct content_boot *boot, const struct content *content);
-/* Ends the boot of content->ticket as a failure. */
+/* Ends the boot of content->ticket as a failure. `reason` may have a REMEDY mark. */
 void content_boot_fail(
 	const struct content_boot *boot, const char *reason, const struct content *content);
 

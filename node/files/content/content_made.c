@@ -364,9 +364,8 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 	if (content_answers_may_be_outdated(&boot, template))
 		return -EIO;
 	if (content_render(&boot, template, NULL, &text, error, sizeof error) != 0) {
-		content_set_text(
+		content_set_unsound(
 			content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);
-		content->kind = CONTENT_UNSOUND;
 		return 0;
 	}
 	content_port_report(&boot, text);

@@ -53,8 +53,7 @@ static size_t render_files(struct content_boot *boot, const char *name,
 
 static void set_failure(struct content_boot *boot, const char *reason, struct content *content)
 {
-	content_set_text(content, mem_printf("%s\n", reason), PXE__BOOT_STAGE__STAGE_INITRD);
-	content->kind = CONTENT_UNSOUND;
+	content_set_unsound(content, mem_printf("%s\n", reason), PXE__BOOT_STAGE__STAGE_INITRD);
 	if (content->ticket.armed_ms != 0) {
 		char *text = mem_printf("no seed: %.240s", reason);
 

@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/remedy.h"
 #include "proto/rule/variable/extglob.h"
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
@@ -69,13 +70,15 @@ void accept_explain(const Pxe__Variable *rule, const char *value, const char *ho
 {
 	if (match(rule, value) == EXTGLOB_UNDECIDED) {
 		snprintf(ret_text, text_bytes,
-			"the pattern for the variable %.40s is too complex to check its value. Simplify "
+			"the pattern for the variable %.40s is too complex to check its value. " REMEDY
+			"Simplify "
 			"or remove it: pxectl profile set PROFILE --accepts %.40s=[RULE]",
 			rule->name, rule->name);
 		return;
 	}
 	snprintf(ret_text, text_bytes,
-		"the system cannot use the value of the variable %.40s. Expected: %.150s. Run pxectl "
+		"the system cannot use the value of the variable %.40s. Expected: %.150s. " REMEDY
+		"Run pxectl "
 		"host set %.63s --var %.40s=VALUE",
 		rule->name, accept_description(rule), host, rule->name);
 }

@@ -50,8 +50,8 @@ Pxe__Verdict once_check_host(struct apply *a, const char *name)
 		return INVALID;
 	if (model_host(a->model, name) != NULL)
 		return OK;
-	return internal_refuse(
-		a, NOT_FOUND, "there is no host %s: pxectl host add, or pxectl host list", name);
+	return internal_refuse(a, NOT_FOUND,
+		"there is no host %s: " REMEDY "pxectl host add, or pxectl host list", name);
 }
 
 /* The profile itself or one in its menu, if that cannot be booted once; else NULL. */
@@ -121,7 +121,7 @@ static Pxe__Verdict boot_check_uuid(struct apply *a, const Pxe__Host *host)
 		return OK;
 	return internal_refuse(a, INVALID,
 		"both %s and %s have the UUID of host %s, so the wrong machine could be "
-		"erased: run pxectl host set %s --mac MAC",
+		"erased: " REMEDY "run pxectl host set %s --mac MAC",
 		TEXT_HWADDR(pair[0]->mac.data, pair[0]->mac.len),
 		TEXT_HWADDR(pair[1]->mac.data, pair[1]->mac.len), host->name, host->name);
 }

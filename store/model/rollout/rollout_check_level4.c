@@ -39,8 +39,8 @@ bool rollout_check_level4_repeat(
 			if (!is_finished && !rollout_host_is_active(host->state))
 				continue;
 			internal_refuse(a, CONFLICT,
-				"rollout %" PRIu64
-				" %s, and has already %s host %s. To continue it: pxectl "
+				"rollout %" PRIu64 " %s, and has already %s host %s. " REMEDY
+				"To continue it: pxectl "
 				"rollout resume %" PRIu64
 				" --wait. To start again: pxectl rollout cancel %" PRIu64,
 				other->number, is_running ? "is running" : "was interrupted",

@@ -49,7 +49,11 @@ static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 		refusal.message = result->text;
 		admin_reply_refusal(pending->admin, &pending->client, refusal,
 			&(struct model_refusal){
-				.field = remedy_at > 0 ? "bmc" : NULL, .remedy_at = remedy_at});
+				.field = remedy_at > 0 && result->status ==
+								  PXE__ADMIN_STATUS__ADMIN_REFUSED
+						 ? "bmc"
+						 : NULL,
+				.remedy_at = remedy_at});
 		return;
 	}
 	Pxe__PowerReport report = power_report_of(pending->text, result);
@@ -137,7 +141,7 @@ static bool answer_retry(struct admin_pending *pending)
 		return false;
 	else
 		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME,
-			"this request was received before and is not repeated, but its result is unknown: "
+			"this request was received before and is not repeated, but its result is unknown: " REMEDY
 			"see pxectl host power status %s; to switch again, send a new request",
 			pending->text);
 	return true;

@@ -208,7 +208,7 @@ static bool is_readable(void *ctx, const char *name)
 	const char *owner = model_var_secret_host(secret->name);
 	snprintf(loss->text, ADMIN_TEXT_BYTES,
 		"host %.63s is not armed, because secret %.63s comes from a backup and cannot be "
-		"decrypted: pxectl secret set %.63s%s%.63s",
+		"decrypted: " REMEDY "pxectl secret set %.63s%s%.63s",
 		loss->host, name, name, owner[0] != '\0' ? " --for " : "", owner);
 	return false;
 }

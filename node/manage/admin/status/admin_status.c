@@ -52,12 +52,14 @@ static void warn_of_room(struct status *status, unsigned i, const char *name)
 
 	if (peer->images_inodes) {
 		admin_status_warn(status,
-			"image %s is not on %s: its file system is out of inodes (df -i); remove files there, or old versions: pxectl image gc",
+			"image %s is not on %s: its file system is out of inodes (df -i); remove files there, " REMEDY
+			"or old versions: pxectl image gc",
 			status->missing_image[i], name);
 		return;
 	}
 	admin_status_warn(status,
-		"image %s is not on %s: not enough disk space, %s needed, %s free for images; free space there, or remove old versions: pxectl image gc",
+		"image %s is not on %s: not enough disk space, %s needed, %s free for images; free space there, " REMEDY
+		"or remove old versions: pxectl image gc",
 		status->missing_image[i], name, TEXT_SIZE(peer->images_need),
 		TEXT_SIZE(peer->images_room));
 }

@@ -8,7 +8,7 @@
 #define DAY_S        86400u
 #define WARNING_DAYS 30
 
-#define REPLACE "replace it with: pxectl cluster ca --machines --import FILE, or --new"
+#define REPLACE REMEDY "replace it with: pxectl cluster ca --machines --import FILE, or --new"
 
 static void warn_of_expiry(struct status *status)
 {
@@ -42,7 +42,8 @@ void admin_status_warn_of_https(struct status *status, const Pxe__Settings *sett
 			continue;
 		if (node->status.https_fault == PXE__HTTPS_FAULT__HTTPS_FAULT_PORT) {
 			admin_status_warn(status,
-				"%s does not serve HTTPS, because it cannot listen on port %u. Its log has the reason; stop the program that uses the port, or: pxectl cluster set https-port=PORT",
+				"%s does not serve HTTPS, because it cannot listen on port %u. Its log has the reason; stop the program that uses the port, " REMEDY
+				"or: pxectl cluster set https-port=PORT",
 				member->name, port);
 		} else if (node->status.https_fault != PXE__HTTPS_FAULT__HTTPS_FAULT_NONE) {
 			admin_status_warn(status,

@@ -173,7 +173,8 @@ static void find_in_families(struct status *status)
 			search.found->name);
 	} else if (without != NULL) {
 		admin_status_warn(status,
-			"%s has an IPv6 address, so it does not serve the IPv4 subnet %s; to move it: "
+			"%s has an IPv6 address, so it does not serve the IPv4 subnet %s; " REMEDY
+			"to move it: "
 			"pxectl node set",
 			without->name, search.found->name);
 	}
@@ -260,7 +261,8 @@ static void find_in_recovery(struct status *status)
 	} else if (leases ||
 		   message->derived_subnet[0] == '\0') { /* derived addresses never wait */
 		admin_status_warn(status,
-			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address; if all machines are off: pxectl "
+			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address; " REMEDY
+			"if all machines are off: pxectl "
 			"cluster known",
 			left);
 	}

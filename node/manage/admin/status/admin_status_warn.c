@@ -113,7 +113,8 @@ static void warn_of_disks(struct status *status)
 			continue;
 		if (node->status.owed == UINT64_MAX) {
 			admin_status_warn(status,
-				"%s has changes that the other nodes lost with a disk, so it has stopped serving; run pxectl node remove %s --force (without a quorum: pxectl cluster recover, on another node), wipe it and join it again",
+				"%s has changes that the other nodes lost with a disk, so it has stopped serving; " REMEDY
+				"run pxectl node remove %s --force (without a quorum: pxectl cluster recover, on another node), wipe it and join it again",
 				known->name, known->name);
 		} else {
 			admin_status_warn(status,
@@ -121,7 +122,8 @@ static void warn_of_disks(struct status *status)
 				known->name,
 				view->has_quorum
 					? ""
-					: ". Start the nodes that are down; only if they are permanently lost: pxectl cluster recover");
+					: ". Start the nodes that are down; " REMEDY
+					  "only if they are permanently lost: pxectl cluster recover");
 		}
 	}
 }
@@ -158,7 +160,8 @@ static void warn_of_api_key(struct status *status)
 	if (until_ms == UINT64_MAX)
 		return;
 	admin_status_warn(status,
-		"the API key was changed%s; the old key is valid for %s more. Before then, run pxectl once on each host that has a context",
+		"the API key was changed%s; the old key is valid for %s more. " REMEDY
+		"Before then, run pxectl once on each host that has a context",
 		keys->by_removal ? " because a node was removed" : "",
 		TEXT_DURATION_SHORT(admin_whole_seconds(until_ms - now_ms)));
 }
@@ -177,7 +180,8 @@ static void warn_of_suspended_keys(struct status *status)
 		&count);
 	if (count > 0)
 		admin_status_warn(status,
-			"%zu key%s suspended since a restore or a recovery. Check pxectl key list, then run pxectl key confirm NAME or pxectl key revoke NAME",
+			"%zu key%s suspended since a restore or a recovery. " REMEDY
+			"Check pxectl key list, then run pxectl key confirm NAME or pxectl key revoke NAME",
 			count, count == 1 ? " is" : "s are");
 }
 
@@ -203,7 +207,8 @@ static void warn_of_usual_profiles(struct status *status)
 	admin_usual_list(admin_model(status->admin), on_usual, &warnings);
 	if (warnings.count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status,
-			"%zu erasing profiles are usual profiles; to list them all: pxectl doctor",
+			"%zu erasing profiles are usual profiles; " REMEDY
+			"to list them all: pxectl doctor",
 			warnings.count);
 }
 
@@ -215,7 +220,8 @@ static void warn_of_uncovered_profiles(struct status *status)
 		&status->admin->uncovered_cache, on_usual, &warnings);
 	if (warnings.count > USUAL_WARNINGS_MAX)
 		admin_status_warn(status,
-			"locks do not cover %zu profiles that locked hosts get; pxectl profile list shows them as unknown",
+			"locks do not cover %zu profiles that locked hosts get; " REMEDY
+			"pxectl profile list shows them as unknown",
 			warnings.count);
 }
 

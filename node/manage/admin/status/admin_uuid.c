@@ -1,5 +1,6 @@
 #include "node/manage/admin/status/admin_uuid.h"
 
+#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/state/census.h"
@@ -60,7 +61,8 @@ static bool describe_pair(
 	if (second == NULL)
 		return false;
 	snprintf(ret_text, TEXT_BYTES,
-		"%s and %s both have the UUID of host %s, and get different addresses; set the host's MAC address: pxectl host set %s --mac MAC",
+		"%s and %s both have the UUID of host %s, and get different addresses; set the host's MAC address: " REMEDY
+		"pxectl host set %s --mac MAC",
 		TEXT_HWADDR(first->mac.data, first->mac.len),
 		TEXT_HWADDR(second->mac.data, second->mac.len), host->name, host->name);
 	return true;
@@ -100,7 +102,8 @@ void admin_uuid_each(
 	report_contradictions(model, tell, ctx);
 	while ((entry = tally_next(&model_census(model)->common_uuid_hosts, &cursor)) != NULL) {
 		snprintf(text, sizeof text,
-			"host %.63s is declared by a UUID that many boards share, so it identifies no machine; set its MAC address: pxectl host set %.63s --mac MAC",
+			"host %.63s is declared by a UUID that many boards share, so it identifies no machine; set its MAC address: " REMEDY
+			"pxectl host set %.63s --mac MAC",
 			entry->key, entry->key);
 		tell(ctx, text);
 	}

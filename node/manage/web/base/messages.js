@@ -44,6 +44,16 @@ const KIND_REMEDIES = {
 
 const BMC_REMEDY = "Select the host under Machines, and set its BMC with BMC login.";
 
+const POWER_UNKNOWN_REMEDY = "Check the state of the machine before you switch it again.";
+
+/** A rollout stores the error of a BMC as one text, without a mark. These are the beginnings of its remedies, which are
+ * the same in all releases.
+ * @type {[RegExp, string][]} */
+const STORED_REMEDIES = [
+	[/see:? pxectl host power status.*/, POWER_UNKNOWN_REMEDY],
+	[/(to set one|if the login has changed|Correct one of them): pxectl .*/, BMC_REMEDY],
+];
+
 /** A message without its remedy, if its author has marked one. It is empty for advice alone, such as the next command.
  * @param {{text?: string, fact?: string}} message */
 export function factOf({text = "", fact}) {
@@ -54,6 +64,17 @@ export function factOf({text = "", fact}) {
  * @param {{text: string, remedy?: string}} message */
 export function withoutRemedy({text, remedy}) {
 	return remedy && text.endsWith(remedy) ? text.slice(0, -remedy.length).replace(/[ .,:;]+$/, "") : text;
+}
+
+/** The stored result of a power command, with the page's remedy in place of the command.
+ * @param {string} text */
+export function powerText(text) {
+	for (const [pattern, own] of STORED_REMEDIES) {
+		const remedy = text.match(pattern)?.[0];
+		if (remedy)
+			return `${withoutRemedy({text, remedy})}. ${own}`;
+	}
+	return text;
 }
 
 /** The page's own remedy in place of a marked one. It is empty if the message has none, or the page has none.
@@ -76,6 +97,8 @@ export function remedyOf({cause = "", kind = "", field = "", remedy = ""}) {
 	const own = CAUSE_REMEDIES[cause] || KIND_REMEDIES[kind] || (remedy && field === "bmc" ? BMC_REMEDY : "");
 	if (own || !remedy)
 		return own;
+	if (kind === "unknown")
+		return "Check the current state before you try again.";
 	return `${remedy[0].toUpperCase()}${remedy.slice(1).replace(/\.$/, "")}.`;
 }
 

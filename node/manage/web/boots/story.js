@@ -1,7 +1,7 @@
 /* The panel: one machine's story, one node, one image or one rollout. Its address is in the URL's fragment, so "back" closes it. */
 
 import {h, patch} from "../base/draw.js";
-import {withoutRemedy} from "../base/messages.js";
+import {powerText, withoutRemedy} from "../base/messages.js";
 import {ago, clock, duration, isIp6, kindWords, size} from "../base/words.js";
 import {editQuestion, kindOf} from "../forms/objects.js";
 import {act, lacks, whyNot} from "../forms/question.js";
@@ -127,12 +127,16 @@ function drawMachineStory(name) {
 			data.why && drawWhy(data.why), drawLog(data.log)]];
 }
 
+/** The event of a rollout may quote the stored error of a BMC.
+ * @param {Api.Event} event */
+const logText = (event) => (event.kind === "EVENT_BOOT_ONCE" ? powerText(withoutRemedy(event)) : withoutRemedy(event));
+
 /** @param {Api.Event[]} events */
 function drawLog(events) {
 	const lines = events.filter((event) => ["EVENT_SYSLOG", "EVENT_PHONE_HOME", "EVENT_BOOT_ONCE", "EVENT_DHCP_REFUSED", "EVENT_TEMPLATE_FAILED"].includes(event.kind));
 	return [h("h3", {}, "Log"), lines.length === 0 ? h("p.soft", {}, "No entries. ",
 		seen.settings?.syslog !== "TOGGLE_YES" && (lacks("admin") ? "An admin can have the logs of installers collected." : act("admin", "Collect the logs of installers…", syslogQuestion, ".plain")))
-		: h("pre", {tabindex: "0"}, lines.map((event) => `${clock(event.at_ms)}  ${event.kind === "EVENT_SYSLOG" ? "" : `${kindWords(event.kind)}: `}${withoutRemedy(event)}`).join("\n"))];
+		: h("pre", {tabindex: "0"}, lines.map((event) => `${clock(event.at_ms)}  ${event.kind === "EVENT_SYSLOG" ? "" : `${kindWords(event.kind)}: `}${logText(event)}`).join("\n"))];
 }
 
 function drawNodePanel(name) {

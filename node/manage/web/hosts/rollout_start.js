@@ -53,6 +53,7 @@ function rolloutOptions(values) {
 /** The remedies of the page, in place of the commands that the texts name.
  * @type {Record<string, string>} */
 const PROBLEM_REMEDIES = {
+	ROLLOUT_PROBLEM_NO_HOST: "Select the hosts again under Machines.",
 	ROLLOUT_PROBLEM_LOCKED: "Leave the host out, or choose Unlock for it under Machines. A group is unlocked in its settings.",
 	ROLLOUT_PROBLEM_ARMED: "Open the host, and cancel its one-time boot.",
 	ROLLOUT_PROBLEM_ROLLOUT: "Resume or cancel that rollout under Installations.",
@@ -62,7 +63,7 @@ const PROBLEM_REMEDIES = {
 /** These problems have many causes, so the page's remedy replaces only one that the node has marked.
  * @type {Record<string, string>} */
 const MARKED_REMEDIES = {
-	ROLLOUT_PROBLEM_BOOT: "Correct the settings of the host or the profile, or add the image under Images.",
+	ROLLOUT_PROBLEM_BOOT: "Correct the settings of the host, its subnets or the profile, or add what is missing under Images.",
 	ROLLOUT_PROBLEM_POWER: "Open the host and choose BMC login, or restart the machines yourself.",
 };
 

@@ -1,6 +1,7 @@
 /* Rollouts that have started: their list, the panel that follows one, and the actions on it. */
 
 import {h} from "../base/draw.js";
+import {powerText} from "../base/messages.js";
 import {drawSection, memo, redrawing} from "../base/table.js";
 import {capitalised, count, dateAndTime} from "../base/words.js";
 import {closePanel, erasureWords, pairs, panelOf} from "../boots/story.js";
@@ -132,9 +133,9 @@ function rolloutActions(rollout) {
 /* ---- drawing */
 
 /** @param {Api.Reply<"GET", "/rollouts">["hosts"][number]} host */
-function drawRolloutHost({host, position, state, canary, text, power, power_text: powerText, boot}) {
+function drawRolloutHost({host, position, state, canary, text, cause, power, power_text: stored, boot}) {
 	return h("tr", {key: position}, h("td", {}, h("a.link", {href: linkTo(host)}, host), canary && h("span.tag", {}, "canary")), h("td", {}, drawRolloutState(state)),
-		h("td", {}, text, power === "ROLLOUT_POWER_UNKNOWN" && h("div.warn", {}, powerText),
+		h("td", {}, cause === "ROLLOUT_CAUSE_POWER" ? powerText(text) : text, power === "ROLLOUT_POWER_UNKNOWN" && h("div.warn", {}, powerText(stored)),
 			(boot?.erasures || []).map((erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`)),
 			state === "ROLLOUT_HOST_DONE" && firstBootFailed(boot) && h("div.bad", {}, `first boot ${firstBootWords(boot.first_boot)}`), drawFirstBootOutput(boot)));
 }

@@ -1,5 +1,6 @@
 /* What {{names}} mean for a machine, and where the values come from. */
 #include "node/boot/vars/boot_vars.h"
+#include "proto/base/remedy.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
@@ -374,9 +375,9 @@ static void test_errors_say_what_to_do(void **state)
 				 &bytes, error, sizeof error),
 		-ENOENT);
 	assert_null(filled);
-	assert_string_equal(error,
-		"template a.cfg, line 2: {{vars.disk}} is not defined: pxectl host set n01 "
-		"--var disk=VALUE");
+	assert_string_equal(error, "template a.cfg, line 2: {{vars.disk}} is not defined: " REMEDY
+				   "pxectl host set n01 "
+				   "--var disk=VALUE");
 	assert_int_equal(
 		boot_vars_render(&vars, "args", "{{mac", &filled, NULL, error, sizeof error),
 		-EINVAL);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
-import {factOf, groupRemarks, lineWords, ownRemedy, refusalText, remedyOf, splitWarnings, withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
+import {factOf, groupRemarks, lineWords, ownRemedy, powerText, refusalText, remedyOf, splitWarnings, withoutRemedy} from "../../../../../node/manage/web/base/messages.js";
 
 test("a known cause or kind replaces the command in a remedy", () => {
 	const refusal = {text: "host a exists", remedy: "change it with set", cause: "exists"};
@@ -44,4 +44,16 @@ test("warnings are paired with their kinds and remedies", () => {
 	assert.deepEqual(split.map(factOf), ["no pool", warnings[1]]);
 	assert.deepEqual(split.map(ownRemedy), ["Add a pool under Subnets.", ""]);
 	assert.deepEqual(splitWarnings({warnings}).map(factOf), warnings);
+});
+
+test("the stored error of a BMC gets the page's remedy", () => {
+	const login = "Select the host under Machines, and set its BMC with BMC login.";
+	const check = "Check the state of the machine before you switch it again.";
+	for (const [fact, rest, own] of [
+		     ["no login is stored for ipmi://b", "; to set one: pxectl host power login a", login],
+		     ["the wrong machine might be switched", ". Correct one of them: pxectl host set NAME", login],
+		     ["the machine may have been reset anyway", ": see pxectl host power status a", check],
+		     ["the node did not report the result", "; see: pxectl host power status", check]])
+		assert.equal(powerText(fact + rest), `${fact}. ${own}`);
+	assert.equal(powerText("ipmi://b: no answer"), "ipmi://b: no answer");
 });
