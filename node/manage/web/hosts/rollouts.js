@@ -136,6 +136,8 @@ function rolloutActions(rollout) {
 function drawRolloutHost({host, position, state, canary, text, cause, power, power_text: stored, boot}) {
 	return h("tr", {key: position}, h("td", {}, h("a.link", {href: linkTo(host)}, host), canary && h("span.tag", {}, "canary")), h("td", {}, drawRolloutState(state)),
 		h("td", {}, cause === "ROLLOUT_CAUSE_POWER" ? powerText(text) : text, power === "ROLLOUT_POWER_UNKNOWN" && h("div.warn", {}, powerText(stored)),
+			/* Hosts that are armed together stay armed after a failed power command, so their text does not report it. */
+			state === "ROLLOUT_HOST_ARMED" && power === "ROLLOUT_POWER_FAILED" && h("div.bad", {}, `power control failed: ${powerText(stored)}`),
 			(boot?.erasures || []).map((erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`)),
 			state === "ROLLOUT_HOST_DONE" && firstBootFailed(boot) && h("div.bad", {}, `first boot ${firstBootWords(boot.first_boot)}`), drawFirstBootOutput(boot)));
 }
