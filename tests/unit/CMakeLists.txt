@@ -15,7 +15,7 @@ add_custom_target(unit_programs)
 set(component "^(node/(failover|files|keys|lease|link|manage|outbound|tracking)/[^/]+|[^/]+/[^/]+|storm)/.*")
 
 # These files replace functions of the product or of a library, so each has a program of its own: unit_FOLDER_FILE.
-set(alone api_test blob_chunks_test blob_test outward_test replica_read_index_test replica_rollback_rules_test replica_served_test)
+set(alone api_test blob_chunks_test blob_test dns_service_test outward_test replica_read_index_test replica_rollback_rules_test replica_served_test)
 
 # These files take long, so they run only in the configuration "full".
 set(slow "/(disc|kv_check|pieces|replica_(chaos|cluster|journal|soak)|tftp_takeover|version_list|wide|model/(load|host/seen))_test$")
