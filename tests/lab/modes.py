@@ -14,8 +14,9 @@ proxy_mode = pytest.mark.parametrize("lab", ["proxy"], indirect=True, scope="mod
 
 
 @contextlib.contextmanager
-def beside_dnsmasq(lab):
-    """The other server assigns addresses, also in 10.78.0.0/24 behind a relay. It knows nothing of network boot, except for name_as_next_server()."""
+def beside_dnsmasq(lab, *options):
+    """The other server assigns addresses, also in 10.78.0.0/24 behind a relay. Without further options for dnsmasq, it knows nothing of
+    network boot, except for name_as_next_server()."""
     lab.nodes[0].pxectl("cluster", "set", "dhcp=proxy")
     server = lab.other_server = lab.client("other", "52:54:00:7c:00:fe")
     server.run("ip", "addr", "add", f"{OTHER_SERVER}/24", "dev", "eth0")
@@ -24,7 +25,7 @@ def beside_dnsmasq(lab):
         ["ip", "netns", "exec", server.ns, "dnsmasq", "-d", "--conf-file=/dev/null", "--port=0", "--interface=eth0", "--no-ping",
          f"--dhcp-leasefile={server.dir}/leases", "--dhcp-range=10.77.0.210,10.77.0.250,1h", "--user=root",
          "--dhcp-range=10.78.0.210,10.78.0.250,255.255.255.0,1h", "--dhcp-authoritative",
-         f"--dhcp-hostsfile={server.dir}/hosts", f"--dhcp-boot=tag:grub,,,{lab.nodes[0].ip}"],
+         f"--dhcp-hostsfile={server.dir}/hosts", f"--dhcp-boot=tag:grub,,,{lab.nodes[0].ip}", *options],
         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         wait_for("the other server", lambda: ":67 " in server.run("ss", "-lun").stdout)

@@ -2,22 +2,27 @@
 
 The scripted machines all start together, because most causes are concluded from 30 s of silence."""
 
+import contextlib
 import dataclasses
 import json
 import os
 import re
+import shutil
 import signal
+import struct
 from collections.abc import Callable
+from pathlib import Path
 
 import ask
 import modes
 import pytest
 import signing
-from conftest import GUEST, ROOT, make_lab
+from conftest import BUILD, GUEST, ROOT, finish, make_lab
 from rawclient import RawClient
+from test_relay import relaying
 from test_upgrade import built
 
-from lab import make_disk, remove, wait_for
+from lab import DISK_MARKER, make_disk, remove, run, spawn, wait_for
 
 BIOS = ("-V", "PXEClient:Arch:00000:UNDI:002001", "-x", "93:0000")
 UEFI = ("-V", "PXEClient:Arch:00007:UNDI:003016", "-x", "93:0007")
@@ -37,7 +42,7 @@ class Scripted:
 
     def __init__(self, lab, name, number, host):
         self.client, self.node = lab.client(f"m{number}", f"52:54:00:7d:00:{number:02x}"), lab.nodes[0]
-        self.mac, self.bound = self.client.mac, {}
+        self.name, self.mac, self.bound = name, self.client.mac, {}
         if host is not None:
             self.node.pxectl("host", "add", name, "--mac", self.mac, *host)
 
@@ -85,6 +90,15 @@ class Scripted:
     def kernel(self):
         return self.script().get("os/vmlinuz", "os/initrd.img")
 
+    def install(self, installer):
+        self.node.pxectl("boot", "once", self.name, installer)
+        return self.dhcp(*IPXE).get(f"boot/{self.mac}.ipxe?arch=0&boot=1a", "os/vmlinuz", "os/initrd.img").dhcp()
+
+    def crawl(self, path):
+        """Begins a download that will take hours."""
+        spawn(self.client.isolated("curl", "-s", "-o", "/dev/null", "--noproxy", "*", "--limit-rate", "10k", f"http://{self.node.ip}/{path}"))
+        wait_for("the download", lambda: "EVENT_HTTP_START" in str(boots(self.node, self.mac)))
+
     def report(self, query):
         return self.get(f"phone-home/{self.mac}?{query}")
 
@@ -110,7 +124,8 @@ def loop(machine):
         machine.get("ipxe/undionly.kpxe", scheme="tftp").dhcp(*IPXE)
 
 
-OS = profile("os")
+OS, LOCAL = profile("os"), profile("local")
+GOOD_STATES = ("UP", "REPORTED", "INSTALLED", "TO_DISK", "HANDED_OVER")
 UUID = "6f1c2a34-9b7d-4e58-8a21-3c5d7e9f0b12"
 OTHER_UUID = ("-x", "97:00" + "5a17c3e9d2b84f6a9c013e7b4d8f2a60")
 CASES = {
@@ -142,14 +157,26 @@ CASES = {
     "exec-format": Case("INITRD_NOT_REQUESTED", "STALLED", "another architecture", OS, lambda m: m.script().get("os/vmlinuz")),
     "crash": Case("RESTARTED", "REPLACED", "likely reset", OS, lambda m: m.kernel().dhcp(*BIOS)),
     "failure": Case("FAILURE_REPORTED", "FAILED", "no disk", OS, lambda m: m.kernel().dhcp().report("status=failed&text=no+disk")),
-    "disk": Case("LOCAL_DISK", "TO_DISK", "its disk", profile("local"), lambda m: m.dhcp(*UEFI).dhcp()),
+    "time-limit": Case("ONCE_FAILED", "FAILED", "time limit of 5s", LOCAL, lambda m: m.install("hasty")),
+    "disk": Case("LOCAL_DISK", "TO_DISK", "its disk", LOCAL, lambda m: m.dhcp(*UEFI).dhcp()),
+    "menu-left": Case("MENU_LEFT", "TO_DISK", "left the boot menu", profile("menu"), lambda m: m.script().dhcp()),
     "memtest": Case("HANDED_OVER", "HANDED_OVER", "all that it needs", profile("memtest"), lambda m: m.script().get("os/vmlinuz")),
     "works": Case("SYSTEM_UP", "UP", "has started", OS, lambda m: m.loader(BIOS).kernel().get("os/absent").dhcp()),
+    "from-elsewhere": Case("SYSTEM_UNPROVEN", "UP", "the profile's script", profile("custom"), lambda m: m.script().dhcp()),
+    "reports": Case("REPORTED", "REPORTED", "sent a report", OS, lambda m: m.kernel().report("status=ok")),
+    "installs": Case("INSTALLED", "INSTALLED", "reported success", LOCAL, lambda m: m.install("patient").report("status=ok")),
+}
+# The node concludes these after ten minutes, or a day.
+LATE_CASES = {
+    "slow-link": Case("TRANSFER_UNFINISHED", "STALLED", "has not finished", profile("large"), lambda m: m.script().crawl("large/vmlinuz")),
+    "silent": Case("SYSTEM_SILENT", "STALLED", "no system has requested an address", OS, lambda m: m.kernel()),
+    "no-result": Case("NO_RESULT", "UNKNOWN", "no result for a day", LOCAL, lambda m: m.install("patient")),
+    "at-the-menu": Case("MENU", "NOTHING", "has requested no item", profile("menu"), lambda m: m.script()),
+    "waiting": Case("WAITING", "NOTHING", "'wait'", profile("wait"), lambda m: m.script()),
 }
 
 
-@pytest.fixture(scope="module")
-def node(lab):
+def add_profiles(lab):
     node, files = lab.nodes[0], lab.dir / "os"
     files.mkdir()
     for name in ("vmlinuz", "initrd.img"):
@@ -162,8 +189,22 @@ def node(lab):
     linux = ("--kernel", "vmlinuz", "--initrd", "initrd.img")
     for name, options in {"os": linux, "shim": (*linux, "--chain", "shim"), "erase": (*linux, "--erases", "yes"), "typo": ("--kernel", "vmlinux"),
                           "memtest": linux[:2], "uki": (*linux[:2], "--uki", "yes"), "custom": ("--script", lab.dir / "script"),
+                          "hasty": (*linux, "--ends", "report", "--time-limit", "5s"), "patient": (*linux, "--ends", "report", "--time-limit", "7d"),
                           "secret": (*linux, "--seed", "answers", "--template", f"answers={lab.dir / 'answers'}")}.items():
         node.pxectl("profile", "add", name, "--image", "os", *options)
+
+
+def add_large_profile(lab):
+    (lab.dir / "large").mkdir()
+    (lab.dir / "large/vmlinuz").write_bytes(bytes(32 << 20))
+    lab.nodes[0].pxectl("image", "push", "large", lab.dir / "large")
+    lab.nodes[0].pxectl("profile", "add", "large", "--image", "large", "--kernel", "vmlinuz")
+
+
+@pytest.fixture(scope="module")
+def node(lab):
+    node = lab.nodes[0]
+    add_profiles(lab)
     for number, mode in ((91, "off"), (92, "on"), (93, "proxy")):
         node.pxectl("subnet", "add", f"net{number}", f"10.{number}.0.0/24", "--dhcp", mode)
     for each in lab.nodes:
@@ -177,12 +218,13 @@ def boots(node, *words):
 
 
 def first_result(node, mac):
-    return wait_for(f"the result of {mac}", lambda: (found := boots(node, mac)) and found[0]["state"] != "BOOT_RUNNING" and found[0], every=1)
+    return wait_for(f"the result of {mac}", lambda: (found := boots(node, mac)) and found[0]["state"] not in ("BOOT_RUNNING", "BOOT_INSTALLING")
+                    and found[0], every=1)
 
 
 def check(boot, cause, state, words):
     assert (boot["cause"], boot["state"]) == (f"BOOT_CAUSE_{cause}", f"BOOT_{state}") and words in boot["why"], json.dumps(boot, indent=1)
-    assert bool(boot["advice"]) == (state not in ("UP", "REPORTED", "TO_DISK", "HANDED_OVER"))
+    assert bool(boot["advice"]) == (state not in GOOD_STATES)
     assert boot["stages"][0]["from_ms"] == boot["started_ms"] and boot["stages"][-1]["to_ms"] != 0
 
 
@@ -275,8 +317,83 @@ def test_an_ended_boot_survives_later_events_other_settings_and_a_restart(health
 
 def test_the_manual_lists_every_cause_of_a_problem():
     manual = (ROOT / "deploy/docs/troubleshooting.md").read_text()
-    listed = {case.cause for case in CASES.values() if case.state not in ("UP", "TO_DISK", "HANDED_OVER")}
+    listed = {case.cause for case in CASES.values() if case.state not in GOOD_STATES}
     assert [cause for cause in sorted(listed) if f"`{cause}`" not in manual] == []
+
+
+# ---- causes that take long, or a fault of the node
+
+@pytest.fixture(scope="module")
+def lone():
+    """A cluster of one node, whose time skip() advances, and whose disk can stall."""
+    name = f"pxl{os.getpid()}"
+    try:
+        lab = make_lab(name, 1)
+        node, lab.skipped_s = lab.nodes[0], 0
+        for file, content in (("clock", struct.pack("qqq", 0, 1, 0)), ("sync_ms", b"0")):
+            (node.dir / "run" / file).write_bytes(content)
+            (node.dir / "run" / file).chmod(0o644)
+        node.environment = {"LD_PRELOAD": f"{BUILD}/tests/set_clock.so {BUILD}/tests/slow_disk.so",
+                            "PXE_CLOCK": str(node.dir / "run/clock"), "PXE_SYNC_MS": str(node.dir / "run/sync_ms")}
+        lab.form()
+        node.pxectl("subnet", "add", "lab", "10.77.0.0/24", "--lease", "7d")
+        node.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
+        add_profiles(lab)
+        yield lab
+        finish(lab)
+    finally:
+        remove(name)
+
+
+def skip(lab, seconds):
+    lab.skipped_s += seconds
+    with open(lab.nodes[0].environment["PXE_CLOCK"], "r+b") as file:
+        file.write(struct.pack("qqq", 0, 1, lab.skipped_s))
+
+
+def wait_step(node, mac, text):
+    wait_for(f"{text} in the history", lambda: text in str([boot["steps"] for boot in boots(node, mac)[-1:]]))
+
+
+@pytest.mark.full
+def test_every_boot_has_ended_with_a_cause_after_a_day(lone):
+    node = lone.nodes[0]
+    add_large_profile(lone)
+    made = {name: Scripted(lone, name, number, case.host) for number, (name, case) in enumerate(LATE_CASES.items())}
+    for name, case in LATE_CASES.items():
+        case.act(made[name])
+    wait_step(node, made["waiting"].mac, "EVENT_SCRIPT")
+    assert {boot["state"] for machine in made.values() for boot in boots(node, machine.mac)} == {"BOOT_RUNNING", "BOOT_INSTALLING"}
+    skip(lone, 86400 + 60)
+    for name, case in LATE_CASES.items():
+        boot = first_result(node, made[name].mac)
+        check(boot, case.cause, case.state, case.words)
+        assert boot["ended"]
+
+
+@pytest.mark.full
+def test_a_node_that_was_down_does_not_blame_the_machine(lone):
+    node, machine = lone.nodes[0], Scripted(lone, "missed", 100, OS).dhcp(*UEFI)
+    wait_step(node, machine.mac, "EVENT_DHCP_ACK")
+    node.kill(signal.SIGTERM)
+    node.start()
+    lone.wait_serving()
+    skip(lone, 60)
+    check(first_result(node, machine.mac), "EVENTS_MISSED", "UNKNOWN", "may have missed events")
+
+
+@pytest.mark.full
+def test_a_node_whose_disk_stalls_makes_no_offer(lone):
+    node, machine = lone.nodes[0], Scripted(lone, "no-offer", 101, OS)
+    delay = Path(node.environment["PXE_SYNC_MS"])
+    delay.write_text("600000")
+    try:
+        machine.discover()
+        wait_step(node, machine.mac, "EVENT_DHCP_DISCOVER")
+        skip(lone, 60)
+        check(first_result(node, machine.mac), "NO_OFFER", "STALLED", "no node made an offer")
+    finally:
+        delay.write_text("0")
 
 
 # ---- addresses and the log
@@ -383,65 +500,159 @@ def test_release_0_4_0_ignores_the_report_of_a_usual_boot(tmp_path):
 
 # ---- real firmware
 
+def behind_relay(gateway):
+    @contextlib.contextmanager
+    def fault(lab, machine):
+        router = lab.client(f"r{machine.name}", None)
+        run("ip", "link", "add", "eth1", "netns", router.ns, "type", "veth", "peer", "name", "far", "netns", lab.switch)
+        lab.sw("ip", "link", "add", "br1", "up", "type", "bridge")
+        lab.sw("ip", "link", "set", "far", "master", "br1", "up")
+        router.run("sh", "-ec", f"ip addr add 10.77.0.9/24 dev eth0; ip addr add {gateway}/24 dev eth1; ip link set eth1 up; ethtool -K eth1 tx off")
+        machine.bridge = "br1"
+        try:
+            with relaying(lab, router):
+                yield
+        finally:
+            for link in ("far", "br1", router.name):
+                lab.sw("ip", "link", "del", link)
+    return fault
+
+
+def firewall(rule):
+    @contextlib.contextmanager
+    def fault(lab, machine):
+        for node in lab.nodes:
+            node.exec("nft", f"table ip {machine.name} {{ chain in {{ type filter hook input priority 0; ether saddr {machine.mac} {rule}; }}; }}")
+        yield
+    return fault
+
+
+def other_server(mode, *options):
+    @contextlib.contextmanager
+    def fault(lab, _):
+        try:
+            with modes.beside_dnsmasq(lab, *options):
+                lab.nodes[0].pxectl("cluster", "set", f"dhcp={mode}")
+                yield
+        finally:
+            lab.nodes[0].pxectl("cluster", "set", "dhcp=on")
+            run("ip", "-n", lab.other_server.ns, "link", "del", "eth0")
+            run("ip", "netns", "del", lab.other_server.ns)
+    return fault
+
+
 @dataclasses.dataclass
 class Real:
     firmware: str
-    profile: str | None
+    host: tuple | None
     console: str  # a pattern; the machine is switched off once it has printed this
     result: tuple
+    fault: Callable = lambda lab, machine: contextlib.nullcontext()
+    memory: int | None = None
 
 
+NO_LEASE = r"No configuration methods\s+succeeded"
+GIVES_UP = r"(?s){}.*Giving up"  # after the script's last round
+NO_WAIT = "--dhcp-option-force=encap:175,176,1b"  # iPXE accepts this offer at once, and ignores proxies
 REAL = {
+    "dhcp-off": Real("bios", None, NO_LEASE, ("DHCP_OFF", "NOTHING", "DHCP is off"), behind_relay("10.91.0.1")),
+    "ignored": Real("bios", ("--ignore", "yes"), "Nothing to boot", ("IGNORED", "NOTHING", "set to be ignored")),
+    "no-subnet": Real("bios", None, NO_LEASE, ("NO_SUBNET", "FAILED", "relay 10.99.0.1"), behind_relay("10.99.0.1")),
+    "no-pool": Real("bios", None, NO_LEASE, ("NO_ADDRESS", "FAILED", "subnet net92"), behind_relay("10.92.0.1")),
+    "other-server": Real("bios", (*OS, "--quirk", "reply-delay=1s"), "No more network devices", ("OFFER_IGNORED", "STALLED", "another DHCP server"),
+                         other_server("on", "--dhcp-boot=old.0", NO_WAIT)),
+    "proxy-alone": Real("bios", OS, NO_LEASE, ("PROXY_IGNORED", "STALLED", "no address from the other"), behind_relay("10.93.0.1")),
     "bios-no-profile": Real("bios", None, "Nothing to boot", ("NO_PROFILE", "NOTHING", "no boot profile")),
     "uefi-no-profile": Real("uefi", None, "PXE-E", ("NO_PROFILE", "NOTHING", "no boot profile")),
-    "uefi-local": Real("uefi", "local", "BdsDxe: failed to load", ("LOCAL_DISK", "TO_DISK", "its disk")),
-    "unsigned-ipxe": Real("uefi-secure", "os", "Access Denied", ("SECURE_BOOT", "STALLED", "Secure Boot has likely")),
-    "unsigned-kernel": Real("uefi-secure", "unsigned", r"not bootable\s+ok", ("FAILURE_REPORTED", "FAILED", "Secure Boot")),
-    "no-kernel": Real("bios", "typo", "Network boot:", ("SCRIPT_ERROR", "FAILED", "has no file vmlinux")),
-    "script-typo": Real("bios", "custom", "No such file", ("FILE_MISSING", "STALLED", "absent")),
-    "bios-works": Real("bios", "guest", "PXECLUSTER-BOOTED", ("SYSTEM_UP", "UP", "has started")),
+    "other-board": Real("bios", profile("erase", "--uuid", UUID[:-1] + "3"), DISK_MARKER, ("ERASURE_BARRED", "NOTHING", "UUID")),
+    "no-loader": Real("bios", profile("unsigned-grub"), "Nothing to boot", ("NO_LOADER", "FAILED", "bios")),
+    "uki-on-bios": Real("bios", profile("uki"), DISK_MARKER, ("NO_BOOT_FILE", "FAILED", "requires UEFI")),
+    "uefi-local": Real("uefi", LOCAL, "BdsDxe: failed to load", ("LOCAL_DISK", "TO_DISK", "its disk")),
+    "tftp-blocked": Real("uefi", OS, "PXE-E", ("LOADER_NOT_REQUESTED", "STALLED", "firewall"), firewall("udp dport 69 reject")),
+    "http-blocked": Real("bios", OS, DISK_MARKER, ("SCRIPT_NOT_REQUESTED", "STALLED", "firewall"), firewall("tcp dport 80 reject with tcp reset")),
+    "little-memory": Real("bios", profile("large"), GIVES_UP.format("No space left"), ("TRANSFER_FAILED", "FAILED", "vmlinuz"), memory=24),
+    "unsigned-ipxe": Real("uefi-secure", OS, "Access Denied", ("SECURE_BOOT", "STALLED", "Secure Boot has likely")),
+    "unsigned-grub": Real("uefi-secure", profile("unsigned-grub"), "Security Violation", ("SHIM_STOPPED", "STALLED", "grubx64.efi")),
+    "unsigned-kernel": Real("uefi-secure", profile("unsigned"), r"not bootable\s+ok", ("FAILURE_REPORTED", "FAILED", "Secure Boot")),
+    "grub-by-proxy": Real("uefi", profile("shim"), "grub>", ("GRUB_PROXY", "STALLED", "ignores proxy offers"), other_server("proxy")),  # FIELD 46
+    "efi-on-bios": Real("bios", profile("efi"), "Exec format error", ("LOADER_STOPPED", "STALLED", "grubx64.efi")),
+    "loop": Real("bios", OS, r"(?s)(PXE-NBP.*?){4}", ("LOADER_LOOP", "FAILED", "again and again"),
+                 other_server("proxy", "--dhcp-boot=ipxe/undionly.kpxe,,10.77.0.11", NO_WAIT)),
+    "no-kernel": Real("bios", profile("typo"), "Network boot:", ("SCRIPT_ERROR", "FAILED", "has no file vmlinux")),
+    "script-typo": Real("bios", profile("custom"), "No such file", ("FILE_MISSING", "STALLED", "absent")),
+    "no-ticket": Real("bios", profile("no-ticket"), DISK_MARKER, ("REQUEST_REFUSED", "FAILED", "requires the ticket")),
+    "bad-command": Real("bios", profile("bad-command"), "command not found", ("KERNEL_NOT_REQUESTED", "STALLED", "script has likely failed")),
+    "exec-format": Real("bios", profile("foreign"), GIVES_UP.format("Exec format"), ("INITRD_NOT_REQUESTED", "STALLED", "another architecture")),
+    "bios-works": Real("bios", profile("guest"), "PXECLUSTER-BOOTED", ("SYSTEM_UP", "UP", "has started")),
 }
 
 
-@pytest.fixture(scope="module")
-def guest(lab, node):
-    files = lab.dir / "guest"
+def add_guest(lab):
+    node, files = lab.nodes[0], lab.dir / "guest"
     files.mkdir()
     for name in ("vmlinuz", "initrd.img"):
-        (files / name).write_bytes((ROOT / GUEST / name).read_bytes())
+        shutil.copy(ROOT / GUEST / name, files)
+    shutil.copy(signing.SHIM, files / "shimx64.efi")
     signing.without_signature(files / "vmlinuz", files / "unsigned")
+    signing.without_signature("/usr/lib/grub/x86_64-efi-signed/grubnetx64.efi.signed", files / "grubx64.efi")
+    (files / "arm64").write_bytes((b"MZ" + bytes(54) + b"ARM\x64").ljust(1 << 20, b"\0"))  # the header of such a kernel
     node.pxectl("image", "push", "guest", files)
-    for name, options in {"guest": ("--kernel", "vmlinuz"), "unsigned": ("--kernel", "unsigned", "--chain", "shim")}.items():
-        node.pxectl("profile", "add", name, "--image", "guest", "--initrd", "initrd.img", "--args", "console=ttyS0 quiet", *options)
+    linux = ("--initrd", "initrd.img", "--args", "console=ttyS0 quiet", "--kernel")
+    profiles = {"guest": (*linux, "vmlinuz"), "unsigned": (*linux, "unsigned", "--chain", "shim"), "foreign": (*linux, "arm64"),
+                "unsigned-grub": ("--loader", "uefi-x64=shimx64.efi"), "efi": ("--loader", "bios=grubx64.efi"),
+                "no-root": ("--kernel", "vmlinuz", "--initrd", "arm64", "--args", "console=ttyS0 quiet no_timer_check")}
+    for name, line in {"bad-command": "kernal {{image_url}}/vmlinuz", "no-ticket": "initrd {{base_url}}/@seed/secret/{{mac}}/-"}.items():
+        (lab.dir / name).write_text(f"#!ipxe\n{line}\nboot\n")
+        profiles[name] = ("--script", lab.dir / name)
+    for name, options in profiles.items():
+        node.pxectl("profile", "add", name, "--image", "guest", *options)
 
 
 def run_until(machine, text):
+    """The firmware has given up once the disk has started."""
     machine.start()
     try:
-        wait_for(f"'{text}' on the console", lambda: re.search(text, machine.console()), timeout=600)
+        wait_for(f"'{text}' on the console", lambda: re.search(text, shown := machine.console()) or DISK_MARKER in shown, timeout=600)
     finally:
         machine.stop()
+
+
+@pytest.fixture(scope="module")
+def real_machines(request, lab, node):
+    """Runs the machines of the selected tests one after the other, so that their silences overlap."""
+    add_guest(lab)
+    add_large_profile(lab)
+    made = {}
+    for name in [item.callspec.params["name"] for item in request.session.items if "real_machines" in item.fixturenames]:
+        case, number = REAL[name], next(lab.numbers)
+        machine = made[name] = lab.machine(f"v{number}", f"52:54:00:7d:01:{number:02x}", case.firmware, memory=case.memory,
+                                           disk=make_disk(lab.dir / f"{name}.disk"))
+        if case.host:
+            node.pxectl("host", "add", f"real-{name}", "--mac", machine.mac, *case.host)
+        with case.fault(lab, machine):
+            run_until(machine, case.console)
+    return made
 
 
 @pytest.mark.vm
 @pytest.mark.release
 @pytest.mark.parametrize("name", REAL)
-def test_the_cause_is_named_for_real_firmware(lab, node, guest, name):
-    case, number = REAL[name], next(lab.numbers)
-    machine = lab.machine(f"v{number}", f"52:54:00:7d:01:{number:02x}", case.firmware, disk=make_disk(lab.dir / f"{name}.disk"))
-    if case.profile:
-        node.pxectl("host", "add", f"real-{name}", "--mac", machine.mac, "--profile", case.profile)
-    run_until(machine, case.console)
-    check(first_result(node, machine.mac), *case.result)
+def test_the_cause_is_named_for_real_firmware(node, real_machines, name):
+    machine = real_machines[name]
+    assert re.search(REAL[name].console, machine.console()), machine.last_words()
+    check(first_result(node, machine.mac), *REAL[name].result)
 
 
 @pytest.mark.vm
 @pytest.mark.release
-def test_grub_beside_another_dhcp_server(lab, node):
-    """FIELD 46"""
-    machine = lab.machine("grub", "52:54:00:7d:02:01", "uefi")
-    node.pxectl("host", "add", "grub", "--mac", machine.mac, "--profile", "shim")
-    with modes.beside_dnsmasq(lab):
-        run_until(machine, "grub>")
-        check(first_result(node, machine.mac), "GRUB_PROXY", "STALLED", "ignores proxy offers")
-    node.pxectl("cluster", "set", "dhcp=on")
+def test_a_real_kernel_panics_before_and_after_a_reset(lone):
+    node, machine = lone.nodes[0], lone.machine("panic", "52:54:00:7d:02:01", "bios")
+    add_guest(lone)
+    node.pxectl("host", "add", "panic", "--mac", machine.mac, "--profile", "no-root")
+    for _ in range(2):
+        run_until(machine, "Unable to mount root fs")
+    skip(lone, 660)
+    wait_for("the second result", lambda: boots(node, machine.mac)[-1]["state"] != "BOOT_RUNNING")
+    first, second = boots(node, machine.mac)
+    check(first, "RESTARTED", "REPLACED", "has crashed")
+    check(second, "SYSTEM_SILENT", "STALLED", "no system has requested an address")

@@ -1,7 +1,8 @@
 /* tests/lab/programs/set_clock.c: a wall clock that a test sets, for one process (LD_PRELOAD).
  *
- * The file that PXE_CLOCK names holds two 64-bit numbers: the seconds to add to the clock, and whether
- * it is synchronised. A change takes effect at once.
+ * The file that PXE_CLOCK names holds 64-bit numbers: the seconds to add to the clock, whether it is
+ * synchronised, and optionally the seconds to add to CLOCK_BOOTTIME, which ends the node's long waits.
+ * A change takes effect at once.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -13,7 +14,7 @@
 #include <unistd.h>
 
 struct setting {
-	int64_t offset_s, is_synchronised;
+	int64_t offset_s, is_synchronised, skipped_s;
 };
 
 static const volatile struct setting *setting;
@@ -40,6 +41,8 @@ int clock_gettime(clockid_t id, struct timespec *now)
 
 	if (setting != NULL && id == CLOCK_REALTIME)
 		now->tv_sec += setting->offset_s;
+	if (setting != NULL && id == CLOCK_BOOTTIME)
+		now->tv_sec += setting->skipped_s;
 	return result;
 }
 
