@@ -58,7 +58,7 @@ static const struct timeline_cause causes[] = {
 		"change the profile, or add the boot loader; see: pxectl image add-loaders --help"),
 	ROW(NO_BOOT_FILE, FAILED, EARLY,
 		"the cluster could not offer a boot file: %s",
-		"correct the profile; " EXPLAIN),
+		"correct that, or choose another profile; " EXPLAIN),
 
 	ROW(LOADER_NOT_REQUESTED, STALLED, EARLY,
 		"the machine got an address, but did not request its boot file; a firewall or a wrong gateway likely blocks it",
@@ -81,7 +81,7 @@ static const struct timeline_cause causes[] = {
 
 	ROW(SECURE_BOOT, STALLED, EARLY,
 		"the firmware loaded %s, which then sent no request; Secure Boot has likely refused it as unsigned",
-		"use signed iPXE, set --chain shim on the profile, or turn Secure Boot off"),
+		"use signed iPXE, set --chain shim on the profile, or turn Secure Boot off; if it is off, read the machine's console"),
 	ROW(SHIM_STOPPED, STALLED, EARLY,
 		"shim was loaded, and nothing followed %s; Secure Boot has likely refused that file, or GRUB lacks network support",
 		"use a current shim and boot loader of one distribution; see: pxectl doctor"),
@@ -89,7 +89,7 @@ static const struct timeline_cause causes[] = {
 		"GRUB did not request its configuration, likely because it ignores proxy offers",
 		"name the cluster as next-server on the DHCP server"),
 	ROW(LOADER_STOPPED, STALLED, EARLY,
-		"the machine loaded %s, but requested no script or kernel; the boot loader has likely stopped, or cannot use the network card",
+		"the machine loaded %s, but requested no script or kernel; the boot loader has likely stopped, is for other firmware, or cannot use the network card",
 		"read the machine's console, and try another boot loader"),
 	ROW(LOADER_LOOP, FAILED, EARLY,
 		"the machine loads %s again and again; another DHCP server or a script likely names it as iPXE's boot file",
@@ -108,7 +108,7 @@ static const struct timeline_cause causes[] = {
 		"the machine loaded the kernel, but requested no initrd; the kernel is likely for another architecture, or Secure Boot has refused it",
 		"read the machine's console; " EXPLAIN),
 	ROW(SYSTEM_SILENT, STALLED, LATE,
-		"the files were loaded, but no system has requested an address; the kernel likely did not start (Secure Boot, memory), lacks a network driver, or has a static address",
+		"the files were loaded, but no system has requested an address; the kernel likely did not start (Secure Boot, memory), has panicked, lacks a network driver, or has a static address",
 		"read the machine's console; " EXPLAIN),
 
 	ROW(RESTARTED, REPLACED, AT_ONCE,
