@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import re
 import select
 import subprocess
 import time
@@ -12,12 +13,13 @@ from typing import Any, Callable, Optional
 from lab import spawn
 
 # Tests inspect these exports of the page's modules as if they were globals.
-EXPORTS = """addEventListener("load", async () => {
+EXPORTED = ["seen", "talk", "ask", "soon", "nowMs", "errorText", "TABS"]
+EXPORTS = """window.exported = new Promise((resolve) => addEventListener("load", resolve)).then(async () => {
     const modules = await Promise.all([...document.querySelectorAll("link[rel=modulepreload]")].map((link) => import(link.href)));
     const all = Object.assign({}, ...modules);
-    for (const name of ["seen", "talk", "ask", "soon", "nowMs", "errorText", "TABS"])
+    for (const name of %s)
         window[name] = all[name];
-})"""
+})""" % json.dumps(EXPORTED)
 
 
 class BrowserError(Exception):
@@ -118,6 +120,8 @@ class Browser:
 
     def js(self, text: str) -> Any:
         """The value of an expression; a promise is waited for."""
+        if set(re.findall(r"\w+", text)) & set(EXPORTED):  # the page may be drawn before they are set
+            self.call("Runtime.evaluate", expression="window.exported", awaitPromise=True)
         done = self.call("Runtime.evaluate", expression=text, awaitPromise=True, returnByValue=True)
         if "exceptionDetails" in done:
             raise BrowserError(done["exceptionDetails"].get("exception", {}).get("description", text))
