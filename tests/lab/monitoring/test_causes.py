@@ -315,6 +315,17 @@ def test_an_ended_boot_survives_later_events_other_settings_and_a_restart(health
     check(boots(node, "secure-boot")[0], "SECURE_BOOT", "STALLED", "")
 
 
+@pytest.mark.full
+def test_an_isolated_node_without_a_fallback_address_records_its_refusal(healthy, node):
+    """It cannot know the boot's result, because the other nodes may have answered."""
+    machine = Scripted(healthy, "isolated", 201, None)
+    for other in healthy.nodes[1:]:
+        other.kill()
+    wait_for("the isolation", lambda: any(row["isolated"] for row in node.json("status", check=False)["nodes"] if row["name"] == node.name))
+    machine.discover("10.92.0.1")  # this subnet has no pool
+    wait_step(node, machine.mac, "no quorum, and no fallback address")
+
+
 def test_the_manual_lists_every_cause_of_a_problem():
     manual = (ROOT / "deploy/docs/troubleshooting.md").read_text()
     listed = {case.cause for case in CASES.values() if case.state not in GOOD_STATES}

@@ -243,13 +243,20 @@ void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip)
 	dhcp_send_reply(step, DHCP_PLAN_OFFER, ip, lease_s);
 }
 
+static void refuse_isolated(struct dhcp_step *step)
+{
+	dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
+	dhcp_step_refused(step, PXE__VERDICT__VERDICT_LIMIT,
+		"this node has no quorum, and no fallback address for the machine");
+}
+
 /* To a client for whom our state holds nothing that may be offered as it is. */
 static void offer_new(struct dhcp_step *step)
 {
 	if (!step->view->isolated)
 		dhcp_propose_offer(step);
 	else if ((dhcp_step_is_known(step) || dhcp_pace_admit(step)) && !dhcp_reserve_offer(step))
-		dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
+		refuse_isolated(step);
 }
 
 /* With quorum, an IPv6 address that no other client can get is advertised even from a state that
