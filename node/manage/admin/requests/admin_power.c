@@ -174,7 +174,7 @@ static void tell(const struct admin_pending *pending, const char *what)
 	events_post(admin->config.events, &event);
 }
 
-/* These three take the record over. A REMEDY mark in a refusal is about the BMC's settings. */
+/* These three take the record over. A REMEDY mark in their text is about the BMC's settings. */
 static void conclude(struct admin_pending *pending, Pxe__AdminStatus status, const char *text)
 {
 	struct admin_power_result *result = &pending->power_result;
@@ -210,13 +210,10 @@ static void fail_unsure(struct admin_pending *pending, const char *why)
 
 	snprintf(text, sizeof text, "may have been %s: %.500s", done, why);
 	tell(pending, text);
-	snprintf(text, sizeof text, "%.480s", why);
-	(void)remedy_unmark(text);
-	const size_t bytes = strlen(text);
-
-	snprintf(text + bytes, sizeof text - bytes,
-		"; the machine may have been %s anyway: " REMEDY "see pxectl host power status %s",
+	snprintf(text, sizeof text,
+		"%.480s; the machine may have been %s anyway: see pxectl host power status %s", why,
 		done, pending->text);
+	(void)remedy_unmark(text);
 	conclude(pending, PXE__ADMIN_STATUS__ADMIN_UNKNOWN_OUTCOME, text);
 }
 

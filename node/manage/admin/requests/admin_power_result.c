@@ -49,11 +49,7 @@ static void reply(struct admin_pending *pending, const Pxe__PowerResult *result)
 		refusal.message = result->text;
 		admin_reply_refusal(pending->admin, &pending->client, refusal,
 			&(struct model_refusal){
-				.field = remedy_at > 0 && result->status ==
-								  PXE__ADMIN_STATUS__ADMIN_REFUSED
-						 ? "bmc"
-						 : NULL,
-				.remedy_at = remedy_at});
+				.field = remedy_at > 0 ? "bmc" : NULL, .remedy_at = remedy_at});
 		return;
 	}
 	Pxe__PowerReport report = power_report_of(pending->text, result);

@@ -107,7 +107,7 @@ export function remedyOf({cause = "", kind = "", field = "", remedy = ""}) {
 export function refusalText(refusal) {
 	const fact = factOf(refusal) || refusal.error || "";
 	const remedy = remedyOf(refusal);
-	return remedy ? `${fact.replace(/\.$/, "")}. ${remedy}` : fact;
+	return remedy ? `${fact.replace(/\.$/, "")}. ${remedy}` : powerText(fact);
 }
 
 /** Joins the remarks that have the same text, and lists their lines.

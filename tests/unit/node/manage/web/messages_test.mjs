@@ -55,5 +55,6 @@ test("the stored error of a BMC gets the page's remedy", () => {
 		     ["the machine may have been reset anyway", ": see pxectl host power status a", check],
 		     ["the node did not report the result", "; see: pxectl host power status", check]])
 		assert.equal(powerText(fact + rest), `${fact}. ${own}`);
+	assert.equal(refusalText({error: "it may be on: see pxectl host power status a"}), `it may be on. ${check}`);
 	assert.equal(powerText("ipmi://b: no answer"), "ipmi://b: no answer");
 });
