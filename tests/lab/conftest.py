@@ -3,7 +3,9 @@
 import contextlib
 import os
 import re
+import shutil
 import signal
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -37,7 +39,13 @@ def pytest_addoption(parser):
     parser.addoption("--sanitized", action="store_true", help="refuse a pxed that was built without ASan and UBSan")
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_configure(config):
+    # Processes that share pytest's own root race for its link "pytest-current", and can then delete each other's directories.
+    if not config.option.basetemp:
+        root = tempfile.mkdtemp(prefix="pytest-")
+        config.option.basetemp = root
+        config.add_cleanup(lambda: shutil.rmtree(root, ignore_errors=True))
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
     config.addinivalue_line("filterwarnings", "error::pytest.PytestUnhandledThreadExceptionWarning")
