@@ -428,6 +428,9 @@ static bool begins(const struct timeline *timeline, const struct timeline_boot *
 		return begins_without_discover(boot, event, traits);
 	if (timeline_event_is_dhcp(event->kind))
 		return event->kind != EVENT_KIND(DHCP_OBSERVED);
+	/* A template may be a custom script, or the answers of an installer. */
+	if (timeline_event_is_download(event))
+		return event->stage == EVENT_STAGE(TEMPLATE);
 	return timeline_event_rank(event) > TIMELINE_RANK_ADDRESS
 		       ? !timeline_event_is_system(event->kind)
 		       : event->stage == EVENT_STAGE(SCRIPT);

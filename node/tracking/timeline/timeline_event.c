@@ -2,10 +2,12 @@
 
 #include "node/boot/boot_choice.h"
 #include "node/tracking/timeline/timeline_cause.h"
+#include "proto/base/array.h"
 #include "proto/msg/event_text.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/rule/profile/profile_job.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 bool timeline_event_is_reply(Pxe__EventKind kind)
@@ -41,6 +43,25 @@ bool timeline_event_is_failure(Pxe__EventKind kind)
 {
 	return kind == EVENT_KIND(TFTP_FAILED) || kind == EVENT_KIND(HTTP_FAILED) ||
 	       kind == EVENT_KIND(TEMPLATE_FAILED);
+}
+
+/* Another DHCP server may name a boot file that no profile has, and that therefore has no stage. A
+ * remark such as "by HTTPS" may follow the path. */
+static bool names_boot_program(const char *text)
+{
+	static const char *const patterns[] = {"*.efi", "*.efi *", "*.*pxe", "*.*pxe *"};
+
+	for (size_t i = 0; i < ARRAY_COUNT(patterns); i++)
+		if (fnmatch(patterns[i], text, FNM_CASEFOLD) == 0)
+			return true;
+	return false;
+}
+
+bool timeline_event_is_download(const Pxe__Event *event)
+{
+	return (event->kind == EVENT_KIND(HTTP_START) || event->kind == EVENT_KIND(HTTP_DONE)) &&
+	       timeline_event_rank(event) == TIMELINE_RANK_LOADER &&
+	       event->stage != EVENT_STAGE(LOADER) && !names_boot_program(event->text);
 }
 
 bool timeline_event_is_system(Pxe__EventKind kind)

@@ -50,6 +50,8 @@ bool timeline_event_is_start(Pxe__EventKind kind);
 /* A file or script was delivered. */
 bool timeline_event_is_done(Pxe__EventKind kind);
 bool timeline_event_is_failure(Pxe__EventKind kind);
+/* An HTTP transfer that any running system may request, such as a package or a template. */
+bool timeline_event_is_download(const Pxe__Event *event);
 /* The booted system has requested an address, or sent a report. */
 bool timeline_event_is_system(Pxe__EventKind kind);
 /* The text of a DISCOVER is the client's user class if that is iPXE's, and is otherwise empty. */

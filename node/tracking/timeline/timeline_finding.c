@@ -197,6 +197,9 @@ static Pxe__BootCause cause_after_file(
 		return BOOT_CAUSE(NONE);
 	if (rank == TIMELINE_RANK_SCRIPT)
 		return finding->rank == rank ? cause_after_script(event, traits) : BOOT_CAUSE(NONE);
+	/* Nothing has shown that a boot loader is running. */
+	if (finding->cause == BOOT_CAUSE(NONE) && timeline_event_is_download(event))
+		return BOOT_CAUSE(NONE);
 	/* A transfer whose last acknowledgement is lost ends long after the loader has started. */
 	if (finding->rank == TIMELINE_RANK_LOADER)
 		return finding->exchange == EXCHANGE(OVER) ? cause_after_loader(finding, event)

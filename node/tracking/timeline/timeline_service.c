@@ -76,6 +76,8 @@ bool timeline_filter_takes(const struct timeline_filter *filter, const Pxe__Even
 static bool is_kept(const Pxe__Event *event)
 {
 	return event->kind == PXE__EVENT_KIND__EVENT_SYSLOG ||
+	       event->kind == EVENT_KIND(HTTP_START) || event->kind == EVENT_KIND(HTTP_DONE) ||
+	       event->kind == EVENT_KIND(HTTP_FAILED) || event->kind == EVENT_KIND(FILE_MISSING) ||
 	       (event->kind == EVENT_KIND(DHCP_REFUSED) && event->stage == EVENT_STAGE(SYSTEM)) ||
 	       event->kind == PXE__EVENT_KIND__EVENT_MACHINE_NEW ||
 	       event->kind == PXE__EVENT_KIND__EVENT_BOOT_ONCE ||

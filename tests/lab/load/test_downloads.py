@@ -37,6 +37,21 @@ def test_every_node_accounts_for_all_downloads_of_a_busy_machine(healthy, client
         assert len(asked.json("--node", asked.name, "boot", "history", "busy")["boots"]) == 1
 
 
+def test_a_download_of_a_running_system_is_logged_and_is_no_boot(healthy, client, tmp_path):
+    node = healthy.nodes[0]
+    (tmp_path / "a.deb").write_bytes(b"package")
+    node.pxectl("image", "push", "mirror", tmp_path)
+    assert client.udhcpc()
+    client.run("curl", "-sS", f"http://{node.ip}/mirror/a.deb", f"http://{node.ip}/mirror/absent.deb")
+
+    def kinds(asked):
+        return {json.loads(line)["kind"] for line in asked.pxectl("--node", asked.name, "-o", "json", "boot", "log", client.mac).stdout.splitlines()}
+
+    for asked in healthy.nodes:
+        wait_for(f"both requests in the log of {asked.name}", lambda asked=asked: kinds(asked) >= {"EVENT_HTTP_DONE", "EVENT_FILE_MISSING"})
+        assert not asked.json("--node", asked.name, "boot", "history", client.mac).get("boots")
+
+
 def test_http_threads_do_not_preempt_the_event_loop(healthy):
     pid = healthy.nodes[0].process.pid
     policies = {int(task.name): int((task / "stat").read_text().rpartition(")")[2].split()[38]) for task in Path(f"/proc/{pid}/task").iterdir()}

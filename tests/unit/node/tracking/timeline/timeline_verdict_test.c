@@ -74,13 +74,20 @@ static const struct move moves[] = {
 	MOVE('X', TFTP_FAILED, KERNEL, "os/kernel", OS, .took_ms = 9000),
 	MOVE('I', HTTP_DONE, INITRD, "os/initrd", OS),
 	MOVE('f', HTTP_DONE, FILE, "os/file", OS),
+	MOVE('[', HTTP_START, FILE, "os/file", OS),
+	MOVE('F', HTTP_DONE, NONE, "os/grub-efi.deb", .arch = 0),
+	MOVE('t', TFTP_DONE, FILE, "os/file", OS),
+	MOVE('T', HTTP_DONE, TEMPLATE, "t/answers", OS),
+	MOVE('H', HTTP_DONE, LOADER, "os/loader", OS),
+	MOVE('b', HTTP_DONE, FILE, "own/BOOTX64.EFI by HTTPS", .arch = 0),
+	MOVE('j', HTTP_DONE, FILE, "own/start.ipxe", .arch = 0),
 	MOVE('?', FILE_MISSING, NONE, "os/typo", .arch = 0),
 	MOVE('A', FILE_MISSING, NONE, "ipxe/autoexec.ipxe", .arch = 0),
 	MOVE('S', SYSTEM_UP, SYSTEM, "", .arch = 0),
 	MOVE('+', PHONE_HOME, NONE, "ok", .arch = 0),
 	MOVE('~', PHONE_HOME, NONE, "busy", .interim = true),
-	MOVE('-', PHONE_HOME, NONE, "no disk", .failed = true),
-	MOVE('O', BOOT_ONCE, NONE, "failed os", .failed = true),
+	MOVE('-', PHONE_HOME, NONE, "failed, no disk", .failed = true),
+	MOVE('O', BOOT_ONCE, NONE, "failed os: no tries are left", .failed = true),
 };
 /* clang-format on */
 
@@ -294,10 +301,27 @@ static const struct story {
 	STORY("UoaEsS.", PLAIN, 1, FAILED, SCRIPT_ERROR, 1),
 	/* Without DHCP, a script begins the next boot. */
 	STORY("skIS,es,", PLAIN, 2, UP, SYSTEM_UP, 1),
+	/* A download begins no boot, and changes none that is over. */
+	STORY("S[fF,;!", PLAIN, 0, UNKNOWN, NONE, 0),
+	STORY("f,UoalioaskIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("f<U<o<askIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("fkIS", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoaskIS,[fT,;", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("UoaskIS![fT,;", PLAIN, 1, UP, SYSTEM_UP, 0),
+	STORY("Ud.![fT,;", 0, 1, TO_DISK, LOCAL_DISK, 0),
+	STORY("Uoa,![fT,;", PLAIN, 1, STALLED, LOADER_NOT_REQUESTED, 1),
+	/* These may be boots whose DHCP the node has not seen. */
+	STORY("t,", CUSTOM, 1, STALLED, LOADER_STOPPED, 1),
+	STORY("H,", CUSTOM, 1, STALLED, LOADER_STOPPED, 1),
+	STORY("bfS", CUSTOM, 1, UP, SYSTEM_UNPROVEN, 0),
+	STORY("jfS", CUSTOM, 1, UP, SYSTEM_UNPROVEN, 0),
+	STORY("Tf,;", PLAIN, 1, UNKNOWN, EVENTS_MISSED, 0),
+	STORY("Tf,+", INSTALL, 1, INSTALLED, INSTALLED, 0),
 };
 
 static void each_story_has_its_state_and_cause(void **state)
 {
+	static const struct timeline_verdict no_boot = {.state = BOOT_STATE(UNKNOWN)};
 	unsigned wrong = 0;
 
 	(void)state;
@@ -308,7 +332,8 @@ static void each_story_has_its_state_and_cause(void **state)
 			play(&run, *key);
 
 		const struct boots boots = boots_of(run.timeline);
-		const struct timeline_verdict *first = &boots.boot[boots.count - 1]->verdict;
+		const struct timeline_verdict *first =
+			boots.count > 0 ? &boots.boot[boots.count - 1]->verdict : &no_boot;
 		if (boots.count != story->boots || first->state != story->state ||
 			first->cause != story->cause || run.stopped != story->stopped) {
 			print_error("%s: %zu boots, state %d, cause %d, %u announced\n",
