@@ -2,6 +2,8 @@
 
 #include "proto/msg/event_text.h"
 
+#include <string.h>
+
 void timeline_verdict_init(struct timeline_verdict *verdict)
 {
 	*verdict =
@@ -247,9 +249,25 @@ void timeline_verdict_end(struct timeline_verdict *verdict, bool has_gap)
 	verdict->ended = true;
 }
 
+/* The texts "failed, REASON" of a report and "failed PROFILE: REASON" of a one-time boot begin with
+ * what the sentence says already. */
+static const char *reason_of(const struct timeline_verdict *verdict)
+{
+	static const char word[] = "failed";
+	const char *detail = verdict->finding.detail, *rest = detail + strlen(word);
+
+	if (strncmp(detail, word, strlen(word)) != 0)
+		return detail;
+	if (verdict->cause == BOOT_CAUSE(ONCE_FAILED))
+		rest += strcspn(rest, ":");
+	else if (verdict->cause != BOOT_CAUSE(FAILURE_REPORTED) || (*rest != ',' && *rest != '\0'))
+		return detail;
+	return rest + strspn(rest, ",: ");
+}
+
 void timeline_verdict_why(const struct timeline_verdict *verdict, struct strbuf *out)
 {
-	timeline_cause_put(out, timeline_cause_of(verdict->cause)->why, verdict->finding.detail);
+	timeline_cause_put(out, timeline_cause_of(verdict->cause)->why, reason_of(verdict));
 }
 
 void timeline_verdict_advice(

@@ -345,6 +345,27 @@ static void each_story_has_its_state_and_cause(void **state)
 	assert_int_equal(wrong, 0);
 }
 
+static void expect_sentence(const char *story, const char *why, const char *text)
+{
+	static struct timeline_message message;
+	struct run run = run_new(INSTALL);
+
+	for (; *story != '\0'; story++)
+		play(&run, *story);
+	timeline_message_fill(&message, run.timeline, boots_of(run.timeline).boot[0], "");
+	assert_string_equal(message.boot.why, why);
+	assert_string_equal(message.boot.text, text);
+	timeline_free(run.timeline);
+}
+
+static void a_sentence_names_a_failure_once_and_the_text_stays_whole(void **state)
+{
+	(void)state;
+	expect_sentence("skIS-", "the machine reported a failure: no disk", "failed, no disk");
+	expect_sentence("skISO", "the one-time boot has ended without success: no tries are left",
+		"failed os: no tries are left");
+}
+
 /* ---- properties */
 
 #define SEQUENCES      500
@@ -448,6 +469,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_story_has_its_state_and_cause),
+		cmocka_unit_test(a_sentence_names_a_failure_once_and_the_text_stays_whole),
 		cmocka_unit_test(every_boot_ends_and_then_survives_later_events_and_a_restart),
 		cmocka_unit_test(every_cause_has_a_sentence_and_a_problem_has_a_next_step),
 	};
