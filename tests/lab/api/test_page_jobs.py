@@ -203,7 +203,7 @@ def test_an_iso_is_uploaded_across_a_restart_and_becomes_a_profile(healthy, node
     client.run("curl", "-sf", "-o", client.dir / "back", f"http://{healthy.nodes[2].ip}/ubuntu-24/filler")
     assert (client.dir / "back").read_bytes() == filler
 
-    user.browser.wait("the published image", "document.querySelector('.name[title=ubuntu-24]')?.closest('.row').textContent.includes('Make a profile')")
+    user.browser.wait("its button", "document.querySelector('.name[title=ubuntu-24]')?.closest('.row').textContent.includes('Make a profile')")
     user.click("Make a profile…")
     user.sees("Recognised: Ubuntu")
     user.click("unattended")
