@@ -369,7 +369,7 @@ def test_a_rollout_is_refused_while_the_way_back_is_open(lab):
     for node in lab.nodes[:2] if lab.level < 4 else ():
         def pxectl(*words, node=node):
             return node.exec(lab.new / "ctl" / "pxectl", "--dir", node.conf, "--node", node.name, *words, check=False)
-        done = pxectl("boot", "once", "absent", "local", "--canary", 1)  # with --wait, pxectl runs the batches itself
+        done = pxectl("boot", "once", "absent", "local", "--canary", 1, "--detach")  # with --wait, pxectl runs the batches itself
         assert done.returncode == REFUSED and "feature level 4" in done.stderr and "pxectl cluster upgrade" in done.stderr, done
         assert [pxectl("boot", verb, "absent").returncode for verb in ("show", "cancel")] == [6, 6]
 
