@@ -20,7 +20,8 @@ static void test_each_level_has_a_release(void **state)
 		{3, "0.3.0", "0.3.0 or newer"},
 		{4, "0.4.0", "0.4.0 or newer"},
 		{5, "0.5.0", "0.5.0 or newer"},
-		{6, "a newer version", "a newer version"},
+		{6, "0.6.0", "0.6.0 or newer"},
+		{7, "a newer version", "a newer version"},
 		{UINT32_MAX, "a newer version", "a newer version"},
 	};
 
@@ -30,7 +31,7 @@ static void test_each_level_has_a_release(void **state)
 		assert_string_equal(rule_level_needs(cases[i].level), cases[i].needs);
 	}
 	/* A build for tests of upgrades knows one more. */
-	assert_true(rule_level_max() == 5 || rule_level_max() == 6);
+	assert_true(rule_level_max() == 6 || rule_level_max() == 7);
 }
 
 int main(void)
