@@ -5,13 +5,13 @@
 
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/finding/upgrade_hold.h"
 #include "proto/rule/rule_level.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #define UPGRADE_TEXT_BYTES 512
-#define UPGRADE_SETTING    "hold-upgrade=yes" /* as Status.level_held_by tells it */
 
 /* The level that can be next; 0: there is none. A node of an older version does not know it, but
  * others may have told it. */
@@ -26,13 +26,28 @@ static uint32_t next_level(const Pxe__Status *status)
 	return status->level == 0 ? 0 : next;
 }
 
+static bool names_hosts(const char *hold)
+{
+	return strncmp(hold, UPGRADE_HOLD_HOSTS, strlen(UPGRADE_HOLD_HOSTS)) == 0;
+}
+
+/* "hosts could be erased: db1 and 2 more"; NULL: none could. */
+static const char *hosts_that_hold(const Pxe__Status *status)
+{
+	for (size_t i = 0; i < status->n_level_held_by; i++)
+		if (names_hosts(status->level_held_by[i]))
+			return status->level_held_by[i];
+	return NULL;
+}
+
 /* "pxe2 has 0.1.0, pxe3 is down": nodes that do not let it be raised. "": none. */
 static char *nodes_that_hold(const Pxe__Status *status, char *ret_text, size_t bytes)
 {
 	struct strbuf text = strbuf_over(ret_text, bytes);
 
 	for (size_t i = 0; i < status->n_level_held_by; i++)
-		if (strcmp(status->level_held_by[i], UPGRADE_SETTING) != 0)
+		if (strcmp(status->level_held_by[i], UPGRADE_HOLD_SETTING) != 0 &&
+			!names_hosts(status->level_held_by[i]))
 			strbuf_item(&text, ", ", "%s", status->level_held_by[i]);
 	for (size_t i = 0; i < status->n_nodes && status->level_next == 0; i++) {
 		const Pxe__NodeStatus *node = status->nodes[i];
@@ -72,9 +87,14 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 			"to feature level %" PRIu32
 			" is blocked: %s; a downgrade to %s is possible",
 			next, held, before);
+	} else if (hosts_that_hold(status) != NULL) {
+		snprintf(ret_text, bytes,
+			"to feature level %" PRIu32
+			" is blocked, because %s; a downgrade to %s is possible",
+			next, hosts_that_hold(status), before);
 	} else if (status->n_level_held_by > 0) {
 		snprintf(ret_text, bytes,
-			"to feature level %" PRIu32 " is blocked: " UPGRADE_SETTING
+			"to feature level %" PRIu32 " is blocked: " UPGRADE_HOLD_SETTING
 			"; a downgrade to %s is possible; to finish now: pxectl cluster upgrade",
 			next, before);
 	} else {
@@ -85,6 +105,23 @@ char *cmd_upgrade_text(const Pxe__Status *status, char *ret_text, size_t bytes)
 			next, when(status, text), before);
 	}
 	return ret_text;
+}
+
+enum cmd_upgrade_risk cmd_upgrade_warn(const struct ctl *ctl, const Pxe__Status *status)
+{
+	enum cmd_upgrade_risk risk = CMD_UPGRADE_SAFE;
+
+	for (size_t i = 0; i < status->n_warnings && i < status->n_warning_kinds; i++) {
+		const char *kind = status->warning_kinds[i];
+		const bool erases = strcmp(kind, UPGRADE_HOLD_ERASES) == 0;
+
+		if (!erases && strcmp(kind, UPGRADE_HOLD_MAY_ERASE) != 0)
+			continue;
+		ctl_warn(ctl, kind, "%s", status->warnings[i]);
+		if (risk != CMD_UPGRADE_ERASES)
+			risk = erases ? CMD_UPGRADE_ERASES : CMD_UPGRADE_MAY_ERASE;
+	}
+	return risk;
 }
 
 /* ---- the command */
@@ -116,7 +153,6 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 	char held[UPGRADE_TEXT_BYTES];
 	int result = client_status(ctl, &status);
 
-	(void)in;
 	if (result != CTL_OK)
 		return result;
 	uint32_t next = next_level(status);
@@ -144,15 +180,28 @@ static int cmd_cluster_upgrade(struct ctl *ctl, const struct invocation *in)
 			"is permanently down: pxectl node remove NAME --force",
 			next, held, rule_level_needs(next));
 	}
+	/* A script's --yes does not know of these hosts. It is refused only if the loss is certain. */
+	if (cmd_upgrade_warn(ctl, status) == CMD_UPGRADE_ERASES && !command_flag(in, "force")) {
+		return ctl_fail(ctl, CTL_CONFLICT,
+			"the upgrade was not finished, because a declared host would be erased at its "
+			"next network boot; " REMEDY
+			"correct the hosts above, or add --force and correct them before they boot");
+	}
 	return ask_and_raise(ctl, status, next);
 }
+
+static const struct command_option cluster_upgrade_options[] = {
+	{"force", NULL, false,
+		"finish even if a declared host would then be erased as an unknown machine"},
+};
 
 const struct command upgrade_commands[] = {
 	{"cluster", "upgrade", "", 0, 0,
 		"finish an upgrade now, if all nodes run the new version; asks first",
 		"Without this command, the cluster raises its feature level one day after the "
 		"last node was upgraded. Until then each node can be downgraded to the previous "
-		"version; afterwards none can. See: pxectl status",
-		"  sudo pxectl cluster upgrade --yes", NO_OPTIONS, cmd_cluster_upgrade},
+		"version; afterwards none can. It does not do so while that could hand a declared host a profile that erases a disk. See: pxectl status",
+		"  sudo pxectl cluster upgrade --yes", OPTIONS(cluster_upgrade_options),
+		cmd_cluster_upgrade},
 	{0},
 };

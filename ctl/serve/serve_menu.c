@@ -1,6 +1,7 @@
 #include "ctl/serve/serve_menu.h"
 
 #include "ctl/client/client.h"
+#include "ctl/cluster/cmd_upgrade.h"
 #include "ctl/serve/serve_step.h"
 #include "proto/msg/event_text.h"
 #include "proto/rule/field/rule.h"
@@ -11,6 +12,14 @@
 #define TIMEOUT_SETTING "menu-timeout=30s"
 
 /* ---- a node of an earlier release */
+
+static int refuse_for_hosts(const struct ctl *ctl, bool may_confirm)
+{
+	return ctl_fail(ctl, CTL_CONFLICT,
+		"the menu requires this version's format, but converting the --data directory could "
+		"erase the hosts above. Serve it with the earlier version, and correct them%s",
+		may_confirm ? ", or add --yes to convert it anyway" : "");
+}
 
 static int raise_level(struct ctl *ctl, const struct invocation *in, bool is_held)
 {
@@ -23,6 +32,10 @@ static int raise_level(struct ctl *ctl, const struct invocation *in, bool is_hel
 		return ctl_fail(ctl, CTL_CONFLICT,
 			"the --data directory has hold-upgrade set, but the menu requires this "
 			"version's format. Add --yes to convert it; older versions cannot use it afterwards");
+	const enum cmd_upgrade_risk risk = cmd_upgrade_warn(ctl, status);
+
+	if (risk == CMD_UPGRADE_ERASES || (risk == CMD_UPGRADE_MAY_ERASE && !ctl->yes))
+		return refuse_for_hosts(ctl, risk == CMD_UPGRADE_MAY_ERASE);
 	result = serve_step(ctl, in, COMMAND_WORDS("cluster", "upgrade", "--yes"));
 	if (result == CTL_OK)
 		ctl_hint(ctl,

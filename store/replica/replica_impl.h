@@ -29,6 +29,7 @@
  *   replica_repair.c       a state that differs from the others'
  *   replica_sight.c        the cluster as the leader's duties (store/leader) look at it
  *   replica_level.c        a level of the state that this program does not know
+ *   replica_risk.c         the hosts that raising the level could erase
  *
  *   replica_raft.c         core's effects -> disk and peers
  *   replica_rollback.c     disks that go back in time, and clones
@@ -61,6 +62,7 @@
 #include "store/leader/duty_place.h"
 #include "store/model/state/digest.h"
 #include "store/model/state/real_time.h"
+#include "store/model/upgrade/upgrade_risk.h"
 #include "store/raft/raft.h"
 #include "store/replica/cluster_time.h"
 #include "store/replica/replica.h"
@@ -518,6 +520,9 @@ struct replica {
 	uint32_t unfit_level;
 	bool unfit_told;
 	uint64_t level_ms; /* leader: when it last looked whether the level can be raised */
+	struct upgrade_search risk_search;
+	struct upgrade_risks risks; /* of the last complete search */
+	uint64_t risks_ms;          /* when that ended */
 	struct {
 		uint64_t leader, term;
 		uint32_t live;
@@ -743,6 +748,11 @@ void replica_level_refusal(
 /* May the batch be applied here, as far as levels go? If not, nothing is any more. */
 bool replica_level_admits(struct replica *r, const Pxe__Batch *batch);
 void replica_level_tell_unfit(struct replica *r); /* callback, once */
+
+/* replica_risk.c */
+void replica_risk_tick(struct replica *r);
+/* Is it known that raising the level now puts no host at risk? Begins a search if necessary. */
+bool replica_risk_is_excluded(struct replica *r);
 
 /* replica_former.c */
 /* Offline, before the state is replaced: its other members. */

@@ -3,10 +3,13 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/finding/upgrade_hold.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"
+#include "store/replica/replica_risk.h"
 
 #include <stdio.h>
 
@@ -37,6 +40,21 @@ static void add_held(struct admin_level *level, const char *name, const char *wh
 	level->held_count++;
 }
 
+/* The leader does not raise the level by itself while there are any. */
+static void add_hosts_at_risk(struct admin_level *level, const struct upgrade_risks *risks)
+{
+	if (risks->total == 0 || level->held_count == ARRAY_COUNT(level->list))
+		return;
+	char *text = level->held_by[level->held_count];
+	struct strbuf out = strbuf_over(text, sizeof level->held_by[0]);
+
+	strbuf_printf(&out, UPGRADE_HOLD_HOSTS "%s", risks->risk[0].host);
+	if (risks->total > 1)
+		strbuf_printf(&out, " and %zu more", risks->total - 1);
+	level->list[level->held_count++] = text;
+	level->state.raise_at_ms = 0;
+}
+
 void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 {
 	struct replica_view view;
@@ -54,8 +72,11 @@ void admin_level_get(const struct admin *admin, struct admin_level *ret_level)
 		add_held(ret_level, member != NULL ? member->name : "a node", what);
 	}
 	ret_level->members_held = ret_level->held_count;
-	if (ret_level->state.is_held && ret_level->state.next != 0)
-		add_held(ret_level, "hold-upgrade=yes", "");
+	if (ret_level->state.next == 0)
+		return;
+	if (ret_level->state.is_held)
+		add_held(ret_level, UPGRADE_HOLD_SETTING, "");
+	add_hosts_at_risk(ret_level, replica_risks(admin->config.replica));
 }
 
 /* ---- what it does not let be done */

@@ -11,6 +11,7 @@
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/real_time.h"
+#include "store/replica/replica_risk.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -461,7 +462,9 @@ static void fill(struct status *status)
 
 	admin_status_fill_segments6(status);
 	admin_status_warn_of_settings(status, model_settings(model));
-	warn_of_lost_images(status); /* early, so that the limit on warnings never hides it */
+	/* These two are early, so that the limit on warnings never hides them. */
+	admin_status_warn_of_upgrade(status);
+	warn_of_lost_images(status);
 	admin_status_find_problems(status);
 	admin_status_warn_of_https(status, model_settings(model));
 	admin_status_add_findings(status);
@@ -501,7 +504,13 @@ static void reply(struct admin *admin, const struct admin_client *client, const 
 	admin_reply_body(admin, client, &shown.base);
 }
 
-/* A status after a change must show whether the change has broken a profile. */
+/* A status after a change must show whether the change has broken a profile, or put a host at risk. */
+static bool is_checked(struct admin *admin, uint64_t revision)
+{
+	return replica_risks_cover(admin->config.replica, revision) &&
+	       admin_boot_cache_covers(admin, revision);
+}
+
 void admin_on_status(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -509,8 +518,7 @@ void admin_on_status(
 
 	(void)request;
 	(void)admin_boot_cache_report(admin);
-	if (!admin_boot_cache_covers(admin, revision) &&
-		admin->pending_count < STATUS_WAITING_MAX) {
+	if (!is_checked(admin, revision) && admin->pending_count < STATUS_WAITING_MAX) {
 		struct admin_pending *pending =
 			admin_pending_new(admin, client, ADMIN_PENDING_STATUS);
 
@@ -535,7 +543,7 @@ void admin_status_tick(struct admin *admin)
 		next = LIST_NEXT(pending, link);
 		if (pending->kind != ADMIN_PENDING_STATUS)
 			continue;
-		if (!admin_boot_cache_covers(admin, pending->number)) {
+		if (!is_checked(admin, pending->number)) {
 			if (!has_checked)
 				(void)admin_boot_cache_report(admin);
 			continue;

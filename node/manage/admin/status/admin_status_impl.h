@@ -77,5 +77,6 @@ void admin_status_add_findings(struct status *status);
 void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *settings);
 void admin_status_warn_of_https(struct status *status, const Pxe__Settings *settings);
 void admin_status_warn_of_nodes(struct status *status);
+void admin_status_warn_of_upgrade(struct status *status);
 
 #endif

@@ -1,0 +1,57 @@
+/* The hosts that hold up the end of an upgrade, because it could hand them an erasing profile. */
+#include "node/manage/admin/status/admin_status_impl.h"
+
+#include "proto/base/remedy.h"
+#include "proto/base/strbuf.h"
+#include "proto/finding/upgrade_hold.h"
+#include "store/replica/replica_risk.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define OWN_LINES_MAX 8 /* so that they do not displace other warnings */
+
+static void warn_of_host(struct status *status, const struct upgrade_risk *risk)
+{
+	const bool is_seen = risk->mac_bytes > 0;
+	char place[MODEL_NAME_MAX + 16] = "a network without a subnet";
+
+	if (risk->subnet[0] != '\0')
+		snprintf(place, sizeof place, "subnet %s", risk->subnet);
+	admin_status_advise(status,
+		is_seen && risk->erases ? UPGRADE_HOLD_ERASES : UPGRADE_HOLD_MAY_ERASE,
+		"after the upgrade, host %s is no longer recognised by its %s in %s, %s. It would get "
+		"the profile %s, which %s a disk; " REMEDY
+		"declare its MAC address: pxectl host set %s --mac %s",
+		risk->host, risk->by_uuid ? "placeholder UUID" : "switch port", place,
+		is_seen ? "where it was last seen" : "if it boots there", risk->profile,
+		risk->erases ? "erases" : "may erase", risk->host,
+		is_seen ? TEXT_HWADDR(risk->mac, risk->mac_bytes) : "MAC");
+}
+
+static void warn_of_further_hosts(struct status *status, const struct upgrade_risks *risks)
+{
+	char names[320];
+	struct strbuf list = strbuf_over(names, sizeof names);
+	size_t at = OWN_LINES_MAX;
+
+	for (; at < risks->count && strlen(names) + MODEL_NAME_MAX + 2 < sizeof names; at++)
+		strbuf_item(&list, ", ", "%s", risks->risk[at].host);
+	admin_status_advise(status, UPGRADE_HOLD_MAY_ERASE,
+		"the upgrade could also hand such a profile to %zu more: %s%s; " REMEDY
+		"to protect all hosts at once, give unknown machines the profile local until the "
+		"upgrade is finished and the hosts are corrected",
+		risks->total - OWN_LINES_MAX, names, at < risks->total ? ", ..." : "");
+}
+
+void admin_status_warn_of_upgrade(struct status *status)
+{
+	if (status->message.level_next == 0)
+		return;
+	const struct upgrade_risks *risks = replica_risks(status->admin->config.replica);
+
+	for (size_t i = 0; i < risks->count && i < OWN_LINES_MAX; i++)
+		warn_of_host(status, &risks->risk[i]);
+	if (risks->total > OWN_LINES_MAX)
+		warn_of_further_hosts(status, risks);
+}

@@ -1,0 +1,14 @@
+/* proto/finding/upgrade_hold.h: how a Status says what holds up the end of an upgrade, apart from nodes. */
+#ifndef PROTO_FINDING_UPGRADE_HOLD_H
+#define PROTO_FINDING_UPGRADE_HOLD_H
+
+/* In Status.level_held_by. The second is followed by names of hosts. */
+#define UPGRADE_HOLD_SETTING "hold-upgrade=yes"
+#define UPGRADE_HOLD_HOSTS   "hosts could be erased: "
+
+/* In Status.warning_kinds, for each such host. The first means that its machine was last seen in a subnet
+ * in which it would get a profile that is known to erase. */
+#define UPGRADE_HOLD_ERASES    "upgrade_erases"
+#define UPGRADE_HOLD_MAY_ERASE "upgrade_may_erase"
+
+#endif
