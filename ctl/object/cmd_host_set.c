@@ -10,6 +10,7 @@
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/base/word.h"
 #include "proto/msg/msg_copy.h"
 
 #include <sodium.h>
@@ -46,7 +47,7 @@ static bool has_auto_ip(const struct invocation *in)
 {
 	const char *ip = command_text(in, "ip");
 
-	return ip != NULL && strcmp(ip, "auto") == 0;
+	return ip != NULL && word_is(ip, "auto");
 }
 
 /* The cluster would accept one controller or host name for many hosts, but that is never meant. */

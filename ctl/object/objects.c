@@ -14,6 +14,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json.h"
 #include "proto/value/edit_message.h"
@@ -198,7 +199,7 @@ static bool wants_auto_ip(const struct kind *kind, const struct invocation *in)
 {
 	const char *ip = command_text(in, "ip");
 
-	return kind->id == KIND(HOST) && ip != NULL && strcmp(ip, "auto") == 0;
+	return kind->id == KIND(HOST) && ip != NULL && word_is(ip, "auto");
 }
 
 /* ---- changes */

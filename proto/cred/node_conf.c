@@ -6,6 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 #include "proto/yaml/yaml_file.h"
 
 #include <assert.h>
@@ -146,10 +147,8 @@ static bool set_level(int *field, const char *text)
 
 static bool set_bool(bool *field, const char *text)
 {
-	bool yes = strcmp(text, "yes") == 0 || strcmp(text, "true") == 0;
-
-	*field = yes;
-	return yes || strcmp(text, "no") == 0 || strcmp(text, "false") == 0;
+	*field = word_is_yes(text);
+	return *field || word_is_no(text);
 }
 
 /* NULL when the value fits, else what to write. */

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/suggest.h"
+#include "proto/base/word.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/template/template_names.h"
@@ -424,7 +425,8 @@ static bool takes_back(
 		field->type == FIELD_BOOL || field->type == FIELD_WORD || field_is_list(field) ||
 		field_is_map(field) || is_slip(in, field, value->text))
 		return false;
-	return edit_is_none(value->text) || (!is_text && strcmp(value->text, "default") == 0);
+	return edit_is_none(value->text) ||
+	       (!is_text && (word_is(value->text, "none") || word_is(value->text, "default")));
 }
 
 void value_read(struct value_in *in, const struct field *field, const struct yaml_node *value)

@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 #include "proto/rule/field/rule.h"
 #include "proto/value/edit_message.h"
 #include "proto/value/identity.h"
@@ -12,7 +13,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define IDENTITY_MAX_BYTES 128
 #define WORDS_BYTES        200
@@ -43,12 +43,10 @@ static bool get_ip(struct value_in *in, const struct yaml_node *node, ipaddr *re
 /* 1, 0, or -1 after telling. */
 static int get_bool(struct value_in *in, const struct yaml_node *node, bool or_default)
 {
-	static const char *const words[] = {"no", "yes", "false", "true", "off", "on"};
 	const char *text = value_text(in, node);
 
-	for (int i = 0; text != NULL && i < 6; i++)
-		if (strcasecmp(text, words[i]) == 0)
-			return i % 2;
+	if (word_is_yes(text) || word_is_no(text))
+		return word_is_yes(text);
 	if (text != NULL)
 		value_wrong(in, node, "%s",
 			!in->edits   ? "write true or false"
@@ -119,7 +117,7 @@ static void read_word(struct value_in *in, const struct field *field, const stru
 static void read_toggle(
 	struct value_in *in, const struct field *field, const struct yaml_node *value)
 {
-	bool is_default = value->kind == YAML_TEXT && strcmp(value->text, "default") == 0;
+	bool is_default = value->kind == YAML_TEXT && word_is(value->text, "default");
 	int yes = is_default ? -1 : get_bool(in, value, true);
 
 	if (is_default || yes >= 0) {
@@ -305,7 +303,7 @@ static bool get_host_ip(struct value_in *in, const struct yaml_node *item, ipadd
 static void add_reserved(struct value_in *in, const struct yaml_node *item)
 {
 	Pxe__Host *host = (Pxe__Host *)(void *)in->message;
-	bool is_auto = item->kind == YAML_TEXT && strcmp(item->text, "auto") == 0;
+	bool is_auto = item->kind == YAML_TEXT && word_is(item->text, "auto");
 	ipaddr ip;
 
 	if (in->ip_auto || (is_auto && host->ip.len > 0))
@@ -484,7 +482,7 @@ void value_read_plain(struct value_in *in, const struct field *field, const stru
 	case FIELD_MS: read_time(in, field, value, 1); return;
 	case FIELD_WAIT:
 		value_clear(in->message, field);
-		if (value->kind != YAML_TEXT || strcmp(value->text, "none") != 0)
+		if (value->kind != YAML_TEXT || !word_is(value->text, "none"))
 			read_time(in, field, value, 1000);
 		return;
 	case FIELD_BOOL:

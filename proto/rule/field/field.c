@@ -2,6 +2,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 #include "proto/rule/field/rule.h"
 
 #include <assert.h>
@@ -586,14 +587,35 @@ char *field_word(const struct field *field, int number, char ret_word[FIELD_WORD
 	return ret_word;
 }
 
+/* Whether `text` is another way to write `known`. A digit is not read as yes or no, because bonding
+ * modes have numbers, too. */
+static bool is_synonym(const struct field *field, const char *text, const char *known)
+{
+	static const struct {
+		const char *key, *word, *synonym;
+	} synonyms[] = {{"bond", "off", "none"}, {"bond", "lacp", "802.3ad"},
+		{"bond", "lacp", "8023ad"}, {"bond", "lacp", "ieee 802.3ad"},
+		{"bond", "lacp", "802.1ax"}, {"bond", "lacp", "4"}, {"bond", "lacp", "mode=4"},
+		{"bond", "lacp", "mode=802.3ad"}, {"bond", "active-backup", "mode=1"},
+		{"bond", "active-backup", "mode=active-backup"},
+		{"bond", "active-backup", "active-passive"},
+		{"bond", "active-backup", "active-standby"}, {"bond", "active-backup", "failover"}};
+	const bool is_digit = text[0] >= '0' && text[0] <= '9';
+
+	for (size_t i = 0; i < ARRAY_COUNT(synonyms); i++)
+		if (strcmp(synonyms[i].key, field->key) == 0 &&
+			strcmp(synonyms[i].word, known) == 0 && word_is(text, synonyms[i].synonym))
+			return true;
+	return !is_digit && ((word_is_yes(text) && word_is_yes(known)) ||
+				    (word_is_no(text) && word_is_no(known)));
+}
+
 int field_word_number(const struct field *field, const char *word)
 {
 	char known[FIELD_WORD_BYTES];
 
-	/* Programs that rewrite YAML turn yes and no into these. */
-	word = strcmp(word, "true") == 0 ? "yes" : strcmp(word, "false") == 0 ? "no" : word;
 	for (int i = 0; field_word(field, i, known)[0] != '\0'; i++)
-		if (strcmp(known, word) == 0)
+		if (word_is(word, known) || is_synonym(field, word, known))
 			return i;
 	return -1;
 }

@@ -10,6 +10,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 #include "proto/wire/dhcp/dhcp4_domain.h"
 #include "proto/wire/dhcp/dhcp4_value.h"
 #include "proto/wire/packet/ip6.h"
@@ -192,17 +193,10 @@ static int read_seconds(struct dhcp4_value_parse *parse, const char *text)
 
 static int read_flag(struct dhcp4_value_parse *parse, const char *text)
 {
-	static const char *const words[2][5] = {
-		{"no", "off", "false", "0", "disabled"}, {"yes", "on", "true", "1", "enabled"}};
-	for (unsigned value = 0; value < 2; value++) {
-		for (size_t i = 0; i < 5; i++) {
-			if (strcasecmp(words[value][i], text) == 0) {
-				cursor_put_u8(&parse->out, (uint8_t)value);
-				return 0;
-			}
-		}
-	}
-	return dhcp4_value_fail(parse, "'%.40s' is neither yes nor no", text);
+	if (!word_is_yes(text) && !word_is_no(text))
+		return dhcp4_value_fail(parse, "'%.40s' is neither yes nor no", text);
+	cursor_put_u8(&parse->out, word_is_yes(text));
+	return 0;
 }
 
 static int read_empty(struct dhcp4_value_parse *parse, const char *text)

@@ -6,6 +6,7 @@
 #include "node/manage/api/route/api_input.h"
 #include "node/manage/api/route/api_plain.h"
 #include "proto/base/mem.h"
+#include "proto/base/word.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json_read.h"
 #include "proto/rule/field/field.h"
@@ -152,7 +153,7 @@ static bool prepare_body(struct api_call *call)
 {
 	const char *ip = json_string_value(json_object_get(call->body, "ip"));
 
-	if (call->route->kind == KIND(HOST) && ip != NULL && strcmp(ip, "auto") == 0) {
+	if (call->route->kind == KIND(HOST) && ip != NULL && word_is(ip, "auto")) {
 		call->choose_ip = true;
 		json_object_set_new(call->body, "ip", json_null());
 		json_object_set_new(call->body, "more_ip", json_null());

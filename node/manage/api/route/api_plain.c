@@ -1,6 +1,7 @@
 #include "node/manage/api/route/api_plain.h"
 
 #include "proto/base/text.h"
+#include "proto/base/word.h"
 #include "proto/rule/field/field.h"
 #include "proto/value/edit_message.h"
 
@@ -24,12 +25,18 @@ static json_t *stored_form(
 	const char *text = json_string_value(value);
 	uint64_t ms, unit_ms = field->type == FIELD_MS ? 1 : 1000;
 
-	if (field->type == FIELD_TOGGLE && json_is_boolean(value))
-		return enum_name(member, (int)(json_is_true(value) ? field->max : field->min));
-	if (field->type == FIELD_WORD && json_is_boolean(value))
+	if (json_is_boolean(value))
 		text = json_is_true(value) ? "yes" : "no";
 	if (text == NULL)
 		return NULL;
+	const bool is_answer = word_is_yes(text) || word_is_no(text);
+
+	if (field->type == FIELD_BOOL && is_answer)
+		return json_boolean(word_is_yes(text));
+	if (field->type == FIELD_TOGGLE && is_answer)
+		return enum_name(member, (int)(word_is_yes(text) ? field->max : field->min));
+	if (field->type == FIELD_TOGGLE && word_is(text, "default"))
+		return enum_name(member, 0);
 	if (field->type == FIELD_WORD)
 		return enum_name(member, field_word_number(field, text));
 	/* A number without a unit would mean seconds, even in a field of milliseconds. */
