@@ -8,6 +8,7 @@
 #include "ctl/site/apply/site_plan_json.h"
 #include "ctl/site/check/site_check.h"
 #include "ctl/site/export/site_write.h"
+#include "ctl/site/plan/site_columns.h"
 #include "ctl/site/plan/site_commit.h"
 #include "ctl/site/plan/site_merge.h"
 #include "ctl/site/plan/site_serial.h"
@@ -90,6 +91,7 @@ static int cmd_validate(struct ctl *ctl, const struct invocation *in)
 	if (file == NULL)
 		return CTL_USAGE;
 	run.site = site_open(file, NULL, false);
+	site_columns_settle(run.site, NULL, false);
 	site_merge_spellings(run.site, NULL);
 	site_check(run.site, NULL);
 	site_check_files(NULL, run.site);
@@ -205,8 +207,10 @@ static int run_plan(struct run *run, bool is_first)
 			": it has changed; " REMEDY "review the differences again: pxectl diff",
 			run->have.revision, run->if_revision);
 	}
-	if (result == CTL_OK && is_first)
+	if (result == CTL_OK && is_first) {
+		site_columns_settle(run->site, &run->have, run->merge);
 		site_merge_spellings(run->site, &run->have);
+	}
 	if (result == CTL_OK && run->merge)
 		site_merge(run->site, &run->have);
 	if (result == CTL_OK && is_first) {

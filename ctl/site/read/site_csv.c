@@ -9,8 +9,11 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/rule/field/rule.h"
+#include "proto/value/edit_message.h"
+#include "proto/value/value.h"
 #include "proto/yaml/yaml_make.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -309,6 +312,71 @@ static bool read_rows(struct reader *reader)
 	return true;
 }
 
+/* ---- tentative columns */
+
+static void ignore_flaw(
+	struct value_in *in, const struct yaml_node *node, bool is_value, const char *text)
+{
+	(void)in;
+	(void)node;
+	(void)is_value;
+	(void)text;
+}
+
+static bool is_value_of(struct site *site, const struct field *field, const struct csv_cell *cell)
+{
+	struct yaml_node node = {.kind = YAML_TEXT, .quoted = true};
+	struct value_in in = {.message = edit_new(&pxe__host__descriptor),
+		.tree = site->tree,
+		.tell = ignore_flaw};
+
+	node.text = csv_text(cell, yaml_tree_alloc(site->tree, cell->bytes + 1), cell->bytes + 1);
+	value_read(&in, field, &node);
+	protobuf_c_message_free_unpacked(in.message, NULL);
+	return in.flaws == 0;
+}
+
+/* Moves past a row. Returns false if its cell in that column is not a value for a named host. */
+static bool row_suits(const struct reader *reader, struct csv *csv, size_t index)
+{
+	const struct site_table *table = reader->table;
+	bool more = true, has_name = false;
+	struct csv_cell cell, value = {.bytes = 0};
+
+	for (size_t i = 0; more; i++) {
+		const struct field *field = i < table->count ? table->columns[i].field : NULL;
+
+		more = csv_next(csv, &cell);
+		csv_trim(&cell);
+		if (field != NULL && strcmp(field->key, "name") == 0)
+			has_name = cell.bytes > 0;
+		if (i == index)
+			value = cell;
+	}
+	return value.bytes == 0 ||
+	       (has_name && is_value_of(reader->site, table->columns[index].field, &value));
+}
+
+/* One unsuitable cell shows that the whole column means something else. */
+static void try_column(const struct reader *reader, struct site_column *column, size_t index)
+{
+	for (struct csv csv = reader->csv; *csv.at != '\0';) {
+		const unsigned line = csv.line;
+		char reason[96];
+
+		if (is_comment(csv)) {
+			csv_skip_line(&csv);
+		} else if (!row_suits(reader, &csv, index)) {
+			snprintf(reason, sizeof reason, "its cell in line %u is not a host's %s",
+				line, column->field->key);
+			site_table_leave_out(reader->site, column, reason);
+			return;
+		}
+	}
+}
+
+/* ---- the table */
+
 void site_read_csv(struct site *site, const char *file, const char *text)
 {
 	struct reader reader = {.site = site, .list = yaml_tree_add(site->tree, NULL, YAML_LIST)};
@@ -323,6 +391,9 @@ void site_read_csv(struct site *site, const char *file, const char *text)
 	check_titles(site, file, text, reader.csv);
 	reader.table = table = site_table_read(site, file, &reader.csv);
 	reader.list->file = file;
+	for (size_t i = 0; table != NULL && i < table->count; i++)
+		if (table->columns[i].is_tentative)
+			try_column(&reader, &table->columns[i], i);
 	if (table == NULL || !read_rows(&reader))
 		return;
 	ARRAY_INSERT(site->tables, site->table_count, 0);

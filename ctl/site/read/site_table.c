@@ -10,6 +10,11 @@
 #include <strings.h>
 
 #define WORD_BYTES 64
+/* The settings up to these feature levels have columns without SITE_COLUMN_PREFIX. Raising either
+ * number, like adding an alias, would change what existing tables mean. */
+#define PLAIN_LEVEL     4
+#define TENTATIVE_LEVEL 5
+
 /* ---- cells */
 
 struct yaml_node site_table_place(const char *file, const struct csv_cell *cell)
@@ -108,19 +113,52 @@ static bool matches(const char *word, const char *name, bool typos)
 	return distance_to(word, name) <= (length >= 7 ? 2u : length >= 3 ? 1u : 0u);
 }
 
-/* NULL: the word names no setting. Keys go first: `boot` is also another row's option. */
-static const struct field *field_of(const char *word, bool typos)
+/* NULL: the word names no setting up to that feature level. Keys go first: `boot` is also another
+ * row's option. */
+static const struct field *field_up_to(uint32_t level, const char *word, bool typos)
 {
 	const struct field *field = NULL;
 
 	while ((field = field_next(OF(HOST), field)) != NULL)
-		if (field->key != NULL &&
+		if (field->key != NULL && field->level <= level &&
 			(matches(word, field->key, typos) || matches(word, field->option, typos)))
 			return field;
 	for (size_t i = 0; i < ARRAY_COUNT(aliases); i++)
 		if (matches(word, aliases[i].word, typos && strlen(aliases[i].word) > 4))
 			return field_by_key(OF(HOST), aliases[i].key);
 	return NULL;
+}
+
+static const struct field *field_of(const char *word, bool typos)
+{
+	return field_up_to(PLAIN_LEVEL, word, typos);
+}
+
+/* The setting that a title "host.KEY" names, or NULL. Older tables may use the prefix for columns of
+ * their own, so it does not apply to the settings that have a plain title. */
+static const struct field *prefixed_field(const char *title)
+{
+	const size_t bytes = strlen(SITE_COLUMN_PREFIX);
+	char word[WORD_BYTES];
+
+	if (strncasecmp(title, SITE_COLUMN_PREFIX, bytes) != 0 ||
+		strchr(title + bytes, '.') != NULL)
+		return NULL;
+	const struct field *field = field_up_to(UINT32_MAX, word_of(title + bytes, word), false);
+
+	return field != NULL && field->level > PLAIN_LEVEL ? field : NULL;
+}
+
+/* The setting whose tentative column has this title, or NULL. */
+static const struct field *tentative_field(const char *title)
+{
+	const char *dot = strchr(title, '.');
+	char word[WORD_BYTES];
+	const struct field *field = field_up_to(TENTATIVE_LEVEL, word_of(title, word), false);
+
+	return field != NULL && field->level > PLAIN_LEVEL && (dot == NULL || dot[1] == '\0')
+		       ? field
+		       : NULL;
 }
 
 size_t site_table_score(struct csv row)
@@ -139,7 +177,8 @@ size_t site_table_score(struct csv row)
 		bool is_name =
 			name_rank(csv_text(&cell, title, sizeof title)) < ARRAY_COUNT(name_titles);
 		has_name = has_name || is_name;
-		score += is_name || field_of(word_of(title, word), false) != NULL;
+		score += is_name || field_of(word_of(title, word), false) != NULL ||
+			 prefixed_field(title) != NULL || tentative_field(title) != NULL;
 	}
 	return has_name ? score : 0;
 }
@@ -173,6 +212,10 @@ static void set_field(struct site *site, struct site_column *column, bool is_nam
 	const struct field *field =
 		field_of(is_name ? "name" : word_of(column->title, word), false);
 
+	if (field == NULL) {
+		field = prefixed_field(column->title);
+		dot = NULL;
+	}
 	if (field == NULL)
 		return;
 	column->field = field;
@@ -288,6 +331,34 @@ static void report_unknown(
 		field_is_list(meant) ? "Several values go into one cell. " : "");
 }
 
+/* ---- tentative columns */
+
+void site_table_leave_out(struct site *site, struct site_column *column, const char *reason)
+{
+	site_warn(site, &column->key,
+		"column '%.80s' is left out, because %s. If it holds the setting %s, name it " SITE_COLUMN_PREFIX
+		"%s",
+		column->title, reason, column->field->key, column->field->key);
+	column->field = NULL;
+	column->is_tentative = false;
+}
+
+static void set_tentative(
+	struct site *site, const struct site_table *table, struct site_column *column)
+{
+	const struct field *field = tentative_field(column->title);
+	size_t count = 0;
+
+	for (size_t i = 0; i < table->count; i++)
+		count += tentative_field(table->columns[i].title) == field ||
+			 prefixed_field(table->columns[i].title) == field;
+	column->field = field;
+	column->key.text = field->key;
+	column->is_tentative = true;
+	if (count > 1)
+		site_table_leave_out(site, column, "another column has the same meaning");
+}
+
 /* ---- the header */
 
 static void read_titles(struct site *site, struct site_table *table, struct csv *csv)
@@ -330,8 +401,10 @@ struct site_table *site_table_read(struct site *site, const char *file, struct c
 			check_pair(site, &columns[j], &columns[i]);
 	}
 	for (size_t i = 0; i < table->count; i++)
-		if (columns[i].field == NULL && columns[i].title[0] != '\0' &&
-			columns[i].title[0] != '#')
+		if (tentative_field(columns[i].title) != NULL)
+			set_tentative(site, table, &columns[i]);
+		else if (columns[i].field == NULL && columns[i].title[0] != '\0' &&
+			 columns[i].title[0] != '#')
 			report_unknown(site, table, &columns[i]);
 	return site_errors(site) > errors ? NULL : table;
 }

@@ -4,6 +4,11 @@
  * letter case. Other columns are left out with a warning, unless they look like a mistyped
  * setting: that is an error, because the hosts would lose the setting. IPv6 addresses may have a
  * column of their own.
+ *
+ * That holds only for the settings of 0.4.0, because users' tables have columns of their own, which
+ * a later setting must not claim. Any setting can have a column "host.KEY". The settings of 0.5.0
+ * also have a tentative column by their plain names, which is left out unless all its cells suit
+ * the setting.
  */
 #ifndef CTL_SITE_SITE_TABLE_H
 #define CTL_SITE_SITE_TABLE_H
@@ -12,7 +17,8 @@
 #include "ctl/site/read/site.h"
 #include "proto/rule/field/field.h"
 
-#define SITE_COLUMNS_MAX 256
+#define SITE_COLUMNS_MAX   256
+#define SITE_COLUMN_PREFIX "host."
 
 enum site_family { SITE_ANY_FAMILY, SITE_IP4, SITE_IP6 };
 
@@ -25,6 +31,7 @@ struct site_column {
 	 * `entry` is then in lower case until site_merge_spellings(). Else NULL. */
 	const char *recased;
 	enum site_family family; /* of the addresses in a column such as "IPv6 Address" */
+	bool is_tentative;
 };
 
 struct site_table {
@@ -37,6 +44,8 @@ struct site_table {
 size_t site_table_score(struct csv row);
 /* Read the header at `csv`, and move past it. NULL after reporting an error. */
 struct site_table *site_table_read(struct site *site, const char *file, struct csv *csv);
+/* Leaves a tentative column out, with a warning. `reason` completes "because". */
+void site_table_leave_out(struct site *site, struct site_column *column, const char *reason);
 /* The place of a cell, for a message. */
 struct yaml_node site_table_place(const char *file, const struct csv_cell *cell);
 /* Report wrong quotes or a spreadsheet's error value in any cell. Returns true if there is none. */

@@ -1,6 +1,7 @@
 /* A site file beside what the cluster has: what is missing or in the way, what would change, and
  * which addresses are chosen. */
 #include "ctl/object/free_ip.h"
+#include "ctl/site/plan/site_columns.h"
 #include "ctl/site/plan/site_commit.h"
 #include "ctl/site/plan/site_merge.h"
 #include "proto/base/text.h"
@@ -348,6 +349,23 @@ static const char few_columns[] =
 	"NAME,MAC,PROFILE,VARS.SLOT,vars.gone,options.26,quirks.overload\n"
 	"h,52:54:00:00:00:01,local,2,,1500,no\n";
 
+static void a_bond_column_is_left_out_until_the_upgrade_is_finished(void **state)
+{
+	(void)state;
+	for (uint32_t level = 4; level <= 5; level++) {
+		struct site *site =
+			site_open("x.csv", "name,mac,bond\nh,52:54:00:00:00:01,lacp\n", true);
+		const Pxe__Host *host = (const void *)site_find(site, KIND(HOST), "h")->message;
+
+		site_columns_settle(site, &(struct site_have){.level = level}, false);
+		assert_int_equal(
+			host->bond, level == 4 ? PXE__BOND__BOND_UNSET : PXE__BOND__BOND_LACP);
+		assert_int_equal(site_warnings(site), level == 4);
+		assert_int_equal(site_errors(site), 0);
+		site_close(site);
+	}
+}
+
 static void merging_changes_only_what_has_a_column(void **state)
 {
 	struct site *site = site_open("x.csv", few_columns, true);
@@ -560,6 +578,7 @@ int main(void)
 		cmocka_unit_test(ipv6_addresses_are_checked_where_they_stand),
 		cmocka_unit_test(merging_keeps_the_family_that_has_no_column),
 		cmocka_unit_test(spelling_and_order_of_families_are_no_change),
+		cmocka_unit_test(a_bond_column_is_left_out_until_the_upgrade_is_finished),
 		cmocka_unit_test(merging_changes_only_what_has_a_column),
 		cmocka_unit_test(a_plan_is_one_commit_unless_the_level_or_its_cost_forbids_that),
 		cmocka_unit_test(without_merging_all_that_has_no_column_is_listed_as_erased),

@@ -1,6 +1,7 @@
 /* Tables of hosts: as people save them, and each error with its place. */
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/field/field.h"
 #include "tests/unit/ctl/site/site_kit.h"
 
 static void a_table_of_hosts_is_read_with_its_places(void **state)
@@ -183,6 +184,69 @@ static void other_columns_are_left_out_but_near_misses_are_errors(void **state)
 	expect("name,mac,\nn1," MAC1 ",x\n", "t.csv:2:22: error: this column has no name");
 }
 
+/* Users have columns of any name. This list is that of 0.4.0, and must never grow. */
+static void a_new_setting_claims_no_title(void **state)
+{
+	static const char claimed[] =
+		" name mac uuid client_id circuit_id ip hostname groups bmc boot once lease lease_min "
+		"lease_max options quirks vars args+ https_boot locked ignore ";
+	static const char *const endings[] = {"0", "s", " 2", " mode", ".mode"};
+	const struct field *field = NULL;
+	size_t count = 0;
+
+	(void)state;
+	while ((field = field_next(OF(HOST), field)) != NULL) {
+		char text[128];
+
+		if (field->key == NULL)
+			continue;
+		snprintf(text, sizeof text, " %s ", field->key);
+		if (strstr(claimed, text) != NULL)
+			continue;
+		count++;
+		for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+			snprintf(text, sizeof text, "%s%s", field->key, endings[i]);
+			expect_of("name,mac,", text, "\nn1," MAC1 ",x\n",
+				"t.csv:1:10: warning: column '");
+		}
+		if (strcmp(field->key, "bond") != 0 && strcmp(field->key, "remote_id") != 0)
+			expect_of("name,mac,", field->key, "\nn1," MAC1 ",\n",
+				"t.csv:1:10: warning: column '");
+	}
+	assert_true(count >= 2);
+}
+
+static void a_bond_is_read_as_people_write_it(void **state)
+{
+	static const struct {
+		const char *cell;
+		Pxe__Bond bond;
+	} cases[] = {{"LACP", PXE__BOND__BOND_LACP}, {"802.3ad", PXE__BOND__BOND_LACP},
+		{"IEEE 802.3AD", PXE__BOND__BOND_LACP}, {"mode=4", PXE__BOND__BOND_LACP},
+		{"Mode 1", PXE__BOND__BOND_ACTIVE_BACKUP},
+		{"active_backup", PXE__BOND__BOND_ACTIVE_BACKUP}, {"No", PXE__BOND__BOND_OFF},
+		{"none", PXE__BOND__BOND_OFF}, {"FALSE", PXE__BOND__BOND_OFF}};
+	static const char *const ambiguous[] = {"yes", "0", "1", "mode=0", "balance-rr", "-"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		char text[128];
+
+		snprintf(text, sizeof text, "name,mac,bond\nn1," MAC1 ",%s\n", cases[i].cell);
+		struct site *site = site_kit_open("rack.csv", text);
+		const Pxe__Host *host = (const void *)site_find(site, KIND(HOST), "n1")->message;
+
+		assert_int_equal(host->bond, cases[i].bond);
+		site_close(site);
+	}
+	for (size_t i = 0; i < sizeof ambiguous / sizeof ambiguous[0]; i++) {
+		expect_of("name,mac,host.bond\nn1," MAC1 ",", ambiguous[i], "\n",
+			"t.csv:2:22: error: '");
+		expect_of("name,mac,bond\nn1," MAC1 ",", ambiguous[i], "\n",
+			"t.csv:1:10: warning: column 'bond' is left out, because its cell in line 2");
+	}
+}
+
 static void error_values_are_errors_in_every_cell(void **state)
 {
 	static const char *const values[] = {"#N/A", "#REF!", "#VALUE!", "#DIV/0!", "#NAME?", "#NV",
@@ -270,6 +334,8 @@ int main(void)
 		cmocka_unit_test(spellings_of_headers_and_cells_give_the_same_host),
 		cmocka_unit_test(hostname_beside_name_is_the_setting_and_booleans_have_any_case),
 		cmocka_unit_test(other_columns_are_left_out_but_near_misses_are_errors),
+		cmocka_unit_test(a_new_setting_claims_no_title),
+		cmocka_unit_test(a_bond_is_read_as_people_write_it),
 		cmocka_unit_test(error_values_are_errors_in_every_cell),
 		cmocka_unit_test(no_row_is_lost_without_a_message),
 		cmocka_unit_test(places_count_line_breaks_in_cells_and_characters),
