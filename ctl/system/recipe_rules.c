@@ -3,6 +3,8 @@
 #include "ctl/system/recipe_filter.h"
 #include "proto/base/mem.h"
 #include "proto/rule/variable/host_name.h"
+#include "proto/rule/variable/login.h"
+#include "proto/rule/variable/ssh_key.h"
 #include "proto/value/edit_message.h"
 
 #include <stdlib.h>
@@ -84,6 +86,21 @@ static void set_host_name_rule(const struct recipe_job *job, Pxe__Profile *profi
 		recipe_rules_add(profile, HOST_NAME_RULE, recipe->host_name_rule);
 }
 
+static void set_login_rule(const struct recipe_job *job, Pxe__Profile *profile)
+{
+	const struct recipe *recipe = job->match.recipe;
+	bool is_declared = false;
+
+	if (!job->is_unattended || !recipe_profile_uses(profile, SSH_KEY_VARIABLE))
+		return;
+	for (size_t i = 0; i < recipe->var_count; i++)
+		is_declared = is_declared || strcmp(recipe->vars[i].name, SSH_KEY_VARIABLE) == 0;
+	if (is_declared && keeps_meaning(job, "vars." SSH_KEY_VARIABLE))
+		recipe_rules_add(profile, LOGIN_RULE, LOGIN_RULE_TEXT);
+	else
+		recipe_rules_add(profile, SSH_KEY_VARIABLE, "* whatever the answer file expects");
+}
+
 void recipe_rules_set(const struct recipe_job *job, Pxe__Profile *profile)
 {
 	const struct recipe *recipe = job->match.recipe;
@@ -93,4 +110,5 @@ void recipe_rules_set(const struct recipe_job *job, Pxe__Profile *profile)
 	for (size_t i = 0; i < recipe->var_count; i++)
 		set_variable_rule(job, &recipe->vars[i], profile);
 	set_host_name_rule(job, profile);
+	set_login_rule(job, profile);
 }

@@ -12,6 +12,7 @@
 #include "proto/rule/profile/erases.h"
 #include "proto/rule/profile/profile_job.h"
 #include "proto/rule/variable/host_name.h"
+#include "proto/rule/variable/login.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/disk/disk_map.h"
@@ -195,14 +196,16 @@ static int declare_erasing(struct ctl *ctl, Pxe__Profile *profile)
 	return result;
 }
 
-/* The rule belongs to the generated meta-data, which passes the host name to cloud-init. */
-static int add_host_name_rule(struct ctl *ctl, Pxe__Profile *profile)
+/* The rules belong to the generated meta-data, which passes the host name and the keys to cloud-init. */
+static int add_meta_data_rules(struct ctl *ctl, Pxe__Profile *profile)
 {
 	const Pxe__ObjectList *settings;
 	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
 
-	if (result == CTL_OK && settings->level >= field_by_json(OF(PROFILE), "accepts")->level)
+	if (result == CTL_OK && settings->level >= field_by_json(OF(PROFILE), "accepts")->level) {
 		recipe_rules_add(profile, HOST_NAME_RULE, HOST_NAME_DNS);
+		recipe_rules_add(profile, LOGIN_RULE, LOGIN_RULE_TEXT);
+	}
 	return result;
 }
 
@@ -223,7 +226,7 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 	if (refusal != NULL)
 		return ctl_fail(ctl, CTL_USAGE, "%s", refusal);
 	if (writes_disk && recipe_profile_template(profile, "meta-data") == NULL) {
-		int result = add_host_name_rule(ctl, profile);
+		int result = add_meta_data_rules(ctl, profile);
 
 		if (result != CTL_OK)
 			return result;

@@ -17,7 +17,8 @@ hook() {
 # Convert the template mirror-key to the keyring mirror.gpg, which is empty if the text has no key.
 # The installer verifies the mirror before it has any hook, so its own keyring gets the key now.
 trust_mirror_key() {
-	grep -q '[^[:space:]]' $home/mirror-key || return 0
+	# A site's own preseed may use the variable for something else, such as a URL.
+	grep -q BEGIN $home/mirror-key || return 0
 	tr -d ' \t\r' <$home/mirror-key | sed -n '/BEGINPGPPUBLICKEY/,/ENDPGPPUBLICKEY/p' |
 		grep -E '^[A-Za-z0-9+/]+=*$' | base64 -d >$home/mirror.gpg || : >$home/mirror.gpg
 	cat $home/mirror.gpg >>$keyrings/debian-archive-keyring.gpg

@@ -16,9 +16,9 @@
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/profile/args.h"
-#include "proto/rule/profile/profile_job.h"
 #include "proto/rule/variable/accept.h"
 #include "proto/rule/variable/login.h"
+#include "proto/rule/warning/warning.h"
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/lookup/lookup_interface.h"
@@ -191,14 +191,23 @@ static bool check_has_login(struct ready *ready, char *ret_text)
 	return check_login(ready, ret_text) != LOGIN_UNSET;
 }
 
+static bool check_undeclared_login(struct ready *ready, char *ret_text)
+{
+	return check_login(ready, ret_text) != LOGIN_DOUBTFUL;
+}
+
+static bool check_undeclared_script(struct ready *ready, char *ret_text)
+{
+	return boot_installed_check_script(&ready->work.vars, ret_text, BOOT_READY_ERROR_BYTES);
+}
+
 /* The nodes send a script only to the host's own address, which they otherwise learn from DHCP. */
 static bool check_script_address(const struct ready *ready, char *ret_error)
 {
 	const Pxe__Host *host = ready->work.choice.host;
 
 	return model_dhcp_mode(ready->model, NULL) != PXE__DHCP_MODE__DHCP_OFF ||
-	       boot_first_script(&ready->work.vars) == NULL ||
-	       !profile_job_of(ready->work.choice.profile)->installs ||
+	       !boot_installed_runs_script(&ready->work.vars) ||
 	       model_host_why_no_ip(ready->model, host) == NULL ||
 	       error_set(false, ret_error, BOOT_READY_ERROR_BYTES,
 		       "the script " FIRST_BOOT_SCRIPT
@@ -240,7 +249,7 @@ static bool check_values(struct ready *ready, char *ret_error)
 		return false;
 	const enum login_verdict login = check_login(ready, ret_error);
 
-	return (login == LOGIN_POSSIBLE || login == LOGIN_UNSET) &&
+	return login != LOGIN_MISTAKEN && login != LOGIN_UNUSABLE &&
 	       check_script_address(ready, ret_error) &&
 	       boot_ready_network(
 		       ready->model, &ready->work.vars, ret_error, BOOT_READY_ERROR_BYTES);
@@ -368,6 +377,21 @@ bool boot_ready_has_login(const struct model *model, struct boot_lists lists, co
 	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES])
 {
 	return run(check_has_login, model, lists, host, profile, ret_text);
+}
+
+bool boot_ready_warn_of_undeclared(const struct model *model, struct boot_lists lists,
+	const char *host, const char *profile, const struct warning_check *check)
+{
+	char login[BOOT_READY_ERROR_BYTES], script[BOOT_READY_ERROR_BYTES];
+	const bool doubts_login = !run(check_undeclared_login, model, lists, host, profile, login);
+	const bool ignores_script =
+		!run(check_undeclared_script, model, lists, host, profile, script);
+
+	if (doubts_login)
+		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0, "%s", login);
+	if (ignores_script)
+		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0, "%s", script);
+	return doubts_login || ignores_script;
 }
 
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,

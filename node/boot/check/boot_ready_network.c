@@ -1,6 +1,5 @@
 #include "node/boot/check/boot_ready_network.h"
 
-#include "node/boot/vars/boot_first.h"
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/mem.h"
 #include "proto/base/remedy.h"
@@ -116,8 +115,7 @@ bool boot_ready_network(const struct model *model, const struct boot_vars *vars,
 {
 	struct search search = {.vars = vars, .error = ret_error, .error_bytes = error_bytes};
 
-	if (vars->choice->subnet != NULL && !boot_network_is_wanted(vars) &&
-		!boot_first_is_set(vars))
+	if (vars->choice->subnet != NULL && !boot_network_is_wanted(vars))
 		return true;
 	try_all(model, &search);
 	return search.has_passed &&

@@ -3,12 +3,12 @@
 #include "node/boot/boot_ticket.h"
 #include "node/boot/installed/first_boot.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/word.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/profile/profile_job.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* ---- the variables */
 
@@ -19,9 +19,9 @@ static const char *variable(const struct boot_vars *vars, const char *name)
 	return model_var_of_levels(&vars->levels, vars->choice->profile, name, &level);
 }
 
-static bool is_one_of(const char *value, const char *word, const char *other)
+static bool is_off(const char *value)
 {
-	return value != NULL && (strcasecmp(value, word) == 0 || strcasecmp(value, other) == 0);
+	return word_is_no(value) || (value != NULL && word_is(value, "none"));
 }
 
 static bool names_script(const char *text)
@@ -30,8 +30,14 @@ static bool names_script(const char *text)
 }
 
 /* Sites may have given the name to a variable of their own before it had a meaning. */
-static bool is_used_by(const Pxe__Profile *profile)
+static bool has_own_use(const struct boot_vars *vars)
 {
+	const Pxe__Profile *profile = vars->choice->profile;
+
+	for (size_t i = 0; i < vars->levels.count; i++)
+		if (boot_is_set(vars->levels.level[i].more_args) &&
+			names_script(vars->levels.level[i].more_args))
+			return true;
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (names_script(profile->templates[i]->text))
 			return true;
@@ -43,21 +49,21 @@ bool boot_first_is_set(const struct boot_vars *vars)
 {
 	const char *value = variable(vars, FIRST_BOOT_SCRIPT);
 
-	return boot_is_set(value) && !is_one_of(value, "no", "false") &&
-	       vars->choice->profile != NULL && !is_used_by(vars->choice->profile);
+	return boot_is_set(value) && !is_off(value) && vars->choice->profile != NULL &&
+	       !has_own_use(vars);
 }
 
 const char *boot_first_script(const struct boot_vars *vars)
 {
 	const char *value = variable(vars, FIRST_BOOT_SCRIPT);
 
-	return boot_first_is_set(vars) && !is_one_of(value, "yes", "true") ? value : NULL;
+	return boot_first_is_set(vars) && !word_is_yes(value) ? value : NULL;
 }
 
 bool boot_first_wants_report(const struct boot_vars *vars)
 {
 	return profile_job_of(vars->choice->profile)->installs &&
-	       !is_one_of(variable(vars, FIRST_BOOT_REPORT), "no", "false") &&
+	       !is_off(variable(vars, FIRST_BOOT_REPORT)) &&
 	       (boot_first_is_set(vars) || boot_network_is_wanted(vars));
 }
 

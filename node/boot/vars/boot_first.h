@@ -7,7 +7,7 @@
 #include "node/boot/vars/boot_network.h"
 #include "proto/rule/variable/first_boot.h"
 
-/* Is FIRST_BOOT_SCRIPT set? That does not count if the profile's own texts use the variable. */
+/* Is FIRST_BOOT_SCRIPT set? That does not count if the profile or the host's arguments use the variable. */
 bool boot_first_is_set(const struct boot_vars *vars);
 /* NULL: there is none. */
 const char *boot_first_script(const struct boot_vars *vars);

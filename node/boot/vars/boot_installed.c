@@ -269,16 +269,23 @@ static const char *unit_flaw(const Pxe__Profile *profile)
 	       "with pxectl profile add-os --replace; not every recipe has it";
 }
 
-static bool check_first_boot(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
+bool boot_installed_check_script(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
 {
 	const Pxe__Profile *profile = vars->choice->profile;
 	const char *flaw = boot_first_is_set(vars) && installs(profile) ? unit_flaw(profile) : NULL;
 
-	return flaw == NULL ||
-	       error_set(false, ret_error, error_bytes,
-		       "the profile would ignore the variable " FIRST_BOOT_SCRIPT
-		       ", because %s. To install without the script, set " FIRST_BOOT_SCRIPT "=no",
-		       flaw);
+	return flaw == NULL || error_set(false, ret_error, error_bytes,
+				       "the profile does not run the variable " FIRST_BOOT_SCRIPT
+				       " as a script, because %s",
+				       flaw);
+}
+
+bool boot_installed_runs_script(const struct boot_vars *vars)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+
+	return boot_first_script(vars) != NULL && profile_job_of(profile)->installs &&
+	       unit_flaw(profile) == NULL;
 }
 
 bool boot_installed_reports(const struct boot_vars *vars)
@@ -298,8 +305,6 @@ bool boot_installed_applies(const struct boot_vars *vars)
 
 bool boot_installed_check(const struct boot_vars *vars, char *ret_error, size_t error_bytes)
 {
-	if (!check_first_boot(vars, ret_error, error_bytes))
-		return false;
 	if (!boot_installed_applies(vars))
 		return true;
 	struct network *network = boot_network_new(vars);

@@ -18,9 +18,14 @@ char *boot_installed_value(
 /* Does the machine have network settings, and does its profile install a system? */
 bool boot_installed_applies(const struct boot_vars *vars);
 /* If so, returns false with the reason and the remedy if the settings cannot work, or if the profile
- * would ignore them. It also returns false if the profile would ignore the variable first_boot. */
+ * would ignore them. */
 bool boot_installed_check(const struct boot_vars *vars, char *ret_error, size_t error_bytes);
 
+/* Returns false with a warning if the profile would ignore the variable first_boot. That is not an
+ * error, because the site may have a variable of its own by this name. */
+bool boot_installed_check_script(const struct boot_vars *vars, char *ret_error, size_t error_bytes);
+/* Will the system that a try installs run the script in that variable? */
+bool boot_installed_runs_script(const struct boot_vars *vars);
 /* Will the system that a try installs report its first boot? The try records this. */
 bool boot_installed_reports(const struct boot_vars *vars);
 /* Would the rendered template contain the script in the variable first_boot? */

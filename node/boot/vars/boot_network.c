@@ -2,6 +2,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/word.h"
 #include "proto/msg/msg_address.h"
 #include "proto/rule/field/field.h"
 #include "proto/wire/dhcp/dhcp4.h"
@@ -53,8 +54,10 @@ bool boot_network_is_wanted(const struct boot_vars *vars)
 
 	for (size_t i = 0; !is_wanted && (ip = reservation_at(vars->choice->host, i)) != 0; i++)
 		is_wanted = network_has_settings(subnet_of(vars->source, ip));
-	return is_wanted && !template_is_true(model_var_of_levels(&vars->levels,
-				    vars->choice->profile, BOOT_NETWORK_OWN, &level));
+	const char *own =
+		model_var_of_levels(&vars->levels, vars->choice->profile, BOOT_NETWORK_OWN, &level);
+
+	return is_wanted && (!boot_is_set(own) || word_is_no(own));
 }
 
 /* ---- the values of a subnet. Options of any scope count, as they do in a DHCP reply. */

@@ -4,6 +4,7 @@
 #include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/erases.h"
+#include "proto/rule/variable/host_name.h"
 #include "proto/rule/variable/password_hash.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/rule/variable/ssh_key.h"
@@ -86,12 +87,24 @@ static bool has_literal_login(const Pxe__Profile *profile)
 	return false;
 }
 
-static bool is_judged(const Pxe__Profile *profile)
+static bool has_rule(const Pxe__Profile *profile, const char *name)
 {
 	for (size_t i = 0; i < profile->n_accepts; i++)
-		if (strcmp(profile->accepts[i]->name, SSH_KEY_VARIABLE) == 0)
-			return false;
-	return search_tags(profile, NULL, find_key).is_found && erases_for_certain(profile);
+		if (strcmp(profile->accepts[i]->name, name) == 0)
+			return true;
+	return false;
+}
+
+/* The recipes of 0.5.0 had no LOGIN_RULE, but gave their profiles a rule for the host name. */
+static bool declares_login(const Pxe__Profile *profile)
+{
+	return has_rule(profile, LOGIN_RULE) || has_rule(profile, HOST_NAME_RULE);
+}
+
+static bool is_judged(const Pxe__Profile *profile)
+{
+	return !has_rule(profile, SSH_KEY_VARIABLE) &&
+	       search_tags(profile, NULL, find_key).is_found && erases_for_certain(profile);
 }
 
 static void explain(const char *host, const char *cause, char *ret_text, size_t text_bytes)
@@ -101,19 +114,11 @@ static void explain(const char *host, const char *cause, char *ret_text, size_t 
 		host);
 }
 
-enum login_verdict login_check(const Pxe__Profile *profile, const struct template_values *values,
-	const char *host, char *ret_text, size_t text_bytes)
+/* `key` is NULL if the variable is not set. */
+static enum login_verdict judge(const Pxe__Profile *profile, const struct template_values *values,
+	const char *key, const char *host, char *ret_text, size_t text_bytes)
 {
-	const char *key =
-		is_judged(profile) ? values->value(values->ctx, KEY_NAME) : login_uncertain;
 	char cause[160];
-
-	if (key == login_uncertain)
-		return LOGIN_POSSIBLE;
-	if (key != NULL && (private_key_is_in_text(key) || strcmp(key, PRIVATE_KEY_HIDDEN) == 0)) {
-		explain(host, "ssh_key is a private key", ret_text, text_bytes);
-		return LOGIN_UNUSABLE;
-	}
 	const struct ssh_key_summary keys = ssh_key_summarise(key != NULL ? key : "");
 
 	if (keys.usable_count > 0)
@@ -144,4 +149,22 @@ enum login_verdict login_check(const Pxe__Profile *profile, const struct templat
 		strbuf_printf(&text, ": line %u %s", keys.flawed_line, keys.flaw);
 	explain(host, cause, ret_text, text_bytes);
 	return LOGIN_UNUSABLE;
+}
+
+enum login_verdict login_check(const Pxe__Profile *profile, const struct template_values *values,
+	const char *host, char *ret_text, size_t text_bytes)
+{
+	const char *key =
+		is_judged(profile) ? values->value(values->ctx, KEY_NAME) : login_uncertain;
+
+	if (key == login_uncertain)
+		return LOGIN_POSSIBLE;
+	/* No profile gets a private key (private_key.h), whatever it would do with it. */
+	if (key != NULL && (private_key_is_in_text(key) || strcmp(key, PRIVATE_KEY_HIDDEN) == 0)) {
+		explain(host, "ssh_key is a private key", ret_text, text_bytes);
+		return LOGIN_UNUSABLE;
+	}
+	const enum login_verdict verdict = judge(profile, values, key, host, ret_text, text_bytes);
+
+	return verdict == LOGIN_POSSIBLE || declares_login(profile) ? verdict : LOGIN_DOUBTFUL;
 }

@@ -1,7 +1,8 @@
 /* proto/rule/variable/login.h: whether anyone could log in to the system that a profile installs. Pure.
  *
- * Only a profile that erases a disk and passes on the variable ssh_key is judged. A rule for ssh_key
- * in its `accepts` replaces this judgement, for templates that give the variable another meaning.
+ * Only a profile that erases a disk and passes on the variable ssh_key is judged. Unless it declares
+ * that the variable is its login, the judgement is only a doubt, because a site's own templates may
+ * give the name another meaning. A rule for ssh_key in its `accepts` replaces the judgement.
  */
 #ifndef PROTO_RULE_LOGIN_H
 #define PROTO_RULE_LOGIN_H
@@ -9,8 +10,14 @@
 #include "proto/msg/records.pb-c.h"
 #include "proto/template/template.h"
 
+/* The entry of Profile.accepts that makes this declaration. Nodes before 0.6.0 take it for a variable
+ * that is not set. */
+#define LOGIN_RULE      "_login"
+#define LOGIN_RULE_TEXT "* a usable ssh_key or a password"
+
 enum login_verdict {
 	LOGIN_POSSIBLE, /* or not known */
+	LOGIN_DOUBTFUL, /* one of the following, but the profile does not declare its login */
 	LOGIN_UNSET,    /* there is neither a key nor a password, which may be intended */
 	/* The only login is an empty ssh_key or a damaged hash. That prevents arming, but does not
 	 * fail a boot that is already set up. */

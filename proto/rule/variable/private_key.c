@@ -10,10 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define MIRROR_KEY_VARIABLE "mirror_key"
+#define OPENPGP_SIGN        "PRIVATE KEY BLOCK-----"
+
 bool private_key_is_in_text(const char *text)
 {
-	static const char *const signs[] = {"PRIVATE KEY-----", "PRIVATE KEY ----",
-		"PRIVATE KEY BLOCK-----", "PRIVATE KEY FILE", "PuTTY-User-Key-File",
+	static const char *const signs[] = {"PRIVATE KEY-----", "PRIVATE KEY ----", OPENPGP_SIGN,
+		"PRIVATE KEY FILE", "PuTTY-User-Key-File",
 		"Private-Lines:", "b3BlbnNzaC1rZXktdjE" /* "openssh-key-v1" in base64 */};
 
 	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
@@ -22,27 +25,25 @@ bool private_key_is_in_text(const char *text)
 	return false;
 }
 
-/* Returns NULL unless recipes serve the variable to machines as a public key. */
-static const char *refusal_for(const char *name)
+static bool is_for_public_keys(const char *name)
 {
-	if (strcmp(name, SSH_KEY_VARIABLE) == 0)
-		return "ssh_key is a private key: give the content of its .pub file";
-	if (strcmp(name, "mirror_key") == 0)
-		return "mirror_key is a private key: give the output of gpg --export --armor";
-	return NULL;
+	return strcmp(name, SSH_KEY_VARIABLE) == 0 || strcmp(name, MIRROR_KEY_VARIABLE) == 0;
 }
 
 const char *private_key_refuse(const char *name, const char *value)
 {
-	const char *refusal = refusal_for(name);
-
-	return refusal != NULL && private_key_is_in_text(value) ? refusal : NULL;
+	if (strcmp(name, SSH_KEY_VARIABLE) == 0 && private_key_is_in_text(value))
+		return "ssh_key is a private key: give the content of its .pub file";
+	/* Sites had this name before the recipe did, so a key of another kind is their own. */
+	if (strcmp(name, MIRROR_KEY_VARIABLE) == 0 && strstr(value, OPENPGP_SIGN) != NULL)
+		return "mirror_key is a private key: give the output of gpg --export --armor";
+	return NULL;
 }
 
 bool private_key_was_in_variable(const Pxe__Variable *variable)
 {
-	return refusal_for(variable->name) != NULL &&
-	       (private_key_is_in_text(variable->value) ||
+	return private_key_refuse(variable->name, variable->value) != NULL ||
+	       (is_for_public_keys(variable->name) &&
 		       strcmp(variable->value, PRIVATE_KEY_HIDDEN) == 0);
 }
 

@@ -1,5 +1,5 @@
 /* proto/rule/variable/private_key.h: a private key that was given by mistake in a variable for a public key:
- * ssh_key or mirror_key. Other variables may hold one on purpose. Pure.
+ * any in ssh_key, or one of OpenPGP in mirror_key. Other variables may hold one on purpose. Pure.
  *
  * Nodes refuse to store one. Earlier releases did store it, so the state may hold one, and everything
  * that leaves a node has PRIVATE_KEY_HIDDEN in its place. The model does not know this rule.

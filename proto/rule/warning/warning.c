@@ -52,6 +52,7 @@ static const struct {
 	[WARNING_INSTALLING] = {"installing", WARNING},
 	[WARNING_LOADER_MISSING] = {"loader_missing", WARNING},
 	[WARNING_UUID_SHARED] = {"uuid_shared", WARNING},
+	[WARNING_VARIABLE_UNDECLARED] = {"variable_undeclared", WARNING},
 };
 
 const char *warning_kind_name(enum warning_kind kind)

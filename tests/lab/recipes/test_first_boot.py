@@ -273,7 +273,7 @@ def test_a_host_that_opts_out_runs_its_script_and_is_confirmed_by_dhcp(host, rol
     wait_for("the host to be done", lambda: rollouts.states(number) == ["DONE"])
 
 
-def test_a_profile_that_would_ignore_the_script_is_refused(host):
+def test_a_profile_that_would_ignore_the_script_is_armed_with_a_warning(host):
     def arm(text):
         (host.client.dir / "own").write_text(text)
         host.node.pxectl("profile", "set", "own", "--template", f"answers={host.client.dir / 'own'}")
@@ -281,12 +281,16 @@ def test_a_profile_that_would_ignore_the_script_is_refused(host):
 
     host.node.pxectl("profile", "add", "own", "--image", "tiny", "--kernel", "vmlinuz", "--ends", "report")
     host.set(first_boot="echo hello")
-    refused = arm("clearpart\n")
-    assert refused.returncode != 0 and "would ignore the variable first_boot" in refused.stderr
-    assert arm("{{vars.first_boot|sh}}\n").returncode == 0, "a site's own use of the name keeps working"
+    warning = "does not run the variable first_boot"
+    done = arm("clearpart\n")
+    assert done.returncode == 0 and warning in done.stderr, done
+    done = arm("{{vars.first_boot|sh}}\n")
+    assert done.returncode == 0 and warning not in done.stderr, "a site's own use of the name keeps working"
     host.node.pxectl("boot", "once", host.name, "tiny")
-    host.set(first_boot="no")
-    assert arm("clearpart\n").returncode == 0
+    for value in "no", "Off", "none":
+        host.set(first_boot=value)
+        done = arm("clearpart\n")
+        assert done.returncode == 0 and warning not in done.stderr, done
 
 
 def test_only_the_host_gets_its_script_from_a_recipe_or_a_disk_image(host):

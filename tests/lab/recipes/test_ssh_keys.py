@@ -185,7 +185,7 @@ def test_what_an_earlier_release_has_stored_is_checked(keys, tmp_path):
                     "--template", f"preseed.cfg={tmp_path}/preseed", "--template", f"keys={tmp_path}/keys")
         node.pxectl("profile", "add", "live", "--image", "debian", "--kernel", "debian-installer/amd64/linux", "--template", f"keys={tmp_path}/keys")
         node.pxectl("host", "add", "n1", "--mac", "52:54:00:79:00:01", "--profile", "live", "--var", f"ssh_key={private}",
-                    "--var", f"mirror_key={private}")
+                    "--var", f"mirror_key={private.replace('OPENSSH PRIVATE KEY', 'PGP PRIVATE KEY BLOCK')}")
         assert node.kill(signal.SIGTERM) == 0
         node.bin = Path(BUILD)
         node.start()

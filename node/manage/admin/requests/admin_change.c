@@ -299,15 +299,18 @@ static void warn_of_installation(
 							       : "");
 }
 
-static void warn_of_login(
+static void warn_of_variables(
 	const struct admin *admin, const Pxe__BootOnce *once, const struct warning_check *check)
 {
+	const struct model *model = admin_model(admin);
 	char text[BOOT_READY_ERROR_BYTES];
 
-	if (model_arming_of(admin_model(admin), once) == MODEL_ARMING_ARMS &&
-		!boot_ready_has_login(
-			admin_model(admin), admin->config.lists, once->host, once->profile, text))
+	if (model_arming_of(model, once) != MODEL_ARMING_ARMS)
+		return;
+	if (!boot_ready_has_login(model, admin->config.lists, once->host, once->profile, text))
 		warning_add(check, WARNING_SSH_KEY_MISSING, "profile", 0, "%s", text);
+	(void)boot_ready_warn_of_undeclared(
+		model, admin->config.lists, once->host, once->profile, check);
 }
 
 void admin_change_warn_of_arming(
@@ -316,7 +319,7 @@ void admin_change_warn_of_arming(
 	warn_of_lock(admin, once, check);
 	warn_of_shared_uuid(admin, once, check);
 	warn_of_installation(admin, once, check);
-	warn_of_login(admin, once, check);
+	warn_of_variables(admin, once, check);
 }
 
 static char *warnings_of(

@@ -12,11 +12,13 @@
  */
 #include "node/manage/admin/requests/admin_changes.h"
 
+#include "node/boot/check/boot_ready.h"
 #include "node/log/log.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/server/admin_rollout_warn.h"
 #include "proto/base/mem.h"
+#include "proto/msg/once_phase.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -239,6 +241,25 @@ static void report_rollouts(const struct admin_changes *all, struct admin_warnin
 			admin_rollout_profile_of(all->request->commands[i]), &check);
 }
 
+/* One host stands for all, because a site file may arm thousands that share their variables. */
+static void report_variables(const struct admin_changes *all, struct admin_warnings *warnings)
+{
+	const struct admin *admin = all->pending->admin;
+	const struct model *model = admin_model(admin);
+	const struct warning_check check = admin_warn_into(warnings);
+
+	for (size_t i = 0; all->refused == 0 && i < all->request->n_commands; i++) {
+		const Pxe__Command *command = all->request->commands[i];
+		const Pxe__Once *once = command->op_case == PXE__COMMAND__OP_BOOT_ONCE
+						? model_once(model, command->boot_once->host)
+						: NULL;
+
+		if (once_is_open(once) && boot_ready_warn_of_undeclared(model, admin->config.lists,
+						  once->host, once->profile, &check))
+			return;
+	}
+}
+
 static void answer(struct admin_changes *all)
 {
 	Pxe__AdminReply reply = PXE__ADMIN_REPLY__INIT;
@@ -263,6 +284,7 @@ static void answer(struct admin_changes *all)
 	report_disarmed(all, &warnings);
 	report_uncovered(all, &warnings);
 	report_rollouts(all, &warnings);
+	report_variables(all, &warnings);
 	body.warnings = admin_warnings_finish(&warnings, &reply);
 	body.done = list;
 	/* Of a set the model says which one it was. */

@@ -42,6 +42,8 @@ const KIND_REMEDIES = {
 	upgrade_may_erase: UPGRADE_REMEDY,
 	uuid_shared:
 		"If so, do not install it. To disarm it, select it under Machines and choose Cancel one-time boot.",
+	variable_undeclared:
+		"Unless the variable has a meaning of your own, correct it, or make the profile again under Images.",
 	variable_unset: "Add it under Variables of the profile, or of a host, group or subnet.",
 };
 
