@@ -20,7 +20,7 @@ LAYERS = {
     "proto/wire": [".", "packet", "dhcp", "service disk"],
     "proto/rule": ["field", "machine profile", "variable", "validate", ".", "erasing warning"],
     "store": ["raft model kv transport blob", "leader", "replica"],
-    "store/model": [".", "state", "once", "lookup", "update", "lease", "host", "rollout", "apply"],
+    "store/model": [".", "state", "once", "lookup", "update upgrade", "lease", "host", "rollout", "apply"],
     "node": ["log boot background", "link events keys", "files lease outbound failover", "tracking", "manage", "daemon", "."],
     "node/boot": ["installed predict", ".", "vars", "script", "check", "explain"],
     "node/link": ["packet confine observed netlink"],
