@@ -121,7 +121,10 @@ class Browser:
     def js(self, text: str) -> Any:
         """The value of an expression; a promise is waited for."""
         if set(re.findall(r"\w+", text)) & set(EXPORTED):  # the page may be drawn before they are set
-            self.call("Runtime.evaluate", expression="window.exported", awaitPromise=True)
+            self._evaluate("window.exported")
+        return self._evaluate(text)
+
+    def _evaluate(self, text: str) -> Any:
         done = self.call("Runtime.evaluate", expression=text, awaitPromise=True, returnByValue=True)
         if "exceptionDetails" in done:
             raise BrowserError(done["exceptionDetails"].get("exception", {}).get("description", text))

@@ -114,6 +114,26 @@ def test_a_refused_retry_does_not_hide_an_unanswered_attempt(user):
     assert error_after((503, 4), (422, 9)) == "refused with 422"
 
 
+def test_a_page_that_is_opened_while_no_node_answers_becomes_usable(node, user):
+    """Every request times out, as on an overloaded computer, until the page has asked for the token's role and for its tasks in vain."""
+    user.browser.call("Page.addScriptToEvaluateOnNewDocument", source="""{
+        const real = fetch, unanswered = new Set(["me", "tasks"]);
+        window.answered = [];
+        fetch = async (url, options) => {
+            const name = url.split("/").pop();
+            if (unanswered.size === 0)
+                return real(url, options).finally(() => answered.push(name));
+            setTimeout(() => unanswered.delete(name));
+            throw new DOMException("signal timed out", "TimeoutError");
+        };
+    }""")
+    user.sign_in(node, user.tokens["operator"])
+    user.browser.wait("the list of tasks", "answered.includes('tasks')")
+    user.click("#machines")
+    user.click("Add a host")
+    user.control("mac")
+
+
 def test_other_objects_are_added_edited_and_removed(node, user):
     for tab, noun, values, stored, change, changed in [
         ("groups", "group", {"match.mac": "d4:be:*", "quirks.broadcast": "true"}, "d4:be:*", {"match.mac": "aa:*"}, "aa:*"),

@@ -14,7 +14,7 @@ import {resumeTasks} from "../tasks/work.js";
 import {draw, nowMs, seen} from "../view.js";
 
 import {readList} from "./lists.js";
-import {ask, learnNodes, listen, talk, tryNodes} from "./talk.js";
+import {ask, learnNodes, listen, Refusal, talk, tryNodes} from "./talk.js";
 
 /* A read has failed. The page already shows an ended session or a silent node, and reads again later. */
 export function failed() {
@@ -34,6 +34,12 @@ async function readStatus() {
 	} catch {
 		failed();
 	}
+}
+
+async function readMe() {
+	const me = await ask("/me");
+	seen.me = {name: me.name, role: me.role.replace("KEY_", "").toLowerCase()};
+	draw();
 }
 
 const BOOTS_KEPT = 500;
@@ -133,7 +139,7 @@ export async function readImages() {
 
 /** Read soon, and not again before so long has passed as the last time took ten times over, at most mostMs: a busy cluster is
  * not made busier. A call during a read causes another read, because that one may miss the change. An urgent call
- * does not wait.
+ * does not wait. A read that the cluster did not answer is still wanted.
  * @param {() => Promise<void>} read @param {number} leastMs @param {number} mostMs */
 function gentle(read, leastMs, mostMs) {
 	let timer = 0, notBefore = 0, wanted = false, isReading = false;
@@ -150,7 +156,10 @@ function gentle(read, leastMs, mostMs) {
 			const began = Date.now();
 			[timer, notBefore, wanted, isReading] = [0, began, false, true];
 			if (talk.token && !document.hidden)
-				await read().catch(failed);
+				await read().catch((error) => {
+					wanted ||= !(error instanceof Refusal) || error.status >= 500;
+					failed();
+				});
 			if (notBefore > 0)
 				notBefore = Date.now() + Math.max(leastMs, Math.min(mostMs, 10 * (Date.now() - began)));
 			isReading = false;
@@ -160,7 +169,9 @@ function gentle(read, leastMs, mostMs) {
 	};
 }
 
+/* Everything that the page needs is read through this table, so that no failed read is the last one. */
 export const soon = {
+	me: gentle(readMe, 300, 1000),
 	status: gentle(readStatus, 300, 1000),
 	boots: gentle(readBoots, 700, 10000),
 	machines: gentle(readMachines, 1000, 60000),
@@ -171,6 +182,7 @@ export const soon = {
 	activity: gentle(readActivity, 3000, 10000),
 	audit: gentle(readAudit, 1000, 30000),
 	rollouts: gentle(readRollouts, 500, 10000),
+	tasks: gentle(resumeTasks, 1000, 10000),
 };
 
 /** The user's own change is urgent. */
@@ -222,9 +234,6 @@ export async function begin() {
 	await readStatus();
 	if (!talk.token)
 		return;
-	ask("/me")
-		.then((me) => { seen.me = {name: me.name, role: me.role.replace("KEY_", "").toLowerCase()}; })
-		.catch(failed);
 	readAll();
 	if (begun)
 		return;
@@ -235,7 +244,6 @@ export async function begin() {
 	setInterval(readAll, 60000);
 	setInterval(() => seen.once.some(isPending) && soon.once(), 5000);
 	setInterval(() => rollouts.all.some(isMoving) && soon.rollouts(), 1000);
-	resumeTasks().catch(failed);
 	const look = () => seen.status && tryNodes(seen.status).then(draw);
 	setTimeout(look, 1500);
 	setInterval(look, 60000);

@@ -185,10 +185,16 @@ export function inBackground(work, run) {
 	return "";
 }
 
-/* After the page was loaded again. */
+let areTasksResumed = false;
+
+/* Lists the tasks that were started before the page was loaded. */
 export async function resumeTasks() {
-	for (const task of (await ask("/tasks")).tasks)
-		if (task.state !== "done" && BACKGROUND_TASKS.test(task.kind))
+	if (areTasksResumed)
+		return;
+	const {tasks} = await ask("/tasks"), listed = new Set([...works].map((work) => work.id));
+	areTasksResumed = true;
+	for (const task of tasks)
+		if (task.state !== "done" && BACKGROUND_TASKS.test(task.kind) && !listed.has(task.id))
 			inBackground({title: `${task.kind} ${task.subject}`.trim(), id: task.id}, followTask);
 }
 
