@@ -7,6 +7,8 @@ from rawclient import RawClient
 
 from lab import wait_for
 
+pytestmark = pytest.mark.full
+
 UEFI = ("-V", "PXEClient:Arch:00007:UNDI:003016", "-x", "93:0007")
 LONG = "d" * 100 + "/" + "f" * 140
 
@@ -66,7 +68,6 @@ def usual_report(node, client, path="boot/{}.ipxe?arch=7"):
     return re.search(r"@failed/[^' ]+", script)[0]
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("scheme, path", [("http", "boot/{}.ipxe?arch=7"), ("tftp", "grub/grub.cfg-01-{}")])
 def test_a_refused_kernel_fails_a_usual_boot_although_the_disks_system_starts(node, client, scheme, path):
     client.run("curl", "-sSf", "--noproxy", "*", f"{scheme}://{node.ip}/{usual_report(node, client, path)}")
@@ -77,7 +78,6 @@ def test_a_refused_kernel_fails_a_usual_boot_although_the_disks_system_starts(no
         assert boot["state"] == "BOOT_FAILED" and "the kernel did not start" in boot["why"], boot
 
 
-@pytest.mark.full
 def test_the_report_of_a_usual_boot_does_not_affect_a_one_time_boot(node, client):
     report = usual_report(node, client)
     node.pxectl("boot", "once", client.name, client.name)
@@ -90,7 +90,7 @@ def test_the_report_of_a_usual_boot_does_not_affect_a_one_time_boot(node, client
     wait_for("the boot to be up", lambda: node.json("boot", "history", client.mac)["boots"][0]["state"] == "BOOT_UP")
 
 
-@pytest.mark.parametrize("sign", ["file", "report", pytest.param("none", marks=pytest.mark.full)])
+@pytest.mark.parametrize("sign", ["file", "report", "none"])
 def test_a_loader_that_the_firmware_has_fetched_needs_a_sign_of_life(node, client, sign):
     arm(node, client, "loader")
     fetch(client, node, "own/own.efi")
@@ -169,7 +169,6 @@ def test_secrets_without_a_report_and_a_shortened_seed_get_a_warning(node, tmp_p
     assert "as a success" in node.pxectl("apply", "-f", tmp_path / "site.yaml").stderr
 
 
-@pytest.mark.full
 def test_a_large_initrd_that_is_not_the_last_gets_a_warning(node, tmp_path):
     for name, size in (("kernel", 1), ("small", 1), ("large", 512 << 20)):
         with open(tmp_path / name, "wb") as file:

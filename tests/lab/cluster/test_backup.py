@@ -126,6 +126,7 @@ def test_a_backup_that_was_broken_off_goes_on(lab, tmp_path):
     assert whole.read_bytes() == data
 
 
+@pytest.mark.full
 def test_a_damaged_list_of_files_is_fetched_again(lab, many, tmp_path):
     node, folder = lab.nodes[0], tmp_path / "backups"
     node.pxectl("image", "push", "many", many, timeout=300)
@@ -309,6 +310,7 @@ def answer(node, words, lines):
     return shown, os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 
 
+@pytest.mark.full
 def test_a_passphrase_is_asked_for_and_not_shown(lab, tmp_path):
     node, file = lab.nodes[0], tmp_path / "lab.pxb"
     shown, code = answer(node, ["backup", "create", "--encrypt", file], [PASSPHRASE, "another"])

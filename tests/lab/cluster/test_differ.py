@@ -8,6 +8,8 @@ from conftest import BUILD, finish, make_lab
 from lab import remove, run, wait_for
 from rawclient import RawClient
 
+pytestmark = pytest.mark.full
+
 DIFFER = Path(BUILD) / "tests" / "lab_differ"
 
 

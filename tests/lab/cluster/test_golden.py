@@ -16,8 +16,11 @@ from golden_make_logs import make_logs  # noqa: E402
 from golden_make_upgrade import make_upgrade  # noqa: E402
 from kinds import without_sample  # noqa: E402
 
+*OLDER, LATEST = sorted(GOLDEN.glob("*.tar.gz"))
 
-@pytest.mark.parametrize("file", sorted(GOLDEN.glob("*.tar.gz")), ids=lambda file: file.name.removesuffix(".tar.gz"))
+
+@pytest.mark.parametrize("file", [*(pytest.param(file, marks=pytest.mark.full) for file in OLDER), LATEST],
+                         ids=lambda file: file.name.removesuffix(".tar.gz"))
 def test_what_a_release_stored_opens_whole(file):
     wrong = check(file)
     assert not wrong, "\n".join(wrong)

@@ -3,7 +3,11 @@
 import shutil
 import signal
 
+import pytest
+
 from lab import PREFIX, wait_for
+
+pytestmark = pytest.mark.full
 
 
 def lease(lab):

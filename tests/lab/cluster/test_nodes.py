@@ -13,6 +13,8 @@ from lab import PATIENCE, remove, wait_for
 from rawclient import RawClient
 from watching import watching
 
+pytestmark = pytest.mark.full
+
 
 @pytest.fixture
 def lab(request):
@@ -103,7 +105,6 @@ def test_a_witness_votes_and_serves_nothing(lab, client):
     assert int(nodes_of(first)[witness.name]["reserve_held"]) == 0
 
 
-@pytest.mark.full
 def test_a_demoted_node_serves_without_a_vote_until_it_is_promoted(lab, client):
     leader = lab.leader()
     other = next(n for n in lab.nodes if n is not leader)
@@ -120,7 +121,6 @@ def test_a_demoted_node_serves_without_a_vote_until_it_is_promoted(lab, client):
     assert other.pxectl("node", "demote", "pxe77", check=False).returncode == 6
 
 
-@pytest.mark.full
 def test_the_leader_steps_down_when_asked(lab):
     leader = lab.leader()
     other = next(n for n in lab.nodes if n is not leader)
@@ -131,7 +131,6 @@ def test_the_leader_steps_down_when_asked(lab):
     assert done.returncode == 1 and "is not the leader" in done.stderr
 
 
-@pytest.mark.full
 def test_a_drained_node_gives_up_lead_and_clients_and_waits_for_its_transfers(lab, client, tmp_path):
     leader = lab.leader()
     other = next(n for n in lab.nodes if n is not leader)
@@ -188,7 +187,6 @@ def test_a_node_leaves_in_order_and_hands_its_addresses_back(lab, client):
     lab.join(gone)
 
 
-@pytest.mark.full
 def test_a_dead_node_is_removed_by_force_only_and_its_addresses_come_back(lab, client):
     first, dead = lab.nodes[0], lab.nodes[2]
     wait_reserves(lab)
@@ -221,7 +219,6 @@ def test_a_dead_node_is_removed_by_force_only_and_its_addresses_come_back(lab, c
     lab.join(dead)
 
 
-@pytest.mark.full
 def test_an_isolated_node_says_what_it_may_do(lab, client):
     first, alone = lab.nodes[0], lab.nodes[2]
     bound = client.udhcpc()
@@ -262,7 +259,6 @@ def test_an_isolated_node_says_what_it_may_do(lab, client):
     assert (bound["ip"], client.mac) in leases(alone)
 
 
-@pytest.mark.full
 def test_settings_are_changed_by_name_and_told(lab):
     first, second = lab.nodes[0], lab.nodes[1]
     done = first.pxectl("cluster", "set", "mclt=5m", "reserve=30%")
@@ -273,7 +269,6 @@ def test_settings_are_changed_by_name_and_told(lab):
     assert done.returncode in (2, 6, 7) and "nothere" in done.stderr
 
 
-@pytest.mark.full
 def test_the_last_survivor_goes_on_and_the_old_nodes_are_strangers(lab, client):
     survivor, old, other = lab.nodes[2], lab.nodes[0], lab.nodes[1]
     bound = client.udhcpc()
@@ -381,7 +376,6 @@ def test_a_backup_becomes_a_cluster_again(lab, client, tmp_path):
     assert "nothing to do" in fresh.pxectl("cluster", "known").stdout
 
 
-@pytest.mark.full
 def test_a_backup_is_tried_beside_its_cluster_only_in_silence(lab, client, tmp_path):
     first, fresh, old = lab.nodes[0], lab.spare, lab.nodes[:]
     file = tmp_path / "lab.pxb"

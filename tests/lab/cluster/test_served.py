@@ -14,6 +14,8 @@ from test_keys import Person, new_token
 
 from lab import PATIENCE, PREFIX, wait_for
 
+pytestmark = pytest.mark.full
+
 SLOW_MS = 100  # of each sync: longer than a client needs to start, and far from the second after which a node is not waited for
 
 
@@ -104,7 +106,6 @@ def test_a_lock_keeps_an_armed_host_from_its_installer(cluster):
     cluster.assert_boots("old")
 
 
-@pytest.mark.full
 def test_a_cancelled_rollout(cluster):
     number = cluster.leader.json("boot", "once", cluster.host, "install", "--detach", "--yes")["rollout"]["number"]
     wait_for("the host to be armed", lambda: "ONCE_ARMED" in cluster.slow.pxectl("-o", "json", "boot", "show", cluster.host, check=False).stdout)
@@ -113,7 +114,6 @@ def test_a_cancelled_rollout(cluster):
     cluster.assert_boots("old")
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("service", ["http", "tftp", "nfs"])
 def test_a_pushed_image_and_a_tag(cluster, service, tmp_path):
     def served():
@@ -133,7 +133,6 @@ def test_a_setting_that_closes_and_opens_nfs(cluster):
         assert [cluster.nfs(node, "os/vmlinuz") for node in cluster.nodes] == [expected] * 3
 
 
-@pytest.mark.full
 def test_the_next_dhcp_offer_of_the_slow_node(cluster, client):
     """The client can reach only that node."""
     cluster.leader.pxectl("host", "add", client.name, "--mac", client.mac, "--ip", f"{PREFIX}.61")
@@ -147,7 +146,6 @@ def test_the_next_dhcp_offer_of_the_slow_node(cluster, client):
         raw.close()
 
 
-@pytest.mark.full
 def test_imported_and_released_leases(cluster, tmp_path):
     def leases():
         return [lease["ip"] for lease in cluster.slow.json("lease", "list")["leases"] if lease["state"] == "LEASE_BOUND"]
@@ -160,7 +158,6 @@ def test_imported_and_released_leases(cluster, tmp_path):
     assert ip not in leases()
 
 
-@pytest.mark.full
 def test_a_secret(cluster):
     cluster.leader.pxectl("secret", "set", "password", "-", input="s3cret")
     assert "password" in cluster.slow.pxectl("secret", "list").stdout
@@ -168,7 +165,6 @@ def test_a_secret(cluster):
     assert "password" not in cluster.slow.pxectl("secret", "list").stdout
 
 
-@pytest.mark.full
 def test_a_remote_operator_and_the_keys(cluster):
     def status_at_slow_node(person):
         return person.pxectl("--endpoint", cluster.slow.ip, "status", check=False).returncode
@@ -193,7 +189,6 @@ def test_a_remote_operator_and_the_keys(cluster):
 
 # ---- the HTTP API, which the web page and Ansible use
 
-@pytest.mark.full
 def test_a_request_and_a_task_of_the_api(site, tools, cluster):  # noqa: F811
     operator, node = tools["operator"], cluster.follower
     assert operator.curl(node, f"/hosts/{cluster.host}", "-X", "PATCH", data='{"profile": "new"}')[0] == 200
@@ -204,7 +199,6 @@ def test_a_request_and_a_task_of_the_api(site, tools, cluster):  # noqa: F811
     cluster.assert_boots("old")
 
 
-@pytest.mark.full
 def test_the_next_task_of_a_playbook(site, ansible, cluster):  # noqa: F811
     tasks = [{"pxecluster.pxe.host": {"name": cluster.host, "profile": "new"}},
              {"ansible.builtin.debug": {"msg": f"{{{{ lookup('pipe', 'curl -s http://{cluster.slow.ip}/boot/{cluster.mac}.ipxe') }}}}"}}]

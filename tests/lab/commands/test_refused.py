@@ -11,6 +11,8 @@ import pytest
 
 from lab import wait_for
 
+pytestmark = pytest.mark.full
+
 
 @pytest.fixture
 def served(healthy, client, tmp_path_factory):

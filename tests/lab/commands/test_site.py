@@ -6,6 +6,8 @@ import re
 import subprocess
 import time
 
+import pytest
+
 from lab import PATIENCE
 
 SITE = """
@@ -247,6 +249,7 @@ def test_an_image_is_pushed_when_its_files_differ(healthy):
     assert node.pxectl("diff", "-f", path).returncode == 0
 
 
+@pytest.mark.full
 def test_ten_thousand_hosts_are_applied_and_applied_again(healthy):
     """Each boots a profile with templates, whose variables come from the host, its group and the subnet."""
     uses = " ".join(f"{{{{vars.{name}}}}}" for name in ("slot", "disk", "mirror"))

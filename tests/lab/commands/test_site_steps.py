@@ -12,6 +12,8 @@ import pytest
 
 from lab import PATIENCE
 
+pytestmark = pytest.mark.full
+
 HOSTS = 3000  # in 47 steps, whose reports do not fit into a pipe of one page
 
 
@@ -136,7 +138,6 @@ def apply_and_disturb(node, site, disturb, *options):
         return process.returncode, errors.read(), report
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("cause", ["interrupt", "conflict"])
 def test_a_plan_that_stops_names_what_it_has_changed(node, tmp_path, cause):
     def disturb(process):
@@ -158,7 +159,6 @@ def test_a_plan_that_stops_names_what_it_has_changed(node, tmp_path, cause):
     assert f"{HOSTS - len(added)} added" in node.pxectl("apply", "-f", site).stdout
 
 
-@pytest.mark.full
 def test_hosts_that_swap_machines_in_a_large_plan_keep_their_secrets(node, tmp_path):
     site, value = tmp_path / "site.yaml", tmp_path / "value"
     node.pxectl("apply", "-f", write(site, hosts=hosts(2)))

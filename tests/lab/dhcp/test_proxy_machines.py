@@ -9,7 +9,7 @@ from test_relay import FAR_ROUTER, RELAY, add_machine
 
 from lab import run, spawn, wait_for
 
-pytestmark = proxy_mode
+pytestmark = [proxy_mode, pytest.mark.full]
 
 UEFI = ("-V", "PXEClient:Arch:00007:UNDI:003016", "-x", "93:0007")
 UNNAMED = ("autoexec.ipxe", "boot.ipxe", "grub/grub.cfg", "pxelinux.cfg/default", "t/answers")

@@ -12,6 +12,8 @@ from watching import watching
 
 from lab import remove, run, wait_for
 
+pytestmark = pytest.mark.full
+
 ROGUE = "10.77.0.250"
 SQUATTED = "10.77.0.100"
 
@@ -104,7 +106,6 @@ def test_doctor_finds_a_sound_node_sound(lab):
     assert {f["what"]: f["level"] for f in found}["port 67"] == "ok"
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("cluster, subnet, holder", [("on", "proxy", "another server"), ("proxy", "on", "pxed")])
 def test_doctor_judges_port_67_by_the_mode_of_the_nodes_subnet(lab, cluster, subnet, holder):
     node = lab.nodes[0]

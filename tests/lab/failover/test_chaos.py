@@ -168,6 +168,7 @@ def test_a_leader_that_is_cut_off_decides_nothing_and_takes_nothing_of_the_other
         raw.close()
 
 
+@pytest.mark.full
 def test_a_follower_that_is_cut_off_and_back_again_and_again_hurts_nobody(healthy, load, chance):
     for _ in range(4):
         victim = chance.choice(healthy.nodes)

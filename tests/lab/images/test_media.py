@@ -13,6 +13,8 @@ from pathlib import Path
 import pytest
 from test_image import files_of, tree_of
 
+pytestmark = pytest.mark.full
+
 XORRISO = "xorriso -as mkisofs"
 # File name: the command that makes it of the current directory.
 MEDIA = {
@@ -36,7 +38,6 @@ MEDIA = {
     "zip64.zip": 'zip -qr -fz "$1" .',
     "streamed.zip": 'zip -qr - . | cat > "$1"',
 }
-QUICK = ("rock.iso", "windows.iso", "rock-partial.iso", "two-sessions.iso", "a.tar.gz", "a.zip")
 LARGE = ["genisoimage -R -allow-limited-size", "genisoimage -allow-limited-size", XORRISO + " -R -iso-level 3"]
 CUTS = int(os.environ.get("PXE_CUTS", 8))
 
@@ -93,8 +94,7 @@ def test_several_sources_make_one_image(node, tree):
     assert done.returncode == 2 and "both provide 'vmlinuz'" in done.stderr, done
 
 
-@pytest.mark.full
-@pytest.mark.parametrize("name", [name if name in QUICK else pytest.param(name, marks=pytest.mark.full) for name in MEDIA])
+@pytest.mark.parametrize("name", MEDIA)
 def test_a_medium_arrives_whole_and_is_refused_when_it_is_cut(node, tree, tmp_path, name):
     medium = make(MEDIA[name], tree, tmp_path / name)
     node.pxectl("image", "push", "whole", medium)
@@ -209,7 +209,6 @@ def test_a_udf_file_system_that_libudfread_cannot_read_is_refused_by_name(node, 
     assert done.returncode == 2 and "UDF" in done.stderr, done
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("command", LARGE if os.environ.get("PXE_LARGE") == "all" else LARGE[:1])
 def test_a_file_above_4_gib_is_unpacked_whole(node, tmp_path, command):
     """`image diff` unpacks and hashes as a push does, without storing 4 GiB on each node. All files here are sparse."""

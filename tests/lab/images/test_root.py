@@ -9,6 +9,8 @@ import pytest
 
 from lab import run
 
+pytestmark = pytest.mark.full
+
 MAC = "52:54:00:71:00:01"
 GENERATOR = "etc/systemd/system-generators/pxecluster-root-network"
 OLD, NEW = "6.1.0-9-amd64", "6.1.0-10-amd64"

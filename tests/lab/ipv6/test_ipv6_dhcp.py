@@ -48,6 +48,7 @@ def test_dhclient_gets_its_derived_address_and_confirms_it(healthy, client):
     assert client.udhcpc() is not None
 
 
+@pytest.mark.full
 def test_firmware_that_chooses_another_server_raises_one_alarm(healthy, client):
     first, uefi = healthy.nodes[0], "003d00020007"
     request = "03000001" + "0001000a00030001" + client.mac.replace(":", "") + "0002000a00030001020000000099"

@@ -14,6 +14,8 @@ from test_service import alarms, holder, mac_of, moved, others, restart_interfac
 
 from lab import PATIENCE, PREFIX, PREFIX6, run, wait_for
 
+pytestmark = pytest.mark.full
+
 SERVICE4, SECOND = f"{PREFIX}.50", f"{PREFIX6}6"
 FAR = "2001:db8:99::/64"
 BEFORE_EXPIRY_S = 20  # later, adding the route again would hide that it was not renewed
@@ -99,7 +101,6 @@ def cut_off(node):
     node.lab.partition([node], others(node.lab, node))
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("loss", [drain, cut_off, kill])
 def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):  # FIELD6 12
     """The kill comes last: a node that has just restarted may get an address and lose it again, which is a second move."""
@@ -187,7 +188,6 @@ def test_a_foreign_host_keeps_the_address_and_raises_an_alarm(lab, machine):
     wait_for("it to be removed", lambda: not lab.holders(SECOND))
 
 
-@pytest.mark.full
 def test_an_address_that_was_configured_by_hand_is_left_alone(healthy):
     node = holder(healthy, SERVICE)
     with only_on(healthy, node):
@@ -232,7 +232,6 @@ def test_the_route_is_renewed_restored_and_removed_at_a_stop(healthy):
     assert node.kill(signal.SIGTERM) == 0 and not routes(node)
 
 
-@pytest.mark.full
 def test_a_node_without_ipv6_gives_up_only_the_ipv6_address(healthy, machine):
     node = holder(healthy, SERVICE)
     sysctl(node, "eth0.disable_ipv6=1")
@@ -258,7 +257,6 @@ def test_a_node_without_ipv6_gives_up_only_the_ipv6_address(healthy, machine):
         ping(machine)
 
 
-@pytest.mark.full
 def test_a_node_publishes_its_own_address_and_withdraws_it(healthy):
     first, node, _ = healthy.nodes
     reserve = ("host", "add", "h", "--mac", "52:54:00:79:09:01", "--ip", node.ip6)
@@ -293,7 +291,6 @@ def separate(lab, node):
     lab.sw("nft", "table bridge pxlab { chain f { type filter hook forward priority 0; " + " ".join(rules) + " }; }")
 
 
-@pytest.mark.full
 def test_nodes_without_ipv4_notice_another_segment():
     with ipv6.segment(ipv4=False, name="px6s") as lab:
         first, old = lab.nodes[0], holder(lab, SERVICE)
@@ -305,7 +302,6 @@ def test_nodes_without_ipv4_notice_another_segment():
         wait_for("the cluster to be healthy", lambda: first.pxectl("health", check=False).returncode == 0)
 
 
-@pytest.mark.full
 def test_probes_of_other_nodes_do_not_fail_duplicate_address_detection():
     with ipv6.segment(ipv4=False, service=False, name="px6d") as lab:
         node = lab.nodes[1]

@@ -5,7 +5,11 @@ import os
 import re
 from pathlib import Path
 
+import pytest
+
 from lab import wait_for
+
+pytestmark = pytest.mark.full
 
 DOWNLOADS = 400  # `boot log` has room for all their events, even if none are combined
 

@@ -66,6 +66,7 @@ def check(lab, storm, capture):
     lab.wait_equal()
 
 
+@pytest.mark.full
 def test_a_byte_that_is_wrong_fails_a_machine(lab, crowd):
     """The test of the test: were the files others than those that were pushed, no machine would boot."""
     wrong = lab.dir / "wrong"

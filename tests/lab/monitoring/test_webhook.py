@@ -15,6 +15,8 @@ from conftest import ROOT, finish, make_lab
 
 from lab import remove, url_host, wait_for
 
+pytestmark = pytest.mark.full
+
 PORT = 8080
 
 
@@ -92,7 +94,6 @@ def test_a_test_tells_what_the_receiver_answers(lab):
     assert done.returncode == 7 and "give --replace" in done.stderr, done
 
 
-@pytest.mark.full
 def test_every_event_arrives_though_the_leader_dies_and_the_receiver_is_down(lab):
     ops, chat = lab.receivers
     names = [change(node, number) for number, node in enumerate(lab.nodes, 1)]
@@ -185,7 +186,7 @@ def test_what_a_node_noticed_while_it_was_cut_off_arrives_later(lab):
     wait_for("its event", lambda: ops.has(news))
 
 
-@pytest.mark.parametrize("form, number", [("seconds", 70), pytest.param("date", 71, marks=pytest.mark.full)])
+@pytest.mark.parametrize("form, number", [("seconds", 70), ("date", 71)])
 def test_retry_after_postpones_the_next_request(lab, form, number):
     chat, node = lab.receivers[1], lab.leader()
     chat.file.with_suffix(".refuse").write_text("429 " + ("1800" if form == "seconds" else formatdate(time.time() + 1800, usegmt=True)))

@@ -12,6 +12,8 @@ from test_ipv6_dns import REVERSE6
 
 from lab import PREFIX, PREFIX6, run, wait_for
 
+pytestmark = pytest.mark.full
+
 
 def refuse_queries(server, text):
     """BIND applies allow-query to updates too, but not allow-query-on. It answers only on its loopback address."""
@@ -25,7 +27,7 @@ def refuse_queries(server, text):
     return text.replace("\nzone:\n", f"\n{module}zone:\n") + f"  - domain: {REVERSE6}\n    file: {six}\n    acl: pxecluster\n"
 
 
-@pytest.fixture(scope="module", params=[pytest.param("bind", marks=pytest.mark.full), "knot"])
+@pytest.fixture(scope="module", params=["bind", "knot"])
 def lab(request):
     with site(request.param, configure=refuse_queries) as lab:
         lab.nodes[0].pxectl("subnet", "add", "lab6", f"{PREFIX6}/64")
@@ -91,7 +93,6 @@ def test_records_of_others_stay(lab, node):
     assert server.address(f"{PREFIX}.60") == server.address(f"{PREFIX}.61") == []
 
 
-@pytest.mark.full
 def test_wildcards_delegations_and_missing_zones_are_found(lab, node):
     node.pxectl("cluster", "set", f"domain=apps.{ZONE}")
     ip = unknown_client(lab, "shop")
@@ -106,7 +107,6 @@ def test_wildcards_delegations_and_missing_zones_are_found(lab, node):
         assert why in checked(lab)[1][f"n42.{domain}"]
 
 
-@pytest.mark.full
 def test_pending_changes_outlast_a_restart(lab, node):
     server = lab.server
     add_host(node, "moved", f"{PREFIX}.70")
@@ -124,7 +124,6 @@ def test_pending_changes_outlast_a_restart(lab, node):
     assert server.has("moved", f"{PREFIX}.72") and server.address(f"{PREFIX}.70") == [] and server.lacks("gone", f"{PREFIX}.71")
 
 
-@pytest.mark.full
 def test_an_unknown_key_is_reported(lab, node, tmp_path):
     wrong = tmp_path / "wrong.key"
     wrong.write_text(run("tsig-keygen", "stranger").stdout, encoding="utf-8")
@@ -135,7 +134,6 @@ def test_an_unknown_key_is_reported(lab, node, tmp_path):
     wait_for("the records", lambda: lab.server.has("n73", f"{PREFIX}.73"))
 
 
-@pytest.mark.full
 def test_a_denied_name_is_reported_and_blocks_no_other(lab):
     """The last test of a server: Knot does not let the nodes find out that there is nothing to remove."""
     add_host(lab.nodes[0], "vpn", f"{PREFIX}.74")
@@ -145,7 +143,6 @@ def test_a_denied_name_is_reported_and_blocks_no_other(lab):
     assert lab.server.has("n75", f"{PREFIX}.75") and lab.server.lacks("vpn", f"{PREFIX}.74")
 
 
-@pytest.mark.full
 @pytest.mark.needs("build/0.2.0")
 def test_records_of_0_2_0_are_taken_over():
     with site("knot", ROOT / "build" / "0.2.0", refuse_queries) as lab:

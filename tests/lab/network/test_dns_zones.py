@@ -13,6 +13,8 @@ from test_dns import MAC, REVERSE, ZONE, NameServer, status, zone_file
 
 from lab import PREFIX, remove, run, wait_for
 
+pytestmark = pytest.mark.full
+
 CLASSLESS = f"0/26.0.{REVERSE}"
 RECORDS = {ZONE: "*.apps A 192.0.2.81\n*.alias CNAME www\nfar NS ns.elsewhere.invalid.\nportal CNAME www\n",
            REVERSE: f"40.0 CNAME 40.{CLASSLESS}.\n41.0 CNAME 41.far\nfar NS ns.elsewhere.invalid.\n",
@@ -61,7 +63,7 @@ def site(kind, build=None, configure=configure):
         remove(name)
 
 
-@pytest.fixture(scope="module", params=["bind", pytest.param("knot", marks=pytest.mark.full)])
+@pytest.fixture(scope="module", params=["bind", "knot"])
 def lab(request):
     with site(request.param) as lab:
         yield lab
@@ -114,7 +116,7 @@ def test_an_unknown_client_gets_no_name_of_a_host_or_node(lab, node):
 
 
 @pytest.mark.parametrize("domain, served", [(f"apps.{ZONE}", ["192.0.2.81"]),
-                                            pytest.param(f"alias.{ZONE}", ["192.0.2.80", f"www.{ZONE}."], marks=pytest.mark.full)])
+                                            (f"alias.{ZONE}", ["192.0.2.80", f"www.{ZONE}."])])
 def test_only_a_declared_host_overrides_a_wildcard(lab, node, domain, served):
     name = f"shop{next(NUMBERS)}"  # a released lease of an earlier test may keep its name for the two seconds of its grace period
     node.pxectl("cluster", "set", f"domain={domain}")
@@ -130,7 +132,6 @@ def test_only_a_declared_host_overrides_a_wildcard(lab, node, domain, served):
     assert lab.server.ask(f"{name}.{domain}") == served and lab.server.address(ip) == []
 
 
-@pytest.mark.full
 def test_an_alias_stays(lab, node):
     add_host(node, "portal", f"{PREFIX}.58")
     assert checked(lab)[1][f"portal.{ZONE}"].startswith("FOREIGN")
@@ -153,7 +154,6 @@ def test_records_that_a_person_added_survive_a_move_and_a_removal(lab, node):
     assert server.ask(f"git.{ZONE}") == [f"{PREFIX}.9"] and server.ask(f"git.{ZONE}", "DHCID") == []
 
 
-@pytest.mark.full
 def test_the_status_restores_a_deleted_record(lab, node):
     add_host(node, "n62", f"{PREFIX}.62")
     assert checked(lab) == (0, {})
@@ -163,7 +163,7 @@ def test_the_status_restores_a_deleted_record(lab, node):
 
 
 @pytest.mark.parametrize("domain, why", [(f"far.{ZONE}", f"far.{ZONE} is delegated"),
-                                         pytest.param("lab.invalid", "has no zone", marks=pytest.mark.full)])
+                                         ("lab.invalid", "has no zone")])
 def test_a_name_outside_the_servers_zones_is_reported(lab, node, domain, why):
     node.pxectl("cluster", "set", f"domain={domain}")
     add_host(node, "n63", f"{PREFIX}.63")
@@ -183,7 +183,6 @@ def test_classless_delegated_and_missing_reverse_zones(lab, node):
     assert lab.server.ask(f"40.{CLASSLESS}", "PTR") == [] and lab.server.ask(f"40.0.{REVERSE}", "CNAME") == [f"40.{CLASSLESS}."]
 
 
-@pytest.mark.full
 def test_an_unknown_key_is_noted_before_an_update_needs_it(lab, node, tmp_path):
     add_host(node, "n64", f"{PREFIX}.64")
     assert checked(lab) == (0, {})
@@ -195,7 +194,6 @@ def test_an_unknown_key_is_noted_before_an_update_needs_it(lab, node, tmp_path):
     wait_for("the note to go", lambda: not any("stranger" in note for note in status(lab)[1].get("notes", [])))
 
 
-@pytest.mark.full
 @pytest.mark.parametrize("lab", ["bind"], indirect=True)
 def test_denied_queries_and_updates_are_reported_and_changes_wait(lab, node):
     """BIND refuses the updates of a client that allow-query excludes."""
@@ -227,7 +225,6 @@ def test_a_malformed_domain_is_refused(node):
         assert done.returncode != 0 and "empty label" in done.stderr
 
 
-@pytest.mark.full
 @pytest.mark.needs("build/0.2.0")
 def test_records_of_0_2_0_are_recognised():
     old = ROOT / "build" / "0.2.0"
