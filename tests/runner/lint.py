@@ -131,7 +131,13 @@ def tidy(units: Sequence[str], *options: str) -> bool:
         return all(list(pool.map(one, units)))
 
 
-def clang_tidy(scope: str) -> bool:
+def changed_last(paths: Sequence[str], commit: str, most: int) -> set[str]:
+    """Those of the paths that were changed last since the commit. Uncommitted changes are the newest."""
+    newest_first = [*sorted(differing("HEAD", "ACMR")), *git("log", "--name-only", "--no-renames", "--format=", f"{commit}..HEAD"), *paths]
+    return set([path for path in dict.fromkeys(newest_first) if path in paths][:most])
+
+
+def clang_tidy(scope: str, most: int | None) -> bool:
     """The product's sources, and new files under tests/. A header is checked through a source file that includes it."""
     sources = files("*.c", "*.h")
     product = [path for path in sources if not path.startswith("tests/")]
@@ -139,6 +145,9 @@ def clang_tidy(scope: str) -> bool:
     if scope == "recent":
         since = git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1]
         product, tests = changed_code(since, product), changed_code(since, tests)
+        if most is not None:
+            last = changed_last([*product, *tests], since, most)
+            product, tests = sorted(last.intersection(product)), sorted(last.intersection(tests))
 
     def units(paths: Sequence[str], *within: str) -> list[str]:
         def includer(header: str) -> list[str]:
@@ -161,7 +170,7 @@ def main() -> int:
     tools: dict[str, Callable[[], bool]] = {
         "clang-format": lambda: passes(["clang-format", "--dry-run", "--Werror"],
                                        [*files("*.c", "*.h", "*.mjs"), *new_among(files("*.js"), STRICT_AFTER)]),
-        "clang-tidy": lambda: clang_tidy(args.scope),
+        "clang-tidy": lambda: clang_tidy(args.scope, args.most),
         "flake8": lambda: passes(["flake8", "--max-line-length=150"], python_files()),
         "mypy": mypy,
         "shellcheck": shellcheck,
@@ -170,6 +179,7 @@ def main() -> int:
     parser.add_argument("tool", choices=tools)
     parser.add_argument("--scope", choices=["recent", "all", "deep"], default="all",
                         help=f"of clang-tidy: files changed in the last {RECENT_COMMITS} commits or since; all; all, with an unbounded analyzer")
+    parser.add_argument("--most", type=int, metavar="N", help="with --scope recent: only the N files that were changed last")
     parser.add_argument("--openapi", default="build/dev/tests/print_openapi", help="of tsc: the program that prints the OpenAPI document")
     args = parser.parse_args()
     return 0 if tools[args.tool]() else 1

@@ -114,6 +114,15 @@ def test_the_full_scope_finds_what_is_not_recent_any_more():
     assert (lint("clang-tidy", "--scope", "recent").returncode, lint("clang-tidy", "--scope", "all").returncode) == (0, 1)
 
 
+def test_a_limit_keeps_the_files_that_were_changed_last():
+    for name in ("b", "c", "a"):
+        write({f"node/{name}.c": BAD_C + f"int {name};\n"})
+        commit()
+    write({"tests/unit/new_test.c": BAD_C})
+    found = lint("clang-tidy", "--scope", "recent", "--most", "3").stdout
+    assert [name for name in ("node/a.c", "node/b.c", "node/c.c", "new_test.c") if name in found] == ["node/a.c", "node/c.c", "new_test.c"]
+
+
 def test_an_old_file_stays_old_when_it_is_moved_and_mostly_rewritten():
     Path("tests/unit/old_test.c").unlink()
     write({"tests/unit/store/old_test.c": BAD_C + "".join(f"int value_{number};\n" for number in range(50))})
