@@ -15,6 +15,8 @@ add_custom_command(OUTPUT ${page_header}
   COMMAND ${CMAKE_COMMAND} -DFROM=${web} -DTO=${page_header} -P ${web}/embed.cmake
   DEPENDS ${page_parts} VERBATIM)
 target_sources(pxe_node PRIVATE ${page_header})
+# clang-tidy needs these headers, but no object of the product.
+add_custom_target(generated_headers DEPENDS ${page_header} pxe_pb)
 target_include_directories(pxe_node PRIVATE ${PROJECT_BINARY_DIR}/gen)
 
 # The script of an installed system's first boot, as bytes: "node/boot/installed/first_boot_bytes.h".

@@ -1,5 +1,7 @@
 # Tests that take long have the configuration "full": a plain `ctest` leaves them out, and `ctest -C full` includes them.
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+# The tests with the label "codecs" cover the base library and the parsers of packets, and need no other library of the product.
+add_custom_target(codec_programs)
 add_subdirectory(fuzz)
 if(NOT PXE_TESTS)
   return()

@@ -30,7 +30,7 @@ LABS = []  # every lab of this process
 MARKS = {"full": "left to tests/run --full; with vm, to --release unless tests/runner/plan_pytest.py lists the test",
          "release": "left to tests/run --release",
          "vm": "boots a virtual machine: runs after the other lab tests",
-         "sanitized": "runs on the build with ASan and UBSan; with --release also on the plain build",
+         "sanitized": "with --full, runs on the build with ASan and UBSan; on the plain build in the short run, or else with --release",
          "needs(job)": "starts after this job of the runner",
          "promise(*numbers)": "fails when these promises of the README are broken; the short run has one for each"}
 

@@ -10,6 +10,9 @@ from pathlib import Path
 
 import pytest
 
+# Python's bytecode is cached, because a hundred jobs import the same modules, but not in the source tree.
+BYTECODE = {"PYTHONPYCACHEPREFIX": str(Path(__file__).resolve().parents[2] / "build" / "pycache"), "PYTHONDONTWRITEBYTECODE": ""}
+
 
 @dataclass
 class Collected:
@@ -25,7 +28,7 @@ class CollectionError(Exception):
 def collect(folder: Path) -> list[Collected]:
     """In a process of its own: importing the lab's files changes signal handlers and sys.path."""
     done = subprocess.run([sys.executable, __file__, folder], text=True, capture_output=True, check=False,
-                          env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"})
+                          env={**os.environ, **BYTECODE})
     if done.returncode != 0:
         raise CollectionError(done.stderr)
     return [Collected(Path(file), name, marks) for file, name, marks in json.loads(done.stdout)]

@@ -11,12 +11,12 @@ from job import BUILD, CORES, DAY, PYTHON, ROOT, Job, Tier
 from plan_pytest import ARM64_TEST, ASAN, CONTAINER_TEST, GUEST, PACKAGE_TEST, PROGRAMS, lab_job, lab_jobs, pytest_job, within
 from reports import CtestReport
 
-STAGES = {"build": "gcc, and clang with ASan and UBSan; warnings are errors. With --full: TSan, the fuzzers, and released versions from git",
+STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and UBSan, TSan, the fuzzers, and released versions from git",
           "runner": "tests of this runner and of the linters' file selection",
           "lab": "real daemons and real clients in network namespaces",
-          "unit": "unit tests under ASan and UBSan",
+          "unit": "unit tests; those of the packet codecs also under ASan and UBSan. With --full: all under ASan and UBSan",
           "sim": "simulations of the Raft core and of whole clusters, and the logs of releases. With --full: more seeds, planted bugs",
-          "fuzz": "each fuzzer's corpus. With --full: some seconds of fuzzing",
+          "fuzz": "each fuzzer's corpus. With --full: under ASan and UBSan, and some seconds of fuzzing",
           "style": "linters and type checkers; the manual's commands; nothing is gone that a release had",
           "demo": "(--full) the demo, as its reader runs it",
           "threads": "(--full) tests of code that runs on several threads, under TSan",
@@ -24,9 +24,9 @@ STAGES = {"build": "gcc, and clang with ASan and UBSan; warnings are errors. Wit
           "debian13": "(--release) gcc and libraries of Debian 13 in a root tree; unit tests of what uses libraries",
           "packages": "(--release) packages for Debian 12 and 13, reproducible, installed and upgraded under systemd; the container image; arm64"}
 DEV, TSAN, FUZZ, DEBIAN13 = "build/dev", "build/tsan", "build/fuzz", "build/debian13"  # a build's job has the name of its folder
-DEV_TARGETS = ("pxed pxectl reference print_openapi cluster_sim raft_sim golden_replay unit_store_model unit_store_raft unit_store_replica "
-               "unit_proto_finding unit_store_leader unit_node_tracking_machines unit_node_failover_service_ip")
+DEV_TARGETS = "pxed pxectl reference print_openapi cluster_sim raft_sim golden_replay unit_programs fuzzers"
 SANITIZED = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Sanitized"]
+TIDY_FILES = 10  # of the short run, whose time must not depend on the size of the last commits
 LEFT_OUT_OF_13 = "^unit/store/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
 
 
@@ -75,8 +75,8 @@ def fuzz_jobs(long: bool) -> Iterator[Job]:
 def style_jobs(tier: Tier) -> Iterator[Job]:
     lint = [PYTHON, "tests/runner/lint.py"]
     scope = {Tier.LONG: "deep", Tier.RELEASE: "all"}.get(tier, "recent")
-    yield Job("style", "clang-tidy", [*lint, "clang-tidy", "--scope", scope], size=CORES, needs=[ASAN],
-              tier=Tier.SHORT if scope == "recent" else tier)
+    most = ["--most", str(TIDY_FILES)] if tier == Tier.SHORT else []
+    yield Job("style", "clang-tidy", [*lint, "clang-tidy", "--scope", scope, *most], size=CORES, needs=[ASAN], tier=tier)
     for tool in ("clang-format", "flake8", "mypy", "shellcheck"):
         yield Job("style", tool, [*lint, tool])
     yield Job("style", "tsc", [*lint, "tsc"], needs=[DEV])
@@ -145,20 +145,24 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
                          Job("build", "cloud image", ["tests/cloud-image"], lane="downloads"))
     yield from from_tier(Tier.RELEASE, Job("build", "NetworkManager image", ["tests/network-manager-image"], lane="downloads"))
     yield from lab_jobs(lab, tier)
+    # The short run has no time to compile the whole product twice. It runs its tests on gcc's build, and --full repeats them with sanitizers.
     yield build(ASAN, *SANITIZED, "-DPXE_SANITIZE=address,undefined", "-DPXE_FUZZ=OFF",
-                targets="lab_programs unit_programs fuzzers" if tier == Tier.SHORT else "all")
+                targets="codec_programs generated_headers" if tier == Tier.SHORT else "all")
     yield build(DEV, targets=DEV_TARGETS)
-    yield ctest("unit", "unit tests", ASAN, "-L", "unit")
+    yield ctest("unit", "codecs+asan", ASAN, "-L", "codecs")
+    yield ctest("unit", "unit tests", DEV, "-L", "unit")
     yield ctest("sim", "simulations", DEV, "-LE", "unit|corpus", real_time=False)
-    yield ctest("fuzz", "corpora", ASAN, "-L", "corpus", real_time=False)
+    yield ctest("fuzz", "corpora", DEV, "-L", "corpus", real_time=False)
     yield from style_jobs(tier)
     yield replace(pytest_job("runner", "runner", within(own, tier)), real_time=True)
     yield from from_tier(
         Tier.FULL,
         Job("demo", "deploy/demo", ["deploy/demo"], lane="machines", needs=[DEV, GUEST], real_time=True),
+        ctest("unit", "unit tests+asan", ASAN, "-L", "unit", "-LE", "codecs"),
+        ctest("fuzz", "corpora+asan", ASAN, "-L", "corpus", "-LE", "codecs", real_time=False),
         ctest("unit", "long unit tests", ASAN, "-C", "full", "-L", "slow"),
         ctest("sim", "long simulations", DEV, "-C", "full", "-L", "full", real_time=False),
-        build(TSAN, "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS=-O1", "-DPXE_SANITIZE=thread", targets="unit_programs"),
+        build(TSAN, "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-O1 -g1", "-DPXE_SANITIZE=thread", targets="unit_programs"),
         ctest("threads", "thread tests", TSAN, "-L", "threads"),
         *fuzz_jobs(tier == Tier.LONG))
     yield from from_tier(Tier.RELEASE, Job("cmake", "cmake and ctest as an ordinary user", ["tests/as-contributor", "-DPXE_WERROR=ON"],

@@ -3,15 +3,13 @@
 import os
 from collections.abc import Iterator, Sequence
 
-from collect import Collected
+from collect import BYTECODE, Collected
 from job import BUILD, DAY, PYTHON, Job, Tier
 from reports import PytestReport
 
 PROGRAMS, ASAN, GUEST = "build/programs", "build/asan", "build/guest"  # names of jobs
 PACKAGE_TEST, CONTAINER_TEST, ARM64_TEST = "test_package", "test_container", "test_arm64"  # belong to the stage "packages"
 INSTALLATIONS_TEST = "test_install_debian_whole"
-# Python's bytecode is cached, because a hundred jobs import the same modules, but not in the source tree.
-BYTECODE = {"PYTHONPYCACHEPREFIX": str(BUILD / "pycache"), "PYTHONDONTWRITEBYTECODE": ""}
 # These start first, so that none of them is left to run alone at the end.
 LONGEST = ["test_scripts", "test_matrix_failover", "test_matrix", "test_upgrade", "test_nodes", "test_durable", "test_chaos", "test_service",
            "test_imported_site", "test_takeover", "test_clients", "test_hostile", "test_webhook", INSTALLATIONS_TEST, "test_install",
@@ -71,6 +69,11 @@ def within(tests: Sequence[Collected], tier: Tier) -> list[Collected]:
     return [test for test in tests if tier_of(test) <= tier]
 
 
+def is_only_sanitized(test: Collected) -> bool:
+    """Whether the test runs on the plain build only with --release. A quick test also does in the short run, which has no other daemon."""
+    return "sanitized" in test.marks and tier_of(test) > Tier.SHORT
+
+
 def needs_of(tests: Sequence[Collected]) -> list[str]:
     return sorted({need for test in tests for need in test.marks.get("needs", [])})
 
@@ -89,7 +92,9 @@ def lab_job(stage: str, name: str, tests: Sequence[Collected], build: str, *opti
     job.real_time = True
     if tests[0].file.stem == INSTALLATIONS_TEST:
         job.timeout_s = 3 * 3600  # each installation takes an emulated machine a quarter of an hour or more
-    if build != ASAN and any("sanitized" in test.marks for test in tests):
+    if build == ASAN:
+        job.tier = max(job.tier, Tier.FULL)
+    elif any(map(is_only_sanitized, tests)):
         job.tier = Tier.RELEASE
     return job
 
@@ -98,7 +103,7 @@ def file_jobs(tests: Sequence[Collected], tier: Tier) -> Iterator[Job]:
     """Of one file: its tests without and with virtual machines, and those that run under sanitizers."""
     name = f"lab/{tests[0].file.stem}"
     chosen = within(tests, tier)
-    plain = [test for test in chosen if tier >= Tier.RELEASE or "sanitized" not in test.marks]
+    plain = [test for test in chosen if tier >= Tier.RELEASE or not is_only_sanitized(test)]
     if group := [test for test in plain if "vm" not in test.marks]:
         yield lab_job("lab", name, group, PROGRAMS)
     if group := [test for test in plain if "vm" in test.marks]:

@@ -84,8 +84,8 @@ def test_a_failure_is_remembered_until_that_test_has_passed(tmp_path):
     assert after(job, one="passed", two="passed") == set()
 
 
-@pytest.mark.parametrize(("name", "tier"), [("clang-tidy", Tier.RELEASE), ("lab/test_upgrade", Tier.RELEASE), ("lab/test_nodes", Tier.FULL),
-                                            ("lab/test_nodes", Tier.SHORT), ("lab/test_nodes", Tier.LONG), ("an hour of faults", Tier.LONG)])
+@pytest.mark.parametrize(("name", "tier"), [("clang-tidy", Tier.RELEASE), ("lab/test_upgrade", Tier.RELEASE), ("lab/test_backup", Tier.FULL),
+                                            ("lab/test_backup", Tier.SHORT), ("lab/test_backup", Tier.LONG), ("an hour of faults", Tier.LONG)])
 def test_a_job_that_failed_as_a_whole_must_pass_in_the_same_size(lab, name, tier):
     def sized(tier):
         return [job for job in without_ctest(lab, tier) if job.name == name]

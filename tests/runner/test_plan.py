@@ -7,7 +7,7 @@ import pytest
 from job import ROOT, Tier
 from plan import plan
 from plan_pytest import ASAN, FULL_MACHINES, tier_of, within
-from reports import PytestReport
+from reports import CtestReport, PytestReport
 
 
 def jobs(lab, tier):
@@ -37,15 +37,28 @@ def test_the_full_run_has_each_machine_of_its_list(lab):
     assert {f"{test.file.stem}.{test.name}" for test in lab if "vm" in test.marks and tier_of(test) == Tier.FULL} == set(FULL_MACHINES)
 
 
-@pytest.mark.parametrize("tier", Tier)
+@pytest.mark.parametrize("tier", [Tier.FULL, Tier.RELEASE, Tier.LONG])
 def test_the_daemon_runs_under_sanitizers(lab, tier):
     names = {job.name for job in jobs(lab, tier) if job.env.get("PXE_BUILD") == str(ROOT / ASAN)}
     assert names >= {"lab/test_failover+asan", "lab/test_drain+asan", "lab/test_api+asan"}
 
 
+def test_the_full_run_has_each_marked_test_under_sanitizers(lab):
+    planned = [test for job in jobs(lab, Tier.FULL) if job.env.get("PXE_BUILD") == str(ROOT / ASAN) for test in job.report.tests]
+    assert [test for test in within(lab, Tier.FULL) if "sanitized" in test.marks and test not in planned] == []
+
+
+@pytest.mark.parametrize(("tier", "selections"), [
+    (Tier.SHORT, {"-L codecs"}),
+    (Tier.FULL, {"-L codecs", "-L unit -LE codecs", "-L corpus -LE codecs", "-C full -L slow"})])
+def test_unit_tests_and_corpora_run_under_sanitizers(lab, tier, selections):
+    reports = [job.report for job in jobs(lab, tier) if isinstance(job.report, CtestReport) and job.needs == [ASAN]]
+    assert {" ".join(report.selection[3:]) for report in reports} == selections
+
+
 def test_each_lab_test_is_planned(lab):
-    for tier in (Tier.SHORT, Tier.FULL):
-        assert lab_tests_in(jobs(lab, tier)) == len(within(lab, tier))
+    assert lab_tests_in(jobs(lab, Tier.SHORT)) == len(short(lab))
+    assert lab_tests_in(jobs(lab, Tier.FULL)) == len(within(lab, Tier.FULL)) + sum("sanitized" in test.marks for test in short(lab))
     assert lab_tests_in(jobs(lab, Tier.RELEASE)) == len(lab) + sum("sanitized" in test.marks for test in lab)
 
 
