@@ -1,6 +1,7 @@
 """An upgrade does not finish by itself while that would hand a declared host an erasing profile (P10)."""
 
 import os
+import shutil
 import signal
 import struct
 import subprocess
@@ -11,6 +12,7 @@ from pathlib import Path
 import pytest
 from conftest import BUILD, ROOT, finish, make_lab
 from rawclient import RawClient
+from serving import refusal
 from test_serials import restore
 
 from lab import remove, wait_for
@@ -29,34 +31,43 @@ hosts: [{name: ledger7, circuit_id: ['text:Gi7'], ip: 10.60.0.7, boot: local}]
 
 
 @pytest.fixture
-def node(tmp_path):
-    """At the level of 0.4.0. The host ledger7 is declared by its switch port, with an address in another subnet than the one that installs."""
+def lab():
     name = f"pxh{os.getpid()}"
     try:
         lab = make_lab(name, 1)
         lab.form()
-        node = lab.nodes[0]
-        with tarfile.open(ROOT / "tests/golden/0.4.0.tar.gz") as archive:
-            (tmp_path / "old.pxb").write_bytes(archive.extractfile("golden.pxb").read())
-        restore(node, tmp_path / "old.pxb")
-        assert node.kill(signal.SIGTERM) == 0
-        node.clock = node.dir / "run" / "clock"
-        node.clock.write_bytes(struct.pack("qqq", 0, 1, 0))
-        node.clock.chmod(0o644)
-        node.environment = {"LD_PRELOAD": str(Path(BUILD) / "tests" / "set_clock.so"), "PXE_CLOCK": str(node.clock)}
-        node.start()
-        lab.wait_serving()
-        (tmp_path / "os").mkdir()
-        (tmp_path / "os" / "linux").write_text("linux" * 100)
-        (tmp_path / "site.yaml").write_text(SITE)
-        node.pxectl("cluster", "known", "--yes")
-        node.pxectl("image", "add-loaders", "ipxe")
-        node.pxectl("apply", "-f", tmp_path / "site.yaml")
-        node.pxectl("cluster", "set", "hold-upgrade=no")
-        yield node
+        yield lab
         finish(lab)
     finally:
         remove(name)
+
+
+def restore_release(node, release, backup, folder):
+    with tarfile.open(ROOT / f"tests/golden/{release}.tar.gz") as archive:
+        (folder / "old.pxb").write_bytes(archive.extractfile(backup).read())
+    restore(node, folder / "old.pxb")
+
+
+@pytest.fixture
+def node(lab, tmp_path):
+    """At the level of 0.4.0. The host ledger7 is declared by its switch port, with an address in another subnet than the one that installs."""
+    node = lab.nodes[0]
+    restore_release(node, "0.4.0", "golden.pxb", tmp_path)
+    assert node.kill(signal.SIGTERM) == 0
+    node.clock = node.dir / "run" / "clock"
+    node.clock.write_bytes(struct.pack("qqq", 0, 1, 0))
+    node.clock.chmod(0o644)
+    node.environment = {"LD_PRELOAD": str(Path(BUILD) / "tests" / "set_clock.so"), "PXE_CLOCK": str(node.clock)}
+    node.start()
+    lab.wait_serving()
+    (tmp_path / "os").mkdir()
+    (tmp_path / "os" / "linux").write_text("linux" * 100)
+    (tmp_path / "site.yaml").write_text(SITE)
+    node.pxectl("cluster", "known", "--yes")
+    node.pxectl("image", "add-loaders", "ipxe")
+    node.pxectl("apply", "-f", tmp_path / "site.yaml")
+    node.pxectl("cluster", "set", "hold-upgrade=no")
+    return node
 
 
 def level(node):
@@ -108,3 +119,20 @@ def test_force_finishes_the_upgrade_in_spite_of_the_host(node):
     assert "ledger7" in node.pxectl("cluster", "upgrade", "--yes", "--force").stderr and level(node) > 4
     node.pxectl("host", "set", "ledger7", "--mac", MAC)
     assert ".efi" not in boot_file(machine)
+
+
+def test_serve_does_not_convert_a_directory_with_a_host_at_risk(lab, tmp_path):
+    node, kept = lab.nodes[0], lab.dir / "kept"
+    restore_release(node, "0.3.0", "expect/pxe1.pxb", tmp_path)
+    node.pxectl("subnet", "add", "production", "10.60.0.0/24")
+    node.pxectl("host", "add", "ledger7", "--circuit", "Gi7", "--ip", "10.60.0.7", "--profile", "local")
+    (tmp_path / "script").write_text("#!ipxe\nchain http://10.77.0.1/install\n")
+    node.pxectl("profile", "add", "new-machines", "--script", tmp_path / "script")
+    node.pxectl("subnet", "set", "lab", "--profile", "new-machines")
+    node.pxectl("cluster", "set", "hold-upgrade=no")
+    assert node.kill(signal.SIGTERM) == 0
+    shutil.copytree(node.conf, kept)
+    shutil.copytree(node.dir / "data", kept / "state")
+    code, messages = refusal(node, "--data", kept, "--interface", "eth0")
+    assert code == CONFLICT and "host ledger7" in messages and "add --yes" in messages, messages
+    node.start()
