@@ -9,8 +9,9 @@ from pathlib import Path
 
 from golden_make_boots import record_boots
 from golden_shown import BUILD, lab_name, shown, start_alone
-from golden_site import CREDENTIALS, SECRETS, Site
+from golden_site import BOUND_CLIENT_ID, BOUND_MAC, CREDENTIALS, SECRETS, Site
 from lab import Lab, Node, run, wait_for
+from publishers import Key, Mirror, trust
 from rawclient import RawClient
 
 SITE = Path(__file__).resolve().parent / "site.yaml"
@@ -66,6 +67,17 @@ def configure(lab: Lab) -> None:
             raise SystemExit(f"this was to be refused: pxectl {line}")
 
 
+def add_by_name(lab: Lab) -> None:
+    """An image that records its origin."""
+    one, directory = lab.nodes[0], lab.dir / "mirror"
+    directory.mkdir()
+    with Key("Test publisher") as key:
+        mirror = Mirror(directory, key)
+        mirror.debian("13")
+    trust(one.conf, key)
+    one.pxectl("image", "add", "by-name", "debian:13", "--mirror", directory / mirror.base("debian:13"))
+
+
 def store_credentials(site: Site) -> None:
     """Each kind of secret and key. What the cluster shows only once is kept for the check."""
     lab, one = site.lab, site.lab.nodes[0]
@@ -114,6 +126,7 @@ def lease(site: Site, raws: dict[str, RawClient]) -> dict[str, dict]:
     wait_for("reserves", lambda: all(int(n["reserve_held"]) > 0 for n in one.json("status")["nodes"]))
     bound = {name: raws[name].lease(options={**FIRMWARE, **(UUID_OF_N01 if name == "c1" else {})})
              for name in CLIENTS if name not in ("u3", "u4")}
+    raws["u3"].lease(mac=BOUND_MAC, options={**FIRMWARE, "61": BOUND_CLIENT_ID})
     raws["u3"].discover()
     raws["u2"].ask("send", type="decline", requested=bound["u2"]["ip"], server=bound["u2"]["server"])
     on_vlan = site.vlan_client("vlan", "52:54:00:bb:00:05")
@@ -147,6 +160,7 @@ def record(lab: Lab) -> None:
     site = Site(lab)
     lab.form("golden")
     configure(lab)
+    add_by_name(lab)
     store_credentials(site)
     raws = {name: RawClient(lab.client(name, mac)) for name, mac in CLIENTS.items()}
     bound = lease(site, raws)

@@ -2,7 +2,7 @@
 
 import json
 
-from golden_site import DISK_IMAGE, PERMIT, REMOVED_MAC, Site
+from golden_site import ADOPTED_MACS, DISK_IMAGE, PERMIT, REMOVED_MAC, Site
 from disk_images import MIB, push_placeholder_agent
 from lab import run, wait_for
 from ssh_keys import KEY
@@ -61,10 +61,28 @@ def boots_with_secrets(site: Site) -> None:
     site.seed("secrets-given")
 
 
-def send_inventory(site: Site, mac: str) -> None:
+def first_boots(site: Site) -> None:
+    """Two installed systems, of which one has reported a failed first boot and the other nothing yet."""
+    for host in ("awaits-first-boot", "failed-first-boot"):
+        site.node.pxectl("boot", "once", host, "hands-over")
+        site.script(host)
+        site.keep_report_path(host)
+        site.report(host, PERMIT)
+        site.report(host, "status=ok")
+        site.wait_once(host, "DONE")
+    site.report_first_boot("failed-first-boot", "result=failed&text=no+mirror")
+    wait_for("the first boot's report", lambda: site.first_boot("failed-first-boot") == "FAILED")
+
+
+def woken_host(site: Site) -> None:
+    site.node.pxectl("boot", "once", "woken", "install", "--wake")
+    site.wait_armed("woken")
+
+
+def send_inventory(site: Site, mac: str, *other_macs: str) -> None:
     """The cluster takes a report only from a machine that it has seen."""
     site.lease4(site.machine, mac)
-    report = json.dumps(HARDWARE | {"nics": [NIC | {"mac": mac}]})
+    report = json.dumps(HARDWARE | {"nics": [NIC | {"name": f"eth{index}", "mac": each} for index, each in enumerate((mac, *other_macs))]})
     wait_for("the cluster to take the inventory", lambda: site.get(f"@hardware/{mac}", "-d", report) == "ok\n")
 
 
@@ -76,6 +94,8 @@ def inventories(site: Site) -> None:
     send_inventory(site, site.mac("inspected"))
     send_inventory(site, UNKNOWN_MAC)
     site.wait_once("inspected", "DONE")
+    send_inventory(site, *ADOPTED_MACS)
+    site.node.pxectl("host", "adopt", "adopted", "--mac", ADOPTED_MACS[0])
 
 
 def disk_image(site: Site) -> None:
@@ -92,6 +112,8 @@ def record_boots(site: Site) -> None:
     installations(site)
     erasures(site)
     rollouts(site)
+    woken_host(site)
+    first_boots(site)
     boots_with_secrets(site)
     inventories(site)
     disk_image(site)

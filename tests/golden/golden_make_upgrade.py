@@ -58,6 +58,7 @@ def recover(lab: Lab) -> None:
     lab.wait_serving()
     one.pxectl("cluster", "known", "--yes")
     one.pxectl("cluster", "serials-known", "--yes")
+    one.pxectl("key", "confirm", "robot")
     one.kill(signal.SIGTERM)
 
 

@@ -24,6 +24,9 @@ RECEIVER_PORTS = {"ops": 8080, "gone": 8081}
 MACHINE_IP = "10.77.0.40"  # reserved for the host secrets-given
 
 REMOVED_MAC = "52:54:00:60:10:02"  # its host was removed during an installation
+BOUND_MAC = "52:54:00:60:12:01"  # the machine of the host by-client-id
+BOUND_CLIENT_ID = "ff00000002"
+ADOPTED_MACS = ("52:54:00:60:13:01", "52:54:00:60:13:02")  # only the inventory lists the second one
 PERMIT = "status=permit&boot_id=1&disk=sda&bytes=480000000000&model=SSD&serial=S1"
 
 
@@ -135,6 +138,18 @@ class Site:
 
     def report(self, host: str, query: str) -> str:
         return self.get(f"phone-home/{self.mac(host)}?{query}")
+
+    def keep_report_path(self, host: str) -> None:
+        """An installed system keeps the URL with the token of its try, without which its report is ignored."""
+        path, = re.findall(r"^report=http://[^/]+/(.*)", self.get(f"t/{self.mac(host)}/answers"), re.M)
+        (self.lab.dir / "expect" / f"{host}.report").write_text(path)
+
+    def report_first_boot(self, host: str, form: str) -> str:
+        path = (self.lab.dir / "expect" / f"{host}.report").read_text()
+        return self.get(f"{path}?status=first-boot", "-d", form)
+
+    def first_boot(self, host: str) -> str:
+        return self.node.json("boot", "show", host)["first_boot"]["state"].removeprefix("FIRST_BOOT_")
 
     def wait_armed(self, host: str) -> None:
         """For a host of a rollout, which has no one-time boot before its turn."""

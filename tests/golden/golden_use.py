@@ -7,7 +7,7 @@ import json
 import re
 from collections.abc import Iterator
 
-from golden_site import CREDENTIALS, DISK_IMAGE, PERMIT, REMOVED_MAC, SECRETS, Site
+from golden_site import BOUND_MAC, CREDENTIALS, DISK_IMAGE, PERMIT, REMOVED_MAC, SECRETS, Site
 from disk_images import MIB, outcome, start_agent
 from lab import wait_for, wait_without
 from ssh_keys import KEY
@@ -75,6 +75,26 @@ def rollouts(site: Site) -> Iterator[str]:
         yield from expect(f"the permit of {host}", site.report(host, PERMIT), "granted\n")
         site.report(host, "status=ok")
     wait_for("the rollout to finish", lambda: states() == ["DONE", "DONE"])
+
+
+def bindings(site: Site) -> Iterator[str]:
+    """Only the stored binding connects the MAC address with the host that is declared by client identifier."""
+    site.node.pxectl("host", "set", "by-client-id", "--profile", "script")
+    if "echo by-client-id " not in (script := site.get(f"boot/{BOUND_MAC}.ipxe")):
+        yield f"the machine of by-client-id does not get its host's script: {script!r}"
+
+
+def first_boots(site: Site) -> Iterator[str]:
+    yield from expect("the stored first boot", site.first_boot("failed-first-boot"), "FAILED")
+    site.report_first_boot("awaits-first-boot", "result=ok")
+    yield from expect("the first boot after its report", site.first_boot("awaits-first-boot"), "SUCCEEDED")
+
+
+def woken_host(site: Site) -> Iterator[str]:
+    if "vmlinuz" not in site.script("woken"):
+        yield "the installation of the woken host does not start"
+    site.report("woken", "status=ok")
+    yield from expect("the woken host after its report", site.wait_once("woken", "DONE", "FAILED")["state"], "ONCE_DONE")
 
 
 def tasks(site: Site) -> Iterator[str]:
@@ -149,5 +169,6 @@ def credentials(site: Site) -> Iterator[str]:
 
 def check_use(site: Site) -> list[str]:
     version = tuple(map(int, re.findall(r"\d+", (site.lab.dir / "expect" / "version").read_text())[:3]))
-    added = (permits, locks, rollouts, tasks) if version >= (0, 4, 0) else ()
+    since = {(0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host)}
+    added = [check for first, checks in since.items() if version >= first for check in checks]
     return [text for check in (journal, addresses, *added, installations, secrets, inventory, disk_image, credentials) for text in check(site)]
