@@ -34,6 +34,11 @@ static const char *const released[] = {
 	"276095720e3a70db", /* autoinst.xml */
 	"0bd4644352c1fd09", /* profile.jsonnet */
 	"53b763650e2ae046", /* ESXi's ks.cfg */
+	"34de0ae1bbebaa09", /* 0.5.0: preseed.cfg */
+	"8583f4921572416a", /* ks.cfg */
+	"2ec94e73a15f7fc9", /* user-data */
+	"6d21ecae1ae98253", /* autoinst.xml */
+	"fac2a2c6ad6868ae", /* ESXi's ks.cfg */
 };
 
 static void make_secret(char **text, const char *name)
