@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks the README and the manual against the product: every `pxectl` command and option exists, every link and source path resolves, the
-generated pages are current, the manual is not longer than WORDS_MAX, and neither the pages nor the product's messages use the phrases in DIALECT.
+generated pages are current, no page of the manual is longer than WORDS_MAX, and neither the pages nor the product's messages use the phrases in DIALECT.
 
     tests/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md, the tables of systems.md, support.md and modes.md,
@@ -24,7 +24,8 @@ SYSTEMS = MANUAL / "systems.md"
 SUPPORT = MANUAL / "support.md"
 MODES = MANUAL / "modes.md"
 LIFE = MANUAL / "installation-life.md"
-WORDS_MAX = 48000  # of the manual without the reference and the diagram, as wc -w counts them
+WORDS_MAX = 1800  # of one page without its diagrams, as wc -w counts them
+LOOKUP_PAGES = ("api.md", "changelog.md", "figures.md", "reference.md", "upgrade.md")  # these may be longer
 PRODUCT = ("proto", "store", "node", "ctl", "deploy/pages")
 SOURCE_DIRECTORIES = ("proto/", "store/", "node/", "ctl/", "deploy/", "tests/")
 SOURCE_SUFFIXES = (".c", ".h", ".js", ".proto", ".py")
@@ -145,9 +146,10 @@ def unlisted_pages() -> Iterator[str]:
 
 
 def excess_words() -> Iterator[str]:
-    words = sum(len(re.sub(r"(?s)```mermaid.*?```", "", page.read_text()).split()) for page in MANUAL.glob("*.md") if page != REFERENCE)
-    if words > WORDS_MAX:
-        yield f"the manual has {words} words besides the reference, and may have {WORDS_MAX}: remove repetition, or move internals to a README"
+    for page in sorted(MANUAL.glob("*.md")):
+        words = len(re.sub(r"(?s)```mermaid.*?```", "", page.read_text()).split())
+        if words > WORDS_MAX and page.name not in LOOKUP_PAGES:
+            yield f"{page.relative_to(ROOT)} has {words} words, and may have {WORDS_MAX}: split it into pages with one subject each"
 
 
 def table(titles: list[str], rows: list[list[str]]) -> str:
