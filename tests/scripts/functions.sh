@@ -117,11 +117,16 @@ upload() {
 		echo "$id"
 }
 
-# play FILE [OPTION...]: runs a playbook with the release's collection, or that in $FROM, and prints the result of each task as JSON.
-play() {
+# with_collection COMMAND...: runs a command of Ansible with the release's collection, or that in $FROM.
+with_collection() {
 	rm -rf ansible_collections && mkdir -p ansible_collections/pxecluster && cp -r "${FROM:-$RELEASE}/ansible" ansible_collections/pxecluster/pxe &&
-		PXE_API_URL=https://$IP:7443 PXE_API_CA=ca.pem PXE_API_TOKEN=$(cat admin.token) ANSIBLE_COLLECTIONS_PATH=$PWD ANSIBLE_PIPELINING=yes \
-		ANSIBLE_STDOUT_CALLBACK=oneline ansible-playbook -i localhost, -c local -e ansible_python_interpreter=/usr/bin/python3 "$@" |
+		PXE_API_URL=https://$IP:7443 PXE_API_CA=ca.pem PXE_API_TOKEN=$(cat admin.token) ANSIBLE_COLLECTIONS_PATH=$PWD "$@"
+}
+
+# play FILE [OPTION...]: runs a playbook, and prints the result of each task as JSON.
+play() {
+	ANSIBLE_PIPELINING=yes ANSIBLE_STDOUT_CALLBACK=oneline \
+		with_collection ansible-playbook -i localhost, -c local -e ansible_python_interpreter=/usr/bin/python3 "$@" |
 		sed -nE 's/^localhost \| ([A-Z]+)!? => (.*)/{"outcome": "\1", "result": \2}/p'
 }
 
@@ -169,4 +174,50 @@ with_receiver() {
 	kill "$receiver"
 	wait "$receiver"
 	return "$code"
+}
+
+# phase HOST...: prints the phase of each host's one-time boot, and what has stopped it.
+phase() {
+	local host
+	for host; do pxectl -o json boot show "$host" | jq -r '"\(.host) \(.phase) \(.stop)"' || return; done
+}
+
+# ends HOST STATUS: waits until the host is armed. Its machine then starts, and reports the status.
+ends() { reaches "$1" ARMED >&2 && installs "$1" && report "$1" "status=$2"; }
+
+# rollout_is NUMBER STATE [HOST_STATE...]: waits until the rollout and its first hosts have these states, and prints those of all its hosts.
+rollout_is() {
+	await holds "[.rollouts[0].state, .hosts[].state] | map(sub(\"^ROLLOUT_(HOST_)?\"; \"\")) | join(\" \") | startswith(\"${*:2}\")" rollout show "$1" &&
+		pxectl -o json rollout show "$1" | jq -r '.hosts[] | "\(.host) \(.state)"'
+}
+
+# outcome WORD...: runs pxectl, and prints only the kinds of the errors in its report.
+outcome() { pxectl -o json "$@" | jq -s '{errors: [.[].errors[]?.kind] | unique}'; }
+
+# leased MAC [OPTION...]: like `lease`, but prints only the address and the host name.
+leased() { lease "$@" | grep -oE '\<(ip|hostname)=[^ ]*'; }
+
+hex() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n'; }
+
+# port CIRCUIT REMOTE_ID: prints the argument of `lease -x` that stands for the option 82 of a switch.
+port() { printf '0x52:01%02x%s02%02x%s' "${#1}" "$(hex "$1")" "${#2}" "$(hex "$2")"; }
+
+# inspected HOST MAC...: reports an inventory with these cards for a machine that has requested an address.
+inspected() {
+	jq -n '{vendor: "Acme", memory_bytes: 68719476736, disks: [{name: "sda", bytes: 480000000000, type: "ssd", serial: "S1"},
+		{name: "nvme0n1", bytes: 960000000000, type: "nvme", serial: "N1"}],
+		nics: [$ARGS.positional | to_entries[] | {name: "eno\(.key)", mac: .value, link: true}]}' \
+		--args "${@:2}" > "$1.json" && await fetch "/@hardware/$(mac "$1")" -f -d "@$1.json"
+}
+
+# first_boot HOST FORM: reports as the installed system does, at the URL in the template `home`.
+first_boot() { curl -s -m "$PATIENCE" -d "$2" -w '[%{http_code}]\n' "$(cat "$1.home")?status=first-boot"; }
+
+# gets_script HOST TEXT: whether the template `files` has the text when the host fetches it from its own address. Saves the template `home`.
+gets_script() {
+	local address
+	address=$(pxectl -o json host show "$1" | jq -r .ip) && ip -n "$CLIENT" address add "$address/24" dev eth0 || return
+	ip netns exec "$CLIENT" curl -s -m "$PATIENCE" "http://$IP/t/$(mac "$1")/home" -o "$1.home" "http://$IP/t/$(mac "$1")/files" -o "$1.files"
+	ip -n "$CLIENT" address flush dev eth0
+	grep -qF "$2" "$1.files"
 }
