@@ -206,7 +206,8 @@ static const struct command_option adopt_options[] = {
 const struct command machine_commands[] = {
 	{"host", "adopt", "NAME", 1, 1,
 		"declare a machine that was seen, or the next unknown one, as a host",
-		"The host gets the machine's MAC address and those of its inventory.\n"
+		"The host gets the machine's MAC address and those of its inventory. Another "
+		"host may take over the latter.\n"
 		"If the host already exists, these replace its own.",
 		"  pxectl host adopt n21 --next --ip auto --group compute", OPTIONS(adopt_options),
 		machine_adopt},

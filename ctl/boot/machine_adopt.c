@@ -17,6 +17,10 @@
 #define RECORD_POLLS   20
 #define RECORD_POLL_MS 100
 
+/* Each feature level keeps the behavior of its release. */
+#define LEVEL_TAKES_CARDS 5 /* the host also gets the cards of the inventory */
+#define LEVEL_MARKS_CARDS 6 /* they are marked as such (proto/msg/msg_cards.h) */
+
 struct adoption {
 	const Pxe__ObjectList *hosts;
 	const Pxe__Host *old; /* of that name; NULL: it is new */
@@ -202,8 +206,11 @@ static int declare(struct ctl *ctl, const struct invocation *in, const struct ad
 			strcmp(in->given[i].option, "serial") != 0 &&
 			strcmp(in->given[i].option, "port") != 0)
 			give(&host, in->given[i].option, in->given[i].value);
-	for (size_t i = 1; i < ids->mac_count; i++)
+	for (size_t i = 1; i < ids->mac_count && adoption->hosts->level >= LEVEL_TAKES_CARDS; i++) {
 		give(&host, "mac", ids->mac[i]);
+		if (adoption->hosts->level >= LEVEL_MARKS_CARDS)
+			give(&host, "inventory-mac", ids->mac[i]);
+	}
 	if (ids->has_other_uuid)
 		give(&host, "uuid", "none");
 	return adoption->old != NULL ? objects_set(ctl, &host) : objects_add(ctl, &host);
@@ -248,6 +255,10 @@ int machine_adopt(struct ctl *ctl, const struct invocation *in)
 	hash_table_fini(&adoption.index);
 	if (result == CTL_OK)
 		result = declare(ctl, in, &adoption, &ids);
+	if (result == CTL_OK && ids.mac_count > 1 && hosts->level < LEVEL_TAKES_CARDS)
+		ctl_hint(ctl,
+			"the other cards of its inventory remain unknown machines, which a lock does "
+			"not cover. To declare them, run pxectl cluster upgrade and adopt the machine again");
 	if (result == CTL_OK && machine != NULL && !machine->hardware->requested)
 		ctl_hint(ctl,
 			"to use its inventory in groups and templates, run: pxectl boot once %s inspect",

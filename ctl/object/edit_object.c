@@ -3,6 +3,7 @@
 
 #include "ctl/object/edit_iso.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/profile/answer_report.h"
 #include "proto/rule/profile/erases.h"
@@ -119,6 +120,8 @@ int edit_object(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *
 
 	if (of == OF(PROFILE))
 		return edit_profile(ctl, in, (Pxe__Profile *)(void *)object);
+	if (of == OF(HOST) && command_text(in, "mac") != NULL)
+		msg_cards_clear_marks((Pxe__Host *)(void *)object);
 	result = edit_fields(ctl, in, object);
 	if (result == CTL_OK && of == OF(POOL) &&
 		(pool->subnet[0] == '\0' || pool->first_ip.len == 0)) {

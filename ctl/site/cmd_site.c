@@ -8,6 +8,7 @@
 #include "ctl/site/apply/site_plan_json.h"
 #include "ctl/site/check/site_check.h"
 #include "ctl/site/export/site_write.h"
+#include "ctl/site/plan/site_cards.h"
 #include "ctl/site/plan/site_columns.h"
 #include "ctl/site/plan/site_commit.h"
 #include "ctl/site/plan/site_merge.h"
@@ -215,6 +216,7 @@ static int run_plan(struct run *run, bool is_first)
 		site_merge(run->site, &run->have);
 	if (result == CTL_OK && is_first) {
 		site_plan_rest(run->site, &run->have, run->prune, &rest);
+		site_cards_yield(run->site, &rest);
 		site_check(run->site, &rest);
 		if (site_errors(run->site) > 0)
 			excuse(run, &rest);

@@ -145,6 +145,8 @@ enum state_level {
 	STATE_LEVEL_ADDRESS_MOVES = 5,
 	/* A client gets no address that a relay uses (ClientInfo.relay_ip). */
 	STATE_LEVEL_RELAY_ADDRESSES = 5,
+	/* A host gives up a card of its inventory to a host that names it (proto/msg/msg_cards.h). */
+	STATE_LEVEL_INVENTORY_CARDS = 6,
 };
 
 /* The highest level that this program knows. */

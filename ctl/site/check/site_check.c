@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/suggest.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/field/rule.h"
 
@@ -209,6 +210,8 @@ static void see_bytes(struct site_view *view, const struct site_object *object, 
 		if (list[i].len == 0 || list[i].len > 128)
 			continue;
 		if (strcmp(key, "mac") == 0 && list[i].len <= 16) {
+			if (msg_cards_is_from_inventory((const void *)object->message, list[i]))
+				continue; /* another host may take it over */
 			snprintf(text, sizeof text, "mac %s",
 				TEXT_HWADDR(list[i].data, list[i].len));
 		} else {

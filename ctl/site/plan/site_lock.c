@@ -1,6 +1,7 @@
 #include "ctl/site/plan/site_lock.h"
 
 #include "proto/base/mem.h"
+#include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_host.h"
 #include "proto/rule/field/field.h"
@@ -62,6 +63,17 @@ static bool warn_of_host(const struct site_have *have, const Pxe__Host *old, con
 	return true;
 }
 
+/* The cluster lets a host that the plan leaves alone give up a card only if its lock still covers it. */
+static bool stays_with_host(const struct site_plan *plan, const struct site_machine *machine)
+{
+	if (machine->host == NULL || !msg_cards_is_from_inventory(machine->host, machine->id))
+		return false;
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->steps[i].before == &machine->host->base)
+			return false;
+	return true;
+}
+
 static void warn_of_group(const Pxe__Group *old, const Pxe__Group *next, struct strbuf *risks)
 {
 	if (next == NULL || !next->locked)
@@ -91,6 +103,8 @@ void site_lock_warn(const struct site_have *have, struct site_plan *plan)
 
 		while (next != NULL &&
 			(machine = site_machines_next(machines, next, &cursor)) != NULL) {
+			if (stays_with_host(plan, machine))
+				continue;
 			is_taken[machine - machines->list] = true;
 			has_warned =
 				has_warned || warn_of_host(have, machine->host, next, &plan->risks);

@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_field.h"
 #include "proto/value/edit_message.h"
@@ -241,6 +242,8 @@ static void merge_host(
 	ProtobufCMessage *old = before != NULL ? msg_copy(before) : edit_new(row->descriptor);
 	const struct field *field = NULL;
 
+	if (has_column(table, field_by_json(OF(HOST), "mac"), NULL))
+		msg_cards_clear_marks((Pxe__Host *)(void *)old);
 	while ((field = field_next(OF(HOST), field)) != NULL) {
 		if (field->type == FIELD_RESERVED)
 			merge_reserved(

@@ -1,8 +1,10 @@
 /* store/model/host/put_host.c: hosts, and the records that find them by hardware address, UUID and
  * reserved address. Pure. */
 #include "proto/base/text.h"
+#include "proto/msg/msg_cards.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/host/host_machines.h"
+#include "store/model/host/put_cards.h"
 #include "store/model/host/put_circuit.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_once.h"
@@ -42,19 +44,9 @@ static Pxe__Verdict put_check_ids(struct apply *a, const Pxe__Host *host)
 static Pxe__Verdict put_check_identity(struct apply *a, const Pxe__Host *host)
 {
 	char text[TEXT_UUID_BYTES];
-	for (size_t i = 0; i < host->n_mac; i++) {
-		const Pxe__Host *other =
-			model_host_of_mac(a->model, host->mac[i].data, host->mac[i].len);
-		if (other != NULL && strcmp(other->name, host->name) != 0)
-			return check_field(a, "mac",
-				check_cause(a, REFUSAL(CLASH), KIND(HOST), other->name,
-					internal_refuse(a, CONFLICT,
-						"mac %s belongs to host %s: " REMEDY
-						"pxectl host show %s",
-						TEXT_HWADDR(host->mac[i].data, host->mac[i].len),
-						other->name, other->name)));
-	}
-	Pxe__Verdict verdict = put_check_ids(a, host);
+	Pxe__Verdict verdict = put_cards_check(a, host);
+	if (verdict == OK)
+		verdict = put_check_ids(a, host);
 	if (verdict != OK || host->uuid.len == 0)
 		return verdict;
 	const Pxe__Host *other = internal_host_by(a->model, RECORD_HOST_UUID, host->uuid);
@@ -265,6 +257,7 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 			free(less->more_ip[i].data);
 	less->n_more_ip = kept;
 	less->n_mac = put_common(less->mac, less->n_mac, next->mac, next->n_mac);
+	msg_cards_tidy(less);
 	less->n_client_id =
 		put_common(less->client_id, less->n_client_id, next->client_id, next->n_client_id);
 	less->n_circuit_id = put_common(
@@ -339,6 +332,7 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	if (!check_boot_refs(
 		    a, "profile of the host", host->profile, host->profiles, host->n_profiles))
 		return INVALID;
+	put_cards_take(a, host);
 	put_hold_unknown(a, old, host);
 	put_hold_derived(a, old, host);
 	bool is_new = old == NULL;
@@ -351,6 +345,7 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	}
 	put_host_index(a, host, old);
 	Pxe__Host *stored = msg_copy(&host->base);
+	msg_cards_tidy(stored);
 	mutate_put(a, RECORD_HOST, &stored->base);
 	once_machine_join(a, stored, is_new);
 	return OK;

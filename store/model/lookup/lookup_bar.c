@@ -354,14 +354,36 @@ static bool lists_mac(const Pxe__Machine *machine, ProtobufCBinaryData mac)
 	return false;
 }
 
+/* Does the inventory of `inspected` show that `card` is one of its ports? */
+static bool is_port_of(const Pxe__Machine *card, const Pxe__Machine *inspected)
+{
+	return lists_mac(inspected, card->mac) && !model_uuids_differ(inspected->uuid, card->uuid);
+}
+
+bool model_inventory_covers(
+	const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	const Pxe__Machine *stored = model_machine_seen(model, mac.data, mac.len);
+	Pxe__Machine unseen = PXE__MACHINE__INIT;
+
+	unseen.mac = mac;
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Machine *own =
+			model_machine_seen(model, host->mac[i].data, host->mac[i].len);
+
+		if (own != NULL && is_port_of(stored != NULL ? stored : &unseen, own))
+			return true;
+	}
+	return false;
+}
+
 static bool bars_by_inventory(const struct inquiry *inquiry)
 {
 	const Pxe__Machine *machine = inquiry->machine, *other;
 	size_t cursor = 0;
 
 	while ((other = machine_map_next_of_trait(inquiry->model, machine->mac, &cursor)) != NULL) {
-		if (!lists_mac(other, machine->mac) ||
-			model_uuids_differ(other->uuid, machine->uuid))
+		if (!is_port_of(machine, other))
 			continue;
 		const Pxe__Host *owner = model_bound_host(inquiry->model, other);
 

@@ -32,6 +32,10 @@ bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Mac
 bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES]);
 
+/* Would a lock of the host bar the card even as another host, because the host's inventory lists it? */
+bool model_inventory_covers(
+	const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac);
+
 /* Is Machine.host a locked host? Such a name stays in the record. */
 bool model_names_locked_host(const struct model *model, const Pxe__Machine *machine);
 

@@ -288,7 +288,8 @@ def test_the_inventory_file_of_the_manual_works(site):
 
 def test_the_host_module_has_every_setting_of_a_host(site):
     site.apply(groups=[{"name": "g"}])
-    values = {"mac": [mac(9)], "uuid": "4C4C4544-0042-3510-8052-B4C04F4E3332", "client_id": ["hex:0102"], "circuit_id": ["leaf1:9"],
+    values = {"mac": [mac(9), mac(99)], "inventory_mac": [mac(99)],
+              "uuid": "4C4C4544-0042-3510-8052-B4C04F4E3332", "client_id": ["hex:0102"], "circuit_id": ["leaf1:9"],
               "remote_id": ["leaf1"], "ip": "10.77.0.58/24", "hostname": "full", "groups": ["g"], "bmc": "ipmi://10.77.0.59", "profile": "local",
               "profiles": {"uefi-x64": "menu", "bios": "wait"}, "lease": "120m", "lease_min": "1m", "lease_max": "1d", "vars": {"a": "b"},
               "options": {"root-path": "/srv", "time-offset": 3600}, "quirks": {"broadcast": True}, "more_args": "quiet", "https_boot": False,

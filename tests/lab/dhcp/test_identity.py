@@ -309,6 +309,102 @@ def test_adopt_takes_the_inventoried_ports_and_a_lock_then_covers_the_uuid(room)
     assert start(twin) == "disk"
 
 
+def adopt_two_cards(room, name):
+    """Returns the cards of a server that was adopted by the first one. Its firmware sends no UUID."""
+    first, second = room.machine(), room.machine()
+    start(first)
+    report = REPORT | {"nics": [{"name": f"eth{number}", "mac": port.mac} for number, port in enumerate((first, second))]}
+    wait_for("the machine's record", lambda: room.node.pxectl("machine", "show", first.mac, check=False).returncode == 0)
+    assert first.curl(f"http://{room.node.ip}/@hardware/{first.mac}", "-d", json.dumps(report))
+    room.node.pxectl("host", "adopt", name, "--mac", first.mac, "--profile", "live")
+    assert cards(room, name) == [first.mac, second.mac]
+    return first, second
+
+
+def cards(room, name):
+    return room.node.json("host", "show", name)["mac"]
+
+
+def declare(room, name, card, *options):
+    return room.node.pxectl("host", "add", name, "--mac", card.mac, *options, check=False)
+
+
+@full
+@pytest.mark.parametrize("way", ["add", "set", "adopt", "apply", "export"])
+def test_a_card_that_adopt_took_from_the_inventory_can_become_another_host(room, way):
+    name, other, file = f"by-{way}", f"by-{way}-data", room.lab.dir / "cards.yaml"
+    first, second = adopt_two_cards(room, name)
+    room.node.pxectl("host", "set", name, "--hostname", "changed")
+    export = room.node.pxectl("export").stdout
+    file.write_text(export)
+    room.node.pxectl("diff", "-f", file)
+    entry = f"hosts:\n  - {{name: {other}, mac: '{second.mac}', boot: live}}\n"
+    if way == "set":
+        room.node.pxectl("host", "add", other, "--client-id", "text:placeholder")
+    if way in ("apply", "export"):
+        file.write_text(export.replace("\nhosts:\n", f"\n{entry}") if way == "export" else f"version: 1\n{entry}")
+        room.node.pxectl("validate", "-f", file, check=way == "export")
+        room.node.pxectl("apply", "-f", file)
+        room.node.pxectl("diff", "-f", file)
+    else:
+        room.node.pxectl("host", way, other, "--mac", second.mac, "--profile", "live")
+    assert (cards(room, name), cards(room, other)) == ([first.mac], [second.mac])
+    assert [start(first), start(second)] == [f"live as {name}", f"live as {other}"]
+
+    file.write_text(export)
+    room.node.pxectl("diff", "-f", file)
+    room.node.pxectl("host", "adopt", name, "--mac", first.mac)
+    assert cards(room, name) == [first.mac]
+    room.arm(name)
+    assert [start(second), start(first)] == [f"live as {other}", f"install as {name}"]
+
+
+@full
+def test_a_card_that_an_operator_has_named_is_refused_to_another_host(room):
+    first, second = adopt_two_cards(room, "named")
+    assert declare(room, "rival", first).returncode == 7
+    room.node.pxectl("host", "set", "named", "--mac", first.mac, "--mac", second.mac)
+    assert declare(room, "rival", second).returncode == 7
+
+    room.node.pxectl("host", "adopt", "named", "--mac", first.mac)
+    (file := room.lab.dir / "named.yaml").write_text(f"version: 1\nhosts: [{{name: named, mac: ['{first.mac}', '{second.mac}']}}]\n")
+    room.node.pxectl("apply", "-f", file)
+    assert declare(room, "rival", second).returncode == 7
+
+    room.node.pxectl("host", "adopt", "named", "--mac", first.mac)
+    assert declare(room, "rival", second, "--profile", "missing").returncode != 0
+    assert cards(room, "named") == [first.mac, second.mac], "a refused host must take nothing"
+
+
+@full
+def test_a_card_that_becomes_another_host_is_not_armed_and_stays_under_the_lock(room):
+    first, second = adopt_two_cards(room, "armed")
+    room.arm("armed")
+    assert declare(room, "armed-data", second, "--profile", "live").returncode == 0
+    assert [start(second), start(first)] == ["live as armed-data", "install as armed"]
+
+    first, second = adopt_two_cards(room, "kept")
+    room.lock("kept")
+    assert declare(room, "kept-data", second, "--profile", "install", "--yes").returncode == 0
+    assert start(second) == "disk"
+    room.arm("kept-data")
+    assert start(second) == "disk"
+    room.lock("kept", "no")
+    assert start(second) == "install as kept-data"
+
+
+@full
+def test_a_locked_host_keeps_a_card_if_the_lock_would_not_cover_the_whole_machine(room):
+    first, second = adopt_two_cards(room, "by-card")
+    room.node.pxectl("group", "add", "card-lock", "--match", f"mac={second.mac}", "--locked", "yes")
+    assert "the locked host by-card" in declare(room, "by-card-data", second).stderr
+
+    first, second = adopt_two_cards(room, "forgotten")
+    room.lock("forgotten")
+    room.node.pxectl("machine", "remove", first.mac, "--force")
+    assert "the locked host forgotten" in declare(room, "forgotten-data", second).stderr
+
+
 @full
 def test_a_port_in_two_vlans_is_offered_an_address_of_each(room):
     """Both requests are under way at once."""

@@ -3,6 +3,7 @@
 
 HOST_FIELDS = {
     "mac": {"key": "mac", "member": "mac", "shape": "list", "help": "MAC address; may be given several times for one machine."},
+    "inventory_mac": {"key": "inventory_mac", "member": "inventory_mac", "shape": "list", "help": "Those of its MAC addresses that host adopt took from the inventory; another host may take them over."},
     "uuid": {"key": "uuid", "member": "uuid", "shape": "text", "help": "SMBIOS UUID, as dmidecode shows it."},
     "client_id": {"key": "client_id", "member": "client_id", "shape": "list", "help": "Client identifier (option 61), for a machine that is not identified by its MAC address; or none."},
     "circuit_id": {"key": "circuit_id", "member": "circuit_id", "shape": "list", "help": "Match any machine on this relay port (option 82), but only in the subnets of the host's reserved addresses, if it has any; or none."},

@@ -7,6 +7,7 @@
 #include "node/manage/api/route/api_plain.h"
 #include "proto/base/mem.h"
 #include "proto/base/word.h"
+#include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_json_read.h"
 #include "proto/rule/field/field.h"
@@ -192,6 +193,8 @@ static bool take_body(struct api_call *call, ProtobufCMessage *object)
 			"the path names %.63s and the body %.63s: objects cannot be renamed here; "
 			"create a new one and remove the old one",
 			call->name, name);
+	if (call->route->kind == KIND(HOST) && json_object_get(call->body, "mac") != NULL)
+		msg_cards_clear_marks((Pxe__Host *)(void *)object);
 	return call->is_form ? take_form(call, object)
 			     : api_build_body(object, call->body, &call->answer);
 }

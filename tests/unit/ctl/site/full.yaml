@@ -154,6 +154,7 @@ groups:
 hosts:
   - name: n01
     mac: ["52:54:00:aa:00:01", "52:54:00:aa:00:02"]
+    inventory_mac: ["52:54:00:aa:00:02"]
     uuid: 4c4c4544-0051-3510-8052-b4c04f4d3133
     client_id: ["01:52:54:00:aa:00:01", "text:deadbeef"]
     circuit_id: [port7, 0aff]

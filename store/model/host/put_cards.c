@@ -1,0 +1,92 @@
+#include "store/model/host/put_cards.h"
+
+#include "proto/base/text.h"
+#include "proto/msg/msg_cards.h"
+#include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_once.h"
+
+#include <string.h>
+
+static const ProtobufCBinaryData no_mac = {0, NULL};
+
+static const Pxe__Host *other_owner(const struct apply *a, const Pxe__Host *host, size_t index)
+{
+	const Pxe__Host *owner =
+		model_host_of_mac(a->model, host->mac[index].data, host->mac[index].len);
+
+	return owner != NULL && strcmp(owner->name, host->name) != 0 ? owner : NULL;
+}
+
+/* Returns a copy of `owner` without the cards that it gives up to `host`. */
+static Pxe__Host *rest_of(const Pxe__Host *owner, const Pxe__Host *host)
+{
+	Pxe__Host *rest = msg_copy(&owner->base);
+
+	for (size_t i = owner->n_mac; i-- > 0;)
+		if (msg_cards_is_from_inventory(owner, owner->mac[i]) &&
+			internal_has_bytes(host->mac, host->n_mac, owner->mac[i]))
+			msg_cards_remove(rest, i);
+	return rest;
+}
+
+/* After the move, a lock reaches the card only through the inventory, and a group that matched only
+ * this card no longer locks the other ones [P10]. */
+static bool escapes_lock(
+	const struct apply *a, const Pxe__Host *owner, const Pxe__Host *host, size_t index)
+{
+	char lock[MODEL_LOCK_BYTES];
+
+	if (!model_is_locked(a->model, owner, no_mac, lock))
+		return false;
+	Pxe__Host *rest = rest_of(owner, host);
+	const bool stays_covered = model_is_locked(a->model, rest, no_mac, lock) &&
+				   model_inventory_covers(a->model, rest, host->mac[index]);
+
+	pxe__host__free_unpacked(rest, NULL);
+	return !stays_covered;
+}
+
+static Pxe__Verdict check_card(
+	struct apply *a, const Pxe__Host *owner, const Pxe__Host *host, size_t index)
+{
+	const ProtobufCBinaryData mac = host->mac[index];
+
+	if (!state_level_is(a->model, STATE_LEVEL_INVENTORY_CARDS) ||
+		!msg_cards_is_from_inventory(owner, mac) || msg_cards_is_from_inventory(host, mac))
+		return internal_refuse(a, CONFLICT,
+			"mac %s belongs to host %s: " REMEDY "pxectl host show %s",
+			TEXT_HWADDR(mac.data, mac.len), owner->name, owner->name);
+	if (escapes_lock(a, owner, host, index))
+		return internal_refuse(a, CONFLICT,
+			"mac %s belongs to the locked host %s, whose lock would no longer cover the whole machine: " REMEDY
+			"unlock that host first",
+			TEXT_HWADDR(mac.data, mac.len), owner->name);
+	return OK;
+}
+
+Pxe__Verdict put_cards_check(struct apply *a, const Pxe__Host *host)
+{
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Host *owner = other_owner(a, host, i);
+		const Pxe__Verdict verdict = owner != NULL ? check_card(a, owner, host, i) : OK;
+
+		if (verdict != OK)
+			return check_field(a, "mac",
+				check_cause(a, REFUSAL(CLASH), KIND(HOST), owner->name, verdict));
+	}
+	return OK;
+}
+
+void put_cards_take(struct apply *a, const Pxe__Host *host)
+{
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Host *owner = other_owner(a, host, i);
+
+		if (owner == NULL)
+			continue;
+		Pxe__Host *rest = rest_of(owner, host);
+
+		put_host_yield(a, owner, rest, true);
+		pxe__host__free_unpacked(rest, NULL);
+	}
+}
