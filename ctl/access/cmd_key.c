@@ -12,6 +12,7 @@
 #include "proto/base/ip_port.h"
 #include "proto/base/text.h"
 #include "proto/cred/token.h"
+#include "proto/msg/msg_key.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -55,12 +56,21 @@ static const char *state_name(const Pxe__Operator *key, uint64_t now_ms)
 	return key->suspended ? "suspended" : has_expired(key, now_ms) ? "expired" : "valid";
 }
 
+/* `name` may be a pattern, or NULL for all keys. */
+static int fetch_decoded(struct ctl *ctl, const char *name, const Pxe__ObjectList **ret_list)
+{
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, name, ret_list);
+
+	for (size_t i = 0; result == CTL_OK && i < (*ret_list)->n_operators; i++)
+		*(*ret_list)->operators[i] = msg_key_decode((*ret_list)->operators[i]);
+	return result;
+}
+
 static int cmd_key_list(struct ctl *ctl, const struct invocation *in)
 {
 	char text[SHOW_BYTES], hex[SHOW_BYTES];
 	const Pxe__ObjectList *list;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR,
-		in->arg_count > 0 ? in->args[0] : NULL, &list);
+	int result = fetch_decoded(ctl, in->arg_count > 0 ? in->args[0] : NULL, &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -89,7 +99,7 @@ static int cmd_key_show(struct ctl *ctl, const struct invocation *in)
 {
 	char text[SHOW_BYTES];
 	const Pxe__ObjectList *list;
-	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, in->args[0], &list);
+	int result = fetch_decoded(ctl, in->args[0], &list);
 
 	if (result != CTL_OK)
 		return result;
@@ -292,6 +302,12 @@ static int set_key(struct ctl *ctl, const struct invocation *in, const Pxe__Obje
 
 	if (result == CTL_OK && command_text(in, "expires") != NULL)
 		result = read_expiry(ctl, in, now_ms, &key.expires_ms);
+	if (result == CTL_OK && msg_key_is_suspended_by_expiry(&key)) {
+		return ctl_fail(ctl, CTL_USAGE,
+			"key %s was suspended below feature level 5, and cannot be changed in that state. "
+			"Add --expires TIME|never, which also confirms it",
+			key.name);
+	}
 	if (result == CTL_OK && has_expired(&key, now_ms)) {
 		return ctl_fail(ctl, CTL_USAGE, "key %s has expired: renew it with --expires TIME",
 			key.name);
@@ -335,7 +351,7 @@ static int confirm_key(struct ctl *ctl, const char *name, const void *ctx)
 
 	(void)ctx;
 	if (result == CTL_OK)
-		result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, name, &list);
+		result = fetch_decoded(ctl, name, &list);
 	if (result != CTL_OK)
 		return result;
 	if (list->n_operators != 1)

@@ -214,10 +214,12 @@ static void tell(struct ctl *ctl, const struct node_conf *conf,
 		"  ARP probes do not cross relays: behind a relay, only machines that renew an "
 		"address get one.\n"
 		"  The old nodes do not belong to this cluster: wipe them, then join them with a "
-		"token. %s\n" OFFLINE_KEYS_NOTE "\n"
-		"  Confirming does not help remote users of pxectl, who need a new token: pxectl key revoke NAME, then "
-		"pxectl key add NAME",
-		TEXT_DURATION_SHORT(info->unknown_s * 1000), images);
+		"token. %s\n"
+		"  Remote users of pxectl need a new token, even if their key is confirmed: pxectl key revoke NAME, then "
+		"pxectl key add NAME --role %s",
+		TEXT_DURATION_SHORT(info->unknown_s * 1000), images,
+		info->level == 1 ? "admin" : "ROLE");
+	offline_tell_steps(ctl, info);
 	if (content->has_cert) {
 		ctl_note(ctl, "  Tools and browsers that use the HTTP API need its new "
 			      "certificate, once this node runs: pxectl cluster ca");

@@ -192,7 +192,9 @@ static void tell_next(struct ctl *ctl, const struct offline_info *info)
 		"  On each other node, before it comes back: stop pxed, move its configuration "
 		"and data away, and\n"
 		"  join it again:  pxectl cluster token create  (here),  pxectl cluster join "
-		"TOKEN  (there).\n" OFFLINE_KEYS_NOTE "\n"
+		"TOKEN  (there).");
+	offline_tell_steps(ctl, info);
+	ctl_note(ctl,
 		"  Machines that this copy does not know wait for up to %s; see: pxectl status",
 		TEXT_DURATION_SHORT(info->unknown_s * 1000));
 }

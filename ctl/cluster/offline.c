@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/host/process.h"
+#include "proto/rule/rule_level.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -53,7 +54,7 @@ static int read_words(char *const *words, size_t count, struct offline_info *inf
 		uint64_t *number;
 	} numbers[] = {{"self", &info->self}, {"epoch", &info->epoch}, {"applied", &info->applied},
 		{"last", &info->last}, {"stamp_ms", &info->stamp_ms}, {"leases", &info->leases},
-		{"unknown_s", &info->unknown_s}};
+		{"unknown_s", &info->unknown_s}, {"level", &info->level}};
 	const struct {
 		const char *key;
 		char *text;
@@ -236,4 +237,20 @@ void offline_record(const struct ctl *ctl, const struct offline_info *info, cons
 	ctl_record(ctl, json_pack("{s:o, s:o, s:I, s:I}", "cluster", msg_json_text(info->cluster),
 				"node", msg_json_text(node), "epoch", (json_int_t)info->epoch,
 				"leases", (json_int_t)info->leases));
+}
+
+#define LEVEL_KNOWN   2 /* brought `cluster known` */
+#define LEVEL_SERIALS 4 /* brought locks, and serials that are recorded without arming */
+
+void offline_tell_steps(struct ctl *ctl, const struct offline_info *info)
+{
+	ctl_note(ctl,
+		"  Join tokens are void, and all keys are refused, because some may have been revoked since.\n"
+		"  On this node, check pxectl key list, then run pxectl key confirm NAME or pxectl key revoke NAME.");
+	if (info->level > 0 && info->level < LEVEL_SERIALS)
+		ctl_note(ctl,
+			"  The cluster is at the feature level of %s. Before you %slock hosts or "
+			"apply once serials, run: pxectl cluster upgrade",
+			rule_level_release((uint32_t)info->level),
+			info->level < LEVEL_KNOWN ? "end the wait of new machines, " : "");
 }

@@ -11,12 +11,6 @@
 #include <sys/types.h>
 
 #define OFFLINE_MEMBERS_MAX 15
-#define OFFLINE_KEYS_NOTE                                                                          \
-	"  Join tokens are void, and all keys are refused, because some may have been revoked "    \
-	"since.\n"                                                                                 \
-	"  On this node, check pxectl key list, then run pxectl key confirm NAME or pxectl key "   \
-	"revoke NAME."
-
 #define OFFLINE_NAME_BYTES 64
 #define OFFLINE_PATH_BYTES 512
 
@@ -29,6 +23,7 @@ struct offline_member {
 struct offline_info {
 	char cluster[OFFLINE_NAME_BYTES], node[OFFLINE_NAME_BYTES];
 	uint64_t self, epoch, applied, last, stamp_ms, leases, unknown_s;
+	uint64_t level; /* 0: this pxed does not report it */
 	struct offline_member member[OFFLINE_MEMBERS_MAX];
 	size_t member_count;
 };
@@ -61,5 +56,7 @@ int offline_feed_end(const struct ctl *ctl, struct offline_process *process);
 void offline_feed_stop(struct offline_process *process);
 /* Records what a restore or a recovery has made of `node`. */
 void offline_record(const struct ctl *ctl, const struct offline_info *info, const char *node);
+/* Prints the steps that follow both a restore and a recovery, as the feature level requires them. */
+void offline_tell_steps(struct ctl *ctl, const struct offline_info *info);
 
 #endif

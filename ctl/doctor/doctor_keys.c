@@ -1,6 +1,7 @@
 /* A suspended key stops the tools that use it, perhaps long after the restore that suspended it. */
 #include "ctl/client/client.h"
 #include "ctl/doctor/doctor.h"
+#include "proto/msg/msg_key.h"
 
 void doctor_keys(struct doctor *doctor)
 {
@@ -10,7 +11,7 @@ void doctor_keys(struct doctor *doctor)
 	if (client_try_objects(doctor->ctl, PXE__OBJECT_KIND__OBJECT_OPERATOR, "", &keys) != CTL_OK)
 		return;
 	for (size_t i = 0; i < keys->n_operators; i++)
-		count += keys->operators[i]->suspended != 0;
+		count += msg_key_decode(keys->operators[i]).suspended != 0;
 	if (count > 0)
 		finding_add(&doctor->list, FINDING_WARN, "keys",
 			"%zu of %zu suspended since a restore or a recovery. Check pxectl key list, "

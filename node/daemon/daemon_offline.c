@@ -188,9 +188,11 @@ static void print_info(const struct offline *offline, uint32_t unknown, FILE *ou
 
 	fprintf(out,
 		"cluster %s\nnode %s\nself %" PRIu64 "\nepoch %" PRIu64 "\napplied %" PRIu64
-		"\nlast %" PRIu64 "\nstamp_ms %" PRIu64 "\nleases %zu\nunknown_s %" PRIu32 "\n",
+		"\nlast %" PRIu64 "\nstamp_ms %" PRIu64 "\nleases %zu\nunknown_s %" PRIu32
+		"\nlevel %" PRIu32 "\n",
 		info->cluster, info->name[0] != '\0' ? info->name : offline->conf.name, info->self,
-		info->epoch, info->applied, info->last, info->stamp_ms, info->lease_count, unknown);
+		info->epoch, info->applied, info->last, info->stamp_ms, info->lease_count, unknown,
+		info->level);
 	for (unsigned i = 0; i < info->member_count; i++) {
 		const struct replica_offline_member *member = &info->member[i];
 		fprintf(out, "member %" PRIu64 " %s %s %s\n", member->id, member->name,

@@ -1,8 +1,7 @@
 #include "store/model/apply/apply_keys.h"
 
+#include "proto/msg/msg_key.h"
 #include "store/model/update/mutate.h"
-
-#define LONG_AGO_MS 1 /* no correction of the clocks revives a key that expired then */
 
 static void withdraw_keys_and_tokens(struct apply *a)
 {
@@ -15,7 +14,7 @@ static void withdraw_keys_and_tokens(struct apply *a)
 		if (state_level_is(a->model, STATE_LEVEL_SUSPENDED_KEYS))
 			key->suspended = true;
 		else
-			key->expires_ms = LONG_AGO_MS;
+			msg_key_suspend_by_expiry(key);
 		mutate_put(a, RECORD_OPERATOR, &key->base);
 	}
 	while ((token = internal_at(a->model, RECORD_TOKEN, 0)) != NULL)

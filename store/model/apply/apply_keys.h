@@ -14,7 +14,8 @@ struct apply;
 void apply_keys_on_loss(struct apply *a);
 
 /* Follows Recover, outside the Raft log, in a state that all members will take as it is. Below
- * STATE_LEVEL_SUSPENDED_KEYS it lets the keys expire, which the nodes of earlier releases honor. */
+ * STATE_LEVEL_SUSPENDED_KEYS it suspends the keys in the form that the nodes of earlier releases honor
+ * (proto/msg/msg_key.h). */
 void apply_keys_on_loss_offline(struct model *model, const struct model_sink *sink);
 
 #endif

@@ -329,8 +329,9 @@ static void go_on(struct admin_changes *all)
 /* ---- the request */
 
 /* ADMIN_OK, or what is wrong with the n-th (from 0) in ret_text. */
-static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__AdminRequest *request,
-	const Pxe__Changes *changes, size_t *ret_index, char ret_text[ADMIN_TEXT_BYTES])
+static Pxe__AdminStatus refuse(const struct admin *admin, const struct admin_client *client,
+	const Pxe__AdminRequest *request, const Pxe__Changes *changes, size_t *ret_index,
+	char ret_text[ADMIN_TEXT_BYTES])
 {
 	*ret_index = 0;
 	size_t most = changes->together ? MODEL_SET_MAX : ADMIN_CHANGES_MAX;
@@ -360,7 +361,7 @@ static Pxe__AdminStatus refuse(const struct admin *admin, const Pxe__AdminReques
 		}
 		if (admin_level_refuse(admin, command, ret_text, ADMIN_TEXT_BYTES) != NULL)
 			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
-		refusal = admin_refuse_older_client(admin, request, command);
+		refusal = admin_refuse_doubted_serial(admin, client, request, command);
 		if (refusal != NULL) {
 			snprintf(ret_text, ADMIN_TEXT_BYTES, "%s", refusal);
 			return PXE__ADMIN_STATUS__ADMIN_REFUSED;
@@ -376,7 +377,7 @@ bool admin_changes_refuse(struct admin *admin, const struct admin_client *client
 {
 	size_t index;
 	char text[ADMIN_TEXT_BYTES];
-	Pxe__AdminStatus status = refuse(admin, request, changes, &index, text);
+	Pxe__AdminStatus status = refuse(admin, client, request, changes, &index, text);
 
 	if (status != PXE__ADMIN_STATUS__ADMIN_OK)
 		admin_reply_text(admin, client, status, "change %zu of %zu: %.600s", index + 1,

@@ -402,9 +402,11 @@ const char *admin_asker(const struct admin *admin, const struct admin_client *cl
 const char *admin_refuse_change(
 	const struct admin *admin, const Pxe__Command *command, uint64_t if_revision);
 /* A pxectl below STATE_LEVEL_PERMITS would say that a boot is armed whose serial is only recorded.
- * Returns why the command is refused, or NULL. */
-const char *admin_refuse_older_client(
-	const struct admin *admin, const Pxe__AdminRequest *request, const Pxe__Command *command);
+ * A cluster below that level would arm it, which only a newer pxectl checks by itself. Returns why the
+ * command is refused, or NULL. */
+const char *admin_refuse_doubted_serial(const struct admin *admin,
+	const struct admin_client *client, const Pxe__AdminRequest *request,
+	const Pxe__Command *command);
 /* admin_import.c: several leases of another server in a request. */
 void admin_on_import(
 	struct admin *admin, const struct admin_client *client, const Pxe__LeaseImport *request);

@@ -4,6 +4,7 @@
 
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/msg/msg_key.h"
 #include "proto/msg/once_phase.h"
 #include "proto/rule/kind.h"
 #include "proto/value/value_diff.h"
@@ -128,7 +129,7 @@ static const char *role_of(const Pxe__Operator *key)
 
 static const char *expiry_of(struct admin_values *values, const Pxe__Operator *key)
 {
-	time_t seconds = key == NULL ? 0 : (time_t)(key->expires_ms / 1000);
+	time_t seconds = key == NULL ? 0 : (time_t)(msg_key_decode(key).expires_ms / 1000);
 	char text[64];
 	struct tm utc;
 
@@ -140,7 +141,7 @@ static const char *expiry_of(struct admin_values *values, const Pxe__Operator *k
 
 static const char *suspension_of(const Pxe__Operator *key)
 {
-	return key != NULL && key->suspended ? "yes" : "";
+	return key != NULL && msg_key_decode(key).suspended ? "yes" : "";
 }
 
 /* `after` NULL: the key is revoked. */

@@ -240,6 +240,9 @@ static void find_full_links(const struct status *status, bool ret_full[MODEL_POO
 static void find_in_recovery(struct status *status)
 {
 	const Pxe__Status *message = &status->message;
+	const char *first = state_level_is(admin_model(status->admin), STATE_LEVEL_KNOWN)
+				    ? ""
+				    : "pxectl cluster upgrade, then ";
 	bool leases = false, has_fallback = false;
 	char left[TEXT_DURATION_BYTES];
 
@@ -255,16 +258,14 @@ static void find_in_recovery(struct status *status)
 		admin_status_problem(status, "recovery",
 			"new machines wait for an address for %s more, because leases from before "
 			"the restore or recovery may be unknown; " REMEDY
-			"if all machines are off: pxectl "
-			"cluster known",
-			left);
+			"if all machines are off: %spxectl cluster known",
+			left, first);
 	} else if (leases ||
 		   message->derived_subnet[0] == '\0') { /* derived addresses never wait */
 		admin_status_warn(status,
 			"leases from before the restore or recovery may be unknown: for %s more, new machines wait or get a fallback address; " REMEDY
-			"if all machines are off: pxectl "
-			"cluster known",
-			left);
+			"if all machines are off: %spxectl cluster known",
+			left, first);
 	}
 }
 

@@ -11,6 +11,7 @@
 #include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_key.h"
 #include "store/model/lookup/lookup_rollout.h"
 
 #include <inttypes.h>
@@ -168,7 +169,7 @@ static void warn_of_api_key(struct status *status)
 
 static bool count_suspended(void *count, const void *key)
 {
-	*(size_t *)count += ((const Pxe__Operator *)key)->suspended != 0;
+	*(size_t *)count += msg_key_decode(key).suspended != 0;
 	return true;
 }
 

@@ -1,4 +1,5 @@
 /* No key and no join token outlives a restore or a recovery, at any feature level. */
+#include "proto/msg/msg_key.h"
 #include "tests/unit/store/model/model_kit.h"
 
 #include "store/model/apply/apply_keys.h"
@@ -55,7 +56,11 @@ static void check_loss(uint32_t level, bool is_restore)
 
 	assert_null(internal_at(kit.model, RECORD_TOKEN, 0));
 	assert_int_equal(key->suspended, suspends);
-	assert_int_equal(key->expires_ms, suspends ? EXPIRES_MS : 1);
+	assert_int_equal(key->expires_ms, suspends ? EXPIRES_MS : EXPIRES_MS / 1000);
+	apply_keys_on_loss_offline(kit.model, &kit.sink); /* a second loss */
+	key = model_operator_of_key(kit.model, public_key);
+	assert_true(msg_key_decode(key).suspended);
+	assert_int_equal(msg_key_decode(key).expires_ms, EXPIRES_MS);
 
 	assert_int_equal(put_key(&kit), V(OK));
 	key = model_operator_of_key(kit.model, public_key);
