@@ -11,8 +11,8 @@
 #include <sys/types.h>
 
 #define OFFLINE_MEMBERS_MAX 15
-#define OFFLINE_NAME_BYTES 64
-#define OFFLINE_PATH_BYTES 512
+#define OFFLINE_NAME_BYTES  64
+#define OFFLINE_PATH_BYTES  512
 
 struct offline_member {
 	uint64_t id;
