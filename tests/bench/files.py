@@ -13,7 +13,7 @@ of their rounds the middle one counts.
   http   files in the page cache, fetched over connections that stay open (tests/storm/getters.c), beside nginx, with sendfile and without
   tftp   the same by clients as storm_tftp.h has them, beside atftpd
 
-Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build. `deploy/install test bench` installs the rivals.
+Build with -DCMAKE_BUILD_TYPE=Release and name the folder by --build. `deploy/install test full bench` installs the rivals.
 """
 
 import argparse

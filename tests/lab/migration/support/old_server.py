@@ -115,7 +115,7 @@ class OldServer(Lab):
     def start(self):
         installed = shutil.which(PROGRAMS[self.server])
         if installed is None:
-            raise LabError(f"{PROGRAMS[self.server]} is not installed: run sudo deploy/install test")
+            raise LabError(f"{PROGRAMS[self.server]} is not installed: run sudo deploy/install")
         program = shutil.copy(installed, self.dir)  # AppArmor lets the installed one read its usual folders only
         environment = {**os.environ, "KEA_LOCKFILE_DIR": "none", "KEA_PIDFILE_DIR": str(self.dir)}
         with open(self.dir / "log", "wb") as log:
