@@ -7,6 +7,7 @@ generated pages are current, no page of the manual is longer than WORDS_MAX, and
                                          the diagram of installation-life.md, and the options of Ansible's host module
 """
 
+import contextlib
 import fnmatch
 import json
 import re
@@ -53,9 +54,8 @@ TOKENS = {
 
 
 def files(pattern: str) -> list[Path]:
-    listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard", pattern], cwd=ROOT, text=True,
-                            capture_output=True, check=False).stdout.split()
-    return [ROOT / name for name in listed] or sorted(ROOT.glob(f"**/{pattern}"))
+    with contextlib.chdir(ROOT):
+        return [ROOT / name for name in runpy.run_path("tests/runner/source_tree.py")["files"](pattern)]
 
 
 def source_paths() -> list[str]:

@@ -6,7 +6,7 @@ from functools import cache
 from pathlib import PurePath
 
 from job import ROOT
-from lint import git
+from source_tree import git
 
 LAB, MATRIX = PurePath("tests/lab"), PurePath("tests/lab/matrix")
 ALL = ["unit/", "sim/", "golden/", "corpus/", "lab/"]
@@ -103,7 +103,7 @@ TABLE = {
     "ctl/system": RECIPES,
     "ctl/top": lab("top stages"),
     "ctl/webhook": lab("webhook"),
-    "deploy": lab("package container arm64 setup"),
+    "deploy": lab("package container arm64 setup host_safety"),
     "deploy/agent": AGENT,
     "deploy/ansible": lab("ansible handover scripts"),
     "deploy/completion": lab("names. package"),

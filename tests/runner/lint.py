@@ -1,7 +1,7 @@
 """Runs one linter or type checker on the files that it applies to. Call it at the top of the tree.
 
 A check applies to the files that were added after it was. Files of the release NEW_AFTER keep the checks that they had, also when
-they are edited or moved.
+they are edited or moved. Git knows which files those are; a source archive and a shallow clone rely on the list in OLDER_FILES.
 """
 
 import argparse
@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path, PurePath
 
 from api_types import declarations
+from source_tree import files, git, has_commit, releases
 
 NEW_AFTER = "0.2.0"
 STRICT_AFTER = "0.4.0"  # of JavaScript: later scripts are also formatted, and checked with TSC_STRICT
@@ -23,22 +24,11 @@ TSC_STRICT = ["--strict", "--noUnusedLocals", "--noUnusedParameters", "--noImpli
 # A module, export, name, member or enumerated value that does not exist. These findings count in every script.
 TSC_MISSING = re.compile(r"error TS(2304|2305|2307|2339|2367|2459|2551|2552|2678|2724):")
 API_TYPES = Path("build/api.d.ts")
+OLDER_FILES = Path("tests/runner/older_files")
 RECENT_COMMITS = 20
 COMPILE_COMMANDS = "build/asan"
 # Most of the analyzer's time goes into the paths beyond this bound; the scope "deep" follows them.
 ANALYZER_BOUND = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=30000")]
-
-
-def git(*words: str, codes: Sequence[int] = (0,)) -> list[str]:
-    done = subprocess.run(["git", "-c", "core.quotePath=false", *words], text=True, capture_output=True, check=False)
-    if done.returncode not in codes:
-        sys.exit(f"{done.stderr}git {words[0]} failed. The linters need a clone with its history: git fetch --unshallow")
-    return done.stdout.splitlines()
-
-
-def files(*patterns: str) -> list[str]:
-    """Also those that are not committed yet."""
-    return sorted(path for path in git("ls-files", "--cached", "--others", "--exclude-standard", "--", *patterns) if Path(path).exists())
 
 
 def containing(pattern: str, *paths: str) -> list[str]:
@@ -70,10 +60,15 @@ def changed_code(commit: str, paths: Sequence[str]) -> list[str]:
 
 
 def new_among(paths: Sequence[str], release: str = NEW_AFTER) -> list[str]:
-    releases = dict(line.split() for line in Path("deploy/releases").read_text(encoding="utf-8").splitlines() if line[:1].isdigit())
+    commit = releases()[release]
+    if not has_commit(commit):
+        if not OLDER_FILES.exists():
+            sys.exit(f"The linters need {OLDER_FILES}, or a clone with its history: git fetch --unshallow")
+        older = OLDER_FILES.read_text(encoding="utf-8").splitlines()
+        return sorted(path for path in paths if f"{release} {path}" not in older)
     # Git reports a file that was moved and much edited as deleted and added. Its name identifies it.
-    moved = {PurePath(path).name for path in git("diff", "--name-only", "--find-renames", "-l0", "--diff-filter=D", releases[release])}
-    return sorted(path for path in differing(releases[release], "A").intersection(paths) if PurePath(path).name not in moved)
+    moved = {PurePath(path).name for path in git("diff", "--name-only", "--find-renames", "-l0", "--diff-filter=D", commit)}
+    return sorted(path for path in differing(commit, "A").intersection(paths) if PurePath(path).name not in moved)
 
 
 def python_files() -> list[str]:
@@ -83,6 +78,19 @@ def python_files() -> list[str]:
 def is_python_test(path: str) -> bool:
     """The lab's folder holds tests and their fixtures; the other programs under tests/ are sources."""
     return path.startswith("tests/lab/") or PurePath(path).match("test_*.py") or PurePath(path).name == "conftest.py"
+
+
+def older_files() -> list[str]:
+    """The lines of OLDER_FILES: each file that is exempt from a check, after the release that exempts it."""
+    scripts, sources = files("*.js"), [path for path in python_files() if not is_python_test(path)]
+    checked = {NEW_AFTER: [*scripts, *sources, *files("tests/*.c", "tests/*.h")], STRICT_AFTER: scripts}
+    return [f"{release} {path}" for release, paths in checked.items() for path in sorted(set(paths).difference(new_among(paths, release)))]
+
+
+def record_older_files() -> bool:
+    lines = ["# Written by tests/runner/lint.py older-files, for source archives and shallow clones.", *older_files()]
+    OLDER_FILES.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
+    return True
 
 
 def passes(words: Sequence[str], paths: Sequence[str]) -> bool:
@@ -143,6 +151,9 @@ def clang_tidy(scope: str, most: int | None) -> bool:
     product = [path for path in sources if not path.startswith("tests/")]
     tests = new_among([path for path in sources if path.startswith("tests/")])
     if scope == "recent":
+        if not has_commit("HEAD"):
+            print("A source archive has no recent changes. To check all of its files: tests/runner/lint.py clang-tidy")
+            return True
         since = git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1]
         product, tests = changed_code(since, product), changed_code(since, tests)
         if most is not None:
@@ -173,6 +184,7 @@ def main() -> int:
         "clang-tidy": lambda: clang_tidy(args.scope, args.most),
         "flake8": lambda: passes(["flake8", "--max-line-length=150"], python_files()),
         "mypy": mypy,
+        "older-files": record_older_files,
         "shellcheck": shellcheck,
         "tsc": lambda: tsc(args.openapi)}
     parser = argparse.ArgumentParser(description=__doc__)

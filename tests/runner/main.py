@@ -14,11 +14,11 @@ import failures
 from choose import Wanted, joined, matches, matching, names_in, narrowed, with_prerequisites
 from collect import Collected, CollectionError, collect
 from job import BUILD, ROOT, Job, Tier
-from lint import git
 from plan import DEV, STAGES, plan
 from plan_pytest import ask_for_long_tests
 from reports import Result
 from schedule import Schedule
+from source_tree import git, has_commit, releases
 from summary import print_costs, print_left_out
 from tally import Tally
 
@@ -47,14 +47,24 @@ def parse() -> argparse.Namespace:
         parser.exit()
     if args.words and (args.changed or args.failed):
         parser.error("--changed and --failed select the tests themselves: name no stage or pattern")
-    if args.changed and not git("rev-parse", "--verify", "--quiet", f"{args.changed}^{{commit}}", codes=(0, 1)):
-        parser.error(f"--changed: '{args.changed}' is not a commit of this clone")
+    if args.changed and not has_commit(args.changed):
+        parser.error(f"--changed: '{args.changed}' is not a commit of this clone" if has_commit("HEAD") else "--changed needs a git clone")
     args.stages = [word for word in args.words if word in STAGES]
     args.patterns = [word for word in args.words if word not in STAGES]
     for tier in (Tier.FULL, Tier.RELEASE):
         if any(STAGES[name].startswith(f"(--{tier.name.lower()})") for name in args.stages):
             args.tier = max(args.tier, tier)
+    if args.tier >= Tier.FULL and not (args.words or args.changed or args.failed or args.list) and not all(map(has_commit, releases().values())):
+        parser.exit(2, f"{args.tier.command} builds the earlier releases from the git history, which this tree does not have.\n"
+                       "  Use a git clone; in a shallow one, run: git fetch --unshallow. The short run needs no history.\n")
     return args
+
+
+def install_packages(args: argparse.Namespace) -> None:
+    """tests/run has installed those of the short run. Patterns, --changed and --failed select from the tests of larger runs."""
+    if not args.list and (args.tier > Tier.SHORT or args.patterns or args.changed or args.failed):
+        if subprocess.run(["deploy/install", "full"], check=False).returncode:
+            sys.exit(1)
 
 
 def configure() -> None:
@@ -109,6 +119,7 @@ def clean_commit() -> str | None:
 
 def main() -> int:
     args = parse()
+    install_packages(args)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell's & ignores it, and the tested programs would inherit that
     tally, began = Tally(), time.monotonic()

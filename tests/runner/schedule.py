@@ -12,6 +12,7 @@ from reports import Result
 from tally import Tally, judge
 
 LANES = {"compute": CORES, "unit": 1, "lab": 7, "machines": 2, "downloads": 1}
+SILENCE_S = 20  # after this time without a result, the running jobs are named
 
 
 class Schedule:
@@ -22,6 +23,7 @@ class Schedule:
         self.passed: dict[str, bool] = {}
         self.results: list[tuple[Job, Result]] = []
         self.tally = tally
+        self.last_output = time.monotonic()
 
     def record(self, job: Job, results: list[Result]) -> None:
         for result in results:
@@ -39,6 +41,14 @@ class Schedule:
             self.finished.append(execution)
             self.record(execution.job, judge(execution))
             print(f"        {execution.job.name}: {execution.ended - execution.began:.1f} s, {execution.cpu_s:.1f} s of processor time", flush=True)
+            self.last_output = time.monotonic()
+
+    def show_progress(self) -> None:
+        now = time.monotonic()
+        if self.running and now - self.last_output >= SILENCE_S:
+            names = ", ".join(f"{execution.job.name} ({now - execution.began:.0f} s)" for execution in self.running)
+            print(f"        running: {names}; {len(self.finished)} jobs are done, {len(self.waiting)} wait", flush=True)
+            self.last_output = now
 
     def fill(self, lane: str) -> None:
         """Starts the lane's jobs in order; one whose prerequisites are not over lets later ones pass."""
@@ -62,6 +72,7 @@ class Schedule:
                     self.fill(lane)
                 if self.waiting and not self.running and len(self.waiting) == before:
                     self.refuse(self.waiting[0], f"cannot start; it needs: {', '.join(self.waiting[0].needs)}")
+                self.show_progress()
                 time.sleep(0.1)
         finally:
             for execution in self.running:

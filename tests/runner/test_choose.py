@@ -8,9 +8,9 @@ import failures
 import pytest
 from choose import joined, matches, matching, names_in, narrowed, with_prerequisites
 from job import ROOT, Job, Tier
-from lint import git
 from plan import plan
 from reports import CtestReport, Result
+from source_tree import files
 
 
 def without_ctest(lab, tier=Tier.FULL):
@@ -56,7 +56,7 @@ def test_a_changed_lab_module_selects_the_files_that_import_it(lab):
 
 
 def test_each_source_file_selects_a_test():
-    assert [file for file in git("ls-files", "*.c", "*.h", "*.proto", "*.js", "*.py") if not changed.patterns_of(file)] == []
+    assert [file for file in files("*.c", "*.h", "*.proto", "*.js", "*.py") if not changed.patterns_of(file)] == []
 
 
 def test_the_table_names_paths_and_lab_tests_that_exist(lab):

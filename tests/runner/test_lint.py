@@ -146,3 +146,25 @@ def test_a_clone_without_the_release_fails_and_says_what_to_do():
     write({"deploy/releases": "".join(f"{release} {'1' * 40}\n" for release in (NEW_AFTER, STRICT_AFTER))})
     done = lint("tsc")
     assert done.returncode == 1 and "git fetch --unshallow" in done.stderr, done
+
+
+@pytest.mark.parametrize("kind", ["archive", "shallow clone"])
+def test_a_tree_without_history_checks_the_same_files(kind, tmp_path_factory, monkeypatch):
+    """The tree belongs to another user, and lies inside an unrelated repository."""
+    Path("tests/runner").mkdir()
+    assert lint("older-files").returncode == 0
+    commit()
+    outer = tmp_path_factory.mktemp("outer")
+    git("init", outer)
+    git("clone", "--depth", "1", Path.cwd().as_uri(), outer / "tree")
+    monkeypatch.chdir(outer / "tree")
+    if kind == "archive":
+        shutil.rmtree(".git")
+    write({"build/ignored.py": "import os\n"})
+    subprocess.run(["chown", "-R", "nobody", "."], check=True)
+    for words in (["mypy"], ["flake8"], ["clang-tidy", "--scope", "recent"], ["clang-tidy"]):
+        done = lint(*words)
+        assert done.returncode == 0, done
+    write({"deploy/new.py": UNTYPED})
+    done = lint("mypy")
+    assert done.returncode == 1 and "deploy/new.py" in done.stdout and "old.py" not in done.stdout, done
