@@ -214,8 +214,9 @@ for file in $FILES; do install -D -m 644 "/case/tree/deploy/systemd/${file##*/}"
     host.write("/usr/share/pxecluster/systems/own/recipe", "own")
     said = host.sh("systemctl --root=/ enable pxecluster; rm -r /case/tree; pxecluster-uninstall").stdout
     assert "Kept /etc/pxecluster and /var/lib/pxecluster" in said and "apt-mark auto case-library " in said
-    left = host.sh(f"find {files} /usr/lib/pxecluster/old /usr/sbin/pxecluster-uninstall /usr/share/pxecluster/setup /usr/share/pxecluster/systems/own "
-                   "/var/lib/pxecluster/leases /etc/systemd/system/*.wants/pxecluster* ! -type d", check=False).stdout.split()
+    left = host.sh(f"find {files} /usr/lib/pxecluster/old /usr/sbin/pxecluster-uninstall /usr/share/pxecluster/setup "
+                   "/usr/share/pxecluster/systems/own /var/lib/pxecluster/leases /etc/systemd/system/*.wants/pxecluster* ! -type d",
+                   check=False).stdout.split()
     assert left == ["/usr/share/pxecluster/systems/own/recipe", "/var/lib/pxecluster/leases"]
 
 
