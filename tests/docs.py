@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Checks the README and the manual against the product: every `pxectl` command and option exists, every link and source path resolves, the
-generated pages are current, no page of the manual is longer than WORDS_MAX, and neither the pages nor the product's messages use the phrases in DIALECT.
+generated pages are current, no page of the manual is longer than WORDS_MAX, and neither the pages nor the product's messages use the
+phrases in DIALECT.
 
     tests/docs.py build/dev              prints a line for each problem, and exits with 1 if there is any
     tests/docs.py build/dev --write      first regenerates deploy/docs/reference.md, the tables of systems.md, support.md and modes.md,
