@@ -385,7 +385,7 @@ static const struct command_option boot_once_options[] = {
 	{"skip-locked", NULL, false,
 		"leave out the locked hosts, unless the profile erases no disk"},
 	{"again", NULL, false,
-		"when repeating a rollout: also start the hosts that it has finished or is installing"},
+		"when repeating a command: also erase the hosts that it has finished, and reset those that may be writing a disk"},
 	{"canary", "N", false,
 		"rollout: start the other hosts only after the first N have succeeded"},
 	{"max-failures", "N", false, "rollout: pause it once N hosts have failed"},

@@ -216,6 +216,17 @@ static int confirm_retry(struct ctl *ctl, uint64_t number)
 	return result;
 }
 
+/* Without --wait, the advice below the table says so. */
+static void warn_of_change(struct ctl *ctl, uint64_t number)
+{
+	struct rollout_copy copy = {.number = number};
+
+	if (rollout_copy_update(ctl, &copy) == CTL_OK && copy.profile_changed &&
+		rollout_is_open(copy.rollout))
+		rollout_show_change(ctl, copy.rollout);
+	rollout_copy_fini(&copy);
+}
+
 static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 {
 	const bool retries = command_flag(in, "retry-failed");
@@ -231,8 +242,10 @@ static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 			ctl, rollout_change(ctl, number, ROLLOUT_ACTION(RESUME), flags));
 	if (result != CTL_OK)
 		return result;
-	if (command_flag(in, "wait"))
+	if (command_flag(in, "wait")) {
+		warn_of_change(ctl, number);
 		return wait_for_end(ctl, number, ROLLOUT_WAIT_RESUME);
+	}
 	if (show_effect(ctl, number) != ROLLOUT_STATE(FAILED))
 		return CTL_OK;
 	return ctl_fail(ctl, CTL_NO,
@@ -252,7 +265,7 @@ static const struct command_option resume_options[] = {
 	{"retry-failed", NULL, false,
 		"also repeat the hosts that have failed, which erases their disks again; asks first"},
 	{"old-profile", NULL, false,
-		"continue although the profile or its image has changed since the rollout started"},
+		"continue although the answers or the disk rule of the profile have changed since the rollout started"},
 	WAIT_OPTION,
 };
 
@@ -260,7 +273,7 @@ const struct command rollout_commands[] = {
 	{"rollout", "list", "", 0, 0, "list rollouts",
 		"A rollout arms the one-time boots of many hosts in batches. To start one, run pxectl "
 		"boot once with --canary, --max-failures or --detach. A boot once with --power-cycle or "
-		"--wake is always a rollout.",
+		"--wake alone is listed too, but its hosts boot the profile as it is when they start.",
 		NULL, NO_OPTIONS, cmd_rollout_list},
 	{"rollout", "show", "NUMBER", 1, 1,
 		"show a rollout, and each host's result and erased disk", NULL,
@@ -271,8 +284,8 @@ const struct command rollout_commands[] = {
 		NULL, NO_OPTIONS, cmd_rollout_pause},
 	{"rollout", "resume", "NUMBER", 1, 1, "continue with the hosts that are waiting",
 		"A host that has succeeded is never armed again. The rollout keeps the profile and the "
-		"images that it started with, so it is not resumed after they have changed. It no longer "
-		"depends on a running pxectl.",
+		"images that it started with, so it is not resumed after the answers or the disk rule have "
+		"changed. It no longer depends on a running pxectl.",
 		"  pxectl rollout resume 7 --retry-failed --wait", OPTIONS(resume_options),
 		cmd_rollout_resume},
 	{"rollout", "cancel", "NUMBER", 1, 1, "end a rollout permanently",

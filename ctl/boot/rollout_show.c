@@ -247,6 +247,15 @@ void rollout_show_unfinished(const struct ctl *ctl, const struct rollout_copy *c
 	}
 }
 
+void rollout_show_change(const struct ctl *ctl, const Pxe__Rollout *rollout)
+{
+	ctl_warn(ctl, "profile_changed",
+		"profile %s or its image has changed, but rollout %" PRIu64 " keeps the old one.\n"
+		"  To use the new one, run pxectl rollout cancel %" PRIu64
+		", and then pxectl boot once for the hosts that have not succeeded",
+		rollout->options->profile, rollout->number, rollout->number);
+}
+
 void rollout_show_advice(const struct ctl *ctl, const struct rollout_copy *copy)
 {
 	const Pxe__Rollout *rollout = copy->rollout;
@@ -265,12 +274,7 @@ void rollout_show_advice(const struct ctl *ctl, const struct rollout_copy *copy)
 	if (rollout->state == ROLLOUT_STATE(PAUSED))
 		ctl_note(ctl, "To end it: pxectl rollout cancel %" PRIu64, number);
 	if (copy->profile_changed && (may_retry || rollout_is_open(rollout)))
-		ctl_warn(ctl, "profile_changed",
-			"profile %s or its image has changed, but rollout %" PRIu64
-			" keeps the old one.\n"
-			"  To use the new one, run pxectl rollout cancel %" PRIu64
-			", and then pxectl boot once for the hosts that have not succeeded",
-			rollout->options->profile, number, number);
+		rollout_show_change(ctl, rollout);
 }
 
 /* ---- the report */

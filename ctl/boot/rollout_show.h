@@ -24,6 +24,8 @@ void rollout_show_results(const struct ctl *ctl, const struct rollout_copy *copy
 void rollout_show_unfinished(const struct ctl *ctl, const struct rollout_copy *copy);
 /* Notes the commands that continue it, and that its profile has changed. */
 void rollout_show_advice(const struct ctl *ctl, const struct rollout_copy *copy);
+/* Warns that the rollout keeps an earlier version of its profile. */
+void rollout_show_change(const struct ctl *ctl, const Pxe__Rollout *rollout);
 
 void rollout_show_record(const struct ctl *ctl, const Pxe__Rollout *rollout);
 void rollout_show_record_host(const struct ctl *ctl, const Pxe__RolloutHost *host);

@@ -22,6 +22,7 @@
 #include "proto/base/ip.h"
 #include "proto/msg/admin.pb-c.h"
 #include "proto/msg/records.pb-c.h"
+#include "proto/msg/rollout.pb-c.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -61,8 +62,8 @@ struct boot_source {
 	bool (*is_ip6_only)(void *ctx);
 	/* Optional: the next boot of a host, once; NULL: none. */
 	const Pxe__Once *(*once)(void *ctx, const char *host);
-	/* Optional: the profile that a rollout has pinned; NULL: none. */
-	const Pxe__Profile *(*rollout_profile)(void *ctx, uint64_t number);
+	/* Optional: what a rollout has pinned, which may be no profile; NULL: it cannot be read. */
+	const Pxe__RolloutProfile *(*rollout_profile)(void *ctx, uint64_t number);
 	/* Takes `ctx`. A source without these records returns NULL; see boot_client.machine. */
 	const Pxe__Machine *(*machine)(void *ctx, const uint8_t *mac, size_t mac_bytes);
 	/* Optional: where a service address is; NULL: it is none. */

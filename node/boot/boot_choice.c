@@ -72,11 +72,13 @@ static bool once_goes_on_in_system(const Pxe__Once *once, const struct boot_clie
 static const Pxe__Profile *profile_of_once(const struct boot_source *source, const Pxe__Once *once)
 {
 	if (once->rollout != 0 && source->rollout_profile != NULL) {
-		const Pxe__Profile *pinned =
+		const Pxe__RolloutProfile *pinned =
 			source->rollout_profile(source->records_ctx, once->rollout);
 
-		if (pinned != NULL || once_is_open(once))
-			return pinned;
+		if (pinned == NULL && once_is_open(once))
+			return NULL;
+		if (pinned != NULL && pinned->profile != NULL)
+			return pinned->profile;
 	}
 	return source->profile(source->ctx, once->profile);
 }

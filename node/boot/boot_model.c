@@ -90,9 +90,9 @@ static const Pxe__Once *model_source_once(void *ctx, const char *host)
 	return model_once(ctx, host);
 }
 
-static const Pxe__Profile *model_source_rollout_profile(void *ctx, uint64_t number)
+static const Pxe__RolloutProfile *model_source_rollout_profile(void *ctx, uint64_t number)
 {
-	return model_rollout_profile(ctx, number);
+	return model_rollout_pin(ctx, number);
 }
 
 static const Pxe__Machine *model_source_machine(void *ctx, const uint8_t *mac, size_t mac_bytes)

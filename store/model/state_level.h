@@ -147,6 +147,10 @@ enum state_level {
 	STATE_LEVEL_RELAY_ADDRESSES = 5,
 	/* A host gives up a card of its inventory to a host that names it (proto/msg/msg_cards.h). */
 	STATE_LEVEL_INVENTORY_CARDS = 6,
+	/* A rollout that arms its hosts together pins no profile. */
+	STATE_LEVEL_UNPINNED = 6,
+	/* `again` and `old_profile` are required only where a disk is at risk [P10]. */
+	STATE_LEVEL_NARROW_GUARDS = 6,
 };
 
 /* The highest level that this program knows. */

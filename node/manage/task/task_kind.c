@@ -82,7 +82,7 @@ static const struct task_kind kinds[] = {
 		OPTION("power_cycle", TASK_FLAG, "power-cycle", "then restart them through their BMCs"),
 		OPTION("wait", TASK_FLAG, "wait", "run until all boots have ended, and fail if one fails"),
 		OPTION("skip_locked", TASK_FLAG, "skip-locked", "leave out the locked hosts"),
-		OPTION("again", TASK_FLAG, "again", "also start the hosts that an unfinished rollout has finished or is installing"),
+		OPTION("again", TASK_FLAG, "again", "when repeating a command: also erase the hosts that it has finished, and reset those that may be writing a disk"),
 		OPTION("canary", TASK_NUMBER, "canary", "rollout: hosts that must succeed before the others start"),
 		OPTION("max_failures", TASK_NUMBER, "max-failures", "rollout: pause after this many failures"),
 		OPTION("until", TASK_TEXT, "until", "rollout: when a host has succeeded: installed or booted"),

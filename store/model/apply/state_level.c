@@ -5,6 +5,7 @@
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/update/mutate.h"
 #include "store/model/update/once.h"
+#include "store/model/update/rollout.h"
 
 Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 {
@@ -30,6 +31,8 @@ Pxe__Verdict apply_level_raise(struct apply *a, const Pxe__LevelRaise *raise)
 	/* An open boot records now whether it was armed for an erasure. */
 	if (level < STATE_LEVEL_PHASES && raise->level >= STATE_LEVEL_PHASES)
 		once_machine_on_profile(a, NULL);
+	if (level < STATE_LEVEL_UNPINNED && raise->level >= STATE_LEVEL_UNPINNED)
+		rollout_unpin_together(a);
 	mutate_next_revision(a);
 	return OK;
 }

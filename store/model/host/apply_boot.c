@@ -182,6 +182,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	}
 	struct once_event event = model_once_event(a->model, old, ONCE_ON_ARM);
 	event.other = &draft;
+	event.is_plain = origin->is_plain;
 	event.load = model_once_load(a->model, host, once->profile, profile);
 	return once_apply(a, old, &event);
 }

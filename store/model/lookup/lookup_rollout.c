@@ -40,11 +40,22 @@ const Pxe__Rollout *model_rollout_of_request(const struct model *model, Protobuf
 	return NULL;
 }
 
+const Pxe__RolloutProfile *model_rollout_pin(const struct model *model, uint64_t number)
+{
+	return find_numbered(model, RECORD_ROLLOUT_PROFILE, number);
+}
+
 const Pxe__Profile *model_rollout_profile(const struct model *model, uint64_t number)
 {
-	const Pxe__RolloutProfile *pinned = find_numbered(model, RECORD_ROLLOUT_PROFILE, number);
+	const Pxe__RolloutProfile *pinned = model_rollout_pin(model, number);
 
 	return pinned != NULL ? pinned->profile : NULL;
+}
+
+bool model_rollout_is_unpinned(const struct model *model, uint64_t number)
+{
+	return number == 0 || (state_level_is(model, STATE_LEVEL_UNPINNED) &&
+				      model_rollout_profile(model, number) == NULL);
 }
 
 /* ---- hosts */

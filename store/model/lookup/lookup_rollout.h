@@ -10,7 +10,7 @@
  * - A host is withdrawn if its boot is cancelled, if anything else arms it, or if it is removed,
  *   locked or given another machine. A rollout never arms a withdrawn or successful host again [P10].
  * - A rollout with the option `together` is a plain `boot once` that switches power. It arms all hosts at
- *   the start, and only spaces out their power commands.
+ *   the start, and only spaces out their power commands. From level 6 on it pins no profile.
  * - The log assigns each power command to one process, which logs in to the BMC and then commits that it
  *   is sending the reset. That commit requires an armed host. Before it, the command passes to another
  *   process if the first falls silent; after it, never. If its result is unknown, the host stays armed
@@ -33,7 +33,12 @@ const Pxe__Rollout *model_rollout(const struct model *model, uint64_t number);
 /* In the order of their numbers; NULL after the last one. */
 const Pxe__Rollout *model_rollout_at(const struct model *model, size_t index);
 const Pxe__Rollout *model_rollout_of_request(const struct model *model, ProtobufCBinaryData id);
+/* Every rollout has this record, but it may be without a profile. */
+const Pxe__RolloutProfile *model_rollout_pin(const struct model *model, uint64_t number);
+/* The pinned profile; NULL: none. */
 const Pxe__Profile *model_rollout_profile(const struct model *model, uint64_t number);
+/* Do the hosts of this rollout boot their profile as it is when they start? True for the number 0. */
+bool model_rollout_is_unpinned(const struct model *model, uint64_t number);
 
 /* Iterates over the hosts of a rollout, by name. Records may be replaced meanwhile, but not added or
  * removed. */

@@ -77,6 +77,7 @@ struct once_event {
 	const Pxe__BootEnd *end;
 	uint64_t node;
 	bool pins_mac; /* all tries go to the machine that claims the first */
+	bool is_plain; /* the rollout of this arming only switches power for a plain `boot once` */
 	Pxe__OnceStop cause;
 	const char *text;
 	uint64_t revision; /* of the configuration that causes the event; 0: none does */

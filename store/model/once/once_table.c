@@ -47,7 +47,8 @@ static bool repeats_running_job(const struct once_draft *d)
 
 	return d->event->load.ends == PXE__ENDS__ENDS_REPORT && !d->last.superseded &&
 	       d->last.end == TRY_END(NONE) && d->last.profile_hash == d->event->load.hash &&
-	       request->serial == d->once.serial && request->rollout == 0 && !request->secrets;
+	       request->serial == d->once.serial && (request->rollout == 0 || d->event->is_plain) &&
+	       !request->secrets;
 }
 
 static void arm_again(struct once_draft *d)

@@ -14,22 +14,25 @@ static const Pxe__Rollout *create(struct apply *a, const Pxe__RolloutAdd *add)
 {
 	Pxe__RolloutProfile pinned = PXE__ROLLOUT_PROFILE__INIT;
 	Pxe__Rollout rollout = PXE__ROLLOUT__INIT;
+	const Pxe__Profile *profile = model_profile(a->model, add->options->profile);
 	char who[MODEL_ASKER_MAX + 1];
 
 	rollout.number = pinned.number = ++a->model->last_rollout;
-	pinned.profile = rollout_pin(a->model, model_profile(a->model, add->options->profile));
+	if (!add->options->together || !state_level_is(a->model, STATE_LEVEL_UNPINNED))
+		pinned.profile = rollout_pin(a->model, profile);
 	event_text_clean(add->who, who, sizeof who);
 	rollout.options = add->options;
 	rollout.state = ROLLOUT_STATE(DRAFT);
 	rollout.who = who;
 	rollout.total = add->total;
-	rollout.erases = model_may_erase(a->model, NULL, pinned.profile);
 	if (pinned.profile != NULL) {
-		rollout.asks_permit =
-			pinned.profile->menu == NULL && erasing_asks_permit(pinned.profile);
-		rollout.image = pinned.profile->image;
-		rollout.disk_image = pinned.profile->disk_image;
+		profile = pinned.profile;
+		rollout.image = profile->image;
+		rollout.disk_image = profile->disk_image;
 	}
+	rollout.erases = model_may_erase(a->model, NULL, profile);
+	rollout.asks_permit =
+		profile != NULL && profile->menu == NULL && erasing_asks_permit(profile);
 	rollout.request_id = add->request_id;
 	rollout_put(a, &rollout);
 	mutate_put(a, RECORD_ROLLOUT_PROFILE, msg_copy(&pinned.base));
@@ -61,7 +64,7 @@ static Pxe__Verdict check_hosts(
 	struct apply *a, const Pxe__Rollout *draft, const Pxe__RolloutAdd *add)
 {
 	const Pxe__Profile *profile = draft != NULL
-					      ? model_rollout_profile(a->model, draft->number)
+					      ? rollout_profile_now(a->model, draft)
 					      : model_profile(a->model, add->options->profile);
 
 	if (add->first != added(draft) || add->n_hosts == 0 || add->n_hosts > ROLLOUT_BATCH_MAX ||
@@ -162,6 +165,14 @@ static void clear_stop(Pxe__Rollout *rollout)
 		rollout->state = ROLLOUT_STATE(RUNNING);
 }
 
+static bool needs_old_profile(const struct model *model, const Pxe__Rollout *rollout)
+{
+	if (state_level_is(model, STATE_LEVEL_NARROW_GUARDS))
+		return rollout->erases && rollout_has_old_answers(model, rollout);
+	return state_level_is(model, STATE_LEVEL_PHASES) &&
+	       model_rollout_is_outdated(model, rollout);
+}
+
 static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutChange *change)
 {
 	const bool retries = change->retry_failed;
@@ -179,14 +190,17 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 			"start a new one with pxectl boot once",
 			rollout->number, lost);
 	if (rollout->state == ROLLOUT_STATE(PAUSED) || again > 0) {
-		if (!change->old_profile && state_level_is(a->model, STATE_LEVEL_PHASES) &&
+		if (!change->old_profile &&
 			(rollout->waiting + again > 0 || rollout->options->together) &&
-			model_rollout_is_outdated(a->model, rollout))
+			needs_old_profile(a->model, rollout))
 			return internal_refuse(a, CONFLICT,
-				"profile %s or its image has changed since rollout %" PRIu64
+				"%s of profile %s have changed since rollout %" PRIu64
 				" started. " REMEDY
-				"To continue with the old one, add --old-profile. To use the new one, run pxectl rollout cancel %" PRIu64
+				"To continue with the old ones, add --old-profile. To use the new ones, run pxectl rollout cancel %" PRIu64
 				", then pxectl boot once",
+				state_level_is(a->model, STATE_LEVEL_NARROW_GUARDS)
+					? "the answers or the disk rule"
+					: "the settings or the images",
 				rollout->options->profile, rollout->number, rollout->number);
 		rollout->run++;
 		rollout->failures = 0;

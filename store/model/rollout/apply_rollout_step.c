@@ -13,11 +13,24 @@
 
 /* ---- arming */
 
+/* A host that waits for a resume is disarmed by the same changes of an unpinned profile as an armed one. */
+static Pxe__Verdict check_unpinned(struct apply *a, const Pxe__Rollout *rollout)
+{
+	const char *name = rollout->options->profile;
+
+	if (!model_rollout_is_unpinned(a->model, rollout->number))
+		return OK;
+	if (!rollout->erases && model_may_erase(a->model, NULL, model_profile(a->model, name)))
+		return internal_refuse(a, CONFLICT, "profile %s has begun to erase a disk", name);
+	return once_check_request(a, name, rollout->options->tries);
+}
+
 static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *old)
 {
 	const Pxe__RolloutOptions *options = rollout->options;
-	const struct once_origin origin = {model_rollout_profile(a->model, rollout->number),
-		rollout->number, old->position, options->until_booted};
+	const struct once_origin origin = {rollout_profile_now(a->model, rollout), rollout->number,
+		old->position, options->until_booted,
+		model_rollout_is_unpinned(a->model, rollout->number) && !options->again};
 	Pxe__RolloutHost host = PXE__ROLLOUT_HOST__INIT;
 	Pxe__BootOnce request = PXE__BOOT_ONCE__INIT;
 
@@ -35,7 +48,8 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	}
 	request.profile = options->profile;
 	request.tries = options->tries;
-	if (once_check_host(a, old->host) != OK || once_arm(a, &request, &origin) != OK) {
+	if (once_check_host(a, old->host) != OK || check_unpinned(a, rollout) != OK ||
+		once_arm(a, &request, &origin) != OK) {
 		host = *old; /* It keeps the record of an earlier attempt. */
 		host.state = ROLLOUT_HOST(WITHDRAWN);
 		host.cause = ROLLOUT_CAUSE(CHANGED);

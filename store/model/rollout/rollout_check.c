@@ -111,16 +111,26 @@ static bool is_unfinished(const struct apply *a, const Pxe__Rollout *rollout)
 	       (is_recent && rollout_may_continue(rollout));
 }
 
+/* An installer that asks for no permit counts from the moment it is loaded. Any node serves its answers
+ * without a commit, and its kernel arguments may suffice, so no record could show that it has not begun. */
 static bool may_be_writing(
 	const struct model *model, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
 {
 	const Pxe__Once *once = model_rollout_boot_of(model, host);
 
-	return once_phase(once) == ONCE_PHASE(ERASING) ||
-	       (once_is_under_way(once) && rollout->erases && !rollout->asks_permit);
+	if (!once_is_open(once))
+		return false;
+	const Pxe__OnceTry last = once_last_try(once);
+	const bool erases_unasked = rollout_try_erases_unasked(model, rollout, once);
+
+	if (once_is_under_way(once))
+		return once_phase(once) == ONCE_PHASE(ERASING) || erases_unasked;
+	/* A repeated command has armed the host again, and left its installer running. */
+	return model_rollout_is_unpinned(model, rollout->number) && last.armed_ms != 0 &&
+	       !last.superseded && last.end == TRY_END(NONE) && (last.has_permit || erases_unasked);
 }
 
-/* What `other` has done that a new rollout must not undo; NULL: nothing. Arming hosts together is also how
+/* What `other` has done that a new rollout might undo; NULL: nothing. Arming hosts together is also how
  * an operator repeats a power command or reinstalls a single host, so it gives way to less. */
 static const char *find_progress(const struct apply *a, const Pxe__RolloutOptions *options,
 	size_t total, const Pxe__Rollout *other, const Pxe__RolloutHost *host)
@@ -136,20 +146,60 @@ static const char *find_progress(const struct apply *a, const Pxe__RolloutOption
 	return rollout_host_is_active(host->state) && !other->options->together ? "started" : NULL;
 }
 
-static void refuse_repeat(
-	struct apply *a, const Pxe__Rollout *other, const char *progress, const char *name)
+/* A later installation that has erased the disk and has not succeeded leaves nothing to protect. */
+static bool is_still_installed(const struct model *model, const Pxe__RolloutHost *host)
+{
+	const Pxe__Once *once = model_once(model, host->host);
+
+	return (host->state == ROLLOUT_HOST(DONE) || host->state == ROLLOUT_HOST(RESTARTING)) &&
+	       (once == NULL || once->n_erasures == 0 || once_phase(once) == ONCE_PHASE(SUCCEEDED));
+}
+
+/* Would the new rollout reset the host while it writes, or erase it after it has finished? */
+static bool endangers_disk(const struct model *model, const Pxe__RolloutOptions *options,
+	const Pxe__Rollout *other, const Pxe__RolloutHost *host)
+{
+	const bool erases = model_may_erase(
+		model, model_host(model, host->host), model_profile(model, options->profile));
+
+	if (!may_be_writing(model, other, host))
+		return erases && is_still_installed(model, host);
+	/* The running installer can complete only a plain arming without secrets. */
+	return options->power_cycle ||
+	       (erases && (!options->together || model_rollout_boot_of(model, host)->secrets));
+}
+
+/* Two rollouts in batches must not compete for a host. An operator can cancel the first one. */
+static bool is_in_use(const struct apply *a, const Pxe__RolloutOptions *options, size_t total,
+	const Pxe__Rollout *other, const Pxe__RolloutHost *host)
+{
+	return rollout_host_is_active(host->state) && !other->options->together &&
+	       (other->state == ROLLOUT_STATE(RUNNING) ||
+		       rollout_is_interrupted(other, a->now_ms)) &&
+	       !(options->together && total == 1);
+}
+
+static void refuse_repeat(struct apply *a, const Pxe__Rollout *other, const char *progress,
+	const char *name, bool needs_again)
 {
 	const uint64_t number = other->number;
 	const bool has_stopped =
 		other->state == ROLLOUT_STATE(PAUSED) || other->state == ROLLOUT_STATE(FAILED);
 
+	if (other->options->together && other->state != ROLLOUT_STATE(PAUSED)) {
+		internal_refuse(a, CONFLICT,
+			"an earlier command has already %s host %s. " REMEDY
+			"Leave the host out, or add --again to start it again",
+			progress, name);
+		return;
+	}
 	internal_refuse(a, CONFLICT,
 		"rollout %" PRIu64 " has already %s host %s. " REMEDY
-		"To %s it: pxectl rollout %s %" PRIu64
-		"%s --wait. To start the host again, add --again",
+		"To %s it: pxectl rollout %s %" PRIu64 "%s --wait. To start the host again, %s",
 		number, progress, name, has_stopped ? "continue" : "follow",
 		has_stopped ? "resume" : "show", number,
-		other->state == ROLLOUT_STATE(FAILED) ? " --retry-failed" : "");
+		other->state == ROLLOUT_STATE(FAILED) ? " --retry-failed" : "",
+		needs_again ? "add --again" : "cancel that rollout first");
 }
 
 /* A command that is repeated must not erase or reset the hosts that its first run has dealt with. */
@@ -170,7 +220,13 @@ static bool check_repeat(
 
 			if (progress == NULL)
 				continue;
-			refuse_repeat(a, other, progress, name);
+			const bool needs_again =
+				!state_level_is(a->model, STATE_LEVEL_NARROW_GUARDS) ||
+				endangers_disk(a->model, options, other, host);
+
+			if (!needs_again && !is_in_use(a, options, total, other, host))
+				continue;
+			refuse_repeat(a, other, progress, name, needs_again);
 			return false;
 		}
 	}

@@ -45,10 +45,13 @@ static Pxe__Once *disarm(
 }
 
 /* An installer that asks for no permit may be erasing as soon as it is loaded. */
-static bool is_untouched(const Pxe__Rollout *rollout, const Pxe__Once *once)
+static bool is_untouched(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once)
 {
+	const bool asks_permit = rollout_try_asks_permit(model, rollout, once);
+
 	return once_phase(once) == ONCE_PHASE(ARMED) ||
-	       (once_is_under_way(once) && rollout->asks_permit && once->n_erasures == 0);
+	       (once_is_under_way(once) && asks_permit && once->n_erasures == 0);
 }
 
 static bool is_final_stop(const Pxe__Rollout *rollout)
@@ -59,12 +62,12 @@ static bool is_final_stop(const Pxe__Rollout *rollout)
 
 /* A machine that was restarted for the rollout would otherwise have to be restarted again. If the client
  * stops, hosts that wait for a restart by hand stay armed, as they do without a rollout. */
-static bool is_disarmed_by(
-	const Pxe__Rollout *rollout, const Pxe__RolloutHost *host, const Pxe__Once *once)
+static bool is_disarmed_by(const struct model *model, const Pxe__Rollout *rollout,
+	const Pxe__RolloutHost *host, const Pxe__Once *once)
 {
 	const Pxe__RolloutStop stop = rollout->stop;
 
-	if (once == NULL || !is_untouched(rollout, once))
+	if (once == NULL || !is_untouched(model, rollout, once))
 		return false;
 	if (is_final_stop(rollout))
 		return true;
@@ -86,8 +89,8 @@ static void disarm_hosts(struct apply *a, Pxe__Rollout *rollout)
 	while (rollout->active > 0 && (old = model_rollout_next(&hosts)) != NULL) {
 		if (!rollout_host_is_active(old->state))
 			continue;
-		const bool waits_again =
-			is_disarmed_by(rollout, old, model_rollout_boot_of(a->model, old));
+		const bool waits_again = is_disarmed_by(
+			a->model, rollout, old, model_rollout_boot_of(a->model, old));
 		Pxe__RolloutHost host = *old;
 
 		/* A host that has been touched ends as its boot does, but gets no further try. */
@@ -333,7 +336,8 @@ static const Pxe__RolloutHost *note_erasures(
 		if (!is_noted(host, once->erasures[i]->disk))
 			ARRAY_PUSH(host->erasures, host->n_erasures,
 				msg_copy(&once->erasures[i]->base));
-	if (once->tries > 0 && rollout->erases && !rollout->asks_permit && !is_noted(host, NULL))
+	if (once->tries > 0 && rollout_try_erases_unasked(a->model, rollout, once) &&
+		!is_noted(host, NULL))
 		ARRAY_PUSH(host->erasures, host->n_erasures, msg_copy(&unasked.base));
 	if (host->n_erasures == old->n_erasures) {
 		pxe__rollout_host__free_unpacked(host, NULL);

@@ -4,6 +4,8 @@
 #include "proto/base/hash.h"
 #include "proto/base/text.h"
 #include "store/model/state/levels.h"
+#include "store/model/update/check_secret.h"
+#include "store/model/update/once.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,6 +36,57 @@ Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile
 	return pinned;
 }
 
+const Pxe__Profile *rollout_profile_now(const struct model *model, const Pxe__Rollout *rollout)
+{
+	return model_rollout_is_unpinned(model, rollout->number)
+		       ? model_profile(model, rollout->options->profile)
+		       : model_rollout_profile(model, rollout->number);
+}
+
+bool rollout_try_asks_permit(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once)
+{
+	return model_rollout_is_unpinned(model, rollout->number)
+		       ? once_last_try(once).asks_permit == PXE__TOGGLE__TOGGLE_YES
+		       : rollout->asks_permit;
+}
+
+bool rollout_try_erases_unasked(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once)
+{
+	const bool erases = model_rollout_is_unpinned(model, rollout->number)
+				    ? once_last_try(once).erases == PXE__ERASES__ERASES_YES
+				    : rollout->erases;
+
+	return erases && !rollout_try_asks_permit(model, rollout, once);
+}
+
+/* An open boot cannot start or stop using secrets, so it keeps its pin in that case. */
+void rollout_unpin_together(struct apply *a)
+{
+	const Pxe__Rollout *rollout;
+
+	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
+		const Pxe__Profile *pinned = model_rollout_profile(a->model, rollout->number);
+		const Pxe__Profile *profile = model_profile(a->model, rollout->options->profile);
+		Pxe__RolloutProfile none = PXE__ROLLOUT_PROFILE__INIT;
+
+		if (!rollout->options->together || pinned == NULL || profile == NULL ||
+			!(rollout_may_continue(rollout) || rollout->active > 0) ||
+			check_secret_is_used(a->model, pinned) !=
+				check_secret_is_used(a->model, profile))
+			continue;
+		const bool has_changed = model_rollout_is_outdated(a->model, rollout);
+
+		none.number = rollout->number;
+		mutate_put(a, RECORD_ROLLOUT_PROFILE, msg_copy(&none.base));
+		if (has_changed) {
+			once_machine_on_lock(a, NULL);
+			once_machine_on_profile(a, profile->name);
+		}
+	}
+}
+
 const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout)
 {
 	const char *const references[] = {rollout->image, rollout->disk_image};
@@ -50,6 +103,8 @@ bool model_rollout_is_outdated(const struct model *model, const Pxe__Rollout *ro
 	const Pxe__Profile *pinned = model_rollout_profile(model, rollout->number);
 	const Pxe__Profile *profile = model_profile(model, rollout->options->profile);
 
+	if (model_rollout_is_unpinned(model, rollout->number))
+		return false;
 	if (pinned == NULL || profile == NULL)
 		return pinned != profile;
 	Pxe__Profile *current = rollout_pin(model, profile);

@@ -2,6 +2,7 @@
 
 #include "proto/template/template.h"
 #include "proto/template/template_names.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_secret.h"
 
 #include <errno.h>
@@ -107,7 +108,8 @@ static bool check_open_boots(struct apply *a, const Pxe__Profile *profile)
 	if (!tally_has(&a->model->census.open_profiles, profile->name))
 		return true;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
-		if (once->secrets == uses_secrets || !once_is_open(once) || once->rollout != 0 ||
+		if (once->secrets == uses_secrets || !once_is_open(once) ||
+			!model_rollout_is_unpinned(a->model, once->rollout) ||
 			strcmp(once->profile, profile->name) != 0)
 			continue;
 		internal_refuse(a, INVALID,

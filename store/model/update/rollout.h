@@ -13,11 +13,24 @@
 /* A heap copy of the profile, with its images named by the digests that they have now. A built-in
  * profile is NULL, and so is its copy. */
 Pxe__Profile *rollout_pin(const struct model *model, const Pxe__Profile *profile);
+/* The profile with which the rollout would arm a host now; NULL for a built-in one. */
+const Pxe__Profile *rollout_profile_now(const struct model *model, const Pxe__Rollout *rollout);
+/* Does the installer that this boot has loaded ask for a permit? Does it erase without one? */
+bool rollout_try_asks_permit(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once);
+bool rollout_try_erases_unasked(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once);
+/* On reaching STATE_LEVEL_UNPINNED: hosts that are already armed together get the current profile too. */
+void rollout_unpin_together(struct apply *a);
 /* A pinned image version that no longer exists; NULL: none. */
 const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout);
 /* A hash of the value that the variable `disk` has for the host and the pinned profile. */
 uint64_t rollout_disk_rule(
 	const struct model *model, const char *host, const Pxe__Profile *profile);
+
+/* ---- rollout_answers.c */
+/* Have the answers or the disk rule of the profile changed since the rollout pinned it? */
+bool rollout_has_old_answers(const struct model *model, const Pxe__Rollout *rollout);
 
 /* ---- rollout_table.c */
 /* Stores a copy, and ends the rollout if no host is left. What *rollout borrows is invalid afterwards. */

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 
@@ -212,6 +213,58 @@ def test_repeating_a_rollout_that_failed_needs_again(rack):
     refused = rack.node.pxectl("boot", "once", "r1", "r3", "install", check=False)
     assert refused.returncode == 7 and "finished host r1" in refused.stderr and not rack.armed()
     assert "1 of the hosts would be erased again" in rack.node.pxectl("boot", "once", "r1", "r3", "install", "--again", "--detach").stderr
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("power", ["--wake", "--power-cycle"])
+def test_a_plain_command_boots_the_profile_as_it_is_when_the_machine_starts(rack, tmp_path, power):
+    node, mac, name = rack.node, rack.clients["r1"].mac, f"late{power}"
+
+    def push(content):
+        (tmp_path / "vmlinuz").write_text(content)
+        return node.pxectl("image", "push", name, tmp_path, "--yes")
+
+    def answers(text):
+        (rack.lab.dir / "answers").write_text(text)
+        return "--template", f"answers={rack.lab.dir / 'answers'}"
+    push("old kernel")
+    node.pxectl("profile", "add", name, "--image", name, "--kernel", "vmlinuz", "--ends", "report", *answers("disk=sda"))
+    node.pxectl("boot", "once", "r1", "r2", name, power, "--yes")
+    changes = [node.pxectl("profile", "set", name, "--args", "corrected=yes", *answers("disk=nvme0n1")), push("new kernel")]
+    assert not any("rollout" in change.stderr for change in changes), changes
+    path = f"/boot/{mac}.ipxe?boot={os.urandom(4).hex()}"
+    script = wait_for("the installer's script", lambda: "corrected=yes" in (text := rack.get("r1", path)) and text)
+    assert rack.get("r1", re.search(r"/[^/\s]+/vmlinuz", script).group()) == "new kernel"
+    assert rack.get("r1", f"/t/{mac}/answers") == "disk=nvme0n1"
+
+    assert "is being installed" in node.pxectl("boot", "once", "r1", "r2", name, "--wake").stderr
+    refused = node.pxectl("boot", "once", "r1", name, "--power-cycle", "--yes", check=False)
+    assert refused.returncode == 7 and "--again" in refused.stderr, refused
+    rack.report("r1", "ok")
+    node.pxectl("boot", "show", "r1", "--wait")
+
+
+@pytest.mark.full
+def test_a_resume_needs_old_profile_only_after_the_answers_have_changed(rack, tmp_path):
+    node = rack.node
+
+    def resume_after_push(**files):
+        node.pxectl("rollout", "pause", number)
+        for name, content in files.items():
+            (tmp_path / name).write_text(content)
+        node.pxectl("image", "push", "kept", tmp_path, "--yes")
+        return node.pxectl("rollout", "resume", number, check=False)
+    for name in ("vmlinuz", "kickstart"):
+        (tmp_path / name).write_text("first")
+    node.pxectl("image", "push", "kept", tmp_path)
+    node.pxectl("profile", "add", "kept", "--image", "kept", "--kernel", "vmlinuz", "--ends", "report", "--args", "inst.ks={{image_url}}/kickstart")
+    number = node.pxectl("-o", "name", "boot", "once", "@rack", "kept", "--detach", "--batch", 1).stdout.strip()
+    node.pxectl("profile", "set", "kept", "--title", "Another title")
+    resumed = resume_after_push(vmlinuz="second")
+    assert resumed.returncode == 0 and "keeps the old one" in resumed.stderr, resumed
+    refused = resume_after_push(kickstart="second")
+    assert refused.returncode == 7 and "--old-profile" in refused.stderr and not rack.armed(), refused
+    node.pxectl("rollout", "resume", number, "--old-profile")
 
 
 def test_cancelling_a_rack_includes_the_hosts_that_wait_in_a_rollout(rack):

@@ -231,14 +231,12 @@ static const Pxe__Once *source_once(void *ctx, const char *host)
 	return (const Pxe__Once *)get(ctx, &pxe__once__descriptor, RECORD_ONCE, host, strlen(host));
 }
 
-static const Pxe__Profile *source_rollout_profile(void *ctx, uint64_t number)
+static const Pxe__RolloutProfile *source_rollout_profile(void *ctx, uint64_t number)
 {
 	uint8_t key[RECORD_KEY_MAX];
-	const Pxe__RolloutProfile *pinned =
-		(const Pxe__RolloutProfile *)get_key(ctx, &pxe__rollout_profile__descriptor, key,
-			record_key_u64(RECORD_ROLLOUT_PROFILE, number, key));
 
-	return pinned != NULL ? pinned->profile : NULL;
+	return (const Pxe__RolloutProfile *)get_key(ctx, &pxe__rollout_profile__descriptor, key,
+		record_key_u64(RECORD_ROLLOUT_PROFILE, number, key));
 }
 
 void content_kv_boot_source(struct content_kv *state, uint64_t self, struct boot_source *ret_source)

@@ -169,8 +169,11 @@ static void count_overlap(struct admin_plan *plan, const struct model *model, co
 	if (once != NULL && once->rollout != 0 && once_is_installation(once) &&
 		once_phase(once) == ONCE_PHASE(SUCCEEDED) &&
 		model_stamp_ms(model) < once->ended_ms + RECENT_MS) {
+		const Pxe__Rollout *earlier = model_rollout(model, once->rollout);
+
 		plan->repeated++;
-		plan->repeated_of = once->rollout;
+		if (earlier != NULL && !earlier->options->together)
+			plan->repeated_of = once->rollout;
 	}
 }
 
@@ -253,7 +256,12 @@ static void add_warnings(const struct admin_plan *plan)
 		add_warning(message, WARNING_ROLLOUT,
 			mem_printf("%zu further warnings about single hosts are not shown",
 				plan->remarks_omitted));
-	if (plan->repeated > 0 && message->erases)
+	if (plan->repeated > 0 && message->erases && plan->repeated_of == 0)
+		add_warning(message, WARNING_ROLLOUT,
+			mem_printf("%zu of the hosts would be erased again, after they were "
+				   "installed in the last 24 hours",
+				plan->repeated));
+	else if (plan->repeated > 0 && message->erases)
 		add_warning(message, WARNING_ROLLOUT,
 			mem_printf(
 				"%zu of the hosts would be erased again, after a rollout installed them "

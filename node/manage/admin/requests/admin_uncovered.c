@@ -11,6 +11,7 @@
 #include "proto/rule/profile/profile_job.h"
 #include "proto/rule/warning/warning.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/census.h"
 
 #include <stdio.h>
@@ -127,7 +128,7 @@ static bool check_once(void *ctx, const void *object)
 	const Pxe__Once *once = object;
 	char lock[MODEL_LOCK_BYTES];
 
-	if (!once_is_open(once) || once->rollout != 0 ||
+	if (!once_is_open(once) || !model_rollout_is_unpinned(search->model, once->rollout) ||
 		tally_has(&search->reported, once->profile))
 		return true;
 	const Pxe__Profile *profile = model_profile(search->model, once->profile);

@@ -19,6 +19,7 @@ void admin_rollout_warn_of_profile(
 	const struct model *model, const char *profile, const struct warning_check *check)
 {
 	const Pxe__Rollout *rollout, *newest = NULL;
+	bool has_together = false;
 	size_t count = 0;
 
 	for (size_t i = 0; profile[0] != '\0' && (rollout = model_rollout_at(model, i)) != NULL;
@@ -27,9 +28,18 @@ void admin_rollout_warn_of_profile(
 			strcmp(rollout->options->profile, profile) != 0 ||
 			!model_rollout_is_outdated(model, rollout))
 			continue;
+		if (rollout->options->together) {
+			has_together = true;
+			continue;
+		}
 		newest = rollout;
 		count++;
 	}
+	if (has_together)
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"hosts that were armed with --wake or --power-cycle before the upgrade was "
+			"finished will not see this change. " WARNING_REMEDY
+			"To use the change, repeat pxectl boot once for them");
 	if (newest != NULL)
 		warning_add(check, WARNING_ROLLOUT, "", 0,
 			"rollout %" PRIu64
@@ -50,7 +60,7 @@ void admin_rollout_warn_of_arming(
 			? model_rollout(model, old->rollout)
 			: NULL;
 
-	if (rollout != NULL && rollout_may_continue(rollout) &&
+	if (rollout != NULL && !rollout->options->together && rollout_may_continue(rollout) &&
 		model_arming_of(model, request) == MODEL_ARMING_ARMS &&
 		model_may_erase(model, model_host(model, old->host),
 			model_profile(model, request->profile)))

@@ -371,7 +371,7 @@ static json_t *parameters(const struct api_route *route, json_t *schemas)
 			"those of all keys; requires an admin");
 	if (api_route_resumes(route))
 		add_parameter(list, "query", "old_profile", json_pack("{s:s}", "type", "boolean"),
-			"even if the profile or its image has changed since the rollout started");
+			"even if the answers or the disk rule of the profile have changed since the rollout started");
 	if (is_secret && !api_route_takes_body(route))
 		add_parameter(list, "query", "host", text_type(), NULL);
 	if (route->what == API_REMOVE) {

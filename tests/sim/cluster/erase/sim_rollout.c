@@ -288,6 +288,10 @@ static void draw_rollout(struct sim *sim)
 	options->again = has_phases(sim) && sim_chance(sim, 500);
 	if (has_phases(sim) && rollout_switches_power(options) && sim_chance(sim, 300)) {
 		options->together = true;
+		/* It pins nothing, and the checks know a rollout by its edition. */
+		snprintf(rollout->own_profile, sizeof rollout->own_profile, "plain%u",
+			rollout->edition);
+		options->profile = rollout->own_profile;
 		options->canaries = options->max_failures = options->time_limit_s = 0;
 		options->until_booted = false;
 		options->followed = rollout->needs_client = rollout->has_client =
@@ -297,7 +301,7 @@ static void draw_rollout(struct sim *sim)
 		sim_chance(sim, options->until_booted && !sim->options.has_first_boot ? 400 : 100);
 	sim->erase->is_calm = sim_chance(sim, 400);
 	sim->erase->stay_permille = options->power_cycle ? 800 : 0;
-	edit_profile(sim, usual_profile, rollout->installer);
+	edit_profile(sim, options->profile, rollout->installer);
 }
 
 /* A client that has lost its node begins again with the first part. */

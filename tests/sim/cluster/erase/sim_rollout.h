@@ -44,6 +44,7 @@ struct sim_rollout_host {
 struct sim_rollout {
 	uint64_t id[2];
 	Pxe__RolloutOptions options;
+	char own_profile[16]; /* of a rollout that arms its hosts together; it is never edited */
 	enum sim_installer installer;
 	unsigned edition;
 	bool is_unbootable; /* the system that it installs */

@@ -8,12 +8,12 @@ static char *names[HOSTS] = {(char[]){"n1"}, (char[]){"n2"}, (char[]){"n3"}, (ch
 	(char[]){"n5"}, (char[]){"n6"}};
 
 /* Host nK is machine K. The installer of "os" asks for a permit, and that of "bold" does not. */
-static int setup(void **state)
+static int setup_at(void **state, uint32_t level)
 {
 	struct kit *kit = calloc(1, sizeof *kit);
 
 	assert_non_null(kit);
-	kit_init(kit);
+	kit_init_at(kit, level);
 	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "curl {{permit_url}}");
 	put_profile(kit, "bold", PXE__ENDS__ENDS_REPORT, "");
 	put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
@@ -21,6 +21,16 @@ static int setup(void **state)
 		kit_expect(kit, kit_host(kit, names[i], i + 1, 0, NULL), V(OK), "");
 	*state = kit;
 	return 0;
+}
+
+static int setup(void **state)
+{
+	return setup_at(state, state_level_max());
+}
+
+static int setup_level_5(void **state)
+{
+	return setup_at(state, 5);
 }
 
 static void pass(struct kit *kit, uint64_t ms)
@@ -628,7 +638,7 @@ static void hosts_that_are_armed_together_stay_armed_without_a_limit(void **stat
 	kit_expect(kit, add(kit, 250, options_of(0, 1, 0), 0, 1, 1), V(OK), "");
 }
 
-/* ---- the pinned profile, and the history */
+/* ---- the pinned profile */
 
 static void push(struct kit *kit, uint8_t n)
 {
@@ -691,6 +701,218 @@ static void later_changes_of_the_profile_and_its_image_do_not_reach_it(void **st
 	kit_expect(kit, try_change(kit, ROLLOUT_ACTION(RESUME), false), V(CONFLICT), "was removed");
 }
 
+/* ---- plain commands that switch power */
+
+static Pxe__RolloutOptions plain(const char *profile, bool cycles)
+{
+	Pxe__RolloutOptions options = options_of(0, 0, 0);
+
+	options.profile = text(profile);
+	options.together = true;
+	options.power_cycle = cycles;
+	options.wake = !cycles;
+	return options;
+}
+
+static const char *answers_of(const struct kit *kit, const char *host)
+{
+	return model_once_profile(kit->model, model_once(kit->model, host))->templates[0]->text;
+}
+
+static void a_woken_host_boots_the_profile_as_it_is_when_it_starts(void **state)
+{
+	struct kit *kit = *state;
+
+	push(kit, 1);
+	start(kit, plain("os", false));
+	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "corrected, and without a permit");
+	push(kit, 2);
+	assert_string_equal(answers_of(kit, "n1"), "corrected, and without a permit");
+	assert_string_equal(
+		model_once_profile(kit->model, model_once(kit->model, "n1"))->image, "os");
+	assert_false(model_rollout_is_outdated(kit->model, model_rollout(kit->model, 1)));
+	load(kit, 1);
+	assert_int_equal(host_of(kit, 1)->n_erasures, 1);
+	kit_expect(kit, add(kit, 2, plain("os", true), 0, 1, 1), V(CONFLICT), "--again");
+	change(kit, ROLLOUT_ACTION(PAUSE), false);
+	change(kit, ROLLOUT_ACTION(RESUME), false);
+	EXPECT(RUNNING, "raaaaa");
+}
+
+static void the_end_of_the_upgrade_gives_woken_hosts_the_current_profile(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__LevelRaise raise = PXE__LEVEL_RAISE__INIT;
+
+	start(kit, plain("bold", false));
+	put_profile(kit, "bold", PXE__ENDS__ENDS_REPORT, "corrected");
+	assert_string_equal(answers_of(kit, "n1"), "");
+	raise.level = STATE_LEVEL_UNPINNED;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_LEVEL_RAISE, &raise), V(OK), "");
+	assert_string_equal(answers_of(kit, "n1"), "corrected");
+	EXPECT(RUNNING, "aaaaaa");
+}
+
+static void a_harmless_profile_that_begins_to_erase_is_not_resumed(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, plain("live", false));
+	change(kit, ROLLOUT_ACTION(PAUSE), false);
+	put_profile(kit, "live", PXE__ENDS__ENDS_REPORT, "curl {{permit_url}}");
+	change(kit, ROLLOUT_ACTION(RESUME), false);
+	EXPECT(FAILED, "WWWWWW");
+}
+
+static void a_repeated_wake_lets_a_writing_host_finish_and_erases_it_once(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, plain("os", false));
+	load(kit, 1);
+	kit_expect(kit, permit(kit, 1, "k"), V(OK), "");
+	pass(kit, 1000);
+	kit_expect(kit, add(kit, 2, plain("os", false), 0, HOSTS, HOSTS), V(OK), "");
+	kit_expect(kit, add(kit, 3, plain("os", true), 0, 1, 1), V(CONFLICT), "--again");
+	kit_expect(kit, report(kit, 1, END(OK)), V(OK), "");
+	assert_int_equal(once_phase(model_once(kit->model, "n1")), ONCE_PHASE(SUCCEEDED));
+	kit_expect(kit, add(kit, 3, plain("os", false), 0, HOSTS, HOSTS), V(CONFLICT),
+		"finished host n1");
+}
+
+static void a_host_without_a_permit_is_reset_unless_its_installer_needs_none(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, plain("os", true));
+	load(kit, 1);
+	kit_expect(kit, add(kit, 2, plain("os", true), 0, HOSTS, HOSTS), V(OK), "");
+	pass(kit, 1000);
+	kit_expect(kit, add(kit, 3, plain("bold", true), 0, HOSTS, HOSTS), V(OK), "");
+	kit_expect(kit, claim(kit, "n2", 2, "b"), V(OK), "");
+	kit_expect(kit, add(kit, 4, plain("bold", true), 0, HOSTS, HOSTS), V(CONFLICT), "--again");
+	kit_expect(kit, add(kit, 4, plain("bold", false), 0, HOSTS, HOSTS), V(OK), "");
+}
+
+/* ---- when the flags are required */
+
+static void put_changed(struct kit *kit, Pxe__Profile profile)
+{
+	Pxe__Put put = PXE__PUT__INIT;
+
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	put.level = state_level_max();
+	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+}
+
+static void a_profile_that_erases_nothing_needs_neither_flag(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__RolloutOptions options = options_of(0, 1, 1);
+	Pxe__Profile profile = *model_profile(kit->model, "bold");
+
+	profile.erases = PXE__ERASES__ERASES_NO;
+	put_changed(kit, profile);
+	options.profile = text("bold");
+	start(kit, options);
+	for (unsigned machine = 1; machine <= 2; machine++) {
+		load(kit, machine);
+		kit_expect(
+			kit, report(kit, machine, machine == 1 ? END(OK) : END(FAILED)), V(OK), "");
+		advance(kit);
+	}
+	EXPECT(PAUSED, "DF....");
+	kit_expect(kit, add(kit, 2, options, 0, 2, 2), V(OK), "");
+	profile = *model_profile(kit->model, "bold");
+	profile.args = text("other=answers");
+	put_changed(kit, profile);
+	change(kit, ROLLOUT_ACTION(RESUME), false);
+}
+
+static void a_host_that_has_lost_its_installation_needs_no_again(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, options_of(2, 2, 0));
+	install(kit, 1, END(OK));
+	install(kit, 2, END(FAILED));
+	kit_expect(kit, add(kit, 2, options_of(0, 2, 0), 0, 2, 2), V(CONFLICT), "--again");
+	kit_expect(kit, arm(kit, "n1", "os", 0, 0), V(OK), "");
+	kit_expect(kit, claim(kit, "n1", 1, "b"), V(OK), "");
+	kit_expect(kit, permit(kit, 1, "l"), V(OK), "");
+	kit_expect(kit, report(kit, 1, END(FAILED)), V(OK), "");
+	kit_expect(kit, add(kit, 2, options_of(0, 2, 0), 0, 2, 2), V(OK), "");
+}
+
+static bool resumes_with(struct kit *kit, Pxe__Profile profile)
+{
+	change(kit, ROLLOUT_ACTION(PAUSE), false);
+	put_changed(kit, profile);
+	return try_change(kit, ROLLOUT_ACTION(RESUME), false) == V(OK);
+}
+
+static void only_changed_answers_need_old_profile(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__Variable variable = PXE__VARIABLE__INIT, *variables[] = {&variable};
+	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
+
+	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "{{vars.layout}} {{permit_url}}");
+	push(kit, 1);
+	start(kit, options_of(0, 1, 0));
+	Pxe__Profile *first = msg_copy(&model_profile(kit->model, "os")->base), next = *first;
+
+	push(kit, 2);
+	next.title = next.kernel = text("newer");
+	next.args = text("console=ttyS0 quiet");
+	variable.name = variable.value = text("note");
+	next.vars = variables;
+	next.n_vars = 1;
+	assert_true(resumes_with(kit, next));
+	variable.name = text("layout");
+	assert_false(resumes_with(kit, next));
+	variable.name = text("disk");
+	assert_false(resumes_with(kit, next));
+	next = *first;
+	next.args = text("console=ttyS0 coreos.inst.install_dev=/dev/sdb");
+	assert_false(resumes_with(kit, next));
+	next = *first;
+	template.name = text("answers");
+	template.text = text("disk=sdb {{permit_url}}");
+	next.templates = templates;
+	assert_false(resumes_with(kit, next));
+	assert_true(resumes_with(kit, *first));
+	pxe__profile__free_unpacked(first, NULL);
+}
+
+static void a_push_to_a_large_image_that_has_the_answers_needs_old_profile(void **state)
+{
+	struct kit *kit = *state;
+
+	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, "%include {{image_url}}/ks.cfg");
+	push(kit, 1);
+	start(kit, options_of(0, 1, 0));
+	change(kit, ROLLOUT_ACTION(PAUSE), false);
+	push(kit, 2);
+	kit_expect(
+		kit, try_change(kit, ROLLOUT_ACTION(RESUME), false), V(CONFLICT), "--old-profile");
+}
+
+static void level_5_keeps_its_wider_guards(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__Profile profile = *model_profile(kit->model, "bold");
+
+	start(kit, plain("bold", false));
+	load(kit, 1);
+	kit_expect(kit, add(kit, 2, plain("bold", false), 0, HOSTS, HOSTS), V(CONFLICT), "--again");
+	profile.title = text("newer");
+	assert_false(resumes_with(kit, profile));
+}
+
+/* ---- the history */
+
 static void a_full_history_keeps_the_rollout_that_has_just_ended(void **state)
 {
 	struct kit *kit = *state;
@@ -728,7 +950,8 @@ static void the_history_forgets_ended_rollouts_before_paused_ones(void **state)
 	assert_null(model_rollout_host(kit->model, 2, "n1", 0));
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST(name)         cmocka_unit_test_setup_teardown(name, setup, teardown)
+#define TEST_LEVEL_5(name) cmocka_unit_test_setup_teardown(name, setup_level_5, teardown)
 
 int main(void)
 {
@@ -758,6 +981,16 @@ int main(void)
 		TEST(hosts_that_are_armed_together_stay_armed_without_a_limit),
 		TEST(its_installer_completes_a_repeated_boot_once_of_the_same_image),
 		TEST(later_changes_of_the_profile_and_its_image_do_not_reach_it),
+		TEST(a_woken_host_boots_the_profile_as_it_is_when_it_starts),
+		TEST_LEVEL_5(the_end_of_the_upgrade_gives_woken_hosts_the_current_profile),
+		TEST(a_harmless_profile_that_begins_to_erase_is_not_resumed),
+		TEST(a_repeated_wake_lets_a_writing_host_finish_and_erases_it_once),
+		TEST(a_host_without_a_permit_is_reset_unless_its_installer_needs_none),
+		TEST(a_profile_that_erases_nothing_needs_neither_flag),
+		TEST(a_host_that_has_lost_its_installation_needs_no_again),
+		TEST(only_changed_answers_need_old_profile),
+		TEST(a_push_to_a_large_image_that_has_the_answers_needs_old_profile),
+		TEST_LEVEL_5(level_5_keeps_its_wider_guards),
 		TEST(a_full_history_keeps_the_rollout_that_has_just_ended),
 		TEST(the_history_forgets_ended_rollouts_before_paused_ones),
 	};

@@ -1,0 +1,202 @@
+/* store/model/rollout/rollout_answers.c: whether a profile's answers differ from those that a rollout has pinned. Pure.
+ *
+ * The answers are what tells the installer what to do: the templates, the kernel arguments and boot scripts,
+ * the variables that these use, and the answer files that they name in the image. A change counts if in doubt.
+ * `apply` decides by this file, so a change of its results needs a feature level. */
+#include "store/model/update/rollout.h"
+
+#include "proto/base/array.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/profile/initrd.h"
+#include "proto/rule/variable/first_boot.h"
+#include "proto/rule/variable/ssh_key.h"
+
+#include <stdio.h>
+
+#define SPACES     " \t\r\n"
+#define BOOT_TEXTS 4
+
+/* The kernel arguments and the three scripts, then the templates; NULL after the last one. */
+static const char *text_at(const Pxe__Profile *profile, size_t index)
+{
+	const char *const texts[BOOT_TEXTS] = {
+		profile->args, profile->script, profile->grub_script, profile->pxelinux_script};
+
+	if (index < BOOT_TEXTS)
+		return texts[index];
+	index -= BOOT_TEXTS;
+	return index < profile->n_templates ? profile->templates[index]->text : NULL;
+}
+
+/* ---- texts */
+
+/* These kernel arguments only affect what the console shows. */
+static bool is_cosmetic(const char *word)
+{
+	static const char *const names[] = {"console", "earlycon", "earlyprintk", "quiet", "splash",
+		"rhgb", "debug", "loglevel", "nomodeset", "vga", "video"};
+	const size_t bytes = strcspn(word, SPACES "=");
+
+	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
+		if (strlen(names[i]) == bytes && memcmp(names[i], word, bytes) == 0)
+			return true;
+	return false;
+}
+
+static const char *skip_cosmetic(const char *at)
+{
+	for (at += strspn(at, SPACES); is_cosmetic(at); at += strspn(at, SPACES))
+		at += strcspn(at, SPACES);
+	return at;
+}
+
+static bool has_same_words(const char *old, const char *now)
+{
+	for (size_t bytes = 1; bytes > 0; old += bytes, now += bytes) {
+		old = skip_cosmetic(old);
+		now = skip_cosmetic(now);
+		bytes = strcspn(old, SPACES);
+		if (strcspn(now, SPACES) != bytes || memcmp(old, now, bytes) != 0)
+			return false;
+	}
+	return true;
+}
+
+static bool has_same_texts(const Pxe__Profile *old, const Pxe__Profile *now)
+{
+	for (size_t i = 0; i < BOOT_TEXTS; i++)
+		if (!has_same_words(text_at(old, i), text_at(now, i)))
+			return false;
+	for (size_t i = 0; i < old->n_templates; i++) {
+		const Pxe__Template *template = initrd_template(now, old->templates[i]->name);
+
+		if (template == NULL || strcmp(template->text, old->templates[i]->text) != 0)
+			return false;
+	}
+	return old->n_templates == now->n_templates;
+}
+
+/* ---- variables */
+
+static bool uses_variable(const Pxe__Profile *profile, const char *name)
+{
+	static const char *const read_by_nodes[] = {
+		"disk", SSH_KEY_VARIABLE, FIRST_BOOT_SCRIPT, FIRST_BOOT_REPORT};
+	char tag[sizeof "vars." + MODEL_NAME_MAX];
+	const char *text;
+
+	for (size_t i = 0; i < ARRAY_COUNT(read_by_nodes); i++)
+		if (strcmp(name, read_by_nodes[i]) == 0)
+			return true;
+	snprintf(tag, sizeof tag, "vars.%s", name);
+	for (size_t i = 0; (text = text_at(profile, i)) != NULL; i++)
+		if (strstr(text, tag) != NULL)
+			return true;
+	return false;
+}
+
+/* Does `other` have the same value for each variable that `profile` sets and uses? */
+static bool shares_variables(const Pxe__Profile *profile, const Pxe__Profile *other)
+{
+	for (size_t i = 0; i < profile->n_vars; i++) {
+		const Pxe__Variable *variable = profile->vars[i];
+		bool is_shared = false;
+
+		for (size_t k = 0; !is_shared && k < other->n_vars; k++)
+			is_shared = strcmp(other->vars[k]->name, variable->name) == 0 &&
+				    strcmp(other->vars[k]->value, variable->value) == 0;
+		if (!is_shared && uses_variable(profile, variable->name))
+			return false;
+	}
+	return true;
+}
+
+/* ---- files of the image */
+
+struct versions {
+	const Pxe__ImageVersion *old, *now;
+};
+
+static const Pxe__ImageFile *find_file(const Pxe__ImageVersion *version, const char *path)
+{
+	for (size_t i = 0; i < version->n_files; i++)
+		if (strcmp(version->files[i]->path, path) == 0)
+			return version->files[i];
+	return NULL;
+}
+
+static bool is_named_like_answers(const char *path)
+{
+	static const char *const endings[] = {
+		".cfg", ".ks", ".seed", ".xml", ".yaml", ".yml", ".json", ".ign", ".toml", ".sh"};
+	const char *ending = strrchr(path, '.');
+
+	for (size_t i = 0; ending != NULL && i < ARRAY_COUNT(endings); i++)
+		if (strcmp(ending, endings[i]) == 0)
+			return true;
+	return false;
+}
+
+/* The state does not list the files of a large image, so only the name can tell then. */
+static bool is_changed_answer_file(struct versions versions, const char *path)
+{
+	if (versions.old->list_files > 0 || versions.now->list_files > 0)
+		return is_named_like_answers(path) || strstr(path, "user-data") != NULL;
+	const Pxe__ImageFile *old = find_file(versions.old, path);
+	const Pxe__ImageFile *now = find_file(versions.now, path);
+
+	return old != NULL && old->bytes <= ERASES_FILE_MAX &&
+	       (now == NULL || !internal_same_bytes(old->sha256, now->sha256));
+}
+
+/* Follows each {{image_url}}/PATH. cloud-init appends "user-data" to a directory. */
+static bool names_changed_file(struct versions versions, const char *at)
+{
+	char path[INITRD_PATH_BYTES + sizeof "user-data"];
+
+	while ((at = strstr(at, "image_url")) != NULL) {
+		at += strlen("image_url");
+		at += strspn(at, " }");
+		const size_t bytes = *at == '/' ? strcspn(++at, SPACES "\"'<>;,?#") : 0;
+
+		if (bytes == 0 || bytes >= INITRD_PATH_BYTES)
+			continue;
+		snprintf(path, sizeof path, "%.*s%s", (int)bytes, at,
+			at[bytes - 1] == '/' ? "user-data" : "");
+		if (is_changed_answer_file(versions, path))
+			return true;
+	}
+	return false;
+}
+
+static bool has_same_files(
+	const struct model *model, const Pxe__Profile *old, const Pxe__Profile *now)
+{
+	const struct versions versions = {internal_image_version_of(model, old->image),
+		internal_image_version_of(model, now->image)};
+	struct initrd_entry entry;
+	const char *text;
+
+	if (versions.old == NULL || versions.now == NULL ||
+		internal_same_bytes(versions.old->digest, versions.now->digest))
+		return true;
+	for (size_t i = 0; (text = text_at(old, i)) != NULL; i++)
+		if (names_changed_file(versions, text))
+			return false;
+	for (size_t i = 0; i < old->n_initrd; i++)
+		if (initrd_split(old->initrd[i], &entry) &&
+			initrd_template(old, entry.path) == NULL &&
+			is_changed_answer_file(versions, entry.path))
+			return false;
+	return true;
+}
+
+bool rollout_has_old_answers(const struct model *model, const Pxe__Rollout *rollout)
+{
+	const Pxe__Profile *old = model_rollout_profile(model, rollout->number);
+	const Pxe__Profile *now = model_profile(model, rollout->options->profile);
+
+	return old != NULL && now != NULL &&
+	       !(has_same_texts(old, now) && shares_variables(old, now) &&
+		       shares_variables(now, old) && has_same_files(model, old, now));
+}
