@@ -14,6 +14,9 @@ endif()
 # Assertions stay on in every build.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
+# "Tested" is the default of deploy/build. It has the machine code of a release and line numbers, but no variables for a debugger,
+# whose tracking takes a quarter of the compiler's time.
+set(CMAKE_C_FLAGS_TESTED "-O2 -g1")
 # The build type "Sanitized" compiles quickly, and has the line numbers that reports need.
 set(CMAKE_C_FLAGS_SANITIZED "-O1 -g1")
 
