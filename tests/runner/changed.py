@@ -99,7 +99,8 @@ TABLE = {
     "ctl/lease": lab("lease_files import. dhcp unknown_outcome"),
     "ctl/object": lab("config commands errors profile_iso other_servers secret_values warnings"),
     "ctl/serve": lab("serve isos"),
-    "ctl/site": ["corpus/site", *lab("names own_names netbox site tables ansible refused image_refusals unknown_outcome serials disarm warnings scripts")],
+    "ctl/site": ["corpus/site", *lab("names own_names netbox site tables ansible refused image_refusals unknown_outcome serials disarm "
+                                     "warnings scripts")],
     "ctl/system": RECIPES,
     "ctl/top": lab("top stages"),
     "ctl/webhook": lab("webhook"),
