@@ -306,6 +306,8 @@ def test_the_host_module_has_every_setting_of_a_host(site):
     assert task(**values) and not task(**values)
     form = site.tool.get(site.node, "/hosts/full?view=form")
     assert set(form) == {"name", *(field["name"] for field in fields)} and (form["lease"], form["bond"]) == ("2h", "lacp"), form
+    assert not task(bond="802.3ad", https_boot="No")
+    assert "lacp or active-backup" in site.ansible.task("host", name="full", bond="balance-rr")["msg"]
     cleared = {"bond": False, "lease": "", "quirks": {}, "options": {}, "bmc": "", "locked": False}
     assert task("--check", **cleared) and site.tool.get(site.node, "/hosts/full?view=form") == form
     assert task(**cleared) and not task(**cleared)

@@ -12,12 +12,21 @@ HOST_OPTIONS: dict[str, Any] = {name: field for name, field in HOST_FIELDS.items
 
 
 def spec_of(field: dict[str, Any]) -> dict[str, Any]:
-    """The option's type. With choices, Ansible maps YAML's true and false back to yes, no or off."""
+    """The option's type. The node checks the choices, because it knows their other spellings."""
     if "choices" in field:
-        return {"type": "str", "choices": field["choices"]}
+        return {"type": "raw"}
     if field["shape"] == "list":
         return {"type": "list", "elements": "str"}
     return {"type": {"flag": "bool", "text": "str", "map": "dict", "record": "dict"}[field["shape"]]}
+
+
+def description_of(field: dict[str, Any]) -> list[str]:
+    return [field["help"], *([f"One of {', '.join(field['choices'])}."] if "choices" in field else [])]
+
+
+def value_of(field: dict[str, Any], value: Any) -> Any:
+    """YAML reads off as false, and nodes of 0.5.0 do not read no as off."""
+    return "off" if value is False and "off" in field.get("choices", []) else as_form(value)
 
 
 def as_form(value: Any) -> Any:
