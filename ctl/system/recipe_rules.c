@@ -91,13 +91,13 @@ static void set_login_rule(const struct recipe_job *job, Pxe__Profile *profile)
 	const struct recipe *recipe = job->match.recipe;
 	bool is_declared = false;
 
-	if (!job->is_unattended || !recipe_profile_uses(profile, SSH_KEY_VARIABLE))
+	if (!recipe_profile_uses(profile, SSH_KEY_VARIABLE))
 		return;
 	for (size_t i = 0; i < recipe->var_count; i++)
 		is_declared = is_declared || strcmp(recipe->vars[i].name, SSH_KEY_VARIABLE) == 0;
 	if (is_declared && keeps_meaning(job, "vars." SSH_KEY_VARIABLE))
 		recipe_rules_add(profile, LOGIN_RULE, LOGIN_RULE_TEXT);
-	else
+	else if (job->is_unattended)
 		recipe_rules_add(profile, SSH_KEY_VARIABLE, "* whatever the answer file expects");
 }
 

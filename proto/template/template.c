@@ -494,10 +494,14 @@ static int put_value(struct scanner *scanner, struct strbuf *output,
 		return -E2BIG;
 	}
 	if (template_name_fact(name) != NULL && scanner->use != TEMPLATE_FILE &&
+		scanner->use != TEMPLATE_ANSWERS &&
 		!template_filter_keeps_spaces(token->filter, scanner->use == TEMPLATE_LOADER))
 		return put_as_word(scanner, output, token->filter, value);
-	const char *refusal = template_filter_refusal(
-		token->filter, value, strchr(value, '\n') != NULL ? last_line(output) : "");
+	const char *line = strchr(value, '\n') != NULL ? last_line(output) : "";
+	const bool adds_answers = scanner->use == TEMPLATE_ANSWERS && token->filter == NULL &&
+				  template_filter_adds_answers(value, line);
+	const char *refusal =
+		adds_answers ? NULL : template_filter_refusal(token->filter, value, line);
 	if (refusal != NULL) {
 		snprintf(scanner->error, scanner->error_bytes, "{{%s}} %s", name, refusal);
 		return -EDOM;

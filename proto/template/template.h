@@ -71,6 +71,7 @@ int template_render(const char *text, const struct template_values *values, char
  * a value that a machine has reported, {{hw.x}}, has '_' for its spaces. */
 enum template_use {
 	TEMPLATE_FILE,        /* spaces stay */
+	TEMPLATE_ANSWERS,     /* the same, and a value without a filter may add whole answers */
 	TEMPLATE_LOADER_FILE, /* they stay only with a filter */
 	TEMPLATE_LOADER, /* a profile's arguments and scripts: only with a filter that quotes them */
 };

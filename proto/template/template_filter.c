@@ -200,6 +200,32 @@ static bool is_one_line_answer(const char *line)
 	return false;
 }
 
+/* An empty line, a comment, or one that begins as in "d-i time/zone string". */
+static bool is_preseed_line(const char *line)
+{
+	static const char blanks[] = " \t\r", ends[] = " \t\r\n";
+	const char *owner = line + strspn(line, blanks), *question = owner + strcspn(owner, ends);
+
+	question += strspn(question, blanks);
+	const size_t bytes = strcspn(question, ends);
+	const char *type = question + bytes + strspn(question + bytes, blanks);
+
+	return strchr("#\n", *owner) != NULL ||
+	       (memchr(question, '/', bytes) != NULL && strcspn(type, ends) > 0);
+}
+
+bool template_filter_adds_answers(const char *value, const char *line)
+{
+	/* A kickstart file has no form that tells a command from the rest of a list. */
+	if (strncmp(line, "d-i ", strlen("d-i ")) != 0 &&
+		strncmp(line, "tasksel ", strlen("tasksel ")) != 0)
+		return true;
+	for (const char *end = strchr(value, '\n'); end != NULL; end = strchr(end + 1, '\n'))
+		if ((end == value || end[-1] != '\\') && !is_preseed_line(end + 1))
+			return false;
+	return true;
+}
+
 const char *template_filter_refusal(template_filter_cb *filter, const char *value, const char *line)
 {
 	static const char several_lines[] = "has several lines, but only one is possible here";

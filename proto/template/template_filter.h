@@ -22,6 +22,8 @@ bool template_filter_is_for_lists(template_filter_cb *filter);
  * a line end. */
 const char *template_filter_refusal(
 	template_filter_cb *filter, const char *value, const char *line);
+/* Could each further line of `value` be an answer of its own? `line` is as above. */
+bool template_filter_adds_answers(const char *value, const char *line);
 /* Is a space in the filter's result a part of the value, and no separator? `filter` may be NULL. */
 bool template_filter_keeps_spaces(template_filter_cb *filter, bool is_for_loader);
 

@@ -134,14 +134,17 @@ static bool check_text(
 static bool check_texts(const struct boot_vars *vars, char *ret_error)
 {
 	const Pxe__Profile *profile = vars->choice->profile;
-	char what[96];
 	bool is_good = check_text(vars, "script", profile->script, ret_error) &&
 		       check_text(vars, "grub script", profile->grub_script, ret_error) &&
 		       check_text(vars, "pxelinux script", profile->pxelinux_script, ret_error);
 
 	for (size_t i = 0; is_good && i < profile->n_templates; i++) {
-		snprintf(what, sizeof what, "template %.80s", profile->templates[i]->name);
-		is_good = check_text(vars, what, profile->templates[i]->text, ret_error);
+		char *rendered = NULL;
+		const int err = boot_vars_render_template(
+			vars, profile->templates[i], &rendered, ret_error, BOOT_READY_ERROR_BYTES);
+
+		free(rendered);
+		is_good = err == 0;
 	}
 	return is_good;
 }

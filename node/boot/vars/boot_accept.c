@@ -83,8 +83,9 @@ static bool check_syntax(
 		struct template_place place;
 		char *text, reason[256];
 		size_t bytes;
-		const int err = template_render(part->templates[i]->text, &values, &text, &bytes,
-			&place, reason, sizeof reason);
+		const int err = template_render_for(boot_vars_use_of(vars, part->templates[i]),
+			part->templates[i]->text, &values, &text, &bytes, &place, reason,
+			sizeof reason);
 
 		free(text);
 		if (err == -EDOM) {

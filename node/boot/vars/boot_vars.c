@@ -11,6 +11,8 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/profile/erases.h"
+#include "proto/rule/variable/login.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/rule/variable/ssh_key.h"
 #include "proto/template/template_names.h"
@@ -546,7 +548,8 @@ static const char *value_for_template(void *ctx, const char *name)
 	if (value == NULL)
 		return template_name_is_of_system(name) ? system_value(rendering, name)
 							: fallback_value(vars, name);
-	if (strcmp(name, "vars." SSH_KEY_VARIABLE) != 0)
+	if (strcmp(name, "vars." SSH_KEY_VARIABLE) != 0 || vars->choice->profile == NULL ||
+		!login_is_declared(vars->choice->profile))
 		return value;
 	if (rendering->ssh_key == NULL)
 		rendering->ssh_key = ssh_key_convert(value, NULL);
@@ -667,6 +670,18 @@ static char *with_crlf(const char *text)
 	return strbuf_take(&out);
 }
 
+/* The guess whether a profile erases (erases.h) does not see the answers that a value adds, so only a
+ * profile that needs no guess may have them. */
+enum template_use boot_vars_use_of(const struct boot_vars *vars, const Pxe__Template *template)
+{
+	const Pxe__Profile *profile = vars->choice->profile;
+	const enum template_use use = template_use_of_file(template->name, template->text);
+
+	return use == TEMPLATE_FILE && profile != NULL && erases_for_certain(profile)
+		       ? TEMPLATE_ANSWERS
+		       : use;
+}
+
 /* pxectl stores texts with LF, and Windows' cmd misses labels in a script without CR LF. */
 int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template *template,
 	char **ret_text, char *ret_error, size_t error_bytes)
@@ -677,7 +692,7 @@ int boot_vars_render_template(const struct boot_vars *vars, const Pxe__Template 
 	int err;
 
 	snprintf(what, sizeof what, "template %.80s", template->name);
-	err = render(vars, template_use_of_file(template->name, template->text), what,
+	err = render(vars, boot_vars_use_of(vars, template), what,
 		is_windows ? converted : template->text, ret_text, NULL, ret_error, error_bytes);
 	free(converted);
 	return err;

@@ -108,5 +108,7 @@ int boot_vars_check_ip4(const struct boot_vars *vars, char *ret_error, size_t er
  * line, control bytes as blanks. As boot_vars_render(). */
 int boot_vars_render_args(
 	const struct boot_vars *vars, char **ret_args, char *ret_error, size_t error_bytes);
+/* What reads this template of the chosen profile. */
+enum template_use boot_vars_use_of(const struct boot_vars *vars, const Pxe__Template *template);
 
 #endif

@@ -4,6 +4,7 @@ import json
 
 import pytest
 from disk_images import make_image, push_placeholder_agent
+from ssh_keys import KEY
 from test_answers import make_medium
 from test_api import tools  # noqa: F401 (a fixture)
 from test_api_tasks import Caller
@@ -113,3 +114,40 @@ def test_own_templates_win_over_generated_ones(node, client, tmp_path):
     node.pxectl("boot", "once", client.name, "cloud")
     for name in names:
         assert "# mine" in node.pxectl("boot", "explain", client.name, "--render", name).stdout
+
+
+def add_own(node, client, directory, text):
+    """Declares the client, and a profile of its name with this template. Returns a function that arms it with a variable."""
+    (directory / "answers").write_text(text)
+    node.pxectl("profile", "add", client.name, *KERNEL, "--template", f"answers={directory}/answers")
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "local")
+
+    def arm(variable):
+        node.pxectl("host", "set", client.name, "--var", variable)
+        return node.pxectl("boot", "once", client.name, client.name, check=False)
+    return arm
+
+
+def answers(node, client):
+    return node.pxectl("boot", "explain", client.name, "--render", "answers").stdout
+
+
+def test_a_key_is_converted_only_for_a_profile_that_declares_it(node, client, tmp_path):
+    done = add_own(node, client, tmp_path, "clearpart --all\nsshkey --username=root {{vars.ssh_key}}\n")(f'ssh_key="{KEY}"')
+    assert done.returncode == 0 and "--accepts '_login=*'" in done.stderr, done
+    assert f'root "{KEY}"\n' in answers(node, client)
+    node.pxectl("profile", "set", client.name, "--accepts", "_login=*")
+    assert f"root {KEY}\n" in answers(node, client)
+
+
+@pytest.mark.parametrize("text, value, is_served", [
+    ("d-i partman/confirm boolean true\nd-i pkgsel/include string ", "vim \\\n git\n\n# mail\npostfix postfix/mailname string x\n", True),
+    ("d-i partman/confirm boolean true\nd-i pkgsel/include string ", "vim\ngit curl less", False),
+    ("clearpart --all\ntimezone ", "UTC\ntimesource --ntp-server ntp1", True),
+    ("timezone ", "UTC\nclearpart --all", False)], ids=["preseed", "list", "kickstart", "hidden-erasure"])
+def test_a_value_may_add_whole_answers_to_an_own_file(node, client, tmp_path, text, value, is_served):
+    done = add_own(node, client, tmp_path, text + "{{vars.more}}\n")(f"more={value}")
+    if is_served:
+        assert done.returncode == 0 and text + value in answers(node, client), done
+    else:
+        assert done.returncode == 2 and "several lines" in done.stderr, done
