@@ -68,7 +68,8 @@ def test_commands_site_files_and_the_api_read_the_same_words(node, tools, tmp_pa
     by_file("default", "Default")
     for write in by_command, by_file, by_api:
         for bond, answer, expected in [("LACP", "Y", ("BOND_LACP", "TOGGLE_YES")), ("no", "Disabled", ("BOND_OFF", "TOGGLE_NO")),
-                                       ("802.3ad", "1", ("BOND_LACP", "TOGGLE_YES")), ("Active_Backup", "DEFAULT", ("BOND_ACTIVE_BACKUP", "TOGGLE_UNSET"))]:
+                                       ("802.3ad", "1", ("BOND_LACP", "TOGGLE_YES")),
+                                       ("Active_Backup", "DEFAULT", ("BOND_ACTIVE_BACKUP", "TOGGLE_UNSET"))]:
             write(bond, answer)
             group = node.json("group", "show", "words")
             assert (group["bond"], group["https_boot"]) == expected, (write.__name__, bond, answer)
@@ -77,7 +78,8 @@ def test_commands_site_files_and_the_api_read_the_same_words(node, tools, tmp_pa
 
 def test_an_own_profile_keeps_its_variables(node, client, tmp_path):
     tls_key = "-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n-----END PRIVATE KEY-----"
-    (tmp_path / "ks.cfg").write_text("clearpart --all\n%post\nfetch-keys {{vars.ssh_key}} {{hostname}}\necho {{vars.mirror_key|sh}} >/etc/mirror.key\n%end\n")
+    (tmp_path / "ks.cfg").write_text("clearpart --all\n%post\nfetch-keys {{vars.ssh_key}} {{hostname}}\n"
+                                     "echo {{vars.mirror_key|sh}} >/etc/mirror.key\n%end\n")
     node.pxectl("profile", "add", "own", *KERNEL, "--ends", "report", "--template", f"ks.cfg={tmp_path}/ks.cfg")
     host = {"name": client.name, "mac": client.mac, "hostname": "db_1", "boot": "local", "once": {"profile": "own", "serial": 1},
             "vars": {"ssh_key": "gh:kim", "mirror_key": tls_key, "first_boot": "2024-05-01"}}
@@ -109,7 +111,8 @@ def test_own_templates_win_over_generated_ones(node, client, tmp_path):
     push_placeholder_agent(node, tmp_path / "agent")
     (tmp_path / "text").write_text("#cloud-config\n# mine\n")
     names = "vendor-data", "network.netplan"
-    node.pxectl("profile", "add", "cloud", "--disk-image", make_image(tmp_path / "image.raw"), *(f"--template={name}={tmp_path}/text" for name in names))
+    node.pxectl("profile", "add", "cloud", "--disk-image", make_image(tmp_path / "image.raw"),
+                *(f"--template={name}={tmp_path}/text" for name in names))
     node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "local", "--var", "first_boot=web")
     node.pxectl("boot", "once", client.name, "cloud")
     for name in names:
