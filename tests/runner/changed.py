@@ -97,7 +97,7 @@ TABLE = {
     "ctl/image": ["corpus/pe_", *IMAGES, *lab("names download media isos root. signers windows profile_iso agent. cloud_init installed_files")],
     "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files omapi")],
     "ctl/lease": lab("lease_files import. dhcp unknown_outcome"),
-    "ctl/object": lab("config commands errors profile_iso other_servers secret_values warnings"),
+    "ctl/object": lab("adopt config commands errors profile_iso other_servers secret_values warnings"),
     "ctl/serve": lab("serve isos"),
     "ctl/site": ["corpus/site", *lab("names own_names netbox site tables ansible refused image_refusals unknown_outcome serials disarm "
                                      "warnings scripts")],

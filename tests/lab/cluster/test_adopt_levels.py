@@ -4,7 +4,7 @@ import json
 
 import pytest
 from rawclient import RawClient
-from test_remedies import ARCHIVES, lab, level_of, restore  # noqa: F401 (a fixture)
+from test_backup_remedies import ARCHIVES, lab, level_of, restore  # noqa: F401 (a fixture)
 
 from lab import wait_for
 
