@@ -10,7 +10,8 @@
  *   | 2     | 0.2.0   | the names below with that value
  *   | 3     | 0.3.0   | the names below with that value
  *   | 4     | 0.4.0   | the names below with that value
- *   | 5     | 0.5.0   | not released yet: every further change to `apply` goes here
+ *   | 5     | 0.5.0   | the names below with that value
+ *   | 6     | 0.6.0   | not released yet: every further change to `apply` goes here
  *
  * Behind a level goes whatever changes a record or a verdict: choice of addresses, defaults,
  * limits, checks, names, order, words that are stored, and corrections of faults. It is one
