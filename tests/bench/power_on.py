@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The time from power-on to the kernel or the disk for each firmware, and the part of it that is spent waiting for the cluster.
 
-usage: sudo PXE_BUILD=$PWD/build/programs /usr/bin/python3 tests/bench/power_on.py [--rounds 3] [--only TEXT]
+usage: sudo PXE_BUILD=$PWD/build/programs tests/with-signed-loaders /usr/bin/python3 tests/bench/power_on.py [--rounds 3] [--only TEXT]
 
 Three nodes serve one QEMU machine at a time, which has the network before its disk in the boot order. The total ends when the kernel or the
 disk's boot loader writes to the console, so it depends on the speed of the emulation. The other figures come from a capture of the

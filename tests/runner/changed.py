@@ -126,6 +126,7 @@ TABLE = {
     "tests/sim": ["sim/"],
     "tests/storm": lab("storm load rack readers upgrade"),
     "tests/unit": ["unit/"],
+    "tests/with-signed-loaders": ["runner.", *lab("host_safety")],
 }
 
 

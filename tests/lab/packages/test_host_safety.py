@@ -196,6 +196,32 @@ def test_the_boot_menu_gets_no_entry_now_or_after_an_upgrade(host, name):
     assert host.sh(f"chmod +x {script}; update-grub; cat /case/menu").stdout == "menuentry of version 2\n"
 
 
+@pytest.mark.parametrize("has_grub", [False, True])
+def test_the_tests_get_the_signed_loaders_and_the_host_does_not(host, has_grub):
+    """Once these files are on a UEFI host, the next grub-install makes it boot through them. The runner is a stand-in that prints them."""
+    loaders = {"shim-signed": "/usr/lib/shim/shimx64.efi.signed", "shim-helpers-amd64-signed": "/usr/lib/shim/mmx64.efi.signed",
+               "shim-unsigned": "/usr/lib/shim/shimx64.efi", "grub-efi-amd64-signed": "/usr/lib/grub/x86_64-efi-signed/grubnetx64.efi.signed"}
+    assert not set(loaders) & set((ROOT / "deploy" / "packages").read_text().split())
+    for name, file in loaders.items():
+        host.offer(name, {file: f"{name}\n"})
+    host.offer("case-library")
+    host.write("/case/tree/deploy/packages", "[build]\ncase-library\n[lab]\ncase-library\n[test]\ncase-library\n")
+    for name in ("run", "with-signed-loaders"):
+        host.write(f"/case/tree/tests/{name}", (ROOT / "tests" / name).read_text())
+    host.write("/case/tree/tests/runner/main.py", "import sys\nprint(*(open(file).read().strip() for file in sys.argv[1:]))\nsys.exit(7)\n")
+    host.sh("rm -rf /usr/lib/shim /usr/lib/grub; ln -sf true /usr/bin/busybox")
+    host.offer("busybox-static", {"/bin/busybox": "#!/bin/sh\n"})
+    own = [loaders["grub-efi-amd64-signed"]] if has_grub else []
+    for file in own:
+        host.sh(f"mkdir -p {Path(file).parent}; echo own > {file}")
+    done = host.sh(f"trap 'find /usr/lib/shim /usr/lib/grub ! -type d > /case/left' EXIT; mount --make-shared /; "
+                   f"/case/tree/tests/run {' '.join(loaders.values())}", check=False)
+    assert done.returncode == 7, done
+    assert done.stdout.splitlines()[-1].split() == [*list(loaders)[:3], "own" if has_grub else "grub-efi-amd64-signed"]
+    assert host.installed() == {"case-library=1"} and (host.case / "left").read_text().split() == own
+    assert host.sh("/case/tree/deploy/lab/static-busybox").stdout == "/case/tree/build/unpacked/busybox/bin/busybox\n"
+
+
 def test_setup_is_undone_after_the_source_tree_is_gone(host):
     """The build is a stand-in. Its first version installs a file that the second no longer has."""
     host.offer("case-library")
