@@ -246,6 +246,29 @@ for file in $FILES; do install -D -m 644 "/case/tree/deploy/systemd/${file##*/}"
     assert left == ["/usr/share/pxecluster/systems/own/recipe", "/var/lib/pxecluster/leases"]
 
 
+def test_undoing_a_failed_setup_leaves_a_service_that_was_there_before(host):
+    host.write("/usr/lib/systemd/system/pxecluster.service", UNIT)
+    host.sh("systemctl --root=/ enable pxecluster")
+    assert host.sh("/case/tree/deploy/setup", check=False).returncode != 0, "this host's apt has none of the packages"
+    host.sh("pxecluster-uninstall")
+    assert host.sh("systemctl --root=/ is-enabled pxecluster", check=False).stdout == "enabled\n"
+
+
+def test_the_uninstaller_leaves_what_a_package_has_taken_over(host):
+    unit = "/usr/lib/systemd/system/pxecluster.service"
+    host.write("/usr/sbin/pxecluster-uninstall", (ROOT / "deploy" / "uninstall").read_text())
+    host.write("/usr/share/pxecluster/setup/files", f"/usr/bin/pxectl\n{unit}\n/usr/lib/pxecluster/old\n")
+    host.write("/usr/share/pxecluster/setup/packages", "")
+    host.write("/usr/lib/pxecluster/old", "")
+    host.offer("case-node", {"/usr/bin/pxectl": "", unit.removeprefix("/usr"): UNIT})
+    host.apt("install case-node")
+    host.sh("systemctl --root=/ enable pxecluster; cp /var/lib/dpkg/status /case; echo damaged > /var/lib/dpkg/status")
+    assert "nothing was removed" in host.sh("pxecluster-uninstall", check=False).stderr
+    host.sh("cp /case/status /var/lib/dpkg; pxecluster-uninstall")
+    assert host.sh(f"ls /usr/bin/pxectl {unit} /usr/lib/pxecluster/old", check=False).stdout.split() == ["/usr/bin/pxectl", unit]
+    assert host.sh("systemctl --root=/ is-enabled pxecluster", check=False).stdout == "enabled\n"
+
+
 @pytest.mark.parametrize("terminal", [False, True])
 def test_a_long_step_shows_progress_before_it_ends(tmp_path, terminal):
     os.mkfifo(tmp_path / "go")
