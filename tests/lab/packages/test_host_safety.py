@@ -196,6 +196,23 @@ def test_the_boot_menu_gets_no_entry_now_or_after_an_upgrade(host, name):
     assert host.sh(f"chmod +x {script}; update-grub; cat /case/menu").stdout == "menuentry of version 2\n"
 
 
+def test_the_menu_of_systemd_boot_gets_no_entry_and_memtest_is_there(host):
+    """The script of the package does what that of Debian 13 does."""
+    loader, entry = "/boot/efi/EFI/systemd/systemd-bootx64.efi", "/boot/efi/loader/entries/memtest.conf"
+    iso, own, other = "/usr/lib/memtest86+/memtest86+x64.iso", "/boot/memtest86+x64.efi", "/boot/memtest86+x64.bin"
+    host.write(loader, "")
+    host.write(own, "own\n")
+    host.sh(f"rm -f {iso} {other}")
+    host.offer("memtest86+", dict.fromkeys((iso, own, other), "Debian\n"), f"[ ! -e {loader} ] || install -D /dev/null {entry}")
+    host.offer("case-library")
+    host.write("/case/tree/deploy/packages", "[build]\ncase-library\n[loaders]\ncase-library\n[example]\nmemtest86+\n")
+    host.write("/case/tree/deploy/build", "#!/bin/sh\nexit 7\n")
+    assert host.sh("/case/tree/deploy/setup", check=False).returncode == 7
+    assert host.installed() == {"case-library=1"}
+    assert host.sh(f"[ ! -e {entry} ]; cat {iso} {own} {other}").stdout.split() == ["Debian", "own", "Debian"]
+    assert host.sh(f"pxecluster-uninstall > /dev/null; ls {iso} {own} {other}", check=False).stdout.split() == [own]
+
+
 @pytest.mark.parametrize("has_grub", [False, True])
 def test_the_tests_get_the_signed_loaders_and_the_host_does_not(host, has_grub):
     """Once these files are on a UEFI host, the next grub-install makes it boot through them. The runner is a stand-in that prints them."""
