@@ -74,6 +74,35 @@ static uint64_t hash_host(const Pxe__Host *host)
 	return hash_message(HASH_FNV64_START, &part.base);
 }
 
+/* The same for what the host inherits. Only the configuration counts, because the machine's record may
+ * appear or change while its installer runs. */
+static uint64_t hash_inherited(const struct model *model, uint64_t hash, const Pxe__Host *host)
+{
+	const Pxe__Subnet *subnet =
+		host->ip.len > 0 ? model_subnet_of(model, msg_ip_get(host->ip)) : NULL;
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	struct model_levels levels;
+
+	who.uuid = host->uuid;
+	if (host->n_mac > 0)
+		who.mac = host->mac[0];
+	model_levels_of_host(model, subnet, &who, host, &levels);
+	for (size_t i = 0; i < levels.count; i++) {
+		const struct model_level *level = &levels.level[i];
+		const uint8_t bond = (uint8_t)level->bond;
+
+		if (level->bond != PXE__BOND__BOND_UNSET)
+			hash = hash_fnv64(hash, &bond, sizeof bond);
+		if (strcmp(level->kind, "host") == 0)
+			continue;
+		for (size_t k = 0; k < level->var_count; k++)
+			hash = hash_message(hash, &level->vars[k]->base);
+		if (level->more_args != NULL)
+			hash = hash_fnv64(hash, level->more_args, strlen(level->more_args));
+	}
+	return hash;
+}
+
 /* A rollout's copy of the profile names the versions of its images, and must have the same hash. */
 static uint64_t hash_profile(const struct model *model, uint64_t hash, const Pxe__Profile *profile)
 {
@@ -115,6 +144,8 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 	if (!state_level_is(model, STATE_LEVEL_PHASES))
 		return load;
 	load.hash = hash_host(host);
+	if (state_level_is(model, STATE_LEVEL_NARROW_GUARDS))
+		load.hash = hash_inherited(model, load.hash, host);
 	if (profile != NULL)
 		load.hash = hash_profile(model, load.hash, profile);
 	load.erases = model_once_erases(model, host, name, profile);

@@ -76,6 +76,31 @@ static bool has_same_texts(const Pxe__Profile *old, const Pxe__Profile *now)
 	return old->n_templates == now->n_templates;
 }
 
+/* ---- files that are added to the initramfs */
+
+static bool has_entry(char *const *entries, size_t count, const char *entry)
+{
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(entries[i], entry) == 0)
+			return true;
+	return false;
+}
+
+/* Does `other` also add each seed and each initrd PATH=NAME of `profile`? */
+static bool shares_added_files(const Pxe__Profile *profile, const Pxe__Profile *other)
+{
+	struct initrd_entry entry;
+
+	for (size_t i = 0; i < profile->n_seed; i++)
+		if (!has_entry(other->seed, other->n_seed, profile->seed[i]))
+			return false;
+	for (size_t i = 0; i < profile->n_initrd; i++)
+		if (initrd_split(profile->initrd[i], &entry) &&
+			!has_entry(other->initrd, other->n_initrd, profile->initrd[i]))
+			return false;
+	return true;
+}
+
 /* ---- variables */
 
 static bool uses_variable(const Pxe__Profile *profile, const char *name)
@@ -137,32 +162,54 @@ static bool is_named_like_answers(const char *path)
 	return false;
 }
 
-/* The state does not list the files of a large image, so only the name can tell then. */
-static bool is_changed_answer_file(struct versions versions, const char *path)
+/* The state does not list the files of a large image. */
+static bool is_large(struct versions versions)
 {
-	if (versions.old->list_files > 0 || versions.now->list_files > 0)
-		return is_named_like_answers(path) || strstr(path, "user-data") != NULL;
-	const Pxe__ImageFile *old = find_file(versions.old, path);
-	const Pxe__ImageFile *now = find_file(versions.now, path);
-
-	return old != NULL && old->bytes <= ERASES_FILE_MAX &&
-	       (now == NULL || !internal_same_bytes(old->sha256, now->sha256));
+	return versions.old->list_files > 0 || versions.now->list_files > 0;
 }
 
-/* Follows each {{image_url}}/PATH. cloud-init appends "user-data" to a directory. */
+/* A path with a variable stands for every file that begins like it. In a large image, only the name can
+ * tell, unless it ends in a variable. */
+static bool is_changed_answer_file(struct versions versions, const char *path)
+{
+	const size_t fixed = strcspn(path, "{$");
+	const bool has_variable = path[fixed] != '\0';
+
+	if (is_large(versions))
+		return is_named_like_answers(path) || strstr(path, "user-data") != NULL ||
+		       (has_variable && strchr("{}", path[strlen(path) - 1]) != NULL);
+	for (size_t i = 0; i < versions.old->n_files; i++) {
+		const Pxe__ImageFile *old = versions.old->files[i];
+
+		if (old->bytes > ERASES_FILE_MAX ||
+			strncmp(old->path, path, has_variable ? fixed : fixed + 1) != 0)
+			continue;
+		const Pxe__ImageFile *now = find_file(versions.now, old->path);
+
+		if (now == NULL || !internal_same_bytes(old->sha256, now->sha256))
+			return true;
+	}
+	return false;
+}
+
+/* Follows each {{image_url}}/PATH. cloud-init appends "user-data" to a directory; in a large image, any
+ * other directory is taken for a repository of packages. */
 static bool names_changed_file(struct versions versions, const char *at)
 {
+	const bool may_be_seed = !is_large(versions) || strstr(at, "nocloud") != NULL;
 	char path[INITRD_PATH_BYTES + sizeof "user-data"];
 
 	while ((at = strstr(at, "image_url")) != NULL) {
 		at += strlen("image_url");
 		at += strspn(at, " }");
-		const size_t bytes = *at == '/' ? strcspn(++at, SPACES "\"'<>;,?#") : 0;
-
-		if (bytes == 0 || bytes >= INITRD_PATH_BYTES)
+		if (*at != '/')
 			continue;
-		snprintf(path, sizeof path, "%.*s%s", (int)bytes, at,
-			at[bytes - 1] == '/' ? "user-data" : "");
+		const size_t bytes = strcspn(at + 1, SPACES "\"'<>;,?#");
+
+		if (bytes >= INITRD_PATH_BYTES)
+			continue;
+		snprintf(path, sizeof path, "%.*s%s", (int)bytes, at + 1,
+			at[bytes] == '/' && may_be_seed ? "user-data" : "");
 		if (is_changed_answer_file(versions, path))
 			return true;
 	}
@@ -198,5 +245,6 @@ bool rollout_has_old_answers(const struct model *model, const Pxe__Rollout *roll
 
 	return old != NULL && now != NULL &&
 	       !(has_same_texts(old, now) && shares_variables(old, now) &&
-		       shares_variables(now, old) && has_same_files(model, old, now));
+		       shares_variables(now, old) && shares_added_files(old, now) &&
+		       shares_added_files(now, old) && has_same_files(model, old, now));
 }

@@ -146,13 +146,14 @@ static const char *find_progress(const struct apply *a, const Pxe__RolloutOption
 	return rollout_host_is_active(host->state) && !other->options->together ? "started" : NULL;
 }
 
-/* A later installation that has erased the disk and has not succeeded leaves nothing to protect. */
+/* A later installation that has erased the disk and has ended without success leaves nothing to protect. */
 static bool is_still_installed(const struct model *model, const Pxe__RolloutHost *host)
 {
 	const Pxe__Once *once = model_once(model, host->host);
 
 	return (host->state == ROLLOUT_HOST(DONE) || host->state == ROLLOUT_HOST(RESTARTING)) &&
-	       (once == NULL || once->n_erasures == 0 || once_phase(once) == ONCE_PHASE(SUCCEEDED));
+	       (once == NULL || once->n_erasures == 0 || once_is_under_way(once) ||
+		       once_phase(once) == ONCE_PHASE(SUCCEEDED));
 }
 
 /* Would the new rollout reset the host while it writes, or erase it after it has finished? */

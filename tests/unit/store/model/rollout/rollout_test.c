@@ -780,6 +780,44 @@ static void a_repeated_wake_lets_a_writing_host_finish_and_erases_it_once(void *
 		"finished host n1");
 }
 
+static void a_running_installer_does_not_complete_a_wake_after_its_group_was_corrected(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__Variable variable = PXE__VARIABLE__INIT, *variables[] = {&variable};
+	char *patterns[] = {text("*")};
+	Pxe__Match match = PXE__MATCH__INIT;
+	Pxe__Group group = PXE__GROUP__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	match.mac = patterns;
+	match.n_mac = 1;
+	group.name = text("rack");
+	group.match = &match;
+	group.vars = variables;
+	group.n_vars = 1;
+	variable.name = text("disk");
+	put.object_case = PXE__PUT__OBJECT_GROUP;
+	put.group = &group;
+	put.level = state_level_max();
+	for (unsigned machine = 1; machine <= 2; machine++) {
+		const bool is_corrected = machine == 2;
+
+		variable.value = text("sda");
+		kit_expect(kit, kit_put(kit, &put), V(OK), "");
+		kit_expect(kit, arm(kit, names[machine - 1], "os", 0, 0), V(OK), "");
+		load(kit, machine);
+		kit_expect(kit, permit(kit, machine, "k"), V(OK), "");
+		pass(kit, 1000);
+		variable.value = text(is_corrected ? "sdb" : "sda");
+		kit_expect(kit, kit_put(kit, &put), V(OK), "");
+		kit_expect(kit, add(kit, (uint8_t)machine, plain("os", false), 0, machine, machine),
+			V(OK), "");
+		(void)report(kit, machine, END(OK));
+		assert_int_equal(once_phase(model_once(kit->model, names[machine - 1])),
+			is_corrected ? ONCE_PHASE(ARMED) : ONCE_PHASE(SUCCEEDED));
+	}
+}
+
 static void a_host_without_a_permit_is_reset_unless_its_installer_needs_none(void **state)
 {
 	struct kit *kit = *state;
@@ -845,6 +883,19 @@ static void a_host_that_has_lost_its_installation_needs_no_again(void **state)
 	kit_expect(kit, add(kit, 2, options_of(0, 2, 0), 0, 2, 2), V(OK), "");
 }
 
+static void a_finished_host_that_is_being_reinstalled_is_not_reset_by_a_repeat(void **state)
+{
+	struct kit *kit = *state;
+
+	start(kit, options_of(2, 2, 0));
+	install(kit, 1, END(OK));
+	install(kit, 2, END(FAILED));
+	kit_expect(kit, arm(kit, "n1", "os", 0, 0), V(OK), "");
+	kit_expect(kit, claim(kit, "n1", 1, "b"), V(OK), "");
+	kit_expect(kit, permit(kit, 1, "l"), V(OK), "");
+	kit_expect(kit, add(kit, 2, plain("os", true), 0, 2, 2), V(CONFLICT), "--again");
+}
+
 static bool resumes_with(struct kit *kit, Pxe__Profile profile)
 {
 	change(kit, ROLLOUT_ACTION(PAUSE), false);
@@ -897,6 +948,89 @@ static void a_push_to_a_large_image_that_has_the_answers_needs_old_profile(void 
 	push(kit, 2);
 	kit_expect(
 		kit, try_change(kit, ROLLOUT_ACTION(RESUME), false), V(CONFLICT), "--old-profile");
+}
+
+static void another_file_in_the_initramfs_needs_old_profile(void **state)
+{
+	struct kit *kit = *state;
+	char *initrds[] = {text("initrd.gz"), text("old.cfg=preseed.cfg")},
+	     *seeds[] = {text("answers")};
+	Pxe__Profile next = *model_profile(kit->model, "os");
+
+	next.initrd = initrds;
+	next.n_initrd = 2;
+	put_changed(kit, next);
+	start(kit, options_of(0, 1, 0));
+	Pxe__Profile *first = msg_copy(&model_profile(kit->model, "os")->base);
+
+	next = *first;
+	next.seed = seeds;
+	next.n_seed = 1;
+	assert_false(resumes_with(kit, next));
+	next = *first;
+	next.initrd = initrds;
+	initrds[1] = text("corrected.cfg=preseed.cfg");
+	assert_false(resumes_with(kit, next));
+	initrds[0] = text("newer.gz");
+	initrds[1] = first->initrd[1];
+	assert_true(resumes_with(kit, next));
+	pxe__profile__free_unpacked(first, NULL);
+}
+
+/* Version `n` of an image whose only file has other content in each version. NULL: a large image. */
+static void push_file(struct kit *kit, uint8_t n, const char *path)
+{
+	Pxe__ImageFile file = PXE__IMAGE_FILE__INIT, *files[] = {&file};
+	Pxe__ImageVersion version = PXE__IMAGE_VERSION__INIT;
+	Pxe__ImageStage stage = PXE__IMAGE_STAGE__INIT;
+	Pxe__ImageHeld held = PXE__IMAGE_HELD__INIT;
+	uint8_t digest[32] = {n};
+
+	if (path == NULL) {
+		push(kit, n);
+		return;
+	}
+	version.image = held.image = text("os");
+	version.digest = held.digest = file.sha256 = kit_bytes(digest, sizeof digest);
+	file.path = text(path);
+	file.bytes = 100;
+	version.files = files;
+	version.n_files = 1;
+	stage.version = &version;
+	held.member = 1;
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_IMAGE_STAGE, &stage), V(OK), "");
+	kit_expect(kit, apply(kit, PXE__COMMAND__OP_IMAGE_HELD, &held), V(OK), "");
+}
+
+static void a_pushed_answer_file_is_found_however_the_profile_names_it(void **state)
+{
+	static const struct {
+		const char *text, *path;
+		bool is_refused;
+	} cases[] = {
+		{"{{image_url}}/ks/{{name}}.cfg", "ks/n2.cfg", true},
+		{"{{image_url}}/ks/{{name}}.cfg", "README", false},
+		{"{{image_url}}/ks", "ks.old", false},
+		{"ds=nocloud;s={{image_url}}/", "user-data", true},
+		{"ds=nocloud;s={{image_url}}/", NULL, true},
+		{"{{image_url}}/ks/{{name}}", NULL, true},
+		{"inst.repo={{image_url}}/BaseOS/", NULL, false},
+	};
+
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		teardown(state);
+		setup(state);
+		struct kit *kit = *state;
+
+		put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, cases[i].text);
+		push_file(kit, 1, cases[i].path);
+		start(kit, options_of(0, 1, 0));
+		change(kit, ROLLOUT_ACTION(PAUSE), false);
+		push_file(kit, 2, cases[i].path);
+		if ((try_change(kit, ROLLOUT_ACTION(RESUME), false) != V(OK)) !=
+			cases[i].is_refused)
+			fail_msg("case %zu: %s", i, cases[i].text);
+	}
 }
 
 static void level_5_keeps_its_wider_guards(void **state)
@@ -985,11 +1119,15 @@ int main(void)
 		TEST_LEVEL_5(the_end_of_the_upgrade_gives_woken_hosts_the_current_profile),
 		TEST(a_harmless_profile_that_begins_to_erase_is_not_resumed),
 		TEST(a_repeated_wake_lets_a_writing_host_finish_and_erases_it_once),
+		TEST(a_running_installer_does_not_complete_a_wake_after_its_group_was_corrected),
 		TEST(a_host_without_a_permit_is_reset_unless_its_installer_needs_none),
 		TEST(a_profile_that_erases_nothing_needs_neither_flag),
 		TEST(a_host_that_has_lost_its_installation_needs_no_again),
+		TEST(a_finished_host_that_is_being_reinstalled_is_not_reset_by_a_repeat),
 		TEST(only_changed_answers_need_old_profile),
 		TEST(a_push_to_a_large_image_that_has_the_answers_needs_old_profile),
+		TEST(another_file_in_the_initramfs_needs_old_profile),
+		TEST(a_pushed_answer_file_is_found_however_the_profile_names_it),
 		TEST_LEVEL_5(level_5_keeps_its_wider_guards),
 		TEST(a_full_history_keeps_the_rollout_that_has_just_ended),
 		TEST(the_history_forgets_ended_rollouts_before_paused_ones),
