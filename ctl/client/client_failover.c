@@ -351,6 +351,11 @@ static bool on_reply(struct request *request, int i, const Pxe__AdminReply *repl
 		request->exit_code = CTL_OK;
 		return true;
 	}
+	/* The time that on_reply took, for example to write to a slow pipe, is not the node's silence. */
+	request->heard_ms = clock_now_ms();
+	/* The default time limit does not end an answer that advances. */
+	if (request->call->total_ms == 0 && request->ctl->timeout_ms == 0)
+		request->start_ms = request->heard_ms;
 	return false;
 }
 

@@ -3,11 +3,13 @@
 import json
 import os
 import re
+import subprocess
+import time
 
 import pytest
 
 from conftest import ROOT, finish, make_lab
-from lab import remove, wait_for
+from lab import remove, spawn, wait_for
 from limits_site import FIRMWARE, IPXE, LARGE, LIMITS, SMALL, SPARE_LEASES, LimitsSite, ip_of, mac_of, name_of, profile_of
 
 pytestmark = pytest.mark.full
@@ -16,6 +18,7 @@ LAST = LIMITS["hosts"] - 1
 SEEN = 10_000  # hosts; as many as the limit of unknown machines
 UNKNOWN = 400_000  # numbers from here on have no host and no lease
 REFUSED = 9
+DEFAULT_TIME_LIMIT_S = 10  # of a request of pxectl
 
 
 @pytest.fixture(scope="module")
@@ -94,6 +97,17 @@ def test_the_export_and_a_backup_hold_the_whole_site(site):
     assert name_of(LAST) in file.read_text() and node.pxectl("diff", "-f", file).returncode == 0
     backup = node.json("backup", "create", site.lab.dir / "limits.pxb")
     assert (int(backup["hosts"]), int(backup["leases"])) == (LIMITS["hosts"], LIMITS["leases"] - SPARE_LEASES)
+
+
+def test_a_backup_may_take_longer_than_the_default_time_limit(site):
+    node, file = site.node, site.lab.dir / "slow.pxb"
+    words = ["ip", "netns", "exec", node.ns, node.bin / "ctl/pxectl", "--dir", node.conf, "backup", "create", "-"]
+    with spawn(words, stdout=subprocess.PIPE) as backup:
+        first = backup.stdout.read(1)
+        time.sleep(DEFAULT_TIME_LIMIT_S + 1)  # the slow reader is the subject of the test
+        file.write_bytes(first + backup.stdout.read())
+    assert backup.returncode == 0
+    assert int(node.json("backup", "inspect", file)["hosts"]) == LIMITS["hosts"]
 
 
 def test_a_host_is_changed_and_boots(site):
