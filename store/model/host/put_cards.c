@@ -9,7 +9,7 @@
 
 static const ProtobufCBinaryData no_mac = {0, NULL};
 
-static const Pxe__Host *other_owner(const struct apply *a, const Pxe__Host *host, size_t index)
+const Pxe__Host *put_cards_owner(const struct apply *a, const Pxe__Host *host, size_t index)
 {
 	const Pxe__Host *owner =
 		model_host_of_mac(a->model, host->mac[index].data, host->mac[index].len);
@@ -17,8 +17,7 @@ static const Pxe__Host *other_owner(const struct apply *a, const Pxe__Host *host
 	return owner != NULL && strcmp(owner->name, host->name) != 0 ? owner : NULL;
 }
 
-/* Returns a copy of `owner` without the cards that it gives up to `host`. */
-static Pxe__Host *rest_of(const Pxe__Host *owner, const Pxe__Host *host)
+Pxe__Host *put_cards_rest(const Pxe__Host *owner, const Pxe__Host *host)
 {
 	Pxe__Host *rest = msg_copy(&owner->base);
 
@@ -38,7 +37,7 @@ static bool escapes_lock(
 
 	if (!model_is_locked(a->model, owner, no_mac, lock))
 		return false;
-	Pxe__Host *rest = rest_of(owner, host);
+	Pxe__Host *rest = put_cards_rest(owner, host);
 	const bool stays_covered = model_is_locked(a->model, rest, no_mac, lock) &&
 				   model_inventory_covers(a->model, rest, host->mac[index]);
 
@@ -67,7 +66,7 @@ static Pxe__Verdict check_card(
 Pxe__Verdict put_cards_check(struct apply *a, const Pxe__Host *host)
 {
 	for (size_t i = 0; i < host->n_mac; i++) {
-		const Pxe__Host *owner = other_owner(a, host, i);
+		const Pxe__Host *owner = put_cards_owner(a, host, i);
 		const Pxe__Verdict verdict = owner != NULL ? check_card(a, owner, host, i) : OK;
 
 		if (verdict != OK)
@@ -75,18 +74,4 @@ Pxe__Verdict put_cards_check(struct apply *a, const Pxe__Host *host)
 				check_cause(a, REFUSAL(CLASH), KIND(HOST), owner->name, verdict));
 	}
 	return OK;
-}
-
-void put_cards_take(struct apply *a, const Pxe__Host *host)
-{
-	for (size_t i = 0; i < host->n_mac; i++) {
-		const Pxe__Host *owner = other_owner(a, host, i);
-
-		if (owner == NULL)
-			continue;
-		Pxe__Host *rest = rest_of(owner, host);
-
-		put_host_yield(a, owner, rest, true);
-		pxe__host__free_unpacked(rest, NULL);
-	}
 }

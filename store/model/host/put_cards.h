@@ -8,7 +8,10 @@
 /* May `host` have all its MAC addresses? */
 Pxe__Verdict put_cards_check(struct apply *a, const Pxe__Host *host);
 
-/* Removes the MAC addresses of `host` from the other hosts, after put_cards_check() has allowed it. */
-void put_cards_take(struct apply *a, const Pxe__Host *host);
+/* Returns the other host that has the MAC address host->mac[index], or NULL. */
+const Pxe__Host *put_cards_owner(const struct apply *a, const Pxe__Host *host, size_t index);
+
+/* Returns a copy of `owner` without the cards that it gives up to `host`. The caller frees it. */
+Pxe__Host *put_cards_rest(const Pxe__Host *owner, const Pxe__Host *host);
 
 #endif

@@ -272,6 +272,21 @@ void put_host_yield(struct apply *a, const Pxe__Host *host, const Pxe__Host *nex
 	mutate_put(a, RECORD_HOST, &less->base);
 }
 
+/* Removes the MAC addresses of `host` from the other hosts, after put_cards_check() has allowed it. */
+static void take_cards(struct apply *a, const Pxe__Host *host)
+{
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const Pxe__Host *owner = put_cards_owner(a, host, i);
+
+		if (owner == NULL)
+			continue;
+		Pxe__Host *rest = put_cards_rest(owner, host);
+
+		put_host_yield(a, owner, rest, true);
+		pxe__host__free_unpacked(rest, NULL);
+	}
+}
+
 Pxe__Verdict put_hosts_have_one(struct apply *a)
 {
 	const struct shelf *hosts = &a->model->shelf[RECORD_HOST];
@@ -332,7 +347,7 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	if (!check_boot_refs(
 		    a, "profile of the host", host->profile, host->profiles, host->n_profiles))
 		return INVALID;
-	put_cards_take(a, host);
+	take_cards(a, host);
 	put_hold_unknown(a, old, host);
 	put_hold_derived(a, old, host);
 	bool is_new = old == NULL;
