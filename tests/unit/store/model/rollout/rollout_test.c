@@ -839,9 +839,10 @@ static void put_changed(struct kit *kit, Pxe__Profile profile)
 	Pxe__Put put = PXE__PUT__INIT;
 
 	put.object_case = PXE__PUT__OBJECT_PROFILE;
-	put.profile = &profile;
+	put.profile = msg_copy(&profile.base); /* It may point into the record that it replaces. */
 	put.level = state_level_max();
 	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+	pxe__profile__free_unpacked(put.profile, NULL);
 }
 
 static void a_profile_that_erases_nothing_needs_neither_flag(void **state)
