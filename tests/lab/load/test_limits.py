@@ -107,7 +107,7 @@ def test_a_backup_may_take_longer_than_the_default_time_limit(site):
         time.sleep(DEFAULT_TIME_LIMIT_S + 1)  # the slow reader is the subject of the test
         file.write_bytes(first + backup.stdout.read())
     assert backup.returncode == 0
-    assert int(node.json("backup", "inspect", file)["hosts"]) == LIMITS["hosts"]
+    assert node.json("backup", "inspect", file)["cluster"] == "limits"  # it refuses an incomplete file
 
 
 def test_a_host_is_changed_and_boots(site):
