@@ -524,6 +524,11 @@ static void install_all(struct sim *sim)
 	if (has_phases(sim) && sim_chance(sim, 500))
 		crash_during_login(sim);
 	const Pxe__Rollout *shown = sim_rollout_show(settle(sim), rollout);
+	const uint64_t until_us = sim->now_us + SETTLE_US;
+
+	/* A follower may acknowledge the start before the leader has applied it. */
+	while (shown == NULL && rollout->is_started && sim->now_us < until_us)
+		shown = sim_rollout_show(settle(sim), rollout);
 	if (shown == NULL || shown->state != ROLLOUT_STATE(DONE))
 		sim_fail(sim, SIM_STUCK,
 			"a rollout after the chaos installed %" PRIu32 " of %u hosts",
