@@ -42,6 +42,7 @@ static const struct {
 	[WARNING_SEED_INCOMPLETE] = {"seed_incomplete", WARNING},
 	[WARNING_SHIM_UNUSED] = {"shim_unused", NOTE},
 	[WARNING_ARGS_COPIED] = {"args_copied", WARNING},
+	[WARNING_FIRST_BOOT_INVALID] = {"first_boot_invalid", WARNING},
 	[WARNING_ERASING_PROFILE] = {"erasing_profile", WARNING},
 	[WARNING_MATCH_EMPTY] = {"match_empty", WARNING},
 	[WARNING_UNLOCK] = {"unlock", WARNING},
@@ -53,6 +54,9 @@ static const struct {
 	[WARNING_INSTALLING] = {"installing", WARNING},
 	[WARNING_LOADER_MISSING] = {"loader_missing", WARNING},
 	[WARNING_UUID_SHARED] = {"uuid_shared", WARNING},
+	[WARNING_LIST_REPLACED] = {"list_replaced", NOTE},
+	[WARNING_DNS_MISSING] = {"dns_missing", WARNING},
+	[WARNING_VARIABLE_UNUSED] = {"variable_unused", WARNING},
 	[WARNING_VARIABLE_UNDECLARED] = {"variable_undeclared", WARNING},
 };
 
