@@ -77,6 +77,7 @@ struct raft_message {
 	unsigned entry_count; /* APPEND */
 	bool pre_vote;        /* VOTE, VOTE_REPLY */
 	bool force;           /* VOTE after TIMEOUT_NOW: ignore leader stickiness */
+	bool of_pair;         /* VOTE: the only two members are sender and receiver, both voters */
 	bool ok;              /* VOTE_REPLY: granted; APPEND_REPLY: accepted */
 };
 
@@ -233,8 +234,8 @@ void raft_snapshot_done(struct raft *raft, uint64_t to, bool ok);
 
 /* This node's disk held all that is committed up to `index` once, and does so no more (raft.stored
  * is below): it went back in time, or had not written what it said. Neither votes nor leads until
- * it has them again: it may have acknowledged them, and given votes that it does not remember. Any
- * time after raft_restore(). */
+ * it has them again: it may have acknowledged them, and given votes that it does not remember. The
+ * exception is a vote for the other node of a pair. Any time after raft_restore(). */
 void raft_owe(struct raft *raft, uint64_t index);
 bool raft_is_owing(const struct raft *raft);
 /* Leader: such a peer holds entries up to `stored` now. */

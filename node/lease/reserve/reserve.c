@@ -372,6 +372,17 @@ bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 	return true;
 }
 
+bool reserve_confirm(const struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
+	struct reserve_grant *ret_grant)
+{
+	struct reserve_ask ask;
+	const Pxe__Subnet *own = model_subnet_on_link(view->model, subnet, ip);
+	return begin(view, who, own != NULL ? own : subnet, &ask) &&
+	       fill_grant(&ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, &ask, ip),
+		       asked_s, ret_grant);
+}
+
 /* The client's entry at the address, if the cluster does not know of it. */
 static struct reserve_entry *entry_of(
 	const struct reserve *reserve, const Pxe__ClientInfo *who, ipaddr ip)

@@ -89,6 +89,11 @@ void reserve_on_selected(struct reserve *reserve, const struct reserve_view *vie
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant, struct reserve_write *ret_write);
+/* The same without a journal entry, for a client whose lease is committed [R3]. The caller must
+ * keep a release of that lease from settling (node/lease/dhcp/tables/dhcp_acked.h). */
+bool reserve_confirm(const struct reserve *reserve, const struct reserve_view *view,
+	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
+	struct reserve_grant *ret_grant);
 /* DECLINE of an address that the client holds from us. false: it does not. */
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write);

@@ -66,6 +66,8 @@ struct image_puller_stats {
 	uint64_t need_bytes;     /* of an image that the disk has no room for; 0: it has */
 	uint64_t room_bytes;     /* there is for images, then */
 	bool lacks_inodes;       /* it is these that are missing, then */
+	int store_errno;         /* as PeerStatus.images_errno */
+	bool is_unfetched;       /* as PeerStatus.images_unfetched */
 };
 
 int image_puller_open(const struct image_puller_config *config, struct image_puller **ret_puller);

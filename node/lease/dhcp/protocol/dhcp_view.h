@@ -47,6 +47,7 @@ struct dhcp_view {
 	uint64_t word_ms;          /* and was so at this time of boot_ms, as others say [R9] */
 	bool refusing;             /* the log takes no new leases: disks are nearly full */
 	bool isolated;             /* no quorum for so long that we serve by ourselves */
+	bool writes_stall;         /* this node's disk confirms writes late or never */
 	bool others_suffice;       /* the other voters can form a quorum without this node */
 	bool waiting;              /* no quorum, and not isolated yet: requests are held [P3] */
 	bool diverged;             /* our state is not the others': silence */
