@@ -29,6 +29,7 @@
 
 struct boot_client;
 struct boot_tls;
+struct steer;
 struct boot_inspector;
 struct model_levels;
 
@@ -82,6 +83,7 @@ struct boot_source {
 	bool (*bars)(void *ctx, const Pxe__Host *host, const Pxe__Machine *machine,
 		const Pxe__Once *once, char *ret_reason);
 	const struct boot_tls *tls; /* borrowed; NULL: no node serves HTTPS */
+	struct steer *steer;        /* borrowed; NULL: no machine avoids a node */
 	uint64_t self;              /* the member that serves; 0: not told */
 	uint32_t state_level;       /* see store/model/state_level.h; 0: the newest */
 	/* Optional: receives the error of a script or configuration that can only print that error. */

@@ -131,6 +131,7 @@ struct daemon {
 	struct http_server *http;
 	struct daemon_https *https; /* also on a witness, as the next */
 	struct boot_tls tls;
+	struct steer *steer;
 	struct nfs_server *nfs;
 	struct nfs_readers *readers;         /* at any node; also on a witness */
 	unsigned renewals;                   /* of their leases, under way (daemon_lease.h) */

@@ -30,6 +30,9 @@ struct event {
 	bool at_once; /* HTTP_DONE of a file that left in one go: HTTP_START is told with it */
 	Pxe__BootStage stage;
 	Pxe__BootCause cause;
+	uint64_t boot_node_id; /* this and the next two: as in event.proto */
+	Pxe__BootStage boot_stage;
+	uint32_t xid;
 	char profile[64]; /* that the machine boots; "" not known */
 	/* What a DHCP message tells of its machine, for the inventory; not told to other nodes. */
 	uint32_t arch; /* 1 + option 93; 0: none */

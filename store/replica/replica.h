@@ -269,6 +269,7 @@ void replica_set_status(struct replica *replica, const Pxe__PeerStatus *status);
 struct replica_signs {
 	uint64_t read_wait_ms; /* the age of the oldest read of a file that has not returned */
 	bool lacks_descriptors;
+	bool has_read_errors;
 };
 /* To be called every REPLICA_CHECK_MS. Writes to an idle disk, measures the progress of disk, links
  * and members, and withdraws this node from service or returns it: see replica_progress.c. */

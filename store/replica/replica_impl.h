@@ -314,7 +314,7 @@ struct replica_symptom {
 struct replica_progress {
 	uint64_t checked_ms;
 	uint64_t awake_ms; /* the process has run without a pause since then */
-	struct replica_symptom writes, reads, descriptors;
+	struct replica_symptom writes, reads, read_errors, descriptors;
 	Pxe__NodeFault fault;
 	bool is_withdrawn;
 	uint32_t write_ms; /* PeerStatus.write_ms */

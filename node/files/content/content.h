@@ -67,6 +67,7 @@ struct content_source_config {
 	struct blob_store *blobs;
 	struct relays *relays; /* for files that this node lacks; NULL: clients are redirected */
 	struct observed *observed; /* borrowed; may be NULL */
+	struct steer *steer;       /* borrowed; may be NULL */
 	struct events *events;     /* for refusals; borrowed; may be NULL */
 	uint64_t self;             /* member id */
 };

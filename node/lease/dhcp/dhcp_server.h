@@ -28,6 +28,7 @@ struct dhcp_server_config {
 	uint16_t http_port;
 	const struct boot_inspector *inspector; /* borrowed; may be NULL */
 	const struct boot_tls *tls; /* borrowed, and kept current by its owner; may be NULL */
+	struct steer *steer;        /* borrowed; may be NULL */
 };
 
 struct dhcp_listener {

@@ -37,6 +37,7 @@ struct dhcp_service_config {
 	uint16_t http_port;
 	const struct boot_inspector *inspector; /* borrowed; may be NULL */
 	const struct boot_tls *tls; /* borrowed, and kept current by its owner; may be NULL */
+	struct steer *steer;        /* borrowed; may be NULL */
 	struct observed *observed;  /* borrowed; may be NULL */
 	void *ctx;
 	void (*send)(void *ctx, const struct dhcp_reply *reply); /* borrowed for the call */

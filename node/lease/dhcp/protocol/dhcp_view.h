@@ -59,6 +59,7 @@ struct dhcp_view {
 	uint16_t http_port;
 	const struct boot_inspector *inspector; /* borrowed; may be NULL */
 	const struct boot_tls *tls;             /* borrowed; NULL: no HTTPS */
+	struct steer *steer;                    /* borrowed; may be NULL */
 	bool last; /* every other live member comes before us: we are draining, or isolated from
 		    * those that we hear */
 	struct sightings *sightings; /* borrowed; NULL: none */

@@ -62,6 +62,7 @@ struct admin_config {
 	const char *interface;              /* that machines are woken on */
 	struct hook_service *hooks;         /* NULL: no webhooks */
 	const struct boot_tls *tls;         /* kept current by its owner; NULL: no HTTPS */
+	struct steer *steer;                /* borrowed; may be NULL */
 	struct image_intake *intake;        /* NULL: pushes are refused */
 	struct image_puller *puller;        /* NULL: nothing to verify */
 	struct boot_lists lists;            /* files of large images */

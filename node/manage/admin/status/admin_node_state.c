@@ -26,6 +26,9 @@ struct admin_fault_text admin_fault_text(Pxe__NodeFault fault)
 	case PXE__NODE_FAULT__NODE_FAULT_READS:
 		return (struct admin_fault_text){"reads of image files hang",
 			"Check the disk of its data directory; the node returns by itself"};
+	case PXE__NODE_FAULT__NODE_FAULT_READ_ERRORS:
+		return (struct admin_fault_text){"reads of image files fail",
+			"Check the disk and the permissions of `blobs` in its data directory; its log has the error"};
 	case PXE__NODE_FAULT__NODE_FAULT_DESCRIPTORS:
 		return (struct admin_fault_text){"pxed has run out of file descriptors",
 			"Raise LimitNOFILE of its service, or restart it"};
