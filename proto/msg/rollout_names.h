@@ -19,6 +19,7 @@
 #define ROLLOUT_BATCH_DEFAULT 10
 #define ROLLOUT_BATCH_MAX                                                                          \
 	250 /* a larger batch is lowered to this, so that one command stays short */
+#define ROLLOUT_REPLAN_MAX   1000 /* hosts that one retry plans again */
 #define ROLLOUT_TIME_LIMIT_S 1800
 #define ROLLOUT_CLIENT_MS    10000 /* without ROLLOUT_ACTION_KEEP, after which a client is lost */
 #define ROLLOUT_HOLD_MS      10000 /* for which a power command stays with a silent process */
@@ -27,6 +28,8 @@
 
 static inline uint32_t rollout_batch(const Pxe__RolloutOptions *options)
 {
+	if (options->parallel != 0)
+		return options->parallel;
 	if (options->batch == 0)
 		return ROLLOUT_BATCH_DEFAULT;
 	return options->batch < ROLLOUT_BATCH_MAX || options->together ? options->batch
@@ -41,6 +44,16 @@ static inline uint32_t rollout_next_batch(const Pxe__RolloutOptions *options, ui
 	return done < options->canaries && options->canaries - done < batch
 		       ? options->canaries - done
 		       : batch;
+}
+
+/* How many further hosts may be armed beside the active ones. */
+static inline uint32_t rollout_room(const Pxe__Rollout *rollout)
+{
+	const uint32_t size = rollout_next_batch(rollout->options, rollout->done);
+
+	if (rollout->options->parallel == 0)
+		return rollout->active == 0 ? size : 0;
+	return rollout->active < size ? size - rollout->active : 0;
 }
 
 static inline bool rollout_switches_power(const Pxe__RolloutOptions *options)

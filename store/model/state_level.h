@@ -152,6 +152,12 @@ enum state_level {
 	STATE_LEVEL_UNPINNED = 6,
 	/* `again` and `old_profile` are required only where a disk is at risk [P10]. */
 	STATE_LEVEL_NARROW_GUARDS = 6,
+	/* A rollout keeps its planned disks, and fails a host that would get no permit [P10]. */
+	STATE_LEVEL_READY_HOSTS = 6,
+	/* Every cancel and lock takes a host out of its rollouts, and a harmless boot does not [P10]. */
+	STATE_LEVEL_TAKEN_OUT = 6,
+	/* A card that is back in its first machine no longer counts as moved. */
+	STATE_LEVEL_RETURNED_CARDS = 6,
 	/* Every node serves boot trees, so a boot file can keep its name (node/boot/boot_tree.h). */
 	STATE_LEVEL_TREES = 6,
 };
