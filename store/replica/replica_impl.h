@@ -513,6 +513,7 @@ struct replica {
 	unsigned gives, settles, moves; /* proposals of these that wait */
 	unsigned rollout_steps;         /* that wait for their outcome */
 	uint64_t rollout_turn;          /* see duty_rollout_step() */
+	size_t rollout_cursor;          /* likewise */
 	bool status_due, members_due;
 	bool is_short; /* our disk is nearly full, as we told last */
 	bool refusing; /* leader: the disks of a majority are */
