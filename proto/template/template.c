@@ -440,6 +440,33 @@ void template_each_shown(const char *text, const struct template_values *values,
 			err = follow_section(&scanner, &sections, values, &token);
 }
 
+const char template_uncertain[] = "uncertain";
+
+char *template_outline(const char *text, const struct template_values *values, bool shows_uncertain)
+{
+	char error[128];
+	struct scanner scanner;
+	struct sections sections = {.count = 0};
+	struct strbuf outline = {0};
+	struct token token = {.tag = TAG_VALUE};
+	int err = 0;
+
+	scanner_init(&scanner, text, error, sizeof error);
+	while (err == 0 && token.tag != TAG_NONE && scan(&scanner, &token) == 0) {
+		const bool opens = token.tag == TAG_SECTION || token.tag == TAG_INVERTED;
+
+		if (is_shown(&sections))
+			strbuf_add_bytes(&outline, token.text, token.text_bytes);
+		if (token.tag == TAG_VALUE && is_shown(&sections))
+			strbuf_printf(&outline, "{{%s}}", token.name);
+		else if (opens && values->value(values->ctx, token.name) == template_uncertain)
+			err = nest(&scanner, &sections, &token, shows_uncertain);
+		else if (opens || token.tag == TAG_END)
+			err = follow_section(&scanner, &sections, values, &token);
+	}
+	return strbuf_take(&outline);
+}
+
 static int put(struct scanner *scanner, struct strbuf *output, const char *text, size_t bytes)
 {
 	if (bytes > TEMPLATE_OUTPUT_MAX - output->bytes) {

@@ -55,6 +55,13 @@ bool template_has_name(const char *text, const char *name, bool or_section);
 void template_each_shown(const char *text, const struct template_values *values,
 	void (*visit)(void *ctx, const char *name));
 
+/* As a value for template_outline(): it is not known whether the name is set. */
+extern const char template_uncertain[];
+/* The parts of the text that a rendering would show, with "{{NAME}}" in place of each value; on the
+ * heap. `values` decides the sections, and `shows_uncertain` those that it cannot. */
+char *template_outline(
+	const char *text, const struct template_values *values, bool shows_uncertain);
+
 /* Whether the text uses a filter that needs TEMPLATE_LIST_FILTER_LEVEL. The text must be sound. */
 bool template_has_list_filter(const char *text);
 

@@ -158,6 +158,8 @@ enum state_level {
 	STATE_LEVEL_TAKEN_OUT = 6,
 	/* A card that is back in its first machine no longer counts as moved. */
 	STATE_LEVEL_RETURNED_CARDS = 6,
+	/* Decisions about a machine use model_resolve(), and a permit needs a reason [P10]. */
+	STATE_LEVEL_RESOLVED = 6,
 	/* Every node serves boot trees, so a boot file can keep its name (node/boot/boot_tree.h). */
 	STATE_LEVEL_TREES = 6,
 };

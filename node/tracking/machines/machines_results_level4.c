@@ -1,6 +1,7 @@
 #include "node/tracking/machines/machines_results_level4.h"
 
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_permit.h"
 #include "store/model/state_level.h"
 #include "store/model/update/message.h"
 

@@ -18,6 +18,7 @@ static const struct {
 	[WARNING_PASSWORD_HASH_INVALID] = {"password_hash_invalid", WARNING},
 	[WARNING_LETTER_CASE] = {"letter_case", NOTE},
 	[WARNING_MAC_PATTERN] = {"mac_pattern", NOTE},
+	[WARNING_MATCH_UNSTORED] = {"match_unstored", WARNING},
 	[WARNING_GATEWAY_OUTSIDE] = {"gateway_outside", NOTE},
 	[WARNING_POOL_MISSING] = {"pool_missing", NOTE},
 	[WARNING_IP6_SERVICE_MISSING] = {"ip6_service_missing", NOTE},

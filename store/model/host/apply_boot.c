@@ -7,6 +7,7 @@
 #include "proto/rule/kind.h"
 #include "proto/rule/profile/nbp.h"
 #include "proto/rule/profile/profile_job.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/update/check.h"

@@ -7,6 +7,7 @@
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_secret.h"
 #include "store/model/update/check.h"

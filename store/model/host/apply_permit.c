@@ -7,6 +7,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_permit.h"
 
 #include <stdio.h>
 

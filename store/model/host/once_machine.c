@@ -7,6 +7,7 @@
 
 #include "proto/msg/msg_circuit.h"
 #include "proto/msg/msg_host.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/rollout.h"
 

@@ -17,6 +17,7 @@ struct inquiry {
 	Pxe__Binding binding;
 	uint64_t armed_ms; /* 0: the erasure is not that of a one-time boot */
 	char *reason;
+	bool ignores_locks;
 };
 
 __attribute__((format(printf, 2, 3))) static bool bar(
@@ -46,7 +47,7 @@ static bool is_locked(const struct inquiry *inquiry, const Pxe__Host *host, Prot
 {
 	char lock[MODEL_LOCK_BYTES];
 
-	return model_is_locked(inquiry->model, host, mac, lock);
+	return !inquiry->ignores_locks && model_is_locked(inquiry->model, host, mac, lock);
 }
 
 static bool is_other_locked_host(const struct inquiry *inquiry, const Pxe__Host *host)
@@ -159,7 +160,7 @@ static bool is_same_uuid(ProtobufCBinaryData uuid, ProtobufCBinaryData other)
 	return msg_uuid_is_distinct(other) && !model_uuids_differ(uuid, other);
 }
 
-static bool has_moved(const Pxe__Machine *machine)
+bool model_card_has_moved(const Pxe__Machine *machine)
 {
 	for (size_t i = 0; i < machine->n_former; i++)
 		if (model_uuids_differ(machine->former[i]->uuid, machine->uuid))
@@ -174,7 +175,7 @@ static bool bar_for_uuid(const struct inquiry *inquiry, const char *owner, bool 
 	if (inquiry->host == NULL || !is_declared_by_mac(inquiry))
 		remedy =
 			"If it is another machine, declare it by this MAC address and use pxectl boot once";
-	else if (!has_moved(inquiry->machine))
+	else if (!model_card_has_moved(inquiry->machine))
 		remedy = "If the boards only share a UUID, arm the host now with pxectl boot once";
 	return bar(inquiry, "%s is in a machine with the UUID of %s%s. %s",
 		MAC_OF(inquiry->machine), is_owner_locked ? "the locked " : "", owner, remedy);
@@ -201,11 +202,12 @@ static bool bars_by_sharer(
 	const Pxe__Host *owner = model_host_of_binding(inquiry->model, other->mac, binding);
 
 	/* A change of hosts or subnets may have given the locked machine's port to another host. */
-	if ((owner == NULL || !has_moved(other)) && model_names_locked_host(inquiry->model, other))
+	if ((owner == NULL || !model_card_has_moved(other)) &&
+		model_names_locked_host(inquiry->model, other))
 		owner = model_host(inquiry->model, other->host);
 	if (is_other_host(inquiry, owner)) {
 		if (is_locked(inquiry, owner, other->mac) ||
-			(inquiry->host != NULL && has_moved(inquiry->machine)))
+			(inquiry->host != NULL && model_card_has_moved(inquiry->machine)))
 			return bar_for_uuid_of(inquiry, owner);
 		return false;
 	}
@@ -304,7 +306,7 @@ static bool bars_by_uuid(const struct inquiry *inquiry)
 		return true;
 	if (is_declared_by_mac(inquiry) &&
 		(msg_uuid_is_distinct(host->uuid) ||
-			(machine->uuid_ms < inquiry->armed_ms && !has_moved(machine))))
+			(machine->uuid_ms < inquiry->armed_ms && !model_card_has_moved(machine))))
 		return false;
 	find_sharers(inquiry, uuids[0], &sharers);
 	find_sharers(inquiry, uuids[1], &sharers);
@@ -398,26 +400,31 @@ static bool bars_by_inventory(const struct inquiry *inquiry)
 
 /* ---- all together ---- */
 
+static bool finds_bar(const struct inquiry *inquiry)
+{
+	const Pxe__Host *host = inquiry->host;
+
+	if (bars_by_uuid(inquiry) || bars_by_declaration(inquiry) || bars_by_history(inquiry) ||
+		bars_by_inventory(inquiry))
+		return true;
+	/* A MAC address or a UUID of the host singles the machine out among those that it matches. */
+	if (host == NULL || is_declared_by_mac(inquiry) ||
+		(msg_uuid_is_distinct(host->uuid) &&
+			is_same_uuid(host->uuid, inquiry->machine->uuid)))
+		return false;
+	if (model_host_of_client_id(inquiry->model, inquiry->binding.client_id) == host)
+		return bars_by_client_id(inquiry);
+	return bars_by_circuit(inquiry, inquiry->binding.port) ||
+	       bars_by_circuit(inquiry, inquiry->binding.port6);
+}
+
 static bool bars(const struct model *model, const Pxe__Host *host, const Pxe__Machine *machine,
 	uint64_t armed_ms, char ret_reason[MODEL_BAR_BYTES])
 {
 	ret_reason[0] = '\0';
-	if (machine == NULL || !state_level_is(model, STATE_LEVEL_BINDINGS))
-		return false;
-	const struct inquiry inquiry = {
-		model, host, machine, model_binding_of(machine), armed_ms, ret_reason};
-
-	if (bars_by_uuid(&inquiry) || bars_by_declaration(&inquiry) || bars_by_history(&inquiry) ||
-		bars_by_inventory(&inquiry))
-		return true;
-	/* A MAC address or a UUID of the host singles the machine out among those that it matches. */
-	if (host == NULL || is_declared_by_mac(&inquiry) ||
-		(msg_uuid_is_distinct(host->uuid) && is_same_uuid(host->uuid, machine->uuid)))
-		return false;
-	if (model_host_of_client_id(model, inquiry.binding.client_id) == host)
-		return bars_by_client_id(&inquiry);
-	return bars_by_circuit(&inquiry, inquiry.binding.port) ||
-	       bars_by_circuit(&inquiry, inquiry.binding.port6);
+	return machine != NULL && state_level_is(model, STATE_LEVEL_BINDINGS) &&
+	       finds_bar(&(struct inquiry){model, host, machine, model_binding_of(machine),
+		       armed_ms, ret_reason, false});
 }
 
 bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Machine *machine,
@@ -436,6 +443,20 @@ bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCB
 
 	unseen.mac = mac;
 	return model_bars(model, host, stored != NULL ? stored : &unseen, once, ret_reason);
+}
+
+bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, const Pxe__Once *once)
+{
+	char reason[MODEL_BAR_BYTES];
+
+	if (!model_bars_mac(model, host, mac, once, reason))
+		return false;
+	const Pxe__Machine *machine = model_machine_seen(model, mac.data, mac.len);
+
+	/* Without a record, only the inventory of a locked host can have barred it. */
+	return machine == NULL || !finds_bar(&(struct inquiry){model, host, machine,
+					  model_binding_of(machine), once->armed_ms, reason, true});
 }
 
 bool model_arming_lifts_bar(const struct model *model, const Pxe__Host *host)

@@ -32,6 +32,12 @@ bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Mac
 bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES]);
 
+/* Is a lock all that bars the MAC address, so that unlocking would let `once` erase its machine? */
+bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, const Pxe__Once *once);
+/* Has the card sent another UUID before its current one? */
+bool model_card_has_moved(const Pxe__Machine *machine);
+
 /* Would a lock of the host bar the card even as another host, because the host's inventory lists it? */
 bool model_inventory_covers(
 	const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac);

@@ -9,6 +9,7 @@
 #include "proto/rule/profile/menu.h"
 #include "proto/rule/profile/profile_job.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"

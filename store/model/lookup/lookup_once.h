@@ -32,12 +32,6 @@ const Pxe__Profile *model_once_profile(const struct model *model, const Pxe__Onc
 bool model_once_offers(const struct model *model, const Pxe__Once *once, const char *item);
 /* Does model_once_profile() erase a disk of the host? */
 bool model_once_may_erase(const struct model *model, const Pxe__Once *once);
-/* The facts of a profile for this host. `profile` is NULL for a built-in one. */
-struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
-	const Pxe__Profile *profile);
-/* Only their member `erases`, which is cheaper. */
-Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, const char *name,
-	const Pxe__Profile *profile);
 /* An event of this kind, with what the state knows. `once` may be NULL. */
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind);
@@ -75,9 +69,5 @@ const Pxe__Once *model_once_claimed_by(const struct model *model, ProtobufCBinar
  * has claimed, else the one that it is bound to, else the named one. NULL: none. */
 const Pxe__Host *model_once_host(
 	const struct model *model, ProtobufCBinaryData mac, const char *name);
-
-/* The answer to the request in this state. The caller frees ret_outcome->next, or stores it. */
-void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit, uint64_t now_ms,
-	struct once_outcome *ret_outcome);
 
 #endif

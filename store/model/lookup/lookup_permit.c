@@ -7,6 +7,7 @@
 #include "proto/rule/kind.h"
 #include "proto/rule/machine/hardware.h"
 #include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_permit.h"
 #include "store/model/state/internal.h"
 
 #include <stdarg.h>
@@ -157,4 +158,31 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 		refuse(&hearing,
 			"the one-time boot that started this installer was cancelled or has ended: to "
 			"install, run pxectl boot once and restart the machine");
+}
+
+enum permit_refusal model_permit_forecast(const struct model *model, const Pxe__Host *host,
+	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES])
+{
+	const Pxe__Machine *bound = host->n_mac == 0 ? model_machine_bound_to(model, host) : NULL;
+	const ProtobufCBinaryData only =
+		bound != NULL ? bound->mac : (ProtobufCBinaryData){0, NULL};
+	Pxe__Once fresh = PXE__ONCE__INIT;
+	struct model_lock lock;
+
+	fresh.armed_ms = UINT64_MAX;
+	once = once != NULL ? once : &fresh;
+	if (model_find_lock(model, host, only, &lock)) {
+		snprintf(ret_reason, MODEL_BAR_BYTES,
+			"%s is locked: to unlock it, run pxectl %s set %s --locked no", lock.text,
+			kind_noun(lock.kind), lock.name);
+		return PERMIT_REFUSAL_LOCK;
+	}
+	for (size_t i = 0; i == 0 || i < host->n_mac; i++) {
+		const ProtobufCBinaryData mac = i < host->n_mac ? host->mac[i] : only;
+
+		if (model_once_admits_mac(once, host, mac) &&
+			model_bars_mac(model, host, mac, once, ret_reason))
+			return PERMIT_REFUSAL_BAR;
+	}
+	return PERMIT_REFUSAL_NONE;
 }

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/once_text.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state/census.h"
