@@ -116,6 +116,8 @@ struct boot_client {
 	bool no_http;  /* an iPXE whose build speaks no HTTP */
 	bool no_https; /* an iPXE that lists its features, and not HTTPS among them */
 	bool by_https; /* the request came over TLS */
+	/* Its script starts at the second base URL, because that node has admitted it. */
+	bool skips_first_node;
 	/* What groups match by, besides; "": not known. */
 	char vendor_class[256], user_class[256];
 	/* The levels of the machine, if somebody knows them better than the source can, which has

@@ -60,6 +60,8 @@ static const struct {
 	{PXE__EVENT_KIND__EVENT_SERVICE_LEFT, "address released"},
 	{PXE__EVENT_KIND__EVENT_ALARM, "ALARM"},
 	{PXE__EVENT_KIND__EVENT_POWER, "power"},
+	{PXE__EVENT_KIND__EVENT_QUEUED, "queued"},
+	{PXE__EVENT_KIND__EVENT_PROGRESS, "progress"},
 };
 
 const char *event_text_word(Pxe__EventKind kind)

@@ -148,6 +148,8 @@ enum state_level {
 	STATE_LEVEL_RELAY_ADDRESSES = 5,
 	/* A host gives up a card of its inventory to a host that names it (proto/msg/msg_cards.h). */
 	STATE_LEVEL_INVENTORY_CARDS = 6,
+	/* Waiting for a turn to download uses up no time limit (Seen.waiting). */
+	STATE_LEVEL_QUEUES = 6,
 	/* A rollout that arms its hosts together pins no profile. */
 	STATE_LEVEL_UNPINNED = 6,
 	/* `again` and `old_profile` are required only where a disk is at risk [P10]. */

@@ -59,6 +59,7 @@
 
 #define CONTENT_BODY_MAX 4096 /* bytes of a POST that are read */
 
+struct admission;
 struct boot_inspector;
 struct content_source;
 
@@ -83,6 +84,7 @@ struct content_request {
 	bool claim_tried; /* a CONTENT_CLAIM was dealt with: there is no second one */
 	const struct content_outcome *outcome; /* of that claim; NULL: there is none */
 	bool list_awaited;                     /* the same of a CONTENT_AWAITED */
+	bool was_held;                         /* it has slept for its turn to download */
 	bool by_tftp;                          /* boot programs ask so, and hardly any system */
 	bool by_https;                         /* over TLS; local_port is 0 then */
 	bool takes_bytes;                      /* a small file may come as bytes */
@@ -137,11 +139,17 @@ struct content {
 	bool is_disk; /* the ISO that the machine boots, which iPXE reads in many small ranges */
 	uint32_t blksize_max; /* by_tftp: the largest block that the configuration allows; 0: any */
 	bool damaged; /* here, though of the right size: a relay would take it from the disk */
+	bool is_versioned; /* the path names one version of a file, the same for every client */
+	bool is_queued;    /* TEXT: it tells the machine to wait for its turn to download */
+	/* Not 0: instead of sending that text, call admission_hold() with this, and open again. */
+	uint64_t hold_key;
 };
 
 int content_source_open(
 	const struct content_source_config *config, struct content_source **ret_source);
 void content_source_close(struct content_source *source);
+/* Valid until the source is closed. */
+struct admission *content_source_admission(const struct content_source *source);
 /* For other boot decisions on this node; valid until the source is closed. NULL if `source` is. */
 const struct boot_inspector *content_source_inspector(const struct content_source *source);
 /* 0; -ENOENT: no such thing; -EINVAL: a path that tries to leave the tree or is malformed; -EIO:

@@ -376,6 +376,10 @@ static const struct field fields[] = {
 	{OF(SETTINGS), "tftp_blksize", "tftp_blksize", "tftp-blksize", FIELD_NUMBER, 512, 65464,
 		"BYTES", .level = 5, .usual = "none",
 		.help = "largest TFTP block; none: whatever fits the MTU of the route and the subnet"},
+	{OF(SETTINGS), "downloads", "downloads", "downloads", FIELD_NUMBER, 1, 4096, "N",
+		.level = 6, .usual = "none",
+		.help = "large downloads of each node at which further machines wait; none: as many "
+			"as fill its port"},
 	{OF(SETTINGS), "https", "https", "https", FIELD_TOGGLE, YES_NO_OR(DEFAULT_HTTPS),
 		.level = 3,
 		.help = "boot content is also served by HTTPS, and clients that support it use it"},

@@ -33,6 +33,7 @@ static const struct state_level_item items[] = {
 	{&pxe__operator__descriptor, "role", 2, false, "a key's role"},
 	{&pxe__operator__descriptor, "expires_ms", 2, false, "a key's expiry time"},
 	{&pxe__seen__descriptor, "read", 2, false, NULL},
+	{&pxe__seen__descriptor, "waiting", 6, false, NULL},
 	{&pxe__quirks__descriptor, "tell_name", 2, false, "the quirk tell-name"},
 	{&pxe__image_version__descriptor, "read_ms", 2, false, NULL},
 	{&pxe__image_version__descriptor, "list_files", 2, false, "an image with this many files"},

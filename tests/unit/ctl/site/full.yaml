@@ -28,6 +28,7 @@ cluster:
   boot_interface_only: true
   firewall_check: false
   tftp_blksize: 1024
+  downloads: 40
   nfs: false
   api: true
   api_port: 8443
