@@ -137,7 +137,7 @@ static const struct command_section sections[] = {
 	{"cluster set", "lease", "lease, lease-min, lease-max, offer, decline"},
 	{"cluster set", "DNS", "domain, dns, dns-update"},
 	{"cluster set", "boot", "profile, boot, var, menu-timeout, menu-default"},
-	{"cluster set", "failover", "service, service-mac, mclt, reserve, known-percent"},
+	{"cluster set", "failover", "service, service-mac, http-takeover, mclt, reserve, known-percent"},
 	{"cluster set", "server",
 		"syslog, nfs, boot-interface-only, firewall-check, tftp-blksize, https, https-port, "
 		"api, api-port"},

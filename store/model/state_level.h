@@ -150,6 +150,8 @@ enum state_level {
 	STATE_LEVEL_INVENTORY_CARDS = 6,
 	/* Waiting for a turn to download uses up no time limit (Seen.waiting). */
 	STATE_LEVEL_QUEUES = 6,
+	/* Not of what is applied: every node continues the HTTP downloads of the others. */
+	STATE_LEVEL_TAKEOVER = 6,
 	/* A rollout that arms its hosts together pins no profile. */
 	STATE_LEVEL_UNPINNED = 6,
 	/* `again` and `old_profile` are required only where a disk is at risk [P10]. */

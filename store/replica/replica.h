@@ -91,6 +91,8 @@ struct replica_config {
 	void (*on_transfers)(void *ctx, uint64_t from, const Pxe__Transfers *transfers);
 	/* Another member told of its HTTP connections on service addresses. May be NULL. */
 	void (*on_connections)(void *ctx, uint64_t from, const Pxe__Connections *connections);
+	/* Another member sent records of HTTP downloads, which are not validated. May be NULL. */
+	void (*on_continuations)(void *ctx, uint64_t from, const Pxe__Continuations *message);
 	/* Another member told which machines read from images. May be NULL. */
 	void (*on_readers)(void *ctx, const Pxe__Readers *readers);
 	/* Another member told of events that wait for webhooks. May be NULL. */
@@ -312,6 +314,9 @@ void replica_broadcast_transfers(struct replica *replica, const Pxe__Transfers *
 /* The same for HTTP connections; at most REPLICA_CONNECTIONS_MAX, of REPLICA_CONNECTION_BYTES each.
  */
 void replica_broadcast_connections(struct replica *replica, const Pxe__Connections *connections);
+/* Best effort, to one member. */
+void replica_send_continuations(
+	struct replica *replica, uint64_t to, const Pxe__Continuations *message);
 #define REPLICA_READER_BYTES  28u
 #define REPLICA_READER6_BYTES 40u
 #define REPLICA_READERS_MAX   8192u

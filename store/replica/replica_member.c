@@ -173,6 +173,7 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.can_hold_additional = status->can_hold_additional;
 	r->status.barred_additional_slots = status->barred_additional_slots;
 	r->status.busy = status->busy;
+	r->status.fragile = status->fragile;
 	r->status.unfiltered = status->unfiltered;
 	r->status.behind = status->behind;
 	r->status.service_mac_lack = status->service_mac_lack;

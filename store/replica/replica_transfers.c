@@ -120,6 +120,15 @@ void replica_send_transfers(struct replica *r, uint64_t to, const Pxe__Transfers
 	replica_send(r, to, &envelope);
 }
 
+void replica_send_continuations(struct replica *r, uint64_t to, const Pxe__Continuations *message)
+{
+	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;
+	assert(r != NULL && message != NULL);
+	envelope.body_case = PXE__ENVELOPE__BODY_CONTINUATIONS;
+	envelope.continuations = (Pxe__Continuations *)message;
+	replica_send(r, to, &envelope);
+}
+
 void replica_send_hooks(struct replica *r, uint64_t to, const Pxe__Hooks *hooks)
 {
 	Pxe__Envelope envelope = PXE__ENVELOPE__INIT;

@@ -58,6 +58,10 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 	case PXE__ENVELOPE__BODY_CONNECTIONS:
 		replica_transfers_on_connections(r, from, envelope->connections);
 		break;
+	case PXE__ENVELOPE__BODY_CONTINUATIONS:
+		if (r->config.on_continuations != NULL)
+			r->config.on_continuations(r->config.ctx, from, envelope->continuations);
+		break;
 	case PXE__ENVELOPE__BODY_READERS: replica_transfers_on_readers(r, envelope->readers); break;
 	case PXE__ENVELOPE__BODY_HOOKS: replica_transfers_on_hooks(r, from, envelope->hooks); break;
 	case PXE__ENVELOPE__BODY__NOT_SET:

@@ -396,6 +396,9 @@ static const struct field fields[] = {
 		.help = "unused addresses that machines load from: the nodes share them and take "
 			"over those of a failed node; the first is the DHCP server identifier; or "
 			"none"},
+	{OF(SETTINGS), "http_takeover", "http_takeover", "http-takeover", FIELD_TOGGLE,
+		YES_NO_OR(DEFAULT_HTTP_TAKEOVER), .level = 6,
+		.help = "the next owner of a service address continues its HTTP downloads"},
 	{OF(SETTINGS), "service_mac", "service_mac", "service-mac", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_SERVICE_MAC), .level = 2,
 		.help = "each service address has a MAC address that moves with it, for machines "

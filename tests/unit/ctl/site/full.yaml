@@ -24,6 +24,7 @@ cluster:
   menu_timeout: 20s
   menu_default: rescue
   syslog: true
+  http_takeover: false
   service_mac: true
   boot_interface_only: true
   firewall_check: false
