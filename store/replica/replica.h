@@ -171,7 +171,7 @@ struct replica_view {
 	bool diverged;
 	bool withdrawn;     /* it has a fault, and another node can serve [P11] */
 	bool left_behind;   /* for a recovery went on without this node */
-	bool cannot_commit; /* it leads, but the disks of a majority store nothing: no quorum */
+	bool cannot_commit; /* no quorum: its disk, or its followers' disks, store nothing */
 	bool writes_stall;  /* this node's own disk confirms writes late or never */
 	bool refusing;      /* the leader refuses what adds to the state: disks are nearly full */
 	uint64_t dropped;   /* messages of members that made no sense, since start */

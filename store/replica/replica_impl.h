@@ -321,6 +321,7 @@ struct replica_progress {
 	uint64_t commit,
 		commit_ms; /* leader: its commit index, and since when entries wait there */
 	bool is_blocked;   /* for too long */
+	bool write_hangs;  /* a single write of this node has taken as long */
 	struct replica_lag lag;
 	struct replica_ids unheard, lossy;
 };

@@ -339,6 +339,32 @@ static void note_grant(const struct reserve *reserve, const struct reserve_ask *
 	snprintf(entry->subnet, sizeof entry->subnet, "%s", ask->subnet->name);
 }
 
+/* Returns NULL if the table is full. */
+static struct reserve_entry *enter_grant(
+	struct reserve *reserve, const struct reserve_ask *ask, const struct reserve_grant *grant)
+{
+	const ipaddr ip = grant->ip;
+	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
+	bool is_new = entry == NULL;
+	if (is_new)
+		entry = reserve_table_add(&reserve->table, ip, &ask->client);
+	if (entry == NULL)
+		return NULL;
+	bool was_oldest = !is_new && entry->state_ms == reserve->oldest_ms;
+	note_grant(reserve, ask, grant, entry, is_new);
+	reserve_table_set_client(&reserve->table, entry, &ask->client);
+	reserve_table_set_stranger(&reserve->table, entry,
+		grant->source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, ask, ip));
+	if (was_oldest && entry->state_ms > reserve->oldest_ms)
+		reserve_find_oldest(reserve);
+	else if (entry->state_ms < reserve->oldest_ms)
+		reserve->oldest_ms = entry->state_ms;
+	struct reserve_offered *offered = reserve_table_offered(&reserve->table, ip, ask->view->boot_ms);
+	if (offered != NULL && reserve_same_client(&offered->client, &ask->client))
+		reserve_table_withdraw(&reserve->table, offered);
+	return entry;
+}
+
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant, struct reserve_write *ret_write)
@@ -349,38 +375,40 @@ bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 	if (!begin(view, who, own != NULL ? own : subnet, &ask) ||
 		!find_grant(reserve, &ask, ip, asked_s, &grant))
 		return false;
-	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
-	bool is_new = entry == NULL;
-	if (is_new)
-		entry = reserve_table_add(&reserve->table, ip, &ask.client);
+	struct reserve_entry *entry = enter_grant(reserve, &ask, &grant);
 	if (entry == NULL)
 		return false;
-	bool was_oldest = !is_new && entry->state_ms == reserve->oldest_ms;
-	note_grant(reserve, &ask, &grant, entry, is_new);
-	reserve_table_set_client(&reserve->table, entry, &ask.client);
-	reserve_table_set_stranger(&reserve->table, entry,
-		grant.source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, &ask, ip));
-	if (was_oldest && entry->state_ms > reserve->oldest_ms)
-		reserve_find_oldest(reserve);
-	else if (entry->state_ms < reserve->oldest_ms)
-		reserve->oldest_ms = entry->state_ms;
-	struct reserve_offered *offered = reserve_table_offered(&reserve->table, ip, view->boot_ms);
-	if (offered != NULL && reserve_same_client(&offered->client, &ask.client))
-		reserve_table_withdraw(&reserve->table, offered);
 	reserve_give_write(reserve, entry, ret_write);
 	*ret_grant = grant;
 	return true;
 }
 
-bool reserve_confirm(const struct reserve *reserve, const struct reserve_view *view,
+/* The committed promise covers this ACK [R3] [R4]. Only a release that settles can cut it short. While
+ * this process runs, the entry in memory prevents that. After a crash, a release from before the next
+ * start keeps its promise (apply_settle.c). That does not hold for a firm offer [R10]. */
+bool reserve_confirm(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
-	struct reserve_grant *ret_grant)
+	struct reserve_grant *ret_grant, struct reserve_write *ret_write)
 {
 	struct reserve_ask ask;
+	struct reserve_grant grant;
+	struct lease lease;
 	const Pxe__Subnet *own = model_subnet_on_link(view->model, subnet, ip);
-	return begin(view, who, own != NULL ? own : subnet, &ask) &&
-	       fill_grant(&ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, &ask, ip),
-		       asked_s, ret_grant);
+	if (!model_lease_of_ip(view->model, ip, &lease) ||
+		lease.state == PXE__LEASE_STATE__LEASE_OFFERED ||
+		!begin(view, who, own != NULL ? own : subnet, &ask) ||
+		!fill_grant(&ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, &ask, ip),
+			asked_s, &grant))
+		return false;
+	struct reserve_entry *entry = enter_grant(reserve, &ask, &grant);
+	if (entry == NULL)
+		return false;
+	/* One write for each lease bounds the disk's queue, however long the stall lasts. */
+	ret_write->key_bytes = 0;
+	if (entry->number <= reserve->durable)
+		reserve_give_write(reserve, entry, ret_write);
+	*ret_grant = grant;
+	return true;
 }
 
 /* The client's entry at the address, if the cluster does not know of it. */

@@ -3,7 +3,7 @@
  *
  * Pure: a function of its table, the view and the input; no clock, no I/O; the table is its only
  * heap memory and has a stated limit. The caller writes the journal entries that it is given, and
- * nothing is told to a client before its entry is durable.
+ * nothing is told to a client before its entry is durable, except by reserve_confirm().
  *
  * Four sources, in this order:
  *   BINDING [R3]  a lease that is known as committed is extended up to its `promised`, less what
@@ -89,11 +89,11 @@ void reserve_on_selected(struct reserve *reserve, const struct reserve_view *vie
 bool reserve_grant(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
 	struct reserve_grant *ret_grant, struct reserve_write *ret_write);
-/* The same without a journal entry, for a client whose lease is committed [R3]. The caller must
- * keep a release of that lease from settling (node/lease/dhcp/tables/dhcp_acked.h). */
-bool reserve_confirm(const struct reserve *reserve, const struct reserve_view *view,
+/* The same while the disk stalls, only for a lease that the cluster has acknowledged: the ACK may leave
+ * at once. ret_write->key_bytes is 0 if there is nothing to write. */
+bool reserve_confirm(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip, uint32_t asked_s,
-	struct reserve_grant *ret_grant);
+	struct reserve_grant *ret_grant, struct reserve_write *ret_write);
 /* DECLINE of an address that the client holds from us. false: it does not. */
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write);
