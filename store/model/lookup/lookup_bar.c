@@ -446,11 +446,16 @@ bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCB
 }
 
 bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
-	ProtobufCBinaryData mac, const Pxe__Once *once)
+	ProtobufCBinaryData mac, char ret_reason[MODEL_BAR_BYTES])
 {
+	const Pxe__Once *once = host != NULL ? model_once(model, host->name) : NULL;
 	char reason[MODEL_BAR_BYTES];
 
-	if (!model_bars_mac(model, host, mac, once, reason))
+	if (!state_level_is(model, STATE_LEVEL_RESOLVED) || !once_is_open(once) ||
+		once_stop_cause(once) != ONCE_STOP(NONE) ||
+		!model_once_admits_mac(once, host, mac) ||
+		!model_bars_mac(model, host, mac, once, ret_reason) ||
+		!model_once_may_erase(model, once))
 		return false;
 	const Pxe__Machine *machine = model_machine_seen(model, mac.data, mac.len);
 

@@ -32,9 +32,10 @@ bool model_bars(const struct model *model, const Pxe__Host *host, const Pxe__Mac
 bool model_bars_mac(const struct model *model, const Pxe__Host *host, ProtobufCBinaryData mac,
 	const Pxe__Once *once, char ret_reason[MODEL_BAR_BYTES]);
 
-/* Is a lock all that bars the MAC address, so that unlocking would let `once` erase its machine? */
+/* Does only the lock of another host keep the one-time boot of `host` from erasing this card's
+ * machine? Such a boot must be stopped, or unlocking would erase the machine. */
 bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
-	ProtobufCBinaryData mac, const Pxe__Once *once);
+	ProtobufCBinaryData mac, char ret_reason[MODEL_BAR_BYTES]);
 /* Has the card sent another UUID before its current one? */
 bool model_card_has_moved(const Pxe__Machine *machine);
 
