@@ -259,8 +259,7 @@ static void levels_add_groups(struct model_levels *levels, const struct model *m
 		levels_add_group(levels, mine[i]);
 }
 
-/* `levels->host` is set. */
-static void levels_fill(struct model_levels *levels, const struct model *model,
+void model_levels_fill(struct model_levels *levels, const struct model *model,
 	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine,
 	ipaddr ip)
 {
@@ -286,7 +285,7 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 	struct model_levels *ret_levels)
 {
 	ret_levels->host = model_host_of(model, subnet, who, &ret_levels->host_by);
-	levels_fill(ret_levels, model, subnet, who, machine, ip);
+	model_levels_fill(ret_levels, model, subnet, who, machine, ip);
 }
 
 void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
@@ -294,7 +293,7 @@ void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
 {
 	ret_levels->host = host;
 	ret_levels->host_by = MODEL_HOST_BY_BINDING;
-	levels_fill(ret_levels, model, subnet, who, NULL, 0);
+	model_levels_fill(ret_levels, model, subnet, who, NULL, 0);
 }
 
 const struct model_level *model_bond_of_levels(const struct model_levels *levels)

@@ -61,6 +61,11 @@ void model_levels_of_machine(const struct model *model, const Pxe__Subnet *subne
 void model_levels_of_host(const struct model *model, const Pxe__Subnet *subnet,
 	const Pxe__ClientInfo *who, const Pxe__Host *host, struct model_levels *ret_levels);
 
+/* The common part of these, for model_resolve(). The caller has set `host` and `host_by`. */
+void model_levels_fill(struct model_levels *levels, const struct model *model,
+	const Pxe__Subnet *subnet, const Pxe__ClientInfo *who, const Pxe__Machine *machine,
+	ipaddr ip);
+
 /* Has the node that received the request found that a relay uses the address? */
 bool model_is_relay_address(const Pxe__ClientInfo *who, ipaddr ip);
 
