@@ -12,7 +12,7 @@
 #include <stdbool.h>
 
 #define TASK_KINDS       19
-#define TASK_MEMBERS_MAX 16
+#define TASK_MEMBERS_MAX 17
 #define TASK_LIST_MAX    4096
 
 enum task_type {

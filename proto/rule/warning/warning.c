@@ -55,6 +55,7 @@ static const struct {
 	[WARNING_INSTALLING] = {"installing", WARNING},
 	[WARNING_LOADER_MISSING] = {"loader_missing", WARNING},
 	[WARNING_UUID_SHARED] = {"uuid_shared", WARNING},
+	[WARNING_BARRED] = {"barred", WARNING},
 	[WARNING_LIST_REPLACED] = {"list_replaced", NOTE},
 	[WARNING_DNS_MISSING] = {"dns_missing", WARNING},
 	[WARNING_VARIABLE_UNUSED] = {"variable_unused", WARNING},
