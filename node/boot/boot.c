@@ -226,7 +226,7 @@ static void decide_ipxe(const struct boot_source *source, const struct boot_choi
 	}
 	if (decide_own_ipxe(source, choice, client, decision))
 		return;
-	if (!choice->local && file != NULL) {
+	if (!choice->local && file != NULL && !boot_choice_wraps_ipxe_file(choice)) {
 		decide_file(source, choice, client, file, decision);
 		return;
 	}

@@ -208,9 +208,10 @@ static void tell_no_profile(struct boot_choice *choice)
  * repeat for ever. */
 static void check_once_profile(struct boot_choice *choice)
 {
-	if (choice->is_once && choice->profile != NULL && !nbp_allows_once(choice->profile)) {
+	if (choice->is_once && choice->profile != NULL && !nbp_allows_once(choice->profile) &&
+		!nbp_allows_once_by_script(choice->profile)) {
 		snprintf(choice->problem, sizeof choice->problem,
-			"profile %.63s uses another server or a loader for 'ipxe', so a one-time "
+			"profile %.63s uses another server, so a one-time "
 			"boot cannot use it: pxectl boot cancel %.63s",
 			choice->profile_name, choice->host->name);
 	}

@@ -140,6 +140,9 @@ bool boot_profile_has_script(const Pxe__Profile *profile);
 /* Is it iPXE that a machine of the architecture runs for this: built-in scripts, and a profile with
  * a script or kernel whose chain has no other program for the architecture? */
 bool boot_choice_has_script(const struct boot_choice *choice, uint16_t arch);
+/* Is this a one-time boot of a profile that has a file for iPXE? The cluster's own iPXE and script then
+ * start that file, because a site's iPXE may never request the script that records the boot [P10]. */
+bool boot_choice_wraps_ipxe_file(const struct boot_choice *choice);
 
 #define BOOT_WIMBOOT_FIRMWARE "chain wimboot starts Windows only on x64 UEFI machines"
 

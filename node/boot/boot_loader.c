@@ -153,12 +153,17 @@ bool boot_loader_of_file(const struct boot_source *source, const struct boot_cho
 	       loader_check(source, ret_loader->path, ret_problem, problem_bytes);
 }
 
+bool boot_choice_wraps_ipxe_file(const struct boot_choice *choice)
+{
+	return choice->is_once && nbp_allows_once_by_script(choice->profile);
+}
+
 static bool loader_own(const struct boot_choice *choice, uint16_t arch, struct boot_loader *loader)
 {
 	const Pxe__Profile *profile = choice->profile;
 	const char *file = boot_profile_loader(profile, arch);
 
-	if (file != NULL)
+	if (file != NULL && !(boot_choice_wraps_ipxe_file(choice) && boot_is_ipxe_file(file)))
 		return loader_fill(choice, file, nbp_is_remote(profile, file), loader);
 	/* UEFI HTTP Boot loads an ISO into a RAM disk and boots that (UEFI 2.10 §24.7.3.1). */
 	return boot_profile_boots_iso(profile) && dhcp4_arch_is_http(arch) &&
@@ -213,6 +218,8 @@ bool boot_choice_has_script(const struct boot_choice *choice, uint16_t arch)
 
 	if (profile == NULL)
 		return choice->builtin == BOOT_BUILTIN_MENU || choice->builtin == BOOT_BUILTIN_WAIT;
+	if (boot_choice_wraps_ipxe_file(choice))
+		return true;
 	return boot_profile_has_script(profile) &&
 	       (boot_profile_has_menu(profile) ||
 		       chain_next(profile, boot_arch_name(arch, buffer), &index) == NULL);

@@ -87,8 +87,8 @@ static void name_menu_item(
 		snprintf(content->profile, sizeof content->profile, "%s", search.name);
 }
 
-/* Who is it that fetches, and what of its boot? For the events. CONTENT_CLAIM if a one-shot boot
- * begins with this file. */
+/* Records the machine and the stage of its boot for the events. The content becomes CONTENT_CLAIM if
+ * a one-time boot begins with this file. */
 static int name_client(const struct content_boot *requester, const struct content_path *path,
 	struct content *content)
 {

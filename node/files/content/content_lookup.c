@@ -133,13 +133,14 @@ static bool is_dhcp_off(const struct content_boot *boot)
 	return model_dhcp_mode(boot->state->model, boot->choice.subnet) == PXE__DHCP_MODE__DHCP_OFF;
 }
 
-/* A client that appears to have no profile may get one when it has identified itself: by a generated
+/* A client that has the TFTP root as its tree may get a profile when it has identified itself: by a generated
  * script, or by DHCP if autoexec.ipxe is missing. The TFTP root must not prevent that. */
 static bool may_reveal_profile(const struct lookup *lookup)
 {
 	const struct content_boot *boot = &lookup->boot;
 
-	if (boot->choice.profile != NULL)
+	if (boot_tree_is_profile(boot->choice.profile) ||
+		boot_profile_has_menu(boot->choice.profile))
 		return false;
 	if (lookup->path.is_autoexec && !is_dhcp_off(boot))
 		return true;
@@ -164,6 +165,9 @@ static int open_in_tree(const struct lookup *lookup, struct content *content)
 	int err;
 
 	if (lookup->tree == NULL || names_version(lookup) || may_reveal_profile(lookup))
+		return -ENOENT;
+	if (lookup->path.kind == CONTENT_NAME_SCRIPT &&
+		boot_choice_wraps_ipxe_file(&lookup->boot.choice))
 		return -ENOENT;
 	if (awaits_identity(lookup, content, &err))
 		return err;

@@ -60,6 +60,13 @@ static bool is_server_only(const Pxe__Profile *profile)
 	       profile->menu == NULL && !profile->local;
 }
 
+bool nbp_allows_once_by_script(const Pxe__Profile *profile)
+{
+	const char *file = nbp_find(profile, NBP_IPXE);
+
+	return file != NULL && count_remote(profile) == (size_t)nbp_is_remote(profile, file);
+}
+
 bool nbp_allows_once(const Pxe__Profile *profile)
 {
 	return !nbp_has_remote(profile) && nbp_find(profile, NBP_IPXE) == NULL &&

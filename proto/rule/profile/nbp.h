@@ -32,5 +32,8 @@ bool nbp_names_server(const Pxe__Profile *profile);
 /* Can the profile be booted once? The cluster must see the boot begin, which it does not for remote
  * files, for the NBP_IPXE entry, and for a profile that names only a server. */
 bool nbp_allows_once(const Pxe__Profile *profile);
+/* Returns true if the profile has an NBP_IPXE entry, and no other remote file. A generated script can
+ * then begin the one-time boot and start that entry. The profile may be NULL. */
+bool nbp_allows_once_by_script(const Pxe__Profile *profile);
 
 #endif

@@ -58,7 +58,8 @@ Pxe__Verdict once_check_host(struct apply *a, const char *name)
 /* The profile itself or one in its menu, if that cannot be booted once; else NULL. */
 static const Pxe__Profile *boot_find_unseen(const struct model *model, const Pxe__Profile *profile)
 {
-	if (!nbp_allows_once(profile))
+	if (!nbp_allows_once(profile) &&
+		!(state_level_is(model, STATE_LEVEL_TREES) && nbp_allows_once_by_script(profile)))
 		return profile;
 	for (size_t i = 0; profile->menu != NULL && i < profile->menu->n_items; i++) {
 		const Pxe__Profile *item = model_profile(model, profile->menu->items[i]->profile);

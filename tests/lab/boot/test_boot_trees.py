@@ -235,3 +235,14 @@ def test_the_history_tells_a_waiting_menu_from_a_missing_kernel(lab, node, clien
 
     assert outcome(client)["cause"] == "BOOT_CAUSE_HANDED_OVER"
     assert outcome(broken)["cause"] == "BOOT_CAUSE_FILE_MISSING"
+
+
+@pytest.mark.parametrize("file, chained", [("boot.ipxe", "/boot.ipxe"), ("http://10.77.0.9/menu.ipxe", "chain http://10.77.0.9/menu.ipxe")])
+def test_a_site_with_its_own_ipxe_boots_once(node, client, file, chained):
+    node.pxectl("profile", "add", client.name, "--image", "tftp", "--loader", "bios=ipxe/undionly.kpxe", "--loader", f"ipxe={file}")
+    declare(node, client, "local")
+    node.pxectl("boot", "once", client.name, client.name)
+    assert tftp(client, node, start(client)) == "ipxe:undionly.kpxe"
+    assert tftp(client, node, "autoexec.ipxe") is None, "the site's script would run without a record"
+    assert chained in http(client, node, start(client, "ipxe-x64").split("/", 3)[3].split("&")[0])
+    assert node.json("host", "show", client.name)["once"]["tried"] == 1
