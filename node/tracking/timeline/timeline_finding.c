@@ -280,9 +280,12 @@ static bool take_missing(struct timeline_finding *finding, const Pxe__Event *eve
 /* Has the machine gone on without this transfer? It may have repeated it with another node. */
 static bool is_abandoned(const struct timeline_finding *finding, const Pxe__Event *failure)
 {
-	return finding->transfers > 0 ||
-	       finding->done_ms > timeline_event_began_ms(failure) + OVERLAP_MS ||
-	       (finding->exchange != EXCHANGE(OVER) && finding->rank > TIMELINE_RANK_ADDRESS) ||
+	if (finding->transfers > 0 ||
+		finding->done_ms > timeline_event_began_ms(failure) + OVERLAP_MS)
+		return true;
+	if (reads_tree(finding))
+		return false;
+	return (finding->exchange != EXCHANGE(OVER) && finding->rank > TIMELINE_RANK_ADDRESS) ||
 	       finding->cause == BOOT_CAUSE(HANDED_OVER) ||
 	       (failure->stage == EVENT_STAGE(FILE) &&
 		       (finding->rank >= TIMELINE_RANK_KERNEL || is_idle(finding->cause)));
