@@ -50,17 +50,20 @@ const char *args_copied_initrds(const char *word)
 	return skip_prefix(word, "initrd=0x") == NULL ? skip_prefix(word, "initrd=") : NULL;
 }
 
-/* PXELINUX downloads the listed files, so a list that selects a server, has an absolute path or
- * adds files may be intended. */
+/* PXELINUX downloads the listed files, so a list that selects a server or an image's version, has an
+ * absolute path or adds files may be intended. A profile's own PXELINUX finds relative paths too. */
 bool args_copied_replaces_initrds(const Pxe__Profile *profile, const char *list)
 {
 	size_t count = 1;
 
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (strcasestr(basename(profile->loaders[i]->path), "pxelinux") != NULL)
+			return false;
 	if (profile->chain != PXE__CHAIN__CHAIN_PXELINUX)
 		return profile->n_initrd > 0;
 	for (const char *at = list; *at != '\0'; at++)
 		count += *at == ',';
-	return count <= profile->n_initrd && list[0] != '/' && strchr(list, ':') == NULL;
+	return count <= profile->n_initrd && list[0] != '/' && strpbrk(list, ":@") == NULL;
 }
 
 struct args_variable args_copied_variable(const char *text)
@@ -129,8 +132,10 @@ static bool is_dropped(const struct args_boot *boot, const char *word)
 {
 	const char *list = args_copied_initrds(word);
 
-	return list != NULL ? args_copied_replaces_initrds(boot->profile, list)
-			    : strcmp(word, "\\") == 0;
+	if (list == NULL)
+		return strcmp(word, "\\") == 0;
+	return boot->is_ipxe ? boot->profile->n_initrd > 0
+			     : args_copied_replaces_initrds(boot->profile, list);
 }
 
 static bool requests_bootif(const char *word, const char *next)

@@ -100,7 +100,7 @@ static void check_initrd(const struct arguments *args, const char *word)
 		effect = has_initrds(args->profile, list)
 				 ? NULL
 				 : "is ignored, because the profile has its own initrds";
-	else if (args->is_read_by[ARGS_PXELINUX])
+	else if (args->is_read_by[ARGS_PXELINUX] || args->profile->n_initrd > 0)
 		effect =
 			"works only if PXELINUX finds that path, which is not relative to the profile's image";
 	else

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum kind { IPXE, GRUB, PXELINUX, NO_INITRD, MBOOT };
+enum kind { IPXE, GRUB, PXELINUX, OWN_PXELINUX, NO_INITRD, MBOOT };
 
 /* `expected` is NULL if the arguments stay as they are, or get no warning. */
 struct row {
@@ -23,9 +23,15 @@ static Pxe__Profile profile_of(const struct row *row)
 {
 	static char kernel[] = "boot/vmlinuz", mboot[] = "mboot.c32", initrd[] = "boot/initrd.img";
 	static char *initrds[] = {initrd};
+	static char bios[] = "bios", pxelinux[] = "pxelinux.0";
+	static Pxe__Loader loader = PXE__LOADER__INIT, *loaders[] = {&loader};
 	Pxe__Profile profile = PXE__PROFILE__INIT;
 
 	profile.kernel = row->kind == MBOOT ? mboot : kernel;
+	loader.arch = bios;
+	loader.path = pxelinux;
+	profile.loaders = loaders;
+	profile.n_loaders = row->kind == OWN_PXELINUX;
 	profile.initrd = initrds;
 	profile.n_initrd = row->kind != NO_INITRD;
 	profile.args = (char *)(uintptr_t)row->args;
@@ -48,7 +54,8 @@ static void syntax_with_a_certain_meaning_is_translated(void **state)
 		{GRUB, "a=${mac:hexhyp} b=${netX/mac}", "a=M-M b=M:M"},
 		{GRUB, "talos.config=u?m=${mac} ${net1/mac} $mac", NULL},
 		{PXELINUX, "initrd=os/initrd.img a", "a"},
-		{PXELINUX, "initrd=::/os/other initrd=/os/other initrd=a,b", NULL},
+		{PXELINUX, "initrd=::/os/other initrd=/os/other initrd=a,b initrd=os@12/a", NULL},
+		{OWN_PXELINUX, "initrd=gtk/initrd.img", NULL},
 		{NO_INITRD, "initrd=a", NULL},
 		{MBOOT, "initrd=a ${mac}", NULL},
 	};
