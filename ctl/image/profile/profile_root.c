@@ -47,7 +47,7 @@ static int find_line(enum root_system system, enum root_way way)
 
 struct written {
 	int line; /* -1: --root did not write them */
-	bool in_memory;
+	bool in_memory, names_card;
 	const char *more; /* what was added; "" nothing */
 };
 
@@ -69,6 +69,9 @@ static struct written read_written(const char *args)
 			written.in_memory = true;
 			rest += strlen(memory);
 		}
+		written.names_card = strncmp(rest, ROOT_ARGS_CARD, strlen(ROOT_ARGS_CARD)) == 0;
+		if (written.names_card)
+			rest += strlen(ROOT_ARGS_CARD);
 		if (is_end_of_word(rest[0])) {
 			written.more = rest + strspn(rest, " ");
 			return written;
@@ -137,12 +140,13 @@ static int find_facts(struct ctl *ctl, const char *image, struct root_facts *ret
 
 /* ---- the profile */
 
-static void set_args(int line, bool in_memory, const char *more, Pxe__Profile *profile)
+static void set_args(
+	int line, bool in_memory, bool names_card, const char *more, Pxe__Profile *profile)
 {
 	const char *memory =
 		in_memory && lines[line].in_memory != NULL ? lines[line].in_memory : "";
-	char *all =
-		mem_printf("%s%s%s%s", lines[line].args, memory, more[0] != '\0' ? " " : "", more);
+	char *all = mem_printf("%s%s%s%s%s", lines[line].args, memory,
+		names_card ? ROOT_ARGS_CARD : "", more[0] != '\0' ? " " : "", more);
 
 	edit_set_text(&profile->args, all);
 	free(all);
@@ -159,7 +163,8 @@ static int keep_root(const struct ctl *ctl, const struct invocation *in, const c
 		command_text(in, "initrd") != NULL)
 		return CTL_OK;
 	if (written.line >= 0) {
-		set_args(written.line, written.in_memory, edit_is_none(more) ? "" : more, profile);
+		set_args(written.line, written.in_memory, written.names_card,
+			edit_is_none(more) ? "" : more, profile);
 	} else if (strstr(args_before, "{{root_server}}") != NULL ||
 		   strstr(args_before, ROOT_IMAGE_TREE) != NULL) {
 		return ctl_fail(ctl, CTL_USAGE,
@@ -300,7 +305,7 @@ int profile_root_write(const struct ctl *ctl, const struct invocation *in, enum 
 	set_args(line,
 		command_flag(in, "in-memory") ||
 			(before.in_memory && command_text(in, "by") == NULL),
-		more, profile);
+		before.line < 0 || before.names_card, more, profile);
 	edit_set_text(&profile->image, command_text(in, "root"));
 	edit_set_text(&profile->kernel, ROOT_IMAGE_KERNEL);
 	edit_clear_texts(&profile->initrd, &profile->n_initrd);

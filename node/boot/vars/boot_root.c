@@ -60,10 +60,16 @@ char *boot_root_complete(const struct boot_vars *vars, const char *args)
 		add_dracut_address(vars, &out);
 		rest += strlen(ROOT_ARGS_STATIC);
 	}
-	if (vars->client->mac_bytes == ETHERNET_BYTES &&
-		!selects_device(vars, rest, dracut != NULL))
-		strbuf_printf(&out, " BOOTIF=01-{{mac_dash}}%s",
-			live_boot != NULL ? LIVE_BOOT_TIMEOUT : "");
+	const char *card = strstr(rest, ROOT_ARGS_CARD);
+
+	if (card != NULL) {
+		strbuf_add_bytes(&out, rest, (size_t)(card - rest));
+		rest = card + strlen(ROOT_ARGS_CARD);
+		if (vars->client->mac_bytes == ETHERNET_BYTES &&
+			!selects_device(vars, rest, dracut != NULL))
+			strbuf_printf(&out, ROOT_ARGS_CARD "%s",
+				live_boot != NULL ? LIVE_BOOT_TIMEOUT : "");
+	}
 	strbuf_add(&out, rest);
 	return strbuf_take(&out);
 }

@@ -1,7 +1,6 @@
 /* node/boot/vars/boot_root.h: the card and the MTU through which a diskless machine reads its root. Pure.
  *
  * The node adds them, because they depend on the machine and on the arguments of its host and groups.
- * This also covers the profiles that earlier releases stored.
  */
 #ifndef NODE_BOOT_BOOT_ROOT_H
 #define NODE_BOOT_BOOT_ROOT_H

@@ -10,6 +10,9 @@
 /* With ip=dhcp, dracut gives the address the lease's lifetime. A machine that misses a renewal would
  * then lose its root. */
 #define ROOT_ARGS_STATIC " ip={{ip}}::{{gateway}}:{{netmask}}:{{hostname}}::none"
+/* Profiles of 0.5.0 and earlier lack this and do not gain it, because Linux may give a card another MAC
+ * address than the firmware does. */
+#define ROOT_ARGS_CARD " {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}}"
 
 #define ROOT_ARGS_LIVE_BOOT ROOT_ARGS_DHCP " panic=10" ROOT_ARGS_HOSTNAME
 #define ROOT_ARGS_CASPER    " live-media-path=live" ROOT_ARGS_DHCP ROOT_ARGS_HOSTNAME

@@ -298,15 +298,19 @@ static void test_another_root_changes_nothing_else(void **state)
 	Pxe__Profile *object = pxe__profile__unpack(NULL, 0, (const uint8_t *)"");
 	assert_int_equal(
 		root(object, "pxectl profile add d --root a --in-memory --args quiet"), CTL_OK);
-	expect_args(object, "boot=live netboot=nfs ", "={{hostname}} toram quiet");
+	expect_args(object, "boot=live netboot=nfs ",
+		"={{hostname}} toram {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}} quiet");
 	assert_int_equal(root(object, "pxectl profile set d --root b"), CTL_OK);
 	assert_string_equal(object->image, "b");
-	expect_args(object, "boot=live netboot=nfs ", "={{hostname}} toram quiet");
+	expect_args(object, "boot=live netboot=nfs ",
+		"={{hostname}} toram {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}} quiet");
 	assert_int_equal(root(object, "pxectl profile set d --root b --by nfs"), CTL_OK);
-	expect_args(object, "boot=live netboot=nfs ", "={{hostname}} quiet");
+	expect_args(object, "boot=live netboot=nfs ",
+		"={{hostname}} {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}} quiet");
 	assert_int_equal(root(object, "pxectl profile set d --root b --by http"), CTL_OK);
 	assert_int_equal(root(object, "pxectl profile set d --root c --args none"), CTL_OK);
-	expect_args(object, "boot=live fetch=", "={{hostname}}");
+	expect_args(
+		object, "boot=live fetch=", "={{hostname}} {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}}");
 	pxe__profile__free_unpacked(object, NULL);
 }
 
@@ -317,9 +321,11 @@ static void test_arguments_do_not_take_the_root_away(void **state)
 	assert_int_equal(root(object, "pxectl profile add d --root a --args quiet"), CTL_OK);
 	assert_int_equal(
 		profile(object, "pxectl profile set d --args console=ttyS0", NULL), CTL_OK);
-	expect_args(object, "boot=live netboot=nfs ", "={{hostname}} console=ttyS0");
+	expect_args(object, "boot=live netboot=nfs ",
+		"={{hostname}} {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}} console=ttyS0");
 	assert_int_equal(profile(object, "pxectl profile set d --args none", NULL), CTL_OK);
-	expect_args(object, "boot=live netboot=nfs ", "={{hostname}}");
+	expect_args(object, "boot=live netboot=nfs ",
+		"={{hostname}} {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}}");
 	edit_set_text(&object->args, "ro root=live:nfs://{{root_server}}/x");
 	assert_int_equal(
 		profile(object, "pxectl profile set d --args quiet", "--root a"), CTL_USAGE);

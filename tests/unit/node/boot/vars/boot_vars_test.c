@@ -164,24 +164,26 @@ static void expect_args(const char *stored, const char *expected)
 #define ADDRESS   "root=x ip=10.0.0.77::10.0.0.254:255.255.252.0:n01::none"
 #define LIVE_REST " ip=dhcp panic=10 systemd.hostname="
 #define BOOTIF    " BOOTIF=01-52-54-00-aa-00-01"
+#define CARD      " {{#mac}}BOOTIF=01-{{mac_dash}}{{/mac}}"
 
-/* The stored arguments are those of release 0.5.0. */
+/* The arguments without CARD are those that release 0.5.0 stored. */
 static void test_a_diskless_machine_gets_its_card_and_mtu(void **state)
 {
 	(void)state;
 	expect_args("boot=live ip=dhcp", "boot=live ip=dhcp");
-	expect_args("boot=live" LIVE_REST "{{hostname}} ip=frommedia",
-		"boot=live" BOOTIF " ethdevice-timeout=60" LIVE_REST "n01 ip=frommedia");
-	expect_args("boot=live" LIVE_REST "{{hostname}} live-netdev=eth1",
+	expect_args("boot=live" LIVE_REST "{{hostname}}", "boot=live" LIVE_REST "n01");
+	expect_args("boot=live" LIVE_REST "{{hostname}}" CARD " ip=frommedia",
+		"boot=live" LIVE_REST "n01" BOOTIF " ethdevice-timeout=60 ip=frommedia");
+	expect_args("boot=live" LIVE_REST "{{hostname}}" CARD " live-netdev=eth1",
 		"boot=live" LIVE_REST "n01 live-netdev=eth1");
-	expect_args(DRACUT, ADDRESS BOOTIF DRACUT_REST "n01");
-	expect_args(DRACUT " bond=b:x,y", ADDRESS DRACUT_REST "n01 bond=b:x,y");
+	expect_args(DRACUT CARD, ADDRESS DRACUT_REST "n01" BOOTIF);
+	expect_args(DRACUT CARD " bond=b:x,y", ADDRESS DRACUT_REST "n01 bond=b:x,y");
 	subnet.mtu = 9000;
-	expect_args(DRACUT, ADDRESS ":9000" BOOTIF DRACUT_REST "n01");
+	expect_args(DRACUT, ADDRESS ":9000" DRACUT_REST "n01");
 	choice.subnet = NULL;
-	expect_args(DRACUT, "root=x ip=dhcp" BOOTIF DRACUT_REST "n01");
+	expect_args(DRACUT CARD, "root=x ip=dhcp" DRACUT_REST "n01" BOOTIF);
 	client.mac_bytes = 0;
-	expect_args(DRACUT, "root=x ip=dhcp" DRACUT_REST "n01");
+	expect_args(DRACUT CARD, "root=x ip=dhcp" DRACUT_REST "n01");
 }
 
 static void test_an_unknown_machine_has_a_name(void **state)
