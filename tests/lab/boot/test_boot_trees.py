@@ -245,4 +245,4 @@ def test_a_site_with_its_own_ipxe_boots_once(node, client, file, chained):
     assert tftp(client, node, start(client)) == "ipxe:undionly.kpxe"
     assert tftp(client, node, "autoexec.ipxe") is None, "the site's script would run without a record"
     assert chained in http(client, node, start(client, "ipxe-x64").split("/", 3)[3].split("&")[0])
-    assert node.json("host", "show", client.name)["once"]["tries"] == 1
+    assert node.json("boot", "show", client.name)["tries"] == 1
