@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/machine/match.h"
+#include "proto/rule/machine/match_facts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,24 +55,11 @@ static const char *subnet_of(const struct matching *matching, ProtobufCBinaryDat
 static bool matches(const struct matching *matching, const Pxe__Host *host,
 	const Pxe__Machine *machine, ProtobufCBinaryData mac)
 {
-	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
-	const char *subnet = NULL;
+	const Pxe__ClientInfo who = match_facts_of(host, machine, mac, false);
+	const char *subnet = host != NULL ? subnet_of(matching, host->ip) : NULL;
 
-	who.mac = mac;
-	if (host != NULL) {
-		who.uuid = host->uuid;
-		who.client_id = host->n_client_id > 0 ? host->client_id[0] : who.client_id;
-		who.circuit_id = host->n_circuit_id > 0 ? host->circuit_id[0] : who.circuit_id;
-		subnet = subnet_of(matching, host->ip);
-	}
-	if (machine != NULL) {
-		who.uuid = machine->uuid.len > 0 ? machine->uuid : who.uuid;
-		who.has_arch = machine->has_arch;
-		who.arch = machine->arch;
-		who.vendor_class = (ProtobufCBinaryData){
-			strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
-		subnet = machine->subnet[0] != '\0' ? machine->subnet : subnet;
-	}
+	if (machine != NULL && machine->subnet[0] != '\0')
+		subnet = machine->subnet;
 	return match_holds(matching->match, subnet, &who, machine, host != NULL);
 }
 
@@ -107,12 +95,13 @@ void matching_note_limits(const struct ctl *ctl, const struct matching *matching
 {
 	const Pxe__Match *match = matching->match;
 
-	if (match->n_user_class + match->n_client_id + match->n_circuit_id + match->n_remote_id >
-		0) {
+	if (!match_facts_are_stored(match))
+		ctl_hint(ctl, "more machines may match. The cluster does not store the user "
+			      "classes and client identifiers that machines send");
+	else if (match->n_circuit_id + match->n_remote_id > 0)
 		ctl_hint(ctl,
-			"more machines may match. The cluster does not store the user "
-			"classes, client identifiers and relay information that machines send");
-	}
+			"more machines may match. The cluster learns the switch port of a machine "
+			"from its DHCP requests");
 }
 
 static int load_machines(struct ctl *ctl, struct matching *matching)

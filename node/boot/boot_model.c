@@ -2,6 +2,7 @@
 
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_bar.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/model.h"
 #include "store/model/state/levels.h"
@@ -136,11 +137,14 @@ void boot_levels_of_model(const struct model *model, const struct boot_client *c
 	/* Only read, but the message's fields are not const. */
 	struct boot_client copy = *client;
 	ProtobufCBinaryData user_class = {strlen(copy.user_class), (uint8_t *)copy.user_class};
-	const Pxe__Host *bound = model_bound_host_in(model, client->machine, ip_is6(ip));
-	const char *host = bound != NULL ? bound->name : client->host;
+	const struct resolve_query query = {.subnet = ip != 0 ? model_subnet_of(model, ip) : NULL,
+		.ip = client->ip,
+		.sent = &who,
+		.machine = client->machine,
+		.is6 = ip_is6(ip)};
 
-	if (host != NULL)
-		who.host = (char *)(uintptr_t)host;
+	if (client->host != NULL)
+		who.host = (char *)(uintptr_t)client->host;
 	who.mac = (ProtobufCBinaryData){copy.mac_bytes, copy.mac};
 	if (copy.has_uuid)
 		who.uuid = (ProtobufCBinaryData){sizeof copy.uuid, copy.uuid};
@@ -152,8 +156,7 @@ void boot_levels_of_model(const struct model *model, const struct boot_client *c
 		(ProtobufCBinaryData){strlen(copy.vendor_class), (uint8_t *)copy.vendor_class};
 	who.user_class = &user_class;
 	who.n_user_class = user_class.len > 0;
-	model_levels_of_machine(model, ip != 0 ? model_subnet_of(model, ip) : NULL, &who,
-		client->machine, client->ip, ret_levels);
+	(void)model_resolve(model, &query, ret_levels);
 }
 
 static void model_source_levels(

@@ -3,6 +3,7 @@
 #include "node/daemon/daemon_impl.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
+#include "proto/rule/machine/match_facts.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state/levels.h"
 
@@ -69,13 +70,7 @@ static void describe(const struct model *model, struct lease *lease, Pxe__Client
 		ret_who->client_id =
 			(ProtobufCBinaryData){lease->client_len - 1u, lease->client + 1};
 	}
-	if (machine != NULL) {
-		ret_who->uuid = machine->uuid;
-		ret_who->has_arch = machine->has_arch;
-		ret_who->arch = machine->arch;
-		ret_who->vendor_class = (ProtobufCBinaryData){
-			strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
-	}
+	match_facts_complete(ret_who, machine, ip_is6(lease->ip));
 }
 
 static bool renew(struct daemon *daemon, struct lease *lease)

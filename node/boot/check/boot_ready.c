@@ -22,6 +22,7 @@
 #include "proto/template/template_names.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_secret.h"
 
 #include <stdio.h>
@@ -99,22 +100,26 @@ static const char *guess(void *ctx, const char *name)
 	return search.is_found ? READY_UNKNOWN : NULL;
 }
 
-static void client_of(const Pxe__Host *host, const char *profile, struct boot_client *ret_client)
+static void client_of(const struct model *model, const Pxe__Host *host, const char *profile,
+	struct boot_client *ret_client)
 {
-	*ret_client =
-		(struct boot_client){.arch = UINT16_MAX, .is_pxe = true, .without_once = true};
-	if (host->n_mac > 0 && host->mac[0].len <= sizeof ret_client->mac) {
-		ret_client->mac_bytes = (uint8_t)host->mac[0].len;
-		memcpy(ret_client->mac, host->mac[0].data, host->mac[0].len);
+	const struct resolved card =
+		model_resolve(model, &(struct resolve_query){.host = host}, NULL);
+	const Pxe__ClientInfo *who = &card.who;
+
+	*ret_client = (struct boot_client){
+		.arch = UINT16_MAX, .is_pxe = true, .without_once = true, .machine = card.machine};
+	if (who->mac.len > 0 && who->mac.len <= sizeof ret_client->mac) {
+		ret_client->mac_bytes = (uint8_t)who->mac.len;
+		memcpy(ret_client->mac, who->mac.data, who->mac.len);
 	}
-	if (host->uuid.len == sizeof ret_client->uuid) {
+	if (who->uuid.len == sizeof ret_client->uuid) {
 		ret_client->has_uuid = true;
-		memcpy(ret_client->uuid, host->uuid.data, sizeof ret_client->uuid);
+		memcpy(ret_client->uuid, who->uuid.data, sizeof ret_client->uuid);
 	}
-	if (host->n_client_id > 0)
-		ret_client->client_id = host->client_id[0];
-	if (host->n_circuit_id > 0)
-		ret_client->circuit_id = host->circuit_id[0];
+	ret_client->client_id = who->client_id;
+	if (card.machine == NULL)
+		ret_client->circuit_id = who->circuit_id;
 	ret_client->host = host->name;
 	ret_client->ip = ret_client->subnet_ip = msg_ip_get(host->ip);
 	snprintf(ret_client->profile, sizeof ret_client->profile, "%s", profile);
@@ -187,21 +192,6 @@ static enum login_verdict check_login(struct ready *ready, char *ret_text)
 
 	return login_check(choice->profile, &(struct template_values){ready, predict},
 		choice->host->name, ret_text, BOOT_READY_ERROR_BYTES);
-}
-
-static bool check_has_login(struct ready *ready, char *ret_text)
-{
-	return check_login(ready, ret_text) != LOGIN_UNSET;
-}
-
-static bool check_undeclared_login(struct ready *ready, char *ret_text)
-{
-	return check_login(ready, ret_text) != LOGIN_UNDECLARED;
-}
-
-static bool check_undeclared_script(struct ready *ready, char *ret_text)
-{
-	return boot_installed_check_script(&ready->work.vars, ret_text, BOOT_READY_ERROR_BYTES);
 }
 
 /* The nodes send a script only to the host's own address, which they otherwise learn from DHCP. */
@@ -296,19 +286,13 @@ static bool check_all(struct ready *ready, char *ret_error)
 	       check_texts(&work->vars, ret_error);
 }
 
-static const Pxe__Machine *machine_of(const struct model *model, const Pxe__Host *host)
-{
-	return host->n_mac > 0 ? model_machine_seen(model, host->mac[0].data, host->mac[0].len)
-			       : model_machine_bound_to(model, host);
-}
-
 /* If the machine has never booted, a loader for any common firmware is enough. */
 static bool check_loader(struct ready *ready, char *ret_text)
 {
 	static const uint16_t archs[] = {
 		DHCP4_ARCH_UEFI_ARM64, DHCP4_ARCH_BIOS, DHCP4_ARCH_UEFI_X64};
 	const struct boot_choice *choice = &ready->work.choice;
-	const Pxe__Machine *machine = machine_of(ready->model, choice->host);
+	const Pxe__Machine *machine = ready->client.machine;
 	struct boot_loader loader;
 
 	if (machine != NULL && machine->has_arch)
@@ -339,20 +323,31 @@ static bool prepare(struct ready *ready, const Pxe__Host *host)
 	return true;
 }
 
-static bool run(bool (*check)(struct ready *ready, char *ret_error), const struct model *model,
-	struct boot_lists lists, const char *host, const char *profile, char *ret_error)
+/* Release the result with free(). NULL: there is nothing to check. */
+static struct ready *ready_new(
+	const struct model *model, struct boot_lists lists, const char *host, const char *profile)
 {
 	const Pxe__Host *record = model_host(model, host);
 
 	if (record == NULL || model_profile(model, profile) == NULL)
-		return true;
+		return NULL;
 	struct ready *ready = mem_calloc(1, sizeof *ready);
 
 	ready->model = model;
 	boot_source_of_model(model, &ready->source);
 	ready->source.lists = lists;
-	client_of(record, profile, &ready->client);
-	const bool is_good = !prepare(ready, record) || check(ready, ret_error);
+	client_of(model, record, profile, &ready->client);
+	if (prepare(ready, record))
+		return ready;
+	free(ready);
+	return NULL;
+}
+
+static bool run(bool (*check)(struct ready *ready, char *ret_error), const struct model *model,
+	struct boot_lists lists, const char *host, const char *profile, char *ret_error)
+{
+	struct ready *ready = ready_new(model, lists, host, profile);
+	const bool is_good = ready == NULL || check(ready, ret_error);
 
 	free(ready);
 	return is_good;
@@ -376,25 +371,27 @@ bool boot_ready_values(const struct model *model, struct boot_lists lists, const
 	return run(check_values, model, lists, host, profile, ret_error);
 }
 
-bool boot_ready_has_login(const struct model *model, struct boot_lists lists, const char *host,
-	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES])
+bool boot_ready_warn(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, const struct warning_check *check)
 {
-	return run(check_has_login, model, lists, host, profile, ret_text);
-}
+	struct ready *ready = ready_new(model, lists, host, profile);
+	char text[BOOT_READY_ERROR_BYTES];
 
-bool boot_ready_warn_of_undeclared(const struct model *model, struct boot_lists lists,
-	const char *host, const char *profile, const struct warning_check *check)
-{
-	char login[BOOT_READY_ERROR_BYTES], script[BOOT_READY_ERROR_BYTES];
-	const bool doubts_login = !run(check_undeclared_login, model, lists, host, profile, login);
+	if (ready == NULL)
+		return false;
+	const enum login_verdict login = check_login(ready, text);
+
+	if (login == LOGIN_UNSET)
+		warning_add(check, WARNING_SSH_KEY_MISSING, "profile", 0, "%s", text);
+	if (login == LOGIN_UNDECLARED)
+		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0, "%s", text);
 	const bool ignores_script =
-		!run(check_undeclared_script, model, lists, host, profile, script);
+		!boot_installed_check_script(&ready->work.vars, text, sizeof text);
 
-	if (doubts_login)
-		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0, "%s", login);
 	if (ignores_script)
-		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0, "%s", script);
-	return doubts_login || ignores_script;
+		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0, "%s", text);
+	free(ready);
+	return login == LOGIN_UNDECLARED || ignores_script;
 }
 
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
@@ -439,8 +436,12 @@ const char *boot_ready_netboot(const struct model *model, const char *host)
 	if (record == NULL)
 		return NULL;
 	boot_source_of_model(model, &source);
-	client_of(record, "", &client);
-	client.machine = machine_of(model, record);
+	client_of(model, record, "", &client);
+	const Pxe__Subnet *subnet =
+		model_resolve(model, &(struct resolve_query){.host = record}, NULL).subnet;
+
+	if (client.subnet_ip == 0 && subnet != NULL)
+		client.subnet_ip = msg_ip_get(subnet->network_ip);
 	if (client.machine != NULL && client.machine->has_arch)
 		client.arch = (uint16_t)client.machine->arch;
 	boot_choose(&source, &client, &choice);

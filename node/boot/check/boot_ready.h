@@ -18,14 +18,11 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 /* Only the checks of boot_accept.h, which need no image. */
 bool boot_ready_values(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);
-/* Returns false with a warning in ret_text if neither a key nor a password is set (login.h). */
-bool boot_ready_has_login(const struct model *model, struct boot_lists lists, const char *host,
-	const char *profile, char ret_text[BOOT_READY_ERROR_BYTES]);
 struct warning_check;
-/* Warns if ssh_key or first_boot would be a mistake with a recipe, but the profile does not declare
- * them. Returns true if it has warned. */
-bool boot_ready_warn_of_undeclared(const struct model *model, struct boot_lists lists,
-	const char *host, const char *profile, const struct warning_check *check);
+/* Warns if neither a key nor a password is set (login.h). Also warns, and returns true, if ssh_key or
+ * first_boot would be a mistake with a recipe, but the profile does not declare them. */
+bool boot_ready_warn(const struct model *model, struct boot_lists lists, const char *host,
+	const char *profile, const struct warning_check *check);
 /* Returns false with the reason if the cluster could not notice that the installed system has booted. */
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);

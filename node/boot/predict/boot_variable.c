@@ -3,7 +3,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/match.h"
-#include "store/model/state/levels.h"
+#include "store/model/lookup/lookup_resolve.h"
 
 #include <string.h>
 
@@ -51,19 +51,25 @@ static bool collect_group(void *ctx, const void *object)
 	return search->group_count < MODEL_GROUPS_MAX;
 }
 
-/* Whether the group would match if the machine sent suitable DHCP options. */
-static bool may_match(const Pxe__Group *group, const Pxe__Subnet *subnet,
-	const Pxe__ClientInfo *who, const Pxe__Machine *machine)
+/* Whether the group would match if the machine sent suitable values for what its record lacks. */
+static bool may_match(const Pxe__Group *group, const struct resolved *card)
 {
+	const Pxe__ClientInfo *who = &card->who;
 	Pxe__Match known = *group->match;
 
-	known.n_vendor_class = known.n_user_class = 0;
-	known.n_client_id = known.n_circuit_id = known.n_remote_id = 0;
+	known.n_user_class = known.n_client_id = 0;
+	if (who->circuit_id.len == 0 && who->remote_id.len == 0)
+		known.n_circuit_id = 0;
+	if (who->remote_id.len == 0)
+		known.n_remote_id = 0;
+	if (!who->has_arch || who->vendor_class.len == 0)
+		known.n_vendor_class = 0;
 	if (!who->has_arch)
 		known.n_arch = 0;
 	if (who->uuid.len == 0)
 		known.n_uuid = 0;
-	return match_holds(&known, subnet != NULL ? subnet->name : NULL, who, machine, true);
+	return match_holds(
+		&known, card->subnet != NULL ? card->subnet->name : NULL, who, card->machine, true);
 }
 
 /* `source` is the group that has set the value, or NULL for a weaker level. */
@@ -77,9 +83,7 @@ static bool overrides(const Pxe__Group *group, const Pxe__Group *source)
 
 static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__Subnet *subnet)
 {
-	const Pxe__Machine *machine = model_machine_seen(search->model, mac.data, mac.len);
-	const Pxe__Host *host = search->host;
-	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	const struct resolve_query query = {.host = search->host, .mac = mac, .subnet = subnet};
 	const struct model_level *level;
 	struct model_levels levels;
 
@@ -87,11 +91,7 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 		search->is_certain = false;
 		return;
 	}
-	who.mac = mac;
-	who.uuid = machine != NULL && machine->uuid.len > 0 ? machine->uuid : host->uuid;
-	who.has_arch = machine != NULL && machine->has_arch;
-	who.arch = who.has_arch ? machine->arch : 0;
-	model_levels_of_machine(search->model, subnet, &who, machine, 0, &levels);
+	const struct resolved card = model_resolve(search->model, &query, &levels);
 	const char *value = model_var_of_levels(&levels, search->profile, search->name, &level);
 	const Pxe__Group *source = level != NULL && strcmp(level->kind, "group") == 0
 					   ? model_group(search->model, level->name)
@@ -105,7 +105,7 @@ static void try_boot(struct search *search, ProtobufCBinaryData mac, const Pxe__
 
 		search->is_certain = !overrides(group, source) ||
 				     is_same(value, value_in(search, group->vars, group->n_vars)) ||
-				     !may_match(group, subnet, &who, machine);
+				     !may_match(group, &card);
 	}
 }
 

@@ -1,8 +1,8 @@
 /* node/boot/predict/boot_variable.h: the value that a variable will have when a host boots. Pure.
  *
  * It is not known beforehand which card boots, in which subnet if the host has no reservation, and
- * which DHCP options the machine sends. The value is certain if none of these can change it. The
- * architecture and the UUID come from the machine's record, as they do for an answer file.
+ * which DHCP options the machine sends. The value is certain if none of these can change it. What
+ * the machine's record has is taken as known, as it is for an answer file.
  */
 #ifndef NODE_BOOT_BOOT_VARIABLE_H
 #define NODE_BOOT_BOOT_VARIABLE_H

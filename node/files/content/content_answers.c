@@ -10,6 +10,7 @@
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/mem.h"
 #include "proto/base/remedy.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_secret.h"
 
 #include <string.h>
@@ -46,12 +47,21 @@ static bool is_barred(const struct content_boot *boot, const Pxe__Template *temp
 	       erases_partitions_disk(template) && erases_for_certain(choice->profile);
 }
 
+static bool asks_permit(const struct content_boot *boot)
+{
+	struct model_levels room;
+
+	return boot->choice.profile->disk_image[0] != '\0' ||
+	       model_asks_permit(boot_levels(&boot->source, &boot->client, &room),
+		       boot->choice.profile) == PXE__TOGGLE__TOGGLE_YES;
+}
+
 static bool withhold_erasure(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content)
 {
 	const struct boot_choice *choice = &boot->choice;
 
-	if (!is_barred(boot, template) || erasing_asks_permit(choice->profile))
+	if (!is_barred(boot, template) || asks_permit(boot))
 		return false;
 	content_boot_refuse(boot,
 		choice->bar[0] != '\0' ? choice->bar
@@ -160,5 +170,5 @@ bool content_answers_may_be_outdated(const struct content_boot *boot, const Pxe_
 			     boot->client.now_ms >= atomic_load(&boot->owner->current_until_ms);
 
 	return may_lag && choice->is_once && erases_partitions_disk(template) &&
-	       erases_for_certain(choice->profile) && !erasing_asks_permit(choice->profile);
+	       erases_for_certain(choice->profile) && !asks_permit(boot);
 }

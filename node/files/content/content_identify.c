@@ -54,12 +54,13 @@ void content_identify_firmware(struct content_boot *boot, const Pxe__Machine *ma
 {
 	struct boot_client *client = &boot->client;
 	struct sighting sighting;
+	const bool has_firmware = machine != NULL && machine->has_arch;
 
-	boot->is_seen = machine != NULL && (machine->has_arch || machine->vendor_class[0] != '\0');
+	boot->is_seen = has_firmware || (machine != NULL && machine->vendor_class[0] != '\0');
 	if (!sighting_of_mac(sightings_of(boot), client->mac, client->mac_bytes, &sighting))
 		return;
-	if (boot->is_seen && (sighting.arch == UINT16_MAX || sighting.is_ipxe ||
-				     !sighting_is_fresh(&sighting, client->now_ms)))
+	if (has_firmware && (sighting.arch == UINT16_MAX || sighting.is_ipxe ||
+				    !sighting_is_fresh(&sighting, client->now_ms)))
 		return;
 	boot->is_seen = true;
 	if (client->arch == UINT16_MAX)
@@ -68,10 +69,7 @@ void content_identify_firmware(struct content_boot *boot, const Pxe__Machine *ma
 		client->has_uuid = true;
 		memcpy(client->uuid, sighting.uuid, sizeof client->uuid);
 	}
-	/* A record has the vendor class only together with the architecture. */
-	if (sighting.arch != UINT16_MAX)
-		snprintf(client->vendor_class, sizeof client->vendor_class, "%s",
-			sighting.vendor_class);
+	snprintf(client->vendor_class, sizeof client->vendor_class, "%s", sighting.vendor_class);
 }
 
 /* Do the scopes choose the profile, and not a one-time boot or the request itself? */

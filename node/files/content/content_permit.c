@@ -10,8 +10,10 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
+#include "proto/msg/msg_ip.h"
 #include "proto/msg/once_text.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/state_level.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +26,7 @@ struct permit_request {
 	Pxe__Disk disk;
 	char boot_id[VALUE_BYTES], profile[VALUE_BYTES];
 	char name[VALUE_BYTES], model[VALUE_BYTES], serial[VALUE_BYTES];
+	uint8_t ip[IP_BYTES_MAX];
 	uint8_t macs[MODEL_OWN_MACS_MAX][16];
 	ProtobufCBinaryData own_mac[MODEL_OWN_MACS_MAX];
 };
@@ -83,6 +86,8 @@ static void read_request(
 	permit->once_ms = boot->once_ms;
 	permit->armed_ms = content->ticket.armed_ms;
 	permit->boot = content->ticket.boot;
+	if (boot->client.subnet_ip != 0 && state_level_is(boot->state->model, STATE_LEVEL_RESOLVED))
+		permit->ip = msg_ip_field(boot->client.subnet_ip, ret_asked->ip);
 	read_macs(boot, ret_asked);
 }
 

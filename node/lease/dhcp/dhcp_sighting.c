@@ -17,12 +17,11 @@ static void note_request(
 		sighting.arch = request->arch;
 		sighting.has_uuid = request->has_uuid;
 		memcpy(sighting.uuid, request->uuid, sizeof sighting.uuid);
-		for (size_t i = 0;
-			i < request->vendor_class.len && i + 1 < sizeof sighting.vendor_class;
-			i++) {
-			uint8_t c = request->vendor_class.data[i];
-			sighting.vendor_class[i] = (char)(c < ' ' || c >= 0x7f ? '?' : c);
-		}
+	}
+	for (size_t i = 0; i < request->vendor_class.len && i + 1 < sizeof sighting.vendor_class;
+		i++) {
+		uint8_t c = request->vendor_class.data[i];
+		sighting.vendor_class[i] = (char)(c < ' ' || c >= 0x7f ? '?' : c);
 	}
 	sighting_note(sightings, &sighting);
 	if (!request->is_system && request->stage == DHCP_STAGE_SELECTING)

@@ -205,6 +205,10 @@ static bool note_event(struct machines *machines, const struct event *event, con
 	struct event stored = *event;
 
 	snprintf(stored.host, sizeof stored.host, "%s", stored_host(model, machine, host));
+	/* Earlier feature levels take every stored vendor class for that of the firmware. */
+	if (!state_level_is(model, STATE_LEVEL_RESOLVED) &&
+		(event->arch == 0 || event->stage == PXE__BOOT_STAGE__STAGE_SYSTEM))
+		stored.vendor_class[0] = '\0';
 	/* The steps of one boot are not to use up the allowance for new machines. */
 	bool was_proposed = machine == NULL &&
 			    machines_inventory_sees_boots(&machines->inventory, now_ms) &&

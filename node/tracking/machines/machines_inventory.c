@@ -72,6 +72,12 @@ static bool tells_arch(const struct event *event, const Pxe__Machine *known)
 	       (known == NULL || !known->has_arch || !event->is_ipxe);
 }
 
+/* The class of a system counts only for a device without boot firmware, such as a switch. */
+static bool tells_class(const struct event *event, const Pxe__Machine *known)
+{
+	return tells_arch(event, known) || known == NULL || !known->has_arch;
+}
+
 bool machines_inventory_is_urgent(const struct event *event, const Pxe__Machine *known)
 {
 	/* It may have chosen this profile from a menu, and is about to fetch its templates. */
@@ -99,8 +105,9 @@ static struct machines_entry news_of(
 	if (tells_arch(event, known)) {
 		news.has_arch = true;
 		news.arch = (uint16_t)(event->arch - 1);
-		snprintf(news.vendor_class, sizeof news.vendor_class, "%s", event->vendor_class);
 	}
+	if (tells_class(event, known))
+		snprintf(news.vendor_class, sizeof news.vendor_class, "%s", event->vendor_class);
 	/* The UUID in the DUID of an operating system need not be that of SMBIOS. */
 	if (event->has_uuid && (firmware || !ip_is6(event->ip))) {
 		news.has_uuid = true;
@@ -160,7 +167,8 @@ static void merge(struct machines_entry *entry, const struct machines_entry *new
 	entry->ip = news->ip != 0 ? news->ip : entry->ip;
 	entry->ip6 = news->ip6 != 0 ? news->ip6 : entry->ip6;
 	entry->boot_ms = news->boot_ms != 0 ? news->boot_ms : entry->boot_ms;
-	take_text(entry->vendor_class, news->vendor_class);
+	if (news->has_arch || !entry->has_arch)
+		take_text(entry->vendor_class, news->vendor_class);
 	take_text(entry->hostname, news->hostname);
 	if (news->ip != 0 || entry->ip == 0)
 		take_text(entry->subnet, news->subnet);

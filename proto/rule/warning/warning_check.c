@@ -3,6 +3,7 @@
 
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/rule/machine/match_facts.h"
 #include "proto/rule/variable/password_hash.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/rule/variable/ssh_key.h"
@@ -109,6 +110,24 @@ static void check_match(const struct warning_check *check, const Pxe__Match *mat
 	}
 }
 
+static void check_group(const struct warning_check *check, const Pxe__Group *group)
+{
+	check_match(check, group->match);
+	if (match_facts_are_stored(group->match) ||
+		(group->n_vars == 0 && group->more_args[0] == '\0' &&
+			group->bond == PXE__BOND__BOND_UNSET))
+		return;
+	const bool is_class = group->match->n_user_class > 0;
+
+	warning_add(check, WARNING_MATCH_UNSTORED,
+		is_class ? "match.user_class" : "match.client_id", 0,
+		"only DHCP sees %s, so this match gives no variables, kernel arguments or bond to "
+		"boot scripts and installers. " WARNING_REMEDY
+		"Match by something else, or run pxectl host set HOST --group %s",
+		is_class ? "a user class" : "a client identifier that no host declares",
+		group->name);
+}
+
 /* ---- names that differ only in letter case. The nodes refuse those of hosts, and those of the
  * variables of one object. */
 
@@ -209,7 +228,7 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 		check_name_case(check, object);
 	}
 	switch ((int)kind_of_type(object->descriptor)->id) {
-	case KIND(GROUP): check_match(check, ((const Pxe__Group *)record)->match); break;
+	case KIND(GROUP): check_group(check, record); break;
 	case KIND(SUBNET): warning_check_subnet(check, record); break;
 	case KIND(POOL): warning_check_pool(check, record); break;
 	case KIND(HOST): warning_check_host(check, record); break;

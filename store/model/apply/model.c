@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "store/model/apply/task_record.h"
 #include "store/model/update/mutate.h"
+#include "store/model/update/once.h"
 #include "store/model/update/rollout.h"
 #include "store/model/update/state_level_fields.h"
 #include <assert.h>
@@ -252,6 +253,7 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 		.result = ret_result,
 		.now_ms = model->stamp_ms};
 	*ret_result = (struct model_result){.revision = model->revision};
+	const uint64_t revision = model->revision;
 	bool is_repeat = dedup_is_repeat(&a);
 	if (dedup_answer(&a))
 		return;
@@ -264,6 +266,8 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 			"request id has %zu bytes: give 16 or none", command->request_id.len);
 	else
 		ret_result->verdict = model_apply_op(&a);
+	if (model->revision != revision)
+		once_machine_on_scopes(&a);
 	rollout_follow(&a);
 	free(a.choice);
 	ret_result->revision = model->revision;

@@ -86,7 +86,10 @@ static Pxe__Verdict boot_check_machine(struct apply *a, const Pxe__Once *once,
 					  boot_has_own_host(a, host, claim->mac)))
 		return internal_refuse(
 			a, CONFLICT, "host %s was armed for another machine", once->host);
-	return boot_check_bar(a, host, once, claim, profile->name);
+	const Pxe__Verdict verdict = boot_check_bar(a, host, once, claim, profile->name);
+	if (verdict == DENIED)
+		once_machine_on_start(a, host, claim->mac);
+	return verdict;
 }
 
 static void boot_forget_detached(struct apply *a, ProtobufCBinaryData mac)
@@ -113,6 +116,7 @@ static Pxe__Verdict boot_claim_usual(struct apply *a, const Pxe__BootClaim *clai
 		return verdict;
 	if (once_is_open(once) && model_once_admits_mac(once, host, claim->mac))
 		return internal_refuse(a, CONFLICT, "host %s has a one-time boot", host->name);
+	apply_seen_usual_claim(a, host, claim);
 	boot_forget_detached(a, claim->mac);
 	if (!once_may_run(once) || once_is_open(once) ||
 		(host->n_mac > 0 && !internal_has_bytes(host->mac, host->n_mac, claim->mac)))
@@ -151,9 +155,12 @@ static Pxe__Verdict boot_claim(struct apply *a, const Pxe__Once *once, const Pxe
 	if (once->secrets && boot_check_claimant(a, once, claim) != OK)
 		return DENIED;
 	struct once_event event = model_once_event(a->model, once, ONCE_ON_CLAIM);
+	Pxe__OnceTry by = PXE__ONCE_TRY__INIT;
+	by.mac = claim->mac;
+	by.ip = claim->ip;
 	event.claim = claim;
-	event.load =
-		model_once_load(a->model, host, item != NULL ? item->name : once->profile, profile);
+	event.load = model_once_load(
+		a->model, host, item != NULL ? item->name : once->profile, profile, &by);
 	event.node = a->command->origin;
 	/* A host without MAC addresses may match several machines. */
 	event.pins_mac = once_has_permits(a) && once->n_mac == 0 && host->n_mac == 0 &&

@@ -46,7 +46,10 @@ Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report)
 	if (!is_requested)
 		return OK;
 	struct once_event event = model_once_event(a->model, once, ONCE_ON_INVENTORY);
-	return once_apply(a, once, &event);
+	const Pxe__Verdict verdict = once_apply(a, once, &event);
+
+	once_machine_on_card(a, report->mac);
+	return verdict;
 }
 
 void apply_hardware_on_host_removed(struct apply *a, const Pxe__Host *host)

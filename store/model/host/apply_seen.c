@@ -6,7 +6,8 @@
 #include "proto/rule/machine/hardware.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_binding.h"
-#include "store/model/update/mutate.h"
+#include "store/model/lookup/lookup_usual.h"
+#include "store/model/update/once.h"
 
 #include <string.h>
 
@@ -94,8 +95,10 @@ static void seen_merge_identity(
 		machine->has_arch = true;
 		machine->arch = news->arch;
 	}
-	seen_merge_text(
-		&machine->vendor_class, news->vendor_class, seen_is_plain(news->vendor_class));
+	/* The class of a system does not replace that of the firmware. */
+	if (news->has_arch || !machine->has_arch || !state_level_is(a->model, STATE_LEVEL_RESOLVED))
+		seen_merge_text(&machine->vendor_class, news->vendor_class,
+			seen_is_plain(news->vendor_class));
 	seen_merge_text(&machine->hostname, news->hostname, rule_is_name(news->hostname));
 }
 
@@ -139,6 +142,7 @@ static void seen_keep(struct apply *a, const Pxe__Machine *news)
 	}
 	seen_merge(a, machine, news);
 	mutate_put(a, RECORD_MACHINE, &machine->base);
+	once_machine_on_card(a, news->mac);
 }
 
 Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen)
@@ -191,5 +195,29 @@ Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent)
 			"there is no room for the record of another machine: see pxectl machine list");
 	draft.machine.last_ms = internal_max(draft.machine.last_ms, dated.received_ms);
 	mutate_put(a, RECORD_MACHINE, msg_copy(&draft.machine.base));
+	once_machine_on_card(a, sent->mac);
+	if (sent->firmware)
+		once_machine_on_start(a, model_once_host(a->model, sent->mac, ""), sent->mac);
 	return OK;
+}
+
+/* ---- installers outside one-time boots ---- */
+
+void apply_seen_usual_claim(struct apply *a, const Pxe__Host *host, const Pxe__BootClaim *claim)
+{
+	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED) || claim->mac.len == 0 ||
+		claim->mac.len > 16)
+		return;
+	const Pxe__Machine *old = model_machine_seen(a->model, claim->mac.data, claim->mac.len);
+	Pxe__Machine draft = old != NULL ? *old : (Pxe__Machine)PXE__MACHINE__INIT;
+	Pxe__UsualClaim usual = model_usual_claim(a->model, host, claim, a->now_ms);
+
+	draft.mac = claim->mac;
+	if (old == NULL && !seen_make_room(a, &draft))
+		return;
+	if (draft.usual_claim != NULL && usual.claimed_ms < draft.usual_claim->claimed_ms)
+		return; /* it was delayed */
+	draft.usual_claim = &usual;
+	draft.last_ms = internal_max(draft.last_ms, usual.claimed_ms);
+	mutate_put(a, RECORD_MACHINE, msg_copy(&draft.base));
 }

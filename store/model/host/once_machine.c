@@ -7,6 +7,8 @@
 
 #include "proto/msg/msg_circuit.h"
 #include "proto/msg/msg_host.h"
+#include "proto/rule/kind.h"
+#include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/update/rollout.h"
@@ -192,21 +194,23 @@ static void adopt(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData id
 	mutate_remove(a, RECORD_DETACHED_ONCE, id.data, id.len);
 }
 
-static void note_change(struct apply *a, const Pxe__Once *once)
+/* `revision` is as in struct once_event. */
+static void note_change(struct apply *a, const Pxe__Once *once, uint64_t revision)
 {
 	if (!once_is_open(once) || !state_level_is(a->model, STATE_LEVEL_PHASES))
 		return;
 	const Pxe__Profile *profile = model_once_profile(a->model, once);
 	const char *name = profile != NULL ? profile->name : once->profile;
 	const Pxe__Host *host = model_host(a->model, once->host);
+	const Pxe__OnceTry last = once_last_try(once);
 	struct once_event event = {ONCE_ON_CHANGE, .level = model_state_level(a->model)};
 
 	/* All hosts may be armed. Only those with a try need the hash of the whole profile. */
 	if (once_may_run(once))
-		event.load = model_once_load(a->model, host, name, profile);
+		event.load = model_once_load(a->model, host, name, profile, &last);
 	else
 		event.load.erases = model_once_erases(a->model, host, name, profile);
-	event.revision = a->model->revision + 1;
+	event.revision = revision;
 	event.erases = event.load.erases == ERASES(YES); /* also for the built-in menu */
 	(void)once_notify(a, once, &event);
 }
@@ -218,7 +222,7 @@ void once_machine_on_profile(struct apply *a, const char *profile)
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
 		if (profile == NULL || strcmp(once->profile, profile) == 0 ||
 			strcmp(once_last_try(once).profile, profile) == 0)
-			note_change(a, once);
+			note_change(a, once, a->model->revision + 1);
 }
 
 void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
@@ -236,7 +240,7 @@ void once_machine_join(struct apply *a, const Pxe__Host *host, bool is_new)
 			adopt(a, host, scoped, is_new);
 	}
 	once_machine_on_lock(a, host);
-	note_change(a, model_once(a->model, host->name));
+	note_change(a, model_once(a->model, host->name), a->model->revision + 1);
 }
 
 /* ---- locks */
@@ -266,4 +270,83 @@ void once_machine_on_lock(struct apply *a, const Pxe__Host *host)
 	for (size_t i = 0; host == NULL && (once = internal_at(a->model, RECORD_ONCE, i)) != NULL;
 		i++)
 		stop_if_locked(a, once);
+}
+
+void once_machine_stop_refused(struct apply *a, const Pxe__Once *once, const char *reason)
+{
+	struct once_event event = model_once_event(a->model, once, ONCE_ON_STOP);
+
+	event.cause = ONCE_STOP(LOCK);
+	event.text = reason;
+	if (state_level_is(a->model, STATE_LEVEL_RESOLVED) &&
+		(once_is_open(once) || once_may_erase_late(once, a->now_ms)))
+		(void)once_notify(a, once, &event);
+}
+
+static void stop_if_card_is_locked(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	char lock[MODEL_LOCK_BYTES], text[MODEL_LOCK_BYTES + 32];
+
+	if (!model_is_locked(a->model, host, mac, lock))
+		return;
+	rollout_on_lock(a, host->name);
+	const Pxe__Once *once = model_once(a->model, host->name);
+
+	snprintf(text, sizeof text, "%s is locked", lock);
+	if (once != NULL && model_once_admits_mac(once, host, mac) &&
+		model_once_may_erase(a->model, once))
+		once_machine_stop_refused(a, once, text);
+}
+
+void once_machine_on_start(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac)
+{
+	char reason[MODEL_BAR_BYTES];
+
+	if (host == NULL || !state_level_is(a->model, STATE_LEVEL_RESOLVED))
+		return;
+	stop_if_card_is_locked(a, host, mac);
+	if (model_bars_only_by_lock(a->model, host, mac, reason))
+		once_machine_stop_refused(a, model_once(a->model, host->name), reason);
+}
+
+/* ---- what a host inherits */
+
+/* An outdated try that has its permit has nothing more to learn. A try of an earlier feature level
+ * names no card, and has another kind of hash. */
+static void resolve_again(struct apply *a, const Pxe__Once *once, uint64_t revision)
+{
+	const Pxe__OnceTry *last = once_is_open(once) ? once->last_try : NULL;
+
+	if (last != NULL && last->mac.len > 0 && !(last->profile_hash == 0 && last->has_permit) &&
+		!model_try_resolves_alike(a->model, model_host(a->model, once->host), last))
+		note_change(a, once, revision);
+}
+
+void once_machine_on_card(struct apply *a, ProtobufCBinaryData mac)
+{
+	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED) ||
+		internal_at(a->model, RECORD_GROUP, 0) == NULL)
+		return;
+	const Pxe__Host *host = model_once_host(a->model, mac, "");
+
+	if (host == NULL)
+		return;
+	stop_if_card_is_locked(a, host, mac);
+	resolve_again(a, model_once(a->model, host->name), 0);
+}
+
+void once_machine_on_scopes(struct apply *a)
+{
+	const Pxe__Command *command = a->command;
+	const Pxe__Once *once;
+
+	/* Hosts are changed by the thousand, and each concerns only its own boot. */
+	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED) ||
+		(command->op_case == PXE__COMMAND__OP_PUT &&
+			command->put->object_case == PXE__PUT__OBJECT_HOST) ||
+		(command->op_case == PXE__COMMAND__OP_REMOVE &&
+			command->remove->kind == KIND(HOST)))
+		return;
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++)
+		resolve_again(a, once, a->model->revision);
 }

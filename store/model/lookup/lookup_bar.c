@@ -454,11 +454,14 @@ bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
 	if (!state_level_is(model, STATE_LEVEL_RESOLVED) || !once_is_open(once) ||
 		once_stop_cause(once) != ONCE_STOP(NONE) ||
 		!model_once_admits_mac(once, host, mac) ||
-		!model_bars_mac(model, host, mac, once, ret_reason) ||
+		!model_bars_mac(model, host, mac, once, reason) ||
 		!model_once_may_erase(model, once))
 		return false;
 	const Pxe__Machine *machine = model_machine_seen(model, mac.data, mac.len);
 
+	/* This text is stored. Which host `reason` names may differ from node to node. */
+	snprintf(ret_reason, MODEL_BAR_BYTES, "the lock of another host covers the machine of %s",
+		TEXT_HWADDR(mac.data, mac.len));
 	/* Without a record, only the inventory of a locked host can have barred it. */
 	return machine == NULL || !finds_bar(&(struct inquiry){model, host, machine,
 					  model_binding_of(machine), once->armed_ms, reason, true});
@@ -500,9 +503,12 @@ void model_bar_identify(const struct model *model, const Pxe__Machine *stored,
 		ret_draft->machine.host = (char *)(uintptr_t)protobuf_c_empty_string;
 	if (!sent->firmware && !ret_draft->is_changed)
 		return;
-	const bool contradicts = model_bar_finding(model, &ret_draft->machine, reason) != NULL;
+	const Pxe__Host *barred = model_bar_finding(model, &ret_draft->machine, reason);
+	const bool contradicts = barred != NULL;
 
-	if (contradicts == ret_draft->binding.contradicts)
+	/* A barred machine gets no boot file and so claims nothing. This request must stop its boot. */
+	if (contradicts == ret_draft->binding.contradicts &&
+		!model_bars_only_by_lock(model, barred, sent->mac, reason))
 		return;
 	ret_draft->binding.contradicts = contradicts;
 	ret_draft->machine.binding = &ret_draft->binding;

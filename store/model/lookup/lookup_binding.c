@@ -253,19 +253,23 @@ static void take_port(const struct model *model, const Pxe__Identify *sent, Pxe_
 	Pxe__RelayPort **port = is6 ? &next->port6 : &next->port;
 	const Pxe__Host *old = model_host_of_port(model, *port);
 	const Pxe__Host *now = model_host_of_port(model, sent->port);
+	/* A group may match by the remote ID alone. */
+	const bool is_named =
+		sent->port->circuit_id.len > 0 ||
+		(sent->port->remote_id.len > 0 && state_level_is(model, STATE_LEVEL_RESOLVED));
 
 	/* Redundant relays may report one port under two names. */
 	if (old != NULL && old == now && !sent->firmware)
 		return;
 	/* On the nodes' own segment, a request arrives both directly and through the relay. */
-	if (!sent->firmware && old == NULL && sent->port->circuit_id.len == 0)
+	if (!sent->firmware && old == NULL && !is_named)
 		return;
 	if (!sent->firmware && now == NULL && *port != NULL &&
 		may_be_other_vlan(model, *port, sent->port))
 		return;
 	if (old != NULL && old != now)
 		next->port = next->port6 = NULL;
-	*port = sent->port->circuit_id.len > 0 ? sent->port : NULL;
+	*port = is_named ? sent->port : NULL;
 }
 
 bool model_has_configured_id(const Pxe__Identify *sent)

@@ -1,6 +1,7 @@
 #include "store/model/lookup/lookup_erases.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/state_level.h"
 
 _Static_assert(ERASES_LEVEL == STATE_LEVEL_ERASES, "the rule and the model change together");
@@ -39,8 +40,8 @@ void model_erases_set_machine(struct erases_context *context, const struct model
 	context->machine.more_args = more_args_of;
 }
 
-/* `mac` is empty for a host that has none. Groups are matched against what the state holds. */
-static void levels_of_card(const struct model *model, const Pxe__Host *host,
+/* This serves feature level 5 only. `mac` is empty for a host that has none. */
+static void levels_of_level5(const struct model *model, const Pxe__Host *host,
 	ProtobufCBinaryData mac, struct model_levels *ret_levels)
 {
 	const Pxe__Machine *machine =
@@ -71,8 +72,13 @@ struct erases_answer model_erases(const struct model *model, struct erases_conte
 		!state_level_is(model, STATE_LEVEL_ERASES))
 		return answer;
 	for (size_t i = 0; answer.erases != ERASES(YES) && (i == 0 || i < host->n_mac); i++) {
-		levels_of_card(model, host,
-			i < host->n_mac ? host->mac[i] : (ProtobufCBinaryData){0, NULL}, &levels);
+		struct resolve_query query = {.host = host};
+
+		query.mac = i < host->n_mac ? host->mac[i] : query.mac;
+		if (state_level_is(model, STATE_LEVEL_RESOLVED))
+			(void)model_resolve(model, &query, &levels);
+		else
+			levels_of_level5(model, host, query.mac, &levels);
 		model_erases_set_machine(&context, &levels);
 		answer = erases_of(profile, &context);
 	}

@@ -5,11 +5,19 @@
 #include "store/model/once/once.h"
 #include "store/model/state/levels.h"
 
-/* The facts of a profile for this host. `profile` is NULL for a built-in one. */
+/* The facts of a profile for this host. `profile` is NULL for a built-in one. `by` has the card and
+ * the address that load it. If it is NULL, `hash` and `asks_permit` need not be computed. */
 struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
-	const Pxe__Profile *profile);
+	const Pxe__Profile *profile, const Pxe__OnceTry *by);
 /* Only their member `erases`, which is cheaper. */
 Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, const char *name,
 	const Pxe__Profile *profile);
+/* Is all that is resolved for the try's machine as it was at the claim? This reads only the upper half
+ * of OnceTry.profile_hash, and so saves hashing the profile. */
+bool model_try_resolves_alike(
+	const struct model *model, const Pxe__Host *host, const Pxe__OnceTry *last);
+/* Do the sections of the profile that are rendered for this machine request a permit? TOGGLE_UNSET:
+ * that depends on more than its variables. `profile` may be NULL. */
+Pxe__Toggle model_asks_permit(const struct model_levels *levels, const Pxe__Profile *profile);
 
 #endif

@@ -2,21 +2,17 @@
 #include "store/model/lookup/lookup_once.h"
 
 #include "proto/base/array.h"
-#include "proto/base/hash.h"
-#include "proto/msg/msg_copy.h"
-#include "proto/rule/field/defaults.h"
 #include "proto/rule/kind.h"
+#include "proto/rule/machine/match_facts.h"
 #include "proto/rule/profile/menu.h"
-#include "proto/rule/profile/profile_job.h"
 #include "store/model/lookup/lookup_binding.h"
-#include "store/model/lookup/lookup_load.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/state/internal.h"
 #include "store/model/state/levels.h"
 #include "store/model/state_level.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 /* ---- profiles */
 
@@ -51,110 +47,6 @@ bool model_once_may_erase(const struct model *model, const Pxe__Once *once)
 		model, model_host(model, once->host), model_once_profile(model, once));
 }
 
-static uint64_t hash_message(uint64_t hash, const ProtobufCMessage *message)
-{
-	ProtobufCBinaryData packed = msg_pack(message);
-
-	hash = hash_fnv64(hash, packed.data, packed.len);
-	free(packed.data);
-	return hash;
-}
-
-/* Only what goes into the installed system counts, so a new usual profile asks for no second erasure. */
-static uint64_t hash_host(const Pxe__Host *host)
-{
-	Pxe__Host part = PXE__HOST__INIT;
-
-	part.hostname = host->hostname;
-	part.ip = host->ip;
-	part.more_args = host->more_args;
-	part.vars = host->vars;
-	part.n_vars = host->n_vars;
-	part.groups = host->groups;
-	part.n_groups = host->n_groups;
-	return hash_message(HASH_FNV64_START, &part.base);
-}
-
-/* The same for what the host inherits. Only the configuration counts, because the machine's record may
- * appear or change while its installer runs. */
-static uint64_t hash_inherited(const struct model *model, uint64_t hash, const Pxe__Host *host)
-{
-	const Pxe__Subnet *subnet =
-		host->ip.len > 0 ? model_subnet_of(model, msg_ip_get(host->ip)) : NULL;
-	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
-	struct model_levels levels;
-
-	who.uuid = host->uuid;
-	if (host->n_mac > 0)
-		who.mac = host->mac[0];
-	model_levels_of_host(model, subnet, &who, host, &levels);
-	for (size_t i = 0; i < levels.count; i++) {
-		const struct model_level *level = &levels.level[i];
-		const uint8_t bond = (uint8_t)level->bond;
-
-		if (level->bond != PXE__BOND__BOND_UNSET)
-			hash = hash_fnv64(hash, &bond, sizeof bond);
-		if (strcmp(level->kind, "host") == 0)
-			continue;
-		for (size_t k = 0; k < level->var_count; k++)
-			hash = hash_message(hash, &level->vars[k]->base);
-		if (level->more_args != NULL)
-			hash = hash_fnv64(hash, level->more_args, strlen(level->more_args));
-	}
-	return hash;
-}
-
-/* A rollout's copy of the profile names the versions of its images, and must have the same hash. */
-static uint64_t hash_profile(const struct model *model, uint64_t hash, const Pxe__Profile *profile)
-{
-	Pxe__Profile unpinned = *profile;
-	char **const references[] = {&unpinned.image, &unpinned.disk_image};
-
-	for (size_t i = 0; i < ARRAY_COUNT(references); i++) {
-		const Pxe__ImageVersion *version = internal_image_version_of(model, *references[i]);
-
-		if (version == NULL)
-			continue;
-		*references[i] = version->image;
-		hash = hash_fnv64(hash, version->digest.data, version->digest.len);
-	}
-	return hash_message(hash, &unpinned.base);
-}
-
-Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, const char *name,
-	const Pxe__Profile *profile)
-{
-	if (profile == NULL)
-		return strcmp(name, "menu") == 0 ? ERASES(YES) : ERASES(NO);
-	return model_erases(model, model_erases_context(model), host, profile).erases;
-}
-
-/* GRUB and PXELINUX start an item of a menu without another claim, so a menu may be any of them. */
-struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
-	const Pxe__Profile *profile)
-{
-	const struct profile_job *job = profile_job_of(profile);
-	const bool is_menu = profile != NULL ? profile->menu != NULL : strcmp(name, "menu") == 0;
-	const uint64_t limit_s = profile != NULL && profile->time_limit_s != 0
-					 ? profile->time_limit_s
-					 : DEFAULT_TIME_LIMIT_H * 3600;
-	struct once_load load = {name, .job = job->name, .time_limit_ms = 1000 * limit_s};
-
-	if (state_level_is(model, job->installs ? STATE_LEVEL_INSTALLATIONS : STATE_LEVEL_HARDWARE))
-		load.ends = job->ends;
-	if (!state_level_is(model, STATE_LEVEL_PHASES))
-		return load;
-	load.hash = hash_host(host);
-	if (state_level_is(model, STATE_LEVEL_NARROW_GUARDS))
-		load.hash = hash_inherited(model, load.hash, host);
-	if (profile != NULL)
-		load.hash = hash_profile(model, load.hash, profile);
-	load.erases = model_once_erases(model, host, name, profile);
-	if (!is_menu)
-		load.asks_permit = erasing_permit_forecast(profile);
-	return load;
-}
-
 struct once_event model_once_event(
 	const struct model *model, const Pxe__Once *once, enum once_event_kind kind)
 {
@@ -166,31 +58,32 @@ struct once_event model_once_event(
 
 /* ---- locks */
 
-/* Groups are matched against what the state holds of the machine. */
+/* A lock counts in the subnet of the reservation, and in those in which the card was seen. */
 static bool is_in_group(const struct model *model, const Pxe__Group *group, const Pxe__Host *host,
 	ProtobufCBinaryData mac)
 {
-	const Pxe__Machine *machine =
-		mac.len > 0 ? model_machine_seen(model, mac.data, mac.len) : NULL;
-	const Pxe__Subnet *subnet = NULL;
-	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	const bool is_resolved = state_level_is(model, STATE_LEVEL_RESOLVED);
+	const struct resolved card =
+		mac.len > 0 || is_resolved
+			? model_resolve(
+				  model, &(struct resolve_query){.host = host, .mac = mac}, NULL)
+			: (struct resolved){.machine = NULL};
+	const Pxe__Machine *machine = card.machine;
+	const Pxe__ClientInfo who =
+		is_resolved ? card.who : match_facts_of(host, machine, mac, false);
+	const Pxe__Subnet *const subnets[] = {
+		host != NULL && host->ip.len > 0 ? model_subnet_of(model, msg_ip_get(host->ip))
+						 : NULL,
+		machine != NULL ? model_subnet(model, machine->subnet) : NULL,
+		machine != NULL && is_resolved ? model_subnet_of(model, msg_ip_get(machine->ip6))
+					       : NULL,
+	};
 
-	who.mac = mac;
-	if (host != NULL) {
-		who.uuid = host->uuid;
-		subnet = host->ip.len > 0 ? model_subnet_of(model, msg_ip_get(host->ip)) : NULL;
-	}
-	if (machine != NULL) {
-		who.uuid = machine->uuid.len > 0 ? machine->uuid : who.uuid;
-		who.has_arch = machine->has_arch;
-		who.arch = machine->arch;
-		who.vendor_class = (ProtobufCBinaryData){
-			strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
-		if (model_in_group(
-			    model, model_subnet(model, machine->subnet), &who, host, group->name))
+	for (size_t i = 0; i < ARRAY_COUNT(subnets); i++)
+		if ((i == 0 || subnets[i] != NULL) &&
+			model_in_group(model, subnets[i], &who, host, group->name))
 			return true;
-	}
-	return model_in_group(model, subnet, &who, host, group->name);
+	return false;
 }
 
 static void set_lock(struct model_lock *lock, Pxe__ObjectKind kind, const char *name)

@@ -3,11 +3,13 @@
  * The reasons are printed on the machine's console and stored in its history. */
 #include "store/model/lookup/lookup_once.h"
 
+#include "proto/base/text.h"
 #include "proto/msg/once_text.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/machine/hardware.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_permit.h"
+#include "store/model/lookup/lookup_usual.h"
 #include "store/model/state/internal.h"
 
 #include <stdarg.h>
@@ -43,8 +45,9 @@ static bool is_locked(const struct hearing *hearing, struct model_lock *ret_lock
 	for (size_t i = 0; i < permit->n_own_mac; i++) {
 		const Pxe__Host *owner = model_once_host(hearing->model, permit->own_mac[i], "");
 
-		if (owner != NULL &&
-			model_find_lock(hearing->model, owner, permit->own_mac[i], ret_lock))
+		if ((owner != NULL || state_level_is(hearing->model, STATE_LEVEL_RESOLVED)) &&
+			model_find_lock(hearing->model, owner != NULL ? owner : hearing->host,
+				permit->own_mac[i], ret_lock))
 			return true;
 	}
 	return model_find_lock(hearing->model, hearing->host, permit->mac, ret_lock);
@@ -62,6 +65,27 @@ static bool has_own_answers(const struct hearing *hearing)
 				internal_has_bytes(host->mac, host->n_mac, permit->own_mac[i])))
 			return true;
 	return permit->n_own_mac == 0;
+}
+
+/* The cards of one server may be declared as two hosts. Another host's card therefore shows a mistake
+ * only if the card that asks has come from another board. Returns that host, or NULL. */
+static const Pxe__Host *find_other_owner(const struct hearing *hearing)
+{
+	const Pxe__BootPermit *permit = hearing->permit;
+	const Pxe__Machine *card =
+		model_machine_seen(hearing->model, permit->mac.data, permit->mac.len);
+
+	if (!state_level_is(hearing->model, STATE_LEVEL_RESOLVED) || hearing->host == NULL ||
+		card == NULL || !model_card_has_moved(card) ||
+		(msg_uuid_is_distinct(hearing->host->uuid) && msg_uuid_is_distinct(card->uuid)))
+		return NULL;
+	for (size_t i = 0; i < permit->n_own_mac; i++) {
+		const Pxe__Host *owner = model_once_host(hearing->model, permit->own_mac[i], "");
+
+		if (owner != NULL && owner != hearing->host)
+			return owner;
+	}
+	return NULL;
 }
 
 static bool is_of_arming(const struct hearing *hearing)
@@ -134,6 +158,7 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 	const struct hearing hearing = {model, permit, host,
 		once_is_open(once) || once_may_run(once) ? once : NULL, now_ms, ret_outcome};
 	struct model_lock lock;
+	const Pxe__Host *other;
 	char bar[MODEL_BAR_BYTES];
 
 	*ret_outcome = (struct once_outcome){.verdict = OK};
@@ -147,6 +172,11 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 		refuse(&hearing, "%s", bar);
 	else if (!has_own_answers(&hearing))
 		refuse(&hearing, "this installer has the answers of another machine");
+	else if ((other = find_other_owner(&hearing)) != NULL)
+		refuse(&hearing,
+			"%s was moved into a machine that has a card of host %s. Move the card back, or run "
+			"pxectl machine remove for it",
+			TEXT_HWADDR(permit->mac.data, permit->mac.len), other->name);
 	else if (detached != NULL && once_may_run_detached(detached->once) &&
 		 model_once_claimed_by(model, permit->mac) == NULL)
 		refuse(&hearing,
@@ -158,6 +188,29 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 		refuse(&hearing,
 			"the one-time boot that started this installer was cancelled or has ended: to "
 			"install, run pxectl boot once and restart the machine");
+	else if (state_level_is(model, STATE_LEVEL_RESOLVED) &&
+		 model_usual_installer(model, host, permit, bar) == NULL)
+		refuse(&hearing, "%s", bar);
+}
+
+bool model_permit_meets_lock(
+	const struct model *model, const Pxe__BootPermit *permit, char ret_reason[MODEL_BAR_BYTES])
+{
+	const Pxe__Host *host = model_once_host(model, permit->mac, permit->host);
+	const struct hearing hearing = {.model = model,
+		.permit = permit,
+		.host = host,
+		.once = host != NULL ? model_once(model, host->name) : NULL};
+	struct model_lock lock;
+
+	if (hearing.once == NULL || permit->n_own_mac > MODEL_OWN_MACS_MAX ||
+		!has_own_answers(&hearing) ||
+		!model_once_admits_mac(hearing.once, host, permit->mac) || !is_of_arming(&hearing))
+		return false;
+	if (!is_locked(&hearing, &lock))
+		return model_bars_only_by_lock(model, host, permit->mac, ret_reason);
+	snprintf(ret_reason, MODEL_BAR_BYTES, "%s is locked", lock.text);
+	return true;
 }
 
 enum permit_refusal model_permit_forecast(const struct model *model, const Pxe__Host *host,

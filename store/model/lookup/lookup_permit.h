@@ -9,6 +9,10 @@
 void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit, uint64_t now_ms,
 	struct once_outcome *ret_outcome);
 
+/* Does the request come from the one-time boot of its host, and does a lock refuse it? */
+bool model_permit_meets_lock(
+	const struct model *model, const Pxe__BootPermit *permit, char ret_reason[MODEL_BAR_BYTES]);
+
 enum permit_refusal { PERMIT_REFUSAL_NONE, PERMIT_REFUSAL_LOCK, PERMIT_REFUSAL_BAR };
 
 /* Would a permit be refused to any card of the host because of what the machine is? `once` is the

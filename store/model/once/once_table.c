@@ -256,6 +256,10 @@ static void load(struct once_draft *d)
 
 	d->last.profile = (char *)(uintptr_t)load->profile; /* only read */
 	d->last.profile_hash = load->hash;
+	if (d->event->level >= STATE_LEVEL_RESOLVED) {
+		d->last.mac = d->event->claim->mac;
+		d->last.ip = d->event->claim->ip;
+	}
 	d->last.erases = load->erases;
 	d->last.asks_permit = load->asks_permit;
 	d->last.reports_first_boot = d->event->claim->reports_first_boot;

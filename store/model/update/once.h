@@ -56,4 +56,18 @@ void once_machine_on_profile(struct apply *a, const char *profile);
 /* Stops the erasing boots of locked hosts: that of `host`, or of all if it is NULL. */
 void once_machine_on_lock(struct apply *a, const Pxe__Host *host);
 
+/* These do nothing below STATE_LEVEL_RESOLVED. */
+/* After a command that has changed the configuration: tells the tries what their hosts now inherit. */
+void once_machine_on_scopes(struct apply *a);
+/* After the record of a card has changed, which may have put its host into other groups. */
+void once_machine_on_card(struct apply *a, ProtobufCBinaryData mac);
+/* A card of `host`, which may be NULL, tries to boot. Stops the erasing boot that a lock refuses to it. */
+void once_machine_on_start(struct apply *a, const Pxe__Host *host, ProtobufCBinaryData mac);
+/* Stops a boot that a lock has refused. No change of the configuration is the cause. */
+void once_machine_stop_refused(struct apply *a, const Pxe__Once *once, const char *reason);
+
+/* ---- apply_seen.c */
+/* Stores Machine.usual_claim. `host` may be NULL. */
+void apply_seen_usual_claim(struct apply *a, const Pxe__Host *host, const Pxe__BootClaim *claim);
+
 #endif

@@ -389,6 +389,7 @@ def test_a_card_that_becomes_another_host_is_not_armed_and_stays_under_the_lock(
     assert start(second) == "disk"
     room.arm("kept-data")
     assert start(second) == "disk"
+    assert room.node.json("boot", "show", "kept-data")["stop"] == "ONCE_STOP_LOCK"
     room.lock("kept", "no")
     assert start(second) == "install as kept-data"
 

@@ -72,6 +72,21 @@ static void recall_client_id(const struct dhcp_step *step, struct dhcp_binding *
 	pxe__identify__free_unpacked(old, NULL);
 }
 
+/* A renewal by unicast keeps the groups of its switch port. */
+static void recall_port(struct dhcp_step *step, const Pxe__Machine *machine)
+{
+	const struct model *model = step->view->model;
+	const Pxe__Binding binding = model_binding_of(machine);
+	const Pxe__RelayPort *port = step->is6 ? binding.port6 : binding.port;
+
+	if (port == NULL || shows_port(step->request) || !model_has_matches(model) ||
+		step->who.circuit_id.len + step->who.remote_id.len > 0 ||
+		!model_is_same_link(step->subnet, model_link_of_port(model, port)))
+		return;
+	step->who.circuit_id = port->circuit_id;
+	step->who.remote_id = port->remote_id;
+}
+
 void dhcp_binding_resolve(struct dhcp_step *step)
 {
 	const struct model *model = step->view->model;
@@ -94,4 +109,5 @@ void dhcp_binding_resolve(struct dhcp_step *step)
 
 	if (host != NULL && host != model_host_of(model, step->subnet, &step->who, NULL))
 		step->who.host = host->name;
+	recall_port(step, machine);
 }

@@ -154,6 +154,20 @@ static void choose_by_record(const struct boot_source *source, const Pxe__Machin
 	boot_choose(source, client, ret_choice);
 }
 
+static bool changes_groups(
+	const struct model *model, struct boot_client client, const Pxe__Machine *changed)
+{
+	struct model_levels old, now;
+
+	boot_levels_of_model(model, &client, &old);
+	client.machine = changed;
+	boot_levels_of_model(model, &client, &now);
+	for (size_t i = 0; old.count == now.count && i < old.count; i++)
+		if (strcmp(old.level[i].name, now.level[i].name) != 0)
+			return true;
+	return old.count != now.count;
+}
+
 bool dhcp_boot_risks_erasure(const struct dhcp_view *view, const struct dhcp_request *request,
 	const Pxe__Machine *stored, const Pxe__Machine *changed)
 {
@@ -170,9 +184,11 @@ bool dhcp_boot_risks_erasure(const struct dhcp_view *view, const struct dhcp_req
 	const bool has_moved = stored != NULL && model_uuids_differ(stored->uuid, changed->uuid);
 	const bool is_newly_barred = now.bar[0] != '\0' && old.bar[0] == '\0';
 
+	/* The groups of the outdated switch port may have another profile or another disk. */
 	if (!has_moved && old.host == now.host && !is_newly_barred &&
 		(old.is_locked || !now.is_locked))
-		return false;
+		return !old.bars_erasure && changes_groups(view->model, client, changed) &&
+		       boot_erases_is_offered(&source, &client, old.profile);
 	/* The other nodes may have armed the stored host since this node last heard from them. */
 	if (old.host != NULL)
 		return once_is_open(old.once) || boot_erases_is_possible(&source, &client);

@@ -319,14 +319,9 @@ static void warn_of_variables(
 	const struct admin *admin, const Pxe__BootOnce *once, const struct warning_check *check)
 {
 	const struct model *model = admin_model(admin);
-	char text[BOOT_READY_ERROR_BYTES];
 
-	if (model_arming_of(model, once) != MODEL_ARMING_ARMS)
-		return;
-	if (!boot_ready_has_login(model, admin->config.lists, once->host, once->profile, text))
-		warning_add(check, WARNING_SSH_KEY_MISSING, "profile", 0, "%s", text);
-	(void)boot_ready_warn_of_undeclared(
-		model, admin->config.lists, once->host, once->profile, check);
+	if (model_arming_of(model, once) == MODEL_ARMING_ARMS)
+		(void)boot_ready_warn(model, admin->config.lists, once->host, once->profile, check);
 }
 
 void admin_change_warn_of_arming(

@@ -246,16 +246,17 @@ static void report_variables(const struct admin_changes *all, struct admin_warni
 {
 	const struct admin *admin = all->pending->admin;
 	const struct model *model = admin_model(admin);
-	const struct warning_check check = admin_warn_into(warnings);
+	struct warning_check check = admin_warn_into(warnings);
 
+	check.ignored |= WARNING_BIT(WARNING_SSH_KEY_MISSING);
 	for (size_t i = 0; all->refused == 0 && i < all->request->n_commands; i++) {
 		const Pxe__Command *command = all->request->commands[i];
 		const Pxe__Once *once = command->op_case == PXE__COMMAND__OP_BOOT_ONCE
 						? model_once(model, command->boot_once->host)
 						: NULL;
 
-		if (once_is_open(once) && boot_ready_warn_of_undeclared(model, admin->config.lists,
-						  once->host, once->profile, &check))
+		if (once_is_open(once) && boot_ready_warn(model, admin->config.lists, once->host,
+						  once->profile, &check))
 			return;
 	}
 }

@@ -236,6 +236,7 @@ static void append_machine(struct list *list, const Pxe__Machine *stored)
 	const Pxe__Host *host = model_host_of_seen(admin_model(list->admin), stored);
 	Pxe__Machine shown = *stored;
 
+	shown.usual_claim = NULL;
 	shown.host = host != NULL ? host->name : (char *)(uintptr_t) "";
 	if (machine_matches(list, stored) || (host != NULL && matches(list, host->name)))
 		append_object(list, &shown.base);

@@ -7,7 +7,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_member.h"
 #include "proto/rule/variable/private_key.h"
-#include "store/model/lookup/lookup_binding.h"
+#include "store/model/lookup/lookup_resolve.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,18 +28,17 @@ static void add_card(struct cards *cards, const Pxe__Machine *machine)
 	if (machine == NULL || cards->count == RULE_MACS_MAX)
 		return;
 	cards->card[cards->count++] = machine;
-	if (cards->booted == NULL || machine->boot_ms > cards->booted->boot_ms)
-		cards->booted = machine;
 }
 
-static struct cards cards_of(const struct model *model, const Pxe__Host *host)
+static struct cards cards_of(
+	const struct model *model, const Pxe__Host *host, const Pxe__Machine *booted)
 {
-	struct cards cards = {.count = 0};
+	struct cards cards = {.booted = booted};
 
 	for (size_t i = 0; i < host->n_mac; i++)
 		add_card(&cards, model_machine_seen(model, host->mac[i].data, host->mac[i].len));
 	if (host->n_mac == 0)
-		add_card(&cards, model_machine_bound_to(model, host));
+		add_card(&cards, booted);
 	return cards;
 }
 
@@ -60,86 +59,22 @@ static Pxe__Hardware *hardware_of(const struct cards *cards)
 	return best;
 }
 
-static Pxe__ClientInfo client_of(const Pxe__Host *host, const Pxe__Machine *machine)
+/* A host that has no reservation and was never seen is expected on this node's segment. */
+static struct resolved resolve(
+	const struct admin *admin, const Pxe__Host *host, struct model_levels *ret_levels)
 {
-	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+	const struct model *model = admin_model(admin);
+	const Pxe__Member *self = admin_self(admin);
+	struct resolve_query query = {.host = host};
 
-	who.uuid = host->uuid;
-	if (machine == NULL) {
-		who.mac = host->n_mac > 0 ? host->mac[0] : who.mac;
-		return who;
-	}
-	const Pxe__Binding binding = model_binding_of(machine);
-	const Pxe__RelayPort *port = binding.port != NULL ? binding.port : binding.port6;
-
-	who.mac = machine->mac;
-	who.uuid = machine->uuid.len > 0 ? machine->uuid : host->uuid;
-	who.has_arch = machine->has_arch;
-	who.arch = machine->arch;
-	who.vendor_class = (ProtobufCBinaryData){
-		strlen(machine->vendor_class), (uint8_t *)machine->vendor_class};
-	who.client_id = binding.client_id;
-	if (port != NULL) {
-		who.circuit_id = port->circuit_id;
-		who.remote_id = port->remote_id;
-	}
-	return who;
+	query.subnet = model_resolve(model, &query, NULL).subnet;
+	if (query.subnet == NULL && self != NULL)
+		query.subnet = model_subnet_of(
+			model, msg_member_ip(self, msg_member_ip(self, false) == 0));
+	return model_resolve(model, &query, ret_levels);
 }
 
 /* ---- addresses */
-
-static bool has_reservation_in(const Pxe__Host *host, const Pxe__Subnet *subnet)
-{
-	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
-		if (msg_subnet_has(subnet, msg_host_ip(host, i)))
-			return true;
-	return false;
-}
-
-/* A machine's record keeps its newest address after that has gone to another machine. */
-static bool is_leased_to(const struct model *model, ProtobufCBinaryData ip, const Pxe__Host *host,
-	const Pxe__Machine *machine, uint64_t now_ms)
-{
-	struct lease lease;
-
-	if (ip.len == 0 || !model_lease_of_ip(model, msg_ip_get(ip), &lease) ||
-		lease_state_at(&lease, now_ms) != PXE__LEASE_STATE__LEASE_BOUND ||
-		lease.released_ms != 0)
-		return false;
-	return msg_host_has_mac(host, &(ProtobufCBinaryData){lease.mac_len, lease.mac}) ||
-	       (lease.mac_len == machine->mac.len &&
-		       memcmp(lease.mac, machine->mac.data, lease.mac_len) == 0);
-}
-
-/* Firmware does not tag its packets, so a subnet with a VLAN is only the last resort. NULL: unknown. */
-static const Pxe__Subnet *boot_subnet_of(const struct admin *admin, const Pxe__Host *host,
-	const Pxe__Machine *machine, uint64_t now_ms)
-{
-	const struct model *model = admin_model(admin);
-	const Pxe__Subnet *seen = machine != NULL ? model_subnet(model, machine->subnet) : NULL;
-	const Pxe__Subnet *leased =
-		machine != NULL && is_leased_to(model, machine->ip, host, machine, now_ms)
-			? model_subnet_of(model, msg_ip_get(machine->ip))
-			: NULL;
-	const Pxe__Member *self = admin_self(admin);
-
-	if (leased != NULL && leased->vlan == 0 &&
-		(seen == NULL || !has_reservation_in(host, seen)))
-		return leased;
-	if (seen != NULL && seen->vlan == 0 && !msg_subnet_is6(seen) &&
-		has_reservation_in(host, seen))
-		return seen;
-	for (size_t i = 0; msg_host_ip(host, i) != 0; i++) {
-		const Pxe__Subnet *subnet = model_subnet_of(model, msg_host_ip(host, i));
-
-		if (subnet != NULL && subnet->vlan == 0 &&
-			(seen == NULL || msg_subnet_is6(seen) || !msg_subnet_is6(subnet)))
-			return subnet;
-	}
-	if (seen != NULL || self == NULL)
-		return seen;
-	return model_subnet_of(model, msg_member_ip(self, msg_member_ip(self, false) == 0));
-}
 
 static void add_address(struct admin_resolved *resolved, const struct model *model,
 	ProtobufCBinaryData ip, bool is_reserved)
@@ -168,9 +103,9 @@ static void add_address(struct admin_resolved *resolved, const struct model *mod
 static void add_leases(struct admin_resolved *resolved, const struct model *model,
 	const Pxe__Host *host, const Pxe__Machine *card, uint64_t now_ms)
 {
-	if (card != NULL && is_leased_to(model, card->ip, host, card, now_ms))
+	if (card != NULL && model_is_leased_to(model, card->ip, host, card, now_ms))
 		add_address(resolved, model, card->ip, false);
-	if (card != NULL && is_leased_to(model, card->ip6, host, card, now_ms))
+	if (card != NULL && model_is_leased_to(model, card->ip6, host, card, now_ms))
 		add_address(resolved, model, card->ip6, false);
 }
 
@@ -190,10 +125,12 @@ static void add_addresses(struct admin_resolved *resolved, const struct model *m
 /* The network that an installation writes; release it with free(). NULL: the system has only DHCP
  * in the subnet in which it boots. */
 static struct network *network_of(const struct model *model, const struct boot_choice *choice,
-	const struct model_levels *levels, const Pxe__ClientInfo *who)
+	const struct model_levels *levels, const struct resolved *card)
 {
+	const Pxe__ClientInfo *who = &card->who;
 	struct boot_source source;
 	struct boot_client client = {.host = choice->host->name,
+		.machine = card->machine,
 		.arch = who->has_arch ? (uint16_t)who->arch : UINT16_MAX};
 	const struct boot_vars vars = {
 		.source = &source, .client = &client, .choice = choice, .levels = *levels};
@@ -310,14 +247,12 @@ void admin_resolved_init(struct admin_resolved *resolved, const struct admin *ad
 	const Pxe__Host *host, uint64_t now_ms, bool is_brief)
 {
 	const struct model *model = admin_model(admin);
-	const struct cards cards = cards_of(model, host);
-	const Pxe__Subnet *subnet = boot_subnet_of(admin, host, cards.booted, now_ms);
-	const Pxe__ClientInfo who = client_of(host, cards.booted);
 	Pxe__ResolvedHost *out = &resolved->host;
 	const struct model_level *level;
 	struct model_levels levels;
-
-	model_levels_of_host(model, subnet, &who, host, &levels);
+	const struct resolved card = resolve(admin, host, &levels);
+	const struct cards cards = cards_of(model, host, card.machine);
+	const Pxe__ClientInfo who = card.who;
 	const char *profile = model_profile_of_levels(
 		&levels, who.has_arch ? (uint16_t)who.arch : UINT16_MAX, &level);
 
@@ -338,9 +273,9 @@ void admin_resolved_init(struct admin_resolved *resolved, const struct admin *ad
 			out->groups[out->n_groups++] = (char *)(uintptr_t)levels.level[i].name;
 	const struct boot_choice choice = {.settings = model_settings(model),
 		.host = host,
-		.subnet = subnet,
+		.subnet = card.subnet,
 		.profile = model_profile(model, out->profile)};
-	struct network *network = network_of(model, &choice, &levels, &who);
+	struct network *network = network_of(model, &choice, &levels, &card);
 
 	add_addresses(resolved, model, host, &cards, network != NULL && network_is_bonded(network),
 		now_ms);

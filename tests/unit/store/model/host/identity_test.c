@@ -147,6 +147,13 @@ static void expect_barred(struct kit *kit, const char *host, unsigned machine, c
 	assert_int_equal(model_once(kit->model, host)->state, ONCE(ARMED));
 }
 
+static void expect_stopped_by_lock(struct kit *kit, const char *host, unsigned machine)
+{
+	assert_int_equal(model_once(kit->model, host)->stop, ONCE_STOP(LOCK));
+	kit_expect(kit, claim(kit, host, machine, "a"), V(CONFLICT), "");
+	kit_expect(kit, permit(kit, machine, "k1"), V(DENIED), "");
+}
+
 /* The machine would get an installer as the usual profile of unknown machines. */
 static Pxe__Verdict claim_as_unknown(struct kit *kit, unsigned machine)
 {
@@ -506,10 +513,12 @@ static void a_uuid_that_alone_declares_a_locked_host_is_not_taken_as_shared(void
 	declare(kit, "spare", IDS(.machine = 1));
 	request(kit, IDS(.machine = 1, .uuid = U1));
 	arm_os(kit, "spare");
-	expect_barred(kit, "spare", 1, "locked host keep");
+	kit_expect(kit, claim(kit, "spare", 1, "a"), V(DENIED), "locked host keep");
+	expect_stopped_by_lock(kit, "spare", 1);
 	assert_false(model_arming_lifts_bar(kit->model, model_host(kit->model, "spare")));
 	declare(kit, "keep", IDS(.machine = 2, .uuid = U1, .locked = true));
 	assert_true(model_arming_lifts_bar(kit->model, model_host(kit->model, "spare")));
+	arm_os(kit, "spare");
 	expect_erased(kit, "spare", 1);
 }
 
@@ -583,7 +592,7 @@ static void boards_that_share_a_uuid_are_installed_by_mac_address(void **state)
 	arm_os(kit, "b2");
 	expect_erased(kit, "b2", 2);
 	request(kit, IDS(.machine = 3, .uuid = U1));
-	expect_barred(kit, "b3", 3, "locked host b1");
+	expect_stopped_by_lock(kit, "b3", 3);
 	arm_os(kit, "b3");
 	expect_erased(kit, "b3", 3);
 }

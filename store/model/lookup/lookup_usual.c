@@ -1,0 +1,221 @@
+#include "store/model/lookup/lookup_usual.h"
+
+#include "proto/base/text.h"
+#include "proto/rule/machine/match_facts.h"
+#include "proto/rule/profile/menu.h"
+#include "store/model/lookup/lookup_facts.h"
+#include "store/model/lookup/lookup_load.h"
+#include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_resolve.h"
+#include "store/model/state/internal.h"
+
+#include <stdio.h>
+
+#define MENUS_MAX 64 /* that are followed from one profile */
+#define PORTS_MAX 33 /* a UUID that more cards have sent is a placeholder */
+
+/* ---- what a machine is offered */
+
+/* Is `wanted` that profile, or reached through its menus? The built-in menu has every profile. */
+static bool leads_to(const struct model *model, const char *name, const char *wanted)
+{
+	const Pxe__Profile *menus[MENUS_MAX] = {model_profile(model, name)};
+	size_t count = menus[0] != NULL && menus[0]->menu != NULL;
+
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__PxeMenu *menu = menus[i]->menu;
+
+		if (menu_has_profile(menu, wanted) || menu_has_profile(menu, "menu"))
+			return true;
+		for (size_t k = 0; k < menu->n_items && count < MENUS_MAX; k++) {
+			const Pxe__Profile *item = model_profile(model, menu->items[k]->profile);
+			bool is_new = item != NULL && item->menu != NULL;
+
+			for (size_t j = 0; is_new && j < count; j++)
+				is_new = menus[j] != item;
+			if (is_new)
+				menus[count++] = item;
+		}
+	}
+	return strcmp(name, wanted) == 0 || (menus[0] == NULL && strcmp(name, "menu") == 0);
+}
+
+/* "": it has none. */
+static const char *usual_of(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, ProtobufCBinaryData ip)
+{
+	const struct model_level *level;
+	struct model_levels levels;
+	const Pxe__ClientInfo who = model_resolve_request(model, host, mac, ip, &levels).who;
+	const char *name = model_profile_of_levels(
+		&levels, who.has_arch ? (uint16_t)who.arch : UINT16_MAX, &level);
+
+	return levels.ignore ? "none" : name != NULL ? name : "";
+}
+
+/* DHCP names the profile of a group that only it can match. */
+static bool may_come_from_dhcp(const struct model *model, const char *wanted)
+{
+	const Pxe__Group *group;
+
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
+		for (size_t k = 0; !match_facts_are_stored(group->match) && k <= group->n_profiles;
+			k++)
+			if (leads_to(model,
+				    k == 0 ? group->profile : group->profiles[k - 1]->profile,
+				    wanted))
+				return true;
+	return false;
+}
+
+Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *host,
+	const Pxe__BootClaim *claim, uint64_t now_ms)
+{
+	Pxe__UsualClaim load = PXE__USUAL_CLAIM__INIT;
+
+	load.profile = claim->usual_profile;
+	load.ip = record_is_ip(claim->ip) ? claim->ip : load.ip;
+	load.claimed_ms =
+		claim->requested_ms != 0 ? internal_min(claim->requested_ms, now_ms) : now_ms;
+	load.usual_profile = (char *)(uintptr_t)usual_of(model, host, claim->mac, load.ip);
+	load.by_name = !leads_to(model, load.usual_profile, load.profile) &&
+		       !may_come_from_dhcp(model, load.profile);
+	return load;
+}
+
+/* ---- what it has loaded */
+
+/* A profile that is only guessed to erase needs no claim, and earlier feature levels stored none. The
+ * machine's last boot shows those. */
+static Pxe__UsualClaim load_of(const Pxe__Machine *machine, const Pxe__BootPermit *permit)
+{
+	const Pxe__UsualClaim *claim = machine != NULL ? machine->usual_claim : NULL;
+	Pxe__UsualClaim load = PXE__USUAL_CLAIM__INIT;
+
+	if (claim != NULL && (machine->boot_ms <= claim->claimed_ms ||
+				     strcmp(machine->profile, claim->profile) == 0))
+		return *claim;
+	load.ip = permit->ip;
+	if (machine != NULL) {
+		load.profile = machine->profile;
+		load.claimed_ms = machine->boot_ms;
+	}
+	return load;
+}
+
+/* Without DHCP, hosts and groups, the nodes do not ask a boot loader for its MAC address. */
+static bool loads_anonymously(const struct model *model, ProtobufCBinaryData ip)
+{
+	return !model_tells_machines_apart(model) &&
+	       model_dhcp_mode(model, model_subnet_of(model, msg_ip_get(ip))) ==
+		       PXE__DHCP_MODE__DHCP_OFF;
+}
+
+/* An installer may use another card than the firmware did, so the newest boot of any card counts
+ * unless its own card has loaded it. */
+static ProtobufCBinaryData find_load(const struct model *model, const Pxe__Host *host,
+	const Pxe__BootPermit *permit, Pxe__UsualClaim *ret_load)
+{
+	const size_t count = permit->n_own_mac + (host != NULL ? host->n_mac : 0);
+	ProtobufCBinaryData card = permit->mac;
+
+	*ret_load = load_of(model_machine_seen(model, card.data, card.len), permit);
+	if (ret_load->profile[0] != '\0' && leads_to(model, ret_load->profile, permit->profile))
+		return card;
+	for (size_t i = 0; i < count; i++) {
+		const ProtobufCBinaryData mac = i < permit->n_own_mac
+							? permit->own_mac[i]
+							: host->mac[i - permit->n_own_mac];
+		const Pxe__UsualClaim load = load_of(
+			mac.len > 0 ? model_machine_seen(model, mac.data, mac.len) : NULL, permit);
+
+		if (load.claimed_ms > ret_load->claimed_ms) {
+			*ret_load = load;
+			card = mac;
+		}
+	}
+	if (ret_load->profile[0] == '\0' && loads_anonymously(model, permit->ip))
+		ret_load->profile = (char *)(uintptr_t)usual_of(model, host, card, permit->ip);
+	return card;
+}
+
+static bool is_still_offered(const struct model *model, const Pxe__UsualClaim *load,
+	const char *usual, const char *wanted)
+{
+	return leads_to(model, usual, wanted) ||
+	       (strcmp(usual, load->usual_profile) == 0 &&
+		       (load->by_name || may_come_from_dhcp(model, wanted)));
+}
+
+/* ---- whether it is unknown */
+
+/* If the installer lists no cards, those that have sent the same UUID stand in for them. */
+static size_t list_cards(const struct model *model, const Pxe__BootPermit *permit,
+	ProtobufCBinaryData ret_cards[MODEL_OWN_MACS_MAX])
+{
+	const Pxe__Machine *own = model_machine_seen(model, permit->mac.data, permit->mac.len),
+			   *other;
+	size_t count = 0, cursor = 0;
+
+	for (; count < permit->n_own_mac && count < MODEL_OWN_MACS_MAX; count++)
+		ret_cards[count] = permit->own_mac[count];
+	if (count > 0 || own == NULL || !msg_uuid_is_distinct(own->uuid))
+		return count;
+	while (count <= PORTS_MAX &&
+		(other = machine_map_next_of_uuid(model, own->uuid.data, &cursor)) != NULL)
+		ret_cards[count++] = other->mac;
+	return count <= PORTS_MAX ? count : 0;
+}
+
+/* A host that has a card of this machine and would boot something other than `usual`; NULL: none. */
+static const Pxe__Host *find_spared_host(const struct model *model, const Pxe__BootPermit *permit,
+	ProtobufCBinaryData ip, const char *usual)
+{
+	ProtobufCBinaryData cards[MODEL_OWN_MACS_MAX];
+	const size_t count = list_cards(model, permit, cards);
+
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__Host *owner = model_once_host(model, cards[i], "");
+
+		if (owner != NULL &&
+			(once_is_open(model_once(model, owner->name)) ||
+				strcmp(usual_of(model, owner, cards[i], ip), usual) != 0))
+			return owner;
+	}
+	return NULL;
+}
+
+const char *model_usual_installer(const struct model *model, const Pxe__Host *host,
+	const Pxe__BootPermit *permit, char ret_reason[MODEL_BAR_BYTES])
+{
+	Pxe__UsualClaim load;
+	const ProtobufCBinaryData card = find_load(model, host, permit, &load);
+	const char *wanted = permit->profile[0] != '\0' ? permit->profile : load.profile;
+	const char *usual = usual_of(model, host, card, load.ip);
+	const Pxe__Host *spared = NULL;
+
+	if (!rule_is_name(wanted) || !leads_to(model, load.profile, wanted))
+		snprintf(ret_reason, MODEL_BAR_BYTES,
+			"this machine has not loaded this installer from the cluster: to install, "
+			"run pxectl boot once and restart the machine");
+	else if (model_once_erases(model, host, wanted, model_profile(model, wanted)) !=
+		 ERASES(YES))
+		snprintf(ret_reason, MODEL_BAR_BYTES,
+			"this machine has loaded profile %.63s, which is not known to erase a disk: use "
+			"pxectl boot once, or give the profile --erases yes",
+			wanted);
+	else if (!is_still_offered(model, &load, usual, wanted))
+		snprintf(ret_reason, MODEL_BAR_BYTES,
+			"this machine is no longer offered profile %.63s: to install, run pxectl boot "
+			"once and restart the machine",
+			wanted);
+	else if (host == NULL && (spared = find_spared_host(model, permit, load.ip, usual)) != NULL)
+		snprintf(ret_reason, MODEL_BAR_BYTES,
+			"this machine has %s of host %.63s, so it is not installed as an unknown one: "
+			"declare %.47s with --mac, and use pxectl boot once",
+			permit->n_own_mac > 0 ? "a card" : "the UUID", spared->name,
+			TEXT_HWADDR(permit->mac.data, permit->mac.len));
+	else
+		return wanted;
+	return NULL;
+}

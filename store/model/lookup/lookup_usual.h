@@ -1,0 +1,20 @@
+/* store/model/lookup/lookup_usual.h: the reason for a permit outside a one-time boot [P10]. Pure, but
+ * uses the heap.
+ *
+ * The machine must have loaded an erasing profile, and must still be offered it: as its usual profile
+ * or through a menu. A site's own script may also request any profile by name. Such a profile counts as
+ * offered until the machine's usual profile changes. */
+#ifndef STORE_MODEL_LOOKUP_LOOKUP_USUAL_H
+#define STORE_MODEL_LOOKUP_LOOKUP_USUAL_H
+
+#include "store/model/lookup/lookup_bar.h"
+
+/* The record of a claim with a usual profile. It borrows from the model and the claim. `host` may be NULL. */
+Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *host,
+	const Pxe__BootClaim *claim, uint64_t now_ms);
+/* The name of the profile that justifies the permit, or NULL with the cause and the remedy in
+ * ret_reason. `host` may be NULL. Locks and bars are not examined. */
+const char *model_usual_installer(const struct model *model, const Pxe__Host *host,
+	const Pxe__BootPermit *permit, char ret_reason[MODEL_BAR_BYTES]);
+
+#endif
