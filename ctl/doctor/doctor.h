@@ -3,6 +3,7 @@
  *   cmd_doctor.c      runs the checks and prints the findings
  *   doctor_local.c    this machine, if it is a node: interface, ports, disk, clock
  *   doctor_host.c     its routes and sysctls, and its nightly backup
+ *   doctor_ruleset.c  its saved firewall
  *   doctor_frames.c   large frames between the only node and its gateway
  *   proto/finding     the cluster as a node reports it
  *   doctor_network.c  the nodes' segments, and the interfaces that boot content is served on
@@ -49,6 +50,7 @@ void doctor_armed(const Pxe__ObjectList *boots, const Pxe__ObjectList *profiles,
 
 void doctor_local(struct doctor *doctor);
 void doctor_host(struct doctor *doctor, bool serves);
+void doctor_ruleset(struct doctor *doctor);
 void doctor_frames(struct doctor *doctor, long mtu);
 void doctor_network(struct doctor *doctor);
 void doctor_subnets(struct doctor *doctor);

@@ -485,4 +485,5 @@ void doctor_local(struct doctor *doctor)
 	check_service(doctor);
 	doctor_frames(doctor, query_interface(doctor->conf->interface, SIOCGIFMTU).ifr_mtu);
 	doctor_host(doctor, !is_witness(doctor));
+	doctor_ruleset(doctor);
 }

@@ -216,7 +216,7 @@ static void clear(struct address_service *service)
 			(void)address_effect_remove(service, &effect);
 	}
 	/* With addresses, the first look makes the table anew. */
-	if (!is_any && service->lack[0] == '\0' && address_filter_is_set(service->table))
+	if (!is_any && service->lack[0] == '\0' && address_filter_handle(service->table) != 0)
 		address_link_set_filter(service);
 }
 

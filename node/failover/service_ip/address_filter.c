@@ -144,7 +144,7 @@ int address_filter_set(
 	return nft_commit(&batch);
 }
 
-bool address_filter_is_set(const char *table)
+uint64_t address_filter_handle(const char *table)
 {
-	return nft_table_is_there(NFPROTO_INET, table);
+	return nft_table_handle(NFPROTO_INET, table);
 }

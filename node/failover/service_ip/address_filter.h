@@ -21,7 +21,7 @@
  * negative errno: the table is as it was. */
 int address_filter_set(const char *table, const ipaddr *ips, size_t count, uint16_t http_port,
 	uint16_t https_port);
-/* A firewall that loads its rules anew removes those of others. Edge, as above. */
-bool address_filter_is_set(const char *table);
+/* As nft_table_handle(). */
+uint64_t address_filter_handle(const char *table);
 
 #endif

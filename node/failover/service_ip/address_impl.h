@@ -28,7 +28,8 @@ struct address_slot {
 struct address_service {
 	struct address_config config;
 	char interface[IF_NAMESIZE];
-	char table[32]; /* the name of its nftables tables */
+	char table[32];         /* the name of its nftables tables */
+	uint64_t filter_handle; /* of the filter that this process has made */
 	uv_timer_t timer;
 	struct address_netlink *netlink; /* NULL: `lack` says why */
 	struct address_neighbour *neighbour;

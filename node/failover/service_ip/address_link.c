@@ -125,14 +125,17 @@ void address_link_set_filter(struct address_service *service)
 	if (result == 0 && service->unfiltered)
 		log_info("created the nftables table %s", service->table);
 	service->unfiltered = result < 0;
+	service->filter_handle = address_filter_handle(service->table);
 }
 
 static void see_to_filter(struct address_service *service)
 {
-	if (service->lack[0] != '\0' || address_filter_is_set(service->table))
+	if (service->lack[0] != '\0' ||
+		(!service->unfiltered &&
+			address_filter_handle(service->table) == service->filter_handle))
 		return;
 	if (!service->unfiltered)
-		log_warn("the nftables table %s was removed, probably by a firewall "
+		log_warn("the nftables table %s was removed or replaced, probably by a firewall "
 			 "reload; creating it again",
 			service->table);
 	address_link_set_filter(service);

@@ -48,6 +48,7 @@ struct address_macs {
 	size_t count;
 	/* Frames for their hardware addresses are taken in; 0: none. */
 	ipaddr taken[HOLD_SLOTS_MAX];
+	uint64_t handle;                /* of the table that this process has made; 0: none */
 	uint64_t looked_ms, refused_ms; /* 0: it was not */
 };
 
@@ -61,7 +62,7 @@ struct address_macs *address_macs_new(const char *interface, const char *table,
 {
 	struct address_macs *macs = mem_calloc(1, sizeof *macs);
 	/* It would give service addresses hardware addresses that nothing takes in. */
-	if (address_mac_table_is_set(table))
+	if (address_mac_table_handle(table) != 0)
 		(void)address_mac_table_set(table, interface, NULL, 0, false);
 	macs->replica = replica;
 	macs->table = table;
@@ -328,6 +329,7 @@ static bool set_table(
 	memcpy(macs->list, list, sizeof macs->list);
 	macs->count = input->count;
 	macs->use = use;
+	macs->handle = address_mac_table_handle(macs->table);
 	return true;
 }
 
@@ -352,12 +354,12 @@ bool address_macs_step(struct address_macs *macs, const struct address_macs_inpu
 	if (macs->is_wanted)
 		try_network(macs, input);
 	enum mac_use use = use_of(macs, input);
-	if (use == MAC_UNUSED && before == MAC_UNUSED)
+	if (input->count == 0 && before == MAC_UNUSED)
 		return false;
-	bool is_set = use == before && is_same_list(macs, input);
+	bool is_set = use == before && (use == MAC_UNUSED || is_same_list(macs, input));
 	if (is_set && input->now_ms - macs->looked_ms >= MAC_LOOK_MS) {
 		macs->looked_ms = input->now_ms;
-		is_set = address_mac_table_is_set(macs->table);
+		is_set = address_mac_table_handle(macs->table) == macs->handle;
 	}
 	if (is_set || (macs->refused_ms != 0 && input->now_ms - macs->refused_ms < MAC_AGAIN_MS))
 		return false;

@@ -32,7 +32,7 @@ struct address_mac {
  * negative errno: the table is as it was. */
 int address_mac_table_set(const char *table, const char *interface, const struct address_mac *list,
 	size_t count, bool is_shown);
-/* A firewall that loads its rules anew removes those of others. */
-bool address_mac_table_is_set(const char *table);
+/* As nft_table_handle(). */
+uint64_t address_mac_table_handle(const char *table);
 
 #endif

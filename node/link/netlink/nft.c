@@ -4,6 +4,7 @@
 
 #include <arpa/inet.h>
 #include <assert.h>
+#include <endian.h>
 #include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nfnetlink.h>
@@ -213,8 +214,16 @@ void nft_drop(struct nlmsghdr *message)
 
 /* ---- to the kernel and back */
 
+static int find_handle(const struct nlattr *attribute, void *ret_handle)
+{
+	if (mnl_attr_get_type(attribute) == NFTA_TABLE_HANDLE &&
+		mnl_attr_validate(attribute, MNL_TYPE_U64) == 0)
+		*(uint64_t *)ret_handle = be64toh(mnl_attr_get_u64(attribute));
+	return MNL_CB_OK;
+}
+
 /* The first fault, or what the message with this number got. 0, or negative errno. */
-static int read_answer(struct mnl_socket *socket, uint32_t sequence)
+static int read_answer(struct mnl_socket *socket, uint32_t sequence, uint64_t *ret_handle)
 {
 	_Alignas(struct nlmsghdr) uint8_t buffer[NFT_BUFFER_BYTES];
 	for (;;) {
@@ -228,13 +237,17 @@ static int read_answer(struct mnl_socket *socket, uint32_t sequence)
 			if (message->nlmsg_type == NLMSG_ERROR)
 				error = ((const struct nlmsgerr *)mnl_nlmsg_get_payload(message))
 						->error;
+			else if (ret_handle != NULL)
+				(void)mnl_attr_parse(
+					message, sizeof(struct nfgenmsg), find_handle, ret_handle);
 			if (error != 0 || message->nlmsg_seq == sequence)
 				return error;
 		}
 	}
 }
 
-static int ask(const struct nft_batch *batch, uint32_t sequence)
+/* ret_handle is NULL unless the request is for a table. */
+static int ask(const struct nft_batch *batch, uint32_t sequence, uint64_t *ret_handle)
 {
 	struct mnl_socket *socket = NULL;
 	int result = address_netlink_socket(NETLINK_NETFILTER, &socket);
@@ -244,7 +257,7 @@ static int ask(const struct nft_batch *batch, uint32_t sequence)
 	if (mnl_socket_sendto(socket, batch->data, bytes) < 0)
 		result = -errno;
 	if (result == 0)
-		result = read_answer(socket, sequence);
+		result = read_answer(socket, sequence, ret_handle);
 	mnl_socket_close(socket);
 	return result;
 }
@@ -265,12 +278,18 @@ int nft_commit(struct nft_batch *batch)
 	batch->last->nlmsg_flags |= NLM_F_ACK;
 	uint32_t sequence = batch->last->nlmsg_seq;
 	add(batch, NFNL_MSG_BATCH_END, 0, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
-	return ask(batch, sequence);
+	return ask(batch, sequence, NULL);
+}
+
+uint64_t nft_table_handle(uint8_t family, const char *table)
+{
+	uint64_t handle = UINT64_MAX; /* Linux before 4.16 has no handles */
+	struct nft_batch batch = {.sequence = 1, .family = family, .table = table};
+	(void)nft_add(&batch, NFT_MSG_GETTABLE, 0, NFTA_TABLE_NAME);
+	return ask(&batch, 1, &handle) == 0 ? handle : 0;
 }
 
 bool nft_table_is_there(uint8_t family, const char *table)
 {
-	struct nft_batch batch = {.sequence = 1, .family = family, .table = table};
-	(void)nft_add(&batch, NFT_MSG_GETTABLE, 0, NFTA_TABLE_NAME);
-	return ask(&batch, 1) == 0;
+	return nft_table_handle(family, table) != 0;
 }

@@ -8,6 +8,10 @@
  * A rule is a list of steps between nft_rule_begin() and nft_rule_end(). Each loads a value into a
  * register, demands something of it (else the rule ends there), or does something. Values are in
  * network order where nothing else is said.
+ *
+ * Operators save their firewall with `nft list ruleset`, and one rule that nft(8) cannot read back
+ * leaves the host without any. It rejects a look-up of bytes for which it has no field name, so
+ * compare those with constants.
  */
 #ifndef NODE_LINK_NETLINK_NFT_H
 #define NODE_LINK_NETLINK_NFT_H
@@ -18,10 +22,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define NFT_BUFFER_BYTES 32768
+#define NFT_BUFFER_BYTES 65536
 #define NFT_KEY_IPV4     7 /* key types, for nft(8) to list a set: ipv4_addr */
 #define NFT_KEY_IPV6     8 /* ipv6_addr */
-#define NFT_KEY_ETHER    9 /* ether_addr */
 
 /* Messages that the kernel carries out together, or not at all. */
 struct nft_batch {
@@ -39,7 +42,9 @@ struct nft_batch {
 void nft_begin(struct nft_batch *batch, uint8_t family, const char *table, bool is_empty);
 /* 0, or negative errno: all is as it was. Edge; some milliseconds. */
 int nft_commit(struct nft_batch *batch);
-/* Edge. */
+/* The number by which the kernel distinguishes this table from earlier ones of its name; 0: there is
+ * no table. A firewall reload may replace a table by a saved, outdated copy. Edge. */
+uint64_t nft_table_handle(uint8_t family, const char *table);
 bool nft_table_is_there(uint8_t family, const char *table);
 
 /* A message about a part of the table: NFT_MSG_*, and the attribute that names the table. */

@@ -296,8 +296,8 @@ def test_a_machine_boots_in_proxy_mode_beside_dnsmasq(lab, spare):
 
 
 def test_a_saved_ruleset_with_the_filter_of_a_node_loads_again(lab, vlan):
-    """One rule that nft rejects would leave the host without a firewall. The tables for virtual MAC addresses cannot be saved."""
+    """One rule that nft rejects would leave the host without a firewall."""
     node = vlan.owner(vlan.service6)
-    saved = wait_for("the filter", lambda: "service6" in (text := node.exec("nft", "list", "ruleset", "inet").stdout) and text)
+    saved = wait_for("the filter", lambda: "service6" in (text := node.exec("nft", "list", "ruleset").stdout) and text)
     (lab.dir / "saved.nft").write_text(f"flush ruleset\n{saved}")
     node.exec("nft", "--check", "--file", lab.dir / "saved.nft")

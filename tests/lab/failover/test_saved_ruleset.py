@@ -1,0 +1,64 @@
+"""An operator saves a node's firewall with `nft list ruleset`, which includes pxed's tables."""
+
+import json
+
+import ipv6
+import pytest
+
+from lab import PREFIX, PREFIX6, run, wait_for
+
+pytestmark = pytest.mark.full
+SERVICES = [f"{PREFIX}.5", *(f"{PREFIX6}5:{number}" for number in range(1, 16))]  # as many as there may be
+
+
+def ruleset(node, *family):
+    return node.exec("nft", "list", "ruleset", *family).stdout
+
+
+@pytest.fixture(scope="module")
+def node():
+    with ipv6.segment(2, node_addresses=True) as lab:
+        lab.nodes[0].exec("nft", "table inet site { chain input { type filter hook input priority 0; tcp dport 22 drop; }; }")
+        yield lab.nodes[0]
+
+
+@pytest.fixture
+def saved(node):
+    node.pxectl("cluster", "set", "service=" + ",".join(SERVICES), "service-mac=yes")
+    wait_for("all tables", lambda: SERVICES[-1] in ruleset(node, "netdev") and "pxed_check" in ruleset(node) and ruleset(node, "ip6"))
+    return "flush ruleset\n" + ruleset(node)
+
+
+def rules_after_boot(text):
+    return run("unshare", "--net", "sh", "-ec", "ip link add eth0 type veth; nft -f -; nft list ruleset", input=text).stdout
+
+
+def test_the_saved_ruleset_loads_without_pxed(saved):
+    assert "dport 22 drop" in rules_after_boot(saved)
+
+
+@pytest.mark.parametrize("service_mac", ["yes", "no"])
+def test_pxed_replaces_outdated_tables_after_a_reload(node, saved, service_mac):
+    node.pxectl("cluster", "set", f"service={PREFIX}.6", f"service-mac={service_mac}")
+    node.kill()
+    node.start()
+    wait_for("the new tables", lambda: SERVICES[-1] not in ruleset(node))
+    node.exec("nft", "-f", "-", input=saved)
+    wait_for("the saved tables to be replaced", lambda: SERVICES[-1] not in ruleset(node))
+    assert f"{PREFIX}.6" in ruleset(node, "inet") and bool(ruleset(node, "netdev")) == (service_mac == "yes")
+
+
+def test_doctor_finds_an_included_copy_and_its_remedy_works(node, saved, tmp_path):
+    def findings():
+        done = node.exec("unshare", "--mount", "sh", "-ec", f'mount --bind {main} /etc/nftables.conf; exec "$@"', "sh",
+                         node.bin / "ctl/pxectl", "--dir", node.conf, "-o", "json", "doctor", check=False)
+        return [one["text"] for one in json.loads(done.stdout)["findings"] if one["what"] == "saved firewall"]
+    node.pxectl("cluster", "set", f"service={PREFIX}.5")
+    main, part = tmp_path / "main.conf", tmp_path / "saved rules.nft"
+    main.write_text(f'# table netdev pxecluster {{\ninclude "nftables.conf"\ninclude "{tmp_path}/*.nft"\n')
+    part.write_text(saved)
+    [text] = findings()
+    assert text.startswith(f"{part}:")
+    run("sh", "-c", text[text.index("sed -i"):])
+    rules = rules_after_boot(part.read_text())
+    assert "dport 22 drop" in rules and "netdev" not in rules and not findings()
