@@ -48,6 +48,15 @@ static void count_own_vote(struct raft *raft)
 	raft->votes = at < 0 ? 0 : UINT64_C(1) << at;
 }
 
+/* Each node of a pair has every committed entry and has voted for every leader. A learner could have
+ * been promoted without this node's knowledge, so there must be none. */
+static bool is_pair(const struct raft *raft)
+{
+	const struct raft_conf *conf = raft_member_conf(raft);
+
+	return conf->count == 2 && raft_member_voters(conf) == 2 && !raft_member_pending(raft);
+}
+
 static void ask_votes(struct raft *raft, bool pre_vote)
 {
 	const struct raft_conf *conf = raft_member_conf(raft);
@@ -63,6 +72,7 @@ static void ask_votes(struct raft *raft, bool pre_vote)
 		message->log_term = raft_term_at(raft, raft->last);
 		message->pre_vote = pre_vote;
 		message->force = raft->transfer_vote;
+		message->of_pair = is_pair(raft);
 	}
 }
 
@@ -136,6 +146,14 @@ static bool is_up_to_date(const struct raft *raft, const struct raft_message *me
 	       (message->log_term == term && message->index >= raft->last);
 }
 
+/* A node whose disk was rolled back has forgotten entries and votes. The other node of a pair has
+ * not, and cannot be elected without it. The candidate's configuration counts, because this node's
+ * was rolled back too. */
+static bool may_vote(const struct raft *raft, const struct raft_message *message)
+{
+	return !raft_is_owing(raft) || (message->of_pair && message->index >= raft->owed);
+}
+
 /* Decide a request, and move to its term if it is a real one. */
 static bool grant_vote(struct raft *raft, const struct raft_message *message)
 {
@@ -144,7 +162,7 @@ static bool grant_vote(struct raft *raft, const struct raft_message *message)
 
 	if (hears_leader && !message->force)
 		return false;
-	if (message->term < raft->term || raft->installing || raft_is_owing(raft))
+	if (message->term < raft->term || raft->installing || !may_vote(raft, message))
 		return false;
 	if (message->pre_vote)
 		return is_up_to_date(raft, message);

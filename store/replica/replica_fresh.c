@@ -105,6 +105,8 @@ bool replica_fresh_hears_majority(const struct replica *r)
 
 bool replica_fresh_cannot_commit(const struct replica *r)
 {
+	if (r->progress.write_hangs)
+		return true;
 	return r->raft.role == RAFT_LEADER && r->progress.is_blocked &&
 	       r->progress.commit == r->raft.commit;
 }

@@ -167,6 +167,8 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.images_need = status->images_need;
 	r->status.images_room = status->images_room;
 	r->status.images_inodes = status->images_inodes;
+	r->status.images_errno = status->images_errno;
+	r->status.images_unfetched = status->images_unfetched;
 	r->status.held_slots = status->held_slots;
 	r->status.place_serial = place_serial;
 	r->status.can_hold = status->can_hold;

@@ -64,6 +64,8 @@ static void progress_check_writes(struct replica *r)
 		progress_note(r, writes, wait_ms);
 	else if (tickets->prompt_ms > writes->seen_ms)
 		progress_clear(r, writes);
+	/* Heartbeats need no disk, so a follower would wait for a stalled leader indefinitely. */
+	r->progress.write_hangs = writes->is_fault && wait_ms >= PROGRESS_COMMIT_MS;
 }
 
 static Pxe__NodeFault progress_find_fault(struct replica *r, const struct replica_signs *signs)

@@ -23,6 +23,7 @@ static void raft_fill(Pxe__RaftMessage *out, const struct raft_message *message)
 	out->stamp_ms = message->stamp_ms;
 	out->pre_vote = message->pre_vote;
 	out->force = message->force;
+	out->of_pair = message->of_pair;
 	out->ok = message->ok;
 }
 

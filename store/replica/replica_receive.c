@@ -46,6 +46,7 @@ void replica_receive(struct replica *r, uint64_t from, const Pxe__RaftMessage *i
 		.entry_count = (unsigned)in->n_entries,
 		.pre_vote = in->pre_vote,
 		.force = in->force,
+		.of_pair = in->of_pair,
 		.ok = in->ok,
 	};
 	if (in->kind == RAFT_VOTE) {

@@ -6,7 +6,8 @@
  * since [P1, P2]. It cannot know by itself. But every other one remembers how far it has applied,
  * which is never more than what its disk holds, also over restarts; and tells it, with each status
  * and each request for a vote. Who hears of more than it has *owes* that: it neither votes nor
- * leads, and answers no client, until a leader has given it what is missing.
+ * leads, and answers no client, until a leader has given it what is missing. In a pair it does vote
+ * for the other node, which has everything (store/raft/raft_elect.c).
  *
  *   SOUND -- told of more than is here --> OWING -- committed and applied up to there --> SOUND
  *

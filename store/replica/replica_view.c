@@ -85,6 +85,7 @@ void replica_get_view(const struct replica *r, struct replica_view *ret_view)
 		.diverged = view_is_silent(r),
 		.withdrawn = r->progress.is_withdrawn,
 		.cannot_commit = replica_fresh_cannot_commit(r),
+		.writes_stall = r->progress.writes.is_fault,
 		.left_behind = replica_former_is_left(r),
 		.refusing = replica_room_is_refused(r),
 		.dropped = r->dropped,

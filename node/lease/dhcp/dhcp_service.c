@@ -156,6 +156,7 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 		.word_ms = seen->word_ms,
 		.refusing = seen->refusing,
 		.isolated = is_isolated(service, seen),
+		.writes_stall = seen->writes_stall,
 		.others_suffice = replica_others_suffice(seen),
 		.diverged = seen->diverged,
 		.removed = service->removed && !seen->has_quorum,

@@ -1,5 +1,6 @@
 /* Answers from the node's own reserve: without the quorum, or when the pool is full. Nothing here
- * is ever refused aloud [P4], and no ACK leaves before its entry is durable [R2]. */
+ * is ever refused aloud [P4], and no ACK leaves before its entry is durable [R2], unless the disk
+ * stalls and the lease is committed. */
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
 #include <assert.h>
@@ -129,6 +130,31 @@ static bool is_too_short(const struct dhcp_step *step, ipaddr ip)
 		       dhcp_step_is_for_good(&lease, step->view->now_ms));
 }
 
+static void note_request(struct dhcp_step *step, ipaddr ip)
+{
+	dhcp_step_count(step, DHCP_COUNT_FROM_RESERVE);
+	if (!step->was_proposed)
+		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
+}
+
+/* Returns true if it has acknowledged a committed lease, without waiting for the journal [P3]. */
+static bool confirm_lease(struct dhcp_step *step, ipaddr ip)
+{
+	const struct dhcp_view *view = step->view;
+	struct dhcp_journal *journal = &step->effects->journal;
+	struct reserve_grant grant;
+	if (!reserve_confirm(view->reserve, &view->reserve_view, &step->who, step->subnet, ip,
+		    step->request->asked_s, &grant, &journal->write))
+		return false;
+	journal->ticket = 0;
+	step->effects->has_journal = journal->write.key_bytes > 0;
+	dhcp_wait_drop_other_extension(step, ip);
+	note_request(step, ip);
+	dhcp_send_reply(step, DHCP_PLAN_ACK, ip, grant.lease_s);
+	count_reply(step, DHCP_COUNT_ISOLATED_ACK);
+	return true;
+}
+
 bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip)
 {
 	const struct dhcp_view *view = step->view;
@@ -138,7 +164,7 @@ bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip)
 	assert(!step->effects->has_journal);
 	if (!has_reserve(step) || ip == 0 || is_too_short(step, ip) || dhcp_declined_is(step, ip))
 		return false;
-	if (is_under_way(step, ip))
+	if ((view->writes_stall && confirm_lease(step, ip)) || is_under_way(step, ip))
 		return true;
 	if (pending->count == pending->capacity) {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_PENDING_FULL);
@@ -157,9 +183,7 @@ bool dhcp_reserve_request(struct dhcp_step *step, ipaddr ip)
 	held->end_ms = view->boot_ms + (uint64_t)grant.lease_s * 1000;
 	journal->ticket = dhcp_hold_ticket(pending, held);
 	step->effects->has_journal = true;
-	dhcp_step_count(step, DHCP_COUNT_FROM_RESERVE);
-	if (!step->was_proposed)
-		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_REQUEST, ip, "");
+	note_request(step, ip);
 	return true;
 }
 

@@ -111,7 +111,7 @@ static void go_back(struct sim *sim, struct sim_node *node)
 
 	replica_get_view(node->replica, &view);
 	/* What it gave alone and told nobody yet is lost with its disk. */
-	if (view.member_count < 3 || view.member[0].status.journal > 0)
+	if (view.member_count < 2 || view.member[0].status.journal > 0)
 		return;
 	node->had = view.applied;
 	sim->counts.reverts++;

@@ -222,7 +222,7 @@ static const struct mode modes[] = {
 			LINKS}},
 	{"differ", 3, 5, 0, 4, 40, 2500, 5000, false,
 		{.gap_ms = 1200, .differ = 6, .step_down = 1, .host = 4, CLIENTS, LINKS}},
-	{"reverts", 3, 5, 1, 4, 40, 2500, 5000, false,
+	{"reverts", 2, 5, 1, 4, 40, 2500, 5000, false,
 		{.gap_ms = 700,
 			.save = 8,
 			.revert = 12,

@@ -169,7 +169,7 @@ static bool is_unbound(struct sim *sim, void *client)
 	return !sim_client_is_bound(sim, client);
 }
 
-static void expect_lease(struct sim *sim, const char *when)
+static struct sim_client *expect_lease(struct sim *sim, const char *when)
 {
 	struct sim_client *client = sim_client_new(sim, 0);
 
@@ -177,6 +177,7 @@ static void expect_lease(struct sim *sim, const char *when)
 	sim_client_on(sim, client, 1);
 	if (!sim_run_while(sim, sim->now_us + SUCCESS_US, is_unbound, client))
 		sim_fail(sim, SIM_HALF_ALIVE, "client %u gets no lease %s", client->at, when);
+	return client;
 }
 
 static void on_changed(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -260,6 +261,13 @@ static bool is_unhealthy(struct sim *sim, void *ctx)
 	return false;
 }
 
+static void expect_return(struct sim *sim)
+{
+	repair(sim);
+	if (!sim_run_while(sim, sim->now_us + RETURN_US, is_unhealthy, NULL))
+		sim_fail(sim, SIM_HALF_ALIVE, "the cluster does not become healthy again");
+}
+
 static void run_round(struct sim *sim)
 {
 	struct sim_node *node = pick_node(sim);
@@ -288,6 +296,46 @@ static void run_round(struct sim *sim)
 	stop_if_allowed(sim);
 }
 
+/* ---- the storage under all nodes stalls */
+
+static bool is_promised_everywhere(struct sim *sim, const struct sim_client *client, uint64_t us)
+{
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		const struct replica *replica = sim->node[i].replica;
+		struct lease lease;
+
+		if (!model_lease_of_ip(replica_model(replica), client->ip, &lease) ||
+			lease.state != PXE__LEASE_STATE__LEASE_BOUND ||
+			lease.promised_ms < replica_now_ms(replica) + us / SIM_MS)
+			return false;
+	}
+	return true;
+}
+
+/* A machine with a lease restarts, and must get its address again [P3]. Then nodes may lose what they
+ * have acknowledged but not written. */
+static void run_shared_stall(struct sim *sim)
+{
+	struct sim_client *client = expect_lease(sim, "before the stall");
+
+	run_for(sim, SIM_S);
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		inject(&sim->node[i], FAULT_STALL);
+		run_for(sim, sim_chance(sim, 300) ? sim_random(sim, SIM_S) : 0);
+	}
+	run_for(sim, NOTICE_US + sim_random(sim, 10 * SIM_S));
+	if (is_promised_everywhere(sim, client, SUCCESS_US + RESERVE_LEASE_MIN_S * SIM_S)) {
+		sim_client_discover(sim, client);
+		if (!sim_run_while(sim, sim->now_us + SUCCESS_US, is_unbound, client))
+			sim_fail(sim, SIM_HALF_ALIVE, "client %u gets no ACK while all disks stall",
+				client->at);
+	}
+	expect_reported(sim, FAULT_STALL);
+	for (unsigned i = 0; i < sim->node_count; i++)
+		if (sim_chance(sim, 400))
+			sim_node_crash(&sim->node[i], true, 0, "during the stall");
+}
+
 void sim_progress_run(struct sim *sim)
 {
 	/* How soon an address moves is measured in other modes. */
@@ -298,8 +346,10 @@ void sim_progress_run(struct sim *sim)
 	run_for(sim, sim_between(sim, 2500, 4500) * (uint64_t)SIM_MS);
 	do {
 		run_round(sim);
-		repair(sim);
-		if (!sim_run_while(sim, sim->now_us + RETURN_US, is_unhealthy, NULL))
-			sim_fail(sim, SIM_HALF_ALIVE, "the cluster does not become healthy again");
+		expect_return(sim);
 	} while (sim_chance(sim, 200) && sim->now_us < FOREVER_US / 2);
+	if (sim_chance(sim, 250) && sim->now_us < FOREVER_US / 2) {
+		run_shared_stall(sim);
+		expect_return(sim);
+	}
 }

@@ -492,6 +492,46 @@ static void who_lost_what_it_had_neither_votes_nor_runs(void **state)
 	free(lab);
 }
 
+static void rolled_back_node_votes_only_for_a_partner_that_has_everything(void **state)
+{
+	struct lab *lab = lab_new();
+	struct raft_conf conf = lab_conf(2, 0);
+	struct lab_node *node = lab_add(lab, 1, &conf, 2, (const uint64_t[]){1, 0});
+	struct raft_message vote = {
+		.kind = RAFT_VOTE, .from = 2, .to = 1, .term = 5, .index = 9, .log_term = 4};
+
+	(void)state;
+	raft_owe(&node->raft, 9);
+	lab_wait(lab, 5000);
+	lab_receive(lab, &vote, NULL); /* the cluster has grown since the snapshot */
+	assert_false(lab_sent(node, RAFT_VOTE_REPLY, 2)->ok);
+	vote.of_pair = true;
+	vote.index = 8;
+	lab_receive(lab, &vote, NULL);
+	assert_false(lab_sent(node, RAFT_VOTE_REPLY, 2)->ok);
+	vote.index = 9;
+	lab_receive(lab, &vote, NULL);
+	assert_true(lab_sent(node, RAFT_VOTE_REPLY, 2)->ok);
+	free(lab);
+}
+
+static void only_two_voters_without_a_learner_are_a_pair(void **state)
+{
+	const struct raft_conf confs[] = {lab_conf(2, 0), lab_conf(2, 1), lab_conf(3, 0)};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof confs / sizeof confs[0]; i++) {
+		struct lab *lab = lab_new();
+		struct lab_node *node = lab_add(lab, 1, &confs[i], 2, (const uint64_t[]){1, 0});
+
+		node->raft.commit = node->raft.last; /* the configuration is committed */
+		lab_wait(lab, 5000);
+		lab_tick(lab, 1);
+		assert_int_equal(lab_sent(node, RAFT_VOTE, 2)->of_pair, i == 0);
+		free(lab);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -517,6 +557,8 @@ int main(void)
 		cmocka_unit_test(leader_with_a_majority_stays),
 		cmocka_unit_test(return_of_an_isolated_node_disturbs_nobody),
 		cmocka_unit_test(who_lost_what_it_had_neither_votes_nor_runs),
+		cmocka_unit_test(rolled_back_node_votes_only_for_a_partner_that_has_everything),
+		cmocka_unit_test(only_two_voters_without_a_learner_are_a_pair),
 		cmocka_unit_test(full_run_table_stops_candidacies_and_proposals),
 	};
 
