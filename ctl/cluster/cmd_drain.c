@@ -26,6 +26,7 @@ struct drain {
 	bool alone;                  /* nobody could take over from it, as last seen */
 	bool breaks;                 /* the others cannot commit without it, as last seen */
 	char with[DRAIN_TEXT_BYTES]; /* drain_breaks_with(), as last seen */
+	char sole_copy[SHOW_BYTES];  /* NodeStatus.sole_copy, as last seen */
 	struct {
 		char ip[SHOW_BYTES];
 		bool gone;
@@ -130,6 +131,16 @@ static void tell_address(struct drain *drain, const Pxe__Status *status, size_t 
 	}
 }
 
+static void note_sole_copy(struct drain *drain, const Pxe__Status *status)
+{
+	const Pxe__NodeStatus *node = client_status_node(status, drain->name);
+	const char *sole_copy = node != NULL ? node->sole_copy : "";
+
+	if (sole_copy[0] != '\0' && drain->sole_copy[0] == '\0')
+		ctl_note(drain->ctl, "  %s has the only copy of %s", drain->name, sole_copy);
+	snprintf(drain->sole_copy, sizeof drain->sole_copy, "%s", sole_copy);
+}
+
 static void tell(struct drain *drain, const Pxe__Status *status)
 {
 	uint64_t transfers = drain_transfers(status, drain->name);
@@ -168,6 +179,7 @@ static int wait_safe(struct drain *drain)
 				"%s no longer answers; it is marked as draining", drain->name);
 		}
 		tell(drain, status);
+		note_sole_copy(drain, status);
 		if (!drain_is_safe(status, drain->name, drain->forced, text))
 			safe_since_ms = 0;
 		else if (safe_since_ms == 0)
@@ -189,6 +201,9 @@ static void print_safe(const struct drain *drain)
 
 	if (drain->alone) {
 		snprintf(text, sizeof text, "it may be stopped, but machines then get no answer");
+	} else if (drain->sole_copy[0] != '\0') {
+		snprintf(text, sizeof text, "it may be stopped, but it has the only copy of %.80s",
+			drain->sole_copy);
 	} else if (drain->breaks) {
 		snprintf(
 			text, sizeof text, "it may be stopped, but the cluster then has no quorum");
@@ -201,9 +216,10 @@ static void print_safe(const struct drain *drain)
 	}
 	fprintf(drain->ctl->out, "%s is drained: %s. Afterwards:  pxectl node undrain %s\n",
 		drain->name, text, drain->name);
-	ctl_record(drain->ctl,
-		json_pack("{s:b, s:b, s:o}", "drained", true, "safe_to_stop",
-			!drain->alone && !drain->breaks, "detail", msg_json_text(text)));
+	ctl_record(
+		drain->ctl, json_pack("{s:b, s:b, s:o}", "drained", true, "safe_to_stop",
+				    !drain->alone && !drain->breaks && drain->sole_copy[0] == '\0',
+				    "detail", msg_json_text(text)));
 }
 
 static int cmd_node_drain(struct ctl *ctl, const struct invocation *in)

@@ -133,6 +133,48 @@ static int refuse_down(
 
 /* ---- waiting */
 
+/* What another node has to copy first; "": nothing, or the removal is refused for another reason. */
+static const char *awaited_copy(const Pxe__Status *status, const char *name)
+{
+	const Pxe__NodeStatus *node = client_status_node(status, name);
+
+	if (node == NULL || strcmp(status->health, "no quorum") == 0)
+		return "";
+	for (size_t i = 0; i < status->n_nodes; i++)
+		if (status->nodes[i] != node && !status->nodes[i]->witness &&
+			strcmp(status->nodes[i]->state, "removing") != 0)
+			return node->sole_copy;
+	return "";
+}
+
+/* The node stays in full service meanwhile, and the operator can still interrupt the command. */
+static int wait_copied(struct ctl *ctl, const char *name)
+{
+	const uint64_t end_ms =
+		clock_now_ms() + (ctl->timeout_ms != 0 ? ctl->timeout_ms : REMOVE_WAIT_MS);
+	const size_t mark = client_mark(ctl);
+	char shown[REMOVE_LINE_BYTES] = "";
+
+	for (;;) {
+		const Pxe__Status *status;
+		int result = client_status(ctl, &status);
+		const char *awaited = result == CTL_OK ? awaited_copy(status, name) : "";
+
+		if (awaited[0] == '\0')
+			return result;
+		if (clock_now_ms() >= end_ms)
+			return ctl_fail(ctl, CTL_REFUSED,
+				"%s is not removed, because no other running node has a copy of %s yet.\n"
+				"  Run this again to keep waiting. For nodes that cannot make a copy, see: pxectl status",
+				name, awaited);
+		if (strcmp(awaited, shown) != 0)
+			ctl_note(ctl, "  waiting until another node has a copy of %s", awaited);
+		snprintf(shown, sizeof shown, "%s", awaited);
+		client_release(ctl, mark);
+		clock_sleep_ms(REMOVE_STEP_MS);
+	}
+}
+
 /* One look: true when it is gone. */
 static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BYTES])
 {
@@ -149,6 +191,9 @@ static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BY
 	if (node != NULL && node->forced) {
 		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s is being removed from the voters",
 			name);
+	} else if (node != NULL && node->sole_copy[0] != '\0') {
+		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s has the only copy of %.80s", name,
+			node->sole_copy);
 	} else if (node != NULL) {
 		snprintf(ret_line, REMOVE_LINE_BYTES,
 			"%.40s is handing over: %" PRIu32 " addresses, %" PRIu32 " leases left",
@@ -187,6 +232,15 @@ static int wait_gone(struct ctl *ctl, const char *name)
 
 /* ---- the command */
 
+/* Each node records the boots of the whole cluster, but only from its own join on. */
+static bool has_oldest_history(const Pxe__Status *status, const Pxe__NodeStatus *node)
+{
+	for (size_t i = 0; i < status->n_nodes; i++)
+		if (!status->nodes[i]->witness && status->nodes[i]->id < node->id)
+			return false;
+	return !node->witness && status->n_nodes > 1;
+}
+
 static int ask(struct ctl *ctl, const char *name, bool force)
 {
 	uint64_t mclt_ms = force ? ask_mclt_ms(ctl) : 0;
@@ -204,6 +258,15 @@ static int ask(struct ctl *ctl, const char *name, bool force)
 		return refuse_stalled(ctl, node);
 	if (!force && node->differs)
 		return refuse_odd(ctl, node);
+	if (force && awaited_copy(status, name)[0] != '\0')
+		ctl_caution(ctl,
+			"no other running node has a copy of %s, so it may be lost with %s",
+			node->sole_copy, name);
+	if (!force && has_oldest_history(status, node))
+		ctl_hint(ctl,
+			"boot histories and installer logs from before the other nodes joined are not "
+			"copied; they remain in history/ in the data directory of %s",
+			name);
 	describe(status, node, force, mclt_ms, question, sizeof question);
 	return (int)ctl_confirm(ctl, question);
 }
@@ -219,6 +282,8 @@ static int cmd_node_remove(struct ctl *ctl, const struct invocation *in)
 	removal.name = (char *)(uintptr_t)name; /* only read */
 	removal.force = command_flag(in, "force");
 	result = ask(ctl, name, removal.force);
+	if (result == CTL_OK && !removal.force)
+		result = wait_copied(ctl, name);
 	if (result == CTL_OK)
 		result = client_change(ctl, &command, &done);
 	if (result == CTL_OK)
@@ -236,7 +301,9 @@ static const struct command_option node_remove_options[] = {
 
 const struct command remove_commands[] = {
 	{"node", "remove", "NAME", 1, 1, "remove a node from the cluster",
-		"The node must be running, because it first releases its fallback addresses. The "
+		"The node must be running, because it first releases its fallback addresses. If "
+		"it has the only copy of an image, the command waits for another copy first, and "
+		"changes nothing if that takes longer than --timeout (here 2m by default). The "
 		"command ends when the node has been removed. Leases that it granted remain "
 		"valid. To return, it must join again with a token. Use --force for a node that "
 		"is permanently down: its fallback addresses become free after the maximum "

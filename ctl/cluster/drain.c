@@ -112,6 +112,8 @@ bool drain_is_safe(
 			&text, "; ", "it owns %s", show_ips(self->held_ip, self->n_held_ip, ips));
 	if (!has_heir && !forced && ret_text[0] != '\0')
 		strbuf_printf(&text, ", and no other node can take over: %s", why);
+	if (!forced && self != NULL && self->sole_copy[0] != '\0')
+		strbuf_item(&text, "; ", "it has the only copy of %s", self->sole_copy);
 	if (transfers > 0) {
 		strbuf_item(&text, "; ", "%" PRIu64 " transfer%s", transfers,
 			transfers == 1 ? " is running" : "s are running");

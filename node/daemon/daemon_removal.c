@@ -1,5 +1,7 @@
 #include "node/daemon/daemon_removal.h"
 
+#include "store/model/lookup/lookup_copies.h"
+
 #include <assert.h>
 #include <stddef.h>
 
@@ -7,6 +9,15 @@
 #define REFUSED_MS 5000 /* a new member is not known to all at once */
 #define DIAL_S     5    /* without the quorum, silent members are dialed anew this often */
 #define DIAL_AT_S  3    /* and first after so long */
+
+/* An orderly removal does not end while the node has the only copy of an image. A lost quorum then
+ * has another cause, and the operator must not be advised to wipe the node. */
+static bool may_have_left(const struct model *model, const Pxe__Member *self)
+{
+	const struct model_keepers all = model_all_keepers(model);
+
+	return self->removing && (self->forced || model_sole_image(model, self->id, &all) == NULL);
+}
 
 enum daemon_removal daemon_removal_look(const struct replica_view *view, const struct model *model,
 	uint64_t dials_refused, uint64_t *refused_before)
@@ -18,7 +29,7 @@ enum daemon_removal daemon_removal_look(const struct replica_view *view, const s
 	}
 	const Pxe__Member *self = model_member(model, view->self);
 	bool is_refused = dials_refused > *refused_before;
-	bool is_told = self != NULL ? self->removing : model_settings(model) != NULL;
+	bool is_told = self != NULL ? may_have_left(model, self) : model_settings(model) != NULL;
 	if (is_told ? view->no_quorum_ms >= TOLD_MS
 		    : is_refused && view->no_quorum_ms >= REFUSED_MS)
 		return DAEMON_REMOVAL_SURE;

@@ -104,6 +104,8 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		status.images_need = images.need_bytes;
 		status.images_room = images.room_bytes;
 		status.images_inodes = images.lacks_inodes;
+		status.images_errno = (uint32_t)images.store_errno;
+		status.images_unfetched = images.is_unfetched;
 	}
 	replica_set_status(daemon->replica, &status);
 }

@@ -146,7 +146,7 @@ static void check_serving(struct check *check, const Pxe__NodeStatus *node, cons
 	if (node->off_segment)
 		check_add(check, FOR_DOCTOR, FINDING_BAD,
 			"%s, but on another segment, where machines cannot reach it", state);
-	if (is(node, "not serving"))
+	if (is(node, "not serving") && !node->rolled_back)
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, "node %s is not serving%s",
 			node->name, check_remedy(check, "; see its log: journalctl -u pxecluster"));
 	if (is(node, "behind") && node->cause[0] == '\0') /* reported by an earlier release */

@@ -16,6 +16,9 @@ static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP_BYTES])
 static const char *quorum_remedy(const Pxe__Status *status)
 {
 	for (size_t i = 0; i < status->n_nodes; i++)
+		if (status->nodes[i]->rolled_back)
+			return ""; /* the problem of the kind "rollback" has it */
+	for (size_t i = 0; i < status->n_nodes; i++)
 		if (!status->nodes[i]->witness && strcmp(status->nodes[i]->state, "down") != 0)
 			return ". Restore the nodes or the links to them. Only if they are "
 			       "permanently lost, run on one surviving node: pxectl cluster recover";

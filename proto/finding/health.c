@@ -5,12 +5,21 @@
 #include <jansson.h>
 #include <string.h>
 
+/* This is the only kind of problem that keeps the nodes from being ready. */
+static bool lacks_copies(const Pxe__Status *status)
+{
+	for (size_t i = 0; i < status->n_problems; i++)
+		if (strcmp(status->problems[i]->kind, "copies") == 0)
+			return true;
+	return false;
+}
+
 bool health_of(const Pxe__Status *status, struct findings *reasons)
 {
 	if (strcmp(status->health, "healthy") == 0)
 		return true; /* nodes before 0.3.0 do not set Status.ready */
 	finding_list(status, FOR_HEALTH, NULL, reasons);
-	if (reasons->count == 0 && !status->ready) {
+	if (reasons->count == 0 && !status->ready && !lacks_copies(status)) {
 		/* The cause is among the node's warnings, which include the problems. */
 		for (size_t i = 0; i < status->n_warnings; i++)
 			finding_add(reasons, FINDING_BAD, "", "%s", status->warnings[i]);

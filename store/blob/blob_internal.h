@@ -24,6 +24,8 @@ struct blob_suspect {
 struct blob_store {
 	int fd; /* the directory */
 	atomic_uint owners;
+	_Atomic uint64_t test_due_ms; /* of blob_writable_test(); 0: it is not running */
+	atomic_int test_errno;
 	pthread_mutex_t suspects_lock; /* of the next two */
 	struct blob_suspect suspect[BLOB_SUSPECTS_MAX];
 	size_t suspect_count;

@@ -1,6 +1,8 @@
 /* store/leader/duty_conf.c: the steps of the configuration. Pure. */
 #include "store/leader/duty_conf.h"
 
+#include "store/model/lookup/lookup_copies.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -66,15 +68,27 @@ uint64_t duty_conf_heir(const struct duty_view *view, enum duty_heir wanted)
 
 /* ---- out */
 
+static bool conf_has_sole_image(const struct duty_view *view, const Pxe__Member *member)
+{
+	struct model_keepers keepers = {.count = 0};
+	for (unsigned i = 0; i < view->peer_count && keepers.count < MODEL_MEMBERS_MAX; i++) {
+		const struct duty_peer *peer = &view->peer[i];
+		if (peer->live && peer->status != NULL &&
+			peer->status->fault == PXE__NODE_FAULT__NODE_FAULT_NONE)
+			keepers.id[keepers.count++] = peer->id;
+	}
+	return model_sole_image(view->model, member->id, &keepers) != NULL;
+}
+
 /* Nothing is lost with it: what it may have leased is known to all, it will lease nothing more, and
- * others have the key of the secrets. */
+ * others have its images and the key of the secrets. */
 static bool conf_may_leave(const struct duty_view *view, const Pxe__Member *member)
 {
 	const struct duty_peer *peer = duty_peer(view, member->id);
 	if (member->forced)
 		return true;
 	if (model_reserve_held(view->model, member->id) > 0 ||
-		model_vault_hangs_on(view->model, member))
+		model_vault_hangs_on(view->model, member) || conf_has_sole_image(view, member))
 		return false;
 	if (member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS)
 		return true;

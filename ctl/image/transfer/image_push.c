@@ -218,7 +218,7 @@ static int print_result(const struct push *push, const char *image, json_t *memb
 		push->state->n_holders == 1 ? "" : "s", push->state->revision);
 	for (size_t i = 0; i < push->state->n_no_room_names; i++) {
 		ctl_note(push->ctl,
-			"%s does not have enough disk space for a copy; it reads the files from "
+			"%s has no copy, because its disk is full or fails; it reads the files from "
 			"the other nodes",
 			push->state->no_room_names[i]);
 	}

@@ -145,7 +145,7 @@ def test_a_node_without_room_holds_nobody_up_and_serves_the_image(healthy, shrin
     full = healthy.nodes[2]
     shrink(full)
     done = healthy.nodes[0].pxectl("image", "push", "roomy", tmp_path, timeout=120)
-    assert f"{full.name} does not have enough disk space for a copy; it reads the files from the other nodes" in done.stderr, done
+    assert f"{full.name} has no copy, because its disk is full or fails; it reads the files from the other nodes" in done.stderr, done
     assert "on 2 nodes" in done.stdout, done
     for node in healthy.nodes:
         wait_for("the image", lambda: client.run("curl", "-sS", "-f", f"http://{node.ip}/roomy/small", check=False).returncode == 0)

@@ -35,7 +35,7 @@ bool plan_may_publish(const struct plan_peer *peers, size_t count)
 	size_t full = 0, holders = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		if (!peers[i].full)
+		if (!peers[i].full || peers[i].leaves)
 			continue;
 		full++;
 		holders += peers[i].holds;

@@ -16,6 +16,7 @@ struct plan_peer {
 	ipaddr ip; /* 0: serves no files */
 	uint16_t port;
 	bool live, full, holds;
+	bool leaves;  /* it is being removed: it is a source, but does not count for a majority */
 	bool no_room; /* it has said so: nobody waits until it holds the version */
 };
 

@@ -1,6 +1,8 @@
 /* What the blob store has of a push, and whether it has room for the rest. On workers. */
 #include "node/files/images/intake/intake_impl.h"
 
+#include "store/blob/blob_writable.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -32,8 +34,13 @@ void intake_check_room(struct intake_op *op, uint64_t needed)
 {
 	uint64_t room;
 	int err = blob_room(op->intake->config.blobs, &room);
+	int fault = blob_writable_errno(op->intake->config.blobs);
 
-	if (err != 0) {
+	if (fault != 0 && needed > 0) {
+		INTAKE_FAIL(op, -EIO,
+			"this node cannot store images: %s. Repair its disk, or use another node: pxectl --node NAME image push",
+			blob_writable_text(fault));
+	} else if (err != 0) {
 		INTAKE_FAIL(op, err, "disk error on the node: %s", strerror(-err));
 	} else if (needed > room) {
 		INTAKE_FAIL(op, -ENOSPC,

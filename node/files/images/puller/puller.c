@@ -18,6 +18,7 @@ static void on_tick(uv_timer_t *timer)
 	puller_verify_step(puller);
 	puller_collect_step(puller);
 	puller_check_step(puller);
+	puller_test_step(puller);
 	uv_timer_start(timer, on_tick, PULLER_TICK_MS, 0);
 }
 

@@ -46,7 +46,8 @@ struct puller_version {
 	bool failed;     /* a fetch of this round */
 	bool look_again; /* when the round ends */
 	bool seen;       /* in this walk over the state */
-	bool no_room;    /* a fetch found the disk full; until all is here */
+	bool no_room;    /* the disk was full or failed; until all is here */
+	int error;       /* of the last fetch that failed, until one succeeds in a later round */
 	bool proposing;
 	bool published; /* as we last saw it */
 	uint64_t next_ms;
@@ -71,6 +72,7 @@ struct image_puller {
 	bool verify_listed, verifying;
 	struct puller_blobs candidates; /* that no version named when we last looked */
 	uint64_t collect_ms;
+	uint64_t test_ms; /* when the store is tested next; UINT64_MAX: a test is running */
 	char full_image[MODEL_NAME_MAX + 1]; /* while stats.need_bytes: which one */
 	uint8_t full_digest[32];
 	struct image_puller_stats stats;
@@ -82,6 +84,7 @@ enum puller_work_kind {
 	PULLER_WORK_LIST,
 	PULLER_WORK_VERIFY,
 	PULLER_WORK_CHECK,
+	PULLER_WORK_TEST,
 	PULLER_WORK_COLLECT
 };
 
@@ -119,6 +122,7 @@ struct puller_work {
 	char **missing, **damaged;  /* CHECK, out: paths of the version's files */
 	size_t missing_count, damaged_count;
 	bool gently; /* VERIFY: only when the disk has nothing else to do */
+	bool syncs;  /* TEST */
 	int result;
 	char error[160];
 };
@@ -137,6 +141,7 @@ void puller_check_end(struct image_puller *puller);
 /* ---- puller_upkeep.c: every tick */
 void puller_verify_step(struct image_puller *puller);
 void puller_collect_step(struct image_puller *puller);
+void puller_test_step(struct image_puller *puller);
 
 /* ---- puller_versions.c */
 /* Moves each version one step on. */

@@ -1,4 +1,5 @@
-/* The puller's periodic upkeep: verifies all blobs, and removes those that no version uses. */
+/* The puller's periodic upkeep: verifies all blobs, removes those that no version uses, and tests
+ * that new ones can be stored. */
 #include "node/files/images/puller/puller_impl.h"
 
 #include "node/log/log.h"
@@ -7,6 +8,7 @@
 
 #include <string.h>
 
+#define PULLER_TEST_MS    3000
 #define PULLER_COLLECT_MS (10 * 60 * 1000)
 /* Disks forget: all blobs are read again, slowly. */
 #define PULLER_VERIFY_AGAIN_MS     (UINT64_C(7) * 24 * 3600 * 1000)
@@ -134,4 +136,22 @@ void puller_collect_step(struct image_puller *puller)
 	memset(&puller->candidates, 0, sizeof puller->candidates);
 	puller->collecting = true;
 	puller_work_start(puller, work, after_collect);
+}
+
+/* ---- testing the store */
+
+static void after_test(struct puller_work *work)
+{
+	work->puller->test_ms = clock_now_ms() + PULLER_TEST_MS;
+}
+
+void puller_test_step(struct image_puller *puller)
+{
+	if (clock_now_ms() < puller->test_ms)
+		return;
+	struct puller_work *work = puller_work_new(puller, PULLER_WORK_TEST);
+
+	work->syncs = puller->fetching > 0 || puller->stats.store_errno != 0;
+	puller->test_ms = UINT64_MAX;
+	puller_work_start(puller, work, after_test);
 }

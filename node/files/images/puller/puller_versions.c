@@ -20,6 +20,7 @@
 #include "proto/msg/manifest.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/msg/msg_ip.h"
+#include "store/blob/blob_writable.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -29,6 +30,7 @@
 
 #define PULLER_FULL_TRIES MANIFEST_FILES_MAX /* files that are tried although one had no room */
 #define MANY_MIN          64 /* fewer are fetched one by one, each from the node that is best for it */
+#define FAULT_ROUNDS      3 /* after so many failed rounds, an error is not transient */
 
 static void tell(const struct image_puller *puller, Pxe__EventKind kind, const char *image,
 	const uint8_t digest[32], uint64_t bytes)
@@ -66,7 +68,8 @@ static size_t peers_of(const struct image_puller *puller, const Pxe__ImageVersio
 			.port = (uint16_t)(member->http_port <= UINT16_MAX ? member->http_port : 0),
 			.live = puller->config.cluster.is_live(
 				puller->config.cluster.ctx, member->id),
-			.full = member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->removing,
+			.full = member->role == PXE__MEMBER_ROLE__MEMBER_FULL && !member->forced,
+			.leaves = member->removing,
 			.holds = is_in(member->id, version->holders, version->n_holders),
 			.no_room = is_in(member->id, version->no_room, version->n_no_room),
 		};
@@ -271,6 +274,8 @@ static void after_fetch(struct puller_work *work)
 	}
 	if (version != NULL && version->number == work->number) {
 		version->in_flight--;
+		if (work->result != 0 || !version->failed)
+			version->error = work->result;
 		version->failed = version->failed || work->result != 0;
 		if (work->result == -ENOSPC && !puller->closing) {
 			version->no_room = true;
@@ -334,11 +339,42 @@ static void start_fetches(struct image_puller *puller, struct puller_version *ve
 
 /* ---- one step of every version */
 
+static bool has_live_holder(const struct image_puller *puller, const Pxe__ImageVersion *record)
+{
+	const struct image_cluster *cluster = &puller->config.cluster;
+
+	for (size_t i = 0; i < record->n_holders; i++)
+		if (record->holders[i] != cluster->self &&
+			cluster->is_live(cluster->ctx, record->holders[i]))
+			return true;
+	return false;
+}
+
+/* A store that fails is treated like a full one: the version is published without this node, which
+ * serves it from the others. A node that cannot reach them could not, so that is only reported. */
+static void note_faults(struct image_puller *puller, struct puller_version *version,
+	const Pxe__ImageVersion *record)
+{
+	if (version->state == PULLER_FETCHING && blob_writable_errno(puller->config.blobs) != 0)
+		version->no_room = true;
+	if (!has_live_holder(puller, record))
+		version->error = 0;
+	if (version->failures < FAULT_ROUNDS)
+		return;
+	if (blob_writable_is_fault(version->error)) {
+		version->no_room = true;
+		puller->stats.store_errno = -version->error;
+	} else if (version->error == -EHOSTUNREACH || version->error == -EBADMSG) {
+		puller->stats.is_unfetched = true;
+	}
+}
+
 static void step_version(struct image_puller *puller, struct puller_version *version,
 	const Pxe__ImageVersion *record)
 {
 	uint64_t self = puller->config.cluster.self;
 
+	note_faults(puller, version, record);
 	if (version->no_room && !version->proposing &&
 		!is_in(self, record->no_room, record->n_no_room))
 		propose_held(puller, version, PULLER_NO_ROOM);
@@ -512,6 +548,8 @@ void puller_step(struct image_puller *puller)
 	sync_versions(puller, &walk);
 	puller->stats.versions = (unsigned)walk.count;
 	puller->stats.held = 0;
+	puller->stats.store_errno = serves(puller) ? blob_writable_errno(puller->config.blobs) : 0;
+	puller->stats.is_unfetched = false;
 	for (size_t i = 0; i < walk.count; i++) {
 		struct puller_version *version =
 			version_of(puller, walk.records[i]->image, walk.records[i]->digest.data);

@@ -7,6 +7,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "store/blob/blob_watch.h"
+#include "store/blob/blob_writable.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -258,6 +259,7 @@ static void run(uv_work_t *request)
 	case PULLER_WORK_LIST: (void)blob_each(work->puller->config.blobs, list_one, work); break;
 	case PULLER_WORK_VERIFY: run_verify(work); break;
 	case PULLER_WORK_CHECK: run_check(work); break;
+	case PULLER_WORK_TEST: blob_writable_test(work->puller->config.blobs, work->syncs); break;
 	case PULLER_WORK_COLLECT: run_collect(work); break;
 	}
 }

@@ -5,6 +5,7 @@
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "store/blob/blob_writable.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -181,6 +182,8 @@ static void end(struct relay_run *run, int err, const char *text)
 	pthread_mutex_lock(&relays->lock);
 	relays->full_ms =
 		err == -ENOSPC && !run->relay->is_unkept ? clock_now_ms() : relays->full_ms;
+	if (!run->relay->is_unkept && (err == 0 || blob_writable_is_fault(err)))
+		relays->disk_fails = err != 0;
 	relay_end(run->relay, err, text);
 	pthread_mutex_unlock(&relays->lock);
 }
@@ -405,10 +408,12 @@ struct relay *relay_open(struct relays *relays, const struct relay_want *want)
 	assert(relays != NULL && want != NULL && want->base_url_count <= RELAY_SOURCES_MAX);
 	pthread_mutex_lock(&relays->lock);
 	if (!atomic_load(&relays->stop)) {
-		is_unkept = !has_room(relays, want->bytes);
+		bool fails = relays->disk_fails || blob_writable_errno(relays->config.blobs) != 0;
+
+		is_unkept = fails || !has_room(relays, want->bytes);
 		/* One that has its file has its room, too; the others may find none. */
 		relay = relay_find(relays, want, false);
-		if (relay != NULL && is_unkept && relay->fd < 0) {
+		if (relay != NULL && is_unkept && (fails || relay->fd < 0)) {
 			relay->users--;
 			relay = NULL;
 		}

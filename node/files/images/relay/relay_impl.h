@@ -33,6 +33,7 @@ struct relays {
 	uint64_t wrong_ms; /* when several sources sent wrong bytes; 0: never */
 	unsigned threads;
 	uint64_t full_ms; /* when the disk was full; 0: never */
+	bool disk_fails;  /* a download could not be stored, and none has been since */
 	uint64_t memory_bytes, ahead_bytes;
 	atomic_bool stop;
 	struct relays_stats stats;

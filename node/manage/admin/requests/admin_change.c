@@ -5,6 +5,7 @@
 #include "node/boot/boot_memory.h"
 #include "node/boot/check/boot_ready.h"
 #include "node/boot/predict/boot_disk.h"
+#include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
@@ -439,6 +440,18 @@ static bool refuse_promotion(
 	return true;
 }
 
+/* Returns true if it has replied. */
+static bool refuse_removal(
+	struct admin *admin, const struct admin_client *client, const Pxe__MemberRemove *removal)
+{
+	char text[ADMIN_COPIES_BYTES];
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	return admin_refuse(admin, client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+		admin_copies_refuse_removal(admin_model(admin), &view, removal, text));
+}
+
 void admin_on_change(
 	struct admin *admin, const struct admin_client *client, const Pxe__AdminRequest *request)
 {
@@ -472,6 +485,9 @@ void admin_on_change(
 	}
 	if (command->op_case == PXE__COMMAND__OP_MEMBER_SET &&
 		refuse_promotion(admin, client, command->member_set))
+		return;
+	if (command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE &&
+		refuse_removal(admin, client, command->member_remove))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_LEASE_IMPORT) {
 		if (command->lease_import->n_leases > 0) {

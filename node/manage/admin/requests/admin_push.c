@@ -8,6 +8,7 @@
 #include "node/manage/admin/server/admin_impl.h"
 
 #include "node/files/images/intake/intake.h"
+#include "node/manage/admin/cluster/admin_copies.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/msg/msg_copy.h"
@@ -310,8 +311,35 @@ static void refuse_for_room(
 	for (size_t i = 0; i < count; i++)
 		strbuf_item(&list, ", ", "%s", no_room[i]);
 	admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
-		"image %s is not published: more than half of the nodes must store it, and there is not enough disk space on %s. Free space there, or remove old versions (pxectl image gc); it is then published automatically",
+		"image %s is not published: more than half of the nodes must store it, and the disk is full or fails on %s (see pxectl status). Repair it, free space there, or remove old versions (pxectl image gc); the image is then published automatically",
 		pending->text, text);
+}
+
+/* Returns true if the push waits for a node that gets no copies, and has been refused. A report from
+ * before the push may be outdated, so the node is first given time for another try. */
+static bool refuse_for_fault(struct admin *admin, const struct admin_pending *pending,
+	const Pxe__ImageVersion *version, uint64_t now_ms)
+{
+	char text[ADMIN_COPIES_BYTES];
+	struct replica_view view;
+
+	if (now_ms - pending->since_ms < PUSH_ROOM_MS)
+		return false;
+	replica_get_view(admin->config.replica, &view);
+	for (unsigned i = 0; i < view.member_count; i++) {
+		const struct replica_member_view *seen = &view.member[i];
+
+		if (!seen->status.images_unfetched ||
+			admin_is_listed(version->holders, version->n_holders, seen->id) ||
+			admin_is_listed(version->no_room, version->n_no_room, seen->id) ||
+			admin_copies_fault(admin_model(admin), seen, text) == NULL)
+			continue;
+		admin_reply_text(admin, &pending->client, PXE__ADMIN_STATUS__ADMIN_REFUSED,
+			"image %s is %s: %s. The push then completes automatically", pending->text,
+			is_in_service(admin, version) ? "not on all nodes" : "not published", text);
+		return true;
+	}
+	return false;
 }
 
 /* True: this one is finished. */
@@ -333,6 +361,8 @@ static bool follow(struct admin *admin, struct admin_pending *pending, uint64_t 
 		refuse_for_room(admin, pending, version);
 		return true;
 	}
+	if (refuse_for_fault(admin, pending, version, now_ms))
+		return true;
 	last = is_in_service(admin, version) && copies.everywhere;
 	if (!last && version->n_holders == pending->holders &&
 		is_in_service(admin, version) == pending->published &&

@@ -2,11 +2,14 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
+#include "node/manage/admin/cluster/admin_rollback.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+
+#define ELECTION_MAX_MS 60000 /* no election takes so long, even on slow disks */
 
 static const char *name_of(const struct model *model, uint64_t id, char buffer[32])
 {
@@ -103,6 +106,15 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 	}
 	if (view->cannot_commit) {
 		strbuf_add(&text, "the disks of a majority store no changes; check them");
+		return ret_text;
+	}
+	if (admin_rollback_blocks(view)) {
+		admin_rollback_advise(view, model, &text);
+		return ret_text;
+	}
+	if (live > voters / 2 && view->no_quorum_ms >= ELECTION_MAX_MS) {
+		strbuf_add(&text,
+			"a majority answers, but has elected no leader. Repair the links and disks that pxectl health names. Only if the other nodes have no quorum either, and that lasts, stop pxecluster on all nodes and run on one: pxectl cluster recover");
 		return ret_text;
 	}
 	if (live > voters / 2) {

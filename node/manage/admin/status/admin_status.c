@@ -8,6 +8,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "store/leader/duty_place.h"
+#include "store/model/lookup/lookup_copies.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/real_time.h"
@@ -100,6 +101,40 @@ static void warn_of_images(struct status *status)
 				status->missing[i], status->missing_image[i], member->name, why);
 		}
 	}
+}
+
+static void report_copy_faults(struct status *status)
+{
+	char text[ADMIN_COPIES_BYTES];
+
+	for (unsigned i = 0; i < status->view.member_count; i++) {
+		const struct replica_member_view *seen = &status->view.member[i];
+
+		if (!replica_has_fault(seen) &&
+			admin_copies_fault(admin_model(status->admin), seen, text) != NULL)
+			admin_status_problem(status, "images", "%s", text);
+	}
+}
+
+/* Returns true if a published image is on only one of several nodes, as after a join. A push does not
+ * cause that, because publishing requires a majority. */
+static bool report_sole_images(struct status *status)
+{
+	const struct model *model = admin_model(status->admin);
+	const struct model_keepers all = model_all_keepers(model);
+
+	for (size_t i = 0; i < all.count && !finding_is_out(&status->message); i++) {
+		const Pxe__ImageVersion *version = model_sole_image(model, all.id[i], &all);
+
+		if (version == NULL || !version->published ||
+			!model_has_other_store(model, all.id[i]))
+			continue;
+		admin_status_problem(status, "copies",
+			"only %s has image %s. Keep that node running until another one has copied it",
+			model_member(model, all.id[i])->name, version->image);
+		return true;
+	}
+	return false;
 }
 
 /* ---- nodes */
@@ -198,6 +233,8 @@ static void add_node(struct status *status, unsigned i)
 		self && admin_is_removed(status->admin), &status->node_texts[n], node);
 	node->dhcp_per_s = view->live ? view->status.dhcp_per_s : 0;
 	node->boots = view->live ? view->status.boots : 0;
+	node->sole_copy = admin_copies_sole(
+		admin_model(status->admin), &status->view, member, status->sole_copy[n]);
 	node->images_held = status->held[i];
 	node->images = member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? 0 : status->versions;
 	node->version = self ? own_version : (char *)(uintptr_t)admin_version_of(view);
@@ -465,14 +502,16 @@ static void fill(struct status *status)
 	/* These two are early, so that the limit on warnings never hides them. */
 	admin_status_warn_of_upgrade(status);
 	warn_of_lost_images(status);
+	report_copy_faults(status);
+	const bool lacks_copies = report_sole_images(status);
 	admin_status_find_problems(status);
 	admin_status_warn_of_https(status, model_settings(model));
 	admin_status_add_findings(status);
 	warn_of_images(status);
 	admin_status_warn_of_nodes(status);
 	admin_status_note_omitted(status);
-	status->message.ready = status->message.health == healthy;
-	if (status->message.ready && status->message.n_problems > 0)
+	status->message.ready = status->message.health == healthy && !lacks_copies;
+	if (status->message.health == healthy && status->message.n_problems > 0)
 		status->message.health = degraded;
 }
 

@@ -3,6 +3,7 @@
 #ifndef NODE_MANAGE_ADMIN_STATUS_ADMIN_STATUS_IMPL_H
 #define NODE_MANAGE_ADMIN_STATUS_ADMIN_STATUS_IMPL_H
 
+#include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "node/manage/admin/status/admin_limits.h"
@@ -26,6 +27,7 @@ struct status {
 	Pxe__NodeStatus nodes[MODEL_MEMBERS_MAX], *node_list[MODEL_MEMBERS_MAX];
 	struct admin_node_texts node_texts[MODEL_MEMBERS_MAX];
 	char segment[MODEL_MEMBERS_MAX][ADMIN_SEGMENT_BYTES];
+	char sole_copy[MODEL_MEMBERS_MAX][ADMIN_SOLE_COPY_BYTES];
 	char addresses[MODEL_MEMBERS_MAX][TEXT_IP_BYTES];
 	Pxe__PoolStatus pools[MODEL_POOLS_MAX], *pool_list[MODEL_POOLS_MAX];
 	Pxe__Counter counters[ADMIN_COUNTERS_MAX], *counter_list[ADMIN_COUNTERS_MAX];

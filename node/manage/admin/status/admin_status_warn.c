@@ -1,5 +1,6 @@
 /* The warnings of a status that need more than the Status itself; proto/finding has the others. */
 #include "node/manage/admin/cluster/admin_authority.h"
+#include "node/manage/admin/cluster/admin_rollback.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_usual.h"
 #include "node/manage/admin/status/admin_status_impl.h"
@@ -110,22 +111,11 @@ static void warn_of_disks(struct status *status)
 		const struct replica_member_view *node = &view->member[i];
 		const Pxe__Member *known = model_member(admin_model(status->admin), node->id);
 
-		if (known == NULL || !node->live || node->status.owed == 0)
-			continue;
-		if (node->status.owed == UINT64_MAX) {
+		if (known != NULL && node->live && node->status.owed == UINT64_MAX)
 			admin_status_warn(status,
 				"%s has changes that the other nodes lost with a disk, so it has stopped serving; " REMEDY
 				"run pxectl node remove %s --force (without a quorum: pxectl cluster recover, on another node), wipe it and join it again",
 				known->name, known->name);
-		} else {
-			admin_status_warn(status,
-				"the disk of %s was rolled back to an older state: it does not serve or vote until it has caught up with the other nodes%s",
-				known->name,
-				view->has_quorum
-					? ""
-					: ". Start the nodes that are down; " REMEDY
-					  "only if they are permanently lost: pxectl cluster recover");
-		}
 	}
 }
 
@@ -263,7 +253,10 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 		admin_quorum_line(&status->view, model, text, sizeof text);
 		admin_status_warn(status, "%.390s", text);
 		admin_quorum_advice(&status->view, model, text, sizeof text);
-		admin_status_warn(status, "%.390s", text);
+		if (admin_rollback_blocks(&status->view))
+			admin_status_problem(status, "rollback", "%s", text);
+		else
+			admin_status_warn(status, "%.390s", text);
 	}
 	warn_of_usual_profiles(status);
 	warn_of_uncovered_profiles(status);

@@ -1,4 +1,5 @@
 /* The smaller duties: room on disks, the level, what can go. */
+#include "store/leader/duty_conf.h"
 #include "store/leader/duty_level.h"
 #include "store/leader/duty_room.h"
 #include "store/leader/duty_tidy.h"
@@ -152,6 +153,25 @@ static void an_image_does_not_wait_for_a_node_that_is_long_dead(void **state)
 	sight_fini(&sight);
 }
 
+static void a_node_leaves_only_when_a_sound_one_has_its_images(void **state)
+{
+	(void)state;
+	struct sight sight;
+	struct duty_conf_step step;
+	uint8_t digest[32] = {7};
+	sight_init(&sight);
+	stage_image(&sight.kit, digest, 2);
+	assert_int_equal(kit_leave(&sight.kit, "pxe2", false), V(OK));
+	sight_at(&sight, 2000);
+	sight.status[0].fault = PXE__NODE_FAULT__NODE_FAULT_READS;
+	duty_conf(&sight.view, 0, &step, &sight.commands);
+	assert_false(step.has_next);
+	sight.status[0].fault = PXE__NODE_FAULT__NODE_FAULT_NONE;
+	duty_conf(&sight.view, 0, &step, &sight.commands);
+	assert_true(step.has_next);
+	sight_fini(&sight);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -160,6 +180,7 @@ int main(void)
 		cmocka_unit_test(the_level_waits_for_all_and_for_a_day),
 		cmocka_unit_test(there_is_a_sweep_when_something_has_run_out),
 		cmocka_unit_test(an_image_does_not_wait_for_a_node_that_is_long_dead),
+		cmocka_unit_test(a_node_leaves_only_when_a_sound_one_has_its_images),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

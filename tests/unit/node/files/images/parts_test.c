@@ -42,13 +42,13 @@ static void expect_sources(const struct plan_peer *peers, size_t count, uint64_t
 static void test_sources_in_order(void **state)
 {
 	static const struct plan_peer peers[] = {
-		{1, 0x0a000001, 80, true, true, true, false},
-		{2, 0x0a000002, 80, true, true, false, false},
-		{3, 0x0a000003, 80, false, true, true, false},
-		{4, 0x0a000004, 80, true, true, true, false},
-		{5, 0, 80, true, true, true, false},           /* serves no files */
-		{6, 0x0a000006, 80, true, false, true, false}, /* a witness */
-		{7, 0x0a000007, 80, false, true, false, false},
+		{1, 0x0a000001, 80, true, true, true, false, false},
+		{2, 0x0a000002, 80, true, true, false, false, false},
+		{3, 0x0a000003, 80, false, true, true, false, false},
+		{4, 0x0a000004, 80, true, true, true, true, false},   /* being removed */
+		{5, 0, 80, true, true, true, false, false},           /* serves no files */
+		{6, 0x0a000006, 80, true, false, true, false, false}, /* a witness */
+		{7, 0x0a000007, 80, false, true, false, false, false},
 	};
 
 	(void)state;
