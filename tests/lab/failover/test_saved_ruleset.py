@@ -37,6 +37,17 @@ def test_the_saved_ruleset_loads_without_pxed(saved):
     assert "dport 22 drop" in rules_after_boot(saved)
 
 
+def test_the_rules_give_each_ipv6_address_its_own_mac_address(node, saved):
+    client = node.lab.client("machine", "52:54:00:79:04:01")
+    ipv6.add_address(client.ns, ipv6.derived(client.mac))
+    wait_for("the rules of both nodes", lambda: all(SERVICES[-1] in ruleset(one, "netdev") for one in node.lab.nodes))
+    node.lab.wait_healthy()
+    for ip in SERVICES[1:]:
+        client.run("curl", "-sg", "--noproxy", "*", f"http://[{ip}]/")
+    neighbours = json.loads(client.run("ip", "-j", "-6", "neigh").stdout)
+    assert len({one["lladdr"] for one in neighbours if one["dst"] in SERVICES}) == len(SERVICES[1:])
+
+
 @pytest.mark.parametrize("service_mac", ["yes", "no"])
 def test_pxed_replaces_outdated_tables_after_a_reload(node, saved, service_mac):
     node.pxectl("cluster", "set", f"service={PREFIX}.6", f"service-mac={service_mac}")
