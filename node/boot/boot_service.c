@@ -56,31 +56,61 @@ const char *boot_client_interface(
 	return boot_interface_of(source, client->subnet_ip != 0 ? client->subnet_ip : client->ip);
 }
 
+struct steer_advice boot_service_advice(
+	const struct boot_source *source, const struct boot_client *client)
+{
+	if (source->steer == NULL || (!client->is_pxe && !client->is_http))
+		return (struct steer_advice){.count = 0};
+	const Pxe__Subnet *subnet =
+		source->subnet_of(source->ctx, client->ip != 0 ? client->ip : client->subnet_ip);
+
+	return steer_advise(source->steer, client->mac, client->mac_bytes,
+		subnet != NULL ? msg_ip_get(subnet->network_ip) : 0, client->now_ms);
+}
+
+static bool has_better_node(const struct boot_source *source, const struct boot_client *client,
+	const struct steer_advice *advice, uint64_t penalty)
+{
+	for (size_t i = 0; i < advice->count; i++)
+		if (advice->node[i].serves && advice->node[i].penalty < penalty &&
+			msg_member_ip_on(source->member(source->ctx, advice->node[i].id),
+				boot_client_interface(source, client),
+				boot_client_is6(client)) != 0)
+			return true;
+	return false;
+}
+
 static bool choose(const struct boot_source *source, const struct boot_client *client,
 	bool needs_owner, struct boot_service *ret_service)
 {
 	const Pxe__Settings *settings;
-	uint64_t best = 0;
-	bool found = false;
+	struct boot_service service = {0, 0};
+	uint64_t best = 0, least = UINT64_MAX;
 
 	assert(source != NULL && client != NULL && ret_service != NULL);
 	const char *interface = boot_client_interface(source, client);
+	const struct steer_advice advice = boot_service_advice(source, client);
 	settings = source->place != NULL ? source->settings(source->ctx) : NULL;
 	for (size_t i = 0; settings != NULL && i < settings->n_service_ip; i++) {
 		const Pxe__Member *holder =
 			holder_of(source, settings->service_ip[i], client->now_ms);
 		ipaddr ip = msg_ip_get(settings->service_ip[i]);
 		uint64_t score = score_of(client, ip);
+		uint64_t penalty =
+			holder != NULL ? steer_rating_of(&advice, holder->id).penalty : 0;
 		if ((holder == NULL && needs_owner) || ip_is6(ip) != boot_client_is6(client) ||
-			(found && score <= best) ||
+			penalty > least || (penalty == least && score <= best) ||
 			strcmp(boot_interface_of(source, ip), interface) != 0)
 			continue;
-		*ret_service =
+		service =
 			(struct boot_service){ip, holder != NULL ? (uint16_t)holder->http_port : 0};
 		best = score;
-		found = true;
+		least = penalty;
 	}
-	return found;
+	if (least == UINT64_MAX || (needs_owner && has_better_node(source, client, &advice, least)))
+		return false;
+	*ret_service = service;
+	return true;
 }
 
 bool boot_service_of(const struct boot_source *source, const struct boot_client *client,

@@ -3,12 +3,13 @@
  * Pure. Rendezvous hash of the machine over the addresses that somebody is to have: every node
  * comes to the same choice without talking, machines spread over the addresses, and an address that
  * nobody can hold, or that its holder does not get because a stranger has it, is nobody's. Where an
- * address is does not change what a machine is told.
+ * address is changes what a machine is told only if the machine avoids its owner (steer.h).
  */
 #ifndef NODE_BOOT_BOOT_SERVICE_H
 #define NODE_BOOT_BOOT_SERVICE_H
 
 #include "node/boot/boot.h"
+#include "node/boot/steer/steer.h"
 #include "proto/base/ip.h"
 #include "proto/msg/msg_interface.h"
 
@@ -23,8 +24,13 @@ const char *boot_interface_of(const struct boot_source *source, ipaddr ip);
 const char *boot_client_interface(
 	const struct boot_source *source, const struct boot_client *client);
 
+/* Which nodes the client should avoid. */
+struct steer_advice boot_service_advice(
+	const struct boot_source *source, const struct boot_client *client);
+
 /* By hardware address, or UUID where there is none, among the addresses of the client's interface and
- * family (boot_client_is6()). false: there is none, or nobody has any. */
+ * family (boot_client_is6()). false: there is none, or nobody has any, or the client is
+ * better served at the own address of a node that has none. */
 bool boot_service_of(const struct boot_source *source, const struct boot_client *client,
 	struct boot_service *ret_service);
 

@@ -3,6 +3,7 @@
  * daemon_stop.c says how it stops. kill -9 is just as safe, only slower for the clients: the peers
  * notice after some hundred milliseconds.
  */
+#include "node/boot/steer/steer.h"
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
 #include "proto/base/mem.h"
@@ -114,6 +115,7 @@ static void daemon_close(struct daemon *daemon)
 	node_start_fini(&daemon->start);
 	nfs_readers_free(daemon->readers);
 	observed_free(daemon->observed);
+	steer_free(daemon->steer);
 	free(daemon);
 }
 

@@ -132,6 +132,7 @@ struct daemon {
 	struct daemon_https *https; /* also on a witness, as the next */
 	struct boot_tls tls;
 	struct steer *steer;
+	uint64_t steer_gaps; /* events_gaps() at the last tick */
 	struct nfs_server *nfs;
 	struct nfs_readers *readers;         /* at any node; also on a witness */
 	unsigned renewals;                   /* of their leases, under way (daemon_lease.h) */

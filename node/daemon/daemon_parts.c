@@ -2,6 +2,7 @@
  * and in which order. A part borrows only from the parts above it in the table. */
 #include "node/daemon/daemon_impl.h"
 
+#include "node/daemon/daemon_steer.h"
 #include "node/files/images/version_list.h"
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
@@ -71,6 +72,7 @@ static int open_images(struct daemon *daemon)
 	struct image_intake_config intake = {.loop = &daemon->loop, .blobs = daemon->blobs};
 	struct image_puller_config puller = {.loop = &daemon->loop, .blobs = daemon->blobs};
 	struct content_source_config content = {.kv = daemon->kv,
+		.steer = daemon->steer,
 		.blobs = daemon->blobs,
 		.observed = daemon->observed,
 		.events = daemon->events,
@@ -216,6 +218,7 @@ static int open_dhcp(struct daemon *daemon)
 		.serve_ip = daemon->conf.serve_ip,
 		.http_port = daemon->conf.http_port,
 		.inspector = content_source_inspector(daemon->content),
+		.steer = daemon->steer,
 		.tls = &daemon->tls};
 	int rc = dhcp_server_open(&config, &daemon->dhcp, daemon->error, sizeof daemon->error);
 
@@ -257,6 +260,7 @@ static int open_admin(struct daemon *daemon)
 		.interface = daemon->conf.interface,
 		.hooks = daemon->hooks,
 		.tls = &daemon->tls,
+		.steer = daemon->steer,
 		.self = daemon->conf.id,
 		.socket_path = daemon->conf.socket_path,
 		.api_address = daemon->conf.api_address,
@@ -370,6 +374,7 @@ static const struct part {
 	void (*close[3])(struct daemon *daemon);
 } parts[] = {
 	{"the event queue", ALL_NODES, open_events, 0, {NULL}},
+	{NULL, ALL_NODES, daemon_steer_open, 0, {NULL}},
 	{NULL, FULL_NODES, open_observed, 0, {NULL}},
 	{"the image store", FULL_NODES, open_images, 15,
 		{close_puller, close_intake, close_content}},

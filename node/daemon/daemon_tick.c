@@ -1,4 +1,5 @@
 #include "node/daemon/daemon_impl.h"
+#include "node/daemon/daemon_steer.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "store/model/state/record.h"
@@ -73,6 +74,7 @@ void daemon_tick_on_timer(uv_timer_t *timer)
 		observed_refresh(daemon->observed, replica_model(daemon->replica));
 	daemon_news_on_tick(daemon, &view); /* first: is this node a member at all? */
 	daemon_events_tick(daemon, &view);
+	daemon_steer_tick(daemon, &view);
 	daemon_vault_tick(daemon);
 	daemon_move_tick(daemon, &view);
 	daemon_advert_tick(daemon, &view);

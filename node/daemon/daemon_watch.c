@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -36,7 +37,8 @@ static void run_probe(uv_work_t *work)
 	struct daemon *daemon = work->data;
 
 	daemon->watch.probe.space = measure_space(daemon->conf.data_dir);
-	blob_watch_probe(daemon->watch.probe.blobs, daemon->watch.probe.sha256);
+	daemon->watch.probe.read_error =
+		blob_watch_probe(daemon->watch.probe.blobs, daemon->watch.probe.sha256);
 }
 
 static void on_probed(uv_work_t *work, int status)
@@ -45,6 +47,9 @@ static void on_probed(uv_work_t *work, int status)
 
 	(void)status;
 	watch->space = watch->probe.space;
+	if (watch->probe.read_error != 0 && watch->read_error == 0)
+		log_warn("cannot read an image file: %s", strerror(-watch->probe.read_error));
+	watch->read_error = watch->probe.read_error;
 	blob_store_close(watch->probe.blobs);
 	watch->probe.is_running = false;
 }
@@ -125,8 +130,9 @@ static void on_timer(uv_timer_t *timer)
 {
 	struct daemon *daemon = timer->data;
 	struct daemon_watch *watch = &daemon->watch;
-	struct replica_signs signs = {
-		.read_wait_ms = blob_watch_wait_ms(), .lacks_descriptors = lacks_descriptors()};
+	struct replica_signs signs = {.read_wait_ms = blob_watch_wait_ms(),
+		.has_read_errors = watch->read_error != 0,
+		.lacks_descriptors = lacks_descriptors()};
 
 	keep_spares(watch, signs.lacks_descriptors ? 0 : DAEMON_SPARE_DESCRIPTORS);
 	if (watch->checks++ % PROBE_CHECKS == 0 && !watch->probe.is_running)

@@ -26,6 +26,7 @@ struct daemon_watch {
 	uv_timer_t timer;
 	unsigned checks;
 	struct daemon_space space; /* of the data directory, measured once a second */
+	int read_error;            /* of the last read of an image file; 0 or negative errno */
 	/* They are closed when no others are left, so that pxectl can still connect. */
 	int spare[DAEMON_SPARE_DESCRIPTORS];
 	unsigned spare_count;
@@ -36,6 +37,7 @@ struct daemon_watch {
 		bool is_running; /* the other members are the worker's */
 		struct blob_store *blobs;
 		uint8_t sha256[32];
+		int read_error;
 		struct daemon_space space;
 	} probe;
 };

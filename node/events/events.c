@@ -186,6 +186,9 @@ static void fill_message(struct events *events, struct event *from, uint64_t now
 	message->took_ms = from->took_ms;
 	message->stage = from->stage;
 	message->cause = from->cause;
+	message->boot_node_id = from->boot_node_id;
+	message->boot_stage = from->boot_stage;
+	message->xid = from->xid;
 	message->profile = from->profile;
 	message->arch = from->arch;
 	message->failed = from->failed;

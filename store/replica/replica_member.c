@@ -195,6 +195,14 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.unconnected_peer = status->unconnected_peer;
 	r->status.unconnected_is_deaf = status->unconnected_is_deaf;
 	r->status.beacons_unheard = status->beacons_unheard;
+	r->status.service_probes_passed = status->service_probes_passed;
+	r->status.service_probes_failed = status->service_probes_failed;
+	r->status.own_probes_passed = status->own_probes_passed;
+	r->status.own_probes_failed = status->own_probes_failed;
+	r->status.pathless_subnet = status->pathless_subnet;
+	r->status.has_path_for = status->has_path_for;
+	r->status.serve_fault = status->serve_fault;
+	r->status.failed_probes = status->failed_probes;
 	r->status.advert_state = status->advert_state;
 	r->status.advert_link = status->advert_link;
 	r->status.adverts_unheard = status->adverts_unheard;

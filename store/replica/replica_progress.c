@@ -77,6 +77,10 @@ static Pxe__NodeFault progress_find_fault(struct replica *r, const struct replic
 		progress_note(r, &progress->reads, REPLICA_STALL_MS);
 	else
 		progress_clear(r, &progress->reads);
+	if (signs->has_read_errors)
+		progress_note(r, &progress->read_errors, 0);
+	else
+		progress_clear(r, &progress->read_errors);
 	if (signs->lacks_descriptors)
 		progress_note(r, &progress->descriptors, 0);
 	else
@@ -85,6 +89,8 @@ static Pxe__NodeFault progress_find_fault(struct replica *r, const struct replic
 		return PXE__NODE_FAULT__NODE_FAULT_WRITES;
 	if (progress->reads.is_fault)
 		return PXE__NODE_FAULT__NODE_FAULT_READS;
+	if (progress->read_errors.is_fault)
+		return PXE__NODE_FAULT__NODE_FAULT_READ_ERRORS;
 	if (progress->descriptors.is_fault)
 		return PXE__NODE_FAULT__NODE_FAULT_DESCRIPTORS;
 	return replica_links_are_all_lossy(r) ? PXE__NODE_FAULT__NODE_FAULT_NETWORK
@@ -131,8 +137,8 @@ static bool progress_has_heir(const struct replica *r)
 static bool progress_is_recovering(const struct replica *r, Pxe__NodeFault fault)
 {
 	const struct replica_progress *progress = &r->progress;
-	const struct replica_symptom *symptoms[] = {
-		&progress->writes, &progress->reads, &progress->descriptors};
+	const struct replica_symptom *symptoms[] = {&progress->writes, &progress->reads,
+		&progress->read_errors, &progress->descriptors};
 
 	for (size_t i = 0; i < ARRAY_COUNT(symptoms); i++)
 		if (symptoms[i]->is_fault && symptoms[i]->seen_ms == r->now_ms)

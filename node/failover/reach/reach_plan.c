@@ -123,7 +123,7 @@ static bool needs_tftp(const struct model *model)
 }
 
 /* During an upgrade the setting cannot be changed yet, so a finding could not be dismissed. */
-static bool is_enabled(const struct model *model)
+bool reach_plan_is_enabled(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
 
@@ -218,7 +218,7 @@ struct reach_plan reach_plan_of(const struct model *model, const Pxe__Member *se
 	struct file_ports ports = {0};
 	struct reach_plan plan = {0};
 
-	if (self == NULL || !is_enabled(model))
+	if (self == NULL || !reach_plan_is_enabled(model))
 		return plan;
 	if (has_any(model, PXE__OBJECT_KIND__OBJECT_PROFILE) ||
 		has_any(model, PXE__OBJECT_KIND__OBJECT_IMAGE))

@@ -19,6 +19,8 @@ struct reach_plan {
 	ipaddr machine_ip; /* of the IPv4 flows */
 };
 
+/* The setting `firewall-check`. */
+bool reach_plan_is_enabled(const struct model *model);
 /* For an additional interface of `self`, or for its boot interface (""). The machine is in a pool,
  * preferably one of the node's own subnet. `self` may be NULL. */
 struct reach_plan reach_plan_of(const struct model *model, const Pxe__Member *self,

@@ -4,6 +4,7 @@
 #include "node/failover/reach/reach_echo.h"
 #include "node/failover/reach/reach_firewall.h"
 #include "node/failover/reach/reach_paths.h"
+#include "node/failover/reach/reach_serve.h"
 #include "node/link/netlink/address_netlink.h"
 #include "node/link/packet/packet.h"
 #include "node/log/log.h"
@@ -11,7 +12,9 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/reach_text.h"
 #include "proto/wire/cursor.h"
+#include "proto/wire/service/fetch_probe.h"
 #include "store/model/lookup/lookup_interface.h"
+#include "store/model/state_level.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -33,6 +36,7 @@ struct reach_watch {
 	struct reach_firewall firewall;
 	struct reach_verdict verdict;
 	struct reach_paths paths;
+	struct reach_serve serve;
 	uint64_t closed_ports, closed_ports6;
 	bool stands_aside;
 };
@@ -41,7 +45,7 @@ struct reach_watch {
 struct round {
 	const struct model *model;
 	uint64_t now_ms, cluster, self;
-	bool can_serve; /* unless one of the two tests fails */
+	bool can_serve; /* unless one of the tests fails */
 	ipaddr own_ip, gateway_ip;
 };
 
@@ -125,7 +129,8 @@ static void send_beacons(const struct reach_watch *watch, const struct round *ro
 	uint8_t body[REACH_BYTES_MAX] = {0};
 	struct node_beacon beacon = {.cluster = round->cluster,
 		.from = round->self,
-		.is_fit = round->can_serve && !has_fault(watch, round),
+		.is_fit = round->can_serve && !has_fault(watch, round) &&
+			  watch->serve.outcome.fault == PXE__SERVE_FAULT__SERVE_FAULT_NONE,
 		.mtu = (uint16_t)(watch->link.mtu < REACH_BYTES_MAX ? watch->link.mtu
 								    : REACH_BYTES_MAX),
 		.proven_bytes = watch->verdict.proven_bytes};
@@ -147,7 +152,7 @@ static void send_beacons(const struct reach_watch *watch, const struct round *ro
 	}
 }
 
-/* ---- the two tests; each returns true if its result has changed */
+/* ---- the tests; each returns true if its result has changed */
 
 static bool test_frames(struct reach_watch *watch, const struct round *round)
 {
@@ -196,6 +201,32 @@ static bool test_firewall(struct reach_watch *watch, const struct round *round)
 	return watch->closed_ports != last || watch->closed_ports6 != last6;
 }
 
+static bool test_service(
+	struct reach_watch *watch, const struct round *round, const struct replica_view *view)
+{
+	const Pxe__ServeFault last = watch->serve.outcome.fault;
+	const bool is_explained = has_fault(watch, round) || watch->verdict.doubted_bytes != 0 ||
+				  view->member[0].status.n_lossy > 0 || !round->can_serve;
+	struct reach_scene scene = {.loop = watch->config.loop,
+		.model = round->model,
+		.additional = watch->config.additional,
+		.link = &watch->link,
+		.plan = &watch->firewall.plan};
+	Pxe__PeerStatus status = PXE__PEER_STATUS__INIT;
+	char text[REACH_TEXT_BYTES];
+
+	if (reach_plan_is_enabled(round->model) && state_level_is(round->model, REACH_PROBE_LEVEL))
+		reach_reports_read(round->model, view, scene.additional, &scene.reports);
+	if (!reach_serve_step(&watch->serve, &scene, watch->netlink, is_explained))
+		return false;
+	reach_serve_fill_status(&watch->serve, &status);
+	if (status.serve_fault != last && status.serve_fault != PXE__SERVE_FAULT__SERVE_FAULT_NONE)
+		events_printf(watch->config.events, PXE__EVENT_KIND__EVENT_ALARM, 0,
+			"on %s, this node %s", watch->config.interface,
+			reach_text_serve(&status, NULL, text));
+	return true;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
 	struct reach_watch *watch = timer->data;
@@ -210,7 +241,9 @@ static void on_timer(uv_timer_t *timer)
 
 	reach_paths_step(&watch->paths, &watch->peers, &view, round.now_ms);
 	has_changed = test_firewall(watch, &round) || has_changed;
-	watch->stands_aside = has_fault(watch, &round) && watch->verdict.has_substitute;
+	has_changed = test_service(watch, &round, &view) || has_changed;
+	watch->stands_aside = (has_fault(watch, &round) && watch->verdict.has_substitute) ||
+			      watch->serve.outcome.stands_aside;
 	send_beacons(watch, &round);
 	watch->rounds++;
 	if (watch->stands_aside && !stood_aside)
@@ -224,6 +257,19 @@ static void on_timer(uv_timer_t *timer)
 
 /* ---- for the daemon */
 
+/* A smaller file would not show that full-size packets arrive. */
+void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event)
+{
+	const unsigned family = reach_kinds_of_family(event->ip.len == IP_BYTES_MAX);
+
+	if (event->bytes < FETCH_PROBE_HTTP_BYTES)
+		return;
+	if (event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE)
+		watch->serve.loaded |= family & REACH_TFTP;
+	else if (event->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE)
+		watch->serve.loaded |= family & REACH_HTTP;
+}
+
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status)
 {
 	status->lost_frame_bytes = watch->verdict.lost_bytes;
@@ -234,6 +280,7 @@ void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *s
 		watch->closed_ports == 0 ? 0 : ip_v4(watch->firewall.plan.machine_ip);
 	status->firewall_ports6 = watch->closed_ports6;
 	reach_paths_fill_status(&watch->paths, status);
+	reach_serve_fill_status(&watch->serve, status);
 }
 
 bool reach_watch_stands_aside(const struct reach_watch *watch)
@@ -254,6 +301,7 @@ int reach_watch_open(const struct reach_watch_config *config, struct reach_watch
 	watch->config = *config;
 	watch->fd = watch->echo.fd = -1;
 	reach_firewall_init(&watch->firewall);
+	reach_serve_init(&watch->serve);
 	uv_timer_init(config->loop, &watch->timer);
 	watch->timer.data = watch;
 	uv_timer_start(&watch->timer, on_timer, 0, REACH_ROUND_MS);
@@ -267,6 +315,7 @@ void reach_watch_stop(struct reach_watch *watch)
 		return;
 	uv_timer_stop(&watch->timer);
 	reach_firewall_fini(&watch->firewall);
+	reach_serve_fini(&watch->serve);
 }
 
 static void on_closed(uv_handle_t *handle)

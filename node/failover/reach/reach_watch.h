@@ -4,10 +4,11 @@
  *   the host's firewall (reach_firewall.h) ----\
  *   beacons of other nodes (reach_peers.h) -----> PeerStatus, alarms, "stand aside"
  *   the gateway's echo (reach_echo.h) ---------/
+ *   probes and routes (reach_serve.h) --------/
  *
  * A node stands aside while its firewall closes a port or its switch port drops large frames, and
  * another node says that it has neither fault. The beacons carry that, because either fault may also
- * stop replication.
+ * stop replication. It also stands aside by the verdict of reach_outcome.h.
  *
  * Edge: a timer of the loop, twice a second. Without CAP_NET_RAW it finds nothing.
  */
@@ -18,6 +19,8 @@
 #include "store/replica/replica.h"
 
 #include <uv.h>
+
+#define REACH_PROBE_LEVEL 6u /* at this feature level, all nodes answer probes */
 
 struct reach_watch;
 
@@ -37,7 +40,9 @@ struct reach_watch_config {
 /* 0 or negative errno. */
 __attribute__((warn_unused_result)) int reach_watch_open(
 	const struct reach_watch_config *config, struct reach_watch **ret_watch);
-/* Fills lost_frame_*, firewall_*, and the fields of reach_paths.h. */
+/* An event of this node about a machine on this interface. */
+void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event);
+/* Fills lost_frame_*, firewall_*, and the fields of reach_paths.h and reach_serve.h. */
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
 /* Must the node leave the machines and the service addresses of this interface to other nodes? */
 bool reach_watch_stands_aside(const struct reach_watch *watch);

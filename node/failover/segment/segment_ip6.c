@@ -68,7 +68,8 @@ static bool check_route(void *ctx, const void *object)
 		return true;
 	if (ip6->next_subnet == check->end)
 		return false;
-	if (address_netlink_is_unreachable(ip6->netlink, ip_last(network, subnet->prefix_len))) {
+	if (address_netlink_path(ip6->netlink, 0, ip_last(network, subnet->prefix_len)) ==
+		ADDRESS_PATH_NO_ROUTE) {
 		ip6->unrouted_subnet = ip_hash(network);
 		return false;
 	}

@@ -171,6 +171,7 @@ void content_boot_init(struct content_boot *boot, struct content_source *source,
 	boot->request = request;
 	boot->query = path->query[0] != '\0' ? path->query : request->query;
 	content_kv_boot_source(state, source->config.self, &boot->source);
+	boot->source.steer = source->config.steer;
 	boot->source.lists =
 		(struct boot_lists){version_list_has, source->config.blobs, source->inspector};
 	client->is_pxe = client->is_ipxe = true;

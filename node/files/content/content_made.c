@@ -128,7 +128,8 @@ static void spread_relayed(
 	if (profile == NULL || profile->kernel[0] == '\0' || profile->script[0] != '\0' ||
 		subnet == NULL || msg_subnet_has(subnet, boot->request->local_ip) ||
 		nodes->isolated || list->count < 2 || list->count > nodes->live_count ||
-		boot_service_is_url(model_settings(model), list->url[0]))
+		boot_service_is_url(model_settings(model), list->url[0]) ||
+		boot_service_advice(&boot->source, &boot->client).avoids_any)
 		return;
 	size_t first = hash_mixed(boot->client.mac, boot->client.mac_bytes, 0) % list->count;
 	for (size_t i = 0; i < list->count; i++)

@@ -5,6 +5,7 @@
 #include "node/link/confine/confine.h"
 #include "proto/base/text.h"
 #include "proto/rule/machine/hardware.h"
+#include "proto/wire/service/fetch_probe.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -365,6 +366,12 @@ void http_request_answer(struct http_conn *conn)
 	struct http_request *request = &conn->request;
 	struct http_counters *counters = &conn->server->counters;
 
+	if (request->is_get && strcmp(uri_of(request), FETCH_PROBE_PATH) == 0) {
+		static const char filler[FETCH_PROBE_HTTP_BYTES];
+
+		answer(conn, 200, "", filler, sizeof filler);
+		return;
+	}
 	/* Not when it comes back from its claim, or a list. */
 	if (request->claim == NULL && request->list == NULL)
 		atomic_fetch_add(&counters->requests, 1);

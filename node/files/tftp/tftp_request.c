@@ -7,12 +7,14 @@
 #include "proto/base/hash.h"
 #include "proto/base/net.h"
 #include "proto/host/packet_info.h"
+#include "proto/wire/service/fetch_probe.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 static void count(struct tftp_server *server, unsigned which)
 {
@@ -174,11 +176,43 @@ static void serve_content(struct tftp_server *server, const struct tftp_arrival 
 	}
 }
 
+static bool is_probe(const struct tftp_packet *packet)
+{
+	return packet->filename_bytes == FETCH_PROBE_NAME_BYTES &&
+	       strncmp(packet->filename, FETCH_PROBE_PATH, strlen(FETCH_PROBE_PATH)) == 0;
+}
+
+/* The block leaves by the same kind of socket as those of a transfer. */
+static void answer_probe(
+	const struct tftp_server *server, const struct tftp_arrival *arrival, uint32_t blksize)
+{
+	const uint16_t port = server->jobs.single_port;
+	const union net_address local = tftp_socket_address(
+		arrival->local_ip, port != 0 ? port : FETCH_PROBE_DATA_PORT, arrival->scope);
+	const union net_address client =
+		tftp_socket_address(arrival->client_ip, arrival->client_port, arrival->scope);
+	uint8_t block[TFTP_HEADER_BYTES + FETCH_PROBE_BLKSIZE] = {0};
+	struct tftp_socket out;
+	const int status = tftp_socket_open(&local, &client, port != 0, &out);
+	if (status == -EADDRINUSE)
+		reply_error(arrival, TFTP_EUNDEF, "the port for probes is in use");
+	if (status != 0)
+		return;
+	blksize = blksize < FETCH_PROBE_BLKSIZE ? blksize : FETCH_PROBE_BLKSIZE;
+	blksize = blksize < out.blksize_max ? blksize : out.blksize_max;
+	(void)tftp_socket_send(&out, block, tftp_encode_data_header(1, block) + blksize);
+	close(out.fd);
+}
+
 static void on_read_request(struct tftp_server *server, const struct tftp_arrival *arrival,
 	const struct tftp_packet *packet)
 {
 	char name[TFTP_NAME_MAX] = "";
 	struct content content = {.fd = -1};
+	if (is_probe(packet)) {
+		answer_probe(server, arrival, packet->options.blksize);
+		return;
+	}
 	count(server, TFTP_COUNT_REQUESTS);
 	if (!arrival->is_admitted && !confine_admits(server->confine, CONFINE_TFTP, arrival->scope,
 					     arrival->client_ip, arrival->local_ip)) {

@@ -305,6 +305,7 @@ int dhcp_server_open(const struct dhcp_server_config *config, struct dhcp_server
 		.http_port = config->http_port,
 		.inspector = config->inspector,
 		.tls = config->tls,
+		.steer = config->steer,
 		.observed = config->observed,
 		.ctx = server,
 		.send = on_send,

@@ -170,6 +170,7 @@ static const struct dhcp_view *refresh_view(struct dhcp_service *service)
 		.http_port = service->config.http_port,
 		.inspector = service->config.inspector,
 		.tls = service->config.tls,
+		.steer = service->config.steer,
 		.reserve = service->reserve,
 	};
 	fill_reserve_view(service, seen, &view->reserve_view);

@@ -11,6 +11,7 @@
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <net/if_arp.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -222,15 +223,16 @@ int address_netlink_remove(struct address_netlink *netlink, ipaddr ip)
 	return result == -EADDRNOTAVAIL || result == -ENODEV ? 0 : result;
 }
 
-/* ---- IPv6 routes */
+/* ---- routes */
 
 static struct nlmsghdr *begin_route(struct address_netlink *netlink, uint16_t type, uint16_t flags,
 	ipaddr network, unsigned prefix_bits)
 {
-	assert(netlink != NULL && ip_is6(network) && prefix_bits <= ip_bits(network));
+	assert(netlink != NULL && prefix_bits <= ip_bits(network));
 	struct nlmsghdr *message = begin(netlink, type, (uint16_t)(NLM_F_ACK | flags));
 	struct rtmsg *route = mnl_nlmsg_put_extra_header(message, sizeof *route);
-	*route = (struct rtmsg){.rtm_family = AF_INET6, .rtm_dst_len = (uint8_t)prefix_bits};
+	*route = (struct rtmsg){
+		.rtm_family = (uint8_t)net_family(network), .rtm_dst_len = (uint8_t)prefix_bits};
 	put_ip(message, RTA_DST, network);
 	if (type != RTM_GETROUTE) {
 		route->rtm_table = RT_TABLE_MAIN;
@@ -262,13 +264,38 @@ int address_netlink_remove_route(
 	return result == -ESRCH ? 0 : result;
 }
 
-/* The errors are those of no route, and of the route types unreachable, prohibit and blackhole. */
-bool address_netlink_is_unreachable(struct address_netlink *netlink, ipaddr ip)
+static struct nlmsghdr *begin_lookup(struct address_netlink *netlink, ipaddr from, ipaddr to)
 {
-	int result =
-		ask(netlink, begin_route(netlink, RTM_GETROUTE, 0, ip, ip_bits(ip)), NULL, NULL);
-	return result == -ENETUNREACH || result == -EHOSTUNREACH || result == -EACCES ||
-	       result == -EINVAL;
+	struct nlmsghdr *message = begin_route(netlink, RTM_GETROUTE, 0, to, ip_bits(to));
+	struct rtmsg *route = mnl_nlmsg_get_payload(message);
+	if (from != 0) {
+		route->rtm_src_len = (uint8_t)ip_bits(from);
+		put_ip(message, RTA_SRC, from);
+	}
+	return message;
+}
+
+static int on_route(const struct nlmsghdr *message, void *ret_is_unicast)
+{
+	const struct rtmsg *route = mnl_nlmsg_get_payload(message);
+	*(bool *)ret_is_unicast = route->rtm_type == RTN_UNICAST;
+	return MNL_CB_OK;
+}
+
+enum address_path address_netlink_path(struct address_netlink *netlink, ipaddr own_ip, ipaddr ip)
+{
+	bool is_unicast = false;
+	int result = ask(netlink, begin_lookup(netlink, own_ip, ip), on_route, &is_unicast);
+	/* The errors are those of no route, and of the route types unreachable, prohibit and blackhole. */
+	if (result == -ENETUNREACH || result == -EHOSTUNREACH || result == -EACCES ||
+		result == -EINVAL)
+		return ADDRESS_PATH_NO_ROUTE;
+	if (!is_unicast || own_ip == 0 || ip_is6(ip))
+		return ADDRESS_PATH_OPEN;
+	struct nlmsghdr *message = begin_lookup(netlink, ip, own_ip);
+	mnl_attr_put_u32(message, RTA_IIF, netlink->interface_index);
+	result = ask(netlink, message, NULL, NULL);
+	return result == -EXDEV || result == -EINVAL ? ADDRESS_PATH_FILTERED : ADDRESS_PATH_OPEN;
 }
 
 /* ---- the link */
@@ -316,6 +343,33 @@ int address_netlink_has_ip6(struct address_netlink *netlink)
 	mnl_attr_put_u32(message, IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
 	int result = ask(netlink, message, on_link_settings, &has_ip6);
 	return result < 0 ? result : has_ip6;
+}
+
+static int on_link_usage(const struct nlmsghdr *message, void *data)
+{
+	const void *payload = mnl_nlmsg_get_payload_offset(message, sizeof(struct ifinfomsg));
+	const size_t bytes = mnl_nlmsg_get_payload_len(message) - sizeof(struct ifinfomsg);
+	const size_t sent_at = offsetof(struct rtnl_link_stats64, tx_bytes);
+	const struct nlattr *stats = find_attribute(payload, bytes, IFLA_STATS64);
+	const struct nlattr *info = find_attribute(payload, bytes, IFLA_LINKINFO);
+	const struct nlattr *master =
+		info == NULL ? NULL
+			     : find_attribute(mnl_attr_get_payload(info),
+				       mnl_attr_get_payload_len(info), IFLA_INFO_SLAVE_KIND);
+	struct address_usage *usage = data;
+	if (stats != NULL && mnl_attr_get_payload_len(stats) >= sent_at + sizeof usage->sent_bytes)
+		memcpy(&usage->sent_bytes, (const uint8_t *)mnl_attr_get_payload(stats) + sent_at,
+			sizeof usage->sent_bytes);
+	usage->is_enslaved = master != NULL && strcmp(mnl_attr_get_str(master), "vrf") != 0;
+	return MNL_CB_OK;
+}
+
+int address_netlink_usage(struct address_netlink *netlink, struct address_usage *ret_usage)
+{
+	struct nlmsghdr *message = begin(netlink, RTM_GETLINK, NLM_F_ACK);
+	struct ifinfomsg *link = mnl_nlmsg_put_extra_header(message, sizeof *link);
+	link->ifi_index = (int)netlink->interface_index;
+	return ask(netlink, message, on_link_usage, ret_usage);
 }
 
 /* Asked many times a second, so not by rtnetlink: that waits for whoever configures any interface

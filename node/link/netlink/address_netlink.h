@@ -68,7 +68,22 @@ int address_netlink_put_route(
 /* Removes only such a route. 0, also if there was none; or negative errno. */
 int address_netlink_remove_route(
 	struct address_netlink *netlink, ipaddr network, unsigned prefix_bits);
-/* True if the kernel says that it cannot send to the IPv6 address by any interface. */
-bool address_netlink_is_unreachable(struct address_netlink *netlink, ipaddr ip);
+
+enum address_path {
+	ADDRESS_PATH_OPEN, /* or not known */
+	ADDRESS_PATH_NO_ROUTE,
+	ADDRESS_PATH_FILTERED, /* rp_filter drops what arrives from there on the interface */
+};
+
+/* Between an address of this host, which may be 0, and another host. */
+enum address_path address_netlink_path(struct address_netlink *netlink, ipaddr own_ip, ipaddr ip);
+
+struct address_usage {
+	uint64_t sent_bytes;
+	bool is_enslaved; /* it is a port of a bridge or bond */
+};
+
+/* Of the interface. 0 or negative errno. */
+int address_netlink_usage(struct address_netlink *netlink, struct address_usage *ret_usage);
 
 #endif

@@ -371,7 +371,7 @@ static const struct field fields[] = {
 			"new clusters start with yes"},
 	{OF(SETTINGS), "firewall_check", "firewall_check", "firewall-check", FIELD_TOGGLE,
 		YES_NO_OR(DEFAULT_FIREWALL_CHECK), .level = 5,
-		.help = "a node whose firewall drops DHCP, TFTP or HTTP reports it, and leaves "
+		.help = "a node that fails a test of its firewall, routes or downloads leaves "
 			"machines to other nodes"},
 	{OF(SETTINGS), "tftp_blksize", "tftp_blksize", "tftp-blksize", FIELD_NUMBER, 512, 65464,
 		"BYTES", .level = 5, .usual = "none",

@@ -35,6 +35,7 @@ FAULTS = {
     "frozen": Fault(frozen_disk, "NODE is stalled: writes to its disk"),
     "slow": Fault(half_alive.slow_syncs, "NODE is stalled: writes to its disk", serves_alone=True),
     "reads": Fault(half_alive.hung_reads, "NODE is stalled: reads of image files hang"),
+    "errors": Fault(half_alive.failed_reads, "NODE is stalled: reads of image files fail"),
     "held": Fault(half_alive.held_loop, "NODE is down.*its pxed is hung"),
     "descriptors": Fault(half_alive.no_descriptors, "NODE is stalled: pxed has run out of file descriptors"),
     "oneway": Fault(half_alive.one_way_link, "(NODE.*receives nothing|receives nothing from NODE)", 2, withdraws=False),

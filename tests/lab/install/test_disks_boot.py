@@ -35,7 +35,7 @@ def unpack_packages(tree):
     return version
 
 
-def make_initrd(tree, version, root, programs, files):
+def make_initrd(tree, version, root, programs, files, drivers=MODULES):
     def copy(source, target):
         (root / target).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(source, root / target)
@@ -49,7 +49,7 @@ def make_initrd(tree, version, root, programs, files):
         copy(tree / f"lib/udev/rules.d/{rule}.rules", f"lib/udev/rules.d/{rule}.rules")
     for link, target in {"sbin": "bin", "lib64": "lib", "usr": ".", "lib/udev/scsi_id": "/bin/scsi_id", "bin/systemd-udevd": "udevadm"}.items():
         (root / link).symlink_to(target)
-    modules = re.findall(r"^insmod (\S+)", run("modprobe", "-d", tree, "-S", version, "--show-depends", "-a", *MODULES).stdout, re.M)
+    modules = re.findall(r"^insmod (\S+)", run("modprobe", "-d", tree, "-S", version, "--show-depends", "-a", *drivers).stdout, re.M)
     for number, module in enumerate(dict.fromkeys(modules)):
         copy(module, f"modules/{number:02}-{Path(module).name}")
     for name, text in files.items():

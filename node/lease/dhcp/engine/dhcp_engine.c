@@ -2,6 +2,7 @@
  * What the answer is stands in dhcp_lease.c. */
 #include "node/lease/dhcp/engine/dhcp_engine.h"
 
+#include "node/boot/steer/steer.h"
 #include "node/lease/dhcp/engine/dhcp_step.h"
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "proto/base/mem.h"
@@ -124,6 +125,17 @@ static void note_relay(struct dhcp_step *step)
 	dhcp_step_event(step, PXE__EVENT_KIND__EVENT_ALARM, step->request->relay_ip, text);
 }
 
+/* Every node notes it, because any of them may answer the REQUEST that follows. */
+static void note_start(const struct dhcp_step *step)
+{
+	const struct dhcp_view *view = step->view;
+	const struct dhcp_request *request = step->request;
+	if (view->steer != NULL && request->stage == DHCP_STAGE_DISCOVER &&
+		(request->is_pxe || request->is_http))
+		steer_on_start(view->steer, request->mac, request->mac_bytes, request->is6,
+			view->now_ms + step->input->received_ms - view->boot_ms);
+}
+
 void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *view,
 	const struct dhcp_input *input, struct dhcp_effects *ret_effects)
 {
@@ -140,6 +152,7 @@ void dhcp_engine_on_packet(struct dhcp_engine *engine, const struct dhcp_view *v
 	if (count == DHCP_COUNT_NONE) {
 		ret_effects->received = step.request;
 		note_relay(&step);
+		note_start(&step);
 	}
 	if (count == DHCP_COUNT_NONE && step.identity != NULL &&
 		(step.identity->sent.firmware || step.identity->draft.is_changed))

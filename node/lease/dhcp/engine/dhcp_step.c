@@ -232,6 +232,8 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 	event->bytes = 0;
 	event->took_ms = 0;
 	event->cause = PXE__BOOT_CAUSE__BOOT_CAUSE_NONE;
+	event->boot_node_id = event->xid = 0;
+	event->boot_stage = PXE__BOOT_STAGE__STAGE_NONE;
 	if (step->view->now_ms > step->arrival_ms)
 		event->took_ms = (uint32_t)(step->view->now_ms - step->arrival_ms);
 	/* The history orders a DISCOVER by its arrival, so its time in the socket counts too. */
@@ -267,6 +269,23 @@ static Pxe__BootCause cause_of_reply(const struct boot_decision *boot)
 	return boot->kind == BOOT_MENU ? PXE__BOOT_CAUSE__BOOT_CAUSE_MENU : cause_of_decision(boot);
 }
 
+static void name_boot_node(
+	const struct dhcp_step *step, const struct boot_decision *boot, struct event *event)
+{
+	const struct dhcp_request *request = step->request;
+	if (event->kind == PXE__EVENT_KIND__EVENT_DHCP_OFFER ||
+		(event->kind == PXE__EVENT_KIND__EVENT_DHCP_ACK && dhcp_request_renews(request)) ||
+		(!request->is_pxe && !request->is_http))
+		return;
+	event->boot_node_id = dhcp_boot_node_of(step->view, boot);
+	if (event->boot_node_id == 0)
+		return;
+	event->boot_stage = boot->kind == BOOT_SCRIPT || boot->kind == BOOT_LOCAL
+				    ? PXE__BOOT_STAGE__STAGE_SCRIPT
+				    : PXE__BOOT_STAGE__STAGE_LOADER;
+	event->xid = request->xid;
+}
+
 void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, const char *text,
 	const struct boot_decision *boot)
 {
@@ -278,6 +297,7 @@ void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, 
 	if (boot != NULL) {
 		snprintf(event->profile, sizeof event->profile, "%s", boot->profile);
 		event->cause = cause_of_reply(boot);
+		name_boot_node(step, boot, event);
 	}
 	/* Once when it comes up, and not when it renews what it has. */
 	bool starts = kind == PXE__EVENT_KIND__EVENT_DHCP_ACK &&

@@ -5,6 +5,7 @@
 #include "node/lease/dhcp/protocol/dhcp_answer.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_settings.h"
+#include "store/model/lookup/lookup_interface.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -106,6 +107,54 @@ static const Pxe__Member *choose_holder(const struct dhcp_view *view,
 		}
 	}
 	return best;
+}
+
+/* The node at whose own address the client is to load; NULL: the usual one. All nodes answer a relay's
+ * unicast. They name the same node, the leader if it hears that relay, so that it is known where the
+ * client has gone. */
+static const Pxe__Member *choose_node(const struct dhcp_view *view,
+	const struct dhcp_request *request, const char *interface,
+	const struct steer_advice *advice)
+{
+	const Pxe__Member *best = NULL;
+	uint64_t best_score = 0, least = UINT64_MAX;
+	const bool follows_leader = request->is_relayed && request->unicast &&
+				    is_live(view, view->leader, interface) &&
+				    steer_rating_of(advice, view->leader).hears_subnet;
+	const uint64_t usual = follows_leader ? view->leader : view->self;
+
+	if (!advice->avoids_any && usual == view->self)
+		return NULL;
+	for (size_t i = 0; i < advice->count; i++) {
+		const struct steer_rating *node = &advice->node[i];
+		const Pxe__Member *member = model_member(view->model, node->id);
+		const uint64_t score = node->id == usual ? UINT64_MAX
+							 : dhcp_request_hash(request->client,
+								   request->client_bytes, node->id);
+
+		if ((node->id != view->self && !is_live(view, node->id, interface)) ||
+			msg_member_ip_on(member, interface, request->is6) == 0 ||
+			node->penalty > least || (node->penalty == least && score <= best_score))
+			continue;
+		best = member;
+		best_score = score;
+		least = node->penalty;
+	}
+	return best;
+}
+
+uint64_t dhcp_boot_node_of(const struct dhcp_view *view, const struct boot_decision *decision)
+{
+	struct boot_source source;
+
+	if (!dhcp_boot_has_file(decision) || decision->remote || decision->next_server_ip != 0)
+		return 0;
+	boot_source_of_model(view->model, &source);
+	const uint64_t owner = boot_service_owner(&source, decision->server_ip);
+	const Pxe__Member *member =
+		owner == 0 ? model_member_of_ip(view->model, decision->server_ip) : NULL;
+
+	return member != NULL ? member->id : owner;
 }
 
 static void fill_client(
@@ -225,6 +274,7 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	struct boot_client client;
 	boot_source_of_model(view->model, &source);
 	source.tls = view->tls;
+	source.steer = view->steer;
 	source.lists.inspector = view->inspector;
 	fill_client(request, ip, &client);
 	client.now_ms = view->now_ms;
@@ -233,30 +283,39 @@ void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *r
 	ipaddr own_ip = own_address(view, interface, request->is6);
 	/* An isolated node does not know who owns a service address, so it prefers its own address.
 	 * It need not have one in IPv6; it takes over the service addresses that lose their owner. */
-	bool has_service =
+	bool has_server =
 		(!view->isolated || own_ip == 0) && boot_service_of(&source, &client, &service);
 	client.levels = machine.levels;
 	client.machine = machine.record;
+	if (!has_server) {
+		const struct steer_advice advice = boot_service_advice(&source, &client);
+		const Pxe__Member *node = choose_node(view, request, interface, &advice);
+
+		has_server = node != NULL;
+		if (has_server)
+			service = (struct boot_service){
+				msg_member_ip_on(node, interface, request->is6),
+				(uint16_t)node->http_port};
+	}
 	/* Firmware gives up after a reply without a file, but retries an address that a node is about
 	 * to take, as in the first moments of a restored cluster. */
-	if (!has_service && own_ip == 0) {
+	if (!has_server && own_ip == 0) {
 		service =
 			(struct boot_service){boot_service_any(&source, &client), view->http_port};
-		has_service = service.ip != 0;
+		has_server = service.ip != 0;
 	}
-	if (!has_service && own_ip == 0) {
+	if (!has_server && own_ip == 0) {
 		decide_no_server(request, ret_decision);
 		return;
 	}
 	if (!request->is_pxe && !request->is_http) {
-		boot_decide_plain(
-			&source, &client, has_service ? service.ip : own_ip, ret_decision);
+		boot_decide_plain(&source, &client, has_server ? service.ip : own_ip, ret_decision);
 		return;
 	}
 	client.has_item = request->has_item;
 	client.item = request->item;
 	snprintf(client.boot, sizeof client.boot, "%s", number);
-	if (has_service) {
+	if (has_server) {
 		boot_decide(&source, &client, service.ip, service.http_port, ret_decision);
 		return;
 	}

@@ -4,7 +4,7 @@
  * given the client's service address; who has that gets the bytes from elsewhere if it lacks them.
  * Without service addresses, and without the quorum, which alone lets a node have one: the address
  * of a node that holds the bytes: our own if we do, else a live holder's. So the answer of any node
- * is right.
+ * is right. A client that avoids a node (node/boot/steer) is given another one.
  */
 #ifndef NODE_LEASE_DHCP_DHCP_BOOT_H
 #define NODE_LEASE_DHCP_DHCP_BOOT_H
@@ -23,6 +23,9 @@ struct dhcp_boot_machine {
 void dhcp_boot_choose(const struct dhcp_view *view, const struct dhcp_request *request,
 	struct dhcp_boot_machine machine, ipaddr ip, const char *number,
 	struct boot_decision *ret_decision);
+
+/* The member from which the decision makes the client load a file; 0: none. */
+uint64_t dhcp_boot_node_of(const struct dhcp_view *view, const struct boot_decision *decision);
 
 /* Will the client load its files from the node that answers it, for lack of a service address? */
 bool dhcp_boot_names_responder(const struct dhcp_view *view, const struct dhcp_request *request);

@@ -108,6 +108,22 @@ static uint64_t listed_for(const struct replica_view *view, uint64_t id, const c
 	return other->lost_frame_suspect == 0 && id < status->lost_frame_peer ? id : 0;
 }
 
+struct unrouted {
+	uint32_t hash;
+	const Pxe__Subnet *subnet;
+};
+
+static bool find_unrouted(void *ctx, const void *object)
+{
+	struct unrouted *unrouted = ctx;
+	const Pxe__Subnet *subnet = object;
+	ipaddr network = msg_ip_get(subnet->network_ip);
+
+	if (ip_hash(network) == unrouted->hash)
+		unrouted->subnet = subnet;
+	return true;
+}
+
 bool admin_segment_describe_reach(const struct model *model, const struct replica_view *view,
 	uint64_t id, const char *interface, char ret_text[ADMIN_SEGMENT_BYTES])
 {
@@ -132,7 +148,14 @@ bool admin_segment_describe_reach(const struct model *model, const struct replic
 			return true;
 		}
 	}
-	return false;
+	if (member == NULL || own == NULL || own->serve_fault == PXE__SERVE_FAULT__SERVE_FAULT_NONE)
+		return false;
+	struct unrouted unrouted = {.hash = own->pathless_subnet};
+
+	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, find_unrouted, &unrouted);
+	snprintf(ret_text, ADMIN_SEGMENT_BYTES, "%.63s %s", member->name,
+		reach_text_serve(own, unrouted.subnet, text));
+	return true;
 }
 
 static enum admin_segment describe_silence(
@@ -200,22 +223,6 @@ enum admin_segment admin_segment_describe(const struct model *model,
 	if (has_service)
 		return ADMIN_SEGMENT_PROBLEM;
 	return share_subnet(model, member, other) ? ADMIN_SEGMENT_WARNING : ADMIN_SEGMENT_NOTE;
-}
-
-struct unrouted {
-	uint32_t hash;
-	const Pxe__Subnet *subnet;
-};
-
-static bool find_unrouted(void *ctx, const void *object)
-{
-	struct unrouted *unrouted = ctx;
-	const Pxe__Subnet *subnet = object;
-	ipaddr network = msg_ip_get(subnet->network_ip);
-
-	if (ip_is6(network) && ip_hash(network) == unrouted->hash)
-		unrouted->subnet = subnet;
-	return true;
 }
 
 enum admin_segment admin_segment_describe_ip6(const struct model *model,

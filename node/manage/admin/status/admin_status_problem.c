@@ -2,6 +2,7 @@
  * are up. Each makes the cluster "degraded" and is also one of the warnings. */
 #include "node/manage/admin/status/admin_status_impl.h"
 
+#include "node/boot/steer/steer.h"
 #include "proto/base/array.h"
 #include "proto/base/hash_table.h"
 #include "proto/base/remedy_mark.h"
@@ -117,6 +118,36 @@ static void find_in_segments(struct status *status)
 			admin_status_problem(status, "segment", "%s", node->segment);
 		else if (found == ADMIN_SEGMENT_WARNING)
 			admin_status_warn(status, "%s", node->segment);
+	}
+}
+
+/* ---- nodes that the machines of a subnet avoid */
+
+static const char *file_noun(Pxe__BootStage stage)
+{
+	if (stage == PXE__BOOT_STAGE__STAGE_LOADER)
+		return "boot loader";
+	return stage == PXE__BOOT_STAGE__STAGE_SCRIPT ? "boot script" : "kernel";
+}
+
+static void find_in_boots(struct status *status)
+{
+	const struct model *model = admin_model(status->admin);
+	struct steer *steer = status->admin->config.steer;
+	struct steer_finding found[MODEL_MEMBERS_MAX];
+	size_t count = steer != NULL ? steer_findings(steer, status->message.cluster_ms, found) : 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const Pxe__Member *node = model_member(model, found[i].node);
+		const Pxe__Subnet *subnet = model_subnet_of(model, found[i].network_ip);
+
+		if (node != NULL && subnet != NULL)
+			admin_status_problem(status, "subnet",
+				"machines of subnet %s%s cannot load their %s from %s, and are sent to other "
+				"nodes, where they can. The cause is not known; check the routes, filters and "
+				"MTU between that subnet and the node, also for its service addresses",
+				subnet->name, found[i].subnet_count > 1 ? " and of others" : "",
+				file_noun(found[i].stage), node->name);
 	}
 }
 
@@ -294,6 +325,7 @@ void admin_status_find_problems(struct status *status)
 	if (finding_is_out(&status->message))
 		return;
 	find_in_segments(status);
+	find_in_boots(status);
 	admin_status_check_interfaces(status);
 	admin_status_check_segments6(status);
 	find_in_families(status);

@@ -98,6 +98,17 @@ def hung_reads(node):
 
 
 @contextlib.contextmanager
+def failed_reads(node):
+    blobs = node.dir / "data" / "blobs"
+    mode = blobs.stat().st_mode
+    blobs.chmod(0)
+    try:
+        yield
+    finally:
+        blobs.chmod(mode)
+
+
+@contextlib.contextmanager
 def held_loop(node):
     """Only the thread of the event loop stops. ZeroMQ's threads and those of the file servers run on."""
     libc, pid = ctypes.CDLL(None, use_errno=True), node.process.pid

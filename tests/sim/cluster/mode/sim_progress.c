@@ -56,9 +56,12 @@ void sim_progress_options(struct sim *sim, struct sim_options *options)
 void sim_progress_check(struct sim_node *node)
 {
 	uint64_t wait_us = node->read_hangs_us == 0 ? 0 : node->sim->now_us - node->read_hangs_us;
+	bool fails = node->read_hangs_us / SIM_MS % 2 !=
+		     0; /* in half of the rounds, reads fail at once */
 
 	replica_check_progress(
-		node->replica, &(struct replica_signs){.read_wait_ms = wait_us / SIM_MS});
+		node->replica, &(struct replica_signs){.read_wait_ms = fails ? 0 : wait_us / SIM_MS,
+				       .has_read_errors = fails});
 }
 
 static void run_for(struct sim *sim, uint64_t us)
@@ -240,6 +243,25 @@ static void expect_out_of_service(struct sim_node *node, enum fault fault)
 	expect_lease(sim, "beside one faulty node");
 }
 
+/* A node leaves its work only to one that does it better. */
+static void expect_sound_heir(struct sim *sim)
+{
+	bool has_withdrawn = false, has_sound = false;
+
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		const struct replica *replica = sim->node[i].replica;
+		struct replica_view view;
+
+		replica_get_view(replica, &view);
+		has_withdrawn |= view.withdrawn;
+		has_sound |= !replica_has_fault(&view.member[0]) &&
+			     model_member(replica_model(replica), view.self)->role ==
+				     PXE__MEMBER_ROLE__MEMBER_FULL;
+	}
+	if (has_withdrawn && !has_sound)
+		sim_fail(sim, SIM_HALF_ALIVE, "a node has withdrawn, although all are faulty");
+}
+
 static void expect_reported(struct sim *sim, enum fault fault)
 {
 	bool is_of_links = fault >= FAULT_ONEWAY;
@@ -293,6 +315,8 @@ static void run_round(struct sim *sim)
 	sim_run_until(sim, began_us + HEALTH_US);
 	if (is_single)
 		expect_reported(sim, fault);
+	if (fault <= FAULT_READS && second <= FAULT_READS)
+		expect_sound_heir(sim);
 	stop_if_allowed(sim);
 }
 
