@@ -304,6 +304,18 @@ static void fetch_secure(
 	}
 }
 
+/* A download that fails on such a host says nothing about its server. */
+static bool has_own_network_fault(const struct doctor *doctor)
+{
+	for (size_t i = 0; doctor->conf != NULL && i < doctor->status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = doctor->status->nodes[i];
+
+		if (node->id == doctor->conf->id)
+			return node->segment[0] != '\0' && strcmp(node->state, "not serving") == 0;
+	}
+	return false;
+}
+
 static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const char *path)
 {
 	const struct node_conf *conf = doctor->conf;
@@ -313,6 +325,11 @@ static void fetch_from(struct doctor *doctor, const char *name, ipaddr ip, const
 	int64_t tftp, http;
 
 	snprintf(what, sizeof what, "files of %.36s", name);
+	if (has_own_network_fault(doctor)) {
+		finding_add(&doctor->list, FINDING_NOTE, what,
+			"not checked from this host, whose own network has a fault");
+		return;
+	}
 	if (ip_is6(ip) && !doctor_has_route(ip)) {
 		finding_add(&doctor->list, FINDING_NOTE, what,
 			"not checked from this host, which has no route to %s", TEXT_IP(ip));

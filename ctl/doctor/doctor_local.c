@@ -104,6 +104,12 @@ static void check_interface(struct doctor *doctor)
 	} else if ((flags & IFF_RUNNING) == 0) {
 		finding_add(&doctor->list, FINDING_BAD, "interface",
 			"%s has no carrier: check its cable and switch port", name);
+	} else if (!has_address(name, doctor->conf->serve_ip) &&
+		   read_sys(name, "master/ifindex") > 0) {
+		finding_add(&doctor->list, FINDING_BAD, "interface",
+			"%s is a port of another device, and does not have the address %s: name the "
+			"device that has it as `interface` in node.yaml",
+			name, ip);
 	} else if (!has_address(name, doctor->conf->serve_ip)) {
 		finding_add(&doctor->list, FINDING_BAD, "interface",
 			"%s does not have the address %s from node.yaml: ip addr add %s/... dev %s",

@@ -87,8 +87,8 @@ static void describe_probes(const Pxe__PeerStatus *status, struct strbuf *text)
 	strbuf_printf(text, "fails the other nodes' test downloads (%s)", kinds);
 	if (status->serve_fault == PXE__SERVE_FAULT__SERVE_FAULT_SERVICE_ADDRESS)
 		strbuf_add(text,
-			" at service addresses, but not at its own. Allow those in the IP address "
-			"filter of its switch port, hypervisor or host");
+			" at service addresses, but not at its own. Allow those in the IP and MAC address "
+			"filters of its switch port, hypervisor or host");
 	else
 		strbuf_add(text,
 			". The cause is not known; check the filters of its host and switch port, "

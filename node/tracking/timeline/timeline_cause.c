@@ -61,7 +61,7 @@ static const struct timeline_cause causes[] = {
 		"correct that, or choose another profile; " EXPLAIN),
 
 	ROW(LOADER_NOT_REQUESTED, STALLED, EARLY,
-		"the machine got an address, but did not request its boot file; a firewall or a wrong gateway likely blocks it",
+		"the machine got an address, but did not request its boot file; a firewall, a missing route or a wrong gateway likely blocks it",
 		"check the subnet's gateway, UDP port 69 and TCP port 80; see: pxectl doctor"),
 	ROW(HTTPS_NOT_REQUESTED, STALLED, EARLY,
 		"no boot file was requested by HTTPS; the firmware likely does not trust the cluster's authority, or the port is blocked",
@@ -95,7 +95,7 @@ static const struct timeline_cause causes[] = {
 		"the machine loads %s again and again; another DHCP server or a script likely names it as iPXE's boot file",
 		"give iPXE the cluster's script instead; " EXPLAIN),
 	ROW(SCRIPT_NOT_REQUESTED, STALLED, EARLY,
-		"iPXE got an address, but did not request its boot file; a firewall or a wrong gateway likely blocks it",
+		"iPXE got an address, but did not request its boot file; a firewall, a missing route or a wrong gateway likely blocks it",
 		"check the subnet's gateway, TCP port 80 and UDP port 69; see: pxectl doctor"),
 
 	ROW(SCRIPT_ERROR, FAILED, EARLY,
