@@ -5,15 +5,11 @@
 
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
 #include "node/lease/dhcp4/dhcp4_pxe.h"
-#include "proto/base/remedy.h"
 #include "proto/base/text.h"
 #include "proto/msg/event_text.h"
 #include "store/model/state_level.h"
 #include <stdio.h>
 #include <string.h>
-
-/* A client that has asked for so long, and more than once, has not taken our offer. */
-#define IGNORED_AFTER_S 8
 
 static bool is_boot_client(const struct dhcp4_request *request)
 {
@@ -88,18 +84,6 @@ static void follow(struct dhcp_step *step)
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_SYSTEM_UP, ip, "");
 }
 
-/* FIELD 34. */
-static void tell_if_ignored(struct dhcp_step *step)
-{
-	if (step->is_repeat && step->request->waited_s >= IGNORED_AFTER_S)
-		dhcp_step_refused(step, PXE__VERDICT__VERDICT_NOT_AVAILABLE,
-			"the client keeps retransmitting after the proxy offer. Check that "
-			"another DHCP server assigns addresses. Some firmware accepts only one "
-			"server: set the cluster as next-server there, " REMEDY
-			"or run: pxectl cluster set "
-			"dhcp=on");
-}
-
 /* As with dhcp=on, a machine that is sent to its disk has no text, or the reason. Nodes of 0.4.0
  * would report that boot as stalled, so this requires a feature level that they lack. */
 static const char *event_text_of(const struct dhcp_step *step, const struct boot_decision *boot)
@@ -167,7 +151,6 @@ void dhcp4_proxy_answer(struct dhcp_step *step)
 		   !dhcp4_pxe_is_for_boot_server(request)) {
 		dhcp_step_event(step, PXE__EVENT_KIND__EVENT_DHCP_DISCOVER, 0, "");
 		answer(step, DHCP4_OFFER, DHCP4_MANNER_BESIDE);
-		tell_if_ignored(step);
 	} else {
 		dhcp_step_drop(step, DHCP_COUNT_DROP_OTHER_SERVER);
 		follow(step);

@@ -301,11 +301,11 @@ static void one_node_answers_a_broadcast(void **state)
 	rig_fini(&peer);
 }
 
-static void who_ignores_our_offer_is_told_of_once(void **state) /* FIELD 34 */
+/* The other server may just be slow. The timeline reports a boot that does not continue (FIELD 34). */
+static void retransmissions_are_answered_without_a_refusal(void **state)
 {
 	struct rig *rig = *state;
 	struct ask ask;
-	unsigned told = 0;
 	const char *text;
 	const uint16_t secs[] = {0, 4, 12, 28};
 	for (size_t i = 0; i < 4; i++) {
@@ -314,14 +314,9 @@ static void who_ignores_our_offer_is_told_of_once(void **state) /* FIELD 34 */
 		ask.secs = secs[i];
 		rig_send(rig, &ask);
 		expect_beside(rig, DHCP4_OFFER);
-		if (rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text)) {
-			assert_non_null(strstr(text, "proxy offer"));
-			assert_true(i >= 2);
-			told++;
-		}
+		assert_false(rig_event(rig, PXE__EVENT_KIND__EVENT_DHCP_REFUSED, &text));
 		rig_pass(rig, 1000);
 	}
-	assert_int_equal(told, 1);
 }
 
 /* One subnet's addresses are another server's, the rest is as before. */
@@ -437,7 +432,7 @@ int main(void)
 		PROXY(what_boots_nothing_is_left_to_the_other_server),
 		PROXY(proxy_answers_need_no_quorum),
 		PROXY(one_node_answers_a_broadcast),
-		PROXY(who_ignores_our_offer_is_told_of_once),
+		PROXY(retransmissions_are_answered_without_a_refusal),
 		WHOLE(the_mode_is_the_subnets),
 		PROXY(no_subnet_is_needed),
 	};
