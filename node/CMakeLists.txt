@@ -19,13 +19,18 @@ target_sources(pxe_node PRIVATE ${page_header})
 add_custom_target(generated_headers DEPENDS ${page_header} pxe_pb)
 target_include_directories(pxe_node PRIVATE ${PROJECT_BINARY_DIR}/gen)
 
-# The script of an installed system's first boot, as bytes: "node/boot/installed/first_boot_bytes.h".
-set(first_boot_script ${CMAKE_CURRENT_SOURCE_DIR}/boot/installed/first-boot.sh)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${first_boot_script})
-file(READ ${first_boot_script} first_boot HEX)
-string(REGEX REPLACE "(..)" "0x\\1," first_boot ${first_boot})
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/gen/node/boot/installed/first_boot_bytes.h
-  CONTENT "static const unsigned char first_boot_bytes[] = {${first_boot}0};\n")
+# The scripts of an installed system, as bytes: "node/boot/installed/first_boot_bytes.h" and "move_seed_bytes.h".
+foreach(script first-boot move-seed)
+  set(path ${CMAKE_CURRENT_SOURCE_DIR}/boot/installed/${script}.sh)
+  string(MAKE_C_IDENTIFIER ${script}_bytes array)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+  file(READ ${path} bytes HEX)
+  string(REGEX REPLACE "(..)" "0x\\1," bytes ${bytes})
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/gen/node/boot/installed/${array}.h
+    CONTENT "static const unsigned char ${array}[] = {${bytes}0};\n")
+endforeach()
+# For the hosts that earlier releases have installed.
+install(PROGRAMS boot/installed/move-seed.sh DESTINATION share/pxecluster)
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/pxed.c)
   add_executable(pxed pxed.c)

@@ -6,8 +6,10 @@ kernel: "casper/vmlinuz|casper/vmlinuz.efi|casper/vmlinuz*"
 initrd: ["casper/initrd|casper/initrd.lz|casper/initrd.gz|casper/initrd.img*|casper/initrd*"]
 shim: EFI/BOOT/BOOTX64.EFI|EFI/BOOT/BOOTAA64.EFI
 iso: whole
+# With fs_label: null, cloud-init ignores a partition CIDATA, which belongs to the system on the disk.
 args: >-
   boot=casper ip=dhcp BOOTIF=01-{{mac_dash}} cloud-config-url=/dev/null
+  cc:datasource:%20%7BNoCloud:%20%7Bfs_label:%20null%7D%7Dend_cc
   url={{#vars.iso_url}}{{vars.iso_url}}{{/vars.iso_url}}{{^vars.iso_url}}{{iso_url}}{{/vars.iso_url}}
 vars:
   iso_url:

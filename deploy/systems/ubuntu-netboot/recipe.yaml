@@ -7,8 +7,10 @@ initrd: [amd64/initrd|arm64/initrd]
 secure_boot: amd64/bootx64.efi
 shim: amd64/bootx64.efi|arm64/bootaa64.efi
 # Without cloud-config-url, cloud-init takes url= for its configuration and loads the ISO again.
+# With fs_label: null, cloud-init ignores a partition CIDATA, which belongs to the system on the disk.
 args: >-
   ip=dhcp BOOTIF=01-{{mac_dash}} root=/dev/ram0 ramdisk_size=1500000 cloud-config-url=/dev/null
+  cc:datasource:%20%7BNoCloud:%20%7Bfs_label:%20null%7D%7Dend_cc
   url={{vars.iso_url}} ---
 unattended:
   # Unlike ds=nocloud, ds=nocloud-net also works with the cloud-init of 20.04 and 22.04.

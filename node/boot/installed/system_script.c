@@ -8,9 +8,11 @@
 #include <string.h>
 
 /* A disk image boots on after a failure, and runs the script again in its next boot. The file `error`
- * keeps first-boot.sh from reporting a success, and from running first_boot in each of those boots. */
+ * keeps first-boot.sh from reporting a success, and from running first_boot in each of those boots.
+ * move-seed.sh creates the file in /run if another system has found the seed. */
 static const char functions[] =
 	"root=${1%/} written='' units=''\n"
+	"[ -n \"$root\" ] || [ ! -e /run/pxecluster-foreign-seed ] || exit 0\n"
 	"error=$root/etc/pxecluster-setup-error\n"
 	"umask 022\n"
 	"give_up() {\n"

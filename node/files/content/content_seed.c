@@ -5,6 +5,7 @@
  */
 #include "node/files/content/content_impl.h"
 
+#include "node/boot/installed/vendor_data.h"
 #include "node/files/content/content_answers.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
@@ -51,6 +52,29 @@ static size_t render_files(struct content_boot *boot, const char *name,
 	return count;
 }
 
+static void discard_text(char *text)
+{
+	explicit_bzero(text, strlen(text));
+	free(text);
+}
+
+/* `files` has room for one more. Returns their new number. */
+static size_t wrap_vendor_data(struct content_cpio_file *files, size_t count)
+{
+	size_t at = 0;
+
+	while (at < count && strcmp(files[at].name, VENDOR_DATA_FILE) != 0)
+		at++;
+	if (at == count)
+		files[count++] = (struct content_cpio_file){
+			.name = VENDOR_DATA_FILE, .text = mem_strdup("")};
+	char *own = files[at].text;
+
+	files[at].text = vendor_data_wrap(own);
+	discard_text(own);
+	return count;
+}
+
 static void set_failure(struct content_boot *boot, const char *reason, struct content *content)
 {
 	content_set_unsound(content, mem_printf("%s\n", reason), PXE__BOOT_STAGE__STAGE_INITRD);
@@ -64,10 +88,12 @@ static void set_failure(struct content_boot *boot, const char *reason, struct co
 
 static int render(struct content_boot *boot, const char *name, struct content *content)
 {
-	struct content_cpio_file files[RULE_SEED_MAX];
+	struct content_cpio_file files[RULE_SEED_MAX + 1];
 	char error[ERROR_BYTES] = "";
 	size_t count = render_files(boot, name, files, error);
 
+	if (count > 0 && name[0] == '\0' && boot_is_set(boot->choice.profile->disk_image))
+		count = wrap_vendor_data(files, count);
 	if (error[0] != '\0')
 		set_failure(boot, error, content);
 	else if (count == 0)
@@ -77,10 +103,8 @@ static int render(struct content_boot *boot, const char *name, struct content *c
 	else
 		content_set_cpio(content, files, count, true);
 	content->is_secret = content->ticket.armed_ms != 0;
-	for (size_t i = 0; i < count; i++) {
-		explicit_bzero(files[i].text, strlen(files[i].text));
-		free(files[i].text);
-	}
+	for (size_t i = 0; i < count; i++)
+		discard_text(files[i].text);
 	return 0;
 }
 

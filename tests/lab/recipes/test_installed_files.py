@@ -170,7 +170,7 @@ def test_cloud_init_writes_the_files_of_a_disk_image_once_before_the_network_sta
     shell.stub("netplan")
     make_system(shell.root, None)
     # The shell's /usr is this host's, so the system's programs are simulated.
-    hook = re.sub(r"(?m)^has\(\) \{$", f'has() {{ case "{" ".join(PROGRAMS[manager])} " in *"/$1 "*) return 0 ;; esac; return 1', seen["hooks"][0])
+    hook = re.sub(r"(?m)^has\(\) \{$", f'has() {{ case "{" ".join(PROGRAMS[manager])} " in *"/$1 "*) return 0 ;; esac; return 1', seen["hooks"][1])
     for path in PROGRAMS[manager]:
         if path.endswith(".service"):
             shell.write("/etc/systemd/system/" + Path(path).name, "")
@@ -183,4 +183,4 @@ def test_cloud_init_writes_the_files_of_a_disk_image_once_before_the_network_sta
     shell.write(WRITTEN[manager][0], "the operator's change")
     assert shell.run("env", "INSTANCE_ID=one", "/hook") and shell.read(WRITTEN[manager][0]) == "the operator's change"
     # The hook quotes the text of other scripts.
-    assert run("shellcheck", "--exclude=SC2016", "-", input=seen["hooks"][0], check=False).stdout == ""
+    assert run("shellcheck", "--exclude=SC2016", "-", input=seen["hooks"][1], check=False).stdout == ""

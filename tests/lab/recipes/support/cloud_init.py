@@ -2,6 +2,7 @@
 
 usage: cloud_init.py user-data FILE...           whether each file gives a configuration or a script that can be run; none is run
        cloud_init.py hooks SEED                   the seed's dsmode, and the boot hooks of its vendor-data; none is run
+       cloud_init.py arguments TEXT               the configuration in these kernel arguments
        cloud_init.py network FILE MAC early|late  the card's name and each renderer's files, if its driver loads before or after cloud-init starts
 """
 
@@ -48,7 +49,7 @@ def find_hooks(seed):
         with mock.patch("cloudinit.subp.subp"):
             handlers.walk(user_data.UserDataProcessor(paths).process(Path(seed, "vendor-data").read_bytes()), handlers.walker_callback,
                           {"handlers": known, "data": None, "frequency": settings.PER_INSTANCE, "excluded": []})
-        return {"hooks": [path.read_text() for path in Path(handler.boothook_dir).glob("*")],
+        return {"hooks": [path.read_text() for path in sorted(Path(handler.boothook_dir).glob("*"))],
                 "dsmode": util.load_yaml(Path(seed, "meta-data").read_text()).get("dsmode")}
 
 
@@ -73,4 +74,5 @@ def render(file, mac, driver):
     return result | {"card": get_interfaces_by_mac()[mac]}
 
 
-print(json.dumps({"user-data": judge, "hooks": find_hooks, "network": render}[sys.argv[1]](*sys.argv[2:])))
+JOBS = {"user-data": judge, "hooks": find_hooks, "arguments": util.read_conf_from_cmdline, "network": render}
+print(json.dumps(JOBS[sys.argv[1]](*sys.argv[2:])))
