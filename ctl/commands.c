@@ -46,10 +46,10 @@ static const struct command own_commands[] = {
 		image_commands, image_version_commands, import_commands, init_commands,            \
 		join_commands, key_commands, lease_commands, lease_import_commands,                \
 		loaders_commands, machine_commands, node_commands, object_commands, once_commands, \
-		option_commands, power_commands, profile_commands, pull_commands, push_commands,   \
-		recover_commands, remove_commands, restore_commands, rollout_commands,             \
-		secret_commands, serve_commands, site_commands, status_commands, system_commands,  \
-		top_commands, upgrade_commands, webhook_commands
+		option_commands, power_commands, profile_commands, profile_vars_commands,          \
+		pull_commands, push_commands, recover_commands, remove_commands, restore_commands, \
+		rollout_commands, secret_commands, serve_commands, site_commands, status_commands, \
+		system_commands, top_commands, upgrade_commands, webhook_commands
 typedef const struct command command_group[];
 extern command_group GROUPS;
 static const struct command *const groups[] = {own_commands, GROUPS};
@@ -74,7 +74,7 @@ static const struct {
 	{"group", OBJECT_VERBS},
 	{"host", "list, show, add, adopt, set, rename, remove, power status, power on, "
 		 "power off, power cycle, power login"},
-	{"profile", "list, show, add, set, add-os, remove"},
+	{"profile", "list, show, vars, add, set, add-os, remove"},
 	{"secret", "list, set, remove"},
 	{"lease", "list, show, release, import"},
 	{"validate", ""},
@@ -129,7 +129,7 @@ static const struct command_section sections[] = {
 	{COMMAND_HELP_OPTIONS, "connection",
 		"node, dir, socket, context, endpoint, key, server-key, timeout"},
 	{"serve", "network", "interface, range, gateway, dns, http-port"},
-	{"serve", "boot", "args, no-menu, unattended, var, mirror"},
+	{"serve", "boot", "args, no-menu, unattended, var, var-file, mirror"},
 	{"cluster init", "cluster", "name, dhcp, server-id, service"},
 	{"cluster init", "node",
 		"interface, address, node-name, name-node, data, http-port, tftp-port"},
@@ -137,7 +137,8 @@ static const struct command_section sections[] = {
 	{"cluster set", "lease", "lease, lease-min, lease-max, offer, decline"},
 	{"cluster set", "DNS", "domain, dns, dns-update"},
 	{"cluster set", "boot", "profile, boot, var, menu-timeout, menu-default"},
-	{"cluster set", "failover", "service, service-mac, http-takeover, mclt, reserve, known-percent"},
+	{"cluster set", "failover",
+		"service, service-mac, http-takeover, mclt, reserve, known-percent"},
 	{"cluster set", "server",
 		"syslog, nfs, boot-interface-only, firewall-check, tftp-blksize, https, https-port, "
 		"api, api-port"},
@@ -146,7 +147,9 @@ static const struct command_section sections[] = {
 	{GROUP, "membership", "match, order"},
 	{HOST, "identity", "mac, uuid, client-id, circuit, remote-id"},
 	{HOST, "host", "ip, hostname, group, bmc"},
-	{SUBNET ", " GROUP ", " HOST, "boot", "profile, boot, var, more-args, https-boot"},
+	{"host set", "membership", "add-group, remove-group"},
+	{SUBNET ", " GROUP ", " HOST, "boot",
+		"profile, boot, var, var-file, more-args, https-boot"},
 	{SUBNET ", " GROUP ", " HOST, "installation",
 		"vlan, addressing, default-route, bond, locked"},
 	{SUBNET ", " GROUP ", " HOST, "DHCP",
@@ -156,14 +159,14 @@ static const struct command_section sections[] = {
 		"title, image, kernel, initrd, args, iso, disk-image, mirror, local, uki, memory-mib"},
 	{PROFILE, "diskless", "root, in-memory, by"},
 	{PROFILE, "installation", "ends, erases, time-limit"},
-	{PROFILE, "template", "template, seed, var, accepts, secrets-by"},
+	{PROFILE, "template", "template, seed, var, var-file, accepts, secrets-by"},
 	{PROFILE, "loader",
 		"loader, next-server, server-name, chain, shim, own-ipxe, script, grub-script, "
 		"pxelinux-script"},
 	{PROFILE, "menu",
 		"menu, menu-prompt, menu-timeout, menu-broadcast, menu-multicast, menu-item"},
 	{"profile add-os", "system", "image, recipe, mirror, list"},
-	{"profile add-os", "answer", "ask, answers, preseed, var, secret"},
+	{"profile add-os", "answer", "ask, answers, preseed, var, var-file, secret"},
 	{"profile add-os", "boot", "args, chain, by, drivers"},
 	{"boot once", "power", "power-cycle, wake, boot-mode"},
 	{"boot once", "rollout", "batch, canary, max-failures, skip-locked, again"},
@@ -189,6 +192,7 @@ static const struct {
 	{"version", NULL, CTL_JSON_OWN},
 	{"cluster", "info", CTL_JSON_OWN},
 	{"cluster", "ca", CTL_JSON_OWN},
+	{"profile", "vars", CTL_JSON_OWN},
 	{"boot", "history", CTL_JSON_OWN},
 	{"boot", "log", CTL_JSON_OWN},
 	{"boot", "explain", CTL_JSON_OWN},

@@ -1,4 +1,5 @@
 /* pxectl: parses the command line and runs the command. */
+#include "ctl/cli/var_file.h"
 #include "ctl/client/client.h"
 #include "ctl/commands.h"
 #include "proto/base/arena.h"
@@ -60,6 +61,8 @@ int main(int argc, char **argv)
 	opened = ctl_report_open(&ctl, in.help ? CTL_JSON_OWN : commands_json(in.command));
 	if (result == CTL_OK)
 		result = opened;
+	if (result == CTL_OK && !in.help)
+		result = var_file_expand(&ctl, &in, &arguments);
 	if (result == CTL_OK && in.help)
 		commands_help(&ctl, in.args[0], in.command);
 	else if (result == CTL_OK)

@@ -1,6 +1,10 @@
 /* The options of a command: its own, and one for each field of its object. */
 #include "ctl/cli/command.h"
 
+#include "ctl/cli/var_file.h"
+
+#include <string.h>
+
 const struct command_option command_globals[] = {
 	{"output", "FORMAT", false, "table, wide, json (stable field names) or name"},
 	{"report", "FILE", false,
@@ -90,8 +94,14 @@ bool command_option_at(
 	if (command == NULL || command->fields == OF(SETTINGS))
 		return false;
 	while ((field = field_next(command->fields, field)) != NULL) {
-		if (field->option != NULL && before++ == index) {
+		if (field->option == NULL)
+			continue;
+		if (before++ == index) {
 			*ret_option = option_of(field);
+			return true;
+		}
+		if (strcmp(field->option, "var") == 0 && before++ == index) {
+			*ret_option = (struct command_option)VAR_FILE_ROW;
 			return true;
 		}
 	}

@@ -15,6 +15,35 @@ static const char *const destructive[] = {"remove", "revoke", "release", "gc", "
 	"rotate-key", "force", "yes", "prune", "replace", "partial", "keep", "new", "end-old",
 	"power-cycle"};
 
+#define TO_INSTALL "to install a host, which erases its disk, run: pxectl boot once HOST PROFILE"
+
+/* Words that other tools have for jobs on a host. */
+static const struct {
+	const char *word, *advice;
+} jobs[] = {
+	{"install", TO_INSTALL},
+	{"reinstall", TO_INSTALL},
+	{"deploy", TO_INSTALL},
+	{"provision", TO_INSTALL},
+	{"reimage", TO_INSTALL},
+	{"rebuild", TO_INSTALL},
+	{"lock", "to protect a host's disks, run: pxectl host set HOST --locked yes"},
+	{"unlock", "to allow installations again, run: pxectl host set HOST --locked no"},
+	{"reboot", "to restart a host through its BMC, run: pxectl host power cycle HOST"},
+};
+
+/* `noun` is NULL if the word was typed in its place. Returns NULL if the word is no job. */
+static const char *advice_for(const char *noun, const char *word)
+{
+	if (noun != NULL && strcmp(noun, "host") != 0 && strcmp(noun, "machine") != 0 &&
+		strcmp(noun, "boot") != 0)
+		return NULL;
+	for (size_t i = 0; i < ARRAY_COUNT(jobs); i++)
+		if (strcmp(word, jobs[i].word) == 0)
+			return jobs[i].advice;
+	return NULL;
+}
+
 /* NULL if the nearest candidate is destructive: the second best is unlikely to be meant. */
 static const char *nearest_harmless(const char *word, const char *const *candidates, size_t count)
 {
@@ -29,9 +58,11 @@ static const char *nearest_harmless(const char *word, const char *const *candida
 
 int command_unknown_noun(const struct ctl *ctl, const struct command_table *table, const char *word)
 {
-	const char *nouns[WORDS_MAX], *nearest;
+	const char *nouns[WORDS_MAX], *nearest, *advice = advice_for(NULL, word);
 	size_t count = 0;
 
+	if (advice != NULL)
+		return ctl_fail(ctl, CTL_USAGE, "unknown command '%s'; %s", word, advice);
 	for (size_t i = 0; i < table->count && count < WORDS_MAX; i++) {
 		/* The commands of a noun stand together. */
 		if (i == 0 || strcmp(table->commands[i].noun, table->commands[i - 1].noun) != 0)
@@ -47,9 +78,11 @@ int command_unknown_noun(const struct ctl *ctl, const struct command_table *tabl
 int command_unknown_verb(const struct ctl *ctl, const struct command_table *table, const char *noun,
 	const char *word)
 {
-	const char *verbs[WORDS_MAX], *nearest;
+	const char *verbs[WORDS_MAX], *nearest, *advice = advice_for(noun, word);
 	size_t count = 0;
 
+	if (advice != NULL)
+		return ctl_fail(ctl, CTL_USAGE, "unknown command '%s %s'; %s", noun, word, advice);
 	for (size_t i = 0; i < table->count && count < WORDS_MAX; i++)
 		if (strcmp(table->commands[i].noun, noun) == 0)
 			verbs[count++] = table->commands[i].verb;

@@ -1,6 +1,7 @@
 /* profile add-os: a profile that boots or installs the operating system in an image. */
 #include "ctl/cli/command.h"
 #include "ctl/cli/ctl_report.h"
+#include "ctl/cli/var_file.h"
 #include "ctl/client/client.h"
 #include "ctl/client/usual.h"
 #include "ctl/image/named/named.h"
@@ -339,6 +340,7 @@ static int put_profile(struct add_os *add)
 	object_notes_print(add->ctl, &add->profile->base,
 		(struct object_notes){.is_local = true,
 			.ignored = WARNING_BIT(WARNING_ISO_LIMITS) |
+				   WARNING_BIT(WARNING_VARIABLE_UNUSED) |
 				   WARNING_BIT(WARNING_REPORT_MISSING)});
 	recipe_notes(&add->job, add->profile);
 	return CTL_OK;
@@ -460,6 +462,7 @@ static const struct command_option add_os_options[] = {
 	{"preseed", "FILE", false, "same as --answers"},
 	{"args", "TEXT", false, "additional kernel arguments"},
 	{"var", "NAME=VALUE", true, "variable for the answer file; --list shows them"},
+	VAR_FILE_ROW,
 	{"secret", "NAME", true,
 		"take this variable, such as root_password_hash, from the secret of the same name; "
 		"the answer file is then delivered only to the machine being installed"},

@@ -6,6 +6,7 @@
 #include "ctl/client/select.h"
 #include "ctl/client/usual.h"
 #include "ctl/object/edit.h"
+#include "ctl/object/list_change.h"
 #include "ctl/object/object_notes.h"
 #include "ctl/object/objects.h"
 #include "proto/base/array.h"
@@ -37,6 +38,7 @@ struct set {
 	struct select_names names;
 	struct part *parts; /* one for each name */
 	Pxe__Command **commands;
+	struct list_change_notes dropped;
 	ProtobufCMessage *first_before; /* a copy of the first host as it was read */
 	uint64_t revision;              /* after the change */
 	size_t refused; /* 1 + index of the host that the cluster refused; 0: none */
@@ -81,11 +83,15 @@ static int edit_host(struct set *set, const char *name, struct part *ret_part)
 	}
 	if (set->first_before == NULL)
 		set->first_before = msg_copy(&host->base);
+	ProtobufCMessage *before = msg_copy(&host->base);
+
 	result = edit_object(set->ctl, set->in, &host->base);
 	if (objects_wants_auto_ip(KIND(HOST), set->in)) {
 		edit_set_bytes(&host->ip, NULL, 0);
 		edit_clear_bytes(&host->more_ip, &host->n_more_ip);
 	}
+	list_change_compare(&set->dropped, set->in, before, &host->base);
+	protobuf_c_message_free_unpacked(before, NULL);
 	*ret_part = (struct part){.command = PXE__COMMAND__INIT, .put = PXE__PUT__INIT};
 	ret_part->put.precondition = PXE__PRECONDITION__PUT_UPDATE;
 	ret_part->put.choose_ip = objects_wants_auto_ip(KIND(HOST), set->in);
@@ -191,6 +197,7 @@ static int print_outcome(const struct set *set, int result)
 	snprintf(count, sizeof count, "%zu", set->names.count);
 	result = objects_print_done(set->ctl, count, set->names.count == 1 ? "host" : "hosts",
 		"changed", set->revision, select_names_text(&set->names, names));
+	list_change_print(set->ctl, &set->dropped);
 	/* All hosts got the same settings, and only a single host can have got an address. */
 	object_notes_print(set->ctl, &set->parts[0].put.host->base,
 		(struct object_notes){.before = set->first_before,
@@ -222,6 +229,7 @@ static int set_once(struct ctl *ctl, const struct invocation *in, bool is_last, 
 			result = print_outcome(&set, result);
 	}
 	protobuf_c_message_free_unpacked(set.first_before, NULL);
+	list_change_fini(&set.dropped);
 	free(set.commands);
 	free(set.parts);
 	select_names_fini(&set.names);
@@ -242,13 +250,19 @@ static int cmd_host_set(struct ctl *ctl, const struct invocation *in)
 	return result;
 }
 
+static const struct command_option options[] = {
+	{"add-group", "GROUP,GROUP", true, "join these groups, and stay in the others"},
+	{"remove-group", "GROUP,GROUP", true, "leave these groups, and stay in the others"},
+};
+
 const struct command host_set_commands[] = {
 	{"host", "set", "NAME ...", 1, COMMAND_ARGS_MAX,
 		"change the given settings, keep all others",
 		SELECT_MATCHING_HELP
-		" Several hosts are changed in one step: all of them, or none.",
+		" Several hosts are changed in one step: all of them, or none. An option that takes a list, such as --group, replaces the whole list.",
 		"  pxectl host set n07 --ip 10.20.0.117\n"
+		"  pxectl host set n07 --add-group gpu\n"
 		"  pxectl host set 'n[01-16]' --profile debian12",
-		FIELDS(OF(HOST)), cmd_host_set},
+		options, ARRAY_COUNT(options), OF(HOST), NULL, cmd_host_set},
 	{0},
 };

@@ -286,6 +286,7 @@ const struct command cluster_set_commands[] = {
 		NULL,
 		"  pxectl cluster set mclt=5m reserve=30%\n"
 		"  pxectl cluster set dhcp=off\n"
+		"  pxectl cluster set var-file.ssh_key=key.pub\n"
 		"  pxectl cluster set service=10.20.0.5,2001:db8:20::5\n"
 		"  pxectl cluster set option.ntp-servers=10.20.0.2 quirk.rapid-commit=yes",
 		FIELDS(OF(SETTINGS)), cmd_cluster_set},

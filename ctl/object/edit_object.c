@@ -2,6 +2,7 @@
 #include "ctl/object/edit.h"
 
 #include "ctl/object/edit_iso.h"
+#include "ctl/object/list_change.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
@@ -123,6 +124,8 @@ int edit_object(struct ctl *ctl, const struct invocation *in, ProtobufCMessage *
 	if (of == OF(HOST) && command_text(in, "mac") != NULL)
 		msg_cards_clear_marks((Pxe__Host *)(void *)object);
 	result = edit_fields(ctl, in, object);
+	if (result == CTL_OK && of == OF(HOST))
+		result = list_change_groups(ctl, in, (Pxe__Host *)(void *)object);
 	if (result == CTL_OK && of == OF(POOL) &&
 		(pool->subnet[0] == '\0' || pool->first_ip.len == 0)) {
 		return ctl_fail(

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/object/objects.h"
+#include "ctl/object/script_syntax.h"
 #include "proto/base/text.h"
 #include "proto/rule/field/rule.h"
 
@@ -96,6 +97,7 @@ void object_notes_print(struct ctl *ctl, const ProtobufCMessage *object, struct 
 		check.image = find_image;
 	}
 	warning_check(&check, object);
+	script_syntax_check(&check, object);
 }
 
 void object_notes_of_refused_subnet(struct ctl *ctl, const Pxe__Subnet *subnet)

@@ -8,6 +8,7 @@
 #include "ctl/client/usual.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/free_ip.h"
+#include "ctl/object/list_change.h"
 #include "ctl/object/object_notes.h"
 #include "ctl/object/object_show.h"
 #include "proto/base/array.h"
@@ -247,6 +248,16 @@ static void fetch_ip(struct ctl *ctl, Pxe__Host *host)
 		edit_set_bytes(&host->ip, list->hosts[0]->ip.data, list->hosts[0]->ip.len);
 }
 
+static void note_dropped(const struct ctl *ctl, const struct invocation *in,
+	const ProtobufCMessage *before, const ProtobufCMessage *after)
+{
+	struct list_change_notes notes = {0};
+
+	list_change_compare(&notes, in, before, after);
+	list_change_print(ctl, &notes);
+	list_change_fini(&notes);
+}
+
 /* `before` NULL: the object was added. */
 static int print_put(struct ctl *ctl, const struct invocation *in, const ProtobufCMessage *before,
 	ProtobufCMessage *object, const struct client_done *outcome)
@@ -261,6 +272,8 @@ static int print_put(struct ctl *ctl, const struct invocation *in, const Protobu
 	summary(kind, object, outcome->detail, text, sizeof text);
 	result = objects_print_done(ctl, kind->noun, kind_object_name(object),
 		before == NULL ? "added" : "changed", outcome->revision, text);
+	if (before != NULL)
+		note_dropped(ctl, in, before, object);
 	if (result == CTL_OK)
 		object_notes_print(ctl, object,
 			(struct object_notes){.before = before,

@@ -1,6 +1,7 @@
 /* serve: a single node in the foreground. cluster adopt: that node becomes the system's service. */
 #include "ctl/cli/ctl_report.h"
 #include "ctl/cli/directory.h"
+#include "ctl/cli/var_file.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/node_setup.h"
 #include "ctl/image/media/temp_tree.h"
@@ -277,6 +278,7 @@ static const struct command_option serve_options[] = {
 	{"unattended", NULL, false,
 		"add a menu item for each installer that erases a disk without asking"},
 	{"var", "NAME=VALUE", true, "variable for answer files and kernel arguments"},
+	VAR_FILE_ROW,
 	NAMED_MIRROR_OPTION,
 	{"data", "DIR", false, "keep the node's state in this directory for the next run"},
 	{"name", "NAME", false, "name of the cluster, in the first run (default pxe)"},

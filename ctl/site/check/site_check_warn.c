@@ -2,6 +2,7 @@
  * see the file and the rest of the cluster together. */
 #include "ctl/site/check/site_check.h"
 
+#include "ctl/object/script_syntax.h"
 #include "ctl/site/plan/site_plan.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -177,6 +178,7 @@ void site_check_warnings(struct site_view *view)
 					!site_plan_differs(check.before, object->message))))
 			check.ignored |= WARNING_BIT(WARNING_VARIABLE_UNSET);
 		warning_check(&check, lookups.message);
+		script_syntax_check(&check, lookups.message);
 	}
 	config_fini(&lookups.config);
 	if (lookups.have != NULL)

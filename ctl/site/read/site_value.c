@@ -2,6 +2,7 @@
  * be files. */
 #include "ctl/site/read/site_impl.h"
 
+#include "ctl/site/read/site_var_file.h"
 #include "proto/base/array.h"
 #include "proto/rule/profile/system_name.h"
 #include "proto/value/value.h"
@@ -156,6 +157,7 @@ void site_read_values(struct site *site, struct site_object *object, const struc
 		.elsewhere = read_elsewhere,
 		.ctx = &reading};
 
+	site_var_file_expand(site, map);
 	value_read_keys(&in, map);
 	object->ip_auto = in.ip_auto;
 }

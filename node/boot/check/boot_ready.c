@@ -353,6 +353,16 @@ static bool run(bool (*check)(struct ready *ready, char *ret_error), const struc
 	return is_good;
 }
 
+void boot_ready_visit(const struct model *model, const char *host, const char *profile,
+	void (*visit)(void *ctx, const struct boot_vars *vars), void *ctx)
+{
+	struct ready *ready = ready_new(model, (struct boot_lists){0}, host, profile);
+
+	if (ready != NULL)
+		visit(ctx, &ready->work.vars);
+	free(ready);
+}
+
 bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
 {

@@ -27,6 +27,11 @@ bool boot_ready_warn(const struct model *model, struct boot_lists lists, const c
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);
 
+struct boot_vars;
+/* Calls `visit` with the values that these checks assume, if the host would boot the profile. */
+void boot_ready_visit(const struct model *model, const char *host, const char *profile,
+	void (*visit)(void *ctx, const struct boot_vars *vars), void *ctx);
+
 /* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
 const char *boot_ready_netboot(const struct model *model, const char *host);
 /* The profile that may have started the system that runs after the installation `once`: one that the

@@ -3,6 +3,7 @@
 #include "node/boot/installed/first_boot_bytes.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/rule/variable/first_boot_flaw.h"
 #include "proto/template/template_filter.h"
 
 #include <string.h>
@@ -34,12 +35,9 @@ static const char service[] =
 /* The kernel would not find the interpreter after a byte order mark or an empty line, or with a CR. */
 static char *executable_text(const char *script)
 {
-	static const char mark[] = "\xef\xbb\xbf";
 	struct strbuf out = {0};
 
-	if (strncmp(script, mark, strlen(mark)) == 0)
-		script += strlen(mark);
-	script += strspn(script, " \t\r\n");
+	script = first_boot_start(script);
 	if (strncmp(script, "#!", 2) != 0)
 		strbuf_add(&out, "#!/bin/sh\n");
 	/* The shell's $(cat FILE) leaves the CR of the last line. */

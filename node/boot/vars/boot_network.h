@@ -5,9 +5,7 @@
 
 #include "node/boot/installed/network.h"
 #include "node/boot/vars/boot_vars.h"
-
-/* A variable. If it is true, the settings are neither written nor demanded of the profile. */
-#define BOOT_NETWORK_OWN "own_network"
+#include "proto/rule/variable/own_network.h"
 
 /* Is the host bonded, or has one of its subnets a setting for installed systems? This is cheap, and
  * false if BOOT_NETWORK_OWN is set. */

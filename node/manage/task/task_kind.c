@@ -71,6 +71,8 @@ static const struct task_kind kinds[] = {
 		HOSTS,
 		OPTION("profile", TASK_TEXT, "profile", "their profile, or none"),
 		OPTION("groups", TASK_LIST, "group", "replaces their groups; or none"),
+		OPTION("add_groups", TASK_LIST, "add-group", "groups to add to theirs"),
+		OPTION("remove_groups", TASK_LIST, "remove-group", "groups to remove from theirs"),
 		OPTION("vars", TASK_MAP, "var", "variables to set; an empty value removes one"),
 		OPTION("locked", TASK_TEXT, "locked", "yes or no"),
 		OPTION("more_args", TASK_TEXT, "more-args", "additional kernel arguments, or none")}},

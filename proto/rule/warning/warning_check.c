@@ -222,6 +222,7 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 	check_lease_times(check, object);
 	check_credentials(check, object);
 	check_literal_secrets(check, object);
+	warning_check_first_boot(check, object);
 	warning_check_more_args(check, object);
 	if (warning_is_wanted(check, WARNING_LETTER_CASE)) {
 		check_variable_case(check, object);
@@ -232,7 +233,10 @@ void warning_check(const struct warning_check *check, const ProtobufCMessage *ob
 	case KIND(SUBNET): warning_check_subnet(check, record); break;
 	case KIND(POOL): warning_check_pool(check, record); break;
 	case KIND(HOST): warning_check_host(check, record); break;
-	case KIND(PROFILE): warning_check_profile(check, record); break;
+	case KIND(PROFILE):
+		warning_check_profile(check, record);
+		warning_check_unused(check, record);
+		break;
 	case KIND(SETTINGS): warning_check_settings(check, record); break;
 	default: break;
 	}

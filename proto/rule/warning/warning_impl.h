@@ -37,6 +37,10 @@ void warning_check_args(const struct warning_check *check, const Pxe__Profile *p
 void warning_check_more_args(const struct warning_check *check, const ProtobufCMessage *object);
 /* warning_profile.c */
 void warning_check_profile(const struct warning_check *check, const Pxe__Profile *profile);
+/* warning_values.c */
+bool warning_is_changed(const struct warning_check *check, const Pxe__Variable *variable);
+void warning_check_first_boot(const struct warning_check *check, const ProtobufCMessage *object);
+void warning_check_unused(const struct warning_check *check, const Pxe__Profile *profile);
 /* warning_vars.c: the templates of the profile use only variables that some scope sets. */
 void warning_check_unset(const struct warning_check *check, const Pxe__Profile *profile);
 

@@ -72,6 +72,7 @@ TOUR = [
     ("profile set tiny --args quiet", CHANGE),
     ("profile list", "profiles"),
     ("profile show tiny", "name templates"),
+    ("profile vars tiny", "vars"),
     ("profile add-os --list", "recipes"),
     ("profile add-os os --image tiny", REPORT, 6),
     ("secret set pw --file {dir}/password", CHANGE),

@@ -98,7 +98,8 @@ def boot(client, disk, end, qemu=()):
 def test_only_the_installed_system_obeys_the_seed_and_it_removes_the_label(node, client, tmp_path):
     image, disk = run(ROOT / "tests/cloud-image", timeout=3600).stdout.strip(), tmp_path / "disk"
     (tmp_path / "user-data").write_text(USER_DATA)
-    seed = seed_of(node, client, image, "--template", f"user-data={tmp_path}/user-data", "--var", "first_boot=echo RAN-first_boot >/dev/ttyS0; reboot")
+    seed = seed_of(node, client, image, "--template", f"user-data={tmp_path}/user-data",
+                   "--var", "first_boot=echo RAN-first_boot >/dev/ttyS0; reboot")
     run("truncate", "-s", "1200M", disk)
     code, output = outcome(start_agent(client, seed, disk), timeout=BOOT_S)
     assert code == 0, output

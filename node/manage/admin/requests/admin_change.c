@@ -4,6 +4,7 @@
 #include "node/boot/boot_erases.h"
 #include "node/boot/boot_memory.h"
 #include "node/boot/check/boot_ready.h"
+#include "node/boot/check/boot_review.h"
 #include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
@@ -334,6 +335,16 @@ void admin_change_warn_of_arming(
 	warn_of_variables(admin, once, check);
 }
 
+static void review_arming(
+	const struct model *model, const Pxe__BootOnce *once, const struct warning_check *check)
+{
+	struct boot_review review = {0};
+
+	if (model_arming_of(model, once) == MODEL_ARMING_ARMS)
+		boot_review_host(&review, model, once->host, once->profile, check);
+	boot_review_fini(&review);
+}
+
 static char *warnings_of(
 	const struct admin *admin, const struct admin_client *client, const Pxe__Command *command)
 {
@@ -345,6 +356,7 @@ static char *warnings_of(
 		warn_of_serial(model, command->boot_once, &check);
 		warn_of_memory(admin, command->boot_once, &check);
 		admin_change_warn_of_arming(admin, command->boot_once, &check);
+		review_arming(model, command->boot_once, &check);
 		admin_rollout_warn_of_arming(model, command->boot_once, &check);
 	}
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)

@@ -13,6 +13,7 @@
 #include "node/manage/admin/requests/admin_changes.h"
 
 #include "node/boot/check/boot_ready.h"
+#include "node/boot/check/boot_review.h"
 #include "node/log/log.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
@@ -247,6 +248,8 @@ static void report_variables(const struct admin_changes *all, struct admin_warni
 	const struct admin *admin = all->pending->admin;
 	const struct model *model = admin_model(admin);
 	struct warning_check check = admin_warn_into(warnings);
+	struct boot_review review = {0};
+	bool has_warned = false;
 
 	check.ignored |= WARNING_BIT(WARNING_SSH_KEY_MISSING);
 	for (size_t i = 0; all->refused == 0 && i < all->request->n_commands; i++) {
@@ -255,10 +258,13 @@ static void report_variables(const struct admin_changes *all, struct admin_warni
 						? model_once(model, command->boot_once->host)
 						: NULL;
 
-		if (once_is_open(once) && boot_ready_warn(model, admin->config.lists, once->host,
-						  once->profile, &check))
-			return;
+		if (!once_is_open(once))
+			continue;
+		boot_review_host(&review, model, once->host, once->profile, &check);
+		has_warned = has_warned || boot_ready_warn(model, admin->config.lists, once->host,
+						   once->profile, &check);
 	}
+	boot_review_fini(&review);
 }
 
 static void answer(struct admin_changes *all)

@@ -2,6 +2,7 @@
 #ifndef NODE_MANAGE_ADMIN_REQUESTS_ADMIN_ROLLOUT_H
 #define NODE_MANAGE_ADMIN_REQUESTS_ADMIN_ROLLOUT_H
 
+#include "node/boot/check/boot_review.h"
 #include "node/manage/admin/server/admin_impl.h"
 
 /* ---- admin_rollout.c */
@@ -26,6 +27,7 @@ void admin_change_warn_of_arming(
 struct admin_plan {
 	Pxe__RolloutStart *start;
 	Pxe__RolloutPlan *plan;
+	struct boot_review review;
 	uint32_t started, batch_end,
 		batch; /* hosts that were checked, and where that is in the batches */
 	Pxe__RolloutCheck *first_problem; /* in `plan` */

@@ -39,6 +39,7 @@ void admin_plan_init(
 
 void admin_plan_fini(struct admin_plan *plan)
 {
+	boot_review_fini(&plan->review);
 	pxe__rollout_start__free_unpacked(plan->start, NULL);
 	pxe__rollout_add__free_unpacked(plan->planned, NULL);
 	pxe__rollout_plan__free_unpacked(plan->plan, NULL);
@@ -239,6 +240,7 @@ static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, c
 	warn_of_loader(plan, admin, host);
 	warn_of_memory(plan, admin, host);
 	admin_change_warn_of_arming(admin, &once, &check);
+	boot_review_host(&plan->review, admin_model(admin), host, once.profile, &check);
 }
 
 static void add_warnings(const struct admin_plan *plan)

@@ -17,10 +17,12 @@ const UPGRADE_REMEDY = "The upgrade waits until each such host has a MAC address
 /** The same for the kinds of warning whose own remedy is a command.
  * @type {Record<string, string>} */
 const KIND_REMEDIES = {
+	dns_missing: "Open the subnet under Subnets, and set its DNS servers.",
 	erasing_profile:
 		"To install once, set the profile to local, then select the hosts under Machines and choose Reinstall.",
 	lock_uncovered: "Open the profile, and set Erases to yes or no.",
 	file_missing: "Open the profile, and choose one of the image's files.",
+	first_boot_invalid: "Paste the text of a working script as the value of first_boot.",
 	image_lost: "Under Images, choose Upload an image, and upload it again with the same name.",
 	image_missing: "Add the image under Images, or choose another one in the profile.",
 	ip6_service_missing:
@@ -28,6 +30,7 @@ const KIND_REMEDIES = {
 	iso_limits:
 		"For a distribution's installer or live system, upload its ISO under Images and choose Make a profile.",
 	kernel_is_iso: "Open the profile, and move the path from Kernel to ISO.",
+	list_replaced: "To keep a value, list it too.",
 	loader_missing: "Choose Add boot loaders under Images, or correct the boot loaders of the profile.",
 	memory_short: "If it has more memory now, choose Reinstall with the profile inspect first.",
 	pool: POOL_REMEDY,
@@ -45,6 +48,7 @@ const KIND_REMEDIES = {
 	variable_undeclared:
 		"Unless the variable has a meaning of your own, correct it, or make the profile again under Images.",
 	variable_unset: "Add it under Variables of the profile, or of a host, group or subnet.",
+	variable_unused: "Unless another tool reads the variable, correct its name or remove it.",
 };
 
 const BMC_REMEDY = "Select the host under Machines, and set its BMC with BMC login.";

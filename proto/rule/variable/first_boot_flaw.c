@@ -1,0 +1,96 @@
+#include "proto/rule/variable/first_boot_flaw.h"
+
+#include "proto/base/remedy.h"
+
+#include <fnmatch.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#define BLANKS     " \t\r\n"
+#define LINE_BYTES 256
+#define FROM_FILE                                                                                  \
+	REMEDY "Give the script itself: --var-file first_boot=FILE, or {file: FILE} in a site file"
+#define PATTERNS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static bool matches(const char *text, const char *const *patterns)
+{
+	for (; *patterns != NULL; patterns++)
+		if (fnmatch(*patterns, text, FNM_CASEFOLD) == 0)
+			return true;
+	return false;
+}
+
+static const char *next_line(const char *line)
+{
+	line += strcspn(line, "\n");
+	return line + strspn(line, BLANKS);
+}
+
+static bool has_command(const char *script)
+{
+	while (*script == '#')
+		script = next_line(script);
+	return *script != '\0';
+}
+
+/* Judges a script of one line by the file that it starts. Overwrites `line`. */
+static const char *command_flaw(char *line)
+{
+	if (matches(line, PATTERNS("$(cat *)", "\"$(cat *)\"", "`cat *`", "$(<*)", "< *")))
+		return "reads a file that the installed system will not have. " FROM_FILE;
+	char *rest;
+	const char *word = strtok_r(line, BLANKS ";", &rest);
+
+	while (word != NULL && matches(word, PATTERNS("sudo", "sh", "bash", "/bin/sh", "/bin/bash",
+						     "python3", "source", ".")))
+		word = strtok_r(NULL, BLANKS ";", &rest);
+	if (word == NULL)
+		return NULL;
+	if (matches(word, PATTERNS("http://*", "https://*")))
+		return "is a URL, which the installed system does not download. " FROM_FILE;
+	if (matches(word, PATTERNS("*[=>(|]*", "/bin/*", "/sbin/*", "/usr/*", "/opt/*", "/snap/*")))
+		return NULL;
+	if (word[0] == '/')
+		return "names a file, which is not copied to the installed system. If the system has "
+		       "that file, put exec before its name. " FROM_FILE;
+	if (matches(word, PATTERNS("*/*", "[@<]*", "*.sh", "*.bash", "*.py", "*.pl", "*.ps1",
+				  "*.txt", "*.yml", "*.yaml")))
+		return "names a file that the installed system will not have. " FROM_FILE;
+	return NULL;
+}
+
+const char *first_boot_start(const char *value)
+{
+	static const char mark[] = "\xef\xbb\xbf";
+
+	if (strncmp(value, mark, strlen(mark)) == 0)
+		value += strlen(mark);
+	return value + strspn(value, BLANKS);
+}
+
+const char *first_boot_flaw(const char *value)
+{
+	const char *script = first_boot_start(value);
+	char line[LINE_BYTES];
+
+	if (value[0] == '\0')
+		return NULL;
+	snprintf(line, sizeof line, "%.*s", (int)strcspn(script, "\r\n"), script);
+	if (matches(line, PATTERNS("#cloud-config*", "# cloud-config", "#include", "## template:*",
+				  "content-type:*", "mime-version:*", "runcmd:*", "packages:*",
+				  "write_files:*")))
+		return "is data for cloud-init, but would be run as a shell script. " REMEDY
+		       "Give it to a disk image's profile with --template user-data=FILE";
+	if (matches(line, PATTERNS("---*", "- *", "{\"*", "variant:*", "<[?]xml*", "%post*",
+				  "@echo *", "#ps1*", "ssh-* AAAA*")))
+		return "is not a shell script, and has no #! line that names an interpreter. " FROM_FILE;
+	if (!has_command(script))
+		return "has no command, perhaps because its line breaks were lost. " FROM_FILE;
+	if (strncmp(line, "#!", 2) == 0)
+		return line[2 + strspn(line + 2, BLANKS)] == '/'
+			       ? NULL
+			       : "has a #! line without an absolute path. " REMEDY
+				 "Write a line such as #!/bin/bash";
+	return *next_line(script) == '\0' ? command_flaw(line) : NULL;
+}

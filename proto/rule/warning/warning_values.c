@@ -1,0 +1,57 @@
+/* Warnings about variables that a change sets, and that will not have the intended effect. */
+#include "proto/rule/warning/warning_impl.h"
+
+#include "proto/rule/profile/profile_job.h"
+#include "proto/rule/variable/first_boot.h"
+#include "proto/rule/variable/first_boot_flaw.h"
+#include "proto/rule/variable/variable_use.h"
+
+#include <string.h>
+
+bool warning_is_changed(const struct warning_check *check, const Pxe__Variable *variable)
+{
+	size_t count;
+	Pxe__Variable *const *old = warning_vars(check->before, &count);
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(old[i]->name, variable->name) == 0)
+			return strcmp(old[i]->value, variable->value) != 0;
+	return true;
+}
+
+void warning_check_first_boot(const struct warning_check *check, const ProtobufCMessage *object)
+{
+	size_t count;
+	Pxe__Variable *const *vars = warning_vars(object, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(vars[i]->name, FIRST_BOOT_SCRIPT) != 0)
+			continue;
+		const char *flaw = first_boot_flaw(vars[i]->value);
+
+		if (flaw != NULL && (check->is_review || warning_is_changed(check, vars[i])))
+			warning_add(check, WARNING_FIRST_BOOT_INVALID, "vars", i,
+				FIRST_BOOT_SCRIPT " %s", flaw);
+	}
+}
+
+/* Only changed variables count, because a profile with its own answers also has its recipe's defaults. */
+void warning_check_unused(const struct warning_check *check, const Pxe__Profile *profile)
+{
+	char hint[VARIABLE_USE_HINT_BYTES];
+	struct text_set used = {0};
+
+	if (!profile_job_of(profile)->installs && profile->erases != PXE__ERASES__ERASES_YES)
+		return;
+	variable_use_add_profile(&used, profile);
+	for (size_t i = 0; i < profile->n_vars; i++) {
+		const char *name = profile->vars[i]->name;
+
+		if (!text_set_has(&used, name) && warning_is_changed(check, profile->vars[i]))
+			warning_add(check, WARNING_VARIABLE_UNUSED, "vars", i,
+				"the profile does not use the variable %s%s. " WARNING_REMEDY
+				"See pxectl profile vars %s",
+				name, variable_use_hint(&used, name, hint), profile->name);
+	}
+	text_set_fini(&used);
+}
