@@ -52,7 +52,7 @@ TABLE = {
     "node/lease/advert": lab("ipv6_adverts ipv6_boot ipv6_networkd"),
     "node/manage/api": ["corpus/api", *lab("api ansible handover netbox page ipv6_operator secret_values warnings scripts")],
     "node/boot": ["corpus/grub", "unit/node/files/content/", *SIM, *BOOTS,
-                  *lab("before_erasing first_boot ssh_keys copied_args "
+                  *lab("before_erasing first_boot ssh_keys copied_args variables seed_partition rack_page "
                        "media_boot isos root config install_scripts rollout_booted installed_files installed_network")],
     "node/keys/cert": lab("https api_limits"),
     "node/link/confine": lab("networks interfaces"),
@@ -90,7 +90,7 @@ TABLE = {
     "ctl/access": lab("keys api. losses"),
     "ctl/backup": ["corpus/backup", *lab("backup nodes golden losses")],
     "ctl/boot": lab("rollout install_states stops seeing power agent. disarm scripts"),
-    "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors json scripts terminal")],
+    "ctl/cli": ["unit/ctl/", *lab("pxectl commands errors json scripts terminal variables list_changes")],
     "ctl/client": lab("pxectl keys operator failover usual_profile"),
     "ctl/cluster": lab("init nodes operator health moved renumber drain readme tutorial"),
     "ctl/dns": lab("dns"),
@@ -98,7 +98,7 @@ TABLE = {
     "ctl/image": ["corpus/pe_", *IMAGES, *lab("names download media isos root. signers windows profile_iso agent. cloud_init installed_files")],
     "ctl/import": ["corpus/import", *lab("import ipv6_import moving lease_files omapi whole_boots")],
     "ctl/lease": lab("lease_files import. dhcp unknown_outcome"),
-    "ctl/object": lab("adopt config commands errors profile_iso other_servers secret_values warnings"),
+    "ctl/object": lab("adopt config commands errors profile_iso other_servers secret_values warnings variables list_changes"),
     "ctl/serve": lab("serve isos"),
     "ctl/site": ["corpus/site", *lab("names own_names netbox site tables ansible refused image_refusals unknown_outcome serials disarm "
                                      "warnings scripts")],

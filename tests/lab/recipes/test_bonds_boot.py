@@ -14,7 +14,7 @@ from bonds import BOOT_S, FIRST_BOOT, BondedServer, add_vlan, run_until, without
 from conftest import ROOT
 from disk_images import add_agent
 from open_vswitch import BondedMachine, Switch
-from walkthrough import Reader, page_text, servers, steps, typed
+from walkthrough import Reader, page_text, save_files, servers, steps, typed
 
 from lab import PREFIX6, checked, run, wait_for
 
@@ -53,12 +53,6 @@ def install(machines, pxectl, rollout):
         done.result()
 
 
-def save_files(directory):
-    """Each fenced block of the page is the file that the sentence before it names."""
-    for name, text in re.findall(r"`([\w.]+)`:\n\n```\w+\n(.*?)```", page_text(PAGE), re.S):
-        (directory / name).write_text(text)
-
-
 @pytest.mark.needs("cloud image")
 @pytest.mark.parametrize("segment", [lambda: servers("pxb")], ids=["netplan"])
 def test_the_page_leads_from_a_spreadsheet_to_bonded_servers_that_ansible_reaches(lab):
@@ -66,11 +60,11 @@ def test_the_page_leads_from_a_spreadsheet_to_bonded_servers_that_ansible_reache
     node = reader.nodes["pxe2"]
     for step in itertools.takewhile(lambda step: " host add " not in step[1], steps("tutorial.md")):
         reader.follow(*step)
-    save_files(node.dir / "home")
+    save_files(PAGE, node.dir / "home")
     rows = list(csv.DictReader((node.dir / "home/rack7.csv").read_text().splitlines()))
     machines = [empty_machine(switch, row["name"], row["mac"].split()) for row in rows]
-    for step in steps(PAGE):
-        if " boot once " in step[1]:
+    for step in steps(PAGE, without="With BMCs"):
+        if " --wait" in step[1]:
             install(machines, lambda *words: typed(node, shlex.join(["pxectl", *words])).stdout, lambda s=step: reader.follow(*s))
         else:
             reader.follow(*step)

@@ -67,9 +67,16 @@ def page_text(name):
     return (ROOT / "deploy" / "docs" / name).read_text()
 
 
-def steps(page):
-    """The prompt, command and output of each example."""
-    return re.findall(r"^    (\w+)\$ +(.*)\n((?:\n?    (?!\w+\$ ).*\n)*)", page_text(page), re.M)
+def save_files(page, directory):
+    """Each fenced block of the page is the file that the sentence before it names."""
+    for name, text in re.findall(r"`([\w.]+)`:\n\n```\w+\n(.*?)```", page_text(page), re.S):
+        (directory / name).write_text(text)
+
+
+def steps(page, without=None):
+    """The prompt, command and output of each example, except in the subsection with the title `without`."""
+    text = re.sub(rf"(?ms)^### {without}\n.*?(?=^##)", "", page_text(page)) if without else page_text(page)
+    return re.findall(r"^    (\w+)\$ +(.*)\n((?:\n?    (?!\w+\$ ).*\n)*)", text, re.M)
 
 
 def typed(node, command):
