@@ -35,7 +35,7 @@ mount_seed() {
 }
 
 copy_seed() {
-	(umask 077 && mkdir -p "$instance/seed" && cp "$mounted"/* "$instance/seed") || return
+	(umask 077 && mkdir -p "$instance/seed" && cp -R "$mounted"/* "$instance/seed") || return
 	# cloud-init looks for a seed before /var is mounted, unless it has only one data source.
 	[ "$(state_mount TARGET)" = / ] ||
 		echo 'datasource_list: [NoCloud]' >/etc/cloud/cloud.cfg.d/99-pxecluster-seed.cfg || return

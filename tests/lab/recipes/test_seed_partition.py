@@ -111,3 +111,39 @@ def test_only_the_installed_system_obeys_the_seed_and_it_removes_the_label(node,
     assert not has_seed(disk)
     ran, console = boot(client, disk, r"Cloud-init .* finished at")
     assert ran == {"bootcmd"} and node.json("host", "show", client.name)["ip"] in console
+
+
+# The system sees only its own disk. This host's kernel may lack FAT, so the seed is ext2, and mount is not given the type.
+IN_SYSTEM = r"""
+disk=$(losetup -P --show -f disk); trap 'losetup -d $disk' EXIT; partx -u $disk
+add_devices() { for name in "" p1 p2; do mknod $1$disk$name b $(tr : ' ' </sys/class/block/${disk#/dev/}$name/dev); done; }
+mount -t tmpfs tmpfs /dev; add_devices ""; mount ${disk}p1 root; cd root
+mkdir -p dev proc run sys usr own var/lib/cloud/instances/one; ln -sfT instances/one var/lib/cloud/instance; ln -sf usr/bin usr/lib usr/lib64 .
+mknod /dev/null c 1 3; mount --bind /dev dev; mount -t proc proc proc; mount -r --bind /sys sys; mount -r --bind /usr usr
+echo 'exec /usr/bin/mount -r "$4" "$5"' >own/mount; echo 'echo "$2"' >own/systemctl; echo >own/sync; chmod +x own/*
+chroot . env PATH=/own:/usr/sbin:/usr/bin sh -c "$1"
+"""
+
+
+def test_the_script_moves_a_seed_by_hand_and_drops_one_that_an_image_has_inherited(tmp_path):
+    disk, seed = tmp_path / "disk", "/var/lib/cloud/seed/nocloud"
+
+    def write_seed(name):
+        (tmp_path / "seed/meta-data").write_text(f"instance-id: {name}\n")
+        run("mkfs.ext2", "-qF", "-L", "CIDATA", "-d", tmp_path / "seed", "-E", f"offset={partition_offsets(disk)[1]}", disk, "4M")
+
+    def in_system(command):
+        return run("unshare", "--mount", "--net", "sh", "-ec", IN_SYSTEM, "sh", command, cwd=tmp_path).stdout
+    script = (ROOT / "node/boot/installed/move-seed.sh").read_text()
+    run("mkdir", tmp_path / "root", tmp_path / "seed")
+    run("truncate", "-s", "16M", disk)
+    run("sfdisk", "-q", "--no-tell-kernel", disk, input="label: gpt\n,8M\n,4M\n")
+    run("mkfs.ext4", "-qF", "-E", f"offset={partition_offsets(disk)[0]}", disk, "8M")
+    for _ in ("the first time", "after a power failure that left the label"):
+        write_seed("one")
+        assert "reboot" not in in_system(script) and not has_seed(disk)
+    assert in_system(f"cat {seed}/meta-data; stat -Lc %a {seed}") == "instance-id: one\n700\n"
+    write_seed("two")
+    assert in_system(script) == "reboot\n" and has_seed(disk)
+    in_system(f"mkdir {seed}")
+    assert in_system(script) == "" and has_seed(disk), "the image's own seed stays"
