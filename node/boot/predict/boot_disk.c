@@ -5,6 +5,8 @@
 #include "proto/rule/machine/hardware.h"
 #include "proto/rule/profile/agent.h"
 #include "store/model/lookup/lookup_erases.h"
+#include "store/model/lookup/lookup_load.h"
+#include "store/model/lookup/lookup_resolve.h"
 
 #include <string.h>
 
@@ -78,6 +80,16 @@ const Pxe__Hardware *boot_disk_inventory(const struct model *model, const Pxe__H
 	return newest;
 }
 
+/* The step that chooses the disk also requests the permit. A section may leave it out for this host. */
+static bool skips_disk_step(
+	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	struct model_levels levels;
+
+	(void)model_resolve(model, &(struct resolve_query){.host = host}, &levels);
+	return model_asks_permit(&levels, profile) != erasing_permit_forecast(profile);
+}
+
 static void predict(const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile,
 	const Pxe__Hardware *hardware, struct boot_disk *ret)
 {
@@ -91,7 +103,7 @@ static void predict(const struct model *model, const Pxe__Host *host, const Pxe_
 			"profile %s is a menu with an item that erases a disk. To see which disk, "
 			"use that item's profile",
 			profile->name);
-	else if (!find_installer(profile, &installer))
+	else if (!find_installer(profile, &installer) || skips_disk_step(model, host, profile))
 		boot_disk_set(ret, BOOT_DISK_UNKNOWN,
 			"profile %s has custom answers or those of an earlier release. Read them to "
 			"see which disk they erase: " REMEDY "pxectl profile show %s",

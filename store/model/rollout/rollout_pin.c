@@ -46,7 +46,10 @@ const Pxe__Profile *rollout_profile_now(const struct model *model, const Pxe__Ro
 bool rollout_try_asks_permit(
 	const struct model *model, const Pxe__Rollout *rollout, const Pxe__Once *once)
 {
-	return model_rollout_is_unpinned(model, rollout->number)
+	/* Even a pinned profile may ask on some hosts only. */
+	return model_rollout_is_unpinned(model, rollout->number) ||
+			       (once != NULL && once->last_try != NULL &&
+				       state_level_is(model, STATE_LEVEL_RESOLVED))
 		       ? once_last_try(once).asks_permit == PXE__TOGGLE__TOGGLE_YES
 		       : rollout->asks_permit;
 }

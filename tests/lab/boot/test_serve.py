@@ -112,6 +112,7 @@ def test_an_unattended_installation_is_a_separate_item(host, router, client, tmp
         assert not re.search(r"pxectl [a-z]|--ask|--replace", server.messages()), server.messages()
         assert not FOREIGN.search(server.messages().split("  commands:")[0]), server.messages()
         wait_for("the answers of the chosen item", lambda: "admin7" in get(client, host, f"/t/{client.mac}/user-data"))
+        assert get(client, host, f"/phone-home/{client.mac}?status=permit&for=ubuntu-unattended&macs={client.mac}") == "granted\n"
     with serving(host, *words):
         assert menu(client, host) == ["Local disk", f"ubuntu.iso - {TITLE}"]
 

@@ -57,6 +57,21 @@ def test_an_installer_that_the_machine_has_chosen_gets_a_permit_until_its_profil
 
 
 @full
+def test_without_dhcp_and_hosts_an_unidentified_machine_is_installed(lab, tmp_path):
+    node = lab.nodes[0]
+    (script := tmp_path / "script").write_text("#!ipxe\necho installer\n")
+    node.pxectl("profile", "add", "install", "--script", script, "--erases", "yes")
+    node.pxectl("cluster", "set", "dhcp=off", "profile=install", "--yes")
+
+    def get(path):
+        return node.exec("curl", "-s", "--noproxy", "*", f"http://{node.ip}/{path}").stdout
+    assert "installer" in get("boot.ipxe")
+    assert get(permit := "phone-home/52-54-00-aa-00-01?status=permit&for=install") == "granted\n"
+    node.pxectl("cluster", "set", "profile=local")
+    assert get(permit).startswith("refused")
+
+
+@full
 def test_the_second_port_of_a_host_is_not_installed_as_an_unknown_machine(room):  # noqa: F811
     first = room.host("mac")
     identities.by_uuid(first)

@@ -275,6 +275,12 @@ static void test_only_known_answers_are_predicted(void **state)
 	edit_set_text(
 		template_named("preseed.cfg"), "# no one_disk\nd-i partman/confirm boolean true\n");
 	expect("unknown: profile os has custom answers");
+	edit_set_text(template_named("preseed.cfg"), "{{^vars.raid}}one_disk{{/vars.raid}}\n");
+	expect("refused: 2 non-removable disks");
+	edit_set_text(template_named("preseed.cfg"), "{{#vars.plain}}one_disk{{/vars.plain}}\n");
+	expect("unknown: profile os has custom answers");
+	edit_set_text(template_named("preseed.cfg"), "{{^hw.serial}}one_disk{{/hw.serial}}\n");
+	expect("unknown: profile os has custom answers");
 	edit_set_text(template_named("preseed.cfg"), "pxe_disk=sdb; one_disk\n");
 	expect("unknown: profile os has custom answers");
 	use_recipe("debian"); /* with the install.sh of 0.3.0, which has no rules */
