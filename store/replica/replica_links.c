@@ -10,6 +10,7 @@
  * sound again below half of either. */
 #define LINKS_LOSSY_SEGMENTS 8.0
 #define LINKS_LOSSY_SHARE    0.1
+#define LINKS_BUSY_SCALE     3 /* a port that downloads have filled loses packets without a fault */
 
 bool replica_links_hear(const struct replica *r, const struct replica_member *member)
 {
@@ -23,7 +24,9 @@ static void links_measure_loss(struct replica *r, struct replica_member *member)
 	struct replica_link *link = &member->link;
 	struct transport_link now = transport_get_link(r->transport, member->id);
 	bool is_live = member->heard && r->now_ms - member->heard_ms < REPLICA_DEAD_MS;
-	double scale = link->is_lossy ? 0.5 : 1;
+	bool is_busy =
+		r->status.capacity_bytes_per_s != 0 || member->status.capacity_bytes_per_s != 0;
+	double scale = link->is_lossy ? 0.5 : is_busy ? LINKS_BUSY_SCALE : 1;
 
 	link->sent *= LINKS_DECAY;
 	link->retransmitted *= LINKS_DECAY;

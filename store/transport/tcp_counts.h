@@ -10,6 +10,9 @@
 
 struct tcp_counts {
 	uint32_t sent, retransmitted; /* segments with data */
+	uint64_t acked_bytes;
+	uint32_t unanswered_ms; /* since the last acknowledgement; 0 if none is due */
+	bool is_held_up;        /* by a loss, or by its window */
 };
 
 /* Returns false unless `fd` is an established TCP connection. */

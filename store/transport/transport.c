@@ -273,6 +273,7 @@ static int send_to(struct transport_peer *peer, const Pxe__Envelope *envelope, s
 int transport_send(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
 {
 	struct transport_peer **slot = find_slot(t, to);
+	struct transport_copy copy;
 	size_t bytes;
 
 	assert(envelope->body_case != PXE__ENVELOPE__BODY__NOT_SET);
@@ -285,6 +286,9 @@ int transport_send(struct transport *t, uint64_t to, Pxe__Envelope *envelope)
 	envelope->epoch = t->config.epoch;
 	bytes = pxe__envelope__get_packed_size(envelope);
 	assert(bytes <= MESSAGE_MAX_BYTES); /* the receiver would hang up */
+	if (transport_spare_copy(*slot, envelope, &copy))
+		(void)send_to((*slot)->spare, &copy.envelope,
+			pxe__envelope__get_packed_size(&copy.envelope));
 	if (send_to(*slot, envelope, bytes) != 0) {
 		t->stats.dropped_full++;
 		return -EAGAIN;

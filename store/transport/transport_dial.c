@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <netinet/ip.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,8 @@
 #define REST_MIN_MS        100
 #define REST_DOUBLINGS_MAX 4
 #define TICK_MS            50
+#define OPTION_RTO_MIN_US  45    /* TCP_RTO_MIN_US, which older headers lack */
+#define RTO_MIN_US         60000 /* more than the 40 ms by which TCP delays an acknowledgement */
 #define MONITORED                                                                                  \
 	(ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |                         \
 		ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_CONNECTED |                        \
@@ -90,6 +93,7 @@ static void hang_up(struct transport_peer *peer)
 
 	snprintf(endpoint, sizeof endpoint, "tcp://%s", peer->address);
 	(void)zmq_disconnect(peer->dealer, endpoint);
+	transport_peer_drop_spare(peer);
 	peer->fd = -1;
 }
 
@@ -153,6 +157,13 @@ void transport_on_redial(uv_timer_t *timer)
 		uv_timer_stop(timer);
 }
 
+/* The timeout does not double while few packets are in flight. From Linux 6.15 on, it also begins lower. */
+static void hasten_retransmissions(int fd)
+{
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, &(int){1}, sizeof(int));
+	(void)setsockopt(fd, IPPROTO_TCP, OPTION_RTO_MIN_US, &(int){RTO_MIN_US}, sizeof(int));
+}
+
 static void on_monitor(void *ctx, const zmq_msg_t *frame, size_t count, const char *user_id)
 {
 	struct transport_peer *peer = ctx;
@@ -166,6 +177,7 @@ static void on_monitor(void *ctx, const zmq_msg_t *frame, size_t count, const ch
 		memcpy(&peer->fd, (const uint8_t *)zmq_uv_data(&frame[0]) + sizeof event,
 			sizeof peer->fd);
 		peer->seen = (struct tcp_counts){0};
+		hasten_retransmissions(peer->fd);
 	} else if (event == ZMQ_EVENT_DISCONNECTED) {
 		peer->fd = -1;
 	} else if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
@@ -232,7 +244,7 @@ struct transport_peer *transport_peer_new(
 	return NULL;
 }
 
-void transport_peer_free(struct transport_peer *peer)
+static void free_connection(struct transport_peer *peer)
 {
 	if (peer->dealer)
 		(void)zmq_socket_monitor(peer->dealer, NULL, 0);
@@ -241,4 +253,17 @@ void transport_peer_free(struct transport_peer *peer)
 	if (peer->dealer)
 		zmq_close(peer->dealer);
 	free(peer);
+}
+
+void transport_peer_drop_spare(struct transport_peer *peer)
+{
+	if (peer->spare != NULL)
+		free_connection(peer->spare);
+	peer->spare = NULL;
+}
+
+void transport_peer_free(struct transport_peer *peer)
+{
+	transport_peer_drop_spare(peer);
+	free_connection(peer);
 }

@@ -10,6 +10,16 @@
 
 #define TRANSPORT_ADDRESS_BYTES 128
 
+/* What transport_spare.c knows about a peer's first connection. */
+struct transport_cover {
+	uint64_t checked_ms, keep_until_ms;
+	uint64_t copied_ms[2]; /* a message of Raft; a status */
+	uint64_t debt_ms;      /* the time without progress, less the time with it */
+	uint64_t retransmitted, acked_bytes;
+	bool is_stalled;
+	bool is_loaded; /* downloads fill this node's port */
+};
+
 /* One peer: a DEALER that dials it, and the monitor of that DEALER.
  *
  *   DIALING --peer refuses our key--> RESTING --redial_at_ms--> DIALING
@@ -29,7 +39,9 @@ struct transport_peer {
 	bool is_full; /* it did not take the last message, or there is no connection */
 	int fd;       /* of the connection, which libzmq owns; -1: there is none */
 	struct transport_link link;
-	struct tcp_counts seen; /* the part of `link` that is of this connection */
+	struct tcp_counts seen;       /* the part of `link` that is of this connection */
+	struct transport_peer *spare; /* a second connection; NULL: none */
+	struct transport_cover cover;
 };
 
 struct transport {
@@ -47,10 +59,20 @@ struct transport {
 struct transport_peer *transport_peer_new(
 	struct transport *t, uint64_t id, const char *address, const uint8_t public_key[32]);
 void transport_peer_free(struct transport_peer *peer);
+void transport_peer_drop_spare(struct transport_peer *peer);
 /* Dial again whoever has rested long enough; stops the timer when nobody rests. */
 void transport_on_redial(uv_timer_t *timer);
 /* CURVE keys and what all our sockets have in common: 0 or -1 with errno. */
 int transport_set_options(const struct transport *t, void *socket);
 int transport_set_int(void *socket, int option, int value);
+
+struct transport_copy {
+	Pxe__Envelope envelope; /* borrows from the original, and from `raft` */
+	Pxe__RaftMessage raft;
+};
+
+/* To be called before each message is sent. Returns true if the copy is to go to peer->spare. */
+bool transport_spare_copy(struct transport_peer *peer, const Pxe__Envelope *envelope,
+	struct transport_copy *ret_copy);
 
 #endif

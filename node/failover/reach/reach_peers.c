@@ -66,6 +66,18 @@ void reach_peers_on_beacon(struct reach_peers *peers, const struct node_beacon *
 	memcpy(peer->mac, mac, sizeof peer->mac);
 }
 
+void reach_peers_excuse(struct reach_peers *peers, uint64_t id)
+{
+	size_t index = index_of(peers, id);
+
+	for (unsigned size = 0; index < peers->count && size < NODE_SIZES; size++) {
+		uint8_t *missed = &peers->peer[index].missed[size];
+
+		if (*missed > MISSED_UNKNOWN && *missed < MISSED_LOST)
+			*missed = MISSED_UNKNOWN;
+	}
+}
+
 static uint16_t smaller(uint16_t a, uint16_t b)
 {
 	return a < b ? a : b;

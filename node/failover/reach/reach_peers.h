@@ -40,6 +40,8 @@ struct reach_verdict {
 
 /* These are the other serving members from now on. */
 void reach_peers_set(struct reach_peers *peers, const uint64_t *ids, size_t count);
+/* For each round in which the peer's port is saturated: a full queue has room only for small frames. */
+void reach_peers_excuse(struct reach_peers *peers, uint64_t id);
 void reach_peers_on_beacon(struct reach_peers *peers, const struct node_beacon *beacon,
 	const uint8_t mac[6], uint64_t now_ms);
 /* NULL if it is not one of them. */

@@ -75,6 +75,9 @@ static struct round begin_round(struct reach_watch *watch, const struct replica_
 		view->member[0].status.fault == PXE__NODE_FAULT__NODE_FAULT_NONE &&
 		!replica_status_on(&view->member[0], watch->config.additional)->lacks_address;
 	reach_peers_set(&watch->peers, peers, peer_count);
+	for (unsigned i = 0; i < view->member_count; i++)
+		if (view->member[i].live && view->member[i].status.saturated)
+			reach_peers_excuse(&watch->peers, view->member[i].id);
 	const Pxe__Subnet *subnet =
 		round.own_ip == 0 ? NULL : model_subnet_of(round.model, round.own_ip);
 

@@ -1,6 +1,7 @@
 #include "node/lease/dhcp4/dhcp4_socket_impl.h"
 
 #include "node/link/packet/packet.h"
+#include "node/link/packet/packet_priority.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
@@ -42,6 +43,8 @@ static int open_senders(struct dhcp4_socket *sock, char *ret_error, size_t error
 		return error_set(-errno, ret_error, error_bytes,
 			"cannot open a raw socket: %s (pxed requires CAP_NET_RAW or root)",
 			strerror(errno));
+	packet_priority_raise(sock->raw);
+	packet_priority_raise(sock->ip);
 	return 0;
 }
 
@@ -98,6 +101,7 @@ static int open_udp(
 		close(fd);
 		return result;
 	}
+	packet_priority_raise(fd);
 	sock->udp[door] = fd;
 	sock->holder[door][0] = '\0';
 	return 0;

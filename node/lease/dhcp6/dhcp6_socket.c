@@ -2,6 +2,7 @@
 
 #include "node/lease/dhcp6/dhcp6_protocol.h"
 #include "node/link/packet/packet.h"
+#include "node/link/packet/packet_priority.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
@@ -286,6 +287,7 @@ static int open_udp(struct dhcp6_socket *sock)
 		bind(fd, &any.any, sizeof any.v6) < 0 || join(fd, DHCP6_ALL_SERVERS, index) < 0)
 		return -errno;
 	(void)set_option(fd, IPPROTO_IPV6, IPV6_MULTICAST_ALL, 0);
+	packet_priority_raise(fd);
 	sock->member = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	return sock->member < 0 || join(sock->member, DHCP6_ALL_AGENTS, index) < 0 ? -errno : 0;
 }

@@ -1,5 +1,6 @@
 #include "node/link/packet/packet.h"
 
+#include "node/link/packet/packet_priority.h"
 #include "proto/wire/dhcp/dhcp6.h"
 #include "proto/wire/packet/nd.h"
 #include "proto/wire/packet/node_frame.h"
@@ -173,6 +174,7 @@ static int prepare(
 	if (setsockopt(fd, SOL_PACKET, PACKET_AUXDATA, &on, sizeof on) < 0 ||
 		setsockopt(fd, SOL_SOCKET, SO_TIMESTAMPNS, &on, sizeof on) < 0)
 		return -errno;
+	packet_priority_raise(fd);
 	return packet_bind(fd, interface_index, ethertype);
 }
 

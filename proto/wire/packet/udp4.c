@@ -20,7 +20,7 @@ void udp4_headers_encode(const struct udp4_flow *flow, uint16_t identification, 
 	struct cursor_writer writer;
 	cursor_writer_init(&writer, ret_headers, UDP4_HEADERS_BYTES);
 	cursor_put_u8(&writer, 0x45);
-	cursor_put_u8(&writer, 0);
+	cursor_put_u8(&writer, 0x10); /* TOS: low delay (RFC 1349) */
 	cursor_put_u16(&writer, (uint16_t)(IP4_HEADER_BYTES + udp_bytes));
 	cursor_put_u16(&writer, identification);
 	cursor_put_u16(&writer, 0);

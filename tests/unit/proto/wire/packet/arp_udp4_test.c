@@ -69,7 +69,7 @@ static void arp_refuses_other_forms(void **state)
 static void udp_headers_have_these_bytes(void **state)
 {
 	(void)state;
-	static const uint8_t expected[28] = {0x45, 0, 0, 33, 0x12, 0x34, 0, 0, 64, 17, 0x5e, 0x98,
+	static const uint8_t expected[28] = {0x45, 16, 0, 33, 0x12, 0x34, 0, 0, 64, 17, 0x5e, 0x88,
 		10, 0, 0, 1, 255, 255, 255, 255, 0, 67, 0, 68, 0, 13, 0xb1, 0x7a};
 	struct udp4_flow flow = {0x0a000001, 0xffffffff, 67, 68};
 	uint8_t headers[UDP4_HEADERS_BYTES];
