@@ -141,6 +141,15 @@ static size_t count_serving(const Pxe__Status *status)
 	return count;
 }
 
+/* Such a node could own no service address, and has a finding of its own. */
+static bool has_node_off_segment(const Pxe__Status *status)
+{
+	for (size_t i = 0; i < status->n_nodes; i++)
+		if (status->nodes[i]->segment[0] != '\0')
+			return true;
+	return false;
+}
+
 static void check_addresses(const struct doctor_load *load, ProtobufCBinaryData first, size_t count,
 	struct findings *list)
 {
@@ -148,7 +157,7 @@ static void check_addresses(const struct doctor_load *load, ProtobufCBinaryData 
 	size_t nodes = count_serving(load->status);
 	char effect[64] = "some nodes serve more files than others";
 
-	if (nodes == 0 || count % nodes == 0)
+	if (nodes == 0 || count % nodes == 0 || has_node_off_segment(load->status))
 		return;
 	if (count < nodes)
 		snprintf(effect, sizeof effect, "%zu node%s idle while machines load files",
@@ -178,7 +187,7 @@ void doctor_load_service(const struct doctor_load *load, struct findings *list)
 {
 	const Pxe__Status *status = load->status;
 
-	if (status->n_service == 0 && count_serving(status) > 1)
+	if (status->n_service == 0 && count_serving(status) > 1 && !has_node_off_segment(status))
 		finding_add(list, FINDING_NOTE, "failover",
 			"the cluster has no service address, so a boot may fail if its node fails. Give each "
 			"node one: pxectl cluster set service=ADDRESS,...");

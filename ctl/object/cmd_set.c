@@ -192,6 +192,20 @@ static void warn_of_other_servers(struct ctl *ctl)
 				TEXT_DURATION_SHORT(status->foreign[i]->heard_ms));
 }
 
+static void warn_of_other_segments(struct ctl *ctl)
+{
+	const Pxe__Status *status;
+
+	if (client_try_status(ctl, NULL, SET_STATUS_MS, &status) != CTL_OK)
+		return;
+	for (size_t i = 0; i < status->n_nodes; i++)
+		if (status->nodes[i]->segment[0] != '\0')
+			ctl_warn(ctl, NULL,
+				"%s. A node that can own no service address stops serving. To remove "
+				"the addresses again: pxectl cluster set service=none",
+				status->nodes[i]->segment);
+}
+
 /* Change what was read, tell what this machine sees of it, write. */
 static int change_and_put(struct ctl *ctl, const struct invocation *in, const Pxe__ObjectList *list,
 	FILE *changes, struct client_done *ret_done, char ret_text[OBJECTS_ERROR_BYTES])
@@ -204,6 +218,8 @@ static int change_and_put(struct ctl *ctl, const struct invocation *in, const Px
 	if (result == CTL_OK)
 		result = usual_confirm(ctl, &settings->base);
 	if (result == CTL_OK) {
+		if (list->settings->n_service_ip == 0 && settings->n_service_ip > 0)
+			warn_of_other_segments(ctl);
 		notes.probed = probe_services(ctl, list->settings, settings);
 		result = objects_put(
 			ctl, &settings->base, false, list->revision, ret_done, ret_text);

@@ -175,9 +175,9 @@ def test_a_cluster_without_the_setting_serves_every_interface_and_doctor_says_so
 
 @contextlib.contextmanager
 def service(lab, addresses):
-    lab.nodes[0].pxectl("cluster", "set", "service=" + ",".join(addresses))
+    done = lab.nodes[0].pxectl("cluster", "set", "service=" + ",".join(addresses))
     try:
-        yield
+        yield done
     finally:
         lab.living()[0].pxectl("cluster", "set", "service=none")
 
@@ -269,8 +269,10 @@ def test_a_routed_node_serves_without_service_addresses_and_never_holds_one(lab)
     wait_for("the split to be noticed", lambda: "relays" in row_of(first, routed)["segment"])
     assert first.pxectl("health").stdout == "healthy\n"
     assert [level for level, _ in findings(first, "segment")] == ["note"]
+    assert findings(first, "failover") == []
     addresses = [*SERVICE, f"{PREFIX}.53"]
-    with service(lab, addresses):
+    with service(lab, addresses) as done:
+        assert routed.name in done.stderr
         wait_held(lab, addresses, home)
         for node in lab.nodes:
             node.kill(signal.SIGTERM)
