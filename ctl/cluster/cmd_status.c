@@ -73,6 +73,23 @@ static void print_head(const struct ctl *ctl, const Pxe__Status *status)
 		status->dhcp[0] == '\0' ? "-" : status->dhcp, status->revision, epoch);
 }
 
+static void print_load(const struct ctl *ctl, const Pxe__Status *status)
+{
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+
+		if (!node->saturated && node->waiting == 0)
+			continue;
+		fprintf(ctl->out, "LOAD %s is %s", node->name,
+			node->saturated ? "saturated" : "busy");
+		if (node->capacity_bytes_per_s != 0)
+			fprintf(ctl->out, " at %.1f Mbit/s",
+				(double)node->capacity_bytes_per_s / 125000);
+		fprintf(ctl->out, ": %" PRIu32 " downloading, %" PRIu32 " waiting\n",
+			node->downloads, node->waiting);
+	}
+}
+
 static void print_pools(const struct ctl *ctl, const Pxe__Status *status)
 {
 	for (size_t i = 0; i < status->n_pools; i++) {
@@ -141,6 +158,7 @@ static int cmd_status(struct ctl *ctl, const struct invocation *in)
 		print_head(ctl, status);
 		print_nodes(ctl, status);
 		print_service(ctl, status);
+		print_load(ctl, status);
 		print_pools(ctl, status);
 		print_readers(ctl, status);
 		print_upgrade(ctl, status);

@@ -5,6 +5,7 @@
 #include "proto/base/sha256.h"
 #include "proto/base/strbuf.h"
 #include "proto/download/download.h"
+#include "proto/download/download_queue.h"
 #include "proto/host/process.h"
 #include "proto/rule/profile/agent.h"
 #include "proto/wire/disk/disk_map.h"
@@ -22,7 +23,10 @@
 #define PERMIT_MS    120000
 #define REFUSALS_MAX 20 /* a node may refuse because it lacks the newest state */
 #define RETRY_MS     250
-#define SPREAD_BYTES (16u << 20) /* a range of this size is divided among the nodes */
+#define PAUSE_MIN_MS 10u
+#define PAUSE_MAX_MS 60000u
+#define TRIAL_BYTES  (2u << 20) /* of the first range from a node */
+#define RANGE_MS     4000       /* that each further range should take */
 #define TEXT_BYTES   1024
 #define PATH_BYTES   512
 
@@ -66,6 +70,7 @@ void job_load(const char *directory, struct job *ret_job)
 		.disk_image = text_of(json, "disk_image"),
 		.disk = text_of(json, "disk"),
 		.lldp_wait = text_of(json, "lldp_wait"),
+		.begun_ms = clock_now_ms(),
 		.memory = {json, nodes}};
 	if (ret_job->phone_home == NULL)
 		job_fail(ret_job, "the boot loader delivered no valid " AGENT_JOB ": %s",
@@ -103,6 +108,8 @@ struct transfer {
 	void *ctx;
 	uint64_t offset, end;
 	long status;
+	uint64_t retry_after_ms;
+	size_t moves; /* for which nodes have asked in a row */
 	struct strbuf reply;
 	char error[CURL_ERROR_SIZE];
 };
@@ -120,6 +127,16 @@ static int put(void *ctx, const void *data, size_t bytes)
 	return 0;
 }
 
+/* A full node may refuse a range. When every node has named another one, the next has to keep it. */
+static char *url_of(const struct job *job, const struct transfer *transfer)
+{
+	if (transfer->sink == NULL)
+		return mem_printf("%s/%s", job->nodes[job->node], transfer->path);
+	return mem_printf("%s/%s?" DOWNLOAD_QUEUE_AGE "=%" PRIu64 "%s", job->nodes[job->node],
+		transfer->path, clock_now_ms() - job->begun_ms,
+		transfer->moves >= job->node_count ? "&" DOWNLOAD_QUEUE_MOVED "=1" : "");
+}
+
 /* One attempt. After a failure, the next node is the current one. */
 static bool attempt(struct job *job, struct transfer *transfer)
 {
@@ -129,7 +146,7 @@ static bool attempt(struct job *job, struct transfer *transfer)
 		.part = {.offset = transfer->offset, .end = transfer->end, .is_immutable = true},
 		.put = put,
 		.ctx = transfer};
-	char *url = mem_printf("%s/%s", job->nodes[job->node], transfer->path);
+	char *url = url_of(job, transfer);
 
 	free(strbuf_take(&transfer->reply));
 	curl_easy_setopt(curl, CURLOPT_URL, url);
@@ -144,6 +161,7 @@ static bool attempt(struct job *job, struct transfer *transfer)
 	curl_easy_cleanup(curl);
 	free(url);
 	transfer->status = download.status;
+	transfer->retry_after_ms = download.retry_after_ms;
 	if (result == DOWNLOAD_COMPLETE && transfer->offset == transfer->end)
 		return true;
 	if (result == DOWNLOAD_STATUS)
@@ -153,8 +171,23 @@ static bool attempt(struct job *job, struct transfer *transfer)
 		snprintf(transfer->error, sizeof transfer->error, "%s",
 			result == DOWNLOAD_COMPLETE ? "the file is too short" : download.error);
 	transfer->error[strcspn(transfer->error, "\n")] = '\0';
-	job->node = (job->node + 1) % job->node_count;
+	if (transfer->sink == NULL || download.status != DOWNLOAD_QUEUE_WAIT)
+		job->node = (job->node + 1) % job->node_count;
 	return false;
+}
+
+/* Returns true, after the pause that the node has asked for, if it was only busy. */
+static bool wait_for_turn(struct transfer *transfer)
+{
+	const bool is_moved = transfer->status == DOWNLOAD_QUEUE_ELSEWHERE;
+
+	if (transfer->sink == NULL || (!is_moved && transfer->status != DOWNLOAD_QUEUE_WAIT))
+		return false;
+	transfer->moves = is_moved ? transfer->moves + 1 : 0;
+	clock_sleep_ms(PAUSE_MIN_MS + (transfer->retry_after_ms < PAUSE_MAX_MS
+						      ? (unsigned)transfer->retry_after_ms
+						      : PAUSE_MAX_MS));
+	return true;
 }
 
 /* Tries every node at least once. False also after a part of a range has arrived. */
@@ -163,6 +196,11 @@ static bool persist(struct job *job, struct transfer *transfer, uint64_t patienc
 	uint64_t begun_ms = clock_now_ms(), offset = transfer->offset;
 
 	for (size_t tries = 1, refusals = 0; !attempt(job, transfer); tries++) {
+		if (wait_for_turn(transfer)) {
+			begun_ms = clock_now_ms();
+			tries = refusals = 0;
+			continue;
+		}
 		refusals += transfer->status / 100 == 4;
 		if (transfer->offset != offset || refusals == REFUSALS_MAX ||
 			(tries >= job->node_count && clock_now_ms() >= begun_ms + patience_ms))
@@ -189,17 +227,45 @@ static void download_range(
 	free(transfer.reply.text);
 }
 
+/* Chooses a node that has not been tried, or else the fastest. The rates of the others rise with each
+ * range, so that each is tried again at some time. */
+static size_t choose_node(const struct job *job, size_t current, double bytes_per_ms[JOB_NODES_MAX])
+{
+	size_t best = current;
+
+	for (size_t i = 1; i < job->node_count; i++) {
+		const size_t node = (current + i) % job->node_count;
+
+		if (bytes_per_ms[node] <= 0)
+			return node;
+		bytes_per_ms[node] *= 1.1;
+		if (bytes_per_ms[node] > 1.5 * bytes_per_ms[best])
+			best = node;
+	}
+	return best;
+}
+
 void job_download(
 	struct job *job, const char *path, uint64_t offset, uint64_t end, job_sink *sink, void *ctx)
 {
-	size_t parts = end - offset >= SPREAD_BYTES ? job->node_count : 1, first = job->node;
+	double bytes_per_ms[JOB_NODES_MAX] = {0};
 
-	for (size_t i = 0; i < parts; i++) {
-		uint64_t part_end = offset + (end - offset) / (parts - i);
+	for (uint64_t bytes = TRIAL_BYTES; offset < end;) {
+		const uint64_t begun_ms = clock_now_ms();
+		const size_t asked = job->node;
 
-		job->node = (first + i) % job->node_count;
-		download_range(job, path, offset, part_end, sink, ctx);
-		offset = part_end;
+		if (end - offset < bytes + TRIAL_BYTES)
+			bytes = end - offset;
+		download_range(job, path, offset, offset + bytes, sink, ctx);
+		offset += bytes;
+		const double rate = (double)bytes / (double)(clock_now_ms() - begun_ms + 1);
+		const size_t served = job->node;
+
+		bytes_per_ms[asked] = rate / 8; /* unless it has served, it is full or has failed */
+		bytes_per_ms[served] = rate;
+		if (offset < end)
+			job->node = choose_node(job, served, bytes_per_ms);
+		bytes = TRIAL_BYTES + (job->node == served ? (uint64_t)(rate * RANGE_MS) : 0);
 	}
 }
 

@@ -26,6 +26,7 @@ struct job {
 	size_t node_count;
 	_Atomic size_t node; /* the one that is tried first */
 	bool has_permit;     /* false in a cluster of version 0.3.0, which has none */
+	uint64_t begun_ms;
 	void *memory[2];
 };
 
@@ -43,8 +44,8 @@ _Noreturn void job_fail(struct job *job, const char *format, ...)
 char *job_run(struct job *job, const char *const *words);
 
 typedef void job_sink(void *ctx, const uint8_t *data, size_t bytes);
-/* Passes a range of a file to `sink`, in order. Each node serves an equal part of a large range. A
- * broken transfer resumes at the same byte from the next node. */
+/* Passes a range of a file to `sink`, in order. Each part comes from the fastest node that has room,
+ * and the agent waits for as long as all are full. A broken transfer resumes at the same byte from the next node. */
 void job_download(struct job *job, const char *path, uint64_t offset, uint64_t end, job_sink *sink,
 	void *ctx);
 /* GET, or POST if `body` is not NULL. The caller frees the reply. */

@@ -1,7 +1,20 @@
 /* The counters of all parts, for `pxectl status` and the metrics. */
 #include "node/daemon/daemon_impl.h"
 
+#include "node/files/admission/admission.h"
 #include "proto/base/clock.h"
+
+static void count_admission(struct daemon *daemon, admin_count_cb *count, void *into)
+{
+	const struct admission_load load =
+		admission_get_load(content_source_admission(daemon->content));
+
+	count(into, "http_downloads_active", load.downloads);
+	count(into, "http_slots_active", load.slots);
+	count(into, "http_waiting_active", load.waiting);
+	count(into, "http_saturated_active", load.is_saturated);
+	count(into, "http_moved", load.moved);
+}
 
 static void count_transfers(struct daemon *daemon, admin_count_cb *count, void *into)
 {
@@ -34,6 +47,7 @@ static void count_transfers(struct daemon *daemon, admin_count_cb *count, void *
 	count(into, "http_connections_gave_way", http.gave_way);
 	count(into, "http_connections_overdue", http.overdue);
 	count(into, "http_short_active", http_server_is_short(daemon->http));
+	count_admission(daemon, count, into);
 	count(into, "https_ready_active", boot_tls_is_ready(&daemon->tls, daemon->conf.id));
 	count(into, "https_handshakes", http.handshakes);
 	count(into, "https_handshakes_failed", http.handshakes_failed);

@@ -1,6 +1,7 @@
 /* This node's status, as the other nodes and the boot scripts need it. */
 #include "node/daemon/daemon_impl.h"
 
+#include "node/files/admission/admission.h"
 #include "proto/msg/msg_ip.h"
 
 #include <stdio.h>
@@ -53,6 +54,18 @@ static uint32_t busy_with(struct daemon *daemon)
 			  tftp.active_service);
 }
 
+static void fill_load(const struct daemon *daemon, Pxe__PeerStatus *status)
+{
+	const struct admission_load load =
+		admission_get_load(content_source_admission(daemon->content));
+
+	status->downloads = load.downloads;
+	status->waiting = load.waiting;
+	status->saturated = load.is_saturated;
+	status->backlog_bytes = load.backlog_bytes;
+	status->capacity_bytes_per_s = load.capacity_bytes_per_s;
+}
+
 /* Until its new address is committed, the cluster sends machines to the old one. */
 static bool is_moving(const struct daemon *daemon, const struct replica_view *view)
 {
@@ -81,6 +94,8 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		status.reserve_free = isolation.reserve_free;
 		if (daemon->http != NULL)
 			status.busy = busy_with(daemon);
+		if (daemon->content != NULL)
+			fill_load(daemon, &status);
 		daemon_https_fill_status(daemon->https, &status);
 		status.unserved_port6 = daemon->unserved_port6;
 		daemon_interfaces_fill_status(daemon, &status);

@@ -1,5 +1,6 @@
 #include "node/daemon/daemon_impl.h"
 
+#include "node/daemon/daemon_admission.h"
 #include "node/events/events_printf.h"
 #include "node/log/log.h"
 #include "node/manage/admin/status/admin_node_state.h"
@@ -139,6 +140,7 @@ static void on_timer(uv_timer_t *timer)
 		start_probe(daemon);
 	replica_check_progress(daemon->replica, &signs);
 	report_change(daemon);
+	daemon_admission_tick(daemon);
 }
 
 void daemon_watch_init(struct daemon *daemon)

@@ -175,6 +175,11 @@ void replica_set_status(struct replica *r, const Pxe__PeerStatus *status)
 	r->status.can_hold_additional = status->can_hold_additional;
 	r->status.barred_additional_slots = status->barred_additional_slots;
 	r->status.busy = status->busy;
+	r->status.downloads = status->downloads;
+	r->status.waiting = status->waiting;
+	r->status.saturated = status->saturated;
+	r->status.backlog_bytes = status->backlog_bytes;
+	r->status.capacity_bytes_per_s = status->capacity_bytes_per_s;
 	r->status.fragile = status->fragile;
 	r->status.unfiltered = status->unfiltered;
 	r->status.behind = status->behind;

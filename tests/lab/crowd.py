@@ -23,10 +23,12 @@ def add_crowd(lab, routed=True):
 
 
 def push_files(lab, sizes=None, subnet="big"):
-    """Loader, kernel and initrd of random bytes, which machines of the subnet boot; nobody runs them."""
+    """Loader, kernel and initrd of random bytes, which machines of the subnet boot; nobody runs them. With a size for
+    "medium", each booted system also fetches that file, as an installer does."""
     node = lab.nodes[0]
     lab.files = lab.dir / "files"
-    for image, names in (("ipxe", ["snponly.efi"]), ("storm", ["kernel", "initrd"])):
+    medium = ["medium"] if "medium" in (sizes or FILES) else []
+    for image, names in (("ipxe", ["snponly.efi"]), ("storm", ["kernel", "initrd", *medium])):
         directory = lab.dir / image
         directory.mkdir()
         lab.files.mkdir(exist_ok=True)
@@ -35,7 +37,7 @@ def push_files(lab, sizes=None, subnet="big"):
             (lab.files / name).symlink_to(directory / name)
         node.pxectl("image", "push", image, directory, timeout=120)
     node.pxectl("profile", "add", "storm", "--image", "storm", "--kernel", "kernel", "--initrd", "initrd",
-                "--args", "console=ttyS0 phone={{phone_home}}")
+                "--args", "console=ttyS0 phone={{phone_home}}" + (" medium={{image_url}}/medium" if medium else ""))
     node.pxectl("subnet", "set", subnet, "--profile", "storm")
 
 

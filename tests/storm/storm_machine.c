@@ -23,11 +23,12 @@ static const uint8_t machine_prefix[4] = {0x02, 0x73, 0x74, 0x6f};
 static void begin_dhcp(struct storm_machine *machine, enum storm_stage stage);
 static void go_on_with_script(struct storm_machine *machine, bool ok);
 static void phone_home(struct storm_machine *machine);
+static void fetch_medium(struct storm_machine *machine);
 
 const char *storm_stage_name(enum storm_stage stage)
 {
 	static const char *const names[STORM_STAGES] = {"rom_dhcp", "loader", "ipxe_dhcp", "script",
-		"kernel", "initrd", "system_dhcp", "phone_home"};
+		"kernel", "initrd", "system_dhcp", "medium", "phone_home"};
 
 	assert(stage < STORM_STAGES);
 	return names[stage];
@@ -242,7 +243,7 @@ static void on_ack(struct storm_machine *machine, const struct storm_dhcp_answer
 	else if (machine->stage == STORM_IPXE_DHCP)
 		begin_script(machine, answer->file);
 	else
-		phone_home(machine);
+		fetch_medium(machine);
 }
 
 void storm_machine_on_message(struct storm_machine *machine, const struct dhcp4_message *message)
@@ -390,6 +391,32 @@ static void go_on_with_script(struct storm_machine *machine, bool ok)
 	case STORM_SCRIPT_EXIT: fail(machine, "the script gave up"); break;
 	case STORM_SCRIPT_BROKEN: fail(machine, action.argument); break;
 	}
+}
+
+/* ---- an installer's own download */
+
+static void on_medium(void *ctx, const struct storm_result *result)
+{
+	if (take_result(ctx, result))
+		phone_home(ctx);
+	else
+		fail(ctx, result->why);
+}
+
+static void fetch_medium(struct storm_machine *machine)
+{
+	const char *at = strstr(machine->phone, "medium=");
+	char url[sizeof machine->phone];
+
+	if (at == NULL) {
+		phone_home(machine);
+		return;
+	}
+	at += strlen("medium=");
+	snprintf(url, sizeof url, "%.*s", (int)strcspn(at, " "), at);
+	begin_stage(machine, STORM_MEDIUM);
+	prepare_fetch(machine, on_medium);
+	fetch_url(machine, url, true);
 }
 
 /* ---- the report */

@@ -2,7 +2,7 @@
  * report.
  *
  *     OFF -> ROM DHCP -> LOADER (TFTP) -> IPXE DHCP -> SCRIPT
- *         -> KERNEL -> INITRD -> SYSTEM DHCP -> PHONE HOME
+ *         -> KERNEL -> INITRD -> SYSTEM DHCP -> [MEDIUM] -> PHONE HOME
  *
  * It does what firmware does and no more: where a ROM or an iPXE would give up and go to the next
  * boot device, the machine has failed. Kernel and initrd are fetched again as the script says, the
@@ -26,6 +26,7 @@ enum storm_stage {
 	STORM_KERNEL,
 	STORM_INITRD,
 	STORM_SYSTEM_DHCP,
+	STORM_MEDIUM, /* only with "medium=URL" among the kernel's arguments; it is tried once */
 	STORM_PHONE_HOME,
 	STORM_STAGES,
 };

@@ -22,4 +22,15 @@ char *boot_grub_identify(const struct boot_source *source, const struct boot_cli
 char *boot_script_guard(const struct boot_source *source, const struct boot_client *client,
 	const char *const *base_urls, size_t base_url_count);
 
+struct boot_queued {
+	uint64_t since_ms; /* the cluster time at which the machine began to wait */
+	unsigned pause_s;
+	size_t ahead;  /* machines */
+	bool is_moved; /* the first URL is that of another node */
+};
+
+/* Pauses, and requests the script again, because the node has no room for another download. */
+char *boot_script_queued(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_queued *queued, const char *const *base_urls, size_t base_url_count);
+
 #endif

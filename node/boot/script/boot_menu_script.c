@@ -8,9 +8,11 @@
 #include "node/boot/script/boot_menu.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/download/download_queue.h"
 #include "proto/rule/profile/menu.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -234,6 +236,38 @@ void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf 
 	strbuf_add(out, "goto again\n");
 }
 
+static void put_choice(const struct boot_client *client, struct strbuf *query)
+{
+	if (client->has_item)
+		strbuf_printf(query, "&item=%u", client->item);
+	if (client->profile[0] != '\0') {
+		strbuf_add(query, "&profile=");
+		boot_url_path(query, client->profile);
+	}
+}
+
+/* Each answer replaces this script, so only the rounds in which no node answers are counted. */
+void boot_menu_script_queued(const struct boot_script_work *script, struct strbuf *out)
+{
+	const struct boot_queued *queued = script->queued;
+	char text[80 + 3 * sizeof script->client->profile];
+	struct strbuf first = strbuf_over(text, sizeof text);
+
+	strbuf_printf(&first, DOWNLOAD_QUEUE_SINCE "=%" PRIu64 "%s", queued->since_ms,
+		queued->is_moved ? "&" DOWNLOAD_QUEUE_MOVED "=1" : "");
+	put_choice(script->client, &first);
+	if (!queued->is_moved)
+		strbuf_printf(out, "echo The boot server is busy: number %zu in the queue\n",
+			queued->ahead + 1);
+	if (queued->pause_s > 0)
+		strbuf_printf(out, "sleep %u\n", queued->pause_s);
+	strbuf_add(out, "set round:int32 0\n:again\n");
+	put_ask_again(script, text, script->by_https, out);
+	strbuf_printf(out, "inc round\niseq ${round} %d && goto giveup ||\nsleep %d\ngoto again\n",
+		BOOT_SCRIPT_ROUNDS, BOOT_SCRIPT_PAUSE_S);
+	boot_script_giveup(out);
+}
+
 void boot_menu_script_unclaimed(const struct boot_script_work *script, struct strbuf *out)
 {
 	const struct boot_client *client = script->client;
@@ -245,12 +279,7 @@ void boot_menu_script_unclaimed(const struct boot_script_work *script, struct st
 		return;
 	}
 	strbuf_add(&first, "retry=${retry}");
-	if (client->has_item)
-		strbuf_printf(&first, "&item=%u", client->item);
-	if (client->profile[0] != '\0') {
-		strbuf_add(&first, "&profile=");
-		boot_url_path(&first, client->profile);
-	}
+	put_choice(client, &first);
 	strbuf_printf(out,
 		"echo This boot needs the quorum of the cluster, which has none. "
 		"Trying again, %u of %u.\n",

@@ -231,6 +231,7 @@ static void put_kernel(const struct boot_script_work *script, struct strbuf *out
 		if (script->choice.profile->uki)
 			put_uki_name(out);
 		put_rounds_begin(script, &image, out);
+		boot_script_skip_first_node(script, out);
 		for (size_t i = 0; i < script->base_url_count; i++)
 			put_kernel_try(script, i, &image, initrds, args, out);
 		const struct boot_memory_cause cause =
@@ -586,4 +587,14 @@ char *boot_script_unclaimed(const struct boot_source *source, const struct boot_
 
 	script->retry = retry;
 	return write_script(script, boot_menu_script_unclaimed);
+}
+
+char *boot_script_queued(const struct boot_source *source, const struct boot_client *client,
+	const struct boot_queued *queued, const char *const *base_urls, size_t base_url_count)
+{
+	struct boot_script_work *script =
+		boot_config_new(source, client, base_urls, base_url_count);
+
+	script->queued = queued;
+	return write_script(script, boot_menu_script_queued);
 }

@@ -9,6 +9,10 @@
 
 #define BOOT_SCRIPT_WAIT_S 10 /* between two requests of a machine that waits */
 
+/* A script gives up after so many rounds of all nodes, with a pause after each. */
+#define BOOT_SCRIPT_ROUNDS  11
+#define BOOT_SCRIPT_PAUSE_S 5
+
 /* A download without progress for so long has failed (iPXE's --timeout, since 2013). */
 #define BOOT_SCRIPT_STALL_MS 4000
 
@@ -33,7 +37,8 @@ struct boot_script_work {
 	size_t base_url_count;
 	bool by_https;  /* iPXE fetches by HTTPS, and base_urls has only the nodes that serve it */
 	unsigned retry; /* of the claim: those that were, or (configurations) the next; 0: none */
-	struct strbuf *problem; /* source->problem; NULL for an item of a menu */
+	struct strbuf *problem;           /* source->problem; NULL for an item of a menu */
+	const struct boot_queued *queued; /* only for boot_menu_script_queued() */
 	struct boot_choice choice;
 	struct boot_vars vars;
 };
@@ -49,6 +54,8 @@ const char *boot_script_fatal(const struct boot_script_work *work, const char *t
 /* ":start", and the nodes as ${node0}, ${node1}...; then ":tryN" of each; then ":failed" and what
  * follows it. */
 void boot_script_rounds_begin(const struct boot_script_work *script, struct strbuf *out);
+/* Precedes ":try0": see boot_client.skips_first_node. */
+void boot_script_skip_first_node(const struct boot_script_work *script, struct strbuf *out);
 /* The URL from which iPXE itself fetches while it tries that node. Under HTTPS this is not ${base},
  * which kernel arguments may use. */
 void boot_script_fetch_url(const struct boot_script_work *script, size_t index, struct strbuf *out);
@@ -106,6 +113,8 @@ void boot_menu_script_first(const struct boot_script_work *script, struct strbuf
 void boot_menu_script_guard(const struct boot_script_work *script, struct strbuf *out);
 /* The built-in "wait". */
 void boot_menu_script_wait(const struct boot_script_work *script, struct strbuf *out);
+/* See boot_script_queued(). */
+void boot_menu_script_queued(const struct boot_script_work *script, struct strbuf *out);
 /* The one-shot boot could not be claimed: ask again, but not for ever. */
 void boot_menu_script_unclaimed(const struct boot_script_work *script, struct strbuf *out);
 

@@ -10,9 +10,7 @@
 
 #include <string.h>
 
-#define SCRIPT_ROUNDS  11
-#define SCRIPT_PAUSE_S 5
-#define GIVE_UP_S      5
+#define GIVE_UP_S 5
 
 /* Would iPXE end the command at the word that begins here, or fill something in? */
 static bool is_code(const char *text, bool begins_word)
@@ -88,6 +86,12 @@ void boot_script_rounds_begin(const struct boot_script_work *script, struct strb
 		strbuf_add_char(out, '\n');
 	}
 	strbuf_add(out, ":start\n");
+}
+
+void boot_script_skip_first_node(const struct boot_script_work *script, struct strbuf *out)
+{
+	if (script->client->skips_first_node && script->base_url_count > 1)
+		strbuf_add(out, "iseq ${round} 0 && goto try1 ||\n");
 }
 
 const char *boot_script_report_path(const struct boot_script_work *script)
@@ -179,7 +183,7 @@ void boot_script_rounds_end_with(
 	if (cause[0] != '\0')
 		strbuf_printf(out, "\necho %s", texts.console);
 	strbuf_printf(out, "\ninc round\niseq ${round} %d && goto %s ||\nsleep %d\ngoto start\n",
-		SCRIPT_ROUNDS, reports ? "report" : "giveup", SCRIPT_PAUSE_S);
+		BOOT_SCRIPT_ROUNDS, reports ? "report" : "giveup", BOOT_SCRIPT_PAUSE_S);
 	if (reports) {
 		strbuf_add(out, ":report\n");
 		boot_script_fail(script, texts.report, out);

@@ -250,6 +250,7 @@ static void put_plan(const struct plan *plan, struct strbuf *out)
 	boot_script_plain(out, plan->image.reference);
 	strbuf_add(out, ")\n");
 	boot_script_rounds_begin(plan->work, out);
+	boot_script_skip_first_node(plan->work, out);
 	for (size_t node = 0; node < plan->work->base_url_count; node++)
 		put_node(plan, node, out);
 	boot_script_rounds_end_with(plan->work,

@@ -1,5 +1,6 @@
 #include "node/files/content/content.h"
 
+#include "node/files/admission/admission.h"
 #include "node/files/content/cache/content_cache.h"
 #include "node/files/content/cache/content_inspector.h"
 #include "node/files/content/content_impl.h"
@@ -29,6 +30,7 @@ int content_source_open(
 	source->hot = content_hot_new(CONTENT_HOT_ALL_BYTES);
 	source->inspector = content_inspector_new(config->blobs);
 	source->proof = content_proof_new();
+	source->admission = admission_new();
 	source->settings = content_config_new(config->kv);
 	blob_set_repair(blob_store_share(config->blobs), content_repair, source);
 	*ret_source = source;
@@ -44,12 +46,18 @@ void content_source_close(struct content_source *source)
 		content_hot_free(source->hot);
 		content_inspector_free(source->inspector);
 		content_proof_free(source->proof);
+		admission_free(source->admission);
 		content_config_free(source->settings);
 		pthread_mutex_destroy(&source->nodes_lock);
 		pthread_mutex_destroy(&source->ticket_lock);
 		explicit_bzero(source->ticket_key, sizeof source->ticket_key);
 		free(source);
 	}
+}
+
+struct admission *content_source_admission(const struct content_source *source)
+{
+	return source->admission;
 }
 
 const struct boot_inspector *content_source_inspector(const struct content_source *source)

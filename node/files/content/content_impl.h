@@ -24,6 +24,7 @@ struct content_source {
 	struct content_hot *hot;
 	struct boot_inspector *inspector;
 	struct content_proof *proof;
+	struct admission *admission;
 	struct content_config *settings;
 	pthread_mutex_t nodes_lock; /* of the next two */
 	struct content_nodes nodes;

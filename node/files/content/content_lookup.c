@@ -186,7 +186,11 @@ static int open_named(const struct lookup *lookup, struct content *content)
 	if (names_service(lookup))
 		return open_service(
 			boot->owner, boot->state, boot->request, &lookup->path, content);
-	return lookup->has_path ? content_open_file(boot, &lookup->path, content) : -ENOENT;
+	const int err =
+		lookup->has_path ? content_open_file(boot, &lookup->path, content) : -ENOENT;
+
+	content->is_versioned = err == 0 && names_version(lookup);
+	return err;
 }
 
 /* U-Boot puts the folder of its own program in front of every path of its configuration, so that a

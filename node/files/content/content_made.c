@@ -8,6 +8,7 @@
 #include "node/boot/vars/boot_vars.h"
 #include "node/files/content/content_answers.h"
 #include "node/files/content/content_impl.h"
+#include "node/files/content/content_queue.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
@@ -34,18 +35,26 @@ struct base_list {
 	const char *interface; /* and the interface */
 };
 
+static void base_add_url(struct base_list *list, const char *url)
+{
+	if (list->count == MODEL_MEMBERS_MAX + 2)
+		return;
+	for (size_t i = 0; i < list->count; i++)
+		if (strcmp(list->url[i], url) == 0)
+			return;
+	list->pointers[list->count] = strcpy(list->url[list->count], url);
+	list->count++;
+}
+
 static void base_add(struct base_list *list, ipaddr ip, uint32_t port)
 {
+	char url[BOOT_URL_BASE_BYTES];
+
 	/* A URL cannot name the interface that a link-local IPv6 address requires. */
-	if (ip == 0 || (ip_is6(ip) && ip_is_link_local(ip)) || port == 0 ||
-		list->count == MODEL_MEMBERS_MAX + 2)
+	if (ip == 0 || (ip_is6(ip) && ip_is_link_local(ip)) || port == 0)
 		return;
-	url_base("http", ip, port, list->url[list->count]);
-	for (size_t i = 0; i < list->count; i++)
-		if (strcmp(list->url[i], list->url[list->count]) == 0)
-			return;
-	list->pointers[list->count] = list->url[list->count];
-	list->count++;
+	url_base("http", ip, port, url);
+	base_add_url(list, url);
 }
 
 /* This node as the client reached it, then by its own address. */
@@ -134,6 +143,27 @@ static void spread_relayed(
 	size_t first = hash_mixed(boot->client.mac, boot->client.mac_bytes, 0) % list->count;
 	for (size_t i = 0; i < list->count; i++)
 		list->pointers[i] = list->url[(first + i) % list->count];
+}
+
+/* A machine that has waited downloads from the node that admits it. Its kernel arguments name the first
+ * URL, which must remain a service address. Returns false for any other machine. */
+static bool start_here(struct content_boot *boot, struct base_list *list)
+{
+	const Pxe__Settings *settings = model_settings(boot->state->model);
+	const Pxe__Member *self = model_member(boot->state->model, boot->owner->config.self);
+	const ipaddr ip = content_queue_server(boot);
+
+	if (ip == 0 || self == NULL || list->count == 0)
+		return false;
+	const struct base_list usual = *list;
+
+	boot->client.skips_first_node =
+		!msg_is_service_ip(settings, ip) && boot_service_is_url(settings, usual.url[0]);
+	list->count = boot->client.skips_first_node ? 1 : 0;
+	base_add(list, ip, self->http_port);
+	for (size_t i = 0; i < usual.count; i++)
+		base_add_url(list, usual.url[i]);
+	return true;
 }
 
 /* ---- answers */
@@ -266,6 +296,8 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 		content_set_text(content, text, PXE__BOOT_STAGE__STAGE_FILE);
 		return 0;
 	}
+	if (content_queue_script(&boot, bases.pointers, bases.count, content))
+		return 0;
 	content->script = true;
 	unclaimed = is_unclaimed(&boot, content);
 	if (!unclaimed)
@@ -273,7 +305,7 @@ int content_open_script(struct content_source *source, struct content_kv *state,
 	content_boot_name(&boot, content);
 	if (content->kind == CONTENT_CLAIM || content->kind == CONTENT_REFUSED)
 		return 0;
-	if (!unclaimed)
+	if (!unclaimed && !start_here(&boot, &bases))
 		spread_relayed(&boot, &nodes, &bases);
 	boot.source.problem = &(struct strbuf){0};
 	text = unclaimed ? boot_script_unclaimed(&boot.source, &boot.client, boot.retry,

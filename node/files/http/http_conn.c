@@ -8,6 +8,8 @@
  */
 #include "node/files/http/http_impl.h"
 
+#include "node/files/admission/admission.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -309,5 +311,6 @@ void http_conn_fini(struct http_conn *conn)
 	if (conn->state != HTTP_CONN_HEAD && conn->state != HTTP_CONN_DRAIN &&
 		conn->state != HTTP_CONN_HANDSHAKE)
 		http_request_end(conn, HTTP_SENT_BROKEN);
+	admission_flow_close(content_source_admission(conn->server->content), conn->flow);
 	free(conn->in);
 }

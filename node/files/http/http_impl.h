@@ -90,6 +90,8 @@ struct http_request {
 	struct event event;       /* what START says, and DONE will say */
 	struct http_claim *claim; /* was made, or tried; NULL: none */
 	struct http_relay *list;  /* of files, was awaited; NULL: none */
+	uint64_t hold_key;        /* it has slept for its turn to download; 0: it has not */
+	uint64_t progress_ms, progress_bytes; /* of the last look at its progress */
 	struct http1_chunks chunks;
 	uint64_t body_left; /* to come, if its length was told */
 	bool too_slow;
@@ -115,6 +117,7 @@ struct http_conn {
 	struct http_tls *tls; /* NULL: plain HTTP. It is lent to the handshake threads */
 	struct http_handshake handshake;
 	struct http_connection *listed;
+	struct admission_flow *flow; /* NULL: it has had no large response */
 	LIST_ENTRY(http_conn) all;
 	enum http_conn_state state;
 	bool sleeps;       /* until it is woken: nothing is done to it before */
@@ -188,6 +191,8 @@ void http_watch_begin(struct http_conn *conn, const struct content *content,
 	const struct content_request *asked, uint64_t length);
 /* It does not leave in one go. May be called again. */
 void http_watch_lasts(struct http_conn *conn);
+/* Reports a long download that advances. To be called every second. */
+void http_watch_progress(struct http_conn *conn, uint64_t now_ms);
 /* It was sent to its end, or broken off. */
 void http_watch_end(struct http_conn *conn, enum http_sent how);
 void http_watch_missing(struct http_server *server, const struct content_request *asked);

@@ -1,9 +1,12 @@
 /* One request: what is asked for, what is answered. */
 #include "node/files/content/content_path.h"
+#include "node/files/content/content_queue.h"
 #include "node/files/http/http_impl.h"
 #include "node/files/http/http_range.h"
 #include "node/link/confine/confine.h"
+#include "proto/base/clock.h"
 #include "proto/base/text.h"
+#include "proto/download/download_queue.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/wire/service/fetch_probe.h"
 
@@ -48,7 +51,8 @@ static void answer_text(
 {
 	char all[HTTP_LINES_BYTES];
 
-	snprintf(all, sizeof all, "Content-Type: text/plain\r\n%s", lines);
+	snprintf(all, sizeof all, "Content-Type: text/plain\r\nCache-Control: no-store\r\n%s",
+		lines);
 	answer(conn, status, all, text, strlen(text));
 }
 
@@ -100,11 +104,24 @@ static void answer_unsatisfiable(struct http_conn *conn, uint64_t bytes)
 	answer_text(conn, 416, "range not satisfiable\n", line);
 }
 
+/* A shared cache may keep only the files that a URL names by their version. Any other name may mean
+ * another file after a push, or for another machine. The lifetime bounds how long a cache continues to
+ * serve an image that was removed. */
+static const char *cache_control_of(const struct http_conn *conn, const struct content *content)
+{
+	if (content->kind == CONTENT_TEXT)
+		return content->has_sha256 && !content->is_secret ? "no-cache" : "no-store";
+	return (content->is_versioned || content->blob) && conn->request.claim == NULL
+		       ? "max-age=86400, immutable"
+		       : "private, no-cache";
+}
+
 /* RFC 9110 §13.2.2. Firmware that resumes a download with If-Match must not get the rest of another
  * version. etag "": the content has none. true: the request has been answered. */
-static bool answer_precondition(struct http_conn *conn, const char *etag)
+static bool answer_precondition(
+	struct http_conn *conn, const struct content *content, const char *etag)
 {
-	char line[HTTP_ETAG_BYTES + 10];
+	char line[HTTP_LINES_BYTES];
 
 	if (!http_if_match(header_of(conn, "If-Match"), etag)) {
 		answer_text(conn, 412, "the file has changed\n", "");
@@ -113,9 +130,50 @@ static bool answer_precondition(struct http_conn *conn, const char *etag)
 	if (etag[0] == '\0' || !http_etag_in(header_of(conn, "If-None-Match"), etag))
 		return false;
 	atomic_fetch_add(&conn->server->counters.not_modified, 1);
-	snprintf(line, sizeof line, "ETag: %s\r\n", etag);
+	snprintf(line, sizeof line, "ETag: %s\r\nCache-Control: %s\r\n", etag,
+		cache_control_of(conn, content));
 	answer(conn, 304, line, "", 0);
 	return true;
+}
+
+/* ---- waiting for a turn to download */
+
+static struct admission *admission_of(const struct http_conn *conn)
+{
+	return content_source_admission(conn->server->content);
+}
+
+static void wake(void *conn)
+{
+	http_conn_wake(conn);
+}
+
+/* Returns true if the request sleeps instead of being told to wait. */
+static bool hold(struct http_conn *conn, const struct content *content)
+{
+	if (content->hold_key == 0)
+		return false;
+	conn->request.hold_key = content->hold_key;
+	conn->sleeps = true;
+	admission_hold(admission_of(conn), content->hold_key, wake, conn, clock_now_ms());
+	return true;
+}
+
+/* Returns true if the request sleeps, or has been refused. */
+static bool defer_file(struct http_conn *conn, struct content *content,
+	const struct content_request *asked, uint64_t length)
+{
+	const struct admission_answer turn =
+		content_queue_file(conn->server->content, asked, length, content);
+	char line[40];
+
+	if (turn.verdict == ADMISSION_MOVE) {
+		answer_text(conn, DOWNLOAD_QUEUE_ELSEWHERE, "another node has less to do\n", "");
+	} else if (turn.verdict == ADMISSION_WAIT && !hold(conn, content)) {
+		snprintf(line, sizeof line, "Retry-After: %u\r\n", turn.pause_s);
+		answer_text(conn, DOWNLOAD_QUEUE_WAIT, "this node is busy\n", line);
+	}
+	return turn.verdict != ADMISSION_START;
 }
 
 /* ---- by kind of content */
@@ -153,7 +211,7 @@ static void answer_file(
 	struct http_reply_head head;
 
 	etag_of(content, etag);
-	if (answer_precondition(conn, etag))
+	if (answer_precondition(conn, content, etag))
 		return;
 	/* A range is defined for GET alone (RFC 9110 §14.2). */
 	if (!request->is_head && http_if_range(header_of(conn, "If-Range"), etag))
@@ -163,13 +221,16 @@ static void answer_file(
 		answer_unsatisfiable(conn, content->bytes);
 		return;
 	}
+	if (!request->is_head && defer_file(conn, content, asked, length))
+		return;
 	if (range == HTTP_RANGE_PART) {
 		snprintf(part, sizeof part, "Content-Range: bytes %llu-%llu/%llu\r\n",
 			(unsigned long long)offset, (unsigned long long)(offset + length - 1),
 			(unsigned long long)content->bytes);
 	}
-	snprintf(lines, sizeof lines, "Content-Type: %s\r\nETag: %s\r\nAccept-Ranges: bytes\r\n%s",
-		content->media_type, etag, part);
+	snprintf(lines, sizeof lines,
+		"Content-Type: %s\r\nETag: %s\r\nAccept-Ranges: bytes\r\nCache-Control: %s\r\n%s",
+		content->media_type, etag, cache_control_of(conn, content), part);
 	head = head_of(request, range == HTTP_RANGE_PART ? 206 : 200, lines, length);
 	if (!begin_file(conn, &head, content, offset, length)) {
 		content_suspect(server->content, content->sha256);
@@ -183,6 +244,9 @@ static void answer_file(
 		request->acked_before = http_connections_acked(conn->fd);
 	if (!request->is_head) {
 		request->body_bytes = length;
+		if (length >= ADMISSION_FLOW_BYTES)
+			admission_flow_begin(admission_of(conn), &conn->flow, conn->fd,
+				asked->client_ip, length);
 		memcpy(request->sha256, content->sha256, 32);
 		/* Not an event for each block of a disc. A BIOS never reads the first block. */
 		if (!content->is_disk || offset == 0 || offset == ISO_DESCRIPTOR_AT)
@@ -199,17 +263,18 @@ static void answer_made(
 	char etag[HTTP_ETAG_BYTES], lines[HTTP_LINES_BYTES];
 
 	etag_of(content, etag);
-	if (answer_precondition(conn, content->has_sha256 ? etag : ""))
+	if (hold(conn, content) ||
+		answer_precondition(conn, content, content->has_sha256 ? etag : ""))
 		return;
 	snprintf(lines, sizeof lines, "Content-Type: %s\r\nCache-Control: %s\r\n%s%s%s",
-		content->media_type, content->has_sha256 ? "no-cache" : "no-store",
+		content->media_type, cache_control_of(conn, content),
 		content->has_sha256 ? "ETag: " : "", content->has_sha256 ? etag : "",
 		content->has_sha256 ? "\r\n" : "");
 	answer(conn, content->http_status != 0 ? content->http_status : 200, lines, content->text,
 		content->bytes);
 	conn->reply.is_secret = content->is_secret;
 	atomic_fetch_add(&server->counters.texts, 1);
-	if (request->is_head)
+	if (request->is_head || content->is_queued)
 		return;
 	request->body_bytes = content->bytes;
 	if (content->stage == PXE__BOOT_STAGE__STAGE_TEMPLATE ||
@@ -246,6 +311,7 @@ static int open_content(
 	asked->claim_tried = conn->request.claim != NULL;
 	asked->outcome = http_claim_outcome(conn->request.claim);
 	asked->list_awaited = conn->request.list != NULL;
+	asked->was_held = conn->request.hold_key != 0;
 	err = content_open(server->content, asked, ret_content);
 	if (err == 0 && ret_content->kind == CONTENT_CLAIM && server->claim == NULL) {
 		content_fini(ret_content);
@@ -372,8 +438,8 @@ void http_request_answer(struct http_conn *conn)
 		answer(conn, 200, "", filler, sizeof filler);
 		return;
 	}
-	/* Not when it comes back from its claim, or a list. */
-	if (request->claim == NULL && request->list == NULL)
+	/* Not when it comes back from its claim, a list, or the queue. */
+	if (request->claim == NULL && request->list == NULL && request->hold_key == 0)
 		atomic_fetch_add(&counters->requests, 1);
 	if (!request->is_get && !request->is_head && !request->is_post) {
 		atomic_fetch_add(&counters->refused_method, 1);
@@ -460,6 +526,10 @@ void http_request_end(struct http_conn *conn, enum http_sent how)
 	if (how == HTTP_SENT_UNREAD && conn->reply.body == HTTP_BODY_FILE)
 		content_suspect(server->content, request->sha256);
 	http_watch_end(conn, how);
+	if (how == HTTP_SENT_ALL && request->body_bytes >= ADMISSION_FLOW_BYTES)
+		admission_flow_sent(admission_of(conn), conn->flow, clock_now_ms());
+	if (request->hold_key != 0)
+		admission_release(admission_of(conn), request->hold_key, conn);
 	if (request->claim != NULL)
 		http_claim_end(server, request->claim);
 	if (request->list != NULL)

@@ -7,6 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#define PROGRESS_MS      60000
+#define PROGRESS_TAIL_MS 20000 /* after HTTP_DONE, a boot stalls within TIMELINE_EARLY_MS */
+
 /* Of an answer that was broken off: what came of it, its few headers among that. A small one leaves
  * at once or not at all. */
 static uint64_t sent_of(const struct http_conn *conn)
@@ -51,6 +54,30 @@ void http_watch_lasts(struct http_conn *conn)
 		return;
 	request->watch = HTTP_WATCH_TOLD;
 	conn->server->on_event(conn->server->ctx, &request->event);
+}
+
+/* The end of a response may stay in the socket's buffer long after the request has ended. */
+void http_watch_progress(struct http_conn *conn, uint64_t now_ms)
+{
+	struct http_request *request = &conn->request;
+	const uint64_t every_ms = conn->state == HTTP_CONN_SEND ? PROGRESS_MS : PROGRESS_TAIL_MS;
+
+	if (request->watch == HTTP_WATCH_NONE || now_ms < request->started_ms + every_ms ||
+		now_ms < request->progress_ms + every_ms)
+		return;
+	const uint64_t bytes = http_connections_acked(conn->fd);
+	struct event event = request->event;
+
+	request->progress_ms = now_ms;
+	if (bytes == request->progress_bytes ||
+		(conn->state != HTTP_CONN_SEND && !http_connections_has_unsent(conn->fd)))
+		return;
+	request->progress_bytes = bytes;
+	conn->moved_ms = now_ms;
+	event.kind = PXE__EVENT_KIND__EVENT_PROGRESS;
+	event.at_once = false;
+	event.took_ms = (uint32_t)(now_ms - request->started_ms);
+	conn->server->on_event(conn->server->ctx, &event);
 }
 
 void http_watch_end(struct http_conn *conn, enum http_sent how)

@@ -209,6 +209,7 @@ static void end_overdue(struct http_worker *worker, uint64_t now_ms)
 {
 	for (struct http_conn *conn = LIST_FIRST(&worker->all), *next; conn != NULL; conn = next) {
 		next = LIST_NEXT(conn, all);
+		http_watch_progress(conn, now_ms);
 		if (http_conn_is_overdue(conn, now_ms))
 			close_conn(conn);
 		else if (conn->state == HTTP_CONN_BODY)

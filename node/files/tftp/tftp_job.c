@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #define READS_PER_TURN 16
+#define PROGRESS_MS    60000u
 #define TELL_MS        100u  /* while it gets on */
 #define TELL_BLOCKS    1024u /* the fewer, the sooner a client that was taken over is found */
 #define TELL_AGAIN_MS  1000u /* while it does not: well within TFTP_HANDOVER_FOLLOW_MS */
@@ -285,10 +286,22 @@ static void announce(struct tftp_job *job)
 	}
 }
 
+/* A transfer without progress times out, so one that still sends blocks is advancing. */
+static void report_progress(struct tftp_job *job)
+{
+	const uint64_t due = (uv_now(job->table->loop) - job->started_ms) / PROGRESS_MS;
+
+	if (due > job->progress_reports)
+		post(job, PXE__EVENT_KIND__EVENT_PROGRESS, NULL);
+	job->progress_reports = due;
+}
+
 void tftp_job_apply(struct tftp_job *job, struct tftp_transfer_effects effects)
 {
 	if (effects.first_block > 0 && !job->announced && !job->transfer.resuming)
 		announce(job);
+	if (effects.first_block > 0)
+		report_progress(job);
 	if (effects.end == TFTP_TRANSFER_RUNNING)
 		tell_if_due(job); /* before the client hears of it, as far as threads allow */
 	int status = job_send(job, &effects);

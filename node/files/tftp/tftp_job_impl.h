@@ -31,6 +31,7 @@ struct tftp_job {
 	uv_timer_t timer;
 	uint64_t timer_due_ms;
 	uint64_t started_ms;
+	uint64_t progress_reports;
 	/* service: */
 	bool is_told;
 	uint64_t told_ms;

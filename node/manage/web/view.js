@@ -146,6 +146,8 @@ export const nodeLevel = (node) => (node.state === "ok" ? "good" : OUT_OF_SERVIC
 export function nodeState(node) {
 	if (node.state === "down")
 		return `down for ${duration(node.silent_ms)}`;
+	if (node.state === "ok" && (node.saturated || node.waiting > 0))
+		return `${node.saturated ? "saturated" : "serving"}, ${node.waiting} waiting`;
 	return node.state === "ok" ? "serving" : node.state === "isolated" && node.isolated_ms ? `isolated for ${duration(node.isolated_ms)}` : node.state;
 }
 

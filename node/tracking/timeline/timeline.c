@@ -332,7 +332,8 @@ static bool concerns_boots(const Pxe__Event *event)
 		return event->stage != EVENT_STAGE(SYSTEM);
 	return timeline_event_is_start(event->kind) || timeline_event_is_done(event->kind) ||
 	       timeline_event_is_failure(event->kind) || timeline_event_is_system(event->kind) ||
-	       event->kind == EVENT_KIND(FILE_MISSING) || event->kind == EVENT_KIND(BOOT_ONCE);
+	       event->kind == EVENT_KIND(FILE_MISSING) || event->kind == EVENT_KIND(BOOT_ONCE) ||
+	       event->kind == EVENT_KIND(QUEUED) || event->kind == EVENT_KIND(PROGRESS);
 }
 
 static bool is_by_ip6(const Pxe__Event *event)
@@ -594,6 +595,15 @@ static void take(struct timeline *timeline, struct timeline_boot *boot, const Px
 	add_step(timeline, boot, event);
 }
 
+/* Such an event only shows that a boot is alive, and is not worth a step. */
+static bool is_sign_of_life(const struct timeline_boot *boot, const Pxe__Event *event)
+{
+	return event->kind == EVENT_KIND(PROGRESS) ||
+	       (event->kind == EVENT_KIND(QUEUED) && boot != NULL &&
+		       (boot->verdict.finding.cause == BOOT_CAUSE(QUEUED) ||
+			       boot->rank >= TIMELINE_RANK_KERNEL));
+}
+
 const struct timeline_boot *timeline_step(
 	struct timeline *timeline, const Pxe__Event *event, unsigned traits)
 {
@@ -606,6 +616,12 @@ const struct timeline_boot *timeline_step(
 	Pxe__Event current = *event;
 	current.cause = timeline_old_event_cause(event, traits);
 	boot = boot_of_event(timeline, &current);
+	if (is_sign_of_life(boot, &current)) {
+		if (boot == NULL || is_over(boot))
+			return NULL;
+		follow(timeline, boot, &current, traits);
+		return boot;
+	}
 	if (current.mac.len > 0 && begins(timeline, boot, &current, traits)) {
 		if (boot != NULL)
 			end(timeline, boot);

@@ -98,6 +98,9 @@ static const struct timeline_cause causes[] = {
 		"iPXE got an address, but did not request its boot file; a firewall, a missing route or a wrong gateway likely blocks it",
 		"check the subnet's gateway, TCP port 80 and UDP port 69; see: pxectl doctor"),
 
+	ROW(QUEUED, STALLED, LATE,
+		"the machine was told to wait for its turn to download, because the nodes were saturated",
+		"if it has stalled, read its console; for the load, see: pxectl status"),
 	ROW(SCRIPT_ERROR, FAILED, EARLY,
 		"the cluster could not generate the boot script or a template: %s",
 		"correct the profile or the image; " EXPLAIN),

@@ -197,6 +197,8 @@ static Pxe__BootCause cause_after_file(
 		return BOOT_CAUSE(NONE);
 	if (rank == TIMELINE_RANK_SCRIPT)
 		return finding->rank == rank ? cause_after_script(event, traits) : BOOT_CAUSE(NONE);
+	if (finding->cause == BOOT_CAUSE(QUEUED)) /* the script that told it to wait */
+		return BOOT_CAUSE(NONE);
 	/* Nothing has shown that a boot loader is running. */
 	if (finding->cause == BOOT_CAUSE(NONE) && timeline_event_is_download(event))
 		return BOOT_CAUSE(NONE);
@@ -237,6 +239,17 @@ static bool take_file(struct timeline_finding *finding, const Pxe__Event *event,
 	if (event->at_ms > finding->done_ms)
 		finding->done_ms = event->at_ms;
 	return !was_looping || finding->cause != BOOT_CAUSE(LOADER_LOOP);
+}
+
+/* The event may arrive after those of the node that has admitted the machine. */
+static bool take_queued(struct timeline_finding *finding, const Pxe__Event *event)
+{
+	if (finding->rank >= TIMELINE_RANK_KERNEL ||
+		(finding->rank == TIMELINE_RANK_SCRIPT && event->at_ms <= finding->since_ms))
+		return false;
+	find(finding, BOOT_CAUSE(QUEUED), "");
+	finding->exchange = EXCHANGE(OVER);
+	return true;
 }
 
 /* ---- errors */
@@ -326,6 +339,10 @@ bool timeline_finding_take(
 		is_progress = take_failure(finding, event);
 	else if (event->kind == EVENT_KIND(FILE_MISSING))
 		is_progress = take_missing(finding, event);
+	else if (event->kind == EVENT_KIND(QUEUED))
+		is_progress = take_queued(finding, event);
+	else
+		is_progress = event->kind == EVENT_KIND(PROGRESS);
 	if (is_progress || finding->since_ms == 0)
 		advance(finding, event);
 	return is_progress;

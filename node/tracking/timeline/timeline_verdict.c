@@ -151,7 +151,8 @@ static void take_request(struct timeline_verdict *verdict, const Pxe__Event *eve
 
 	const Pxe__BootCause cause = verdict->finding.cause;
 	verdict->state = BOOT_STATE(RUNNING);
-	verdict->cause = cause == BOOT_CAUSE(MENU) || cause == BOOT_CAUSE(WAITING)
+	verdict->cause = cause == BOOT_CAUSE(MENU) || cause == BOOT_CAUSE(WAITING) ||
+					 cause == BOOT_CAUSE(QUEUED)
 				 ? cause
 				 : BOOT_CAUSE(NONE);
 	/* After an OFFER, the rest of the exchange may follow. */

@@ -4,6 +4,7 @@
  * for longest are forgotten. */
 #include "proto/base/array.h"
 #include "proto/rule/machine/hardware.h"
+#include "store/model/host/apply_waiting.h"
 #include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/lookup/lookup_usual.h"
@@ -160,6 +161,9 @@ Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen)
 	if (state_level_is(a->model, STATE_LEVEL_READ))
 		for (size_t i = 0; i < seen->n_read; i++)
 			internal_image_was_read(a, seen->read[i]);
+	if (state_level_is(a->model, STATE_LEVEL_QUEUES))
+		for (size_t i = 0; i < seen->n_waiting && i < WAITING_HOSTS_MAX; i++)
+			apply_waiting(a, seen->waiting[i]);
 	return OK;
 }
 

@@ -143,17 +143,21 @@ def test_the_write_resumes_from_another_node(healthy, node, client, disk):
 
 
 @pytest.mark.full
-def test_each_node_serves_an_equal_part_of_a_large_image(healthy, node, client, disk):
+def test_a_slow_node_serves_only_a_small_part_of_a_large_image(healthy, node, client, disk):
     image = healthy.dir / "large.raw"
     image.write_bytes(bytes(MIB) + random.Random(2).randbytes(28 * MIB))
     run("sfdisk", "-q", "--no-tell-kernel", "--wipe=never", image, input="label: gpt\n,,L\n")
     node.pxectl("profile", "add", "large", "--disk-image", image)
     seed = arm(node, client, "large")
     before = [each.counters()["http_bytes"] for each in healthy.nodes]
+    slow = healthy.nodes[2]
+    healthy.limit_rate("eth0", "8mbit", latency="50ms", ns=slow.ns)
     code, output = outcome(start_agent(client, seed, disk))
+    slow.exec("tc", "qdisc", "del", "dev", "eth0", "root")
     assert code == 0 and result(node, client)[0] == 0, output
     assert disk.read_bytes()[MIB:28 * MIB] == image.read_bytes()[MIB:28 * MIB]
-    assert all(each.counters()["http_bytes"] - then > 8 * MIB for each, then in zip(healthy.nodes, before))
+    sent = [each.counters()["http_bytes"] - then for each, then in zip(healthy.nodes, before)]
+    assert min(sent) > MIB and sent[2] < 6 * MIB, sent
 
 
 def test_a_disk_that_loses_data_fails_and_has_no_partition_table(lab, node, client, disk):

@@ -235,6 +235,10 @@ static void add_node(struct status *status, unsigned i)
 	node->boots = view->live ? view->status.boots : 0;
 	node->sole_copy = admin_copies_sole(
 		admin_model(status->admin), &status->view, member, status->sole_copy[n]);
+	node->downloads = view->live ? view->status.downloads : 0;
+	node->waiting = view->live ? view->status.waiting : 0;
+	node->capacity_bytes_per_s = view->live ? view->status.capacity_bytes_per_s : 0;
+	node->saturated = view->live && view->status.saturated;
 	node->images_held = status->held[i];
 	node->images = member->role == PXE__MEMBER_ROLE__MEMBER_WITNESS ? 0 : status->versions;
 	node->version = self ? own_version : (char *)(uintptr_t)admin_version_of(view);

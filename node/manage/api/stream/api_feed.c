@@ -294,6 +294,8 @@ static const char *name_of(Pxe__EventKind kind)
 		return "change";
 	if (kind == PXE__EVENT_KIND__EVENT_POWER)
 		return "power";
+	if (kind == PXE__EVENT_KIND__EVENT_QUEUED || kind == PXE__EVENT_KIND__EVENT_PROGRESS)
+		return "machine";
 	return kind >= PXE__EVENT_KIND__EVENT_NODE_LEADER ? "cluster" : "machine";
 }
 

@@ -1,0 +1,69 @@
+#include "node/daemon/daemon_admission.h"
+
+#include "node/daemon/daemon_impl.h"
+#include "node/files/admission/admission.h"
+#include "proto/base/clock.h"
+#include "store/model/host/apply_waiting.h"
+#include "store/model/state_level.h"
+
+#include <stdlib.h>
+
+static void ignore_outcome(
+	void *ctx, enum replica_outcome outcome, const struct model_result *result)
+{
+	(void)ctx;
+	(void)outcome;
+	(void)result;
+}
+
+static void extend_time_limits(struct daemon *daemon, struct admission *admission)
+{
+	const struct model *model = replica_model(daemon->replica);
+	const uint64_t now_ms = replica_now_ms(daemon->replica);
+	char *names[WAITING_HOSTS_MAX];
+	Pxe__Command command = PXE__COMMAND__INIT;
+	Pxe__Seen seen = PXE__SEEN__INIT;
+	size_t count;
+	struct admission_host *hosts = admission_get_hosts(admission, &count);
+
+	command.op_case = PXE__COMMAND__OP_SEEN;
+	command.seen = &seen;
+	seen.waiting = names;
+	for (size_t i = 0; i < count; i++) {
+		if (waiting_needs_time(model, hosts[i].name, now_ms))
+			names[seen.n_waiting++] = hosts[i].name;
+		if (seen.n_waiting == WAITING_HOSTS_MAX || (seen.n_waiting > 0 && i + 1 == count)) {
+			(void)replica_propose(daemon->replica, &command, 0, ignore_outcome, NULL);
+			seen.n_waiting = 0;
+		}
+	}
+	free(hosts);
+}
+
+void daemon_admission_tick(struct daemon *daemon)
+{
+	const struct model *model = replica_model(daemon->replica);
+	struct admission_cluster cluster = {.fixed_slots = 0};
+	struct replica_view view;
+
+	if (daemon->content == NULL || model_settings(model) == NULL)
+		return;
+	struct admission *admission = content_source_admission(daemon->content);
+
+	replica_get_view(daemon->replica, &view);
+	cluster.fixed_slots = model_settings(model)->downloads;
+	for (unsigned i = 0; i < view.member_count; i++) {
+		const struct replica_member_view *member = &view.member[i];
+
+		/* A node of an earlier release reports no backlog, and would attract every machine. */
+		if (member->id != view.self && member->status.level_max >= STATE_LEVEL_QUEUES)
+			cluster.peers[i] = (struct admission_peer){member->id,
+				member->status.backlog_bytes, member->status.capacity_bytes_per_s};
+	}
+	admission_tick(admission, &cluster, clock_now_ms());
+	if (admission_get_load(admission).backlog_bytes != view.member[0].status.backlog_bytes)
+		daemon_status_send(daemon, &view);
+	if (daemon->watch.checks % (WAITING_REPORT_MS / REPLICA_CHECK_MS) == 0 &&
+		state_level_is(model, STATE_LEVEL_QUEUES))
+		extend_time_limits(daemon, admission);
+}

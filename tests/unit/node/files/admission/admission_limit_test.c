@@ -1,0 +1,127 @@
+/* The limit against a model of a port, with an endless queue of machines. */
+#include "node/files/admission/admission_limit.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define TICK_MS 250
+#define MBIT    125000.0
+
+struct port {
+	struct admission_limit limit;
+	double port_mbit, machine_mbit, file_mb;
+	unsigned loss_percent;
+	uint32_t running, most_running, chance;
+	double unfinished_bytes;
+};
+
+/* Returns the use of the port in percent. The measurements are off by up to 3 %. */
+static unsigned run(struct port *port, unsigned seconds)
+{
+	double sum = 0;
+
+	port->most_running = 0;
+	for (unsigned ms = 0; ms < seconds * 1000; ms += TICK_MS) {
+		if (port->running < port->limit.slots)
+			port->running = port->limit.slots;
+		if (port->most_running < port->running)
+			port->most_running = port->running;
+		const double wanted = port->running * port->machine_mbit;
+		const double bytes = (wanted < port->port_mbit ? wanted : port->port_mbit) * MBIT *
+				     TICK_MS / 1000;
+
+		port->chance = port->chance * 1103515245 + 12345;
+		admission_limit_step(&port->limit,
+			&(struct admission_sample){
+				.bytes = (uint64_t)(bytes * (97 + (port->chance >> 16) % 7) / 100),
+				.retransmitted_bytes = (uint64_t)(bytes * port->loss_percent / 100),
+				.elapsed_ms = TICK_MS,
+				.used = port->running,
+				.pressing = port->running,
+				.has_waiting = true});
+		sum += bytes;
+		port->unfinished_bytes += bytes;
+		for (; port->running > 0 && port->unfinished_bytes >= port->file_mb * 1e6;
+			port->running--)
+			port->unfinished_bytes -= port->file_mb * 1e6;
+	}
+	return (unsigned)(100 * sum / (port->port_mbit * MBIT * seconds) + 0.5);
+}
+
+static struct port port_of(double port_mbit, double machine_mbit, double file_mb)
+{
+	struct port port = {
+		.port_mbit = port_mbit, .machine_mbit = machine_mbit, .file_mb = file_mb};
+
+	admission_limit_init(&port.limit);
+	return port;
+}
+
+static void any_port_is_filled_by_few_more_machines_than_it_needs(void **state)
+{
+	static const double ports[] = {10, 100, 1000, 25000}, machines[] = {20, 100, 1000},
+			    files[] = {3, 100, 3000};
+
+	(void)state;
+	for (unsigned i = 0; i < 4 * 3 * 3; i++) {
+		struct port port = port_of(ports[i % 4], machines[i / 4 % 3], files[i / 12]);
+		const double needed =
+			port.port_mbit / (port.machine_mbit < 100 ? port.machine_mbit : 100);
+
+		assert_in_range(run(&port, 600), 93, 100);
+		assert_in_range(port.most_running, 1, (unsigned)(3 * needed) + 9);
+		assert_true(port.limit.is_saturated);
+	}
+}
+
+static void the_limit_follows_slower_machines_and_a_faster_port(void **state)
+{
+	struct port port = port_of(100, 1000, 10);
+
+	(void)state;
+	(void)run(&port, 60);
+	port.machine_mbit = 2;
+	assert_in_range(run(&port, 300), 90, 100);
+	port.port_mbit = 1000;
+	assert_in_range(run(&port, 300), 90, 100);
+}
+
+static void loss_elsewhere_does_not_leave_the_port_idle(void **state)
+{
+	struct port port = port_of(1000, 10, 100);
+
+	(void)state;
+	port.loss_percent = 5;
+	assert_in_range(run(&port, 600), 85, 100);
+}
+
+static void a_port_that_passes_nothing_or_is_idle_is_not_saturated(void **state)
+{
+	struct port port = port_of(100, 1000, 10);
+
+	(void)state;
+	(void)run(&port, 60);
+	struct admission_limit idle = port.limit;
+
+	admission_limit_step(&idle, &(struct admission_sample){.elapsed_ms = 30000});
+	assert_false(idle.is_saturated || idle.capacity_bytes_per_s != 0);
+	port.port_mbit = 0.01;
+	port.loss_percent = 100;
+	(void)run(&port, 5);
+	assert_false(port.limit.is_saturated || port.limit.capacity_bytes_per_s != 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(any_port_is_filled_by_few_more_machines_than_it_needs),
+		cmocka_unit_test(the_limit_follows_slower_machines_and_a_faster_port),
+		cmocka_unit_test(loss_elsewhere_does_not_leave_the_port_idle),
+		cmocka_unit_test(a_port_that_passes_nothing_or_is_idle_is_not_saturated),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
