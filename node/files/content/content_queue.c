@@ -138,6 +138,7 @@ static struct admission_request describe_boot(const struct content_boot *boot,
 {
 	struct admission_request wish = describe(boot->request, boot->query, content);
 	const Pxe__Subnet *subnet = model_subnet_of(boot->state->model, wish.ip);
+	const struct steer_advice advice = boot_service_advice(&boot->source, &boot->client);
 
 	wish.bytes = boot_memory_need(&boot->source, boot->choice.profile, boot->choice.image)
 			     .loaded_bytes;
@@ -146,7 +147,8 @@ static struct admission_request describe_boot(const struct content_boot *boot,
 		wish.prefix_len = subnet->prefix_len;
 	}
 	for (size_t i = 0; i < nodes->live_count; i++)
-		if (address_of(boot, nodes, nodes->live[i]) != 0)
+		if (steer_rating_of(&advice, nodes->live[i]).penalty == 0 &&
+			address_of(boot, nodes, nodes->live[i]) != 0)
 			wish.peers[i] = nodes->live[i];
 	return wish;
 }
