@@ -355,6 +355,7 @@ static void run_shared_stall(struct sim *sim)
 				client->at);
 	}
 	expect_reported(sim, FAULT_STALL);
+	expect_sound_heir(sim);
 	for (unsigned i = 0; i < sim->node_count; i++)
 		if (sim_chance(sim, 400))
 			sim_node_crash(&sim->node[i], true, 0, "during the stall");
