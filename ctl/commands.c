@@ -169,7 +169,7 @@ static const struct command_section sections[] = {
 	{"profile add-os", "answer", "ask, answers, preseed, var, var-file, secret"},
 	{"profile add-os", "boot", "args, chain, by, drivers"},
 	{"boot once", "power", "power-cycle, wake, boot-mode"},
-	{"boot once", "rollout", "batch, canary, max-failures, skip-locked, again"},
+	{"boot once", "rollout", "batch, parallel, canary, max-failures, skip-locked, again"},
 	{"boot once", "result", "tries, time-limit, until, wait, detach"},
 };
 

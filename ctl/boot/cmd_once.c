@@ -26,7 +26,8 @@
 /* The first option that only a rollout has; NULL: none is given. */
 static const char *rollout_option(const struct invocation *in)
 {
-	static const char *const names[] = {"canary", "max-failures", "until", "time-limit"};
+	static const char *const names[] = {
+		"canary", "parallel", "max-failures", "until", "time-limit"};
 
 	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
 		if (command_text(in, names[i]) != NULL)
@@ -46,6 +47,9 @@ static int read_options(struct ctl *ctl, const struct invocation *in, struct onc
 	if (cycles && wakes)
 		return ctl_fail(ctl, CTL_USAGE,
 			"--power-cycle restarts running machines and --wake does not; choose one");
+	if (command_text(in, "batch") != NULL && command_text(in, "parallel") != NULL)
+		return ctl_fail(ctl, CTL_USAGE,
+			"--batch waits for all hosts of a batch and --parallel does not; choose one");
 	if (command_text(in, "batch") != NULL && !order->switches_power &&
 		rollout_option(in) == NULL)
 		return ctl_fail(ctl, CTL_USAGE,
@@ -59,9 +63,10 @@ static int read_limits(
 	const struct ctl *ctl, const struct invocation *in, Pxe__RolloutOptions *options)
 {
 	const char *until = command_text(in, "until"), *limit = command_text(in, "time-limit");
-	uint64_t canaries = 0, max_failures = 0, limit_ms = 0, tries = 0;
+	uint64_t canaries = 0, max_failures = 0, limit_ms = 0, tries = 0, parallel = 0;
 
 	if (command_number(ctl, in, "tries", 20, &tries) != CTL_OK ||
+		command_number(ctl, in, "parallel", ROLLOUT_BATCH_MAX, &parallel) != CTL_OK ||
 		command_number(ctl, in, "canary", SELECT_MAX, &canaries) != CTL_OK ||
 		command_number(ctl, in, "max-failures", SELECT_MAX, &max_failures) != CTL_OK)
 		return CTL_USAGE;
@@ -76,6 +81,7 @@ static int read_limits(
 			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MIN_S),
 			TEXT_DURATION(UINT64_C(1000) * RULE_TIME_LIMIT_MAX_S));
 	options->tries = (uint32_t)tries;
+	options->parallel = (uint32_t)parallel;
 	options->canaries = (uint32_t)canaries;
 	options->max_failures = (uint32_t)max_failures;
 	options->until_booted = until != NULL && strcmp(until, "booted") == 0;
@@ -95,7 +101,7 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 		.waits = order->waits};
 	options->profile = order->profile;
 	options->again = command_flag(in, "again");
-	options->batch = (uint32_t)order->power.batch;
+	options->batch = command_text(in, "parallel") == NULL ? (uint32_t)order->power.batch : 0;
 	options->power_cycle = command_flag(in, "power-cycle");
 	options->wake = command_flag(in, "wake");
 	if (order->power.boot_mode != NULL)
@@ -105,7 +111,7 @@ static int read_rollout(const struct ctl *ctl, const struct invocation *in,
 		return CTL_USAGE;
 	if (cause != NULL && options->followed && !order->waits && !ret_start->is_dry_run)
 		return ctl_fail_field(ctl, cause, CTL_USAGE,
-			"--canary, --max-failures, --until and --time-limit need --wait or --detach");
+			"--parallel, --canary, --max-failures, --until and --time-limit need --wait or --detach");
 	return CTL_OK;
 }
 
@@ -187,7 +193,7 @@ static int run(struct ctl *ctl, const struct select_names *names, const struct o
 	if (start->is_together && !start->is_dry_run)
 		return arm_together(ctl, names, order);
 	if (level < ROLLOUT_LEVEL && !start->is_dry_run && options->followed &&
-		!options->until_booted && options->time_limit_s == 0)
+		!options->until_booted && options->time_limit_s == 0 && options->parallel == 0)
 		return once_level4_loop_batches(ctl, names, order);
 	return rollout_start_run(ctl, names, start);
 }
@@ -340,7 +346,7 @@ static int show_host(struct ctl *ctl, const struct invocation *in, const char *h
 {
 	struct rollout_pending pending;
 	const Pxe__ObjectList *list;
-	int result = rollout_pending_read(ctl, &pending);
+	int result = rollout_pending_read(ctl, false, &pending);
 	const uint64_t number = rollout_pending_waits(&pending, host);
 
 	if (result == CTL_OK)
@@ -388,6 +394,8 @@ static const struct command_option boot_once_options[] = {
 		"when repeating a command: also erase the hosts that it has finished, and reset those that may be writing a disk"},
 	{"canary", "N", false,
 		"rollout: start the other hosts only after the first N have succeeded"},
+	{"parallel", "N", false,
+		"rollout: instead of batches, keep N hosts active, and start the next one when one has ended (at most 250)"},
 	{"max-failures", "N", false, "rollout: pause it once N hosts have failed"},
 	{"until", "WHAT", false,
 		"rollout: a host has succeeded when it is installed (the default), or booted: its "
@@ -427,7 +435,7 @@ const struct command once_commands[] = {
 		OPTIONS(boot_once_options), cmd_boot_once},
 	{"boot", "cancel", "HOST ...", 1, COMMAND_ARGS_MAX, "cancel one-time boots",
 		SELECT_HELP
-		" Every selected host that is armed is disarmed, one that is waiting in a rollout is "
+		" Every selected host that is armed is disarmed, one that a rollout could still arm is "
 		"taken out of it, and the others are skipped. The output "
 		"says for each host whether its installer was loaded, and whether it may have erased a "
 		"disk. The exit code is 6 if no host was armed, or if a host that is given by name was not.",

@@ -7,6 +7,7 @@
 #include "ctl/client/client.h"
 #include "ctl/client/select.h"
 #include "proto/base/text.h"
+#include "proto/msg/once_text.h"
 
 #include <inttypes.h>
 
@@ -154,7 +155,7 @@ static int stop(struct ctl *ctl, const struct invocation *in, Pxe__RolloutAction
 	int result = read_number(ctl, in, &number);
 
 	if (result == CTL_OK)
-		result = once_level4_report(ctl, rollout_change(ctl, number, action, 0));
+		result = once_level4_report(ctl, rollout_change(ctl, number, action));
 	if (result == CTL_OK)
 		(void)show_effect(ctl, number);
 	return result;
@@ -194,24 +195,66 @@ static int confirm_failed(const struct ctl *ctl, const struct rollout_copy *copy
 	return result;
 }
 
-/* The answer covers only the hosts that the question has named. */
-static int confirm_retry(struct ctl *ctl, uint64_t number)
+static void warn_of_taken_out(const struct ctl *ctl, const struct rollout_copy *copy)
 {
-	struct rollout_copy copy = {.number = number};
-	uint32_t named = 0;
+	struct select_names out = {0}; /* the names are borrowed */
+	char text[SELECT_TEXT_BYTES];
+
+	for (uint32_t i = 0; i < copy->rollout->total; i++)
+		if (copy->hosts[i]->state == ROLLOUT_HOST(FAILED) && copy->hosts[i]->is_final)
+			ARRAY_PUSH(out.name, out.count, copy->hosts[i]->host);
+	if (out.count > 0)
+		ctl_warn(ctl, "rollout",
+			"%s will not be repeated. A cancel, a lock, another MAC address or another "
+			"one-time boot takes a host out of its rollout. To install it, run pxectl boot once",
+			select_names_text(&out, text));
+	free(out.name);
+}
+
+/* These are warnings, so that --quiet does not hide them. */
+static void warn_of_disks(const struct ctl *ctl, const Pxe__RolloutReplan *replan)
+{
+	char disk[ONCE_TEXT_DISK_BYTES];
+
+	for (size_t i = 0; replan != NULL && i < replan->n_hosts; i++)
+		ctl_warn(ctl, "new_disk", "host %s has a new plan: the retry erases %s",
+			replan->hosts[i]->host,
+			replan->hosts[i]->disk != NULL
+				? once_text_disk(replan->hosts[i]->disk, disk)
+				: "a disk that its inventory does not identify");
+}
+
+/* The answer covers only the hosts that the question has named. */
+static int confirm_retry(struct ctl *ctl, struct rollout_copy *copy)
+{
+	const uint32_t named = copy->rollout->retryable;
+	int result = confirm_failed(ctl, copy);
+
+	if (result == CTL_OK)
+		result = once_level4_report(ctl, rollout_copy_update(ctl, copy));
+	if (result == CTL_OK && copy->rollout->retryable > named)
+		result = ctl_fail(ctl, CTL_CONFLICT,
+			"further hosts have failed meanwhile. Nothing was changed; run the command again");
+	return result;
+}
+
+/* The change gets exactly the disks that were shown. */
+static int plan_retry(struct ctl *ctl, Pxe__RolloutChange *change)
+{
+	struct rollout_copy copy = {.number = change->number};
 	int result;
 
 	ctl->reads_newest = true;
-	result = once_level4_report(ctl, rollout_copy_update(ctl, &copy));
-	if (result == CTL_OK) {
-		named = copy.rollout->retryable;
-		result = confirm_failed(ctl, &copy);
-	}
+	result = rollout_copy_update(ctl, &copy);
 	if (result == CTL_OK)
-		result = once_level4_report(ctl, rollout_copy_update(ctl, &copy));
-	if (result == CTL_OK && copy.rollout->retryable > named)
-		result = ctl_fail(ctl, CTL_CONFLICT,
-			"further hosts have failed meanwhile. Nothing was changed; run the command again");
+		result = rollout_read_replan(ctl, change->number, &change->replan);
+	result = once_level4_report(ctl, result);
+	if (result == CTL_OK && copy.rollout->state != ROLLOUT_STATE(CANCELLED)) {
+		warn_of_taken_out(ctl, &copy);
+		warn_of_disks(ctl, change->replan);
+	}
+	if (result == CTL_OK && !ctl->yes)
+		result = confirm_retry(ctl, &copy);
 	rollout_copy_fini(&copy);
 	return result;
 }
@@ -229,17 +272,17 @@ static void warn_of_change(struct ctl *ctl, uint64_t number)
 
 static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 {
-	const bool retries = command_flag(in, "retry-failed");
-	const unsigned flags = (retries ? ROLLOUT_RETRY_FAILED : 0U) |
-			       (command_flag(in, "old-profile") ? ROLLOUT_OLD_PROFILE : 0U);
-	uint64_t number;
-	int result = read_number(ctl, in, &number);
+	Pxe__RolloutChange change = PXE__ROLLOUT_CHANGE__INIT;
+	int result = read_number(ctl, in, &change.number);
+	const uint64_t number = change.number;
 
-	if (result == CTL_OK && retries && !ctl->yes)
-		result = confirm_retry(ctl, number);
+	change.action = ROLLOUT_ACTION(RESUME);
+	change.retry_failed = command_flag(in, "retry-failed");
+	change.old_profile = command_flag(in, "old-profile");
+	if (result == CTL_OK && change.retry_failed)
+		result = plan_retry(ctl, &change);
 	if (result == CTL_OK)
-		result = once_level4_report(
-			ctl, rollout_change(ctl, number, ROLLOUT_ACTION(RESUME), flags));
+		result = once_level4_report(ctl, rollout_change_send(ctl, &change));
 	if (result != CTL_OK)
 		return result;
 	if (command_flag(in, "wait")) {
@@ -263,7 +306,7 @@ static int cmd_rollout_resume(struct ctl *ctl, const struct invocation *in)
 static const struct command_option show_options[] = {WAIT_OPTION};
 static const struct command_option resume_options[] = {
 	{"retry-failed", NULL, false,
-		"also repeat the hosts that have failed, which erases their disks again; asks first"},
+		"also repeat the hosts that have failed, which erases their disks again; plans them again, shows each new disk, and asks first"},
 	{"old-profile", NULL, false,
 		"continue although the answers or the disk rule of the profile have changed since the rollout started"},
 	WAIT_OPTION,

@@ -65,13 +65,15 @@ static int cancel_host(struct ctl *ctl, const char *host, const void *ctx)
 {
 	const struct cancel *cancel = ctx;
 	const bool is_named = is_given_by_name(cancel, host);
+	const struct rollout_pending_host *held = rollout_pending_find(&cancel->pending, host);
+	const bool is_taken_out = held != NULL && held->state != ROLLOUT_HOST(ARMED) &&
+				  held->state != ROLLOUT_HOST(RUNNING);
 	Pxe__BootCancel body = PXE__BOOT_CANCEL__INIT;
 	Pxe__Command command = client_command(&body.base);
 	struct client_done done;
 	int result;
 
-	if (!is_named && !is_armed(cancel->boots, host) &&
-		!rollout_pending_has(&cancel->pending, host))
+	if (!is_named && !is_armed(cancel->boots, host) && held == NULL)
 		return EACH_SKIPPED;
 	body.host = (char *)(uintptr_t)host; /* only read */
 	result = client_try_change(ctl, &command, &done, NULL, 0);
@@ -79,7 +81,7 @@ static int cancel_host(struct ctl *ctl, const char *host, const void *ctx)
 		return EACH_SKIPPED; /* its boot has ended meanwhile */
 	if (result != CTL_OK)
 		return client_report(ctl, result);
-	return print_cancelled(ctl, host, rollout_pending_waits(&cancel->pending, host), &done);
+	return print_cancelled(ctl, host, is_taken_out ? held->number : 0, &done);
 }
 
 /* Cancelling the last active host of a rollout would start its next batch. */
@@ -144,7 +146,7 @@ int once_cancel(struct ctl *ctl, const struct invocation *in)
 	ctl->reads_newest = true;
 	result = select_cancelled(ctl, in, &names);
 	if (result == CTL_OK)
-		result = client_report(ctl, rollout_pending_read(ctl, &cancel.pending));
+		result = client_report(ctl, rollout_pending_read(ctl, true, &cancel.pending));
 	if (result == CTL_OK)
 		result = client_objects(ctl, KIND(ONCE), "", &cancel.boots);
 	if (result == CTL_OK) {

@@ -28,17 +28,35 @@ int rollout_list(struct ctl *ctl, const Pxe__RolloutList **ret_list)
 	return ask(ctl, &query, ret_list);
 }
 
-int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, unsigned flags)
+int rollout_change_send(struct ctl *ctl, Pxe__RolloutChange *change)
+{
+	Pxe__Command command = client_command(&change->base);
+	struct client_done done;
+
+	return client_try_change(ctl, &command, &done, NULL, 0);
+}
+
+int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action)
 {
 	Pxe__RolloutChange change = PXE__ROLLOUT_CHANGE__INIT;
-	Pxe__Command command = client_command(&change.base);
-	struct client_done done;
 
 	change.number = number;
 	change.action = action;
-	change.retry_failed = (flags & ROLLOUT_RETRY_FAILED) != 0;
-	change.old_profile = (flags & ROLLOUT_OLD_PROFILE) != 0;
-	return client_try_change(ctl, &command, &done, NULL, 0);
+	return rollout_change_send(ctl, &change);
+}
+
+int rollout_read_replan(struct ctl *ctl, uint64_t number, Pxe__RolloutReplan **ret_replan)
+{
+	Pxe__RolloutQuery query = PXE__ROLLOUT_QUERY__INIT;
+	const Pxe__RolloutList *list;
+
+	query.number = number;
+	query.first = ROLLOUT_HOSTS_MAX;
+	query.replans = true;
+	const int result = ask(ctl, &query, &list);
+
+	*ret_replan = result == CTL_OK ? list->replan : NULL;
+	return result;
 }
 
 /* ---- one rollout */
@@ -121,12 +139,13 @@ int rollout_copy_update(struct ctl *ctl, struct rollout_copy *copy)
 void rollout_copy_keep(struct ctl *ctl, struct rollout_copy *copy)
 {
 	const Pxe__Rollout *rollout = copy->rollout;
-	const bool is_awaited = rollout != NULL && rollout->active == 0 && rollout->awaits_client;
+	const bool is_awaited =
+		rollout != NULL && rollout_room(rollout) > 0 && rollout->awaits_client;
 
 	if (!is_awaited && clock_now_ms() < copy->kept_ms + KEEP_MS)
 		return;
 	copy->kept_ms = clock_now_ms();
-	(void)rollout_change(ctl, copy->number, ROLLOUT_ACTION(KEEP), 0);
+	(void)rollout_change(ctl, copy->number, ROLLOUT_ACTION(KEEP));
 }
 
 void rollout_copy_fini(struct rollout_copy *copy)
@@ -154,16 +173,26 @@ Pxe__RolloutList rollout_copy_message(const struct rollout_copy *copy)
 
 /* ---- the hosts of all rollouts */
 
-static void add_pending(void *ctx, const Pxe__RolloutHost *old, const Pxe__RolloutHost *host)
+static void add_pending(struct rollout_pending *pending, const struct rollout_copy *copy)
 {
-	struct rollout_pending *pending = ctx;
-	const bool is_waiting = host->state == ROLLOUT_HOST(WAITING);
+	for (uint32_t i = 0; i < copy->rollout->total; i++) {
+		const Pxe__RolloutHost *host = copy->hosts[i];
 
-	(void)old;
-	if (is_waiting || rollout_host_is_active(host->state))
-		ARRAY_PUSH(pending->hosts, pending->count,
-			(struct rollout_pending_host){
-				mem_strdup(host->host), is_waiting ? host->number : 0});
+		if (host->state == ROLLOUT_HOST(WAITING) || rollout_host_is_active(host->state) ||
+			(host->state == ROLLOUT_HOST(FAILED) && !host->is_final))
+			ARRAY_PUSH(pending->hosts, pending->count,
+				(struct rollout_pending_host){mem_strdup(host->host), host->number,
+					host->state, copy->rollout->erases});
+	}
+}
+
+static bool has_pending(const Pxe__Rollout *rollout, bool with_retries)
+{
+	if (rollout->state == ROLLOUT_STATE(CANCELLED) || rollout->options == NULL)
+		return false;
+	return rollout->waiting > 0 ||
+	       (with_retries && (rollout->retryable > 0 ||
+					(rollout->active > 0 && rollout->options->until_booted)));
 }
 
 static int compare_name(const void *name, const void *host)
@@ -176,10 +205,10 @@ static int compare_pending(const void *a, const void *b)
 	const struct rollout_pending_host *first = a, *second = b;
 	const int order = strcmp(first->name, second->name);
 
-	return order != 0 ? order : (first->waits_in == 0) - (second->waits_in == 0);
+	return order != 0 ? order : (int)first->state - (int)second->state;
 }
 
-int rollout_pending_read(struct ctl *ctl, struct rollout_pending *ret_pending)
+int rollout_pending_read(struct ctl *ctl, bool with_retries, struct rollout_pending *ret_pending)
 {
 	const Pxe__RolloutList *list;
 	int result = rollout_list(ctl, &list);
@@ -188,20 +217,22 @@ int rollout_pending_read(struct ctl *ctl, struct rollout_pending *ret_pending)
 	if (result == CTL_USAGE)
 		return CTL_OK; /* an older node does not know the request */
 	for (size_t i = 0; result == CTL_OK && i < list->n_rollouts; i++) {
-		struct rollout_copy copy = {.number = list->rollouts[i]->number,
-			.on_host = add_pending,
-			.ctx = ret_pending};
+		struct rollout_copy copy = {.number = list->rollouts[i]->number};
 
-		if (rollout_is_open(list->rollouts[i]) && list->rollouts[i]->waiting > 0)
-			result = rollout_copy_update(ctl, &copy);
+		if (!has_pending(list->rollouts[i], with_retries))
+			continue;
+		result = rollout_copy_update(ctl, &copy);
+		if (result == CTL_OK)
+			add_pending(ret_pending, &copy);
+		else if (result == CTL_NOT_FOUND)
+			result = CTL_OK; /* the history has just dropped it */
 		rollout_copy_fini(&copy);
 	}
 	ARRAY_SORT(ret_pending->hosts, ret_pending->count, compare_pending);
 	return result;
 }
 
-/* A rollout in which the host is waiting comes first. */
-static const struct rollout_pending_host *find_pending(
+const struct rollout_pending_host *rollout_pending_find(
 	const struct rollout_pending *pending, const char *name)
 {
 	if (pending->count == 0)
@@ -213,16 +244,11 @@ static const struct rollout_pending_host *find_pending(
 	return found;
 }
 
-bool rollout_pending_has(const struct rollout_pending *pending, const char *host)
-{
-	return find_pending(pending, host) != NULL;
-}
-
 uint64_t rollout_pending_waits(const struct rollout_pending *pending, const char *host)
 {
-	const struct rollout_pending_host *found = find_pending(pending, host);
+	const struct rollout_pending_host *found = rollout_pending_find(pending, host);
 
-	return found != NULL ? found->waits_in : 0;
+	return found != NULL && found->state == ROLLOUT_HOST(WAITING) ? found->number : 0;
 }
 
 void rollout_pending_fini(struct rollout_pending *pending)

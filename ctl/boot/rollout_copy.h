@@ -37,22 +37,28 @@ Pxe__RolloutList rollout_copy_message(const struct rollout_copy *copy);
 
 /* All rollouts, without their hosts. The client owns the list. */
 int rollout_list(struct ctl *ctl, const Pxe__RolloutList **ret_list);
-enum { ROLLOUT_RETRY_FAILED = 1, ROLLOUT_OLD_PROFILE = 2 };
-/* `flags` are for a resume. */
-int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action, unsigned flags);
+int rollout_change(struct ctl *ctl, uint64_t number, Pxe__RolloutAction action);
+int rollout_change_send(struct ctl *ctl, Pxe__RolloutChange *change);
+/* The planned disks that a retry would change; NULL if the cluster cannot plan again. The client owns them. */
+int rollout_read_replan(struct ctl *ctl, uint64_t number, Pxe__RolloutReplan **ret_replan);
 
-/* The hosts that a rollout would still arm, and the active hosts of such a rollout. */
+/* The hosts that a rollout could still arm, if only in a retry, and the active hosts of such a rollout. */
 struct rollout_pending {
 	struct rollout_pending_host {
 		char *name;
-		uint64_t waits_in; /* 0: it is active */
+		uint64_t number; /* of the rollout */
+		Pxe__RolloutHostState state;
+		bool erases;
 	} * hosts;
 	size_t count;
 };
 
-/* Finds none in a cluster without rollouts. The result is to be released also after a failure. */
-int rollout_pending_read(struct ctl *ctl, struct rollout_pending *ret_pending);
-bool rollout_pending_has(const struct rollout_pending *pending, const char *host);
+/* Finds none in a cluster without rollouts. Only `with_retries` reads the rollouts in which no host
+ * waits. The result is to be released also after a failure. */
+int rollout_pending_read(struct ctl *ctl, bool with_retries, struct rollout_pending *ret_pending);
+/* A rollout in which the host is waiting comes first. NULL: it is in none. */
+const struct rollout_pending_host *rollout_pending_find(
+	const struct rollout_pending *pending, const char *host);
 /* The number of a rollout in which the host is waiting; 0: none. */
 uint64_t rollout_pending_waits(const struct rollout_pending *pending, const char *host);
 void rollout_pending_fini(struct rollout_pending *pending);

@@ -72,7 +72,7 @@ char *rollout_show_line(const Pxe__RolloutHost *host, char ret_line[ROLLOUT_LINE
 	const enum fate fate = fate_of(host);
 	char boot[ONCE_WAIT_LINE_BYTES];
 
-	if (fate == WAITING && host->attempts == 0) {
+	if (fate == WAITING && host->cause == ROLLOUT_CAUSE(NONE)) {
 		strbuf_add(&line, "not started");
 	} else if (fate == WAITING) {
 		strbuf_printf(&line, "not started again; it had failed: %s", host->text);
@@ -93,6 +93,8 @@ char *rollout_show_line(const Pxe__RolloutHost *host, char ret_line[ROLLOUT_LINE
 			: host->boot->system_ms != 0 ? "; the installed system has started"
 						     : "");
 	}
+	if (fate == FAILED && host->is_final)
+		strbuf_add(&line, "; taken out of the rollout");
 	return event_text_clean(ret_line, ret_line, ROLLOUT_LINE_BYTES);
 }
 
@@ -171,7 +173,8 @@ static void show_options(const struct ctl *ctl, const Pxe__RolloutOptions *optio
 	char text[SHOW_BYTES];
 	struct strbuf words = strbuf_over(text, sizeof text);
 
-	strbuf_printf(&words, "--batch %" PRIu32, rollout_batch(options));
+	strbuf_printf(&words, "--%s %" PRIu32, options->parallel != 0 ? "parallel" : "batch",
+		rollout_batch(options));
 	if (options->canaries != 0)
 		strbuf_printf(&words, " --canary %" PRIu32, options->canaries);
 	if (options->max_failures != 0)
@@ -256,12 +259,48 @@ void rollout_show_change(const struct ctl *ctl, const Pxe__Rollout *rollout)
 		rollout->options->profile, rollout->number, rollout->number);
 }
 
+/* --wake leaves a running machine alone. */
+bool rollout_show_needs_start(const Pxe__RolloutHost *host)
+{
+	return host->state == ROLLOUT_HOST(ARMED) &&
+	       (host->power == ROLLOUT_POWER(NONE) || host->power == ROLLOUT_POWER(FAILED) ||
+		       (host->power == ROLLOUT_POWER(DONE) && host->power_result != NULL &&
+			       !host->power_result->changed &&
+			       host->power_result->state == PXE__POWER_STATE__POWER_STATE_ON));
+}
+
+void rollout_show_start(const struct ctl *ctl, char *const *names, size_t count)
+{
+	for (size_t at = 0; at < count;) {
+		struct strbuf line = {0};
+
+		while (at < count && line.bytes < ROLLOUT_LINE_BYTES / 2)
+			strbuf_item(&line, " ", "%s", names[at++]);
+		ctl_note(ctl, "start these machines now: %s", line.text);
+		free(line.text);
+	}
+}
+
+static void show_machines_to_start(const struct ctl *ctl, const struct rollout_copy *copy)
+{
+	char **names = NULL;
+	size_t count = 0;
+
+	for (uint32_t i = 0; i < copy->rollout->total; i++)
+		if (rollout_show_needs_start(copy->hosts[i]))
+			ARRAY_PUSH(names, count, copy->hosts[i]->host);
+	rollout_show_start(ctl, names, count);
+	free(names);
+}
+
 void rollout_show_advice(const struct ctl *ctl, const struct rollout_copy *copy)
 {
 	const Pxe__Rollout *rollout = copy->rollout;
 	const bool may_retry = rollout->retryable > 0 && rollout->state != ROLLOUT_STATE(CANCELLED);
 	const uint64_t number = rollout->number;
 
+	if (rollout->state == ROLLOUT_STATE(RUNNING))
+		show_machines_to_start(ctl, copy);
 	if (rollout->state == ROLLOUT_STATE(PAUSED) && rollout->stop != ROLLOUT_STOP(IMAGE))
 		ctl_note(ctl, "To continue: pxectl rollout resume %" PRIu64 " --wait", number);
 	else if (rollout->state == ROLLOUT_STATE(RUNNING) || rollout->active > 0)

@@ -22,7 +22,11 @@ void rollout_show(const struct ctl *ctl, const struct rollout_copy *copy);
 void rollout_show_results(const struct ctl *ctl, const struct rollout_copy *copy);
 /* Lists the hosts that have no result on `err`, as each_print() does. */
 void rollout_show_unfinished(const struct ctl *ctl, const struct rollout_copy *copy);
-/* Notes the commands that continue it, and that its profile has changed. */
+/* Is it armed, while the rollout will not start its machine? */
+bool rollout_show_needs_start(const Pxe__RolloutHost *host);
+/* Asks the operator to start these machines. */
+void rollout_show_start(const struct ctl *ctl, char *const *names, size_t count);
+/* Notes the machines to start, the commands that continue it, and that its profile has changed. */
 void rollout_show_advice(const struct ctl *ctl, const struct rollout_copy *copy);
 /* Warns that the rollout keeps an earlier version of its profile. */
 void rollout_show_change(const struct ctl *ctl, const Pxe__Rollout *rollout);

@@ -15,6 +15,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define START_MS 75000 /* to check and store ROLLOUT_HOSTS_MAX hosts on a busy node */
@@ -247,6 +248,22 @@ int rollout_start_send(struct ctl *ctl, const struct select_names *names,
 	return send_real_start(ctl, &request, ret_plan);
 }
 
+/* A machine that starts before its turn boots its disk, and nothing would restart it. */
+static void note_manual_start(const struct ctl *ctl, const Pxe__RolloutStart *request, bool waits)
+{
+	const size_t first = MIN(rollout_next_batch(request->options, 0), request->n_hosts);
+
+	if (rollout_switches_power(request->options))
+		return;
+	if (first < request->n_hosts)
+		ctl_note(ctl,
+			"This rollout switches no power, and arms %zu of its %zu hosts first. Restart the "
+			"machines of each later batch when %s names them",
+			first, request->n_hosts, waits ? "this command" : "pxectl rollout show");
+	if (!waits)
+		rollout_show_start(ctl, request->hosts, first);
+}
+
 static int begin(
 	struct ctl *ctl, const struct rollout_start *start, const Pxe__RolloutStart *request)
 {
@@ -259,6 +276,7 @@ static int begin(
 	rollout_show_record(ctl, plan->rollout);
 	if (start->waits) {
 		ctl_note(ctl, "rollout %" PRIu64 " has started", number);
+		note_manual_start(ctl, request, true);
 		return rollout_wait(ctl, number,
 			start->options.followed ? ROLLOUT_WAIT_KEEP : ROLLOUT_WAIT_DETACH);
 	}
@@ -267,6 +285,7 @@ static int begin(
 	else if (!ctl->quiet)
 		fprintf(ctl->out, "rollout %" PRIu64 " has started\n", number);
 	fflush(ctl->out);
+	note_manual_start(ctl, request, false);
 	ctl_note(ctl, "To follow it: pxectl rollout show %" PRIu64 " --wait", number);
 	return CTL_OK;
 }

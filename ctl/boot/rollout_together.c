@@ -46,8 +46,9 @@ static void tell_armed(const struct together *together, const Pxe__RolloutHost *
 
 static void tell_unswitched(struct together *together, const Pxe__RolloutHost *host)
 {
-	const bool is_dropped =
-		host->state == ROLLOUT_HOST(WITHDRAWN) || host->state == ROLLOUT_HOST(WAITING);
+	const bool is_dropped = host->state == ROLLOUT_HOST(WITHDRAWN) ||
+				host->state == ROLLOUT_HOST(WAITING) ||
+				host->cause == ROLLOUT_CAUSE(NOT_READY);
 	char text[700] = POWER_TEXT_NOT_NEEDED;
 
 	if (is_dropped)
@@ -147,7 +148,7 @@ static void give_up(struct together *together, size_t count)
 		left += !power_run_has_result(together->run, i);
 	if (left == 0)
 		return;
-	(void)rollout_change(together->ctl, copy->number, ROLLOUT_ACTION(INTERRUPT), 0);
+	(void)rollout_change(together->ctl, copy->number, ROLLOUT_ACTION(INTERRUPT));
 	if (rollout_copy_update(together->ctl, copy) == CTL_OK) {
 		(void)tell_results(together);
 		is_stopped = copy->rollout->state != ROLLOUT_STATE(RUNNING);

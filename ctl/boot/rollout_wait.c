@@ -23,6 +23,8 @@ struct waiter {
 	struct rollout_copy copy;
 	uint64_t deadline_ms; /* of --timeout; 0: none */
 	uint32_t noted_batches;
+	struct select_names
+		to_start; /* the machines that this poll has found waiting for a restart */
 	bool keeps;       /* the rollout depends on this command */
 	bool was_read;    /* the copy is complete */
 	bool is_cut_off;  /* the last poll failed */
@@ -45,7 +47,10 @@ static void note_batch(struct waiter *waiter, const Pxe__RolloutHost *first)
 	for (uint32_t i = 0; i < copy->rollout->total; i++)
 		if (copy->hosts[i] != NULL && copy->hosts[i]->batch == first->batch)
 			ARRAY_PUSH(batch.name, batch.count, copy->hosts[i]->host);
-	ctl_note(waiter->ctl, "starting %s: %s", first->canary ? "canaries" : "batch",
+	ctl_note(waiter->ctl, "starting %s: %s",
+		first->canary                           ? "canaries"
+		: copy->rollout->options->parallel != 0 ? "next"
+							: "batch",
 		select_names_text(&batch, text));
 	waiter->noted_batches = first->batch;
 	free(batch.name);
@@ -140,6 +145,8 @@ static void on_host(void *ctx, const Pxe__RolloutHost *old, const Pxe__RolloutHo
 	if (old == NULL && !rollout_host_is_active(host->state) &&
 		(!is_boot_once(waiter) || host->attempts == 0))
 		return;
+	if (rollout_show_needs_start(host) && !(is_same_attempt && rollout_show_needs_start(old)))
+		ARRAY_PUSH(waiter->to_start.name, waiter->to_start.count, mem_strdup(host->host));
 	if (host->batch > waiter->noted_batches)
 		note_batch(waiter, host);
 	if (!is_same_attempt && is_boot_once(waiter) && !waiter->ctl->quiet)
@@ -166,6 +173,8 @@ static int poll_cluster(struct waiter *waiter)
 	const uint64_t state_ms = rollout != NULL ? rollout->state_ms : 0;
 	const int result = rollout_copy_update(ctl, &waiter->copy);
 
+	rollout_show_start(ctl, waiter->to_start.name, waiter->to_start.count);
+	select_names_fini(&waiter->to_start);
 	if (result == CTL_NOT_ALLOWED || result == CTL_USAGE || result == CTL_NOT_FOUND ||
 		ctl->client == NULL)
 		return once_level4_report(ctl, result);
@@ -237,12 +246,12 @@ static int leave(struct waiter *waiter)
 
 	if (is_over(waiter)) {
 		if (waiter->copy.rollout->stop == ROLLOUT_STOP(CLIENT_LOST))
-			(void)rollout_change(ctl, number, ROLLOUT_ACTION(KEEP), 0);
+			(void)rollout_change(ctl, number, ROLLOUT_ACTION(KEEP));
 		return CTL_OK;
 	}
 	if (rollout_change(ctl, number,
-		    ctl_is_ending() ? ROLLOUT_ACTION(INTERRUPT) : ROLLOUT_ACTION(TIMEOUT),
-		    0) == CTL_OK)
+		    ctl_is_ending() ? ROLLOUT_ACTION(INTERRUPT) : ROLLOUT_ACTION(TIMEOUT)) ==
+		CTL_OK)
 		return poll_cluster(waiter);
 	waiter->stop_error = mem_strndup(client_error(ctl), strcspn(client_error(ctl), "\n"));
 	return CTL_OK;

@@ -1,11 +1,11 @@
 #include "node/boot/boot_memory.h"
 
-#include "node/boot/predict/boot_disk.h"
 #include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
+#include "store/model/rollout/rollout_ready.h"
 #include "store/model/state/levels.h"
 
 #include <stdio.h>
@@ -76,7 +76,7 @@ enum boot_memory_fit boot_memory_check(const struct model *model, struct boot_li
 	const Pxe__Host *machine = model_host(model, host);
 	const Pxe__Profile *wanted = model_profile(model, profile);
 	const Pxe__Hardware *hardware =
-		machine != NULL ? boot_disk_inventory(model, machine) : NULL;
+		machine != NULL ? model_host_inventory(model, machine) : NULL;
 
 	if (wanted == NULL || hardware == NULL || hardware->memory_bytes == 0)
 		return BOOT_MEMORY_FITS;

@@ -1,8 +1,9 @@
 #include "store/leader/duty_rollout.h"
 
-#include "store/model/lookup/lookup_rollout.h"
+#include "store/model/rollout/rollout_ready.h"
 
-void duty_rollout_step(const struct duty_view *view, uint64_t *turn, struct duty_commands *commands)
+void duty_rollout_step(const struct duty_view *view, uint64_t *turn, size_t *cursor,
+	struct duty_commands *commands)
 {
 	Pxe__RolloutStep step = PXE__ROLLOUT_STEP__INIT;
 	const Pxe__Rollout *rollout;
@@ -12,6 +13,8 @@ void duty_rollout_step(const struct duty_view *view, uint64_t *turn, struct duty
 		if ((step.number == 0 || rollout->number > *turn) &&
 			model_rollout_is_due(view->model, rollout, view->cluster_ms))
 			step.number = rollout->number;
+	if (step.number == 0)
+		step.number = model_rollout_find_unready(view->model, cursor);
 	if (step.number == 0)
 		return;
 	*turn = step.number;

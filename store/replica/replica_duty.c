@@ -164,7 +164,7 @@ void replica_duty_tick(struct replica *r)
 	duty_do_tidy(r, &view, &commands);
 	duty_do_time(r);
 	if (r->rollout_steps == 0) {
-		duty_rollout_step(&view, &r->rollout_turn, &commands);
+		duty_rollout_step(&view, &r->rollout_turn, &r->rollout_cursor, &commands);
 		duty_propose(r, &commands, &r->rollout_steps);
 	}
 }

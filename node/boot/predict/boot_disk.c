@@ -2,11 +2,11 @@
 
 #include "node/boot/predict/boot_variable.h"
 #include "proto/base/remedy.h"
-#include "proto/rule/machine/hardware.h"
 #include "proto/rule/profile/agent.h"
 #include "store/model/lookup/lookup_erases.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_resolve.h"
+#include "store/model/rollout/rollout_ready.h"
 
 #include <string.h>
 
@@ -64,22 +64,6 @@ static bool find_installer(const Pxe__Profile *profile, enum boot_disk_installer
 
 /* ---- the host */
 
-/* An inventory that no operator requested may come from any machine, so it is not used. */
-const Pxe__Hardware *boot_disk_inventory(const struct model *model, const Pxe__Host *host)
-{
-	const Pxe__Hardware *newest = NULL;
-
-	for (size_t i = 0; i < host->n_mac; i++) {
-		const Pxe__Hardware *hardware = hardware_trusted(
-			model_machine_seen(model, host->mac[i].data, host->mac[i].len), true);
-
-		if (hardware != NULL &&
-			(newest == NULL || hardware->reported_ms > newest->reported_ms))
-			newest = hardware;
-	}
-	return newest;
-}
-
 /* The step that chooses the disk also requests the permit. A section may leave it out for this host. */
 static bool skips_disk_step(
 	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
@@ -124,7 +108,7 @@ static void predict(const struct model *model, const Pxe__Host *host, const Pxe_
 void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, struct boot_disk *ret)
 {
-	predict(model, host, profile, boot_disk_inventory(model, host), ret);
+	predict(model, host, profile, model_host_inventory(model, host), ret);
 }
 
 bool boot_disk_is_malformed(const struct model *model, const Pxe__Host *host,

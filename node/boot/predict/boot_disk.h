@@ -10,9 +10,6 @@
 #include "node/boot/predict/boot_disk_choice.h" /* struct boot_disk */
 #include "store/model/model.h"
 
-/* The newest inventory of the host that an operator has requested, or NULL. */
-const Pxe__Hardware *boot_disk_inventory(const struct model *model, const Pxe__Host *host);
-
 /* `profile` need not be the model's current one. It is NULL for a built-in profile such as local. */
 void boot_disk_predict(const struct model *model, const Pxe__Host *host,
 	const Pxe__Profile *profile, struct boot_disk *ret);

@@ -86,6 +86,7 @@ static const struct task_kind kinds[] = {
 		OPTION("skip_locked", TASK_FLAG, "skip-locked", "leave out the locked hosts"),
 		OPTION("again", TASK_FLAG, "again", "when repeating a command: also erase the hosts that it has finished, and reset those that may be writing a disk"),
 		OPTION("canary", TASK_NUMBER, "canary", "rollout: hosts that must succeed before the others start"),
+		OPTION("parallel", TASK_NUMBER, "parallel", "rollout: instead of batches, keep this many hosts active"),
 		OPTION("max_failures", TASK_NUMBER, "max-failures", "rollout: pause after this many failures"),
 		OPTION("until", TASK_TEXT, "until", "rollout: when a host has succeeded: installed or booted"),
 		OPTION("time_limit", TASK_TEXT, "time-limit", "rollout: for a machine to begin its boot, such as 45m"),
@@ -128,7 +129,8 @@ bool task_kind_only_reads(const struct task_kind *kind, const json_t *body)
 
 bool task_kind_starts_rollout(const json_t *body)
 {
-	static const char *const names[] = {"canary", "max_failures", "until", "time_limit"};
+	static const char *const names[] = {
+		"canary", "parallel", "max_failures", "until", "time_limit"};
 
 	for (size_t i = 0; i < ARRAY_COUNT(names); i++)
 		if (json_object_get(body, names[i]) != NULL)

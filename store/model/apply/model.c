@@ -268,7 +268,7 @@ void model_apply(struct model *model, const Pxe__Command *command, const struct 
 		ret_result->verdict = model_apply_op(&a);
 	if (model->revision != revision)
 		once_machine_on_scopes(&a);
-	rollout_follow(&a);
+	rollout_follow(&a, model->revision != revision);
 	free(a.choice);
 	ret_result->revision = model->revision;
 	dedup_remember(&a);

@@ -165,8 +165,6 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	Pxe__Verdict verdict = once_check_arming(a, host, profile);
 	if (verdict != OK)
 		return verdict;
-	rollout_withdraw(a, once->host, origin->rollout, ROLLOUT_CAUSE(REPLACED),
-		"another one-time boot was armed before its turn");
 	Pxe__Once draft = PXE__ONCE__INIT;
 	draft.secrets = check_secret_is_used(a->model, profile);
 	draft.rollout = origin->rollout;
@@ -187,6 +185,7 @@ Pxe__Verdict once_arm(struct apply *a, const Pxe__BootOnce *once, const struct o
 	event.is_plain = origin->is_plain;
 	event.load = model_once_load(
 		a->model, host, once->profile, profile, once_is_open(old) ? old->last_try : NULL);
+	rollout_on_arming(a, once->host, origin->rollout, event.load.erases);
 	return once_apply(a, old, &event);
 }
 
@@ -240,11 +239,11 @@ Pxe__Verdict apply_boot_cancel(struct apply *a, const Pxe__BootCancel *cancel)
 {
 	if (!check_name(a, "host", cancel->host))
 		return INVALID;
-	bool is_waiting = model_rollout_awaiting(a->model, cancel->host) != NULL;
-	if (is_waiting)
-		rollout_withdraw(a, cancel->host, 0, ROLLOUT_CAUSE(CANCELLED),
-			"was cancelled before its turn");
-	if (once_stop(a, model_once(a->model, cancel->host), ONCE_STOP(CANCEL), NULL) || is_waiting)
+	bool is_held = model_rollout_holding(a->model, cancel->host) != NULL;
+	if (is_held || state_level_is(a->model, STATE_LEVEL_TAKEN_OUT))
+		rollout_withdraw(
+			a, cancel->host, ROLLOUT_CAUSE(CANCELLED), "was cancelled before its turn");
+	if (once_stop(a, model_once(a->model, cancel->host), ONCE_STOP(CANCEL), NULL) || is_held)
 		return OK;
 	return internal_refuse(a, NOT_FOUND,
 		"host %s has no armed one-time boot: see pxectl boot show %s", cancel->host,
@@ -283,7 +282,9 @@ static Pxe__Verdict boot_end_named(struct apply *a, const Pxe__BootEnd *end)
 	struct once_event event = model_once_event(a->model, once, kinds[end->kind].event);
 	event.end = end;
 	event.cause = ONCE_STOP(TIME_LIMIT);
-	return once_apply(a, once, &event);
+	const Pxe__Verdict verdict = once_apply(a, once, &event);
+	rollout_on_report(a, end->host);
+	return verdict;
 }
 
 /* The node that received the report may not know which host the machine is. */

@@ -112,7 +112,7 @@ static void leave_rollouts(struct apply *a, const Pxe__Host *old, const Pxe__Hos
 	for (size_t i = 0; !is_other && i < next->n_mac; i++)
 		is_other = !internal_has_bytes(old->mac, old->n_mac, next->mac[i]);
 	if (is_other)
-		rollout_withdraw(a, old->name, 0, ROLLOUT_CAUSE(CHANGED),
+		rollout_withdraw(a, old->name, ROLLOUT_CAUSE(CHANGED),
 			next == NULL ? "the host was removed"
 				     : "the host was given another machine or MAC address");
 }

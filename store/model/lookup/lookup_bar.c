@@ -168,15 +168,29 @@ bool model_card_has_moved(const Pxe__Machine *machine)
 	return false;
 }
 
+bool model_card_is_at_home(const struct model *model, const Pxe__Machine *card)
+{
+	if (!state_level_is(model, STATE_LEVEL_RETURNED_CARDS))
+		return false;
+	for (size_t i = 0; i < card->n_former; i++)
+		if (msg_uuid_is_distinct(card->former[i]->uuid))
+			return is_same_uuid(card->former[i]->uuid, card->uuid);
+	return true;
+}
+
 static bool bar_for_uuid(const struct inquiry *inquiry, const char *owner, bool is_owner_locked)
 {
-	const char *remedy = "Move the card back, or run pxectl machine remove for it";
+	const char *remedy =
+		"Move the card back and start its machine, or run pxectl machine remove for it";
 
 	if (inquiry->host == NULL || !is_declared_by_mac(inquiry))
 		remedy =
 			"If it is another machine, declare it by this MAC address and use pxectl boot once";
 	else if (!model_card_has_moved(inquiry->machine))
 		remedy = "If the boards only share a UUID, arm the host now with pxectl boot once";
+	else if (model_card_is_at_home(inquiry->model, inquiry->machine))
+		remedy =
+			"Start that host with its own card, or run pxectl machine remove for this card";
 	return bar(inquiry, "%s is in a machine with the UUID of %s%s. %s",
 		MAC_OF(inquiry->machine), is_owner_locked ? "the locked " : "", owner, remedy);
 }
@@ -265,6 +279,12 @@ static bool bars_by_sharers(const struct inquiry *inquiry, const struct sharers 
 
 		if (bars_by_sharer(inquiry, other, &binding))
 			return true;
+		/* The other card has only visited this machine, and both are back in their own. */
+		if (is_declared_by_mac(inquiry) &&
+			model_card_is_at_home(inquiry->model, inquiry->machine) &&
+			model_card_is_at_home(inquiry->model, other) &&
+			model_uuids_differ(other->uuid, inquiry->machine->uuid))
+			continue;
 		for (size_t k = 0; k < other->n_former; k++)
 			if (bars_by_sharer(inquiry, other, other->former[k]))
 				return true;
@@ -297,7 +317,7 @@ static bool bars_by_uuid(const struct inquiry *inquiry)
 		return false;
 	if (host != NULL && model_uuids_differ(host->uuid, machine->uuid))
 		return bar(inquiry,
-			"%s is in a machine with another UUID than host %s. Move the card back, or set "
+			"%s is in a machine with another UUID than host %s. Move the card back and start its machine, or set "
 			"the host's --uuid to %s",
 			MAC_OF(machine), host->name, text_uuid_format(machine->uuid.data, text));
 	memcpy(uuids[0], machine->uuid.data, 16);

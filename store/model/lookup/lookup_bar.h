@@ -38,6 +38,8 @@ bool model_bars_only_by_lock(const struct model *model, const Pxe__Host *host,
 	ProtobufCBinaryData mac, char ret_reason[MODEL_BAR_BYTES]);
 /* Has the card sent another UUID before its current one? */
 bool model_card_has_moved(const Pxe__Machine *machine);
+/* Is it in the first machine that it was seen in? Always false below STATE_LEVEL_RETURNED_CARDS. */
+bool model_card_is_at_home(const struct model *model, const Pxe__Machine *card);
 
 /* Would a lock of the host bar the card even as another host, because the host's inventory lists it? */
 bool model_inventory_covers(

@@ -77,6 +77,7 @@ static const Pxe__Host *find_other_owner(const struct hearing *hearing)
 
 	if (!state_level_is(hearing->model, STATE_LEVEL_RESOLVED) || hearing->host == NULL ||
 		card == NULL || !model_card_has_moved(card) ||
+		model_card_is_at_home(hearing->model, card) ||
 		(msg_uuid_is_distinct(hearing->host->uuid) && msg_uuid_is_distinct(card->uuid)))
 		return NULL;
 	for (size_t i = 0; i < permit->n_own_mac; i++) {

@@ -134,7 +134,13 @@ bool rollout_is_interrupted(const Pxe__Rollout *rollout, uint64_t now_ms)
 		       now_ms < internal_after(rollout->ended_ms, ROLLOUT_DAY_MS));
 }
 
-const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char *host)
+static bool is_open_to_retry(const Pxe__RolloutHost *entry)
+{
+	return !entry->is_final &&
+	       (entry->state == ROLLOUT_HOST(FAILED) || entry->state == ROLLOUT_HOST(RESTARTING));
+}
+
+static const Pxe__Rollout *find_arming(const struct model *model, const char *host, bool retries)
 {
 	const Pxe__Rollout *rollout;
 	const Pxe__RolloutHost *entry;
@@ -145,10 +151,28 @@ const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char
 		struct model_rollout_hosts hosts =
 			model_rollout_hosts(model, rollout->number, host);
 		while ((entry = model_rollout_next(&hosts)) != NULL)
-			if (model_rollout_state_of(rollout, entry) == ROLLOUT_HOST(WAITING))
+			if (model_rollout_state_of(rollout, entry) == ROLLOUT_HOST(WAITING) ||
+				(retries && is_open_to_retry(entry)))
 				return rollout;
 	}
 	return NULL;
+}
+
+const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char *host)
+{
+	return find_arming(model, host, false);
+}
+
+const Pxe__Rollout *model_rollout_holding(const struct model *model, const char *host)
+{
+	return find_arming(model, host, state_level_is(model, STATE_LEVEL_TAKEN_OUT));
+}
+
+bool model_rollout_outlasts(
+	const struct model *model, const Pxe__Rollout *rollout, Pxe__Erases erases)
+{
+	return state_level_is(model, STATE_LEVEL_TAKEN_OUT) && rollout->erases &&
+	       !rollout->options->together && erases == PXE__ERASES__ERASES_NO;
 }
 
 /* ---- what is due */
@@ -157,8 +181,8 @@ bool rollout_may_arm(const Pxe__Rollout *rollout)
 {
 	if (rollout->options->together)
 		return rollout->state == ROLLOUT_STATE(RUNNING) && rollout->waiting > 0;
-	return rollout->state == ROLLOUT_STATE(RUNNING) && rollout->active == 0 &&
-	       !rollout->awaits_client;
+	return rollout->state == ROLLOUT_STATE(RUNNING) && rollout->waiting > 0 &&
+	       rollout_room(rollout) > 0 && !rollout->awaits_client;
 }
 
 bool rollout_lost_client(const Pxe__Rollout *rollout, uint64_t now_ms)

@@ -3,12 +3,15 @@
  *   host:  WAITING -> ARMED -> RUNNING -> (RESTARTING) -> DONE or FAILED
  *
  * - The leader proposes a RolloutStep when one is due. Applying it arms a whole batch, and only when no
- *   host is active. Until `canaries` hosts have succeeded, only the missing number is armed.
+ *   host is active; with `parallel`, it fills the free places instead.
+ *   Until `canaries` hosts have succeeded, only the missing number is armed.
  * - A host's state follows its one-time boot in the same command, so the table is never out of date.
  * - A failed canary, the failure limit and a cancel disarm every host that cannot have erased a disk
  *   yet. It is waiting again. The other pauses let the machines finish that have been started.
- * - A host is withdrawn if its boot is cancelled, if anything else arms it, or if it is removed,
- *   locked or given another machine. A rollout never arms a withdrawn or successful host again [P10].
+ * - A host is taken out if it is cancelled, locked, removed or given another machine, or if anything
+ *   else arms it with a profile that may erase. It is then withdrawn, or keeps the result of its attempt
+ *   and has `is_final`. A rollout never arms such a host or a successful one again [P10].
+ * - A host that cannot get what was planned fails (rollout_ready.h).
  * - A rollout with the option `together` is a plain `boot once` that switches power. It arms all hosts at
  *   the start, and only spaces out their power commands. From level 6 on it pins no profile.
  * - The log assigns each power command to one process, which logs in to the BMC and then commits that it
@@ -60,6 +63,11 @@ Pxe__RolloutHostState model_rollout_state_of(
 const Pxe__Once *model_rollout_boot_of(const struct model *model, const Pxe__RolloutHost *host);
 /* A rollout that would still arm the host; NULL: none. */
 const Pxe__Rollout *model_rollout_awaiting(const struct model *model, const char *host);
+/* The same, or one that could do so in a retry although the host has no open boot of it. */
+const Pxe__Rollout *model_rollout_holding(const struct model *model, const char *host);
+/* Does a host stay in the rollout if another boot with this effect is armed? */
+bool model_rollout_outlasts(
+	const struct model *model, const Pxe__Rollout *rollout, Pxe__Erases erases);
 
 /* May it arm further hosts, now or after a resume? */
 bool rollout_may_continue(const Pxe__Rollout *rollout);

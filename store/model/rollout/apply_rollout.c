@@ -93,11 +93,8 @@ static void add_hosts(struct apply *a, const Pxe__Rollout *draft, const Pxe__Rol
 		host.host = add->hosts[i];
 		host.position = add->first + (uint32_t)i;
 		host.state = ROLLOUT_HOST(WAITING);
-		if (i < add->n_planned_disks && add->planned_disks[i]->name[0] != '\0') {
-			host.planned_disk = add->planned_disks[i];
-			host.planned_rule = rollout_disk_rule(a->model, host.host,
-				model_rollout_profile(a->model, rollout.number));
-		}
+		if (i < add->n_planned_disks)
+			rollout_plan_disk(a->model, &host, add->planned_disks[i]);
 		rollout_put_host(a, &rollout, NULL, &host);
 	}
 	if (added(&rollout) == rollout.total) {
@@ -173,6 +170,26 @@ static bool needs_old_profile(const struct model *model, const Pxe__Rollout *rol
 	       model_rollout_is_outdated(model, rollout);
 }
 
+/* A failed host that is not listed keeps its plan, and fails again if its rule has left it. */
+static void replan(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutReplan *plan)
+{
+	const Pxe__RolloutHost *old;
+
+	for (size_t i = 0; plan != NULL && i < plan->n_hosts && i < ROLLOUT_REPLAN_MAX; i++) {
+		struct model_rollout_hosts hosts =
+			model_rollout_hosts(a->model, rollout->number, plan->hosts[i]->host);
+
+		while ((old = model_rollout_next(&hosts)) != NULL) {
+			Pxe__RolloutHost host = *old;
+
+			if (old->state != ROLLOUT_HOST(FAILED) || old->is_final)
+				continue;
+			rollout_plan_disk(a->model, &host, plan->hosts[i]->disk);
+			rollout_put_host(a, rollout, old, &host);
+		}
+	}
+}
+
 static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutChange *change)
 {
 	const bool retries = change->retry_failed;
@@ -206,6 +223,7 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 		rollout->failures = 0;
 	}
 	if (again > 0) {
+		replan(a, rollout, change->replan);
 		rollout->retry_run = rollout->run;
 		rollout->waiting += again;
 		rollout->failed -= again;
@@ -223,7 +241,7 @@ static Pxe__Verdict resume(struct apply *a, Pxe__Rollout *rollout, const Pxe__Ro
 static void keep(const struct apply *a, Pxe__Rollout *rollout)
 {
 	rollout->followed_until_ms = internal_after(a->now_ms, ROLLOUT_CLIENT_MS);
-	rollout->awaits_client = rollout->active > 0;
+	rollout->awaits_client = rollout_room(rollout) == 0;
 	if (rollout->stop == ROLLOUT_STOP(CLIENT_LOST))
 		clear_stop(rollout);
 }

@@ -78,6 +78,11 @@ static void switch_host(struct apply *a, const Pxe__RolloutSwitch__Item *item)
 		return;
 	Pxe__Rollout rollout = *stored;
 	Pxe__RolloutHost host = *old;
+	if (item->power == ROLLOUT_POWER(ASSIGNED) && old->state == ROLLOUT_HOST(ARMED) &&
+		rollout_stop_unready(a, &rollout, old)) {
+		rollout_put(a, &rollout);
+		return;
+	}
 	if (item->power == ROLLOUT_POWER(ASSIGNED)  ? !assign(a, stored, &host, item->sends)
 		: item->power == ROLLOUT_POWER(DUE) ? !give_back(a, &host)
 						    : !conclude(a, &host, item, text))

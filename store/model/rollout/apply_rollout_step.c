@@ -40,9 +40,12 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	host.attempts = old->attempts;
 	host.erasures = old->erasures;
 	host.n_erasures = old->n_erasures;
-	/* An operator who has corrected the variable no longer wants the disk of the plan. */
+	/* Level 5 discards the plan after any change of the variable. */
 	if (old->planned_disk != NULL &&
-		old->planned_rule == rollout_disk_rule(a->model, old->host, origin.profile)) {
+		(state_level_is(a->model, STATE_LEVEL_READY_HOSTS) ||
+			old->planned_rule ==
+				rollout_disk_hash(rollout_disk_value(a->model,
+					model_host(a->model, old->host), origin.profile)))) {
 		host.planned_disk = request.planned_disk = old->planned_disk;
 		host.planned_rule = old->planned_rule;
 	}
@@ -70,11 +73,26 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	a->result->detail[0] = '\0';
 }
 
+/* A failure may pause the rollout, so the next step arms the others. `waiting` is by position. */
+static bool fail_unready(struct apply *a, Pxe__Rollout *rollout,
+	const Pxe__RolloutHost *const *waiting, uint32_t room)
+{
+	const uint32_t before = rollout->failed;
+
+	for (uint32_t i = 0; i < rollout->total && room > 0; i++) {
+		if (waiting[i] == NULL)
+			continue;
+		(void)rollout_stop_unready(a, rollout, waiting[i]);
+		room--;
+	}
+	return rollout->failed != before;
+}
+
 void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout)
 {
 	const Pxe__RolloutHost **waiting = mem_calloc(rollout->total, sizeof(Pxe__RolloutHost *));
 	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, rollout->number, NULL);
-	uint32_t room = rollout_next_batch(rollout->options, rollout->done);
+	uint32_t room = rollout->options->together ? ROLLOUT_BATCH_MAX : rollout_room(rollout);
 	char what[MODEL_ASKED_MAX + 1], first[MODEL_NAME_MAX + 1] = "";
 	const uint32_t before = rollout->active;
 	const Pxe__RolloutHost *host;
@@ -83,6 +101,8 @@ void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout)
 		if (model_rollout_state_of(rollout, host) == ROLLOUT_HOST(WAITING) &&
 			host->position < rollout->total)
 			waiting[host->position] = host;
+	if (fail_unready(a, rollout, waiting, room))
+		room = 0;
 	for (uint32_t i = 0; i < rollout->total && room > 0; i++) {
 		if (waiting[i] == NULL)
 			continue;
@@ -92,7 +112,7 @@ void rollout_arm_batch(struct apply *a, Pxe__Rollout *rollout)
 		room--;
 	}
 	free(waiting);
-	if (rollout->active == before)
+	if (rollout->active <= before)
 		return;
 	rollout->batches++;
 	rollout->awaits_client = rollout->followed_until_ms != 0;
@@ -187,8 +207,10 @@ Pxe__Verdict apply_rollout_step(struct apply *a, const Pxe__RolloutStep *step)
 {
 	const Pxe__Rollout *stored = model_rollout(a->model, step->number);
 
-	if (stored == NULL || !model_rollout_is_due(a->model, stored, a->now_ms))
+	if (stored == NULL)
 		return PXE__VERDICT__VERDICT_STALE;
+	if (!model_rollout_is_due(a->model, stored, a->now_ms))
+		return rollout_stop_all_unready(a, stored) ? OK : PXE__VERDICT__VERDICT_STALE;
 	if (rollout_has_expired(a->model, stored, a->now_ms)) {
 		forget(a, stored);
 		return OK;

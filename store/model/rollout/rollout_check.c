@@ -90,6 +90,12 @@ Pxe__Verdict rollout_check_options(
 		return check_field(a, "time_limit_s",
 			internal_refuse(a, INVALID, "the time limit must be from %u to %u seconds",
 				RULE_TIME_LIMIT_MIN_S, RULE_TIME_LIMIT_MAX_S));
+	if (options->parallel > ROLLOUT_BATCH_MAX ||
+		(options->parallel != 0 && (options->batch != 0 || options->together)))
+		return check_field(a, "parallel",
+			internal_refuse(a, INVALID,
+				"parallel must be from 1 to %d, and excludes batch and together",
+				ROLLOUT_BATCH_MAX));
 	Pxe__Verdict verdict = check_power(a, options);
 	if (verdict == OK)
 		verdict =
@@ -111,6 +117,27 @@ static bool is_unfinished(const struct apply *a, const Pxe__Rollout *rollout)
 	       (is_recent && rollout_may_continue(rollout));
 }
 
+/* The phase of a plain boot with the rollout's profile that an operator has armed since the rollout started. */
+static Pxe__OncePhase phase_by_hand(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
+{
+	const Pxe__Once *once = model_once(model, host->host);
+
+	if (once == NULL || !state_level_is(model, STATE_LEVEL_TAKEN_OUT) ||
+		!model_rollout_is_unpinned(model, once->rollout) ||
+		once->armed_ms <= rollout->started_ms || rollout->options->together ||
+		strcmp(once->profile, rollout->options->profile) != 0)
+		return ONCE_PHASE(NONE);
+	return once_phase(once);
+}
+
+static bool has_finished(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
+{
+	return host->state == ROLLOUT_HOST(DONE) ||
+	       phase_by_hand(model, rollout, host) == ONCE_PHASE(SUCCEEDED);
+}
+
 /* An installer that asks for no permit counts from the moment it is loaded. Any node serves its answers
  * without a commit, and its kernel arguments may suffice, so no record could show that it has not begun. */
 static bool may_be_writing(
@@ -119,7 +146,7 @@ static bool may_be_writing(
 	const Pxe__Once *once = model_rollout_boot_of(model, host);
 
 	if (!once_is_open(once))
-		return false;
+		return phase_by_hand(model, rollout, host) == ONCE_PHASE(ERASING);
 	const Pxe__OnceTry last = once_last_try(once);
 	const bool erases_unasked = rollout_try_erases_unasked(model, rollout, once);
 
@@ -141,17 +168,18 @@ static const char *find_progress(const struct apply *a, const Pxe__RolloutOption
 		return "begun to install";
 	if (!is_unfinished(a, other) || (options->together && (total == 1 || !is_same)))
 		return NULL;
-	if (host->state == ROLLOUT_HOST(DONE))
+	if (has_finished(a->model, other, host))
 		return is_same && (other->erases || !other->options->together) ? "finished" : NULL;
 	return rollout_host_is_active(host->state) && !other->options->together ? "started" : NULL;
 }
 
 /* A later installation that has erased the disk and has ended without success leaves nothing to protect. */
-static bool is_still_installed(const struct model *model, const Pxe__RolloutHost *host)
+static bool is_still_installed(
+	const struct model *model, const Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
 {
 	const Pxe__Once *once = model_once(model, host->host);
 
-	return (host->state == ROLLOUT_HOST(DONE) || host->state == ROLLOUT_HOST(RESTARTING)) &&
+	return (has_finished(model, rollout, host) || host->state == ROLLOUT_HOST(RESTARTING)) &&
 	       (once == NULL || once->n_erasures == 0 || once_is_under_way(once) ||
 		       once_phase(once) == ONCE_PHASE(SUCCEEDED));
 }
@@ -164,10 +192,10 @@ static bool endangers_disk(const struct model *model, const Pxe__RolloutOptions 
 		model, model_host(model, host->host), model_profile(model, options->profile));
 
 	if (!may_be_writing(model, other, host))
-		return erases && is_still_installed(model, host);
+		return erases && is_still_installed(model, other, host);
 	/* The running installer can complete only a plain arming without secrets. */
 	return options->power_cycle ||
-	       (erases && (!options->together || model_rollout_boot_of(model, host)->secrets));
+	       (erases && (!options->together || model_once(model, host->host)->secrets));
 }
 
 /* Two rollouts in batches must not compete for a host. An operator can cancel the first one. */
@@ -237,11 +265,17 @@ static bool check_repeat(
 Pxe__RolloutProblem rollout_check_host(struct apply *a, const Pxe__RolloutOptions *options,
 	const Pxe__Profile *profile, const char *name, uint32_t position, size_t total)
 {
+	char reason[ROLLOUT_TEXT_BYTES];
+
 	if (once_check_host(a, name) != OK)
 		return ROLLOUT_PROBLEM(NO_HOST);
 	const Pxe__Verdict verdict = once_check_arming(a, model_host(a->model, name), profile);
 	if (verdict != OK)
 		return verdict == CONFLICT ? ROLLOUT_PROBLEM(LOCKED) : ROLLOUT_PROBLEM(BOOT);
+	if (rollout_gets_no_permit(a->model, model_host(a->model, name), profile, NULL, reason)) {
+		internal_refuse(a, CONFLICT, "%s is barred: %s", name, reason);
+		return ROLLOUT_PROBLEM(BOOT);
+	}
 	if (state_level_is(a->model, STATE_LEVEL_PHASES)
 			? !check_repeat(a, options, total, name)
 			: !rollout_check_level4_repeat(a, options, name))

@@ -184,8 +184,40 @@ void rollout_fail(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost
 	host.state = ROLLOUT_HOST(FAILED);
 	host.cause = cause;
 	host.text = (char *)(uintptr_t)text; /* only read */
-	host.boot = disarm(a, old, ONCE_STOP(GIVEN_UP), text);
+	if (rollout_host_is_active(old->state))
+		host.boot = disarm(a, old, ONCE_STOP(GIVEN_UP), text);
+	else
+		host.canary = rollout->done < rollout->options->canaries;
 	put_failure(a, rollout, old, &host);
+}
+
+bool rollout_stop_unready(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *host)
+{
+	char text[ROLLOUT_TEXT_BYTES];
+
+	if (!rollout_is_unready(a->model, rollout, host, text))
+		return false;
+	if (once_phase(model_rollout_boot_of(a->model, host)) == ONCE_PHASE(ERASING))
+		(void)disarm(a, host, ONCE_STOP(ROLLOUT), text);
+	else
+		rollout_fail(a, rollout, host, ROLLOUT_CAUSE(NOT_READY), text);
+	return true;
+}
+
+bool rollout_stop_all_unready(struct apply *a, const Pxe__Rollout *stored)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(a->model, stored->number, NULL);
+	Pxe__Rollout rollout = *stored;
+	const Pxe__RolloutHost *host;
+	size_t stopped = 0;
+
+	while (rollout.active > 0 && stopped < ROLLOUT_BATCH_MAX &&
+		(host = model_rollout_next(&hosts)) != NULL)
+		if (rollout_host_is_active(host->state) && rollout_stop_unready(a, &rollout, host))
+			stopped++;
+	if (stopped > 0)
+		rollout_put(a, &rollout);
+	return stopped > 0;
 }
 
 /* ---- following */
@@ -230,10 +262,13 @@ static void explain_withdrawal(const struct model *model, Pxe__RolloutHost *host
 
 /* A host that has ended changes only by a late report: a failure just after a success, a success that
  * had waited for the quorum, or an installed system that starts after the time limit. */
-static bool is_change(const Pxe__RolloutHost *old, Pxe__RolloutHostState state)
+static bool is_change(
+	const struct model *model, const Pxe__RolloutHost *old, Pxe__RolloutHostState state)
 {
 	if (state == old->state || rollout_host_is_active(old->state))
 		return state != old->state;
+	if (old->state == ROLLOUT_HOST(WITHDRAWN))
+		return state == ROLLOUT_HOST(DONE) && state_level_is(model, STATE_LEVEL_TAKEN_OUT);
 	if (old->state == ROLLOUT_HOST(DONE))
 		return state == ROLLOUT_HOST(FAILED);
 	return old->state == ROLLOUT_HOST(FAILED) &&
@@ -279,13 +314,14 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 	char text[ROLLOUT_TEXT_BYTES] = "";
 
 	host.state = state_of(once);
-	if (!is_change(old, host.state)) {
+	if (!is_change(a->model, old, host.state)) {
 		if (host.state == old->state)
 			note_late_first_boot(a, stored, old, once);
 		return;
 	}
 	if (old->state == ROLLOUT_HOST(FAILED) && old->run == rollout.run && rollout.failures > 0)
 		rollout.failures--;
+	host.is_final = host.is_final || old->state == ROLLOUT_HOST(WITHDRAWN);
 	host.cause = host.state == ROLLOUT_HOST(FAILED) ? ROLLOUT_CAUSE(BOOT) : ROLLOUT_CAUSE(NONE);
 	host.text = text;
 	if (once != NULL && !once_is_open(once)) {
@@ -300,6 +336,10 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 		host.deadline_ms = internal_after(a->now_ms, rollout_time_limit_ms(&rollout));
 	if (host.state == ROLLOUT_HOST(WITHDRAWN))
 		explain_withdrawal(a->model, &host);
+	/* A harmless boot has interrupted this attempt, but does not take the host out. */
+	if (host.cause == ROLLOUT_CAUSE(REPLACED) && old->state != ROLLOUT_HOST(RESTARTING) &&
+		model_rollout_outlasts(a->model, &rollout, model_once(a->model, host.host)->erases))
+		host.state = ROLLOUT_HOST(FAILED);
 	if (host.state == ROLLOUT_HOST(WITHDRAWN) || host.state == ROLLOUT_HOST(FAILED))
 		put_failure(a, &rollout, old, &host);
 	else
@@ -348,7 +388,7 @@ static const Pxe__RolloutHost *note_erasures(
 }
 
 /* A stop changes further boots, so the list grows during the loop. */
-void rollout_follow(struct apply *a)
+static void follow_boots(struct apply *a)
 {
 	for (size_t i = 0; i < a->changed_boot_count; i++) {
 		const struct changed_boot changed = a->changed_boots[i];
@@ -360,4 +400,19 @@ void rollout_follow(struct apply *a)
 			follow(a, rollout, note_erasures(a, rollout, host));
 	}
 	free(a->changed_boots);
+	a->changed_boots = NULL;
+	a->changed_boot_count = 0;
+}
+
+/* No answers may be rendered with another disk than the plan has, so this cannot wait for a step. Hosts
+ * that are armed together have no plan. */
+void rollout_follow(struct apply *a, bool has_new_revision)
+{
+	const Pxe__Rollout *rollout;
+
+	follow_boots(a);
+	for (size_t i = 0; has_new_revision && (rollout = model_rollout_at(a->model, i)) != NULL;
+		i++)
+		if (!rollout->options->together && rollout_stop_all_unready(a, rollout))
+			follow_boots(a);
 }

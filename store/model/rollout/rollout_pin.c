@@ -3,7 +3,7 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/text.h"
-#include "store/model/state/levels.h"
+#include "store/model/lookup/lookup_resolve.h"
 #include "store/model/update/check_secret.h"
 #include "store/model/update/once.h"
 
@@ -120,16 +120,11 @@ bool model_rollout_is_outdated(const struct model *model, const Pxe__Rollout *ro
 	return is_outdated;
 }
 
-/* A plan names a disk only if the variable does not depend on how the machine boots, so one card suffices. */
-uint64_t rollout_disk_rule(const struct model *model, const char *name, const Pxe__Profile *profile)
+/* Logs of level 5 must replay to the same bytes. */
+static void resolve_level5(
+	const struct model *model, const Pxe__Host *host, struct model_levels *ret_levels)
 {
-	const Pxe__Host *host = model_host(model, name);
 	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
-	const struct model_level *level;
-	struct model_levels levels;
-
-	if (host == NULL || host->n_mac == 0)
-		return 0;
 	const Pxe__Machine *machine =
 		model_machine_seen(model, host->mac[0].data, host->mac[0].len);
 	const Pxe__Subnet *subnet = host->ip.len > 0  ? model_subnet_of(model, msg_ip_get(host->ip))
@@ -139,8 +134,35 @@ uint64_t rollout_disk_rule(const struct model *model, const char *name, const Px
 	who.uuid = machine != NULL && machine->uuid.len > 0 ? machine->uuid : host->uuid;
 	who.has_arch = machine != NULL && machine->has_arch;
 	who.arch = who.has_arch ? machine->arch : 0;
-	model_levels_of_machine(model, subnet, &who, machine, 0, &levels);
-	const char *value = model_var_of_levels(&levels, profile, "disk", &level);
+	model_levels_of_machine(model, subnet, &who, machine, 0, ret_levels);
+}
 
+/* A plan names a disk only if the variable does not depend on how the machine boots, so one card suffices. */
+const char *rollout_disk_value(
+	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	const struct model_level *level;
+	struct model_levels levels;
+
+	if (host == NULL || host->n_mac == 0)
+		return NULL;
+	if (state_level_is(model, STATE_LEVEL_RESOLVED))
+		(void)model_resolve(model, &(struct resolve_query){.host = host}, &levels);
+	else
+		resolve_level5(model, host, &levels);
+	return model_var_of_levels(&levels, profile, "disk", &level);
+}
+
+uint64_t rollout_disk_hash(const char *value)
+{
 	return value != NULL ? hash_mixed(value, strlen(value), 0) : 0;
+}
+
+void rollout_plan_disk(const struct model *model, Pxe__RolloutHost *host, Pxe__Disk *disk)
+{
+	host->planned_disk = disk != NULL && disk->name[0] != '\0' ? disk : NULL;
+	host->planned_rule = 0;
+	if (host->planned_disk != NULL)
+		host->planned_rule = rollout_disk_hash(rollout_disk_value(model,
+			model_host(model, host->host), model_rollout_profile(model, host->number)));
 }

@@ -24,9 +24,20 @@ bool rollout_try_erases_unasked(
 void rollout_unpin_together(struct apply *a);
 /* A pinned image version that no longer exists; NULL: none. */
 const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *rollout);
-/* A hash of the value that the variable `disk` has for the host and the pinned profile. */
-uint64_t rollout_disk_rule(
-	const struct model *model, const char *host, const Pxe__Profile *profile);
+/* The value that the variable `disk` has for the host and the pinned profile; NULL: none. */
+const char *rollout_disk_value(
+	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile);
+uint64_t rollout_disk_hash(const char *value);
+/* Sets the host's plan, which borrows `disk`. NULL or a disk without a name stands for no plan. */
+void rollout_plan_disk(const struct model *model, Pxe__RolloutHost *host, Pxe__Disk *disk);
+
+/* ---- rollout_ready.c. Both are false below STATE_LEVEL_READY_HOSTS. ret_text gets the reason. */
+/* `once` is the host's open boot, or NULL if it is about to be armed. */
+bool rollout_gets_no_permit(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const Pxe__Once *once, char ret_text[ROLLOUT_TEXT_BYTES]);
+/* For a host that is active, or whose turn has come. */
+bool rollout_is_unready(const struct model *model, const Pxe__Rollout *rollout,
+	const Pxe__RolloutHost *entry, char ret_text[ROLLOUT_TEXT_BYTES]);
 
 /* ---- rollout_answers.c */
 /* Have the answers or the disk rule of the profile changed since the rollout pinned it? */
@@ -40,9 +51,12 @@ void rollout_put_host(struct apply *a, Pxe__Rollout *rollout, const Pxe__Rollout
 	Pxe__RolloutHost *host);
 /* Adds an entry to the audit log. */
 void rollout_audit(struct apply *a, const Pxe__Rollout *rollout, const char *what);
-/* No rollout but the one with the number `except` will arm the host any more. */
-void rollout_withdraw(struct apply *a, const char *host, uint64_t except, Pxe__RolloutCause cause,
-	const char *text);
+/* No rollout will arm the host any more. */
+void rollout_withdraw(struct apply *a, const char *host, Pxe__RolloutCause cause, const char *text);
+/* Before the rollout `number`, or an operator (0), arms the host: it leaves the other rollouts. */
+void rollout_on_arming(struct apply *a, const char *host, uint64_t number, Pxe__Erases erases);
+/* After a report: an installer may have succeeded although a harmless boot has replaced its own. */
+void rollout_on_report(struct apply *a, const char *host);
 /* Withdraws locked hosts from the rollouts that erase: this host, or all if it is NULL. */
 void rollout_on_lock(struct apply *a, const char *host);
 void rollout_on_rename(struct apply *a, const char *host, const char *name);
@@ -62,13 +76,18 @@ bool rollout_check_level4_repeat(
 /* Pauses the rollout if it is open, and disarms the hosts that this kind of stop disarms. */
 void rollout_stop(struct apply *a, Pxe__Rollout *rollout, Pxe__RolloutStop stop);
 void rollout_cancel(struct apply *a, Pxe__Rollout *rollout, Pxe__RolloutStop stop);
-/* Fails an active host and disarms it. That may stop the rollout. */
+/* Fails a host that is active or whose turn has come, and disarms it. That may stop the rollout. */
 void rollout_fail(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *host,
 	Pxe__RolloutCause cause, const char *text);
+/* Fails such a host if rollout_is_unready(); one that has its permit only loses its further tries.
+ * Returns whether it was unready. */
+bool rollout_stop_unready(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *host);
+/* The same for all active hosts of a stored rollout. */
+bool rollout_stop_all_unready(struct apply *a, const Pxe__Rollout *stored);
 /* How long a host may take for a step that the rollout has started. */
 uint64_t rollout_time_limit_ms(const Pxe__Rollout *rollout);
-/* After each command: updates the hosts whose one-time boots it has changed. */
-void rollout_follow(struct apply *a);
+/* After each command: updates the hosts whose one-time boots or disk rules it has changed. */
+void rollout_follow(struct apply *a, bool has_new_revision);
 void rollout_on_recover(struct apply *a);
 
 /* ---- apply_rollout_step.c */

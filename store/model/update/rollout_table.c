@@ -83,7 +83,31 @@ void rollout_put_host(
 
 /* ---- changes of hosts */
 
-/* A failed host keeps its result. An active one that was changed may finish, but is not armed again. */
+/* Could the host fail after this, so that a retry would arm it? The host's own record decides. */
+static bool may_be_retried(
+	const struct apply *a, const Pxe__RolloutHost *host, Pxe__RolloutCause cause)
+{
+	const Pxe__Once *once = model_rollout_boot_of(a->model, host);
+
+	if (host->state == ROLLOUT_HOST(FAILED) ||
+		(rollout_host_is_active(host->state) && cause == ROLLOUT_CAUSE(CHANGED)))
+		return true;
+	return state_level_is(a->model, STATE_LEVEL_TAKEN_OUT) &&
+	       cause != ROLLOUT_CAUSE(REPLACED) &&
+	       (once_awaits_system(once) || once_may_still_fail(once, a->now_ms));
+}
+
+/* A failure just after the last success reopens a rollout that has ended. */
+static bool may_arm_again(const struct apply *a, const Pxe__Rollout *rollout)
+{
+	return rollout_may_continue(rollout) ||
+	       (state_level_is(a->model, STATE_LEVEL_TAKEN_OUT) &&
+		       (rollout->state == ROLLOUT_STATE(DONE) ||
+			       rollout->state == ROLLOUT_STATE(FAILED)) &&
+		       a->now_ms < internal_after(rollout->changed_ms, ONCE_MAY_FAIL_MS));
+}
+
+/* A failed host keeps its result. An active one may finish, but is not armed again. */
 static void withdraw_from(struct apply *a, const Pxe__Rollout *stored, const char *name,
 	Pxe__RolloutCause cause, const char *text)
 {
@@ -99,9 +123,7 @@ static void withdraw_from(struct apply *a, const Pxe__Rollout *stored, const cha
 			host.state = ROLLOUT_HOST(WITHDRAWN);
 			host.cause = cause;
 			host.text = (char *)(uintptr_t)text; /* only read */
-		} else if (!old->is_final && (old->state == ROLLOUT_HOST(FAILED) ||
-						     (rollout_host_is_active(old->state) &&
-							     cause == ROLLOUT_CAUSE(CHANGED)))) {
+		} else if (!old->is_final && may_be_retried(a, old, cause)) {
 			host.is_final = true;
 		} else {
 			continue;
@@ -113,14 +135,45 @@ static void withdraw_from(struct apply *a, const Pxe__Rollout *stored, const cha
 		rollout_put(a, &rollout);
 }
 
-void rollout_withdraw(struct apply *a, const char *host, uint64_t except, Pxe__RolloutCause cause,
-	const char *text)
+void rollout_withdraw(struct apply *a, const char *host, Pxe__RolloutCause cause, const char *text)
 {
 	const Pxe__Rollout *rollout;
 
 	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++)
-		if (rollout->number != except && rollout_may_continue(rollout))
+		if (may_arm_again(a, rollout))
 			withdraw_from(a, rollout, host, cause, text);
+}
+
+void rollout_on_arming(struct apply *a, const char *host, uint64_t number, Pxe__Erases erases)
+{
+	const Pxe__Rollout *rollout;
+
+	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++)
+		if (rollout->number != number && rollout_may_continue(rollout) &&
+			!model_rollout_outlasts(a->model, rollout, erases))
+			withdraw_from(a, rollout, host, ROLLOUT_CAUSE(REPLACED),
+				"another one-time boot was armed before its turn");
+}
+
+void rollout_on_report(struct apply *a, const char *host)
+{
+	const Pxe__OnceTry last = once_last_try(model_once(a->model, host));
+	const Pxe__Rollout *rollout;
+	const Pxe__RolloutHost *entry;
+
+	if (!last.superseded || last.end != TRY_END(SUCCESS) ||
+		!state_level_is(a->model, STATE_LEVEL_TAKEN_OUT))
+		return;
+	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
+		struct model_rollout_hosts hosts =
+			model_rollout_hosts(a->model, rollout->number, host);
+
+		while ((entry = model_rollout_next(&hosts)) != NULL)
+			if (entry->armed_ms == last.armed_ms)
+				withdraw_from(a, model_rollout_at(a->model, i), host,
+					ROLLOUT_CAUSE(REPLACED),
+					"its installer succeeded after another one-time boot was armed");
+	}
 }
 
 static void withdraw_if_locked(struct apply *a, uint64_t number, const char *name)
@@ -140,12 +193,13 @@ void rollout_on_lock(struct apply *a, const char *host)
 	const Pxe__RolloutHost *entry;
 
 	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++) {
-		if (!rollout->erases || !rollout_may_continue(rollout))
+		if (!rollout->erases || !may_arm_again(a, rollout))
 			continue;
 		const uint64_t number = rollout->number;
 		struct model_rollout_hosts hosts = model_rollout_hosts(a->model, number, host);
 		while ((entry = model_rollout_next(&hosts)) != NULL)
-			if (entry->state == ROLLOUT_HOST(WAITING) ||
+			if (state_level_is(a->model, STATE_LEVEL_TAKEN_OUT) ||
+				entry->state == ROLLOUT_HOST(WAITING) ||
 				entry->state == ROLLOUT_HOST(FAILED))
 				withdraw_if_locked(a, number, entry->host);
 	}

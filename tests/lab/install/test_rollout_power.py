@@ -10,6 +10,7 @@ import test_api
 import test_rollout_cluster
 from controllers import SYSTEM, Ipmi, Redfish
 from disk_images import make_image, push_placeholder_agent
+from rollout_api import Rollouts
 from ssh_keys import KEY
 from test_api_tasks import Caller
 from test_rollout import IPXE
@@ -256,7 +257,7 @@ def test_the_table_shows_the_disks_of_every_attempt(healthy, servers):
     node.pxectl("boot", "cancel", server.name)
 
 
-def test_the_planned_disk_is_armed_until_the_variable_is_corrected(healthy, servers):
+def test_only_a_retry_changes_the_planned_disk(healthy, servers):
     node, server = control(healthy), servers[7]
     push_placeholder_agent(node, healthy.dir / "agent")
     node.pxectl("profile", "add", "raw", "--disk-image", make_image(healthy.dir / "raw"), "--var", f"ssh_key={KEY}",
@@ -273,12 +274,19 @@ def test_the_planned_disk_is_armed_until_the_variable_is_corrected(healthy, serv
         return (node.json("boot", "show", server.name).get("planned_disk") or {}).get("serial")
     node.pxectl("boot", "once", server.name, "raw", "--detach")
     number = newest(healthy)
-    for variable, serial in (("note=other", "SYSTEM"), ("disk=largest", None)):
-        assert planned() == "SYSTEM"
-        node.pxectl("rollout", "pause", number)
-        node.pxectl("host", "set", server.name, "--var", variable)
-        node.pxectl("rollout", "resume", number)
-        assert planned() == serial
+    node.pxectl("host", "set", server.name, "--var", "disk=serial=SYSTEM")
+    assert planned() == "SYSTEM"
+    node.pxectl("host", "set", server.name, "--var", "disk=sda")
+    assert node.json("rollout", "show", number)["hosts"][0]["cause"] == "ROLLOUT_CAUSE_NOT_READY"
+    assert "agent.img" not in server.get(server.script_path())
+    [warning] = node.json("rollout", "resume", number, "--retry-failed", "--yes")["warnings"]
+    assert warning["kind"] == "new_disk" and "DATA" in warning["text"] and planned() == "DATA"
+
+    api = Rollouts(healthy)
+    node.pxectl("host", "set", server.name, "--var", "disk=sdb")
+    assert api.call(f"/{number}?replans=true")["replan"]["hosts"][0]["disk"]["serial"] == "SYSTEM"
+    api.call(f"/{number}/retry-failed", "-X", "POST")
+    assert planned() == "SYSTEM"
     node.pxectl("host", "set", server.name, "--var", "disk=")
 
 

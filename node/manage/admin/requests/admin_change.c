@@ -19,8 +19,8 @@
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/variable/private_key.h"
-#include "store/model/lookup/lookup_bar.h"
 #include "store/model/lookup/lookup_once.h"
+#include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_serial.h"
 #include "store/model/state/levels.h"
@@ -294,6 +294,23 @@ static void warn_of_shared_uuid(
 			host->name, host->name);
 }
 
+static void warn_of_bar(
+	const struct admin *admin, const Pxe__BootOnce *once, const struct warning_check *check)
+{
+	const struct model *model = admin_model(admin);
+	const Pxe__Host *host = model_host(model, once->host);
+	const Pxe__Profile *profile = model_profile(model, once->profile);
+	char reason[MODEL_BAR_BYTES];
+
+	if (host != NULL && profile != NULL && model_arming_of(model, once) == MODEL_ARMING_ARMS &&
+		model_permit_forecast(model, host, NULL, reason) == PERMIT_REFUSAL_BAR &&
+		boot_erases_on_host(model, admin->config.lists, host, profile).erases ==
+			ERASES(YES))
+		warning_add(check, WARNING_BARRED, "profile", 0,
+			"host %s will not get profile %s while it is barred: %s", host->name,
+			profile->name, reason);
+}
+
 static void warn_of_installation(
 	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
 {
@@ -331,6 +348,7 @@ void admin_change_warn_of_arming(
 {
 	warn_of_lock(admin, once, check);
 	warn_of_shared_uuid(admin, once, check);
+	warn_of_bar(admin, once, check);
 	warn_of_installation(admin, once, check);
 	warn_of_variables(admin, once, check);
 }
@@ -389,7 +407,7 @@ static bool cancels_a_boot(const struct model *model, const Pxe__Command *comman
 		return false;
 	const Pxe__Once *once = model_once(model, command->boot_cancel->host);
 
-	return !once_is_withdrawn(once) || model_rollout_awaiting(model, once->host) == NULL;
+	return !once_is_withdrawn(once) || model_rollout_holding(model, once->host) == NULL;
 }
 
 /* Returns true if it has replied. */
@@ -525,6 +543,11 @@ void admin_on_change(
 		snprintf(pending->group_locked, sizeof pending->group_locked, "%s",
 			group_locked(admin_model(admin), command));
 		pending->warnings = warnings_of(admin, client, command);
-		admin_propose_pending(admin, pending, command, &request->request_id);
+		if (command->op_case == PXE__COMMAND__OP_ROLLOUT_CHANGE &&
+			command->rollout_change->retry_failed &&
+			command->rollout_change->replan == NULL)
+			admin_rollout_propose_retry(pending, command, &request->request_id);
+		else
+			admin_propose_pending(admin, pending, command, &request->request_id);
 	}
 }

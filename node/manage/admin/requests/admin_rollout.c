@@ -2,6 +2,7 @@
 #include "node/manage/admin/requests/admin_rollout.h"
 
 #include "node/manage/rollout/rollout_power.h"
+#include "node/manage/rollout/rollout_replan.h"
 #include "node/manage/rollout/rollout_view.h"
 
 #include <inttypes.h>
@@ -14,12 +15,28 @@ void admin_rollout_give(
 	struct rollout_view *view =
 		rollout_view_new(admin_model(admin), query, replica_now_ms(admin->config.replica));
 
-	if (view != NULL)
-		admin_reply_body(admin, client, &view->list.base);
-	else
+	if (view == NULL) {
 		admin_reply_text(admin, client, PXE__ADMIN_STATUS__ADMIN_NOT_FOUND,
 			"there is no rollout %" PRIu64 ": see pxectl rollout list", query->number);
+		return;
+	}
+	if (query->replans)
+		view->list.replan = rollout_replan(admin_model(admin), query->number);
+	admin_reply_body(admin, client, &view->list.base);
+	pxe__rollout_replan__free_unpacked(view->list.replan, NULL);
 	free(view);
+}
+
+void admin_rollout_propose_retry(struct admin_pending *pending, const Pxe__Command *command,
+	const ProtobufCBinaryData *request_id)
+{
+	Pxe__RolloutChange change = *command->rollout_change;
+	Pxe__Command planned = *command;
+
+	planned.rollout_change = &change;
+	change.replan = rollout_replan(admin_model(pending->admin), change.number);
+	admin_propose_pending(pending->admin, pending, &planned, request_id);
+	pxe__rollout_replan__free_unpacked(change.replan, NULL);
 }
 
 static void on_kept(void *ctx, enum replica_outcome outcome, const struct model_result *result)
@@ -113,8 +130,8 @@ static void post_host(
 	struct event event = {.kind = PXE__EVENT_KIND__EVENT_BOOT_ONCE};
 	const char *profile = rollout->options->profile;
 
-	event.failed = host->state == ROLLOUT_HOST(FAILED) && host->cause != ROLLOUT_CAUSE(BOOT) &&
-		       !host->is_final;
+	event.failed = model_rollout_state_of(rollout, host) == ROLLOUT_HOST(FAILED) &&
+		       host->cause != ROLLOUT_CAUSE(BOOT) && !host->is_final;
 	if (host->armed_ms > admin->rollouts_posted_ms)
 		snprintf(event.text, sizeof event.text, "armed %.63s, by rollout %" PRIu64, profile,
 			rollout->number);

@@ -12,6 +12,9 @@ void admin_rollout_close(struct admin *admin);
 void admin_rollout_tick(struct admin *admin);
 void admin_rollout_give(
 	struct admin *admin, const struct admin_client *client, const Pxe__RolloutQuery *query);
+/* For a retry that brings no plan: proposes it with the disks that its hosts would lose now. */
+void admin_rollout_propose_retry(struct admin_pending *pending, const Pxe__Command *command,
+	const ProtobufCBinaryData *request_id);
 /* ROLLOUT_ACTION_KEEP comes every few seconds, so it is neither audited nor an event. */
 void admin_rollout_keep(
 	struct admin *admin, const struct admin_client *client, const Pxe__Command *command);

@@ -289,7 +289,10 @@ static void add_host(struct admin_plan *plan, const struct admin *admin)
 
 	if (position == plan->batch_end) {
 		plan->batch++;
-		plan->batch_end += rollout_next_batch(options, position);
+		/* Once all places are taken, each further host starts by itself. */
+		plan->batch_end += options->parallel != 0 && position > options->canaries
+					   ? 1
+					   : rollout_next_batch(options, position);
 	}
 	pxe__rollout_check__init(check);
 	check->host = mem_strndup(plan->start->hosts[position], MODEL_NAME_MAX + 1);

@@ -1,5 +1,6 @@
 #include "node/manage/admin/server/admin_rollout_warn.h"
 
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_rollout.h"
 #include "store/model/lookup/lookup_serial.h"
@@ -51,6 +52,23 @@ void admin_rollout_warn_of_profile(
 			newest->number);
 }
 
+static void warn_of_turn(
+	const struct model *model, const Pxe__BootOnce *request, const struct warning_check *check)
+{
+	const Pxe__Rollout *rollout = model_rollout_awaiting(model, request->host);
+	const Pxe__Host *host = model_host(model, request->host);
+
+	if (rollout != NULL && host != NULL &&
+		model_rollout_outlasts(model, rollout,
+			model_once_erases(model, host, request->profile,
+				model_profile(model, request->profile))))
+		warning_add(check, WARNING_ROLLOUT, "", 0,
+			"host %s stays in rollout %" PRIu64
+			", which will erase it at its turn. " WARNING_REMEDY
+			"To take it out, run pxectl boot cancel %s, and then arm it again",
+			host->name, rollout->number, host->name);
+}
+
 void admin_rollout_warn_of_arming(
 	const struct model *model, const Pxe__BootOnce *request, const struct warning_check *check)
 {
@@ -60,6 +78,7 @@ void admin_rollout_warn_of_arming(
 			? model_rollout(model, old->rollout)
 			: NULL;
 
+	warn_of_turn(model, request, check);
 	if (rollout != NULL && !rollout->options->together && rollout_may_continue(rollout) &&
 		model_arming_of(model, request) == MODEL_ARMING_ARMS &&
 		model_may_erase(model, model_host(model, old->host),
@@ -74,10 +93,10 @@ void admin_rollout_warn_of_arming(
 
 uint64_t admin_rollout_of_host(const struct model *model, const char *host)
 {
-	const Pxe__Rollout *awaiting = model_rollout_awaiting(model, host);
+	const Pxe__Rollout *holding = model_rollout_holding(model, host);
 	const Pxe__Once *once = model_once(model, host);
 
-	return awaiting != NULL ? awaiting->number : once_is_open(once) ? once->rollout : 0;
+	return holding != NULL ? holding->number : once_is_open(once) ? once->rollout : 0;
 }
 
 void admin_rollout_warn_of_cancel(
@@ -100,5 +119,8 @@ void admin_rollout_warn_of_cancel(
 			"To stop it, run pxectl rollout cancel %" PRIu64,
 			number, rollout->waiting,
 			rollout->options->power_cycle ? "power-cycles" : "arms",
-			rollout->active == 0 ? "now" : "when its active hosts have ended", number);
+			rollout_room(rollout) > 0         ? "now"
+			: rollout->options->parallel != 0 ? "when an active host has ended"
+							  : "when its active hosts have ended",
+			number);
 }

@@ -29,6 +29,7 @@ export const ROLLOUT_FIELDS = [
 
 /** @type {Field[]} */
 export const MORE_ROLLOUT_FIELDS = [
+	{name: "parallel", label: "Hosts at a time", shape: "text", default: "batches", help: "Instead of batches: the next host starts as soon as one has ended.", example: "20"},
 	{name: "tries", shape: "text", default: "3", help: "How often a machine may start the installer.", example: "1"},
 	{name: "minutes", member: "time_limit_s", label: "Time limit in minutes", shape: "text", default: "30", example: "15",
 		help: "For a restarted machine to boot from the network, and for the installed system to boot. The installation itself has the time limit of its profile."},
@@ -46,7 +47,7 @@ function rolloutOptions(values) {
 		return Number(values[field] || 0);
 	};
 	return {profile: values.profile, canaries: number("canaries"), batch: number("batch"), max_failures: number("max_failures"),
-		tries: number("tries"), time_limit_s: 60 * number("minutes"), until_booted: Boolean(values.until_booted),
+		...(number("parallel") > 0 && {parallel: number("parallel")}), tries: number("tries"), time_limit_s: 60 * number("minutes"), until_booted: Boolean(values.until_booted),
 		power_cycle: Boolean(values.cycle), wake: Boolean(values.wake), boot_mode: values.boot_mode || ""};
 }
 

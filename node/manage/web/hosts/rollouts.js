@@ -4,7 +4,7 @@ import {h} from "../base/draw.js";
 import {powerText} from "../base/messages.js";
 import {drawSection, memo, redrawing} from "../base/table.js";
 import {capitalised, count, dateAndTime} from "../base/words.js";
-import {closePanel, erasureWords, pairs, panelOf} from "../boots/story.js";
+import {closePanel, diskWords, erasureWords, pairs, panelOf} from "../boots/story.js";
 import {act, whyNot} from "../forms/question.js";
 import {ask} from "../session/talk.js";
 import {ASKING, draw, linkTo, matches, seen} from "../view.js";
@@ -93,7 +93,8 @@ const rolloutCounts = (rollout) => rolloutShares(rollout).map(([, word, many]) =
 const stopReason = (rollout) => rollout.state !== "ROLLOUT_DONE" && rollout.reason;
 
 /** @param {Api.RolloutOptions} options */
-const rolloutSettings = (options) => [options.canaries > 0 && count(options.canaries, "canary", "canaries"), `batches of ${options.batch || 10}`,
+const rolloutSettings = (options) => [options.canaries > 0 && count(options.canaries, "canary", "canaries"),
+	options.parallel > 0 ? `${options.parallel} at a time` : `batches of ${options.batch || 10}`,
 	options.max_failures > 0 && `pauses after ${count(options.max_failures, "failure")}`, options.power_cycle && "power cycle", options.wake && "power on",
 	options.until_booted && "waits for the installed system"].filter(Boolean).join(", ");
 
@@ -105,17 +106,26 @@ const rolloutChange = (rollout, action, more) => ({title: `${more.yes} rollout $
 	return "";
 }});
 
-/** @param {Api.Rollout} rollout @param {boolean} retries @returns {Question} */
-function resumeQuestion(rollout, retries) {
+/** @param {Api.Rollout} rollout @returns {Promise<string>} a line for each failed host whose disk a retry would change */
+async function readReplan({number, total}) {
+	const {replan} = await ask(`/rollouts/${number}?first=${total}&replans=true`);
+	return (replan?.hosts || []).map(({host, disk}) => `${host}: erases ${disk ? diskWords(disk) : "a disk that is not known"}`).join("\n");
+}
+
+/** @param {Api.Rollout} rollout @param {boolean} retries @returns {Promise<Question>} */
+async function resumeQuestion(rollout, retries) {
+	const replanned = retries ? await readReplan(rollout) : "";
 	const hosts = rollouts.hosts.filter((host) => host.state === "ROLLOUT_HOST_WAITING" || (retries && host.state === "ROLLOUT_HOST_FAILED" && !host.is_final));
-	return rolloutChange(rollout, (retries ? "retry-failed" : "resume") + (rollouts.isOutdated ? "?old_profile=true" : ""), {
+	const question = rolloutChange(rollout, (retries ? "retry-failed" : "resume") + (rollouts.isOutdated ? "?old_profile=true" : ""), {
 		title: `${retries ? "Repeat the failed hosts of" : "Resume"} rollout ${rollout.number}`, danger: true,
 		yes: hosts.length === 0 ? "Resume" : `${rollout.erases ? "Erase and install" : "Boot once:"} ${count(hosts.length, "host")}`,
 		text: "Hosts that have succeeded are not touched.",
 		body: () => [rollouts.isOutdated && h("p.caution", {}, `The rollout keeps ${rollout.options.profile} and its image as they were when it started. To use the ` +
 			"current ones, cancel it, then select the hosts under Machines and choose Reinstall."),
+		replanned && [h("p.caution", {}, "These hosts get a new plan:"), h("pre", {}, replanned)],
 		h("pre.targets", {tabindex: "0"}, hosts.map((host) => host.host).join("\n"))],
 	});
+	return {...question, run: async (values) => (retries && await readReplan(rollout) !== replanned ? resumeQuestion(rollout, retries) : question.run(values))};
 }
 
 /** @param {Api.Rollout} rollout */
@@ -133,11 +143,12 @@ function rolloutActions(rollout) {
 /* ---- drawing */
 
 /** @param {Api.Reply<"GET", "/rollouts">["hosts"][number]} host */
-function drawRolloutHost({host, position, state, canary, text, cause, power, power_text: stored, boot}) {
+function drawRolloutHost({host, position, state, canary, text, cause, power, power_text: stored, boot, is_final: isOut}) {
 	return h("tr", {key: position}, h("td", {}, h("a.link", {href: linkTo(host)}, host), canary && h("span.tag", {}, "canary")), h("td", {}, drawRolloutState(state)),
 		h("td", {}, cause === "ROLLOUT_CAUSE_POWER" ? powerText(text) : text, power === "ROLLOUT_POWER_UNKNOWN" && h("div.warn", {}, powerText(stored)),
 			/* Hosts that are armed together stay armed after a failed power command, so their text does not report it. */
 			state === "ROLLOUT_HOST_ARMED" && power === "ROLLOUT_POWER_FAILED" && h("div.bad", {}, `power control failed: ${powerText(stored)}`),
+			state === "ROLLOUT_HOST_FAILED" && isOut && h("div.soft", {}, "was taken out, and will not be repeated"),
 			(boot?.erasures || []).map((erasure) => h("div.soft", {}, `erased ${erasureWords(erasure)}`)),
 			state === "ROLLOUT_HOST_DONE" && firstBootFailed(boot) && h("div.bad", {}, `first boot ${firstBootWords(boot.first_boot)}`), drawFirstBootOutput(boot)));
 }

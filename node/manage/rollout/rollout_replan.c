@@ -1,0 +1,56 @@
+#include "node/manage/rollout/rollout_replan.h"
+
+#include "node/boot/predict/boot_disk.h"
+#include "proto/base/array.h"
+#include "proto/msg/msg_copy.h"
+#include "store/model/rollout/rollout_ready.h"
+#include "store/model/state_level.h"
+
+/* A host that had no plan may have been inspected since. */
+static bool may_change(const struct model *model, const Pxe__RolloutHost *entry)
+{
+	const Pxe__Host *host = model_host(model, entry->host);
+
+	if (host == NULL || entry->state != ROLLOUT_HOST(FAILED) || entry->is_final)
+		return false;
+	return entry->planned_disk != NULL ? model_rollout_leaves_plan(model, entry)
+					   : model_host_inventory(model, host) != NULL;
+}
+
+/* A host whose installer would refuse its rule keeps the plan, so it fails again without a restart. */
+static void add_host(
+	const struct model *model, const Pxe__RolloutHost *entry, Pxe__RolloutReplan *plan)
+{
+	Pxe__RolloutDisk item = PXE__ROLLOUT_DISK__INIT;
+	struct boot_disk disk;
+
+	boot_disk_predict(model, model_host(model, entry->host),
+		model_rollout_profile(model, entry->number), &disk);
+	if (disk.verdict == BOOT_DISK_REFUSED || (disk.disk == NULL && entry->planned_disk == NULL))
+		return;
+	item.host = entry->host;
+	item.disk = (Pxe__Disk *)(uintptr_t)disk.disk; /* only read */
+	ARRAY_PUSH(plan->hosts, plan->n_hosts, msg_copy(&item.base));
+}
+
+Pxe__RolloutReplan *rollout_replan(const struct model *model, uint64_t number)
+{
+	const Pxe__RolloutReplan empty = PXE__ROLLOUT_REPLAN__INIT;
+	const Pxe__Rollout *rollout = model_rollout(model, number);
+	const Pxe__RolloutHost *entry;
+
+	if (rollout == NULL || !state_level_is(model, STATE_LEVEL_READY_HOSTS))
+		return NULL;
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, number, NULL);
+	Pxe__RolloutReplan *plan = msg_copy(&empty.base);
+	size_t left = rollout->options->together ? 0 : ROLLOUT_REPLAN_MAX;
+
+	while (left > 0 && (entry = model_rollout_next(&hosts)) != NULL) {
+		if (model_rollout_state_of(rollout, entry) != entry->state ||
+			!may_change(model, entry))
+			continue;
+		add_host(model, entry, plan);
+		left--;
+	}
+	return plan;
+}

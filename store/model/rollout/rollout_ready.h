@@ -1,0 +1,22 @@
+/* store/model/rollout/rollout_ready.h: whether a host can get what its rollout has planned [P10]. Pure, but
+ * uses the heap.
+ *
+ * One check runs before a host is armed, before its power command, and for as long as it is active. It
+ * asks model_permit_forecast(), as the dry run does, and compares the host's disk rule with the plan.
+ * A host that does not pass it fails, and only a retry changes the plan. */
+#ifndef STORE_MODEL_ROLLOUT_ROLLOUT_READY_H
+#define STORE_MODEL_ROLLOUT_ROLLOUT_READY_H
+
+#include "store/model/lookup/lookup_rollout.h"
+
+/* The newest inventory of the host that an operator has requested, or NULL. */
+const Pxe__Hardware *model_host_inventory(const struct model *model, const Pxe__Host *host);
+
+/* Has the host a planned disk that its rule no longer selects? */
+bool model_rollout_leaves_plan(const struct model *model, const Pxe__RolloutHost *host);
+
+/* Examines a few active hosts of all rollouts from *cursor on, and advances it. Returns the number of
+ * a rollout in which a RolloutStep would stop one of them; 0: none. */
+uint64_t model_rollout_find_unready(const struct model *model, size_t *cursor);
+
+#endif
