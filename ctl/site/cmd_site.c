@@ -3,6 +3,7 @@
 #include "ctl/cli/ctl_report.h"
 #include "ctl/object/authority_note.h"
 #include "ctl/site/apply/site_apply.h"
+#include "ctl/site/apply/site_armed.h"
 #include "ctl/site/apply/site_confirm.h"
 #include "ctl/site/apply/site_partial.h"
 #include "ctl/site/apply/site_plan_json.h"
@@ -34,7 +35,7 @@ struct run {
 	struct site_have have;
 	struct site_plan plan;
 	struct site_images images; /* that differ */
-	bool prune, merge, arms_all;
+	bool prune, allows_empty, merge, arms_all;
 	struct site_agreed agreed;
 	uint64_t if_revision; /* 0: any */
 	size_t commits;       /* of the plan */
@@ -143,6 +144,7 @@ static int run_open(struct run *run, const struct invocation *in)
 	}
 	if (result == CTL_OK) {
 		run->prune = command_flag(in, "prune");
+		run->allows_empty = command_flag(in, "allow-empty");
 		run->merge = command_flag(in, "merge");
 		run->arms_all = command_flag(in, "arm-after-restore");
 		run->site = site_open(file, NULL, false);
@@ -229,6 +231,7 @@ static int run_plan(struct run *run, bool is_first)
 	if (result == CTL_OK) {
 		site_plan_make(run->site, &run->have,
 			(run->prune ? SITE_PRUNES : 0u) |
+				(run->allows_empty ? SITE_ALLOWS_EMPTY : 0u) |
 				(run->arms_all ? SITE_ARMS_AFTER_RESTORE : 0u),
 			&run->plan);
 		run->commits = site_commit_count(&run->plan);
@@ -328,7 +331,7 @@ static void print_sum(const struct run *run, FILE *out)
 	print_not_armed(run, out);
 }
 
-/* Printed even with --quiet, because a boot that the file asks for will not happen. */
+/* Printed even with --quiet, because a boot that the file asks for will not happen, or another one will. */
 static void note_serials(const struct run *run)
 {
 	const size_t count = run->plan.recorded;
@@ -341,6 +344,7 @@ static void note_serials(const struct run *run)
 			"HOST PROFILE. To arm all of them, now or later, apply the file with "
 			"--arm-after-restore",
 			count, count == 1 ? " is" : "s are", count == 1 ? "it" : "they");
+	site_armed_warn(run->ctl, run->site, &run->have, &run->plan, run->outcome.made > 0);
 }
 
 /* Printed even with --quiet, and before any question. */
@@ -638,8 +642,9 @@ static int cmd_diff(struct ctl *ctl, const struct invocation *in)
 		print_sum(&run, ctl->out);
 		if (changes_of(&run) > 0) {
 			fprintf(ctl->out,
-				"   apply with: pxectl apply -f %s%s%s%s --if-revision %" PRIu64,
+				"   apply with: pxectl apply -f %s%s%s%s%s --if-revision %" PRIu64,
 				file_of(ctl, in), run.prune ? " --prune" : "",
+				run.allows_empty ? " --allow-empty" : "",
 				run.merge ? " --merge" : "",
 				run.arms_all ? " --arm-after-restore" : "", run.have.revision);
 			if (run.plan.unlocks)
@@ -729,6 +734,11 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 	{                                                                                          \
 		"prune", NULL, false, "also remove what this file created and no longer contains"  \
 	}
+#define SITE_ALLOW_EMPTY                                                                           \
+	{                                                                                          \
+		"allow-empty", NULL, false,                                                        \
+			"with --prune: also if the file, or one that it includes, has no object"   \
+	}
 #define SITE_MERGE                                                                                 \
 	{                                                                                          \
 		"merge", NULL, false, "hosts of a CSV table keep the settings that have no column" \
@@ -741,11 +751,12 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 static const struct command_option site_options[] = {SITE_FILE};
 
 static const struct command_option diff_options[] = {
-	SITE_FILE, SITE_PRUNE, SITE_MERGE, SITE_ARM_ALL};
+	SITE_FILE, SITE_PRUNE, SITE_ALLOW_EMPTY, SITE_MERGE, SITE_ARM_ALL};
 
 static const struct command_option apply_options[] = {
 	SITE_FILE,
 	SITE_PRUNE,
+	SITE_ALLOW_EMPTY,
 	SITE_MERGE,
 	SITE_ARM_ALL,
 	{"dry-run", NULL, false, "show what would change, change nothing"},

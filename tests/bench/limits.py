@@ -282,7 +282,7 @@ def measure_groups(build: Path) -> bool:
     costs: dict[int, list[float]] = {0: [], LIMITS["groups"]: []}
     for turn, count in enumerate(list(costs) * ROUNDS):
         file.write_text(json.dumps({"version": 1, "name": "groups", "groups": [group(number) for number in range(count)]}), encoding="utf-8")
-        node.pxectl("apply", "-f", file, "--prune", "--yes")
+        node.pxectl("apply", "-f", file, "--prune", "--allow-empty", "--yes")
         before = node.cpu_seconds()
         done = ours.client.run(build / "tests" / "storm" / "pxe_load", "--interface", "eth0", "--seconds", "600", "--in-flight", "250",
                                "--clients", str(ROUND_CLIENTS), "--first", str(1 + turn * ROUND_CLIENTS), timeout=660)

@@ -1,5 +1,6 @@
 #include "ctl/site/plan/site_lock.h"
 
+#include "ctl/client/client.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
@@ -87,7 +88,31 @@ static void warn_of_group(const Pxe__Group *old, const Pxe__Group *next, struct 
 			old->name);
 }
 
-void site_lock_warn(const struct site_have *have, struct site_plan *plan)
+static bool is_taken_over(
+	const struct site_machines *machines, const bool *is_taken, const Pxe__Host *old)
+{
+	Pxe__Host nameless = *old;
+	size_t cursor = 0;
+
+	nameless.name = (char *)(uintptr_t) ""; /* so that its own machine is found */
+	const struct site_machine *machine = site_machines_next(machines, &nameless, &cursor);
+
+	return machine != NULL && is_taken[machine - machines->list];
+}
+
+/* Only the node knows the groups that select a host by their rules. */
+static void check_removal(struct site *site, const struct site_have *have, const Pxe__Host *old)
+{
+	const char *lock = client_list_lock(have->list[KIND(HOST)], old->name);
+
+	if (lock != NULL)
+		site_error(site, NULL,
+			"--prune would remove host %s, but %s is locked. Put the host back into the file, "
+			"or first unlock it or run pxectl host remove %s",
+			old->name, lock, old->name);
+}
+
+void site_lock_check(struct site *site, const struct site_have *have, struct site_plan *plan)
 {
 	const struct site_machines *machines = &plan->machines;
 	bool *is_taken = mem_calloc(machines->count + 1, sizeof *is_taken);
@@ -113,20 +138,10 @@ void site_lock_warn(const struct site_have *have, struct site_plan *plan)
 			warn_of_group((const void *)step->before, (const void *)step->after,
 				&plan->risks);
 	}
-	for (size_t i = 0; i < plan->count; i++) {
-		const Pxe__Host *old = (const void *)plan->steps[i].before;
-		size_t cursor = 0;
-
-		if (plan->steps[i].kind != KIND(HOST) || plan->steps[i].step != SITE_REMOVE ||
-			(!old->locked && group_left(have, old, NULL) == NULL))
-			continue;
-		Pxe__Host nameless = *old;
-		nameless.name = (char *)(uintptr_t) ""; /* so that its own machine is found */
-		machine = site_machines_next(machines, &nameless, &cursor);
-		if (machine == NULL || !is_taken[machine - machines->list])
-			strbuf_printf(&plan->risks,
-				"host %s will be removed, and its lock with it\n", old->name);
-	}
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->steps[i].kind == KIND(HOST) && plan->steps[i].step == SITE_REMOVE &&
+			!is_taken_over(machines, is_taken, (const void *)plan->steps[i].before))
+			check_removal(site, have, (const void *)plan->steps[i].before);
 	plan->unlocks = plan->risks.bytes > other_risks;
 	free(is_taken);
 }

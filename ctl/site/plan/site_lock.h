@@ -11,7 +11,8 @@
  * and a host gets that of the host that had its machine. A profile keeps its declaration likewise. */
 void site_lock_keep(const struct site_object *object, const struct site_machines *machines,
 	const ProtobufCMessage *before, ProtobufCMessage *after);
-/* Adds a line to plan->risks for each lock that the plan removes or narrows. */
-void site_lock_warn(const struct site_have *have, struct site_plan *plan);
+/* Adds a line to plan->risks for each lock that the plan removes or narrows. The removal of a locked
+ * host is a site_error(), unless another host of the file takes its machine over. */
+void site_lock_check(struct site *site, const struct site_have *have, struct site_plan *plan);
 
 #endif

@@ -98,7 +98,9 @@ static int fetch_once(
 	have->level = have->list[KIND(SETTINGS)]->level;
 	for (const struct kind *kind = NULL;
 		result == CTL_OK && (kind = site_next_kind(kind)) != NULL;) {
-		result = client_objects(ctl, kind->id, "", &have->list[kind->id]);
+		result = client_objects_with(ctl, kind->id, "",
+			site != NULL && kind->id == KIND(HOST) ? CLIENT_LOCKS : CLIENT_FULL,
+			&have->list[kind->id]);
 		if (result == CTL_OK && have->list[kind->id]->revision != have->revision)
 			*ret_moved = true;
 	}
@@ -347,6 +349,20 @@ static void plan_removals(struct site *site, const struct site_have *have, Pxe__
 				objects[i];
 }
 
+/* A generator that fails leaves an empty file. The cluster does not record which included file had an
+ * object, so an empty one prevents every removal. */
+static void check_empty(struct site *site, const struct site_plan *plan)
+{
+	const char *empty = site_count(site) == site_count_of(site, KIND(SETTINGS))
+				    ? site->path
+				    : site->empty_include;
+
+	if (empty != NULL && plan->removed > 0)
+		site_error(site, NULL,
+			"%s has no object, and --prune would remove %zu. If it is meant to be empty, add --allow-empty",
+			empty, plan->removed);
+}
+
 /* ---- what stays besides the file */
 
 static bool stays(
@@ -478,7 +494,9 @@ void site_plan_make(
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
 			plan_removals(site, have, kinds[count]->id, ret_plan);
-	site_lock_warn(have, ret_plan);
+	if ((flags & SITE_ALLOWS_EMPTY) == 0)
+		check_empty(site, ret_plan);
+	site_lock_check(site, have, ret_plan);
 	site_way_check_replaced(site, have, ret_plan);
 	check_level(site, have);
 	ret_plan->level = have->level;

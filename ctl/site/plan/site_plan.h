@@ -89,7 +89,7 @@ void site_plan_rest(const struct site *site, const struct site_have *have, bool 
 	struct site_rest *ret_rest);
 void site_plan_rest_fini(struct site_rest *rest);
 
-enum site_plan_flags { SITE_PRUNES = 1, SITE_ARMS_AFTER_RESTORE = 2 };
+enum site_plan_flags { SITE_PRUNES = 1, SITE_ARMS_AFTER_RESTORE = 2, SITE_ALLOWS_EMPTY = 4 };
 /* Errors that only the cluster shows are told as site_error(). */
 void site_plan_make(struct site *site, const struct site_have *have, unsigned flags,
 	struct site_plan *ret_plan);

@@ -112,6 +112,8 @@ static enum site_serial_effect unused(const struct site_object *host, const Pxe_
 			notes, "it is lower than the recorded serial %" PRIu32, record->serial);
 	else
 		strbuf_printf(notes, "it is recorded already (%s)", once_published(record).text);
+	if (!is_brought && once_is_open(record))
+		strbuf_printf(notes, ". The host is still armed with %s", record->profile);
 	strbuf_printf(notes, ". To boot %s again, use serial %" PRIu64 "\n", host->once_profile,
 		(uint64_t)record->serial + 1);
 	return SITE_SERIAL_UNUSED;

@@ -79,7 +79,7 @@ static void read_text(struct site *site, struct site_file *file, bool is_first)
 static void read_one(
 	struct site *site, const struct yaml_node *from, const char *path, const char *given)
 {
-	size_t before = site->file_count;
+	size_t before = site->file_count, objects = site->object_count;
 	const char *text = given;
 
 	if (given != NULL)
@@ -94,6 +94,8 @@ static void read_one(
 		site_error(site, NULL, "standard input is empty");
 	else if (text != NULL && !is_again(site, from))
 		read_text(site, &site->files[site->file_count - 1], from == NULL);
+	if (from != NULL && site->object_count == objects)
+		site->empty_include = path;
 }
 
 static void include(struct site *site, const struct yaml_node *from)
@@ -111,8 +113,10 @@ static void include(struct site *site, const struct yaml_node *from)
 		return;
 	}
 	memset(&found, 0, sizeof found);
-	if (glob(pattern, 0, NULL, &found) != 0)
+	if (glob(pattern, 0, NULL, &found) != 0) {
 		site_warn(site, from, "no file matches %s", pattern);
+		site->empty_include = pattern;
+	}
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		read_one(site, from,
 			yaml_tree_copy(site->tree, found.gl_pathv[i], strlen(found.gl_pathv[i])),

@@ -59,7 +59,7 @@ class Site:
         self.file = playbooks.dir / "pxe.yaml"
 
     def apply(self, **sections):
-        self.node.pxectl("apply", "-f", "-", "--prune", "--yes", input=json.dumps({"version": 1, "name": "handover", **sections}))
+        self.node.pxectl("apply", "-f", "-", "--prune", "--allow-empty", "--yes", input=json.dumps({"version": 1, "name": "handover", **sections}))
 
     def configure(self, **options):
         self.file.write_text(json.dumps({"plugin": "pxecluster.pxe.hosts", "token": self.token, **options}))

@@ -74,7 +74,7 @@ def lab():
 @pytest.fixture
 def node(healthy):
     yield healthy.nodes[0]
-    healthy.nodes[0].pxectl(*PRUNE, input=NO_HOSTS)
+    healthy.nodes[0].pxectl(*PRUNE, "--allow-empty", input=NO_HOSTS)
 
 
 def hosts(node):
@@ -112,18 +112,19 @@ def test_a_faulty_export_removes_no_host(node):
         assert node.pxectl(*PRUNE, input=text, check=False).returncode == 2, text
         assert set(hosts(node)) == {"one", "two"}
     assert "NetBox found no device" in node.pxectl(*PRUNE, input=export(), check=False).stderr
-    node.pxectl(*PRUNE, input=NO_HOSTS)
+    node.pxectl(*PRUNE, "--allow-empty", input=NO_HOSTS)
     assert not hosts(node)
 
 
 @pytest.mark.full
-def test_a_file_without_hosts_prunes_them_as_in_earlier_releases(node, tmp_path):
+def test_a_file_without_hosts_prunes_them_only_with_an_option(node, tmp_path):
     site, table = "hosts: [{name: one, mac: '52:54:00:6b:00:01'}]", "name,mac\none,52:54:00:6b:00:01\n"
     for name, whole, empty in ("a.yaml", site, "hosts: []"), ("a.yaml", site, "hosts:"), ("a.yaml", site, ""), ("a.csv", table, "name,mac\n"):
         (tmp_path / name).write_text(whole)
         node.pxectl("apply", "-f", tmp_path / name)
         (tmp_path / name).write_text(empty)
-        assert "1 removed" in node.pxectl("apply", "-f", tmp_path / name, "--prune", "--yes").stdout, empty
+        assert node.pxectl("apply", "-f", tmp_path / name, "--prune", "--yes", check=False).returncode == 2, empty
+        assert "1 removed" in node.pxectl("apply", "-f", tmp_path / name, "--prune", "--yes", "--allow-empty").stdout, empty
 
 
 @pytest.mark.full

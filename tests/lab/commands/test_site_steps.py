@@ -41,7 +41,7 @@ def names(node):
 @pytest.fixture
 def node(healthy, tmp_path):
     yield healthy.nodes[1]
-    healthy.nodes[1].pxectl("apply", "-f", write(tmp_path / "empty.yaml"), "--prune", "--yes")
+    healthy.nodes[1].pxectl("apply", "-f", write(tmp_path / "empty.yaml"), "--prune", "--allow-empty", "--yes")
 
 
 def test_prune_replaces_a_subnet_by_one_that_overlaps_it(node, tmp_path):

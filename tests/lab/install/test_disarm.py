@@ -85,6 +85,39 @@ def test_a_lock_is_shown_and_stops_the_arming_of_the_whole_selection(node):
         node.pxectl("group", "remove", "precious", "--yes")
 
 
+@pytest.mark.full
+def test_prune_removes_no_locked_host_and_trusts_no_empty_file(node, tmp_path):
+    def refuses(path):
+        return [node.pxectl(*words, "-f", path, "--prune", check=False).returncode for words in (["diff"], ["apply", "--yes"])] == [2, 2]
+
+    node.table.write_text(f"name,mac,groups\nd2,{B},rack\n")
+    node.pxectl("group", "add", "matched", "--match", f"mac={A}")
+    for kind, name in ("host", "d1"), ("group", "rack"), ("group", "matched"):
+        node.pxectl(kind, "set", name, "--locked", "yes")
+        assert refuses(node.table), name
+        node.pxectl(kind, "set", name, "--locked", "no", "--yes")
+    node.pxectl("group", "remove", "matched", "--yes")
+    (tmp_path / "rack.yaml").write_text("include: [rack.csv, generated.yaml]\n")
+    (tmp_path / "generated.yaml").touch()
+    assert refuses(tmp_path / "rack.yaml")
+    assert node.json("apply", "-f", tmp_path / "rack.yaml", "--prune", "--allow-empty", "--yes")["plan"]["removed"] == 1
+
+
+@pytest.mark.full
+def test_a_file_names_the_hosts_that_remain_armed(node):
+    def named(*words):
+        warnings = node.json(*words, "-f", node.table, "--prune", check=False)["warnings"]
+        return [one["text"].split(": ")[1].split(".")[0] for one in warnings if one["kind"] == "still_armed"]
+
+    node.pxectl("boot", "once", "d1", "install")
+    node.pxectl("boot", "once", "d2", "local")
+    assert named("diff") == named("apply", "--dry-run") == named("-q", "apply") == ["d1"]
+    node.table.write_text(f"name,mac,groups\nd3,{A},rack\nd2,{B},rack\n")
+    assert named("diff") == named("apply", "--yes") == ["d3"]
+    node.table.write_text(f"name,mac,groups,locked\nd3,{A},rack,yes\nd2,{B},rack,\n")
+    assert named("apply") == []
+
+
 def test_a_file_unlocks_only_what_it_says_and_asks(node, tmp_path):
     apply_table(node, f"name,mac,groups,locked\nd1,{A},rack,yes\nd2,{B},rack,\n")
     assert apply_table(node, f"name,mac,groups,hostname\nd1,{A},rack,first\nd2,{B},rack,\n").stderr == "" and locked(node) == ["d1"]

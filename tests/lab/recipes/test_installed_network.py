@@ -234,7 +234,7 @@ def test_pruning_and_removing_a_static_subnet_warn(node, tmp_path):
 
     def apply(subnets, *hosts):
         (tmp_path / "site.yaml").write_text(yaml.safe_dump({"version": 1, "name": "static", "subnets": subnets, "hosts": list(hosts)}))
-        return [text.split()[0] for text in static_warnings("apply", tmp_path / "site.yaml", "--prune")]
+        return [text.split()[0] for text in static_warnings("apply", tmp_path / "site.yaml", "--prune", "--allow-empty")]
 
     static = [{"name": "fixed", "cidr": "10.92.0.0/24", "addressing": "static"}]
     first, second = ({"name": f"s{n}", "mac": f"52:54:00:79:06:0{n}", "ip": f"10.92.0.{n}"} for n in (1, 2))
