@@ -23,6 +23,7 @@ struct arguments {
 	const char *log;             /* file for the log of the one seed; NULL: none */
 	const char *const *scenario; /* files; NULL: seeds of modes */
 	int scenario_count;
+	uint32_t level;
 	bool seeded; /* seeds were given */
 };
 
@@ -42,7 +43,7 @@ static void on_abort(int signal_number)
 static void usage(void)
 {
 	fputs("usage: cluster_sim [--mode NAME] [--seeds A-B | --seed N] [--seconds S] [--trace] "
-	      "[--keep-going] [--hashes] [--list FILE]\n"
+	      "[--keep-going] [--hashes] [--list FILE] [--level N]\n"
 	      "       cluster_sim --mode NAME --seed N --log FILE\n"
 	      "       cluster_sim --scenario [--seeds A-B] [--trace] [--keep-going] FILE...\n"
 	      "modes: ",
@@ -73,7 +74,8 @@ static void parse(int argc, char **argv, struct arguments *ret)
 		{"seconds", required_argument, NULL, 't'}, {"trace", no_argument, NULL, 'v'},
 		{"keep-going", no_argument, NULL, 'k'}, {"hashes", no_argument, NULL, 'h'},
 		{"scenario", no_argument, NULL, 'f'}, {"list", required_argument, NULL, 'l'},
-		{"log", required_argument, NULL, 'o'}, {NULL, 0, NULL, 0}};
+		{"log", required_argument, NULL, 'o'}, {"level", required_argument, NULL, 'e'},
+		{NULL, 0, NULL, 0}};
 	bool scenarios = false;
 	int option;
 
@@ -101,6 +103,11 @@ static void parse(int argc, char **argv, struct arguments *ret)
 		case 'h': ret->hashes = true; break;
 		case 'f': scenarios = true; break;
 		case 'l': ret->list = optarg; break;
+		case 'e':
+			ret->level = (uint32_t)strtoul(optarg, NULL, 10);
+			if (ret->level == 0 || ret->level > state_level_max())
+				usage();
+			break;
 		case 'o': ret->log = optarg; break;
 		default: usage();
 		}
@@ -296,6 +303,7 @@ int main(int argc, char **argv)
 	if (sodium_init() < 0)
 		return 3;
 	running = sim;
+	sim->held_level = arguments.level;
 	signal(SIGABRT, on_abort);
 	signal(SIGSEGV, on_abort);
 	signal(SIGFPE, on_abort);

@@ -31,6 +31,12 @@ static bool has_phases(struct sim *sim)
 	return leader != NULL && state_level_is(replica_model(leader->replica), STATE_LEVEL_PHASES);
 }
 
+/* Until its upgrade is finished, a cluster keeps the faults of the earlier release. */
+static bool keeps_old_rules(const struct sim *sim, const struct model *model)
+{
+	return sim->options.level != 0 && !state_level_is(model, STATE_LEVEL_TAKEN_OUT);
+}
+
 /* ---- answers */
 
 static void note_stop(struct sim_rollout *rollout, struct sim_moment at, bool disarms)
@@ -129,8 +135,14 @@ void sim_rollout_on_site(
 			struct sim_rollout_host *host = &rollout->hosts[k];
 
 			host->was_locked |= (locked >> host->machine & 1) != 0;
-			if ((withdrawn >> host->machine & 1) != 0 && host->withdrawn.us == 0)
-				host->withdrawn = moment_of(sim, model);
+			if ((locked >> host->machine & 1) != 0 && host->locked.us == 0 &&
+				!keeps_old_rules(sim, model))
+				host->locked = moment_of(sim, model);
+			if ((withdrawn >> host->machine & 1) == 0 || host->withdrawn.us != 0)
+				continue;
+			host->withdrawn = moment_of(sim, model);
+			host->may_be_retried =
+				rollout->options.until_booted && keeps_old_rules(sim, model);
 		}
 	}
 }
@@ -207,7 +219,7 @@ static void send_part(struct sim *sim, struct sim_rollout *rollout, unsigned fir
 	command.rollout_add = &add;
 	snprintf(text, sizeof text,
 		"edition %u: add %u-%u/%u, batch %u, canaries %u, limit %u%s%s%s", rollout->edition,
-		first + 1, end, rollout->total, options->batch, options->canaries,
+		first + 1, end, rollout->total, rollout_batch(options), options->canaries,
 		options->max_failures, options->until_booted ? ", booted" : "",
 		options->followed ? ", followed" : "", options->together ? ", together" : "");
 	begin(sim, SIM_ORDER_ADD, rollout);
@@ -286,7 +298,10 @@ static void draw_rollout(struct sim *sim)
 	if (options->until_booted || sim_chance(sim, 600))
 		options->time_limit_s = sim_between(sim, 5, 12);
 	options->again = has_phases(sim) && sim_chance(sim, 500);
-	if (has_phases(sim) && rollout_switches_power(options) && sim_chance(sim, 300)) {
+	if (sim->options.is_parallel) {
+		options->parallel = options->batch;
+		options->batch = 0;
+	} else if (has_phases(sim) && rollout_switches_power(options) && sim_chance(sim, 300)) {
 		options->together = true;
 		/* It pins nothing, and the checks know a rollout by its edition. */
 		snprintf(rollout->own_profile, sizeof rollout->own_profile, "plain%u",
@@ -455,6 +470,12 @@ static const Pxe__Rollout *push_on(struct sim *sim, const struct model *model)
 		if (shown == NULL || (!rollout_is_open(shown) && shown->active == 0))
 			continue;
 		unfinished = shown;
+		/* A barred host stays armed there, so the operator gives up. */
+		if (keeps_old_rules(sim, model) && shown->state == ROLLOUT_STATE(RUNNING) &&
+			model_stamp_ms(model) > shown->changed_ms + SETTLE_US / SIM_MS / 3) {
+			send_change(sim, rollout, ROLLOUT_ACTION(CANCEL), false);
+			break;
+		}
 		if (shown->state == ROLLOUT_STATE(PAUSED) && rollout->lost_us == 0) {
 			send_change(sim, rollout, ROLLOUT_ACTION(RESUME), false);
 			break;

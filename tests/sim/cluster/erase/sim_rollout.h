@@ -37,7 +37,9 @@ struct sim_stop {
 struct sim_rollout_host {
 	unsigned machine;
 	struct sim_moment added, withdrawn;
+	struct sim_moment locked; /* its attempt may finish, but none may follow */
 	bool was_locked;
+	bool may_be_retried; /* although it was withdrawn, as below feature level 6 */
 };
 
 /* What the operator has asked for, and was told. */

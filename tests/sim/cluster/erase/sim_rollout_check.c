@@ -164,7 +164,9 @@ static void check_stop(
 static void check_allowed(struct sim *sim, const struct sim_attempt *attempt)
 {
 	const struct sim_rollout *rollout = attempt->rollout;
-	const struct sim_moment withdrawn = attempt->host->withdrawn;
+	const struct sim_moment withdrawn =
+		attempt->host->may_be_retried ? (struct sim_moment){0} : attempt->host->withdrawn;
+	const struct sim_moment locked = attempt->host->locked;
 
 	require(sim, rollout->is_started, attempt, "was armed although the rollout did not start");
 	require(sim,
@@ -175,6 +177,8 @@ static void check_allowed(struct sim *sim, const struct sim_attempt *attempt)
 		withdrawn.us == 0 || (attempt->armed_ms <= withdrawn.ms &&
 					     attempt->last_grant_us < withdrawn.us),
 		attempt, "was armed or installed after it was withdrawn");
+	require(sim, locked.us == 0 || attempt->armed_ms <= locked.ms, attempt,
+		"was armed after it had been locked");
 	require(sim, !is_commanded_after(sim, attempt, withdrawn.us), attempt,
 		"got a power command after it was withdrawn");
 	require(sim, !is_commanded_after(sim, attempt, attempt->first_script_us), attempt,
@@ -208,6 +212,7 @@ static void check_repeat(
 /* The attempts of one rollout up to a given one. */
 struct progress {
 	unsigned batch;     /* armed together with it */
+	unsigned overlaps;  /* armed earlier, and still being installed after it had begun */
 	unsigned run;       /* armed since the last resume */
 	unsigned failures;  /* of those, in earlier batches */
 	unsigned successes; /* in earlier batches of any run */
@@ -225,9 +230,10 @@ static void add_earlier(struct sim *sim, const struct sim_attempt *earlier,
 	}
 	if (rollout->options.together)
 		return;
-	require(sim,
-		attempt->first_script_us == 0 || earlier->last_grant_us < attempt->first_script_us,
-		earlier, "was still being installed after the next batch had begun");
+	progress->overlaps +=
+		attempt->first_script_us != 0 && earlier->last_grant_us >= attempt->first_script_us;
+	require(sim, progress->overlaps == 0 || rollout->options.parallel != 0, earlier,
+		"was still being installed after the next batch had begun");
 	require(sim, !rollout->needs_client || earlier->armed_ms <= rollout->kept_ms, attempt,
 		"is in the second batch since the last word of the client");
 	progress->successes += sim_attempt_has_succeeded(earlier);
@@ -252,11 +258,16 @@ static void check_turn(struct sim *sim, const struct sim_attempt *attempt)
 		if (other->armed_ms <= attempt->armed_ms && other->rollout == attempt->rollout)
 			add_earlier(sim, other, attempt, &progress);
 	}
-	require(sim, progress.batch <= options->batch || options->together, attempt,
-		"is in too large a batch");
+	require(sim,
+		progress.batch + progress.overlaps <= rollout_batch(options) || options->together,
+		attempt, "is in too large a batch");
 	require(sim, progress.successes >= options->canaries || progress.run <= options->canaries,
 		attempt, "was armed before the canaries had succeeded");
-	require(sim, options->max_failures == 0 || progress.failures < options->max_failures,
+	/* The hosts in the other places have not succeeded yet, but need not have failed. */
+	const unsigned active = options->parallel != 0 ? options->parallel - progress.batch : 0;
+
+	require(sim,
+		options->max_failures == 0 || progress.failures < options->max_failures + active,
 		attempt, "was armed beyond the failure limit");
 }
 

@@ -165,7 +165,8 @@ void sim_rollout_check_table(struct sim *sim, const struct model *model,
 {
 	const Pxe__Rollout *table = sim_rollout_show(model, rollout);
 	struct row row = {.sim = sim, .rollout = rollout, .host = rollout->hosts, .table = table};
-	unsigned counts[ROLLOUT_HOST(WITHDRAWN) + 1] = {0}, retryable = 0, positions = 0;
+	unsigned counts[ROLLOUT_HOST(WITHDRAWN) + 1] = {0}, retryable = 0, positions = 0,
+						  failures = 0;
 
 	if (table == NULL || !rollout_is_listed(table)) {
 		require(&row, !is_final || !rollout->is_started || rollout->lost_us != 0,
@@ -181,12 +182,18 @@ void sim_rollout_check_table(struct sim *sim, const struct model *model,
 		positions += 1u << row.shown->position;
 		counts[state]++;
 		retryable += state == ROLLOUT_HOST(FAILED) && !row.shown->is_final;
+		failures += state == ROLLOUT_HOST(FAILED) && row.shown->run == table->run;
 		check_state(&row);
 		check_erased(&row, model);
 		check_armed(&row, model);
 		if (is_final)
 			check_final(&row);
 	}
+	require(&row,
+		table->state != ROLLOUT_STATE(RUNNING) || table->waiting == 0 ||
+			table->options->max_failures == 0 ||
+			failures < table->options->max_failures,
+		"is in a rollout that runs beyond its failure limit");
 	require(&row, positions == (1u << rollout->total) - 1,
 		"is in a table that does not list each host once");
 	require(&row, table->total == rollout->total && has_counts(table, counts, retryable),

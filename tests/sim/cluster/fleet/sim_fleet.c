@@ -44,12 +44,13 @@ static void draw_machine(struct fleet *fleet, unsigned at)
 {
 	struct ledger_machine *machine = &fleet->ledger.machines[at];
 	struct ledger_machine *other = at % 2 == 1 && at != spare_of(fleet) ? machine - 1 : NULL;
+	const bool has_plans = fleet->sim->options.has_plans;
 
 	*machine = (struct ledger_machine){.uuid = at + 1, .cards = {2 * at, 2 * at + 1}};
-	machine->port_count = varies(fleet, 450) ? 2 : 1;
+	machine->port_count = varies(fleet, has_plans ? 1500 : 450) ? 2 : 1;
 	machine->client_id = varies(fleet, 350) ? at + 1 : 0;
 	machine->is_id_on_disk = machine->client_id == 0 || varies(fleet, 400);
-	machine->disk_count = sim_between(fleet->sim, 1, 2);
+	machine->disk_count = has_plans ? 2 : sim_between(fleet->sim, 1, 2);
 	connect_to(machine, sim_random(fleet->sim, SWITCHES + 1));
 	for (unsigned port = 0; machine->relay != 0 && port < 2; port++)
 		machine->circuits[port] = 2 * at + port + 1;
@@ -63,7 +64,7 @@ static void draw_machine(struct fleet *fleet, unsigned at)
 		machine->uuid = other->uuid;
 		machine->shares_uuid = other->shares_uuid = true;
 		machine->port_count = other->port_count = 1;
-	} else if (varies(fleet, 150)) {
+	} else if (varies(fleet, has_plans ? 1000 : 150)) {
 		machine->uuid = LEDGER_PLACEHOLDER;
 	} else if (machine->relay == 0 && varies(fleet, 400)) {
 		machine->is_unseen = true;
@@ -254,7 +255,8 @@ static void commission(struct fleet *fleet)
 				    : 150))
 			fleet_operator_add(fleet->op, i);
 		await_operator(fleet);
-		if (fleet_operator_site(fleet->op)->hosts[i].id != 0 && sim_chance(sim, 400))
+		if (fleet_operator_site(fleet->op)->hosts[i].id != 0 &&
+			sim_chance(sim, sim->options.has_plans ? 700 : 400))
 			fleet_operator_inspect(fleet->op, i);
 		await_operator(fleet);
 	}

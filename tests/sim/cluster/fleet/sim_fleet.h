@@ -1,4 +1,4 @@
-/* sim_fleet.h: the modes `identity` and `stops`, which sim_ledger.h judges [P10].
+/* sim_fleet.h: the modes `identity`, `stops` and `plans`, which sim_ledger.h judges [P10].
  *
  *   sim_fleet.c           the hardware, and a run
  *   sim_fleet_dhcp.c      the DHCP clients of firmware, installer and system, and the relays
@@ -6,6 +6,7 @@
  *   sim_fleet_boot.c      a machine's boot loader, installer and disk
  *   sim_fleet_site.c      the site's hosts and profiles as the product's objects
  *   sim_fleet_operator.c  the operator's commands, and what the answers mean
+ *   sim_fleet_rollout.c   the same for rollouts and their plans
  *
  * Network card N is client N. It has only the client's MAC address and place in the network, because
  * cards move between machines. The trace names machines, not cards.
@@ -66,6 +67,7 @@ struct fleet_machine {
 	ipaddr ip, offered_ip, server_ip, ip6;
 	char url[2 * SIM_URL_BYTES]; /* of this stage */
 	char report_url[SIM_URL_BYTES];
+	char permit_url[SIM_URL_BYTES];
 	unsigned retries, menus;
 	struct sim_request *request;    /* that it waits for; NULL: none */
 	struct ledger_start *start;     /* that is running; NULL: none */

@@ -84,8 +84,8 @@ static void write_inventory(const struct fleet *fleet, unsigned at, struct strbu
 
 	strbuf_add(&out, "{\"disks\":[");
 	for (unsigned i = 0; i < hardware->disk_count; i++)
-		strbuf_printf(&out, "%s{\"name\":\"sd%c\",\"serial\":\"%u\"}", i > 0 ? "," : "",
-			(char)('a' + i), 2 * at + i + 1);
+		strbuf_printf(&out, "%s{\"name\":\"sd%c\",\"bytes\":99000000000,\"serial\":\"%u\"}",
+			i > 0 ? "," : "", (char)('a' + i), 2 * at + i + 1);
 	strbuf_add(&out, "],\"nics\":[");
 	for (unsigned i = 0; i < hardware->port_count; i++)
 		strbuf_printf(&out, "%s{\"name\":\"eth%u\",\"mac\":\"02:00:00:00:00:%02x\"}",
@@ -229,8 +229,26 @@ static void begin_report(struct fleet *fleet, struct fleet_machine *machine)
 	enter(fleet, machine, FLEET_REPORT, sim_between(fleet->sim, 2, 10), 20);
 }
 
+/* Some installers build a mirror, and ask for each disk when they come to it. */
+static bool begin_second_permit(struct fleet *fleet, struct fleet_machine *machine)
+{
+	const struct ledger_start *start = machine->start;
+
+	if (!fleet->sim->options.has_plans || start->profile != LEDGER_PERMIT ||
+		start->second_permit.from_us != 0 || !fails(fleet, 300))
+		return false;
+	snprintf(machine->url, sizeof machine->url, "%s&boot_id=%td&disk=sdb&serial=%u",
+		machine->permit_url, start - fleet->ledger.starts,
+		start->disk % 2 == 1 ? start->disk + 1 : start->disk - 1);
+	machine->start->second_permit.from_us = fleet->sim->now_us;
+	enter(fleet, machine, FLEET_PERMIT, 10, 20);
+	return true;
+}
+
 static void end_writing(struct fleet *fleet, struct fleet_machine *machine)
 {
+	if (begin_second_permit(fleet, machine))
+		return;
 	if (fails(fleet, 300)) {
 		trace(fleet, machine, 0, "crashes in the middle of the installation");
 		fleet_boot_restart(fleet, machine);
@@ -244,19 +262,20 @@ static void end_writing(struct fleet *fleet, struct fleet_machine *machine)
 
 /* Half of the installers list the machine's cards, as the agent does. The name of the first disk may
  * have passed to the second one. */
-static void begin_permit(struct fleet *fleet, struct fleet_machine *machine, const char *url)
+static void begin_permit(struct fleet *fleet, struct fleet_machine *machine)
 {
 	const struct ledger_machine *hardware = &fleet->ledger.machines[machine->at];
 	struct strbuf out = strbuf_over(machine->url, sizeof machine->url);
-	bool lists_cards = sim_chance(fleet->sim, 500);
+	bool lists_cards = sim_chance(fleet->sim, 500) || fleet->sim->options.has_plans;
 
-	machine->start->disk =
-		2 * machine->at + (hardware->disk_count == 2 && fails(fleet, 400) ? 2 : 1);
-	strbuf_printf(&out, "%s&boot_id=%td&disk=sda&serial=%u", url,
+	if (machine->start->disk == 0)
+		machine->start->disk =
+			2 * machine->at + (hardware->disk_count == 2 && fails(fleet, 400) ? 2 : 1);
+	strbuf_printf(&out, "%s&boot_id=%td&disk=sda&serial=%u", machine->permit_url,
 		machine->start - fleet->ledger.starts, machine->start->disk);
 	for (unsigned port = 0; lists_cards && port < hardware->port_count; port++) {
 		strbuf_printf(&out, "%s02-00-00-00-00-%02x", port == 0 ? "&macs=" : ",",
-			hardware->cards[port]);
+			hardware->cards[hardware->port_count - 1 - port]);
 		machine->start->stated_cards |= UINT32_C(1) << hardware->cards[port];
 	}
 	enter(fleet, machine, FLEET_PERMIT, 10, 2000);
@@ -374,14 +393,19 @@ static bool on_script(
 static bool on_answers(
 	struct fleet *fleet, struct fleet_machine *machine, const struct sim_request *request)
 {
-	char permit_url[SIM_URL_BYTES];
+	const char *disk = strstr(request->text, "\ndisk sd");
 
 	if (request->status != 200)
 		return false;
 	read_url(request->text, "\nreport ", machine->report_url);
-	read_url(request->text, "\npermit ", permit_url);
-	if (permit_url[0] != '\0') {
-		begin_permit(fleet, machine, permit_url);
+	read_url(request->text, "\npermit ", machine->permit_url);
+	if (disk != NULL) {
+		machine->start->answered_disk = disk[strlen("\ndisk sd")] == 'a' ? 1 : 2;
+		machine->start->disk = 2 * machine->at + machine->start->answered_disk;
+		ledger_site_on_answers(&fleet->ledger, machine->start, fleet->sim->now_us);
+	}
+	if (machine->permit_url[0] != '\0') {
+		begin_permit(fleet, machine);
 	} else {
 		machine->stage = FLEET_PERMIT; /* it takes as long to choose its disk */
 		machine->url[0] = '\0';
@@ -395,7 +419,12 @@ static bool on_permit(
 {
 	if (request->status == 503)
 		return false;
-	if (request->status == 200) {
+	if (request->status == 200 && machine->start->has_written) {
+		machine->start->second_permit.until_us = fleet->sim->now_us;
+		machine->stage = FLEET_WRITING;
+		set_timer(fleet, machine, 200, 2500);
+		ledger_on_second_write(&fleet->ledger, machine->start);
+	} else if (request->status == 200) {
 		machine->start->permit.until_us = fleet->sim->now_us;
 		begin_writing(fleet, machine);
 	} else {

@@ -4,71 +4,21 @@
  * There is one command at a time, and it is repeated with its request id until a node answers. The
  * operator reads only what `boot once`, `boot cancel` and the `show` commands publish.
  */
-#include "tests/sim/cluster/fleet/sim_fleet.h"
+#include "tests/sim/cluster/fleet/sim_fleet_operator.h"
 #include "tests/sim/cluster/mode/sim_mode.h"
 #include "tests/sim/cluster/sim_trace.h"
 
-#include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/server/admin_once.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/msg/msg_copy.h"
-#include "proto/msg/rollout_names.h"
 #include "store/model/lookup/lookup_bar.h"
-#include "store/model/lookup/lookup_rollout.h"
+#include "store/model/rollout/rollout_ready.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define TIMEOUT_MS   1500
-#define ROLLOUTS_MAX 32
-
-struct rollout {
-	uint64_t id[2], number;          /* number 0: it was refused, or lost in a disaster */
-	struct ledger_arming request;    /* for each of its hosts */
-	unsigned hosts[LEDGER_MACHINES]; /* ids; 0: the machine is not in it */
-};
-
-typedef void action(struct fleet_operator *op, unsigned machine);
-
-/* A fault needs a sequence of commands that uniform draws would rarely produce. Each seed's operator
- * therefore prefers one way to arm, and two commands while an installer runs. */
-struct habit {
-	action *arm;
-	enum ledger_profile profile;
-	action *meeting[2];
-};
-
-/* The unanswered command. */
-struct order {
-	Pxe__Command *command; /* NULL: there is none */
-	struct ledger_site *next;
-	unsigned machine;
-	struct rollout *rollout;
-	char text[100];
-	struct sim_node *asked; /* that owes an outcome; NULL: none */
-};
-
-struct fleet_operator {
-	struct fleet *fleet;
-	struct ledger *ledger;
-	unsigned busy_permille;
-	const struct habit *habit;
-	struct ledger_site *site;
-	struct order order;
-	uint64_t answered_index; /* in the log; a node that has applied less shows an older state */
-	bool must_apply;         /* the whole site file, after a disaster */
-	unsigned ids, names;
-	uint32_t newest_serial;
-	struct ledger_arming newest_request[LEDGER_MACHINES]; /* `tries` 0: none */
-	struct rollout rollouts[ROLLOUTS_MAX];
-	unsigned rollout_count;
-};
-
-static uint64_t now_us(const struct fleet_operator *op)
-{
-	return op->fleet->sim->now_us;
-}
+#define TIMEOUT_MS 1500
 
 static uint64_t applied_index(const struct sim_node *node)
 {
@@ -80,18 +30,46 @@ static uint64_t applied_index(const struct sim_node *node)
 
 /* ---- answers */
 
+/* No resume or retry of a rollout may undo this. */
+static void stop_host(struct fleet_operator *op, unsigned machine, enum sim_rule rule)
+{
+	ledger_stop_host(
+		op->ledger, op->site->hosts[machine].id, (struct ledger_end){now_us(op), rule});
+	for (unsigned i = 0; i < op->rollout_count; i++)
+		op->rollouts[i].taken_out |= UINT32_C(1) << machine;
+}
+
+/* `boot show` lists both disks of an installer that got its second permit before this command. */
+static void check_mirror(struct fleet_operator *op, const struct model *model, unsigned machine)
+{
+	const struct ledger_start *start = op->fleet->machines[machine].start;
+	char name[FLEET_TEXT_BYTES];
+	const Pxe__Once *shown =
+		model_once(model, fleet_host_name(&op->site->hosts[machine], name));
+	unsigned listed = 0;
+
+	if (start == NULL || shown == NULL || op->ledger->disaster_us != 0 ||
+		start->second_permit.until_us == 0 ||
+		start->second_permit.until_us >= op->order.next->time.from_us)
+		return;
+	for (size_t i = 0; i < shown->n_erasures; i++)
+		listed +=
+			strtol(shown->erasures[i]->boot_id, NULL, 10) == start - op->ledger->starts;
+	if (listed == 1)
+		sim_rule_violate(op->fleet->sim, SIM_RULE_UNRECORDED_DISK, machine,
+			"has erased two disks, but only one is shown");
+}
+
 static void on_site_changed(struct fleet_operator *op, const struct ledger_site *next)
 {
 	const struct ledger_site *was = op->site;
 
-	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
 		if (was->hosts[i].id != 0 && was->hosts[i].id != next->hosts[i].id)
 			ledger_stop_host(op->ledger, was->hosts[i].id,
 				(struct ledger_end){now_us(op), SIM_RULE_AFTER_REMOVAL});
 		else if (ledger_site_is_locked(next, i) && !ledger_site_is_locked(was, i))
-			ledger_stop_host(op->ledger, next->hosts[i].id,
-				(struct ledger_end){now_us(op), SIM_RULE_AFTER_LOCK});
-	}
+			stop_host(op, i, SIM_RULE_AFTER_LOCK);
 }
 
 static void on_cancelled(struct fleet_operator *op, const struct model *model, bool is_ok)
@@ -101,9 +79,7 @@ static void on_cancelled(struct fleet_operator *op, const struct model *model, b
 	unsigned host = op->site->hosts[order->machine].id;
 	char text[ADMIN_ONCE_TEXT_BYTES];
 
-	ledger_stop_host(op->ledger, host,
-		(struct ledger_end){
-			now_us(op), is_ok ? SIM_RULE_AFTER_CANCEL : SIM_RULE_AFTER_NOT_ARMED});
+	stop_host(op, order->machine, is_ok ? SIM_RULE_AFTER_CANCEL : SIM_RULE_AFTER_NOT_ARMED);
 	if (!is_ok)
 		return;
 	Pxe__Cancelled verdict = admin_once_cancelled(model, name, text);
@@ -118,26 +94,6 @@ static void on_cancelled(struct fleet_operator *op, const struct model *model, b
 		shown->state == PXE__ONCE_STATE__ONCE_DONE)
 		sim_rule_violate(op->fleet->sim, SIM_RULE_CANCELLED_IS_DONE, order->machine,
 			"has the state ONCE_DONE after its installation was cancelled");
-}
-
-/* The operator may reset the machine to stop its installer. */
-static void on_rollout_cancelled(struct fleet_operator *op, const struct rollout *rollout)
-{
-	ledger_stop_rollout(op->ledger, rollout->request.rollout, now_us(op));
-	if (!op->fleet->is_calm && sim_chance(op->fleet->sim, 500))
-		fleet_boot_restart(op->fleet, &op->fleet->machines[op->order.machine]);
-}
-
-static void on_rollout_answer(struct fleet_operator *op, const struct model *model)
-{
-	const Pxe__Command *command = op->order.command;
-	struct rollout *rollout = op->order.rollout;
-
-	if (command->op_case == PXE__COMMAND__OP_ROLLOUT_ADD)
-		rollout->number =
-			model_rollout_of_request(model, command->rollout_add->request_id)->number;
-	else if (command->rollout_change->action == ROLLOUT_ACTION(CANCEL))
-		on_rollout_cancelled(op, rollout);
 }
 
 static void forget_order(struct fleet_operator *op)
@@ -174,7 +130,11 @@ static void on_done(void *ctx, enum replica_outcome outcome, const struct model_
 		(is_ok || result->verdict == PXE__VERDICT__VERDICT_NOT_FOUND))
 		on_cancelled(op, model, is_ok);
 	if (order->rollout != NULL && is_ok)
-		on_rollout_answer(op, model);
+		fleet_rollout_on_answer(op, model);
+	if (order->command->op_case == PXE__COMMAND__OP_BOOT_ONCE && is_ok)
+		fleet_rollout_on_arming(op, model);
+	for (unsigned i = 0; i < op->ledger->machine_count; i++)
+		check_mirror(op, model, i);
 	forget_order(op);
 }
 
@@ -194,8 +154,7 @@ static void propose(struct fleet_operator *op)
 
 /* ---- commands */
 
-/* Returns the site that the command leads to, for the caller to change. */
-static struct ledger_site *begin(struct fleet_operator *op, unsigned machine, const char *text)
+struct ledger_site *fleet_order_begin(struct fleet_operator *op, unsigned machine, const char *text)
 {
 	struct order *order = &op->order;
 
@@ -207,8 +166,7 @@ static struct ledger_site *begin(struct fleet_operator *op, unsigned machine, co
 	return order->next;
 }
 
-/* Takes the command over. */
-static void send_command(struct fleet_operator *op, Pxe__Command *command)
+void fleet_order_send(struct fleet_operator *op, Pxe__Command *command)
 {
 	struct sim *sim = op->fleet->sim;
 	uint64_t id[2];
@@ -232,7 +190,7 @@ static void send_changes(struct fleet_operator *op, Pxe__BootOnce *once)
 		op->ledger->machines[i].seen_host = 0;
 		ledger_forget_plans(op->ledger, i);
 	}
-	send_command(op, fleet_site_change(op->fleet, op->site, next, once));
+	fleet_order_send(op, fleet_site_change(op->fleet, op->site, next, once));
 }
 
 static void send_once(struct fleet_operator *op, const struct ledger_arming *request,
@@ -262,8 +220,8 @@ static const struct ledger_arming *send_arming(
 	snprintf(text, sizeof text, "arm %s, %u tries, serial %u, disk %u",
 		ledger_profile_name(request->profile), request->tries, serial,
 		request->planned_disk);
-	const struct ledger_arming *arming =
-		ledger_arm(op->ledger, begin(op, request->machine, text), request, now_us(op));
+	const struct ledger_arming *arming = ledger_arm(
+		op->ledger, fleet_order_begin(op, request->machine, text), request, now_us(op));
 	op->newest_request[request->machine] = *request;
 	send_once(op, request, serial, true);
 	return arming;
@@ -279,11 +237,12 @@ static void read_plan(struct fleet_operator *op, struct ledger_arming *request)
 	char name[FLEET_TEXT_BYTES];
 	const Pxe__Host *host =
 		model_host(model, fleet_host_name(&op->site->hosts[request->machine], name));
-	const Pxe__Hardware *shown = host != NULL ? boot_disk_inventory(model, host) : NULL;
+	const Pxe__Hardware *shown = host != NULL ? model_host_inventory(model, host) : NULL;
 
 	if (host != NULL && model_arming_lifts_bar(model, host))
 		ledger_site_told_shared_uuid(op->ledger, op->site, request->machine);
-	if (shown == NULL)
+	/* Where variables choose the disk, only rollouts have a plan. */
+	if (shown == NULL || op->fleet->sim->options.has_plans)
 		return;
 	request->planned_disk = (unsigned)strtoul(shown->disks[0]->serial, NULL, 10);
 	if (shown->n_disks == 2 && !machine->has_exchanged_part)
@@ -345,7 +304,7 @@ static void apply_serial(struct fleet_operator *op, unsigned machine)
 			fleet_host_name(&op->site->hosts[machine], name));
 	if (shown == NULL || shown->serial == 0)
 		return;
-	begin(op, machine, "apply its serial again");
+	fleet_order_begin(op, machine, "apply its serial again");
 	send_once(op,
 		&(struct ledger_arming){.machine = machine, .profile = LEDGER_REPORT, .tries = 1},
 		shown->serial, false);
@@ -357,10 +316,11 @@ static void cancel(struct fleet_operator *op, unsigned machine)
 	Pxe__BootCancel message = PXE__BOOT_CANCEL__INIT;
 	char name[FLEET_TEXT_BYTES];
 
-	message.host = fleet_host_name(&begin(op, machine, "cancel")->hosts[machine], name);
+	message.host =
+		fleet_host_name(&fleet_order_begin(op, machine, "cancel")->hosts[machine], name);
 	command.op_case = PXE__COMMAND__OP_BOOT_CANCEL;
 	command.boot_cancel = &message;
-	send_command(op, msg_copy(&command.base));
+	fleet_order_send(op, msg_copy(&command.base));
 }
 
 /* ---- hosts and profiles */
@@ -393,31 +353,32 @@ static enum ledger_profile draw_usual(struct fleet *fleet)
 void fleet_operator_add(struct fleet_operator *op, unsigned machine)
 {
 	struct fleet *fleet = op->fleet;
-	struct ledger_host *host = &begin(op, machine, "add")->hosts[machine];
+	struct ledger_host *host = &fleet_order_begin(op, machine, "add")->hosts[machine];
 
 	host->id = ++op->ids;
 	if (host->name == 0 || sim_chance(fleet->sim, 300))
 		host->name = ++op->names;
 	host->is_locked = sim_chance(fleet->sim, fleet->variety_permille * 2 / 5);
 	host->usual = draw_usual(fleet);
+	host->disk = fleet->sim->options.has_plans ? sim_random(fleet->sim, 3) : 0;
 	declare(op, machine);
 }
 
 static void redeclare(struct fleet_operator *op, unsigned machine)
 {
-	begin(op, machine, "set");
+	fleet_order_begin(op, machine, "set");
 	declare(op, machine);
 }
 
 static void remove_host(struct fleet_operator *op, unsigned machine)
 {
-	begin(op, machine, "remove")->hosts[machine].id = 0;
+	fleet_order_begin(op, machine, "remove")->hosts[machine].id = 0;
 	send_changes(op, NULL);
 }
 
 static void rename_host(struct fleet_operator *op, unsigned machine)
 {
-	struct ledger_host *host = &begin(op, machine, "rename")->hosts[machine];
+	struct ledger_host *host = &fleet_order_begin(op, machine, "rename")->hosts[machine];
 	Pxe__Command command = PXE__COMMAND__INIT;
 	Pxe__HostRename message = PXE__HOST_RENAME__INIT;
 	char old_name[FLEET_TEXT_BYTES], name[FLEET_TEXT_BYTES];
@@ -427,12 +388,13 @@ static void rename_host(struct fleet_operator *op, unsigned machine)
 	message.name = fleet_host_name(host, name);
 	command.op_case = PXE__COMMAND__OP_HOST_RENAME;
 	command.host_rename = &message;
-	send_command(op, msg_copy(&command.base));
+	fleet_order_send(op, msg_copy(&command.base));
 }
 
 static void rename_in_file(struct fleet_operator *op, unsigned machine)
 {
-	struct ledger_host *host = &begin(op, machine, "rename in the file")->hosts[machine];
+	struct ledger_host *host =
+		&fleet_order_begin(op, machine, "rename in the file")->hosts[machine];
 
 	host->name = ++op->names;
 	host->declared_us = LEDGER_NEVER;
@@ -447,7 +409,8 @@ static void swap_names(struct fleet_operator *op, unsigned machine)
 
 	if (was->hosts[pair[1]].id == 0)
 		return;
-	struct ledger_site *next = begin(op, machine, "swap names with the next machine");
+	struct ledger_site *next =
+		fleet_order_begin(op, machine, "swap names with the next machine");
 	for (unsigned i = 0; i < 2; i++) {
 		next->hosts[pair[i]].id = ++op->ids;
 		next->hosts[pair[i]].name = was->hosts[pair[1 - i]].name;
@@ -459,7 +422,7 @@ static void swap_names(struct fleet_operator *op, unsigned machine)
 static void toggle_lock(struct fleet_operator *op, unsigned machine)
 {
 	bool was_locked = ledger_site_is_locked(op->site, machine);
-	struct ledger_site *next = begin(op, machine, was_locked ? "unlock" : "lock");
+	struct ledger_site *next = fleet_order_begin(op, machine, was_locked ? "unlock" : "lock");
 
 	if (was_locked)
 		next->hosts[machine].is_locked = next->is_group_locked = false;
@@ -476,16 +439,43 @@ static void set_usual(struct fleet_operator *op, unsigned machine)
 	char text[40];
 
 	snprintf(text, sizeof text, "boot %s usually", ledger_profile_name(usual));
-	begin(op, machine, text)->hosts[machine].usual = usual;
+	fleet_order_begin(op, machine, text)->hosts[machine].usual = usual;
+	send_changes(op, NULL);
+}
+
+static void set_disk(struct fleet_operator *op, unsigned machine)
+{
+	struct ledger_site *next = fleet_order_begin(op, machine, "choose the other disk");
+	unsigned *disk = machine == LEDGER_WIRED && next->hosts[machine].disk == 0
+				 ? &next->wired_disk
+				 : &next->hosts[machine].disk;
+
+	*disk = *disk == 2 ? 1 : 2;
+	send_changes(op, NULL);
+}
+
+/* A pipeline applies the file again after a change by hand, or a commit is reverted. Locks stay. */
+static void apply_earlier_file(struct fleet_operator *op, unsigned machine)
+{
+	const struct ledger_site *file =
+		&op->ledger->sites[sim_random(op->fleet->sim, op->ledger->site_count)];
+	struct ledger_site *next = fleet_order_begin(op, machine, "apply an earlier site file");
+
+	next->wired_disk = file->wired_disk;
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
+		next->hosts[i].disk = file->hosts[i].disk;
+		if (file->hosts[i].id != 0)
+			next->hosts[i].usual = file->hosts[i].usual;
+	}
 	send_changes(op, NULL);
 }
 
 static void edit_profile(struct fleet_operator *op, unsigned machine)
 {
 	if (op->newest_request[machine].profile == LEDGER_RESCUE)
-		begin(op, machine, "edit profile rescue")->is_rescue_erasing ^= true;
+		fleet_order_begin(op, machine, "edit profile rescue")->is_rescue_erasing ^= true;
 	else
-		begin(op, machine, "edit profile report")->is_report_renewed ^= true;
+		fleet_order_begin(op, machine, "edit profile report")->is_report_renewed ^= true;
 	send_changes(op, NULL);
 }
 
@@ -494,7 +484,7 @@ static void toggle_shared_link(struct fleet_operator *op, unsigned machine)
 {
 	if (!op->ledger->may_share_link)
 		return;
-	begin(op, machine,
+	fleet_order_begin(op, machine,
 		op->site->is_link_shared ? "separate the subnets" : "put the subnets on one link")
 		->is_link_shared ^= true;
 	send_changes(op, NULL);
@@ -502,105 +492,11 @@ static void toggle_shared_link(struct fleet_operator *op, unsigned machine)
 
 void fleet_operator_apply(struct fleet_operator *op, const struct ledger_site *next)
 {
-	struct ledger_site *site = begin(op, 0, "apply the site file");
+	struct ledger_site *site = fleet_order_begin(op, 0, "apply the site file");
 
 	memcpy(site->hosts, next->hosts, sizeof site->hosts);
 	site->is_group_locked = next->is_group_locked;
 	send_changes(op, NULL);
-}
-
-/* ---- rollouts */
-
-/* A resume may give each host further tries. */
-static void arm_rollout(struct fleet_operator *op, struct rollout *rollout)
-{
-	struct ledger_arming request = rollout->request;
-
-	op->order.rollout = rollout;
-	for (request.machine = 0; request.machine < LEDGER_MACHINES; request.machine++)
-		if (rollout->hosts[request.machine] != 0 &&
-			rollout->hosts[request.machine] == op->site->hosts[request.machine].id)
-			ledger_arm(op->ledger, op->site, &request, now_us(op));
-}
-
-static void start_rollout(struct fleet_operator *op, unsigned machine)
-{
-	struct sim *sim = op->fleet->sim;
-	struct rollout *rollout = &op->rollouts[op->rollout_count];
-	char names[LEDGER_MACHINES][FLEET_TEXT_BYTES], *hosts[LEDGER_MACHINES], who[] = "operator";
-	Pxe__RolloutOptions options = PXE__ROLLOUT_OPTIONS__INIT;
-	Pxe__RolloutAdd add = PXE__ROLLOUT_ADD__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
-
-	if (op->rollout_count == ROLLOUTS_MAX)
-		return;
-	op->rollout_count++;
-	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
-		const struct ledger_host *host = &op->site->hosts[i];
-
-		if (i != machine && (host->id == 0 || ledger_site_is_locked(op->site, i) ||
-					    sim_chance(sim, 500)))
-			continue;
-		rollout->hosts[i] = host->id;
-		hosts[add.n_hosts++] = fleet_host_name(host, names[i]);
-	}
-	rollout->id[0] = sim_random64(sim);
-	rollout->request.rollout = op->rollout_count;
-	rollout->request.profile =
-		op->habit->profile == LEDGER_REPORT ? LEDGER_REPORT : LEDGER_PERMIT;
-	options.profile = (char *)(uintptr_t)ledger_profile_name(rollout->request.profile);
-	options.tries = rollout->request.tries = sim_between(sim, 1, 4);
-	options.batch = sim_between(sim, 1, 3);
-	options.canaries = sim_random(sim, 2);
-	options.until_booted = sim_chance(sim, 400);
-	options.max_failures = sim_random(sim, 3);
-	add.request_id = (ProtobufCBinaryData){sizeof rollout->id, (uint8_t *)rollout->id};
-	add.options = &options;
-	add.who = who;
-	add.total = (uint32_t)add.n_hosts;
-	add.hosts = hosts;
-	command.op_case = PXE__COMMAND__OP_ROLLOUT_ADD;
-	command.rollout_add = &add;
-	begin(op, machine, "start a rollout");
-	arm_rollout(op, rollout);
-	send_command(op, msg_copy(&command.base));
-}
-
-static void change_rollout(struct fleet_operator *op, unsigned machine, struct rollout *rollout)
-{
-	static const Pxe__RolloutAction actions[] = {ROLLOUT_ACTION(PAUSE), ROLLOUT_ACTION(RESUME),
-		ROLLOUT_ACTION(CANCEL), ROLLOUT_ACTION(CANCEL)};
-	static const char *const texts[] = {"pause the rollout", "resume the rollout",
-		"cancel the rollout", "cancel the rollout"};
-	unsigned draw = sim_random(op->fleet->sim, ARRAY_COUNT(actions));
-	Pxe__RolloutChange change = PXE__ROLLOUT_CHANGE__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
-
-	begin(op, machine, texts[draw]);
-	op->order.rollout = rollout;
-	change.number = rollout->number;
-	change.action = actions[draw];
-	if (change.action == ROLLOUT_ACTION(RESUME)) {
-		change.retry_failed = sim_chance(op->fleet->sim, 500);
-		arm_rollout(op, rollout);
-	}
-	command.op_case = PXE__COMMAND__OP_ROLLOUT_CHANGE;
-	command.rollout_change = &change;
-	send_command(op, msg_copy(&command.base));
-}
-
-/* The newest one that has the machine's host. */
-static void steer_rollout(struct fleet_operator *op, unsigned machine)
-{
-	for (unsigned i = op->rollout_count; i-- > 0;) {
-		struct rollout *rollout = &op->rollouts[i];
-
-		if (rollout->number != 0 &&
-			rollout->hosts[machine] == op->site->hosts[machine].id) {
-			change_rollout(op, machine, rollout);
-			return;
-		}
-	}
 }
 
 /* ---- choosing a command */
@@ -625,15 +521,25 @@ static const struct habit habits[] = {
 	{arm, LEDGER_KICKSTART, {cancel, toggle_lock}},
 	{arm_or_edit, LEDGER_RESCUE, {edit_profile, cancel}},
 	{arm, LEDGER_PERMIT, {toggle_shared_link, redeclare}},
-	{start_rollout, LEDGER_PERMIT, {steer_rollout, steer_rollout}},
-	{start_rollout, LEDGER_REPORT, {steer_rollout, cancel}},
+	{fleet_rollout_start, LEDGER_PERMIT, {fleet_rollout_steer, fleet_rollout_steer}},
+	{fleet_rollout_start, LEDGER_REPORT, {fleet_rollout_steer, cancel}},
+};
+
+static const struct habit plan_habits[] = {
+	{fleet_rollout_tend, LEDGER_PERMIT, {fleet_rollout_steer, set_disk}},
+	{fleet_rollout_tend, LEDGER_PERMIT, {toggle_lock, fleet_rollout_steer}},
+	{fleet_rollout_tend, LEDGER_REPORT, {set_disk, fleet_operator_inspect}},
+	{arm, LEDGER_PERMIT, {set_disk, arm_again}},
+	{arm, LEDGER_PERMIT, {apply_serial, apply_earlier_file}},
 };
 
 static action *draw_action(struct fleet_operator *op, unsigned machine)
 {
-	static action *const actions[] = {arm, arm_again, cancel, apply_serial, start_rollout,
-		steer_rollout, redeclare, remove_host, rename_host, rename_in_file, swap_names,
-		toggle_lock, toggle_lock, set_usual, edit_profile, toggle_shared_link};
+	static action *const actions[] = {arm, arm_again, cancel, apply_serial, fleet_rollout_start,
+		fleet_rollout_steer, redeclare, remove_host, rename_host, rename_in_file,
+		swap_names, toggle_lock, toggle_lock, set_usual, edit_profile, toggle_shared_link};
+	static action *const plan_actions[] = {set_disk, set_disk, apply_earlier_file,
+		fleet_operator_inspect, cancel, toggle_lock, set_usual};
 	struct sim *sim = op->fleet->sim;
 	const struct ledger_start *start = op->fleet->machines[machine].start;
 	bool is_meeting = start != NULL && start->profile < LEDGER_USUAL;
@@ -642,7 +548,9 @@ static action *draw_action(struct fleet_operator *op, unsigned machine)
 		return NULL;
 	if (op->site->hosts[machine].id == 0)
 		return sim_chance(sim, 400) ? fleet_operator_add : NULL;
-	if (sim_chance(sim, is_meeting ? 150 : 500))
+	if (sim->options.has_plans && !is_meeting && sim_chance(sim, 400))
+		return plan_actions[sim_random(sim, ARRAY_COUNT(plan_actions))];
+	if (sim_chance(sim, is_meeting || sim->options.has_plans ? 150 : 500))
 		return actions[sim_random(sim, ARRAY_COUNT(actions))];
 	return is_meeting ? op->habit->meeting[sim_random(sim, 2)] : op->habit->arm;
 }
@@ -711,17 +619,6 @@ static void show_boot(struct fleet_operator *op, const struct model *model, unsi
 			first_boot_of(op, shown));
 }
 
-/* A failure stops a rollout by itself. */
-static void show_rollout(
-	struct fleet_operator *op, const struct model *model, const struct rollout *rollout)
-{
-	const Pxe__Rollout *shown = model_rollout(model, rollout->number);
-
-	if (shown != NULL && shown->state == ROLLOUT_STATE(PAUSED) &&
-		(shown->stop == ROLLOUT_STOP(CANARY) || shown->stop == ROLLOUT_STOP(FAILURES)))
-		ledger_stop_rollout(op->ledger, rollout->request.rollout, now_us(op));
-}
-
 bool fleet_operator_poll(struct fleet_operator *op)
 {
 	const struct sim_node *leader = sim_node_leader(op->fleet->sim);
@@ -734,19 +631,19 @@ bool fleet_operator_poll(struct fleet_operator *op)
 		return false;
 	const struct model *model = replica_model(leader->replica);
 	if (op->must_apply) {
-		struct ledger_site *next = begin(op, 0, "apply the whole site file");
+		struct ledger_site *next = fleet_order_begin(op, 0, "apply the whole site file");
 
 		for (unsigned i = 0; i < LEDGER_MACHINES; i++)
 			next->hosts[i].declared_us = LEDGER_NEVER;
 		next->is_link_shared =
 			false; /* two hosts with one circuit could not be added otherwise */
-		send_command(op, fleet_site_apply(op->fleet, model, next));
+		fleet_order_send(op, fleet_site_apply(op->fleet, model, next));
 		return false;
 	}
 	for (unsigned i = 0; i < LEDGER_MACHINES; i++)
 		show_boot(op, model, i);
 	for (unsigned i = 0; i < op->rollout_count; i++)
-		show_rollout(op, model, &op->rollouts[i]);
+		fleet_rollout_show(op, model, &op->rollouts[i]);
 	return true;
 }
 
@@ -774,7 +671,9 @@ struct fleet_operator *fleet_operator_new(struct fleet *fleet, unsigned busy_per
 	op->fleet = fleet;
 	op->ledger = &fleet->ledger;
 	op->busy_permille = busy_permille;
-	op->habit = &habits[sim_random(fleet->sim, ARRAY_COUNT(habits))];
+	op->habit = fleet->sim->options.has_plans
+			    ? &plan_habits[sim_random(fleet->sim, ARRAY_COUNT(plan_habits))]
+			    : &habits[sim_random(fleet->sim, ARRAY_COUNT(habits))];
 	op->site = ledger_site_send(
 		op->ledger, &(struct ledger_site){.is_unknown = false}, now_us(op));
 	return op;

@@ -10,7 +10,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define PARTS_MAX (2 * LEDGER_MACHINES + LEDGER_PROFILES + 4)
+#define PARTS_MAX (2 * LEDGER_MACHINES + LEDGER_PROFILES + 5)
 
 static char image_name[] = "os", kernel_name[] = "vmlinuz", initrd_name[] = "initrd.img";
 static char group_name[] = "odd";
@@ -102,6 +102,17 @@ static ProtobufCBinaryData data_of(char *text)
 	return (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
 }
 
+/* 1 is the first disk, and 2 the second. */
+static Pxe__Variable disk_variable(unsigned disk)
+{
+	static char name[] = "disk", first[] = "sda", second[] = "sdb";
+	Pxe__Variable variable = PXE__VARIABLE__INIT;
+
+	variable.name = name;
+	variable.value = disk == 2 ? second : first;
+	return variable;
+}
+
 static void add_host(struct fleet *fleet, struct changes *changes, unsigned machine,
 	const struct ledger_host *of)
 {
@@ -112,6 +123,7 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 	ProtobufCBinaryData remote_id = data_of(fleet_remote_id(identity->relay, texts[2]));
 	ProtobufCBinaryData macs[LEDGER_CARDS], more_ips[2];
 	uint8_t uuid[16], ips[3][IP_BYTES_MAX];
+	Pxe__Variable disk = disk_variable(of->disk), *vars[] = {&disk};
 	Pxe__Host host = PXE__HOST__INIT;
 	Pxe__Put put = PXE__PUT__INIT;
 
@@ -139,6 +151,8 @@ static void add_host(struct fleet *fleet, struct changes *changes, unsigned mach
 			fleet_ip6(identity->subnet, SIM_FIXED_FIRST + machine), ips[2]);
 	host.profile = profile_name(of->usual);
 	host.locked = of->is_locked;
+	host.vars = vars;
+	host.n_vars = of->disk != 0;
 	host.groups = groups;
 	host.n_groups = machine % 2;
 	put.object_case = PXE__PUT__OBJECT_HOST;
@@ -159,6 +173,27 @@ static void add_group(struct changes *changes, bool is_locked)
 	group.match = &match;
 	group.name = group_name;
 	group.locked = is_locked;
+	put.object_case = PXE__PUT__OBJECT_GROUP;
+	put.group = &group;
+	add_put(changes, &put);
+}
+
+static void add_wired_group(struct changes *changes, unsigned wired_disk)
+{
+	char name[] = "wired", texts[2][FLEET_TEXT_BYTES];
+	char *circuits[] = {fleet_circuit_id(2 * LEDGER_WIRED + 1, texts[0]),
+		fleet_circuit_id(2 * LEDGER_WIRED + 2, texts[1])};
+	Pxe__Variable disk = disk_variable(wired_disk), *vars[] = {&disk};
+	Pxe__Match match = PXE__MATCH__INIT;
+	Pxe__Group group = PXE__GROUP__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+
+	match.circuit_id = circuits;
+	match.n_circuit_id = ARRAY_COUNT(circuits);
+	group.match = &match;
+	group.name = name;
+	group.vars = vars;
+	group.n_vars = wired_disk != 0;
 	put.object_case = PXE__PUT__OBJECT_GROUP;
 	put.group = &group;
 	add_put(changes, &put);
@@ -205,6 +240,7 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 	char args[200], answers[100], *initrds[] = {initrd_name};
 	struct strbuf out = strbuf_over(args, sizeof args);
 	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
+	Pxe__Variable disk = disk_variable(1), *vars[] = {&disk};
 	Pxe__Profile profile = PXE__PROFILE__INIT;
 	struct sim_first_boot first_boot;
 	Pxe__Put put = PXE__PUT__INIT;
@@ -217,14 +253,17 @@ static void add_profile(const struct fleet *fleet, struct changes *changes,
 		strbuf_add(&out, " inventory={{base_url}}/@hardware/{{mac_dash}}");
 	if (which == LEDGER_KICKSTART)
 		strbuf_add(&out, " inst.ks=http://192.0.2.1/ks.cfg");
-	snprintf(answers, sizeof answers, "clearpart\n%s%s", asks ? "permit {{permit_url}}\n" : "",
-		reports ? "report {{phone_home}}\n" : "");
+	snprintf(answers, sizeof answers, "clearpart\n%s%s%s",
+		fleet->sim->options.has_plans ? "disk {{vars.disk}}\n" : "",
+		asks ? "permit {{permit_url}}\n" : "", reports ? "report {{phone_home}}\n" : "");
 	template.text = answers;
 	profile.image = image_name;
 	profile.kernel = kernel_name;
 	profile.initrd = initrds;
 	profile.n_initrd = 1;
 	profile.args = args;
+	profile.vars = vars;
+	profile.n_vars = fleet->sim->options.has_plans;
 	profile.templates = templates;
 	profile.n_templates = has_answers;
 	profile.ends = reports ? PXE__ENDS__ENDS_REPORT : PXE__ENDS__ENDS_ADDRESS;
@@ -269,6 +308,8 @@ Pxe__Command *fleet_site_change(struct fleet *fleet, const struct ledger_site *w
 		add_profile(fleet, &changes, next, LEDGER_REPORT);
 	if (next->is_rescue_erasing != was->is_rescue_erasing)
 		add_profile(fleet, &changes, next, LEDGER_RESCUE);
+	if (next->wired_disk != was->wired_disk)
+		add_wired_group(&changes, next->wired_disk);
 	if (next->is_link_shared != was->is_link_shared)
 		add_relayed_subnets(fleet, &changes, next->is_link_shared);
 	part.change_case = PXE__CHANGE_SET__PART__CHANGE_BOOT_ONCE;
@@ -308,6 +349,8 @@ Pxe__Command *fleet_site_apply(
 		add_profile(fleet, &pruning.changes, next, profile);
 	add_relayed_subnets(fleet, &pruning.changes, next->is_link_shared);
 	add_group(&pruning.changes, next->is_group_locked);
+	if (fleet->sim->options.has_plans)
+		add_wired_group(&pruning.changes, next->wired_disk);
 	return take_command(fleet, &pruning.changes);
 }
 

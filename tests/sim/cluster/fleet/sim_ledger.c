@@ -62,12 +62,14 @@ struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site
 	const struct ledger_arming *request, uint64_t now_us)
 {
 	assert(ledger->arming_count < LEDGER_ENTRIES);
-	ledger_forget_plans(
-		ledger, request->machine); /* a loaded installer may continue under this one */
+	/* A loaded installer may continue under this one. */
+	if (request->profile != LEDGER_INSPECT)
+		ledger_forget_plans(ledger, request->machine);
 	struct ledger_arming *arming = &ledger->armings[ledger->arming_count++];
 
 	*arming = (struct ledger_arming){.machine = request->machine,
 		.host = site->hosts[request->machine],
+		.site = site,
 		.profile = request->profile,
 		.tries = request->tries,
 		.has_serial = request->has_serial,
@@ -82,14 +84,16 @@ struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site
 	return arming;
 }
 
-/* An installer that is already loaded may continue under the new arming, so it may get a permit. */
+/* An installer that is already loaded may continue under the new arming, so it may get a permit. A
+ * harmless boot leaves the host in its rollouts. */
 static void replace_earlier(struct ledger *ledger, const struct ledger_arming *newest)
 {
 	struct ledger_arming *arming = NULL;
 
 	while ((arming = next_of_host(ledger, arming, newest->host.id)) != newest)
-		set_end(&arming->scripts,
-			(struct ledger_end){newest->time.until_us, SIM_RULE_AFTER_REPLACEMENT});
+		if (newest->erases || arming->rollout == 0)
+			set_end(&arming->scripts, (struct ledger_end){newest->time.until_us,
+							  SIM_RULE_AFTER_REPLACEMENT});
 }
 
 void ledger_on_answer(struct ledger *ledger, bool is_accepted, uint64_t now_us)
@@ -193,6 +197,16 @@ static bool is_overwritten(const struct ledger *ledger, const struct ledger_star
 	return false;
 }
 
+/* The operator has corrected the disk, and armed the host again, after this installer had its permit. */
+static bool is_corrected(const struct ledger *ledger, const struct ledger_arming *arming,
+	const struct ledger_start *start)
+{
+	const unsigned disk = ledger_site_disk(ledger, arming->site, &start->evidence);
+
+	return start->answered_disk != 0 && disk != 0 && disk != start->answered_disk &&
+	       start->permit.until_us != 0 && start->permit.until_us < arming->time.from_us;
+}
+
 /* An installer counts that was running, or whose success a node still held, when the host was armed
  * again. If a first boot is shown, the system of that installer must have reported it. */
 static enum sim_rule judge_installed(const struct ledger *ledger,
@@ -208,7 +222,7 @@ static enum sim_rule judge_installed(const struct ledger *ledger,
 			(start->recorded_us == 0 || start->recorded_us > arming->time.from_us) &&
 			start->profile == arming->profile;
 
-		if (!start->has_written ||
+		if (!start->has_written || is_corrected(ledger, arming, start) ||
 			(start->ended_us < arming->time.from_us && !is_pending) ||
 			!ledger_site_selects(ledger, arming, start))
 			continue;
@@ -371,6 +385,23 @@ void ledger_on_write(struct ledger *ledger, struct ledger_start *start)
 	if (lock != SIM_RULE_NONE && start->profile == LEDGER_KICKSTART)
 		lock = SIM_RULE_LOCK_KERNEL_ARGUMENTS;
 	report_write(ledger, start, lock);
+	report_write(ledger, start, rule);
+}
+
+/* A stop lets an installer finish its disk, but not begin another one. */
+void ledger_on_second_write(struct ledger *ledger, const struct ledger_start *start)
+{
+	enum sim_rule rule = SIM_RULE_NEVER_ARMED;
+
+	for (unsigned i = 0; i < ledger->arming_count && rule != SIM_RULE_NONE; i++) {
+		const struct ledger_arming *arming = &ledger->armings[i];
+
+		if (!is_candidate(ledger, arming, start))
+			continue;
+		rule = start->second_permit.from_us >= arming->permits.us ? arming->permits.rule
+		       : arming->spared_disk != 0                         ? SIM_RULE_OTHER_DISK
+									  : SIM_RULE_NONE;
+	}
 	report_write(ledger, start, rule);
 }
 

@@ -22,6 +22,7 @@
 #define LEDGER_CARDS       (2 * LEDGER_MACHINES)
 #define LEDGER_ENTRIES     1024 /* of each kind */
 #define LEDGER_PLACEHOLDER 0    /* the UUID of boards whose maker has set none */
+#define LEDGER_WIRED       2    /* a group matches the switch ports of this machine */
 #define LEDGER_NEVER       UINT64_MAX
 
 enum ledger_profile {
@@ -87,12 +88,14 @@ struct ledger_host {
 	uint64_t declared_us; /* when the command that set the identity was answered */
 	bool is_locked;
 	enum ledger_profile usual;
+	unsigned disk; /* its variable selects the machine's first or second disk; 0: it has none */
 };
 
 /* One version of the site. The operator means machine N by hosts[N]. */
 struct ledger_site {
 	struct ledger_host hosts[LEDGER_MACHINES];
 	bool is_group_locked; /* the group has the hosts of the odd machines */
+	unsigned wired_disk;  /* the same variable of the group that matches by switch port */
 	bool is_link_shared;  /* by the subnets 1 and 2 */
 	bool is_report_renewed, is_rescue_erasing;
 	bool is_unknown;             /* after a recovery or a restore */
@@ -109,6 +112,7 @@ enum ledger_first_boot { LEDGER_FIRST_BOOT_NONE, LEDGER_FIRST_BOOT_OK, LEDGER_FI
 struct ledger_arming {
 	unsigned machine;
 	struct ledger_host host;
+	const struct ledger_site *site;
 	enum ledger_profile profile;
 	unsigned tries;
 	bool has_serial;                    /* a higher one, from a site file */
@@ -132,7 +136,9 @@ struct ledger_start {
 	struct ledger_interval script;
 	struct ledger_interval permit; /* from the first request to the grant; 0: it has none */
 	uint32_t stated_cards;         /* in the request for the permit */
-	unsigned disk;                 /* that the installer has chosen; 0: it asks for no permit */
+	unsigned disk;                 /* that the installer has chosen; 0: not known */
+	unsigned answered_disk;        /* as ledger_host.disk, in its answers */
+	struct ledger_interval second_permit; /* for the other disk of a mirror */
 	bool has_written, is_complete;
 	enum ledger_first_boot first_boot; /* what the system that it installed has reported */
 	uint64_t
@@ -178,6 +184,12 @@ void ledger_site_told_shared_uuid(
 /* The reply to that request has the name "hostN". */
 void ledger_site_on_name(
 	struct ledger *ledger, const struct ledger_evidence *evidence, unsigned name);
+/* The disk that the site's variables select for this boot: 1 or 2; 0 if the cluster need not know. */
+unsigned ledger_site_disk(const struct ledger *ledger, const struct ledger_site *site,
+	const struct ledger_evidence *evidence);
+/* An installer has got its answers. */
+void ledger_site_on_answers(
+	const struct ledger *ledger, const struct ledger_start *start, uint64_t now_us);
 /* May the arming's host be the machine of this start? */
 bool ledger_site_selects(const struct ledger *ledger, const struct ledger_arming *arming,
 	const struct ledger_start *start);
@@ -212,6 +224,7 @@ void ledger_told_installed(struct ledger *ledger, unsigned machine, unsigned hos
 /* The machines' side. */
 struct ledger_start *ledger_on_start(struct ledger *ledger, const struct ledger_start *start);
 void ledger_on_write(struct ledger *ledger, struct ledger_start *start);
+void ledger_on_second_write(struct ledger *ledger, const struct ledger_start *start);
 /* A node has acknowledged the report of a complete installation. */
 void ledger_on_success(struct ledger *ledger, const struct ledger_start *start, uint64_t now_us);
 

@@ -50,7 +50,7 @@ static const struct ledger_site *next_site(
 bool ledger_site_is_same_host(const struct ledger_host *a, const struct ledger_host *b)
 {
 	return a->id == b->id && a->name == b->name && a->declared_us == b->declared_us &&
-	       a->is_locked == b->is_locked && a->usual == b->usual;
+	       a->is_locked == b->is_locked && a->usual == b->usual && a->disk == b->disk;
 }
 
 bool ledger_site_is_unchanged(
@@ -60,6 +60,7 @@ bool ledger_site_is_unchanged(
 
 	while ((site = next_site(ledger, site, time)) != NULL)
 		if (!ledger_site_is_same_host(&first->hosts[machine], &site->hosts[machine]) ||
+			site->wired_disk != first->wired_disk ||
 			site->is_report_renewed != first->is_report_renewed ||
 			site->is_rescue_erasing != first->is_rescue_erasing)
 			return false;
@@ -221,6 +222,41 @@ void ledger_site_on_name(
 			"is named host%u, whose circuit is on another switch", name);
 }
 
+/* ---- variables */
+
+unsigned ledger_site_disk(const struct ledger *ledger, const struct ledger_site *site,
+	const struct ledger_evidence *evidence)
+{
+	const struct ledger_machine *machine = &ledger->machines[evidence->machine];
+	const struct ledger_host *host = &site->hosts[evidence->machine];
+
+	if (ledger->disaster_us != 0 || machine->has_exchanged_part || !machine->was_seen ||
+		host->id == 0 || evidence->card != machine->cards[0] ||
+		!has_card(&host->identity, evidence))
+		return 0;
+	if (host->disk != 0)
+		return host->disk;
+	return evidence->circuit == 2 * LEDGER_WIRED + 1 && site->wired_disk != 0 ? site->wired_disk
+										  : 1;
+}
+
+void ledger_site_on_answers(
+	const struct ledger *ledger, const struct ledger_start *start, uint64_t now_us)
+{
+	const struct ledger_interval time = {time_of_identity(start).from_us, now_us};
+	const struct ledger_site *site = NULL;
+
+	while ((site = next_site(ledger, site, time)) != NULL) {
+		const unsigned disk = ledger_site_disk(ledger, site, &start->evidence);
+
+		if (disk == 0 || disk == start->answered_disk)
+			return;
+	}
+	sim_rule_violate(ledger->sim, SIM_RULE_WRONG_ANSWERS, start->evidence.machine,
+		"is told to erase its disk %u, which neither its host nor its group selects",
+		start->answered_disk);
+}
+
 /* ---- the machine that was armed */
 
 bool ledger_site_selects(const struct ledger *ledger, const struct ledger_arming *arming,
@@ -380,13 +416,29 @@ static enum sim_rule judge_unknown(const struct ledger *ledger, const struct led
 	return SIM_RULE_TAKEN_FOR_UNKNOWN;
 }
 
-static enum sim_rule judge_usual(const struct ledger *ledger, const struct ledger_start *start)
+/* A machine that lists a declared card in its request for a permit is not unknown. */
+static enum sim_rule judge_unknown_permit(
+	const struct ledger *ledger, const struct ledger_start *start)
+{
+	const struct ledger_site *site = NULL;
+
+	while ((site = next_site(ledger, site, start->permit)) != NULL) {
+		const struct ledger_host *host = &site->hosts[start->evidence.machine];
+
+		if (host->id == 0 || (host->identity.cards & start->stated_cards) == 0)
+			return SIM_RULE_NONE;
+	}
+	return SIM_RULE_TAKEN_FOR_UNKNOWN;
+}
+
+static enum sim_rule judge_usual(
+	const struct ledger *ledger, const struct ledger_start *start, struct ledger_interval time)
 {
 	const struct ledger_evidence *evidence = &start->evidence;
 	const struct ledger_site *site = NULL;
 	enum sim_rule rule = SIM_RULE_NOT_USUAL;
 
-	while ((site = next_site(ledger, site, time_of_identity(start))) != NULL) {
+	while ((site = next_site(ledger, site, time)) != NULL) {
 		if (site->is_unknown)
 			return SIM_RULE_NONE;
 		for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
@@ -410,6 +462,13 @@ enum sim_rule ledger_site_judge_unarmed(
 {
 	if (start->profile == LEDGER_ITEM)
 		return SIM_RULE_NONE;
-	return start->profile == LEDGER_USUAL ? judge_usual(ledger, start)
-					      : judge_unknown(ledger, start);
+	const bool is_usual = start->profile == LEDGER_USUAL;
+	const enum sim_rule rule = is_usual ? judge_usual(ledger, start, time_of_identity(start))
+					    : judge_unknown(ledger, start);
+
+	/* The machine must still have this profile when it gets its permit. */
+	if (rule != SIM_RULE_NONE || start->permit.until_us == 0)
+		return rule;
+	return is_usual ? judge_usual(ledger, start, start->permit)
+			: judge_unknown_permit(ledger, start);
 }

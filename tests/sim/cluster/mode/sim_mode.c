@@ -359,11 +359,13 @@ static const struct mode modes[] = {
 	{"switches", 1, 5, 0, 2, 4, 3000, 5000, false, {LINKS}},
 	{"rolloutbooted", 1, 5, 1, 4, 6, 0, 0, false, {ERASE}},
 	{"stopsbooted", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
+	{"plans", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
+	{"rolloutparallel", 1, 3, 1, 4, 6, 0, 0, false, {ERASE}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  9
+#define LAST_MODES  11
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -399,6 +401,8 @@ static const struct script {
 	{"switches", sim_switch_options, sim_switch_run},
 	{"rolloutbooted", sim_rollout_options, run_rollout},
 	{"stopsbooted", sim_fleet_options, run_stops},
+	{"plans", sim_fleet_options, run_stops},
+	{"rolloutparallel", sim_rollout_options, run_rollout},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -504,6 +508,8 @@ void sim_mode_options(
 		.heal_us = HEAL_US,
 		.check_answers = m->check_answers,
 		.has_first_boot = strstr(m->name, "booted") != NULL,
+		.has_plans = strcmp(m->name, "plans") == 0,
+		.is_parallel = strcmp(m->name, "rolloutparallel") == 0,
 		.level = m->chaos.version == 0 ? 0
 			 : mode < MODES        ? STATE_LEVEL_FIRST
 					       : STATE_LEVEL_PERMITS,
@@ -610,7 +616,7 @@ static void run_identity(struct sim *sim)
 
 static void run_stops(struct sim *sim)
 {
-	run_fleet(sim, 150);
+	run_fleet(sim, sim->options.has_plans ? 400 : 150);
 }
 
 void sim_mode_run(struct sim *sim)

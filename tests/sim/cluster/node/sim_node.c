@@ -87,6 +87,8 @@ struct sim_node *sim_node_new(struct sim *sim, uint64_t id, bool witness)
 	bool is_old =
 		sim->options.level != 0 && sim->calm_links && (id == 1 || sim_chance(sim, 600));
 	node->level_max = is_old ? sim->options.level : state_level_max();
+	if (sim->held_level != 0 && sim->options.level == 0)
+		node->level_max = sim->held_level;
 	snprintf(node->name, sizeof node->name, "n%u", at + 1);
 	for (unsigned i = 0; i < sizeof node->key; i++)
 		node->key[i] = (uint8_t)sim_random(sim, 256);
