@@ -514,7 +514,8 @@ void sim_mode_options(
 			 : mode < MODES        ? STATE_LEVEL_FIRST
 					       : STATE_LEVEL_PERMITS,
 	};
-	ret_options->witnesses = m->witnesses_max > 0 && (nodes == 2 || sim_chance(sim, 200));
+	ret_options->witnesses = m->witnesses_max > 0 &&
+				 ((nodes == 2 && m->chaos.revert == 0) || sim_chance(sim, 200));
 	unsigned low = m->clients_min, high = m->clients_max;
 	if (sim_chance(sim, 700))
 		high = (low + high) / 2;
