@@ -150,6 +150,14 @@ static void judge_once(const struct hearing *hearing)
 			once_text_disk(once->planned_disk, planned));
 }
 
+static void judge_usual(const struct hearing *hearing)
+{
+	char reason[MODEL_BAR_BYTES];
+
+	if (model_usual_installer(hearing->model, hearing->host, hearing->permit, reason) == NULL)
+		refuse(hearing, "%s", reason);
+}
+
 void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit, uint64_t now_ms,
 	struct once_outcome *ret_outcome)
 {
@@ -189,9 +197,8 @@ void model_permit_judge(const struct model *model, const Pxe__BootPermit *permit
 		refuse(&hearing,
 			"the one-time boot that started this installer was cancelled or has ended: to "
 			"install, run pxectl boot once and restart the machine");
-	else if (state_level_is(model, STATE_LEVEL_RESOLVED) &&
-		 model_usual_installer(model, host, permit, bar) == NULL)
-		refuse(&hearing, "%s", bar);
+	else if (state_level_is(model, STATE_LEVEL_RESOLVED))
+		judge_usual(&hearing);
 }
 
 bool model_permit_meets_lock(
