@@ -123,9 +123,13 @@ static void add_erased(
 	add_disks(&disks, host->erasures, host->n_erasures);
 	if (boot != NULL)
 		add_disks(&disks, boot->erasures, boot->n_erasures);
+	const bool asks_permit = boot != NULL && boot->last_try != NULL
+					 ? boot->last_try->asks_permit == PXE__TOGGLE__TOGGLE_YES
+					 : rollout->asks_permit;
+
 	if (disks.text == NULL && rollout->erases && host->attempts > 0 &&
 		fate_of(host) != DISARMED &&
-		(boot != NULL ? boot->tries > 0 && !rollout->asks_permit
+		(boot != NULL ? boot->tries > 0 && !asks_permit
 			      : host->cause != ROLLOUT_CAUSE(CANCELLED)))
 		strbuf_add(&disks, "unknown");
 	table_cell(table, disks.text);
