@@ -104,7 +104,8 @@ def test_the_page_installs_forty_servers(has_bmcs):
         (home / "password").touch(0o600)
         (home / "password").write_text("s3cret\n")
         rows = complete_table(home / "rack7.csv", has_bmcs)
-        bmcs = [Bmc(lab, number, row) for number, row in enumerate(rows) if has_bmcs]
+        with ThreadPoolExecutor(4) as pool:
+            bmcs = list(pool.map(lambda number: Bmc(lab, number, rows[number]), range(COUNT if has_bmcs else 0)))
         for node in lab.nodes:
             run("ip", "-n", node.ns, "route", "add", "10.21.0.0/24", "dev", "eth1")
         for prompt, command, shown in steps(PAGE, without="Without BMCs" if has_bmcs else "With BMCs"):
