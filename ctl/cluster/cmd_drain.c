@@ -255,8 +255,9 @@ const struct command drain_commands[] = {
 		"prepare a node for maintenance: the others take over its work",
 		"Leadership and service addresses move to other nodes, along with the TFTP "
 		"transfers from these addresses. HTTP downloads from them have ten seconds to "
-		"finish; after that their clients retry with the new owner. Other transfers may "
-		"finish. The command shows its progress and ends when the node can be stopped "
+		"finish; after that the new owner continues them. A download that cannot be "
+		"continued, such as one by HTTPS, delays the drain for as long as it advances. "
+		"The command shows its progress and ends when the node can be stopped "
 		"safely, or with exit code 1 if that is not the case after --timeout. The node "
 		"keeps its vote.",
 		"  pxectl node drain pxe1\n  pxectl node drain pxe1 --timeout 2m",

@@ -89,7 +89,9 @@ static uint64_t counter(const Pxe__Status *status, const char *name)
 uint64_t drain_transfers(const Pxe__Status *status, const char *name)
 {
 	const Pxe__NodeStatus *self = client_status_node(status, name);
-	uint64_t active = counter(status, "http_active") + counter(status, "tftp_active");
+	uint64_t http = counter(status, "http_active");
+	uint64_t fragile = counter(status, "http_fragile_active");
+	uint64_t active = (fragile > http ? fragile : http) + counter(status, "tftp_active");
 
 	/* Answers that were given to the kernel whole may be on their way; transfers from service
 	 * addresses are in both numbers. */

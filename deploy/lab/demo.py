@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
-from lab import DISK_MARKER, PREFIX, Lab, LabError, make_disk, namespaces, read_bound, remove, run, wait_for, wait_machines  # noqa: E402
+from lab import DISK_MARKER, PREFIX, Lab, LabError, Node, make_disk, namespaces, read_bound, remove, run, wait_for, wait_machines  # noqa: E402
 
 NAME = "pxdemo"
 ADDRESSES = 100  # in the pool
@@ -103,6 +103,25 @@ def boot_through_a_kill(lab, summary):
         summary.add("the boot completes: power-on until Linux reports", took, f"payload {marker['payload']}, phoned home")
     finally:
         machine.stop()
+    return victim
+
+
+def download_through_a_kill(lab: Lab, guest: str, summary: Summary) -> Node:
+    """Kills the node that sends a file to BusyBox's wget, which does not retry. Ubuntu's initrd loads its ISO that way."""
+    client, victim = new_client(lab, 8), holder(lab)
+    must_lease(client, "the downloading client")
+    lab.limit_rate(client.name, "2mbit")
+    file = client.dir / "vmlinuz"
+    wget = subprocess.Popen(client.isolated("busybox", "wget", "-q", "-Y", "off", "-O", file, f"http://{SERVICE}/tiny/vmlinuz"))
+    wait_for("the download to begin", lambda: file.exists() and file.stat().st_size and victim.counters()["http_covered_active"])
+    began = time.monotonic()
+    victim.kill(signal.SIGKILL)
+    lab.limit_rate(client.name, "1gbit")
+    wait_for("the download to end", lambda: wget.poll() is not None)
+    took, new = time.monotonic() - began, holder(lab)
+    if wget.returncode != 0 or file.read_bytes() != Path(guest, "vmlinuz").read_bytes() or not new.counters()["http_adopted"]:
+        raise LabError(f"{new.name} did not continue the download")
+    summary.add(f"kill -9 of {victim.name} during a download: time until wget has the file", took, f"{new.name} continued the connection")
     return victim
 
 
@@ -204,6 +223,11 @@ def play(lab, guest, summary):
     if any(key not in again for key in after):
         raise LabError(f"{leader.name} is missing leases")
     print(lab.nodes[0].pxectl("status").stdout)
+
+    say("the owner of the service address is killed during a download")
+    lab.wait_serving()
+    download_through_a_kill(lab, guest, summary).start()
+    lab.wait_equal()
 
     say("the owner of the service address is killed during a boot")
     lab.wait_serving()

@@ -20,6 +20,7 @@ static void count_transfers(struct daemon *daemon, admin_count_cb *count, void *
 {
 	struct tftp_server_stats tftp = {0};
 	struct http_stats http = {0};
+	struct takeover_stats takeover = takeover_get_stats(daemon->takeover);
 	uint64_t malformed = 0;
 
 	tftp_server_get_stats(daemon->tftp, &tftp);
@@ -43,6 +44,10 @@ static void count_transfers(struct daemon *daemon, admin_count_cb *count, void *
 	count(into, "http_failed", http.failed);
 	count(into, "http_active", http.active);
 	count(into, "http_bytes", http.body_bytes);
+	count(into, "http_adopted", http.adopted);
+	count(into, "http_not_adopted", takeover.reset);
+	count(into, "http_covered_active", takeover.covered);
+	count(into, "http_fragile_active", http.fragile);
 	count(into, "http_connections_active", http.connections);
 	count(into, "http_connections_gave_way", http.gave_way);
 	count(into, "http_connections_overdue", http.overdue);

@@ -38,6 +38,7 @@
 #include "node/events/events.h"
 #include "node/failover/segment/segment_neighbours.h"
 #include "node/failover/service_ip/address_tickle.h"
+#include "node/failover/takeover/takeover.h"
 #include "node/files/content/content.h"
 #include "node/files/http/http.h"
 #include "node/files/images/intake/intake.h"
@@ -155,6 +156,7 @@ struct daemon {
 	uv_timer_t interfaces_timer;
 	struct daemon_interface_counts closed; /* of the interfaces that are no longer served */
 	struct address_tickle *tickle;         /* NULL on a witness */
+	struct takeover *takeover;             /* likewise */
 	struct confine *confine;               /* likewise */
 	ipaddr advert_filter;                  /* the source address that nftables drops; 0: none */
 	uint16_t unserved_port6;               /* as in PeerStatus */

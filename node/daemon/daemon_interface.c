@@ -22,6 +22,13 @@ void daemon_interface_init(
 
 /* ---- service addresses */
 
+static bool prepare_address(void *ctx, ipaddr ip)
+{
+	const struct daemon *daemon = ctx;
+
+	return takeover_prepare(daemon->takeover, ip);
+}
+
 /* This node has acquired a service address. */
 static void on_held(void *ctx, ipaddr ip)
 {
@@ -31,6 +38,7 @@ static void on_held(void *ctx, ipaddr ip)
 	if (daemon->nfs != NULL)
 		nfs_server_leave(daemon->nfs, ip);
 	tftp_server_on_held(daemon->tftp, ip);
+	takeover_on_held(daemon->takeover, ip); /* first, to see the replies to the tickles too */
 	address_tickle_on_held(daemon->tickle, ip);
 }
 
@@ -39,6 +47,7 @@ static void on_left(void *ctx, ipaddr ip, bool moved)
 	const struct daemon *daemon = ctx;
 
 	tftp_server_on_left(daemon->tftp, ip);
+	takeover_on_left(daemon->takeover, ip, moved);
 	if (!moved)
 		return;
 	address_tickle_on_left(daemon->tickle, ip);
@@ -59,6 +68,7 @@ void daemon_interface_open_addresses(struct daemon_interface *interface)
 		.data_dir = interface->data_dir,
 		.http_port = daemon->conf.http_port,
 		.ctx = daemon,
+		.prepare = prepare_address,
 		.on_held = on_held,
 		.on_left = on_left,
 		.on_change = daemon_status_send_now};

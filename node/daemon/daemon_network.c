@@ -118,6 +118,8 @@ void daemon_network_on_record(struct daemon *daemon, const uint8_t *key, size_t 
 		nfs_server_follow(daemon->nfs, daemon_network_wants_nfs(daemon));
 	if (is_all || key[0] == RECORD_SETTINGS || key[0] == RECORD_SUBNET)
 		daemon_network_follow_ip6(daemon);
+	if (daemon->takeover != NULL && (is_all || key[0] == RECORD_SETTINGS))
+		takeover_follow_settings(daemon->takeover);
 	if (daemon->syslog != NULL && (is_all || key[0] == RECORD_SETTINGS))
 		syslog_server_follow_settings(daemon->syslog);
 	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next) {

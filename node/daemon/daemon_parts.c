@@ -140,10 +140,29 @@ static int open_transfers(struct daemon *daemon)
 	return 0;
 }
 
+static void on_adopted(void *ctx, int fd, struct takeover_download *download)
+{
+	const struct daemon *daemon = ctx;
+
+	http_server_adopt(daemon->http, fd, download);
+}
+
+static int open_takeover(struct daemon *daemon)
+{
+	daemon->takeover = takeover_open(&(struct takeover_config){.loop = &daemon->loop,
+		.replica = daemon->replica,
+		.events = daemon->events,
+		.self = daemon->conf.id,
+		.ctx = daemon,
+		.on_adopted = on_adopted});
+	return 0;
+}
+
 static int open_http(struct daemon *daemon)
 {
 	struct http_config http = {.content = daemon->content,
 		.port = daemon->conf.http_port,
+		.takeover = daemon->takeover,
 		.confine = daemon->confine,
 		.ctx = daemon,
 		.on_event = post_event,
@@ -309,6 +328,7 @@ static int open_api(struct daemon *daemon)
 	}
 
 DEFINE_CLOSE(tickle, address_tickle_close)
+DEFINE_CLOSE(takeover, takeover_close)
 DEFINE_CLOSE(api, api_close)
 DEFINE_CLOSE(hooks, hook_service_close)
 DEFINE_CLOSE(admin, admin_close)
@@ -333,6 +353,8 @@ static void close_addresses(struct daemon *daemon)
 {
 	for (struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next)
 		daemon_interface_close_addresses(one);
+	if (daemon->takeover != NULL)
+		takeover_stop(daemon->takeover);
 }
 
 static void close_listeners(struct daemon *daemon)
@@ -381,6 +403,7 @@ static const struct part {
 	{"the machine inventory", FULL_NODES, open_machines, 14, {close_machines}},
 	{"the boot timelines", FULL_NODES, open_timelines, 13, {close_timelines}},
 	{NULL, FULL_NODES, open_transfers, 8, {close_transfers}},
+	{NULL, FULL_NODES, open_takeover, 11, {close_takeover}},
 	{NULL, FULL_NODES, daemon_network_open_addresses, 1, {close_addresses, close_tickle}},
 	{NULL, FULL_NODES, daemon_network_open_segment, 11, {close_segment, close_confine}},
 	{NULL, FULL_NODES, open_neighbours, 11, {close_neighbours}},

@@ -106,6 +106,14 @@ static void on_connections(void *ctx, uint64_t from, const Pxe__Connections *con
 		address_tickle_on_connections(daemon->tickle, from, connections);
 }
 
+static void on_continuations(void *ctx, uint64_t from, const Pxe__Continuations *message)
+{
+	struct daemon *daemon = ctx;
+
+	if (daemon->takeover != NULL)
+		takeover_on_message(daemon->takeover, from, message);
+}
+
 static int load_keys(struct daemon *daemon, char *ret_error, size_t error_bytes)
 {
 	char path[NODE_CONF_PATH_BYTES + 32];
@@ -167,6 +175,7 @@ static int open_replica(struct daemon *daemon, char *ret_error, size_t error_byt
 		.on_events = daemon_events_on_batch,
 		.on_event = daemon_events_on_single,
 		.on_connections = on_connections,
+		.on_continuations = on_continuations,
 		.on_readers = daemon_readers_on_told,
 		.on_hooks = on_hooks,
 		.on_transfers = on_transfers,

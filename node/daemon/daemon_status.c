@@ -38,7 +38,7 @@ static bool is_draining(const struct daemon *daemon)
 }
 
 /* Answers and transfers from service addresses that are under way. */
-static uint32_t busy_with(struct daemon *daemon)
+static void fill_transfers(struct daemon *daemon, Pxe__PeerStatus *status)
 {
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	size_t count = model_places(replica_model(daemon->replica), places), unsent = 0;
@@ -50,8 +50,9 @@ static uint32_t busy_with(struct daemon *daemon)
 		if (msg_ip_get(places[i]->ip) != 0)
 			unsent += http_server_unsent(daemon->http, msg_ip_get(places[i]->ip));
 	tftp_server_get_stats(daemon->tftp, &tftp);
-	return (uint32_t)((http.active_service > unsent ? http.active_service : unsent) +
-			  tftp.active_service);
+	status->fragile = (uint32_t)http.fragile_service;
+	status->busy = (uint32_t)((http.active_service > unsent ? http.active_service : unsent) +
+				  tftp.active_service);
 }
 
 static void fill_load(const struct daemon *daemon, Pxe__PeerStatus *status)
@@ -93,7 +94,7 @@ void daemon_status_send(struct daemon *daemon, const struct replica_view *view)
 		status.isolated = isolation.isolated;
 		status.reserve_free = isolation.reserve_free;
 		if (daemon->http != NULL)
-			status.busy = busy_with(daemon);
+			fill_transfers(daemon, &status);
 		if (daemon->content != NULL)
 			fill_load(daemon, &status);
 		daemon_https_fill_status(daemon->https, &status);

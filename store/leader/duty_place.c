@@ -105,8 +105,10 @@ static enum place_ability place_ability_of(
 	uint64_t left_ms = leaving == NULL ? UINT64_MAX : view->now_ms - leaving->since_ms;
 	/* One that stops says both at once; what one that drains said last may be of before. */
 	bool is_old_word = !status->stopping && left_ms < PLACE_SAY_MS;
-	bool may_finish = place_can_hold(status) && left_ms < PLACE_FINISH_MS &&
-			  (status->busy > 0 || is_old_word);
+	bool is_busy = left_ms < PLACE_FINISH_MS && (status->busy > 0 || is_old_word);
+	/* Only a drain has the time to wait for downloads that the move would break. */
+	bool is_needed = status->fragile > 0 && !status->stopping && !member->removing;
+	bool may_finish = place_can_hold(status) && (is_busy || is_needed);
 	return may_finish ? PLACE_FINISHES : PLACE_CANNOT;
 }
 

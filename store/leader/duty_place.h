@@ -5,7 +5,7 @@
  * answered by nobody for two seconds. Whether a member has the quorum is not asked: right after an
  * election nobody had. One that runs and could renew nothing for two seconds (PeerStatus.behind) is
  * passed over. A member that drains or stops may finish what its clients are about, but not for
- * long.
+ * long. A drain also waits for all advancing downloads that no other node could continue.
  *
  * Where nobody else can, who drains or is behind has the addresses after all: boots go on until the
  * last node stops.

@@ -29,6 +29,8 @@ struct address_config {
 	const char *data_dir;   /* borrowed */
 	uint16_t http_port;
 	void *ctx;
+	/* The address is about to be added. False: not yet; it is tried again soon. May be NULL. */
+	bool (*prepare)(void *ctx, ipaddr ip);
 	/* The interface has the address now, or has it no more. Host order. May be NULL. */
 	void (*on_held)(void *ctx, ipaddr ip);
 	/* moved: to another node, or to none; else it may be back in a moment. */

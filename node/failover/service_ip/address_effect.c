@@ -88,10 +88,13 @@ bool address_effect_remove(struct address_service *service, const struct hold_ef
 	return status == 0;
 }
 
-/* false: the kernel refused it. */
+/* false: the kernel refused it, or it has to wait. */
 static bool add_address(struct address_service *service, const struct hold_effect *effect)
 {
 	ipaddr ip = ip_read(effect->ip, effect->ip_bytes);
+	if (!service->slot[effect->slot].held && service->config.prepare != NULL &&
+		!service->config.prepare(service->config.ctx, ip))
+		return false;
 	if (!hold_is_in_time(&service->hold, effect, address_now_ms()))
 		return true;
 	address_macs_take(service->macs, ip);

@@ -3,6 +3,7 @@
 #include "node/failover/service_ip/hold.h"
 #include "node/link/netlink/nft.h"
 #include "proto/base/array.h"
+#include "proto/wire/packet/tcp_segment.h"
 #include "proto/wire/service/nfs.h"
 #include "proto/wire/service/syslog.h"
 
@@ -57,15 +58,20 @@ static bool add_set(
 	return message != NULL;
 }
 
+static void demand_service_source(struct nlmsghdr *message, const struct family *family)
+{
+	nft_load_meta(message, NFT_META_NFPROTO);
+	nft_demand_byte(message, family->protocol);
+	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, family->source_at, family->ip_bytes);
+	nft_demand_in_set(message, family->set);
+}
+
 /* A rule about packets of this protocol from a service address. The caller ends it. */
 static struct nlmsghdr *add_rule(
 	struct nft_batch *batch, const struct family *family, uint8_t protocol)
 {
 	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN);
-	nft_load_meta(message, NFT_META_NFPROTO);
-	nft_demand_byte(message, family->protocol);
-	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, family->source_at, family->ip_bytes);
-	nft_demand_in_set(message, family->set);
+	demand_service_source(message, family);
 	nft_load_meta(message, NFT_META_L4PROTO);
 	nft_demand_byte(message, protocol);
 	return message;
@@ -116,6 +122,28 @@ static void add_reset_rule(struct nft_batch *batch, const struct family *family,
 	nft_rule_end(batch);
 }
 
+static void add_mark_rule(
+	struct nft_batch *batch, const struct family *family, uint16_t from_port, uint8_t flag)
+{
+	const uint16_t port = htons(from_port);
+	const uint32_t mark = ADDRESS_FILTER_MARK; /* in host order */
+	struct nlmsghdr *message = nft_rule_begin(batch, FILTER_CHAIN);
+	/* The mark and the flag come first, because they rule out nearly all packets. */
+	nft_load_meta(message, NFT_META_MARK);
+	nft_demand(message, &mark, sizeof mark);
+	nft_load_meta(message, NFT_META_L4PROTO);
+	nft_demand_byte(message, IPPROTO_TCP);
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_AT, 1);
+	nft_mask_byte(message, flag);
+	nft_demand_byte(message, flag);
+	nft_load_payload(message, NFT_PAYLOAD_TRANSPORT_HEADER, 0, sizeof port);
+	nft_demand(message, &port, sizeof port);
+	demand_service_source(message, family);
+	nft_count(message);
+	nft_drop(message);
+	nft_rule_end(batch);
+}
+
 int address_filter_set(
 	const char *table, const ipaddr *ips, size_t count, uint16_t http_port, uint16_t https_port)
 {
@@ -137,6 +165,8 @@ int address_filter_set(
 		add_reset_rule(&batch, family, NFS_PORT);
 		add_reset_rule(&batch, family, NFS_PORTMAP_PORT);
 		add_reset_rule(&batch, family, SYSLOG_PORT);
+		add_mark_rule(&batch, family, http_port, TCP_SEGMENT_FIN);
+		add_mark_rule(&batch, family, http_port, TCP_SEGMENT_RST);
 	}
 	for (size_t i = 0; i < count; i++)
 		if (ip_is6(ips[i]))

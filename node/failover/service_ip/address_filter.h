@@ -15,6 +15,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The table also drops FIN and RST of HTTP sockets with this mark, so that the clients of a daemon that
+ * has died wait for the next owner (node/failover/takeover). */
+#define ADDRESS_FILTER_MARK 0x70u
+
 /* The table for these addresses, in place of any that is there, whichever version made it; no
  * addresses: it is removed. Host order; at most HOLD_SLOTS_MAX. https_port 0: none.
  * Edge; some milliseconds. 0, or

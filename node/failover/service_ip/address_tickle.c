@@ -143,8 +143,8 @@ static void speak_all(struct address_tickle *tickle, const struct taken *taken)
 		sent += own > relayed ? own : relayed;
 	}
 	if (sent > 0 && taken->times == 0)
-		log_info("%s: resetting %zu connections to the previous owner, so that their "
-			 "clients reconnect",
+		log_info("%s: the previous owner had %zu connections; resetting those that "
+			 "cannot be continued",
 			TEXT_IP(taken->ip), sent);
 }
 

@@ -183,6 +183,7 @@ int http_server_open(const struct http_config *config, struct http_server **ret_
 	server->connections.per_client = HTTP_PER_CLIENT;
 	server->content = config->content;
 	server->confine = config->confine;
+	server->takeover = config->takeover;
 	server->ctx = config->ctx;
 	server->on_event = config->on_event;
 	server->claim_ctx = config->claim_ctx;
@@ -230,12 +231,17 @@ void http_server_get_stats(struct http_server *server, struct http_stats *ret_st
 		.connections = tcp_list_count(&server->connections.list),
 		.active = atomic_load(&c->active),
 		.active_service = atomic_load(&c->active_service),
+		.adopted = atomic_load(&c->adopted),
 		.handshakes = atomic_load(&c->handshakes),
 		.handshakes_failed = atomic_load(&c->handshakes_failed),
 		.handshakes_dropped = atomic_load(&c->handshakes_dropped),
 		.gave_way = atomic_load(&server->connections.gave_way),
 		.overdue = atomic_load(&server->connections.overdue),
 	};
+	for (size_t i = 0; i < server->worker_count; i++) {
+		ret_stats->fragile += server->worker[i].fragile;
+		ret_stats->fragile_service += server->worker[i].fragile_service;
+	}
 }
 
 void http_server_tick(struct http_server *server, uint64_t now_ms)

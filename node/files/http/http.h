@@ -25,6 +25,8 @@
 
 struct confine;
 struct http_server;
+struct takeover;
+struct takeover_download;
 
 struct http_config {
 	struct content_source *content; /* borrowed until close */
@@ -32,8 +34,9 @@ struct http_config {
 	/* NULL: every address. An address need not be ours yet. */
 	const ipaddr *addresses;
 	size_t address_count;
-	struct confine *confine; /* borrowed until close; NULL: content on every interface */
-	unsigned threads;        /* 0: max(4, 2 * cores) */
+	struct confine *confine;   /* borrowed until close; NULL: content on every interface */
+	struct takeover *takeover; /* borrowed until close; NULL: no download is continued */
+	unsigned threads;          /* 0: max(4, 2 * cores) */
 	size_t places; /* for connections; 0: 4096. Who comes then takes that of the longest idle */
 	void *ctx;
 	/* From the server's threads; may be NULL. */
@@ -54,6 +57,9 @@ struct http_stats {
 	uint64_t active;      /* requests that are being answered now */
 	/* Of these, answers under way that a service address was asked for. */
 	uint64_t active_service;
+	uint64_t adopted; /* downloads of other nodes that were continued */
+	/* Advancing downloads that no other node could continue, and those from service addresses. */
+	uint64_t fragile, fragile_service;
 	uint64_t handshakes, handshakes_failed; /* of TLS */
 	uint64_t handshakes_dropped;            /* because too many were waiting */
 };
@@ -88,6 +94,9 @@ size_t http_server_get_connections(
 size_t http_server_unsent(struct http_server *server, ipaddr local_ip);
 /* The address is another node's now: connections at it end, which their clients cannot notice. */
 void http_server_leave(struct http_server *server, ipaddr local_ip);
+/* Sends the rest of another node's download, and owns both arguments from now on. No limit refuses
+ * it. From one thread. */
+void http_server_adopt(struct http_server *server, int fd, struct takeover_download *download);
 /* Grows with each connection that opens or closes. */
 uint64_t http_server_connection_changes(const struct http_server *server);
 /* What GET /metrics answers from now on: text in Prometheus' exposition format, which becomes the

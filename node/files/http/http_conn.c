@@ -216,7 +216,8 @@ static enum step rest(struct http_conn *conn, uint64_t now_ms)
 	http_request_end(conn, HTTP_SENT_ALL);
 	http_connections_enter(conn->listed, HTTP_RESTING, now_ms);
 	conn->head_bytes = 0;
-	consume(conn, head_bytes);
+	if (head_bytes > 0) /* a download of another node has none */
+		consume(conn, head_bytes);
 	conn->state = HTTP_CONN_HEAD;
 	if (!is_shut)
 		return STEP_ON;
@@ -230,7 +231,7 @@ static enum step rest(struct http_conn *conn, uint64_t now_ms)
 static enum step send_on(struct http_conn *conn, uint64_t now_ms)
 {
 	uint64_t at = conn->reply.at + conn->reply.text_sent;
-	enum http_sent sent = conn->tls == NULL ? http_reply_send(&conn->reply, conn->fd)
+	enum http_sent sent = conn->tls == NULL ? http_continue_send(conn)
 						: http_reply_send_tls(&conn->reply, conn->tls,
 							  is_last(&conn->request));
 
@@ -247,6 +248,7 @@ static enum step send_on(struct http_conn *conn, uint64_t now_ms)
 		return STEP_WAITS;
 	case HTTP_SENT_BROKEN:
 	case HTTP_SENT_UNREAD:
+		http_continue_close(conn);
 		http_request_end(conn, sent);
 		conn->state = HTTP_CONN_DRAIN;
 		return STEP_OVER;
@@ -306,6 +308,7 @@ bool http_conn_is_overdue(const struct http_conn *conn, uint64_t now_ms)
 
 void http_conn_fini(struct http_conn *conn)
 {
+	http_continue_close(conn);
 	if (conn->waiting != NULL)
 		http_relay_end(conn->waiting);
 	if (conn->state != HTTP_CONN_HEAD && conn->state != HTTP_CONN_DRAIN &&

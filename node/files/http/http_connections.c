@@ -117,13 +117,14 @@ bool http_connections_opened(
 	bool listed;
 
 	pthread_mutex_lock(&connections->list.lock);
-	listed = !has_too_many(connections, opened->entry.ends.client_ip);
+	listed = opened->is_adopted || !has_too_many(connections, opened->entry.ends.client_ip);
 	if (listed && connections->list.count >= connections->places) {
 		connections->short_ms = now_ms;
 		give_way(connections);
 	}
 	listed = listed &&
-		 (connections->most == 0 || connections->list.count < connections->most) &&
+		 (opened->is_adopted || connections->most == 0 ||
+			 connections->list.count < connections->most) &&
 		 tcp_list_add(&connections->list, &opened->entry);
 	if (listed) {
 		++*clients_like(connections, opened->entry.ends.client_ip);

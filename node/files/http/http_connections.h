@@ -33,6 +33,7 @@ enum http_connection_state {
 struct http_connection {
 	struct tcp_list_entry entry; /* first: the list holds pointers to it */
 	int fd;
+	bool is_adopted;        /* another node has admitted it, so no limit applies */
 	_Atomic uint64_t phase; /* its state, and since when: see http_connections.c */
 };
 

@@ -8,6 +8,7 @@
  *   http_request.c      what is asked for, what is answered
  *   http_watch.c        what is told about it
  *   http_claim.c, http_relay.c   a request that sleeps for the cluster, or for another node
+ *   http_continue.c     responses that move between nodes
  *   http_wake.c         connections that continue without a socket event
  *   http_metrics.c      the text of /metrics
  *   http_reply.c        an answer on its way
@@ -36,7 +37,7 @@ struct http_counters {
 	atomic_uint_least64_t not_found, malformed, refused_method, unsatisfiable, failed,
 		body_bytes;
 	atomic_uint_least64_t active; /* requests that are being answered */
-	atomic_uint_least64_t active_service;
+	atomic_uint_least64_t active_service, adopted;
 	atomic_uint_least64_t handshakes, handshakes_failed, handshakes_dropped;
 };
 
@@ -45,7 +46,8 @@ enum { HTTP_LISTENER_TLS4, HTTP_LISTENER_TLS6, HTTP_LISTENER_IP6, HTTP_LISTENER_
 
 struct http_server {
 	struct content_source *content;
-	struct confine *confine; /* may be NULL */
+	struct confine *confine;   /* may be NULL */
+	struct takeover *takeover; /* may be NULL */
 	void *ctx;
 	void (*on_event)(void *ctx, const struct event *event);
 	void *claim_ctx;
@@ -60,6 +62,7 @@ struct http_server {
 	pthread_rwlock_t listener_lock; /* so that no listener is closed while a thread uses it */
 	struct http_worker *worker;
 	size_t worker_count;
+	size_t adoptions; /* selects the worker of the next one */
 	struct http_tls_context tls;
 	struct http_handshakes *handshakes; /* NULL: there is no certificate yet */
 	_Atomic uint64_t tls_log_ms;        /* no failed handshake is logged before */
@@ -129,10 +132,20 @@ struct http_conn {
 	size_t in_bytes, seen, head_bytes;
 	struct http_request request;
 	struct http_reply reply;
+	struct takeover_download *download; /* until the client has all of it; NULL: none */
+	uint64_t acked,
+		acked_ms; /* of a download that cannot be continued, and when that changed */
 	struct http_relay *waiting; /* of the reply; NULL: it does not wait */
 	LIST_ENTRY(http_conn) due;  /* while is_due */
 	bool is_due;
 	SLIST_ENTRY(http_conn) woken; /* under the worker's lock */
+};
+
+/* A download of another node, on its way to a worker. */
+struct http_adoption {
+	int fd;
+	struct takeover_download *download;
+	SLIST_ENTRY(http_adoption) next;
 };
 
 struct http_worker {
@@ -140,8 +153,11 @@ struct http_worker {
 	pthread_t thread;
 	int epoll, bell;
 	LIST_HEAD(, http_conn) all;
-	LIST_HEAD(, http_conn) due; /* they have more to do in the next iteration */
-	pthread_mutex_t lock;       /* of the next two */
+	LIST_HEAD(, http_conn) due;                /* they have more to do in the next iteration */
+	bool has_downloads;                        /* some connection may have a `download` */
+	_Atomic uint32_t fragile, fragile_service; /* as in http_stats */
+	pthread_mutex_t lock;                      /* of the next three */
+	SLIST_HEAD(, http_adoption) adoptions;
 	SLIST_HEAD(, http_conn) woken;
 	bool stop;
 };
@@ -189,6 +205,8 @@ void http_request_end(struct http_conn *conn, enum http_sent how);
 /* An answer of `length` bytes is about to leave. */
 void http_watch_begin(struct http_conn *conn, const struct content *content,
 	const struct content_request *asked, uint64_t length);
+/* This node continues the answer whose start was `event`. */
+void http_watch_adopted(struct http_conn *conn, const struct event *event, uint64_t position);
 /* It does not leave in one go. May be called again. */
 void http_watch_lasts(struct http_conn *conn);
 /* Reports a long download that advances. To be called every second. */
@@ -199,6 +217,19 @@ void http_watch_missing(struct http_server *server, const struct content_request
 /* One that was made for the machine. */
 void http_watch_text(struct http_server *server, const struct content *content,
 	const struct content_request *asked);
+
+/* ---- http_continue.c */
+/* The reply has a file, and nothing of it has been sent. */
+void http_continue_begin(struct http_conn *conn, const struct content *content);
+/* Begins the rest of conn->download. False: the file cannot be opened. */
+bool http_continue_adopt(struct http_conn *conn, uint64_t now_ms);
+/* http_reply_send(), as far as the connection's download allows. */
+enum http_sent http_continue_send(struct http_conn *conn);
+/* Every TAKEOVER_POLL_MS, for a connection that has a download. */
+void http_continue_poll(struct http_conn *conn);
+/* The connection is about to be closed. Call it before its request ends. */
+void http_continue_close(struct http_conn *conn);
+void http_continue_count_fragile(struct http_worker *worker, uint64_t now_ms);
 
 /* ---- http_relay.c */
 /* Put the connection to sleep until the relay has more than `at`, or has failed. To be ended. */

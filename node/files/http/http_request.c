@@ -251,6 +251,7 @@ static void answer_file(
 		/* Not an event for each block of a disc. A BIOS never reads the first block. */
 		if (!content->is_disk || offset == 0 || offset == ISO_DESCRIPTOR_AT)
 			http_watch_begin(conn, content, asked, length);
+		http_continue_begin(conn, content);
 	}
 }
 
@@ -411,7 +412,9 @@ static void answer_path(struct http_conn *conn, const char *uri)
 		answer_metrics(conn);
 		return;
 	}
-	if (!confine_admits_connection(conn->server->confine, CONFINE_HTTP, conn->fd, ends)) {
+	/* A rebuilt socket does not know its interface, but the first owner has checked that. */
+	if (!conn->listed->is_adopted &&
+		!confine_admits_connection(conn->server->confine, CONFINE_HTTP, conn->fd, ends)) {
 		answer_text(conn, 403, CONFINE_REFUSAL "\n", "");
 		return;
 	}

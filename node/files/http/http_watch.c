@@ -80,6 +80,19 @@ void http_watch_progress(struct http_conn *conn, uint64_t now_ms)
 	conn->server->on_event(conn->server->ctx, &event);
 }
 
+void http_watch_adopted(struct http_conn *conn, const struct event *event, uint64_t position)
+{
+	struct http_request *request = &conn->request;
+
+	if (conn->server->on_event == NULL || event->kind == PXE__EVENT_KIND__EVENT_NONE)
+		return;
+	request->event = *event;
+	snprintf(request->event.text, sizeof request->event.text,
+		"%.200s (taken over at byte %llu)", event->text, (unsigned long long)position);
+	request->watch = HTTP_WATCH_BEGUN;
+	http_watch_lasts(conn);
+}
+
 void http_watch_end(struct http_conn *conn, enum http_sent how)
 {
 	struct http_request *request = &conn->request;

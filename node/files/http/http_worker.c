@@ -2,6 +2,7 @@
  * stay with it. A cold disk read blocks only its thread, which is why there are more than cores. */
 #include "node/files/http/http_impl.h"
 
+#include "node/failover/takeover/takeover_download.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -43,13 +44,15 @@ static void go_on(struct http_conn *conn, uint64_t now_ms)
 }
 
 /* In the list of all; NULL: there is no place. */
-static struct http_connection *enlist(struct http_server *server, int fd, uint64_t now_ms)
+static struct http_connection *enlist(
+	struct http_server *server, int fd, bool is_adopted, uint64_t now_ms)
 {
 	struct http_connection *listed = calloc(1, sizeof *listed);
 
 	if (listed == NULL)
 		return NULL;
 	listed->fd = fd;
+	listed->is_adopted = is_adopted;
 	if (!tcp_ends_get(fd, &listed->entry.ends) ||
 		!http_connections_opened(&server->connections, listed, now_ms)) {
 		free(listed);
@@ -58,14 +61,18 @@ static struct http_connection *enlist(struct http_server *server, int fd, uint64
 	return listed;
 }
 
-static void begin_conn(struct http_worker *worker, int fd, bool is_tls, uint64_t now_ms)
+/* `download` is NULL for a connection that was accepted here. */
+static void begin_conn(struct http_worker *worker, int fd, bool is_tls,
+	struct takeover_download *download, uint64_t now_ms)
 {
 	struct http_conn *conn = calloc(1, sizeof *conn);
 	struct epoll_event event = {.events = EPOLLIN | EPOLLPRI | EPOLLOUT | EPOLLRDHUP | EPOLLET};
 
 	if (conn != NULL)
-		conn->listed = enlist(worker->server, fd, now_ms);
+		conn->listed = enlist(worker->server, fd, download != NULL, now_ms);
 	if (conn == NULL || conn->listed == NULL) {
+		if (download != NULL)
+			(void)takeover_download_close(download);
 		free(conn);
 		close(fd);
 		return;
@@ -73,6 +80,7 @@ static void begin_conn(struct http_worker *worker, int fd, bool is_tls, uint64_t
 	conn->server = worker->server;
 	conn->worker = worker;
 	conn->fd = fd;
+	conn->download = download;
 	conn->moved_ms = now_ms;
 	LIST_INSERT_HEAD(&worker->all, conn, all);
 	event.data.ptr = conn;
@@ -81,6 +89,7 @@ static void begin_conn(struct http_worker *worker, int fd, bool is_tls, uint64_t
 		conn->tls = http_tls_new(&worker->server->tls, fd);
 	}
 	if ((is_tls && conn->tls == NULL) ||
+		(download != NULL && !http_continue_adopt(conn, now_ms)) ||
 		epoll_ctl(worker->epoll, EPOLL_CTL_ADD, fd, &event) != 0)
 		close_conn(conn);
 }
@@ -116,7 +125,7 @@ static void accept_some(struct http_worker *worker, const int *listener, uint64_
 	for (unsigned i = 0; i < ACCEPT_MAX; i++) {
 		int fd = accept4(*listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 		if (fd >= 0) {
-			begin_conn(worker, fd, is_tls, now_ms);
+			begin_conn(worker, fd, is_tls, NULL, now_ms);
 			continue;
 		}
 		if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)
@@ -149,6 +158,33 @@ void http_workers_set_listener(struct http_server *server, int *listener, int fd
 	pthread_rwlock_unlock(&server->listener_lock);
 }
 
+void http_server_adopt(struct http_server *server, int fd, struct takeover_download *download)
+{
+	struct http_worker *worker = &server->worker[server->adoptions++ % server->worker_count];
+	struct http_adoption *adoption = mem_alloc(sizeof *adoption);
+
+	*adoption = (struct http_adoption){.fd = fd, .download = download};
+	pthread_mutex_lock(&worker->lock);
+	SLIST_INSERT_HEAD(&worker->adoptions, adoption, next);
+	pthread_mutex_unlock(&worker->lock);
+	(void)eventfd_write(worker->bell, 1);
+}
+
+static void begin_adoptions(struct http_worker *worker, uint64_t now_ms)
+{
+	struct http_adoption *adoption, *next;
+
+	pthread_mutex_lock(&worker->lock);
+	adoption = SLIST_FIRST(&worker->adoptions);
+	SLIST_INIT(&worker->adoptions);
+	pthread_mutex_unlock(&worker->lock);
+	for (; adoption != NULL; adoption = next) {
+		next = SLIST_NEXT(adoption, next);
+		begin_conn(worker, adoption->fd, false, adoption->download, now_ms);
+		free(adoption);
+	}
+}
+
 /* ---- the loop */
 
 static void on_event(struct http_worker *worker, const struct epoll_event *event, uint64_t now_ms)
@@ -165,6 +201,7 @@ static void on_event(struct http_worker *worker, const struct epoll_event *event
 	}
 	if (event->data.ptr == worker) {
 		(void)!read(worker->bell, &rings, sizeof rings);
+		begin_adoptions(worker, now_ms);
 		return;
 	}
 	/* It was reset, or both directions are shut, as they are at the end of DRAIN. */
@@ -217,6 +254,27 @@ static void end_overdue(struct http_worker *worker, uint64_t now_ms)
 	}
 }
 
+static void poll_downloads(struct http_worker *worker)
+{
+	struct http_conn *conn;
+
+	worker->has_downloads = false;
+	LIST_FOREACH(conn, &worker->all, all)
+	{
+		if (conn->download == NULL)
+			continue;
+		worker->has_downloads = true;
+		http_continue_poll(conn);
+	}
+}
+
+static int wait_ms(const struct http_worker *worker)
+{
+	if (!LIST_EMPTY(&worker->due))
+		return 0;
+	return worker->has_downloads ? TAKEOVER_POLL_MS : SCAN_MS;
+}
+
 static bool is_stopped(struct http_worker *worker)
 {
 	bool stop;
@@ -239,22 +297,27 @@ static void *run(void *ctx)
 {
 	struct http_worker *worker = ctx;
 	struct epoll_event events[EVENTS_MAX];
-	uint64_t scanned_ms = clock_now_ms();
+	uint64_t scanned_ms = clock_now_ms(), polled_ms = 0;
 
 	avoid_preempting();
 	while (!is_stopped(worker)) {
-		int count = epoll_wait(
-			worker->epoll, events, EVENTS_MAX, LIST_EMPTY(&worker->due) ? SCAN_MS : 0);
+		int count = epoll_wait(worker->epoll, events, EVENTS_MAX, wait_ms(worker));
 		uint64_t now_ms = clock_now_ms();
 		for (int i = 0; i < count; i++)
 			on_event(worker, &events[i], now_ms);
 		wake_up(worker, now_ms);
+		if (worker->has_downloads && now_ms - polled_ms >= TAKEOVER_POLL_MS) {
+			polled_ms = now_ms;
+			poll_downloads(worker);
+		}
 		serve_due(worker, now_ms);
 		if (now_ms - scanned_ms >= SCAN_MS) {
 			scanned_ms = now_ms;
 			end_overdue(worker, now_ms);
+			http_continue_count_fragile(worker, now_ms);
 		}
 	}
+	begin_adoptions(worker, clock_now_ms());
 	while (!LIST_EMPTY(&worker->all))
 		close_conn(LIST_FIRST(&worker->all));
 	return NULL;

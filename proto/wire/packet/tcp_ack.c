@@ -6,23 +6,21 @@
 #include "proto/wire/packet/ip_sum.h"
 
 #define IP4_HEADER_BYTES 20u
-#define TCP_HEADER_BYTES 20u
 #define IP_PROTOCOL_TCP  6u
 #define IP_TTL_SENT      64u
-#define TCP_ACK          0x5010u /* five words of header, ACK */
 
 /* The IP header up to its addresses. */
 static void put_ip_fields(struct cursor_writer *writer, bool is6)
 {
 	if (is6) {
 		cursor_put_u32(writer, 0x60000000); /* version, traffic class, flow label */
-		cursor_put_u16(writer, TCP_HEADER_BYTES);
+		cursor_put_u16(writer, TCP_SEGMENT_BYTES);
 		cursor_put_u8(writer, IP_PROTOCOL_TCP);
 		cursor_put_u8(writer, IP_TTL_SENT);
 		return;
 	}
 	cursor_put_u16(writer, 0x4500);
-	cursor_put_u16(writer, IP4_HEADER_BYTES + TCP_HEADER_BYTES);
+	cursor_put_u16(writer, IP4_HEADER_BYTES + TCP_SEGMENT_BYTES);
 	cursor_put_u32(writer, 0); /* identification, fragment */
 	cursor_put_u8(writer, IP_TTL_SENT);
 	cursor_put_u8(writer, IP_PROTOCOL_TCP);
@@ -41,22 +39,11 @@ size_t tcp_ack_encode(
 	cursor_writer_init(&writer, ret_packet, TCP_ACK_BYTES_MAX);
 	put_ip_fields(&writer, is6);
 	cursor_put_bytes(&writer, ips, ips_bytes);
-	uint8_t *tcp = ret_packet + writer.size;
-
-	cursor_put_u16(&writer, connection->local_port);
-	cursor_put_u16(&writer, connection->client_port);
-	cursor_put_u32(&writer, 0); /* sequence number */
-	cursor_put_u32(&writer, 0); /* acknowledgement */
-	cursor_put_u16(&writer, TCP_ACK);
-	cursor_put_u16(&writer, 0); /* window */
-	cursor_put_u32(&writer, 0); /* checksum, urgent pointer */
 	assert(!writer.failed);
 	if (!is6)
 		ip_sum_put(ret_packet + 10,
 			(uint16_t)~ip_sum_fold(ip_sum(0, ret_packet, IP4_HEADER_BYTES)));
-	/* The pseudo headers of both families sum up the same fields. */
-	uint64_t sum = ip_sum(IP_PROTOCOL_TCP + TCP_HEADER_BYTES, ips, ips_bytes);
-
-	ip_sum_put(tcp + 16, (uint16_t)~ip_sum_fold(ip_sum(sum, tcp, TCP_HEADER_BYTES)));
-	return writer.size;
+	tcp_segment_encode(&(struct tcp_segment){.ends = *connection, .flags = TCP_SEGMENT_ACK},
+		ret_packet + writer.size);
+	return writer.size + TCP_SEGMENT_BYTES;
 }

@@ -9,18 +9,12 @@
 #ifndef PROTO_WIRE_TCP_ACK_H
 #define PROTO_WIRE_TCP_ACK_H
 
-#include "proto/base/ip.h"
+#include "proto/wire/packet/tcp_segment.h"
 
 #include <stddef.h>
 #include <stdint.h>
 
 #define TCP_ACK_BYTES_MAX 60 /* at most: 40 of IPv6, 20 of TCP */
-
-/* From the server to its client; host order. */
-struct tcp_connection {
-	ipaddr local_ip, client_ip; /* of one family */
-	uint16_t local_port, client_port;
-};
 
 /* Sequence and acknowledgement number are 0. Checksums included; TTL 64. Returns the size. */
 size_t tcp_ack_encode(

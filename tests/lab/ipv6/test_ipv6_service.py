@@ -119,6 +119,7 @@ def test_the_address_moves_and_never_has_two_owners(lab, machine, capsys, loss):
 
 
 def test_a_download_is_reset_and_resumed_when_its_server_hangs(lab, machine):
+    lab.nodes[0].pxectl("cluster", "set", "http-takeover=no")
     old = holder(lab, SERVICE)
     curl = ["ip", "netns", "exec", machine.ns, "curl", "-sS", "--no-keepalive", "--noproxy", "*", f"http://[{SERVICE}]/os/big"]
     with subprocess.Popen(curl, stdout=subprocess.PIPE, bufsize=0) as first:
@@ -134,6 +135,7 @@ def test_a_download_is_reset_and_resumed_when_its_server_hangs(lab, machine):
             old.kill(signal.SIGCONT)
     ip(old, "route", "del", "blackhole", ipv6.derived(machine.mac))
     assert begun + subprocess.check_output([*curl, "-C", str(len(begun))], timeout=PATIENCE) == lab.content
+    lab.leader().pxectl("cluster", "set", "http-takeover=default")
 
 
 REFUSED = """

@@ -123,6 +123,21 @@ static void one_that_drains_finishes_but_not_for_long(void **state)
 	sight_fini(&watch.sight);
 }
 
+static void a_drain_waits_for_downloads_that_cannot_be_continued(void **state)
+{
+	(void)state;
+	struct watch watch;
+	watch_init(&watch, 3);
+	watch.sight.status[1].busy = watch.sight.status[1].fragile = 1;
+	assert_int_equal(
+		kit_mode(&watch.sight.kit, "pxe2", PXE__MEMBER_MODE__MEMBER_MODE_DRAIN), V(OK));
+	assert_int_equal(pass(&watch, 400000), 0);
+	watch.sight.status[1].stopping = true;
+	assert_int_equal(pass(&watch, 200), 1);
+	assert_int_equal(held_by(&watch, 2), 0);
+	sight_fini(&watch.sight);
+}
+
 static void a_leader_that_has_just_begun_waits_for_who_has_not_told(void **state)
 {
 	(void)state;
@@ -247,6 +262,7 @@ int main(void)
 		cmocka_unit_test(each_has_its_share_and_a_silent_ones_moves_after_half_a_second),
 		cmocka_unit_test(one_that_is_heard_and_does_not_answer_has_none),
 		cmocka_unit_test(one_that_drains_finishes_but_not_for_long),
+		cmocka_unit_test(a_drain_waits_for_downloads_that_cannot_be_continued),
 		cmocka_unit_test(a_leader_that_has_just_begun_waits_for_who_has_not_told),
 		cmocka_unit_test(a_process_that_stood_still_listens_first),
 		cmocka_unit_test(shares_are_made_equal_when_all_was_calm_and_nobody_is_busy),

@@ -1,0 +1,220 @@
+#include "node/failover/takeover/takeover_impl.h"
+
+#include "node/failover/takeover/takeover_socket.h"
+#include "node/log/log.h"
+#include "proto/base/mem.h"
+#include "proto/rule/field/defaults.h"
+#include "store/model/state_level.h"
+
+#include <fcntl.h>
+#include <sodium.h>
+#include <string.h>
+#include <unistd.h>
+
+#define TICK_MS   20
+#define SWEEP_MS  250
+#define BUDGET_MS 20 /* of one iteration of the event loop, for all addresses */
+/* An address waits at most this long for its connections. After twice that, it is not coming. */
+#define PREPARE_MS 1000
+/* A record that is no longer trusted still names a client that must be reset. */
+#define KEEP_MS 600000
+/* A socket and a file for each of some thousand downloads. */
+#define DESCRIPTORS 16384
+
+/* Below that level, some node may not know the records, and the setting cannot be changed. */
+static bool is_known_to_all(const struct takeover *takeover)
+{
+	return state_level_is(replica_model(takeover->config.replica), STATE_LEVEL_TAKEOVER);
+}
+
+void takeover_follow_settings(struct takeover *takeover)
+{
+	const Pxe__Settings *settings = model_settings(replica_model(takeover->config.replica));
+
+	takeover->is_able = takeover->can_repair && is_known_to_all(takeover) && settings != NULL &&
+			    toggle_is_on(settings->http_takeover, DEFAULT_HTTP_TAKEOVER);
+}
+
+static void sweep(struct takeover *takeover, int64_t now_ms)
+{
+	struct takeover_entry *entry = LIST_FIRST(&takeover->all), *next;
+
+	takeover->stats.covered = 0;
+	for (; entry != NULL; entry = next) {
+		int64_t keep_ms = entry->record.is_ended ? TAKEOVER_PROMISE_MS : KEEP_MS;
+		next = LIST_NEXT(entry, all);
+		if (entry->sender != NULL) {
+			takeover_table_review(takeover, entry, now_ms);
+			takeover->stats.covered += entry->sender->is_covered;
+		} else if (entry->phase == TAKEOVER_IDLE && now_ms - entry->updated_ms >= keep_ms) {
+			takeover_table_remove(takeover, entry);
+		}
+	}
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+	struct takeover *takeover = timer->data;
+	int64_t now_ms = takeover_now_ms();
+
+	pthread_mutex_lock(&takeover->lock);
+	if (now_ms - takeover->swept_ms >= SWEEP_MS) {
+		takeover->swept_ms = now_ms;
+		takeover_follow_settings(takeover);
+		if (is_known_to_all(takeover))
+			takeover_peers_greet(takeover);
+		sweep(takeover, now_ms);
+	}
+	for (size_t i = 0; i < MODEL_SERVICE_MAX; i++) {
+		struct takeover_address *address = &takeover->address[i];
+		if (address->ip == 0)
+			continue;
+		if (!address->is_held && now_ms - address->prepared_ms >= 2 * PREPARE_MS)
+			takeover_adopt_abandon(address);
+		else if (!takeover_adopt_step(takeover, address, BUDGET_MS))
+			break;
+	}
+	takeover_peers_send_changes(takeover);
+	pthread_mutex_unlock(&takeover->lock);
+}
+
+void takeover_on_message(
+	struct takeover *takeover, uint64_t from, const Pxe__Continuations *message)
+{
+	pthread_mutex_lock(&takeover->lock);
+	takeover_peers_on_message(takeover, from, message);
+	pthread_mutex_unlock(&takeover->lock);
+}
+
+/* ---- service addresses */
+
+static struct takeover_address *add_address(struct takeover *takeover, ipaddr ip)
+{
+	struct takeover_address *address = takeover_table_address(takeover, 0);
+	struct takeover_entry *entry;
+
+	if (address == NULL)
+		return NULL;
+	*address =
+		(struct takeover_address){.ip = ip, .prepared_ms = takeover_now_ms(), .probe = -1};
+	LIST_FOREACH(entry, &takeover->all, all)
+	if (entry->record.ends.local_ip == ip && !entry->record.is_ended)
+		takeover_table_begin_adoption(takeover, entry);
+	return address;
+}
+
+bool takeover_prepare(struct takeover *takeover, ipaddr ip)
+{
+	pthread_mutex_lock(&takeover->lock);
+	struct takeover_address *address = takeover_table_address(takeover, ip);
+
+	if (address == NULL)
+		address = add_address(takeover, ip);
+	bool is_ready = address == NULL || takeover_adopt_step(takeover, address, BUDGET_MS) ||
+			takeover_now_ms() - address->prepared_ms >= PREPARE_MS;
+
+	pthread_mutex_unlock(&takeover->lock);
+	return is_ready;
+}
+
+void takeover_on_held(struct takeover *takeover, ipaddr ip)
+{
+	pthread_mutex_lock(&takeover->lock);
+	struct takeover_address *address = takeover_table_address(takeover, ip);
+
+	if (address != NULL) {
+		address->is_held = true;
+		(void)takeover_adopt_step(takeover, address, BUDGET_MS);
+	}
+	pthread_mutex_unlock(&takeover->lock);
+}
+
+void takeover_on_left(struct takeover *takeover, ipaddr ip, bool moved)
+{
+	struct takeover_entry *entry;
+
+	pthread_mutex_lock(&takeover->lock);
+	struct takeover_address *address = takeover_table_address(takeover, ip);
+
+	if (address != NULL)
+		takeover_adopt_abandon(address);
+	LIST_FOREACH(entry, &takeover->all, all)
+	if (moved && entry->record.ends.local_ip == ip)
+		takeover_table_release(entry);
+	takeover_peers_send_changes(takeover);
+	pthread_mutex_unlock(&takeover->lock);
+}
+
+/* ---- opening and closing */
+
+/* Each growth of the table of descriptors blocks for an RCU grace period, which must not happen several
+ * times in the middle of a takeover. */
+static void grow_descriptor_table(const uv_loop_t *loop)
+{
+	int fd = fcntl(uv_backend_fd(loop), F_DUPFD_CLOEXEC, DESCRIPTORS - 1);
+
+	if (fd >= 0)
+		close(fd);
+}
+
+struct takeover *takeover_open(const struct takeover_config *config)
+{
+	struct takeover *takeover = mem_calloc(1, sizeof *takeover);
+	int error = takeover_socket_test();
+
+	takeover->config = *config;
+	takeover->can_repair = error == 0;
+	if (error != 0)
+		log_info("this node cannot continue the downloads of other nodes: TCP_REPAIR: %s",
+			strerror(-error));
+	grow_descriptor_table(config->loop);
+	randombytes_buf(&takeover->process, sizeof takeover->process);
+	pthread_mutex_init(&takeover->lock, NULL);
+	uv_timer_init(config->loop, &takeover->timer);
+	takeover->timer.data = takeover;
+	uv_timer_start(&takeover->timer, on_tick, 0, TICK_MS);
+	return takeover;
+}
+
+struct takeover_stats takeover_get_stats(struct takeover *takeover)
+{
+	pthread_mutex_lock(&takeover->lock);
+	struct takeover_stats stats = takeover->stats;
+
+	pthread_mutex_unlock(&takeover->lock);
+	return stats;
+}
+
+void takeover_stop(struct takeover *takeover)
+{
+	struct takeover_entry *entry;
+
+	uv_timer_stop(&takeover->timer);
+	pthread_mutex_lock(&takeover->lock);
+	for (size_t i = 0; i < MODEL_SERVICE_MAX; i++)
+		if (takeover->address[i].ip != 0)
+			takeover_adopt_abandon(&takeover->address[i]);
+	LIST_FOREACH(entry, &takeover->all, all)
+	if (entry->sender != NULL && entry->sender->has_heir)
+		takeover_table_release(entry);
+	pthread_mutex_unlock(&takeover->lock);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+	free(handle->data);
+}
+
+void takeover_close(struct takeover *takeover)
+{
+	struct takeover_entry *entry = LIST_FIRST(&takeover->all), *next;
+
+	for (; entry != NULL; entry = next) {
+		next = LIST_NEXT(entry, all);
+		takeover_table_remove(takeover, entry);
+	}
+	hash_table_fini(&takeover->table);
+	takeover_stale_fini(&takeover->stale);
+	pthread_mutex_destroy(&takeover->lock);
+	uv_close((uv_handle_t *)&takeover->timer, on_closed);
+}

@@ -1,0 +1,237 @@
+#include "node/failover/takeover/takeover_socket.h"
+
+#include "node/failover/service_ip/address_filter.h"
+#include "proto/base/net.h"
+
+#include <errno.h>
+#include <linux/sockios.h>
+#include <linux/tcp.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* <netinet/tcp.h> has most of these, but conflicts with <linux/tcp.h>. */
+enum { STATE_ESTABLISHED = 1, STATE_CLOSE = 7, STATE_CLOSE_WAIT = 8 };
+enum { OPTION_MSS = 2, OPTION_SCALE = 3, OPTION_SACK = 4, OPTION_TIMESTAMPS = 8 };
+#define INFO_MICROSECONDS 64 /* TCPI_OPT_USEC_TS of Linux 6.7 */
+
+#define USER_MSS_MAX 32767u
+#define WINDOW_BYTES 65535u
+
+static bool put(int fd, int level, int option, uint32_t value)
+{
+	return setsockopt(fd, level, option, &value, sizeof value) == 0;
+}
+
+static bool put_tcp(int fd, int option, uint32_t value)
+{
+	return put(fd, IPPROTO_TCP, option, value);
+}
+
+static bool get_tcp(int fd, int option, uint32_t *ret_value)
+{
+	return getsockopt(fd, IPPROTO_TCP, option, ret_value, &(socklen_t){sizeof *ret_value}) == 0;
+}
+
+static bool get_info(int fd, struct tcp_info *ret_info)
+{
+	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, ret_info, &(socklen_t){sizeof *ret_info}) == 0;
+}
+
+static bool enter_repair(int fd)
+{
+	return put_tcp(fd, TCP_REPAIR, TCP_REPAIR_ON);
+}
+
+/* The kernel clears SO_REUSEADDR here. Without that option, what remains of the connection would keep
+ * the next process from listening on the port. */
+static bool leave_repair(int fd, int how)
+{
+	return put_tcp(fd, TCP_REPAIR, (uint32_t)how) && put(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+}
+
+static int fail(int fd)
+{
+	int error = errno;
+
+	close(fd);
+	return -error;
+}
+
+static int open_in_repair(int family)
+{
+	int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return -errno;
+	return enter_repair(fd) ? fd : fail(fd);
+}
+
+int takeover_socket_test(void)
+{
+	int fd = open_in_repair(AF_INET);
+
+	if (fd < 0)
+		return fd;
+	if (!leave_repair(fd, TCP_REPAIR_OFF_NO_WP))
+		return fail(fd);
+	close(fd);
+	return 0;
+}
+
+/* ---- reading */
+
+bool takeover_socket_progress(int fd, struct takeover_progress *ret_progress)
+{
+	struct tcp_info info = {0};
+	uint32_t timestamp = 0;
+
+	if (!get_info(fd, &info) || info.tcpi_state == STATE_CLOSE ||
+		!get_tcp(fd, TCP_TIMESTAMP, &timestamp))
+		return false;
+	*ret_progress = (struct takeover_progress){.acked_bytes = info.tcpi_bytes_acked,
+		.received_bytes = info.tcpi_bytes_received,
+		.segments = info.tcpi_segs_in,
+		.silent_ms = info.tcpi_last_ack_recv,
+		.timestamp = timestamp};
+	return true;
+}
+
+static bool is_empty(int fd, unsigned long queue)
+{
+	int bytes = 0;
+
+	return ioctl(fd, queue, &bytes) == 0 && bytes == 0;
+}
+
+static bool get_sequence(int fd, uint32_t queue, uint32_t *ret_sequence)
+{
+	return put_tcp(fd, TCP_REPAIR_QUEUE, queue) && get_tcp(fd, TCP_QUEUE_SEQ, ret_sequence);
+}
+
+bool takeover_socket_capture(int fd, size_t head_bytes, struct takeover_record *record)
+{
+	struct tcp_info info = {0};
+	uint32_t mss = 0;
+
+	if (!is_empty(fd, SIOCOUTQ) || !enter_repair(fd))
+		return false;
+	bool is_read = get_sequence(fd, TCP_SEND_QUEUE, &record->sequence) &&
+		       get_sequence(fd, TCP_RECV_QUEUE, &record->client_sequence) &&
+		       get_tcp(fd, TCP_MAXSEG, &mss);
+
+	/* The input is checked last, so that client_sequence cannot include another request. */
+	if (!leave_repair(fd, TCP_REPAIR_OFF_NO_WP) || !is_read || !is_empty(fd, SIOCINQ) ||
+		!get_info(fd, &info) || (info.tcpi_options & INFO_MICROSECONDS) != 0)
+		return false;
+	record->sequence += (uint32_t)head_bytes;
+	record->mss = (uint16_t)mss;
+	record->client_scale = info.tcpi_snd_wscale;
+	record->local_scale = info.tcpi_rcv_wscale;
+	record->has_timestamps = (info.tcpi_options & TCPI_OPT_TIMESTAMPS) != 0;
+	record->has_sack = (info.tcpi_options & TCPI_OPT_SACK) != 0;
+	record->closes = record->closes || info.tcpi_state == STATE_CLOSE_WAIT;
+	return info.tcpi_state == STATE_ESTABLISHED || info.tcpi_state == STATE_CLOSE_WAIT;
+}
+
+/* ---- rebuilding */
+
+static bool put_sequence(int fd, uint32_t queue, uint32_t sequence)
+{
+	return put_tcp(fd, TCP_REPAIR_QUEUE, queue) && put_tcp(fd, TCP_QUEUE_SEQ, sequence);
+}
+
+/* In the repair mode, connect() sends nothing. A segment that arrives between the last two calls is
+ * answered with a reset, so nothing else happens there. */
+static bool establish(int fd, const struct takeover_record *record, int placeholder)
+{
+	union net_address local = net_address(record->ends.local_ip, record->ends.local_port);
+	union net_address client = net_address(record->ends.client_ip, record->ends.client_port);
+	const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
+	uint32_t sequence = takeover_record_sequence(record, record->position) - 1;
+
+	return put_sequence(fd, TCP_SEND_QUEUE, sequence) &&
+	       put_sequence(fd, TCP_RECV_QUEUE, record->client_sequence) &&
+	       bind(fd, &local.any, net_address_bytes(&local)) == 0 &&
+	       (placeholder < 0 || connect(placeholder, &nobody, sizeof nobody) == 0) &&
+	       connect(fd, &client.any, net_address_bytes(&client)) == 0;
+}
+
+int takeover_socket_reserve(const struct takeover_record *record)
+{
+	int fd = open_in_repair(net_family(record->ends.local_ip));
+
+	if (fd < 0)
+		return fd;
+	return put(fd, IPPROTO_IP, IP_TRANSPARENT, 1) && establish(fd, record, -1) ? fd : fail(fd);
+}
+
+static bool put_options(int fd, const struct takeover_record *record)
+{
+	struct tcp_repair_opt options[4] = {{OPTION_MSS, record->mss},
+		{OPTION_SCALE, record->client_scale | (uint32_t)record->local_scale << 16}};
+	size_t count = 2;
+
+	if (record->has_sack)
+		options[count++].opt_code = OPTION_SACK;
+	if (record->has_timestamps)
+		options[count++].opt_code = OPTION_TIMESTAMPS;
+	return setsockopt(fd, IPPROTO_TCP, TCP_REPAIR_OPTIONS, options,
+		       (socklen_t)(count * sizeof *options)) == 0;
+}
+
+int takeover_socket_rebuild(const struct takeover_record *record, uint32_t window, int placeholder)
+{
+	const struct tcp_repair_window windows = {.snd_wl1 = record->client_sequence,
+		.snd_wnd = window + 1,
+		.max_window = MAX(window + 1, WINDOW_BYTES),
+		.rcv_wnd = WINDOW_BYTES,
+		.rcv_wup = record->client_sequence};
+	int fd = open_in_repair(net_family(record->ends.local_ip));
+
+	if (fd < 0)
+		return fd;
+	/* connect() fixes the segment size, before the options can be set. An odd timestamp would
+	 * select microseconds. */
+	if (!put_tcp(fd, TCP_MAXSEG, MIN(record->mss, USER_MSS_MAX)) ||
+		!put_tcp(fd, TCP_NODELAY, 1) || !establish(fd, record, placeholder) ||
+		!put_tcp(fd, TCP_TIMESTAMP, record->timestamp & ~1u) || !put_options(fd, record) ||
+		setsockopt(fd, IPPROTO_TCP, TCP_REPAIR_WINDOW, &windows, sizeof windows) != 0 ||
+		!leave_repair(fd, TCP_REPAIR_OFF_NO_WP))
+		return fail(fd);
+	return fd;
+}
+
+/* ---- while it sends */
+
+void takeover_socket_make_room(int fd, uint32_t bytes)
+{
+	uint32_t has = 0, needs = bytes + bytes / 4 + WINDOW_BYTES; /* with the kernel's overhead */
+
+	if (getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &has, &(socklen_t){sizeof has}) != 0 ||
+		has >= needs)
+		return;
+	(void)put(fd, SOL_SOCKET, SO_SNDBUFFORCE, needs / 2); /* the kernel doubles it */
+	(void)put(fd, SOL_SOCKET, SO_BUF_LOCK, 0);            /* and may still enlarge it */
+}
+
+/* Setting TCP_NODELAY pushes the queue, which sends nothing in the repair mode. */
+void takeover_socket_assume_sent(int fd)
+{
+	if (!enter_repair(fd))
+		return;
+	if (put_tcp(fd, TCP_REPAIR_QUEUE, TCP_SEND_QUEUE))
+		(void)put_tcp(fd, TCP_NODELAY, 1);
+	(void)leave_repair(fd, TCP_REPAIR_OFF);
+}
+
+void takeover_socket_mark(int fd, bool is_marked)
+{
+	(void)put(fd, SOL_SOCKET, SO_MARK, is_marked ? ADDRESS_FILTER_MARK : 0);
+}
+
+void takeover_socket_silence(int fd)
+{
+	(void)enter_repair(fd);
+}

@@ -1,0 +1,28 @@
+/* node/failover/takeover/takeover_stale.h: removes what the kernel remembers of a connection that returns
+ * to this node. Edge: netlink requests, which the kernel answers at once. */
+#ifndef NODE_FAILOVER_TAKEOVER_TAKEOVER_STALE_H
+#define NODE_FAILOVER_TAKEOVER_TAKEOVER_STALE_H
+
+#include "proto/wire/packet/tcp_ack.h"
+
+/* All zero at first; the sockets are opened when they are needed. */
+struct takeover_stale {
+	struct mnl_socket *diag, *conntrack;
+};
+
+enum takeover_orphan {
+	TAKEOVER_ORPHAN_REMOVED,
+	TAKEOVER_ORPHAN_FINISHES, /* it ends the connection by itself */
+	TAKEOVER_ORPHAN_STAYS,    /* a process still has the socket, or the kernel refuses */
+};
+
+/* Removes the socket that a dead process has left. is_current: no other node has served the connection
+ * since then, so a socket without the mark can still deliver its last bytes and its FIN. */
+enum takeover_orphan takeover_stale_remove_orphan(
+	struct takeover_stale *stale, const struct tcp_connection *ends, bool is_current);
+/* Connection tracking would consider the segments invalid, because it has missed those in between. */
+void takeover_stale_remove_tracking(
+	struct takeover_stale *stale, const struct tcp_connection *ends);
+void takeover_stale_fini(struct takeover_stale *stale);
+
+#endif

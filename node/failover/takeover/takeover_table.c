@@ -1,0 +1,146 @@
+/* The downloads of all nodes, by connection. */
+#include "node/failover/takeover/takeover_impl.h"
+
+#include "proto/base/mem.h"
+
+#include <assert.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+static uint32_t hash_of(const struct takeover *takeover, const struct tcp_connection *ends)
+{
+	const ipaddr key[] = {ends->client_ip, ends->local_ip ^ ends->client_port};
+
+	return (uint32_t)hash_mixed(key, sizeof key, takeover->process);
+}
+
+struct takeover_entry *takeover_table_find(
+	const struct takeover *takeover, const struct tcp_connection *ends)
+{
+	uint32_t hash = hash_of(takeover, ends);
+	struct takeover_entry *entry;
+	size_t cursor = 0;
+
+	while ((entry = hash_table_next(&takeover->table, hash, &cursor)) != NULL) {
+		const struct tcp_connection *its = &entry->record.ends;
+		if (its->client_ip == ends->client_ip && its->client_port == ends->client_port &&
+			its->local_ip == ends->local_ip && its->local_port == ends->local_port)
+			break;
+	}
+	return entry;
+}
+
+struct takeover_entry *takeover_table_add(
+	struct takeover *takeover, const struct takeover_record *record)
+{
+	struct takeover_entry *entry = mem_calloc(1, sizeof *entry);
+
+	entry->record = *record;
+	entry->placeholder = -1;
+	hash_table_put(&takeover->table, hash_of(takeover, &record->ends), entry);
+	LIST_INSERT_HEAD(&takeover->all, entry, all);
+	return entry;
+}
+
+void takeover_table_remove(struct takeover *takeover, struct takeover_entry *entry)
+{
+	assert(entry->sender == NULL && entry->phase == TAKEOVER_IDLE);
+	if (entry->is_changed)
+		LIST_REMOVE(entry, changed);
+	LIST_REMOVE(entry, all);
+	hash_table_remove(&takeover->table, hash_of(takeover, &entry->record.ends), entry);
+	free(entry);
+}
+
+void takeover_table_publish(struct takeover *takeover, struct takeover_entry *entry)
+{
+	entry->updated_ms = takeover_now_ms();
+	if (!entry->is_changed)
+		LIST_INSERT_HEAD(&takeover->changed, entry, changed);
+	entry->is_changed = true;
+}
+
+/* ---- downloads that this node sends */
+
+void takeover_table_review(
+	const struct takeover *takeover, struct takeover_entry *entry, int64_t now_ms)
+{
+	uint64_t limit = entry->record.position + TAKEOVER_LEAD_BYTES;
+	bool has_heir = false, has_gap = false;
+
+	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++) {
+		const struct takeover_peer *peer = &takeover->peer[i];
+		if (peer->id == 0)
+			continue;
+		bool trusts = peer->connected_until_ms != 0 &&
+			      now_ms < peer->connected_until_ms + TAKEOVER_PROMISE_MS;
+		bool is_heir = trusts && peer->is_able && (entry->confirmed >> i & 1) != 0;
+		if (trusts || now_ms < entry->inherited_until_ms)
+			limit = MIN(limit, entry->limit[i]);
+		has_heir = has_heir || is_heir;
+		has_gap = has_gap ||
+			  (peer->is_running && !(is_heir && now_ms < peer->connected_until_ms));
+	}
+	/* A peer that connects later gets no record that would allow less. */
+	entry->record.limit = MAX(entry->record.limit, limit);
+	entry->sender->limit = entry->record.limit;
+	entry->sender->has_heir = has_heir;
+	entry->sender->is_covered = has_heir && !has_gap;
+}
+
+void takeover_table_attach(struct takeover *takeover, struct takeover_entry *entry,
+	struct takeover_sender *sender, bool is_inherited)
+{
+	int64_t now_ms = takeover_now_ms();
+
+	takeover_table_release(entry);
+	takeover_table_end_adoption(entry);
+	entry->sender = sender;
+	entry->confirmed = 0;
+	entry->inherited_until_ms = is_inherited ? now_ms + TAKEOVER_PROMISE_MS : 0;
+	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++)
+		entry->limit[i] = entry->record.limit;
+	takeover_table_review(takeover, entry, now_ms);
+	takeover_table_publish(takeover, entry);
+}
+
+void takeover_table_release(struct takeover_entry *entry)
+{
+	if (entry->sender != NULL)
+		entry->sender->is_released = true;
+	entry->sender = NULL;
+}
+
+/* ---- downloads that this node takes over */
+
+struct takeover_address *takeover_table_address(struct takeover *takeover, ipaddr ip)
+{
+	for (size_t i = 0; i < MODEL_SERVICE_MAX; i++)
+		if (takeover->address[i].ip == ip)
+			return &takeover->address[i];
+	return NULL;
+}
+
+void takeover_table_begin_adoption(struct takeover *takeover, struct takeover_entry *entry)
+{
+	struct takeover_address *address =
+		takeover_table_address(takeover, entry->record.ends.local_ip);
+
+	if (address == NULL || entry->sender != NULL || entry->phase != TAKEOVER_IDLE)
+		return;
+	entry->phase = TAKEOVER_RESERVING;
+	entry->since_ms = takeover_now_ms();
+	entry->probed_ms = 0;
+	LIST_INSERT_HEAD(&address->adopting, entry, adopting);
+}
+
+void takeover_table_end_adoption(struct takeover_entry *entry)
+{
+	if (entry->phase == TAKEOVER_IDLE)
+		return;
+	if (entry->placeholder >= 0)
+		close(entry->placeholder);
+	entry->placeholder = -1;
+	entry->phase = TAKEOVER_IDLE;
+	LIST_REMOVE(entry, adopting);
+}

@@ -1,0 +1,37 @@
+/* proto/wire/packet/tcp_segment.h: the TCP header (RFC 9293 §3.1), as a server reads and writes it. Pure. */
+#ifndef PROTO_WIRE_TCP_SEGMENT_H
+#define PROTO_WIRE_TCP_SEGMENT_H
+
+#include "proto/base/ip.h"
+
+#define TCP_SEGMENT_BYTES 20u /* without options */
+
+#define TCP_SEGMENT_FIN 0x01u
+#define TCP_SEGMENT_SYN 0x02u
+#define TCP_SEGMENT_RST 0x04u
+#define TCP_SEGMENT_ACK 0x10u
+
+/* From the server to its client; host order. */
+struct tcp_connection {
+	ipaddr local_ip, client_ip; /* of one family */
+	uint16_t local_port, client_port;
+};
+
+struct tcp_segment {
+	struct tcp_connection ends;
+	uint32_t sequence, acknowledged;
+	uint16_t window;
+	uint8_t flags;
+	/* These are only decoded. */
+	bool has_data, has_timestamps;
+	uint32_t echo;         /* TSecr (RFC 7323 §3.2) */
+	uint32_t sacked_bytes; /* from `acknowledged` to the end of the highest SACK block */
+};
+
+/* A segment from the server to its client, with its checksum. */
+void tcp_segment_encode(const struct tcp_segment *segment, uint8_t ret_header[TCP_SEGMENT_BYTES]);
+/* A segment from a client. Its addresses are 0, and its checksum is not verified. Returns false if it
+ * is malformed. */
+bool tcp_segment_decode(const uint8_t *data, size_t bytes, struct tcp_segment *ret_segment);
+
+#endif
