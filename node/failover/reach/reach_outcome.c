@@ -65,6 +65,7 @@ static void judge_probes(struct reach_outcome *outcome, const struct reach_evide
 
 	outcome->service_proven |= seen->service.passed;
 	outcome->own_proven |= seen->own.passed;
+	outcome->is_passing = result.passed != 0 && !seen->is_doubted;
 	outcome->refuted =
 		(outcome->refuted | (evidence->refuted & result.failed)) & ~result.passed;
 	const unsigned failed = reach_outcome_suspicion(outcome, seen) & evidence->elsewhere.passed;

@@ -59,6 +59,7 @@ struct reach_evidence {
 struct reach_outcome {
 	Pxe__ServeFault fault;
 	bool stands_aside;
+	bool is_passing; /* it is probed, and no probe fails */
 	unsigned failed; /* PeerStatus.failed_probes */
 	Pxe__ServeFault probe_fault;
 	unsigned service_proven, own_proven; /* these probes have passed at some time */

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #define FIREWALL_ROUNDS 4u   /* between two tests while all ports are open */
+#define PROBED_ROUNDS   8u   /* the same, while the other nodes' probes pass */
 #define LINK_ROUNDS     4u   /* between two searches for a missing interface, which are slow */
 #define FRAMES_MAX      256u /* read in one round */
 
@@ -187,7 +188,8 @@ static bool test_firewall(struct reach_watch *watch, const struct round *round)
 	struct reach_plan plan = {0};
 	char text[REACH_TEXT_BYTES];
 
-	if (watch->rounds % FIREWALL_ROUNDS != 0 &&
+	if (watch->rounds % (watch->serve.outcome.is_passing ? PROBED_ROUNDS : FIREWALL_ROUNDS) !=
+			0 &&
 		((last | last6) != 0 || !reach_firewall_is_waiting(&watch->firewall)))
 		return false;
 	if (watch->link.is_up && watch->link.has_mac)

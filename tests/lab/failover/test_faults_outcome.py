@@ -209,7 +209,9 @@ def test_firmware_boots_at_its_second_try(clusters, firmware, family, is_far):
                                 "--args", guest6.ARGS)
         number = next(lab.numbers)
         machine = lab.machine(f"vm{number}", f"52:54:00:7b:00:{number % 256:02x}", firmware, families=family, bridge="far" if is_far else "br0")
-        guest6.declare(lab, machine, "guest4" if family == "4" else "ipxe", in_subnet=None if is_far else "lab6")
+        guest6.declare(lab, machine, "guest4" if family == "4" else "ipxe")
+        if family == "6":
+            stack.enter_context(guest6.without_ipv4(lab))
         odd, = lab.holders(lab.service[0 if family == "4" else 3])
         stack.enter_context((router_filter if is_far else switch_filter)(odd, MATCHES["tftp"]))
         stack.callback(machine.stop)
