@@ -53,12 +53,11 @@ def test_a_machine_boots_although_each_download_loses_its_node(healthy, firmware
             lab.limit_rate(machine.tap, "2mbit")
             wait_for(f"the download of {file}", lambda file=file: steps(holder(lab, SERVICE), file), timeout=BOOT_S)
             with moved(lab, "power"):
-                pass
-        speed_up(lab, machine.tap)
+                if file == files[-1]:
+                    speed_up(lab, machine.tap)
         assert machine.wait(BOOT_S)[0]["payload"] == "ok"
     finally:
         machine.stop()
     history = holder(lab, SERVICE).pxectl("boot", "history", machine.name).stdout
-    print(history)
     assert any(step["kind"] == "EVENT_HTTP_DONE" and "taken over at" in step["text"] for step in steps(holder(lab, SERVICE), "vmlinuz")), history
     assert machine.console().count("Start HTTP Boot") <= 1
