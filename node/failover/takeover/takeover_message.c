@@ -125,7 +125,6 @@ struct event takeover_message_event(const Pxe__Continuation *message)
 		return event;
 	event.kind = PXE__EVENT_KIND__EVENT_HTTP_START;
 	event.ip = msg_ip_get(message->client_ip);
-	event.bytes = message->end - message->first;
 	event.stage = from->stage;
 	event.mac_bytes = (uint8_t)from->mac.len;
 	if (from->mac.len > 0)

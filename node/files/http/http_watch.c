@@ -87,6 +87,7 @@ void http_watch_adopted(struct http_conn *conn, const struct event *event, uint6
 	if (conn->server->on_event == NULL || event->kind == PXE__EVENT_KIND__EVENT_NONE)
 		return;
 	request->event = *event;
+	request->event.bytes = request->body_bytes; /* the rest, to match the time that it takes */
 	snprintf(request->event.text, sizeof request->event.text,
 		"%.200s (taken over at byte %llu)", event->text, (unsigned long long)position);
 	request->watch = HTTP_WATCH_BEGUN;
