@@ -87,7 +87,7 @@ def measure_throughput(lab: Lab, rounds: int) -> None:
             row = json.loads(machine.run(lab.bin / "tests/storm/pxe_getters", "--server", SERVICE, "--port", 80, "--path", f"/sizes/{size}",
                                          "--clients", 16, "--seconds", 3).stdout)
             rates[setting].append(row["bytes"] / row["seconds"] / 1e6)
-        on, off = map(statistics.median, rates.values())
+        on, off = statistics.median(rates["yes"]), statistics.median(rates["no"])
         print(f"{size >> 10:6} KiB: {on:.0f} MB/s with takeover, {off:.0f} without ({on / off - 1:+.1%})", flush=True)
 
 
