@@ -46,7 +46,7 @@ void daemon_admission_tick(struct daemon *daemon)
 	struct admission_cluster cluster = {.fixed_slots = 0};
 	struct replica_view view;
 
-	if (daemon->content == NULL || model_settings(model) == NULL)
+	if (daemon->content == NULL || daemon->transport == NULL || model_settings(model) == NULL)
 		return;
 	struct admission *admission = content_source_admission(daemon->content);
 
@@ -55,6 +55,10 @@ void daemon_admission_tick(struct daemon *daemon)
 	for (unsigned i = 0; i < view.member_count; i++) {
 		const struct replica_member_view *member = &view.member[i];
 
+		cluster.retransmitted +=
+			transport_get_link(daemon->transport, member->id).retransmitted;
+		if (view.is_leader && member->live && member->lag_ms >= REPLICA_CHECK_MS / 2)
+			cluster.has_lagging_follower = true;
 		/* A node of an earlier release reports no backlog, and would attract every machine. */
 		if (member->id != view.self && member->status.level_max >= STATE_LEVEL_QUEUES)
 			cluster.peers[i] = (struct admission_peer){member->id,

@@ -26,7 +26,7 @@ static void links_measure_loss(struct replica *r, struct replica_member *member)
 	bool is_live = member->heard && r->now_ms - member->heard_ms < REPLICA_DEAD_MS;
 	bool is_busy =
 		r->status.capacity_bytes_per_s != 0 || member->status.capacity_bytes_per_s != 0;
-	double scale = link->is_lossy ? 0.5 : is_busy ? LINKS_BUSY_SCALE : 1;
+	double scale = (link->is_lossy ? 0.5 : 1) * (is_busy ? LINKS_BUSY_SCALE : 1);
 
 	link->sent *= LINKS_DECAY;
 	link->retransmitted *= LINKS_DECAY;

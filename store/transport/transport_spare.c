@@ -8,6 +8,7 @@
  */
 #include "store/transport/transport_internal.h"
 
+#define KIND_APPEND   3 /* RaftMessage.kind */
 #define CALM_CHECK_MS 100
 #define CHECK_MS      10
 #define KEEP_MS       60000 /* after the last retransmission */
@@ -44,6 +45,14 @@ static void check(struct transport_peer *peer, uint64_t now_ms)
 			peer->transport, peer->id, peer->address, peer->public_key);
 }
 
+/* The empty prefix matches every log. At its own position, the copy would overtake earlier entries and be
+ * rejected, and the leader would send them again. */
+static void make_heartbeat(Pxe__RaftMessage *append)
+{
+	append->n_entries = 0;
+	append->index = append->log_term = 0;
+}
+
 bool transport_spare_copy(
 	struct transport_peer *peer, const Pxe__Envelope *envelope, struct transport_copy *ret_copy)
 {
@@ -64,7 +73,8 @@ bool transport_spare_copy(
 	ret_copy->envelope = *envelope;
 	if (!is_status) {
 		ret_copy->raft = *envelope->raft;
-		ret_copy->raft.n_entries = 0;
+		if (ret_copy->raft.kind == KIND_APPEND)
+			make_heartbeat(&ret_copy->raft);
 		ret_copy->envelope.raft = &ret_copy->raft;
 	}
 	return true;

@@ -2,6 +2,7 @@
 
 #include "node/files/admission/admission_impl.h"
 #include "node/files/admission/admission_limit.h"
+#include "node/files/admission/admission_pace.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 
@@ -16,12 +17,15 @@
 #define PAUSE_MAX_S    20u
 #define NEWS_MS        120000
 #define STARVED_MS     10000
+#define SUFFERS_MS     3000
 
 struct admission {
 	pthread_mutex_t lock;
 	struct admission_slots slots;
 	struct admission_queue queue;
 	struct admission_limit limit;
+	struct admission_pace pace;
+	uint64_t suffers_until_ms; /* replication has lost packets recently */
 	struct admission_cluster cluster;
 	/* What was sent to each peer so recently that its backlog may not include it. */
 	uint64_t moved_bytes[ADMISSION_PEERS_MAX];
@@ -303,6 +307,14 @@ void admission_flow_close(struct admission *admission, struct admission_flow *fl
 
 /* ---- the node */
 
+static enum admission_replication replication_of(const struct admission *admission)
+{
+	if (admission->tick_ms >= admission->suffers_until_ms)
+		return ADMISSION_REPLICATION_SOUND;
+	return admission->cluster.has_lagging_follower ? ADMISSION_REPLICATION_LAGS
+						       : ADMISSION_REPLICATION_LOSES;
+}
+
 void admission_tick(
 	struct admission *admission, const struct admission_cluster *cluster, uint64_t now_ms)
 {
@@ -311,6 +323,8 @@ void admission_tick(
 		.elapsed_ms = admission->tick_ms != 0 ? now_ms - admission->tick_ms : 0};
 
 	admission->tick_ms = now_ms;
+	if (cluster->retransmitted > admission->cluster.retransmitted)
+		admission->suffers_until_ms = now_ms + SUFFERS_MS;
 	admission->cluster = *cluster;
 	for (size_t i = 0; i < ADMISSION_PEERS_MAX; i++)
 		admission->moved_bytes[i] /= 2;
@@ -321,6 +335,9 @@ void admission_tick(
 	sample.used = count_used(admission);
 	sample.pressing = admission->slots.admitted + admission->slots.unasked;
 	sample.has_waiting = admission->queue.count > 0;
+	admission_slots_pace(&admission->slots,
+		admission_pace_step(&admission->pace, &sample, replication_of(admission)));
+	sample.is_paced = admission->slots.pace_bytes_per_s != 0;
 	if (cluster->fixed_slots != 0) /* only the capacity is measured then */
 		admission->limit.slots = cluster->fixed_slots;
 	admission_limit_step(&admission->limit, &sample);
@@ -337,10 +354,12 @@ struct admission_load admission_get_load(struct admission *admission)
 		.downloads = slots->admitted + slots->unasked + slots->slow,
 		.waiting = (uint32_t)admission->queue.count,
 		.slots = count_slots(admission),
-		.is_saturated = admission->limit.is_saturated ||
+		.is_saturated = admission->limit.is_saturated || slots->pace_bytes_per_s != 0 ||
 				(admission->cluster.fixed_slots != 0 && count_free(admission) == 0),
 		.backlog_bytes = running_bytes(admission) + admission->queue.bytes,
-		.capacity_bytes_per_s = admission->limit.capacity_bytes_per_s,
+		.capacity_bytes_per_s = admission->limit.capacity_bytes_per_s != 0
+						? admission->limit.capacity_bytes_per_s
+						: admission->pace.peak_bytes_per_s,
 		.moved = admission->moved};
 
 	pthread_mutex_unlock(&admission->lock);

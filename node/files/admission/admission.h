@@ -80,7 +80,9 @@ struct admission_peer {
 };
 
 struct admission_cluster {
-	uint32_t fixed_slots; /* Settings.downloads */
+	uint32_t fixed_slots;      /* Settings.downloads */
+	uint64_t retransmitted;    /* segments of replication so far */
+	bool has_lagging_follower; /* only on the leader */
 	struct admission_peer peers[ADMISSION_PEERS_MAX];
 };
 

@@ -120,8 +120,8 @@ void admission_limit_step(struct admission_limit *limit, const struct admission_
 	if ((limit->measured_bytes < MEASURE_BYTES && limit->measured_ms < MEASURE_MAX_MS) ||
 		(limit->is_saturated && limit->measured_ms < MEASURE_STEADY_MS))
 		return;
-	limit->is_congested =
-		100 * limit->retransmitted_bytes > CONGESTED_PERCENT * limit->measured_bytes;
+	limit->is_congested = sample->is_paced || 100 * limit->retransmitted_bytes >
+							  CONGESTED_PERCENT * limit->measured_bytes;
 	evaluate(limit, sample, limit->measured_bytes * 1000 / limit->measured_ms);
 	limit->measured_bytes = limit->retransmitted_bytes = limit->measured_ms = 0;
 }

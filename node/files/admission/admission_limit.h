@@ -32,6 +32,7 @@ struct admission_sample {
 	uint32_t used;     /* slots */
 	uint32_t pressing; /* downloads that would go faster if the network let them */
 	bool has_waiting;
+	bool is_paced; /* which hides a congestion */
 };
 
 void admission_limit_init(struct admission_limit *limit);

@@ -140,6 +140,24 @@ static void add_progress(struct admission_slots *slots, struct progress progress
 	slots->retransmitted_bytes += progress.retransmitted_bytes;
 }
 
+static void set_pace(const struct admission_flow *flow, uint64_t bytes_per_s)
+{
+	const uint32_t rate =
+		bytes_per_s != 0 && bytes_per_s < UINT32_MAX ? (uint32_t)bytes_per_s : UINT32_MAX;
+
+	(void)setsockopt(flow->fd, SOL_SOCKET, SO_MAX_PACING_RATE, &rate, sizeof rate);
+}
+
+void admission_slots_pace(struct admission_slots *slots, uint64_t bytes_per_s)
+{
+	if (bytes_per_s == slots->pace_bytes_per_s)
+		return;
+	slots->pace_bytes_per_s = bytes_per_s;
+	for (const struct admission_flow *flow = LIST_FIRST(&slots->flows); flow != NULL;
+		flow = LIST_NEXT(flow, link))
+		set_pace(flow, bytes_per_s);
+}
+
 void admission_slots_begin(struct admission_slots *slots, struct admission_flow **kept, int fd,
 	ipaddr client_ip, uint64_t bytes)
 {
@@ -154,6 +172,8 @@ void admission_slots_begin(struct admission_slots *slots, struct admission_flow 
 		*flow = (struct admission_flow){.fd = fd, .ip = client_ip, .is_listed = true};
 		(void)measure(flow);
 		LIST_INSERT_HEAD(&slots->flows, flow, link);
+		if (slots->pace_bytes_per_s != 0)
+			set_pace(flow, slots->pace_bytes_per_s);
 	}
 	flow->is_sending = true;
 	flow->has_passed_on = false;
@@ -207,6 +227,8 @@ static void follow(struct admission_slots *slots, struct admission_flow *flow, u
 	if (progress.is_drained && !flow->is_sending) {
 		LIST_REMOVE(flow, link);
 		flow->is_listed = false;
+		if (slots->pace_bytes_per_s != 0)
+			set_pace(flow, 0);
 	}
 	account(slots, flow, 1);
 }

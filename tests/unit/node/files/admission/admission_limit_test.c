@@ -1,5 +1,6 @@
 /* The limit against a model of a port, with an endless queue of machines. */
 #include "node/files/admission/admission_limit.h"
+#include "node/files/admission/admission_pace.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -114,12 +115,42 @@ static void a_port_that_passes_nothing_or_is_idle_is_not_saturated(void **state)
 	assert_false(port.limit.is_saturated || port.limit.capacity_bytes_per_s != 0);
 }
 
+/* A hundred downloads on a port of 6 MB/s. Returns the sum of their rates at the end; 0: no limit. */
+static uint64_t pace_crowd(enum admission_replication replication, unsigned faulty_percent)
+{
+	const uint64_t port = 6000000;
+	struct admission_pace pace = {0};
+	uint64_t sum = 0;
+
+	for (unsigned tick = 0; tick < 400; tick++) {
+		const uint64_t sent = sum != 0 ? sum : port * 3 / 2,
+			       passed = sent < port ? sent : port;
+		const struct admission_sample sample = {.bytes = passed / 4,
+			.retransmitted_bytes = (sent - passed + sent * faulty_percent / 100) / 4,
+			.elapsed_ms = TICK_MS,
+			.pressing = 100};
+
+		sum = 100 * admission_pace_step(&pace, &sample, replication);
+	}
+	return sum;
+}
+
+static void a_crowd_is_paced_to_the_port_only_if_replication_suffers(void **state)
+{
+	(void)state;
+	assert_in_range(pace_crowd(ADMISSION_REPLICATION_LOSES, 0), 5700000, 6300000);
+	assert_in_range(pace_crowd(ADMISSION_REPLICATION_LOSES, 5), 3000000, 6000000);
+	assert_in_range(pace_crowd(ADMISSION_REPLICATION_LAGS, 0), 1500000, 4000000);
+	assert_int_equal(pace_crowd(ADMISSION_REPLICATION_SOUND, 0), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(any_port_is_filled_by_few_more_machines_than_it_needs),
 		cmocka_unit_test(the_limit_follows_slower_machines_and_a_faster_port),
 		cmocka_unit_test(loss_elsewhere_does_not_leave_the_port_idle),
+		cmocka_unit_test(a_crowd_is_paced_to_the_port_only_if_replication_suffers),
 		cmocka_unit_test(a_port_that_passes_nothing_or_is_idle_is_not_saturated),
 	};
 
