@@ -90,7 +90,7 @@ void doctor_ruleset(struct doctor *doctor)
 		if (line != 0)
 			finding_add(&doctor->list, FINDING_WARN, "saved firewall",
 				"%s:%zu has a copy of pxed's netdev table. If it is from 0.5.0 or earlier, or its interface appears late at boot, the file may not load, and this host then has no firewall. pxed creates its tables itself, so remove the copy: "
-				"sed -i '/^table netdev " TABLE_PREFIX ".*{$/,/^}/d' '%s'",
+				"sed -i '/^table netdev " TABLE_PREFIX ".*{[^}]*$/,/^}/d' '%s'",
 				files.path[i], line, files.path[i]);
 	}
 	for (size_t i = 0; i < files.count; i++)

@@ -67,7 +67,7 @@ def test_doctor_finds_an_included_copy_and_its_remedy_works(node, saved, tmp_pat
     node.pxectl("cluster", "set", f"service={PREFIX}.5")
     main, part = tmp_path / "main.conf", tmp_path / "saved rules.nft"
     main.write_text(f'# table netdev pxecluster {{\ninclude "nftables.conf"\ninclude "{tmp_path}/*.nft"\n')
-    part.write_text(saved)
+    part.write_text(saved.replace("pxecluster {", "pxecluster { # handle 3"))  # as after nft --handle
     [text] = findings()
     assert text.startswith(f"{part}:")
     run("sh", "-c", text[text.index("sed -i"):])
