@@ -23,8 +23,15 @@ static void raft_fill(Pxe__RaftMessage *out, const struct raft_message *message)
 	out->stamp_ms = message->stamp_ms;
 	out->pre_vote = message->pre_vote;
 	out->force = message->force;
-	out->of_pair = message->of_pair;
 	out->ok = message->ok;
+}
+
+/* The other node of a pair commits this one's removal alone, and so everything after it. If that
+ * message was lost, this node cannot claim to have all committed entries [P1]. */
+static bool raft_may_be_removed(const struct replica *r)
+{
+	const Pxe__Member *self = model_member(r->model, r->config.self);
+	return self == NULL || self->removing;
 }
 
 static void raft_send(struct replica *r, const struct raft_message *message)
@@ -62,6 +69,7 @@ static void raft_send(struct replica *r, const struct raft_message *message)
 		if (message->kind == RAFT_VOTE) {
 			const struct replica_member *member = replica_find_member(r, message->to);
 			out.had = member == NULL ? 0 : member->had;
+			out.of_pair = message->of_pair && !raft_may_be_removed(r);
 		}
 		envelope.body_case = PXE__ENVELOPE__BODY_RAFT;
 		envelope.raft = &out;

@@ -56,11 +56,13 @@ def test_a_machine_with_a_lease_boots_while_all_disks_stall(nodes, family):
             site.workplace.pxectl("cluster", "set", f"service={site.services[0]}")
         add_system(site)
         site.lab.wait_healthy()
-        machine = site.machine()
-        jobs.boot_kernel(site, machine, "system")
+        machines = [site.machine(), *([site.host("system")] if family == "4" else [])]  # the host has a reservation
+        for machine in machines:
+            jobs.boot_kernel(site, machine, "system")
         with stalled_storage(site.lab):
             wait_for("owners of the service addresses", lambda: all(map(site.lab.holders, site.services)))
-            jobs.boot_kernel(site, machine, "system")
+            for machine in machines:
+                jobs.boot_kernel(site, machine, "system")
 
 
 @pytest.mark.vm
@@ -156,7 +158,7 @@ def test_a_push_ends_if_a_node_cannot_fetch_it(files):
         wait_copied(site.lab)
 
 
-def revert(lab, good):
+def revert(lab, good, meanwhile=lambda: None):
     """All other nodes lose the host db1. They start one by one, so that each hears of that before it meets another."""
     others = [node for node in lab.nodes if node is not good]
     for node in others:
@@ -167,6 +169,7 @@ def revert(lab, good):
     good.pxectl("host", "add", "db1", "--mac", "52:54:00:aa:00:01")
     applied = good.own_status()["applied"]
     wait_for("all nodes to report the change", lambda: all(row["applied"] >= applied for row in good.own_status()["nodes"]))
+    meanwhile()
     for node in others:
         node.kill()
         shutil.rmtree(node.dir / "data" / "state.mdb")
@@ -175,6 +178,15 @@ def revert(lab, good):
     for node in others:
         node.start()
         node.wait_logged("disk was rolled back")
+
+
+def recover(lab, good):
+    for node in lab.nodes:
+        node.kill(signal.SIGTERM)
+    good.pxectl("cluster", "recover", "--yes")
+    good.start()
+    good.pxectl("health", "--wait")
+    good.pxectl("host", "set", "db1", "--locked", "yes")
 
 
 def test_the_reverted_node_of_a_pair_catches_up():
@@ -186,6 +198,17 @@ def test_the_reverted_node_of_a_pair_catches_up():
         site.lab.wait_equal()
 
 
+@pytest.mark.release
+def test_a_reverted_node_does_not_elect_its_removed_partner():
+    """The partner still runs, but knows none of the leases since its removal [P1]."""
+    with half_alive.cluster(2) as site:
+        removed, reverted = site.lab.nodes
+        revert(site.lab, removed, lambda: reverted.pxectl("node", "remove", removed.name, "--yes"))
+        done = reverted.pxectl("--node", reverted.name, "--timeout", "8s", "health", "--wait", check=False)
+        assert done.returncode == 1 and f"run on {removed.name}: pxectl cluster recover" in done.stdout
+        recover(site.lab, removed)
+
+
 def test_the_remedy_for_a_reverted_majority_works():
     with half_alive.cluster(3) as site:
         lab, good = site.lab, site.lab.nodes[1]
@@ -193,9 +216,4 @@ def test_the_remedy_for_a_reverted_majority_works():
         remedy = f"cannot recover by itself. Stop pxecluster on all nodes, and run on {good.name}: pxectl cluster recover"
         wait_for("the remedy at each node", lambda: all(remedy in " ".join(health(node)) for node in lab.nodes))
         assert remedy in good.pxectl("--timeout", "3s", "host", "set", "db1", "--locked", "yes", check=False).stderr
-        for node in lab.nodes:
-            node.kill(signal.SIGTERM)
-        good.pxectl("cluster", "recover", "--yes")
-        good.start()
-        good.pxectl("health", "--wait")
-        good.pxectl("host", "set", "db1", "--locked", "yes")
+        recover(lab, good)

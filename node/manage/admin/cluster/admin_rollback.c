@@ -85,7 +85,7 @@ void admin_rollback_advise(
 		strbuf_add(text, ". Only if that is impossible, stop");
 	} else if (view->member_count == 2 && voters.all == 2 && voters.rolled_back == 1) {
 		strbuf_add(text,
-			". A pair recovers from that within a minute, unless a node runs 0.5.0 or earlier. If it does not, stop");
+			". A pair recovers from that within a minute, unless a node was removed or runs 0.5.0 or earlier. If it does not, stop");
 	} else {
 		strbuf_add(text,
 			", so no leader can be elected, and the cluster cannot recover by itself. Stop");
