@@ -1,4 +1,6 @@
 /* boot history, boot log, boot explain, watch. */
+#include "ctl/boot/cmd_boot.h"
+
 #include "ctl/boot/boot_merge.h"
 #include "ctl/boot/machine_word.h"
 #include "ctl/cli/command.h"
@@ -367,6 +369,26 @@ static int cmd_boot_log(struct ctl *ctl, const struct invocation *in)
 	result = query_all(ctl, query_log, &log);
 	if (result == CTL_OK)
 		result = print_log(ctl, word, &log);
+	boot_merge_events_fini(&log.all);
+	return result;
+}
+
+int cmd_boot_print_all(struct ctl *ctl)
+{
+	struct history history = {PXE__BOOT_HISTORY_QUERY__INIT, mem_alloc(sizeof *history.all)};
+	struct log log = {.filter = history.query.filter, .limit = UINT64_MAX};
+
+	pxe__boot_history__init(history.all);
+	history.query.limit = HISTORY_LIMIT_MAX;
+	int result = query_history(ctl, &history);
+
+	if (result == CTL_OK)
+		result = query_log(ctl, &log);
+	if (result == CTL_OK && history.all->n_boots > 0)
+		result = print_history(ctl, history.all, HISTORY_LIMIT_MAX);
+	if (result == CTL_OK && log.all.count > 0)
+		result = print_log(ctl, "", &log);
+	pxe__boot_history__free_unpacked(history.all, NULL);
 	boot_merge_events_fini(&log.all);
 	return result;
 }

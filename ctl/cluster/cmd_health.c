@@ -82,6 +82,8 @@ static int cmd_health(struct ctl *ctl, const struct invocation *in)
 		if (spent_ms >= limit_ms)
 			break;
 	}
+	if (wait && !health.ready && health.reasons.count == 0)
+		finding_add(&health.reasons, FINDING_BAD, "", "an image has no second copy yet");
 	if (result == CTL_OK)
 		print(ctl, &health);
 	/* --wait paces restarts, which a problem of the configuration must not hold up. */
@@ -103,6 +105,7 @@ const struct command health_commands[] = {
 		"printed, one per line. (status always exits with 0.) A cluster is also not "
 		"healthy when machines cannot boot, for example because a kernel is missing. "
 		"--wait prints such reasons, but exits with 0 once the nodes are ready. "
+		"After a join, it also waits for a second copy of each image. "
 		"A limit that is 90 % used causes a warning on standard error.",
 		"  pxectl health\n  pxectl --timeout 5m health --wait", OPTIONS(health_options),
 		cmd_health},

@@ -7,6 +7,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_node.h"
+#include "ctl/cluster/remove_history.h"
 #include "ctl/object/objects.h"
 
 #include "proto/base/clock.h"
@@ -232,16 +233,7 @@ static int wait_gone(struct ctl *ctl, const char *name)
 
 /* ---- the command */
 
-/* Each node records the boots of the whole cluster, but only from its own join on. */
-static bool has_oldest_history(const Pxe__Status *status, const Pxe__NodeStatus *node)
-{
-	for (size_t i = 0; i < status->n_nodes; i++)
-		if (!status->nodes[i]->witness && status->nodes[i]->id < node->id)
-			return false;
-	return !node->witness && status->n_nodes > 1;
-}
-
-static int ask(struct ctl *ctl, const char *name, bool force)
+static int ask(struct ctl *ctl, const char *name, bool force, bool *ret_has_history)
 {
 	uint64_t mclt_ms = force ? ask_mclt_ms(ctl) : 0;
 	const Pxe__NodeStatus *node;
@@ -262,11 +254,7 @@ static int ask(struct ctl *ctl, const char *name, bool force)
 		ctl_caution(ctl,
 			"no other running node has a copy of %s, so it may be lost with %s",
 			node->sole_copy, name);
-	if (!force && has_oldest_history(status, node))
-		ctl_hint(ctl,
-			"boot histories and installer logs from before the other nodes joined are not "
-			"copied; they remain in history/ in the data directory of %s",
-			name);
+	*ret_has_history = !node->witness && status->n_nodes > 1;
 	describe(status, node, force, mclt_ms, question, sizeof question);
 	return (int)ctl_confirm(ctl, question);
 }
@@ -277,13 +265,16 @@ static int cmd_node_remove(struct ctl *ctl, const struct invocation *in)
 	Pxe__Command command = client_command(&removal.base);
 	const char *name = in->args[0];
 	struct client_done done;
+	bool has_history = false;
 	int result;
 
 	removal.name = (char *)(uintptr_t)name; /* only read */
 	removal.force = command_flag(in, "force");
-	result = ask(ctl, name, removal.force);
+	result = ask(ctl, name, removal.force, &has_history);
 	if (result == CTL_OK && !removal.force)
 		result = wait_copied(ctl, name);
+	if (result == CTL_OK && !removal.force && has_history)
+		remove_history_save(ctl, name);
 	if (result == CTL_OK)
 		result = client_change(ctl, &command, &done);
 	if (result == CTL_OK)
@@ -303,7 +294,8 @@ const struct command remove_commands[] = {
 	{"node", "remove", "NAME", 1, 1, "remove a node from the cluster",
 		"The node must be running, because it first releases its fallback addresses. If "
 		"it has the only copy of an image, the command waits for another copy first, and "
-		"changes nothing if that takes longer than --timeout (here 2m by default). The "
+		"changes nothing if that takes longer than --timeout (here 2m by default). It "
+		"saves the node's boot history and installer logs in ~/.local/state/pxectl. The "
 		"command ends when the node has been removed. Leases that it granted remain "
 		"valid. To return, it must join again with a token. Use --force for a node that "
 		"is permanently down: its fallback addresses become free after the maximum "

@@ -5,21 +5,23 @@
 #include <jansson.h>
 #include <string.h>
 
-/* This is the only kind of problem that keeps the nodes from being ready. */
-static bool lacks_copies(const Pxe__Status *status)
+/* NULL if there is no such warning. */
+static const char *sole_copy_warning(const Pxe__Status *status)
 {
-	for (size_t i = 0; i < status->n_problems; i++)
-		if (strcmp(status->problems[i]->kind, "copies") == 0)
-			return true;
-	return false;
+	for (size_t i = 0; i < status->n_warnings && i < status->n_warning_kinds; i++)
+		if (strcmp(status->warning_kinds[i], HEALTH_SOLE_COPY) == 0)
+			return status->warnings[i];
+	return NULL;
 }
 
 bool health_of(const Pxe__Status *status, struct findings *reasons)
 {
+	const bool has_sole_copy = sole_copy_warning(status) != NULL;
+
 	if (strcmp(status->health, "healthy") == 0)
-		return true; /* nodes before 0.3.0 do not set Status.ready */
+		return status->ready || !has_sole_copy; /* nodes before 0.3.0 do not set `ready` */
 	finding_list(status, FOR_HEALTH, NULL, reasons);
-	if (reasons->count == 0 && !status->ready && !lacks_copies(status)) {
+	if (reasons->count == 0 && !status->ready && !(has_sole_copy && status->n_problems > 0)) {
 		/* The cause is among the node's warnings, which include the problems. */
 		for (size_t i = 0; i < status->n_warnings; i++)
 			finding_add(reasons, FINDING_BAD, "", "%s", status->warnings[i]);
@@ -35,6 +37,10 @@ bool health_of(const Pxe__Status *status, struct findings *reasons)
 
 void health_warnings(const Pxe__Status *status, struct findings *warnings)
 {
+	const char *sole_copy = sole_copy_warning(status);
+
+	if (sole_copy != NULL)
+		finding_add(warnings, FINDING_WARN, "images", "%s", sole_copy);
 	for (size_t i = 0; i < status->n_limits && !finding_is_out(status); i++)
 		if (status->limits[i]->warning[0] != '\0')
 			finding_add(

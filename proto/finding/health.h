@@ -4,10 +4,13 @@
 
 #include "proto/finding/finding.h"
 
+/* The kind of the only warning with which a healthy cluster may not be ready yet. */
+#define HEALTH_SOLE_COPY "sole_copy"
+
 /* Appends the reasons behind Status.health; none if it is "healthy". Returns whether the cluster is
- * ready: the nodes are up and agree, although there may be problems. */
+ * ready: the nodes are up, agree and await no second copy, although there may be problems. */
 bool health_of(const Pxe__Status *status, struct findings *reasons);
-/* Appends the limits that are nearly or fully used, but do not make the cluster unhealthy. */
+/* Appends what does not make the cluster unhealthy: a sole copy, and limits that are nearly used up. */
 void health_warnings(const Pxe__Status *status, struct findings *warnings);
 /* The output of `pxectl health -o json` and of the HTTP API; the caller frees it. */
 char *health_json(bool is_ready, const struct findings *reasons, const struct findings *warnings,

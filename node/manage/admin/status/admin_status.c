@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/finding/health.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/msg_settings.h"
 #include "store/leader/duty_place.h"
@@ -116,9 +117,22 @@ static void report_copy_faults(struct status *status)
 	}
 }
 
-/* Returns true if a published image is on only one of several nodes, as after a join. A push does not
- * cause that, because publishing requires a majority. */
-static bool report_sole_images(struct status *status)
+static bool is_copy_expected(const struct model *model, const Pxe__ImageVersion *version)
+{
+	const Pxe__Member *members[MODEL_MEMBERS_MAX];
+	const size_t count = model_members(model, members, MODEL_MEMBERS_MAX);
+
+	for (size_t i = 0; i < count; i++)
+		if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL && !members[i]->removing &&
+			!admin_is_listed(version->holders, version->n_holders, members[i]->id) &&
+			!admin_is_listed(version->no_room, version->n_no_room, members[i]->id))
+			return true;
+	return false;
+}
+
+/* After a join, a published image may be on only one of several nodes. Returns true if waiting helps:
+ * a node without space for it must not stall an upgrade. */
+static bool warn_of_sole_images(struct status *status)
 {
 	const struct model *model = admin_model(status->admin);
 	const struct model_keepers all = model_all_keepers(model);
@@ -129,10 +143,10 @@ static bool report_sole_images(struct status *status)
 		if (version == NULL || !version->published ||
 			!model_has_other_store(model, all.id[i]))
 			continue;
-		admin_status_problem(status, "copies",
+		admin_status_advise(status, HEALTH_SOLE_COPY,
 			"only %s has image %s. Keep that node running until another one has copied it",
 			model_member(model, all.id[i])->name, version->image);
-		return true;
+		return is_copy_expected(model, version);
 	}
 	return false;
 }
@@ -446,7 +460,7 @@ static void fill_head(struct status *status)
 static char healthy[] = "healthy", degraded[] = "degraded";
 
 /* The health of the nodes, without regard to Status.problems. */
-static char *health_of(const struct status *status)
+static char *health_of_nodes(const struct status *status)
 {
 	static char none[] = "no quorum", removed[] = "removed";
 
@@ -494,7 +508,7 @@ static void fill(struct status *status)
 	admin_service_fill(model, &status->view, status->message.cluster_ms, &status->service);
 	status->message.service = status->service.list;
 	status->message.n_service = status->service.count;
-	status->message.health = health_of(status);
+	status->message.health = health_of_nodes(status);
 	add_level(status);
 	add_foreign(status);
 	admin_readers_fill(status->admin, &status->message);
@@ -507,14 +521,14 @@ static void fill(struct status *status)
 	admin_status_warn_of_upgrade(status);
 	warn_of_lost_images(status);
 	report_copy_faults(status);
-	const bool lacks_copies = report_sole_images(status);
+	const bool awaits_copy = warn_of_sole_images(status);
 	admin_status_find_problems(status);
 	admin_status_warn_of_https(status, model_settings(model));
 	admin_status_add_findings(status);
 	warn_of_images(status);
 	admin_status_warn_of_nodes(status);
 	admin_status_note_omitted(status);
-	status->message.ready = status->message.health == healthy && !lacks_copies;
+	status->message.ready = status->message.health == healthy && !awaits_copy;
 	if (status->message.health == healthy && status->message.n_problems > 0)
 		status->message.health = degraded;
 }
