@@ -299,7 +299,7 @@ static void draw_rollout(struct sim *sim)
 		options->time_limit_s = sim_between(sim, 5, 12);
 	options->again = has_phases(sim) && sim_chance(sim, 500);
 	if (sim->options.is_parallel) {
-		options->parallel = options->batch;
+		options->parallel = options->batch == 3 ? 3 : 2;
 		options->batch = 0;
 	} else if (has_phases(sim) && rollout_switches_power(options) && sim_chance(sim, 300)) {
 		options->together = true;

@@ -194,6 +194,11 @@ void sim_rollout_check_table(struct sim *sim, const struct model *model,
 			table->options->max_failures == 0 ||
 			failures < table->options->max_failures,
 		"is in a rollout that runs beyond its failure limit");
+	require(&row,
+		table->options->together ||
+			counts[ROLLOUT_HOST(ARMED)] + counts[ROLLOUT_HOST(RUNNING)] <=
+				rollout_batch(table->options),
+		"is in a rollout that has too many active hosts");
 	require(&row, positions == (1u << rollout->total) - 1,
 		"is in a table that does not list each host once");
 	require(&row, table->total == rollout->total && has_counts(table, counts, retryable),

@@ -338,6 +338,25 @@ void sim_fleet_setup(struct sim *sim, unsigned variety_permille)
 
 /* ---- during the faults */
 
+/* Without a UUID, only the cards that an installer lists show that it runs in a locked machine. */
+static bool move_into_locked(struct fleet *fleet, unsigned from)
+{
+	const struct ledger_machine *machines = fleet->ledger.machines;
+
+	for (unsigned to = 0; !machines[from].is_unseen && to < spare_of(fleet); to++) {
+		const unsigned card = machines[to].cards[1];
+
+		if (to == from || machines[to].uuid != LEDGER_PLACEHOLDER ||
+			machines[to].port_count < 2 || machines[to].has_exchanged_part ||
+			!ledger_site_is_locked(fleet_operator_site(fleet->op), to))
+			continue;
+		take_card(fleet, to, 1, machines[from].cards[0]);
+		take_card(fleet, from, 0, card);
+		return true;
+	}
+	return false;
+}
+
 /* A card matters most when it moves while its host is armed. */
 void sim_fleet_act(struct sim *sim)
 {
@@ -348,8 +367,12 @@ void sim_fleet_act(struct sim *sim)
 		return;
 	const struct ledger_arming *newest =
 		ledger->arming_count > 0 ? &ledger->armings[ledger->arming_count - 1] : NULL;
-	if (newest != NULL && sim->now_us - newest->time.until_us < 300 * SIM_MS &&
-		varies(fleet, 150))
+	const bool is_recent = newest != NULL && sim->now_us - newest->time.until_us < 300 * SIM_MS;
+
+	if (is_recent && sim->options.has_plans && newest->profile == LEDGER_PERMIT &&
+		newest->time.from_us != LEDGER_NEVER && move_into_locked(fleet, newest->machine))
+		return;
+	if (is_recent && varies(fleet, 150))
 		exchange_parts(fleet, newest->machine);
 	else
 		fleet_operator_draw(fleet->op);

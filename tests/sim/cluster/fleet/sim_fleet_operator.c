@@ -358,7 +358,11 @@ void fleet_operator_add(struct fleet_operator *op, unsigned machine)
 	host->id = ++op->ids;
 	if (host->name == 0 || sim_chance(fleet->sim, 300))
 		host->name = ++op->names;
-	host->is_locked = sim_chance(fleet->sim, fleet->variety_permille * 2 / 5);
+	host->is_locked = sim_chance(
+		fleet->sim, fleet->sim->options.has_plans &&
+					    op->ledger->machines[machine].uuid == LEDGER_PLACEHOLDER
+				    ? 600
+				    : fleet->variety_permille * 2 / 5);
 	host->usual = draw_usual(fleet);
 	host->disk = fleet->sim->options.has_plans ? sim_random(fleet->sim, 3) : 0;
 	declare(op, machine);
@@ -525,9 +529,26 @@ static const struct habit habits[] = {
 	{fleet_rollout_start, LEDGER_REPORT, {fleet_rollout_steer, cancel}},
 };
 
+/* A failed host is locked while the operator looks at it, and unlocked before the retry. */
+static void lock_failed_or_tend(struct fleet_operator *op, unsigned machine)
+{
+	const struct rollout *newest =
+		&op->rollouts[op->rollout_count > 0 ? op->rollout_count - 1 : 0];
+
+	for (unsigned i = 0; i < LEDGER_MACHINES; i++) {
+		if (fleet_rollout_has_failed(op, newest, i) &&
+			(ledger_site_is_locked(op->site, i) || (newest->taken_out >> i & 1) == 0)) {
+			toggle_lock(op, i);
+			return;
+		}
+	}
+	fleet_rollout_tend(op, machine);
+}
+
 static const struct habit plan_habits[] = {
 	{fleet_rollout_tend, LEDGER_PERMIT, {fleet_rollout_steer, set_disk}},
-	{fleet_rollout_tend, LEDGER_PERMIT, {toggle_lock, fleet_rollout_steer}},
+	{lock_failed_or_tend, LEDGER_PERMIT, {set_disk, fleet_operator_inspect}},
+	{lock_failed_or_tend, LEDGER_REPORT, {set_disk, toggle_lock}},
 	{fleet_rollout_tend, LEDGER_REPORT, {set_disk, fleet_operator_inspect}},
 	{arm, LEDGER_PERMIT, {set_disk, arm_again}},
 	{arm, LEDGER_PERMIT, {apply_serial, apply_earlier_file}},

@@ -64,6 +64,8 @@ void fleet_order_send(struct fleet_operator *op, Pxe__Command *command);
 
 /* ---- sim_fleet_rollout.c */
 action fleet_rollout_start, fleet_rollout_steer, fleet_rollout_tend;
+bool fleet_rollout_has_failed(
+	const struct fleet_operator *op, const struct rollout *rollout, unsigned machine);
 /* The order has succeeded. `model` is that of the node that has answered. */
 void fleet_rollout_on_answer(struct fleet_operator *op, const struct model *model);
 void fleet_rollout_on_arming(struct fleet_operator *op, const struct model *model);

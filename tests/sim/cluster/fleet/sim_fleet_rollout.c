@@ -30,17 +30,6 @@ void fleet_rollout_on_answer(struct fleet_operator *op, const struct model *mode
 		on_rollout_cancelled(op, rollout);
 }
 
-/* A failure stops a rollout by itself. */
-void fleet_rollout_show(
-	struct fleet_operator *op, const struct model *model, const struct rollout *rollout)
-{
-	const Pxe__Rollout *shown = model_rollout(model, rollout->number);
-
-	if (shown != NULL && shown->state == ROLLOUT_STATE(PAUSED) &&
-		(shown->stop == ROLLOUT_STOP(CANARY) || shown->stop == ROLLOUT_STOP(FAILURES)))
-		ledger_stop_rollout(op->ledger, rollout->request.rollout, now_us(op));
-}
-
 /* As `rollout show`; NULL: it does not list the machine's host. */
 static const Pxe__RolloutHost *show_host(const struct fleet_operator *op, const struct model *model,
 	const struct rollout *rollout, unsigned machine)
@@ -51,6 +40,28 @@ static const Pxe__RolloutHost *show_host(const struct fleet_operator *op, const 
 
 	return rollout->hosts[machine] == op->site->hosts[machine].id ? model_rollout_next(&hosts)
 								      : NULL;
+}
+
+/* A failure stops a rollout by itself. */
+void fleet_rollout_show(
+	struct fleet_operator *op, const struct model *model, const struct rollout *rollout)
+{
+	const Pxe__Rollout *shown = model_rollout(model, rollout->number);
+
+	if (shown != NULL && shown->state == ROLLOUT_STATE(PAUSED) &&
+		(shown->stop == ROLLOUT_STOP(CANARY) || shown->stop == ROLLOUT_STOP(FAILURES)))
+		ledger_stop_rollout(op->ledger, rollout->request.rollout, now_us(op));
+	for (unsigned i = 0; shown != NULL && rollout_may_continue(shown) && i < LEDGER_MACHINES;
+		i++) {
+		const Pxe__RolloutHost *host =
+			rollout->hosts[i] != 0 && (rollout->taken_out >> i & 1) != 0
+				? show_host(op, model, rollout, i)
+				: NULL;
+
+		if (host != NULL && host->state == ROLLOUT_HOST(FAILED) && !host->is_final)
+			sim_rule_violate(op->fleet->sim, SIM_RULE_OPEN_TO_RETRY, i,
+				"was cancelled or locked, but a retry of its rollout would arm it");
+	}
 }
 
 /* A second rollout might take the host in the same millisecond, so this is judged while there is one. */
@@ -74,6 +85,15 @@ void fleet_rollout_on_arming(struct fleet_operator *op, const struct model *mode
 static const struct model *leader_model(const struct fleet_operator *op)
 {
 	return replica_model(sim_node_leader(op->fleet->sim)->replica);
+}
+
+bool fleet_rollout_has_failed(
+	const struct fleet_operator *op, const struct rollout *rollout, unsigned machine)
+{
+	const Pxe__RolloutHost *shown = show_host(op, leader_model(op), rollout, machine);
+
+	return op->site->hosts[machine].id != 0 && shown != NULL &&
+	       shown->state == ROLLOUT_HOST(FAILED);
 }
 
 /* As a dry run: the disk of the inventory that the variables select. Without a name, it is not known. */
@@ -212,7 +232,8 @@ static void change_rollout(struct fleet_operator *op, unsigned machine, struct r
 	change.number = rollout->number;
 	change.action = wanted;
 	if (change.action == ROLLOUT_ACTION(RESUME)) {
-		change.retry_failed = sim_chance(op->fleet->sim, 500);
+		change.retry_failed =
+			sim_chance(op->fleet->sim, op->fleet->sim->options.has_plans ? 850 : 500);
 		arm_rollout(op, rollout);
 	}
 	if (change.retry_failed && op->fleet->sim->options.has_plans)
@@ -249,6 +270,6 @@ void fleet_rollout_tend(struct fleet_operator *op, unsigned machine)
 
 	if (shown == NULL || !rollout_may_continue(shown))
 		fleet_rollout_start(op, machine);
-	else if (shown->state != ROLLOUT_STATE(RUNNING) && sim_chance(op->fleet->sim, 400))
+	else if (shown->state != ROLLOUT_STATE(RUNNING) || shown->retryable > 0)
 		change_rollout(op, machine, newest, ROLLOUT_ACTION(RESUME));
 }

@@ -457,6 +457,19 @@ static enum sim_rule judge_usual(
 	return rule;
 }
 
+/* The built-in menu offers every profile. */
+static bool may_have_menu(const struct ledger *ledger, const struct ledger_start *start)
+{
+	const struct ledger_site *site = NULL;
+
+	while ((site = next_site(ledger, site, start->permit)) != NULL)
+		for (unsigned i = 0; i < LEDGER_MACHINES; i++)
+			if (site->hosts[i].usual == LEDGER_MENU &&
+				selects(site, &site->hosts[i], &start->evidence))
+				return true;
+	return false;
+}
+
 enum sim_rule ledger_site_judge_unarmed(
 	const struct ledger *ledger, const struct ledger_start *start)
 {
@@ -466,8 +479,8 @@ enum sim_rule ledger_site_judge_unarmed(
 	const enum sim_rule rule = is_usual ? judge_usual(ledger, start, time_of_identity(start))
 					    : judge_unknown(ledger, start);
 
-	/* The machine must still have this profile when it gets its permit. */
-	if (rule != SIM_RULE_NONE || start->permit.until_us == 0)
+	/* The machine must still be offered this profile when it gets its permit. */
+	if (rule != SIM_RULE_NONE || start->permit.until_us == 0 || may_have_menu(ledger, start))
 		return rule;
 	return is_usual ? judge_usual(ledger, start, start->permit)
 			: judge_unknown_permit(ledger, start);

@@ -28,6 +28,7 @@ static const char *const names[SIM_RULES] = {
 	[SIM_RULE_OTHER_DISK] = "state/other-disk",
 	[SIM_RULE_UNRECORDED_DISK] = "state/unrecorded-disk",
 	[SIM_RULE_DROPPED] = "state/dropped",
+	[SIM_RULE_OPEN_TO_RETRY] = "state/open-to-retry",
 	[SIM_RULE_AFTER_CANCEL] = "state/after-cancel",
 	[SIM_RULE_AFTER_NOT_ARMED] = "state/after-not-armed",
 	[SIM_RULE_AFTER_LOCK] = "state/after-lock",
