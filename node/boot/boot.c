@@ -138,7 +138,8 @@ static void decide_loader(const struct boot_source *source, const struct boot_ch
 		snprintf(decision->tree, sizeof decision->tree, "%s", choice->image);
 		if (boot_tree_keeps_names(source, client, choice))
 			name = strchr(name, '/') + 1;
-	} else if (!loader->remote && boot_tree_hides(source, client, name)) {
+	} else if (!loader->remote &&
+		   (boot_choice_wraps_ipxe_file(choice) || boot_tree_hides(source, client, name))) {
 		/* A name with a version is never looked up in a tree. */
 		snprintf(image, sizeof image, "%.*s", (int)strcspn(name, "/"), name);
 		boot_image_refer(source, image, version, sizeof version);

@@ -2,12 +2,29 @@
 #include "node/files/content/content_impl.h"
 
 #include "node/boot/boot_tree.h"
+#include "proto/rule/profile/nbp.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+
+/* Another DHCP server or an embedded script may lead past the script that claims the boot [P10]. The
+ * file for iPXE also follows that script, so it begins only the first try. */
+static bool bypasses_script(
+	const struct content_boot *boot, const struct content_path *path, bool is_armed)
+{
+	const Pxe__Profile *profile = boot->choice.profile;
+
+	if (!boot_choice_wraps_ipxe_file(&boot->choice) ||
+		!content_boot_is_image(boot, path->image))
+		return false;
+	for (size_t i = 0; i < profile->n_loaders; i++)
+		if (strcmp(profile->loaders[i]->path, path->file) == 0)
+			return is_armed || strcmp(nbp_find(profile, NBP_IPXE), path->file) != 0;
+	return false;
+}
 
 /* Does a boot that needs a claim begin with this file, because nothing that follows would claim it? */
 static bool begins_boot(const struct content_request *request, const struct content_path *path,
@@ -23,6 +40,8 @@ static bool begins_boot(const struct content_request *request, const struct cont
 		return is_armed || (dhcp4_arch_is_http(boot->client.arch) &&
 					   (!choice->is_once || choice->once->boot[0] == '\0'));
 	}
+	if (stage != PXE__BOOT_STAGE__STAGE_LOADER && bypasses_script(boot, path, is_armed))
+		return true;
 	/* Secure Boot may still refuse a shim or its GRUB, and the boot must stay armed then. */
 	if (content_boot_has_chain(boot))
 		return false;

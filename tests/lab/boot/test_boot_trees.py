@@ -246,3 +246,18 @@ def test_a_site_with_its_own_ipxe_boots_once(node, client, file, chained):
     assert tftp(client, node, "autoexec.ipxe") is None, "the site's script would run without a record"
     assert chained in http(client, node, start(client, "ipxe-x64").split("/", 3)[3].split("&")[0])
     assert node.json("boot", "show", client.name)["tries"] == 1
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("file", ["ipxe/undionly.kpxe", "menu.ipxe"])
+def test_the_ipxe_of_a_site_does_not_start_a_one_time_boot_without_a_try(lab, node, client, file):
+    """The image has a file with the name of the cluster's iPXE, and is not the machine's usual tree."""
+    push(lab, "own-ipxe", ["ipxe/undionly.kpxe", "menu.ipxe"])
+    node.pxectl("profile", "add", client.name, "--image", "own-ipxe", "--loader", "bios=ipxe/undionly.kpxe", "--loader", "ipxe=menu.ipxe")
+    declare(node, client, "local")
+    node.pxectl("boot", "once", client.name, client.name)
+    loader = start(client)
+    assert tftp(client, node, loader) == "ipxe:undionly.kpxe"
+    assert node.json("boot", "show", client.name)["tries"] == 0
+    assert tftp(client, node, file) == f"own-ipxe:{file}"
+    assert node.json("boot", "show", client.name)["tries"] == 1
