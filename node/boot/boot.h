@@ -94,6 +94,8 @@ struct model;
 /* A source over the loop's model. */
 void boot_source_of_model(const struct model *model, struct boot_source *ret_source);
 
+/* What the client has sent, apart from its user class. The result borrows from the client. */
+Pxe__ClientInfo boot_client_info(const struct boot_client *client);
 /* What the levels of the configuration give a client, as far as it can be told of struct
  * boot_client. */
 void boot_levels_of_model(const struct model *model, const struct boot_client *client,

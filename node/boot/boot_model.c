@@ -129,31 +129,41 @@ static bool model_source_is_ip6_only(void *ctx)
 	return count > 0;
 }
 
+/* The result is only read, but the fields of a message are not const. */
+static ProtobufCBinaryData borrow(const void *data, size_t bytes)
+{
+	return (ProtobufCBinaryData){bytes, (uint8_t *)(uintptr_t)data};
+}
+
+Pxe__ClientInfo boot_client_info(const struct boot_client *client)
+{
+	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
+
+	if (client->host != NULL)
+		who.host = (char *)(uintptr_t)client->host;
+	who.mac = borrow(client->mac, client->mac_bytes);
+	if (client->has_uuid)
+		who.uuid = borrow(client->uuid, sizeof client->uuid);
+	who.client_id = client->client_id;
+	who.circuit_id = client->circuit_id;
+	who.has_arch = client->arch != UINT16_MAX;
+	who.arch = who.has_arch ? client->arch : 0;
+	who.vendor_class = borrow(client->vendor_class, strlen(client->vendor_class));
+	return who;
+}
+
 void boot_levels_of_model(const struct model *model, const struct boot_client *client,
 	struct model_levels *ret_levels)
 {
 	ipaddr ip = client->subnet_ip != 0 ? client->subnet_ip : client->ip;
-	Pxe__ClientInfo who = PXE__CLIENT_INFO__INIT;
-	/* Only read, but the message's fields are not const. */
-	struct boot_client copy = *client;
-	ProtobufCBinaryData user_class = {strlen(copy.user_class), (uint8_t *)copy.user_class};
+	Pxe__ClientInfo who = boot_client_info(client);
+	ProtobufCBinaryData user_class = borrow(client->user_class, strlen(client->user_class));
 	const struct resolve_query query = {.subnet = ip != 0 ? model_subnet_of(model, ip) : NULL,
 		.ip = client->ip,
 		.sent = &who,
 		.machine = client->machine,
 		.is6 = ip_is6(ip)};
 
-	if (client->host != NULL)
-		who.host = (char *)(uintptr_t)client->host;
-	who.mac = (ProtobufCBinaryData){copy.mac_bytes, copy.mac};
-	if (copy.has_uuid)
-		who.uuid = (ProtobufCBinaryData){sizeof copy.uuid, copy.uuid};
-	who.client_id = copy.client_id;
-	who.circuit_id = copy.circuit_id;
-	who.has_arch = client->arch != UINT16_MAX;
-	who.arch = who.has_arch ? client->arch : 0;
-	who.vendor_class =
-		(ProtobufCBinaryData){strlen(copy.vendor_class), (uint8_t *)copy.vendor_class};
 	who.user_class = &user_class;
 	who.n_user_class = user_class.len > 0;
 	(void)model_resolve(model, &query, ret_levels);

@@ -52,11 +52,8 @@ static ipaddr reserved_beside(
 	const struct model *model, const struct boot_client *who, ipaddr beside)
 {
 	const Pxe__Subnet *subnet = model_subnet_of(model, beside);
-	Pxe__ClientInfo client = PXE__CLIENT_INFO__INIT;
+	const Pxe__ClientInfo client = boot_client_info(who);
 
-	client.mac = (ProtobufCBinaryData){who->mac_bytes, (uint8_t *)(uintptr_t)who->mac};
-	client.client_id = who->client_id;
-	client.circuit_id = who->circuit_id;
 	return subnet == NULL ? 0 : model_reserved_ip(model, subnet, &client);
 }
 
@@ -84,7 +81,7 @@ static const char *place_in_ip6(
 {
 	const Pxe__Subnet *subnet = model_link_subnet6(model,
 		beside != 0 ? model_subnet_of(model, beside) : likely_subnet6(model, self, who));
-	Pxe__ClientInfo client = PXE__CLIENT_INFO__INIT;
+	Pxe__ClientInfo client = boot_client_info(who);
 	uint8_t identity[1 + sizeof who->mac] = {HTYPE_ETHERNET};
 
 	if (subnet == NULL) {
@@ -101,12 +98,6 @@ static const char *place_in_ip6(
 	}
 	memcpy(identity + 1, who->mac, who->mac_bytes);
 	client.client = (ProtobufCBinaryData){1u + who->mac_bytes, identity};
-	client.mac = (ProtobufCBinaryData){who->mac_bytes, who->mac};
-	client.uuid = (ProtobufCBinaryData){who->has_uuid ? sizeof who->uuid : 0, who->uuid};
-	client.client_id = who->client_id;
-	client.circuit_id = who->circuit_id;
-	client.has_arch = true;
-	client.arch = who->arch;
 	who->ip = model_address_without_offer(model, subnet, &client, who->now_ms);
 	who->subnet_ip = who->ip != 0 ? who->ip : msg_ip_get(subnet->network_ip);
 	return NULL;
