@@ -1,8 +1,10 @@
 #include "store/model/lookup/lookup_usual.h"
 
 #include "proto/base/text.h"
+#include "proto/rule/machine/match.h"
 #include "proto/rule/machine/match_facts.h"
 #include "proto/rule/profile/menu.h"
+#include "proto/rule/profile/nbp.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
@@ -53,18 +55,31 @@ static const char *usual_of(const struct model *model, const Pxe__Host *host,
 	return levels.ignore ? "none" : name != NULL ? name : "";
 }
 
-/* DHCP names the profile of a group that only it can match. */
-static bool may_come_from_dhcp(const struct model *model, const char *wanted)
+/* Does a group that only DHCP can match offer the profile? The rest of its match must hold. */
+static bool may_come_from_dhcp(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData mac, ProtobufCBinaryData ip, const char *wanted)
 {
 	const Pxe__Group *group;
 
-	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
-		for (size_t k = 0; !match_facts_are_stored(group->match) && k <= group->n_profiles;
-			k++)
+	if (host != NULL && (host->profile[0] != '\0' || host->ignore))
+		return false;
+	const struct resolved card = model_resolve_request(model, host, mac, ip, NULL);
+
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++) {
+		if (match_facts_are_stored(group->match))
+			continue;
+		Pxe__Match rest = *group->match;
+
+		rest.n_user_class = rest.n_client_id = 0;
+		if (!match_holds(&rest, card.subnet != NULL ? card.subnet->name : NULL, &card.who,
+			    card.machine, host != NULL))
+			continue;
+		for (size_t k = 0; k <= group->n_profiles; k++)
 			if (leads_to(model,
 				    k == 0 ? group->profile : group->profiles[k - 1]->profile,
 				    wanted))
 				return true;
+	}
 	return false;
 }
 
@@ -79,14 +94,14 @@ Pxe__UsualClaim model_usual_claim(const struct model *model, const Pxe__Host *ho
 		claim->requested_ms != 0 ? internal_min(claim->requested_ms, now_ms) : now_ms;
 	load.usual_profile = (char *)(uintptr_t)usual_of(model, host, claim->mac, load.ip);
 	load.by_name = !leads_to(model, load.usual_profile, load.profile) &&
-		       !may_come_from_dhcp(model, load.profile);
+		       !may_come_from_dhcp(model, host, claim->mac, load.ip, load.profile);
 	return load;
 }
 
 /* ---- what it has loaded */
 
 /* A profile that is only guessed to erase needs no claim, and earlier feature levels stored none. The
- * machine's last boot shows those. */
+ * machine's last boot shows those, but not what was offered then: `usual_profile` is NULL. */
 static Pxe__UsualClaim load_of(const Pxe__Machine *machine, const Pxe__BootPermit *permit)
 {
 	const Pxe__UsualClaim *claim = machine != NULL ? machine->usual_claim : NULL;
@@ -96,6 +111,7 @@ static Pxe__UsualClaim load_of(const Pxe__Machine *machine, const Pxe__BootPermi
 				     strcmp(machine->profile, claim->profile) == 0))
 		return *claim;
 	load.ip = permit->ip;
+	load.usual_profile = NULL;
 	if (machine != NULL) {
 		load.profile = machine->profile;
 		load.claimed_ms = machine->boot_ms;
@@ -111,6 +127,22 @@ static bool loads_anonymously(const struct model *model, ProtobufCBinaryData ip)
 		       PXE__DHCP_MODE__DHCP_OFF;
 }
 
+/* Can the machine have started `wanted` without a record? The nodes do not see other servers. They
+ * attribute a profile's own boot loader only by a lease, and not to an item of the ROM's menu. */
+static bool loads_unseen(
+	const struct model *model, ProtobufCBinaryData ip, const char *usual, const char *wanted)
+{
+	const Pxe__Profile *profile = model_profile(model, wanted);
+	const bool has_lease = model_dhcp_mode(model, model_subnet_of(model, msg_ip_get(ip))) ==
+			       PXE__DHCP_MODE__DHCP_ON;
+
+	if (profile == NULL || model_profile(model, usual) == NULL ||
+		!leads_to(model, usual, wanted))
+		return false;
+	return !nbp_allows_once(profile) || (profile->n_loaders > 0 && profile->kernel[0] == '\0' &&
+						    (!has_lease || strcmp(usual, wanted) != 0));
+}
+
 /* An installer may use another card than the firmware did, so the newest boot of any card counts
  * unless its own card has loaded it. */
 static ProtobufCBinaryData find_load(const struct model *model, const Pxe__Host *host,
@@ -118,7 +150,14 @@ static ProtobufCBinaryData find_load(const struct model *model, const Pxe__Host 
 {
 	const size_t count = permit->n_own_mac + (host != NULL ? host->n_mac : 0);
 	ProtobufCBinaryData card = permit->mac;
+	const char *usual = usual_of(model, host, card, permit->ip);
+	const char *named = permit->profile[0] != '\0' ? permit->profile : usual;
 
+	*ret_load = load_of(NULL, permit);
+	if (rule_is_name(named) && loads_unseen(model, permit->ip, usual, named)) {
+		ret_load->profile = (char *)(uintptr_t)named;
+		return card;
+	}
 	*ret_load = load_of(model_machine_seen(model, card.data, card.len), permit);
 	if (ret_load->profile[0] != '\0' && leads_to(model, ret_load->profile, permit->profile))
 		return card;
@@ -135,16 +174,29 @@ static ProtobufCBinaryData find_load(const struct model *model, const Pxe__Host 
 		}
 	}
 	if (ret_load->profile[0] == '\0' && loads_anonymously(model, permit->ip))
-		ret_load->profile = (char *)(uintptr_t)usual_of(model, host, card, permit->ip);
+		ret_load->profile = (char *)(uintptr_t)usual;
 	return card;
 }
 
-static bool is_still_offered(const struct model *model, const Pxe__UsualClaim *load,
-	const char *usual, const char *wanted)
+/* The cluster cannot read answers on another server. An installer that names the profile in its
+ * request shows that the profile erases. */
+static bool is_installer(const struct model *model, const Pxe__Host *host,
+	const Pxe__BootPermit *permit, const char *wanted)
 {
-	return leads_to(model, usual, wanted) ||
-	       (strcmp(usual, load->usual_profile) == 0 &&
-		       (load->by_name || may_come_from_dhcp(model, wanted)));
+	const Pxe__Erases erases =
+		model_once_erases(model, host, wanted, model_profile(model, wanted));
+
+	return erases == ERASES(YES) || (erases == ERASES(UNKNOWN) && permit->profile[0] != '\0');
+}
+
+static bool is_still_offered(const struct model *model, const Pxe__Host *host,
+	ProtobufCBinaryData card, const Pxe__UsualClaim *load, const char *usual,
+	const char *wanted)
+{
+	if (leads_to(model, usual, wanted))
+		return true;
+	return (load->usual_profile == NULL || strcmp(usual, load->usual_profile) == 0) &&
+	       (load->by_name || may_come_from_dhcp(model, host, card, load->ip, wanted));
 }
 
 /* ---- whether it is unknown */
@@ -198,13 +250,12 @@ const char *model_usual_installer(const struct model *model, const Pxe__Host *ho
 		snprintf(ret_reason, MODEL_BAR_BYTES,
 			"this machine has not loaded this installer from the cluster: to install, "
 			"run pxectl boot once and restart the machine");
-	else if (model_once_erases(model, host, wanted, model_profile(model, wanted)) !=
-		 ERASES(YES))
+	else if (!is_installer(model, host, permit, wanted))
 		snprintf(ret_reason, MODEL_BAR_BYTES,
 			"this machine has loaded profile %.63s, which is not known to erase a disk: use "
 			"pxectl boot once, or give the profile --erases yes",
 			wanted);
-	else if (!is_still_offered(model, &load, usual, wanted))
+	else if (!is_still_offered(model, host, card, &load, usual, wanted))
 		snprintf(ret_reason, MODEL_BAR_BYTES,
 			"this machine is no longer offered profile %.63s: to install, run pxectl boot "
 			"once and restart the machine",
