@@ -50,6 +50,8 @@ static uint64_t hash_host(Pxe__Host host)
 	host.n_profiles = host.n_inventory_mac = 0;
 	host.lease_s = host.lease_min_s = host.lease_max_s = 0;
 	host.locked = false;
+	host.quirks = NULL;
+	host.https_boot = PXE__TOGGLE__TOGGLE_UNSET;
 	return hash_message(HASH_FNV64_START, &host.base);
 }
 
@@ -61,6 +63,7 @@ static uint64_t hash_subnet(uint64_t hash, const Pxe__Subnet *stored)
 
 	subnet.profile = subnet.owner = NO_TEXT;
 	subnet.n_profiles = 0;
+	subnet.quirks = NULL;
 	subnet.lease_s = subnet.lease_min_s = subnet.lease_max_s = subnet.renew_s =
 		subnet.rebind_s = 0;
 	return hash_message(hash, &subnet.base);
@@ -209,6 +212,15 @@ Pxe__Erases model_once_erases(const struct model *model, const Pxe__Host *host, 
 	return model_erases(model, model_erases_context(model), host, profile).erases;
 }
 
+/* A try of feature level 5 keeps its kind of hash. Otherwise the end of an upgrade would turn a repeated
+ * command into a second erasure. */
+static bool is_unchanged_since_level5(const struct model *model, const Pxe__Host *host,
+	const Pxe__Profile *profile, const Pxe__OnceTry *by)
+{
+	return by != NULL && by->mac.len == 0 && by->profile_hash != 0 &&
+	       by->profile_hash == hash_profile(model, hash_host_of_level5(host), profile);
+}
+
 /* GRUB and PXELINUX start an item of a menu without another claim, so a menu may be any of them. */
 struct once_load model_once_load(const struct model *model, const Pxe__Host *host, const char *name,
 	const Pxe__Profile *profile, const Pxe__OnceTry *by)
@@ -226,7 +238,8 @@ struct once_load model_once_load(const struct model *model, const Pxe__Host *hos
 	if (!state_level_is(model, STATE_LEVEL_PHASES))
 		return load;
 	load.erases = model_once_erases(model, host, name, profile);
-	if (!state_level_is(model, STATE_LEVEL_RESOLVED)) {
+	if (!state_level_is(model, STATE_LEVEL_RESOLVED) ||
+		is_unchanged_since_level5(model, host, profile, by)) {
 		load.hash = hash_profile(model, hash_host_of_level5(host), profile);
 		load.asks_permit = is_menu ? load.asks_permit : erasing_permit_forecast(profile);
 	} else if (by != NULL) {

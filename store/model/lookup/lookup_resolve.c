@@ -1,8 +1,11 @@
 #include "store/model/lookup/lookup_resolve.h"
 
 #include "proto/msg/msg_address.h"
+#include "proto/msg/msg_host.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/machine/match.h"
 #include "proto/rule/machine/match_facts.h"
+#include "proto/rule/profile/erases.h"
 #include "store/model/lookup/lookup_binding.h"
 #include "store/model/state/internal.h"
 
@@ -117,6 +120,64 @@ static const Pxe__Host *read_record(
 	return host;
 }
 
+static bool is_harmless(const struct model *model, const Pxe__Group *group)
+{
+	for (size_t i = 0; i <= group->n_profiles; i++) {
+		const Pxe__Profile *profile = model_profile(
+			model, i == 0 ? group->profile : group->profiles[i - 1]->profile);
+
+		if (profile != NULL &&
+			(profile->menu != NULL || erases_of(profile, NULL).erases != ERASES(NO)))
+			return false;
+	}
+	return true;
+}
+
+/* Omits the parts of the binding that DHCP cannot have confirmed in this boot. Earlier feature levels
+ * chose no profile by the binding at all; upgrade_risk.h reports that change. */
+static Pxe__ClientInfo confirmed_facts(
+	const struct model *model, const struct resolve_query *query, const struct resolved *card)
+{
+	const Pxe__Binding *binding = card->machine->binding;
+	const Pxe__RelayPort *port = query->is6 ? binding->port6 : binding->port;
+	const bool sees_firmware = state_level_is(model, STATE_LEVEL_RESOLVED) &&
+				   model_dhcp_mode(model, card->subnet) != PXE__DHCP_MODE__DHCP_OFF;
+	Pxe__ClientInfo who = card->who;
+
+	if (!sees_firmware || binding->is_id_of_system)
+		who.client_id = query->sent->client_id;
+	if (!sees_firmware || port == NULL ||
+		!model_is_same_link(card->subnet, model_link_of_port(model, port))) {
+		who.circuit_id = query->sent->circuit_id;
+		who.remote_id = query->sent->remote_id;
+	}
+	return who;
+}
+
+/* A machine that has left a port must not get that port's installer [P10]. The variables stay, because
+ * an installer may fetch its answers through another VLAN or address family. */
+static void drop_unconfirmed_profiles(const struct model *model, const struct resolve_query *query,
+	const struct resolved *card, struct model_levels *levels)
+{
+	const Pxe__ClientInfo who = confirmed_facts(model, query, card);
+	const char *subnet = card->subnet != NULL ? card->subnet->name : NULL;
+
+	for (size_t i = 0; i < levels->count; i++) {
+		struct model_level *level = &levels->level[i];
+		const Pxe__Group *group =
+			strcmp(level->kind, "group") == 0 ? model_group(model, level->name) : NULL;
+
+		if (group == NULL || !model_group_matches_dhcp_options(group) ||
+			(levels->host != NULL && msg_host_names_group(levels->host, group->name)) ||
+			match_holds(
+				group->match, subnet, &who, card->machine, levels->host != NULL) ||
+			is_harmless(model, group))
+			continue;
+		level->profile = "";
+		level->profile_count = 0;
+	}
+}
+
 struct resolved model_resolve(const struct model *model, const struct resolve_query *query,
 	struct model_levels *ret_levels)
 {
@@ -133,6 +194,8 @@ struct resolved model_resolve(const struct model *model, const struct resolve_qu
 		ret_levels->host_by = host != NULL ? by : MODEL_HOST_BY_NOTHING;
 		model_levels_fill(
 			ret_levels, model, card.subnet, &card.who, card.machine, query->ip);
+		if (query->sent != NULL && card.machine != NULL && card.machine->binding != NULL)
+			drop_unconfirmed_profiles(model, query, &card, ret_levels);
 	}
 	return card;
 }

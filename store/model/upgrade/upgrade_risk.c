@@ -23,6 +23,12 @@ static bool narrows_identifiers(const struct model *model)
 	return !state_level_is(model, STATE_LEVEL_BINDINGS);
 }
 
+bool upgrade_widens_group(const struct model *model, const Pxe__Group *group)
+{
+	return !state_level_is(model, STATE_LEVEL_RESOLVED) &&
+	       model_group_matches_dhcp_options(group) && group->match->n_user_class == 0;
+}
+
 static bool loses_uuid(const struct model *model, const Pxe__Host *host)
 {
 	if (state_level_is(model, STATE_LEVEL_UUID_IS_NO_MACHINE))
@@ -203,7 +209,8 @@ static void list_risk(struct upgrade_risks *risks, const struct upgrade_risk *ri
 {
 	size_t at = 0;
 
-	while (at < risks->count && strcmp(risks->risk[at].host, risk->host) != 0)
+	while (at < risks->count && (strcmp(risks->risk[at].host, risk->host) != 0 ||
+					    risks->risk[at].is_group != risk->is_group))
 		at++;
 	if (at == UPGRADE_RISKS_MAX)
 		at--;
@@ -214,6 +221,40 @@ static void list_risk(struct upgrade_risks *risks, const struct upgrade_risk *ri
 	for (; at > 0 && certainty_of(&risks->risk[at - 1]) < certainty_of(risk); at--)
 		risks->risk[at] = risks->risk[at - 1];
 	risks->risk[at] = *risk;
+}
+
+/* iPXE has always got the group's profile. One that is known to erase counts anyway, because of U-Boot. */
+static void list_group(
+	struct upgrade_risks *risks, const struct model *model, const Pxe__Group *group)
+{
+	for (size_t i = 0; i <= group->n_profiles; i++) {
+		const Pxe__Profile *profile = unknown_client_started_profile(
+			model, i == 0 ? group->profile : group->profiles[i - 1]->profile);
+
+		if (profile == NULL)
+			continue;
+		const Pxe__Erases erases = erases_of(profile, NULL).erases;
+		const bool uses_ipxe =
+			profile->n_loaders == 0 && profile->chain <= PXE__CHAIN__CHAIN_IPXE;
+		struct upgrade_risk risk = {.is_group = true, .erases = erases == ERASES(YES)};
+
+		if (erases == ERASES(NO) || (!risk.erases && uses_ipxe))
+			continue;
+		snprintf(risk.host, sizeof risk.host, "%s", group->name);
+		snprintf(risk.profile, sizeof risk.profile, "%s", profile->name);
+		risks->total++;
+		list_risk(risks, &risk);
+		return;
+	}
+}
+
+static void list_groups(struct upgrade_risks *risks, const struct model *model)
+{
+	const Pxe__Group *group;
+
+	for (size_t i = 0; (group = internal_at(model, RECORD_GROUP, i)) != NULL; i++)
+		if (upgrade_widens_group(model, group))
+			list_group(risks, model, group);
 }
 
 /* ---- the stages: each returns true when it is complete ---- */
@@ -310,6 +351,7 @@ bool upgrade_search_step(struct upgrade_search *search, const struct model *mode
 	if (search->stage == UPGRADE_HOSTS && search_hosts(search, model, &work))
 		search->stage = UPGRADE_MACHINES;
 	if (search->stage == UPGRADE_MACHINES && search_machines(search, model, &work)) {
+		list_groups(&search->risks, model);
 		search->stage = UPGRADE_IDLE;
 		unknown_client_boots_clear(&search->boots);
 	}

@@ -1,8 +1,9 @@
 /* store/model/upgrade/upgrade_risk.h: the declared hosts that raising the feature level could hand a
  * profile that erases a disk [P10]. Pure, but uses the heap.
  *
- * No level changes the profile of a host that a machine matches. Some levels narrow what an identifier
- * matches, however, and the machine is then unknown. A host is at risk if there is a subnet in which it
+ * Level 6 gives the profile of a switch port's group to all boot loaders, and not only to iPXE. Such a
+ * group is listed in place of its hosts. Other levels narrow what an identifier
+ * matches, and the machine is then unknown. A host is at risk if there is a subnet in which it
  * stops matching, and in which an unknown machine may start such a profile (unknown_client.h) that the host
  * does not get now.
  *
@@ -19,10 +20,11 @@
 #define UPGRADE_RISKS_MAX 24
 
 struct upgrade_risk {
-	char host[MODEL_NAME_MAX + 1];
+	char host[MODEL_NAME_MAX + 1];   /* or the group */
 	char subnet[MODEL_NAME_MAX + 1]; /* "": a network that has no subnet */
 	char profile[MODEL_NAME_MAX + 1];
-	bool erases;       /* false: it is not known whether the profile does */
+	bool erases; /* false: it is not known whether the profile does */
+	bool is_group;
 	bool by_uuid;      /* the host loses a UUID; otherwise its switch port */
 	uint8_t mac[16];   /* of the host's machine, if that was last seen on the subnet's link */
 	uint8_t mac_bytes; /* 0: none was */
@@ -43,6 +45,9 @@ struct upgrade_search {
 	struct unknown_client_boots boots;
 	struct upgrade_risks risks;
 };
+
+/* Did scripts and templates ignore this group's match in the release of the model's feature level? */
+bool upgrade_widens_group(const struct model *model, const Pxe__Group *group);
 
 void upgrade_search_begin(struct upgrade_search *search, const struct model *model);
 /* Works for about a millisecond. Returns true when search->risks is complete. It is exact if its revision

@@ -57,6 +57,54 @@ def test_an_installer_that_the_machine_has_chosen_gets_a_permit_until_its_profil
 
 
 @full
+def test_answers_on_another_server_need_no_declaration_for_their_permit(room):  # noqa: F811
+    machine = room.host("mac")
+    room.add_profile("elsewhere", "")
+    room.node.pxectl("host", "set", machine.name, "--profile", "elsewhere", "--more-args", "permit={{permit_url}}")
+    machine.boot()
+    wait_for("the boot's record", lambda: "elsewhere" in room.node.pxectl("machine", "show", machine.mac, check=False).stdout)
+    assert has_permit(machine, url := machine.argument("permit"))
+    room.node.pxectl("profile", "set", "elsewhere", "--erases", "no")
+    assert not has_permit(machine, url)
+
+
+@full
+@pytest.mark.parametrize("loader", ["uefi-x64=tftp://10.77.0.9/grubx64.efi", "ipxe=http://10.77.0.9/menu.ipxe"])
+def test_an_installer_that_another_server_starts_gets_a_permit_while_it_is_offered(room, tmp_path, loader):  # noqa: F811
+    machine = room.host("mac")
+    (answers := tmp_path / "answers").write_text("{{permit_url}}")
+    room.node.pxectl("profile", "add", machine.name, "--loader", loader, "--template", f"answers={answers}")
+    room.node.pxectl("host", "set", machine.name, "--profile", machine.name)
+    machine.lease("4", "system")
+    assert has_permit(machine, url := machine.get(f"http://{room.node.ip}/t/{machine.mac}/answers").decode())
+    room.node.pxectl("host", "set", machine.name, "--profile", "local")
+    assert not has_permit(machine, url)
+
+
+@full
+def test_declaring_a_machine_ends_the_offer_of_a_group_for_unknown_ones_with_a_user_class(room):  # noqa: F811
+    machine = room.machine()
+    machine.send(77, b"\3lab\4iPXE", "ipxe")
+    room.add("group", machine.name, match={"mac": machine.mac}, profile="live", order=800)
+    with group(room.node, "--match", "user-class=lab", "--match", "known=no", "--profile", "install", "--order", 900):
+        assert has_permit(machine, url := load_installer(machine))
+        room.add("host", machine.name, mac=[machine.mac])
+        assert not has_permit(machine, url)
+
+
+@full
+def test_a_machine_that_has_left_a_port_unseen_does_not_get_its_installer(room):  # noqa: F811
+    """It now boots in another subnet, with an address that the cluster has not given it."""
+    machine, moved = room.machine(room.switch(), "staging"), room.machine()
+    room.add("host", machine.name, mac=[machine.mac])
+    with group(room.node, "--match", "circuit=staging", "--profile", "install"):
+        assert start(machine) == f"install as {machine.name}"
+        moved.lease("4", "system")
+        assert b"vmlinuz" in machine.get(script := f"http://{room.node.ip}/boot/{machine.mac}.ipxe")
+        assert b"vmlinuz" not in moved.get(script)
+
+
+@full
 def test_without_dhcp_and_hosts_an_unidentified_machine_is_installed(lab, tmp_path):
     node = lab.nodes[0]
     (script := tmp_path / "script").write_text("#!ipxe\necho installer\n")
@@ -118,6 +166,7 @@ def test_a_boot_that_a_lock_has_refused_is_stopped(room, step):  # noqa: F811
 @full
 @pytest.mark.parametrize("change, undo, state", [
     ("host set {host} --profile local", "", "ONCE_DONE"),
+    ("subnet set {subnet} --quirk broadcast=yes", "", "ONCE_DONE"),
     ("host rename {host} renamed", "", "ONCE_ARMED"),
     ("subnet set {subnet} --addressing static", "subnet set {subnet} --addressing dhcp", "ONCE_ARMED"),
     ("subnet set {subnet} --var site=north", "", "ONCE_ARMED"),
@@ -131,7 +180,8 @@ def test_a_running_installer_completes_only_the_same_installation(room, change, 
     assert has_permit(machine, load_installer(machine))
     for line in filter(None, (change, undo)):
         room.node.pxectl(*line.format(host=machine.name, subnet=own_subnet(room.node)).split())
-    room.arm(name := "renamed" if "rename" in change else machine.name)
+    armed = room.node.pxectl("boot", "once", name := "renamed" if "rename" in change else machine.name, "install")
+    assert ("erases the disk again" in armed.stderr) == (state == "ONCE_ARMED")
     machine.follow("report", "?status=ok")
     assert room.state(name) == state
 

@@ -48,7 +48,8 @@ static void add_hosts_at_risk(struct admin_level *level, const struct upgrade_ri
 	char *text = level->held_by[level->held_count];
 	struct strbuf out = strbuf_over(text, sizeof level->held_by[0]);
 
-	strbuf_printf(&out, UPGRADE_HOLD_HOSTS "%s", risks->risk[0].host);
+	strbuf_printf(&out, UPGRADE_HOLD_HOSTS "%s%s", risks->risk[0].is_group ? "@" : "",
+		risks->risk[0].host);
 	if (risks->total > 1)
 		strbuf_printf(&out, " and %zu more", risks->total - 1);
 	level->list[level->held_count++] = text;

@@ -19,6 +19,7 @@
 #include "proto/msg/rollout_names.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/variable/private_key.h"
+#include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_once.h"
 #include "store/model/lookup/lookup_permit.h"
 #include "store/model/lookup/lookup_rollout.h"
@@ -311,6 +312,19 @@ static void warn_of_bar(
 			profile->name, reason);
 }
 
+/* Has the profile, or anything that the host resolves to, changed since the running try began? */
+static bool erases_anew(const struct model *model, const Pxe__Once *old, const char *profile)
+{
+	const Pxe__Host *host = model_host(model, old->host);
+
+	if (host == NULL || old->last_try == NULL)
+		return false;
+	const struct once_load load =
+		model_once_load(model, host, profile, model_profile(model, profile), old->last_try);
+
+	return load.erases == ERASES(YES) && load.hash != old->last_try->profile_hash;
+}
+
 static void warn_of_installation(
 	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
 {
@@ -328,10 +342,13 @@ static void warn_of_installation(
 			old->host, old->profile);
 	else
 		warning_add(check, WARNING_INSTALLING, "", 0,
-			"host %s is being installed with profile %s%s. A restart interrupts that installation",
+			"host %s is being installed with profile %s%s. A restart interrupts that installation%s",
 			old->host, old->profile,
 			once_phase(old) == ONCE_PHASE(ERASING) ? ", and has begun to erase its disk"
-							       : "");
+							       : "",
+			erases_anew(model, old, once->profile)
+				? ". Its profile or settings have changed since it began, so the next boot erases the disk again"
+				: "");
 }
 
 static void warn_of_variables(

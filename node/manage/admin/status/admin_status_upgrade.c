@@ -29,14 +29,45 @@ static void warn_of_host(struct status *status, const struct upgrade_risk *risk)
 		is_seen ? TEXT_HWADDR(risk->mac, risk->mac_bytes) : "MAC");
 }
 
+static void warn_of_group(struct status *status, const struct upgrade_risk *risk)
+{
+	admin_status_advise(status, UPGRADE_HOLD_MAY_ERASE,
+		"after the upgrade, the machines that group %s matches get its profile %s, which %s a "
+		"disk, with any boot loader and not only with iPXE; " REMEDY
+		"check them with pxectl group show %s, and then run pxectl cluster upgrade",
+		risk->host, risk->profile, risk->erases ? "erases" : "may erase", risk->host);
+}
+
+/* One line suffices, because a site may have such a group for each rack. */
+static bool warn_of_disk(void *ctx, const void *object)
+{
+	struct status *status = ctx;
+	const Pxe__Group *group = object;
+
+	if (!upgrade_widens_group(admin_model(status->admin), group))
+		return true;
+	for (size_t i = 0; i < group->n_vars; i++) {
+		if (strcmp(group->vars[i]->name, "disk") != 0)
+			continue;
+		admin_status_advise(status, "upgrade_disk",
+			"installers now use the variable disk of group %s, and of other groups that match a "
+			"switch port or a client identifier. Earlier versions ignored it; " REMEDY
+			"check the disk before you install: pxectl boot once @%s PROFILE --dry-run",
+			group->name, group->name);
+		return false;
+	}
+	return true;
+}
+
 static void warn_of_further_hosts(struct status *status, const struct upgrade_risks *risks)
 {
 	char names[320];
 	struct strbuf list = strbuf_over(names, sizeof names);
 	size_t at = OWN_LINES_MAX;
 
-	for (; at < risks->count && strlen(names) + MODEL_NAME_MAX + 2 < sizeof names; at++)
-		strbuf_item(&list, ", ", "%s", risks->risk[at].host);
+	for (; at < risks->count && strlen(names) + MODEL_NAME_MAX + 3 < sizeof names; at++)
+		strbuf_item(&list, ", ", "%s%s", risks->risk[at].is_group ? "@" : "",
+			risks->risk[at].host);
 	admin_status_advise(status, UPGRADE_HOLD_MAY_ERASE,
 		"the upgrade could also hand such a profile to %zu more: %s%s; " REMEDY
 		"to protect all hosts at once, give unknown machines the profile local until the "
@@ -51,7 +82,12 @@ void admin_status_warn_of_upgrade(struct status *status)
 	const struct upgrade_risks *risks = replica_risks(status->admin->config.replica);
 
 	for (size_t i = 0; i < risks->count && i < OWN_LINES_MAX; i++)
-		warn_of_host(status, &risks->risk[i]);
+		if (risks->risk[i].is_group)
+			warn_of_group(status, &risks->risk[i]);
+		else
+			warn_of_host(status, &risks->risk[i]);
+	model_each(
+		admin_model(status->admin), PXE__OBJECT_KIND__OBJECT_GROUP, warn_of_disk, status);
 	if (risks->total > OWN_LINES_MAX)
 		warn_of_further_hosts(status, risks);
 }

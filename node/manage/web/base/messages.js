@@ -12,7 +12,8 @@ const CAUSE_REMEDIES = {
 };
 
 const POOL_REMEDY = "Under Subnets, shorten the lease time or choose Add a pool.";
-const UPGRADE_REMEDY = "The upgrade waits until each such host has a MAC address in its settings under Machines.";
+const UPGRADE_REMEDY =
+	"The upgrade waits until each such host has a MAC address in its settings under Machines, and each such group has a harmless profile.";
 
 /** The same for the kinds of warning whose own remedy is a command.
  * @type {Record<string, string>} */
@@ -41,6 +42,7 @@ const KIND_REMEDIES = {
 	ssh_key_invalid: "Paste the key itself, which is the line in its .pub file.",
 	ssh_key_missing: "Add the variable ssh_key to the profile or its hosts, with the line in your key's .pub file.",
 	unlock: "To protect a machine, select its host under Machines and choose Lock.",
+	upgrade_disk: "Check the planned disks before you confirm an installation.",
 	upgrade_erases: UPGRADE_REMEDY,
 	upgrade_may_erase: UPGRADE_REMEDY,
 	uuid_shared:

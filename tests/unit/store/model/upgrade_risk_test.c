@@ -129,6 +129,8 @@ static const char *first_risk(const struct kit *kit)
 	snprintf(line, sizeof line, "%s %sin %s: %s %s", risk->host,
 		risk->mac_bytes > 0 ? "seen " : "", risk->subnet, risk->profile,
 		risk->erases ? "erases" : "may erase");
+	if (risk->is_group)
+		snprintf(line, sizeof line, "group %s", risk->host);
 	return risks.total > 0 ? line : "";
 }
 
@@ -193,7 +195,7 @@ static void a_group_counts_if_it_could_select_the_machine(void **state)
 	match.circuit_id = &circuit;
 	match.n_circuit_id = 1;
 	PUT(kit, GROUP, &group);
-	assert_string_equal(first_risk(kit), "");
+	assert_string_equal(first_risk(kit), "group new");
 	circuit = text("Gi*");
 	PUT(kit, GROUP, &group);
 	assert_string_equal(first_risk(kit), "db in lab: os erases");
