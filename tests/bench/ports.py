@@ -95,8 +95,8 @@ def run_storm(lab: Lab, crowd: Client, situation: Situation, options: argparse.N
     last_s, median_s = report["spent_ms"] / 1000, report["stages"]["boot"]["median_ms"] / 1000
     if options.verbose:
         print(*unrest(lab), sep="\n")
-    print(f"{report['booted']:7} {limit_s:7.1f} {median_s:7.1f} {last_s:7.1f} {limit_s / last_s:11.0%} {median_s / last_s:12.0%} {len(unrest(lab)):7}",
-          end="", flush=True)
+    print(f"{report['booted']:7} {limit_s:7.1f} {median_s:7.1f} {last_s:7.1f} {limit_s / last_s:11.0%} {median_s / last_s:12.0%}",
+          f"{len(unrest(lab)):7}", end="", flush=True)
     return bool(report["booted"] == options.machines)
 
 

@@ -35,7 +35,8 @@ def test_a_cache_keeps_versioned_files_and_nothing_else(lab, cache, client, tmp_
     node, name = lab.nodes[0], f"os{port}"
 
     def fetch(path):
-        body, _, status = client.run("curl", "-s", "--noproxy", "*", "-w", " %header{x-cache}", f"http://{cache}:{port}/{path}").stdout.rpartition(" ")
+        done = client.run("curl", "-s", "--noproxy", "*", "-w", " %header{x-cache}", f"http://{cache}:{port}/{path}")
+        body, _, status = done.stdout.rpartition(" ")
         return body, status
 
     def push(text, *files):

@@ -39,10 +39,10 @@ static void an_installation_gets_back_the_time_that_it_has_waited(void **state)
 
 	start(kit, options_of(0, 2, HOSTS));
 	load(kit, 1);
-	const uint64_t left_ms = model_once(kit->model, names[0])->deadline_ms - kit->now_ms;
+	const uint64_t deadline_ms = model_once(kit->model, names[0])->deadline_ms;
 
 	wait_for(kit, 1000);
-	assert_int_equal(model_once(kit->model, names[0])->deadline_ms - kit->now_ms, left_ms);
+	assert_int_equal(model_once(kit->model, names[0])->deadline_ms, deadline_ms + 1000000);
 	assert_false(waiting_needs_time(kit->model, "unknown", kit->now_ms));
 }
 
