@@ -2,7 +2,7 @@
  */
 #include "node/manage/admin/server/admin_impl.h"
 
-#include "node/manage/admin/cluster/admin_rollback.h"
+#include "node/manage/admin/server/admin_rollback.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 

@@ -1,6 +1,6 @@
 #include "node/manage/admin/status/admin_node_state.h"
 
-#include "node/manage/admin/cluster/admin_rollback.h"
+#include "node/manage/admin/server/admin_rollback.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 

@@ -1,8 +1,8 @@
 /* The warnings of a status that need more than the Status itself; proto/finding has the others. */
 #include "node/manage/admin/cluster/admin_authority.h"
-#include "node/manage/admin/cluster/admin_rollback.h"
 #include "node/manage/admin/requests/admin_uncovered.h"
 #include "node/manage/admin/requests/admin_usual.h"
+#include "node/manage/admin/server/admin_rollback.h"
 #include "node/manage/admin/status/admin_status_impl.h"
 #include "node/manage/admin/status/admin_uuid.h"
 

@@ -1,4 +1,4 @@
-#include "node/manage/admin/cluster/admin_rollback.h"
+#include "node/manage/admin/server/admin_rollback.h"
 
 struct voters {
 	unsigned all, rolled_back, down;

@@ -1,6 +1,6 @@
-/* node/manage/admin/cluster/admin_rollback.h: the remedy when rolled-back disks prevent a quorum. Pure. */
-#ifndef NODE_MANAGE_ADMIN_CLUSTER_ADMIN_ROLLBACK_H
-#define NODE_MANAGE_ADMIN_CLUSTER_ADMIN_ROLLBACK_H
+/* node/manage/admin/server/admin_rollback.h: the remedy when rolled-back disks prevent a quorum. Pure. */
+#ifndef NODE_MANAGE_ADMIN_SERVER_ADMIN_ROLLBACK_H
+#define NODE_MANAGE_ADMIN_SERVER_ADMIN_ROLLBACK_H
 
 #include "proto/base/strbuf.h"
 #include "store/replica/replica.h"
