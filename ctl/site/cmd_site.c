@@ -737,7 +737,7 @@ static int cmd_apply(struct ctl *ctl, const struct invocation *in)
 #define SITE_ALLOW_EMPTY                                                                           \
 	{                                                                                          \
 		"allow-empty", NULL, false,                                                        \
-			"with --prune: also if the file, or one that it includes, has no object"   \
+			"with --prune: also if the file has no object, or includes an empty one"   \
 	}
 #define SITE_MERGE                                                                                 \
 	{                                                                                          \

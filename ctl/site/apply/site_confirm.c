@@ -11,6 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#define EMPTY_FILE_TEXT                                                                            \
+	"%s has no object, so apply refuses to prune. " REMEDY                                     \
+	"If it is meant to be empty, add --allow-empty"
+
 void site_agreed_fini(struct site_agreed *agreed)
 {
 	free(agreed->removals);
@@ -191,6 +195,8 @@ int site_confirm_warn(struct ctl *ctl, const struct site_plan *plan)
 	if (erasure.lines[0] != '\0')
 		warn(ctl, &erasure);
 	site_erasure_fini(&erasure);
+	if (plan->empty_file != NULL)
+		ctl_warn(ctl, "empty_file", EMPTY_FILE_TEXT, plan->empty_file);
 	print_risks(ctl, plan);
 	(void)confirm_armings(ctl, plan, NULL);
 	return check_usual(ctl, plan, false);
@@ -223,6 +229,8 @@ static int confirm_erasures(const struct ctl *ctl, const struct site_plan *plan,
 int site_confirm(struct ctl *ctl, const struct site *site, const struct site_plan *plan,
 	bool is_listed, struct site_agreed *agreed)
 {
+	if (plan->empty_file != NULL)
+		return ctl_fail(ctl, CTL_USAGE, EMPTY_FILE_TEXT, plan->empty_file);
 	int result = confirm_erasures(ctl, plan, is_listed, agreed);
 
 	if (result == CTL_OK)

@@ -112,6 +112,25 @@ static void check_removal(struct site *site, const struct site_have *have, const
 			old->name, lock, old->name);
 }
 
+/* A host that names the group has its own check. Only the match says which other machines are locked. */
+static void check_group_removal(
+	struct site *site, const struct site_plan *plan, const Pxe__Group *old)
+{
+	if (!old->locked || old->match == NULL)
+		return;
+	for (size_t i = 0; i < plan->count; i++) {
+		const Pxe__Group *heir = (const void *)plan->steps[i].after;
+
+		if (plan->steps[i].kind == KIND(GROUP) && is_locked(plan->steps[i].after) &&
+			heir->match != NULL && msg_equal(&heir->match->base, &old->match->base))
+			return;
+	}
+	site_error(site, NULL,
+		"--prune would remove the locked group %s, and unlock the machines that it matches. Put the "
+		"group back into the file, or first run pxectl group set %s --locked no",
+		old->name, old->name);
+}
+
 void site_lock_check(struct site *site, const struct site_have *have, struct site_plan *plan)
 {
 	const struct site_machines *machines = &plan->machines;
@@ -134,6 +153,8 @@ void site_lock_check(struct site *site, const struct site_have *have, struct sit
 			has_warned =
 				has_warned || warn_of_host(have, machine->host, next, &plan->risks);
 		}
+		if (step->kind == KIND(GROUP) && step->step == SITE_REMOVE)
+			check_group_removal(site, plan, (const void *)step->before);
 		if (step->kind == KIND(GROUP) && is_locked(step->before))
 			warn_of_group((const void *)step->before, (const void *)step->after,
 				&plan->risks);

@@ -350,17 +350,11 @@ static void plan_removals(struct site *site, const struct site_have *have, Pxe__
 }
 
 /* A generator that fails leaves an empty file. The cluster does not record which included file had an
- * object, so an empty one prevents every removal. */
-static void check_empty(struct site *site, const struct site_plan *plan)
+ * object, so every removal may be due to an empty one. */
+static const char *find_empty_file(const struct site *site)
 {
-	const char *empty = site_count(site) == site_count_of(site, KIND(SETTINGS))
-				    ? site->path
-				    : site->empty_include;
-
-	if (empty != NULL && plan->removed > 0)
-		site_error(site, NULL,
-			"%s has no object, and --prune would remove %zu. If it is meant to be empty, add --allow-empty",
-			empty, plan->removed);
+	return site_count(site) == site_count_of(site, KIND(SETTINGS)) ? site->path
+								       : site->empty_include;
 }
 
 /* ---- what stays besides the file */
@@ -494,8 +488,8 @@ void site_plan_make(
 	while (prune && count-- > 0)
 		if (kinds[count]->id != KIND(HOST) && kinds[count]->id != KIND(POOL))
 			plan_removals(site, have, kinds[count]->id, ret_plan);
-	if ((flags & SITE_ALLOWS_EMPTY) == 0)
-		check_empty(site, ret_plan);
+	if ((flags & SITE_ALLOWS_EMPTY) == 0 && ret_plan->removed > 0)
+		ret_plan->empty_file = find_empty_file(site);
 	site_lock_check(site, have, ret_plan);
 	site_way_check_replaced(site, have, ret_plan);
 	check_level(site, have);

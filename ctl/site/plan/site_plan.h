@@ -60,6 +60,8 @@ struct site_plan {
 	struct site_machines machines; /* of the cluster */
 	uint32_t level;                /* of the cluster's state */
 	bool together; /* one change of the cluster: all of it is made, or nothing */
+	/* A file without objects, because of which the removals must not be applied; NULL: none. */
+	const char *empty_file;
 };
 
 /* The client owns the lists. Returns CTL_OK, or an exit code after printing the error. */

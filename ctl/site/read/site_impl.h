@@ -36,7 +36,7 @@ struct site {
 	bool no_files, from_stdin;
 	const char *path;             /* of the first file */
 	const struct yaml_node *root; /* of the first file; NULL: it is not sound */
-	const char *empty_include; /* an included file or pattern that gave no object; NULL: none */
+	const char *empty_include;    /* an included file that is blank or has no row; NULL: none */
 	struct site_file files[SITE_FILES_MAX];
 	size_t file_count, file_bytes;
 	struct site_object **objects;

@@ -16,6 +16,11 @@ static bool ends_with(const char *text, const char *end)
 	return length >= size && strcasecmp(text + length - size, end) == 0;
 }
 
+static bool has_table_name(const char *path)
+{
+	return ends_with(path, ".csv") || ends_with(path, ".tsv");
+}
+
 /* Was the same file read before? The new one is the last. */
 static bool is_again(struct site *site, const struct yaml_node *from)
 {
@@ -59,7 +64,7 @@ static void read_text(struct site *site, struct site_file *file, bool is_first)
 	struct yaml_tree_error error;
 	struct yaml_node *root;
 
-	if (ends_with(file->path, ".csv") || ends_with(file->path, ".tsv")) {
+	if (has_table_name(file->path)) {
 		read_table(site, file);
 		return;
 	}
@@ -94,7 +99,9 @@ static void read_one(
 		site_error(site, NULL, "standard input is empty");
 	else if (text != NULL && !is_again(site, from))
 		read_text(site, &site->files[site->file_count - 1], from == NULL);
-	if (from != NULL && site->object_count == objects)
+	/* YAML with a comment or an empty list is a placeholder, which must not prevent every removal. */
+	if (from != NULL && text != NULL && site->object_count == objects &&
+		(text[strspn(text, " \t\r\n")] == '\0' || has_table_name(path)))
 		site->empty_include = path;
 }
 
@@ -113,10 +120,8 @@ static void include(struct site *site, const struct yaml_node *from)
 		return;
 	}
 	memset(&found, 0, sizeof found);
-	if (glob(pattern, 0, NULL, &found) != 0) {
+	if (glob(pattern, 0, NULL, &found) != 0)
 		site_warn(site, from, "no file matches %s", pattern);
-		site->empty_include = pattern;
-	}
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		read_one(site, from,
 			yaml_tree_copy(site->tree, found.gl_pathv[i], strlen(found.gl_pathv[i])),

@@ -97,10 +97,26 @@ def test_prune_removes_no_locked_host_and_trusts_no_empty_file(node, tmp_path):
         assert refuses(node.table), name
         node.pxectl(kind, "set", name, "--locked", "no", "--yes")
     node.pxectl("group", "remove", "matched", "--yes")
-    (tmp_path / "rack.yaml").write_text("include: [rack.csv, generated.yaml]\n")
-    (tmp_path / "generated.yaml").touch()
-    assert refuses(tmp_path / "rack.yaml")
-    assert node.json("apply", "-f", tmp_path / "rack.yaml", "--prune", "--allow-empty", "--yes")["plan"]["removed"] == 1
+    site = tmp_path / "rack.yaml"
+    site.write_text("include: [rack.csv, more.*, none/*.yaml]\n")
+    for name, text, is_empty in ("more.yaml", "# none yet\n", False), ("more.yaml", "", True), ("more.yaml", "hosts: []", False), ("more.csv", "name,mac\n", True):
+        (tmp_path / name).write_text(text)
+        shown = node.json("diff", "-f", site, "--prune", check=False)
+        assert shown["plan"]["removed"] == 1 and ("empty_file" in [one["kind"] for one in shown["warnings"]]) == is_empty, text
+    assert node.pxectl("apply", "-f", site, "--prune", "--yes", check=False).returncode == 2
+    assert node.json("apply", "-f", site, "--prune", "--allow-empty", "--yes")["plan"]["removed"] == 1
+
+
+@pytest.mark.full
+def test_prune_renames_a_locked_match_but_does_not_remove_it(node):
+    def prune(groups):
+        return node.pxectl("apply", "-f", "-", "--prune", "--allow-empty", "--yes", input=f"name: locks\ngroups: [{groups}]\n", check=False).returncode
+
+    for name in "before", "after":
+        assert prune(f"{{name: {name}, locked: yes, match: {{mac: '{A}'}}}}") == 0
+    assert prune("") == 2
+    node.pxectl("group", "set", "after", "--locked", "no", "--yes")
+    assert prune("") == 0
 
 
 @pytest.mark.full
