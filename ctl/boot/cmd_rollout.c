@@ -221,7 +221,7 @@ static void warn_of_disks(const struct ctl *ctl, const Pxe__RolloutReplan *repla
 			replan->hosts[i]->host,
 			replan->hosts[i]->disk != NULL
 				? once_text_disk(replan->hosts[i]->disk, disk)
-				: "a disk that its inventory does not identify");
+				: "what its changed variable disk selects");
 }
 
 /* The answer covers only the hosts that the question has named. */

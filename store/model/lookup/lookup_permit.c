@@ -99,15 +99,25 @@ static bool is_of_arming(const struct hearing *hearing)
 		       model_once_offers(hearing->model, once, permit->profile));
 }
 
-/* Names change with the disks that are present, so only serial numbers count. A disk that the
- * inventory does not have may be a replacement for the planned one. */
+/* Names change with the disks that are present, so they do not count. The size decides if the serial
+ * number cannot: virtual disks may have none, and the volumes of a RAID controller may share one. */
+static bool is_instead_of_planned(const struct hearing *hearing, const Pxe__Disk *known)
+{
+	const Pxe__Disk *planned = hearing->once->planned_disk, *asked = hearing->permit->disk;
+
+	if (asked->serial[0] != '\0' && strcmp(asked->serial, planned->serial) != 0)
+		return strcmp(asked->serial, known->serial) == 0;
+	return state_level_is(hearing->model, STATE_LEVEL_READY_HOSTS) && asked->bytes != 0 &&
+	       asked->bytes != planned->bytes && asked->bytes == known->bytes &&
+	       (asked->serial[0] == '\0' || strcmp(asked->serial, known->serial) == 0);
+}
+
+/* A disk that the inventory does not have may be a replacement for the planned one. */
 static bool is_spared_disk(const struct hearing *hearing)
 {
-	const Pxe__Disk *planned = hearing->once->planned_disk;
 	const Pxe__Host *host = hearing->host;
-	const char *serial = hearing->permit->disk->serial;
 
-	if (planned == NULL || serial[0] == '\0' || strcmp(serial, planned->serial) == 0)
+	if (hearing->once->planned_disk == NULL)
 		return false;
 	for (size_t i = 0; i <= host->n_mac; i++) {
 		const ProtobufCBinaryData mac =
@@ -116,7 +126,7 @@ static bool is_spared_disk(const struct hearing *hearing)
 			model_machine_seen(hearing->model, mac.data, mac.len), true);
 
 		for (size_t k = 0; hardware != NULL && k < hardware->n_disks; k++)
-			if (strcmp(hardware->disks[k]->serial, serial) == 0)
+			if (is_instead_of_planned(hearing, hardware->disks[k]))
 				return true;
 	}
 	return false;

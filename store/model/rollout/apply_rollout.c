@@ -3,6 +3,7 @@
 
 #include "proto/msg/event_text.h"
 #include "proto/rule/profile/erases.h"
+#include "store/model/rollout/rollout_ready.h"
 #include "store/model/update/once.h"
 
 #include <inttypes.h>
@@ -182,7 +183,7 @@ static void replan(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutRep
 		while ((old = model_rollout_next(&hosts)) != NULL) {
 			Pxe__RolloutHost host = *old;
 
-			if (old->state != ROLLOUT_HOST(FAILED) || old->is_final)
+			if (!rollout_may_replan(rollout, old))
 				continue;
 			rollout_plan_disk(a->model, &host, plan->hosts[i]->disk);
 			rollout_put_host(a, rollout, old, &host);

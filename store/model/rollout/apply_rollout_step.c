@@ -41,8 +41,8 @@ static void arm(struct apply *a, Pxe__Rollout *rollout, const Pxe__RolloutHost *
 	host.erasures = old->erasures;
 	host.n_erasures = old->n_erasures;
 	/* Level 5 discards the plan after any change of the variable. */
-	if (old->planned_disk != NULL &&
-		(state_level_is(a->model, STATE_LEVEL_READY_HOSTS) ||
+	if (state_level_is(a->model, STATE_LEVEL_READY_HOSTS) ||
+		(old->planned_disk != NULL &&
 			old->planned_rule ==
 				rollout_disk_hash(rollout_disk_value(a->model,
 					model_host(a->model, old->host), origin.profile)))) {

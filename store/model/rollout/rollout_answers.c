@@ -103,21 +103,27 @@ static bool shares_added_files(const Pxe__Profile *profile, const Pxe__Profile *
 
 /* ---- variables */
 
-static bool uses_variable(const Pxe__Profile *profile, const char *name)
+bool rollout_names_variable(const Pxe__Profile *profile, const char *name)
 {
-	static const char *const read_by_nodes[] = {
-		"disk", SSH_KEY_VARIABLE, FIRST_BOOT_SCRIPT, FIRST_BOOT_REPORT};
 	char tag[sizeof "vars." + MODEL_NAME_MAX];
 	const char *text;
 
-	for (size_t i = 0; i < ARRAY_COUNT(read_by_nodes); i++)
-		if (strcmp(name, read_by_nodes[i]) == 0)
-			return true;
 	snprintf(tag, sizeof tag, "vars.%s", name);
 	for (size_t i = 0; (text = text_at(profile, i)) != NULL; i++)
 		if (strstr(text, tag) != NULL)
 			return true;
 	return false;
+}
+
+static bool uses_variable(const Pxe__Profile *profile, const char *name)
+{
+	static const char *const read_by_nodes[] = {
+		"disk", SSH_KEY_VARIABLE, FIRST_BOOT_SCRIPT, FIRST_BOOT_REPORT};
+
+	for (size_t i = 0; i < ARRAY_COUNT(read_by_nodes); i++)
+		if (strcmp(name, read_by_nodes[i]) == 0)
+			return true;
+	return rollout_names_variable(profile, name);
 }
 
 /* Does `other` have the same value for each variable that `profile` sets and uses? */

@@ -3,7 +3,9 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_host.h"
 #include "store/model/lookup/lookup_resolve.h"
+#include "store/model/rollout/rollout_ready.h"
 #include "store/model/update/check_secret.h"
 #include "store/model/update/once.h"
 
@@ -158,11 +160,43 @@ uint64_t rollout_disk_hash(const char *value)
 	return value != NULL ? hash_mixed(value, strlen(value), 0) : 0;
 }
 
+/* Subnets and matches are left out, because they may apply only once the machine has been seen. */
+static const char *declared_disk_value(
+	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile)
+{
+	const struct model_level *source;
+	struct model_levels levels;
+
+	(void)model_resolve(model, &(struct resolve_query){.host = host}, &levels);
+	for (size_t i = 0; i < levels.count; i++) {
+		struct model_level *level = &levels.level[i];
+
+		if (strcmp(level->kind, "host") != 0 && strcmp(level->kind, "cluster") != 0 &&
+			!(strcmp(level->kind, "group") == 0 &&
+				msg_host_names_group(host, level->name)))
+			level->var_count = 0;
+	}
+	return model_var_of_levels(&levels, profile, "disk", &source);
+}
+
+uint64_t model_rollout_declared_rule(const struct model *model, const Pxe__RolloutHost *entry)
+{
+	const Pxe__Profile *profile = model_rollout_profile(model, entry->number);
+	const Pxe__Host *host = model_host(model, entry->host);
+
+	if (!state_level_is(model, STATE_LEVEL_READY_HOSTS) || host == NULL || profile == NULL ||
+		model_rollout_is_unpinned(model, entry->number) ||
+		!rollout_names_variable(profile, "disk"))
+		return 0;
+	return rollout_disk_hash(declared_disk_value(model, host, profile));
+}
+
 void rollout_plan_disk(const struct model *model, Pxe__RolloutHost *host, Pxe__Disk *disk)
 {
 	host->planned_disk = disk != NULL && disk->name[0] != '\0' ? disk : NULL;
-	host->planned_rule = 0;
 	if (host->planned_disk != NULL)
 		host->planned_rule = rollout_disk_hash(rollout_disk_value(model,
 			model_host(model, host->host), model_rollout_profile(model, host->number)));
+	else
+		host->planned_rule = model_rollout_declared_rule(model, host);
 }

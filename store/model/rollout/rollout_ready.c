@@ -54,16 +54,22 @@ static bool is_planned(
 static bool leaves_plan(
 	const struct model *model, const Pxe__RolloutHost *entry, char ret_text[ROLLOUT_TEXT_BYTES])
 {
-	const Pxe__Host *host = entry->planned_disk != NULL ? model_host(model, entry->host) : NULL;
+	const Pxe__Host *host = model_host(model, entry->host);
 	char planned[ONCE_TEXT_DISK_BYTES], chosen[ONCE_TEXT_DISK_BYTES];
 	struct disk_choice choice;
 
-	if (host == NULL)
+	if (host == NULL || (entry->planned_disk == NULL && entry->planned_rule == 0))
 		return false;
 	const Pxe__Hardware *hardware = model_host_inventory(model, host);
 	const char *rule =
 		rollout_disk_value(model, host, model_rollout_profile(model, entry->number));
 
+	if (entry->planned_disk == NULL) {
+		snprintf(ret_text, ROLLOUT_TEXT_BYTES,
+			"the variable disk has changed since the plan, and may select another disk");
+		return rollout_disk_hash(rule) != entry->planned_rule &&
+		       model_rollout_declared_rule(model, entry) != entry->planned_rule;
+	}
 	choice.disk = NULL;
 	if (hardware != NULL)
 		disk_rule_choose(template_is_true(rule) ? rule : "", hardware,
@@ -84,6 +90,14 @@ bool model_rollout_leaves_plan(const struct model *model, const Pxe__RolloutHost
 	char text[ROLLOUT_TEXT_BYTES];
 
 	return leaves_plan(model, host, text);
+}
+
+bool rollout_may_replan(const Pxe__Rollout *rollout, const Pxe__RolloutHost *entry)
+{
+	const Pxe__RolloutHostState state = model_rollout_state_of(rollout, entry);
+
+	return state == ROLLOUT_HOST(WAITING) ? entry->planned_disk == NULL
+					      : state == ROLLOUT_HOST(FAILED) && !entry->is_final;
 }
 
 /* ---- the check */

@@ -12,8 +12,16 @@
 /* The newest inventory of the host that an operator has requested, or NULL. */
 const Pxe__Hardware *model_host_inventory(const struct model *model, const Pxe__Host *host);
 
-/* Has the host a planned disk that its rule no longer selects? */
+/* What a plan without a disk keeps: a hash of the variable `disk` as the host, the groups that it names,
+ * the profile and the cluster set it now. 0: it is not set, or the profile does not use it. */
+uint64_t model_rollout_declared_rule(const struct model *model, const Pxe__RolloutHost *entry);
+
+/* Does the host's rule no longer select the planned disk or, if the plan has none, has the rule changed? */
 bool model_rollout_leaves_plan(const struct model *model, const Pxe__RolloutHost *host);
+
+/* May a retry change the host's plan? The correction for a failed canary is often meant for its whole
+ * group, so this includes a waiting host, unless the operator has confirmed a disk for it. */
+bool rollout_may_replan(const Pxe__Rollout *rollout, const Pxe__RolloutHost *entry);
 
 /* Examines a few active hosts of all rollouts from *cursor on, and advances it. Returns the number of
  * a rollout in which a RolloutStep would stop one of them; 0: none. */

@@ -28,7 +28,7 @@ const char *rollout_lost_image(const struct model *model, const Pxe__Rollout *ro
 const char *rollout_disk_value(
 	const struct model *model, const Pxe__Host *host, const Pxe__Profile *profile);
 uint64_t rollout_disk_hash(const char *value);
-/* Sets the host's plan, which borrows `disk`. NULL or a disk without a name stands for no plan. */
+/* Sets the host's plan, which borrows `disk`. With NULL or a nameless disk, it has only the rule. */
 void rollout_plan_disk(const struct model *model, Pxe__RolloutHost *host, Pxe__Disk *disk);
 
 /* ---- rollout_ready.c. Both are false below STATE_LEVEL_READY_HOSTS. ret_text gets the reason. */
@@ -40,6 +40,8 @@ bool rollout_is_unready(const struct model *model, const Pxe__Rollout *rollout,
 	const Pxe__RolloutHost *entry, char ret_text[ROLLOUT_TEXT_BYTES]);
 
 /* ---- rollout_answers.c */
+/* Do the arguments, scripts or templates of the profile name the variable? */
+bool rollout_names_variable(const Pxe__Profile *profile, const char *name);
 /* Have the answers or the disk rule of the profile changed since the rollout pinned it? */
 bool rollout_has_old_answers(const struct model *model, const Pxe__Rollout *rollout);
 

@@ -57,6 +57,33 @@ def test_a_retry_repeats_a_host_after_a_harmless_boot_but_not_after_a_cancel(hea
     assert rollout.states() == ["FAILED", "DONE", "DONE"] and servers[0].resets() == 1
 
 
+def test_a_plan_without_a_disk_keeps_the_rule_until_a_retry(healthy, servers):
+    node, names = control(healthy), [server.name for server in servers[:4]]
+    node.pxectl("profile", "add", "ruled", "--image", "tiny", "--kernel", "vmlinuz", "--args", "target={{vars.disk}}",
+                "--ends", "report", "--var", "disk=sda")
+    number = node.json("boot", "once", *names, "ruled", "--batch", 1, "--max-failures", 1, "--detach")["rollout"]["number"]
+
+    def await_states(*wanted):
+        wait_for(str(wanted), lambda: tuple(host["state"].split("_")[-1] for host in node.json("rollout", "show", number)["hosts"]) == wanted)
+
+    await_states("ARMED", "WAITING", "WAITING", "WAITING")
+    node.pxectl("host", "set", names[0], "--var", "disk=sda")
+    node.pxectl("host", "set", names[1], "--var", "disk=sdb")
+    await_states("ARMED", "WAITING", "WAITING", "WAITING")
+    node.pxectl("host", "set", names[0], "--var", "disk=sdb")
+    await_states("FAILED", "WAITING", "WAITING", "WAITING")
+    retry = node.json("rollout", "resume", number, "--retry-failed", "--yes")
+    assert [warning["text"].split()[1] for warning in retry["warnings"] if warning["kind"] == "new_disk"] == names[:2]
+    node.pxectl("host", "set", names[2], "--var", "disk=sdb")
+    for server in servers[:2]:
+        wait_for("the arming", server.is_armed)
+        server.load()
+        server.report()
+    await_states("DONE", "DONE", "FAILED", "WAITING")
+    node.pxectl("rollout", "cancel", number)
+    node.pxectl("host", "set", *names[:3], "--var", "disk=", "--yes")
+
+
 @pytest.mark.parametrize("remedy", ["move the cards back", "machine remove"])
 def test_a_barred_host_fails_until_the_remedy_is_followed(healthy, servers, start, remedy):
     node, pair = control(healthy), servers[6:8] if remedy == "machine remove" else servers[8:]

@@ -106,10 +106,10 @@ const rolloutChange = (rollout, action, more) => ({title: `${more.yes} rollout $
 	return "";
 }});
 
-/** @param {Api.Rollout} rollout @returns {Promise<string>} a line for each failed host whose disk a retry would change */
+/** @param {Api.Rollout} rollout @returns {Promise<string>} a line for each host whose disk a retry would change */
 async function readReplan({number, total}) {
 	const {replan} = await ask(`/rollouts/${number}?first=${total}&replans=true`);
-	return (replan?.hosts || []).map(({host, disk}) => `${host}: erases ${disk ? diskWords(disk) : "a disk that is not known"}`).join("\n");
+	return (replan?.hosts || []).map(({host, disk}) => `${host}: erases ${disk ? diskWords(disk) : "what its changed variable disk selects"}`).join("\n");
 }
 
 /** @param {Api.Rollout} rollout @param {boolean} retries @returns {Promise<Question>} */

@@ -459,6 +459,34 @@ static void only_the_planned_disk_or_a_replacement_gets_a_permit(void **state)
 	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
 }
 
+static void the_size_tells_disks_apart_if_the_serial_number_cannot(void **state)
+{
+	struct kit *kit = *state;
+	Pxe__BootPermit request = request_of(1, "k1", "sda");
+	Pxe__Disk system = *request.disk, data = *request.disk, *inventory[] = {&system, &data};
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+
+	system.serial = data.serial = text("CONTROLLER");
+	system.type = data.type = text("ssd");
+	data.name = text("sdb");
+	data.bytes *= 4;
+	inspect(kit, inventory, 2);
+	once.host = text("n1");
+	once.profile = text("os");
+	once.planned_disk = &system;
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
+	MUST(claim(kit, "n1", 1, "b"));
+	data.name = text("sda");
+	request.disk = &data;
+	kit_expect(
+		kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED), "another disk");
+	data.serial = text("");
+	kit_expect(
+		kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED), "another disk");
+	request.disk = &system;
+	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
+}
+
 static void a_profile_that_begins_to_erase_disarms_its_hosts(void **state)
 {
 	struct kit *kit = *state;
@@ -769,6 +797,7 @@ int main(void)
 		TEST(a_failure_overrides_only_a_recent_success),
 		TEST(a_new_host_inherits_the_serial_but_no_result),
 		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
+		TEST(the_size_tells_disks_apart_if_the_serial_number_cannot),
 		TEST(a_profile_that_begins_to_erase_disarms_its_hosts),
 		TEST(a_menu_whose_item_begins_to_erase_disarms_its_hosts),
 		TEST(a_menu_fails_if_its_installation_is_abandoned),
