@@ -28,6 +28,7 @@ while not os.path.exists(stop):
                            "--retry-all-errors", "--retry-delay", "1", "--retry-max-time", "30", "-o", into, url], capture_output=True)
     if done.returncode == 0 and hashlib.sha256(open(into, "rb").read()).hexdigest() == sha:
         told["whole"] += 1
+        open(stop + ".whole", "w").close()
     else:
         told["lost"].append(f"exit code {done.returncode}: " + done.stderr.decode()[-300:])
     told["retried"] += b"Will retry" in done.stderr
@@ -244,6 +245,9 @@ def test_each_node_is_stopped_in_turn_and_no_file_is_lost(spread, machine, capsy
             assert node.kill(signal.SIGTERM) == 0
             tell(capsys, f"{node.name}{', who had the address,' if had else ''} ended {time.monotonic() - began:.1f} s after SIGTERM")
             holder(lab, FIRST)
+            # The client pauses before each retry, so all three stops could otherwise fall into one download.
+            stop.with_suffix(".whole").unlink(missing_ok=True)
+            wait_for("a file while the node is stopped", stop.with_suffix(".whole").exists)
             node.start()
             lab.wait_serving()
             assert loop.poll() is None
