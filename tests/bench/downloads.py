@@ -25,7 +25,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lab"))
 import search_path  # noqa: E402,F401
 
 from continuation import SERVICE, Connection, cluster, covered, lost, new_machine, push  # noqa: E402
-from lab import Lab, wait_for  # noqa: E402
+from lab import Lab, Node, wait_for  # noqa: E402
 from test_service import holder  # noqa: E402
 
 
@@ -41,6 +41,12 @@ def read_all(connections: list[Connection], arrivals: list[list[float]], stop: t
                 except ConnectionResetError:
                     selector.unregister(key.fileobj)
                     key.data[1].append(math.inf)
+
+
+def loop_seconds(node: Node) -> list[float]:
+    """How long the event loop has run, and how long it has waited for a processor."""
+    assert node.process is not None
+    return [int(word) / 1e9 for word in Path(f"/proc/{node.process.pid}/schedstat").read_text().split()[:2]]
 
 
 def measure_pause(lab: Lab, count: int, rate: str) -> None:
@@ -61,12 +67,15 @@ def measure_pause(lab: Lab, count: int, rate: str) -> None:
         wait_for("all to begin", lambda: all(arrivals))
         old = covered(lab, count)
         term = int(lab.leader().status()["term"]) + (old is lab.leader())
+        before = {node.name: loop_seconds(node) for node in lab.nodes}
         with lost(lab, old, "power"):
             silent = time.monotonic() + 1
             new = holder(lab, SERVICE, other_than=old)
             moved = time.monotonic()
             wait_for("all to continue", lambda: all(times[-1] > silent for times in arrivals))
             pauses = [next(at for at in times if at > silent) - moved for times in arrivals]
+            ran, waited = (now - then for now, then in zip(loop_seconds(new), before[new.name]))
+            print(f"the event loop ran for {ran:.2f} s, and waited {waited:.2f} s for a processor")
             sockets = sum(map(int, re.findall(r",w(\d+)", new.exec("ss", "-Htmn", "sport", "80").stdout)))
             print(f"{count} downloads: median pause {statistics.median(pauses):.2f} s, longest {max(pauses):.2f} s, "
                   f"{sum(pause > 2 for pause in pauses)} above 2 s; pxed {new.memory_bytes('VmHWM') / 1e6:.0f} MB, sockets {sockets / 1e6:.0f} MB; "

@@ -43,6 +43,7 @@ static void sweep(struct takeover *takeover, int64_t now_ms)
 	for (; entry != NULL; entry = next) {
 		int64_t keep_ms = entry->record.is_ended ? TAKEOVER_PROMISE_MS : KEEP_MS;
 		next = LIST_NEXT(entry, all);
+		takeover_table_expire_traces(entry, now_ms);
 		if (entry->sender != NULL) {
 			takeover_table_review(takeover, entry, now_ms);
 			takeover->stats.covered += entry->sender->is_covered;
@@ -65,15 +66,20 @@ static void on_tick(uv_timer_t *timer)
 			takeover_peers_greet(takeover);
 		sweep(takeover, now_ms);
 	}
+	int64_t until_ms = takeover_now_ms() + BUDGET_MS;
+
 	for (size_t i = 0; i < MODEL_SERVICE_MAX; i++) {
-		struct takeover_address *address = &takeover->address[i];
+		struct takeover_address *address =
+			&takeover->address[takeover->turn++ % MODEL_SERVICE_MAX];
 		if (address->ip == 0)
 			continue;
 		if (!address->is_held && now_ms - address->prepared_ms >= 2 * PREPARE_MS)
 			takeover_adopt_abandon(address);
-		else if (!takeover_adopt_step(takeover, address, BUDGET_MS))
+		else if (!takeover_adopt_step(takeover, address, until_ms - takeover_now_ms()) ||
+			 takeover_now_ms() >= until_ms)
 			break;
 	}
+	takeover_orphans_step(takeover, now_ms);
 	takeover_peers_send_changes(takeover);
 	pthread_mutex_unlock(&takeover->lock);
 }
@@ -168,6 +174,7 @@ struct takeover *takeover_open(const struct takeover_config *config)
 		log_info("this node cannot continue the downloads of other nodes: TCP_REPAIR: %s",
 			strerror(-error));
 	grow_descriptor_table(config->loop);
+	takeover_orphans_open(takeover);
 	randombytes_buf(&takeover->process, sizeof takeover->process);
 	pthread_mutex_init(&takeover->lock, NULL);
 	uv_timer_init(config->loop, &takeover->timer);
@@ -214,6 +221,7 @@ void takeover_close(struct takeover *takeover)
 		takeover_table_remove(takeover, entry);
 	}
 	hash_table_fini(&takeover->table);
+	takeover_orphans_close(takeover);
 	takeover_stale_fini(&takeover->stale);
 	pthread_mutex_destroy(&takeover->lock);
 	uv_close((uv_handle_t *)&takeover->timer, on_closed);

@@ -123,7 +123,7 @@ static const char *try_resume(struct takeover *takeover, struct takeover_entry *
 static void settle(struct takeover *takeover, const struct takeover_address *address,
 	struct takeover_entry *entry, int64_t now_ms)
 {
-	struct takeover_record *record = &entry->record;
+	const struct takeover_record *record = &entry->record;
 	const struct tcp_segment reset = {.ends = record->ends,
 		.sequence = entry->reply.acknowledged,
 		.acknowledged = entry->reply.sequence,
@@ -143,11 +143,7 @@ static void settle(struct takeover *takeover, const struct takeover_address *add
 		takeover_probe_send(address->probe, &reset);
 	if (is_same && !record->is_ended)
 		report_reset(takeover, entry, why);
-	record->generation++;
-	record->owner = takeover->config.self;
-	record->is_ended = true;
-	takeover_table_end_adoption(entry);
-	takeover_table_publish(takeover, entry);
+	takeover_table_end(takeover, entry);
 }
 
 /* ---- all connections of an address */
@@ -209,6 +205,9 @@ bool takeover_adopt_step(
 	}
 	int64_t until_ms = takeover_now_ms() + budget_ms;
 
+	/* Repeated probes of silent clients must not use up the time of those behind them. */
+	for (size_t i = 0; i < address->visited && entry != NULL; i++)
+		entry = LIST_NEXT(entry, adopting);
 	for (int64_t now_ms; entry != NULL && (now_ms = takeover_now_ms()) < until_ms;
 		entry = next) {
 		next = LIST_NEXT(entry, adopting);
@@ -218,7 +217,10 @@ bool takeover_adopt_step(
 			probe(address, entry, now_ms);
 		else
 			settle(takeover, address, entry, now_ms);
+		address->visited += entry->phase != TAKEOVER_IDLE;
 	}
+	if (entry == NULL || !address->is_held)
+		address->visited = 0;
 	return entry == NULL;
 }
 

@@ -68,15 +68,14 @@ struct takeover_download *takeover_download_begin(struct takeover *takeover, int
 
 	pthread_mutex_lock(&takeover->lock);
 	struct takeover_entry *entry = takeover_table_find(takeover, &record.ends);
-	bool must_wait = entry != NULL && takeover_record_is_confusable(&entry->record, &record);
 
 	record.id = takeover->process + ++takeover->begun;
-	record.limit = record.first + (must_wait ? 0 : TAKEOVER_LEAD_BYTES);
+	record.limit = record.first + TAKEOVER_LEAD_BYTES;
 	if (entry == NULL)
 		entry = takeover_table_add(takeover, &record);
 	entry->record = record;
 	entry->event = *event;
-	struct takeover_download *download = attach(takeover, entry, fd, must_wait);
+	struct takeover_download *download = attach(takeover, entry, fd, false);
 	pthread_mutex_unlock(&takeover->lock);
 
 	download->origin = (int64_t)record.first - (int64_t)(head_bytes + progress.acked_bytes);
@@ -110,7 +109,7 @@ struct takeover_download *takeover_download_adopt(struct takeover *takeover,
 	download->resumed = resume->position;
 	download->queued = resume->position - 1;
 	download->origin = (int64_t)download->queued;
-	download->edge = MIN(resume->position + resume->window, entry->record.end);
+	download->edge = MIN(resume->position + MAX(resume->window, 1), entry->record.end);
 	if (resume->held > resume->position)
 		begin_catch_up(download, resume->held);
 	return download;
@@ -195,6 +194,8 @@ static enum takeover_poll observe(struct takeover_download *download, int64_t no
 	/* One more received byte is the client's FIN; several are another request. */
 	if (acked >= (int64_t)record->end || progress.received_bytes > download->received_bytes + 1)
 		return TAKEOVER_POLL_END;
+	if (record->position < download->edge && acked >= (int64_t)download->edge)
+		takeover_socket_back_off(download->fd);
 	record->position = (uint64_t)MAX(acked, (int64_t)record->position);
 	/* Another node may have taken over unnoticed, so only the client proves how far it is. Where
 	 * that does not matter, the record of a client that pauses stays valid. */

@@ -25,6 +25,13 @@ struct takeover_sender {
  *     '------------'--------------'------------'  reset, no reply, or the address has left */
 enum takeover_phase { TAKEOVER_IDLE, TAKEOVER_RESERVING, TAKEOVER_PROBING, TAKEOVER_FOUND };
 
+/* A record of a connection that another node may still trust, although it may have been replaced here. */
+struct takeover_trace {
+	uint32_t client_sequence;
+	int64_t until_ms;
+	struct takeover_trace *older;
+};
+
 /* The newest download of one connection, at any node. */
 struct takeover_entry {
 	struct takeover_record record;
@@ -34,12 +41,15 @@ struct takeover_entry {
 	LIST_ENTRY(takeover_entry) changed; /* while is_changed */
 	bool is_changed;                    /* the peers have yet to be sent the record */
 	bool is_shared;                     /* a peer may have a record of this connection */
+	struct takeover_trace *traces;
+	uint32_t knows_end; /* the peers that have confirmed the end of the record */
 
 	/* While this node sends it. The bits and indexes are those of takeover.peer. */
 	struct takeover_sender *sender;
 	uint32_t confirmed;
 	uint64_t limit[MODEL_MEMBERS_MAX]; /* what each peer's record allows */
-	int64_t inherited_until_ms;        /* any member may trust an earlier record until then */
+	int64_t attached_ms;
+	int64_t inherited_until_ms; /* any member may trust an earlier record until then */
 
 	/* While this node takes it over. */
 	enum takeover_phase phase;
@@ -67,6 +77,7 @@ struct takeover_address {
 	int probe;          /* of takeover_probe_open(); negative: none */
 	uint64_t selection; /* a hash of the ports from which it receives */
 	struct takeover_list adopting;
+	size_t visited; /* entries at the head of that list that have had their turn */
 };
 
 struct takeover {
@@ -76,6 +87,8 @@ struct takeover {
 	bool can_repair;
 	atomic_bool is_able; /* also by the setting and the feature level */
 	int64_t swept_ms;
+	size_t turn;                      /* selects the address that is served next */
+	struct takeover_orphans *orphans; /* NULL: none */
 
 	pthread_mutex_t lock; /* of all that follows; the functions below require it */
 	struct hash_table table;
@@ -100,6 +113,11 @@ struct takeover_entry *takeover_table_add(
 void takeover_table_remove(struct takeover *takeover, struct takeover_entry *entry);
 /* The peers are sent its record with the next tick. */
 void takeover_table_publish(struct takeover *takeover, struct takeover_entry *entry);
+/* Ends the download in this node's name, whichever node has served it. */
+void takeover_table_end(struct takeover *takeover, struct takeover_entry *entry);
+/* Another node may have the entry's present record. */
+void takeover_table_trace(struct takeover_entry *entry, int64_t now_ms);
+void takeover_table_expire_traces(struct takeover_entry *entry, int64_t now_ms);
 /* This node sends the download from now on. is_inherited: other nodes may have an earlier record. */
 void takeover_table_attach(struct takeover *takeover, struct takeover_entry *entry,
 	struct takeover_sender *sender, bool is_inherited);
@@ -125,6 +143,13 @@ void takeover_peers_greet(struct takeover *takeover);
 void takeover_peers_send_changes(struct takeover *takeover);
 void takeover_peers_on_message(
 	struct takeover *takeover, uint64_t from, const Pxe__Continuations *message);
+
+/* ---- takeover_orphans.c */
+/* Notes the connections that a crashed process has left. Call it before any download begins. */
+void takeover_orphans_open(struct takeover *takeover);
+/* Resets some of those for which no node has sent a record. */
+void takeover_orphans_step(struct takeover *takeover, int64_t now_ms);
+void takeover_orphans_close(struct takeover *takeover);
 
 /* ---- takeover_adopt.c */
 /* Advances the adoptions at the address. Returns false if the time did not suffice for all. */

@@ -18,6 +18,7 @@ void takeover_message_confirm(const struct takeover_record *record, struct takeo
 	message->client_port = record->ends.client_port;
 	message->local_port = record->ends.local_port;
 	message->id = record->id;
+	message->ended = record->is_ended;
 	message->position = record->position;
 }
 
@@ -44,7 +45,6 @@ void takeover_message_encode(const struct takeover_record *record, const struct 
 	message->sha256 = (ProtobufCBinaryData){sizeof ret->sha256, ret->sha256};
 	message->generation = record->generation;
 	message->owner = record->owner;
-	message->ended = record->is_ended;
 	message->age_ms = (uint64_t)MAX(now_ms - record->seen_ms, 0);
 	message->file_bytes = record->file_bytes;
 	message->first = record->first;

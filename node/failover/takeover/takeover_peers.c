@@ -62,7 +62,8 @@ static void add_record(struct batch *batch, struct takeover_entry *entry, int64_
 {
 	bool has_event = (entry->confirmed & bit_of(batch->takeover, batch->peer)) != 0;
 
-	entry->is_shared = true;
+	if (!entry->record.is_ended)
+		takeover_table_trace(entry, now_ms);
 	takeover_message_encode(
 		&entry->record, has_event ? NULL : &entry->event, now_ms, next_item(batch));
 }
@@ -95,6 +96,7 @@ static void send_all(struct takeover *takeover, const struct takeover_peer *peer
 	LIST_FOREACH(entry, &takeover->all, all)
 	{
 		entry->confirmed &= ~bit_of(takeover, peer);
+		entry->knows_end &= ~bit_of(takeover, peer);
 		if (!entry->record.is_ended || entry->record.generation > 0)
 			add_record(&batch, entry, now_ms);
 	}
@@ -172,8 +174,9 @@ static struct takeover_entry *store(struct takeover *takeover, const struct take
 		 !takeover_record_merge(&entry->record, record, is_direct))
 		return entry;
 	takeover_table_release(entry);
-	entry->is_shared = true;
+	entry->knows_end = 0;
 	entry->updated_ms = takeover_now_ms();
+	takeover_table_trace(entry, entry->updated_ms);
 	if (is_new || message->event != NULL)
 		entry->event = takeover_message_event(message);
 	if (entry->phase == TAKEOVER_FOUND) /* the reply may be older than this record */
@@ -197,7 +200,7 @@ static void on_records(struct takeover *takeover, const struct takeover_peer *pe
 		record.is_relayed = !is_direct && record.owner != takeover->config.self;
 		const struct takeover_entry *entry =
 			store(takeover, &record, message->record[i], is_direct);
-		if (is_direct && !record.is_ended)
+		if (is_direct)
 			takeover_message_confirm(&entry->record, next_item(&batch));
 	}
 	finish_batch(&batch);
@@ -209,7 +212,11 @@ static void on_confirmed(struct takeover *takeover, const struct takeover_peer *
 	const struct tcp_connection ends = takeover_message_ends(message);
 	struct takeover_entry *entry = takeover_table_find(takeover, &ends);
 
-	if (entry == NULL || entry->sender == NULL || entry->record.id != message->id)
+	if (entry == NULL || entry->record.id != message->id)
+		return;
+	if (message->ended && entry->record.is_ended)
+		entry->knows_end |= bit_of(takeover, peer);
+	if (message->ended || entry->sender == NULL)
 		return;
 	entry->confirmed |= bit_of(takeover, peer);
 	entry->limit[peer - takeover->peer] = message->position + TAKEOVER_LEAD_BYTES;

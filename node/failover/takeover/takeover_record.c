@@ -84,11 +84,10 @@ bool takeover_record_merge(
 	return true;
 }
 
-bool takeover_record_is_confusable(
-	const struct takeover_record *old, const struct takeover_record *record)
+bool takeover_record_is_confusable(uint32_t old, uint32_t client_sequence)
 {
 	/* Either connection may or may not have sent its FIN. */
-	return record->client_sequence - old->client_sequence + 1 <= 2;
+	return client_sequence - old + 1 <= 2;
 }
 
 uint64_t takeover_record_pace(const struct takeover_record *record, uint64_t at, unsigned step_ms)

@@ -72,10 +72,9 @@ bool takeover_record_may_wrap(const struct takeover_record *record);
 bool takeover_record_merge(
 	struct takeover_record *stored, const struct takeover_record *arrived, bool is_direct);
 
-/* Could a node that still has the record `old` mistake the new download for it? That takes firmware
- * that repeats both its port and its sequence numbers. */
-bool takeover_record_is_confusable(
-	const struct takeover_record *old, const struct takeover_record *record);
+/* Could a record whose client_sequence is `old` match a new request on the same ports? That takes
+ * firmware that repeats both its port and its sequence numbers. */
+bool takeover_record_is_confusable(uint32_t old, uint32_t client_sequence);
 
 /* Up to where a sender may queue bytes in a step of `step_ms` that begins at `at`. Near the limit it
  * slows down, so that the record of a silent node expires before the download would have to stop. */

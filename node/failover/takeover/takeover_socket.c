@@ -18,6 +18,14 @@ enum { OPTION_MSS = 2, OPTION_SCALE = 3, OPTION_SACK = 4, OPTION_TIMESTAMPS = 8 
 
 #define USER_MSS_MAX 32767u
 #define WINDOW_BYTES 65535u
+/* Thousands of rebuilt sockets would otherwise each queue megabytes at the same moment. */
+#define UNSENT_BYTES 65536u
+
+#ifndef TCP_RTO_MAX_MS
+#define TCP_RTO_MAX_MS 44 /* Linux 6.15 */
+#endif
+#define RTO_SHORT_MS 1000u /* the least that the kernel accepts */
+#define RTO_USUAL_MS 120000u
 
 static bool put(int fd, int level, int option, uint32_t value)
 {
@@ -110,6 +118,15 @@ static bool get_sequence(int fd, uint32_t queue, uint32_t *ret_sequence)
 	return put_tcp(fd, TCP_REPAIR_QUEUE, queue) && get_tcp(fd, TCP_QUEUE_SEQ, ret_sequence);
 }
 
+bool takeover_socket_client_sequence(int fd, uint32_t *ret_sequence)
+{
+	if (!enter_repair(fd))
+		return false;
+	bool is_read = get_sequence(fd, TCP_RECV_QUEUE, ret_sequence);
+
+	return leave_repair(fd, TCP_REPAIR_OFF_NO_WP) && is_read;
+}
+
 bool takeover_socket_capture(int fd, size_t head_bytes, struct takeover_record *record)
 {
 	struct tcp_info info = {0};
@@ -200,15 +217,27 @@ int takeover_socket_rebuild(const struct takeover_record *record, uint32_t windo
 		setsockopt(fd, IPPROTO_TCP, TCP_REPAIR_WINDOW, &windows, sizeof windows) != 0 ||
 		!leave_repair(fd, TCP_REPAIR_OFF_NO_WP))
 		return fail(fd);
+	(void)put_tcp(fd, TCP_NOTSENT_LOWAT, UNSENT_BYTES);
+	/* All sockets start together, so a full port drops some first segments. Without a round-trip
+	 * time they would be repeated after 3, 9 and 21 s. The kernel must not give up sooner for it. */
+	if (put_tcp(fd, TCP_RTO_MAX_MS, RTO_SHORT_MS))
+		(void)put_tcp(fd, TCP_USER_TIMEOUT, RTO_USUAL_MS);
 	return fd;
 }
 
 /* ---- while it sends */
 
+void takeover_socket_back_off(int fd)
+{
+	(void)put_tcp(fd, TCP_RTO_MAX_MS, RTO_USUAL_MS);
+	(void)put_tcp(fd, TCP_USER_TIMEOUT, 0);
+}
+
 void takeover_socket_make_room(int fd, uint32_t bytes)
 {
 	uint32_t has = 0, needs = bytes + bytes / 4 + WINDOW_BYTES; /* with the kernel's overhead */
 
+	(void)put_tcp(fd, TCP_NOTSENT_LOWAT, needs);
 	if (getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &has, &(socklen_t){sizeof has}) != 0 ||
 		has >= needs)
 		return;
@@ -224,6 +253,7 @@ void takeover_socket_assume_sent(int fd)
 	if (put_tcp(fd, TCP_REPAIR_QUEUE, TCP_SEND_QUEUE))
 		(void)put_tcp(fd, TCP_NODELAY, 1);
 	(void)leave_repair(fd, TCP_REPAIR_OFF);
+	(void)put_tcp(fd, TCP_NOTSENT_LOWAT, UNSENT_BYTES);
 }
 
 void takeover_socket_mark(int fd, bool is_marked)

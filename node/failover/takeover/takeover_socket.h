@@ -22,6 +22,8 @@ bool takeover_socket_progress(int fd, struct takeover_progress *ret_progress);
 /* Fills TCP's numbers and options into the record of a response whose head has yet to be written.
  * Returns false if the kernel refuses, or if the socket holds bytes of another exchange. */
 bool takeover_socket_capture(int fd, size_t head_bytes, struct takeover_record *record);
+/* The number of the next byte that the client will send. Returns false if the kernel refuses. */
+bool takeover_socket_client_sequence(int fd, uint32_t *ret_sequence);
 
 /* A socket that absorbs the client's segments, so that the kernel does not reset the connection. The
  * address need not be local yet. Closing it sends nothing. Returns it, or a negative errno:
@@ -31,6 +33,8 @@ int takeover_socket_reserve(const struct takeover_record *record);
  * the connection from the reserved socket `placeholder`, which the caller closes. */
 int takeover_socket_rebuild(const struct takeover_record *record, uint32_t window, int placeholder);
 
+/* A rebuilt socket retransmits at least once a second until this call. */
+void takeover_socket_back_off(int fd);
 /* Lets the send buffer take at least this many bytes. */
 void takeover_socket_make_room(int fd, uint32_t bytes);
 /* All queued bytes count as sent, so the client may acknowledge them. */

@@ -51,6 +51,14 @@ static int find_mark(const struct nlattr *attribute, void *ret_mark)
 	return MNL_CB_OK;
 }
 
+static bool is_marked(const struct nlmsghdr *message)
+{
+	uint32_t mark = 0;
+
+	(void)mnl_attr_parse(message, sizeof(struct inet_diag_msg), find_mark, &mark);
+	return mark == ADDRESS_FILTER_MARK;
+}
+
 /* A connection that has yet to be accepted has no inode either. */
 static bool is_orphan(const struct inet_diag_msg *socket)
 {
@@ -71,19 +79,68 @@ enum takeover_orphan takeover_stale_remove_orphan(
 	struct buffer buffer;
 	struct nlmsghdr *message = begin(&buffer, SOCK_DIAG_BY_FAMILY, 0);
 	const struct inet_diag_msg *found = mnl_nlmsg_get_payload(message);
-	uint32_t mark = 0;
 
 	ip_write(ends->local_ip, (uint8_t *)request.id.idiag_src);
 	ip_write(ends->client_ip, (uint8_t *)request.id.idiag_dst);
 	if (!ask_diag(stale, message, &request) || !is_orphan(found))
 		return TAKEOVER_ORPHAN_STAYS;
-	(void)mnl_attr_parse(message, sizeof *found, find_mark, &mark);
-	if (is_current && mark != ADDRESS_FILTER_MARK)
+	if (is_current && !is_marked(message))
 		return TAKEOVER_ORPHAN_FINISHES;
 	request.id = found->id; /* its cookie names this socket and no other */
 	return ask_diag(stale, begin(&buffer, SOCK_DESTROY, NLM_F_ACK), &request)
 		       ? TAKEOVER_ORPHAN_REMOVED
 		       : TAKEOVER_ORPHAN_STAYS;
+}
+
+struct listing {
+	struct tcp_connection *list;
+	size_t count, max;
+};
+
+static int on_socket(const struct nlmsghdr *message, void *ctx)
+{
+	const struct inet_diag_msg *found = mnl_nlmsg_get_payload(message);
+	size_t bytes = found->idiag_family == AF_INET6 ? IP_BYTES_MAX : sizeof(uint32_t);
+	struct listing *listing = ctx;
+
+	if (listing->count < listing->max && is_orphan(found) && is_marked(message))
+		listing->list[listing->count++] = (struct tcp_connection){
+			.local_ip = ip_read((const uint8_t *)found->id.idiag_src, bytes),
+			.client_ip = ip_read((const uint8_t *)found->id.idiag_dst, bytes),
+			.local_port = ntohs(found->id.idiag_sport),
+			.client_port = ntohs(found->id.idiag_dport)};
+	return MNL_CB_OK;
+}
+
+static void list_family(struct listing *listing, uint8_t family)
+{
+	struct buffer buffer;
+	struct nlmsghdr *message = begin(&buffer, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP);
+	struct inet_diag_req_v2 *request = mnl_nlmsg_put_extra_header(message, sizeof *request);
+	_Alignas(struct nlmsghdr) uint8_t reply[8192];
+	struct mnl_socket *socket = NULL;
+
+	request->sdiag_family = family;
+	request->sdiag_protocol = IPPROTO_TCP;
+	request->idiag_states = 1u << TCP_FIN_WAIT1 | 1u << TCP_CLOSING | 1u << TCP_LAST_ACK;
+	if (address_netlink_socket(NETLINK_SOCK_DIAG, &socket) != 0)
+		return;
+	for (bool has_more = mnl_socket_sendto(socket, message, message->nlmsg_len) > 0;
+		has_more;) {
+		ssize_t got = mnl_socket_recvfrom(socket, reply, sizeof reply);
+		has_more = got > 0 &&
+			   mnl_cb_run(reply, (size_t)got, 0, 0, on_socket, listing) == MNL_CB_OK;
+	}
+	mnl_socket_close(socket);
+}
+
+size_t takeover_stale_list_orphans(struct tcp_connection *ret_list, size_t max)
+{
+	struct listing listing = {.list = ret_list, .max = max};
+
+	list_family(&listing, AF_INET);
+	list_family(&listing, AF_INET6);
+	return listing.count;
 }
 
 static void put_ip(struct nlmsghdr *message, uint16_t type4, uint16_t type6, ipaddr ip)

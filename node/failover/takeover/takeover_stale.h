@@ -20,6 +20,8 @@ enum takeover_orphan {
  * since then, so a socket without the mark can still deliver its last bytes and its FIN. */
 enum takeover_orphan takeover_stale_remove_orphan(
 	struct takeover_stale *stale, const struct tcp_connection *ends, bool is_current);
+/* The connections of the marked sockets that a dead process has left. Returns their number. */
+size_t takeover_stale_list_orphans(struct tcp_connection *ret_list, size_t max);
 /* Connection tracking would consider the segments invalid, because it has missed those in between. */
 void takeover_stale_remove_tracking(
 	struct takeover_stale *stale, const struct tcp_connection *ends);

@@ -49,6 +49,7 @@ void takeover_table_remove(struct takeover *takeover, struct takeover_entry *ent
 		LIST_REMOVE(entry, changed);
 	LIST_REMOVE(entry, all);
 	hash_table_remove(&takeover->table, hash_of(takeover, &entry->record.ends), entry);
+	takeover_table_expire_traces(entry, INT64_MAX);
 	free(entry);
 }
 
@@ -58,6 +59,40 @@ void takeover_table_publish(struct takeover *takeover, struct takeover_entry *en
 	if (!entry->is_changed)
 		LIST_INSERT_HEAD(&takeover->changed, entry, changed);
 	entry->is_changed = true;
+}
+
+void takeover_table_end(struct takeover *takeover, struct takeover_entry *entry)
+{
+	entry->record.generation++;
+	entry->record.owner = takeover->config.self;
+	entry->record.is_ended = true;
+	takeover_table_release(entry);
+	takeover_table_end_adoption(entry);
+	takeover_table_publish(takeover, entry);
+}
+
+void takeover_table_trace(struct takeover_entry *entry, int64_t now_ms)
+{
+	const struct takeover_trace trace = {
+		.client_sequence = entry->record.client_sequence, .older = entry->traces};
+
+	if (entry->traces == NULL || entry->traces->client_sequence != trace.client_sequence)
+		entry->traces = mem_dup(&trace, sizeof trace);
+	entry->traces->until_ms = now_ms + TAKEOVER_PROMISE_MS;
+	entry->is_shared = true;
+}
+
+void takeover_table_expire_traces(struct takeover_entry *entry, int64_t now_ms)
+{
+	struct takeover_trace **link = &entry->traces;
+
+	while (*link != NULL && now_ms < (*link)->until_ms)
+		link = &(*link)->older;
+	while (*link != NULL) {
+		struct takeover_trace *expired = *link;
+		*link = expired->older;
+		free(expired);
+	}
 }
 
 /* ---- downloads that this node sends */
@@ -72,7 +107,8 @@ void takeover_table_review(
 		const struct takeover_peer *peer = &takeover->peer[i];
 		if (peer->id == 0)
 			continue;
-		bool trusts = peer->connected_until_ms != 0 &&
+		/* A peer that fell silent before the download began was never sent its record. */
+		bool trusts = peer->connected_until_ms >= entry->attached_ms &&
 			      now_ms < peer->connected_until_ms + TAKEOVER_PROMISE_MS;
 		bool is_heir = trusts && peer->is_able && (entry->confirmed >> i & 1) != 0;
 		if (trusts || now_ms < entry->inherited_until_ms)
@@ -96,7 +132,8 @@ void takeover_table_attach(struct takeover *takeover, struct takeover_entry *ent
 	takeover_table_release(entry);
 	takeover_table_end_adoption(entry);
 	entry->sender = sender;
-	entry->confirmed = 0;
+	entry->confirmed = entry->knows_end = 0;
+	entry->attached_ms = now_ms;
 	entry->inherited_until_ms = is_inherited ? now_ms + TAKEOVER_PROMISE_MS : 0;
 	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++)
 		entry->limit[i] = entry->record.limit;
@@ -131,6 +168,7 @@ void takeover_table_begin_adoption(struct takeover *takeover, struct takeover_en
 	entry->phase = TAKEOVER_RESERVING;
 	entry->since_ms = takeover_now_ms();
 	entry->probed_ms = 0;
+	takeover_table_trace(entry, entry->since_ms); /* others may have had later renewals */
 	LIST_INSERT_HEAD(&address->adopting, entry, adopting);
 }
 

@@ -193,8 +193,12 @@ static enum step take_body(struct http_conn *conn, uint64_t now_ms)
 	return conn->in_bytes > conn->head_bytes ? STEP_ON : receive(conn, now_ms);
 }
 
-static enum step answer(struct http_conn *conn)
+static enum step answer(struct http_conn *conn, uint64_t now_ms)
 {
+	int error = http_continue_admit(conn, now_ms);
+
+	if (error != 0)
+		return error == -EAGAIN ? STEP_WAITS : STEP_OVER;
 	http_request_answer(conn);
 	if (conn->sleeps)
 		return STEP_WAITS;
@@ -288,7 +292,7 @@ bool http_conn_go_on(struct http_conn *conn, uint64_t now_ms)
 		case HTTP_CONN_HANDSHAKE: step = shake_hands(conn, now_ms); break;
 		case HTTP_CONN_HEAD: step = take_head(conn, now_ms); break;
 		case HTTP_CONN_BODY: step = take_body(conn, now_ms); break;
-		case HTTP_CONN_ANSWER: step = answer(conn); break;
+		case HTTP_CONN_ANSWER: step = answer(conn, now_ms); break;
 		case HTTP_CONN_SEND: step = send_on(conn, now_ms); break;
 		case HTTP_CONN_DRAIN: step = drain(conn, now_ms); break;
 		}

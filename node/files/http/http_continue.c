@@ -3,13 +3,17 @@
 #include "node/files/http/http_impl.h"
 
 #include "node/failover/takeover/takeover_download.h"
+#include "node/failover/takeover/takeover_reuse.h"
 #include "node/files/admission/admission.h"
 #include "proto/base/text.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/socket.h>
 
 /* A smaller body has usually arrived before its record could reach another node. */
 #define LARGE_BYTES (512u << 10)
+#define WITHHELD_MS 1000  /* for the other nodes to confirm the end of a record */
 #define LASTING_MS  1000  /* a drain waits for no younger download, or it might never end */
 #define STALLED_MS  15000 /* nor for one that has not advanced for this long */
 
@@ -18,6 +22,24 @@ static void end_download(struct http_conn *conn)
 	if (conn->download != NULL)
 		takeover_download_end(conn->download);
 	conn->download = NULL;
+}
+
+int http_continue_admit(struct http_conn *conn, uint64_t now_ms)
+{
+	const struct linger reset = {.l_onoff = 1};
+
+	if (!conn->reuses_port)
+		return 0;
+	end_download(conn);
+	conn->is_withheld =
+		!takeover_reuse_clear(conn->server->takeover, conn->fd, &conn->listed->entry.ends);
+	if (!conn->is_withheld)
+		return 0;
+	conn->worker->has_downloads = true;
+	if (now_ms < conn->request.started_ms + WITHHELD_MS)
+		return -EAGAIN;
+	(void)setsockopt(conn->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+	return -ETIMEDOUT;
 }
 
 void http_continue_begin(struct http_conn *conn, const struct content *content)

@@ -133,6 +133,8 @@ struct http_conn {
 	struct http_request request;
 	struct http_reply reply;
 	struct takeover_download *download; /* until the client has all of it; NULL: none */
+	bool reuses_port;                   /* of a recent download */
+	bool is_withheld; /* its answer waits until the records of that download have ended */
 	uint64_t acked,
 		acked_ms; /* of a download that cannot be continued, and when that changed */
 	struct http_relay *waiting; /* of the reply; NULL: it does not wait */
@@ -154,7 +156,7 @@ struct http_worker {
 	int epoll, bell;
 	LIST_HEAD(, http_conn) all;
 	LIST_HEAD(, http_conn) due;                /* they have more to do in the next iteration */
-	bool has_downloads;                        /* some connection may have a `download` */
+	bool has_downloads;                        /* some connection may need to be polled */
 	_Atomic uint32_t fragile, fragile_service; /* as in http_stats */
 	pthread_mutex_t lock;                      /* of the next three */
 	SLIST_HEAD(, http_adoption) adoptions;
@@ -219,6 +221,9 @@ void http_watch_text(struct http_server *server, const struct content *content,
 	const struct content_request *asked);
 
 /* ---- http_continue.c */
+/* Call it before a request is answered. 0, -EAGAIN if the answer must wait, or -ETIMEDOUT if the
+ * connection must be closed, because another node could mistake it for an earlier one. */
+int http_continue_admit(struct http_conn *conn, uint64_t now_ms);
 /* The reply has a file, and nothing of it has been sent. */
 void http_continue_begin(struct http_conn *conn, const struct content *content);
 /* Begins the rest of conn->download. False: the file cannot be opened. */

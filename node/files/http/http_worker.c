@@ -3,6 +3,7 @@
 #include "node/files/http/http_impl.h"
 
 #include "node/failover/takeover/takeover_download.h"
+#include "node/failover/takeover/takeover_reuse.h"
 #include "node/log/log.h"
 #include "proto/base/clock.h"
 #include "proto/base/mem.h"
@@ -81,6 +82,9 @@ static void begin_conn(struct http_worker *worker, int fd, bool is_tls,
 	conn->worker = worker;
 	conn->fd = fd;
 	conn->download = download;
+	conn->reuses_port =
+		conn->server->takeover != NULL &&
+		takeover_reuse_is_found(conn->server->takeover, &conn->listed->entry.ends);
 	conn->moved_ms = now_ms;
 	LIST_INSERT_HEAD(&worker->all, conn, all);
 	event.data.ptr = conn;
@@ -261,6 +265,8 @@ static void poll_downloads(struct http_worker *worker)
 	worker->has_downloads = false;
 	LIST_FOREACH(conn, &worker->all, all)
 	{
+		if (conn->is_withheld)
+			http_conn_call_again(conn);
 		if (conn->download == NULL)
 			continue;
 		worker->has_downloads = true;

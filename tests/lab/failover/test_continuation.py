@@ -13,12 +13,14 @@ import pytest
 from conftest import BUILD
 from continuation import (FILES, PROGRAMS, SERVICE, Connection, Program, counting, covered, drained, lost, moved, new_machine, slow_down, speed_up,
                           unnoticed_by_the_heir)
+from loss import Outage
 from test_service import holder, others, tell
 
-from lab import run, wait_for
+from lab import PATIENCE, run, wait_for
 
 FULL, RELEASE = pytest.mark.full, pytest.mark.release
 FIRST, SECOND = FILES["first"], FILES["second"]
+CURL_RESET = 56
 ADDRESSES = {"ipv4": SERVICE, "ipv6": ipv6.SERVICE}
 
 
@@ -202,6 +204,42 @@ def test_an_outdated_record_does_not_continue_another_download(lab, machine, reu
                 assert connection.receives(FIRST)
             connection.get("os/second")
         assert not connection.receives(SECOND)
+
+
+def repeating(machine):
+    return Connection(machine, port=5000, buffer=4096, sequence=1000)
+
+
+@FULL
+def test_a_client_that_repeats_its_port_and_sequence_number_is_served(lab, machine):
+    for _ in range(3):
+        with repeating(machine) as connection:
+            connection.get("os/first")
+            covered(lab)
+            assert connection.receives(FIRST[:100000])
+
+
+@FULL
+@pytest.mark.promise("P7")
+def test_no_response_begins_while_an_outdated_record_could_match_it(lab, machine):
+    with repeating(machine) as first:
+        first.get("os/first", "Range: bytes=0-19999999\r\n")
+        with unnoticed_by_the_heir(lab):
+            first.socket.close()
+            with Connection(machine, port=5000) as between:
+                between.get("os/second")
+            with repeating(machine) as second, pytest.raises(ConnectionResetError):
+                second.get("os/first", "Range: bytes=100-399999\r\n")  # equally long, and too small for a record
+
+
+@FULL
+def test_clients_are_reset_after_all_daemons_have_crashed(lab, machine):
+    slow_down(lab, machine.name)
+    programs = [Program(lab, machine.ns, "curl", address) for address in ADDRESSES.values()]
+    wait_for("both to be covered", lambda: sum(node.counters()["http_covered_active"] for node in lab.nodes) == 2)
+    Outage(lab, 0)
+    speed_up(lab, machine.name)
+    assert [program.process.wait(timeout=PATIENCE) for program in programs] == [CURL_RESET] * 2
 
 
 @RELEASE

@@ -15,6 +15,7 @@ from test_service import holder, others
 from lab import PATIENCE, PREFIX, run, url_host, wait_for
 
 LIBC = ctypes.CDLL(None)
+TCP_REPAIR, TCP_REPAIR_QUEUE, TCP_QUEUE_SEQ, TCP_SEND_QUEUE = 19, 20, 21, 2
 SERVICE = f"{PREFIX}.50"
 FILES = {name: os.urandom(24 << 20) for name in ("first", "second")}
 # None of them retries.
@@ -148,8 +149,11 @@ def socket_in(ns):
 class Connection(contextlib.AbstractContextManager):
     """A client that reads only when the test says so."""
 
-    def __init__(self, machine, port=0, buffer=1 << 17):
+    def __init__(self, machine, port=0, buffer=1 << 17, sequence=None):
         self.socket = socket_in(machine.ns)
+        if sequence:  # like firmware without a source of randomness
+            for option, value in ((TCP_REPAIR, 1), (TCP_REPAIR_QUEUE, TCP_SEND_QUEUE), (TCP_QUEUE_SEQ, sequence), (TCP_REPAIR, 0)):
+                self.socket.setsockopt(socket.IPPROTO_TCP, option, value)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer)
         self.socket.settimeout(PATIENCE)
         self.socket.bind(("", port))

@@ -62,17 +62,19 @@ static void only_positions_within_the_body_are_continued(void **state)
 static void other_connections_and_requests_do_not_match(void **state)
 {
 	(void)state;
-	struct takeover_record record = record_of(0, GIB, 5), next = record;
+	struct takeover_record record = record_of(0, GIB, 5);
 	struct tcp_segment reply = reply_at(&record, 9);
 
 	reply.sequence++;
 	assert_int_equal(decide(&record, reply), TAKEOVER_OTHER);
 	record.closes = true;
 	for (int sent = -3; sent < 20; sent++) {
-		reply.sequence = next.client_sequence = record.client_sequence + (uint32_t)sent;
+		reply.sequence = record.client_sequence + (uint32_t)sent;
 		assert_int_equal(decide(&record, reply),
 			sent == 0 || sent == 1 ? TAKEOVER_CONTINUE : TAKEOVER_OTHER);
-		assert_int_equal(takeover_record_is_confusable(&record, &next), sent * sent <= 1);
+		assert_int_equal(
+			takeover_record_is_confusable(record.client_sequence, reply.sequence),
+			sent * sent <= 1);
 	}
 	reply = reply_at(&record, 9);
 	record.has_timestamps = reply.has_timestamps = true;
@@ -227,6 +229,22 @@ static void a_silent_peer_slows_a_download_but_does_not_stop_it(void **state)
 	}
 }
 
+static void a_peer_that_was_silent_from_the_start_slows_nothing(void **state)
+{
+	(void)state;
+	struct takeover owner = {.peer[0] = {.id = 1, .connected_until_ms = 1000}};
+	struct takeover_sender sender = {0};
+	struct takeover_entry entry = {.record = record_of(0, 50 * GIB, 5), .sender = &sender};
+
+	entry.record.position = GIB;
+	entry.attached_ms = 999;
+	takeover_table_review(&owner, &entry, 2000);
+	assert_int_equal(sender.limit, TAKEOVER_LEAD_BYTES);
+	entry.attached_ms = 1001;
+	takeover_table_review(&owner, &entry, 2000);
+	assert_int_equal(sender.limit, GIB + TAKEOVER_LEAD_BYTES);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -236,6 +254,7 @@ int main(void)
 		cmocka_unit_test(an_ended_or_superseded_download_does_not_return),
 		cmocka_unit_test(no_history_leads_to_a_wrong_position),
 		cmocka_unit_test(a_silent_peer_slows_a_download_but_does_not_stop_it),
+		cmocka_unit_test(a_peer_that_was_silent_from_the_start_slows_nothing),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
