@@ -14,6 +14,7 @@
 
 #define TICKLE_OPEN_MAX 8192u /* connections of HTTP and NFS, on any address */
 #define TICKLE_AGAIN_MS 2000u /* all are told again, for who has not heard */
+#define TICKLE_SLICE    256u  /* packets for one address in one iteration of the event loop */
 #define TICKLE_TIMES    3u
 static const unsigned tickle_at_ms[TICKLE_TIMES] = {0, 250, 1000};
 #define RELAY_TIMES 3u /* behind a placement; who is placed waits for longer than that */
@@ -29,6 +30,7 @@ struct taken {
 	ipaddr ip;
 	uint64_t since_ms;
 	unsigned times;
+	size_t done;                  /* connections of the present round */
 	struct address_told_list own; /* the connections that this node had when it lost it */
 };
 
@@ -113,36 +115,43 @@ static int socket_for(struct address_tickle *tickle, ipaddr ip)
 	return ip_is6(ip) ? tickle->fd6 : tickle->fd;
 }
 
-static size_t speak(struct address_tickle *tickle, const struct address_told_list *told, ipaddr ip)
+/* *number counts the address's connections across the lists. Returns those of this list. */
+static size_t speak(struct address_tickle *tickle, const struct address_told_list *told,
+	const struct taken *taken, size_t *number)
 {
-	size_t sent = 0;
+	const size_t before = *number;
 	for (size_t i = 0; i < told->count; i++) {
 		uint8_t packet[TCP_ACK_BYTES_MAX];
-		union net_address client = net_address(told->list[i].client_ip, 0);
-		if (told->list[i].local_ip != ip)
+		if (told->list[i].local_ip != taken->ip)
 			continue;
+		++*number;
+		if (*number <= taken->done || *number > taken->done + TICKLE_SLICE)
+			continue;
+		union net_address client = net_address(told->list[i].client_ip, 0);
 		size_t bytes = tcp_ack_encode(&told->list[i], packet);
-		(void)sendto(socket_for(tickle, ip), packet, bytes, MSG_DONTWAIT, &client.any,
-			net_address_bytes(&client));
-		sent++;
+		(void)sendto(socket_for(tickle, taken->ip), packet, bytes, MSG_DONTWAIT,
+			&client.any, net_address_bytes(&client));
 	}
-	return sent;
+	return *number - before;
 }
 
-static void speak_all(struct address_tickle *tickle, const struct taken *taken)
+static void speak_slice(struct address_tickle *tickle, struct taken *taken)
 {
-	size_t sent = 0;
-	if (taken->own.list != NULL) {
-		(void)speak(tickle, &taken->own, taken->ip);
-		return;
-	}
-	for (size_t i = 0; tickle->fd >= 0 && i < MODEL_MEMBERS_MAX; i++) {
+	size_t sent = 0, number = 0;
+	(void)speak(tickle, &taken->own, taken, &number);
+	for (size_t i = 0; taken->own.list == NULL && tickle->fd >= 0 && i < MODEL_MEMBERS_MAX;
+		i++) {
 		const struct address_told_member *member = &tickle->told.member[i];
-		size_t own = speak(tickle, &member->own, taken->ip);
-		size_t relayed = speak(tickle, &member->relayed, taken->ip);
+		size_t own = speak(tickle, &member->own, taken, &number);
+		size_t relayed = speak(tickle, &member->relayed, taken, &number);
 		sent += own > relayed ? own : relayed;
 	}
-	if (sent > 0 && taken->times == 0)
+	taken->done += TICKLE_SLICE;
+	if (taken->done < number)
+		return;
+	taken->done = 0;
+	taken->times++;
+	if (sent > 0 && taken->times == 1)
 		log_info("%s: the previous owner had %zu connections; resetting those that "
 			 "cannot be continued",
 			TEXT_IP(taken->ip), sent);
@@ -163,8 +172,7 @@ static void begin(struct address_tickle *tickle, ipaddr ip, struct address_told_
 	}
 	free(taken->own.list);
 	*taken = (struct taken){.ip = ip, .since_ms = uv_now(tickle->config.loop), .own = own};
-	speak_all(tickle, taken);
-	taken->times = 1;
+	speak_slice(tickle, taken);
 }
 
 void address_tickle_on_held(struct address_tickle *tickle, ipaddr ip)
@@ -197,8 +205,7 @@ static void on_timer(uv_timer_t *timer)
 			tickle->taken[tickle->taken_count].own.list = NULL;
 			i--;
 		} else if (now_ms - taken->since_ms >= tickle_at_ms[taken->times]) {
-			speak_all(tickle, taken);
-			taken->times++;
+			speak_slice(tickle, taken);
 		}
 	}
 	relay_if_placed(tickle, now_ms);

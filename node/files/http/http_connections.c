@@ -247,8 +247,10 @@ size_t http_connections_unsent(struct http_connections *connections, ipaddr loca
 	pthread_mutex_lock(&connections->list.lock);
 	for (size_t i = 0; i < connections->list.count; i++) {
 		const struct http_connection *connection = connection_at(connections, i);
+		/* The event loop must not wait for the lock of each socket that a thread is filling. */
 		unsent += connection->entry.ends.local_ip == local_ip &&
-			  http_connections_has_unsent(connection->fd);
+			  (state_of(connection->phase) == HTTP_SERVED ||
+				  http_connections_has_unsent(connection->fd));
 	}
 	pthread_mutex_unlock(&connections->list.lock);
 	return unsent;
