@@ -76,7 +76,7 @@ def measure_pause(lab: Lab, count: int, rate: str) -> None:
             pauses = [next(at for at in times if at > silent) - moved for times in arrivals]
             ran, waited = (now - then for now, then in zip(loop_seconds(new), before[new.name]))
             print(f"the event loop ran for {ran:.2f} s, and waited {waited:.2f} s for a processor")
-            sockets = sum(map(int, re.findall(r",w(\d+)", new.exec("ss", "-Htmn", "sport", "80").stdout)))
+            sockets = sum(map(int, re.findall(r",w(\d+)", new.exec("ss", "-Htmn", "state", "established", "sport", "80").stdout)))
             print(f"{count} downloads: median pause {statistics.median(pauses):.2f} s, longest {max(pauses):.2f} s, "
                   f"{sum(pause > 2 for pause in pauses)} above 2 s; pxed {new.memory_bytes('VmHWM') / 1e6:.0f} MB, sockets {sockets / 1e6:.0f} MB; "
                   f"longest iteration {new.counters()['loop_longest_turn_ms']} ms; {int(new.status()['term']) - term} needless elections", flush=True)
