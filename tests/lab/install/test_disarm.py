@@ -99,7 +99,8 @@ def test_prune_removes_no_locked_host_and_trusts_no_empty_file(node, tmp_path):
     node.pxectl("group", "remove", "matched", "--yes")
     site = tmp_path / "rack.yaml"
     site.write_text("include: [rack.csv, more.*, none/*.yaml]\n")
-    for name, text, is_empty in ("more.yaml", "# none yet\n", False), ("more.yaml", "", True), ("more.yaml", "hosts: []", False), ("more.csv", "name,mac\n", True):
+    for name, text, is_empty in [("more.yaml", "# none yet\n", False), ("more.yaml", "", True),
+                                 ("more.yaml", "hosts: []", False), ("more.csv", "name,mac\n", True)]:
         (tmp_path / name).write_text(text)
         shown = node.json("diff", "-f", site, "--prune", check=False)
         assert shown["plan"]["removed"] == 1 and ("empty_file" in [one["kind"] for one in shown["warnings"]]) == is_empty, text
