@@ -3,6 +3,7 @@
 #include "node/daemon/daemon_heard.h"
 #include "node/files/tftp/tftp_peers.h" /* for its limits */
 #include "proto/base/mem.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -153,6 +154,7 @@ static void look(struct daemon_transfers *transfers)
 
 static void on_look(uv_timer_t *timer)
 {
+	timer_grid_align(timer, on_look);
 	look(timer->data);
 }
 

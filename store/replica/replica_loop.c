@@ -5,6 +5,7 @@
  * the loop does not sleep on it.
  */
 #include "store/replica/replica_impl.h"
+#include "store/transport/timer_grid.h"
 
 #include <stdlib.h>
 
@@ -28,6 +29,7 @@ struct loop_work {
 static void loop_on_timer(uv_timer_t *timer)
 {
 	struct replica_loop *loop = timer->data;
+	timer_grid_align(timer, loop_on_timer);
 	loop->turn->tick(loop->ctx);
 }
 

@@ -11,6 +11,7 @@
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_interface.h"
 #include "store/model/state_level.h"
+#include "store/transport/timer_grid.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -329,6 +330,7 @@ static void on_timer(uv_timer_t *timer)
 {
 	struct segment_watch *watch = timer->data;
 
+	timer_grid_align(timer, on_timer);
 	segment_watch_refresh(watch);
 	if (watch->publish != NULL)
 		segment_publish_step(watch->publish, uv_now(watch->config.loop));

@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/net.h"
 #include "proto/base/text.h"
+#include "store/transport/timer_grid.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -195,6 +196,7 @@ static void on_timer(uv_timer_t *timer)
 	struct address_tickle *tickle = timer->data;
 	const Pxe__Place *places[MODEL_SERVICE_MAX];
 	uint64_t now_ms = uv_now(tickle->config.loop);
+	timer_grid_align(timer, on_timer);
 	if (model_places(replica_model(tickle->config.replica), places) == 0)
 		return;
 	for (size_t i = 0; i < tickle->taken_count; i++) {

@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "proto/rule/field/defaults.h"
 #include "store/model/state_level.h"
+#include "store/transport/timer_grid.h"
 
 #include <fcntl.h>
 #include <sodium.h>
@@ -58,6 +59,7 @@ static void on_tick(uv_timer_t *timer)
 	struct takeover *takeover = timer->data;
 	int64_t now_ms = takeover_now_ms();
 
+	timer_grid_align(timer, on_tick);
 	pthread_mutex_lock(&takeover->lock);
 	if (now_ms - takeover->swept_ms >= SWEEP_MS) {
 		takeover->swept_ms = now_ms;

@@ -7,6 +7,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/transport/timer_grid.h"
 #include <assert.h>
 #include <inttypes.h>
 #include <net/if.h>
@@ -260,6 +261,7 @@ static void on_tick(uv_timer_t *handle)
 {
 	struct dhcp_server *server = handle->data;
 	uint64_t now_ms = boot_ms();
+	timer_grid_align(handle, on_tick);
 	measure_rate(server, now_ms);
 	log_complaints(server, now_ms);
 	for (struct dhcp_link *link = server->links; link != NULL; link = link->next)

@@ -12,6 +12,7 @@
 #include "proto/base/text.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/state/record.h"
+#include "store/transport/timer_grid.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -564,6 +565,7 @@ static void on_tick(uv_timer_t *timer)
 	struct dns_service *service = timer->data;
 	struct replica_view view;
 
+	timer_grid_align(timer, on_tick);
 	replica_get_view(service->config.replica, &view);
 	follow_settings(service);
 	if (service->server_ip == 0)
