@@ -37,21 +37,27 @@
 
 /* ---- interface */
 
-/* A number of the interface from /sys; -1: not told (no carrier, or a virtual card). */
-static long read_sys(const char *interface, const char *name)
+/* -1 if the file has none. */
+static long read_number(const char *path)
 {
-	char path[128];
+	FILE *file = fopen(path, "re");
 	long value = -1;
-	FILE *file;
 
-	snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, name);
-	file = fopen(path, "re");
 	if (file == NULL)
 		return -1;
 	if (fscanf(file, "%ld", &value) != 1)
 		value = -1;
 	fclose(file);
 	return value;
+}
+
+/* A number of the interface from /sys; -1: not told (no carrier, or a virtual card). */
+static long read_sys(const char *interface, const char *name)
+{
+	char path[128];
+
+	snprintf(path, sizeof path, "/sys/class/net/%s/%s", interface, name);
+	return read_number(path);
 }
 
 static bool has_address(const char *interface, ipaddr ip)
@@ -477,6 +483,19 @@ static void check_service(struct doctor *doctor)
 	check_strangers(doctor, ips, count);
 }
 
+/* The node's own test cannot tell a full table from a rule that drops requests. */
+static void check_conntrack(struct doctor *doctor)
+{
+	const long count = read_number("/proc/sys/net/netfilter/nf_conntrack_count");
+	const long max = read_number("/proc/sys/net/netfilter/nf_conntrack_max");
+
+	if (max > 0 && count >= max - max / 10)
+		finding_add(&doctor->list, FINDING_WARN, "conntrack",
+			"the firewall tracks %ld of at most %ld connections, and then drops new ones "
+			"whatever its rules say: raise the sysctl net.netfilter.nf_conntrack_max",
+			count, max);
+}
+
 void doctor_local(struct doctor *doctor)
 {
 	if (doctor->conf == NULL)
@@ -485,6 +504,7 @@ void doctor_local(struct doctor *doctor)
 	check_daemon(doctor);
 	check_ports(doctor);
 	check_optional_ports(doctor);
+	check_conntrack(doctor);
 	check_disk(doctor);
 	check_clock(doctor);
 	check_segment(doctor);

@@ -37,6 +37,12 @@ def test_a_relayed_subnet_needs_a_route(node):
     assert findings(node, "routes") == ""
 
 
+def test_a_full_conntrack_table_is_named(node):
+    """The real limit is shared by all namespaces."""
+    full = "d=/proc/sys/net/netfilter; mount -t tmpfs none $d && echo 99 > $d/nf_conntrack_count && echo 100 > $d/nf_conntrack_max &&"
+    assert "99 of at most 100" in findings(node, "conntrack", full) and findings(node, "conntrack") == ""
+
+
 def test_a_second_port_on_the_boot_network_must_ignore_arp(node):
     node.exec("ip", "link", "add", "second", "type", "veth")
     node.exec("ip", "addr", "add", "10.77.0.9/24", "dev", "second")
