@@ -68,16 +68,26 @@ struct steer_advice boot_service_advice(
 		subnet != NULL ? msg_ip_get(subnet->network_ip) : 0, client->now_ms);
 }
 
-static bool has_better_node(const struct boot_source *source, const struct boot_client *client,
+/* The own address of the best node with a lower penalty; 0: there is none. */
+static ipaddr better_node(const struct boot_source *source, const char *interface, bool is6,
 	const struct steer_advice *advice, uint64_t penalty)
 {
-	for (size_t i = 0; i < advice->count; i++)
-		if (advice->node[i].serves && advice->node[i].penalty < penalty &&
-			msg_member_ip_on(source->member(source->ctx, advice->node[i].id),
-				boot_client_interface(source, client),
-				boot_client_is6(client)) != 0)
-			return true;
-	return false;
+	ipaddr best = 0;
+
+	for (size_t i = 0; i < advice->count; i++) {
+		const struct steer_rating *node = &advice->node[i];
+
+		if (!node->serves || node->penalty >= penalty)
+			continue;
+		const ipaddr ip =
+			msg_member_ip_on(source->member(source->ctx, node->id), interface, is6);
+
+		if (ip != 0) {
+			best = ip;
+			penalty = node->penalty;
+		}
+	}
+	return best;
 }
 
 static bool choose(const struct boot_source *source, const struct boot_client *client,
@@ -107,7 +117,9 @@ static bool choose(const struct boot_source *source, const struct boot_client *c
 		best = score;
 		least = penalty;
 	}
-	if (least == UINT64_MAX || (needs_owner && has_better_node(source, client, &advice, least)))
+	if (least == UINT64_MAX ||
+		(needs_owner && better_node(source, interface, boot_client_is6(client), &advice,
+					least) != 0))
 		return false;
 	*ret_service = service;
 	return true;
@@ -124,6 +136,39 @@ ipaddr boot_service_any(const struct boot_source *source, const struct boot_clie
 	struct boot_service service;
 
 	return choose(source, client, false, &service) ? service.ip : 0;
+}
+
+ipaddr boot_service_root(const struct boot_source *source, const struct boot_client *client,
+	const Pxe__Settings *settings, bool is6)
+{
+	const char *interface = boot_client_interface(source, client);
+	const struct steer_advice advice = boot_service_advice(source, client);
+	char mac[3 * sizeof client->mac + 1] = "";
+	ipaddr ips[MODEL_SERVICE_MAX];
+	uint64_t least = UINT64_MAX;
+	size_t count = 0;
+
+	for (size_t i = 0; settings != NULL && i < settings->n_service_ip && i < MODEL_SERVICE_MAX;
+		i++) {
+		const ipaddr ip = msg_ip_get(settings->service_ip[i]);
+		const uint64_t penalty =
+			advice.avoids_any
+				? steer_rating_of(&advice, boot_service_owner(source, ip)).penalty
+				: 0;
+
+		if (ip_is6(ip) != is6 || penalty > least ||
+			strcmp(boot_interface_of(source, ip), interface) != 0)
+			continue;
+		count = penalty < least ? 0 : count;
+		least = penalty;
+		ips[count++] = ip;
+	}
+	if (count == 0)
+		return 0;
+	const ipaddr own_ip = better_node(source, interface, is6, &advice, least);
+
+	text_hwaddr_format(client->mac, client->mac_bytes, mac);
+	return own_ip != 0 ? own_ip : ips[hash_string(mac) % count];
 }
 
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url)

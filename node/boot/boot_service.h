@@ -37,6 +37,11 @@ bool boot_service_of(const struct boot_source *source, const struct boot_client 
 /* The same choice, but regardless of owners. Returns 0 if there is no such address. */
 ipaddr boot_service_any(const struct boot_source *source, const struct boot_client *client);
 
+/* Where the client mounts its root file system: a service address of that family, or another node's
+ * own address if it avoids all their owners. Returns 0 if there is no such service address. */
+ipaddr boot_service_root(const struct boot_source *source, const struct boot_client *client,
+	const Pxe__Settings *settings, bool is6);
+
 /* Does the URL name a service address? `settings` may be NULL. */
 bool boot_service_is_url(const Pxe__Settings *settings, const char *url);
 /* The member that owns the address or is about to; 0: none, or it is not a service address. */

@@ -2,9 +2,12 @@
  * them, so that any node can tell an operator. */
 #include "node/daemon/daemon_impl.h"
 
+#include "node/daemon/daemon_steer.h"
+
 #include <stdlib.h>
 
 #define READERS_TICKS 5
+#define NEW_MOUNT_S   15u
 
 _Static_assert(NFS_READER_BYTES == REPLICA_READER_BYTES &&
 		       NFS_READER6_BYTES == REPLICA_READER6_BYTES &&
@@ -26,9 +29,25 @@ static void tell_others(struct daemon *daemon, const struct nfs_reader *list, si
 	free(data);
 }
 
+/* Each node must know of a mount before that machine starts again. This overwrites the list. */
+static void spread_mounts(struct daemon *daemon, struct nfs_reader *list, size_t count)
+{
+	const uint64_t now_s = replica_now_ms(daemon->replica) / 1000;
+	size_t own = 0;
+
+	for (size_t i = 0; daemon->steer != NULL && i < count; i++) {
+		if (list[i].mounted_s + NEW_MOUNT_S < now_s)
+			continue;
+		daemon_steer_on_mount(daemon, &list[i]);
+		if (list[i].here_s >= list[i].mounted_s)
+			list[own++] = list[i];
+	}
+	tell_others(daemon, list, own);
+}
+
 void daemon_readers_tick(struct daemon *daemon, const struct replica_view *view)
 {
-	struct nfs_reader *list = calloc(NFS_READERS_MAX, sizeof *list);
+	struct nfs_reader *list = malloc(NFS_READERS_MAX * sizeof *list);
 	size_t count;
 
 	if (view->time_known) {
@@ -41,6 +60,7 @@ void daemon_readers_tick(struct daemon *daemon, const struct replica_view *view)
 	daemon_lease_renew(daemon, view, list, count);
 	if (daemon->ticks % READERS_TICKS == 0)
 		tell_others(daemon, list, count);
+	spread_mounts(daemon, list, count);
 	free(list);
 }
 

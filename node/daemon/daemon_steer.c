@@ -1,19 +1,44 @@
 #include "node/daemon/daemon_steer.h"
 
+#include "node/boot/boot_service.h"
+#include "node/boot/check/boot_nfs.h"
 #include "node/boot/steer/steer.h"
 #include "node/daemon/daemon_impl.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/lookup/lookup_interface.h"
 #include "store/model/state_level.h"
 
-static bool loads_kernel(const struct model *model, const Pxe__Event *event)
+static bool loads_kernel(const Pxe__Profile *profile)
 {
-	const Pxe__Profile *profile = event->stage == PXE__BOOT_STAGE__STAGE_SCRIPT
-					      ? model_profile(model, event->profile)
-					      : NULL;
-
 	return profile != NULL && profile->kernel[0] != '\0' &&
 	       strstr(profile->kernel, "://") == NULL && profile->script[0] == '\0' &&
 	       profile->menu == NULL;
+}
+
+/* The node that the script has named for NFS. After a boot in IPv6, not even the family is known. */
+static uint64_t mount_node(
+	const struct daemon *daemon, const Pxe__Event *event, const Pxe__Profile *profile)
+{
+	const struct model *model = replica_model(daemon->replica);
+	const Pxe__Member *member = model_member_named(model, event->node);
+	struct boot_client client = {.is_pxe = true,
+		.ip = msg_ip_get(event->ip),
+		.mac_bytes = (uint8_t)event->mac.len,
+		.now_ms = event->at_ms};
+	struct boot_source source;
+
+	if (member == NULL || ip_is6(client.ip) || event->mac.len == 0 ||
+		event->mac.len > sizeof client.mac)
+		return 0;
+	if (strstr(profile->args, "{{root_server}}") == NULL)
+		return member->id;
+	memcpy(client.mac, event->mac.data, event->mac.len);
+	boot_source_of_model(model, &source);
+	source.steer = daemon->steer;
+	const ipaddr ip = boot_service_root(&source, &client, model_settings(model), false);
+
+	member = ip != 0 ? model_member_of_ip(model, ip) : NULL;
+	return member != NULL ? member->id : boot_service_owner(&source, ip);
 }
 
 static void on_event(void *ctx, const Pxe__Event *event)
@@ -26,17 +51,40 @@ static void on_event(void *ctx, const Pxe__Event *event)
 	const Pxe__Member *node = model_member_named(model, event->node);
 	const ipaddr ip = msg_ip_get(event->ip);
 	const Pxe__Subnet *subnet = ip != 0 ? model_subnet_of(model, ip) : NULL;
+	const Pxe__Profile *profile = event->stage == PXE__BOOT_STAGE__STAGE_SCRIPT
+					      ? model_profile(model, event->profile)
+					      : NULL;
 	const struct steer_context context = {.node = node != NULL ? node->id : 0,
 		.network_ip = subnet != NULL ? msg_ip_get(subnet->network_ip) : 0,
-		.loads_kernel = loads_kernel(model, event)};
+		.loads_kernel = loads_kernel(profile),
+		.mount_node = loads_kernel(profile) && boot_nfs_is_needed(profile)
+				      ? mount_node(daemon, event, profile)
+				      : 0,
+		.self = daemon->conf.id};
+	const bool has_failed_here = steer_on_event(daemon->steer, event, &context);
 
-	steer_on_event(daemon->steer, event, &context);
-	if (context.node != daemon->conf.id || event->mac.len == 0)
+	if (!has_failed_here && (context.node != context.self || event->mac.len == 0))
 		return;
 	for (const struct daemon_interface *one = &daemon->boot; one != NULL; one = one->next)
 		if (one->reach != NULL &&
 			strcmp(one->additional, msg_subnet_interface(subnet)) == 0)
-			reach_watch_on_event(one->reach, event);
+			reach_watch_on_event(one->reach, event, has_failed_here);
+}
+
+/* A system may have another address than its boot loader had. */
+void daemon_steer_on_mount(const struct daemon *daemon, const struct nfs_reader *reader)
+{
+	const struct model *model = replica_model(daemon->replica);
+	const uint64_t at_ms = reader->mounted_s * UINT64_C(1000);
+	struct lease lease;
+	uint8_t mac[16];
+	const size_t mac_bytes = observed_mac_of_ip(
+		daemon->observed, model, reader->ip, replica_now_ms(daemon->replica), mac);
+
+	if (mac_bytes == 0 && model_lease_of_ip(model, reader->ip, &lease))
+		steer_on_mount(daemon->steer, lease.mac, lease.mac_len, reader->ip, at_ms);
+	else
+		steer_on_mount(daemon->steer, mac, mac_bytes, reader->ip, at_ms);
 }
 
 int daemon_steer_open(struct daemon *daemon)
@@ -75,8 +123,7 @@ void daemon_steer_tick(struct daemon *daemon, const struct replica_view *view)
 			.has_fault =
 				runs && status->serve_fault != PXE__SERVE_FAULT__SERVE_FAULT_NONE,
 			.owns_address = status->held_slots != 0,
-			.is_saturated = status->saturated,
-			.is_excused = is_blind || status->overload != 0};
+			.is_excused = is_blind || status->saturated || status->overload != 0};
 	}
 	steer_set_nodes(daemon->steer, nodes, count, replica_now_ms(daemon->replica));
 }

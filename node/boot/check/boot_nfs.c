@@ -14,6 +14,11 @@ static bool mounts_root(const Pxe__Profile *profile)
 	       strstr(profile->args, "nfs://{{root_server}}/") != NULL;
 }
 
+bool boot_nfs_is_needed(const Pxe__Profile *profile)
+{
+	return mounts_root(profile) || memory_need_relies_on_nfs(profile);
+}
+
 bool boot_nfs_check(const Pxe__Settings *settings, const Pxe__Profile *profile, char *ret_error,
 	size_t error_bytes)
 {

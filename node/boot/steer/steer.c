@@ -47,8 +47,6 @@ static void set_node(struct steer *steer, size_t index, struct steer_node node, 
 	member->node = node;
 	if (!node.serves || node.has_fault || node.is_excused)
 		member->excused_ms = now_ms;
-	if (node.is_saturated)
-		member->saturated_ms = now_ms;
 }
 
 void steer_set_nodes(
@@ -72,7 +70,7 @@ void steer_set_nodes(
 
 /* ---- events */
 
-enum meaning { MEANS_NOTHING, MEANS_START, MEANS_DHCP, MEANS_LOAD, MEANS_CHANGE };
+enum meaning { MEANS_NOTHING, MEANS_START, MEANS_DHCP, MEANS_BEGIN, MEANS_LOAD, MEANS_CHANGE };
 
 static enum meaning meaning_of(const Pxe__Event *event)
 {
@@ -83,6 +81,8 @@ static enum meaning meaning_of(const Pxe__Event *event)
 		[PXE__EVENT_KIND__EVENT_DHCP_INFORM] = MEANS_DHCP,
 		[PXE__EVENT_KIND__EVENT_DHCP_PROXY] = MEANS_DHCP,
 		[PXE__EVENT_KIND__EVENT_DHCP_OBSERVED] = MEANS_DHCP,
+		[PXE__EVENT_KIND__EVENT_TFTP_START] = MEANS_BEGIN,
+		[PXE__EVENT_KIND__EVENT_HTTP_START] = MEANS_BEGIN,
 		[PXE__EVENT_KIND__EVENT_TFTP_DONE] = MEANS_LOAD,
 		[PXE__EVENT_KIND__EVENT_HTTP_DONE] = MEANS_LOAD,
 		[PXE__EVENT_KIND__EVENT_SCRIPT] = MEANS_LOAD,
@@ -127,6 +127,8 @@ static void take_event(
 		if (subnet != NULL)
 			subnet->path[member].is_heard = true;
 		steer_machine_on_dhcp(steer, event, subnet);
+	} else if (meaning == MEANS_BEGIN) {
+		steer_machine_on_begin(steer, event, context->node);
 	} else if (meaning == MEANS_LOAD) {
 		if (event->bytes >= CROWDED_BYTES && event->took_ms >= CROWDED_MS)
 			steer->member[member].excused_ms = event->at_ms;
@@ -134,11 +136,31 @@ static void take_event(
 	}
 }
 
-void steer_on_event(
+static unsigned blames_of(const struct steer *steer, uint64_t node)
+{
+	const size_t member = steer_member_index(steer, node);
+
+	return member < MODEL_MEMBERS_MAX ? steer->member[member].blames : 0;
+}
+
+bool steer_on_event(
 	struct steer *steer, const Pxe__Event *event, const struct steer_context *context)
 {
 	pthread_mutex_lock(&steer->lock);
+	const unsigned blames = blames_of(steer, context->self);
+
 	take_event(steer, event, context);
+	const bool is_blamed = blames_of(steer, context->self) != blames;
+
+	pthread_mutex_unlock(&steer->lock);
+	return is_blamed;
+}
+
+void steer_on_mount(
+	struct steer *steer, const uint8_t *mac, size_t mac_bytes, ipaddr ip, uint64_t at_ms)
+{
+	pthread_mutex_lock(&steer->lock);
+	steer_machine_on_mount(steer, mac, mac_bytes, ip, at_ms);
 	pthread_mutex_unlock(&steer->lock);
 }
 
@@ -156,7 +178,9 @@ static uint64_t penalty_of_failure(const struct steer_failure *failure, uint64_t
 {
 	if (failure->rescued_ms != 0)
 		return now_ms < failure->rescued_ms + RESCUED_MS ? PENALTY_RESCUED : PENALTY_NONE;
-	return now_ms < failure->try.sent_ms + FAILURE_MS ? failure->try.sent_ms : PENALTY_NONE;
+	if (!steer_failure_is_open(failure))
+		return now_ms < failure->found_ms + RESCUED_MS ? PENALTY_RESCUED : PENALTY_NONE;
+	return now_ms < failure->found_ms + FAILURE_MS ? failure->try.sent_ms : PENALTY_NONE;
 }
 
 static uint64_t penalty_of(const struct steer *steer, const struct steer_machine *machine,
@@ -167,10 +191,15 @@ static uint64_t penalty_of(const struct steer *steer, const struct steer_machine
 	bool has_come_back = false;
 
 	for (size_t i = 0; machine != NULL && i < STEER_FAILURES; i++) {
-		const uint64_t penalty = penalty_of_failure(&machine->failure[i], now_ms);
+		const struct steer_failure *failure = &machine->failure[i];
+		const uint64_t penalty = penalty_of_failure(failure, now_ms);
 
-		has_come_back = has_come_back || penalty > PENALTY_FINDING;
-		if (machine->failure[i].try.node == node->id)
+		has_come_back =
+			has_come_back || (penalty != PENALTY_NONE && failure->rescued_ms == 0);
+		/* A root at another node's own address would not fail over, so it needs a firm reason. */
+		if (failure->try.node == node->id &&
+			(failure->try.step != STEER_MOUNT ||
+				failure->try.sent_ms > steer->member[member].excused_ms))
 			own = penalty;
 	}
 	if (own > PENALTY_FINDING)
@@ -225,7 +254,8 @@ size_t steer_findings(
 	struct steer *steer, uint64_t now_ms, struct steer_finding ret_findings[MODEL_MEMBERS_MAX])
 {
 	static const Pxe__BootStage stages[STEER_STEPS] = {PXE__BOOT_STAGE__STAGE_LOADER,
-		PXE__BOOT_STAGE__STAGE_SCRIPT, PXE__BOOT_STAGE__STAGE_KERNEL};
+		PXE__BOOT_STAGE__STAGE_SCRIPT, PXE__BOOT_STAGE__STAGE_KERNEL,
+		PXE__BOOT_STAGE__STAGE_SYSTEM};
 	size_t count = 0;
 
 	pthread_mutex_lock(&steer->lock);

@@ -29,8 +29,7 @@ struct steer_node {
 	bool serves;          /* it takes machines now */
 	bool has_fault;       /* it has one that it knows itself (PeerStatus.serve_fault) */
 	bool owns_address;
-	bool is_saturated; /* a script may lose patience with it */
-	bool is_excused;   /* what fails now says nothing about it, as when events are missed */
+	bool is_excused; /* what fails now says nothing about it, as when events are missed */
 };
 
 /* All members that serve files. To be called about once a second. */
@@ -42,12 +41,19 @@ struct steer_context {
 	uint64_t node;     /* Event.node */
 	ipaddr network_ip; /* of the subnet of Event.ip; 0: none */
 	bool loads_kernel; /* the script of Event.profile at once loads a kernel from the cluster */
+	uint64_t mount_node; /* from which that kernel's system mounts an image by NFS; 0: none */
+	uint64_t self;       /* the caller's node */
 };
 
 /* Is the event of any use? This spares the caller the context of most others. */
 bool steer_wants(const Pxe__Event *event);
-void steer_on_event(
+/* Returns true if a machine that has failed at context->self has now succeeded at another node. */
+bool steer_on_event(
 	struct steer *steer, const Pxe__Event *event, const struct steer_context *context);
+/* The machine has mounted an image by NFS, which causes no event. The time may be 2 s too early.
+ * mac_bytes is 0 if only its address is known. */
+void steer_on_mount(
+	struct steer *steer, const uint8_t *mac, size_t mac_bytes, ipaddr ip, uint64_t at_ms);
 /* Firmware or iPXE has sent a DISCOVER or SOLICIT. Its event would come too late for the reply. */
 void steer_on_start(
 	struct steer *steer, const uint8_t *mac, size_t mac_bytes, bool is6, uint64_t at_ms);
@@ -75,7 +81,7 @@ struct steer_rating steer_rating_of(const struct steer_advice *advice, uint64_t 
 struct steer_finding {
 	uint64_t node;
 	ipaddr network_ip;
-	Pxe__BootStage stage; /* the loader, script or kernel */
+	Pxe__BootStage stage; /* the loader, script or kernel; STAGE_SYSTEM: an NFS mount */
 	size_t subnet_count;  /* of all subnets with a finding about this node */
 };
 

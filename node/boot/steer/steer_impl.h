@@ -10,7 +10,7 @@
 #define STEER_FAILURES 3u /* that are remembered for a machine */
 
 /* The steps of a boot. They may use different protocols, so each is judged by itself. */
-enum steer_step { STEER_LOADER, STEER_SCRIPT, STEER_KERNEL, STEER_STEPS };
+enum steer_step { STEER_LOADER, STEER_SCRIPT, STEER_KERNEL, STEER_MOUNT, STEER_STEPS };
 
 /* A machine was told to load something from a node. */
 struct steer_try {
@@ -23,7 +23,8 @@ struct steer_try {
 };
 
 struct steer_failure {
-	struct steer_try try;
+	struct steer_try try; /* with STEER_STEPS, a later download has broken off */
+	uint64_t found_ms;
 	uint64_t rescued_ms; /* when the machine loaded that step from another node; 0: not yet */
 };
 
@@ -34,8 +35,10 @@ struct steer_machine {
 	struct steer_try try;
 	struct steer_try offer; /* in proxy mode, until the machine has an address */
 	uint64_t loaded_ms[STEER_STEPS];
-	uint64_t kernel_node; /* has sent it a script that loads a kernel; 0: none has */
-	uint64_t trial_node;  /* this boot tests a node that the subnet avoids */
+	uint64_t kernel_node;  /* has sent it a script that loads a kernel; 0: none has */
+	uint64_t mount_node;   /* as in steer_context */
+	uint64_t sending_node; /* has begun the last download of this try, and not finished it */
+	uint64_t trial_node;   /* this boot tests a node that the subnet avoids */
 	struct steer_failure failure[STEER_FAILURES]; /* the newest first */
 };
 
@@ -61,7 +64,8 @@ struct steer_subnet {
 
 struct steer_member {
 	struct steer_node node; /* id 0: free */
-	uint64_t excused_ms, saturated_ms;
+	uint64_t excused_ms;
+	unsigned blames; /* failures that have counted against it */
 };
 
 struct steer {
@@ -73,6 +77,13 @@ struct steer {
 	uint16_t machine_of_ip[STEER_MACHINES]; /* for downloads whose event has no MAC address */
 	struct steer_machine machine[STEER_MACHINES];
 };
+
+/* After its kernel, a machine often stops for reasons of its own. */
+static inline bool steer_failure_is_open(const struct steer_failure *failure)
+{
+	return failure->try.node != 0 && failure->rescued_ms == 0 &&
+	       failure->try.step <= STEER_KERNEL;
+}
 
 /* MODEL_MEMBERS_MAX if there is none. The id 0 finds a free index. */
 static inline size_t steer_member_index(const struct steer *steer, uint64_t id)
@@ -88,6 +99,7 @@ static inline size_t steer_member_index(const struct steer *steer, uint64_t id)
 
 /* NULL if nothing is known about it. */
 struct steer_subnet *steer_subnet_find(const struct steer *steer, ipaddr network_ip);
+struct steer_subnet *steer_subnet_of_try(const struct steer *steer, const struct steer_try *try);
 struct steer_subnet *steer_subnet_touch(struct steer *steer, ipaddr network_ip, uint64_t now_ms);
 void steer_subnet_on_load(struct steer_path *path, enum steer_step step, uint64_t now_ms);
 /* The machine has failed in this try, and has now succeeded elsewhere. */
@@ -109,5 +121,8 @@ void steer_machine_on_dhcp(
 	struct steer *steer, const Pxe__Event *event, struct steer_subnet *subnet);
 void steer_machine_on_load(struct steer *steer, const Pxe__Event *event,
 	const struct steer_context *context, struct steer_subnet *subnet);
+void steer_machine_on_begin(struct steer *steer, const Pxe__Event *event, uint64_t node);
+void steer_machine_on_mount(
+	struct steer *steer, const uint8_t *mac, size_t mac_bytes, ipaddr ip, uint64_t at_ms);
 
 #endif

@@ -7,11 +7,13 @@
 
 #include <string.h>
 
-#define WAYS        8u    /* slots in which a machine may be */
-#define RESTART_MS  1000u /* an earlier DISCOVER is a late copy, and no new start */
-#define SKEW_MS     100u  /* by which a download's event may precede that of its DHCP reply */
-#define COPY_MS     10000u
-#define FALLBACK_MS 5000u /* a script that goes on to the next node so late has had no response */
+#define WAYS           8u    /* slots in which a machine may be */
+#define RESTART_MS     1000u /* an earlier DISCOVER is a late copy, and no new start */
+#define SKEW_MS        100u  /* by which a download's event may precede that of its DHCP reply */
+#define COPY_MS        10000u
+#define FALLBACK_MS    5000u /* a script that goes on to the next node so late has had no response */
+#define MOUNT_EARLY_MS 2000u /* see steer_on_mount() */
+#define MOUNT_NEWS_MS  3000u /* until all nodes know of a mount */
 
 /* ---- the table */
 
@@ -45,15 +47,19 @@ static uint16_t *index_of_ip(struct steer *steer, uint32_t hash)
 	return &steer->machine_of_ip[hash_mixed(&hash, sizeof hash, 0) % STEER_MACHINES];
 }
 
+static struct steer_machine *machine_of_ip(struct steer *steer, ipaddr ip)
+{
+	const uint32_t hash = ip_hash(ip);
+	struct steer_machine *known = &steer->machine[*index_of_ip(steer, hash)];
+
+	return hash != 0 && known->ip_hash == hash ? known : NULL;
+}
+
 /* NULL if the event does not identify one. */
 static struct steer_machine *machine_of(struct steer *steer, const Pxe__Event *event)
 {
-	if (event->mac.len == 0) {
-		const uint32_t hash = ip_hash(msg_ip_get(event->ip));
-		struct steer_machine *known = &steer->machine[*index_of_ip(steer, hash)];
-
-		return hash != 0 && known->ip_hash == hash ? known : NULL;
-	}
+	if (event->mac.len == 0)
+		return machine_of_ip(steer, msg_ip_get(event->ip));
 	const uint64_t key = key_of(event->mac.data, event->mac.len);
 	struct steer_machine *machine = slot_of(steer, key);
 
@@ -74,14 +80,15 @@ static bool has_loaded(const struct steer_machine *machine, unsigned step)
 	return false;
 }
 
-static void add_failure(struct steer_machine *machine, uint64_t node, enum steer_step step)
+static void add_failure(
+	struct steer_machine *machine, uint64_t node, enum steer_step step, uint64_t now_ms)
 {
 	size_t last = 0;
 
 	while (last + 1 < STEER_FAILURES && machine->failure[last].try.node != node)
 		last++;
 	memmove(&machine->failure[1], &machine->failure[0], last * sizeof machine->failure[0]);
-	machine->failure[0] = (struct steer_failure){.try = machine->try};
+	machine->failure[0] = (struct steer_failure){.try = machine->try, .found_ms = now_ms};
 	machine->failure[0].try.node = node;
 	machine->failure[0].try.step = (uint8_t)step;
 	machine->trial_node = 0;
@@ -93,6 +100,13 @@ static bool awaits_kernel(const struct steer_machine *machine)
 	       has_loaded(machine, STEER_SCRIPT) && !has_loaded(machine, STEER_KERNEL);
 }
 
+static bool awaits_mount(const struct steer_machine *machine)
+{
+	return machine->try.node != 0 && machine->mount_node != 0 &&
+	       has_loaded(machine, STEER_SCRIPT) && has_loaded(machine, STEER_KERNEL) &&
+	       !has_loaded(machine, STEER_MOUNT);
+}
+
 /* Nothing has to follow a boot loader, because Secure Boot may refuse it. */
 void steer_machine_on_start(struct steer_machine *machine, bool is6, uint64_t at_ms)
 {
@@ -100,10 +114,14 @@ void steer_machine_on_start(struct steer_machine *machine, bool is6, uint64_t at
 		at_ms < machine->try.sent_ms + RESTART_MS)
 		return;
 	if (!has_loaded(machine, machine->try.step))
-		add_failure(machine, machine->try.node, machine->try.step);
+		add_failure(machine, machine->try.node, machine->try.step, at_ms);
 	else if (awaits_kernel(machine))
-		add_failure(machine, machine->kernel_node, STEER_KERNEL);
-	machine->try.node = 0;
+		add_failure(machine, machine->kernel_node, STEER_KERNEL, at_ms);
+	else if (machine->sending_node != 0)
+		add_failure(machine, machine->sending_node, STEER_STEPS, at_ms);
+	else if (awaits_mount(machine) && at_ms >= machine->loaded_ms[STEER_KERNEL] + MOUNT_NEWS_MS)
+		add_failure(machine, machine->mount_node, STEER_MOUNT, at_ms);
+	machine->try.node = machine->sending_node = 0;
 }
 
 /* ---- the beginning of a try */
@@ -192,27 +210,29 @@ static void blame(struct steer *steer, const struct steer_machine *machine,
 	const size_t index = steer_member_index(steer, try->node);
 
 	if (index == MODEL_MEMBERS_MAX || subnet == NULL ||
-		try->subnet != ip_hash(subnet->network_ip) || try->arch != machine->try.arch)
+		try->subnet != ip_hash(subnet->network_ip) || try->arch != machine->try.arch ||
+		try->sent_ms <= steer->member[index].excused_ms)
 		return;
-	const struct steer_member *member = &steer->member[index];
-
-	if (try->sent_ms > member->excused_ms &&
-		(try->step != STEER_KERNEL || try->sent_ms > member->saturated_ms))
-		steer_subnet_on_failure(
-			&subnet->path[index], try, machine->key, failure->rescued_ms);
+	steer->member[index].blames++;
+	steer_subnet_on_failure(&subnet->path[index], try, machine->key, failure->rescued_ms);
 }
 
 /* Has the machine failed at the node that serves it now, or wherever it is known to have been? */
-static bool has_failed_everywhere(const struct steer_machine *machine, uint64_t node)
+static bool has_failed_everywhere(
+	const struct steer_machine *machine, uint64_t node, enum steer_step step)
 {
 	size_t open = 0;
 
 	for (size_t i = 0; i < STEER_FAILURES; i++) {
 		const struct steer_failure *failure = &machine->failure[i];
 
-		if (failure->try.node == node && failure->rescued_ms == 0)
+		if (!steer_failure_is_open(failure) &&
+			(failure->try.node == 0 || failure->try.step != step ||
+				failure->rescued_ms != 0))
+			continue;
+		if (failure->try.node == node)
 			return true;
-		open += failure->try.node != 0 && failure->rescued_ms == 0;
+		open++;
 	}
 	return open == STEER_FAILURES;
 }
@@ -221,7 +241,7 @@ static bool has_failed_everywhere(const struct steer_machine *machine, uint64_t 
 static void settle_failures(struct steer *steer, struct steer_machine *machine, uint64_t node,
 	enum steer_step step, struct steer_subnet *subnet)
 {
-	const bool was_outage = has_failed_everywhere(machine, node);
+	const bool was_outage = has_failed_everywhere(machine, node, step);
 
 	for (size_t i = 0; i < STEER_FAILURES; i++) {
 		struct steer_failure *failure = &machine->failure[i];
@@ -234,6 +254,10 @@ static void settle_failures(struct steer *steer, struct steer_machine *machine, 
 		if (failure->try.step == step && !was_outage)
 			blame(steer, machine, failure, subnet);
 	}
+	const size_t member = steer_member_index(steer, node);
+
+	if (subnet != NULL && member < MODEL_MEMBERS_MAX)
+		steer_subnet_on_load(&subnet->path[member], step, machine->loaded_ms[step]);
 }
 
 /* Only behind a service address does a script begin with the node that has sent it. */
@@ -268,18 +292,44 @@ void steer_machine_on_load(struct steer *steer, const Pxe__Event *event,
 	struct steer_machine *machine = machine_of(steer, event);
 	const enum steer_step step = machine != NULL ? step_of(machine, event) : STEER_STEPS;
 
+	if (machine != NULL && machine->sending_node == context->node &&
+		(event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE ||
+			event->kind == PXE__EVENT_KIND__EVENT_HTTP_DONE))
+		machine->sending_node = 0;
 	if (step == STEER_STEPS)
 		return;
 	if (step == STEER_KERNEL && has_fallen_back(steer, machine, event))
-		add_failure(machine, machine->kernel_node, STEER_KERNEL);
-	if (step == STEER_SCRIPT)
+		add_failure(machine, machine->kernel_node, STEER_KERNEL, event->at_ms);
+	if (step == STEER_SCRIPT) {
+		machine->mount_node = context->mount_node;
 		machine->kernel_node =
 			context->loads_kernel && event->kind != PXE__EVENT_KIND__EVENT_QUEUED
 				? context->node
 				: 0;
+	}
 	machine->loaded_ms[step] = event->at_ms;
 	settle_failures(steer, machine, context->node, step, subnet);
-	if (subnet != NULL)
-		steer_subnet_on_load(&subnet->path[steer_member_index(steer, context->node)], step,
-			event->at_ms);
+}
+
+void steer_machine_on_begin(struct steer *steer, const Pxe__Event *event, uint64_t node)
+{
+	struct steer_machine *machine = machine_of(steer, event);
+
+	if (machine != NULL && machine->try.node != 0)
+		machine->sending_node = node;
+}
+
+void steer_machine_on_mount(
+	struct steer *steer, const uint8_t *mac, size_t mac_bytes, ipaddr ip, uint64_t at_ms)
+{
+	struct steer_machine *machine = mac_bytes > 0 ? steer_machine_find(steer, mac, mac_bytes)
+						      : machine_of_ip(steer, ip);
+
+	if (machine == NULL || !awaits_mount(machine) ||
+		at_ms + MOUNT_EARLY_MS < machine->loaded_ms[STEER_KERNEL])
+		return;
+	machine->loaded_ms[STEER_MOUNT] =
+		at_ms > machine->loaded_ms[STEER_KERNEL] ? at_ms : machine->loaded_ms[STEER_KERNEL];
+	settle_failures(steer, machine, machine->mount_node, STEER_MOUNT,
+		steer_subnet_of_try(steer, &machine->try));
 }

@@ -20,6 +20,14 @@ struct steer_subnet *steer_subnet_find(const struct steer *steer, ipaddr network
 	return NULL;
 }
 
+struct steer_subnet *steer_subnet_of_try(const struct steer *steer, const struct steer_try *try)
+{
+	for (size_t i = 0; i < steer->subnet_count; i++)
+		if (steer->subnet_hash[i] == try->subnet)
+			return steer->subnet[i];
+	return NULL;
+}
+
 /* The table fills up only with subnets that have been removed. */
 static size_t make_room(struct steer *steer)
 {

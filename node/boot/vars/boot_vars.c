@@ -4,7 +4,6 @@
 #include "node/boot/vars/boot_args.h"
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/array.h"
-#include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "proto/base/remedy.h"
 #include "proto/base/strbuf.h"
@@ -311,27 +310,18 @@ static void fill_urls(struct boot_vars *vars)
 	}
 }
 
-/* Machines are spread over the service addresses; one has the same in each boot, from every node.
- */
+/* Machines are spread over the service addresses; one has the same in each boot, from every node,
+ * unless it avoids the owner. */
 static void fill_root_server(
 	struct boot_vars *vars, const struct boot_source *source, const struct boot_client *client)
 {
 	const Pxe__Settings *settings = vars->choice->settings;
-	const char *interface = boot_client_interface(source, client);
-	ipaddr ips[2][MODEL_SERVICE_MAX]; /* by ip_is6() */
-	size_t count[2] = {0, 0};
+	ipaddr ip = vars->lacks_ip4 ? 0 : boot_service_root(source, client, settings, false);
 
-	for (size_t i = 0; settings != NULL && i < settings->n_service_ip && i < MODEL_SERVICE_MAX;
-		i++) {
-		ipaddr ip = msg_ip_get(settings->service_ip[i]);
-		if (strcmp(boot_interface_of(source, ip), interface) == 0)
-			ips[ip_is6(ip)][count[ip_is6(ip)]++] = ip;
-	}
-	bool is6 = vars->lacks_ip4 || (boot_client_is6(client) && count[false] == 0);
-
-	if (count[is6] > 0)
-		text_ip_host_format(
-			ips[is6][hash_string(vars->mac) % count[is6]], vars->root_server);
+	if (ip == 0 && (vars->lacks_ip4 || boot_client_is6(client)))
+		ip = boot_service_root(source, client, settings, true);
+	if (ip != 0)
+		text_ip_host_format(ip, vars->root_server);
 }
 
 static void fill_nodes(struct boot_vars *vars, const struct boot_source *source,

@@ -13,10 +13,27 @@ struct reach_result reach_seen_result(const struct reach_seen *seen)
 /* A probe that has never passed may meet a filter that admits only machines. */
 unsigned reach_outcome_suspicion(const struct reach_outcome *outcome, const struct reach_seen *seen)
 {
-	const unsigned proven =
-		outcome->own_proven | (outcome->service_proven & seen->service.failed);
+	const unsigned proven = outcome->missed | outcome->own_proven |
+				(outcome->service_proven & seen->service.failed);
 
 	return reach_seen_result(seen).failed & proven & ~outcome->refuted;
+}
+
+/* A switch port that admits only machines stops all probes of a family, as a closed one does. Only a
+ * machine can tell the two apart. Returns the kinds that wait for one. */
+static unsigned undecided(
+	const struct reach_outcome *outcome, const struct reach_evidence *evidence)
+{
+	const struct reach_seen *seen = &evidence->seen;
+	const unsigned passed = seen->own.passed | seen->service.passed;
+	unsigned kinds = 0;
+
+	if (evidence->is_enslaved || seen->own.failed == 0 || outcome->failed != 0)
+		return 0;
+	for (unsigned is6 = 0; is6 <= 1; is6++)
+		if ((passed & reach_kinds_of_family(is6)) == 0)
+			kinds |= reach_kinds_of_family(is6);
+	return kinds & ~outcome->missed;
 }
 
 static unsigned pause_rounds(const struct reach_outcome *outcome)
@@ -68,6 +85,7 @@ static void judge_probes(struct reach_outcome *outcome, const struct reach_evide
 	outcome->is_passing = result.passed != 0 && !seen->is_doubted;
 	outcome->refuted =
 		(outcome->refuted | (evidence->refuted & result.failed)) & ~result.passed;
+	outcome->missed = (outcome->missed | (evidence->missed & result.failed)) & ~result.passed;
 	const unsigned failed = reach_outcome_suspicion(outcome, seen) & evidence->elsewhere.passed;
 
 	outcome->rounds++;
@@ -75,7 +93,8 @@ static void judge_probes(struct reach_outcome *outcome, const struct reach_evide
 		outcome->failing_rounds = 0;
 	else if (outcome->failing_rounds < REACH_CONFIRM_ROUNDS)
 		outcome->failing_rounds++;
-	if (outcome->failing_rounds == REACH_CONFIRM_ROUNDS)
+	if (outcome->failing_rounds == REACH_CONFIRM_ROUNDS &&
+		(failed & ~undecided(outcome, evidence)) != 0)
 		confirm(outcome, evidence, failed);
 	else
 		outcome->failed &= ~acquitted(outcome, evidence);

@@ -49,6 +49,7 @@ struct reach_evidence {
 	struct reach_result elsewhere; /* at any other node */
 	unsigned substitute_kinds;     /* pass at a node that can take over */
 	unsigned refuted; /* machines get through in these ways, whatever the probes say */
+	unsigned missed;  /* a machine has failed in their family, and succeeded elsewhere */
 	bool is_excused;  /* the port is full, or another finding explains failed probes */
 	bool is_enslaved;
 	Pxe__ServeFault path_fault; /* concerning PeerStatus.pathless_subnet */
@@ -63,7 +64,7 @@ struct reach_outcome {
 	unsigned failed; /* PeerStatus.failed_probes */
 	Pxe__ServeFault probe_fault;
 	unsigned service_proven, own_proven; /* these probes have passed at some time */
-	unsigned refuted;                    /* until they pass again */
+	unsigned refuted, missed;            /* until they pass again */
 	unsigned failing_rounds, pathless_rounds;
 	unsigned rounds; /* since the fault was last confirmed */
 	unsigned trials;

@@ -33,6 +33,7 @@ static struct reach_member read_member(const struct model *model, const struct r
 			status->segment_weight == 0 || status->lacks_address)
 			continue;
 		member.status = status->segment_unheard == 0 ? status : NULL;
+		member.is_saturated = seen->status.saturated;
 		member.can_take_over = reach_reports_can_take_over(
 			seen, additional, model_slots_on(model, additional) != 0);
 	}
@@ -55,11 +56,15 @@ static struct reach_seen read_probes(const struct reach_reports *reports, size_t
 		if (status == NULL)
 			continue;
 		seen.service.passed |= kinds_in(status->service_probes_passed, member);
-		seen.service.failed |= kinds_in(status->service_probes_failed, member);
 		seen.own.passed |= kinds_in(status->own_probes_passed, member);
+		seen.is_doubted |=
+			kinds_in(status->service_probes_failed | status->own_probes_failed,
+				member) != 0;
+		if (reports->member[i].is_saturated)
+			continue;
+		seen.service.failed |= kinds_in(status->service_probes_failed, member);
 		seen.own.failed |= kinds_in(status->own_probes_failed, member);
 	}
-	seen.is_doubted = (seen.service.failed | seen.own.failed) != 0;
 	seen.service.failed &= ~seen.service.passed;
 	seen.own.failed &= ~seen.own.passed;
 	return seen;

@@ -13,6 +13,7 @@ struct reach_member {
 	/* NULL unless it takes part: it runs, serves files, and is on the others' segment. */
 	const Pxe__PeerStatus *status;
 	bool can_take_over; /* as far as it knows itself */
+	bool is_saturated;  /* its full port may lose its own probes */
 	struct reach_seen seen;
 };
 

@@ -3,6 +3,7 @@
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_interface.h"
 #include "proto/msg/msg_ip.h"
+#include "store/model/state/levels.h"
 
 #define LOOKUPS_MAX 32u /* in one call */
 #define WAITED_MAX  3u  /* then all nodes lack that path, and the search goes on */
@@ -43,6 +44,40 @@ static bool is_served(const struct reach_scene *scene, const Pxe__Subnet *subnet
 			       : msg_member_ip_on(self->record, scene->additional, false) != 0);
 }
 
+struct use {
+	const Pxe__Subnet *subnet;
+	bool is_found;
+};
+
+static bool find_pool(void *ctx, const void *object)
+{
+	struct use *use = ctx;
+	const Pxe__Pool *pool = object;
+
+	use->is_found |= msg_subnet_has(use->subnet, msg_ip_get(pool->last_ip));
+	return !use->is_found;
+}
+
+static bool find_reservation(void *ctx, const void *host)
+{
+	struct use *use = ctx;
+
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++)
+		use->is_found |= msg_subnet_has(use->subnet, msg_host_ip(host, i));
+	return !use->is_found;
+}
+
+/* Can any machine get an address there? */
+static bool is_used(const struct model *model, const Pxe__Subnet *subnet)
+{
+	struct use use = {subnet, model_dhcp_mode(model, subnet) != PXE__DHCP_MODE__DHCP_ON ||
+					  msg_subnet_is6(subnet)};
+
+	model_each(model, PXE__OBJECT_KIND__OBJECT_POOL, find_pool, &use);
+	model_each(model, PXE__OBJECT_KIND__OBJECT_HOST, find_reservation, &use);
+	return use.is_found;
+}
+
 static bool visit(void *ctx, const void *object)
 {
 	struct search *search = ctx;
@@ -62,6 +97,9 @@ static bool visit(void *ctx, const void *object)
 	if (search->number++ != routes->next_subnet || routes->next_subnet == search->end)
 		return true;
 	routes->fault = look_up(search, subnet);
+	if (routes->fault != PXE__SERVE_FAULT__SERVE_FAULT_NONE &&
+		!is_used(search->scene->model, subnet))
+		routes->fault = PXE__SERVE_FAULT__SERVE_FAULT_NONE;
 	if (routes->fault == PXE__SERVE_FAULT__SERVE_FAULT_NONE)
 		routes->next_subnet++;
 	else

@@ -136,12 +136,13 @@ bool reach_serve_step(struct reach_serve *serve, const struct reach_scene *scene
 			reach_routes_step(&serve->routes, scene, netlink, evidence.other_has_path);
 		examine_host(serve, scene, netlink, &evidence);
 		evidence.is_excused = evidence.is_excused || is_explained;
+		evidence.missed = serve->missed;
 		evidence.path_fault = serve->routes.fault;
 		reach_outcome_step(&serve->outcome, &evidence);
 	} else {
 		pause_tests(serve, scene, netlink);
 	}
-	serve->loaded = 0;
+	serve->loaded = serve->missed = 0;
 	return memcmp(&results, &serve->prober.results, sizeof results) != 0 ||
 	       routes.pathless_subnet != serve->routes.pathless_subnet ||
 	       routes.has_path_for != serve->routes.has_path_for || fault != serve->outcome.fault;

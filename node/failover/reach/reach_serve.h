@@ -16,6 +16,7 @@ struct reach_serve {
 	struct reach_outcome outcome;
 	struct reach_firewall as_node, as_machine;
 	unsigned loaded; /* ProbeKind: machines have loaded files so since the last round */
+	unsigned missed; /* the same, for the families in which machines have failed */
 	unsigned rounds;
 	uint64_t sent_bytes; /* by the interface until the last round; 0: not known */
 };

@@ -263,11 +263,13 @@ static void on_timer(uv_timer_t *timer)
 /* ---- for the daemon */
 
 /* A smaller file would not show that full-size packets arrive. */
-void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event)
+void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bool has_failed_here)
 {
 	const unsigned family = reach_kinds_of_family(event->ip.len == IP_BYTES_MAX);
 
-	if (event->bytes < FETCH_PROBE_HTTP_BYTES)
+	if (has_failed_here)
+		watch->serve.missed |= family;
+	if (has_failed_here || event->bytes < FETCH_PROBE_HTTP_BYTES)
 		return;
 	if (event->kind == PXE__EVENT_KIND__EVENT_TFTP_DONE)
 		watch->serve.loaded |= family & REACH_TFTP;

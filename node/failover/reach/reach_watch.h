@@ -40,8 +40,9 @@ struct reach_watch_config {
 /* 0 or negative errno. */
 __attribute__((warn_unused_result)) int reach_watch_open(
 	const struct reach_watch_config *config, struct reach_watch **ret_watch);
-/* An event of this node about a machine on this interface. */
-void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event);
+/* An event of this node about a machine on this interface. With has_failed_here, it is another
+ * node's, which has sent the file that the machine did not get from this one. */
+void reach_watch_on_event(struct reach_watch *watch, const Pxe__Event *event, bool has_failed_here);
 /* Fills lost_frame_*, firewall_*, and the fields of reach_paths.h and reach_serve.h. */
 void reach_watch_fill_status(const struct reach_watch *watch, Pxe__PeerStatus *status);
 /* Must the node leave the machines and the service addresses of this interface to other nodes? */

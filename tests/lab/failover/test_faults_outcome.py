@@ -3,12 +3,14 @@
 import contextlib
 import re
 import signal
+import struct
 import subprocess
 import time
 
 import guest6
 import pytest
 import routed
+import serving
 from conftest import GUEST
 from fabric import rules
 from half_alive import REPORTED_S
@@ -16,6 +18,7 @@ from modes import beside_dnsmasq
 from routed import GIVE_UP_S, ROUTER, ROUTER6, Rack, addresses_of, router_filter, switch_filter
 from test_faults_network import STATEFUL, doctor, health, node_in, wait_given_up, wait_reason
 from test_service import others, set_service, spread
+from vlans import Vlan
 
 from lab import PREFIX, PREFIX6, spawn, wait_for
 
@@ -199,6 +202,66 @@ def test_a_subnet_returns_to_its_node_after_the_repair(clusters):
         wait_for("a trial", lambda: rack.boots(rack.new_mac()) and rack.servers[0] in rack.blocked, every=5)
 
 
+def mounts(rack):
+    """Sends MNT to the server in the kernel's arguments."""
+    server = rack.machine.argument("nfsroot").split(":")[0]
+    call = struct.pack("!12I4s", 1 << 31 | 48, 1, 0, 2, 100005, 3, 1, 0, 0, 0, 0, 3, b"/os")
+    code = f"import socket; s = socket.create_connection(('{server}', 2049), 4); s.send({call}); assert s.recv(99)[28:32] == bytes(4)"
+    return rack.client.run("python3", "-Sc", code, check=False).returncode == 0
+
+
+@pytest.mark.parametrize("addresses", [cell("each"), cell("one", in_full=True)])
+def test_a_machine_that_cannot_mount_its_root_gets_another_server(clusters, addresses):
+    with clusters.of(3, ADDRESSES[addresses]) as lab:
+        odd, = lab.holders(lab.service[0])
+        odd.pxectl("profile", "add", f"root-{addresses}", "--image", "os", "--kernel", "vmlinuz", "--args", "nfsroot={{root_server}}:/os")
+        odd.pxectl("subnet", "set", "lab", "--profile", f"root-{addresses}")
+        rack, harmed = Rack(lab), 0
+        wait_probed(odd, 2)
+        with rules(odd.exec, "inet", "input", "tcp dport 2049 drop"):
+            while harmed < MACHINES_NEEDED:
+                assert rack.boots(mac := rack.new_mac())
+                if not mounts(rack):
+                    harmed += 1
+                    assert rack.boots(mac) and mounts(rack)
+            for node in lab.nodes:
+                wait_reason(node, f"cannot load their system by NFS from {odd.name},")
+            assert rack.boots(rack.new_mac()) and mounts(rack)
+        odd.pxectl("subnet", "set", "lab", "--profile", "os")
+        restart(odd)
+
+
+@pytest.mark.release
+def test_an_installer_whose_download_breaks_off_gets_another_server(clusters):
+    with clusters.of(3) as lab:
+        lab.nodes[0].pxectl("image", "push", "medium", serving.make_tree(lab.dir / "medium", {"iso": routed.KERNEL * 20}))
+        lab.nodes[0].pxectl("profile", "set", "os", "--args", "url={{base_url}}/medium/iso")
+        lab.wait_healthy()
+        rack = Rack(lab, is_far=True)
+        assert rack.boots(mac := rack.new_mac())
+        with router_filter(*lab.holders(rack.servers[-1]), "tcp sport 80 ct bytes > 2000000"):
+            assert not rack.machine.curl(rack.machine.argument("url"), "--max-time", GIVE_UP_S)
+            assert rack.boots(mac) and rack.machine.follow("url")
+
+
+@pytest.mark.release
+def test_a_fault_on_an_additional_interface_moves_only_its_address(clusters):
+    with clusters.of(3) as lab:
+        vlan = Vlan(lab, 30)
+        for node in lab.nodes:
+            vlan.plug(node)
+        vlan.declare("--profile", "os")
+        set_service(lab, [*lab.service, vlan.service])
+        lab.wait_healthy()
+        wait_probed(vlan.owner(), 8)
+        odd, rack = vlan.owner(), Rack(lab)
+        lab.sw("ip", "link", "set", rack.client.name, "master", vlan.bridge)
+        with outgoing(f"oifname {vlan.interface} tcp sport 80")(odd):
+            wait_reason(others(lab, odd)[0], f"{odd.name} .*test downloads")
+            vlan.owner(other_than=odd)
+            assert rack.boots(rack.new_mac()) and "leaves the machines on eth0" not in odd.logged()
+
+
 @pytest.mark.vm
 @pytest.mark.parametrize("firmware, family, is_far", [("bios", "4", True), ("uefi", "4", True), ("uefi", "6", False)])
 def test_firmware_boots_at_its_second_try(clusters, firmware, family, is_far):
@@ -242,6 +305,33 @@ def test_a_firewall_that_admits_only_machines_is_no_fault(clusters, count):
         rack = Rack(lab)
         assert rack.boots(rack.new_mac())
         assert_no_alarm(lab)
+
+
+@pytest.mark.release
+def test_a_switch_port_that_admits_no_node_is_a_fault_only_when_a_machine_fails(clusters):
+    with clusters.of(3, ADDRESSES["one"]) as lab:
+        odd, = lab.holders(lab.service[0])
+        rack = Rack(lab, blocked=addresses_of(odd))
+        wait_probed(odd, 2)
+        with rules(lab.sw, "bridge", "forward", f'iifname "n*" oifname {odd.port} meta l4proto {{ tcp, udp }} th dport {{ 69, 80 }} drop'):
+            time.sleep(REPORTED_S)  # the duration is the fault
+            assert_no_alarm(lab)
+            with outgoing(MATCHES["tftp"])(odd):
+                assert not rack.boots(mac := rack.new_mac())
+                rack.blocked = ()
+                assert rack.boots(mac)
+                wait_reason(odd, f"{odd.name} fails the other nodes' test downloads")
+                odd.wait_logged("address released")
+
+
+@pytest.mark.release
+def test_a_subnet_without_addresses_needs_no_route(clusters):
+    with clusters.of(3) as lab, changed(odd := lab.nodes[1], "ip route add blackhole 10.79.0.0/24", "ip route del 10.79.0.0/24"):
+        odd.pxectl("subnet", "add", "unused", "10.79.0.0/24")
+        time.sleep(REPORTED_S)  # the duration is the fault
+        assert_no_alarm(lab)
+        odd.pxectl("host", "add", "first", "--mac", "52:54:00:7e:00:01", "--ip", "10.79.0.9")
+        wait_reason(odd, f"{odd.name} has no route to subnet unused")
 
 
 def test_a_rack_that_refuses_its_loader_is_no_fault(clusters):

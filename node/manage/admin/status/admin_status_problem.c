@@ -127,6 +127,8 @@ static const char *file_noun(Pxe__BootStage stage)
 {
 	if (stage == PXE__BOOT_STAGE__STAGE_LOADER)
 		return "boot loader";
+	if (stage == PXE__BOOT_STAGE__STAGE_SYSTEM)
+		return "system by NFS";
 	return stage == PXE__BOOT_STAGE__STAGE_SCRIPT ? "boot script" : "kernel";
 }
 

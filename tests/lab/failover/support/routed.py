@@ -127,6 +127,7 @@ class Rack:
         machine = self.power_on(mac)
         machine.download = lambda url, stall_s=0: self.download(machine, url, stall_s)
         try:
+            self.machine = machine
             return machine.boot().kernel == KERNEL
         except (GaveUp, Refused):
             return False

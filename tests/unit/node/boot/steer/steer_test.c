@@ -8,7 +8,7 @@
 
 #define NODES       3u
 #define NETWORK     0x0a000000u
-#define EVENT(name)  PXE__EVENT_KIND__EVENT_##name
+#define EVENT(name) PXE__EVENT_KIND__EVENT_##name
 #define STAGE(name) PXE__BOOT_STAGE__STAGE_##name
 
 struct site {
@@ -17,6 +17,7 @@ struct site {
 	Pxe__BootStage blocked[NODES + 1]; /* by the node's id */
 	uint64_t now_ms;
 	uint32_t xid, arch;
+	bool mounts;
 };
 
 static int set_up(void **state)
@@ -49,7 +50,11 @@ static void post(struct site *site, uint8_t machine, Pxe__EventKind kind, uint64
 	event.boot_node_id = node;
 	event.xid = site->xid;
 	event.arch = site->arch;
-	steer_on_event(site->steer, &event, &(struct steer_context){node, NETWORK, true});
+	steer_on_event(site->steer, &event,
+		&(struct steer_context){.node = node,
+			.network_ip = NETWORK,
+			.loads_kernel = true,
+			.mount_node = site->mounts ? node : 0});
 }
 
 /* Returns the node that it is offered. */
@@ -189,12 +194,53 @@ static void late_replies_and_a_place_in_the_queue_are_no_failures(void **state)
 	assert_int_equal(discover(site, 1), 1);
 }
 
+static void the_second_try_may_come_a_day_later(void **state)
+{
+	struct site *site = *state;
+	site->blocked[1] = STAGE(LOADER);
+	assert_int_equal(boot(site, 1), 0);
+	site->now_ms += 86400000;
+	assert_int_equal(boot(site, 1), 2);
+}
+
+static void a_download_that_breaks_off_after_the_kernel_moves_only_its_machine(void **state)
+{
+	struct site *site = *state;
+	for (uint8_t machine = 1; machine < 10; machine++) {
+		assert_int_equal(boot(site, machine), 1);
+		post(site, machine, EVENT(HTTP_START), 1, STAGE(FILE));
+		post(site, machine, EVENT(HTTP_DONE), 1, STAGE(FILE));
+		assert_int_equal(boot(site, machine), 1);
+		post(site, machine, EVENT(HTTP_START), 1, STAGE(FILE));
+		assert_int_equal(boot(site, machine), 2);
+		assert_int_equal(accused(site), 0);
+	}
+}
+
+static void machines_that_mount_only_elsewhere_accuse_the_node(void **state)
+{
+	struct site *site = *state;
+	site->mounts = true;
+	for (uint8_t machine = 1; machine <= STEER_MACHINES_NEEDED; machine++) {
+		assert_int_equal(accused(site), 0);
+		for (unsigned try = 0; try < 3; try++, site->now_ms += 4000) {
+			assert_int_equal(boot(site, machine), try == 0 ? 1 : 2);
+			if (try > 0)
+				steer_on_mount(site->steer, &machine, 1, 0, site->now_ms - 1900);
+		}
+	}
+	assert_int_equal(accused(site), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_subnet_avoids_a_node_until_a_trial_succeeds),
+		TEST(the_second_try_may_come_a_day_later),
+		TEST(a_download_that_breaks_off_after_the_kernel_moves_only_its_machine),
+		TEST(machines_that_mount_only_elsewhere_accuse_the_node),
 		TEST(one_machine_cannot_condemn_a_node),
 		TEST(machines_that_fail_everywhere_try_all_nodes_and_accuse_none),
 		TEST(an_excused_node_is_avoided_but_not_accused),

@@ -10,8 +10,8 @@
 
 #define FAULT(name) PXE__SERVE_FAULT__SERVE_FAULT_##name
 
-static const struct reach_result passes = {.passed = REACH_ALL}, fails = {.failed = REACH_ALL},
-				 none;
+static const struct reach_result passes = {.passed = REACH_ALL}, fails = {REACH_HTTP, REACH_TFTP},
+				 all_fail = {.failed = REACH_ALL}, none;
 
 static struct reach_evidence beside_sound_node(struct reach_result service, struct reach_result own)
 {
@@ -73,6 +73,24 @@ static void probes_that_prove_nothing_cause_no_finding(void **state)
 	expect(&outcome, failing, 100, FAULT(NONE), false);
 }
 
+static void only_a_machine_shows_that_a_port_is_closed_to_all(void **state)
+{
+	(void)state;
+	for (unsigned passed_rounds = 0; passed_rounds <= 1; passed_rounds++) {
+		struct reach_outcome outcome = {0};
+		struct reach_evidence closed = beside_sound_node(all_fail, all_fail),
+				      missed = closed;
+		missed.missed = REACH_ALL;
+		expect(&outcome, beside_sound_node(passes, passes), passed_rounds, FAULT(NONE),
+			false);
+		expect(&outcome, closed, 100, FAULT(NONE), false);
+		reach_outcome_step(&outcome, &missed);
+		expect(&outcome, closed, REACH_CONFIRM_ROUNDS, FAULT(PROBES), true);
+		expect(&outcome, beside_sound_node(none, passes), 1, FAULT(NONE), false);
+		expect(&outcome, closed, 100, FAULT(NONE), false);
+	}
+}
+
 static void a_missing_route_counts_only_if_another_node_has_it(void **state)
 {
 	(void)state;
@@ -115,6 +133,7 @@ int main(void)
 		cmocka_unit_test(a_node_returns_when_its_own_address_serves_again),
 		cmocka_unit_test(trials_of_a_service_address_become_rarer),
 		cmocka_unit_test(probes_that_prove_nothing_cause_no_finding),
+		cmocka_unit_test(only_a_machine_shows_that_a_port_is_closed_to_all),
 		cmocka_unit_test(a_missing_route_counts_only_if_another_node_has_it),
 		cmocka_unit_test(a_faulty_peer_is_no_substitute),
 	};
