@@ -111,7 +111,8 @@ def test_prune_removes_no_locked_host_and_trusts_no_empty_file(node, tmp_path):
 @pytest.mark.full
 def test_prune_renames_a_locked_match_but_does_not_remove_it(node):
     def prune(groups):
-        return node.pxectl("apply", "-f", "-", "--prune", "--allow-empty", "--yes", input=f"name: locks\ngroups: [{groups}]\n", check=False).returncode
+        site = f"name: locks\ngroups: [{groups}]\n"
+        return node.pxectl("apply", "-f", "-", "--prune", "--allow-empty", "--yes", input=site, check=False).returncode
 
     for name in "before", "after":
         assert prune(f"{{name: {name}, locked: yes, match: {{mac: '{A}'}}}}") == 0

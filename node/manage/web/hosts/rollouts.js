@@ -125,7 +125,8 @@ async function resumeQuestion(rollout, retries) {
 		replanned && [h("p.caution", {}, "These hosts get a new plan:"), h("pre", {}, replanned)],
 		h("pre.targets", {tabindex: "0"}, hosts.map((host) => host.host).join("\n"))],
 	});
-	return {...question, run: async (values) => (retries && await readReplan(rollout) !== replanned ? resumeQuestion(rollout, retries) : question.run(values))};
+	return {...question, run: async (...given) =>
+		(retries && await readReplan(rollout) !== replanned ? resumeQuestion(rollout, retries) : question.run(...given))};
 }
 
 /** @param {Api.Rollout} rollout */

@@ -237,8 +237,10 @@ static bool begin_second_permit(struct fleet *fleet, struct fleet_machine *machi
 	if (!fleet->sim->options.has_plans || start->profile != LEDGER_PERMIT ||
 		start->second_permit.from_us != 0 || !fails(fleet, 300))
 		return false;
-	snprintf(machine->url, sizeof machine->url, "%s&boot_id=%td&disk=sdb&serial=%u",
-		machine->permit_url, start - fleet->ledger.starts,
+	struct strbuf url = strbuf_over(machine->url, sizeof machine->url);
+
+	strbuf_printf(&url, "%s&boot_id=%td&disk=sdb&serial=%u", machine->permit_url,
+		start - fleet->ledger.starts,
 		start->disk % 2 == 1 ? start->disk + 1 : start->disk - 1);
 	machine->start->second_permit.from_us = fleet->sim->now_us;
 	enter(fleet, machine, FLEET_PERMIT, 10, 20);
