@@ -18,6 +18,7 @@ struct admission_slots {
 	uint32_t lasting;    /* flows of the first two kinds that have run for a second */
 	uint64_t left_bytes; /* of flows of the first two kinds */
 	uint64_t reserved_bytes;
+	uint64_t begun, ticks;                    /* flows and ticks so far */
 	uint64_t pace_bytes_per_s;                /* of each flow; 0: no limit */
 	uint64_t sent_bytes, retransmitted_bytes; /* they grow until the caller clears them */
 };
@@ -34,7 +35,7 @@ void admission_slots_sent(
 	struct admission_slots *slots, struct admission_flow *flow, uint64_t now_ms);
 void admission_slots_close(struct admission_slots *slots, struct admission_flow *flow);
 void admission_slots_pace(struct admission_slots *slots, uint64_t bytes_per_s);
-/* Queries the kernel about each flow. */
+/* Queries the kernel about each flow. Several hundred flows take turns, also in changing their pace. */
 void admission_slots_tick(struct admission_slots *slots, uint64_t elapsed_ms, uint64_t now_ms);
 
 /* ---- admission_queue.c: the machines that wait. Pure, except for `wake`. */

@@ -14,6 +14,7 @@
 #define REST_BYTES     (256u << 10) /* a machine needs no slot for less */
 #define SILENT_MS      3000
 #define LASTING_MS     1000
+#define TICK_FLOWS     256 /* each system call may wait for the lock of a busy socket */
 
 struct admission_reservation {
 	uint64_t key, bytes, until_ms;
@@ -22,6 +23,7 @@ struct admission_reservation {
 
 struct admission_flow {
 	LIST_ENTRY(admission_flow) link; /* while is_listed */
+	uint64_t number;                 /* decides its turn to be measured */
 	int fd;
 	ipaddr ip;
 	bool is_listed;
@@ -33,6 +35,8 @@ struct admission_flow {
 	uint64_t delivered_bytes, retransmitted_bytes,
 		window_limited_us; /* the kernel's counters */
 	uint64_t age_ms, silent_ms;
+	uint64_t unmeasured_ms; /* 0: the last tick has measured it */
+	uint64_t pace_bytes_per_s;
 };
 
 /* ---- reservations */
@@ -67,15 +71,24 @@ void admission_slots_reserve(
 	add_reservation(slots, request->key, request->ip, request->bytes, now_ms);
 }
 
-/* A tool that reads the scripts of many machines from an idle node needs only one slot. */
+static bool is_downloading(const struct admission_slots *slots, ipaddr ip)
+{
+	for (const struct admission_flow *flow = LIST_FIRST(&slots->flows); flow != NULL;
+		flow = LIST_NEXT(flow, link))
+		if (flow->ip == ip)
+			return true;
+	return false;
+}
+
+/* A tool that only reads the scripts of many machines needs one slot. Machines behind NAT need one each. */
 bool admission_slots_is_reserved(
 	const struct admission_slots *slots, const struct admission_request *request)
 {
 	for (size_t i = 0; i < slots->reservation_count; i++)
 		if (slots->reservations[i].ip == request->ip &&
-			(slots->reservations[i].key == request->key || LIST_EMPTY(&slots->flows)))
+			slots->reservations[i].key == request->key)
 			return true;
-	return false;
+	return find_reservation(slots, request->ip) != NULL && !is_downloading(slots, request->ip);
 }
 
 bool admission_slots_serve_subnet(
@@ -140,22 +153,23 @@ static void add_progress(struct admission_slots *slots, struct progress progress
 	slots->retransmitted_bytes += progress.retransmitted_bytes;
 }
 
-static void set_pace(const struct admission_flow *flow, uint64_t bytes_per_s)
+static void set_pace(struct admission_flow *flow, uint64_t bytes_per_s)
 {
 	const uint32_t rate =
 		bytes_per_s != 0 && bytes_per_s < UINT32_MAX ? (uint32_t)bytes_per_s : UINT32_MAX;
 
-	(void)setsockopt(flow->fd, SOL_SOCKET, SO_MAX_PACING_RATE, &rate, sizeof rate);
+	if (bytes_per_s != flow->pace_bytes_per_s)
+		(void)setsockopt(flow->fd, SOL_SOCKET, SO_MAX_PACING_RATE, &rate, sizeof rate);
+	flow->pace_bytes_per_s = bytes_per_s;
 }
 
 void admission_slots_pace(struct admission_slots *slots, uint64_t bytes_per_s)
 {
-	if (bytes_per_s == slots->pace_bytes_per_s)
-		return;
 	slots->pace_bytes_per_s = bytes_per_s;
-	for (const struct admission_flow *flow = LIST_FIRST(&slots->flows); flow != NULL;
+	for (struct admission_flow *flow = LIST_FIRST(&slots->flows); flow != NULL;
 		flow = LIST_NEXT(flow, link))
-		set_pace(flow, bytes_per_s);
+		if (flow->unmeasured_ms == 0)
+			set_pace(flow, bytes_per_s);
 }
 
 void admission_slots_begin(struct admission_slots *slots, struct admission_flow **kept, int fd,
@@ -169,11 +183,11 @@ void admission_slots_begin(struct admission_slots *slots, struct admission_flow 
 
 	account(slots, flow, -1);
 	if (!flow->is_listed) {
-		*flow = (struct admission_flow){.fd = fd, .ip = client_ip, .is_listed = true};
+		*flow = (struct admission_flow){
+			.number = slots->begun++, .fd = fd, .ip = client_ip, .is_listed = true};
 		(void)measure(flow);
 		LIST_INSERT_HEAD(&slots->flows, flow, link);
-		if (slots->pace_bytes_per_s != 0)
-			set_pace(flow, slots->pace_bytes_per_s);
+		set_pace(flow, slots->pace_bytes_per_s);
 	}
 	flow->is_sending = true;
 	flow->has_passed_on = false;
@@ -208,9 +222,9 @@ void admission_slots_close(struct admission_slots *slots, struct admission_flow 
 	free(flow);
 }
 
-static void follow(struct admission_slots *slots, struct admission_flow *flow, uint64_t elapsed_ms,
-	uint64_t now_ms)
+static void follow(struct admission_slots *slots, struct admission_flow *flow, uint64_t now_ms)
 {
+	const uint64_t elapsed_ms = flow->unmeasured_ms;
 	const struct progress progress = measure(flow);
 	struct admission_reservation *next =
 		flow->has_passed_on ? find_reservation(slots, flow->ip) : NULL;
@@ -218,6 +232,7 @@ static void follow(struct admission_slots *slots, struct admission_flow *flow, u
 	account(slots, flow, -1);
 	add_progress(slots, progress);
 	flow->left_bytes -= progress.bytes < flow->left_bytes ? progress.bytes : flow->left_bytes;
+	flow->unmeasured_ms = 0;
 	flow->age_ms += elapsed_ms;
 	flow->silent_ms = progress.bytes > 0 ? 0 : flow->silent_ms + elapsed_ms;
 	flow->is_slow = flow->silent_ms >= SILENT_MS ||
@@ -227,18 +242,22 @@ static void follow(struct admission_slots *slots, struct admission_flow *flow, u
 	if (progress.is_drained && !flow->is_sending) {
 		LIST_REMOVE(flow, link);
 		flow->is_listed = false;
-		if (slots->pace_bytes_per_s != 0)
-			set_pace(flow, 0);
+		set_pace(flow, 0);
 	}
 	account(slots, flow, 1);
 }
 
 void admission_slots_tick(struct admission_slots *slots, uint64_t elapsed_ms, uint64_t now_ms)
 {
+	const uint32_t turns = 1 + (slots->admitted + slots->unasked + slots->slow) / TICK_FLOWS;
+
+	slots->ticks++;
 	for (struct admission_flow *flow = LIST_FIRST(&slots->flows), *next; flow != NULL;
 		flow = next) {
 		next = LIST_NEXT(flow, link);
-		follow(slots, flow, elapsed_ms, now_ms);
+		flow->unmeasured_ms += elapsed_ms;
+		if ((flow->number + slots->ticks) % turns == 0)
+			follow(slots, flow, now_ms);
 	}
 	for (size_t i = slots->reservation_count; i-- > 0;)
 		if (now_ms >= slots->reservations[i].until_ms)

@@ -147,6 +147,47 @@ static void clients_that_cannot_wait_starve_no_machine(void **state)
 	admission_free(admission);
 }
 
+static void a_tool_that_reads_scripts_does_not_wait_but_machines_behind_nat_do(void **state)
+{
+	struct admission *admission = node_with((struct admission_cluster){.fixed_slots = 2});
+	struct admission_request request = machine(2);
+	struct admission_flow *flow = NULL;
+
+	(void)state;
+	admission_flow_begin(admission, &flow, -1, machine(1).ip, BYTES);
+	for (; request.key < 100; request.key++)
+		assert_int_equal(ask(admission, request), ADMISSION_START);
+	admission_flow_close(admission, flow);
+	flow = NULL;
+	admission_flow_begin(admission, &flow, -1, request.ip, BYTES);
+	assert_int_equal(ask(admission, request), ADMISSION_START);
+	request.key++;
+	assert_int_equal(ask(admission, request), ADMISSION_WAIT);
+	admission_flow_close(admission, flow);
+	admission_free(admission);
+}
+
+static void a_thousand_flows_take_turns_in_being_measured(void **state)
+{
+	const struct admission_cluster cluster = {.fixed_slots = 0};
+	struct admission *admission = node_with(cluster);
+	struct admission_flow *flows[1000] = {NULL};
+
+	(void)state;
+	for (unsigned i = 0; i < 1000; i++) {
+		admission_flow_begin(admission, &flows[i], -1, machine(i).ip, BYTES);
+		admission_flow_sent(admission, flows[i], NOW_MS);
+	}
+	admission_tick(admission, &cluster, NOW_MS + 250);
+	assert_int_equal(admission_get_load(admission).downloads, 750);
+	for (unsigned ms = 500; ms <= 2000; ms += 250)
+		admission_tick(admission, &cluster, NOW_MS + ms);
+	assert_int_equal(admission_get_load(admission).downloads, 0);
+	for (unsigned i = 0; i < 1000; i++)
+		admission_flow_close(admission, flows[i]);
+	admission_free(admission);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -155,6 +196,9 @@ int main(void)
 		cmocka_unit_test(a_full_node_shares_its_queue_with_an_idle_one),
 		cmocka_unit_test(another_subnet_does_not_wait_behind_a_slow_one),
 		cmocka_unit_test(clients_that_cannot_wait_starve_no_machine),
+		cmocka_unit_test(
+			a_tool_that_reads_scripts_does_not_wait_but_machines_behind_nat_do),
+		cmocka_unit_test(a_thousand_flows_take_turns_in_being_measured),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
