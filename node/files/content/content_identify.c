@@ -12,6 +12,7 @@
 #include "node/link/observed/sighting.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
+#include "proto/download/download_queue.h"
 #include "store/model/lookup/lookup_facts.h"
 #include "store/model/state/levels.h"
 
@@ -156,10 +157,12 @@ static bool has_parameter(const struct content_boot *boot, const char *name)
 	return content_query(boot->query, name, value, sizeof value) != -ENOENT;
 }
 
-/* A loader that has been asked once is not asked again, whatever it has sent. */
+/* A loader that has been asked once is not asked again, whatever it has sent. A machine in the queue for
+ * downloads is past that question, and would lose its place by it. */
 bool content_identify_asks(const struct content_boot *boot)
 {
 	return mode_of(boot) == PXE__DHCP_MODE__DHCP_OFF && is_chosen_by_scopes(boot) &&
+	       !has_parameter(boot, DOWNLOAD_QUEUE_SINCE) &&
 	       ((lacks_identity(boot) && !has_parameter(boot, "mac")) ||
 		       (content_identify_lacks_firmware(boot) && !has_parameter(boot, "arch")));
 }

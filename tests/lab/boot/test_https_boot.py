@@ -14,6 +14,7 @@ import pytest
 from conftest import GUEST
 from loss import Loss
 from packaged import ovmf, package, push_ipxe
+from test_queue import full, prepare_readers
 
 from lab import PREFIX, run, wait_for
 
@@ -165,6 +166,26 @@ def test_https_boot_by_ipv6(site):
     push_ipxe(site, "trixie")
     with guest6.without_ipv4(site):
         assert boot(site, declare(site, "uefi-http", "trixie", enrolled=True, https_boot=True, families="6")) == ["HTTPS"] * 4
+
+
+@pytest.mark.release
+def test_a_machine_waits_by_https_and_ipv6_and_its_node_dies(site):
+    def lose_its_queue():
+        def queues():
+            return [node for node in site.living() if node.counters()["http_waiting_active"]]
+        with full(site, site.nodes):
+            wait_for("three requests", lambda: machine.console().count("in the queue") >= 3, timeout=BOOT_S)
+            wait_for("its queue", queues)[0].kill()
+            wait_for("another queue", queues)
+    push_ipxe(site, "trixie")
+    prepare_readers(site)
+    site.nodes[0].pxectl("cluster", "set", "downloads=1")
+    machine = declare(site, "uefi-http", "trixie", enrolled=True, https_boot=True, families="6")
+    try:
+        with guest6.without_ipv4(site):
+            assert boot(site, machine, lose_its_queue)[1:] == ["HTTPS"] * 3
+    finally:
+        site.living()[0].pxectl("cluster", "set", "downloads=none")
 
 
 @pytest.mark.parametrize("suite", ["bookworm", "trixie"])

@@ -15,17 +15,22 @@ POLLS = int(os.environ.get("PXE_FULL_POLLS", "22"))  # more than the script has 
 SERVICE = "10.77.0.5"
 
 
-@pytest.fixture(scope="module")
-def node(lab):
+def prepare_readers(lab):
     first = lab.nodes[0]
     (lab.dir / "big").mkdir()
     (lab.dir / "big/kernel").write_bytes(os.urandom(16 * MIB))
     first.pxectl("image", "push", "big", lab.dir / "big")
+    lab.add_numbered_host("reader", 2)
+    lab.limit_rate("reader", "300kbit")
+
+
+@pytest.fixture(scope="module")
+def node(lab):
+    first = lab.nodes[0]
+    prepare_readers(lab)
     first.pxectl("profile", "add", "big", "--image", "big", "--kernel", "kernel", "--args", "from={{base_url}}")
     first.pxectl("cluster", "set", "downloads=1", f"service={SERVICE}")
     wait_for("an owner", lambda: lab.holders(SERVICE))
-    lab.add_numbered_host("reader", 2)
-    lab.limit_rate("reader", "300kbit")
     return first
 
 
@@ -80,6 +85,22 @@ def test_a_node_without_a_service_address_helps_and_the_arguments_keep_one(lab, 
         text = follow(client, script(client, owner, client.mac))
     assert "&& goto try1" in text and f"set node1 http://{owner.ip}" not in text
     assert set(re.findall(r"from=(\S+)", text)) == {f"http://{SERVICE}:80"}
+
+
+@pytest.mark.full
+def test_a_machine_with_unknown_firmware_keeps_its_place_without_dhcp(lab, node, client):
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--profile", "big")
+    node.pxectl("group", "add", "arm", "--match", "arch=uefi-arm64", "--profile", "big")
+    node.pxectl("subnet", "add", "foreign", "10.78.0.0/24", "--dhcp", "off")
+    client.run("sh", "-ec", "ip addr add 10.78.0.9/24 dev eth0; ip route add default dev eth0")
+    for each in lab.nodes:
+        each.exec("ip", "route", "add", "10.78.0.0/24", "dev", "eth0")
+    try:
+        with full(lab, lab.nodes):
+            text = get(client, node, f"boot/{client.mac}.ipxe?arch=unknown")
+            assert re.search(r"queued=\d+", text)[0] in follow(client, text)
+    finally:
+        node.pxectl("group", "remove", "arm", "--yes")
 
 
 @pytest.mark.full
