@@ -348,12 +348,21 @@ void replica_member_send_status(struct replica *r, const struct replica_member *
 	member_tell(r, member, &status);
 }
 
+/* A port that is full of downloads may lose several statuses in a row. The allowance is small,
+ * because it delays a failover, which may take 3 s in all. */
+static uint64_t member_dead_ms(const struct replica_member *member)
+{
+	const bool is_full = member->status.saturated || member->status.waiting > 0;
+
+	return REPLICA_DEAD_MS + (is_full ? 2 * REPLICA_STATUS_MS : 0);
+}
+
 void replica_member_tick(struct replica *r)
 {
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++) {
 		struct replica_member *member = &r->member[i];
 		member->live = member->id != 0 && member->heard &&
-			       r->now_ms - member->heard_ms < REPLICA_DEAD_MS &&
+			       r->now_ms - member->heard_ms < member_dead_ms(member) &&
 			       !(member->has_status && member->status.stopping);
 	}
 	if (r->now_ms >= r->slow_due_ms) {

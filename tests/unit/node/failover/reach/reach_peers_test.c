@@ -18,6 +18,7 @@ struct node {
 struct segment {
 	struct node node[NODES_MAX]; /* the id is the index plus 1 */
 	unsigned count;
+	bool is_saturated; /* all ports */
 	uint64_t now_ms;
 };
 
@@ -66,6 +67,8 @@ static void run_10_s(struct segment *segment)
 		for (unsigned i = 0; i < segment->count; i++) {
 			struct node *node = &segment->node[i];
 			uint16_t echo_bytes = node->verdict.doubted_bytes;
+			for (unsigned id = 1; segment->is_saturated && id <= segment->count; id++)
+				reach_peers_excuse(&node->peers, id);
 			node->verdict = reach_peers_judge(&node->peers, i + 1,
 				node->reaches_gateway && echo_bytes <= node->port_mtu ? echo_bytes
 										      : 0,
@@ -131,6 +134,19 @@ static void only_a_fit_peer_that_is_heard_is_a_substitute(void **state)
 	assert_false(segment.node[0].verdict.has_substitute);
 }
 
+static void full_ports_neither_cause_a_finding_nor_end_one(void **state)
+{
+	(void)state;
+	struct segment segment = segment_of(3, 1500);
+	segment.is_saturated = true;
+	segment.node[1].port_mtu = 1400;
+	expect(&segment, 0, 0);
+	segment.is_saturated = false;
+	expect(&segment, 1500, 2);
+	segment.is_saturated = true;
+	expect(&segment, 1500, 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -138,6 +154,7 @@ int main(void)
 		cmocka_unit_test(two_nodes_need_the_gateway_to_find_the_port),
 		cmocka_unit_test(different_mtus_and_a_dead_peer_are_no_finding),
 		cmocka_unit_test(only_a_fit_peer_that_is_heard_is_a_substitute),
+		cmocka_unit_test(full_ports_neither_cause_a_finding_nor_end_one),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
