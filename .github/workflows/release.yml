@@ -44,3 +44,29 @@ jobs:
             build/packages/${{ matrix.directory }}/*.deb
             build/packages/${{ matrix.directory }}/*.oci.tar
           if-no-files-found: error
+
+  publish:
+    needs: packages
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          path: built
+          merge-multiple: true
+      # GitHub replaces the ~ in an asset's name, and the list must have the names that are downloaded.
+      - name: List the checksums
+        run: |
+          mkdir assets
+          for file in built/*; do mv "$file" "assets/$(basename "$file" | tr '~' .)"; done
+          (cd assets && sha256sum -- *) > SHA256SUMS
+      - name: Attach the files to the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          gh release view "$GITHUB_REF_NAME" > /dev/null ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --notes "The changes are in deploy/docs/changelog.md."
+          gh release upload "$GITHUB_REF_NAME" --clobber assets/* SHA256SUMS

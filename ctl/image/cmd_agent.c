@@ -7,6 +7,7 @@
 #include "proto/rule/profile/profile_job.h"
 
 #include <string.h>
+#include <unistd.h>
 
 static int build(struct ctl *ctl, const struct invocation *in, const char *arch, const char *image)
 {
@@ -37,6 +38,21 @@ static int build(struct ctl *ctl, const struct invocation *in, const char *arch,
 			ctl, CTL_REFUSED, "the agent was not built, and nothing was changed");
 	temp_tree_close(&tree);
 	return result;
+}
+
+/* Takes the image from the package pxecluster-agent-ARCH, unless an option asks for other contents. */
+static int provide(
+	struct ctl *ctl, const struct invocation *in, const char *arch, const char *image)
+{
+	char name[64], packaged[PATH_MAX];
+
+	snprintf(name, sizeof name, "lib/pxecluster/agent-" PXE_VERSION "-%s", arch);
+	directory_find_shipped(name, packaged);
+	if (command_text(in, "package") != NULL || command_text(in, "sources") != NULL ||
+		access(packaged, F_OK) != 0)
+		return build(ctl, in, arch, image);
+	ctl_note(ctl, "taking the agent from %s", packaged);
+	return image_set_push_directory(ctl, image, packaged, NULL);
 }
 
 /* Sites may have had objects of these names before there was an agent. */
@@ -77,7 +93,7 @@ static int cmd_image_add_agent(struct ctl *ctl, const struct invocation *in)
 			ctl, "arch", CTL_USAGE, "--arch %s: use amd64 or arm64", arch);
 	int result = check_names(ctl, image, profile, &has_profile);
 	if (result == CTL_OK)
-		result = build(ctl, in, arch, image);
+		result = provide(ctl, in, arch, image);
 	if (result != CTL_OK || has_profile)
 		return result;
 	fflush(out);
@@ -97,10 +113,12 @@ static const struct command_option agent_options[] = {
 
 const struct command agent_commands[] = {
 	{"image", "add-agent", "", 0, 0,
-		"build the agent, which inspects machines and writes disk images",
-		"Creates the image agent from Debian's kernel, driver and firmware packages, and "
-		"the profile inspect; for arm64, agent-arm64 and inspect-arm64. Nothing is "
-		"installed on this host. Run it again to update the agent.",
+		"add the agent, which inspects machines and writes disk images",
+		"Creates the image agent and the profile inspect; for arm64, agent-arm64 and "
+		"inspect-arm64. The image comes from this version's package pxecluster-agent-ARCH. "
+		"Without that, or with --package or --sources, it is built from Debian's kernel, "
+		"driver and firmware packages. Nothing is installed on this host. Run it again "
+		"after an upgrade.",
 		"  pxectl image add-agent\n  pxectl boot once n07 inspect --power-cycle --wait",
 		OPTIONS(agent_options), cmd_image_add_agent},
 	{0},

@@ -37,7 +37,7 @@ static const struct task_kind kinds[] = {
 		IMAGE_OPTIONS}},
 	{"image-add-loaders", "image add-loaders", "create an image of boot loaders from the node's packages", .uses_disk = true, .members = {
 		ARGUMENT("name", TASK_TEXT, "ipxe, grub, shim, pxelinux or memtest")}},
-	{"image-add-agent", "image add-agent", "build the agent from the node's package sources, and add the profile inspect", .uses_disk = true, .members = {
+	{"image-add-agent", "image add-agent", "add the agent from the node's package or package sources, and the profile inspect", .uses_disk = true, .members = {
 		OPTION("arch", TASK_TEXT, "arch", "that of the node: amd64, which is the default, or arm64")}},
 	{"image-tag", "image tag", "make another version of an image the current one", .members = {
 		ARGUMENT("name", TASK_TEXT, "IMAGE@DIGEST or IMAGE@prev")}},

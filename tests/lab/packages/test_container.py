@@ -119,7 +119,7 @@ def test_a_machine_boots_after_a_container_is_lost_and_its_replacement_has_the_l
     typed(first, commands("files")[0], cwd=tmp_path)
     for words in ("profile add tiny --image debian12 --kernel vmlinuz --initrd initrd.img --args console=ttyS0 --own-ipxe yes",
                   f"subnet add lab {PREFIX}.0/24 --profile tiny", f"pool add lab --subnet lab --range {PREFIX}.100-{PREFIX}.199",
-                  f"cluster set service={SERVICE}", "health --wait"):
+                  f"cluster set service={SERVICE}", "image add-agent", "health --wait"):
         pxectl(first, words)
     owner = wait_for("the service address", lambda: lab.holders(SERVICE))[0]
     pid = typed(owner, "sudo podman inspect --format {{.State.Pid}} pxecluster").stdout.strip()

@@ -29,7 +29,7 @@ def make_older(packages, folder):
         run("dpkg-deb", "--raw-extract", path, work)
         control = work / "DEBIAN" / "control"
         control.write_text(re.sub(r"(\d)-\d+~", r"\1-0~", control.read_text()))
-        run("dpkg-deb", "--root-owner-group", "--build", work, folder)
+        run("dpkg-deb", "--root-owner-group", "-Znone", "--build", work, folder)
         shutil.rmtree(work)
 
 

@@ -26,8 +26,8 @@ function archField() {
 }
 
 function buildWords() {
-	return `${talk.name} builds it from Debian's packages, which takes a minute or two. ` +
-		"That node needs access to a mirror, and the packages cpio, kmod and zstd.";
+	return `${talk.name} takes it from the package pxecluster-agent-ARCH. Without that, it builds it in a minute or two, ` +
+		"and needs a Debian mirror and the packages cpio, kmod and zstd.";
 }
 
 /** The reason for a failure is in the output of the build script.
