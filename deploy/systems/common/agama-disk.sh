@@ -42,6 +42,31 @@ start_watcher() {
 		-p TimeoutStopSec=5 sh "$(readlink -f "$0")" watch || true
 }
 
+# Agama rejects these values only when it loads the profile, after the disk was wiped.
+# shellcheck disable=SC1083,SC2030,SC2031,SC2036,SC2288 # the template's tags
+check_answers() {
+	product={{#vars.product}}{{vars.product|sh}}{{/vars.product}}
+	locale={{#vars.locale}}{{vars.locale|sh}}{{/vars.locale}}
+	keyboard={{#vars.keyboard}}{{vars.keyboard|sh}}{{/vars.keyboard}}
+	timezone={{#vars.timezone}}{{vars.timezone|sh}}{{/vars.timezone}}
+	! is_answer "$timezone" || check_timezone "$timezone"
+	! is_answer "$keyboard" || check_keyboard "${keyboard%%[(-]*}"
+	! is_answer "$locale" || check_listed locale "${locale%%.*}" "$(sed 's/\..*//' /etc/agama.d/locales 2>/dev/null)"
+	! is_answer "$product" ||
+		check_listed product "$product" "$(sed -n 's/^id: *//p' /usr/share/agama/products.d/*.y*ml 2>/dev/null | tr -d "\"' ")"
+}
+
+# A site's own profile may ignore a variable.
+is_answer() {
+	[ -n "$1" ] && grep -qF "\"$1\"" /tmp/profile.jsonnet
+}
+
+# check_listed VARIABLE VALUE LINES: an empty list accepts every value.
+check_listed() {
+	[ -z "$3" ] || printf '%s\n' "$3" | grep -qxF -e "$2" ||
+		pxe_fail "the installer does not know the $1 $2: set the variable $1, such as $(printf '%s\n' "$3" | sed -n 1p)"
+}
+
 set -e
 nodes='{{base_url}} {{base_urls}}'
 for node in $nodes; do
@@ -55,6 +80,7 @@ fetch profile.jsonnet /tmp/profile.jsonnet
 grep -Eq '/tmp/pxe-(one|wiped)-disk' /tmp/profile.jsonnet || { start_watcher && exit; }
 
 check_repository inst.install_url
+check_answers
 disk=$(one_disk)
 printf '%s' "$disk" > /tmp/pxe-one-disk
 report installing "erasing $disk"

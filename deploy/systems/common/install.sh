@@ -1,6 +1,7 @@
 # Functions for an installer's scripts: report, report_error, run_installer, fetch,
 # store_join_token, system_args, one_disk and wipe_disk. Source this file.
-# Before one_disk, call those of check_repository, check_timezone and check_keyboard that apply.
+# Before one_disk, call those of check_repository, check_timezone, check_keyboard and
+# check_ubuntu_user that apply.
 # A kickstart also uses anaconda_error and watch_anaconda.
 #
 # POSIX sh, also BusyBox ash. It needs sed, tr, readlink, dd, and curl or wget. run_installer also
@@ -263,7 +264,12 @@ check_repository() (
 check_timezone() (
 	zones=/usr/share/zoneinfo
 	case $1 in '' | geoip) exit 0 ;; esac
-	[ ! -d $zones/Europe ] || [ -f "$zones/$1" ] || tr ' ' '\n' 2>/dev/null <$zones/tzdata.zi | grep -qxF -e "$1" ||
+	# The directory also has files that are not zones, such as posix/UTC.
+	if [ -f $zones/tzdata.zi ]; then
+		sed -n 's/^Z \([^ ]*\).*/\1/p; s/^L [^ ]* //p' $zones/tzdata.zi | grep -xF -e "$1" >/dev/null
+	else
+		[ ! -d $zones/Europe ] || [ -f "$zones/$1" ]
+	fi ||
 		pxe_fail "the installer does not know the time zone $1: set the variable timezone, such as Europe/Oslo"
 )
 
@@ -279,6 +285,28 @@ check_keyboard() (
 			exit 1
 	done
 )
+
+# check_ubuntu_user NAME: whether Subiquity accepts the account, which it checks after early-commands.
+check_ubuntu_user() (
+	snap=/snap/subiquity/current
+	# Older releases, such as that of Ubuntu 24.04.4, lack this check.
+	for file in "$snap"/lib/python3*/site-packages/subiquity/server/controllers/identity.py; do
+		[ ! -f "$file" ] || grep -q 'validate_username(' "$file" || exit 0
+	done
+	printf '%s\n' "$1" | LC_ALL=C grep -qxE '[a-z_][a-z0-9_-]{0,31}' ||
+		pxe_fail "the installer rejects the user name $1: set the variable user to at most 32 of a-z, 0-9, _ and -, starting with a letter" ||
+		exit 1
+	! pxe_reserved_users $snap | grep -qxF -e "$1" ||
+		pxe_fail "the installer reserves the user name $1: set the variable user to another one"
+)
+
+# Without the installer's own list, these are names for which Debian has allocated fixed IDs.
+pxe_reserved_users() {
+	cat "$1/reserved-usernames" 2>/dev/null && return
+	sed 's/:.*//' /usr/share/base-passwd/*.master
+	printf '%s\n' alias asterisk ceph ftn haclient hacluster libvirt-qemu mysql netplan opensrf qmail \
+		slurm tac-plus vchkpw vpopmail
+}
 
 # ---- Disks, by their names in /sys/block
 

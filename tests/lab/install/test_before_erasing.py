@@ -6,9 +6,10 @@ import json
 import re
 
 import pytest
+import yaml
 from disk_images import make_image, push_placeholder_agent
 from ssh_keys import KEY
-from test_answers import CHOOSING, HASH, Target, anaconda, ignition, kickstart, make_medium, subiquity, weasel
+from test_answers import CHOOSING, HASH, Target, agama, anaconda, ignition, kickstart, make_medium, subiquity, weasel
 from test_answers_secrets import SIBLINGS, ended, push
 
 pytestmark = pytest.mark.full
@@ -154,11 +155,39 @@ def test_a_tree_needs_its_base_repository(lab, client, tmp_path, text):
     assert_stopped(machine, "no package repository")
 
 
-@pytest.mark.parametrize("name, value", [("timezone", "Europe/Olso"), ("keyboard", "us,uk")])
+@pytest.mark.parametrize("name, value", [("timezone", "Europe/Olso"), ("timezone", "EU"), ("keyboard", "us,uk"),
+                                         ("user", "kim.berg"), ("user", "Kim"), ("user", "k" * 33), ("user", "slurm"), ("user", "www-data")])
 def test_ubuntu_stops_at_a_name_that_its_installer_would_reject_later(lab, client, tmp_path, name, value):
     machine = Target(lab, client, tmp_path, "ubuntu", {name: value})
     assert subiquity(machine) is None
     assert_stopped(machine, f"set the variable {name}")
+
+
+@pytest.mark.parametrize("method, is_refused", [("validate_username", True), ("validate_username_GET", False)], ids=["26.04", "24.04"])
+def test_ubuntu_refuses_a_reserved_name_only_if_its_installer_does(lab, client, tmp_path, method, is_refused):
+    machine, snap = Target(lab, client, tmp_path, "ubuntu", {"user": "maas"}), "/snap/subiquity/current"
+    machine.shell.write(f"{snap}/reserved-usernames", "# Other names\nmaas\n")
+    machine.shell.write(f"{snap}/lib/python3.12/site-packages/subiquity/server/controllers/identity.py", f"def {method}(self):\n")
+    assert (subiquity(machine) is None, machine.shell.changed_disks() == []) == (is_refused, is_refused)
+
+
+def test_ubuntu_gets_a_variant_for_each_keyboard_layout(lab, client, tmp_path):
+    machine = Target(lab, client, tmp_path, "ubuntu", {"keyboard": "us,de,no"})
+    assert subiquity(machine)
+    assert yaml.safe_load(machine.shell.read("/autoinstall.yaml"))["keyboard"] == {"layout": "us,de,no", "variant": ",,"}
+
+
+@pytest.mark.parametrize("name, value", [("timezone", "Europe/Olso"), ("keyboard", "uk"), ("locale", "en_UK.UTF-8"), ("product", "SLES"),
+                                         (None, None)])
+def test_agama_stops_at_a_name_that_its_installer_would_reject_later(lab, client, tmp_path, name, value):
+    machine = Target(lab, client, tmp_path, "agama", {name: value} if name else {"keyboard": "cz(qwerty)"})
+    machine.shell.write("/etc/agama.d/locales", "de_DE.UTF-8\nen_US.UTF-8\n")
+    machine.shell.write("/products.d/leap.yaml", "id: openSUSE_Leap\n")
+    follow = machine.follow
+    machine.follow = lambda argument: follow(argument).replace("/usr/share/agama", "")  # /usr is this host's
+    assert (agama(machine) is None) == bool(name)
+    if name:
+        assert_stopped(machine, f"set the variable {name}")
 
 
 def flatcar_with(lab, client, tmp_path, image):
