@@ -144,6 +144,7 @@ static int cmd_profile_add(struct ctl *ctl, const struct invocation *in)
 	if (result == CTL_OK)
 		result = push_disk(ctl, image, path);
 	set_option(&pushed, "disk-image", image);
+	set_option(&pushed, PROFILE_AGENT_DISK_FILE, basename(path));
 	return result == CTL_OK ? objects_add(ctl, &pushed) : result;
 }
 

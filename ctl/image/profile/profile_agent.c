@@ -1,6 +1,7 @@
 #include "ctl/image/profile/profile_agent.h"
 
 #include "ctl/client/client.h"
+#include "ctl/image/named/named.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
 #include "ctl/system/recipe_filter.h"
@@ -17,6 +18,7 @@
 #include "proto/template/template_names.h"
 #include "proto/wire/disk/disk_map.h"
 
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -174,15 +176,49 @@ static int add_cloud_data(struct ctl *ctl, bool renews, Pxe__Profile *profile)
 	return CTL_OK;
 }
 
-static int add_disk_templates(struct ctl *ctl, bool renews, Pxe__Profile *profile)
+/* Does the name, which may be NULL, denote an image whose initrd starts DHCP: Ubuntu 26.04 or newer? */
+static bool has_early_dhcp(const char *name)
 {
+	return name != NULL && fnmatch("*@(ubuntu?([-_:])@(2[6-9]|3[0-9])|resolute|stonking)*",
+				       name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+/* Only the names of an image are known here, not its files. */
+static int adapt_network_config(struct ctl *ctl, const char *file, Pxe__Profile *profile)
+{
+	const Pxe__ImageVersion *version = NULL;
+	const Pxe__ObjectList *settings;
+	int result = client_objects(ctl, PXE__OBJECT_KIND__OBJECT_SETTINGS, "", &settings);
+
+	if (result != CTL_OK || settings->level < AGENT_UNNAMED_LEVEL)
+		return result;
+	result = named_current_version(ctl, profile->disk_image, &version);
+	const char *system =
+		version != NULL && version->origin != NULL ? version->origin->name : NULL;
+
+	if (!has_early_dhcp(system) && !has_early_dhcp(file) &&
+		!has_early_dhcp(profile->disk_image))
+		return result;
+	for (size_t i = 0; i < profile->n_templates; i++)
+		if (strcmp(profile->templates[i]->text, AGENT_NETWORK_CONFIG) == 0)
+			edit_set_text(&profile->templates[i]->text, AGENT_NETWORK_CONFIG_UNNAMED);
+	return result;
+}
+
+static int add_disk_templates(struct ctl *ctl, const struct invocation *in, Pxe__Profile *profile)
+{
+	const bool renews = command_text(in, "disk-image") != NULL;
+	const bool had_config = recipe_profile_template(profile, "network-config") != NULL;
+
 	add_job(profile);
 	add_template(profile, AGENT_ONCE, "{{#once}}{{once}}{{/once}}");
 	const int result = add_cloud_data(ctl, renews, profile);
 
 	add_template(profile, "user-data", AGENT_EMPTY_USER_DATA);
 	add_template(profile, "network-config", AGENT_NETWORK_CONFIG);
-	return result;
+	if (result != CTL_OK || (had_config && !renews))
+		return result;
+	return adapt_network_config(ctl, command_text(in, PROFILE_AGENT_DISK_FILE), profile);
 }
 
 /* A cluster that is still being upgraded cannot store it, and concludes the same from the job. */
@@ -234,8 +270,7 @@ int profile_agent_edit(struct ctl *ctl, const struct invocation *in, Pxe__Profil
 	if (writes_disk) {
 		profile->ends = PXE__ENDS__ENDS_REPORT;
 		remove_byte_order_mark(profile);
-		int result =
-			add_disk_templates(ctl, command_text(in, "disk-image") != NULL, profile);
+		int result = add_disk_templates(ctl, in, profile);
 
 		if (result != CTL_OK)
 			return result;

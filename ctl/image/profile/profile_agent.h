@@ -4,6 +4,9 @@
 
 #include "ctl/cli/command.h"
 
+/* An internal option: the name of the file that the command has pushed as its disk image. */
+#define PROFILE_AGENT_DISK_FILE "disk-file"
+
 #define PROFILE_AGENT_IMAGE "agent"
 
 /* Adds the kernel, initrd and seed that such a profile lacks; other profiles stay as they are. Asks the

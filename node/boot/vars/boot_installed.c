@@ -225,7 +225,8 @@ static const char *disk_image_flaw(const Pxe__Profile *profile)
 	const char *flaw = vendor_data_flaw(profile);
 
 	/* Even {{network.netplan}} is not safe there: without netplan, cloud-init drops bonds and VLANs. */
-	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0)
+	if (config[0] != '\0' && strcmp(config, AGENT_NETWORK_CONFIG) != 0 &&
+		strcmp(config, AGENT_NETWORK_CONFIG_UNNAMED) != 0)
 		return "it has its own network-config. " REMEDY
 		       "Run pxectl profile set NAME --template network-config=none, or keep it with the variable " BOOT_NETWORK_OWN
 		       "=yes";

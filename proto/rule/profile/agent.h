@@ -17,13 +17,16 @@
 /* The default network-config. By itself, cloud-init configures only IPv4, and may choose another card. Its renderers for networkd
  * and ifupdown select the card by name. Only with set-name does it wait for the card's driver, and use
  * a name that udev will not change. */
-#define AGENT_NETWORK_CONFIG                                                                       \
+#define AGENT_NETWORK_CONFIG AGENT_NETWORK_CONFIG_WITH("    set-name: boot\n")
+/* For an image whose initrd starts DHCP. cloud-init cannot rename a card that is in use, and netplan would
+ * wait for the new name. Nodes before this feature level take the text for the operator's own. */
+#define AGENT_NETWORK_CONFIG_UNNAMED AGENT_NETWORK_CONFIG_WITH("")
+#define AGENT_UNNAMED_LEVEL          6
+#define AGENT_NETWORK_CONFIG_WITH(name_line)                                                       \
 	"version: 2\n"                                                                             \
 	"ethernets:\n"                                                                             \
 	"  boot:\n"                                                                                \
-	"    match: {macaddress: \"{{mac}}\"}\n"                                                   \
-	"    set-name: boot\n"                                                                     \
-	"    dhcp-identifier: mac\n"                                                               \
+	"    match: {macaddress: \"{{mac}}\"}\n" name_line "    dhcp-identifier: mac\n"            \
 	"    dhcp4: {{#ip4}}true{{/ip4}}{{^ip4}}false{{/ip4}}\n"                                   \
 	"{{^ip4}}\n"                                                                               \
 	"    dhcp6: true\n"                                                                        \

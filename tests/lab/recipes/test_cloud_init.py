@@ -76,3 +76,14 @@ def test_every_renderer_configures_the_card_that_booted_however_late_its_driver_
         assert f"iface {files['card']} inet dhcp" in files["eni"], files
         card, = yaml.safe_load(files["netplan"])["network"]["ethernets"].values()
         assert card.items() >= {"match": {"macaddress": client.mac}, "dhcp4": True}.items(), files
+
+
+@pytest.mark.parametrize("file, is_renamed", [("ubuntu-26.04-server-cloudimg-amd64.img", False), ("resolute-server-cloudimg-amd64.img", False),
+                                              ("ubuntu-24.04-server-cloudimg-amd64.img", True)])
+def test_a_card_that_the_images_initrd_uses_keeps_its_name(lab, client, tmp_path, file, is_renamed):
+    node = lab.nodes[0]
+    node.pxectl("profile", "add", client.name, "--disk-image", make_image(tmp_path / file))
+    node.pxectl("host", "add", client.name, "--mac", client.mac, "--mac", f"02{client.mac[2:]}", "--ip", "auto", "--bond", "lacp")
+    node.pxectl("boot", "once", client.name, client.name)  # refused if the nodes took the file for the operator's own
+    card, = yaml.safe_load(node.pxectl("boot", "explain", client.name, "--render", "network-config").stdout)["ethernets"].values()
+    assert ("set-name" in card) == is_renamed
