@@ -86,9 +86,10 @@ static json_t *system_json(const struct system *system)
 
 		if (download != NULL)
 			json_object_set_new(json, catalog_kind_key(kind),
-				json_pack("{s:s, s:o, s:b}", "image", download->image, "base",
+				json_pack("{s:s, s:o, s:b, s:o}", "image", download->image, "base",
 					masked_json(download->base), "signed",
-					download->keys.count > 0));
+					download->keys.count > 0, "needs",
+					msg_json_text(download->needs)));
 	}
 	return json;
 }
@@ -138,6 +139,18 @@ static int print_list(
 	return CTL_OK;
 }
 
+/* They are too long for the table, so they are shown only for systems that the command names. */
+static void print_needs(
+	const struct ctl *ctl, const struct invocation *in, const struct catalog *catalog)
+{
+	if (in->arg_count == 0 || ctl->format == CTL_JSON || ctl->format == CTL_NAME)
+		return;
+	fflush(ctl->out);
+	for (size_t i = 0; i < catalog->count; i++)
+		if (is_selected(in, &catalog->downloads[i]))
+			named_print_needs(ctl, &catalog->downloads[i]);
+}
+
 static int cmd_system_list(struct ctl *ctl, const struct invocation *in)
 {
 	struct catalog catalog;
@@ -145,6 +158,8 @@ static int cmd_system_list(struct ctl *ctl, const struct invocation *in)
 
 	if (result == CTL_OK)
 		result = print_list(ctl, in, &catalog);
+	if (result == CTL_OK)
+		print_needs(ctl, in, &catalog);
 	catalog_fini(&catalog);
 	return result;
 }
@@ -256,7 +271,8 @@ const struct command system_commands[] = {
 	{"system", "list", "[SYSTEM ...]", 0, COMMAND_ARGS_MAX,
 		"list the systems that can be downloaded by name",
 		"Such a name works in serve, image add, profile add-os, --disk-image and site files. "
-		"Where the publisher does not sign its checksums, only HTTPS protects them.",
+		"Where the publisher does not sign its checksums, only HTTPS protects them. "
+		"For each SYSTEM, it also says what a machine needs.",
 		"  pxectl system list ubuntu", OPTIONS(list_options), cmd_system_list},
 	{"system", "check", "[SYSTEM ...]", 0, COMMAND_ARGS_MAX,
 		"check the addresses and signatures of systems, without downloading the media",

@@ -28,6 +28,7 @@ struct catalog_download {
 	/* Names of a detached signature beside the signed file, in order of preference. */
 	struct recipe_texts signatures;
 	struct recipe_texts keys; /* paths; none: the publisher does not sign */
+	const char *needs; /* what a machine must have, as phrases separated by "; "; may be "" */
 };
 
 struct catalog {

@@ -188,6 +188,26 @@ static void read_name(struct reader *reader, struct catalog_download *download)
 	download->image = image;
 }
 
+/* `needs` maps patterns for RELEASE:ARCH to phrases. Appends those that apply to `done`. */
+static const char *read_needs(
+	struct reader *reader, const struct yaml_node *owner, const char *done)
+{
+	struct yaml_tree *tree = reader->yaml.tree;
+	const struct yaml_node *map =
+		recipe_yaml_map(&reader->yaml, yaml_tree_get(owner, "needs"), NULL);
+	const char *name =
+		yaml_format(tree, "%s:%s", reader->release->key->text, reader->arch->key->text);
+
+	for (const struct yaml_node *need = map != NULL ? map->first : NULL; need != NULL;
+		need = need->next) {
+		const char *text = recipe_yaml_scalar(&reader->yaml, need);
+
+		if (text != NULL && fnmatch(need->key->text, name, FNM_EXTMATCH) == 0)
+			done = yaml_format(tree, "%s%s%s", done, done[0] != '\0' ? "; " : "", text);
+	}
+	return done;
+}
+
 /* The first download of a name and kind wins. */
 static void read_download(struct reader *reader, enum catalog_kind kind)
 {
@@ -200,6 +220,7 @@ static void read_download(struct reader *reader, enum catalog_kind kind)
 	download.files = read_texts(reader, "file", true);
 	download.list = read_required(reader, "list");
 	download.index = read_text(reader, "index");
+	download.needs = read_needs(reader, reader->medium, read_needs(reader, reader->system, ""));
 	read_signature(reader, &download);
 	for (size_t i = 0; i < catalog->count; i++)
 		if (catalog->downloads[i].kind == kind &&
@@ -231,7 +252,8 @@ static void read_media(struct reader *reader)
 	for (enum catalog_kind kind = 0; kind < CATALOG_KINDS; kind++) {
 		reader->medium = recipe_yaml_map(&reader->yaml,
 			yaml_tree_get(reader->system, catalog_kind_key(kind)),
-			WORDS("base", "directory", "file", "list", "index", "signature", "key"));
+			WORDS("base", "directory", "file", "list", "index", "signature", "key",
+				"needs"));
 		if (reader->medium != NULL)
 			read_download(reader, kind);
 	}
@@ -240,7 +262,7 @@ static void read_media(struct reader *reader)
 static void read_system(struct reader *reader)
 {
 	recipe_yaml_map(&reader->yaml, reader->system,
-		WORDS("releases", "architectures", "vars", "installer", "disk"));
+		WORDS("releases", "architectures", "vars", "needs", "installer", "disk"));
 	(void)recipe_yaml_pairs(&reader->yaml, yaml_tree_get(reader->system, "vars"));
 	const struct yaml_node *arches = first_entry(reader, "architectures");
 

@@ -38,6 +38,13 @@ void named_close(struct named *named, int result)
 	catalog_fini(&named->catalog);
 }
 
+void named_print_needs(const struct ctl *ctl, const struct catalog_download *download)
+{
+	if (download->needs[0] != '\0')
+		ctl_hint(ctl, "the %s of %s needs %s", catalog_kind_text(download->kind),
+			download->name, download->needs);
+}
+
 int named_refuse_mirror(const struct ctl *ctl, const struct invocation *in)
 {
 	if (command_text(in, "mirror") == NULL)
@@ -133,6 +140,7 @@ static int download_listed(struct named *named)
 		return refuse(named, result, error);
 	ctl_note(named->ctl, "%s: %s", named->download->name,
 		origin_verification(named->list.origin, text));
+	named_print_needs(named->ctl, named->download);
 	return CTL_OK;
 }
 
@@ -266,6 +274,7 @@ int named_provide(struct named *named, const char *image, bool updates)
 	if (current != NULL && !origin_is_of(current->origin, download))
 		return refuse_other_origin(named, image);
 	if (current != NULL && !updates) {
+		named_print_needs(ctl, download);
 		ctl_hint(ctl,
 			"image %s is used as it is. " REMEDY
 			"To update it: pxectl image add %s %s%s",

@@ -30,6 +30,9 @@ int named_open(struct ctl *ctl, const struct invocation *in, const char *name,
 	enum catalog_kind kind, struct named *ret_named);
 void named_close(struct named *named, int result);
 
+/* Prints a note if the catalogue states what a machine needs for this download. */
+void named_print_needs(const struct ctl *ctl, const struct catalog_download *download);
+
 /* Fails if the command has --mirror; for a command that has found no name among its arguments. */
 int named_refuse_mirror(const struct ctl *ctl, const struct invocation *in);
 

@@ -1,5 +1,8 @@
 rocky:
   releases: {"8": {}, "9": {}, "10": {}}
+  needs:
+    "9:amd64": an x86-64-v2 processor
+    "10:amd64": an x86-64-v3 processor (Intel Haswell, AMD Excavator or newer)
   architectures: {amd64: {cpu: x86_64}, arm64: {cpu: aarch64}}
   # The lists do not always have the files named "latest", and the signatures have had both names.
   installer:
@@ -18,9 +21,14 @@ rocky:
     list: CHECKSUM
     signature: [CHECKSUM.asc, CHECKSUM.sig]
     key: "rocky-@{release}.asc"
+    needs:
+      "*": network cards and disk controllers that work without linux-firmware, which it may lack
 
 almalinux:
   releases: {"8": {}, "9": {}, "10": {}}
+  needs:
+    "9:amd64": an x86-64-v2 processor
+    "10:amd64": an x86-64-v3 processor (Intel Haswell, AMD Excavator or newer)
   architectures: {amd64: {cpu: x86_64}, arm64: {cpu: aarch64}}
   installer:
     base: https://repo.almalinux.org/almalinux
@@ -36,6 +44,8 @@ almalinux:
     list: CHECKSUM
     signature: CHECKSUM.asc
     key: "almalinux-@{release}.asc"
+    needs:
+      "*": network cards and disk controllers that work without linux-firmware, which it lacks
 
 fedora:
   releases:
@@ -56,3 +66,5 @@ fedora:
     list: "Fedora-Cloud-@{release}-@{build}-@{cpu}-CHECKSUM"
     signature: inline
     key: "fedora-@{release}.asc"
+    needs:
+      "*": network cards and disk controllers that work without kernel-modules and linux-firmware, which it lacks

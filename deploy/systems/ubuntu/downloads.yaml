@@ -21,3 +21,6 @@ ubuntu:
     list: SHA256SUMS
     signature: SHA256SUMS.gpg
     key: ubuntu-cloudimage.asc
+    needs:
+      "2[24].04:*": network cards and disk controllers that work without linux-modules-extra and linux-firmware, which it lacks
+      "!(2[24].04):*": network cards and disk controllers that work without linux-firmware, which it lacks

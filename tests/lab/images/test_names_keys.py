@@ -1,4 +1,4 @@
-"""The shipped signing keys, against Debian 13's keyring packages and the real signatures of Debian's archive."""
+"""The shipped catalogue, and its signing keys against Debian 13's keyring packages and the real signatures of Debian's archive."""
 
 import json
 import subprocess
@@ -47,3 +47,12 @@ def test_debians_real_index_is_accepted_only_for_its_release(tmp_path, release):
     assert len(checks) == 2 * len(DEBIAN)
     for check in checks:
         assert ("SHA256SUMS is missing" if check["name"].split(":")[1] == release else "unknown key") in check["error"], check
+
+
+@pytest.mark.parametrize("name, kind, need, applies", [
+    ("rocky:10", "installer", "x86-64-v3", True), ("almalinux:9", "disk", "x86-64-v2", True), ("rocky:10:arm64", "disk", "x86", False),
+    ("debian:12", "disk", "serial port", True), ("debian:13", "disk", "serial port", False), ("debian:12", "installer", "serial port", False)])
+def test_the_catalogue_states_what_a_download_needs(tmp_path, name, kind, need, applies):
+    listing = ("unshare", "--net", f"{BUILD}/ctl/pxectl", "--dir", tmp_path, "system", "list", name)
+    system, = json.loads(run(*listing, "-o", "json").stdout)["systems"]
+    assert (need in system[kind]["needs"]) == applies and system[kind]["needs"] in run(*listing).stderr
