@@ -100,7 +100,7 @@ def test_only_the_installed_system_obeys_the_seed_and_it_removes_the_label(node,
     (tmp_path / "user-data").write_text(USER_DATA)
     seed = seed_of(node, client, image, "--template", f"user-data={tmp_path}/user-data",
                    "--var", "first_boot=echo RAN-first_boot >/dev/ttyS0; reboot")
-    run("truncate", "-s", "1200M", disk)
+    run("truncate", "-s", "2G", disk)
     code, output = outcome(start_agent(client, seed, disk), timeout=BOOT_S)
     assert code == 0, output
     node.lab.sw("ip", "link", "set", client.name, "down")

@@ -14,7 +14,7 @@ from test_readme import segment
 from lab import run, wait_for, wait_without
 
 BOOT_S = 1200
-DISK = "debian-12-generic-amd64.qcow2"
+DISK = "debian-13-generic-amd64.qcow2"
 
 # Prepares the mount namespace of a server, and becomes pxed when the stand-in for systemctl writes to the pipe.
 SERVER = """
@@ -104,7 +104,7 @@ def differences(done, shown):
 
 def publish(mirror):
     """Returns a mirror that has the disk image and its list, as Debian's has."""
-    directory = mirror / "bookworm/latest"
+    directory = mirror / "trixie/latest"
     directory.mkdir(parents=True)
     (directory / DISK).symlink_to(run(ROOT / "tests" / "cloud-image", timeout=BOOT_S).stdout.strip())
     (directory / "SHA512SUMS").write_text(f"{'0' * 128}  {DISK.replace('qcow2', 'raw')}\n" + run("env", "-C", directory, "sha512sum", DISK).stdout)
@@ -134,7 +134,7 @@ class Reader:
     def follow(self, prompt, command, shown):
         if " join " in command:
             command = re.sub(r"pxe1\.\w+\.\.\.", self.output.split()[0], command)
-        if "debian:12" in command:
+        if "debian:13" in command:
             command += f" --mirror {publish(self.lab.dir / 'mirror')}"
         for node in self.lab.nodes if prompt == "each" else [self.nodes[prompt]]:
             self.output = follow(node, command, shown)
