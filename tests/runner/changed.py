@@ -117,6 +117,7 @@ TABLE = {
     "deploy/lab": ["lab/", "deploy/demo"],
     "deploy/systemd": lab("unit package"),
     "deploy/systems": RECIPES,
+    "deploy/try-system": lab("try_system"),
     "tests": ["runner."],
     "tests/CMakeLists.txt": ALL,
     "tests/fuzz": ["corpus/", "fuzz/"],

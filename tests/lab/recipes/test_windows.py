@@ -362,7 +362,7 @@ def test_try_windows_reaches_the_boot_manager_and_waits_for_the_report(programs,
             assert hashlib.sha256((programs / "curl.exe").read_bytes()).hexdigest() in console and "[LaunchApps]" in console, console
             url = re.search(r"phone_home=(.*?)<d>edition=2", console)[1]  # GRUB prints CR as <d>
             for status in ("permit", "ok"):
-                run("ip", "netns", "exec", f"pxwin{script.pid}-gw", "curl", "-fsS", "--noproxy", "*", f"{url}?status={status}")
+                run("ip", "netns", "exec", f"pxtry{script.pid}-gw", "curl", "-fsS", "--noproxy", "*", f"{url}?status={status}")
             assert script.wait(PATIENCE) == 0
         finally:
             script.terminate()
