@@ -138,7 +138,7 @@ struct content {
 	bool service;        /* it was a service address that was asked */
 	bool is_disk; /* the ISO that the machine boots, which iPXE reads in many small ranges */
 	uint32_t blksize_max; /* by_tftp: the largest block that the configuration allows; 0: any */
-	bool damaged; /* here, though of the right size: a relay would take it from the disk */
+	bool damaged;      /* here, though of the right size: a relay would take it from the disk */
 	bool is_versioned; /* the path names one version of a file, the same for every client */
 	bool is_queued;    /* TEXT: it tells the machine to wait for its turn to download */
 	/* Not 0: instead of sending that text, call admission_hold() with this, and open again. */

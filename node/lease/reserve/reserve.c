@@ -359,7 +359,8 @@ static struct reserve_entry *enter_grant(
 		reserve_find_oldest(reserve);
 	else if (entry->state_ms < reserve->oldest_ms)
 		reserve->oldest_ms = entry->state_ms;
-	struct reserve_offered *offered = reserve_table_offered(&reserve->table, ip, ask->view->boot_ms);
+	struct reserve_offered *offered =
+		reserve_table_offered(&reserve->table, ip, ask->view->boot_ms);
 	if (offered != NULL && reserve_same_client(&offered->client, &ask->client))
 		reserve_table_withdraw(&reserve->table, offered);
 	return entry;
