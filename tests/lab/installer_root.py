@@ -86,6 +86,8 @@ class Installer:
         self.node.pxectl("host", "add", client.name, "--mac", client.mac, "--ip", "auto", "--profile", profile, *options)
         address = self.node.json("host", "show", client.name)["ip"]
         run("ip", "-n", client.ns, "addr", "add", f"{address}/24", "dev", "eth0")
+        # Only a machine that has loaded its installer gets a permit.
+        client.run("curl", "-fsS", "--noproxy", "*", f"http://{self.node.ip}/boot/{client.mac.replace(':', '-')}.ipxe")
 
     def template(self, name):
         return self.client.run("curl", "-fsS", "--noproxy", "*", f"http://{self.node.ip}/t/{self.client.mac.replace(':', '-')}/{name}").stdout

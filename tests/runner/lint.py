@@ -171,7 +171,7 @@ def clang_tidy(scope: str, most: int | None) -> bool:
 
 def shellcheck() -> bool:
     """In a recipe's script, a template tag that is alone on its line counts as an empty command."""
-    scripts, tag = containing(r"^#!/bin/(ba)?sh\b"), r"^[{][{].*[}][}]$"
+    scripts, tag = [path for path in containing(r"^#!/bin/(ba)?sh\b") if not path.endswith(".md")], r"^[{][{].*[}][}]$"
     templates = sorted(set(containing(tag, "deploy/systems")).intersection(scripts))
     return all([passes(["shellcheck"], [path for path in scripts if path not in templates]),
                 *(passes(["sh", "-c", f"sed 's/{tag}/:/' \"$0\" | shellcheck - || ! echo \"in $0\""], [path]) for path in templates)])

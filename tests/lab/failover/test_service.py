@@ -471,6 +471,8 @@ TABLE = """table inet pxecluster {
 \t\tip saddr @service tcp sport 2049 tcp flags rst,ack / rst,ack tcp sequence 0 counter drop
 \t\tip saddr @service tcp sport 111 tcp flags rst,ack / rst,ack tcp sequence 0 counter drop
 \t\tip saddr @service tcp sport 514 tcp flags rst,ack / rst,ack tcp sequence 0 counter drop
+\t\tmeta mark 0x00000070 tcp flags & fin == fin tcp sport 80 ip saddr @service counter drop
+\t\tmeta mark 0x00000070 tcp flags & rst == rst tcp sport 80 ip saddr @service counter drop
 \t}
 }
 """
