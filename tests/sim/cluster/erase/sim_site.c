@@ -146,6 +146,18 @@ static void require_shown(struct sim_site *site, bool holds, const char *text)
 	sim_fail(site->sim, SIM_ERASURE, "after '%s', %s", site->intent.text, text);
 }
 
+/* The lock of a host that is declared only by its UUID covers both boards with that UUID. It stops
+ * the other board's one-time boot when that board starts. */
+static bool is_stopped_by_neighbour(
+	const struct sim_site *site, unsigned machine, const Pxe__Once *once)
+{
+	const struct sim_span *unlocked = site->unlocked[machine ^ 1];
+
+	return once->stop == PXE__ONCE_STOP__ONCE_STOP_LOCK &&
+	       site->config.entries[machine ^ 1].identity == BY_UUID &&
+	       (unlocked == NULL || unlocked->time.from_us > site->armings[machine]->time.from_us);
+}
+
 /* A rollout may have replaced the arming that the operator knows of. */
 static void check_shown(struct sim_site *site, const Pxe__Once *once)
 {
@@ -161,7 +173,8 @@ static void check_shown(struct sim_site *site, const Pxe__Once *once)
 		!intent->keeps_boot || !is_open(before) || site->had_usual[intent->machine] ||
 			(once != NULL && once->armed_ms == before->armed_ms &&
 				!(once->withdrawn && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
-					once->tries == 0)),
+					once->tries == 0 &&
+					!is_stopped_by_neighbour(site, intent->machine, once))),
 		"the host has lost its one-time boot");
 }
 
