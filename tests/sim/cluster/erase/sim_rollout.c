@@ -54,16 +54,30 @@ static void note_resume(struct sim_rollouts *rollouts, uint64_t until_ms)
 		(struct sim_resume){rollouts->sent_ms, until_ms, rollouts->change.retry_failed};
 }
 
+/* The client's silence begins when a leader accepts its command. If the quorum is lost just then, the
+ * answer comes seconds later. The cluster is believed only between the sending and the answer. */
+static uint64_t accepted_ms(const struct sim_rollouts *rollouts, const struct model *model)
+{
+	const Pxe__Rollout *shown = sim_rollout_show(model, rollouts->subject);
+	const uint64_t now_ms = model_stamp_ms(model);
+
+	if (shown == NULL || shown->followed_until_ms < rollouts->sent_ms + ROLLOUT_CLIENT_MS ||
+		shown->followed_until_ms > now_ms + ROLLOUT_CLIENT_MS)
+		return now_ms;
+	return shown->followed_until_ms - ROLLOUT_CLIENT_MS;
+}
+
 /* A command that was silent for long may have been taken for lost. The cluster then disarms the hosts
  * that it has not restarted yet, and arms them again when the command turns out to be alive. */
-static void note_keep(struct sim_rollouts *rollouts, uint64_t now_ms)
+static void note_keep(struct sim_rollouts *rollouts, const struct model *model)
 {
 	struct sim_rollout *rollout = rollouts->subject;
+	const uint64_t now_ms = model_stamp_ms(model);
 
 	if (rollout->needs_client && rollout->stop_count == 0 &&
 		now_ms >= rollout->kept_ms + ROLLOUT_CLIENT_MS * 3 / 4)
 		note_resume(rollouts, now_ms);
-	rollout->kept_ms = now_ms;
+	rollout->kept_ms = accepted_ms(rollouts, model);
 }
 
 static void on_added(struct sim *sim, const struct model *model)
@@ -81,7 +95,7 @@ static void on_added(struct sim *sim, const struct model *model)
 		return;
 	sim->counts.rollouts++;
 	rollout->is_started = true;
-	rollout->kept_ms = model_stamp_ms(model);
+	rollout->kept_ms = accepted_ms(rollouts, model);
 	rollouts->draft = NULL;
 }
 
@@ -98,7 +112,7 @@ static void on_changed(struct sim *sim, const struct model *model)
 		note_resume(rollouts, now.ms);
 		rollout->needs_client = false;
 	} else if (action == ROLLOUT_ACTION(KEEP)) {
-		note_keep(rollouts, now.ms);
+		note_keep(rollouts, model);
 	} else if (action == ROLLOUT_ACTION(CANCEL)) {
 		rollout->is_cancelled =
 			sim_rollout_show(model, rollout)->state == ROLLOUT_STATE(CANCELLED);
