@@ -162,13 +162,14 @@ bool content_answers_withhold(
 }
 
 /* The other nodes may have a newer profile that requests a permit. They would then call a cancel
- * "in time" while the installer erases a disk by this node's answers. */
+ * "in time" while the installer erases a disk by this node's answers. They may also have another
+ * `disk`, and outside a one-time boot a permit is not tied to the answers that asked for it. */
 bool content_answers_may_be_outdated(const struct content_boot *boot, const Pxe__Template *template)
 {
 	const struct boot_choice *choice = &boot->choice;
 	const bool may_lag = atomic_load(&boot->owner->is_replica) &&
 			     boot->client.now_ms >= atomic_load(&boot->owner->current_until_ms);
 
-	return may_lag && choice->is_once && erases_partitions_disk(template) &&
-	       erases_for_certain(choice->profile) && !asks_permit(boot);
+	return may_lag && erases_partitions_disk(template) && erases_for_certain(choice->profile) &&
+	       (!choice->is_once || !asks_permit(boot));
 }
