@@ -104,6 +104,15 @@ static uint64_t corrected_arrival_ms(const struct machines_result *entry)
 	return now_ms > entry->stamp_ms + age_ms ? now_ms - age_ms : entry->stamp_ms;
 }
 
+/* A recovered cluster may have lost later tries, so it cannot tell which one has succeeded. */
+static bool may_be_of_lost_try(const struct machines_result *entry, const Pxe__BootEnd *end)
+{
+	const Pxe__Once *once = once_of(entry);
+
+	return end->kind == END(OK) && end->once_ms == 0 && once != NULL &&
+	       once->stop == ONCE_STOP(RECOVERY) && end->arrived_ms >= once->ended_ms;
+}
+
 /* A URL without a token means the try that was current when the report arrived. So does a token with
  * an earlier try of the same arming: answers may have come from a node that lagged, and a permit can
  * begin a try.
@@ -124,7 +133,7 @@ static Pxe__BootEnd with_token(const struct machines_result *entry)
 	/* The log needs the time only to tell whether the secrets had been given. */
 	end.arrived_ms = corrected_arrival_ms(entry);
 	end.latest_ms = 0;
-	if (end.kind == END(FIRST_BOOT) && end.armed_ms == 0)
+	if ((end.kind == END(FIRST_BOOT) && end.armed_ms == 0) || may_be_of_lost_try(entry, &end))
 		return end;
 	if (last.armed_ms != 0 && end.arrived_ms >= last.claimed_ms &&
 		(end.once_ms == 0 || (end.once_ms == last.armed_ms && end.attempt < last.number))) {
