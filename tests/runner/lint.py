@@ -99,10 +99,10 @@ def passes(words: Sequence[str], paths: Sequence[str]) -> bool:
 
 def mypy() -> bool:
     """New sources need annotations. They are checked one folder at a time, since modules of different folders share names."""
-    command = ["mypy", "--check-untyped-defs", "--cache-dir=build/mypy"]
+    command = ["mypy", "--check-untyped-defs", "--scripts-are-modules", "--cache-dir=build/mypy"]
     results = [passes(command, [path for path in python_files() if path.startswith("deploy/")])]
     new = [path for path in new_among(python_files()) if not is_python_test(path)]
-    strict = [*command, "--disallow-untyped-defs", "--follow-imports=silent", "--scripts-are-modules"]
+    strict = [*command, "--disallow-untyped-defs", "--follow-imports=silent"]
     lab = sorted({str(Path(path).parent) for path in files("tests/lab/*.py") if not Path(path).with_name("__init__.py").exists()})
     search_path = "MYPYPATH=" + ":".join(["deploy/lab", *lab])
     for folder in sorted({PurePath(path).parent for path in new}):
