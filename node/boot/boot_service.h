@@ -2,8 +2,8 @@
  *
  * Pure. Rendezvous hash of the machine over the addresses that somebody is to have: every node
  * comes to the same choice without talking, machines spread over the addresses, and an address that
- * nobody can hold, or that its holder does not get because a stranger has it, is nobody's. Where an
- * address is changes what a machine is told only if the machine avoids its owner (steer.h).
+ * nobody can hold, or that its holder does not get because a stranger has it, is nobody's. The owner
+ * of an address affects the choice only if the machine avoids that node (steer.h).
  */
 #ifndef NODE_BOOT_BOOT_SERVICE_H
 #define NODE_BOOT_BOOT_SERVICE_H

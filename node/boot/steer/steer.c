@@ -35,7 +35,7 @@ void steer_free(struct steer *steer)
 
 /* ---- nodes */
 
-/* A node begins anew after a restart or a fault that it knows, because it may have been repaired. */
+/* A node's record is reset after a restart or a reported fault, because it may have been repaired. */
 static void set_node(struct steer *steer, size_t index, struct steer_node node, uint64_t now_ms)
 {
 	struct steer_member *member = &steer->member[index];

@@ -3,7 +3,7 @@
  *
  * Pure: a function of its table, the view and the input; no clock, no I/O; the table is its only
  * heap memory and has a stated limit. The caller writes the journal entries that it is given, and
- * nothing is told to a client before its entry is durable, except by reserve_confirm().
+ * sends a client no reply before its entry is durable, except after reserve_confirm().
  *
  * Four sources, in this order:
  *   BINDING [R3]  a lease that is known as committed is extended up to its `promised`, less what
