@@ -2,7 +2,7 @@
 """Test of the tests: plants each bug of a list in a copy of one source file and asks who notices.
 
 A mutant costs one compilation and some links: everything else comes from the build. It must be found within its
-budget; one that survives, or whose source is no longer there, is a failure.
+budget; one that survives, or whose source is no longer there, is a failure. The test or seed that finds it must pass without it.
 
   raft      tests/sim/raft/mutants.txt: by the simulation of the Raft core, or by its directed tests
   cluster   tests/sim/cluster/mutants.txt: by the scenarios, modes and unit tests that its `by` lines name
@@ -208,6 +208,7 @@ class Cluster:
         self.sim = "tests/sim/cluster/cluster_sim"
         build.need(self.sim)
         self.skipped = set()  # ways by which the source as it is fails, too
+        self.controls = {}  # the exit code and output of the unchanged program, by its command
         self.scenarios = {path.stem: path for path in sorted((build.root / "tests/sim/cluster/scenarios").glob("*.txt"))}
         code, text = run([str(build.dir / self.sim), "--help"])
         modes = re.search(r"^modes: (.*)$", text, re.MULTILINE)
@@ -236,16 +237,27 @@ class Cluster:
         if len(by) != 2 or not (by[1] in names[by[0]] if by[0] in names else by[0] in self.modes and re.fullmatch(r"\d+(-\d+)?", by[1])):
             raise RuntimeError(f"no such way: by {' '.join(by)}")
 
+    def check_control(self, target: str, words: list[str]) -> None:
+        """A failure is due to the planted bug only if the unchanged program passes the same test."""
+        command = (str(self.build.dir / self.build.program(target)), *words)
+        if command not in self.controls:
+            self.controls[command] = run(command)
+        code, text = self.controls[command]
+        if code != 0:
+            raise RuntimeError(f"it fails without any mutant: {failed_test(text) or failure_of(text)}")
+
     def find(self, mutant, program_of):
         found = []
         for label, target, words in self.ways(mutant):
             code, text = run([program_of(target), *words]) if label not in self.skipped else (0, "")
             if code == 0:
                 continue
-            if mutant is None:
-                self.skipped.add(label)
             line = failure_of(text)
             seed = re.search(r"^FAIL mode (\S+) seed (\d+): (.*?):", line)
+            if mutant is None:
+                self.skipped.add(label)
+            else:
+                self.check_control(target, [*words[:-1], seed.group(2)] if seed and "--seeds" in words else words)
             if target != self.sim:
                 found.append(f"{label}: {failed_test(text) or 'assertion'}")
             elif seed:
@@ -293,17 +305,14 @@ def check_list(suite, build, mutants):
     return 1 if outdated or not mutants else 0
 
 
-def check_unchanged(suite, build, mutants):
+def check_unchanged(suite, build):
     """What is not broken must pass, or finding a mutant means nothing."""
     if isinstance(suite, Raft):
         return suite.find(None, lambda target: str(build.dir / build.program(target)))
     if suite.args.search:
         for failure in suite.find(None, lambda target: str(build.dir / build.program(target))):
             print(f"not asked, for it fails without any mutant: {failure}")
-        return []
-    wanted = Mutant("nothing")
-    wanted.by = [list(by) for by in {tuple(by) for mutant in mutants for by in mutant.by}]
-    return suite.find(wanted, lambda target: str(build.dir / build.program(target)))
+    return []  # Cluster.find() checks each failure by itself
 
 
 def main():
@@ -322,7 +331,7 @@ def main():
     if args.check:
         return check_list(suite, build, mutants)
     began, survivors = time.monotonic(), []
-    broken = check_unchanged(suite, build, mutants)
+    broken = check_unchanged(suite, build)
     if broken:
         sys.exit(f"mutants.py: it fails without any mutant: {broken[0]}")
     with tempfile.TemporaryDirectory(prefix="pxecluster-mutants.") as directory, \
