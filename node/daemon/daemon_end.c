@@ -5,19 +5,20 @@
 #include "node/daemon/daemon_impl.h"
 #include "node/log/log.h"
 #include "proto/host/last_words.h"
+#include "store/transport/transport_flush.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#define END_LOOP_US 300000 /* for the loop to tell the others; it may hang, too */
-#define END_SEND_US 50000  /* for ZeroMQ's thread to send it */
+/* The longest wait for the message to the other nodes. The loop or ZeroMQ's thread may hang, too. */
+#define END_LIMIT_MS 3000
 
 static _Noreturn void tell_and_exit(struct daemon *daemon)
 {
 	if (daemon->replica != NULL && daemon->transport != NULL) {
 		replica_tell_end(daemon->replica, daemon->end_text);
-		usleep(END_SEND_US);
+		transport_flush(daemon->transport, END_LIMIT_MS);
 	}
 	_exit(EXIT_FAILURE);
 }
@@ -47,6 +48,6 @@ void daemon_end(struct daemon *daemon, const char *text, const char *and_now)
 	if (pthread_equal(daemon->loop_thread, pthread_self()))
 		tell_and_exit(daemon);
 	uv_async_send(&daemon->end);
-	usleep(END_LOOP_US);
+	uv_sleep(END_LIMIT_MS);
 	_exit(EXIT_FAILURE);
 }

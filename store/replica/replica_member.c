@@ -102,6 +102,9 @@ bool replica_member_on_status(
 	bool digest = status->digest_sha256.len == sizeof member->digest;
 	if (replica_rollback_is_twin(r, member, status->incarnation))
 		return false;
+	/* An earlier status can arrive on the second connection after the last one of its process. */
+	if (member->ended[0] != '\0' && status->incarnation == member->status.incarnation)
+		return false;
 	member->status = *status;
 	member->status.base =
 		(ProtobufCMessage)PROTOBUF_C_MESSAGE_INIT(&pxe__peer_status__descriptor);

@@ -381,9 +381,10 @@ def expect_end(node, *words):
 class Fault:
     """One system call of a running node fails from now on, as strace injects it."""
 
-    def __init__(self, node, call, error):
+    def __init__(self, node, call, error, slow_call=None):
+        delay = ["-e", f"trace={call},{slow_call}", "-e", f"inject={slow_call}:delay_enter=100ms"] if slow_call else []
         self.process = subprocess.Popen(
-            ["strace", "-f", "-qq", "-o", "/dev/null", "-e", f"trace={call}", "-e", f"inject={call}:error={error}",
+            ["strace", "-f", "-qq", "-o", "/dev/null", "-e", f"trace={call}", "-e", f"inject={call}:error={error}", *delay,
              "-p", str(node.process.pid)], stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def __enter__(self):
@@ -434,6 +435,15 @@ def test_the_last_node_says_why_the_others_ended(healthy, role):
         for node in others:
             wait_for(f"{node.name} to answer", node.answers)
     healthy.wait_equal()
+
+
+@pytest.mark.full
+def test_a_node_on_a_busy_host_reports_why_it_ends(healthy):
+    victim = victim_of(healthy, "follower")
+    with Load(healthy), Fault(victim, "pwrite64", "ENOSPC", slow_call="sendto"):
+        expect_end(victim, "no space left")
+    for other in healthy.living():
+        wait_for(f"{other.name} to say why", lambda o=other: "no space left" in warnings(o))
 
 
 class SmallDisk:
