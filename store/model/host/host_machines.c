@@ -127,6 +127,39 @@ void host_machines_on_circuits(struct apply *a, const Pxe__Host *next)
 	store(a, &changes);
 }
 
+static void forget_former_host(void *ctx, const Pxe__Machine *machine)
+{
+	struct changes *changes = ctx;
+	const Pxe__Host *next = changes->host;
+	char lock[MODEL_LOCK_BYTES];
+
+	if (machine == NULL || machine->host[0] == '\0')
+		return;
+	const bool is_newly_declared =
+		internal_has_bytes(next->mac, next->n_mac, machine->mac)
+			? model_host_of_mac(changes->model, machine->mac.data, machine->mac.len) ==
+				  NULL
+			: msg_uuid_is_distinct(next->uuid) && msg_uuid_is_distinct(machine->uuid) &&
+				  !model_uuids_differ(next->uuid, machine->uuid) &&
+				  model_bound_host(changes->model, machine) == NULL;
+
+	if (is_newly_declared && model_is_locked(changes->model, next, machine->mac, lock))
+		message_set_string(&add_copy(changes, machine)->host, "");
+}
+
+void host_machines_on_declare(struct apply *a, const Pxe__Host *next)
+{
+	struct changes changes = {.model = a->model, .host = next};
+
+	if (!state_level_is(a->model, STATE_LEVEL_RESOLVED))
+		return;
+	for (size_t i = 0; i < next->n_mac; i++)
+		forget_former_host(&changes,
+			model_machine_seen(a->model, next->mac[i].data, next->mac[i].len));
+	model_each_machine_near(a->model, next, forget_former_host, &changes);
+	store(a, &changes);
+}
+
 void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *name)
 {
 	struct changes changes = {.model = a->model, .host = old};

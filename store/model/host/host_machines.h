@@ -11,6 +11,8 @@ void host_machines_on_change(struct apply *a, const Pxe__Host *old, const Pxe__H
 void host_machines_on_link_change(struct apply *a);
 /* The same before `next` is stored, whose circuits may have a narrower scope than a locked host's. */
 void host_machines_on_circuits(struct apply *a, const Pxe__Host *next);
+/* That cover ends when a locked host declares the machine, whose own lock then protects it. */
+void host_machines_on_declare(struct apply *a, const Pxe__Host *next);
 void host_machines_on_rename(struct apply *a, const Pxe__Host *old, const char *name);
 /* The records may be evicted from now on. */
 void host_machines_on_remove(struct apply *a, const Pxe__Host *host);

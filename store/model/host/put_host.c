@@ -351,6 +351,7 @@ Pxe__Verdict put_host(struct apply *a, const Pxe__Put *put)
 	put_hold_unknown(a, old, host);
 	put_hold_derived(a, old, host);
 	bool is_new = old == NULL;
+	host_machines_on_declare(a, host);
 	host_machines_on_circuits(a, host);
 	if (!is_new) {
 		host_machines_on_change(a, old, host);
