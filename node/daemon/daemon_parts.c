@@ -91,7 +91,11 @@ static int open_images(struct daemon *daemon)
 
 	if (rc == 0)
 		rc = image_puller_open(&puller, &daemon->puller);
-	return rc == 0 ? content_source_open(&content, &daemon->content) : rc;
+	if (rc == 0)
+		rc = content_source_open(&content, &daemon->content);
+	if (rc == 0) /* requests may arrive before the first tick */
+		content_source_set_current(daemon->content, false);
+	return rc;
 }
 
 static int open_machines(struct daemon *daemon)

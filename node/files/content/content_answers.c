@@ -13,6 +13,7 @@
 #include "store/model/lookup/lookup_load.h"
 #include "store/model/lookup/lookup_secret.h"
 
+#include <errno.h>
 #include <string.h>
 
 /* Once.last_try is removed when the machine starts an installer as its usual profile or from a menu. */
@@ -161,15 +162,59 @@ bool content_answers_withhold(
 	       withhold_erasure(boot, template, content) || withhold_value(boot, template, content);
 }
 
-/* The other nodes may have a newer profile that requests a permit. They would then call a cancel
- * "in time" while the installer erases a disk by this node's answers. They may also have another
- * `disk`, and outside a one-time boot a permit is not tied to the answers that asked for it. */
-bool content_answers_may_be_outdated(const struct content_boot *boot, const Pxe__Template *template)
+/* ---- answers that must be current */
+
+static bool selects_disk(const Pxe__Template *template)
+{
+	const char *text = template->text;
+
+	return erases_partitions_disk(template) || strstr(text, "vars.disk") != NULL ||
+	       (strstr(text, "permit_url") != NULL && strstr(text, "vars.") != NULL);
+}
+
+/* The other nodes may have another `disk`, and would grant the permit for the former one. They may also
+ * have a newer profile that requests a permit, and would then wrongly call a cancel "in time". A node that
+ * has the claim of a try also has the configuration with which that try began. */
+static bool must_be_current(const struct content_boot *boot, const Pxe__Template *template)
 {
 	const struct boot_choice *choice = &boot->choice;
-	const bool may_lag = atomic_load(&boot->owner->is_replica) &&
-			     boot->client.now_ms >= atomic_load(&boot->owner->current_until_ms);
 
-	return may_lag && erases_partitions_disk(template) && erases_for_certain(choice->profile) &&
-	       (!choice->is_once || !asks_permit(boot));
+	return selects_disk(template) && erases_for_certain(choice->profile) &&
+	       !(choice->is_once && once_is_under_way(choice->once) && asks_permit(boot));
+}
+
+/* This only spares the client a wait that would be in vain. */
+static bool is_long_isolated(const struct content_boot *boot)
+{
+	const uint64_t until_ms = atomic_load(&boot->owner->current_until_ms);
+
+	return until_ms != 0 && boot->client.now_ms >= until_ms;
+}
+
+void content_answers_confirm(const struct content_boot *boot, struct content *content)
+{
+	const Pxe__Command read_barrier = PXE__COMMAND__INIT;
+
+	content_boot_propose(&read_barrier, content);
+	content->claim.ip = boot->request->client_ip;
+	memcpy(content->claim.mac, boot->client.mac, sizeof content->claim.mac);
+	content->claim.mac_bytes = boot->client.mac_bytes;
+}
+
+bool content_answers_wait(const struct content_boot *boot, const Pxe__Template *template,
+	struct content *content, int *ret_err)
+{
+	const struct content_request *request = boot->request;
+
+	*ret_err = 0;
+	if (!atomic_load(&boot->owner->is_replica) ||
+		(request->outcome != NULL && request->outcome->verdict == CONTENT_GRANTED) ||
+		!must_be_current(boot, template))
+		return false;
+	/* A TFTP client that gets no answer repeats its request, but PXELINUX gives up after an error. */
+	if ((request->claim_tried && !request->by_tftp) || is_long_isolated(boot))
+		*ret_err = -EIO;
+	else
+		content_answers_confirm(boot, content);
+	return true;
 }

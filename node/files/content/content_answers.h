@@ -11,9 +11,13 @@
 bool content_answers_withhold(
 	const struct content_boot *boot, const Pxe__Template *template, struct content *content);
 
-/* Returns true if the machine must fetch this template from another node, or later. */
-bool content_answers_may_be_outdated(
-	const struct content_boot *boot, const Pxe__Template *template);
+/* Returns true if the template selects a disk to erase, and the quorum has not confirmed this node's
+ * state since the request arrived [P10]. Then `content` is a claim of that confirmation, or *ret_err
+ * is -EIO: the machine must fetch the template from another node, or later. */
+bool content_answers_wait(const struct content_boot *boot, const Pxe__Template *template,
+	struct content *content, int *ret_err);
+/* Adds that confirmation to the content's claim, as a command without an operation. */
+void content_answers_confirm(const struct content_boot *boot, struct content *content);
 
 /* Returns true if a value has become unusable since the boot began. An installer may fetch a template,
  * such as its SSH keys, only after it has erased the disk. */

@@ -14,8 +14,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-/* A node counts as up to date for this long. That outlasts an election, and is shorter than any
- * machine takes from its boot script to its installer's answers. */
+/* A node that has lagged for this long no longer lets answers wait for the quorum. That outlasts an
+ * election. */
 #define CONTENT_OUTDATED_MS 5000
 
 struct content_source {

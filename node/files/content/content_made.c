@@ -383,8 +383,12 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 	content_boot_init(&boot, source, state, request, path);
 	content_choose_for_template(&boot, path);
 	content_port_follow(&boot, path);
-	if (content_identify_waits(&boot, path, content, &err))
+	if (content_identify_waits(&boot, path, content, &err)) {
+		/* A request has only one claim, and the template is not known yet. */
+		if (err == 0 && content->kind == CONTENT_CLAIM)
+			content_answers_confirm(&boot, content);
 		return err;
+	}
 	template = boot.choice.profile != NULL ? initrd_template(boot.choice.profile, path->file)
 					       : NULL;
 	if (template == NULL)
@@ -396,8 +400,8 @@ int content_open_template(struct content_source *source, struct content_kv *stat
 		return err;
 	if (content_answers_withhold(&boot, template, content))
 		return 0;
-	if (content_answers_may_be_outdated(&boot, template))
-		return -EIO;
+	if (content_answers_wait(&boot, template, content, &err))
+		return err;
 	if (content_render(&boot, template, NULL, &text, error, sizeof error) != 0) {
 		content_set_unsound(
 			content, mem_printf("%s\n", error), PXE__BOOT_STAGE__STAGE_TEMPLATE);

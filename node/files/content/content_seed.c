@@ -108,15 +108,18 @@ static int render(struct content_boot *boot, const char *name, struct content *c
 	return 0;
 }
 
-static bool withholds_script(const struct content_boot *boot, struct content *content)
+static int open_without_secrets(
+	struct content_boot *boot, const char *name, struct content *content)
 {
 	const Pxe__Profile *profile = boot->choice.profile;
+	int err = 0;
 
 	for (size_t i = 0; i < profile->n_templates; i++)
 		if (rule_profile_seeds(profile, profile->templates[i]->name) &&
-			content_answers_withhold_script(boot, profile->templates[i], content))
-			return true;
-	return false;
+			(content_answers_withhold_script(boot, profile->templates[i], content) ||
+				content_answers_wait(boot, profile->templates[i], content, &err)))
+			return err;
+	return render(boot, name, content);
 }
 
 /* ---- with secrets */
@@ -198,7 +201,7 @@ int content_open_seed(struct content_source *source, struct content_kv *state,
 	if (boot.choice.profile == NULL)
 		return -ENOENT;
 	if (!rule_profile_uses_secrets(boot.choice.profile))
-		return withholds_script(&boot, content) ? 0 : render(&boot, path->file, content);
+		return open_without_secrets(&boot, path->file, content);
 	content_boot_refuse(&boot, "a seed with secrets requires the ticket of its boot", content);
 	return 0;
 }

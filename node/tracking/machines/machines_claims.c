@@ -41,6 +41,7 @@ struct task {
 	bool is_confirmation; /* of a permit that the feature level cannot record */
 	bool awaits_choice;
 	uint64_t deadline_ms; /* by the loop's clock */
+	uint64_t barrier_ms;  /* of replica_ask_word() */
 	uint64_t revision;    /* of the configuration when the log decided */
 	uint64_t binding_ms;  /* Binding.since_ms of the machine then; 0: it had none */
 	struct machines_change change;
@@ -88,6 +89,12 @@ static bool is_delivery(const struct content_claim *claim)
 static bool is_op(const struct content_claim *claim, Pxe__Command__OpCase op)
 {
 	return claim->command != NULL && claim->command->op_case == op;
+}
+
+/* It proposes nothing, and is granted when the disk has the configuration that was committed before it. */
+static bool is_read_barrier(const struct content_claim *claim)
+{
+	return is_op(claim, PXE__COMMAND__OP__NOT_SET);
 }
 
 static bool has_permits(const struct machines_claims *claims)
@@ -172,7 +179,7 @@ static void *read_record(const struct task *task, enum record_kind kind, const v
  * configuration on the disk, which must not be older than the claim [P10]. */
 static bool has_durable_config(const struct task *task)
 {
-	if (task->claim.usual_profile[0] == '\0')
+	if (task->claim.usual_profile[0] == '\0' && !is_read_barrier(&task->claim))
 		return true;
 	Pxe__Clock *clock = read_record(task, RECORD_CLOCK, NULL, 0, &pxe__clock__descriptor);
 	bool is_current = clock != NULL && clock->revision >= task->revision;
@@ -250,8 +257,25 @@ static bool end_if_known(struct task *task)
 		    uv_now(claims->config->loop) >= task->deadline_ms))
 		return false;
 	claims->awaited--;
+	task->claim.awaits_machine = false;
+	if (is_read_barrier(&task->claim))
+		return false;
 	end_claim(task);
 	return true;
+}
+
+/* Returns false while a read barrier lacks the quorum's confirmation. */
+static bool pass_barrier(struct task *task)
+{
+	struct replica_view view;
+
+	if (!is_read_barrier(&task->claim) || task->is_granted)
+		return true;
+	replica_get_view(task->claims->config->replica, &view);
+	task->is_granted = view.word_ms > task->barrier_ms;
+	task->revision = model_revision(model_of(task->claims));
+	note_binding(task);
+	return task->is_granted;
 }
 
 static void on_settle(uv_timer_t *timer)
@@ -270,8 +294,8 @@ static void on_settle(uv_timer_t *timer)
 		}
 		bool is_late = uv_now(claims->config->loop) >= task->deadline_ms;
 
-		if (is_durable(claims, task->claim.host) && has_durable_config(task) &&
-			has_durable_machine(task, is_late)) {
+		if (pass_barrier(task) && is_durable(claims, task->claim.host) &&
+			has_durable_config(task) && has_durable_machine(task, is_late)) {
 			grant(task);
 			end_claim(task);
 		} else if (is_late) {
@@ -290,7 +314,7 @@ static bool is_reported(const struct task *task)
 	for (const struct task *other = LIST_FIRST(&task->claims->tasks); other != NULL;
 		other = LIST_NEXT(other, link))
 		if (other != task && other->is_settling && !other->claim.is_choice_only &&
-			!other->claim.awaits_machine &&
+			!other->claim.awaits_machine && !is_read_barrier(&other->claim) &&
 			strcmp(other->claim.host, task->claim.host) == 0 &&
 			strcmp(other->claim.boot, task->claim.boot) == 0)
 			return true;
@@ -453,7 +477,8 @@ static void propose_claim(struct task *task)
 	pxe__identify__free_unpacked(claim.identify, NULL);
 }
 
-/* Nothing is claimed: the request waits for the machine's record, or for its choice in that record. */
+/* Nothing is claimed: the request waits for the machine's record, for its choice in that record, or
+ * at a read barrier. */
 static void await_record(struct task *task)
 {
 	struct machines_claims *claims = task->claims;
@@ -464,10 +489,14 @@ static void await_record(struct task *task)
 	} else if (claims->awaited < AWAITED_MAX &&
 		   machines_await_begin(claims->config, &task->claim)) {
 		claims->awaited++;
+	} else if (is_read_barrier(&task->claim)) {
+		task->claim.awaits_machine = false;
 	} else {
 		end_claim(task);
 		return;
 	}
+	if (is_read_barrier(&task->claim))
+		task->barrier_ms = replica_ask_word(claims->config->replica);
 	task->is_settling = true;
 	task->deadline_ms = uv_now(claims->config->loop) + MACHINES_CLAIM_MS;
 	uv_timer_start(&claims->settle, on_settle, 0, SETTLE_MS);
@@ -475,7 +504,8 @@ static void await_record(struct task *task)
 
 static void begin(struct task *task)
 {
-	if (task->claim.awaits_machine || task->claim.is_choice_only) {
+	if (task->claim.awaits_machine || task->claim.is_choice_only ||
+		is_read_barrier(&task->claim)) {
 		await_record(task);
 		return;
 	}

@@ -218,6 +218,29 @@ def test_an_isolated_node_does_not_start_a_machine_whose_former_port_erases(room
 
 
 @full
+def test_a_node_withholds_the_disk_from_the_first_moment_of_its_isolation(room, tmp_path):  # noqa: F811
+    alone, machine = room.lab.nodes[2], room.host("mac")
+    (answers := tmp_path / "answers").write_text("erase {{vars.disk}}")
+    room.node.pxectl("profile", "add", machine.name, "--image", "tiny", "--kernel", "vmlinuz", "--erases", "yes",
+                     "--template", f"answers={answers}", "--seed", "answers", "--var", "disk=sda")
+    room.node.pxectl("host", "set", machine.name, "--profile", machine.name)
+    machine.boot()
+    seed = next(url for url in machine.urls if "/@seed/" in url).split("/", 3)[3]
+    urls = [f"http://{alone.ip}/{path}" for path in (f"t/{machine.mac}/answers", seed)]
+    room.lab.wait_equal()
+    assert all(b"erase sda" in machine.get(url) for url in urls)
+    assert machine.get(f"tftp://{alone.ip}/t/{machine.mac}/answers") == b"erase sda"
+
+    room.lab.partition([alone], room.lab.nodes[:2])
+    assert [machine.curl(url) for url in urls] == [None, None]
+    isolate(room.lab, alone)
+    room.node.pxectl("host", "set", machine.name, "--var", "disk=sdb", settle=False)
+    room.lab.heal()
+    assert wait_for("the answers", lambda: machine.curl(urls[0])) == b"erase sdb"
+    room.lab.wait_serving()
+
+
+@full
 def test_the_limit_of_p10_for_a_moved_card_that_only_an_isolated_node_has_seen(room):  # noqa: F811
     """The README states this exception. The host is declared during the isolation, so the node sees no contradiction."""
     alone, card = room.lab.nodes[2], room.machine(room.switch(room.lab.nodes[2]))

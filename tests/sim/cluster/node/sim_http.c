@@ -68,6 +68,8 @@ void sim_http_start(struct sim_node *node)
 	if (content_source_open(&content, &node->content) != 0 ||
 		machines_open(&machines, &node->machines) != 0)
 		sim_fail(sim, SIM_CONTRACT, "node %u cannot serve boots", node->at + 1);
+	else
+		content_source_set_current(node->content, false);
 }
 
 void sim_http_stop(struct sim_node *node)
