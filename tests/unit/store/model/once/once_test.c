@@ -1,79 +1,11 @@
 /* What the phases of a one-time boot promise [P10]: every stop stops, and every success is true. */
 #include "proto/msg/msg_copy.h"
-#include "tests/unit/store/model/boot_kit.h"
-
-#define ASKS      "wget '{{permit_url}}&disk=sda'"
-#define BLIND     "clearpart --all"
-#define HOUR_MS   UINT64_C(3600000)
-#define TOLD(how) PXE__CANCELLED__CANCELLED_##how
-
-static void put_menu(struct kit *kit)
-{
-	const char *names[] = {"os", "blind", "live"};
-	Pxe__PxeItem item[3], *items[] = {&item[0], &item[1], &item[2]};
-	Pxe__Profile profile = PXE__PROFILE__INIT;
-	Pxe__PxeMenu menu = PXE__PXE_MENU__INIT;
-	Pxe__Put put = PXE__PUT__INIT;
-
-	for (size_t i = 0; i < 3; i++) {
-		pxe__pxe_item__init(&item[i]);
-		item[i].text = item[i].profile = text(names[i]);
-	}
-	menu.items = items;
-	menu.n_items = 3;
-	profile.name = text("choice");
-	profile.menu = &menu;
-	put.object_case = PXE__PUT__OBJECT_PROFILE;
-	put.profile = &profile;
-	put.level = state_level_max();
-	kit_expect(kit, kit_put(kit, &put), V(OK), "");
-}
-
-/* Host n1 is machine 1. */
-static void init_at(struct kit *kit, uint32_t level)
-{
-	kit_init_at(kit, level);
-	put_profile(kit, "os", PXE__ENDS__ENDS_REPORT, ASKS);
-	put_profile(kit, "blind", PXE__ENDS__ENDS_REPORT, BLIND);
-	put_profile(kit, "quiet", PXE__ENDS__ENDS_ADDRESS, ASKS);
-	put_profile(kit, "live", PXE__ENDS__ENDS_ADDRESS, "");
-	put_menu(kit);
-	kit_expect(kit, kit_host(kit, "n1", 1, 0, NULL), V(OK), "");
-}
-
-static int setup(void **state)
-{
-	*state = calloc(1, sizeof(struct kit));
-	assert_non_null(*state);
-	init_at(*state, state_level_max());
-	return 0;
-}
+#include "tests/unit/store/model/once/once_kit.h"
 
 static void start_over(struct kit *kit, uint32_t level)
 {
 	kit_fini(kit);
 	init_at(kit, level);
-}
-
-static void pass(struct kit *kit, uint64_t ms)
-{
-	kit_at(kit, kit->now_ms - KIT_START_MS + ms);
-}
-
-static const Pxe__Once *n1(const struct kit *kit)
-{
-	return model_once(kit->model, "n1");
-}
-
-#define EXPECT(phase)  assert_int_equal(once_phase(n1(kit)), ONCE_PHASE(phase))
-#define MUST(verdict)  kit_expect(kit, verdict, V(OK), "")
-#define NEVER(verdict) assert_int_not_equal(verdict, V(OK))
-
-static void begin(struct kit *kit, const char *profile)
-{
-	pass(kit, 1000);
-	MUST(arm(kit, "n1", profile, 3, 0));
-	MUST(claim(kit, "n1", 1, "a"));
 }
 
 static Pxe__Verdict choose(struct kit *kit, const char *boot, const char *item)
@@ -96,13 +28,6 @@ static Pxe__Verdict succeed_as(struct kit *kit, uint64_t armed_ms, uint32_t atte
 	end.once_ms = armed_ms;
 	end.attempt = attempt;
 	return kit_boot_end(kit, end);
-}
-
-static Pxe__Cancelled cancel_n1(struct kit *kit)
-{
-	cancel(kit, "n1");
-	return once_judge_cancel(
-		n1(kit), model_once_event(kit->model, n1(kit), ONCE_ON_STOP).erases);
 }
 
 /* ---- stops */
@@ -151,16 +76,6 @@ static void by_removal(struct kit *kit)
 static void (*const stops[])(struct kit *) = {
 	by_cancel, by_lock, by_recovery, by_time_limit, by_removal};
 #define STOP_COUNT (sizeof stops / sizeof *stops)
-
-static void expect_stopped(struct kit *kit)
-{
-	Pxe__BootPermit other_disk = request_of(1, "k1", "sdb");
-
-	NEVER(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &other_disk));
-	NEVER(permit(kit, 1, "k2"));
-	NEVER(claim(kit, "n1", 1, "b"));
-	NEVER(permit(kit, 1, "k3"));
-}
 
 static void each_stop_leaves_no_try_and_no_permit(void **state)
 {
@@ -311,57 +226,6 @@ static void no_result_counts_after_a_usual_installer_has_started(void **state)
 	EXPECT(FAILED);
 }
 
-static void a_success_without_the_permit_is_a_failure(void **state)
-{
-	struct kit *kit = *state;
-
-	begin(kit, "os");
-	MUST(permit(kit, 1, "k1"));
-	MUST(claim(kit, "n1", 1, "b")); /* The permit of an earlier try does not count. */
-	MUST(report(kit, 1, END(OK)));
-	EXPECT(FAILED);
-	assert_non_null(strstr(n1(kit)->text, "no permit"));
-	NEVER(report(kit, 1, END(OK)));
-	expect_stopped(kit);
-}
-
-static void put_disk_image_profile(struct kit *kit, const char *job)
-{
-	Pxe__Template template = PXE__TEMPLATE__INIT, *templates[] = {&template};
-	Pxe__Profile profile = PXE__PROFILE__INIT;
-	Pxe__Put put = PXE__PUT__INIT;
-
-	template.name = text("agent.json");
-	template.text = text(job);
-	profile.name = profile.disk_image = text("cloud");
-	profile.image = profile.kernel = text("agent");
-	profile.ends = PXE__ENDS__ENDS_REPORT;
-	profile.templates = templates;
-	profile.seed = &template.name;
-	profile.n_templates = profile.n_seed = 1;
-	put.object_case = PXE__PUT__OBJECT_PROFILE;
-	put.profile = &profile;
-	put.level = state_level_max();
-	MUST(kit_put(kit, &put));
-}
-
-static void the_agent_of_an_old_profile_may_write_without_a_permit(void **state)
-{
-	struct kit *kit = *state;
-
-	put_disk_image_profile(kit, "{\"mac\": \"{{mac}}\"}");
-	begin(kit, "cloud");
-	MUST(report(kit, 1, END(OK)));
-	EXPECT(SUCCEEDED);
-	begin(kit, "cloud");
-	assert_int_equal(cancel_n1(kit), TOLD(MAY_ERASE));
-
-	put_disk_image_profile(kit, "{\"job\": \"write-image\"}");
-	begin(kit, "cloud");
-	MUST(report(kit, 1, END(OK)));
-	EXPECT(FAILED);
-}
-
 static void a_failure_overrides_only_a_recent_success(void **state)
 {
 	struct kit *kit = *state;
@@ -403,89 +267,6 @@ static void a_new_host_inherits_the_serial_but_no_result(void **state)
 }
 
 /* ---- what was armed */
-
-static void inspect(struct kit *kit, Pxe__Disk **disks, size_t disk_count)
-{
-	Pxe__Machine machine = PXE__MACHINE__INIT, *machines[] = {&machine};
-	Pxe__HardwareReport message = PXE__HARDWARE_REPORT__INIT;
-	Pxe__Hardware hardware = PXE__HARDWARE__INIT;
-	Pxe__Seen seen = PXE__SEEN__INIT;
-
-	machine.mac = message.mac = mac_of(1);
-	seen.machines = machines;
-	seen.n_machines = 1;
-	MUST(apply(kit, PXE__COMMAND__OP_SEEN, &seen));
-	put_profile(kit, "look", PXE__ENDS__ENDS_INVENTORY, "");
-	begin(kit, "look");
-	hardware.disks = disks;
-	hardware.n_disks = disk_count;
-	message.host = text("n1");
-	message.hardware = &hardware;
-	MUST(apply(kit, PXE__COMMAND__OP_HARDWARE_REPORT, &message));
-	EXPECT(SUCCEEDED);
-}
-
-static void only_the_planned_disk_or_a_replacement_gets_a_permit(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__Disk disk[] = {PXE__DISK__INIT, PXE__DISK__INIT, PXE__DISK__INIT};
-	Pxe__Disk *inventory[] = {&disk[0], &disk[1]};
-	Pxe__BootPermit request = request_of(1, "k1", "sda");
-	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-	const char *names[] = {"sda", "sdb", "sdc"}, *serials[] = {"SYSTEM", "DATA", "NEW"};
-
-	for (size_t i = 0; i < 3; i++) {
-		disk[i].name = text(names[i]);
-		disk[i].serial = text(serials[i]);
-		disk[i].type = text("ssd");
-		disk[i].bytes = request.disk->bytes;
-	}
-	inspect(kit, inventory, 2);
-	once.host = text("n1");
-	once.profile = text("os");
-	once.planned_disk = &disk[0];
-	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
-	MUST(claim(kit, "n1", 1, "b"));
-	/* The kernel has named the disks in another order. */
-	disk[0].name = text("sdb");
-	disk[1].name = text("sda");
-	request.disk = &disk[1];
-	kit_expect(kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED),
-		"the plan named another disk");
-	assert_int_equal(n1(kit)->n_erasures, 0);
-	request.disk = &disk[0];
-	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
-	request.disk = &disk[2];
-	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
-}
-
-static void the_size_tells_disks_apart_if_the_serial_number_cannot(void **state)
-{
-	struct kit *kit = *state;
-	Pxe__BootPermit request = request_of(1, "k1", "sda");
-	Pxe__Disk system = *request.disk, data = *request.disk, *inventory[] = {&system, &data};
-	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
-
-	system.serial = data.serial = text("CONTROLLER");
-	system.type = data.type = text("ssd");
-	data.name = text("sdb");
-	data.bytes *= 4;
-	inspect(kit, inventory, 2);
-	once.host = text("n1");
-	once.profile = text("os");
-	once.planned_disk = &system;
-	MUST(apply(kit, PXE__COMMAND__OP_BOOT_ONCE, &once));
-	MUST(claim(kit, "n1", 1, "b"));
-	data.name = text("sda");
-	request.disk = &data;
-	kit_expect(
-		kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED), "another disk");
-	data.serial = text("");
-	kit_expect(
-		kit, apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request), V(DENIED), "another disk");
-	request.disk = &system;
-	MUST(apply(kit, PXE__COMMAND__OP_BOOT_PERMIT, &request));
-}
 
 static void a_profile_that_begins_to_erase_disarms_its_hosts(void **state)
 {
@@ -779,8 +560,6 @@ static void an_installation_that_runs_during_the_upgrade_ends_rightly(void **sta
 	expect_stopped(kit);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -792,12 +571,8 @@ int main(void)
 		TEST(a_new_usual_profile_does_not_repeat_the_running_installation),
 		TEST(the_token_of_another_try_ends_nothing),
 		TEST(no_result_counts_after_a_usual_installer_has_started),
-		TEST(a_success_without_the_permit_is_a_failure),
-		TEST(the_agent_of_an_old_profile_may_write_without_a_permit),
 		TEST(a_failure_overrides_only_a_recent_success),
 		TEST(a_new_host_inherits_the_serial_but_no_result),
-		TEST(only_the_planned_disk_or_a_replacement_gets_a_permit),
-		TEST(the_size_tells_disks_apart_if_the_serial_number_cannot),
 		TEST(a_profile_that_begins_to_erase_disarms_its_hosts),
 		TEST(a_menu_whose_item_begins_to_erase_disarms_its_hosts),
 		TEST(a_menu_fails_if_its_installation_is_abandoned),
