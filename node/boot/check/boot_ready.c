@@ -3,6 +3,7 @@
 #include "node/boot/boot_memory.h"
 #include "node/boot/check/boot_nfs.h"
 #include "node/boot/check/boot_ready_network.h"
+#include "node/boot/check/boot_review.h"
 #include "node/boot/predict/boot_variable.h"
 #include "node/boot/script/boot_menu.h"
 #include "node/boot/script/boot_script.h"
@@ -100,8 +101,9 @@ static const char *guess(void *ctx, const char *name)
 	return search.is_found ? READY_UNKNOWN : NULL;
 }
 
-static void client_of(const struct model *model, const Pxe__Host *host, const char *profile,
-	struct boot_client *ret_client)
+/* Returns the subnet in which the host boots, or NULL if that is not known. */
+static const Pxe__Subnet *client_of(const struct model *model, const Pxe__Host *host,
+	const char *profile, struct boot_client *ret_client)
 {
 	const struct resolved card =
 		model_resolve(model, &(struct resolve_query){.host = host}, NULL);
@@ -123,6 +125,7 @@ static void client_of(const struct model *model, const Pxe__Host *host, const ch
 	ret_client->host = host->name;
 	ret_client->ip = ret_client->subnet_ip = msg_ip_get(host->ip);
 	snprintf(ret_client->profile, sizeof ret_client->profile, "%s", profile);
+	return card.subnet;
 }
 
 static bool check_text(
@@ -353,16 +356,6 @@ static bool run(bool (*check)(struct ready *ready, char *ret_error), const struc
 	return is_good;
 }
 
-void boot_ready_visit(const struct model *model, const char *host, const char *profile,
-	void (*visit)(void *ctx, const struct boot_vars *vars), void *ctx)
-{
-	struct ready *ready = ready_new(model, (struct boot_lists){0}, host, profile);
-
-	if (ready != NULL)
-		visit(ctx, &ready->work.vars);
-	free(ready);
-}
-
 bool boot_ready(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES])
 {
@@ -382,7 +375,7 @@ bool boot_ready_values(const struct model *model, struct boot_lists lists, const
 }
 
 bool boot_ready_warn(const struct model *model, struct boot_lists lists, const char *host,
-	const char *profile, const struct warning_check *check)
+	const char *profile, struct boot_review *review, const struct warning_check *check)
 {
 	struct ready *ready = ready_new(model, lists, host, profile);
 	char text[BOOT_READY_ERROR_BYTES];
@@ -400,6 +393,7 @@ bool boot_ready_warn(const struct model *model, struct boot_lists lists, const c
 
 	if (ignores_script)
 		warning_add(check, WARNING_VARIABLE_UNDECLARED, "profile", 0, "%s", text);
+	boot_review_host(review, model, &ready->work.vars, check);
 	free(ready);
 	return login == LOGIN_UNDECLARED || ignores_script;
 }
@@ -446,9 +440,7 @@ const char *boot_ready_netboot(const struct model *model, const char *host)
 	if (record == NULL)
 		return NULL;
 	boot_source_of_model(model, &source);
-	client_of(model, record, "", &client);
-	const Pxe__Subnet *subnet =
-		model_resolve(model, &(struct resolve_query){.host = record}, NULL).subnet;
+	const Pxe__Subnet *subnet = client_of(model, record, "", &client);
 
 	if (client.subnet_ip == 0 && subnet != NULL)
 		client.subnet_ip = msg_ip_get(subnet->network_ip);

@@ -18,19 +18,16 @@ bool boot_ready(const struct model *model, struct boot_lists lists, const char *
 /* Only the checks of boot_accept.h, which need no image. */
 bool boot_ready_values(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);
+struct boot_review;
 struct warning_check;
 /* Warns if neither a key nor a password is set (login.h). Also warns, and returns true, if ssh_key or
- * first_boot would be a mistake with a recipe, but the profile does not declare them. */
+ * first_boot would be a mistake with a recipe, but the profile does not declare them. Then adds the
+ * host to the review (boot_review.h). */
 bool boot_ready_warn(const struct model *model, struct boot_lists lists, const char *host,
-	const char *profile, const struct warning_check *check);
+	const char *profile, struct boot_review *review, const struct warning_check *check);
 /* Returns false with the reason if the cluster could not notice that the installed system has booted. */
 bool boot_ready_is_confirmable(const struct model *model, struct boot_lists lists, const char *host,
 	const char *profile, char ret_error[BOOT_READY_ERROR_BYTES]);
-
-struct boot_vars;
-/* Calls `visit` with the values that these checks assume, if the host would boot the profile. */
-void boot_ready_visit(const struct model *model, const char *host, const char *profile,
-	void (*visit)(void *ctx, const struct boot_vars *vars), void *ctx);
 
 /* The usual profile of the host, if it starts a system from the network without a key press; else NULL. */
 const char *boot_ready_netboot(const struct model *model, const char *host);

@@ -1,6 +1,5 @@
 #include "node/boot/check/boot_review.h"
 
-#include "node/boot/check/boot_ready.h"
 #include "node/boot/vars/boot_first.h"
 #include "node/boot/vars/boot_installed.h"
 #include "proto/base/mem.h"
@@ -142,23 +141,16 @@ static void review_variables(struct visit *visit)
 	text_set_fini(&visit->in_args);
 }
 
-static void review_boot(void *ctx, const struct boot_vars *vars)
+void boot_review_host(struct boot_review *review, const struct model *model,
+	const struct boot_vars *vars, const struct warning_check *check)
 {
-	struct visit *visit = ctx;
+	struct visit visit = {.review = review, .model = model, .check = check, .vars = vars};
 
-	if (!model_may_erase(visit->model, vars->choice->host, vars->choice->profile))
+	if (!model_may_erase(model, vars->choice->host, vars->choice->profile))
 		return;
-	visit->vars = vars;
-	review_script(visit);
-	review_network(visit);
-	review_variables(visit);
-}
-
-void boot_review_host(struct boot_review *review, const struct model *model, const char *host,
-	const char *profile, const struct warning_check *check)
-{
-	boot_ready_visit(model, host, profile, review_boot,
-		&(struct visit){.review = review, .model = model, .check = check});
+	review_script(&visit);
+	review_network(&visit);
+	review_variables(&visit);
 }
 
 void boot_review_fini(struct boot_review *review)

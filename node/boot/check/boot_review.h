@@ -9,6 +9,7 @@
 #include "node/boot/boot.h"
 #include "proto/base/text_set.h"
 
+struct boot_vars;
 struct warning_check;
 
 /* All zero is a new review. */
@@ -17,8 +18,8 @@ struct boot_review {
 	struct text_set reported; /* the subjects of the warnings so far */
 };
 
-void boot_review_host(struct boot_review *review, const struct model *model, const char *host,
-	const char *profile, const struct warning_check *check);
+void boot_review_host(struct boot_review *review, const struct model *model,
+	const struct boot_vars *vars, const struct warning_check *check);
 void boot_review_fini(struct boot_review *review);
 
 #endif

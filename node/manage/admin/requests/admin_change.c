@@ -351,33 +351,18 @@ static void warn_of_installation(
 				: "");
 }
 
-static void warn_of_variables(
-	const struct admin *admin, const Pxe__BootOnce *once, const struct warning_check *check)
+void admin_change_warn_of_arming(const struct admin *admin, const Pxe__BootOnce *once,
+	struct boot_review *review, struct warning_check *check)
 {
 	const struct model *model = admin_model(admin);
 
-	if (model_arming_of(model, once) == MODEL_ARMING_ARMS)
-		(void)boot_ready_warn(model, admin->config.lists, once->host, once->profile, check);
-}
-
-void admin_change_warn_of_arming(
-	const struct admin *admin, const Pxe__BootOnce *once, struct warning_check *check)
-{
 	warn_of_lock(admin, once, check);
 	warn_of_shared_uuid(admin, once, check);
 	warn_of_bar(admin, once, check);
 	warn_of_installation(admin, once, check);
-	warn_of_variables(admin, once, check);
-}
-
-static void review_arming(
-	const struct model *model, const Pxe__BootOnce *once, const struct warning_check *check)
-{
-	struct boot_review review = {0};
-
 	if (model_arming_of(model, once) == MODEL_ARMING_ARMS)
-		boot_review_host(&review, model, once->host, once->profile, check);
-	boot_review_fini(&review);
+		(void)boot_ready_warn(
+			model, admin->config.lists, once->host, once->profile, review, check);
 }
 
 static char *warnings_of(
@@ -388,10 +373,12 @@ static char *warnings_of(
 	struct warning_check check = admin_warn_into(&warnings);
 
 	if (command->op_case == PXE__COMMAND__OP_BOOT_ONCE) {
+		struct boot_review review = {0};
+
 		warn_of_serial(model, command->boot_once, &check);
 		warn_of_memory(admin, command->boot_once, &check);
-		admin_change_warn_of_arming(admin, command->boot_once, &check);
-		review_arming(model, command->boot_once, &check);
+		admin_change_warn_of_arming(admin, command->boot_once, &review, &check);
+		boot_review_fini(&review);
 		admin_rollout_warn_of_arming(model, command->boot_once, &check);
 	}
 	if (command->op_case == PXE__COMMAND__OP_REMOVE)

@@ -249,7 +249,6 @@ static void report_variables(const struct admin_changes *all, struct admin_warni
 	const struct model *model = admin_model(admin);
 	struct warning_check check = admin_warn_into(warnings);
 	struct boot_review review = {0};
-	bool has_warned = false;
 
 	check.ignored |= WARNING_BIT(WARNING_SSH_KEY_MISSING);
 	for (size_t i = 0; all->refused == 0 && i < all->request->n_commands; i++) {
@@ -260,9 +259,9 @@ static void report_variables(const struct admin_changes *all, struct admin_warni
 
 		if (!once_is_open(once))
 			continue;
-		boot_review_host(&review, model, once->host, once->profile, &check);
-		has_warned = has_warned || boot_ready_warn(model, admin->config.lists, once->host,
-						   once->profile, &check);
+		if (boot_ready_warn(
+			    model, admin->config.lists, once->host, once->profile, &review, &check))
+			check.ignored |= WARNING_BIT(WARNING_VARIABLE_UNDECLARED);
 	}
 	boot_review_fini(&review);
 }

@@ -239,8 +239,7 @@ static void warn_of_arming(struct admin_plan *plan, const struct admin *admin, c
 	once.profile = plan->start->options->profile;
 	warn_of_loader(plan, admin, host);
 	warn_of_memory(plan, admin, host);
-	admin_change_warn_of_arming(admin, &once, &check);
-	boot_review_host(&plan->review, admin_model(admin), host, once.profile, &check);
+	admin_change_warn_of_arming(admin, &once, &plan->review, &check);
 }
 
 static void add_warnings(const struct admin_plan *plan)
