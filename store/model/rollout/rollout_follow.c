@@ -336,10 +336,6 @@ static void follow(struct apply *a, const Pxe__Rollout *stored, const Pxe__Rollo
 		host.deadline_ms = internal_after(a->now_ms, rollout_time_limit_ms(&rollout));
 	if (host.state == ROLLOUT_HOST(WITHDRAWN))
 		explain_withdrawal(a->model, &host);
-	/* A harmless boot has interrupted this attempt, but does not take the host out. */
-	if (host.cause == ROLLOUT_CAUSE(REPLACED) && old->state != ROLLOUT_HOST(RESTARTING) &&
-		model_rollout_outlasts(a->model, &rollout, model_once(a->model, host.host)->erases))
-		host.state = ROLLOUT_HOST(FAILED);
 	if (host.state == ROLLOUT_HOST(WITHDRAWN) || host.state == ROLLOUT_HOST(FAILED))
 		put_failure(a, &rollout, old, &host);
 	else

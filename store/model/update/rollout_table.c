@@ -144,13 +144,27 @@ void rollout_withdraw(struct apply *a, const char *host, Pxe__RolloutCause cause
 			withdraw_from(a, rollout, host, cause, text);
 }
 
+static bool is_waiting(const struct model *model, const Pxe__Rollout *rollout, const char *name)
+{
+	struct model_rollout_hosts hosts = model_rollout_hosts(model, rollout->number, name);
+	const Pxe__RolloutHost *entry;
+
+	while ((entry = model_rollout_next(&hosts)) != NULL)
+		if (model_rollout_state_of(rollout, entry) == ROLLOUT_HOST(WAITING))
+			return true;
+	return false;
+}
+
+/* A waiting host always leaves, because it would be erased without a further command [P10]. A failed
+ * one may be inspected before its retry. */
 void rollout_on_arming(struct apply *a, const char *host, uint64_t number, Pxe__Erases erases)
 {
 	const Pxe__Rollout *rollout;
 
 	for (size_t i = 0; (rollout = model_rollout_at(a->model, i)) != NULL; i++)
 		if (rollout->number != number && rollout_may_continue(rollout) &&
-			!model_rollout_outlasts(a->model, rollout, erases))
+			(is_waiting(a->model, rollout, host) ||
+				!model_rollout_outlasts(a->model, rollout, erases)))
 			withdraw_from(a, rollout, host, ROLLOUT_CAUSE(REPLACED),
 				"another one-time boot was armed before its turn");
 }

@@ -50,11 +50,10 @@ def test_a_retry_repeats_a_host_after_a_harmless_boot_but_not_after_a_cancel(hea
     assert rollout.end()[0] == 1
     node.pxectl("boot", "cancel", "s[0-0]")
     node.pxectl("boot", "once", "s1", "local")
-    assert "s2 stays in rollout" in warnings(node.json("boot", "once", "s2", "local"))
+    assert "s2 leaves rollout" in warnings(node.json("boot", "once", "s2", "local"))
     assert warnings(node.json("rollout", "resume", rollout.number, "--retry-failed", "--yes")).startswith("s0 will not be repeated")
     servers[1].install(resets=2)
-    servers[2].install()
-    assert rollout.states() == ["FAILED", "DONE", "DONE"] and servers[0].resets() == 1
+    assert rollout.states() == ["FAILED", "DONE", "WITHDRAWN"] and [server.resets() for server in servers[:3]] == [1, 2, 0]
 
 
 def test_a_plan_without_a_disk_keeps_the_rule_until_a_retry(healthy, servers):

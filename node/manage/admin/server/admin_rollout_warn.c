@@ -59,14 +59,15 @@ static void warn_of_turn(
 	const Pxe__Host *host = model_host(model, request->host);
 
 	if (rollout != NULL && host != NULL &&
+		model_arming_of(model, request) == MODEL_ARMING_ARMS &&
 		model_rollout_outlasts(model, rollout,
 			model_once_erases(model, host, request->profile,
 				model_profile(model, request->profile))))
 		warning_add(check, WARNING_ROLLOUT, "", 0,
-			"host %s stays in rollout %" PRIu64
-			", which will erase it at its turn. " WARNING_REMEDY
-			"To take it out, run pxectl boot cancel %s, and then arm it again",
-			host->name, rollout->number, host->name);
+			"host %s leaves rollout %" PRIu64
+			", which will not install it. " WARNING_REMEDY
+			"To install it afterwards, run pxectl boot once %s %s",
+			host->name, rollout->number, host->name, rollout->options->profile);
 }
 
 void admin_rollout_warn_of_arming(

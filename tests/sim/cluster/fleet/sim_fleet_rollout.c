@@ -74,10 +74,10 @@ void fleet_rollout_on_arming(struct fleet_operator *op, const struct model *mode
 
 	if (shown != NULL && once != NULL &&
 		strcmp(once->profile, ledger_profile_name(LEDGER_INSPECT)) == 0 &&
-		shown->changed_ms == once->armed_ms && shown->attempts == 0 &&
-		shown->cause == ROLLOUT_CAUSE(REPLACED))
-		sim_rule_violate(op->fleet->sim, SIM_RULE_DROPPED, op->order.machine,
-			"is taken out of its rollout by an inspection");
+		shown->changed_ms < once->armed_ms && shown->state == ROLLOUT_HOST(WAITING) &&
+		rollout_may_continue(model_rollout(model, shown->number)))
+		sim_rule_violate(op->fleet->sim, SIM_RULE_STILL_WAITING, op->order.machine,
+			"was armed for an inspection, but its rollout would still erase it");
 }
 
 /* ---- plans */

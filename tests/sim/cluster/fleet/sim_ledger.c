@@ -85,7 +85,7 @@ struct ledger_arming *ledger_arm(struct ledger *ledger, const struct ledger_site
 }
 
 /* An installer that is already loaded may continue under the new arming, so it may get a permit. A
- * harmless boot leaves the host in its rollouts. */
+ * harmless boot leaves a failed host in its rollouts. */
 static void replace_earlier(struct ledger *ledger, const struct ledger_arming *newest)
 {
 	struct ledger_arming *arming = NULL;

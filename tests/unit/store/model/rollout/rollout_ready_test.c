@@ -243,7 +243,7 @@ static void a_lock_holds_if_the_last_success_is_retracted(void **state)
 	EXPECT(FAILED, "F");
 }
 
-static void a_harmless_boot_leaves_a_host_in_its_rollout(void **state)
+static void a_harmless_boot_leaves_only_a_failed_host_in_its_rollout(void **state)
 {
 	struct kit *kit = *state;
 
@@ -256,10 +256,9 @@ static void a_harmless_boot_leaves_a_host_in_its_rollout(void **state)
 		MUST(arm(kit, names[i], "local", 0, 0));
 	MUST(report(kit, 3, END(OK)));
 	load(kit, 4);
-	EXPECT(PAUSED, "FFF...");
+	EXPECT(PAUSED, "FWWWW.");
 	RETRY();
-	/* The installer of n3 has succeeded, and n4 is running its other boot. */
-	EXPECT(RUNNING, "aaFFa.");
+	EXPECT(RUNNING, "aWWWWa");
 }
 
 static void a_success_counts_after_a_cancel_and_outside_the_rollout(void **state)
@@ -309,7 +308,7 @@ int main(void)
 		TEST(no_retry_arms_a_host_that_was_locked),
 		TEST(no_retry_arms_a_host_that_was_cancelled),
 		TEST(a_lock_holds_if_the_last_success_is_retracted),
-		TEST(a_harmless_boot_leaves_a_host_in_its_rollout),
+		TEST(a_harmless_boot_leaves_only_a_failed_host_in_its_rollout),
 		TEST(a_success_counts_after_a_cancel_and_outside_the_rollout),
 		TEST(the_next_host_starts_when_one_ends),
 	};
