@@ -97,8 +97,9 @@ static int wait_for_downloads(struct drain *drain)
 	size_t mark = client_mark(ctl);
 	const Pxe__Status *status;
 
-	while (client_try_status(ctl, drain->name, DRAIN_QUERY_MS, &status) == CTL_OK &&
-		drain_fragile(status) > 0) {
+	while (client_try_status(ctl, drain->name, DRAIN_QUERY_MS, &status) == CTL_OK) {
+		if (drain_fragile(status) == 0)
+			return CTL_OK;
 		if (drain->delay_ms == 0)
 			ctl_note(ctl, "  waiting for downloads that older nodes cannot continue");
 		client_release(ctl, mark);
@@ -111,7 +112,10 @@ static int wait_for_downloads(struct drain *drain)
 				"add --no-wait to drain it anyway",
 				drain->name);
 	}
-	return CTL_OK;
+	return ctl_fail(ctl, CTL_UNREACHABLE,
+		"%s does not answer, so it is not draining: it may have downloads that older nodes "
+		"cannot continue. Run the same command again, or add --no-wait to drain it anyway",
+		drain->name);
 }
 
 static int begin(struct drain *drain)
