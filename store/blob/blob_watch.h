@@ -27,7 +27,7 @@ ssize_t blob_sendfile(int socket, int fd, off_t *offset, size_t bytes);
 
 /* Reads a block of some blob from the disk itself, so that a stall is noticed before a machine asks.
  * `sha256` remembers the blob from call to call, and is all zero at first. Returns 0, or the negative
- * errno of a failure. The next call then reads another blob, so one bad file is no lasting fault. */
+ * errno if several blobs fail. The next call continues with others, until one is readable. */
 int blob_watch_probe(struct blob_store *store, uint8_t sha256[32]);
 
 #endif

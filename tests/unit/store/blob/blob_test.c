@@ -21,6 +21,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -62,6 +63,20 @@ int syncfs(int fd)
 		return -1;
 	}
 	return sync_or_fail(SYS_syncfs, fd);
+}
+
+/* Files of other sizes cannot be read; 0: all can. */
+static off_t sound_bytes;
+
+ssize_t pread(int fd, void *data, size_t bytes, off_t offset)
+{
+	struct stat st;
+
+	if (sound_bytes != 0 && fstat(fd, &st) == 0 && st.st_size != sound_bytes) {
+		errno = EIO;
+		return -1;
+	}
+	return preadv(fd, &(struct iovec){data, bytes}, 1, offset);
 }
 
 struct fixture {
@@ -703,6 +718,22 @@ static void test_a_read_with_idle_priority_is_no_sign_of_a_stall(void **state)
 	assert_true(age_of_a_read() > 0);
 }
 
+static void test_the_probe_finds_any_readable_blob(void **state)
+{
+	struct fixture *f = *state;
+	const uint8_t data[12] = {0};
+	uint8_t sha256[32];
+
+	for (size_t bytes = 1; bytes <= sizeof data; bytes++)
+		put(f->store, data, bytes, sha256);
+	for (sound_bytes = 1; sound_bytes <= (off_t)sizeof data; sound_bytes++) {
+		(void)blob_watch_probe(f->store, sha256); /* one call does not try that many */
+		assert_int_equal(blob_watch_probe(f->store, sha256), 0);
+	}
+	assert_int_equal(blob_watch_probe(f->store, sha256), -EIO);
+	sound_bytes = 0;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -744,6 +775,8 @@ int main(void)
 			test_a_failed_flush_fails_all_later_writes, setup, teardown),
 		cmocka_unit_test_setup_teardown(
 			test_complete_writers_keep_no_buffers, setup, teardown),
+		cmocka_unit_test_setup_teardown(
+			test_the_probe_finds_any_readable_blob, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
