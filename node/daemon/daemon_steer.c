@@ -1,5 +1,6 @@
 #include "node/daemon/daemon_steer.h"
 
+#include "node/boot/boot_choice.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/check/boot_nfs.h"
 #include "node/boot/steer/steer.h"
@@ -12,7 +13,7 @@ static bool loads_kernel(const Pxe__Profile *profile)
 {
 	return profile != NULL && profile->kernel[0] != '\0' &&
 	       strstr(profile->kernel, "://") == NULL && profile->script[0] == '\0' &&
-	       profile->menu == NULL;
+	       !boot_profile_has_menu(profile);
 }
 
 /* The node that the script has named for NFS. After a boot in IPv6, not even the family is known. */
