@@ -12,7 +12,7 @@
 
 #define FILTER_TABLE       "pxecluster_adverts"
 #define FILTER_CHAIN       "ignore"
-#define FILTER_CHECK_TICKS 10 /* a firewall reload may remove the table */
+#define FILTER_CHECK_TICKS 10 /* a firewall reload may remove or replace the table */
 #define IP6_SOURCE_AT      8
 
 /* `source` 0 removes the table. */
@@ -33,6 +33,12 @@ static int set_filter(ipaddr source)
 	return nft_commit(&batch);
 }
 
+static bool is_filter_current(const struct daemon *daemon)
+{
+	return daemon->advert_table != 0 &&
+	       daemon->advert_table == nft_table_handle(NFPROTO_IPV6, FILTER_TABLE);
+}
+
 static void follow_filter(struct daemon *daemon)
 {
 	const struct model *model = replica_model(daemon->replica);
@@ -40,10 +46,11 @@ static void follow_filter(struct daemon *daemon)
 	bool is_new = source != daemon->advert_filter;
 
 	if (!is_new && (source == 0 || daemon->ticks % FILTER_CHECK_TICKS != 0 ||
-			       nft_table_is_there(NFPROTO_IPV6, FILTER_TABLE)))
+			       is_filter_current(daemon)))
 		return;
 	daemon->advert_filter = source;
 	int rc = set_filter(source);
+	daemon->advert_table = rc == 0 ? nft_table_handle(NFPROTO_IPV6, FILTER_TABLE) : 0;
 	if (rc < 0 && is_new && source != 0)
 		log_warn("cannot create the nftables table " FILTER_TABLE
 			 ": %s. This host may take "

@@ -159,6 +159,7 @@ struct daemon {
 	struct takeover *takeover;             /* likewise */
 	struct confine *confine;               /* likewise */
 	ipaddr advert_filter;                  /* the source address that nftables drops; 0: none */
+	uint64_t advert_table;                 /* its nft_table_handle(); 0: none */
 	uint16_t unserved_port6;               /* as in PeerStatus */
 	struct segment_neighbours *neighbours; /* likewise */
 	struct admin *admin;

@@ -121,22 +121,31 @@ static void probe_service(
 	}
 }
 
+static bool needs_table(const struct reach_plan *plan, enum firewall_service service)
+{
+	return plan->flow[service].destination_port != 0 &&
+	       is_rewritten(&plan->flow[service], service);
+}
+
+bool reach_firewall_needs_table(const struct reach_plan *plan)
+{
+	for (unsigned i = 0; i < FIREWALL_SERVICES; i++)
+		if (needs_table(plan, i))
+			return true;
+	return false;
+}
+
 /* Without the table, DHCP is tested from a machine's address, and IPv6 is not tested. */
 static void prepare_rewriting(struct reach_firewall *firewall)
 {
 	struct firewall_flow *flow = firewall->plan.flow;
-	bool is_needed = false;
 
-	for (unsigned i = 0; i < FIREWALL_SERVICES; i++) {
-		if (!is_rewritten(&flow[i], i) || flow[i].destination_port == 0)
-			continue;
-		is_needed = true;
-		if (firewall->missed[i] == 1) /* `nft flush table` leaves it without rules */
+	/* `nft flush table` leaves it without rules. */
+	for (unsigned i = 0; i < FIREWALL_SERVICES; i++)
+		if (needs_table(&firewall->plan, i) && firewall->missed[i] == 1)
 			firewall->rewrite.is_made = false;
-	}
-	if (!is_needed)
-		reach_rewrite_remove(&firewall->rewrite);
-	else if (!reach_rewrite_ensure(&firewall->rewrite))
+	if (reach_firewall_needs_table(&firewall->plan) &&
+		!reach_rewrite_ensure(&firewall->rewrite))
 		for (unsigned i = FIREWALL_ND6; i < FIREWALL_SERVICES; i++)
 			flow[i].destination_port = 0;
 }
@@ -179,5 +188,4 @@ void reach_firewall_fini(struct reach_firewall *firewall)
 {
 	for (unsigned i = 0; i < FIREWALL_SERVICES; i++)
 		end_probe(firewall, i);
-	reach_rewrite_remove(&firewall->rewrite);
 }

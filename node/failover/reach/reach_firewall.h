@@ -27,6 +27,8 @@ void reach_firewall_fini(struct reach_firewall *firewall);
 /* Counts the probes of the last call that did not come back, and sends new ones. */
 void reach_firewall_probe(
 	struct reach_firewall *firewall, const struct reach_plan *plan, int interface_index);
+/* Do these probes make the table of reach_rewrite.h? Several tests share it, so none removes it. */
+bool reach_firewall_needs_table(const struct reach_plan *plan);
 /* Has a probe not come back yet? Then the next call should follow soon. */
 bool reach_firewall_is_waiting(const struct reach_firewall *firewall);
 /* PeerStatus.firewall_ports, or .firewall_ports6. */

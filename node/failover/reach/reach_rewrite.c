@@ -37,14 +37,14 @@ static int make_table(void)
 	struct nlmsghdr *message = begin_rule(&batch, NFPROTO_IPV4);
 
 	nft_load_value(message, &no_address, sizeof no_address);
-	nft_write_payload(message, NFT_REG_1, NFT_PAYLOAD_NETWORK_HEADER, IP4_SOURCE_AT,
-		sizeof no_address, IP4_CHECKSUM_AT);
+	nft_write_payload(message, NFT_PAYLOAD_NETWORK_HEADER, IP4_SOURCE_AT, sizeof no_address,
+		IP4_CHECKSUM_AT);
 	nft_rule_end(&batch);
 	message = begin_rule(&batch, NFPROTO_IPV6);
 	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, FIREWALL_PROBE_DESTINATION_AT,
 		IP6_ADDRESS_BYTES);
-	nft_write_payload(message, NFT_REG_1, NFT_PAYLOAD_NETWORK_HEADER, IP6_DESTINATION_AT,
-		IP6_ADDRESS_BYTES, 0);
+	nft_write_payload(
+		message, NFT_PAYLOAD_NETWORK_HEADER, IP6_DESTINATION_AT, IP6_ADDRESS_BYTES, 0);
 	nft_rule_end(&batch);
 	return nft_commit(&batch);
 }

@@ -165,8 +165,6 @@ void reach_serve_init(struct reach_serve *serve)
 	*serve = (struct reach_serve){0};
 	reach_firewall_init(&serve->as_node);
 	reach_firewall_init(&serve->as_machine);
-	/* The regular test removes a table that an earlier process has left. */
-	serve->as_node.rewrite.is_removed = serve->as_machine.rewrite.is_removed = true;
 }
 
 void reach_serve_fini(struct reach_serve *serve)

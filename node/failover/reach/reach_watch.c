@@ -195,6 +195,8 @@ static bool test_firewall(struct reach_watch *watch, const struct round *round)
 	if (watch->link.is_up && watch->link.has_mac)
 		plan = reach_plan_of(round->model, model_member(round->model, round->self),
 			watch->config.additional, watch->config.tftp_port, watch->config.http_port);
+	if (!reach_firewall_needs_table(&plan))
+		reach_rewrite_remove(&watch->firewall.rewrite);
 	reach_firewall_probe(&watch->firewall, &plan, watch->link.index);
 	watch->closed_ports = reach_firewall_closed(&watch->firewall, false);
 	watch->closed_ports6 = reach_firewall_closed(&watch->firewall, true);
@@ -322,6 +324,7 @@ void reach_watch_stop(struct reach_watch *watch)
 		return;
 	uv_timer_stop(&watch->timer);
 	reach_firewall_fini(&watch->firewall);
+	reach_rewrite_remove(&watch->firewall.rewrite);
 	reach_serve_fini(&watch->serve);
 }
 

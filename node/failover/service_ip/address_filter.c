@@ -42,8 +42,7 @@ static bool add_set(
 		if (ip_write(ips[i], ip) != family->ip_bytes)
 			continue;
 		if (message == NULL) {
-			(void)nft_add_set(
-				batch, family->set, 0, family->key_type, family->ip_bytes);
+			nft_add_set(batch, family->set, family->key_type, family->ip_bytes);
 			message = nft_add(
 				batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, NFTA_SET_ELEM_LIST_TABLE);
 			mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, family->set);

@@ -73,7 +73,7 @@ static void write_mac(struct nlmsghdr *message, const struct address_mac *addres
 	uint32_t offset, uint32_t checksum_at)
 {
 	nft_load_value(message, address->mac, sizeof address->mac);
-	nft_write_payload(message, NFT_REG_1, base, offset, SERVICE_MAC_BYTES, checksum_at);
+	nft_write_payload(message, base, offset, SERVICE_MAC_BYTES, checksum_at);
 }
 
 /* ---- the table. Each address has its own rules, because nft(8) could not load look-ups again. */

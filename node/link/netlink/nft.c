@@ -50,16 +50,13 @@ void nft_put_value(struct nlmsghdr *message, uint16_t type, const void *value, s
 	mnl_attr_nest_end(message, nest);
 }
 
-struct nlmsghdr *nft_add_set(struct nft_batch *batch, const char *name, uint32_t flags,
-	uint32_t key_type, uint32_t key_bytes)
+void nft_add_set(struct nft_batch *batch, const char *name, uint32_t key_type, uint32_t key_bytes)
 {
 	struct nlmsghdr *message = nft_add(batch, NFT_MSG_NEWSET, NLM_F_CREATE, NFTA_SET_TABLE);
 	mnl_attr_put_strz(message, NFTA_SET_NAME, name);
-	nft_put_u32(message, NFTA_SET_FLAGS, flags);
 	nft_put_u32(message, NFTA_SET_KEY_TYPE, key_type);
 	nft_put_u32(message, NFTA_SET_KEY_LEN, key_bytes);
 	nft_put_u32(message, NFTA_SET_ID, ++batch->sets);
-	return message;
 }
 
 static void add_chain(struct nft_batch *batch, const char *name, uint32_t hook_number,
@@ -180,11 +177,11 @@ void nft_load_value(struct nlmsghdr *message, const void *value, size_t bytes)
 	nft_step_end(message, step);
 }
 
-void nft_write_payload(struct nlmsghdr *message, uint32_t source_register, uint32_t base,
-	uint32_t offset, uint32_t bytes, uint32_t checksum_at)
+void nft_write_payload(struct nlmsghdr *message, uint32_t base, uint32_t offset, uint32_t bytes,
+	uint32_t checksum_at)
 {
 	struct nft_step step = nft_step_begin(message, "payload");
-	nft_put_u32(message, NFTA_PAYLOAD_SREG, source_register);
+	nft_put_u32(message, NFTA_PAYLOAD_SREG, NFT_REG_1);
 	nft_put_u32(message, NFTA_PAYLOAD_BASE, base);
 	nft_put_u32(message, NFTA_PAYLOAD_OFFSET, offset);
 	nft_put_u32(message, NFTA_PAYLOAD_LEN, bytes);

@@ -53,9 +53,7 @@ struct nlmsghdr *nft_add(
 void nft_put_u32(struct nlmsghdr *message, uint16_t type, uint32_t value);
 /* Data in an attribute of its own, as elements and comparisons have it. */
 void nft_put_value(struct nlmsghdr *message, uint16_t type, const void *value, size_t bytes);
-/* `flags`: NFT_SET_*. The caller adds a map's data type to the returned message. */
-struct nlmsghdr *nft_add_set(struct nft_batch *batch, const char *name, uint32_t flags,
-	uint32_t key_type, uint32_t key_bytes);
+void nft_add_set(struct nft_batch *batch, const char *name, uint32_t key_type, uint32_t key_bytes);
 /* A filter chain that accepts by default. `interface` is NULL, except in the netdev family. */
 void nft_add_chain(
 	struct nft_batch *batch, const char *name, uint32_t hook_number, const char *interface);
@@ -76,9 +74,9 @@ void nft_demand(struct nlmsghdr *message, const void *value, size_t bytes);
 void nft_demand_byte(struct nlmsghdr *message, uint8_t value);
 void nft_mask_byte(struct nlmsghdr *message, uint8_t mask);
 void nft_demand_in_set(struct nlmsghdr *message, const char *set);
-/* Writes a register to the packet. checksum_at: of an Internet checksum that covers it; 0: none. */
-void nft_write_payload(struct nlmsghdr *message, uint32_t source_register, uint32_t base,
-	uint32_t offset, uint32_t bytes, uint32_t checksum_at);
+/* Writes register 1 to the packet. checksum_at: of an Internet checksum that covers it; 0: none. */
+void nft_write_payload(struct nlmsghdr *message, uint32_t base, uint32_t offset, uint32_t bytes,
+	uint32_t checksum_at);
 void nft_count(struct nlmsghdr *message);
 void nft_drop(struct nlmsghdr *message);
 

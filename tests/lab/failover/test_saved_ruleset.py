@@ -1,6 +1,7 @@
 """An operator saves a node's firewall with `nft list ruleset`, which includes pxed's tables."""
 
 import json
+import re
 
 import ipv6
 import pytest
@@ -57,6 +58,14 @@ def test_pxed_replaces_outdated_tables_after_a_reload(node, saved, service_mac):
     node.exec("nft", "-f", "-", input=saved)
     wait_for("the saved tables to be replaced", lambda: SERVICES[-1] not in ruleset(node))
     assert f"{PREFIX}.6" in ruleset(node, "inet") and bool(ruleset(node, "netdev")) == (service_mac == "yes")
+
+
+def test_pxed_replaces_an_outdated_filter_of_router_advertisements(node, saved):
+    current = ruleset(node, "ip6")
+    outdated = re.sub(r"saddr \S+", "saddr fe80::1", current)
+    assert outdated != current
+    node.exec("nft", "-f", "-", input="flush ruleset ip6\n" + outdated)
+    wait_for("the current filter", lambda: ruleset(node, "ip6") == current)
 
 
 def test_doctor_finds_an_included_copy_and_its_remedy_works(node, saved, tmp_path):
