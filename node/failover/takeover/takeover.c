@@ -132,6 +132,8 @@ void takeover_on_held(struct takeover *takeover, ipaddr ip)
 
 	if (address != NULL) {
 		address->is_held = true;
+		if (is_known_to_all(takeover))
+			takeover_peers_greet(takeover); /* to know who has had the address */
 		(void)takeover_adopt_step(takeover, address, BUDGET_MS);
 	}
 	pthread_mutex_unlock(&takeover->lock);

@@ -113,6 +113,8 @@ static const char *try_resume(struct takeover *takeover, struct takeover_entry *
 {
 	if (!takeover->is_able)
 		return takeover->can_repair ? "http-takeover is off" : "the kernel refuses";
+	if (takeover_owners_may_have_changed(takeover, &entry->record, entry->record.seen_ms))
+		return "a third node may have had the address";
 	/* Without a placeholder, the kernel has answered the reply already. */
 	int error = entry->placeholder < 0 ? entry->placeholder
 					   : resume_download(takeover, entry, resume, now_ms);

@@ -53,13 +53,14 @@ static struct takeover_download *attach(
 }
 
 struct takeover_download *takeover_download_begin(struct takeover *takeover, int fd,
-	const struct takeover_record *body, size_t head_bytes, const struct event *event)
+	struct takeover_origin *origin, const struct takeover_record *body, size_t head_bytes,
+	const struct event *event)
 {
 	struct takeover_record record = *body;
 	struct takeover_progress progress;
 
-	if (!takeover->is_able || !takeover_socket_capture(fd, head_bytes, &record) ||
-		!takeover_socket_progress(fd, &progress))
+	if (!takeover->is_able ||
+		!takeover_socket_capture(fd, origin, head_bytes, &record, &progress))
 		return NULL;
 	record.owner = takeover->config.self;
 	record.position = record.first;

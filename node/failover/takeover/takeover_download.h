@@ -15,7 +15,8 @@ struct takeover_download;
 /* Call it before the head is written. `body` has the ends, the file, the range and `closes`. The kind
  * of the event is EVENT_NONE if there is none. Returns NULL if the response cannot be continued. */
 struct takeover_download *takeover_download_begin(struct takeover *takeover, int fd,
-	const struct takeover_record *body, size_t head_bytes, const struct event *event);
+	struct takeover_origin *origin, const struct takeover_record *body, size_t head_bytes,
+	const struct event *event);
 const struct takeover_record *takeover_download_record(const struct takeover_download *download);
 const struct event *takeover_download_event(const struct takeover_download *download);
 

@@ -67,6 +67,9 @@ struct takeover_peer {
 	uint64_t process, stamp_ms;
 	int64_t connected_until_ms; /* messages pass in both directions; 0: they never did */
 	bool is_running, is_able;
+	uint32_t held_slots;                /* as it last reported them */
+	int64_t took_ms[MODEL_SERVICE_MAX]; /* it was last seen to acquire that slot's address */
+	int64_t unobserved_ms;              /* it may have acquired any address until then */
 };
 
 /* A service address that this node has, or is about to add. */
@@ -80,6 +83,8 @@ struct takeover_address {
 	size_t visited; /* entries at the head of that list that have had their turn */
 };
 
+#define TAKEOVER_BUCKETS 16384u
+
 struct takeover {
 	struct takeover_config config;
 	uv_timer_t timer;
@@ -89,6 +94,8 @@ struct takeover {
 	int64_t swept_ms;
 	size_t turn;                      /* selects the address that is served next */
 	struct takeover_orphans *orphans; /* NULL: none */
+	/* The number of entries by their hash, so that most new connections need no lock. */
+	_Atomic uint32_t bucket[TAKEOVER_BUCKETS];
 
 	pthread_mutex_t lock; /* of all that follows; the functions below require it */
 	struct hash_table table;
@@ -96,6 +103,8 @@ struct takeover {
 	uint64_t begun; /* downloads so far */
 	struct takeover_peer peer[MODEL_MEMBERS_MAX];
 	struct takeover_address address[MODEL_SERVICE_MAX];
+	ipaddr slot_ip[MODEL_SERVICE_MAX];
+	int64_t observed_ms; /* of takeover_owners_observe() */
 	struct takeover_stale stale;
 	struct takeover_stats stats;
 };
@@ -105,7 +114,17 @@ static inline int64_t takeover_now_ms(void)
 	return (int64_t)(clock_read_us(CLOCK_BOOTTIME) / 1000);
 }
 
+/* ---- takeover_owners.c */
+/* Notes which peers have acquired an address, or could have done so unnoticed. */
+void takeover_owners_observe(
+	struct takeover *takeover, const struct replica_view *view, int64_t now_ms);
+/* May a third node have accepted another connection that fits the record, after that time? */
+bool takeover_owners_may_have_changed(
+	const struct takeover *takeover, const struct takeover_record *record, int64_t since_ms);
+
 /* ---- takeover_table.c */
+/* False if there is no such entry. This function alone needs no lock. */
+bool takeover_table_may_have(const struct takeover *takeover, const struct tcp_connection *ends);
 struct takeover_entry *takeover_table_find(
 	const struct takeover *takeover, const struct tcp_connection *ends);
 struct takeover_entry *takeover_table_add(
@@ -138,7 +157,7 @@ struct takeover_download *takeover_download_adopt(struct takeover *takeover,
 	struct takeover_entry *entry, int fd, const struct takeover_resume *resume);
 
 /* ---- takeover_peers.c */
-/* Follows the list of members, and sends each a sign of life. */
+/* Follows the members and their addresses, and sends each a sign of life. */
 void takeover_peers_greet(struct takeover *takeover);
 void takeover_peers_send_changes(struct takeover *takeover);
 void takeover_peers_on_message(

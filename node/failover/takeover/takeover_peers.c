@@ -4,6 +4,7 @@
 
 #include "node/failover/takeover/takeover_message.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_ip.h"
 
 #include <sys/param.h>
 
@@ -126,6 +127,15 @@ static void greet(const struct takeover *takeover, const struct takeover_peer *p
 	send_batch(&(struct batch){.takeover = takeover, .peer = peer});
 }
 
+static void follow_slots(struct takeover *takeover)
+{
+	const Pxe__Place *places[MODEL_SERVICE_MAX];
+	size_t count = model_places(replica_model(takeover->config.replica), places);
+
+	for (size_t i = 0; i < count; i++)
+		takeover->slot_ip[places[i]->slot % MODEL_SERVICE_MAX] = msg_ip_get(places[i]->ip);
+}
+
 void takeover_peers_greet(struct takeover *takeover)
 {
 	struct replica_view view;
@@ -147,6 +157,8 @@ void takeover_peers_greet(struct takeover *takeover)
 		if (member->live || takeover_now_ms() < peer->connected_until_ms)
 			greet(takeover, peer);
 	}
+	follow_slots(takeover);
+	takeover_owners_observe(takeover, &view, takeover_now_ms());
 }
 
 /* ---- what arrives */

@@ -44,6 +44,13 @@ struct takeover_record {
 	bool has_timestamps, has_sack;
 };
 
+/* What only the repair mode reveals of a socket, kept for its later responses. All zero at first. */
+struct takeover_origin {
+	bool is_known;
+	uint32_t sequence, client_sequence; /* at which the kernel's counts of bytes began */
+	uint32_t mss;
+};
+
 enum takeover_verdict {
 	TAKEOVER_CONTINUE,
 	TAKEOVER_CLOSED,   /* the client no longer has the connection */

@@ -5,6 +5,8 @@
 
 bool takeover_reuse_is_found(struct takeover *takeover, const struct tcp_connection *ends)
 {
+	if (!takeover_table_may_have(takeover, ends))
+		return false;
 	pthread_mutex_lock(&takeover->lock);
 	bool is_found = takeover_table_find(takeover, ends) != NULL;
 

@@ -90,27 +90,34 @@ int takeover_socket_test(void)
 
 /* ---- reading */
 
-bool takeover_socket_progress(int fd, struct takeover_progress *ret_progress)
+static bool get_progress(
+	int fd, const struct tcp_info *info, struct takeover_progress *ret_progress)
 {
-	struct tcp_info info = {0};
 	uint32_t timestamp = 0;
 
-	if (!get_info(fd, &info) || info.tcpi_state == STATE_CLOSE ||
-		!get_tcp(fd, TCP_TIMESTAMP, &timestamp))
+	if (!get_tcp(fd, TCP_TIMESTAMP, &timestamp))
 		return false;
-	*ret_progress = (struct takeover_progress){.acked_bytes = info.tcpi_bytes_acked,
-		.received_bytes = info.tcpi_bytes_received,
-		.segments = info.tcpi_segs_in,
-		.silent_ms = info.tcpi_last_ack_recv,
+	*ret_progress = (struct takeover_progress){.acked_bytes = info->tcpi_bytes_acked,
+		.received_bytes = info->tcpi_bytes_received,
+		.segments = info->tcpi_segs_in,
+		.silent_ms = info->tcpi_last_ack_recv,
 		.timestamp = timestamp};
 	return true;
 }
 
-static bool is_empty(int fd, unsigned long queue)
+bool takeover_socket_progress(int fd, struct takeover_progress *ret_progress)
+{
+	struct tcp_info info = {0};
+
+	return get_info(fd, &info) && info.tcpi_state != STATE_CLOSE &&
+	       get_progress(fd, &info, ret_progress);
+}
+
+static bool is_all_read(int fd)
 {
 	int bytes = 0;
 
-	return ioctl(fd, queue, &bytes) == 0 && bytes == 0;
+	return ioctl(fd, SIOCINQ, &bytes) == 0 && bytes == 0;
 }
 
 static bool get_sequence(int fd, uint32_t queue, uint32_t *ret_sequence)
@@ -127,29 +134,42 @@ bool takeover_socket_client_sequence(int fd, uint32_t *ret_sequence)
 	return leave_repair(fd, TCP_REPAIR_OFF_NO_WP) && is_read;
 }
 
-bool takeover_socket_capture(int fd, size_t head_bytes, struct takeover_record *record)
+/* The result is valid if nothing is unacknowledged, and no data has arrived since `info` was read. */
+static bool get_origin(int fd, const struct tcp_info *info, struct takeover_origin *origin)
+{
+	if (!enter_repair(fd))
+		return false;
+	bool is_read = get_sequence(fd, TCP_SEND_QUEUE, &origin->sequence) &&
+		       get_sequence(fd, TCP_RECV_QUEUE, &origin->client_sequence) &&
+		       get_tcp(fd, TCP_MAXSEG, &origin->mss);
+
+	origin->sequence -= (uint32_t)info->tcpi_bytes_acked;
+	origin->client_sequence -= (uint32_t)info->tcpi_bytes_received;
+	return leave_repair(fd, TCP_REPAIR_OFF_NO_WP) && is_read;
+}
+
+bool takeover_socket_capture(int fd, struct takeover_origin *origin, size_t head_bytes,
+	struct takeover_record *record, struct takeover_progress *ret_progress)
 {
 	struct tcp_info info = {0};
-	uint32_t mss = 0;
 
-	if (!is_empty(fd, SIOCOUTQ) || !enter_repair(fd))
+	if (!get_info(fd, &info) || info.tcpi_unacked != 0 || info.tcpi_notsent_bytes != 0 ||
+		(info.tcpi_state != STATE_ESTABLISHED && info.tcpi_state != STATE_CLOSE_WAIT) ||
+		(info.tcpi_options & INFO_MICROSECONDS) != 0)
 		return false;
-	bool is_read = get_sequence(fd, TCP_SEND_QUEUE, &record->sequence) &&
-		       get_sequence(fd, TCP_RECV_QUEUE, &record->client_sequence) &&
-		       get_tcp(fd, TCP_MAXSEG, &mss);
-
 	/* The input is checked last, so that client_sequence cannot include another request. */
-	if (!leave_repair(fd, TCP_REPAIR_OFF_NO_WP) || !is_read || !is_empty(fd, SIOCINQ) ||
-		!get_info(fd, &info) || (info.tcpi_options & INFO_MICROSECONDS) != 0)
+	origin->is_known = (origin->is_known || get_origin(fd, &info, origin)) && is_all_read(fd);
+	if (!origin->is_known)
 		return false;
-	record->sequence += (uint32_t)head_bytes;
-	record->mss = (uint16_t)mss;
+	record->sequence = origin->sequence + (uint32_t)(info.tcpi_bytes_acked + head_bytes);
+	record->client_sequence = origin->client_sequence + (uint32_t)info.tcpi_bytes_received;
+	record->mss = (uint16_t)origin->mss;
 	record->client_scale = info.tcpi_snd_wscale;
 	record->local_scale = info.tcpi_rcv_wscale;
 	record->has_timestamps = (info.tcpi_options & TCPI_OPT_TIMESTAMPS) != 0;
 	record->has_sack = (info.tcpi_options & TCPI_OPT_SACK) != 0;
 	record->closes = record->closes || info.tcpi_state == STATE_CLOSE_WAIT;
-	return info.tcpi_state == STATE_ESTABLISHED || info.tcpi_state == STATE_CLOSE_WAIT;
+	return get_progress(fd, &info, ret_progress);
 }
 
 /* ---- rebuilding */

@@ -21,7 +21,8 @@ int takeover_socket_test(void);
 bool takeover_socket_progress(int fd, struct takeover_progress *ret_progress);
 /* Fills TCP's numbers and options into the record of a response whose head has yet to be written.
  * Returns false if the kernel refuses, or if the socket holds bytes of another exchange. */
-bool takeover_socket_capture(int fd, size_t head_bytes, struct takeover_record *record);
+bool takeover_socket_capture(int fd, struct takeover_origin *origin, size_t head_bytes,
+	struct takeover_record *record, struct takeover_progress *ret_progress);
 /* The number of the next byte that the client will send. Returns false if the kernel refuses. */
 bool takeover_socket_client_sequence(int fd, uint32_t *ret_sequence);
 

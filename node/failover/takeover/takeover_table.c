@@ -7,11 +7,19 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+/* A peer dates a record earlier than its owner does, and may notice a change later. */
+#define PEER_LAG_MS 1000
+
 static uint32_t hash_of(const struct takeover *takeover, const struct tcp_connection *ends)
 {
 	const ipaddr key[] = {ends->client_ip, ends->local_ip ^ ends->client_port};
 
 	return (uint32_t)hash_mixed(key, sizeof key, takeover->process);
+}
+
+bool takeover_table_may_have(const struct takeover *takeover, const struct tcp_connection *ends)
+{
+	return takeover->bucket[hash_of(takeover, ends) % TAKEOVER_BUCKETS] != 0;
 }
 
 struct takeover_entry *takeover_table_find(
@@ -37,6 +45,7 @@ struct takeover_entry *takeover_table_add(
 
 	entry->record = *record;
 	entry->placeholder = -1;
+	takeover->bucket[hash_of(takeover, &record->ends) % TAKEOVER_BUCKETS]++;
 	hash_table_put(&takeover->table, hash_of(takeover, &record->ends), entry);
 	LIST_INSERT_HEAD(&takeover->all, entry, all);
 	return entry;
@@ -48,6 +57,7 @@ void takeover_table_remove(struct takeover *takeover, struct takeover_entry *ent
 	if (entry->is_changed)
 		LIST_REMOVE(entry, changed);
 	LIST_REMOVE(entry, all);
+	takeover->bucket[hash_of(takeover, &entry->record.ends) % TAKEOVER_BUCKETS]--;
 	hash_table_remove(&takeover->table, hash_of(takeover, &entry->record.ends), entry);
 	takeover_table_expire_traces(entry, INT64_MAX);
 	free(entry);
@@ -121,7 +131,9 @@ void takeover_table_review(
 	entry->record.limit = MAX(entry->record.limit, limit);
 	entry->sender->limit = entry->record.limit;
 	entry->sender->has_heir = has_heir;
-	entry->sender->is_covered = has_heir && !has_gap;
+	entry->sender->is_covered = has_heir && !has_gap &&
+				    !takeover_owners_may_have_changed(takeover, &entry->record,
+					    entry->record.seen_ms - PEER_LAG_MS);
 }
 
 void takeover_table_attach(struct takeover *takeover, struct takeover_entry *entry,

@@ -59,8 +59,8 @@ void http_continue_begin(struct http_conn *conn, const struct content *content)
 
 	memcpy(body.sha256, content->sha256, sizeof body.sha256);
 	end_download(conn);
-	conn->download = takeover_download_begin(
-		conn->server->takeover, conn->fd, &body, reply->text_bytes, &request->event);
+	conn->download = takeover_download_begin(conn->server->takeover, conn->fd, &conn->origin,
+		&body, reply->text_bytes, &request->event);
 	conn->worker->has_downloads = true;
 }
 

@@ -17,6 +17,7 @@
 #ifndef NODE_FILES_HTTP_HTTP_IMPL_H
 #define NODE_FILES_HTTP_HTTP_IMPL_H
 
+#include "node/failover/takeover/takeover_record.h"
 #include "node/files/http/http.h"
 #include "node/files/http/http_connections.h"
 #include "node/files/http/http_handshakes.h"
@@ -133,7 +134,8 @@ struct http_conn {
 	struct http_request request;
 	struct http_reply reply;
 	struct takeover_download *download; /* until the client has all of it; NULL: none */
-	bool reuses_port;                   /* of a recent download */
+	struct takeover_origin origin;
+	bool reuses_port; /* of a recent download */
 	bool is_withheld; /* its answer waits until the records of that download have ended */
 	uint64_t acked,
 		acked_ms; /* of a download that cannot be continued, and when that changed */

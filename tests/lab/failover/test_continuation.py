@@ -233,6 +233,24 @@ def test_no_response_begins_while_an_outdated_record_could_match_it(lab, machine
 
 
 @FULL
+@pytest.mark.promise("P7")
+def test_only_timestamps_vouch_for_a_connection_while_a_third_node_is_silent(lab, machine):
+    """That node could have had the address, and have accepted a connection with the same port and sequence number."""
+    firmware = new_machine(lab)
+    firmware.run("sysctl", "-qw", "net.ipv4.tcp_timestamps=0")
+    with Connection(machine) as certain, repeating(firmware) as doubtful:
+        certain.get("os/first")
+        doubtful.get("os/first")
+        old = covered(lab, 2)
+        with lost(lab, others(lab, old)[0], "kill"):
+            covered(lab, 1)
+            wait_for("a reason for a drain to wait", lambda: old.counters()["http_fragile_active"] == 1)
+            with lost(lab, old, "power"):
+                assert not doubtful.receives(FIRST)
+                assert certain.receives(FIRST)
+
+
+@FULL
 def test_clients_are_reset_after_all_daemons_have_crashed(lab, machine):
     slow_down(lab, machine.name)
     programs = [Program(lab, machine.ns, "curl", address) for address in ADDRESSES.values()]

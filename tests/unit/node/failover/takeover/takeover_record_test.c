@@ -245,6 +245,42 @@ static void a_peer_that_was_silent_from_the_start_slows_nothing(void **state)
 	assert_int_equal(sender.limit, GIB + TAKEOVER_LEAD_BYTES);
 }
 
+static void a_record_is_doubted_after_a_third_node_could_have_had_its_address(void **state)
+{
+	(void)state;
+	struct takeover_record record = record_of(0, GIB, 5);
+	struct takeover heir = {.peer = {{.id = 1}, {.id = 2}}, .slot_ip[3] = record.ends.local_ip};
+	struct replica_view view = {.member_count = 2,
+		.member = {
+			{.id = 1, .heard_ms_ago = 5000, .status.held_slots = 1u << 3}, {.id = 2}}};
+	const struct {
+		int64_t now_ms;
+		uint32_t held_slots, silent_ms; /* of the third node */
+		bool doubts_plain, doubts_timestamps;
+	} steps[] = {
+		{250, 1u << 2, 0, false, false}, /* it takes another address */
+		{500, 1u << 3, 0, true, true},   /* and this one */
+		{750, 1u << 3, 0, false, false}, /* the owner has renewed the record since */
+		{1000, 0, 1000, true, false},    /* it is silent */
+		{1250, 0, 0, false, false},      /* and back */
+		{3000, 0, 0, true, false},       /* the heir has stalled */
+	};
+
+	record.owner = 1;
+	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+		int64_t seen_ms = heir.observed_ms;
+		view.member[1].status.held_slots = steps[i].held_slots;
+		view.member[1].heard_ms_ago = steps[i].silent_ms;
+		takeover_owners_observe(&heir, &view, steps[i].now_ms);
+		record.has_timestamps = false;
+		assert_int_equal(takeover_owners_may_have_changed(&heir, &record, seen_ms),
+			steps[i].doubts_plain);
+		record.has_timestamps = true;
+		assert_int_equal(takeover_owners_may_have_changed(&heir, &record, seen_ms),
+			steps[i].doubts_timestamps);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -255,6 +291,7 @@ int main(void)
 		cmocka_unit_test(no_history_leads_to_a_wrong_position),
 		cmocka_unit_test(a_silent_peer_slows_a_download_but_does_not_stop_it),
 		cmocka_unit_test(a_peer_that_was_silent_from_the_start_slows_nothing),
+		cmocka_unit_test(a_record_is_doubted_after_a_third_node_could_have_had_its_address),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
