@@ -1,10 +1,10 @@
 #include "node/tracking/machines/machines_inventory.h"
 
 #include "proto/base/hash.h"
+#include "proto/base/text_copy.h"
 #include "proto/msg/msg_ip.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #define PROBES 8 /* slots that an address may be in */
@@ -99,7 +99,7 @@ static struct machines_entry news_of(
 	memcpy(news.mac, event->mac, event->mac_bytes);
 	if (is_boot(event)) {
 		news.boot_ms = now_ms;
-		snprintf(news.profile, sizeof news.profile, "%s", event->profile);
+		text_copy(news.profile, sizeof news.profile, event->profile);
 		return news;
 	}
 	if (tells_arch(event, known)) {
@@ -107,20 +107,20 @@ static struct machines_entry news_of(
 		news.arch = (uint16_t)(event->arch - 1);
 	}
 	if (tells_class(event, known))
-		snprintf(news.vendor_class, sizeof news.vendor_class, "%s", event->vendor_class);
+		text_copy(news.vendor_class, sizeof news.vendor_class, event->vendor_class);
 	/* The UUID in the DUID of an operating system need not be that of SMBIOS. */
 	if (event->has_uuid && (firmware || !ip_is6(event->ip))) {
 		news.has_uuid = true;
 		memcpy(news.uuid, event->uuid, sizeof news.uuid);
 	}
 	if (!firmware)
-		snprintf(news.hostname, sizeof news.hostname, "%s", event->hostname);
+		text_copy(news.hostname, sizeof news.hostname, event->hostname);
 	if (tells_address(event)) {
-		snprintf(news.host, sizeof news.host, "%s", event->host);
+		text_copy(news.host, sizeof news.host, event->host);
 		*(ip_is6(event->ip) ? &news.ip6 : &news.ip) = event->ip;
 		/* A dual-stack machine keeps the subnet of its IPv4 address. */
 		if (news.ip != 0 || known == NULL || known->ip.len == 0)
-			snprintf(news.subnet, sizeof news.subnet, "%s", subnet);
+			text_copy(news.subnet, sizeof news.subnet, subnet);
 	}
 	return news;
 }
@@ -150,7 +150,7 @@ static bool differs(const struct machines_entry *news, const Pxe__Machine *known
 static void take_text(char *text, const char *news)
 {
 	if (news[0] != '\0')
-		snprintf(text, 64, "%s", news);
+		text_copy(text, 64, news);
 }
 
 static void merge(struct machines_entry *entry, const struct machines_entry *news)

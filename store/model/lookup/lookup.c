@@ -13,7 +13,7 @@ const void *internal_find(
 	const struct model *model, enum record_kind kind, const void *name, size_t name_bytes)
 {
 	uint8_t key[RECORD_KEY_MAX];
-	if (name_bytes + 1 > RECORD_KEY_MAX)
+	if (model->shelf[kind].count == 0 || name_bytes + 1 > RECORD_KEY_MAX)
 		return NULL;
 	size_t key_bytes = record_key(kind, name, name_bytes, key);
 	const struct shelf_record *record = shelf_find(&model->shelf[kind], key, key_bytes);
@@ -55,9 +55,13 @@ uint32_t model_state_level(const struct model *model)
 	return model->level == 0 ? STATE_LEVEL_FIRST : model->level;
 }
 
+/* Each lease needs the settings dozens of times. Their key has no name, so it sorts first. */
 const Pxe__Settings *model_settings(const struct model *model)
 {
-	return internal_find(model, RECORD_SETTINGS, NULL, 0);
+	const struct shelf *shelf = &model->shelf[RECORD_SETTINGS];
+	if (shelf->count == 0 || shelf->records[0]->key_bytes != 1)
+		return NULL;
+	return (const void *)shelf->records[0]->message;
 }
 
 const Pxe__Place *model_place(const struct model *model, const uint8_t *ip, size_t ip_bytes)

@@ -61,10 +61,18 @@ size_t shelf_lower_bound(const struct shelf *shelf, const uint8_t *key, size_t k
 
 struct shelf_record *shelf_find(const struct shelf *shelf, const uint8_t *key, size_t key_bytes)
 {
-	size_t at = shelf_lower_bound(shelf, key, key_bytes);
-	if (at == shelf->count || shelf_compare(shelf->records[at], key, key_bytes) != 0)
-		return NULL;
-	return shelf->records[at];
+	size_t low = 0, high = shelf->count;
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+		int order = shelf_compare(shelf->records[middle], key, key_bytes);
+		if (order == 0)
+			return shelf->records[middle];
+		if (order < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return NULL;
 }
 
 struct shelf_record *shelf_record_new(const uint8_t *key, size_t key_bytes)

@@ -3,15 +3,20 @@
  * Proposals of nodes: a window per member over its sequence numbers; what has left the window below
  * is taken as seen. Requests of operators: their outcome is remembered, the oldest forgotten first.
  */
+#include "proto/base/little_endian.h"
 #include "proto/base/mem.h"
 #include "proto/msg/event_text.h"
 #include "store/model/update/check.h"
 #include "store/model/update/mutate.h"
+#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define DEDUP_BYTES (MODEL_WINDOW / 8)
+#define DEDUP_WORDS (MODEL_WINDOW / 64)
+
+_Static_assert(MODEL_WINDOW % 64 == 0, "the window is shifted in whole words");
 
 static bool dedup_bit(const uint8_t *bits, uint64_t bit)
 {
@@ -21,13 +26,13 @@ static bool dedup_bit(const uint8_t *bits, uint64_t bit)
 /* bit i becomes bit i + by. */
 static void dedup_shift(uint8_t bits[DEDUP_BYTES], uint64_t by)
 {
-	uint8_t shifted[DEDUP_BYTES] = {0};
-	uint64_t bytes = by / 8;
-	unsigned rest = (unsigned)(by % 8);
-	for (uint64_t to = bytes; to < DEDUP_BYTES; to++) {
-		unsigned low = to > bytes ? bits[to - bytes - 1] : 0;
-		unsigned both = (unsigned)bits[to - bytes] << 8 | low;
-		shifted[to] = (uint8_t)(both >> (8 - rest));
+	uint64_t shifted[DEDUP_WORDS] = {0}, carry = 0;
+	uint64_t words = by / 64;
+	unsigned rest = (unsigned)(by % 64);
+	for (uint64_t to = words; to < DEDUP_WORDS; to++) {
+		uint64_t word = little_endian_64(bits + 8 * (to - words));
+		shifted[to] = htole64(word << rest | carry);
+		carry = rest == 0 ? 0 : word >> (64 - rest);
 	}
 	memcpy(bits, shifted, DEDUP_BYTES);
 }

@@ -3,10 +3,10 @@
 #include "node/lease/dhcp/engine/dhcp_step.h"
 
 #include "node/lease/dhcp/protocol/dhcp_boot.h"
+#include "proto/base/text_copy.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 void dhcp_step_count_in(struct dhcp_engine *engine, bool is6, enum dhcp_count count)
@@ -201,7 +201,7 @@ static void describe(const struct dhcp_request *request, struct event *event)
 		event->vendor_class[i] = c < ' ' || c >= 0x7f ? '?' : (char)c;
 	}
 	event->vendor_class[bytes] = '\0';
-	snprintf(event->hostname, sizeof event->hostname, "%s", request->hostname);
+	text_copy(event->hostname, sizeof event->hostname, request->hostname);
 	event->profile[0] = '\0';
 	event->is_ipxe = request->is_ipxe;
 	event->failed = false;
@@ -241,11 +241,11 @@ void dhcp_step_event(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, con
 		step->view->boot_ms > step->input->received_ms + event->took_ms)
 		event->took_ms = (uint32_t)(step->view->boot_ms - step->input->received_ms);
 	/* An unknown machine is no host, whatever it calls itself. */
-	snprintf(event->host, sizeof event->host, "%s", step->host != NULL ? step->host->name : "");
+	text_copy(event->host, sizeof event->host, step->host != NULL ? step->host->name : "");
 	/* Firmware that begins again and the iPXE that it has loaded are told apart by this. */
 	if (kind == PXE__EVENT_KIND__EVENT_DHCP_DISCOVER && request->is_ipxe)
 		text = "iPXE";
-	snprintf(event->text, sizeof event->text, "%s", text);
+	text_copy(event->text, sizeof event->text, text);
 	event_split_remedy(event);
 	describe(request, event);
 }
@@ -295,7 +295,7 @@ void dhcp_step_answered(struct dhcp_step *step, Pxe__EventKind kind, ipaddr ip, 
 	dhcp_step_event(step, kind, ip, text);
 	struct event *event = &step->effects->event[step->effects->event_count - 1];
 	if (boot != NULL) {
-		snprintf(event->profile, sizeof event->profile, "%s", boot->profile);
+		text_copy(event->profile, sizeof event->profile, boot->profile);
 		event->cause = cause_of_reply(boot);
 		name_boot_node(step, boot, event);
 	}

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "proto/base/text.h"
+#include "proto/base/text_copy.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -233,6 +234,19 @@ static void sizes(void **state)
 	assert_string_equal(text_size_format(UINT64_MAX, buffer), "18 EB");
 }
 
+static void test_a_copy_is_truncated_to_its_buffer(void **state)
+{
+	(void)state;
+	for (size_t capacity = 1; capacity <= 6; capacity++) {
+		char copy[] = "xxxxxxx", expected[] = "abcxxxx";
+		const size_t bytes = capacity > 3 ? 3 : capacity - 1;
+		memset(expected + bytes, 'x', 3);
+		expected[bytes] = '\0';
+		text_copy(copy, capacity, "abc");
+		assert_memory_equal(copy, expected, sizeof copy);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -245,6 +259,7 @@ int main(void)
 		cmocka_unit_test(numbers_have_bounds),
 		cmocka_unit_test(durations),
 		cmocka_unit_test(sizes),
+		cmocka_unit_test(test_a_copy_is_truncated_to_its_buffer),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

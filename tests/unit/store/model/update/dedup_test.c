@@ -179,6 +179,24 @@ static void test_the_oldest_requests_are_forgotten_first(void **state)
 	kit_disk_fini(&kit.disk);
 }
 
+static void test_a_gap_keeps_every_bit_of_the_window(void **state)
+{
+	(void)state;
+	static const uint64_t gaps[] = {1, 63, 64, 65, 200, MODEL_WINDOW - 1, MODEL_WINDOW};
+	struct kit kit;
+	kit_init(&kit);
+	for (size_t i = 0; i < sizeof(gaps) / sizeof(gaps[0]); i++) {
+		const uint64_t last = MODEL_WINDOW - MODEL_WINDOW % 3, highest = last + gaps[i];
+		for (uint64_t seq = 0; seq <= last; seq += 3)
+			assert_int_equal(propose(&kit, 1, 5 + i, seq), V(OK));
+		assert_int_equal(propose(&kit, 1, 5 + i, highest), V(OK));
+		for (uint64_t seq = highest + 1 - MODEL_WINDOW; seq < highest; seq++)
+			assert_int_equal(propose(&kit, 1, 5 + i, seq),
+				seq <= last && seq % 3 == 0 ? V(DUPLICATE) : V(OK));
+	}
+	kit_fini(&kit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -187,6 +205,7 @@ int main(void)
 		cmocka_unit_test(test_no_member_no_window),
 		cmocka_unit_test(test_a_repeated_request_has_the_first_answer),
 		cmocka_unit_test(test_the_oldest_requests_are_forgotten_first),
+		cmocka_unit_test(test_a_gap_keeps_every_bit_of_the_window),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
