@@ -279,10 +279,10 @@ class Client:
         run("ip", "netns", "exec", self.ns, "ethtool", "-K", "eth0", "tx", "off", check=False)
 
     def isolated(self, *args):
-        """The words that run a command here with /run and the DHCP clients' state directories of its own."""
-        private = ("mount --make-rprivate /; mount -t tmpfs tmpfs /run; "
-                   "for d in /var/lib/dhcp /var/lib/dhcpcd; do [ -d $d ] && mount -t tmpfs tmpfs $d; done; exec \"$@\"")
-        return ["ip", "netns", "exec", self.ns, "unshare", "-m", "sh", "-c", private, "sh", *[str(a) for a in args]]
+        """The words that run a command here with /run and the DHCP clients' state directories of its own.
+        The mounts stay in the mount namespace of `ip netns exec`. BusyBox's mount starts faster than that of util-linux."""
+        private = 'for d in /run /var/lib/dhcp /var/lib/dhcpcd; do [ ! -d $d ] || busybox mount -t tmpfs tmpfs $d || exit; done; exec "$@"'
+        return ["ip", "netns", "exec", self.ns, "sh", "-c", private, "sh", *[str(a) for a in args]]
 
     def run(self, *args, **kwargs):
         return run(*self.isolated(*args), **kwargs)
