@@ -7,9 +7,12 @@ initrd:
   - arch/boot/amd-ucode.img|arch/boot/amd_ucode.img?
   - "arch/boot/x86_64/initramfs-linux.img|arch/boot/x86_64/initramfs*.img|arch/boot/x86_64/archiso.img"
 # Every archiso image has a checksum. cms_verify=y would reject images that a site built unsigned.
-args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_http_srv=@{url}/ checksum=y"
+# With fs_label: null, cloud-init ignores a partition CIDATA, which belongs to the system on the disk.
+args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_http_srv=@{url}/ checksum=y
+  cc:datasource:%20%7BNoCloud:%20%7Bfs_label:%20null%7D%7Dend_cc"
 # archiso always copies its root file system into memory. By HTTP it first downloads it there too.
-nfs_args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_nfs_srv=@{export} checksum=y"
+nfs_args: "ip=dhcp BOOTIF=01-{{mac_dash}} archisobasedir=arch archiso_nfs_srv=@{export} checksum=y
+  cc:datasource:%20%7BNoCloud:%20%7Bfs_label:%20null%7D%7Dend_cc"
 memory: 2G
 erases: no
 tried: not

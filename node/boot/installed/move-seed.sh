@@ -80,6 +80,11 @@ disown_seed() {
 	: >/run/pxecluster-foreign-seed
 	printf '%s\n' '#cloud-config' 'cloud_init_modules: []' 'cloud_config_modules: []' 'cloud_final_modules: []' \
 		>"$instance/cloud-config.txt"
+	# cloud-init stores each further part before it runs it. The mounts prevent that until the next boot,
+	# in which this script must run again.
+	for name in cloud-config.txt boothooks handlers; do
+		mount --bind -o ro "$instance/$name" "$instance/$name" || return
+	done
 }
 
 seeds=$(blkid -c /dev/null -t LABEL=CIDATA -o device) || exit 0

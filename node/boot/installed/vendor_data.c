@@ -1,10 +1,10 @@
 #include "node/boot/installed/vendor_data.h"
 
 #include "node/boot/installed/move_seed_bytes.h"
+#include "proto/base/array.h"
 #include "proto/base/mem.h"
 
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,4 +57,16 @@ char *vendor_data_wrap(const char *text)
 	explicit_bzero(encoded, bytes); /* it may have secrets */
 	free(encoded);
 	return message;
+}
+
+bool vendor_data_is_bypassed(const char *user_data)
+{
+	static const char *const signs[] = {"cloud-boothook", "part-handler", "vendor_data"};
+	const char *start = user_data + strspn(user_data, " \t\r\n");
+
+	for (size_t i = 0; i < ARRAY_COUNT(signs); i++)
+		if (strcasestr(user_data, signs[i]) != NULL)
+			return true;
+	/* What these forms contain may be encoded, or on another server. */
+	return is_mime(user_data) || strncasecmp(start, "#include", strlen("#include")) == 0;
 }

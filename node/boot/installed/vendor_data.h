@@ -6,10 +6,16 @@
 #ifndef NODE_BOOT_INSTALLED_VENDOR_DATA_H
 #define NODE_BOOT_INSTALLED_VENDOR_DATA_H
 
+#include <stdbool.h>
+
 #define VENDOR_DATA_FILE "vendor-data"
 
 /* Returns a MIME message with move-seed.sh as a boot hook, followed by the profile's rendered template,
  * which may be "". The caller frees it. */
 char *vendor_data_wrap(const char *text);
+
+/* Could this user-data run code before the vendor-data's hook, or disable that hook? It must then be
+ * wrapped too. Other user-data stays as it is, because not every image reads it with cloud-init. */
+bool vendor_data_is_bypassed(const char *user_data);
 
 #endif

@@ -58,8 +58,16 @@ static void discard_text(char *text)
 	free(text);
 }
 
+static void wrap_file(struct content_cpio_file *file)
+{
+	char *own = file->text;
+
+	file->text = vendor_data_wrap(own);
+	discard_text(own);
+}
+
 /* `files` has room for one more. Returns their new number. */
-static size_t wrap_vendor_data(struct content_cpio_file *files, size_t count)
+static size_t add_boot_hook(struct content_cpio_file *files, size_t count)
 {
 	size_t at = 0;
 
@@ -68,10 +76,11 @@ static size_t wrap_vendor_data(struct content_cpio_file *files, size_t count)
 	if (at == count)
 		files[count++] = (struct content_cpio_file){
 			.name = VENDOR_DATA_FILE, .text = mem_strdup("")};
-	char *own = files[at].text;
-
-	files[at].text = vendor_data_wrap(own);
-	discard_text(own);
+	wrap_file(&files[at]);
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(files[i].name, "user-data") == 0 &&
+			vendor_data_is_bypassed(files[i].text))
+			wrap_file(&files[i]);
 	return count;
 }
 
@@ -93,7 +102,7 @@ static int render(struct content_boot *boot, const char *name, struct content *c
 	size_t count = render_files(boot, name, files, error);
 
 	if (count > 0 && name[0] == '\0' && boot_is_set(boot->choice.profile->disk_image))
-		count = wrap_vendor_data(files, count);
+		count = add_boot_hook(files, count);
 	if (error[0] != '\0')
 		set_failure(boot, error, content);
 	else if (count == 0)

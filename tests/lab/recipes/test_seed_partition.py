@@ -31,10 +31,10 @@ def node(lab):
     return lab.nodes[0]
 
 
-def cloud_init(*words):
+def cloud_init(*words, setup=":"):
     modules = unpacked("cloud-init") / "usr/lib/python3/dist-packages"
-    return json.loads(run("unshare", "--net", "env", f"PYTHONPATH={modules}", sys.executable, "-B", Path(__file__).parent / "support/cloud_init.py",
-                          *words).stdout)
+    return json.loads(run("unshare", "--net", "--mount", "sh", "-ec", f'{setup}; exec "$@"', "sh", "env", f"PYTHONPATH={modules}",
+                          sys.executable, "-B", Path(__file__).parent / "support/cloud_init.py", *words).stdout)
 
 
 def seed_of(node, client, image, *options):
@@ -54,8 +54,28 @@ def test_cloud_init_finds_the_hook_before_the_profiles_own_vendor_data(node, cli
     assert cloud_init("hooks", seed)["hooks"] == [(ROOT / "node/boot/installed/move-seed.sh").read_text(), *own]
 
 
-@pytest.mark.parametrize("recipe", ["ubuntu", "ubuntu-desktop", "ubuntu-netboot"])
-def test_ubuntus_live_systems_ignore_the_partition(recipe):
+# A system that runs from memory and sees none of this host's disks. Its blkid finds a seed, or fails as it does once the label is gone.
+IN_MEMORY = ("for top in /run /var/lib; do mount -t tmpfs tmpfs $top; done; mkdir /run/bin /var/lib/cloud; PATH=/run/bin:$PATH; "
+             "echo '{blkid}' >/run/bin/blkid; echo >/run/bin/lsblk; chmod +x /run/bin/*")
+
+
+@pytest.mark.parametrize("name, form", [
+    ("vendor-data", HOOK), ("user-data", HOOK), ("user-data", MIME),
+    ("user-data", "#part-handler\nimport os\nos.system('echo {}')\n"),
+    ("user-data", "#cloud-config\nvendor_data:\n  enabled: false\nruncmd: ['echo {}']\n")], ids=["vendor", "user", "MIME", "handler", "disabled"])
+def test_the_operators_own_code_runs_only_in_the_installed_system(node, client, tmp_path, name, form):
+    ran = tmp_path / "ran"
+    (tmp_path / "own").write_text(form.format(f">{ran}"))
+    seed = seed_of(node, client, make_image(tmp_path / "image.raw"), "--template", f"{name}={tmp_path}/own")
+    assert "write_system_files" not in (seed / "vendor-data").read_text(), "that script would change this host"
+    other = cloud_init("consume", seed, setup=IN_MEMORY.format(blkid="echo seed"))
+    assert other == {"runcmd": None, "cloud_final_modules": []} and not ran.exists()
+    installed = cloud_init("consume", seed, setup=IN_MEMORY.format(blkid="false"))
+    assert installed["cloud_final_modules"] != [] and (ran.exists() or installed["runcmd"] == [f"echo >{ran}"])
+
+
+@pytest.mark.parametrize("recipe", ["ubuntu", "ubuntu-desktop", "ubuntu-netboot", "arch"])
+def test_live_systems_with_cloud_init_ignore_the_partition(recipe):
     arguments = yaml.safe_load((ROOT / "deploy/systems" / recipe / "recipe.yaml").read_text())["args"]
     assert cloud_init("arguments", arguments) == {"datasource": {"NoCloud": {"fs_label": None}}}
 

@@ -2,10 +2,12 @@
 
 usage: cloud_init.py user-data FILE...           whether each file gives a configuration or a script that can be run; none is run
        cloud_init.py hooks SEED                   the seed's dsmode, and the boot hooks of its vendor-data; none is run
+       cloud_init.py consume SEED                 runs the seed's hooks in /var/lib/cloud; the commands and modules that are then configured
        cloud_init.py arguments TEXT               the configuration in these kernel arguments
        cloud_init.py network FILE MAC early|late  the card's name and each renderer's files, if its driver loads before or after cloud-init starts
 """
 
+import contextlib
 import json
 import subprocess
 import sys
@@ -14,7 +16,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
-from cloudinit import handlers, helpers, settings, user_data, util
+from cloudinit import handlers, helpers, settings, sources, stages, user_data, util
 from cloudinit.distros.networking import LinuxNetworking
 from cloudinit.handlers.boot_hook import BootHookPartHandler
 from cloudinit.handlers.cloud_config import CloudConfigPartHandler
@@ -53,6 +55,22 @@ def find_hooks(seed):
                 "dsmode": util.load_yaml(Path(seed, "meta-data").read_text()).get("dsmode")}
 
 
+def consume(seed):
+    class Seed(sources.DataSource):
+        def _get_data(self):
+            return True
+
+    init = stages.Init()
+    init.datasource = Seed(init.cfg, None, init.paths)
+    init.datasource.userdata_raw, init.datasource.vendordata_raw = (Path(seed, name).read_bytes() for name in ("user-data", "vendor-data"))
+    init._reset()
+    init.instancify()
+    with contextlib.suppress(OSError):  # cloud-init then continues with its next stage
+        init.consume_data()
+    init._reset()
+    return {key: init.cfg.get(key) for key in ("runcmd", "cloud_final_modules")}
+
+
 def render(file, mac, driver):
     """The steps of cloud-init's apply_network_config(). The driver has loaded at the latest when udev has settled."""
     def load_driver(**_):
@@ -74,5 +92,5 @@ def render(file, mac, driver):
     return result | {"card": get_interfaces_by_mac()[mac]}
 
 
-JOBS = {"user-data": judge, "hooks": find_hooks, "arguments": util.read_conf_from_cmdline, "network": render}
+JOBS = {"user-data": judge, "hooks": find_hooks, "consume": consume, "arguments": util.read_conf_from_cmdline, "network": render}
 print(json.dumps(JOBS[sys.argv[1]](*sys.argv[2:])))
