@@ -67,6 +67,20 @@ check_listed() {
 		pxe_fail "the installer does not know the $1 $2: set the variable $1, such as $(printf '%s\n' "$3" | sed -n 1p)"
 }
 
+# The least size of the product's root with its snapshots, if the profile asks for the default partitions.
+# It prints nothing if that is not certain. Of a product with several modes, the snapshots are not counted.
+# shellcheck disable=SC2031 # check_answers has set the product
+default_root_bytes() {
+	grep -A 1 'search: disk,' /tmp/profile.jsonnet | grep -qF "{ generate: 'default' }" &&
+		is_answer "$product" && file=$(grep -lsxF "id: $product" /usr/share/agama/products.d/*.y*ml) || return 0
+	gib=$(sed -n 's/^ *base_min: //p' "$file" | sort -u | sed 's/ GiB$//') percent=0
+	if [ "$(grep -c '^ *base_min:' "$file")" = 1 ] && grep -q '^ *snapshots: true' "$file"; then
+		percent=$(sed -n 's/^ *snapshots_increment: \([0-9]*\)%$/\1/p' "$file")
+	fi
+	case $gib$percent in *[!0-9]*) return 0 ;; esac
+	echo $(((${gib:-0} << 30) * (100 + ${percent:-0}) / 100))
+}
+
 set -e
 nodes='{{base_url}} {{base_urls}}'
 for node in $nodes; do
@@ -81,7 +95,7 @@ grep -Eq '/tmp/pxe-(one|wiped)-disk' /tmp/profile.jsonnet || { start_watcher && 
 
 check_repository inst.install_url
 check_answers
-disk=$(one_disk)
+disk=$(one_disk "$(default_root_bytes)")
 printf '%s' "$disk" > /tmp/pxe-one-disk
 report installing "erasing $disk"
 if grep -q /tmp/pxe-wiped-disk /tmp/profile.jsonnet; then

@@ -5,7 +5,7 @@
 # A kickstart also uses anaconda_error and watch_anaconda.
 #
 # POSIX sh, also BusyBox ash. It needs sed, tr, readlink, dd, and curl or wget. run_installer also
-# needs tee and grep, and the checks need grep and curl. Each function runs in a subshell, so it
+# needs tee and grep, and the checks need grep, sort and curl. Each function runs in a subshell, so it
 # changes none of the caller's variables, and works with and without `set -eu`.
 
 pxe_nodes='{{base_url}} {{base_urls}}'
@@ -307,6 +307,23 @@ pxe_reserved_users() {
 	printf '%s\n' alias asterisk ceph ftn haclient hacluster libvirt-qemu mysql netplan opensrf qmail \
 		slurm tac-plus vchkpw vpopmail
 }
+
+# ---- Sizes for one_disk, from the installer's own files. No smaller disk can work, but a larger one
+# may still be too small. Each function prints 0 if it does not find the file.
+
+# The smallest system on Ubuntu's medium.
+ubuntu_bytes() {
+	sed -n 's/^[ -]*size: \([0-9]*\)$/\1/p' /cdrom/casper/install-sources.yaml 2>/dev/null |
+		sort -n | grep -m 1 . || echo 0
+}
+
+# Anaconda's autopart creates /boot, whose size depends on the release, and a root of at least 1 GiB.
+autopart_bytes() (
+	set +f
+	gib=$(grep -hs -A 1 'mountpoint="/boot",' /usr/lib64/python3*/site-packages/pyanaconda/modules/storage/platform.py |
+		sed -n 's/.*Size("\([1-9]\) *GiB").*/\1/p' | sort -n | sed -n 1p)
+	echo $(((${gib:--1} + 1) << 30))
+)
 
 # ---- Disks, by their names in /sys/block
 
@@ -622,8 +639,8 @@ one_disk() (
 		pxe_refuse "$name"
 		exit 1
 	fi
-	if [ "$(pxe_bytes "$name")" -lt "${1-0}" ]; then
-		pxe_refuse "$name is too small for the image of $(($1 / 1000000)) MB"
+	if [ "$(pxe_bytes "$name")" -lt "${1:-0}" ]; then
+		pxe_refuse "$name is too small: the system needs at least $(($1 / 1000000)) MB"
 		exit 1
 	fi
 	pxe_permit "$name" || exit 1

@@ -190,6 +190,25 @@ def test_agama_stops_at_a_name_that_its_installer_would_reject_later(lab, client
         assert_stopped(machine, f"set the variable {name}")
 
 
+LEAP = "id: openSUSE_Leap\n  snapshots: true\n  base_min: 5 GiB\n  snapshots_increment: 150%\n"
+
+
+@pytest.mark.parametrize("recipe, path, text, megabytes", [
+    ("ubuntu", "/cdrom/casper/install-sources.yaml", "- id: full\n  size: 1200000000\n- id: minimal\n  size: 600000000\n", 600),
+    ("rhel", "/python3.9/site-packages/pyanaconda/modules/storage/platform.py", 'mountpoint="/boot",\nsize=Size("2GiB")\n', 3221),
+    ("agama", "/products.d/leap.yaml", LEAP, 13421),
+    ("agama", "/products.d/leap.yaml", LEAP + "  base_min: 5 GiB\n", 5368)], ids=["ubuntu", "rhel", "agama", "modes"])
+def test_a_disk_below_the_installers_own_minimum_keeps_its_data(lab, client, tmp_path, recipe, path, text, megabytes):
+    machine = Target(lab, client, tmp_path, recipe, {})
+    machine.shell.write(path, text)
+    for template in machine.node.json("profile", "show", client.name)["templates"]:
+        if template["name"].endswith(".sh"):  # /usr is this host's
+            (tmp_path / "script").write_text(re.sub("/usr/(lib64|share/agama)", "", template["text"]))
+            machine.node.pxectl("profile", "set", client.name, "--template", f"{template['name']}={tmp_path}/script")
+    assert CHOOSING[recipe](machine) is None
+    assert_stopped(machine, f"sda is too small: the system needs at least {megabytes} MB")
+
+
 def flatcar_with(lab, client, tmp_path, image):
     machine = Target(lab, client, tmp_path, "flatcar", {})
     file = make_medium("flatcar", tmp_path / "changed") / IMAGE
