@@ -28,8 +28,12 @@ static bool is_first(const struct visit *visit, enum warning_kind kind, const ch
 	const bool is_new = text_set_add(&visit->review->reported, key);
 
 	free(key);
-	return is_new &&
-	       (kind != WARNING_VARIABLE_UNUSED || visit->review->reported.count <= WARNINGS_MAX);
+	return is_new;
+}
+
+static bool has_room(const struct visit *visit)
+{
+	return visit->review->reported.count < WARNINGS_MAX;
 }
 
 /* Returns the scope that gives the variable its value, such as "group rack7". */
@@ -50,13 +54,17 @@ static void review_script(const struct visit *visit)
 {
 	const char *script = boot_first_script(visit->vars);
 	const char *flaw = script != NULL ? first_boot_flaw(script) : NULL;
-	char scope[SCOPE_BYTES];
+	char buffer[SCOPE_BYTES];
 
-	if (flaw != NULL && boot_installed_runs_script(visit->vars) &&
-		is_first(visit, WARNING_FIRST_BOOT_INVALID, flaw))
+	if (flaw == NULL || !boot_installed_runs_script(visit->vars))
+		return;
+	const char *scope = scope_of(visit->vars, FIRST_BOOT_SCRIPT, buffer);
+
+	/* A review that is full still names one scope for each kind of flaw. */
+	if ((is_first(visit, WARNING_FIRST_BOOT_INVALID, flaw) || has_room(visit)) &&
+		is_first(visit, WARNING_FIRST_BOOT_INVALID, scope))
 		warning_add(visit->check, WARNING_FIRST_BOOT_INVALID, "profile", 0,
-			FIRST_BOOT_SCRIPT " of %s %s",
-			scope_of(visit->vars, FIRST_BOOT_SCRIPT, scope), flaw);
+			FIRST_BOOT_SCRIPT " of %s %s", scope, flaw);
 }
 
 /* Returns the static subnet that routes a system without a DNS server, or NULL. A network without a
@@ -117,7 +125,7 @@ static void review_variable(void *ctx, const Pxe__Variable *variable)
 	const char *name = variable->name, *profile = visit->vars->choice->profile->name;
 	char scope[SCOPE_BYTES], hint[VARIABLE_USE_HINT_BYTES];
 
-	if (!text_set_has(used, name) && !text_set_has(&visit->in_args, name) &&
+	if (!text_set_has(used, name) && !text_set_has(&visit->in_args, name) && has_room(visit) &&
 		is_first(visit, WARNING_VARIABLE_UNUSED, name))
 		warning_add(visit->check, WARNING_VARIABLE_UNUSED, "profile", 0,
 			"no profile uses the variable %s of %s%s. " REMEDY

@@ -80,6 +80,11 @@ def test_a_first_boot_that_is_no_script_is_named_when_it_is_set_and_when_hosts_a
     assert planned(node, group) == warnings(node, "boot", "once", f"{group}a", "cloud") == ["first_boot_invalid"]
 
 
+def test_each_scope_with_the_same_broken_first_boot_is_named(node, group):
+    node.pxectl("host", "set", f"@{group}", "--var", "first_boot=./setup.sh")
+    assert planned(node, group) == ["first_boot_invalid"] * 2
+
+
 def test_the_shell_checks_the_syntax_and_runs_nothing(node, group, tmp_path):
     for script, is_valid in ((f"touch {tmp_path}/ran\nif true; then", False), ("#!/usr/bin/env bash\necho 'open", False),
                              ("#!/bin/bash\r\nif true; then\r\na=(1 2)\r\nfi\r", True), ("#!/usr/bin/python3\nprint(1)", True)):
