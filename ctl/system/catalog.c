@@ -4,6 +4,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/rule/profile/system_name.h"
 
+#include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -108,4 +109,15 @@ const struct catalog_download *catalog_find(const struct catalog *catalog, const
 	else
 		catalog_explain_unknown(catalog, name, ret_error);
 	return NULL;
+}
+
+bool catalog_has_early_dhcp(const struct catalog *catalog, const char *name)
+{
+	for (size_t i = 0; name != NULL && i < catalog->count; i++) {
+		const char *pattern = catalog->downloads[i].early_dhcp;
+
+		if (pattern != NULL && fnmatch(pattern, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0)
+			return true;
+	}
+	return false;
 }

@@ -29,6 +29,7 @@ struct catalog_download {
 	struct recipe_texts signatures;
 	struct recipe_texts keys; /* paths; none: the publisher does not sign */
 	const char *needs; /* what a machine must have, as phrases separated by "; "; may be "" */
+	const char *early_dhcp; /* a pattern for catalog_has_early_dhcp(); may be NULL */
 };
 
 struct catalog {
@@ -40,6 +41,9 @@ struct catalog {
 /* Reads the catalogue, with the command's --recipe and --var if it has them; `in` may be NULL. Blocks on
  * the disk. Returns an exit code and prints the error. Call catalog_fini() in either case. */
 int catalog_load(const struct ctl *ctl, const struct invocation *in, struct catalog *ret_catalog);
+/* The same for a command that also works without the catalogue. An invalid file only causes a warning,
+ * and the catalogue is then incomplete. */
+void catalog_load_optional(const struct ctl *ctl, struct catalog *ret_catalog);
 void catalog_fini(struct catalog *catalog);
 
 /* Does `word` have the form of a name, and is there no such file? `word` may be NULL. */
@@ -53,6 +57,9 @@ const struct catalog_download *catalog_find(const struct catalog *catalog, const
 /* Why `word` selects nothing, and what is available. */
 void catalog_explain_unknown(
 	const struct catalog *catalog, const char *word, char ret_error[RECIPE_ERROR_BYTES]);
+
+/* Is this the name of a system, file or image whose initrd starts DHCP? `name` may be NULL. */
+bool catalog_has_early_dhcp(const struct catalog *catalog, const char *name);
 
 /* "installer" or "disk": the key in downloads.yaml and in JSON. */
 const char *catalog_kind_key(enum catalog_kind kind);

@@ -220,6 +220,7 @@ static void read_download(struct reader *reader, enum catalog_kind kind)
 	download.files = read_texts(reader, "file", true);
 	download.list = read_required(reader, "list");
 	download.index = read_text(reader, "index");
+	download.early_dhcp = read_text(reader, "early_dhcp");
 	download.needs = read_needs(reader, reader->medium, read_needs(reader, reader->system, ""));
 	read_signature(reader, &download);
 	for (size_t i = 0; i < catalog->count; i++)
@@ -253,7 +254,7 @@ static void read_media(struct reader *reader)
 		reader->medium = recipe_yaml_map(&reader->yaml,
 			yaml_tree_get(reader->system, catalog_kind_key(kind)),
 			WORDS("base", "directory", "file", "list", "index", "signature", "key",
-				"needs"));
+				"needs", "early_dhcp"));
 		if (reader->medium != NULL)
 			read_download(reader, kind);
 	}
@@ -312,25 +313,43 @@ static int by_name(const void *a, const void *b)
 	return order != 0 ? order : (int)one->kind - (int)other->kind;
 }
 
+/* Returns the exit code of loading the recipes. It stops at an invalid file, whose error is in the reader. */
+static int read_catalog(const struct ctl *ctl, struct reader *reader)
+{
+	struct catalog *catalog = reader->catalog;
+	const struct recipe_texts *folders = &catalog->recipes.folders;
+
+	*catalog = (struct catalog){.count = 0};
+	const int result = recipe_set_load(ctl,
+		reader->in != NULL ? command_text(reader->in, "recipe") : NULL, &catalog->recipes);
+
+	if (result != CTL_OK)
+		return result;
+	reader->yaml.tree = catalog->recipes.tree;
+	for (size_t i = 0; reader->yaml.error[0] == '\0' && i < folders->count; i++) {
+		reader->folder = folders->text[i];
+		read_folder(reader);
+	}
+	ARRAY_SORT(catalog->downloads, catalog->count, by_name);
+	return CTL_OK;
+}
+
 /* An invalid file is an error, because a shipped entry must not take the place of the site's. */
 int catalog_load(const struct ctl *ctl, const struct invocation *in, struct catalog *ret_catalog)
 {
 	struct reader reader = {.catalog = ret_catalog, .in = in};
-	const struct recipe_texts *folders = &ret_catalog->recipes.folders;
+	const int result = read_catalog(ctl, &reader);
 
-	*ret_catalog = (struct catalog){.count = 0};
-	int result = recipe_set_load(
-		ctl, in != NULL ? command_text(in, "recipe") : NULL, &ret_catalog->recipes);
+	return reader.yaml.error[0] != '\0' ? ctl_fail(ctl, CTL_USAGE, "%s", reader.yaml.error)
+					    : result;
+}
 
-	reader.yaml.tree = ret_catalog->recipes.tree;
-	for (size_t i = 0; result == CTL_OK && i < folders->count; i++) {
-		reader.folder = folders->text[i];
-		read_folder(&reader);
-		if (reader.yaml.error[0] != '\0')
-			result = ctl_fail(ctl, CTL_USAGE, "%s", reader.yaml.error);
-	}
-	ARRAY_SORT(ret_catalog->downloads, ret_catalog->count, by_name);
-	return result;
+void catalog_load_optional(const struct ctl *ctl, struct catalog *ret_catalog)
+{
+	struct reader reader = {.catalog = ret_catalog};
+
+	if (read_catalog(ctl, &reader) == CTL_OK && reader.yaml.error[0] != '\0')
+		ctl_caution(ctl, "the catalogue of systems is incomplete: %s", reader.yaml.error);
 }
 
 void catalog_fini(struct catalog *catalog)

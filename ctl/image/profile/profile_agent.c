@@ -4,6 +4,7 @@
 #include "ctl/image/named/named.h"
 #include "ctl/object/edit.h"
 #include "ctl/object/image_ref.h"
+#include "ctl/system/catalog.h"
 #include "ctl/system/recipe_filter.h"
 #include "ctl/system/recipe_profile.h"
 #include "ctl/system/recipe_rules.h"
@@ -18,7 +19,6 @@
 #include "proto/template/template_names.h"
 #include "proto/wire/disk/disk_map.h"
 
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -176,13 +176,6 @@ static int add_cloud_data(struct ctl *ctl, bool renews, Pxe__Profile *profile)
 	return CTL_OK;
 }
 
-/* Does the name, which may be NULL, denote an image whose initrd starts DHCP: Ubuntu 26.04 or newer? */
-static bool has_early_dhcp(const char *name)
-{
-	return name != NULL && fnmatch("*@(ubuntu?([-_:])@(2[6-9]|3[0-9])|resolute|stonking)*",
-				       name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
-}
-
 /* Only the names of an image are known here, not its files. */
 static int adapt_network_config(struct ctl *ctl, const char *file, Pxe__Profile *profile)
 {
@@ -195,11 +188,15 @@ static int adapt_network_config(struct ctl *ctl, const char *file, Pxe__Profile 
 	result = named_current_version(ctl, profile->disk_image, &version);
 	const char *system =
 		version != NULL && version->origin != NULL ? version->origin->name : NULL;
+	struct catalog catalog;
 
-	if (!has_early_dhcp(system) && !has_early_dhcp(file) &&
-		!has_early_dhcp(profile->disk_image))
-		return result;
-	for (size_t i = 0; i < profile->n_templates; i++)
+	catalog_load_optional(ctl, &catalog);
+	const bool keeps_name = catalog_has_early_dhcp(&catalog, system) ||
+				catalog_has_early_dhcp(&catalog, file) ||
+				catalog_has_early_dhcp(&catalog, profile->disk_image);
+
+	catalog_fini(&catalog);
+	for (size_t i = 0; keeps_name && i < profile->n_templates; i++)
 		if (strcmp(profile->templates[i]->text, AGENT_NETWORK_CONFIG) == 0)
 			edit_set_text(&profile->templates[i]->text, AGENT_NETWORK_CONFIG_UNNAMED);
 	return result;

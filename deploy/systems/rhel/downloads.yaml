@@ -45,7 +45,7 @@ almalinux:
     signature: CHECKSUM.asc
     key: "almalinux-@{release}.asc"
     needs:
-      "*": network cards and disk controllers that work without linux-firmware, which it lacks
+      "!(8):*": network cards and disk controllers that work without linux-firmware, which it lacks
 
 fedora:
   releases:

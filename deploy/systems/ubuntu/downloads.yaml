@@ -21,6 +21,7 @@ ubuntu:
     list: SHA256SUMS
     signature: SHA256SUMS.gpg
     key: ubuntu-cloudimage.asc
+    early_dhcp: "*@(ubuntu?([-_:])@(2[6-9]|3[0-9])|resolute|stonking)*"
     needs:
       "2[24].04:*": network cards and disk controllers that work without linux-modules-extra and linux-firmware, which it lacks
       "!(2[24].04):*": network cards and disk controllers that work without linux-firmware, which it lacks

@@ -87,3 +87,12 @@ def test_a_card_that_the_images_initrd_uses_keeps_its_name(lab, client, tmp_path
     node.pxectl("boot", "once", client.name, client.name)  # refused if the nodes took the file for the operator's own
     card, = yaml.safe_load(node.pxectl("boot", "explain", client.name, "--render", "network-config").stdout)["ethernets"].values()
     assert ("set-name" in card) == is_renamed
+
+
+def test_an_invalid_catalogue_does_not_stop_a_disk_image_from_a_file(lab, client, tmp_path):
+    catalogue = lab.nodes[0].conf / "systems/common/downloads.yaml"
+    catalogue.parent.mkdir(parents=True)
+    catalogue.write_text("acme: {}\n")
+    done = lab.nodes[0].pxectl("profile", "add", client.name, "--disk-image", make_image(tmp_path / "image.raw"), check=False)
+    catalogue.unlink()
+    assert done.returncode == 0 and "downloads.yaml:1" in done.stderr, done
