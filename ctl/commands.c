@@ -141,7 +141,7 @@ static const struct command_section sections[] = {
 		"service, service-mac, http-takeover, mclt, reserve, known-percent"},
 	{"cluster set", "server",
 		"syslog, nfs, boot-interface-only, firewall-check, tftp-blksize, https, https-port, "
-		"api, api-port"},
+		"downloads, api, api-port"},
 	{SUBNET, "network",
 		"cidr, gateway, more-gateways, dns, domain, ntp, mtu, shared-network, interface"},
 	{GROUP, "membership", "match, order"},

@@ -5,6 +5,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text_set.h"
 #include "proto/msg/msg_address.h"
+#include "proto/msg/msg_host.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"
 #include "proto/rule/warning/warning.h"
@@ -54,14 +55,6 @@ static int check_groups(const struct ctl *ctl, const char *option, const struct 
 	return CTL_OK;
 }
 
-static bool names_group(const Pxe__Host *host, const char *name)
-{
-	for (size_t i = 0; i < host->n_groups; i++)
-		if (strcmp(host->groups[i], name) == 0)
-			return true;
-	return false;
-}
-
 static void edit_groups(
 	Pxe__Host *host, const struct text_set *added, const struct text_set *removed)
 {
@@ -74,7 +67,7 @@ static void edit_groups(
 			host->groups[kept++] = host->groups[i];
 	host->n_groups = kept;
 	for (size_t i = 0; i < added->count; i++)
-		if (!names_group(host, added->texts[i]))
+		if (!msg_host_names_group(host, added->texts[i]))
 			edit_append_text(&host->groups, &host->n_groups, added->texts[i],
 				strlen(added->texts[i]));
 }
@@ -198,7 +191,7 @@ static void note_absent_groups(const struct comparison *comparison, const Pxe__H
 	struct text_set removed = groups_of(comparison->in, REMOVE_GROUP);
 
 	for (size_t i = 0; i < removed.count; i++)
-		if (!names_group(before, removed.texts[i]))
+		if (!msg_host_names_group(before, removed.texts[i]))
 			add_note(comparison,
 				(struct list_change_note){.option = REMOVE_GROUP,
 					.text = mem_printf(

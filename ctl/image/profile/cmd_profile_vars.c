@@ -8,6 +8,7 @@
 #include "ctl/system/recipe_set.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/profile/profile_job.h"
 #include "proto/rule/variable/first_boot.h"
 #include "proto/rule/variable/own_network.h"
@@ -85,20 +86,12 @@ static const struct recipe *find_recipe(const struct listing *listing, const str
 	return best;
 }
 
-static const char *find_value(Pxe__Variable *const *vars, size_t count, const char *name)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(vars[i]->name, name) == 0)
-			return vars[i]->value;
-	return NULL;
-}
-
 /* Returns "" if it is not known. */
 static const char *meaning_of(const struct listing *listing, const char *name)
 {
 	const Pxe__Profile *profile = listing->profile;
 	const struct recipe *recipe = listing->recipe;
-	const char *rule = find_value(profile->accepts, profile->n_accepts, name);
+	const char *rule = msg_variable_value(profile->accepts, profile->n_accepts, name);
 
 	if (!text_set_has(&listing->used, name))
 		return "";
@@ -121,7 +114,7 @@ static int print_json(const struct ctl *ctl, const struct listing *listing)
 	for (size_t i = 0; i < listing->names.count; i++) {
 		const char *name = listing->names.texts[i];
 		const char *value =
-			find_value(listing->profile->vars, listing->profile->n_vars, name);
+			msg_variable_value(listing->profile->vars, listing->profile->n_vars, name);
 
 		json_array_append_new(
 			list, json_pack("{s:s, s:o, s:b, s:o}", "name", name, "value",
@@ -151,7 +144,7 @@ static int print_table(const struct ctl *ctl, const struct listing *listing)
 	for (size_t i = 0; i < listing->names.count; i++) {
 		const char *name = listing->names.texts[i];
 		const char *value =
-			find_value(listing->profile->vars, listing->profile->n_vars, name);
+			msg_variable_value(listing->profile->vars, listing->profile->n_vars, name);
 
 		table_cell(table, name);
 		add_value_cell(table, value != NULL ? value : "");

@@ -1,6 +1,7 @@
 #include "ctl/site/plan/site_erases.h"
 
 #include "proto/base/array.h"
+#include "proto/msg/msg_variable.h"
 #include "proto/rule/profile/erases.h"
 
 #include <stdlib.h>
@@ -49,24 +50,16 @@ static const Pxe__Group *group_at(const struct judge *judge, size_t index)
 			      : (const void *)site_plan_find(judge->have, KIND(GROUP), name);
 }
 
-static const char *value_in(Pxe__Variable *const *vars, size_t count, const char *name)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(vars[i]->name, name) == 0)
-			return vars[i]->value;
-	return NULL;
-}
-
 static const char *variable_of(const void *ctx, const Pxe__Profile *profile, const char *name)
 {
 	const struct judge *judge = ctx;
-	const char *value = value_in(judge->host->vars, judge->host->n_vars, name);
+	const char *value = msg_variable_value(judge->host->vars, judge->host->n_vars, name);
 
 	(void)profile;
 	for (size_t i = 0; value == NULL && i < judge->host->n_groups; i++) {
 		const Pxe__Group *group = group_at(judge, i);
 
-		value = group != NULL ? value_in(group->vars, group->n_vars, name) : NULL;
+		value = group != NULL ? msg_variable_value(group->vars, group->n_vars, name) : NULL;
 	}
 	return value;
 }

@@ -38,12 +38,12 @@ void site_lock_keep(const struct site_object *object, const struct site_machines
 
 /* ---- warnings */
 
-/* A locked group that `old` names and `next` (NULL: none) does not; NULL: there is none. */
+/* Returns a locked group that `old` names and `next` does not, or NULL. */
 static const char *group_left(
 	const struct site_have *have, const Pxe__Host *old, const Pxe__Host *next)
 {
 	for (size_t i = 0; i < old->n_groups; i++)
-		if ((next == NULL || !msg_host_names_group(next, old->groups[i])) &&
+		if (!msg_host_names_group(next, old->groups[i]) &&
 			is_locked(kind_find(have->list[KIND(GROUP)], KIND(GROUP), old->groups[i])))
 			return old->groups[i];
 	return NULL;
