@@ -43,6 +43,7 @@ jobs:
           path: |
             build/packages/${{ matrix.directory }}/*.deb
             build/packages/${{ matrix.directory }}/*.oci.tar
+            build/packages/${{ matrix.directory }}/*.sources.txt
           if-no-files-found: error
 
   publish:
@@ -66,7 +67,12 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
+          NOTES: >-
+            The changes are in deploy/docs/changelog.md.
+            The agent's packages and the container image contain software from Debian, partly under the GPL, and non-free firmware.
+            The files `*.sources.txt` link to the exact sources of each agent.
+            For the container, `dpkg-query --show` lists the versions, whose sources are on https://snapshot.debian.org.
         run: |
           gh release view "$GITHUB_REF_NAME" > /dev/null ||
-            gh release create "$GITHUB_REF_NAME" --verify-tag --notes "The changes are in deploy/docs/changelog.md."
+            gh release create "$GITHUB_REF_NAME" --verify-tag --notes "$NOTES"
           gh release upload "$GITHUB_REF_NAME" --clobber assets/* SHA256SUMS
