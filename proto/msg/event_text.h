@@ -22,5 +22,7 @@ char *event_text_clean(const char *text, char *ret_text, size_t text_bytes);
 
 /* Begins the text of the failure that is posted when a boot script can only print an error. */
 #define EVENT_TEXT_UNBOOTABLE "cannot boot: "
+/* Follows the path of a download that another node began. */
+#define EVENT_TEXT_TAKEN_OVER " (taken over at byte "
 
 #endif

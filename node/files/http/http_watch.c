@@ -3,6 +3,7 @@
 
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
+#include "proto/msg/event_text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -89,7 +90,7 @@ void http_watch_adopted(struct http_conn *conn, const struct event *event, uint6
 	request->event = *event;
 	request->event.bytes = request->body_bytes; /* the rest, to match the time that it takes */
 	snprintf(request->event.text, sizeof request->event.text,
-		"%.200s (taken over at byte %llu)", event->text, (unsigned long long)position);
+		"%.200s" EVENT_TEXT_TAKEN_OVER "%llu)", event->text, (unsigned long long)position);
 	request->watch = HTTP_WATCH_BEGUN;
 	http_watch_lasts(conn);
 }

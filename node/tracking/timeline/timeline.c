@@ -575,7 +575,13 @@ static bool is_unrelated_system(const struct timeline_boot *boot, const Pxe__Eve
 	       event->at_ms > boot->verdict.finding.since_ms + TIMELINE_LATE_MS;
 }
 
-/* Once a boot is over, only its system's reports and earlier events that arrive late are steps. */
+/* An initrd requests an address, which makes the boot "up", before it downloads its system. */
+static bool is_takeover_of(const struct timeline_boot *boot, const Pxe__Event *event)
+{
+	return !boot->verdict.ended && strstr(event->text, EVENT_TEXT_TAKEN_OVER) != NULL;
+}
+
+/* Once a boot is over, only its system's reports, takeovers, and earlier events that arrive late are steps. */
 static void take(struct timeline *timeline, struct timeline_boot *boot, const Pxe__Event *event,
 	unsigned traits)
 {
@@ -589,7 +595,8 @@ static void take(struct timeline *timeline, struct timeline_boot *boot, const Px
 		learn_ip(timeline, boot, msg_ip_get(event->ip));
 	} else if (!is_over(boot) || (is_open && timeline_event_is_system(event->kind))) {
 		follow(timeline, boot, event, traits);
-	} else if (event->at_ms > boot->newest_ms + (is_open ? TIMELINE_SKEW_MS : 0)) {
+	} else if (event->at_ms > boot->newest_ms + (is_open ? TIMELINE_SKEW_MS : 0) &&
+		   !is_takeover_of(boot, event)) {
 		return;
 	}
 	add_step(timeline, boot, event);

@@ -179,6 +179,9 @@ def test_the_history_shows_the_takeover(lab, machine):
     with Connection(machine) as connection:
         connection.get("os/second", "Range: bytes=0-9\r\n")
         assert connection.receives(SECOND[:10])
+    assert machine.udhcpc()  # as an initrd does before it downloads its system
+    wait_for("the system", lambda: node.json("boot", "history", "seen")["boots"][0]["state"] == "BOOT_UP")
+    with Connection(machine) as connection:
         connection.get("os/first")
         with moved(lab, "kill") as old:
             new = holder(lab, SERVICE, other_than=old)
