@@ -94,11 +94,16 @@ def spawn(words, nice=0, stdin=subprocess.DEVNULL, **kwargs):
     """Start a process in a session of its own, with this process's priority plus `nice`.
     Linux weighs sessions first (autogroups), and a new session does not inherit the weight."""
     process = subprocess.Popen(words, stdin=stdin, start_new_session=True, **kwargs)
+    set_session_priority(process.pid, nice)
+    return process
+
+
+def set_session_priority(pid: int, nice: int = 0) -> None:
+    """Gives a new session this process's priority plus `nice`."""
     priority = max(os.getpriority(os.PRIO_PROCESS, 0) + nice, -20)
     with contextlib.suppress(OSError):  # the process has ended, or the kernel has no autogroups
-        os.setpriority(os.PRIO_PROCESS, process.pid, priority)
-        Path(f"/proc/{process.pid}/autogroup").write_text(str(priority), encoding="ascii")
-    return process
+        os.setpriority(os.PRIO_PROCESS, pid, priority)
+        Path(f"/proc/{pid}/autogroup").write_text(str(priority), encoding="ascii")
 
 
 class Node:

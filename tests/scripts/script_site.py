@@ -15,7 +15,7 @@ ROOT = HERE.parents[1]
 sys.path += [str(ROOT / "deploy" / "lab"), str(ROOT / "tests" / "lab")]
 
 from controllers import Redfish  # noqa: E402
-from lab import PATIENCE, Lab, LabError, run, wait_for  # noqa: E402
+from lab import PATIENCE, Lab, LabError, run, set_session_priority, wait_for  # noqa: E402
 
 SAVED = ("etc", "data", "work")  # the directories of the node that each chapter gets afresh
 
@@ -83,7 +83,8 @@ class Site:
                        "RELEASE": self.release / "deploy", "INSTALLED": self.source / "deploy", "TREE": ROOT, "PATIENCE": PATIENCE,
                        "BASH_ENV": HERE / "functions.sh", "PYTHONDONTWRITEBYTECODE": 1}
         done = self.node.exec("bash", "--norc", "-c", step.command, cwd=self.work, env={name: str(value) for name, value in environment.items()},
-                              stdin=subprocess.DEVNULL, start_new_session=True, umask=0o022, check=False, timeout=3 * PATIENCE, errors="replace")
+                              stdin=subprocess.DEVNULL, start_new_session=True, preexec_fn=lambda: set_session_priority(os.getpid()),
+                              umask=0o022, check=False, timeout=3 * PATIENCE, errors="replace")
         self.log[step.name] = f"{step.name} $ {step.command}\n{done.stdout}{done.stderr}[exit {done.returncode}]\n"
         output = done.stdout.replace(str(self.lab.dir), "$LAB").replace(str(self.release / "deploy"), "$RELEASE")
         # The path of a one-time boot's reports and permits names its try. Steps use those URLs as they get them, and `report` uses the plain one.
