@@ -1,6 +1,7 @@
 """Finishing the upgrade from 0.5.0 erases no disk unannounced, and stops no installation."""
 
 import contextlib
+from urllib.parse import urlsplit
 
 import pytest
 from rawclient import RawClient
@@ -24,6 +25,8 @@ def node(lab):  # noqa: F811
 
 
 def get(node, url):
+    """A restored node acquires its service addresses some seconds after it has begun to serve."""
+    wait_for(f"the address of {url}", lambda: node.lab.holders(urlsplit(url).hostname))
     return node.exec("curl", "-s", "--noproxy", "*", url).stdout
 
 

@@ -106,13 +106,14 @@ def test_diff_reports_the_refusal_that_apply_would_meet(node, tmp_path):
     node.pxectl("apply", "-f", write(site, subnets=[{"name": "old", "cidr": "10.91.0.0/24"}]))
     node.pxectl("host", "add", "stays", "--mac", mac(1), "--ip", "10.91.0.5")
     write(site)
-    reports = [node.json(*words, "-f", site, "--prune", check=False) for words in (["diff"], ["apply", "--dry-run"], ["apply", "--yes"])]
+    reports = [node.json(*words, "-f", site, "--prune", "--allow-empty", check=False)
+               for words in (["diff"], ["apply", "--dry-run"], ["apply", "--yes"])]
     for report in reports:
         assert report["code"] == 7 and "host stays has a reserved address in subnet old" in json.dumps(report["errors"]), report
         assert report["changes"] == reports[-1]["changes"]
     assert "apply with" not in node.pxectl("diff", "-f", site, "--prune", check=False).stdout
     node.pxectl("host", "remove", "stays", "--yes")
-    before, shown = revision(node), node.pxectl("diff", "-f", site, "--prune", check=False)
+    before, shown = revision(node), node.pxectl("diff", "-f", site, "--prune", "--allow-empty", check=False)
     assert (shown.returncode, shown.stderr) == (1, "") and "apply with" in shown.stdout and revision(node) == before
 
 

@@ -54,6 +54,7 @@ def test_a_retry_repeats_a_host_after_a_harmless_boot_but_not_after_a_cancel(hea
     assert warnings(node.json("rollout", "resume", rollout.number, "--retry-failed", "--yes")).startswith("s0 will not be repeated")
     servers[1].install(resets=2)
     assert rollout.states() == ["FAILED", "DONE", "WITHDRAWN"] and [server.resets() for server in servers[:3]] == [1, 2, 0]
+    node.pxectl("boot", "cancel", "s2")
 
 
 def test_a_plan_without_a_disk_keeps_the_rule_until_a_retry(healthy, servers):
