@@ -147,13 +147,15 @@ static void require_shown(struct sim_site *site, bool holds, const char *text)
 }
 
 /* The lock of a host that is declared only by its UUID covers both boards with that UUID. It stops
- * the other board's one-time boot when that board starts. */
+ * the other board's one-time boot when that board starts. A rename in the site file removes the host,
+ * and does not carry the record of a stopped boot over to the new one. */
 static bool is_stopped_by_neighbour(
 	const struct sim_site *site, unsigned machine, const Pxe__Once *once)
 {
 	const struct sim_span *unlocked = site->unlocked[machine ^ 1];
 
-	return once->stop == PXE__ONCE_STOP__ONCE_STOP_LOCK &&
+	return (once != NULL ? once->stop == PXE__ONCE_STOP__ONCE_STOP_LOCK
+			     : site->intent.withdraws != 0) &&
 	       site->config.entries[machine ^ 1].identity == BY_UUID &&
 	       (unlocked == NULL || unlocked->time.from_us > site->armings[machine]->time.from_us);
 }
@@ -171,6 +173,7 @@ static void check_shown(struct sim_site *site, const Pxe__Once *once)
 	/* A boot that has ended may be forgotten once the machine has claimed its usual profile. */
 	require_shown(site,
 		!intent->keeps_boot || !is_open(before) || site->had_usual[intent->machine] ||
+			(once == NULL && is_stopped_by_neighbour(site, intent->machine, NULL)) ||
 			(once != NULL && once->armed_ms == before->armed_ms &&
 				!(once->withdrawn && once->state == PXE__ONCE_STATE__ONCE_FAILED &&
 					once->tries == 0 &&
