@@ -240,7 +240,7 @@ def install(node, pe, profile="win", **variables):
     code = pe.install()
     node.lab.wait_equal()
     state = node.json("boot", "show", pe.client.name, check=False)["state"]
-    assert (code, state, "wpeutil reboot" in pe.calls) in [(0, "ONCE_DONE", True), (1, "ONCE_FAILED", False)]
+    assert (code, state, "wpeutil reboot" in pe.calls) in [(0, "ONCE_DONE", True), (1, "ONCE_FAILED", False)], pe.output
     return code == 0, outcome(node, pe.client)
 
 

@@ -10,6 +10,8 @@ import subprocess
 from lab import PATIENCE, run, wait_for
 
 TOOLS = ["wpeinit", "drvload", "diskpart", "dism", "icacls", "bcdboot", "wpeutil", "ping", "pnputil"]
+# Debian's Wine has no preloader. It exits with 1 if a randomly placed heap covers the fixed address of Windows's shared user data.
+CMD = ["setarch", "--addr-no-randomize", "wine", "cmd", "/c"]
 INVALID = -2147024809  # diskpart's exit code for a disk that does not exist
 
 
@@ -43,7 +45,7 @@ class WinPE:
     def install(self):
         """Returns the script's exit code."""
         log = self.box / "log"
-        with open(log, "wb") as out, subprocess.Popen(["wine", "cmd", "/c", r"X:\Windows\System32\install.cmd"], stdin=subprocess.DEVNULL,
+        with open(log, "wb") as out, subprocess.Popen([*CMD, r"X:\Windows\System32\install.cmd"], stdin=subprocess.DEVNULL,
                                                       stdout=out, stderr=out, env=environment(self.prefix) | {"TOOL_BOX": f"Z:{self.box}"}) as cmd:
             try:
                 while wait_for("install.cmd", lambda: (self.box / "request").exists() or cmd.poll() is not None, every=0.02) and cmd.poll() is None:
@@ -101,7 +103,7 @@ def start_wine(prefix):
     prefix.mkdir()
     quiet = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}  # its daemons would hold a pipe open
     subprocess.run(["wineserver", "--persistent"], env=environment(prefix), check=True, **quiet)
-    subprocess.run(["wine", "cmd", "/c", "ver"], env=environment(prefix), check=True, timeout=5 * PATIENCE, **quiet)
+    subprocess.run([*CMD, "ver"], env=environment(prefix), check=True, timeout=5 * PATIENCE, **quiet)
 
 
 def stop_wine(prefix):
