@@ -138,6 +138,8 @@ void sim_site_draw(struct sim *sim);
 const struct sim_span *sim_site_install(struct sim *sim, unsigned machine);
 /* Does the host of the machine's neighbour declare the UUID that both have? */
 bool sim_site_declares_uuid(const struct sim *sim, unsigned machine);
+/* Was the machine's host locked at any time since `since_us`? */
+bool sim_site_was_locked(const struct sim *sim, unsigned machine, uint64_t since_us);
 void sim_site_on_disaster(struct sim *sim);
 void sim_site_free(struct sim_site *site);
 /* The rest is for rollouts. One draw of the commands that meet a host in a rollout. */

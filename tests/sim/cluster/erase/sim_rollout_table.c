@@ -9,6 +9,7 @@
 
 struct row {
 	struct sim *sim;
+	const struct model *model;
 	const struct sim_rollout *rollout;
 	const struct sim_rollout_host *host;
 	const Pxe__Rollout *table;
@@ -38,6 +39,19 @@ static const struct sim_attempt *find_attempt(const struct row *row)
 	return NULL;
 }
 
+/* A board that first shows the UUID of a locked neighbour after its arming looks like a card that was
+ * moved into the locked machine. */
+static bool is_stopped_by_neighbour(const struct row *row)
+{
+	const Pxe__Once *boot = row->shown->boot;
+	const Pxe__Machine *machine =
+		model_machine_seen(row->model, row->sim->client[row->host->machine].mac, 6);
+
+	return boot != NULL && boot->stop == PXE__ONCE_STOP__ONCE_STOP_LOCK && machine != NULL &&
+	       machine->uuid_ms >= boot->armed_ms &&
+	       sim_site_was_locked(row->sim, row->host->machine ^ 1, row->host->added.us);
+}
+
 static bool may_be_withdrawn(const struct row *row)
 {
 	const struct sim_rollouts *rollouts = row->sim->erase->rollouts;
@@ -49,7 +63,8 @@ static bool may_be_withdrawn(const struct row *row)
 			if (other->is_started && other->hosts[k].machine == row->host->machine)
 				return true;
 	}
-	return row->host->withdrawn.us != 0 || row->host->was_locked || row->rollout->lost_us != 0;
+	return row->host->withdrawn.us != 0 || row->host->was_locked ||
+	       row->rollout->lost_us != 0 || is_stopped_by_neighbour(row);
 }
 
 /* sim_erase_check.c decides whether the try that wrote last has succeeded. */
@@ -164,7 +179,11 @@ void sim_rollout_check_table(struct sim *sim, const struct model *model,
 	const struct sim_rollout *rollout, bool is_final)
 {
 	const Pxe__Rollout *table = sim_rollout_show(model, rollout);
-	struct row row = {.sim = sim, .rollout = rollout, .host = rollout->hosts, .table = table};
+	struct row row = {.sim = sim,
+		.model = model,
+		.rollout = rollout,
+		.host = rollout->hosts,
+		.table = table};
 	unsigned counts[ROLLOUT_HOST(WITHDRAWN) + 1] = {0}, retryable = 0, positions = 0,
 						  failures = 0;
 

@@ -146,18 +146,24 @@ static void require_shown(struct sim_site *site, bool holds, const char *text)
 	sim_fail(site->sim, SIM_ERASURE, "after '%s', %s", site->intent.text, text);
 }
 
+bool sim_site_was_locked(const struct sim *sim, unsigned machine, uint64_t since_us)
+{
+	const struct sim_span *unlocked = sim->erase->site->unlocked[machine];
+
+	return machine < sim->client_count &&
+	       (unlocked == NULL || unlocked->time.from_us > since_us);
+}
+
 /* The lock of a host that is declared only by its UUID covers both boards with that UUID. It stops
- * the other board's one-time boot when that board starts. A rename in the site file removes the host,
- * and does not carry the record of a stopped boot over to the new one. */
+ * the other board's one-time boot when that board starts. A rename in the site file removes
+ * the host, and does not carry the record of a stopped boot over to the new one. */
 static bool is_stopped_by_neighbour(
 	const struct sim_site *site, unsigned machine, const Pxe__Once *once)
 {
-	const struct sim_span *unlocked = site->unlocked[machine ^ 1];
-
 	return (once != NULL ? once->stop == PXE__ONCE_STOP__ONCE_STOP_LOCK
 			     : site->intent.withdraws != 0) &&
 	       site->config.entries[machine ^ 1].identity == BY_UUID &&
-	       (unlocked == NULL || unlocked->time.from_us > site->armings[machine]->time.from_us);
+	       sim_site_was_locked(site->sim, machine ^ 1, site->armings[machine]->time.from_us);
 }
 
 /* A rollout may have replaced the arming that the operator knows of. */
