@@ -27,6 +27,12 @@ pytestmark = [pytest.mark.full, pytest.mark.promise("P11")]
 MACHINES_NEEDED, MACHINES_MAX = 3, 60
 
 
+def is_balanced(lab, addresses):
+    """A node that has just restarted gets its addresses one by one."""
+    counts = [len(addresses_of(node) & set(addresses)) for node in lab.nodes]
+    return sum(counts) == len(addresses) and max(counts) - min(counts) <= 1
+
+
 class Clusters(contextlib.ExitStack):
     """The tests share a cluster until its size changes or one of them fails."""
 
@@ -41,6 +47,7 @@ class Clusters(contextlib.ExitStack):
         set_service(lab, [])
         wait_for("the addresses to be gone", lambda: not any(lab.holders(ip) for ip in lab.service))
         spread(lab, lab.service[addresses], again=True)
+        wait_for("the balancing to end", lambda: is_balanced(lab, lab.service[addresses]))
         lab.wait_healthy()
         for node in lab.nodes:
             node.mark_log()
