@@ -35,12 +35,14 @@ void takeover_owners_observe(
 bool takeover_owners_may_have_changed(
 	const struct takeover *takeover, const struct takeover_record *record, int64_t since_ms)
 {
+	/* An echoed timestamp shows which host's clock the connection uses. */
+	if (record->has_timestamps)
+		return false;
 	for (unsigned i = 0; i < MODEL_MEMBERS_MAX; i++) {
 		const struct takeover_peer *peer = &takeover->peer[i];
 		if (peer->id == 0 || peer->id == record->owner)
 			continue;
-		/* An echoed timestamp shows which host's clock the connection uses. */
-		if (!record->has_timestamps && peer->unobserved_ms > since_ms)
+		if (peer->unobserved_ms > since_ms)
 			return true;
 		for (unsigned slot = 0; slot < MODEL_SERVICE_MAX; slot++)
 			if (takeover->slot_ip[slot] == record->ends.local_ip &&

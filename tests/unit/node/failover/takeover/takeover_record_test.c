@@ -256,14 +256,14 @@ static void a_record_is_doubted_after_a_third_node_could_have_had_its_address(vo
 	const struct {
 		int64_t now_ms;
 		uint32_t held_slots, silent_ms; /* of the third node */
-		bool doubts_plain, doubts_timestamps;
+		bool is_doubted;
 	} steps[] = {
-		{250, 1u << 2, 0, false, false}, /* it takes another address */
-		{500, 1u << 3, 0, true, true},   /* and this one */
-		{750, 1u << 3, 0, false, false}, /* the owner has renewed the record since */
-		{1000, 0, 1000, true, false},    /* it is silent */
-		{1250, 0, 0, false, false},      /* and back */
-		{3000, 0, 0, true, false},       /* the heir has stalled */
+		{250, 1u << 2, 0, false}, /* it takes another address */
+		{500, 1u << 3, 0, true},  /* and this one */
+		{750, 1u << 3, 0, false}, /* the owner has renewed the record since */
+		{1000, 0, 1000, true},    /* it is silent */
+		{1250, 0, 0, false},      /* and back */
+		{3000, 0, 0, true},       /* the heir has stalled */
 	};
 
 	record.owner = 1;
@@ -274,10 +274,9 @@ static void a_record_is_doubted_after_a_third_node_could_have_had_its_address(vo
 		takeover_owners_observe(&heir, &view, steps[i].now_ms);
 		record.has_timestamps = false;
 		assert_int_equal(takeover_owners_may_have_changed(&heir, &record, seen_ms),
-			steps[i].doubts_plain);
+			steps[i].is_doubted);
 		record.has_timestamps = true;
-		assert_int_equal(takeover_owners_may_have_changed(&heir, &record, seen_ms),
-			steps[i].doubts_timestamps);
+		assert_false(takeover_owners_may_have_changed(&heir, &record, seen_ms));
 	}
 }
 
