@@ -33,7 +33,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("words", nargs="*", metavar="STAGE|PATTERN",
                         help="only these stages, and the tests of --full that have a pattern in their name; * stands for any text")
     size = parser.add_mutually_exclusive_group()
-    for tier, text in ((Tier.FULL, "also slow lab tests, virtual machines, upgrades, TSan, planted bugs; about an hour"),
+    for tier, text in ((Tier.FULL, "also slow lab tests, virtual machines, upgrades, TSan, planted bugs; one to two hours"),
                        (Tier.RELEASE, "every test: also the other virtual machines, packages, the container image, arm64, Debian 13"),
                        (Tier.LONG, "--release and campaigns of hours: more seeds, storms, faults, fuzzing, deeper analysis")):
         size.add_argument(f"--{tier.name.lower()}", dest="tier", action="store_const", const=tier, default=Tier.SHORT, help=text)
