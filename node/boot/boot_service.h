@@ -1,9 +1,8 @@
-/* node/boot/boot_service.h: which service address a machine is told (Settings.service_ip).
+/* node/boot/boot_service.h: selects a machine's service address (Settings.service_ip).
  *
- * Pure. Rendezvous hash of the machine over the addresses that somebody is to have: every node
- * comes to the same choice without talking, machines spread over the addresses, and an address that
- * nobody can hold, or that its holder does not get because a stranger has it, is nobody's. The owner
- * of an address affects the choice only if the machine avoids that node (steer.h).
+ * Pure. A rendezvous hash over the assigned addresses spreads the machines, and gives every node the
+ * same choice without coordination. An address is skipped if no node can own it, or if a foreign host
+ * uses it. Its owner affects the choice only if the machine avoids that node (steer.h).
  */
 #ifndef NODE_BOOT_BOOT_SERVICE_H
 #define NODE_BOOT_BOOT_SERVICE_H
