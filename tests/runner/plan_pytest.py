@@ -19,6 +19,7 @@ LONG = {"PXE_STORM": "500", "PXE_RETRIES": "3", "PXE_DURABLE_ROUNDS": "50", "PXE
 # The virtual machines that --full adds: one for each firmware, loader and transport, and the jobs that write to a disk. The other tests
 # with the marks "vm" and "full" are left to --release.
 FULL_MACHINES = [
+    "test_boot.test_bios_and_uefi_machines_boot",
     "test_loaders.test_ipxe_as_the_rom_and_undionly_loaded_by_it[on]",
     "test_loaders.test_uefi_by_pxe_and_by_http[on]",
     "test_loaders.test_shim_and_grub_boot_with_and_without_secure_boot[on]",

@@ -116,6 +116,10 @@ foreach(folder proto/base proto/wire proto/template proto/download proto/msg pro
 endforeach()
 unit_tests(proto/codec pxe_msg)
 unit_tests(storm pxe_storm_machine)
+# ASan's strstr() measures the whole string in each call, so this test's search through a megabyte would take a minute.
+if(PXE_SANITIZE MATCHES "address")
+  set_property(TEST unit/proto/base/url_mask_test APPEND PROPERTY ENVIRONMENT ASAN_OPTIONS=intercept_strstr=0)
+endif()
 foreach(program unit_node_manage_admin unit_node_tracking_machines)
   if(TARGET ${program})
     target_link_libraries(${program} PRIVATE unit_store_replica_support)

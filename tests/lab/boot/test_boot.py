@@ -29,6 +29,7 @@ def booted(marker):
 
 
 @pytest.mark.vm
+@pytest.mark.full
 @pytest.mark.promise("P6")
 def test_bios_and_uefi_machines_boot(healthy, images):
     machines = [healthy.machine("b1", "52:54:00:70:00:01", "bios"), healthy.machine("u1", "52:54:00:70:00:02", "uefi")]

@@ -65,8 +65,8 @@ def kill_in_the_middle(lab, sniffer, machine, stage):
     return victim, sniffer.stage_at(time.monotonic())
 
 
-@pytest.mark.parametrize("case", [pytest.param(case, marks=pytest.mark.promise("P5") if case in SHORT else pytest.mark.full) for case in CASES],
-                         ids=names)
+@pytest.mark.parametrize("case", [pytest.param(case, marks=pytest.mark.promise("P5", "P6") if case in SHORT else pytest.mark.full)
+                                  for case in CASES], ids=names)
 @pytest.mark.parametrize("repeat", range(max(1, REPEATS)))
 @pytest.mark.vm
 def test_a_boot_goes_on_when_the_node_dies_that_gives_it_its_files(healthy, images, case, repeat, capsys):
@@ -91,6 +91,8 @@ def test_a_boot_goes_on_when_the_node_dies_that_gives_it_its_files(healthy, imag
         print(f"\n    {names(case)}: {victim.name} was killed in the {hit}, booted after {took:.1f} s", end="", flush=True)
     assert hit == stage, "the node was not killed in the middle of that"
     assert marker["payload"] == "ok", marker
+    leases = images.leader().json("lease", "list")["leases"]
+    assert [lease["ip"] for lease in leases if lease["mac"] == machine.mac] == [marker["ip"]]
     assert re.search("Command line: .*phone=http", machine.console()), "the kernel has lost its arguments"
     # GRUB has told its kernel the node's own address by then, and cannot load the kernel again.
     if service or profile == "ipxe" or stage == "kernel":
