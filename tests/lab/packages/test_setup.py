@@ -7,24 +7,25 @@ from pathlib import Path
 
 import pytest
 from conftest import ROOT
-from serving import serving
-from test_serve import host, lab, router, script  # noqa: F401
+from serving import screens, serving
+from test_serve_boot import BOOT_S, booting, lab  # noqa: F401
 
-from lab import run
+from lab import run, wait_for
 
 
 @pytest.mark.release
-def test_the_first_two_commands_serve_an_iso(host, router, client, tmp_path):  # noqa: F811
+@pytest.mark.vm
+def test_the_first_two_commands_boot_an_iso(lab, tmp_path):  # noqa: F811
     setup, serve = re.findall(r"^    sudo (.*?)(?: +#.*)?$", (ROOT / "README.md").read_text(), re.M)[:2]
     done = run(ROOT / setup, env={**os.environ, "DESTDIR": str(tmp_path), "TMPDIR": "/does/not/exist"}, timeout=3000)
     assert done.stdout.rstrip().endswith(serve), "the script suggests another command than the README"
     (tmp_path / "ctl").mkdir()
     (tmp_path / "ctl" / "pxectl").symlink_to(tmp_path / "usr" / "bin" / "pxectl")
+    host = lab.nodes[0]
     host.bin = tmp_path
     assert serve.startswith("pxectl serve ")
-    with serving(host, *serve.split()[2:]):
-        client.udhcpc()
-        assert "sanboot" in script(client, host, "memtest86-x64")
+    with serving(host, *serve.split()[2:]) as server, booting(server, "bios", 1) as machine:
+        wait_for("Memtest86+", lambda: "Memtest86+ v" in screens(machine), timeout=BOOT_S)
 
 
 def failure(tmp_path, tools, *words, **environment):
