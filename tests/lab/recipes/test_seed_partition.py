@@ -127,7 +127,8 @@ def test_only_the_installed_system_obeys_the_seed(node, client, tmp_path, can_mo
     assert code == 0 and has_seed(disk) != can_mount, output
     node.lab.sw("ip", "link", "set", client.name, "down")
 
-    end = "Reached target.*" + ("Multi-User System" if can_mount else "Cloud-init target")
+    # systemd may omit its status lines while cloud-init uses the console.
+    end = "Reached target.*Multi-User System" if can_mount else "Completed .* boot stage final"
     ran, console = boot(client, disk, end, rescue_system(image, tmp_path))
     assert not ran and "pxecluster-f" not in console
     if can_mount:
