@@ -2,7 +2,7 @@
 file(GLOB_RECURSE dirs RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.c)
 list(TRANSFORM dirs REPLACE "/.*" "")
 list(REMOVE_DUPLICATES dirs)
-list(FILTER dirs EXCLUDE REGEX "^(agent|compat|pxed[.]c)$")
+list(FILTER dirs EXCLUDE REGEX "^(agent|compat|.*[.]c)$")
 pxe_library(pxe_node DIRS ${dirs}
   LIBS pxe_replica pxe_blob pxe_wire pxe_msg pxe_cred pxe_value pxe_filter pxe_patch pxe_finding pxe_host pxe_download PkgConfig::MHD PkgConfig::SYSTEMD
   PkgConfig::MNL)
@@ -33,7 +33,7 @@ endforeach()
 install(PROGRAMS boot/installed/move-seed.sh DESTINATION share/pxecluster)
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/pxed.c)
-  add_executable(pxed pxed.c)
+  add_executable(pxed pxed.c zmq_accept.c)
   target_link_libraries(pxed PRIVATE pxe_flags pxe_node)
   install(TARGETS pxed RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR})
 endif()

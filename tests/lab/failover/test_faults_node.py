@@ -163,6 +163,18 @@ def test_no_node_leaves_service_when_shared_storage_returns(clusters):
         assert f"{last.name} is stalled and out of service" not in last.logged()
 
 
+@pytest.mark.full
+def test_a_local_command_does_not_kill_a_node_without_descriptors(clusters):
+    """The limit is so low that the node's spare descriptors do not help."""
+    with clusters.of(1) as site:
+        [node] = site.lab.nodes
+        node.limit("--nofile=3:")
+        assert node.pxectl("--timeout", "2s", "status", check=False).returncode != 0
+        assert node.process.poll() is None, node.tail(3)
+        clusters.lease(site)
+        node.limit("--nofile=1024:")
+
+
 @pytest.mark.parametrize("nodes, role, name", CELLS)
 def test_machines_boot_and_health_names_the_cause(clusters, nodes, role, name):
     fault = FAULTS[name]
