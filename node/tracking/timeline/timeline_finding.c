@@ -91,14 +91,16 @@ bool timeline_finding_is_superseded(
 	       (answer.exchange >= finding->exchange && answer.cause != finding->cause);
 }
 
-/* After a file was requested, only a loaded iPXE begins an exchange that belongs to the same attempt. */
+/* After a file was requested, only a loaded iPXE begins an exchange that belongs to the same attempt.
+ * Another node may report the exchange that led to a script after that script. */
 static bool reopens_exchange(const struct timeline_finding *finding, const Pxe__Event *event)
 {
+	const bool has_script =
+		finding->rank == TIMELINE_RANK_SCRIPT || finding->cause == BOOT_CAUSE(QUEUED);
+
 	return event->kind == EVENT_KIND(DHCP_DISCOVER) && event->facts->by_ipxe &&
-	       finding->cause != BOOT_CAUSE(LOADER_LOOP) &&
-	       (finding->rank < TIMELINE_RANK_SCRIPT ||
-		       (finding->rank == TIMELINE_RANK_SCRIPT &&
-			       event->at_ms > finding->since_ms + TIMELINE_SKEW_MS));
+	       finding->cause != BOOT_CAUSE(LOADER_LOOP) && finding->rank <= TIMELINE_RANK_SCRIPT &&
+	       (!has_script || event->at_ms > finding->since_ms + TIMELINE_SKEW_MS);
 }
 
 static bool take_dhcp(struct timeline_finding *finding, const Pxe__Event *event, unsigned traits)

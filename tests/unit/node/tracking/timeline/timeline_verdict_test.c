@@ -292,6 +292,9 @@ static const struct story {
 	STORY("Uoas(;", PLAIN, 1, STALLED, TRANSFER_UNFINISHED, 1),
 	STORY("Uoas(,,,,,,,,,,,,>,,,,,,,,,,,,", PLAIN, 1, RUNNING, NONE, 0),
 	STORY("UoaWt,,,,,,,,,,,,W,,,,,,,,,,,,", PLAIN, 1, RUNNING, QUEUED, 0),
+	STORY("UoalW<ioa,,", PLAIN, 1, RUNNING, QUEUED, 0), /* another node's events arrive late */
+	STORY("UoalW<ioat,,", PLAIN, 1, RUNNING, QUEUED, 0),
+	STORY("UoalWioa,,", PLAIN, 1, STALLED, SCRIPT_NOT_REQUESTED, 1),
 	STORY("UoaW;", PLAIN, 1, STALLED, QUEUED, 1),
 	STORY("UoaW,,skWI,,,,", PLAIN, 1, RUNNING, NONE, 0),
 	STORY("UoaskS.", PLAIN, 1, STALLED, INITRD_NOT_REQUESTED, 1),
