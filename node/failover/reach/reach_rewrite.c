@@ -13,6 +13,7 @@
 
 #define IP4_CHECKSUM_AT    10
 #define IP4_SOURCE_AT      12
+#define IP6_SOURCE_AT      8
 #define IP6_DESTINATION_AT 24
 
 static struct nlmsghdr *begin_rule(struct nft_batch *batch, uint8_t family)
@@ -25,6 +26,12 @@ static struct nlmsghdr *begin_rule(struct nft_batch *batch, uint8_t family)
 	nft_load_meta(message, NFT_META_NFPROTO);
 	nft_demand_byte(message, family);
 	return message;
+}
+
+static void copy_address6(struct nlmsghdr *message, uint32_t from, uint32_t to)
+{
+	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, from, IP6_ADDRESS_BYTES);
+	nft_write_payload(message, NFT_PAYLOAD_NETWORK_HEADER, to, IP6_ADDRESS_BYTES, 0);
 }
 
 static int make_table(void)
@@ -41,10 +48,8 @@ static int make_table(void)
 		IP4_CHECKSUM_AT);
 	nft_rule_end(&batch);
 	message = begin_rule(&batch, NFPROTO_IPV6);
-	nft_load_payload(message, NFT_PAYLOAD_NETWORK_HEADER, FIREWALL_PROBE_DESTINATION_AT,
-		IP6_ADDRESS_BYTES);
-	nft_write_payload(
-		message, NFT_PAYLOAD_NETWORK_HEADER, IP6_DESTINATION_AT, IP6_ADDRESS_BYTES, 0);
+	copy_address6(message, FIREWALL_PROBE_SOURCE_AT, IP6_SOURCE_AT);
+	copy_address6(message, FIREWALL_PROBE_DESTINATION_AT, IP6_DESTINATION_AT);
 	nft_rule_end(&batch);
 	return nft_commit(&batch);
 }

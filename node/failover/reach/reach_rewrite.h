@@ -1,8 +1,9 @@
 /* node/failover/reach/reach_rewrite.h: gives a looped probe the addresses that Linux does not loop.
  *
  * Linux replaces the source address 0.0.0.0 of a raw packet, and loops IPv6 packets back only if they
- * go to a multicast group. The table `inet pxed_check` corrects both at the input hook, ahead of the
- * firewall. It recognises probes by their socket priority, which no received frame can set.
+ * go to a multicast group. Masquerading then gives them a link-local source. The table
+ * `inet pxed_check` restores the addresses at the input hook, ahead of the firewall. It recognises
+ * probes by their socket priority, which no received frame can set.
  *
  * Edge. All interfaces share the table.
  */

@@ -67,7 +67,8 @@ static void put_ip6(
 
 	cursor_put_fill(writer, 0, IP6_HEADER_BYTES);
 	put_message(writer, flow, protocol, FIREWALL_PROBE_BYTES_MAX - IP6_HEADER_BYTES);
-	cursor_put_fill(writer, 0, FIREWALL_PROBE_DESTINATION_AT - writer->size);
+	cursor_put_fill(writer, 0, FIREWALL_PROBE_SOURCE_AT - writer->size);
+	ip6_put(writer, flow->source);
 	ip6_put(writer, flow->destination);
 	ip6_seal(&header, writer->data, writer->size);
 	ip_write(FIREWALL_PROBE_GROUP6, writer->data + IP6_HEADER_BYTES - IP6_ADDRESS_BYTES);
@@ -89,6 +90,6 @@ size_t firewall_probe_encode(const struct firewall_flow *flow, enum firewall_ser
 
 bool firewall_probe_is_payload(const uint8_t *payload, size_t bytes)
 {
-	return (bytes == sizeof text || bytes == sizeof text + IP6_ADDRESS_BYTES) &&
+	return (bytes == sizeof text || bytes == sizeof text + 2 * (size_t)IP6_ADDRESS_BYTES) &&
 	       memcmp(payload, text, sizeof text) == 0;
 }

@@ -5,10 +5,11 @@
 
 #include "proto/wire/packet/ip6.h"
 
-#define FIREWALL_PROBE_BYTES_MAX 84
-/* An IPv6 probe is sent to this interface-local group, and has its real destination at this offset. */
+#define FIREWALL_PROBE_BYTES_MAX 100
+/* An IPv6 probe is sent to this interface-local group, and has its real addresses at these offsets. */
 #define FIREWALL_PROBE_GROUP6         IP6(0xff01000000000000, 1)
-#define FIREWALL_PROBE_DESTINATION_AT 68
+#define FIREWALL_PROBE_SOURCE_AT      68
+#define FIREWALL_PROBE_DESTINATION_AT 84
 
 enum firewall_service {
 	FIREWALL_DHCP,

@@ -144,9 +144,10 @@ def test_a_port_drops_large_frames(site, role):
 @cells(sizes=(2, 3))
 def test_the_service_addresses_stay_in_use_while_a_link_fails(site, role, fault):
     odd = node_in(site, role)
+    other = neighbour(odd)  # this needs a leader, which a pair loses with the link
     with probing(site) as prober:
         with fault(odd):
-            wait_reason(neighbour(odd), "receives nothing|is down")
+            wait_reason(other, "receives nothing|is down")
             boots(site)
             time.sleep(REPORTED_S / 2)  # the duration is the fault
             prober.wait_served()
@@ -323,11 +324,12 @@ def test_a_firewall_that_admits_just_what_machines_send_is_no_fault(site):
         assert health(node)["healthy"] and "the firewall on" not in node.logged()
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=[] if name == "firewalld" else [pytest.mark.release]) for name in firewalls.USUAL])
+@pytest.mark.parametrize("name", [pytest.param(name, marks=[pytest.mark.release] if name == "ufw" else []) for name in firewalls.USUAL])
 @pytest.mark.parametrize("site", [1], indirect=True)
 def test_a_usual_firewall_with_the_ports_of_the_manual_is_no_fault(site, name):
     node = site.nodes[0]
     node.exec("nft", "-f", "-", input="flush ruleset\n" + firewalls.USUAL[name])
+    node.exec("conntrack", "--flush")  # NAT ignores the flows that earlier tests have left
     try:
         wait_probes(node)
         node.exec("nft", "flush table inet pxed_check")
