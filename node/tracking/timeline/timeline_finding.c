@@ -100,7 +100,8 @@ static bool reopens_exchange(const struct timeline_finding *finding, const Pxe__
 
 	return event->kind == EVENT_KIND(DHCP_DISCOVER) && event->facts->by_ipxe &&
 	       finding->cause != BOOT_CAUSE(LOADER_LOOP) && finding->rank <= TIMELINE_RANK_SCRIPT &&
-	       (!has_script || event->at_ms > finding->since_ms + TIMELINE_SKEW_MS);
+	       (!has_script ||
+		       timeline_event_began_ms(event) > finding->since_ms + TIMELINE_SKEW_MS);
 }
 
 static bool take_dhcp(struct timeline_finding *finding, const Pxe__Event *event, unsigned traits)

@@ -46,6 +46,7 @@ static const struct move moves[] = {
 	MOVE('R', DHCP_DISCOVER, NONE, "", .arch = RPI),
 	MOVE('6', DHCP_DISCOVER, NONE, "", .arch = UEFI, .by_ip6 = true),
 	MOVE('i', DHCP_DISCOVER, NONE, "iPXE", .arch = 0),
+	MOVE('J', DHCP_DISCOVER, NONE, "iPXE", .took_ms = 900),
 	MOVE('r', DHCP_REFUSED, NONE, "full", .cause = BOOT_CAUSE(NO_ADDRESS)),
 	MOVE('y', DHCP_NAK, NONE, "in use", .arch = 0),
 	MOVE('n', DHCP_OFFER, NONE, "no profile", .cause = BOOT_CAUSE(NO_PROFILE)),
@@ -294,6 +295,7 @@ static const struct story {
 	STORY("UoaWt,,,,,,,,,,,,W,,,,,,,,,,,,", PLAIN, 1, RUNNING, QUEUED, 0),
 	STORY("UoalW<ioa,,", PLAIN, 1, RUNNING, QUEUED, 0), /* another node's events arrive late */
 	STORY("UoalW<ioat,,", PLAIN, 1, RUNNING, QUEUED, 0),
+	STORY("UoalWJo,,", PLAIN, 1, RUNNING, QUEUED, 0),
 	STORY("UoalWioa,,", PLAIN, 1, STALLED, SCRIPT_NOT_REQUESTED, 1),
 	STORY("UoaW;", PLAIN, 1, STALLED, QUEUED, 1),
 	STORY("UoaW,,skWI,,,,", PLAIN, 1, RUNNING, NONE, 0),
