@@ -10,6 +10,7 @@
 #define MISSED_CLOSED 3u /* in a row; a firewall that is being reloaded drops packets briefly */
 #define IP4_TTL_AT    8
 #define IP4_PORTS_AT  20
+#define PORT_BYTES    2
 
 /* ---- one probe */
 
@@ -18,19 +19,20 @@ static bool set_option(int fd, int level, int option, int value)
 	return setsockopt(fd, level, option, &value, sizeof value) == 0;
 }
 
-/* Recognises the probe by the beginning of its message, and by its TTL or its last byte. A raw IPv6
- * socket does not see the IP header. */
+/* Recognises the probe by its destination port (in ICMPv6, its checksum), and by its TTL or its last
+ * byte. Masquerading may change the source port. A raw IPv6 socket does not see the IP header. */
 static bool attach_filter(int fd, const uint8_t *packet, bool is6)
 {
 	const uint8_t *seen = packet + (is6 ? IP6_HEADER_BYTES : 0);
-	const uint32_t first_at = is6 ? 0 : IP4_PORTS_AT;
+	const uint32_t first_at = (is6 ? 0 : IP4_PORTS_AT) + PORT_BYTES;
 	const uint32_t second_at =
 		is6 ? FIREWALL_PROBE_BYTES_MAX - IP6_HEADER_BYTES - 1 : IP4_TTL_AT;
+	const uint32_t port = (uint32_t)seen[first_at] << 8 | seen[first_at + 1];
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, second_at),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, seen[second_at], 0, 3),
-		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, first_at),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)ip_read(seen + first_at, 4), 0, 1),
+		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, first_at),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, port, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, FIREWALL_PROBE_BYTES_MAX),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};

@@ -67,9 +67,9 @@ static void put_ip6(
 
 	cursor_put_fill(writer, 0, IP6_HEADER_BYTES);
 	put_message(writer, flow, protocol, FIREWALL_PROBE_BYTES_MAX - IP6_HEADER_BYTES);
-	cursor_put_fill(writer, 0, FIREWALL_PROBE_SOURCE_AT - writer->size);
-	ip6_put(writer, flow->source);
+	cursor_put_fill(writer, 0, FIREWALL_PROBE_DESTINATION_AT - writer->size);
 	ip6_put(writer, flow->destination);
+	ip6_put(writer, flow->source);
 	ip6_seal(&header, writer->data, writer->size);
 	ip_write(FIREWALL_PROBE_GROUP6, writer->data + IP6_HEADER_BYTES - IP6_ADDRESS_BYTES);
 }

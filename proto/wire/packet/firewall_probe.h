@@ -8,8 +8,8 @@
 #define FIREWALL_PROBE_BYTES_MAX 100
 /* An IPv6 probe is sent to this interface-local group, and has its real addresses at these offsets. */
 #define FIREWALL_PROBE_GROUP6         IP6(0xff01000000000000, 1)
-#define FIREWALL_PROBE_SOURCE_AT      68
-#define FIREWALL_PROBE_DESTINATION_AT 84
+#define FIREWALL_PROBE_DESTINATION_AT 68 /* saved rulesets contain this offset */
+#define FIREWALL_PROBE_SOURCE_AT      84
 
 enum firewall_service {
 	FIREWALL_DHCP,

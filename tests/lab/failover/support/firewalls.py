@@ -39,7 +39,7 @@ FIREWALLD = f"""table inet site {{
 
 # The node is also a router, and admits only the machines' subnets and new machines.
 MASQUERADING = f"""table inet site {{
-    chain postrouting {{ type nat hook postrouting priority srcnat; oifname != lo masquerade; }}
+    chain postrouting {{ type nat hook postrouting priority srcnat; oifname != lo masquerade random; }}
     chain input {{
         type filter hook input priority filter; policy drop;
         iif lo accept; ct state vmap {{ established: accept, related: accept, invalid: drop }}
