@@ -2,6 +2,7 @@
  *
  * Its listener for Unix sockets aborts the process on EMFILE, so a local pxectl would kill a node that
  * has run out of file descriptors. On ENFILE it tries again, as its TCP listener does for both.
+ * That keeps one I/O thread busy until a descriptor is free.
  */
 #include <errno.h>
 #include <stdbool.h>
