@@ -12,7 +12,7 @@ from conftest import ROOT
 from lab import wait_for
 
 pytestmark = pytest.mark.full
-PAGE = (ROOT / "deploy" / "docs" / "api.md").read_text()
+PAGE = (ROOT / "deploy" / "docs" / "ansible.md").read_text()
 
 # A line of JSON for what each task returned.
 RESULTS = """
