@@ -49,6 +49,9 @@ def boot(lab, profiles, addresses=None):
             wait_for(f"{node.name} to show the boot of {machine.name} as finished",
                      lambda n=node, m=machine: n.json("boot", "history", m.name)["boots"][0]["state"] == "BOOT_REPORTED")
             boots = node.json("boot", "history", machine.name)["boots"]
+            # Firmware tries PXE before HTTP Boot, and gets no file. That attempt is listed by itself if the firmware is slow to move on.
+            if machine.firmware == "uefi-http" and boots[-1]["cause"] == "BOOT_CAUSE_NO_PROFILE":
+                boots.pop()
             assert [each["profile"] for each in boots] == [profile], boots
             assert {"STAGE_SCRIPT", "STAGE_KERNEL", "STAGE_INITRD", "STAGE_SYSTEM"} <= {step.get("stage") for step in boots[0]["steps"]}, boots
 
