@@ -10,7 +10,8 @@
  *   | 3     | 0.3.0   | the names below with that value
  *   | 4     | 0.4.0   | the names below with that value
  *   | 5     | 0.5.0   | the names below with that value
- *   | 6     | 0.6.0   | not released yet: every further change to `apply` goes here
+ *   | 6     | 0.6.0   | the names below with that value
+ *   | 7     | 0.7.0   | not released yet: every further change to `apply` goes here
  */
 #ifndef PROTO_COMPAT_FEATURES_H
 #define PROTO_COMPAT_FEATURES_H
@@ -197,6 +198,12 @@ enum state_level {
 	STATE_LEVEL_UNNAMED_CARDS = 6,
 	/* A request for a fallback address ends the offers that the cluster has made to its client. */
 	STATE_LEVEL_FALLBACK_CHOSEN = 6,
+	/* In a pair, leases end by agreement. */
+	STATE_LEVEL_PAIRS = 7,
+	/* An image is published once every running server has it. */
+	STATE_LEVEL_COPIED_IMAGES = 7,
+	/* An acknowledged success outlasts a recovery. */
+	STATE_LEVEL_LASTING_SUCCESS = 7,
 };
 
 #endif

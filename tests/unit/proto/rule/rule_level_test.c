@@ -21,7 +21,8 @@ static void test_each_level_has_a_release(void **state)
 		{4, "0.4.0", "0.4.0 or newer"},
 		{5, "0.5.0", "0.5.0 or newer"},
 		{6, "0.6.0", "0.6.0 or newer"},
-		{7, "a newer version", "a newer version"},
+		{7, "0.7.0", "0.7.0 or newer"},
+		{8, "a newer version", "a newer version"},
 		{UINT32_MAX, "a newer version", "a newer version"},
 	};
 
@@ -31,7 +32,7 @@ static void test_each_level_has_a_release(void **state)
 		assert_string_equal(rule_level_needs(cases[i].level), cases[i].needs);
 	}
 	/* A build for tests of upgrades knows one more. */
-	assert_true(rule_level_max() == 6 || rule_level_max() == 7);
+	assert_true(rule_level_max() == 7 || rule_level_max() == 8);
 }
 
 int main(void)
