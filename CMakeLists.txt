@@ -19,6 +19,8 @@ set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 set(CMAKE_C_FLAGS_TESTED "-O2 -g1")
 # The build type "Sanitized" compiles quickly, and has the line numbers that reports need.
 set(CMAKE_C_FLAGS_SANITIZED "-O1 -g1")
+# "Quick" is for trying and testing: it optimizes only proto/ and store/, and only a little.
+set(CMAKE_C_FLAGS_QUICK "-O1 -g1")
 
 option(PXE_TESTS "Build the unit tests and the simulators" ON)
 option(PXE_FUZZ "Build the libFuzzer targets, and the libraries so that they are led by coverage (clang)" OFF)
@@ -58,7 +60,9 @@ target_compile_options(pxe_flags INTERFACE
 if(PXE_WERROR)
   target_compile_options(pxe_flags INTERFACE -Werror)
 endif()
-target_compile_definitions(pxe_flags INTERFACE _GNU_SOURCE PXE_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(pxe_flags INTERFACE _GNU_SOURCE)
+# The version is in a header, so that a new version recompiles only the files that use it.
+file(CONFIGURE OUTPUT gen/proto/base/version.h CONTENT "#define PXE_VERSION \"${PROJECT_VERSION}\"\n")
 target_include_directories(pxe_flags INTERFACE ${PROJECT_SOURCE_DIR})
 if(PXE_TESTS)
   # Some hundred programs are linked: LLVM's linker takes half the time.
@@ -95,7 +99,7 @@ endfunction()
 
 add_subdirectory(proto)
 add_subdirectory(store)
-if(CMAKE_BUILD_TYPE STREQUAL "Sanitized" AND NOT PXE_FUZZ)
+if(CMAKE_BUILD_TYPE MATCHES "^(Quick|Sanitized)$" AND NOT PXE_FUZZ)
   add_compile_options(-O0) # Tests spend their time in proto/ and store/. Optimizing the rest costs more than it saves.
 endif()
 add_subdirectory(node)

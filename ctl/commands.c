@@ -3,6 +3,7 @@
 #include "ctl/cli/command_json.h"
 #include "ctl/object/objects.h"
 #include "proto/base/mem.h"
+#include "proto/base/version.h"
 
 #include <string.h>
 

@@ -6,6 +6,7 @@
 #include "node/log/log.h"
 #include "proto/base/file.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/version.h"
 #include "proto/cred/node_conf.h"
 
 #include <errno.h>

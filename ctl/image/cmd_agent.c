@@ -3,6 +3,7 @@
 #include "ctl/client/client.h"
 #include "ctl/image/profile/profile_agent.h"
 #include "ctl/image/transfer/image_set.h"
+#include "proto/base/version.h"
 #include "proto/host/process.h"
 #include "proto/rule/profile/profile_job.h"
 

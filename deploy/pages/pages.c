@@ -4,6 +4,7 @@
  *   pages commands   a line for each command, for deploy/completion/pxectl.bash
  */
 #include "ctl/commands.h"
+#include "proto/base/version.h"
 
 #include <assert.h>
 #include <stdio.h>

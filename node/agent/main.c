@@ -2,6 +2,7 @@
 #include "node/agent/inspect.h"
 #include "node/agent/install.h"
 #include "node/agent/network.h"
+#include "proto/base/version.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -8,6 +8,7 @@
 #include "node/log/log.h"
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/version.h"
 #include "proto/host/last_words.h"
 
 #include <errno.h>

@@ -2,6 +2,7 @@
 #include "node/daemon/daemon_impl.h"
 
 #include "node/files/admission/admission.h"
+#include "proto/base/version.h"
 #include "proto/msg/msg_ip.h"
 
 #include <stdio.h>

@@ -5,6 +5,7 @@
  * to an older program all the same meets the command in the log, and ends before it is applied:
  * with the newer program it goes on from there.
  */
+#include "proto/base/version.h"
 #include "store/replica/replica_impl.h"
 
 #include <assert.h>

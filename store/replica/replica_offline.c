@@ -11,6 +11,7 @@
 #include "store/replica/replica_offline.h"
 #include "proto/base/clock.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/version.h"
 #include "store/model/apply/apply_keys.h"
 #include "store/model/state/record.h"
 #include "store/replica/replica_impl.h"

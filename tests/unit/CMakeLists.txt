@@ -7,6 +7,10 @@ set(environment "TSAN_OPTIONS=suppressions=${tests_dir}/tsan.supp" "PXE_TESTS=${
 # The code of the tests takes little of their time, and optimizing it would take most of the build's.
 add_compile_options(-O0)
 
+# The main() of each file gets a name of its own, by which main.c.in calls it. No header declares that name.
+add_library(unit_flags INTERFACE)
+target_compile_options(unit_flags INTERFACE -Wno-missing-prototypes)
+
 # What runs on several threads. A build with TSan has only these tests.
 set(threaded "^unit/(store/(kv/kv_(test|crash|error|rate)|blob/)|node/(.*/)?(api_server|events/|key_proxy/|http_client/|tftp/tftp_server|http/|nfs/nfs_server))")
 add_custom_target(unit_programs)
@@ -35,8 +39,7 @@ function(unit_program program tests)
     list(APPEND sources ${tests_dir}/${test}.c)
     string(APPEND declarations "int ${file}_main(void);\n")
     string(APPEND rows "\t{\"${file}\", ${file}_main},\n")
-    set_source_files_properties(${tests_dir}/${test}.c PROPERTIES COMPILE_DEFINITIONS UNIT_MAIN=${file}_main
-      COMPILE_OPTIONS "-include;tests/unit/entry.h")
+    set_source_files_properties(${tests_dir}/${test}.c PROPERTIES COMPILE_DEFINITIONS main=${file}_main)
     set(only_in)
     if(test MATCHES "${slow}")
       set(only_in CONFIGURATIONS full)
@@ -63,7 +66,7 @@ function(unit_program program tests)
   if(sources)
     configure_file(main.c.in ${program}.c @ONLY)
     add_executable(${program} ${CMAKE_CURRENT_BINARY_DIR}/${program}.c ${sources})
-    target_link_libraries(${program} PRIVATE pxe_flags ${ARGN} PkgConfig::CMOCKA)
+    target_link_libraries(${program} PRIVATE pxe_flags unit_flags ${ARGN} PkgConfig::CMOCKA)
     foreach(group ${groups})
       add_dependencies(${group} ${program})
     endforeach()

@@ -8,6 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/version.h"
 #include "proto/download/download.h"
 
 #include <assert.h>

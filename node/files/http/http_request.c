@@ -6,6 +6,7 @@
 #include "node/link/confine/confine.h"
 #include "proto/base/clock.h"
 #include "proto/base/text.h"
+#include "proto/base/version.h"
 #include "proto/download/download_queue.h"
 #include "proto/rule/machine/hardware.h"
 #include "proto/wire/service/fetch_probe.h"

@@ -3,6 +3,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/sha256.h"
+#include "proto/base/version.h"
 
 #include <assert.h>
 #include <gnutls/abstract.h>

@@ -6,6 +6,7 @@
 #include "node/log/log.h"
 #include "node/manage/admin/server/admin_impl.h"
 #include "proto/base/mem.h"
+#include "proto/base/version.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/rule/variable/private_key.h"
 #include "proto/rule/variable/ssh_key.h"

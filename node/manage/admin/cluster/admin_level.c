@@ -6,6 +6,7 @@
 #include "proto/base/array.h"
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
+#include "proto/base/version.h"
 #include "proto/finding/upgrade_hold.h"
 #include "proto/rule/field/rule.h"
 #include "proto/rule/kind.h"

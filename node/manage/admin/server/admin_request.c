@@ -4,6 +4,7 @@
 #include "node/manage/admin/server/admin_right.h"
 #include "node/manage/admin/server/admin_time.h"
 #include "proto/base/array.h"
+#include "proto/base/version.h"
 #include "proto/codec/budget.h"
 #include "proto/cred/keyfile.h"
 #include "proto/cred/task_origin.h"

@@ -4,6 +4,7 @@
 #include "node/tracking/timeline/timeline_service.h"
 #include "proto/base/array.h"
 #include "proto/base/text.h"
+#include "proto/base/version.h"
 #include "proto/msg/msg_ip.h"
 #include "proto/wording/once_text.h"
 #include "store/model/lookup/lookup_ip6.h"

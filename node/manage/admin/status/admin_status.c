@@ -5,6 +5,7 @@
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
 #include "proto/base/text.h"
+#include "proto/base/version.h"
 #include "proto/compat/features.h"
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"

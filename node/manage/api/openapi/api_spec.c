@@ -7,6 +7,7 @@
 #include "node/manage/api/route/api_hosts.h"
 #include "node/manage/api/route/api_route.h"
 #include "proto/base/strbuf.h"
+#include "proto/base/version.h"
 #include "proto/msg/msg_field.h"
 #include "proto/rule/field/field.h"
 #include "store/model/state/recent.h"
