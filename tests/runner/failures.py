@@ -5,7 +5,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from choose import names_in, narrowed, with_prerequisites
-from job import Job, Tier
+from job import Job, Tier, write_json
 from reports import Result
 
 Failure = tuple[str, str]  # the name of a job, and of one of its tests; or the job's name twice, if it failed as a whole
@@ -17,10 +17,7 @@ def load(path: Path) -> Failures:
 
 
 def save(path: Path, failures: Failures) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    draft = path.with_suffix(".new")
-    draft.write_text(json.dumps(sorted((*failure, tier.name) for failure, tier in failures.items()), indent=0), encoding="utf-8")
-    draft.replace(path)
+    write_json(path, sorted((*failure, tier.name) for failure, tier in failures.items()))
 
 
 def updated(before: Failures, results: Sequence[tuple[Job, Result]]) -> Failures:

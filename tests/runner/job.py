@@ -1,6 +1,7 @@
 """One command of the test run: how it starts, how it is ended, and what it used."""
 
 import contextlib
+import json
 import os
 import signal
 import subprocess
@@ -51,6 +52,19 @@ class Job:
     real_time: bool = False  # it depends on real clocks, so it runs at a higher priority than compilers and simulations
     tier: Tier = Tier.SHORT  # the smallest run that includes it
     is_part: bool = False  # it runs only some of its tests
+    phase: int = 0  # it starts after the jobs of earlier phases have started. Two phases may have different tests of one job
+
+    @property
+    def key(self) -> str:
+        return f"{self.phase} {self.name}"
+
+
+def write_json(path: Path, value: object) -> None:
+    """A runner that is killed leaves the old file or the new one."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    draft = path.with_suffix(f".{os.getpid()}.new")
+    draft.write_text(json.dumps(value, indent=0), encoding="utf-8")
+    draft.replace(path)
 
 
 def raise_priority() -> None:
@@ -78,6 +92,8 @@ class Execution:
         self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=self.file, stderr=self.file, cwd=ROOT,
                                         env={**os.environ, **job.env}, start_new_session=True,
                                         preexec_fn=raise_priority if job.real_time else None)
+        # If the runner is killed, this pipe closes and the job is ended. Otherwise it would disturb the run that is resumed.
+        self.guard = subprocess.Popen(["sh", "-c", f"read -r _ || kill -TERM -{self.process.pid}"], stdin=subprocess.PIPE, start_new_session=True)
 
     def reap(self) -> bool:
         """Like Popen.poll(), and records the processor time of the job and of the children that it waited for."""
@@ -86,6 +102,7 @@ class Execution:
             if pid:
                 self.code = self.process.returncode = os.waitstatus_to_exitcode(status)
                 self.cpu_s, self.ended = used.ru_utime + used.ru_stime, time.monotonic()
+                self.guard.communicate(b"\n")
         return self.code is not None
 
     def is_over(self) -> bool:

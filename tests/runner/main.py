@@ -2,33 +2,42 @@
 
 import argparse
 import os
+import shlex
 import signal
 import subprocess
 import sys
-import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import changed
+import costs
 import failures
+import progress
 from choose import Wanted, joined, matches, matching, names_in, narrowed, with_prerequisites
 from collect import Collected, CollectionError, collect
 from job import BUILD, ROOT, Job, Tier
+from part import FAILED, Part
 from plan import DEV, STAGES, plan
 from plan_pytest import ask_for_long_tests
+from progress import DifferentBuild, Progress
 from reports import Result
-from schedule import Schedule
 from source_tree import git, has_commit, releases
 from summary import print_costs, print_left_out
 from tally import Tally
 
-FAILED = BUILD / "failures.json"
 RELEASE_PASSED = BUILD / "release-passed"  # deploy/release requires it
+UNFINISHED, INTERRUPTED = 3, 130  # exit codes
 
 
-def parse() -> argparse.Namespace:
+def minutes(text: str) -> float:
+    if not 0 <= float(text) < float("inf"):
+        raise ValueError(text)
+    return float(text)
+
+
+def parse(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/run", formatter_class=argparse.RawDescriptionHelpFormatter,
-                                     description="Without options: the short run, which CI uses.",
+                                     description="Without options: the short run. CI adds --lint.",
                                      epilog="stages:\n" + "\n".join(f"{name:9} {what}" for name, what in STAGES.items()))
     parser.add_argument("words", nargs="*", metavar="STAGE|PATTERN",
                         help="only these stages, and the tests of --full that have a pattern in their name; * stands for any text")
@@ -40,10 +49,19 @@ def parse() -> argparse.Namespace:
     part = parser.add_mutually_exclusive_group()
     part.add_argument("--changed", nargs="?", const="HEAD", metavar="COMMIT", help="the tests of --full for what changed since COMMIT (HEAD)")
     part.add_argument("--failed", action="store_true", help="the tests that failed and have not passed since")
-    parser.add_argument("--list", action="store_true", help="list the stages; after other arguments, the tests that these select")
-    args = parser.parse_intermixed_args()
-    if sys.argv[1:] == ["--list"]:
+    parser.add_argument("--lint", action="store_true", help="also the linters, as in CI; larger runs always have them")
+    parser.add_argument("--minutes", type=minutes, metavar="N",
+                        help=f"start only the jobs that are expected to end within N minutes; the exit code is {UNFINISHED} if jobs are left")
+    action = parser.add_mutually_exclusive_group()
+    action.add_argument("--resume", action="store_true", help="continue the unfinished run with the same arguments; without any, the newest")
+    action.add_argument("--list", action="store_true", help="list the stages; after other arguments, the tests that these select")
+    action.add_argument("--costs", action="store_true", help="print the stored cost of each job; after other arguments, of those that they select")
+    args = parser.parse_intermixed_args(words)
+    if words == ["--list"]:
         print(parser.epilog)
+        parser.exit()
+    if words == ["--costs"]:
+        costs.print_stored()
         parser.exit()
     if args.words and (args.changed or args.failed):
         parser.error("--changed and --failed select the tests themselves: name no stage or pattern")
@@ -51,18 +69,32 @@ def parse() -> argparse.Namespace:
         parser.error(f"--changed: '{args.changed}' is not a commit of this clone" if has_commit("HEAD") else "--changed needs a git clone")
     args.stages = [word for word in args.words if word in STAGES]
     args.patterns = [word for word in args.words if word not in STAGES]
+    if args.lint or "style" in args.stages:
+        args.stages.append("lint")
     for tier in (Tier.FULL, Tier.RELEASE):
         if any(STAGES[name].startswith(f"(--{tier.name.lower()})") for name in args.stages):
             args.tier = max(args.tier, tier)
-    if args.tier >= Tier.FULL and not (args.words or args.changed or args.failed or args.list) and not all(map(has_commit, releases().values())):
+    if args.tier >= Tier.FULL and is_whole(args) and not (args.list or args.costs) and not all(map(has_commit, releases().values())):
         parser.exit(2, f"{args.tier.command} builds the earlier releases from the git history, which this tree does not have.\n"
                        "  Use a git clone; in a shallow one, run: git fetch --unshallow. The short run needs no history.\n")
+    args.selection = selection(args)
     return args
+
+
+def is_whole(args: argparse.Namespace) -> bool:
+    return not (args.words or args.changed or args.failed)
+
+
+def selection(args: argparse.Namespace) -> list[str]:
+    """The arguments that select tests, in one spelling. A branch may move, so it is replaced by its commit."""
+    words = [*args.tier.command.split()[1:], *(f"--{name}" for name in ("failed", "lint") if getattr(args, name)), *sorted(set(args.words))]
+    return [*words, *(word for name in ("changed",) if (since := getattr(args, name))
+                      for word in (f"--{name}", git("rev-parse", "--short=12", f"{since}^{{commit}}")[0]))]
 
 
 def install_packages(args: argparse.Namespace) -> None:
     """tests/run has installed those of the short run. Patterns, --changed and --failed select from the tests of larger runs."""
-    if not args.list and (args.tier > Tier.SHORT or args.patterns or args.changed or args.failed):
+    if not (args.list or args.costs) and (args.tier > Tier.SHORT or args.patterns or args.changed or args.failed):
         if any(subprocess.run(command, check=False).returncode for command in (["deploy/install", "full"], ["tests/npm/install"])):
             sys.exit(1)
 
@@ -97,9 +129,10 @@ def select(args: argparse.Namespace, lab: Sequence[Collected], own: Sequence[Col
     if args.changed:
         jobs, files = plan(lab, own, max(args.tier, Tier.FULL)), changed.files_since(args.changed)
         by_name = matching([*changed.patterns_for(files), "circles", "rooms", "texts"])
-        return with_prerequisites(jobs, some_tests(jobs, lambda job, name: job.stage == "style" or by_name(job, name)) if files else [])
+        return with_prerequisites(jobs, some_tests(jobs, lambda job, name: job.stage in ("style", "lint") or by_name(job, name)) if files else [])
     jobs = plan(lab, own, args.tier)
-    chosen = [job for job in jobs if job.stage in args.stages or (not args.words and job.stage != "build")]
+    left_out = ("build", "lint") if args.tier == Tier.SHORT else ("build",)
+    chosen = [job for job in jobs if job.stage in args.stages or (not args.words and job.stage not in left_out)]
     if args.patterns:
         jobs = plan(lab, own, max(args.tier, Tier.FULL))
         found = some_tests(jobs, matching(args.patterns))
@@ -117,44 +150,91 @@ def clean_commit() -> str | None:
     return None if git("status", "--porcelain") else git("rev-parse", "HEAD")[0]
 
 
-def main() -> int:
-    args = parse()
+def unfinished_run(words: list[str]) -> Progress:
+    """The one with these arguments; without any, the newest."""
+    runs = progress.unfinished()
+    for run in runs:
+        if not words or run.words == words:
+            return run
+    print(f"tests/run: there is no unfinished run{' with these arguments' if runs else ''}. To start one, omit --resume.", file=sys.stderr)
+    for run in runs:
+        print(f"  unfinished: {run.command}", file=sys.stderr)
+    sys.exit(2)
+
+
+def run_part(args: argparse.Namespace, resumed: Progress | None, jobs: Sequence[Job], print_rest: Callable[[], None]) -> int:
+    """Only the part that finishes the run prints the line of totals, and only it can exit with 0."""
+    run = resumed or progress.begin(args.selection)
+    commit = clean_commit() if is_whole(args) and args.tier >= Tier.RELEASE else None
+    if commit:
+        RELEASE_PASSED.unlink(missing_ok=True)
+    code = UNFINISHED
+    try:
+        Part(jobs, run, args.minutes).run()
+    except KeyboardInterrupt:
+        code = INTERRUPTED
+    whole = Tally()
+    for done in run.done.values():
+        for result in done.results:
+            whole.count(result)
+    if left := [job for job in jobs if job.key not in run.done]:
+        whole.print_exceptions()
+        print(f"UNFINISHED: {len(left)} of {len(left) + len(run.done)} jobs are left; failures so far: {len(whole.failed)}. "
+              f"To continue: {run.command} --resume")
+        return code
+    print_costs(run)
+    print_rest()
+    code = whole.conclude()
+    if code == 0 and commit and commit == clean_commit() and not run.is_edited:
+        RELEASE_PASSED.write_text(f"{commit}\n", encoding="ascii")
+    run.remove()
+    return code
+
+
+def perform(args: argparse.Namespace, resumed: Progress | None) -> int:
     install_packages(args)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(130))
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell's & ignores it, and the tested programs would inherit that
-    tally, began = Tally(), time.monotonic()
-    is_whole = not (args.words or args.changed or args.failed)
     if args.failed and Tier.LONG in failures.load(FAILED).values():
         args.tier = Tier.LONG
     if args.tier == Tier.LONG:
         ask_for_long_tests()
+    if resumed:
+        resumed.check_origin()
+        print(f"resuming {resumed.command}: {len(resumed.done)} jobs are done", flush=True)
     try:
         lab, own = collect(ROOT / "tests" / "lab"), collect(ROOT / "tests" / "runner")
     except CollectionError as error:
+        tally = Tally()
         tally.add(Result("collecting the tests", "failed", str(error)))
         return tally.conclude()
     jobs = select(args, lab, own)
     if args.list:
         print(*names_in(some_tests(jobs, lambda job, _: job.stage != "build")), sep="\n")
         return 0
-    if not jobs:
+    if args.costs:
+        configure()
+        costs.print_estimate(jobs)
+        return 0
+    if not jobs and not resumed:
         print("nothing to run: " + ("no test is recorded as failed" if args.failed else f"no file has changed since {args.changed}"))
         return 0
-    commit = clean_commit() if is_whole and args.tier >= Tier.RELEASE else None
-    if commit:
-        RELEASE_PASSED.unlink(missing_ok=True)
-    schedule = Schedule(jobs, tally)
+    return run_part(args, resumed, jobs, lambda: print_left_out(lab, own, args.tier) if is_whole(args) else None)
+
+
+def main() -> int:
+    args, resumed = parse(sys.argv[1:]), None
+    if args.resume:
+        resumed = unfinished_run(args.selection)
+        args = parse([*resumed.words, *([] if args.minutes is None else [f"--minutes={args.minutes}"])])
     try:
-        schedule.run()
-    finally:
-        failures.save(FAILED, failures.updated(failures.load(FAILED), schedule.results))
-    print_costs(schedule.finished, began)
-    if is_whole:
-        print_left_out(lab, own, args.tier)
-    code = tally.conclude()
-    if code == 0 and commit and commit == clean_commit():
-        RELEASE_PASSED.write_text(f"{commit}\n", encoding="ascii")
-    return code
+        return perform(args, resumed)
+    except DifferentBuild as error:
+        print(f"tests/run: refusing to mix the results of different builds. Changed since the run began: {error}.\n"
+              f"  Undo that and resume, or start again: {shlex.join(['tests/run', *args.selection])}", file=sys.stderr)
+        return 2
+    except KeyboardInterrupt:
+        return INTERRUPTED
 
 
 if __name__ == "__main__":

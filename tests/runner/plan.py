@@ -17,7 +17,8 @@ STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and U
           "unit": "unit tests; those of the packet codecs also under ASan and UBSan. With --full: all under ASan and UBSan",
           "sim": "simulations of the Raft core and of whole clusters, and the logs of releases. With --full: more seeds, planted bugs",
           "fuzz": "each fuzzer's corpus. With --full: under ASan and UBSan, and some seconds of fuzzing",
-          "style": "linters and type checkers; the manual's commands; nothing is gone that a release had",
+          "style": "the manual's commands; nothing is gone that a release had. Naming this stage also runs the linters",
+          "lint": "linters and type checkers; the short run has them only with --lint",
           "demo": "(--full) the demo, as its reader runs it",
           "threads": "(--full) tests of code that runs on several threads, under TSan",
           "cmake": "(--release) cmake and ctest with their defaults, as an ordinary user",
@@ -26,7 +27,7 @@ STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and U
 DEV, TSAN, FUZZ, DEBIAN13 = "build/dev", "build/tsan", "build/fuzz", "build/debian13"  # a build's job has the name of its folder
 DEV_TARGETS = "pxed pxectl reference print_openapi cluster_sim raft_sim golden_replay unit_programs fuzzers"
 SANITIZED = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Sanitized"]
-TIDY_FILES = 10  # of the short run, whose time must not depend on the size of the last commits
+TIDY_FILES = 10  # of the short run with --lint, whose time must not depend on the size of the last commits
 LEFT_OUT_OF_13 = "^unit/store/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
 
 
@@ -72,14 +73,17 @@ def fuzz_jobs(long: bool) -> Iterator[Job]:
                   needs=[FUZZ], timeout_s=seconds + 120, real_time=True, env={"LSAN_OPTIONS": f"suppressions={folder / 'lsan.supp'}"})
 
 
-def style_jobs(tier: Tier) -> Iterator[Job]:
+def lint_jobs(tier: Tier) -> Iterator[Job]:
     lint = [PYTHON, "tests/runner/lint.py"]
     scope = {Tier.LONG: "deep", Tier.RELEASE: "all"}.get(tier, "recent")
     most = ["--most", str(TIDY_FILES)] if tier == Tier.SHORT else []
-    yield Job("style", "clang-tidy", [*lint, "clang-tidy", "--scope", scope, *most], size=CORES, needs=[ASAN], tier=tier)
     for tool in ("clang-format", "flake8", "mypy", "shellcheck"):
-        yield Job("style", tool, [*lint, tool])
-    yield Job("style", "tsc", [*lint, "tsc"], needs=[DEV])
+        yield Job("lint", tool, [*lint, tool])
+    yield Job("lint", "tsc", [*lint, "tsc"], needs=[DEV])
+    yield Job("lint", "clang-tidy", [*lint, "clang-tidy", "--scope", scope, *most], size=CORES, needs=[ASAN], tier=tier)
+
+
+def style_jobs() -> Iterator[Job]:
     yield Job("style", "functions of the web page", ["node", "--test", *sorted(ROOT.glob("tests/unit/node/manage/web/*_test.mjs"))])
     yield Job("style", "a test for each quirk of the field", [PYTHON, "tests/checks/field.py"])
     yield Job("style", "files of releases are as they were", ["sha256sum", "--check", "--quiet", "tests/released.sha256"])
@@ -153,7 +157,8 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
     yield ctest("unit", "unit tests", DEV, "-L", "unit")
     yield ctest("sim", "simulations", DEV, "-LE", "unit|corpus", real_time=False)
     yield ctest("fuzz", "corpora", DEV, "-L", "corpus", real_time=False)
-    yield from style_jobs(tier)
+    yield from style_jobs()
+    yield from lint_jobs(tier)
     yield replace(pytest_job("runner", "runner", within(own, tier)), real_time=True)
     yield from from_tier(
         Tier.FULL,

@@ -1,26 +1,28 @@
 """The end of a run's output: where the time went, and which tests were left to larger runs."""
 
-import time
 from collections.abc import Sequence
 
 from collect import Collected
-from job import Execution, Tier
+from job import Tier
 from plan import STAGES, all_jobs
 from plan_pytest import tier_of
+from progress import Progress
 
 COSTLIEST = 10
 
 
-def print_costs(finished: Sequence[Execution], began: float) -> None:
+def print_costs(progress: Progress) -> None:
+    finished = progress.done.values()
     print(f"{'costliest jobs':50} {'took':>5} {'processor':>10}   (s)")
-    for execution in sorted(finished, key=lambda execution: -execution.cpu_s)[:COSTLIEST]:
-        print(f"{execution.job.name:50} {execution.ended - execution.began:5.0f} {execution.cpu_s:10.0f}")
+    for job in sorted(finished, key=lambda job: -job.cpu_s)[:COSTLIEST]:
+        print(f"{job.name:50} {job.wall_s:5.0f} {job.cpu_s:10.0f}")
     print(f"{'stage':10} {'from':>5} {'to':>5} {'processor':>10}   (s)")
     for stage in STAGES:
-        if ran := [execution for execution in finished if execution.job.stage == stage]:
-            first, last = min(execution.began for execution in ran) - began, max(execution.ended for execution in ran) - began
-            print(f"{stage:10} {first:5.0f} {last:5.0f} {sum(execution.cpu_s for execution in ran):10.0f}")
-    print(f"{'all':10} {0:5} {time.monotonic() - began:5.0f} {sum(execution.cpu_s for execution in finished):10.0f}")
+        if ran := [job for job in finished if job.stage == stage]:
+            first, last = min(job.began_s for job in ran), max(job.began_s + job.wall_s for job in ran)
+            print(f"{stage:10} {first:5.0f} {last:5.0f} {sum(job.cpu_s for job in ran):10.0f}")
+    parts = f"   in {progress.parts} parts" if progress.parts > 1 else ""
+    print(f"{'all':10} {0:5} {progress.elapsed_s:5.0f} {sum(job.cpu_s for job in finished):10.0f}{parts}")
 
 
 def print_left_out(lab: Sequence[Collected], own: Sequence[Collected], done: Tier) -> None:

@@ -23,6 +23,11 @@ def excerpt(text: str) -> str:
     return "\n".join("        " + line for line in reasons(text, 10) + lines)
 
 
+def shortened(text: str) -> str:
+    """What the last lines of a run show of a result's text."""
+    return reasons(text, 1)[0][:200] if text else ""
+
+
 def judge(execution: Execution) -> list[Result]:
     """The results of a job that is over. A timeout or a non-zero exit code always gives a failure, whatever the report says."""
     job, output, seconds = execution.job, execution.output(), execution.ended - execution.began
@@ -45,23 +50,30 @@ class Tally:
         self.failed: list[str] = []
         self.skipped: list[str] = []
 
-    def add(self, result: Result) -> None:
+    def count(self, result: Result) -> None:
         if result.verdict == "passed":
             self.passed += result.count
+        else:
+            (self.skipped if result.verdict == "skipped" else self.failed).append(f"{result.name}: {shortened(result.why) or 'no output'}")
+
+    def add(self, result: Result) -> None:
+        self.count(result)
+        if result.verdict == "passed":
             print(f"  ok    {result.name} ({f'{result.count} cases, ' if result.count > 1 else ''}{result.seconds:.1f} s)", flush=True)
         elif result.verdict == "skipped":
-            self.skipped.append(f"{result.name}: {result.why}")
-            print(f"  skip  {self.skipped[-1]}", flush=True)
+            print(f"  skip  {result.name}: {result.why}", flush=True)
         else:
-            self.failed.append(f"{result.name}: {reasons(result.why, 1)[0][:200]}")
             print(f"  FAIL  {result.name} ({result.seconds:.1f} s)\n{excerpt(result.why)}", flush=True)
+
+    def print_exceptions(self) -> None:
+        for word, lines in (("failed", self.failed), ("skipped", self.skipped)):
+            for line in lines:
+                print(f"{word}: {line}")
 
     def conclude(self) -> int:
         """Prints the last lines of the run and returns its exit code."""
         if not (self.passed or self.failed):
             self.failed.append("tests/run: no test ran")
-        for word, lines in (("failed", self.failed), ("skipped", self.skipped)):
-            for line in lines:
-                print(f"{word}: {line}")
+        self.print_exceptions()
         print(f"{self.passed} passed, {len(self.failed)} failed, {len(self.skipped)} skipped")
         return 1 if self.failed else 0
