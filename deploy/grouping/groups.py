@@ -171,7 +171,7 @@ def excluded_from(tree: Tree, targets: dict[str, list[str]]) -> dict[str, set[st
     for source in product:
         for name in tree.names[source].mentioned & home.keys():
             users[name].append(source)
-    excluded = defaultdict(set)
+    excluded: dict[str, set[str]] = defaultdict(set)
     for target, sources in targets.items():
         replaced = {name for source in sources if source not in product for name in tree.names[source].exported}
         pending = [home[name] for name in replaced & home.keys()]
