@@ -13,6 +13,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/version.h"
 #include "store/model/apply/apply_keys.h"
+#include "store/model/once/once.h"
 #include "store/model/state/record.h"
 #include "store/replica/replica_impl.h"
 
@@ -65,13 +66,13 @@ static int offline_load(
 	return 0;
 }
 
-static bool offline_is_alone(const struct replica *r)
+static unsigned offline_other_voters(const struct replica *r)
 {
 	const struct raft_conf *conf = raft_conf_in_force(&r->raft, NULL);
 	unsigned others = 0;
 	for (unsigned i = 0; i < conf->count; i++)
 		others += conf->member[i].voter && conf->member[i].id != r->config.self;
-	return others == 0;
+	return others;
 }
 
 int replica_offline_info(
@@ -94,7 +95,7 @@ int replica_offline_info(
 		.stamp_ms = real_time_of(model_real_time(r->model), cluster_time_now(&r->time, 0)),
 		.level = model_state_level(r->model),
 		.lease_count = model_lease_count(r->model),
-		.alone = offline_is_alone(r),
+		.alone = offline_other_voters(r) == 0,
 	};
 	snprintf(
 		info.cluster, sizeof info.cluster, "%s", settings == NULL ? "" : settings->cluster);
@@ -181,11 +182,47 @@ static void offline_sync(struct kv *kv)
 }
 
 /* Cluster time may have lagged the clocks, or the clock have been set since: the lower of the two,
- * so that no lease ends early. */
+ * so that no lease ends early. The recovery still follows every entry of the log. */
 static uint64_t offline_time_ms(struct replica *r, uint64_t wall_ms)
 {
+	const uint64_t least_ms = model_stamp_ms(r->model) + 1;
+
 	replica_clock_boot(r);
-	return replica_clock_recover_ms(r, wall_ms);
+	const uint64_t time_ms = replica_clock_recover_ms(r, wall_ms);
+
+	return time_ms > least_ms ? time_ms : least_ms;
+}
+
+struct offline_results {
+	struct replica *r;
+	uint64_t recovery_ms;
+};
+
+/* Keeps a boot's result in the journal valid across the recovery [P10]. Cluster time may resume before
+ * its arrival, and it would then seem to come from a later try that the cluster has lost. */
+static bool offline_keep_result(
+	void *ctx, const uint8_t *key, size_t key_bytes, const uint8_t *value, size_t value_bytes)
+{
+	const struct offline_results *results = ctx;
+	const struct replica *r = results->r;
+	Pxe__BootEnd *end = key_bytes == REPLICA_RESULT_KEY_BYTES
+				    ? pxe__boot_end__unpack(NULL, value_bytes, value)
+				    : NULL;
+
+	if (end == NULL)
+		return true;
+	if (end->arrived_ms >= results->recovery_ms)
+		end->arrived_ms = results->recovery_ms - 1;
+	/* The survivor of a pair has every claim in its log, although it may only now have applied it. */
+	if (offline_other_voters(r) == 1 &&
+		once_expects_report(model_once(r->model, end->host), end->arrived_ms))
+		end->is_assumed = false;
+	ProtobufCBinaryData packed = msg_pack(&end->base);
+
+	kv_journal_put(r->kv, key, key_bytes, packed.data, packed.len);
+	free(packed.data);
+	pxe__boot_end__free_unpacked(end, NULL);
+	return true;
 }
 
 static void offline_write_recovery(
@@ -254,7 +291,7 @@ int replica_offline_recover(
 	int status = offline_load(kv, &r, ret_error, error_bytes);
 	if (status != 0)
 		return status;
-	if (offline_is_alone(r))
+	if (offline_other_voters(r) == 0)
 		status = error_set(-EALREADY, ret_error, error_bytes,
 			"no recovery is needed: this node is the only voter; start it");
 	/* The stored state is of committed entries alone; of those after it nobody can tell. */
@@ -268,9 +305,13 @@ int replica_offline_recover(
 	recovery.command.incarnation = replica_disk_get_u64(kv, "incarnation") + 1;
 	/* It may have been left behind by another recovery: that one's epoch is taken. */
 	recovery.recover.epoch = replica_disk_get_u64(kv, "left");
+	struct offline_results results = {r, offline_time_ms(r, wall_ms)};
+	if (status == 0 && kv_journal_each(kv, offline_keep_result, &results) != 0)
+		status = error_set(-EIO, ret_error, error_bytes,
+			"cannot read this node's journal: recover another node, or restore a backup");
 	if (status == 0)
-		status = offline_apply(r->model, &recovery, r->config.self,
-			offline_time_ms(r, wall_ms), unknown_s, false, ret_error, error_bytes);
+		status = offline_apply(r->model, &recovery, r->config.self, results.recovery_ms,
+			unknown_s, false, ret_error, error_bytes);
 	if (status == 0) {
 		model_doubt(r->model, known, &offline_sink);
 		offline_write_recovery(r, kv, &recovery, wall_ms);

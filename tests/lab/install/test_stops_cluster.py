@@ -95,7 +95,7 @@ def test_in_an_unfinished_upgrade_a_one_time_menu_starts_its_items(files):
 def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recovery(files):
     with cluster(files, 2) as lab:
         one, two = lab.nodes
-        acknowledged, late = machines = [add_installed_host(lab, number) for number in (1, 2)]
+        acknowledged, late, plain, late_and_plain = machines = [add_installed_host(lab, number) for number in range(1, 5)]
         for machine in machines:
             arm(machine)
             load_installer(machine)
@@ -104,12 +104,16 @@ def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recove
         two.kill()
         wait_for("the loss of the quorum", lambda: not one.own_status().get("has_quorum"))
         assert succeed(acknowledged) == 200
+        assert succeed(plain, f"/phone-home/{plain.client.mac}") == 200
         assert one.kill(signal.SIGTERM) == 0
         one.pxectl("cluster", "recover", "--yes", settle=False)
         one.start()
         lab.wait_serving()
 
         wait_for("the acknowledged success", lambda: phase(acknowledged) == "SUCCEEDED")
+        wait_for("the acknowledged success without a token", lambda: phase(plain) == "SUCCEEDED")
+        succeed(late_and_plain, f"/phone-home/{late_and_plain.client.mac}")
+        assert phase(late_and_plain) == "FAILED", "after the recovery, such a report may come from a try that was lost"
         assert (phase(late), late.once()["stop"]) == ("FAILED", "ONCE_STOP_RECOVERY")
         assert succeed(late) == 200 and phase(late) == "SUCCEEDED"
-        assert "vmlinuz" not in acknowledged.script("2") + late.script("2")
+        assert "vmlinuz" not in acknowledged.script("2") + plain.script("2") + late.script("2")
