@@ -3,50 +3,55 @@
 
 usage: tests/checks/circles.py BUILD [DIRECTORY...]     e.g. tests/checks/circles.py build/dev store/replica; by default all files together
 
-The calls are read from the objects of the build, which must be up to date.
+A build has no object for most files, so the calls are first estimated from the sources. The estimate errs towards more calls. The files
+that it puts into a cycle are then compiled with the build's commands, and their objects decide.
 """
-import json
 import re
+import shlex
 import subprocess
 import sys
+import tempfile
+from collections import defaultdict
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "deploy" / "grouping"))
+from names import COMMENT_OR_LITERAL, scan  # noqa: E402
+from single_commands import single_commands  # noqa: E402
+
 PRODUCT = ("proto", "store", "node", "ctl")
+USED_NAME = re.compile(r"(?:\.|->|\bstruct |\benum |\bunion )\w+|\b([A-Za-z_]\w*)")  # members and tags give an empty name
+EXPANSION = re.compile(r"^#define (\w+)((?:.*\\\n)*.*)|^static inline [^(]*?(\w+)\(((?s:.*?))^}", re.M)
 
 
-def objects_in(build: Path) -> dict[Path, Path]:
-    """The object file of each source file, outside the programs of the tests."""
-    units = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))
-    objects = [(Path(unit["file"]).resolve(), Path(unit["directory"], re.findall(r" -o (\S+)", unit["command"])[0]).resolve()) for unit in units]
-    return {source: path for source, path in objects if not path.is_relative_to(build.resolve() / "tests")}
+def texts(pattern: str, folder: str = "") -> dict[str, str]:
+    return {str(path.relative_to(ROOT)): path.read_text(encoding="utf-8")
+            for top in PRODUCT for path in sorted((ROOT / top).rglob(pattern)) if path.is_relative_to(ROOT / folder)}
 
 
-def calls_in(build: Path, folder: str) -> dict[str, dict[str, list[str]]]:
-    """For each source file in the directory or below it ("": the product): the files that it calls, and which of their functions."""
-    sources = [path.relative_to(ROOT) for top in PRODUCT for path in sorted((ROOT / top).rglob("*.c")) if path.is_relative_to(ROOT / folder)]
+def calls_in(folder: str) -> dict[str, dict[str, list[str]]]:
+    """For each source file in the directory or below it ("": the product): the files that it may call, and which of their functions.
+    These are the names that it uses, also through a header's macro or inline function."""
+    sources = texts("*.c", folder)
     if not sources:
         sys.exit(f"circles.py: {folder} has no sources of the product")
-    objects = objects_in(build)
-    for source in sources:
-        if ROOT / source not in objects or not objects[ROOT / source].exists():
-            sys.exit(f"circles.py: {build} has no object of {source}: build it first")
-    files = {str(objects[ROOT / source]): str(source) for source in sources}
-    home: dict[str, str] = {}
-    needs: dict[str, list[str]] = {file: [] for file in files.values()}
-    for line in subprocess.run(["nm", "-P", "-A", "-g", *files], stdout=subprocess.PIPE, check=True, text=True).stdout.splitlines():
-        path, symbol = line.rsplit(": ", 1)
-        name, kind = symbol.split()[:2]
-        if kind == "U":
-            needs[files[path]].append(name)
-        elif kind.isupper():
-            home[name] = files[path]
+    expansions = defaultdict(set)
+    for text in texts("*.h").values():
+        for macro, value, function, body in EXPANSION.findall(COMMENT_OR_LITERAL.sub(" ", text)):
+            expansions[macro or function].update(USED_NAME.findall(value or body))
+    declared = {file: scan(text) for file, text in sources.items()}
+    home = {name: file for file, names in declared.items() for name in names.exported - {"main"}}
     calls: dict[str, dict[str, list[str]]] = {}
-    for file, names in needs.items():
+    for file, text in sources.items():
+        own = declared[file].private | declared[file].macros | declared[file].exported
+        used = new = set(USED_NAME.findall(COMMENT_OR_LITERAL.sub(" ", text))) - own
+        while new:
+            new = {name for outer in new & expansions.keys() for name in expansions[outer]} - used - own
+            used = used | new
         calls[file] = {}
-        for name in names:
-            if home.get(name, file) != file:
-                calls[file].setdefault(home[name], []).append(name)
+        for name in sorted(used & home.keys()):
+            calls[file].setdefault(home[name], []).append(name)
     return calls
 
 
@@ -62,12 +67,25 @@ def reach(calls: dict[str, dict[str, list[str]]], start: str) -> set[str]:
     return found
 
 
+def undefined_symbols(unit: dict[str, str]) -> set[str]:
+    with tempfile.NamedTemporaryFile(suffix=".o") as output:
+        command = re.sub(r" -o \S+", f" -O0 -w -o {output.name}", unit["command"])
+        subprocess.run(shlex.split(command), cwd=unit["directory"], check=True)
+        return set(subprocess.run(["nm", "--undefined-only", "--just-symbols", output.name], stdout=subprocess.PIPE, check=True,
+                                  text=True).stdout.split())
+
+
 def main() -> int:
     if len(sys.argv) < 2:
         sys.exit((__doc__ or "").strip())
+    build = Path(sys.argv[1]).resolve()
+    units = {Path(unit["file"]).resolve(): unit for unit in single_commands(build) if " -o tests/" not in unit["command"]}
     circles = 0
     for folder in sys.argv[2:] or [""]:
-        calls = calls_in(Path(sys.argv[1]), folder)
+        calls = calls_in(folder)
+        for file in [file for file in calls if file in reach(calls, file)]:
+            used = undefined_symbols(units[ROOT / file])
+            calls[file] = {other: sorted(used.intersection(names)) for other, names in calls[file].items() if used.intersection(names)}
         reached = {file: reach(calls, file) for file in calls}
         left = [file for file in calls if file in reached[file]]
         while left:

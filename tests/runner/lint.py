@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path, PurePath
@@ -27,6 +28,7 @@ API_TYPES = Path("build/api.d.ts")
 OLDER_FILES = Path("tests/runner/older_files")
 RECENT_COMMITS = 20
 COMPILE_COMMANDS = "build/asan"
+SINGLE_COMMANDS = Path(__file__).resolve().parents[2] / "deploy/grouping/single_commands.py"
 # Most of the analyzer's time goes into the paths beyond this bound; the scope "deep" follows them.
 ANALYZER_BOUND = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=30000")]
 
@@ -134,8 +136,10 @@ def tsc(openapi: str) -> bool:
 
 def tidy(units: Sequence[str], *options: str) -> bool:
     def one(unit: str) -> bool:
-        return passes(["clang-tidy", "-p", COMPILE_COMMANDS, "--quiet", *options], [unit])
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        return passes(["clang-tidy", "-p", database, "--quiet", *options], [unit])
+    with tempfile.TemporaryDirectory() as database, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        if units:
+            Path(database, "compile_commands.json").write_bytes(subprocess.check_output([SINGLE_COMMANDS, COMPILE_COMMANDS]))
         return all(list(pool.map(one, units)))
 
 

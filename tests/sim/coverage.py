@@ -32,10 +32,7 @@ def instrument(build: Build, files: list[str], scratch: Path) -> str:
     objects = [str(scratch / f"{Path(file).stem}.o") for file in files]
     for file, output in zip(files, objects, strict=True):
         build.compile(file, str(build.root / file), output, ["-O0", "-U_FORTIFY_SOURCE", "--coverage"])
-    words = list(build.links[TARGET])
-    at = words.index("-o")
-    words[at:at + 2] = [*objects, "--coverage", "-o", str(scratch / TARGET)]
-    subprocess.run(words, cwd=build.dir, check=True)
+    build.link(TARGET, dict(zip(files, objects, strict=True)), str(scratch / TARGET), ["--coverage"])
     return str(scratch / TARGET)
 
 

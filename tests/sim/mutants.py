@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Test of the tests: plants each bug of a list in a copy of one source file and asks who notices.
 
-A mutant costs one compilation and some links: everything else comes from the build. It must be found within its
+A mutant costs one compilation and some links: everything else comes from the build, or is compiled once. It must be found within its
 budget; one that survives, or whose source is no longer there, is a failure. The test or seed that finds it must pass without it.
 
   raft      tests/sim/raft/mutants.txt: by the simulation of the Raft core, or by its directed tests
@@ -22,6 +22,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from pathlib import Path
 
@@ -83,6 +84,9 @@ class Build:
         cache = (self.dir / "CMakeCache.txt").read_text(encoding="utf-8")
         self.root = Path(re.findall(r"^CMAKE_HOME_DIRECTORY:\w+=(.*)$", cache, re.MULTILINE)[0])
         self.links, self.compiles = {}, {}
+        self.groups = {}  # for each member of a group: the group's source
+        self.remainders, self.lock = {}, threading.Lock()
+        self.scratch = tempfile.TemporaryDirectory(prefix="pxecluster-groups.")
         tests = (self.dir / "tests/unit/CTestTestfile.cmake").read_text(encoding="utf-8")
         # "store/model/once/once_test": the target that has this unit test.
         self.units = {name: f"tests/{Path(program).name}" for name, program in re.findall(r'add_test\(\S*?unit/([\w/]+_test)[]="]* "([^"]+)"', tests)}
@@ -95,8 +99,10 @@ class Build:
         lines = text.splitlines()
         for line in lines:
             source = re.search(r" -c (\S+\.c)\b", line)
-            if source:
+            if source and source.group(1) not in self.compiles:
                 self.compiles[source.group(1)] = line
+                if (group := Path(source.group(1))).parent == self.dir / "groups":
+                    self.groups |= dict.fromkeys(re.findall(r'^#include "(.*)"', group.read_text(encoding="utf-8"), re.M), group)
         link = lines[-1].removeprefix(": && ").removesuffix(" && :")
         self.links[target] = shlex.split(link)
         if not (self.dir / self.program(target)).exists():
@@ -108,7 +114,7 @@ class Build:
 
     def compile(self, file, source, output, flags=()):
         """`source` in place of the file; its includes are those of the root."""
-        line = self.compiles.get(str(self.root / file))
+        line = self.compiles.get(str(self.groups.get(file) or self.root / file))
         if line is None:
             raise RuntimeError(f"{file} is part of no program that is tried")
         words = [w for w in shlex.split(line) if w != "-Werror"]
@@ -121,14 +127,24 @@ class Build:
         if code != 0:
             raise RuntimeError(f"does not compile:\n{text}")
 
-    def link(self, target, file, changed, output):
-        """With the changed object before the libraries, so that theirs is not taken."""
+    def remainder(self, group, files):
+        """The object of a group without these files."""
+        text = "".join(line for line in group.read_text(encoding="utf-8").splitlines(True) if line not in [f'#include "{file}"\n' for file in files])
+        with self.lock:
+            if text not in self.remainders:
+                source = Path(self.scratch.name, f"{len(self.remainders)}.c")
+                source.write_text(text, encoding="utf-8")
+                self.compile(str(group), str(source), f"{source}.o")
+                self.remainders[text] = f"{source}.o"
+            return self.remainders[text]
+
+    def link(self, target, objects, output, flags=()):
+        """objects: those that replace product files, by file. They and the rest of their groups come before the libraries, so that the
+        libraries' objects are not taken."""
         words = list(self.links[target])
-        words[words.index("-o") + 1] = output
-        own = [w for w in words if w.endswith(f"/{file}.o")]
-        for word in own:
-            words.remove(word)
-        words.insert(words.index("-o"), changed)
+        remainders = [self.remainder(group, objects) for group in sorted({self.groups[file] for file in objects if file in self.groups})]
+        at = words.index("-o")
+        words[at:at + 2] = [*objects.values(), *remainders, *flags, "-o", output]
         code, text = run(words, cwd=self.dir)
         if code != 0:
             raise RuntimeError(f"does not link:\n{text}")
@@ -147,7 +163,7 @@ class Planted:
     def program_of(self, target):
         output = f"{self.scratch}/{Path(target).name}"
         if not os.path.exists(output):
-            self.build.link(target, self.file, self.object, output)
+            self.build.link(target, {self.file: self.object}, output)
         return output
 
 

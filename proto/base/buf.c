@@ -1,0 +1,1 @@
+void zz_b(void); void zz_a(void) { zz_b(); }
