@@ -1,1 +1,0 @@
-void zz_b(void); void zz_a(void) { zz_b(); }
