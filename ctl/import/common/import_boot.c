@@ -3,7 +3,9 @@
 #include "proto/base/array.h"
 #include "proto/wire/dhcp/dhcp4_names.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
 bool import_boot_is_ipxe(const char *path)
 {
@@ -55,6 +57,16 @@ const char *import_boot_directory(const struct import *im, const char *root)
 	const char *given = import_recall(im, "old tftp root", "");
 
 	return given != NULL ? given : root;
+}
+
+bool import_boot_has_directory(const struct import *im, const char *root)
+{
+	struct stat status;
+
+	if (import_boot_directory(im, NULL) != NULL)
+		return true;
+	return root != NULL &&
+	       (!import_has_files(im) || stat(root, &status) == 0 || errno != ENOENT);
 }
 
 bool import_boot_has_image(const struct import *im)

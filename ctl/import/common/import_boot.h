@@ -1,4 +1,4 @@
-/* ctl/import/common/import_boot.h: boot programs of other servers' configurations as profiles. Pure.
+/* ctl/import/common/import_boot.h: boot programs of other servers' configurations as profiles.
  *
  * The files of their TFTP servers become one image, "tftp", which a person pushes.
  */
@@ -19,6 +19,8 @@ const char *import_boot_arch(struct import *im, unsigned number);
 void import_boot_set_directory(struct import *im, const char *directory);
 /* That directory if it was set, and otherwise `root`, which may be NULL. */
 const char *import_boot_directory(const struct import *im, const char *root);
+/* Was the directory set, or does `root` exist on this host? Only this function reads the disk. */
+bool import_boot_has_directory(const struct import *im, const char *root);
 bool import_boot_has_image(const struct import *im);
 /* The image of the TFTP server's files; root NULL: nobody knows where they are, which is a remark.
  */

@@ -76,8 +76,25 @@ static const char *new_boots(
 	return ret_text;
 }
 
+/* A client that gets nothing instead could not run that iPXE, which was for another architecture. */
+static bool is_ipxe_replaced(
+	const struct import_pair *pair, const Pxe__DhcpPreview *preview, bool is_nothing)
+{
+	const struct old *old = pair->rows->old;
+	const uint16_t arch = pair->question->arch;
+	struct old_loads loads;
+
+	old_loads_of(old, pair->question->client, &loads);
+	const struct old_stages *stages = &loads.of[old_kind_index(old, arch)];
+
+	if (is_nothing && (stages->chains || stages->first.file == NULL))
+		return arch != DHCP4_ARCH_BIOS && arch != DHCP4_ARCH_UEFI_X64;
+	return stages->chains && preview->builtin_ipxe;
+}
+
 /* Does the client end up with the same, although it is sent something else? */
-static bool is_equivalent(const struct import_pair *pair, const char *new)
+static bool is_equivalent(
+	const struct import_pair *pair, const Pxe__DhcpPreview *preview, const char *new)
 {
 	const struct old_load *load = &pair->load;
 	uint16_t arch = pair->question->arch;
@@ -92,7 +109,10 @@ static bool is_equivalent(const struct import_pair *pair, const char *new)
 							  server, load->file)) == 0))
 		return true;
 	/* HTTP Boot could not use a name that is not a URL. */
-	return is_nothing && dhcp4_arch_is_http(arch) && !import_boot_is_url(load->file);
+	if (is_nothing && dhcp4_arch_is_http(arch) && !import_boot_is_url(load->file))
+		return true;
+	return pair->rows->old->replaces_ipxe && !pair->question->is_ipxe &&
+	       is_ipxe_replaced(pair, preview, is_nothing);
 }
 
 /* The node takes a BIOS with the MAC address of a Raspberry Pi for a Pi. If the configuration has
@@ -134,7 +154,7 @@ void import_offer_boot(const struct import_pair *pair, const Pxe__DhcpPreview *p
 
 	if (is_raspberry_as_bios(pair))
 		return;
-	told.is_harmless = import_told_differs(&told) && is_equivalent(pair, told.new);
+	told.is_harmless = import_told_differs(&told) && is_equivalent(pair, preview, told.new);
 	if (import_told_differs(&told) && preview->problem[0] != '\0')
 		told.new = import_text(pair->rows->old->im, "%s: %s", told.new, preview->problem);
 	import_offer_add(pair, told, true);

@@ -33,6 +33,9 @@ void import_trees_open(struct ctl *ctl, struct old *old, struct import_trees *re
 	*trees = (struct import_trees){.ctl = ctl,
 		.old = old,
 		.directory = import_boot_directory(old->im, old->tftp_root)};
+	/* The cluster may have the site's own iPXE from an earlier import. */
+	if (old->replaces_ipxe)
+		trees->result = image_lists_load(ctl, &trees->lists);
 	if (!import_boot_has_image(old->im))
 		return;
 	if (is_given)

@@ -94,7 +94,10 @@ static void on_port(struct dnsmasq *dn, const struct dnsmasq_line *line)
 static void on_enable_tftp(struct dnsmasq *dn, const struct dnsmasq_line *line)
 {
 	dn->old->has_no_tftp = false;
-	import_boot_need_image(dn->im, line->at, dn->old->tftp_root);
+	if (import_boot_has_directory(dn->im, dn->old->tftp_root))
+		import_boot_need_image(dn->im, line->at, dn->old->tftp_root);
+	else
+		dn->old->tftp_at = line->at;
 	dnsmasq_note(dn, line, "enable-tftp: the cluster does this %s",
 		line->count > 0 ? "on all of its networks" : "by default");
 }

@@ -6,6 +6,8 @@
  * boot file that no client got, is reported. */
 #include "ctl/import/site/old_site.h"
 
+#include "ctl/import/common/import_boot.h"
+
 #include <string.h>
 
 struct placer {
@@ -172,6 +174,7 @@ static void place_trait(const struct placer *placer, const struct old_trait *tra
 static const char *words_of(const struct old_stages *stages)
 {
 	return stages->first.menu != NULL   ? "a menu"
+	       : stages->chains             ? stages->ipxe.file
 	       : stages->first.file != NULL ? stages->first.file
 	       : stages->ipxe.file != NULL  ? stages->ipxe.file
 					    : "nothing";
@@ -308,6 +311,9 @@ void old_boot(struct old_site *site)
 	struct placer placer = {.site = site, .old = old};
 
 	old_load_find_server(old);
+	old_load_choose_ipxe(old);
+	if (old->tftp_at.file != NULL && !old->replaces_ipxe)
+		import_boot_need_image(old->im, old->tftp_at, old->tftp_root);
 	if (!survey(&placer))
 		return;
 	old->heard = import_alloc(old->im, old->said + 1);

@@ -86,7 +86,8 @@ static void remark_web_script(struct old_site *site, const struct old_stages *st
 	bool is_likely = ipxe->server != NULL || strcmp(host, OLD_NEXT_SERVER) == 0 ||
 			 old_load_is_replaced(site->old, host);
 
-	remark(site, is_likely ? IMPORT_TODO : IMPORT_NOTE, ipxe->value,
+	remark(site, is_likely && !site->old->replaces_ipxe ? IMPORT_TODO : IMPORT_NOTE,
+		ipxe->value,
 		import_text(site->im,
 			"iPXE's " OLD_NEXT_SERVER " is now %s. If %.150s uses it to reach a "
 			"web server, write that server's address instead",
@@ -97,8 +98,16 @@ static void remark_stages(struct old_site *site, const struct old_stages *stages
 {
 	const struct old_load *first = &stages->first, *ipxe = &stages->ipxe;
 
-	remark_server(site, first);
-	remark_web_script(site, stages);
+	if (stages->chains) {
+		remark(site, IMPORT_NOTE, first->value,
+			import_text(site->im,
+				"clients get the cluster's iPXE instead of %s. To keep that file and "
+				"the others of its TFTP server, import with --tftp-root DIR",
+				first->file));
+	} else {
+		remark_server(site, first);
+		remark_web_script(site, stages);
+	}
 	remark_server(site, ipxe);
 	if (!old_kind_has_ipxe(arch))
 		return;
@@ -160,7 +169,8 @@ static bool can_join(const struct plan *plan, size_t index, size_t leader)
 	/* What iPXE gets does not concern HTTP Boot firmware that has a file of its own. */
 	return has_same_servers(one, other) && old_is_same_text(one->menu, other->menu) &&
 	       one->has_first == other->has_first &&
-	       (old_is_same_text(one->ipxe, other->ipxe) || is_http);
+	       (old_is_same_text(one->ipxe, other->ipxe) ||
+		       (is_http && !plan->loads->of[index].chains));
 }
 
 static bool is_pxe(const struct plan *plan, size_t index)
@@ -170,6 +180,14 @@ static bool is_pxe(const struct plan *plan, size_t index)
 	/* Architecture 9 has the name of 7, and so its profile. */
 	return plan->loads->of[index].applies && old_kind_is_pxe(arch) &&
 	       arch != DHCP4_ARCH_UEFI_EBC;
+}
+
+static bool has_chain(const struct plan *plan, size_t leader)
+{
+	for (size_t i = 0; i < plan->site->old->arch_count; i++)
+		if (plan->leader[i] == leader && plan->loads->of[i].chains)
+			return true;
+	return false;
 }
 
 /* The profile with the most architectures among those that can serve clients without PXE. */
@@ -185,9 +203,10 @@ static size_t find_usual(const struct plan *plan)
 		for (size_t i = leader; i < count; i++)
 			size += is_pxe(plan, i) && plan->leader[i] == leader;
 		if (size > best_size &&
-			(!plain->applies ||
-				(has_same_servers(shared, &plan->shared[0]) &&
-					(plain->first.file == NULL || shared->has_first)))) {
+			(!plain->applies || (has_same_servers(shared, &plan->shared[0]) &&
+						    (plain->first.file == NULL ||
+							    (shared->has_first &&
+								    !has_chain(plan, leader)))))) {
 			best = leader;
 			best_size = size;
 		}
@@ -236,6 +255,18 @@ static void set_file(struct old_site *site, struct yaml_node *profile, const cha
 	yaml_set(site->tree, yaml_map(site->tree, profile, "nbp"), key, path);
 }
 
+/* For the cluster's iPXE. The site's script may use ${next-server}, which would now be the cluster. */
+static void set_script(struct old_site *site, struct yaml_node *profile, const char *url,
+	const struct old_load *load)
+{
+	const char *server = old_load_text(load->server_value), *setting = "";
+
+	if (is_address(server) && strcmp(server, "0.0.0.0") != 0)
+		setting = import_text(site->im, "set next-server %s\n", server);
+	yaml_set(site->tree, profile, "script",
+		import_text(site->im, "#!ipxe\n%schain %s\n", setting, url));
+}
+
 static void set_files(const struct plan *plan, size_t leader, struct yaml_node *profile)
 {
 	const struct old *old = plan->site->old;
@@ -249,9 +280,11 @@ static void set_files(const struct plan *plan, size_t leader, struct yaml_node *
 		size_t base = old_kind_index(old, old_kind_base(old->arch[i]));
 		const char *implied = has_any ? any->file : NULL;
 
-		if (base != i && is_pxe(plan, base) && plan->leader[base] == leader)
+		if (base != i && is_pxe(plan, base) && plan->leader[base] == leader &&
+			!plan->loads->of[base].chains)
 			implied = plan->loads->of[base].first.file;
-		if (is_pxe(plan, i) && plan->leader[i] == leader && stages->first.file != NULL &&
+		if (is_pxe(plan, i) && plan->leader[i] == leader && !stages->chains &&
+			stages->first.file != NULL &&
 			!old_is_same_text(stages->first.file, implied))
 			set_file(plan->site, profile, dhcp4_arch_name(old->arch[i]),
 				stages->first.file, stages->first.value);
@@ -305,7 +338,9 @@ static const char *profile_of(const struct plan *plan, size_t leader)
 	if (shared->name != NULL)
 		yaml_set(site->tree, draft, "server_name", shared->name);
 	set_files(plan, leader, draft);
-	if (shared->ipxe != NULL)
+	if (has_chain(plan, leader))
+		set_script(site, draft, shared->ipxe, &stages->ipxe);
+	else if (shared->ipxe != NULL)
 		set_file(site, draft, "ipxe", shared->ipxe, stages->ipxe.value);
 	if (draft->first == NULL)
 		return NO_PROFILE;

@@ -20,7 +20,8 @@ static void check_server(struct old_site *site, const struct old_value *value)
 	if (server == NULL || text == NULL || !import_boot_is_tftp(text) ||
 		strcmp(server, "0.0.0.0") == 0 || strcmp(server, OLD_NEXT_SERVER) == 0)
 		return;
-	bool is_replaced = old_load_is_replaced(old, server);
+	/* With the cluster's iPXE, the cluster gets none of that server's files. */
+	bool is_replaced = old_load_is_replaced(old, server) && !old->replaces_ipxe;
 	bool may_be_replaced =
 		!old->is_server_known && old->replaced == NULL && import_boot_has_image(site->im);
 

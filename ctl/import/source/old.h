@@ -214,6 +214,8 @@ struct old {
 	struct old_scope *first[OLD_LEVELS], *last[OLD_LEVELS]; /* in the order of the files */
 	const char *tftp_root;                                  /* NULL: nobody knows */
 	struct old_names *own;        /* its addresses, as far as the configuration names them */
+	struct import_at tftp_at;     /* of enable-tftp, if the root is not on this host */
+	bool replaces_ipxe;           /* see old_load_choose_ipxe() */
 	bool has_no_tftp;             /* it could serve TFTP, and does not */
 	struct old_names *replaced;   /* next servers that the cluster replaces: old_load.h */
 	bool is_server_known;         /* these are not a guess */

@@ -162,6 +162,44 @@ static bool ask(const struct old *old, const struct old_client *client, uint16_t
 	return true;
 }
 
+/* The cluster has an iPXE for BIOS and x64. Another architecture needs its own, unless that is no
+ * EFI program, which it could not run. */
+static bool chains(const struct old_stages *stages, uint16_t arch)
+{
+	const char *first = stages->first.file, *then = stages->ipxe.file;
+	uint16_t base = old_kind_base(arch);
+
+	if (first == NULL || then == NULL || stages->first.server != NULL ||
+		import_boot_is_url(first) || !import_boot_is_ipxe(first) ||
+		import_boot_is_ipxe(then))
+		return false;
+	return base == DHCP4_ARCH_BIOS || base == DHCP4_ARCH_UEFI_X64 ||
+	       base == DHCP4_ARCH_UEFI_EBC || strcasestr(first, ".efi") == NULL;
+}
+
+static void replace_ipxe(const struct old *old, struct old_loads *loads)
+{
+	for (size_t i = 0; i < old->arch_count; i++) {
+		struct old_stages *stages = &loads->of[i];
+		const struct old_stages *base =
+			&loads->of[old_kind_index(old, old_kind_base(old->arch[i]))];
+		/* After HTTP Boot, iPXE asks as the base architecture. */
+		const struct old_stages both = {.first = stages->first, .ipxe = base->ipxe};
+
+		stages->chains = chains(&both, old->arch[i]) && (base == stages || base->chains);
+		if (stages->chains)
+			stages->ipxe = both.ipxe;
+	}
+	for (size_t i = 0; i < old->arch_count; i++) {
+		struct old_load *load = &loads->of[i].first;
+
+		for (size_t k = 0; k < old->arch_count && !old_kind_is_pxe(old->arch[i]); k++)
+			if (loads->of[k].chains && load->server == NULL &&
+				old_is_same_text(loads->of[k].first.file, load->file))
+				*load = (struct old_load){.name = load->name};
+	}
+}
+
 bool old_loads_of(const struct old *old, const struct old_client *client, struct old_loads *ret)
 {
 	bool applies = false;
@@ -176,6 +214,8 @@ bool old_loads_of(const struct old *old, const struct old_client *client, struct
 			(void)ask(old, client, arch, true, &stages->ipxe);
 		applies |= stages->applies;
 	}
+	if (old->replaces_ipxe)
+		replace_ipxe(old, ret);
 	return applies;
 }
 
@@ -188,6 +228,9 @@ static bool is_same_load(const struct old_load *one, const struct old_load *othe
 
 bool old_stages_are_equal(const struct old_stages *one, const struct old_stages *other)
 {
+	if (one->chains && other->chains)
+		return is_same_load(&one->ipxe, &other->ipxe) &&
+		       old_is_same_text(one->first.name, other->first.name);
 	return is_same_load(&one->first, &other->first) && is_same_load(&one->ipxe, &other->ipxe);
 }
 
@@ -227,12 +270,12 @@ static bool guess_from(void *ctx, const struct old_client *client)
 	return !guess->is_found;
 }
 
-static bool has_movable_file(const struct old *old)
+static bool has_file(const struct old *old, bool (*suits)(const char *file))
 {
 	for (const struct old_value *at = NULL; (at = old_next_value(old, at)) != NULL;)
 		if ((at->key == OLD_BOOT_FILE ||
 			    (at->key == OLD_OPTION && at->option.code == 67)) &&
-			is_movable(old_load_text(at)))
+			old_load_text(at) != NULL && suits(old_load_text(at)))
 			return true;
 	return false;
 }
@@ -272,6 +315,54 @@ void old_load_find_server(struct old *old)
 				NULL, "the configuration has no next-server %s; check the address",
 				server);
 	}
-	if (!old->is_server_known && !old->has_no_tftp && has_movable_file(old))
+	if (!old->is_server_known && !old->has_no_tftp && has_file(old, is_movable))
 		guess_server(old);
+}
+
+/* ---- whose iPXE clients get */
+
+struct ipxe_survey {
+	const struct old *old;
+	bool has_chain;
+};
+
+/* The cluster also stands in for a next server that has only a name. */
+static bool needs_image(const struct old_load *load)
+{
+	uint32_t ip;
+
+	return load->file != NULL &&
+	       (!import_boot_is_url(load->file) ||
+		       strstr(load->file, "tftp://" OLD_NEXT_SERVER) == load->file) &&
+	       (load->server == NULL || text_ip4_parse(load->server, &ip) != 0);
+}
+
+static bool boots_without_image(void *ctx, const struct old_client *client)
+{
+	struct ipxe_survey *survey = ctx;
+	struct old_loads loads;
+
+	old_loads_of(survey->old, client, &loads);
+	for (size_t i = 0; i < survey->old->arch_count; i++) {
+		const struct old_stages *stages = &loads.of[i];
+
+		survey->has_chain = survey->has_chain || stages->chains;
+		if ((!stages->chains && needs_image(&stages->first)) || needs_image(&stages->ipxe))
+			return false;
+	}
+	return true;
+}
+
+void old_load_choose_ipxe(struct old *old)
+{
+	struct ipxe_survey survey = {.old = old};
+
+	if (import_boot_has_directory(old->im, old->tftp_root) || import_boot_has_image(old->im) ||
+		!has_file(old, import_boot_is_ipxe))
+		return;
+	const struct old_traits traits = old_traits_of_all(old);
+
+	old->replaces_ipxe = true; /* for the survey */
+	old->replaces_ipxe =
+		old_client_each(old, &traits, boots_without_image, &survey) && survey.has_chain;
 }

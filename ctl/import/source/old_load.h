@@ -26,6 +26,7 @@ struct old_load {
 /* For one architecture. */
 struct old_stages {
 	bool applies; /* the client can be of this kind */
+	bool chains; /* `first` is an iPXE that then loads another file, and the cluster's replaces it */
 	struct old_load first, ipxe;
 };
 
@@ -40,6 +41,9 @@ void old_load_set_server(struct import *im, const char *addresses);
 /* Decides which server the cluster replaces: the one that was set; else the DHCP server, if its
  * address is known; else, as a guess, the first that PXE firmware loads a file from. */
 void old_load_find_server(struct old *old);
+/* Then decides whether the cluster's iPXE replaces the site's. It does if the replaced server's files
+ * are not on this host, and clients load nothing but iPXE from it. The site then needs no image. */
+void old_load_choose_ipxe(struct old *old);
 
 /* Is this address or name that of the replaced server? */
 bool old_load_is_replaced(const struct old *old, const char *server);
@@ -51,7 +55,8 @@ const char *old_load_text(const struct old_value *value);
 
 void old_load_of(const struct old *old, const struct old_answer *answer, uint16_t arch,
 	struct old_load *ret_load);
-/* As every kind; false: the client can be of none. */
+/* As every kind; false: the client can be of none. An iPXE that is replaced is left out for clients
+ * without PXE, which only got it as the default file. */
 bool old_loads_of(const struct old *old, const struct old_client *client, struct old_loads *ret);
 bool old_stages_are_equal(const struct old_stages *one, const struct old_stages *other);
 /* Of two texts that may be NULL. */

@@ -55,13 +55,13 @@ def lab():
 class Imported:
     """The node with the site that `pxectl import` made of this file."""
 
-    def __init__(self, lab, path, files=None):
+    def __init__(self, lab, path, files=None, options=()):
         self.lab, self.node, self.path = lab, lab.nodes[0], path
         self.node.kill(signal.SIGTERM)
         shutil.rmtree(self.node.dir / "data")
         run("cp", "-a", "--sparse=always", lab.dir / "as-new", self.node.dir / "data")
         self.node.start()
-        done = self.node.pxectl("import", path.suffix[1:], path, check=False)
+        done = self.node.pxectl("import", path.suffix[1:], path, *options, check=False)
         self.site, self.remarks = done.stdout, done.stderr
         site = lab.dir / "site.yaml"
         site.write_text(re.sub(r"\bfrom: \S+", f"from: {files or lab.files}", self.site))
@@ -144,6 +144,8 @@ def compared(question, old, new, answers, text):
         found["sname"] = f"{answers[0]['sname']} -> {answers[1]['sname']}"
     if kind == "os":
         was = look_old(answers[0])
+        if f"the cluster's iPXE instead of {was}." in new.remarks:
+            was = ""  # it was only the default file, and a system cannot run it
         if not is_in_options(answers) and was != new.look(answers[1]):
             found["boot"] = f"{was or 'nothing'} -> {new.look(answers[1]) or 'nothing'}"
         return found
@@ -203,6 +205,29 @@ def test_compare_shows_what_any_kind_of_client_would_get_differently(lab, name, 
     new.node.pxectl("apply", "-f", site, timeout=120)
     rows = new.compared()
     assert [part for *_, parts in changes for part in parts if not any(part in row for row in rows)] == [], "\n".join(rows)
+
+
+TWO_STAGES = {
+    "dhcpd": 'subnet 10.77.0.0 netmask 255.255.255.0 { range 10.77.0.100 10.77.0.150; option routers 10.77.0.254;\n'
+             'if option user-class = "iPXE" { filename "http://10.77.0.250/menu.ipxe"; } else { filename "undionly.kpxe"; } }\n',
+    "dnsmasq": "port=0\ndhcp-range=10.77.0.100,10.77.0.150,255.255.255.0\ndhcp-option=3,10.77.0.254\nenable-tftp\ntftp-root=ROOT\n"
+               "dhcp-userclass=set:i,iPXE\ndhcp-boot=tag:!i,undionly.kpxe\ndhcp-boot=tag:i,http://10.77.0.250/menu.ipxe\n"}
+
+
+@pytest.mark.parametrize("kind", TWO_STAGES)
+@pytest.mark.parametrize("has_root", [False, True], ids=["without", "with"])
+def test_two_stages_of_ipxe_boot_with_and_without_the_tftp_root(lab, tmp_path, kind, has_root):
+    (conf := tmp_path / f"old.{kind}").write_text(TWO_STAGES[kind].replace("ROOT", str(lab.files if has_root else tmp_path / "absent")))
+    new = Imported(lab, conf, options=["--tftp-root", lab.files] if has_root and kind == "dhcpd" else [])
+    try:
+        assert ("from:" in new.site) == has_root and "(TODO)" not in new.remarks
+        server, name = program(new.ask("rom-bios mac=52:54:00:ee:00:01"))
+        lab.asker.run("curl", "-sS", "-o", tmp_path / "loader", f"tftp://{server}/{name}")
+        assert ((tmp_path / "loader").read_bytes() == b"file undionly.kpxe\n") == has_root and "undionly" in name
+        assert new.look(new.ask("ipxe-bios mac=52:54:00:ee:00:01")) == "http://10.77.0.250/menu.ipxe"
+        assert not new.compared()
+    finally:
+        new.raw.close()
 
 
 PLAIN = "port=0\ndhcp-option=3,10.77.0.254\nenable-tftp\nlisten-address=10.77.0.1\n"

@@ -425,6 +425,45 @@ static void nothing_about_booting_changes_silently(void **state)
 	check(examples, sizeof examples / sizeof examples[0]);
 }
 
+#define ROOTLESS "port=0\ndhcp-range=10.0.0.10,10.0.0.99,255.255.255.0\ndhcp-option=3,10.0.0.1\n"
+#define STAGES(first, second)                                                                      \
+	DHCPD "if option user-class = \"iPXE\" { filename \"" second                               \
+	      "\"; } else { filename \"" first "\"; }"
+#define MENU   "http://10.0.0.5/menu"
+#define CHAINS "chain " MENU
+
+static void two_stages_of_ipxe_need_no_tftp_root(void **state)
+{
+	static const struct example examples[] = {
+		{import_dhcpd, STAGES("undionly.kpxe", MENU), .site = CHAINS, .absent = "from:"},
+		{import_dhcpd, STAGES("undionly.kpxe", MENU) "next-server 10.0.0.5;",
+			.site = "set next-server 10.0.0.5", .absent = "from:"},
+		{import_dhcpd, STAGES("undionly.kpxe", MENU) "next-server 10.0.0.5;",
+			.site = CHAINS, .tftp_server = "10.0.0.5", .absent = "from:"},
+		{import_dnsmasq,
+			ROOTLESS
+			"enable-tftp\ndhcp-match=set:i,175\ndhcp-boot=undionly.kpxe\ndhcp-boot=tag:i," MENU,
+			.site = CHAINS, .absent = "from:"},
+		{import_kea,
+			KEA("\"next-server\": \"10.0.0.5\", \"client-classes\": [{\"name\": \"i\", \"test\": "
+			    "\"option[77].hex == 'iPXE'\", \"boot-file-name\": \"" MENU
+			    "\"}, {\"name\": \"r\", "
+			    "\"test\": \"option[93].hex == 0x0000\", \"boot-file-name\": \"undionly.kpxe\"}], ",
+				""),
+			.site = CHAINS, .absent = "from:"},
+		/* Any other file needs the root, which then has the site's iPXE too. */
+		{import_dhcpd, STAGES("undionly.kpxe", "menu.ipxe"), .report = "copy the old TFTP",
+			.site = "any: undionly.kpxe"},
+		{import_dhcpd, STAGES("undionly.kpxe", "tftp://${next-server}/menu"),
+			.report = "copy the old TFTP", .site = "any: undionly.kpxe"},
+		{import_dhcpd, STAGES("undionly.kpxe", MENU) HOST "filename \"pxelinux.0\"; }",
+			.report = "copy the old TFTP", .site = "any: undionly.kpxe"},
+	};
+
+	(void)state;
+	check(examples, sizeof examples / sizeof examples[0]);
+}
+
 static void one_tftp_server_is_replaced_and_others_are_kept(void **state)
 {
 	static const char boot[] = DNSMASQ "dhcp-boot=a.0,,10.0.0.5\n";
@@ -524,6 +563,7 @@ int main(void)
 		cmocka_unit_test(a_second_address_of_a_host_is_not_lost_silently),
 		cmocka_unit_test(exactly_one_lease_file_satisfies_omapi_port),
 		cmocka_unit_test(nothing_about_booting_changes_silently),
+		cmocka_unit_test(two_stages_of_ipxe_need_no_tftp_root),
 		cmocka_unit_test(one_tftp_server_is_replaced_and_others_are_kept),
 	};
 

@@ -82,27 +82,40 @@ static void expect(char *text, const char *part)
 	assert_non_null(strstr(text, part));
 }
 
-static void roms_get_ipxe_and_ipxe_its_script(void **state)
+static char *import_two_stages(const char *tftp_root)
 {
 	struct old *old = begin(&dhcpd);
-	char *text;
 
-	(void)state;
+	old->tftp_root = tftp_root;
 	old_say_text(old, class_of(old, "ipxe", begins(old, user_class, "iPXE")), line, NULL,
 		OLD_BOOT_FILE, "http://10.0.0.1/menu.ipxe");
 	old_say_text(old, class_of(old, "uefi", begins(old, vendor_class, "PXEClient:Arch:00007")),
 		line, NULL, OLD_BOOT_FILE, "ipxe.efi");
 	old_say_text(old, class_of(old, "bios", begins(old, vendor_class, "PXEClient:Arch:00000")),
 		line, NULL, OLD_BOOT_FILE, "undionly.kpxe");
-	text = end(old);
+	char *text = end(old);
+
 	expect(text, "    bios: boot-menu.ipxe-2\n    uefi-x64: boot-menu.ipxe-2\n");
 	expect(text, "groups: []\n");
 	expect(text,
+		"- name: boot-menu.ipxe\n    nbp:\n      ipxe: \"http://10.0.0.1/menu.ipxe\"\n");
+	return text;
+}
+
+static void roms_get_ipxe_and_ipxe_its_script(void **state)
+{
+	char *text = import_two_stages("/");
+
+	(void)state;
+	expect(text,
 		"    image: tftp\n    nbp:\n      bios: undionly.kpxe\n      uefi-x64: ipxe.efi\n"
 		"      ipxe: \"http://10.0.0.1/menu.ipxe\"\n");
-	expect(text,
-		"- name: boot-menu.ipxe\n    nbp:\n      ipxe: \"http://10.0.0.1/menu.ipxe\"\n");
 	assert_null(strstr(text, "script:"));
+	free(text);
+	text = import_two_stages(NULL);
+	expect(text,
+		"- name: boot-menu.ipxe-2\n    script: \"#!ipxe\\nchain http://10.0.0.1/menu.ipxe\\n\"\n");
+	assert_null(strstr(text, "image"));
 	free(text);
 }
 
