@@ -77,10 +77,10 @@ static int cmd_host_rename(struct ctl *ctl, const struct invocation *in)
 const struct command host_commands[] = {
 	{"host", "list", "[PATTERN ...]", 0, COMMAND_ARGS_MAX, "list hosts",
 		SELECT_LIST_HELP
-		" A DNS name, an address or a serial number also finds its host."
+		" A DNS name, an address or a serial number also finds its host, but the name that a machine sends by DHCP needs dhcp_name=."
 		" Conditions narrow the selection, and all of them must hold: KEY=VALUE, KEY=A,B for either "
 		"value, or KEY!=VALUE. A fact that is not known satisfies only KEY=none.\n\n"
-		"The keys are group, profile, phase, locked, subnet, name, mac, ip, uuid, bmc, arch and booted, "
+		"The keys are group, profile, phase, locked, subnet, name, dhcp_name, mac, ip, uuid, bmc, arch and booted, "
 		"and for the hardware serial, vendor, model, cpu, firmware, switch, switch_port, disk_type, "
 		"cpu_sockets, cpu_threads, memory_gib, disks and nics. Texts may be patterns, and numbers "
 		"intervals such as 64..128. text=WORD finds a part of any name, address or serial number.",

@@ -12,6 +12,7 @@ _Static_assert(ONCE_STATUSES <= FILTER_WORDS_MAX, "all phases are words");
 static const struct filter_key_info keys[FILTER_KEYS] = {
 	[FILTER_KIND] = {"kind", FILTER_TYPE_WORD, true},
 	[FILTER_NAME] = {"name", FILTER_TYPE_PATTERN, true},
+	[FILTER_DHCP_NAME] = {"dhcp_name", FILTER_TYPE_PATTERN, false},
 	[FILTER_MAC] = {"mac", FILTER_TYPE_PATTERN, false},
 	[FILTER_IP] = {"ip", FILTER_TYPE_IP, false},
 	[FILTER_UUID] = {"uuid", FILTER_TYPE_PATTERN, false},

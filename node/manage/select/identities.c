@@ -8,7 +8,7 @@
 
 struct identity {
 	const char *word;
-	bool is_found;
+	bool is_found, is_dhcp_name;
 };
 
 struct spelling {
@@ -41,7 +41,7 @@ void identities_add(struct identities *identities, const struct model *model, co
 	struct filter_error error;
 	struct lease lease;
 
-	ARRAY_PUSH(identities->words, identities->count, (struct identity){word, false});
+	ARRAY_PUSH(identities->words, identities->count, (struct identity){.word = word});
 	for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
 		if (filter_value_parse(keys[i], word, &identities->arena, &value, &error))
 			add_spelling(identities, value.text, strlen(value.text));
@@ -56,6 +56,7 @@ void identities_add(struct identities *identities, const struct model *model, co
 struct search {
 	struct identities *identities;
 	const char *host_name; /* in which letter case matters */
+	bool only_notes;       /* the texts are DHCP names that select nothing */
 	bool is_found;
 };
 
@@ -67,23 +68,35 @@ static void look_up(void *ctx, const char *text)
 	const struct spelling *spelling;
 	size_t cursor = 0;
 
-	while ((spelling = hash_table_next(&identities->spellings, hash, &cursor)) != NULL)
-		if ((text == search->host_name ? strcmp : strcasecmp)(spelling->text, text) == 0)
-			search->is_found = identities->words[spelling->index].is_found = true;
+	while ((spelling = hash_table_next(&identities->spellings, hash, &cursor)) != NULL) {
+		struct identity *identity = &identities->words[spelling->index];
+
+		if ((text == search->host_name ? strcmp : strcasecmp)(spelling->text, text) != 0)
+			continue;
+		if (search->only_notes)
+			identity->is_dhcp_name = true;
+		else
+			search->is_found = identity->is_found = true;
+	}
 }
 
 bool identities_match(struct identities *identities, struct row *row)
 {
-	struct search search = {identities, row->host != NULL ? row->host->name : NULL, false};
+	struct search search = {
+		.identities = identities, .host_name = row->host != NULL ? row->host->name : NULL};
 
 	row_values_each_identity(row, look_up, &search);
+	search.only_notes = row->host != NULL && !identities->finds_dhcp_names;
+	(void)row_values_each(row, FILTER_DHCP_NAME, look_up, &search);
 	return search.is_found;
 }
 
-const char *identities_missing(const struct identities *identities)
+const char *identities_missing(const struct identities *identities, bool *ret_is_dhcp_name)
 {
-	for (size_t i = 0; i < identities->count; i++)
+	for (size_t i = 0; i < identities->count; i++) {
+		*ret_is_dhcp_name = identities->words[i].is_dhcp_name;
 		if (!identities->words[i].is_found)
 			return identities->words[i].word;
+	}
 	return NULL;
 }

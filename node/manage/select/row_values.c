@@ -68,6 +68,13 @@ static void put_names(struct sink *sink, const struct row *row)
 	}
 }
 
+static void put_dhcp_names(struct sink *sink, const struct row *row)
+{
+	for (size_t i = 0; i < row->card_count; i++)
+		if (own_card(row, i) != NULL)
+			put_dns_name(sink, row, row->cards[i].machine->hostname);
+}
+
 /* A search finds a part of any spelling. */
 static void put_mac(struct sink *sink, ProtobufCBinaryData mac)
 {
@@ -189,6 +196,7 @@ static void put_values(struct sink *sink, enum filter_key key)
 	switch ((int)key) {
 	case FILTER_KIND: put(sink, row->host != NULL ? "host" : "unknown"); break;
 	case FILTER_NAME: put_names(sink, row); break;
+	case FILTER_DHCP_NAME: put_dhcp_names(sink, row); break;
 	case FILTER_MAC: put_macs(sink, row); break;
 	case FILTER_IP: each_ip(sink, row, put_ip); break;
 	case FILTER_UUID: put_uuids(sink, row); break;
@@ -210,24 +218,21 @@ static void put_values(struct sink *sink, enum filter_key key)
 	}
 }
 
-static void put_identities(struct sink *sink, const struct row *row)
+static void put_identities(struct sink *sink)
 {
 	static const enum filter_key keys[] = {
 		FILTER_NAME, FILTER_MAC, FILTER_IP, FILTER_UUID, FILTER_BMC, FILTER_SERIAL};
 
 	for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
 		put_values(sink, keys[i]);
-	for (size_t i = 0; i < row->card_count; i++)
-		if (own_card(row, i) != NULL)
-			put_dns_name(sink, row, row->cards[i].machine->hostname);
 }
 
 static void put_searched(struct sink *sink, const struct row *row)
 {
-	static const enum filter_key keys[] = {FILTER_GROUP, FILTER_PROFILE, FILTER_PHASE,
-		FILTER_BOOTED, FILTER_VENDOR, FILTER_MODEL};
+	static const enum filter_key keys[] = {FILTER_DHCP_NAME, FILTER_GROUP, FILTER_PROFILE,
+		FILTER_PHASE, FILTER_BOOTED, FILTER_VENDOR, FILTER_MODEL};
 
-	put_identities(sink, row);
+	put_identities(sink);
 	for (size_t i = 0; i < ARRAY_COUNT(keys); i++)
 		put_values(sink, keys[i]);
 	for (size_t i = 0; i < row->card_count; i++)
@@ -253,7 +258,7 @@ void row_values_each_identity(
 {
 	struct sink sink = {row, FILTER_TEXT, visit, ctx, 0};
 
-	put_identities(&sink, row);
+	put_identities(&sink);
 	row->work += 1 + sink.count;
 }
 

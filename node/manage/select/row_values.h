@@ -11,7 +11,7 @@
  * and is borrowed for the call. Returns the number of visits. */
 size_t row_values_each(struct row *row, enum filter_key key,
 	void (*visit)(void *ctx, const char *text), void *ctx);
-/* The same for all its names, addresses and serial numbers, including those that a machine has chosen. */
+/* The same for all its names, addresses and serial numbers, but not for a host's DHCP names. */
 void row_values_each_identity(
 	struct row *row, void (*visit)(void *ctx, const char *text), void *ctx);
 /* A hash that ignores letter case. */

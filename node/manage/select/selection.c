@@ -96,6 +96,11 @@ void selection_include_unknown(struct selection *selection)
 	selection->with_unknown = true;
 }
 
+void selection_find_dhcp_names(struct selection *selection)
+{
+	selection->identities.finds_dhcp_names = true;
+}
+
 void selection_set_visitor(struct selection *selection,
 	void (*visit)(void *ctx, struct row *row, uint32_t failed), void *ctx)
 {
@@ -348,9 +353,14 @@ static void identify(struct selection *selection, const struct model *model)
 	struct row row;
 
 	if (!walk_next(&selection->walk, model, &item)) {
-		const char *word = identities_missing(&selection->identities);
+		bool is_dhcp_name = false;
+		const char *word = identities_missing(&selection->identities, &is_dhcp_name);
 
-		if (word != NULL)
+		if (word != NULL && is_dhcp_name)
+			filter_error_set(&selection->error, FILTER_UNKNOWN,
+				"there is no host '%s'; to find the one whose machine sends this name by DHCP, write dhcp_name=%s",
+				word, word);
+		else if (word != NULL)
 			filter_refuse_name(word, walk_nearest_name(model, word), selection->use,
 				&selection->error);
 		enter(selection, STAGE_VALUES);

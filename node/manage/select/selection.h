@@ -30,6 +30,8 @@ void selection_free(struct selection *selection);
 
 /* Before the first step of a list: without selectors, it also visits the unknown machines. */
 void selection_include_unknown(struct selection *selection);
+/* Likewise, for a list of machines: a plain word also finds a host by the name that it sends by DHCP. */
+void selection_find_dhcp_names(struct selection *selection);
 /* Likewise: each visited row goes to `visit`, with the result of conditions_test(), and is not kept. */
 void selection_set_visitor(struct selection *selection,
 	void (*visit)(void *ctx, struct row *row, uint32_t failed), void *ctx);

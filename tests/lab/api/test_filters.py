@@ -96,7 +96,7 @@ def test_a_bad_word_among_names_fails_by_itself(rack):
 
 @pytest.mark.full
 @pytest.mark.sanitized
-def test_only_lists_find_a_host_by_what_its_machine_has_chosen(node, client, tmp_path):  # noqa: F811
+def test_only_lists_find_a_host_by_what_its_machine_has_chosen(node, client, tools, tmp_path):  # noqa: F811
     imported = node.ip.rsplit(".", 1)[0] + ".70"
     (tmp_path / "leases").write_text(f"0 {mac(99)} {imported} * *\n")
     node.pxectl("lease", "import", "--from", "dnsmasq", tmp_path / "leases")
@@ -106,9 +106,19 @@ def test_only_lists_find_a_host_by_what_its_machine_has_chosen(node, client, tmp
     assert not node.json("machine", "list", "chosen[01-11]")["machines"]
     [machine] = node.json("machine", "list", "WD-9")["machines"]
     node.pxectl("host", "add", "found", "--mac", client.mac, "--mac", mac(99))
-    for word in ("chosen12", "sn 5/6", "WD-9", machine["ip"], imported):
+    for word in ("sn 5/6", "WD-9", machine["ip"], imported):
         assert listed(node, word) == ["found"], word
         assert node.pxectl("host", "remove", word, "--yes", check=False).returncode == 6
+    # Scripts pass a list on to `boot once`, so a DHCP name needs its key even there.
+    for words in (["chosen12"], ["Chosen12."], ["found", "chosen12"], ["chosen12", "locked=no"]):
+        done = node.pxectl("-o", "name", "host", "list", *words, check=False)
+        assert (done.returncode, done.stdout) == (6, "") and "dhcp_name=" in done.stderr, words
+    assert node.pxectl("host", "remove", "chosen12", "--yes", check=False).returncode == 6
+    for path in ("/hosts", "/resolved-hosts", "/prometheus/targets", "/inventory"):
+        assert [tools["viewer"].curl(node, f"{path}?filter={term}")[0] for term in ("chosen12", "dhcp_name=chosen12")] == [404, 200], path
+    assert listed(node, "dhcp_name=CHOSEN12") == listed(node, "dhcp_name=chosen*") == listed(node, "text=hosen1") == ["found"]
+    assert [row["name"] for row in tools["viewer"].get(node, "/inventory?search=chosen12")["rows"]] == ["found"]
+    assert client.mac in [one["mac"] for one in node.json("machine", "list", "chosen12", "locked=no")["machines"]]
     node.pxectl("host", "add", "chosen12", "--mac", mac(98))
     assert listed(node, "chosen12") == ["chosen12"]
     node.pxectl("host", "remove", "*", f"ip={imported}", "--yes")

@@ -187,6 +187,7 @@ static void begin_selection(struct list *list)
 	list->is_selecting = true;
 	if (list->kind == KIND(MACHINE)) {
 		selection_include_unknown(list->selection);
+		selection_find_dhcp_names(list->selection);
 		hold(list);
 	}
 }
