@@ -238,6 +238,7 @@ static int run_plan(struct run *run, bool is_first)
 				(run->allows_empty ? SITE_ALLOWS_EMPTY : 0u) |
 				(run->arms_all ? SITE_ARMS_AFTER_RESTORE : 0u),
 			&run->plan);
+		site_columns_check_removals(run->site, &run->plan);
 		run->commits = site_commit_count(&run->plan);
 		site_review_make(&run->review, run->ctl, run->site, &run->have, &run->plan);
 		if (is_first)

@@ -22,7 +22,7 @@
 
 struct reader {
 	struct site *site;
-	const struct site_table *table;
+	struct site_table *table;
 	struct csv csv;
 	struct yaml_node *list, *row; /* `row` is NULL until a cell of it has a setting */
 };
@@ -148,6 +148,13 @@ static void check_line_breaks(struct reader *reader, const struct csv_cell *cell
 		separators = *at == '\n' ? 0 : separators + (*at == cell->start.separator);
 		if (separators >= 2 && separators + 1 >= reader->table->count) {
 			struct yaml_node place = site_table_place(reader->table->file, cell);
+			struct yaml_node *kept = yaml_tree_alloc(reader->site->tree, sizeof *kept);
+
+			*kept = place;
+			kept->text =
+				yaml_tree_copy(reader->site->tree, cell->start.at, cell->bytes);
+			kept->next = reader->table->doubtful_cells;
+			reader->table->doubtful_cells = kept;
 			site_warn(reader->site, &place, CODE(row_doubtful),
 				"this quoted cell has several lines, and one looks like a "
 				"separate row: is a closing quote missing?");
@@ -338,7 +345,8 @@ static bool is_value_of(struct site *site, const struct field *field, const stru
 }
 
 /* Moves past a row. Returns false if its cell in that column is not a value for a named host. */
-static bool row_suits(const struct reader *reader, struct csv *csv, size_t index)
+static bool row_suits(
+	const struct reader *reader, struct csv *csv, size_t index, struct csv_cell *ret_cell)
 {
 	const struct site_table *table = reader->table;
 	bool more = true, has_name = false;
@@ -354,23 +362,27 @@ static bool row_suits(const struct reader *reader, struct csv *csv, size_t index
 		if (i == index)
 			value = cell;
 	}
+	*ret_cell = value;
 	return value.bytes == 0 ||
 	       (has_name && is_value_of(reader->site, table->columns[index].field, &value));
 }
 
-/* One unsuitable cell shows that the whole column means something else. */
+/* One unsuitable cell suggests that the whole column means something else. */
 static void try_column(const struct reader *reader, struct site_column *column, size_t index)
 {
 	for (struct csv csv = reader->csv; *csv.at != '\0';) {
 		const unsigned line = csv.line;
+		struct csv_cell cell;
 		char reason[96];
 
 		if (is_comment(csv)) {
 			csv_skip_line(&csv);
-		} else if (!row_suits(reader, &csv, index)) {
+		} else if (!row_suits(reader, &csv, index, &cell)) {
+			const struct yaml_node place = site_table_place(reader->table->file, &cell);
+
 			snprintf(reason, sizeof reason, "its cell in line %u is not a host's %s",
 				line, column->field->key);
-			site_table_leave_out(reader->site, column, reason);
+			site_table_leave_out(reader->site, column, &place, reason);
 			return;
 		}
 	}

@@ -331,12 +331,15 @@ static void report_unknown(
 
 /* ---- tentative columns */
 
-void site_table_leave_out(struct site *site, struct site_column *column, const char *reason)
+void site_table_leave_out(struct site *site, struct site_column *column,
+	const struct yaml_node *cause, const char *reason)
 {
 	site_warn(site, &column->key, CODE(column_ignored),
 		"column '%.80s' is left out, because %s. If it holds the setting %s, name it " SITE_COLUMN_PREFIX
 		"%s",
 		column->title, reason, column->field->key, column->field->key);
+	column->dropped = column->field;
+	column->cause = *cause;
 	column->field = NULL;
 	column->is_tentative = false;
 }
@@ -354,7 +357,8 @@ static void set_tentative(
 	column->key.text = field->key;
 	column->is_tentative = true;
 	if (count > 1)
-		site_table_leave_out(site, column, "another column has the same meaning");
+		site_table_leave_out(
+			site, column, &column->key, "another column has the same meaning");
 }
 
 /* ---- the header */

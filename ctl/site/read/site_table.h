@@ -8,7 +8,7 @@
  * That holds only for the settings of 0.4.0, because users' tables have columns of their own, which
  * a later setting must not claim. Any setting can have a column "host.KEY". The settings of 0.5.0
  * also have a tentative column by their plain names, which is left out unless all its cells suit
- * the setting.
+ * the setting. site_columns.h refuses the table if that would change its hosts.
  */
 #ifndef CTL_SITE_SITE_TABLE_H
 #define CTL_SITE_SITE_TABLE_H
@@ -32,12 +32,16 @@ struct site_column {
 	const char *recased;
 	enum site_family family; /* of the addresses in a column such as "IPv6 Address" */
 	bool is_tentative;
+	const struct field *dropped; /* of a tentative column that is left out; else NULL */
+	struct yaml_node cause;      /* the cell or title because of which it is left out */
 };
 
 struct site_table {
 	const char *file;
 	struct site_column columns[SITE_COLUMNS_MAX];
 	size_t count;
+	/* Quoted cells that seem to contain further rows, with their texts. */
+	struct yaml_node *doubtful_cells;
 };
 
 /* How many settings the row at `row` names; 0 if none of its cells can be the hosts' name. */
@@ -45,7 +49,8 @@ size_t site_table_score(struct csv row);
 /* Read the header at `csv`, and move past it. NULL after reporting an error. */
 struct site_table *site_table_read(struct site *site, const char *file, struct csv *csv);
 /* Leaves a tentative column out, with a warning. `reason` completes "because". */
-void site_table_leave_out(struct site *site, struct site_column *column, const char *reason);
+void site_table_leave_out(struct site *site, struct site_column *column,
+	const struct yaml_node *cause, const char *reason);
 /* The place of a cell, for a message. */
 struct yaml_node site_table_place(const char *file, const struct csv_cell *cell);
 /* Report wrong quotes or a spreadsheet's error value in any cell. Returns true if there is none. */

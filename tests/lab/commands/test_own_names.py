@@ -54,6 +54,49 @@ def test_a_column_that_suits_a_new_setting_is_read_but_not_silently(node, tmp_pa
     assert before[0] and after[0] and after[0] != before[0] and after[1] == before[1]
 
 
+PORTS = "name,mac,circuit,{title}\np7,,Gi7,leaf1\np8,,Gi8,leaf1\n"
+BONDS = f"name,mac,{{title}}\na,{MACS['a']},lacp\nb,{MACS['b']},\n"
+NEW = "new,52:54:00:7b:00:09"
+
+
+@pytest.mark.parametrize("table, title, row", [
+    (PORTS, "remote_id", f"{NEW},,leaf1"), (PORTS, "Remote ID", f"{NEW},,leaf1"), (PORTS, "remote_id", "new,,Gi9," + "x" * 300),
+    (PORTS, "remote_id", ",,,leaf1"), (BONDS, "bond", f"{NEW},lcap"), (BONDS, "Bond", f"{NEW},yes"), (BONDS, "bond", ",,lacp")],
+    ids=["no circuit", "title", "long", "no name", "typo", "yes", "only bond"])
+def test_a_wrong_cell_takes_no_setting_from_the_other_hosts(node, tmp_path, table, title, row):
+    path, good = tmp_path / "wrong.csv", table.format(title=title)
+    path.write_text(good)
+    node.pxectl("apply", path)
+    before = node.pxectl("export").stdout
+    path.write_text(f"{good}{row}\n")
+    for words in (["apply"], ["apply", "--merge"], ["apply", "--dry-run"], ["diff"]):
+        done = node.pxectl("-o", "json", *words, "-f", path, check=False)
+        assert done.returncode == 2 and json.loads(done.stdout)["errors"][0]["line"] == 4, done
+    assert node.pxectl("export").stdout == before
+    node.pxectl("host", "remove", *(line.split(",")[0] for line in good.splitlines()[1:]), "--yes")
+
+
+def test_new_hosts_keep_their_switch_beside_a_wrong_row(node, tmp_path):
+    path = tmp_path / "ports.csv"
+    path.write_text(PORTS.format(title="remote_id") + "new,,Gi9," + "x" * 300 + "\n")
+    assert node.pxectl("apply", path, check=False).returncode == 2
+    path.write_text(PORTS.format(title="remote_id") + f"{NEW},,leaf1\n")
+    assert ("row_doubtful", 4) in [(one["code"], one.get("line")) for one in node.json("apply", path)["warnings"]]
+    assert [len(node.json("host", "show", name)["remote_id"]) for name in ("p7", "p8", "new")] == [1, 1, 0]
+    node.pxectl("host", "remove", "p7", "p8", "new", "--yes")
+
+
+def test_stray_quotes_prune_no_host(node, tmp_path):
+    path = tmp_path / "quotes.csv"
+    table = "name,mac,#note\nq1,52:54:00:7b:02:01,{}\nq2,52:54:00:7b:02:02,\nq3,52:54:00:7b:02:03,{}\n"
+    path.write_text(table.format("", ""))
+    node.pxectl("apply", path)
+    path.write_text(table.format('"old', '19"'))
+    assert node.pxectl("apply", path, "--prune", "--yes", check=False).returncode == 2
+    assert len(node.json("host", "list", "q[1-3]")["hosts"]) == 3
+    node.pxectl("host", "remove", "q[1-3]", "--yes")
+
+
 def test_commands_site_files_and_the_api_read_the_same_words(node, tools, tmp_path):  # noqa: F811
     def by_command(bond, answer):
         node.pxectl("group", "set", "words", "--bond", bond, "--https-boot", answer)
