@@ -27,6 +27,9 @@ static struct review_item item_of(
 		item.style = REVIEW_EFFECT;
 	else if (review_kind_of(warning) == WARNING_UNLOCK)
 		item.style = REVIEW_RISK;
+	else if (review_kind_of(warning) == WARNING_CARD_TAKEN && warning->change < plan->count &&
+		 plan->steps[warning->change].object != NULL)
+		item.place = site_key_node(plan->steps[warning->change].object, "mac");
 	return item;
 }
 

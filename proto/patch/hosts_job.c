@@ -1,9 +1,11 @@
 #include "proto/patch/hosts_job.h"
 
 #include "proto/base/mem.h"
+#include "proto/base/text_set.h"
 #include "proto/codec/outcome.h"
 #include "proto/codec/report.h"
 #include "proto/diag/codes/object.h"
+#include "proto/diag/codes/review.h"
 #include "proto/filter/filter_notes.h"
 #include "proto/msg/msg_copy.h"
 
@@ -185,16 +187,37 @@ static void take_set_refusal(struct hosts_job *job, const Pxe__AdminReply *reply
 	free(text);
 }
 
+/* A host that loses a card to a selected one has changed too. */
+static void list_changed(const struct hosts_job *job, struct text_set *names)
+{
+	const Pxe__Review *review = job->plan->review;
+
+	for (size_t i = 0; i < job->end; i++)
+		text_set_add(names, job->names[i]);
+	for (size_t i = 0; i < review->n_warnings; i++) {
+		const Pxe__Diagnostic *warning = review->warnings[i];
+
+		if (strcmp(warning->code, CODE_NAME(card_taken)) == 0 && warning->object != NULL &&
+			text_set_add(names, warning->object->name))
+			job->view->outcome(
+				job->ctx, warning->object->name, outcome_word(OUTCOME_DONE), NULL);
+	}
+}
+
 static void take_set_success(struct hosts_job *job, const Pxe__AdminReply *reply, uint64_t revision)
 {
 	Pxe__ChangeDone done = PXE__CHANGE_DONE__INIT;
 	char what[48], names[FILTER_NAMES_BYTES];
+	struct text_set changed = {0};
 
-	done.revision = revision;
-	done.detail = filter_notes_names(job->names, job->end, job->end, names);
-	snprintf(what, sizeof what, "%zu host%s changed", job->end, job->end == 1 ? "" : "s");
 	set_outcomes(job, 0, job->end, OUTCOME_DONE);
+	list_changed(job, &changed);
+	done.revision = revision;
+	done.detail = filter_notes_names(changed.texts, changed.count, changed.count, names);
+	snprintf(what, sizeof what, "%zu host%s changed", changed.count,
+		changed.count == 1 ? "" : "s");
 	report_done(job, NULL, reply, &done, what);
+	text_set_fini(&changed);
 }
 
 static void take_set(struct hosts_job *job, const Pxe__AdminReply *reply)

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* The steps that make way come first, so a binary search finds their number. */
-size_t site_partial_count(const struct site_plan *plan, size_t count)
+static size_t count_ways(const struct site_plan *plan, size_t count)
 {
 	size_t ways = 0, high = count;
 
@@ -20,7 +20,16 @@ size_t site_partial_count(const struct site_plan *plan, size_t count)
 		else
 			high = middle;
 	}
-	return count - ways;
+	return ways;
+}
+
+size_t site_partial_count(const struct site_plan *plan, size_t count)
+{
+	size_t changes = count - count_ways(plan, count);
+
+	for (size_t i = 0; i < plan->yield_count; i++)
+		changes += plan->yields[i].taker < count;
+	return changes;
 }
 
 static const char *verb_of(const struct site_step *step)
@@ -65,7 +74,7 @@ static void print_lists(
 static void warn_of_ways(
 	const struct ctl *ctl, const struct site_plan *plan, const struct site_outcome *outcome)
 {
-	size_t own = plan->count - site_partial_count(plan, plan->count);
+	size_t own = count_ways(plan, plan->count);
 	const size_t ways = own;
 
 	for (size_t i = 0; i < ways && i < outcome->made + outcome->unknown; i++) {
@@ -88,5 +97,9 @@ void site_partial_print(
 {
 	print_lists(ctl, plan->steps, outcome->made, "");
 	print_lists(ctl, plan->steps + outcome->made, outcome->unknown, "unknown whether it ");
+	for (size_t i = 0; i < plan->yield_count; i++)
+		if (plan->yields[i].taker < outcome->made + outcome->unknown)
+			print_lists(ctl, &plan->yields[i].step, 1,
+				plan->yields[i].taker < outcome->made ? "" : "unknown whether it ");
 	warn_of_ways(ctl, plan, outcome);
 }

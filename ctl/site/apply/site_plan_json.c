@@ -54,22 +54,29 @@ static const char *outcome_of(
 	return &plan->steps[index] == failure->refused ? REPORT_FAILED : REPORT_NOT_STARTED;
 }
 
+/* Returns the size of the item. `outcome` may be NULL. */
+static size_t add_step(json_t *changes, const struct site_step *step, const char *outcome)
+{
+	json_t *json = step_json(step);
+
+	if (outcome != NULL)
+		json_object_set_new(json, "outcome", json_string(outcome));
+	json_array_append_new(changes, json);
+	return json_dumpb(json, NULL, 0, JSON_COMPACT);
+}
+
 bool site_plan_json_steps(const struct site_plan *plan, const struct site_outcome *failure,
 	size_t max_bytes, json_t *changes)
 {
-	size_t bytes = 0;
+	size_t bytes = 0, yield = 0;
 
 	for (size_t i = 0; i < plan->count && bytes <= max_bytes; i++) {
-		json_t *json;
+		const char *outcome = failure != NULL ? outcome_of(plan, i, failure) : NULL;
 
-		if (plan->steps[i].step == SITE_MAKE_WAY)
-			continue;
-		json = step_json(&plan->steps[i]);
-		if (failure != NULL)
-			json_object_set_new(
-				json, "outcome", json_string(outcome_of(plan, i, failure)));
-		bytes += json_dumpb(json, NULL, 0, JSON_COMPACT);
-		json_array_append_new(changes, json);
+		if (plan->steps[i].step != SITE_MAKE_WAY)
+			bytes += add_step(changes, &plan->steps[i], outcome);
+		for (; yield < plan->yield_count && plan->yields[yield].taker == i; yield++)
+			bytes += add_step(changes, &plan->yields[yield].step, outcome);
 	}
 	return bytes <= max_bytes;
 }

@@ -1,8 +1,11 @@
 #include "ctl/site/plan/site_cards.h"
 
+#include "proto/base/array.h"
 #include "proto/base/hash.h"
 #include "proto/base/hash_table.h"
+#include "proto/base/text_set.h"
 #include "proto/msg/msg_cards.h"
+#include "proto/msg/msg_copy.h"
 #include "proto/rule/field/field.h"
 
 #include <string.h>
@@ -57,4 +60,66 @@ void site_cards_yield(struct site *site, const struct site_rest *rest)
 		if (host_of(site_at(site, i)) != NULL)
 			yield(&hosts, host_of(site_at(site, i)));
 	hash_table_fini(&hosts);
+}
+
+/* Of the steps that name a card of `owner`, the last one. */
+static size_t find_taker(const struct site_plan *plan, const Pxe__Host *owner)
+{
+	for (size_t i = plan->count; i-- > 0;) {
+		const Pxe__Host *host = site_step_host(&plan->steps[i]);
+
+		for (size_t k = 0; host != NULL && k < owner->n_inventory_mac; k++)
+			if (msg_cards_is_named(host, owner->inventory_mac[k]))
+				return i;
+	}
+	return 0;
+}
+
+static void add_yield(
+	struct site_plan *plan, const struct hash_table *takers, const Pxe__Host *owner)
+{
+	Pxe__Host *rest = msg_copy(&owner->base);
+
+	yield(takers, rest);
+	if (rest->n_mac == owner->n_mac) {
+		pxe__host__free_unpacked(rest, NULL);
+		return;
+	}
+	const struct site_step step = {.step = SITE_CHANGE,
+		.kind = KIND(HOST),
+		.name = owner->name,
+		.before = &owner->base,
+		.after = &rest->base};
+
+	ARRAY_PUSH(plan->yields, plan->yield_count,
+		(struct site_yield){step, find_taker(plan, owner)});
+	plan->changed++;
+}
+
+static int by_taker(const void *a, const void *b)
+{
+	const struct site_yield *one = a, *other = b;
+
+	return one->taker != other->taker ? (one->taker < other->taker ? -1 : 1)
+					  : strcmp(one->step.name, other->step.name);
+}
+
+void site_cards_add_yields(const struct site_have *have, struct site_plan *plan)
+{
+	const Pxe__ObjectList *hosts = have->list[KIND(HOST)];
+	struct hash_table takers = {0};
+	struct text_set planned = {0};
+
+	for (size_t i = 0; i < plan->count; i++) {
+		index_host(&takers, site_step_host(&plan->steps[i]));
+		if (plan->steps[i].kind == KIND(HOST) && plan->steps[i].before != NULL)
+			text_set_add(&planned, plan->steps[i].name);
+	}
+	for (size_t i = 0; i < hosts->n_hosts; i++)
+		if (hosts->hosts[i]->n_inventory_mac > 0 &&
+			!text_set_has(&planned, hosts->hosts[i]->name))
+			add_yield(plan, &takers, hosts->hosts[i]);
+	ARRAY_SORT(plan->yields, plan->yield_count, by_taker);
+	text_set_fini(&planned);
+	hash_table_fini(&takers);
 }

@@ -4,6 +4,7 @@
 #include "ctl/client/client.h"
 #include "ctl/object/objects.h"
 #include "ctl/site/plan/site_auto.h"
+#include "ctl/site/plan/site_cards.h"
 #include "ctl/site/plan/site_commit.h"
 #include "ctl/site/plan/site_erases.h"
 #include "ctl/site/plan/site_lock.h"
@@ -500,12 +501,16 @@ void site_plan_make(
 		site_way_check(site, have, ret_plan);
 		site_way_make(ret_plan);
 	}
+	site_cards_add_yields(have, ret_plan);
 }
 
 void site_plan_fini(struct site_plan *plan)
 {
 	for (size_t i = 0; i < plan->count; i++)
 		protobuf_c_message_free_unpacked(plan->steps[i].after, NULL);
+	for (size_t i = 0; i < plan->yield_count; i++)
+		protobuf_c_message_free_unpacked(plan->yields[i].step.after, NULL);
+	free(plan->yields);
 	free(plan->steps);
 	free(plan->notes.text);
 	free(plan->risks.text);

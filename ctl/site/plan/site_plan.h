@@ -45,9 +45,18 @@ struct site_step {
 	Pxe__Erases erases;               /* ARM: see site_erases.h */
 };
 
+/* A host that the plan has no step for, but that loses a card of its inventory (site_cards.h). The
+ * cluster makes this change by itself, as a part of the step `taker`. */
+struct site_yield {
+	struct site_step step;
+	size_t taker; /* an index of the plan's steps */
+};
+
 struct site_plan {
 	struct site_step *steps; /* in order; SITE_MAKE_WAY is not shown */
 	size_t count;
+	struct site_yield *yields; /* in the order of their takers; they count as changed */
+	size_t yield_count;
 	size_t added, changed, removed, armed;
 	size_t recorded; /* of `armed`: those that only record a serial */
 	size_t erasing;  /* of `armed`: those whose boot erases a disk */

@@ -139,4 +139,6 @@ void site_plan_show(const struct site_plan *plan, bool removals_only, FILE *out)
 	for (size_t i = 0; i < plan->count; i++)
 		if (!removals_only || plan->steps[i].step == SITE_REMOVE)
 			show_step(&plan->steps[i], out);
+	for (size_t i = 0; i < plan->yield_count; i++)
+		show_step(&plan->yields[i].step, out);
 }

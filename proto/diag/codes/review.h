@@ -10,6 +10,9 @@ DIAG_CODE(variable_lacking, "Machines can get a profile without a variable that 
 	". Set it with --var %s=VALUE", "Add it under Variables.");
 DIAG_CODE(variable_of_some_hosts,
 	"Any machine of a scope can get a profile whose variable only some hosts set.", "", "");
+DIAG_CODE(card_taken, "A host takes a card that another host had from its inventory.",
+	". If the MAC address is wrong, correct it, and run: pxectl host adopt %s --mac %s",
+	"If the MAC address is wrong, correct it before you install the host.");
 DIAG_CODE(warnings_omitted, "The change has more warnings than are listed.", "", "");
 
 #endif

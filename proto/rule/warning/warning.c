@@ -64,6 +64,7 @@ static const struct {
 	[WARNING_VARIABLE_UNUSED] = {"variable_unused", WARNING},
 	[WARNING_VARIABLE_UNDECLARED] = {"variable_undeclared", WARNING},
 	[WARNING_CLUSTER] = {"cluster", WARNING},
+	[WARNING_CARD_TAKEN] = {"card_taken", WARNING},
 };
 
 const char *warning_kind_name(enum warning_kind kind)

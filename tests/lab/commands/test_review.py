@@ -119,6 +119,44 @@ def test_all_ways_give_the_same_warnings(node, tools, noun, names, options, keys
             assert one["file"] == str(path) and f'"name": "{one["object"]["name"]}"' in path.read_text().splitlines()[one["line"] - 1]
 
 
+def test_every_way_names_the_host_that_loses_a_card(node, tools):  # noqa: F811
+    first, second = "52:54:00:c5:03:01", "52:54:00:c5:03:02"
+
+    def prepared():
+        node.pxectl("host", "remove", "thief", check=False)
+        node.pxectl("apply", "-f", write_site(node, {"host": {"ledger": {"mac": [first, second], "inventory_mac": [second]}}}, "ledger.yaml"))
+
+    def losers(found):
+        return [one["object"]["name"] for one in found if one["code"] == "card_taken"]
+
+    (table := node.lab.dir / "cards.csv").write_text(f"name,mac\nthief,{second}\n")
+    for path in (table, write_site(node, {"host": {"thief": {"mac": [second]}}}, "thief.yaml")):
+        prepared()
+        assert re.search(r"~ host ledger +mac:", node.pxectl("diff", "-f", path, check=False).stdout)
+        for words in (["diff"], ["apply", "--dry-run"], ["apply"]):
+            result = json.loads(node.pxectl("-o", "json", *words, "-f", path, check=False).stdout)
+            assert (result["plan"]["added"], result["plan"]["changed"], losers(result["warnings"])) == (1, 1, ["ledger"]), words
+            assert [(one["action"], one["name"]) for one in result["changes"]] == [("add", "thief"), ("change", "ledger")]
+        assert node.json("host", "show", "ledger")["mac"] == [first]
+        assert node.json("diff", "-f", path)["plan"]["total"] == 0
+    prepared()
+    assert losers(warnings(node, "host", "add", "thief", "--mac", second)) == ["ledger"]
+    prepared()
+    assert "ledger" in node.pxectl("--quiet", "host", "add", "thief", "--mac", second).stderr
+    prepared()
+    node.pxectl("host", "add", "thief", "--mac", "52:54:00:c5:03:09")
+    assert losers(warnings(node, "host", "set", "thief", "--mac", second)) == ["ledger"]
+    prepared()
+    node.pxectl("host", "add", "thief", "--mac", "52:54:00:c5:03:09")
+    result = node.json("host", "set", "thie?", "--mac", second)
+    assert losers(result["warnings"]) == ["ledger"] and [one["name"] for one in result["results"]] == ["thief", "ledger"]
+    prepared()
+    node.pxectl("host", "add", "thief", "--mac", "52:54:00:c5:03:09")
+    assert losers(by_api(node, tools["operator"], ["/hosts/thief?view=form"], {"mac": [second]})) == ["ledger"]
+    assert not losers(warnings(node, "host", "set", "thief", "--hostname", "other"))
+    node.pxectl("host", "remove", "thief", "ledger")
+
+
 def test_the_settings_get_the_same_warnings(node, tools):  # noqa: F811
     def undone(found):
         node.pxectl("cluster", "set", "domain=none", "profile=none")

@@ -9,6 +9,7 @@
 #include "proto/diag/codes/erasure.h"
 #include "proto/diag/codes/network.h"
 #include "proto/diag/codes/once.h"
+#include "proto/diag/codes/review.h"
 #include "proto/diag/codes/security.h"
 #include "proto/msg/msg_address.h"
 #include "proto/msg/msg_copy.h"
@@ -90,6 +91,19 @@ void admin_effect_check_group(
 		warning_add(check, WARNING_UNLOCK, "match", 0, CODE_ONLY(unlock),
 			"the new match of the locked group %s unlocks the machines that it no longer selects",
 			before->name);
+}
+
+/* ---- cards */
+
+void admin_effect_warn_of_card(const Pxe__Host *owner, const Pxe__Host *host,
+	ProtobufCBinaryData mac, const struct warning_check *check)
+{
+	warning_add(check, WARNING_CARD_TAKEN, "mac", 0,
+		CODE(card_taken, owner->name,
+			owner->n_mac > 0 ? TEXT_HWADDR(owner->mac[0].data, owner->mac[0].len)
+					 : "MAC"),
+		"host %s loses the card %s to host %s, so an installation of %s can erase the machine of %s",
+		owner->name, TEXT_HWADDR(mac.data, mac.len), host->name, host->name, owner->name);
 }
 
 /* ---- static addresses */

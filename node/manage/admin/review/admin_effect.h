@@ -15,6 +15,9 @@ struct admin_lock admin_effect_lock_of(const struct model *model, const Pxe__Hos
 /* `lock` is the one that the host had before the change. */
 void admin_effect_check_host(const struct model *model, const struct admin_lock *lock,
 	const Pxe__Host *before, const Pxe__Host *after, const struct warning_check *check);
+/* `owner` is the host that had the card from its inventory, as it is after the change. */
+void admin_effect_warn_of_card(const Pxe__Host *owner, const Pxe__Host *host,
+	ProtobufCBinaryData mac, const struct warning_check *check);
 void admin_effect_check_group(
 	const Pxe__Group *before, const Pxe__Group *after, const struct warning_check *check);
 /* For a subnet that is removed although it is in use. `subnet` may be NULL. It may read all hosts. */

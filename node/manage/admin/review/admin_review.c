@@ -8,6 +8,7 @@
 #include "node/manage/admin/server/admin_set.h"
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
+#include "proto/msg/msg_cards.h"
 #include "proto/msg/msg_copy.h"
 #include "proto/rule/kind.h"
 #include "store/model/apply/tentative.h"
@@ -16,6 +17,13 @@
 
 #define COMMANDS_MAX (5 * (size_t)RULE_HOSTS_MAX) /* a plan may replace and arm all hosts */
 
+/* A card that a command gives to a host, although another host has it from its inventory. */
+struct taken_card {
+	char owner[RULE_NAME_MAX + 1];
+	uint8_t mac[16];
+	size_t mac_bytes;
+};
+
 /* One changed object. */
 struct entry {
 	struct review_change change;
@@ -23,6 +31,8 @@ struct entry {
 	ProtobufCMessage *wanted; /* a copy from the command, if the model has refused it */
 	bool is_refused, is_forced;
 	struct admin_lock lock;
+	struct taken_card *cards;
+	size_t card_count;
 	char name[RULE_NAME_MAX + 1];
 };
 
@@ -50,7 +60,8 @@ struct admin_review *admin_review_new(
 		.admin = admin, .model = model, .scope = scope, .revision = model_revision(model)};
 	if (scope == ADMIN_REVIEW_LOSSES)
 		review->list.ignored =
-			~(WARNING_BIT(WARNING_UNLOCK) | WARNING_BIT(WARNING_ADDRESS_STATIC));
+			~(WARNING_BIT(WARNING_UNLOCK) | WARNING_BIT(WARNING_ADDRESS_STATIC) |
+				WARNING_BIT(WARNING_CARD_TAKEN));
 	admin_source_init(
 		&review->source, model, admin->config.lists, replica_now_ms(admin->config.replica));
 	return review;
@@ -64,6 +75,7 @@ void admin_review_free(struct admin_review *review)
 	for (size_t i = 0; i < review->count; i++) {
 		protobuf_c_message_free_unpacked(review->entries[i]->before, NULL);
 		protobuf_c_message_free_unpacked(review->entries[i]->wanted, NULL);
+		free(review->entries[i]->cards);
 		free(review->entries[i]);
 	}
 	free(review->entries);
@@ -107,6 +119,24 @@ static struct entry *remember(struct admin_review *review, struct review_subject
 	return entry;
 }
 
+static void note_cards(const struct model *model, struct entry *entry, const Pxe__Host *host)
+{
+	for (size_t i = 0; i < host->n_mac; i++) {
+		const ProtobufCBinaryData mac = host->mac[i];
+		struct taken_card card = {.mac_bytes = mac.len};
+		const Pxe__Host *owner = mac.len > 0 && mac.len <= sizeof card.mac
+						 ? model_host_of_mac(model, mac.data, mac.len)
+						 : NULL;
+
+		if (owner == NULL || strcmp(owner->name, host->name) == 0 ||
+			!msg_cards_is_from_inventory(owner, mac))
+			continue;
+		snprintf(card.owner, sizeof card.owner, "%s", owner->name);
+		memcpy(card.mac, mac.data, mac.len);
+		ARRAY_PUSH(entry->cards, entry->card_count, card);
+	}
+}
+
 static void note_commands(struct admin_review *review, const Pxe__Changes *changes, bool is_refused)
 {
 	struct review_change change;
@@ -117,6 +147,8 @@ static void note_commands(struct admin_review *review, const Pxe__Changes *chang
 			continue;
 		struct entry *entry = remember(review, change.subject);
 
+		if (!is_refused && change.subject.kind == KIND(HOST) && change.after != NULL)
+			note_cards(review->model, entry, (const void *)change.after);
 		entry->change.subject.index = review->command_count + i;
 		entry->change.chooses_ip = change.chooses_ip;
 		entry->is_forced =
@@ -198,8 +230,27 @@ static void add_entry(struct admin_review *review, struct entry *entry)
 	review_add(review->rules, &entry->change);
 }
 
+/* The warning is about the host that loses the card. A host that is gone was replaced on purpose. */
+static void check_cards(struct admin_review *review, const struct entry *entry)
+{
+	for (size_t i = 0; i < entry->card_count; i++) {
+		struct taken_card *card = &entry->cards[i];
+		const Pxe__Host *owner = model_host(review->model, card->owner);
+		const Pxe__Host *host =
+			model_host_of_mac(review->model, card->mac, card->mac_bytes);
+		const struct warning_check check = review_list_about(
+			&review->list, (struct review_subject){KIND(HOST), card->owner,
+					       entry->change.subject.index});
+
+		if (owner != NULL && host != NULL && strcmp(host->name, entry->name) == 0)
+			admin_effect_warn_of_card(owner, host,
+				(ProtobufCBinaryData){card->mac_bytes, card->mac}, &check);
+	}
+}
+
 static void check_entry(struct admin_review *review, const struct entry *entry)
 {
+	check_cards(review, entry);
 	const struct warning_check check = review_list_about(&review->list, entry->change.subject);
 	const void *before = entry->change.before, *after = entry->change.after;
 	const Pxe__ObjectKind kind = entry->change.subject.kind;

@@ -7,6 +7,7 @@ export const REMEDIES = {
 	bmc_login_rejected: "Select the host under Machines, and set its BMC with BMC login.",
 	bmc_missing: "Select the host under Machines, and set its BMC with BMC login.",
 	bmc_shared: "Select the host under Machines, and set its BMC with BMC login.",
+	card_taken: "If the MAC address is wrong, correct it before you install the host.",
 	dns_missing: "Open the subnet under Subnets, and set its DNS servers.",
 	erasing_profile: "To install once, set the profile to local, then select the hosts under Machines and choose Install.",
 	file_missing: "Open the profile, and choose one of the image's files.",
