@@ -52,6 +52,11 @@ def checked(done):
     return done
 
 
+def ip_batch(ns: str, *commands: str) -> None:
+    """Runs commands of `ip` in a namespace, all in one process."""
+    run("ip", "-n", ns, "-batch", "-", input="".join(f"{command}\n" for command in commands))
+
+
 def url_host(ip):
     return f"[{ip}]" if ":" in ip else ip
 
@@ -207,14 +212,17 @@ class Node:
         """A change returns when the nodes serve it, but nodes of releases before 0.5.0 do not take part in that. While a lab that
         settles runs a released build, this therefore waits until all nodes have applied the change, unless `settle` is false."""
         words = [str(word) for word in (self.bin / "ctl" / "pxectl", "--dir", self.conf, *args)]
-        if not kwargs and agreement.is_json_query(args) and (server := self.bin / "ctl" / "lab_query").exists():
+        env = {"XDG_CACHE_HOME": str(self.dir / "cache"), **os.environ, "XDG_STATE_HOME": str(self.dir / "state")}
+        done = None
+        if kwargs.keys() <= {"timeout"}:
+            timeout = kwargs.get("timeout", PATIENCE)
             try:
-                done = query.run(server, self.ns, words, PATIENCE)
+                done = query.run(self.bin / "ctl" / "lab_query", self.ns, words, env, timeout, not agreement.is_json_query(args))
             except TimeoutError as error:
-                raise LabError(f"no answer within {PATIENCE} s from: {' '.join(words)}") from error
-            return checked(done) if check else done
-        kwargs.setdefault("env", {"XDG_CACHE_HOME": str(self.dir / "cache"), **os.environ, "XDG_STATE_HOME": str(self.dir / "state")})
-        done = self.exec(*words, check=check, **kwargs)
+                raise LabError(f"no answer within {timeout} s from: {' '.join(words)}") from error
+        done = done or self.exec(*words, check=False, **{"env": env, **kwargs})
+        if check:
+            checked(done)
         if settle and self.lab.settles and done.returncode == 0 and agreement.is_change(args) and self.lab.runs_release():
             self.wait_applied(*args[args.index("--node"):][:2] if "--node" in args else ())
         return done
@@ -538,9 +546,7 @@ class Lab:
         self.dir.chmod(0o755)
         self.installation = service.Installation(self.dir / "installed")
         run("ip", "netns", "add", self.switch)
-        self.sw("ip", "link", "set", "lo", "up")
-        self.sw("ip", "link", "add", "br0", "type", "bridge", "stp_state", "0", "forward_delay", "0", "mcast_snooping", "0")
-        self.sw("ip", "link", "set", "br0", "up")
+        ip_batch(self.switch, "link set lo up", "link add br0 type bridge stp_state 0 forward_delay 0 mcast_snooping 0", "link set br0 up")
         self.add_router()
         self.nodes = [Node(self, number) for number in range(1, self.count + 1)]
         for node in self.nodes:
@@ -553,10 +559,11 @@ class Lab:
         """A router on the segment: the gateway's address, and IPv6 advertisements that offer nothing."""
         ns = f"{self.name}-gw"
         self.add_host(ns, "gw", None, f"{PREFIX}.1/24" if self.ipv4 else f"{PREFIX6}1/64")
-        wait_for("the router's IPv6 address", lambda: "tentative" not in (shown := run(
-            "ip", "-n", ns, "-6", "addr", "show", "dev", "eth0").stdout) and "fe80" in shown)
-        self.router = spawn(["ip", "netns", "exec", ns, "/usr/bin/python3", str(HERE / "router.py")],
-                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.router = spawn(["ip", "netns", "exec", ns, "/usr/bin/python3", "-I", "-S", str(HERE / "router.py")],
+                            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        with self.router.stdout as output:
+            if not output.readline():
+                raise LabError("the router got no IPv6 address: is IPv6 disabled in this kernel?")
 
     def stop_router(self):
         """The router sends no more advertisements. It keeps its addresses."""
@@ -574,16 +581,10 @@ class Lab:
     def add_host(self, ns, port, mac, address):
         """A namespace with eth0 on the bridge."""
         run("ip", "netns", "add", ns)
-        run("ip", "link", "add", "eth0", "netns", ns, "type", "veth", "peer", "name", port, "netns", self.switch)
-        self.sw("ip", "link", "set", port, "master", "br0", "up")
-        run("ip", "-n", ns, "link", "set", "lo", "up")
-        if mac:
-            run("ip", "-n", ns, "link", "set", "eth0", "address", mac)
-        if address:
-            run("ip", "-n", ns, "addr", "add", address, "dev", "eth0", *(["nodad"] if ":" in address else []))
-        run("ip", "-n", ns, "link", "set", "eth0", "up")
-        wait_for(f"port {port} to forward", lambda: "state forwarding" in self.sw(
-            "bridge", "link", "show", "dev", port).stdout)
+        ip_batch(self.switch, f"link add name {port} master br0 up type veth peer name eth0 {f'address {mac}' if mac else ''} netns {ns}")
+        addresses = [f"addr add {address} dev eth0{' nodad' if ':' in address else ''}"] if address else []
+        ip_batch(ns, "link set lo up", *addresses, "link set eth0 up")
+        wait_for(f"port {port} to forward", lambda: "state forwarding" in run("bridge", "-n", self.switch, "link", "show", "dev", port).stdout)
 
     def add_numbered_host(self, name, number):
         """A namespace with a fixed address in the nodes' family. Returns the address."""
@@ -731,19 +732,31 @@ def namespaces(name):
     return [line.split()[0] for line in listing.splitlines() if line.split() and line.split()[0].startswith(f"{name}-")]
 
 
+def processes_in(names: list[str]) -> set[int]:
+    """What `ip netns pids` prints for these namespaces, without a process and a walk through /proc for each."""
+    def identity(path: str) -> tuple[int, int] | None:
+        try:
+            found = os.stat(path)
+        except OSError:  # it has ended
+            return None
+        return found.st_dev, found.st_ino
+    wanted = {identity(f"/run/netns/{name}") for name in names} - {None}
+    return {int(pid) for pid in os.listdir("/proc") if wanted and pid.isdigit() and identity(f"/proc/{pid}/ns/net") in wanted}
+
+
 def remove(name):
     """End every process in the lab's namespaces, remove the namespaces and the directory. Safe when there is nothing."""
     found = namespaces(name)
     for attempt in range(20):
-        pids = {int(p) for ns in found for p in run("ip", "netns", "pids", ns, check=False).stdout.split()} - {os.getpid()}
+        pids = processes_in(found) - {os.getpid()}
         if not pids:
             break
         for pid in pids:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
         time.sleep(0.05 * (attempt + 1))
-    for ns in found:
-        run("ip", "netns", "del", ns, check=False)
+    if found:
+        run("ip", "-force", "-batch", "-", input="".join(f"netns del {ns}\n" for ns in found), check=False)
     state = state_file(name)
     if state.exists():
         directory = json.loads(state.read_text())["dir"]

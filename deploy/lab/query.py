@@ -1,4 +1,4 @@
-"""Runs the pxectl commands that a lab polls through tests/lab/programs/lab_query.c, which avoids the cost of starting a program for each."""
+"""Runs the pxectl commands of a lab through tests/lab/programs/lab_query.c, which avoids the cost of starting a program for each."""
 
 import atexit
 import os
@@ -6,8 +6,10 @@ import socket
 import struct
 import subprocess
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
+
+REQUEST_BYTES = 65536  # as in lab_query.c
 
 
 class Server:
@@ -19,9 +21,9 @@ class Server:
         with theirs:
             self.process = subprocess.Popen([program], stdin=theirs.fileno(), stdout=self.outputs[0], stderr=self.outputs[1])
 
-    def run(self, namespace: str, words: Sequence[str], timeout: float) -> subprocess.CompletedProcess[str]:
+    def run(self, request: bytes, words: Sequence[str], timeout: float) -> subprocess.CompletedProcess[str]:
         self.socket.settimeout(timeout)
-        self.socket.send("".join(f"{word}\0" for word in (f"/run/netns/{namespace}", *words)).encode())
+        self.socket.send(request)
         status, = struct.unpack("i", self.socket.recv(4))
         texts = []
         for output in self.outputs:
@@ -41,17 +43,22 @@ class Server:
 IDLE: dict[Path, list[Server]] = {}  # by program; each thread takes a server for one command
 
 
-def run(program: Path, namespace: str, words: Sequence[str], timeout: float) -> subprocess.CompletedProcess[str]:
-    """Raises TimeoutError if the command has not ended in time."""
+def run(program: Path, namespace: str, words: Sequence[str], env: Mapping[str, str], timeout: float,
+        with_sysfs: bool) -> subprocess.CompletedProcess[str] | None:
+    """None if the build has no such program, or the command is too long for it. Raises TimeoutError if the command has not ended in time."""
+    strings = (f"/run/netns/{namespace}", "sysfs" * with_sysfs, os.getcwd(), *map("=".join, env.items()), "", *words)
+    request = os.fsencode("\0".join(strings) + "\0")
+    if len(request) > REQUEST_BYTES or not program.exists():
+        return None
     idle = IDLE.setdefault(program, [])
     try:
         server = idle.pop()
     except IndexError:
         server = Server(program)
     try:
-        done = server.run(namespace, words, timeout)
+        done = server.run(request, words, timeout)
     except TimeoutError:
-        server.process.kill()  # the command is in the lab's namespace, so it ends with the lab
+        server.process.kill()  # the command ends with it
         server.close()
         raise
     idle.append(server)

@@ -1,36 +1,62 @@
 /* lab_query: runs pxectl's own main() in a forked process for each request, for deploy/lab/query.py.
  *
  * Most of the time of a short pxectl command goes into loading shared libraries, and this program
- * loads them once. Its standard input is a packet socket. A request is the path of a network
- * namespace followed by the words of a command line, each ending with NUL. The reply is the wait
+ * loads them once. Its standard input is a packet socket. A request is a list of strings that each
+ * end with NUL: the path of a network namespace, "sysfs" if /sys must show that namespace, the
+ * working directory, the environment, an empty string, and the command line. The reply is the wait
  * status, as an int. The command writes to this program's standard output and error. */
 #include <fcntl.h>
 #include <sched.h>
+#include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { REQUEST_BYTES = 4096, NO_NAMESPACE = 255 /* as `ip netns exec` exits */ };
+enum { REQUEST_BYTES = 65536, NO_NAMESPACE = 255 /* as `ip netns exec` exits */ };
+enum { NAMESPACE, SYSFS, DIRECTORY, ENVIRONMENT };
 
 int pxectl_main(int argc, char **argv);
+
+/* Does what `ip netns exec` does. */
+static bool enter(const char *path, bool with_sysfs)
+{
+	int namespace = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (namespace < 0 || setns(namespace, CLONE_NEWNET) != 0)
+		return false;
+	close(namespace);
+	if (!with_sysfs)
+		return true;
+	if (unshare(CLONE_NEWNS) != 0 || mount("", "/", "none", MS_SLAVE | MS_REC, NULL) != 0)
+		return false;
+	return mount("sysfs", "/sys", "sysfs", 0, NULL) == 0 ||
+	       mount("sysfs", "/sys", "sysfs", MS_RDONLY, NULL) == 0;
+}
 
 static int run(char *request, size_t bytes)
 {
 	static char *words[REQUEST_BYTES + 1];
-	int count = 0, namespace = open(request, O_RDONLY | O_CLOEXEC);
+	int count = 0, end = ENVIRONMENT;
 
-	if (namespace < 0 || setns(namespace, CLONE_NEWNET) != 0) {
-		perror(request);
+	for (size_t at = 0; at < bytes; at += strlen(request + at) + 1)
+		words[count++] = request + at;
+	while (end < count && words[end][0] != '\0')
+		end++;
+	if (end >= count || prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || chdir(words[DIRECTORY]) != 0 ||
+		freopen("/dev/null", "r", stdin) == NULL)
+		abort();
+	if (!enter(words[NAMESPACE], words[SYSFS][0] != '\0')) {
+		perror(words[NAMESPACE]);
 		return NO_NAMESPACE;
 	}
-	close(namespace);
-	if (freopen("/dev/null", "r", stdin) == NULL)
-		abort();
-	for (size_t at = strlen(request) + 1; at < bytes; at += strlen(request + at) + 1)
-		words[count++] = request + at;
-	return pxectl_main(count, words);
+	words[end] = NULL;
+	environ = &words[ENVIRONMENT];
+	return pxectl_main(count - end - 1, &words[end + 1]);
 }
 
 int main(void)
