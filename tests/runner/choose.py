@@ -13,6 +13,8 @@ Wanted = Callable[[Job, str], bool]  # is called with the job's own name, and wi
 
 def matches(name: str, pattern: str) -> bool:
     """A pattern is any part of a name. Only * is special, because the names of parametrized tests have brackets."""
+    if "*" not in pattern:
+        return pattern in name
     return fnmatchcase(name, "*" + pattern.replace("[", "[[]").replace("?", "[?]") + "*")
 
 
@@ -31,6 +33,9 @@ def narrowed(jobs: Iterable[Job], wanted: Wanted) -> Iterator[Job]:
         if wanted(job, job.name):
             yield job
         elif job.report and (names := {name for name in job.report.names() if wanted(job, name)}):
+            if isinstance(job.report, PytestReport) and len(names) == len(job.report.tests):
+                yield job
+                continue
             report, needs = job.report.only(names.__contains__), job.needs
             if isinstance(job.report, PytestReport) and isinstance(report, PytestReport):
                 unused = set(needs_of(job.report.tests)) - set(needs_of(report.tests))

@@ -6,7 +6,7 @@ from job import ROOT
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "full: left to tests/run --full, and to --changed")
+    config.addinivalue_line("markers", "full: left to tests/run --full, and to --gate and --changed")
 
 
 @pytest.fixture(scope="session")

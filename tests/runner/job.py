@@ -89,11 +89,18 @@ class Execution:
         self.file = tempfile.TemporaryFile("w+", errors="replace")
         # Through env(1), a program that does not exist is a job that fails, and not an exception here.
         words = ["env", *job.words, *(job.report.arguments() if job.report else [])]
+        # If the runner is killed, the guard's input ends, and it ends the job. Otherwise the job would disturb the run that is resumed.
+        self.guard = subprocess.Popen(["sh", "-c", "read -r pid && { read -r _ || kill -TERM -$pid; }"], stdin=subprocess.PIPE,
+                                      start_new_session=True)
         self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=self.file, stderr=self.file, cwd=ROOT,
-                                        env={**os.environ, **job.env}, start_new_session=True,
-                                        preexec_fn=raise_priority if job.real_time else None)
-        # If the runner is killed, this pipe closes and the job is ended. Otherwise it would disturb the run that is resumed.
-        self.guard = subprocess.Popen(["sh", "-c", f"read -r _ || kill -TERM -{self.process.pid}"], stdin=subprocess.PIPE, start_new_session=True)
+                                        env={**os.environ, **job.env}, start_new_session=True, preexec_fn=self.prepare)
+
+    def prepare(self) -> None:
+        """Runs in the job's process before its command, so that the job is never without its guard."""
+        assert self.guard.stdin
+        os.write(self.guard.stdin.fileno(), b"%d\n" % os.getpid())
+        if self.job.real_time:
+            raise_priority()
 
     def reap(self) -> bool:
         """Like Popen.poll(), and records the processor time of the job and of the children that it waited for."""

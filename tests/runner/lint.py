@@ -42,11 +42,15 @@ def differing(commit: str, kinds: str) -> set[str]:
             *git("ls-files", "--others", "--exclude-standard")}
 
 
-def code_of(text: str) -> list[str]:
-    """The words of a C file without its includes and comments, except the comments that clang-tidy reads."""
+def without_comments(text: str) -> str:
+    """A C file without its includes and comments, except the comments that clang-tidy reads."""
     def keep(found: re.Match[str]) -> str:
         return found[0] if found[0][0] in "\"'" or "NOLINT" in found[0] else " "
-    return re.sub(r"""^#include[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'""", keep, text, flags=re.M | re.S).split()
+    return re.sub(r"""^#include[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'""", keep, text, flags=re.M | re.S)
+
+
+def code_of(text: str) -> list[str]:
+    return without_comments(text).split()
 
 
 def changed_code(commit: str, paths: Sequence[str]) -> list[str]:
@@ -149,7 +153,7 @@ def changed_last(paths: Sequence[str], commit: str, most: int) -> set[str]:
     return set([path for path in dict.fromkeys(newest_first) if path in paths][:most])
 
 
-def clang_tidy(scope: str, most: int | None) -> bool:
+def clang_tidy(scope: str, most: int | None, since: str | None) -> bool:
     """The product's sources, and new files under tests/. A header is checked through a source file that includes it."""
     sources = files("*.c", "*.h")
     product = [path for path in sources if not path.startswith("tests/")]
@@ -158,10 +162,11 @@ def clang_tidy(scope: str, most: int | None) -> bool:
         if not has_commit("HEAD"):
             print("A source archive has no recent changes. To check all of its files: tests/runner/lint.py clang-tidy")
             return True
-        since = git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1]
+        added = differing(since, "A") if since else set()
+        since = since or git("rev-list", "--first-parent", f"--max-count={RECENT_COMMITS + 1}", "HEAD")[-1]
         product, tests = changed_code(since, product), changed_code(since, tests)
         if most is not None:
-            last = changed_last([*product, *tests], since, most)
+            last = added | changed_last([path for path in (*product, *tests) if path not in added], since, most)
             product, tests = sorted(last.intersection(product)), sorted(last.intersection(tests))
 
     def units(paths: Sequence[str], *within: str) -> list[str]:
@@ -185,7 +190,7 @@ def main() -> int:
     tools: dict[str, Callable[[], bool]] = {
         "clang-format": lambda: passes(["clang-format", "--dry-run", "--Werror"],
                                        [*files("*.c", "*.h", "*.mjs"), *new_among(files("*.js"), STRICT_AFTER)]),
-        "clang-tidy": lambda: clang_tidy(args.scope, args.most),
+        "clang-tidy": lambda: clang_tidy(args.scope, args.most, args.since),
         "flake8": lambda: passes(["flake8", "--max-line-length=150"], python_files()),
         "mypy": mypy,
         "older-files": record_older_files,
@@ -196,6 +201,7 @@ def main() -> int:
     parser.add_argument("--scope", choices=["recent", "all", "deep"], default="all",
                         help=f"of clang-tidy: files changed in the last {RECENT_COMMITS} commits or since; all; all, with an unbounded analyzer")
     parser.add_argument("--most", type=int, metavar="N", help="with --scope recent: only the N files that were changed last")
+    parser.add_argument("--since", metavar="COMMIT", help="with --scope recent: changes since COMMIT; --most omits no file added since")
     parser.add_argument("--openapi", default="build/dev/tests/print_openapi", help="of tsc: the program that prints the OpenAPI document")
     args = parser.parse_args()
     return 0 if tools[args.tool]() else 1

@@ -7,14 +7,17 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 
 import changed
 import costs
 import failures
 import progress
+from changed_table import SHORT
 from choose import Wanted, joined, matches, matching, names_in, narrowed, with_prerequisites
 from collect import Collected, CollectionError, collect
+from gate import all_planted_bug_jobs, gate
 from job import BUILD, ROOT, Job, Tier
 from part import FAILED, Part
 from plan import DEV, STAGES, plan
@@ -22,7 +25,7 @@ from plan_pytest import ask_for_long_tests
 from progress import DifferentBuild, Progress
 from reports import Result
 from source_tree import git, has_commit, releases
-from summary import print_costs, print_left_out
+from summary import print_costs, print_left_by_gate, print_left_out
 from tally import Tally
 
 RELEASE_PASSED = BUILD / "release-passed"  # deploy/release requires it
@@ -47,6 +50,8 @@ def parse(words: list[str]) -> argparse.Namespace:
                        (Tier.LONG, "--release and campaigns of hours: more seeds, storms, faults, fuzzing, deeper analysis")):
         size.add_argument(f"--{tier.name.lower()}", dest="tier", action="store_const", const=tier, default=Tier.SHORT, help=text)
     part = parser.add_mutually_exclusive_group()
+    part.add_argument("--gate", metavar="COMMIT",
+                      help="the short run, the linters, the unit tests under ASan, and the lab tests and planted bugs of what changed since COMMIT")
     part.add_argument("--changed", nargs="?", const="HEAD", metavar="COMMIT", help="the tests of --full for what changed since COMMIT (HEAD)")
     part.add_argument("--failed", action="store_true", help="the tests that failed and have not passed since")
     parser.add_argument("--lint", action="store_true", help="also the linters, as in CI; larger runs always have them")
@@ -63,10 +68,13 @@ def parse(words: list[str]) -> argparse.Namespace:
     if words == ["--costs"]:
         costs.print_stored()
         parser.exit()
-    if args.words and (args.changed or args.failed):
-        parser.error("--changed and --failed select the tests themselves: name no stage or pattern")
-    if args.changed and not has_commit(args.changed):
-        parser.error(f"--changed: '{args.changed}' is not a commit of this clone" if has_commit("HEAD") else "--changed needs a git clone")
+    if args.words and (args.gate or args.changed or args.failed):
+        parser.error("--gate, --changed and --failed select the tests themselves: name no stage or pattern")
+    if args.gate and args.tier > Tier.SHORT:
+        parser.error("--gate is a size of its own; the larger sizes include it")
+    for option, since in (("--gate", args.gate), ("--changed", args.changed)):
+        if since is not None and not has_commit(since):
+            parser.error(f"{option}: '{since}' is not a commit of this clone" if has_commit("HEAD") else f"{option} needs a git clone")
     args.stages = [word for word in args.words if word in STAGES]
     args.patterns = [word for word in args.words if word not in STAGES]
     if args.lint or "style" in args.stages:
@@ -82,19 +90,19 @@ def parse(words: list[str]) -> argparse.Namespace:
 
 
 def is_whole(args: argparse.Namespace) -> bool:
-    return not (args.words or args.changed or args.failed)
+    return not (args.words or args.gate or args.changed or args.failed)
 
 
 def selection(args: argparse.Namespace) -> list[str]:
     """The arguments that select tests, in one spelling. A branch may move, so it is replaced by its commit."""
     words = [*args.tier.command.split()[1:], *(f"--{name}" for name in ("failed", "lint") if getattr(args, name)), *sorted(set(args.words))]
-    return [*words, *(word for name in ("changed",) if (since := getattr(args, name))
+    return [*words, *(word for name in ("gate", "changed") if (since := getattr(args, name))
                       for word in (f"--{name}", git("rev-parse", "--short=12", f"{since}^{{commit}}")[0]))]
 
 
 def install_packages(args: argparse.Namespace) -> None:
-    """tests/run has installed those of the short run. Patterns, --changed and --failed select from the tests of larger runs."""
-    if not (args.list or args.costs) and (args.tier > Tier.SHORT or args.patterns or args.changed or args.failed):
+    """tests/run has installed those of the short run. Patterns, --gate, --changed and --failed select from the tests of larger runs."""
+    if not (args.list or args.costs) and (args.tier > Tier.SHORT or args.patterns or args.gate or args.changed or args.failed):
         if any(subprocess.run(command, check=False).returncode for command in (["deploy/install", "full"], ["tests/npm/install"])):
             sys.exit(1)
 
@@ -115,11 +123,24 @@ def failed_tests(lab: Sequence[Collected], own: Sequence[Collected], largest: Ti
     if not recorded:
         return []
     configure()
-    failed = failures.existing(recorded, plan(lab, own, largest))
+
+    def known(tier: Tier) -> list[Job]:
+        return [*plan(lab, own, tier), *all_planted_bug_jobs()]  # the gate has jobs of its own for these
+    failed = failures.existing(recorded, known(largest))
     for _, name in sorted(recorded.keys() - failed.keys()):
         print(f"tests/run: {name} failed earlier, but no test has that name now. It is no longer recorded.", file=sys.stderr)
     failures.save(FAILED, failed)
-    return failures.jobs_for(failed, lambda tier: plan(lab, own, tier), largest)
+    return failures.jobs_for(failed, known, largest)
+
+
+def changed_tests(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier, since: str) -> list[Job]:
+    if not git("diff", "--name-only", since, "--") and not git("ls-files", "--others", "--exclude-standard"):
+        return []
+    jobs, patterns = plan(lab, own, tier), changed.patterns_for(changed.changes_between(since))
+    by_name = matching([*patterns, "circles", "rooms", "texts"])
+    found = some_tests(jobs, lambda job, name: job.stage in ("style", "lint") or by_name(job, name))
+    short = [job for job in plan(lab, own, Tier.SHORT) if job.stage not in ("build", "style", "lint")] if SHORT in patterns else []
+    return with_prerequisites(jobs, joined(jobs, found, [job for job in short if job.name in {job.name for job in jobs}]))
 
 
 def select(args: argparse.Namespace, lab: Sequence[Collected], own: Sequence[Collected]) -> list[Job]:
@@ -127,9 +148,7 @@ def select(args: argparse.Namespace, lab: Sequence[Collected], own: Sequence[Col
     if args.failed:
         return failed_tests(lab, own, max(args.tier, Tier.RELEASE))
     if args.changed:
-        jobs, files = plan(lab, own, max(args.tier, Tier.FULL)), changed.files_since(args.changed)
-        by_name = matching([*changed.patterns_for(files), "circles", "rooms", "texts"])
-        return with_prerequisites(jobs, some_tests(jobs, lambda job, name: job.stage in ("style", "lint") or by_name(job, name)) if files else [])
+        return changed_tests(lab, own, max(args.tier, Tier.FULL), args.changed)
     jobs = plan(lab, own, args.tier)
     left_out = ("build", "lint") if args.tier == Tier.SHORT else ("build",)
     chosen = [job for job in jobs if job.stage in args.stages or (not args.words and job.stage not in left_out)]
@@ -208,18 +227,24 @@ def perform(args: argparse.Namespace, resumed: Progress | None) -> int:
         tally = Tally()
         tally.add(Result("collecting the tests", "failed", str(error)))
         return tally.conclude()
-    jobs = select(args, lab, own)
+    if args.gate:
+        configure()
+        selected = gate(lab, own, args.selection[args.selection.index("--gate") + 1], changed.changes_between(args.gate))
+        jobs, print_rest = selected.jobs, partial(print_left_by_gate, selected.left_out, args.gate)
+    else:
+        jobs, print_rest = select(args, lab, own), partial(print_left_out, lab, own, args.tier if is_whole(args) else Tier.LONG)
     if args.list:
         print(*names_in(some_tests(jobs, lambda job, _: job.stage != "build")), sep="\n")
         return 0
     if args.costs:
         configure()
+        print_rest()
         costs.print_estimate(jobs)
         return 0
     if not jobs and not resumed:
         print("nothing to run: " + ("no test is recorded as failed" if args.failed else f"no file has changed since {args.changed}"))
         return 0
-    return run_part(args, resumed, jobs, lambda: print_left_out(lab, own, args.tier) if is_whole(args) else None)
+    return run_part(args, resumed, jobs, print_rest)
 
 
 def main() -> int:

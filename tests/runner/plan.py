@@ -27,6 +27,7 @@ STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and U
 DEV, TSAN, FUZZ, DEBIAN13 = "build/dev", "build/tsan", "build/fuzz", "build/debian13"  # a build's job has the name of its folder
 DEV_TARGETS = "pxed pxectl reference print_openapi cluster_sim raft_sim golden_replay unit_programs fuzzers"
 SANITIZED = ["-DCMAKE_C_COMPILER=clang", "-DCMAKE_BUILD_TYPE=Sanitized"]
+LINT = [PYTHON, "tests/runner/lint.py"]
 TIDY_FILES = 10  # of the short run with --lint, whose time must not depend on the size of the last commits
 LEFT_OUT_OF_13 = "^unit/store/(model|raft|replica)/|/(kv_check|kv_rate|tftp_takeover)_test$"  # they use no library, or take long
 
@@ -74,13 +75,12 @@ def fuzz_jobs(long: bool) -> Iterator[Job]:
 
 
 def lint_jobs(tier: Tier) -> Iterator[Job]:
-    lint = [PYTHON, "tests/runner/lint.py"]
     scope = {Tier.LONG: "deep", Tier.RELEASE: "all"}.get(tier, "recent")
     most = ["--most", str(TIDY_FILES)] if tier == Tier.SHORT else []
     for tool in ("clang-format", "flake8", "mypy", "shellcheck"):
-        yield Job("lint", tool, [*lint, tool])
-    yield Job("lint", "tsc", [*lint, "tsc"], needs=[DEV])
-    yield Job("lint", "clang-tidy", [*lint, "clang-tidy", "--scope", scope, *most], size=CORES, needs=[ASAN], tier=tier)
+        yield Job("lint", tool, [*LINT, tool])
+    yield Job("lint", "tsc", [*LINT, "tsc"], needs=[DEV])
+    yield Job("lint", "clang-tidy", [*LINT, "clang-tidy", "--scope", scope, *most], size=CORES, needs=[ASAN], tier=tier)
 
 
 def style_jobs() -> Iterator[Job]:

@@ -83,7 +83,7 @@ def needs_of(tests: Sequence[Collected]) -> list[str]:
 
 def pytest_job(stage: str, name: str, tests: Sequence[Collected], *options: str) -> Job:
     report = PytestReport(BUILD / "reports" / f"{name.replace('/', '-')}.xml", name, tests)
-    return Job(stage, name, [PYTHON, "-m", "pytest", "-q", "-p", "no:cacheprovider", f"--junitxml={report.path}", *options], report=report,
+    return Job(stage, name, [PYTHON, "-m", "pytest", "-q", "-p", "no:cacheprovider", *options], report=report,
                env=dict(BYTECODE), tier=max(map(tier_of, tests), default=Tier.SHORT))
 
 

@@ -105,8 +105,10 @@ def unfinished() -> list[Progress]:
     for path in sorted(RUNS.glob("*.json"), key=lambda path: -path.stat().st_mtime_ns):
         try:
             stored = json.loads(path.read_text(encoding="utf-8"))
-            done = {key: Done(**{**job, "results": [Result(**result) for result in job["results"]]}) for key, job in stored["done"].items()}
-            runs.append(Progress(**{**stored, "done": done}))
+            for job in stored["done"].values():
+                job["results"] = [Result(**result) for result in job["results"]]
+            stored["done"] = {key: Done(**job) for key, job in stored["done"].items()}
+            runs.append(Progress(**stored))
         except (ValueError, TypeError, KeyError):
             continue
     return runs

@@ -102,7 +102,7 @@ class PytestReport:
         return [f"{self.prefix}.{test.name}" for test in self.tests]
 
     def arguments(self) -> list[str]:
-        return [f"{test.file}::{test.name}" for test in self.tests]
+        return [f"--junitxml={self.path}", *(f"{test.file}::{test.name}" for test in self.tests)]
 
     def read(self) -> list[Result]:
         results = [result_of(f"{self.prefix}.{case.get('name')}", case) for case in cases(self.path)]

@@ -2,8 +2,9 @@
 
 from collections.abc import Sequence
 
+from choose import names_in
 from collect import Collected
-from job import Tier
+from job import Job, Tier
 from plan import STAGES, all_jobs
 from plan_pytest import tier_of
 from progress import Progress
@@ -23,6 +24,12 @@ def print_costs(progress: Progress) -> None:
             print(f"{stage:10} {first:5.0f} {last:5.0f} {sum(job.cpu_s for job in ran):10.0f}")
     parts = f"   in {progress.parts} parts" if progress.parts > 1 else ""
     print(f"{'all':10} {0:5} {progress.elapsed_s:5.0f} {sum(job.cpu_s for job in finished):10.0f}{parts}")
+
+
+def print_left_by_gate(jobs: Sequence[Job], since: str) -> None:
+    if jobs:
+        print(f"left to tests/run --changed {since}: {len(names_in(jobs))} lab tests that exceed the gate's time, in",
+              ", ".join(sorted(job.name.removeprefix("lab/") for job in jobs)))
 
 
 def print_left_out(lab: Sequence[Collected], own: Sequence[Collected], done: Tier) -> None:

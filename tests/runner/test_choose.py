@@ -6,8 +6,10 @@ from pathlib import PurePath
 import changed
 import failures
 import pytest
+from changed import Change
+from changed_table import ROWS, TABLE, expanded
 from choose import joined, matches, matching, names_in, narrowed, with_prerequisites
-from job import ROOT, Job, Tier
+from job import Job, Tier
 from plan import plan
 from reports import CtestReport, Result
 from source_tree import files
@@ -45,13 +47,13 @@ def test_a_stage_and_a_pattern_select_the_tests_of_both(lab):
 
 
 def test_a_changed_source_selects_its_unit_tests_and_slow_lab_tests(lab):
-    patterns = changed.patterns_for(["node/outbound/dns/dns_link.c"])
+    patterns = changed.patterns_for([Change("node/outbound/dns/dns_link.c")])
     jobs = chosen(lab, patterns)
     assert "unit/node/outbound/dns/" in patterns and "lab/test_nfs" not in jobs and not jobs["lab/test_dns_zones"].is_part
 
 
 def test_a_changed_lab_module_selects_the_files_that_import_it(lab):
-    jobs = chosen(lab, changed.patterns_for(["tests/lab/bmc/redfish_bmc.py", "tests/lab/boot/test_retry.py"]))
+    jobs = chosen(lab, changed.patterns_for(map(Change, ["tests/lab/bmc/redfish_bmc.py", "tests/lab/boot/test_retry.py"])))
     assert {"lab/test_power", "lab/test_retry", "lab/test_retry+vm"} <= set(jobs) and "lab/test_dhcp" not in jobs
 
 
@@ -59,16 +61,26 @@ def test_each_source_file_selects_a_test():
     assert [file for file in files("*.c", "*.h", "*.proto", "*.js", "*.py") if not changed.patterns_of(file)] == []
 
 
+def test_each_source_folder_has_a_row():
+    assert [file for file in files("proto", "store", "node", "ctl") if not file.endswith(".md") and changed.row_of(file) is None] == []
+
+
 def test_the_table_names_paths_and_lab_tests_that_exist(lab):
-    names = {f"lab/{test.file.stem}." for test in lab}
-    assert [path for path in changed.TABLE if not (ROOT / path).exists()] == []
-    assert [pattern for row in changed.TABLE.values() for pattern in row
-            if pattern.startswith("lab/") and not any(matches(name, pattern) for name in names)] == []
+    paths, names = "\n" + "\n".join(files()), [name.replace("+", ".") for name in names_in(without_ctest(lab, Tier.RELEASE))]
+    assert [key for key in TABLE if f"\n{key}" not in paths] == [] and len(TABLE) == sum(len(expanded(key)) for key in ROWS)
+    patterns = {pattern for row in TABLE.values() for pattern in row if pattern.startswith("lab/")}
+    assert [pattern for pattern in patterns if not any(matches(name, pattern) for name in names)] == []
+
+
+def test_the_table_names_other_tests_that_exist():
+    names = [*files("tests/unit/*_test.c"), *(f"corpus/{PurePath(file).name}" for file in files("*_fuzz.c"))]
+    patterns = {pattern for row in TABLE.values() for pattern in row if pattern.startswith(("unit/", "corpus/"))}
+    assert [pattern for pattern in patterns if not any(matches(name, pattern) for name in names)] == []
 
 
 def test_each_lab_file_is_named_by_a_row_of_the_table(lab):
-    patterns = {pattern for row in changed.TABLE.values() for pattern in row if PurePath(pattern).name.startswith("test_")}
-    unnamed = {test.file.stem for test in lab if not any(matches(f"lab/{test.file.stem}.", pattern) for pattern in patterns)}
+    patterns = {pattern.partition("*")[0] for row in TABLE.values() for pattern in row if pattern.startswith("lab/")}
+    unnamed = {stem for stem in {test.file.stem for test in lab} if not any(matches(f"lab/{stem}.", pattern) for pattern in patterns)}
     assert unnamed == {"test_history"}  # it tests a module of the lab
 
 

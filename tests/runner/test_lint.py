@@ -130,6 +130,15 @@ def test_an_old_file_stays_old_when_it_is_moved_and_mostly_rewritten():
     assert lint("clang-tidy").returncode == 0
 
 
+def test_the_gate_checks_each_file_that_was_added_since_its_commit():
+    since = git("rev-parse", "HEAD")
+    write({f"node/new{number}.c": BAD_C for number in range(3)})
+    for _ in range(RECENT_COMMITS + 1):
+        commit()
+    found = lint("clang-tidy", "--scope", "recent", "--since", since, "--most", "1").stdout
+    assert all(f"node/new{number}.c" in found for number in range(3))
+
+
 def test_a_moved_file_is_recent_only_if_its_code_changed():
     code = BAD_C + "".join(f"int value_{number};\n" for number in range(20))
     write({"node/first.c": "/* node/first.c */\n" + code})

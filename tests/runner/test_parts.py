@@ -22,7 +22,7 @@ def plan(*_):
     return [job("build", "build/dev", "cp build/program build/dev/node/pxed"),
             *(job("unit", name, needs=["build/dev"]) for name in ("one", "two", "three")), job("lint", "linter")]
 main.plan = plan
-main.collect = main.print_left_out = main.install_packages = main.configure = lambda *_: []
+main.all_planted_bug_jobs = main.collect = main.print_left_out = main.install_packages = main.configure = lambda *_: []
 sys.exit(main.main())
 """
 JOBS = ["build/dev", "one", "two", "three"]

@@ -7,7 +7,7 @@ budget; one that survives, or whose source is no longer there, is a failure. The
   raft      tests/sim/raft/mutants.txt: by the simulation of the Raft core, or by its directed tests
   cluster   tests/sim/cluster/mutants.txt: by the scenarios, modes and unit tests that its `by` lines name
 
-usage: tests/sim/mutants.py SUITE --build DIR [--seeds N] [--jobs N] [--only TEXT] [--search | --check]
+usage: tests/sim/mutants.py SUITE --build DIR [--seeds N] [--jobs N] [--only TEXT] [--name NAME]... [--search | --check]
 
 --check: plants nothing, and only checks that the source of each bug occurs once and that its `by` lines name tests that exist.
 --search: every way, until each has found it or not: the tests and the simulation; whatever the `by` lines say, all scenarios and N seeds
@@ -338,12 +338,13 @@ def main():
     parser.add_argument("--seeds", type=int, default=200)
     parser.add_argument("--jobs", type=int, default=2)
     parser.add_argument("--only", default="")
+    parser.add_argument("--name", action="append", help="only the bugs with exactly these names")
     parser.add_argument("--search", action="store_true")
     parser.add_argument("--check", action="store_true")
     args = parser.parse_args()
     build = Build(args.build)
     suite = (Raft if args.suite == "raft" else Cluster)(args, build)
-    mutants = [m for m in read_mutants(HERE / args.suite / "mutants.txt") if args.only in m.name]
+    mutants = [m for m in read_mutants(HERE / args.suite / "mutants.txt") if args.only in m.name and m.name in (args.name or [m.name])]
     if args.check:
         return check_list(suite, build, mutants)
     began, survivors = time.monotonic(), []
