@@ -80,5 +80,6 @@ void admin_status_warn_of_settings(struct status *status, const Pxe__Settings *s
 void admin_status_warn_of_https(struct status *status, const Pxe__Settings *settings);
 void admin_status_warn_of_nodes(struct status *status);
 void admin_status_warn_of_upgrade(struct status *status);
+void admin_status_warn_of_waits(struct status *status);
 
 #endif
