@@ -50,7 +50,14 @@ static void show(const struct ctl *ctl, const struct offline_info *info)
 		"All other nodes must be permanently off, and recover must run on one surviving "
 		"node only: two recovered nodes\n"
 		"would give the same addresses to different machines. If another node can be "
-		"started instead, do that.\n"
+		"started instead, do that.\n");
+	if (info->lossless) {
+		fprintf(ctl->err,
+			"This node took part in every change of the pair, so none is lost. An installation "
+			"that has begun gets no further try.\n");
+		return;
+	}
+	fprintf(ctl->err,
 		"Changes that the others committed after that entry are lost. For %s, machines "
 		"that this copy does not know\n"
 		"must wait, or get an address from this node's fallback pool.\n",
@@ -193,6 +200,8 @@ static void tell_next(struct ctl *ctl, const struct offline_info *info)
 		"and data away, and\n"
 		"  join it again:  pxectl cluster token create  (here),  pxectl cluster join "
 		"TOKEN  (there).");
+	if (info->lossless)
+		return;
 	offline_tell_steps(ctl, info);
 	ctl_note(ctl,
 		"  Machines that this copy does not know wait for up to %s; see: pxectl status",
@@ -305,7 +314,7 @@ const struct command recover_commands[] = {
 		"continue with only this node after the others are permanently lost; stop pxed "
 		"first",
 		"The other nodes must be off, and have to join again. Changes that they "
-		"committed without this node are lost. A copy of the database is kept.",
+		"committed without this node are lost; a pair has no such changes. A copy of the database is kept.",
 		"  sudo systemctl stop pxecluster && sudo pxectl cluster recover", NO_OPTIONS,
 		cmd_cluster_recover},
 	{"cluster", "known", "", 0, 0,

@@ -15,7 +15,6 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/image.h"
 #include "proto/finding/finding.h"
-#include "proto/finding/node_state.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -85,6 +84,12 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 				  "removed gracefully.\n",
 			node->name, node->reserve_held,
 			TEXT_DURATION_SHORT(mclt_ms + REMOVE_MARGIN_MS));
+		if (strcmp(status->health, "no quorum") == 0 &&
+			strcmp(status->partner, node->name) == 0)
+			strbuf_printf(&text,
+				"\n  %s continues alone, with all leases and keys. An installation that has "
+				"begun may finish, but gets no further try.",
+				status->node);
 	} else {
 		strbuf_printf(&text,
 			"  It first releases its %" PRIu32
@@ -118,7 +123,7 @@ static int refuse_down(
 {
 	char state[SHOW_BYTES];
 
-	if (strcmp(status->health, "no quorum") == 0)
+	if (strcmp(status->health, "no quorum") == 0 && strcmp(status->partner, node->name) != 0)
 		return ctl_fail(ctl, CTL_REFUSED,
 			"%s does not answer (%s), and the cluster has no quorum to remove it.\n"
 			"  Start the nodes that are down, and run this again. If they are "
@@ -194,9 +199,6 @@ static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BY
 	if (node != NULL && node->forced) {
 		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s is being removed from the voters",
 			name);
-	} else if (node != NULL && node_blocks_leaving(status, node) != NULL) {
-		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s waits for %.63s, which is down", name,
-			node_blocks_leaving(status, node)->name);
 	} else if (node != NULL && node->sole_copy[0] != '\0') {
 		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s has the only copy of %.80s", name,
 			node->sole_copy);
@@ -259,8 +261,6 @@ static int ask(struct ctl *ctl, const char *name, bool force, bool *ret_has_hist
 		ctl_caution(ctl, CODE(sole_copy),
 			"no other running node has a copy of %s, so it may be lost with %s",
 			node->sole_copy, name);
-	if (!force)
-		(void)cmd_node_warn_of_wait(ctl, status, name);
 	*ret_has_history = !node->witness && status->n_nodes > 1;
 	describe(status, node, force, mclt_ms, question, sizeof question);
 	return (int)ctl_confirm(ctl, question);
@@ -306,7 +306,8 @@ const struct command remove_commands[] = {
 		"command ends when the node has been removed. Leases that it granted remain "
 		"valid. To return, it must join again with a token. Use --force for a node that "
 		"is permanently down: its fallback addresses become free after the maximum "
-		"client lead time (MCLT).",
+		"client lead time (MCLT). In a pair, the running node can do that without a "
+		"quorum, unless the other one answers its probe.",
 		"  pxectl node remove pxe3\n  pxectl node remove pxe3 --force",
 		OPTIONS(node_remove_options), cmd_node_remove},
 	{0},

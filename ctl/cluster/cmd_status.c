@@ -95,12 +95,16 @@ static void print_pools(const struct ctl *ctl, const Pxe__Status *status)
 	for (size_t i = 0; i < status->n_pools; i++) {
 		const Pxe__PoolStatus *pool = status->pools[i];
 		uint64_t taken = pool->used + pool->reserve;
-		fprintf(ctl->out,
-			"POOL %s %" PRIu64 " of %" PRIu64 " used (%" PRIu64 " %%), %" PRIu64
-			" free, %" PRIu64 " in fallback pools\n",
+		fprintf(ctl->out, "POOL %s %" PRIu64 " of %" PRIu64 " used (%" PRIu64 " %%), ",
 			pool->name, pool->used, pool->size,
-			pool->size == 0 ? 100 : pool->used * 100 / pool->size,
-			taken < pool->size ? pool->size - taken : 0, pool->reserve);
+			pool->size == 0 ? 100 : pool->used * 100 / pool->size);
+		if (pool->blocked > 0)
+			fprintf(ctl->out,
+				"%" PRIu64 " left for new machines, %" PRIu64 " blocked\n",
+				pool->available, pool->blocked);
+		else
+			fprintf(ctl->out, "%" PRIu64 " free, %" PRIu64 " in fallback pools\n",
+				taken < pool->size ? pool->size - taken : 0, pool->reserve);
 	}
 }
 

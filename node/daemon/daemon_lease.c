@@ -95,6 +95,18 @@ static bool renew(struct daemon *daemon, struct lease *lease)
 	return replica_propose(daemon->replica, &command, 0, on_renewed, daemon) == REPLICA_APPLIED;
 }
 
+/* A pair keeps a lease beyond its promise until both nodes agree that it has ended [R11]. */
+static bool find_lease(
+	const struct model *model, ipaddr ip, uint64_t now_ms, struct lease *ret_lease)
+{
+	if (!model_lease_of_ip(model, ip, ret_lease))
+		return false;
+	if (ret_lease->promised_ms < now_ms &&
+		model_lease_state(model, ret_lease, now_ms) == PXE__LEASE_STATE__LEASE_GRACE)
+		ret_lease->promised_ms = now_ms;
+	return true;
+}
+
 void daemon_lease_renew(struct daemon *daemon, const struct replica_view *view,
 	const struct nfs_reader *list, size_t count)
 {
@@ -107,7 +119,7 @@ void daemon_lease_renew(struct daemon *daemon, const struct replica_view *view,
 		daemon->renewals > 0)
 		return;
 	for (size_t i = 0; i < count && daemon->renewals < LEASES_AT_ONCE; i++) {
-		if (list[i].ip == renewed || !model_lease_of_ip(model, list[i].ip, &lease) ||
+		if (list[i].ip == renewed || !find_lease(model, list[i].ip, now_ms, &lease) ||
 			!daemon_lease_is_due(&lease, &list[i], now_ms) ||
 			!is_served(model, &lease) || !is_ours(daemon, &list[i]))
 			continue;

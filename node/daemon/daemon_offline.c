@@ -227,15 +227,18 @@ int daemon_offline_info(
 		return result;
 	result = read_info(&offline, ret_error, error_bytes);
 	uint64_t wall_ms = trusted_wall_ms(offline.info.level);
-	uint32_t unknown = unknown_s(&offline, offline.info.stamp_ms, wall_ms);
+	const bool lossless = offline.info.lossless;
+	uint32_t unknown = lossless ? 0 : unknown_s(&offline, offline.info.stamp_ms, wall_ms);
 
 	if (result == 0 && recover)
 		result = replica_offline_recover(
 			offline.kv, wall_ms, unknown, ret_error, error_bytes);
 	if (result == 0 && recover)
 		result = replica_offline_info(offline.kv, &offline.info, ret_error, error_bytes);
-	if (result == 0)
+	if (result == 0) {
 		print_info(&offline, unknown, out);
+		fprintf(out, "lossless %d\n", lossless);
+	}
 	close_disk(&offline);
 	return result;
 }

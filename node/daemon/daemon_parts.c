@@ -295,6 +295,7 @@ static int open_admin(struct daemon *daemon)
 		.ctx = daemon,
 		.counters = daemon_counters,
 		.isolation = daemon_status_get_isolation,
+		.dhcp = daemon_status_get_dhcp,
 		.foreign = daemon_interfaces_foreign,
 		.readers = daemon_readers_get,
 		.removed = is_removed};

@@ -16,6 +16,13 @@ bool daemon_is_witness(const struct daemon *daemon)
 	return self != NULL && self->role == PXE__MEMBER_ROLE__MEMBER_WITNESS;
 }
 
+const struct dhcp_service *daemon_status_get_dhcp(void *ctx)
+{
+	const struct daemon *daemon = ctx;
+
+	return daemon->dhcp != NULL ? dhcp_server_service(daemon->dhcp) : NULL;
+}
+
 void daemon_status_get_isolation(void *ctx, struct dhcp_isolation *ret_isolation)
 {
 	const struct daemon *daemon = ctx;

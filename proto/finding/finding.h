@@ -23,8 +23,8 @@
 #define FINDING_REMOVED                                                                            \
 	"was removed from the cluster; stop its pxed. To use it again, wipe it (remove its "       \
 	"configuration and data) and join it with a token"
-#define FINDING_FENCED                                                                             \
-	"was fenced by cluster recover and serves nothing; the cluster continues without it. "     \
+#define FINDING_FENCED                                                                                    \
+	"was fenced because it was declared dead, and serves nothing; the cluster continues without it. " \
 	"Stop its pxed, wipe it (remove its configuration and data) and join it with a token"
 
 /* A note is not a risk: something is not set up, or could not be checked. */

@@ -74,7 +74,9 @@ static void check_isolated(struct check *check, const Pxe__NodeStatus *node, con
 		return;
 	}
 	text_duration_short(check->facts->mclt_ms, mclt);
-	if (node->extends_leases || strcmp(node->name, check->status->node) != 0)
+	if (check->status->partner[0] != '\0')
+		snprintf(extends, sizeof extends, "known machines keep their addresses");
+	else if (node->extends_leases || strcmp(node->name, check->status->node) != 0)
 		snprintf(extends, sizeof extends,
 			"known leases are extended, at most %s past their end", mclt);
 	check_add(check, FOR_STATUS, FINDING_BAD, CODE(node_isolated),
@@ -169,17 +171,7 @@ static void check_leaving(struct check *check, const Pxe__NodeStatus *node)
 		check_add(check, FOR_STATUS, FINDING_NOTE, CODE(node_merging),
 			"%" PRIu32 " leases that %s granted while isolated are being merged",
 			check->facts->unmerged_leases, node->name);
-	const bool is_removing = is(node, "removing") && !node->forced;
-	const Pxe__NodeStatus *down = check->has_quorum && (is_removing || node->standby)
-					      ? node_blocks_leaving(check->status, node)
-					      : NULL;
-
-	if (down != NULL)
-		check_add(check, FOR_PEOPLE, FINDING_WARN, CODE(waits_for_node, down->name, ""),
-			"the %s of %s cannot finish while %s is down, because the remaining voters "
-			"would have no quorum",
-			is_removing ? "removal" : "demotion", node->name, down->name);
-	else if (is_removing)
+	if (is(node, "removing") && !node->forced)
 		check_add(check, FOR_PEOPLE, FINDING_WARN, CODE(node_removing),
 			"%s is being removed; it must first hand back %" PRIu32
 			" fallback addresses and %" PRIu32 " leases",

@@ -22,6 +22,9 @@ static const char *quorum_remedy(const Pxe__Status *status)
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (status->nodes[i]->rolled_back)
 			return ""; /* the problem of the kind "rollback" has it */
+	if (status->partner[0] != '\0' && status->n_nodes == 2)
+		return ". Restore the other node or the link to it. Only if it is permanently lost, "
+		       "run: pxectl node remove NAME --force";
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (!status->nodes[i]->witness && strcmp(status->nodes[i]->state, "down") != 0)
 			return ". Restore the nodes or the links to them. Only if they are "

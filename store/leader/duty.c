@@ -31,7 +31,10 @@ void duty_pack(struct duty_command *command, Pxe__Command *ret_command)
 {
 	pxe__command__init(ret_command);
 	ret_command->op_case = command->op;
-	if (command->op == PXE__COMMAND__OP_IMAGE_PUBLISH)
+	if (command->op == PXE__COMMAND__OP_AGREE) {
+		command->agree.pair = command->pair;
+		ret_command->agree = &command->agree;
+	} else if (command->op == PXE__COMMAND__OP_IMAGE_PUBLISH)
 		ret_command->image_publish = &command->image_publish;
 	else if (command->op == PXE__COMMAND__OP_LEVEL_RAISE)
 		ret_command->level_raise = &command->level_raise;

@@ -56,6 +56,10 @@ bool duty_is_live(const struct duty_view *view, uint64_t id);
 struct duty_command {
 	Pxe__Command__OpCase op;
 	union {
+		struct {
+			Pxe__Agree agree;
+			uint64_t pair[2];
+		};
 		Pxe__ImagePublish image_publish;
 		Pxe__LevelRaise level_raise;
 		Pxe__MemberGone member_gone;
@@ -71,8 +75,6 @@ struct duty_command {
 struct duty_commands {
 	unsigned count;
 	struct duty_command command[DUTY_COMMANDS_MAX];
-	uint64_t down[DUTY_PEERS_MAX]; /* the storage of ImagePublish.down */
-	size_t down_count;
 };
 
 /* False: there is no room, nor would there be for another one. */

@@ -100,6 +100,9 @@ struct lease {
  * promised_ms + MODEL_MAX_SKEW_MS, then FREE [R4]. An OFFER to a client whose lease of the address
  * was in GRACE falls back to that GRACE (since_ms is not 0), and so does a firm offer [R10]. */
 Pxe__LeaseState lease_state_at(const struct lease *lease, uint64_t now_ms);
+/* The same, except that a pair's lease stays in GRACE until both nodes agree that it has ended [R11]. */
+Pxe__LeaseState model_lease_state(
+	const struct model *model, const struct lease *lease, uint64_t now_ms);
 /* With two voters, one failure ends the quorum, so each offer carries a promise [R10]. */
 bool model_offers_are_firm(const struct model *model);
 /* May an isolated node with this state lease the address to its client, up to promised_ms [R3]? */
@@ -283,6 +286,8 @@ struct model_pool_use {
  * that ran out and were not swept yet. */
 size_t model_pool_uses(
 	const struct model *model, uint64_t now_ms, struct model_pool_use *ret_uses, size_t max);
+/* The pool whose range has the address; NULL: none. */
+const Pxe__Pool *model_pool_of(const struct model *model, ipaddr ip);
 
 /* ---- free addresses */
 
@@ -320,8 +325,9 @@ void model_reserve_usage(const struct model *model, const Pxe__Subnet *subnet, u
  * witness, a member that is leaving, and when it is the only member. Not used by apply. */
 uint64_t model_reserve_target(
 	const struct model *model, const Pxe__Subnet *subnet, uint64_t member);
-/* A member that holds so many of them is given no more. */
-bool model_reserve_is_enough(uint64_t held, uint64_t target);
+/* The member's fallback pool is refilled below *ret_least, and returns addresses above *ret_most. */
+void model_reserve_limits(
+	const struct model *model, uint64_t target, uint64_t *ret_least, uint64_t *ret_most);
 /* May this client lease the address, as far as reservations and holds go: fixed to it now, and in
  * every state that some member may still act on [R5]; in no block, and with no record of another
  * machine's lease, ended or not. An IPv6 address is not fixed to a host with several ports. */
@@ -345,6 +351,8 @@ uint64_t model_mclt_ms(const struct model *model);
 /* The longest lease that some member may have given without the quorum and that is not merged yet:
  * MCLT, or the longer one that it was until lately. */
 uint64_t model_mclt_bound_ms(const struct model *model);
+/* For how long a declined address is not offered. */
+uint64_t model_quarantine_ms(const struct model *model);
 uint64_t model_epoch(const struct model *model);
 
 /* Lease time granted when the client asks for asked_s (0: nothing) and gets `ip` (0: not known

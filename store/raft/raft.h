@@ -211,6 +211,14 @@ void raft_announce_commit(struct raft *raft);
  * E. No lease for the rest of the term. to: 0 picks the most caught-up voter that is heard.
  * RAFT_INVALID: not a voter, this node itself, or none. */
 enum raft_status raft_transfer(struct raft *raft, uint64_t to);
+/* Returns true if there are two members, both voters, and this node has every committed entry and every
+ * vote that it gave. The host must also exclude that the other node has changed the configuration alone. */
+bool raft_is_sound_pair(const struct raft *raft);
+/* Such a node becomes the only voter, and leads a new term. No committed entry is lost, because the other
+ * node can commit nothing without this one. After draining the effects, and in the same unit on disk,
+ * the host stores two entries: the configuration at *ret_index, and a data entry after it.
+ * RAFT_INVALID: it is not such a node. RAFT_BUSY: it leads, or writes are in flight. */
+enum raft_status raft_take_over(struct raft *raft, uint64_t *ret_index);
 
 /* Entries up to here may be applied: committed and durable here. */
 uint64_t raft_applicable(const struct raft *raft);

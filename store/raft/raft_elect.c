@@ -103,6 +103,34 @@ static void start_pre_vote(struct raft *raft)
 		ask_votes(raft, true);
 }
 
+bool raft_is_sound_pair(const struct raft *raft)
+{
+	assert(raft != NULL);
+	return is_pair(raft) && raft_conf_is_voter(raft_member_conf(raft), raft->config.id) &&
+	       !raft_is_owing(raft) && raft->torn == 0;
+}
+
+enum raft_status raft_take_over(struct raft *raft, uint64_t *ret_index)
+{
+	assert(raft != NULL && ret_index != NULL && raft->effect_count == 0);
+	const struct raft_conf alone = {
+		.count = 1, .member = {{.id = raft->config.id, .voter = true}}};
+
+	if (!raft_is_sound_pair(raft))
+		return RAFT_INVALID;
+	if (raft->role == RAFT_LEADER || has_writes_in_flight(raft) || !may_campaign(raft))
+		return RAFT_BUSY;
+	raft_role_set_term(raft, raft->term + 1, raft->config.id);
+	raft_role_set(raft, RAFT_CANDIDATE, 0);
+	raft_lead_begin(raft);
+	raft_log_push(raft, raft->term);
+	raft_member_push(raft, raft->last, &alone);
+	raft_replicate_sync_peers(raft);
+	*ret_index = raft->last;
+	raft_log_push(raft, raft->term);
+	return RAFT_OK;
+}
+
 bool raft_is_owing(const struct raft *raft)
 {
 	assert(raft != NULL);

@@ -210,8 +210,7 @@ void replica_on_durable(struct replica *replica, uint64_t ticket); /* from kv_co
 
 /* From transport_config.on_other_epoch. */
 void replica_on_other_epoch(void *replica, uint64_t from, uint64_t epoch);
-/* For transport_config.epoch: of the state, or what the join reply said while there is none. It
- * does not change while this process runs. */
+/* For transport_config.epoch: of the state, or what the join reply said while there is none. */
 uint64_t replica_epoch(const struct replica *replica);
 
 /* Propose command->op (origin, incarnation and seq are filled in; request_id kept). The command is
@@ -248,6 +247,14 @@ uint64_t replica_real_ms(const struct replica *replica);
 bool replica_move(struct replica *replica, const Pxe__Member *member, const char *address);
 /* This node may register the addresses at which it runs: it cannot be a second copy of a member. */
 bool replica_move_is_accepted(const struct replica *replica);
+
+/* The other node, if this one is a server of a pair and is sure to have every committed entry; otherwise
+ * NULL. It is borrowed from the model. */
+const Pxe__Member *replica_partner(struct replica *replica);
+/* Removes that node by force, although there is no quorum, and continues alone. Later proposals follow
+ * the removal in the log. Returns false, and changes nothing, if there is no such node, if it is heard,
+ * or if this node's disk has yet to finish a write. */
+bool replica_take_over(struct replica *replica);
 
 /* The level of the state, and what it waits for. */
 void replica_get_level(const struct replica *replica, struct duty_level *ret_level);

@@ -20,6 +20,7 @@
  * A machine that sleeps, as virtual ones do, takes CLOCK_BOOTTIME with it. When its wall clock has
  * run ahead, HEARD is over: cluster time is estimated as after a restart until a leader is heard. Who
  * leads asks the others for the time before it stamps again, as its own count lacks what it slept.
+ * Without a synchronised clock, the estimate is the count, and the jump is added to its error.
  *
  * Cluster time that resumes too late ends leases early, and cannot be taken back. Resuming too early
  * only keeps them longer, and an offset then corrects real time. With offsets, an outage therefore
@@ -197,20 +198,50 @@ static bool clock_is_right_known(const struct replica *r)
 
 static void clock_estimate(struct replica *r)
 {
+	struct replica_clock *clock = &r->clock;
 	uint64_t wall_ms = replica_clock_own_ms(r);
-	if (!r->clock.fact.synchronised || !r->status.wall_synchronised)
-		return;
-	if (wall_ms < r->clock.fact.wall_ms || wall_ms > CLUSTER_TIME_MAX_MS)
-		return; /* it stands before a time that has been: synchronised to nothing */
-	r->clock.estimate_age_ms = wall_ms - r->clock.fact.wall_ms;
-	r->clock.estimate_ms = r->clock.fact.cluster_ms + r->clock.estimate_age_ms;
-	r->clock.estimate_at_ms = r->now_ms;
+	/* A clock that stands before a time that has been is synchronised to nothing. */
+	if (clock->fact.synchronised && r->status.wall_synchronised &&
+		wall_ms >= clock->fact.wall_ms && wall_ms <= CLUSTER_TIME_MAX_MS) {
+		clock->estimate_age_ms = wall_ms - clock->fact.wall_ms;
+		clock->estimate_ms = clock->fact.cluster_ms + clock->estimate_age_ms;
+		clock->estimate_at_ms = r->now_ms;
+		clock->jumped = (struct replica_count){0};
+	} else if (clock->jumped.cluster_ms != 0) {
+		clock->estimate_age_ms = clock->jumped.age_ms;
+		clock->estimate_ms = clock->jumped.cluster_ms;
+		clock->estimate_at_ms = clock->woke_ms;
+	}
+}
+
+/* The wall clock was set forward, or the machine slept for at most as long as that jump. */
+static void clock_count_jump(struct replica *r)
+{
+	const struct replica_env *env = r->config.env;
+	struct replica_clock *clock = &r->clock;
+	struct replica_count *count = &clock->jumped;
+	const uint64_t wall_ms = env->now_wall_ms(env->ctx);
+	const uint64_t expected_ms = clock->tick_wall_ms + (r->now_ms - clock->tick_boot_ms);
+	if (clock->heard_ms != 0)
+		*count = (struct replica_count){replica_now_ms(r), r->now_ms - clock->heard_ms};
+	else if (clock->estimate_ms != 0)
+		*count = (struct replica_count){replica_now_ms(r),
+			clock->estimate_age_ms + (r->now_ms - clock->estimate_at_ms)};
+	else if (count->cluster_ms != 0)
+		*count = (struct replica_count){count->cluster_ms + (r->now_ms - clock->woke_ms),
+			count->age_ms + (r->now_ms - clock->woke_ms)};
+	if (wall_ms > CLUSTER_TIME_MAX_MS || wall_ms < expected_ms ||
+		count->age_ms > CLUSTER_TIME_MAX_MS)
+		*count = (struct replica_count){0};
+	else
+		count->age_ms += (wall_ms - expected_ms) * CLOCK_DRIFT_PART;
 }
 
 static void clock_look(struct replica *r)
 {
 	const struct replica_env *env = r->config.env;
 	if (replica_fresh_slept(r)) {
+		clock_count_jump(r);
 		r->clock.woke_ms = r->now_ms;
 		r->clock.heard_ms = r->clock.estimate_ms = 0;
 		r->contact_ms = r->fresh_ms = 0;
@@ -233,8 +264,9 @@ void replica_clock_tick(struct replica *r)
 	/* Awake, a leader is heard at once, if there is one. */
 	bool is_alone = r->clock.woke_ms == 0 ||
 			r->now_ms - r->clock.woke_ms >= 2 * (uint64_t)r->raft.config.election_ms;
-	if (is_alone && r->clock.heard_ms == 0 && r->clock.estimate_ms == 0 &&
-		r->clock.fact.cluster_ms != 0)
+	/* A synchronised clock replaces an estimate that has the error of a jump. */
+	if (is_alone && r->clock.heard_ms == 0 && r->clock.fact.cluster_ms != 0 &&
+		(r->clock.estimate_ms == 0 || r->clock.jumped.cluster_ms != 0))
 		clock_estimate(r);
 	if (r->clock.heard_ms != 0 && replica_is_fresh(r) &&
 		(r->now_ms >= r->clock.due_ms || clock_stepped(r) || clock_is_right_known(r)))

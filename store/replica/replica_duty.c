@@ -94,6 +94,11 @@ static void duty_do_reserve(
 		if (duty_propose(r, commands, &r->settles) > 0)
 			r->settle_ms = r->now_ms;
 	}
+	if (r->agreements == 0) {
+		duty_reserve_agree(view, r->agree_ms, commands);
+		if (duty_propose(r, commands, &r->agreements) > 0)
+			r->agree_ms = r->now_ms;
+	}
 }
 
 static void duty_do_level(

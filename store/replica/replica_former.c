@@ -68,6 +68,14 @@ void replica_former_put(struct kv *kv, uint64_t self)
 		former_put(&keep, bytes, count);
 }
 
+void replica_former_add(struct replica *r, const Pxe__Member *member)
+{
+	replica_former_put(r->kv, r->config.self);
+	if (r->former.count == MODEL_MEMBERS_MAX)
+		pxe__member__free_unpacked(r->former.member[--r->former.count], NULL);
+	r->former.member[r->former.count++] = msg_copy(&member->base);
+}
+
 static void former_read(struct replica *r)
 {
 	uint8_t bytes[FORMER_BYTES];
@@ -91,8 +99,13 @@ static bool former_is_back(const struct replica *r, const Pxe__Member *former)
 
 void replica_former_connect(struct replica *r)
 {
-	for (unsigned i = 0; i < r->former.count && r->transport != NULL; i++) {
+	if (r->transport == NULL)
+		return;
+	transport_set_epoch(r->transport, replica_epoch(r));
+	for (unsigned i = 0; i < r->former.count; i++) {
 		const Pxe__Member *former = r->former.member[i];
+		if (model_member(r->model, former->id) != NULL)
+			continue; /* the record of a partner that was taken over is dropped later */
 		if (former_is_back(r, former))
 			transport_remove_peer(r->transport, former->id);
 		else if (former->public_key.len == 32)
@@ -151,7 +164,7 @@ void replica_former_on_status(
 	if (!was_left && replica_former_is_left(r))
 		replica_alarm(r, CODE_NAME(node_fenced),
 			"node %s reports that the cluster is in epoch %llu, this node is in %llu: "
-			"both were fenced by cluster recover and have stopped serving; "
+			"both were declared dead, are fenced and have stopped serving; "
 			"wipe them and join them again",
 			teller == NULL ? "(unknown)" : teller->name,
 			(unsigned long long)status->left_epoch,
@@ -178,11 +191,11 @@ void replica_on_other_epoch(void *replica, uint64_t from, uint64_t epoch)
 	if (epoch < own)
 		replica_alarm(r, CODE_NAME(node_fenced),
 			"node %s is still in epoch %llu, but the cluster is in epoch %llu: "
-			"the node was fenced by cluster recover; wipe it and join it again",
+			"the node was fenced because it was declared dead; wipe it and join it again",
 			name, (unsigned long long)epoch, (unsigned long long)own);
 	else
 		replica_alarm(r, CODE_NAME(node_fenced),
-			"node %s is in epoch %llu, this node in %llu: this node was fenced by "
-			"cluster recover and has stopped serving; wipe it and join it again",
+			"node %s is in epoch %llu, this node in %llu: this node was fenced because "
+			"it was declared dead, and has stopped serving; wipe it and join it again",
 			name, (unsigned long long)epoch, (unsigned long long)own);
 }

@@ -45,6 +45,7 @@
  *   replica_served.c       waiting until all nodes serve a change
  *   replica_links.c        members that are not heard, lose packets or lag
  *   replica_progress.c     this node's faults, and its withdrawal from service
+ *   replica_pair.c         the survivor of a pair takes over
  *   replica_view.c         what the user may see
  *
  *   replica_boot.c         first start, restart: durable state -> core and model
@@ -176,6 +177,11 @@ struct replica_clock_fact {
 };
 
 /* Cluster time without a leader [R8]. */
+/* Cluster time as this node counted it. Its error is that of an estimate of this age. */
+struct replica_count {
+	uint64_t cluster_ms, age_ms;
+};
+
 struct replica_clock {
 	/* Host clock: the newest time before which a leader's time did not come; 0: never. */
 	uint64_t heard_ms;
@@ -190,6 +196,7 @@ struct replica_clock {
 	uint64_t woke_ms; /* the machine slept until then, host clock, which may show the same as
 			   * before; 0: it did not */
 	bool counted;     /* cluster time was known before that */
+	struct replica_count jumped; /* at woke_ms; all zero: there is none */
 	uint64_t fact_boot_ms; /* host clock of `fact`, perhaps before a reboot; 0: not known */
 	uint64_t term;         /* PeerStatus.time_term */
 	uint64_t
@@ -509,12 +516,12 @@ struct replica {
 	bool time_ready; /* leader: may stamp */
 
 	uint64_t slow_due_ms, duty_due_ms;
-	uint64_t transfer_ms, sweep_ms, publish_ms, gone_ms, give_ms,
-		settle_ms;              /* when the leader last did it */
-	unsigned gives, settles, moves; /* proposals of these that wait */
-	unsigned rollout_steps;         /* that wait for their outcome */
-	uint64_t rollout_turn;          /* see duty_rollout_step() */
-	size_t rollout_cursor;          /* likewise */
+	uint64_t transfer_ms, sweep_ms, publish_ms, gone_ms, give_ms, settle_ms,
+		agree_ms;                           /* when the leader last did it */
+	unsigned gives, settles, agreements, moves; /* proposals of these that wait */
+	unsigned rollout_steps;                     /* that wait for their outcome */
+	uint64_t rollout_turn;                      /* see duty_rollout_step() */
+	size_t rollout_cursor;                      /* likewise */
 	bool status_due, members_due;
 	bool is_short; /* our disk is nearly full, as we told last */
 	bool refusing; /* leader: the disks of a majority are */
@@ -760,6 +767,8 @@ bool replica_risk_is_excluded(struct replica *r);
 /* replica_former.c */
 /* Offline, before the state is replaced: its other members. */
 void replica_former_put(struct kv *kv, uint64_t self);
+/* The same on a running node, whose only other member this is. */
+void replica_former_add(struct replica *r, const Pxe__Member *member);
 void replica_former_boot(struct replica *r);
 void replica_former_connect(struct replica *r);
 void replica_former_tick(struct replica *r);

@@ -65,7 +65,6 @@ void replica_member_connect(struct replica *r)
 		member_connect_one(r, r->seed[i]);
 	for (unsigned i = 0; i < r->roster.count; i++)
 		member_connect_one(r, r->roster.member[i]);
-	replica_former_connect(r);
 	for (unsigned i = 0; i < REPLICA_MEMBERS; i++) {
 		struct replica_member *slot = &r->member[i];
 		if (slot->id == 0 || slot->gone_ms == 0 ||
@@ -75,6 +74,7 @@ void replica_member_connect(struct replica *r)
 			transport_remove_peer(r->transport, slot->id);
 		*slot = (struct replica_member){0};
 	}
+	replica_former_connect(r);
 }
 
 void replica_member_fini(struct replica *r)

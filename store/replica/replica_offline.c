@@ -62,6 +62,9 @@ static int offline_load(
 		return status;
 	}
 	r->applied.sink = offline_sink;
+	replica_repair_boot(r);
+	replica_former_boot(r);
+	replica_rollback_boot(r);
 	*ret_replica = r;
 	return 0;
 }
@@ -96,6 +99,7 @@ int replica_offline_info(
 		.level = model_state_level(r->model),
 		.lease_count = model_lease_count(r->model),
 		.alone = offline_other_voters(r) == 0,
+		.lossless = replica_partner(r) != NULL,
 	};
 	snprintf(
 		info.cluster, sizeof info.cluster, "%s", settings == NULL ? "" : settings->cluster);
@@ -117,18 +121,64 @@ int replica_offline_info(
 
 struct offline_recovery {
 	Pxe__Batch batch;
-	Pxe__Command command, *commands[1];
+	Pxe__Command command, second, *commands[2];
 	Pxe__Recover recover;
+	Pxe__TakeOver take_over;
+	Pxe__MemberGone gone;
 };
+
+/* Applies the recovery's first `count` commands to the model, as a batch. 0 or -EINVAL. */
+static int offline_apply_batch(struct model *model, struct offline_recovery *recovery, size_t count,
+	uint64_t wall_ms, char *ret_error, size_t error_bytes)
+{
+	const uint64_t stamp_ms = model_stamp_ms(model);
+	struct model_result *result = mem_calloc(1, sizeof *result);
+	int status = 0;
+	pxe__batch__init(&recovery->batch);
+	recovery->commands[0] = &recovery->command;
+	recovery->commands[1] = &recovery->second;
+	recovery->batch.stamp_ms = wall_ms > stamp_ms ? wall_ms : stamp_ms;
+	recovery->batch.commands = recovery->commands;
+	recovery->batch.n_commands = count;
+	model_begin(model, recovery->batch.stamp_ms, &offline_sink);
+	for (size_t i = 0; status == 0 && i < count; i++) {
+		model_apply(model, recovery->commands[i], &offline_sink, result);
+		if (result->verdict != PXE__VERDICT__VERDICT_OK)
+			status = error_set(-EINVAL, ret_error, error_bytes,
+				"the recovery was refused (verdict %d): %s", (int)result->verdict,
+				result->detail);
+	}
+	free(result);
+	return status;
+}
+
+/* What a running node commits for replica_take_over(), and its leader's duty afterwards. */
+static int offline_take_over(struct model *model, struct offline_recovery *recovery,
+	uint64_t partner, uint64_t wall_ms, char *ret_error, size_t error_bytes)
+{
+	const uint64_t incarnation = recovery->command.incarnation;
+	pxe__take_over__init(&recovery->take_over);
+	recovery->take_over.partner = partner;
+	recovery->take_over.epoch = model_epoch(model) + 1;
+	pxe__command__init(&recovery->command);
+	recovery->command.incarnation = incarnation;
+	recovery->command.op_case = PXE__COMMAND__OP_TAKE_OVER;
+	recovery->command.take_over = &recovery->take_over;
+	pxe__member_gone__init(&recovery->gone);
+	recovery->gone.id = partner;
+	pxe__command__init(&recovery->second);
+	recovery->second.op_case = PXE__COMMAND__OP_MEMBER_GONE;
+	recovery->second.member_gone = &recovery->gone;
+	return offline_apply_batch(model, recovery, 2, wall_ms, ret_error, error_bytes);
+}
 
 /* Apply Recover to the model, in an epoch above its own and recover.epoch, the highest that was
  * heard of. The batch is what a log may hold. 0 or -EINVAL. */
 static int offline_apply(struct model *model, struct offline_recovery *recovery, uint64_t self,
 	uint64_t wall_ms, uint32_t unknown_s, bool drop_blocks, char *ret_error, size_t error_bytes)
 {
-	uint64_t stamp_ms = model_stamp_ms(model), incarnation = recovery->command.incarnation;
+	uint64_t incarnation = recovery->command.incarnation;
 	uint64_t epoch = model_epoch(model), heard = recovery->recover.epoch;
-	pxe__batch__init(&recovery->batch);
 	pxe__command__init(&recovery->command);
 	recovery->command.incarnation = incarnation;
 	pxe__recover__init(&recovery->recover);
@@ -140,21 +190,9 @@ static int offline_apply(struct model *model, struct offline_recovery *recovery,
 	recovery->command.seq = 1;
 	recovery->command.op_case = PXE__COMMAND__OP_RECOVER;
 	recovery->command.recover = &recovery->recover;
-	recovery->commands[0] = &recovery->command;
-	recovery->batch.stamp_ms = wall_ms > stamp_ms ? wall_ms : stamp_ms;
-	recovery->batch.commands = recovery->commands;
-	recovery->batch.n_commands = 1;
-	struct model_result *result = mem_calloc(1, sizeof *result);
-	model_begin(model, recovery->batch.stamp_ms, &offline_sink);
-	model_apply(model, &recovery->command, &offline_sink, result);
-	int status = 0;
-	if (result->verdict != PXE__VERDICT__VERDICT_OK)
-		status = error_set(-EINVAL, ret_error, error_bytes,
-			"the recovery was refused (verdict %d): %s", (int)result->verdict,
-			result->detail);
-	else
+	int status = offline_apply_batch(model, recovery, 1, wall_ms, ret_error, error_bytes);
+	if (status == 0)
 		apply_keys_on_loss_offline(model, &offline_sink);
-	free(result);
 	return status;
 }
 
@@ -296,6 +334,8 @@ int replica_offline_recover(
 			"no recovery is needed: this node is the only voter; start it");
 	/* The stored state is of committed entries alone; of those after it nobody can tell. */
 	struct model *known = offline_copy(r->model);
+	const Pxe__Member *member = replica_partner(r);
+	const uint64_t partner = member != NULL ? member->id : 0;
 	if (status == 0)
 		status = offline_apply_log(r, ret_error, error_bytes);
 	if (status == 0 && model_member(r->model, r->config.self) == NULL)
@@ -309,13 +349,16 @@ int replica_offline_recover(
 	if (status == 0 && kv_journal_each(kv, offline_keep_result, &results) != 0)
 		status = error_set(-EIO, ret_error, error_bytes,
 			"cannot read this node's journal: recover another node, or restore a backup");
-	if (status == 0)
+	if (status == 0 && partner != 0)
+		status = offline_take_over(
+			r->model, &recovery, partner, results.recovery_ms, ret_error, error_bytes);
+	else if (status == 0)
 		status = offline_apply(r->model, &recovery, r->config.self, results.recovery_ms,
 			unknown_s, false, ret_error, error_bytes);
-	if (status == 0) {
+	if (status == 0 && partner == 0)
 		model_doubt(r->model, known, &offline_sink);
+	if (status == 0)
 		offline_write_recovery(r, kv, &recovery, wall_ms);
-	}
 	model_free(known);
 	replica_unmake(r);
 	return status;

@@ -30,7 +30,8 @@ struct replica_offline_info {
 	uint64_t stamp_ms;      /* real time of its newest entry */
 	uint32_t level;         /* of its state */
 	size_t lease_count;
-	bool alone; /* it is the only voter: it needs nobody */
+	bool alone;    /* it is the only voter: it needs nobody */
+	bool lossless; /* it is one of a pair, and has every committed entry: see replica_partner() */
 	unsigned member_count;
 	struct replica_offline_member member[MODEL_MEMBERS_MAX]; /* ascending id */
 };
@@ -45,7 +46,8 @@ int replica_offline_info(
  * entries give which may never have been committed are nobody's for unknown_s (model_doubt()).
  * wall_ms: CLOCK_REALTIME now, or 0 if that cannot be trusted; cluster time goes on from it, or from where it would be by that
  * clock had it not been set since if that is earlier, or from the newest stamp if that is later.
- * unknown_s: leases that this node never heard of may run for so long. Durable at return: it waits,
+ * unknown_s: leases that this node never heard of may run for so long. If the recovery is lossless,
+ * TakeOver is applied instead, and nothing is unknown. Durable at return: it waits,
  * without the loop, until kv_backlog_bytes() is 0. 0; -EALREADY: it is the only voter already;
  * -ENOENT, -EBADMSG as above; -EINVAL: it was removed from the cluster, or the model refused;
  * -EPROTONOSUPPORT: its log is of a newer version; with a line in ret_error and nothing written. */

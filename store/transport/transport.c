@@ -323,3 +323,8 @@ void transport_close(struct transport *t)
 	zmq_uv_close(t->router);
 	uv_close((uv_handle_t *)&t->redial, on_closed);
 }
+
+void transport_set_epoch(struct transport *t, uint64_t epoch)
+{
+	t->config.epoch = epoch;
+}

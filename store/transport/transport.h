@@ -62,6 +62,8 @@ void transport_remove_peer(struct transport *t, uint64_t id);
 /* off: peers are admitted, and not dialed: another machine may speak under our id, and they would
  * hear both. Until it is called again. */
 void transport_set_silent(struct transport *t, bool off);
+/* Replaces transport_config.epoch. */
+void transport_set_epoch(struct transport *t, uint64_t epoch);
 /* Dial a peer anew, unless it rests from a refusal: a connection outlives the peer's knowledge of
  * our key, and only a new one meets its refusal. */
 void transport_dial_anew(struct transport *t, uint64_t id);

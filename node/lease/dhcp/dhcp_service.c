@@ -5,6 +5,7 @@
 #include "node/lease/reserve/reserve.h"
 #include "proto/base/mem.h"
 #include "proto/wire/dhcp/dhcp6.h"
+#include "store/model/state/agreement.h"
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -585,21 +586,50 @@ void dhcp_service_get_isolation_briefly(
 	*ret_isolation = (struct dhcp_isolation){
 		.isolated = is_isolated(service, &view),
 		.since_ms = view.has_quorum ? 0 : view.no_quorum_ms,
-		.extends_bindings = view.time_known,
+		.extends_bindings =
+			view.time_known ||
+			agreement_paired_ms(model_agreement(replica_model(service->config.replica)),
+				view.self) != 0,
 	};
+	const struct dhcp_turned_away *turned_away = dhcp_engine_turned_away(service->engine);
+	if (turned_away->boot_ms != 0 &&
+		boot_ms(service) - turned_away->boot_ms < ret_isolation->since_ms)
+		ret_isolation->turned_away = turned_away;
 	reserve_state(service->reserve, &ret_isolation->journal, &oldest_ms);
+}
+
+static void get_reserve_view(const struct dhcp_service *service, struct reserve_view *ret_view)
+{
+	struct replica_view view;
+	replica_get_view(service->config.replica, &view);
+	fill_reserve_view(service, &view, ret_view);
 }
 
 void dhcp_service_get_isolation(
 	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation)
 {
-	struct replica_view view;
 	struct reserve_view reserve_view;
 	dhcp_service_get_isolation_briefly(service, ret_isolation);
-	replica_get_view(service->config.replica, &view);
-	fill_reserve_view(service, &view, &reserve_view);
+	get_reserve_view(service, &reserve_view);
 	reserve_usage(service->reserve, &reserve_view, &ret_isolation->reserve_total,
-		&ret_isolation->reserve_free, &ret_isolation->leased);
+		&ret_isolation->reserve_free, NULL);
+}
+
+uint32_t dhcp_service_count_leases(const struct dhcp_service *service)
+{
+	struct reserve_view view;
+	uint32_t total, free_count, leased;
+	get_reserve_view(service, &view);
+	reserve_usage(service->reserve, &view, &total, &free_count, &leased);
+	return leased;
+}
+
+void dhcp_service_count_fallback(const struct dhcp_service *service,
+	void (*count)(void *ctx, ipaddr ip, int addresses), void *ctx)
+{
+	struct reserve_view view;
+	get_reserve_view(service, &view);
+	reserve_count_free(service->reserve, &view, count, ctx);
 }
 
 uint64_t dhcp_service_counter(const struct dhcp_service *service, bool is6, enum dhcp_count count)

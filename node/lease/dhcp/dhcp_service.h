@@ -52,12 +52,14 @@ struct dhcp_service_config {
 struct dhcp_isolation {
 	bool isolated;     /* no quorum for so long that it serves by itself */
 	uint64_t since_ms; /* for how long it has had none; 0 with the quorum */
-	/* It knows the time: known leases are extended up to their promise [R8]. */
+	/* It knows the time, so known leases are extended up to their promise [R8]; or it is one of a
+	 * pair, and extends them without a limit [R11]. */
 	bool extends_bindings;
 	uint32_t reserve_total; /* addresses of its own blocks */
 	uint32_t reserve_free;  /* of those, the ones it could lease now */
 	uint32_t journal;       /* entries that the cluster does not know yet */
-	uint32_t leased;        /* of those, leases that still run */
+	/* The last new machine that got no address since the quorum was lost; borrowed. NULL: none. */
+	const struct dhcp_turned_away *turned_away;
 };
 
 /* Reads the journal. 0, or a negative errno and a message in ret_error. */
@@ -96,6 +98,11 @@ void dhcp_service_get_isolation(
 /* The same without counting the addresses of the fallback pool and its leases: these are 0. */
 void dhcp_service_get_isolation_briefly(
 	const struct dhcp_service *service, struct dhcp_isolation *ret_isolation);
+/* The journal's leases that still run. It visits each entry. */
+uint32_t dhcp_service_count_leases(const struct dhcp_service *service);
+/* See reserve_count_free(). */
+void dhcp_service_count_fallback(const struct dhcp_service *service,
+	void (*count)(void *ctx, ipaddr ip, int addresses), void *ctx);
 uint64_t dhcp_service_counter(const struct dhcp_service *service, bool is6, enum dhcp_count count);
 
 #endif

@@ -2,10 +2,12 @@
 
 #include "proto/base/mem.h"
 #include "proto/msg/msg_ip.h"
+#include "proto/rule/field/rule.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
 #include "store/model/lookup/lookup_link.h"
 #include "store/model/state/levels.h"
+#include "store/model/state_level.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
@@ -14,10 +16,16 @@
 
 #define OVER_MS 1000 /* beyond a thousandth of the lease: clocks do not run alike */
 
+/* Until the level is raised, the node may go back to a release that reads no longer journal. */
+uint64_t reserve_entries_max(const struct model *model)
+{
+	return state_level_is(model, STATE_LEVEL_PAIRS) ? RULE_LEASES_MAX : 16384;
+}
+
 struct reserve *reserve_new(uint64_t boot_ms)
 {
 	struct reserve *reserve = mem_alloc(sizeof *reserve);
-	memset(reserve, 0, offsetof(struct reserve, table.entry));
+	memset(reserve, 0, offsetof(struct reserve, table.offered));
 	reserve_table_init(&reserve->table);
 	reserve->start_boot_ms = boot_ms;
 	reserve->oldest_ms = UINT64_MAX;
@@ -26,6 +34,8 @@ struct reserve *reserve_new(uint64_t boot_ms)
 
 void reserve_free(struct reserve *reserve)
 {
+	if (reserve != NULL)
+		reserve_table_fini(&reserve->table);
 	free(reserve);
 }
 
@@ -38,12 +48,11 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 	if (reserve_table_entry(&reserve->table, loaded.ip) != NULL)
 		return -EBADMSG;
 	struct reserve_entry *entry = reserve_table_add(&reserve->table, loaded.ip, &loaded.client);
-	if (entry == NULL)
-		return -ENOSPC;
-	loaded.is_used = true;
-	loaded.version = entry->version;
+	reserve_table_set_serial(&reserve->table, entry, loaded.serial);
+	loaded.link = entry->link;
 	*entry = loaded;
-	reserve_find_oldest(reserve);
+	if (entry->state_ms < reserve->oldest_ms)
+		reserve->oldest_ms = entry->state_ms;
 	/* The journal does not record which clients were known; their next renewal shows it. */
 	reserve_table_set_stranger(&reserve->table, entry,
 		entry->serial == 0 &&
@@ -51,13 +60,26 @@ int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_byt
 	return 0;
 }
 
-void reserve_find_oldest(struct reserve *reserve)
+struct reserve_entry *reserve_add_entry(struct reserve *reserve, const struct reserve_view *view,
+	ipaddr ip, const struct reserve_client *client)
 {
-	const struct reserve_table *table = &reserve->table;
+	if (reserve->table.entry_count >= reserve_entries_max(view->model))
+		return NULL;
+	struct reserve_entry *entry = reserve_table_add(&reserve->table, ip, client);
+	entry->state_ms = model_stamp_ms(view->model);
+	if (entry->state_ms < reserve->oldest_ms)
+		reserve->oldest_ms = entry->state_ms;
+	return entry;
+}
+
+/* After entries were removed. Those of one outage mostly have the same stamp, which ends the search. */
+static void find_oldest(struct reserve *reserve)
+{
+	const struct reserve_entry *entry = TAILQ_FIRST(&reserve->table.entries);
 	uint64_t oldest_ms = UINT64_MAX;
-	for (size_t i = 0; i < table->entry_end; i++)
-		if (table->entry[i].is_used && table->entry[i].state_ms < oldest_ms)
-			oldest_ms = table->entry[i].state_ms;
+	for (; entry != NULL && oldest_ms > reserve->oldest_ms; entry = TAILQ_NEXT(entry, link))
+		if (entry->state_ms < oldest_ms)
+			oldest_ms = entry->state_ms;
 	reserve->oldest_ms = oldest_ms;
 }
 
@@ -94,17 +116,19 @@ void reserve_on_durable(struct reserve *reserve, uint64_t durable)
 		return;
 	bool waits = false, removed = false;
 	for (size_t i = 0; i < job->count; i++) {
-		struct reserve_entry *entry = &reserve->table.entry[job->slot[i]];
-		if (!entry->is_used || !entry->is_removing)
+		struct reserve_entry *entry = job->entry[i];
+		if (entry == NULL || !entry->is_removing)
 			continue;
 		bool gone = entry->number <= reserve->durable;
-		if (gone)
+		if (gone) {
 			reserve_table_remove(&reserve->table, entry);
+			job->entry[i] = NULL;
+		}
 		removed = removed || gone;
 		waits = waits || !gone;
 	}
 	if (removed)
-		reserve_find_oldest(reserve);
+		find_oldest(reserve);
 	if (!waits)
 		job->stage = RESERVE_STAGE_NONE;
 }
@@ -308,7 +332,6 @@ static void note_grant(const struct reserve *reserve, const struct reserve_ask *
 {
 	const struct reserve_view *view = ask->view;
 	uint64_t lease_ms = (uint64_t)grant->lease_s * 1000;
-	uint64_t state_ms = model_stamp_ms(view->model);
 	uint64_t end_ms = view->boot_ms + lease_ms, over_ms = end_ms + lease_ms / 1000 + OVER_MS;
 	bool renews = !is_new && !entry->is_removing &&
 		      entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
@@ -316,7 +339,6 @@ static void note_grant(const struct reserve *reserve, const struct reserve_ask *
 	if (renews) {
 		over_ms = later(over_ms, reserve_rule_over_ms(reserve, view, entry));
 		end_ms = entry->is_old ? end_ms : later(end_ms, entry->end_boot_ms);
-		state_ms = entry->state_ms < state_ms ? entry->state_ms : state_ms;
 	} else {
 		entry->is_marked = false;
 		entry->lease_s = 0;
@@ -326,10 +348,6 @@ static void note_grant(const struct reserve *reserve, const struct reserve_ask *
 	entry->kind = PXE__JOURNAL_KIND__JOURNAL_LEASE;
 	entry->is_old = false;
 	entry->is_removing = false;
-	entry->serial = 0;
-	if (grant->source == RESERVE_OWN)
-		entry->serial = reserve_rule_block(view, grant->ip)->serial;
-	entry->state_ms = state_ms;
 	entry->end_boot_ms = end_ms;
 	entry->over_boot_ms = over_ms;
 	entry->expires_ms = view->time_known ? view->now_ms + (end_ms - view->boot_ms) : 0;
@@ -347,17 +365,21 @@ static struct reserve_entry *enter_grant(
 	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
 	bool is_new = entry == NULL;
 	if (is_new)
-		entry = reserve_table_add(&reserve->table, ip, &ask->client);
+		entry = reserve_add_entry(reserve, ask->view, ip, &ask->client);
 	if (entry == NULL)
 		return NULL;
-	bool was_oldest = !is_new && entry->state_ms == reserve->oldest_ms;
 	note_grant(reserve, ask, grant, entry, is_new);
 	reserve_table_set_client(&reserve->table, entry, &ask->client);
+	reserve_table_set_serial(&reserve->table, entry,
+		grant->source == RESERVE_OWN ? reserve_rule_block(ask->view, ip)->serial : 0);
 	reserve_table_set_stranger(&reserve->table, entry,
 		grant->source == RESERVE_DERIVED && reserve_rule_is_stranger(reserve, ask, ip));
-	if (was_oldest && entry->state_ms > reserve->oldest_ms)
-		reserve_find_oldest(reserve);
-	else if (entry->state_ms < reserve->oldest_ms)
+	/* The entry must keep the lease from ending, also if the state is newer than its promise [R11]. */
+	struct lease lease;
+	if (grant->source == RESERVE_BINDING && model_lease_of_ip(ask->view->model, ip, &lease) &&
+		lease.promised_ms < entry->state_ms)
+		entry->state_ms = lease.promised_ms;
+	if (entry->state_ms < reserve->oldest_ms)
 		reserve->oldest_ms = entry->state_ms;
 	struct reserve_offered *offered =
 		reserve_table_offered(&reserve->table, ip, ask->view->boot_ms);
@@ -398,7 +420,7 @@ bool reserve_confirm(struct reserve *reserve, const struct reserve_view *view,
 	if (!model_lease_of_ip(view->model, ip, &lease) ||
 		lease.state == PXE__LEASE_STATE__LEASE_OFFERED ||
 		!begin(view, who, own != NULL ? own : subnet, &ask) ||
-		!fill_grant(&ask, RESERVE_BINDING, ip, reserve_rule_binding_ms(reserve, &ask, ip),
+		!fill_grant(&ask, RESERVE_BINDING, ip, reserve_rule_promised_ms(reserve, &ask, ip),
 			asked_s, &grant))
 		return false;
 	struct reserve_entry *entry = enter_grant(reserve, &ask, &grant);
@@ -425,13 +447,22 @@ static struct reserve_entry *entry_of(
 	return known ? entry : NULL;
 }
 
+static void quarantine(
+	struct reserve *reserve, const struct reserve_view *view, struct reserve_entry *entry)
+{
+	entry->over_boot_ms = later(reserve_rule_over_ms(reserve, view, entry),
+		view->boot_ms + model_quarantine_ms(view->model));
+	entry->is_old = false;
+	entry->kind = PXE__JOURNAL_KIND__JOURNAL_DECLINED;
+}
+
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write)
 {
 	struct reserve_entry *entry = entry_of(reserve, who, ip);
 	if (entry == NULL || view->boot_ms >= reserve_rule_over_ms(reserve, view, entry))
 		return false;
-	entry->kind = PXE__JOURNAL_KIND__JOURNAL_DECLINED;
+	quarantine(reserve, view, entry);
 	entry->version++;
 	reserve_give_write(reserve, entry, ret_write);
 	return true;
@@ -442,12 +473,12 @@ bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
 	struct reserve_write *ret_write)
 {
 	struct reserve_grant grant;
-	if ((reserve_rule_block(view, ip) == NULL &&
+	if ((reserve_rule_block(view, ip) == NULL && !reserve_is_past_promise(view, ip) &&
 		    !model_is_derived_for(view->model, subnet, who, ip)) ||
 		!reserve_grant(reserve, view, who, subnet, ip, 0, &grant, ret_write))
 		return false;
 	struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
-	entry->kind = PXE__JOURNAL_KIND__JOURNAL_DECLINED;
+	quarantine(reserve, view, entry);
 	reserve_entry_encode(entry, ret_write);
 	return true;
 }
@@ -477,73 +508,4 @@ void reserve_state(const struct reserve *reserve, unsigned *ret_count, uint64_t 
 {
 	*ret_count = (unsigned)reserve->table.entry_count;
 	*ret_oldest_ms = reserve->oldest_ms;
-}
-
-/* The blocks of a larger fallback pool take too long to examine. An address of it that the
- * configuration no longer permits then counts as free until it is returned. */
-#define USAGE_EXAMINED_MAX 32768
-
-struct usage {
-	const struct reserve *reserve;
-	struct reserve_ask ask; /* of a client that there is not */
-	uint32_t total, free;
-};
-
-/* Whether an address is free is asked where the state or our own memory knows something of it. */
-static bool add_block(void *ctx, const Pxe__Block *block)
-{
-	struct usage *usage = ctx;
-	uint64_t leased, usable = model_block_usable(usage->ask.view->model, block, &leased);
-	usage->total += (uint32_t)__builtin_popcountll(block->mask);
-	if (block->free_at_ms != 0)
-		return true;
-	usage->free += (uint32_t)__builtin_popcountll(usable & ~leased);
-	for (; leased != 0; leased &= leased - 1)
-		usage->free += reserve_rule_is_free(usage->reserve, &usage->ask,
-			msg_ip_get(block->first_ip) + (uint32_t)__builtin_ctzll(leased));
-	return true;
-}
-
-/* One that add_block() took for free. */
-static void take_off(struct usage *usage, ipaddr ip)
-{
-	const struct reserve_view *view = usage->ask.view;
-	const Pxe__Block *block = reserve_rule_block(view, ip);
-	uint64_t leased;
-	if (block == NULL)
-		return;
-	uint64_t usable = model_block_usable(view->model, block, &leased);
-	usage->free -= ((usable & ~leased) >> (ip % MODEL_BLOCK_IPS) & 1) != 0 &&
-		       !reserve_rule_is_free(usage->reserve, &usage->ask, ip);
-}
-
-void reserve_usage(const struct reserve *reserve, const struct reserve_view *view,
-	uint32_t *ret_total, uint32_t *ret_free, uint32_t *ret_leased)
-{
-	struct usage usage = {.reserve = reserve, .ask = {.view = view}};
-	const struct reserve_table *table = &reserve->table;
-	const uint64_t held = model_reserve_held(view->model, view->self);
-	if (held > USAGE_EXAMINED_MAX)
-		usage.total = usage.free = (uint32_t)held;
-	else
-		model_each_block(view->model, view->self, add_block, &usage);
-	*ret_leased = 0;
-	for (size_t i = 0; i < table->entry_end; i++) {
-		const struct reserve_entry *entry = &table->entry[i];
-		if (!entry->is_used)
-			continue;
-		take_off(&usage, entry->ip);
-		if (!entry->is_removing && entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
-			view->boot_ms < reserve_rule_over_ms(reserve, view, entry))
-			++*ret_leased;
-	}
-	for (size_t i = 0; i < table->offered_end; i++) {
-		const struct reserve_offered *offered = &table->offered[i];
-		if (offered->is_used &&
-			reserve_table_offered(table, offered->ip, view->boot_ms) == offered &&
-			reserve_table_entry(table, offered->ip) == NULL)
-			take_off(&usage, offered->ip);
-	}
-	*ret_total = usage.total;
-	*ret_free = usage.free;
 }

@@ -7,7 +7,8 @@
  *
  * Four sources, in this order:
  *   BINDING [R3]  a lease that is known as committed is extended up to its `promised`, less what
- *                 our clock may be off; only while the time is known [R8]. So is a firm offer [R10]
+ *                 our clock may be off; only while the time is known [R8]. So is a firm offer [R10].
+ *                 A node of a pair extends it without that limit, and without a clock [R11]
  *   FIXED   [R5]  the address that a reservation gives this machine, for at most MCLT
  *   OWN     [R1]  an address of our own blocks, for at most MCLT
  *   DERIVED       an IPv6 address that is derived from the client's identity, for at most MCLT
@@ -29,13 +30,11 @@
 #include "proto/msg/journal.pb-c.h"
 #include "store/model/model.h"
 
-#define RESERVE_ENTRIES_MAX 16384 /* of the journal; no new ones beyond */
-#define RESERVE_DERIVED_MAX                                                                        \
-	12288                    /* ... nor beyond this for derived addresses of unknown machines */
-#define RESERVE_OFFERS_MAX  4096 /* addresses offered and not yet asked for */
+#define RESERVE_DERIVED_MAX 12288 /* journal entries for derived addresses of unknown machines */
+#define RESERVE_OFFERS_MAX  4096  /* addresses offered and not yet asked for */
 #define RESERVE_OFFER_MS    60000
-#define RESERVE_LEASE_MIN_S 10 /* a binding with less left is not offered; a REQUEST gets it */
-#define RESERVE_MERGE_MAX   64 /* entries of one Merge */
+#define RESERVE_LEASE_MIN_S 10  /* a binding with less left is not offered; a REQUEST gets it */
+#define RESERVE_MERGE_MAX   256 /* entries of one Merge */
 
 struct reserve;
 
@@ -66,9 +65,12 @@ struct reserve_write {
 	size_t key_bytes, value_bytes;
 };
 
+/* The journal gets no further entry once it has this many. */
+uint64_t reserve_entries_max(const struct model *model);
+
 struct reserve *reserve_new(uint64_t boot_ms);
 void reserve_free(struct reserve *reserve);
-/* An entry of the journal, at start. 0, -EBADMSG, -ENOSPC. */
+/* An entry of the journal, at start. 0 or -EBADMSG. */
 int reserve_load(struct reserve *reserve, const uint8_t *value, size_t value_bytes);
 
 /* DISCOVER: what the client may be offered, in `subnet` or another one of its shared network.
@@ -97,8 +99,8 @@ bool reserve_confirm(struct reserve *reserve, const struct reserve_view *view,
 /* DECLINE of an address that the client holds from us. false: it does not. */
 bool reserve_decline(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, ipaddr ip, struct reserve_write *ret_write);
-/* Another device uses an address of our own blocks that was offered to the client, or the client's
- * derived address: it is quarantined. false: it is neither. */
+/* Another device uses an address of our own blocks that was offered to the client, the client's
+ * derived address, or its lease past the promise: it is quarantined. false: it is none of these. */
 bool reserve_taken(struct reserve *reserve, const struct reserve_view *view,
 	const Pxe__ClientInfo *who, const Pxe__Subnet *subnet, ipaddr ip,
 	struct reserve_write *ret_write);
@@ -109,6 +111,10 @@ bool reserve_knows(const struct reserve *reserve, const struct reserve_view *vie
 /* Has the merge of the client's lease been proposed, with no outcome yet? The cluster may then have
  * taken the lease over, and lets it expire like any other. */
 bool reserve_is_merging(const struct reserve *reserve, const Pxe__ClientInfo *who, ipaddr ip);
+
+/* Returns true if only the rule of a pair lets the client keep the address, because the committed
+ * promise has ended or the time is unknown [R11]. */
+bool reserve_is_past_promise(const struct reserve_view *view, ipaddr ip);
 
 /* Does the client lease an address of our own in `subnet`, and the cluster does not know? Then
  * reserve_offer() has that one for it, and the cluster would have another one [P6]. */
@@ -139,8 +145,12 @@ void reserve_on_durable(struct reserve *reserve, uint64_t durable);
 /* Entries that the cluster does not know, or whose removal is not durable, and the oldest state on
  * which one was decided (UINT64_MAX: none): replica_journal_state(). */
 void reserve_state(const struct reserve *reserve, unsigned *ret_count, uint64_t *ret_oldest_ms);
-/* Addresses of our blocks, those that could be leased now, and our leases that still run. */
+/* Addresses of our blocks, those that could be leased now, and our leases that still run.
+ * ret_leased may be NULL; counting those visits the whole journal. */
 void reserve_usage(const struct reserve *reserve, const struct reserve_view *view,
 	uint32_t *ret_total, uint32_t *ret_free, uint32_t *ret_leased);
+/* The free addresses again, in parts: `addresses`, which may be negative, count for the pool of `ip`. */
+void reserve_count_free(const struct reserve *reserve, const struct reserve_view *view,
+	void (*count)(void *ctx, ipaddr ip, int addresses), void *ctx);
 
 #endif

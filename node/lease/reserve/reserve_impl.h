@@ -6,6 +6,7 @@
  *   reserve_rule.c   may this client have this address [R1] [R3] [R5]; which of our own is to be
  *                    offered
  *   reserve.c        offers, grants, declines; numbers of writes
+ *   reserve_usage.c  how many new machines this node could take
  *   reserve_task.c   what the cluster is told: merges, and addresses given back
  *
  * Pure. Times that end in boot_ms are CLOCK_BOOTTIME.
@@ -14,9 +15,10 @@
 #define NODE_LEASE_RESERVE_RESERVE_IMPL_H
 
 #include "node/lease/reserve/reserve.h"
+#include "proto/base/hash_table.h"
 #include "proto/base/ip.h"
+#include <sys/queue.h>
 
-#define RESERVE_SLOTS      16384 /* of the larger table; a power of two */
 #define RESERVE_SLOT_NONE  UINT16_MAX
 #define RESERVE_MAC_MAX    16
 #define RESERVE_ID_MAX     255 /* bytes of option 61 */
@@ -30,7 +32,8 @@ struct reserve_client {
 /* One entry of the journal, or on its way into or out of it. */
 struct reserve_entry {
 	ipaddr ip;
-	bool is_used, is_removing;
+	TAILQ_ENTRY(reserve_entry) link;
+	bool is_removing;
 	bool is_old;      /* of an earlier life of this node: its end is not known */
 	bool is_marked;   /* JournalEntry.merging */
 	bool is_sent;     /* in the proposal that is under way */
@@ -39,7 +42,7 @@ struct reserve_entry {
 	uint64_t serial, state_ms, expires_ms, incarnation;
 	uint32_t lease_s;      /* the longest that was granted at once */
 	uint64_t end_boot_ms;  /* what the client was told */
-	uint64_t over_boot_ms; /* from then on another client may have the address */
+	uint64_t over_boot_ms; /* the lease or the quarantine ends then */
 	uint64_t number;       /* of its last write; UINT64_MAX: not numbered yet */
 	uint64_t version;      /* grows with every change of what it says */
 	struct reserve_client client;
@@ -57,19 +60,21 @@ struct reserve_offered {
 	struct reserve_client client;
 };
 
-/* Chains of slots by a hash. Unlike base/hash_table.h, it never allocates while a packet is handled. */
+/* Chains of slots by a hash. Unlike base/hash_table.h, it never allocates, so a flood of DISCOVERs
+ * takes no memory. */
 struct reserve_index {
-	uint16_t bucket[RESERVE_SLOTS];
-	uint16_t next[RESERVE_SLOTS];
+	uint16_t bucket[RESERVE_OFFERS_MAX];
+	uint16_t next[RESERVE_OFFERS_MAX];
 };
 
 struct reserve_table {
-	struct reserve_index entry_by_ip, entry_by_client, offered_by_ip, offered_by_client;
-	uint16_t entry_free[RESERVE_ENTRIES_MAX], offered_free[RESERVE_OFFERS_MAX];
+	TAILQ_HEAD(, reserve_entry) entries; /* on the heap; those with a serial come first */
+	struct hash_table entry_by_ip, entry_by_client;
+	struct reserve_index offered_by_ip, offered_by_client;
+	uint16_t offered_free[RESERVE_OFFERS_MAX];
 	size_t entry_count, offered_count, stranger_count;
-	size_t entry_end, offered_end; /* no slot from here on was ever used, or holds anything */
-	uint64_t swept_boot_ms;        /* offers that ran out were last looked for then */
-	struct reserve_entry entry[RESERVE_ENTRIES_MAX];
+	size_t offered_end;     /* no slot from here on was ever used, or holds anything */
+	uint64_t swept_boot_ms; /* offers that ran out were last looked for then */
 	struct reserve_offered offered[RESERVE_OFFERS_MAX];
 };
 
@@ -93,8 +98,8 @@ struct reserve_job {
 	enum reserve_stage stage;
 	enum reserve_kind kind;
 	size_t count, at;
-	uint16_t slot[RESERVE_RETURN_MAX];
-	uint64_t version[RESERVE_RETURN_MAX]; /* as proposed */
+	struct reserve_entry *entry[RESERVE_RETURN_MAX]; /* NULL once it has been removed */
+	uint64_t version[RESERVE_RETURN_MAX];            /* as proposed */
 	uint64_t sent_boot_ms;
 	uint64_t retry_boot_ms;
 };
@@ -119,25 +124,26 @@ struct reserve {
 	struct reserve_entry *written; /* the write that was given last, until it has its number */
 	size_t return_subnet;          /* the next one to be looked at for what is too much */
 	uint64_t return_boot_ms;       /* and when */
-	struct reserve_table table;    /* the last: most of its megabytes are never touched */
+	struct reserve_table table;    /* the last: most of its offers are never touched */
 };
 
 /* ---- reserve_table.c; NULL: none */
 void reserve_table_init(struct reserve_table *table);
+void reserve_table_fini(struct reserve_table *table);
 struct reserve_entry *reserve_table_entry(const struct reserve_table *table, ipaddr ip);
 /* The client's entries, one after the other; `before` NULL at first. */
 struct reserve_entry *reserve_table_entry_of(const struct reserve_table *table,
 	const struct reserve_client *client, const struct reserve_entry *before);
-/* A new one, with nothing but its address and client; NULL: the table is full. The address must
- * have none. */
+/* A new one, with nothing but its address and client. The address must have none. */
 struct reserve_entry *reserve_table_add(
 	struct reserve_table *table, ipaddr ip, const struct reserve_client *client);
 void reserve_table_set_client(struct reserve_table *table, struct reserve_entry *entry,
 	const struct reserve_client *client);
+void reserve_table_set_serial(
+	struct reserve_table *table, struct reserve_entry *entry, uint64_t serial);
 void reserve_table_set_stranger(
 	struct reserve_table *table, struct reserve_entry *entry, bool is_stranger);
 void reserve_table_remove(struct reserve_table *table, struct reserve_entry *entry);
-uint16_t reserve_table_slot(const struct reserve_table *table, const struct reserve_entry *entry);
 
 struct reserve_offered *reserve_table_offered(
 	const struct reserve_table *table, ipaddr ip, uint64_t boot_ms);
@@ -175,12 +181,17 @@ struct reserve_ask {
 
 /* May this node lease anything at all? */
 bool reserve_rule_serves(const struct reserve_view *view);
-/* When the entry's lease is over for certain. */
+/* When the entry's lease or quarantine is over for certain. */
 uint64_t reserve_rule_over_ms(const struct reserve *reserve, const struct reserve_view *view,
 	const struct reserve_entry *entry);
 /* For how long the client may be told that it has the address, ms; 0: not at all. */
 uint64_t reserve_rule_binding_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
+/* The part of that which the committed promise covers. */
+uint64_t reserve_rule_promised_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
+/* What is left of the lease's promise at the latest time that it may be; 0 if the time is unknown. */
+uint64_t reserve_rule_left_ms(const struct reserve_view *view, const struct lease *lease);
 uint64_t reserve_rule_fixed_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip);
 uint64_t reserve_rule_own_ms(
@@ -203,8 +214,9 @@ ipaddr reserve_rule_pick(
 const Pxe__Block *reserve_rule_block(const struct reserve_view *view, ipaddr ip);
 
 /* ---- reserve.c */
-/* Entries went, or tell of a newer state: find reserve->oldest_ms anew. */
-void reserve_find_oldest(struct reserve *reserve);
+/* Adds an entry that is decided on the view's state. Returns NULL if the journal is full. */
+struct reserve_entry *reserve_add_entry(struct reserve *reserve, const struct reserve_view *view,
+	ipaddr ip, const struct reserve_client *client);
 /* The entry as a write that is to be numbered next. */
 void reserve_give_write(
 	struct reserve *reserve, struct reserve_entry *entry, struct reserve_write *ret_write);

@@ -6,8 +6,10 @@
 #include "proto/msg/msg_settings.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_ip6.h"
+#include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
 #include "store/model/state/reserve_map.h"
+#include "store/model/state_level.h"
 #include <string.h>
 
 #define STRANGERS_MIN  2048 /* entries that they may have, however many leases the cluster has */
@@ -25,9 +27,18 @@ static bool is_lease_of(const struct lease *lease, const struct reserve_client *
 	       memcmp(lease->client, client->bytes, client->count) == 0;
 }
 
-/* Has what our state says about the address run out, whatever our clock is off by [R4]? */
+static uint64_t paired_since_ms(const struct reserve_view *view)
+{
+	return agreement_paired_ms(model_agreement(view->model), view->self);
+}
+
+/* Has what our state says about the address run out, whatever our clock is off by [R4]? The other
+ * node of a pair may extend a lease for ever. */
 static bool is_free_for_certain(const struct reserve_view *view, const struct lease *lease)
 {
+	if (model_agreement(view->model)->count > 0 &&
+		lease->state != PXE__LEASE_STATE__LEASE_DECLINED)
+		return false;
 	uint64_t last_ms =
 		lease->expires_ms > lease->promised_ms ? lease->expires_ms : lease->promised_ms;
 	return view->time_known && view->now_ms > view->time_error_ms &&
@@ -42,6 +53,9 @@ uint64_t reserve_rule_over_ms(const struct reserve *reserve, const struct reserv
 	if (!entry->is_old)
 		return entry->over_boot_ms;
 	uint64_t lease_ms = (uint64_t)entry->lease_s * 1000, mclt_ms = model_mclt_ms(view->model);
+	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_DECLINED &&
+		lease_ms < model_quarantine_ms(view->model))
+		lease_ms = model_quarantine_ms(view->model);
 	return reserve->start_boot_ms + (lease_ms > mclt_ms ? lease_ms : mclt_ms) +
 	       MODEL_MAX_SKEW_MS;
 }
@@ -54,29 +68,82 @@ static bool is_taken(const struct reserve *reserve, const struct reserve_ask *as
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, ip);
 	if (entry == NULL || entry->is_removing)
 		return false;
-	if (entry->kind != PXE__JOURNAL_KIND__JOURNAL_LEASE)
+	/* Earlier releases propose the merge of a quarantine without marking its entry. */
+	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED ||
+		(entry->kind == PXE__JOURNAL_KIND__JOURNAL_DECLINED &&
+			!state_level_is(ask->view->model, STATE_LEVEL_PAIRS)))
 		return true;
-	if (reserve_same_client(&entry->client, &ask->client))
+	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
+		reserve_same_client(&entry->client, &ask->client))
 		return false;
 	/* What the cluster may have been told is not ours to judge any more. */
 	return entry->is_marked ||
 	       ask->view->boot_ms < reserve_rule_over_ms(reserve, ask->view, entry);
 }
 
+/* Returns true if the state has the client's lease of the address, and this node's journal has nothing
+ * against it. */
+static bool find_binding(const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip,
+	struct lease *ret_lease)
+{
+	return model_lease_of_ip(ask->view->model, ip, ret_lease) &&
+	       is_lease_of(ret_lease, &ask->client) &&
+	       strcmp(ret_lease->subnet, ask->subnet->name) == 0 &&
+	       ip_is6(ip) == msg_subnet_is6(ask->subnet) && !is_taken(reserve, ask, ip);
+}
+
+uint64_t reserve_rule_left_ms(const struct reserve_view *view, const struct lease *lease)
+{
+	const uint64_t latest_ms = view->now_ms + view->time_error_ms;
+	return view->time_known && lease->promised_ms > latest_ms ? lease->promised_ms - latest_ms
+								  : 0;
+}
+
+uint64_t reserve_rule_promised_ms(
+	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
+{
+	struct lease lease;
+	return find_binding(reserve, ask, ip, &lease) &&
+			       model_lease_is_extendable(ask->view->model, &lease)
+		       ? reserve_rule_left_ms(ask->view, &lease)
+		       : 0;
+}
+
+/* The cluster ends no lease beyond the stamp that this node has agreed to, which is at most the proposed
+ * one and that of its oldest entry [R11]. An entry from before a release, or from before the end of an
+ * offer, also keeps that from being settled. */
+static bool awaits_agreement(
+	const struct reserve *reserve, const struct reserve_view *view, const struct lease *lease)
+{
+	const uint64_t since_ms = paired_since_ms(view);
+	const uint64_t proposed_ms = model_agreement(view->model)->proposed_ms;
+	const uint64_t agreed_ms =
+		reserve->oldest_ms < proposed_ms ? reserve->oldest_ms : proposed_ms;
+	if (since_ms == 0 || lease->promised_ms < since_ms || lease->promised_ms < agreed_ms)
+		return false;
+	if (model_lease_is_extendable(view->model, lease))
+		return true;
+	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, lease->ip);
+	return entry != NULL && !entry->is_removing &&
+	       entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE &&
+	       is_lease_of(lease, &entry->client) && entry->state_ms <= lease->released_ms;
+}
+
 uint64_t reserve_rule_binding_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
-	const struct reserve_view *view = ask->view;
 	struct lease lease;
-	if (!view->time_known || !model_lease_of_ip(view->model, ip, &lease) ||
-		!is_lease_of(&lease, &ask->client) ||
-		strcmp(lease.subnet, ask->subnet->name) != 0 ||
-		ip_is6(ip) != msg_subnet_is6(ask->subnet))
-		return 0;
-	if (!model_lease_is_extendable(view->model, &lease) || is_taken(reserve, ask, ip))
-		return 0;
-	uint64_t latest_ms = view->now_ms + view->time_error_ms;
-	return lease.promised_ms > latest_ms ? lease.promised_ms - latest_ms : 0;
+	if (find_binding(reserve, ask, ip, &lease) && awaits_agreement(reserve, ask->view, &lease))
+		return UINT64_MAX;
+	return reserve_rule_promised_ms(reserve, ask, ip);
+}
+
+bool reserve_is_past_promise(const struct reserve_view *view, ipaddr ip)
+{
+	struct lease lease;
+	return paired_since_ms(view) != 0 && model_host_of_ip(view->model, ip) == NULL &&
+	       model_lease_of_ip(view->model, ip, &lease) &&
+	       reserve_rule_left_ms(view, &lease) == 0;
 }
 
 /* Of an address that the configuration gives to this client alone. */
@@ -200,7 +267,8 @@ static uint64_t own_ms(const struct reserve *reserve, const struct reserve_ask *
 		return 0;
 	if (is_taken(reserve, ask, ip) || is_quarantined(view, ip))
 		return 0;
-	if (entry == NULL || !entry->is_marked)
+	/* A lease that a pair has merged without this node's knowledge cannot end either [R11]. */
+	if (entry == NULL || !entry->is_marked || paired_since_ms(view) != 0)
 		return mclt_ms;
 	/* The cluster has been told, or may have been: from when it takes it over it keeps the
 	 * address for this client for MCLT, and no longer. */
@@ -246,16 +314,18 @@ static bool is_pickable(const struct reserve_view *view, const Pxe__Block *block
 	return block->owner == view->self && block->free_at_ms == 0;
 }
 
-/* 0: the block has no address for the client. */
+/* 0: the block has no address for the client. Unless `reuses`, an address with an entry is left to the
+ * machine that had it. */
 static ipaddr pick_in_block(const struct reserve *reserve, const struct reserve_ask *ask,
-	const Pxe__Block *block, uint64_t hash)
+	const Pxe__Block *block, uint64_t hash, bool reuses)
 {
 	ipaddr base = msg_ip_get(block->first_ip);
 	uint64_t leased, usable = model_block_usable(ask->view->model, block, &leased);
 	for (unsigned i = 0; i < MODEL_BLOCK_IPS; i++) {
 		unsigned bit = (unsigned)(hash + i) % MODEL_BLOCK_IPS;
-		if ((usable >> bit & 1) != 0 && is_admitted(ask, base + bit) &&
-			own_ms(reserve, ask, base + bit) > 0)
+		if ((usable >> bit & 1) != 0 &&
+			(reserve_table_entry(&reserve->table, base + bit) != NULL) == reuses &&
+			is_admitted(ask, base + bit) && own_ms(reserve, ask, base + bit) > 0)
 			return base + bit;
 	}
 	return 0;
@@ -276,10 +346,10 @@ static ipaddr pick_by_hash(const struct reserve *reserve, const struct reserve_a
 		return 0;
 	for (size_t skipped = 0; skipped < (hash >> 8) % pickable; start++)
 		skipped += is_pickable(ask->view, blocks[start]);
-	for (size_t i = 0; ip == 0 && i < count; i++) {
+	for (size_t i = 0; ip == 0 && i < 2 * count; i++) {
 		const Pxe__Block *block = blocks[(start + i) % count];
 		if (is_pickable(ask->view, block))
-			ip = pick_in_block(reserve, ask, block, hash);
+			ip = pick_in_block(reserve, ask, block, hash, i >= count);
 	}
 	return ip;
 }

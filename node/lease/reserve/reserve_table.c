@@ -1,15 +1,16 @@
 #include "node/lease/reserve/reserve_impl.h"
 
 #include "proto/base/hash.h"
+#include "proto/base/mem.h"
 #include "proto/msg/msg_interface.h"
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define SWEEP_MS 1000
 
-_Static_assert(RESERVE_ENTRIES_MAX <= RESERVE_SLOTS && RESERVE_OFFERS_MAX <= RESERVE_SLOTS,
-	"an index has a place for every slot");
-_Static_assert((RESERVE_SLOTS & (RESERVE_SLOTS - 1)) == 0 && RESERVE_SLOTS < RESERVE_SLOT_NONE,
+_Static_assert((RESERVE_OFFERS_MAX & (RESERVE_OFFERS_MAX - 1)) == 0 &&
+		       RESERVE_OFFERS_MAX < RESERVE_SLOT_NONE,
 	"buckets are found by a mask");
 
 uint64_t reserve_hash(const uint8_t *bytes, size_t count)
@@ -53,19 +54,19 @@ static void index_init(struct reserve_index *index)
 
 static uint16_t index_first(const struct reserve_index *index, uint64_t hash)
 {
-	return index->bucket[hash & (RESERVE_SLOTS - 1)];
+	return index->bucket[hash & (RESERVE_OFFERS_MAX - 1)];
 }
 
 static void index_add(struct reserve_index *index, uint64_t hash, uint16_t slot)
 {
-	uint16_t *bucket = &index->bucket[hash & (RESERVE_SLOTS - 1)];
+	uint16_t *bucket = &index->bucket[hash & (RESERVE_OFFERS_MAX - 1)];
 	index->next[slot] = *bucket;
 	*bucket = slot;
 }
 
 static void index_remove(struct reserve_index *index, uint64_t hash, uint16_t slot)
 {
-	uint16_t *link = &index->bucket[hash & (RESERVE_SLOTS - 1)];
+	uint16_t *link = &index->bucket[hash & (RESERVE_OFFERS_MAX - 1)];
 	while (*link != slot) {
 		assert(*link != RESERVE_SLOT_NONE);
 		link = &index->next[*link];
@@ -75,86 +76,86 @@ static void index_remove(struct reserve_index *index, uint64_t hash, uint16_t sl
 
 void reserve_table_init(struct reserve_table *table)
 {
-	index_init(&table->entry_by_ip);
-	index_init(&table->entry_by_client);
+	TAILQ_INIT(&table->entries);
 	index_init(&table->offered_by_ip);
 	index_init(&table->offered_by_client);
-	for (uint16_t i = 0; i < RESERVE_ENTRIES_MAX; i++)
-		table->entry_free[i] = (uint16_t)(RESERVE_ENTRIES_MAX - 1 - i);
 	for (uint16_t i = 0; i < RESERVE_OFFERS_MAX; i++)
 		table->offered_free[i] = (uint16_t)(RESERVE_OFFERS_MAX - 1 - i);
 }
 
+void reserve_table_fini(struct reserve_table *table)
+{
+	struct reserve_entry *entry = TAILQ_FIRST(&table->entries);
+	while (entry != NULL) {
+		struct reserve_entry *next = TAILQ_NEXT(entry, link);
+		free(entry);
+		entry = next;
+	}
+	hash_table_fini(&table->entry_by_ip);
+	hash_table_fini(&table->entry_by_client);
+}
+
 /* ---- entries */
-
-uint16_t reserve_table_slot(const struct reserve_table *table, const struct reserve_entry *entry)
-{
-	ptrdiff_t slot = entry - table->entry;
-	assert(slot >= 0 && slot < RESERVE_ENTRIES_MAX);
-	return (uint16_t)slot;
-}
-
-/* Found entries may be changed by who may change the table. */
-static struct reserve_entry *entry_at(const struct reserve_table *table, uint16_t slot)
-{
-	return (struct reserve_entry *)(uintptr_t)&table->entry[slot];
-}
-
-static struct reserve_offered *offered_at(const struct reserve_table *table, uint16_t slot)
-{
-	return (struct reserve_offered *)(uintptr_t)&table->offered[slot];
-}
 
 struct reserve_entry *reserve_table_entry(const struct reserve_table *table, ipaddr ip)
 {
-	const struct reserve_index *index = &table->entry_by_ip;
-	for (uint16_t i = index_first(index, hash_ip(ip)); i != RESERVE_SLOT_NONE;
-		i = index->next[i])
-		if (table->entry[i].ip == ip)
-			return entry_at(table, i);
+	const uint32_t hash = (uint32_t)hash_ip(ip);
+	struct reserve_entry *entry;
+	size_t cursor = 0;
+	while ((entry = hash_table_next(&table->entry_by_ip, hash, &cursor)) != NULL)
+		if (entry->ip == ip)
+			return entry;
 	return NULL;
 }
 
 struct reserve_entry *reserve_table_entry_of(const struct reserve_table *table,
 	const struct reserve_client *client, const struct reserve_entry *before)
 {
-	const struct reserve_index *index = &table->entry_by_client;
-	uint16_t i = before != NULL ? index->next[reserve_table_slot(table, before)]
-				    : index_first(index, hash_client(client));
-	for (; i != RESERVE_SLOT_NONE; i = index->next[i])
-		if (reserve_same_client(&table->entry[i].client, client))
-			return entry_at(table, i);
+	const uint32_t hash = (uint32_t)hash_client(client);
+	struct reserve_entry *entry;
+	size_t cursor = 0;
+	while ((entry = hash_table_next(&table->entry_by_client, hash, &cursor)) != NULL) {
+		if (before == NULL && reserve_same_client(&entry->client, client))
+			return entry;
+		if (entry == before)
+			before = NULL;
+	}
 	return NULL;
 }
 
 struct reserve_entry *reserve_table_add(
 	struct reserve_table *table, ipaddr ip, const struct reserve_client *client)
 {
-	if (table->entry_count == RESERVE_ENTRIES_MAX)
-		return NULL;
-	uint16_t slot = table->entry_free[RESERVE_ENTRIES_MAX - 1 - table->entry_count];
-	struct reserve_entry *entry = &table->entry[slot];
-	if (slot == table->entry_end) {
-		*entry = (struct reserve_entry){.ip = 0};
-		table->entry_end++;
-	}
-	assert(slot < table->entry_end && !entry->is_used);
-	uint64_t version = entry->version + 1; /* not to be taken for the slot's last tenant */
+	struct reserve_entry *entry = mem_calloc(1, sizeof *entry);
+	entry->ip = ip;
+	entry->client = *client;
+	TAILQ_INSERT_TAIL(&table->entries, entry, link);
 	table->entry_count++;
-	*entry = (struct reserve_entry){
-		.ip = ip, .is_used = true, .version = version, .client = *client};
-	index_add(&table->entry_by_ip, hash_ip(ip), slot);
-	index_add(&table->entry_by_client, hash_client(client), slot);
+	hash_table_put(&table->entry_by_ip, (uint32_t)hash_ip(ip), entry);
+	hash_table_put(&table->entry_by_client, (uint32_t)hash_client(client), entry);
 	return entry;
 }
 
 void reserve_table_set_client(struct reserve_table *table, struct reserve_entry *entry,
 	const struct reserve_client *client)
 {
-	uint16_t slot = reserve_table_slot(table, entry);
-	index_remove(&table->entry_by_client, hash_client(&entry->client), slot);
+	hash_table_remove(&table->entry_by_client, (uint32_t)hash_client(&entry->client), entry);
 	entry->client = *client;
-	index_add(&table->entry_by_client, hash_client(client), slot);
+	hash_table_put(&table->entry_by_client, (uint32_t)hash_client(client), entry);
+}
+
+/* Leases from the fallback pool are merged first, because the other nodes know nothing of them. */
+void reserve_table_set_serial(
+	struct reserve_table *table, struct reserve_entry *entry, uint64_t serial)
+{
+	if (serial != 0 && entry->serial == 0) {
+		TAILQ_REMOVE(&table->entries, entry, link);
+		TAILQ_INSERT_HEAD(&table->entries, entry, link);
+	} else if (serial == 0 && entry->serial != 0) {
+		TAILQ_REMOVE(&table->entries, entry, link);
+		TAILQ_INSERT_TAIL(&table->entries, entry, link);
+	}
+	entry->serial = serial;
 }
 
 void reserve_table_set_stranger(
@@ -166,17 +167,22 @@ void reserve_table_set_stranger(
 
 void reserve_table_remove(struct reserve_table *table, struct reserve_entry *entry)
 {
-	uint16_t slot = reserve_table_slot(table, entry);
-	assert(entry->is_used && table->entry_count > 0);
-	index_remove(&table->entry_by_ip, hash_ip(entry->ip), slot);
-	index_remove(&table->entry_by_client, hash_client(&entry->client), slot);
+	assert(table->entry_count > 0);
+	hash_table_remove(&table->entry_by_ip, (uint32_t)hash_ip(entry->ip), entry);
+	hash_table_remove(&table->entry_by_client, (uint32_t)hash_client(&entry->client), entry);
 	reserve_table_set_stranger(table, entry, false);
-	entry->is_used = false;
+	TAILQ_REMOVE(&table->entries, entry, link);
 	table->entry_count--;
-	table->entry_free[RESERVE_ENTRIES_MAX - 1 - table->entry_count] = slot;
+	free(entry);
 }
 
 /* ---- offers */
+
+/* The caller may change what it finds if it may change the table. */
+static struct reserve_offered *offered_at(const struct reserve_table *table, uint16_t slot)
+{
+	return (struct reserve_offered *)(uintptr_t)&table->offered[slot];
+}
 
 struct reserve_offered *reserve_table_offered(
 	const struct reserve_table *table, ipaddr ip, uint64_t boot_ms)

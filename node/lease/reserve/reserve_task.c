@@ -3,6 +3,7 @@
 #include "node/lease/reserve/reserve_impl.h"
 
 #include "proto/msg/msg_ip.h"
+#include "store/model/state/agreement.h"
 #include <assert.h>
 #include <string.h>
 
@@ -25,12 +26,8 @@ static enum reserve_kind kind_of(const struct reserve *reserve, const struct res
 	const struct reserve_entry *entry)
 {
 	bool ours = is_still_ours(view, entry);
-	switch ((unsigned)entry->kind) {
-	case PXE__JOURNAL_KIND__JOURNAL_RETURNED:
+	if (entry->kind == PXE__JOURNAL_KIND__JOURNAL_RETURNED)
 		return ours ? RESERVE_KIND_RETURN : RESERVE_KIND_DROP;
-	case PXE__JOURNAL_KIND__JOURNAL_LEASE: break;
-	default: return RESERVE_KIND_MERGE;
-	}
 	bool over = view->boot_ms >= reserve_rule_over_ms(reserve, view, entry);
 	return over && ours && !entry->is_marked ? RESERVE_KIND_DROP : RESERVE_KIND_MERGE;
 }
@@ -40,9 +37,9 @@ static void choose_entries(struct reserve *reserve, const struct reserve_view *v
 	struct reserve_job *job = &reserve->job;
 	size_t max = 0;
 	job->kind = RESERVE_KIND_NONE;
-	for (size_t i = 0; i < reserve->table.entry_end; i++) {
-		const struct reserve_entry *entry = &reserve->table.entry[i];
-		if (!entry->is_used || entry->is_removing)
+	struct reserve_entry *entry = TAILQ_FIRST(&reserve->table.entries);
+	for (; entry != NULL; entry = TAILQ_NEXT(entry, link)) {
+		if (entry->is_removing)
 			continue;
 		enum reserve_kind kind = kind_of(reserve, view, entry);
 		if (job->kind == RESERVE_KIND_NONE) {
@@ -52,7 +49,7 @@ static void choose_entries(struct reserve *reserve, const struct reserve_view *v
 		if (kind != job->kind)
 			continue;
 		job->version[job->count] = entry->version;
-		job->slot[job->count++] = (uint16_t)i;
+		job->entry[job->count++] = entry;
 		if (job->count == max)
 			return;
 	}
@@ -72,19 +69,16 @@ static void give_back(struct too_many *too_many, const Pxe__Block *block, ipaddr
 	const struct reserve_client nobody = {.count = 0};
 	struct reserve *reserve = too_many->reserve;
 	struct reserve_job *job = &reserve->job;
-	struct reserve_entry *entry = reserve_table_add(&reserve->table, ip, &nobody);
+	struct reserve_entry *entry = reserve_add_entry(reserve, too_many->view, ip, &nobody);
 	if (entry == NULL)
 		return;
 	entry->kind = PXE__JOURNAL_KIND__JOURNAL_RETURNED;
-	entry->serial = block->serial;
-	entry->state_ms = model_stamp_ms(too_many->view->model);
+	reserve_table_set_serial(&reserve->table, entry, block->serial);
 	entry->incarnation = too_many->view->incarnation;
 	entry->number = UINT64_MAX;
-	if (entry->state_ms < reserve->oldest_ms)
-		reserve->oldest_ms = entry->state_ms;
 	job->kind = RESERVE_KIND_RETURN;
 	job->version[job->count] = entry->version;
-	job->slot[job->count++] = reserve_table_slot(&reserve->table, entry);
+	job->entry[job->count++] = entry;
 }
 
 /* From the end of a block on: the start is where clients are sent first. */
@@ -135,8 +129,9 @@ static uint64_t excess_of(const struct reserve_view *view, const Pxe__Subnet *su
 	if (reserve_rule_serves(view))
 		target = model_reserve_target(view->model, subnet, view->self);
 	model_reserve_usage(view->model, subnet, view->self, &free_count, &held);
-	uint64_t slack = free_count == 0 ? 0 : target / 4;
-	return held > target + slack ? held - target : 0;
+	uint64_t least, most;
+	model_reserve_limits(view->model, target, &least, &most);
+	return held > (free_count == 0 ? target : most) ? held - target : 0;
 }
 
 /* Clients wait while a subnet's pools are empty, so it is looked at out of turn. */
@@ -209,8 +204,7 @@ static bool must_be_written_first(const struct reserve_job *job, const struct re
 {
 	if (job->kind == RESERVE_KIND_RETURN)
 		return entry->number == UINT64_MAX;
-	return entry->kind == PXE__JOURNAL_KIND__JOURNAL_LEASE && entry->serial != 0 &&
-	       !entry->is_marked;
+	return entry->serial != 0 && !entry->is_marked;
 }
 
 /* true: there is one to be written. */
@@ -218,7 +212,7 @@ static bool mark_next(struct reserve *reserve, struct reserve_write *ret_write)
 {
 	struct reserve_job *job = &reserve->job;
 	while (job->at < job->count) {
-		struct reserve_entry *entry = &reserve->table.entry[job->slot[job->at++]];
+		struct reserve_entry *entry = job->entry[job->at++];
 		if (!must_be_written_first(job, entry))
 			continue;
 		entry->is_marked = true;
@@ -235,7 +229,7 @@ static bool remove_next(struct reserve *reserve, struct reserve_write *ret_write
 	struct reserve_job *job = &reserve->job;
 	while (job->at < job->count) {
 		size_t at = job->at++;
-		struct reserve_entry *entry = &reserve->table.entry[job->slot[at]];
+		struct reserve_entry *entry = job->entry[at];
 		if (entry->version != job->version[at])
 			continue;
 		entry->is_removing = true;
@@ -253,7 +247,7 @@ static bool is_durable(const struct reserve *reserve)
 {
 	const struct reserve_job *job = &reserve->job;
 	for (size_t i = 0; i < job->count; i++)
-		if (reserve->table.entry[job->slot[i]].number > reserve->durable)
+		if (job->entry[i]->number > reserve->durable)
 			return false;
 	return true;
 }
@@ -263,7 +257,7 @@ static bool is_marked(const struct reserve *reserve)
 {
 	const struct reserve_job *job = &reserve->job;
 	for (size_t i = 0; i < job->count; i++)
-		if (must_be_written_first(job, &reserve->table.entry[job->slot[i]]))
+		if (must_be_written_first(job, job->entry[i]))
 			return false;
 	return true;
 }
@@ -276,6 +270,9 @@ static uint64_t serial_to_tell(const struct reserve_view *view, const struct res
 	if (entry->serial == 0 || is_still_ours(view, entry) ||
 		!model_lease_of_ip(view->model, entry->ip, &lease))
 		return entry->serial;
+	/* A node of a pair has renewed the lease whatever became of the merged one [R11]. */
+	if (model_agreement(view->model)->count > 0)
+		return 0;
 	bool same = lease.state == PXE__LEASE_STATE__LEASE_BOUND &&
 		    lease.client_len == entry->client.count &&
 		    memcmp(lease.client, entry->client.bytes, lease.client_len) == 0;
@@ -312,7 +309,7 @@ static void fill_merge(struct reserve *reserve, const struct reserve_view *view)
 	assert(job->count <= RESERVE_MERGE_MAX);
 	pxe__merge__init(&message->merge);
 	for (size_t i = 0; i < job->count; i++) {
-		const struct reserve_entry *entry = &reserve->table.entry[job->slot[i]];
+		const struct reserve_entry *entry = job->entry[i];
 		Pxe__IsolatedLease *lease = &message->lease[i];
 		pxe__isolated_lease__init(lease);
 		reserve_entry_who(entry, &message->who[i]);
@@ -350,7 +347,7 @@ static void fill_return(struct reserve *reserve)
 	const struct reserve_job *job = &reserve->job;
 	pxe__reserve_return__init(&message->give_back);
 	for (size_t i = 0; i < job->count; i++) {
-		const struct reserve_entry *entry = &reserve->table.entry[job->slot[i]];
+		const struct reserve_entry *entry = job->entry[i];
 		part_of(message, entry->serial)->mask |= (uint64_t)1
 							 << (entry->ip % MODEL_BLOCK_IPS);
 	}
@@ -363,7 +360,7 @@ static void set_sent(struct reserve *reserve, bool is_sent)
 {
 	struct reserve_job *job = &reserve->job;
 	for (size_t i = 0; i < job->count; i++)
-		reserve->table.entry[job->slot[i]].is_sent = is_sent;
+		job->entry[i]->is_sent = is_sent;
 }
 
 static Pxe__Command *propose(struct reserve *reserve, const struct reserve_view *view)
@@ -375,7 +372,7 @@ static Pxe__Command *propose(struct reserve *reserve, const struct reserve_view 
 	else
 		fill_return(reserve);
 	for (size_t i = 0; i < job->count; i++)
-		job->version[i] = reserve->table.entry[job->slot[i]].version;
+		job->version[i] = job->entry[i]->version;
 	job->sent_boot_ms = view->boot_ms;
 	job->stage = RESERVE_STAGE_FLIGHT;
 	set_sent(reserve, true);

@@ -11,9 +11,9 @@
 
 /* Is the address its client's now? Also when the lease ran out and was promised for longer, and
  * while it is offered to the same client again. */
-static bool is_held(const struct lease *lease, uint64_t now_ms)
+static bool is_held(const struct model *model, const struct lease *lease, uint64_t now_ms)
 {
-	Pxe__LeaseState state = lease_state_at(lease, now_ms);
+	Pxe__LeaseState state = model_lease_state(model, lease, now_ms);
 
 	return lease->released_ms == 0 && lease->since_ms != 0 &&
 	       (state == PXE__LEASE_STATE__LEASE_BOUND || state == PXE__LEASE_STATE__LEASE_GRACE ||
@@ -97,7 +97,7 @@ bool dns_called(const struct model *model, ipaddr ip, uint64_t now_ms, struct dn
 		return leased || host != NULL;
 	domain = subnet->domain[0] != '\0' ? subnet->domain : settings->domain;
 	ret->ttl_s = ttl_of(settings, subnet);
-	if (leased && is_held(&lease, now_ms))
+	if (leased && is_held(model, &lease, now_ms))
 		host = model_host_of_lease(model, ip);
 	else
 		leased = false;
@@ -206,7 +206,7 @@ static bool is_over(
 
 	return address != NULL && address->known && address->name == NULL &&
 	       model_lease_of_ip(model, ip, &lease) &&
-	       lease_state_at(&lease, now_ms) == PXE__LEASE_STATE__LEASE_GRACE;
+	       model_lease_state(model, &lease, now_ms) == PXE__LEASE_STATE__LEASE_GRACE;
 }
 
 void dns_look(struct dns_plan *plan, const struct model *model, ipaddr ip, uint64_t now_ms)

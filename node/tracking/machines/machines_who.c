@@ -19,7 +19,7 @@ bool machines_mac_of_ip(const struct model *model, struct observed *observed, ip
 		return true;
 	}
 	if (model_lease_of_ip(model, ip, &lease) && lease.mac_len > 0 &&
-		lease_state_at(&lease, now_ms) != PXE__LEASE_STATE__LEASE_FREE) {
+		model_lease_state(model, &lease, now_ms) != PXE__LEASE_STATE__LEASE_FREE) {
 		*ret_mac_bytes = lease.mac_len;
 		memcpy(ret_mac, lease.mac, lease.mac_len);
 		return true;

@@ -43,6 +43,8 @@ DIAG_VARIANT(pool_full, quarantine,
 DIAG_VARIANT(pool_full, status, ": see pxectl status");
 DIAG_CODE(pool_nearly_full, "A pool is at least 90 % used.", "; to list them all: pxectl doctor",
 	PAGE_POOL);
+DIAG_CODE(fallback_pool_empty, "An isolated node had no address for a new machine.",
+	"; restore the quorum: pxectl status", PAGE_POOL);
 DIAG_CODE(pool_answered_by_device, "A device answers ARP for addresses of a pool.", "", "");
 DIAG_CODE(address_outside, "A reserved address would lie outside of its subnet.",
 	": change it first", "");
@@ -54,8 +56,6 @@ DIAG_CODE(address_special, "The address is that of a node, a service, a gateway 
 	": choose another", "");
 DIAG_CODE(address_leased, "Another client has a lease of the address.",
 	". Reserve another address, or wait until that lease ends: pxectl lease show %s", "");
-DIAG_CODE(
-	address_waits, "A lost or removed node may still have leased a reserved address.", "", "");
 DIAG_CODE(address_in_fallback_pool, "The address is in a node's fallback pool.", "", "");
 DIAG_CODE(address_in_pool, "A reserved address lies in a pool.", "", "");
 DIAG_CODE(address_is_gateway, "The address is a gateway of the subnet.",

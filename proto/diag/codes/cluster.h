@@ -30,16 +30,16 @@ DIAG_CODE(node_without_state, "A node does not have the cluster's state yet.", "
 DIAG_CODE(node_draining, "A node is draining.", "; to undo that: pxectl node undrain %s", "");
 DIAG_CODE(node_removing, "A node is being removed.", "", "");
 DIAG_CODE(node_removed, "The node was removed from the cluster.", "", "");
-DIAG_CODE(node_fenced, "A recovery has continued without the node.", "", "");
+DIAG_CODE(node_fenced, "A recovery, or the other node of a pair, has continued without the node.", "", "");
 DIAG_CODE(node_off_segment, "A node is not on the segment of the others.", "", "");
 DIAG_CODE(node_still_answers, "The node still answers at its current address.", "", "");
+DIAG_CODE(partner_answers, "The other node of a pair may still be running.",
+	". Both nodes could then lease the same addresses. Repair the link between the nodes, or switch "
+	"that node off and run this again",
+	"");
 DIAG_CODE(node_is_witness, "A witness cannot do this.", "", "");
 DIAG_CODE(node_has_fallback_pool, "A node still has fallback addresses.",
 	", or if it is permanently off: pxectl node remove %s --force", "");
-DIAG_CODE(waits_for_node, "Something waits until a node that is down returns or is removed.",
-	". Start that node, or if it is permanently off: pxectl node remove %s --force%s", "");
-DIAG_CODE(leases_ending, "An isolated node cannot extend leases for much longer, or any more.",
-	". Restore its links to the other nodes, or start them", "");
 DIAG_CODE(node_merging, "Leases that a node granted in isolation are being merged.", "", "");
 DIAG_CODE(node_out_of_memory, "The node is out of memory.", "", "");
 DIAG_CODE(node_rolled_back, "Disks that went back in time prevent a quorum.", "", "");

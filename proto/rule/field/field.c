@@ -341,7 +341,7 @@ static const struct field fields[] = {
 		.preset = DEFAULT_RESERVE_PERCENT,
 		.usual = "at most " DIGITS(DEFAULT_RESERVE_PERCENT) " %",
 		.help = "share of the free addresses that nodes keep as fallback pools for use "
-			"without quorum; default " DIGITS(DEFAULT_RESERVE_PERCENT) " %, and with 3 or more voters at most " DIGITS(
+			"without quorum; default " DIGITS(DEFAULT_RESERVE_PERCENT) " %, in a pair 75 %, and with 3 or more voters at most " DIGITS(
 				DEFAULT_RESERVE_MEMBER_PERCENT) " % per node"},
 	{OF(SETTINGS), "probe", "probe", "probe", FIELD_TOGGLE, YES_NO_OR(DEFAULT_PROBE),
 		.help = "send an ARP probe before an address is first offered"},

@@ -291,6 +291,7 @@ static void member_is_off(struct apply *a, uint64_t id)
 	struct model *model = a->model;
 	uint64_t off_at_ms = internal_off_at_ms(model, a->now_ms);
 	apply_reserve_orphan(a, id, off_at_ms);
+	agreement_on_off(&model->agreement, id, off_at_ms);
 	if (model->settle_after_ms < off_at_ms)
 		model->settle_after_ms = off_at_ms;
 	/* A RELEASE that it did not see when it acknowledged the lease may still come in. */
@@ -476,6 +477,33 @@ static void member_recover_survivor(struct apply *a, uint64_t id)
 	member->removing = member->forced = member->standby = member->draining = false;
 	member->removing_ms = 0;
 	mutate_put(a, RECORD_MEMBER, &member->base);
+}
+
+/* The new epoch fences the partner, should it return. Its record is dropped like that of any member
+ * that was removed by force. */
+Pxe__Verdict apply_take_over(struct apply *a, const Pxe__TakeOver *take_over)
+{
+	const Pxe__Member *partner = model_member(a->model, take_over->partner), *member;
+	uint64_t survivor = 0;
+	for (size_t i = 0; (member = internal_at(a->model, RECORD_MEMBER, i)) != NULL; i++)
+		if (member != partner && member_is_serving(member))
+			survivor = member->id;
+	if (partner == NULL || survivor == 0 || take_over->epoch <= model_epoch(a->model))
+		return internal_refuse(
+			a, CONFLICT, "the cluster is not the pair that was taken over");
+	Pxe__MemberRemove removal = PXE__MEMBER_REMOVE__INIT;
+	removal.name = partner->name;
+	removal.force = true;
+	const Pxe__Verdict verdict = apply_member_remove(a, &removal);
+	if (verdict != OK)
+		return verdict;
+	member_recover_survivor(a, survivor);
+	apply_boot_on_take_over(a);
+	Pxe__Settings *settings = msg_copy(&model_settings(a->model)->base);
+	settings->epoch = take_over->epoch;
+	mutate_put(a, RECORD_SETTINGS, &settings->base);
+	mutate_next_revision(a);
+	return OK;
 }
 
 Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover)

@@ -28,7 +28,8 @@ static size_t delete_count_leases(const struct apply *a, const char *subnet)
 	const struct tally_entry *all = tally_find(&leases->subnets, subnet, strlen(subnet));
 	const struct lease_record *ended;
 	size_t count = all != NULL ? all->count : 0, cursor = 0;
-	while (count > 0 && (ended = lease_table_next_free(leases, a->now_ms, &cursor)) != NULL)
+	const uint64_t horizon_ms = agreement_horizon_ms(&a->model->agreement, a->now_ms);
+	while (count > 0 && (ended = lease_table_next_free(leases, horizon_ms, &cursor)) != NULL)
 		count -= strcmp(lease_record_subnet(ended), subnet) == 0;
 	return count;
 }
@@ -305,10 +306,6 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 		message_set_data(&copy->previous_digest, NULL, 0);
 	if (internal_same_bytes(version->digest, copy->staged_digest))
 		message_set_data(&copy->staged_digest, NULL, 0);
-	if (internal_same_bytes(version->digest, copy->fallback_digest)) {
-		message_set_data(&copy->fallback_digest, NULL, 0);
-		copy->serves_fallback = false;
-	}
 	mutate_put(a, RECORD_IMAGE, &copy->base);
 	mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 	return OK;

@@ -153,6 +153,8 @@ static bool model_has_op(const struct model *model, const Pxe__Command *command)
 	case PXE__COMMAND__OP_IDENTIFY: return state_level_is(model, STATE_LEVEL_BINDINGS);
 	case PXE__COMMAND__OP_TASK_RECORD: return state_level_is(model, STATE_LEVEL_TASKS);
 	case PXE__COMMAND__OP_TIME_CORRECT: return state_level_is(model, STATE_LEVEL_REAL_TIME);
+	case PXE__COMMAND__OP_AGREE:
+	case PXE__COMMAND__OP_TAKE_OVER: return state_level_is(model, STATE_LEVEL_PAIRS);
 	case PXE__COMMAND__OP_ROLLOUT_ADD:
 	case PXE__COMMAND__OP_ROLLOUT_CHANGE:
 	case PXE__COMMAND__OP_ROLLOUT_STEP:
@@ -207,6 +209,8 @@ static Pxe__Verdict model_apply_op(struct apply *a)
 		return apply_reserve_return(a, command->reserve_return);
 	case PXE__COMMAND__OP_MERGE: return apply_merge(a, command->merge);
 	case PXE__COMMAND__OP_SETTLE: return apply_settle(a, command->settle);
+	case PXE__COMMAND__OP_AGREE: return apply_agree(a, command->agree);
+	case PXE__COMMAND__OP_TAKE_OVER: return apply_take_over(a, command->take_over);
 	case PXE__COMMAND__OP_LEASE_IMPORT: return apply_lease_import(a, command->lease_import);
 	case PXE__COMMAND__OP_BOOT_ONCE: return apply_boot_once(a, command->boot_once);
 	case PXE__COMMAND__OP_BOOT_CANCEL: return apply_boot_cancel(a, command->boot_cancel);

@@ -83,7 +83,7 @@ static Pxe__Verdict put_check_leases_stay(
 		const struct lease_record *record = lease_table_at(&a->model->leases, i);
 		if (strcmp(lease_record_subnet(record), subnet->name) != 0 ||
 			(record->ip >= first && record->ip <= last) ||
-			record->free_at_ms <= a->now_ms)
+			internal_lease_has_ended(a->model, record, a->now_ms))
 			continue;
 		count++;
 		lowest = record->ip < lowest ? record->ip : lowest;

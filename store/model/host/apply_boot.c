@@ -330,3 +330,17 @@ void apply_boot_on_recover(struct apply *a)
 		if (once_is_open(once) || once_may_erase_late(once, a->now_ms))
 			(void)once_stop(a, once, ONCE_STOP(RECOVERY), NULL);
 }
+
+/* The lost partner may have acknowledged the success of a try that has begun. That try may finish, but
+ * no further one may follow it [P10]. */
+void apply_boot_on_take_over(struct apply *a)
+{
+	const Pxe__Once *once;
+	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
+		if (!once_is_open(once) || once->tries == 0 || once->tries >= once->tries_max)
+			continue;
+		Pxe__Once *last = msg_copy(&once->base);
+		last->tries_max = last->tries;
+		mutate_put(a, RECORD_ONCE, &last->base);
+	}
+}

@@ -31,7 +31,7 @@ static ipaddr choose_lease_of(const struct apply *a, ProtobufCBinaryData mac, bo
 	const struct lease_record *lease, *best = NULL;
 	size_t cursor = 0;
 	while ((lease = lease_table_next_of_mac(&a->model->leases, mac, &cursor)) != NULL) {
-		if (lease->free_at_ms <= a->now_ms ||
+		if (internal_lease_has_ended(a->model, lease, a->now_ms) ||
 			lease->state == PXE__LEASE_STATE__LEASE_DECLINED ||
 			ip_is6(lease->ip) != is6 || !choose_may_have(a->model, lease->ip))
 			continue;

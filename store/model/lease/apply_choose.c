@@ -16,7 +16,7 @@ static bool choose_reclaim(struct apply *a, const struct lease_asker *asker)
 {
 	struct lease_record *record;
 	while ((record = lease_table_first(&a->model->leases)) != NULL &&
-		record->free_at_ms <= a->now_ms) {
+		internal_lease_has_ended(a->model, record, a->now_ms)) {
 		ipaddr ip = record->ip;
 		mutate_remove_lease(a, record);
 		if (ip >= asker->first && ip <= asker->last &&
@@ -133,7 +133,7 @@ static ipaddr choose_reserved(struct apply *a, const struct lease_asker *asker)
 		record->state == PXE__LEASE_STATE__LEASE_DECLINED
 			? "in quarantine"
 			: internal_wording(a, "leased to another client"),
-		TEXT_DURATION_SHORT(record->free_at_ms - a->now_ms));
+		TEXT_DURATION_SHORT(internal_lease_left_ms(record, a->now_ms)));
 	return 0;
 }
 

@@ -89,7 +89,7 @@ static Pxe__Verdict import_check_others(struct apply *a, const Pxe__ClientInfo *
 {
 	ipaddr ip = msg_ip_get(lease->ip);
 	const struct lease_record *record = lease_table_find(&a->model->leases, ip);
-	if (record != NULL && a->now_ms < record->free_at_ms &&
+	if (record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
 		!internal_lease_is_of(a->model, record, who) &&
 		!import_replaces(a, subnet, record, lease))
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_IN_USE,
@@ -174,7 +174,7 @@ static Pxe__Verdict import_refuse_full(struct apply *a)
 static void import_make_way(struct apply *a, const struct import_subject *subject, ipaddr ip)
 {
 	struct lease_record *record = lease_table_find(&a->model->leases, ip);
-	if (record != NULL && a->now_ms < record->free_at_ms &&
+	if (record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
 		!internal_lease_is_of(a->model, record, &subject->who))
 		mutate_remove_lease(a, record);
 	const struct lease_record *own = internal_lease_of_client(
@@ -198,7 +198,7 @@ static void import_keep(struct apply *a, const struct import_subject *subject)
 	lease.uuid = (ProtobufCBinaryData){0, NULL};
 	lease.node = (uint32_t)a->command->origin;
 	lease.promised_ms = internal_after(lease.expires_ms, model_mclt_ms(a->model));
-	if (old != NULL && a->now_ms < old->free_at_ms) {
+	if (old != NULL && !internal_lease_has_ended(a->model, old, a->now_ms)) {
 		lease.expires_ms = internal_max(lease.expires_ms, old->expires_ms);
 		lease.promised_ms = internal_max(lease.promised_ms, old->promised_ms);
 	}

@@ -5,7 +5,7 @@
  * GRACE and FREE follow from the time (lease_state_at()). A record that was ever bound to its
  * client (since_ms) is another client's only MODEL_REST_MS after its promise ended [R4] [R9]; one
  * that was only offered, when the offer ran out, or for a firm offer when that is settled [R10];
- * one in quarantine, when that ends.
+ * one in quarantine, when that ends. In a pair, each of these also waits for the agreed stamp [R11].
  *
  * The same machine is one client: several hardware addresses that one host declares share its IPv4
  * lease [P6].
@@ -51,7 +51,7 @@ static Pxe__Lease lease_draft(struct apply *a, const struct lease_asker *asker,
 	Pxe__Lease lease = PXE__LEASE__INIT;
 	if (record != NULL && lease_asker_is_mine(a, asker, record))
 		lease = lease_record_view(record, ip_bytes);
-	if (record != NULL && record->free_at_ms <= a->now_ms)
+	if (record != NULL && internal_lease_has_ended(a->model, record, a->now_ms))
 		lease.since_ms = lease.promised_ms = lease.released_ms = 0;
 	lease.ip = msg_ip_field(ip, ip_bytes);
 	lease.client = who->client;
@@ -118,7 +118,7 @@ static bool lease_room_below(struct apply *a, size_t limit)
 	struct lease_record *first = lease_table_first(&a->model->leases);
 	if (a->model->leases.count < limit)
 		return true;
-	if (first->free_at_ms > a->now_ms)
+	if (!internal_lease_has_ended(a->model, first, a->now_ms))
 		return false;
 	mutate_remove_lease(a, first);
 	return true;
@@ -283,7 +283,7 @@ static Pxe__Verdict lease_taken_by_other(
 {
 	char text[TEXT_IP_BYTES], left[TEXT_DURATION_BYTES], mac[TEXT_HWADDR_BYTES];
 	text_ip_format(ip, text);
-	text_duration_short(record->free_at_ms - a->now_ms, left);
+	text_duration_short(internal_lease_left_ms(record, a->now_ms), left);
 	if (record->state == PXE__LEASE_STATE__LEASE_DECLINED)
 		return internal_refuse_as(a, PXE__VERDICT__VERDICT_NOT_AVAILABLE,
 			CODE(address_conflict),
@@ -603,7 +603,7 @@ static Pxe__Verdict lease_may_decline(struct apply *a, const Pxe__Decline *decli
 	if (decline->by_probe) {
 		/* Who answers is its holder. */
 		if (record != NULL && !is_declined && record->since_ms != 0 &&
-			a->now_ms < record->free_at_ms)
+			!internal_lease_has_ended(a->model, record, a->now_ms))
 			return lease_taken_by_other(a, record, ip);
 		return OK;
 	}
@@ -626,8 +626,9 @@ struct lease_record *apply_lease_quarantine(
 	lease.ip = msg_ip_field(ip, ip_bytes);
 	lease.state = PXE__LEASE_STATE__LEASE_DECLINED;
 	lease.started_ms = a->now_ms;
-	lease.expires_ms = internal_after(a->now_ms, internal_quarantine_ms(a->model));
-	if (old != NULL && !lease_binds_nobody(old) && a->now_ms < old->free_at_ms) {
+	lease.expires_ms = internal_after(a->now_ms, model_quarantine_ms(a->model));
+	if (old != NULL && !lease_binds_nobody(old) &&
+		!internal_lease_has_ended(a->model, old, a->now_ms)) {
 		/* Whoever does not know of this may still extend the lease, or acknowledge it. */
 		lease.promised_ms = old->promised_ms;
 		lease.released_ms = old->released_ms;
@@ -677,7 +678,7 @@ static const Pxe__Token *lease_due_token(const struct model *model, uint64_t now
 bool model_sweep_due(const struct model *model, uint64_t now_ms)
 {
 	const struct lease_record *first = lease_table_first(&model->leases);
-	return (first != NULL && first->free_at_ms <= now_ms) ||
+	return (first != NULL && internal_lease_has_ended(model, first, now_ms)) ||
 	       apply_reserve_sweep_due(model, now_ms) || apply_image_sweep_due(model, now_ms) ||
 	       lease_due_token(model, now_ms) != NULL;
 }
@@ -689,7 +690,7 @@ Pxe__Verdict apply_lease_sweep(struct apply *a, const Pxe__Sweep *sweep)
 		left = LEASE_SWEEP_MAX;
 	struct lease_record *record;
 	while (left > 0 && (record = lease_table_first(&a->model->leases)) != NULL &&
-		record->free_at_ms <= a->now_ms) {
+		internal_lease_has_ended(a->model, record, a->now_ms)) {
 		mutate_remove_lease(a, record);
 		left--;
 	}

@@ -101,7 +101,7 @@ static void merge_extended(struct apply *a, const struct merge_entry *entry)
 	uint64_t most_ms = lease.promised_ms;
 	uint64_t running_ms = lease.state == BOUND ? lease.expires_ms : 0;
 	if (model_host_of_ip(a->model, entry->ip) != NULL || merge_is_derived(entry) ||
-		lease.since_ms == 0)
+		lease.since_ms == 0 || a->model->agreement.count > 0)
 		most_ms = internal_max(most_ms, entry->promised_ms);
 	if (entry->told->expires_ms == 0)
 		told_ms = entry->promised_ms;
@@ -273,7 +273,7 @@ static enum merge_outcome merge_judge(struct apply *a, const Pxe__IsolatedLease 
 		.promised_ms = internal_after(a->now_ms, model_mclt_bound_ms(a->model))};
 	entry.block = model_block_of(a->model, entry.ip);
 	entry.record = lease_table_find(&a->model->leases, entry.ip);
-	if (entry.record != NULL && entry.record->free_at_ms <= a->now_ms)
+	if (entry.record != NULL && internal_lease_has_ended(a->model, entry.record, a->now_ms))
 		entry.record = NULL;
 	return told->serial != 0 ? merge_reserve(a, &entry) : merge_known(a, &entry);
 }

@@ -89,7 +89,7 @@ bool lease_asker_is_mine(
 bool lease_asker_is_taken(
 	const struct apply *a, const struct lease_asker *asker, const struct lease_record *record)
 {
-	return record != NULL && a->now_ms < record->free_at_ms &&
+	return record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
 	       !lease_asker_is_mine(a, asker, record);
 }
 
@@ -105,7 +105,7 @@ bool lease_asker_is_kept(const struct apply *a, const struct lease_asker *asker,
 	if (model_block_of(a->model, ip) != NULL)
 		return true;
 	const struct lease_record *record = lease_table_find(&a->model->leases, ip);
-	if (record != NULL && a->now_ms < record->free_at_ms &&
+	if (record != NULL && !internal_lease_has_ended(a->model, record, a->now_ms) &&
 		lease_is_client(record, asker->who->client))
 		return false;
 	return !internal_hold_admits(a->model, ip, asker->who);

@@ -45,6 +45,22 @@ bool model_offers_are_firm(const struct model *model)
 	return state_level_is(model, STATE_LEVEL_FIRM_OFFERS) && lookup_voters(model) == 2;
 }
 
+/* The survivor of a pair has only its fallback pool for as long as the outage lasts. */
+static bool lookup_is_default_pair(const struct model *model)
+{
+	const Pxe__Settings *settings = model_settings(model);
+	return state_level_is(model, STATE_LEVEL_PAIRS) && settings != NULL &&
+	       settings->reserve_percent == 0 && lookup_voters(model) == 2;
+}
+
+/* Three eighths, which leaves room to refill before a third is reached. A small pool rounds up to a
+ * third, as long as one address remains outside the fallback pools. */
+static uint64_t lookup_pair_target(uint64_t addresses)
+{
+	const uint64_t most = addresses == 0 ? 0 : (addresses - 1) / 2;
+	return internal_max(addresses * 3 / 8, internal_min((addresses + 2) / 3, most));
+}
+
 uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subnet, uint64_t member)
 {
 	const struct shelf *members = &model->shelf[RECORD_MEMBER];
@@ -60,6 +76,8 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 	bool is_default = settings == NULL || settings->reserve_percent == 0;
 	uint32_t percent = is_default ? DEFAULT_RESERVE_PERCENT : settings->reserve_percent;
 	model_reserve_usage(model, subnet, 0, &free, &held);
+	if (sharers == 2 && lookup_is_default_pair(model))
+		return lookup_pair_target(free + held);
 	uint64_t target = (free + held) * percent / 100 / sharers;
 	if (!state_level_is(model, STATE_LEVEL_USABLE_POOLS))
 		return target;
@@ -71,7 +89,10 @@ uint64_t model_reserve_target(const struct model *model, const Pxe__Subnet *subn
 	return internal_min(target, (free + lookup_held(model, subnet, member)) * percent / 100);
 }
 
-bool model_reserve_is_enough(uint64_t held, uint64_t target)
+void model_reserve_limits(
+	const struct model *model, uint64_t target, uint64_t *ret_least, uint64_t *ret_most)
 {
-	return held * 4 >= target * 3;
+	const uint64_t slack = lookup_is_default_pair(model) ? target / 16 : target / 4;
+	*ret_least = target - slack;
+	*ret_most = target + slack;
 }

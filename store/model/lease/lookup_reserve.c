@@ -154,7 +154,7 @@ bool model_is_on_hold(const struct model *model, ipaddr ip)
 	return reserve_map_has_hold(&model->reserves, ip);
 }
 
-uint64_t internal_quarantine_ms(const struct model *model)
+uint64_t model_quarantine_ms(const struct model *model)
 {
 	const Pxe__Settings *settings = model_settings(model);
 	uint32_t set_s = settings != NULL ? settings->decline_s : 0;

@@ -268,6 +268,16 @@ Pxe__LeaseState lease_state_at(const struct lease *lease, uint64_t now_ms)
 		       : PXE__LEASE_STATE__LEASE_FREE;
 }
 
+Pxe__LeaseState model_lease_state(
+	const struct model *model, const struct lease *lease, uint64_t now_ms)
+{
+	const Pxe__LeaseState state = lease_state_at(lease, now_ms);
+	if (state != PXE__LEASE_STATE__LEASE_FREE || lease->since_ms == 0)
+		return state;
+	const uint64_t horizon_ms = agreement_horizon_ms(&model->agreement, now_ms);
+	return lease_state_at(lease, horizon_ms) == state ? state : PXE__LEASE_STATE__LEASE_GRACE;
+}
+
 bool model_lease_is_extendable(const struct model *model, const struct lease *lease)
 {
 	if (lease->state == OFFERED) {
@@ -349,6 +359,7 @@ ipaddr internal_host_ip_in(const Pxe__Host *host, ipaddr first, ipaddr last)
 static uint64_t *lookup_count_over(const struct model *model, uint64_t now_ms)
 {
 	const struct pool_map *pools = &model->pools;
+	now_ms = agreement_horizon_ms(&model->agreement, now_ms);
 	uint64_t *over = mem_calloc(pools->span_count + 1, sizeof(*over));
 	uint64_t until_ms = internal_after(now_ms, MODEL_REST_MS);
 	const struct lease_record *record;
@@ -389,6 +400,12 @@ size_t model_pool_uses(
 	}
 	free(over);
 	return count;
+}
+
+const Pxe__Pool *model_pool_of(const struct model *model, ipaddr ip)
+{
+	const struct pool_span *span = pool_map_span_of(&model->pools, ip);
+	return span != NULL ? span->pool : NULL;
 }
 
 const Pxe__Once *model_once(const struct model *model, const char *host)

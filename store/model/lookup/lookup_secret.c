@@ -40,11 +40,12 @@ const Pxe__Secret *model_var_secret(const struct model *model, const char *name,
 
 enum lessee { LESSEE_NONE, LESSEE_HOST, LESSEE_UNDECLARED, LESSEE_OTHER_HOST };
 
-static bool lease_is_in_use(const struct lease_record *record, uint64_t now_ms)
+static bool lease_is_in_use(
+	const struct model *model, const struct lease_record *record, uint64_t now_ms)
 {
 	struct lease lease;
 	internal_lease_copy(record, &lease);
-	Pxe__LeaseState state = lease_state_at(&lease, now_ms);
+	Pxe__LeaseState state = model_lease_state(model, &lease, now_ms);
 	return state == BOUND || state == PXE__LEASE_STATE__LEASE_GRACE ||
 	       (state == OFFERED && lease.since_ms != 0);
 }
@@ -54,7 +55,7 @@ static enum lessee lessee_of(
 	const struct model *model, const Pxe__Host *host, ipaddr ip, uint64_t now_ms)
 {
 	const struct lease_record *record = lease_table_find(&model->leases, ip);
-	if (record == NULL || !lease_is_in_use(record, now_ms))
+	if (record == NULL || !lease_is_in_use(model, record, now_ms))
 		return LESSEE_NONE;
 	Pxe__ClientInfo who = internal_client_of_lease(record);
 	const Pxe__Host *declared = model_host_of_lessee(model, &who);

@@ -9,6 +9,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/msg/once_phase.h"
 #include "store/model/model.h"
+#include "store/model/state/agreement.h"
 #include "store/model/state/census.h"
 #include "store/model/state/digest.h"
 #include "store/model/state/group_index.h"
@@ -57,6 +58,7 @@ struct model {
 	uint64_t merge_conflicts, kept_ms, mclt_was_ms, place_serial, restored_ms, serials_lost_ms;
 	uint64_t last_rollout;
 	struct real_time real_time;
+	struct agreement agreement;
 	uint32_t mclt_was_s;
 	uint32_t level; /* 0: STATE_LEVEL_FIRST, as its record says it */
 	/* Remembered requests: the one with `number` is at request_ring[number %
@@ -104,6 +106,19 @@ Pxe__Verdict internal_refuse(struct apply *a, Pxe__Verdict verdict, const char *
 /* The same with a specific code. If legacy_text.c maps the text, its remedy may have no arguments. */
 Pxe__Verdict internal_refuse_as(struct apply *a, Pxe__Verdict verdict, struct diag_advice advice,
 	const char *format, ...) __attribute__((format(printf, 4, 5)));
+
+/* Returns true if another client may get the record's address at now_ms [R4] [R11]. */
+static inline bool internal_lease_has_ended(
+	const struct model *model, const struct lease_record *record, uint64_t now_ms)
+{
+	return record->free_at_ms <= agreement_horizon_ms(&model->agreement, now_ms);
+}
+
+/* How long that is away. A lease that only waits for the agreement of a pair has a second left. */
+static inline uint64_t internal_lease_left_ms(const struct lease_record *record, uint64_t now_ms)
+{
+	return record->free_at_ms > now_ms ? record->free_at_ms - now_ms : 1000;
+}
 
 static inline uint64_t internal_min(uint64_t a, uint64_t b)
 {
@@ -226,8 +241,6 @@ bool internal_lease_is_of(
 bool internal_hold_admits(const struct model *model, ipaddr ip, const Pxe__ClientInfo *who);
 /* From then on a member that was switched off before now_ms has no lease of its own running. */
 uint64_t internal_off_at_ms(const struct model *model, uint64_t now_ms);
-/* How long a declined address rests. */
-uint64_t internal_quarantine_ms(const struct model *model);
 
 /* The commands, by file. Each returns the verdict; on a refusal nothing has changed. */
 Pxe__Verdict apply_lease_offer(struct apply *a, const Pxe__Offer *offer);
@@ -276,6 +289,7 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
 /* The cluster goes on from an older state: what was armed may have booted since, and does not once
  * more. */
 void apply_boot_on_recover(struct apply *a);
+void apply_boot_on_take_over(struct apply *a);
 Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen);
 Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent);
 Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report);
@@ -294,6 +308,7 @@ Pxe__Verdict apply_member_update(struct apply *a, const Pxe__MemberUpdate *updat
 Pxe__Verdict apply_member_remove(struct apply *a, const Pxe__MemberRemove *remove);
 Pxe__Verdict apply_member_gone(struct apply *a, const Pxe__MemberGone *gone);
 Pxe__Verdict apply_member_set(struct apply *a, const Pxe__MemberSet *set);
+Pxe__Verdict apply_take_over(struct apply *a, const Pxe__TakeOver *take_over);
 Pxe__Verdict apply_recover(struct apply *a, const Pxe__Recover *recover);
 /* apply_vault.c */
 Pxe__Verdict apply_vault_key(struct apply *a, const Pxe__VaultKey *key);
@@ -325,6 +340,7 @@ void apply_reserve_drop_all(struct apply *a);
 uint32_t apply_reserve_sweep(struct apply *a, uint32_t max);
 bool apply_reserve_sweep_due(const struct model *model, uint64_t now_ms);
 Pxe__Verdict apply_merge(struct apply *a, const Pxe__Merge *merge);
+Pxe__Verdict apply_agree(struct apply *a, const Pxe__Agree *agree);
 Pxe__Verdict apply_known(struct apply *a, const Pxe__LeasesKnown *known);
 /* apply_time.c */
 Pxe__Verdict apply_time_correct(struct apply *a, const Pxe__TimeCorrect *correct);

@@ -358,6 +358,7 @@ void mutate_put_clock(struct apply *a)
 	clock->serials_lost_ms = model->serials_lost_ms;
 	clock->last_rollout = model->last_rollout;
 	real_time_store(&model->real_time, clock);
+	agreement_store(&model->agreement, clock);
 	mutate_put(a, RECORD_CLOCK, &clock->base);
 }
 
@@ -447,6 +448,7 @@ static void mutate_load_clock(struct model *model, const ProtobufCMessage *messa
 	model->serials_lost_ms = clock->serials_lost_ms;
 	model->last_rollout = clock->last_rollout;
 	real_time_load(&model->real_time, clock);
+	agreement_load(&model->agreement, clock);
 }
 
 int model_load(struct model *model, const uint8_t *key, size_t key_bytes, const uint8_t *value,

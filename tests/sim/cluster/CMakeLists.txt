@@ -25,7 +25,7 @@ foreach(mode rollout rollout6 rollouttwo rollouttwo6)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 11-30 --keep-going CONFIGURATIONS full)
   set_tests_properties(sim/cluster/more_${mode} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 endforeach()
-foreach(mode identity stops eraseupgrade rolloutupgrade secretsupgrade faults switches rolloutbooted stopsbooted plans rolloutparallel)
+foreach(mode identity stops eraseupgrade rolloutupgrade secretsupgrade faults switches rolloutbooted stopsbooted plans rolloutparallel pair)
   add_test(NAME sim/cluster/${mode} COMMAND cluster_sim --mode ${mode} --seeds 1-5 --keep-going)
   set_tests_properties(sim/cluster/${mode} PROPERTIES TIMEOUT 3600 LABELS sim)
   add_test(NAME sim/cluster/more_${mode} COMMAND cluster_sim --mode ${mode} --seeds 6-200 --keep-going CONFIGURATIONS full)
@@ -36,8 +36,13 @@ endforeach()
 file(GLOB scenarios CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.txt)
 foreach(file ${scenarios})
   get_filename_component(stem ${file} NAME_WE)
-  add_test(NAME sim/scenario/${stem} COMMAND cluster_sim --scenario ${file})
-  set_tests_properties(sim/scenario/${stem} PROPERTIES TIMEOUT 3600 LABELS sim)
+  if(stem MATCHES "_days$") # it simulates that long
+    add_test(NAME sim/scenario/${stem} COMMAND cluster_sim --scenario ${file} CONFIGURATIONS full)
+    set_tests_properties(sim/scenario/${stem} PROPERTIES TIMEOUT 3600 LABELS "sim;full")
+  else()
+    add_test(NAME sim/scenario/${stem} COMMAND cluster_sim --scenario ${file})
+    set_tests_properties(sim/scenario/${stem} PROPERTIES TIMEOUT 3600 LABELS sim)
+  endif()
 endforeach()
 
 # And those that must not pass say why, by file and line.
@@ -50,6 +55,10 @@ wrong_scenario(unknown_word "unknown_word.txt:4: a message was expected, not 'RE
 wrong_scenario(false_expectation "false_expectation.txt:4: c2: expected ACK c1.ip. came ACK 10")
 wrong_scenario(no_answer "no_answer.txt:4: c1: expected ACK within 5s. no answer came")
 wrong_scenario(duplicate "duplicate address .P1.: 10.1.3.80: client 1 holds it")
+
+# The rules of a pair, checked with Spin.
+add_test(NAME sim/pair_model COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../pair/check.py CONFIGURATIONS full)
+set_tests_properties(sim/pair_model PROPERTIES TIMEOUT 3600 LABELS "sim;full")
 
 # The test of the tests: planted bugs must be found. It compiles and links as the build does, outside of it.
 find_package(Python3 COMPONENTS Interpreter)

@@ -185,6 +185,10 @@ static void print_sums(const struct sums *sums, double wall, double cpu)
 		(double)c->heal_us_max / SIM_S);
 	if (c->gaps > 0)
 		print_takeovers(c);
+	if (c->pair_renewals > 0)
+		printf("%" PRIu64 " renewals at isolated nodes of pairs, %" PRIu64
+		       " partners declared dead\n",
+			c->pair_renewals, c->take_overs);
 	if (c->erasures > 0)
 		printf("%" PRIu64 " disks were erased\n", c->erasures);
 	if (c->rollouts > 0)

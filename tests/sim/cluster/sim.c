@@ -285,7 +285,7 @@ void sim_reset(struct sim *sim, const struct sim_options *options)
 	sim->operation_number = sim->joins_due = 0;
 	sim->healed_us = 0;
 	sim->pools_changed = sim->recovered = false;
-	sim->reverted = NULL;
+	sim->reverted = sim->survivor = NULL;
 	sim->forgets = sim->link_answers = false;
 	sim->strikes = 0;
 	sim->hushed_until_us = 0;

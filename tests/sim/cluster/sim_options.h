@@ -41,7 +41,7 @@ struct sim_chaos {
 	unsigned differ;       /* a node's state is not what the log makes of it */
 	unsigned save, revert; /* a disk is copied; and goes back to that */
 	unsigned sleep;        /* a machine stands still, and its own clock with it */
-	unsigned restore, left, removed; /* see sim_disaster.c */
+	unsigned restore, left, removed, take_over; /* see sim_disaster.c */
 	unsigned version,
 		raise; /* a node is restarted with the other version; the level is raised */
 	unsigned clock_step, clock_back, drift_ppm, reboot_permille;

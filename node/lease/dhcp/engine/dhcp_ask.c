@@ -183,9 +183,11 @@ bool dhcp_ask_whose(struct dhcp_step *step, ipaddr ip)
 bool dhcp_ask_before_extending(struct dhcp_step *step, ipaddr ip)
 {
 	enum dhcp_stage stage = step->request->stage;
-	/* A result from before the request may be from before a pause. */
+	/* A result from before the request may be from before a pause, during which the other nodes
+	 * may have passed the address on. */
 	bool is_free = is_probed(step, ip) &&
-		       probed_slot(step->engine, ip)->at_ms > step->input->received_ms;
+		       (!step->view->others_suffice ||
+			       probed_slot(step->engine, ip)->at_ms > step->input->received_ms);
 	return (stage == DHCP_STAGE_SELECTING || stage == DHCP_STAGE_INIT_REBOOT) &&
 	       toggle_is_on(model_settings(step->view->model)->probe, DEFAULT_PROBE) &&
 	       is_in_reach(step, ip) && !is_free && ask(step, ip);

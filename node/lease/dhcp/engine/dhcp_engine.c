@@ -38,6 +38,11 @@ void dhcp_engine_free(struct dhcp_engine *engine)
 	free(engine);
 }
 
+const struct dhcp_turned_away *dhcp_engine_turned_away(const struct dhcp_engine *engine)
+{
+	return &engine->turned_away;
+}
+
 uint64_t dhcp_engine_counter(const struct dhcp_engine *engine, bool is6, enum dhcp_count count)
 {
 	assert((unsigned)count < DHCP_COUNT_COUNT);

@@ -167,5 +167,6 @@ bool dhcp_engine_tick(
 uint64_t dhcp_engine_oldest_state_ms(const struct dhcp_engine *engine);
 
 uint64_t dhcp_engine_counter(const struct dhcp_engine *engine, bool is6, enum dhcp_count count);
+const struct dhcp_turned_away *dhcp_engine_turned_away(const struct dhcp_engine *engine);
 
 #endif

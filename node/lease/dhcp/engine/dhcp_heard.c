@@ -37,6 +37,10 @@ static void refuse_others(struct dhcp_step *step, ipaddr ip, const uint8_t mac[6
 	if (!is_holder(step, ip, mac))
 		tell_taken(step, ip);
 	bool requests = stage == DHCP_STAGE_SELECTING || stage == DHCP_STAGE_INIT_REBOOT;
+	/* The promise of a lease ends its extensions. Without one, only a quarantine gets the client
+	 * another address. */
+	if (requests && !step->view->has_quorum && dhcp_reserve_is_past_promise(step, ip))
+		(void)dhcp_reserve_taken(step, ip);
 	if (requests && step->view->has_quorum)
 		dhcp_send_nak(step, ip, "another machine uses the address");
 	else if (requests) /* no NAK without quorum [P4] */

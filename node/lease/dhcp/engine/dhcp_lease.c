@@ -200,6 +200,10 @@ static bool bind_in_journal(struct dhcp_step *step, ipaddr ip)
 			return true;
 		if (!isolated && !dhcp_step_is_confirmed(step))
 			return dhcp_wait_for_word(step);
+	} else if (isolated && dhcp_reserve_is_past_promise(step, ip) &&
+		   !dhcp_step_is_derived(step, ip) && dhcp_ask_before_extending(step, ip)) {
+		/* A node of a pair whose disk was reverted cannot know that while it is alone. */
+		return true;
 	}
 	return dhcp_reserve_request(step, ip);
 }
@@ -262,8 +266,13 @@ void dhcp_lease_offer(struct dhcp_step *step, ipaddr ip)
 static void refuse_isolated(struct dhcp_step *step)
 {
 	dhcp_step_drop(step, DHCP_COUNT_DROP_ISOLATED);
+	struct dhcp_turned_away *last = &step->engine->turned_away;
 	struct diag why;
 
+	if (model_subnet_assigns(step->view->model, step->subnet, &step->who)) {
+		last->boot_ms = step->view->boot_ms;
+		snprintf(last->subnet, sizeof last->subnet, "%s", step->subnet->name);
+	}
 	diag_set(&why, CODE_ONLY(no_quorum),
 		"this node has no quorum, and no fallback address for the machine");
 	dhcp_step_refused(step, PXE__VERDICT__VERDICT_LIMIT, &why);

@@ -21,6 +21,11 @@ bool dhcp_reserve_is_merging(const struct dhcp_step *step, ipaddr ip)
 	return has_reserve(step) && reserve_is_merging(step->view->reserve, &step->who, ip);
 }
 
+bool dhcp_reserve_is_past_promise(const struct dhcp_step *step, ipaddr ip)
+{
+	return has_reserve(step) && reserve_is_past_promise(&step->view->reserve_view, ip);
+}
+
 ipaddr dhcp_reserve_offered(const struct dhcp_step *step)
 {
 	if (!has_reserve(step) || step->subnet == NULL)

@@ -116,6 +116,7 @@ struct dhcp_engine {
 	unsigned told_count;
 	uint64_t other_server_alarm_ms; /* boot_ms before which that alarm is not repeated */
 	struct dhcp_full full;
+	struct dhcp_turned_away turned_away;
 	struct dhcp_numbers numbers;
 	struct dhcp_chainloads chainloads;
 	uint64_t counter[DHCP_FAMILIES][DHCP_COUNT_COUNT];
@@ -303,6 +304,8 @@ void dhcp_ask_remember(struct dhcp_step *step, ipaddr ip, bool is_for_all);
 bool dhcp_reserve_knows(const struct dhcp_step *step, ipaddr ip);
 /* See reserve_is_merging(). */
 bool dhcp_reserve_is_merging(const struct dhcp_step *step, ipaddr ip);
+/* See reserve_is_past_promise(). */
+bool dhcp_reserve_is_past_promise(const struct dhcp_step *step, ipaddr ip);
 /* The address that we offered to the client from our reserve; 0: none. */
 ipaddr dhcp_reserve_offered(const struct dhcp_step *step);
 /* The address that our reserve has for the client, and keeps for it from now on; 0: none. */

@@ -6,6 +6,7 @@
 #define NODE_LEASE_DHCP_DHCP_COUNT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 enum dhcp_count {
 	DHCP_COUNT_NONE = 0, /* nothing to count; as a verdict: go on */
@@ -105,5 +106,11 @@ bool dhcp_count_is_malformed(enum dhcp_count count);
 
 /* Is it shown even while it is 0? */
 bool dhcp_count_is_main(enum dhcp_count count);
+
+/* The last client for which an isolated node had no address. */
+struct dhcp_turned_away {
+	uint64_t boot_ms; /* 0: there was none */
+	char subnet[64];
+};
 
 #endif

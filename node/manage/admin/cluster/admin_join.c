@@ -200,7 +200,7 @@ static const char *refuse_token(struct admin *admin, const Pxe__JoinRequest *req
 	uint64_t second = uv_now(admin->config.loop) / 1000;
 
 	if (admin_is_left_behind(admin)) {
-		return "the node named in the token was fenced by cluster recover; create another token on an active node: pxectl cluster token create";
+		return "the node named in the token was fenced because it was declared dead; create another token on an active node: pxectl cluster token create";
 	}
 	if (token != NULL) {
 		token_hash_secret(request->token_secret.data, hash);

@@ -5,6 +5,7 @@
 #include "node/boot/predict/boot_disk.h"
 #include "node/manage/admin/cluster/admin_copies.h"
 #include "node/manage/admin/cluster/admin_segment.h"
+#include "node/manage/admin/cluster/admin_take_over.h"
 #include "node/manage/admin/requests/admin_rollout.h"
 #include "node/manage/admin/requests/admin_var_secret.h"
 #include "node/manage/admin/review/admin_arming.h"
@@ -282,7 +283,8 @@ void admin_on_change(
 		refuse_promotion(admin, client, command->member_set))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_MEMBER_REMOVE &&
-		refuse_removal(admin, client, command->member_remove))
+		(refuse_removal(admin, client, command->member_remove) ||
+			admin_take_over(admin, client, request, admin_on_change)))
 		return;
 	if (command->op_case == PXE__COMMAND__OP_LEASE_IMPORT) {
 		if (command->lease_import->n_leases > 0) {

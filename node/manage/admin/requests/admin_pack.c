@@ -168,7 +168,7 @@ static void append_lease(struct list *list, const Pxe__Lease *stored)
 		.started_ms = stored->started_ms,
 		.since_ms = stored->since_ms};
 
-	shown.state = lease_state_at(&facts, list->tail.now_ms);
+	shown.state = model_lease_state(admin_model(list->admin), &facts, list->tail.now_ms);
 	if (admin_alone_has(list->alone, msg_ip_get(stored->ip)))
 		return; /* as this node told the client is newer */
 	if (shown.state != PXE__LEASE_STATE__LEASE_FREE && lease_matches(list, stored)) {

@@ -77,6 +77,8 @@ struct admin_config {
 	void (*counters)(void *ctx, admin_count_cb *count, void *into);
 	/* What the node may do without the quorum. May be NULL. */
 	void (*isolation)(void *ctx, struct dhcp_isolation *ret_isolation);
+	/* The DHCP service, for the details of its journal. It may be NULL, or return NULL. */
+	const struct dhcp_service *(*dhcp)(void *ctx);
 	/* Other DHCP servers that this node heard lately; returns how many. May be NULL. */
 	size_t (*foreign)(void *ctx, struct dhcp4_foreign ret_servers[DHCP4_WATCH_SERVERS]);
 	/* Machines that read from images, at any node, as nfs_readers_get(). May be NULL. */

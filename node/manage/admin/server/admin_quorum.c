@@ -6,6 +6,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/general.h"
+#include "store/model/state/agreement.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -79,6 +80,15 @@ char *admin_quorum_line(const struct replica_view *view, const struct model *mod
 	return ret_text;
 }
 
+const Pxe__Member *admin_partner(const struct model *model, uint64_t self)
+{
+	const Pxe__Member *own = model_member(model, self);
+
+	return own != NULL && own->role == PXE__MEMBER_ROLE__MEMBER_FULL
+		       ? model_member(model, agreement_partner(model_agreement(model), self))
+		       : NULL;
+}
+
 /* A witness cannot be recovered. */
 static bool are_only_witnesses_live(const struct replica_view *view, const struct model *model)
 {
@@ -120,6 +130,15 @@ char *admin_quorum_advice(const struct replica_view *view, const struct model *m
 	}
 	if (live > voters / 2) {
 		strbuf_add(&text, "the nodes are electing a leader; try again in a moment");
+		return ret_text;
+	}
+	const Pxe__Member *partner = admin_partner(model, view->self);
+
+	if (partner != NULL && view->member_count == 2) {
+		strbuf_printf(&text,
+			"bring back %s, or the link to it; only if it is permanently lost, run: "
+			"pxectl node remove %s --force",
+			partner->name, partner->name);
 		return ret_text;
 	}
 	missing = voters / 2 + 1 - live;

@@ -157,7 +157,7 @@ static const struct row rows[] = {
 
 	{"isolated_leases", "leases that were granted without a quorum",
 		"further clients get no lease; restore the quorum", HARM_AT_LIMIT,
-		.max = RESERVE_ENTRIES_MAX, .gauge = "journal"},
+		.max_of = reserve_entries_max, .gauge = "journal"},
 	{"dhcp_pending", "DHCP requests that wait for a commit",
 		"further clients must retransmit; check the nodes' disks and links", HARM_AT_LIMIT,
 		.max = DHCP_PENDING_MAX, .dropped = "dhcp_dropped_pending_full",

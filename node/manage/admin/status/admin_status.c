@@ -273,7 +273,7 @@ static void add_node(struct status *status, unsigned i)
 	status->message.n_nodes++;
 }
 
-/* ---- pools, limits and counters */
+/* ---- subnets, limits and counters */
 
 /* Finds the subnets that the cluster's DHCP mode and its pools say nothing about. */
 static bool note_subnet(void *ctx, const void *object)
@@ -291,43 +291,6 @@ static bool note_subnet(void *ctx, const void *object)
 	if (model_subnet_derives(model, subnet))
 		status->message.derived_subnet = subnet->name;
 	return status->message.derived_subnet[0] == '\0';
-}
-
-/* A sample, because a status must not visit every lease. */
-static bool is_mostly_quarantined(const struct status *status, const struct model_pool_use *use)
-{
-	const unsigned samples = 16;
-	ipaddr first = msg_ip_get(use->pool->first_ip), last = msg_ip_get(use->pool->last_ip);
-	unsigned found = 0;
-	struct lease lease;
-
-	for (unsigned i = 0; use->used * 2 > use->size && i < samples; i++)
-		found += model_lease_of_ip(admin_model(status->admin),
-				 first + (last - first) * i / (samples - 1), &lease) &&
-			 lease_state_at(&lease, status->message.cluster_ms) ==
-				 PXE__LEASE_STATE__LEASE_DECLINED;
-	return found > samples / 2;
-}
-
-static void add_pools(struct status *status)
-{
-	struct model_pool_use *uses = mem_alloc(MODEL_POOLS_MAX * sizeof *uses);
-	size_t count = model_pool_uses(
-		admin_model(status->admin), status->message.cluster_ms, uses, MODEL_POOLS_MAX);
-
-	for (size_t i = 0; i < count; i++) {
-		Pxe__PoolStatus *shown = &status->pools[i];
-		pxe__pool_status__init(shown);
-		shown->name = uses[i].pool->name;
-		shown->subnet = uses[i].pool->subnet;
-		shown->size = uses[i].size;
-		shown->used = uses[i].used;
-		shown->reserve = uses[i].reserve;
-		shown->mostly_quarantined = is_mostly_quarantined(status, &uses[i]);
-		status->pool_list[i] = shown;
-	}
-	status->message.n_pools = count;
-	free(uses);
 }
 
 static void add_limits(struct status *status)
@@ -421,6 +384,7 @@ static void fill_head(struct status *status)
 	const Pxe__Settings *settings = model_settings(model);
 	const Pxe__Member *self = model_member(model, status->view.self);
 	const Pxe__Member *leader = model_member(model, status->view.leader);
+	const Pxe__Member *partner = admin_partner(model, status->view.self);
 	static char on[] = "on", off[] = "off", proxy[] = "proxy";
 
 	for (unsigned i = 0; i < status->view.member_count; i++) {
@@ -447,6 +411,8 @@ static void fill_head(struct status *status)
 	}
 	if (self != NULL)
 		status->message.node = self->name;
+	if (partner != NULL)
+		status->message.partner = partner->name;
 	if (leader != NULL)
 		status->message.leader = leader->name;
 	status->message.left_behind = status->view.left_behind;
@@ -506,7 +472,7 @@ static void fill(struct status *status)
 	status->message.warning_remedies = status->warning_remedies;
 	status->message.problems = status->problem_list;
 	fill_head(status);
-	add_pools(status);
+	admin_status_add_pools(status);
 	model_each(model, PXE__OBJECT_KIND__OBJECT_SUBNET, note_subnet, status);
 	model_each(model, PXE__OBJECT_KIND__OBJECT_IMAGE_VERSION, count_version, status);
 	for (unsigned i = 0; i < status->view.member_count; i++)
@@ -523,9 +489,8 @@ static void fill(struct status *status)
 
 	admin_status_fill_segments6(status);
 	admin_status_warn_of_settings(status, model_settings(model));
-	/* These are early, so that the limit on warnings never hides them. */
+	/* These two are early, so that the limit on warnings never hides them. */
 	admin_status_warn_of_upgrade(status);
-	admin_status_warn_of_waits(status);
 	warn_of_lost_images(status);
 	report_copy_faults(status);
 	const bool awaits_copy = warn_of_sole_images(status);

@@ -308,6 +308,22 @@ static void find_in_recovery(struct status *status)
 	}
 }
 
+static void find_in_isolation(struct status *status)
+{
+	const struct replica_env *env = replica_env_system();
+	struct dhcp_isolation own;
+
+	admin_isolation(status->admin, &own);
+	if (own.isolated && own.turned_away != NULL)
+		admin_status_problem(status, "fallback_pool", CODE(fallback_pool_empty),
+			"a new machine in subnet %s got no address %s ago, because the fallback pool "
+			"of %s had none left",
+			own.turned_away->subnet,
+			TEXT_DURATION_SHORT(admin_whole_seconds(
+				env->now_boot_ms(env->ctx) - own.turned_away->boot_ms)),
+			status->message.node);
+}
+
 /* ---- limits */
 
 static void find_in_limits(struct status *status)
@@ -340,6 +356,7 @@ void admin_status_find_problems(struct status *status)
 	find_in_families(status);
 	find_in_disks(status);
 	find_in_recovery(status);
+	find_in_isolation(status);
 	find_in_limits(status);
 	find_in_profiles(status);
 	find_in_keys(status);
@@ -351,11 +368,10 @@ void admin_status_add_findings(struct status *status)
 {
 	bool short_of_room[MODEL_MEMBERS_MAX], link_full[MODEL_POOLS_MAX],
 		impostor[DHCP4_WATCH_SERVERS];
-	struct dhcp_isolation own;
-
-	admin_isolation(status->admin, &own);
+	const struct dhcp_service *dhcp = admin_status_dhcp(status);
 	const struct finding_facts facts = {model_mclt_ms(admin_model(status->admin)),
-		short_of_room, link_full, impostor, own.leased};
+		short_of_room, link_full, impostor,
+		dhcp != NULL ? dhcp_service_count_leases(dhcp) : 0};
 	struct findings list = {.count = 0};
 
 	for (size_t i = 0; i < status->message.n_nodes; i++) {

@@ -15,6 +15,7 @@
 #include "proto/msg/msg_ip.h"
 #include "proto/rule/machine/derived_ip.h"
 #include "store/model/lookup/lookup_binding.h"
+#include "store/model/state/agreement.h"
 #include "store/model/state/levels.h"
 #include <inttypes.h>
 #include <stdarg.h>
@@ -270,6 +271,11 @@ void sim_check_told(struct sim *sim, struct sim_node *node, struct sim_client *c
 	client->promised_ip = 0;
 	client->may_block_offer |= is_isolated(node);
 	sim->counts.isolated_acks += !known;
+	if (client->known_ip != ip || !sim_check_holds(sim, client, ip))
+		client->known_by = 0;
+	client->known_ip = ip;
+	if (!known && is_isolated(node))
+		client->known_by |= UINT32_C(1) << node->at;
 	if (!awaited)
 		return;
 	uint64_t until_us = client->asked_us + lease_s * (uint64_t)SIM_S;
@@ -455,6 +461,35 @@ void sim_check_nak(struct sim *sim, struct sim_node *node, struct sim_client *cl
 			node->at + 1, client->at);
 }
 
+/* An isolated node renews only the port that the lease names. */
+static bool has_other_port(const struct sim *sim, const struct sim_client *client)
+{
+	for (unsigned i = 0; i < sim->client_count; i++)
+		if (i != client->at && sim->client[i].machine == client->machine)
+			return true;
+	return false;
+}
+
+/* A node of a pair renews every lease that it has granted, or that the cluster had granted a second
+ * before the node was last up to date. That holds however long ago this was [P3]. */
+void sim_check_renewal(
+	struct sim *sim, struct sim_node *node, struct sim_client *client, bool is_refused)
+{
+	const struct sim_address *address = sim_address(sim, client->ip);
+
+	if ((client->state != SIM_CLIENT_RENEW && client->state != SIM_CLIENT_REBIND) ||
+		client->known_ip != client->ip || (client->known_by >> node->at & 1) == 0 ||
+		!sim_check_holds(sim, client, client->ip) || !is_isolated(node) || node->leaving ||
+		agreement_paired_ms(model_agreement(replica_model(node->replica)), node->id) == 0)
+		return;
+	sim->counts.pair_renewals += !is_refused;
+	if (is_refused && !address->touched && address->declined_us == 0 && !sim->forgets &&
+		sim->counts.reverts == 0 && !node->former && !has_other_port(sim, client))
+		fail(sim, SIM_LOST_LEASE, client, client->ip,
+			"node %u of a pair does not renew the lease of client %u", node->at + 1,
+			client->at);
+}
+
 /* ---- alarms */
 
 void sim_check_alarm(struct sim *sim, struct sim_node *node, const char *text)
@@ -496,12 +531,14 @@ static bool was_moved(const struct sim *sim, const struct sim_told *told)
 }
 
 /* [P2] what was acknowledged with the quorum is known wherever the state is as new as the leader's.
- */
-static void check_told_at(struct sim *sim, const struct sim_node *node, bool isolated_too)
+ * So is what the nodes of the bits in merged_nodes acknowledged without it. */
+static void check_told_at(struct sim *sim, const struct sim_node *node, uint32_t merged_nodes)
 {
 	for (unsigned i = 0; i < sim->client_count; i++) {
-		const struct sim_client *client = &sim->client[i];
+		struct sim_client *client = &sim->client[i];
 		const struct sim_address *address = sim_address(sim, client->ip);
+		const bool isolated_too =
+			address != NULL && (merged_nodes >> address->told.node & 1) != 0;
 		struct lease lease = {.ip = 0};
 
 		if (address == NULL || address->told.client != i + 1 || is_excused(address) ||
@@ -511,6 +548,8 @@ static void check_told_at(struct sim *sim, const struct sim_node *node, bool iso
 			(!address->told.quorum && !isolated_too) || is_untold(sim, &address->told))
 			continue;
 		uint64_t left_ms = (address->told.until_us - sim->now_us) / SIM_MS;
+		if (address->told.quorum && client->known_ip == client->ip && node->disk_us < 20000)
+			client->known_by |= UINT32_C(1) << node->at;
 		if (state_promises(sim, node, client, client->ip, left_ms, &lease) ||
 			was_moved(sim, &address->told))
 			continue;
@@ -552,6 +591,17 @@ static bool is_fresh(const struct sim_node *node)
 	return view.has_quorum && view.fresh && !view.left_behind;
 }
 
+/* A disk that was rolled back has lost its journal. */
+static bool has_merged(const struct sim_node *node)
+{
+	struct dhcp_isolation isolation;
+
+	if (node->service == NULL || node->sim->counts.reverts + node->sim->counts.clones > 0)
+		return false;
+	dhcp_service_get_isolation_briefly(node->service, &isolation);
+	return isolation.journal == 0;
+}
+
 /* [P3] could this node answer a new client of the subnet by itself, or with the quorum? */
 static bool can_answer(const struct sim_node *node)
 {
@@ -585,10 +635,7 @@ static bool may_be_silence(const struct sim *sim, const struct sim_client *clien
 	if (client->state != SIM_CLIENT_RENEW && client->state != SIM_CLIENT_REBIND &&
 		client->state != SIM_CLIENT_REBOOT)
 		return false;
-	for (unsigned i = 0; i < sim->client_count; i++)
-		if (i != client->at && sim->client[i].machine == client->machine)
-			return true;
-	return false;
+	return has_other_port(sim, client);
 }
 
 /* A lease that a cut-off node never learned of is nothing that it could renew, and no reason for a
@@ -654,7 +701,7 @@ void sim_check_now(struct sim *sim)
 			sim_fail(sim, SIM_CONFLICT, "node %u counts %" PRIu64 " merge conflicts",
 				i + 1, model_merge_conflicts(replica_model(node->replica)));
 		if (is_fresh(node) && !sim_differ_is_odd(node))
-			check_told_at(sim, node, false);
+			check_told_at(sim, node, has_merged(node) ? UINT32_C(1) << i : 0);
 	}
 	sim_takeover_check(sim);
 	if (sim->options.check_answers) {
@@ -669,5 +716,5 @@ void sim_check_leader(struct sim *sim)
 {
 	struct sim_node *leader = sim_node_leader(sim);
 	if (leader != NULL && is_fresh(leader))
-		check_told_at(sim, leader, true);
+		check_told_at(sim, leader, UINT32_MAX);
 }

@@ -50,6 +50,9 @@ void sim_check_offered(
 /* What a survivor may not have heard of is lost, but never given to anybody else [P1]. */
 void sim_check_forget_told(struct sim *sim);
 void sim_check_nak(struct sim *sim, struct sim_node *node, struct sim_client *client, ipaddr ip);
+/* The node has handled a packet of the client. is_refused: it dropped that for lack of a quorum. */
+void sim_check_renewal(
+	struct sim *sim, struct sim_node *node, struct sim_client *client, bool is_refused);
 /* The client received an ACK of what it asked for at asked_us. */
 void sim_check_held(struct sim *sim, struct sim_client *client, ipaddr ip, uint64_t until_us);
 /* DHCPv6: an ADVERTISE or a REPLY with this address leaves a node. */

@@ -38,7 +38,7 @@ static void draw_faults(struct sim *sim)
 	if (chaos->clocks_wrong > 0)
 		return;
 	switch (sim_random(sim, 6)) {
-	case 0: chaos->recover = 4; break;
+	case 0: chaos->recover = chaos->take_over = 4; break;
 	case 1: chaos->restore = 12; break;
 	case 2:
 		chaos->clock_step = chaos->clock_back = chaos->sleep = sim->node_count > 1 ? 3 : 0;

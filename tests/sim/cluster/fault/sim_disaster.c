@@ -5,6 +5,7 @@
  *   left:    all but one lose power; that one goes on alone, new ones join it, and the old ones
  *            come back. Then once more, perhaps from one of these
  *   removed: one loses power, is removed by force, and comes back
+ *   take_over: the same in a pair, whose running survivor declares the other node dead
  *
  * Who comes back has somebody in reach who can tell it, and nothing else happens for a moment: a
  * node that nobody can tell knows of nothing, which is why it is to be wiped. From then on it may
@@ -16,6 +17,7 @@
 #include "tests/sim/cluster/node/sim_net.h"
 #include "tests/sim/cluster/sim.h"
 #include "tests/sim/cluster/sim_event.h"
+#include "tests/sim/cluster/sim_trace.h"
 
 #define HUSH_US   (2 * (uint64_t)SIM_S)
 #define TOLD_US   (1500 * SIM_MS) /* it is told within that, before it serves by itself */
@@ -216,4 +218,57 @@ void sim_disaster_removed(struct sim *sim)
 	lose_power(node, a_while(sim));
 	sim_operator_remove(sim, node, true);
 	sim->joins_due++;
+}
+
+/* ---- pairs */
+
+void sim_disaster_lose_partner(struct sim *sim)
+{
+	struct sim_node *survivor = pick_survivor(sim), *partner = NULL;
+
+	if (survivor == NULL || survivor->former || sim->recovered || is_over(sim))
+		return;
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		struct sim_node *node = &sim->node[i];
+
+		if (node == survivor || node->gone || node->former)
+			continue;
+		if (partner != NULL || node->leaving)
+			return;
+		partner = node;
+	}
+	if (partner == NULL || replica_partner(survivor->replica) == NULL)
+		return;
+	sim->recovered = true;
+	sim->survivor = survivor;
+	lose_power(partner, a_while(sim));
+}
+
+/* If the survivor is not sure to have all entries, as during a change of members, it must be recovered. */
+void sim_disaster_take_over(struct sim *sim)
+{
+	struct sim_node *node = sim->survivor;
+
+	if (node == NULL || !sim_node_runs(node))
+		return;
+	if (replica_partner(node->replica) == NULL) {
+		sim_node_crash(node, false, 0, "stop, to go on alone");
+		sim_check_forget_told(sim);
+		sim_offline_recover(node);
+		begin_anew(sim, node, 1);
+	} else if (replica_take_over(node->replica)) {
+		sim_trace(sim, SIM_TRACE_PHASE, (int)node->at, -1, 0, 0, "takes over");
+		sim->counts.take_overs++;
+		sim->joins_due = 1;
+		sim_node_turn(node);
+		/* The operator gets a reply only when the change is on the disk. */
+		sim_run_until(sim, sim->now_us + SIM_S);
+		if (!node->up || replica_partner(node->replica) != NULL) {
+			sim->joins_due = 0;
+			return;
+		}
+	} else {
+		return;
+	}
+	sim->survivor = NULL;
 }

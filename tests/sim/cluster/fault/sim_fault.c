@@ -132,7 +132,7 @@ static void fault_flap(struct sim *sim)
 
 void sim_fault_recut(struct sim *sim)
 {
-	if (sim->chaotic)
+	if (sim->chaotic && sim->now_us >= sim->hushed_until_us)
 		fault_partition(sim);
 }
 
@@ -404,6 +404,7 @@ static const struct kind kinds[] = {FAULT(crash), FAULT(power), FAULT(blackout),
 	{offsetof(struct sim_chaos, restore), sim_disaster_restore, false},
 	{offsetof(struct sim_chaos, left), sim_disaster_left, false},
 	{offsetof(struct sim_chaos, removed), sim_disaster_removed, false},
+	{offsetof(struct sim_chaos, take_over), sim_disaster_lose_partner, false},
 	{offsetof(struct sim_chaos, host), sim_operator_act, true},
 	{offsetof(struct sim_chaos, pool), sim_operator_act, true},
 	{offsetof(struct sim_chaos, free_lease), sim_operator_act, true}};

@@ -43,6 +43,9 @@ void sim_offline_forget(struct sim *sim); /* the backup */
 void sim_disaster_restore(struct sim *sim);
 void sim_disaster_left(struct sim *sim);
 void sim_disaster_removed(struct sim *sim);
+void sim_disaster_lose_partner(struct sim *sim);
+/* The operator declares that partner dead, unless the survivor refuses for now. */
+void sim_disaster_take_over(struct sim *sim);
 void sim_disaster_return(struct sim_node *node); /* SIM_EVENT_RETURN */
 /* Fails if it should be silent. */
 void sim_disaster_on_answer(struct sim_node *node);

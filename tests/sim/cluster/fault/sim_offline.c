@@ -68,12 +68,18 @@ void sim_offline_recover(struct sim_node *node)
 
 	sim_node_set_wall(node, (int64_t)sim_random(sim, 1800) - 900, true);
 	struct kv *kv = open_disk(node);
+	struct replica_offline_info info = {.lossless = false};
+	(void)replica_offline_info(
+		kv, &info, error, sizeof error); /* the recovery reports an error */
 	int status = replica_offline_recover(kv, node->env.now_wall_ms(node->env.ctx),
 		sim->lease_max_s + 1, error, sizeof error);
 	if (status != 0 && status != -EALREADY)
 		sim_fail(sim, SIM_CONTRACT, "node %u cannot go on alone: %s", node->at + 1, error);
 	kv_close(kv);
 	sim_log_recovered(node);
+	/* A pair loses no change, so its machines stay armed. */
+	if (info.lossless || status == -EALREADY)
+		return;
 	sim_erase_on_disaster(sim);
 	sim_fleet_on_disaster(sim);
 }

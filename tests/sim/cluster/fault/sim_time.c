@@ -65,7 +65,7 @@ const char *sim_time_missing(const struct sim *sim, char *ret_text, size_t text_
 	for (unsigned i = 0; i < sim->node_count; i++) {
 		const struct sim_node *node = &sim->node[i];
 
-		if (!node->up || node->gone || node->former)
+		if (!node->up || node->gone || node->former || node->leaving)
 			continue;
 		int64_t error_ms = (int64_t)replica_real_ms(node->replica) - true_ms;
 		if (llabs(error_ms) > ERROR_MAX_MS) {

@@ -371,6 +371,11 @@ static void do_node(
 	case SCENARIO_DRIFT: do_drift(node, line->amount_ms); break;
 	case SCENARIO_DISK: node->disk_us = (unsigned)line->amount_ms * SIM_MS; break;
 	case SCENARIO_CALL: scenario->alias_node[line->target.at] = (int)node->at; break;
+	case SCENARIO_TAKE_OVER:
+		if (!replica_take_over(node->replica))
+			scenario_fail(scenario, line, "%s cannot take over", node->name);
+		sim_node_turn(node);
+		break;
 	case SCENARIO_STEP_DOWN:
 		replica_step_down(node->replica);
 		sim_node_turn(node);
@@ -591,6 +596,7 @@ void scenario_do(struct scenario *scenario, const struct scenario_line *line)
 	case SCENARIO_DRIFT:
 	case SCENARIO_CALL:
 	case SCENARIO_STEP_DOWN:
+	case SCENARIO_TAKE_OVER:
 		do_node(scenario, line, scenario_node(scenario, line, &line->node));
 		break;
 	}

@@ -578,6 +578,7 @@ static const struct verb_word verb_words[] = {
 	{"drift", SCENARIO_DRIFT},
 	{"call", SCENARIO_CALL},
 	{"step-down", SCENARIO_STEP_DOWN},
+	{"take-over", SCENARIO_TAKE_OVER},
 	{"recover", SCENARIO_RECOVER},
 	{"freeze", SCENARIO_FREEZE},
 	{"save", SCENARIO_SAVE},

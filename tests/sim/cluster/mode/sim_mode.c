@@ -361,11 +361,28 @@ static const struct mode modes[] = {
 	{"stopsbooted", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
 	{"plans", 1, 3, 1, 0, 0, 0, 0, false, {ERASE}},
 	{"rolloutparallel", 1, 3, 1, 4, 6, 0, 0, false, {ERASE}},
+	{"pair", 2, 2, 0, 6, 24, 700, 2500, false,
+		{.gap_ms = 2500,
+			.clocks_wrong = 2,
+			.clocks_right = 1,
+			.clocks_restart = 2,
+			.partition = 12,
+			.flap = 10,
+			.heal = 2,
+			.crash = 3,
+			.power = 2,
+			.disk_slow = 2,
+			.host = 2,
+			.free_lease = 1,
+			.take_over = 1,
+			CLIENTS,
+			LINKS,
+			.is_slow = true}},
 };
 /* A mode's number is part of its seed, so the modes from `secrets` on are numbered after all others,
  * each followed by its twin. The last ones have no twin. */
 #define LATER_MODES 8
-#define LAST_MODES  11
+#define LAST_MODES  12
 #define MODES       (sizeof modes / sizeof modes[0] - LATER_MODES - LAST_MODES)
 #define SECRETS     (2 * MODES - 1)
 #define IDENTITY    (SECRETS + 2 * (size_t)LATER_MODES)
@@ -376,6 +393,7 @@ static void run_erase(struct sim *sim);
 static void run_rollout(struct sim *sim);
 static void run_identity(struct sim *sim);
 static void run_stops(struct sim *sim);
+static void run_pair(struct sim *sim);
 
 /* Modes that follow a script of their own instead of drawing faults. */
 static const struct script {
@@ -403,6 +421,7 @@ static const struct script {
 	{"stopsbooted", sim_fleet_options, run_stops},
 	{"plans", sim_fleet_options, run_stops},
 	{"rolloutparallel", sim_rollout_options, run_rollout},
+	{"pair", sim_pair_options, run_pair},
 };
 
 /* The IPv4 modes are followed by one with IPv6 for each of them, except `upgrade`: its feature level
@@ -538,7 +557,7 @@ void sim_mode_options(
 	const struct script *script = script_of(mode);
 	if (script != NULL)
 		script->options(sim, ret_options);
-	if (has_ipv6(mode))
+	if (has_ipv6(mode) || ret_options->ipv6)
 		draw_ipv6(sim, ret_options);
 }
 
@@ -580,7 +599,19 @@ static void run_chaos(struct sim *sim, void (*act)(struct sim *sim))
 		replace_lost(sim);
 		if (act != NULL)
 			act(sim);
+		if (sim->survivor != NULL && sim_chance(sim, 30))
+			sim_disaster_take_over(sim);
 	}
+	while (sim->survivor != NULL) {
+		sim_run_until(sim, sim->now_us + 200 * SIM_MS);
+		sim_disaster_take_over(sim);
+	}
+}
+
+static void run_pair(struct sim *sim)
+{
+	sim_pair_setup(sim);
+	run_chaos(sim, sim_pair_act);
 }
 
 static void run_secrets(struct sim *sim)

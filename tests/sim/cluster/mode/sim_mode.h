@@ -34,6 +34,11 @@ void sim_switch_run(struct sim *sim);
 /* The node adds a service address that it did not have. */
 void sim_switch_on_has(const struct sim_node *node, unsigned number);
 
+/* ---- sim_pair.c */
+void sim_pair_options(struct sim *sim, struct sim_options *options); /* overrides some */
+void sim_pair_setup(struct sim *sim);                                /* after sim_setup() */
+void sim_pair_act(struct sim *sim);                                  /* one draw */
+
 /* ---- sim_operator.c */
 void sim_operator_act(struct sim *sim);      /* one draw */
 void sim_operator_settings(struct sim *sim); /* other times, another part in reserve */

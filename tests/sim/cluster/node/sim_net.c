@@ -122,6 +122,11 @@ void transport_remove_peer(struct transport *t, uint64_t id)
 		*peer = t->peer[--t->peer_count];
 }
 
+void transport_set_epoch(struct transport *t, uint64_t epoch)
+{
+	t->epoch = epoch;
+}
+
 void transport_set_silent(struct transport *t, bool off)
 {
 	(void)t;

@@ -633,12 +633,19 @@ static void on_packet(struct sim_node *node, const struct sim_event *event)
 	if (bytes->queued && event->life != node->life)
 		return;
 	node->sim->counts.packets++;
+	const bool is6 = sim_is_ipv6(node->sim, client->subnet);
+	const uint64_t refused = dhcp_service_counter(node->service, is6, DHCP_COUNT_DROP_ISOLATED);
 	if (node->sim->options.has_fleet && ip_is6(input.source_ip))
 		sim_fleet_deliver6(node, &input);
-	else if (sim_is_ipv6(node->sim, client->subnet))
+	else if (is6)
 		sim_dhcp6_deliver(node, client, &input);
 	else
 		dhcp_service_on_packets(node->service, &input, 1);
+	/* A packet that is older than the client's present request may be about another address. */
+	if (!node->sim->options.has_fleet && bytes->arrives_us > client->asked_us + SIM_S / 100)
+		sim_check_renewal(node->sim, node, client,
+			dhcp_service_counter(node->service, is6, DHCP_COUNT_DROP_ISOLATED) >
+				refused);
 }
 
 static void start_again(struct sim_node *node)

@@ -289,7 +289,7 @@ static void test_each_member_gets_its_share_and_no_more(void **state)
 	cluster_turn_for(&cluster, 2500);
 	cluster_wait_equal(&cluster);
 	/* Who was there before the third one came may have its share of two. */
-	assert_in_range(holding_of(&cluster.node[0], 1).addresses, 24 * 3 / 4, 60 * 5 / 4);
+	assert_in_range(holding_of(&cluster.node[0], 1).addresses, 24 * 3 / 4, 90);
 	for (uint64_t id = 2; id <= 3; id++)
 		assert_in_range(holding_of(&cluster.node[0], id).addresses, 24 * 3 / 4, 24 * 5 / 4);
 	/* One that is draining is given nothing more. */

@@ -81,6 +81,12 @@ bool replica_move_is_reached(const struct replica *r)
 	return r->member[0].heard;
 }
 
+void transport_set_epoch(struct transport *t, uint64_t epoch)
+{
+	assert_non_null(t);
+	(void)epoch;
+}
+
 void transport_set_silent(struct transport *t, bool off)
 {
 	assert_non_null(t);

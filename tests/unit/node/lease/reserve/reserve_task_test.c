@@ -271,23 +271,38 @@ static void a_declined_address_is_not_given_out_and_goes_into_quarantine(void **
 	assert_false(node_offer(node, 1, 0));
 	assert_false(node_grant(node, 2, ip));
 	node_restart(node);
-	rig_pass(&node->rig, 3 * RIG_MCLT_S * 1000);
+	rig_pass(&node->rig, model_quarantine_ms(node->rig.model));
 	assert_false(node_offer(node, 2, 0));
 	assert_int_equal(node_settle(node), 1);
 	assert_int_equal(lease_at(node, ip).state, PXE__LEASE_STATE__LEASE_DECLINED);
 	assert_null(model_block_of(node->rig.model, ip));
 }
 
+static void a_declined_address_is_reused_after_its_quarantine(void **state)
+{
+	struct node *node = *state;
+	node_give(node, 1, 1);
+	uint32_t ip = node_lease(node, 1);
+	struct reserve_view view = node_view(node);
+	Pxe__ClientInfo who = who_is(node, 1);
+	assert_true(reserve_decline(node->reserve, &view, &who, ip, &node->write));
+	node_write(node, &node->write);
+	rig_pass(&node->rig, model_quarantine_ms(node->rig.model) - 1);
+	assert_false(node_offer(node, 2, 0));
+	rig_pass(&node->rig, MODEL_MAX_SKEW_MS);
+	assert_int_equal(node_lease(node, 2), ip);
+}
+
 static void what_is_above_the_target_is_given_back(void **state)
 {
 	struct node *node = *state;
-	node_give(node, 1, 60); /* of 100 free: half, shared by two, is 25 */
-	assert_int_equal(model_reserve_target(node->rig.model, node_subnet(node), 1), 25);
+	node_give(node, 1, 60); /* of 100 free, each node of a pair gets 37 */
+	assert_int_equal(model_reserve_target(node->rig.model, node_subnet(node), 1), 37);
 	uint32_t ip = node_lease(node, 1);
 	rig_pass(&node->rig, 2 * RIG_MCLT_S * 1000);
 	assert_true(node_settle(node) >= 1);
 	assert_int_equal(node_journal(node, NULL), 0);
-	assert_in_range(held(node), 25, 31);
+	assert_in_range(held(node), 37, 39);
 	(void)ip;
 }
 
@@ -306,25 +321,25 @@ static void each_subnet_gives_back_what_is_too_much(void **state)
 		const Pxe__Subnet *subnet = model_subnet(node->rig.model, i == 0 ? "lab" : "far");
 		uint64_t free_count, count;
 		model_reserve_usage(node->rig.model, subnet, 1, &free_count, &count);
-		assert_in_range(count, 25, 31);
+		assert_in_range(count, 37, 39);
 	}
 }
 
 static void a_little_above_the_target_is_kept(void **state)
 {
 	struct node *node = *state;
-	node_give(node, 1, 31);
+	node_give(node, 1, 39);
 	assert_int_equal(node_settle(node), 0);
-	assert_int_equal(held(node), 31);
+	assert_int_equal(held(node), 39);
 }
 
 static void a_little_above_the_target_is_given_back_when_the_pool_has_nothing_left(void **state)
 {
 	struct node *node = *state;
-	node_give(node, 1, 26);
-	node_give(node, 2, 74);
+	node_give(node, 1, 38);
+	node_give(node, 2, 62);
 	assert_int_equal(node_settle(node), 1);
-	assert_int_equal(held(node), 13); /* as many as are free now */
+	assert_int_equal(held(node), 37);
 }
 
 /* The crash came before the proposal, or before its outcome. */
@@ -357,7 +372,7 @@ static void what_is_to_be_given_back_is_written_first_and_never_leased_again(voi
 	rig_pass(&node->rig, RESERVE_OFFER_MS);
 	node_settle(node);
 	assert_int_equal(node->lines, 0);
-	assert_in_range(held(node), 25, 31);
+	assert_in_range(held(node), 37, 39);
 }
 
 static void addresses_that_became_reserved_or_left_the_pool_are_given_back(void **state)
@@ -400,6 +415,7 @@ int main(void)
 		TEST(the_journal_of_an_earlier_life_is_merged),
 		TEST(what_is_merged_twice_changes_nothing_for_others),
 		TEST(a_declined_address_is_not_given_out_and_goes_into_quarantine),
+		TEST(a_declined_address_is_reused_after_its_quarantine),
 		TEST(what_is_above_the_target_is_given_back),
 		TEST(each_subnet_gives_back_what_is_too_much),
 		TEST(a_little_above_the_target_is_kept),

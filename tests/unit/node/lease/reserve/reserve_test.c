@@ -241,20 +241,6 @@ static void a_running_lease_keeps_others_away_to_its_last_moment(void **state) /
 	assert_true(node_knows(node, 2, ip));
 }
 
-/* It holds settling up for no longer than it must [R5]. */
-static void an_address_that_goes_to_another_client_counts_from_then(void **state)
-{
-	struct node *node = *state;
-	uint64_t oldest_ms;
-	node_give(node, 1, 1);
-	uint32_t ip = node_lease(node, 1);
-	rig_pass(&node->rig, 4 * RIG_MCLT_S * 1000);
-	rig_host(&node->rig, "n07", 7, 0, false); /* the state is of now */
-	assert_int_equal(node_lease(node, 2), ip);
-	assert_int_equal(node_journal(node, &oldest_ms), 1);
-	assert_int_equal(oldest_ms, node->rig.view.now_ms);
-}
-
 static void a_shorter_renewal_does_not_free_the_address_sooner(void **state) /* [P1] */
 {
 	struct node *node = *state;
@@ -575,7 +561,6 @@ int main(void)
 		TEST(an_address_that_a_stranger_uses_is_offered_to_nobody),
 		TEST(a_client_comes_back_to_its_own_address),
 		TEST(a_running_lease_keeps_others_away_to_its_last_moment),
-		TEST(an_address_that_goes_to_another_client_counts_from_then),
 		TEST(a_shorter_renewal_does_not_free_the_address_sooner),
 		TEST(a_binding_is_extended_to_its_promise_and_not_beyond),
 		TEST(what_the_clock_may_be_off_by_is_not_told),

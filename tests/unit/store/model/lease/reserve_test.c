@@ -214,7 +214,7 @@ static void test_r1_a_member_that_is_down_blocks_a_tenth_of_the_pool(void **stat
 	kit_init(&kit);
 	const Pxe__Subnet *lab = model_subnet(kit.model, "lab");
 	kit_join(&kit, 2, FULL);
-	assert_int_equal(model_reserve_target(kit.model, lab, 1), 2); /* a pair: a quarter */
+	assert_int_equal(model_reserve_target(kit.model, lab, 1), 4); /* a pair: a third */
 	kit_join(&kit, 3, WITNESS);
 	assert_int_equal(model_reserve_target(kit.model, lab, 1), 1);
 	assert_int_equal(kit_bind(&kit, 1, IP(10), 0, true), V(OK));

@@ -419,8 +419,7 @@ static void alone(void *ctx, struct dhcp_isolation *ret_isolation)
 		.extends_bindings = true,
 		.reserve_total = 41,
 		.reserve_free = 40,
-		.journal = 3,
-		.leased = 1};
+		.journal = 3};
 }
 
 static bool is_removed(void *ctx)

@@ -1,0 +1,162 @@
+/* The pools of a status: how many addresses are in use, and how many new machines each can take. */
+#include "node/manage/admin/status/admin_status_impl.h"
+
+#include "proto/base/mem.h"
+#include "proto/msg/msg_ip.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+const struct dhcp_service *admin_status_dhcp(const struct status *status)
+{
+	const struct admin_config *config = &status->admin->config;
+
+	return config->dhcp != NULL ? config->dhcp(config->ctx) : NULL;
+}
+
+/* A sample, because a status must not visit every lease. */
+static bool is_mostly_quarantined(const struct status *status, const struct model_pool_use *use)
+{
+	const unsigned samples = 16;
+	ipaddr first = msg_ip_get(use->pool->first_ip), last = msg_ip_get(use->pool->last_ip);
+	unsigned found = 0;
+	struct lease lease;
+
+	for (unsigned i = 0; use->used * 2 > use->size && i < samples; i++)
+		found += model_lease_of_ip(admin_model(status->admin),
+				 first + (last - first) * i / (samples - 1), &lease) &&
+			 lease_state_at(&lease, status->message.cluster_ms) ==
+				 PXE__LEASE_STATE__LEASE_DECLINED;
+	return found > samples / 2;
+}
+
+/* NULL if no pool of the status has the address. The pools are in the order of their names. */
+static Pxe__PoolStatus *find_pool(struct status *status, ipaddr ip)
+{
+	const Pxe__Pool *pool = model_pool_of(admin_model(status->admin), ip);
+	size_t low = 0, high = pool != NULL ? status->message.n_pools : 0;
+
+	while (low < high) {
+		const size_t middle = (low + high) / 2;
+		const int order = strcmp(pool->name, status->pools[middle].name);
+
+		if (order == 0)
+			return &status->pools[middle];
+		if (order < 0)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return NULL;
+}
+
+static void add_available(void *ctx, ipaddr ip, int addresses)
+{
+	Pxe__PoolStatus *pool = find_pool(ctx, ip);
+
+	if (pool != NULL)
+		pool->available += (uint64_t)(int64_t)addresses;
+}
+
+static Pxe__PoolStatus *pool_of_block(struct status *status, const Pxe__Block *block)
+{
+	return find_pool(
+		status, msg_ip_get(block->first_ip) + (uint32_t)__builtin_ctzll(block->mask));
+}
+
+static uint64_t at_most(uint64_t count, uint64_t limit)
+{
+	return count < limit ? count : limit;
+}
+
+/* A running node returns its fallback addresses when the pool needs them. */
+static bool add_block_of_live_node(void *ctx, const Pxe__Block *block)
+{
+	struct status *status = ctx;
+	const struct replica_member_view *owner = admin_view_of(&status->view, block->owner);
+	Pxe__PoolStatus *pool = pool_of_block(status, block);
+
+	if (pool != NULL && block->free_at_ms == 0 && owner != NULL && owner->live)
+		pool->available += (uint64_t)__builtin_popcountll(block->mask);
+	return true;
+}
+
+/* Counts all of this node's fallback addresses as used, until the free ones are known. */
+static bool use_own_block(void *ctx, const Pxe__Block *block)
+{
+	Pxe__PoolStatus *pool = pool_of_block(ctx, block);
+
+	if (pool != NULL) {
+		const uint64_t count =
+			at_most((uint64_t)__builtin_popcountll(block->mask), pool->reserve);
+
+		pool->used += count;
+		pool->reserve -= count;
+	}
+	return true;
+}
+
+/* The state does not have the leases that this node has granted in isolation. */
+static void count_in_isolation(struct status *status, const struct dhcp_service *dhcp)
+{
+	model_each_block(admin_model(status->admin), status->view.self, use_own_block, status);
+	dhcp_service_count_fallback(dhcp, add_available, status);
+	for (size_t i = 0; i < status->message.n_pools; i++) {
+		Pxe__PoolStatus *pool = &status->pools[i];
+
+		pool->available = at_most(pool->available, pool->used);
+		pool->used -= pool->available;
+		pool->reserve += pool->available;
+	}
+}
+
+static void count_with_quorum(struct status *status)
+{
+	const bool is_unknown = status->message.unknown_until_ms > status->message.cluster_ms;
+
+	model_each_block(admin_model(status->admin), 0, add_block_of_live_node, status);
+	for (size_t i = 0; !is_unknown && i < status->message.n_pools; i++) {
+		Pxe__PoolStatus *pool = &status->pools[i];
+
+		pool->available += pool->size - at_most(pool->used + pool->reserve, pool->size);
+	}
+}
+
+static void count_available(struct status *status)
+{
+	const struct dhcp_service *dhcp = admin_status_dhcp(status);
+
+	if (status->view.has_quorum)
+		count_with_quorum(status);
+	else if (dhcp != NULL && !status->view.diverged && !admin_is_removed(status->admin))
+		count_in_isolation(status, dhcp);
+	for (size_t i = 0; i < status->message.n_pools; i++) {
+		Pxe__PoolStatus *pool = &status->pools[i];
+		const uint64_t unused = pool->size - at_most(pool->used, pool->size);
+
+		pool->available = at_most(pool->available, unused);
+		pool->blocked = unused - pool->available;
+	}
+}
+
+void admin_status_add_pools(struct status *status)
+{
+	struct model_pool_use *uses = mem_alloc(MODEL_POOLS_MAX * sizeof *uses);
+	size_t count = model_pool_uses(
+		admin_model(status->admin), status->message.cluster_ms, uses, MODEL_POOLS_MAX);
+
+	for (size_t i = 0; i < count; i++) {
+		Pxe__PoolStatus *shown = &status->pools[i];
+		pxe__pool_status__init(shown);
+		shown->name = uses[i].pool->name;
+		shown->subnet = uses[i].pool->subnet;
+		shown->size = uses[i].size;
+		shown->used = uses[i].used;
+		shown->reserve = uses[i].reserve;
+		shown->mostly_quarantined = is_mostly_quarantined(status, &uses[i]);
+		status->pool_list[i] = shown;
+	}
+	status->message.n_pools = count;
+	free(uses);
+	count_available(status);
+}
