@@ -19,7 +19,7 @@ set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 set(CMAKE_C_FLAGS_TESTED "-O2 -g1")
 # The build type "Sanitized" compiles quickly, and has the line numbers that reports need.
 set(CMAKE_C_FLAGS_SANITIZED "-O1 -g1")
-# "Quick" is for trying and testing: it optimizes only proto/ and store/, and only a little.
+# "Quick" is for the demo and the short test run: it optimizes only proto/, store/ and the simulators, and only a little.
 set(CMAKE_C_FLAGS_QUICK "-O1 -g1")
 
 option(PXE_TESTS "Build the unit tests and the simulators" ON)

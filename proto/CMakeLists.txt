@@ -6,16 +6,19 @@ pxe_library(pxe_wire DIRS wire LIBS pxe_base PkgConfig::XXHASH)
 find_program(PROTOC_C protoc-c REQUIRED)
 file(GLOB protos CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/msg/*.proto)
 set(generated)
+set(includes)
 foreach(proto ${protos})
   get_filename_component(stem ${proto} NAME_WE)
-  set(out ${PROJECT_BINARY_DIR}/gen/proto/msg/${stem}.pb-c)
-  add_custom_command(OUTPUT ${out}.c ${out}.h
-    COMMAND ${CMAKE_COMMAND} -E make_directory ${PROJECT_BINARY_DIR}/gen
-    COMMAND ${PROTOC_C} -I${PROJECT_SOURCE_DIR} --c_out=${PROJECT_BINARY_DIR}/gen ${proto}
-    DEPENDS ${protos} VERBATIM)
-  list(APPEND generated ${out}.c ${out}.h)
+  list(APPEND generated ${PROJECT_BINARY_DIR}/gen/proto/msg/${stem}.pb-c.c ${PROJECT_BINARY_DIR}/gen/proto/msg/${stem}.pb-c.h)
+  string(APPEND includes "#include \"proto/msg/${stem}.pb-c.c\"\n")
 endforeach()
-add_library(pxe_pb STATIC ${generated})
+add_custom_command(OUTPUT ${generated}
+  COMMAND ${PROTOC_C} -I${PROJECT_SOURCE_DIR} --c_out=${PROJECT_BINARY_DIR}/gen ${protos}
+  DEPENDS ${protos} VERBATIM)
+# The generated files change together and consist mostly of headers, so they are one translation unit.
+file(CONFIGURE OUTPUT messages.c CONTENT "${includes}")
+set_source_files_properties(${generated} PROPERTIES HEADER_FILE_ONLY ON)
+add_library(pxe_pb STATIC ${CMAKE_CURRENT_BINARY_DIR}/messages.c ${generated})
 target_include_directories(pxe_pb SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/gen)
 target_link_libraries(pxe_pb PUBLIC PkgConfig::PROTOBUF_C)
 target_compile_options(pxe_pb PRIVATE -w)

@@ -47,9 +47,10 @@ def configure(lab, guest):
     first.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", f"10.77.0.100-10.77.0.{99 + ADDRESSES}")
     first.pxectl("image", "add-loaders", "ipxe", timeout=120)
     first.pxectl("image", "push", "tiny", guest, timeout=120)
-    first.pxectl("profile", "add", "tiny", "--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img",
-                 "--args", "console=ttyS0 quiet phone={{phone_home}}",
-                 "--own-ipxe", "yes")  # QEMU's BIOS ROM is an iPXE: have it take the whole way of a plain PXE ROM
+    linux = ["--image", "tiny", "--kernel", "vmlinuz", "--initrd", "initrd.img", "--args", "console=ttyS0 quiet phone={{phone_home}}"]
+    # QEMU's BIOS ROM is an iPXE. With `tiny` it takes the whole way of a plain PXE ROM, which is three times slower under emulation.
+    first.pxectl("profile", "add", "tiny", *linux, "--own-ipxe", "yes")
+    first.pxectl("profile", "add", "rescue", *linux)
     first.pxectl("subnet", "set", "lab", "--profile", "tiny")
     first.pxectl("cluster", "set", "api=on")
 
@@ -129,7 +130,7 @@ def boot_once(lab, summary, disk):
     """A machine with an installed disk is armed for one boot from the network; it takes that one, then its disk again."""
     first, other = lab.nodes[0], lab.nodes[1]
     first.pxectl("host", "add", "db1", "--mac", "52:54:00:77:00:03", "--profile", "local")
-    print(first.pxectl("boot", "once", "db1", "tiny").stdout, end="")
+    print(first.pxectl("boot", "once", "db1", "rescue").stdout, end="")
     machine = lab.machine("db1", "52:54:00:77:00:03", "bios", disk=make_disk(disk))
     try:
         machine.start()
@@ -166,7 +167,7 @@ def play(lab, guest, summary):
     summary.add("three nodes started, joined and voting", time.monotonic() - began)
     began = time.monotonic()
     configure(lab, guest)
-    summary.add("subnet, pool, profile and two images replicated", time.monotonic() - began)
+    summary.add("subnet, pool, profiles and two images replicated", time.monotonic() - began)
     print(lab.nodes[0].pxectl("status").stdout)
 
     say("virtual machines boot: BIOS (PXE ROM, TFTP, iPXE, HTTP) and UEFI x64 (OVMF, the same chain)")

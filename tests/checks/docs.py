@@ -10,6 +10,7 @@ phrases in DIALECT.
 
 import contextlib
 import fnmatch
+import functools
 import json
 import re
 import runpy
@@ -85,12 +86,17 @@ def commands(text: str) -> Iterator[list[str]]:
                     yield found[1].split()[:2]
 
 
+@functools.cache
+def help_of(pxectl: Path, *words: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([pxectl, *words, "--help"], text=True, capture_output=True, check=False)
+
+
 def wrong_commands(page: Path, pxectl: Path) -> Iterator[str]:
     """With --help at its end a command is read like any other, and nothing is done."""
     for words in commands(page.read_text()):
         if not words or not re.fullmatch(r"[a-z-]+", words[0]) or words[0] == "help":
             continue
-        done = subprocess.run([pxectl, *words, "--help"], text=True, capture_output=True, check=False)
+        done = help_of(pxectl, *words)
         if done.returncode != 0:
             yield f"{page.relative_to(ROOT)}: pxectl {shlex.join(words)}\n    {done.stderr.strip()}"
 

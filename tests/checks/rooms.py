@@ -9,6 +9,7 @@ import graphlib
 import re
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path, PurePath
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -49,15 +50,18 @@ ONCE_READERS = ("store/model/once/", "proto/msg/once_phase")
 ONCE_FLAGS = "state|installation|inspection|reported|started|may_run|withdrawn|serial_only|inherits_installer|awaits_system"
 
 
+@cache
 def counterpart(path: PurePath) -> PurePath:
     """A folder below compat/ has the layer of the folder that it mirrors: ctl/compat/boot has that of ctl/boot."""
     return PurePath(*(part for part in path.parts if part != "compat"))
 
 
+@cache
 def part_of(path: PurePath) -> str:
     return next(part for part in MAY_INCLUDE if path.is_relative_to(part))
 
 
+@cache
 def layer_in(directory: PurePath, path: PurePath) -> int | None:
     """The layer, among those of the directory, of a file in or below it."""
     name = "." if path.parent == directory else path.relative_to(directory).parts[0]
