@@ -38,10 +38,12 @@ void finding_clear(struct findings *list)
 
 void check_about(struct check *check, const char *kind, const char *name)
 {
+	int room = (int)sizeof check->what - (int)strlen(kind) - (int)sizeof " ";
+
 	check->kind = name[0] != '\0' ? kind : NULL;
 	snprintf(check->name, sizeof check->name, "%s", name);
-	snprintf(check->what, sizeof check->what, "%s%s%.40s", kind, name[0] != '\0' ? " " : "",
-		name);
+	snprintf(check->what, sizeof check->what, "%s%s%.*s", kind, name[0] != '\0' ? " " : "",
+		room < 40 ? room : 40, name);
 }
 
 bool check_add(struct check *check, unsigned reports, enum finding_level level,
