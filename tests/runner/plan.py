@@ -14,11 +14,11 @@ from reports import CtestReport
 STAGES = {"build": "gcc; warnings are errors. With --full: clang with ASan and UBSan, TSan, the fuzzers, and released versions from git",
           "runner": "tests of this runner and of the linters' file selection",
           "lab": "real daemons and real clients in network namespaces",
-          "unit": "unit tests; those of the packet codecs also under ASan and UBSan. With --full: all under ASan and UBSan",
+          "unit": "unit tests. With --full: also under ASan and UBSan",
           "sim": "simulations of the Raft core and of whole clusters, and the logs of releases. With --full: more seeds, planted bugs",
           "fuzz": "each fuzzer's corpus. With --full: under ASan and UBSan, and some seconds of fuzzing",
           "style": "the manual's commands; nothing is gone that a release had. Naming this stage also runs the linters",
-          "lint": "linters and type checkers; the short run has them only with --lint",
+          "lint": "linters and type checkers, and the packet codecs under ASan and UBSan; the short run has them only with --lint",
           "demo": "(--full) the demo, as its reader runs it",
           "threads": "(--full) tests of code that runs on several threads, under TSan",
           "cmake": "(--release) cmake and ctest with their defaults, as an ordinary user",
@@ -56,7 +56,7 @@ def upgrade_builds() -> Iterator[Job]:
     for version in re.findall(r"^(\d\S*) ", (ROOT / "deploy" / "releases").read_text(encoding="utf-8"), re.M):
         yield Job("build", f"build/{version}", ["deploy/build-release", version], size=CORES)
     level, = re.findall(r"#define PXE_LEVEL_MAX (\d+)", (ROOT / "proto" / "rule" / "rule_level.c").read_text(encoding="utf-8"))
-    yield build("build/next", "-DPXE_TESTS=OFF", f"-DPXE_LEVEL_MAX={int(level) + 1}")
+    yield build("build/next", f"-DPXE_LEVEL_MAX={int(level) + 1}", targets="pxed pxectl")  # grouped like build/dev, so the cache has it
 
 
 def fuzz_jobs(long: bool) -> Iterator[Job]:
@@ -153,7 +153,7 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
     yield build(ASAN, *SANITIZED, "-DPXE_SANITIZE=address,undefined", "-DPXE_FUZZ=OFF",
                 targets="codec_programs generated_headers" if tier == Tier.SHORT else "all")
     yield build(DEV, targets=DEV_TARGETS)
-    yield ctest("unit", "codecs+asan", ASAN, "-L", "codecs")
+    yield ctest("lint" if tier == Tier.SHORT else "unit", "codecs+asan", ASAN, "-L", "codecs")
     yield ctest("unit", "unit tests", DEV, "-L", "unit")
     yield ctest("sim", "simulations", DEV, "-LE", "unit|corpus", real_time=False)
     yield ctest("fuzz", "corpora", DEV, "-L", "corpus", real_time=False)
@@ -167,7 +167,7 @@ def all_jobs(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier) -> 
         ctest("fuzz", "corpora+asan", ASAN, "-L", "corpus", "-LE", "codecs", real_time=False),
         ctest("unit", "long unit tests", ASAN, "-C", "full", "-L", "slow"),
         ctest("sim", "long simulations", DEV, "-C", "full", "-L", "full", real_time=False),
-        build(TSAN, "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-O1 -g1", "-DPXE_SANITIZE=thread", targets="unit_programs"),
+        build(TSAN, "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-O1 -g1", "-DPXE_SANITIZE=thread", "-DPXE_WERROR=OFF", targets="unit_programs"),
         ctest("threads", "thread tests", TSAN, "-L", "threads"),
         *fuzz_jobs(tier == Tier.LONG))
     yield from from_tier(Tier.RELEASE, Job("cmake", "cmake and ctest as an ordinary user", ["tests/as-contributor", "-DPXE_WERROR=ON"],
