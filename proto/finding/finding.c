@@ -5,6 +5,7 @@
 #include "proto/wording/event_text.h"
 
 #include <stdarg.h>
+#include <string.h>
 
 __attribute__((format(printf, 5, 0))) static void append(struct findings *list,
 	enum finding_level level, const char *what, struct diag_advice advice, const char *format,
