@@ -249,7 +249,7 @@ ROWS: dict[str, list[str]] = {
     "ctl/webhook/": lab("webhook"),
 
     "deploy/": lab("package container arm64 setup host_safety"),
-    "deploy/{CMakeLists.txt,build,grouping/,progress,packages,releases}": [SHORT],
+    "deploy/{CMakeLists.txt,build,grouping/,progress,packages,releases}": [SHORT, *lab("grouping")],
     "deploy/agent/": [*AGENT, *lab("agent_boot agent_arm64")],
     "deploy/ansible/": [*lab("ansible handover*"), *script("ansible")],
     "deploy/completion/": lab("names package"),
