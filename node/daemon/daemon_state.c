@@ -136,7 +136,7 @@ static void make_remedy(struct daemon *daemon)
 	snprintf(daemon->remedy, sizeof daemon->remedy,
 		"stop pxecluster on %s, and move %s and %s away. If it was the only serving node, "
 		"run 'pxectl backup restore'. Otherwise, on another node run 'pxectl node "
-		"remove %s --force' (without a quorum: 'pxectl cluster recover') and 'pxectl "
+		"remove %s --force' (if 3 or more nodes have no quorum: 'pxectl cluster recover') and 'pxectl "
 		"cluster token create', then on %s 'pxectl cluster join TOKEN'",
 		name, daemon->directory, daemon->conf.data_dir, name, name);
 }

@@ -80,10 +80,10 @@ def test_the_only_node_is_restored_and_its_keys_wait_for_an_admin(lab):
     assert node.json("key", "show", "kept") == before
 
 
-@pytest.mark.parametrize("lab", [2], indirect=True)
-def test_one_of_two_nodes_is_recovered_and_its_keys_and_tokens_are_refused(lab):
-    survivor, lost = lab.nodes
-    wait_for("two voters", lambda: int(survivor.json("status")["voters"]) == 2)
+@pytest.mark.parametrize("lab", [3], indirect=True)
+def test_one_of_three_nodes_is_recovered_and_its_keys_and_tokens_are_refused(lab):
+    survivor, lost, third = lab.nodes
+    wait_for("three voters", lambda: int(survivor.json("status")["voters"]) == 3)
     survivor.pxectl("subnet", "add", "lab", "10.77.0.0/24")
     survivor.pxectl("pool", "add", "lab", "--subnet", "lab", "--range", "10.77.0.100-10.77.0.199")
     client = lab.client("desk", "52:54:00:77:00:01")
@@ -91,8 +91,10 @@ def test_one_of_two_nodes_is_recovered_and_its_keys_and_tokens_are_refused(lab):
     anna = Person(lab, client, "anna")
     anna.pxectl("context", "add", "lab", new_token(survivor, "anna", "--role", "admin"))
     token = survivor.json("cluster", "token", "create")["token"]
+    lab.wait_equal()
+    third.kill()
     assert "pxectl cluster recover" in corrupt(lost)
-    wait_for("the loss", lambda: "down" in {node["state"] for node in survivor.json("status", check=False)["nodes"]})
+    wait_for("the loss of the quorum", lambda: not survivor.own_status().get("has_quorum"))
     for words in (["doctor"], ["node", "remove", lost.name, "--yes"]):
         done = survivor.pxectl(*words, check=False)
         assert "cluster recover" in done.stdout + done.stderr and f"remove {lost.name} --force\n" not in done.stdout + done.stderr, done
@@ -108,6 +110,7 @@ def test_one_of_two_nodes_is_recovered_and_its_keys_and_tokens_are_refused(lab):
     lost.wipe()
     done = lost.pxectl("cluster", "join", token, *restore_options(lost), check=False)
     assert done.returncode == 5, done
+    lab.nodes.remove(third)
     lab.join(lost)
     lab.wait_equal()
 

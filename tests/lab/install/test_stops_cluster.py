@@ -92,8 +92,9 @@ def test_in_an_unfinished_upgrade_a_one_time_menu_starts_its_items(files):
         assert "vmlinuz" not in script and "cluster upgrade" in script
 
 
-def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recovery(files):
-    with cluster(files, 2) as lab:
+@pytest.mark.parametrize("release", [None, pytest.param("0.5.0", marks=pytest.mark.needs("build/0.5.0"))])
+def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recovery(files, release):
+    with cluster(files, 2, release) as lab:
         one, two = lab.nodes
         acknowledged, late, plain, late_and_plain = machines = [add_installed_host(lab, number) for number in range(1, 5)]
         for machine in machines:
@@ -113,7 +114,10 @@ def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recove
         wait_for("the acknowledged success", lambda: phase(acknowledged) == "SUCCEEDED")
         wait_for("the acknowledged success without a token", lambda: phase(plain) == "SUCCEEDED")
         succeed(late_and_plain, f"/phone-home/{late_and_plain.client.mac}")
-        assert phase(late_and_plain) == "FAILED", "after the recovery, such a report may come from a try that was lost"
-        assert (phase(late), late.once()["stop"]) == ("FAILED", "ONCE_STOP_RECOVERY")
+        if release is None:
+            assert phase(late_and_plain) == "SUCCEEDED", "a pair loses no try"
+        else:
+            assert phase(late_and_plain) == "FAILED", "after the recovery, such a report may come from a try that was lost"
+            assert (phase(late), late.once()["stop"]) == ("FAILED", "ONCE_STOP_RECOVERY")
         assert succeed(late) == 200 and phase(late) == "SUCCEEDED"
         assert "vmlinuz" not in acknowledged.script("2") + plain.script("2") + late.script("2")
