@@ -21,6 +21,8 @@ def differences(old: object, new: object, at: str = "") -> list[str]:
     """What `old` says and `new` does not."""
     if isinstance(old, dict) and (old.get("state"), old.get("text")) == ("ONCE_DONE", "cancelled"):
         old = {**old, "state": "ONCE_FAILED"}  # a corrected result: only a success is ONCE_DONE
+    if isinstance(old, dict) and at.endswith(".summary"):
+        old = {key: value for key, value in old.items() if key not in ("reason", "advice")}  # these sentences are not stored
     if isinstance(old, dict) and isinstance(new, dict):
         return [text for key in old if key not in MOMENT for text in
                 (differences(old[key], new[key], f"{at}.{key}") if key in new else [f"{at}.{key} is gone (was {str(old[key])[:60]})"])]

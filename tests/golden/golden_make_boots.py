@@ -3,6 +3,7 @@
 import json
 
 from golden_site import ADOPTED_MACS, DISK_IMAGE, PERMIT, REMOVED_MAC, Site
+from controllers import Redfish
 from disk_images import MIB, push_placeholder_agent
 from lab import run, wait_for
 from ssh_keys import KEY
@@ -79,6 +80,25 @@ def woken_host(site: Site) -> None:
     site.wait_armed("woken")
 
 
+def parallel_rollout(site: Site) -> None:
+    """Rollout 4 keeps two of its three hosts active."""
+    for number in (1, 2, 3):
+        site.node.pxectl("host", "add", f"parallel{number}", "--mac", f"52:54:00:60:14:0{number}")
+    site.node.pxectl("boot", "once", "parallel[1-3]", "install", "--parallel", "2", "--detach")
+    site.wait_armed("parallel2")
+
+
+def stalls(site: Site) -> None:
+    """One machine has loaded its script and no kernel. The BMC of another has refused the power command."""
+    bmc = Redfish(site.lab, "refusing-bmc", 18)
+    site.node.pxectl("boot", "once", "stalled", "install")
+    site.script("stalled")
+    site.node.pxectl("host", "power", "login", "unpowered", "--user", "admin", "--password-file", "-", input=bmc.state()["password"])
+    bmc.moods(password="another one")
+    site.node.pxectl("boot", "once", "unpowered", "install", "--power-cycle", "--yes", check=False)
+    wait_for("the power command to fail", lambda: site.status("unpowered") == "STALLED")
+
+
 def send_inventory(site: Site, mac: str, *other_macs: str) -> None:
     """The cluster takes a report only from a machine that it has seen."""
     site.lease4(site.machine, mac)
@@ -96,6 +116,7 @@ def inventories(site: Site) -> None:
     site.wait_once("inspected", "DONE")
     send_inventory(site, *ADOPTED_MACS)
     site.node.pxectl("host", "adopt", "adopted", "--mac", ADOPTED_MACS[0])
+    site.node.pxectl("host", "add", "took-a-card", "--mac", ADOPTED_MACS[2])
 
 
 def disk_image(site: Site) -> None:
@@ -113,9 +134,13 @@ def record_boots(site: Site) -> None:
     erasures(site)
     rollouts(site)
     woken_host(site)
+    parallel_rollout(site)
+    stalls(site)
+    site.script("usual-loaded")
     first_boots(site)
     boots_with_secrets(site)
     inventories(site)
     disk_image(site)
     site.node.pxectl("boot", "cancel", "cancelled")
     site.wait_once("timed-out", "FAILED")
+    wait_for("the silent machine to stall", lambda: site.status("stalled") == "STALLED", every=1)

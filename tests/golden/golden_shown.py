@@ -38,7 +38,7 @@ def shown(node: Node) -> dict:
     said["image show tiny"] = ask("image", "show", "tiny")
     said["cluster info"] = ask("cluster", "info")
     for command in ("secret list", "key list", "audit list", "cluster ca", "cluster ca --machines",
-                    "rollout list", "rollout show 1", "rollout show 2", "image show by-name"):
+                    "rollout list", "rollout show 1", "rollout show 2", "rollout show 4", "image show by-name"):
         answer = ask(*command.split())
         if "failed" not in answer:  # earlier releases stored no certificate authority or rollout
             said[command] = answer

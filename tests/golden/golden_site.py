@@ -26,7 +26,8 @@ MACHINE_IP = "10.77.0.40"  # reserved for the host secrets-given
 REMOVED_MAC = "52:54:00:60:10:02"  # its host was removed during an installation
 BOUND_MAC = "52:54:00:60:12:01"  # the machine of the host by-client-id
 BOUND_CLIENT_ID = "ff00000002"
-ADOPTED_MACS = ("52:54:00:60:13:01", "52:54:00:60:13:02")  # only the inventory lists the second one
+# Only the inventory lists the second and third one. From 0.6.0 on, another host has taken the third.
+ADOPTED_MACS = ("52:54:00:60:13:01", "52:54:00:60:13:02", "52:54:00:60:13:03")
 PERMIT = "status=permit&boot_id=1&disk=sda&bytes=480000000000&model=SSD&serial=S1"
 
 
@@ -150,6 +151,9 @@ class Site:
 
     def first_boot(self, host: str) -> str:
         return self.node.json("boot", "show", host)["first_boot"]["state"].removeprefix("FIRST_BOOT_")
+
+    def status(self, host: str) -> str:
+        return self.node.json("boot", "show", host)["summary"]["status"].removeprefix("ONCE_STATUS_")
 
     def wait_armed(self, host: str) -> None:
         """For a host of a rollout, which has no one-time boot before its turn."""

@@ -7,7 +7,7 @@ import json
 import re
 from collections.abc import Iterator
 
-from golden_site import BOUND_MAC, CREDENTIALS, DISK_IMAGE, PERMIT, REMOVED_MAC, SECRETS, Site
+from golden_site import ADOPTED_MACS, BOUND_MAC, CREDENTIALS, DISK_IMAGE, PERMIT, REMOVED_MAC, SECRETS, Site
 from disk_images import MIB, outcome, start_agent
 from lab import wait_for, wait_without
 from ssh_keys import KEY
@@ -97,6 +97,36 @@ def woken_host(site: Site) -> Iterator[str]:
     yield from expect("the woken host after its report", site.wait_once("woken", "DONE", "FAILED")["state"], "ONCE_DONE")
 
 
+def parallel_rollout(site: Site) -> Iterator[str]:
+    """The third host is armed as soon as one of the first two has ended."""
+    def states() -> list[str]:
+        return [host["state"].removeprefix("ROLLOUT_HOST_") for host in site.node.json("rollout", "show", "4")["hosts"]]
+    yield from expect("the hosts of the parallel rollout", states(), ["ARMED", "ARMED", "WAITING"])
+    site.script("parallel1")
+    site.report("parallel1", "status=ok")
+    wait_for("the parallel rollout to arm its last host", lambda: states() == ["DONE", "ARMED", "ARMED"])
+
+
+def stalls(site: Site) -> Iterator[str]:
+    """A host whose power command has failed is still armed."""
+    yield from expect("the host whose power command has failed", site.status("unpowered"), "STALLED")
+    site.script("unpowered")
+    site.report("unpowered", "status=ok")
+    yield from expect("that host after its installation", site.wait_once("unpowered", "DONE", "FAILED")["state"], "ONCE_DONE")
+
+
+def usual_installers(site: Site) -> Iterator[str]:
+    """Only the machine that has loaded its usual installer gets a permit."""
+    for host, reply in (("usual-loaded", "granted"), ("usual-unloaded", "refused")):
+        yield from expect(f"the permit of {host}", site.report(host, PERMIT)[:len(reply)], reply)
+
+
+def inventory_cards(site: Site) -> Iterator[str]:
+    """Another host can take a card that came from the inventory, but not a declared one."""
+    for name, mac, is_taken in (("takes-declared", ADOPTED_MACS[0], False), ("takes-listed", ADOPTED_MACS[1], True)):
+        yield from expect(f"whether host {name} is added", site.node.pxectl("host", "add", name, "--mac", mac, check=False).returncode == 0, is_taken)
+
+
 def tasks(site: Site) -> Iterator[str]:
     """A retry of the stored task gets the first attempt's result, and does not cancel a later boot."""
     one, two = site.lab.nodes
@@ -169,6 +199,7 @@ def credentials(site: Site) -> Iterator[str]:
 
 def check_use(site: Site) -> list[str]:
     version = tuple(map(int, re.findall(r"\d+", (site.lab.dir / "expect" / "version").read_text())[:3]))
-    since = {(0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host)}
+    since = {(0, 4, 0): (permits, locks, rollouts, tasks), (0, 5, 0): (bindings, first_boots, woken_host),
+             (0, 6, 0): (parallel_rollout, stalls, usual_installers, inventory_cards)}
     added = [check for first, checks in since.items() if version >= first for check in checks]
     return [text for check in (journal, addresses, *added, installations, secrets, inventory, disk_image, credentials) for text in check(site)]

@@ -5,6 +5,7 @@ The golden logs contain only some refusals. texts.txt lists all texts of more th
 that produce it. A place produces a text if it has that string literal, or a current wording that legacy_text.c maps to it.
 From level 3 on, Once.text is stored in its current wording, so both wordings of such a text are listed.
 From level 4 on, a rollout stores why it could not arm a host. Those refusals are marked `verbatim`: legacy_text.c cannot map them.
+From level 6 on, it also stores why a host is not ready, which may be a bar to erasure, and the audit log describes each permitted disk.
 Lower a number only when places are merged, and never edit a text.
 """
 import re
@@ -16,7 +17,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 TABLE = ROOT / "store/compat/model/state/legacy_text.c"
-SOURCES = ("store/model/*/*.c", "store/compat/**/*.c", "proto/rule/**/*.c", "proto/template/template.c", "proto/msg/once_phase.h")
+SOURCES = ("store/model/*/*.c", "store/compat/**/*.c", "proto/rule/**/*.c", "proto/template/template.c", "proto/msg/once_phase.h",
+           "proto/wording/once_text.c")
 STRING = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"/\*.*?\*/|#include[^\n]*|'(?:[^'\\\n]|\\.)'|({STRING}(?:\s*{STRING})*)|(\w*\(|[),])", re.S)
 # The functions that map a text, and which argument that is.
