@@ -221,3 +221,18 @@ gets_script() {
 	ip -n "$CLIENT" address flush dev eth0
 	grep -qF "$2" "$1.files"
 }
+
+# codes WORD...: runs pxectl, and prints only the diagnostic codes in its report. A later version may replace a general code by a specific one.
+codes() {
+	pxectl -o json "$@" | jq -s 'def specific: [.[]?.code | values] - ["other", "usage", "no"] | unique | map({code: .});
+		{errors: ([.[].errors[]?] | specific), warnings: ([.[].warnings[]?] | specific)}'
+}
+
+# names WORD...: prints on one line the hosts that `host list` selects.
+names() { pxectl -o name host list "$@" | paste -sd' '; }
+
+# summary HOST STATUS: waits until the host's one-time boot has this status, and prints its word and its cause.
+summary() { await holds ".summary.status == \"ONCE_STATUS_$2\"" boot show "$1" && pxectl -o json boot show "$1" | jq -r '.summary | "\(.word) \(.cause)"'; }
+
+# boot_file MAC [OPTION...]: like `lease`, but prints only the name of the boot file.
+boot_file() { lease "$@" | grep -oE '\<boot_file=[^ ]*'; }
