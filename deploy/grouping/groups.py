@@ -97,6 +97,8 @@ class Group:
         closure = tree.closure(source)
         foreign = self.files - closure
         macros = (self.system_macros - system_macros).union(*(self.macros.get(path, ()) for path in foreign))
+        if macros & system_macros:  # a system header would meet a macro of the tree that has the name of one of its own
+            return False
         values = set().union(*(self.values[path] for path in foreign))
         for path in closure - self.files:
             new = tree.names[path]
