@@ -272,7 +272,7 @@ def test_a_script_regenerates_a_profile_after_each_edit_of_its_recipe(node, tmp_
 
 
 @pytest.mark.parametrize("recipe, name", [("rhel", "ks.cfg"), ("esxi", "ks.cfg"), ("ubuntu", "user-data")])
-@pytest.mark.parametrize("version", ["0.3.0", "0.4.0", "0.5.0"])
+@pytest.mark.parametrize("version", ["0.3.0", "0.4.0", "0.5.0", "0.6.0"])
 def test_replace_renews_the_answer_file_of_a_release_unless_it_was_edited(node, tmp_path, version, recipe, name):
     released = (OLD_ANSWERS / version / f"{recipe}-{name}").read_text()
     node.pxectl("image", "push", f"renewed-{recipe}", write(tmp_path / "medium", layout(recipe)))
