@@ -97,6 +97,7 @@ def stalls(site: Site) -> None:
     bmc.moods(password="another one")
     site.node.pxectl("boot", "once", "unpowered", "install", "--power-cycle", "--yes", check=False)
     wait_for("the power command to fail", lambda: site.status("unpowered") == "STALLED")
+    site.node.pxectl("host", "power", "login", "unpowered", "--remove")
 
 
 def send_inventory(site: Site, mac: str, *other_macs: str) -> None:
