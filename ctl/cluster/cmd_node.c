@@ -6,7 +6,9 @@
 #include "proto/base/clock.h"
 #include "proto/base/ip_port.h"
 #include "proto/base/text.h"
+#include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/object.h"
+#include "proto/finding/node_state.h"
 #include "proto/msg/msg_ip.h"
 
 #include <string.h>
@@ -23,6 +25,19 @@ int cmd_node_status(struct ctl *ctl, const char *name, const Pxe__Status **ret_s
 		return result;
 	return ctl_fail_as(ctl, CTL_NOT_FOUND, CODE_ONLY(object_not_found),
 		"there is no node '%s'; see: pxectl node list", name);
+}
+
+bool cmd_node_warn_of_wait(const struct ctl *ctl, const Pxe__Status *status, const char *name)
+{
+	const Pxe__NodeStatus *down = node_blocks_leaving(status, client_status_node(status, name));
+
+	if (down == NULL || strcmp(status->health, "no quorum") == 0)
+		return false;
+	ctl_warn(ctl, NULL, CODE(waits_for_node, down->name, ""),
+		"%s cannot leave the voters while %s is down, because the remaining ones would have "
+		"no quorum",
+		name, down->name);
+	return true;
 }
 
 /* ---- modes */
@@ -51,6 +66,9 @@ static int set_and_tell(
 	so = is_so(client_status_node(status, name), mode);
 	if (so != NULL && strcmp(status->health, "no quorum") != 0)
 		return objects_print_done(ctl, "node", name, so, status->revision, "nothing to do");
+	if (mode == PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE &&
+		cmd_node_warn_of_wait(ctl, status, name))
+		words = "demoted, but it still votes";
 	set.name = (char *)(uintptr_t)name; /* only read */
 	set.mode = mode;
 	return objects_change(ctl, &set.base, "node", name, words);

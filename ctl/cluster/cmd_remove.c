@@ -15,6 +15,7 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/image.h"
 #include "proto/finding/finding.h"
+#include "proto/finding/node_state.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -199,6 +200,9 @@ static bool look(struct ctl *ctl, const char *name, char ret_line[REMOVE_LINE_BY
 	if (node != NULL && node->forced) {
 		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s is being removed from the voters",
 			name);
+	} else if (node != NULL && node_blocks_leaving(status, node) != NULL) {
+		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s waits for %.63s, which is down", name,
+			node_blocks_leaving(status, node)->name);
 	} else if (node != NULL && node->sole_copy[0] != '\0') {
 		snprintf(ret_line, REMOVE_LINE_BYTES, "%.40s has the only copy of %.80s", name,
 			node->sole_copy);
@@ -261,6 +265,8 @@ static int ask(struct ctl *ctl, const char *name, bool force, bool *ret_has_hist
 		ctl_caution(ctl, CODE(sole_copy),
 			"no other running node has a copy of %s, so it may be lost with %s",
 			node->sole_copy, name);
+	if (!force)
+		(void)cmd_node_warn_of_wait(ctl, status, name);
 	*ret_has_history = !node->witness && status->n_nodes > 1;
 	describe(status, node, force, mclt_ms, question, sizeof question);
 	return (int)ctl_confirm(ctl, question);

@@ -201,6 +201,7 @@ static void show_version(struct ctl *ctl, const Pxe__Image *image, const Pxe__Im
 	const char *role = same(&version->digest, &image->current_digest)    ? "current"
 			   : same(&version->digest, &image->previous_digest) ? "previous"
 			   : same(&version->digest, &image->staged_digest)   ? "being copied"
+			   : same(&version->digest, &image->fallback_digest) ? "fallback"
 									     : "kept";
 	char text[SHOW_BYTES], when[SHOW_BYTES], size[SHOW_BYTES], names[SHOW_BYTES];
 	char replaced[2 * SHOW_BYTES], full[SHOW_BYTES];

@@ -92,6 +92,7 @@ const char *image_lists_role(const struct image_lists *lists, const Pxe__ImageVe
 	       : same(&version->digest, &image->current_digest)  ? "current"
 	       : same(&version->digest, &image->previous_digest) ? "previous"
 	       : same(&version->digest, &image->staged_digest)   ? "staged"
+	       : same(&version->digest, &image->fallback_digest) ? "fallback"
 	       : version->until_ms != 0                          ? "replaced"
 								 : "";
 }

@@ -6,6 +6,7 @@
 #include "proto/base/text.h"
 #include "proto/diag/codes/boot.h"
 #include "proto/diag/codes/image.h"
+#include "proto/msg/msg_image.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -35,7 +36,7 @@ static bool split_reference(const char *text, struct boot_image *image, const ch
 static const ProtobufCBinaryData *digest_of(const Pxe__Image *image, const char *pin)
 {
 	const ProtobufCBinaryData *digest =
-		pin == NULL ? &image->current_digest : &image->previous_digest;
+		pin == NULL ? msg_image_served(image) : &image->previous_digest;
 
 	return digest->len == 32 ? digest : NULL;
 }

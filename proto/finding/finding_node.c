@@ -171,7 +171,17 @@ static void check_leaving(struct check *check, const Pxe__NodeStatus *node)
 		check_add(check, FOR_STATUS, FINDING_NOTE, CODE(node_merging),
 			"%" PRIu32 " leases that %s granted while isolated are being merged",
 			check->facts->unmerged_leases, node->name);
-	if (is(node, "removing") && !node->forced)
+	const bool is_removing = is(node, "removing") && !node->forced;
+	const Pxe__NodeStatus *down = check->has_quorum && (is_removing || node->standby)
+					      ? node_blocks_leaving(check->status, node)
+					      : NULL;
+
+	if (down != NULL)
+		check_add(check, FOR_PEOPLE, FINDING_WARN, CODE(waits_for_node, down->name, ""),
+			"the %s of %s cannot finish while %s is down, because the remaining voters "
+			"would have no quorum",
+			is_removing ? "removal" : "demotion", node->name, down->name);
+	else if (is_removing)
 		check_add(check, FOR_PEOPLE, FINDING_WARN, CODE(node_removing),
 			"%s is being removed; it must first hand back %" PRIu32
 			" fallback addresses and %" PRIu32 " leases",

@@ -43,3 +43,23 @@ bool node_others_commit(const Pxe__Status *status, const char *without)
 	}
 	return others > voters / 2;
 }
+
+const Pxe__NodeStatus *node_blocks_leaving(
+	const Pxe__Status *status, const Pxe__NodeStatus *leaving)
+{
+	const Pxe__NodeStatus *down = NULL;
+	unsigned voters = 0, up = 0;
+
+	for (size_t i = 0; i < status->n_nodes; i++) {
+		const Pxe__NodeStatus *node = status->nodes[i];
+
+		if (node == leaving || strcmp(node->raft_role, "learner") == 0)
+			continue;
+		voters++;
+		if (strcmp(node->state, "down") == 0 || strcmp(node->state, "stalled") == 0)
+			down = node;
+		else
+			up++;
+	}
+	return up > voters / 2 || strcmp(leaving->raft_role, "learner") == 0 ? NULL : down;
+}

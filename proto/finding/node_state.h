@@ -45,5 +45,9 @@ struct node_class node_class_of(const Pxe__NodeStatus *node);
 bool node_commits_without(const Pxe__NodeStatus *node, const char *without);
 /* Is that true of a majority of all voters? */
 bool node_others_commit(const Pxe__Status *status, const char *without);
+/* A voter stops voting only if most of the remaining ones run. Returns one that is down if too few
+ * do, or NULL. */
+const Pxe__NodeStatus *node_blocks_leaving(
+	const Pxe__Status *status, const Pxe__NodeStatus *leaving);
 
 #endif

@@ -75,6 +75,8 @@ struct duty_command {
 struct duty_commands {
 	unsigned count;
 	struct duty_command command[DUTY_COMMANDS_MAX];
+	uint64_t down[DUTY_PEERS_MAX]; /* the storage of ImagePublish.down */
+	size_t down_count;
 };
 
 /* False: there is no room, nor would there be for another one. */

@@ -1,10 +1,12 @@
 /* store/leader/duty_tidy.c: sweeping, and publishing for the dead. Pure. */
 #include "store/leader/duty_tidy.h"
 
+#include "store/model/lookup/lookup_copies.h"
+
 #include <assert.h>
 
-#define TIDY_SWEEP_MAX 1024  /* records of one command */
-#define TIDY_DEAD_MS   30000 /* holders dead for so long do not hold up an image */
+#define TIDY_SWEEP_MAX 1024 /* records of one command */
+#define TIDY_DEAD_MS   5000 /* a server that is silent for this long does not delay an image */
 
 void duty_tidy_sweep(const struct duty_view *view, struct duty_commands *commands)
 {
@@ -19,38 +21,47 @@ void duty_tidy_sweep(const struct duty_view *view, struct duty_commands *command
 
 /* ---- images */
 
-static bool tidy_lists(const uint64_t *members, size_t count, uint64_t id)
+/* A node that has only just become the leader may not have heard the others yet. */
+static bool tidy_is_down(const struct duty_view *view, uint64_t id)
 {
-	for (size_t i = 0; i < count; i++)
-		if (members[i] == id)
+	const struct duty_peer *peer = duty_peer(view, id);
+	if (peer == NULL || peer->live || view->now_ms - view->lead_since_ms < TIDY_DEAD_MS)
+		return false;
+	const bool has_withdrawn =
+		peer->status != NULL && peer->status->fault != PXE__NODE_FAULT__NODE_FAULT_NONE;
+	return has_withdrawn || !peer->heard || view->now_ms - peer->heard_ms >= TIDY_DEAD_MS;
+}
+
+static bool tidy_is_reachable(
+	const struct duty_view *view, const Pxe__Image *image, ProtobufCBinaryData digest)
+{
+	const Pxe__ImageVersion *version =
+		model_image_version(view->model, image->name, digest.data);
+	for (size_t i = 0; version != NULL && i < version->n_holders; i++)
+		if (duty_is_live(view, version->holders[i]))
 			return true;
 	return false;
 }
 
-/* Neither heard for so long; a leader that leads for less does not know yet. */
-static bool tidy_is_long_dead(const struct duty_view *view, uint64_t id)
+static bool tidy_may_publish(
+	const struct duty_view *view, const Pxe__Image *image, const struct duty_commands *commands)
 {
-	const struct duty_peer *peer = duty_peer(view, id);
-	if (id == view->self || peer == NULL || view->now_ms - view->lead_since_ms < TIDY_DEAD_MS)
+	if (image->staged_digest.len != 32 || !tidy_is_reachable(view, image, image->staged_digest))
 		return false;
-	return !peer->heard || view->now_ms - peer->heard_ms >= TIDY_DEAD_MS;
+	const Pxe__ImageVersion *version =
+		model_image_version(view->model, image->name, image->staged_digest.data);
+	const struct model_copies running =
+		model_count_copies(view->model, version, commands->down, commands->down_count);
+	return running.awaited == 0 &&
+	       model_copies_suffice(view->model, version, commands->down, commands->down_count);
 }
 
-static bool tidy_may_publish(const struct duty_view *view, const Pxe__ImageVersion *version)
+static bool tidy_needs_fallback(const struct duty_view *view, const Pxe__Image *image)
 {
-	const Pxe__Member *member[MODEL_MEMBERS_MAX];
-	size_t count = model_members(view->model, member, MODEL_MEMBERS_MAX), full = 0, holders = 0;
-	for (size_t i = 0; i < count; i++) {
-		if (member[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL || member[i]->removing)
-			continue;
-		full++;
-		if (tidy_lists(version->holders, version->n_holders, member[i]->id))
-			holders++;
-		else if (!tidy_lists(version->no_room, version->n_no_room, member[i]->id) &&
-			 !tidy_is_long_dead(view, member[i]->id))
-			return false;
-	}
-	return holders < full && holders * 2 > full;
+	return image->fallback_digest.len == 32 &&
+	       !tidy_is_reachable(view, image, image->current_digest) &&
+	       tidy_is_reachable(view, image, image->fallback_digest) &&
+	       model_image_may_fall_back(view->model, image);
 }
 
 struct tidy_publish {
@@ -62,15 +73,18 @@ static bool tidy_publish_image(void *ctx, const void *object)
 {
 	const struct tidy_publish *tidy = ctx;
 	const Pxe__Image *image = object;
-	if (image->staged_digest.len != 32)
-		return true;
-	const Pxe__ImageVersion *version =
-		model_image_version(tidy->view->model, image->name, image->staged_digest.data);
-	if (version == NULL || version->published || !tidy_may_publish(tidy->view, version))
-		return true;
 	Pxe__ImagePublish publish = PXE__IMAGE_PUBLISH__INIT;
 	publish.image = image->name;
-	publish.digest = image->staged_digest;
+	if (tidy_may_publish(tidy->view, image, tidy->commands)) {
+		publish.digest = image->staged_digest;
+		publish.down = tidy->commands->down;
+		publish.n_down = tidy->commands->down_count;
+	} else if (tidy_needs_fallback(tidy->view, image) != image->serves_fallback) {
+		publish.digest = image->current_digest;
+		publish.serves_fallback = !image->serves_fallback;
+	} else {
+		return true;
+	}
 	return duty_put(tidy->commands, &(struct duty_command){.op = PXE__COMMAND__OP_IMAGE_PUBLISH,
 						.image_publish = publish});
 }
@@ -79,5 +93,9 @@ void duty_tidy_publish(const struct duty_view *view, struct duty_commands *comma
 {
 	assert(view != NULL && commands != NULL);
 	struct tidy_publish tidy = {view, commands};
+	commands->down_count = 0;
+	for (unsigned i = 0; i < view->peer_count; i++)
+		if (tidy_is_down(view, view->peer[i].id))
+			commands->down[commands->down_count++] = view->peer[i].id;
 	model_each(view->model, PXE__OBJECT_KIND__OBJECT_IMAGE, tidy_publish_image, &tidy);
 }

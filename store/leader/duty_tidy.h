@@ -1,5 +1,5 @@
 /* store/leader/duty_tidy.h: what has run out is swept away, and an image that only dead nodes hold up
- * is published. Pure. */
+ * is published. If no running node has its current version, machines get its fallback. Pure. */
 #ifndef STORE_DUTY_TIDY_H
 #define STORE_DUTY_TIDY_H
 

@@ -19,6 +19,8 @@
 #include "proto/base/array.h"
 #include "proto/codec/manifest.h"
 #include "proto/compat/features.h"
+#include "proto/diag/codes/cluster.h"
+#include "proto/diag/codes/image.h"
 #include "proto/msg/msg_copy.h"
 
 #include <inttypes.h>
@@ -153,6 +155,16 @@ static void show_state(const struct push *push, const Pxe__PushState *state)
 	fflush(push->ctl->err);
 }
 
+static void warn_of_wait(const struct push *push, const Pxe__PushState *state)
+{
+	if (!push->ctl->quiet && isatty(fileno(push->ctl->err)))
+		fputc('\n', push->ctl->err);
+	for (size_t i = 0; i < state->n_down_names; i++)
+		ctl_warn(push->ctl, NULL, CODE(waits_for_node, state->down_names[i], ""),
+			"image %s cannot be published while %s is down", push->record->image,
+			state->down_names[i]);
+}
+
 static bool keep_state(void *ctx, const Pxe__AdminReply *reply)
 {
 	struct push *push = ctx;
@@ -163,10 +175,13 @@ static bool keep_state(void *ctx, const Pxe__AdminReply *reply)
 		return true;
 	changed = push->state == NULL || push->state->n_holders != state->n_holders ||
 		  push->state->published != state->published;
-	pxe__push_state__free_unpacked(push->state, NULL);
-	push->state = msg_copy(&state->base);
 	if (changed)
 		show_state(push, state);
+	if (!state->published &&
+		state->n_down_names > (push->state != NULL ? push->state->n_down_names : 0))
+		warn_of_wait(push, state);
+	pxe__push_state__free_unpacked(push->state, NULL);
+	push->state = msg_copy(&state->base);
 	return true;
 }
 
@@ -221,6 +236,12 @@ static int print_result(const struct push *push, const char *image, json_t *memb
 			"the other nodes",
 			push->state->no_room_names[i]);
 	}
+	for (size_t i = 0; i < push->state->n_down_names; i++)
+		ctl_note(push->ctl, "%s is down; it copies the image when it returns",
+			push->state->down_names[i]);
+	if (push->state->sole_copy)
+		ctl_warn(push->ctl, NULL, ABOUT("image", image, CODE(sole_copy__push)),
+			"only one running node has this version of image %s", image);
 	return CTL_OK;
 }
 

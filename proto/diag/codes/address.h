@@ -56,6 +56,8 @@ DIAG_CODE(address_special, "The address is that of a node, a service, a gateway 
 	": choose another", "");
 DIAG_CODE(address_leased, "Another client has a lease of the address.",
 	". Reserve another address, or wait until that lease ends: pxectl lease show %s", "");
+DIAG_CODE(
+	address_waits, "A lost or removed node may still have leased a reserved address.", "", "");
 DIAG_CODE(address_in_fallback_pool, "The address is in a node's fallback pool.", "", "");
 DIAG_CODE(address_in_pool, "A reserved address lies in a pool.", "", "");
 DIAG_CODE(address_is_gateway, "The address is a gateway of the subnet.",

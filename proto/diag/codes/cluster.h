@@ -40,6 +40,10 @@ DIAG_CODE(partner_answers, "The other node of a pair may still be running.",
 DIAG_CODE(node_is_witness, "A witness cannot do this.", "", "");
 DIAG_CODE(node_has_fallback_pool, "A node still has fallback addresses.",
 	", or if it is permanently off: pxectl node remove %s --force", "");
+DIAG_CODE(waits_for_node, "Something waits until a node that is down returns or is removed.",
+	". Start that node, or if it is permanently off: pxectl node remove %s --force%s", "");
+DIAG_CODE(leases_ending, "An isolated node cannot extend leases for much longer, or any more.",
+	". Restore its links to the other nodes, or start them", "");
 DIAG_CODE(node_merging, "Leases that a node granted in isolation are being merged.", "", "");
 DIAG_CODE(node_out_of_memory, "The node is out of memory.", "", "");
 DIAG_CODE(node_rolled_back, "Disks that went back in time prevent a quorum.", "", "");

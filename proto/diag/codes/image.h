@@ -41,6 +41,11 @@ DIAG_CODE(image_link_outside, "A link leads out of the directory that is pushed.
 	", or exclude it with --only", "");
 DIAG_CODE(image_file_skipped, "A file was left out of the image.", "", "");
 DIAG_CODE(sole_copy, "Only one node has the image.", "", "");
+DIAG_VARIANT(sole_copy, push,
+	". Keep that node running, and keep the pushed files, until another node has a copy");
+DIAG_CODE(image_unavailable, "No running node has the current version of the image.",
+	". Start %s, or push the image again: pxectl image push %s DIRECTORY",
+	"Start a node that has the image, or upload it again with the same name.");
 DIAG_CODE(version_missing, "The version of the image does not exist.",
 	": push it again, or choose a version from pxectl image show %s", "");
 DIAG_CODE(version_is_current, "The current version of an image cannot be removed.",

@@ -4,10 +4,14 @@
  *         -> published: current, and what was current is previous
  *
  * A version is published by itself once a majority of the full members that stay holds it and the
- * others have said that they have no room for it; the leader may publish when a majority does (the
- * others are down). Machines see a version only from then on, on all nodes at once [P7]. A tag
+ * others have said that they have no room for it; the leader may publish when a majority of the
+ * running ones does. Machines see a version only from then on, on all nodes at once [P7]. A tag
  * points the image to a version that is published already: back to an older one, or under another
  * name. Which versions stay is said in image_keep.c.
+ *
+ * A version that at most half of the servers hold can become unreachable while the cluster has a
+ * quorum. Until a majority holds it, the image therefore keeps the version that it replaced as its
+ * fallback, and the leader decides whether machines get that one instead (duty_tidy.c).
  */
 #include "proto/base/array.h"
 #include "proto/base/mem.h"
@@ -15,6 +19,7 @@
 #include "proto/diag/codes/general.h"
 #include "proto/diag/codes/image.h"
 #include "proto/diag/codes/object.h"
+#include "store/model/lookup/lookup_copies.h"
 #include "store/model/update/check.h"
 #include "store/model/update/mutate.h"
 #include <stdlib.h>
@@ -201,31 +206,43 @@ static bool image_has_no_room(const Pxe__ImageVersion *version, uint64_t member)
 	return image_lists(version->no_room, version->n_no_room, member);
 }
 
-/* Of the full members that stay. */
-struct image_count {
-	size_t full, holders, awaited; /* awaited: they may come to hold it */
-};
-
-static struct image_count image_count_holders(
-	const struct model *model, const Pxe__ImageVersion *version)
+static bool image_has_majority(const struct model *model, const Pxe__ImageVersion *version)
 {
-	struct image_count count = {0, 0, 0};
-	const Pxe__Member *member;
-	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++) {
-		if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing)
-			continue;
-		count.full++;
-		if (image_has_holder(version, member->id))
-			count.holders++;
-		else if (!image_has_no_room(version, member->id))
-			count.awaited++;
-	}
-	return count;
+	return model_copies_are_majority(model_count_copies(model, version, NULL, 0));
+}
+
+/* `next` is about to become the current version. */
+static void image_choose_fallback(
+	const struct model *model, Pxe__Image *image, const Pxe__ImageVersion *next)
+{
+	image->serves_fallback = false;
+	if (!state_level_is(model, STATE_LEVEL_COPIED_IMAGES) || next->n_holders == 0 ||
+		image_has_majority(model, next) ||
+		internal_same_bytes(image->fallback_digest, next->digest))
+		message_set_data(&image->fallback_digest, NULL, 0);
+	else if (image->fallback_digest.len == 0)
+		message_set_data(&image->fallback_digest, image->current_digest.data,
+			image->current_digest.len);
+}
+
+/* Drops the fallback once a majority holds the current version. Returns true if it has. */
+static bool image_drop_fallback(struct apply *a, const Pxe__Image *image)
+{
+	if (image->fallback_digest.len == 0 ||
+		!image_has_majority(a->model,
+			model_image_version(a->model, image->name, image->current_digest.data)))
+		return false;
+	Pxe__Image *copy = msg_copy(&image->base);
+	message_set_data(&copy->fallback_digest, NULL, 0);
+	copy->serves_fallback = false;
+	image_write(a, copy);
+	return true;
 }
 
 /* From now on machines get this version. */
 static void image_point(struct apply *a, Pxe__Image *image, const uint8_t digest[32])
 {
+	image_choose_fallback(a->model, image, model_image_version(a->model, image->name, digest));
 	if (image->current_digest.len != 0)
 		message_set_data(&image->previous_digest, image->current_digest.data,
 			image->current_digest.len);
@@ -260,11 +277,17 @@ static bool image_publish_if_held(struct apply *a, const Pxe__Image *image)
 	const Pxe__ImageVersion *staged = image_staged(a->model, image);
 	if (staged == NULL)
 		return false;
-	struct image_count count = image_count_holders(a->model, staged);
-	if (count.awaited > 0 || 2 * count.holders <= count.full)
+	struct model_copies copies = model_count_copies(a->model, staged, NULL, 0);
+	if (copies.awaited > 0 || !model_copies_are_majority(copies))
 		return false;
 	image_publish(a, image);
 	return true;
+}
+
+/* The copies of the image's versions have changed. Returns true if the image has changed too. */
+static bool image_on_copies(struct apply *a, const Pxe__Image *image)
+{
+	return image_publish_if_held(a, image) || image_drop_fallback(a, image);
 }
 
 /* ---- commands ---- */
@@ -430,8 +453,19 @@ Pxe__Verdict apply_image_held(struct apply *a, const Pxe__ImageHeld *held)
 			(unsigned long long)held->member);
 	bool holds = !held->lost && !held->no_room;
 	if (image_set_member(a, version, held->member, holds, held->no_room) &&
-		image_publish_if_held(a, image))
+		image_on_copies(a, image))
 		mutate_next_revision(a);
+	return OK;
+}
+
+static Pxe__Verdict image_switch_fallback(struct apply *a, const Pxe__Image *image, bool is_served)
+{
+	if (image->fallback_digest.len == 0 || image->serves_fallback == is_served)
+		return OK;
+	Pxe__Image *copy = msg_copy(&image->base);
+	copy->serves_fallback = is_served;
+	mutate_put(a, RECORD_IMAGE, &copy->base);
+	mutate_next_revision(a);
 	return OK;
 }
 
@@ -443,17 +477,17 @@ Pxe__Verdict apply_image_publish(struct apply *a, const Pxe__ImagePublish *publi
 	if (verdict != OK)
 		return verdict;
 	if (internal_same_bytes(image->current_digest, publish->digest))
-		return OK;
+		return image_switch_fallback(a, image, publish->serves_fallback);
 	if (!internal_same_bytes(image->staged_digest, publish->digest))
 		return internal_refuse_as(a, CONFLICT,
 			ABOUT("image", image->name, CODE_ONLY(version_missing)),
 			"this version of image %s is not staged: push it again", image->name);
-	struct image_count count = image_count_holders(a->model, version);
-	if (2 * count.holders <= count.full)
+	struct model_copies copies = model_count_copies(a->model, version, NULL, 0);
+	if (!model_copies_suffice(a->model, version, publish->down, publish->n_down))
 		return internal_refuse_as(a, CONFLICT,
 			ABOUT("image", image->name, CODE(image_not_copied)),
 			"image %s is stored on %zu of %zu nodes: a majority must store it",
-			image->name, count.holders, count.full);
+			image->name, copies.holders, copies.servers);
 	image_publish(a, image);
 	mutate_next_revision(a);
 	return OK;
@@ -506,5 +540,5 @@ void apply_image_on_members(struct apply *a, uint64_t gone)
 		image_set_member(a, version, gone, false, false);
 	const struct shelf *images = &a->model->shelf[RECORD_IMAGE];
 	for (size_t i = 0; i < images->count; i++)
-		image_publish_if_held(a, (const Pxe__Image *)images->records[i]->message);
+		image_on_copies(a, (const Pxe__Image *)images->records[i]->message);
 }

@@ -306,6 +306,10 @@ static Pxe__Verdict delete_image_version(struct apply *a, const Pxe__Delete *rem
 		message_set_data(&copy->previous_digest, NULL, 0);
 	if (internal_same_bytes(version->digest, copy->staged_digest))
 		message_set_data(&copy->staged_digest, NULL, 0);
+	if (internal_same_bytes(version->digest, copy->fallback_digest)) {
+		message_set_data(&copy->fallback_digest, NULL, 0);
+		copy->serves_fallback = false;
+	}
 	mutate_put(a, RECORD_IMAGE, &copy->base);
 	mutate_remove_same(a, RECORD_IMAGE_VERSION, &version->base);
 	return OK;

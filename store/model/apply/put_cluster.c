@@ -29,7 +29,14 @@ static Pxe__Verdict put_check_own_ip(struct apply *a, const char *what, ipaddr i
 			ABOUT("host", host->name, CODE_ONLY(address_reserved)),
 			"%s %s is reserved for host %s: pxectl host show %s", what, text,
 			host->name, host->name);
-	if (model_block_of(a->model, ip) != NULL)
+	const Pxe__Block *block = model_block_of(a->model, ip);
+	const Pxe__Member *owner = block != NULL ? model_member(a->model, block->owner) : NULL;
+	if (owner != NULL && !owner->forced && state_level_is(a->model, STATE_LEVEL_NAMED_OWNERS))
+		return internal_refuse_as(a, CONFLICT, CODE(address_in_fallback_pool),
+			"%s %s is in the fallback pool of a node: exclude it from its pool, "
+			"then retry. Node %s must be running to return it",
+			what, text, owner->name);
+	if (block != NULL)
 		return internal_refuse_as(a, CONFLICT, CODE(address_in_fallback_pool),
 			"%s %s is in the fallback pool of a node: exclude it from its pool, "
 			"then retry",

@@ -1,6 +1,9 @@
 #include "store/model/lookup/lookup_copies.h"
 
+#include "store/model/state/census.h"
 #include "store/model/state/internal.h"
+
+#include <string.h>
 
 struct model_keepers model_all_keepers(const struct model *model)
 {
@@ -26,12 +29,17 @@ static size_t find_others(const struct model *model, uint64_t member,
 	return count;
 }
 
-static bool holds(const Pxe__ImageVersion *version, uint64_t member)
+static bool copies_list(const uint64_t *members, size_t count, uint64_t member)
 {
-	for (size_t i = 0; i < version->n_holders; i++)
-		if (version->holders[i] == member)
+	for (size_t i = 0; i < count; i++)
+		if (members[i] == member)
 			return true;
 	return false;
+}
+
+static bool holds(const Pxe__ImageVersion *version, uint64_t member)
+{
+	return copies_list(version->holders, version->n_holders, member);
 }
 
 const Pxe__ImageVersion *model_sole_image(
@@ -75,4 +83,46 @@ bool model_has_other_store(const struct model *model, uint64_t member)
 			other->role == PXE__MEMBER_ROLE__MEMBER_FULL)
 			return true;
 	return false;
+}
+
+struct model_copies model_count_copies(const struct model *model, const Pxe__ImageVersion *version,
+	const uint64_t *down, size_t down_count)
+{
+	struct model_copies copies = {0, 0, 0};
+	const Pxe__Member *member;
+
+	for (size_t i = 0; (member = internal_at(model, RECORD_MEMBER, i)) != NULL; i++) {
+		if (member->role != PXE__MEMBER_ROLE__MEMBER_FULL || member->removing ||
+			copies_list(down, down_count, member->id))
+			continue;
+		copies.servers++;
+		if (holds(version, member->id))
+			copies.holders++;
+		else if (!copies_list(version->no_room, version->n_no_room, member->id))
+			copies.awaited++;
+	}
+	return copies;
+}
+
+bool model_copies_suffice(const struct model *model, const Pxe__ImageVersion *version,
+	const uint64_t *down, size_t down_count)
+{
+	return model_copies_are_majority(model_count_copies(model, version, NULL, 0)) ||
+	       (state_level_is(model, STATE_LEVEL_COPIED_IMAGES) &&
+		       model_copies_are_majority(
+			       model_count_copies(model, version, down, down_count)));
+}
+
+bool model_image_may_fall_back(const struct model *model, const Pxe__Image *image)
+{
+	const struct census *census = model_census(model);
+	const Pxe__Profile *profile;
+
+	for (size_t i = 0; (profile = internal_at(model, RECORD_PROFILE, i)) != NULL; i++)
+		if ((strcmp(profile->image, image->name) == 0 ||
+			    strcmp(profile->disk_image, image->name) == 0) &&
+			(tally_has(&census->suspect_profiles, profile->name) ||
+				tally_has(&census->open_profiles, profile->name)))
+			return false;
+	return true;
 }

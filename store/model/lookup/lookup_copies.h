@@ -22,4 +22,26 @@ bool model_has_sole_key(
 /* Is there another member that stores images and is not being removed? */
 bool model_has_other_store(const struct model *model, uint64_t member);
 
+/* The copies of a version on the servers that are not being removed. */
+struct model_copies {
+	size_t servers, holders;
+	size_t awaited; /* the servers that lack it and have not reported a full disk */
+};
+
+/* The servers in `down` are not counted. */
+struct model_copies model_count_copies(const struct model *model, const Pxe__ImageVersion *version,
+	const uint64_t *down, size_t down_count);
+
+static inline bool model_copies_are_majority(struct model_copies copies)
+{
+	return 2 * copies.holders > copies.servers;
+}
+
+/* Does the version have enough copies to be published while the servers in `down` are down? */
+bool model_copies_suffice(const struct model *model, const Pxe__ImageVersion *version,
+	const uint64_t *down, size_t down_count);
+/* May machines get the image's fallback version? Not if a one-time boot or a profile that erases
+ * names the image, because the new version may have been pushed to correct what is installed [P10]. */
+bool model_image_may_fall_back(const struct model *model, const Pxe__Image *image);
+
 #endif

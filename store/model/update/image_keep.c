@@ -1,7 +1,7 @@
 /* store/model/update/image_keep.c: which versions of an image stay. Pure.
  *
- * Named are those that the image points to (current, previous, staged), those that a profile names
- * by their digits, and those of a one-shot boot that is armed or under way. When the image changes,
+ * Named are those that the image points to (current, previous, staged, fallback), those that a
+ * profile names by their digits, and those of a one-shot boot that is armed or under way. When the image changes,
  * not before, so that who changes a profile by mistake can change it back, the others are replaced.
  * If machines could get such a version, it stays for MODEL_REPLACED_MS more: those that began to
  * boot it have its digits in their URLs, and go on with it. Of one image at most MODEL_REPLACED_MAX
@@ -93,6 +93,7 @@ static bool keep_is_named(
 	return internal_same_bytes(image->current_digest, digest) ||
 	       internal_same_bytes(image->previous_digest, digest) ||
 	       internal_same_bytes(image->staged_digest, digest) ||
+	       internal_same_bytes(image->fallback_digest, digest) ||
 	       internal_image_user(model, image, digest, &name) != NULL ||
 	       keep_rollout_of(model, image, digest, true) != NULL;
 }

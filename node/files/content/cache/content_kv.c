@@ -4,6 +4,7 @@
 #include "proto/base/array.h"
 #include "proto/base/text.h"
 #include "proto/msg/msg_copy.h"
+#include "proto/msg/msg_image.h"
 #include "proto/msg/msg_ip.h"
 #include "store/model/lookup/lookup_binding.h"
 
@@ -187,11 +188,12 @@ int content_kv_digest(
 	image = model_image(state->model, name);
 	if (image == NULL)
 		return -ENOENT;
-	if (pin[0] == '\0' && image->current_digest.len != 32)
+	const ProtobufCBinaryData *served = msg_image_served(image);
+	if (pin[0] == '\0' && served->len != 32)
 		return -ENOENT;
 	/* The current version needs no search, also when the pin has all its digits. */
-	if (pin[0] == '\0' || (strlen(pin) == 64 && digest_begins(&image->current_digest, pin))) {
-		memcpy(ret_digest, image->current_digest.data, 32);
+	if (pin[0] == '\0' || (strlen(pin) == 64 && digest_begins(served, pin))) {
+		memcpy(ret_digest, served->data, 32);
 		return 0;
 	}
 	(void)kv_state_each_prefix(state->kv, prefix,

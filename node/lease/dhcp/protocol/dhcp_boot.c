@@ -5,6 +5,7 @@
 #include "node/lease/dhcp/protocol/dhcp_answer.h"
 #include "proto/base/text.h"
 #include "proto/diag/codes/boot.h"
+#include "proto/msg/msg_image.h"
 #include "proto/msg/msg_settings.h"
 #include "store/model/lookup/lookup_interface.h"
 #include <stdio.h>
@@ -75,7 +76,7 @@ static const Pxe__ImageVersion *find_version(
 	const Pxe__Image *image = model_image(model, image_name);
 	if (image == NULL || image->current_digest.len != 32)
 		return NULL;
-	return model_image_version(model, image_name, image->current_digest.data);
+	return model_image_version(model, image_name, msg_image_served(image)->data);
 }
 
 static bool is_live(const struct dhcp_view *view, uint64_t member, const char *interface)

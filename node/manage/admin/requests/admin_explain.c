@@ -4,6 +4,7 @@
 #include "node/boot/boot.h"
 #include "node/boot/boot_service.h"
 #include "node/boot/boot_url.h"
+#include "node/boot/explain/boot_explain.h"
 #include "node/boot/vars/boot_network.h"
 #include "node/lease/dhcp/protocol/dhcp_explain.h"
 #include "node/lease/dhcp4/dhcp4_preview.h"
@@ -242,6 +243,17 @@ static void explain_groups(
 	free(levels);
 }
 
+static void explain_waits(
+	const struct admin *admin, const struct boot_client *who, Pxe__BootExplanation *explanation)
+{
+	const struct admin_waits waits = admin_waits(admin);
+	const Pxe__Host *host = model_host_of_ip(waits.model, who->ip);
+	struct diag wait;
+
+	if (host != NULL && admin_wait_of_reservation(&waits, host, who->ip, &wait))
+		boot_explain_problem(explanation, "reservation", DIAG_AS(&wait));
+}
+
 static void reply_previews(
 	struct admin *admin, const struct admin_client *client, const Pxe__BootExplainQuery *query)
 {
@@ -311,6 +323,7 @@ static void reply_explanation(
 	explanation = boot_explain(&source, &who, server.ip, server.http_port, url_list, url_count);
 	dhcp_explain(is6 ? &dhcp6_protocol : &dhcp4_protocol, admin_model(admin), &who,
 		!is6 && msg_ip_get(query->ip) != 0, explanation);
+	explain_waits(admin, &who, explanation);
 	if (rendered != NULL)
 		explanation->rendered = rendered;
 	admin_reply_body(admin, client, &explanation->base);

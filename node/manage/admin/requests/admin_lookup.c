@@ -91,3 +91,11 @@ void admin_isolation(const struct admin *admin, struct dhcp_isolation *ret_isola
 	if (admin->config.isolation != NULL)
 		admin->config.isolation(admin->config.ctx, ret_isolation);
 }
+
+struct admin_waits admin_waits(const struct admin *admin)
+{
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	return admin_waits_of(admin_model(admin), &view, replica_now_ms(admin->config.replica));
+}

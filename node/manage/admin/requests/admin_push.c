@@ -13,6 +13,7 @@
 #include "proto/base/strbuf.h"
 #include "proto/diag/codes/image.h"
 #include "proto/msg/msg_copy.h"
+#include "store/model/lookup/lookup_copies.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -21,7 +22,8 @@
 
 #define PUSH_TELL_MS 2000 /* at least so often, so that the client knows we live */
 /* A node that had no room looks again within half a minute. */
-#define PUSH_ROOM_MS 40000
+#define PUSH_ROOM_MS     40000
+#define PUSH_ELECTION_MS 2000 /* a longer time without a quorum is not an election */
 
 static Pxe__AdminStatus status_of_error(int error)
 {
@@ -203,28 +205,37 @@ void admin_on_push_files(
 
 /* How far the copies are, of the full members that stay. */
 struct copies {
-	size_t full, without_room;
-	bool everywhere; /* every living one holds it, or has no room */
+	struct model_copies all, running;
+	uint64_t down[MODEL_MEMBERS_MAX];
+	size_t down_count, without_room;
 };
 
 static struct copies count_copies(const struct admin *admin, const Pxe__ImageVersion *version)
 {
-	struct copies copies = {.everywhere = true};
+	struct copies copies = {.all = model_count_copies(admin_model(admin), version, NULL, 0)};
 	const Pxe__Member *members[MODEL_MEMBERS_MAX];
 	size_t count = admin_members(admin, members);
 
-	for (size_t i = 0; i < count; i++) {
-		uint64_t id = members[i]->id;
-		if (members[i]->role != PXE__MEMBER_ROLE__MEMBER_FULL || members[i]->removing)
-			continue;
-		copies.full++;
-		if (admin_is_listed(version->no_room, version->n_no_room, id))
-			copies.without_room++;
-		else if (replica_is_live(admin->config.replica, id) &&
-			 !admin_is_listed(version->holders, version->n_holders, id))
-			copies.everywhere = false;
-	}
+	for (size_t i = 0; i < count; i++)
+		if (members[i]->role == PXE__MEMBER_ROLE__MEMBER_FULL && !members[i]->removing &&
+			!replica_is_live(admin->config.replica, members[i]->id))
+			copies.down[copies.down_count++] = members[i]->id;
+	copies.running =
+		model_count_copies(admin_model(admin), version, copies.down, copies.down_count);
+	copies.without_room = copies.all.servers - copies.all.holders - copies.all.awaited;
 	return copies;
+}
+
+/* Can the version not be published until a server that is down returns or is removed? */
+static bool waits_for_down(
+	const struct admin *admin, const Pxe__ImageVersion *version, const struct copies *copies)
+{
+	struct replica_view view;
+
+	replica_get_view(admin->config.replica, &view);
+	return view.no_quorum_ms >= PUSH_ELECTION_MS ||
+	       (copies->running.awaited == 0 && !model_copies_suffice(admin_model(admin), version,
+							copies->down, copies->down_count));
 }
 
 static bool names(const ProtobufCBinaryData *digest, const uint8_t *wanted)
@@ -238,9 +249,10 @@ static bool is_in_service(const struct admin *admin, const Pxe__ImageVersion *ve
 {
 	const Pxe__Image *image = model_image(admin_model(admin), version->image);
 
+	if (image != NULL && names(&image->current_digest, version->digest.data))
+		return !image->serves_fallback;
 	return version->published &&
-	       (image == NULL || names(&image->current_digest, version->digest.data) ||
-		       !names(&image->staged_digest, version->digest.data));
+	       (image == NULL || !names(&image->staged_digest, version->digest.data));
 }
 
 /* Was this very push made before? The same files with another origin are a change. */
@@ -272,10 +284,10 @@ static size_t names_of(const struct admin *admin, const uint64_t *members, size_
 }
 
 static int tell_state(struct admin *admin, struct admin_pending *pending,
-	const Pxe__ImageVersion *version, bool last)
+	const Pxe__ImageVersion *version, const struct copies *copies, bool last)
 {
 	Pxe__PushState state = PXE__PUSH_STATE__INIT;
-	char *holders[MODEL_MEMBERS_MAX], *no_room[MODEL_MEMBERS_MAX];
+	char *holders[MODEL_MEMBERS_MAX], *no_room[MODEL_MEMBERS_MAX], *down[MODEL_MEMBERS_MAX];
 
 	state.n_holder_names = names_of(admin, version->holders, version->n_holders, holders);
 	state.holder_names = holders;
@@ -284,6 +296,13 @@ static int tell_state(struct admin *admin, struct admin_pending *pending,
 	state.holders = version->holders;
 	state.n_holders = version->n_holders;
 	state.published = is_in_service(admin, version);
+	state.sole_copy = last && copies->running.holders == 1 && copies->all.servers > 1;
+	state.down_names = down;
+	if (last || (!state.published && waits_for_down(admin, version, copies)))
+		for (size_t i = 0; i < copies->down_count; i++)
+			if (!admin_is_listed(version->holders, version->n_holders, copies->down[i]))
+				down[state.n_down_names++] =
+					model_member(admin_model(admin), copies->down[i])->name;
 	state.revision = state.published ? model_revision(admin_model(admin)) : pending->number;
 	pending->holders = version->n_holders;
 	pending->published = state.published;
@@ -299,7 +318,7 @@ static bool is_in_vain(const struct admin_pending *pending, const Pxe__ImageVers
 	bool is_news = copies->without_room > pending->without_room ||
 		       now_ms - pending->since_ms >= PUSH_ROOM_MS;
 
-	return !version->published && is_news && copies->without_room * 2 >= copies->full;
+	return !version->published && is_news && copies->without_room * 2 >= copies->all.servers;
 }
 
 static void refuse_for_room(
@@ -367,12 +386,12 @@ static bool follow(struct admin *admin, struct admin_pending *pending, uint64_t 
 	}
 	if (refuse_for_fault(admin, pending, version, now_ms))
 		return true;
-	last = is_in_service(admin, version) && copies.everywhere;
+	last = is_in_service(admin, version) && copies.running.awaited == 0;
 	if (!last && version->n_holders == pending->holders &&
 		is_in_service(admin, version) == pending->published &&
 		now_ms - pending->told_ms < PUSH_TELL_MS)
 		return false;
-	return tell_state(admin, pending, version, last) == -EHOSTUNREACH || last;
+	return tell_state(admin, pending, version, &copies, last) == -EHOSTUNREACH || last;
 }
 
 void admin_push_tick(struct admin *admin, uint64_t now_ms)

@@ -192,6 +192,36 @@ void admin_effect_check_settings(const struct admin *admin, const Pxe__Settings 
 		warn_of_other_servers(admin, check);
 }
 
+/* ---- servers that are down */
+
+bool admin_effect_check_waits(
+	const struct admin_waits *waits, const Pxe__Host *host, const struct warning_check *check)
+{
+	struct diag wait;
+	bool is_waiting = false;
+
+	for (size_t i = 0; msg_host_ip(host, i) != 0; i++) {
+		if (!admin_wait_of_reservation(waits, host, msg_host_ip(host, i), &wait))
+			continue;
+		warning_add(check, WARNING_CLUSTER, i == 0 ? "ip" : "more_ip", i == 0 ? 0 : i - 1,
+			DIAG_AS(&wait));
+		is_waiting = true;
+	}
+	return is_waiting;
+}
+
+void admin_effect_check_tag(const struct admin_waits *waits, const Pxe__ImageTag *tag,
+	const struct warning_check *check)
+{
+	struct diag wait;
+
+	if (tag->digest.len == 32 &&
+		admin_wait_of_version(waits,
+			model_image_version(waits->model, tag->image, tag->digest.data),
+			"machines cannot get it", &wait))
+		warning_add(check, WARNING_CLUSTER, "", 0, DIAG_AS(&wait));
+}
+
 /* ---- one-time boots */
 
 static void add_disarmed(void *list, const Pxe__Once *once, uint64_t revision, const char *why)

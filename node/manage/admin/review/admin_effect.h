@@ -25,6 +25,11 @@ void admin_effect_check_subnet(
 	const struct model *model, const Pxe__Subnet *subnet, const struct warning_check *check);
 void admin_effect_check_settings(const struct admin *admin, const Pxe__Settings *before,
 	const Pxe__Settings *after, const struct warning_check *check);
+/* Returns true if one of the host's reservations waits for another server. */
+bool admin_effect_check_waits(
+	const struct admin_waits *waits, const Pxe__Host *host, const struct warning_check *check);
+void admin_effect_check_tag(const struct admin_waits *waits, const Pxe__ImageTag *tag,
+	const struct warning_check *check);
 /* For a preview: the boots that the model has disarmed after `revision`. */
 void admin_effect_list_disarmed(
 	const struct model *model, uint64_t revision, struct review_list *list);

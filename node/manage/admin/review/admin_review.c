@@ -248,7 +248,18 @@ static void check_cards(struct admin_review *review, const struct entry *entry)
 	}
 }
 
-static void check_entry(struct admin_review *review, const struct entry *entry)
+/* The note that an address is free when its lease ends is false for one that waits for a server. */
+static void check_rules(struct admin_review *review, const struct entry *entry, bool is_waiting)
+{
+	const uint64_t ignored = review->list.ignored;
+
+	review->list.ignored |= is_waiting ? WARNING_BIT(WARNING_ADDRESS_LEASED) : 0;
+	review_check(review->rules, &entry->change, &review->list);
+	review->list.ignored = ignored;
+}
+
+static void check_entry(
+	struct admin_review *review, const struct admin_waits *waits, const struct entry *entry)
 {
 	check_cards(review, entry);
 	const struct warning_check check = review_list_about(&review->list, entry->change.subject);
@@ -262,7 +273,9 @@ static void check_entry(struct admin_review *review, const struct entry *entry)
 	if (kind == KIND(SUBNET) && entry->is_forced)
 		admin_effect_check_subnet(review->model, before, &check);
 	if (review->scope != ADMIN_REVIEW_LOSSES || after == NULL)
-		review_check(review->rules, &entry->change, &review->list);
+		check_rules(review, entry,
+			kind == KIND(HOST) && after != NULL && !entry->is_refused &&
+				admin_effect_check_waits(waits, after, &check));
 	if (kind == KIND(SETTINGS) && review->scope != ADMIN_REVIEW_LOSSES)
 		admin_effect_check_settings(review->admin, before, after, &check);
 	if (kind == KIND(PROFILE) && after != NULL && review->scope == ADMIN_REVIEW_PREVIEW)
@@ -271,13 +284,19 @@ static void check_entry(struct admin_review *review, const struct entry *entry)
 
 Pxe__Review *admin_review_continue(struct admin_review *review, uint64_t end_ns)
 {
+	struct replica_view view;
+
+	replica_get_view(review->admin->config.replica, &view);
+	const struct admin_waits waits =
+		admin_waits_of(review->model, &view, review->source.now_ms);
+
 	if (review->rules == NULL)
 		review->rules = review_new(admin_source_read(&review->source));
 	while (review->checked < review->count) {
 		if (review->added < review->count)
 			add_entry(review, review->entries[review->added++]);
 		else
-			check_entry(review, review->entries[review->checked++]);
+			check_entry(review, &waits, review->entries[review->checked++]);
 		if (uv_hrtime() >= end_ns)
 			return NULL;
 	}
@@ -340,6 +359,13 @@ Pxe__Review *admin_review_command(
 		admin_arming_check(admin_model(admin), admin->config.lists, command->boot_once,
 			&boots, &check);
 		boot_review_fini(&boots);
+	}
+	if (command->op_case == PXE__COMMAND__OP_IMAGE_TAG) {
+		const struct warning_check check = review_list_about(
+			&list, (struct review_subject){KIND(IMAGE), command->image_tag->name, 0});
+		const struct admin_waits waits = admin_waits(admin);
+
+		admin_effect_check_tag(&waits, command->image_tag, &check);
 	}
 	return review_list_take(&list);
 }

@@ -12,6 +12,7 @@
 #include "node/manage/admin/server/admin_requests.h"
 #include "node/manage/admin/server/admin_unread.h"
 #include "node/manage/admin/server/admin_values.h"
+#include "node/manage/admin/server/admin_wait.h"
 #include "node/manage/admin/server/admin_warn.h"
 #include "node/manage/key_proxy/gate.h"
 #include "node/outbound/power/power_goal.h"
@@ -21,6 +22,7 @@
 #include "proto/finding/finding.h"
 #include "proto/msg/admin.pb-c.h"
 #include "store/compat/model/update/state_level_fields.h"
+#include "store/model/lookup/lookup_wait.h"
 #include "store/transport/zmq_uv.h"
 #include <stdbool.h>
 #include <sys/queue.h>
@@ -228,6 +230,8 @@ struct admin {
 	struct admin_imported imported;
 	struct admin_boot_cache boot_cache;
 	struct admin_uncovered_cache uncovered_cache;
+	struct model_promises promises; /* of the state at the log index promises_index */
+	uint64_t promises_index;
 	struct admin_trial *trial; /* the list of those that have a copy of the state */
 	struct rollout_power *rollout_power;
 	uint64_t
@@ -255,6 +259,7 @@ const struct replica_member_view *admin_view_of(const struct replica_view *view,
 const Pxe__Token *admin_token_of(const struct admin *admin, const uint8_t *id);
 /* Of this node; all 0 if it serves no DHCP. */
 void admin_isolation(const struct admin *admin, struct dhcp_isolation *ret_isolation);
+struct admin_waits admin_waits(const struct admin *admin);
 /* Makes the event one of this host's machine. */
 void admin_name_machine(const struct admin *admin, const char *name, struct event *event);
 

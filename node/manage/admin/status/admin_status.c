@@ -489,8 +489,9 @@ static void fill(struct status *status)
 
 	admin_status_fill_segments6(status);
 	admin_status_warn_of_settings(status, model_settings(model));
-	/* These two are early, so that the limit on warnings never hides them. */
+	/* These are early, so that the limit on warnings never hides them. */
 	admin_status_warn_of_upgrade(status);
+	admin_status_warn_of_waits(status);
 	warn_of_lost_images(status);
 	report_copy_faults(status);
 	const bool awaits_copy = warn_of_sole_images(status);

@@ -16,6 +16,7 @@ export const REMEDIES = {
 	image_lost: "Under Images, choose Upload an image, and upload it again with the same name.",
 	image_missing: "Add the image under Images, or choose another one in the profile.",
 	image_not_disk: "Open the profile, and choose a disk image.",
+	image_unavailable: "Start a node that has the image, or upload it again with the same name.",
 	ip6_service_missing: "Unless the nodes have IPv6 addresses of their own, set an IPv6 service address under Subnets.",
 	iso_limits: "For a distribution's installer or live system, upload its ISO under Images and choose Make a profile.",
 	kernel_is_iso: "Open the profile, and move the path from Kernel to ISO.",

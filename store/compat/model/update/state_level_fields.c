@@ -112,6 +112,8 @@ static const struct state_level_item items[] = {
 	{&pxe__command__descriptor, "agree", 7, false, NULL},
 	{&pxe__command__descriptor, "take_over", 7, false, NULL},
 	{&pxe__image_version__descriptor, "origin", 5, false, "the origin of an image"},
+	{&pxe__image_publish__descriptor, "serves_fallback", 7, false, NULL},
+	{&pxe__image_publish__descriptor, "down", 7, false, NULL},
 	{&pxe__command__descriptor, "identify", 5, false, NULL},
 	{&pxe__operator__descriptor, "suspended", 5, false, NULL},
 	{&pxe__client_info__descriptor, "host", 5, false, NULL},

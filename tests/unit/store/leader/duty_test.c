@@ -138,18 +138,78 @@ static void an_image_does_not_wait_for_a_node_that_is_long_dead(void **state)
 	uint8_t digest[32] = {7};
 	sight_init(&sight);
 	stage_image(&sight.kit, digest, 2);
-	sight_silent(&sight, 3, 29999);
+	sight_silent(&sight, 3, 4999);
 	duty_tidy_publish(&sight.view, &sight.commands);
 	assert_int_equal(sight.commands.count, 0);
-	sight_silent(&sight, 3, 30000);
+	sight_silent(&sight, 3, 5000);
 	duty_tidy_publish(&sight.view, &sight.commands);
 	assert_int_equal(sight.commands.count, 1);
 	assert_string_equal(sight.commands.command[0].image_publish.image, "debian");
 	/* A leader that leads for less does not know. */
 	sight.commands.count = 0;
-	sight.view.lead_since_ms = sight.view.now_ms - 29999;
+	sight.view.lead_since_ms = sight.view.now_ms - 4999;
 	duty_tidy_publish(&sight.view, &sight.commands);
 	assert_int_equal(sight.commands.count, 0);
+	sight_fini(&sight);
+}
+
+/* Applies what the leader proposes for the images, and returns the image. */
+static const Pxe__Image *after_publishing(struct sight *sight)
+{
+	Pxe__Command command;
+	sight->commands.count = 0;
+	duty_tidy_publish(&sight->view, &sight->commands);
+	for (unsigned i = 0; i < sight->commands.count; i++) {
+		duty_pack(&sight->commands.command[i], &command);
+		kit_expect(&sight->kit, kit_apply(&sight->kit, &command), V(OK), "");
+	}
+	return model_image(sight->kit.model, "debian");
+}
+
+static void put_profile(struct kit *kit, Pxe__Erases erases)
+{
+	Pxe__Profile profile = PXE__PROFILE__INIT;
+	Pxe__Put put = PXE__PUT__INIT;
+	profile.name = profile.image = (char *)(uintptr_t) "debian";
+	profile.kernel = (char *)(uintptr_t) "vmlinuz";
+	profile.erases = erases;
+	put.object_case = PXE__PUT__OBJECT_PROFILE;
+	put.profile = &profile;
+	kit_expect(kit, kit_put(kit, &put), V(OK), "");
+}
+
+static void installations_never_get_the_fallback_of_an_image(void **state)
+{
+	(void)state;
+	struct sight sight;
+	uint8_t old[32] = {7}, new[32] = {8};
+	sight_init(&sight);
+	stage_image(&sight.kit, old, 3);
+	stage_image(&sight.kit, new, 1);
+	sight_silent(&sight, 2, 5000);
+	assert_int_equal(after_publishing(&sight)->current_digest.data[0], 7); /* node 3 lacks it */
+	sight_silent(&sight, 3, 5000);
+	assert_int_equal(after_publishing(&sight)->current_digest.data[0], 8);
+	assert_false(after_publishing(&sight)->serves_fallback);
+
+	sight_silent(&sight, 1, 5000);
+	sight_silent(&sight, 2, 0);
+	put_profile(&sight.kit, PXE__ERASES__ERASES_YES);
+	assert_false(after_publishing(&sight)->serves_fallback);
+	assert_int_equal(
+		kit_delete(&sight.kit, PXE__OBJECT_KIND__OBJECT_PROFILE, "debian", false), V(OK));
+	put_profile(&sight.kit, PXE__ERASES__ERASES_NO);
+	assert_true(after_publishing(&sight)->serves_fallback);
+
+	Pxe__BootOnce once = PXE__BOOT_ONCE__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	assert_int_equal(kit_host(&sight.kit, "n1", 1, 0, "10.0.0.200"), V(OK));
+	once.host = (char *)(uintptr_t) "n1";
+	once.profile = (char *)(uintptr_t) "debian";
+	command.op_case = PXE__COMMAND__OP_BOOT_ONCE;
+	command.boot_once = &once;
+	kit_expect(&sight.kit, kit_apply(&sight.kit, &command), V(OK), "");
+	assert_false(after_publishing(&sight)->serves_fallback);
 	sight_fini(&sight);
 }
 
@@ -180,6 +240,7 @@ int main(void)
 		cmocka_unit_test(the_level_waits_for_all_and_for_a_day),
 		cmocka_unit_test(there_is_a_sweep_when_something_has_run_out),
 		cmocka_unit_test(an_image_does_not_wait_for_a_node_that_is_long_dead),
+		cmocka_unit_test(installations_never_get_the_fallback_of_an_image),
 		cmocka_unit_test(a_node_leaves_only_when_a_sound_one_has_its_images),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

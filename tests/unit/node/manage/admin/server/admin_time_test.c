@@ -17,7 +17,7 @@ static void check_fields(const ProtobufCMessageDescriptor *type)
 {
 	static const char times[] =
 		" armed as_of at boot changed claimed client_id cluster created deadline ended "
-		"expires first from held_until sending to "
+		"expires first first_drop last_drop from held_until sending to "
 		"followed_until given joined last level_at mounted newest next now permitted power "
 		"problem promised published read released removing repaired reported serials_lost "
 		"seen since stamp started state system unknown_until until uuid ";
