@@ -140,7 +140,7 @@ def changed_tests(lab: Sequence[Collected], own: Sequence[Collected], tier: Tier
     by_name = matching([*patterns, "circles", "rooms", "texts"])
     found = some_tests(jobs, lambda job, name: job.stage in ("style", "lint") or by_name(job, name))
     short = [job for job in plan(lab, own, Tier.SHORT) if job.stage not in ("build", "style", "lint")] if SHORT in patterns else []
-    return with_prerequisites(jobs, joined(jobs, found, [job for job in short if job.name in {job.name for job in jobs}]))
+    return with_prerequisites(jobs, joined(jobs, found, short))
 
 
 def select(args: argparse.Namespace, lab: Sequence[Collected], own: Sequence[Collected]) -> list[Job]:
