@@ -213,7 +213,8 @@ def run_part(args: argparse.Namespace, resumed: Progress | None, jobs: Sequence[
 def perform(args: argparse.Namespace, resumed: Progress | None) -> int:
     install_packages(args)
     # Full optimization would take a third of the short run. The gate and the larger runs test the machine code of a release.
-    os.environ.setdefault("CMAKE_BUILD_TYPE", "Quick" if args.tier == Tier.SHORT and not args.gate else "Tested")
+    if args.tier == Tier.SHORT and not args.gate:
+        os.environ.setdefault("CMAKE_BUILD_TYPE", "Quick")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell's & ignores it, and the tested programs would inherit that
     if args.failed and Tier.LONG in failures.load(FAILED).values():
