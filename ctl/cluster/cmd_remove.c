@@ -69,10 +69,10 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 	struct strbuf text = strbuf_over(ret_text, bytes);
 
 	count_voters(status, node->name, &voters, &up);
-	strbuf_printf(&text,
-		"node %s (%s, %.80s) leaves the cluster; %u voters remain, %u of them answer%s.\n",
+	strbuf_printf(&text, "node %s (%s, %.80s) leaves the cluster; %u %s, and %u answer%s%s.\n",
 		node->name, node->raft_role, finding_node_state(node, state, sizeof state), voters,
-		up, voters == 2 ? "; 2 voters cannot tolerate a failure" : "");
+		voters == 1 ? "voter remains" : "voters remain", up, up == 1 ? "s" : "",
+		voters == 2 ? "; 2 voters cannot tolerate a failure" : "");
 	if (force) {
 		strbuf_printf(&text,
 			"%s  --force asserts that %s is off and never returns with its data: its "

@@ -365,6 +365,10 @@ static void check_clock(struct doctor *doctor)
 	struct timex clock = {.modes = 0};
 	int state = adjtimex(&clock);
 	const Pxe__NodeStatus *own = own_node(doctor);
+	const char *effect =
+		own != NULL && doctor->status->partner[0] != '\0'
+			? "the dates of leases and keys may be wrong"
+			: "after a restart without a quorum, this node extends no leases";
 
 	if (own != NULL && finding_clock_is_off(own)) {
 		finding_add(&doctor->list, FINDING_WARN, "clock", CODE(clock_differs),
@@ -372,13 +376,12 @@ static void check_clock(struct doctor *doctor)
 			TEXT_DURATION_SHORT((uint64_t)llabs(own->clock_offset_ms)));
 	} else if (state == TIME_ERROR || (clock.status & STA_UNSYNC) != 0) {
 		finding_add(&doctor->list, FINDING_WARN, "clock", CODE(clock_unsynchronised),
-			"not synchronised: after a restart without a quorum, this node extends no "
-			"leases; run chrony or systemd-timesyncd");
+			"not synchronised: %s; run chrony or systemd-timesyncd", effect);
 	} else if (pxed_sees_no_clock(doctor)) {
 		finding_add(&doctor->list, FINDING_WARN, "clock", CODE(clock_unsynchronised),
-			"synchronised, but pxed cannot see that: after a restart without the "
-			"quorum this node extends no leases; if this persists, allow its unit to call "
-			"clock_adjtime (systemctl cat pxecluster: ProtectClock, SystemCallFilter)");
+			"synchronised, but pxed cannot see that: %s; if this persists, allow its unit to call "
+			"clock_adjtime (systemctl cat pxecluster: ProtectClock, SystemCallFilter)",
+			effect);
 	} else {
 		finding_add(&doctor->list, FINDING_OK, "clock", CODE(ok),
 			"synchronised, within %ld ms", clock.maxerror / 1000);

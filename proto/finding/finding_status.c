@@ -9,7 +9,8 @@
 #include "proto/msg/msg_ip.h"
 
 #define POOL_NEARLY_FULL 90u /* per cent */
-#define POOLS_NAMED      6u  /* in a status: of the problems, and again of the warnings */
+#define REMEDY_BYTES     200
+#define POOLS_NAMED      6u /* in a status: of the problems, and again of the warnings */
 
 static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP_BYTES])
 {
@@ -17,14 +18,18 @@ static const char *ip_text(ProtobufCBinaryData ip, char ret_text[TEXT_IP_BYTES])
 }
 
 /* A witness cannot be recovered. */
-static const char *quorum_remedy(const Pxe__Status *status)
+static const char *quorum_remedy(const Pxe__Status *status, char ret_text[REMEDY_BYTES])
 {
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (status->nodes[i]->rolled_back)
 			return ""; /* the problem of the kind "rollback" has it */
-	if (status->partner[0] != '\0' && status->n_nodes == 2)
-		return ". Restore the other node or the link to it. Only if it is permanently lost, "
-		       "run: pxectl node remove NAME --force";
+	if (status->partner[0] != '\0' && status->n_nodes == 2) {
+		snprintf(ret_text, REMEDY_BYTES,
+			". Restore the other node or the link to it. Only if it is permanently lost, "
+			"run: pxectl node remove %.63s --force",
+			status->partner);
+		return ret_text;
+	}
 	for (size_t i = 0; i < status->n_nodes; i++)
 		if (!status->nodes[i]->witness && strcmp(status->nodes[i]->state, "down") != 0)
 			return ". Restore the nodes or the links to them. Only if they are "
@@ -47,12 +52,14 @@ static void check_quorum(struct check *check)
 	static const char heading[] = "no quorum: ";
 	const Pxe__Status *status = check->status;
 	uint32_t voters = status->voters;
+	char remedy[REMEDY_BYTES];
 
 	check_about(check, "quorum", "");
 	if (finding_is_out(status))
-		check_add(check, FOR_DOCTOR, FINDING_BAD,
-			status->left_behind ? CODE(node_fenced) : CODE(node_removed), "%s %s",
-			status->node, status->left_behind ? FINDING_FENCED : FINDING_REMOVED);
+		check_add(check, status->left_behind ? FOR_HEALTH | FOR_DOCTOR : FOR_DOCTOR,
+			FINDING_BAD, status->left_behind ? CODE(node_fenced) : CODE(node_removed),
+			"%s %s", status->node,
+			status->left_behind ? FINDING_FENCED : FINDING_REMOVED);
 	if (!check->has_quorum && is_stalled_itself(status))
 		check_add(check, FOR_HEALTH | FOR_DOCTOR, FINDING_BAD, CODE_ONLY(no_quorum),
 			"no quorum at %s, which is stalled", status->node);
@@ -60,7 +67,7 @@ static void check_quorum(struct check *check)
 		 check_add(check, status->left_behind ? FOR_HEALTH : FOR_HEALTH | FOR_DOCTOR,
 			 FINDING_BAD, CODE_ONLY(no_quorum),
 			 "%s%" PRIu32 " of %" PRIu32 " voters are up%s", heading, status->voters_up,
-			 voters, check_remedy(check, quorum_remedy(status))))
+			 voters, check_remedy(check, quorum_remedy(status, remedy))))
 		check->list->item[check->list->count - 1].heading_bytes = strlen(heading);
 	if (finding_is_out(status) || !check->has_quorum)
 		return;
@@ -133,7 +140,13 @@ static void check_pool(struct check *check, const Pxe__PoolStatus *pool, bool is
 		pool->mostly_quarantined ? CODE(pool_full__quarantine) : CODE(pool_full);
 
 	check_about(check, "pool", pool->name);
-	if (!is_nearly_full(pool))
+	if (!check->has_quorum && pool->blocked > 0 && !is_nearly_full(pool))
+		check_add(check, FOR_DOCTOR, pool->available > 0 ? FINDING_OK : FINDING_WARN,
+			pool->available > 0 ? CODE(ok) : CODE_ONLY(fallback_pool_empty),
+			"%" PRIu64 " of %" PRIu64 " used; without a quorum, %" PRIu64
+			" left for new machines",
+			pool->used, pool->size, pool->available);
+	else if (!is_nearly_full(pool))
 		check_add(check, FOR_DOCTOR, FINDING_OK, CODE(ok),
 			"%" PRIu64 " of %" PRIu64 " used", pool->used, pool->size);
 	else if (check_add(check, pool->size > 0 ? FOR_PEOPLE : FOR_DOCTOR,

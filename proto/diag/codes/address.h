@@ -44,7 +44,9 @@ DIAG_VARIANT(pool_full, status, ": see pxectl status");
 DIAG_CODE(pool_nearly_full, "A pool is at least 90 % used.", "; to list them all: pxectl doctor",
 	PAGE_POOL);
 DIAG_CODE(fallback_pool_empty, "An isolated node had no address for a new machine.",
-	"; restore the quorum: pxectl status", PAGE_POOL);
+	"; bring back the nodes that are down", "");
+DIAG_VARIANT(fallback_pool_empty, pair,
+	"; bring back %s. Only if it is off and stays off, run: pxectl node remove %s --force");
 DIAG_CODE(pool_answered_by_device, "A device answers ARP for addresses of a pool.", "", "");
 DIAG_CODE(address_outside, "A reserved address would lie outside of its subnet.",
 	": change it first", "");

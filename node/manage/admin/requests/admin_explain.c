@@ -200,6 +200,18 @@ static size_t base_urls(const struct admin *admin, const struct boot_service *se
 	return used;
 }
 
+/* The other lines are from the committed state, which lacks what an isolated node does. */
+static void explain_isolation(const struct admin *admin, Pxe__BootExplanation *explanation)
+{
+	struct dhcp_isolation own;
+
+	admin_isolation(admin, &own);
+	if (own.isolated)
+		boot_explain_line(explanation, "isolated", "no quorum",
+			"leases last at most %s; for an address from the fallback pool, see: pxectl lease list",
+			TEXT_DURATION_SHORT(model_mclt_ms(admin_model(admin))));
+}
+
 /* What the question does not say is as the machine said it last. */
 static void explain_as_seen(
 	const struct model *model, const Pxe__BootExplainQuery *query, struct boot_client *who)
@@ -326,6 +338,7 @@ static void reply_explanation(
 	explain_waits(admin, &who, explanation);
 	if (rendered != NULL)
 		explanation->rendered = rendered;
+	explain_isolation(admin, explanation);
 	admin_reply_body(admin, client, &explanation->base);
 	pxe__boot_explanation__free_unpacked(explanation, NULL);
 }

@@ -73,7 +73,7 @@ static void hold(struct list *list)
 	const struct still_part part = part_of(list->admin, list->query);
 
 	if (list->kind == KIND(LEASE)) {
-		list->alone = admin_alone_new(list->admin, list->tail.now_ms);
+		list->alone = admin_alone_new(list->admin, 0, list->tail.now_ms);
 		list->still = still_of_leases_new(model);
 		return;
 	}
@@ -324,7 +324,7 @@ static bool look_up(struct list *list)
 	/* A host may be named like an address, and an EUI-64 looks like an IPv6 address. */
 	if (list->kind == KIND(LEASE) && is_ip && model_host(model, list->pattern) == NULL &&
 		!(ip_is6(list->network) && list->mac_bytes > 0)) {
-		list->alone = admin_alone_new(list->admin, list->tail.now_ms);
+		list->alone = admin_alone_new(list->admin, list->network, list->tail.now_ms);
 		model_each_of_ip(model, list->network, admin_pack_object, list);
 		while (admin_pack_alone(list))
 			;

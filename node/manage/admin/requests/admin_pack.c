@@ -169,7 +169,7 @@ static void append_lease(struct list *list, const Pxe__Lease *stored)
 		.since_ms = stored->since_ms};
 
 	shown.state = model_lease_state(admin_model(list->admin), &facts, list->tail.now_ms);
-	if (admin_alone_has(list->alone, msg_ip_get(stored->ip)))
+	if (admin_alone_replaces(list->alone, stored))
 		return; /* as this node told the client is newer */
 	if (shown.state != PXE__LEASE_STATE__LEASE_FREE && lease_matches(list, stored)) {
 		shown.host = host_of(list, stored);
@@ -326,17 +326,23 @@ bool admin_pack_object(void *ctx, const void *object)
 	return !list->failed && (list->query->limit == 0 || list->count < list->query->limit);
 }
 
+static void append_unmerged(void *ctx, Pxe__Lease *lease)
+{
+	struct list *list = ctx;
+
+	if (!lease_matches(list, lease))
+		return;
+	lease->host = host_of(list, lease);
+	append_object(list, &lease->base);
+	list->tail.unmerged++;
+}
+
 bool admin_pack_alone(struct list *list)
 {
 	size_t count = admin_alone_count(list->alone), end = list->alone_at + ADMIN_PIECE_RECORDS;
 
 	while (list->alone_at < count && list->alone_at < end && !list->failed) {
-		Pxe__Lease lease = *admin_alone_at(list->alone, list->alone_at++);
-		if (lease_matches(list, &lease)) {
-			lease.host = host_of(list, &lease);
-			append_object(list, &lease.base);
-			list->tail.unmerged++;
-		}
+		admin_alone_visit(list->alone, list->alone_at++, append_unmerged, list);
 		if (list->bytes >= PART_BYTES)
 			admin_pack_send(list, true);
 	}

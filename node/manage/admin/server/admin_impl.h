@@ -464,13 +464,15 @@ void admin_long_continue(struct admin *admin, const struct admin_client *client,
 	const struct admin_maker *maker, void *work);
 /* Frees it, however far it is. */
 void admin_long_drop(struct admin_pending *pending);
-/* admin_alone.c: leases that this node gave without the quorum, that run, and that the cluster does
- * not know: as they would be in the state. NULL: none. */
-struct admin_alone *admin_alone_new(const struct admin *admin, uint64_t now_ms);
+/* admin_alone.c: the journal's entries, or only that of `only_ip`, for a list of leases. NULL: none. */
+struct admin_alone *admin_alone_new(const struct admin *admin, ipaddr only_ip, uint64_t now_ms);
 void admin_alone_free(struct admin_alone *alone);
 size_t admin_alone_count(const struct admin_alone *alone);
-const Pxe__Lease *admin_alone_at(const struct admin_alone *alone, size_t i);
-bool admin_alone_has(const struct admin_alone *alone, ipaddr ip);
+/* Returns true if the journal has a newer lease of the address. Call it for each lease of the state. */
+bool admin_alone_replaces(struct admin_alone *alone, const Pxe__Lease *stored);
+/* Afterwards, this visits entry i if it is a running lease that the state does not have. */
+void admin_alone_visit(const struct admin_alone *alone, size_t i,
+	void (*visit)(void *ctx, Pxe__Lease *lease), void *ctx);
 /* admin_boot_cache.c: the check of the profiles in use, which takes several ticks if they are many. */
 /* The last complete report. If that is outdated, this begins the next one. */
 const struct boot_report *admin_boot_cache_report(struct admin *admin);

@@ -311,11 +311,14 @@ static void find_in_recovery(struct status *status)
 static void find_in_isolation(struct status *status)
 {
 	const struct replica_env *env = replica_env_system();
+	const char *partner = status->message.partner;
 	struct dhcp_isolation own;
 
 	admin_isolation(status->admin, &own);
 	if (own.isolated && own.turned_away != NULL)
-		admin_status_problem(status, "fallback_pool", CODE(fallback_pool_empty),
+		admin_status_problem(status, "fallback_pool",
+			partner[0] != '\0' ? CODE(fallback_pool_empty__pair, partner, partner)
+					   : CODE(fallback_pool_empty),
 			"a new machine in subnet %s got no address %s ago, because the fallback pool "
 			"of %s had none left",
 			own.turned_away->subnet,

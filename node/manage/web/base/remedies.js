@@ -10,7 +10,6 @@ export const REMEDIES = {
 	card_taken: "If the MAC address is wrong, correct it before you install the host.",
 	dns_missing: "Open the subnet under Subnets, and set its DNS servers.",
 	erasing_profile: "To install once, set the profile to local, then select the hosts under Machines and choose Install.",
-	fallback_pool_empty: "Under Subnets, shorten the lease time or choose Add a pool.",
 	file_missing: "Open the profile, and choose one of the image's files.",
 	first_boot_invalid: "Paste the text of a working script as the value of first_boot.",
 	image_lost: "Under Images, choose Upload an image, and upload it again with the same name.",
