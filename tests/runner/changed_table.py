@@ -28,8 +28,8 @@ def cells(jobs: str) -> list[str]:
 
 
 SIM = ["sim/cluster", "sim/scenario", "sim/wrong_scenario"]
-LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp")]
-CLUSTER = [*SIM, *lab("nodes failover operator chaos")]
+LEASES = [*SIM, *lab("dhcp clients chaos failover rack load newcomers relay ipv6_dhcp pair")]
+CLUSTER = [*SIM, *lab("nodes failover operator chaos pair")]
 UPGRADE = lab("upgrade golden")
 INSTALLS = lab("install_states erase stops disarm")
 ROLLOUTS = lab("rollout rollout_booted rollout_cluster rollout_hosts")
@@ -123,11 +123,11 @@ ROWS: dict[str, list[str]] = {
     "store/model/{rollout/,lookup/lookup_rollout,update/rollout_table}": ["golden/", *SIM, *ROLLOUTS, *lab("rollout_power")],
     "store/raft/": ["sim/raft", "unit/store/replica/", *CLUSTER, *lab("durable")],
     "store/replica/": [*CLUSTER, *lab("served differ durable waits")],
-    "store/replica/{cluster_time,replica_clock,replica_time}": [*SIM, *lab("time")],
+    "store/replica/{cluster_time,replica_clock,replica_time}": [*SIM, *lab("time pair")],
     "store/replica/replica_{disk,write_behind,journal,log,room}": [*SIM, *lab("durable faults_node faults_slow_disk faults_storage")],
     "store/replica/replica_{member,roster,former,move,fresh,rollback,risk}": [*CLUSTER, *lab("moved renumber replace losses")],
     "store/replica/replica_level": [*SIM, *UPGRADE],
-    "store/replica/replica_offline": lab("nodes backup backup_remedies renumber losses"),
+    "store/replica/replica_offline": lab("nodes backup backup_remedies renumber losses pair:replaced"),
     "store/transport/": ["unit/store/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
 
     "node/{pxed.c,zmq_accept.c}": [SHORT, *lab("errors unit hostile")],
@@ -192,7 +192,7 @@ ROWS: dict[str, list[str]] = {
     "node/link/packet/": lab("dhcp watch service ipv6_service"),
     "node/log/": lab("seeing unit"),
     "node/manage/admin/": lab("pxectl commands errors keys unknown_outcome served waits"),
-    "node/manage/admin/cluster/": lab("nodes operator keys backup"),
+    "node/manage/admin/cluster/": lab("nodes operator keys backup pair"),
     "node/manage/admin/cluster/admin_level": [*UPGRADE, *lab("upgrade_*")],
     "node/manage/admin/requests/": lab("commands site site_steps many_hosts filters limits"),
     "node/manage/admin/requests/admin_{boot,disarm,usual,uncovered}": lab("install_states disarm usual_profile"),
@@ -203,7 +203,7 @@ ROWS: dict[str, list[str]] = {
     "node/manage/admin/{requests,server}/admin_rollout": ROLLOUTS,
     "node/manage/admin/requests/admin_{secret,var_secret}": SECRETS,
     "node/manage/admin/review/": [*WARNINGS, *lab("usual_profile")],
-    "node/manage/admin/status/": [*HEALTH, *lab("limits")],
+    "node/manage/admin/status/": [*HEALTH, *lab("limits pair:survivor")],
     "node/manage/api/": ["corpus/api", *lab("api api_* filters handover* ansible matrix:[api-"), *script("api")],
     "node/manage/key_proxy/": lab("keys"),
     "node/manage/rollout/": [*SIM, *ROLLOUTS, *lab("rollout_power views")],
@@ -227,7 +227,7 @@ ROWS: dict[str, list[str]] = {
     "ctl/boot/{cmd_rollout,rollout_}": [*ROLLOUTS, *lab("rollout_upgrade views"), *script("rollouts")],
     "ctl/cli/": ["unit/ctl/", *lab("pxectl commands errors json terminal"), *script("*")],
     "ctl/client/": lab("pxectl filters keys operator unknown_outcome usual_profile waits"),
-    "ctl/cluster/": [*lab("init nodes operator health renumber drain losses"), *script("cluster")],
+    "ctl/cluster/": [*lab("init nodes operator health renumber drain losses pair:dead"), *script("cluster")],
     "ctl/cluster/cmd_upgrade": [*UPGRADE, *lab("upgrade_*")],
     "ctl/dns/": lab("dns"),
     "ctl/doctor/": lab("health watch doctor_host"),

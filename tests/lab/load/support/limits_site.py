@@ -72,24 +72,64 @@ def subnets(vlans: Sequence[Vlan]) -> list[dict[str, Any]]:
     return made
 
 
-class LimitsSite:
-    """Forms the cluster of a lab that is up. The first node takes the site, and the others join afterwards."""
+class ScriptedRelay:
+    """Relays for any number of machines in RELAYED."""
 
     def __init__(self, lab: Lab) -> None:
-        self.lab, self.node = lab, lab.nodes[0]
-        self.file: Path = lab.dir / "limits.yaml"
+        self.lab = lab
         self.xid = 0
         lab.add_host(f"{lab.name}-relay", "relay", None, f"{RELAY}/24")
         run("ip", "-n", f"{lab.name}-relay", "route", "add", "local", RELAYED, "dev", "lo")
-        self.vlans = [Vlan(lab, 101 + number) for number in range(LIMITS["interfaces"])]
         for node in lab.nodes:
             node.exec("ip", "route", "add", RELAYED, "via", RELAY)
-            for vlan in self.vlans:
-                vlan.plug(node)
         self.relay = self.open_socket(socket.SOCK_DGRAM)
         self.relay.bind(("", 67))
         self.relay.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
         self.relay.settimeout(1)
+
+    def open_socket(self, kind: int) -> socket.socket:
+        """A socket in the relay's namespace, which a short-lived thread enters."""
+        def inside() -> socket.socket:
+            with open(f"/run/netns/{self.lab.name}-relay", "rb") as namespace:
+                if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0) != 0:
+                    raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+            return socket.socket(socket.AF_INET, kind)
+        with ThreadPoolExecutor(1) as thread:
+            return thread.submit(inside).result()
+
+    def exchange(self, messages: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+        """The replies to DHCP messages in the form of rawclient.py, which are retransmitted every second."""
+        waiting = dict(enumerate(messages, self.xid + 1))
+        replies: dict[int, dict[str, Any]] = {}
+        self.xid += len(messages)
+
+        def send() -> bool:
+            for xid, message in waiting.items():
+                for node in self.lab.living():
+                    self.relay.sendto(rawclient.dhcp({"xid": xid, **message}), (node.ip, 67))
+            try:
+                while waiting:
+                    reply = rawclient.parse(self.relay.recv(2048), "")
+                    if reply and waiting.pop(reply["xid"], None):  # the nodes also broadcast, to find other servers
+                        replies[reply["xid"]] = reply
+            except TimeoutError:
+                return False
+            return True
+        wait_for("DHCP replies", send)
+        return [replies[xid] for xid in sorted(replies)]
+
+
+class LimitsSite(ScriptedRelay):
+    """Forms the cluster of a lab that is up. The first node takes the site, and the others join afterwards."""
+
+    def __init__(self, lab: Lab) -> None:
+        super().__init__(lab)
+        self.node = lab.nodes[0]
+        self.file: Path = lab.dir / "limits.yaml"
+        self.vlans = [Vlan(lab, 101 + number) for number in range(LIMITS["interfaces"])]
+        for node in lab.nodes:
+            for vlan in self.vlans:
+                vlan.plug(node)
 
     def build(self, leases: int = LIMITS["leases"] - SPARE_LEASES) -> None:
         node = self.node
@@ -140,37 +180,6 @@ class LimitsSite:
             self.node.pxectl("lease", "import", "--from", "dnsmasq", file, timeout=10 * PATIENCE)
 
     # ---- machines
-
-    def open_socket(self, kind: int) -> socket.socket:
-        """A socket in the relay's namespace, which a short-lived thread enters."""
-        def inside() -> socket.socket:
-            with open(f"/run/netns/{self.lab.name}-relay", "rb") as namespace:
-                if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0) != 0:
-                    raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
-            return socket.socket(socket.AF_INET, kind)
-        with ThreadPoolExecutor(1) as thread:
-            return thread.submit(inside).result()
-
-    def exchange(self, messages: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-        """The replies to DHCP messages in the form of rawclient.py, which are retransmitted every second."""
-        waiting = dict(enumerate(messages, self.xid + 1))
-        replies: dict[int, dict[str, Any]] = {}
-        self.xid += len(messages)
-
-        def send() -> bool:
-            for xid, message in waiting.items():
-                for node in self.lab.living():
-                    self.relay.sendto(rawclient.dhcp({"xid": xid, **message}), (node.ip, 67))
-            try:
-                while waiting:
-                    reply = rawclient.parse(self.relay.recv(2048), "")
-                    if waiting.pop(reply["xid"], None):
-                        replies[reply["xid"]] = reply
-            except TimeoutError:
-                return False
-            return True
-        wait_for("DHCP replies", send)
-        return [replies[xid] for xid in sorted(replies)]
 
     def discover(self, numbers: Sequence[int], options: dict[str, str]) -> list[dict[str, Any]]:
         return self.exchange([{"op": "discover", "mac": mac_of(n), "giaddr": relay_of(n), "options": options} for n in numbers])
