@@ -25,8 +25,8 @@ GROWING = {"counters": "name", "limits": "name"}
 LATE = ("neighbours", "neighbours6")
 # A later version may add items to these arrays too, anywhere. Of an item that is a sentence, only the type is recorded.
 REMARKS = {"warnings", "notes", "warning_details", "lines", "level_held_by"}
-# These have one item for each warning, so they grow with it.
-OF_WARNINGS = {"warning_kinds", "warning_remedies"}
+# These have one item for each item of such an array, so they grow with it.
+OF_REMARKS = {"warning_kinds", "warning_remedies", "level_holds"}
 TYPES = {str: "<string>", int: "<number>", float: "<number>", bool: "<boolean>"}
 
 
@@ -73,7 +73,7 @@ def shown(value: Any) -> str:
 
 
 def array_differences(path: str, name: str, old: list[Any], new: list[Any]) -> Iterator[str]:
-    if name in REMARKS | OF_WARNINGS:
+    if name in REMARKS | OF_REMARKS:
         yield from (f"{path}: lost {shown(item)}" for item in old if all(any(json_differences("", "", item, other)) for other in new))
     elif (key := GROWING.get(name)) and all(isinstance(item, dict) and key in item for item in old):
         by_key = {item.get(key): item for item in new if isinstance(item, dict)}
