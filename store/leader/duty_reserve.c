@@ -203,7 +203,7 @@ static bool reserve_lists_pair(
 	return true;
 }
 
-/* The stamp that all listed members have confirmed. *ret_follow: they would confirm a newer one. */
+/* The stamp that all listed servers have confirmed. *ret_follow: they would confirm a newer one. */
 static uint64_t reserve_confirmed_ms(const struct duty_view *view, bool *ret_follow)
 {
 	const struct agreement *agreement = model_agreement(view->model);
@@ -211,7 +211,8 @@ static uint64_t reserve_confirmed_ms(const struct duty_view *view, bool *ret_fol
 	*ret_follow = true;
 	for (unsigned i = 0; i < agreement->count; i++) {
 		const Pxe__Member *member = model_member(view->model, agreement->member[i].id);
-		if (member == NULL || member->forced)
+		if (member == NULL || member->forced ||
+			member->role != PXE__MEMBER_ROLE__MEMBER_FULL)
 			continue;
 		const Pxe__PeerStatus *report = reserve_report(view, member->id);
 		const uint64_t settled_ms = report == NULL ? 0 : report->settled_ms;

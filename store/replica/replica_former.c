@@ -7,6 +7,9 @@
  *
  * A second recovery may begin from one that the first left behind. Who had joined meanwhile is not
  * known to that survivor, and hears nothing from it. So who was left behind tells its own peers.
+ *
+ * Two nodes that have declared each other dead are in the same epoch. When they meet, the one with the
+ * higher id is left behind.
  */
 #include "store/replica/replica_impl.h"
 
@@ -169,6 +172,33 @@ void replica_former_on_status(
 			teller == NULL ? "(unknown)" : teller->name,
 			(unsigned long long)status->left_epoch,
 			(unsigned long long)replica_epoch(r));
+}
+
+static const Pxe__Member *former_find(const struct replica *r, uint64_t id)
+{
+	for (unsigned i = 0; i < r->former.count; i++)
+		if (r->former.member[i]->id == id && model_member(r->model, id) == NULL)
+			return r->former.member[i];
+	return NULL;
+}
+
+/* Only replica_former_tick() sends an empty status. Any other status of a former member is dropped,
+ * because its left_epoch would fence this node too. */
+bool replica_former_on_message(struct replica *r, uint64_t from, const Pxe__Envelope *envelope)
+{
+	const Pxe__Member *rival = former_find(r, from);
+	if (rival == NULL || envelope->body_case != PXE__ENVELOPE__BODY_STATUS)
+		return false;
+	if (r->former.has_met_rival || pxe__peer_status__get_packed_size(envelope->status) != 0)
+		return true;
+	r->former.has_met_rival = true;
+	if (from < r->config.self)
+		replica_former_on_epoch(r, replica_epoch(r) + 1);
+	replica_alarm(r, CODE_NAME(node_fenced),
+		"node %s and this node have declared each other dead, and may have leased the same "
+		"addresses: %s is fenced; wipe it and join it again",
+		rival->name, from < r->config.self ? "this node" : rival->name);
+	return true;
 }
 
 bool replica_former_is_left(const struct replica *r)

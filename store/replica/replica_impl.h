@@ -426,6 +426,7 @@ struct replica_former {
 	unsigned count;
 	uint64_t due_ms;
 	uint64_t left_epoch; /* the highest that was heard; above ours: we were left behind */
+	bool has_met_rival;  /* a former member has also continued alone, and that was reported */
 };
 
 struct replica_read_index {
@@ -777,6 +778,8 @@ void replica_former_on_epoch(struct replica *r, uint64_t epoch); /* another one 
 /* A member may have been left behind, and we with it. */
 void replica_former_on_status(
 	struct replica *r, const struct replica_member *member, const Pxe__PeerStatus *status);
+/* Returns true if it has consumed the message, which is of this epoch. */
+bool replica_former_on_message(struct replica *r, uint64_t from, const Pxe__Envelope *envelope);
 bool replica_former_is_left(const struct replica *r); /* the cluster goes on without us */
 
 /* replica_repair.c */

@@ -11,7 +11,7 @@ void replica_on_message(void *replica, uint64_t from, const Pxe__Envelope *envel
 	struct replica *r = replica;
 	assert(r != NULL && envelope != NULL);
 	struct replica_member *member = replica_find_member(r, from);
-	if (member == NULL) {
+	if (replica_former_on_message(r, from, envelope) || member == NULL) {
 		r->dropped++;
 		return;
 	}

@@ -32,13 +32,9 @@ static uint64_t paired_since_ms(const struct reserve_view *view)
 	return agreement_paired_ms(model_agreement(view->model), view->self);
 }
 
-/* Has what our state says about the address run out, whatever our clock is off by [R4]? The other
- * node of a pair may extend a lease for ever. */
+/* Has what our state says about the address run out, whatever our clock is off by [R4]? */
 static bool is_free_for_certain(const struct reserve_view *view, const struct lease *lease)
 {
-	if (model_agreement(view->model)->count > 0 &&
-		lease->state != PXE__LEASE_STATE__LEASE_DECLINED)
-		return false;
 	uint64_t last_ms =
 		lease->expires_ms > lease->promised_ms ? lease->expires_ms : lease->promised_ms;
 	return view->time_known && view->now_ms > view->time_error_ms &&
@@ -129,11 +125,24 @@ static bool awaits_agreement(
 	       is_lease_of(lease, &entry->client) && entry->state_ms <= lease->released_ms;
 }
 
+/* An isolated node gives a reserved or derived address to its machine when the promise of another
+ * card's lease has ended by the clock. It need not know of the pair, nor of a changed reservation. */
+static bool may_go_to_another(const struct reserve_ask *ask, ipaddr ip)
+{
+	const struct model *model = ask->view->model;
+	if (model_is_on_hold(model, ip))
+		return true;
+	if (model_host_of_ip(model, ip) != NULL)
+		return model_reserved_ip(model, ask->subnet, ask->who) != ip;
+	return model_subnet_derives(model, ask->subnet);
+}
+
 uint64_t reserve_rule_binding_ms(
 	const struct reserve *reserve, const struct reserve_ask *ask, ipaddr ip)
 {
 	struct lease lease;
-	if (find_binding(reserve, ask, ip, &lease) && awaits_agreement(reserve, ask->view, &lease))
+	if (find_binding(reserve, ask, ip, &lease) &&
+		awaits_agreement(reserve, ask->view, &lease) && !may_go_to_another(ask, ip))
 		return UINT64_MAX;
 	return reserve_rule_promised_ms(reserve, ask, ip);
 }

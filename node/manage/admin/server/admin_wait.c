@@ -5,6 +5,7 @@
 #include "proto/diag/codes/cluster.h"
 #include "proto/diag/codes/image.h"
 #include "store/model/lookup/lookup_wait.h"
+#include "store/model/state/agreement.h"
 
 #include <stdio.h>
 
@@ -61,6 +62,24 @@ bool admin_wait_of_reservation(
 		host->name, TEXT_IP(ip),
 		TEXT_DURATION_SHORT((wait.until_ms - waits->now_ms + 999) / 1000 * 1000));
 	return true;
+}
+
+bool admin_wait_of_expiry(const struct admin_waits *waits, struct diag *ret_diag)
+{
+	const struct agreement *agreement = model_agreement(waits->model);
+
+	for (unsigned i = 0; i < agreement->count; i++) {
+		const Pxe__Member *down = wait_find_down(waits, agreement->member[i].id);
+
+		if (down == NULL || agreement->member[i].until_ms == 0)
+			continue;
+		diag_set(ret_diag, CODE(waits_for_node, down->name, ""),
+			"expired leases are not freed, because %s is down and may still extend them "
+			"as one of a pair",
+			down->name);
+		return true;
+	}
+	return false;
 }
 
 bool admin_wait_of_version(const struct admin_waits *waits, const Pxe__ImageVersion *version,
