@@ -298,6 +298,23 @@ static void member_is_off(struct apply *a, uint64_t id)
 	model->kept_ms = internal_after(a->now_ms, MODEL_LIFE_MS);
 }
 
+static void member_begin_removal(struct apply *a, const Pxe__Member *old, bool is_forced)
+{
+	const uint64_t id = old->id;
+	Pxe__Member *member = msg_copy(&old->base);
+	bool is_new = !old->removing;
+	if (is_new)
+		member->removing_ms = a->now_ms;
+	member->removing = true;
+	member->forced = is_forced;
+	mutate_put(a, RECORD_MEMBER, &member->base);
+	if (is_forced)
+		member_is_off(a, id);
+	apply_image_on_members(a, 0);
+	if (is_new)
+		apply_api_key_on_removal(a);
+}
+
 Pxe__Verdict apply_member_remove(struct apply *a, const Pxe__MemberRemove *remove)
 {
 	const Pxe__Member *old = model_member_named(a->model, remove->name);
@@ -311,18 +328,7 @@ Pxe__Verdict apply_member_remove(struct apply *a, const Pxe__MemberRemove *remov
 		return internal_refuse_as(a, CONFLICT, CODE(last_node),
 			"%s is the last node that serves clients: add another before removing it",
 			old->name);
-	Pxe__Member *member = msg_copy(&old->base);
-	bool is_new = !old->removing;
-	if (is_new)
-		member->removing_ms = a->now_ms;
-	member->removing = true;
-	member->forced = remove->force;
-	mutate_put(a, RECORD_MEMBER, &member->base);
-	if (remove->force)
-		member_is_off(a, a->result->id);
-	apply_image_on_members(a, 0);
-	if (is_new)
-		apply_api_key_on_removal(a);
+	member_begin_removal(a, old, remove->force);
 	mutate_next_revision(a);
 	return OK;
 }
@@ -491,12 +497,9 @@ Pxe__Verdict apply_take_over(struct apply *a, const Pxe__TakeOver *take_over)
 	if (partner == NULL || survivor == 0 || take_over->epoch <= model_epoch(a->model))
 		return internal_refuse(
 			a, CONFLICT, "the cluster is not the pair that was taken over");
-	Pxe__MemberRemove removal = PXE__MEMBER_REMOVE__INIT;
-	removal.name = partner->name;
-	removal.force = true;
-	const Pxe__Verdict verdict = apply_member_remove(a, &removal);
-	if (verdict != OK)
-		return verdict;
+	a->result->id = partner->id;
+	if (!partner->forced)
+		member_begin_removal(a, partner, true);
 	member_recover_survivor(a, survivor);
 	apply_boot_on_take_over(a);
 	Pxe__Settings *settings = msg_copy(&model_settings(a->model)->base);
