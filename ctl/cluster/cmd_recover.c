@@ -53,8 +53,8 @@ static void show(const struct ctl *ctl, const struct offline_info *info)
 		"started instead, do that.\n");
 	if (info->lossless) {
 		fprintf(ctl->err,
-			"This node took part in every change of the pair, so none is lost. An installation "
-			"that has begun gets no further try.\n");
+			"This node took part in every change of the pair, so none is lost unless its disk "
+			"is an old copy.\n" OFFLINE_PAIR_BOOTS "\n");
 		return;
 	}
 	fprintf(ctl->err,

@@ -7,6 +7,7 @@
 #include "ctl/cli/show.h"
 #include "ctl/client/client.h"
 #include "ctl/cluster/cmd_node.h"
+#include "ctl/cluster/offline.h"
 #include "ctl/cluster/remove_history.h"
 #include "ctl/object/objects.h"
 
@@ -88,8 +89,7 @@ static void describe(const Pxe__Status *status, const Pxe__NodeStatus *node, boo
 		if (strcmp(status->health, "no quorum") == 0 &&
 			strcmp(status->partner, node->name) == 0)
 			strbuf_printf(&text,
-				"\n  %s continues alone, with all leases and keys. An installation that has "
-				"begun may finish, but gets no further try.",
+				"\n  %s continues alone, with all leases and keys. " OFFLINE_PAIR_BOOTS,
 				status->node);
 	} else {
 		strbuf_printf(&text,

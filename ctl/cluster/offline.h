@@ -14,6 +14,9 @@
 #define OFFLINE_NAME_BYTES  64
 #define OFFLINE_PATH_BYTES  512
 
+#define OFFLINE_PAIR_BOOTS                                                                         \
+	"An installation that has begun may finish, but gets no further try. If the survivor's host has rebooted since the last quorum, all other one-time boots and rollouts are stopped."
+
 struct offline_member {
 	uint64_t id;
 	char name[OFFLINE_NAME_BYTES], role[16], address[OFFLINE_NAME_BYTES];

@@ -232,7 +232,7 @@ int daemon_offline_info(
 
 	if (result == 0 && recover)
 		result = replica_offline_recover(
-			offline.kv, wall_ms, unknown, ret_error, error_bytes);
+			offline.kv, replica_env_system(), wall_ms, unknown, ret_error, error_bytes);
 	if (result == 0 && recover)
 		result = replica_offline_info(offline.kv, &offline.info, ret_error, error_bytes);
 	if (result == 0) {

@@ -46,6 +46,7 @@ struct replica_env {
 		void *ctx); /* CLOCK_REALTIME: only ever a sample for the cluster's time */
 	bool (*wall_synchronised)(void *ctx); /* the kernel says so (adjtimex) */
 	uint64_t (*random)(void *ctx);
+	uint64_t (*boot_id)(void *ctx); /* changes at each reboot; 0 or NULL: unknown */
 };
 
 /* The machine's own. */
@@ -255,6 +256,8 @@ const Pxe__Member *replica_partner(struct replica *replica);
  * the removal in the log. Returns false, and changes nothing, if there is no such node, if it is heard,
  * or if this node's disk has yet to finish a write. */
 bool replica_take_over(struct replica *replica);
+/* Has the host rebooted since the node with this disk was last up to date? */
+bool replica_pair_may_be_old(struct kv *kv, const struct replica_env *env);
 
 /* The level of the state, and what it waits for. */
 void replica_get_level(const struct replica *replica, struct duty_level *ret_level);

@@ -172,6 +172,8 @@ static void clock_write_fact(struct replica *r)
 	clock_put_fact(r->kv, "clock", &fact);
 	clock_put_fact(r->kv, "clock_right", &right);
 	replica_disk_put_u64(r->kv, "clock_boot", r->now_ms);
+	if (r->clock.written_boot_ms == 0)
+		replica_pair_note_quorum(r);
 	r->tickets.queued = true;
 	r->clock.due_ms = r->now_ms + REPLICA_CLOCK_MS;
 	r->clock.fact = fact;

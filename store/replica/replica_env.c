@@ -2,6 +2,8 @@
 #include "store/replica/replica.h"
 
 #include "proto/base/clock.h"
+#include "proto/base/hash.h"
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 #include <sys/timex.h>
@@ -35,6 +37,18 @@ static uint64_t env_random(void *ctx)
 	return value;
 }
 
+static uint64_t env_boot_id(void *ctx)
+{
+	char id[40];
+	FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+	(void)ctx;
+	if (file == NULL)
+		return 0;
+	const size_t bytes = fread(id, 1, sizeof id, file);
+	fclose(file);
+	return bytes > 0 ? hash_mixed(id, bytes, 0) : 0;
+}
+
 const struct replica_env *replica_env_system(void)
 {
 	static const struct replica_env env = {
@@ -42,6 +56,7 @@ const struct replica_env *replica_env_system(void)
 		.now_wall_ms = env_now_wall_ms,
 		.wall_synchronised = env_wall_synchronised,
 		.random = env_random,
+		.boot_id = env_boot_id,
 	};
 	return &env;
 }

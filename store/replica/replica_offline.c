@@ -154,12 +154,13 @@ static int offline_apply_batch(struct model *model, struct offline_recovery *rec
 
 /* What a running node commits for replica_take_over(), and its leader's duty afterwards. */
 static int offline_take_over(struct model *model, struct offline_recovery *recovery,
-	uint64_t partner, uint64_t wall_ms, char *ret_error, size_t error_bytes)
+	uint64_t partner, bool may_be_old, uint64_t wall_ms, char *ret_error, size_t error_bytes)
 {
 	const uint64_t incarnation = recovery->command.incarnation;
 	pxe__take_over__init(&recovery->take_over);
 	recovery->take_over.partner = partner;
 	recovery->take_over.epoch = model_epoch(model) + 1;
+	recovery->take_over.may_be_old = may_be_old;
 	pxe__command__init(&recovery->command);
 	recovery->command.incarnation = incarnation;
 	recovery->command.op_case = PXE__COMMAND__OP_TAKE_OVER;
@@ -320,8 +321,8 @@ static int offline_apply_log(struct replica *r, char *ret_error, size_t error_by
 	return 0;
 }
 
-int replica_offline_recover(
-	struct kv *kv, uint64_t wall_ms, uint32_t unknown_s, char *ret_error, size_t error_bytes)
+int replica_offline_recover(struct kv *kv, const struct replica_env *env, uint64_t wall_ms,
+	uint32_t unknown_s, char *ret_error, size_t error_bytes)
 {
 	struct offline_recovery recovery = {0};
 	struct replica *r;
@@ -350,8 +351,9 @@ int replica_offline_recover(
 		status = error_set(-EIO, ret_error, error_bytes,
 			"cannot read this node's journal: recover another node, or restore a backup");
 	if (status == 0 && partner != 0)
-		status = offline_take_over(
-			r->model, &recovery, partner, results.recovery_ms, ret_error, error_bytes);
+		status = offline_take_over(r->model, &recovery, partner,
+			replica_pair_may_be_old(kv, env), results.recovery_ms, ret_error,
+			error_bytes);
 	else if (status == 0)
 		status = offline_apply(r->model, &recovery, r->config.self, results.recovery_ms,
 			unknown_s, false, ret_error, error_bytes);

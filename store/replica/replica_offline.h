@@ -15,6 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct replica_env;
+
 struct replica_offline_member {
 	uint64_t id;
 	char name[MODEL_NAME_MAX + 1];
@@ -51,8 +53,8 @@ int replica_offline_info(
  * without the loop, until kv_backlog_bytes() is 0. 0; -EALREADY: it is the only voter already;
  * -ENOENT, -EBADMSG as above; -EINVAL: it was removed from the cluster, or the model refused;
  * -EPROTONOSUPPORT: its log is of a newer version; with a line in ret_error and nothing written. */
-int replica_offline_recover(
-	struct kv *kv, uint64_t wall_ms, uint32_t unknown_s, char *ret_error, size_t error_bytes);
+int replica_offline_recover(struct kv *kv, const struct replica_env *env, uint64_t wall_ms,
+	uint32_t unknown_s, char *ret_error, size_t error_bytes);
 
 /* One record of a state, as model_each_record() gives it. */
 struct replica_offline_record {

@@ -1,8 +1,11 @@
 /* store/replica/replica_pair.c: the survivor of a pair declares its partner dead, and continues alone.
  *
  * Nothing is committed in a pair without both nodes, so the survivor's log has every committed entry.
- * It therefore needs none of a recovery's precautions. It leads a new term in which it is the only
- * voter, and the first command of that term removes the partner by force and begins a new epoch.
+ * It therefore needs no recovery. It leads a new term in which it is the only voter, and the first
+ * command of that term removes the partner by force and begins a new epoch.
+ *
+ * The survivor cannot tell whether its disk was rolled back. A rollback needs a reboot, however, so no
+ * armed host is erased on its word alone if it has rebooted since its last quorum [P10].
  */
 #include "store/replica/replica_impl.h"
 
@@ -57,6 +60,22 @@ const Pxe__Member *replica_partner(struct replica *r)
 	return member[member[0] == self];
 }
 
+static uint64_t pair_boot_id(const struct replica_env *env)
+{
+	return env->boot_id != NULL ? env->boot_id(env->ctx) : 0;
+}
+
+void replica_pair_note_quorum(struct replica *r)
+{
+	replica_disk_put_u64(r->kv, "quorum_boot", pair_boot_id(r->config.env));
+}
+
+bool replica_pair_may_be_old(struct kv *kv, const struct replica_env *env)
+{
+	const uint64_t boot_id = pair_boot_id(env);
+	return boot_id == 0 || boot_id != replica_disk_get_u64(kv, "quorum_boot");
+}
+
 /* The entry is stored once and never forwarded, so its command needs no origin. */
 static ProtobufCBinaryData pair_pack_take_over(
 	const struct replica *r, uint64_t partner, uint64_t stamp_ms)
@@ -66,6 +85,7 @@ static ProtobufCBinaryData pair_pack_take_over(
 	Pxe__Batch batch = PXE__BATCH__INIT;
 	take_over.partner = partner;
 	take_over.epoch = replica_epoch(r) + 1;
+	take_over.may_be_old = replica_pair_may_be_old(r->kv, r->config.env);
 	command.op_case = PXE__COMMAND__OP_TAKE_OVER;
 	command.take_over = &take_over;
 	batch.stamp_ms = stamp_ms;

@@ -501,7 +501,11 @@ Pxe__Verdict apply_take_over(struct apply *a, const Pxe__TakeOver *take_over)
 	if (!partner->forced)
 		member_begin_removal(a, partner, true);
 	member_recover_survivor(a, survivor);
-	apply_boot_on_take_over(a);
+	apply_boot_on_take_over(a, take_over->may_be_old);
+	if (take_over->may_be_old) {
+		rollout_on_recover(a);
+		apply_serial_on_loss(a);
+	}
 	Pxe__Settings *settings = msg_copy(&model_settings(a->model)->base);
 	settings->epoch = take_over->epoch;
 	mutate_put(a, RECORD_SETTINGS, &settings->base);

@@ -332,15 +332,19 @@ void apply_boot_on_recover(struct apply *a)
 }
 
 /* The lost partner may have acknowledged the success of a try that has begun. That try may finish, but
- * no further one may follow it [P10]. */
-void apply_boot_on_take_over(struct apply *a)
+ * no further one may follow it. A host that is armed in an old state may have been installed since [P10]. */
+void apply_boot_on_take_over(struct apply *a, bool may_be_old)
 {
 	const Pxe__Once *once;
 	for (size_t i = 0; (once = internal_at(a->model, RECORD_ONCE, i)) != NULL; i++) {
-		if (!once_is_open(once) || once->tries == 0 || once->tries >= once->tries_max)
+		if (!once_is_open(once))
 			continue;
-		Pxe__Once *last = msg_copy(&once->base);
-		last->tries_max = last->tries;
-		mutate_put(a, RECORD_ONCE, &last->base);
+		if (once->tries == 0 && may_be_old) {
+			(void)once_stop(a, once, ONCE_STOP(RECOVERY), NULL);
+		} else if (once->tries > 0 && once->tries < once->tries_max) {
+			Pxe__Once *last = msg_copy(&once->base);
+			last->tries_max = last->tries;
+			mutate_put(a, RECORD_ONCE, &last->base);
+		}
 	}
 }

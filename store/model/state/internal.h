@@ -289,7 +289,7 @@ bool apply_boot_uses(const struct model *model, const char *profile, const char 
 /* The cluster goes on from an older state: what was armed may have booted since, and does not once
  * more. */
 void apply_boot_on_recover(struct apply *a);
-void apply_boot_on_take_over(struct apply *a);
+void apply_boot_on_take_over(struct apply *a, bool may_be_old);
 Pxe__Verdict apply_seen(struct apply *a, const Pxe__Seen *seen);
 Pxe__Verdict apply_seen_identify(struct apply *a, const Pxe__Identify *sent);
 Pxe__Verdict apply_hardware(struct apply *a, const Pxe__HardwareReport *report);

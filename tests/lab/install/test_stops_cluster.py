@@ -2,7 +2,9 @@
 
 import contextlib
 import os
+import shutil
 import signal
+import uuid
 from pathlib import Path
 
 import pytest
@@ -121,3 +123,28 @@ def test_a_success_that_the_survivor_of_two_has_acknowledged_outlasts_its_recove
             assert (phase(late), late.once()["stop"]) == ("FAILED", "ONCE_STOP_RECOVERY")
         assert succeed(late) == 200 and phase(late) == "SUCCEEDED"
         assert "vmlinuz" not in acknowledged.script("2") + plain.script("2") + late.script("2")
+
+
+def test_a_host_that_is_armed_in_an_old_copy_of_a_pair_is_not_erased_again(files):
+    with cluster(files, 2) as lab:
+        one, two = lab.nodes
+        machine = add_installed_host(lab, 1)
+        arm(machine)
+        lab.wait_equal()
+        assert one.kill(signal.SIGTERM) == 0
+        shutil.copytree(one.dir / "data", lab.dir / "snapshot", ignore=shutil.ignore_patterns("*.sock"))
+        one.start()
+        lab.wait_serving()
+        load_installer(machine)
+        assert permit(machine)[0] == 200 and succeed(machine) == 200
+        for node in (two, one):
+            node.kill()
+
+        shutil.copytree(lab.dir / "snapshot", one.dir / "data", dirs_exist_ok=True)
+        (lab.dir / "boot_id").write_text(f"{uuid.uuid4()}\n")
+        one.exec("sh", "-c", 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"', lab.dir / "boot_id",
+                 Path(BUILD) / "ctl" / "pxectl", "--dir", one.conf, "cluster", "recover", "--yes")
+        one.start()
+        lab.wait_serving()
+        assert machine.once()["stop"] == "ONCE_STOP_RECOVERY"
+        assert "vmlinuz" not in machine.script("2")

@@ -516,11 +516,11 @@ static const struct model *settle(struct sim *sim)
 	sim_fail(sim, SIM_STUCK, "a rollout does not end after the chaos");
 }
 
-/* A removed node that was not told would send a restarted machine to its disk. */
+/* A removed or fenced node would send a restarted machine to its disk. */
 static void switch_off_removed(struct sim *sim, const struct model *model)
 {
 	for (unsigned i = 0; i < sim->node_count; i++)
-		if (sim->node[i].leaving && !sim->node[i].gone &&
+		if ((sim->node[i].leaving || sim->node[i].former) && !sim->node[i].gone &&
 			model_member(model, sim->node[i].id) == NULL)
 			sim_node_destroy(&sim->node[i]);
 }

@@ -71,14 +71,15 @@ void sim_offline_recover(struct sim_node *node)
 	struct replica_offline_info info = {.lossless = false};
 	(void)replica_offline_info(
 		kv, &info, error, sizeof error); /* the recovery reports an error */
-	int status = replica_offline_recover(kv, node->env.now_wall_ms(node->env.ctx),
+	const bool is_current = info.lossless && !replica_pair_may_be_old(kv, &node->env);
+	int status = replica_offline_recover(kv, &node->env, node->env.now_wall_ms(node->env.ctx),
 		sim->lease_max_s + 1, error, sizeof error);
 	if (status != 0 && status != -EALREADY)
 		sim_fail(sim, SIM_CONTRACT, "node %u cannot go on alone: %s", node->at + 1, error);
 	kv_close(kv);
 	sim_log_recovered(node);
 	/* A pair loses no change, so its machines stay armed. */
-	if (info.lossless || status == -EALREADY)
+	if (is_current || status == -EALREADY)
 		return;
 	sim_erase_on_disaster(sim);
 	sim_fleet_on_disaster(sim);

@@ -320,7 +320,7 @@ static void do_recover(struct scenario *scenario, const struct scenario_line *li
 	sim_check_forget_told(scenario->sim);
 	if (kv_open(&config, &kv, error, sizeof error) != 0)
 		scenario_fail(scenario, line, "%s", error);
-	if (replica_offline_recover(kv, node->env.now_wall_ms(node->env.ctx),
+	if (replica_offline_recover(kv, &node->env, node->env.now_wall_ms(node->env.ctx),
 		    (uint32_t)(line->amount_ms / 1000), error, sizeof error) != 0)
 		scenario_fail(scenario, line, "recover: %s", error);
 	kv_close(kv);

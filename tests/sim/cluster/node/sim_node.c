@@ -49,6 +49,13 @@ static uint64_t now_wall_ms(void *ctx)
 	return (uint64_t)(true_ms + node->wall_offset_ms);
 }
 
+static uint64_t boot_id(void *ctx)
+{
+	const struct sim_node *node = ctx;
+
+	return (uint64_t)node->reboots + 1;
+}
+
 static bool wall_synchronised(void *ctx)
 {
 	const struct sim_node *node = ctx;
@@ -107,6 +114,7 @@ struct sim_node *sim_node_new(struct sim *sim, uint64_t id, bool witness)
 		.now_wall_ms = now_wall_ms,
 		.wall_synchronised = wall_synchronised,
 		.random = env_random,
+		.boot_id = boot_id,
 	};
 	return node;
 }
@@ -334,6 +342,7 @@ void sim_node_start(struct sim_node *node, const struct replica_bootstrap *boots
 	if (node->power_cycled && sim->chaos.clocks_wrong > 0 &&
 		node->boot_zero_us < (int64_t)node->down_us)
 		node->boot_zero_us = (int64_t)node->down_us;
+	node->reboots += node->power_cycled;
 	node->power_cycled = false;
 	node->turn_due = false;
 	node->paused_until_us = 0;

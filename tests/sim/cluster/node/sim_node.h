@@ -39,7 +39,8 @@ struct sim_node {
 	uint64_t id;            /* member id; 0: the slot was never used */
 	bool up, witness, gone; /* gone: off for ever */
 	unsigned ticks;
-	bool leaving;      /* an operator has removed it */
+	bool leaving; /* an operator has removed it */
+	unsigned reboots;
 	bool power_cycled; /* CLOCK_BOOTTIME starts anew at the next start */
 	uint32_t life;     /* of the process: what was meant for an earlier one is dropped */
 	bool turn_due;

@@ -560,8 +560,8 @@ static void test_after_all_were_down_unproven_clocks_move_only_real_time(void **
 		node_stop(&cluster.node[i]);
 	for (unsigned i = 0; i < 3; i++) {
 		skewed[i].offset_ms = 600000 + i * 10000;
-		env[i] = (struct replica_env){
-			&skewed[i], skewed_boot, skewed_wall, skewed_synchronised, skewed_random};
+		env[i] = (struct replica_env){&skewed[i], skewed_boot, skewed_wall,
+			skewed_synchronised, skewed_random, NULL};
 		cluster.node[i].env = &env[i];
 	}
 	for (unsigned i = 0; i < 3; i++)
@@ -584,7 +584,7 @@ static void test_a_stepped_clock_moves_nothing(void **state)
 	struct cluster cluster;
 	struct skewed skewed = {0};
 	struct replica_env env = {
-		&skewed, skewed_boot, skewed_wall, skewed_synchronised, skewed_random};
+		&skewed, skewed_boot, skewed_wall, skewed_synchronised, skewed_random, NULL};
 	(void)state;
 	cluster_open(&cluster);
 	node_stop(&cluster.node[0]);
@@ -615,8 +615,8 @@ static void test_a_node_that_slept_trusts_nothing_it_knew(void **state)
 	cluster_grow(&cluster, 3);
 	for (unsigned i = 0; i < 3; i++) {
 		node_stop(&cluster.node[i]);
-		env[i] = (struct replica_env){
-			&skewed[i], skewed_boot, skewed_wall, skewed_synchronised, skewed_random};
+		env[i] = (struct replica_env){&skewed[i], skewed_boot, skewed_wall,
+			skewed_synchronised, skewed_random, NULL};
 		cluster.node[i].env = &env[i];
 	}
 	for (unsigned i = 0; i < 3; i++)
@@ -662,7 +662,7 @@ static void test_what_has_run_out_is_swept(void **state)
 	struct cluster cluster;
 	struct skewed skewed = {.offset_ms = 3600000, .boot_offset_ms = 3600000};
 	struct replica_env env = {
-		&skewed, skewed_boot, skewed_wall, skewed_synchronised, skewed_random};
+		&skewed, skewed_boot, skewed_wall, skewed_synchronised, skewed_random, NULL};
 	struct bind_command bind;
 	struct model_result result;
 	(void)state;
@@ -749,7 +749,7 @@ static void test_an_image_does_not_wait_for_the_dead(void **state)
 	struct cluster cluster;
 	struct skewed skewed = {.rate = 8, .since_ms = replica_env_system()->now_boot_ms(NULL)};
 	struct replica_env env = {
-		&skewed, skewed_boot, skewed_wall, skewed_synchronised, skewed_random};
+		&skewed, skewed_boot, skewed_wall, skewed_synchronised, skewed_random, NULL};
 	struct publishing publishing;
 	(void)state;
 	cluster_open(&cluster);

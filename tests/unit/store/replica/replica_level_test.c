@@ -40,7 +40,7 @@ static uint64_t chance(void *ctx)
 	return replica_env_system()->random(NULL);
 }
 
-static const struct replica_env env = {NULL, boot_ms, wall_ms, synchronised, chance};
+static const struct replica_env env = {NULL, boot_ms, wall_ms, synchronised, chance, NULL};
 
 static struct duty_level level_of(const struct cluster_node *node)
 {

@@ -43,14 +43,16 @@ static void recover(struct cluster *cluster, struct cluster_node *node)
 {
 	char error[256] = "";
 	struct kv *kv = node_open_disk(node, &cluster->loop);
-	if (replica_offline_recover(kv, wall_ms(), UNKNOWN_S, error, sizeof error) != 0)
+	if (replica_offline_recover(
+		    kv, replica_env_system(), wall_ms(), UNKNOWN_S, error, sizeof error) != 0)
 		fail_msg("recover: %s", error);
 	/* Reads see only what is durable. */
 	struct replica_offline_info info = info_of(kv);
 	assert_true(info.alone);
 	assert_int_equal(info.applied, info.last);
-	assert_int_equal(
-		replica_offline_recover(kv, wall_ms(), UNKNOWN_S, error, sizeof error), -EALREADY);
+	assert_int_equal(replica_offline_recover(kv, replica_env_system(), wall_ms(), UNKNOWN_S,
+				 error, sizeof error),
+		-EALREADY);
 	assert_true(strlen(error) > 0);
 	struct replica_offline_info again = info_of(kv);
 	assert_int_equal(again.last, info.last);
@@ -285,13 +287,17 @@ static void test_a_directory_without_a_state_is_refused(void **state)
 	node_init(&cluster.node[1], 2, cluster.root, free_port(), cluster.cluster_id);
 	struct kv *kv = node_open_disk(&cluster.node[1], &cluster.loop);
 	assert_int_equal(replica_offline_info(kv, &info, error, sizeof error), -ENOENT);
-	assert_int_equal(replica_offline_recover(kv, wall_ms(), 0, error, sizeof error), -ENOENT);
+	assert_int_equal(replica_offline_recover(
+				 kv, replica_env_system(), wall_ms(), 0, error, sizeof error),
+		-ENOENT);
 	assert_true(strlen(error) > 0);
 	node_close_disk(&cluster.node[1], kv);
 	node_stop(&cluster.node[0]); /* alone anyway: it needs no recovery */
 	kv = node_open_disk(&cluster.node[0], &cluster.loop);
 	assert_true(info_of(kv).alone);
-	assert_int_equal(replica_offline_recover(kv, wall_ms(), 0, error, sizeof error), -EALREADY);
+	assert_int_equal(replica_offline_recover(
+				 kv, replica_env_system(), wall_ms(), 0, error, sizeof error),
+		-EALREADY);
 	node_close_disk(&cluster.node[0], kv);
 	cluster_restart(&cluster, 0);
 	cluster_wait_leader(&cluster);

@@ -45,7 +45,7 @@ static uint64_t clocks_random(void *ctx)
 static struct replica_env clocks_env(struct clocks *clocks)
 {
 	return (struct replica_env){
-		clocks, clocks_boot, clocks_wall, clocks_synchronised, clocks_random};
+		clocks, clocks_boot, clocks_wall, clocks_synchronised, clocks_random, NULL};
 }
 
 static struct replica_view view_of(const struct cluster_node *node)
@@ -249,8 +249,9 @@ static void test_a_recovery_goes_on_from_cluster_time(void **state)
 	struct cluster_node *node = restart_alone(&cluster, &clocks, &env, true);
 	uint64_t wall_ms = replica_env_system()->now_wall_ms(NULL);
 	struct kv *kv = node_open_disk(node, &cluster.loop);
-	assert_int_equal(
-		replica_offline_recover(kv, wall_ms + 3600000 + 5000, 0, error, sizeof error), 0);
+	assert_int_equal(replica_offline_recover(kv, replica_env_system(), wall_ms + 3600000 + 5000,
+				 0, error, sizeof error),
+		0);
 	assert_int_equal(replica_offline_info(kv, &info, error, sizeof error), 0);
 	assert_in_range(info.stamp_ms, wall_ms + 2000, wall_ms + 60000);
 	node_close_disk(node, kv);
