@@ -39,14 +39,16 @@ bool agreement_is_frozen(const struct agreement *agreement, uint64_t now_ms)
 }
 
 /* A stamp that was agreed without this member is older than since_ms, even if it is applied later. The
- * member therefore extends no lease that ended before since_ms. */
+ * member therefore extends no lease that ended before since_ms. A member that is still listed has been
+ * waited for throughout, and keeps its since_ms. */
 static void add_paired(struct agreement *agreement, uint64_t id, uint64_t now_ms)
 {
 	const unsigned at = index_of(agreement, id);
-	if (at == AGREEMENT_MEMBERS_MAX || agreement_paired_ms(agreement, id) != 0)
-		return;
-	agreement->member[at] = (struct agreement_member){.id = id, .since_ms = now_ms};
-	agreement->count += at == agreement->count;
+	if (at < agreement->count)
+		agreement->member[at].until_ms = 0;
+	else if (at < AGREEMENT_MEMBERS_MAX)
+		agreement->member[agreement->count++] =
+			(struct agreement_member){.id = id, .since_ms = now_ms};
 }
 
 void agreement_step(struct agreement *agreement, const Pxe__Agree *agree, uint64_t now_ms)

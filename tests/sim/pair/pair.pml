@@ -56,6 +56,7 @@ byte confirmed; /* the newest stamp that the leader has heard from the node */
 byte agreed;
 byte until = NEVER; /* when the node ceased to be one of the pair */
 bool is_listed;     /* expiry waits for the node */
+byte listed_at;
 bool is_off;        /* it was removed by force */
 byte off_at;
 
@@ -155,14 +156,15 @@ end:	do
 		(is_off -> now >= off_at || BUG == FORCE_WITHOUT_A_WAIT : confirmed > head.proposed) ->
 		agreed = head.proposed; head.stamp = now;
 		if
-		:: until < agreed -> is_listed = false; until = NEVER; agreed = 0
+		:: until < agreed -> is_listed = false; listed_at = 0; until = NEVER; agreed = 0
 		:: else
 		fi }
 
 	/* Changes of membership, which need not involve the node. */
 	:: d_step { head.since == NEVER && !is_off ->
 		agreed = (is_listed -> agreed : now); head.proposed = MAX(head.proposed, agreed);
-		is_listed = true; until = NEVER; head.since = now; head.stamp = now }
+		listed_at = (is_listed -> listed_at : now);
+		is_listed = true; until = NEVER; head.since = listed_at; head.stamp = now }
 	:: d_step { MEMBERS && head.since != NEVER ->
 		head.since = NEVER; head.stamp = now;
 		if

@@ -273,7 +273,9 @@ void sim_check_told(struct sim *sim, struct sim_node *node, struct sim_client *c
 	sim->counts.isolated_acks += !known;
 	if (client->known_ip != ip || !sim_check_holds(sim, client, ip))
 		client->known_by = 0;
-	client->known_ip = ip;
+	/* The client's RELEASE may take effect after this ACK. An isolated node cannot extend that lease. */
+	client->known_ip =
+		client->released_us != 0 && sim->now_us < client->released_us + DECLINE_US ? 0 : ip;
 	if (!known && is_isolated(node))
 		client->known_by |= UINT32_C(1) << node->at;
 	if (!awaited)

@@ -132,6 +132,8 @@ void sim_client_say(struct sim *sim, struct sim_client *client, const struct sim
 			       : build_dhcp4(sim, client, packet, bytes);
 	ipaddr ip = packet->requested != 0 ? packet->requested : packet->ciaddr;
 	char text[40];
+	if (packet->type == DHCP4_RELEASE)
+		client->released_us = sim->now_us;
 	snprintf(text, sizeof text, "type %d xid %08x", (int)packet->type, client->xid);
 	sim_trace(sim, SIM_TRACE_ASK, packet->only, (int)client->at, ip, client->state, text);
 	sim_net_broadcast(

@@ -52,6 +52,7 @@ struct sim_client {
 	uint64_t began_us;    /* since when it has been asking; 0: it does not */
 	uint64_t heard_us;    /* since when a node that could answer hears it; 0: none does */
 	uint32_t heard_by;    /* the nodes that could have answered ever since then */
+	uint64_t released_us; /* when it last sent a RELEASE */
 	ipaddr known_ip;      /* the address of its newest ACK, */
 	uint32_t known_by;    /* and the nodes that must know of that lease; bits */
 	uint64_t expires_us, t1_us, t2_us;
