@@ -257,7 +257,7 @@ const Pxe__Member *replica_partner(struct replica *replica);
  * or if this node's disk has yet to finish a write. */
 bool replica_take_over(struct replica *replica);
 /* Has the host rebooted since the node with this disk was last up to date? */
-bool replica_pair_may_be_old(struct kv *kv, const struct replica_env *env);
+bool replica_has_rebooted(struct kv *kv, const struct replica_env *env);
 
 /* The level of the state, and what it waits for. */
 void replica_get_level(const struct replica *replica, struct duty_level *ret_level);

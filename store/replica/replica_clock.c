@@ -157,6 +157,17 @@ uint64_t replica_clock_own_ms(struct replica *r)
 	return wall_ms;
 }
 
+static uint64_t clock_boot_id(const struct replica_env *env)
+{
+	return env->boot_id != NULL ? env->boot_id(env->ctx) : 0;
+}
+
+bool replica_has_rebooted(struct kv *kv, const struct replica_env *env)
+{
+	const uint64_t boot_id = clock_boot_id(env);
+	return boot_id == 0 || boot_id != replica_disk_get_u64(kv, "quorum_boot");
+}
+
 static void clock_write_fact(struct replica *r)
 {
 	uint64_t wall_ms = replica_clock_own_ms(r);
@@ -173,7 +184,7 @@ static void clock_write_fact(struct replica *r)
 	clock_put_fact(r->kv, "clock_right", &right);
 	replica_disk_put_u64(r->kv, "clock_boot", r->now_ms);
 	if (r->clock.written_boot_ms == 0)
-		replica_pair_note_quorum(r);
+		replica_disk_put_u64(r->kv, "quorum_boot", clock_boot_id(r->config.env));
 	r->tickets.queued = true;
 	r->clock.due_ms = r->now_ms + REPLICA_CLOCK_MS;
 	r->clock.fact = fact;

@@ -782,9 +782,6 @@ void replica_former_on_status(
 bool replica_former_on_message(struct replica *r, uint64_t from, const Pxe__Envelope *envelope);
 bool replica_former_is_left(const struct replica *r); /* the cluster goes on without us */
 
-/* replica_pair.c */
-void replica_pair_note_quorum(struct replica *r); /* this node is up to date */
-
 /* replica_repair.c */
 void replica_repair_boot(struct replica *r);
 void replica_repair_told(struct replica_member *member, uint64_t index, const uint8_t *digest);

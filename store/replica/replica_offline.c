@@ -352,8 +352,7 @@ int replica_offline_recover(struct kv *kv, const struct replica_env *env, uint64
 			"cannot read this node's journal: recover another node, or restore a backup");
 	if (status == 0 && partner != 0)
 		status = offline_take_over(r->model, &recovery, partner,
-			replica_pair_may_be_old(kv, env), results.recovery_ms, ret_error,
-			error_bytes);
+			replica_has_rebooted(kv, env), results.recovery_ms, ret_error, error_bytes);
 	else if (status == 0)
 		status = offline_apply(r->model, &recovery, r->config.self, results.recovery_ms,
 			unknown_s, false, ret_error, error_bytes);

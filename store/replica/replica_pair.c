@@ -60,22 +60,6 @@ const Pxe__Member *replica_partner(struct replica *r)
 	return member[member[0] == self];
 }
 
-static uint64_t pair_boot_id(const struct replica_env *env)
-{
-	return env->boot_id != NULL ? env->boot_id(env->ctx) : 0;
-}
-
-void replica_pair_note_quorum(struct replica *r)
-{
-	replica_disk_put_u64(r->kv, "quorum_boot", pair_boot_id(r->config.env));
-}
-
-bool replica_pair_may_be_old(struct kv *kv, const struct replica_env *env)
-{
-	const uint64_t boot_id = pair_boot_id(env);
-	return boot_id == 0 || boot_id != replica_disk_get_u64(kv, "quorum_boot");
-}
-
 /* The entry is stored once and never forwarded, so its command needs no origin. */
 static ProtobufCBinaryData pair_pack_take_over(
 	const struct replica *r, uint64_t partner, uint64_t stamp_ms)
@@ -85,7 +69,7 @@ static ProtobufCBinaryData pair_pack_take_over(
 	Pxe__Batch batch = PXE__BATCH__INIT;
 	take_over.partner = partner;
 	take_over.epoch = replica_epoch(r) + 1;
-	take_over.may_be_old = replica_pair_may_be_old(r->kv, r->config.env);
+	take_over.may_be_old = replica_has_rebooted(r->kv, r->config.env);
 	command.op_case = PXE__COMMAND__OP_TAKE_OVER;
 	command.take_over = &take_over;
 	batch.stamp_ms = stamp_ms;

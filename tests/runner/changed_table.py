@@ -127,6 +127,7 @@ ROWS: dict[str, list[str]] = {
     "store/replica/replica_{disk,write_behind,journal,log,room}": [*SIM, *lab("durable faults_node faults_slow_disk faults_storage")],
     "store/replica/replica_{member,roster,former,move,fresh,rollback,risk}": [*CLUSTER, *lab("moved renumber replace losses")],
     "store/replica/replica_level": [*SIM, *UPGRADE],
+    "store/replica/replica_pair": [*SIM, *lab("pair pairs_compared stops_cluster")],
     "store/replica/replica_offline": lab("nodes backup backup_remedies renumber losses pair:replaced"),
     "store/transport/": ["unit/store/replica/", *lab("nodes failover hostile networks ipv6_cluster")],
 

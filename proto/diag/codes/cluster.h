@@ -30,7 +30,8 @@ DIAG_CODE(node_without_state, "A node does not have the cluster's state yet.", "
 DIAG_CODE(node_draining, "A node is draining.", "; to undo that: pxectl node undrain %s", "");
 DIAG_CODE(node_removing, "A node is being removed.", "", "");
 DIAG_CODE(node_removed, "The node was removed from the cluster.", "", "");
-DIAG_CODE(node_fenced, "A recovery, or the other node of a pair, has continued without the node.", "", "");
+DIAG_CODE(node_fenced, "A recovery, or the other node of a pair, has continued without the node.",
+	"", "");
 DIAG_CODE(node_off_segment, "A node is not on the segment of the others.", "", "");
 DIAG_CODE(node_still_answers, "The node still answers at its current address.", "", "");
 DIAG_CODE(partner_answers, "The other node of a pair may still be running.",

@@ -259,7 +259,7 @@ void sim_disaster_take_over(struct sim *sim)
 	} else if (replica_take_over(node->replica)) {
 		sim_trace(sim, SIM_TRACE_PHASE, (int)node->at, -1, 0, 0, "takes over");
 		sim->counts.take_overs++;
-		if (replica_pair_may_be_old(node->kv, &node->env))
+		if (replica_has_rebooted(node->kv, &node->env))
 			sim_erase_on_disaster(sim);
 		sim->joins_due = 1;
 		sim_node_turn(node);

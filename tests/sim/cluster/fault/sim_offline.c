@@ -71,7 +71,7 @@ void sim_offline_recover(struct sim_node *node)
 	struct replica_offline_info info = {.lossless = false};
 	(void)replica_offline_info(
 		kv, &info, error, sizeof error); /* the recovery reports an error */
-	const bool is_current = info.lossless && !replica_pair_may_be_old(kv, &node->env);
+	const bool is_current = info.lossless && !replica_has_rebooted(kv, &node->env);
 	int status = replica_offline_recover(kv, &node->env, node->env.now_wall_ms(node->env.ctx),
 		sim->lease_max_s + 1, error, sizeof error);
 	if (status != 0 && status != -EALREADY)

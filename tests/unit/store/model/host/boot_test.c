@@ -317,24 +317,38 @@ static void test_what_was_armed_does_not_boot_after_a_recovery(void **state)
 	expect_state(kit, ONCE(ARMED), "", 0);
 }
 
+static void take_over(struct kit *kit, bool may_be_old)
+{
+	Pxe__TakeOver message = PXE__TAKE_OVER__INIT;
+	Pxe__Command command = PXE__COMMAND__INIT;
+	message.partner = kit_join(kit, 2, PXE__MEMBER_ROLE__MEMBER_FULL);
+	message.epoch = model_epoch(kit->model) + 1;
+	message.may_be_old = may_be_old;
+	command.op_case = PXE__COMMAND__OP_TAKE_OVER;
+	command.take_over = &message;
+	kit_expect(kit, kit_apply(kit, &command), V(OK), "");
+}
+
 /* The dead partner may have acknowledged the success of a try that has begun [P10]. */
 static void test_no_try_follows_one_that_began_before_a_take_over(void **state)
 {
 	struct kit *kit = *state;
-	Pxe__TakeOver take_over = PXE__TAKE_OVER__INIT;
-	Pxe__Command command = PXE__COMMAND__INIT;
-	take_over.partner = kit_join(kit, 2, PXE__MEMBER_ROLE__MEMBER_FULL);
-	take_over.epoch = model_epoch(kit->model) + 1;
-	command.op_case = PXE__COMMAND__OP_TAKE_OVER;
-	command.take_over = &take_over;
 	kit_expect(kit, kit_host(kit, "n2", 2, 0, NULL), V(OK), "");
 	kit_expect(kit, arm(kit, "n1", "install", 3, 0), V(OK), "");
 	kit_expect(kit, arm(kit, "n2", "install", 3, 0), V(OK), "");
 	kit_expect(kit, claim(kit, "n1", "b1"), V(OK), "");
-	kit_expect(kit, kit_apply(kit, &command), V(OK), "");
+	take_over(kit, false);
 	assert_int_equal(claim(kit, "n1", "b2"), V(CONFLICT));
 	kit_expect(kit, claim(kit, "n2", "b3"), V(OK), "");
 	kit_expect(kit, claim(kit, "n2", "b4"), V(OK), "");
+}
+
+static void test_a_host_that_is_armed_in_an_old_copy_does_not_boot(void **state)
+{
+	struct kit *kit = *state;
+	kit_expect(kit, arm(kit, "n1", "install", 3, 0), V(OK), "");
+	take_over(kit, true);
+	assert_int_not_equal(claim(kit, "n1", "b1"), V(OK));
 }
 
 /* ---- any order of things ---- */
@@ -542,6 +556,7 @@ int main(void)
 		BOTH(test_no_two_boots_hold_one_claim_whatever_happens),
 		BOTH(test_what_was_armed_does_not_boot_after_a_recovery),
 		TEST(test_no_try_follows_one_that_began_before_a_take_over),
+		TEST(test_a_host_that_is_armed_in_an_old_copy_does_not_boot),
 		BOTH(test_each_try_of_an_installation_has_its_own_time_limit),
 		LEVEL4(test_a_result_that_arrived_in_time_overrides_the_time_limit),
 		LEVEL4(test_a_failure_overrides_only_a_recent_success),
