@@ -188,7 +188,7 @@ static void probe_step(struct hold_slot *slot, unsigned number, const struct hol
 	}
 	if (input->now_ms < slot->due_ms || !may_probe(slot, &input->place[number], input))
 		return;
-	if (!is_entitled(slot) && input->now_ms - slot->probed_ms >= HOLD_RENEW_MS)
+	if (input->now_ms - slot->probed_ms >= (is_entitled(slot) ? HOLD_BEHIND_MS : HOLD_RENEW_MS))
 		slot->probes = 0; /* too old to show that the address is free */
 	if (slot->probes < HOLD_PROBES) {
 		slot->probes++;

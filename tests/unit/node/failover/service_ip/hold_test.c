@@ -436,9 +436,12 @@ static void one_that_the_kernel_has_dropped_is_not_told_to_be_here(void **state)
 	for (unsigned tries = 0; !refuse(node, HOLD_RENEW_MS); tries++)
 		assert_true(tries < 10);
 	node->input.now_ms += HOLD_TOLD_MS;
-	node->count = hold_step(&node->hold, &node->input, node->effects);
-	assert_int_equal(count_of(node, HOLD_ADD), 1);
-	assert_int_equal(count_of(node, HOLD_TAKEN), 0);
+	for (unsigned probes = 0; probes <= HOLD_PROBES; probes++) {
+		node->count = hold_step(&node->hold, &node->input, node->effects);
+		assert_int_equal(count_of(node, probes < HOLD_PROBES ? HOLD_PROBE : HOLD_ADD), 1);
+		assert_int_equal(count_of(node, HOLD_TAKEN), 0);
+		node->input.now_ms += HOLD_PROBE_MS;
+	}
 }
 
 static void an_address_that_is_refused_is_removed_and_tried_again(void **state)
