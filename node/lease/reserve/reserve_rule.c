@@ -117,7 +117,10 @@ static bool awaits_agreement(
 		reserve->oldest_ms < proposed_ms ? reserve->oldest_ms : proposed_ms;
 	if (since_ms == 0 || lease->promised_ms < since_ms || lease->promised_ms < agreed_ms)
 		return false;
-	if (model_lease_is_extendable(view->model, lease))
+	/* An offer to the holder of a lease keeps that lease's promise, even if it is not firm. */
+	if (model_lease_is_extendable(view->model, lease) ||
+		(lease->state == PXE__LEASE_STATE__LEASE_OFFERED && lease->since_ms != 0 &&
+			lease->released_ms == 0))
 		return true;
 	const struct reserve_entry *entry = reserve_table_entry(&reserve->table, lease->ip);
 	return entry != NULL && !entry->is_removing &&

@@ -249,7 +249,7 @@ void sim_disaster_take_over(struct sim *sim)
 {
 	struct sim_node *node = sim->survivor;
 
-	if (node == NULL || !sim_node_runs(node))
+	if (node == NULL || !sim_node_runs(node) || sim->now_us < sim->hushed_until_us)
 		return;
 	if (replica_partner(node->replica) == NULL) {
 		sim_node_crash(node, false, 0, "stop, to go on alone");
