@@ -432,7 +432,13 @@ void sim_check_assigned(
 void sim_check_moved_away(struct sim *sim, struct sim_node *node, struct sim_client *client)
 {
 	const struct sim_address *address = sim_address(sim, client->ip);
+	struct lease lease;
 
+	/* In a pair, the client's own DECLINE may be committed long after the other node renewed the lease. */
+	if (model_agreement(replica_model(node->replica))->count > 0 &&
+		model_lease_of_ip(replica_model(node->replica), client->ip, &lease) &&
+		lease.state == PXE__LEASE_STATE__LEASE_DECLINED)
+		return;
 	/* A survivor may know only another lease of the client, which it granted in isolation. */
 	if (!sim->recovered && !is_excused(address) && sim_check_holds(sim, client, client->ip) &&
 		!has_another_fixed(node, client, client->ip))

@@ -68,7 +68,11 @@ static bool change_members(struct sim *sim, struct sim_node *leader)
 				: PXE__MEMBER_MODE__MEMBER_MODE_DEMOTE);
 		return true;
 	}
-	const bool is_forced = sim_fault_may_lose_one(sim) && sim_chance(sim, 500);
+	bool is_forced = sim_fault_may_lose_one(sim) && sim_chance(sim, 500);
+
+	/* A demoted member may still vote, but the quorum must outlast its vote too. */
+	for (size_t i = 0; i < count; i++)
+		is_forced = is_forced && !members[i]->standby;
 
 	if (is_forced)
 		sim_node_destroy(node);
