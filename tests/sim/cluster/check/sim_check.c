@@ -297,6 +297,17 @@ void sim_check_forget_told(struct sim *sim)
 		sim->address[i].told.client = 0;
 }
 
+static bool reserves_another(const Pxe__Host *host, ipaddr ip)
+{
+	if (host == NULL || (host->ip.len == 0 && host->n_more_ip == 0) ||
+		msg_ip_get(host->ip) == ip)
+		return false;
+	for (size_t i = 0; i < host->n_more_ip; i++)
+		if (msg_ip_get(host->more_ip[i]) == ip)
+			return false;
+	return true;
+}
+
 /* A reservation moves its machine: it is refused what it had before. */
 static bool has_another_fixed(
 	const struct sim_node *node, const struct sim_client *client, ipaddr ip)
@@ -312,16 +323,9 @@ static bool has_another_fixed(
 	who.client_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
 	sim_client_uuid(client->at, uuid);
 	who.uuid = (ProtobufCBinaryData){.data = uuid, .len = sizeof uuid};
-	const Pxe__Host *host = model_host_of(model, NULL, &who, NULL);
-	if (host == NULL) /* an earlier request may have had the host's client identifier */
-		host = model_bound_host_of_mac(model, mac, sizeof mac);
-	if (host == NULL || (host->ip.len == 0 && host->n_more_ip == 0) ||
-		msg_ip_get(host->ip) == ip)
-		return false;
-	for (size_t i = 0; i < host->n_more_ip; i++)
-		if (msg_ip_get(host->more_ip[i]) == ip)
-			return false;
-	return true;
+	/* A request without these identifiers belongs to the host that its MAC address is bound to. */
+	return reserves_another(model_host_of(model, NULL, &who, NULL), ip) ||
+	       reserves_another(model_bound_host_of_mac(model, mac, sizeof mac), ip);
 }
 
 /* Does this node know best which address the client has: from its own journal, or as it was taken
