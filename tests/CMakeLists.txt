@@ -38,7 +38,7 @@ set_target_properties(lab_query PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BI
 target_link_libraries(lab_query PRIVATE pxe_flags pxe_ctl)
 add_dependencies(pxectl lab_query) # otherwise the lab could query through an outdated copy
 # Libraries that the lab preloads into pxed, and a program that makes an ISO image.
-foreach(name loop_cpu lossy_disk no_repair set_clock slow_disk synced_clock)
+foreach(name loop_cpu lossy_disk no_repair packet_clock set_clock slow_disk synced_clock)
   add_library(${name} MODULE lab/programs/${name}.c)
   set_target_properties(${name} PROPERTIES PREFIX "")
   target_compile_definitions(${name} PRIVATE _GNU_SOURCE)
@@ -49,4 +49,4 @@ target_compile_definitions(make_iso PRIVATE _GNU_SOURCE)
 target_link_libraries(make_iso PRIVATE PkgConfig::ARCHIVE)
 add_subdirectory(storm)
 # What the lab runs: built first, so that it begins while the rest is built.
-add_custom_target(lab_programs DEPENDS pxed pxectl pxe_storm pxe_readers pxe_load lab_differ lab_predict loop_cpu lossy_disk no_repair set_clock slow_disk synced_clock make_iso)
+add_custom_target(lab_programs DEPENDS pxed pxectl pxe_storm pxe_readers pxe_load lab_differ lab_predict loop_cpu lossy_disk no_repair packet_clock set_clock slow_disk synced_clock make_iso)

@@ -8,10 +8,7 @@
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
-#include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/timex.h>
 #include <time.h>
 #include <unistd.h>
@@ -63,40 +60,4 @@ int adjtimex(struct timex *clock)
 {
 	clock->status = setting->is_synchronised ? 0 : STA_UNSYNC;
 	return setting->is_synchronised ? TIME_OK : TIME_ERROR;
-}
-
-/* The kernel stamps packets by the real clock. If the stamps did not follow the test's clock, the node
- * would drop every request as too old. */
-static void restamp(struct msghdr *header)
-{
-	struct cmsghdr *control = CMSG_FIRSTHDR(header);
-
-	while (control != NULL &&
-		(control->cmsg_level != SOL_SOCKET || control->cmsg_type != SCM_TIMESTAMPNS))
-		control = CMSG_NXTHDR(header, control);
-	if (control == NULL)
-		return;
-	struct timespec stamp;
-
-	memcpy(&stamp, CMSG_DATA(control), sizeof stamp);
-	stamp.tv_sec += setting->offset_s;
-	memcpy(CMSG_DATA(control), &stamp, sizeof stamp);
-}
-
-ssize_t recvmsg(int fd, struct msghdr *header, int flags)
-{
-	const long length = syscall(SYS_recvmsg, fd, header, flags);
-
-	if (length >= 0)
-		restamp(header);
-	return length;
-}
-
-int recvmmsg(int fd, struct mmsghdr *batch, unsigned room, int flags, struct timespec *timeout)
-{
-	const long received = syscall(SYS_recvmmsg, fd, batch, room, flags, timeout);
-
-	for (long i = 0; i < received; i++)
-		restamp(&batch[i].msg_hdr);
-	return (int)received;
 }

@@ -6,7 +6,6 @@ import signal
 import struct
 import subprocess
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import Any
 
 import ipv6
@@ -43,7 +42,7 @@ class Clock:
         self.offset_s, self.skipped_s = 0, 0
         self.file = node.dir / "run" / "clock"
         self.create()
-        node.environment = {"LD_PRELOAD": str(Path(BUILD) / "tests" / "set_clock.so"), "PXE_CLOCK": str(self.file)}
+        node.environment = {"LD_PRELOAD": f"{BUILD}/tests/set_clock.so {BUILD}/tests/packet_clock.so", "PXE_CLOCK": str(self.file)}
 
     def create(self) -> None:
         self.file.touch(0o644)
