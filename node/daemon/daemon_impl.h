@@ -229,8 +229,9 @@ _Noreturn void daemon_end(struct daemon *daemon, const char *text, const char *a
 void daemon_tick_on_timer(uv_timer_t *timer);
 
 /* What this node may do without quorum. Here and below, `ctx` is the daemon. */
-const struct dhcp_service *daemon_status_get_dhcp(void *ctx);
 void daemon_status_get_isolation(void *ctx, struct dhcp_isolation *ret_isolation);
+/* NULL if this node has no DHCP service. */
+const struct dhcp_service *daemon_status_get_dhcp(void *ctx);
 /* Whether we serve, and how much. At once when that changes: until they know, the others answer in
  * our place. */
 void daemon_status_send(struct daemon *daemon, const struct replica_view *view);

@@ -176,12 +176,12 @@ struct replica_clock_fact {
 	bool synchronised;            /* the wall clock was */
 };
 
-/* Cluster time without a leader [R8]. */
 /* Cluster time as this node counted it. Its error is that of an estimate of this age. */
 struct replica_count {
 	uint64_t cluster_ms, age_ms;
 };
 
+/* Cluster time without a leader [R8]. */
 struct replica_clock {
 	/* Host clock: the newest time before which a leader's time did not come; 0: never. */
 	uint64_t heard_ms;

@@ -4,8 +4,8 @@
  * It therefore needs no recovery. It leads a new term in which it is the only voter, and the first
  * command of that term removes the partner by force and begins a new epoch.
  *
- * The survivor cannot tell whether its disk was rolled back. A rollback needs a reboot, however, so no
- * armed host is erased on its word alone if it has rebooted since its last quorum [P10].
+ * The survivor cannot tell whether its disk was rolled back. Most rollbacks involve a reboot, so
+ * one-time boots that have not begun are stopped if it has rebooted since its last quorum [P10].
  */
 #include "store/replica/replica_impl.h"
 

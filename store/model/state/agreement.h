@@ -13,8 +13,8 @@
  *   not listed --one of two voters--> paired --the voters change--> waited for --confirms--> not listed
  *
  * A member stays listed until it has confirmed the change, because until then it may act as one of a
- * pair. If it is removed by force instead, the agreed stamp stands still until its leases have ended.
- * tests/sim/pair has a model of these rules.
+ * pair. If it is removed by force instead, the agreed stamp does not advance until its leases have
+ * ended. tests/sim/pair has a model of these rules.
  */
 #ifndef STORE_MODEL_STATE_AGREEMENT_H
 #define STORE_MODEL_STATE_AGREEMENT_H
