@@ -204,8 +204,6 @@ enum state_level {
 	STATE_LEVEL_COPIED_IMAGES = 7,
 	/* The refusal of a service address in a fallback pool names the pool's node. */
 	STATE_LEVEL_NAMED_OWNERS = 7,
-	/* An acknowledged success outlasts a recovery. */
-	STATE_LEVEL_LASTING_SUCCESS = 7,
 };
 
 #endif
